@@ -22,7 +22,7 @@ SUITE    ?= bookworm
 RECIPE   ?= .
 # The revision from which boards are upgraded.
 BEFORE   ?= HEAD~1
-# In these one goroutine makes all decisions, and the race detector finds nothing. sim-short runs the second.
+# What these decide shares nothing, so the race detector finds nothing in them. sim-short runs the second.
 PURE     := muster/bootstrap muster/bootstrap/sim
 # Boards wait more than they work, and so do tests that start etcd.
 PARALLEL ?= 7
@@ -59,13 +59,13 @@ lint: ## gofmt, go vet, staticcheck
 	$(GO) vet ./...
 	$(GO) run $(STATICCHECK) ./...
 
-unit: build ## all packages but the boards, with the race detector
+unit: build ## all packages but the boards, with the race detector; all combinations of facts are left to explore
 	$(if $(RACE),,@echo "no C compiler: the race detector is left out")
 	MUSTER_CHILD=$(CURDIR)/bin/agent $(if $(RACE),CGO_ENABLED=1) $(GO) test $(RACE) -short $(WAITING) $(filter-out $(PURE),$(UNITS))
 	$(GO) test -short -skip TestEveryCombination muster/bootstrap
 
 explore: ## the founding agreement in all interleavings of small worlds, every combination of facts; EXPLORE=-full for the largest
-	$(WORLDS) -v -timeout 30m -run 'TestAgreement|TestCheckerCanFail' ./bootstrap/founding $(EXPLORE)
+	$(WORLDS) -v -timeout 30m -parallel 2 -run 'TestAgreement|TestCheckerCanFail' ./bootstrap/founding $(EXPLORE)
 	$(WORLDS) -v -run TestEveryCombination ./bootstrap
 
 fuzz: fuzz-short ## what is read from outside or from a disk: profiles, gossip, beacons, founding messages, requests, state files, logs

@@ -298,7 +298,7 @@ func TestExplainTellsWhatTheDecisionRestsOn(t *testing.T) {
 			t.Errorf("%q is not among %q", want, e.Saw)
 		}
 	}
-	if e.Why != "1 board here, 3 are needed; are the others on?" {
+	if e.Why != "1 board here, 3 are needed; switch on the others" {
 		t.Errorf("why: %q", e.Why)
 	}
 }

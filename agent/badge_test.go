@@ -75,7 +75,7 @@ func TestBadge(t *testing.T) {
 		}, func(c bootstrap.Peer) bool {
 			return c.ID == boardID("one") && !c.Data && c.Member == ""
 		}},
-		"data of another owner": {func(a *Agent) { a.self.disk.Signature = bootstrap.MatchOther },
+		"data that another board signed": {func(a *Agent) { a.self.disk.Signature = bootstrap.MatchOther },
 			func(c bootstrap.Peer) bool {
 				return c.ID == boardID("one") && c.Data && c.Cluster == "c" && c.Member == "" && c.Seat == seat
 			}},

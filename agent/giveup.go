@@ -81,17 +81,14 @@ func (a *Agent) intendGiveUp(act bootstrap.Action) error {
 		Entry: statedir.Entry{Name: name, Reason: statedir.ReasonFor(a.self.state, act)}}
 	if act.Remake {
 		in.Life, in.Plan, in.Remake = a.remaking.life, a.remaking.plan, true
-		in.Gone = in.Plan.Former[len(in.Plan.Former)-1]
 	}
 	if act.Copied {
 		in.ID, in.Fingerprints = a.self.hardware.BoardID(), a.self.hardware.Fingerprints
 	}
 	if act.Plan != nil {
 		in.Plan = act.Plan
-		if known := a.self.state.Plan; known != nil {
-			in.Gone = bootstrap.FormatID(known.ClusterID())
-		}
 	}
+	in.Gone = bootstrap.Replaced(in.Plan, a.self.state.Plan, in.Remake)
 	next := a.self.board
 	next.Intent, next.Aside = bootstrap.Intent{Do: bootstrap.IntentSetAside}, &in
 	if err := a.self.dir.Keep(&a.self.board, next); err != nil {

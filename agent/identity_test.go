@@ -53,7 +53,8 @@ func TestClaimKeepsEverythingButTheHardware(t *testing.T) {
 		act, after := p.turn(), onDisk(t, p.self.dir)
 		if act.Row == bootstrap.Clone || p.self.disk.Hardware != bootstrap.MatchSame ||
 			p.self.disk.Signature != bootstrap.MatchSame {
-			t.Errorf("cut at %q: %s, hardware %v, owner %v", cut, act.Row, p.self.disk.Hardware, p.self.disk.Signature)
+			t.Errorf("cut at %q: %s, hardware %v, signature %v", cut, act.Row, p.self.disk.Hardware,
+				p.self.disk.Signature)
 		}
 		if after.ID != before.ID || after.Life != before.Life || !after.Born || !slices.Equal(after.Fingerprints,
 			hardware.Labelled(l.identity).Fingerprints) {
@@ -77,12 +78,12 @@ func TestClaimSignsDataWithoutASignature(t *testing.T) {
 	}
 	p.self.inspect()
 	if p.self.disk.Signature != bootstrap.MatchUnknown {
-		t.Fatalf("owner %v", p.self.disk.Signature)
+		t.Fatalf("signature %v", p.self.disk.Signature)
 	}
 	p.turn()
 	p.act(p.ctx, bootstrap.Action{Do: bootstrap.Claim, Row: bootstrap.Clone, Why: "claimed"})
 	if p.reports.failure != "" || p.self.disk.Signature != bootstrap.MatchSame {
-		t.Errorf("owner %v, %q", p.self.disk.Signature, p.reports.failure)
+		t.Errorf("signature %v, %q", p.self.disk.Signature, p.reports.failure)
 	}
 }
 

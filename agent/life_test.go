@@ -87,7 +87,7 @@ func TestIntentComesBeforeTheClaim(t *testing.T) {
 			t.Fatal(err)
 		}
 		if b := onDisk(t, a.self.dir); b.Intent != in || a.self.dir.SignatureMatch(b) != bootstrap.MatchSame {
-			t.Errorf("%+v, owner %v", b, a.self.dir.SignatureMatch(b))
+			t.Errorf("%+v, signature %v", b, a.self.dir.SignatureMatch(b))
 		}
 		if names := archiveNames(t, a.self.dir); !slices.Equal(names, []string{"0001-unborn-a1"}) {
 			t.Errorf("archive %q", names)

@@ -1,13 +1,18 @@
 package agent
 
 import (
+	"errors"
+	"io"
+	"net"
 	"net/netip"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/endpoint"
 	"muster/profiles"
 )
 
@@ -28,6 +33,48 @@ func TestBoardAtItsLocalEndpoint(t *testing.T) {
 	if text := r.log.String(); strings.Contains(text, "in use") || strings.Contains(text, "cannot listen") {
 		t.Errorf("something was in the way:\n%s", text)
 	}
+}
+
+// TestClientsLeaveAMemberBeforeItEnds: whoever ends this board's etcd in order has the local endpoint move its clients
+// first.
+func TestClientsLeaveAMemberBeforeItEnds(t *testing.T) {
+	at := loopback(t, 2)
+	local := netip.AddrPortFrom(at[1], 2379).String()
+	profile := writeProfile(t, profiles.NewOptions{Cluster: "lab", Boards: 3, Voters: 3}, "mdns: true", "mdns: false",
+		"local_endpoint: 127.0.0.1:2379", "local_endpoint: "+local)
+	a := park(t, t.TempDir(), "one", at[0], profile)
+	a.follow(a.ctx)
+	eventually(t, "the endpoint listens", a.fleet.endpoint.Listening)
+	own, other := listenFor(t), listenFor(t)
+	members := endpoint.Members{Own: own.Addr().String(), Others: []string{other.Addr().String()}}
+	a.fleet.endpoint.Aim(members, time.Minute)
+	client, err := net.Dial("tcp", local)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	member, err := own.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer member.Close()
+	a.runner.leave()
+	client.SetReadDeadline(time.Now().Add(20 * time.Second))
+	if _, err := client.Read(make([]byte, 1)); !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("its connection to the member that ends: %v, want it closed", err)
+	}
+}
+
+// listenFor is a member's port, at which nobody answers for longer than the test may take.
+func listenFor(t *testing.T) *net.TCPListener {
+	t.Helper()
+	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	l.SetDeadline(time.Now().Add(20 * time.Second))
+	return l
 }
 
 func eventually(t testing.TB, what string, ok func() bool) {

@@ -68,9 +68,7 @@ func (f *fleet) observe(o *bootstrap.Observation, s *self, r *runner) {
 	read := f.watch.read()
 	o.Cluster = bootstrap.Cluster{AsOf: read.listAt, ID: read.clusterID, Members: members(read.members),
 		Keys: read.keys, Fenced: read.fenced}
-	if rival := o.Founding.Rival; rival != nil && o.Cluster.ID == bootstrap.FormatID(rival.ClusterID()) {
-		o.Other, o.Cluster = o.Cluster, bootstrap.Cluster{}
-	}
+	o.TellApart()
 	if o.Etcd.Proc == bootstrap.ProcRunning && r.ready && !read.localAt.IsZero() {
 		o.Etcd.Quorum = bootstrap.QuorumLost
 		if read.local.Leader != "" {

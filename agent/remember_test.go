@@ -21,8 +21,8 @@ func TestLogThatIsSeenIsRemembered(t *testing.T) {
 	}{
 		"a log of this board": {bootstrap.Disk{State: bootstrap.DiskMember, Signature: bootstrap.MatchSame},
 			true},
-		"a log whose owner is unknown": {bootstrap.Disk{State: bootstrap.DiskMember}, true},
-		"a damaged log":                {bootstrap.Disk{State: bootstrap.DiskDamaged}, true},
+		"a log without a readable signature": {bootstrap.Disk{State: bootstrap.DiskMember}, true},
+		"a damaged log":                      {bootstrap.Disk{State: bootstrap.DiskDamaged}, true},
 		"another board's log": {bootstrap.Disk{State: bootstrap.DiskMember, Signature: bootstrap.MatchOther},
 			false},
 		"a database that was cut off":       {bootstrap.Disk{State: bootstrap.DiskDamaged, Unlogged: true}, false},
@@ -141,13 +141,13 @@ func TestRepairedDiskIsNoticed(t *testing.T) {
 	a := &Agent{self: self{dir: s, board: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1"}},
 		disk: bootstrap.Disk{State: bootstrap.DiskMember}}, runner: newRunner(nil, zerolog.Nop())}
 	if a.self.lookAgain(time.Now(), false); a.self.disk.Signature != bootstrap.MatchUnknown {
-		t.Fatalf("owner %v before the file is back", a.self.disk.Signature)
+		t.Fatalf("signature %v before the file is back", a.self.disk.Signature)
 	}
 	if err := s.SignData(a.self.board); err != nil {
 		t.Fatal(err)
 	}
 	if a.self.lookAgain(time.Now(), false); a.self.disk.Signature != bootstrap.MatchSame {
-		t.Errorf("owner %v; the file is back", a.self.disk.Signature)
+		t.Errorf("signature %v; the file is back", a.self.disk.Signature)
 	}
 	a.self.state.Row, a.self.inspected = bootstrap.Damaged, time.Now()
 	if a.self.lookAgain(a.self.inspected.Add(time.Second), false); a.self.disk.State != bootstrap.DiskMember {

@@ -88,7 +88,7 @@ func noAddress(s State) Action {
 // address is its own past or a twin.
 func besideShadow(s State, row Row) Action {
 	return Action{Do: Wait, Row: row, Why: "a living board at " + s.Shadow +
-		" shows the same board ID; nothing is started beside it",
+		" has the same board ID, so etcd is not started here",
 		Hint:     "if this board has just changed its address, this clears up by itself",
 		WaitsFor: []string{s.Shadow}, Again: time.Second}
 }

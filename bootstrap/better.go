@@ -79,19 +79,21 @@ func outdoes(s State, p, voter Peer) (byWord, ok bool) {
 	})
 }
 
-// watchSuited notes since when a steward sees the same voter outdone.
+// watchSuited notes since when a voter is outdone. Every voter counts, or each change of leadership would begin the day
+// anew.
 func (s State) watchSuited(prev State) State {
 	s.Outdone = prev.Outdone
-	if s.Etcd.Leader && !s.steers() {
+	votes := s.Etcd.Proc == ProcRunning && !s.Etcd.Learner
+	if votes && !s.Cluster.known(s.Now) {
 		return s // the list is late, and says nothing new
 	}
 	_, high := voterBounds(s)
-	if moving := learner(s) != nil || s.Cluster.voters() > max(high, fewest); s.Etcd.Leader && moving && s.outdoneLong() {
+	if moving := learner(s) != nil || s.Cluster.voters() > max(high, fewest); votes && moving && s.outdoneLong() {
 		return s // no other voter is to lose its seat instead
 	}
 	m, _, byWord := outdone(s)
 	switch {
-	case m == nil || !s.Etcd.Leader || s.Cluster.voters() < fewest:
+	case m == nil || !votes || s.Cluster.voters() < fewest:
 		s.Outdone = Outdone{}
 	case s.Outdone.Member != m.ID || s.Outdone.ByWord != byWord:
 		s.Outdone = Outdone{m.ID, byWord, s.Now}

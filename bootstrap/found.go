@@ -42,10 +42,11 @@ func found(s State) Action {
 		return Action{Do: Wait, Row: FoundNever, Why: "the profile names this board under `never_vote`, and no " +
 			"cluster is seen", Hint: "switch on enough other boards of the fleet", WaitsFor: []string{"cluster"}}
 	case Founders(s.Observation) > limit:
-		return hold(FoundTooMany, fmt.Sprintf("%d boards are seen, and `boards: %d` allows %d at founding",
-			Founders(s.Observation), s.Want.Boards, limit),
-			fmt.Sprintf("if nothing is founded yet, set `boards` to at least %d in every profile; if some boards "+
-				"were added later, give those `founding: never`", Founders(s.Observation)))
+		return hold(FoundTooMany, fmt.Sprintf("%d boards are on, and the profile says `boards: %d`",
+			Founders(s.Observation), s.Want.Boards),
+			fmt.Sprintf("if there is no cluster yet, set `boards: %d` in the profile and run \"agent join --profile "+
+				"FILE\" with it on every board; if some boards were added later, give those `founding: never`",
+				Founders(s.Observation)))
 	case len(able)+1 < q:
 		return tooFew(s, able, q)
 	case len(able)+1 < s.Want.Boards && s.Now.Sub(s.Settled) < settle:
@@ -108,9 +109,9 @@ func tooFew(s State, able []Peer, q int) Action {
 	lack := q - len(able) - 1
 	a := Action{Do: Wait, Row: FoundWaiting, WaitsFor: missing(s)}
 	if lack == 1 {
-		a.Why = fmt.Sprintf("%s here, %d are needed; is another one on?", count(len(able)+1, "board"), q)
+		a.Why = fmt.Sprintf("%s here, %d are needed; switch on one more", count(len(able)+1, "board"), q)
 	} else {
-		a.Why = fmt.Sprintf("%s here, %d are needed; are the others on?", count(len(able)+1, "board"), q)
+		a.Why = fmt.Sprintf("%s here, %d are needed; switch on the others", count(len(able)+1, "board"), q)
 	}
 	if odd := otherTerms(s); len(odd) > 0 {
 		a.Hint = fmt.Sprintf("%s: `boards` or `voters` differs from this board's profile; use one and the same profile",

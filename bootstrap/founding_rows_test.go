@@ -40,9 +40,9 @@ func foundingRows() []row {
 		{"restart from a directory that cannot be renamed", stopped,
 			func(s *State) { s.Disk.Fixed = "/var/lib/muster/etcd is a mount point" }, Start, ""},
 
-		{"found/waiting alone", empty, nil, Wait, "1 board here, 3 are needed; are the others on?"},
+		{"found/waiting alone", empty, nil, Wait, "1 board here, 3 are needed; switch on the others"},
 		{"found/waiting one", empty, func(s *State) { s.Peers = []Peer{peer("b", 2)} }, Wait,
-			"2 boards here, 3 are needed; is another one on?"},
+			"2 boards here, 3 are needed; switch on one more"},
 		{"found/waiting dead do not count", empty, func(s *State) {
 			s.Peers = []Peer{peer("b", 2), with(peer("c", 3), func(p *Peer) { p.Alive = false })}
 		}, Wait, "2 boards here, 3 are needed"},

@@ -1,5 +1,11 @@
 package bootstrap
 
+import "time"
+
+// telling is how long a board shows that it leaves before its member goes. Gossip takes some tenths of a second to tell
+// all boards, and their local endpoints as long to move the clients.
+const telling = time.Second
+
 // leave carries out the order beside a member that works and that the others can
 // do without: leadership first, then the seat. That it is not listed any more, and
 // what follows, is found by the row removed.
@@ -15,6 +21,10 @@ func leave(s State) Action {
 				Why:      "this board was asked to leave and leads, and no other voter can take over",
 				WaitsFor: []string{"leader"}, Again: tend}
 		}
+	}
+	if told := s.Now.Sub(s.Since); s.Row != Leave || told < telling {
+		return Action{Do: Wait, Row: Leave, Why: "this board leaves; its clients change to other members first",
+			WaitsFor: []string{"clients"}, Again: telling}
 	}
 	return Action{Do: Remove, Row: Leave, Why: "this board leaves; its member is removed", Target: s.Disk.Member,
 		Members: s.Cluster.Members, Again: tend}

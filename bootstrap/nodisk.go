@@ -39,10 +39,12 @@ func stateDirectory(s State) []Warning {
 		all = append(all, Warning{"disk/fixed", "this board's data cannot be set aside",
 			s.Disk.Fixed + ": data cannot be set aside from there when it has to be; " + fixedHint})
 	}
-	if n := s.Disk.Errors; n > 0 {
-		all = append(all, Warning{"disk/errors", "this board's disk has errors", "the kernel found " +
-			count(n, "error") + " in the file system of this board's data; replace the card if the number " +
-			"keeps growing; a check of the file system at boot (fsck) ends this warning"})
+	if s.Disk.Errors > 0 {
+		// Without their number: it may grow all the time, and each new text is written to the log and to this very
+		// disk.
+		all = append(all, Warning{"disk/errors", "this board's disk has errors",
+			"the kernel found errors in the file system of this board's data: check it at boot (fsck), which ends " +
+				"this warning, and replace the card if they come back"})
 	}
 	return all
 }

@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -18,7 +19,7 @@ func TestStateDirectory(t *testing.T) {
 		"an allowance without need":      {func(s *State) { s.Want.AcceptsLoss = true }, ""},
 		"a member whose directory cannot be renamed": {func(s *State) { s.Disk.Fixed = "etcd is a mount point" },
 			"etcd is a mount point: data cannot be set aside"},
-		"a file system with errors": {func(s *State) { s.Disk.Errors = 3 }, "the kernel found 3 errors"},
+		"a file system with errors": {func(s *State) { s.Disk.Errors = 3 }, "the kernel found errors"},
 		"a board that holds for it": {func(s *State) { s.Disk.Fixed, s.Row = "etcd is a mount point", NoDisk }, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -30,6 +31,17 @@ func TestStateDirectory(t *testing.T) {
 				t.Errorf("got %q, want …%s…", got, c.want)
 			}
 		})
+	}
+}
+
+// TestWarningStaysTheSameWhileErrorsGrow: each other text would be one more line in the log, and one more write to a
+// disk that fails.
+func TestWarningStaysTheSameWhileErrorsGrow(t *testing.T) {
+	s := voter()
+	s.Disk.Errors = 1
+	first := stateDirectory(s)
+	if s.Disk.Errors = 2; len(first) != 1 || !slices.Equal(stateDirectory(s), first) {
+		t.Errorf("got %q after %q", stateDirectory(s), first)
 	}
 }
 

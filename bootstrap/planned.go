@@ -21,7 +21,7 @@ func planned(s State) Action {
 		// An older image of this card would take the seat that a newer one has started a
 		// member in. Nobody needs to be asked: no seat is given to a life that just began.
 		return Action{Do: SetAside, Row: PlanKnowsMeNot, Cause: PlanKnowsMeNot,
-			Why: "a plan was chosen without this board; it begins a new life before it can be given a seat"}
+			Why: "a plan was chosen without this board; it prepares to join that cluster"}
 	case seat(s) != nil:
 		return join(s, seat(s), JoinSeated)
 	case clusterSeen(s) && formerMemberListed(s) && s.doubled(s.Self.ID):

@@ -55,6 +55,20 @@ func (r Record) Forgoes(cluster string) Record {
 	return r
 }
 
+// Replaced is the cluster whose plan gives way to another one, or "". In a recovery it is the one whose data goes on,
+// even if this board knows no plan of it; else that of the known plan.
+func Replaced(by, known *founding.Plan, recovery bool) string {
+	switch {
+	case by == nil:
+		return ""
+	case recovery && len(by.Former) > 0:
+		return by.Former[len(by.Former)-1]
+	case known == nil || known.Equal(*by):
+		return ""
+	}
+	return clusterID(known)
+}
+
 // GaveUp reports whether the cluster of a plan was given up by this board. The plan of an earlier generation than the
 // present one is heard of all the same: the owner may have made the later one by mistake, and give that up.
 func (r Record) GaveUp(p, present *founding.Plan) bool {

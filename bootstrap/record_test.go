@@ -1,6 +1,33 @@
 package bootstrap
 
-import "testing"
+import (
+	"testing"
+
+	"muster/bootstrap/founding"
+)
+
+// TestReplaced: a cluster that a board gives up is not taken from gossip again.
+func TestReplaced(t *testing.T) {
+	known, next := plan(), rivalPlan()
+	recovered := *next
+	recovered.Former = []string{"1", "2"}
+	for name, c := range map[string]struct {
+		by, known *founding.Plan
+		recovery  bool
+		want      string
+	}{
+		"data is set aside, and no plan is new":       {nil, known, false, ""},
+		"the plan that was known":                     {next, known, false, clusterID(known)},
+		"the same plan again":                         {known, known, false, ""},
+		"none was known":                              {next, nil, false, ""},
+		"a recovery from data whose plan nobody knew": {&recovered, nil, true, "2"},
+		"a recovery by another board":                 {&recovered, known, false, clusterID(known)},
+	} {
+		if got := Replaced(c.by, c.known, c.recovery); got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
 
 // TestRecord_Noted: a board that takes foreign data for its own would count the day it is moved away as a loss, and
 // never found or join again; one that forgets its own member could start it with an empty log.
@@ -19,11 +46,11 @@ func TestRecord_Noted(t *testing.T) {
 		{"a log of another board", Record{}, Disk{State: DiskMember, Signature: MatchOther}, false},
 		{"a log that somebody put there", Record{}, Disk{State: DiskMember}, false},
 		{"the same, damaged", Record{}, Disk{State: DiskDamaged}, false},
-		{"a log without owner after founding began", Record{Past: Past{Intent: Intent{Do: IntentFound}}},
+		{"an unsigned log after founding began", Record{Past: Past{Intent: Intent{Do: IntentFound}}},
 			Disk{State: DiskMember}, true},
-		{"a log without owner after a join began", Record{Past: Past{Intent: Intent{Do: IntentJoin}}},
+		{"an unsigned log after a join began", Record{Past: Past{Intent: Intent{Do: IntentJoin}}},
 			Disk{State: DiskMember}, true},
-		{"a log without owner on a board that had one", Record{Past: Past{Born: true}}, Disk{State: DiskMember}, true},
+		{"an unsigned log on a board that had one", Record{Past: Past{Born: true}}, Disk{State: DiskMember}, true},
 		{"data that is being set aside", Record{Past: Past{Intent: Intent{Do: IntentSetAside}}},
 			Disk{State: DiskMember, Signature: MatchSame}, false},
 	} {

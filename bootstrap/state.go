@@ -73,7 +73,7 @@ type State struct {
 	Silent   map[string]time.Time // by member ID of a voter: since when raft does not, whatever gossip shows
 	Handed   time.Time            // when it last gave leadership to a board that may see more; zero: never
 	Learning Learning
-	Outdone  Outdone
+	Outdone  Outdone        // every voter remembers it
 	Tried    map[string]Try // by board ID: that it gave up a seat as a learner
 	Moves    []Move         // boards that came or went within the last steady
 

@@ -120,7 +120,7 @@ func TestSlowVoter(t *testing.T) {
 }
 
 // TestLateListDoesNotRestartTheWait: how long a voter has been outdone counts on while no quorum answers for a moment,
-// and not once another board leads.
+// or another board leads, and not while this one has no vote.
 func TestLateListDoesNotRestartTheWait(t *testing.T) {
 	s := voter()
 	profiled(3)(&s)
@@ -144,8 +144,11 @@ func TestLateListDoesNotRestartTheWait(t *testing.T) {
 	if got := at(40); !got.Since.Equal(t0) {
 		t.Errorf("with a new list: %+v", got)
 	}
-	if got := at(50, func(s *State) { s.Etcd.Leader = false }); got != (Outdone{}) {
+	if got := at(50, func(s *State) { s.Etcd.Leader = false }); !got.Since.Equal(t0) {
 		t.Errorf("beside a follower: %+v", got)
+	}
+	if got := at(60, func(s *State) { s.Etcd.Learner = true }); got != (Outdone{}) {
+		t.Errorf("beside a learner: %+v", got)
 	}
 }
 

@@ -52,7 +52,7 @@ func TestAddress_TwoBoardsAtOne(t *testing.T) {
 // stays wants every board to say the address that it began with, for the time given, and its member to be listed there.
 func (m *mover) stays(span time.Duration) {
 	m.T.Helper()
-	m.Throughout("no board moves", span, m.Boards(), whereTheyAre(m.Boards()))
+	m.Throughout("no board moves", span, m.Boards(), fleet.AtTheirAddresses(m.Boards()))
 	mustNeverHaveMoved(m.Fleet)
 	m.settle()
 	m.end()
@@ -77,7 +77,7 @@ func TestAddress_ServiceAddressOnLoOfAllBoards(t *testing.T) {
 	for _, b := range m.Boards() {
 		b.IP("addr add 10.77.0.100/32 dev lo")
 	}
-	m.Throughout("no board moves", 3*time.Second, m.Boards(), whereTheyAre(m.Boards()))
+	m.Throughout("no board moves", 3*time.Second, m.Boards(), fleet.AtTheirAddresses(m.Boards()))
 	m.Followers[0].PowerCut()
 	m.Start(m.Followers[0])
 	m.settle()
@@ -148,7 +148,8 @@ func TestAddress_CableOutBesideContainerBridges(t *testing.T) {
 	b := m.Leader
 	b.Unplug()
 	m.Await("the board misses its address", []*boards.Board{b}, outside.Says("belongs to a network of containers"))
-	m.Throughout("it does not move there", 3*time.Second, []*boards.Board{b}, whereTheyAre([]*boards.Board{b}))
+	m.Throughout("it does not move there", 3*time.Second, []*boards.Board{b},
+		fleet.AtTheirAddresses([]*boards.Board{b}))
 	b.Plug()
 	m.stays(2 * time.Second)
 }
@@ -159,7 +160,7 @@ func TestAddress_WiFiInTheSameSubnet(t *testing.T) {
 	b := m.Followers[0]
 	home := b.Address()
 	b.AddInterface("wlan0", network("10.77.9.9/16"), 600)
-	m.Throughout("a second card moves nothing", time.Second, m.Boards(), whereTheyAre(m.Boards()))
+	m.Throughout("a second card moves nothing", time.Second, m.Boards(), fleet.AtTheirAddresses(m.Boards()))
 	b.Unplug()
 	m.Await("it is reached by Wi-Fi", []*boards.Board{b}, outside.AddressIs("10.77.9.9"))
 	m.AwaitMembers("its member is there", m.Standbys[0], fleet.SameIDs(m.before), fleet.VotersAre(3))

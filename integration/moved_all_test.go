@@ -64,7 +64,8 @@ func TestMovedAll_Replayed(t *testing.T) {
 	before := f.Members(c.Leader)
 	settle := func(what string) {
 		t.Helper()
-		f.Await(what, f.Boards(), outside.Settled(3, 0), outside.OneCluster(before.Cluster()), whereTheyAre(f.Boards()))
+		f.Await(what, f.Boards(), outside.Settled(3, 0), outside.OneCluster(before.Cluster()),
+			fleet.AtTheirAddresses(f.Boards()))
 		f.AwaitMembers(what+", as listed", c.Leader, fleet.SameIDs(before), fleet.VotersAre(3),
 			fleet.ListsOnly(f.Boards()...))
 	}

@@ -41,7 +41,7 @@ func (m *mover) settle() {
 	m.AwaitMembers("the same members where the boards are now", m.Standbys[0], fleet.SameIDs(m.before),
 		fleet.VotersAre(3), fleet.ListsOnly(m.Voters...))
 	m.Await("all are well", m.Boards(), outside.Settled(3, 1), outside.OneCluster(m.before.Cluster()),
-		whereTheyAre(m.Boards()))
+		fleet.AtTheirAddresses(m.Boards()))
 }
 
 // end is the end of a scenario in which nothing is lost and nothing set aside.
@@ -51,18 +51,6 @@ func (m *mover) end() {
 	m.MustKeep(0, m.Boards()...)
 	m.MustNeverHaveHeld(m.Boards()...)
 	m.SameData(m.Leader)
-}
-
-// whereTheyAre wants every board to say the address that it has.
-func whereTheyAre(on []*boards.Board) outside.Condition {
-	return func(views []outside.Status) error {
-		for i, s := range views {
-			if got := s.Address(); got != on[i].Address() {
-				return fmt.Errorf("%s says that it is at %q, it is at %s", s.Board.Name, got, on[i].Address())
-			}
-		}
-		return nil
-	}
 }
 
 func network(text string) netip.Prefix { return netip.MustParsePrefix(text) }
@@ -142,7 +130,7 @@ func TestMoved_ComesBack(t *testing.T) {
 	m.settle()
 	// The agent's word is what is raced against here.
 	b.SetAddress(away)
-	m.Await("the agent has seen the new address", []*boards.Board{b}, whereTheyAre([]*boards.Board{b}))
+	m.Await("the agent has seen the new address", []*boards.Board{b}, fleet.AtTheirAddresses([]*boards.Board{b}))
 	b.SetAddress(home)
 	m.settle()
 	m.end()
@@ -183,7 +171,7 @@ func TestMoved_DHCP(t *testing.T) {
 			fleet.VotersAre(3), fleet.ListsOnly(f.Boards()...))
 	}
 	f.Await("all are well", f.Boards(), outside.Settled(3, 0), outside.OneCluster(before.Cluster()),
-		whereTheyAre(f.Boards()))
+		fleet.AtTheirAddresses(f.Boards()))
 	w.Stop()
 	f.MustKeep(0, f.Boards()...)
 	f.SameData(c.Leader)

@@ -97,7 +97,8 @@ func TestIdleFleetIsSilent(t *testing.T) {
 	f.Await("three voters and a standby", f.Boards(), outside.Settled(3, 1))
 	f.UntilAtRest(t.Context())
 	if f.Written() == 0 {
-		t.Log("the directory for temporary files is in memory, so nothing tells whether idle boards write to their disks")
+		boards.Refuse(t, "the directory for temporary files is in memory, so nothing tells whether idle boards write "+
+			"to their disks")
 	}
 }
 

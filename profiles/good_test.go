@@ -142,6 +142,7 @@ func TestEdgesAreAccepted(t *testing.T) {
 		"heal: {replace_after: 1h0m0.5s}\n",
 		"page: {listen: off}\netcd: {tls: false, local_endpoint: off}\n", "page: {listen: '0.0.0.0:7980'}\n",
 		"page: {listen: '[::]:1'}\n",
+		"storage: {endurance: 1TB}\n", "storage: {endurance: 100000TB}\n",
 		"discovery: {seeds: []}\n", "etcd: {tls: FALSE}\n", "etcd: {tls: False}\n",
 	} {
 		p := parse(t, head+text)
@@ -151,6 +152,9 @@ func TestEdgesAreAccepted(t *testing.T) {
 	}
 	if p := parse(t, head+"accept_data_loss: TRUE\netcd: {tls: False}\n"); !p.AcceptDataLoss || p.Etcd.TLS {
 		t.Errorf("true and false in other letters: %+v", p)
+	}
+	if p := parse(t, head+"storage: {endurance: 30TB}\n"); p.Endurance != 30e12 {
+		t.Errorf("endurance is %d bytes, and a TB has 10^12", p.Endurance)
 	}
 	for _, name := range []string{"a", "0", "123", "null-1", "true", "A-b--C", strings.Repeat("a", 63)} {
 		if p := parse(t, "secret: "+fixed+"\ncluster: "+name); p.Cluster != name {

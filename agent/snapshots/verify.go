@@ -10,7 +10,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"runtime"
 	"time"
 
 	"muster/agent/control"
@@ -159,12 +158,17 @@ func unpack(ctx context.Context, from io.Reader, to *os.File) error {
 	return err
 }
 
-// yielding lets others run after each piece. The agent uses one processor, and clients of the local endpoint would wait
-// for the compression.
+// breath is how long compression rests before each piece of some 32 KiB, which takes it several times as long.
+const breath = 100 * time.Microsecond
+
+// yielding lets others run before each piece. The agent uses one processor, and clients of the local endpoint would
+// wait for the compression.
 type yielding struct{ io.Reader }
 
 func (y yielding) Read(b []byte) (int, error) {
-	runtime.Gosched()
+	// Not runtime.Gosched: whoever yields is run again before Go asks which sockets are ready (findRunnable in
+	// runtime/proc.go).
+	time.Sleep(breath)
 	return y.Reader.Read(b)
 }
 

@@ -2,12 +2,66 @@ package snapshots
 
 import (
 	"errors"
+	"io"
+	"net"
 	"os"
 	"path/filepath"
+	"runtime"
+	"sync/atomic"
 	"testing"
 
 	"muster/bootstrap/etcd"
 )
+
+// client asks something before it gives each piece.
+type client struct {
+	net.Conn
+	answered          atomic.Int64
+	asked, late, most int64
+}
+
+func (c *client) Read(b []byte) (int, error) {
+	if c.answered.Load() < c.asked {
+		c.late++
+	}
+	if c.asked == c.most {
+		return 0, io.EOF
+	}
+	c.asked++
+	_, err := c.Write([]byte{0})
+	return len(b), err
+}
+
+// TestPackingLetsClientsThrough: on one processor, a goroutine that waits for a client gets its turn before the next
+// piece is packed.
+func TestPackingLetsClientsThrough(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	c := &client{most: 200}
+	if c.Conn, err = net.Dial("tcp", l.Addr().String()); err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	server, err := l.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	go func() {
+		for b := make([]byte, 1); ; c.answered.Add(1) {
+			if _, err := server.Read(b); err != nil {
+				return
+			}
+		}
+	}()
+	if _, err := io.Copy(io.Discard, yielding{c}); err != nil || c.late > c.most/4 {
+		t.Errorf("%d of %d clients waited for more than one piece (%v)", c.late, c.most, err)
+	}
+}
 
 // TestPlain_DamageIsUnsound wherever it hits a compressed file.
 func TestPlain_DamageIsUnsound(t *testing.T) {

@@ -1,7 +1,9 @@
 package etcd
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"math"
 	"os"
 	"path/filepath"
@@ -16,8 +18,13 @@ import (
 func kernelCounts(t *testing.T, pid int) int64 {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
-	if err != nil {
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
 		t.Skip("this kernel does not count what a process writes: ", err)
+	case errors.Is(err, fs.ErrPermission):
+		t.Skip("only root may read what a process without core dumps writes: ", err)
+	case err != nil:
+		t.Fatal(err)
 	}
 	var bytes int64
 	_, after, _ := strings.Cut(string(text), "\nwrite_bytes: ")

@@ -59,8 +59,8 @@ var worlds = []struct {
 		proposals: 2, proposers: 2, wipes: 1, fragile: "d", prompt: true, quietOneIn: 20}, onOrder},
 }
 
-// mostStates keeps an exploration below 2 GiB; reaching it fails the test,
-// since then not all was seen.
+// mostStates keeps an exploration below 2 GiB, and `make explore` runs two at once. Reaching it fails the test, since
+// then not all was seen.
 const mostStates = 15_000_000
 
 // TestAgreement explores each world to its end. In no state two plans are

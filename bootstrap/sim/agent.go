@@ -26,7 +26,7 @@ type agent struct {
 	keeps    time.Duration  // since when it is well and keeps its turn; 0: it does not
 	facts    bootstrap.Disk // as last read
 	looked   time.Duration
-	peers    map[string]*view
+	peers    map[string]*heard
 	told     map[string]time.Duration
 	shown    bootstrap.Peer
 	rival    *founding.Plan

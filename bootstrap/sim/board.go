@@ -24,6 +24,7 @@ type board struct {
 	clock      time.Duration // how far its wall clock is off
 	sync       int           // what a write on its disk takes, in milliseconds; 0: not known
 	used       int           // what one took under its member's log; 0: not known
+	errors     int           // in the file system on its disk
 	unreadable bool
 	unsure     bool   // what hardware this is cannot be told
 	bare       bool   // it has no profile
@@ -85,7 +86,7 @@ func (b *board) boot() {
 		d.id, d.Life, d.hardware = b.hardware, b.w.newLife(), b.hardware
 		d.drawn = b.drawn
 	}
-	a := &agent{b: b, w: b.w, peers: map[string]*view{}, told: map[string]time.Duration{},
+	a := &agent{b: b, w: b.w, peers: map[string]*heard{}, told: map[string]time.Duration{},
 		patience: b.w.some(time.Second), mute: -1}
 	a.proc, a.turnOf.Unknown = bootstrap.ProcStopped, true
 	a.Bearers, a.asked, a.bootedAt = d.bearers, map[string]time.Duration{}, b.w.now

@@ -22,6 +22,8 @@ const (
 type card struct {
 	idle int // as measured before etcd ran there
 	busy int // under the log of a member
+
+	errors int // in its file system
 }
 
 // seatChange is a board that gets a vote, or loses its own.
@@ -76,6 +78,7 @@ func (d *days) deal(cards []card) {
 		}
 		d.cards[b.n] = cards[*next]
 		d.measured(b, Fault{N: cards[*next].idle})
+		b.errors = cards[*next].errors
 		*next++
 	}
 	d.dealt = d.now

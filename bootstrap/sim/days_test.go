@@ -12,10 +12,11 @@ import (
 
 // Cards that boards may have. A worn one is slow only under load.
 var (
-	fast   = card{idle: 5, busy: 10}
-	middle = card{idle: 90, busy: 160}
-	tired  = card{idle: 10, busy: 250}
-	worn   = card{idle: 10, busy: 900}
+	fast    = card{idle: 5, busy: 10}
+	middle  = card{idle: 90, busy: 160}
+	tired   = card{idle: 10, busy: 250}
+	worn    = card{idle: 10, busy: 900}
+	failing = card{idle: 5, busy: 10, errors: 1}
 )
 
 // allSeemFast is a fleet in which a seat moves from one worn card to the next.
@@ -29,9 +30,12 @@ func TestSeatsComeToRestOverDays(t *testing.T) {
 		cards []card // of the three voters first
 		lose  []card // whose boards lose their seats
 	}{
-		{"one voter is far slower, and two boards are about equal", []card{worn, middle, fast, fast, middle}, []card{worn}},
+		{"one voter is far slower, two are about equal", []card{worn, middle, fast, fast, middle}, []card{worn}},
 		{"two voters are equally bad", []card{worn, worn, fast, fast, fast}, []card{worn, worn}},
+		{"two voters are slow in turns", []card{tired, tired, fast, fast, fast}, []card{tired, tired}},
 		{"two voters are far slower", []card{worn, fast, tired, fast, fast}, []card{worn, tired}},
+		{"one disk has errors, and one is far slower", []card{failing, worn, fast, fast, failing}, []card{worn, failing}},
+		{"all disks have errors", []card{failing, failing, failing, failing, failing}, nil},
 		{"all are about equal", []card{middle, middle, middle, middle, middle}, nil},
 		{"the standbys only seem to be faster", allSeemFast, []card{worn, worn}},
 	} {
@@ -40,8 +44,8 @@ func TestSeatsComeToRestOverDays(t *testing.T) {
 			for seed := range uint64(6) {
 				d := playDays(seed, tt.cards, 8, plant{})
 				if why, lost := d.restless(), d.gaveUp(); why != "" || !slices.Equal(lost, tt.lose) {
-					t.Errorf("seed %d: %s\nboards with cards %v lost their seats, want %v: %v\n%s", seed, why, lost, tt.lose,
-						d.changes, strings.Join(last(d.result.Log, 60), "\n"))
+					t.Errorf("seed %d: %s\nboards with cards %v lost their seats, want %v: %v\n%s", seed, why, lost,
+						tt.lose, d.changes, strings.Join(last(d.result.Log, 60), "\n"))
 				}
 			}
 		})

@@ -53,7 +53,7 @@ func (a *agent) act(act bootstrap.Action) {
 	case bootstrap.RestartEtcd:
 		a.restartEtcd()
 	case bootstrap.TakePlan:
-		gone := a.replaced(act.Plan)
+		gone := bootstrap.Replaced(act.Plan, a.b.disk.founding.Chosen, false)
 		a.steps(func() { a.b.disk.Record = a.b.disk.Forgoes(gone) }, func() { a.takePlan(act.Plan) })
 	case bootstrap.Advance:
 		a.steps(func() { a.advance(act) })
@@ -150,7 +150,7 @@ func (a *agent) setAside(act bootstrap.Action) {
 		if act.Remake {
 			next.plan, next.life, next.remake = a.remade, a.remade.Founders[0].Life, true
 		}
-		next.gone = a.replaced(next.plan)
+		next.gone = bootstrap.Replaced(next.plan, d.founding.Chosen, next.remake)
 		d.aside, a.watched = next, next.life
 		a.intend(bootstrap.Intent{Do: bootstrap.IntentSetAside})
 	}, func() {
@@ -180,14 +180,6 @@ func (a *agent) setAside(act bootstrap.Action) {
 		a.makeMachine()
 		a.look()
 	})
-}
-
-// replaced is the cluster whose plan gives way to another one, or "". It is never taken from gossip again.
-func (a *agent) replaced(by *founding.Plan) string {
-	if old := a.b.disk.founding.Chosen; by != nil && old != nil && !old.Equal(*by) {
-		return bootstrap.FormatID(old.ClusterID())
-	}
-	return ""
 }
 
 // takePlan takes a plan for the one that was known here.

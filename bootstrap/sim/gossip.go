@@ -10,14 +10,14 @@ import (
 	"muster/bootstrap/founding"
 )
 
-// view is what a board last heard of another.
-type view struct {
+// heard is what a board last heard of another.
+type heard struct {
 	bootstrap.Peer
 	seq int
 }
 
-func (a *agent) sortedPeers() []*view {
-	return slices.SortedFunc(maps.Values(a.peers), func(x, y *view) int { return cmp.Compare(x.ID, y.ID) })
+func (a *agent) sortedPeers() []*heard {
+	return slices.SortedFunc(maps.Values(a.peers), func(x, y *heard) int { return cmp.Compare(x.ID, y.ID) })
 }
 
 // badge is what this board tells about itself.
@@ -27,7 +27,7 @@ func (a *agent) badge() bootstrap.Peer {
 		log = a.markTold
 	}
 	disk := a.facts
-	disk.Memory = a.state.Disk.Memory
+	disk.Memory, disk.Errors = a.state.Disk.Memory, b.errors
 	return bootstrap.Badge(a.state, bootstrap.Own{
 		Self: bootstrap.Self{ID: a.gossipID(), Life: b.disk.Life, Name: b.name(), Address: b.host,
 			PeerURL: b.peerURL()},
@@ -100,7 +100,7 @@ func (a *agent) hear(c bootstrap.Peer, seq int) {
 	}
 	v := a.peers[c.ID]
 	if v == nil {
-		v = &view{}
+		v = &heard{}
 		a.peers[c.ID] = v
 	}
 	if seq < v.seq {

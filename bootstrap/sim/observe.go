@@ -80,6 +80,7 @@ func (a *agent) observe() bootstrap.Observation {
 			Patience: a.patience},
 		Disk: a.facts, Etcd: a.etcd(), Cluster: a.cluster,
 	}
+	o.Disk.Errors = b.errors
 	if b.bare {
 		o.Want = bootstrap.Want{}
 		if b.spoilt {
@@ -92,11 +93,9 @@ func (a *agent) observe() bootstrap.Observation {
 	if a.unsure = b.unsure; a.unsure {
 		o.Disk.Hardware = bootstrap.MatchUnknown
 	}
-	if r := a.rival; r != nil && o.Cluster.ID == bootstrap.FormatID(r.ClusterID()) {
-		o.Other, o.Cluster = o.Cluster, bootstrap.Cluster{}
-	}
 	o.Disk.Past = d.Past
 	o.Plan, o.Founding = a.plan, a.founding()
+	o.TellApart()
 	for _, v := range a.peers {
 		p := v.Peer
 		p.Doubled = p.Alive && a.doubled(p.ID)

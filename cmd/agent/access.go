@@ -13,9 +13,9 @@ func (a *app) accessVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "access",
 		Short: "Turn etcd's access control on or off, and list who may do what",
-		Long: `Without access control every certificate of the fleet may read and write all keys. With it, etcd takes
-the name in a certificate for a user, who may do what its roles say. The agents are the user root and go
-on repairing the fleet.`,
+		Long: `Without access control every certificate of the fleet may read and write all keys. With it, etcd uses the
+name in a certificate as the user name, and a user may do what its roles say. The agents are the user root
+and go on repairing the fleet.`,
 		GroupID: groupEtcd,
 		Args:    a.knownVerb,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },

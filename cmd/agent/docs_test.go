@@ -132,12 +132,35 @@ func TestOwnersFindEveryWarning(t *testing.T) {
 // TestOwnersFindEveryKey holds docs/status.md to what `agent status -o json` prints.
 func TestOwnersFindEveryKey(t *testing.T) {
 	listed := document(t, "docs/status.md")
-	for _, part := range []any{control.Status{}, control.Board{}, control.Fleet{}, control.Cluster{}} {
-		for i := range reflect.TypeOf(part).NumField() {
-			key, _, _ := strings.Cut(reflect.TypeOf(part).Field(i).Tag.Get("json"), ",")
-			if !strings.Contains(listed, "`"+key+"`") {
-				t.Errorf("docs/status.md does not name the key %s", key)
+	for _, key := range keysOf(reflect.TypeFor[control.Status]()) {
+		if !strings.Contains(listed, "`"+key+"`") {
+			t.Errorf("docs/status.md does not name the key %s", key)
+		}
+	}
+}
+
+// keysOf are the JSON keys of a type, and of all that it holds.
+func keysOf(t reflect.Type) (keys []string) {
+	switch t.Kind() {
+	case reflect.Pointer, reflect.Slice:
+		return keysOf(t.Elem())
+	case reflect.Struct:
+		for i := range t.NumField() {
+			if key, _, _ := strings.Cut(t.Field(i).Tag.Get("json"), ","); key != "" {
+				keys = append(append(keys, key), keysOf(t.Field(i).Type)...)
 			}
+		}
+	}
+	return keys
+}
+
+// TestOwnersFindEveryVerb holds the table of verbs in the README to the command line.
+func TestOwnersFindEveryVerb(t *testing.T) {
+	_, table, _ := strings.Cut(document(t, "README.md"), "| verb | |")
+	table, _, _ = strings.Cut(table, "\n\n")
+	for _, verb := range (&app{}).newRoot().Commands() {
+		if verb.IsAvailableCommand() && !strings.Contains(table, "`"+verb.Name()) {
+			t.Errorf("the README does not name the verb %s", verb.Name())
 		}
 	}
 }

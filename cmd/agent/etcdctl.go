@@ -84,7 +84,7 @@ func usable(access control.Access) error {
 	}
 	f, err := os.Open(access.Key)
 	if errors.Is(err, fs.ErrPermission) {
-		return &failure{code: exitFailed, err: fmt.Errorf("the key of this board is not yours to read: %w", err),
+		return &failure{code: exitFailed, err: fmt.Errorf("you may not read this board's key: %w", err),
 			hint: "run it as root"}
 	}
 	if err == nil {

@@ -18,7 +18,7 @@ func (a *app) explainVerb() *cobra.Command {
 	dump := false
 	cmd := &cobra.Command{
 		Use:     "explain",
-		Short:   "In plain sentences: what is seen, what is waited for, what would help",
+		Short:   "Say in plain sentences what this board sees, what it waits for, and what would help",
 		GroupID: groupBoard,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -10,7 +10,7 @@ func founding() control.Status {
 	return control.Status{
 		Board: control.Board{ID: "8f3a000000000001", Name: "machine-1", Address: new("10.0.0.211"), Life: "1111",
 			Role:  "none",
-			State: "found/waiting", Why: "2 boards here, 3 are needed; is another one on?",
+			State: "found/waiting", Why: "2 boards here, 3 are needed; switch on one more",
 			WaitsFor: []string{"one more board"},
 			Hint:     "switch on another board with this profile", Since: testNow.Add(-12 * time.Second),
 			Version: "dev"},

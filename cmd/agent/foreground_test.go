@@ -43,7 +43,7 @@ func TestJoinForegroundTellsHowItGoes(t *testing.T) {
 	if code := <-done; code != exitDone || a.err.String() != "" {
 		t.Fatalf("exit %d: %s", code, a.err)
 	}
-	want := "   0.0s  2 boards here, 3 are needed; is another one on?\n" +
+	want := "   0.0s  2 boards here, 3 are needed; switch on one more\n" +
 		"   0.0s  this board is a voter of cluster lab (id 4886a0bd2ae03355), 3 voters, 1 standby; quorum held\n"
 	if a.out.String() != want {
 		t.Errorf("got\n%swant\n%s", a.out, want)

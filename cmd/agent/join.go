@@ -278,7 +278,7 @@ func (a *app) awaitPlace(ctx context.Context, timeout time.Duration, id string, 
 		return nil
 	case ctx.Err() != nil:
 		return &failure{code: exitFailed, err: errors.New("interrupted"),
-			hint: `the service goes on; "agent status" shows how it fares`}
+			hint: `the service goes on; "agent status" shows its progress`}
 	default:
 		return stillWaiting(timeout, last)
 	}
@@ -294,7 +294,7 @@ func stillWaiting(timeout time.Duration, last *control.Status) *failure {
 	}
 	hint := last.Board.Hint
 	if hint == "" {
-		hint = `the service goes on; "agent status --watch" shows how it fares`
+		hint = `the service goes on; "agent status --watch" shows its progress`
 	}
 	return &failure{code: exitTimeout, err: fmt.Errorf("after %v: %s", timeout, waitText(*last)), hint: hint}
 }

@@ -30,8 +30,8 @@ func (a *app) joinFromBoot(o joinOptions) error {
 	}
 	b, err := placing.FromBoot(a.global.configDir, a.global.stateDir, o.bootRoot)
 	if e := placing.Renew(a.global.configDir, a.global.stateDir); e != nil {
-		f := &failure{what: "join", err: fmt.Errorf("the profile in place keeps the former secret of its fleet: %w", e),
-			hint: "the agent goes by the present one all the same"}
+		f := &failure{what: "join", err: fmt.Errorf("the profile in place still has the fleet's old secret: %w", e),
+			hint: "the agent uses the present one anyway"}
 		f.print(a.stderr)
 	}
 	var foreign *placing.ForeignFleetError

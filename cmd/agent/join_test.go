@@ -79,7 +79,7 @@ func TestJoinService(t *testing.T) {
 		"place found": {installed: true, status: []control.Status{founding(), healthy()}, code: exitDone,
 			out: "this board is a voter of cluster lab"},
 		"timed out": {installed: true, args: "--timeout 300ms", status: []control.Status{founding()},
-			code: exitTimeout, err: "agent: join: after 300ms: 2 boards here, 3 are needed; is another one on? " +
+			code: exitTimeout, err: "agent: join: after 300ms: 2 boards here, 3 are needed; switch on one more " +
 				"(waits for one more board)\n  hint: switch on another board"},
 		"without a hint": {installed: true, args: "--timeout 300ms", status: []control.Status{late}, code: exitTimeout,
 			err: "  hint: the service goes on"},

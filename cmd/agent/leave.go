@@ -20,8 +20,8 @@ func (a *app) leaveVerb() *cobra.Command {
 		Short: "Take this board out of its cluster cleanly, and keep it out",
 		Long: `Takes this board out of the cluster cleanly: it hands over leadership, removes its member while a
 quorum allows it, moves its data to the archive, and stops and disables the service. A standby takes
-the seat by itself if there is one. Refused (exit code 5) where the cluster would
-lose its quorum, or its only data.
+the seat by itself if there is one. The command refuses (exit code 5) if the cluster would lose its
+quorum, or its only data.
 
 The service is disabled before anything else, so that a power cut in the middle does not bring the
 board back; if the order is refused it is enabled again. Once begun, leaving goes on even if this
@@ -55,7 +55,7 @@ func (a *app) leave(ctx context.Context, o orderOptions) error {
 	before, err := a.client().StatusToOrder(ctx)
 	if errors.Is(err, control.ErrNoAgent) && !errors.Is(err, fs.ErrPermission) {
 		return &failure{code: exitNoAgent, err: err,
-			hint: `only an agent that runs can leave; one that has left is stopped: "systemctl status muster" tells`}
+			hint: `a board that has left has no agent running; otherwise start it: "systemctl start muster"`}
 	}
 	if err != nil {
 		return err
@@ -139,7 +139,7 @@ func (a *app) orderLeave(ctx context.Context, before control.Status, timeout tim
 		"after %v this board has not left yet; the order still applies: %s", timeout, waitText(*last)), hint: again}
 	if !begun {
 		f.err = fmt.Errorf("after %v the order has not been begun: %s", timeout, waitText(*last))
-		f.hint = `an order that cannot be begun lapses; give it again later`
+		f.hint = `the order was not carried out and has ended; give it again later`
 	}
 	if last.Board.Hint != "" {
 		f.hint = last.Board.Hint + "; " + f.hint

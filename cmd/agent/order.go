@@ -57,7 +57,7 @@ func (a *app) confirm(ctx context.Context, yes bool, text string) error {
 		}
 	}
 	return &failure{code: exitFailed, err: errors.New("not confirmed"),
-		hint: "nothing was done; y goes on, anything else does not"}
+		hint: "nothing was changed; only y goes on"}
 }
 
 // ordered is an order to the agent, and how to tell that it was carried out.
@@ -95,7 +95,7 @@ func (a *app) order(ctx context.Context, o orderOptions, before control.Status, 
 	case last == nil:
 		last = &before
 	}
-	hint := cmp.Or(what.late, `an order that cannot be begun lapses; give it again later`)
+	hint := cmp.Or(what.late, `the order was not carried out and has ended; give it again later`)
 	if last.Board.Hint != "" {
 		hint = last.Board.Hint + "; " + hint
 	}

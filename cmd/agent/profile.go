@@ -57,7 +57,7 @@ the fleet: the umask in the examples keeps it to you.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.Cluster, "cluster", "lab", "name of the cluster")
-	f.IntVar(&o.Boards, "boards", 0, "how many boards the fleet may hold at founding (default: voters)")
+	f.IntVar(&o.Boards, "boards", 0, "how many boards you have (default: voters)")
 	f.IntVar(&o.Voters, "voters", 0, "how many of them vote: 1, 3, 5 or 7 (default: 3, or 1 for one or two boards)")
 	f.StringArrayVar(&o.Seeds, "seed", nil, "`HOST` or HOST:PORT where another board may answer; may be given again")
 	return cmd

@@ -68,8 +68,8 @@ func (a *app) runVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run",
 		Short: "The daemon, as the service starts it",
-		Long: "Runs the agent here until a signal ends it. The profile is taken from the config " +
-			"directory;\nwithout one it stays up and waits for it.\n\n" +
+		Long: "Runs the agent here until a signal ends it. It reads the profile from the config " +
+			"directory.\nIf there is none yet, the agent waits for it.\n\n" +
 			"The service takes these flags from /etc/default/muster, as in MUSTER_IDENTITY=attic.",
 		GroupID: groupBoard,
 		Args:    noArgs,

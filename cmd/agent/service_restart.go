@@ -81,7 +81,7 @@ func (a *app) restartInTurn(ctx context.Context, o restartOptions) error {
 		return nil
 	case ctx.Err() != nil:
 		return &failure{code: exitFailed, err: errors.New("interrupted"),
-			hint: `the agent will still restart in its turn; "agent status" tells how it fares`}
+			hint: `the agent will still restart in its turn; "agent status" shows its progress`}
 	case last == nil:
 		last = &before
 	}

@@ -93,7 +93,7 @@ func TestMembersJSON(t *testing.T) {
 func TestExplain(t *testing.T) {
 	for name, e := range map[string]control.Explanation{
 		"waiting": {Board: "machine-1", State: "found/waiting",
-			Why: "2 boards here, 3 are needed; is another one on?", Hint: "switch on another board",
+			Why: "2 boards here, 3 are needed; switch on one more", Hint: "switch on another board",
 			WaitsFor: []string{"one more board"}, Since: testNow.Add(-75 * time.Second),
 			Saw: []string{"the disk is empty", "machine-2 at 10.0.0.212 is alive"}},
 		"settled": {Board: "machine-1", State: "restart", Why: "etcd runs", Since: testNow.Add(time.Hour),

@@ -26,7 +26,8 @@ const (
 // what an idle standby costs. A board of a large fleet should not cost much more than one of a small fleet. All of them
 // share this machine's processors, so the times say more about those than about 50 machines.
 func BenchmarkScale(b *testing.B) {
-	rows := [][]string{{"boards", "founded, s", "mains cut", "10 move", "leader's power", "upgrade of all",
+	rows := [][]string{{"boards", "founded, s", "mains cut", "10 move", "leader off: another leads", "on again",
+		"upgrade of all",
 		"idle standby: % of a core", "MB resident", "KiB/s", "packets/s"}}
 	var idle [][]float64
 	for _, n := range []int{5, 20, min(50, boards.Most())} {
@@ -40,7 +41,7 @@ func BenchmarkScale(b *testing.B) {
 		})
 	}
 	if last := len(idle) - 1; last > 0 {
-		ratios := []string{"last : first", "", "", "", "", ""}
+		ratios := []string{"last : first", "", "", "", "", "", ""}
 		for i, cost := range idle[last] {
 			ratios = append(ratios, fmt.Sprintf("%.2f", cost/idle[0][i]))
 		}
@@ -75,8 +76,17 @@ func scaleRow(b *testing.B, n int) (row []string, idle []float64) {
 		for _, board := range f.Boards()[:min(moving, n)] {
 			board.SetAddress(netip.PrefixFrom(netip.AddrFrom4([4]byte{10, 77, 9, byte(board.Index)}), 16))
 		}
-	}, whole...)
-	c = timed("whole without its leader", func() { c.Leader.PowerCut(); f.Return(c.Leader) }, whole...)
+	}, append(whole, fleet.AtTheirAddresses(f.Boards()))...)
+	gone, cut := c.Leader, time.Now()
+	gone.PowerCut()
+	f.Await("another member leads", c.Followers[:1], func(views []outside.Status) error {
+		if s := views[0]; !s.Quorum() || s.Leader() == "" || s.Leader() == gone.Hostname {
+			return fmt.Errorf("quorum %v, leader %q", s.Quorum(), s.Leader())
+		}
+		return nil
+	})
+	row = append(row, fmt.Sprintf("%.1f", time.Since(cut).Seconds()))
+	c = timed("whole with its former leader", func() { f.Return(gone) }, whole...)
 	since := f.Await("before the upgrade", f.Boards())
 	c = timed("upgraded", func() {
 		for _, board := range f.Boards() {

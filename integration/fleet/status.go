@@ -35,6 +35,18 @@ func Views(ctx context.Context, on []*boards.Board) ([]outside.Status, error) {
 	return atonce.Ask(on, func(b *boards.Board) (outside.Status, error) { return View(ctx, b) })
 }
 
+// AtTheirAddresses wants every board to say the address that it has.
+func AtTheirAddresses(on []*boards.Board) outside.Condition {
+	return func(views []outside.Status) error {
+		for i, s := range views {
+			if got := s.Address(); got != on[i].Address() {
+				return fmt.Errorf("%s says that it is at %q, it is at %s", s.Board.Name, got, on[i].Address())
+			}
+		}
+		return nil
+	}
+}
+
 // Printed is View by the command line.
 func Printed(ctx context.Context, b *boards.Board) (outside.Status, error) {
 	ctx, cancel := context.WithTimeout(ctx, CallLimit)
