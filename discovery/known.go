@@ -44,7 +44,6 @@ type known struct {
 
 	mu      sync.Mutex
 	peers   map[string]netip.AddrPort // by board ID
-	seen    map[string]bool           // board IDs seen since the start
 	written map[string]netip.AddrPort // what the file holds
 }
 
@@ -53,7 +52,7 @@ type known struct {
 func openKnown(path string, write Write, log zerolog.Logger) *known {
 	k := &known{
 		path: path, replace: write, log: log, changed: make(chan struct{}, 1),
-		peers: make(map[string]netip.AddrPort), seen: make(map[string]bool),
+		peers: make(map[string]netip.AddrPort),
 	}
 	if path == "" {
 		return k
@@ -104,24 +103,30 @@ func (k *known) addresses() []netip.AddrPort {
 	return slices.Collect(maps.Values(k.peers))
 }
 
-// update takes in the living boards. Those that are not seen now stay known, until
-// there are too many: then boards not seen since the start go first.
+// update takes in the living boards. Those that are not seen now stay known until a living one needs their room. No
+// living board gives way to another, or a large fleet would write the file at each piece of news.
 func (k *known) update(peers []Peer) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+	absent := maps.Clone(k.peers)
 	for _, p := range peers {
 		if p.Alive {
-			k.peers[p.Board] = netip.AddrPortFrom(p.Address, uint16(p.Port))
-			k.seen[p.Board] = true
+			delete(absent, p.Board)
 		}
 	}
-	for _, seen := range []bool{false, true} {
-		for board := range k.peers {
-			if len(k.peers) > maxKnown && k.seen[board] == seen {
-				delete(k.peers, board)
-				delete(k.seen, board)
-			}
+	spare := slices.Collect(maps.Keys(absent))
+	for _, p := range peers {
+		if !p.Alive {
+			continue
 		}
+		if _, has := k.peers[p.Board]; !has && len(k.peers) >= maxKnown {
+			if len(spare) == 0 {
+				continue
+			}
+			delete(k.peers, spare[0])
+			spare = spare[1:]
+		}
+		k.peers[p.Board] = netip.AddrPortFrom(p.Address, uint16(p.Port))
 	}
 	if !maps.Equal(k.peers, k.written) {
 		poke(k.changed)

@@ -106,7 +106,21 @@ func TestKnownPeersAreBounded(t *testing.T) {
 	for i := range 3 * maxKnown {
 		k.update([]Peer{living(i, "10.0.0.1:7946")})
 	}
-	if len(k.peers) != maxKnown || len(k.seen) > maxKnown {
-		t.Errorf("%d kept, %d seen", len(k.peers), len(k.seen))
+	if len(k.peers) != maxKnown {
+		t.Errorf("%d kept", len(k.peers))
+	}
+}
+
+// TestKnownPeersOfALargeFleetStayTheSame: each other choice among them would be one more write to the card.
+func TestKnownPeersOfALargeFleetStayTheSame(t *testing.T) {
+	k := openKnown("", nil, zerolog.Nop())
+	var all []Peer
+	for i := range 3 * maxKnown {
+		all = append(all, living(i, "10.0.0.1:7946"))
+	}
+	k.update(all)
+	before := maps.Clone(k.peers)
+	if k.update(all); len(before) != maxKnown || !maps.Equal(k.peers, before) {
+		t.Errorf("%d boards were kept, and others after the same news", len(before))
 	}
 }
