@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -120,7 +121,7 @@ func (r *relay) pipe(to, from *net.TCPConn) {
 	for data := (arrival{buffers: r.buffers}); err == nil; {
 		if err = data.await(raw); err == nil {
 			r.heard(from, data.n)
-			_, err = to.Write((*data.buffer)[:data.n])
+			err = send(to, (*data.buffer)[:data.n])
 		}
 		data.release()
 	}
@@ -173,7 +174,7 @@ func (a *arrival) await(raw syscall.RawConn) error {
 // read reports whether the kernel had an answer; if not, it is called again when there is one.
 func (a *arrival) read(fd uintptr) bool {
 	a.buffer = a.buffers.Get().(*[]byte)
-	a.n, a.err = retried(func() (int, error) { return unix.Read(int(fd), *a.buffer) })
+	a.n, a.err = retried(func() (int, error) { return transfer(unix.SYS_READ, fd, *a.buffer) })
 	if errors.Is(a.err, unix.EAGAIN) {
 		a.release()
 		return false
@@ -195,4 +196,36 @@ func retried(call func() (int, error)) (int, error) {
 			return n, err
 		}
 	}
+}
+
+// send writes all of b, which is not empty. Usually the kernel takes it at once.
+func send(to *net.TCPConn, b []byte) error {
+	raw, err := to.SyscallConn()
+	if err != nil {
+		return err
+	}
+	var failed error
+	err = raw.Write(func(fd uintptr) bool {
+		for failed = nil; failed == nil && len(b) > 0; {
+			var n int
+			n, failed = retried(func() (int, error) { return transfer(unix.SYS_WRITE, fd, b) })
+			b = b[n:]
+		}
+		return !errors.Is(failed, unix.EAGAIN)
+	})
+	if err != nil {
+		return err
+	}
+	return os.NewSyscallError("write", failed)
+}
+
+// transfer is read(2) or write(2) on a socket that never blocks. Go's scheduler is not told of it: at each request it
+// would wake its monitor thread, which hands the agent's only processor to another thread (entersyscall and retake in
+// runtime/proc.go).
+func transfer(call, fd uintptr, b []byte) (int, error) {
+	n, _, errno := unix.RawSyscall(call, fd, uintptr(unsafe.Pointer(&b[0])), uintptr(len(b)))
+	if errno != 0 {
+		return 0, errno
+	}
+	return int(n), nil
 }
