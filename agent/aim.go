@@ -34,7 +34,7 @@ func (f *fleet) aim(s *self, r *runner) {
 	members, others := serving(s.state, t.cluster, own)
 	t.endpoints = append(t.endpoints, others...)
 	f.watch.aim(t)
-	f.reach.aim(bootstrap.PortsToTry(s.state), f.certificates.node())
+	f.reach.aim(bootstrap.PortsToTry(s.state), f.certificates.node(), reachAmong(len(s.state.Peers), t.local != ""))
 	f.watch.look(s)
 	f.keeper.aim(duty{place: bootstrap.KeeperPlace(s.state, f.profile.Backup.Keepers), every: f.profile.Backup.Every,
 		boards: f.profile.Backup.Keepers, to: f.profile.Backup.To, name: s.host, target: t,

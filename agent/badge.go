@@ -1,6 +1,8 @@
 package agent
 
 import (
+	"time"
+
 	"muster/bootstrap"
 	"muster/discovery"
 )
@@ -8,7 +10,7 @@ import (
 // badge is what this board tells about itself.
 func (f *fleet) badge(s *self, r *runner) (discovery.Badge, error) {
 	disk, plan := s.disk, ""
-	disk.Memory, disk.Fixed, disk.Errors = s.storage.Memory, s.storage.Fixed, s.storage.Errors()
+	disk.Memory, disk.Fixed, disk.Errors = s.storage.Memory, s.storage.Fixed, s.storage.Errors(time.Now())
 	if p := s.state.Plan; p != nil {
 		plan = p.Digest()
 	}

@@ -36,7 +36,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	o.Disk = a.self.disk
 	o.Disk.Past = a.self.board.Past
 	o.Disk.Memory, o.Disk.Fixed = a.self.storage.Memory, a.self.storage.Fixed
-	o.Disk.Errors = a.self.storage.Errors()
+	o.Disk.Errors = a.self.storage.Errors(now)
 	o.Disk.Watched, o.Recalled = a.self.watched == a.self.board.Life, a.witness.Recalled
 	o.Seat, o.Order, o.Succession = a.operator.seat, a.orders.Present(now), a.orders.Succession
 	o.Restart, o.Turn = a.restart.wish, a.restart.turn

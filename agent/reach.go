@@ -21,19 +21,36 @@ const (
 	reachLimit = 5 * time.Second // for one connection: a busy board takes seconds for a handshake
 )
 
+// reachAmong is the pause between two rounds beside so many other boards, while all ports answer. All standbys try the
+// same few members: the more there are the less often each of them does, so that the members have no more to do.
+func reachAmong(others int, member bool) time.Duration {
+	if member {
+		return reachEvery
+	}
+	return reachEvery * time.Duration(1+others/10)
+}
+
 // reach tries the ports beside the loop.
 type reach struct {
 	mu      sync.Mutex
 	ports   map[bootstrap.Port]string // to be tried, with their URLs
 	files   etcd.TLSFiles
+	every   time.Duration
 	blocked []bootstrap.Port
 }
 
-// aim sets what is tried.
-func (r *reach) aim(ports map[bootstrap.Port]string, files etcd.TLSFiles) {
+// aim sets what is tried, and how often.
+func (r *reach) aim(ports map[bootstrap.Port]string, files etcd.TLSFiles, every time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.ports, r.files = ports, files
+	r.ports, r.files, r.every = ports, files, every
+}
+
+// due reports whether it is time for the next round, so long after one in which all ports answered.
+func (r *reach) due(after time.Duration) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return after >= r.every
 }
 
 // read gives the ports that did not answer when they were last tried.
@@ -47,15 +64,21 @@ func (r *reach) read() []bootstrap.Port {
 func (r *reach) run(ctx context.Context) {
 	timer := time.NewTimer(reachEvery)
 	defer timer.Stop()
+	var answered time.Time // when all ports last did; zero: not in the last round
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-timer.C:
 		}
-		if r.round(ctx) {
+		switch {
+		case !r.due(time.Since(answered)):
+			timer.Reset(reachEvery) // this board may be a member by then
+		case r.round(ctx):
+			answered = time.Now()
 			timer.Reset(reachEvery)
-		} else {
+		default:
+			answered = time.Time{}
 			timer.Reset(reachSoon)
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"net"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -24,12 +26,44 @@ func TestReachTellsWhichPortsAreClosed(t *testing.T) {
 	open, shut := bootstrap.Port{Board: "a", Number: 1}, bootstrap.Port{Board: "b", Number: 2}
 	r := &reach{}
 	r.aim(map[bootstrap.Port]string{open: "http://" + listens.Addr().String(), shut: "http://" +
-		closed.Addr().String()}, etcd.TLSFiles{})
+		closed.Addr().String()}, etcd.TLSFiles{}, reachEvery)
 	if well := r.round(t.Context()); well || !slices.Equal(r.read(), []bootstrap.Port{shut}) {
 		t.Errorf("all well: %v, closed %v", well, r.read())
 	}
-	r.aim(map[bootstrap.Port]string{open: "http://" + listens.Addr().String()}, etcd.TLSFiles{})
+	r.aim(map[bootstrap.Port]string{open: "http://" + listens.Addr().String()}, etcd.TLSFiles{}, reachEvery)
 	if well := r.round(t.Context()); !well || len(r.read()) > 0 {
 		t.Errorf("all well: %v, closed %v", well, r.read())
+	}
+}
+
+// TestStandbysOfALargeFleetTryPortsLessOften: members go on as in a small one, and so does whoever found a port closed.
+func TestStandbysOfALargeFleetTryPortsLessOften(t *testing.T) {
+	for name, c := range map[string]struct {
+		others int
+		member bool
+		want   time.Duration
+	}{
+		"a standby of 5":  {4, false, 20 * time.Second},
+		"a standby of 50": {49, false, 100 * time.Second},
+		"a member of 50":  {49, true, 20 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r, every := &reach{}, reachAmong(c.others, c.member)
+			closedAfter := func(d time.Duration) bool {
+				<-time.After(d)
+				synctest.Wait()
+				return len(r.read()) > 0
+			}
+			r.aim(nil, etcd.TLSFiles{}, every)
+			go r.run(t.Context())
+			closedAfter(reachEvery)
+			r.aim(map[bootstrap.Port]string{{Board: "a"}: "://"}, etcd.TLSFiles{}, every)
+			if closedAfter(c.want-time.Second) || !closedAfter(time.Second) {
+				t.Errorf("%s: the second round did not come after %v", name, c.want)
+			}
+			if r.aim(nil, etcd.TLSFiles{}, every); closedAfter(reachSoon) {
+				t.Errorf("%s: a port that was closed was not tried again after %v", name, reachSoon)
+			}
+		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -25,13 +26,18 @@ func errorsFile(sys, path string) string {
 	return filepath.Join(sys, "fs/ext4", filepath.Base(disk), "errors_count")
 }
 
+// errorsEvery is how often the count is read: to read it at every look took 4 % of an idle agent's time.
+const errorsEvery = 10 * time.Second
+
 // Errors is how many errors the kernel found in the file system of the state directory since it was made or last
 // repaired; 0 also where nobody counts them.
-func (s Storage) Errors() int {
-	text, err := os.ReadFile(s.errorsFile)
-	if err != nil {
-		return 0
+func (s *Storage) Errors(now time.Time) int {
+	if now.Sub(s.counted) < errorsEvery {
+		return s.errors
 	}
-	n, _ := strconv.Atoi(strings.TrimSpace(string(text)))
-	return n
+	s.counted = now
+	if text, err := os.ReadFile(s.errorsFile); err == nil {
+		s.errors, _ = strconv.Atoi(strings.TrimSpace(string(text)))
+	}
+	return s.errors
 }

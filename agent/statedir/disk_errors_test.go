@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -29,7 +30,8 @@ func TestErrorsOfItsOwnDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := Storage{errorsFile: errorsFile(sys, dir)}
-	if got := s.Errors(); got != 0 {
+	now := time.Now()
+	if got := s.Errors(now); got != 0 {
 		t.Errorf("%d errors where nobody counts", got)
 	}
 	for disk, errors := range map[string]string{"mmcblk0p2": "3\n", "sda1": "5\n"} {
@@ -37,7 +39,13 @@ func TestErrorsOfItsOwnDisk(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if got := s.Errors(); got != 3 {
+	if got := s.Errors(now.Add(errorsEvery)); got != 3 {
 		t.Errorf("%d errors, want 3", got)
+	}
+	if err := os.Remove(s.errorsFile); err != nil {
+		t.Fatal(err)
+	}
+	if got := s.Errors(now.Add(2 * errorsEvery)); got != 3 {
+		t.Errorf("%d errors while the count cannot be read, want the last one", got)
 	}
 }

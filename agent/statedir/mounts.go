@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/rs/zerolog"
 )
@@ -20,6 +21,8 @@ type Storage struct {
 	Fixed  string // what keeps data directories from being renamed into the archive
 
 	errorsFile string
+	errors     int
+	counted    time.Time // when errors was read
 }
 
 // Storage looks at the mounts. They are read once in the life of an agent: its lock is in the

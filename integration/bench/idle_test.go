@@ -42,8 +42,12 @@ func BenchmarkIdle(b *testing.B) {
 // idleFleet is a fleet of three that has found its place. Its boards have pages by default, or none with page "off".
 func idleFleet(b *testing.B, page string) *fleet.Fleet {
 	f := fleet.NewAlone(b, 3)
-	f.Join(fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 3, Voters: 3, Page: page,
-		Seeds: []string{f.Board(1).Address()}}.YAML(), f.Boards()...)
+	profile := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 3, Voters: 3, Page: page,
+		Seeds: []string{f.Board(1).Address()}}.YAML()
+	for _, board := range f.Boards() {
+		board.WriteFile("/etc/muster/profile.yaml", profile, 0o600)
+		board.Start("run") // as the unit starts it: "join --foreground" also asks for the status, to print it
+	}
 	f.Await("a fleet of three voters", f.Boards(), outside.Settled(3, 0))
 	return f
 }
