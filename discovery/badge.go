@@ -34,19 +34,20 @@ func ReadBadge(text []byte) (Badge, error) {
 	if len(text) > MaxBadge {
 		return Badge{}, fmt.Errorf("badge takes %d bytes, %d is the limit", len(text), MaxBadge)
 	}
-	// Not into a struct: package encoding/json takes "B" for "b" where only one of them is there.
-	var said map[string]json.RawMessage
+	var said struct {
+		Board  string `json:"b"`
+		Life   string `json:"l"`
+		Name   string `json:"n"`
+		Seq    uint64 `json:"q"`
+		Proves bool   `json:"5"`
+		// Without fields of their own, package encoding/json would take these keys for the ones above.
+		B, L, N, Q json.RawMessage
+	}
 	if err := json.Unmarshal(text, &said); err != nil {
 		return Badge{}, fmt.Errorf("read badge: %w", err)
 	}
-	b := Badge{text: string(text)}
-	for key, to := range map[string]any{"b": &b.Board, "l": &b.Life, "n": &b.Name, "q": &b.Seq, "5": &b.proves} {
-		if one, ok := said[key]; ok {
-			if err := json.Unmarshal(one, to); err != nil {
-				return Badge{}, fmt.Errorf("read badge: key %q: %w", key, err)
-			}
-		}
-	}
+	b := Badge{Board: said.Board, Life: said.Life, Name: said.Name, Seq: said.Seq, text: string(text),
+		proves: said.Proves}
 	if !isBoardID(b.Board) {
 		return Badge{}, fmt.Errorf("read badge: board ID %q is not 16 hex digits", b.Board)
 	}

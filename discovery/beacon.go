@@ -23,6 +23,7 @@ const (
 	queryFailed    = 5 * time.Second
 	fastQueries    = 400 // about a quarter of an hour
 	querySlow      = 60 * time.Second
+	querySlowest   = 5 * time.Minute
 	sightingTime   = 2 * time.Minute
 	maxSightings   = 256
 	maxBeaconField = 63 // of a name
@@ -41,12 +42,13 @@ type beacons struct {
 	bridge  *logBridge
 	found   func(netip.AddrPort) // a board with our cluster name and fingerprint
 	changed func()
-	enough  func() bool // as many boards as expected are seen
+	living  func() int // how many boards gossip shows, this one included
 	now     func() time.Time
 	again   chan struct{} // ask at once: the boards of another secret are of this fleet now
 
 	mu      sync.Mutex
-	asks    time.Time // when the first question went out; zero: none has
+	asks    time.Time     // when the first question went out; zero: none has
+	pause   time.Duration // between two questions, once the fleet has settled
 	secrets Secrets
 	answers *responder // of questions by multicast; nil while it does not answer
 	direct  *responder // of questions to the gossip port
@@ -66,6 +68,7 @@ func (b *beacons) asking() {
 	defer b.mu.Unlock()
 	if b.asks.IsZero() {
 		b.asks = b.now()
+		time.AfterFunc(answersWithin, b.changed) // a founding waits for this moment
 	}
 }
 
@@ -74,7 +77,7 @@ func (b *beacons) list() []Sighting {
 	defer b.mu.Unlock()
 	out := make([]Sighting, 0, len(b.seen))
 	for key, s := range b.seen {
-		if b.now().Sub(s.Seen) > sightingTime {
+		if b.now().Sub(s.Seen) > max(sightingTime, 2*b.pause) {
 			delete(b.seen, key)
 			continue
 		}
@@ -140,11 +143,11 @@ func (b *beacons) run(ctx context.Context) {
 			told = true
 			b.config.Log.Info().Err(err).Str("interface", ifi.Name).Msg("beacons cannot be looked for, trying again")
 		}
-		settled = settled || b.enough() || round >= fastQueries
+		settled = settled || b.living() >= b.config.Expected || round >= fastQueries
 		wait := jitter(queryFast)
 		switch {
 		case settled:
-			wait = querySlow
+			wait = b.slowDown()
 		case err != nil:
 			wait = queryFailed
 		}
@@ -155,6 +158,18 @@ func (b *beacons) run(ctx context.Context) {
 		case <-b.again:
 		}
 	}
+}
+
+// slowDown returns how long a board of a settled fleet waits until it asks again. Every board answers every question,
+// so in a large fleet each one asks less often, and keeps the answers for longer.
+func (b *beacons) slowDown() time.Duration {
+	pause := min(querySlow*time.Duration(1+b.living()/10), querySlowest)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.pause = pause; pause == querySlow {
+		return pause
+	}
+	return jitter(pause) // so that some board still asks about once a minute
 }
 
 // respond answers questions on an interface until the responder is closed.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/miekg/dns"
@@ -193,6 +194,20 @@ func TestSightings(t *testing.T) {
 	if n := len(b.list()); n != maxSightings {
 		t.Errorf("%d sightings kept", n)
 	}
+}
+
+// TestEndOfTheFirstQuestionIsNews: a board that may found a cluster then does not wait for its next look.
+func TestEndOfTheFirstQuestionIsNews(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := &Gossip{changed: make(chan struct{}, 1)}
+		g.beacons = &beacons{now: time.Now, changed: g.signal}
+		if g.beacons.asking(); !g.Looks() {
+			t.Error("no time is left for answers")
+		}
+		if <-g.changed; g.Looks() {
+			t.Error("the news came before the time was over")
+		}
+	})
 }
 
 // cabled is one of two boards on one cable.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+	"time"
 
 	"github.com/hashicorp/memberlist"
 	"github.com/rs/zerolog"
@@ -59,6 +60,13 @@ func validate(c Config) error {
 	return nil
 }
 
+// gossipCrowd is the largest fleet that gossips at memberlist's pace. With much news it sends 2 MB a second in all.
+// Larger ones gossip less often, so that they send no more.
+const gossipCrowd = 100
+
+// slower is the factor on the periods of gossip: 1 up to gossipCrowd boards, 2 up to twice as many, and so on.
+func (c Config) slower() time.Duration { return time.Duration(1 + (c.Expected-1)/gossipCrowd) }
+
 func (g *Gossip) memberlistConfig(self netip.AddrPort, t *transport) *memberlist.Config {
 	m := memberlist.DefaultLANConfig()
 	m.Name = g.view.name
@@ -72,6 +80,11 @@ func (g *Gossip) memberlistConfig(self netip.AddrPort, t *transport) *memberlist
 	m.EnableCompression = false
 	// With memberlist's default of 4, one board in 250 missed an objection when a third of all datagrams was lost.
 	m.RetransmitMult = 8
+	m.GossipInterval *= g.config.slower()
+	// Probes keep their pace up to 200 boards, the most that a profile allows: the decision counts on how soon a dead
+	// board is noticed (lent in bootstrap/periods.go).
+	probes := max(1, g.config.slower()-1)
+	m.ProbeInterval, m.ProbeTimeout = probes*m.ProbeInterval, probes*m.ProbeTimeout
 	m.Transport = t
 	m.Logger = g.bridge.logger()
 	m.Delegate, m.Events, m.Conflict = delegate{g}, delegate{g}, delegate{g}
@@ -84,6 +97,7 @@ func (g *Gossip) joinerConfig(self netip.AddrPort) joinerConfig {
 	return joinerConfig{
 		self: self, seeds: g.config.Seeds, expected: g.config.Expected, log: g.config.Log,
 		known: g.known.addresses, census: g.view.census,
+		unasked: func() []netip.AddrPort { return g.liveness.unasked() },
 		lookup: func(ctx context.Context, host string) ([]netip.Addr, error) {
 			return lookupHost(ctx, self.Addr(), host)
 		},

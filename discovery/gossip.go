@@ -82,9 +82,9 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 	g.joiner = newJoiner(g.joinerConfig(self))
 	g.beacons.found = func(at netip.AddrPort) { g.joiner.offer(at) }
 	g.beacons.changed = g.signal
-	g.beacons.enough = func() bool {
+	g.beacons.living = func() int {
 		boards, _, _ := g.view.census()
-		return boards >= c.Expected
+		return boards
 	}
 
 	t, err := newTransport(self, c.Cluster, g.rejections.add, g.beacons.direct.answer)
@@ -99,6 +99,7 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 		return nil, errors.Join(fmt.Errorf("gossip on address %s port %d: %w", c.Address, c.Port, err), t.Shutdown())
 	}
 	g.liveness.begins(g.list)
+	g.work.start(g.liveness.askQueued)
 	g.work.start(g.joiner.run)
 	g.work.start(g.known.run)
 	g.work.start(g.watchView)
@@ -181,7 +182,7 @@ func (g *Gossip) Looks() bool {
 	return !g.beacons.asks.IsZero() && time.Since(g.beacons.asks) < answersWithin
 }
 
-// Sightings gives the beacons of the last two minutes, of other fleets as well.
+// Sightings gives the beacons of the last two minutes, or of up to ten in a large fleet; those of other fleets as well.
 func (g *Gossip) Sightings() []Sighting { return g.beacons.list() }
 
 // Rejected gives the senders that were refused since the start, the latest 64.
@@ -235,8 +236,8 @@ func (g *Gossip) seen(n *memberlist.Node) {
 	switch {
 	case errors.Is(err, errUnproven):
 		at, _ := netip.AddrFromSlice(n.Addr)
-		name, where := n.Name, netip.AddrPortFrom(at.Unmap(), n.Port)
-		g.work.start(func(ctx context.Context) { g.liveness.prove(ctx, name, where) })
+		g.liveness.prove(unproven{name: n.Name, at: netip.AddrPortFrom(at.Unmap(), n.Port),
+			settled: g.view.settled(n.Name)})
 	case err != nil:
 		g.bridge.line(zerolog.WarnLevel, "badge not understood: "+err.Error())
 	case news:
@@ -245,6 +246,9 @@ func (g *Gossip) seen(n *memberlist.Node) {
 }
 
 func (g *Gossip) viewChanged() { poke(g.viewed) }
+
+// viewRest is how long changes of the view are gathered, for each ten boards: a larger view costs more to read.
+const viewRest = 10 * time.Millisecond
 
 // watchView does what follows from a changed view. A large fleet that is switched on changes it a thousand times a
 // second, and once is enough for many changes.
@@ -263,6 +267,10 @@ func (g *Gossip) watchView(ctx context.Context) {
 			poke(g.beacons.again)
 		}
 		g.signal()
+		select {
+		case <-ctx.Done():
+		case <-time.After(viewRest * g.config.slower() * time.Duration(len(peers)/10)):
+		}
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"net/netip"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/memberlist"
 	"github.com/rs/zerolog"
@@ -14,6 +16,7 @@ import (
 type liveness struct {
 	board  string // this one
 	self   netip.AddrPort
+	slower time.Duration // see Config.slower
 	view   *view
 	bridge *logBridge
 	work   *work
@@ -26,14 +29,17 @@ type liveness struct {
 	mu        sync.Mutex
 	questions map[nonce]string // by what was asked: the node that is to answer
 	telling   map[string]bool  // the nodes that are being told that they are suspected
-	asking    chan struct{}    // holds one for each first question that waits for its answer
-	answering chan struct{}    // holds one for each answer on its way
+	queue     []unproven
+	queued    chan struct{} // wakes askQueued
+	asking    chan struct{} // holds one for each first question that waits for its answer
+	vouching  atomic.Bool   // a board is being asked for whom it vouches
+	answering chan struct{} // holds one for each answer on its way
 }
 
 func (g *Gossip) newLiveness() *liveness {
 	return &liveness{
 		board: g.config.Badge.Board, self: g.config.self(), view: g.view, bridge: g.bridge, work: g.work,
-		news: g.viewChanged,
+		news: g.viewChanged, slower: g.config.slower(),
 		badge: func() []byte {
 			if g.work.running.Err() != nil {
 				return nil
@@ -45,6 +51,7 @@ func (g *Gossip) newLiveness() *liveness {
 		ready:     make(chan struct{}),
 		questions: map[nonce]string{},
 		telling:   map[string]bool{},
+		queued:    make(chan struct{}, 1),
 		asking:    make(chan struct{}, maxAsking),
 		answering: make(chan struct{}, maxAnswering),
 	}

@@ -23,13 +23,8 @@ func BenchmarkManyBoards(b *testing.B) {
 		counts = []int{one}
 	}
 	for _, n := range counts {
-		b.Run(fmt.Sprint(n), func(b *testing.B) {
-			for b.Loop() {
-				ours, alone := startOurs(b, n), startAlone(b, n)
-				b.ReportMetric(ours.Seconds(), "s")
-				b.ReportMetric(alone.Seconds(), "s-memberlist")
-			}
-		})
+		b.Run(fmt.Sprint(n, "/ours"), func(b *testing.B) { b.ReportMetric(startOurs(b, n).Seconds(), "s") })
+		b.Run(fmt.Sprint(n, "/memberlist"), func(b *testing.B) { b.ReportMetric(startAlone(b, n).Seconds(), "s") })
 	}
 }
 
@@ -87,7 +82,7 @@ func untilNone(b *testing.B, begun time.Time, missing func() int) time.Duration 
 			b.Logf("after %v boards are not seen %d times", wholeWithin, missing())
 			return wholeWithin
 		}
-		time.Sleep(50 * time.Millisecond) // to look more often would cost more than the gossip
+		time.Sleep(max(50*time.Millisecond, time.Since(begun)/20)) // to look more often would cost more than the gossip
 	}
 	return time.Since(begun)
 }

@@ -31,7 +31,7 @@ func setting(t *testing.T, variable string, otherwise int) int {
 
 // TestManyBoards starts the gossip of many boards at once, in one process: real memberlist, three seeds. Then a third
 // of all datagrams is lost, and each second another board hears and says nothing for two seconds. Nobody is taken for
-// dead, not even for a moment. `make scale` has ten minutes of that.
+// dead, not even for a moment. `make scale` has ten minutes of that, with 500 boards.
 func TestManyBoards(t *testing.T) {
 	count, span := setting(t, "MUSTER_BOARDS", 40), time.Duration(setting(t, "MUSTER_SECONDS", 20))*time.Second
 	inNamespaces(t, 1, func(t *testing.T, _ int) {
@@ -50,7 +50,7 @@ func TestManyBoards(t *testing.T) {
 			if time.Since(begun) > 2*time.Minute {
 				t.Fatalf("after %v boards are not seen %d times", time.Since(begun), missing(all))
 			}
-			time.Sleep(100 * time.Millisecond) // to look more often would cost more than the gossip
+			time.Sleep(time.Duration(count) * time.Millisecond) // to look more often would cost more than the gossip
 		}
 		t.Logf("they all see each other after %v", time.Since(begun))
 		whole := time.Now()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	mathrand "math/rand/v2"
 	"net/netip"
 	"time"
 )
@@ -25,42 +26,102 @@ const (
 // nonce is a question, and what the answer must repeat.
 type nonce [nonceSize]byte
 
-// prove asks a board that is shown until it answers, others vouch for it, or it is not shown any more.
-func (l *liveness) prove(ctx context.Context, name string, at netip.AddrPort) {
-	if !l.started(ctx) {
-		return
-	}
-	for tries := 0; l.view.waits(name); tries++ {
-		select {
-		case <-ctx.Done():
-			return
-		case <-l.view.settled(name):
-			return
-		case l.asking <- struct{}{}:
-		}
-		crowded := len(l.asking) == maxAsking
-		way, wait := byStream, proofAgain
-		switch {
-		case crowded && tries < 3:
-			way, wait = byDatagramAndOthers, proofFirst<<tries
-		case tries == 0:
-			way, wait = byDatagram, proofFirst
-		}
-		l.ask(ctx, name, at, way, wait)
+// unproven is a node that waits for its question.
+type unproven struct {
+	name    string
+	at      netip.AddrPort
+	tries   int
+	settled <-chan struct{} // closed when it needs none any more
+}
+
+func (n unproven) waits() bool {
+	select {
+	case <-n.settled:
+		return false
+	default:
+		return true
 	}
 }
 
-// ask asks once, and waits for the answer. It frees its place among those that ask after proofFirst: most that do not
-// answer by then are gone.
-func (l *liveness) ask(ctx context.Context, name string, at netip.AddrPort, way byte, wait time.Duration) {
-	forget, err := l.pose(name, at, way)
+// unasked gives the addresses of the nodes that wait for their first question.
+func (l *liveness) unasked() (all []netip.AddrPort) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, n := range l.queue {
+		if n.tries == 0 && n.waits() {
+			all = append(all, n.at)
+		}
+	}
+	return all
+}
+
+// prove has a board that is shown asked until it answers, others vouch for it, or it is not shown any more.
+func (l *liveness) prove(n unproven) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.queue = append(l.queue, n)
+	poke(l.queued)
+}
+
+// next takes a node from the queue. Any one: boards that all ask in the same order have the same ones to vouch for.
+func (l *liveness) next() (n unproven, ok bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for len(l.queue) > 0 {
+		i, last := mathrand.IntN(len(l.queue)), len(l.queue)-1
+		n, l.queue[i] = l.queue[i], l.queue[last]
+		l.queue = l.queue[:last]
+		if n.waits() {
+			return n, true
+		}
+	}
+	return n, false
+}
+
+// askQueued asks maxAsking nodes at a time. Others vouch for most nodes of a large fleet before it is their turn.
+func (l *liveness) askQueued(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case l.asking <- struct{}{}:
+		}
+		n, ok := l.next()
+		for ; !ok; n, ok = l.next() {
+			select {
+			case <-ctx.Done():
+				return
+			case <-l.queued:
+			}
+		}
+		crowded := len(l.asking) == maxAsking
+		l.work.start(func(ctx context.Context) { l.ask(ctx, n, crowded) })
+	}
+}
+
+// ask asks once, waits for the answer, and queues the node again if none came. It frees its place among those that ask
+// after proofFirst: most that do not answer by then are gone.
+func (l *liveness) ask(ctx context.Context, n unproven, crowded bool) {
+	way, wait := byStream, proofAgain
+	if n.tries == 0 || crowded && n.tries < 3 {
+		way, wait = byDatagram, proofFirst<<n.tries
+	}
+	// One at a time: the answers are long, and name mostly the same boards.
+	if way == byDatagram && crowded && l.vouching.CompareAndSwap(false, true) {
+		way = byDatagramAndOthers
+		defer l.vouching.Store(false)
+	}
+	forget, err := l.pose(n.name, n.at, way)
 	defer forget()
 	if err != nil {
-		l.bridge.log.Trace().Err(err).Str("node", name).Msg("a board that is shown was not asked")
+		l.bridge.log.Trace().Err(err).Str("node", n.name).Msg("a board that is shown was not asked")
 	}
-	l.await(ctx, name, proofFirst)
+	l.await(ctx, n.name, l.slower*proofFirst)
 	<-l.asking
-	l.await(ctx, name, wait-proofFirst)
+	l.await(ctx, n.name, l.slower*(wait-proofFirst))
+	if n.tries++; n.waits() {
+		l.prove(n)
+	}
 }
 
 // pose sends a fresh question to a node. Its answer counts until forget is called.

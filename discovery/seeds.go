@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -47,6 +48,7 @@ type joinerConfig struct {
 	log      zerolog.Logger
 	known    func() []netip.AddrPort
 	census   func() (boards int, alive, absent []netip.AddrPort)
+	unasked  func() []netip.AddrPort // boards that gossip shows, and that have not been asked yet whether they live
 	lookup   func(ctx context.Context, host string) ([]netip.Addr, error)
 	join     func(netip.AddrPort) error
 }
@@ -57,6 +59,7 @@ type joiner struct {
 	changed chan struct{} // the view changed: judge again
 	fresh   chan struct{} // a new candidate: go at once
 	tasks   sync.WaitGroup
+	first   atomic.Pointer[netip.AddrPort] // where the first join worked
 
 	mu       sync.Mutex
 	offers   []netip.AddrPort
@@ -148,13 +151,15 @@ func jitter(d time.Duration) time.Duration {
 // It waits for none, so that a dead one delays nobody.
 func (j *joiner) round(ctx context.Context, attempt int) {
 	_, alive, absent := j.census()
+	unasked := j.unasked()
+	met := slices.Concat(alive, unasked)
 	for _, s := range j.seeds {
 		port := uint16(s.Port)
 		if port == 0 {
 			port = j.self.Port()
 		}
 		if a, err := netip.ParseAddr(s.Host); err == nil {
-			j.try(ctx, netip.AddrPortFrom(a.Unmap(), port), alive)
+			j.try(ctx, netip.AddrPortFrom(a.Unmap(), port), met)
 			continue
 		}
 		j.start("host "+s.Host, func() { j.lookupAndTry(ctx, s.Host, port) })
@@ -165,12 +170,21 @@ func (j *joiner) round(ctx context.Context, attempt int) {
 	// Beacons are anybody's word: known boards come first, and no order of offers can be counted on to hide one.
 	rand.Shuffle(len(offers), func(a, b int) { offers[a], offers[b] = offers[b], offers[a] })
 	for _, at := range slices.Concat(j.known(), absent, offers) {
-		j.try(ctx, at, alive)
+		j.try(ctx, at, met)
 	}
-	if attempt >= resyncAfter && len(alive) > 0 {
-		at := alive[rand.IntN(len(alive))]
-		j.start(at.String(), func() { _ = j.join(at) })
+	if attempt >= resyncAfter && len(alive) > 0 && len(unasked) == 0 {
+		j.resync(alive, attempt)
 	}
+}
+
+// resync compares notes with one living board. Every other time it is the one that this board joined first, usually a
+// seed: the others have joined there too, so it knows them all.
+func (j *joiner) resync(alive []netip.AddrPort, attempt int) {
+	at := alive[rand.IntN(len(alive))]
+	if first := j.first.Load(); attempt%2 == 0 && first != nil && slices.Contains(alive, *first) {
+		at = *first
+	}
+	j.start("resync", func() { _ = j.join(at) })
 }
 
 func (j *joiner) try(ctx context.Context, at netip.AddrPort, alive []netip.AddrPort) {
@@ -183,7 +197,9 @@ func (j *joiner) try(ctx context.Context, at netip.AddrPort, alive []netip.AddrP
 			// missing" is answered by the view, not by a line per attempt.
 			j.log.Trace().Err(err).Stringer("address", at).Msg("join failed")
 			j.withdraw(at)
+			return
 		}
+		j.first.CompareAndSwap(nil, &at)
 	})
 }
 

@@ -15,20 +15,27 @@ import (
 
 // joinWorld stands in for the network under a joiner.
 type joinWorld struct {
-	mu     sync.Mutex
-	up     []netip.AddrPort // who answers
-	alive  []netip.AddrPort
-	absent []netip.AddrPort
-	tried  map[netip.AddrPort][]time.Duration // when, since the start
-	names  map[string][]netip.Addr
-	hang   netip.AddrPort // takes 3 s to fail
-	begun  time.Time
+	mu      sync.Mutex
+	up      []netip.AddrPort // who answers
+	alive   []netip.AddrPort
+	unasked []netip.AddrPort
+	absent  []netip.AddrPort
+	tried   map[netip.AddrPort][]time.Duration // when, since the start
+	names   map[string][]netip.Addr
+	hang    netip.AddrPort // takes 3 s to fail
+	begun   time.Time
 }
 
 func (w *joinWorld) census() (int, []netip.AddrPort, []netip.AddrPort) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return 1 + len(w.alive), slices.Clone(w.alive), slices.Clone(w.absent)
+}
+
+func (w *joinWorld) waiting() []netip.AddrPort {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Clone(w.unasked)
 }
 
 func (w *joinWorld) join(at netip.AddrPort) error {
@@ -73,7 +80,7 @@ func inWorld(t *testing.T, expected int, seeds []Seed, w *joinWorld, body func(j
 		w.tried, w.begun = make(map[netip.AddrPort][]time.Duration), time.Now()
 		j := newJoiner(joinerConfig{
 			self: at("10.0.0.1:7946"), seeds: seeds, expected: expected, log: zerolog.Nop(),
-			known: func() []netip.AddrPort { return nil }, census: w.census, lookup: w.lookup,
+			known: func() []netip.AddrPort { return nil }, census: w.census, unasked: w.waiting, lookup: w.lookup,
 			join: func(a netip.AddrPort) error { err := w.join(a); return err },
 		})
 		ctx, cancel := context.WithCancel(t.Context())
@@ -228,4 +235,39 @@ func TestPause(t *testing.T) {
 			t.Fatalf("jitter gives %v", d)
 		}
 	}
+}
+
+// TestJoinerWaitsForBoardsThatAreAboutToBeAsked: each join carries the badges of the whole fleet, both ways.
+func TestJoinerWaitsForBoardsThatAreAboutToBeAsked(t *testing.T) {
+	seed, other := at("10.0.0.2:7946"), at("10.0.0.3:7946")
+	w := &joinWorld{alive: []netip.AddrPort{other}, unasked: []netip.AddrPort{seed}}
+	inWorld(t, 3, []Seed{{"10.0.0.2", 7946}}, w, func(*joiner) {
+		time.Sleep(time.Minute)
+		if n := len(w.attempts(seed)) + len(w.attempts(other)); n > 0 {
+			t.Errorf("%d joins while a question was due", n)
+		}
+		w.mu.Lock()
+		w.unasked = nil
+		w.mu.Unlock()
+		time.Sleep(10 * time.Second)
+		if len(w.attempts(seed)) == 0 || len(w.attempts(other)) == 0 {
+			t.Error("the seed did not answer its question, and joining did not go on")
+		}
+	})
+}
+
+func TestJoinerComparesNotesWithItsSeedAndWithOthers(t *testing.T) {
+	seed := at("10.0.0.2:7946")
+	w := &joinWorld{up: []netip.AddrPort{seed}}
+	for i := range 100 {
+		w.alive = append(w.alive, netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 1, 0, byte(i)}), 7946))
+	}
+	inWorld(t, 200, []Seed{{"10.0.0.2", 7946}}, w, func(*joiner) {
+		time.Sleep(5 * time.Minute) // some 60 rounds
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if len(w.tried[seed]) < 20 || len(w.tried) < 10 {
+			t.Errorf("%d times with the seed, and with %d boards in all", len(w.tried[seed]), len(w.tried))
+		}
+	})
 }

@@ -1,0 +1,46 @@
+package discovery
+
+import (
+	"net/netip"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+)
+
+// TestLargeFleetsGossipLessOften: every fleet that a profile allows still probes once a second.
+func TestLargeFleetsGossipLessOften(t *testing.T) {
+	for boards, want := range map[int]struct{ gossip, probe time.Duration }{
+		0:   {200 * time.Millisecond, time.Second},
+		100: {200 * time.Millisecond, time.Second},
+		101: {400 * time.Millisecond, time.Second},
+		200: {400 * time.Millisecond, time.Second},
+		500: {time.Second, 4 * time.Second},
+	} {
+		g := &Gossip{config: Config{Expected: boards}, view: &view{}, bridge: newLogBridge(zerolog.Nop(), nil)}
+		m := g.memberlistConfig(netip.AddrPort{}, nil)
+		if m.GossipInterval != want.gossip || m.ProbeInterval != want.probe {
+			t.Errorf("%d boards gossip every %v, and probe every %v", boards, m.GossipInterval, m.ProbeInterval)
+		}
+	}
+}
+
+// TestSightingsLastUntilTheNextQuestion: a warning of a stranger would come and go otherwise.
+func TestSightingsLastUntilTheNextQuestion(t *testing.T) {
+	for boards, about := range map[int]time.Duration{1: time.Minute, 9: time.Minute, 20: 3 * time.Minute,
+		200: 5 * time.Minute} {
+		now := time.Now()
+		b := &beacons{living: func() int { return boards }, now: func() time.Time { return now },
+			seen: map[sightingKey]Sighting{{}: {Seen: now}}}
+		pause := b.slowDown()
+		if pause < about*3/4 || pause > about*5/4 {
+			t.Errorf("one of %d boards asks again after %v, want about %v", boards, pause, about)
+		}
+		if now = now.Add(pause + queryTime); len(b.list()) != 1 {
+			t.Errorf("one of %d boards forgets an answer before the next one comes", boards)
+		}
+		if now = now.Add(2 * about); len(b.list()) != 0 {
+			t.Errorf("one of %d boards keeps an answer for too long", boards)
+		}
+	}
+}
