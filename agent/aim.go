@@ -53,6 +53,9 @@ func serving(s bootstrap.State, cluster, own string) (m endpoint.Members, others
 	if bootstrap.Healthy(s) || s.Etcd.ShutOut {
 		m.Own = host(own)
 	}
+	if m.Own != "" && s.Row == bootstrap.Leave {
+		m.Own, m.Leaving = "", []string{m.Own}
+	}
 	for _, p := range s.Peers {
 		if !p.Alive || !p.Healthy && !p.ShutOut || p.ClientURL == "" || p.Cluster == "" || p.Cluster != cluster {
 			continue
@@ -67,7 +70,7 @@ func serving(s bootstrap.State, cluster, own string) (m endpoint.Members, others
 	return m, others
 }
 
-// host is host:port of a client URL, "" if it is none.
+// host is host:port of a client URL, "" if the URL is not valid.
 func host(clientURL string) string {
 	u, err := url.Parse(clientURL)
 	if err != nil || strings.TrimSpace(u.Host) == "" {

@@ -37,3 +37,17 @@ func TestClientsGoWhereTheyAreServed(t *testing.T) {
 		}
 	}
 }
+
+func TestClientsOfABoardThatLeavesMoveToo(t *testing.T) {
+	const own = "10.0.0.1:2379"
+	for row, want := range map[bootstrap.Row]endpoint.Members{
+		bootstrap.Restart: {Own: own},
+		bootstrap.Leave:   {Leaving: []string{own}},
+	} {
+		s := bootstrap.State{Row: row}
+		s.Etcd.ShutOut = true // the shortest way to a member that serves
+		if got, _ := serving(s, "lab", "https://"+own); !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: %+v, want %+v", row, got, want)
+		}
+	}
+}

@@ -133,8 +133,13 @@ func lifeRows() []row {
 			Wait, "under an earlier life"},
 		{"leave", voter, func(s *State) { s.Order = OrderLeave }, Pledge, "asked to leave"},
 		{"leave hands over leadership", leaving, nil, Transfer, "leadership goes to b"},
-		{"leave removes its member", leaving, func(s *State) { s.Etcd.Leader = false }, Remove,
-			"its member is removed"},
+		{"leave tells the others first", leaving, func(s *State) { s.Etcd.Leader = false }, Wait, "its clients change"},
+		{"leave lets its clients move", leaving, func(s *State) {
+			s.Etcd.Leader, s.Row, s.Since = false, Leave, s.Now.Add(-telling+1)
+		}, Wait, "its clients change"},
+		{"leave removes its member", leaving, func(s *State) {
+			s.Etcd.Leader, s.Row, s.Since = false, Leave, s.Now.Add(-telling)
+		}, Remove, "its member is removed"},
 		{"removed ends etcd to leave", leaving, func(s *State) { s.Cluster = list("b", "c") }, Stop, "does not list"},
 		{"leave sets its data aside", leaving, func(s *State) { s.Cluster, s.Etcd.Proc = list("b", "c"), ProcStopped },
 			SetAside, "has left"},

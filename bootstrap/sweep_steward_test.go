@@ -175,6 +175,8 @@ func leavings() Sweep {
 			func(s *State) { s.Etcd.Ended = s.Now }),
 		vary(same, func(s *State) { s.Self.PeerURL = "" }),
 		orders("", OrderLeave, OrderYield),
+		varyWhere(func(s State) bool { return s.Etcd.Proc == ProcRunning }, same,
+			func(s *State) { s.Row, s.Since = Leave, s.Now.Add(-telling) }),
 	}
 	each := func(f func(State)) {
 		for _, fates := range fatesOf(3) {

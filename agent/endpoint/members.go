@@ -25,7 +25,7 @@ const (
 type Members struct {
 	Own     string   // this board's; "" if it has none that is well
 	Others  []string // on other boards
-	Leaving []string // on other boards, and about to end: they count where there are no others
+	Leaving []string // about to end: they count where there are no others
 }
 
 // Aim sets the members to which new connections go. This board's own gets the clients of the others too, once it has
