@@ -93,12 +93,29 @@ func (s State) watchSuited(prev State) State {
 	}
 	m, _, byWord := outdone(s)
 	switch {
-	case m == nil || !votes || s.Cluster.voters() < fewest:
+	case !votes || s.Cluster.voters() < fewest:
 		s.Outdone = Outdone{}
+	case m == nil:
+		if !s.outdoneAsLastSeen() {
+			s.Outdone = Outdone{}
+		}
 	case s.Outdone.Member != m.ID || s.Outdone.ByWord != byWord:
 		s.Outdone = Outdone{m.ID, byWord, s.Now}
 	}
 	return s
+}
+
+// outdoneAsLastSeen reports whether the disks may still speak against the same voter, though its board or the better
+// one is off just now. A voter with a failing card may well reboot every day.
+func (s State) outdoneAsLastSeen() bool {
+	if s.Outdone.ByWord || !s.Cluster.lists(s.Outdone.Member) {
+		return false
+	}
+	voter, seen := boardOfVoter(s, s.Outdone.Member)
+	return !seen || slices.ContainsFunc(s.Peers, func(p Peer) bool {
+		byWord, ok := outdoes(s, p, voter)
+		return ok && !byWord && p.Member == ""
+	})
 }
 
 // outdoneLong reports whether a voter has been outdone for so long that its seat moves.

@@ -152,6 +152,30 @@ func TestLateListDoesNotRestartTheWait(t *testing.T) {
 	}
 }
 
+// TestRebootDoesNotRestartTheDay: a voter with a failing card may well reboot every day.
+func TestRebootDoesNotRestartTheDay(t *testing.T) {
+	for name, c := range map[string]struct {
+		change edit
+		counts bool
+	}{
+		"nothing changes":         {func(*State) {}, true},
+		"the voter is off":        {func(s *State) { s.peer("b").Alive = false }, true},
+		"the standby is off":      {func(s *State) { s.peer("d").Alive = false }, true},
+		"the disk was repaired":   {func(s *State) { s.peer("b").Failing = false }, false},
+		"the standby's fails too": {func(s *State) { s.peer("d").Failing = true }, false},
+		"the voter was removed":   {func(s *State) { s.peer("b").Alive, s.Cluster = false, list("a", "c") }, false},
+	} {
+		s := voter()
+		profiled(3)(&s)
+		s.peer("b").Failing, s.peer("d").Measures.Sync = true, 5
+		s.Outdone = Outdone{memberID("b"), false, s.Now.Add(-time.Hour)}
+		c.change(&s)
+		if got := Fold(s, s.Observation).Outdone; (got == s.Outdone) != c.counts {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}
+
 // TestOutdoneStandsWhileItsSeatMoves: the board that learns for it is no standby any more, which says nothing of the
 // voter. One that was not outdone for long yet is not remembered for that.
 func TestOutdoneStandsWhileItsSeatMoves(t *testing.T) {
