@@ -36,6 +36,7 @@ type reach struct {
 	ports   map[bootstrap.Port]string // to be tried, with their URLs
 	files   etcd.TLSFiles
 	every   time.Duration
+	tried   map[bootstrap.Port]string // in the last round
 	blocked []bootstrap.Port
 }
 
@@ -46,11 +47,11 @@ func (r *reach) aim(ports map[bootstrap.Port]string, files etcd.TLSFiles, every 
 	r.ports, r.files, r.every = ports, files, every
 }
 
-// due reports whether it is time for the next round, so long after one in which all ports answered.
+// due reports whether it is time for the next round, so long after the last one.
 func (r *reach) due(after time.Duration) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return after >= r.every
+	return after >= r.every || len(r.blocked) > 0 || !maps.Equal(r.ports, r.tried)
 }
 
 // read gives the ports that did not answer when they were last tried.
@@ -64,23 +65,21 @@ func (r *reach) read() []bootstrap.Port {
 func (r *reach) run(ctx context.Context) {
 	timer := time.NewTimer(reachEvery)
 	defer timer.Stop()
-	var answered time.Time // when all ports last did; zero: not in the last round
+	var last time.Time
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-timer.C:
 		}
-		switch {
-		case !r.due(time.Since(answered)):
-			timer.Reset(reachEvery) // this board may be a member by then
-		case r.round(ctx):
-			answered = time.Now()
-			timer.Reset(reachEvery)
-		default:
-			answered = time.Time{}
-			timer.Reset(reachSoon)
+		pause := reachEvery
+		if r.due(time.Since(last)) {
+			if !r.round(ctx) {
+				pause = reachSoon
+			}
+			last = time.Now()
 		}
+		timer.Reset(pause)
 	}
 }
 
@@ -111,6 +110,6 @@ func (r *reach) round(ctx context.Context) bool {
 	slices.SortFunc(blocked, bootstrap.Port.Compare)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.blocked = blocked
+	r.tried, r.blocked = ports, blocked
 	return len(blocked) == 0
 }

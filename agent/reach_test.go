@@ -4,7 +4,6 @@ import (
 	"net"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"muster/bootstrap"
@@ -47,23 +46,16 @@ func TestStandbysOfALargeFleetTryPortsLessOften(t *testing.T) {
 		"a standby of 50": {49, false, 100 * time.Second},
 		"a member of 50":  {49, true, 20 * time.Second},
 	} {
-		synctest.Test(t, func(t *testing.T) {
-			r, every := &reach{}, reachAmong(c.others, c.member)
-			closedAfter := func(d time.Duration) bool {
-				<-time.After(d)
-				synctest.Wait()
-				return len(r.read()) > 0
-			}
-			r.aim(nil, etcd.TLSFiles{}, every)
-			go r.run(t.Context())
-			closedAfter(reachEvery)
-			r.aim(map[bootstrap.Port]string{{Board: "a"}: "://"}, etcd.TLSFiles{}, every)
-			if closedAfter(c.want-time.Second) || !closedAfter(time.Second) {
-				t.Errorf("%s: the second round did not come after %v", name, c.want)
-			}
-			if r.aim(nil, etcd.TLSFiles{}, every); closedAfter(reachSoon) {
-				t.Errorf("%s: a port that was closed was not tried again after %v", name, reachSoon)
-			}
-		})
+		r, every := &reach{}, reachAmong(c.others, c.member)
+		r.aim(nil, etcd.TLSFiles{}, every)
+		if r.round(t.Context()); r.due(c.want-1) || !r.due(c.want) {
+			t.Errorf("%s: the second round does not come after %v", name, c.want)
+		}
+		if r.aim(map[bootstrap.Port]string{{Board: "a"}: "://"}, etcd.TLSFiles{}, every); !r.due(0) {
+			t.Errorf("%s: a new member has to wait", name)
+		}
+		if r.round(t.Context()); !r.due(0) {
+			t.Errorf("%s: a port that was closed has to wait", name)
+		}
 	}
 }

@@ -31,7 +31,7 @@ func setting(t *testing.T, variable string, otherwise int) int {
 
 // TestManyBoards starts the gossip of many boards at once, in one process: real memberlist, three seeds. Then a third
 // of all datagrams is lost, and each second another board hears and says nothing for two seconds. Nobody is taken for
-// dead, not even for a moment. `make scale` has ten minutes of that, with 500 boards.
+// dead, not even for a moment. `make scale` has ten minutes of that, with 200 and with 500 boards.
 func TestManyBoards(t *testing.T) {
 	count, span := setting(t, "MUSTER_BOARDS", 40), time.Duration(setting(t, "MUSTER_SECONDS", 20))*time.Second
 	inNamespaces(t, 1, func(t *testing.T, _ int) {
@@ -107,12 +107,12 @@ func missing(all []*Gossip) (n int) {
 func buried(all []*Gossip, since time.Time) (n int) {
 	for _, g := range all {
 		for _, p := range g.Peers() {
-			if !p.Alive || p.Since.After(since) {
+			if p.Alive && p.Since.After(since) {
 				n++
 			}
 		}
 	}
-	return n
+	return n + missing(all) // a large view forgets the dead at once
 }
 
 // dropDatagrams loses three of ten, and all packets from and to the boards that are stalled.

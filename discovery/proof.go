@@ -6,6 +6,7 @@ import (
 	"errors"
 	mathrand "math/rand/v2"
 	"net/netip"
+	"sync"
 	"time"
 )
 
@@ -111,14 +112,15 @@ func (l *liveness) ask(ctx context.Context, n unproven, crowded bool) {
 		way = byDatagramAndOthers
 		defer l.vouching.Store(false)
 	}
+	free := sync.OnceFunc(func() { <-l.asking })
+	defer free()
+	defer time.AfterFunc(l.slower*proofFirst, free).Stop() // a stream to a dead board takes longer even to fail
 	forget, err := l.pose(n.name, n.at, way)
 	defer forget()
 	if err != nil {
 		l.bridge.log.Trace().Err(err).Str("node", n.name).Msg("a board that is shown was not asked")
 	}
-	l.await(ctx, n.name, l.slower*proofFirst)
-	<-l.asking
-	l.await(ctx, n.name, l.slower*(wait-proofFirst))
+	l.await(ctx, n.name, l.slower*wait)
 	if n.tries++; n.waits() {
 		l.prove(n)
 	}

@@ -187,8 +187,8 @@ func (j *joiner) resync(alive []netip.AddrPort, attempt int) {
 	j.start("resync", func() { _ = j.join(at) })
 }
 
-func (j *joiner) try(ctx context.Context, at netip.AddrPort, alive []netip.AddrPort) {
-	if at == j.self || ctx.Err() != nil || slices.Contains(alive, at) {
+func (j *joiner) try(ctx context.Context, at netip.AddrPort, met []netip.AddrPort) {
+	if at == j.self || ctx.Err() != nil || slices.Contains(met, at) {
 		return
 	}
 	j.start(at.String(), func() {
@@ -230,8 +230,9 @@ func (j *joiner) lookupAndTry(ctx context.Context, host string, port uint16) {
 	}
 	j.noteLookup(host, err)
 	_, alive, _ := j.census()
+	met := slices.Concat(alive, j.unasked())
 	for _, a := range addresses {
-		j.try(ctx, netip.AddrPortFrom(a.Unmap(), port), alive)
+		j.try(ctx, netip.AddrPortFrom(a.Unmap(), port), met)
 	}
 }
 

@@ -81,7 +81,11 @@ func (v *view) put(n *memberlist.Node) (bool, error) {
 	old, known := v.entries[n.Name]
 	same := known && old.Alive && old.Life == badge.Life && old.Seq <= badge.Seq
 	if !same && (badge.proves || v.proves[badge.Board]) {
-		if v.shown[n.Name] != nil {
+		if asked := v.shown[n.Name]; asked != nil {
+			if asked.badge.Seq <= badge.Seq {
+				// memberlist does not tell of it again, and a voucher brings no badge.
+				asked.badge, asked.mark = badge, markOf(n.Name, badge.Life)
+			}
 			return false, nil
 		}
 		v.shown[n.Name] = &shown{badge: badge, mark: markOf(n.Name, badge.Life), done: make(chan struct{})}

@@ -3,6 +3,7 @@ package discovery
 import (
 	"errors"
 	"net/netip"
+	"slices"
 	"testing"
 
 	"github.com/hashicorp/memberlist"
@@ -66,5 +67,40 @@ func TestVouchForARecordedQuestion(t *testing.T) {
 	a.liveness.mu.Unlock()
 	if !a.liveness.hear(frame(nonce{2})) || a.view.waits(nodeName(dead.Board, nobody)) {
 		t.Error("a board that was asked is not believed")
+	}
+}
+
+// TestVouchedNodeHasItsLatestBadge: memberlist tells of each badge once, also while its node waits for a question.
+func TestVouchedNodeHasItsLatestBadge(t *testing.T) {
+	where, v := at("10.0.0.2:7946"), newView(boardID(1), "self")
+	name := nodeName(boardID(2), where)
+	for _, b := range []Badge{{Name: "first", Seq: 5}, {Name: "latest", Seq: 5}, {Name: "recorded", Seq: 4}} {
+		b.Board, b.Life = boardID(2), "a1"
+		node := &memberlist.Node{Name: name, Addr: where.Addr().AsSlice(), Port: where.Port(), Meta: worn(b).Text()}
+		if news, _ := v.put(node); news {
+			t.Fatalf("badge %q counts before anybody answered", b.Name)
+		}
+	}
+	v.vouched([]voucher{{markOf(name, "a1"), 5}})
+	if peers := v.peers(); len(peers) != 1 || peers[0].Name != "latest" {
+		t.Errorf("%+v", peers)
+	}
+}
+
+func TestQueueSkipsNodesThatWereVouchedFor(t *testing.T) {
+	l, vouched := &liveness{}, make(chan struct{})
+	l.prove(unproven{name: "new", at: at("10.0.0.2:1")})
+	l.prove(unproven{name: "silent", at: at("10.0.0.3:1"), tries: 1})
+	l.prove(unproven{name: "vouched for", at: at("10.0.0.4:1"), settled: vouched})
+	close(vouched)
+	if got := l.unasked(); len(got) != 1 || got[0] != at("10.0.0.2:1") {
+		t.Errorf("not asked yet: %v", got)
+	}
+	var asked []string
+	for n, ok := l.next(); ok; n, ok = l.next() {
+		asked = append(asked, n.name)
+	}
+	if slices.Sort(asked); !slices.Equal(asked, []string{"new", "silent"}) {
+		t.Errorf("asked %q", asked)
 	}
 }
