@@ -119,7 +119,7 @@ func (a *Agent) consulted(from string, m consultMessage) {
 	}
 }
 
-// readable leaves out of a JSON document what would do something to a terminal. A document that is none stays as it is.
+// readable leaves out of a JSON document what would do something to a terminal. Invalid JSON stays as it is.
 func readable(document []byte) []byte {
 	var content any
 	d := json.NewDecoder(bytes.NewReader(document))

@@ -18,7 +18,7 @@ const refusedFor = 10 * time.Second
 // which a decision rested. It is decided again.
 var errListChanged = errors.New("the member list has changed meanwhile")
 
-// refusal is that etcd keeps refusing one change. The zero value is none.
+// refusal is that etcd keeps refusing one change. The zero value means that it does not.
 type refusal struct {
 	action bootstrap.Action
 	why    string

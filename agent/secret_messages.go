@@ -87,7 +87,7 @@ func sealedFor(cluster, order, board string, only map[string][]byte) string {
 	return fmt.Sprintf("%s/%s/%s/%x", cluster, order, board, only) // package fmt sorts maps
 }
 
-// secretIn reads a message about the next secret; false if it is none.
+// secretIn reads a message about the next secret; false for any other message.
 func secretIn(payload []byte) (m secretMessage, is bool) {
 	return m, json.Unmarshal(payload, &m) == nil && (m.Secret == secretAsk || m.Secret == secretAnswer)
 }

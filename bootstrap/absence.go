@@ -25,7 +25,7 @@ const (
 )
 
 // Longest is the voter that this board, as the steward, misses for the longest, for its
-// badge; the zero value is none.
+// badge; the zero value if it misses nobody.
 func Longest(s State) Missed {
 	if !s.steers() {
 		return Missed{}

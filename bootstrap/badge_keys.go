@@ -65,7 +65,7 @@ func cut(s string, n int) string { return strings.ToValidUTF8(s[:min(len(s), n)]
 // tagged is a field that is on badges.
 type tagged struct {
 	key   string
-	unit  time.Duration // of a duration; 0: it is none
+	unit  time.Duration // of a duration; 0 for other values
 	value reflect.Value
 }
 

@@ -21,7 +21,7 @@ func otherCluster(s State, id string) *Peer {
 }
 
 // rival is a living peer that works in another cluster. An old card that only
-// holds data of one is none.
+// holds data of one is not a rival.
 func rival(s State) *Peer {
 	for i, p := range s.Peers {
 		if p.Alive && p.Healthy && p.Cluster != "" && s.Disk.Cluster != "" && p.Cluster != s.Disk.Cluster {

@@ -31,7 +31,7 @@ func clustersRows() []row {
 			s.peer("d").Data, s.peer("d").Cluster = true, "77"
 		}, Start, "own data is on its disk"},
 		{"restart not beside its own ID", voter,
-			func(s *State) { s.Etcd, s.Shadow = Etcd{Proc: ProcStopped}, "10.0.0.7" }, Wait, "shows the same board ID"},
+			func(s *State) { s.Etcd, s.Shadow = Etcd{Proc: ProcStopped}, "10.0.0.7" }, Wait, "has the same board ID"},
 		{"two-clusters", unwritten, nil, Fence, "this one is empty"},
 		{"two-clusters written", unwritten, func(s *State) { s.Cluster.Keys = KeysSome }, Hold,
 			"etcd runs here in cluster"},

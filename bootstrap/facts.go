@@ -25,7 +25,7 @@ type Beacon struct {
 	Seen        time.Time
 }
 
-// Order is what the owner asked for, once. The zero value is none.
+// Order is what the owner asked for, once. The zero value means no order.
 type Order string
 
 // OrderLeave gives up this board's seat in order. OrderYield gives up the data
@@ -76,7 +76,7 @@ type Port struct {
 }
 
 // RestartWish is the wish that the agent of this board ends in order and is
-// restarted. The zero value is none.
+// restarted. The zero value means that nobody asked.
 type RestartWish struct {
 	Since time.Time
 	Why   string // what asked for it, as part of a sentence

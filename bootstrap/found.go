@@ -42,7 +42,7 @@ func found(s State) Action {
 		return Action{Do: Wait, Row: FoundNever, Why: "the profile names this board under `never_vote`, and no " +
 			"cluster is seen", Hint: "switch on enough other boards of the fleet", WaitsFor: []string{"cluster"}}
 	case Founders(s.Observation) > limit:
-		return hold(FoundTooMany, fmt.Sprintf("%d boards are on, and the profile says `boards: %d`",
+		return hold(FoundTooMany, fmt.Sprintf("%d boards were seen, and the profile says `boards: %d`",
 			Founders(s.Observation), s.Want.Boards),
 			fmt.Sprintf("if there is no cluster yet, set `boards: %d` in the profile and run \"agent join --profile "+
 				"FILE\" with it on every board; if some boards were added later, give those `founding: never`",

@@ -53,7 +53,7 @@ func foundingRows() []row {
 			s.Strangers = []Stranger{{"pi", "10.0.0.9", "lab"}, {"", "10.0.0.8", "lab"}}
 		}, Wait, "another secret: pi at 10.0.0.9 and 10.0.0.8"},
 		{"found/waiting another cluster is no wrong secret", empty,
-			func(s *State) { s.Strangers = []Stranger{{"pi", "10.0.0.9", "other"}} }, Wait, "are the others on?"},
+			func(s *State) { s.Strangers = []Stranger{{"pi", "10.0.0.9", "other"}} }, Wait, "switch on the others"},
 		{"found/waiting not settled", empty, func(s *State) {
 			s.Peers = []Peer{peer("b", 2), peer("c", 3)}
 			s.Settled = t0.Add(-time.Second)
@@ -102,12 +102,12 @@ func foundingRows() []row {
 			for i, id := range []string{"b", "c", "d", "e", "f"} {
 				s.Peers = append(s.Peers, peer(id, byte(i+2)))
 			}
-		}, Hold, "6 boards are seen, and `boards: 4` allows 5"},
+		}, Hold, "6 boards were seen, and the profile says `boards: 4`"},
 		{"found/too-many the dead count", empty, func(s *State) {
 			for i, id := range []string{"b", "c", "d", "e", "f"} {
 				s.Peers = append(s.Peers, with(peer(id, byte(i+2)), func(p *Peer) { p.Alive = i < 3 }))
 			}
-		}, Hold, "6 boards are seen"},
+		}, Hold, "6 boards were seen"},
 		{"found/never", empty, func(s *State) { enough(s); s.Want.JoinOnly = true }, Wait, "founding: never"},
 		{"found/plan-knows-me-not", empty, func(s *State) { s.Self.ID, s.Self.Life, s.Plan = "d", "d1", plan() }, Wait,
 			"without this board"},
@@ -127,7 +127,7 @@ func foundingRows() []row {
 		{"found/agreed and the disk is full", empty,
 			func(s *State) { s.Plan, s.Failed = plan(), "no space left on device" }, Start, "no space left on device"},
 		{"found/agreed not beside its own ID", empty, func(s *State) { s.Plan, s.Shadow = plan(), "10.0.0.7" }, Wait,
-			"shows the same board ID"},
+			"has the same board ID"},
 		{"found/agreed starting", empty, func(s *State) { s.Plan, s.Etcd.Proc = plan(), ProcStarting }, Wait,
 			"etcd is starting"},
 

@@ -161,7 +161,7 @@ type Disk struct {
 }
 
 // Intent is what was begun and not yet seen to its end when the agent was
-// killed. The zero value is none.
+// killed. The zero value means that nothing was begun.
 type Intent struct {
 	Do      string
 	Plan    string `json:",omitempty"` // IntentFound: digest of the plan it rests on

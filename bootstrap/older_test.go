@@ -118,7 +118,7 @@ func olderRows() []row {
 			"a promise of this board"},
 		{"found/plan-knows-me-not a life that this agent has not drawn gets no seat", blank, func(s *State) {
 			s.Plan.Founders = s.Plan.Founders[1:]
-		}, SetAside, "begins a new life"},
+		}, SetAside, "prepares to join that cluster"},
 		{"found/plan-knows-me-not a life that this agent has drawn goes on", blank, func(s *State) {
 			s.Plan.Founders, s.Disk.Watched = s.Plan.Founders[1:], true
 			s.Recalled = []Recall{{Board: "b", Bearers: []Bearer{{Member: "77", Board: "a", Life: "a0"}}}}

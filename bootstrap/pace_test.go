@@ -177,7 +177,7 @@ func TestPaceIsFollowed(t *testing.T) {
 		{"the badge of another cluster", paced(100, 1),
 			[]edit{shows("b", 200), func(s *State) { s.peer("b").Cluster = "77" }}, 100, 0},
 		{"a pace that etcd does not take", paced(100, 1), []edit{shows("b", 5001)}, 100, 0},
-		{"a pace that is none", paced(100, 1), []edit{shows("b", -1)}, 100, 0},
+		{"an invalid pace", paced(100, 1), []edit{shows("b", -1)}, 100, 0},
 		{"the profile's word wins", paced(100, 1), []edit{shows("b", 200), func(s *State) { s.Pacing.Fixed = true }},
 			100, 0},
 	} {

@@ -92,7 +92,7 @@ func claimed(s State) []string {
 }
 
 // claimants are the boards that were at an address at one time: with this board, if it is its own,
-// else with the one that answered last. A board that went and left its address to another is none.
+// else with the one that answered last. A board that went and left its address to another does not count.
 func claimants(s State, at string) []string {
 	since := s.Here.Add(atOnce)
 	if at != s.Self.Address {

@@ -79,7 +79,7 @@ func outlived(s *State) {
 	s.Founding.Rival = &next
 }
 
-// TestLostForGood: a board that is off may still have its data, and a quorum that only takes long is none that is lost.
+// TestLostForGood: a board that is off may still have its data, and a quorum that only takes long is not lost.
 func TestLostForGood(t *testing.T) {
 	two := []edit{replaced("b"), replaced("c"), func(s *State) { s.Want.ReplaceAfter = 30 * time.Second }}
 	for _, tt := range []struct {

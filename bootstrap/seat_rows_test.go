@@ -30,7 +30,7 @@ func seatRows() []row {
 			profiled(5)(s)
 			s.Tried = map[string]Try{"d": {At: t0.Add(-121 * time.Second), Times: 2}}
 		}, Add, "e gets one"},
-		{"restart a standby of another plan is none", voter, func(s *State) {
+		{"restart a standby of another plan does not count", voter, func(s *State) {
 			s.peer("d").Plan = "another"
 			s.Peers = append(s.Peers, standbyPeer("e", 5))
 			profiled(5)(s)

@@ -201,8 +201,8 @@ func surplus(s State, seats int) (Action, bool) {
 		s.Cluster.voters(), seats, nameOf(s, spare)))
 }
 
-// goesBefore says which of two voters is the first to lose a seat: the one that has been silent for longer, else the one
-// that suits its seat less, else m, whose ID is higher. a and b are their boards.
+// goesBefore says which of two voters is the first to lose a seat: the one that has been silent for longer, else the
+// one that suits its seat less, else m, whose ID is higher. a and b are their boards.
 func (s State) goesBefore(m Member, a Peer, other Member, b Peer) bool {
 	answers, answersToo := progress(s, m.ID).Active, progress(s, other.ID).Active
 	switch since, sinceToo := s.Silent[m.ID], s.Silent[other.ID]; {

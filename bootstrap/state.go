@@ -10,7 +10,7 @@ type Absence struct{ Unseen, Silent, Said time.Time }
 // board says it is. Lists can differ: a database that was re-addressed keeps what
 // it was given until the member is updated again, and a list that is read
 // linearizably is the answering member's own (etcd v3.7.3
-// server/etcdserver/api/v3rpc/member.go). The zero value is none.
+// server/etcdserver/api/v3rpc/member.go). The zero value means that there is none.
 type Stray struct {
 	Member string
 	Since  time.Time
@@ -88,7 +88,7 @@ type Learning struct {
 }
 
 // Outdone is a voter whose board suits a seat far less than another one that could have it, and since when that is
-// so. The zero value is none.
+// so. The zero value means that no voter is.
 type Outdone struct {
 	Member string
 	ByWord bool // the profile says so; else the disks do

@@ -12,7 +12,7 @@ const wedgedAfter = 2 * time.Minute
 // serve others well would be killed again and again: so each further time takes twice as
 // long, up to an hour.
 //
-// An etcd whose access control refuses this board's agent is none: it works for others.
+// An etcd whose access control refuses this board's agent is not wedged: it works for others.
 func wedged(s State) bool {
 	if s.Etcd.ShutOut {
 		return false

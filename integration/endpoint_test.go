@@ -181,6 +181,6 @@ func memberBehind(f *fleet.Fleet, client *clientv3.Client) *boards.Board {
 			}
 		}
 	}
-	f.T.Fatalf("member %x, which answered, is none of %v", put.Header.MemberId, list.Members)
+	f.T.Fatalf("member %x, which answered, is not among %v", put.Header.MemberId, list.Members)
 	return nil
 }

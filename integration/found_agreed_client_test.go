@@ -68,7 +68,7 @@ func checkRefusals(f *fleet.Fleet, from *boards.Board, client string, right *tls
 	f.T.Helper()
 	without := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: right.RootCAs}
 	foreign := without.Clone()
-	// Certificates would not be sent, because its issuer is none that the server asks for.
+	// Certificates would not be sent, because the server does not ask for its issuer.
 	stranger := selfSigned(f.T)
 	foreign.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &stranger, nil }
 	host, _, err := net.SplitHostPort(client)

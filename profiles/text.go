@@ -13,7 +13,7 @@ import (
 // end-of-file mark that some leave at the end. Lines keep their numbers.
 func Text(raw []byte) []byte {
 	if order := wide(raw); order != nil {
-		units := make([]uint16, len(raw)/2) // half a character at the end is none
+		units := make([]uint16, len(raw)/2) // half a character at the end is dropped
 		for i := range units {
 			units[i] = order.Uint16(raw[2*i:])
 		}
@@ -38,7 +38,7 @@ func wide(raw []byte) binary.ByteOrder {
 	return nil
 }
 
-// unseen finds the lines with characters that look like the spaces of YAML and are none.
+// unseen finds the lines with characters that only look like the spaces of YAML.
 // There are none if the first comes after the line at which package yaml gave up: then
 // that has another reason.
 func unseen(text []byte, line int) (lines []int, what string) {

@@ -128,7 +128,7 @@ func clientURL(list string) string {
 	return strings.NewReplacer("//0.0.0.0:", "//127.0.0.1:", "//[::]:", "//[::1]:").Replace(strings.TrimSpace(first))
 }
 
-// unitIn is the service in a control group (systemd.unit(5)); "" if it is none.
+// unitIn is the service in a control group (systemd.unit(5)); "" if the group is not a service.
 func unitIn(group string) string {
 	for line := range bytes.Lines([]byte(group)) {
 		name := filepath.Base(string(bytes.TrimSpace(line)))

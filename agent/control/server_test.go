@@ -152,7 +152,7 @@ func (f *fake) keeps(what, name string) (Snapshot, error) {
 	return Snapshot{Name: name}, f.err
 }
 
-// TestSnapshotsOverTheSocket asks everything of the keeper, also by a name that is none.
+// TestSnapshotsOverTheSocket asks everything of the keeper, also by a name that is not valid.
 func TestSnapshotsOverTheSocket(t *testing.T) {
 	a := &fake{}
 	c := serve(t, Handler(a))

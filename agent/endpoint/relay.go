@@ -78,7 +78,7 @@ func (r *relay) stranded(present []net.Addr) bool {
 	return gone(r.client.LocalAddr(), present) || r.member != nil && gone(r.member.LocalAddr(), present)
 }
 
-// gone reports whether the address of a TCP connection is none of those present, which are net.InterfaceAddrs.
+// gone reports whether the address of a TCP connection is not among those present, which are net.InterfaceAddrs.
 func gone(local net.Addr, present []net.Addr) bool {
 	at := local.(*net.TCPAddr).IP
 	// Every address of 127.0.0.0/8 is this machine, though only one is listed.

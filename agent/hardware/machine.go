@@ -216,7 +216,7 @@ func usefulSerial(raw string) string {
 	return s
 }
 
-// usefulMachineID cleans a machine-id (machine-id(5): 32 hex digits); "" if it is none.
+// usefulMachineID cleans a machine-id (machine-id(5): 32 hex digits); "" if it is not valid.
 func usefulMachineID(raw string) string {
 	s := strings.ToLower(strings.TrimSpace(raw))
 	if b, err := hex.DecodeString(s); err != nil || len(b) != 16 || strings.Trim(s, "0") == "" {

@@ -11,7 +11,7 @@ import (
 	"muster/integration/boards"
 )
 
-// TestCopyTo: a copy on the card that it protects is none, so a directory in which nothing is mounted is refused.
+// TestCopyTo: a copy on the same card protects nothing, so a directory in which nothing is mounted is refused.
 func TestCopyTo(t *testing.T) {
 	store := NewStore(filepath.Join(t.TempDir(), "snapshots"))
 	if err := store.begin(t.Context()); err != nil {

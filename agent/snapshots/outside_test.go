@@ -68,7 +68,7 @@ func TestRestore_FromOutside(t *testing.T) {
 	}
 }
 
-// TestOpenOutside_SaysWhatIsAccepted where a directory is none of etcd's, or leads elsewhere.
+// TestOpenOutside_SaysWhatIsAccepted where a directory does not belong to etcd, or leads elsewhere.
 func TestOpenOutside_SaysWhatIsAccepted(t *testing.T) {
 	for name, c := range map[string]struct {
 		spoil func(member string) error

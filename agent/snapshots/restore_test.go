@@ -223,7 +223,7 @@ func files(t *testing.T, dir string) (all []string) {
 	return all
 }
 
-// TestImport takes a snapshot file of another cluster, and refuses what is none.
+// TestImport takes a snapshot file of another cluster, and refuses any other file.
 func TestImport(t *testing.T) {
 	from, c := cluster(t)
 	put(t, c, 3)

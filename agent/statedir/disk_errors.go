@@ -12,7 +12,7 @@ import (
 )
 
 // errorsFile is where the kernel counts the errors that it found in the file system of a path since that was made or
-// last repaired; "" if it is none that counts them. Only ext4 does (Linux, fs/ext4/sysfs.go, errors_count).
+// last repaired; "" if it does not count them. Only ext4 does (Linux, fs/ext4/sysfs.go, errors_count).
 func errorsFile(sys, path string) string {
 	var at unix.Stat_t
 	if err := unix.Stat(path, &at); err != nil {

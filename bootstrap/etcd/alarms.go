@@ -54,7 +54,7 @@ func lower(a, b string) string {
 	return a
 }
 
-// hexOf is a decimal ID the way etcdctl prints it; "" if it is none.
+// hexOf is a decimal ID the way etcdctl prints it; "" if it is not a number.
 func hexOf(decimal string) string {
 	id, err := strconv.ParseUint(decimal, 10, 64)
 	if err != nil {

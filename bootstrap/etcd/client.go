@@ -76,7 +76,7 @@ type Status struct {
 	Learner             bool
 	Version             string
 	Errors              []string         // alarms and "no leader", in etcd's words
-	Alarms              bootstrap.Alarms // those of members; the fence is none
+	Alarms              bootstrap.Alarms // those of members; the fence does not count
 	AlarmOf             string           // the member, hex, for which the graver one was raised
 }
 

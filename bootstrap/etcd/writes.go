@@ -42,8 +42,8 @@ func newWrites(every time.Duration) writes {
 // blockBytes is the unit in which the kernel tells what a process has written (getrusage(2), ru_oublock).
 const blockBytes = 512
 
-// Written is how many bytes this process has written to disks so far, by the kernel's count. That holds what was deleted
-// again before it reached a disk. /proc/self/io has it apart, but only root reads that of a process without core dumps.
+// Written is how many bytes this process has written to disks so far, by the kernel's count. That includes data
+// deleted before it reached a disk. /proc/self/io tells that apart, but without core dumps only root may read it.
 func Written() int64 {
 	var used unix.Rusage
 	if unix.Getrusage(unix.RUSAGE_SELF, &used) != nil {

@@ -37,7 +37,7 @@ func (b Ballot) Compare(c Ballot) int {
 // Less tells whether b is lower than c.
 func (b Ballot) Less(c Ballot) bool { return b.Compare(c) < 0 }
 
-// IsZero tells whether b is none.
+// IsZero reports whether b is the zero ballot.
 func (b Ballot) IsZero() bool { return b == Ballot{} }
 
 // String is short and for people: counter@board.

@@ -16,7 +16,7 @@ const (
 	clearAfter   = 6 * time.Second // longer than an answer of a quorum vouches
 )
 
-// archiveKeep is none on every other board, and one on those between.
+// archiveKeep is 0 on every other board, and 1 on those between.
 func (b *board) archiveKeep() int { return b.n % 2 }
 
 // shows is how far a running member is. One whose log lost its end, and whose database

@@ -104,7 +104,10 @@ func TestJoinNeedsRoot(t *testing.T) {
 	for _, args := range [][]string{{"--profile", writeProfile(t, "lab")}, {"--from-boot", "--boot-root", root}} {
 		a := newTestApp(t)
 		a.service.isRoot = func() bool { return false }
-		a.service.installed = func(context.Context) (bool, error) { t.Error("the service was looked for"); return true, nil }
+		a.service.installed = func(context.Context) (bool, error) {
+			t.Error("the service was looked for")
+			return true, nil
+		}
 		code, out, errs := a.do(t, append([]string{"join"}, args...)...)
 		if code != exitFailed || out != "" || !strings.HasPrefix(errs,
 			"agent: join: only root may put a profile in place\n  hint: sudo agent join "+args[0]) {

@@ -148,7 +148,10 @@ func TestJoinAgainChangesNothing(t *testing.T) {
 	serveFake(t, a.runDir, &fakeAgent{status: []control.Status{runsWith(t, path)}, ordered: did.note})
 	a.service.installed = func(context.Context) (bool, error) { return true, nil }
 	var restarts []bool
-	a.service.enableStart = func(_ context.Context, restart bool) error { restarts = append(restarts, restart); return nil }
+	a.service.enableStart = func(_ context.Context, restart bool) error {
+		restarts = append(restarts, restart)
+		return nil
+	}
 	for range 2 {
 		if code, _, errs := a.do(t, "join", "--profile", path); code != exitDone {
 			t.Fatalf("exit %d: %s", code, errs)
@@ -193,7 +196,11 @@ func TestJoinFinishesACutOffOne(t *testing.T) {
 		t.Errorf("exit %d: %s", code, a.err)
 	}
 	restarted := false
-	a.service.enableStart = func(_ context.Context, restart bool) error { restarted = restart; f.says(after); return nil }
+	a.service.enableStart = func(_ context.Context, restart bool) error {
+		restarted = restart
+		f.says(after)
+		return nil
+	}
 	if code, out, errs := a.do(t, "join", "--profile", path); code != exitDone || !restarted ||
 		!strings.Contains(out, "was still using an older one and has been restarted") {
 		t.Errorf("exit %d, restarted: %v\n%s%s", code, restarted, out, errs)

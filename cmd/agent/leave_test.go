@@ -101,7 +101,7 @@ func TestLeave(t *testing.T) {
 		"never begun": {before: healthy(), fake: &fakeAgent{after: []control.Status{lapsed}},
 			args: "--timeout 300ms", service: true, steps: []string{"disable", "leave", "enable"}, code: exitTimeout,
 			err: "after 300ms the order has not been begun: etcd runs with the data of this board (waits for disk)\n " +
-				" hint: look at the disk; an order that cannot be begun lapses"},
+				" hint: look at the disk; the order was not carried out and has ended"},
 		"again, while it goes on": {before: stuck(),
 			fake: &fakeAgent{status: []control.Status{stuck(), stuck(), gone()}}, service: true, disabled: true,
 			steps: []string{"stop"}, out: "this board has left the cluster"},
@@ -210,7 +210,7 @@ func TestLeaveAsksWhoAnswers(t *testing.T) {
 
 func TestLeaveWithoutAnAgent(t *testing.T) {
 	code, _, errs := newTestApp(t).do(t, "leave", "--yes")
-	if code != exitNoAgent || !strings.Contains(errs, "one that has left is stopped") {
+	if code != exitNoAgent || !strings.Contains(errs, "a board that has left has no agent running") {
 		t.Errorf("exit %d: %s", code, errs)
 	}
 }

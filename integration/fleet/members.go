@@ -107,7 +107,7 @@ func (f *Fleet) AwaitMembers(what string, via *boards.Board, want ...MemberCondi
 	return list
 }
 
-// ThroughoutMembers wants every answer to meet the condition; no answer is none.
+// ThroughoutMembers wants every answer to meet the condition; a missing answer does not count.
 func (f *Fleet) ThroughoutMembers(what string, span time.Duration, via *boards.Board, met MemberCondition) {
 	f.T.Helper()
 	end, tick := time.After(span), time.NewTicker(200*time.Millisecond)
