@@ -53,11 +53,18 @@ func TestClientsLeaveAMemberBeforeItEnds(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
+	// The endpoint chooses a member only for a client that has spoken.
+	if _, err := client.Write([]byte{0}); err != nil {
+		t.Fatal(err)
+	}
 	member, err := own.Accept()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer member.Close()
+	if _, err := member.Read(make([]byte, 1)); err != nil {
+		t.Fatal(err)
+	}
 	a.runner.leave()
 	client.SetReadDeadline(time.Now().Add(20 * time.Second))
 	if _, err := client.Read(make([]byte, 1)); !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) {

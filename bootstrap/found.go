@@ -118,7 +118,7 @@ func tooFew(s State, able []Peer, q int) Action {
 			strings.Join(odd, ", "))
 	}
 	if same, other := strangers(s); len(same) > 0 {
-		a.Why += " A board nearby has the same cluster name and another secret: " + someOf(same)
+		a.Why += ". A board nearby has the same cluster name and another secret: " + someOf(same)
 		a.Hint = "compare `secret` in the profiles: this board and those others do not have the same one"
 	} else if len(other) > 0 && a.Hint == "" {
 		a.Hint = fmt.Sprintf("boards of other clusters are nearby: %s; if they are meant to be of %q, their profile "+

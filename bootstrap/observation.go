@@ -39,13 +39,6 @@ type Observation struct {
 	Local    []Warning // what the agent finds wrong on this machine
 }
 
-// TellApart moves what was read of a rival's cluster from Cluster to Other.
-func (o *Observation) TellApart() {
-	if rival := o.Founding.Rival; rival != nil && o.Cluster.ID == clusterID(rival) {
-		o.Other, o.Cluster = o.Cluster, Cluster{}
-	}
-}
-
 // Succession is what goes with OrderRecover.
 type Succession struct {
 	Gone []string `json:"gone"` // boards that the owner declared to be gone for good, by name or ID

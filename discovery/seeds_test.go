@@ -192,6 +192,8 @@ func TestJoinerTakesABeaconAtOnce(t *testing.T) {
 		for i := range 3 * maxOffers {
 			j.offer(netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 1, 0, byte(i)}), 7946))
 		}
+		j.mu.Lock()
+		defer j.mu.Unlock()
 		if len(j.offers) > maxOffers {
 			t.Errorf("%d offers kept", len(j.offers))
 		}

@@ -126,6 +126,7 @@ func TestVersionZeroInAnAnswerIsSurvived(t *testing.T) {
 				return
 			}
 			_, _ = c.Write(sealedMessage(t, 0, poison()))
+			_, _ = io.Copy(io.Discard, c) // a board that cannot finish its question reads no answer
 			_ = c.Close()
 		}
 	}()

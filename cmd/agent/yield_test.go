@@ -34,10 +34,10 @@ func TestYield(t *testing.T) {
 			err: "hint: whether the order was taken is not known"},
 		"timed out": {before: damaged(), fake: &fakeAgent{after: []control.Status{damaged()}}, code: exitTimeout,
 			err: "agent: yield: after 300ms the data has not been set aside: the data directory is damaged: a record " +
-				"of the log is torn (waits for machine-2, machine-3)\n  hint: switch them on; an order"},
+				"of the log is torn (waits for machine-2, machine-3)\n  hint: switch them on; the order"},
 		"works again": {before: damaged(), fake: &fakeAgent{after: []control.Status{well}}, code: exitTimeout,
 			err: "after 300ms the data has not been set aside: etcd runs with the data of this board\n" +
-				"  hint: an order"},
+				"  hint: the order was not carried out"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, did := newTestApp(t), new(steps)
