@@ -83,6 +83,11 @@ func outdoes(s State, p, voter Peer) (byWord, ok bool) {
 // anew.
 func (s State) watchSuited(prev State) State {
 	s.Outdone = prev.Outdone
+	if prev.Etcd.Leader && !s.Etcd.Leader && s.Outdone.Member == s.Disk.Member && s.outdoneLong() {
+		// It has left the matter to the next leader, which may take its own seat for the worst. The two would hand
+		// leadership back and forth for ever.
+		s.Outdone = Outdone{}
+	}
 	votes := s.Etcd.Proc == ProcRunning && !s.Etcd.Learner
 	if votes && !s.Cluster.known(s.Now) {
 		return s // the list is late, and says nothing new

@@ -95,6 +95,13 @@ var replays = []struct {
 			{At: 3500 * time.Millisecond, Kind: PartOneWay, Board: 4, Other: 2, For: 35 * time.Second},
 			{At: 21053 * time.Millisecond, Kind: Leave, Board: 0},
 		}}},
+	{"two voters that each take their own seat for the worst do not hand leadership back and forth",
+		Scenario{Seed: 6855, Boards: 5, Spare: 1, Voters: 3, Faults: []Fault{
+			{At: 81324 * time.Millisecond, Kind: PreferHere, Board: 4, N: 2},
+			{At: 156820 * time.Millisecond, Kind: Restart, Board: 3, N: 1},
+			{At: 156820 * time.Millisecond, Kind: Prefer, Board: 0, N: 2},
+			{At: 171230 * time.Millisecond, Kind: PowerCut, Board: 2, For: 42 * time.Second},
+		}}},
 	{"a member that its leader cannot find goes by the quorum's list",
 		Scenario{Seed: 70892, Boards: 3, Voters: 3, Faults: []Fault{
 			{At: 1500 * time.Millisecond, Kind: Loss, Board: 1, N: 49, For: 19 * time.Second},
