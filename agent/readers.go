@@ -2,6 +2,7 @@ package agent
 
 import (
 	"net"
+	"runtime"
 	"slices"
 	"sync"
 
@@ -30,6 +31,7 @@ func newReaders(l net.Listener, most int, user func(net.Conn) int) *readers {
 }
 
 func (r *readers) Accept() (net.Conn, error) {
+	runtime.Gosched() // a flood must not keep the only processor: see "Small boards" in agent/DESIGN.md
 	conn, err := r.Listener.Accept()
 	if err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"runtime"
 	"sync"
 	"time"
 
@@ -88,6 +89,7 @@ func (t *transport) receive() {
 		}
 		select {
 		case t.packets <- &memberlist.Packet{Buf: bytes.Clone(b), From: net.UDPAddrFromAddrPort(from), Timestamp: came}:
+			runtime.Gosched() // a flood must not keep the only processor: see "Small boards" in agent/DESIGN.md
 		case <-t.ctx.Done():
 		}
 	}
@@ -103,6 +105,7 @@ func (t *transport) rest() {
 
 func (t *transport) accept() {
 	for t.ctx.Err() == nil {
+		runtime.Gosched() // as in receive
 		c, err := t.tcp.Accept()
 		if err != nil {
 			t.rest()

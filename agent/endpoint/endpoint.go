@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"runtime"
 	"sync"
 	"time"
 
@@ -154,6 +155,7 @@ func (e *Proxy) serve(ctx context.Context, l net.Listener) {
 	defer relays.Wait()
 	defer stop()
 	for {
+		runtime.Gosched() // a flood must not keep the only processor: see "Small boards" in agent/DESIGN.md
 		client, err := l.Accept()
 		if errors.Is(err, net.ErrClosed) {
 			return
