@@ -2,6 +2,7 @@ package containers
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"muster/integration/outside"
 	"regexp"
@@ -254,7 +255,17 @@ func removePackage(t *testing.T, b *Board, before outside.Status) {
 
 // leaveAndBack takes a board out by order, which holds over a reboot, and brings it back.
 func leaveAndBack(t *testing.T, f *Fleet, b *Board, profile []byte) {
-	must(t, b, "agent", "leave", "--yes")
+	// A member that has just restarted answers a moment before gossip says so. Until then the order is refused.
+	eventually(t, "the board has heard that the others are healthy", func(context.Context) error {
+		_, said, code := b.Exec(t.Context(), "agent", "leave", "--yes")
+		if code == 5 && strings.Contains(said, "is not healthy") {
+			return errors.New(said)
+		}
+		if code != 0 {
+			t.Fatalf("board %d: agent leave: exit %d: %s", b.Index, code, said)
+		}
+		return nil
+	})
 	out := map[string]string{"ActiveState": "inactive", "UnitFileState": "disabled"}
 	mustShow(t, b, out)
 	if got := must(t, b, "ps", "-e", "-o", "comm="); strings.Contains(got, "agent") {
