@@ -104,10 +104,18 @@ func (s State) watchSuited(prev State) State {
 		if !s.outdoneAsLastSeen() {
 			s.Outdone = Outdone{}
 		}
+	case !byWord && s.outdoneIsOff():
+		// Were the next worst one noted meanwhile, the day of each would end with every reboot.
 	case s.Outdone.Member != m.ID || s.Outdone.ByWord != byWord:
 		s.Outdone = Outdone{m.ID, byWord, s.Now}
 	}
 	return s
+}
+
+// outdoneIsOff reports whether the voter that the disks spoke against still has its seat, and its board is not seen.
+func (s State) outdoneIsOff() bool {
+	_, seen := boardOfVoter(s, s.Outdone.Member)
+	return !seen && s.outdoneAsLastSeen()
 }
 
 // outdoneAsLastSeen reports whether the disks may still speak against the same voter, though its board or the better

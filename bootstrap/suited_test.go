@@ -164,6 +164,15 @@ func TestRebootDoesNotRestartTheDay(t *testing.T) {
 		"the disk was repaired":   {func(s *State) { s.peer("b").Failing = false }, false},
 		"the standby's fails too": {func(s *State) { s.peer("d").Failing = true }, false},
 		"the voter was removed":   {func(s *State) { s.peer("b").Alive, s.Cluster = false, list("a", "c") }, false},
+		"the voter is off, and another one is slow": {func(s *State) {
+			s.peer("b").Alive, s.peer("c").Measures.Sync = false, 400
+		}, true},
+		"the disk was repaired, and another one is slow": {func(s *State) {
+			s.peer("b").Failing, s.peer("c").Measures.Sync = false, 400
+		}, false},
+		"the voter is off, and the profile names another one": {func(s *State) {
+			s.peer("b").Alive, s.peer("c").Vote = false, VoteNever
+		}, false},
 	} {
 		s := voter()
 		profiled(3)(&s)
