@@ -6,25 +6,47 @@ import (
 	"time"
 )
 
-// BenchmarkDecide is one turn of the steward in fleets of all sizes: what it has seen is folded in, a decision is made,
-// and the badge that tells of it. The time per board should be the same in all of them.
+// stewardOf is the steward of so many boards, each with an address and a beacon of its own.
+func stewardOf(boards int) State {
+	s := voter()
+	for n := len(s.Peers) + 1; n < boards; n++ {
+		p := standbyPeer(fmt.Sprintf("%016x", n), byte(n))
+		p.Address = fmt.Sprintf("10.1.%d.%d", n/250, n%250)
+		p.PeerURL = "https://" + p.Address + ":2380"
+		s.Peers, s.Beacons = append(s.Peers, p), append(s.Beacons, Beacon{p.ID, p.Name, p.Address, s.Now})
+	}
+	profiled(3)(&s)
+	return s
+}
+
+// onePass folds in what a board sees, decides, and makes the badge that tells of it.
+func onePass(s State) State {
+	s = Fold(s, s.Observation)
+	s = s.Note(Decide(s))
+	Badge(s, Own{Self: s.Self, Want: s.Want, Disk: s.Disk})
+	return s
+}
+
+// TestDecisionGrowsLinearly counts allocations, which unlike times are the same on every machine.
+func TestDecisionGrowsLinearly(t *testing.T) {
+	perBoard := func(boards int) float64 {
+		s := stewardOf(boards)
+		return testing.AllocsPerRun(3, func() { s = onePass(s) }) / float64(boards)
+	}
+	if few, many := perBoard(50), perBoard(500); many > 1.5*few {
+		t.Errorf("%.0f allocations for each of 50 boards, and %.0f for each of 500", few, many)
+	}
+}
+
+// BenchmarkDecide is one pass of the steward in fleets of all sizes. The time per board should be the same in all.
 func BenchmarkDecide(b *testing.B) {
 	for _, boards := range []int{5, 50, 500, 5000} {
 		b.Run(fmt.Sprint(boards), func(b *testing.B) {
-			s := voter()
-			for n := len(s.Peers) + 1; n < boards; n++ {
-				id := fmt.Sprintf("%016x", n)
-				s.Peers = append(s.Peers, with(standbyPeer(id, byte(n)), func(p *Peer) {
-					p.PeerURL = fmt.Sprintf("https://10.1.%d.%d:2380", n/250, n%250)
-				}))
-			}
-			profiled(3)(&s)
+			s := stewardOf(boards)
 			for b.Loop() {
-				o := s.Observation
-				o.Now = o.Now.Add(time.Second)
-				s = Fold(s, o)
-				s = s.Note(Decide(s))
-				Badge(s, Own{Self: s.Self, Want: s.Want, Disk: s.Disk})
+				s.Now = s.Now.Add(time.Second)
+				s.Cluster.AsOf = s.Now // without a fresh list a steward has nothing to decide
+				s = onePass(s)
 			}
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*boards), "ns/board")
 		})

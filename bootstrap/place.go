@@ -69,8 +69,9 @@ func misplacedBoards(s State) []Warning {
 		remedy = "their connections break at random; give each board an address of its own: " +
 			"look for a static one inside the DHCP server's range, or one that was set twice"
 	)
-	for _, at := range claimed(s) {
-		if boards := claimants(s, at); at == s.Self.Address && len(boards) > 0 {
+	from := claimed(s)
+	for _, at := range slices.Sorted(maps.Keys(from)) {
+		if boards := claimants(s, at, from[at]); at == s.Self.Address && len(boards) > 0 {
 			all = append(all, Warning{"address/shared", what,
 				fmt.Sprintf("this board's address %s is also that of %s; %s", at, someOf(boards), remedy)})
 		} else if len(boards) > 1 {
@@ -81,24 +82,30 @@ func misplacedBoards(s State) []Warning {
 	return all
 }
 
-// claimed are the addresses at which there may be two boards, sorted, each once.
-func claimed(s State) []string {
-	at := slices.Collect(maps.Keys(s.Clashes))
-	for _, b := range s.Beacons {
-		at = append(at, b.Address)
+// claimed has the addresses at which there may be two boards, each with the beacons that came from there.
+func claimed(s State) map[string][]Beacon {
+	from := make(map[string][]Beacon, len(s.Beacons))
+	for at := range s.Clashes {
+		from[at] = nil
 	}
-	slices.Sort(at)
-	return slices.Compact(at)
+	for _, b := range s.Beacons {
+		from[b.Address] = append(from[b.Address], b)
+	}
+	maps.DeleteFunc(from, func(at string, beacons []Beacon) bool {
+		_, clashes := s.Clashes[at]
+		return len(beacons) == 1 && at != s.Self.Address && !clashes
+	})
+	return from
 }
 
 // claimants are the boards that were at an address at one time: with this board, if it is its own,
 // else with the one that answered last. A board that went and left its address to another does not count.
-func claimants(s State, at string) []string {
+func claimants(s State, at string, beacons []Beacon) []string {
 	since := s.Here.Add(atOnce)
 	if at != s.Self.Address {
 		since = time.Time{}
-		for _, b := range s.Beacons {
-			if b.Address == at && b.Seen.After(since) {
+		for _, b := range beacons {
+			if b.Seen.After(since) {
 				since = b.Seen
 			}
 		}
@@ -108,9 +115,9 @@ func claimants(s State, at string) []string {
 	if c := s.Clashes[at]; c.Last.Sub(c.First) >= clashing {
 		boards = slices.Clone(c.Boards)
 	}
-	for _, b := range s.Beacons {
+	for _, b := range beacons {
 		name := claimant(b.Name, b.Board)
-		if b.Address == at && b.Board != s.Self.ID && b.Seen.After(since) && !slices.Contains(boards, name) {
+		if b.Board != s.Self.ID && b.Seen.After(since) && !slices.Contains(boards, name) {
 			boards = append(boards, name)
 		}
 	}
