@@ -2,7 +2,8 @@ package agent
 
 import (
 	"encoding/json"
-	"slices"
+	"maps"
+	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -15,9 +16,13 @@ import (
 	"muster/discovery"
 )
 
-// tellAgain is how long a board that does not know the plan is left alone
-// after it was told.
-const tellAgain = 5 * time.Second
+const (
+	// tellAgain is how long a board that does not know the plan is left alone after it was told.
+	tellAgain = 5 * time.Second
+	// tellMost is how many boards are told in that time. Right after a founding no badge shows the plan yet, and
+	// every board would connect to every other one.
+	tellMost = 4
+)
 
 // channel is the part of gossip that the agreement needs.
 type channel interface {
@@ -257,24 +262,20 @@ func (g *agreement) share(gossip channel) {
 	gossip.SetShared(b)
 }
 
-// tell sends the plan to living boards whose badge shows that they do not know
-// it.
+// tell sends the plan to living boards whose badge shows that they do not know it. It picks them at random: some may
+// never take it, and those that do pass it on.
 func (g *agreement) tell(gossip channel, now time.Time, peers []bootstrap.Peer) {
 	p := g.machine.Chosen()
 	if p == nil {
 		return
 	}
+	maps.DeleteFunc(g.told, func(_ string, at time.Time) bool { return now.Sub(at) >= tellAgain })
 	digest := p.Digest()
-	for _, peer := range peers {
-		if !peer.Alive || peer.Plan == digest || now.Sub(g.told[peer.ID]) < tellAgain {
-			continue
-		}
-		g.told[peer.ID] = now
-		g.send(gossip, g.chosen(p, g.config.Self.Board, peer.ID))
-	}
-	for board := range g.told {
-		if !slices.ContainsFunc(peers, func(p bootstrap.Peer) bool { return p.ID == board }) {
-			delete(g.told, board)
+	for _, i := range rand.Perm(len(peers)) {
+		peer := &peers[i]
+		if _, told := g.told[peer.ID]; peer.Alive && peer.Plan != digest && !told && len(g.told) < tellMost {
+			g.told[peer.ID] = now
+			g.send(gossip, g.chosen(p, g.config.Self.Board, peer.ID))
 		}
 	}
 }
