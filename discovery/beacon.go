@@ -137,14 +137,14 @@ func (b *beacons) run(ctx context.Context) {
 	}
 	b.asking()
 	told, settled := false, false
-	for round := 0; ; round++ {
+	for round := 0; ; round += b.crowd() {
 		err := b.query(ctx, ifi, v4, v6)
 		if err != nil && !told {
 			told = true
 			b.config.Log.Info().Err(err).Str("interface", ifi.Name).Msg("beacons cannot be looked for, trying again")
 		}
 		settled = settled || b.living() >= b.config.Expected || round >= fastQueries
-		wait := jitter(queryFast)
+		wait := jitter(queryFast * time.Duration(b.crowd()))
 		switch {
 		case settled:
 			wait = b.slowDown()
@@ -160,10 +160,13 @@ func (b *beacons) run(ctx context.Context) {
 	}
 }
 
-// slowDown returns how long a board of a settled fleet waits until it asks again. Every board answers every question,
-// so in a large fleet each one asks less often, and keeps the answers for longer.
+// crowd is the factor on the pauses between questions. Every board answers every question, so in a large fleet each
+// one asks less often.
+func (b *beacons) crowd() int { return 1 + b.living()/10 }
+
+// slowDown returns how long a board of a settled fleet waits until it asks again, and keeps the answers for that long.
 func (b *beacons) slowDown() time.Duration {
-	pause := min(querySlow*time.Duration(1+b.living()/10), querySlowest)
+	pause := min(querySlow*time.Duration(b.crowd()), querySlowest)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.pause = pause; pause == querySlow {

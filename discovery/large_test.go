@@ -44,3 +44,26 @@ func TestSightingsLastUntilTheNextQuestion(t *testing.T) {
 		}
 	}
 }
+
+// TestLargeFleetTriesADeadSeedAsOftenAsASmallOne: each attempt is an ARP broadcast, which every board receives.
+func TestLargeFleetTriesADeadSeedAsOftenAsASmallOne(t *testing.T) {
+	const span = 100 * time.Hour
+	for _, c := range []struct{ boards, expected int }{{5, 5}, {50, 50}, {50, 51}} {
+		w, dead := &joinWorld{}, at("10.0.0.3:7946")
+		for i := range c.boards - 1 {
+			w.alive = append(w.alive, netip.AddrPortFrom(manyAddress(i), testPort))
+		}
+		inWorld(t, c.expected, []Seed{{"10.0.0.3", 7946}}, w, func(*joiner) {
+			time.Sleep(time.Hour)
+			first := w.attempts(dead)
+			if len(first) == 0 || first[0] != 0 {
+				t.Errorf("%+v: the first attempt is not made at once: %v", c, first)
+			}
+			time.Sleep(span)
+			perMinute := float64(c.boards*(len(w.attempts(dead))-len(first))) / span.Minutes()
+			if perMinute < 8 || perMinute > 12 {
+				t.Errorf("%+v: all boards together try %.1f times a minute, want about 10", c, perMinute)
+			}
+		})
+	}
+}

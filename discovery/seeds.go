@@ -15,6 +15,8 @@ import (
 const (
 	lookupTimeout = 3 * time.Second
 	slowJoin      = 30 * time.Second
+	// slowJoiners is how many boards of a fleet make an attempt in each slowJoin, on average.
+	slowJoiners = 5
 	// maxJoins bounds the joins that are under way at a time.
 	maxJoins = 32
 	// maxOffers bounds the candidates that beacons brought: anybody can send beacons.
@@ -134,12 +136,21 @@ func (j *joiner) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-timer.C:
-			due = true
+			if due = !whole && attempt <= fast || j.isDrawn(); !due {
+				timer.Reset(jitter(slowJoin))
+			}
 		case <-j.changed:
 		case <-j.fresh:
 			due = true
 		}
 	}
+}
+
+// isDrawn reports whether this board makes one of the slow attempts. Each attempt at a dead address is a broadcast,
+// and what one board finds, gossip tells all. Serf throttles its reconnects by lot too (serf/serf.go, reconnect).
+func (j *joiner) isDrawn() bool {
+	boards, _, _ := j.census()
+	return rand.IntN(max(boards, 1)) < slowJoiners
 }
 
 // jitter spreads boards that were switched on by one switch: 3/4 to 5/4 of d.
