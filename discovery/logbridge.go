@@ -3,6 +3,7 @@ package discovery
 import (
 	"bytes"
 	"log"
+	"net"
 	"net/netip"
 	"regexp"
 	"strings"
@@ -75,6 +76,10 @@ func (b *logBridge) Write(p []byte) (int, error) {
 	}
 	// Every restart within the memory of the others begins with it.
 	if strings.Contains(text, "Refuting an alive message") {
+		level = zerolog.DebugLevel
+	}
+	// Only this board closes its sockets: when gossip stops, or to make room among the streams.
+	if strings.Contains(text, net.ErrClosed.Error()) {
 		level = zerolog.DebugLevel
 	}
 	b.line(level, text)

@@ -2,6 +2,7 @@ package discovery
 
 import (
 	"fmt"
+	"net"
 	"net/netip"
 	"strings"
 	"testing"
@@ -80,5 +81,15 @@ func TestRejectionsAreBounded(t *testing.T) {
 	}
 	if last := list[len(list)-1]; last.Address != at(10*maxRejections-1) || last.Count != 2 {
 		t.Errorf("the latest is %+v", last)
+	}
+}
+
+// TestStopIsNoError: gossip stops at each change of address, and memberlist then fails on the sockets that we closed.
+func TestStopIsNoError(t *testing.T) {
+	var out lockedBuffer
+	l := newLogBridge(zerolog.New(&out).Level(zerolog.InfoLevel), func(netip.Addr, string) {}).logger()
+	l.Printf("[ERR] memberlist: Failed to send gossip to 10.0.0.2:7946: write udp: %v", net.ErrClosed)
+	if out.String() != "" {
+		t.Errorf("logged: %s", out.String())
 	}
 }
