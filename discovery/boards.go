@@ -2,6 +2,7 @@ package discovery
 
 import (
 	"cmp"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -11,16 +12,20 @@ import (
 
 // best picks the present entry of each board. A board that moved shows its past for
 // some seconds, in the same life; in another one it is another board.
-func (v *view) best() map[string]Peer {
-	best := make(map[string]Peer, len(v.entries))
+func (v *view) best() map[string]*Peer {
+	best, copies := make(map[string]*Peer, len(v.entries)), make([]Peer, 0, len(v.entries))
 	for _, p := range v.entries {
-		old, ok := best[p.Board]
-		doubled := old.Doubled || old.Alive && p.Alive && old.Life != "" && p.Life != "" && old.Life != p.Life
-		if ok && !presentBefore(p, old) {
-			p = old
+		old := best[p.Board]
+		if old == nil {
+			copies = append(copies, p)
+			best[p.Board] = &copies[len(copies)-1]
+			continue
 		}
-		p.Doubled = doubled
-		best[p.Board] = p
+		doubled := old.Doubled || old.Alive && p.Alive && old.Life != "" && p.Life != "" && old.Life != p.Life
+		if presentBefore(p, *old) {
+			*old = p
+		}
+		old.Doubled = doubled
 	}
 	return best
 }
@@ -42,12 +47,11 @@ func (v *view) peers() []Peer {
 	defer v.mu.Unlock()
 	best := v.best()
 	out := make([]Peer, 0, len(best))
-	for board, p := range best {
+	for _, board := range slices.Sorted(maps.Keys(best)) {
 		if board != v.board {
-			out = append(out, p)
+			out = append(out, *best[board])
 		}
 	}
-	slices.SortFunc(out, func(a, b Peer) int { return strings.Compare(a.Board, b.Board) })
 	return out
 }
 

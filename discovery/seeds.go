@@ -25,6 +25,8 @@ const (
 	// than it expects compares notes with one it sees already: what a burst of
 	// joins lost would else be found by the next push/pull, up to 30 s later.
 	resyncAfter = 4
+	// burstRounds take about 25 s. For that long after a burst of joins most boards know only a part of the fleet.
+	burstRounds = 10
 )
 
 // pause is the time until the next round of joining: 100 ms, 200 ms and so on up
@@ -188,11 +190,12 @@ func (j *joiner) round(ctx context.Context, attempt int) {
 	}
 }
 
-// resync compares notes with one living board. Every other time it is the one that this board joined first, usually a
-// seed: the others have joined there too, so it knows them all.
+// resync compares notes with one living board. At first, and then every other time, it is the one that this board
+// joined first, usually a seed: the others have joined there too, so it knows them all.
 func (j *joiner) resync(alive []netip.AddrPort, attempt int) {
 	at := alive[rand.IntN(len(alive))]
-	if first := j.first.Load(); attempt%2 == 0 && first != nil && slices.Contains(alive, *first) {
+	first := j.first.Load()
+	if (attempt < burstRounds || attempt%2 == 0) && first != nil && slices.Contains(alive, *first) {
 		at = *first
 	}
 	j.start("resync", func() { _ = j.join(at) })

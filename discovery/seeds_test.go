@@ -265,6 +265,12 @@ func TestJoinerComparesNotesWithItsSeedAndWithOthers(t *testing.T) {
 		w.alive = append(w.alive, netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 1, 0, byte(i)}), 7946))
 	}
 	inWorld(t, 200, []Seed{{"10.0.0.2", 7946}}, w, func(*joiner) {
+		time.Sleep(15 * time.Second)
+		w.mu.Lock()
+		if len(w.tried) != 1 {
+			t.Errorf("at first with %d boards, of which only the seed knows all", len(w.tried))
+		}
+		w.mu.Unlock()
 		time.Sleep(5 * time.Minute) // some 60 rounds
 		w.mu.Lock()
 		defer w.mu.Unlock()

@@ -242,7 +242,7 @@ func (v *view) gone(name string) bool {
 func (v *view) tidy() {
 	best := v.best()
 	for name, p := range v.entries {
-		present := best[p.Board]
+		present := *best[p.Board]
 		if !p.Alive && (p.Board == v.board || (present != p && present.Seq >= p.Seq)) {
 			delete(v.entries, name)
 		}
