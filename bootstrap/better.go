@@ -104,7 +104,7 @@ func (s State) watchSuited(prev State) State {
 		if !s.outdoneAsLastSeen() {
 			s.Outdone = Outdone{}
 		}
-	case !byWord && s.outdoneIsOff():
+	case !byWord && s.outdoneButOff():
 		// Were the next worst one noted meanwhile, the day of each would end with every reboot.
 	case s.Outdone.Member != m.ID || s.Outdone.ByWord != byWord:
 		s.Outdone = Outdone{m.ID, byWord, s.Now}
@@ -112,10 +112,17 @@ func (s State) watchSuited(prev State) State {
 	return s
 }
 
-// outdoneIsOff reports whether the voter that the disks spoke against still has its seat, and its board is not seen.
-func (s State) outdoneIsOff() bool {
-	_, seen := boardOfVoter(s, s.Outdone.Member)
-	return !seen && s.outdoneAsLastSeen()
+// outdoneButOff reports whether the disks would still speak against the same voter if no board were off. A better
+// board is waited for only until the day is over: it may be gone for good.
+func (s State) outdoneButOff() bool {
+	if !s.outdoneAsLastSeen() {
+		return false
+	}
+	voter, seen := boardOfVoter(s, s.Outdone.Member)
+	return !seen || !s.outdoneLong() && !slices.ContainsFunc(standbys(s), func(p Peer) bool {
+		_, ok := outdoes(s, p, voter)
+		return ok
+	})
 }
 
 // outdoneAsLastSeen reports whether the disks may still speak against the same voter, though its board or the better

@@ -154,6 +154,12 @@ func TestLateListDoesNotRestartTheWait(t *testing.T) {
 
 // TestRebootDoesNotRestartTheDay: a voter with a failing card may well reboot every day.
 func TestRebootDoesNotRestartTheDay(t *testing.T) {
+	secondBest := func(s *State) {
+		s.Peers = append(s.Peers, standbyPeer("e", 5))
+		profiled(3)(s)
+		s.peer("b").Measures.Sync, s.peer("c").Measures.Sync, s.peer("e").Measures.Sync = 5, 400, 100
+		s.peer("d").Alive = false
+	}
 	for name, c := range map[string]struct {
 		change edit
 		counts bool
@@ -167,6 +173,11 @@ func TestRebootDoesNotRestartTheDay(t *testing.T) {
 		"the voter is off, and another one is slow": {func(s *State) {
 			s.peer("b").Alive, s.peer("c").Measures.Sync = false, 400
 		}, true},
+		"the standby is off, and a slower one outdoes another voter": {secondBest, true},
+		"that standby is still off when the day is over": {func(s *State) {
+			secondBest(s)
+			s.Outdone.Since = s.Now.Add(-betterAfter)
+		}, false},
 		"the disk was repaired, and another one is slow": {func(s *State) {
 			s.peer("b").Failing, s.peer("c").Measures.Sync = false, 400
 		}, false},
