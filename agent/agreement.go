@@ -2,8 +2,6 @@ package agent
 
 import (
 	"encoding/json"
-	"maps"
-	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -14,14 +12,6 @@ import (
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
 	"muster/discovery"
-)
-
-const (
-	// tellAgain is how long a board that does not know the plan is left alone after it was told.
-	tellAgain = 5 * time.Second
-	// tellMost is how many boards are told in that time. Right after a founding no badge shows the plan yet, and
-	// every board would connect to every other one.
-	tellMost = 4
 )
 
 // channel is the part of gossip that the agreement needs.
@@ -51,7 +41,7 @@ type agreement struct {
 	hearsay founding.Hearsay
 	machine *founding.Machine
 	log     zerolog.Logger
-	told    map[string]time.Time
+	spread  bootstrap.Spread
 	sends   sync.WaitGroup
 	// certificates are shared beside the plan.
 	certificates applications.Register
@@ -67,7 +57,7 @@ type sharedState struct {
 // it may be what keeps a second plan from being chosen.
 func openAgreement(d *statedir.Dir, terms founding.Terms, self founding.Founder, bind func() error,
 	log zerolog.Logger) (*agreement, error) {
-	g := &agreement{dir: d, log: log, bind: bind, told: map[string]time.Time{},
+	g := &agreement{dir: d, log: log, bind: bind,
 		shown:  func(string) bool { return false },
 		config: founding.Config{Terms: terms, Self: self, Token: func() string { return randomHex(16) }}}
 	r, err := d.Founding()
@@ -262,20 +252,20 @@ func (g *agreement) share(gossip channel) {
 	gossip.SetShared(b)
 }
 
-// tell sends the plan to living boards whose badge shows that they do not know it. It picks them at random: some may
-// never take it, and those that do pass it on.
+// tell sends the plan to living boards whose badge shows that they do not know it.
 func (g *agreement) tell(gossip channel, now time.Time, peers []bootstrap.Peer) {
 	p := g.machine.Chosen()
 	if p == nil {
 		return
 	}
-	maps.DeleteFunc(g.told, func(_ string, at time.Time) bool { return now.Sub(at) >= tellAgain })
-	digest := p.Digest()
-	for _, i := range rand.Perm(len(peers)) {
-		peer := &peers[i]
-		if _, told := g.told[peer.ID]; peer.Alive && peer.Plan != digest && !told && len(g.told) < tellMost {
-			g.told[peer.ID] = now
-			g.send(gossip, g.chosen(p, g.config.Self.Board, peer.ID))
+	self, digest := g.config.Self.Board, p.Digest()
+	var lacking []string
+	for _, peer := range peers {
+		if peer.Alive && peer.Plan != digest {
+			lacking = append(lacking, peer.ID)
 		}
+	}
+	for _, board := range g.spread.Next(now, self, lacking) {
+		g.send(gossip, g.chosen(p, self, board))
 	}
 }

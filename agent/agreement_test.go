@@ -5,14 +5,11 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"strconv"
 	"testing"
-	"time"
 
 	"github.com/rs/zerolog"
 
 	"muster/agent/statedir"
-	"muster/bootstrap"
 	"muster/bootstrap/founding"
 	"muster/discovery"
 )
@@ -149,35 +146,5 @@ func TestToldPlanWaitsForALivingBoard(t *testing.T) {
 	living = true
 	if g.listen(shareNowhere{}); g.machine.Chosen() == nil {
 		t.Error("a living board shows it, and it is not taken")
-	}
-}
-
-// addressees is a fleet that notes to whom messages go.
-type addressees chan string
-
-func (a addressees) Send(board string, _ []byte) error { a <- board; return nil }
-func (addressees) SetShared([]byte)                    {}
-
-func TestPlanIsToldToAFewAtATimeAndToAllInTheEnd(t *testing.T) {
-	g := openTestAgreement(t, newDir(t))
-	g.propose(shareNowhere{}, []string{"a"})
-	peers := []bootstrap.Peer{{ID: "off"}, {ID: "knows", Alive: true, Plan: g.machine.Chosen().Digest()}}
-	for i := range 20 {
-		peers = append(peers, bootstrap.Peer{ID: strconv.Itoa(i), Alive: true})
-	}
-	sent, told, now := make(addressees, 2*len(peers)), map[string]bool{}, time.Now()
-	for range 200 {
-		now = now.Add(tellAgain)
-		g.tell(sent, now, peers)
-		g.tell(sent, now.Add(tellAgain-time.Second), peers)
-		if g.sends.Wait(); len(sent) != tellMost {
-			t.Fatalf("%d boards were told at a time, want %d", len(sent), tellMost)
-		}
-		for range tellMost {
-			told[<-sent] = true
-		}
-	}
-	if len(told) != 20 || told["off"] || told["knows"] {
-		t.Errorf("told were %v", told)
 	}
 }

@@ -39,7 +39,7 @@
 // One file for each subject: its rows of the design table.
 //
 //	resume.go                                  what was begun before the agent ended
-//	found.go planned.go                        an empty board, without a plan and with one
+//	found.go planned.go spread.go              an empty board, without a plan and with one; who is told the plan
 //	member.go wedged.go backoff.go             a board with a member; an etcd that answers nothing, or ends by itself
 //	restart.go older.go                        etcd starts from its data, which may be older than its member
 //	astray.go addresses.go                     members that are elsewhere than listed

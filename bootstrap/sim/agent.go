@@ -27,7 +27,7 @@ type agent struct {
 	facts    bootstrap.Disk // as last read
 	looked   time.Duration
 	peers    map[string]*heard
-	told     map[string]time.Duration
+	planTo   bootstrap.Spread
 	shown    bootstrap.Peer
 	rival    *founding.Plan
 	remade   *founding.Plan // of the data that lies ready beside the present, by order

@@ -86,7 +86,7 @@ func (b *board) boot() {
 		d.id, d.Life, d.hardware = b.hardware, b.w.newLife(), b.hardware
 		d.drawn = b.drawn
 	}
-	a := &agent{b: b, w: b.w, peers: map[string]*heard{}, told: map[string]time.Duration{},
+	a := &agent{b: b, w: b.w, peers: map[string]*heard{},
 		patience: b.w.some(time.Second), mute: -1}
 	a.proc, a.turnOf.Unknown = bootstrap.ProcStopped, true
 	a.Bearers, a.asked, a.bootedAt = d.bearers, map[string]time.Duration{}, b.w.now

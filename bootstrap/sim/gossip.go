@@ -70,13 +70,15 @@ func (a *agent) show() {
 	if p == nil {
 		return
 	}
-	for _, v := range a.sortedPeers() {
-		at, told := a.told[v.ID]
-		if v.Alive && v.Plan != a.digest && (!told || a.w.now-at >= 5*time.Second) {
-			a.told[v.ID] = a.w.now
-			a.w.deliver(a, founding.Message{Type: founding.TypeChosen, From: a.gossipID(), To: v.ID,
-				Terms: a.machine.Terms(), Plan: p})
+	var lacking []string
+	for _, v := range a.peers {
+		if v.Alive && v.Plan != a.digest {
+			lacking = append(lacking, v.ID)
 		}
+	}
+	for _, board := range a.planTo.Next(a.w.time(), a.gossipID(), lacking) {
+		a.w.deliver(a, founding.Message{Type: founding.TypeChosen, From: a.gossipID(), To: board,
+			Terms: a.machine.Terms(), Plan: p})
 	}
 }
 
