@@ -164,7 +164,7 @@ func (b *beacons) run(ctx context.Context) {
 // one asks less often.
 func (b *beacons) crowd() int { return 1 + b.living()/10 }
 
-// slowDown returns how long a board of a settled fleet waits until it asks again, and keeps the answers for that long.
+// slowDown returns how long a board of a settled fleet waits until it asks again. Answers are kept twice as long.
 func (b *beacons) slowDown() time.Duration {
 	pause := min(querySlow*time.Duration(b.crowd()), querySlowest)
 	b.mu.Lock()

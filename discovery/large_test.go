@@ -60,10 +60,34 @@ func TestLargeFleetTriesADeadSeedAsOftenAsASmallOne(t *testing.T) {
 				t.Errorf("%+v: the first attempt is not made at once: %v", c, first)
 			}
 			time.Sleep(span)
-			perMinute := float64(c.boards*(len(w.attempts(dead))-len(first))) / span.Minutes()
+			all := w.attempts(dead)
+			for i := 1; i < len(all); i++ {
+				if gap := all[i] - all[i-1]; gap > 7*time.Minute {
+					t.Errorf("%+v: no attempt for %v, and the seed may be in no other profile", c, gap)
+					break
+				}
+			}
+			perMinute := float64(c.boards*(len(all)-len(first))) / span.Minutes()
 			if perMinute < 8 || perMinute > 12 {
 				t.Errorf("%+v: all boards together try %.1f times a minute, want about 10", c, perMinute)
 			}
 		})
 	}
+}
+
+// TestLostBoardDoesNotSendAllToTheSeed: the seed knows more than others only of boards that have just come.
+func TestLostBoardDoesNotSendAllToTheSeed(t *testing.T) {
+	seed := at("10.0.0.2:7946")
+	w := &joinWorld{up: []netip.AddrPort{seed}, absent: []netip.AddrPort{at("10.0.0.3:7946")}}
+	for i := range 198 {
+		w.alive = append(w.alive, netip.AddrPortFrom(manyAddress(i), testPort))
+	}
+	inWorld(t, 200, []Seed{{"10.0.0.2", 7946}}, w, func(*joiner) {
+		time.Sleep(15 * time.Second)
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if len(w.tried) < 3 {
+			t.Errorf("notes were compared with the seed alone: %v", w.tried)
+		}
+	})
 }

@@ -17,6 +17,8 @@ const (
 	slowJoin      = 30 * time.Second
 	// slowJoiners is how many boards of a fleet make an attempt in each slowJoin, on average.
 	slowJoiners = 5
+	// rarestTurn is after how many slow rounds a board makes one at the latest: a seed may be in its profile alone.
+	rarestTurn = 10
 	// maxJoins bounds the joins that are under way at a time.
 	maxJoins = 32
 	// maxOffers bounds the candidates that beacons brought: anybody can send beacons.
@@ -65,6 +67,8 @@ type joiner struct {
 	tasks   sync.WaitGroup
 	first   atomic.Pointer[netip.AddrPort] // where the first join worked
 
+	slowRounds int // belongs to run; begins anywhere, so that the turns of boards differ
+
 	mu       sync.Mutex
 	offers   []netip.AddrPort
 	underWay map[string]bool   // addresses being joined, hosts being looked up
@@ -74,6 +78,7 @@ type joiner struct {
 func newJoiner(c joinerConfig) *joiner {
 	return &joiner{
 		joinerConfig: c,
+		slowRounds:   rand.IntN(1 << 20),
 		changed:      make(chan struct{}, 1),
 		fresh:        make(chan struct{}, 1),
 		underWay:     make(map[string]bool),
@@ -138,7 +143,7 @@ func (j *joiner) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-timer.C:
-			if due = !whole && attempt <= fast || j.isDrawn(); !due {
+			if due = !whole && attempt <= fast || j.hasTurn(); !due {
 				timer.Reset(jitter(slowJoin))
 			}
 		case <-j.changed:
@@ -148,11 +153,12 @@ func (j *joiner) run(ctx context.Context) {
 	}
 }
 
-// isDrawn reports whether this board makes one of the slow attempts. Each attempt at a dead address is a broadcast,
-// and what one board finds, gossip tells all. Serf throttles its reconnects by lot too (serf/serf.go, reconnect).
-func (j *joiner) isDrawn() bool {
+// hasTurn counts a slow round, and reports whether this board makes an attempt in it. The boards of a large fleet take
+// turns: each attempt at a dead address is a broadcast, and what one board finds, gossip tells all.
+func (j *joiner) hasTurn() bool {
 	boards, _, _ := j.census()
-	return rand.IntN(max(boards, 1)) < slowJoiners
+	j.slowRounds++
+	return j.slowRounds%min(max(boards/slowJoiners, 1), rarestTurn) == 0
 }
 
 // jitter spreads boards that were switched on by one switch: 3/4 to 5/4 of d.
@@ -186,16 +192,15 @@ func (j *joiner) round(ctx context.Context, attempt int) {
 		j.try(ctx, at, met)
 	}
 	if attempt >= resyncAfter && len(alive) > 0 && len(unasked) == 0 {
-		j.resync(alive, attempt)
+		j.resync(alive, attempt%2 == 0 || attempt < burstRounds && len(absent) == 0)
 	}
 }
 
-// resync compares notes with one living board. At first, and then every other time, it is the one that this board
-// joined first, usually a seed: the others have joined there too, so it knows them all.
-func (j *joiner) resync(alive []netip.AddrPort, attempt int) {
+// resync compares notes with one living board: any one, or the one that this board joined first. That is usually a
+// seed: the others have joined there too, so it knows them all.
+func (j *joiner) resync(alive []netip.AddrPort, withFirst bool) {
 	at := alive[rand.IntN(len(alive))]
-	first := j.first.Load()
-	if (attempt < burstRounds || attempt%2 == 0) && first != nil && slices.Contains(alive, *first) {
+	if first := j.first.Load(); withFirst && first != nil && slices.Contains(alive, *first) {
 		at = *first
 	}
 	j.start("resync", func() { _ = j.join(at) })
