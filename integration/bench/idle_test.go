@@ -44,10 +44,7 @@ func idleFleet(b *testing.B, page string) *fleet.Fleet {
 	f := fleet.NewAlone(b, 3)
 	profile := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 3, Voters: 3, Page: page,
 		Seeds: []string{f.Board(1).Address()}}.YAML()
-	for _, board := range f.Boards() {
-		board.WriteFile("/etc/muster/profile.yaml", profile, 0o600)
-		board.Start("run") // as the unit starts it: "join --foreground" also asks for the status, to print it
-	}
+	f.Run(profile, f.Boards()...)
 	f.Await("a fleet of three voters", f.Boards(), outside.Settled(3, 0))
 	return f
 }

@@ -27,7 +27,7 @@ const (
 // share this machine's processors, so the times say more about those than about 50 machines.
 func BenchmarkScale(b *testing.B) {
 	rows := [][]string{{"boards", "founded, s", "mains cut", "10 move", "leader off: another leads", "on again",
-		"upgrade of all",
+		"upgrade of all", "longest without a write",
 		"idle standby: % of a core", "MB resident", "KiB/s", "packets/s"}}
 	var idle [][]float64
 	for _, n := range []int{5, 20, min(50, boards.Most())} {
@@ -41,7 +41,7 @@ func BenchmarkScale(b *testing.B) {
 		})
 	}
 	if last := len(idle) - 1; last > 0 {
-		ratios := []string{"last : first", "", "", "", "", "", ""}
+		ratios := []string{"last : first", "", "", "", "", "", "", ""}
 		for i, cost := range idle[last] {
 			ratios = append(ratios, fmt.Sprintf("%.2f", cost/idle[0][i]))
 		}
@@ -55,6 +55,7 @@ func BenchmarkScale(b *testing.B) {
 // scaleRow has the figures of one fleet.
 func scaleRow(b *testing.B, n int) (row []string, idle []float64) {
 	f := fleet.NewAlone(b, n).Within(scaleLimit)
+	keepNeighbours(f)
 	row = []string{strconv.Itoa(n)}
 	timed := func(what string, do func(), whole ...outside.Condition) fleet.Roles {
 		do()
@@ -65,13 +66,12 @@ func scaleRow(b *testing.B, n int) (row []string, idle []float64) {
 		row = append(row, fmt.Sprintf("%.1f", time.Since(begun).Seconds()))
 		return c
 	}
-	c := timed("founded", func() {
-		f.Join(fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: n, Voters: 3,
-			Seeds: []string{f.Board(1).Address(), f.Board(2).Address(), f.Board(3).Address()}}.YAML(), f.Boards()...)
-	}, outside.Settled(3, n-3))
+	profile := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: n, Voters: 3,
+		Seeds: []string{f.Board(1).Address(), f.Board(2).Address(), f.Board(3).Address()}}.YAML()
+	c := timed("founded", func() { f.Run(profile, f.Boards()...) }, outside.Settled(3, n-3))
 	id := f.Members(c.Leader).Cluster()
 	whole := []outside.Condition{outside.Settled(3, n-3), outside.OneCluster(id)}
-	c = timed("back after a mains cut", func() { f.PowerCut(); f.Return(f.Boards()...) }, whole...)
+	c = timed("back after a mains cut", func() { f.PowerCut(); f.Run(profile, f.Boards()...) }, whole...)
 	c = timed("whole after some moved", func() {
 		for _, board := range f.Boards()[:min(moving, n)] {
 			board.SetAddress(netip.PrefixFrom(netip.AddrFrom4([4]byte{10, 77, 9, byte(board.Index)}), 16))
@@ -86,22 +86,37 @@ func scaleRow(b *testing.B, n int) (row []string, idle []float64) {
 		return nil
 	})
 	row = append(row, fmt.Sprintf("%.1f", time.Since(cut).Seconds()))
-	c = timed("whole with its former leader", func() { f.Return(gone) }, whole...)
-	since := f.Await("before the upgrade", f.Boards())
+	c = timed("whole with its former leader", func() { f.Run(profile, gone) }, whole...)
+	before, w := f.Await("before the upgrade", f.Boards()), f.Write(c.Voters...)
 	c = timed("upgraded", func() {
 		for _, board := range f.Boards() {
-			f.Must(board, "agent", "service", "restart", "--no-wait")
+			f.Must(board, "agent", "service", "restart", "--no-wait") // what the package does
 		}
-	}, append(whole, func(views []outside.Status) error {
+	}, append(whole, restartedSince(before))...)
+	row = append(row, fmt.Sprintf("%.1f", w.Stop().Gap.Seconds()))
+	f.UntilSilent(b.Context())
+	return row, idleStandbys(f, c.Standbys)
+}
+
+// keepNeighbours lets each board keep its ARP entries, as a machine of its own does: Linux drops none while it has
+// fewer than 128 (gc_thresh1 in arp(7)). It counts those of all namespaces together, though. So a large lab would
+// broadcast for them every minute, and every board would count those packets.
+func keepNeighbours(f *fleet.Fleet) {
+	for _, board := range f.Boards() {
+		f.Must(board, "sh", "-c", "echo 3600 >/proc/sys/net/ipv4/neigh/eth0/gc_stale_time")
+	}
+}
+
+// restartedSince wants each agent to have started after the one that gave the status before.
+func restartedSince(before []outside.Status) outside.Condition {
+	return func(views []outside.Status) error {
 		for i, s := range views {
-			if !s.Board.AgentSince.After(since[i].Board.AgentSince) {
+			if !s.Board.AgentSince.After(before[i].Board.AgentSince) {
 				return fmt.Errorf("%s has not restarted", s.Board.Name)
 			}
 		}
 		return nil
-	})...)
-	f.UntilSilent(b.Context())
-	return row, idleStandbys(f, c.Standbys)
+	}
 }
 
 // seesAll wants a board to see a quorum, and n living boards, three of them voters, the others standbys.

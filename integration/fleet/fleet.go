@@ -88,6 +88,15 @@ func (f *Fleet) Start(b *boards.Board) *boards.Process {
 	return b.Start("join", "--profile", ProfilePath, "--foreground")
 }
 
+// Run starts agents as the unit does, for what measures them: "join --foreground" also polls the status to print it.
+func (f *Fleet) Run(profile []byte, on ...*boards.Board) {
+	f.T.Helper()
+	for _, b := range on {
+		b.WriteFile("/etc/muster/profile.yaml", profile, 0o600)
+		b.Start("run")
+	}
+}
+
 // Rejoin gives running boards another profile: their agents end in order and start again.
 func (f *Fleet) Rejoin(p Profile, on ...*boards.Board) {
 	f.T.Helper()
