@@ -2,8 +2,13 @@ package integration
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"strings"
 	"testing"
+
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"muster/integration/boards"
 	"muster/integration/fleet"
@@ -47,6 +52,35 @@ func leave(t *testing.T, choose func(fleet.Roles) *boards.Board) {
 	f.AwaitMembers("still", on[0], fleet.VotersAre(3), fleet.ListsOnly(on...))
 	f.MustNeverHaveHeld(f.Boards()...)
 	f.SameData(on[0])
+}
+
+// TestLeave_TheMemberBehindAnEndpoint: clients on another board reach the next member while theirs is still listed.
+func TestLeave_TheMemberBehindAnEndpoint(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.NewAlone(t, 4) // they have a second for that
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	client := localClient(f, c.Standbys[0])
+	used := memberBehind(f, client)
+	first, err := client.MemberList(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	leaves := first.Header.MemberId
+	used.Start("leave", "--yes")
+	f.Eventually("another member answers", func(ctx context.Context) error {
+		list, err := client.MemberList(ctx, clientv3.WithSerializable())
+		if err != nil {
+			return err
+		}
+		if list.Header.MemberId == leaves {
+			return errors.New("still the one that leaves")
+		}
+		if !slices.ContainsFunc(list.Members, func(m *etcdserverpb.Member) bool { return m.ID == leaves }) {
+			t.Error("the client was moved only after its member was removed")
+		}
+		return nil
+	})
+	f.Await("the standby has its seat", fleet.Without(f.Boards(), used), outside.Settled(3, 0))
 }
 
 func TestLeave_RefusedForTheQuorum(t *testing.T) {
