@@ -18,8 +18,14 @@ var ErrNotAlive = errors.New("board is not known to be alive")
 
 const (
 	// maxMessages bounds the queue of messages that nobody has fetched yet.
-	maxMessages  = 256
+	maxMessages = 256
+	// oneRound is a round of gossip in a small fleet, with some to spare. memberlist's Leave and UpdateNode would wait
+	// for the last repetition of their news, which takes four rounds or more (RetransmitMult in config.go). By then
+	// the first boards have long passed it on.
+	oneRound     = 210 * time.Millisecond
 	leaveTimeout = 900 * time.Millisecond
+	// badgeRest is the least time between two badges of a board in a large fleet, where all pass each one on.
+	badgeRest = 500 * time.Millisecond
 )
 
 // Gossip is this board's part in the gossip of its fleet.
@@ -188,18 +194,18 @@ func (g *Gossip) Sightings() []Sighting { return g.beacons.list() }
 // Rejected gives the senders that were refused since the start, the latest 64.
 func (g *Gossip) Rejected() []Rejection { return g.rejections.list() }
 
-// Close says good-bye (at most a second, and not at all if ctx has ended), stops
+// Close says good-bye (at most a second, and not at all if ctx has ended or the address is gone), stops
 // everything and waits for it.
 func (g *Gossip) Close(ctx context.Context) error {
 	g.closing.Do(func() {
 		g.work.end()
-		wait := leaveTimeout
+		wait := min(2*oneRound*g.config.slower(), leaveTimeout)
 		if deadline, ok := ctx.Deadline(); ok {
 			wait = min(wait, time.Until(deadline))
 		}
-		if ctx.Err() == nil && wait > 0 {
+		if ctx.Err() == nil && wait > 0 && canSendFrom(g.config.Address) {
 			if err := g.list.Leave(wait); err != nil {
-				g.log.Debug().Err(err).Msg("left gossip; no board confirmed it")
+				g.log.Debug().Err(err).Msg("left gossip before the last repetition of the good-bye")
 			}
 		}
 		g.halt()
@@ -223,10 +229,8 @@ func (g *Gossip) spreadBadges(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-g.spread:
-			// An error means that nobody heard it in time; push/pull carries it later.
-			if err := g.list.UpdateNode(500 * time.Millisecond); err != nil {
-				g.log.Debug().Err(err).Msg("badge is slow to spread")
-			}
+			// The only error is that the time is up. The badge is repeated all the same, until the next one comes.
+			_ = g.list.UpdateNode(min(oneRound*time.Duration(1+g.list.NumMembers()/10), badgeRest))
 		}
 	}
 }

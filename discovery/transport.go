@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"runtime"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -63,6 +64,15 @@ func newTransport(at netip.AddrPort, label string, reject func(netip.Addr, strin
 	t.loops.Go(t.receive)
 	t.loops.Go(t.accept)
 	return t, nil
+}
+
+// canSendFrom is false for an address that this machine certainly does not have.
+func canSendFrom(address netip.Addr) bool {
+	conn, err := net.ListenUDP("udp", net.UDPAddrFromAddrPort(netip.AddrPortFrom(address, 0)))
+	if err == nil {
+		_ = conn.Close()
+	}
+	return !errors.Is(err, syscall.EADDRNOTAVAIL)
 }
 
 // receive hands over the datagrams that pass the filter. Only these are kept.

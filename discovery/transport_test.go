@@ -217,3 +217,25 @@ func TestStrangersDoNotKeepBoardsOut(t *testing.T) {
 		t.Error("dialled after the end")
 	}
 }
+
+// TestNoGoodByeFromAnAddressThatIsGone: it cannot be sent, and the move of the member would wait for it.
+func TestNoGoodByeFromAnAddressThatIsGone(t *testing.T) {
+	inNamespaces(t, 1, func(t *testing.T, _ int) {
+		ip(t, "link", "set", "lo", "up")
+		ip(t, "address", "add", "10.0.0.1/32", "dev", "lo")
+		for _, gone := range []bool{false, true} {
+			c := manyConfig(0, 1)
+			c.Address = netip.MustParseAddr("10.0.0.1")
+			g := start(t, c)
+			if gone {
+				ip(t, "address", "del", "10.0.0.1/32", "dev", "lo")
+			}
+			if err := g.Close(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			if left := g.list.NumMembers() == 0; left == gone {
+				t.Errorf("address gone: %v, said good-bye: %v", gone, left)
+			}
+		}
+	})
+}
