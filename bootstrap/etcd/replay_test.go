@@ -95,6 +95,47 @@ func TestReaddressReplayed(t *testing.T) {
 	backAgain(t, there, urls)
 }
 
+// A founder may be ready before etcd has committed anything to its database.
+func TestReadyMemberHasItsListInTheDatabase(t *testing.T) {
+	t.Parallel()
+	cs := members(t, 3, TLSFiles{})
+	children, _ := spawnAll(t, cs)
+	for _, ch := range children {
+		kill(t, ch)
+	}
+	for _, c := range cs {
+		if d, err := Inspect(c.Dir); err != nil || len(d.Members) != len(cs) {
+			t.Errorf("%s: the database lists %+v, %v", c.Name, d.Members, err)
+		}
+	}
+}
+
+// A power cut before the first commit leaves the members in the log alone. Then all boards get other addresses.
+func TestReaddressAfterACutBeforeTheFirstCommit(t *testing.T) {
+	t.Parallel()
+	cs := members(t, 3, certificates(t))
+	children, ready := spawnAll(t, cs)
+	put(t, dial(t, cs...), "key", "kept")
+	past := map[string]string{}
+	for i, ch := range children {
+		kill(t, ch)
+		past[ready[i].MemberID] = cs[i].PeerURL
+	}
+	there, urls := moved(t, cs, ready)
+	for i, c := range there {
+		// etcd makes a new one, which has taken in nothing.
+		if err := os.Remove(DatabasePath(c.Dir)); err != nil {
+			t.Fatal(err)
+		}
+		ch := spawn(t, c)
+		toldOf(t, ch, next(t, ch, EventStarted), past)
+		kill(t, ch)
+		rewritten(t, c.Dir, urls, 3)
+		there[i].HoldAddresses = true
+	}
+	backAgain(t, there, urls)
+}
+
 // TestHoldAddresses: the database has taken in an update that is in the log, and
 // was rewritten since.
 func TestHoldAddresses(t *testing.T) {

@@ -196,6 +196,11 @@ func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *callers, h
 		intact = compare(ctx, e)
 	}
 	sayReady := func() {
+		if !haveLog {
+			// etcd commits every 100 ms, and a first start can take less. After a power cut the database would list
+			// nobody, and [Readdress] would find nothing to correct.
+			commit(e.Server)
+		}
 		r.say(message{Event: EventReady, Member: member, Cluster: cluster})
 		close(saidReady)
 	}
