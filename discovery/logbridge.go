@@ -54,6 +54,21 @@ var (
 	variablePattern = regexp.MustCompile(`"[^"]*"|'[^']*'|\S*[0-9]\S*`)
 )
 
+// routinePattern matches what memberlist v0.7.0 logs as a fault, and every fleet lives through. The agent itself
+// reports a board that stays away.
+var routinePattern = regexp.MustCompile(strings.Join([]string{
+	// This board has restarted, or answered late.
+	`Refuting an? (alive|suspect|dead) message`,
+	// It has closed a socket itself, or lost its address.
+	net.ErrClosed.Error(),
+	`network is unreachable`,
+	// Another board is off or busy.
+	`Failed fallback TCP ping`,
+	`dial tcp.*: (connection refused|no route to host|i/o timeout)`,
+	// A connection ended before its first byte.
+	`unacceptable label ""`,
+}, "|"))
+
 // Write takes one line of a standard logger.
 func (b *logBridge) Write(p []byte) (int, error) {
 	level, text := splitLevel(string(bytes.TrimSpace(p)))
@@ -74,12 +89,7 @@ func (b *logBridge) Write(p []byte) (int, error) {
 	if m := suspectPattern.FindStringSubmatch(text); m != nil && b.suspect != nil {
 		b.suspect(m[1])
 	}
-	// Every restart within the memory of the others begins with it.
-	if strings.Contains(text, "Refuting an alive message") {
-		level = zerolog.DebugLevel
-	}
-	// Only this board closes its sockets: when gossip stops, or to make room among the streams.
-	if strings.Contains(text, net.ErrClosed.Error()) {
+	if routinePattern.MatchString(text) {
 		level = zerolog.DebugLevel
 	}
 	b.line(level, text)

@@ -26,13 +26,13 @@ func TestLogBridge(t *testing.T) {
 		for i := range 50 {
 			l.Printf("[ERR] memberlist: Failed to send UDP ping to 10.0.0.%d:7946: seq %d", i, i*i)
 		}
-		l.Printf("[WARN] memberlist: Refuting a suspect message (from: x)")
+		l.Printf("[WARN] memberlist: Got ping for unexpected node x")
 		l.Printf("[INFO] memberlist: hello")
 		l.Printf("no prefix")
 		if n := count("Failed to send"); n != linesPerWindow {
 			t.Errorf("%d lines of one kind", n)
 		}
-		for _, want := range []string{`"level":"error"`, `"level":"warn","message":"memberlist: Refuting`,
+		for _, want := range []string{`"level":"error"`, `"level":"warn","message":"memberlist: Got ping`,
 			`"level":"debug","message":"memberlist: hello"`, `"level":"debug","message":"no prefix"`} {
 			if count(want) == 0 {
 				t.Errorf("no %s in\n%s", want, out.String())
@@ -84,12 +84,26 @@ func TestRejectionsAreBounded(t *testing.T) {
 	}
 }
 
-// TestStopIsNoError: gossip stops at each change of address, and memberlist then fails on the sockets that we closed.
-func TestStopIsNoError(t *testing.T) {
-	var out lockedBuffer
-	l := newLogBridge(zerolog.New(&out).Level(zerolog.InfoLevel), func(netip.Addr, string) {}).logger()
-	l.Printf("[ERR] memberlist: Failed to send gossip to 10.0.0.2:7946: write udp: %v", net.ErrClosed)
-	if out.String() != "" {
-		t.Errorf("logged: %s", out.String())
+// TestRoutineEventsAreNoErrors: boards stop, move and answer late. What needs an owner stays in the log.
+func TestRoutineEventsAreNoErrors(t *testing.T) {
+	for line, want := range map[string]bool{
+		"[ERR] memberlist: Failed to send gossip to 10.0.0.2:7946: " + net.ErrClosed.Error(): false,
+		"[ERR] memberlist: Failed to send UDP ping: sendto: network is unreachable":          false,
+		"[ERR] memberlist: Failed fallback TCP ping: timeout 1s: read tcp: i/o timeout":      false,
+		"[ERR] memberlist: Push/Pull with b failed: dial tcp: connect: connection refused":   false,
+		"[ERR] memberlist: Push/Pull with b failed: dial tcp 10.0.0.2:7946: i/o timeout":     false,
+		`[ERR] memberlist: discarding stream with unacceptable label "": from=10.0.0.2:4000`: false,
+		"[WARN] memberlist: Refuting a suspect message (from: b)":                            false,
+		"[WARN] memberlist: Refuting a dead message (from: b)":                               false,
+		"[WARN] memberlist: Refuting an alive message for 'a'":                               false,
+		"[ERR] memberlist: Failed to send UDP ping: sendto: operation not permitted":         true,
+		"[ERR] memberlist: Push/Pull with b failed: dial tcp: socket: too many open files":   true,
+		"[ERR] memberlist: Push/Pull with b failed: read tcp 10.0.0.1:4000: i/o timeout":     true,
+	} {
+		var out lockedBuffer
+		newLogBridge(zerolog.New(&out).Level(zerolog.InfoLevel), func(netip.Addr, string) {}).logger().Print(line)
+		if logged := out.String() != ""; logged != want {
+			t.Errorf("logged: %v, want %v: %s", logged, want, line)
+		}
 	}
 }
