@@ -126,3 +126,35 @@ func TestAnotherBoardAnswers(t *testing.T) {
 		t.Error("it is said to be dead, and contested still")
 	}
 }
+
+// TestSlowAnswerDoesNotReplaceANewerBadge: memberlist tells of each badge once, so nothing would correct the older one.
+func TestSlowAnswerDoesNotReplaceANewerBadge(t *testing.T) {
+	where := at("10.0.0.2:7946")
+	name := nodeName(boardID(2), where)
+	badge := func(name, life string, seq uint64) Badge {
+		return worn(Badge{Board: boardID(2), Name: name, Life: life, Seq: seq})
+	}
+	first, second := badge("first", "a1", 5), badge("second", "a1", 5)
+	restarted, reborn := badge("restarted", "a1", 6), badge("reborn", "b2", 6)
+	for what, c := range map[string]struct {
+		gossip, answers []Badge
+		want            Badge
+	}{
+		"the answer is ahead":      {[]Badge{first}, []Badge{second}, second},
+		"gossip overtakes it":      {[]Badge{first, second}, []Badge{first}, second},
+		"a restart overtakes both": {[]Badge{first, second}, []Badge{restarted}, restarted},
+		"a new life begins":        {[]Badge{first, reborn}, []Badge{first, reborn}, reborn},
+		"another life is replayed": {[]Badge{first, reborn}, []Badge{first, first}, first},
+	} {
+		v := newView(boardID(1), "self")
+		for _, b := range c.gossip {
+			_, _ = v.put(&memberlist.Node{Name: name, Addr: where.Addr().AsSlice(), Port: where.Port(), Meta: b.Text()})
+		}
+		for _, b := range c.answers {
+			v.proved(name, b)
+		}
+		if peers := v.peers(); len(peers) != 1 || peers[0].Badge != c.want {
+			t.Errorf("%s: %+v, want the badge %q", what, peers, c.want.Name)
+		}
+	}
+}

@@ -42,6 +42,8 @@ type view struct {
 type shown struct {
 	badge Badge
 	mark  uint64
+	// renewed says that gossip has brought another badge meanwhile: an answer that was on its way may be older.
+	renewed bool
 	// another is the board that answered instead.
 	another Badge
 	// done is closed when the node has answered, or is said to be dead.
@@ -84,7 +86,7 @@ func (v *view) put(n *memberlist.Node) (bool, error) {
 		if asked := v.shown[n.Name]; asked != nil {
 			if asked.badge.Seq <= badge.Seq {
 				// memberlist does not tell of it again, and a voucher brings no badge.
-				asked.badge, asked.mark = badge, markOf(n.Name, badge.Life)
+				asked.badge, asked.mark, asked.renewed = badge, markOf(n.Name, badge.Life), true
 			}
 			return false, nil
 		}
@@ -139,6 +141,13 @@ func (v *view) proved(name string, badge Badge) bool {
 		news := asked.another.Board != badge.Board
 		asked.another = badge
 		return news
+	}
+	if asked.renewed && asked.badge.Seq >= badge.Seq {
+		if asked.badge.Life != badge.Life {
+			asked.renewed = false // the next answer tells which life is the present one
+			return false
+		}
+		badge = asked.badge
 	}
 	return v.believe(name, badge)
 }
