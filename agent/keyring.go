@@ -13,7 +13,7 @@ import (
 // expelled, the next secret is given to those alone that ask with the keys which the board with the order knows.
 type keyring struct {
 	statedir.Keys
-	askedAt   map[string]time.Time // when a board was last asked for its key
+	askAt     map[string]time.Time // when a board is asked for its key next
 	writtenAt time.Time
 	unwritten bool   // keys.json lacks what was learned since
 	trouble   string // why the file cannot be read or written, or ""
@@ -32,7 +32,7 @@ func (k *keyring) open(s *self) error {
 	k.writtenAt = s.state.Now
 	kept, err := s.dir.Keys(s.gossipID())
 	if err == nil {
-		*k = keyring{Keys: kept, askedAt: map[string]time.Time{}}
+		*k = keyring{Keys: kept, askAt: map[string]time.Time{}}
 	}
 	return err
 }

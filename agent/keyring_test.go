@@ -2,6 +2,7 @@ package agent
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -113,5 +114,25 @@ func TestACopiedCardDrawsItsOwnKey(t *testing.T) {
 	}
 	if copied, err := dir.Keys("b"); err != nil || slices.Equal(copied.Seed, first.Seed) {
 		t.Errorf("the copy has the key of the original: %v", err)
+	}
+}
+
+func TestLargeFleetsSpreadTheirQuestionsForKeys(t *testing.T) {
+	for others, c := range map[int]struct{ atOnce, within int }{9: {9, 0}, 49: {0, 40}, 199: {0, 40}} {
+		k, begun := keyring{askAt: map[string]time.Time{}}, time.Now()
+		turns := func(seconds int) (n int) {
+			for i := range others {
+				if k.hasTurn(strconv.Itoa(i), begun.Add(time.Duration(seconds)*time.Second), others) {
+					n++
+				}
+			}
+			return n
+		}
+		if first, rest := turns(0), turns(c.within); first != c.atOnce || first+rest != others {
+			t.Errorf("of %d boards %d are asked at once, and %d more within %d s", others, first, rest, c.within)
+		}
+		if early, due := turns(c.within+9), turns(c.within+10); early != 0 || due != others {
+			t.Errorf("of %d boards %d are asked again after 9 s, and %d after 10 s", others, early, due)
+		}
 	}
 }

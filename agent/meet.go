@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 
 const (
 	meetAgain  = 10 * time.Second // how long a board may take to show its key
+	meetLatest = 40 * time.Second // how long a large fleet may put off the first question
 	meetAtOnce = 2                // boards asked at each pass of the loop: each question takes a connection
 )
 
@@ -53,12 +55,24 @@ func (k *keyring) ask(s *self, f *fleet) {
 			return
 		}
 		if p.Alive && p.Epoch.Secret != "" && k.Met[p.ID].Life != p.Life &&
-			s.state.Now.Sub(k.askedAt[p.ID]) >= meetAgain {
+			k.hasTurn(p.ID, s.state.Now, len(s.state.Peers)) {
 			asked++
-			k.askedAt[p.ID] = s.state.Now
 			k.show(s, f, p.ID, meetAsk)
 		}
 	}
+}
+
+// hasTurn reports whether a board is asked now, and if so sets the time of the next question. From ten other boards
+// on, the first one comes at a random time: fifty new boards make 1,225 pairs, and have a cluster to found first.
+func (k *keyring) hasTurn(board string, now time.Time, others int) bool {
+	if _, planned := k.askAt[board]; !planned {
+		k.askAt[board] = now.Add(rand.N(min(meetAgain*time.Duration(others/10), meetLatest) + 1))
+	}
+	if now.Before(k.askAt[board]) {
+		return false
+	}
+	k.askAt[board] = now.Add(meetAgain)
+	return true
 }
 
 func (k *keyring) show(s *self, f *fleet, to, what string) {
@@ -75,7 +89,7 @@ func (k *keyring) met(s *self, f *fleet, from string, m keyMessage) {
 	p := s.state.Peers[i]
 	if !p.Doubled && !p.Twin && k.Met[from].Life != p.Life &&
 		statedir.Signed(m.Key, keyText(f.profile.Cluster, from, p.Life), m.Signature) {
-		delete(k.askedAt, from)
+		delete(k.askAt, from)
 		k.Keys, k.unwritten = k.Meet(from, p.Life, m.Key, s.state.Now, func(board string) bool {
 			return slices.ContainsFunc(s.state.Peers, func(p bootstrap.Peer) bool { return p.ID == board })
 		}), true
