@@ -164,8 +164,9 @@ bench-page: ## what it costs an idle board that Prometheus and a browser watch i
 bench-endpoint: ## what the local endpoint costs its clients, beside the same requests to the member itself (root)
 	$(GO) test -count=1 -timeout 30m -run '^$$' -bench Endpoint -benchtime 1x ./integration/bench
 
-scale: ## fleets of 5, 20 and 50 boards on this machine: how long they take to be whole, and what an idle board costs; a decision with up to 5,000 boards; 200 and 500 boards that gossip for ten minutes with losses (root)
+scale: ## fleets of 5, 20 and 50 boards on this machine: how long they take to be whole, and what an idle board costs; 50 on one processor; a decision with up to 5,000 boards; 200 and 500 boards that gossip for ten minutes with losses (root)
 	$(GO) test -count=1 -timeout 60m -run '^$$' -bench Scale -benchtime 1x ./integration/bench
+	$(GO) test -count=1 -timeout 20m -run '^$$' -bench Overload -benchtime 1x -exec 'taskset -c 0' ./integration/bench
 	$(GO) test -count=1 -run '^$$' -bench Decide ./bootstrap
 	$(GO) test -count=1 -timeout 20m -run '^$$' -bench ManyBoards -benchtime 1x ./discovery
 	MUSTER_BOARDS=200 MUSTER_SECONDS=600 $(GO) test -count=1 -v -timeout 20m -run '^TestManyBoards$$' ./discovery

@@ -43,6 +43,7 @@ type beacons struct {
 	found   func(netip.AddrPort) // a board with our cluster name and fingerprint
 	changed func()
 	living  func() int // how many boards gossip shows, this one included
+	backlog func() int // how many more it shows that have not answered yet
 	now     func() time.Time
 	again   chan struct{} // ask at once: the boards of another secret are of this fleet now
 
@@ -162,7 +163,7 @@ func (b *beacons) run(ctx context.Context) {
 
 // crowd is the factor on the pauses between questions. Every board answers every question, so in a large fleet each
 // one asks less often.
-func (b *beacons) crowd() int { return 1 + b.living()/10 }
+func (b *beacons) crowd() int { return 1 + (b.living()+b.backlog())/10 }
 
 // slowDown returns how long a board of a settled fleet waits until it asks again. Answers are kept twice as long.
 func (b *beacons) slowDown() time.Duration {

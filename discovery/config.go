@@ -97,7 +97,7 @@ func (g *Gossip) joinerConfig(self netip.AddrPort) joinerConfig {
 	return joinerConfig{
 		self: self, seeds: g.config.Seeds, expected: g.config.Expected, log: g.config.Log,
 		known: g.known.addresses, census: g.view.census,
-		unasked: func() []netip.AddrPort { return g.liveness.unasked() },
+		pending: func() []netip.AddrPort { return g.liveness.pending() },
 		lookup: func(ctx context.Context, host string) ([]netip.Addr, error) {
 			return lookupHost(ctx, self.Addr(), host)
 		},

@@ -87,7 +87,7 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 	}
 	g.joiner = newJoiner(g.joinerConfig(self))
 	g.beacons.found = func(at netip.AddrPort) { g.joiner.offer(at) }
-	g.beacons.changed = g.signal
+	g.beacons.changed, g.beacons.backlog = g.signal, g.view.backlog
 	g.beacons.living = func() int {
 		boards, _, _ := g.view.census()
 		return boards

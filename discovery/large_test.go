@@ -2,7 +2,9 @@ package discovery
 
 import (
 	"net/netip"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -30,8 +32,8 @@ func TestSightingsLastUntilTheNextQuestion(t *testing.T) {
 	for boards, about := range map[int]time.Duration{1: time.Minute, 9: time.Minute, 20: 3 * time.Minute,
 		200: 5 * time.Minute} {
 		now := time.Now()
-		b := &beacons{living: func() int { return boards }, now: func() time.Time { return now },
-			seen: map[sightingKey]Sighting{{}: {Seen: now}}}
+		b := &beacons{living: func() int { return boards }, backlog: func() int { return 0 },
+			now: func() time.Time { return now }, seen: map[sightingKey]Sighting{{}: {Seen: now}}}
 		pause := b.slowDown()
 		if pause < about*3/4 || pause > about*5/4 {
 			t.Errorf("one of %d boards asks again after %v, want about %v", boards, pause, about)
@@ -90,4 +92,56 @@ func TestLostBoardDoesNotSendAllToTheSeed(t *testing.T) {
 			t.Errorf("notes were compared with the seed alone: %v", w.tried)
 		}
 	})
+}
+
+// TestManyCandidatesAreJoinedOneAfterTheOther: one join that works brings the other candidates too.
+func TestManyCandidatesAreJoinedOneAfterTheOther(t *testing.T) {
+	for brought, want := range map[bool]int{true: eagerJoins, false: maxJoins} {
+		synctest.Test(t, func(t *testing.T) {
+			var joins atomic.Int32
+			w := &joinWorld{}
+			j := newJoiner(joinerConfig{census: w.census, pending: w.waiting, known: w.waiting, join: slowly(&joins)})
+			var all []netip.AddrPort
+			for i := range maxJoins {
+				all = append(all, netip.AddrPortFrom(manyAddress(i), testPort))
+				j.offer(all[i])
+			}
+			j.round(t.Context(), 0)
+			if synctest.Wait(); brought {
+				w.mu.Lock()
+				w.unasked = all
+				w.mu.Unlock()
+			}
+			if j.tasks.Wait(); int(joins.Load()) != want {
+				t.Errorf("the first join brought all: %v; %d joins, want %d", brought, joins.Load(), want)
+			}
+		})
+	}
+}
+
+// TestSeedsNeitherWaitNorDelayOthers: blank boards have answersWithin to learn of a cluster before they found one.
+func TestSeedsNeitherWaitNorDelayOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var joins atomic.Int32
+		w := &joinWorld{}
+		j := newJoiner(joinerConfig{census: w.census, pending: w.waiting, known: w.waiting, join: slowly(&joins)})
+		for i := range 2 * eagerJoins {
+			j.seeds = append(j.seeds, Seed{manyAddress(i).String(), testPort})
+		}
+		j.offer(at("10.0.0.7:7946"))
+		j.round(t.Context(), 0)
+		if synctest.Wait(); int(joins.Load()) != len(j.seeds)+1 {
+			t.Errorf("%d joins began at once, for %d seeds and one beacon", joins.Load(), len(j.seeds))
+		}
+		j.tasks.Wait()
+	})
+}
+
+// slowly is a join that is counted, and takes a second.
+func slowly(joins *atomic.Int32) func(netip.AddrPort) error {
+	return func(netip.AddrPort) error {
+		joins.Add(1)
+		time.Sleep(time.Second)
+		return nil
+	}
 }

@@ -44,18 +44,6 @@ func (n unproven) waits() bool {
 	}
 }
 
-// unasked gives the addresses of the nodes that wait for their first question.
-func (l *liveness) unasked() (all []netip.AddrPort) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, n := range l.queue {
-		if n.tries == 0 && n.waits() {
-			all = append(all, n.at)
-		}
-	}
-	return all
-}
-
 // prove has a board that is shown asked until it answers, others vouch for it, or it is not shown any more.
 func (l *liveness) prove(n unproven) {
 	l.mu.Lock()
@@ -110,9 +98,13 @@ func (l *liveness) ask(ctx context.Context, n unproven, crowded bool) {
 	// One at a time: the answers are long, and name mostly the same boards.
 	if way == byDatagram && crowded && l.vouching.CompareAndSwap(false, true) {
 		way = byDatagramAndOthers
-		defer l.vouching.Store(false)
 	}
-	free := sync.OnceFunc(func() { <-l.asking })
+	free := sync.OnceFunc(func() {
+		if way == byDatagramAndOthers {
+			l.vouching.Store(false)
+		}
+		<-l.asking
+	})
 	defer free()
 	defer time.AfterFunc(l.slower*proofFirst, free).Stop() // a stream to a dead board takes longer even to fail
 	forget, err := l.pose(n.name, n.at, way)
@@ -120,7 +112,7 @@ func (l *liveness) ask(ctx context.Context, n unproven, crowded bool) {
 	if err != nil {
 		l.bridge.log.Trace().Err(err).Str("node", n.name).Msg("a board that is shown was not asked")
 	}
-	l.await(ctx, n.name, l.slower*wait)
+	l.await(ctx, n.name, l.patience()*wait)
 	if n.tries++; n.waits() {
 		l.prove(n)
 	}

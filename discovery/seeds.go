@@ -21,6 +21,10 @@ const (
 	rarestTurn = 10
 	// maxJoins bounds the joins that are under way at a time.
 	maxJoins = 32
+	// Beside the seeds, eagerJoins start at once, and each further one joinStagger later, as in RFC 8305, section 5.
+	// One join that works usually brings all the other candidates.
+	eagerJoins  = 8
+	joinStagger = 100 * time.Millisecond
 	// maxOffers bounds the candidates that beacons brought: anybody can send beacons.
 	maxOffers = 64
 	// resyncAfter is the number of vain rounds after which a board that sees fewer
@@ -54,7 +58,7 @@ type joinerConfig struct {
 	log      zerolog.Logger
 	known    func() []netip.AddrPort
 	census   func() (boards int, alive, absent []netip.AddrPort)
-	unasked  func() []netip.AddrPort // boards that gossip shows, and that have not been asked yet whether they live
+	pending  func() []netip.AddrPort // boards that gossip shows, and whose answer is worth waiting for
 	lookup   func(ctx context.Context, host string) ([]netip.Addr, error)
 	join     func(netip.AddrPort) error
 }
@@ -66,6 +70,7 @@ type joiner struct {
 	fresh   chan struct{} // a new candidate: go at once
 	tasks   sync.WaitGroup
 	first   atomic.Pointer[netip.AddrPort] // where the first join worked
+	inLine  atomic.Int32                   // calls of inTurn that are under way
 
 	slowRounds int // belongs to run; begins anywhere, so that the turns of boards differ
 
@@ -167,18 +172,18 @@ func jitter(d time.Duration) time.Duration {
 }
 
 // round starts a join with every candidate that is not a living member already.
-// It waits for none, so that a dead one delays nobody.
+// It waits for none, so that a dead one holds up nobody.
 func (j *joiner) round(ctx context.Context, attempt int) {
 	_, alive, absent := j.census()
-	unasked := j.unasked()
-	met := slices.Concat(alive, unasked)
+	pending := j.pending()
+	met := slices.Concat(alive, pending)
 	for _, s := range j.seeds {
 		port := uint16(s.Port)
 		if port == 0 {
 			port = j.self.Port()
 		}
 		if a, err := netip.ParseAddr(s.Host); err == nil {
-			j.try(ctx, netip.AddrPortFrom(a.Unmap(), port), met)
+			j.try(ctx, netip.AddrPortFrom(a.Unmap(), port), met, j.atOnce)
 			continue
 		}
 		j.start("host "+s.Host, func() { j.lookupAndTry(ctx, s.Host, port) })
@@ -189,9 +194,9 @@ func (j *joiner) round(ctx context.Context, attempt int) {
 	// Beacons are anybody's word: known boards come first, and no order of offers can be counted on to hide one.
 	rand.Shuffle(len(offers), func(a, b int) { offers[a], offers[b] = offers[b], offers[a] })
 	for _, at := range slices.Concat(j.known(), absent, offers) {
-		j.try(ctx, at, met)
+		j.try(ctx, at, met, j.inTurn)
 	}
-	if attempt >= resyncAfter && len(alive) > 0 && len(unasked) == 0 {
+	if attempt >= resyncAfter && len(alive) > 0 && len(pending) == 0 {
 		j.resync(alive, attempt%2 == 0 || attempt < burstRounds && len(absent) == 0)
 	}
 }
@@ -206,20 +211,43 @@ func (j *joiner) resync(alive []netip.AddrPort, withFirst bool) {
 	j.start("resync", func() { _ = j.join(at) })
 }
 
-func (j *joiner) try(ctx context.Context, at netip.AddrPort, met []netip.AddrPort) {
-	if at == j.self || ctx.Err() != nil || slices.Contains(met, at) {
+// try joins an address by way of join, unless it needs none or one is under way.
+func (j *joiner) try(ctx context.Context, at netip.AddrPort, met []netip.AddrPort,
+	join func(context.Context, netip.AddrPort)) {
+	if at != j.self && ctx.Err() == nil && !slices.Contains(met, at) {
+		j.start(at.String(), func() { join(ctx, at) })
+	}
+}
+
+// atOnce is the join for seeds. They never wait: blank boards must hear of a cluster before they found one.
+func (j *joiner) atOnce(_ context.Context, at netip.AddrPort) {
+	if err := j.join(at); err != nil {
+		// Most candidates are boards that are off; the owner's question "who is
+		// missing" is answered by the view, not by a line per attempt.
+		j.log.Trace().Err(err).Stringer("address", at).Msg("join failed")
+		j.withdraw(at)
 		return
 	}
-	j.start(at.String(), func() {
-		if err := j.join(at); err != nil {
-			// Most candidates are boards that are off; the owner's question "who is
-			// missing" is answered by the view, not by a line per attempt.
-			j.log.Trace().Err(err).Stringer("address", at).Msg("join failed")
-			j.withdraw(at)
-			return
+	j.first.CompareAndSwap(nil, &at)
+}
+
+// inTurn is the join for other candidates. Behind eagerJoins others it waits, and joins only if that is still needed.
+func (j *joiner) inTurn(ctx context.Context, at netip.AddrPort) {
+	place := j.inLine.Add(1)
+	defer j.inLine.Add(-1)
+	select {
+	case <-ctx.Done():
+	case <-time.After(time.Duration(place-eagerJoins) * joinStagger):
+		if place <= eagerJoins || !slices.Contains(j.met(), at) {
+			j.atOnce(ctx, at)
 		}
-		j.first.CompareAndSwap(nil, &at)
-	})
+	}
+}
+
+// met gives the addresses that need no join.
+func (j *joiner) met() []netip.AddrPort {
+	_, alive, _ := j.census()
+	return slices.Concat(alive, j.pending())
 }
 
 // start runs a task unless one of the same name is under way.
@@ -248,10 +276,9 @@ func (j *joiner) lookupAndTry(ctx context.Context, host string, port uint16) {
 		return
 	}
 	j.noteLookup(host, err)
-	_, alive, _ := j.census()
-	met := slices.Concat(alive, j.unasked())
+	met := j.met()
 	for _, a := range addresses {
-		j.try(ctx, netip.AddrPortFrom(a.Unmap(), port), met)
+		j.try(ctx, netip.AddrPortFrom(a.Unmap(), port), met, j.atOnce)
 	}
 }
 

@@ -66,8 +66,7 @@ func scaleRow(b *testing.B, n int) (row []string, idle []float64) {
 		row = append(row, fmt.Sprintf("%.1f", time.Since(begun).Seconds()))
 		return c
 	}
-	profile := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: n, Voters: 3,
-		Seeds: []string{f.Board(1).Address(), f.Board(2).Address(), f.Board(3).Address()}}.YAML()
+	profile := scaleProfile(f)
 	c := timed("founded", func() { f.Run(profile, f.Boards()...) }, outside.Settled(3, n-3))
 	id := f.Members(c.Leader).Cluster()
 	whole := []outside.Condition{outside.Settled(3, n-3), outside.OneCluster(id)}
@@ -96,6 +95,28 @@ func scaleRow(b *testing.B, n int) (row []string, idle []float64) {
 	row = append(row, fmt.Sprintf("%.1f", w.Stop().Gap.Seconds()))
 	f.UntilSilent(b.Context())
 	return row, idleStandbys(f, c.Standbys)
+}
+
+func scaleProfile(f *fleet.Fleet) []byte {
+	return fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: len(f.Boards()), Voters: 3,
+		Seeds: []string{f.Board(1).Address(), f.Board(2).Address(), f.Board(3).Address()}}.YAML()
+}
+
+// BenchmarkOverload starts 50 boards together, empty and then after a power cut. `make scale` gives them one processor
+// to share, so all answers come late. It fails if their retries keep them from ever becoming whole.
+func BenchmarkOverload(b *testing.B) {
+	n := min(50, boards.Most())
+	f := fleet.NewAlone(b, n).Within(scaleLimit)
+	profile := scaleProfile(f)
+	for _, what := range []string{"founded", "restarted"} {
+		f.Run(profile, f.Boards()...)
+		begun := time.Now()
+		f.Await(what+", as one board sees it", f.Boards()[n-1:], seesAll(n))
+		f.AwaitRoles(what, f.Boards(), outside.Settled(3, n-3))
+		b.ReportMetric(time.Since(begun).Seconds(), what+"-s")
+		f.PowerCut()
+	}
+	b.ReportMetric(0, "ns/op")
 }
 
 // keepNeighbours lets each board keep its ARP entries, as a machine of its own does: Linux drops none while it has
