@@ -87,6 +87,11 @@ func tendLearner(s State, l *Member) Action {
 		return wait
 	}
 	moves := takesOver(s, l)
+	if memberPeer(s, l.ID) == nil && s.outdoneLong() && seated(s) && len(silent(s, "")) == 0 {
+		// Raft can be faster than gossip, and only the badge tells whether this learner takes over a seat.
+		wait.Why = fmt.Sprintf("learner %s is in sync; gossip does not show it as a member yet", nameOf(s, l))
+		return wait
+	}
 	if voters >= high && lowered(s) && !moves {
 		if a, ok := remove(s, SeatSurplus, l, fmt.Sprintf("learner %s is not needed: all %d seats are taken",
 			nameOf(s, l), high)); ok {

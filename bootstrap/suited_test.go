@@ -77,6 +77,18 @@ func suitedRows() []row {
 		}, Transfer, "rather than a, and gets a seat once another voter leads"},
 		{"seat/promote a learner that takes over votes beside the others first", learning, takes, Promote,
 			"learner d is in sync"},
+		{"seat/promote a learner that is in sync before its badge shows it keeps its seat", learning,
+			func(s *State) { takes(s); since(true, steady)(s); s.peer("d").Member = "" }, Wait,
+			"gossip does not show it as a member"},
+		{"seat/promote and while gossip misses the voter that it outdoes", learning,
+			func(s *State) { takes(s); since(true, steady)(s); s.peer("b").Alive = false }, Wait,
+			"learner d is in sync"},
+		{"seat/surplus a learner that outdoes nobody any more", learning,
+			func(s *State) { takes(s); since(true, steady)(s); s.peer("d").Vote = VoteNever }, Remove,
+			"learner d is not needed"},
+		{"restart no other voter goes while gossip misses the one that is outdone", five,
+			func(s *State) { never(s); since(true, steady)(s); s.peer("b").Alive = false }, Wait,
+			"the cluster has a quorum"},
 		{"seat/surplus then the one that suits least goes", five, func(s *State) {
 			profiled(3)(s)
 			s.peer("b").Vote = VoteNever
