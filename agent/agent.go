@@ -20,8 +20,11 @@ type Agent struct {
 	restart     restart
 	remaking    remaking
 	recoveredAt time.Time // when the profile last gave the order to recover
-	consults    []consult // the owner's questions to all boards, the newest last
+	consults    consults
 	reports     reporter
 	server      *server
 	slot        *systemd.Slot // has the local endpoint's socket while no agent runs
 }
+
+// consults are the owner's open questions to other boards, the newest last.
+type consults []consult

@@ -54,9 +54,13 @@ func effectOf(v bootstrap.Verb) effect {
 	case bootstrap.Pledge:
 		return effect{here: (*Agent).pledge, alone: true}
 	case bootstrap.Claim:
-		return effect{here: (*Agent).claim, alone: true}
+		return effect{here: func(a *Agent, _ context.Context, _ bootstrap.Action) error {
+			return a.self.claim(&a.orders)
+		}, alone: true}
 	case bootstrap.TakePlan:
-		return effect{here: (*Agent).takePlan, alone: true}
+		return effect{here: func(a *Agent, _ context.Context, act bootstrap.Action) error {
+			return a.fleet.takePlan(&a.self, *act.Plan)
+		}, alone: true}
 	case bootstrap.Advance:
 		return effect{here: (*Agent).advance, anyway: true}
 	case bootstrap.Add:
@@ -110,20 +114,20 @@ func (a *Agent) advance(_ context.Context, act bootstrap.Action) error {
 
 // claim takes this machine for the one that the identity and the data on disk belong to. Killed
 // between the two writes, the board still holds, and its owner gives the order again.
-func (a *Agent) claim(context.Context, bootstrap.Action) error {
-	next := a.self.board
-	next.Fingerprints = slices.Clone(a.self.hardware.Fingerprints)
-	if s := a.self.disk.State; s == bootstrap.DiskMember || s == bootstrap.DiskDamaged {
-		if err := a.self.dir.SignData(next); err != nil {
+func (s *self) claim(o *orders) error {
+	next := s.board
+	next.Fingerprints = slices.Clone(s.hardware.Fingerprints)
+	if s.disk.State == bootstrap.DiskMember || s.disk.State == bootstrap.DiskDamaged {
+		if err := s.dir.SignData(next); err != nil {
 			return err
 		}
 	}
-	if err := a.self.dir.Keep(&a.self.board, next); err != nil {
+	if err := s.dir.Keep(&s.board, next); err != nil {
 		return err
 	}
-	a.orders.Order = ""
-	a.self.inspect()
-	a.self.log.Warn().Str("board", next.ID).Str("member", a.self.disk.Member).
+	o.Order = ""
+	s.inspect()
+	s.log.Warn().Str("board", next.ID).Str("member", s.disk.Member).
 		Msg("its owner claimed the data on this disk for this board")
 	return nil
 }

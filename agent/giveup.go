@@ -7,6 +7,7 @@ import (
 
 	"muster/agent/statedir"
 	"muster/bootstrap"
+	"muster/bootstrap/founding"
 )
 
 // giveUp sets the data directory aside and begins a new life. Each step may be
@@ -18,7 +19,7 @@ func (a *Agent) giveUp(ctx context.Context, act bootstrap.Action) error {
 		}
 	}
 	if a.self.board.Aside == nil {
-		if err := a.intendGiveUp(act); err != nil {
+		if err := a.self.intendGiveUp(act, &a.remaking); err != nil {
 			return err
 		}
 	}
@@ -72,47 +73,47 @@ func (a *Agent) giveUp(ctx context.Context, act bootstrap.Action) error {
 }
 
 // intendGiveUp writes down what is about to happen.
-func (a *Agent) intendGiveUp(act bootstrap.Action) error {
-	name, err := a.self.dir.Archive().NextName(string(act.Row), a.self.board.Life)
+func (s *self) intendGiveUp(act bootstrap.Action, made *remaking) error {
+	name, err := s.dir.Archive().NextName(string(act.Row), s.board.Life)
 	if err != nil {
 		return err
 	}
 	in := statedir.Aside{Life: statedir.NewLife(), Left: act.Leaves,
-		Entry: statedir.Entry{Name: name, Reason: statedir.ReasonFor(a.self.state, act)}}
+		Entry: statedir.Entry{Name: name, Reason: statedir.ReasonFor(s.state, act)}}
 	if act.Remake {
-		in.Life, in.Plan, in.Remake = a.remaking.life, a.remaking.plan, true
+		in.Life, in.Plan, in.Remake = made.life, made.plan, true
 	}
 	if act.Copied {
-		in.ID, in.Fingerprints = a.self.hardware.BoardID(), a.self.hardware.Fingerprints
+		in.ID, in.Fingerprints = s.hardware.BoardID(), s.hardware.Fingerprints
 	}
 	if act.Plan != nil {
 		in.Plan = act.Plan
 	}
-	in.Gone = bootstrap.Replaced(in.Plan, a.self.state.Plan, in.Remake)
-	next := a.self.board
+	in.Gone = bootstrap.Replaced(in.Plan, s.state.Plan, in.Remake)
+	next := s.board
 	next.Intent, next.Aside = bootstrap.Intent{Do: bootstrap.IntentSetAside}, &in
-	if err := a.self.dir.Keep(&a.self.board, next); err != nil {
+	if err := s.dir.Keep(&s.board, next); err != nil {
 		return err
 	}
-	a.self.watched = in.Life
+	s.watched = in.Life
 	return nil
 }
 
 // takePlan takes another plan for the one that was known here.
-func (a *Agent) takePlan(_ context.Context, act bootstrap.Action) error {
-	gone := bootstrap.FormatID(a.self.state.Plan.ClusterID())
-	if next := a.self.board; !slices.Contains(next.Yielded, gone) {
+func (f *fleet) takePlan(s *self, plan founding.Plan) error {
+	gone := bootstrap.FormatID(s.state.Plan.ClusterID())
+	if next := s.board; !slices.Contains(next.Yielded, gone) {
 		next.Record = next.Forgoes(gone)
-		if err := a.self.dir.Keep(&a.self.board, next); err != nil {
+		if err := s.dir.Keep(&s.board, next); err != nil {
 			return err
 		}
 	}
-	if err := a.fleet.agree.takePlan(*act.Plan); err != nil {
+	if err := f.agree.takePlan(plan); err != nil {
 		return err
 	}
-	a.self.log.Warn().Str("cluster_id_before", gone).Str("cluster_id", bootstrap.FormatID(act.Plan.ClusterID())).
+	s.log.Warn().Str("cluster_id_before", gone).Str("cluster_id", bootstrap.FormatID(plan.ClusterID())).
 		Msg("this board goes to the other cluster of its fleet")
-	a.fleet.agree.share(a.fleet.others.gossip)
+	f.agree.share(f.others.gossip)
 	return nil
 }
 

@@ -149,7 +149,9 @@ func (p *parked) until(t *testing.T, act bootstrap.Action, n int) bool {
 	in := func() statedir.Aside { return *p.self.board.Aside }
 	steps := []func() error{
 		half("board.json.tmp"),
-		func() error { return errors.Join(os.Remove(p.self.dir.Path("board.json.tmp")), p.intendGiveUp(act)) },
+		func() error {
+			return errors.Join(os.Remove(p.self.dir.Path("board.json.tmp")), p.self.intendGiveUp(act, &p.remaking))
+		},
 		func() error { return os.Mkdir(p.self.dir.Path("archive"), 0o700) },
 		half("etcd/reason.json.tmp"),
 		func() error {

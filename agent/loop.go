@@ -76,7 +76,8 @@ func (a *Agent) publish(act bootstrap.Action) {
 		v.target = f.watch.aimed()
 		v.node, v.files, v.trouble = f.certificates.node(), f.certificates.files, f.certificates.trouble
 		if f.page != nil {
-			v.page, v.near, v.token = f.page.URL(a.self.state.Self.Address), f.page.URL("127.0.0.1"), f.page.Token()
+			v.page = pageAccess{url: f.page.URL(a.self.state.Self.Address), near: f.page.URL("127.0.0.1"),
+				token: f.page.Token()}
 		}
 		if f.endpoint != nil && f.endpoint.Listening() {
 			v.local = f.endpoint.Address.String()
@@ -130,7 +131,7 @@ func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, rest time.Du
 		case o := <-a.server.orders:
 			a.take(o)
 		case q := <-a.server.consults:
-			a.consult(q)
+			a.consults.ask(a.fleet, q)
 		case m := <-news.messages:
 			a.received(m)
 			for range len(news.messages) {

@@ -70,10 +70,10 @@ const (
 // consultsKept is how many questions may be open at a time. The oldest gets no more answers.
 const consultsKept = 4
 
-// consult passes an owner's question on to all living boards, or an order to one.
-func (a *Agent) consult(q consult) {
+// ask passes an owner's question on to all living boards, or an order to one. f is nil without a profile.
+func (c *consults) ask(f *fleet, q consult) {
 	boards := []string{}
-	if f := a.fleet; f != nil && f.others.gossip != nil {
+	if f != nil && f.others.gossip != nil {
 		for _, p := range f.others.gossip.Peers() {
 			if p.Alive && (q.to == p.Board || q.to == "" && len(boards) < cap(q.answers)) {
 				boards = append(boards, p.Board)
@@ -82,7 +82,7 @@ func (a *Agent) consult(q consult) {
 			}
 		}
 	}
-	a.consults = append(a.consults[max(len(a.consults)+1-consultsKept, 0):], q)
+	*c = append((*c)[max(len(*c)+1-consultsKept, 0):], q)
 	q.asked <- boards
 }
 
@@ -102,7 +102,12 @@ func (a *Agent) consulted(from string, m consultMessage) {
 		a.fleet.tell(from, consultMessage{Consult: consultAnswer, Number: m.Number, Report: &r}, "report")
 		return
 	}
-	for _, q := range a.consults {
+	a.consults.answered(from, m)
+}
+
+// answered hands a board's answer to whoever waits for it.
+func (c consults) answered(from string, m consultMessage) {
+	for _, q := range c {
 		if q.number == m.Number && m.Refusal != nil && q.to == from {
 			q.answer(*m.Refusal)
 		}

@@ -27,9 +27,7 @@ type view struct {
 	target  target
 	local   string // local endpoint, "" if it is off or not listening
 	dir     string // where the board's state is
-	page    string // address of the board's page, "" if it is off
-	near    string // the same for programs on the board: it stays when the board moves
-	token   string // that opens it from elsewhere
+	page    pageAccess
 	node    etcd.TLSFiles
 	files   profiles.Files // this board's certificates
 	trouble string         // why they could not be renewed, or ""
@@ -39,6 +37,13 @@ type view struct {
 	keeper  *keeper                 // nil without a fleet
 	issuer  *applications.Issuer    // nil without a fleet
 	met     map[string]statedir.Met // the keys of other boards
+}
+
+// pageAccess is how the board's page is opened; zero if it is off.
+type pageAccess struct {
+	url   string
+	near  string // the URL for programs on the board: it stays when the board moves
+	token string // opens it from elsewhere
 }
 
 func (v *view) fleet() *control.Fleet {
@@ -93,8 +98,8 @@ func (v *view) board() control.Board {
 	return control.Board{ID: s.Self.ID, Name: names(s)[s.Self.ID], Address: text(s.Self.Address), Life: s.Self.Life,
 		Role:  bootstrap.Role(s),
 		State: string(a.Row), Why: a.Why, Hint: a.Hint, WaitsFor: orEmpty(a.WaitsFor), Since: v.shown(s.Since),
-		Holding: a.Do == bootstrap.Hold, Warnings: texts(s.Warnings), WarningIDs: ids(s.Warnings), Page: text(v.page),
-		Version:    v.version,
+		Holding: a.Do == bootstrap.Hold, Warnings: texts(s.Warnings), WarningIDs: ids(s.Warnings),
+		Page: text(v.page.url), Version: v.version,
 		AgentSince: v.shown(v.started), AgentRun: v.run, RestartAsked: asked, Disk: v.disk()}
 }
 
@@ -225,7 +230,8 @@ func (v *view) boardOf(m etcd.Member) *string {
 // access prefers the local endpoint: it follows the members.
 func (v *view) access() control.Access {
 	t := v.target
-	a := control.Access{CA: t.files.CA, Cert: t.files.Cert, Key: t.files.Key, Page: v.near, PageToken: v.token}
+	a := control.Access{CA: t.files.CA, Cert: t.files.Cert, Key: t.files.Key, Page: v.page.near,
+		PageToken: v.page.token}
 	if v.profile == nil || v.profile.Etcd.TLS && t.files.CA == "" {
 		// Whoever evaluates this keeps it: no address is better than one without
 		// the certificates that it needs.

@@ -109,7 +109,8 @@ func etcdRuns(pace bootstrap.Pace, on ...*boards.Board) error {
 
 // rerun is how an agent says that it ends its etcd for another pace, by which it has its turn: while it has not, it
 // says what it waits for.
-var rerun = regexp.MustCompile(` INF etcd on this board has to restart: the fleet's heartbeat is [^;]* state=restart/asked`)
+var rerun = regexp.MustCompile(
+	` INF etcd on this board has to restart: the fleet's heartbeat is [^;]* state=restart/asked`)
 
 // reruns are the times, by a board's log, from when its etcd ended for another pace until it was ready again.
 func reruns(log string, begin time.Time) (spans [][2]time.Time) {

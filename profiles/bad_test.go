@@ -188,8 +188,8 @@ func TestBadInput(t *testing.T) {
 			`p.yaml:3: storage.endurance: "30TiB" is not in TB; accepted: what the maker of the cards promises, ` +
 				`1TB to 100000TB, or 0 if it is not known`},
 		{"a board with a space", head + "never_vote: [pi 7]\n",
-			`p.yaml:3: never_vote[0]: "pi 7" is not the name of a board; accepted: the host name or the ID of a board, ` +
-				`* stands for any characters, as in pi-7 or nvme-*`},
+			`p.yaml:3: never_vote[0]: "pi 7" is not the name of a board; accepted: the host name or the ID of a ` +
+				`board, * stands for any characters, as in pi-7 or nvme-*`},
 		{"more voters than boards", head + "voters: 5\nboards: 4\n",
 			"p.yaml:3: voters: is 5, more than boards, which is 4; " + votersWants},
 		{"founding unknown", head + "founding: always\n",

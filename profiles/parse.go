@@ -120,7 +120,8 @@ func (d *decoder) syntax(data []byte, err error) {
 	text := strings.TrimPrefix(err.Error(), "yaml: ")
 	yamlLine := regexp.MustCompile(`^line ([0-9]+): `)
 	yamlAnchor := regexp.MustCompile(`(?s)^unknown anchor '(.*)' referenced$`)
-	yamlParser := regexp.MustCompile(`^did not find expected (<|node content|key|'-' ind|',' or)|^found (duplicate %|incompatible|undefined tag)`)
+	yamlParser := regexp.MustCompile(`^did not find expected (<|node content|key|'-' ind|',' or)|` +
+		`^found (duplicate %|incompatible|undefined tag)`)
 	if m := yamlAnchor.FindStringSubmatch(text); m != nil {
 		before, _, _ := bytes.Cut(data, []byte("*"+m[1]))
 		d.reject(1+bytes.Count(before, []byte("\n")), "", "anchors and aliases are not accepted here",

@@ -34,8 +34,8 @@ func (a *app) adoptVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "adopt --profile FILE",
 		Short: "Take over the etcd member that runs on this board and was set up by hand",
-		Long: `Takes over a running etcd cluster that was set up by hand, without moving any data over the network. Keys,
-revisions, leases, users and all IDs stay as they are. Run it on the board of every member.
+		Long: `Takes over a running etcd cluster that was set up by hand, without moving any data over the network.
+Keys, revisions, leases, users and all IDs stay as they are. Run it on the board of every member.
 
 From etcd 3.6 on, adopt one board after the other; the cluster keeps working. Members with 3.4 or 3.5 must all
 change at the same time: start this command on every board, and it waits until all are ready. Writes then pause

@@ -24,8 +24,8 @@ func (a *app) ejectVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "eject",
 		Short: "Hand this board's member over to a plain etcd without the agent",
-		Long: `Stops the agent on this board for good and prepares its member for a stock etcd 3.7 or later: the data, its
-certificates, etcd.env and a unit for systemd. The member keeps its ID and its data, and the cluster keeps working.
+		Long: `Stops the agent on this board for good and prepares its member for a stock etcd 3.7 or later: the data,
+its certificates, etcd.env and a unit for systemd. The member keeps its ID and its data, and the cluster keeps working.
 
 Nothing repairs that member afterwards: you update its address, and you replace it when it dies. While other boards
 still have an agent, they give the seat to a standby if the member stays silent for as long as "heal.replace_after"

@@ -22,8 +22,8 @@ func (a *app) salvageVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "salvage [ARCHIVE|DIR]",
 		Short: "List the keys in old data that the cluster lacks",
-		Long: `When a board gives its data up, for example after a recovery or when two clusters met, the data goes to the
-archive of that board. Without an argument this verb lists the archive. With the name of an entry it lists the
+		Long: `When a board gives its data up, for example after a recovery or when two clusters met, the data goes to
+the archive of that board. Without an argument this verb lists the archive. With the name of an entry it lists the
 keys in it that the cluster does not have, or that have another value there. It changes nothing.
 
 DIR is the data directory of any etcd from 3.4 on that does not run, or the member directory in it, such as

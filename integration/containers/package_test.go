@@ -82,7 +82,8 @@ func buildUpgrade() error {
 root=$3.root
 dpkg-deb --raw-extract "$1" "$root"
 sed -i "s/^Version: .*/Version: $2/" "$root/DEBIAN/control"
-CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags "-s -w -X main.version=$2" -o "$root/usr/bin/agent" muster/cmd/agent
+CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags "-s -w -X main.version=$2" \
+	-o "$root/usr/bin/agent" muster/cmd/agent
 rm -f "$root/DEBIAN/md5sums"
 dpkg-deb --root-owner-group -Znone --build "$root" "$3"
 rm -r "$root"

@@ -7,9 +7,12 @@ import (
 	"muster/integration/boards"
 )
 
-const exampleList = `{"header":{"cluster_id":17237436991929493444,"member_id":9372538179322589801,"raft_term":2},"members":[
- {"ID":9372538179322589801,"name":"one","peerURLs":["https://10.77.0.11:2380"],"clientURLs":["https://10.77.0.11:2379"]},
- {"ID":10501334649042878790,"name":"two","peerURLs":["https://10.77.0.12:2380"],"clientURLs":["https://10.77.0.12:2379"]}]}`
+const exampleList = `{"header":{"cluster_id":17237436991929493444,"member_id":9372538179322589801,"raft_term":2},
+ "members":[
+ {"ID":9372538179322589801,"name":"one",
+  "peerURLs":["https://10.77.0.11:2380"],"clientURLs":["https://10.77.0.11:2379"]},
+ {"ID":10501334649042878790,"name":"two",
+  "peerURLs":["https://10.77.0.12:2380"],"clientURLs":["https://10.77.0.12:2379"]}]}`
 
 // These conditions too must be able to say no.
 func TestMembershipsCanFail(t *testing.T) {

@@ -7,10 +7,13 @@ import (
 
 // healthy is a fleet of two as it should be: one voter, one standby.
 const healthy = `{
- "board": {"id": "a1", "name": "one", "address": "10.77.0.11", "life": "l1", "role": "ROLE", "state": "STATE", "why": "so"},
+ "board": {"id": "a1", "name": "one", "address": "10.77.0.11", "life": "l1",
+  "role": "ROLE", "state": "STATE", "why": "so"},
  "fleet": {"cluster": "lab", "boards_expected": 2, "boards_alive": 2, "founding_quorum": 2},
- "cluster": {"founded": true, "generation": 1, "id": "ID", "token": "t", "initial_cluster": "one=https://10.77.0.11:2380", "quorum": QUORUM, "leader": "one"},
- "members": [{"id": "18e5", "name": "one", "peer_urls": ["https://10.77.0.11:2380"], "learner": false, "started": true, "healthy": HEALTHY}],
+ "cluster": {"founded": true, "generation": 1, "id": "ID", "token": "t",
+  "initial_cluster": "one=https://10.77.0.11:2380", "quorum": QUORUM, "leader": "one"},
+ "members": [{"id": "18e5", "name": "one", "peer_urls": ["https://10.77.0.11:2380"],
+  "learner": false, "started": true, "healthy": HEALTHY}],
  "boards": [{"id": "a1", "name": "one", "alive": true, "cluster_id": "ID"}]
 }`
 
