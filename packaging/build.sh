@@ -1,7 +1,7 @@
 #!/bin/sh
 # build.sh [ARCH…]: writes dist/muster_VERSION_ARCH.deb for arm64, amd64 and
-# armhf, or for those that are named. Needs Go, git and the usual tools of a
-# Linux system, nothing of Debian's. The same sources and the same Go give the
+# armhf, or for those that are named. Needs Go, git, xz, ar and the usual tools of
+# a Linux system, nothing of Debian's. The same sources, Go and xz give the
 # same bytes; where there is no git, DEB_VERSION and SOURCE_DATE_EPOCH say what
 # it would have said.
 set -eu
@@ -22,6 +22,23 @@ build() { # GOARCH FILE
 	GOARCH=$1 go build -ldflags "-s -w -buildid= -X main.version=$DEB_VERSION" -o "$2" ./cmd/agent
 }
 
+# nfpm's own xz, written in Go, leaves a package a quarter larger.
+compress() { # DIRECTORY with plain.deb, which becomes small.deb
+	(
+		cd "$1"
+		ar x plain.deb
+		# More than one thread and a fixed size of blocks: the bytes do not depend on this machine's processors.
+		XZ_DEFAULTS='' XZ_OPT='' xz -6 --threads=2 --block-size=18MiB data.tar
+		ar rcD small.deb debian-binary control.tar.gz data.tar.xz
+	)
+}
+
+for tool in xz ar; do
+	command -v $tool >/dev/null || {
+		echo "build.sh: $tool is not installed; on Debian: apt install xz-utils binutils" >&2
+		exit 1
+	}
+done
 mkdir -p dist
 stage=$(mktemp -d dist/stage.XXXXXX)
 trap 'rm -rf "$stage"' EXIT
@@ -57,6 +74,8 @@ On 32-bit ARM this is experimental: etcd is not tested there by its makers."
 	build $goarch "$stage/$arch/agent"
 	GOARCH=$goarch packaging/copyright.sh >"$stage/$arch/copyright"
 	ARCH=$arch STAGE=$stage NOTE=$NOTE go tool -modfile=tools/go.mod nfpm package \
-		--config packaging/nfpm.yaml --packager deb --target "dist/muster_${DEB_VERSION}_$arch.deb"
+		--config packaging/nfpm.yaml --packager deb --target "$stage/$arch/plain.deb" >/dev/null
+	compress "$stage/$arch"
+	mv "$stage/$arch/small.deb" "dist/muster_${DEB_VERSION}_$arch.deb"
 done
 ls -l dist/muster_"$DEB_VERSION"_*.deb

@@ -19,7 +19,8 @@ depends:
   # 247: what postinst calls, and what most of the unit is understood by.
   - systemd (>= 247)
 deb:
-  compression: xz
+  # build.sh does that, with the real xz.
+  compression: none
 scripts:
   postinstall: packaging/postinst
   preremove: packaging/prerm

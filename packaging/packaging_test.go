@@ -83,7 +83,7 @@ func TestPackages(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds all packages, which takes minutes; runs without -short")
 	}
-	need(t, "dpkg-deb", "gzip", "fold")
+	need(t, "dpkg-deb", "gzip", "fold", "xz", "ar")
 	dist := build(t, time.Unix(1e9, 0), "umask 022")
 	debs := map[string]string{}
 	for _, arch := range arches() {
@@ -97,6 +97,12 @@ func TestPackages(t *testing.T) {
 			t.Run("documents", func(t *testing.T) { testDocuments(t, deb) })
 		})
 	}
+	t.Run("size", func(t *testing.T) {
+		// Boards fetch it over slow links, and keep it on small cards.
+		if size := len(read(t, debs["arm64"])); size > 9_000_000 {
+			t.Errorf("the package for arm64 takes %d bytes, more than 9 MB", size)
+		}
+	})
 	t.Run("lintian", func(t *testing.T) {
 		need(t, "lintian")
 		t.Log(run(t, nil, "./lintian.sh", slices.Collect(maps.Values(debs))...))
@@ -110,7 +116,7 @@ func TestPackages(t *testing.T) {
 	t.Run("reproducible", func(t *testing.T) {
 		// That of the boards: what could differ is the same for all.
 		again := build(t, time.Unix(1.5e9, 0), `umask 077; set -- arm64`, "TZ=Asia/Kolkata", "LANG=C.UTF-8",
-			"GOAMD64=v3",
+			"GOAMD64=v3", "XZ_OPT=--check=sha256",
 			"GOFLAGS=-ldflags=-X=main.version=other")
 		if deb := debs["arm64"]; read(t, deb) != read(t, filepath.Join(again, filepath.Base(deb))) {
 			t.Error("two builds differ")
