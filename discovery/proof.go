@@ -6,6 +6,7 @@ import (
 	"errors"
 	mathrand "math/rand/v2"
 	"net/netip"
+	"strings"
 	"sync"
 	"time"
 )
@@ -48,14 +49,23 @@ func (n unproven) waits() bool {
 func (l *liveness) prove(n unproven) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.queue = append(l.queue, n)
+	if n.tries == 0 && strings.HasPrefix(n.name, l.board+"@") {
+		l.twins = append(l.twins, n)
+	} else {
+		l.queue = append(l.queue, n)
+	}
 	poke(l.queued)
 }
 
-// next takes a node from the queue. Any one: boards that all ask in the same order have the same ones to vouch for.
+// next takes a node from the queue: a possible twin, or else any one. Boards that all ask in the same order have the
+// same ones to vouch for.
 func (l *liveness) next() (n unproven, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if len(l.twins) > 0 {
+		n, l.twins = l.twins[0], l.twins[1:]
+		return n, true
+	}
 	for len(l.queue) > 0 {
 		i, last := mathrand.IntN(len(l.queue)), len(l.queue)-1
 		n, l.queue[i] = l.queue[i], l.queue[last]

@@ -61,6 +61,11 @@ func (v *view) vouched(list []voucher) (news bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for name, asked := range v.shown {
+		if asked.badge.Board == v.board {
+			// A twin must answer itself. After a move the others vouch for this board's former address until gossip
+			// buries it, and etcd would not start for all that time.
+			continue
+		}
 		if least, known := seq[asked.mark]; known && asked.badge.Seq >= least {
 			news = v.believe(name, asked.badge) || news
 		}

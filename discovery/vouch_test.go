@@ -104,3 +104,33 @@ func TestQueueSkipsNodesThatWereVouchedFor(t *testing.T) {
 		t.Errorf("asked %q", asked)
 	}
 }
+
+// TestNobodyVouchesForThisBoardsOwnID: the others take a board's former address for alive until gossip buries it.
+func TestNobodyVouchesForThisBoardsOwnID(t *testing.T) {
+	former, v := at("10.0.0.2:7946"), newView(boardID(1), nodeName(boardID(1), at("10.0.0.3:7946")))
+	name, badge := nodeName(boardID(1), former), worn(Badge{Board: boardID(1), Life: "a1", Seq: 5})
+	node := &memberlist.Node{Name: name, Addr: former.Addr().AsSlice(), Port: former.Port(), Meta: badge.Text()}
+	if _, err := v.put(node); !errors.Is(err, errUnproven) {
+		t.Fatal(err)
+	}
+	if v.vouched([]voucher{{markOf(name, "a1"), 5}}) || len(v.shadows()) > 0 {
+		t.Fatalf("a twin by hearsay: %+v", v.shadows())
+	}
+	if !v.proved(name, badge) || len(v.shadows()) != 1 {
+		t.Errorf("a twin that answers is not seen: %+v", v.shadows())
+	}
+}
+
+// TestPossibleTwinIsAskedFirst: nobody vouches for it, and etcd may start until it has answered.
+func TestPossibleTwinIsAskedFirst(t *testing.T) {
+	l, twin := &liveness{board: boardID(1)}, nodeName(boardID(1), at("10.0.1.1:1"))
+	for i := range 200 {
+		if i == 100 {
+			l.prove(unproven{name: twin})
+		}
+		l.prove(unproven{name: nodeName(boardID(i+2), at("10.0.0.2:1"))})
+	}
+	if n, _ := l.next(); n.name != twin {
+		t.Errorf("%s is asked first", n.name)
+	}
+}

@@ -75,6 +75,24 @@ func TestMoved_Leader(t *testing.T) {
 	m.MustHaveBeen("moved", m.Leader)
 }
 
+// TestMoved_InALargeFleet has so many boards that they vouch for each other, and for the address that a board has left.
+func TestMoved_InALargeFleet(t *testing.T) {
+	f := fleet.New(t, 14)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 14, Voters: 3})
+	b, before := c.Followers[0], f.Members(c.Leader)
+	former := b.Address()
+	b.SetAddress(network("10.77.3.4/16"))
+	noTwin := func(views []outside.Status) error {
+		if why := views[b.Index-1].Board.Why; strings.Contains(why, former+" has the same board ID") {
+			t.Fatalf("it takes its former address for a twin: %s", why)
+		}
+		return nil
+	}
+	f.Await("all are well", f.Boards(), noTwin, fleet.AtTheirAddresses(f.Boards()), outside.Settled(3, 11))
+	f.AwaitMembers("listed where it is", c.Leader, fleet.SameIDs(before), fleet.ListsOnly(c.Voters...))
+	f.MustNeverHaveHeld(f.Boards()...)
+}
+
 func TestMoved_Standby(t *testing.T) {
 	m := newMover(t)
 	m.Standbys[0].SetAddress(network("10.77.3.4/16"))
