@@ -16,6 +16,7 @@ type reporter struct {
 	log     zerolog.Logger
 	row     bootstrap.Row // of the decision that was logged last
 	held    bool          // that decision was to hold
+	hinted  bool          // a hint was logged in that row
 	failure string        // what the last effect failed of; "" if it worked
 	role    string        // that this board played last
 	warned  []bootstrap.Warning
@@ -32,18 +33,18 @@ func (s *self) tellSystemd(act bootstrap.Action) {
 	_ = s.notify.Status(statusLine(act, texts(s.state.Warnings)))
 }
 
-// decided logs a decision when it changes, and only then. What it says may
-// change more often than why: that goes to systemd's status line.
+// decided logs a decision when its row changes, when the board begins or ceases to hold, and at the first hint in a
+// row. Its words may change more often: those go to systemd's status line.
 func (r *reporter) decided(act bootstrap.Action, warnings []bootstrap.Warning) {
 	r.warn(warnings)
 	holds := act.Do == bootstrap.Hold
 	if act.Do == bootstrap.TakeTurn || act.Do == bootstrap.ReleaseTurn {
 		holds = r.held // that it asks once more is no news to whom it holds for
 	}
-	if act.Row == r.row && holds == r.held {
+	if act.Row == r.row && holds == r.held && (r.hinted || act.Hint == "") {
 		return
 	}
-	r.row, r.held = act.Row, holds
+	r.row, r.held, r.hinted = act.Row, holds, act.Hint != ""
 	level := zerolog.InfoLevel
 	if act.Do == bootstrap.Hold {
 		level = zerolog.WarnLevel

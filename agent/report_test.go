@@ -1,10 +1,40 @@
 package agent
 
 import (
+	"strings"
 	"testing"
+
+	"github.com/rs/zerolog"
 
 	"muster/bootstrap"
 )
+
+// TestFirstHintOfARowIsLogged: a board that begins to wait for something stays in its row, and must not do so silently.
+func TestFirstHintOfARowIsLogged(t *testing.T) {
+	var log strings.Builder
+	r := reporter{log: zerolog.New(&log)}
+	for i, step := range []struct {
+		row    bootstrap.Row
+		hint   string
+		logged bool
+	}{
+		{bootstrap.Moved, "", true},
+		{bootstrap.Moved, "", false},
+		{bootstrap.Moved, "wait", true},
+		{bootstrap.Moved, "", false},
+		{bootstrap.Moved, "wait a little longer", false},
+		{bootstrap.Restart, "look", true},
+		{bootstrap.Restart, "look", false},
+		{bootstrap.Moved, "", true},
+		{bootstrap.Moved, "wait", true},
+	} {
+		log.Reset()
+		r.decided(bootstrap.Action{Do: bootstrap.Wait, Row: step.row, Hint: step.hint}, nil)
+		if logged := log.Len() > 0; logged != step.logged || logged && !strings.Contains(log.String(), step.hint) {
+			t.Errorf("step %d, %+v: the log has %q", i, step, log.String())
+		}
+	}
+}
 
 func TestStatusLine(t *testing.T) {
 	for want, c := range map[string]struct {
