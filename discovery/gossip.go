@@ -24,8 +24,6 @@ const (
 	// the first boards have long passed it on.
 	oneRound     = 210 * time.Millisecond
 	leaveTimeout = 900 * time.Millisecond
-	// badgeRest is the least time between two badges of a board in a large fleet, where all pass each one on.
-	badgeRest = 500 * time.Millisecond
 )
 
 // Gossip is this board's part in the gossip of its fleet.
@@ -230,7 +228,7 @@ func (g *Gossip) spreadBadges(ctx context.Context) {
 			return
 		case <-g.spread:
 			// The only error is that the time is up. The badge is repeated all the same, until the next one comes.
-			_ = g.list.UpdateNode(min(oneRound*time.Duration(1+g.list.NumMembers()/10), badgeRest))
+			_ = g.list.UpdateNode(badgeRest(g.list.NumMembers()))
 		}
 	}
 }
