@@ -50,6 +50,7 @@ func (a *Agent) project(ctx context.Context) error {
 		f.keys.meet(&a.self, f)
 		err = errors.Join(err, f.askSecret(&a.self))
 	}
+	a.runner.expect(bootstrap.FoundsSoon(a.self.state))
 	f.aim(&a.self, a.runner)
 	f.heed(a.runner)
 	return errors.Join(err, f.keepCertified(&a.self))

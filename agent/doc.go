@@ -56,7 +56,7 @@
 //	reach.go watch.go                          whose ports answer; what the quorum lists
 //	upgrade.go taking.go restoring.go          snapshots are taken, and brought back
 //	keeper.go target.go                        the snapshots that are kept; the members that are asked
-//	runner.go workers.go                       the etcd child; what else runs beside the loop
+//	runner.go spare.go workers.go              the etcd child; what else runs beside the loop
 //
 // This board by itself, and small things:
 //

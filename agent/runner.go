@@ -37,6 +37,7 @@ type runner struct {
 	proc    bootstrap.ProcState
 	config  etcd.Config // of the present or last child
 	child   *etcd.Child
+	spare   spare
 	ready   bool
 	readyAt time.Time
 	ending  bool                 // it was ordered to end
@@ -60,21 +61,35 @@ func newRunner(argv []string, log zerolog.Logger) *runner {
 		cancel: func() {}, leave: func() {}}
 }
 
+// expect keeps a child launched for as long as a start is expected soon.
+func (r *runner) expect(soon bool) {
+	if soon && r.proc == bootstrap.ProcStopped {
+		r.spare.launch(r.argv, r.log, r.lock)
+	} else if child := r.spare.take(); child != nil {
+		r.workers.Go(child.Kill)
+	}
+}
+
 // start begins to start a child and returns. before, unless it is nil, is done first, beside the loop.
 func (r *runner) start(ctx context.Context, c etcd.Config, before func(context.Context)) {
 	r.cancel()
 	ctx, r.cancel = context.WithCancel(ctx)
 	r.proc, r.config, r.ready, r.ending = bootstrap.ProcStarting, c, false, false
 	r.seen, r.mark, r.shutOut = nil, bootstrap.Mark{}, false
+	child := r.spare.take()
 	r.workers.Go(func() {
 		if before != nil {
 			before(ctx)
 		}
-		if ctx.Err() != nil {
-			r.reports <- childReport{err: context.Cause(ctx)}
-			return
+		err := context.Cause(ctx)
+		switch {
+		case child == nil && err == nil:
+			child, err = etcd.Spawn(r.argv, c, r.log, r.lock)
+		case err == nil:
+			err = child.Configure(c)
+		case child != nil:
+			child.Kill()
 		}
-		child, err := etcd.Spawn(r.argv, c, r.log, r.lock)
 		if err != nil {
 			r.reports <- childReport{err: err}
 			return
@@ -227,6 +242,7 @@ func (r *runner) forget() {
 // everything that start began.
 func (r *runner) stop() error {
 	r.cancel()
+	r.expect(false)
 	var err error
 	done := make(chan struct{})
 	go func() { r.workers.Wait(); close(done) }()

@@ -229,3 +229,16 @@ func TestDesignTableListsEveryRow(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyLikelyFoundersExpectAStart(t *testing.T) {
+	for _, row := range Rows() {
+		small, large := State{Row: row}, State{Row: row}
+		small.Peers, large.Peers = make([]Peer, crowded-1), make([]Peer, crowded)
+		if got, want := FoundsSoon(small), row == FoundAgreeing || row == FoundAgreed; got != want {
+			t.Errorf("%s in a small fleet: %v", row, got)
+		}
+		if got, want := FoundsSoon(large), row == FoundAgreed; got != want {
+			t.Errorf("%s in a large fleet: %v", row, got)
+		}
+	}
+}

@@ -105,6 +105,12 @@ func agree(s State, able []Peer) Action {
 	return a
 }
 
+// FoundsSoon reports whether this board is likely to start etcd as a founder within moments. In a large fleet most
+// boards will not, so there it is false until the plan names this board.
+func FoundsSoon(s State) bool {
+	return s.Row == FoundAgreed || s.Row == FoundAgreeing && len(s.Peers) < crowded
+}
+
 func tooFew(s State, able []Peer, q int) Action {
 	lack := q - len(able) - 1
 	a := Action{Do: Wait, Row: FoundWaiting, WaitsFor: missing(s)}

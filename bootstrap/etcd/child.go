@@ -75,7 +75,16 @@ type Child struct {
 	exit    Exit
 }
 
-// Spawn starts argv as a child and feeds it with c. argv must run [Serve]. The
+// Spawn is [Launch] and [Child.Configure] in one.
+func Spawn(argv []string, c Config, log zerolog.Logger, inherit ...*os.File) (*Child, error) {
+	child, err := Launch(argv, log, inherit...)
+	if err != nil {
+		return nil, err
+	}
+	return child, child.Configure(c)
+}
+
+// Launch starts argv as a child, which touches no file and no port until it is configured. argv must run [Serve]. The
 // child gets a process group of its own, so that a Ctrl-C is the parent's alone,
 // and an environment without what etcd or the service manager would take for
 // theirs. Its log lines go to log. A child lives until it ends by itself, Stop
@@ -87,16 +96,9 @@ type Child struct {
 //
 // No parent-death signal is asked for: Linux sends it when the thread that
 // started the child ends, and Go's threads come and go.
-func Spawn(argv []string, c Config, log zerolog.Logger, inherit ...*os.File) (*Child, error) {
+func Launch(argv []string, log zerolog.Logger, inherit ...*os.File) (*Child, error) {
 	if len(argv) == 0 {
 		return nil, errors.New("start etcd: no command")
-	}
-	if c.LogLevel == "" {
-		c.LogLevel = childLevel(log)
-	}
-	config, err := json.Marshal(c)
-	if err != nil {
-		return nil, fmt.Errorf("start etcd: %w", err)
 	}
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Env = childEnv(os.Environ())
@@ -122,10 +124,23 @@ func Spawn(argv []string, c Config, log zerolog.Logger, inherit ...*os.File) (*C
 		events: make(chan Event, eventRoom), done: make(chan struct{}),
 	}
 	go ch.own(stdout, stderr)
+	return ch, nil
+}
+
+// Configure tells a launched child which server to run. Call it once. After an error the child has ended.
+func (c *Child) Configure(config Config) error {
+	if config.LogLevel == "" {
+		config.LogLevel = childLevel(c.relay.log)
+	}
+	text, err := json.Marshal(config)
+	if err != nil {
+		c.Kill()
+		return fmt.Errorf("start etcd: %w", err)
+	}
 	// It is far smaller than a pipe's buffer. If the child is dead already, its
 	// exit tells more than this error.
-	_, _ = stdin.Write(config)
-	return ch, nil
+	_, _ = c.stdin.Write(text)
+	return nil
 }
 
 // own is the child's owner: it reads what the child says, waits for its end and

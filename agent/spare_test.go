@@ -1,0 +1,72 @@
+package agent
+
+import (
+	"context"
+	"testing"
+
+	"muster/agent/wholefile"
+	"muster/bootstrap"
+	"muster/bootstrap/etcd"
+)
+
+// withSpare is a runner that expects a start, and the child that it has launched for it.
+func withSpare(t *testing.T) (*runner, *etcd.Child) {
+	t.Helper()
+	r := testRunner(t)
+	r.expect(true)
+	child := r.spare.child
+	if r.expect(true); child == nil || r.spare.child != child {
+		t.Fatalf("launched %p, and then %p", child, r.spare.child)
+	}
+	return r, child
+}
+
+func TestSpareBecomesTheMember(t *testing.T) {
+	r, child := withSpare(t)
+	r.start(t.Context(), alone(t, loopback(t, 1)[0]), nil)
+	r.expect(true)
+	r.until(t, "ready", func() bool { return r.ready })
+	if r.child != child || r.spare.child != nil {
+		t.Errorf("launched ahead %p, runs %p, waits %p", child, r.child, r.spare.child)
+	}
+}
+
+func TestSpareEndsWhenNoStartComes(t *testing.T) {
+	for name, end := range map[string]func(*runner){
+		"the plan names other boards": func(r *runner) { r.expect(false); r.workers.Wait() },
+		"the agent ends":              func(r *runner) { _ = r.stop() },
+		"the start is called off": func(r *runner) {
+			c := alone(t, loopback(t, 1)[0])
+			r.start(t.Context(), c, func(ctx context.Context) { <-ctx.Done() })
+			r.end(false)
+			r.until(t, "ended", r.isIn(bootstrap.ProcStopped))
+			if wholefile.Exists(c.Dir) {
+				t.Error("etcd was started all the same")
+			}
+		},
+	} {
+		r, child := withSpare(t)
+		end(r)
+		select {
+		case <-child.Done():
+		default:
+			t.Errorf("%s: the child lives on", name)
+		}
+		if r.proc != bootstrap.ProcStopped || r.crashes != 0 || len(r.reports) != 0 {
+			t.Errorf("%s: its end counts as that of a member: %+v", name, r)
+		}
+	}
+}
+
+func TestDeadSpareIsNotACrash(t *testing.T) {
+	r, child := withSpare(t)
+	child.Kill()
+	if r.expect(true); r.spare.child != child {
+		t.Error("a child that dies would be launched at every pass of the loop")
+	}
+	r.start(t.Context(), alone(t, loopback(t, 1)[0]), nil)
+	r.until(t, "ready", func() bool { return r.ready })
+	if r.crashes != 0 {
+		t.Errorf("%d crashes", r.crashes)
+	}
+}
