@@ -18,7 +18,7 @@ const (
 	// other. A member whose partner is gone for good waits that long at each start, so
 	// it is no longer.
 	vouching = time.Minute
-	// mostAsked bounds whom a board asks at its start: the holders of data first.
+	// mostAsked bounds how many boards are asked at a time, the holders of data first.
 	mostAsked = 8
 )
 
@@ -36,10 +36,14 @@ func Unasked(s State) []string {
 	if !s.mayBeOlder() {
 		return nil
 	}
+	answered := make(map[string]bool, len(s.Recalled))
+	for _, r := range s.Recalled {
+		answered[r.Board] = true
+	}
 	var first, then []string
 	for _, p := range s.Peers {
 		switch {
-		case !p.Alive:
+		case !p.Alive, answered[p.ID]:
 		case p.Data || p.Member != "":
 			first = append(first, p.ID)
 		default:
@@ -47,10 +51,7 @@ func Unasked(s State) []string {
 		}
 	}
 	all := append(first, then...)
-	all = all[:min(len(all), mostAsked)]
-	return slices.DeleteFunc(all, func(board string) bool {
-		return slices.ContainsFunc(s.Recalled, func(r Recall) bool { return r.Board == board })
-	})
+	return all[:min(len(all), mostAsked)]
 }
 
 // older decides for data of which other boards may remember more than is on the disk.

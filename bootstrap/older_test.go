@@ -170,6 +170,13 @@ func TestWhoIsAskedWhatItRemembers(t *testing.T) {
 	if got := Unasked(many); len(got) > mostAsked {
 		t.Errorf("asks %d boards of a large fleet", len(got))
 	}
+	for len(Unasked(many)) > 0 {
+		many.Recalled = append(many.Recalled, Recall{Board: Unasked(many)[0]})
+	}
+	if len(many.Recalled) != len(many.Peers) {
+		t.Errorf("%d of %d living boards are asked; any other may be the only witness", len(many.Recalled),
+			len(many.Peers))
+	}
 	for name, edit := range map[string]func(*State){
 		"this agent has run the member":   func(s *State) { s.Disk.Watched = true },
 		"no address to be answered at":    func(s *State) { s.Self.PeerURL = "" },
