@@ -191,6 +191,10 @@ func (b *beacons) respond(ifi *net.Interface) (*responder, error) {
 func (b *beacons) change(s Secrets) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	// Boards that have changed with this one would pass for strangers. One that has not answers the next question.
+	maps.DeleteFunc(b.seen, func(key sightingKey, _ Sighting) bool {
+		return b.secrets.Understands(key.fingerprint) && !s.Understands(key.fingerprint)
+	})
 	b.secrets = s
 	poke(b.again)
 	c := b.config

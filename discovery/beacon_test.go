@@ -210,6 +210,23 @@ func TestEndOfTheFirstQuestionIsNews(t *testing.T) {
 	})
 }
 
+// TestBeaconsOfAGivenUpSecretAreForgotten: the boards that showed them would pass for strangers for minutes.
+func TestBeaconsOfAGivenUpSecretAreForgotten(t *testing.T) {
+	c := config(t, 1)
+	former, next := Secret{Key: testKey(7), Fingerprint: "aaaa"}, Secret{Key: testKey(8), Fingerprint: "bbbb"}
+	c.Secrets = Secrets{Used: next, Also: former}
+	g := start(t, c)
+	for i, fingerprint := range []string{"aaaa", "bbbb", "cccc"} {
+		g.beacons.keep(Sighting{Cluster: "lab", Board: boardID(2 + i), Fingerprint: fingerprint, Seen: time.Now()})
+	}
+	if err := g.SetSecrets(Secrets{Used: next}); err != nil {
+		t.Fatal(err)
+	}
+	if left := g.Sightings(); len(left) != 2 || left[0].Fingerprint != "bbbb" || left[1].Fingerprint != "cccc" {
+		t.Errorf("left are %+v", left)
+	}
+}
+
 // cabled is one of two boards on one cable.
 func cabled(t *testing.T, board int) Config {
 	t.Helper()
