@@ -24,6 +24,9 @@ func (a *Agent) take(o order) {
 		why = a.self.takePart()
 	case a.fleet == nil:
 		why = "this board has no profile and belongs to no fleet"
+	case (o.what == bootstrap.OrderClaim || o.what == bootstrap.OrderExpel) &&
+		bootstrap.BacklogRefusal(a.self.state) != "":
+		why = bootstrap.BacklogRefusal(a.self.state)
 	case o.what == bootstrap.OrderExpel && o.check:
 		_, why = a.fleet.keys.followers(&a.self, o.expelled)
 	case o.what == bootstrap.OrderRotate, o.what == bootstrap.OrderRotateFinish, o.what == bootstrap.OrderRotateStop,

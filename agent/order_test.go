@@ -148,3 +148,17 @@ func TestPledgeTakesTheOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestBacklogRefusesClaimAndExpel(t *testing.T) {
+	at := loopback(t, 1)[0]
+	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 3, 3, at))
+	p.turn()
+	p.self.state.Here, p.self.state.Backlog = p.self.state.Now.Add(-10*time.Second), true
+	for _, what := range []bootstrap.Order{bootstrap.OrderClaim, bootstrap.OrderExpel} {
+		answer := make(chan string, 1)
+		p.take(order{what: what, answer: answer})
+		if why := <-answer; why == "" || why != bootstrap.BacklogRefusal(p.self.state) {
+			t.Errorf("%s: %q", what, why)
+		}
+	}
+}

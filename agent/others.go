@@ -91,6 +91,7 @@ func addressText(a netip.Addr) string {
 // lookAround adds what gossip and beacons show.
 func (x *others) lookAround(o *bootstrap.Observation, cluster string, own discovery.Secrets) {
 	o.Peers = bootstrap.Present(x.peers())
+	o.Backlog = x.gossip.Backlog()
 	o.Strangers = strangers(x.gossip, cluster, own, o.Now)
 	for _, b := range x.gossip.Sightings() {
 		o.Beacons = append(o.Beacons, bootstrap.Beacon{Board: b.Board, Name: b.Name, Address: b.Address.String(),

@@ -75,3 +75,15 @@ func claim() Action {
 func StillLooks(s State) bool {
 	return s.Self.PeerURL != "" && (s.Here.IsZero() || s.Now.Sub(s.Here) < lookAround)
 }
+
+// backlogMost is how long after its start a board minds a backlog. Whoever has the secret can make up boards that never
+// answer, and a stolen board must not escape being expelled that way.
+const backlogMost = time.Minute
+
+// BacklogRefusal says why this board cannot judge an order that rests on having seen all living boards, or "".
+func BacklogRefusal(s State) string {
+	if !s.Backlog || lasts(s.Here, s.Now, backlogMost) {
+		return ""
+	}
+	return "many boards have not answered this one yet, so it does not know which are on; try again in a minute"
+}

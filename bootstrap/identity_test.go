@@ -162,6 +162,23 @@ func TestWeakHardwareIsRecognised(t *testing.T) {
 	want(at(s, time.Hour, nil), "it has taken an ID of its own, and booted again", MatchSame)
 }
 
+// TestOverloadedBoardRefusesOrdersThatRestOnWhoIsOn, but not for ever: a stolen board can make up boards that never
+// answer, and must not escape being expelled that way.
+func TestOverloadedBoardRefusesOrdersThatRestOnWhoIsOn(t *testing.T) {
+	for _, c := range []struct {
+		backlog bool
+		here    time.Duration
+		refused bool
+	}{{false, 10 * time.Second, false}, {true, 10 * time.Second, true}, {true, time.Minute, false}} {
+		var s State
+		s.Now = time.Unix(1e9, 0)
+		s.Backlog, s.Here = c.backlog, s.Now.Add(-c.here)
+		if why := BacklogRefusal(s); (why != "") != c.refused {
+			t.Errorf("%+v: %q", c, why)
+		}
+	}
+}
+
 // emptied is a founder that gave its data up, as all others did.
 func emptied() State {
 	s := empty()

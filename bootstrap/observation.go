@@ -20,6 +20,7 @@ type Observation struct {
 	Bearers   []Bearer `json:"Owners"` // who started which member, as far as this board has ever learned
 	Seat      Seat     // the last seat that this board gave as steward
 	Shadow    string   // an address at which another living board shows this board's ID; "" none
+	Backlog   bool     // gossip shows many boards that have not answered yet: they may be on, and are not in Peers
 	Strangers []Stranger
 	Beacons   []Beacon // boards that answered a multicast question lately, this one at its address left out
 	Contested []Beacon // boards that gossip shows at an address where another one answers, and those others

@@ -6,7 +6,7 @@ import (
 )
 
 // twinAfter is how long this board's own ID may be seen alive elsewhere before it is a twin. State.Shadow is where that
-// is (discovery/boards.go): a board that moved sees its own past address there until gossip has declared it dead.
+// is (discovery/boards.go): it counts once a board has answered there, or at once if its version answers no questions.
 const twinAfter = 20 * time.Second
 
 // beside reports whether another board has lived with this one's ID for long enough.

@@ -2,6 +2,7 @@ package discovery
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 )
@@ -13,6 +14,23 @@ import (
 // mostPatience is the largest factor by which a backlog stretches the wait for an answer.
 const mostPatience = 8
 
+// Backlog reports whether gossip shows many boards that have not answered yet. Peers lacks them.
+func (g *Gossip) Backlog() bool { return g.view.backlog() >= maxAsking }
+
+// pace says how a node is asked, and how long its answer may take. crowded: all places for questions are taken.
+func (l *liveness) pace(n unproven, crowded bool) (way byte, wait time.Duration) {
+	patience := l.patience()
+	if strings.HasPrefix(n.name, l.board+"@") {
+		// A possible twin gets no brakes: this board starts its member once it has seen none for two seconds (looking
+		// in bootstrap/periods.go).
+		crowded, patience = false, 1
+	}
+	if n.tries == 0 || crowded && n.tries < 3 {
+		return byDatagram, patience * proofFirst << n.tries
+	}
+	return byStream, patience * proofAgain
+}
+
 // patience is the factor on the wait for an answer. It is 1 in a small fleet.
 func (l *liveness) patience() time.Duration {
 	return max(l.slower, time.Duration(min(1+l.view.backlog()/maxAsking, mostPatience)))
@@ -22,7 +40,7 @@ func (l *liveness) patience() time.Duration {
 func (l *liveness) unasked() (all []netip.AddrPort) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, n := range l.queue {
+	for _, n := range slices.Concat(l.urgent, l.queue) {
 		if n.tries == 0 && n.waits() {
 			all = append(all, n.at)
 		}

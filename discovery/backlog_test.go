@@ -54,3 +54,12 @@ func TestBoardAtTheAddressOfAnotherIsJoinedDespiteABacklog(t *testing.T) {
 		t.Errorf("%v answers, and these are not joined: %v", where, met)
 	}
 }
+
+func TestOnlyLargeFleetsRestBetweenBadges(t *testing.T) {
+	for boards := 1; boards <= 200; boards++ {
+		rest := badgeRest(boards)
+		if small := boards < 10; rest <= 0 || small && rest > oneRound/10 || !small && rest < oneRound {
+			t.Errorf("%d boards: %v", boards, rest)
+		}
+	}
+}

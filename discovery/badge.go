@@ -23,6 +23,8 @@ type Badge struct {
 	text  string // all of it
 	// proves says that the board's version answers questions: see proof.go.
 	proves bool
+	// bears says that the board has a member: see vouch.go.
+	bears bool
 }
 
 // Text is the whole badge, as its board has made it.
@@ -40,14 +42,15 @@ func ReadBadge(text []byte) (Badge, error) {
 		Name   string `json:"n"`
 		Seq    uint64 `json:"q"`
 		Proves bool   `json:"5"`
+		Member string `json:"m"`
 		// Without fields of their own, package encoding/json would take these keys for the ones above.
-		B, L, N, Q json.RawMessage
+		B, L, M, N, Q json.RawMessage
 	}
 	if err := json.Unmarshal(text, &said); err != nil {
 		return Badge{}, fmt.Errorf("read badge: %w", err)
 	}
 	b := Badge{Board: said.Board, Life: said.Life, Name: said.Name, Seq: said.Seq, text: string(text),
-		proves: said.Proves}
+		proves: said.Proves, bears: said.Member != ""}
 	if !isBoardID(b.Board) {
 		return Badge{}, fmt.Errorf("read badge: board ID %q is not 16 hex digits", b.Board)
 	}

@@ -239,7 +239,7 @@ func (g *Gossip) seen(n *memberlist.Node) {
 	case errors.Is(err, errUnproven):
 		at, _ := netip.AddrFromSlice(n.Addr)
 		g.liveness.prove(unproven{name: n.Name, at: netip.AddrPortFrom(at.Unmap(), n.Port),
-			settled: g.view.settled(n.Name)})
+			urgent: g.view.urgent(n.Name), settled: g.view.settled(n.Name)})
 	case err != nil:
 		g.bridge.line(zerolog.WarnLevel, "badge not understood: "+err.Error())
 	case news:

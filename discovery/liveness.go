@@ -30,7 +30,7 @@ type liveness struct {
 	questions map[nonce]string // by what was asked: the node that is to answer
 	telling   map[string]bool  // the nodes that are being told that they are suspected
 	queue     []unproven
-	twins     []unproven    // nodes with this board's ID that wait for their first question
+	urgent    []unproven    // asked before those
 	queued    chan struct{} // wakes askQueued
 	asking    chan struct{} // holds one for each first question that waits for its answer
 	vouching  atomic.Bool   // a board is being asked for whom it vouches

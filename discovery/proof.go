@@ -6,7 +6,6 @@ import (
 	"errors"
 	mathrand "math/rand/v2"
 	"net/netip"
-	"strings"
 	"sync"
 	"time"
 )
@@ -33,6 +32,7 @@ type unproven struct {
 	name    string
 	at      netip.AddrPort
 	tries   int
+	urgent  bool            // nobody can vouch for it
 	settled <-chan struct{} // closed when it needs none any more
 }
 
@@ -49,22 +49,23 @@ func (n unproven) waits() bool {
 func (l *liveness) prove(n unproven) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if n.tries == 0 && strings.HasPrefix(n.name, l.board+"@") {
-		l.twins = append(l.twins, n)
+	if n.urgent {
+		l.urgent = append(l.urgent, n)
 	} else {
 		l.queue = append(l.queue, n)
 	}
 	poke(l.queued)
 }
 
-// next takes a node from the queue: a possible twin, or else any one. Boards that all ask in the same order have the
+// next takes a node from the queue: an urgent one, or else any one. Boards that all ask in the same order have the
 // same ones to vouch for.
 func (l *liveness) next() (n unproven, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.twins) > 0 {
-		n, l.twins = l.twins[0], l.twins[1:]
-		return n, true
+	for len(l.urgent) > 0 {
+		if n, l.urgent = l.urgent[0], l.urgent[1:]; n.waits() {
+			return n, true
+		}
 	}
 	for len(l.queue) > 0 {
 		i, last := mathrand.IntN(len(l.queue)), len(l.queue)-1
@@ -101,10 +102,7 @@ func (l *liveness) askQueued(ctx context.Context) {
 // ask asks once, waits for the answer, and queues the node again if none came. It frees its place among those that ask
 // after proofFirst: most that do not answer by then are gone.
 func (l *liveness) ask(ctx context.Context, n unproven, crowded bool) {
-	way, wait := byStream, proofAgain
-	if n.tries == 0 || crowded && n.tries < 3 {
-		way, wait = byDatagram, proofFirst<<n.tries
-	}
+	way, wait := l.pace(n, crowded)
 	// One at a time: the answers are long, and name mostly the same boards.
 	if way == byDatagram && crowded && l.vouching.CompareAndSwap(false, true) {
 		way = byDatagramAndOthers
@@ -122,7 +120,7 @@ func (l *liveness) ask(ctx context.Context, n unproven, crowded bool) {
 	if err != nil {
 		l.bridge.log.Trace().Err(err).Str("node", n.name).Msg("a board that is shown was not asked")
 	}
-	l.await(ctx, n.name, l.patience()*wait)
+	l.await(ctx, n.name, wait)
 	if n.tries++; n.waits() {
 		l.prove(n)
 	}

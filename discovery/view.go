@@ -44,6 +44,8 @@ type shown struct {
 	mark  uint64
 	// renewed says that gossip has brought another badge meanwhile: an answer that was on its way may be older.
 	renewed bool
+	// twoLives says that gossip has shown it in another life too.
+	twoLives bool
 	// another is the board that answered instead.
 	another Badge
 	// done is closed when the node has answered, or is said to be dead.
@@ -84,6 +86,7 @@ func (v *view) put(n *memberlist.Node) (bool, error) {
 	same := known && old.Alive && old.Life == badge.Life && old.Seq <= badge.Seq
 	if !same && (badge.proves || v.proves[badge.Board]) {
 		if asked := v.shown[n.Name]; asked != nil {
+			asked.twoLives = asked.twoLives || asked.badge.Life != badge.Life
 			if asked.badge.Seq <= badge.Seq {
 				// memberlist does not tell of it again, and a voucher brings no badge.
 				asked.badge, asked.mark, asked.renewed = badge, markOf(n.Name, badge.Life), true

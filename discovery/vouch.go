@@ -5,11 +5,12 @@ import (
 	"hash/fnv"
 	"net/netip"
 	"slices"
+	"strings"
 )
 
 // Of 200 boards that are switched on together, each would have to ask 199. Instead it asks some at a time, and the
-// answer names the others that have answered the one who was asked. That is as good as their own answer: whoever can
-// write it has the secret, and it repeats a fresh question.
+// answer names the others that have answered the one who was asked. That is as hard to forge as their own answer:
+// whoever can write it has the secret, and it repeats a fresh question.
 
 const (
 	// maxAsking is how many boards are asked at a time, each for up to proofFirst. A smaller fleet needs nobody to
@@ -51,6 +52,23 @@ func (v *view) vouchers() (all []voucher) {
 	return all
 }
 
+// mustAnswer reports whether a voucher is not enough for a node. The others vouch for one until gossip buries it, some
+// ten seconds after it has gone. For so long this board would keep its etcd down, for a twin that is its own past or
+// for the word of a dead voter. And what this board has seen itself counts more than what they say.
+func (v *view) mustAnswer(name string, asked *shown) bool {
+	_, here, _ := strings.Cut(v.name, "@")
+	_, there, _ := strings.Cut(name, "@")
+	return asked.badge.Board == v.board || asked.badge.bears || there == here || asked.another.Board != "" ||
+		asked.twoLives
+}
+
+// urgent is mustAnswer for a node that has just been shown.
+func (v *view) urgent(name string) bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.shown[name] != nil && v.mustAnswer(name, v.shown[name])
+}
+
 // vouched records the badges of nodes that are to be asked and that another board vouches for. It reports whether there
 // were any. An older badge than the one that board has seen may be a recorded one: that node is asked.
 func (v *view) vouched(list []voucher) (news bool) {
@@ -61,12 +79,7 @@ func (v *view) vouched(list []voucher) (news bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for name, asked := range v.shown {
-		if asked.badge.Board == v.board {
-			// A twin must answer itself. After a move the others vouch for this board's former address until gossip
-			// buries it, and etcd would not start for all that time.
-			continue
-		}
-		if least, known := seq[asked.mark]; known && asked.badge.Seq >= least {
+		if least, known := seq[asked.mark]; known && asked.badge.Seq >= least && !v.mustAnswer(name, asked) {
 			news = v.believe(name, asked.badge) || news
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/memberlist"
 )
@@ -105,32 +106,73 @@ func TestQueueSkipsNodesThatWereVouchedFor(t *testing.T) {
 	}
 }
 
-// TestNobodyVouchesForThisBoardsOwnID: the others take a board's former address for alive until gossip buries it.
-func TestNobodyVouchesForThisBoardsOwnID(t *testing.T) {
-	former, v := at("10.0.0.2:7946"), newView(boardID(1), nodeName(boardID(1), at("10.0.0.3:7946")))
-	name, badge := nodeName(boardID(1), former), worn(Badge{Board: boardID(1), Life: "a1", Seq: 5})
-	node := &memberlist.Node{Name: name, Addr: former.Addr().AsSlice(), Port: former.Port(), Meta: badge.Text()}
-	if _, err := v.put(node); !errors.Is(err, errUnproven) {
-		t.Fatal(err)
-	}
-	if v.vouched([]voucher{{markOf(name, "a1"), 5}}) || len(v.shadows()) > 0 {
-		t.Fatalf("a twin by hearsay: %+v", v.shadows())
-	}
-	if !v.proved(name, badge) || len(v.shadows()) != 1 {
-		t.Errorf("a twin that answers is not seen: %+v", v.shadows())
+// TestWhoMustAnswerItself: the others take a node for alive until gossip buries it, some ten seconds after it has gone.
+func TestWhoMustAnswerItself(t *testing.T) {
+	here, there := at("10.0.0.3:7946"), at("10.0.0.2:7946")
+	other := Badge{Board: boardID(2), Life: "a1", Seq: 5}
+	for what, c := range map[string]struct {
+		badge     Badge
+		at        netip.AddrPort
+		meanwhile func(v *view, node *memberlist.Node)
+	}{
+		"this board's former address": {badge: worn(Badge{Board: boardID(1), Life: "a1", Seq: 5}), at: there},
+		"the bearer of a member":      {badge: worn(other, `"m":"7"`), at: there},
+		"one at this board's address": {badge: worn(other), at: here},
+		"one for which another board answered": {worn(other), there, func(v *view, node *memberlist.Node) {
+			v.proved(node.Name, Badge{Board: boardID(3)})
+		}},
+		"one that was shown in another life": {worn(other), there, func(v *view, node *memberlist.Node) {
+			node.Meta = worn(Badge{Board: boardID(2), Life: "b2", Seq: 1}).Text()
+			_, _ = v.put(node)
+		}},
+	} {
+		v, name := newView(boardID(1), nodeName(boardID(1), here)), nodeName(c.badge.Board, c.at)
+		node := &memberlist.Node{Name: name, Addr: c.at.Addr().AsSlice(), Port: c.at.Port(), Meta: c.badge.Text()}
+		if _, err := v.put(node); !errors.Is(err, errUnproven) {
+			t.Fatal(err)
+		}
+		if c.meanwhile != nil {
+			c.meanwhile(v, node)
+		}
+		if v.vouched([]voucher{{markOf(name, "a1"), 5}}) || v.lives(name) {
+			t.Errorf("%s lives by hearsay", what)
+		} else if !v.proved(name, c.badge) || !v.lives(name) {
+			t.Errorf("%s has answered, and does not count", what)
+		}
 	}
 }
 
-// TestPossibleTwinIsAskedFirst: nobody vouches for it, and etcd may start until it has answered.
-func TestPossibleTwinIsAskedFirst(t *testing.T) {
-	l, twin := &liveness{board: boardID(1)}, nodeName(boardID(1), at("10.0.1.1:1"))
+// TestNodesThatNobodyVouchesForAreAskedFirst, also when the first question was lost.
+func TestNodesThatNobodyVouchesForAreAskedFirst(t *testing.T) {
+	l := &liveness{}
 	for i := range 200 {
-		if i == 100 {
-			l.prove(unproven{name: twin})
-		}
-		l.prove(unproven{name: nodeName(boardID(i+2), at("10.0.0.2:1"))})
+		l.prove(unproven{name: boardID(i), tries: 1, urgent: i == 100})
 	}
-	if n, _ := l.next(); n.name != twin {
+	if n, _ := l.next(); n.name != boardID(100) {
 		t.Errorf("%s is asked first", n.name)
+	}
+}
+
+// TestPossibleTwinIsAskedAtFullPace: a board that has seen no twin for two seconds starts its member.
+func TestPossibleTwinIsAskedAtFullPace(t *testing.T) {
+	l := &liveness{board: boardID(1), slower: 2, view: newView(boardID(1), "self")}
+	for i := range 50 {
+		l.view.shown[boardID(i)] = &shown{}
+	}
+	for _, c := range []struct {
+		board, tries int
+		way          byte
+		wait         time.Duration
+	}{
+		{1, 0, byDatagram, proofFirst},
+		{1, 1, byStream, proofAgain},
+		{2, 0, byDatagram, 7 * proofFirst},
+		{2, 1, byDatagram, 7 * 2 * proofFirst},
+		{2, 3, byStream, 7 * proofAgain},
+	} {
+		n := unproven{name: nodeName(boardID(c.board), at("10.0.0.2:1")), tries: c.tries}
+		if way, wait := l.pace(n, true); way != c.way || wait != c.wait {
+			t.Errorf("%+v: way %d, waits %v", c, way, wait)
+		}
 	}
 }

@@ -90,6 +90,28 @@ func copyOfMembersCard(t *testing.T, options ...boards.Option) {
 	f.MustNeverHaveHeld(c.Voters...)
 }
 
+// TestClone_InALargeFleet has no serial numbers either: the copy must hear the original among many boards.
+func TestClone_InALargeFleet(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, fleet.Large)
+	copied := f.Board(fleet.Large)
+	others := fleet.Without(f.Boards(), copied)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: len(others), Voters: 3}, others...)
+	original, before := c.Followers[0], f.Members(c.Leader)
+	original.PowerCut()
+	copied.PowerCut()
+	copied.InsertCard(original.CopyCard())
+	f.Start(original)
+	f.Await("the voter is back", others, outside.Settled(3, len(others)-3))
+	ran := fleet.WatchEtcds(copied, 5*time.Millisecond)
+	f.Start(copied)
+	f.Await("the copy stands by", f.Boards(), outside.Settled(3, fleet.Large-3), outside.OneCluster(before.Cluster()))
+	if n := len(ran().PIDs); n != 0 {
+		t.Errorf("etcd was started %d times on the copied data", n)
+	}
+	f.MustHaveSetAside(copied, 0, "clone")
+}
+
 // TestClone_NoQuorum starts the copy while nobody can say whether its data is of use.
 func TestClone_NoQuorum(t *testing.T) {
 	fleet.Long(t)

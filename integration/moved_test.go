@@ -77,8 +77,8 @@ func TestMoved_Leader(t *testing.T) {
 
 // TestMoved_InALargeFleet has so many boards that they vouch for each other, and for the address that a board has left.
 func TestMoved_InALargeFleet(t *testing.T) {
-	f := fleet.New(t, 14)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 14, Voters: 3})
+	f := fleet.New(t, fleet.Large)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: fleet.Large, Voters: 3})
 	b, before := c.Followers[0], f.Members(c.Leader)
 	former := b.Address()
 	b.SetAddress(network("10.77.3.4/16"))
@@ -88,7 +88,7 @@ func TestMoved_InALargeFleet(t *testing.T) {
 		}
 		return nil
 	}
-	f.Await("all are well", f.Boards(), noTwin, fleet.AtTheirAddresses(f.Boards()), outside.Settled(3, 11))
+	f.Await("all are well", f.Boards(), noTwin, fleet.AtTheirAddresses(f.Boards()), outside.Settled(3, fleet.Large-3))
 	f.AwaitMembers("listed where it is", c.Leader, fleet.SameIDs(before), fleet.ListsOnly(c.Voters...))
 	f.MustNeverHaveHeld(f.Boards()...)
 }

@@ -50,6 +50,26 @@ func TestRestart_PowerCutOfAllAndReturnInAnyOrder(t *testing.T) {
 	w.Stop()
 }
 
+// TestRestart_BesideADeadVoterInALargeFleet: the others vouch for the dead one until gossip buries it. A voter that
+// believed them would wait for a quorum that needs this very voter.
+func TestRestart_BesideADeadVoterInALargeFleet(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, fleet.Large)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: fleet.Large, Voters: 3})
+	dead, back := c.Followers[0], c.Followers[1]
+	boards.Vanish(dead)
+	back.PowerCut()
+	f.Start(back)
+	f.Await("two voters have a quorum", []*boards.Board{back}, func(views []outside.Status) error {
+		for _, b := range views[0].Boards {
+			if b.Name == dead.Hostname && b.Alive {
+				t.Fatalf("%s lives by hearsay: %v", b.Name, views[0])
+			}
+		}
+		return nil
+	}, outside.HasQuorum, outside.SeesAlive(fleet.Large-1))
+}
+
 func TestRestart_JoinAgainChangesNothing(t *testing.T) {
 	f := fleet.New(t, 3)
 	f.Join(fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 3, Voters: 3,
