@@ -70,3 +70,17 @@ func TestDeadSpareIsNotACrash(t *testing.T) {
 		t.Errorf("%d crashes", r.crashes)
 	}
 }
+
+func TestAgentLaunchesTheChildBeforeThereIsAPlan(t *testing.T) {
+	at := loopback(t, 1)[0]
+	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
+	if act := p.turn(); act.Row != bootstrap.FoundAgreeing || p.runner.spare.child == nil {
+		t.Fatalf("%s: nothing was launched", act.Row)
+	}
+	child := p.runner.spare.child
+	eventually(t, "etcd is started", func() bool { return p.turn().Do == bootstrap.Start })
+	p.runner.until(t, "ready", func() bool { return p.runner.ready })
+	if p.runner.child != child {
+		t.Error("etcd runs in another process")
+	}
+}
