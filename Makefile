@@ -1,5 +1,5 @@
-# Few targets, each does one obvious thing. Go is all they need; the tests on
-# boards also need root, iproute2, nftables and util-linux, and skip without.
+# Few targets, each does one obvious thing. Go is all that most of them need; packages also need xz and ar. The tests
+# on boards need root, iproute2, nftables and util-linux, and skip without.
 GO       ?= go
 VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 LDFLAGS  := -s -w -X main.version=$(VERSION)
