@@ -7,11 +7,16 @@ import (
 	"muster/bootstrap/etcd"
 )
 
+// unagreed is the version of a new cluster until its leader has heard from all members (etcd v3.7.3
+// server/etcdserver/version/monitor.go, decideClusterVersion).
+const unagreed = "3.0.0"
+
 // beforeUpgrade returns what is to be done before etcd starts from the data of a stopped member, or nil. As soon as all
 // members run a newer minor version, that may change the data so that the one before cannot read it any more. So each
 // of them keeps a snapshot of what it had. old says of which cluster, version and member that is.
-func (k *keeper) beforeUpgrade(old control.Snapshot) func(context.Context) {
-	if old.Etcd == "" || etcd.Minor(old.Etcd) >= etcd.Minor(etcd.Version()) {
+// After a crash the start before has kept one, and each retry would push an older snapshot out of the store.
+func (k *keeper) beforeUpgrade(old control.Snapshot, crashed bool) func(context.Context) {
+	if crashed || old.Etcd == "" || old.Etcd == unagreed || etcd.Minor(old.Etcd) >= etcd.Minor(etcd.Version()) {
 		return nil
 	}
 	return func(ctx context.Context) {

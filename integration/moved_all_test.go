@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -55,6 +56,8 @@ func TestMovedAll_WhileOff(t *testing.T) {
 	m.AwaitMembers("as before", m.Leader, fleet.SameIDs(m.before), fleet.ListsOnly(m.Voters...))
 }
 
+var agreedVersion = regexp.MustCompile(`"storageVersion":"3\.([7-9]|\d\d)\.`)
+
 // TestMovedAll_Replayed moves a lab while it is off, whose log holds orderly updates of addresses: at first such that
 // its databases have not taken in, as if power was cut within moments of them, then such that they have.
 func TestMovedAll_Replayed(t *testing.T) {
@@ -85,6 +88,21 @@ func TestMovedAll_Replayed(t *testing.T) {
 				})
 		}
 	}
+	// No disk holds a database that is older than a snapshot in its log. etcd makes one at the first restart if the
+	// cluster began with version 3.0, which it takes for a downgrade (v3.7.3 server/etcdserver/apply/backend.go,
+	// ClusterVersionSet). So that restart comes before the databases are copied.
+	f.Eventually("the members have agreed on their version", func(ctx context.Context) error {
+		said, _, _ := c.Leader.Run(ctx, "etcdctl", "endpoint", "status", "--cluster", "-w", "json")
+		if len(agreedVersion.FindAllString(said, -1)) != 3 {
+			return errors.New(said)
+		}
+		return nil
+	})
+	f.PowerCut()
+	for _, b := range f.Boards() {
+		f.Start(b)
+	}
+	settle("restarted")
 	f.Etcdctl(c.Leader, "put", "first", "kept")
 	f.PowerCut()
 	databases := map[*boards.Board][]byte{}
