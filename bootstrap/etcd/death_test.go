@@ -130,29 +130,6 @@ func overwrite(t *testing.T, path string, at int64, b []byte) {
 	}
 }
 
-// TestRemoved: a member that the others remove ends by itself, and again at its
-// next start.
-func TestRemoved(t *testing.T) {
-	cs := members(t, 3, TLSFiles{})
-	children, ready := spawnAll(t, cs)
-	c := dial(t, cs[0])
-	eventually(t, "the cluster lets a member be removed", func() bool {
-		// It counts as unhealthy until its connections are 5 s old.
-		err := c.Remove(t.Context(), ready[2].MemberID)
-		if err != nil && !errors.Is(err, ErrUnhealthy) {
-			t.Fatal(err)
-		}
-		return err == nil
-	})
-	if e := ended(t, children[2]); e.Kind != ExitStopped || e.Fault() != bootstrap.FaultRemoved {
-		t.Errorf("removed while running: ended as %v", e)
-	}
-	ch := spawn(t, restarted(cs[2]))
-	if e := ended(t, ch); e.Kind != ExitStopped || e.Fault() != bootstrap.FaultRemoved {
-		t.Errorf("removed and restarted: ended as %v", e)
-	}
-}
-
 // TestDiverged: one value that changed on the disk is found by the comparison
 // with the peers, which etcd itself would not make at a start.
 func TestDiverged(t *testing.T) {

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"os/signal"
-	"runtime"
 	"sync"
 	"syscall"
 	"time"
@@ -16,7 +15,6 @@ import (
 	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.uber.org/zap"
-	"go.uber.org/zap/zapcore"
 
 	"muster/bootstrap"
 )
@@ -271,29 +269,4 @@ func foreign(c Config, member, cluster string) string {
 		return fmt.Sprintf("member ID is %s, computed was %s", member, c.WantMember)
 	}
 	return ""
-}
-
-// lastLine is zap's hook for entries after which etcd cannot go on. It ends the
-// process rather than the goroutine: a server that lost one of its goroutines
-// can neither work nor be closed.
-type lastLine struct {
-	r    *reporter
-	exit func(int)
-	code int
-}
-
-var _ zapcore.CheckWriteHook = lastLine{}
-
-func (l lastLine) OnWrite(e *zapcore.CheckedEntry, fields []zapcore.Field) {
-	why := e.Message
-	m := zapcore.NewMapObjectEncoder()
-	for _, f := range fields {
-		f.AddTo(m)
-	}
-	if err, ok := m.Fields["error"]; ok {
-		why = fmt.Sprintf("%s: %v", why, err)
-	}
-	l.r.end(l.code, why)
-	l.exit(l.code)
-	runtime.Goexit()
 }

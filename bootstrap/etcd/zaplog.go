@@ -1,7 +1,9 @@
 package etcd
 
 import (
+	"fmt"
 	"io"
+	"runtime"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -45,6 +47,9 @@ func (b bridge) Check(e zapcore.Entry, ce *zapcore.CheckedEntry) *zapcore.Checke
 }
 
 func (b bridge) Write(e zapcore.Entry, fields []zapcore.Field) error {
+	if e.Message == unlistedWords {
+		e.Level = zapcore.InfoLevel // the server survives it
+	}
 	m := zapcore.NewMapObjectEncoder()
 	for _, f := range b.fields {
 		f.AddTo(m)
@@ -89,4 +94,38 @@ func zeroLevel(l zapcore.Level) zerolog.Level {
 	default:
 		return zerolog.TraceLevel
 	}
+}
+
+// unlistedWords are etcd's panic when a client asks for the status of a member that is not in its own list, as in the
+// moment between its removal and its stop. Only the goroutines of requests get there, and they give their lock back as
+// they end (v3.7.3 server/etcdserver/api/membership/cluster.go, IsLocalMemberLearner). So the request alone ends, and
+// the server stops as every removed member does.
+const unlistedWords = "failed to find local ID in cluster members"
+
+// lastLine is zap's hook for entries after which etcd cannot go on. It ends the
+// process rather than the goroutine: a server that lost one of its goroutines
+// can neither work nor be closed.
+type lastLine struct {
+	r    *reporter
+	exit func(int)
+	code int
+}
+
+var _ zapcore.CheckWriteHook = lastLine{}
+
+func (l lastLine) OnWrite(e *zapcore.CheckedEntry, fields []zapcore.Field) {
+	if e.Message == unlistedWords {
+		runtime.Goexit()
+	}
+	why := e.Message
+	m := zapcore.NewMapObjectEncoder()
+	for _, f := range fields {
+		f.AddTo(m)
+	}
+	if err, ok := m.Fields["error"]; ok {
+		why = fmt.Sprintf("%s: %v", why, err)
+	}
+	l.r.end(l.code, why)
+	l.exit(l.code)
+	runtime.Goexit()
 }

@@ -47,6 +47,10 @@ func TestBridge(t *testing.T) {
 		t.Errorf("levels of the end: %s", &b)
 	}
 	b.Reset()
+	if lg.Panic(unlistedWords); !strings.Contains(b.String(), `"level":"info"`) {
+		t.Errorf("a panic that the server survives: %s", &b)
+	}
+	b.Reset()
 	for range 500 {
 		lg.Warn("request cluster ID mismatch")
 	}
