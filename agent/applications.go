@@ -7,17 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"muster/agent/applications"
 	"muster/agent/control"
 	"muster/bootstrap/etcd"
 )
-
-// hear takes what another board knows of applications' certificates.
-func (f *fleet) hear(certificates applications.Register) {
-	if err := f.issuer.Hear(certificates); err != nil {
-		f.log.Error().Err(err).Msg("a revoked certificate may still be accepted here; it will be retried")
-	}
-}
 
 // heed makes what is known of certificates count: other boards hear of it, and a revoked one loses its connections.
 func (f *fleet) heed(r *runner) {

@@ -18,8 +18,8 @@ func (f *fleet) badge(s *self, r *runner) (discovery.Badge, error) {
 		Self: bootstrap.Self{ID: s.gossipID(), Life: s.board.Life, Name: s.host, PeerURL: f.peerURL(),
 			ClientURL: f.clientURL()},
 		Seq: s.board.Seq, Version: s.config.Version,
-		Want: s.want(f.profile), Disk: disk, Fits: s.fits(), Measures: s.measures(s.state.Pacing.Own.Trip),
-		Kept: s.board.Pace, Log: r.mark, Plan: plan, Was: s.formerID(),
+		Want: s.want(f.profile), Disk: disk, Fits: s.fits(), Measures: measures(s.speed, s.state.Pacing.Own.Trip),
+		Kept: s.board.Pace, Log: r.told.mark, Plan: plan, Was: formerID(s.was, s.state.Plan),
 		Snapshot: f.keeper.newest(s.cluster()), Secret: f.secretFacts(r),
 	}), discovery.MaxBadge)
 	if err != nil {

@@ -101,7 +101,7 @@ func TestBadge(t *testing.T) {
 			a.self.state.Self.ID, a.self.state.Now = a.self.board.ID, time.Now()
 			a.self.state.Twins = map[string]time.Time{a.self.board.ID: a.self.state.Now.Add(-time.Minute)}
 		}, func(c bootstrap.Peer) bool { return c.Twin }},
-		"how far its log is": {func(a *Agent) { a.runner.mark = bootstrap.Mark{Term: 3, Index: 70} },
+		"how far its log is": {func(a *Agent) { a.runner.told.mark = bootstrap.Mark{Term: 3, Index: 70} },
 			func(c bootstrap.Peer) bool { return c.Log == bootstrap.Mark{Term: 3, Index: 70} }},
 		"a log that only lies here": {func(a *Agent) { a.self.disk.Log = bootstrap.Mark{Term: 3, Index: 70} },
 			func(c bootstrap.Peer) bool { return c.Log == bootstrap.Mark{} }},

@@ -45,7 +45,7 @@ func (s *self) inspect() {
 }
 
 func (s *self) inspectApart() (etcd.Data, error) {
-	limit, err := s.readingTime()
+	limit, err := readingTime(s.dir.Path("etcd"))
 	if err != nil {
 		return etcd.Data{}, err
 	}
@@ -67,8 +67,8 @@ var errReading = errors.New("reading the database took too long; the disk hangs,
 
 // readingTime is how long the stopped database may take to be read twice, a minute
 // for what else is done included.
-func (s *self) readingTime() (time.Duration, error) {
-	size, err := etcd.DatabaseSize(s.dir.Path("etcd"))
+func readingTime(data string) (time.Duration, error) {
+	size, err := etcd.DatabaseSize(data)
 	return time.Minute + 2*time.Duration(size/slowestRead)*time.Second, err
 }
 

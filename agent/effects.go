@@ -103,7 +103,7 @@ func (a *Agent) advance(_ context.Context, act bootstrap.Action) error {
 	if act.Row != bootstrap.Late {
 		return f.enter(&a.self, f.secrets.Epoch.Further(), profiles.Secret{}, f.secrets.Only)
 	}
-	e, found, late, _ := f.behind()
+	e, found, late, _ := f.secrets.behind(f.others.sightings())
 	if !late {
 		return nil
 	}

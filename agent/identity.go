@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"muster/bootstrap"
+	"muster/bootstrap/founding"
 )
 
 // fits says whether this machine is the one that the identity on disk was made on.
@@ -45,17 +46,17 @@ func (s *self) spoke(id string) {
 		id)
 }
 
-// formerID is the one that the others may wait for: a founder's, else the last.
-func (s *self) formerID() string {
-	if len(s.was) == 0 {
+// formerID is the one among a board's former IDs that the others may wait for: a founder's, else the last.
+func formerID(was []string, plan *founding.Plan) string {
+	if len(was) == 0 {
 		return ""
 	}
-	if p := s.state.Plan; p != nil {
-		for _, id := range s.was {
-			if _, founder := p.Founder(id); founder {
+	if plan != nil {
+		for _, id := range was {
+			if _, founder := plan.Founder(id); founder {
 				return id
 			}
 		}
 	}
-	return s.was[len(s.was)-1]
+	return was[len(was)-1]
 }

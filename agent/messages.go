@@ -26,7 +26,9 @@ func (a *Agent) received(in discovery.Message) {
 	}
 	err := json.Unmarshal(in.Payload, &m)
 	if err == nil && len(m.Certificates) > 0 {
-		a.fleet.hear(m.Certificates)
+		if err := a.fleet.issuer.Hear(m.Certificates); err != nil {
+			a.self.log.Error().Err(err).Msg("a revoked certificate may still be accepted here; it will be retried")
+		}
 		a.fleet.heed(a.runner) // before anybody is told that they were heard
 	}
 	if in.Shared || err != nil || m.Recall == "" && m.Consult == "" && m.Meet == "" {

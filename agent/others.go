@@ -53,6 +53,14 @@ func (x *others) peers() []bootstrap.Peer {
 	return x.read(x.gossip.Peers())
 }
 
+// sightings are the beacons nearby; none without gossip.
+func (x *others) sightings() []discovery.Sighting {
+	if x.gossip == nil {
+		return nil
+	}
+	return x.gossip.Sightings()
+}
+
 func (x *others) read(seen []discovery.Peer) []bootstrap.Peer {
 	out, badges := make([]bootstrap.Peer, 0, len(seen)), make(map[string]*badge, len(seen))
 	for _, p := range seen {

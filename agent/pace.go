@@ -3,6 +3,7 @@ package agent
 import (
 	"time"
 
+	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
 	"muster/profiles"
@@ -28,8 +29,7 @@ func tripStep(d time.Duration) int {
 
 // pacing is what this board knows of the fleet's pace.
 func (f *fleet) pacing(s *self, r *runner, peers []bootstrap.Peer) bootstrap.Pacing {
-	p := bootstrap.Pacing{Fixed: f.profile.Etcd.Heartbeat != 0, Kept: s.board.Pace,
-		Own: s.measures(0)}
+	p := bootstrap.Pacing{Fixed: f.profile.Etcd.Heartbeat != 0, Kept: s.board.Pace, Own: measures(s.speed, 0)}
 	if r.proc == bootstrap.ProcRunning {
 		p.Runs = bootstrap.Pace(r.config.Heartbeat.Milliseconds())
 	}
@@ -47,8 +47,8 @@ func (f *fleet) pacing(s *self, r *runner, peers []bootstrap.Peer) bootstrap.Pac
 }
 
 // measures are what this board measured; trip is the way to the others in ms.
-func (s *self) measures(trip int) bootstrap.Measures {
-	return bootstrap.Measures{Sync: s.speed.OnBadge(), Used: s.speed.Used, Trip: trip}
+func measures(disk statedir.DiskSpeed, trip int) bootstrap.Measures {
+	return bootstrap.Measures{Sync: disk.OnBadge(), Used: disk.Used, Trip: trip}
 }
 
 // keepPace writes the fleet's pace down when it is another than the one that a

@@ -27,7 +27,7 @@ func (s *self) readdress(_ context.Context, act bootstrap.Action) error {
 		return err
 	}
 	// The whole database is read before anything in it is changed.
-	limit, err := s.readingTime()
+	limit, err := readingTime(s.dir.Path("etcd"))
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"encoding/base64"
 	"maps"
 	"slices"
 
@@ -92,45 +91,7 @@ func (f *fleet) secretFacts(r *runner) bootstrap.Secrets {
 	if r.proc == bootstrap.ProcStarting || r.proc == bootstrap.ProcRunning {
 		s.Runs = x.runs
 	}
-	_, _, s.Late, s.Left = f.behind()
+	_, _, s.Late, s.Left = x.behind(f.others.sightings())
 	s.Looks = f.others.gossip != nil && f.others.gossip.Looks()
 	return s
-}
-
-// behind is where the others have gone without this board while it was off, as their beacons show, with the secret that
-// it needs to follow. Anybody can send a beacon; only who has the secret that this board uses can seal the next with
-// it. left says that a beacon leads nowhere, which anybody can make up.
-func (f *fleet) behind() (e bootstrap.Epoch, found profiles.Secret, late, left bool) {
-	if f.others.gossip == nil {
-		return e, found, false, false
-	}
-	x := &f.secrets
-	used := x.InForce(x.placed)
-	if x.Epoch.Phase == bootstrap.PhaseSpeaks {
-		used = x.Next(x.placed)
-	}
-	for _, s := range f.others.gossip.Sightings() {
-		for _, r := range s.Replaced {
-			if s.Cluster != used.Cluster || r.Secret != x.Epoch.Used() {
-				continue
-			}
-			sealed, err := base64.RawURLEncoding.DecodeString(r.Next)
-			if err != nil || r.Next == "" {
-				left = left || r.Next == "" && (r.Gone || x.Epoch.Phase == bootstrap.PhaseAlone)
-				continue
-			}
-			other, replaced := bootstrap.Epoch{Secret: r.Secret, Phase: bootstrap.PhaseSpeaks, Next: r.Order}, ""
-			if r.Gone {
-				replaced = r.Order
-			}
-			found, err := used.FindNext(sealed, r.Order)
-			if err != nil || used.With(found).SecretName() != other.Coming() {
-				continue
-			}
-			if e, late := x.Epoch.Behind(other, replaced); late {
-				return e, found, true, false
-			}
-		}
-	}
-	return e, found, false, left
 }

@@ -27,6 +27,13 @@ type childReport struct {
 	err     error // it could not be started at all
 }
 
+// told is what the present child has told of itself. It ends with that child.
+type told struct {
+	progress []bootstrap.Progress // what a leader's raft knows of the members
+	mark     bootstrap.Mark       // how far it has applied its log
+	shutOut  bool                 // access control lets the agent change nothing
+}
+
 // runner owns the etcd child of this board. Its fields belong to the loop;
 // what happens beside the loop comes back through reports.
 type runner struct {
@@ -40,11 +47,9 @@ type runner struct {
 	spare   spare
 	ready   bool
 	readyAt time.Time
-	ending  bool                 // it was ordered to end
-	seen    []bootstrap.Progress // what a leader's raft knows of the members
-	mark    bootstrap.Mark       // how far the present child told that it has applied its log
-	shutOut bool                 // the present child told that access control lets the agent change nothing
-	refuses [sha256.Size]byte    // the list of revoked certificates that the present child was last told of
+	ending  bool // it was ordered to end
+	told    told
+	refuses [sha256.Size]byte // the list of revoked certificates that the present child was last told of
 	crashes int
 	last    etcd.Exit // the last end without an order, while nothing ran well since
 	endedAt time.Time
@@ -75,7 +80,7 @@ func (r *runner) start(ctx context.Context, c etcd.Config, before func(context.C
 	r.cancel()
 	ctx, r.cancel = context.WithCancel(ctx)
 	r.proc, r.config, r.ready, r.ending = bootstrap.ProcStarting, c, false, false
-	r.seen, r.mark, r.shutOut = nil, bootstrap.Mark{}, false
+	r.told = told{}
 	child := r.spare.take()
 	r.workers.Go(func() {
 		if before != nil {
@@ -117,7 +122,7 @@ func (r *runner) note(now time.Time, n childReport) (started, ended bool) {
 		}
 	case r.ending && (n.err != nil || n.exit != nil):
 		r.child, r.proc, r.ready, r.ending, r.endedAt = nil, bootstrap.ProcStopped, false, false, now
-		r.seen, r.mark = nil, bootstrap.Mark{}
+		r.told = told{}
 		return false, true
 	case n.err != nil:
 		r.crashed(now, etcd.Exit{Kind: etcd.ExitStartError, Code: -1, LastWords: n.err.Error()})
@@ -136,18 +141,18 @@ func (r *runner) note(now time.Time, n childReport) (started, ended bool) {
 		r.ready, r.readyAt, r.last = true, now, etcd.Exit{}
 		r.log.Info().Str("member_id", n.event.MemberID).Str("cluster_id", n.event.ClusterID).Msg("etcd is ready")
 	case n.event.Kind == etcd.EventProgress:
-		r.seen = n.event.Progress
+		r.told.progress = n.event.Progress
 	case n.event.Kind == etcd.EventMark:
-		r.mark = n.event.Mark
+		r.told.mark = n.event.Mark
 	case n.event.Kind == etcd.EventAccess:
-		r.shutOut = n.event.ShutOut
+		r.told.shutOut = n.event.ShutOut
 	}
 	return false, false
 }
 
 // crashed counts an end without an order and sets when to try again.
 func (r *runner) crashed(now time.Time, e etcd.Exit) {
-	r.seen, r.mark, r.endedAt = nil, bootstrap.Mark{}, now
+	r.told, r.endedAt = told{}, now
 	if e.Fault() == bootstrap.FaultRemoved {
 		// No crash: the server ended in order. It is not started again before the
 		// quorum was asked.
@@ -181,8 +186,8 @@ func (r *runner) facts(now time.Time) bootstrap.Etcd {
 		f.LastWords = fmt.Sprintf("%s (%s)", r.last.LastWords, r.last.Kind)
 		f.Fault = r.last.Fault()
 	}
-	f.Progress = r.seen
-	f.ShutOut = r.shutOut && r.proc == bootstrap.ProcRunning
+	f.Progress = r.told.progress
+	f.ShutOut = r.told.shutOut && r.proc == bootstrap.ProcRunning
 	if f.Proc == bootstrap.ProcBackoff && !now.Before(r.retryAt) {
 		f.Proc = bootstrap.ProcStopped
 	}

@@ -133,7 +133,7 @@ func TestEndWhileItRuns(t *testing.T) {
 		if !r.ready && r.facts(time.Now()).Quorum != bootstrap.QuorumLost {
 			t.Errorf("%d: a quorum before it is ready: %+v", i, r.facts(time.Now()))
 		}
-		r.until(t, "the leader", func() bool { return r.ready && r.seen != nil })
+		r.until(t, "the leader", func() bool { return r.ready && r.told.progress != nil })
 		if p := r.facts(time.Now()).Progress; len(p) != 1 || !p[0].InSync {
 			t.Errorf("%d: progress %+v", i, p)
 		}
@@ -163,7 +163,7 @@ func TestRemovedMemberIsNotACrash(t *testing.T) {
 	now := time.Now()
 	r := newRunner(nil, zerolog.Nop())
 	r.note(now, childReport{exit: &etcd.Exit{Kind: etcd.ExitFatal}})
-	r.proc, r.ready, r.seen = bootstrap.ProcRunning, true, []bootstrap.Progress{{Member: "m"}}
+	r.proc, r.ready, r.told.progress = bootstrap.ProcRunning, true, []bootstrap.Progress{{Member: "m"}}
 	_, ended := r.note(now, childReport{exit: &etcd.Exit{Kind: etcd.ExitStopped, Code: etcd.CodeStopped,
 		LastWords: "the server stopped"}})
 	f := r.facts(now)
@@ -248,11 +248,11 @@ func TestMarkComesFromThePresentChild(t *testing.T) {
 	} {
 		r := newRunner(nil, zerolog.Nop())
 		r.note(now, tell)
-		if r.mark != mark {
-			t.Errorf("%s: told %v, and it knows %v", name, mark, r.mark)
+		if r.told.mark != mark {
+			t.Errorf("%s: told %v, and it knows %v", name, mark, r.told.mark)
 		}
-		if end(r); r.mark != (bootstrap.Mark{}) {
-			t.Errorf("%s: still %v", name, r.mark)
+		if end(r); r.told.mark != (bootstrap.Mark{}) {
+			t.Errorf("%s: still %v", name, r.told.mark)
 		}
 	}
 }

@@ -74,6 +74,40 @@ func (x *secrets) spoken() discovery.Secrets {
 	return s
 }
 
+// behind is where the others have gone without this board while it was off, as their beacons show, with the secret that
+// it needs to follow. Anybody can send a beacon; only who has the secret that this board uses can seal the next with
+// it. left says that a beacon leads nowhere, which anybody can make up.
+func (x *secrets) behind(beacons []discovery.Sighting) (e bootstrap.Epoch, found profiles.Secret, late, left bool) {
+	used := x.InForce(x.placed)
+	if x.Epoch.Phase == bootstrap.PhaseSpeaks {
+		used = x.Next(x.placed)
+	}
+	for _, s := range beacons {
+		for _, r := range s.Replaced {
+			if s.Cluster != used.Cluster || r.Secret != x.Epoch.Used() {
+				continue
+			}
+			sealed, err := base64.RawURLEncoding.DecodeString(r.Next)
+			if err != nil || r.Next == "" {
+				left = left || r.Next == "" && (r.Gone || x.Epoch.Phase == bootstrap.PhaseAlone)
+				continue
+			}
+			other, replaced := bootstrap.Epoch{Secret: r.Secret, Phase: bootstrap.PhaseSpeaks, Next: r.Order}, ""
+			if r.Gone {
+				replaced = r.Order
+			}
+			found, err := used.FindNext(sealed, r.Order)
+			if err != nil || used.With(found).SecretName() != other.Coming() {
+				continue
+			}
+			if e, late := x.Epoch.Behind(other, replaced); late {
+				return e, found, true, false
+			}
+		}
+	}
+	return e, found, false, left
+}
+
 func gossipSecret(p *profiles.Profile) discovery.Secret {
 	return discovery.Secret{Key: p.GossipKey(), Fingerprint: p.Fingerprint()}
 }
