@@ -35,7 +35,7 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 			Msg("etcd is started from its data")
 		a.self.watched = a.self.board.Life
 		a.runner.start(ctx, c, f.keeper.beforeUpgrade(control.Snapshot{Cluster: a.self.disk.Cluster,
-			Etcd: a.self.written, From: c.Name}, a.runner.last.Kind != etcd.ExitUnknown))
+			Etcd: a.self.written, From: c.Name}))
 		return nil
 	}
 	id, _ := act.Plan.MemberID(a.self.board.ID)

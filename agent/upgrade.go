@@ -7,16 +7,15 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// unagreed is the version of a new cluster until its leader has heard from all members (etcd v3.7.3
-// server/etcdserver/version/monitor.go, decideClusterVersion).
-const unagreed = "3.0.0"
-
 // beforeUpgrade returns what is to be done before etcd starts from the data of a stopped member, or nil. As soon as all
 // members run a newer minor version, that may change the data so that the one before cannot read it any more. So each
 // of them keeps a snapshot of what it had. old says of which cluster, version and member that is.
-// After a crash the start before has kept one, and each retry would push an older snapshot out of the store.
-func (k *keeper) beforeUpgrade(old control.Snapshot, crashed bool) func(context.Context) {
-	if crashed || old.Etcd == "" || old.Etcd == unagreed || etcd.Minor(old.Etcd) >= etcd.Minor(etcd.Version()) {
+// One is enough: if each retry after a crash kept another, they would push the older snapshots out of the store.
+func (k *keeper) beforeUpgrade(old control.Snapshot) func(context.Context) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if old.Etcd == "" || old.Etcd == etcd.Unagreed() || etcd.Minor(old.Etcd) >= etcd.Minor(etcd.Version()) ||
+		k.upgraded == old.Cluster {
 		return nil
 	}
 	return func(ctx context.Context) {
@@ -29,6 +28,9 @@ func (k *keeper) beforeUpgrade(old control.Snapshot, crashed bool) func(context.
 				"keep theirs")
 			return
 		}
+		k.mu.Lock()
+		k.upgraded = old.Cluster
+		k.mu.Unlock()
 		log.Info().Str("snapshot", s.Name).Int64("bytes", s.Packed).
 			Msg("a snapshot of this member's data was kept, because the etcd that starts now is newer")
 	}

@@ -140,6 +140,10 @@ func (c *Config) UnmarshalJSON(b []byte) error {
 // Version is the version of the etcd that is built in, e.g. "3.7.3".
 func Version() string { return version.Version }
 
+// Unagreed is the version of a new cluster until its leader has heard from all members (etcd v3.7.3
+// server/etcdserver/version/monitor.go, decideClusterVersion).
+func Unagreed() string { return version.MinClusterVersion }
+
 // Minor is the 6 in 3.6.1, or 0 if the version is not known: all versions that matter begin with 3. Members whose
 // versions differ only behind it read each other's data.
 func Minor(version string) int {
