@@ -113,7 +113,7 @@ arm64: ## the package on arm64 machines in the emulator, with Debian's kernel (r
 	$(GO) test -count=1 -v -timeout 120m -run 'TestBoard|TestFleet' ./integration/emulated -machines
 
 arm64-demo: ## the arm64 agent's demo, its instructions emulated (root)
-	$(GO) test -count=1 -v -timeout 15m -run TestDemo ./integration/emulated
+	$(GO) test -count=1 -v -timeout 15m -run 'TestDemo|TestEmulate|TestGuestAgent' ./integration/emulated
 
 deb: ## the packages for arm64, amd64 and armhf: dist/muster_VERSION_ARCH.deb
 	packaging/build.sh

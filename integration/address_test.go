@@ -73,7 +73,7 @@ func mustNeverHaveMoved(f *fleet.Fleet) {
 // TestAddress_ServiceAddressOnLoOfAllBoards puts one address on every board, as anycast and direct server return do, in
 // a network that network.cidr includes.
 func TestAddress_ServiceAddressOnLoOfAllBoards(t *testing.T) {
-	m := newMoverOf(t, fleet.Profile{CIDR: "10.0.0.0/8"})
+	m := newMoverOf(fleet.New(t, 4), fleet.Profile{CIDR: "10.0.0.0/8"})
 	for _, b := range m.Boards() {
 		b.IP("addr add 10.77.0.100/32 dev lo")
 	}
@@ -137,7 +137,7 @@ func TestAddress_FloatingOneInIPv6(t *testing.T) {
 // network.cidr.
 func TestAddress_CableOutBesideContainerBridges(t *testing.T) {
 	fleet.Long(t)
-	m := newMoverOf(t, fleet.Profile{CIDR: "10.0.0.0/8"})
+	m := newMoverOf(fleet.New(t, 4), fleet.Profile{CIDR: "10.0.0.0/8"})
 	for _, b := range m.Boards() {
 		b.IP("link add cni0 type bridge", "link add pod0 type veth peer name pod1", "link set pod0 master cni0 up",
 			"link set pod1 up",

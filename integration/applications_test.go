@@ -21,7 +21,7 @@ import (
 // TestApplications gives an application a certificate, holds it to its prefix, and takes the certificate back while it
 // is connected to every voter but one, which is off: all refuse it, and another client loses no put.
 func TestApplications(t *testing.T) {
-	f := fleet.New(t, 4)
+	f := fleet.NewAlone(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	standby, off := c.Standbys[0], c.Followers[1]
 	said := f.Must(standby, "agent", "access", "on")

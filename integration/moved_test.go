@@ -23,12 +23,11 @@ type mover struct {
 
 func newMover(t *testing.T) *mover {
 	t.Helper()
-	return newMoverOf(t, fleet.Profile{})
+	return newMoverOf(fleet.New(t, 4), fleet.Profile{})
 }
 
-func newMoverOf(t *testing.T, p fleet.Profile) *mover {
-	t.Helper()
-	f := fleet.New(t, 4)
+func newMoverOf(f *fleet.Fleet, p fleet.Profile) *mover {
+	f.T.Helper()
 	p.Cluster, p.Boards, p.Voters = "lab", 4, 3
 	_, c := f.Found(p)
 	return &mover{f, c, f.Members(c.Leader), f.Write(c.Voters...)}
@@ -57,7 +56,7 @@ func network(text string) netip.Prefix { return netip.MustParsePrefix(text) }
 
 // TestMoved_Follower also wants the clients of the other members to notice nothing.
 func TestMoved_Follower(t *testing.T) {
-	m := newMover(t)
+	m := newMoverOf(fleet.NewAlone(t, 4), fleet.Profile{})
 	b := m.Followers[0]
 	others := m.Write(fleet.Without(m.Voters, b)...)
 	b.SetAddress(network("10.77.3.4/16"))

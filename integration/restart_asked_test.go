@@ -14,7 +14,7 @@ import (
 // TestRestartAsked_AllAtOnce asks all boards of a fleet to restart in the same second, as an upgrade does, while a
 // client writes: one voter after the other goes, and who leads goes last.
 func TestRestartAsked_AllAtOnce(t *testing.T) {
-	f := fleet.New(t, 4)
+	f := fleet.NewAlone(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	before := f.Members(c.Leader)
 	since := map[int]time.Time{}

@@ -145,15 +145,17 @@ func mustWaitFor(f *fleet.Fleet, child int, b *boards.Board) {
 	}
 	f.Poll(5*time.Millisecond, agentRuns)
 	// Much longer than an agent takes to start etcd, and shorter than it waits before it gives up.
-	for end := time.Now().Add(time.Second); time.Now().Before(end); {
-		if pids := fleet.Etcds(b); len(pids) != 1 || pids[0] != child || !agentRuns() {
-			f.T.Fatalf("processes %v: want the second agent and the old etcd %d", b.Processes(), child)
-		}
-	}
+	end := time.Now().Add(time.Second)
 	ctx, cancel := context.WithTimeout(f.T.Context(), fleet.CallLimit)
 	defer cancel()
 	if _, stderr, code := b.Run(ctx, "status"); code != 3 {
 		f.T.Errorf("status while the second agent waits: exit %d, %q; want 3", code, stderr)
+	}
+	for looked := false; !looked || time.Now().Before(end); looked = true {
+		time.Sleep(10 * time.Millisecond)
+		if pids := fleet.Etcds(b); len(pids) != 1 || pids[0] != child || !agentRuns() {
+			f.T.Fatalf("processes %v: want the second agent and the old etcd %d", b.Processes(), child)
+		}
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 // TestRotate_WhileClientsWrite changes the secret of five boards while three clients write. They have loaded their
 // certificates before and never look again, like most programs.
 func TestRotate_WhileClientsWrite(t *testing.T) {
-	f := fleet.New(t, 5)
+	f := fleet.NewAlone(t, 5)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3})
 	before := f.Members(c.Leader)
 	for _, order := range []struct {

@@ -14,7 +14,7 @@ import (
 // TestSeatAdd_OneGrowsToThree raises `voters`. The one voter has the new profile before the others are there, so that
 // the growth itself, and not the restart of its agent, is what the writer sees.
 func TestSeatAdd_OneGrowsToThree(t *testing.T) {
-	f := fleet.New(t, 3)
+	f := fleet.NewAlone(t, 3)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 1})
 	id := f.Members(c.Leader).Cluster()
 	for _, b := range c.Standbys {

@@ -67,7 +67,11 @@ func TestAppliedIsOnDisk(t *testing.T) {
 	children, _ := spawnAll(t, cs)
 	c := dial(t, cs...)
 	told := make([]bootstrap.Mark, len(cs))
+	end := time.Now().Add(2 * bound)
 	for n := 0; told[0].Index < 60 || told[1].Index < 60 || told[2].Index < 60; n++ {
+		if time.Now().After(end) {
+			t.Fatalf("after %d puts the members have told %v", n, told)
+		}
 		put(t, c, fmt.Sprint("key", n%10), "value")
 		time.Sleep(10 * time.Millisecond) // the members tell every few seconds; the other tests need the processor
 		for i, ch := range children {

@@ -3,8 +3,11 @@ package etcd
 import (
 	"context"
 	"encoding/binary"
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +17,7 @@ import (
 
 	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
+	"golang.org/x/sys/unix"
 )
 
 // mounted starts a child in a mount namespace of its own, after script has run
@@ -144,4 +148,23 @@ func forget(t *testing.T, dir string, n int) {
 	}
 	from := starts[len(starts)-n]
 	overwrite(t, path, int64(from), make([]byte, at-from))
+}
+
+func TestInspectOfAClosedDirectoryIsUnknown(t *testing.T) {
+	closed := filepath.Join(t.TempDir(), "closed")
+	if err := os.Mkdir(closed, 0); err != nil {
+		t.Fatal(err)
+	}
+	if os.Geteuid() == 0 { // root may read everything
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		const nobody = 65534
+		if err := unix.Setfsuid(nobody); err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = unix.Setfsuid(0) }()
+	}
+	if d, err := Inspect(closed); !errors.Is(err, fs.ErrPermission) || d.State != bootstrap.DiskUnknown {
+		t.Errorf("%+v, %v", d, err)
+	}
 }

@@ -277,15 +277,6 @@ func TestInspectUnreadable(t *testing.T) {
 			t.Errorf("%s: %+v, %v", name, d, err)
 		}
 	}
-	if os.Geteuid() != 0 { // root may read everything
-		closed := filepath.Join(t.TempDir(), "closed")
-		if err := os.Mkdir(closed, 0); err != nil {
-			t.Fatal(err)
-		}
-		if d, err := Inspect(closed); err == nil || d.State != bootstrap.DiskUnknown {
-			t.Errorf("closed directory: %+v, %v", d, err)
-		}
-	}
 }
 
 // TestInspectRunning: a running server's directory can be told from a damaged one.

@@ -45,7 +45,8 @@ func New(t *testing.T, n int, options ...boards.Option) *Fleet {
 	return NewAlone(t, n, options...)
 }
 
-// NewAlone is New for what measures, and must not run beside anything else.
+// NewAlone is New for what must not run beside anything else: it measures, or holds puts to a time limit that a loaded
+// machine misses by itself.
 func NewAlone(t testing.TB, n int, options ...boards.Option) *Fleet {
 	t.Helper()
 	// First the lab, which skips the test where there can be none: then nothing need be built.
