@@ -4,6 +4,7 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -121,12 +122,12 @@ func TestArrowsRunOneWay(t *testing.T) {
 	}
 }
 
-// TestEachPackageSaysWhyItIsAsItIs wants a DESIGN.md beside the code. The packages of integration share a README.
+// TestEachPackageSaysWhyItIsAsItIs wants a DESIGN.md beside the code. The packages of integration share one.
 func TestEachPackageSaysWhyItIsAsItIs(t *testing.T) {
-	for dir := range arrows {
+	for _, dir := range append(slices.Collect(maps.Keys(arrows)), "packaging") {
 		path := filepath.Join("..", "..", dir, "DESIGN.md")
 		if strings.HasPrefix(dir, "integration") {
-			path = filepath.Join("..", "..", "integration", "README.md")
+			path = filepath.Join("..", "..", "integration", "DESIGN.md")
 		}
 		if text, err := os.ReadFile(path); err != nil || !strings.HasPrefix(string(text), "# ") {
 			t.Errorf("package %s: no text with a title in %s (%v)", dir, path, err)
