@@ -57,7 +57,14 @@ func serving(s bootstrap.State, cluster, own string) (m endpoint.Members, others
 		m.Own, m.Leaving = "", []string{m.Own}
 	}
 	for _, p := range s.Peers {
-		if !p.Alive || !p.Healthy && !p.ShutOut || p.ClientURL == "" || p.Cluster == "" || p.Cluster != cluster {
+		if !p.Alive || p.ClientURL == "" || p.Cluster == "" || cluster == "" {
+			continue
+		}
+		if p.Cluster != cluster {
+			m.Foreign = append(m.Foreign, host(p.ClientURL))
+			continue
+		}
+		if !p.Healthy && !p.ShutOut {
 			continue
 		}
 		others = append(others, p.ClientURL)

@@ -13,6 +13,7 @@ import (
 func TestClientsGoWhereTheyAreServed(t *testing.T) {
 	const at = "10.0.0.2:2379"
 	others, leaving := endpoint.Members{Others: []string{at}}, endpoint.Members{Leaving: []string{at}}
+	none, foreign := endpoint.Members{}, endpoint.Members{Foreign: []string{at}}
 	for name, c := range map[string]struct {
 		change func(*bootstrap.Peer)
 		want   endpoint.Members
@@ -20,10 +21,12 @@ func TestClientsGoWhereTheyAreServed(t *testing.T) {
 		"a healthy member":                    {func(*bootstrap.Peer) {}, others},
 		"one that restarts soon":              {func(p *bootstrap.Peer) { p.Restarts = true }, leaving},
 		"one that leaves the cluster":         {func(p *bootstrap.Peer) { p.State = bootstrap.Leave }, leaving},
-		"one that is not seen":                {func(p *bootstrap.Peer) { p.Alive = false }, endpoint.Members{}},
-		"one without a leader":                {func(p *bootstrap.Peer) { p.Healthy = false }, endpoint.Members{}},
+		"one that is not seen":                {func(p *bootstrap.Peer) { p.Alive = false }, none},
+		"one without a leader":                {func(p *bootstrap.Peer) { p.Healthy = false }, none},
 		"one that serves only with passwords": {func(p *bootstrap.Peer) { p.Healthy, p.ShutOut = false, true }, others},
-		"one of another cluster":              {func(p *bootstrap.Peer) { p.Cluster = "old" }, endpoint.Members{}},
+		"one of another cluster":              {func(p *bootstrap.Peer) { p.Cluster = "old" }, foreign},
+		"one of another cluster that is off":  {func(p *bootstrap.Peer) { p.Cluster, p.Alive = "old", false }, none},
+		"one whose cluster is not known":      {func(p *bootstrap.Peer) { p.Cluster = "" }, none},
 	} {
 		p := bootstrap.Peer{Alive: true, Healthy: true, Cluster: "lab", ClientURL: "https://" + at}
 		c.change(&p)

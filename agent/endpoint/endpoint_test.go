@@ -204,3 +204,18 @@ func eventually(t testing.TB, what string, ok func() bool) {
 		time.Sleep(10 * time.Millisecond)
 	}
 }
+
+func TestNeverFallsBackToAMemberOfAnotherCluster(t *testing.T) {
+	e := startEndpoint(t)
+	at, _ := member(t, "voter")
+	e.Aim(Members{Others: []string{at}}, time.Minute)
+	_, before := says(t, e)
+	e.Aim(Members{Others: []string{at}, Foreign: []string{at}}, time.Minute) // one that has moved away
+	mustStay(t, before)
+	e.Aim(Members{}, time.Minute) // all voters are off
+	e.Aim(Members{Foreign: []string{at}}, time.Minute)
+	if tried := e.backends(); len(tried) > 0 {
+		t.Errorf("new clients are sent to %q", tried)
+	}
+	mustEndSoon(t, before)
+}

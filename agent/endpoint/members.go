@@ -21,11 +21,18 @@ const (
 	homeAfter = 10 * time.Second
 )
 
-// Members are those that are well, as host:port of their client ports.
+// Members are those that are well, and those to keep away from, as host:port of their client ports.
 type Members struct {
 	Own     string   // this board's; "" if it has none that is well
 	Others  []string // on other boards
 	Leaving []string // about to end: they count where there are no others
+	Foreign []string // members of other clusters: they get no client, whoever served at their address before
+}
+
+// foreign reports whether only a member of another cluster is shown at an address. Gossip shows a board at its former
+// address for some seconds after a member of this cluster may have taken that.
+func (m Members) foreign(backend string) bool {
+	return slices.Contains(m.Foreign, backend) && backend != m.Own && !slices.Contains(m.Others, backend)
 }
 
 // Aim sets the members to which new connections go. This board's own gets the clients of the others too, once it has
@@ -42,6 +49,8 @@ func (e *Proxy) Aim(to Members, patience time.Duration) (missing bool) {
 		to.Others, to.Leaving = to.Leaving, nil
 	}
 	e.aimAt(to.Own, to.Others)
+	maps.DeleteFunc(e.served, func(backend string, _ time.Time) bool { return to.foreign(backend) })
+	e.part(func(r *relay) bool { return to.foreign(r.backend) }, true)
 	if to.Own == "" && len(to.Others) == 0 {
 		// Nobody better is known; what is open may still work.
 		for backend := range e.served {

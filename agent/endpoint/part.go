@@ -17,7 +17,8 @@ const (
 func (e *Proxy) part(which func(*relay) bool, must bool) (done <-chan struct{}) {
 	var leaving []*relay
 	for r := range e.open {
-		if r.member != nil && !r.parting && which(r) {
+		// One that is parting already may be allowed to stay.
+		if r.member != nil && (must || !r.parting) && which(r) {
 			r.parting = true
 			leaving = append(leaving, r)
 		}

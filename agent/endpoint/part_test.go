@@ -185,3 +185,18 @@ func TestWorse(t *testing.T) {
 		}
 	}
 }
+
+func TestConnectionThatMustEndDoesSoThoughItWasToMove(t *testing.T) {
+	e := startEndpoint(t)
+	busy := slowly(t, "busy", time.Minute)
+	stays, _ := member(t, "stays")
+	e.Aim(Members{Own: busy, Others: []string{stays}}, time.Minute)
+	c := connect(t, e.Address.String())
+	io.WriteString(c, "a question without an answer\n")
+	eventually(t, "it is relayed", relaying(e))
+	e.mu.Lock()
+	e.part(func(*relay) bool { return true }, false)
+	e.mu.Unlock()
+	e.Leave()
+	mustEndSoon(t, c)
+}
