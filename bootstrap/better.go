@@ -165,6 +165,18 @@ func (s State) worse(a, b Peer) int {
 		cmp.Compare(a.Measures.slowness(), b.Measures.slowness()))
 }
 
+// votesAnyway warns of this board's vote where the profile forbids it and no standby is about to take it over.
+func votesAnyway(s State) []Warning {
+	_, high := voterBounds(s)
+	moves := s.Outdone.Member != "" || learner(s) != nil || s.Cluster.voters() > max(high, fewest)
+	if s.Want.Vote != VoteNever || s.Etcd.Proc != ProcRunning || moves || !lasts(s.Here, s.Now, steady) {
+		return nil
+	}
+	return []Warning{{"never-vote", "this board votes against its profile", "the profile names this board under " +
+		"`never_vote`, but its seat moves only in a fleet with three voters, a standby that may vote and the same " +
+		"profile everywhere; provide those, or take this board off the list"}}
+}
+
 // seated reports whether all profiles ask for as many voters as there are. Below three they do not lead.
 func seated(s State) bool {
 	low, high := voterBounds(s)

@@ -111,6 +111,17 @@ func FoundsSoon(s State) bool {
 	return s.Row == FoundAgreed || s.Row == FoundAgreeing && len(s.Peers) < crowded
 }
 
+// neverVoting names the living boards that take no part in founding because the profile forbids them to vote.
+func neverVoting(s State) []string {
+	var names []string
+	for _, p := range s.Peers {
+		if p.Alive && p.Vote == VoteNever {
+			names = append(names, called(s, p))
+		}
+	}
+	return names
+}
+
 func tooFew(s State, able []Peer, q int) Action {
 	lack := q - len(able) - 1
 	a := Action{Do: Wait, Row: FoundWaiting, WaitsFor: missing(s)}
@@ -118,6 +129,15 @@ func tooFew(s State, able []Peer, q int) Action {
 		a.Why = fmt.Sprintf("%s here, %d are needed; switch on one more", count(len(able)+1, "board"), q)
 	} else {
 		a.Why = fmt.Sprintf("%s here, %d are needed; switch on the others", count(len(able)+1, "board"), q)
+	}
+	if never := neverVoting(s); len(never) > 0 && len(able)+1+len(never) >= s.Want.Boards {
+		a.Why = fmt.Sprintf("%s here that may vote, %d are needed; the profile names %s under `never_vote`",
+			count(len(able)+1, "board"), q, someOf(never))
+		a.Hint = "switch on more boards that may vote, or name fewer under `never_vote`"
+		if len(able)+1 >= s.Want.Voters {
+			a.Hint = fmt.Sprintf("if these are all boards of the fleet, set `boards: %d` in the profile and run "+
+				"\"agent join --profile FILE\" with it on every board", len(able)+1)
+		}
 	}
 	if odd := otherTerms(s); len(odd) > 0 {
 		a.Hint = fmt.Sprintf("%s: `boards` or `voters` differs from this board's profile; use one and the same profile",

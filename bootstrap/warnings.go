@@ -19,6 +19,7 @@ func warnings(s State) []Warning {
 		misplacedBoards,
 		stateDirectory,
 		profilesDiffer,
+		votesAnyway,
 		secretWaits,
 	} {
 		all = append(all, find(s)...)

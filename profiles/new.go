@@ -61,7 +61,7 @@ voters: %d
 # Boards that should rather vote than others, and boards that never do because they run on a battery or on Wi-Fi.
 # By host name or board ID; * stands for any characters, as in "nvme-*".
 voters_prefer: []
-# See above.
+# These take no part in founding. If they are half of the fleet or more, leave them out when you count boards.
 never_vote: []
 
 # auto: found the cluster together with the others.

@@ -41,13 +41,17 @@ func (j *Judge) promote() {
 func (j *Judge) moves(board string) bool {
 	s := &j.s
 	least, most := j.asked()
-	long := time.Minute
+	i := slices.IndexFunc(s.Peers, func(p bootstrap.Peer) bool { return p.ID == board })
+	return i >= 0 && least == most && len(j.voters()) == max(least, 3) && j.suitsMore(s.Peers[i]) &&
+		j.outdoneLong()
+}
+
+func (j *Judge) outdoneLong() bool {
+	s, long := &j.s, time.Minute
 	if !s.Outdone.ByWord {
 		long = 24 * time.Hour
 	}
-	i := slices.IndexFunc(s.Peers, func(p bootstrap.Peer) bool { return p.ID == board })
-	return i >= 0 && least == most && len(j.voters()) == max(least, 3) && j.suitsMore(s.Peers[i]) &&
-		!s.Outdone.Since.IsZero() && s.Now.Sub(s.Outdone.Since) >= long
+	return !s.Outdone.Since.IsZero() && s.Now.Sub(s.Outdone.Since) >= long
 }
 
 // suitsMore reports whether a board is wanted more than a voter by all profiles, or has a disk that is four times as
