@@ -9,6 +9,7 @@ import (
 	"muster/agent/hardware"
 	"muster/agent/statedir"
 	"muster/bootstrap"
+	"muster/profiles"
 )
 
 func TestBadge(t *testing.T) {
@@ -115,5 +116,40 @@ func TestBadge(t *testing.T) {
 		if got := badgeOf(c.edit); !c.want(got) {
 			t.Errorf("%s: %+v", name, got)
 		}
+	}
+}
+
+// shown is this board as the others read it from its badge.
+func (p *parked) shown(t *testing.T) bootstrap.Peer {
+	t.Helper()
+	badge, err := p.fleet.badge(&p.self, p.runner)
+	if err != nil {
+		t.Fatal(err)
+	}
+	peer, err := bootstrap.DecodeBadge(badge.Text())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return peer
+}
+
+func TestBadgeShowsWhatTheProfileSaysOfThisBoardsVote(t *testing.T) {
+	for _, c := range []struct {
+		prefer, never string
+		want          bootstrap.Vote
+	}{
+		{"other", "", bootstrap.VoteAny},
+		{`"bo*"`, "", bootstrap.VoteRather},
+		{boardID("one"), "", bootstrap.VoteRather},
+		{`"bo*"`, "board", bootstrap.VoteNever},
+	} {
+		at := loopback(t, 1)[0]
+		p := park(t, t.TempDir(), "one", at, writeProfile(t, profiles.NewOptions{Cluster: "lab", Boards: 3, Voters: 3},
+			"mdns: true", "mdns: false", "local_endpoint: 127.0.0.1:2379", `local_endpoint: "off"`,
+			"voters_prefer: []", "voters_prefer: ["+c.prefer+"]", "never_vote: []", "never_vote: ["+c.never+"]"))
+		if p.turn(); p.shown(t).Vote != c.want || p.self.state.Want.Vote != c.want {
+			t.Errorf("%+v: shows %v, decides by %v", c, p.shown(t).Vote, p.self.state.Want.Vote)
+		}
+		p.end()
 	}
 }

@@ -48,7 +48,7 @@ func (f *fleet) pacing(s *self, r *runner, peers []bootstrap.Peer) bootstrap.Pac
 
 // measures are what this board measured; trip is the way to the others in ms.
 func measures(disk statedir.DiskSpeed, trip int) bootstrap.Measures {
-	return bootstrap.Measures{Sync: disk.OnBadge(), Used: disk.Used, Trip: trip}
+	return bootstrap.Measures{Sync: disk.OnBadge(), Used: disk.Used(), Trip: trip}
 }
 
 // keepPace writes the fleet's pace down when it is another than the one that a

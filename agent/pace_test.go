@@ -10,6 +10,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/statedir"
 	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 	"muster/bootstrap/founding"
 	"muster/profiles"
 )
@@ -161,5 +162,26 @@ func mustFollowTheLeader(t *testing.T, fleet []*running) {
 		if !s.Board.AgentSince.Equal(since[r.config.Name]) {
 			t.Errorf("%s: the agent restarted", r.config.Name)
 		}
+	}
+}
+
+// TestBadgeShowsADiskAsSlowOnlyAfterSixBusyHours follows what etcd tells of its writes to the disk and to the badge.
+func TestBadgeShowsADiskAsSlowOnlyAfterSixBusyHours(t *testing.T) {
+	at, dir := loopback(t, 1)[0], t.TempDir()
+	p := park(t, dir, "one", at, loopbackProfile(t, 3, 3, at))
+	p.turn()
+	for i, hour := range []struct{ told, shown int }{
+		{512, 0}, {0, 0}, {256, 0}, {512, 0}, {512, 0}, {512, 0}, {1024, 256}, {0, 256}, {512, 256}, {512, 512},
+		{8, 8}, {512, 8},
+	} {
+		p.childNews(childReport{event: etcd.Event{Kind: etcd.EventDisk, Used: hour.told}})
+		if got := p.shown(t).Measures.Used; got != hour.shown {
+			t.Errorf("hour %d: the badge shows %d ms, want %d", i, got, hour.shown)
+		}
+	}
+	p.end()
+	p = park(t, dir, "one", at, "")
+	if p.turn(); p.shown(t).Measures.Used != 8 {
+		t.Errorf("after a restart the badge shows %+v", p.shown(t).Measures)
 	}
 }

@@ -28,7 +28,7 @@ func (p Pace) Election() time.Duration { return 10 * p.Heartbeat() }
 type Measures struct {
 	Sync int `badge:"f"` // 99 of 100 writes were on its disk within that time, before etcd ran there
 	Trip int `badge:"i"` // a message to another board and back, the slowest of those boards
-	Used int `badge:"0"` // as Sync, of its member's writes in the last hour in which there were many
+	Used int `badge:"0"` // as Sync, of its member's writes in the best of its last six busy hours
 }
 
 // StartPace is the pace with which etcd starts: the plan's for a founder, else the fleet's.

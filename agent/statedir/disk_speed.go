@@ -24,6 +24,8 @@ const (
 	// counts: while a board boots or is installed its disk is busy, and one late
 	// write of thirty would set the pace of the whole fleet.
 	syncPasses = 3
+	// busyHours is in how many hours with many writes a disk must have been slow to count as slow.
+	busyHours = 6
 )
 
 // DiskSpeed is disk.json: how long a synced write took on this disk before etcd
@@ -32,10 +34,14 @@ type DiskSpeed struct {
 	P50    float64 `json:"fsync_p50_ms"`
 	P99    float64 `json:"fsync_p99_ms"`
 	Writes int     `json:"writes"`
-	// Used is the time in ms within which 99 of 100 writes of this board's member were on the disk, in the last hour in
-	// which there were many; 0: not known.
-	Used int `json:"used_p99_ms,omitempty"`
+	// Hours has, for the last hours in which this board's member wrote much, the time in ms within which 99 of 100
+	// writes were on the disk. The latest comes first; 0: there were not so many such hours yet.
+	Hours [busyHours]int `json:"busy_p99_ms,omitzero"`
 }
+
+// Used is the best of Hours; 0: not known. A quiet cluster may have no busy hour for months, so a single one would
+// count for as long, even if the board was being upgraded just then.
+func (d DiskSpeed) Used() int { return slices.Min(d.Hours[:]) }
 
 // DiskSpeed reads what was measured, or measures it. It is the zero value if that
 // is not possible.
@@ -51,10 +57,11 @@ func (d *Dir) DiskSpeed() (DiskSpeed, error) {
 	return s, d.write("disk.json", s)
 }
 
-// KeepUsed writes down how fast the disk was under etcd.
+// KeepUsed writes down how fast the disk was under etcd in a busy hour.
 func (d *Dir) KeepUsed(s *DiskSpeed, ms int) error {
 	next := *s
-	if next.Used = ms; next == *s {
+	copy(next.Hours[1:], s.Hours[:])
+	if next.Hours[0] = ms; next == *s {
 		return nil
 	}
 	if err := d.write("disk.json", next); err != nil {
