@@ -14,6 +14,7 @@ import (
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 	"muster/systemd"
 )
 
@@ -77,6 +78,7 @@ func newAgent(c Config, s *statedir.Dir) (*Agent, error) {
 		return nil, err
 	}
 	a.server.started, a.server.run = time.Now(), randomHex(4)
+	a.self.wear = wear{since: a.server.started, before: etcd.Written()}
 	a.self.readHardware()
 	if a.self.hardware.BoardID() == "" {
 		return nil, ErrNoIdentity

@@ -89,11 +89,7 @@ func (a *Agent) startInSeat(ctx context.Context, act bootstrap.Action, c etcd.Co
 func (a *Agent) childNews(n childReport) {
 	started, ended := a.runner.note(time.Now(), n)
 	if ended {
-		var byEtcd int64
-		if n.exit != nil {
-			byEtcd = n.exit.Written
-		}
-		a.self.wear = a.self.wear.ended(time.Now(), etcd.Written(), byEtcd)
+		a.self.wear = a.self.wear.count(time.Now(), etcd.Written())
 		begun := time.Now()
 		a.self.inspect()
 		// Reading the data is no pause: whoever asks why etcd does not run must be able to see it.
@@ -111,7 +107,7 @@ func (a *Agent) childNews(n childReport) {
 		a.self.disk.Log = n.event.Mark
 		return
 	case n.event.Kind == etcd.EventDisk:
-		a.self.wear = a.self.wear.count(time.Now(), etcd.Written(), n.event.Written)
+		a.self.wear = a.self.wear.count(time.Now(), etcd.Written()+n.event.Written)
 		if n.event.Used == 0 {
 			return
 		}

@@ -13,15 +13,15 @@ import (
 
 func TestWearIsTheMeanOfAllHours(t *testing.T) {
 	start := time.Unix(0, 0)
-	w := wear{}.alone(start, 60)
+	w := wear{since: start, before: 5000}.count(start.Add(time.Minute), 5060)
 	if got, known := w.perDay(); known {
 		t.Errorf("in the first hour: %d", got)
 	}
-	w = w.count(start.Add(time.Hour), 100, 1000) // this process has written 100 since it started, its etcd 1000
+	w = w.count(start.Add(time.Hour), 6100)
 	if got, _ := w.perDay(); got != 24*1100 {
 		t.Errorf("after an hour: %d, want %d", got, 24*1100)
 	}
-	w = w.count(start.Add(2*time.Hour), 100, 1000)
+	w = w.count(start.Add(2*time.Hour), 6100)
 	if got, _ := w.perDay(); got != 12*1100 {
 		t.Errorf("after an hour without writes: %d, want %d", got, 12*1100)
 	}
@@ -29,7 +29,7 @@ func TestWearIsTheMeanOfAllHours(t *testing.T) {
 
 // TestWearOfAStandby: no etcd tells of the hours of a board without a member. The agent counts its own.
 func TestWearOfAStandby(t *testing.T) {
-	var w wear
+	w := wear{since: time.Unix(0, 0)}
 	for _, second := range []int64{0, 3599} {
 		if w = w.alone(time.Unix(second, 0), second/36); w.over != 0 {
 			t.Errorf("after %d s: %+v", second, w)
@@ -42,22 +42,21 @@ func TestWearOfAStandby(t *testing.T) {
 	if again := w.alone(time.Unix(3700, 0), 300); again != w {
 		t.Errorf("soon after it: %+v", again)
 	}
-	w = w.ended(time.Unix(7100, 0), 900, 5000) // an etcd ran for most of an hour
-	if again := w.alone(time.Unix(7300, 0), 900); again != w {
-		t.Errorf("an hour with an etcd counts once more as one without: %+v", again)
-	}
 }
 
-// TestWearOfABoardThatRestartsOften: no etcd of it ever runs for an hour, and what each one wrote counts all the same.
-func TestWearOfABoardThatRestartsOften(t *testing.T) {
+// TestWearCountsEveryProcessOnce: a running etcd tells of itself, and the kernel tells of those that have ended.
+func TestWearCountsEveryProcessOnce(t *testing.T) {
+	const told, byAnEnded = 300e6, 1200e6
 	a := &Agent{self: self{dir: newDir(t)}, runner: newRunner(nil, zerolog.Nop())}
-	a.self.wear = wear{until: time.Now().Add(-2 * time.Hour), own: etcd.Written()}
-	for range 3 {
-		a.childNews(childReport{event: etcd.Event{Kind: etcd.EventDisk, Written: 300e6}})
-		a.childNews(childReport{exit: &etcd.Exit{Kind: etcd.ExitKilled, Written: 400e6}})
+	a.self.wear = wear{since: time.Now().Add(-2 * time.Hour), before: etcd.Written()}
+	a.childNews(childReport{event: etcd.Event{Kind: etcd.EventDisk, Written: told}})
+	if got, known := a.self.wear.perDay(); !known || got < 12*told*0.99 || got > 12*told*1.01 {
+		t.Errorf("while etcd runs: %d bytes a day, %v; want 12 times those of two hours", got, known)
 	}
-	if got, known := a.self.wear.perDay(); !known || got < 14.3e9 || got > 14.5e9 {
-		t.Errorf("%d bytes a day, %v; want 12 times those of two hours, 1.2 GB", got, known)
+	a.self.wear.before -= byAnEnded // as if the kernel's count had grown
+	a.childNews(childReport{exit: &etcd.Exit{Kind: etcd.ExitKilled}})
+	if got, known := a.self.wear.perDay(); !known || got < 12*byAnEnded*0.99 || got > 12*byAnEnded*1.01 {
+		t.Errorf("after its end: %d bytes a day, %v; want 12 times those of two hours", got, known)
 	}
 }
 

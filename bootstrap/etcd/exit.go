@@ -71,8 +71,6 @@ type Exit struct {
 	// LastWords is what etcd said about its end, at most some hundred bytes of
 	// one line; empty if it said nothing, or ended by order.
 	LastWords string
-	// Written is how many bytes it wrote to disks, from its start to its end.
-	Written int64
 }
 
 // String is one line for logs and status.
@@ -96,7 +94,7 @@ func exitOf(state *os.ProcessState, ordered, crashed bool, words string) Exit {
 	if state == nil {
 		return Exit{Code: -1, LastWords: words}
 	}
-	e := Exit{Code: state.ExitCode(), LastWords: words, Written: writtenBy(state)}
+	e := Exit{Code: state.ExitCode(), LastWords: words}
 	if ws, ok := state.Sys().(syscall.WaitStatus); ok && ws.Signaled() {
 		e.Kind, e.Signal = ExitKilled, ws.Signal().String()
 		// The order can arrive before the child has installed its handler.

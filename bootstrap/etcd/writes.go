@@ -3,8 +3,6 @@ package etcd
 import (
 	"cmp"
 	"math"
-	"os"
-	"syscall"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -42,24 +40,17 @@ func newWrites(every time.Duration) writes {
 // blockBytes is the unit in which the kernel tells what a process has written (getrusage(2), ru_oublock).
 const blockBytes = 512
 
-// Written is how many bytes this process has written to disks so far, by the kernel's count. That includes data
-// deleted before it reached a disk. /proc/self/io tells that apart, but without core dumps only root may read it.
-func Written() int64 {
-	var used unix.Rusage
-	if unix.Getrusage(unix.RUSAGE_SELF, &used) != nil {
-		return 0
+// Written is how many bytes this process, and its children that have ended in whatever way, have written to disks so
+// far, by the kernel's count. That includes data deleted before it reached a disk. /proc/self/io tells that apart, but
+// without core dumps only root may read it.
+func Written() (bytes int64) {
+	for _, who := range []int{unix.RUSAGE_SELF, unix.RUSAGE_CHILDREN} {
+		var used unix.Rusage
+		if unix.Getrusage(who, &used) == nil {
+			bytes += int64(used.Oublock) * blockBytes
+		}
 	}
-	return int64(used.Oublock) * blockBytes
-}
-
-// writtenBy is Written of a process that has ended, in whatever way. The kernel keeps the count until its parent has
-// waited for it.
-func writtenBy(ended *os.ProcessState) int64 {
-	used, ok := ended.SysUsage().(*syscall.Rusage)
-	if !ok {
-		return 0
-	}
-	return int64(used.Oublock) * blockBytes
+	return bytes
 }
 
 func (w *writes) look(r *reporter) {

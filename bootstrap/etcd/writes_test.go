@@ -79,7 +79,7 @@ func TestWrittenIsWhatTheKernelCounts(t *testing.T) {
 	}
 }
 
-// TestChildTellsWhatItHasWritten, from its start on, and its exit has the rest, also after a power cut.
+// TestChildTellsWhatItHasWritten, from its start on. Once it has ended in whatever way, its parent counts all of it.
 func TestChildTellsWhatItHasWritten(t *testing.T) {
 	const size = 1 << 20
 	if every := newWrites(0).every; every != time.Hour {
@@ -106,12 +106,14 @@ func TestChildTellsWhatItHasWritten(t *testing.T) {
 		eventually(t, "it tells of what a client wrote", func() bool {
 			return next(t, ch, EventDisk).Written >= started+size
 		})
-		last := kernelCounts(t, ch.PID())
+		last, before := kernelCounts(t, ch.PID()), Written()
 		end(ch)
-		if got := ended(t, ch).Written; got < last {
+		ended(t, ch)
+		got := Written() - before
+		if got < last {
 			t.Errorf("%s: %d bytes in its whole life, and shortly before its end %d", name, got, last)
 		}
-		t.Logf("%s: %d bytes when it had started, %d at the end", name, started, ch.Exit().Written)
+		t.Logf("%s: %d bytes when it had started, %d at the end", name, started, got)
 		c = restarted(c)
 	}
 }
