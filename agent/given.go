@@ -27,8 +27,7 @@ func (s *self) takeGiven(p *profiles.Profile, agree *agreement) error {
 	}
 	if !s.dir.Handover().Signed(s.board) {
 		next := s.board
-		next.Record = next.Next(statedir.NewLife(), false)
-		next.Born = true
+		next.Record = next.Adopts(statedir.NewLife())
 		if err := s.dir.Handover().Sign(next); err != nil {
 			return err
 		}

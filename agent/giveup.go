@@ -25,8 +25,8 @@ func (a *Agent) giveUp(ctx context.Context, act bootstrap.Action) error {
 	}
 	in, blank := *a.self.board.Aside, a.self.disk.State == bootstrap.DiskEmpty
 	next := a.self.board
-	next.Record, next.Aside = next.Next(in.Life, in.Left).Forgoes(in.Gone), nil
-	if next.Born = in.Remake; in.Remake {
+	next.Record = next.SetAside(bootstrap.Outcome{Life: in.Life, Leaves: in.Left, Gone: in.Gone, Remade: in.Remake})
+	if next.Aside = nil; in.Remake {
 		if err := a.self.dir.Exchange(in.Entry, next); err != nil {
 			return err
 		}
@@ -91,7 +91,7 @@ func (s *self) intendGiveUp(act bootstrap.Action, made *remaking) error {
 	}
 	in.Gone = bootstrap.Replaced(in.Plan, s.state.Plan, in.Remake)
 	next := s.board
-	next.Intent, next.Aside = bootstrap.Intent{Do: bootstrap.IntentSetAside}, &in
+	next.Intent, next.Aside = bootstrap.Begins(act), &in
 	if err := s.dir.Keep(&s.board, next); err != nil {
 		return err
 	}

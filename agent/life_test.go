@@ -69,8 +69,9 @@ func TestWhichIntentALogEnds(t *testing.T) {
 func TestIntentComesBeforeTheClaim(t *testing.T) {
 	a := &Agent{self: self{dir: newDir(t), board: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}}}
 	in := bootstrap.Intent{Do: bootstrap.IntentJoin, Member: "m"}
+	act := bootstrap.Action{Do: bootstrap.Start, Target: "m"}
 	undo := block(t, a.self.dir, "board.json")
-	if err := a.self.begin(bootstrap.Action{Do: bootstrap.Start}, in, nil); err == nil ||
+	if err := a.self.begin(act, nil); err == nil ||
 		wholefile.Exists(a.self.dir.Path("etcd")) ||
 		a.self.board.Intent.Do != "" {
 		t.Fatalf("without the intent on disk: %v, claimed %v, %+v", err, wholefile.Exists(a.self.dir.Path("etcd")),
@@ -82,8 +83,8 @@ func TestIntentComesBeforeTheClaim(t *testing.T) {
 	}
 	put(t, a.self.dir.Path("etcd", "member", "snap", "db.tmp"), "half")
 	for range 2 {
-		if err := a.self.begin(bootstrap.Action{Do: bootstrap.Start, Clear: len(archiveNames(t, a.self.dir)) == 0},
-			in, nil); err != nil {
+		act.Clear = len(archiveNames(t, a.self.dir)) == 0
+		if err := a.self.begin(act, nil); err != nil {
 			t.Fatal(err)
 		}
 		if b := onDisk(t, a.self.dir); b.Intent != in || a.self.dir.SignatureMatch(b) != bootstrap.MatchSame {

@@ -34,8 +34,8 @@ func (s *self) bind(next statedir.Record, p *profiles.Profile) error {
 }
 
 // begin writes down what this board starts for the first time, before it does.
-func (s *self) begin(act bootstrap.Action, in bootstrap.Intent, p *profiles.Profile) error {
-	if in != s.board.Intent {
+func (s *self) begin(act bootstrap.Action, p *profiles.Profile) error {
+	if in := bootstrap.Begins(act); in != s.board.Intent {
 		next := s.board
 		next.Intent = in
 		if err := s.bind(next, p); err != nil {

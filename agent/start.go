@@ -46,8 +46,7 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 		c.PeerURL, c.ListenPeerURL = me.PeerURL, c.PeerURL
 	}
 	c.WantMember, c.WantCluster = bootstrap.FormatID(id), bootstrap.FormatID(act.Plan.ClusterID())
-	if err := a.self.begin(act, bootstrap.Intent{Do: bootstrap.IntentFound, Plan: act.Plan.Digest()},
-		f.profile); err != nil {
+	if err := a.self.begin(act, f.profile); err != nil {
 		return err
 	}
 	a.self.log.Info().Str("member_id", c.WantMember).Str("cluster_id", c.WantCluster).Str("token", c.Token).
@@ -74,8 +73,7 @@ func (a *Agent) startInSeat(ctx context.Context, act bootstrap.Action, c etcd.Co
 		parts[i] = name + "=" + m.PeerURL
 	}
 	c.InitialCluster = strings.Join(parts, ",")
-	if err := a.self.begin(act, bootstrap.Intent{Do: bootstrap.IntentJoin, Member: act.Target},
-		a.fleet.profile); err != nil {
+	if err := a.self.begin(act, a.fleet.profile); err != nil {
 		return err
 	}
 	a.self.log.Info().Str("state", string(act.Row)).Str("member_id", c.WantMember).Str("cluster_id", c.WantCluster).

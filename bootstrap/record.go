@@ -39,6 +39,20 @@ func (r Record) Noted(s State, d Disk) Record {
 	return r
 }
 
+// Begins is what a board writes down before it carries out an action that a power cut must not leave unnamed: a first
+// start, or the setting aside of data. It is the zero Intent for any other action.
+func Begins(a Action) Intent {
+	switch {
+	case a.Do == SetAside:
+		return Intent{Do: IntentSetAside}
+	case a.Do == Start && a.Plan != nil:
+		return Intent{Do: IntentFound, Plan: a.Plan.Digest()}
+	case a.Do == Start && a.Target != "":
+		return Intent{Do: IntentJoin, Member: a.Target}
+	}
+	return Intent{}
+}
+
 // Confirmed notes that a list of the quorum, read after member was updated, has it at this board's peer URL.
 func (r Record) Confirmed(list []Member, member, peerURL string) Record {
 	if m := listed(list, member); m != nil && m.PeerURL == peerURL {
@@ -82,5 +96,28 @@ func (r Record) Next(life string, leaves bool) Record {
 	if leaves {
 		next.Intent.Do = IntentLeft
 	}
+	return next
+}
+
+// Outcome is what comes of setting data aside. A board decides it before it moves anything, and keeps it with the
+// intent.
+type Outcome struct {
+	Life   string // the next one
+	Leaves bool   // the board takes no seat in it
+	Gone   string // the cluster whose plan is never taken again; "" none
+	Remade bool   // the data of a new cluster takes the place of the old
+}
+
+// SetAside is the record once the data lies in the archive. Data that was remade has a member from the start.
+func (r Record) SetAside(o Outcome) Record {
+	next := r.Next(o.Life, o.Leaves).Forgoes(o.Gone)
+	next.Born = o.Remade
+	return next
+}
+
+// Adopts begins a life with data that has a member already, such as that of a cluster made by hand.
+func (r Record) Adopts(life string) Record {
+	next := r.Next(life, false)
+	next.Born = true
 	return next
 }

@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"reflect"
 	"testing"
 
 	"muster/bootstrap/founding"
@@ -61,6 +62,43 @@ func TestRecord_Noted(t *testing.T) {
 		begun := got.Intent.Do == IntentFound || got.Intent.Do == IntentJoin
 		if got.Born && begun {
 			t.Errorf("%s: the first start goes on: %v", c.name, got.Intent)
+		}
+	}
+}
+
+func TestBegins(t *testing.T) {
+	for name, c := range map[string]struct {
+		action Action
+		want   Intent
+	}{
+		"a founder starts":         {Action{Do: Start, Plan: plan()}, Intent{Do: IntentFound, Plan: plan().Digest()}},
+		"a learner starts":         {Action{Do: Start, Target: "99"}, Intent{Do: IntentJoin, Member: "99"}},
+		"a member restarts":        {Action{Do: Start}, Intent{}},
+		"data gives way to a plan": {Action{Do: SetAside, Plan: plan()}, Intent{Do: IntentSetAside}},
+		"a member is removed":      {Action{Do: Remove, Target: "99"}, Intent{}},
+	} {
+		if got := Begins(c.action); got != c.want {
+			t.Errorf("%s: %+v, want %+v", name, got, c.want)
+		}
+	}
+}
+
+func TestRecord_NextLifeKeepsOnlyWhatWasGivenUp(t *testing.T) {
+	old := Record{Life: "a1", Seq: 4, Pace: 200, Yielded: []string{"c0"},
+		Past: Past{Born: true, Doubted: true, Readdressed: true, Intent: Intent{Do: IntentSetAside}}}
+	for name, c := range map[string]struct {
+		got     Record
+		past    Past
+		yielded []string
+	}{
+		"empty":  {old.SetAside(Outcome{Life: "a2"}), Past{}, []string{"c0"}},
+		"leaves": {old.SetAside(Outcome{Life: "a2", Leaves: true}), Past{Intent: Intent{Do: IntentLeft}}, old.Yielded},
+		"remade": {old.SetAside(Outcome{Life: "a2", Gone: "c1", Remade: true}), Past{Born: true},
+			[]string{"c0", "c1"}},
+		"adopted": {old.Adopts("a2"), Past{Born: true}, []string{"c0"}},
+	} {
+		if want := (Record{Life: "a2", Seq: 5, Past: c.past, Yielded: c.yielded}); !reflect.DeepEqual(c.got, want) {
+			t.Errorf("%s: %+v, want %+v", name, c.got, want)
 		}
 	}
 }

@@ -112,7 +112,7 @@ func (b *board) kill(back time.Duration) {
 	b.w.say("%s: killed", b.name())
 	b.agent, b.killIn = nil, 0
 	if d := b.disk.Intent.Do; b.left && d != bootstrap.IntentLeave && d != bootstrap.IntentLeft &&
-		!b.disk.aside.leaves {
+		!b.disk.aside.Leaves {
 		b.left = false // the order was lost before it was on disk
 	}
 	if a.server != nil {

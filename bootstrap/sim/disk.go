@@ -30,12 +30,10 @@ type stored struct {
 
 // aside is what a set-aside that was begun will do next.
 type aside struct {
-	id, life, hardware string
-	reason             bootstrap.Copy
-	plan               *founding.Plan
-	gone               string // the cluster of the plan that is replaced
-	leaves             bool
-	remake             bool // data of the cluster of plan is made from it first
+	bootstrap.Outcome
+	id, hardware string
+	reason       bootstrap.Copy
+	plan         *founding.Plan
 }
 
 func (d *disk) copyOf() *disk {

@@ -82,7 +82,7 @@ func (a *agent) start(act bootstrap.Action) {
 	l := launch{trusts: d.secrets.Trusts(), name: b.name(), url: b.peerURL(), wantMember: a.facts.Member,
 		wantCluster: a.facts.Cluster, pace: bootstrap.StartPace(act.Plan, a.state.Pace)}
 	a.w.checkPace(a, l.pace, act.Plan != nil)
-	intent, barrier := bootstrap.Intent{}, ""
+	barrier := ""
 	switch {
 	case act.Plan != nil:
 		id, _ := act.Plan.MemberID(d.id)
@@ -93,7 +93,6 @@ func (a *agent) start(act bootstrap.Action) {
 		for _, f := range act.Plan.Founders {
 			l.initial = append(l.initial, peerName{f.Name, f.PeerURL})
 		}
-		intent = bootstrap.Intent{Do: bootstrap.IntentFound, Plan: act.Plan.Digest()}
 		if first := act.Plan.First(); first.Board != d.id {
 			barrier = first.PeerURL
 		}
@@ -102,7 +101,6 @@ func (a *agent) start(act bootstrap.Action) {
 		for _, m := range act.Members {
 			l.initial = append(l.initial, peerName{m.Name, m.PeerURL})
 		}
-		intent = bootstrap.Intent{Do: bootstrap.IntentJoin, Member: act.Target}
 	default:
 		a.w.checkOlder(a, d.dir)
 		a.proc, a.watched = bootstrap.ProcStarting, d.Life
@@ -111,7 +109,7 @@ func (a *agent) start(act bootstrap.Action) {
 		return
 	}
 	a.proc, a.watched = bootstrap.ProcStarting, d.Life
-	a.steps(func() { a.intend(intent) }, func() {
+	a.steps(func() { a.intend(bootstrap.Begins(act)) }, func() {
 		if act.Clear && d.dir != nil {
 			d.archive, d.dir = append(d.archive, stored{dir: d.dir}), nil
 		}
@@ -142,23 +140,23 @@ func (a *agent) setAside(act bootstrap.Action) {
 		if d.Intent.Do == bootstrap.IntentSetAside {
 			return
 		}
-		next := aside{id: d.id, life: a.w.newLife(), hardware: d.hardware, reason: reason, plan: act.Plan,
-			leaves: act.Leaves}
+		next := aside{Outcome: bootstrap.Outcome{Life: a.w.newLife(), Leaves: act.Leaves}, id: d.id,
+			hardware: d.hardware, reason: reason, plan: act.Plan}
 		if act.Copied {
 			next.id, next.hardware = a.b.hardware, a.b.hardware
 		}
 		if act.Remake {
-			next.plan, next.life, next.remake = a.remade, a.remade.Founders[0].Life, true
+			next.plan, next.Life, next.Remade = a.remade, a.remade.Founders[0].Life, true
 		}
-		next.gone = bootstrap.Replaced(next.plan, d.founding.Chosen, next.remake)
-		d.aside, a.watched = next, next.life
-		a.intend(bootstrap.Intent{Do: bootstrap.IntentSetAside})
+		next.Gone = bootstrap.Replaced(next.plan, d.founding.Chosen, next.Remade)
+		d.aside, a.watched = next, next.Life
+		a.intend(bootstrap.Begins(act))
 	}, func() {
-		if d.dir != nil && (d.next != nil || !d.aside.remake) {
+		if d.dir != nil && (d.next != nil || !d.aside.Remade) {
 			d.archive, d.dir = append(d.archive, stored{d.dir, d.aside.reason}), nil
 		}
 	}, func() {
-		if d.aside.remake && d.next != nil {
+		if d.aside.Remade && d.next != nil {
 			d.dir, d.next = d.next, nil
 		}
 	}, func() {
@@ -168,8 +166,7 @@ func (a *agent) setAside(act bootstrap.Action) {
 	}, func() {
 		next := d.aside
 		d.id, d.hardware, d.drawn, d.aside = next.id, next.hardware, a.b.drawn, aside{}
-		d.Record = d.Next(next.life, next.leaves).Forgoes(next.gone)
-		if d.Born = next.remake; d.Born {
+		if d.Record = d.SetAside(next.Outcome); d.Born {
 			a.w.succeeds(d.archive[len(d.archive)-1].dir, d.dir)
 		}
 		a.order.Order, a.seat = "", bootstrap.Seat{}

@@ -148,7 +148,7 @@ func (w *World) putBack(b *board, f Fault) {
 	}
 	w.forget(old)
 	b.disk = next
-	b.left = next.Intent.Do == bootstrap.IntentLeave || next.Intent.Do == bootstrap.IntentLeft || next.aside.leaves
+	b.left = next.Intent.Do == bootstrap.IntentLeave || next.Intent.Do == bootstrap.IntentLeft || next.aside.Leaves
 	if next.dir != nil && next.dir.logged {
 		w.keep(next.dir)
 	}
