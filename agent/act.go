@@ -43,7 +43,7 @@ func (a *Agent) project(ctx context.Context) error {
 		f.startGossip(ctx, &a.self, a.runner)
 	}
 	if f.others.gossip != nil {
-		f.others.wear(f.badge(&a.self, a.runner))
+		f.others.show(f.badge(&a.self, a.runner))
 		f.agree.listen(f.others.gossip)
 		f.agree.tell(f.others.gossip, a.self.state.Now, f.others.peers())
 		a.witness.askRecall(a.self.state, f)

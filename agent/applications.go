@@ -30,8 +30,8 @@ type answers struct {
 	lender
 }
 
-// issuing is the present view of a board that can issue certificates.
-func (s lender) issuing() (*view, error) {
+// issuing is the present publication of a board that can issue certificates.
+func (s lender) issuing() (*publication, error) {
 	v, err := s.seen()
 	switch {
 	case err != nil:
@@ -45,7 +45,7 @@ func (s lender) issuing() (*view, error) {
 }
 
 // administer is issuing, with a client that may change the users of etcd.
-func (s lender) administer() (*view, *etcd.Client, error) {
+func (s lender) administer() (*publication, *etcd.Client, error) {
 	v, err := s.issuing()
 	if err != nil {
 		return nil, nil, err

@@ -63,8 +63,8 @@ type answer struct {
 	each   []*etcd.Status // by the order of the list; nil where a member did not answer
 }
 
-// status joins what the cluster said with this view.
-func (v *view) status(said answer) control.Status {
+// status joins what the cluster said with this publication.
+func (v *publication) status(said answer) control.Status {
 	out := control.Status{Board: v.board(), Fleet: v.fleet(), Cluster: v.cluster(), Boards: v.boards(),
 		Backup: v.backup(), Margin: v.margin(said.quorum), Next: v.next()}
 	out.Cluster.Quorum = &said.quorum
@@ -83,7 +83,7 @@ func (v *view) status(said answer) control.Status {
 	return out
 }
 
-func (v *view) ask(ctx context.Context, kept *connections) answer {
+func (v *publication) ask(ctx context.Context, kept *connections) answer {
 	t := v.target
 	if len(t.endpoints) == 0 {
 		return answer{}
@@ -159,7 +159,7 @@ func (a answer) newest(c *control.Cluster) (leader string) {
 
 // member joins one row of the list with what the member says and with its
 // board. A member that does not answer in time is not healthy.
-func (v *view) member(m etcd.Member, said *etcd.Status, leader string) control.Member {
+func (v *publication) member(m etcd.Member, said *etcd.Status, leader string) control.Member {
 	healthy := said != nil && len(said.Errors) == 0 && said.Leader != ""
 	row := control.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: orEmpty(m.ClientURLs),
 		Learner: m.Learner,

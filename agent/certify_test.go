@@ -30,8 +30,8 @@ func TestReportTellsOfTheCertificates(t *testing.T) {
 	f := &fleet{profile: p, watch: newWatch(), place: place{at: s.config.Address},
 		certificates: certificates{authority: authority}}
 	f.issuer.Open(s.dir.Path(), s.log)
-	tell := func() *view {
-		return &view{files: f.certificates.files, trouble: f.certificates.trouble, issuer: &f.issuer}
+	tell := func() *publication {
+		return &publication{files: f.certificates.files, trouble: f.certificates.trouble, issuer: &f.issuer}
 	}
 	if err := f.certify(s); err != nil || tell().certificate() != nil {
 		t.Errorf("without TLS: %v, %+v", err, tell().certificate())

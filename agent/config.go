@@ -29,12 +29,12 @@ type Config struct {
 	Log      zerolog.Logger
 }
 
-// ErrNoIdentity says that this hardware has no serial number, no address of a
-// network interface and no machine-id by which it could be told from another board.
+// ErrNoIdentity means that nothing tells this hardware from another board: it has no serial number, no address of a
+// network interface and no machine-id.
 var ErrNoIdentity = errors.New("this hardware has nothing to be told apart by")
 
 // ErrSecondAgent reports that another agent works on the same state directory, or answers on the same socket.
 var ErrSecondAgent = statedir.ErrInUse
 
-// ErrRestart says that the agent ended because it was asked to restart.
+// ErrRestart means that the agent ended because it was asked to restart.
 var ErrRestart = errors.New("the agent has to be restarted")

@@ -55,11 +55,11 @@ func (s *server) tellAll(ctx context.Context, certificates applications.Register
 			open = false
 		}
 	}
-	return s.view.Load().reports(reports, asked, s.report()), nil
+	return s.publication.Load().reports(reports, asked, s.report()), nil
 }
 
 // reports puts the answers in order, and names who gave none.
-func (v *view) reports(answers []control.Report, silent []string, own control.Report) control.Reports {
+func (v *publication) reports(answers []control.Report, silent []string, own control.Report) control.Reports {
 	unique := names(v.state)
 	slices.SortFunc(answers, func(a, b control.Report) int { return cmp.Compare(a.Name, b.Name) })
 	out := control.Reports{From: own.Name, Boards: append([]control.Report{own}, answers...), Certificates: v.lent()}
@@ -87,7 +87,7 @@ func (v *view) reports(answers []control.Report, silent []string, own control.Re
 }
 
 // lent are the certificates that applications on other machines have, which no board renews.
-func (v *view) lent() []control.Certificate {
+func (v *publication) lent() []control.Certificate {
 	out := []control.Certificate{}
 	if v.issuer == nil {
 		return out
@@ -102,7 +102,7 @@ func (v *view) lent() []control.Certificate {
 
 // report is how this board is.
 func (s *server) report() control.Report {
-	v := s.view.Load()
+	v := s.publication.Load()
 	b := v.board()
 	r := control.Report{Board: b.ID, Name: b.Name, Host: v.state.Self.Name, Role: b.Role, State: b.State, Why: b.Why,
 		Hint: b.Hint, Standing: v.own(names(v.state)).Standing, Version: b.Version, Disk: b.Disk, Room: room(v.dir),
@@ -132,7 +132,7 @@ func (s *server) report() control.Report {
 }
 
 // lastEntry is that of the log here, if a new cluster may be made from this data: nil if not, or if it cannot be read.
-func (v *view) lastEntry() *bootstrap.Mark {
+func (v *publication) lastEntry() *bootstrap.Mark {
 	if !bootstrap.Survives(v.state) {
 		return nil
 	}
@@ -144,7 +144,7 @@ func (v *view) lastEntry() *bootstrap.Mark {
 }
 
 // certificate tells how long this board's certificates are valid; nil if it has none, or that cannot be read.
-func (v *view) certificate() *control.Validity {
+func (v *publication) certificate() *control.Validity {
 	out := &control.Validity{Trouble: v.trouble}
 	if out.Trouble == "" && v.issuer != nil {
 		out.Trouble = v.issuer.Trouble()

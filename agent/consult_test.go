@@ -13,7 +13,7 @@ import (
 // answers.
 func TestReportsNameEveryBoard(t *testing.T) {
 	s := newServer()
-	v := &view{dir: t.TempDir()}
+	v := &publication{dir: t.TempDir()}
 	v.state.Self.ID, v.state.Self.Name = "a", "pi-1"
 	for i, id := range []string{"b", "c", "d", "e", "f"} {
 		v.state.Peers = append(v.state.Peers, bootstrap.Peer{ID: id, Name: "pi-" + string("23456"[i]), Alive: id < "e",

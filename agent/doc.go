@@ -31,7 +31,7 @@
 //	recovery.go expel.go consult.go            a new cluster by order; boards that are expelled; how all boards are
 //	snapshots.go page.go server.go             snapshots and archive; the board's page; all other questions
 //	explain.go saw.go ask.go kept.go           what a decision rests on; what changed; what the cluster says; backups
-//	view.go requests.go                        what readers see of the loop, and what they ask of it
+//	status.go requests.go                      what readers see of the loop, and what they ask of it
 //
 // What the loop alone has:
 //

@@ -13,7 +13,7 @@ import (
 const maxStrangers = 3
 
 // explain tells what the present decision rests on, fact by fact.
-func (v *view) explain() control.Explanation {
+func (v *publication) explain() control.Explanation {
 	s, a := v.state, v.action
 	e := control.Explanation{Board: names(s)[s.Self.ID], State: string(a.Row), Why: a.Why, Hint: a.Hint,
 		WaitsFor: orEmpty(a.WaitsFor), Since: v.shown(s.Since), Margin: v.margin(true), Next: v.next()}

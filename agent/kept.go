@@ -6,10 +6,10 @@ import (
 	"muster/agent/control"
 )
 
-// What a view says of the snapshots in the fleet.
+// What a publication says of the snapshots in the fleet.
 
 // snapshots are those of this board, and the newest of each other living one.
-func (v *view) snapshots() control.Snapshots {
+func (v *publication) snapshots() control.Snapshots {
 	all := control.Snapshots{Here: []control.Snapshot{}, Elsewhere: []control.KeptBy{}}
 	if v.keeper != nil {
 		all.Here = append(all.Here, v.keeper.read()...)
@@ -24,7 +24,7 @@ func (v *view) snapshots() control.Snapshots {
 }
 
 // backup is where verified snapshots are, by what this board has and the badges of the others say.
-func (v *view) backup() *control.Backup {
+func (v *publication) backup() *control.Backup {
 	if v.keeper == nil {
 		return nil
 	}

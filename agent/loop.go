@@ -41,7 +41,7 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		a.self.state = a.self.state.Note(action)
 		a.reports.plays(bootstrap.Role(a.self.state))
 		a.publish(action)
-		a.reports.saw(a.server.view.Load())
+		a.reports.saw(a.server.publication.Load())
 		a.act(ctx, action)
 		if a.restart.due(now) {
 			return
@@ -67,7 +67,7 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 
 // publish makes the present state visible.
 func (a *Agent) publish(act bootstrap.Action) {
-	v := &view{version: a.self.config.Version, started: a.server.started, run: a.server.run, state: a.self.state,
+	v := &publication{version: a.self.config.Version, started: a.server.started, run: a.server.run, state: a.self.state,
 		action: act, speed: a.self.speed, wear: a.self.wear, dir: a.self.dir.Path("")}
 	if f := a.fleet; f != nil {
 		v.profile, v.keeper, v.issuer, v.met = f.profile, &f.keeper, &f.issuer, f.keys.Met

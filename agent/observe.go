@@ -9,7 +9,7 @@ import (
 )
 
 // observe gathers what is known at this instant. It waits for no other board: what must be asked for was read beside
-// the loop. This board's own disk may hold it up, as when data was set aside and is looked at anew.
+// the loop. This board's own disk may hold it up, as when data was set aside and is read again.
 func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	// What it was called last is as good where that cannot be read.
 	if renamed, _ := a.self.readHost(); renamed && a.fleet != nil {

@@ -30,8 +30,8 @@ type badge struct {
 	known bool // one of this board could be read
 }
 
-// wear shows this board's badge to the others. Nothing waits for that: one that cannot be shown leaves the one before.
-func (x *others) wear(b discovery.Badge, err error) {
+// show gives this board's badge to gossip. Nothing waits for that: one that cannot be shown leaves the one before.
+func (x *others) show(b discovery.Badge, err error) {
 	why := ""
 	if err != nil {
 		why = err.Error()

@@ -16,7 +16,7 @@ func TestBadgeThatCannotBeShown(t *testing.T) {
 	said := &lines{}
 	x := others{log: zerolog.New(said)}
 	for range 3 {
-		x.wear(discovery.Badge{}, errors.New("512 is the limit"))
+		x.show(discovery.Badge{}, errors.New("512 is the limit"))
 	}
 	if n := strings.Count(said.String(), "512 is the limit"); n != 1 {
 		t.Errorf("told %d times: %s", n, said)

@@ -70,7 +70,7 @@ func (r *reporter) plays(role string) {
 }
 
 // saw keeps what is new in the fleet.
-func (r *reporter) saw(v *view) {
+func (r *reporter) saw(v *publication) {
 	if r.events == nil {
 		return
 	}

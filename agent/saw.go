@@ -59,7 +59,7 @@ func (s sights) news(now time.Time, seen []control.Event) []control.Event {
 }
 
 // sees is what a board sees of its fleet now, as it would be told.
-func (v *view) sees() []control.Event {
+func (v *publication) sees() []control.Event {
 	var seen []control.Event
 	if v.cluster().Founded {
 		writes := control.Event{Kind: "writes", Name: "unknown",

@@ -64,7 +64,7 @@ func TestOnlyWhatLastsIsToldOfTheFleet(t *testing.T) {
 
 // TestABoardSeesItsFleet: without a cluster there are no writes, and only a voter knows the leader.
 func TestABoardSeesItsFleet(t *testing.T) {
-	v := &view{state: bootstrap.State{Observation: bootstrap.Observation{Now: time.Now(),
+	v := &publication{state: bootstrap.State{Observation: bootstrap.Observation{Now: time.Now(),
 		Self: bootstrap.Self{ID: "a", Name: "pi-1"}, Peers: []bootstrap.Peer{{ID: "b", Name: "pi-2"},
 			{ID: "c", Name: "pi-3", Alive: true, State: bootstrap.DiskFull}}}}}
 	said := func() string {

@@ -14,41 +14,41 @@ import (
 // firstView is how long a reader waits for the first decision after a start.
 const firstView = 5 * time.Second
 
-// server answers on the sockets. It is all that their goroutines and the loop share: a view that the loop makes and
-// nobody changes, and the orders that wait for the loop.
+// server answers on the sockets. It is all that their goroutines and the loop share: a publication that the loop makes
+// and nobody changes, and the orders that wait for the loop.
 type server struct {
-	view     atomic.Pointer[view]
-	decided  chan struct{} // closed when there is a view
-	orders   chan order
-	consults chan consult
-	started  time.Time
-	run      string // a random number of this run
-	events   *events.Log
-	kept     connections
+	publication atomic.Pointer[publication]
+	decided     chan struct{} // closed when there is a publication
+	orders      chan order
+	consults    chan consult
+	started     time.Time
+	run         string // a random number of this run
+	events      *events.Log
+	kept        connections
 }
 
 func newServer() *server {
 	return &server{decided: make(chan struct{}), orders: make(chan order), consults: make(chan consult)}
 }
 
-// show makes a view visible. The loop alone calls it.
-func (s *server) show(v *view) {
-	if s.view.Swap(v) == nil {
+// show makes a publication visible. The loop alone calls it.
+func (s *server) show(v *publication) {
+	if s.publication.Swap(v) == nil {
 		close(s.decided)
 	}
 }
 
-// seen returns the present view.
-func (s *server) seen() (*view, error) {
+// seen returns the present publication.
+func (s *server) seen() (*publication, error) {
 	select {
 	case <-s.decided:
-		return s.view.Load(), nil
+		return s.publication.Load(), nil
 	case <-time.After(firstView):
 		return nil, errors.New("the agent has not decided anything yet")
 	}
 }
 
-// Status asks the cluster now and joins what it says with the present view.
+// Status asks the cluster now and joins what it says with the present publication.
 func (s *server) Status(ctx context.Context) (control.Status, error) {
 	v, err := s.seen()
 	if err != nil {
@@ -56,7 +56,7 @@ func (s *server) Status(ctx context.Context) (control.Status, error) {
 	}
 	said := v.ask(ctx, &s.kept)
 	// Asking may have taken seconds, in which this board has gone on.
-	return s.view.Load().status(said), nil
+	return s.publication.Load().status(said), nil
 }
 
 // Explain tells what the present decision rests on.

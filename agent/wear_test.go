@@ -75,7 +75,7 @@ func TestWornIsAPartOfTheRatedLife(t *testing.T) {
 		"a thousandth":       {wear{over: 24 * time.Hour, bytes: daily}, 30e12, true, 0.001},
 		"nothing is written": {wear{over: time.Hour}, 30e12, true, 0},
 	} {
-		v := view{speed: statedir.DiskSpeed{Writes: 1}, wear: c.wear, profile: &profiles.Profile{}}
+		v := publication{speed: statedir.DiskSpeed{Writes: 1}, wear: c.wear, profile: &profiles.Profile{}}
 		v.profile.Endurance = c.endurance
 		d := v.disk()
 		if (d.Written != nil) != c.written || (d.Worn != nil) != (c.written && c.endurance > 0) {

@@ -79,8 +79,8 @@ func outdoes(s State, p, voter Peer) (byWord, ok bool) {
 	})
 }
 
-// watchSuited notes since when a voter is outdone. Every voter counts, or each change of leadership would begin the day
-// anew.
+// watchSuited notes since when a voter is outdone. Every voter counts, or each change of leadership would restart the
+// count.
 func (s State) watchSuited(prev State) State {
 	s.Outdone = prev.Outdone
 	if prev.Etcd.Leader && !s.Etcd.Leader && s.Outdone.Member == s.Disk.Member && s.outdoneLong() {

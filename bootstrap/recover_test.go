@@ -83,7 +83,7 @@ func survives(board string, last Mark) edit {
 	}
 }
 
-// TestSurvives: terms begin anew with each generation, so the entries of another cluster's log compare with nothing.
+// TestSurvives: terms restart with each generation, so the entries of another cluster's log compare with nothing.
 func TestSurvives(t *testing.T) {
 	for name, c := range map[string]struct {
 		edit edit

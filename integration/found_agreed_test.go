@@ -265,7 +265,7 @@ func TestFoundAgreed_LateFounderPowerCut(t *testing.T) {
 }
 
 // TestFoundAgreed_ALargeFleetSettles: what one board learns must not cost the others more than it brings. If every
-// change of a voter made all standbys connect anew, so many boards on few processors would never come to rest.
+// change of a voter made all standbys reconnect, so many boards on few processors would never come to rest.
 func TestFoundAgreed_ALargeFleetSettles(t *testing.T) {
 	const many = 28
 	f := fleet.NewAlone(t, many)

@@ -57,7 +57,7 @@ type kept struct {
 	Password string `json:"password,omitempty"` // for the JSON gateway, which takes no certificate for a login
 }
 
-// Open reads what was issued, before any other use. A file that cannot be read is told of, and begun anew: the other
+// Open reads what was issued, before any other use. A file that cannot be read is logged and replaced: the other
 // boards know the same, and what was revoked stays on the list that etcd reads.
 func (i *Issuer) Open(stateDir string, log zerolog.Logger) {
 	i.path, i.dir, i.log = filepath.Join(stateDir, "certs.json"), Dir(stateDir), log

@@ -55,7 +55,7 @@ func Open(path, run string) (*Log, error) {
 	}
 	lines := len(l.events)
 	if n := len(data); n > 0 && data[n-1] != '\n' {
-		lines = 2 * kept // power was cut in the middle of a line: the file is written anew before more is added
+		lines = 2 * kept // power was cut in the middle of a line: the file is rewritten before more is added
 	}
 	l.trim()
 	written := l.number

@@ -35,7 +35,7 @@ const metMost = 400
 
 const keysFile = "keys.json"
 
-// Keys reads keys.json. It begins the file anew for a board that has none of its own, and where it is damaged.
+// Keys reads keys.json. It starts a new file for a board that has none of its own, and where it is damaged.
 func (d *Dir) Keys(board string) (Keys, error) {
 	var k Keys
 	err := d.read(keysFile, &k)

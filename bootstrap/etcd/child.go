@@ -54,7 +54,8 @@ type Event struct {
 	// ShutOut comes with access: the agent may not change the membership or move leadership.
 	ShutOut bool
 	// Used comes with disk: within so many ms 99 of 100 writes of its log were on the disk; 0: there were too few.
-	// Written are the bytes that it has written since it began, to whatever file. Once it has ended, [Written] has them.
+	// Written are the bytes that it has written since it began, to whatever file. Once it has ended, [Written] has
+	// them.
 	Used    int
 	Written int64
 	// Why comes with stopped, in words; Child.Exit has it in full.

@@ -38,7 +38,7 @@ func (s *single) connection(endpoint string, dial func(string) (*grpc.ClientConn
 // drop gives up a connection over which no answer came. The next question must not
 // wait for what is dead behind it, nor for gRPC to think of trying again. One that is
 // still being made goes on, for DialTimeout at the most: a busy member would never be
-// heard if each question began the handshake anew.
+// heard if each question restarted the handshake.
 func (s *single) drop(endpoint string, conn *grpc.ClientConn) {
 	if conn.GetState() == connectivity.Connecting {
 		return

@@ -30,9 +30,9 @@ func TestByClock(t *testing.T) {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}
-	// As the view calls it: two times of this process differ by its monotonic clock.
+	// As the publication calls it: two times of this process differ by its monotonic clock.
 	s := time.Now()
-	if got := (&view{state: bootstrap.State{
+	if got := (&publication{state: bootstrap.State{
 		Observation: bootstrap.Observation{Now: time.Now()}}}).shown(s); !got.Equal(s) {
 		t.Errorf("%v is shown as %v", s, got)
 	}
@@ -45,24 +45,24 @@ func TestAccess(t *testing.T) {
 	files := etcd.TLSFiles{CA: "ca.pem", Cert: "node.pem", Key: "node-key.pem"}
 	members := []string{"https://10.0.0.1:2379"}
 	for name, c := range map[string]struct {
-		view view
-		want []string
+		publication publication
+		want        []string
 	}{
-		"the local endpoint": {view{profile: secured, local: "127.0.0.1:2379",
+		"the local endpoint": {publication{profile: secured, local: "127.0.0.1:2379",
 			target: target{files: files, endpoints: members}}, []string{"https://127.0.0.1:2379"}},
-		"the members without it": {view{profile: secured, target: target{files: files, endpoints: members}},
+		"the members without it": {publication{profile: secured, target: target{files: files, endpoints: members}},
 			members},
-		"without TLS": {view{profile: plain, local: "127.0.0.1:2379"},
+		"without TLS": {publication{profile: plain, local: "127.0.0.1:2379"},
 			[]string{"http://127.0.0.1:2379"}},
-		"before there are certificates":     {view{profile: secured, local: "127.0.0.1:2379"}, nil},
-		"without a profile":                 {view{}, nil},
-		"while no member is known, without": {view{profile: secured, target: target{files: files}}, nil},
+		"before there are certificates":     {publication{profile: secured, local: "127.0.0.1:2379"}, nil},
+		"without a profile":                 {publication{}, nil},
+		"while no member is known, without": {publication{profile: secured, target: target{files: files}}, nil},
 	} {
-		a := c.view.access()
+		a := c.publication.access()
 		if !slices.Equal(a.Endpoints, c.want) || a.Endpoints == nil {
 			t.Errorf("%s: endpoints %#v, want %q", name, a.Endpoints, c.want)
 		}
-		if len(a.Endpoints) > 0 && a.CA != c.view.target.files.CA {
+		if len(a.Endpoints) > 0 && a.CA != c.publication.target.files.CA {
 			t.Errorf("%s: CA %q", name, a.CA)
 		}
 	}

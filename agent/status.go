@@ -14,9 +14,8 @@ import (
 	"muster/profiles"
 )
 
-// view is everything a reader of the control socket may see: a snapshot that
-// the loop makes and nobody changes.
-type view struct {
+// publication is everything a reader of the control socket may see. The loop makes it, and nobody changes it.
+type publication struct {
 	version string
 	started time.Time
 	run     string
@@ -46,7 +45,7 @@ type pageAccess struct {
 	token string // opens it from elsewhere
 }
 
-func (v *view) fleet() *control.Fleet {
+func (v *publication) fleet() *control.Fleet {
 	p := v.profile
 	if p == nil {
 		return nil
@@ -89,7 +88,7 @@ func periodsShown(p *profiles.Profile, pace bootstrap.Pace) (heartbeat, election
 	return &h, &e
 }
 
-func (v *view) board() control.Board {
+func (v *publication) board() control.Board {
 	s, a := v.state, v.action
 	var asked *time.Time
 	if wish := bootstrap.Wish(s); !wish.Since.IsZero() {
@@ -103,7 +102,7 @@ func (v *view) board() control.Board {
 		AgentSince: v.shown(v.started), AgentRun: v.run, RestartAsked: asked, Disk: v.disk()}
 }
 
-func (v *view) disk() *control.Disk {
+func (v *publication) disk() *control.Disk {
 	if v.speed.Writes == 0 {
 		return nil
 	}
@@ -118,7 +117,9 @@ func (v *view) disk() *control.Disk {
 }
 
 // shown is a time as owners read it, by the clock of now.
-func (v *view) shown(t time.Time) time.Time { return byClock(t, v.state.Now.Sub(t), v.state.Now) }
+func (v *publication) shown(t time.Time) time.Time {
+	return byClock(t, v.state.Now.Sub(t), v.state.Now)
+}
 
 // clockSet is the difference from which the wall clock counts as set meanwhile.
 const clockSet = 2 * time.Second
@@ -136,7 +137,7 @@ func byClock(at time.Time, ago time.Duration, now time.Time) time.Time {
 
 // margin is the last one that the loop has found. While no quorum answers it is only worth something if that says the
 // same.
-func (v *view) margin(quorum bool) control.Margin {
+func (v *publication) margin(quorum bool) control.Margin {
 	m := bootstrap.Ahead(v.state).Margin
 	out := control.Margin{Text: m.String(), Down: orEmpty(m.Down), Stopped: m.Halted()}
 	if n, known := m.MayFail(); known && (quorum || n == 0) {
@@ -147,7 +148,7 @@ func (v *view) margin(quorum bool) control.Margin {
 	return out
 }
 
-func (v *view) next() []control.Step {
+func (v *publication) next() []control.Step {
 	steps := []control.Step{}
 	for _, step := range bootstrap.Ahead(v.state).Next {
 		out := control.Step{What: step.What}
@@ -159,7 +160,7 @@ func (v *view) next() []control.Step {
 	return steps
 }
 
-func (v *view) cluster() control.Cluster {
+func (v *publication) cluster() control.Cluster {
 	s := v.state
 	c := control.Cluster{Founded: s.Plan != nil || s.Disk.Cluster != ""}
 	if p := s.Plan; p != nil {
@@ -173,7 +174,7 @@ func (v *view) cluster() control.Cluster {
 }
 
 // boards are this board and all others that gossip has ever shown, by ID.
-func (v *view) boards() []control.BoardSeen {
+func (v *publication) boards() []control.BoardSeen {
 	unique := names(v.state)
 	out := []control.BoardSeen{v.own(unique)}
 	for _, p := range v.peers {
@@ -184,7 +185,7 @@ func (v *view) boards() []control.BoardSeen {
 }
 
 // own is this board as it shows itself to the others.
-func (v *view) own(names map[string]string) control.BoardSeen {
+func (v *publication) own(names map[string]string) control.BoardSeen {
 	s := v.state
 	b := v.seen(bootstrap.Peer{ID: s.Self.ID, Address: s.Self.Address, Alive: true, Since: v.started,
 		Role: bootstrap.Role(s), State: v.action.Row, Healthy: bootstrap.Healthy(s), Cluster: s.Disk.Cluster,
@@ -195,7 +196,7 @@ func (v *view) own(names map[string]string) control.BoardSeen {
 	return b
 }
 
-func (v *view) seen(p bootstrap.Peer, names map[string]string) control.BoardSeen {
+func (v *publication) seen(p bootstrap.Peer, names map[string]string) control.BoardSeen {
 	b := control.BoardSeen{ID: p.ID, Name: names[p.ID], Address: text(p.Address), Alive: p.Alive, Role: text(p.Role),
 		State: text(string(p.State)), ClusterID: text(p.Cluster), Version: text(p.Version),
 		Standing: string(bootstrap.StandingOf(p)), Since: new(v.shown(p.Since))}
@@ -207,7 +208,7 @@ func (v *view) seen(p bootstrap.Peer, names map[string]string) control.BoardSeen
 
 // boardOf is the board behind a member: by the member ID on its badge, else by
 // the plan.
-func (v *view) boardOf(m etcd.Member) *string {
+func (v *publication) boardOf(m etcd.Member) *string {
 	s := v.state
 	if s.Disk.Member == m.ID {
 		return &s.Self.ID
@@ -228,7 +229,7 @@ func (v *view) boardOf(m etcd.Member) *string {
 }
 
 // access prefers the local endpoint: it follows the members.
-func (v *view) access() control.Access {
+func (v *publication) access() control.Access {
 	t := v.target
 	a := control.Access{CA: t.files.CA, Cert: t.files.Cert, Key: t.files.Key, Page: v.page.near,
 		PageToken: v.page.token}
@@ -249,7 +250,7 @@ func (v *view) access() control.Access {
 }
 
 // members are the client URLs of all members that are known, sorted.
-func (v *view) members() []string {
+func (v *publication) members() []string {
 	urls := append(clientURLs(v.reading.members), v.target.endpoints...)
 	slices.Sort(urls)
 	return orEmpty(slices.Compact(urls))
