@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net"
@@ -13,6 +14,8 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/endpoint"
+	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 	"muster/profiles"
 )
 
@@ -93,4 +96,47 @@ func eventually(t testing.TB, what string, ok func() bool) {
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
+}
+
+func TestEveryOrderedEndMovesClientsWhileEtcdStillAnswers(t *testing.T) {
+	for name, end := range map[string]func(*runner){
+		"etcd alone ends": func(r *runner) {
+			r.end(false)
+			r.until(t, "ended", r.isIn(bootstrap.ProcStopped))
+		},
+		"the agent ends": func(r *runner) { _ = r.stop() },
+	} {
+		r, c := testRunner(t), alone(t, loopback(t, 1)[0])
+		asked := errors.New("the clients were not moved")
+		r.leave = func() { _, asked = etcd.Probe(context.Background(), c.PeerURL, etcd.TLSFiles{}) }
+		r.start(t.Context(), c, nil)
+		r.until(t, "ready", func() bool { return r.ready })
+		if end(r); asked != nil {
+			t.Errorf("%s: %v", name, asked)
+		}
+	}
+}
+
+// TestSocketOfAnEndpointThatIsOffNowIsClosed: systemd would keep it, and clients would wait in it for ever.
+func TestSocketOfAnEndpointThatIsOffNowIsClosed(t *testing.T) {
+	at := loopback(t, 1)[0]
+	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 3, 3, at))
+	left := listenFor(t)
+	socket, err := left.SyscallConn()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(p.slot.Keep(socket), left.Close()); err != nil {
+		t.Fatal(err)
+	}
+	down := make(chan struct{})
+	close(down)
+	p.loop(p.ctx, down)
+	eventually(t, "clients are refused", func() bool {
+		c, err := net.Dial("tcp", left.Addr().String())
+		if err == nil {
+			c.Close()
+		}
+		return errors.Is(err, syscall.ECONNREFUSED)
+	})
 }
