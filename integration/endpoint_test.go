@@ -122,7 +122,7 @@ func idleClients(f *fleet.Fleet, b *boards.Board, n int) crowd {
 // answering nor other programs from the cluster.
 func TestStatus_BesideTenThousandIdleConnections(t *testing.T) {
 	fleet.Long(t)
-	f := fleet.New(t, 1)
+	f := fleet.NewAlone(t, 1)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
 	b := c.Leader
 	w := writeAt(f, b)

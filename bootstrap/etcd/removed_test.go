@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"errors"
+	"sync"
 	"testing"
 
 	"muster/bootstrap"
@@ -44,22 +45,27 @@ func TestRemovedMemberThatIsAskedDoesNotCrash(t *testing.T) {
 		}
 		return leader >= 0
 	})
-	asked := make(chan struct{})
-	go func() {
-		defer close(asked)
-		for t.Context().Err() == nil {
-			if _, err := c.Status(t.Context(), cs[leader].ClientURL); err != nil {
-				return
-			}
+	runs := func() bool {
+		select {
+		case <-children[leader].Done():
+			return false
+		default:
+			return t.Context().Err() == nil
 		}
-	}()
-	own := dial(t, cs[leader])
-	eventually(t, "the leader takes its removal", func() bool {
-		// It may stop before it answers.
-		return !errors.Is(own.Remove(t.Context(), ready[leader].MemberID), ErrUnhealthy)
+	}
+	var asking sync.WaitGroup
+	t.Cleanup(asking.Wait)
+	asking.Go(func() {
+		for runs() {
+			_, _ = c.Status(t.Context(), cs[leader].ClientURL) // the last ones get no answer
+		}
 	})
-	if e := ended(t, children[leader]); e.Kind != ExitStopped || e.Fault() != bootstrap.FaultRemoved {
+	own := dial(t, cs[leader])
+	eventually(t, "the leader is removed, and ends", func() bool {
+		_ = own.Remove(t.Context(), ready[leader].MemberID) // refused at first, and it may stop before it answers
+		return !runs()
+	})
+	if e := children[leader].Exit(); e.Kind != ExitStopped || e.Fault() != bootstrap.FaultRemoved {
 		t.Errorf("ended as %v", e)
 	}
-	<-asked
 }
