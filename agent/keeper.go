@@ -42,13 +42,13 @@ type keeper struct {
 
 	started time.Time
 
-	mu       sync.Mutex
-	duty     duty
-	taken    time.Time          // when this agent took the last one
-	takenOf  string             // of which cluster that was
-	upgraded string             // the cluster of whose data it kept one before a newer etcd started
-	kept     []control.Snapshot // newest first
-	trouble  string             // why the last one could not be taken, or what it showed; "" nothing
+	mu      sync.Mutex
+	duty    duty
+	taken   time.Time          // when this agent took the last one
+	takenOf string             // of which cluster that was
+	tried   int                // to keep one before an upgrade of etcd; upgradeTries once that is done
+	kept    []control.Snapshot // newest first
+	trouble string             // why the last one could not be taken, or what it showed; "" nothing
 }
 
 func (k *keeper) open(s *self) {

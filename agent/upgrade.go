@@ -7,6 +7,9 @@ import (
 	"muster/bootstrap/etcd"
 )
 
+// upgradeTries is how often an agent tries the snapshot before an upgrade. Each try may copy the whole database.
+const upgradeTries = 3
+
 // beforeUpgrade returns what is to be done before etcd starts from the data of a stopped member, or nil. As soon as all
 // members run a newer minor version, that may change the data so that the one before cannot read it any more. So each
 // of them keeps a snapshot of what it had. old says of which cluster, version and member that is.
@@ -15,9 +18,10 @@ func (k *keeper) beforeUpgrade(old control.Snapshot) func(context.Context) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if old.Etcd == "" || old.Etcd == etcd.Unagreed() || etcd.Minor(old.Etcd) >= etcd.Minor(etcd.Version()) ||
-		k.upgraded == old.Cluster {
+		k.tried >= upgradeTries {
 		return nil
 	}
+	k.tried++
 	return func(ctx context.Context) {
 		log := k.log.With().Str("etcd", etcd.Version()).Str("etcd_before", old.Etcd).Logger()
 		s, err := k.store.TakeStopped(ctx, etcd.DatabasePath(k.dir.Path("etcd")), old, k.reader)
@@ -29,7 +33,7 @@ func (k *keeper) beforeUpgrade(old control.Snapshot) func(context.Context) {
 			return
 		}
 		k.mu.Lock()
-		k.upgraded = old.Cluster
+		k.tried = upgradeTries
 		k.mu.Unlock()
 		log.Info().Str("snapshot", s.Name).Int64("bytes", s.Packed).
 			Msg("a snapshot of this member's data was kept, because the etcd that starts now is newer")

@@ -48,3 +48,15 @@ func TestSnapshotBeforeAnUpgradeIsRetriedUntilOneIsKept(t *testing.T) {
 		t.Error("the next start keeps another one")
 	}
 }
+
+func TestSnapshotBeforeAnUpgradeIsNotRetriedForEver(t *testing.T) {
+	k, tries := new(keeper), 0
+	for range 100 {
+		if k.beforeUpgrade(control.Snapshot{Cluster: "c1", Etcd: "3.5.0"}) != nil {
+			tries++
+		}
+	}
+	if tries != upgradeTries {
+		t.Errorf("%d tries in a hundred starts, want %d", tries, upgradeTries)
+	}
+}
