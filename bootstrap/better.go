@@ -165,6 +165,13 @@ func (s State) worse(a, b Peer) int {
 		cmp.Compare(a.Measures.slowness(), b.Measures.slowness()))
 }
 
+// leaderGoesFirst reports whether this board's seat, and not that of the worst other voter, is the one too many. Disks
+// count only by the day that watchSuited ends with a hand-over: a full badge leaves their figures out, so two leaders
+// could each take itself for the worse one for ever.
+func (s State) leaderGoesFirst(worst Peer) bool {
+	return s.Want.Vote.worth() > worst.Vote.worth() || s.Outdone.Member == s.Disk.Member && s.outdoneLong()
+}
+
 // votesAnyway warns of this board's vote where the profile forbids it and no standby is about to take it over.
 func votesAnyway(s State) []Warning {
 	_, high := voterBounds(s)
@@ -173,7 +180,7 @@ func votesAnyway(s State) []Warning {
 		return nil
 	}
 	return []Warning{{"never-vote", "this board votes against its profile", "the profile names this board under " +
-		"`never_vote`, but its seat moves only in a fleet with three voters, a standby that may vote and the same " +
+		"`never_vote`, but its seat moves only with at least three voters, a standby that may vote and the same " +
 		"profile everywhere; provide those, or take this board off the list"}}
 }
 

@@ -135,8 +135,8 @@ func tooFew(s State, able []Peer, q int) Action {
 			count(len(able)+1, "board"), q, someOf(never))
 		a.Hint = "switch on more boards that may vote, or name fewer under `never_vote`"
 		if len(able)+1 >= s.Want.Voters {
-			a.Hint = fmt.Sprintf("if these are all boards of the fleet, set `boards: %d` in the profile and run "+
-				"\"agent join --profile FILE\" with it on every board", len(able)+1)
+			a.Hint += fmt.Sprintf("; only if the fleet has no further boards, `boards: %d` in all profiles works too",
+				len(able)+1)
 		}
 	}
 	if odd := otherTerms(s); len(odd) > 0 {

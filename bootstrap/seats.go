@@ -187,12 +187,6 @@ func remove(s State, row Row, m *Member, say string) (Action, bool) {
 // surplus takes a seat away after `voters` was lowered in all profiles, or after another board got one that suits it
 // better, but never from the leader. A voter that has not answered for a minute is the first to lose one.
 func surplus(s State, seats int) (Action, bool) {
-	if next, ok := successor(s); ok && s.Outdone.Member == s.Disk.Member && s.outdoneLong() && len(silent(s, "")) == 0 {
-		// It was elected while its seat moved. A better voter would go in its place, and be added again.
-		return Action{Do: Transfer, Row: SeatBetter, Target: next.ID, Members: s.Cluster.Members, Again: tend,
-			Why: fmt.Sprintf("%d of %d seats are taken; %s gives up its own once another voter leads",
-				s.Cluster.voters(), seats, s.Self.Name)}, true
-	}
 	var spare *Member
 	var worst Peer
 	for i, m := range s.Cluster.Members {
@@ -208,8 +202,14 @@ func surplus(s State, seats int) (Action, bool) {
 		// One that only restarts would lose its seat, and get it back from a board that suits it less.
 		return Action{}, false
 	}
-	return remove(s, SeatSurplus, spare, fmt.Sprintf("%d of %d seats are taken; voter %s gives up its own",
-		s.Cluster.voters(), seats, nameOf(s, spare)))
+	taken := fmt.Sprintf("%d of %d seats are taken", s.Cluster.voters(), seats)
+	if len(silent(s, "")) == 0 && s.leaderGoesFirst(worst) {
+		// A better voter would go in the leader's place, and be added again.
+		next, ok := successor(s)
+		return Action{Do: Transfer, Row: SeatBetter, Target: next.ID, Members: s.Cluster.Members, Again: tend,
+			Why: taken + "; " + s.Self.Name + " gives up its own once another voter leads"}, ok
+	}
+	return remove(s, SeatSurplus, spare, taken+"; voter "+nameOf(s, spare)+" gives up its own")
 }
 
 // goesBefore says which of two voters is the first to lose a seat: the one that has been silent for longer, else the

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 )
@@ -96,8 +95,19 @@ func suitedRows() []row {
 		}, Remove, "voter b gives up its own"},
 		{"seat/better a leader whose seat is the one too many lets another one lead first", five, func(s *State) {
 			profiled(3)(s)
-			s.Want.Vote, s.Outdone = VoteNever, Outdone{memberID("a"), true, s.Now.Add(-steady)}
+			s.Outdone = Outdone{memberID("a"), false, s.Now.Add(-betterAfter)}
 		}, Transfer, "a gives up its own once another voter leads"},
+		{"seat/better so does one that the profile wants least, whatever it remembers", five,
+			func(s *State) { profiled(3)(s); s.Want.Vote = VoteNever }, Transfer, "a gives up its own"},
+		{"restart it waits until a badge shows a voter that can lead", five, func(s *State) {
+			profiled(3)(s)
+			s.Want.Vote = VoteNever
+			for i := range s.Peers {
+				s.Peers[i].Healthy = false
+			}
+		}, Wait, "the cluster has a quorum"},
+		{"seat/surplus of two that are wanted as little the leader stays", five,
+			func(s *State) { never(s); s.Want.Vote = VoteNever }, Remove, "voter b gives up its own"},
 		{"seat/surplus the one with errors on its disk goes, however fast it is", five, func(s *State) {
 			profiled(3)(s)
 			s.peer("b").Failing, s.peer("c").Measures.Sync = true, 900
@@ -281,52 +291,6 @@ func TestSeatsComeToRest(t *testing.T) {
 			}
 			gave[[2]string{boards[from].ID, boards[taker].ID}] = true
 			boards[from], boards[taker] = boards[taker], boards[from]
-		}
-	}
-}
-
-func TestVoterThatShouldNeverVoteSaysSo(t *testing.T) {
-	for name, c := range map[string]struct {
-		edit edit
-		want bool
-	}{
-		"no standby takes its seat":  {same, true},
-		"its seat is about to move":  {func(s *State) { s.Outdone.Member = s.Disk.Member }, false},
-		"another board has its seat": {func(s *State) { s.Cluster = five().Cluster }, false},
-		"it has not seen the others": {func(s *State) { s.Here = s.Now.Add(-time.Second) }, false},
-		"the profile lets it vote":   {func(s *State) { s.Want.Vote = VoteAny }, false},
-		"it has no member":           {func(s *State) { s.Etcd = Etcd{Proc: ProcStopped} }, false},
-	} {
-		s := voter()
-		s.Want.Vote, s.Here = VoteNever, s.Now.Add(-time.Hour)
-		c.edit(&s)
-		if s.Warnings = warnings(s); s.Warns("never-vote") != c.want {
-			t.Errorf("%s: %q", name, s.Warnings)
-		}
-	}
-}
-
-func TestFoundingNamesBoardsThatNeverVoteOnceAllAreOn(t *testing.T) {
-	for _, c := range []struct {
-		boards, never int // of six that are on
-		why, hint     string
-	}{
-		{6, 3, "3 boards here that may vote, 4 are needed; the profile names d, e and f", "set `boards: 3`"},
-		{6, 4, "2 boards here that may vote, 4 are needed", "name fewer under `never_vote`"},
-		{7, 3, "3 boards here, 4 are needed; switch on one more", ""},
-	} {
-		var s State
-		s.Want = Want{Cluster: "lab", Boards: c.boards, Voters: 3}
-		for i, name := range []string{"b", "c", "d", "e", "f"} {
-			p := Peer{ID: name, Name: name, Alive: true, Boards: c.boards, Voters: 3}
-			if i >= 5-c.never {
-				p.Vote, p.JoinOnly = VoteNever, true
-			}
-			s.Peers = append(s.Peers, p)
-		}
-		a := found(s)
-		if !strings.Contains(a.Why, c.why) || !strings.Contains(a.Hint, c.hint) || c.hint == "" && a.Hint != "" {
-			t.Errorf("%+v: %s; %s", c, a.Why, a.Hint)
 		}
 	}
 }

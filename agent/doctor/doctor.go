@@ -189,7 +189,7 @@ func warned(r control.Reports) []Finding {
 	for _, w := range said {
 		grade := Broken
 		if slices.Contains([]string{"disk/slow", "disk/errors", "disk/fixed", "archive", "snapshot", "version", "quota",
-			"page", "local-endpoint", "profile/open"}, w.ID) {
+			"page", "local-endpoint", "profile/open", "never-vote"}, w.ID) {
 			grade = Weak
 		}
 		who := join(by[w])
@@ -297,7 +297,7 @@ func disks(r control.Reports) []Finding {
 		if slowest.Disk.Slow() && slowest.Role == "voter" {
 			f.Grade = Weak
 			f.Help = []string{"the whole fleet uses slower heartbeats because of it; `never_vote: [" + slowest.Name +
-				"]` in the profile gives its seat to a standby"}
+				"]` in the profile gives its seat to a standby, if there is one"}
 		}
 		all = append(all, f)
 	}

@@ -55,6 +55,8 @@ func TestExamine(t *testing.T) {
 		}, Broken, []string{"all boards: the profiles differ | join again"}},
 		{"a slow card is no emergency", func(r *control.Reports) { warns(r, "disk/slow", "it is slow", 2) }, Weak,
 			[]string{"pi-2: it is slow"}},
+		{"nor is a vote against the profile", func(r *control.Reports) { warns(r, "never-vote", "it votes", 2) }, Weak,
+			[]string{"pi-2: it votes"}},
 		{"the board that asks may have the wrong clock", func(r *control.Reports) {
 			r.Boards[1].Ahead, r.Boards[2].Ahead = 600, 600
 		}, Weak, []string{"the clock of pi-1 is 600 s behind the others | on pi-1:  timedatectl set-ntp true"}},

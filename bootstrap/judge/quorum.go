@@ -46,8 +46,9 @@ func (j *Judge) throughTheQuorum() {
 		if a.Row == bootstrap.SeatBetter {
 			able := slices.ContainsFunc(j.able(""), func(p bootstrap.Peer) bool { return j.moves(p.ID) })
 			_, most := j.asked()
-			moved := len(j.voters()) > max(most, 3) && j.outdoneLong()
-			j.rule((able || moved) && s.Outdone.Member == s.Disk.Member && a.Target != s.Disk.Member && j.whole(""),
+			surplus, own := len(j.voters()) > max(most, 3), s.Outdone.Member == s.Disk.Member
+			goes := own && (able || surplus && j.outdoneLong()) || surplus && j.leastWanted()
+			j.rule(goes && a.Target != s.Disk.Member && j.whole(""),
 				"a leader gives leadership away for a better seat only where its own seat is to move")
 			return
 		}

@@ -54,11 +54,21 @@ func (j *Judge) outdoneLong() bool {
 	return !s.Outdone.Since.IsZero() && s.Now.Sub(s.Outdone.Since) >= long
 }
 
+var mostWantedFirst = []bootstrap.Vote{bootstrap.VoteRather, bootstrap.VoteAny, bootstrap.VoteNever}
+
+// leastWanted reports whether the profiles want every other voter more than this board.
+func (j *Judge) leastWanted() bool {
+	return !slices.ContainsFunc(j.voters(), func(m bootstrap.Member) bool {
+		p := j.badge(m.ID)
+		return m.ID != j.s.Disk.Member &&
+			(p == nil || slices.Index(mostWantedFirst, p.Vote) >= slices.Index(mostWantedFirst, j.s.Want.Vote))
+	})
+}
+
 // suitsMore reports whether a board is wanted more than a voter by all profiles, or has a disk that is four times as
 // fast at least, or one without errors.
 func (j *Judge) suitsMore(p bootstrap.Peer) bool {
-	order := []bootstrap.Vote{bootstrap.VoteRather, bootstrap.VoteAny, bootstrap.VoteNever}
-	wanted := func(p bootstrap.Peer) int { return slices.Index(order, p.Vote) }
+	wanted := func(p bootstrap.Peer) int { return slices.Index(mostWantedFirst, p.Vote) }
 	alike := !slices.ContainsFunc(j.s.Peers, func(o bootstrap.Peer) bool {
 		return o.Alive && o.Voters > 0 && o.Preferences != j.s.Want.Preferences
 	})
