@@ -33,9 +33,24 @@ const accessCalls = 5
 
 // SetUser makes sure that there is a user of that name who may do what grants say and no more, by a role of the same
 // name. Without grants its roles stay as they are. Unless password is "" the user can also log in with that.
+// Several boards may set the same user at once: one that finds a step done by another starts over.
 func (c *Client) SetUser(ctx context.Context, name, password string, grants []Grant) error {
 	ctx, cancel := context.WithTimeout(ctx, accessCalls*c.timeout)
 	defer cancel()
+	for {
+		if err := c.setUser(ctx, name, password, grants); !overtaken(err) {
+			return err
+		}
+	}
+}
+
+// overtaken reports whether somebody else changed a user or a role between reading and changing it.
+func overtaken(err error) bool {
+	return errors.Is(err, rpctypes.ErrUserAlreadyExist) || errors.Is(err, rpctypes.ErrUserNotFound) ||
+		errors.Is(err, rpctypes.ErrPermissionNotGranted)
+}
+
+func (c *Client) setUser(ctx context.Context, name, password string, grants []Grant) error {
 	roles := []string{}
 	there, err := c.c.UserGet(ctx, name)
 	switch {

@@ -3,7 +3,9 @@ package etcd
 import (
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"reflect"
+	"sync"
 	"testing"
 
 	"go.etcd.io/etcd/api/v3/authpb"
@@ -99,5 +101,32 @@ func TestGrantsComeBackAsTheyWereGiven(t *testing.T) {
 			PermType: authpb.Permission_Type(g.permission())}); got != g {
 			t.Errorf("%+v came back as %+v", g, got)
 		}
+	}
+}
+
+// TestSeveralBoardsSetOneUserAtOnce: owners issue an application's certificate on all boards with one command.
+func TestSeveralBoardsSetOneUserAtOnce(t *testing.T) {
+	cs := members(t, 1, TLSFiles{})
+	spawnAll(t, cs)
+	c := dial(t, cs[0])
+	var want []User
+	for i := range 10 {
+		name := fmt.Sprint("web", i)
+		// The second time a grant has to go, which only one of them can take back.
+		for _, prefix := range []string{"old/", "app/"} {
+			var boards sync.WaitGroup
+			for range 3 {
+				boards.Go(func() {
+					if err := c.SetUser(t.Context(), name, "", []Grant{{Prefix: prefix, Read: true}}); err != nil {
+						t.Error(err)
+					}
+				})
+			}
+			boards.Wait()
+		}
+		want = append(want, User{Name: name, Grants: []Grant{{Prefix: "app/", Read: true}}})
+	}
+	if users, err := c.Users(t.Context()); err != nil || !reflect.DeepEqual(users, want) {
+		t.Errorf("%+v, %v, want %+v", users, err, want)
 	}
 }
