@@ -14,7 +14,7 @@
 // Each part sees no more than it needs: self is this board alone (machine, record, disk), fleet what it runs once it
 // has a profile, runner its etcd. Agent is the loop and the effects that need several of them.
 //
-// How to read it: from the top of this list. A file uses nothing of those that stand before it.
+// The files, from the top:
 //
 //	run.go loop.go                             the daemon from its start to its end; what it does again and again
 //	observe.go warn.go                         what is known at this instant, and what is wrong on this machine

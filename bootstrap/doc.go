@@ -26,7 +26,7 @@
 // A cluster that lost its quorum for good is recognised and held, with a reason. Its owner's order, or a profile that
 // allows it, has the survivor with the newest data make a new one (recover.go).
 //
-// How to read it: from the top of this list. A file uses nothing of those that stand before it.
+// The files, from the top:
 //
 //	decide.go                                  the order in which situations are looked at
 //	fold.go                                    what only time can tell, called between two observations; each subject

@@ -122,9 +122,13 @@ func TestArrowsRunOneWay(t *testing.T) {
 	}
 }
 
-// TestEachPackageSaysWhyItIsAsItIs wants a DESIGN.md beside the code. The packages of integration share one.
+// TestEachPackageSaysWhyItIsAsItIs wants a DESIGN.md beside the code. The packages of integration share one, and an
+// internal package has its package comment.
 func TestEachPackageSaysWhyItIsAsItIs(t *testing.T) {
 	for _, dir := range append(slices.Collect(maps.Keys(arrows)), "packaging") {
+		if strings.Contains(dir, "internal/") {
+			continue
+		}
 		path := filepath.Join("..", "..", dir, "DESIGN.md")
 		if strings.HasPrefix(dir, "integration") {
 			path = filepath.Join("..", "..", "integration", "DESIGN.md")
