@@ -46,6 +46,8 @@ var arrows = map[string]arrow{
 	"bootstrap/sim":      {module: []string{"bootstrap", "bootstrap/founding", "bootstrap/judge"}, std: true},
 	"bootstrap/etcd":     {module: []string{"bootstrap"}},
 	"discovery":          {},
+	"internal/quote":     {pure: true},
+	"internal/regular":   {std: true},
 	"profiles":           {},
 	"systemd":            {},
 	"integration":        {module: []string{"integration/boards", "integration/fleet", "integration/outside"}},
@@ -142,7 +144,8 @@ func TestEachPackageSaysWhyItIsAsItIs(t *testing.T) {
 func checkImport(t *testing.T, path, dir, imported string, rule arrow) {
 	first, _, _ := strings.Cut(imported, "/")
 	if own, ok := strings.CutPrefix(imported, "muster/"); ok {
-		if !slices.Contains(rule.module, own) {
+		forAll := own == "internal/quote" || own == "internal/regular" && !rule.pure
+		if !forAll && !slices.Contains(rule.module, own) {
 			t.Errorf("%s: %s must not import %s", path, dir, own)
 		}
 		return

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"muster/agent/control"
+	"muster/internal/quote"
 )
 
 // allPlaced tells whether every board has its place in one and the same
@@ -201,7 +202,7 @@ func parseDemoKey(line string, boards int) (demoKey, error) {
 
 // howToPlay tells what can be done from elsewhere.
 func howToPlay(b *demoBoard) []string {
-	prefix := fmt.Sprintf("  %s --run-dir %s ", shellQuote(b.argv[0]), shellQuote(b.runDir()))
+	prefix := fmt.Sprintf("  %s --run-dir %s ", quote.Shell(b.argv[0]), quote.Shell(b.runDir()))
 	lines := []string{"from another terminal:", prefix + "status", prefix + "etcdctl put a b"}
 	if b.page != "" {
 		lines = append(lines, "in a browser:", "  "+b.page)

@@ -10,6 +10,7 @@ import (
 	"text/template"
 
 	"muster/agent/control"
+	"muster/internal/quote"
 )
 
 // envFormat is how one program is told where the cluster is.
@@ -31,7 +32,7 @@ export ETCDCTL_PASSWORD={{quote .Password}}
 
 // envFormats are all of them; the first is the default.
 var envFormats = []envFormat{
-	{"sh", "variables for eval in a shell", shellQuote, etcdctlVariables},
+	{"sh", "variables for eval in a shell", quote.Shell, etcdctlVariables},
 	{"dotenv", "the same for EnvironmentFile= in a unit, or for docker --env-file", plainWord,
 		strings.ReplaceAll(etcdctlVariables, "export ", "")},
 	{"json", "for scripts", jsonText, "{{json .}}\n"},
@@ -186,27 +187,10 @@ func envText(format string, r reach) (string, error) {
 	return "", fmt.Errorf("unknown format %q", format)
 }
 
-// isPlain tells whether a word has letters, digits and the marks alone.
-func isPlain(s, marks string) bool {
-	return s != "" && strings.IndexFunc(s, func(r rune) bool {
-		letter := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9'
-		return !letter && !strings.ContainsRune(marks, r)
-	}) < 0
-}
-
-// shellQuote quotes a word for a POSIX shell where it needs it. What comes out
-// goes into eval: anything but plain characters is quoted.
-func shellQuote(s string) string {
-	if isPlain(s, "_-./:,@%+=") {
-		return s
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
-}
-
 // plainWord is for formats that programs read in different ways once there are quotes: systemd, Docker and shells, for
-// example, a file of variables. What would need some is refused. Brackets are in addresses of IPv6.
+// example, a file of variables. What would need some is refused.
 func plainWord(s string) (string, error) {
-	if isPlain(s, "_-./:,@%+=[]") {
+	if quote.Bare(s) {
 		return s, nil
 	}
 	return "", &failure{code: exitFailed, err: fmt.Errorf("%q cannot be written in this format", s),

@@ -13,6 +13,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"muster/agent/control"
+	"muster/internal/quote"
 )
 
 func TestEnv(t *testing.T) {
@@ -46,7 +47,7 @@ func TestEnv(t *testing.T) {
 func TestShellQuote(t *testing.T) {
 	for _, s := range []string{"", "plain", "a b", "it's", `"$HOME" \ ; & | * ? ~ # ! [x] {a,b} <>`, "new\nline", "~/x",
 		"Größe"} {
-		out, err := exec.CommandContext(t.Context(), "sh", "-c", "printf %s "+shellQuote(s)+"; printf .").Output()
+		out, err := exec.CommandContext(t.Context(), "sh", "-c", "printf %s "+quote.Shell(s)+"; printf .").Output()
 		if err != nil || string(out) != s+"." {
 			t.Errorf("%q: %q, %v", s, out, err)
 		}
