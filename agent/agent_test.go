@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -160,7 +161,9 @@ func writeProfile(t *testing.T, o profiles.NewOptions, edits ...string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := strings.NewReplacer(edits...).Replace(string(b))
+	// Defaults are comments, and an edit is to take effect.
+	text := strings.NewReplacer(edits...).Replace(regexp.MustCompile(`(?m)^( *)#([a-z])`).ReplaceAllString(string(b),
+		"$1$2"))
 	path := filepath.Join(t.TempDir(), "lab.yaml")
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)

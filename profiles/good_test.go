@@ -270,7 +270,7 @@ func commentOn(text, key string) string {
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
 		switch after, isComment := strings.CutPrefix(line, "# "); {
-		case strings.HasPrefix(line, key+":"):
+		case strings.HasPrefix(line, "#"+key+":"):
 			return comment
 		case isComment:
 			comment += after + " "
@@ -292,7 +292,7 @@ func TestNew(t *testing.T) {
 	if p.Cluster != "lab" || p.Boards != 4 || p.Voters != 3 || len(p.Discovery.Seeds) != 2 {
 		t.Errorf("got %+v", p)
 	}
-	// All that the options do not say is the default, though written out.
+	// All that the options do not say is the default.
 	plain := parse(t, "cluster: lab\nsecret: "+p.Secret.Reveal()+"\nboards: 4\ndiscovery: {seeds: [10.0.0.1, "+
 		"'[::1]:7']}\n")
 	if !p.Equal(plain) {

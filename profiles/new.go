@@ -15,8 +15,8 @@ type NewOptions struct {
 	Rand           io.Reader // default: crypto/rand
 }
 
-// New writes a profile with a fresh secret and a word on every key. It fails
-// with Problems if Parse would not take the options.
+// New writes a profile with a fresh secret and a word on every key. Defaults are comments, as in
+// [Profile.Portable]. It fails with Problems if Parse would not take the options.
 func New(opts NewOptions) ([]byte, error) {
 	secret, err := NewSecret(opts.Rand)
 	if err != nil {
@@ -33,15 +33,18 @@ func New(opts NewOptions) ([]byte, error) {
 	}
 	text := fmt.Appendf(nil, newText, strconv.Quote(cluster), secret.Reveal(), boards, voters,
 		strings.Join(seeds, ", "))
-	if _, err := Parse("new profile", text); err != nil {
+	p, err := Parse("new profile", text)
+	if err != nil {
 		return nil, err
 	}
-	return text, nil
+	return defaultsAsComments(text, p), nil
 }
 
 const newText = `# The profile of a fleet: the same file on every board.
 # Whoever holds it is a full member of the fleet, so keep it at mode 0600.
 # "agent profile check FILE" finds mistakes, "agent profile show FILE" shows what applies.
+# A line like "#key: value" shows a default. To change it, remove the #, also from the line of its section.
+# Leave the others as comments: a board with an older version of Muster refuses keys that it does not know.
 
 # The name of the cluster: letters, digits and '-', up to 63.
 cluster: %s

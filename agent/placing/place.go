@@ -53,7 +53,7 @@ func FromFile(configDir, stateDir, file string) (changed bool, err error) {
 	}
 	if p.SecretFile != "" && !filepath.IsAbs(p.SecretFile) {
 		// The path is meant from where the file lies now.
-		data = p.YAML(true)
+		data = p.Portable()
 	}
 	return placeText(configDir, stateDir, p, profiles.Text(data))
 }

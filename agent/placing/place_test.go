@@ -133,7 +133,7 @@ func TestFromFile(t *testing.T) {
 
 func TestFromFileBadTouchesNothing(t *testing.T) {
 	config := filepath.Join(t.TempDir(), "etc")
-	bad := writeProfile(t, profiles.NewOptions{Cluster: "lab"}, "mdns:", "mbns:")
+	bad := writeProfile(t, profiles.NewOptions{Cluster: "lab"}, "#mdns:", "mbns:")
 	var problems profiles.Problems
 	if _, err := FromFile(config, t.TempDir(), bad); !errors.As(err, &problems) {
 		t.Errorf("got %v, want the problems of the profile", err)

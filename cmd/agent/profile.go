@@ -180,7 +180,7 @@ func (a *app) profileToShow(args []string) (*profiles.Profile, error) {
 // showJoinOnly hands out the secret: to a terminal, which somebody looks at,
 // or into a new file of the owner's. A pipe or a redirection ends up anywhere.
 func (a *app) showJoinOnly(p *profiles.Profile, out string) error {
-	text := p.JoinOnly().YAML(true)
+	text := p.JoinOnly().Portable()
 	if out == "" {
 		if !isTerminal(a.stdout) {
 			return usage("add --out FILE, which only you can read",

@@ -211,7 +211,7 @@ func TestReadOnlyBootPartition(t *testing.T) {
 	}
 
 	// What is given later holds, although the first one still lies there.
-	later := bytes.Replace(profile, []byte("replace_after: 10m"), []byte("replace_after: 20m"), 1)
+	later := bytes.Replace(profile, []byte("#replace_after: 10m"), []byte("replace_after: 20m"), 1)
 	if bytes.Equal(later, profile) {
 		t.Fatalf("no profile to change:\n%s", profile)
 	}

@@ -84,8 +84,8 @@ func TestRecipes(t *testing.T) {
 	all := f.Boards()
 	t.Cleanup(func() { showPrograms(t, all) })
 	f.PowerOn()
-	profile := regexp.MustCompile(`(?m)^( *listen:).*$`).ReplaceAll(
-		newProfile(t, all[0], "--cluster", "lab", "--boards", "3"), []byte("$1 0.0.0.0:7980"))
+	profile := regexp.MustCompile(`(?m)^#page:\n(?: *#.*\n)* *#listen:.*$`).ReplaceAll(
+		newProfile(t, all[0], "--cluster", "lab", "--boards", "3"), []byte("page:\n  listen: 0.0.0.0:7980"))
 	each(t, all, func(b *Board) error {
 		b.WriteFile("/root/lab.yaml", profile, 0o600)
 		_, err := try(t.Context(), b, "agent", "join", "--profile", "/root/lab.yaml")

@@ -50,7 +50,7 @@ func TestFleet(t *testing.T) {
 func patient(t *testing.T, profile []byte) []byte {
 	t.Helper()
 	for key, value := range map[string]string{"heartbeat": "1s", "election": "15s"} {
-		auto := []byte("  " + key + ": auto\n")
+		auto := []byte("  #" + key + ": auto\n")
 		if bytes.Count(profile, auto) != 1 {
 			t.Fatalf("no %q in the profile", auto)
 		}

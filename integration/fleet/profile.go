@@ -86,8 +86,8 @@ func (p Profile) YAML() []byte {
 func (f *Fleet) NewProfile(args ...string) []byte {
 	f.T.Helper()
 	text := f.Must(f.Board(1), "agent", append([]string{"profile", "new"}, args...)...)
-	return []byte(strings.Replace(text, "accept_data_loss: false", "accept_data_loss: true",
-		1)) // see Profile.NoDataLoss
+	// See Profile.NoDataLoss. The first release does not have the key, and the second writes no comment sign.
+	return regexp.MustCompile(`#?accept_data_loss: false`).ReplaceAll([]byte(text), []byte("accept_data_loss: true"))
 }
 
 // NewSecret is the secret of such a profile.

@@ -1,0 +1,48 @@
+package profiles
+
+import (
+	"slices"
+	"strings"
+)
+
+// Portable is the profile as a file for other boards: it holds the secret, and its defaults are comments. A board
+// with an older image refuses keys that it does not know, so a key is only set where the owner chose a value.
+func (p *Profile) Portable() []byte { return defaultsAsComments(p.YAML(true), p) }
+
+// alwaysWritten names keys and sections that stay even at their default. Every release knows them. Scripts edit the
+// line of etcd.tls, as the guide to adoption does.
+func alwaysWritten(path string) bool {
+	return slices.Contains([]string{"boards", "voters", "discovery", "network", "etcd", "etcd.tls", "heal"}, path)
+}
+
+// defaultsAsComments puts a # before each key of text without which it still means p, and before each section that
+// has no key left. text has one key per line and holds the secret itself. Parse decides what a default is, so a new
+// key needs nothing here.
+func defaultsAsComments(text []byte, p *Profile) []byte {
+	lines := strings.SplitAfter(string(text), "\n")
+	paths := make([]string, len(lines))
+	section := ""
+	for i, line := range lines {
+		name, _, isKey := strings.Cut(strings.TrimSpace(line), ":")
+		switch {
+		case !isKey || strings.HasPrefix(name, "#"):
+		case line[0] == ' ':
+			paths[i] = section + "." + name
+		default:
+			section, paths[i] = name, name
+		}
+	}
+	// From the end, so that the keys of a section come before its own line.
+	for i, path := range slices.Backward(paths) {
+		if path == "" || alwaysWritten(path) {
+			continue
+		}
+		line := lines[i]
+		indent := len(line) - len(strings.TrimLeft(line, " "))
+		lines[i] = line[:indent] + "#" + line[indent:]
+		if same, err := Parse("", []byte(strings.Join(lines, ""))); err != nil || !same.Equal(p) {
+			lines[i] = line
+		}
+	}
+	return []byte(strings.Join(lines, ""))
+}
