@@ -31,7 +31,7 @@ func TestBootProfileThatIsNotTaken(t *testing.T) {
 		"too large": {strings.Repeat("# no profile\n", 6000), "muster.yaml:1: is larger than 64 KiB"},
 		"taken before, put there again": {strings.Replace(string(good), secret[5:], strings.Repeat("*", 48), 1),
 			"secret: is the masked form, which holds no secret"},
-		"escaped secret": {escaped, "muster.yaml:11: secret: is written with escapes"},
+		"escaped secret": {escaped, "muster.yaml:13: secret: is written with escapes"},
 		"secret beside it": {"cluster: lab\nsecret_file: lab.secret\n",
 			"muster.yaml:2: secret_file: names a file on the boot partition"},
 		"secret on the card": {"cluster: lab\nsecret_file: BOOT/lab.secret\n",
