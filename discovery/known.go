@@ -2,7 +2,6 @@ package discovery
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,9 +14,12 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"muster/internal/format"
 )
 
 const (
+	// knownVersion stays 1, because releases without the key "format" ignore a file with another number.
 	knownVersion = 1
 	maxKnown     = 64
 	maxKnownFile = 64 << 10
@@ -48,7 +50,7 @@ type known struct {
 }
 
 // openKnown reads the file. One that cannot be read or understood costs a warning
-// and nothing else; it is replaced when there is something to write.
+// and nothing else; unless a newer version wrote it, it is replaced when there is something to write.
 func openKnown(path string, write Write, log zerolog.Logger) *known {
 	k := &known{
 		path: path, replace: write, log: log, changed: make(chan struct{}, 1),
@@ -69,7 +71,7 @@ func openKnown(path string, write Write, log zerolog.Logger) *known {
 	return k
 }
 
-func readKnown(path string) (map[string]netip.AddrPort, error) {
+func readKnownFile(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, fmt.Errorf("read known peers: %w", err)
@@ -81,8 +83,16 @@ func readKnown(path string) (map[string]netip.AddrPort, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read known peers: %w", err)
 	}
+	return b, nil
+}
+
+func readKnown(path string) (map[string]netip.AddrPort, error) {
+	b, err := readKnownFile(path)
+	if err != nil {
+		return nil, err
+	}
 	var f knownFile
-	if err := json.Unmarshal(b, &f); err != nil {
+	if err := format.Unseal(b, &f); err != nil {
 		return nil, fmt.Errorf("read known peers %s: %w", path, err)
 	}
 	if f.Version != knownVersion {
@@ -178,9 +188,10 @@ func (k *known) writeKnown(peers map[string]netip.AddrPort) error {
 		f.Peers = append(f.Peers, knownPeer{Board: board, Address: at})
 	}
 	slices.SortFunc(f.Peers, func(a, b knownPeer) int { return strings.Compare(a.Board, b.Board) })
-	b, err := json.Marshal(f)
+	old, _ := readKnownFile(k.path) // an unreadable file is replaced: gossip tells the addresses again
+	b, err := format.Seal(f, old)
 	if err != nil {
-		return fmt.Errorf("known peers: %w", err)
+		return fmt.Errorf("write known peers %s: %w", k.path, err)
 	}
 	return k.replace(k.path, append(b, '\n'), 0o600)
 }

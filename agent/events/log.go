@@ -15,6 +15,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/wholefile"
+	"muster/internal/format"
 )
 
 const (
@@ -39,7 +40,8 @@ type Log struct {
 }
 
 // Open reads the events of earlier runs from the file at path, which need not exist, and goes on counting. run tells
-// this run of the agent from others. What cannot be read is left out: the rest is worth more than none.
+// this run of the agent from others. What cannot be read is left out: the rest is worth more than none. The
+// error wraps wholefile.ErrNewer if a line has a newer format.
 func Open(path, run string) (*Log, error) {
 	l := &Log{path: path, run: run, added: make(chan struct{}, 1), closing: make(chan struct{}),
 		done: make(chan error, 1)}
@@ -48,6 +50,9 @@ func Open(path, run string) (*Log, error) {
 		return nil, fmt.Errorf("read the events of earlier runs: %w", err)
 	}
 	for line := range bytes.Lines(data) {
+		if err := format.Check(line); err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
 		var e control.Event
 		if json.Unmarshal(line, &e) == nil && e.Number > l.number {
 			l.events, l.number = append(l.events, e), e.Number
@@ -138,7 +143,18 @@ func (l *Log) write(written uint64, lines int) (err error) {
 }
 
 func (l *Log) replace(events []control.Event) error {
-	text, err := encode(events)
+	data, err := os.ReadFile(l.path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.EIO) {
+		return fmt.Errorf("write events: %w", err)
+	}
+	stored := map[uint64][]byte{}
+	for line := range bytes.Lines(data) {
+		var e control.Event
+		if json.Unmarshal(line, &e) == nil {
+			stored[e.Number] = line
+		}
+	}
+	text, err := encode(events, stored)
 	if err != nil {
 		return err
 	}
@@ -146,7 +162,7 @@ func (l *Log) replace(events []control.Event) error {
 }
 
 func (l *Log) extend(events []control.Event) error {
-	text, err := encode(events)
+	text, err := encode(events, nil)
 	if err != nil {
 		return err
 	}
@@ -161,10 +177,11 @@ func (l *Log) extend(events []control.Event) error {
 	return nil
 }
 
-func encode(events []control.Event) ([]byte, error) {
+// encode returns one line for each event. It keeps the unknown keys of the stored lines, which are by event number.
+func encode(events []control.Event, stored map[uint64][]byte) ([]byte, error) {
 	var text []byte
 	for _, e := range events {
-		line, err := json.Marshal(e)
+		line, err := format.Seal(e, stored[e.Number])
 		if err != nil {
 			return nil, fmt.Errorf("encode an event: %w", err)
 		}

@@ -2,23 +2,23 @@ package wholefile
 
 import (
 	"bytes"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"syscall"
+
+	"muster/internal/format"
 )
 
 // ErrDamaged reports that a sealed file is not what was written: a flash cell that lost a bit can turn
 // a promise, or a cluster's ID, into another one that reads just as well.
-var ErrDamaged = errors.New("damaged")
+var ErrDamaged = format.ErrDamaged
 
-// sumKey is the first key of every sealed file. Its value covers all that follows.
-const sumKey = `{"sum":"`
-
-// sumSize is the length of the checksum in hex digits: 64 bits of SHA-256.
-const sumSize = 16
+// ErrNewer reports that a sealed file has a format that only a newer version reads. Such a file is not damaged, and
+// must not be replaced, moved or removed.
+var ErrNewer = format.ErrNewer
 
 // ReadSealed reads a file of WriteSealed into v. Errors are those of os.ReadFile and of Unseal.
 func ReadSealed(path string, v any) error {
@@ -32,32 +32,32 @@ func ReadSealed(path string, v any) error {
 	return nil
 }
 
-// WriteSealed writes the JSON form of v, with a checksum, for a reader.
+// WriteSealed writes the JSON form of v, with a checksum and the format version, for a reader. It keeps the keys of the
+// present file that the type of v does not know. If that file has a newer format it stays, and the error wraps ErrNewer.
 func WriteSealed(r Reader, path string, v any) error {
-	text, err := Seal(v)
+	old, err := os.ReadFile(path)
+	// A file on a bad sector is damaged, and writing it again repairs it.
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.EIO) {
+		return fmt.Errorf("write %s: %w", path, err)
+	}
+	text, err := seal(v, old)
 	if err != nil {
-		return fmt.Errorf("encode %s: %w", path, err)
+		return fmt.Errorf("write %s: %w", path, err)
 	}
 	return WriteFor(r, path, text)
 }
 
-func sumOf(body []byte) string {
-	sum := sha256.Sum256(body)
-	return hex.EncodeToString(sum[:sumSize/2])
-}
+// Seal returns the JSON form of v, which must be an object, with a checksum as its first key and the format version as
+// its second.
+func Seal(v any) ([]byte, error) { return seal(v, nil) }
 
-// Seal returns the JSON form of v, which must be an object, with a checksum as its first key.
-func Seal(v any) ([]byte, error) {
-	body, err := json.Marshal(v)
+func seal(v any, old []byte) ([]byte, error) {
+	line, err := format.Seal(v, old)
 	if err != nil {
 		return nil, err
 	}
-	if len(body) < 3 || body[0] != '{' {
-		return nil, fmt.Errorf("%.20q is not an object with keys", body)
-	}
 	var out bytes.Buffer
-	sealed := append([]byte(sumKey+sumOf(body[1:])+`",`), body[1:]...)
-	if err := json.Indent(&out, sealed, "", "  "); err != nil {
+	if err := json.Indent(&out, line, "", "  "); err != nil {
 		return nil, err
 	}
 	out.WriteByte('\n')
@@ -65,19 +65,5 @@ func Seal(v any) ([]byte, error) {
 }
 
 // Unseal reads what Seal wrote into v. A file without a checksum was written by a version that knew none and is taken
-// as it is; it gets one with its next write. The error of any other file wraps ErrDamaged.
-func Unseal(text []byte, v any) error {
-	var compact bytes.Buffer
-	if err := json.Compact(&compact, text); err != nil {
-		return fmt.Errorf("%w: %w", ErrDamaged, err)
-	}
-	if rest, sealed := bytes.CutPrefix(compact.Bytes(), []byte(sumKey)); sealed {
-		if len(rest) < sumSize+2 || string(rest[:sumSize]) != sumOf(rest[sumSize+2:]) {
-			return fmt.Errorf("%w: its checksum does not fit", ErrDamaged)
-		}
-	}
-	if err := json.Unmarshal(text, v); err != nil {
-		return fmt.Errorf("%w: %w", ErrDamaged, err)
-	}
-	return nil
-}
+// as it is; it gets one with its next write. The error wraps ErrNewer or ErrDamaged.
+func Unseal(text []byte, v any) error { return format.Unseal(text, v) }

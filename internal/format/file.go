@@ -1,0 +1,116 @@
+// Package format gives files and messages their format version, and lets one version of the agent rewrite a file
+// without losing what a newer version put there. docs/formats.md lists the formats and the rules for changing them.
+package format
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/bits"
+)
+
+// File is the newest file format that this version reads, and the one that it writes.
+const File = 2
+
+var (
+	// ErrNewer reports a file or a message whose format is newer than this version knows.
+	ErrNewer = errors.New("written by a newer version")
+	// ErrDamaged reports that a file is not what was written.
+	ErrDamaged = errors.New("damaged")
+)
+
+const (
+	// sumPrefix begins every sealed file. The checksum covers all that follows it.
+	sumPrefix = `{"sum":"`
+	// sumSize is the length of the checksum in hex digits: 64 bits of SHA-256.
+	sumSize = 16
+)
+
+// Seal returns v, which must encode as a JSON object, on one line with a checksum and the format. old is the text that
+// the result replaces, or nil. Keys of old that the type of v does not know are kept, unless old is damaged. The error
+// wraps ErrNewer if old must not be replaced.
+func Seal(v any, old []byte) ([]byte, error) {
+	body, err := json.Marshal(v)
+	if err != nil {
+		return nil, err
+	}
+	keys := parseObject(body)
+	if len(keys) == 0 {
+		return nil, fmt.Errorf("%.20q is not an object with keys", body)
+	}
+	if keys.has("sum") || keys.has("format") {
+		return nil, fmt.Errorf(`%T has a key "sum" or "format", which are reserved`, v)
+	}
+	if old != nil {
+		if body, err = keepUnknown(old, v, body); err != nil {
+			return nil, err
+		}
+	}
+	rest := append(formatKey(File), body[1:]...)
+	return append([]byte(sumPrefix+sumOf(rest)+`",`), rest...), nil
+}
+
+// Unseal reads a file of this or an earlier format into v. The error wraps ErrNewer or ErrDamaged.
+func Unseal(text []byte, v any) error {
+	if err := Check(text); err != nil {
+		return err
+	}
+	var compact bytes.Buffer
+	if err := json.Compact(&compact, text); err != nil {
+		return fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	// Format 1 has no checksum.
+	if bytes.HasPrefix(compact.Bytes(), []byte(sumPrefix)) && !sumFits(compact.Bytes()) {
+		return fmt.Errorf("%w: its checksum does not fit", ErrDamaged)
+	}
+	if err := json.Unmarshal(text, v); err != nil {
+		return fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	return nil
+}
+
+// Check returns an error that wraps ErrNewer if a file has a newer format, else nil. The checksum need not fit: a newer
+// format may compute it differently.
+func Check(text []byte) error {
+	if n := versionOf(text); n > File && !flipped(text, n) {
+		return newer(n, File)
+	}
+	return nil
+}
+
+// flipped reports whether a file of this format claims format n only because one bit of that number has flipped.
+func flipped(text []byte, n uint64) bool {
+	var compact bytes.Buffer
+	return bits.OnesCount64(n^File) == 1 && json.Compact(&compact, text) == nil &&
+		sumFits(bytes.Replace(compact.Bytes(), formatKey(n), formatKey(File), 1))
+}
+
+// versionOf returns the value of the key "format" of a JSON object; 0 if there is none.
+func versionOf(text []byte) uint64 {
+	var head struct {
+		Format uint64 `json:"format"`
+	}
+	if json.Unmarshal(text, &head) != nil {
+		return 0
+	}
+	return head.Format
+}
+
+func newer(found, known uint64) error {
+	return fmt.Errorf("%w (format %d; this version reads up to format %d)", ErrNewer, found, known)
+}
+
+func formatKey(n uint64) []byte { return fmt.Appendf(nil, `"format":%d,`, n) }
+
+func sumFits(compact []byte) bool {
+	rest, sealed := bytes.CutPrefix(compact, []byte(sumPrefix))
+	return sealed && len(rest) >= sumSize+2 && string(rest[:sumSize]) == sumOf(rest[sumSize+2:])
+}
+
+func sumOf(body []byte) string {
+	sum := sha256.Sum256(body)
+	return hex.EncodeToString(sum[:sumSize/2])
+}
