@@ -32,6 +32,7 @@ func (a *Agent) follow(ctx context.Context) {
 	if f == nil {
 		return
 	}
+	a.profile.watch(time.Now(), &a.self, f.profile)
 	if f.others.gossip == nil && f.place.at.IsValid() && time.Now().After(f.others.retryAt) {
 		f.startGossip(ctx, &a.self, a.runner)
 	}

@@ -116,7 +116,7 @@ func newAgent(c Config, s *statedir.Dir) (*Agent, error) {
 	}
 	a.self.storage = s.Storage(a.self.log)
 	a.self.measure()
-	a.profile = profileFile{path: placing.ProfilePath(c.ConfigDir)}
+	a.profile = profileFile{path: placing.ProfilePath(c.ConfigDir), state: c.StateDir}
 	a.self.inspect()
 	a.self.was = s.Archive().FormerIDs(a.self.hardware, a.self.board.ID)
 	a.self.log.Info().Str("board", a.self.board.ID).Str("name", a.self.host).Str("version", c.Version).

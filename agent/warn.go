@@ -22,6 +22,7 @@ func (a *Agent) troubles() []bootstrap.Warning {
 	if a.profile.boot != a.profile.problem {
 		add("profile/boot", "a profile on the boot partition was not taken", a.profile.boot)
 	}
+	add(a.profile.warning.Name, a.profile.warning.What, a.profile.warning.Text)
 	add("disk/slow", "this board's disk is slow", a.self.speed.Warning())
 	add("archive", "the archive takes too much of the disk", a.cleaner.crowded)
 	if a.fleet != nil && a.fleet.others.gossip != nil {

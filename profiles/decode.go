@@ -23,6 +23,15 @@ func (d *decoder) reject(line int, key, what, accepted string) {
 	d.bad[key] = true
 }
 
+func (d *decoder) unknown(line int, key, meant string, keys []key) {
+	p := Problem{File: d.file, Line: line, Key: key, What: "unknown key", Accepted: names(keys), Unknown: true,
+		Meant: meant}
+	if meant != "" {
+		p.What += fmt.Sprintf("; did you mean %q?", meant)
+	}
+	d.problems = append(d.problems, p)
+}
+
 // structure refuses what makes YAML surprising: anchors, aliases, merge keys
 // and tags. Nothing is expanded, so nothing can grow.
 func (d *decoder) structure(n *yaml.Node, path string, depth int) {
@@ -59,7 +68,7 @@ func (d *decoder) mapping(n *yaml.Node, path string, keys []key) {
 		full := join(path, name.Value)
 		k := find(keys, name.Value)
 		if k == nil {
-			d.reject(name.Line, full, "unknown key"+suggestion(path, name.Value, keys), names(keys))
+			d.unknown(name.Line, full, suggestion(path, name.Value, keys), keys)
 			continue
 		}
 		if first, doubled := d.lines[full]; doubled {
@@ -177,10 +186,7 @@ func suggestion(path, name string, keys []key) string {
 			}
 		}
 	}
-	if best == "" {
-		return ""
-	}
-	return fmt.Sprintf("; did you mean %q?", best)
+	return best
 }
 
 // editDistance is the Levenshtein distance, or limit if it is not below.

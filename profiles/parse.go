@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -45,6 +46,16 @@ func Read(path string) ([]byte, error) {
 // relative secret_file is looked for; reading that file is the only I/O. The
 // error is Problems, with every mistake at once.
 func Parse(file string, data []byte) (*Profile, error) {
+	p, unknown, err := ParseKnown(file, data)
+	if len(unknown) > 0 {
+		return nil, unknown
+	}
+	return p, err
+}
+
+// ParseKnown is Parse for a profile that may be written for a newer version. If unknown keys are its only problems,
+// it returns them beside the profile.
+func ParseKnown(file string, data []byte) (p *Profile, unknown Problems, err error) {
 	if len(data) <= profileLimit {
 		data = Text(data)
 	}
@@ -54,10 +65,10 @@ func Parse(file string, data []byte) (*Profile, error) {
 		d.mapping(root, "", schema())
 		d.crossCheck(root.Line)
 	}
-	if len(d.problems) > 0 {
-		return nil, d.problems.ordered()
+	if slices.ContainsFunc(d.problems, func(p Problem) bool { return !p.Unknown }) {
+		return nil, nil, d.problems.ordered()
 	}
-	return d.profile, nil
+	return d.profile, d.problems.ordered(), nil
 }
 
 // document finds the one mapping that a profile consists of, or reports why

@@ -15,6 +15,8 @@ type Problem struct {
 	Key      string // dotted path as in "etcd.quota"; "" if the whole document is meant
 	What     string // what is wrong
 	Accepted string // what would be accepted; "" if there is nothing to choose from
+	Unknown  bool   // this version has no such key
+	Meant    string // the key that an unknown one resembles; "" none
 }
 
 // Error is FILE:LINE: key: what is wrong; accepted: …

@@ -92,7 +92,7 @@ func Renew(configDir, stateDir string) error {
 	if err != nil {
 		return err
 	}
-	p, err := profiles.Parse(target, data)
+	p, _, err := profiles.ParseKnown(target, data)
 	if err != nil {
 		return err
 	}

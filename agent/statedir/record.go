@@ -50,6 +50,10 @@ func (d *Dir) Keep(b *Record, next Record) error {
 		return err
 	}
 	*b = next
+	if next.Intent.Do == bootstrap.IntentLeft {
+		// A copy that cannot be removed is never used, and the agent tries again.
+		_ = d.ForgetProfile()
+	}
 	return nil
 }
 

@@ -12,7 +12,6 @@ import (
 	"muster/agent/control"
 	"muster/agent/doctor"
 	"muster/agent/placing"
-	"muster/profiles"
 )
 
 // diagnosis is the document of `agent doctor -o json`.
@@ -66,7 +65,7 @@ func (a *app) withoutAgent(err error) []doctor.Finding {
 		found[0].Text, found[0].Help = "you may not ask the agent of this board", []string{"sudo agent doctor"}
 	}
 	path := placing.ProfilePath(a.global.configDir)
-	switch _, err := profiles.Load(path); {
+	switch e, err := placing.InEffect(a.global.configDir, a.global.stateDir); {
 	case errors.Is(err, fs.ErrNotExist):
 		found = append(found, doctor.Finding{Check: "profile", Grade: doctor.Broken, Text: "there is no profile at " +
 			path, Help: []string{"agent join --profile FILE"}})
@@ -75,6 +74,8 @@ func (a *app) withoutAgent(err error) []doctor.Finding {
 	case err != nil:
 		found = append(found, doctor.Finding{Check: "profile", Grade: doctor.Broken, Text: err.Error(),
 			Help: []string{"agent profile check " + path}})
+	case e.Warning != "":
+		found = append(found, doctor.Finding{Check: "profile", Grade: doctor.Weak, Text: e.Warning})
 	default:
 		found = append(found, doctor.Finding{Check: "profile", Grade: doctor.Fine, Text: path + " can be used"})
 	}

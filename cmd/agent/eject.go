@@ -11,7 +11,6 @@ import (
 
 	"muster/agent/adopting"
 	"muster/agent/control"
-	"muster/agent/placing"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -59,7 +58,7 @@ func (a *app) eject(ctx context.Context, dir string, yes bool) error {
 	if _, err := os.Lstat(filepath.Join(dir, adopting.DataName)); err == nil {
 		return usage("choose another one with --out", "%s has data already", dir)
 	}
-	p, err := profiles.Load(placing.ProfilePath(a.global.configDir))
+	p, err := a.profileInEffect()
 	if err != nil {
 		return err
 	}

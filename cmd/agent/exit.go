@@ -112,6 +112,9 @@ func (f *failure) classify(err error) {
 		}
 		f.err = fmt.Errorf("the profile is not valid: %s", count(len(problems), "problem"))
 		f.hint = `correct it and try "agent profile check FILE"`
+		if newer := newerKeyHint(problems); newer != "" {
+			f.hint += "; " + newer
+		}
 	case errors.As(err, &foreign):
 		f.code = exitRefused
 		f.hint = "give the board an empty state directory before it joins another fleet"

@@ -5,10 +5,11 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
+	"muster/agent/placing"
 	"muster/agent/statedir"
 	"muster/profiles"
 )
@@ -95,6 +96,9 @@ func (a *app) profileCheckVerb() *cobra.Command {
 				for _, problem := range problems {
 					f.lines = append(f.lines, problem.Error())
 				}
+				if newer := newerKeyHint(problems); newer != "" {
+					f.lines = append(f.lines, "  hint: "+newer)
+				}
 				return f
 			}
 			if err != nil {
@@ -106,6 +110,15 @@ func (a *app) profileCheckVerb() *cobra.Command {
 			return err
 		},
 	}
+}
+
+// newerKeyHint is for an unknown key that does not look like a typing mistake; "" if there is none.
+func newerKeyHint(problems profiles.Problems) string {
+	if !slices.ContainsFunc(problems, func(p profiles.Problem) bool { return p.Unknown && p.Meant == "" }) {
+		return ""
+	}
+	return "an unknown key may belong to a newer version of Muster than this one (" + buildVersion() +
+		"): upgrade, or put a # before the key"
 }
 
 // loadProfile reads a profile that the user named; that it is not there is the
@@ -169,12 +182,21 @@ func (a *app) profileToShow(args []string) (*profiles.Profile, error) {
 	if len(args) == 1 {
 		return loadProfile(args[0])
 	}
-	p, err := profiles.Load(filepath.Join(a.global.configDir, "profile.yaml"))
+	p, err := a.profileInEffect()
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, &failure{code: exitFailed, err: fmt.Errorf("this board has no profile: %w", err),
 			hint: `"agent join --profile FILE" puts one in place; "agent profile show FILE" shows a file`}
 	}
 	return p, err
+}
+
+// profileInEffect is the profile that this board starts with. A fault of the installed one is told on stderr.
+func (a *app) profileInEffect() (*profiles.Profile, error) {
+	e, err := placing.InEffect(a.global.configDir, a.global.stateDir)
+	if e.Warning != "" {
+		fmt.Fprintln(a.stderr, "agent: warning: "+e.Warning)
+	}
+	return e.Profile, err
 }
 
 // showJoinOnly hands out the secret: to a terminal, which somebody looks at,

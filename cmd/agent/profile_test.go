@@ -66,6 +66,24 @@ func TestProfileCheck(t *testing.T) {
 	}
 }
 
+func TestUnknownKeyIsRefusedWithAWordOnVersions(t *testing.T) {
+	path := writeProfile(t, "lab")
+	text, err := os.ReadFile(path)
+	if err == nil {
+		err = os.WriteFile(path, append(text, "future_key: 1\n"...), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, args := range [][]string{{"profile", "check", path}, {"join", "--profile", path}} {
+		code, _, errs := newTestApp(t).do(t, args...)
+		if code != exitUsage || !strings.Contains(errs, "future_key: unknown key") ||
+			!strings.Contains(errs, "newer version of Muster than this one (dev)") {
+			t.Errorf("%q: exit %d: %s", args, code, errs)
+		}
+	}
+}
+
 func TestProfileShow(t *testing.T) {
 	path := writeProfile(t, "lab")
 	p, err := profiles.Load(path)
