@@ -33,6 +33,7 @@ type Snapshot struct {
 	Differ    []string  `json:"differ"`    // voters that said that they have something else
 	Rehearsed *float64  `json:"rehearsed"` // seconds until a server that was restored from it was ready; nil: not tried
 	Copied    string    `json:"copied"`    // the file on another medium that it was copied to; "" none
+	Origin    *Origin   `json:"origin"`    // nil: the file does not say, and lists no revoked certificates
 }
 
 // Verified reports whether a majority of the voters said that they have the same, and none that it has something else.

@@ -165,4 +165,6 @@ type Access struct {
 	Key       string   `json:"key"`
 	Page      string   `json:"page"`       // where programs on this board find its page; "": it is off
 	PageToken string   `json:"page_token"` // opens all boards' pages from other computers; "" where none is needed
+	// Manifest is what a snapshot that is taken now is to carry besides etcd's data.
+	Manifest []byte `json:"manifest,omitempty"`
 }

@@ -60,8 +60,8 @@ func (s *Store) keepPlain(path string, known control.Snapshot) (control.Snapshot
 	return known, nil
 }
 
-// Import keeps a snapshot file that comes from elsewhere, compressed with gzip or not. Of which cluster it is, such a
-// file does not say.
+// Import keeps a snapshot file that comes from elsewhere, compressed with gzip or not. It counts as a snapshot of no
+// cluster, so that it is never thinned out with those that this board takes.
 func (s *Store) Import(ctx context.Context, from io.Reader, reader etcd.Apart) (control.Snapshot, error) {
 	if err := s.begin(ctx); err != nil {
 		return control.Snapshot{}, err
@@ -72,11 +72,11 @@ func (s *Store) Import(ctx context.Context, from io.Reader, reader etcd.Apart) (
 	if err != nil {
 		return control.Snapshot{}, errors.Join(fmt.Errorf("import snapshot: %w", err), s.clean())
 	}
-	read, err := reader.ReadSnapshot(ctx, path)
+	read, err := describe(ctx, path, nil, control.Snapshot{From: "a file"}, reader)
 	if err != nil {
 		return control.Snapshot{}, errors.Join(fmt.Errorf("import snapshot: %w", err), s.clean())
 	}
-	known, err := s.keepPlain(path, holds(control.Snapshot{From: "a file"}, read))
+	known, err := s.keepPlain(path, read)
 	return known, errors.Join(err, removed(given))
 }
 

@@ -17,12 +17,21 @@ import (
 // no other member vouches for what is in it. If this store has the same already, that one is returned.
 func (s *Store) TakeStopped(ctx context.Context, database string, known control.Snapshot, reader etcd.Apart) (
 	control.Snapshot, error) {
+	return s.TakeStoppedWith(ctx, database, nil, known, reader)
+}
+
+// TakeStoppedWith is TakeStopped for a snapshot that carries a manifest, as in [Source].
+func (s *Store) TakeStoppedWith(ctx context.Context, database string, manifest []byte, known control.Snapshot,
+	reader etcd.Apart) (control.Snapshot, error) {
 	if err := s.begin(ctx); err != nil {
 		return control.Snapshot{}, err
 	}
 	defer s.unlock()
 	path := filepath.Join(s.dir, "plain"+part)
-	read, err := readStopped(ctx, database, path, reader)
+	err := copyStopped(ctx, database, path)
+	if err == nil {
+		known, err = describe(ctx, path, manifest, known, reader)
+	}
 	if err != nil {
 		return control.Snapshot{}, errors.Join(fmt.Errorf("take snapshot of %s: %w", database, err), removed(path))
 	}
@@ -31,30 +40,27 @@ func (s *Store) TakeStopped(ctx context.Context, database string, known control.
 		return control.Snapshot{}, errors.Join(err, removed(path))
 	}
 	for _, old := range list {
-		if old.Cluster == known.Cluster && old.SHA256 == read.SHA256 {
+		if old.Cluster == known.Cluster && old.SHA256 == known.SHA256 {
 			return old, removed(path)
 		}
 	}
-	if known, err = s.keepPlain(path, holds(known, read)); err != nil {
+	if known, err = s.keepPlain(path, known); err != nil {
 		return control.Snapshot{}, err
 	}
 	return known, s.thin(known.Cluster)
 }
 
-// readStopped copies a database to path, in the form of a snapshot, and reads that.
-func readStopped(ctx context.Context, database, path string, reader etcd.Apart) (etcd.Snapshot, error) {
+// copyStopped copies a database to path, in the form of a snapshot.
+func copyStopped(ctx context.Context, database, path string) error {
 	info, err := os.Stat(database)
 	if err != nil {
-		return etcd.Snapshot{}, err
+		return err
 	}
 	// A copy, and the same once more while it is compressed.
 	if err := Room(filepath.Dir(path), 2*info.Size()); err != nil {
-		return etcd.Snapshot{}, err
+		return err
 	}
-	if err := copySummed(ctx, database, path); err != nil {
-		return etcd.Snapshot{}, err
-	}
-	return reader.ReadSnapshot(ctx, path)
+	return copySummed(ctx, database, path)
 }
 
 // copySummed copies a database and writes its SHA-256 behind it, as etcd does in its snapshots.

@@ -26,7 +26,8 @@ type Source struct {
 	Cluster   string        // its ID; "": of whichever answers
 	Own       string        // ID of this board's member, which is preferred; "" none
 	Reader    etcd.Apart
-	Pace      int // bytes a second; 0: as fast as the network gives them
+	Pace      int    // bytes a second; 0: as fast as the network gives them
+	Manifest  []byte // a [Manifest] as JSON, which the snapshot is to carry; nil: none
 }
 
 func (s Source) dial(endpoints []string) (*etcd.Client, error) {
@@ -89,16 +90,15 @@ func (s Source) take(ctx context.Context, path string) (control.Snapshot, error)
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	read, err := s.Reader.ReadSnapshot(ctx, path)
+	known, err := describe(ctx, path, s.Manifest, control.Snapshot{Cluster: list.ClusterID, Etcd: source.said.Version,
+		From: source.Name, Voters: len(voters)}, s.Reader)
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	if read.Revision < revision {
+	if known.Revision < revision {
 		return control.Snapshot{}, fmt.Errorf("member %s gave revision %d, and the cluster is at %d", source.Name,
-			read.Revision, revision)
+			known.Revision, revision)
 	}
-	known := holds(control.Snapshot{Cluster: list.ClusterID, Etcd: source.said.Version, From: source.Name,
-		Voters: len(voters)}, read)
 	compare(ctx, all, voters, &known)
 	return known, nil
 }

@@ -28,6 +28,8 @@ type errand struct {
 	Remake    string            `json:"remake,omitempty"`    // data to put into the configuration's Dir: [Apart.Remake]
 	HashAt    int64             `json:"hash_at,omitempty"`   // of the keys in the configuration's Dir, at this revision
 	Raise     uint64            `json:"raise,omitempty"`     // the generation for the revisions in the Dir
+	Least     int64             `json:"least,omitempty"`     // with Raise: see [Remaking]
+	Manifest  []byte            `json:"manifest,omitempty"`  // with Snapshot: is written into that file
 	Fold      bool              `json:"fold,omitempty"`      // the log in the configuration's Dir: [Apart.Fold]
 	Readdress map[string]string `json:"readdress,omitempty"` // of the configuration's Dir, see [Readdress]
 }
@@ -168,6 +170,8 @@ func runErrand(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 		db, err := readDatabase(path)
 		f = found{Size: db.size, Members: db.members, InUse: db.inUse, Taken: db.taken, Version: db.version,
 			Why: db.why, Err: wordsOf(err)}
+	case c.Errand.Manifest != nil:
+		f.Err = wordsOf(writeManifest(path, c.Errand.Manifest))
 	case c.Errand.Snapshot != "":
 		s, err := readSnapshot(path)
 		if f.Snapshot = s; errors.Is(err, ErrUnsound) {
@@ -184,7 +188,7 @@ func runErrand(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 		s, err := hashAt(c)
 		f.Snapshot, f.Err = s, wordsOf(err)
 	case c.Errand.Raise != 0:
-		s, err := raise(c.Dir, c.Errand.Raise)
+		s, err := raise(c.Dir, c.Errand.Raise, c.Errand.Least)
 		f.Snapshot, f.Err = s, wordsOf(err)
 	case c.Errand.Fold:
 		f.Err = wordsOf(fold(c.Dir))

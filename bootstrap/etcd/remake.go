@@ -26,6 +26,8 @@ type Remaking struct {
 	Snapshot string // a snapshot file
 	// Generation is that of the new cluster, from 2 on: see [Leap].
 	Generation uint64
+	// Least is how far above the start of its generation the new revision lies at least; below Leap.
+	Least int64
 	// Server is the one that the new data is for: Dir, which must not exist, Name, PeerURL, Token, certificates and
 	// memory.
 	Server Config
@@ -71,7 +73,7 @@ func (a Apart) Remake(ctx context.Context, r Remaking) (revision int64, err erro
 	if err := a.sameKeys(ctx, c, want); err != nil {
 		return 0, err
 	}
-	raised, err := a.errand(ctx, c, errand{Raise: r.Generation})
+	raised, err := a.errand(ctx, c, errand{Raise: r.Generation, Least: r.Least})
 	return raised.Snapshot.Revision, err
 }
 
@@ -220,7 +222,7 @@ func appendTail(dir string, tail [][]byte) (err error) {
 
 // raise moves the revisions into those of a generation, and counts all history as compacted. etcdutl v3.7.3
 // (snapshot/v3_snapshot.go, modifyLatestRevision) does that too, but before the rest of the log is applied.
-func raise(dir string, generation uint64) (s Snapshot, err error) {
+func raise(dir string, generation uint64, least int64) (s Snapshot, err error) {
 	err = withDatabase(datadir.ToBackendFileName(dir), writable(), func(b *bolt.DB) error {
 		return b.Update(func(tx *bolt.Tx) error {
 			keys, meta, alarms := tx.Bucket(schema.Key.Name()), tx.Bucket(schema.Meta.Name()),
@@ -228,9 +230,11 @@ func raise(dir string, generation uint64) (s Snapshot, err error) {
 			if keys == nil || meta == nil || alarms == nil {
 				return errors.New("it holds no keyspace of etcd")
 			}
-			s.Revision = newestRevision(keys, meta)%Leap + int64(generation-1)*Leap
+			// The data may be of a later generation than the fleet remembers, after the loss of all cards.
+			newest := newestRevision(keys, meta)
+			s.Revision = max(newest%Leap, least) + max(int64(generation-1), newest/Leap+1)*Leap
 			at := mvcc.RevToBytes(mvcc.Revision{Main: s.Revision}, mvcc.NewRevBytes())
-			err := errors.Join(keys.Put(at, []byte{}), meta.Put(schema.ScheduledCompactKeyName, at))
+			err := errors.Join(keys.Put(at, []byte{}), meta.Put(schema.ScheduledCompactKeyName, at), dropManifest(tx))
 			return errors.Join(err, alarms.ForEach(func(k, _ []byte) error { return alarms.Delete(k) }))
 		})
 	})
