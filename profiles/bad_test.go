@@ -101,7 +101,7 @@ func TestBadInput(t *testing.T) {
 			`p.yaml:3: client_port: unknown key; did you mean "etcd.client_port"?; ` + topKeys},
 		{"key in a section instead of above it", head + "etcd:\n  boards: 3\n",
 			`p.yaml:4: etcd.boards: unknown key; did you mean "boards"?; accepted: client_port, peer_port, tls, ` +
-				`quota, heartbeat, election, local_endpoint, gateway`},
+				`quota, heartbeat, election, local_endpoint, gateway, max_request_size, max_txn_ops`},
 		{"doubled key", head + "boards: 3\nvoters: 3\nboards: 4\n",
 			"p.yaml:5: boards: is set twice, first on line 3; accepted: each key once"},
 		{"doubled key of a section", head + "etcd: {tls: true, tls: false}\n",
@@ -109,7 +109,7 @@ func TestBadInput(t *testing.T) {
 		{"list as a key", head + "? [boards]\n: 3\n", "p.yaml:3: has a list as a key; " + topKeys},
 		{"section is a value", head + "etcd: true\n",
 			"p.yaml:3: etcd: is a single value, not a section; accepted: the keys client_port, peer_port, tls, " +
-				"quota, heartbeat, election, local_endpoint, gateway"},
+				"quota, heartbeat, election, local_endpoint, gateway, max_request_size, max_txn_ops"},
 		{"section is a list", head + "heal: [10m]\n",
 			"p.yaml:3: heal: is a list, not a section; accepted: the keys replace_after, archive_keep, recover"},
 		{"value is a list", head + "boards: [3]\n", "p.yaml:3: boards: is a list, not a single value; " + boardsWants},

@@ -34,7 +34,8 @@ func TestDefaults(t *testing.T) {
 		Founding:  profiles.FoundingAuto,
 		Discovery: profiles.Discovery{MDNS: true, GossipPort: 7946},
 		Etcd: profiles.Etcd{ClientPort: 2379, PeerPort: 2380, TLS: true, Quota: 2 << 30,
-			LocalEndpoint: netip.MustParseAddrPort("127.0.0.1:2379"), Gateway: true},
+			LocalEndpoint: netip.MustParseAddrPort("127.0.0.1:2379"), Gateway: true,
+			MaxRequestSize: 1536 << 10, MaxTxnOps: 128},
 		Heal:   profiles.Heal{ReplaceAfter: 10 * time.Minute, ArchiveKeep: 3, Recover: profiles.RecoverByOrder},
 		Backup: profiles.Backup{Every: 6 * time.Hour, Keepers: 2},
 		Page:   netip.MustParseAddrPort("127.0.0.1:7980"),
@@ -70,6 +71,8 @@ etcd:
   election: 1s
   local_endpoint: "[::1]:65535"
   gateway: false
+  max_request_size: 10MiB
+  max_txn_ops: 1000
 heal:
   replace_after: 90m
   archive_keep: 0
@@ -95,7 +98,8 @@ func TestEveryKey(t *testing.T) {
 	}}
 	want.Network = profiles.Network{CIDR: netip.MustParsePrefix("10.0.0.0/24")}
 	want.Etcd = profiles.Etcd{ClientPort: 65535, PeerPort: 3, Quota: 16 << 20, Heartbeat: 100 * time.Millisecond,
-		Election: time.Second, LocalEndpoint: netip.MustParseAddrPort("[::1]:65535")}
+		Election: time.Second, LocalEndpoint: netip.MustParseAddrPort("[::1]:65535"),
+		MaxRequestSize: 10 << 20, MaxTxnOps: 1000}
 	want.Heal = profiles.Heal{ReplaceAfter: 90 * time.Minute, Recover: profiles.RecoverProven}
 	want.Page = netip.MustParseAddrPort("[::1]:80")
 	if !reflect.DeepEqual(got, &want) {
@@ -186,6 +190,8 @@ etcd:
   election: auto
   local_endpoint: "127.0.0.1:2379"
   gateway: true
+  max_request_size: 1536KiB
+  max_txn_ops: 128
 heal:
   replace_after: 10m
   archive_keep: 3

@@ -109,6 +109,10 @@ etcd:
   local_endpoint: 127.0.0.1:2379
   # Answer JSON over HTTP on the client port too; Patroni and APISIX need it.
   gateway: true
+  # The largest request of a client, 1MiB to 256MiB.
+  max_request_size: 1536KiB
+  # The most operations in one transaction, 128 to 1000000.
+  max_txn_ops: 128
 
 heal:
   # A voter unseen for that long loses its seat to a standby, at least 10s. 0: never.

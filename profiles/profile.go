@@ -83,6 +83,9 @@ type Etcd struct {
 	LocalEndpoint netip.AddrPort
 	// Gateway: the client port also answers JSON over HTTP, which Patroni and APISIX speak.
 	Gateway bool
+
+	MaxRequestSize int64 // bytes in one request of a client, 1 MiB to 256 MiB
+	MaxTxnOps      int   // operations in one transaction, 128 to 1,000,000
 }
 
 // Heal says how far a fleet repairs itself.
@@ -129,6 +132,9 @@ func defaults() *Profile {
 			Quota:         DefaultQuota,
 			LocalEndpoint: netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), 2379),
 			Gateway:       true,
+
+			MaxRequestSize: 1536 << 10,
+			MaxTxnOps:      128,
 		},
 		Heal:   Heal{ReplaceAfter: 10 * time.Minute, ArchiveKeep: 3, Recover: RecoverByOrder},
 		Backup: Backup{Every: 6 * time.Hour, Keepers: 2},

@@ -52,6 +52,8 @@ func (p *Profile) YAML(reveal bool) []byte {
 	line("  election: %s", yamlTick(p.Etcd.Election))
 	line("  local_endpoint: %s", yamlListen(p.Etcd.LocalEndpoint))
 	line("  gateway: %t", p.Etcd.Gateway)
+	line("  max_request_size: %s", yamlSize(p.Etcd.MaxRequestSize))
+	line("  max_txn_ops: %d", p.Etcd.MaxTxnOps)
 	line("heal:")
 	line("  replace_after: %s", yamlDuration(p.Heal.ReplaceAfter))
 	line("  archive_keep: %d", p.Heal.ArchiveKeep)

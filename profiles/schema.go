@@ -118,6 +118,10 @@ func etcdSchema() []key {
 		{name: "local_endpoint", accepted: acceptedLocal, set: setLocalEndpoint},
 		{name: "gateway", accepted: "true or false",
 			set: func(p *Profile, v scalar) error { return v.boolean(&p.Etcd.Gateway) }},
+		{name: "max_request_size", accepted: "1MiB to 256MiB, in B, KiB or MiB",
+			set: func(p *Profile, v scalar) error { return v.size(&p.Etcd.MaxRequestSize, 1<<20, 256<<20) }},
+		{name: "max_txn_ops", accepted: "128 to 1000000",
+			set: func(p *Profile, v scalar) error { return v.integer(&p.Etcd.MaxTxnOps, 128, 1_000_000) }},
 	}
 }
 
