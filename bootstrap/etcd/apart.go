@@ -31,6 +31,7 @@ type errand struct {
 	Least     int64             `json:"least,omitempty"`     // with Raise: see [Remaking]
 	Manifest  []byte            `json:"manifest,omitempty"`  // with Snapshot: is written into that file
 	Fold      bool              `json:"fold,omitempty"`      // the log in the configuration's Dir: [Apart.Fold]
+	Convert   *Stock            `json:"convert,omitempty"`   // into the configuration's Dir: [Apart.Convert]
 	Readdress map[string]string `json:"readdress,omitempty"` // of the configuration's Dir, see [Readdress]
 }
 
@@ -111,6 +112,8 @@ func (a Apart) Readdress(ctx context.Context, dir string, urls map[string]string
 
 // Fold lets this version of etcd start from the data of a stopped member that an older one wrote, from 3.4 on. What the
 // database has taken in is not replayed any more. It may be called again.
+//
+// Deprecated: Fold changes the only copy of the data, and trusts the member list in its database. Use [Apart.Convert].
 func (a Apart) Fold(ctx context.Context, dir string) error {
 	if _, err := a.errand(ctx, Config{Dir: dir}, errand{Fold: true}); err != nil {
 		return fmt.Errorf("prepare the data in %s: %w", dir, err)
@@ -161,6 +164,9 @@ func (a Apart) run(ctx context.Context, c Config) (f found, exit Exit, err error
 // runErrand is the child's part.
 func runErrand(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 	path := cmp.Or(c.Errand.Inspect, c.Errand.Snapshot, c.Errand.Restore, DatabasePath(cmp.Or(c.Errand.Remake, c.Dir)))
+	if c.Errand.Convert != nil {
+		path = c.Errand.Convert.Database()
+	}
 	if size, err := fileSize(path); err == nil {
 		watchMemory(ctx, 8*size, func(why string) { exit(r.end(CodeStartError, why)) })
 	}
@@ -190,6 +196,8 @@ func runErrand(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 	case c.Errand.Raise != 0:
 		s, err := raise(c.Dir, c.Errand.Raise, c.Errand.Least)
 		f.Snapshot, f.Err = s, wordsOf(err)
+	case c.Errand.Convert != nil:
+		f.Err = wordsOf(convert(*c.Errand.Convert, c.Dir))
 	case c.Errand.Fold:
 		f.Err = wordsOf(fold(c.Dir))
 	default:

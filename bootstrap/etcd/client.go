@@ -92,6 +92,8 @@ func Dial(cfg ClientConfig) (*Client, error) {
 		Endpoints: cfg.Endpoints,
 		TLS:       t,
 		Logger:    zap.NewNop(),
+		// The server decides how large a request may be; the client's own limit is 2 MiB.
+		MaxCallSendMsgSize: 1 << 30,
 		// A board that lost its power leaves a connection that looks alive;
 		// these bound how long a call believes in it. Keep-alives flow only while
 		// a call is open, so an idle client is silent. The server takes a ping

@@ -69,6 +69,12 @@ type Config struct {
 	// QuotaBytes is the largest size of the database; 0 means [DefaultQuota]. A process
 	// of 32 bits goes by [MostQuota] where that is less.
 	QuotaBytes int64 `json:"quota_bytes,omitempty"`
+	// MaxRequestBytes and MaxTxnOps limit one request of a client; 0 means etcd's 1.5 MiB and 128.
+	MaxRequestBytes int64 `json:"max_request_bytes,omitempty"`
+	MaxTxnOps       int   `json:"max_txn_ops,omitempty"`
+	// RefuseOlderPeers keeps members with etcd before 3.7 out of raft. Set it while an adopted cluster may still have
+	// a member for which [WritesV2] holds.
+	RefuseOlderPeers bool `json:"refuse_older_peers,omitempty"`
 	// Heartbeat and Election are etcd's two periods, whole milliseconds, the
 	// same on all members, Election at least five times Heartbeat and at most
 	// 50 s; 0 means etcd's 100 ms and 1 s. In JSON they are strings like "100ms".

@@ -1,21 +1,32 @@
 package etcd
 
 import (
+	"encoding/json"
 	"fmt"
+	"os"
 
-	"go.etcd.io/etcd/server/v3/embed"
+	"sigs.k8s.io/yaml"
 )
 
-// ServerFile reads the configuration file of a stock server, and returns those of its settings that tell where it is,
-// by the names of their flags. Paths are as they stand there.
+// ServerFile reads the configuration file of a stock server, and returns its top-level settings by the names of their
+// flags. Paths are as they stand there. Nothing is validated: older servers accept values that the built-in one does
+// not, such as "logger: capnslog".
 func ServerFile(path string) (map[string]string, error) {
-	c, err := embed.ConfigFromFile(path)
+	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("configuration of etcd: %w", err)
 	}
-	set := map[string]string{"name": c.Name, "data-dir": c.Dir, "wal-dir": c.WalDir}
-	if len(c.ListenClientUrls) > 0 {
-		set["listen-client-urls"] = c.ListenClientUrls[0].String()
+	var values map[string]json.RawMessage
+	if err := yaml.Unmarshal(text, &values); err != nil {
+		return nil, fmt.Errorf("configuration of etcd in %s: %w", path, err)
+	}
+	set := map[string]string{}
+	for name, value := range values {
+		var s string
+		if json.Unmarshal(value, &s) != nil {
+			s = string(value) // a number, true or false
+		}
+		set[name] = s
 	}
 	return set, nil
 }

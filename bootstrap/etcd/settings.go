@@ -43,6 +43,9 @@ func tuneProcess(c Config) {
 	if c.MemoryLimit > 0 {
 		LimitMemory(c.MemoryLimit)
 	}
+	if c.RefuseOlderPeers {
+		refuseOlderPeers()
+	}
 	dieFirst()
 }
 
@@ -108,6 +111,8 @@ func settings(c Config, lg *zap.Logger) (*embed.Config, error) {
 	e.AutoCompactionRetention = "1h"
 	e.EnableGRPCGateway = c.Gateway
 	e.QuotaBackendBytes = quota(c.QuotaBytes, strconv.IntSize)
+	e.MaxRequestBytes = cmp.Or(uint(c.MaxRequestBytes), e.MaxRequestBytes)
+	e.MaxTxnOps = cmp.Or(uint(c.MaxTxnOps), e.MaxTxnOps)
 
 	// One at a time: the steward makes one change of membership at a time, and
 	// a joiner refuses a list with more learners than it allows itself.
