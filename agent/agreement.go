@@ -12,6 +12,7 @@ import (
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
 	"muster/discovery"
+	"muster/internal/format"
 )
 
 // channel is the part of gossip that the agreement needs.
@@ -232,7 +233,7 @@ func (g *agreement) send(gossip channel, m founding.Message) {
 // post sends a message beside the loop; what is lost is sent again by who needs it.
 func (g *agreement) post(gossip channel, to string, payload []byte, what string) {
 	g.sends.Go(func() {
-		if err := gossip.Send(to, payload); err != nil {
+		if err := gossip.Send(to, format.Stamp(payload)); err != nil {
 			g.log.Debug().Err(err).Str("to", to).Str("type", what).Msg("a message to another board was lost")
 		}
 	})
@@ -249,7 +250,7 @@ func (g *agreement) share(gossip channel) {
 		g.log.Error().Err(err).Msg("encode the founding plan")
 		return
 	}
-	gossip.SetShared(b)
+	gossip.SetShared(format.Stamp(b))
 }
 
 // tell sends the plan to living boards whose badge shows that they do not know it.

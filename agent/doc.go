@@ -17,6 +17,7 @@
 // The files, from the top:
 //
 //	run.go loop.go                             the daemon from its start to its end; what it does again and again
+//	standstill.go                              the daemon when its files are damaged or of a newer format
 //	observe.go warn.go                         what is known at this instant, and what is wrong on this machine
 //	act.go quorum.go effects.go                one action; its way through the quorum; how each verb is carried out
 //	start.go giveup.go                         etcd is started, and ended; data is set aside

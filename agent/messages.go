@@ -3,16 +3,22 @@ package agent
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"time"
 
 	"muster/agent/applications"
 	"muster/agent/control"
 	"muster/bootstrap"
 	"muster/discovery"
+	"muster/internal/format"
 )
 
 // received takes a message of another board.
 func (a *Agent) received(in discovery.Message) {
+	if err := format.CheckMessage(in.Payload); err != nil {
+		a.fleet.others.newer = newerMessage{from: in.From, why: err, at: time.Now()}
+		return
+	}
 	if m, is := secretIn(in.Payload); is && !in.Shared {
 		if err := a.fleet.secretTold(&a.self, in.From, m); err != nil {
 			a.self.log.Warn().Err(err).Str("from", in.From).Msg("the next secret was not passed on")
@@ -155,4 +161,23 @@ func printable(content any) any {
 		}
 	}
 	return content
+}
+
+// newerMessage is a message that was ignored because of its format.
+type newerMessage struct {
+	from string // board ID
+	why  error
+	at   time.Time
+}
+
+// newerTold outlasts the half minute after which boards exchange their state again.
+const newerTold = 2 * time.Minute
+
+// warning tells of the message for a while, or is "".
+func (m newerMessage) warning(now time.Time) string {
+	if m.why == nil || now.Sub(m.at) > newerTold {
+		return ""
+	}
+	return fmt.Sprintf("messages of board %s are ignored because they were %v; install the same version on this board",
+		m.from, m.why)
 }

@@ -20,6 +20,7 @@ type others struct {
 	trouble string            // why there is none, in words
 	retryAt time.Time
 	badges  map[string]*badge // by board ID
+	newer   newerMessage      // the last one that was ignored
 	unshown string            // why this board's badge is not the present one, or ""
 }
 

@@ -12,7 +12,6 @@ import (
 	"muster/agent/events"
 	"muster/agent/placing"
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/systemd"
@@ -23,12 +22,13 @@ import (
 // for a profile that is not put in place, ErrNoIdentity, and other errors only for what makes a start senseless: a
 // state directory that cannot be used, a control socket that cannot be made.
 func Run(ctx context.Context, c Config) error {
-	s, err := statedir.Open(c.StateDir)
+	s, err := statedir.OpenUnchecked(c.StateDir)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	if c.Profile != "" {
+	newer := s.CheckFormats()
+	if c.Profile != "" && newer == nil {
 		place := placing.FromFile
 		if c.Instead {
 			place = placing.Instead
@@ -37,11 +37,13 @@ func Run(ctx context.Context, c Config) error {
 			return err
 		}
 	}
-	a, damage := newAgent(c, s)
-	if damage != nil && !errors.Is(damage, wholefile.ErrDamaged) {
-		return damage
+	a, unusable := newAgent(c, s)
+	if unusable != nil && !standsStill(unusable) {
+		return unusable
 	}
-	a.keepEvents()
+	if newer == nil {
+		a.keepEvents()
+	}
 	down := ctx.Done()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
@@ -53,8 +55,8 @@ func Run(ctx context.Context, c Config) error {
 	serving.Go(func() { sockets.serve(ctx, answers{a.server, lender{a.server}}, c.RunDir, a.self.log) })
 	defer serving.Wait()
 	defer cancel()
-	if damage != nil {
-		return a.standStill(down, damage)
+	if unusable != nil {
+		return a.standStill(down, unusable)
 	}
 	a.loop(ctx, down)
 	err = a.shutdown()
@@ -68,8 +70,7 @@ func Run(ctx context.Context, c Config) error {
 	return err
 }
 
-// newAgent reads who this board is. With an error that wraps wholefile.ErrDamaged the agent is of use to standStill
-// alone.
+// newAgent reads who this board is. With an error for which standsStill is true the agent is of use to standStill alone.
 func newAgent(c Config, s *statedir.Dir) (*Agent, error) {
 	a := &Agent{self: self{config: c, log: c.Log, dir: s, host: c.Name}, server: newServer(),
 		reports: reporter{log: c.Log}, operator: operator{chore: newChore()}, cleaner: cleaner{chore: newChore()},
@@ -82,6 +83,9 @@ func newAgent(c Config, s *statedir.Dir) (*Agent, error) {
 	a.self.readHardware()
 	if a.self.hardware.BoardID() == "" {
 		return nil, ErrNoIdentity
+	}
+	if err := s.CheckFormats(); err != nil {
+		return a, err
 	}
 	var drawn bool
 	var err error
@@ -133,31 +137,6 @@ func (a *Agent) keepEvents() {
 	}
 	a.reports.events, a.server.events, a.reports.sights = log, log, recalled(log.After(0))
 	log.Add(control.Event{Kind: "agent", Name: "started", Text: "agent " + a.self.config.Version + " started"})
-}
-
-// standStill keeps an agent up that cannot read who its board is, because board.json is damaged. It starts and promises
-// nothing; it answers on the control socket, as in every other row. It returns ErrRestart once somebody has mended or
-// removed the file, and nil when down is closed.
-func (a *Agent) standStill(down <-chan struct{}, damage error) error {
-	a.clearSlot()
-	for errors.Is(damage, wholefile.ErrDamaged) {
-		a.self.state = bootstrap.Fold(a.self.state, bootstrap.Observation{Now: time.Now(),
-			Self: bootstrap.Self{Name: a.self.host, Damage: damage.Error()}})
-		act := bootstrap.Decide(a.self.state)
-		a.self.tellSystemd(act)
-		a.reports.decided(act, a.self.state.Warnings)
-		a.self.state = a.self.state.Note(act)
-		a.publish(act)
-		select {
-		case <-down:
-			return a.self.notify.Stopping()
-		case o := <-a.server.orders:
-			o.answer <- act.Why
-		case <-time.After(lookEvery):
-		}
-		_, damage = a.self.dir.Identity()
-	}
-	return ErrRestart
 }
 
 // shutdown ends everything in order: leadership first, gossip after it, so that

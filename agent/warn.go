@@ -30,6 +30,8 @@ func (a *Agent) troubles() []bootstrap.Warning {
 			crowd(a.fleet.others.gossip.Rejected(), time.Now()))
 		add("gossip/crowded", "gossip shows more boards than this fleet can have",
 			ghosts(a.fleet.others.gossip.Crowded()))
+		add("newer-version/message", "other boards use a format that this version does not know",
+			a.fleet.others.newer.warning(time.Now()))
 	}
 	add("profile/open", "every user of this board can read the fleet's secret", openProfile(a.profile.path))
 	if a.fleet != nil {

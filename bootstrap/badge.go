@@ -20,7 +20,7 @@ type Own struct {
 
 // Badge is what a board tells about itself, as the others will see it in their Peers.
 func Badge(s State, o Own) Peer {
-	p := Peer{Answers: true, Seq: o.Seq, Version: o.Version,
+	p := Peer{Format: badgeFormat, Answers: true, Seq: o.Seq, Version: o.Version,
 		ID: o.Self.ID, Life: o.Self.Life, Name: o.Self.Name, Address: o.Self.Address, PeerURL: o.Self.PeerURL,
 		ClientURL: o.Self.ClientURL,
 		Role:      Role(s), State: s.Row, Plan: o.Plan, Was: o.Was,

@@ -25,8 +25,11 @@ const (
 func EncodeBadge(p Peer, most int) ([]byte, error) {
 	p.State, p.Version = Row(cut(string(p.State), maxState)), cut(p.Version, maxVersion)
 	// JSON escapes can make a name six times as long, so its length is tried, not computed.
-	var give []func()
-	for n := maxName; n > 0; n /= 2 {
+	give := []func(){func() { p.Name = cut(p.Name, maxName) }}
+	if p.Format == 1 {
+		give = append(give, func() { p.Format = 0 }) // means the same
+	}
+	for n := maxName / 2; n > 0; n /= 2 {
 		give = append(give, func() { p.Name = cut(p.Name, n) })
 	}
 	give = append(give, func() { p.Name = "" }, func() { p.Version = "" }, func() { p.State = "" },
@@ -47,10 +50,11 @@ func EncodeBadge(p Peer, most int) ([]byte, error) {
 	return nil, fmt.Errorf("badge of board %s takes %d bytes, %d is the limit", p.ID, size, most)
 }
 
-// DecodeBadge reads what EncodeBadge wrote. It ignores unknown keys, so that a newer version can say more.
+// DecodeBadge reads what EncodeBadge wrote. It ignores unknown keys, so that a newer version can say more. In a
+// badge of a newer format it also ignores values that it cannot read: that board must not seem absent.
 func DecodeBadge(b []byte) (Peer, error) {
 	var p Peer
-	if err := unpack(b, reflect.ValueOf(&p).Elem()); err != nil {
+	if err := unpack(b, reflect.ValueOf(&p).Elem()); err != nil && p.Format <= badgeFormat {
 		return Peer{}, fmt.Errorf("decode badge: %w", err)
 	}
 	if p.Keys < KeysUnknown || p.Keys > KeysSome {
@@ -108,8 +112,8 @@ func units(d, unit time.Duration) int64 {
 	return max(int64(d/unit), 1)
 }
 
-// unpack fills a struct from what pack has made of one.
-func unpack(text []byte, v reflect.Value) error {
+// unpack fills a struct from what pack has made of one. It goes on after a value that it cannot read.
+func unpack(text []byte, v reflect.Value) (failed error) {
 	// Not into a struct: package encoding/json takes "B" for "b" where only one of them is there.
 	var said map[string]json.RawMessage
 	if err := json.Unmarshal(text, &said); err != nil {
@@ -127,7 +131,8 @@ func unpack(text []byte, v reflect.Value) error {
 			err = json.Unmarshal(one, f.value.Addr().Interface())
 		}
 		if err != nil {
-			return fmt.Errorf("key %q: %w", f.key, err)
+			f.value.SetZero()
+			failed = fmt.Errorf("key %q: %w", f.key, err)
 		}
 		switch {
 		case f.unit > 0:
@@ -136,7 +141,7 @@ func unpack(text []byte, v reflect.Value) error {
 			f.value.SetString(Printable(f.value.String()))
 		}
 	}
-	return nil
+	return failed
 }
 
 // Printable drops what could steer a terminal. Whoever has the secret may send anything, and all of it reaches

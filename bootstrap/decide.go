@@ -4,7 +4,7 @@ package bootstrap
 // first case that matches wins: safety stands above progress, and the order of
 // the cases is the design.
 func Decide(s State) Action {
-	a := inEpoch(s, inTurn(s, decide(s)))
+	a := inEpoch(s, inTurn(s, besideNewer(s, decide(s))))
 	if s.Failed != "" && (a.Do != Wait && a.Do != Hold || a.Row == FoundAgreeing) {
 		a.Why += ": " + s.Failed
 		a.Hint = "it is retried automatically"
@@ -27,6 +27,8 @@ func decide(s State) Action {
 		s.Cluster = Cluster{}
 	}
 	switch {
+	case s.Self.Newer != "":
+		return newerFile(s)
 	case s.Self.Damage != "":
 		return hold(Damaged, "this board does not know who it is: "+s.Self.Damage,
 			"nothing is started, and its data is kept; put a copy of that file back if there is one; else, while the "+

@@ -82,6 +82,7 @@ type Self struct {
 	Lacks          string   // why no network interface has an address to advertise, or not Address; "" when one has
 	Remedy         string   // what helps against Lacks
 	Damage         string   // why the file that says who this board is cannot be believed; "" when it can
+	Newer          string   // which stored file only a newer version may use; "" none
 	Was            []string // the IDs that this very machine had before
 }
 

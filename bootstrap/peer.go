@@ -14,6 +14,7 @@ type Peer struct {
 	Seq          uint64 `badge:"q"` // of two badges of one board the higher is the present one
 	Answers      bool   `badge:"5"` // its version answers when gossip asks whether it lives
 	Version      string `badge:"v"`
+	Format       int    `badge:"$"` // of the badge itself; 0 means 1
 	Twin         bool   `badge:"2"` // it has lately seen its own ID alive elsewhere
 	Was          string `badge:"7"` // an ID that this very machine had before; "" none
 	Role         string `badge:"r"`

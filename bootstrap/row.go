@@ -43,6 +43,7 @@ const (
 	Resume         Row = "resume"
 	Rotate         Row = "rotate"
 	Late           Row = "late"
+	NewerVersion   Row = "newer-version"
 )
 
 // Rows lists all of them in the order of the design table.
@@ -50,5 +51,6 @@ func Rows() []Row {
 	return []Row{NoProfile, NoAddress, NoDisk, FoundAgreed, FoundAgreeing, FoundWaiting, FoundTooMany, FoundNever,
 		PlanKnowsMeNot, JoinStandby, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus,
 		SeatBetter, Restart, RestartAsked, Moved, MovedAll, Removed, Reflashed, StaleData, Clone, Twin, Damaged,
-		DiskOlder, DiskFull, DiskReadOnly, LostQuorum, TwoClusters, Leave, Recover, Resume, Rotate, Late}
+		DiskOlder, DiskFull, DiskReadOnly, LostQuorum, TwoClusters, Leave, Recover, Resume, Rotate, Late,
+		NewerVersion}
 }

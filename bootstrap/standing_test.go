@@ -31,7 +31,7 @@ func TestStanding(t *testing.T) {
 func TestEveryRowHasItsStanding(t *testing.T) {
 	standings := map[Standing][]Row{
 		Wrong: {NoProfile, NoAddress, NoDisk, FoundTooMany, StaleData, Clone, Twin, Damaged, DiskOlder, DiskFull,
-			DiskReadOnly, LostQuorum, TwoClusters},
+			DiskReadOnly, LostQuorum, TwoClusters, NewerVersion},
 		Busy: {FoundAgreed, FoundAgreeing, FoundWaiting, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace,
 			SeatSurplus, SeatBetter, Restart, RestartAsked, Moved, MovedAll, Removed, Reflashed, Recover, Resume,
 			Rotate, Late},

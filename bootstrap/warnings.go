@@ -18,6 +18,7 @@ func warnings(s State) []Warning {
 		blockedPorts,
 		misplacedBoards,
 		stateDirectory,
+		newerBoards,
 		profilesDiffer,
 		votesAnyway,
 		secretWaits,

@@ -8,6 +8,8 @@ import (
 
 	"github.com/hashicorp/memberlist"
 	"github.com/rs/zerolog"
+
+	"muster/internal/format"
 )
 
 // delegate is what memberlist calls. None of it may block: memberlist holds its
@@ -83,7 +85,8 @@ func (d delegate) NotifyPingComplete(n *memberlist.Node, rtt time.Duration, _ []
 	d.g.trips.add(n.Name, rtt)
 }
 
-// The first byte of everything that boards send each other tells what it is.
+// The first byte of everything that boards send each other tells what it is. A kind never changes its layout: a new
+// layout gets a new number.
 const (
 	frameMessage  = 1
 	frameQuestion = 2
@@ -112,9 +115,11 @@ func frameOf(kind byte, board string, at netip.AddrPort, payload []byte) []byte 
 // unframe takes apart what frame made. The payload is a copy: memberlist reuses the buffer.
 func unframe(b []byte) (board string, at netip.AddrPort, payload []byte, err error) {
 	const head = 1 + 16 + 1
-	if len(b) < head || b[0] < frameMessage || b[0] > frameVouch || !isBoardID(string(b[1:17])) ||
-		len(b) < head+int(b[17]) {
+	if len(b) < head || b[0] < frameMessage || !isBoardID(string(b[1:17])) || len(b) < head+int(b[17]) {
 		return "", at, nil, errFrame
+	}
+	if b[0] > frameVouch {
+		return "", at, nil, fmt.Errorf("a message of kind %d from board %s was %w", b[0], b[1:17], format.ErrNewer)
 	}
 	end := head + int(b[17])
 	if err := at.UnmarshalBinary(b[head:end]); err != nil {

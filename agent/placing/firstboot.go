@@ -98,6 +98,9 @@ func holdsSecret(path string) bool {
 // FromFile returns for a profile that is refused; then nothing was touched,
 // and a note in configDir tells the agent, until a call finds a better one or none.
 func FromBoot(configDir, stateDir, root string) (BootProfile, error) {
+	if _, err := ReadBootNote(configDir); errors.Is(err, wholefile.ErrNewer) {
+		return BootProfile{}, err
+	}
 	t := &bootTaking{configDir: configDir, stateDir: stateDir}
 	if err := t.find(root); err != nil {
 		return BootProfile{File: t.file}, t.refuse(err)

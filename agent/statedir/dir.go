@@ -28,8 +28,21 @@ type Dir struct {
 }
 
 // Open makes the directory if need be and locks it for this process and the children that inherit the lock; the kernel
-// gives it back however they end. The error wraps ErrInUse if others keep the lock for 4 s.
+// gives it back however they end. The error wraps ErrInUse if others keep the lock for 4 s, and ErrNewer if a newer
+// version has written a file there that this one must not use.
 func Open(dir string) (*Dir, error) {
+	d, err := OpenUnchecked(dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := d.CheckFormats(); err != nil {
+		return nil, errors.Join(err, d.Close())
+	}
+	return d, nil
+}
+
+// OpenUnchecked is Open for a caller that keeps the lock while it reports the result of CheckFormats.
+func OpenUnchecked(dir string) (*Dir, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("state directory: %w", err)
 	}

@@ -28,6 +28,7 @@ type board struct {
 	unreadable bool
 	unsure     bool   // what hardware this is cannot be told
 	bare       bool   // it has no profile
+	rolledBack bool   // its agent is too old for the files on its disk
 	spoilt     bool   // it has one that cannot be used
 	double     *board // whose twin it is
 	blank      bool   // and it has a disk of its own

@@ -64,6 +64,7 @@ const (
 	Recover      Kind = "recover"     // all other voters lose their cards, and Board goes on; with N one finds its own
 	RemoveByHand Kind = "remove"      // somebody removes the board's member with etcdctl
 	Expel        Kind = "expel"       // the board is stolen, and its owner expels it
+	RollBack     Kind = "roll-back"   // the agent restarts, and for For it is too old for the files on its disk
 	Rotate       Kind = "rotate"      // the owner has the secret changed, and gives up the former one after For
 )
 
@@ -175,7 +176,7 @@ func (w *World) injectBoard(b *board, f Fault) {
 		if f.For > 0 {
 			w.after(5*time.Second+f.For, func() { w.settleTwin(b, own) })
 		}
-	case Bare, Unreadable, Unsure, Unowned, Forget:
+	case Bare, Unreadable, Unsure, Unowned, Forget, RollBack:
 		w.obscure(b, f)
 	case InMemory:
 		b.forgets = true

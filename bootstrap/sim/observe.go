@@ -81,6 +81,9 @@ func (a *agent) observe() bootstrap.Observation {
 		Disk: a.facts, Etcd: a.etcd(), Cluster: a.cluster,
 	}
 	o.Disk.Errors = b.errors
+	if b.rolledBack {
+		o.Want, o.Self.Newer = bootstrap.Want{}, "board.json: written by a newer version"
+	}
 	if b.bare {
 		o.Want = bootstrap.Want{}
 		if b.spoilt {

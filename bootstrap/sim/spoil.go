@@ -80,6 +80,8 @@ func (w *World) obscure(b *board, f Fault) {
 	switch f.Kind {
 	case Bare:
 		what, b.spoilt = &b.bare, f.N > 0
+	case RollBack:
+		what = &b.rolledBack
 	case Unsure:
 		what = &b.unsure
 	case Unowned:

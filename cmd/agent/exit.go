@@ -10,6 +10,7 @@ import (
 	"muster/agent"
 	"muster/agent/control"
 	"muster/agent/placing"
+	"muster/agent/statedir"
 	"muster/profiles"
 )
 
@@ -118,6 +119,9 @@ func (f *failure) classify(err error) {
 	case errors.As(err, &foreign):
 		f.code = exitRefused
 		f.hint = "give the board an empty state directory before it joins another fleet"
+	case errors.Is(err, statedir.ErrNewer):
+		f.code = exitRefused
+		f.hint = "install the newer version again; this one leaves that file alone"
 	case errors.Is(err, agent.ErrSecondAgent):
 		f.code = exitRefused
 		f.hint = `stop the other agent first, or give this one its own --state-dir and --run-dir`

@@ -1,0 +1,58 @@
+package agent
+
+import (
+	"errors"
+	"time"
+
+	"muster/agent/wholefile"
+	"muster/bootstrap"
+)
+
+// answerTime lets the answer to an order reach its client before the agent closes the socket.
+const answerTime = time.Second
+
+// standsStill reports whether an error of the state directory keeps the agent from running but not from answering.
+func standsStill(err error) bool {
+	return errors.Is(err, wholefile.ErrDamaged) || errors.Is(err, wholefile.ErrNewer)
+}
+
+// standStill keeps an agent up whose board.json is damaged, or whose state directory has a file of a newer format. The
+// agent starts and promises nothing, and answers on its sockets. It returns ErrRestart when the cause is gone or a
+// restart is ordered, as the package does after installing another version, and nil when down is closed.
+func (a *Agent) standStill(down <-chan struct{}, cause error) error {
+	a.clearSlot()
+	var restart <-chan time.Time
+	look := time.Tick(lookEvery)
+	for standsStill(cause) {
+		self := bootstrap.Self{Name: a.self.host, Damage: cause.Error()}
+		if errors.Is(cause, wholefile.ErrNewer) {
+			self.Damage, self.Newer = "", cause.Error()
+		}
+		a.self.state = bootstrap.Fold(a.self.state, bootstrap.Observation{Now: time.Now(), Self: self})
+		act := bootstrap.Decide(a.self.state)
+		a.self.tellSystemd(act)
+		a.reports.decided(act, a.self.state.Warnings)
+		a.self.state = a.self.state.Note(act)
+		a.publish(act)
+		select {
+		case <-down:
+			return a.self.notify.Stopping()
+		case <-restart:
+			return ErrRestart
+		case o := <-a.server.orders:
+			if o.what != bootstrap.OrderRestart {
+				o.answer <- act.Why
+				break
+			}
+			o.answer <- ""
+			restart, look = time.After(answerTime), nil
+		case <-look:
+			if self.Newer != "" {
+				cause = a.self.dir.CheckFormats()
+			} else {
+				_, cause = a.self.dir.Identity()
+			}
+		}
+	}
+	return ErrRestart
+}
