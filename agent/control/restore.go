@@ -17,6 +17,11 @@ type Restoring struct {
 	Prefix  string `json:"prefix"`  // only keys that begin with it; "": all
 	Missing bool   `json:"missing"` // only keys that the cluster does not have: nothing is overwritten or removed
 	Check   bool   `json:"check"`   // change nothing, and tell what would be changed
+	// Since is the revision after which the writes of clients are left alone, usually the Revision of an earlier check.
+	// 0: the cluster's revision when the order arrives.
+	Since int64 `json:"since,omitempty"`
+	// TellLeft asks for a last comparison after the changes. The keys that it finds are told with Left set.
+	TellLeft bool `json:"tell_left,omitempty"`
 }
 
 // Outside is what goes before data of etcd that no board keeps, such as that on an old card.
@@ -34,15 +39,17 @@ type Difference struct {
 	OldRevision int64  `json:"old_revision"` // of its last change there
 	Now         []byte `json:"now"`          // null: the cluster does not have the key
 	NowRevision int64  `json:"now_revision"`
+	Left        bool   `json:"left,omitempty"` // a client wrote or deleted the key during the restore, and that stands
 }
 
 // Restored is what came of it.
 type Restored struct {
-	Saved    string `json:"saved"`    // the snapshot that was taken before; "": nothing had to be changed
-	Returned int    `json:"returned"` // keys that the cluster did not have
-	Changed  int    `json:"changed"`  // keys that had another value
-	Removed  int    `json:"removed"`  // keys that the old data does not have
-	Left     int    `json:"left"`     // keys of all those that somebody changed meanwhile, and that stay so
+	Saved    string `json:"saved"`              // the snapshot that was taken before; "": nothing had to be changed
+	Returned int    `json:"returned"`           // keys that the cluster did not have
+	Changed  int    `json:"changed"`            // keys that had another value
+	Removed  int    `json:"removed"`            // keys that the old data does not have
+	Left     int    `json:"left"`               // keys of all those that somebody changed meanwhile, and that stay so
+	Revision int64  `json:"revision,omitempty"` // of the cluster, with which the old data was compared
 }
 
 // Aside is an entry of the archive: data that a board gave up.

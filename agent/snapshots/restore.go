@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"path/filepath"
 
 	"muster/agent/control"
@@ -22,7 +23,8 @@ type Restoring struct {
 }
 
 // Restore brings keys of the cluster back to what old data has. It takes a snapshot of the present state first, if
-// there is anything to change. Keys that somebody changes meanwhile stay as they are.
+// there is anything to change. Keys that a client writes meanwhile stay as they are, and every value that Restore
+// overwrites or deletes is in that snapshot.
 func (s *Store) Restore(ctx context.Context, to Source, r Restoring) (done control.Restored, err error) {
 	defer func() {
 		if err != nil {
@@ -34,6 +36,17 @@ func (s *Store) Restore(ctx context.Context, to Source, r Restoring) (done contr
 	}
 	defer s.unlock()
 	defer func() { err = errors.Join(err, s.clean()) }()
+	now, err := to.dial(to.Endpoints)
+	if err != nil {
+		return done, err
+	}
+	defer now.Close()
+	// Before the old data is opened, which can take minutes.
+	if done.Revision = r.Order.Since; done.Revision <= 0 {
+		if done.Revision, err = now.Revision(ctx); err != nil {
+			return done, err
+		}
+	}
 	past, size, err := s.past(ctx, r)
 	if err != nil {
 		return done, err
@@ -41,18 +54,13 @@ func (s *Store) Restore(ctx context.Context, to Source, r Restoring) (done contr
 	if err := Room(s.dir, size+logs); err != nil {
 		return done, err
 	}
-	now, err := to.dial(to.Endpoints)
-	if err != nil {
-		return done, err
-	}
-	defer now.Close()
 	err = to.Reader.Reopen(ctx, past, to.Files, func(old *etcd.Client) error {
-		w := &writer{old: old, now: now, leases: map[int64]bool{}, done: &done, before: func() error {
+		x := &restorer{Restoring: r, old: old, now: now, dir: s.dir, done: &done, saveUndo: func() error {
 			saved, err := s.add(ctx, to)
 			done.Saved = saved.Name
 			return err
 		}}
-		return w.run(ctx, r)
+		return x.run(ctx)
 	})
 	return done, err
 }
@@ -82,104 +90,149 @@ func (s *Store) past(ctx context.Context, r Restoring) (past etcd.Rehearsal, siz
 	return past, known.Size, err
 }
 
-// writer makes the changes, many in one transaction.
-type writer struct {
-	old, now *etcd.Client
-	leases   map[int64]bool // that the cluster has by now
-	before   func() error   // is called once, before the first change; nil: it was
-	writes   []etcd.Write
-	size     int
-	done     *control.Restored
+// restorer carries out one restore, as of the cluster's revision in done.
+type restorer struct {
+	Restoring
+	old, now    *etcd.Client
+	oldRevision int64  // leases run out in the old data too, so it is read as of one revision
+	dir         string // for the plan
+	saveUndo    func() error
+	done        *control.Restored
 }
 
-// etcd takes no more in one transaction: see [etcd.Client.Commit].
-const (
-	mostWrites = 128
-	mostBytes  = 1 << 20
-)
-
-func (w *writer) run(ctx context.Context, r Restoring) error {
-	at, err := w.now.Revision(ctx)
+// run compares all keys, then takes the undo snapshot, then writes. This order is what makes a restore safe: a key is
+// written only if it is unchanged since it was compared, so the snapshot in between has the value that is replaced.
+func (x *restorer) run(ctx context.Context) (err error) {
+	if x.oldRevision, err = x.old.Revision(ctx); err != nil {
+		return err
+	}
+	if x.Order.Check {
+		return x.compare(ctx, func(etcd.Write) error { return nil })
+	}
+	p, err := newPlan(x.dir)
 	if err != nil {
 		return err
 	}
-	for d, err := range differences(w.old.Keys(ctx, r.Order.Prefix, 0), w.now.Keys(ctx, r.Order.Prefix, at)) {
+	defer func() { err = errors.Join(err, p.close()) }()
+	if err := x.compare(ctx, p.add); err != nil {
+		return err
+	}
+	if p.writes > 0 {
+		if err := x.saveUndo(); err != nil {
+			return err
+		}
+		if err := x.apply(ctx, p); err != nil {
+			return err
+		}
+	}
+	return x.tellLeft(ctx)
+}
+
+// differences compares the old data with the cluster as of a revision; 0: the present one.
+func (x *restorer) differences(ctx context.Context, revision int64) iter.Seq2[difference, error] {
+	return differences(x.old.Keys(ctx, x.Order.Prefix, x.oldRevision), x.now.LiveKeys(ctx, x.Order.Prefix, revision))
+}
+
+// compare tells and counts every difference, and passes the write that would remove it to planned.
+func (x *restorer) compare(ctx context.Context, planned func(etcd.Write) error) error {
+	for d, err := range x.differences(ctx, x.done.Revision) {
 		if err != nil {
 			return err
 		}
-		if d.now != nil && r.Order.Missing {
+		if d.now != nil && x.Order.Missing {
 			continue
 		}
-		if r.Tell != nil {
-			if err := r.Tell(told(d)); err != nil {
+		if x.Tell != nil {
+			if err := x.Tell(told(d)); err != nil {
 				return err
 			}
 		}
 		switch {
 		case d.old == nil:
-			w.done.Removed++
+			x.done.Removed++
 		case d.now == nil:
-			w.done.Returned++
+			x.done.Returned++
 		default:
-			w.done.Changed++
+			x.done.Changed++
 		}
-		if r.Order.Check {
-			continue
-		}
-		if err := w.write(ctx, d); err != nil {
+		if d.now != nil && d.now.Changed > x.done.Revision {
+			x.done.Left++ // a compaction has moved the comparison to a later revision
+		} else if err := planned(d.write()); err != nil {
 			return err
 		}
 	}
-	return w.flush(ctx)
-}
-
-// write takes in one change, and makes those before it if they are enough for a transaction.
-func (w *writer) write(ctx context.Context, d difference) error {
-	one := etcd.Write{Delete: d.old == nil}
-	if d.now != nil {
-		one.Key, one.Seen = d.now.Name, d.now.Changed
-	}
-	if d.old != nil {
-		one.Key, one.Value, one.Lease = d.old.Name, d.old.Value, d.old.Lease
-	}
-	size := len(one.Key) + len(one.Value)
-	if len(w.writes) == mostWrites || w.size+size > mostBytes {
-		if err := w.flush(ctx); err != nil {
-			return err
-		}
-	}
-	w.writes, w.size = append(w.writes, one), w.size+size
 	return nil
 }
 
-func (w *writer) flush(ctx context.Context) error {
-	if len(w.writes) == 0 {
-		return nil
+// write turns the cluster's key into the old one.
+func (d difference) write() etcd.Write {
+	w := etcd.Write{Delete: d.old == nil}
+	if d.now != nil {
+		w.Key, w.Seen = d.now.Name, d.now.Changed
 	}
-	if w.before != nil {
-		if err := w.before(); err != nil {
+	if d.old != nil {
+		w.Key, w.Value, w.Lease = d.old.Name, d.old.Value, d.old.Lease
+	}
+	return w
+}
+
+func (x *restorer) apply(ctx context.Context, p *plan) error {
+	leases := map[int64]bool{} // that the cluster has by now
+	for batch, err := range p.batches() {
+		if err != nil {
 			return err
 		}
-		w.before = nil
-	}
-	for _, one := range w.writes {
-		if one.Lease != 0 && !w.leases[one.Lease] {
-			if err := w.now.CopyLease(ctx, w.old, one.Lease); err != nil {
-				return err
+		for _, w := range batch {
+			if w.Lease != 0 && !leases[w.Lease] {
+				if err := x.now.CopyLease(ctx, x.old, w.Lease); err != nil {
+					return err
+				}
+				leases[w.Lease] = true
 			}
-			w.leases[one.Lease] = true
+		}
+		if err := x.commit(ctx, batch); err != nil {
+			return err
 		}
 	}
-	all, err := w.now.Commit(ctx, w.writes)
-	for i := 0; err == nil && !all && i < len(w.writes); i++ {
-		// Somebody changed one of them: the others are written all the same.
-		var one bool
-		if one, err = w.now.Commit(ctx, w.writes[i:i+1]); !one {
-			w.done.Left++
+	return nil
+}
+
+// commit makes those of the writes whose keys no client has changed.
+func (x *restorer) commit(ctx context.Context, writes []etcd.Write) error {
+	done, err := x.now.Commit(ctx, writes)
+	switch {
+	case done || err != nil:
+		return err
+	case len(writes) == 1:
+		x.done.Left++
+		return nil
+	}
+	if err := x.commit(ctx, writes[:len(writes)/2]); err != nil {
+		return err
+	}
+	return x.commit(ctx, writes[len(writes)/2:])
+}
+
+// tellLeft tells the keys that still differ. The refused writes are only some of them: a client may also have changed a
+// key that needed no write.
+func (x *restorer) tellLeft(ctx context.Context) error {
+	if !x.Order.TellLeft || x.Tell == nil {
+		return nil
+	}
+	for d, err := range x.differences(ctx, 0) {
+		if err != nil {
+			return err
+		}
+		if x.Order.Missing && (d.old == nil || d.now != nil && d.now.Created <= x.done.Revision) {
+			continue // it was never missing
+		}
+		left := told(d)
+		left.Left = true
+		if err := x.Tell(left); err != nil {
+			return err
 		}
 	}
-	w.writes, w.size = w.writes[:0], 0
-	return err
+	return nil
 }
 
 func told(d difference) control.Difference {

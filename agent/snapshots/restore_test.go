@@ -123,8 +123,8 @@ func TestRestore(t *testing.T) {
 		return done, told
 	}
 	done, told := restore(control.Restoring{From: taken.Name, Check: true})
-	if done != (control.Restored{Returned: 2, Changed: 1, Removed: 1}) || contents(t, c) != after ||
-		!slices.Equal(told, []string{"app/gone", "changed", "later", "leased"}) {
+	if done != (control.Restored{Returned: 2, Changed: 1, Removed: 1, Revision: 9}) ||
+		contents(t, c) != after || !slices.Equal(told, []string{"app/gone", "changed", "later", "leased"}) {
 		t.Errorf("only asked: %+v, %q; the cluster has %s", done, told, contents(t, c))
 	}
 	if done, _ := restore(control.Restoring{From: taken.Name, Prefix: "app/", Missing: true}); done.Returned != 1 ||

@@ -15,6 +15,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/wholefile"
 	"muster/bootstrap/etcd"
+	"muster/internal/regular"
 )
 
 // ErrChanged reports a kept snapshot that is not what was taken.
@@ -124,7 +125,7 @@ func ReadFile(ctx context.Context, path, scratch string, reader etcd.Apart) (etc
 
 // plain returns the path of a file without its compression: its own, or that of a new file in scratch.
 func plain(ctx context.Context, path, scratch string) (string, error) {
-	in, err := os.Open(path)
+	in, err := regular.Open(path)
 	if err != nil {
 		return "", fmt.Errorf("read snapshot: %w", err)
 	}

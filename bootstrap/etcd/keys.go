@@ -1,61 +1,98 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"iter"
+	"math"
+	"slices"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 // Key is a key as of one revision.
 type Key struct {
 	Name, Value []byte
+	Created     int64 // the revision at which it was created
 	Changed     int64 // the revision of its last change
 	Lease       int64 // with which it ends; 0: none
 }
 
-// A page of keys is about pageBytes large, and has no more than pageKeys of them.
+// A page of keys is about pageBytes large, and has no more than pageKeys of them. etcd limits a page only by the number
+// of keys, so that number follows the size of the last page. A page above pageLimit is dropped unread.
 const (
 	pageBytes = 1 << 20
+	pageLimit = 4 << 20
 	pageKeys  = 1000
+	pageStep  = 8 // keys on the first page, and the factor by which that number grows or shrinks at most
 )
 
 // Keys reads all keys that begin with a prefix, in the order of their bytes, as of a revision. 0 stands for the present
-// one, which a quorum tells. It ends with the first error.
+// one, which a quorum tells. It ends with the first error, such as a compaction of that revision.
 func (c *Client) Keys(ctx context.Context, prefix string, revision int64) iter.Seq2[Key, error] {
+	return c.keys(ctx, prefix, revision, false)
+}
+
+// LiveKeys is Keys for a cluster that clients may compact. If the revision is compacted, the remaining keys are read as
+// of the present one.
+func (c *Client) LiveKeys(ctx context.Context, prefix string, revision int64) iter.Seq2[Key, error] {
+	return c.keys(ctx, prefix, revision, true)
+}
+
+func (c *Client) keys(ctx context.Context, prefix string, revision int64, live bool) iter.Seq2[Key, error] {
 	return func(yield func(Key, error) bool) {
-		from, end, limit := prefix, clientv3.GetPrefixRangeEnd(prefix), int64(pageKeys/10)
-		if prefix == "" {
-			from, end = "\x00", "\x00" // all of them
-		}
+		next := &pb.RangeRequest{Key: []byte(cmp.Or(prefix, "\x00")),
+			RangeEnd: []byte(clientv3.GetPrefixRangeEnd(prefix)), Limit: pageStep, Revision: revision}
 		for {
-			r, err := c.page(ctx, from, end, limit, revision)
-			if err != nil {
+			r, err := c.page(ctx, next)
+			switch {
+			case live && next.Revision != 0 && errors.Is(err, rpctypes.ErrCompacted):
+				next.Revision = 0
+				continue
+			case next.Limit > 1 && status.Code(err) == codes.ResourceExhausted:
+				next.Limit = max(next.Limit/pageStep, 1)
+				continue
+			case err != nil:
 				yield(Key{}, fmt.Errorf("read keys: %w", err))
 				return
 			}
 			size := int64(1)
 			for _, kv := range r.Kvs {
 				size += int64(len(kv.Key) + len(kv.Value))
-				if !yield(Key{Name: kv.Key, Value: kv.Value, Changed: kv.ModRevision, Lease: kv.Lease}, nil) {
+				if !yield(Key{Name: kv.Key, Value: kv.Value, Created: kv.CreateRevision, Changed: kv.ModRevision,
+					Lease: kv.Lease}, nil) {
 					return
 				}
 			}
 			if !r.More {
 				return
 			}
-			from, revision = string(r.Kvs[len(r.Kvs)-1].Key)+"\x00", r.Header.GetRevision()
-			limit = min(max(limit*pageBytes/size, 1), pageKeys)
+			// A header has the store's present revision, not the one that was asked for.
+			next.Revision = cmp.Or(next.Revision, r.Header.GetRevision())
+			next.Key = slices.Concat(r.Kvs[len(r.Kvs)-1].Key, []byte{0})
+			next.Limit = min(max(next.Limit*pageBytes/size, 1), next.Limit*pageStep, pageKeys)
 		}
 	}
 }
 
-func (c *Client) page(ctx context.Context, from, end string, limit, revision int64) (*clientv3.GetResponse, error) {
+// page uses gRPC directly, because etcd's client has no limit on the size of one answer.
+func (c *Client) page(ctx context.Context, which *pb.RangeRequest) (*pb.RangeResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
-	return c.c.Get(ctx, from, clientv3.WithRange(end), clientv3.WithLimit(limit), clientv3.WithRev(revision))
+	limit := pageLimit
+	if which.Limit == 1 {
+		limit = math.MaxInt32 // one key is read whatever its size
+	}
+	r, err := clientv3.RetryKVClient(c.c).Range(ctx, which, grpc.WaitForReady(true), grpc.MaxCallRecvMsgSize(limit))
+	return r, clientv3.ContextError(ctx, err)
 }
 
 // Write changes one key, unless somebody else has changed it since it was read.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/internal/quote"
+	"muster/internal/regular"
 )
 
 func (a *app) restoreVerb() *cobra.Command {
@@ -22,8 +25,9 @@ func (a *app) restoreVerb() *cobra.Command {
 and writes back what the snapshot has. The cluster keeps working, and clients that watch keys see ordinary
 changes. Before it changes anything it takes a new snapshot, so that the restore can be undone.
 
-With --missing it only returns keys that were deleted since. Keys that a client changes during the restore
-keep the client's value. Users and roles are not restored. Large restores take several transactions.
+With --missing it only returns keys that were deleted since. Keys that a client writes or deletes after the
+comparison stay as the client left them, and are listed. Users and roles are not restored. Large restores
+take several transactions.
 
 FILE is a snapshot of any etcd from 3.4 on, also of another cluster, compressed with gzip or not. If the
 cluster itself is gone, use "agent recover --from" instead.`,
@@ -70,7 +74,7 @@ func (a *app) given(ctx context.Context, name string, use func(name string) erro
 }
 
 func (a *app) importFile(ctx context.Context, path string) (control.Snapshot, error) {
-	f, err := os.Open(path)
+	f, err := regular.Open(path)
 	if err != nil {
 		return control.Snapshot{}, err
 	}
@@ -114,27 +118,58 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool) erro
 		what)); err != nil {
 		return err
 	}
-	done, err := a.client().Restore(ctx, how, func(control.Difference) {})
+	// The owner has confirmed the differences as of that revision, and no later ones.
+	how.Since, how.TellLeft = would.Revision, true
+	left := 0
+	done, err := a.client().Restore(ctx, how, func(d control.Difference) {
+		if d.Left {
+			left++
+			fmt.Fprintln(a.stdout, leftText(d))
+		}
+	})
 	if err != nil {
 		return &failure{code: exitFailed, err: err, hint: undoHint(done) + "run the same command again to go on"}
 	}
-	fmt.Fprintf(a.stdout, "restored: %s\n", restoredText(done))
+	what = cmp.Or(restoredText(done), "nothing")
 	if done.Left > 0 {
+		what += fmt.Sprintf(", except %d that a client changed first", done.Left)
+	}
+	fmt.Fprintf(a.stdout, "restored: %s\n", what)
+	// With --missing, a second run would not overwrite them either.
+	if left = max(left, done.Left); left > 0 && !how.Missing {
 		fmt.Fprintf(a.stdout, "%s changed meanwhile and left as it is; run the same command again if you want the "+
-			"old value\n",
-			count(done.Left, "key"))
+			"old value\n", count(left, "key"))
 	}
 	if done.Saved != "" {
-		fmt.Fprintf(a.stdout, "to undo it: agent restore %s\n", done.Saved)
+		fmt.Fprintf(a.stdout, "to undo it: %s\n", undoCommand(how, done.Saved))
 	}
 	return nil
 }
 
-func undoHint(r control.Restored) string {
-	if r.Saved == "" {
-		return "nothing was changed; "
+// undoCommand keeps the prefix: without it, the undo would also take back later writes to all other keys.
+func undoCommand(how control.Restoring, saved string) string {
+	if how.Prefix == "" {
+		return "agent restore " + saved
 	}
-	return fmt.Sprintf("the state from before is in snapshot %s; ", r.Saved)
+	return fmt.Sprintf("agent restore --prefix %s %s", quote.Shell(how.Prefix), saved)
+}
+
+// undoHint says what a failed restore has left behind.
+func undoHint(r control.Restored) string {
+	switch {
+	case r.Saved != "":
+		return fmt.Sprintf("the state from before is in snapshot %s; ", r.Saved)
+	case r.Revision == 0: // the agent's last line did not arrive
+		return `if keys were changed, the state from before is the newest snapshot in "agent snapshot list"; `
+	}
+	return "nothing was changed; "
+}
+
+func leftText(d control.Difference) string {
+	if d.Now == nil {
+		return fmt.Sprintf("  %q is left alone: a client deleted it meanwhile", d.Key)
+	}
+	return fmt.Sprintf("  %q is left alone: a client wrote it meanwhile", d.Key)
 }
 
 func restoredText(r control.Restored) string {

@@ -1,0 +1,67 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+
+	"muster/agent/control"
+)
+
+// fakeRestore finds two keys to set back at revision 42, and lets a test answer the order itself.
+type fakeRestore struct {
+	control.Keeper
+	order func(control.Restoring, func(control.Difference) error) (control.Restored, error)
+}
+
+func (f fakeRestore) Restore(_ context.Context, how control.Restoring, tell func(control.Difference) error) (
+	control.Restored, error) {
+	err := errors.Join(tell(control.Difference{Key: []byte("a"), Old: []byte("1"), Now: []byte("2")}),
+		tell(control.Difference{Key: []byte("b\x1b"), Old: []byte("1"), Now: []byte("2")}))
+	if how.Check {
+		return control.Restored{Changed: 2, Revision: 42}, err
+	}
+	return f.order(how, tell)
+}
+
+func TestRestore_NamesTheKeysThatItLeftAlone(t *testing.T) {
+	a := newTestApp(t)
+	serveFake(t, a.runDir, &fakeAgent{Keeper: fakeRestore{
+		order: func(how control.Restoring, tell func(control.Difference) error) (control.Restored, error) {
+			if how.Since != 42 || !how.TellLeft {
+				t.Errorf("ordered %+v, want the revision of the check", how)
+			}
+			return control.Restored{Saved: "0002-50", Changed: 2, Left: 1, Revision: 42}, errors.Join(
+				tell(control.Difference{Key: []byte("b\x1b"), Old: []byte("1"), Left: true}),
+				tell(control.Difference{Key: []byte("c"), Now: []byte("3"), Left: true}))
+		}}})
+	code, out, errs := a.do(t, "restore", "--yes", "--prefix", "$(my app)/", "0001-7")
+	want := `  "b\x1b" is left alone: a client deleted it meanwhile
+  "c" is left alone: a client wrote it meanwhile
+restored: 2 keys set to the old value, except 1 that a client changed first
+2 keys changed meanwhile and left as it is; run the same command again if you want the old value
+to undo it: agent restore --prefix '$(my app)/' 0002-50
+`
+	if code != exitDone || !strings.HasSuffix(out, "old value.\n"+want) {
+		t.Errorf("exit %d, %s:\n%s\nwant at the end:\n%s", code, errs, out, want)
+	}
+}
+
+func TestRestore_SaysWhatAFailureLeftBehind(t *testing.T) {
+	for want, end := range map[string]func() control.Restored{
+		"nothing was changed":                         func() control.Restored { return control.Restored{Revision: 42} },
+		"from before is in snapshot 0002-50":          func() control.Restored { return control.Restored{Saved: "0002-50"} },
+		"if keys were changed, the state from before": func() control.Restored { panic(http.ErrAbortHandler) },
+	} {
+		a := newTestApp(t)
+		serveFake(t, a.runDir, &fakeAgent{Keeper: fakeRestore{
+			order: func(control.Restoring, func(control.Difference) error) (control.Restored, error) {
+				return end(), errors.New("no leader")
+			}}})
+		if code, _, errs := a.do(t, "restore", "--yes", "0001-7"); code != exitFailed || !strings.Contains(errs, want) {
+			t.Errorf("exit %d, %s; want %q", code, errs, want)
+		}
+	}
+}
