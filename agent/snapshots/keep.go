@@ -1,6 +1,7 @@
 package snapshots
 
 import (
+	"bufio"
 	"compress/gzip"
 	"context"
 	"errors"
@@ -67,17 +68,15 @@ func (s *Store) Import(ctx context.Context, from io.Reader, reader etcd.Apart) (
 		return control.Snapshot{}, err
 	}
 	defer s.unlock()
-	given := filepath.Join(s.dir, "given"+part)
-	path, err := received(ctx, from, given, s.dir)
-	if err != nil {
+	path := filepath.Join(s.dir, "given"+part)
+	if err := receive(ctx, from, path); err != nil {
 		return control.Snapshot{}, errors.Join(fmt.Errorf("import snapshot: %w", err), s.clean())
 	}
 	read, err := describe(ctx, path, nil, control.Snapshot{From: "a file"}, reader)
 	if err != nil {
 		return control.Snapshot{}, errors.Join(fmt.Errorf("import snapshot: %w", err), s.clean())
 	}
-	known, err := s.keepPlain(path, read)
-	return known, errors.Join(err, removed(given))
+	return s.keepPlain(path, read)
 }
 
 // holds adds to what is known of a snapshot what was read in it just now. No member has vouched for that yet.
@@ -89,16 +88,17 @@ func holds(known control.Snapshot, read etcd.Snapshot) control.Snapshot {
 	return known
 }
 
-// received writes what is read to a new file, and returns the path of that file without its compression.
-func received(ctx context.Context, from io.Reader, path, scratch string) (string, error) {
+// receive writes a snapshot to a new file, without its compression.
+func receive(ctx context.Context, from io.Reader, path string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
-		return "", err
+		return err
 	}
-	if err := errors.Join(fill(ctx, from, f), f.Close()); err != nil {
-		return "", err
+	in, write := bufio.NewReader(from), fillSnapshot
+	if isPacked(in) {
+		write = unpack
 	}
-	return plain(ctx, path, scratch)
+	return errors.Join(write(ctx, in, f), f.Close())
 }
 
 // pack compresses a file into a new one, and returns its size once it is on the disk.

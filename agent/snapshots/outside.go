@@ -43,6 +43,10 @@ func OpenOutside(dir string) (*Outside, error) {
 	if info, err := os.Lstat(filepath.Join(dir, memberDir)); err == nil && info.IsDir() {
 		o.dir = filepath.Join(dir, memberDir)
 	}
+	// os.OpenRoot would wait for the writer of a FIFO.
+	if info, err := os.Stat(o.dir); err == nil && !info.IsDir() {
+		return nil, fmt.Errorf("%s is not a directory; %s", o.dir, acceptedOutside)
+	}
 	var err error
 	if o.root, err = os.OpenRoot(o.dir); err != nil {
 		return nil, fmt.Errorf("read data of etcd: %w; %s", err, acceptedOutside)

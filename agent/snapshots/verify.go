@@ -5,6 +5,7 @@ import (
 	"compress/flate"
 	"compress/gzip"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -131,7 +132,7 @@ func plain(ctx context.Context, path, scratch string) (string, error) {
 	}
 	defer in.Close()
 	from := bufio.NewReader(in)
-	if head, err := from.Peek(2); err != nil || head[0] != 0x1f || head[1] != 0x8b { // RFC 1952, 2.3.1
+	if !isPacked(from) {
 		return path, nil
 	}
 	out, err := os.CreateTemp(scratch, "plain-*"+part)
@@ -144,13 +145,38 @@ func plain(ctx context.Context, path, scratch string) (string, error) {
 	return out.Name(), nil
 }
 
-// unpack writes what is packed in from.
+// isPacked reports whether the input begins like gzip (RFC 1952, 2.3.1).
+func isPacked(from *bufio.Reader) bool {
+	head, _ := from.Peek(2)
+	return string(head) == "\x1f\x8b"
+}
+
+// A bbolt database has this number behind the header of its first page (bbolt v1.5.0 internal/common/types.go).
+const (
+	boltMagic   = 0xED0CDAED
+	boltMagicAt = 16
+)
+
+// fillSnapshot is fill for input that must be a snapshot. Anything else is refused before it takes room on the card.
+func fillSnapshot(ctx context.Context, from io.Reader, to *os.File) error {
+	in := bufio.NewReader(from)
+	head, err := in.Peek(boltMagicAt + 4)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return err
+	}
+	if err != nil || binary.NativeEndian.Uint32(head[boltMagicAt:]) != boltMagic {
+		return fmt.Errorf("%w: it does not begin like a snapshot of etcd", etcd.ErrUnsound)
+	}
+	return fill(ctx, in, to)
+}
+
+// unpack writes the snapshot that is packed in from.
 func unpack(ctx context.Context, from io.Reader, to *os.File) error {
 	z, err := gzip.NewReader(from)
 	if err != nil {
 		return fmt.Errorf("%w: %w", etcd.ErrUnsound, err)
 	}
-	err = fill(ctx, z, to)
+	err = fillSnapshot(ctx, z, to)
 	var corrupt flate.CorruptInputError
 	if errors.Is(err, gzip.ErrChecksum) || errors.Is(err, gzip.ErrHeader) || errors.Is(err, io.ErrUnexpectedEOF) ||
 		errors.As(err, &corrupt) {

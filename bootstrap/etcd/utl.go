@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"go.etcd.io/etcd/etcdutl/v3/etcdutl"
+
+	"muster/internal/regular"
 )
 
 // Utl is the real etcdutl with these arguments (without a program name). A verb that fails ends the process with
@@ -47,7 +49,7 @@ func onCopy(verb *cobra.Command) *cobra.Command {
 
 // nameless copies a file to one without a name, which is gone however this process ends.
 func nameless(path string) (*os.File, error) {
-	from, err := os.Open(path)
+	from, err := regular.Open(path)
 	if err != nil {
 		return nil, err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"os"
+	"slices"
 
 	"golang.org/x/sys/unix"
 )
@@ -24,17 +25,51 @@ func (c contextReader) Read(p []byte) (int, error) {
 	if !ok {
 		return c.r.Read(p)
 	}
-	fds := []unix.PollFd{{Fd: int32(f.Fd()), Events: unix.POLLIN}}
-	for c.ctx.Err() == nil {
-		n, err := unix.Poll(fds, inputPoll)
-		if err != nil && err != unix.EINTR {
-			return 0, err
+	if err := awaitReady(c.ctx, f, unix.POLLIN); err != nil {
+		return 0, err
+	}
+	return f.Read(p)
+}
+
+// contextWriter writes until its context ends, also to a pipe whose reader has stalled.
+type contextWriter struct {
+	ctx context.Context
+	w   io.Writer
+}
+
+// pipeBuffer is how many bytes a pipe that is ready takes without blocking (PIPE_BUF in pipe(7)).
+const pipeBuffer = 4096
+
+func (c contextWriter) Write(p []byte) (written int, err error) {
+	f, ok := c.w.(*os.File)
+	if !ok {
+		return c.w.Write(p)
+	}
+	for piece := range slices.Chunk(p, pipeBuffer) {
+		if err := awaitReady(c.ctx, f, unix.POLLOUT); err != nil {
+			return written, err
 		}
-		if n > 0 {
-			return f.Read(p)
+		n, err := f.Write(piece)
+		if written += n; err != nil {
+			return written, err
 		}
 	}
-	return 0, c.ctx.Err()
+	return written, nil
+}
+
+// awaitReady waits until a file can be read or written, as event says, or until ctx ends.
+func awaitReady(ctx context.Context, f *os.File, event int16) error {
+	fds := []unix.PollFd{{Fd: int32(f.Fd()), Events: event}}
+	for ctx.Err() == nil {
+		n, err := unix.Poll(fds, inputPoll)
+		if err != nil && err != unix.EINTR {
+			return err
+		}
+		if n > 0 {
+			return nil
+		}
+	}
+	return ctx.Err()
 }
 
 // drain returns when r has ended, or with ctx.

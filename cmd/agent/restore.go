@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
 	"muster/internal/quote"
-	"muster/internal/regular"
 )
 
 func (a *app) restoreVerb() *cobra.Command {
@@ -29,8 +29,8 @@ With --missing it only returns keys that were deleted since. Keys that a client 
 comparison stay as the client left them, and are listed. Users and roles are not restored. Large restores
 take several transactions.
 
-FILE is a snapshot of any etcd from 3.4 on, also of another cluster, compressed with gzip or not. If the
-cluster itself is gone, use "agent recover --from" instead.`,
+FILE is a snapshot of any etcd from 3.4 on, also of another cluster, compressed with gzip or not; - is
+standard input. If the cluster itself is gone, use "agent recover --from" instead.`,
 		Example: `  agent restore --check 0007-1234             what would change?
   agent restore --missing 0007-1234           only bring back what was deleted
   agent restore --prefix /app/ 0007-1234      only keys that begin with /app/
@@ -69,12 +69,16 @@ func (a *app) given(ctx context.Context, name string, use func(name string) erro
 	if err != nil {
 		return err
 	}
-	// The context may have ended.
-	return errors.Join(use(s.Name), a.client().RemoveSnapshot(context.WithoutCancel(ctx), s.Name))
+	err = use(s.Name)
+	// Also after a signal, but then not for long: another snapshot may keep the store busy.
+	removing, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(5*time.Second, cancel) })()
+	return errors.Join(err, a.client().RemoveSnapshot(removing, s.Name))
 }
 
 func (a *app) importFile(ctx context.Context, path string) (control.Snapshot, error) {
-	f, err := regular.Open(path)
+	f, err := a.openSnapshot(ctx, path)
 	if err != nil {
 		return control.Snapshot{}, err
 	}
@@ -85,7 +89,7 @@ func (a *app) importFile(ctx context.Context, path string) (control.Snapshot, er
 // isFile takes what looks like a path, or is one, for a file. Snapshots of a board have other names.
 func isFile(name string) bool {
 	_, err := os.Stat(name)
-	return err == nil || strings.Contains(name, "/")
+	return err == nil || name == standardStream || strings.Contains(name, "/")
 }
 
 // shownKeys is how many keys are named before the rest is only counted.

@@ -1,7 +1,10 @@
 package main
 
 import (
+	"bufio"
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -48,7 +51,7 @@ only you can tell. "agent restore --missing ARCHIVE" writes missing keys back.`,
 			if err != nil {
 				return err
 			}
-			return a.salvage(output, func(tell func(control.Difference)) error {
+			return a.salvage(ctx, output, func(ctx context.Context, tell func(control.Difference)) error {
 				if outside {
 					return a.salvageOutside(ctx, args[0], prefix, tell)
 				}
@@ -77,7 +80,7 @@ func (a *app) listArchive(ctx context.Context, output string) error {
 	t := newTable(a.stdout)
 	defer t.Flush()
 	fmt.Fprintln(t, "ARCHIVE\tSET ASIDE\tSTATE\tCLUSTER\tSIZE")
-	for _, e := range list {
+	for _, e := range printable(list) {
 		at := "?"
 		if !e.At.IsZero() {
 			at = e.At.In(a.now().Location()).Format(time.DateTime)
@@ -126,28 +129,60 @@ func (a *app) salvageOutside(ctx context.Context, dir, prefix string, tell func(
 	return err
 }
 
-// salvage shows what only the old data has, of all the differences that find tells.
-func (a *app) salvage(output string, find func(tell func(control.Difference)) error) error {
-	only := []control.Difference{}
-	if err := find(func(d control.Difference) {
-		if d.Old != nil {
-			only = append(only, d)
+// salvage prints the keys that only the old data has, each as soon as find tells it: their values can be larger than
+// this board's memory.
+func (a *app) salvage(ctx context.Context, output string,
+	find func(context.Context, func(control.Difference)) error) error {
+	finding, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	out, n := bufio.NewWriter(contextWriter{ctx, a.stdout}), 0
+	write := writeSalvagedLine
+	if output == "json" {
+		write = writeSalvagedJSON
+	}
+	err := find(finding, func(d control.Difference) {
+		if d.Old == nil {
+			return
 		}
-	}); err != nil {
+		if err := write(out, d, n == 0); err != nil {
+			stop(err)
+		}
+		n++
+	})
+	switch {
+	case err != nil:
+		// The JSON array stays open, so that no program takes the list for a whole one.
+		_ = out.Flush()
+		return cmp.Or(context.Cause(finding), err)
+	case output == "json" && n == 0:
+		out.WriteString("[]\n")
+	case output == "json":
+		out.WriteString("\n]\n")
+	case n == 0:
+		out.WriteString("the cluster has everything that this data has\n")
+	}
+	return out.Flush()
+}
+
+func writeSalvagedLine(w io.Writer, d control.Difference, _ bool) error {
+	where := "only here"
+	if d.Now != nil {
+		where = fmt.Sprintf("here and, with another value, in the cluster (revision %d there)", d.NowRevision)
+	}
+	_, err := fmt.Fprintf(w, "%q  revision %d, %s\n", d.Key, d.OldRevision, where)
+	return err
+}
+
+// writeSalvagedJSON writes one element of an array, as writeJSON would indent it.
+func writeSalvagedJSON(w io.Writer, d control.Difference, first bool) error {
+	element, err := json.MarshalIndent(d, "  ", "  ")
+	if err != nil {
 		return err
 	}
-	if output == "json" {
-		return writeJSON(a.stdout, only)
+	before := ","
+	if first {
+		before = "["
 	}
-	for _, d := range only {
-		where := "only here"
-		if d.Now != nil {
-			where = fmt.Sprintf("here and, with another value, in the cluster (revision %d there)", d.NowRevision)
-		}
-		fmt.Fprintf(a.stdout, "%q  revision %d, %s\n", d.Key, d.OldRevision, where)
-	}
-	if len(only) == 0 {
-		fmt.Fprintln(a.stdout, "the cluster has everything that this data has")
-	}
-	return nil
+	_, err = fmt.Fprintf(w, "%s\n  %s", before, element)
+	return err
 }

@@ -16,6 +16,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/snapshots"
 	"muster/bootstrap/etcd"
+	"muster/internal/quote"
 )
 
 func (a *app) snapshotVerb() *cobra.Command {
@@ -30,7 +31,8 @@ Snapshots are in /var/lib/muster/snapshots. They are etcd's own snapshot files, 
 restore one without the agent, run "gunzip" and then "etcdutl snapshot restore".`,
 		Example: `  agent snapshot list                   what this board keeps, and what others do
   agent snapshot save                   take one now, on this board
-  agent snapshot save /mnt/usb/lab.db   write one to a file, for a safe place`,
+  agent snapshot save /mnt/usb/lab.db   write one to a file, for a safe place
+  agent snapshot save - | gzip > lab.gz write one to standard output`,
 		GroupID: groupFleet,
 		Args:    a.knownVerb,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
@@ -66,6 +68,7 @@ func (a *app) snapshotListVerb() *cobra.Command {
 
 // snapshotsText is the list for people.
 func snapshotsText(list control.Snapshots, now time.Time) string {
+	list = printable(list)
 	var b strings.Builder
 	if len(list.Here) == 0 {
 		fmt.Fprintln(&b, "this board keeps no snapshot; `agent snapshot save` takes one now")
@@ -114,9 +117,13 @@ func proofWords(s control.Snapshot) string {
 func (a *app) snapshotSaveVerb() *cobra.Command {
 	timeout := 10 * time.Minute
 	cmd := &cobra.Command{
-		Use:   "save [FILE]",
+		Use:   "save [FILE|-]",
 		Short: "Take a snapshot now, and keep it on this board or write it to FILE",
-		Args:  cobra.MaximumNArgs(1),
+		Long: `Takes a snapshot now, and keeps it on this board or writes it to a new FILE.
+
+With - the snapshot goes to standard output, which must not be a terminal, and the summary goes to standard
+error. The snapshot is checked first, in $TMPDIR or /var/tmp; that needs room for twice the database.`,
+		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := untilSignal(cmd.Context())
 			defer stop()
@@ -124,9 +131,14 @@ func (a *app) snapshotSaveVerb() *cobra.Command {
 			defer cancel()
 			var s control.Snapshot
 			var err error
-			if len(args) == 0 {
+			summary := a.stdout
+			switch {
+			case len(args) == 0:
 				s, err = a.client().TakeSnapshot(ctx)
-			} else {
+			case args[0] == standardStream:
+				s, err = a.saveToStdout(ctx)
+				s.Name, summary = "standard output", a.stderr
+			default:
 				s, err = a.saveTo(ctx, args[0])
 				s.Name = args[0]
 			}
@@ -137,7 +149,8 @@ func (a *app) snapshotSaveVerb() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(a.stdout, "%s: revision %d of cluster %s, %s\n", s.Name, s.Revision, s.Cluster,
+			s = printable(s)
+			_, err = fmt.Fprintf(summary, "%s: revision %d of cluster %s, %s\n", s.Name, s.Revision, s.Cluster,
 				proofWords(s))
 			return err
 		},
@@ -149,8 +162,18 @@ func (a *app) snapshotSaveVerb() *cobra.Command {
 // saveTo writes a snapshot to a new file, which gets its name when it is whole.
 func (a *app) saveTo(ctx context.Context, path string) (control.Snapshot, error) {
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
-		return control.Snapshot{}, usage("choose another name, or remove that file", "%s is there already", path)
+		return control.Snapshot{}, usage("choose another name, or remove that file; - is standard output",
+			"%s is there already", path)
 	}
+	s, err := a.takeFile(ctx, path+".part")
+	if err != nil {
+		return control.Snapshot{}, err
+	}
+	return s, snapshots.Place(path+".part", path)
+}
+
+// takeFile copies the cluster's data to a new file and checks it.
+func (a *app) takeFile(ctx context.Context, path string) (control.Snapshot, error) {
 	access, err := a.client().Access(ctx)
 	if err != nil {
 		return control.Snapshot{}, err
@@ -162,12 +185,8 @@ func (a *app) saveTo(ctx context.Context, path string) (control.Snapshot, error)
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	s, err := snapshots.Take(ctx, snapshots.Source{Endpoints: access.Endpoints, Reader: reader,
-		Files: etcd.TLSFiles{CA: access.CA, Cert: access.Cert, Key: access.Key}}, path+".part")
-	if err != nil {
-		return control.Snapshot{}, err
-	}
-	return s, snapshots.Place(path+".part", path)
+	return snapshots.Take(ctx, snapshots.Source{Endpoints: access.Endpoints, Reader: reader,
+		Files: etcd.TLSFiles{CA: access.CA, Cert: access.Cert, Key: access.Key}}, path)
 }
 
 // databaseReader reads databases in a process of its own.
@@ -209,6 +228,9 @@ changed.`,
 }
 
 func (a *app) verify(ctx context.Context, name string) error {
+	if name == standardStream {
+		return usage("write the snapshot to a file, and name that", "standard input cannot be verified")
+	}
 	var revision int64
 	if !isFile(name) {
 		s, err := a.client().VerifySnapshot(ctx, name)
@@ -227,7 +249,7 @@ func (a *app) verify(ctx context.Context, name string) error {
 		}
 		revision = s.Revision
 	}
-	_, err := fmt.Fprintf(a.stdout, "%s: sound, revision %d\n", name, revision)
+	_, err := fmt.Fprintf(a.stdout, "%s: sound, revision %d\n", quote.Text(name), revision)
 	return err
 }
 
@@ -275,7 +297,7 @@ func (a *app) snapshotRemoveVerb() *cobra.Command {
 				if err := a.client().RemoveSnapshot(cmd.Context(), name); err != nil {
 					return err
 				}
-				fmt.Fprintf(a.stdout, "%s is removed\n", name)
+				fmt.Fprintf(a.stdout, "%s is removed\n", quote.Text(name))
 			}
 			return nil
 		},

@@ -1,0 +1,80 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"golang.org/x/sys/unix"
+
+	"muster/agent/control"
+	"muster/internal/regular"
+)
+
+// standardStream stands for standard input or output in the place of a file.
+const standardStream = "-"
+
+// openSnapshot opens a regular file, standard input, or a pipe that a shell has made, as for <(…) and /dev/stdin. A FIFO
+// is refused: nobody may ever write to it. Reads end with ctx.
+func (a *app) openSnapshot(ctx context.Context, path string) (io.ReadCloser, error) {
+	if path == standardStream {
+		if isTerminal(a.stdin) {
+			return nil, usage("name the file, or redirect standard input", "a snapshot is not read from a terminal")
+		}
+		return io.NopCloser(contextReader{ctx, a.stdin}), nil
+	}
+	f, err := regular.Open(path)
+	if on := new(unix.Statfs_t); errors.Is(err, regular.ErrOtherKind) && unix.Statfs(path, on) == nil &&
+		on.Type == unix.PIPEFS_MAGIC {
+		f, err = os.Open(path)
+	}
+	if errors.Is(err, regular.ErrOtherKind) {
+		return nil, &failure{code: exitFailed, err: err, hint: "name a snapshot file, or - for standard input"}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return struct {
+		io.Reader
+		io.Closer
+	}{contextReader{ctx, f}, f}, nil
+}
+
+// saveToStdout writes a snapshot to standard output. It goes through a temporary file, so that no byte is written before
+// the snapshot has been checked.
+func (a *app) saveToStdout(ctx context.Context) (control.Snapshot, error) {
+	if isTerminal(a.stdout) {
+		return control.Snapshot{}, usage("redirect it to a file or a command, or name a FILE",
+			"a snapshot is binary, and standard output is a terminal")
+	}
+	// Not /tmp, which is often in memory.
+	tmp, _ := a.getenv("TMPDIR")
+	dir, err := os.MkdirTemp(cmp.Or(tmp, "/var/tmp"), "muster-snapshot-")
+	if err != nil {
+		return control.Snapshot{}, &failure{code: exitFailed, err: fmt.Errorf("temporary copy: %w", err),
+			hint: "set TMPDIR to a directory with room for twice the database"}
+	}
+	defer os.RemoveAll(dir)
+	path := filepath.Join(dir, "snapshot.db")
+	s, err := a.takeFile(ctx, path)
+	if err != nil {
+		return s, err
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return s, err
+	}
+	defer f.Close()
+	// Removed now, so that nothing stays behind if the command is killed while it waits for its reader.
+	if err := os.RemoveAll(dir); err != nil {
+		return s, err
+	}
+	if _, err := io.Copy(contextWriter{ctx, a.stdout}, f); err != nil {
+		return s, fmt.Errorf("write the snapshot to standard output: %w", err)
+	}
+	return s, nil
+}
