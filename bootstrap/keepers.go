@@ -24,4 +24,4 @@ func KeeperPlace(s State, n int) int {
 
 // keeps reports whether a board can keep copies: it knows its cluster and works for it. The alphabet puts these two
 // roles in the order that is wanted.
-func keeps(p Peer) bool { return p.Role == "standby" || p.Role == "voter" }
+func keeps(p Peer) bool { return (p.Role == "standby" || p.Role == "voter") && !p.FirstRelease() }

@@ -57,6 +57,10 @@ type Peer struct {
 	Doubled    bool      // two living boards show this ID, in different lives
 }
 
+// FirstRelease reports whether the board is known to run the first release of Muster. That one answers no questions of
+// other boards, keeps no snapshots and knows nothing of revoked certificates.
+func (p Peer) FirstRelease() bool { return !p.Answers && p.Version != "" }
+
 // Missed is the voter that a steward has missed for the longest, and for how many whole minutes: whoever leads next
 // goes on from there.
 type Missed struct {

@@ -88,6 +88,9 @@ func behind(s State) string {
 	for _, p := range holders(s) {
 		last, told := s.Survivors[p.ID]
 		switch {
+		case p.FirstRelease():
+			return called(s, p) + " has data too, and runs an older version of Muster that cannot tell how far that " +
+				"goes; upgrade it, run `agent service restart --now` there, and give the order again"
 		case !known || !told:
 			return called(s, p) + " has data too, and how far that goes is not known; run `agent recover` again, or " +
 				"stop the agent there, wait a minute, and name it with --gone"

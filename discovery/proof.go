@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	mathrand "math/rand/v2"
+	"net"
 	"net/netip"
 	"sync"
 	"time"
@@ -121,8 +122,19 @@ func (l *liveness) ask(ctx context.Context, n unproven, crowded bool) {
 		l.bridge.log.Trace().Err(err).Str("node", n.name).Msg("a board that is shown was not asked")
 	}
 	l.await(ctx, n.name, wait)
+	if way == byStream && ctx.Err() == nil && l.view.wentBack(n.name) {
+		l.pingOlder(n)
+	}
 	if n.tries++; n.waits() {
 		l.prove(n)
+	}
+}
+
+// pingOlder checks on a board that went back to a version without answers, and would otherwise count as gone for ever.
+// It left a question unanswered, so no newer agent is there; memberlist's ping shows that the node itself is.
+func (l *liveness) pingOlder(n unproven) {
+	if _, err := l.list.Ping(n.name, net.UDPAddrFromAddrPort(n.at)); err == nil && l.view.provedOlder(n.name) {
+		l.news()
 	}
 }
 

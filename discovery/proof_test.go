@@ -1,6 +1,7 @@
 package discovery
 
 import (
+	"io"
 	"net/netip"
 	"strings"
 	"testing"
@@ -65,8 +66,8 @@ func TestReplayedGossipIsIgnored(t *testing.T) {
 	}
 }
 
-// TestVersionsThatDoNotAnswerCount: a fleet is upgraded board by board. What has answered once is never taken for one
-// of those again.
+// TestVersionsThatDoNotAnswerCount: a fleet is upgraded board by board. What has answered once is not taken for one
+// of those by its badge alone.
 func TestVersionsThatDoNotAnswerCount(t *testing.T) {
 	v := newView(boardID(1), "self")
 	old := Badge{Board: boardID(2), Life: "aaaaaaaaaaaaaaaa", Seq: 3}
@@ -96,6 +97,43 @@ func TestVersionsThatDoNotAnswerCount(t *testing.T) {
 		t.Errorf("a badge of before its upgrade brings it back: %v", err)
 	}
 }
+
+// After a rollback a board answers no more questions. memberlist alone stands in for the first release here.
+func TestBoardThatWentBackToAnOlderVersionIsSeen(t *testing.T) {
+	a := start(t, config(t, 1))
+	c := config(t, 2, a.config.Address)
+	b := start(t, c)
+	eventually(t, 20*time.Second, "a sees b", sees(a, 2))
+	if err := b.Close(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, 20*time.Second, "b has left", func() bool { return !peer(t, a, 2).Alive })
+
+	old := memberlist.DefaultLANConfig()
+	old.Name, old.BindAddr, old.BindPort = nodeName(boardID(2), c.self()), c.Address.String(), testPort
+	old.AdvertiseAddr, old.AdvertisePort = old.BindAddr, testPort
+	old.SecretKey, old.Label, old.LogOutput = c.Secrets.Used.Key[:], c.Cluster, io.Discard
+	old.Delegate = mute{badge: wornBefore(Badge{Board: boardID(2), Life: "bbbbbbbbbbbbbbbb", Seq: 1}).Text()}
+	list, err := memberlist.Create(old)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = list.Shutdown() })
+	eventually(t, 30*time.Second, "a sees it again", func() bool {
+		_, _ = list.Join([]string{a.config.self().String()})
+		p := peer(t, a, 2)
+		return p.Alive && p.Life == "bbbbbbbbbbbbbbbb"
+	})
+}
+
+// mute shows a badge, and ignores all messages.
+type mute struct{ badge []byte }
+
+func (m mute) NodeMeta(int) []byte           { return m.badge }
+func (mute) NotifyMsg([]byte)                {}
+func (mute) GetBroadcasts(_, _ int) [][]byte { return nil }
+func (mute) LocalState(bool) []byte          { return nil }
+func (mute) MergeRemoteState([]byte, bool)   {}
 
 // TestAnotherBoardAnswers: two boards have one address, and the network delivers what is for it to either.
 func TestAnotherBoardAnswers(t *testing.T) {

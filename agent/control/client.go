@@ -150,6 +150,12 @@ func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*
 		}
 		return nil, fmt.Errorf("ask the agent for %s: %w", path, err)
 	}
+	if resp.StatusCode == http.StatusNotFound {
+		// No handler answers so: the route itself is unknown.
+		resp.Body.Close()
+		return nil, fmt.Errorf("the agent that runs here is an older version of Muster and does not know %s (%s); "+
+			"`agent service restart` starts the installed one", path, resp.Status)
+	}
 	return resp, nil
 }
 

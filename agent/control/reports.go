@@ -18,6 +18,8 @@ type Reports struct {
 	Silent     []string `json:"silent"`      // boards that are alive and did not answer in time, by name
 	Gone       []string `json:"gone"`        // boards that nobody hears, by name
 	GoneVoters []string `json:"gone_voters"` // those of them that had a seat
+	// Older are living boards whose version of Muster is too old to answer, by name. They are not among Silent.
+	Older []string `json:"older"`
 	// Certificates are those that applications on other machines have, without serial numbers: everybody may read this.
 	Certificates []Certificate `json:"certificates"`
 }

@@ -96,6 +96,11 @@ func missing(r control.Reports) []Finding {
 		all = append(all, Finding{"silent", Unknown, join(r.Silent) + " did not answer " + r.From + " in time",
 			[]string{"busy, or of an older version; or a firewall closes the gossip port, TCP 7946, there"}})
 	}
+	if len(r.Older) > 0 {
+		all = append(all, Finding{"older-version", Weak, join(r.Older) + is(r.Older) + "on an older version of " +
+			"Muster, which cannot be examined from here and accepts revoked certificates",
+			[]string{"install this version there; `agent status` lists the version of each board"}})
+	}
 	return all
 }
 

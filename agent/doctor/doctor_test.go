@@ -85,6 +85,9 @@ func TestExamine(t *testing.T) {
 		{"one that does not answer is not broken", func(r *control.Reports) { r.Silent = []string{"pi-4"} }, Unknown,
 			[]string{"pi-4 did not answer pi-1 in time | busy, or of an older version; or a firewall closes the " +
 				"gossip port, TCP 7946, there"}},
+		{"one of an older version is named as such", func(r *control.Reports) { r.Older = []string{"pi-4"} }, Weak,
+			[]string{"pi-4 is on an older version of Muster, which cannot be examined from here and accepts revoked " +
+				"certificates | install this version there; `agent status` lists the version of each board"}},
 		{"a board with an old secret, seen by two", func(r *control.Reports) {
 			r.Boards[0].Strangers, r.Boards[1].Strangers = []string{"pi-9 has another secret"},
 				[]string{"pi-9 has another secret"}

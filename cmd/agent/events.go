@@ -93,6 +93,12 @@ func (a *app) fleetEvents(ctx context.Context, output string) error {
 			return err
 		}
 	}
+	if len(r.Older) > 0 {
+		if err := a.sayln("\nan older version of Muster, which keeps no events, runs on " +
+			strings.Join(r.Older, ", ")); err != nil {
+			return err
+		}
+	}
 	if away := slices.Concat(r.Silent, r.Gone); len(away) > 0 {
 		return a.sayln("\nno answer from " + strings.Join(away, ", "))
 	}
