@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 	"muster/discovery"
 )
 
@@ -17,7 +18,7 @@ func (f *fleet) badge(s *self, r *runner) (discovery.Badge, error) {
 	text, err := bootstrap.EncodeBadge(bootstrap.Badge(s.state, bootstrap.Own{
 		Self: bootstrap.Self{ID: s.gossipID(), Life: s.board.Life, Name: s.host, PeerURL: f.peerURL(),
 			ClientURL: f.clientURL()},
-		Seq: s.board.Seq, Version: s.config.Version,
+		Seq: s.board.Seq, Version: s.config.Version, Etcd: etcd.Minor(etcd.Version()),
 		Want: s.want(f.profile), Disk: disk, Fits: s.fits(), Measures: measures(s.speed, s.state.Pacing.Own.Trip),
 		Kept: s.board.Pace, Log: r.told.mark, Plan: plan, Was: formerID(s.was, s.state.Plan),
 		Snapshot: f.keeper.newest(s.cluster()), Secret: f.secretFacts(r),

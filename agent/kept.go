@@ -10,7 +10,7 @@ import (
 
 // snapshots are those of this board, and the newest of each other living one.
 func (v *publication) snapshots() control.Snapshots {
-	all := control.Snapshots{Here: []control.Snapshot{}, Elsewhere: []control.KeptBy{}}
+	all := control.Snapshots{Here: []control.Snapshot{}, Elsewhere: []control.KeptBy{}, Older: v.olderBoards()}
 	if v.keeper != nil {
 		all.Here = append(all.Here, v.keeper.read()...)
 	}

@@ -6,6 +6,7 @@ type Own struct {
 	Self     Self // ID is the one under which it gossips
 	Seq      uint64
 	Version  string
+	Etcd     int // the minor version of its etcd
 	Want     Want
 	Disk     Disk
 	Fits     Match // whether this machine is the one of the identity on its disk
@@ -20,7 +21,7 @@ type Own struct {
 
 // Badge is what a board tells about itself, as the others will see it in their Peers.
 func Badge(s State, o Own) Peer {
-	p := Peer{Format: badgeFormat, Answers: true, Seq: o.Seq, Version: o.Version,
+	p := Peer{Format: badgeFormat, Answers: true, Seq: o.Seq, Version: o.Version, Etcd: o.Etcd,
 		ID: o.Self.ID, Life: o.Self.Life, Name: o.Self.Name, Address: o.Self.Address, PeerURL: o.Self.PeerURL,
 		ClientURL: o.Self.ClientURL,
 		Role:      Role(s), State: s.Row, Plan: o.Plan, Was: o.Was,

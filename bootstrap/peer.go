@@ -15,6 +15,7 @@ type Peer struct {
 	Answers      bool   `badge:"5"` // its version answers when gossip asks whether it lives
 	Version      string `badge:"v"`
 	Format       int    `badge:"$"` // of the badge itself; 0 means 1
+	Etcd         int    `badge:"^"` // the 7 of its etcd 3.7; 0: not known, as with older agents
 	Twin         bool   `badge:"2"` // it has lately seen its own ID alive elsewhere
 	Was          string `badge:"7"` // an ID that this very machine had before; "" none
 	Role         string `badge:"r"`

@@ -12,6 +12,7 @@ import (
 type Snapshots struct {
 	Here      []Snapshot `json:"here"`      // on this board, the newest first
 	Elsewhere []KeptBy   `json:"elsewhere"` // the newest one of each other living board that has any
+	Older     []string   `json:"older"`     // living boards whose version of Muster keeps no snapshots, by name
 }
 
 // Snapshot is a copy of the cluster's data, as the file beside it tells.

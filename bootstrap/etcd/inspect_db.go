@@ -82,8 +82,20 @@ func clusterVersion(tx *bolt.Tx) string {
 	return ""
 }
 
+// storageVersion is the version of the database's schema. It follows the cluster's, so it is the newer one only in a
+// downgrade that is not finished. etcd refuses a schema that is newer than itself.
+func storageVersion(tx *bolt.Tx) string {
+	if b := tx.Bucket(schema.Meta.Name()); b != nil {
+		return string(b.Get(schema.MetaStorageVersionName))
+	}
+	return ""
+}
+
 func (db *dbFacts) read(tx *bolt.Tx) error {
 	db.taken, db.version = takenIndex(tx), clusterVersion(tx)
+	if stored := storageVersion(tx); Minor(stored) > max(Minor(Version()), Minor(db.version)) {
+		db.version = stored
+	}
 	bucket := tx.Bucket(schema.Members.Name())
 	if bucket == nil {
 		return nil

@@ -88,6 +88,9 @@ func snapshotsText(list control.Snapshots, now time.Time) string {
 	for _, k := range list.Elsewhere {
 		fmt.Fprintf(&b, "%s keeps one of revision %d\n", k.Board, k.Revision)
 	}
+	for _, board := range list.Older {
+		fmt.Fprintf(&b, "%s runs an older version of Muster, which keeps no snapshots\n", board)
+	}
 	return b.String()
 }
 

@@ -1,0 +1,44 @@
+package agent
+
+import (
+	"slices"
+
+	"muster/bootstrap"
+)
+
+// olderBoards names the living boards that run the first release, which answers no questions.
+func (v *publication) olderBoards() []string {
+	older := []string{}
+	unique := names(v.state)
+	for _, p := range v.state.Peers {
+		if p.Alive && p.FirstRelease() {
+			older = append(older, unique[p.ID])
+		}
+	}
+	slices.Sort(older)
+	return older
+}
+
+// unreachedMembers names the members that may accept a revoked certificate although gossip shows no living board
+// for them. running serve clients now: the agent is cut off, or a stock etcd has the member. older are off, and would
+// come back with the first release. Any other member that is off hears of the revocation when it returns.
+func (v *publication) unreachedMembers(said answer) (running, older []string) {
+	unique := names(v.state)
+	for i, m := range said.list.Members {
+		at := slices.IndexFunc(v.state.Peers, func(p bootstrap.Peer) bool { return p.Member == m.ID })
+		var board bootstrap.Peer
+		name := m.Name
+		if at >= 0 {
+			board = v.state.Peers[at]
+			name = unique[board.ID]
+		}
+		switch {
+		case m.ID == v.state.Disk.Member || board.Alive:
+		case board.FirstRelease():
+			older = append(older, name)
+		case said.each[i] != nil:
+			running = append(running, name)
+		}
+	}
+	return running, older
+}
