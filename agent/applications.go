@@ -166,7 +166,7 @@ func (s lender) Users(ctx context.Context) (control.Users, error) {
 			user.Grants = append(user.Grants, control.Grant(g))
 		}
 		for _, certificate := range issued {
-			if certificate.Name == u.Name && !certificate.Revoked {
+			if certificate.Name == u.Name && !certificate.Revoked && !certificate.Ended {
 				user.Certificates = append(user.Certificates, certificate)
 			}
 		}

@@ -93,7 +93,7 @@ func (v *publication) lent() []control.Certificate {
 		return out
 	}
 	for _, c := range v.issuer.List() {
-		if c.Serial = ""; !c.Kept && !c.Revoked {
+		if c.Serial = ""; !c.Kept && !c.Revoked && !c.Ended {
 			out = append(out, c)
 		}
 	}

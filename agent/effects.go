@@ -175,8 +175,14 @@ func update(ctx context.Context, c *etcd.Client, _ target, _ etcd.MemberList, ou
 	return c.UpdatePeerURL(ctx, out.action.Target, out.action.PeerURL)
 }
 
-func transfer(ctx context.Context, c *etcd.Client, t target, _ etcd.MemberList, out *outcome) error {
-	return c.MoveLeader(ctx, t.local, out.action.Target)
+func transfer(ctx context.Context, c *etcd.Client, t target, list etcd.MemberList, out *outcome) error {
+	leader := t.local
+	for _, m := range list.Members {
+		if m.ID == out.action.From && len(m.ClientURLs) > 0 {
+			leader = m.ClientURLs[0]
+		}
+	}
+	return c.MoveLeader(ctx, leader, out.action.Target)
 }
 
 func fence(ctx context.Context, c *etcd.Client, _ target, _ etcd.MemberList, _ *outcome) error {

@@ -2,7 +2,9 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -16,18 +18,25 @@ func (s *server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 	if err != nil {
 		return who, "", err
 	}
-	unique, out := names(v.state), []string(nil)
+	unique, out := bootstrap.SeatedBoards(v.state), []string(nil)
+	maps.Copy(unique, names(v.state))
 	for _, board := range e.Boards {
-		id := ""
-		for known, name := range unique {
-			if known == board || name == board {
-				id = known
+		found := 0
+		for id, name := range unique {
+			if id == board || name == board {
+				out, found = append(out, id), found+1
 			}
 		}
-		if id == "" {
-			return who, fmt.Sprintf("no board %s is known here", board), nil
+		_, met := v.met[board]
+		switch {
+		case found > 1:
+			return who, fmt.Sprintf("several boards are called %s; name the one to expel by its ID", board), nil
+		case found == 0 && met:
+			out = append(out, board)
+		case found == 0:
+			return who, fmt.Sprintf("no board %s is known here; a standby that has been off since this agent "+
+				"started is known only by its ID", board), nil
 		}
-		out = append(out, id)
 	}
 	follow, behind := bootstrap.Followers(v.state, out)
 	named := func(ids []string) []string {
@@ -38,7 +47,11 @@ func (s *server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 		slices.Sort(list)
 		return list
 	}
-	refusal, err = s.ask(ctx, order{what: bootstrap.OrderExpel, check: e.Check, expelled: out})
+	if slices.Contains(out, v.state.Self.ID) {
+		refusal, err = s.passExpulsion(ctx, v.state, passedExpulsion{Check: e.Check, Boards: out})
+	} else {
+		refusal, err = s.ask(ctx, order{what: bootstrap.OrderExpel, check: e.Check, expelled: out})
+	}
 	who = control.Followers{Follow: named(follow), Behind: named(behind), Renewed: map[string]time.Time{}}
 	for _, id := range follow {
 		if at := v.met[id].Changed; !at.IsZero() {
@@ -46,4 +59,51 @@ func (s *server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 		}
 	}
 	return who, refusal, err
+}
+
+// passedExpulsion is an order to expel on its way from a board that it names to one that stays.
+type passedExpulsion struct {
+	Check  bool     `json:"check"`
+	Boards []string `json:"boards"` // by ID
+}
+
+const stillLooks = "the board that would draw the new secret has only just started; give the order again"
+
+// passExpulsion has another board draw the next secret, which this board must never see.
+func (s *server) passExpulsion(ctx context.Context, state bootstrap.State, e passedExpulsion) (string, error) {
+	i := slices.IndexFunc(state.Peers, func(p bootstrap.Peer) bool {
+		return p.Alive && !slices.Contains(e.Boards, p.ID) && (p.Role == "voter" || p.Role == "standby")
+	})
+	if i < 0 {
+		return "no board that stays in the fleet is on; switch one on, and give the order there", nil
+	}
+	name := names(state)[state.Peers[i].ID]
+	q := consult{to: state.Peers[i].ID, expel: &e}
+	refusal, err := s.pass(ctx, q)
+	for tries := 0; refusal == stillLooks && tries < 10; tries++ {
+		select {
+		case <-ctx.Done():
+			return "", ctx.Err()
+		case <-time.After(askAgain):
+		}
+		refusal, err = s.pass(ctx, q)
+	}
+	if errors.Is(err, errUnanswered) {
+		err = fmt.Errorf("%s was asked to draw the new secret and did not answer; give the order there", name)
+	}
+	return refusal, err
+}
+
+// takeExpulsion judges an order that another board has passed on, and returns why it is refused, or "".
+func (a *Agent) takeExpulsion(from string, e passedExpulsion) string {
+	switch {
+	case !slices.Contains(e.Boards, from):
+		return "only a board that is itself expelled passes the order on"
+	case bootstrap.StillLooks(a.self.state):
+		// take would put the order off, and the loop must not wait for its own answer.
+		return stillLooks
+	}
+	answer := make(chan string, 1)
+	a.take(order{what: bootstrap.OrderExpel, check: e.Check, expelled: e.Boards, answer: answer})
+	return <-answer
 }

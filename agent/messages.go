@@ -60,11 +60,12 @@ func (a *Agent) received(in discovery.Message) {
 
 // consultMessage travels beside the messages of founding, which have no such key.
 type consultMessage struct {
-	Consult string          `json:"consult"` // consultAsk or consultAnswer
-	Number  uint64          `json:"number"`  // of the question, drawn at random
-	Report  *control.Report `json:"report,omitempty"`
-	Recover *passedOrder    `json:"recover,omitempty"` // consultAsk: what is ordered, in place of a question
-	Refusal *string         `json:"refusal,omitempty"` // consultAnswer: why that was refused, or ""
+	Consult string           `json:"consult"` // consultAsk or consultAnswer
+	Number  uint64           `json:"number"`  // of the question, drawn at random
+	Report  *control.Report  `json:"report,omitempty"`
+	Recover *passedOrder     `json:"recover,omitempty"` // consultAsk: what is ordered, in place of a question
+	Expel   *passedExpulsion `json:"expel,omitempty"`   // the same
+	Refusal *string          `json:"refusal,omitempty"` // consultAnswer: why that was refused, or ""
 	// Certificates come with a question, and a board's state: they are taken in before the answer.
 	Certificates applications.Register `json:"certificates,omitempty"`
 }
@@ -85,7 +86,7 @@ func (c *consults) ask(f *fleet, q consult) {
 		for _, p := range f.others.gossip.Peers() {
 			if p.Alive && (q.to == p.Board || q.to == "" && len(boards) < cap(q.answers)) {
 				boards = append(boards, p.Board)
-				f.tell(p.Board, consultMessage{Consult: consultAsk, Number: q.number, Recover: q.recover,
+				f.tell(p.Board, consultMessage{Consult: consultAsk, Number: q.number, Recover: q.recover, Expel: q.expel,
 					Certificates: q.certificates}, "question")
 			}
 		}
@@ -101,6 +102,12 @@ func (a *Agent) consulted(from string, m consultMessage) {
 		a.take(order{what: bootstrap.OrderRecover, check: m.Recover.Check, Succession: m.Recover.Succession,
 			answer: answer})
 		refusal := <-answer
+		a.fleet.tell(from, consultMessage{Consult: consultAnswer, Number: m.Number, Refusal: &refusal},
+			"answer to an order")
+		return
+	}
+	if m.Expel != nil {
+		refusal := a.takeExpulsion(from, *m.Expel)
 		a.fleet.tell(from, consultMessage{Consult: consultAnswer, Number: m.Number, Refusal: &refusal},
 			"answer to an order")
 		return

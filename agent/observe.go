@@ -74,7 +74,7 @@ func (f *fleet) observe(o *bootstrap.Observation, s *self, r *runner) {
 		if read.local.Leader != "" {
 			o.Etcd.Quorum = bootstrap.QuorumHeld
 		}
-		o.Etcd.Leader = read.local.Leader == read.local.MemberID
+		o.Etcd.Leader, o.Etcd.LedBy = read.local.Leader == read.local.MemberID, read.local.Leader
 		o.Etcd.Learner = read.local.Learner
 		o.Etcd.Alarms, o.Etcd.AlarmOf = read.local.Alarms, read.local.AlarmOf
 	}

@@ -35,7 +35,11 @@ func (s *server) Recover(ctx context.Context, r control.Recovery) (by control.He
 		refusal, err = s.ask(ctx, o)
 		return by, refusal, err
 	}
-	if refusal, err = s.pass(ctx, heir, passedOrder{r.Check, o.Succession}); refusal != "" {
+	refusal, err = s.pass(ctx, consult{to: heir.Board, recover: &passedOrder{r.Check, o.Succession}})
+	switch {
+	case errors.Is(err, errUnanswered):
+		err = fmt.Errorf("%s has the newest data and did not answer; run `agent recover` again", heir.Name)
+	case refusal != "":
 		refusal = heir.Name + " refuses: " + refusal
 	}
 	return by, refusal, err
@@ -71,12 +75,13 @@ func succeed(o *bootstrap.Succession, said []control.Report) (heir control.Repor
 	return heir, others
 }
 
+var errUnanswered = errors.New("the board that the order was passed to did not answer")
+
 // pass hands an order to another board, and returns why that refused it, or "".
-func (s *server) pass(ctx context.Context, to control.Report, o passedOrder) (refusal string, err error) {
+func (s *server) pass(ctx context.Context, q consult) (refusal string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, consultLimit)
 	defer cancel()
-	q := consult{number: rand.Uint64(), at: time.Now(), asked: make(chan []string, 1), to: to.Board, recover: &o,
-		refusal: make(chan string, 1)}
+	q.number, q.at, q.asked, q.refusal = rand.Uint64(), time.Now(), make(chan []string, 1), make(chan string, 1)
 	select {
 	case s.consults <- q:
 	case <-ctx.Done():
@@ -86,6 +91,6 @@ func (s *server) pass(ctx context.Context, to control.Report, o passedOrder) (re
 	case refusal = <-q.refusal:
 		return refusal, nil
 	case <-ctx.Done():
-		return "", fmt.Errorf("%s has the newest data and did not answer; run `agent recover` again", to.Name)
+		return "", errUnanswered
 	}
 }

@@ -47,7 +47,8 @@ type consult struct {
 	certificates applications.Register // sent with the question
 
 	to      string       // the board that gets an order; "" for a question to all
-	recover *passedOrder // the order
+	recover *passedOrder // the order, unless it is expel
+	expel   *passedExpulsion
 	refusal chan string
 }
 

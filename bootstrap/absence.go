@@ -104,12 +104,8 @@ func goesOn(known, told time.Time) time.Time {
 // due is a voter whose seat is free: unseen for as long as all profiles allow, or with
 // its board on and silent for longer.
 func due(s State) *Member {
-	after := replaceAfter(s)
-	if after <= 0 {
-		return nil
-	}
 	for i, m := range s.Cluster.Members {
-		if !m.Learner && (lasts(s.Unseen[m.ID], s.Now, after) || lasts(s.Silent[m.ID], s.Now, silentFactor*after)) {
+		if !m.Learner && overdue(s, m.ID) {
 			return &s.Cluster.Members[i]
 		}
 	}

@@ -56,6 +56,7 @@ type Action struct {
 	Clear   bool              // Start: an unfinished directory is in the way and is set aside first
 	Members []Member          // the list that the action rests on
 	Target  string            // a member ID
+	From    string            // Transfer: the member that leads, if that is not this board's
 	PeerURL string            // Add, Update
 	Board   string            // board ID. Add: whose seat it is. Remove: which board failed to take its seat
 	Life    string            // Add

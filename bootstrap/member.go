@@ -121,6 +121,10 @@ func running(s State) Action {
 		if a, open := steward(s); open {
 			return a
 		}
+	default:
+		if a, ok := deposeExpelled(s); ok {
+			return a
+		}
 	}
 	switch {
 	case s.Disk.Intent.Do == IntentLeave:
@@ -150,7 +154,9 @@ func openSeats(s State) string {
 			switch text += "; " + what; {
 			case after == 0:
 			case len(standbys(s)) == 0:
-				text += ", and no standby could take its seat"
+				text += ", and " + noStandby
+			case keepsSeat(s, s.Cluster.Members[i].ID) != "":
+				text += ", and keeps its seat: " + keepsSeat(s, s.Cluster.Members[i].ID)
 			default:
 				text += fmt.Sprintf(", and loses its seat after %s", after)
 			}

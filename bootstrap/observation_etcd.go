@@ -76,7 +76,8 @@ type Progress struct {
 type Etcd struct {
 	Proc      ProcState
 	Quorum    Quorum
-	Leader    bool // this board's member leads
+	Leader    bool   // this board's member leads
+	LedBy     string // the member that it follows, or its own if it leads; "" not known
 	Learner   bool
 	PeerURL   string     // where the present child listens for its peers
 	Progress  []Progress // of all members, if this board's member leads; nil: not known

@@ -176,7 +176,7 @@ func next(s State) []Step {
 // seatsToMove are the seats of voters that are missed, if a standby could take them.
 func seatsToMove(s State) []Step {
 	after, to := replaceAfter(s), heirs(s)
-	if after <= 0 || to == "" {
+	if after <= 0 || to == "" || profileForbidsReplacement(s) != "" {
 		return nil
 	}
 	var steps []Step

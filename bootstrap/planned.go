@@ -34,7 +34,8 @@ func planned(s State) Action {
 		return Action{Do: Wait, Row: Reflashed,
 			Why: "the cluster lists this board under an earlier life, whose disk is gone; its old member is " +
 				"removed first",
-			WaitsFor: []string{"leader"}, Hint: "the leader's board does it, once all other voters answer"}
+			WaitsFor: []string{"leader"}, Hint: "the leader's board does it, once all other voters answer and a " +
+				"replacement may be added; `agent status` there says what is missing"}
 	case clusterSeen(s):
 		return standby(s)
 	}

@@ -54,19 +54,6 @@ func inEpoch(s State, a Action) Action {
 	return Action{Do: Advance, Row: Rotate, Why: "the secret is being changed: " + say[e.Phase], Again: tend}
 }
 
-// expelled is a member whose board is to lose the secret; nil: there is none.
-func expelled(s State) *Member {
-	if s.Secret.Only == nil {
-		return nil
-	}
-	for i, m := range s.Cluster.Members {
-		if board := boardOf(s, m.ID); board != "" && !s.Secret.follows(board) {
-			return &s.Cluster.Members[i]
-		}
-	}
-	return nil
-}
-
 // ends reports whether the former secret is to be given up. Nobody waits for programs that have its certificates where
 // a board is expelled.
 func ends(s State) bool { return s.Secret.Epoch.Finish || s.Secret.Only != nil || outpaced(s) }
@@ -205,40 +192,6 @@ func RotateRefusal(s State) string {
 		return "not all boards can follow: " + someOf(all)
 	}
 	return ""
-}
-
-// Followers are the boards that get the next secret if some are expelled, this one first, and those of the others that
-// are off and stay behind. Boards that nobody knows by now are strangers.
-func Followers(s State, expelled []string) (follow, behind []string) {
-	follow = []string{s.Self.ID}
-	for _, p := range s.Peers {
-		switch {
-		case slices.Contains(expelled, p.ID):
-		case p.Alive || s.seatOf(p) != "":
-			follow = append(follow, p.ID)
-		default:
-			behind = append(behind, p.ID)
-		}
-	}
-	return follow, behind
-}
-
-// ExpelRefusal says why boards cannot be expelled now, or "".
-func ExpelRefusal(s State, expelled []string) string {
-	if slices.Contains(expelled, s.Self.ID) {
-		return "a board does not expel itself; give the order on another one"
-	}
-	for _, p := range s.Peers {
-		if p.Alive && s.shownTwice(p) {
-			return "two boards show the ID of " + called(s, p) + ", and one of them may be the thief's; switch it off"
-		}
-	}
-	out := func(p Peer) bool { return slices.Contains(expelled, p.ID) }
-	s.Cluster.Members = slices.DeleteFunc(slices.Clone(s.Cluster.Members), func(m Member) bool {
-		return slices.ContainsFunc(s.Peers, func(p Peer) bool { return out(p) && s.seatOf(p) == m.ID })
-	})
-	s.Peers = slices.DeleteFunc(slices.Clone(s.Peers), out)
-	return RotateRefusal(s)
 }
 
 // FinishRefusal says why there is no former secret to be given up, or "".

@@ -89,6 +89,18 @@ func rotateRows() []row {
 		{"rotate an expelled board is not waited for", hears, both(inPhase("d", without), expelling("d")), Advance, ""},
 		{"seat/surplus an expelled board loses its seat first", hears,
 			both(inPhase("b", without), expelling("b")), Remove, "b is expelled"},
+		{"seat/surplus of two expelled voters the silent one goes first", hears, func(s *State) {
+			s.Secret.Only, _ = Followers(*s, []string{"b", "c"})
+			s.progress("c").Active = false
+		}, Remove, "c is expelled"},
+		{"seat/surplus an expelled leader loses leadership first", hears, both(expelling("b"), ledBy("b")), Transfer,
+			"b is expelled and leads"},
+		{"restart a leader that stays is left to remove the expelled board", hears, both(expelling("b"), ledBy("c")),
+			Wait, "runs as a voter"},
+		{"restart a learner does not take leadership", hears, func(s *State) {
+			both(expelling("b"), ledBy("b"))(s)
+			s.Etcd.Learner = true
+		}, Wait, "runs as a learner"},
 		{"restart it keeps it while the others are no quorum without it", hears, both(expelling("b"), func(s *State) {
 			s.progress("c").Active = false
 		}), Wait, ""},
@@ -121,6 +133,11 @@ func rotateRows() []row {
 // expelling lets all boards but one follow.
 func expelling(out string) edit {
 	return func(s *State) { s.Secret.Only, _ = Followers(*s, []string{out}) }
+}
+
+// ledBy lets another board's member lead.
+func ledBy(board string) edit {
+	return func(s *State) { s.Etcd.Leader, s.Etcd.LedBy, s.Etcd.Progress = false, memberID(board), nil }
 }
 
 // TestSeatsAreForBoardsThatAllUnderstand: a member that is two phases behind could not talk to another one.
@@ -240,6 +257,14 @@ func TestSecretRefusals(t *testing.T) {
 			"may be the thief's"},
 		{"expel a member that is off", expelRefusal("b"), both(quiet, off("b", time.Hour)), ""},
 		{"expel one while another member is off", expelRefusal("b"), both(quiet, off("c", time.Hour)), "c: it is off"},
+		{"expel a member whose board this agent never saw", expelRefusal("b"),
+			both(quiet, func(s *State) { s.forget("b") }), ""},
+		{"expel the only voter", expelRefusal("b"), both(quiet, func(s *State) {
+			s.Cluster.Members, s.Disk = s.Cluster.Members[1:2], Disk{State: DiskEmpty}
+		}), "the only voter"},
+		{"expel all voters", func(s State) string { return ExpelRefusal(s, []string{"b", "c"}) },
+			both(quiet, func(s *State) { s.Cluster.Members, s.Disk = s.Cluster.Members[1:], Disk{State: DiskEmpty} }),
+			"no voter would be left"},
 		{"finish", FinishRefusal, same, ""},
 		{"finish nothing", FinishRefusal, quiet, "not being changed"},
 		{"stop", StopRefusal, same, ""},

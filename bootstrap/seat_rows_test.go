@@ -121,6 +121,45 @@ func seatRows() []row {
 			s.Moves = []Move{{"d", t0.Add(-time.Second)}, {"d", t0.Add(-2 * time.Second)}}
 		}, Remove, "voter b"},
 
+		{"restart a standby's profile forbids the replacement", voter,
+			func(s *State) { gone(s); s.peer("d").Voters = 1 }, Wait,
+			"no replacement may be added while the profile of d says `voters: 1`"},
+		{"restart a standby without TLS could not take the seat", voter,
+			func(s *State) { gone(s); s.peer("d").PeerURL = "http://10.0.0.4:2380" }, Wait, "no standby could take"},
+		{"restart the steward's profile forbids the replacement", voter,
+			func(s *State) { gone(s); s.Want.Voters = 1 }, Wait, "the profile of a says `voters: 1`"},
+		{"restart all profiles forbid the replacement", voter, func(s *State) { profiled(1)(s); gone(s) }, Wait,
+			"no replacement may be added"},
+		{"seat/promote a profile forbids the learner to replace a voter", learning,
+			func(s *State) { caughtUp(s); gone(s); s.peer("d").Voters = 1 }, Wait, "not all voters answer"},
+		{"restart another silent voter keeps the replacement out", five, func(s *State) {
+			gone(s)
+			s.Peers = append(s.Peers, standbyOf5("f", 6), standbyOf5("g", 7))
+			s.progress("c").Active = false
+		}, Wait, "no board can be added while c does not answer"},
+		{"restart two dead voters and one standby", five,
+			func(s *State) { twoGone(s); s.Peers = append(s.Peers, standbyOf5("f", 6)) }, Wait,
+			"a replacement needs 2 standbys, not 1"},
+		{"seat/replace two dead voters and two standbys", five,
+			func(s *State) { twoGone(s); s.Peers = append(s.Peers, standbyOf5("f", 6), standbyOf5("g", 7)) }, Remove,
+			"voter b"},
+		{"seat/replace three voters survive more than four with a dead one", func() State { return of(five, 4) },
+			func(s *State) { gone(s); *s.peer("e") = standbyOf5("e", 5) }, Remove, "voter b"},
+		{"seat/replace a surplus voter needs no replacement", five,
+			func(s *State) { profiled(3)(s); gone(s); s.Peers = append(s.Peers, standbyPeer("f", 6)) }, Remove,
+			"voter b"},
+		{"restart a re-flashed board's profile forbids its replacement", voter,
+			func(s *State) { otherLife(s); s.peer("b").Voters = 1 }, Wait, "the cluster has a quorum"},
+		{"restart a re-flashed board may not vote, and no other is there", voter,
+			func(s *State) { otherLife(s); s.peer("b").Vote = VoteNever; s.forget("d") }, Wait, "has a quorum"},
+		{"re-flashed a board that has left needs no replacement", voter, func(s *State) {
+			otherLife(s)
+			s.peer("b").Role, s.peer("b").State = "none", Leave
+			s.forget("d")
+		}, Remove, "board b came back"},
+		{"re-flashed no profile asks for its seat", voter, func(s *State) { otherLife(s); profiled(1)(s) }, Remove,
+			"board b came back"},
+
 		{"seat/replace one that does not vote though its board is on", voter, mute(20 * time.Minute), Remove,
 			"voter b has not voted for 20m0s though its board is on; it loses its seat"},
 		{"restart one that does not vote has longer than one that is gone", voter, mute(19 * time.Minute), Wait,
@@ -265,4 +304,15 @@ func twin(board string) edit {
 
 func standbyPeer(id string, n byte) Peer {
 	return with(peer(id, n), func(p *Peer) { p.Role = "standby" })
+}
+
+func standbyOf5(id string, n byte) Peer {
+	return with(standbyPeer(id, n), func(p *Peer) { p.Voters = 5 })
+}
+
+// twoGone lets voters b and c be unseen for longer than the profiles allow.
+func twoGone(s *State) {
+	gone(s)
+	s.peer("c").Alive, s.progress("c").Active = false, false
+	s.Unseen[memberID("c")] = s.Unseen[memberID("b")]
 }

@@ -31,10 +31,8 @@ func steward(s State) (Action, bool) {
 			return a, true
 		}
 	}
-	if m := expelled(s); m != nil {
-		if a, ok := remove(s, SeatSurplus, m, nameOf(s, m)+" is expelled, and loses its seat"); ok {
-			return a, true
-		}
+	if a, ok := unseatExpelled(s); ok {
+		return a, true
 	}
 	if l := learner(s); l != nil {
 		return tendLearner(s, l), true
@@ -160,6 +158,9 @@ func stalled(s State, l *Member) string {
 // replace takes the seat of a dead voter: it goes first, because etcd v3.7.3
 // adds nobody while a voter is down (server/etcdserver/util.go).
 func replace(s State, m *Member) (Action, bool) {
+	if noReplacement(s) != "" {
+		return Action{}, false
+	}
 	text, _ := missedVoter(s, m)
 	return remove(s, SeatReplace, m, text+"; it loses its seat to a standby")
 }
@@ -239,18 +240,4 @@ func add(s State, seats int) (Action, bool) {
 	return Action{Do: Add, Row: SeatAdd, Why: fmt.Sprintf("%d of %d seats are taken; %s gets one, as a learner "+
 		"first, when all voters have been connected for 5 s", voters, seats, p.Name),
 		Board: p.ID, Life: p.Life, PeerURL: p.PeerURL, Members: s.Cluster.Members, Again: tend}, true
-}
-
-// reflashed is a member whose data is gone: its board lives on with another
-// disk, and raft does not hear of it.
-func reflashed(s State) (*Member, string) {
-	for i, m := range s.Cluster.Members {
-		bearer, known := bearerOf(s, m.ID)
-		p := peerByID(s.Peers, bearer.Board)
-		if known && p != nil && p.Alive && p.Life != "" && p.Life != bearer.Life && p.Member != m.ID &&
-			!s.doubled(p.ID) && !progress(s, m.ID).Active {
-			return &s.Cluster.Members[i], p.Name
-		}
-	}
-	return nil, ""
 }

@@ -22,6 +22,8 @@ func standbys(s State) []Peer {
 		taken := slices.ContainsFunc(s.Cluster.Members,
 			func(m Member) bool { return m.PeerURL == p.PeerURL && (goes == nil || m.ID != goes.ID) })
 		ours := p.Plan == "" || s.Plan == nil || p.Plan == s.Plan.Digest()
+		// Members with and without TLS do not reach each other.
+		ours = ours && (s.Self.PeerURL == "" || tlsOf(p.PeerURL) == tlsOf(s.Self.PeerURL))
 		if p.Alive && p.Role == "standby" && !p.Data && p.Life != "" && p.PeerURL != "" && !taken && ours &&
 			p.Vote != VoteNever && !resting(s, p.ID) && s.Secret.follows(p.ID) && understood(p.Epoch, epochs) {
 			able = append(able, p)

@@ -5,9 +5,12 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
+	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
 )
@@ -52,6 +55,50 @@ func TestExpel_Thief(t *testing.T) {
 	f.StopAgent(thief)
 	thief.Start("join", "--foreground", "--instead", "--profile", file)
 	f.AwaitRoles("it is one of the fleet again", f.Boards(), outside.Whole(3, 2), outside.OneCluster(before.Cluster()))
+}
+
+// TestExpel_Leader expels the leader while it runs, by an order on a standby.
+func TestExpel_Leader(t *testing.T) {
+	expelLeader(t, func(c fleet.Roles) *boards.Board { return c.Standbys[0] })
+}
+
+// TestExpel_Itself gives the order on the board that it names.
+func TestExpel_Itself(t *testing.T) {
+	fleet.Long(t)
+	expelLeader(t, func(c fleet.Roles) *boards.Board { return c.Leader })
+}
+
+func expelLeader(t *testing.T, orders func(fleet.Roles) *boards.Board) {
+	f := fleet.New(t, 4)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	before, on := f.Members(c.Leader), fleet.Without(f.Boards(), c.Leader)
+	f.Must(c.Followers[0], "agent", "cert", "issue", "laptop", "--out", "/run/laptop")
+	f.Must(c.Followers[0], "agent", "cert", "issue", "web", "--for", "nobody")
+	writes := f.WriteTo(c.Leader, fleet.ClientURLs(f.Boards())) // with the leader's certificate
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+	said, stderr, code := orders(c).Run(ctx, "expel", c.Leader.Hostname, "--yes")
+	t.Log(said)
+	if code != 0 || !strings.Contains(said, "laptop, serial") || !strings.Contains(said, "web, serial") {
+		t.Fatalf("exit %d, want 0 and both certificates listed: %s", code, stderr)
+	}
+	writes.MustNeverSucceed(func() {
+		now := f.AwaitRoles("the others go on without it", on, outside.Whole(3, 0), outside.SecretIs("settled"),
+			outside.OneCluster(before.Cluster()))
+		f.AwaitMembers("listed", now.Leader, fleet.VotersAre(3), fleet.ListsNot(c.Leader))
+	})
+	writes.Halt()
+	for _, b := range on {
+		list := f.Must(b, "agent", "cert", "list")
+		for _, serial := range regexp.MustCompile(`serial (\w+)`).FindAllStringSubmatch(said, -1) {
+			if !regexp.MustCompile(`ended with the former secret +` + serial[1]).MatchString(list) {
+				t.Errorf("board %d does not say that %s has ended:\n%s", b.Index, serial[1], list)
+			}
+		}
+	}
+	if list := f.Must(c.Followers[0], "agent", "cert", "list"); !strings.Contains(list, "valid, kept there") {
+		t.Errorf("the certificate that a board keeps was not renewed:\n%s", list)
+	}
 }
 
 // opens makes a TLS connection, and reads from it: a certificate that is refused shows only then.

@@ -220,3 +220,25 @@ func TestSeatReplace_LeadershipThatMoves(t *testing.T) {
 	f.MustKeep(0, on...)
 	f.SameData(standby)
 }
+
+// TestSeatReplace_NotWithoutAReplacement has one standby with `voters: 1` in its profile, so nobody may be added. The
+// dead voter keeps its seat, and has it still when it returns.
+func TestSeatReplace_NotWithoutAReplacement(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 4)
+	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, ReplaceAfter: fleet.ReplaceAfter})
+	dead, standby, before := c.Followers[0], c.Standbys[0], f.Members(c.Leader)
+	p.Voters = 1
+	f.Rejoin(p, standby)
+	f.Await("the standby is back", f.Boards(), outside.Whole(3, 1))
+	boards.Vanish(dead)
+	// Longer than a minute: until then the standby's restart keeps the steward from replacing anybody.
+	f.ThroughoutMembers("the dead voter keeps its seat", time.Minute+2*fleet.ReplaceAfter, c.Leader,
+		fleet.SameIDs(before))
+	f.Await("the leader says why", f.Pick(c.Leader.Index),
+		outside.WhySays("while the profile of "+standby.Hostname+" says `voters: 1`"))
+	f.Return(dead)
+	f.Await("it votes again", f.Boards(), outside.Whole(3, 1))
+	f.AwaitMembers("as before", c.Leader, fleet.SameIDs(before))
+	f.MustKeep(0, dead)
+}

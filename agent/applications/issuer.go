@@ -85,8 +85,9 @@ func (i *Issuer) Renew(g Ground) {
 	if len(g.Endpoints) == 0 {
 		g.Endpoints = i.ground.Endpoints
 	}
+	err := i.attribute(g.Authority)
 	i.ground = g
-	err := i.refuse()
+	err = errors.Join(err, i.refuse())
 	for _, k := range i.record.Kept {
 		err = errors.Join(err, i.renew(k))
 	}
@@ -184,7 +185,7 @@ func (i *Issuer) enter(e Entry) error {
 	if next.Issued = next.Issued.lasting(time.Now()); len(next.Issued) >= mostCertificates {
 		return fmt.Errorf("%d certificates were issued, and no more can be kept account of", mostCertificates)
 	}
-	e.Board, e.Issued = i.ground.Board, time.Now().Unix()
+	e.Board, e.Issued, e.Authority = i.ground.Board, time.Now().Unix(), trusted(i.ground.Authority)[0]
 	next.Issued = next.Issued.Merge(Register{e})
 	return i.keep(next)
 }

@@ -231,3 +231,43 @@ func TestCertificateForElsewhere(t *testing.T) {
 }
 
 func testStart(b *board) (at time.Time) { return b.List()[0].Issued }
+
+// TestCertificatesEndWithTheirAuthority changes the secret. A certificate ends only once its authority is given up,
+// also if an older version has put it on the register.
+func TestCertificatesEndWithTheirAuthority(t *testing.T) {
+	b := newBoard(t, "lab")
+	issue := func(name string) {
+		t.Helper()
+		if _, err := b.Issue(control.Application{Name: name, Dir: "/out"}, "", nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	expect := func(when string, want ...string) {
+		t.Helper()
+		var ended []string
+		for _, c := range b.List() {
+			if c.Ended {
+				ended = append(ended, c.Name)
+			}
+		}
+		if !slices.Equal(ended, want) {
+			t.Errorf("%s: %v have ended, want %v", when, ended, want)
+		}
+	}
+	issue("ancient")
+	b.record.Issued[0].Authority = ""
+	issue("before")
+	former := b.ground
+	next := b.groundOf(t, "next")
+	both := next
+	both.Authority = former.Authority.Beside(next.Authority)
+	b.Renew(both)
+	expect("both are trusted")
+	both.Authority = next.Authority.Beside(former.Authority)
+	b.Renew(both)
+	issue("meanwhile")
+	expect("the next one issues")
+	b.start()
+	b.Renew(next)
+	expect("the former one is given up", "ancient", "before")
+}

@@ -133,11 +133,14 @@ func (i *Issuer) Known() (r Register, refused [sha256.Size]byte) {
 
 // List returns what was issued, by name, the oldest first.
 func (i *Issuer) List() []control.Certificate {
-	r, _ := i.Known()
+	i.mu.Lock()
+	r, accepted := i.record.Issued, trusted(i.ground.Authority)
+	i.mu.Unlock()
 	list := []control.Certificate{}
 	for _, e := range r {
 		c := control.Certificate{Name: e.Name, Serial: e.Serial, Board: e.Board, Issued: time.Unix(e.Issued, 0).UTC(),
 			Kept: e.Kept, Revoked: e.Revoked, Gateway: e.Password != ""}
+		c.Ended = e.Authority != "" && len(accepted) > 0 && !slices.Contains(accepted, e.Authority)
 		if e.Until != 0 {
 			c.Until = new(time.Unix(e.Until, 0).UTC())
 		}

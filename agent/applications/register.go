@@ -28,6 +28,8 @@ type Entry struct {
 	Until   int64  `json:"u,omitempty"` // Unix time; 0: no end
 	Kept    bool   `json:"k,omitempty"` // that board keeps and renews it
 	Revoked bool   `json:"r,omitempty"`
+	// Authority names the one that issued it, and so the fleet's secret of that time; "" in entries of older versions.
+	Authority string `json:"a,omitempty"`
 	// Password is for the JSON gateway; "" none. Every board gives the application the same: etcd knows one for each
 	// user.
 	Password string `json:"p,omitempty"`
@@ -46,7 +48,7 @@ func (e Entry) number() *big.Int {
 func (e Entry) sound() bool {
 	odd := func(r rune) bool { return !unicode.IsPrint(r) }
 	return e.number() != nil && control.CheckApplication(e.Name) == nil && len(e.Board) <= 64 &&
-		!strings.ContainsFunc(e.Board, odd) && drawn(e.Password)
+		!strings.ContainsFunc(e.Board, odd) && drawn(e.Password) && len(e.Authority) <= authorityDigits
 }
 
 // drawn reports whether a password is one of rand.Text, or "". Shells read it, and it may come from another board.
@@ -63,6 +65,9 @@ func (r Register) Merge(other Register) Register {
 		switch {
 		case there:
 			merged[i].Revoked = merged[i].Revoked || e.Revoked
+			if merged[i].Authority == "" && e.sound() {
+				merged[i].Authority = e.Authority
+			}
 		case len(merged) < mostCertificates && e.sound():
 			merged = slices.Insert(merged, i, e)
 		}

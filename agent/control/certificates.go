@@ -23,6 +23,8 @@ type Certificate struct {
 	Kept    bool       `json:"kept"`   // that board keeps it in /var/lib/muster-certs and renews it
 	Revoked bool       `json:"revoked"`
 	Gateway bool       `json:"gateway"` // for a client that speaks JSON over HTTP
+	// Ended: the fleet has given up the secret that it was made with, by `agent expel` or `agent rotate --finish`.
+	Ended bool `json:"ended"`
 }
 
 // Application is what a certificate is asked for.
@@ -69,7 +71,7 @@ type User struct {
 	Name         string        `json:"name"`
 	Admin        bool          `json:"admin"` // may do everything
 	Grants       []Grant       `json:"grants"`
-	Certificates []Certificate `json:"certificates"` // that are out for this user and not revoked
+	Certificates []Certificate `json:"certificates"` // that are out for this user, neither revoked nor ended
 }
 
 // Switched is what came of switching access control.

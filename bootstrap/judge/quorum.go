@@ -22,7 +22,8 @@ func (j *Judge) throughTheQuorum() {
 		"who is giving up its data changes nothing, and only lets the next board go")
 	own := a.Do == bootstrap.Update || a.Do == bootstrap.TakeTurn || a.Do == bootstrap.ReleaseTurn ||
 		a.Do == bootstrap.Remove && a.Target == s.Disk.Member
-	j.rule(own || s.Etcd.Leader, "only beside the leader is more changed than this board's own member")
+	deposes := a.Do == bootstrap.Transfer && a.Row == bootstrap.SeatSurplus
+	j.rule(own || s.Etcd.Leader || deposes, "only beside the leader is more changed than this board's own member")
 	switch a.Do {
 	case bootstrap.Add:
 		j.add()
@@ -39,6 +40,13 @@ func (j *Judge) throughTheQuorum() {
 	case bootstrap.Transfer:
 		m := j.member(a.Target)
 		p := j.badge(a.Target)
+		if deposes {
+			board := j.bearer(a.From).Board
+			j.rule(a.From == s.Etcd.LedBy && board != "" && s.Secret.Only != nil &&
+				!slices.Contains(s.Secret.Only, board), "leadership is taken only from a board that is expelled")
+			j.rule(a.Target == s.Disk.Member && m != nil && !m.Learner, "a voter takes leadership only for itself")
+			return
+		}
 		if a.Row == bootstrap.SeatReplace {
 			j.handOver(m)
 			return

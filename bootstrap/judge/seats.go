@@ -99,18 +99,18 @@ func (j *Judge) removeOther() {
 	switch a.Row {
 	case bootstrap.SeatReplace:
 		j.replace(m)
-		ready := slices.ContainsFunc(s.Etcd.Progress, func(p bootstrap.Progress) bool {
-			m := j.member(p.Member)
-			return m != nil && m.Learner && p.Active && p.InSync
-		})
-		j.rule(len(j.able(m.ID)) > 0 || ready,
-			"a voter is replaced only if a standby, or a learner in sync, could take its seat")
+		j.rule(j.replaceable(), "a voter is removed only where a replacement may be added")
 		j.rule(j.came(a.Target) < max(2, (len(s.Peers)+1)/4), "nobody is replaced while boards come and go")
 	case bootstrap.Reflashed:
 		j.rule(!j.active(a.Target) && j.otherLife(a.Target),
 			"only a member whose board lives on with another disk is removed for that")
 		j.rule(!j.twinned(j.bearer(a.Target).Board),
 			"nothing is concluded from an ID that two boards show or lately showed")
+		_, most := j.asked()
+		left := slices.ContainsFunc(s.Peers,
+			func(p bootstrap.Peer) bool { return p.ID == j.bearer(a.Target).Board && p.State == bootstrap.Leave })
+		j.rule(m.Learner || left || len(j.voters()) > most || j.replaceable(),
+			"a voter is removed only where a replacement may be added")
 	case bootstrap.SeatStalled:
 		j.rule(m.Learner && j.waited(m), "only a learner that does not come further gives up its seat")
 	case bootstrap.SeatSurplus:
@@ -120,6 +120,33 @@ func (j *Judge) removeOther() {
 	default:
 		j.rule(false, "a member is removed only for a reason that the table knows")
 	}
+}
+
+// replaceable reports whether the seats of all silent voters could be given away by the rules of add and promote, or
+// are surplus.
+func (j *Judge) replaceable() bool {
+	s, voters := &j.s, len(j.voters())
+	least, most := j.asked()
+	if voters > max(most, 3) {
+		return true
+	}
+	spares, silent, learners := map[string]bool{}, 0, 0
+	for _, m := range s.Cluster.Members {
+		switch {
+		case m.Learner && slices.ContainsFunc(s.Etcd.Progress,
+			func(p bootstrap.Progress) bool { return p.Member == m.ID && p.Active && p.InSync }):
+			learners++
+		case !m.Learner && !j.active(m.ID):
+			silent++
+			if s.Unseen[m.ID].IsZero() && s.Silent[m.ID].IsZero() && !j.otherLife(m.ID) {
+				return false // nobody is added before that one is back
+			}
+			for _, p := range j.able(m.ID) {
+				spares[p.ID] = true
+			}
+		}
+	}
+	return voters <= least && len(spares)+learners >= silent
 }
 
 // replace: only who is missed by all for as long as all owners' profiles say.

@@ -293,6 +293,9 @@ func (a *agent) callAt(s *server, act bootstrap.Action) (got answer, err error) 
 		_, err = f.releaseTurn(s, act.Target, a.b.n)
 		return got, err
 	case bootstrap.Transfer:
+		if l := s.leader; act.From != "" && (l == nil || l.id != act.From || !f.both(a.b.host, l.host)) {
+			return got, errNoQuorum
+		}
 		return got, f.transfer(s, act.Target)
 	}
 	return got, f.fence(s, act.Do == bootstrap.Fence)

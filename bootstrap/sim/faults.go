@@ -63,7 +63,7 @@ const (
 	Replay       Kind = "replay"      // ten seconds of gossip from N ms before are played again for For
 	Recover      Kind = "recover"     // all other voters lose their cards, and Board goes on; with N one finds its own
 	RemoveByHand Kind = "remove"      // somebody removes the board's member with etcdctl
-	Expel        Kind = "expel"       // the board is stolen, and its owner expels it
+	Expel        Kind = "expel"       // the board is stolen, and its owner expels it; with N it goes on running
 	RollBack     Kind = "roll-back"   // the agent restarts, and for For it is too old for the files on its disk
 	Rotate       Kind = "rotate"      // the owner has the secret changed, and gives up the former one after For
 )
@@ -147,7 +147,7 @@ func (w *World) inject(f Fault) {
 	case Recover:
 		w.loseQuorum(b, f)
 	case Expel:
-		w.steal(b)
+		w.steal(b, f.N > 0)
 	case Rotate:
 		w.orderSecret(b, f.For)
 	default:

@@ -31,7 +31,7 @@ func rotations(r *rand.Rand, s Scenario) (faults []Fault) {
 	at := time.Duration(20000+r.IntN(100000)) * time.Millisecond
 	for range 1 + r.IntN(2) {
 		faults = append(faults, Fault{At: at, Kind: []Kind{Rotate, Rotate, Rotate, Expel}[r.IntN(4)],
-			Board: r.IntN(all), For: time.Duration(r.IntN(60)) * time.Second})
+			Board: r.IntN(all), For: time.Duration(r.IntN(60)) * time.Second, N: int(at.Milliseconds() % 2)})
 		for range r.IntN(4) {
 			kind := []Kind{Kill, KillAtStep, PowerCut, Mains, Part, PartOneWay, Split, Loss, Late, Wipe, Move, Restart,
 				Leave}[r.IntN(13)]

@@ -146,10 +146,12 @@ func (w *World) orderSecret(b *board, dwell time.Duration) {
 	w.after(time.Second+dwell, func() { w.finishSecret(b) })
 }
 
-// steal takes a board away for good, and has its owner expel it.
-func (w *World) steal(b *board) {
+// steal has the owner expel a board. It is gone at once, or goes on running until it is locked out.
+func (w *World) steal(b *board, runs bool) {
 	b.dead, b.stolen = true, true
-	b.switchOff()
+	if !runs {
+		b.switchOff()
+	}
 	w.changing = true
 	w.after(5*time.Second, func() { w.expel(b, w.boards[0]) })
 }
@@ -176,7 +178,12 @@ func (w *World) expel(out, by *board) {
 func (w *World) bringBack(secret string) {
 	w.after(10*time.Second, func() { w.bringBack(secret) })
 	for _, b := range w.boards {
-		if a := b.agent; a != nil && a.state.Row == bootstrap.Late && a.do == bootstrap.Hold {
+		a := b.agent
+		switch {
+		case a == nil || a.state.Row != bootstrap.Late || a.do != bootstrap.Hold:
+		case b.stolen:
+			b.switchOff()
+		default:
 			w.off(b, 5*time.Second, func() {
 				w.take(b)
 				w.forget(b.disk)

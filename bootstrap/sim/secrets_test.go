@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"muster/bootstrap"
 )
@@ -95,5 +96,15 @@ func TestSecretRulesCanBeBroken(t *testing.T) {
 			}
 			t.Fatalf("not caught by %q in %d seeds", tt.breaks, most)
 		})
+	}
+}
+
+// TestRunningBoardIsExpelled expels each board of a fleet in turn while it runs: the leader, followers, the standby.
+func TestRunningBoardIsExpelled(t *testing.T) {
+	for board := range 4 {
+		s := faulty(4, 3, Fault{At: 30 * time.Second, Kind: Expel, Board: board, N: 1})
+		if r := replayed(t, s); r.Skipped > 0 || r.Rows[bootstrap.Rotate] == 0 {
+			t.Errorf("board %d: rows %v, %d faults left out: want another secret", board+1, r.Rows, r.Skipped)
+		}
 	}
 }

@@ -12,6 +12,7 @@ type watch struct {
 	cluster  bootstrap.Cluster
 	statusAt time.Duration
 	leads    bool
+	ledBy    string
 	leader   bool // one is known
 	learner  bool
 	reading  bool
@@ -45,6 +46,9 @@ func (a *agent) watchNow() {
 			m, ok := s.list.find(s.id)
 			was := [3]bool{a.leads, a.leader, a.learner}
 			a.statusAt, a.leads, a.leader, a.learner = asked, s.leader == s, s.leader != nil, ok && m.learner
+			if a.ledBy = ""; s.leader != nil {
+				a.ledBy = s.leader.id
+			}
 			news = was != [3]bool{a.leads, a.leader, a.learner}
 		}
 		l, id, err := a.readList()

@@ -32,7 +32,7 @@ func (w *World) unfinished() string {
 		if m.learner {
 			return "member " + m.id + " is still a learner: " + w.rows()
 		}
-		if !w.inPlace(m) && !w.deadAndNobody() && len(w.scenario.Expect) == 0 {
+		if !w.inPlace(m) && !w.lacksSpares(l) && len(w.scenario.Expect) == 0 {
 			return "member " + m.id + " does not run where it is listed: " + w.rows()
 		}
 	}
@@ -59,7 +59,7 @@ func (w *World) unfinished() string {
 	if why := w.unsuited(l); why != "" && l.voters() == max(w.voters, 3) && !w.waitsForDead(lead) {
 		return why
 	}
-	if lack := w.voters - l.voters(); lack > 0 &&
+	if lack := w.voters - l.voters(); lack > 0 && !w.lacksSpares(l) &&
 		(spare > 1 || spare == 1 && (l.voters()%2 == 0 || l.voters()+1 >= w.voters)) {
 		return fmt.Sprintf("%d voters, want %d, and %d could: %s", l.voters(), w.voters, spare, w.rows())
 	}
@@ -80,14 +80,20 @@ func (w *World) inPlace(m member) bool {
 		func(s *server) bool { return s.id == m.id && s.url == m.url && s.leader != nil })
 }
 
-// deadAndNobody reports whether nobody could take the place of a dead member.
-func (w *World) deadAndNobody() bool {
-	for _, b := range w.boards {
-		if w.spares(b) {
-			return false
+// lacksSpares reports whether more members are gone than boards could take their places: then all keep their seats.
+func (w *World) lacksSpares(l list) bool {
+	lack := 0
+	for _, m := range l.members {
+		if !w.inPlace(m) {
+			lack++
 		}
 	}
-	return true
+	for _, b := range w.boards {
+		if w.spares(b) {
+			lack--
+		}
+	}
+	return lack > 0
 }
 
 // spares reports whether a board could take a seat.
@@ -122,7 +128,7 @@ func (w *World) excused(b *board) bool {
 func (w *World) waitsForDead(lead *server) bool {
 	return slices.ContainsFunc(lead.list.members, func(m member) bool {
 		b := w.bearer(w.main, m.id)
-		return b == nil || b.dead
+		return b == nil || b.dead && b.agent == nil
 	})
 }
 
@@ -154,7 +160,8 @@ func (w *World) unsettledBoard(b *board, lead *server) string {
 		}
 		return "row " + string(a.state.Row)
 	}
-	if a.state.Row == bootstrap.JoinStandby && !b.left {
+	kept := a.state.Row == bootstrap.Reflashed && w.lacksSpares(lead.list)
+	if (a.state.Row == bootstrap.JoinStandby || kept) && !b.left {
 		return ""
 	}
 	return "row " + string(a.state.Row)

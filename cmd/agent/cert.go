@@ -192,6 +192,8 @@ func certificateWords(c control.Certificate, now time.Time) string {
 	switch {
 	case c.Revoked:
 		return "revoked"
+	case c.Ended:
+		return "ended with the former secret"
 	case c.Until != nil && c.Until.Before(now):
 		return "ended " + c.Until.Format(time.DateOnly)
 	case c.Until != nil:

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/bootstrap"
 )
 
 func (a *app) expelVerb() *cobra.Command {
@@ -20,11 +21,12 @@ func (a *app) expelVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "expel BOARD…",
 		Short: "Put boards out of the fleet for good: all others get a new secret",
-		Long: `For a board, or its card, that was lost or stolen. Its seat in the cluster is given to a standby.
+		Long: `For a board, or its card, that was lost or stolen. Run it on any board, also on that one.
+Its seat in the cluster is given to a standby; the only voter of a cluster is refused (exit code 5).
 Then all other boards get a new secret, which takes about as long as two restarts of etcd on each board.
 After that the old secret no longer gives access to gossip or etcd, and open connections are closed.
 
-Programs have to get new certificates at once: all that were made with the old secret are refused.
+All certificates that were made with the old secret are refused. The command lists them before it asks.
 Boards that are off now stay behind too. To bring one back, run "agent join --profile FILE --instead" there
 with the present profile, which "agent profile show --join-only --out FILE" writes.
 
@@ -70,9 +72,14 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string) error {
 		text += fmt.Sprintf(" %s has had another key since %s: its disk was emptied then, or somebody uses its name.",
 			name, who.Renewed[name].Format(time.DateOnly))
 	}
-	if err := a.confirm(ctx, o.yes, text+" Certificates of programs have to be issued again."); err != nil {
+	issued, err := client.Certificates(ctx)
+	if err != nil {
 		return err
 	}
+	if err := a.confirm(ctx, o.yes, text+"\n"+endingCertificates(out, issued, a.now())); err != nil {
+		return err
+	}
+	self := slices.Contains(out, before.Board.Name) || slices.Contains(out, before.Board.ID)
 	first, drawn, settled := "", "", ""
 	if before.Fleet != nil {
 		first = before.Fleet.Secret.Name
@@ -83,6 +90,10 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string) error {
 			return err
 		},
 		done: func(s control.Status) bool {
+			if self {
+				// This board hears nothing of the change. It holds in that row once no member answers it any more.
+				return s.Board.State == string(bootstrap.Late) && s.Board.Holding
+			}
 			if s.Fleet == nil {
 				return false
 			}
@@ -101,4 +112,21 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string) error {
 		},
 		did: "the former secret opens nothing any more", not: "not all boards have given up the former secret",
 		late: `the boards go on with it by themselves; "agent status" shows what they wait for`})
+}
+
+// endingCertificates lists the certificates that work now and end with the present secret.
+func endingCertificates(expelled []string, issued []control.Certificate, now time.Time) string {
+	var text strings.Builder
+	fmt.Fprintf(&text, "These certificates end:\n  those of the board itself: %s\n", strings.Join(expelled, ", "))
+	for _, c := range issued {
+		if c.Revoked || c.Ended || c.Until != nil && c.Until.Before(now) {
+			continue
+		}
+		next := "issue it again"
+		if c.Kept && !slices.Contains(expelled, c.Board) {
+			next = c.Board + " renews it if that board gets the new secret"
+		}
+		fmt.Fprintf(&text, "  %s, serial %s: %s\n", c.Name, c.Serial, next)
+	}
+	return text.String() + `So does every copy of a board's certificate, such as the one that "agent env" names.`
 }

@@ -22,7 +22,8 @@ func TestExpelSaysWhoseSecretItIs(t *testing.T) {
 		"another0": {exitFailed, "not the one that was drawn"},
 	} {
 		a := newTestApp(t)
-		serveFake(t, a.runDir, &fakeAgent{status: []control.Status{in("former00", "", control.SecretSettled)},
+		serveFake(t, a.runDir, &fakeAgent{Issuer: &fakeIssuer{},
+			status: []control.Status{in("former00", "", control.SecretSettled)},
 			after: []control.Status{in("former00", "ours0000", control.SecretComing),
 				in(last, "", control.SecretSettled)}})
 		code, out, errs := a.do(t, "expel", "pi-12", "--yes")

@@ -1,0 +1,90 @@
+package bootstrap
+
+import "slices"
+
+// isExpelled reports whether the board of a member is to lose the secret.
+func isExpelled(s State, member string) bool {
+	if s.Secret.Only == nil {
+		return false
+	}
+	board := boardOf(s, member)
+	return board != "" && board != s.Self.ID && !s.Secret.follows(board)
+}
+
+// unseatExpelled removes a member of an expelled board. All of them are tried: one that answers can only go after those
+// that do not.
+func unseatExpelled(s State) (Action, bool) {
+	for i := range s.Cluster.Members {
+		if m := &s.Cluster.Members[i]; isExpelled(s, m.ID) {
+			if a, ok := remove(s, SeatSurplus, m, nameOf(s, m)+" is expelled, and loses its seat"); ok {
+				return a, true
+			}
+		}
+	}
+	return Action{}, false
+}
+
+// deposeExpelled takes leadership from an expelled board. That board never learns of the order, so as the steward it
+// would keep its own seat for ever. Every voter asks; the leader refuses all requests but the first.
+func deposeExpelled(s State) (Action, bool) {
+	leader, own := listed(s.Cluster.Members, s.Etcd.LedBy), listed(s.Cluster.Members, s.Disk.Member)
+	if leader == nil || own == nil || own.Learner || !s.Cluster.known(s.Now) || !isExpelled(s, leader.ID) {
+		return Action{}, false
+	}
+	return Action{Do: Transfer, Row: SeatSurplus, From: leader.ID, Target: s.Disk.Member, Members: s.Cluster.Members,
+		Why: nameOf(s, leader) + " is expelled and leads; this board takes over leadership", Again: tend}, true
+}
+
+// Followers are the boards that get the next secret if some are expelled, this one first, and those of the others that
+// are off and stay behind. Boards that nobody knows by now are strangers.
+func Followers(s State, expelled []string) (follow, behind []string) {
+	if !slices.Contains(expelled, s.Self.ID) {
+		follow = []string{s.Self.ID}
+	}
+	for _, p := range s.Peers {
+		switch {
+		case slices.Contains(expelled, p.ID):
+		case p.Alive || s.seatOf(p) != "":
+			follow = append(follow, p.ID)
+		default:
+			behind = append(behind, p.ID)
+		}
+	}
+	return follow, behind
+}
+
+// ExpelRefusal says why this board cannot draw a secret without some boards now, or "".
+func ExpelRefusal(s State, expelled []string) string {
+	if slices.Contains(expelled, s.Self.ID) {
+		return "a board does not expel itself; give the order on another one"
+	}
+	for _, p := range s.Peers {
+		if p.Alive && s.shownTwice(p) {
+			return "two boards show the ID of " + called(s, p) + ", and one of them may be the thief's; switch it off"
+		}
+	}
+	voters := s.Cluster.voters()
+	s.Cluster.Members = slices.DeleteFunc(slices.Clone(s.Cluster.Members),
+		func(m Member) bool { return slices.Contains(expelled, boardOf(s, m.ID)) })
+	switch {
+	case voters == 1 && s.Cluster.voters() == 0:
+		return "that board is the only voter, and the cluster's data would go with it; set `voters: 3` in all " +
+			"profiles, wait until other boards vote, and give the order again"
+	case voters > 1 && s.Cluster.voters() == 0:
+		return "no voter would be left, and the cluster's data would go with them; expel fewer boards at a time"
+	}
+	s.Peers = slices.DeleteFunc(slices.Clone(s.Peers), func(p Peer) bool { return slices.Contains(expelled, p.ID) })
+	return RotateRefusal(s)
+}
+
+// SeatedBoards names the boards that hold a seat by their members, by board ID. It includes those that this agent has
+// never seen in gossip, such as one that was stolen before the last power cut.
+func SeatedBoards(s State) map[string]string {
+	names := map[string]string{}
+	for i, m := range s.Cluster.Members {
+		if board := boardOf(s, m.ID); board != "" {
+			names[board] = nameOf(s, &s.Cluster.Members[i])
+		}
+	}
+	return names
+}
