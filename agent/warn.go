@@ -9,6 +9,7 @@ import (
 
 	"muster/bootstrap"
 	"muster/discovery"
+	"muster/internal/quote"
 )
 
 // troubles are what the agent finds wrong on this machine, for bootstrap to put beside what is wrong in the fleet.
@@ -88,5 +89,5 @@ func openProfile(path string) string {
 		return ""
 	}
 	return fmt.Sprintf("%s has mode %04o, and every user of this board can read the fleet's secret in it: "+
-		"`chmod o= %s`", path, info.Mode().Perm(), path)
+		"`chmod o= %s`", path, info.Mode().Perm(), quote.Shell(path))
 }

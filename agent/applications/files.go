@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"muster/agent/wholefile"
+	"muster/internal/quote"
 )
 
 // The files of a certificate. Their names and that of the directory are a promise to applications.
@@ -20,10 +21,17 @@ const (
 // forGroup is the mode of the files: the group of the directory is the application's.
 const forGroup = 0o640
 
-// environment is what a client needs to know, as systemd (EnvironmentFile=) and a shell read it. No value needs quotes.
+// environment is what a client needs to know, as systemd (EnvironmentFile=) and a shell read it.
 func environment(dir string, endpoints []string, name, password string) []byte {
 	var b strings.Builder
-	line := func(key, value string) { b.WriteString("ETCDCTL_" + key + "=" + value + "\n") }
+	line := func(key, value string) {
+		// CheckOut refuses such a directory before a certificate is issued, but a state directory is not checked.
+		if quoted, err := quote.Env(value); err != nil {
+			b.WriteString("# ETCDCTL_" + key + " is left out: " + err.Error() + "\n")
+		} else {
+			b.WriteString("ETCDCTL_" + key + "=" + quoted + "\n")
+		}
+	}
 	line("ENDPOINTS", strings.Join(endpoints, ","))
 	line("CACERT", dir+"/"+caFile)
 	line("CERT", dir+"/"+certFile)

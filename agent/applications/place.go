@@ -13,6 +13,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/wholefile"
+	"muster/internal/quote"
 )
 
 // MakeRoom makes the directory in which the agent with that state directory keeps a certificate for an application, and
@@ -55,8 +56,12 @@ func MakeRoom(stateDir, name, account string) (made bool, err error) {
 // Room returns the directory of a certificate that an agent keeps.
 func Room(stateDir, name string) string { return filepath.Join(Dir(stateDir), name) }
 
-// CheckOut fails if one of the files of a certificate is in a directory already.
+// CheckOut fails if one of the files of a certificate is in a directory already, or if the file env cannot name that
+// directory.
 func CheckOut(dir string) error {
+	if _, err := quote.Env(dir); err != nil {
+		return err
+	}
 	for _, name := range []string{caFile, certFile, keyFile, envFile} {
 		if path := filepath.Join(dir, name); wholefile.Exists(path) {
 			return fmt.Errorf("%s is there already", path)

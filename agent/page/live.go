@@ -146,7 +146,9 @@ func (s *Server) live(w http.ResponseWriter, r *http.Request) {
 		}
 		message := ":\n\n" // a comment, by which a connection that is gone is noticed
 		if text := strings.TrimSpace(b.String()); text != last {
-			last, message = text, "data: "+strings.ReplaceAll(text, "\n", "\ndata: ")+"\n\n"
+			// A carriage return ends a line of the stream too.
+			lines := strings.NewReplacer("\r\n", "\ndata: ", "\r", "\ndata: ", "\n", "\ndata: ")
+			last, message = text, "data: "+lines.Replace(text)+"\n\n"
 		}
 		_, err := fmt.Fprint(w, message)
 		if err != nil || out.Flush() != nil {

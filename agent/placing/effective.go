@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"muster/agent/statedir"
+	"muster/internal/quote"
 	"muster/profiles"
 )
 
@@ -76,7 +77,7 @@ func unusable(path string, err error) string {
 		first.Accepted = ""
 		return fmt.Sprintf("the profile cannot be used (%s)%s; `agent profile check %s` lists every mistake, "+
 			"`agent join --profile FILE` puts a good profile in place", strings.ReplaceAll(first.Error(), "; ", ", "),
-			goesOn, path)
+			goesOn, quote.Shell(path))
 	}
 	return fmt.Sprintf("%s cannot be used (%v)%s; `agent join --profile FILE` puts this fleet's profile in place",
 		path, err, goesOn)

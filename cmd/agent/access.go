@@ -2,11 +2,13 @@ package main
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/internal/quote"
 )
 
 func (a *app) accessVerb() *cobra.Command {
@@ -86,7 +88,7 @@ func (a *app) accessListVerb() *cobra.Command {
 			fmt.Fprintln(t, "USER\tREADS\tWRITES\tCERTIFICATES")
 			for _, u := range users.Users {
 				reads, writes := grantWords(u)
-				fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", u.Name, reads, writes, outFor(u))
+				fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", quote.Word(u.Name), reads, writes, quote.Text(outFor(u)))
 			}
 			return t.Flush()
 		},
@@ -102,13 +104,7 @@ func grantWords(u control.User) (reads, writes string) {
 	}
 	var r, w []string
 	for _, g := range u.Grants {
-		keys := g.Prefix + "*"
-		switch {
-		case g.End == g.Prefix+"\x00":
-			keys = g.Prefix
-		case g.End != "":
-			keys = g.Prefix + ".." + g.End
-		}
+		keys := keysText(g)
 		if g.Read {
 			r = append(r, keys)
 		}
@@ -117,6 +113,26 @@ func grantWords(u control.User) (reads, writes string) {
 		}
 	}
 	return orDash(strings.Join(r, " ")), orDash(strings.Join(w, " "))
+}
+
+// keysText shows the keys of a grant as PREFIX*, KEY or FIRST..END. Text that could be mistaken for another form is in
+// quotes.
+func keysText(g control.Grant) string {
+	key := func(s string) string {
+		if s == "-" || strings.Contains(s, "..") || g.End != "" && strings.HasSuffix(s, "*") {
+			return strconv.Quote(s)
+		}
+		return quote.Word(s)
+	}
+	switch {
+	case g.End == g.Prefix+"\x00":
+		return key(g.Prefix)
+	case g.End != "":
+		return key(g.Prefix) + ".." + key(g.End)
+	case g.Prefix == "":
+		return "*"
+	}
+	return key(g.Prefix) + "*"
 }
 
 // outFor says which certificates are out for a user.

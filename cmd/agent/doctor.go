@@ -12,6 +12,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/doctor"
 	"muster/agent/placing"
+	"muster/internal/quote"
 )
 
 // diagnosis is the document of `agent doctor -o json`.
@@ -73,7 +74,7 @@ func (a *app) withoutAgent(err error) []doctor.Finding {
 		found = append(found, doctor.Finding{Check: "profile", Grade: doctor.Unknown, Text: "you may not read " + path})
 	case err != nil:
 		found = append(found, doctor.Finding{Check: "profile", Grade: doctor.Broken, Text: err.Error(),
-			Help: []string{"agent profile check " + path}})
+			Help: []string{"agent profile check " + quote.Shell(path)}})
 	case e.Warning != "":
 		found = append(found, doctor.Finding{Check: "profile", Grade: doctor.Weak, Text: e.Warning})
 	default:
@@ -87,6 +88,7 @@ const doctorWidth = 100
 
 // diagnosisText is the diagnosis for people.
 func diagnosisText(d diagnosis, p palette) string {
+	d = printable(d)
 	n := map[doctor.Grade]int{}
 	for _, f := range d.Findings {
 		n[f.Grade]++

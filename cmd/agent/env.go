@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"muster/internal/quote"
+	"muster/internal/regular"
 )
 
 func (a *app) envVerb() *cobra.Command {
@@ -69,10 +71,15 @@ func (a *app) withCertificate(r *reach, name string) error {
 	if name != filepath.Base(name) {
 		return usage("give the name alone", "--cert %s: is a path", name)
 	}
-	text, err := os.ReadFile(filepath.Join(a.global.stateDir+"-certs", name, "env"))
+	file, err := regular.Open(filepath.Join(a.global.stateDir+"-certs", name, "env"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return &failure{code: exitFailed, err: fmt.Errorf("no certificate %s was issued on this board", name),
-			hint: fmt.Sprintf("\"agent cert issue %s --for USER\" issues it", name)}
+			hint: fmt.Sprintf("\"agent cert issue %s --for USER\" issues it", quote.Shell(name))}
+	}
+	var text []byte
+	if err == nil {
+		defer file.Close()
+		text, err = io.ReadAll(io.LimitReader(file, 64<<10))
 	}
 	if err != nil {
 		return fmt.Errorf("certificate %s: %w", name, err)
@@ -82,7 +89,7 @@ func (a *app) withCertificate(r *reach, name string) error {
 	for line := range strings.Lines(string(text)) {
 		key, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "=")
 		if field, ok := own[key]; ok {
-			*field = value
+			*field = quote.ParseEnv(value)
 		}
 	}
 	return nil

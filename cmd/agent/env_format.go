@@ -172,7 +172,7 @@ func envText(format string, r reach) (string, error) {
 			"join":  func(list []string) string { return strings.Join(list, ",") },
 			"json": func(document any) (string, error) {
 				text, err := json.MarshalIndent(document, "", "  ")
-				return string(text), err
+				return escapeForYAML(text), err
 			},
 		}).Parse(f.text)
 		if err != nil {
@@ -200,5 +200,18 @@ func plainWord(s string) (string, error) {
 // jsonText quotes a string for JSON, and so for YAML 1.2, of which JSON is a part.
 func jsonText(s string) (string, error) {
 	text, err := json.Marshal(s)
-	return string(text), err
+	return escapeForYAML(text), err
+}
+
+// escapeForYAML escapes the control characters that JSON may hold as they are and YAML may not.
+func escapeForYAML(document []byte) string {
+	var b strings.Builder
+	for _, r := range string(document) {
+		if r >= 0x7f && r <= 0x9f {
+			fmt.Fprintf(&b, `\u%04x`, r)
+		} else {
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
 }

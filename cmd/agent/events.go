@@ -100,7 +100,7 @@ func (a *app) fleetEvents(ctx context.Context, output string) error {
 		}
 	}
 	if away := slices.Concat(r.Silent, r.Gone); len(away) > 0 {
-		return a.sayln("\nno answer from " + strings.Join(away, ", "))
+		return a.sayln("\nno answer from " + strings.Join(printable(away), ", "))
 	}
 	return nil
 }
@@ -141,6 +141,7 @@ func showAll(events []control.Event, last uint64, show func(control.Event) error
 const nameWidth = len(bootstrap.PlanKnowsMeNot)
 
 func (a *app) printEvent(e control.Event) error {
+	e = printable(e)
 	sign, p := " ", palette(a.colour(a.stdout))
 	paint := func(s string) string { return s }
 	if e.Kind == "warning" || e.Kind == "failure" {

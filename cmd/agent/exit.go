@@ -11,6 +11,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/placing"
 	"muster/agent/statedir"
+	"muster/internal/quote"
 	"muster/profiles"
 )
 
@@ -47,7 +48,7 @@ func (f *failure) Unwrap() error { return f.err }
 
 func (f *failure) print(w io.Writer) {
 	for _, line := range f.lines {
-		fmt.Fprintln(w, line)
+		fmt.Fprintln(w, printableLines(line))
 	}
 	if f.err == nil {
 		return
@@ -63,12 +64,12 @@ func (f *failure) print(w io.Writer) {
 	}
 }
 
-// oneLine keeps the promised form: errors.Join puts each error on a line.
+// oneLine keeps the promised form: errors.Join puts each error on a line. Other control characters are escaped.
 func oneLine(text string) string {
 	var parts []string
 	for line := range strings.Lines(text) {
 		if line = strings.TrimSpace(line); line != "" {
-			parts = append(parts, line)
+			parts = append(parts, quote.Text(line))
 		}
 	}
 	return strings.Join(parts, "; ")

@@ -52,6 +52,7 @@ func (a *app) dumpState(ctx context.Context) error {
 
 // explainText puts an explanation into plain sentences.
 func explainText(e control.Explanation, now time.Time) string {
+	e = printable(e)
 	var b strings.Builder
 	fmt.Fprintf(&b, "This board, %s, is in the state %s, %s.\n", orDash(e.Board), orDash(e.State),
 		sinceWords(e.Since, now))

@@ -20,8 +20,9 @@ const (
 // watchText is the fleet on one screen: whether more may fail, what happens next, and the boards, the gravest first.
 func watchText(s control.Status, err error, height int, now time.Time, p palette) string {
 	if err != nil {
-		return now.Format(time.TimeOnly) + "  " + p.bad(err.Error()) + "\n"
+		return now.Format(time.TimeOnly) + "  " + p.bad(oneLine(err.Error())) + "\n"
 	}
+	s = printable(s)
 	var b strings.Builder
 	line := func(name, text string) {
 		if text != "" {

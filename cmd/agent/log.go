@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"muster/internal/quote"
 )
 
 // newLog returns the logger of the daemon, which writes to stderr in the form
@@ -22,9 +24,18 @@ func (a *app) newLog() zerolog.Logger {
 	case a.global.logFormat == "auto" && a.service.underJournal():
 		return zerolog.New(newJournalWriter(a.stderr)).Level(level)
 	default:
-		w := zerolog.ConsoleWriter{Out: a.stderr, NoColor: !a.colour(a.stderr), TimeFormat: "15:04:05.000"}
+		w := zerolog.ConsoleWriter{Out: a.stderr, NoColor: !a.colour(a.stderr), TimeFormat: "15:04:05.000",
+			FormatPrepare: escapeMessage}
 		return zerolog.New(w).Level(level).Hook(stamp{})
 	}
+}
+
+// escapeMessage keeps control characters from the terminal. zerolog escapes them only in the other fields.
+func escapeMessage(fields map[string]any) error {
+	if message, ok := fields[zerolog.MessageFieldName].(string); ok {
+		fields[zerolog.MessageFieldName] = printableLines(strings.ReplaceAll(message, "\t", "    "))
+	}
+	return nil
 }
 
 // stamp adds the time in milliseconds: zerolog's own has whole seconds unless a
@@ -49,7 +60,7 @@ func newJournalWriter(out io.Writer) *journalWriter {
 	console.FormatMessage = func(v any) string {
 		s, _ := v.(string)
 		// A second line would lose its priority.
-		return strings.ReplaceAll(s, "\n", `\n`)
+		return quote.Text(s)
 	}
 	return &journalWriter{out: out, console: console}
 }

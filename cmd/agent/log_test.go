@@ -16,7 +16,8 @@ func TestLogForms(t *testing.T) {
 		want    string // a pattern of what stderr gets
 	}{
 		"auto under journald": {"auto", true,
-			`^<4>peer joined error="no \\"quorum\\"" board=8f3a n=2\n<7>two\\nlines\n<3>broken\n$`},
+			`^<4>peer joined error="no \\"quorum\\"" board=8f3a n=2\n<7>two\\nlines\n<3>broken\n` +
+				`<3>\\x1b\[2J path="\\x1b\[2J"\n$`},
 		"auto elsewhere": {"auto", false,
 			`^\d\d:\d\d:\d\d\.\d{3} WRN peer joined error="no \\"quorum\\"" board=8f3a n=2\n`},
 		"console": {"console", true, `^\d\d:\d\d:\d\d\.\d{3} WRN peer joined`},
@@ -32,11 +33,12 @@ func TestLogForms(t *testing.T) {
 			log.Debug().Msg("two\nlines")
 			log.Trace().Msg("below the level")
 			log.Error().Msg("broken")
+			log.Error().Str("path", "\x1b[2J").Msg("\x1b[2J")
 			if got := a.err.String(); !regexp.MustCompile(c.want).MatchString(got) || strings.Contains(got, "below") {
 				t.Errorf("got  %q\nwant %s", got, c.want)
 			}
 			if strings.Contains(a.err.String(), "\x1b") {
-				t.Error("colour, but stderr is no terminal")
+				t.Error("an escape sequence, but stderr is no terminal")
 			}
 		})
 	}

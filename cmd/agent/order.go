@@ -44,6 +44,7 @@ func (a *app) canConfirm(yes bool) error {
 // confirm says what is about to happen, and asks unless yes is set. The question
 // goes to stderr, so that it is seen while the output goes to a file.
 func (a *app) confirm(ctx context.Context, yes bool, text string) error {
+	text = printableLines(text)
 	if yes {
 		fmt.Fprintln(a.stdout, text)
 		return nil

@@ -11,6 +11,7 @@ import (
 
 	"muster/agent/placing"
 	"muster/agent/statedir"
+	"muster/internal/quote"
 	"muster/profiles"
 )
 
@@ -104,8 +105,8 @@ func (a *app) profileCheckVerb() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(a.stdout, "%s: ok: cluster %s, %s, %s, founding %s, fingerprint %s\n", args[0],
-				p.Cluster,
+			_, err = fmt.Fprintf(a.stdout, "%s: ok: cluster %s, %s, %s, founding %s, fingerprint %s\n",
+				quote.Text(args[0]), p.Cluster,
 				count(p.Boards, "board"), count(p.Voters, "voter"), p.Founding, p.Fleet().Fingerprint)
 			return err
 		},
@@ -194,7 +195,7 @@ func (a *app) profileToShow(args []string) (*profiles.Profile, error) {
 func (a *app) profileInEffect() (*profiles.Profile, error) {
 	e, err := placing.InEffect(a.global.configDir, a.global.stateDir)
 	if e.Warning != "" {
-		fmt.Fprintln(a.stderr, "agent: warning: "+e.Warning)
+		fmt.Fprintln(a.stderr, "agent: warning: "+oneLine(e.Warning))
 	}
 	return e.Profile, err
 }
@@ -218,7 +219,8 @@ func (a *app) showJoinOnly(p *profiles.Profile, out string) error {
 		}
 		return err
 	}
-	_, err := fmt.Fprintf(a.stdout, "%s: written, mode 0600; it holds the secret of cluster %s\n", out, p.Cluster)
+	_, err := fmt.Fprintf(a.stdout, "%s: written, mode 0600; it holds the secret of cluster %s\n", quote.Text(out),
+		p.Cluster)
 	return err
 }
 

@@ -137,6 +137,6 @@ func sameReasons(ctx context.Context, client *control.Client, s control.Status) 
 func (a *app) progressLines() func(string) {
 	start := a.now()
 	return func(text string) {
-		fmt.Fprintf(a.stdout, "%6.1fs  %s\n", a.now().Sub(start).Seconds(), text)
+		fmt.Fprintf(a.stdout, "%6.1fs  %s\n", a.now().Sub(start).Seconds(), oneLine(text))
 	}
 }

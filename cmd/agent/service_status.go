@@ -71,6 +71,7 @@ func (a *app) serviceStatusVerb() *cobra.Command {
 
 // serviceText is the state of the service for a person.
 func serviceText(s systemd.State, p palette) string {
+	s = printable(s)
 	var b strings.Builder
 	field := func(name, text string) {
 		fmt.Fprintf(&b, "%s%s\n", p.title(fmt.Sprintf("%-10s", name)), text)

@@ -42,7 +42,7 @@ func (a *app) statusVerb() *cobra.Command {
 				defer stop()
 				return a.watchStatus(ctx, s)
 			}
-			_, err = io.WriteString(a.stdout, statusText(s, a.now(), palette(a.colour(a.stdout))))
+			_, err = io.WriteString(a.stdout, statusText(printable(s), a.now(), palette(a.colour(a.stdout))))
 			return err
 		},
 	}
@@ -140,7 +140,7 @@ func (a *app) membersVerb() *cobra.Command {
 				return nil
 			}
 			var b strings.Builder
-			writeMembers(&b, s)
+			writeMembers(&b, printable(s))
 			_, err = io.WriteString(a.stdout, b.String())
 			return err
 		},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 )
 
@@ -38,7 +39,13 @@ const envSpecial = "\\\"$`"
 // Env returns s as the value in a KEY=VALUE line that systemd (EnvironmentFile=) and a shell (. FILE) read alike. It
 // fails on control characters and invalid UTF-8, because systemd drops such a variable.
 func Env(s string) (string, error) {
-	if Bare(s) {
+	// Letters of any script stay without quotes, which docker --env-file would take for a part of the value.
+	if Bare(strings.Map(func(r rune) rune {
+		if unicode.IsLetter(r) {
+			return 'x'
+		}
+		return r
+	}, s)) {
 		return s, nil
 	}
 	if Text(s) != s {

@@ -42,6 +42,9 @@ func TestEnv_IsReadBackByAShellAndByParseEnv(t *testing.T) {
 			t.Errorf("%q, written as %s: a shell reads %q, ParseEnv %q", s, value, got, ParseEnv(value))
 		}
 	}
+	if value, _ := Env("/home/jörg/ca.pem"); value != "/home/jörg/ca.pem" {
+		t.Errorf("a plain path is written as %s", value)
+	}
 	for _, s := range []string{"a\nB=c", "a\x00", "\x1b", "\xff"} {
 		if value, err := Env(s); err == nil {
 			t.Errorf("%q is written as %q", s, value)

@@ -1,0 +1,22 @@
+package page
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+)
+
+// TestTextStaysText on the page and in its stream, where a carriage return would end a line and begin a new field.
+func TestTextStaysText(t *testing.T) {
+	b := &board{status: four()}
+	b.status.Board.Warnings = []string{"<img src=x>\rretry: 99999999\r\nend"}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel() // the stream ends after its first message
+	w := httptest.NewRecorder()
+	open(b).live(w, httptest.NewRequestWithContext(ctx, http.MethodGet, "/live", nil))
+	if text := w.Body.String(); !strings.Contains(text, "&lt;img src=x&gt;\ndata: retry: 99999999\ndata: end") {
+		t.Errorf("the stream has %q", text)
+	}
+}
