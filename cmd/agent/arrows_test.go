@@ -23,12 +23,14 @@ type arrow struct {
 // arrows are the packages of docs/design.md, "The house".
 var arrows = map[string]arrow{
 	"cmd/agent": {module: []string{"agent", "agent/adopting", "agent/applications", "agent/control", "agent/doctor",
-		"agent/placing", "agent/snapshots", "agent/statedir", "bootstrap", "bootstrap/etcd", "profiles", "systemd"}},
+		"agent/placing", "agent/snapshots", "agent/statedir", "agent/wholefile", "bootstrap",
+		"bootstrap/etcd", "profiles", "systemd"}},
 	"agent": {module: []string{"agent/applications", "agent/control", "agent/endpoint", "agent/events",
 		"agent/hardware", "agent/page", "agent/placing", "agent/snapshots", "agent/statedir",
 		"agent/wholefile", "bootstrap", "bootstrap/etcd", "bootstrap/founding", "discovery", "internal/format",
 		"profiles", "systemd"}},
-	"agent/adopting":     {module: []string{"agent/statedir", "bootstrap", "bootstrap/etcd", "profiles", "systemd"}},
+	"agent/adopting": {module: []string{"agent/statedir", "agent/wholefile",
+		"bootstrap", "bootstrap/etcd", "profiles", "systemd"}},
 	"agent/applications": {module: []string{"agent/control", "agent/wholefile", "profiles"}},
 	"agent/control":      {module: []string{"bootstrap"}},
 	"agent/doctor":       {module: []string{"agent/control"}, std: true},
