@@ -47,11 +47,13 @@ func (a *Agent) project(ctx context.Context) error {
 		f.agree.listen(f.others.gossip)
 		f.agree.tell(f.others.gossip, a.self.state.Now, f.others.peers())
 		a.witness.askRecall(a.self.state, f)
+		a.ledger.spread(f)
 		f.keys.meet(&a.self, f)
 		err = errors.Join(err, f.askSecret(&a.self))
 	}
 	a.runner.expect(bootstrap.FoundsSoon(a.self.state))
 	f.aim(&a.self, a.runner)
+	f.auditor.look(a.self.state)
 	f.heed(a.runner)
 	return errors.Join(err, f.keepCertified(&a.self))
 }

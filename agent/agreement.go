@@ -45,6 +45,7 @@ type agreement struct {
 	spread  bootstrap.Spread
 	sends   sync.WaitGroup
 	// certificates are shared beside the plan.
+	ledger       bootstrap.Ledger // shared with the plan
 	certificates applications.Register
 }
 
@@ -52,6 +53,7 @@ type agreement struct {
 type sharedState struct {
 	*founding.Plan
 	Certificates applications.Register `json:"certificates,omitempty"`
+	Ledger       bootstrap.Ledger      `json:"ledger,omitzero"`
 }
 
 // openAgreement reads founding.json. A damaged one is an error: the promises in
@@ -239,13 +241,13 @@ func (g *agreement) post(gossip channel, to string, payload []byte, what string)
 	})
 }
 
-// share hands the plan, and the certificates of applications, to every board that exchanges state with this one.
+// share hands the plan, the certificates of applications and the ledger to every board that exchanges state with this one.
 func (g *agreement) share(gossip channel) {
 	p := g.machine.Chosen()
 	if p == nil {
 		return
 	}
-	b, err := json.Marshal(sharedState{p, g.certificates})
+	b, err := json.Marshal(sharedState{p, g.certificates, g.ledger})
 	if err != nil {
 		g.log.Error().Err(err).Msg("encode the founding plan")
 		return

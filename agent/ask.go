@@ -66,7 +66,7 @@ type answer struct {
 // status joins what the cluster said with this publication.
 func (v *publication) status(said answer) control.Status {
 	out := control.Status{Board: v.board(), Fleet: v.fleet(), Cluster: v.cluster(), Boards: v.boards(),
-		Backup: v.backup(), Margin: v.margin(said.quorum), Next: v.next()}
+		Backup: v.backup(), Margin: v.margin(said.quorum), Next: v.next(), LostWrites: v.lostWrites()}
 	out.Cluster.Quorum = &said.quorum
 	if !said.quorum {
 		return out

@@ -41,6 +41,7 @@ func (s *self) inspect() {
 	}
 	s.disk.Why, s.disk.Cluster, s.disk.Member, s.disk.Unlogged = d.Why, d.ClusterID, d.MemberID, d.Unlogged
 	s.disk.State, s.disk.Log, s.written = d.State, d.Log, d.Version
+	s.disk.History = d.History
 	s.listed(d.Members)
 }
 

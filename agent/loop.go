@@ -71,7 +71,7 @@ func (a *Agent) publish(act bootstrap.Action) {
 		action: act, speed: a.self.speed, wear: a.self.wear, dir: a.self.dir.Path("")}
 	if f := a.fleet; f != nil {
 		v.profile, v.keeper, v.issuer, v.met = f.profile, &f.keeper, &f.issuer, f.keys.Met
-		v.peers = f.others.peers()
+		v.auditor, v.peers = &f.auditor, f.others.peers()
 		v.reading = f.watch.read()
 		v.target = f.watch.aimed()
 		v.node, v.files, v.trouble = f.certificates.node(), f.certificates.files, f.certificates.trouble
@@ -116,6 +116,7 @@ func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, rest time.Du
 		case <-timer.C:
 		case <-gossip:
 		case <-news.quorum:
+		case <-a.ledger.changed:
 		case n := <-a.runner.reports:
 			a.childNews(n)
 		case n, ok := <-news.addresses:

@@ -39,6 +39,10 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	o.Disk.Errors = a.self.storage.Errors(now)
 	o.Disk.Watched, o.Recalled = a.self.watched == a.self.board.Life, a.witness.Recalled
 	o.Seat, o.Order, o.Succession = a.operator.seat, a.orders.Present(now), a.orders.Succession
+	if o.Disk.Signature == bootstrap.MatchSame {
+		a.ledger.add(o.Disk.History.Ledger())
+	}
+	o.Ledger = a.ledger.read()
 	o.Restart, o.Turn = a.restart.wish, a.restart.turn
 	if a.fleet == nil {
 		return o

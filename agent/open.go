@@ -9,6 +9,7 @@ import (
 
 	"muster/agent/endpoint"
 	"muster/agent/placing"
+	"muster/bootstrap"
 	"muster/bootstrap/founding"
 	"muster/discovery"
 	"muster/profiles"
@@ -85,6 +86,8 @@ func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, err
 	}
 	f.workers.begin("reading the member list", func() { f.watch.run(ctx) })
 	f.workers.begin("reaching the members' ports", func() { f.reach.run(ctx) })
+	f.auditor = auditor{keeper: &f.keeper, ledger: a.ledger, states: make(chan bootstrap.State, 1)}
+	f.workers.begin("auditing the archive", func() { f.auditor.run(ctx) })
 	f.workers.begin("keeping snapshots", func() { f.keeper.run(ctx) })
 	if at := p.Etcd.LocalEndpoint; at.IsValid() && at != netip.AddrPortFrom(a.self.config.Address,
 		uint16(p.Etcd.ClientPort)) {

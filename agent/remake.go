@@ -73,24 +73,27 @@ func (f *fleet) build(s *self, next statedir.Record, plan founding.Plan) error {
 	defer cancel()
 	again := s.notify.Slow(limit)
 	defer func() { _ = again() }() // without systemd there is nobody to tell
-	var revision int64
+	var made etcd.Remade
 	err = s.dir.Build(next, func(path string) error {
 		me := plan.Founders[0]
 		r := etcd.Remaking{From: s.dir.Path("etcd"), Generation: plan.Generation,
 			Server: f.certificates.server(s.memory)}
 		r.Server.Dir, r.Server.Name, r.Server.PeerURL, r.Server.Token = path, me.Name, me.PeerURL, plan.Token
 		if from == "" {
-			revision, err = s.apart().Remake(ctx, r)
+			made, err = s.apart().RemakeRevisions(ctx, r)
 			return err
 		}
 		return f.keeper.store.Unpacked(ctx, from, func(file string) (err error) {
 			r.From, r.Snapshot = "", file
-			revision, err = s.apart().Remake(ctx, r)
+			made, err = s.apart().RemakeRevisions(ctx, r)
 			return err
 		})
 	})
 	if err == nil {
-		s.log.Info().Int64("revision", revision).Dur("took_ms", time.Since(begun)).
+		// A board that returns later compares its data with the new cluster from this revision on.
+		f.auditor.ledger.add(bootstrap.Ledger{Branches: []bootstrap.Branch{
+			{Cluster: bootstrap.FormatID(plan.ClusterID()), Revision: made.Last}}})
+		s.log.Info().Int64("revision", made.First).Dur("took_ms", time.Since(begun)).
 			Msg("the data of the new cluster is complete")
 	}
 	return err

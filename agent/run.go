@@ -118,6 +118,7 @@ func newAgent(c Config, s *statedir.Dir) (*Agent, error) {
 		// It is learned again from the living.
 		a.self.log.Warn().Err(err).Msg("owners.json cannot be read; it will be relearned from the other boards")
 	}
+	a.ledger = openLedger(s, a.self.log)
 	a.self.storage = s.Storage(a.self.log)
 	a.self.measure()
 	a.profile = profileFile{path: placing.ProfilePath(c.ConfigDir), state: c.StateDir}
@@ -153,7 +154,7 @@ func (a *Agent) shutdown() error {
 	if a.fleet != nil {
 		closed = a.fleet.close()
 	}
-	if a.self.watched == a.self.board.Life {
+	if a.self.watched == a.self.board.Life && a.self.owesSkip != a.self.board.Life {
 		if err := a.self.dir.LeaveUntouched(a.self.config.RunDir); err != nil {
 			a.self.log.Warn().Err(err).
 				Msg("the next agent has to ask the other boards whether this disk is out of date")

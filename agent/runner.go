@@ -153,9 +153,9 @@ func (r *runner) note(now time.Time, n childReport) (started, ended bool) {
 // crashed counts an end without an order and sets when to try again.
 func (r *runner) crashed(now time.Time, e etcd.Exit) {
 	r.told, r.endedAt = told{}, now
-	if e.Fault() == bootstrap.FaultRemoved {
-		// No crash: the server ended in order. It is not started again before the
-		// quorum was asked.
+	if e.Fault() == bootstrap.FaultRemoved || e.Fault() == bootstrap.FaultUnverified {
+		// No crash: the server ended on purpose. It is not started again before the
+		// others were asked.
 		r.proc, r.last, r.ready, r.retryAt = bootstrap.ProcStopped, e, false, now
 		r.log.Warn().Str("last_words", e.LastWords).Msg("etcd ended by itself")
 		return

@@ -32,6 +32,7 @@ type self struct {
 	patience  time.Duration // before this board proposes a plan once more
 	was       []string      // the IDs that this very machine had before, the last one last
 	watched   string        // the life that this agent has drawn, or whose member it or the agent before it has run
+	owesSkip  string        // the life whose member must skip to a new era at its next start
 	disk      bootstrap.Disk
 	written   string    // the version of etcd that the cluster had when that data was written; "" not known
 	inspected time.Time // when the data directory was last read

@@ -84,7 +84,11 @@ func (s *server) Restore(ctx context.Context, how control.Restoring,
 	if err != nil {
 		return control.Restored{}, err
 	}
-	return k.restore(ctx, how, tell)
+	done, err := k.restore(ctx, how, tell)
+	if v := s.publication.Load(); err == nil && !how.Check && v.auditor != nil {
+		v.auditor.restored(ctx, v.state.Self.ID, how.From)
+	}
+	return done, err
 }
 
 // Salvage compares data from outside with the cluster.

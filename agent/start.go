@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"math/rand/v2"
 	"strings"
 	"time"
 
@@ -35,6 +36,7 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 	case act.Plan == nil:
 		a.self.log.Info().Str("state", string(act.Row)).Str("member_id", c.WantMember).Str("peer_url", c.PeerURL).
 			Msg("etcd is started from its data")
+		c.Eras = a.eras(act.Eras)
 		a.self.watched = a.self.board.Life
 		a.runner.start(ctx, c, f.keeper.beforeUpgrade(control.Snapshot{Cluster: a.self.disk.Cluster,
 			Etcd: a.self.written, From: c.Name}))
@@ -59,6 +61,21 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 	a.self.watched = a.self.board.Life
 	a.runner.start(ctx, c, nil)
 	return nil
+}
+
+// eras turns the decision's into etcd's. A skip is owed until a child has started with one: the child may end before
+// it has raised the term.
+func (a *Agent) eras(e bootstrap.Eras) *etcd.Eras {
+	out := &etcd.Eras{Trusted: e.Trusted, Own: bootstrap.Era(a.self.disk.History.Commit.Term)}
+	if e.Skip {
+		a.self.owesSkip = a.self.board.Life
+	}
+	if a.self.owesSkip == a.self.board.Life {
+		out.Skip = 1 + rand.N[uint64](bootstrap.EraSkip)
+		a.self.log.Info().Msg("not every voter has shown its log; the raft term skips ahead, so that a fork can be " +
+			"detected if this disk is out of date")
+	}
+	return out
 }
 
 // startInSeat starts etcd as the learner that the steward added for this life of
@@ -104,7 +121,10 @@ func (a *Agent) childNews(n childReport) {
 		a.fleet.askNow()
 		return
 	case n.event.Kind == etcd.EventMark:
-		a.self.disk.Log = n.event.Mark
+		a.self.disk.Log, a.self.disk.History = n.event.Mark, a.self.disk.History.Applied(n.event.Mark)
+		return
+	case n.event.Kind == etcd.EventHistory:
+		a.self.disk.History = n.event.History
 		return
 	case n.event.Kind == etcd.EventDisk:
 		a.self.wear = a.self.wear.count(time.Now(), etcd.Written()+n.event.Written)
@@ -118,7 +138,9 @@ func (a *Agent) childNews(n childReport) {
 	case !started:
 		return
 	}
-	a.self.disk = bootstrap.Disk{State: bootstrap.DiskMember, Cluster: n.event.ClusterID, Member: n.event.MemberID,
+	a.self.owesSkip = ""
+	a.self.disk = bootstrap.Disk{State: bootstrap.DiskMember, History: a.self.disk.History,
+		Cluster: n.event.ClusterID, Member: n.event.MemberID,
 		PeerURL: a.runner.config.PeerURL, Hardware: a.self.disk.Hardware,
 		Signature: a.self.dir.SignatureMatch(a.self.board)}
 	a.self.listed(n.event.Members)

@@ -34,6 +34,7 @@ type publication struct {
 	speed   statedir.DiskSpeed
 	wear    wear
 	keeper  *keeper                 // nil without a fleet
+	auditor *auditor                // nil without a fleet
 	issuer  *applications.Issuer    // nil without a fleet
 	met     map[string]statedir.Met // the keys of other boards
 }

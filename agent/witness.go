@@ -27,14 +27,16 @@ func (w *witness) learn(o *bootstrap.Observation, s *self) {
 // recallMessage is what boards say to each other of the members that one of them
 // started. It travels beside the messages of founding, which have no such key.
 type recallMessage struct {
-	Recall string           `json:"recall"` // recallAsk or recallAnswer
+	Recall string           `json:"recall"` // recallAsk, recallAnswer or recallLedger
 	Answer bootstrap.Recall `json:"answer,omitzero"`
+	Ledger bootstrap.Ledger `json:"ledger,omitzero"`
 }
 
 // What a recallMessage may be.
 const (
 	recallAsk    = "ask"
 	recallAnswer = "answer"
+	recallLedger = "ledger" // older versions ignore it
 )
 
 // askRecall asks the boards that have not said yet what they remember of this one.

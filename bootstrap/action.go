@@ -54,6 +54,7 @@ type Action struct {
 	Boards  []string          // Propose: whom to ask
 	Plan    *founding.Plan    // Start: found from it. SetAside, TakePlan: it replaces the one known here
 	Clear   bool              // Start: an unfinished directory is in the way and is set aside first
+	Eras    Eras              // Start from its data
 	Members []Member          // the list that the action rests on
 	Target  string            // a member ID
 	From    string            // Transfer: the member that leads, if that is not this board's

@@ -10,6 +10,7 @@ type Copy struct {
 	Cause   Row    `json:"cause,omitempty"`   // the row that gave it up; "": not known
 	Cluster string `json:"cluster,omitempty"` // as the data itself says; "": not known
 	Log     Mark   `json:"log,omitzero"`      // its end, as read then; zero: not known
+	Commit  Mark   `json:"commit,omitzero"`   // its last committed entry; zero: not known
 	Order   bool   `json:"order,omitempty"`   // an owner had ordered the board to yield
 	Doubted bool   `json:"doubted,omitempty"` // members were said to hold different data while this was in use
 	Size    int64  `json:"-"`                 // what it takes on the disk
@@ -20,6 +21,7 @@ type Copy struct {
 type Holding struct {
 	Cluster string
 	Log     Mark
+	Lineage *Lineage // of that cluster; nil: no branch is known
 }
 
 // Known reports whether a quorum has answered, and that it is known what it has.
@@ -32,7 +34,7 @@ func CopyOf(s State, a Action) Copy {
 	ended := s.Etcd.Proc == ProcStopped || s.Etcd.Proc == ProcBackoff
 	if ended && s.Disk.State == DiskMember && s.Disk.Signature == MatchSame && s.Disk.Hardware == MatchSame {
 		// Of one that runs it would only be what it had told.
-		c.Log = s.Disk.Log
+		c.Log, c.Commit = s.Disk.Log, s.Disk.History.Commit
 	}
 	return c
 }
@@ -74,6 +76,9 @@ func Held(s State) Holding {
 		return Holding{}
 	}
 	h := Holding{Cluster: c.ID}
+	if l := lineageOf(c.ID, s.Ledger.Branches); len(l.Branches) > 0 {
+		h.Lineage = &l
+	}
 	if s.Etcd.Proc == ProcRunning && s.Disk.Cluster == c.ID {
 		if s.Etcd.Quorum == QuorumHeld {
 			h.Log = s.Disk.Log
@@ -100,7 +105,12 @@ func (c Copy) provable() bool {
 // Redundant reports whether the quorum is proven to have all that is in a copy: its log
 // goes on from where the copy's ends.
 func (c Copy) Redundant(h Holding) bool {
-	return c.provable() && h.Known() && h.Cluster == c.Cluster && !c.Log.Beyond(h.Log)
+	if !c.provable() || !h.Known() || h.Cluster != c.Cluster || c.Log.Beyond(h.Log) {
+		return false
+	}
+	// Across a fork a longer log proves nothing.
+	shared, _ := cmp.Or(h.Lineage, &Lineage{}).contains(h.Log, cmp.Or(c.Commit, c.Log))
+	return shared
 }
 
 // Expendable says which copies go, newest first: of those that are proven to be redundant

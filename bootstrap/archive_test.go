@@ -246,7 +246,7 @@ func TestSurplusNeverTakesALastCopy(t *testing.T) {
 				Size: r.Int64N(5)}
 		}
 		keep, share, h := r.IntN(6), r.Int64N(20), Holding{[]string{"", "c1", "c2"}[r.IntN(3)],
-			Mark{r.Uint64N(5), r.Uint64N(5)}}
+			Mark{r.Uint64N(5), r.Uint64N(5)}, nil}
 		gone := Expendable(copies, keep, share, h)
 		removed += len(gone)
 		sum, newest := int64(0), true

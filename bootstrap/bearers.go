@@ -26,6 +26,9 @@ func learnBearers(bearers []Bearer, peers []Peer) (next []Bearer, news, grown bo
 		}
 		was := next[i]
 		o.Log, o.Removed = was.Log.Max(o.Log), was.Removed
+		if p.Healthy && p.Log.known() && Era(p.Log.Term) != Era(was.Log.Term) {
+			o.Log = p.Log // after a fork the index may be lower than the one remembered
+		}
 		if o == was {
 			continue
 		}

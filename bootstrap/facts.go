@@ -8,6 +8,9 @@ type Recall struct {
 	Bearers []Bearer `json:"Owners"` // as versions before call them
 	Saw     []string // those that its present agent has seen run itself
 	Others  int      // how many members it knows that other boards started
+	// History is where that board's own log stands; nil: its version does not tell.
+	History *History  `json:",omitempty"`
+	At      time.Time `json:",omitzero"` // when the answer arrived
 }
 
 // Stranger is a board nearby that is not of this fleet: its cluster has another

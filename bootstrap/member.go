@@ -65,6 +65,9 @@ func running(s State) Action {
 	if (row == Moved || row == MovedAll) && s.Etcd.Quorum == QuorumHeld && !unlisted(s) {
 		row = Restart
 	}
+	if a, ok := forkedRunning(s); ok {
+		return a
+	}
 	stray := elsewhere(s)
 	switch {
 	case wedged(s):

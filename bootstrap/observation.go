@@ -34,7 +34,8 @@ type Observation struct {
 	Turn     Turn
 	Pacing   Pacing
 	Secret   Secrets
-	Recalled []Recall  // what living boards said, to this agent, that they remember of this one, by ID
+	Recalled []Recall // what living boards said, to this agent, that they remember of this one, by ID
+	Ledger   Ledger
 	Refused  string    // what etcd refuses of the last change through the quorum, in its words; "" if it does not
 	Blocked  []Port    // ports of others that did not answer when this board last tried them
 	Local    []Warning // what the agent finds wrong on this machine
@@ -62,7 +63,9 @@ type Want struct {
 	ReplaceAfter time.Duration // a voter unseen that long is due to lose its seat; 0: never
 	Heartbeat    time.Duration // of etcd, if the profile names it; 0: auto
 	GossipPort   int
-	Problem      string // why a profile that is there cannot be used; "" when it can
+	// WitnessRequired is `heal.witness: required`: a disk that may be old never starts without witnesses.
+	WitnessRequired bool
+	Problem         string // why a profile that is there cannot be used; "" when it can
 }
 
 func (w Want) terms() founding.Terms {
@@ -140,6 +143,7 @@ type Disk struct {
 	Hardware  Match    // the kept fingerprints against this machine
 	Signature Match    `json:"Owner"` // the board and life the data was made by, against this board's
 	Log       Mark     // the end of the log; while the child runs, what it told last
+	History   History  // where the log stands among the eras of its cluster
 	// Watched says that this agent has drawn the board's present life, or has run its
 	// member: the disk cannot be older than what was told of it.
 	Watched bool

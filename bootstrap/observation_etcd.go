@@ -42,15 +42,16 @@ type Fault int
 
 // The faults. FaultNone includes those that pass by themselves.
 const (
-	FaultNone     Fault = iota
-	FaultRemoved        // the server stopped by itself: the quorum removed its member
-	FaultDamaged        // the log or the database cannot be used
-	FaultDiverged       // the data differs from the peers'
-	FaultFull           // no space left on the disk
-	FaultReadOnly       // the file system cannot be written
-	FaultPort           // another process listens where etcd should
-	FaultIO             // the disk answers with errors
-	FaultConflict       // the others' log lacks entries that were committed here
+	FaultNone       Fault = iota
+	FaultRemoved          // the server stopped by itself: the quorum removed its member
+	FaultDamaged          // the log or the database cannot be used
+	FaultDiverged         // the data differs from the peers'
+	FaultFull             // no space left on the disk
+	FaultReadOnly         // the file system cannot be written
+	FaultPort             // another process listens where etcd should
+	FaultIO               // the disk answers with errors
+	FaultConflict         // the others' log lacks entries that were committed here
+	FaultUnverified       // it met a leader whose history is not known to have the entries that were committed here
 )
 
 // Progress is what the leader's raft knows of one member, itself included.

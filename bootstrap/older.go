@@ -33,8 +33,8 @@ func (s State) mayBeOlder() bool {
 // Unasked lists the boards that are to be asked what they remember of this one, and
 // have not answered yet.
 func Unasked(s State) []string {
-	if !s.mayBeOlder() {
-		return nil
+	if boards := historyUnasked(s); len(boards) > 0 || !s.mayBeOlder() {
+		return boards
 	}
 	answered := make(map[string]bool, len(s.Recalled))
 	for _, r := range s.Recalled {
@@ -68,6 +68,9 @@ func older(s State, row Row) (Action, bool) {
 		return giveUp(s, DiskOlder, withoutMe(s), behindMember(s, o, by),
 			"it is never started, because acknowledged writes would be lost; "+
 				"switch on the other voters: a quorum of them replaces it; "+byOrder), true
+	}
+	if s.Want.WitnessRequired && !witnessed(s, members) {
+		return awaitWitness(s, row, members), true
 	}
 	if patienceLeft(s) <= 0 {
 		return Action{}, false
@@ -122,7 +125,7 @@ func olderAlone(s State) []Warning {
 func allHeard(s State) bool {
 	return !slices.ContainsFunc(Unasked(s), func(board string) bool {
 		p := peerByID(s.Peers, board)
-		return s.Now.Sub(later(p.Since, s.Inquiring)) < looking
+		return recallOf(s, board) == nil && s.Now.Sub(later(p.Since, s.Inquiring)) < looking
 	})
 }
 
@@ -149,11 +152,34 @@ func askOthers(s State, row Row, members []Member) Action {
 	return a
 }
 
+// witnessed is vouched for `heal.witness: required`. Only voters count, because a standby that was off vouches in good
+// faith. A majority of voters besides this one has every committed entry.
+func witnessed(s State, members []Member) bool {
+	voters := voterCount(members)
+	if voters < 2 {
+		return vouched(s, members)
+	}
+	return withoutMe(s) || voters-1-len(silentVoters(s, members)) >= min(voters/2+1, voters-1)
+}
+
+// awaitWitness is askOthers without a time limit.
+func awaitWitness(s State, row Row, members []Member) Action {
+	a := askOthers(s, row, members)
+	a.Hint = fmt.Sprintf("switch on %s; `heal.witness: required` keeps etcd from starting without an answer; if that "+
+		"board is gone for good, set `heal.witness: optional` in the profile here and run `agent service restart`",
+		someOf(a.WaitsFor))
+	if patienceLeft(s) <= 0 {
+		a.Do = Hold
+	}
+	return a
+}
+
 // furthest is what is remembered of this board's member, and by whom.
 func furthest(s State) (most Bearer, by string) {
 	for _, r := range s.Recalled {
 		for _, o := range r.Bearers {
-			if o.Member == s.Disk.Member && o.Member != "" && (by == "" || o.Log.Beyond(most.Log)) {
+			if o.Member == s.Disk.Member && o.Member != "" && sameHistory(s, o.Log) &&
+				(by == "" || o.Log.Beyond(most.Log)) {
 				most, by = Bearer{Member: o.Member, Log: most.Log.Max(o.Log)}, boardName(s, r.Board)
 			}
 		}
@@ -268,10 +294,13 @@ func askFounders(s State, row Row) (Action, bool) {
 	members := planMembers(s.Plan)
 	// A quorum lists a member as started only some time after others have seen it run.
 	enough := s.Cluster.known(s.Now) || answered >= min(len(members)/2+1, len(members)-1)
-	if enough && allHeard(s) || patienceLeft(s) <= 0 {
+	if enough && allHeard(s) || patienceLeft(s) <= 0 && !s.Want.WitnessRequired {
 		return Action{}, false
 	}
 	a := askOthers(s, row, members)
+	if s.Want.WitnessRequired {
+		a = awaitWitness(s, row, members)
+	}
 	a.Why = agreedSay + "; the other founders are asked whether they have seen it start before"
 	return a, true
 }

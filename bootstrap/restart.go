@@ -30,6 +30,9 @@ func restart(s State) Action {
 			"was copied", p.Name, p.Address),
 			"a member never runs on two boards; switch the other one off if this is the right one, else "+byOrder)
 	}
+	if a, ok := fork(s, row); ok {
+		return a
+	}
 	if a, ok := older(s, row); ok {
 		return a
 	}
@@ -60,7 +63,7 @@ func restart(s State) Action {
 	if s.Disk.Readdressed {
 		row = MovedAll
 	}
-	return Action{Do: Start, Row: row, Why: say}
+	return Action{Do: Start, Row: row, Why: say, Eras: erasOf(s)}
 }
 
 // askFirst waits for a member list where there may be one: a member that was

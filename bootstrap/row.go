@@ -32,6 +32,7 @@ const (
 	Twin           Row = "twin"
 	Damaged        Row = "damaged"
 	DiskOlder      Row = "disk/older"
+	Forked         Row = "forked"
 	DiskFull       Row = "disk/full"
 	DiskReadOnly   Row = "disk/read-only"
 	LostQuorum     Row = "lost-quorum"
@@ -51,6 +52,6 @@ func Rows() []Row {
 	return []Row{NoProfile, NoAddress, NoDisk, FoundAgreed, FoundAgreeing, FoundWaiting, FoundTooMany, FoundNever,
 		PlanKnowsMeNot, JoinStandby, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus,
 		SeatBetter, Restart, RestartAsked, Moved, MovedAll, Removed, Reflashed, StaleData, Clone, Twin, Damaged,
-		DiskOlder, DiskFull, DiskReadOnly, LostQuorum, TwoClusters, Leave, Recover, Resume, Rotate, Late,
+		DiskOlder, Forked, DiskFull, DiskReadOnly, LostQuorum, TwoClusters, Leave, Recover, Resume, Rotate, Late,
 		NewerVersion}
 }

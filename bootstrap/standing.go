@@ -17,7 +17,7 @@ func StandingOf(p Peer) Standing {
 		return Gone
 	}
 	switch p.State {
-	case NoProfile, NoAddress, NoDisk, FoundTooMany, StaleData, Clone, Twin, Damaged, DiskOlder, DiskFull,
+	case NoProfile, NoAddress, NoDisk, FoundTooMany, StaleData, Clone, Twin, Damaged, DiskOlder, Forked, DiskFull,
 		DiskReadOnly, LostQuorum, TwoClusters, NewerVersion:
 		return Wrong
 	case FoundAgreed, Restart, Resume, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus,

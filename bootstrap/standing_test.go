@@ -30,7 +30,7 @@ func TestStanding(t *testing.T) {
 // TestEveryRowHasItsStanding asks of each new row how a board without a seat is doing that is in it.
 func TestEveryRowHasItsStanding(t *testing.T) {
 	standings := map[Standing][]Row{
-		Wrong: {NoProfile, NoAddress, NoDisk, FoundTooMany, StaleData, Clone, Twin, Damaged, DiskOlder, DiskFull,
+		Wrong: {NoProfile, NoAddress, NoDisk, FoundTooMany, StaleData, Clone, Twin, Damaged, DiskOlder, Forked, DiskFull,
 			DiskReadOnly, LostQuorum, TwoClusters, NewerVersion},
 		Busy: {FoundAgreed, FoundAgreeing, FoundWaiting, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace,
 			SeatSurplus, SeatBetter, Restart, RestartAsked, Moved, MovedAll, Removed, Reflashed, Recover, Resume,

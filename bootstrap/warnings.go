@@ -12,6 +12,7 @@ func warnings(s State) []Warning {
 	var all []Warning
 	for _, find := range []func(State) []Warning{
 		quorumLost,
+		lostWrites,
 		alarms,
 		shutOut,
 		olderAlone,

@@ -133,6 +133,7 @@ func TestRecover_TheGoneComeBack(t *testing.T) {
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
 	left, off, flashed := c.Leader, c.Followers[0], c.Followers[1]
+	f.Etcdctl(left, "put", "deleted", "after the recovery, and so not lost")
 	left.Unplug()
 	f.Eventually("a key is written without one board", f.Accepts(off, "late", "value"))
 	boards.Vanish(off)
@@ -159,6 +160,7 @@ func TestRecover_TheGoneComeBack(t *testing.T) {
 		outside.HasQuorum)
 	now := f.Members(left).Cluster()
 	before := len(fleet.Archived(off))
+	f.Etcdctl(left, "del", "deleted")
 	f.Return(off)
 	c = f.AwaitRoles("all three vote", f.Boards(), outside.Settled(3, 0), outside.OneCluster(now))
 	f.MustHaveSetAside(off, before, "stale-data")
@@ -169,8 +171,11 @@ func TestRecover_TheGoneComeBack(t *testing.T) {
 		!strings.Contains(said, "only here") {
 		t.Errorf("the archive is\n%s, and in its newest entry is\n%s", list, said)
 	}
-	t.Log(f.Must(off, "agent", "restore", "--yes", "--missing", entry))
+	_, restore, _ := reportsLoss(f, off, "1 key")
+	t.Log(f.Must(off, "sh", "-c", restore+" --yes"))
+	f.Await("the report ends", f.Boards(), outside.SaysNothingOf("committed writes"))
 	f.MustHold(left, "late", "value")
+	f.MustHold(left, "deleted", "")
 	w := f.Write(c.Voters...)
 	f.Eventually("writes go on", w.Reaches(50))
 	w.Stop()

@@ -124,6 +124,9 @@ heal:
   # run "agent recover" for that. With "proven" the boards do it by themselves where all voters are on, most of them
   # without their data, and it has been so for replace_after. Do not use "proven" if you may put an old card back.
   recover: order
+  # At its start a voter asks the others whether its disk is out of date. With "optional" it starts after a minute
+  # without their answer, and reports any writes that turn out to be lost. With "required" it waits for them.
+  witness: optional
 
 backup:
   # How often a copy of the cluster's data is taken while there is something new, at least 10s. 0: only by order.

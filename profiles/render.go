@@ -58,6 +58,7 @@ func (p *Profile) YAML(reveal bool) []byte {
 	line("  replace_after: %s", yamlDuration(p.Heal.ReplaceAfter))
 	line("  archive_keep: %d", p.Heal.ArchiveKeep)
 	line("  recover: %s", p.Heal.Recover)
+	line("  witness: %s", map[bool]string{false: "optional", true: "required"}[p.Heal.WitnessRequired])
 	line("backup:")
 	line("  every: %s", yamlDuration(p.Backup.Every))
 	line("  keepers: %d", p.Backup.Keepers)

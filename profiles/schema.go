@@ -76,6 +76,7 @@ func schema() []key {
 				return v.integer(&p.Heal.ArchiveKeep, 0, 100)
 			}},
 			{name: "recover", accepted: "order or proven", set: setRecover},
+			{name: "witness", accepted: "optional or required", set: setWitness},
 		}},
 		{name: "backup", keys: []key{
 			{name: "every", accepted: acceptedPeriod,

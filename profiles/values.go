@@ -260,6 +260,14 @@ func setRecover(p *Profile, v scalar) error {
 	return nil
 }
 
+func setWitness(p *Profile, v scalar) error {
+	if v.text != "optional" && v.text != "required" {
+		return fmt.Errorf("%s is unknown", shown(v.text))
+	}
+	p.Heal.WitnessRequired = v.text == "required"
+	return nil
+}
+
 func setBackupTo(p *Profile, v scalar) error {
 	if v.text != "" && (!path.IsAbs(v.text) || path.Clean(v.text) == "/") {
 		return fmt.Errorf("%s is not an absolute path", shown(v.text))

@@ -9,6 +9,8 @@ import (
 	"io"
 	"net/http"
 	"time"
+
+	"muster/bootstrap"
 )
 
 // Restoring is what goes with the order to bring keys of the cluster back to what old data has.
@@ -20,6 +22,8 @@ type Restoring struct {
 	// Since is the revision after which the writes of clients are left alone, usually the Revision of an earlier check.
 	// 0: the cluster's revision when the order arrives.
 	Since int64 `json:"since,omitempty"`
+	// After limits the order to keys that the old data wrote or deleted after this revision; 0: all keys.
+	After int64 `json:"after,omitempty"`
 	// TellLeft asks for a last comparison after the changes. The keys that it finds are told with Left set.
 	TellLeft bool `json:"tell_left,omitempty"`
 }
@@ -40,6 +44,12 @@ type Difference struct {
 	Now         []byte `json:"now"`          // null: the cluster does not have the key
 	NowRevision int64  `json:"now_revision"`
 	Left        bool   `json:"left,omitempty"` // a client wrote or deleted the key during the restore, and that stands
+}
+
+// After reports whether the difference comes from a write or deletion that the old data made after a revision, up to
+// which it had the same keys as the cluster. Every difference is after revision 0.
+func (d Difference) After(revision int64) bool {
+	return revision == 0 || bootstrap.Suspicion{Since: revision}.Lost(d.OldRevision, d.NowRevision)
 }
 
 // Restored is what came of it.

@@ -82,6 +82,9 @@ func Handler(a Agent) *http.ServeMux {
 	handleSnapshots(mux, a)
 	handleRestore(mux, a)
 	handleIssuer(mux, a)
+	if d, ok := a.(Dismisser); ok {
+		handleDismiss(mux, d)
+	}
 	for _, what := range []bootstrap.Order{bootstrap.OrderLeave, bootstrap.OrderYield, bootstrap.OrderClaim,
 		bootstrap.OrderRestart, bootstrap.OrderJoin, bootstrap.OrderRotate, bootstrap.OrderRotateFinish,
 		bootstrap.OrderRotateStop} {

@@ -20,6 +20,8 @@ type Status struct {
 	Members []Member    `json:"members"` // nil when no linearizable read succeeded
 	Boards  []BoardSeen `json:"boards"`  // this board included, sorted by ID
 	Backup  *Backup     `json:"backup"`  // nil while no living board keeps a verified snapshot
+	// LostWrites are the open reports of committed writes that the cluster lacks, the same on every board.
+	LostWrites []LostWrites `json:"lost_writes"`
 }
 
 // Margin says how many more voters may fail before nothing can be written.

@@ -112,6 +112,12 @@ func (f figures) counts(gauge func(name, help string, value float64, labels ...s
 		gauge("boards", "Boards of the fleet by how they are doing.", float64(standing[string(of)]), "standing",
 			string(of))
 	}
+	for _, w := range s.LostWrites {
+		if w.Keys != nil {
+			gauge("lost_keys", "Keys with committed writes that the cluster lacks, by the board and archive entry that "+
+				"hold them.", float64(*w.Keys), "holder", w.Name, "archive", w.Archive)
+		}
+	}
 	if s.Backup != nil {
 		gauge("snapshot_revision", "Revision of the newest verified snapshot in the fleet.", float64(s.Backup.Revision))
 	}

@@ -139,7 +139,7 @@ func (x *restorer) compare(ctx context.Context, planned func(etcd.Write) error) 
 		if err != nil {
 			return err
 		}
-		if d.now != nil && x.Order.Missing {
+		if d.now != nil && x.Order.Missing || !told(d).After(x.Order.After) {
 			continue
 		}
 		if x.Tell != nil {
@@ -227,6 +227,9 @@ func (x *restorer) tellLeft(ctx context.Context) error {
 			continue // it was never missing
 		}
 		left := told(d)
+		if !left.After(x.Order.After) {
+			continue
+		}
 		left.Left = true
 		if err := x.Tell(left); err != nil {
 			return err

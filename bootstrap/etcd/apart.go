@@ -47,6 +47,7 @@ type found struct {
 	Err     string   `json:"err,omitempty"`
 
 	Snapshot Snapshot `json:"snapshot,omitzero"`
+	Remade   Remade   `json:"remade,omitzero"`
 }
 
 // Inspect is [Inspect]. It takes ctx's end for a database that cannot be read: an error, with bootstrap.DiskUnknown.
@@ -194,8 +195,8 @@ func runErrand(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 		s, err := hashAt(c)
 		f.Snapshot, f.Err = s, wordsOf(err)
 	case c.Errand.Raise != 0:
-		s, err := raise(c.Dir, c.Errand.Raise, c.Errand.Least)
-		f.Snapshot, f.Err = s, wordsOf(err)
+		made, err := raise(c.Dir, c.Errand.Raise, c.Errand.Least)
+		f.Remade, f.Err = made, wordsOf(err)
 	case c.Errand.Convert != nil:
 		f.Err = wordsOf(convert(*c.Errand.Convert, c.Dir))
 	case c.Errand.Fold:

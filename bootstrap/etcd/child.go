@@ -21,13 +21,14 @@ import (
 type EventKind string
 
 // The events of a child, in this order, each at most once; only members, progress,
-// mark, access and disk come any number of times, members and mark from started on.
+// mark, history, access and disk come any number of times, members, mark and history from started on.
 const (
 	EventStarted  EventKind = "started"  // peers are served and the IDs are known; no quorum yet
 	EventMembers  EventKind = "members"  // its own member list has changed, by replay of its log or by the quorum
 	EventReady    EventKind = "ready"    // there is a leader and a quorum: clients are served
 	EventProgress EventKind = "progress" // the member leads, and what it sees of the others has changed
 	EventMark     EventKind = "mark"     // how far it has applied its log has changed
+	EventHistory  EventKind = "history"  // its log has entered another era
 	EventAccess   EventKind = "access"   // whether etcd's access control shuts the agent out has changed
 	EventDisk     EventKind = "disk"     // how much it has written, and how fast it did in the last hour
 	EventStopped  EventKind = "stopped"  // it has ended; always the last one
@@ -51,6 +52,8 @@ type Event struct {
 	// Mark comes with mark: the last entry that it had applied some seconds ago. It is
 	// on this board's disk.
 	Mark bootstrap.Mark
+	// History comes with history.
+	History bootstrap.History
 	// ShutOut comes with access: the agent may not change the membership or move leadership.
 	ShutOut bool
 	// Used comes with disk: within so many ms 99 of 100 writes of its log were on the disk; 0: there were too few.
@@ -180,6 +183,8 @@ func (c *Child) hear(line []byte) {
 	case EventMembers, EventProgress, EventMark, EventAccess, EventDisk:
 		c.push(Event{Kind: m.Event, Members: m.Members, Progress: m.Progress, Mark: m.Mark, ShutOut: m.ShutOut,
 			Used: m.Used, Written: m.Written})
+	case EventHistory:
+		c.push(Event{Kind: m.Event, History: m.History})
 	case eventFound:
 		c.push(Event{Kind: m.Event, found: m.Found})
 	case EventStopped:

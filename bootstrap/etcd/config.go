@@ -41,6 +41,9 @@ type Config struct {
 	// after [Readdress], whatever the log says that the database has taken in.
 	HoldAddresses bool `json:"hold_addresses,omitempty"`
 
+	// Eras keeps a member that restarts out of a forked history; nil means that it follows the first leader it meets.
+	Eras *Eras `json:"eras,omitempty"`
+
 	// WantMember and WantCluster are the IDs, in hexadecimal, that were computed
 	// beforehand; empty means that there is nothing to compare with. A child
 	// whose IDs differ ends with [CodeForeignIDs]: before it writes anything where

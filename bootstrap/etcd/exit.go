@@ -16,6 +16,7 @@ const (
 	CodeStopped    = 73 // the server stopped without an order: its member was removed
 	CodeForeignIDs = 74 // member or cluster ID differ from those that were computed
 	CodeDiverged   = 75 // its data differs from its peers' at the same revision
+	CodeUnverified = 76 // it met a leader of an era that its configuration does not trust
 )
 
 // ExitKind says how a child died.
@@ -33,6 +34,7 @@ const (
 	ExitDiverged            // CodeDiverged: a silent fault of the disk, or a fork of the data
 	ExitKilled              // by a signal: SIGKILL, out of memory
 	ExitOther               // any other code: what ran was probably not the child
+	ExitUnverified          // CodeUnverified
 )
 
 // String is a short name for logs and status.
@@ -52,6 +54,8 @@ func (k ExitKind) String() string {
 		return "foreign-ids"
 	case ExitDiverged:
 		return "diverged"
+	case ExitUnverified:
+		return "unverified-leader"
 	case ExitKilled:
 		return "killed"
 	case ExitOther:
@@ -118,6 +122,8 @@ func exitOf(state *os.ProcessState, ordered, crashed bool, words string) Exit {
 		e.Kind = ExitForeignIDs
 	case e.Code == CodeDiverged:
 		e.Kind = ExitDiverged
+	case e.Code == CodeUnverified:
+		e.Kind = ExitUnverified
 	default:
 		e.Kind = ExitOther
 	}

@@ -14,6 +14,8 @@ func (e Exit) Fault() bootstrap.Fault {
 		return bootstrap.FaultRemoved
 	case ExitDiverged:
 		return bootstrap.FaultDiverged
+	case ExitUnverified:
+		return bootstrap.FaultUnverified
 	case ExitFatal, ExitPanic, ExitStartError:
 		return faultOf(e.LastWords)
 	default:

@@ -42,6 +42,8 @@ type Data struct {
 	// Log is the end of the log and the last term in it; zero if it cannot be read to
 	// its end. What is torn off there was never acknowledged.
 	Log bootstrap.Mark
+	// History is where the log stands among the eras of its cluster; zero if Log is.
+	History bootstrap.History
 	// Size is the number of bytes in all files that count.
 	Size int64
 }
@@ -94,6 +96,7 @@ func inspect(dir string, beside []string, read func(path string) (dbFacts, error
 	}
 	d.ClusterID, d.MemberID, d.Torn = log.cluster, log.member, log.torn
 	d.Log, d.Members, d.InUse, d.Version = log.end, db.members, db.inUse, db.version
+	d.History = log.history(db.taken)
 	d.State, d.Why = judge(log, db)
 	d.Unlogged = !log.exists && log.why == "" && db.why != ""
 	return d, nil

@@ -15,7 +15,11 @@ type logEnd struct {
 	term, commit uint64         // of the last state
 	entry        bootstrap.Mark // the last one
 	snapshots    []bootstrap.Mark
+	runs         []termRun
 }
+
+// termRun is a stretch of consecutive entries of one term.
+type termRun struct{ term, first, last uint64 }
 
 var errBadRecord = errors.New("cannot parse invalid wire-format data")
 
@@ -33,8 +37,42 @@ func (e *logEnd) sawEntry(record []byte) error {
 	})
 	if err == nil {
 		e.entry = entry
+		e.extend(entry)
 	}
 	return err
+}
+
+// extend adds an entry to the runs, in place of all from its index on.
+func (e *logEnd) extend(entry bootstrap.Mark) {
+	n := len(e.runs)
+	for n > 0 && e.runs[n-1].first >= entry.Index {
+		n--
+	}
+	e.runs = e.runs[:n]
+	if n > 0 {
+		run := &e.runs[n-1]
+		if run.last = min(run.last, entry.Index-1); run.term == entry.Term && run.last == entry.Index-1 {
+			run.last++
+			return
+		}
+	}
+	e.runs = append(e.runs, termRun{entry.Term, entry.Index, entry.Index})
+}
+
+// at is the last entry up to an index whose term the log shows.
+func (e *logEnd) at(index uint64) (m bootstrap.Mark) {
+	for _, run := range e.runs {
+		if run.first <= index {
+			m = bootstrap.Mark{Term: run.term, Index: min(run.last, index)}
+		}
+	}
+	// A snapshot from the leader replaces the entries up to its index.
+	for _, s := range e.snapshots {
+		if s.Index <= index && s.Index >= m.Index {
+			m = s
+		}
+	}
+	return m
 }
 
 func (e *logEnd) sawState(record []byte) error {

@@ -30,6 +30,25 @@ type logFacts struct {
 	files           int            // that were read
 	end             bootstrap.Mark // zero: not known
 	last            bootstrap.Mark // the last entry; zero: there is none
+	terms           logEnd
+}
+
+// history is where the log stands among the eras of its cluster. applied is an index that is known to be committed:
+// raft does not sync the commit index, so the log's own may be lower.
+func (l logFacts) history(applied uint64) bootstrap.History {
+	if l.end.Index == 0 {
+		return bootstrap.History{}
+	}
+	h := bootstrap.History{Cluster: l.cluster, Member: l.member, Last: l.last,
+		Commit: l.terms.at(min(max(l.terms.commit, applied), l.last.Index))}
+	for i := 1; i < len(l.terms.runs); i++ {
+		before, run := l.terms.runs[i-1], l.terms.runs[i]
+		if era := bootstrap.Era(run.term); era != bootstrap.Era(before.term) && run.first == before.last+1 {
+			h.Branches = append(h.Branches, bootstrap.Branch{Cluster: l.cluster, Era: era,
+				From: bootstrap.Mark{Term: before.term, Index: before.last}})
+		}
+	}
+	return h
 }
 
 // readLog decodes every record of the log in dir and checks the checksums, as
@@ -173,6 +192,7 @@ func (l *logFacts) decode(d wal.Decoder, head bool) (why string, err error) {
 		return "log has no member ID", nil
 	}
 	l.end, l.last = end.mark(), end.last()
+	l.terms = end
 	return "", nil
 }
 

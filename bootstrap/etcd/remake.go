@@ -47,6 +47,18 @@ const Leap = 1_000_000_000_000
 // compacted. Alarms are dropped. A snapshot has no log, and is taken as it is. Remake returns the new revision. After
 // an error Dir is incomplete and must be removed.
 func (a Apart) Remake(ctx context.Context, r Remaking) (revision int64, err error) {
+	made, err := a.RemakeRevisions(ctx, r)
+	return made.First, err
+}
+
+// Remade are the revisions on both sides of a recovery.
+type Remade struct {
+	Last  int64 // of the old data: later writes of the old cluster are lost
+	First int64 // of the new cluster
+}
+
+// RemakeRevisions is Remake, and also returns the last revision of the old data.
+func (a Apart) RemakeRevisions(ctx context.Context, r Remaking) (made Remade, err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("make a new cluster from %s: %w", cmp.Or(r.From, r.Snapshot), err)
@@ -64,17 +76,17 @@ func (a Apart) Remake(ctx context.Context, r Remaking) (revision int64, err erro
 		want = copied.Snapshot
 	}
 	if err != nil {
-		return 0, err
+		return made, err
 	}
 	c.Token = ""
 	if err := a.serveOnce(ctx, c, func(string) error { return nil }); err != nil {
-		return 0, err
+		return made, err
 	}
 	if err := a.sameKeys(ctx, c, want); err != nil {
-		return 0, err
+		return made, err
 	}
 	raised, err := a.errand(ctx, c, errand{Raise: r.Generation, Least: r.Least})
-	return raised.Snapshot.Revision, err
+	return raised.Remade, err
 }
 
 // remake is the first step: the database under new IDs, and behind it all that the old log has beyond it.
@@ -222,7 +234,7 @@ func appendTail(dir string, tail [][]byte) (err error) {
 
 // raise moves the revisions into those of a generation, and counts all history as compacted. etcdutl v3.7.3
 // (snapshot/v3_snapshot.go, modifyLatestRevision) does that too, but before the rest of the log is applied.
-func raise(dir string, generation uint64, least int64) (s Snapshot, err error) {
+func raise(dir string, generation uint64, least int64) (made Remade, err error) {
 	err = withDatabase(datadir.ToBackendFileName(dir), writable(), func(b *bolt.DB) error {
 		return b.Update(func(tx *bolt.Tx) error {
 			keys, meta, alarms := tx.Bucket(schema.Key.Name()), tx.Bucket(schema.Meta.Name()),
@@ -232,11 +244,11 @@ func raise(dir string, generation uint64, least int64) (s Snapshot, err error) {
 			}
 			// The data may be of a later generation than the fleet remembers, after the loss of all cards.
 			newest := newestRevision(keys, meta)
-			s.Revision = max(newest%Leap, least) + max(int64(generation-1), newest/Leap+1)*Leap
-			at := mvcc.RevToBytes(mvcc.Revision{Main: s.Revision}, mvcc.NewRevBytes())
+			made = Remade{Last: newest, First: max(newest%Leap, least) + max(int64(generation-1), newest/Leap+1)*Leap}
+			at := mvcc.RevToBytes(mvcc.Revision{Main: made.First}, mvcc.NewRevBytes())
 			err := errors.Join(keys.Put(at, []byte{}), meta.Put(schema.ScheduledCompactKeyName, at), dropManifest(tx))
 			return errors.Join(err, alarms.ForEach(func(k, _ []byte) error { return alarms.Delete(k) }))
 		})
 	})
-	return s, err
+	return made, err
 }

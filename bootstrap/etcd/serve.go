@@ -33,6 +33,7 @@ type message struct {
 	Members  []Member             `json:"members,omitempty"`
 	Progress []bootstrap.Progress `json:"progress,omitempty"`
 	Mark     bootstrap.Mark       `json:"mark,omitzero"`
+	History  bootstrap.History    `json:"history,omitzero"`
 	ShutOut  bool                 `json:"shut_out,omitempty"`
 	Used     int                  `json:"used,omitempty"`
 	Written  int64                `json:"written,omitempty"`
@@ -105,7 +106,9 @@ func Serve(ctx context.Context, in io.Reader, out, logs io.Writer, exit func(int
 
 // run starts etcd and stays with it to its end.
 func run(ctx context.Context, c Config, clients *callers, r *reporter, lg *zap.Logger, exit func(int)) int {
-	cfg, err := settings(c, lg)
+	eras := *cmp.Or(c.Eras, &Eras{})
+	guard := &eraGuard{trusted: eras.Trusted, refuse: func(why string) { exit(r.end(CodeUnverified, why)) }}
+	cfg, err := settings(c, guard.watch(lg))
 	if err != nil {
 		return r.end(CodeStartError, err.Error())
 	}
@@ -136,6 +139,12 @@ func run(ctx context.Context, c Config, clients *callers, r *reporter, lg *zap.L
 			began <- result{foreign: why}
 			return
 		}
+		if eras.Skip > 0 {
+			if err := skipEras(c.Dir, eras.Skip, lg); err != nil {
+				began <- result{err: err}
+				return
+			}
+		}
 		if c.HoldAddresses {
 			if err := holdAddresses(c.Dir, lg); err != nil {
 				// The list that is told shows what comes of it.
@@ -164,12 +173,13 @@ func run(ctx context.Context, c Config, clients *callers, r *reporter, lg *zap.L
 		e = b.e
 		started()
 	}
-	return accompany(ctx, c, e, clients, seen.haveLog, r, lg)
+	history := &eraWatch{guard: guard, dir: c.Dir, told: eras.Own}
+	return accompany(ctx, c, e, clients, history, seen.haveLog, r, lg)
 }
 
 // accompany says what has started and stays with it.
-func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *callers, haveLog bool, r *reporter,
-	lg *zap.Logger) int {
+func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *callers, history *eraWatch, haveLog bool,
+	r *reporter, lg *zap.Logger) int {
 	member, cluster := e.Server.MemberID().String(), e.Server.Cluster().ID().String()
 	if why := foreign(c, member, cluster); why != "" {
 		return r.end(CodeForeignIDs, why)
@@ -184,11 +194,12 @@ func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *callers, h
 		commit(e.Server)
 	}
 	r.say(message{Event: EventStarted, Member: member, Cluster: cluster, Members: list})
+	history.look(e.Server, r)
 	go stand(ctx, c, e) // nobody waits for it, as for the polls below
 	saidReady := make(chan struct{})
 	// It ends with the order to stop or with the server. Nobody waits for it: the
 	// process ends at once, and must not hang because it does.
-	go pollServer(ctx, c, e, clients, list, saidReady, r)
+	go pollServer(ctx, c, e, clients, history, list, saidReady, r)
 	var intact <-chan error
 	if haveLog {
 		intact = compare(ctx, e)

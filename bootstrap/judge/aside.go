@@ -93,7 +93,7 @@ func (j *Judge) useless() bool {
 	switch {
 	case nothing && d.Hardware == bootstrap.MatchOther, j.deserted():
 		return true
-	case j.forgot(), j.unwatched(), j.behind() != nil && j.fresh() && j.ofOthers():
+	case j.forgot(), j.unwatched(), (j.behind() != nil || j.otherHistory(true)) && j.fresh() && j.ofOthers():
 		return true
 	case !j.fresh():
 		return false

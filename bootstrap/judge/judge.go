@@ -50,6 +50,7 @@ func (j *Judge) Broken(s bootstrap.State, a bootstrap.Action) []string {
 		j.restartAsked()
 	}
 	j.older()
+	j.fork()
 	return j.broken
 }
 
@@ -138,7 +139,8 @@ func (j *Judge) child() {
 			"addresses are not corrected at once where a quorum answers: it may be about to find this member")
 		return
 	}
-	j.rule(j.useless() || j.wanted(), "a child is ended only where its data is given up")
+	j.rule(j.useless() || j.wanted() || j.otherHistory(false),
+		"a child is ended only where its data is given up, or is of another history than a peer's")
 	ended := *s
 	ended.Etcd.Proc, ended.Etcd.Ended = bootstrap.ProcStopped, s.Now
 	j.rule(bootstrap.Decide(ended).Do != bootstrap.Start, "what is ended to be given up is not started again")

@@ -100,7 +100,8 @@ func (j *Judge) behind() *bootstrap.Bearer {
 	}
 	for _, r := range s.Recalled {
 		for i, o := range r.Bearers {
-			if o.Member == s.Disk.Member && (o.Log.Index > s.Disk.Log.Index || o.Log.Term > s.Disk.Log.Term) {
+			if o.Member == s.Disk.Member && !j.acrossFork(o.Log) &&
+				(o.Log.Index > s.Disk.Log.Index || o.Log.Term > s.Disk.Log.Term) {
 				return &r.Bearers[i]
 			}
 		}

@@ -31,11 +31,12 @@ func (w *World) inspect() {
 // one log at least of every quorum that can still form. What a fault or an order
 // took forms none.
 func (w *World) checkWrites(p *past) {
-	if p.at == 0 {
+	if p.at == 0 || p.mayFork {
 		return
 	}
 	for _, s := range w.fabric.servers {
-		if s.leader == s && s.dir.cluster == p.cluster && !p.holds(s.dir) {
+		if s.leader == s && s.dir.cluster == p.cluster && !p.holds(s.dir) &&
+			(!p.forked || s.dir.commit == len(s.dir.log)) {
 			w.broke(fmt.Sprintf("acknowledged write lost: member %s leads cluster %s without write %d", s.id, p.cluster,
 				p.acked[len(p.acked)-1]))
 		}

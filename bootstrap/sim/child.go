@@ -65,6 +65,9 @@ func (a *agent) launch(l launch) {
 		a.crashed(a.b.full, "the file system cannot be written")
 		return
 	}
+	if a.owesSkip == a.b.disk.Life && l.state == "" {
+		l.dir.term, a.owesSkip = int(bootstrap.SkipTerm(uint64(l.dir.term), 1+a.w.skips.Uint64N(1000))), ""
+	}
 	l.machine, l.lag = a.b.n, a.w.some(2*time.Second)*a.b.slow
 	s, why, err := a.w.fabric.start(l)
 	if d := l.dir; d.logged {
@@ -93,7 +96,7 @@ func (a *agent) launch(l launch) {
 func (a *agent) started(s *server) {
 	a.proc = bootstrap.ProcRunning
 	a.facts = bootstrap.Disk{State: bootstrap.DiskMember, Cluster: s.dir.cluster, Member: s.id,
-		PeerURL: a.facts.PeerURL,
+		PeerURL: a.facts.PeerURL, History: a.facts.History,
 		Members: members(s.dir.db.members), Hardware: a.facts.Hardware, Signature: a.signature(s.dir)}
 	if s.dir.applied == 0 {
 		a.facts.Members = members(s.list.members)
@@ -195,7 +198,7 @@ func (a *agent) crashed(why fault, words string) {
 	a.crashes = crashes
 	a.server, a.proc, a.wasReady, a.words = nil, bootstrap.ProcBackoff, false, words
 	a.retryAt, a.endedAt = a.w.now+wait, a.w.now
-	if why == faultRemoved {
+	if why == faultRemoved || why == faultUnverified {
 		a.proc = bootstrap.ProcStopped
 		a.crashes = before
 	}
@@ -210,6 +213,8 @@ func (a *agent) crashed(why fault, words string) {
 		a.fault = bootstrap.FaultFull
 	case faultReadOnly:
 		a.fault = bootstrap.FaultReadOnly
+	case faultUnverified:
+		a.fault = bootstrap.FaultUnverified
 	case faultConflict:
 		a.fault = bootstrap.FaultConflict
 	default:

@@ -16,6 +16,7 @@ type disk struct {
 	aside    aside
 	founding founding.Record
 	bearers  []bootstrap.Bearer
+	ledger   bootstrap.Ledger
 	dir      *dir
 	next     *dir     // of another cluster, made from dir and not in its place yet
 	archive  []stored // the newest last

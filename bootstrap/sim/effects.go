@@ -21,6 +21,7 @@ func (a *agent) act(act bootstrap.Action) {
 	a.machine.Refuse(bootstrap.FoundingRefusal(a.state))
 	switch act.Do {
 	case bootstrap.Wait:
+		a.audit()
 		a.clearArchive()
 	case bootstrap.Hold:
 	case bootstrap.Propose:
@@ -103,6 +104,9 @@ func (a *agent) start(act bootstrap.Action) {
 		}
 	default:
 		a.w.checkOlder(a, d.dir)
+		if l.trusted = act.Eras.Trusted; act.Eras.Skip {
+			a.owesSkip = d.Life
+		}
 		a.proc, a.watched = bootstrap.ProcStarting, d.Life
 		l.dir = d.dir
 		a.spawn(l, "")

@@ -51,6 +51,7 @@ const (
 	faultFull
 	faultReadOnly
 	faultConflict
+	faultUnverified
 )
 
 const (
@@ -80,6 +81,7 @@ type launch struct {
 	wantCluster string
 	pace        bootstrap.Pace
 	trusts      string        // the secrets whose certificates it takes
+	trusted     []uint64      // the eras in which it follows a leader; none: any
 	machine     int           // on which it runs
 	lag         time.Duration // how long it takes to get all that the leader has
 }
@@ -99,6 +101,7 @@ type server struct {
 	leader  *server
 	lost    time.Duration // since when it has no leader
 	match   map[string]int
+	voted   vote
 	ready   bool
 	fault   fault
 	words   string

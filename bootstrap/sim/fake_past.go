@@ -11,17 +11,21 @@ import (
 // past is what a cluster has committed and acknowledged, kept beside its members,
 // who may forget.
 type past struct {
-	cluster string
-	list    list // after the last committed entry
-	index   int  // of that entry
-	acked   []int
-	at      int             // index of the last acknowledged write; 0 none
-	term    int             // and its term
-	taken   map[string]bool // members whose data a fault or an order took
-	leases  map[string]lease
-	led     time.Duration             // when it had a leader last
-	reach   map[string]bootstrap.Mark // how far the log of each member ever was
-	heard   map[string]time.Duration  // when each member was connected to a leader last
+	cluster   string
+	list      list // after the last committed entry
+	index     int  // of that entry
+	indexTerm int  // and its term
+	mayFork   bool // an old card may start without witnesses
+	forked    bool
+	stranded  []int // acknowledged writes that the fork has left behind
+	acked     []int
+	at        int             // index of the last acknowledged write; 0 none
+	term      int             // and its term
+	taken     map[string]bool // members whose data a fault or an order took
+	leases    map[string]lease
+	led       time.Duration             // when it had a leader last
+	reach     map[string]bootstrap.Mark // how far the log of each member ever was
+	heard     map[string]time.Duration  // when each member was connected to a leader last
 }
 
 // pastOf is the past of a cluster.
@@ -76,7 +80,8 @@ func (p *past) missing(d *dir) (int, bool) {
 // checkAcked holds a new leader against every write that was acknowledged.
 func (f *fabric) checkAcked(c *server) {
 	p := f.pastOf(c.dir.cluster)
-	if n, lost := p.missing(c.dir); lost {
+	// A leader on the wrong side of a fork does no harm until it commits.
+	if n, lost := p.missing(c.dir); lost && !p.mayFork && !p.forked {
 		f.broken(fmt.Sprintf("acknowledged write lost: member %s leads cluster %s without write %d", c.id, p.cluster,
 			n))
 	}
@@ -89,7 +94,7 @@ func (f *fabric) committed(s *server, e entry) {
 		return
 	}
 	before := p.list
-	p.list, p.index = s.list, s.applied
+	p.list, p.index, p.indexTerm = s.list, s.applied, e.term
 	switch e.kind {
 	case entryAdd, entryPromote, entryRemove:
 		f.changed(s, before, e)

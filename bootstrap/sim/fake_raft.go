@@ -60,21 +60,24 @@ func behind(a, b *dir) bool {
 	return at < bt || at == bt && len(a.log) < len(b.log)
 }
 
-// leads reports whether a leader still has a quorum, and that nobody whom it reaches
-// has voted in a later term, which would make it step down.
+// leads reports whether a leader still has a quorum, and that no member whom it reaches
+// is in a later term, which makes it step down.
 func (f *fabric) leads(s *server) bool {
 	if !f.voter(s, s.list) && !slices.Contains(s.list.removed, s.id) {
 		return false
 	}
 	n := 0
 	for _, o := range f.servers {
-		if o != s && !f.connected(s, o) || !f.voter(o, s.list) {
+		if _, listed := s.list.find(o.id); !listed || o != s && !f.connected(s, o) {
 			continue
 		}
 		if o.dir.term > s.dir.term {
+			s.dir.term, s.leader, s.lost = o.dir.term, nil, f.now()
 			return false
 		}
-		n++
+		if f.voter(o, s.list) {
+			n++
+		}
 	}
 	return n >= s.list.voters()/2+1
 }
@@ -98,6 +101,7 @@ func (f *fabric) campaign(c *server) bool {
 	}
 	for _, o := range votes {
 		o.dir.term = term + 1
+		o.votesFor(c, term+1)
 	}
 	f.lead(c)
 	return true
@@ -105,6 +109,7 @@ func (f *fabric) campaign(c *server) bool {
 
 func (f *fabric) lead(c *server) {
 	c.leader, c.match = c, map[string]int{}
+	c.admits(c)
 	f.checkAcked(c)
 	f.pastOf(c.dir.cluster).extend(f.now())
 	c.dir.log = append(c.dir.log, entry{term: c.dir.term, kind: entryEmpty})
@@ -126,6 +131,11 @@ func (f *fabric) replicate(l *server) bool {
 		if _, ok := l.list.find(s.id); !ok {
 			continue
 		}
+		if !s.admits(l) {
+			f.die(s, faultUnverified, "the leader's history is not known to have the entries that are committed here")
+			changed = true
+			continue
+		}
 		s.leader = l
 		s.dir.term = l.dir.term
 		if f.synced(l, s) && f.follow(l, s) {
@@ -133,6 +143,7 @@ func (f *fabric) replicate(l *server) bool {
 		}
 	}
 	if l.applied < len(l.dir.log) && f.leads(l) && f.agreed(l) {
+		f.branch(l)
 		l.dir.commit = len(l.dir.log)
 		f.applyTo(l, l.dir.commit)
 		changed = true
@@ -170,6 +181,7 @@ func (f *fabric) follow(l, s *server) bool {
 		f.die(s, faultConflict, "conflict with committed entry")
 		return true
 	}
+	f.checkShared(l, s, n)
 	changed := false
 	if n < len(s.dir.log) || n < len(l.dir.log) {
 		s.dir.log = append(s.dir.log[:n], l.dir.log[n:]...)

@@ -55,6 +55,7 @@ const (
 	Dead         Kind = "dead"        // the board is off for good
 	Alarm        Kind = "alarm"       // etcd raises alarm N for For: 1 no space, 2 different data
 	OldCard      Kind = "old-card"    // off, and back with an image of its card of N ms before
+	Unwitnessed  Kind = "unwitnessed" // the same, even where no board that is on can tell
 	Profile      Kind = "profile"     // the board's own profile asks for N voters for For
 	Prefer       Kind = "prefer"      // all profiles say N of a seat for the board: a bootstrap.Vote
 	PreferHere   Kind = "prefer-here" // the board's own profile says N of a seat for it, and no other one does
@@ -165,6 +166,8 @@ func (w *World) injectBoard(b *board, f Fault) {
 		if f.Kind == Clone && w.scenario.Weak {
 			w.inTwo(b, f)
 		}
+	case Unwitnessed:
+		w.unwitnessed(b, f)
 	case Diverge:
 		w.off(b, 5*time.Second, func() { w.spoil(b, f) })
 		d := b.disk.dir

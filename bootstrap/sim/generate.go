@@ -63,6 +63,10 @@ func Generate(seed uint64) Scenario {
 	if r := rand.New(rand.NewPCG(seed, 41)); r.IntN(8) == 0 && !s.TwoClusters {
 		s.Faults = append(s.Faults, preferred(r, s)...)
 	}
+	if r := rand.New(rand.NewPCG(seed, 59)); r.IntN(12) == 0 && !s.TwoClusters && s.Voters > 1 && !s.Weak {
+		// These faults replace all others, because a fork must leave the data of both sides whole.
+		s.Faults = forks(r, s)
+	}
 	return s
 }
 

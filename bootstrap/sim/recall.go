@@ -20,6 +20,7 @@ type witness struct {
 	bootstrap.Witness
 	asked    map[string]time.Duration
 	watched  string         // the life that this agent has drawn, or whose member it has run
+	owesSkip string         // the life whose member must skip to a new era at its next start
 	sample   bootstrap.Mark // how far the log was at the last look
 	markTold bootstrap.Mark // at the look before
 }
@@ -30,6 +31,15 @@ func (a *agent) learn(o *bootstrap.Observation) {
 		a.b.disk.bearers = a.Bearers
 		a.Wrote(true)
 	}
+	if s, h := a.server, &a.facts.History; s != nil && a.proc == bootstrap.ProcRunning && len(s.trusted) == 1 &&
+		s.leader != nil && s.trusted[0] != bootstrap.Era(h.Commit.Term) {
+		*h = s.dir.history()
+		o.Disk.History = *h
+	}
+	if len(o.Disk.History.Branches) > 0 && o.Disk.Signature == bootstrap.MatchSame {
+		a.b.disk.ledger = a.b.disk.ledger.Merge(o.Disk.History.Ledger())
+	}
+	o.Ledger = a.b.disk.ledger
 	o.Disk.Watched = a.watched == a.b.disk.Life || a.w.plant.trusting
 }
 
@@ -41,7 +51,7 @@ func (a *agent) tellMark(turn int) {
 	}
 	a.markTold, a.sample = a.sample, s.shows()
 	if a.proc == bootstrap.ProcRunning && a.markTold != (bootstrap.Mark{}) {
-		a.facts.Log = a.markTold
+		a.facts.Log, a.facts.History = a.markTold, a.facts.History.Applied(a.markTold)
 	}
 	a.later(markEvery, func() { a.tellMark(turn) })
 }
@@ -55,9 +65,11 @@ func (a *agent) askRecall() {
 		a.asked[id] = a.w.now
 		a.w.message(a.b, id, func(o *agent) {
 			r := bootstrap.Remember(o.Bearers, o.Seen, a.gossipID())
-			r.Board = o.gossipID()
+			r.Board, r.History = o.gossipID(), bootstrap.OwnHistory(o.facts)
+			ledger := o.b.disk.ledger
 			o.w.message(o.b, a.gossipID(), func(back *agent) {
 				if back == a {
+					r.At, a.b.disk.ledger = a.w.time(), a.b.disk.ledger.Merge(ledger)
 					a.Hear(r)
 					a.wake(0)
 				}
@@ -87,7 +99,8 @@ const noticing = 5 * time.Second
 // checkOlder holds a start from data against what others could have told: that the disk
 // is older than its member.
 func (w *World) checkOlder(a *agent, x *dir) {
-	if w.lossy > 0 || w.late > time.Second || a.watched == a.b.disk.Life {
+	// What is remembered of the other side of a fork says nothing of a disk.
+	if w.fabric.pastOf(x.cluster).forked || w.lossy > 0 || w.late > time.Second || a.watched == a.b.disk.Life {
 		return
 	}
 	for _, o := range w.boards {

@@ -39,15 +39,16 @@ type Scenario struct {
 
 // Result is what came of a run.
 type Result struct {
-	Broken  string // the first rule that was broken; "" none
-	At      time.Duration
-	Steps   int // decisions made
-	Writes  int // acknowledged
-	Cleared int // entries that went from archives
-	Rows    map[bootstrap.Row]int
-	Ended   time.Duration
-	Skipped int // faults that would have gone beyond the limits
-	Log     []string
+	Broken   string // the first rule that was broken; "" none
+	At       time.Duration
+	Steps    int // decisions made
+	Writes   int // acknowledged
+	Stranded int // acknowledged writes that a fork left behind
+	Cleared  int // entries that went from archives
+	Rows     map[bootstrap.Row]int
+	Ended    time.Duration
+	Skipped  int // faults that would have gone beyond the limits
+	Log      []string
 }
 
 // plant is a fault in the world's thin parts, to show that the rules catch it.
@@ -74,6 +75,7 @@ type World struct {
 	scenario  Scenario
 	plant     plant
 	random    *rand.Rand
+	skips     *rand.Rand // draws eras
 	now       time.Duration
 	events    events
 	seq       int
@@ -124,7 +126,7 @@ func newWorld(s Scenario, p plant) *World {
 	w := &World{scenario: s, plant: p, random: rand.New(rand.NewPCG(s.Seed, 7)), cut: map[[2]int]int{},
 		needed: map[bootstrap.Pace]bool{}, yielded: map[*dir]bool{}, voters: s.Voters, profile: s.Profile,
 		late: 300 * time.Millisecond, result: Result{Rows: map[bootstrap.Row]int{}}}
-	w.taping = taped(s)
+	w.taping, w.skips = taped(s), rand.New(rand.NewPCG(s.Seed, 53))
 	if w.plant.decide == nil {
 		w.plant.decide, w.plant.judged = bootstrap.Decide, true
 	}
@@ -149,7 +151,7 @@ func newWorld(s Scenario, p plant) *World {
 		}
 	}
 	for _, f := range s.Faults {
-		if f.Kind == OldCard {
+		if f.Kind == OldCard || f.Kind == Unwitnessed {
 			w.after(max(0, f.At-time.Duration(f.N)*time.Millisecond), func() { w.image(f) })
 		}
 		w.after(f.At, func() { w.inject(f) })
@@ -183,6 +185,9 @@ func (w *World) run() {
 		}
 		checked = w.now
 		why := w.unfinished()
+		if why == "" && w.main != "" {
+			why = w.unreported()
+		}
 		if why == "" {
 			w.atEnd()
 			break
@@ -194,6 +199,7 @@ func (w *World) run() {
 	w.result.Ended = w.now
 	for _, p := range w.fabric.pasts {
 		w.result.Writes += len(p.acked)
+		w.result.Stranded += len(p.stranded)
 	}
 }
 
@@ -237,6 +243,7 @@ func (w *World) client() {
 func (w *World) elections() {
 	w.after(time.Second, w.elections)
 	w.fabric.settle()
+	w.shareLedgers()
 }
 
 // linked says whether packets travel from one host to another.

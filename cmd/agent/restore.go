@@ -38,6 +38,9 @@ standard input. If the cluster itself is gone, use "agent recover --from" instea
 		GroupID: groupFleet,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := checkAfter(how.After); err != nil {
+				return err
+			}
 			if !how.Check {
 				if err := a.canConfirm(yes); err != nil {
 					return err
@@ -54,6 +57,7 @@ standard input. If the cluster itself is gone, use "agent recover --from" instea
 	f := cmd.Flags()
 	f.StringVar(&how.Prefix, "prefix", "", "only keys that begin with `KEY`")
 	f.BoolVar(&how.Missing, "missing", false, "only keys that the cluster does not have; overwrite and remove nothing")
+	f.Int64Var(&how.After, "after", 0, "only keys that the old data wrote or deleted after `REVISION`")
 	f.BoolVar(&how.Check, "check", false, "change nothing, and tell what would change")
 	f.BoolVarP(&yes, "yes", "y", false, "do not ask")
 	return cmd

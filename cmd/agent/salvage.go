@@ -22,6 +22,8 @@ import (
 
 func (a *app) salvageVerb() *cobra.Command {
 	var output, prefix string
+	var after int64
+	var dismiss bool
 	cmd := &cobra.Command{
 		Use:   "salvage [ARCHIVE|DIR]",
 		Short: "List the keys in old data that the cluster lacks",
@@ -34,7 +36,11 @@ DIR is the data directory of any etcd from 3.4 on that does not run, or the memb
 needs free disk space for twice the database and its log, plus 130 MB.
 
 A key can be missing in the cluster because its last write was lost, or because a client deleted it later:
-only you can tell. "agent restore --missing ARCHIVE" writes missing keys back.`,
+only you can tell. "agent restore --missing ARCHIVE" writes missing keys back.
+
+If an entry holds committed writes that the cluster lacks, every board reports it, with the revision after which
+they were lost: --after leaves all older keys out. The report ends when the keys are restored, or with --dismiss
+on any board.`,
 		Example: `  agent salvage
   agent salvage 0003-recover-1a2b3c4d
   agent salvage 0003-recover-1a2b3c4d -o json     with the values, in base64
@@ -44,6 +50,12 @@ only you can tell. "agent restore --missing ARCHIVE" writes missing keys back.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := untilSignal(cmd.Context())
 			defer stop()
+			if err := checkAfter(after); err != nil {
+				return err
+			}
+			if dismiss {
+				return a.dismissLostWrites(ctx, args)
+			}
 			if len(args) == 0 {
 				return a.listArchive(ctx, output)
 			}
@@ -51,7 +63,7 @@ only you can tell. "agent restore --missing ARCHIVE" writes missing keys back.`,
 			if err != nil {
 				return err
 			}
-			return a.salvage(ctx, output, func(ctx context.Context, tell func(control.Difference)) error {
+			return a.salvage(ctx, output, after, func(ctx context.Context, tell func(control.Difference)) error {
 				if outside {
 					return a.salvageOutside(ctx, args[0], prefix, tell)
 				}
@@ -62,7 +74,28 @@ only you can tell. "agent restore --missing ARCHIVE" writes missing keys back.`,
 	}
 	addOutputFlag(cmd, &output)
 	cmd.Flags().StringVar(&prefix, "prefix", "", "only keys that begin with `KEY`")
+	cmd.Flags().Int64Var(&after, "after", 0, "only keys that the old data wrote or deleted after `REVISION`")
+	cmd.Flags().BoolVar(&dismiss, "dismiss", false, "end the report of lost writes in ARCHIVE; the data stays")
 	return cmd
+}
+
+func checkAfter(revision int64) error {
+	if revision < 0 {
+		return &failure{code: exitUsage, err: fmt.Errorf("--after %d: a revision is not negative", revision)}
+	}
+	return nil
+}
+
+func (a *app) dismissLostWrites(ctx context.Context, args []string) error {
+	if len(args) == 0 {
+		return &failure{code: exitUsage, err: errors.New("--dismiss: the archive entry is missing"),
+			hint: "`agent status` names it"}
+	}
+	if err := a.client().DismissLostWrites(ctx, args[0]); err != nil {
+		return err
+	}
+	fmt.Fprintf(a.stdout, "the report is dismissed on all boards; archive entry %s is kept\n", args[0])
+	return nil
 }
 
 func (a *app) listArchive(ctx context.Context, output string) error {
@@ -131,7 +164,7 @@ func (a *app) salvageOutside(ctx context.Context, dir, prefix string, tell func(
 
 // salvage prints the keys that only the old data has, each as soon as find tells it: their values can be larger than
 // this board's memory.
-func (a *app) salvage(ctx context.Context, output string,
+func (a *app) salvage(ctx context.Context, output string, after int64,
 	find func(context.Context, func(control.Difference)) error) error {
 	finding, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -141,7 +174,7 @@ func (a *app) salvage(ctx context.Context, output string,
 		write = writeSalvagedJSON
 	}
 	err := find(finding, func(d control.Difference) {
-		if d.Old == nil {
+		if d.Old == nil && after == 0 || !d.After(after) {
 			return
 		}
 		if err := write(out, d, n == 0); err != nil {
@@ -165,6 +198,10 @@ func (a *app) salvage(ctx context.Context, output string,
 }
 
 func writeSalvagedLine(w io.Writer, d control.Difference, _ bool) error {
+	if d.Old == nil {
+		_, err := fmt.Fprintf(w, "%q  deleted here, and still in the cluster (revision %d there)\n", d.Key, d.NowRevision)
+		return err
+	}
 	where := "only here"
 	if d.Now != nil {
 		where = fmt.Sprintf("here and, with another value, in the cluster (revision %d there)", d.NowRevision)

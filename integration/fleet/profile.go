@@ -20,6 +20,7 @@ type Profile struct {
 	ReplaceAfter    time.Duration // heal.replace_after; 0: never, unlike the profile's default of 10m
 	ArchiveKeep     int           // heal.archive_keep; 0: the default
 	RecoverProven   bool          // heal.recover: proven
+	WitnessRequired bool          // heal.witness: required
 	AutoPace        bool          // heartbeat and election: auto
 	Quota           string        // etcd.quota; "": the default
 	NoTLS           bool          // etcd.tls: false
@@ -55,6 +56,9 @@ func (p Profile) YAML() []byte {
 	fmt.Fprintf(&b, "heal:\n  replace_after: %v\n", p.ReplaceAfter)
 	if p.ArchiveKeep > 0 {
 		fmt.Fprintf(&b, "  archive_keep: %d\n", p.ArchiveKeep)
+	}
+	if p.WitnessRequired {
+		b.WriteString("  witness: required\n")
 	}
 	if p.RecoverProven {
 		b.WriteString("  recover: proven\n")

@@ -1,0 +1,78 @@
+package agent
+
+import (
+	"sync"
+
+	"github.com/rs/zerolog"
+
+	"muster/agent/statedir"
+	"muster/bootstrap"
+)
+
+// ledger is this board's copy of the fleet's forks and reports of lost writes. Any goroutine may use it.
+type ledger struct {
+	dir     *statedir.Dir
+	log     zerolog.Logger
+	changed chan struct{} // wakes the loop
+
+	mu      sync.Mutex
+	known   bootstrap.Ledger
+	unsaved bool
+	unsent  bool // this board has added something, and has not told the others
+}
+
+func openLedger(dir *statedir.Dir, log zerolog.Logger) *ledger {
+	known, err := dir.Ledger()
+	if err != nil {
+		log.Warn().Err(err).Msg("ledger.json cannot be read; it will be relearned from the other boards")
+	}
+	return &ledger{dir: dir, log: log, known: known, changed: make(chan struct{}, 1)}
+}
+
+func (l *ledger) read() bootstrap.Ledger {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.known
+}
+
+// hear merges the ledger of another board.
+func (l *ledger) hear(o bootstrap.Ledger) { l.merge(o, false) }
+
+// add merges what this board has found out itself.
+func (l *ledger) add(o bootstrap.Ledger) { l.merge(o, true) }
+
+func (l *ledger) merge(o bootstrap.Ledger, own bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if next := l.known.Merge(o); !next.Equal(l.known) {
+		l.known, l.unsent = next, l.unsent || own
+		poke(l.changed)
+	} else if !l.unsaved {
+		return
+	}
+	err := l.dir.KeepLedger(l.known)
+	if err != nil && !l.unsaved {
+		l.log.Warn().Err(err).Msg("ledger.json could not be written; it will be retried")
+	}
+	l.unsaved = err != nil
+}
+
+// spread offers the ledger to boards that exchange state with this one, and sends this board's own news at once.
+func (l *ledger) spread(f *fleet) {
+	l.mu.Lock()
+	known, unsent := l.known, l.unsent
+	l.unsent = false
+	l.mu.Unlock()
+	if !known.Equal(f.agree.ledger) {
+		f.agree.ledger = known
+		f.agree.share(f.others.gossip)
+	}
+	if !unsent {
+		return
+	}
+	for _, p := range f.others.peers() {
+		if p.Alive {
+			f.tell(p.ID, recallMessage{Recall: recallLedger, Ledger: known}, "ledger")
+		}
+	}
+}

@@ -1,0 +1,163 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"muster/agent/control"
+	"muster/agent/statedir"
+	"muster/bootstrap"
+)
+
+// auditEvery is how often the archive is checked again while it holds lost writes: a comparison may have failed, and
+// the owner may have removed the entry.
+const auditEvery = time.Minute
+
+// auditor compares archived data with the running cluster beside the loop, and reports lost writes in the ledger.
+type auditor struct {
+	keeper *keeper
+	ledger *ledger
+	states chan bootstrap.State
+
+	// The loop's:
+	last   auditKey
+	lastAt time.Time
+}
+
+// auditKey holds all that can make another archive entry suspect.
+type auditKey struct {
+	life, cluster string
+	era           uint64
+	branches      int
+}
+
+// look starts an audit if one is due.
+func (a *auditor) look(s bootstrap.State) {
+	h := bootstrap.Held(s)
+	if !h.Known() {
+		return
+	}
+	key := auditKey{s.Self.Life, h.Cluster, bootstrap.Era(h.Log.Term), len(s.Ledger.Branches)}
+	open := slices.ContainsFunc(s.Ledger.Open(), func(w bootstrap.LostWrites) bool { return w.Board == s.Self.ID })
+	if key == a.last && (!open || s.Now.Sub(a.lastAt) < auditEvery) {
+		return
+	}
+	select {
+	case a.states <- s:
+		a.last, a.lastAt = key, s.Now
+	default: // an audit is waiting already
+	}
+}
+
+func (a *auditor) run(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case s := <-a.states:
+			if err := a.audit(ctx, s); err != nil && ctx.Err() == nil {
+				a.keeper.log.Warn().Err(err).Msg("archived data could not be compared with the cluster; it will be retried")
+			}
+		}
+	}
+}
+
+func (a *auditor) audit(ctx context.Context, s bootstrap.State) error {
+	entries, err := a.keeper.dir.Archive().Entries()
+	if err != nil {
+		return err
+	}
+	for _, w := range a.ledger.read().Open() {
+		if w.Board == s.Self.ID &&
+			!slices.ContainsFunc(entries, func(e statedir.Archived) bool { return e.Name == w.Archive }) {
+			a.settle(w) // the owner has removed the entry
+		}
+	}
+	for _, e := range entries {
+		w, reported := a.ledger.read().Report(s.Self.ID, e.Name)
+		suspicion, suspect := bootstrap.Suspect(s, e.Copy)
+		if w.Settled || w.Counted && suspicion.Since <= w.Since || !suspect {
+			continue
+		}
+		w.Board, w.Name, w.Archive, w.Suspicion = s.Self.ID, names(s)[s.Self.ID], e.Name, suspicion
+		if !reported && suspicion.Forked {
+			a.report(w) // the comparison may take minutes on a slow card
+		}
+		if failed := a.compare(ctx, w); failed != nil && ctx.Err() == nil {
+			a.report(w)
+			err = errors.Join(err, failed)
+		}
+	}
+	return err
+}
+
+// compare counts the lost keys of an archive entry, and reports them.
+func (a *auditor) compare(ctx context.Context, w bootstrap.LostWrites) error {
+	keys := 0
+	_, err := a.keeper.restore(ctx, control.Restoring{From: w.Archive, Check: true}, func(d control.Difference) error {
+		if w.Lost(d.OldRevision, d.NowRevision) {
+			keys++
+		}
+		return nil
+	})
+	if err == nil {
+		a.report(w.Compared(keys))
+	}
+	return err
+}
+
+// restored counts again after keys were written back from an archive entry of this board.
+func (a *auditor) restored(ctx context.Context, board, archive string) {
+	if w, reported := a.ledger.read().Report(board, archive); reported && !w.Settled {
+		if err := a.compare(ctx, w); err != nil {
+			a.keeper.log.Warn().Err(err).Str("archive", archive).Msg("the lost writes could not be counted again")
+		}
+	}
+}
+
+func (a *auditor) report(w bootstrap.LostWrites) {
+	a.ledger.add(bootstrap.Ledger{Lost: []bootstrap.LostWrites{w}})
+}
+
+func (a *auditor) settle(w bootstrap.LostWrites) {
+	w.Settled = true
+	a.report(w)
+}
+
+// DismissLostWrites ends the report on an archive entry of any board. The entry stays.
+func (s *server) DismissLostWrites(_ context.Context, archive string) error {
+	v, err := s.seen()
+	if err != nil {
+		return err
+	}
+	if v.auditor == nil {
+		return errors.New("this board has no profile and belongs to no fleet")
+	}
+	found := false
+	for _, w := range v.auditor.ledger.read().Lost {
+		if w.Archive == archive {
+			found = true
+			v.auditor.settle(w)
+		}
+	}
+	if !found {
+		return fmt.Errorf("no lost writes are reported for an archive entry %q; `agent status` names the entry", archive)
+	}
+	return nil
+}
+
+// lostWrites are the open reports, for the status.
+func (v *publication) lostWrites() []control.LostWrites {
+	all := []control.LostWrites{}
+	for _, w := range v.state.Ledger.Open() {
+		out := control.LostWrites{Board: w.Board, Name: w.Name, Archive: w.Archive}
+		if out.Salvage, out.Restore, out.Dismiss = w.SalvageCommands(); w.Counted {
+			out.Keys = &w.Keys
+		}
+		all = append(all, out)
+	}
+	return all
+}

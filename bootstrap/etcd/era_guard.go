@@ -1,0 +1,116 @@
+package etcd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
+
+	"muster/bootstrap"
+)
+
+// Eras is the part of a configuration that keeps a member out of a history that lacks its committed entries.
+type Eras struct {
+	// Trusted are the eras in which the member follows a leader. Empty means that it follows the first one that it meets.
+	Trusted []uint64 `json:"trusted,omitempty"`
+	// Own is the era of the member's last committed entry.
+	Own uint64 `json:"own,omitempty"`
+	// Skip is the number of eras by which the term on disk is raised before the start.
+	Skip uint64 `json:"skip,omitempty"`
+}
+
+// eraGuard ends the process before raft follows a leader of an era that is not trusted. Such a leader would count
+// this member's committed entries as its own, or replace its database with a snapshot.
+//
+// embed offers no hook into raft. But raft logs each vote and each new leader from its own goroutine, before it hands
+// out anything to store or send (raft v3.7.0 node.go, run). So the guard is a log core.
+type eraGuard struct {
+	refuse func(why string) // must not return
+
+	mu      sync.Mutex
+	trusted []uint64
+	voted   [2]uint64 // the term and the candidate of the last vote for a log of a trusted era
+	led     uint64    // the term of the last leader that was followed; 0: none
+	leader  bool      // that leader still leads
+}
+
+// Raft's log lines that the guard reads.
+const (
+	votedLine   = "%x [logterm: %d, index: %d, vote: %x] cast MsgVote for %x [logterm: %d, index: %d] at term %d"
+	higherLine  = "%x [term: %d] received a %s message with higher term from %x [term: %d]"
+	electedLine = "raft.node: %x elected leader %x at term %d"
+	changedLine = "raft.node: %x changed leader from %x to %x at term %d"
+	lostLine    = "raft.node: %x lost leader %x at term %d"
+)
+
+// watch returns a logger that also shows raft's lines to the guard, whatever the log level.
+func (g *eraGuard) watch(lg *zap.Logger) *zap.Logger {
+	return lg.WithOptions(zap.WrapCore(func(c zapcore.Core) zapcore.Core { return guardedCore{c, g} }))
+}
+
+// read takes one line of raft's log.
+func (g *eraGuard) read(line string) {
+	var self, other, term, logTerm, skip uint64
+	var kind string
+	scans := func(_ int, err error) bool { return err == nil }
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	switch {
+	case scans(fmt.Sscanf(line, votedLine, &self, &skip, &skip, &skip, &other, &logTerm, &skip, &term)):
+		// Within one era raft's own rule holds: a log that gets this vote has all committed entries.
+		if slices.Contains(g.trusted, bootstrap.Era(logTerm)) {
+			g.voted = [2]uint64{term, other}
+		}
+	case scans(fmt.Sscanf(line, higherLine, &self, &skip, &kind, &other, &term)):
+		// Raft logs no new leader if the same member leads again.
+		if kind == "MsgApp" || kind == "MsgHeartbeat" || kind == "MsgSnap" {
+			g.follow(self, other, term)
+		}
+	case scans(fmt.Sscanf(line, electedLine, &self, &other, &term)),
+		scans(fmt.Sscanf(line, changedLine, &self, &skip, &other, &term)):
+		g.follow(self, other, term)
+	case scans(fmt.Sscanf(line, lostLine, &self, &other, &term)):
+		g.leader = false
+	}
+}
+
+func (g *eraGuard) follow(self, leader, term uint64) {
+	era := bootstrap.Era(term)
+	if leader != self && g.voted != [2]uint64{term, leader} && len(g.trusted) > 0 && !slices.Contains(g.trusted, era) {
+		g.refuse(fmt.Sprintf("member %x leads in term %d, and its history is not known to have the entries that are "+
+			"committed here", leader, term))
+		return
+	}
+	g.trusted, g.led, g.leader = []uint64{era}, term, true
+}
+
+// lastLeader returns the term of the last leader, and whether that member still leads.
+func (g *eraGuard) lastLeader() (term uint64, leads bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.led, g.leader
+}
+
+// guardedCore passes raft's lines to the guard before the level and the sampler can drop them.
+type guardedCore struct {
+	zapcore.Core
+	guard *eraGuard
+}
+
+func (c guardedCore) Enabled(l zapcore.Level) bool {
+	return l >= zapcore.InfoLevel || c.Core.Enabled(l)
+}
+
+func (c guardedCore) With(fields []zapcore.Field) zapcore.Core {
+	return guardedCore{c.Core.With(fields), c.guard}
+}
+
+func (c guardedCore) Check(e zapcore.Entry, ce *zapcore.CheckedEntry) *zapcore.CheckedEntry {
+	if e.Level == zapcore.InfoLevel && strings.HasSuffix(e.LoggerName, "raft") {
+		c.guard.read(e.Message)
+	}
+	return c.Core.Check(e, ce)
+}

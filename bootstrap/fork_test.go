@@ -1,0 +1,117 @@
+package bootstrap
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+// logAt is the answer of a board whose log ends with a committed entry.
+func logAt(board string, m Mark) Recall {
+	r := remembers(board, Mark{})
+	r.At, r.History = t0, &History{Cluster: planID(), Member: memberID(board), Last: m, Commit: m}
+	return r
+}
+
+// returning is board a, which has just started with committed entries up to 300. Meanwhile b and c went on from entry
+// 10, in era 5.
+func returning() State {
+	s := doubting()
+	s.Disk.Log, s.Disk.History = in(0, 300), History{Last: in(0, 300), Commit: in(0, 300)}
+	s.Ledger.Branches = tree().Branches
+	s.Recalled = []Recall{logAt("b", in(5, 110)), logAt("c", in(5, 110)), {Board: "d"}}
+	return s
+}
+
+func theyServe(s *State) {
+	s.peer("b").Healthy, s.peer("c").Healthy, s.Cluster = true, true, list("a", "b", "c")
+}
+
+func refusedLeader(ago time.Duration) func(*State) {
+	return func(s *State) {
+		s.Disk.Watched, s.Etcd.Fault, s.Etcd.Ended = true, FaultUnverified, t0.Add(-ago)
+	}
+}
+
+func forkRows() []row {
+	missedNothing := func(s *State) { s.Disk.History.Commit = in(0, 10) }
+	leaderless := func(s *State) { s.Etcd = Etcd{Proc: ProcRunning, Quorum: QuorumLost, PeerURL: s.Self.PeerURL} }
+	required := func(s *State) {
+		s.Want.WitnessRequired, s.Inquiring = true, t0.Add(-time.Hour)
+		s.Recalled = []Recall{remembers("b", Mark{5, 200}, memberID("a")), remembers("d", Mark{5, 200})}
+		s.peer("c").Alive = false
+	}
+	return []row{
+		{"forked the other side has a quorum", returning, theyServe, SetAside, "not in the history on b"},
+		{"forked nobody has a quorum", returning, nil, Hold, "up to 2/300"},
+		{"forked one against one", returning, func(s *State) { s.peer("c").Alive = false }, Hold, "history on b"},
+		{"restart by order forked data goes", returning, func(s *State) { s.Order = OrderYield }, SetAside, "the owner"},
+		{"forked its etcd runs without a leader", returning, leaderless, Stop, "up to 2/300"},
+		{"forked an older version shows it on its badge", returning, both(theyServe, func(s *State) {
+			s.Recalled, s.peer("b").Log = nil, in(5, 110)
+		}), SetAside, "history on b"},
+		{"forked nobody knows where the leader's era began", returning,
+			both(both(theyServe, refusedLeader(unverifiedFor)), func(s *State) { s.Ledger = Ledger{} }), SetAside, ""},
+		{"restart the majority side of a fork starts", returning, func(s *State) {
+			s.Recalled[1] = logAt("c", in(0, 290))
+		}, Start, "own data"},
+		{"restart uncommitted entries beyond the branch are no fork", returning, both(theyServe, missedNothing), Start, ""},
+		{"restart what is remembered from before a fork does not count", returning, func(s *State) {
+			s.Disk.Log, s.Disk.History = in(5, 110), History{Last: in(5, 110), Commit: in(5, 110)}
+			s.Recalled[0].Bearers[0].Log = in(0, 300)
+			s.Recalled[1].Bearers[0].Log = in(9, 310)
+		}, Start, "own data"},
+		{"restart after an unverified leader it asks again", returning,
+			both(both(theyServe, missedNothing), refusedLeader(0)), Wait, "whether their history has all"},
+		{"restart and follows once it is verified", returning,
+			both(both(theyServe, missedNothing), refusedLeader(time.Second)), Start, ""},
+		{"restart a required witness is waited for", doubting, required, Hold, "out of date"},
+		{"restart a quorum is as good as a required witness", doubting,
+			both(required, func(s *State) { s.Cluster = list("a", "b", "c") }), Start, ""},
+	}
+}
+
+func TestErasOfAStart(t *testing.T) {
+	agree := func(s *State) { s.Recalled[0], s.Recalled[1] = logAt("b", in(0, 300)), logAt("c", in(0, 300)) }
+	for _, tt := range []struct {
+		name   string
+		change func(*State)
+		want   Eras
+	}{
+		{"all voters have answered", agree, Eras{Trusted: []uint64{0}}},
+		{"a voter is silent", both(agree, func(s *State) { s.Recalled = s.Recalled[1:] }), Eras{[]uint64{0}, true}},
+		{"a voter's board has another disk", both(agree, func(s *State) { s.Recalled[0].History = &History{} }),
+			Eras{[]uint64{0}, true}},
+		{"this agent has run the member", func(s *State) { s.Recalled, s.Disk.Watched = nil, true },
+			Eras{Trusted: []uint64{0}}},
+		{"a quorum runs without it", both(theyServe, func(s *State) { s.Recalled = nil }), Eras{Trusted: []uint64{0}}},
+		{"it lags alone", func(s *State) { s.Recalled[0], s.Recalled[1] = logAt("b", in(0, 310)), logAt("c", in(0, 310)) },
+			Eras{Trusted: []uint64{0}}},
+		{"a majority lacks committed entries", both(agree, func(s *State) { s.Recalled[0] = logAt("b", in(0, 310)) }),
+			Eras{[]uint64{0}, true}},
+		{"only eras that continue this log are trusted", both(theyServe, func(s *State) {
+			s.Recalled[1] = logAt("c", in(9, 310))
+		}), Eras{Trusted: []uint64{0, 9}}},
+	} {
+		s := returning()
+		tt.change(&s)
+		if got := erasOf(s); got.Skip != tt.want.Skip || !slices.Equal(got.Trusted, tt.want.Trusted) {
+			t.Errorf("%s: %+v, want %+v", tt.name, got, tt.want)
+		}
+	}
+}
+
+// TestALongerLogAcrossAForkPrunesNothing: the archive may hold the only copy of the lost writes.
+func TestALongerLogAcrossAForkPrunesNothing(t *testing.T) {
+	lineage := tree()
+	for _, tt := range []struct {
+		commit    Mark
+		lineage   *Lineage
+		redundant bool
+	}{{in(0, 10), &lineage, true}, {in(0, 300), &lineage, false}, {in(0, 10), nil, false}} {
+		c := Copy{Cause: Removed, Cluster: planID(), Log: tt.commit, Commit: tt.commit}
+		if got := c.Redundant(Holding{planID(), in(5, 9000), tt.lineage}); got != tt.redundant {
+			t.Errorf("up to %v, lineage known %v: redundant %v", tt.commit, tt.lineage != nil, got)
+		}
+	}
+}

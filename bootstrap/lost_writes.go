@@ -1,0 +1,151 @@
+package bootstrap
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// Ledger is what every board keeps of the fleet's past: where the history of a cluster branched, and which archived
+// data holds writes that the running cluster lacks. Boards exchange their ledgers, and any order of merges gives the
+// same result.
+type Ledger struct {
+	Branches []Branch     `json:"branches,omitempty"`
+	Lost     []LostWrites `json:"lost_writes,omitempty"`
+}
+
+// LostWrites is the result of comparing one archive entry with the running cluster.
+type LostWrites struct {
+	Board   string `json:"board"` // ID of the board that holds the entry
+	Name    string `json:"name"`  // of that board
+	Archive string `json:"archive"`
+	// Keys is the number of keys whose last write or deletion the cluster lacks. It counts only if Counted is set.
+	Keys    int  `json:"keys"`
+	Counted bool `json:"counted"`
+	Suspicion
+	// Settled says that nothing is lost any more, or that the owner has dismissed the report. It is final.
+	Settled bool `json:"settled,omitempty"`
+	// Seq rises with each comparison.
+	Seq int `json:"seq"`
+}
+
+// Merge returns the union of two ledgers.
+func (l Ledger) Merge(o Ledger) Ledger {
+	lost := slices.Concat(l.Lost, o.Lost)
+	rank := func(w LostWrites) int {
+		if w.Settled {
+			return 1
+		}
+		return 0
+	}
+	slices.SortFunc(lost, func(a, b LostWrites) int {
+		return cmp.Or(cmp.Compare(a.Board, b.Board), cmp.Compare(a.Archive, b.Archive), rank(b)-rank(a), b.Seq-a.Seq,
+			b.Keys-a.Keys)
+	})
+	lost = slices.CompactFunc(lost, func(a, b LostWrites) bool { return a.Board == b.Board && a.Archive == b.Archive })
+	return Ledger{mergeBranches(l.Branches, o.Branches), lost}
+}
+
+// Equal reports whether two merged ledgers hold the same.
+func (l Ledger) Equal(o Ledger) bool {
+	return slices.Equal(l.Branches, o.Branches) && slices.Equal(l.Lost, o.Lost)
+}
+
+// Open lists the reports that the owner has yet to deal with.
+func (l Ledger) Open() []LostWrites {
+	return slices.DeleteFunc(slices.Clone(l.Lost), func(w LostWrites) bool { return w.Settled })
+}
+
+// Report finds the report on an archive entry of a board.
+func (l Ledger) Report(board, archive string) (LostWrites, bool) {
+	i := slices.IndexFunc(l.Lost, func(w LostWrites) bool { return w.Board == board && w.Archive == archive })
+	if i < 0 {
+		return LostWrites{}, false
+	}
+	return l.Lost[i], true
+}
+
+// Suspicion is the reason to compare an archive entry with the running cluster.
+type Suspicion struct {
+	// Since is the revision after which the entry's writes are lost; 0: not known, and a count may be too high.
+	Since int64 `json:"since,omitempty"`
+	// Forked says that the entry's log has left the cluster's history. Otherwise it is of an earlier generation.
+	Forked bool `json:"forked,omitempty"`
+}
+
+// Suspect reports whether an archive entry may hold committed writes that the running cluster lacks. It is false
+// while no quorum answers.
+func Suspect(s State, c Copy) (Suspicion, bool) {
+	h := Held(s)
+	if !h.Known() || !c.Log.known() {
+		return Suspicion{}, false
+	}
+	if c.Cluster == h.Cluster {
+		l := lineageOf(h.Cluster, s.Ledger.Branches)
+		forked, _ := l.forked(h.Log, c.Commit)
+		// The badges lag: for some seconds after a fork they show the era before it.
+		return Suspicion{l.forkRevision(h.Log, c.Commit), true},
+			forked || c.Cause == Forked && Era(h.Log.Term) != Era(c.Commit.Term)
+	}
+	if s.Plan == nil || !slices.Contains(s.Plan.Former, c.Cluster) {
+		return Suspicion{}, false
+	}
+	line := append(slices.Clone(s.Plan.Former), clusterID(s.Plan))
+	heir := line[slices.Index(line, c.Cluster)+1]
+	for _, b := range s.Ledger.Branches {
+		if b.Cluster == heir && b.Era == 0 && b.Revision > 0 {
+			return Suspicion{Since: b.Revision}, true
+		}
+	}
+	// An older version made the recovery, and kept no revision. Only data that missed the recovery is compared.
+	return Suspicion{}, c.Cause == StaleData || c.Cause == TwoClusters
+}
+
+// Lost reports whether a key that differs is a lost write. old and now are the revisions of its last change in the
+// archive entry and in the cluster; 0: there is no such key.
+func (x Suspicion) Lost(old, now int64) bool {
+	switch {
+	case old == 0:
+		return now <= x.Since // the cluster missed its deletion
+	case x.Since > 0:
+		return old > x.Since
+	}
+	// Revisions rise from one generation to the next, but say nothing across a fork.
+	return x.Forked || old > now
+}
+
+// Compared returns the report after a comparison that found so many lost keys.
+func (w LostWrites) Compared(keys int) LostWrites {
+	w.Keys, w.Counted, w.Settled, w.Seq = keys, true, keys == 0, w.Seq+1
+	return w
+}
+
+// SalvageCommands are the commands that list the lost keys, write the missing ones back, and end the report.
+func (w LostWrites) SalvageCommands() (list, restore, dismiss string) {
+	since := ""
+	if w.Since > 0 {
+		since = fmt.Sprintf(" --after %d", w.Since)
+	}
+	return "agent salvage " + w.Archive + since, "agent restore --missing " + w.Archive + since,
+		"agent salvage --dismiss " + w.Archive
+}
+
+// lostWrites warns of every open report, on every board.
+func lostWrites(s State) []Warning {
+	var all []Warning
+	for _, w := range s.Ledger.Open() {
+		keys := "keys that could not be counted yet"
+		switch {
+		case w.Counted && w.Since == 0:
+			keys = "up to " + count(w.Keys, "key")
+		case w.Counted:
+			keys = count(w.Keys, "key")
+		}
+		list, restore, dismiss := w.SalvageCommands()
+		all = append(all, Warning{"lost-writes", "acknowledged writes are missing from the cluster", fmt.Sprintf(
+			"%s holds committed writes that the running cluster lacks: %s, in its archive entry %s; on %s, `%s` lists "+
+				"them and `%s` writes the missing keys back; to leave the rest as it is, run `%s`",
+			w.Name, keys, w.Archive, w.Name, list, restore, dismiss)})
+	}
+	return all
+}

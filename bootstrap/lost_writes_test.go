@@ -1,0 +1,96 @@
+package bootstrap
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestSuspect(t *testing.T) {
+	former := func(cause Row) Copy { return Copy{Cause: cause, Cluster: "77", Log: in(0, 300)} }
+	own := func(cause Row, commit Mark) Copy {
+		return Copy{Cause: cause, Cluster: planID(), Log: commit, Commit: commit}
+	}
+	recorded := func(s *State) { s.Ledger.Branches = []Branch{{Cluster: planID(), Revision: 42}} }
+	for _, tt := range []struct {
+		name    string
+		copy    Copy
+		change  func(*State)
+		suspect bool
+		want    Suspicion
+	}{
+		{"forked", own(Forked, in(0, 300)), nil, true, Suspicion{8, true}},
+		{"removed, beyond the branch", own(Removed, in(0, 300)), nil, true, Suspicion{8, true}},
+		{"removed, before the branch", own(Removed, in(0, 10)), nil, false, Suspicion{}},
+		{"removed, and the badges lag", own(Removed, in(7, 60)), func(s *State) { s.Disk.Log = in(5, 45) }, false,
+			Suspicion{}},
+		{"forked at an unknown place", own(Forked, in(0, 300)), func(s *State) { s.Ledger = Ledger{} }, true,
+			Suspicion{0, true}},
+		{"no quorum answers", own(Forked, in(0, 300)), func(s *State) { s.Cluster = Cluster{} }, false, Suspicion{}},
+		{"it missed a recovery", former(StaleData), recorded, true, Suspicion{Since: 42}},
+		{"it missed a recovery by an older version", former(StaleData), nil, true, Suspicion{}},
+		{"it was removed before that one", former(Removed), nil, false, Suspicion{}},
+		{"an unrelated cluster", Copy{Cause: StaleData, Cluster: "88", Log: in(0, 9)}, recorded, false, Suspicion{}},
+	} {
+		s := voter()
+		s.Plan.Former, s.Disk.Log, s.Ledger.Branches = []string{"77"}, in(5, 110), tree().Branches
+		if tt.change != nil {
+			tt.change(&s)
+		}
+		if got, suspect := Suspect(s, tt.copy); suspect != tt.suspect || suspect && got != tt.want {
+			t.Errorf("%s: %+v, %v", tt.name, got, suspect)
+		}
+	}
+}
+
+func TestWhichKeysAreLost(t *testing.T) {
+	for _, tt := range []struct {
+		name     string
+		of       Suspicion
+		old, now int64
+		lost     bool
+	}{
+		{"written after the fork", Suspicion{8, true}, 9, 0, true},
+		{"written on both sides", Suspicion{8, true}, 9, 20, true},
+		{"deleted after the fork", Suspicion{8, true}, 0, 8, true},
+		{"deleted in the cluster since", Suspicion{8, true}, 8, 0, false},
+		{"changed in the cluster since", Suspicion{8, true}, 8, 20, false},
+		{"new in the cluster", Suspicion{8, true}, 0, 9, false},
+		{"unknown fork: any difference", Suspicion{0, true}, 3, 20, true},
+		{"unknown recovery: missing", Suspicion{}, 3, 0, true},
+		{"unknown recovery: changed in the cluster since", Suspicion{}, 3, 1e12, false},
+	} {
+		if got := tt.of.Lost(tt.old, tt.now); got != tt.lost {
+			t.Errorf("%s: lost %v", tt.name, got)
+		}
+	}
+}
+
+func TestLedgersMergeInAnyOrder(t *testing.T) {
+	first := LostWrites{Board: "a", Name: "pi-a", Archive: "0001-forked-a1", Suspicion: Suspicion{Since: 8}}
+	counted, dismissed := first.Compared(300), first
+	dismissed.Settled = true
+	ledger := func(w LostWrites, revision int64) Ledger {
+		return Ledger{[]Branch{{Cluster: "c", Era: 5, Revision: revision}}, []LostWrites{w}}
+	}
+	for _, tt := range []struct{ a, b, want Ledger }{
+		{ledger(first, 8), ledger(counted, 3), ledger(counted, 8)},
+		{ledger(counted.Compared(2), 0), ledger(counted, 0), ledger(counted.Compared(2), 0)},
+		{ledger(dismissed, 0), ledger(counted, 0), ledger(dismissed, 0)},
+	} {
+		if ab, ba := tt.a.Merge(tt.b), tt.b.Merge(tt.a); !ab.Equal(tt.want) || !ba.Equal(tt.want) {
+			t.Errorf("%v and %v: %v or %v", tt.a, tt.b, ab, ba)
+		}
+	}
+	s := voter()
+	s.Ledger = ledger(counted, 8)
+	got := lostWrites(s)
+	for _, want := range []string{"pi-a holds", ": 300 keys,", "`agent salvage 0001-forked-a1 --after 8`",
+		"`agent restore --missing 0001-forked-a1 --after 8`"} {
+		if len(got) != 1 || !strings.Contains(got[0].Text, want) {
+			t.Errorf("%v lacks %q", got, want)
+		}
+	}
+	if s.Ledger = ledger(counted.Compared(0), 8); len(lostWrites(s)) > 0 {
+		t.Errorf("with no key left: %v", lostWrites(s))
+	}
+}

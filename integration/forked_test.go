@@ -1,0 +1,290 @@
+package integration
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/integration/workload"
+)
+
+// lostKeys is how many puts the two voters acknowledge before one of them gets an old card.
+const lostKeys = 300
+
+// fork is a fleet in which one voter alone holds acknowledged writes: the second has an old card, and the third was off.
+type fork struct {
+	*fleet.Fleet
+	profile              fleet.Profile
+	holder, old, lagging *boards.Board
+	standby              []*boards.Board // was off too, and so knows nothing
+	cluster              string
+}
+
+// newFork leaves all boards off but the holder. The leader is the one that goes first, so that the other two elect a
+// new one: the fork would then reuse that term.
+func newFork(t *testing.T, p fleet.Profile) fork {
+	t.Helper()
+	f := fleet.New(t, p.Boards)
+	p, c := f.Found(p)
+	k := fork{f, p, c.Followers[0], c.Followers[1], c.Leader, c.Standbys, f.Members(c.Leader).Cluster()}
+	k.put(k.lagging, "shared/", 10)
+	f.SameData(k.lagging)
+	k.old.PowerCut()
+	image := k.old.CopyCard()
+	f.Start(k.old)
+	f.Await("all are back", f.Boards(), outside.Settled(3, len(c.Standbys)))
+	for _, b := range append(c.Standbys, k.lagging) {
+		b.PowerCut()
+	}
+	f.Await("two of three go on", []*boards.Board{k.holder, k.old}, outside.HasQuorum)
+	k.put(k.holder, "lost/", lostKeys)
+	f.Throughout("the holder's database has them", time.Second, []*boards.Board{k.holder}, outside.HasQuorum)
+	k.old.PowerCut()
+	k.old.InsertCard(image)
+	return k
+}
+
+// client reaches the etcd of one board, and no other.
+func (k fork) client(b *boards.Board) *clientv3.Client {
+	k.T.Helper()
+	client, err := workload.Client(k.T.Context(), k.Dial, k.TLSOf(k.identity(b)), fleet.PutLimit,
+		fleet.ClientURLs([]*boards.Board{b}))
+	if err != nil {
+		k.T.Fatal(err)
+	}
+	k.T.Cleanup(func() { client.Close() })
+	return client
+}
+
+// identity is a running board whose certificate a client can use.
+func (k fork) identity(b *boards.Board) *boards.Board {
+	if len(k.lagging.Processes()) > 0 {
+		return k.lagging
+	}
+	return b
+}
+
+func (k fork) put(through *boards.Board, prefix string, n int) {
+	k.T.Helper()
+	client, next := k.client(through), 0
+	k.Within(3*fleet.Patience).Eventually(fmt.Sprintf("%d puts of %s", n, prefix), func(ctx context.Context) error {
+		for ; next < n; next++ {
+			if _, err := client.Put(ctx, fmt.Sprintf("%s%04d", prefix, next), "value"); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// startWithoutHolder starts the others, which go on after their minute, and has them take so many puts.
+func (k fork) startWithoutHolder(puts int) {
+	k.T.Helper()
+	for _, b := range fleet.Without(k.Boards(), k.holder) {
+		k.Start(b)
+	}
+	k.Within(fleet.Vouching+fleet.Patience).Await("they start without the witness",
+		[]*boards.Board{k.old, k.lagging}, outside.HasQuorum)
+	k.put(k.lagging, "new/", puts)
+	// A write after the fork is no lost write, and its deletion is not to be undone.
+	k.Etcdctl(k.lagging, "put", "shared/0000", "changed")
+	k.Etcdctl(k.lagging, "del", "shared/0001")
+}
+
+// neverServesLost reads from the holder's own member until the returned function is called.
+func (k fork) neverServesLost(options ...clientv3.OpOption) (stop func()) {
+	client, done := k.client(k.holder), make(chan int64, 1)
+	ctx, cancel := context.WithCancel(k.T.Context())
+	go func() {
+		most := int64(0)
+		for tick := time.Tick(10 * time.Millisecond); ctx.Err() == nil; <-tick {
+			short, end := context.WithTimeout(ctx, fleet.PutLimit)
+			if r, err := client.Get(short, "lost/", append(options, clientv3.WithPrefix(), clientv3.WithCountOnly())...); err == nil {
+				most = max(most, r.Count)
+			}
+			end()
+		}
+		done <- most
+	}()
+	return func() {
+		k.T.Helper()
+		cancel()
+		if most := <-done; most > 0 {
+			k.T.Errorf("board %d served %d keys that the quorum does not have", k.holder.Index, most)
+		}
+	}
+}
+
+// reportsLoss wants every board to say on every surface that holder has so many keys, and returns the commands in the
+// report: to list them, to restore them, and to dismiss the report.
+func reportsLoss(f *fleet.Fleet, holder *boards.Board, keys string) (list, restore, dismiss string) {
+	f.T.Helper()
+	words := holder.Hostname + " holds committed writes that the running cluster lacks: " + keys + ","
+	views := f.Await("every board reports the loss", f.Running(), outside.Says(words))
+	for _, b := range f.Running() {
+		f.MustRemember(b, "warning/lost-writes")
+		out, _, code := b.Run(f.T.Context(), "doctor")
+		if code != 1 || !regexp.MustCompile(`BROKEN .*all boards: `).MatchString(out) {
+			f.T.Errorf("doctor on board %d, exit code %d:\n%s", b.Index, code, out)
+		}
+		for path, want := range map[string]string{"/": words, "/metrics": `muster_lost_keys{archive="`} {
+			f.Eventually(path+" reports it", func(ctx context.Context) error {
+				out, stderr, _ := b.Exec(ctx, "busybox", "wget", "-qO-", "http://127.0.0.1:7980"+path)
+				if !strings.Contains(out, want) {
+					return fmt.Errorf("board %d lacks %q: %s%s", b.Index, want, out, stderr)
+				}
+				return nil
+			})
+		}
+		status, _, _ := b.Run(f.T.Context(), "status")
+		f.T.Logf("agent status on %s:\n%s", b.Hostname, status)
+		if b == holder {
+			f.T.Logf("agent doctor:\n%s", out)
+		}
+	}
+	commands := regexp.MustCompile("`(agent [^`]+)`").FindAllStringSubmatch(views[0].Board.Warnings[0], -1)
+	if len(commands) != 3 {
+		f.T.Fatalf("want three commands in %q", views[0].Board.Warnings)
+	}
+	return commands[0][1], commands[1][1], commands[2][1]
+}
+
+// heals wants the fleet whole and the loss reported, and follows the hint.
+func (k fork) heals(stopReading func()) {
+	k.T.Helper()
+	k.Within(fleet.UntilReplaced).Await("whole again", k.Boards(), outside.Settled(3, len(k.standby)),
+		outside.OneCluster(k.cluster))
+	k.SameData(k.lagging)
+	list, restore, _ := reportsLoss(k.Fleet, k.holder, fmt.Sprint(lostKeys, " keys"))
+	stopReading()
+	if out := k.Must(k.holder, "sh", "-c", list); strings.Count(out, `"lost/`) != lostKeys || strings.Contains(out, "shared/") {
+		k.T.Errorf("%s:\n%s", list, out)
+	}
+	k.T.Log(k.Must(k.holder, "sh", "-c", restore+" --yes"))
+	k.Await("the report ends", k.Boards(), outside.SaysNothingOf("committed writes"))
+	k.MustHold(k.lagging, fmt.Sprintf("lost/%04d", lostKeys-1), "value")
+	k.MustHold(k.lagging, "new/0000", "value")
+	k.MustHold(k.lagging, "shared/0000", "changed")
+	k.MustHold(k.lagging, "shared/0001", "")
+	k.MustKeep(0, k.old, k.lagging)
+}
+
+var threeVoters = fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3}
+
+// TestForked_TheHolderReturnsLate: the new history is shorter than the lost one when the holder returns, and then
+// grows past it.
+func TestForked_TheHolderReturnsLate(t *testing.T) {
+	k := newFork(t, threeVoters)
+	k.holder.PowerCut()
+	k.startWithoutHolder(100)
+	stop := k.neverServesLost(clientv3.WithSerializable())
+	k.Start(k.holder)
+	k.put(k.lagging, "later/", 300)
+	k.heals(stop)
+	k.MustHaveSetAside(k.holder, 0, "forked")
+}
+
+// TestForked_AllStartTogether: the power fails again, and no side has a quorum when the holder returns. The holder
+// remembers more of the old card's member than that has by now, which must not count against it.
+func TestForked_AllStartTogether(t *testing.T) {
+	fleet.Long(t)
+	k := newFork(t, threeVoters)
+	k.Throughout("the holder notes how far the others were", witnessed, []*boards.Board{k.holder})
+	k.holder.PowerCut()
+	k.startWithoutHolder(20)
+	stop := k.neverServesLost(clientv3.WithSerializable())
+	k.PowerCut()
+	for _, b := range k.Boards() {
+		k.Start(b)
+	}
+	k.heals(stop)
+}
+
+// TestForked_TheHolderWasOnlyCutOff: its etcd runs all the time, and meets the new leader before gossip says anything.
+// That leader has dropped the beginning of its log, and would replace the holder's database with its own.
+func TestForked_TheHolderWasOnlyCutOff(t *testing.T) {
+	fleet.Long(t)
+	k := newFork(t, threeVoters)
+	k.Split(k.holder.Index)
+	k.startWithoutHolder(11_000)
+	k.Heal()
+	k.heals(k.neverServesLost())
+}
+
+// TestForked_AStandbyHasTakenTheSeat: the holder's member is removed before it returns. The cluster's log is longer by
+// then, which must not let the archive drop the only copy. The report outlasts the holder and a power cut.
+func TestForked_AStandbyHasTakenTheSeat(t *testing.T) {
+	fleet.Long(t)
+	k := newFork(t, fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, ReplaceAfter: 10 * time.Second})
+	k.holder.PowerCut()
+	k.startWithoutHolder(2 * lostKeys)
+	k.Within(fleet.UntilReplaced+fleet.Patience).AwaitMembers("the standby votes", k.lagging, fleet.VotersAre(3),
+		fleet.ListsOnly(k.Running()...))
+	k.Start(k.holder)
+	k.Await("whole again", k.Boards(), outside.Settled(3, 1))
+	_, _, dismiss := reportsLoss(k.Fleet, k.holder, fmt.Sprint(lostKeys, " keys"))
+
+	k.PowerCut()
+	others := fleet.Without(k.Boards(), k.holder)
+	for _, b := range others {
+		k.Start(b)
+	}
+	k.Await("the report stays without the holder", others, outside.HasQuorum, outside.Says("committed writes"))
+	k.Must(k.old, "sh", "-c", dismiss)
+	k.Start(k.holder)
+	k.Await("it ends on all boards", k.Boards(), outside.Settled(3, 1), outside.SaysNothingOf("committed writes"))
+	k.MustHaveSetAside(k.holder, 0, "removed")
+}
+
+// TestForked_NotWhereTheWitnessIsRequired: nothing starts until the holder is back, and nothing is lost.
+func TestForked_NotWhereTheWitnessIsRequired(t *testing.T) {
+	fleet.Long(t)
+	p := threeVoters
+	p.WitnessRequired = true
+	k := newFork(t, p)
+	k.holder.PowerCut()
+	k.Start(k.old)
+	k.Start(k.lagging)
+	waits := outside.All(outside.HoldsIn("restart"), outside.WaitsFor(k.holder.Hostname))
+	k.Within(fleet.Vouching+fleet.Patience).Await("they hold after the minute", k.Running(), waits)
+	k.Throughout("and go on holding", alone, k.Running(), waits)
+	k.Start(k.holder)
+	k.Within(fleet.UntilReplaced).Await("whole again", k.Boards(), outside.Settled(3, 0),
+		outside.SaysNothingOf("committed writes"))
+	k.MustHold(k.lagging, fmt.Sprintf("lost/%04d", lostKeys-1), "value")
+}
+
+// TestForked_NotWhereNoDiskWasOld: two voters start without the third, which has missed nothing but their writes. It
+// returns as the same member. They follow the hint of `heal.witness: required` to start.
+func TestForked_NotWhereNoDiskWasOld(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 3)
+	p := threeVoters
+	p.WitnessRequired = true
+	p, c := f.Found(p)
+	before, w := f.Members(c.Leader), f.Write(c.Voters...)
+	f.PowerCut()
+	for _, b := range c.Followers {
+		f.Start(b)
+	}
+	f.Await("they wait for the witness", c.Followers, outside.Says("heal.witness: optional"))
+	p.WitnessRequired = false
+	f.Rejoin(p, c.Followers...)
+	f.Within(fleet.Vouching+fleet.Patience).Await("they start without it", c.Followers, outside.HasQuorum)
+	f.Eventually("writes go on", w.Reaches(w.Acknowledged()+fleet.Flow))
+	f.Start(c.Leader)
+	f.Await("whole again", f.Boards(), outside.Settled(3, 0), outside.SaysNothingOf("committed writes"))
+	if now := f.Members(c.Leader); now.IDOf(c.Leader) != before.IDOf(c.Leader) {
+		t.Errorf("members are %v, were %v", now, before)
+	}
+	w.Stop()
+	f.MustKeep(0, f.Boards()...)
+}
