@@ -118,8 +118,7 @@ func (s lender) RevokeCertificates(ctx context.Context, name string) (control.Re
 	if err != nil {
 		return control.Revoked{}, err
 	}
-	out := control.Revoked{Certificates: had, Unconfirmed: behind(said, known.Refused())}
-	_, c, err := s.administer()
+	v, c, err := s.administer()
 	if err == nil {
 		defer c.Close()
 		err = c.RemoveUser(ctx, name)
@@ -127,13 +126,20 @@ func (s lender) RevokeCertificates(ctx context.Context, name string) (control.Re
 	if err != nil {
 		return control.Revoked{}, fmt.Errorf("the certificates are revoked, and the user is still there: %w", err)
 	}
-	return out, nil
+	members, err := askMembers(ctx, c)
+	if err != nil {
+		return control.Revoked{}, fmt.Errorf("the certificates are revoked, and whether every member refuses them is "+
+			"not known; run it again: %w", err)
+	}
+	running, older := v.unreachedMembers(members)
+	return control.Revoked{Certificates: had, Older: append(said.Older, older...),
+		Unconfirmed: append(behind(said, known.Refused()), slices.Concat(running, older)...)}, nil
 }
 
 // behind names the boards that are on and have not said that they refuse so many certificates: those that are silent,
 // and those whose version knows of none.
 func behind(said control.Reports, refused int) []string {
-	names := append([]string{}, said.Silent...)
+	names := append([]string{}, slices.Concat(said.Silent, said.Older)...)
 	for _, r := range said.Boards {
 		if r.Refused == nil || *r.Refused < refused {
 			names = append(names, r.Name)
@@ -178,7 +184,7 @@ func (s lender) Users(ctx context.Context) (control.Users, error) {
 // SwitchAccess refuses to shut out a board whose version has no certificate of the user root. Versions that know of
 // applications have one.
 func (s lender) SwitchAccess(ctx context.Context, on bool) (control.Switched, error) {
-	_, c, err := s.administer()
+	v, c, err := s.administer()
 	if err != nil {
 		return control.Switched{}, err
 	}
@@ -189,6 +195,14 @@ func (s lender) SwitchAccess(ctx context.Context, on bool) (control.Switched, er
 	said, err := s.Reports(ctx)
 	if err != nil {
 		return control.Switched{}, err
+	}
+	members, err := askMembers(ctx, c)
+	if err != nil {
+		return control.Switched{}, err
+	}
+	if _, off := v.unreachedMembers(members); len(said.Older)+len(off) > 0 {
+		return control.Switched{}, fmt.Errorf("%w: these boards have an older version of Muster that access control "+
+			"would shut out; upgrade them first: %s", control.ErrRefused, strings.Join(append(said.Older, off...), ", "))
 	}
 	if old := behind(said, 0); len(old) > 0 {
 		return control.Switched{}, fmt.Errorf("%w: these boards did not answer, or have an older version that access "+

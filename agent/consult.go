@@ -43,7 +43,9 @@ func (s *server) tellAll(ctx context.Context, certificates applications.Register
 	case <-ctx.Done():
 		return control.Reports{}, errors.New("the agent is busy; try again")
 	}
-	asked := <-q.asked
+	asked := slices.DeleteFunc(<-q.asked, func(board string) bool {
+		return slices.ContainsFunc(v.state.Peers, func(p bootstrap.Peer) bool { return p.ID == board && p.FirstRelease() })
+	})
 	reports := []control.Report{}
 	for open := true; open && len(asked) > 0; {
 		select {
@@ -62,7 +64,8 @@ func (s *server) tellAll(ctx context.Context, certificates applications.Register
 func (v *publication) reports(answers []control.Report, silent []string, own control.Report) control.Reports {
 	unique := names(v.state)
 	slices.SortFunc(answers, func(a, b control.Report) int { return cmp.Compare(a.Name, b.Name) })
-	out := control.Reports{From: own.Name, Boards: append([]control.Report{own}, answers...), Certificates: v.lent()}
+	out := control.Reports{From: own.Name, Boards: append([]control.Report{own}, answers...), Certificates: v.lent(),
+		Older: v.olderBoards()}
 	if v.profile != nil {
 		out.Cluster = v.profile.Cluster
 	}

@@ -71,9 +71,15 @@ const stillLooks = "the board that would draw the new secret has only just start
 
 // passExpulsion has another board draw the next secret, which this board must never see.
 func (s *server) passExpulsion(ctx context.Context, state bootstrap.State, e passedExpulsion) (string, error) {
-	i := slices.IndexFunc(state.Peers, func(p bootstrap.Peer) bool {
+	stays := func(p bootstrap.Peer) bool {
 		return p.Alive && !slices.Contains(e.Boards, p.ID) && (p.Role == "voter" || p.Role == "standby")
-	})
+	}
+	// Versions whose badge does not name their etcd take no expulsion from another board.
+	i := slices.IndexFunc(state.Peers, func(p bootstrap.Peer) bool { return stays(p) && p.Etcd != 0 })
+	if older := slices.IndexFunc(state.Peers, stays); i < 0 && older >= 0 {
+		return "the boards that stay run an older version of Muster; give the order on one of them, such as " +
+			names(state)[state.Peers[older].ID], nil
+	}
 	if i < 0 {
 		return "no board that stays in the fleet is on; switch one on, and give the order there", nil
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"muster/agent/control"
@@ -25,6 +26,10 @@ func (s *server) Recover(ctx context.Context, r control.Recovery) (by control.He
 	said, err := s.Reports(ctx)
 	if err != nil {
 		return control.Heir{}, "", err
+	}
+	if slices.Contains(said.Older, r.From) {
+		return control.Heir{}, r.From + " runs an older version of Muster, which cannot make a new cluster; upgrade " +
+			"it, run `agent service restart --now` there, and give the order again", nil
 	}
 	heir, others := succeed(&o.Succession, said.Boards)
 	by = control.Heir{Name: heir.Name, Here: heir.Board == said.Boards[0].Board, Why: heir.Why, Others: others}

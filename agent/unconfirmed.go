@@ -1,9 +1,11 @@
 package agent
 
 import (
+	"context"
 	"slices"
 
 	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 )
 
 // olderBoards names the living boards that run the first release, which answers no questions.
@@ -19,13 +21,23 @@ func (v *publication) olderBoards() []string {
 	return older
 }
 
+// askMembers reads the member list, and asks each member whether it serves clients.
+func askMembers(ctx context.Context, c *etcd.Client) (answer, error) {
+	list, err := c.Members(ctx)
+	if err != nil {
+		return answer{}, err
+	}
+	return answer{quorum: true, list: list, each: askEach(ctx, c, list.Members)}, nil
+}
+
 // unreachedMembers names the members that may accept a revoked certificate although gossip shows no living board
 // for them. running serve clients now: the agent is cut off, or a stock etcd has the member. older are off, and would
 // come back with the first release. Any other member that is off hears of the revocation when it returns.
 func (v *publication) unreachedMembers(said answer) (running, older []string) {
 	unique := names(v.state)
 	for i, m := range said.list.Members {
-		at := slices.IndexFunc(v.state.Peers, func(p bootstrap.Peer) bool { return p.Member == m.ID })
+		id := v.boardOf(m)
+		at := slices.IndexFunc(v.state.Peers, func(p bootstrap.Peer) bool { return id != nil && p.ID == *id })
 		var board bootstrap.Peer
 		name := m.Name
 		if at >= 0 {
@@ -34,6 +46,7 @@ func (v *publication) unreachedMembers(said answer) (running, older []string) {
 		}
 		switch {
 		case m.ID == v.state.Disk.Member || board.Alive:
+		case !m.Started: // a learner that was just added
 		case board.FirstRelease():
 			older = append(older, name)
 		case said.each[i] != nil:

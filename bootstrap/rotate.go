@@ -138,7 +138,7 @@ func lags(own Epoch, p Peer) string {
 	same := own.Phase != PhaseAlone || p.Epoch.Next == own.Next
 	switch {
 	case p.Epoch.Secret == "":
-		return "its version cannot change the secret"
+		return "its version cannot change the secret (an older Muster; upgrade it)"
 	case related && same && (phases > 0 || phases == 0 && !p.Unsettled):
 		return ""
 	case !p.Alive:

@@ -21,7 +21,7 @@ func standbys(s State) []Peer {
 		// A member that is about to lose its seat may be listed where the standby is by now.
 		taken := slices.ContainsFunc(s.Cluster.Members,
 			func(m Member) bool { return m.PeerURL == p.PeerURL && (goes == nil || m.ID != goes.ID) })
-		ours := p.Plan == "" || s.Plan == nil || p.Plan == s.Plan.Digest()
+		ours := p.Plan == "" || s.Plan == nil || ownPlan(s, p.Plan)
 		// Members with and without TLS do not reach each other.
 		ours = ours && (s.Self.PeerURL == "" || tlsOf(p.PeerURL) == tlsOf(s.Self.PeerURL))
 		if p.Alive && p.Role == "standby" && !p.Data && p.Life != "" && p.PeerURL != "" && !taken && ours &&
@@ -33,6 +33,17 @@ func standbys(s State) []Peer {
 		return cmp.Or(s.Tried[a.ID].At.Compare(s.Tried[b.ID].At), suited(a, b), cmp.Compare(a.ID, b.ID))
 	})
 	return able
+}
+
+// ownPlan reports whether a digest is that of this board's plan. The first release drops the plan's ballot, and a board
+// that has its plan from there knows the whole plan's digest only from the members of its cluster.
+func ownPlan(s State, digest string) bool {
+	if digest == s.Plan.Digest() || digest == s.Plan.WithoutBallot().Digest() {
+		return true
+	}
+	return s.Plan.Ballot.IsZero() && slices.ContainsFunc(s.Peers, func(p Peer) bool {
+		return p.Plan == digest && p.runs() && p.Cluster == ownCluster(s)
+	})
 }
 
 // resting reports whether a board gave up a seat too short a time ago to be given one

@@ -56,8 +56,11 @@ type Issued struct {
 // Revoked is what came of an order to revoke.
 type Revoked struct {
 	Certificates int `json:"certificates"`
-	// Unconfirmed are living boards that have not said that they refuse them now, by name.
+	// Unconfirmed are boards that may still accept them, by name: living ones that have not said otherwise, and members
+	// that could not be told.
 	Unconfirmed []string `json:"unconfirmed"`
+	// Older are those of them whose version of Muster knows no revocation.
+	Older []string `json:"older"`
 }
 
 // Users is what `agent access list -o json` prints. Keys are a promise, as in Status.

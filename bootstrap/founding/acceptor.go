@@ -59,7 +59,7 @@ func (m *Machine) stepChosen(msg Message) Ready {
 	if m.record.Chosen == nil {
 		return m.learn(msg.Plan, msg.From)
 	}
-	if !m.record.Chosen.Equal(*msg.Plan) {
+	if !m.record.Chosen.sameChoice(*msg.Plan) {
 		return Ready{Conflict: msg.Plan.clone()}
 	}
 	return Ready{}

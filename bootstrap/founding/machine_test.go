@@ -190,6 +190,23 @@ func TestChosenIsNeverReplaced(t *testing.T) {
 	}
 }
 
+func TestPlanThatLostItsBallotIsNoRival(t *testing.T) {
+	whole := Plan{Cluster: "lab", Generation: 1, Token: "t", Founders: []Founder{founder(1), founder(2), founder(3)},
+		Ballot: Ballot{1, "b2", "l2"}}
+	stripped, other := whole.WithoutBallot(), whole.WithoutBallot()
+	other.Token = "u"
+	for _, c := range []struct {
+		here, told *Plan
+		rival      bool
+	}{{&whole, &stripped, false}, {&stripped, &whole, false}, {&whole, &other, true}} {
+		m := newMachine(t, three, founder(4), Record{Chosen: c.here})
+		r := m.Step(Message{Type: TypeChosen, From: "b2", To: "b4", Terms: three, Plan: c.told})
+		if (r.Conflict != nil) != c.rival || r.Record != nil {
+			t.Errorf("%+v, told of %+v: %+v", c.here, c.told, r)
+		}
+	}
+}
+
 func TestFoundersAreNamedApart(t *testing.T) {
 	promises := func(names ...string) map[string]promise {
 		ps := map[string]promise{}

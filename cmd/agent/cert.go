@@ -210,7 +210,8 @@ func (a *app) certRevokeVerb() *cobra.Command {
 		Short: "Have all boards refuse the certificates of NAME, and remove its user from etcd",
 		Long: `Every member refuses the certificates from now on and ends the connections that were made with them.
 Others notice nothing, but for clients that speak JSON over HTTP, which have to connect again. A board that
-is off refuses the certificates as soon as it meets another one.`,
+is off refuses the certificates as soon as it meets another one. The command fails if a board may still
+accept them, as one with the first release of Muster does.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			out, err := a.client().RevokeCertificates(cmd.Context(), args[0])
@@ -219,9 +220,14 @@ is off refuses the certificates as soon as it meets another one.`,
 			}
 			fmt.Fprintf(a.stdout, "%s: %s revoked\n", args[0], count(out.Certificates, "certificate"))
 			if len(out.Unconfirmed) > 0 {
-				return &failure{code: exitFailed, err: errors.New("these boards have not confirmed that they refuse " +
+				f := &failure{code: exitFailed, err: errors.New("these boards have not confirmed that they refuse " +
 					"it: " + strings.Join(out.Unconfirmed, ", ")),
 					hint: `run it again; "agent doctor" tells what is wrong with them`}
+				if len(out.Older) > 0 {
+					f.hint = "an older version of Muster, which still accepts the certificate, is on " +
+						strings.Join(out.Older, ", ") + "; upgrade there, then run this again"
+				}
+				return f
 			}
 			return nil
 		},

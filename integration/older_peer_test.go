@@ -1,0 +1,125 @@
+package integration
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+)
+
+// firstRelease is the agent of the first release, which answers no questions of other boards.
+func firstRelease(t *testing.T) []byte {
+	t.Helper()
+	path := os.Getenv(fleet.Before)
+	if help, _ := exec.Command(path, "--help").Output(); len(help) == 0 || strings.Contains(string(help), "doctor") {
+		t.Skipf("%s does not name the first release; run: make upgrade BEFORE=c8966a9", fleet.Before)
+	}
+	program, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return program
+}
+
+// awaitAnswer runs the agent on a board until it ends with that exit code and says all of these words.
+func awaitAnswer(f *fleet.Fleet, b *boards.Board, command string, exit int, words ...string) (said string) {
+	f.T.Helper()
+	f.Eventually("agent "+command, func(ctx context.Context) error {
+		out, stderr, code := b.Run(ctx, strings.Fields(command)...)
+		said = unwrapped(out + stderr)
+		if code != exit || slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(said, word) }) {
+			return fmt.Errorf("exit %d, want %d and %q:\n%s%s", code, exit, words, out, stderr)
+		}
+		return nil
+	})
+	return said
+}
+
+// A voter goes back to the first release, after the other boards have known it with this version.
+func TestOlderPeer_FromTheVersionBefore(t *testing.T) {
+	program := firstRelease(t)
+	f := fleet.New(t, 3)
+	profile := f.NewProfile("--cluster", "lab", "--boards", "3")
+	f.Join(profile, f.Boards()...)
+	c := f.AwaitRoles("founded", f.Boards(), outside.Settled(3, 0))
+	here, old := c.Leader, c.Followers[0]
+	others := fleet.Without(f.Boards(), old)
+	f.Must(here, "agent", "cert", "issue", "web", "--out", "/tmp/web")
+
+	f.StopAgent(old)
+	f.Await("the others see it go", others, outside.SeesAlive(2))
+	old.WriteFile("/tmp/old/agent", program, 0o755)
+	old.WriteFile(installedProfile, []byte(strings.Replace(string(profile), "accept_data_loss: true", "", 1)), 0o600)
+	old.StartCommand("/tmp/old/agent", "run")
+	f.Await("it is back, and not taken for gone", others, outside.SeesAlive(3), outside.MayFail(1))
+
+	said := awaitAnswer(f, here, "doctor", 0, old.Hostname+" is on an older version")
+	said += awaitAnswer(f, here, "events --fleet", 0, "older version", "runs on "+old.Hostname)
+	if strings.Contains(said, "did not answer") || strings.Contains(said, "no answer from") {
+		t.Errorf("it is called silent: %s", said)
+	}
+	awaitAnswer(f, here, "cert revoke web", 1, old.Hostname, "older version")
+	awaitAnswer(f, here, "access on", 5, old.Hostname, "older version")
+	awaitAnswer(f, here, "rotate --yes", 5, old.Hostname+": its version cannot", "older")
+	awaitAnswer(f, here, "snapshot list", 0, "older version", old.Hostname)
+	awaitAnswer(f, here, "recover --check --from "+old.Hostname, 5, old.Hostname+" runs an older version")
+	awaitAnswer(f, old, "doctor", 1, "the agent that runs here is an older version")
+
+	f.StopAgent(old)
+	f.Await("it is off", others, outside.SeesAlive(2))
+	awaitAnswer(f, here, "cert revoke web", 1, old.Hostname, "older version")
+	awaitAnswer(f, here, "access on", 5, old.Hostname, "older version")
+
+	f.Start(old)
+	f.Await("it is upgraded", f.Boards(), outside.Settled(3, 0))
+	awaitAnswer(f, here, "cert revoke web", 0, "revoked")
+}
+
+// A board with the first image is added to a fleet that this version has founded, with the profile that this version
+// writes for it. That image drops the fields of the founding plan that it does not know.
+func TestOlderImageJoins_FromTheVersionBefore(t *testing.T) {
+	program := firstRelease(t)
+	f := fleet.New(t, 4)
+	founders, old := f.Pick(1, 2, 3), f.Board(4)
+	plain, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, ReplaceAfter: fleet.ReplaceAfter},
+		founders...)
+	plain.NoDataLoss = true // the first release has no such key
+	old.PowerOn()
+	old.WriteFile("/tmp/old/agent", program, 0o755)
+	old.WriteFile("/tmp/lab.yaml", plain.YAML(), 0o600)
+	f.Must(old, "agent", "profile", "show", "/tmp/lab.yaml", "--join-only", "--out", "/tmp/join.yaml")
+	f.Must(old, "sh", "-c", "agent profile new > /tmp/new.yaml && /tmp/old/agent profile check /tmp/new.yaml")
+	old.StartCommand("/tmp/old/agent", "join", "--profile", "/tmp/join.yaml", "--foreground")
+	f.Await("it stands by", f.Pick(4), outside.InState("join/standby"))
+
+	f.Board(3).PowerCut()
+	f.Await("it gets the seat of a dead voter", f.Pick(1, 2, 4), outside.Whole(3, 0))
+	for _, b := range founders {
+		if strings.Contains(b.Log(), "two founding plans") {
+			t.Errorf("%s takes the older board's plan for a second one", b.Hostname)
+		}
+	}
+}
+
+// The voter's etcd serves clients, and its agent cannot be told.
+func TestRevoke_FailsWhileAMemberRunsBeyondGossip(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	f.Must(c.Leader, "agent", "cert", "issue", "web", "--out", "/tmp/web")
+	cut := c.Followers[0]
+	cut.BlockPorts("tcp", 7946)
+	cut.BlockPorts("udp", 7946)
+	f.Await("gossip takes it for gone", f.Pick(c.Leader.Index), outside.SeesAlive(2))
+	awaitAnswer(f, c.Leader, "cert revoke web", 1, "have not confirmed", cut.Hostname)
+	cut.UnblockPorts()
+	f.Await("it is back", f.Boards(), outside.Settled(3, 0))
+	awaitAnswer(f, c.Leader, "cert revoke web", 0, "revoked")
+}
