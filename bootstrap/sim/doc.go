@@ -42,6 +42,10 @@
 // boards that are switched off are switched on again, but for one that may be off for good. Where only a person can
 // decide, an owner does after a while what the board asks for.
 //
+// One seed in twelve of those with several voters deals an old card while every board that could tell is away, for any
+// length of time (fork.go). The history may then fork once. No member may follow a leader of the other side, and at the
+// end every board must report an archive entry that holds each stranded write.
+//
 // One seed in twenty deals a fleet that is larger than its profile allows at founding,
 // where the design promises one cluster only if the boards see each other: two may be
 // founded, and then the one without keys gives way, or both go on and say so.

@@ -1,0 +1,59 @@
+package sim
+
+import (
+	"flag"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"muster/bootstrap"
+)
+
+var forkSeeds = flag.Uint64("forks", 60, "how many seeds TestForks runs")
+
+func dealFork(seed uint64) Scenario {
+	r := rand.New(rand.NewPCG(seed, 59))
+	s := Scenario{Seed: seed, Voters: []int{3, 3, 5}[r.IntN(3)]}
+	s.Boards = s.Voters + r.IntN(2)
+	s.Faults = forks(r, s)
+	return s
+}
+
+// TestForks deals only the old card without witnesses.
+func TestForks(t *testing.T) {
+	c := runSeeds(1, *forkSeeds, dealFork, plant{}, func(Result) bool { return false })
+	t.Logf("%d seeds, %d stranded writes, %d decisions in row forked", c.seeds, c.stranded, c.rows[bootstrap.Forked])
+	if c.stranded == 0 {
+		t.Error("no fork stranded a write")
+	}
+	for _, seed := range c.failed {
+		t.Errorf("seed %d: %s", seed, c.why[seed])
+	}
+	if len(c.failed) > 0 {
+		replayed(t, dealFork(c.failed[0]))
+	}
+}
+
+// TestForksAreCaught takes each safeguard away in turn.
+func TestForksAreCaught(t *testing.T) {
+	for _, tt := range []struct {
+		name, breaks string
+		before       func(*bootstrap.State)
+		after        func(*bootstrap.Action)
+	}{
+		{"no new era", "differ", func(*bootstrap.State) {}, func(a *bootstrap.Action) { a.Eras.Skip = false }},
+		{"no look at the history", "differ", func(s *bootstrap.State) { s.Disk.History = bootstrap.History{} },
+			func(*bootstrap.Action) {}},
+	} {
+		decide := func(s bootstrap.State) bootstrap.Action {
+			tt.before(&s)
+			a := bootstrap.Decide(s)
+			tt.after(&a)
+			return a
+		}
+		c := runSeeds(1, 200, dealFork, plant{decide: decide}, func(r Result) bool { return r.Broken != "" })
+		if len(c.failed) == 0 || !strings.Contains(c.why[c.failed[0]], tt.breaks) {
+			t.Errorf("%s: %v, want %q", tt.name, c.why, tt.breaks)
+		}
+	}
+}
