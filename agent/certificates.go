@@ -3,6 +3,7 @@ package agent
 import (
 	"time"
 
+	"muster/agent/internal/etcdconfig"
 	"muster/bootstrap/etcd"
 	"muster/profiles"
 )
@@ -27,8 +28,8 @@ func (c *certificates) node() etcd.TLSFiles {
 
 // server is what any etcd on this board is configured with: its certificates and its share of the board's memory.
 func (c *certificates) server(memory int64) etcd.Config {
-	s := etcd.Config{CA: c.files.CA, Cert: c.files.Node, Key: c.files.NodeKey, Revoked: c.files.Revoked,
-		PeerName: profiles.PeerName, BoardMemory: memory}
+	s := etcdconfig.Secured(c.files)
+	s.BoardMemory = memory
 	_, s.MemoryLimit = memoryShares(memory)
 	return s
 }

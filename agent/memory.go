@@ -54,6 +54,13 @@ func memoryShares(total int64) (agent, child int64) {
 	return agent, child
 }
 
+// MemberMemory returns this board's memory, and the soft limit that the agent gives etcd's heap, in bytes; 0: not known.
+func MemberMemory() (board, limit int64) {
+	board = boardMemory()
+	_, limit = memoryShares(board)
+	return board, limit
+}
+
 // quotaWarning tells an owner who asked for a larger database than a process with words
 // of so many bits can keep. The default is no wish: there the quota follows the board.
 func quotaWarning(quota int64, bits int) string {

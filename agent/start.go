@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/internal/etcdconfig"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
@@ -18,15 +19,13 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 	if err := f.certify(&a.self); err != nil {
 		return err
 	}
-	c := f.certificates.server(a.self.memory)
+	c := etcdconfig.WithProfile(f.certificates.server(a.self.memory), f.profile.Etcd)
 	f.secrets.runs = ""
 	if f.profile.Etcd.TLS {
 		f.secrets.runs = f.secrets.Epoch.Trusts()
 	}
 	c.Name, c.Dir = names(a.self.state)[a.self.board.ID], a.self.dir.Path("etcd")
 	c.PeerURL, c.ClientURL = f.peerURL(), f.clientURL()
-	c.Gateway, c.QuotaBytes = f.profile.Etcd.Gateway, f.profile.Etcd.Quota
-	c.MaxRequestBytes, c.MaxTxnOps = f.profile.Etcd.MaxRequestSize, f.profile.Etcd.MaxTxnOps
 	c.RefuseOlderPeers = etcd.WritesV2(a.self.written)
 	c.WantMember, c.WantCluster, c.HoldAddresses = a.self.disk.Member, a.self.disk.Cluster, a.self.board.Readdressed
 	c.Heartbeat, c.Election = periods(f.profile.Etcd, a.self.state.Pace, act.Plan)

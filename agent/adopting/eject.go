@@ -2,10 +2,15 @@ package adopting
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"muster/agent/internal/etcdconfig"
+	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/quote"
 	"muster/profiles"
 )
 
@@ -19,34 +24,65 @@ const (
 // UnitName is another one than that of a package, or of the owner's own unit from before.
 func UnitName(p *profiles.Profile) string { return "etcd-" + p.Cluster + ".service" }
 
-// Files are the texts with which a stock etcd goes on with a member, by their names in dir. heartbeat is that of the
-// fleet in milliseconds; 0: etcd's own.
-func Files(dir string, m etcd.Member, p *profiles.Profile, heartbeat int) map[string]string {
-	env := []string{
-		"# What etcd is started with. It reads these variables by itself.",
-		"ETCD_NAME=" + m.Name,
-		"ETCD_DATA_DIR=" + filepath.Join(dir, DataName),
-		"ETCD_LISTEN_PEER_URLS=" + strings.Join(m.PeerURLs, ","),
-		"ETCD_LISTEN_CLIENT_URLS=" + strings.Join(append(m.ClientURLs, localURL(p)...), ","),
-		"ETCD_ADVERTISE_CLIENT_URLS=" + strings.Join(m.ClientURLs, ","),
-		fmt.Sprint("ETCD_QUOTA_BACKEND_BYTES=", p.Etcd.Quota),
+// Ejected is a member that goes on with a stock etcd.
+type Ejected struct {
+	Dir     string // gets its data, its certificates and the files
+	Member  etcd.Member
+	Profile *profiles.Profile
+	Pace    bootstrap.Pace // the fleet's; 0: etcd's own
+	// BoardMemory and MemoryLimit are as in etcd.Config.
+	BoardMemory, MemoryLimit int64
+}
+
+// CheckDir says why a unit and an environment file cannot name a directory, or is nil.
+func CheckDir(dir string) error {
+	// systemd takes the path of an environment file for a pattern.
+	if strings.ContainsAny(dir, `*?[{\`) {
+		return fmt.Errorf(`%q has one of the characters * ? [ { \, which a systemd unit cannot hold`, dir)
 	}
-	if h := p.Etcd.Heartbeat.Milliseconds(); h != 0 {
-		env = append(env, fmt.Sprint("ETCD_HEARTBEAT_INTERVAL=", h),
-			fmt.Sprint("ETCD_ELECTION_TIMEOUT=", p.Etcd.Election.Milliseconds()))
-	} else if heartbeat != 0 {
-		env = append(env, fmt.Sprint("ETCD_HEARTBEAT_INTERVAL=", heartbeat),
-			fmt.Sprint("ETCD_ELECTION_TIMEOUT=", 10*heartbeat))
+	_, err := quote.Env(dir)
+	return err
+}
+
+// Files are the texts with which a stock etcd goes on with the member, by their names in e.Dir.
+func (e Ejected) Files() (map[string]string, error) {
+	if len(e.Member.PeerURLs) == 0 || len(e.Member.ClientURLs) == 0 {
+		return nil, fmt.Errorf("member %s has never served clients, so its addresses are not known", e.Member.ID)
 	}
-	if p.Etcd.TLS {
-		f := profiles.FilesIn(filepath.Join(dir, pkiName))
-		for _, port := range []string{"ETCD_", "ETCD_PEER_"} {
-			env = append(env, port+"TRUSTED_CA_FILE="+f.CA, port+"CERT_FILE="+f.Node, port+"KEY_FILE="+f.NodeKey,
-				port+"CLIENT_CERT_AUTH=true")
+	var certificates profiles.Files
+	if e.Profile.Etcd.TLS {
+		certificates = profiles.FilesIn(filepath.Join(e.Dir, pkiName))
+	}
+	c := etcdconfig.Secured(certificates)
+	if e.Pace != 0 {
+		c.Heartbeat, c.Election = e.Pace.Heartbeat(), e.Pace.Election()
+	}
+	c = etcdconfig.WithProfile(c, e.Profile.Etcd)
+	c.Name, c.Dir = e.Member.Name, filepath.Join(e.Dir, DataName)
+	c.PeerURL, c.ClientURL = e.Member.PeerURLs[0], e.Member.ClientURLs[0]
+	c.BoardMemory, c.MemoryLimit = e.BoardMemory, e.MemoryLimit
+	variables, err := etcd.StockEnv(c, localURL(e.Profile)...)
+	if err != nil {
+		return nil, err
+	}
+	env := "# What etcd is started with. It reads these variables by itself.\n"
+	for _, name := range slices.Sorted(maps.Keys(variables)) {
+		value, err := quote.Env(variables[name])
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
 		}
+		env += name + "=" + value + "\n"
 	}
-	return map[string]string{envName: strings.Join(env, "\n") + "\n",
-		UnitName(p): fmt.Sprintf(unitText, filepath.Join(dir, envName))}
+	unit := fmt.Sprintf(unitText, strings.ReplaceAll(filepath.Join(e.Dir, envName), "%", "%%"))
+	return map[string]string{envName: env, UnitName(e.Profile): unit}, nil
+}
+
+// Files is [Ejected.Files], with the fleet's heartbeat in milliseconds. It is nil where that fails.
+//
+// Deprecated: use [Ejected.Files], which reports the error.
+func Files(dir string, m etcd.Member, p *profiles.Profile, heartbeat int) map[string]string {
+	files, _ := Ejected{Dir: dir, Member: m, Profile: p, Pace: bootstrap.Pace(heartbeat)}.Files()
+	return files
 }
 
 // localURL is where clients on the board expect the cluster.

@@ -9,11 +9,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster/agent"
 	"muster/agent/adopting"
 	"muster/agent/control"
+	"muster/agent/placing"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/quote"
 	"muster/profiles"
 )
 
@@ -24,8 +27,10 @@ func (a *app) ejectVerb() *cobra.Command {
 		Use:   "eject",
 		Short: "Hand this board's member over to a plain etcd without the agent",
 		Long: `Stops the agent on this board for good and prepares its member for a stock etcd 3.7 or later: the data,
-its certificates, etcd.env and a unit for systemd. The member keeps its ID and its data, and the cluster keeps working.
+its certificates, etcd.env and a unit for systemd. The member keeps its ID, its data and its settings, and the
+cluster keeps working. A standby has no member, and is refused (exit code 5).
 
+Certificates that are revoked now stay refused; later revocations do not reach this member.
 Nothing repairs that member afterwards: you update its address, and you replace it when it dies. While other boards
 still have an agent, they give the seat to a standby if the member stays silent for as long as "heal.replace_after"
 in the profile says. So start it soon, and eject one board after the other.`,
@@ -55,6 +60,9 @@ func (a *app) eject(ctx context.Context, dir string, yes bool) error {
 	if !a.service.isRoot() {
 		return &failure{code: exitFailed, err: errors.New("only root may do that"), hint: "sudo agent eject"}
 	}
+	if err := adopting.CheckDir(dir); err != nil {
+		return usage("choose another directory", "--out: %w", err)
+	}
 	if _, err := os.Lstat(filepath.Join(dir, adopting.DataName)); err == nil {
 		return usage("choose another one with --out", "%s has data already", dir)
 	}
@@ -62,11 +70,14 @@ func (a *app) eject(ctx context.Context, dir string, yes bool) error {
 	if err != nil {
 		return err
 	}
+	if err := a.checkEjectable(ctx); err != nil {
+		return err
+	}
 	if err := a.confirm(ctx, yes, "The agent on this board ends for good, and its member goes on with a stock "+
 		"etcd from "+dir+"."); err != nil {
 		return err
 	}
-	if err := a.retire(ctx); err != nil {
+	if err := a.retire(ctx, dir); err != nil {
 		return err
 	}
 	d, err := statedir.Open(a.global.stateDir)
@@ -83,17 +94,65 @@ func (a *app) eject(ctx context.Context, dir string, yes bool) error {
 	}
 	_, err = fmt.Fprintf(a.stdout,
 		`%[1]s has all that etcd needs. Install etcd 3.7 or later (github.com/etcd-io/etcd/releases), then:
-  systemctl enable --now %[1]s/%[2]s
-To bring this board back to its fleet: agent adopt --profile FILE
-`, dir, adopting.UnitName(p))
-	return err
+  systemctl enable --now %[2]s
+To bring this board back to its fleet, stop that etcd and hand its data to the agent:
+  systemctl disable --now %[3]s
+  agent adopt --profile %[4]s --data-dir %[5]s
+`, dir, quote.Shell(filepath.Join(dir, adopting.UnitName(p))), adopting.UnitName(p),
+		quote.Shell(placing.ProfilePath(a.global.configDir)), quote.Shell(filepath.Join(dir, adopting.DataName)))
+	return errors.Join(err, a.disableStopped(ctx))
 }
 
-// retire ends the service in its turn, as at a shutdown.
-func (a *app) retire(ctx context.Context) error {
+// disableStopped keeps a service that was only stopped from starting at the next boot, and taking etcd's local port.
+func (a *app) disableStopped(ctx context.Context) error {
+	// The service uses the default directories. Any other belongs to an agent that is started by hand.
+	if a.global.stateDir != defaultStateDir {
+		return nil
+	}
+	if installed, err := a.service.installed(ctx); err != nil || !installed {
+		return nil // no systemd, or no service
+	}
+	if _, err := a.service.disable(ctx); err != nil {
+		return &failure{code: exitFailed, err: fmt.Errorf("disable the service: %w", err),
+			hint: `the member is ejected; run "systemctl disable muster"`}
+	}
+	return nil
+}
+
+// checkEjectable asks a running agent whether there is a member to hand over, before its service is touched. Without an
+// agent the data directory tells, later.
+func (a *app) checkEjectable(ctx context.Context) error {
+	s, err := a.client().Status(ctx)
+	if errors.Is(err, control.ErrNoAgent) {
+		return nil
+	}
+	refused := func(why, hint string) error {
+		return &failure{code: exitRefused, err: errors.New(why), hint: "nothing was changed; " + hint}
+	}
+	switch {
+	case err != nil:
+		return err
+	case s.Board.Role == "standby":
+		return refused("this board is a standby, and has no member that could go on",
+			`"agent leave" takes it out of the fleet`)
+	case s.Board.Role != "voter":
+		return refused("no voter runs on this board: "+s.Board.Why,
+			`wait until "agent status" shows it as a voter; to eject the data as it is, stop the agent first`)
+	case s.Fleet != nil && s.Fleet.Secret.Next != "":
+		return refused("the fleet's secret is being changed, and the member's certificates would end with it",
+			`run "agent rotate --finish" first`)
+	}
+	return nil
+}
+
+// retire ends the service in its turn, as at a shutdown, once it is clear that dir can be made.
+func (a *app) retire(ctx context.Context, dir string) error {
 	service, err := a.service.serves(ctx, control.SocketPath(a.global.runDir))
 	if err != nil || !service {
 		return nil // nothing answers, or an agent that is no service: the lock tells
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
 	}
 	if _, err := a.service.disable(ctx); err != nil {
 		return fmt.Errorf("disable the service: %w", err)
@@ -123,7 +182,16 @@ func (a *app) writeEjected(ctx context.Context, d *statedir.Dir, p *profiles.Pro
 	}
 	if data.State != bootstrap.DiskMember || own == nil || d.SignatureMatch(board) != bootstrap.MatchSame {
 		return &failure{code: exitRefused, err: errors.New("this board has no member that could go on"),
-			hint: `"agent join --profile FILE" starts the agent again`}
+			hint: `its data was not touched; "agent join --profile FILE" starts the agent again`}
 	}
-	return d.Eject(&board, dir, adopting.DataName, adopting.Files(dir, *own, p, int(board.Pace)))
+	e := adopting.Ejected{Dir: dir, Member: *own, Profile: p, Pace: board.Pace}
+	if kept, err := d.Founding(); err == nil && e.Pace == 0 {
+		e.Pace = bootstrap.StartPace(kept.Record.Chosen, 0)
+	}
+	e.BoardMemory, e.MemoryLimit = agent.MemberMemory()
+	files, err := e.Files()
+	if err != nil {
+		return err
+	}
+	return d.Eject(&board, dir, adopting.DataName, files)
 }

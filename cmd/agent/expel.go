@@ -14,6 +14,7 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 )
 
 func (a *app) expelVerb() *cobra.Command {
@@ -80,6 +81,7 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string) error {
 		return err
 	}
 	self := slices.Contains(out, before.Board.Name) || slices.Contains(out, before.Board.ID)
+	var members []string // client URLs
 	first, drawn, settled := "", "", ""
 	if before.Fleet != nil {
 		first = before.Fleet.Secret.Name
@@ -91,8 +93,13 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string) error {
 		},
 		done: func(s control.Status) bool {
 			if self {
-				// This board hears nothing of the change. It holds in that row once no member answers it any more.
-				return s.Board.State == string(bootstrap.Late) && s.Board.Holding
+				// This board hears nothing of the change: it only finds that the others have gone, and then refuse it.
+				for _, m := range slices.Concat(before.Members, s.Members) {
+					members = append(members, m.ClientURLs...)
+				}
+				slices.Sort(members)
+				members = slices.Compact(members)
+				return s.Board.State == string(bootstrap.Late) && s.Board.Holding && a.refusedByAll(ctx, members)
 			}
 			if s.Fleet == nil {
 				return false
@@ -112,6 +119,26 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string) error {
 		},
 		did: "the former secret opens nothing any more", not: "not all boards have given up the former secret",
 		late: `the boards go on with it by themselves; "agent status" shows what they wait for`})
+}
+
+// refusedByAll reports whether no member answers this board's certificate any more.
+func (a *app) refusedByAll(ctx context.Context, members []string) bool {
+	access, err := a.client().Access(ctx)
+	if err != nil {
+		return false
+	}
+	if access.Key == "" || len(members) == 0 {
+		return true // without TLS etcd refuses nobody
+	}
+	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: members, CA: access.CA, Cert: access.Cert, Key: access.Key})
+	if err != nil {
+		return false
+	}
+	defer c.Close()
+	return !slices.ContainsFunc(members, func(url string) bool {
+		_, err := c.Status(ctx, url)
+		return err == nil || ctx.Err() != nil
+	})
 }
 
 // endingCertificates lists the certificates that work now and end with the present secret.

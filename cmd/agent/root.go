@@ -80,7 +80,7 @@ it one. Make a profile once, take it to every board, join.`,
 
 func (a *app) addGlobalFlags(flags *pflag.FlagSet) {
 	g := &a.global
-	flags.StringVar(&g.stateDir, "state-dir", "/var/lib/muster", "where this board keeps its identity and its data")
+	flags.StringVar(&g.stateDir, "state-dir", defaultStateDir, "where this board keeps its identity and its data")
 	flags.StringVar(&g.configDir, "config-dir", "/etc/muster", "where profile.yaml is kept")
 	flags.StringVar(&g.runDir, "run-dir", "/run/muster", "where the control socket is")
 	g.logLevel, g.logFormat = "info", "auto"
@@ -211,3 +211,5 @@ Each global flag is also an environment variable (--run-dir is MUSTER_RUN_DIR); 
 Exit codes: 0 done, 1 failed, 2 wrong usage or bad profile, 3 no agent answers, 4 timed out, 5 refused.
 "agent VERB --help" tells more about a verb.{{end}}
 `
+
+const defaultStateDir = "/var/lib/muster"

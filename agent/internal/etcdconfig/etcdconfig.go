@@ -1,0 +1,23 @@
+// Package etcdconfig turns a profile and a board's certificates into etcd's configuration. The agent starts its member with
+// it, and `agent eject` hands the same to a stock etcd.
+package etcdconfig
+
+import (
+	"muster/bootstrap/etcd"
+	"muster/profiles"
+)
+
+// Secured is the configuration of a server with these certificates; zero files mean plain http.
+func Secured(f profiles.Files) etcd.Config {
+	return etcd.Config{CA: f.CA, Cert: f.Node, Key: f.NodeKey, Revoked: f.Revoked, PeerName: profiles.PeerName}
+}
+
+// WithProfile adds what the profile says about etcd. Periods that it leaves to the fleet stay as they are.
+func WithProfile(c etcd.Config, e profiles.Etcd) etcd.Config {
+	c.Gateway, c.QuotaBytes = e.Gateway, e.Quota
+	c.MaxRequestBytes, c.MaxTxnOps = e.MaxRequestSize, e.MaxTxnOps
+	if e.Heartbeat != 0 {
+		c.Heartbeat, c.Election = e.Heartbeat, e.Election
+	}
+	return c
+}

@@ -1,0 +1,76 @@
+package integration
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/integration/workload"
+)
+
+// TestEject_KeepsSafeguards hands a member of a TLS fleet to a stock etcd, in a directory whose name a shell would run.
+// A revoked certificate stays refused there. Then the owner follows the printed way back.
+func TestEject_KeepsSafeguards(t *testing.T) {
+	f := fleet.New(t, 4)
+	if err := fleet.Build("etcd", "go.etcd.io/etcd/server/v3"); err != nil {
+		t.Fatal(err)
+	}
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	b, before := c.Followers[0], f.Members(c.Leader)
+	if _, stderr, code := c.Standbys[0].Run(t.Context(), "eject", "--yes"); code != 5 ||
+		!strings.Contains(stderr, "standby") {
+		t.Errorf("on a standby: exit %d, want 5: %s", code, stderr)
+	}
+	valid, revoked := applicationAt(f, b, "valid"), applicationAt(f, b, "revoked")
+	f.Must(b, "agent", "cert", "revoke", "revoked")
+	w := f.Write(c.Leader)
+
+	const dir = "/var/lib/my etcd $(exit 1)"
+	f.StopAgent(b)
+	said := f.Must(b, "agent", "eject", "--yes", "--out", dir)
+	t.Log(said, f.Must(b, "cat", dir+"/etcd.env"))
+	b.StartCommand("sh", "-c", `echo $$ >/run/etcd.pid && set -a && . "$0/etcd.env" && exec etcd`, dir)
+	f.Eventually("the stock etcd serves", func(ctx context.Context) error { return write(ctx, valid, "a") })
+	if err := refused(revoked)(t.Context()); err != nil {
+		t.Errorf("the revoked certificate: %v", err)
+	}
+
+	// Boards have no systemd, which would stop the unit.
+	f.Must(b, "sh", "-c", `p=$(cat /run/etcd.pid); kill $p; while kill -0 $p 2>/dev/null; do sleep 0.1; done`)
+	back := regexp.MustCompile(`agent adopt .*`).FindString(said)
+	t.Log(f.Must(b, "sh", "-c", back+" --yes --no-start"))
+	f.Start(b)
+	f.Await("the board is back", f.Boards(), outside.Whole(3, 1), outside.OneCluster(before.Cluster()))
+	f.AwaitMembers("as before", c.Leader, fleet.SameIDs(before))
+	f.Eventually("its member serves", func(ctx context.Context) error { return write(ctx, valid, "a") })
+	if err := refused(revoked)(t.Context()); err != nil {
+		t.Errorf("the revoked certificate, after the way back: %v", err)
+	}
+	w.Stop()
+	f.SameData(b)
+}
+
+// applicationAt issues a certificate on a board, and returns a client that uses it with that board's member alone.
+func applicationAt(f *fleet.Fleet, b *boards.Board, name string) *clientv3.Client {
+	f.T.Helper()
+	dir := fmt.Sprintf("/run/%s/", name)
+	f.Must(b, "agent", "cert", "issue", name, "--out", dir)
+	identity, err := fleet.TLSFrom(b, dir+"ca.pem", dir+"cert.pem", dir+"key.pem")
+	if err != nil {
+		f.T.Fatal(err)
+	}
+	client, err := workload.Client(f.T.Context(), f.Dial, identity, fleet.PutLimit,
+		fleet.ClientURLs([]*boards.Board{b}))
+	if err != nil {
+		f.T.Fatal(err)
+	}
+	f.T.Cleanup(func() { _ = client.Close() })
+	return client
+}
