@@ -4,6 +4,7 @@ import (
 	"flag"
 	"math/rand/v2"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"muster/bootstrap"
@@ -21,9 +22,13 @@ func dealFork(seed uint64) Scenario {
 
 // TestForks deals only the old card without witnesses.
 func TestForks(t *testing.T) {
-	c := runSeeds(1, *forkSeeds, dealFork, plant{}, func(Result) bool { return false })
-	t.Logf("%d seeds, %d stranded writes, %d decisions in row forked", c.seeds, c.stranded, c.rows[bootstrap.Forked])
-	if c.stranded == 0 {
+	var stranded atomic.Int64
+	c := runSeeds(1, *forkSeeds, dealFork, plant{}, func(r Result) bool {
+		stranded.Add(int64(r.Stranded))
+		return false
+	})
+	t.Logf("%d seeds, %d stranded writes, %d decisions in row forked", c.seeds, stranded.Load(), c.rows[bootstrap.Forked])
+	if stranded.Load() == 0 {
 		t.Error("no fork stranded a write")
 	}
 	for _, seed := range c.failed {
