@@ -10,6 +10,7 @@ import (
 	"muster/agent/placing"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/quote"
 	"muster/profiles"
 )
 
@@ -96,7 +97,7 @@ func (f *profileFile) check(inForce *profiles.Profile) bootstrap.Warning {
 	switch e, err := placing.InEffect(filepath.Dir(f.path), f.state); {
 	case err != nil:
 		w.Text = "the profile cannot be used, and this board will not start again without one; " +
-			"`agent profile check " + f.path + "` tells why"
+			"`agent profile check " + quote.Shell(f.path) + "` tells why"
 	case e.Remembered:
 		w.Text = e.Warning
 	case f.fellBack && !e.Profile.With(inForce.Secret).Equal(inForce):

@@ -8,11 +8,13 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
 	"muster/agent/applications"
 	"muster/agent/control"
+	"muster/internal/quote"
 )
 
 func (a *app) certVerb() *cobra.Command {
@@ -66,7 +68,7 @@ EnvironmentFile=, a shell with ". env". Run again, it changes the roles of NAME 
 	}
 	flags := cmd.Flags()
 	flags.StringArrayVar(&o.roles, "role", nil,
-		"`PREFIX:rw`, :r or :w: read or write the keys that begin so; may be repeated")
+		"`PREFIX:rw`, :r or :w: read or write the keys that begin so (app/* means app/); may be repeated")
 	flags.StringVar(&o.account, "for", "", "`USER` as whom the application runs on this board")
 	flags.StringVar(&o.Dir, "out", "", "`DIR` that the files are written to, for another machine")
 	flags.IntVar(&o.Days, "days", 0, "with --out: how long it is valid (default: without end)")
@@ -98,11 +100,13 @@ func (o *certificateOrder) check() error {
 	return nil
 }
 
-// parseGrant reads PREFIX:rw. The prefix may hold colons.
+// parseGrant reads PREFIX:rw. The prefix may hold colons. One * at its end is dropped, because "agent access list" shows
+// the prefix app/ as app/*.
 func parseGrant(role string) (control.Grant, error) {
 	i := strings.LastIndex(role, ":")
-	if i >= 0 {
-		switch g := (control.Grant{Prefix: role[:i]}); role[i+1:] {
+	// The order travels as JSON, which would replace other bytes, and so grant another prefix.
+	if i >= 0 && utf8.ValidString(role) {
+		switch g := (control.Grant{Prefix: strings.TrimSuffix(role[:i], "*")}); role[i+1:] {
 		case "r":
 			g.Read = true
 			return g, nil
@@ -115,7 +119,7 @@ func parseGrant(role string) (control.Grant, error) {
 		}
 	}
 	return control.Grant{}, usage("such as app/:rw; \":r\" alone is for all keys",
-		"--role %q: accepted: the beginning of the keys, then :r, :w or :rw", role)
+		"--role %q: accepted: the beginning of the keys in UTF-8, then :r, :w or :rw", role)
 }
 
 func (a *app) issue(ctx context.Context, o certificateOrder) error {
@@ -143,10 +147,10 @@ func (a *app) issue(ctx context.Context, o certificateOrder) error {
 		if err := applications.PutOut(o.Dir, out.Files); err != nil {
 			return fmt.Errorf("%w; \"agent cert revoke %s\" takes the certificate back", err, o.Name)
 		}
-		fmt.Fprintf(a.stdout, "%s: the certificate is in %s\n", o.Name, out.Dir)
+		fmt.Fprintf(a.stdout, "%s: the certificate is in %s\n", o.Name, quote.Text(out.Dir))
 	} else {
 		fmt.Fprintf(a.stdout, "%s: the certificate is in %s; the group of %s can read it, and this board renews it\n",
-			o.Name, out.Dir, o.account)
+			o.Name, quote.Text(out.Dir), o.account)
 	}
 	if !out.Controlled {
 		fmt.Fprintln(a.stdout, "Access control is off: this certificate may read and write everything until "+
@@ -176,7 +180,7 @@ func (a *app) certListVerb() *cobra.Command {
 			}
 			t := newTable(a.stdout)
 			fmt.Fprintln(t, "NAME\tISSUED\tBY\tSTATE\tSERIAL")
-			for _, c := range list {
+			for _, c := range printable(list) {
 				fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", c.Name, c.Issued.In(a.now().Location()).Format(time.DateTime),
 					c.Board, certificateWords(c, a.now()), c.Serial)
 			}
@@ -218,7 +222,7 @@ accept them, as one with the first release of Muster does.`,
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(a.stdout, "%s: %s revoked\n", args[0], count(out.Certificates, "certificate"))
+			fmt.Fprintf(a.stdout, "%s: %s revoked\n", quote.Text(args[0]), count(out.Certificates, "certificate"))
 			if len(out.Unconfirmed) > 0 {
 				f := &failure{code: exitFailed, err: errors.New("these boards have not confirmed that they refuse " +
 					"it: " + strings.Join(out.Unconfirmed, ", ")),

@@ -62,6 +62,10 @@ func TestParseGrant(t *testing.T) {
 		"app/:rw":      {Prefix: "app/", Read: true, Write: true},
 		"/service/:r":  {Prefix: "/service/", Read: true},
 		"log/:w":       {Prefix: "log/", Write: true},
+		"app/*:rw":     {Prefix: "app/", Read: true, Write: true},
+		"*:r":          {Read: true},
+		"app/**:r":     {Prefix: "app/*", Read: true},
+		"a/*/b:r":      {Prefix: "a/*/b", Read: true},
 		"a:b:r":        {Prefix: "a:b", Read: true},
 		":rw":          {Read: true, Write: true},
 		"with space:r": {Prefix: "with space", Read: true},
@@ -70,7 +74,7 @@ func TestParseGrant(t *testing.T) {
 			t.Errorf("%q: %+v, %v; want %+v", role, got, err, want)
 		}
 	}
-	for _, role := range []string{"", "app/", "app/:", "app/:wr", "app/:RW", "app/:rw ", "rw"} {
+	for _, role := range []string{"", "app/", "app/:", "app/:wr", "app/:RW", "app/:rw ", "rw", "\xff:r"} {
 		if got, err := parseGrant(role); err == nil {
 			t.Errorf("%q is taken for %+v", role, got)
 		}

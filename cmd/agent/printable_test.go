@@ -59,7 +59,7 @@ func serveOdd(t *testing.T, a *testApp) {
 
 func TestVerbs_EscapeControlCharacters(t *testing.T) {
 	for _, verb := range []string{"status", "members", "explain", "doctor", "events", "events --fleet", "access list",
-		"snapshot list", "salvage", "salvage 0001-removed", "restore --check 0001-7",
+		"cert list", "snapshot list", "salvage", "salvage 0001-removed", "restore --check 0001-7",
 		"restore --check ./ODD", "profile check ODD"} {
 		a := newTestApp(t)
 		serveOdd(t, a)
