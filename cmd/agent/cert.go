@@ -100,8 +100,8 @@ func (o *certificateOrder) check() error {
 	return nil
 }
 
-// parseGrant reads PREFIX:rw. The prefix may hold colons. One * at its end is dropped, because "agent access list" shows
-// the prefix app/ as app/*.
+// parseGrant reads PREFIX:rw. The prefix may hold colons. One * at its end is dropped, because "agent access list"
+// shows the prefix app/ as app/*.
 func parseGrant(role string) (control.Grant, error) {
 	i := strings.LastIndex(role, ":")
 	// The order travels as JSON, which would replace other bytes, and so grant another prefix.
