@@ -65,5 +65,6 @@
 //	readdress.go data.go                       the database of a stopped member is corrected, and read
 //	identity.go self.go                        whether it is the board that it was; what it is
 //	wear.go memory.go names.go                 how much is written; who gets which memory; what boards are called
+//	deprecated.go                              names of the first release
 //	words.go config.go                         texts and lists; what the daemon is started with, and why it ends
 package agent

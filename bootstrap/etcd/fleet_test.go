@@ -207,9 +207,6 @@ func ended(t *testing.T, ch *Child) Exit {
 	}
 }
 
-// PID is that of the server.
-func (c *Child) PID() int { return c.cmd.Process.Pid }
-
 // kill is a power cut for one child.
 func kill(t *testing.T, ch *Child) {
 	t.Helper()

@@ -1,0 +1,32 @@
+package etcd
+
+import "muster/bootstrap"
+
+// Names of the first release.
+
+// Deprecated: Use [bootstrap.DiskState].
+type DataState = bootstrap.DiskState
+
+// Deprecated: Use the values of [bootstrap.DiskState].
+const (
+	DataUnknown = bootstrap.DiskUnknown
+	DataEmpty   = bootstrap.DiskEmpty
+	DataUnborn  = bootstrap.DiskUnborn
+	DataMember  = bootstrap.DiskMember
+	DataDamaged = bootstrap.DiskDamaged
+)
+
+// Deprecated: Use [bootstrap.Progress].
+type Progress = bootstrap.Progress
+
+var (
+	// Deprecated: Use [bootstrap.ErrTurnTaken].
+	ErrTurnTaken = bootstrap.ErrTurnTaken
+	// Deprecated: Use [bootstrap.ErrNoTurns].
+	ErrNoTurns = bootstrap.ErrNoTurns
+)
+
+// PID returns the child's process ID. It is not valid after Done.
+//
+// Deprecated: End the child with [Child.Stop], not with a signal.
+func (c *Child) PID() int { return c.cmd.Process.Pid }
