@@ -15,13 +15,13 @@ FUZZ     := $(GO) test -run '^$$' -fuzztime $(FUZZTIME) -fuzzminimizetime 20x -f
 ROUNDS   ?= 50
 SEEDS    ?= 10000
 # What `make test` runs, in this order.
-STAGES   := lint unit explore fuzz-short sim-short boards-short deb-test containers arm64-demo
+STAGES   := lint api unit explore fuzz-short sim-short boards-short deb-test containers arm64-demo
 # The Debian release of the boards with systemd: bullseye, bookworm or trixie.
 SUITE    ?= bookworm
 # Which of docs/recipes are typed: a regular expression.
 RECIPE   ?= .
-# The revision from which boards are upgraded.
-BEFORE   ?= HEAD~1
+# The revisions from which boards are upgraded: all releases.
+BEFORE   ?= $(patsubst releases/%/,%,$(wildcard releases/*/))
 # What these decide shares nothing, so the race detector finds nothing in them. sim-short runs the second.
 PURE     := muster/bootstrap muster/bootstrap/sim
 # Boards wait more than they work, and so do tests that start etcd.
@@ -40,7 +40,7 @@ export GOFLAGS     := -trimpath -buildvcs=false
 
 .PHONY: build demo test lint unit explore fuzz fuzz-short sim sim-short boards boards-short upgrade adoption containers arm64 arm64-demo \
 	deb deb-test lintian repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover \
-	bench-attacks bench-owner bench-page bench-endpoint scale size clean
+	bench-attacks bench-owner bench-page bench-endpoint scale size clean api record-release agent-before
 
 build: ## the agent for this machine: bin/agent
 	$(BUILD) -o bin/agent ./cmd/agent
@@ -95,12 +95,28 @@ boards: ## real boards made of network namespaces, all of it (root)
 boards-short: ## the same without the scenarios that take minutes
 	$(GO) test -count=1 -timeout 40m -parallel $(PARALLEL) $(BOARDS)
 
-upgrade: ## a fleet of an earlier version, upgraded while a client writes; BEFORE=REVISION (root)
-	rm -rf bin/before
-	git worktree add --detach --force bin/before $(BEFORE)
+api: ## the exported Go names against those of each release
+	releases/api.sh check
+
+upgrade: ## a fleet of each release, upgraded while a client writes, and rolled back; BEFORE=REVISION for another (root)
+	set -e; for revision in $(BEFORE); do \
+		$(MAKE) --no-print-directory agent-before BEFORE=$$revision; \
+		MUSTER_BEFORE=$(CURDIR)/bin/agent-before $(GO) test -count=1 -v -timeout 15m -run FromTheVersionBefore ./integration; \
+	done
+
+record-release: ## releases/COMMIT: the exported names and the cards of RELEASE=COMMIT, which later versions are held to (root)
+	@test -n "$(RELEASE)" || { echo "name the commit: make record-release RELEASE=COMMIT"; exit 2; }
+	releases/api.sh record $(RELEASE)
+	$(MAKE) --no-print-directory agent-before BEFORE=$(RELEASE)
+	MUSTER_REQUIRE_BOARDS=1 MUSTER_RECORD=$(RELEASE) MUSTER_BEFORE=$(CURDIR)/bin/agent-before \
+		$(GO) test -count=1 -run TestRecordRelease ./integration
+
+agent-before: ## bin/agent-before: the agent of the one revision in BEFORE
+	rm -rf bin/before bin/agent-before
+	mkdir -p bin/before
+	git archive $(BEFORE) | tar -x -C bin/before
 	cd bin/before && $(GO) build -ldflags '-X main.version=$(BEFORE)' -o ../agent-before ./cmd/agent
-	git worktree remove --force bin/before
-	MUSTER_BEFORE=$(CURDIR)/bin/agent-before $(GO) test -count=1 -v -timeout 15m -run FromTheVersionBefore ./integration
+	rm -rf bin/before
 
 adoption: ## clusters made by hand with etcd 3.4 to 3.6, taken over while a client writes (root)
 	integration/stock.sh bin/stock

@@ -67,6 +67,29 @@ func TestNewerFileHoldsTheBoardAndNothingChanges(t *testing.T) {
 	}
 }
 
+func TestStartKeepsUnknownKeysOfTheBoardFile(t *testing.T) {
+	at := loopback(t, 1)[0]
+	dir := t.TempDir()
+	file := filepath.Join(dir, "state", "board.json")
+	start := func() string {
+		r := power(t, dir, "one", at, "")
+		r.status(t, "idle", inState("idle/no-profile"))
+		if err := r.stop(); err != nil {
+			t.Fatal(err)
+		}
+		return filesIn(t, filepath.Dir(file))[file]
+	}
+	// Without its checksum, which would not fit any more.
+	_, keys, _ := strings.Cut(start(), `",`)
+	put(t, file, `{"later": {"rack": 4},`+strings.Replace(keys, `"kind":`, `"nested": true, "kind":`, 1))
+	text := start()
+	for _, want := range []string{`"seq": 2`, `"rack": 4`, `"nested": true`} {
+		if !strings.Contains(text, want) {
+			t.Errorf("%s is not in %s", want, text)
+		}
+	}
+}
+
 // The package asks for a restart after it has installed another version, which may be able to read the file.
 func TestBoardThatStandsStillRestartsByOrder(t *testing.T) {
 	for state, text := range map[string]string{"newer-version": `{"format":3}`, "damaged": `{"id": "ha`} {

@@ -16,6 +16,12 @@ func TestNewerVersion_LeaderIsRolledBack(t *testing.T) {
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
 	b, members := c.Leader, f.Members(c.Leader)
+	f.Must(b, "agent", "snapshot", "save")
+	f.Must(b, "agent", "cert", "issue", "web", "--out", "/run/web")
+	const unversioned = `grep -rLE --include='*.json' --include='*.jsonl' '"format": ?2,' "$0"; [ $? -lt 2 ]`
+	if files := f.Must(b, "sh", "-c", unversioned, fleet.StateDir); files != "" {
+		t.Errorf("files without a format version:\n%s", files)
+	}
 	w := f.Write(c.Followers...)
 	const file, newer = fleet.StateDir + "founding.json", `{"sum": "of another kind", "format": 3, "record": []}`
 	rollBack := func() (was []byte) {

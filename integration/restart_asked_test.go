@@ -1,8 +1,11 @@
 package integration
 
 import (
+	"bytes"
+	"context"
 	"fmt"
 	"os"
+	"reflect"
 	"testing"
 	"time"
 
@@ -60,12 +63,16 @@ func TestRestartAsked_AllAtOnce(t *testing.T) {
 func TestRestartAsked_FromTheVersionBefore(t *testing.T) {
 	before := os.Getenv(fleet.Before)
 	if before == "" {
-		t.Skipf("%s names no agent of an earlier version; run: make upgrade BEFORE=REVISION", fleet.Before)
+		t.Skipf("%s names no agent of an earlier version; run: make upgrade", fleet.Before)
 	}
-	f, upgrade := fleet.NewFrom(t, before, 4)
+	f, upgrade, rollBack := fleet.NewBetween(t, before, 4)
 	f.Join(f.NewProfile("--cluster", "lab", "--boards", "4"), f.Boards()...)
 	c := f.AwaitRoles("founded by the version before", f.Boards(), outside.Settled(3, 1))
 	members, old := f.Members(c.Leader), f.Await("its name", f.Boards())[0].Board.Version
+	record, err := c.Leader.ReadFile(fleet.StateDir + "board.json")
+	if err != nil {
+		t.Fatal(err)
+	}
 	w := f.Write(c.Voters...)
 	upgrade()
 	for _, b := range f.Boards() {
@@ -91,6 +98,31 @@ func TestRestartAsked_FromTheVersionBefore(t *testing.T) {
 	}
 	f.Return(f.Boards()...)
 	f.Await("and after a power cut", f.Boards(), outside.Settled(3, 1))
+	f.SameData(c.Leader)
+
+	if !bytes.Contains(record, []byte(`"sum"`)) {
+		return // the first release reads only format 1
+	}
+	stored := readStored(f, false)
+	w = f.Write(c.Voters...)
+	rollBack()
+	for _, b := range f.Boards() {
+		// One after the other, so that the fleet runs mixed in between.
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+		if _, stderr, code := b.Run(ctx, "service", "restart"); code != 0 {
+			t.Errorf("board %d does not restart: %s", b.Index, stderr)
+		}
+		cancel()
+		if s := f.Await("one more is rolled back", f.Boards(), outside.Settled(3, 1)); s[b.Index-1].Board.Version != old {
+			t.Errorf("board %d runs %s", b.Index, s[b.Index-1].Board.Version)
+		}
+		mustHaveReadAll(f, b)
+	}
+	w.Stop()
+	if now := readStored(f, false); !reflect.DeepEqual(now, stored) {
+		t.Errorf("after the rollback the fleet has\n%s\nbefore it had\n%s", now, stored)
+	}
+	f.MustNeverHaveHeld(f.Boards()...)
 	f.SameData(c.Leader)
 }
 

@@ -17,6 +17,7 @@ import (
 // the run directory says that. The directory is empty after each boot; a container may keep it, so the note names the
 // boot too.
 
+// The releases compare the whole note, so it has no room for a format version. Another layout needs another name.
 const untouchedFile = "untouched"
 
 // LeaveUntouched writes the note. To be called when nothing writes to the state directory any more.

@@ -89,6 +89,13 @@ const Before = "MUSTER_BEFORE"
 // them, as a package does: the agents that run are not touched.
 func NewFrom(t testing.TB, agent string, n int) (f *Fleet, upgrade func()) {
 	t.Helper()
+	f, upgrade, _ = NewBetween(t, agent, n)
+	return f, upgrade
+}
+
+// NewBetween is NewFrom with a way back: rollBack installs the earlier agent again.
+func NewBetween(t testing.TB, agent string, n int) (f *Fleet, upgrade, rollBack func()) {
+	t.Helper()
 	dir, err := boards.Scratch("programs-before")
 	if err != nil {
 		t.Fatal(err)
@@ -112,5 +119,6 @@ func NewFrom(t testing.TB, agent string, n int) (f *Fleet, upgrade func()) {
 	}
 	install(agent, "agent")
 	install(filepath.Join(programs, "etcdctl"), "etcdctl")
-	return &Fleet{lab, t, Patience}, func() { install(filepath.Join(programs, "agent"), "agent") }
+	return &Fleet{lab, t, Patience}, func() { install(filepath.Join(programs, "agent"), "agent") },
+		func() { install(agent, "agent") }
 }
