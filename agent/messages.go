@@ -37,6 +37,9 @@ func (a *Agent) received(in discovery.Message) {
 		}
 		a.fleet.heed(a.runner) // before anybody is told that they were heard
 	}
+	if err == nil {
+		a.ledger.hear(m.Ledger)
+	}
 	if in.Shared || err != nil || m.Recall == "" && m.Consult == "" && m.Meet == "" {
 		a.fleet.agree.receive(a.fleet.others.gossip, in)
 		return
@@ -50,10 +53,12 @@ func (a *Agent) received(in discovery.Message) {
 			a.consulted(in.From, c)
 		}
 	case m.Recall == recallAsk:
-		a.fleet.tell(in.From, recallMessage{Recall: recallAnswer, Answer: bootstrap.Remember(a.witness.Bearers,
-			a.witness.Seen, in.From)}, "recall answer")
+		answer := bootstrap.Remember(a.witness.Bearers, a.witness.Seen, in.From)
+		answer.History = bootstrap.OwnHistory(a.self.disk)
+		a.fleet.tell(in.From, recallMessage{Recall: recallAnswer, Answer: answer, Ledger: a.ledger.read()},
+			"recall answer")
 	case m.Recall == recallAnswer:
-		m.Answer.Board = in.From
+		m.Answer.Board, m.Answer.At = in.From, time.Now()
 		a.witness.Hear(m.Answer)
 	}
 }
