@@ -10,20 +10,26 @@ import (
 )
 
 // takeGiven takes data for this board's own that `agent adopt` has brought: that of a member which was set up by hand.
-// Its cluster is the fleet's from then on. After a power cut the next start goes on.
+// Its cluster is the fleet's from then on. After a power cut the next start goes on. It fails while an adoption is
+// unfinished and has brought no data, so that the agent founds no cluster in the place of that one.
 func (s *self) takeGiven(p *profiles.Profile, agree *agreement) error {
 	given, there, err := s.dir.Handover().Given()
-	if err != nil || !there {
+	if err != nil {
 		return err
+	}
+	if !there {
+		if resume, unfinished := statedir.Adopting(s.dir.Path()); unfinished {
+			return fmt.Errorf("the adoption of this board's etcd member is not finished; run `%s`", resume)
+		}
+		return nil
 	}
 	id, err := strconv.ParseUint(given.Cluster, 16, 64)
 	if err != nil {
 		return fmt.Errorf("adopted data: %w", err)
 	}
 	if has := agree.machine.Chosen(); has != nil && has.ClusterID() != id {
-		return fmt.Errorf("the adopted data belongs to cluster %s, and this fleet has founded cluster %x; give "+
-			"this board a state directory of its own, or move %s back to %s",
-			given.Cluster, has.ClusterID(), s.dir.Path("etcd.given"), given.From)
+		return fmt.Errorf("the adopted data belongs to cluster %s, and this fleet has founded cluster %x; "+
+			"`agent adopt --undo` goes back to the server in %s", given.Cluster, has.ClusterID(), given.From)
 	}
 	if !s.dir.Handover().Signed(s.board) {
 		next := s.board
@@ -39,6 +45,9 @@ func (s *self) takeGiven(p *profiles.Profile, agree *agreement) error {
 		return err
 	}
 	if err := agree.takePlan(founding.Adoption(p.Cluster, id)); err != nil {
+		return err
+	}
+	if err := s.dir.Handover().End(); err != nil {
 		return err
 	}
 	if err := s.dir.Handover().Accept(); err != nil {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"muster/agent/statedir"
@@ -18,25 +19,23 @@ func TestNextStartTakesGivenData(t *testing.T) {
 	at := loopback(t, 1)[0]
 	profile := loopbackProfile(t, 3, 3, at)
 	plan := founding.Adoption("lab", 0xbeef)
-	for n := range 5 {
+	for n := range 6 {
 		dir := t.TempDir()
 		first := park(t, dir, "one", at, "")
-		from := filepath.Join(dir, "data.etcd")
-		put(t, filepath.Join(from, "member", "wal", "0.wal"), "log")
-		given := statedir.Given{Cluster: "beef", From: from}
 		next := first.self.board
 		next.Record = next.Next(statedir.NewLife(), false)
 		next.Born = true
 		fleet := loadProfile(t, profile).Fleet()
 		next.Fleet = &fleet
 		for i, step := range []func() error{
-			func() error { return first.self.dir.Handover().Give(given, "", func(string) error { return nil }) },
+			func() error { return give(t, first.self.dir) },
 			func() error { return first.self.dir.Handover().Sign(next) },
 			func() error { return first.self.dir.Keep(&first.self.board, next) },
 			func() error {
 				return first.self.dir.KeepFounding(statedir.Founding{Generation: 1,
 					Record: founding.Record{Chosen: &plan}})
 			},
+			func() error { return first.self.dir.Handover().End() },
 			func() error { return os.Rename(first.self.dir.Path("etcd.given"), first.self.dir.Path("etcd")) },
 		}[:n+1] {
 			if err := step(); err != nil {
@@ -55,6 +54,9 @@ func TestNextStartTakesGivenData(t *testing.T) {
 		if p := second.fleet.agree.machine.Chosen(); p == nil || !p.Equal(plan) {
 			t.Errorf("killed after step %d: the plan is %+v", n, p)
 		}
+		if _, unfinished := statedir.Adopting(second.self.dir.Path()); unfinished {
+			t.Errorf("killed after step %d: the adoption counts as unfinished", n)
+		}
 		second.end()
 	}
 }
@@ -65,14 +67,11 @@ func TestGivenDataOfAnotherCluster(t *testing.T) {
 	profile := loopbackProfile(t, 3, 3, at)
 	dir := t.TempDir()
 	first := park(t, dir, "one", at, "")
-	from := filepath.Join(dir, "data.etcd")
-	put(t, filepath.Join(from, "member", "wal", "0.wal"), "log")
 	plan := planOf("ours", founderAt("one", first.self.board.Life, "10.0.0.1"), founderAt("two", "b1", "10.0.0.2"),
 		founderAt("three", "c1", "10.0.0.3"))
 	err := errors.Join(first.self.dir.KeepFounding(statedir.Founding{Generation: 1,
 		Record: founding.Record{Chosen: plan}}),
-		first.self.dir.Handover().Give(statedir.Given{Cluster: "beef", From: from}, "",
-			func(string) error { return nil }))
+		give(t, first.self.dir))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,6 +79,30 @@ func TestGivenDataOfAnotherCluster(t *testing.T) {
 	second := park(t, dir, "one", at, profile)
 	if act := second.turn(); act.Do != bootstrap.Hold || !wholefile.Exists(second.self.dir.Path("etcd.given",
 		"member")) {
+		t.Errorf("%+v", act)
+	}
+}
+
+// give does the part of `agent adopt`, with a member of cluster beef.
+func give(t *testing.T, d *statedir.Dir) error {
+	return errors.Join(d.Handover().Begin("agent adopt"), d.Handover().Receive(statedir.Given{Cluster: "beef"},
+		func(dir string) error {
+			put(t, filepath.Join(dir, "member", "wal", "0.wal"), "log")
+			return nil
+		}))
+}
+
+// TestUnfinishedAdoptionFoundsNothing: a lone board with a profile and no data would found a cluster at once.
+func TestUnfinishedAdoptionFoundsNothing(t *testing.T) {
+	at, dir := loopback(t, 1)[0], t.TempDir()
+	first := park(t, dir, "one", at, "")
+	if err := first.self.dir.Handover().Begin("agent adopt --yes"); err != nil {
+		t.Fatal(err)
+	}
+	first.end()
+	second := park(t, dir, "one", at, loopbackProfile(t, 1, 1, at))
+	if act := second.turn(); act.Do != bootstrap.Hold || !strings.Contains(act.Why, "run `agent adopt --yes`") ||
+		second.fleet != nil {
 		t.Errorf("%+v", act)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -25,8 +26,10 @@ func process(t *testing.T, proc, pid, args, environ, group string) {
 			t.Fatal(err)
 		}
 	}
-	if err := os.Symlink("/home/pi", filepath.Join(dir, "cwd")); err != nil {
-		t.Fatal(err)
+	for name, target := range map[string]string{"cwd": "/home/pi", "root": "/"} {
+		if err := os.Symlink(target, filepath.Join(dir, name)); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 
@@ -34,7 +37,8 @@ func process(t *testing.T, proc, pid, args, environ, group string) {
 func TestRunning(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "etcd.yml")
 	if err := os.WriteFile(file, []byte("name: m1\ndata-dir: by-file\nlisten-client-urls: http://10.0.0.1:2379\n"+
-		"advertise-client-urls: http://10.0.0.1:2379\n"), 0o600); err != nil {
+		"advertise-client-urls: http://10.0.0.1:2379\nlogger: capnslog\nquota-backend-bytes: 8589934592\n"+
+		"auto-compaction-retention: 2\nclient-transport-security:\n  auto-tls: false\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	const none = "0::/user.slice/user-1000.slice/user@1000.service/app.slice\n"
@@ -49,7 +53,12 @@ func TestRunning(t *testing.T) {
 			"0::/system.slice/etcd.service\n", Server{Data: "/var/lib/etcd", ClientURL: "http://127.0.0.1:2379",
 				Unit: "etcd.service"}},
 		"by a file": {"etcd --config-file " + file, "ETCD_NAME=other", none,
-			Server{Data: "/home/pi/by-file", ClientURL: "http://10.0.0.1:2379"}},
+			Server{Data: "/home/pi/by-file", ClientURL: "http://10.0.0.1:2379",
+				Settings: Settings{Quota: 8 << 30, History: 2 * time.Hour}}},
+		"with limits": {"etcd --max-request-bytes=10485760 --auto-compaction-retention 30m", "ETCD_MAX_TXN_OPS=1000", none,
+			Server{Data: "/home/pi/default.etcd", ClientURL: "http://localhost:2379",
+				Settings: Settings{MaxRequestBytes: 10 << 20, MaxTxnOps: 1000, History: 30 * time.Minute}}},
+		"a proxy": {"etcd grpc-proxy start", "", none, Server{}},
 		"by a name alone": {"etcd -name m1 --wal-dir /log", "", none,
 			Server{Data: "/home/pi/m1.etcd", Log: "/log", ClientURL: "http://localhost:2379"}},
 		"another program": {"/usr/bin/agent etcd", "", none, Server{}},
@@ -76,13 +85,49 @@ func TestRunning(t *testing.T) {
 	}
 }
 
+// TestOwnUnit: only a system service that runs etcd and nothing else is ever stopped. The server is process 7.
+func TestOwnUnit(t *testing.T) {
+	const system = "/system.slice/"
+	for name, c := range map[string]struct {
+		group, program string
+		beside         string // "parent", "sibling" or ""
+		want           string
+	}{
+		"Debian's unit":                   {system + "etcd.service", "/usr/bin/etcd", "", "etcd.service"},
+		"a unit of another name":          {system + "store.service", "/opt/etcd", "", "store.service"},
+		"a unit with a script":            {system + "my-etcd.service", "/home/pi/run.sh", "parent", "my-etcd.service"},
+		"a unit that runs more":           {system + "etcd-and-app.service", "/home/pi/run.sh", "sibling", ""},
+		"cron":                            {system + "cron.service", "/usr/sbin/cron", "parent", ""},
+		"cron with another job":           {system + "cron.service", "/usr/sbin/cron", "sibling", ""},
+		"rc.local, with no other job":     {system + "rc-local.service", "/etc/rc.local", "", ""},
+		"a login":                         {"/user.slice/user-1000.slice/session-3.scope", "", "parent", ""},
+		"a user's service of a same name": {"/user.slice/user@1000.service/app.slice/etcd.service", "/usr/bin/etcd", "", ""},
+	} {
+		proc, group := t.TempDir(), "0::"+c.group+"\n"
+		process(t, proc, "7", "etcd", "", group)
+		process(t, proc, "9", "sshd", "", "0::"+system+"ssh.service\n")
+		if c.beside != "" {
+			process(t, proc, "5", "sh", "", group)
+		}
+		if c.beside == "parent" {
+			if err := os.WriteFile(filepath.Join(proc, "7", "status"), []byte("PPid:\t5\n"), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		got, err := ownUnit(proc, 7, func(string) (string, error) { return c.program, nil })
+		if err != nil || got != c.want {
+			t.Errorf("%s: %q, %v, want %q", name, got, err, c.want)
+		}
+	}
+}
+
 func cluster(change func(*Facts)) Facts {
 	f := Facts{Own: "a", Cluster: "c", Said: map[string]etcd.Status{}, Hashes: map[string]etcd.Hash{}}
 	for _, id := range []string{"a", "b", "c"} {
 		f.Members = append(f.Members, etcd.Member{
 			Member:   bootstrap.Member{ID: id, Name: "machine-" + id, Started: true},
 			PeerURLs: []string{"http://" + id + ":2380"}, ClientURLs: []string{"http://" + id + ":2379"}})
-		f.Said[id] = etcd.Status{Version: "3.6.1"}
+		f.Said[id] = etcd.Status{Version: "3.6.11"}
 		f.Hashes[id] = etcd.Hash{Sum: 7}
 	}
 	change(&f)
@@ -113,17 +158,59 @@ func TestRefusal(t *testing.T) {
 		"https": {func(f *Facts) { f.Members[0].PeerURLs[0] = "https://a:2380" }, profiles.Profile{Voters: 3},
 			"speaks https"},
 		"keys of etcd 2": {func(f *Facts) { f.Old = true }, profiles.Profile{Voters: 3}, "keys of etcd 2"},
-		"too few voters": {func(*Facts) {}, profiles.Profile{Voters: 1}, "asks for 1"},
+		"authentication": {func(f *Facts) { *f = Facts{NeedsLogin: true} }, profiles.Profile{Voters: 3}, "authentication"},
+		"authentication in an ejected member": {func(f *Facts) { f.NeedsLogin, f.Stopped = true, true },
+			profiles.Profile{Etcd: profiles.Etcd{TLS: true}}, ""},
+		"another member's database near the quota": {func(f *Facts) {
+			f.Said["b"] = etcd.Status{Version: "3.6.11", DBSize: 15 << 20}
+		}, profiles.Profile{Voters: 3}, "has 15MiB and the quota would be 16MiB"},
+		"a stopped member's database": {func(f *Facts) { f.Stopped, f.Size = true, 17<<20 }, profiles.Profile{Voters: 3},
+			"has 17MiB"},
+		"large requests": {func(f *Facts) { f.Server.Settings.MaxRequestBytes = 3 << 20 }, profiles.Profile{Voters: 3},
+			"max-request-bytes"},
+		"long transactions": {func(f *Facts) { f.Server.Settings.MaxTxnOps = 129 }, profiles.Profile{Voters: 3},
+			"max-txn-ops"},
+		"silent after the beginning": {func(f *Facts) { f.Said, f.Begun = nil, true }, profiles.Profile{Voters: 3}, ""},
+		"too few voters":             {func(*Facts) {}, profiles.Profile{Voters: 1}, "asks for 1"},
 		"a profile's TLS": {func(*Facts) {}, profiles.Profile{Voters: 3, Etcd: profiles.Etcd{TLS: true}},
 			"asks for https"},
 	} {
+		c.profile.Etcd.Quota, c.profile.Etcd.MaxRequestSize, c.profile.Etcd.MaxTxnOps = 16<<20, 1536<<10, 128
 		why, hint := Refusal(cluster(c.change), &c.profile)
 		if (why == "") != (c.want == "") || !strings.Contains(why, c.want) || why != "" && hint == "" {
 			t.Errorf("%s: %q (%q), want %q", name, why, hint, c.want)
 		}
 	}
-	if Together(cluster(func(*Facts) {})) || !Together(cluster(version("3.5.2"))) {
-		t.Error("only members with etcd before 3.6 are adopted at the same time")
+	for v, want := range map[string]bool{"3.4.23": true, "3.5.35": true, "3.6.10": true, "3.6.11": false, "3.7.0": false} {
+		if got := Together(cluster(version(v))); got != want {
+			t.Errorf("with a member of %s, all at the same time: %t, want %t", v, got, want)
+		}
+	}
+}
+
+// TestNotes: what changes for the cluster's clients is told, and nothing else.
+func TestNotes(t *testing.T) {
+	p := &profiles.Profile{Etcd: profiles.Etcd{ClientPort: 2379, Quota: 2 << 30}}
+	for name, c := range map[string]struct {
+		change func(*Facts)
+		want   string
+	}{
+		"nothing":            {func(*Facts) {}, ""},
+		"never compacted":    {func(f *Facts) { f.Server.Settings.History = 0 }, "compacts history"},
+		"a longer history":   {func(f *Facts) { f.Server.Settings.History = 24 * time.Hour }, "compacts history"},
+		"a larger quota":     {func(f *Facts) { f.Server.Settings.Quota = 4 << 30 }, "falls from 4096MiB to 2048MiB"},
+		"another port":       {func(f *Facts) { f.Members[0].ClientURLs[0] = "http://a:4001" }, "port 2379 instead"},
+		"a service needs it": {func(f *Facts) { f.RequiredBy = []string{"k3s.service"} }, "required by k3s.service"},
+		"no unit":            {func(f *Facts) { f.Server.Unit = "" }, "only its process is ended"},
+	} {
+		f := cluster(func(f *Facts) {
+			f.Server = Server{PID: 7, Unit: "etcd.service", Settings: Settings{History: time.Hour}}
+		})
+		c.change(&f)
+		notes := Notes(f, p)
+		if len(notes) != min(len(c.want), 1) || !strings.Contains(strings.Join(notes, ""), c.want) {
+			t.Errorf("%s: %q, want %q", name, notes, c.want)
+		}
 	}
 }
 

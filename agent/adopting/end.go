@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"muster/agent/statedir"
+	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/systemd"
 )
@@ -16,49 +17,68 @@ import (
 // endLimit is how long a server may take to end in order; a leader waits for a successor.
 const endLimit = 15 * time.Second
 
-// TakeOver ends a server and brings its data, which is of that cluster, into a state directory. If it fails the data is
-// where it was. A leader whose followers end at the same time is killed, because it would wait for a successor; its log
-// is on the disk at any moment.
+// TakeOver keeps a server from ever starting again, ends it, and gives a converted copy of its data, which is of that
+// cluster, to the next agent on a state directory. The original stays in [Server.Kept]. After a failure or a power cut
+// it can be called again. kill does not let the server end in order; etcd 3.5.0 to 3.5.2 can lose a write that way.
 func TakeOver(ctx context.Context, d *statedir.Dir, s Server, cluster string, kill bool, reader etcd.Apart) error {
+	// The fence comes first: a supervisor may start the server again as soon as it has ended.
+	if err := s.raiseFence(); err != nil {
+		return err
+	}
 	if err := end(ctx, s, kill); err != nil {
 		return err
 	}
-	err := d.Handover().Give(statedir.Given{Cluster: cluster, From: s.Data}, s.Log, func(dir string) error {
-		return reader.Fold(ctx, dir)
+	err := d.Handover().Receive(statedir.Given{Cluster: cluster, From: s.Data}, func(dir string) error {
+		if err := reader.Convert(ctx, s.stock(), dir); err != nil {
+			return err
+		}
+		copied, err := reader.Inspect(ctx, dir)
+		switch {
+		case err != nil:
+			return err
+		case copied.State != bootstrap.DiskMember:
+			return fmt.Errorf("the copy is unusable: %s", copied.Why)
+		case copied.ClusterID != cluster:
+			return fmt.Errorf("it belongs to cluster %s, not %s", copied.ClusterID, cluster)
+		}
+		return nil
 	})
 	if err != nil {
-		return err
-	}
-	// A script that still starts the old server must fail: without data it would found another cluster.
-	note := fmt.Sprintf("The data of this etcd member was adopted by Muster and is now in %s.\n", d.Path("etcd"))
-	if err := os.WriteFile(s.Data, []byte(note), 0o644); err != nil {
-		return fmt.Errorf("leave a note where the data was: %w", err)
+		return fmt.Errorf("take over the data in %s: %w", s.Data, err)
 	}
 	return nil
 }
 
+// end ends the server that runs on s.Data now. s.PID may be another program's after a reboot or a long wait.
 func end(ctx context.Context, s Server, kill bool) error {
-	switch {
-	case s.PID == 0:
-		return nil
-	case s.Unit != "":
-		return systemd.Retire(ctx, s.Unit, kill)
-	}
-	ctx, cancel := context.WithTimeout(ctx, endLimit)
-	defer cancel()
-	signal := syscall.SIGTERM
-	if kill {
-		signal = syscall.SIGKILL
-	}
-	for err := syscall.Kill(s.PID, signal); ; err = syscall.Kill(s.PID, 0) {
-		switch {
-		case errors.Is(err, syscall.ESRCH):
-			return nil
-		case err != nil:
-			return fmt.Errorf("end the etcd server (process %d): %w", s.PID, err)
-		case ctx.Err() != nil:
-			return fmt.Errorf("the etcd server (process %d) does not end", s.PID)
+	if s.Unit != "" {
+		if err := systemd.Retire(ctx, s.Unit, kill); err != nil {
+			return err
 		}
-		time.Sleep(10 * time.Millisecond)
 	}
+	pid, err := s.runsAs()
+	if err != nil || pid == 0 {
+		return err
+	}
+	process, err := os.FindProcess(pid)
+	if err != nil {
+		return err
+	}
+	defer process.Release()
+	signals := []os.Signal{syscall.SIGTERM, syscall.SIGKILL}
+	if kill {
+		signals = signals[1:]
+	}
+	for _, signal := range signals {
+		if err := process.Signal(signal); err != nil && !errors.Is(err, os.ErrProcessDone) {
+			return fmt.Errorf("end the etcd server (process %d): %w", pid, err)
+		}
+		for until := time.Now().Add(endLimit); time.Now().Before(until); time.Sleep(10 * time.Millisecond) {
+			// Not a signal 0, which also reaches a process that has ended and whose parent has not noticed.
+			if _, is := commandOf(procDir(pid)); !is {
+				return nil
+			}
+		}
+	}
+	return fmt.Errorf("the etcd server (process %d) does not end", pid)
 }

@@ -20,6 +20,17 @@ type Facts struct {
 	Said    map[string]etcd.Status // by member ID; one that does not answer is missing
 	Hashes  map[string]etcd.Hash   // of all keys at one revision, by member ID
 	Old     bool                   // it has keys of etcd's version 2, which no longer exist in this one
+	// NeedsLogin says that authentication is enabled. A running cluster then tells nothing else.
+	NeedsLogin bool
+
+	// Survey adds the rest.
+	Server     Server
+	Size       int64    // of the database on this board, in bytes
+	RequiredBy []string // services that require the server's unit
+	Stopped    bool     // the member did not run, so only its files were read
+	// Begun says that the adoption is under way here or on another board. The cluster was not asked, and this board
+	// waits for no other.
+	Begun bool
 }
 
 // Ask asks the cluster through the server on this board.
@@ -29,9 +40,16 @@ func Ask(ctx context.Context, s Server) (Facts, error) {
 		return Facts{}, err
 	}
 	defer c.Close()
-	own, err := c.Status(ctx, s.ClientURL)
+	needsLogin, err := c.NeedsLogin(ctx)
+	if needsLogin {
+		return Facts{NeedsLogin: true}, nil
+	}
+	var own etcd.Status
+	if err == nil {
+		own, err = c.Status(ctx, s.ClientURL)
+	}
 	if err != nil {
-		return Facts{}, fmt.Errorf("the etcd server on this board does not answer: %w", err)
+		return Facts{}, fmt.Errorf("the etcd server on this board does not answer at %s: %w", s.ClientURL, err)
 	}
 	list, err := c.Members(ctx)
 	if err != nil {
@@ -40,19 +58,25 @@ func Ask(ctx context.Context, s Server) (Facts, error) {
 	f := Facts{Own: own.MemberID, Cluster: list.ClusterID, Members: list.Members, Said: map[string]etcd.Status{},
 		Hashes: map[string]etcd.Hash{}}
 	for _, m := range list.Members {
-		for _, url := range m.ClientURLs {
-			// Several URLs may lead to one member, and some of them only from its own board.
-			if said, err := c.Status(ctx, url); err == nil && said.MemberID == m.ID {
-				f.Said[m.ID] = said
-				if h, err := hashAt(ctx, c, url, own.Revision); err == nil {
-					f.Hashes[m.ID] = h
-				}
-				break
+		if said, url, answers := statusOf(ctx, c, m); answers {
+			f.Said[m.ID] = said
+			if h, err := hashAt(ctx, c, url, own.Revision); err == nil {
+				f.Hashes[m.ID] = h
 			}
 		}
 	}
 	f.Old, err = hasOldKeys(ctx, s.ClientURL)
 	return f, err
+}
+
+// statusOf asks a member about itself. Several URLs may lead to one member, and some of them only from its own board.
+func statusOf(ctx context.Context, c *etcd.Client, m etcd.Member) (said etcd.Status, url string, answers bool) {
+	for _, url := range m.ClientURLs {
+		if said, err := c.Status(ctx, url); err == nil && said.MemberID == m.ID {
+			return said, url, true
+		}
+	}
+	return etcd.Status{}, "", false
 }
 
 // hashAt waits a moment for a member that is behind.

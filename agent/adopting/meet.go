@@ -25,34 +25,53 @@ const (
 type signals interface {
 	SetFlag(ctx context.Context, f etcd.Flag, member string, life time.Duration) error
 	HasFlag(ctx context.Context, f etcd.Flag, member string) (bool, error)
-	Runs(ctx context.Context, m etcd.Member) bool // its server takes connections
+	Runs(ctx context.Context, m etcd.Member) bool // its old server takes connections
 }
 
 // leases are signals by leases in the cluster, and by its peer ports.
 type leases struct{ *etcd.Client }
 
 func (leases) Runs(ctx context.Context, m etcd.Member) bool {
-	ctx, cancel := context.WithTimeout(ctx, gone)
+	ctx, cancel := context.WithTimeout(ctx, 3*gone)
 	defer cancel()
 	return slices.ContainsFunc(m.PeerURLs, func(url string) bool {
+		if view, err := etcd.ViewOf(ctx, url); err == nil {
+			return !current(view) // else an agent has the port by now
+		}
 		return etcd.Knock(ctx, url, etcd.TLSFiles{}) == nil
 	})
 }
 
 // Meet waits until members are adopted on all boards of a cluster at the same time, and returns when each board knows
 // that. They tell each other by leases in the cluster itself. waits is called with the names of those that are missing,
-// whenever they change. ctx ends the wait only as long as no other board can rely on this one.
+// whenever they change. ctx ends the wait only as long as no other board can rely on this one. The wait also ends when
+// another member turns out to be adopted: its board has resumed after a failure, and raises no flag any more.
 func Meet(ctx context.Context, s Server, f Facts, waits func(missing []string)) error {
 	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: []string{s.ClientURL}})
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	if err := ready(ctx, leases{c}, f, waits); err != nil {
-		return err
+	waiting, stop := context.WithCancel(ctx)
+	defer stop()
+	go func() {
+		for len(adoptedPeers(waiting, f)) == 0 {
+			select {
+			case <-waiting.Done():
+				return
+			case <-time.After(time.Second):
+			}
+		}
+		stop()
+	}()
+	if err = ready(waiting, leases{c}, f, waits); err == nil {
+		// Another board may see the next flag and end its server, so an order to stop comes too late from here on.
+		err = agree(context.WithoutCancel(ctx), leases{c}, f)
 	}
-	// Another board may see the next flag and end its server, so an order to stop comes too late from here on.
-	return agree(context.WithoutCancel(ctx), leases{c}, f)
+	if err != nil && len(adoptedPeers(ctx, f)) > 0 {
+		return nil
+	}
+	return err
 }
 
 // ready returns when all boards have said that they are.
@@ -168,6 +187,9 @@ func AwaitTurn(ctx context.Context, s Server, f Facts, waits func()) error {
 	defer c.Close()
 	for said := false; ; {
 		_, err := c.TakeTurn(ctx, f.Own, turn)
+		if err == nil {
+			return stillWhole(ctx, c, f)
+		}
 		if !errors.Is(err, bootstrap.ErrTurnTaken) {
 			return err
 		}
@@ -179,4 +201,16 @@ func AwaitTurn(ctx context.Context, s Server, f Facts, waits func()) error {
 			return err
 		}
 	}
+}
+
+// stillWhole gives the turn back unless all other members answer. The lock of a board whose adoption has failed ends by
+// itself, and a second member down would cost the quorum.
+func stillWhole(ctx context.Context, c *etcd.Client, f Facts) error {
+	for _, m := range f.Members {
+		if _, _, answers := statusOf(ctx, c, m); !answers && m.ID != f.Own {
+			_, _ = c.ReleaseTurn(context.WithoutCancel(ctx), f.Own) // else it ends by itself
+			return fmt.Errorf("member %s does not answer any more; finish its adoption first", cmp.Or(m.Name, m.ID))
+		}
+	}
+	return nil
 }

@@ -1,33 +1,73 @@
 // Package adopting takes over a member of an etcd cluster that somebody set up by hand: it finds the server on this
-// board, judges whether the agent can go on with its data, ends it, and brings the data into the state directory.
+// board, judges whether the agent can go on with its data, ends it, and brings a copy of the data into the state
+// directory.
 package adopting
 
 import (
-	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
 	"muster/bootstrap/etcd"
+	"muster/systemd"
 )
 
 // Server is an etcd server on this board that is not an agent's.
 type Server struct {
 	PID       int    // 0: it does not run
-	Unit      string // the systemd unit that runs it; "" none
+	Unit      string // the systemd unit that runs it and nothing else; "" none
 	Data      string // its data directory
 	Log       string // its write-ahead log; "": inside Data
 	ClientURL string
 	Command   string // by which it was started
+	Settings  Settings
 }
 
 // Running finds the etcd servers in proc, which is /proc but in tests.
 func Running(proc string) ([]Server, error) {
+	found, err := servers(proc)
+	for i := 0; i < len(found) && err == nil; i++ {
+		found[i].Unit, err = ownUnit(proc, found[i].PID, func(unit string) (string, error) {
+			u, err := systemd.ReadForeign(context.Background(), unit)
+			if errors.Is(err, systemd.ErrNoSystemd) {
+				err = nil // a container that shows a control group of its host
+			}
+			return u.Program, err
+		})
+	}
+	return found, err
+}
+
+func procDir(pid int) string { return filepath.Join("/proc", strconv.Itoa(pid)) }
+
+// Uses reports whether dir is the server's data directory, by whatever path.
+func (s Server) Uses(dir string) bool { return s.Data == dir || sameFile(s.Data, dir) }
+
+func sameFile(a, b string) bool {
+	x, errX := os.Stat(a)
+	y, errY := os.Stat(b)
+	return errX == nil && errY == nil && os.SameFile(x, y)
+}
+
+// runsAs is the process that serves s.Data now; 0 if there is none.
+func (s Server) runsAs() (pid int, err error) {
+	found, err := servers("/proc")
+	for _, now := range found {
+		if now.Uses(s.Data) {
+			return now.PID, nil
+		}
+	}
+	return 0, err
+}
+
+// servers is Running without the units.
+func servers(proc string) ([]Server, error) {
 	dirs, err := os.ReadDir(proc)
 	if err != nil {
 		return nil, fmt.Errorf("look for an etcd server: %w", err)
@@ -39,9 +79,10 @@ func Running(proc string) ([]Server, error) {
 			continue
 		}
 		s, is, err := read(filepath.Join(proc, d.Name()))
-		if errors.Is(err, fs.ErrNotExist) {
-			continue // it has just ended
-		} else if err != nil {
+		if err != nil {
+			if _, still := commandOf(filepath.Join(proc, d.Name())); !still {
+				continue // it has just ended
+			}
 			return nil, fmt.Errorf("look at process %d: %w", pid, err)
 		}
 		if is {
@@ -52,12 +93,19 @@ func Running(proc string) ([]Server, error) {
 	return found, nil
 }
 
+// commandOf returns the command line of a process, and whether that is an etcd server.
+func commandOf(dir string) (args []string, server bool) {
+	line, _ := os.ReadFile(filepath.Join(dir, "cmdline")) // anybody may read it, until the process ends
+	args = strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
+	proxy := len(args) > 1 && (args[1] == "gateway" || args[1] == "grpc-proxy")
+	return args, filepath.Base(args[0]) == "etcd" && !proxy
+}
+
 // read tells whether a process is an etcd server, and how it was started.
 func read(dir string) (s Server, is bool, err error) {
-	line, err := os.ReadFile(filepath.Join(dir, "cmdline"))
-	args := strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
-	if err != nil || filepath.Base(args[0]) != "etcd" {
-		return Server{}, false, err
+	args, is := commandOf(dir)
+	if !is {
+		return Server{}, false, nil
 	}
 	environ, err := os.ReadFile(filepath.Join(dir, "environ"))
 	if err != nil {
@@ -67,15 +115,11 @@ func read(dir string) (s Server, is bool, err error) {
 	if err != nil {
 		return Server{}, false, err
 	}
-	group, err := os.ReadFile(filepath.Join(dir, "cgroup"))
+	set, err := settings(args[1:], strings.Split(string(environ), "\x00"), cwd, filepath.Join(dir, "root"))
 	if err != nil {
 		return Server{}, false, err
 	}
-	set, err := settings(args[1:], strings.Split(string(environ), "\x00"), cwd)
-	if err != nil {
-		return Server{}, false, err
-	}
-	s = Server{Unit: unitIn(string(group)), Command: strings.Join(args, " "),
+	s = Server{Command: strings.Join(args, " "), Settings: set.settings(),
 		Data:      set.path(cwd, "data-dir", cmp.Or(set["name"], "default")+".etcd"),
 		ClientURL: clientURL(cmp.Or(set["listen-client-urls"], "http://localhost:2379"))}
 	if set["wal-dir"] != "" {
@@ -96,8 +140,8 @@ func (f flags) path(cwd, name, otherwise string) string {
 }
 
 // settings reads flags and variables as etcd does: a flag counts more than its variable, and a configuration file more
-// than all of them (etcd v3.7.3 server/etcdmain/config.go).
-func settings(args, environ []string, cwd string) (flags, error) {
+// than all of them (etcd v3.7.3 server/etcdmain/config.go). root shows the files as the server sees them.
+func settings(args, environ []string, cwd, root string) (flags, error) {
 	set := flags{}
 	for _, v := range environ {
 		if name, value, ok := strings.Cut(v, "="); ok && strings.HasPrefix(name, "ETCD_") {
@@ -119,7 +163,7 @@ func settings(args, environ []string, cwd string) (flags, error) {
 	if set["config-file"] == "" {
 		return set, nil
 	}
-	return etcd.ServerFile(set.path(cwd, "config-file", ""))
+	return etcd.ServerFile(filepath.Join(root, set.path(cwd, "config-file", "")))
 }
 
 // clientURL is the first of those at which a server listens, as this board reaches it.
@@ -128,13 +172,52 @@ func clientURL(list string) string {
 	return strings.NewReplacer("//0.0.0.0:", "//127.0.0.1:", "//[::]:", "//[::1]:").Replace(strings.TrimSpace(first))
 }
 
-// unitIn is the service in a control group (systemd.unit(5)); "" if the group is not a service.
-func unitIn(group string) string {
-	for line := range bytes.Lines([]byte(group)) {
-		name := filepath.Base(string(bytes.TrimSpace(line)))
-		if strings.HasSuffix(name, ".service") && !strings.HasPrefix(name, "user@") {
-			return name
+// ownUnit is the system service that runs the server with this PID and nothing else; "" if there is none. A server that
+// cron, rc.local, a login or a supervisor has started lies in that program's service, which must be left alone.
+// program tells what a service starts.
+func ownUnit(proc string, pid int, program func(unit string) (string, error)) (string, error) {
+	dir := func(pid int) string { return filepath.Join(proc, strconv.Itoa(pid)) }
+	group := groupOf(dir(pid))
+	unit := filepath.Base(group)
+	// A user's service may have the name of another one of the system.
+	if !strings.HasSuffix(unit, ".service") || strings.Contains(group, "/user@") {
+		return "", nil
+	}
+	family := []int{pid} // the server and the scripts that wait for it
+	for parent := statusNumbers(dir(pid), "PPid"); len(parent) > 0 && parent[0] > 1; {
+		family = append(family, int(parent[0]))
+		parent = statusNumbers(dir(int(parent[0])), "PPid")
+	}
+	all, err := os.ReadDir(proc)
+	if err != nil {
+		return "", err
+	}
+	for _, entry := range all {
+		other, err := strconv.Atoi(entry.Name())
+		if err == nil && !slices.Contains(family, other) && strings.HasPrefix(groupOf(dir(other))+"/", group+"/") {
+			return "", nil
 		}
 	}
-	return ""
+	if strings.Contains(unit, "etcd") {
+		return unit, nil
+	}
+	path, err := program(unit)
+	if err != nil || filepath.Base(path) != "etcd" {
+		return "", err
+	}
+	return unit, nil
+}
+
+// groupOf is the control group in which systemd keeps a process (cgroups(7)); "" if that is not known.
+func groupOf(dir string) (group string) {
+	text, _ := os.ReadFile(filepath.Join(dir, "cgroup"))
+	for line := range strings.Lines(string(text)) {
+		switch fields := strings.SplitN(strings.TrimSpace(line), ":", 3); {
+		case len(fields) == 3 && fields[1] == "name=systemd":
+			return fields[2]
+		case len(fields) == 3 && fields[1] == "":
+			group = fields[2]
+		}
+	}
+	return group
 }

@@ -10,16 +10,31 @@ import (
 	"muster/profiles"
 )
 
+const hintMigrate = "take a snapshot with etcdctl, found a new cluster with `agent join`, and load the snapshot with " +
+	"`agent restore FILE`"
+
 // Refusal says why the agent cannot go on with a cluster, and what helps; "" if it can.
 func Refusal(f Facts, p *profiles.Profile) (why, hint string) {
+	// Over http the agent has no certificate to log in with, and could never change a member.
+	if f.NeedsLogin && !(f.Stopped && p.Etcd.TLS) {
+		return "the cluster has authentication enabled, which shuts the agent out as long as the members speak http",
+			fmt.Sprintf("run `etcdctl --endpoints %s --user root auth disable`; users, roles and passwords stay, and "+
+				"`agent access on` enables it again once the adopted cluster speaks https",
+				cmp.Or(f.Server.ClientURL, "URL"))
+	}
+	if !f.Stopped && !f.Begun {
+		if why, hint := memberRefusal(f); why != "" {
+			return why, hint
+		}
+	}
+	if why, hint := limitRefusal(f, p); why != "" || f.Stopped {
+		return why, hint
+	}
 	voters := 0
 	for _, m := range f.Members {
 		if !m.Learner {
 			voters++
 		}
-	}
-	if why, hint := memberRefusal(f); why != "" {
-		return why, hint
 	}
 	switch {
 	case f.Old:
@@ -47,12 +62,10 @@ func memberRefusal(f Facts) (why, hint string) {
 		case slices.ContainsFunc(append(slices.Clone(m.PeerURLs), m.ClientURLs...),
 			func(url string) bool { return strings.HasPrefix(url, "https:") }):
 			return fmt.Sprintf("member %s speaks https with certificates of its own, which this fleet's boards "+
-					"do not have", name),
-				"take a snapshot with etcdctl, found a new cluster with `agent join`, and load the snapshot with " +
-					"`agent restore FILE`"
+				"do not have", name), hintMigrate
 		case !answers:
 			return fmt.Sprintf("member %s does not answer", name), "start it, or remove it from the cluster with " +
-				"`etcdctl member remove`"
+				"`etcdctl member remove`; if `agent adopt` was interrupted on its board, run it there first"
 		case m.Learner:
 			return fmt.Sprintf("member %s is a learner", name), "promote it or remove it first"
 		case len(said.Errors) > 0:
@@ -80,8 +93,12 @@ func memberRefusal(f Facts) (why, hint string) {
 	return "", ""
 }
 
-// Together reports whether all members must be adopted at the same time. etcd before 3.6 writes requests to the log
-// that the etcd in this agent cannot read, whenever a member starts.
+// Together reports whether all members must be adopted at the same time. etcd supports members of 3.7 only beside
+// those of 3.6.11 or later.
 func Together(f Facts) bool {
-	return slices.ContainsFunc(f.Members, func(m etcd.Member) bool { return etcd.Minor(f.Said[m.ID].Version) < 6 })
+	return slices.ContainsFunc(f.Members, func(m etcd.Member) bool {
+		var minor, patch int
+		_, _ = fmt.Sscanf(f.Said[m.ID].Version, "3.%d.%d", &minor, &patch) // an unknown version counts as old
+		return minor < 6 || minor == 6 && patch < 11
+	})
 }

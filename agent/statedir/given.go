@@ -34,6 +34,8 @@ func (d *Dir) Handover() Handover { return Handover{d} }
 // Give moves the data directory of a stopped member here, with the log if that lies elsewhere. prepare is called
 // before, when both are in one place. If that fails everything is where it was. Called again after a power cut with the
 // same arguments it finishes. The state directory must hold no data.
+//
+// Deprecated: Give moves the only copy of the data. Use [Handover.Receive].
 func (h Handover) Give(g Given, log string, prepare func(dir string) error) error {
 	err := h.give(g, log, prepare)
 	if err == nil {

@@ -48,7 +48,12 @@ func convert(from Stock, dir string) error {
 		func(b *bolt.DB) error {
 			return b.View(func(tx *bolt.Tx) error {
 				db.taken, db.version = takenIndex(tx), clusterVersion(tx)
-				return tx.CopyFile(DatabasePath(dir), 0o600)
+				copied, err := os.OpenFile(DatabasePath(dir), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+				if err != nil {
+					return err
+				}
+				_, err = tx.WriteTo(copied)
+				return errors.Join(err, copied.Close())
 			})
 		})
 	if err == nil {

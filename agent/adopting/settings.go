@@ -1,0 +1,97 @@
+package adopting
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"muster/bootstrap/etcd"
+	"muster/profiles"
+)
+
+// Settings are those of a server's flags that clients notice. Zero means that a flag is not set.
+type Settings struct {
+	Quota, MaxRequestBytes, MaxTxnOps int64
+	// History is for how long old revisions are kept; 0: for ever, or by their number.
+	History time.Duration
+}
+
+func (f flags) settings() Settings {
+	number := func(name string) int64 {
+		n, _ := strconv.ParseInt(f[name], 0, 64) // etcd has accepted it, so it is a number or missing
+		return n
+	}
+	s := Settings{Quota: number("quota-backend-bytes"), MaxRequestBytes: number("max-request-bytes"),
+		MaxTxnOps: number("max-txn-ops")}
+	if retention := f["auto-compaction-retention"]; f["auto-compaction-mode"] != "revision" {
+		if s.History, _ = time.ParseDuration(retention); s.History == 0 {
+			s.History, _ = time.ParseDuration(retention + "h")
+		}
+	}
+	return s
+}
+
+// mebibytes is n rounded up, as a profile takes it.
+func mebibytes(n int64) string { return fmt.Sprintf("%dMiB", (n+1<<20-1)>>20) }
+
+// limitRefusal is Refusal for limits of the profile that the cluster or its clients would hit.
+func limitRefusal(f Facts, p *profiles.Profile) (why, hint string) {
+	write := func(key, value string) string {
+		return fmt.Sprintf("write `%s: %s` under `etcd:` in the profile, on every board", key, value)
+	}
+	size, set := f.Size, f.Server.Settings
+	for _, said := range f.Said {
+		size = max(size, said.DBSize)
+	}
+	const largestQuota = 8 << 30
+	most := min(etcd.MostQuota(strconv.IntSize), largestQuota)
+	// etcd refuses all writes once the file reaches the quota, so a tenth must be left.
+	switch quota := min(p.Etcd.Quota, most); {
+	case size > quota/10*9:
+		hint = "make it smaller with `etcdctl compact REVISION` and `etcdctl defrag --cluster`"
+		if size <= most/10*9 {
+			hint = write("quota", mebibytes(min(2*size, most))) + "; or " + hint
+		}
+		return fmt.Sprintf("the database has %s and the quota would be %s, so the cluster would refuse writes",
+			mebibytes(size), mebibytes(quota)), hint
+	case set.MaxRequestBytes > p.Etcd.MaxRequestSize:
+		return fmt.Sprintf("the server takes requests of %d bytes (max-request-bytes), and the profile allows %d",
+			set.MaxRequestBytes, p.Etcd.MaxRequestSize), write("max_request_size", mebibytes(set.MaxRequestBytes))
+	case set.MaxTxnOps > int64(p.Etcd.MaxTxnOps):
+		return fmt.Sprintf("the server takes transactions of %d operations (max-txn-ops), and the profile allows %d",
+			set.MaxTxnOps, p.Etcd.MaxTxnOps), write("max_txn_ops", fmt.Sprint(set.MaxTxnOps))
+	}
+	return "", ""
+}
+
+// Notes are the changes that the owner should know of before the adoption, and that do not prevent it.
+func Notes(f Facts, p *profiles.Profile) (notes []string) {
+	s := f.Server
+	if h := s.Settings.History; s.PID != 0 && (h == 0 || h > time.Hour) {
+		notes = append(notes, "Muster compacts history that is older than an hour, and this server does not: reads and "+
+			"watches at older revisions will fail. --snapshot FILE keeps the present history")
+	}
+	if s.Settings.Quota > p.Etcd.Quota {
+		notes = append(notes, fmt.Sprintf("the quota falls from %s to %s; etcd.quota in the profile sets it",
+			mebibytes(s.Settings.Quota), mebibytes(p.Etcd.Quota)))
+	}
+	if urls := f.own().ClientURLs; len(urls) > 0 && !slices.ContainsFunc(urls, func(text string) bool {
+		u, err := url.Parse(text)
+		return err == nil && u.Port() == strconv.Itoa(p.Etcd.ClientPort)
+	}) {
+		notes = append(notes, fmt.Sprintf("clients must use port %d instead of %s; etcd.client_port in the profile sets it",
+			p.Etcd.ClientPort, urls[0]))
+	}
+	if len(f.RequiredBy) > 0 {
+		notes = append(notes, fmt.Sprintf("%s will not start any more, and is required by %s; name muster.service there "+
+			"instead before the next boot", s.Unit, strings.Join(f.RequiredBy, ", ")))
+	}
+	if s.PID != 0 && s.Unit == "" {
+		notes = append(notes, "the server has no systemd unit of its own, so only its process is ended; a script or a "+
+			"cron job that starts it will fail from now on, and can be removed")
+	}
+	return notes
+}

@@ -1,0 +1,175 @@
+package adopting
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"muster/bootstrap"
+	"muster/bootstrap/etcd"
+	"muster/systemd"
+)
+
+// Unfit is an error that says why a server cannot be adopted, and what helps.
+type Unfit struct{ Why, Hint string }
+
+func (u *Unfit) Error() string { return u.Why }
+
+// Survey finds out all that [Refusal] and [Notes] need, and changes nothing. unfinished is the journal of an adoption
+// of this server that was interrupted, or nil.
+func Survey(ctx context.Context, s Server, unfinished *Journal, reader etcd.Apart) (f Facts, err error) {
+	switch {
+	case unfinished != nil && (s.PID == 0 || s.fenced()):
+		f = unfinished.facts()
+		f.Stopped = unfinished.Server.PID == 0
+	case s.PID == 0:
+		f, err = surveyStopped(ctx, s, reader)
+	default:
+		f, err = surveyRunning(ctx, s, unfinished)
+	}
+	if err != nil {
+		return f, err
+	}
+	f.Server = s
+	db, err := os.Stat(s.stock().Database())
+	if err != nil {
+		return f, fmt.Errorf("the member's database: %w", err)
+	}
+	f.Size = db.Size()
+	if s.Unit != "" {
+		unit, err := systemd.ReadForeign(ctx, s.Unit)
+		if err != nil {
+			return f, err
+		}
+		f.RequiredBy = unit.RequiredBy
+	}
+	return f, nil
+}
+
+func surveyStopped(ctx context.Context, s Server, reader etcd.Apart) (Facts, error) {
+	if s.fenced() {
+		return Facts{}, &Unfit{"the member in " + s.Data + " was adopted before, and " + s.Kept() + " is out of date",
+			`"agent status" shows its cluster`}
+	}
+	d, err := reader.Inspect(ctx, s.Data)
+	switch {
+	case err != nil:
+		return Facts{}, err
+	case d.State != bootstrap.DiskMember:
+		return Facts{}, &Unfit{strings.TrimSpace(s.Data + " does not hold the data of an etcd member " + d.Why),
+			"name its data directory with --data-dir"}
+	case d.InUse:
+		return Facts{}, &Unfit{"a program that is not called etcd, or that runs in a container, uses " + s.Data,
+			"stop it, keep it from starting again, and run the same command again"}
+	}
+	f := Facts{Own: d.MemberID, Cluster: d.ClusterID, Members: d.Members, Stopped: true}
+	if etcd.WritesV2(d.Version) {
+		if list, _, err := s.stock().Members(); err == nil {
+			f.Members = list.Members
+		}
+	}
+	f.NeedsLogin, err = s.stock().NeedsLogin()
+	return f, err
+}
+
+func surveyRunning(ctx context.Context, s Server, unfinished *Journal) (Facts, error) {
+	if strings.HasPrefix(s.ClientURL, "https:") {
+		return Facts{}, &Unfit{"the etcd server on this board speaks https with a certificate of its own, which this " +
+			"fleet's boards do not have", hintMigrate}
+	}
+	if !sameFile(s.Data, filepath.Join(procDir(s.PID), "root", s.Data)) {
+		return Facts{}, &Unfit{fmt.Sprintf("the etcd server (process %d) runs in a container, or its data directory %s "+
+			"is gone", s.PID, s.Data), "stop it, keep it from starting again, and name its data with --data-dir"}
+	}
+	f, err := Ask(ctx, s)
+	if err == nil && (f.NeedsLogin || !Together(f)) {
+		return f, nil
+	}
+	// Once other boards have gone ahead this server may have no quorum, and then only its files tell who they are.
+	list, own, unreadable := s.stock().Members()
+	stored := Facts{Own: own, Cluster: list.ClusterID, Members: list.Members, Begun: true}
+	if unreadable == nil && len(adoptedPeers(ctx, stored)) > 0 {
+		if view, err := viewOf(ctx, stored.own()); err == nil && etcd.WritesV2(view.Version) {
+			stored.Members = view.List.Members // with names
+			return stored, nil
+		}
+	}
+	if unfinished != nil && unfinished.Together && (err != nil || len(f.Said) < len(f.Members)) {
+		return unfinished.facts(), nil
+	}
+	switch {
+	case err != nil || !etcd.WritesV2(f.Said[f.Own].Version):
+		return f, err
+	case unreadable != nil:
+		return f, &Unfit{unreadable.Error(), "remove this member and add it again with etcdctl, then adopt the cluster"}
+	case !slices.EqualFunc(f.Members, list.Members, func(a, b etcd.Member) bool {
+		return a.ID == b.ID && a.Learner == b.Learner
+	}):
+		return f, &Unfit{"the member list in " + s.Data + " differs from the one that the server reports",
+			"if members were changed just now, run the command again; otherwise " + hintMigrate}
+	}
+	return f, nil
+}
+
+func (f Facts) own() etcd.Member {
+	for _, m := range f.Members {
+		if m.ID == f.Own {
+			return m
+		}
+	}
+	return etcd.Member{}
+}
+
+func viewOf(ctx context.Context, m etcd.Member) (view etcd.PeerView, err error) {
+	err = errors.New("the member has no peer URL")
+	for _, url := range m.PeerURLs {
+		if view, err = etcd.ViewOf(ctx, url); err == nil {
+			break
+		}
+	}
+	return view, err
+}
+
+// adoptedPeers asks the other members on their peer ports, and returns the answers of those that run the agent's
+// version of etcd.
+func adoptedPeers(ctx context.Context, f Facts) []etcd.PeerView {
+	views := make([]etcd.PeerView, len(f.Members))
+	var asking sync.WaitGroup
+	for i, m := range f.Members {
+		if m.ID != f.Own {
+			asking.Go(func() { views[i], _ = viewOf(ctx, m) }) // one that does not answer is not known to be adopted
+		}
+	}
+	asking.Wait()
+	return slices.DeleteFunc(views, func(v etcd.PeerView) bool {
+		return v.List.ClusterID != f.Cluster || !current(v)
+	})
+}
+
+func current(v etcd.PeerView) bool { return etcd.Minor(v.Version) >= etcd.Minor(etcd.Version()) }
+
+// SaveSnapshot writes a snapshot of the cluster to a file, in etcdctl's format.
+func SaveSnapshot(ctx context.Context, s Server, path string) error {
+	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: []string{s.ClientURL}})
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	part, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".part")
+	if err != nil {
+		return err
+	}
+	_, err = c.SaveSnapshot(ctx, part)
+	if err = errors.Join(err, part.Sync(), part.Close()); err == nil {
+		err = os.Rename(part.Name(), path)
+	}
+	if err != nil {
+		return errors.Join(err, os.Remove(part.Name()))
+	}
+	return nil
+}
