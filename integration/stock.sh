@@ -5,7 +5,7 @@ set -eu
 mkdir -p "$1"
 cd "$1"
 out=$PWD
-for version in 3.5.2 3.5.35 3.6.16; do
+for version in 3.5.2 3.5.35 3.6.5 3.6.16; do
 	[ ! -e "$out/etcd-$version" ] || continue
 	work=$(mktemp -d)
 	(
@@ -18,9 +18,12 @@ for version in 3.5.2 3.5.35 3.6.16; do
 	)
 	rm -rf "$work"
 done
-if [ ! -e etcd-3.4 ] && command -v apt-get >/dev/null; then
+# Its own etcdctl too: a snapshot that it restores keeps the former members in the database.
+for pair in etcd-server:etcd etcd-client:etcdctl; do
+	package=${pair%:*} program=${pair#*:}
+	[ ! -e "$program-3.4" ] && command -v apt-get >/dev/null || continue
 	work=$(mktemp -d)
-	(cd "$work" && apt-get download etcd-server/bookworm && dpkg-deb -x etcd-server_*.deb . && mv usr/bin/etcd "$out/etcd-3.4") ||
-		echo "etcd 3.4 is left out: this machine has no package of Debian 12" >&2
+	(cd "$work" && apt-get download "$package/bookworm" && dpkg-deb -x ./*.deb . && mv "usr/bin/$program" "$out/$program-3.4") ||
+		echo "$program 3.4 is left out: this machine has no package of Debian 12" >&2
 	rm -rf "$work"
-fi
+done

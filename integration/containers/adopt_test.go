@@ -12,13 +12,13 @@ import (
 	"muster/integration/outside"
 )
 
-// byHand is the unit of an owner who runs etcd by hand.
+// byHand is the unit of an owner who runs etcd by hand. The server does not listen on 127.0.0.1.
 const byHand = `[Service]
 Type=notify
 WorkingDirectory=/root
 ExecStart=/usr/local/bin/etcd --data-dir data.etcd --name machine-%[1]d \
  --initial-advertise-peer-urls http://%[2]s:2380 --listen-peer-urls http://%[2]s:2380 \
- --advertise-client-urls http://%[2]s:2379 --listen-client-urls http://%[2]s:2379,http://127.0.0.1:2379 \
+ --advertise-client-urls http://%[2]s:2379 --listen-client-urls http://%[2]s:2379 \
  --initial-cluster %[3]s --initial-cluster-state new --initial-cluster-token token-01
 Restart=always
 
@@ -65,7 +65,7 @@ func TestDocumentedAdoption(t *testing.T) {
 		b.CopyFile("/usr/local/bin/etcdctl", filepath.Join(workshop, "etcdctl"), 0o755)
 	}
 	runByHand(t, members)
-	must(t, members[1], "etcdctl", "put", "answer", "42")
+	must(t, members[1], "etcdctl", "--endpoints", members[1].Address()+":2379", "put", "answer", "42")
 	follow := func(section string, on ...*Board) {
 		t.Helper()
 		list := orders(string(markdown), section)
