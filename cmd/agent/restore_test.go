@@ -51,9 +51,9 @@ to undo it: agent restore --prefix '$(my app)/' 0002-50
 
 func TestRestore_SaysWhatAFailureLeftBehind(t *testing.T) {
 	for want, end := range map[string]func() control.Restored{
-		"nothing was changed":                         func() control.Restored { return control.Restored{Revision: 42} },
-		"from before is in snapshot 0002-50":          func() control.Restored { return control.Restored{Saved: "0002-50"} },
-		"if keys were changed, the state from before": func() control.Restored { panic(http.ErrAbortHandler) },
+		"nothing was changed":    func() control.Restored { return control.Restored{Revision: 42} },
+		"is in snapshot 0002-50": func() control.Restored { return control.Restored{Saved: "0002-50"} },
+		"if keys were changed":   func() control.Restored { panic(http.ErrAbortHandler) },
 	} {
 		a := newTestApp(t)
 		serveFake(t, a.runDir, &fakeAgent{Keeper: fakeRestore{

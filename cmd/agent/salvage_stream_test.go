@@ -61,8 +61,9 @@ func TestSalvage_Streams(t *testing.T) {
 	for _, output := range []string{"table", "json"} {
 		for _, end := range []string{"closed", "interrupted"} {
 			a := comparing(t, func(tell func(control.Difference) error) error {
+				d := control.Difference{Key: bytes.Repeat([]byte("k"), 1000), Old: []byte("1")}
 				for range 20_000 {
-					if err := tell(control.Difference{Key: bytes.Repeat([]byte("k"), 1000), Old: []byte("1")}); err != nil {
+					if err := tell(d); err != nil {
 						return err
 					}
 				}

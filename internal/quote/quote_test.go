@@ -8,7 +8,8 @@ import (
 )
 
 var awkward = []string{"", "/var/lib/muster", "two words", " edge ", "$(echo ran)", "`echo ran`", "$HOME", "it's",
-	`say "hi"`, `back\slash\`, `\$`, "a;b&c|d", "*", "~", "a:~/b", "#x", "!x", "{a,b}", "100%", "Größe", "https://[::1]:2379"}
+	`say "hi"`, `back\slash\`, `\$`, "a;b&c|d", "*", "~", "a:~/b", "#x", "!x", "{a,b}", "100%",
+	"Größe", "https://[::1]:2379"}
 
 // shell returns what a script prints.
 func shell(t *testing.T, script string) string {
