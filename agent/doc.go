@@ -37,6 +37,7 @@
 // What the loop alone has:
 //
 //	remake.go witness.go                       the data of a new cluster; what boards remember of others' members
+//	ledger.go lost_writes.go                   forks and lost writes, shared by all boards; the audit of the archive
 //	tidy.go restart.go                         the archive is cleared; the agent's own end
 //	operator.go refusal.go                     what was changed through the quorum last, and what etcd refuses
 //

@@ -32,7 +32,7 @@ func (a *agent) learn(o *bootstrap.Observation) {
 		a.Wrote(true)
 	}
 	if s, h := a.server, &a.facts.History; s != nil && a.proc == bootstrap.ProcRunning && len(s.trusted) == 1 &&
-		s.leader != nil && s.trusted[0] != bootstrap.Era(h.Commit.Term) {
+		s.trusted[0] != bootstrap.Era(h.Commit.Term) {
 		*h = s.dir.history()
 		o.Disk.History = *h
 	}
