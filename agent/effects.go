@@ -116,7 +116,7 @@ func (a *Agent) advance(_ context.Context, act bootstrap.Action) error {
 // between the two writes, the board still holds, and its owner gives the order again.
 func (s *self) claim(o *orders) error {
 	next := s.board
-	next.Fingerprints = slices.Clone(s.hardware.Fingerprints)
+	next.Fingerprints, next.Origin = slices.Clone(s.hardware.Fingerprints), bootstrap.Origin{}
 	if s.disk.State == bootstrap.DiskMember || s.disk.State == bootstrap.DiskDamaged {
 		if err := s.dir.SignData(next); err != nil {
 			return err

@@ -39,7 +39,7 @@ func (a *Agent) giveUp(ctx context.Context, act bootstrap.Action) error {
 		}
 	}
 	if in.ID != "" {
-		next.ID, next.Fingerprints = in.ID, in.Fingerprints
+		next.ID, next.Fingerprints, next.Origin = in.ID, in.Fingerprints, bootstrap.Origin{}
 	}
 	if err := a.self.dir.Keep(&a.self.board, next); err != nil {
 		return err

@@ -18,6 +18,7 @@ func (s *self) recognised() error {
 	}
 	next := s.board
 	next.Fingerprints = s.hardware.Keep(next.Fingerprints)
+	next.Changes++
 	if err := s.dir.Keep(&s.board, next); err != nil {
 		return err
 	}

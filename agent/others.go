@@ -112,6 +112,9 @@ func (x *others) lookAround(o *bootstrap.Observation, cluster string, own discov
 	}
 	if twins := x.gossip.Shadows(); len(twins) > 0 {
 		o.Shadow = twins[0].Address.String()
+		if says, err := bootstrap.DecodeBadge(twins[0].Text()); err == nil {
+			o.ShadowSays = says
+		}
 	}
 	for _, p := range x.gossip.WithoutDatagrams() {
 		o.Blocked = append(o.Blocked, bootstrap.Port{Board: p.Board, Number: p.Port, Loss: bootstrap.LossUDP})

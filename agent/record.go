@@ -18,7 +18,7 @@ func (s *self) remember(p *profiles.Profile) error {
 	}
 	known := p != nil && (s.state.Plan != nil || next.Born)
 	if next.Born == s.board.Born && next.Doubted == s.board.Doubted && next.Intent == s.board.Intent &&
-		(s.board.Fleet != nil || !known) {
+		next.Origin == s.board.Origin && (s.board.Fleet != nil || !known) {
 		return nil
 	}
 	return s.bind(next, p)

@@ -21,7 +21,9 @@ func copied(s State) Action {
 		a.Copied = a.Do == SetAside
 		return a
 	}
-	a := giveUp(s, Clone, withoutMe(s), say,
+	// Only a copy that took itself for the original can have a running etcd, which ends first.
+	runs := s.Disk.Copy && (s.Etcd.Proc == ProcStarting || s.Etcd.Proc == ProcRunning) && s.Cluster.known(s.Now)
+	a := giveUp(s, Clone, withoutMe(s) || runs, say,
 		"this board does not start the data by itself, and no cluster that has it answers; put the card back, or "+
 			"switch on the boards of its cluster; "+eitherOrder(s))
 	a.Copied = a.Do == SetAside

@@ -39,6 +39,9 @@ func Badge(s State, o Own) Peer {
 		return p
 	}
 	p.Twin, p.Missed, p.Seat, p.Measures, p.Snapshot = IsTwin(s), Longest(s), Offer(s), o.Measures, o.Snapshot
+	if s.Shadow != "" {
+		p.Changes, p.Original = s.Disk.Changes, showsOriginal(s)
+	}
 	p.Cluster, p.Data = o.Disk.Cluster, o.Disk.State == DiskMember || o.Disk.State == DiskDamaged
 	if !p.Data {
 		// Only the ways between members set the pace, and every change of a badge wakes all boards.

@@ -83,6 +83,8 @@ func decide(s State) Action {
 	switch {
 	case s.Disk.Intent.Do != "" && s.Disk.Intent.Do != IntentLeave:
 		return resume(s)
+	case s.Disk.State == DiskMember && s.Disk.Overtaken:
+		return overtaken(s)
 	case s.Disk.State == DiskMember:
 		return member(s)
 	case s.Disk.Fixed != "":

@@ -10,6 +10,9 @@ const lookAround = 5 * time.Second
 // board's own, unless another living board shows the same ID. The answer takes the place
 // of MatchLikely as soon as there was time to look.
 func (s State) recognise(prev State) State {
+	if s.Disk.Copy && s.Disk.Hardware != MatchUnknown {
+		s.Disk.Hardware = MatchOther
+	}
 	if s.Disk.Hardware != MatchLikely {
 		s.Copied = false
 		return s
@@ -19,16 +22,28 @@ func (s State) recognise(prev State) State {
 	case s.Copied:
 		s.Disk.Hardware = MatchOther
 	case s.unheard():
-	case s.Shadow == "" && !s.Here.IsZero() && s.Now.Sub(s.Here) >= looking:
+	case s.Shadow == "" && !s.Here.IsZero() && s.Now.Sub(s.Here) >= s.looksForOriginal():
 		s.Disk.Hardware = MatchSame
 	}
 	return s
 }
 
+// firstChange is how long a member looks for its original the first time that its weak fingerprints change. Boards that
+// get power together boot within seconds of each other, and an original that comes in time keeps its member.
+const firstChange = 10 * time.Second
+
+// looksForOriginal is short where fingerprints have changed before: such a board draws an address at each boot.
+func (s State) looksForOriginal() time.Duration {
+	if s.Disk.State == DiskMember && s.Disk.Changes == 0 {
+		return firstChange
+	}
+	return looking
+}
+
 // Fits says whether a machine is the one that the identity on its disk was made on: what the decision has concluded
 // where only weak fingerprints speak, else what the fingerprints say.
 func Fits(s State, found Match) Match {
-	if found == MatchLikely && s.Disk.Hardware != MatchUnknown {
+	if (found == MatchLikely || s.Disk.Copy) && s.Disk.Hardware != MatchUnknown {
 		return s.Disk.Hardware
 	}
 	return found

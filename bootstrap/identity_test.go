@@ -136,7 +136,9 @@ func TestWeakHardwareIsRecognised(t *testing.T) {
 	}
 	s := at(State{}, 0, nil)
 	want(s, "just started", MatchLikely)
-	want(at(s, looking, nil), "nobody else has its ID", MatchSame)
+	want(at(s, looking, nil), "its original may still boot", MatchLikely)
+	want(at(s, looking, func(o *Observation) { o.Disk.Changes = 1 }), "its address has changed before", MatchSame)
+	want(at(s, firstChange, nil), "nobody else has its ID", MatchSame)
 	want(at(s, time.Hour, func(o *Observation) { o.Self.PeerURL = "" }), "it has no address, and sees nobody",
 		MatchLikely)
 

@@ -10,25 +10,26 @@ import (
 // judgements are functions. Zero values mean unknown, and unknown is never the
 // same as absent: nothing that changes the world rests on it.
 type Observation struct {
-	Now       time.Time
-	Want      Want
-	Self      Self
-	Disk      Disk
-	Plan      *founding.Plan // the chosen plan, once it is known here
-	Founding  Founding
-	Peers     []Peer   // all other boards of the fleet that were ever seen, by ID
-	Bearers   []Bearer `json:"Owners"` // who started which member, as far as this board has ever learned
-	Seat      Seat     // the last seat that this board gave as steward
-	Shadow    string   // an address at which another living board shows this board's ID; "" none
-	Backlog   bool     // gossip shows many boards that have not answered yet: they may be on, and are not in Peers
-	Strangers []Stranger
-	Beacons   []Beacon // boards that answered a multicast question lately, this one at its address left out
-	Contested []Beacon // boards that gossip shows at an address where another one answers, and those others
-	Failed    string   // what the last effect failed of; "" if it worked
-	Etcd      Etcd
-	Cluster   Cluster
-	Other     Cluster // the same of Founding.Rival's cluster, read where this board's own is deserted
-	Order     Order
+	Now        time.Time
+	Want       Want
+	Self       Self
+	Disk       Disk
+	Plan       *founding.Plan // the chosen plan, once it is known here
+	Founding   Founding
+	Peers      []Peer   // all other boards of the fleet that were ever seen, by ID
+	Bearers    []Bearer `json:"Owners"` // who started which member, as far as this board has ever learned
+	Seat       Seat     // the last seat that this board gave as steward
+	Shadow     string   // an address at which another living board shows this board's ID; "" none
+	ShadowSays Peer     // the badge of that board; zero if it cannot be read
+	Backlog    bool     // gossip shows many boards that have not answered yet: they may be on, and are not in Peers
+	Strangers  []Stranger
+	Beacons    []Beacon // boards that answered a multicast question lately, this one at its address left out
+	Contested  []Beacon // boards that gossip shows at an address where another one answers, and those others
+	Failed     string   // what the last effect failed of; "" if it worked
+	Etcd       Etcd
+	Cluster    Cluster
+	Other      Cluster // the same of Founding.Rival's cluster, read where this board's own is deserted
+	Order      Order
 	Succession
 	Restart  RestartWish
 	Turn     Turn
@@ -128,6 +129,7 @@ type Past struct {
 	Doubted bool `json:"doubted,omitempty"`
 	// Intent is what was begun.
 	Intent Intent `json:"intent,omitzero"`
+	Origin
 }
 
 // Disk is what this board's own state directory says, read without starting

@@ -17,6 +17,8 @@ type Peer struct {
 	Format       int    `badge:"$"` // of the badge itself; 0 means 1
 	Etcd         int    `badge:"^"` // the 7 of its etcd 3.7; 0: not known, as with older agents
 	Twin         bool   `badge:"2"` // it has lately seen its own ID alive elsewhere
+	Changes      int    `badge:"%"` // as in Origin; shown only while it sees its own ID alive elsewhere
+	Original     bool   `badge:"~"` // it has found that the other board with its ID is a copy
 	Was          string `badge:"7"` // an ID that this very machine had before; "" none
 	Role         string `badge:"r"`
 	State        Row    `badge:"s"` // of its last decision

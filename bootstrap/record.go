@@ -26,6 +26,9 @@ type Record struct {
 // proves that only where this board had begun a first start: else somebody put it there, and the board stays free to
 // found or join once it is moved away.
 func (r Record) Noted(s State, d Disk) Record {
+	if s.Self.Life == r.Life && r.Intent.Do != IntentSetAside {
+		r.Origin = r.noted(s)
+	}
 	logged := d.State == DiskMember || d.State == DiskDamaged && !d.Unlogged
 	first := r.Intent.Do == IntentFound || r.Intent.Do == IntentJoin
 	if !logged || d.Signature == MatchOther || r.Intent.Do == IntentSetAside ||
@@ -93,6 +96,7 @@ func (r Record) GaveUp(p, present *founding.Plan) bool {
 // Next begins another life, once the data of this one lies in the archive. A board that leaves takes no seat in it.
 func (r Record) Next(life string, leaves bool) Record {
 	next := Record{Life: life, Seq: r.Seq + 1, Yielded: r.Yielded}
+	next.Changes = r.Changes
 	if leaves {
 		next.Intent.Do = IntentLeft
 	}

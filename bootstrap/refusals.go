@@ -28,7 +28,7 @@ func ClaimRefusal(s State) string {
 	case d.Signature == MatchOther:
 		return "the data directory was made by another board or another life of this one; " +
 			"put the whole state directory of that board here, not the data directory alone"
-	case d.Hardware == MatchSame && d.Signature == MatchSame:
+	case d.Hardware == MatchSame && d.Signature == MatchSame && !d.Overtaken:
 		return "the data on this board is its own already"
 	case s.Self.PeerURL == "":
 		return "this board has no address, and cannot see whether another one uses this data"
@@ -65,7 +65,7 @@ func LeaveRefusal(s State) string {
 // or "": a member that works gives up its seat by leaving.
 func YieldRefusal(s State) string {
 	switch {
-	case s.Disk.State == DiskUnknown || s.Row == Twin && bearer(s) == nil:
+	case s.Disk.State == DiskUnknown || s.Row == Twin && bearer(s) == nil && (!s.Disk.Overtaken || s.Shadow != ""):
 		return "`agent yield` does not help here; `agent explain` says what this board waits for"
 	case s.Disk.State == DiskEmpty && s.Disk.Intent.Do == "" && !s.Disk.Born && s.Row != TwoClusters:
 		return "there is no data on this board to give up"

@@ -18,6 +18,12 @@ const anotherIdentity = "give one of the two another identity: write MUSTER_IDEN
 
 // besideTwin holds until one of the two boards has an identity of its own.
 func besideTwin(s State) Action {
+	if besideCopy(s) || besideOriginal(s) {
+		which := map[bool]string{true: "that one", false: "this one"}[besideCopy(s)]
+		return hold(Twin, "another living board at "+s.Shadow+" has the same board ID; "+which+" is the copy, and "+
+			"may hold the newest data", copyGivesWay+": switch them on; if there are no other voters, keep the copy "+
+			"and switch the original off")
+	}
 	return hold(Twin, "another living board at "+s.Shadow+" has the same board ID",
 		anotherIdentity+"; or, where one is a copy, stop its agent, remove its state directory, and start it")
 }
@@ -37,7 +43,7 @@ func (s State) watchTwins(prev State) State {
 			note(p.ID)
 		}
 	}
-	if s.beside() {
+	if s.beside() && !s.Disk.Overtaken { // else the member is to be removed as soon as the copy has given way
 		note(s.Self.ID)
 	}
 	if s.Twins = twins; len(twins) == 0 {

@@ -3,6 +3,7 @@ package integration
 import (
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -79,4 +80,55 @@ func TestTwin_ARebootDoesNotCostASeat(t *testing.T) {
 	w.Stop()
 	f.MustKeep(0, f.Pick(1, 2, 3)...)
 	f.SameData(stays)
+}
+
+// copyFirst founds a fleet of boards without serial numbers, whose addresses are stable and locally administered. It
+// switches a voter off, and starts a copy of its card in a fourth board.
+func copyFirst(t *testing.T) (f *fleet.Fleet, c fleet.Roles, original, copied *boards.Board, id string) {
+	f = fleet.New(t, 4)
+	_, c = f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3}, f.Pick(1, 2, 3)...)
+	original, copied = c.Followers[0], f.Board(4)
+	id = f.Await("its ID", f.Pick(original.Index))[0].Board.ID
+	original.PowerCut()
+	copied.PowerCut()
+	copied.InsertCard(original.CopyCard())
+	f.Start(copied)
+	return f, c, original, copied, id
+}
+
+// TestTwin_CopyStartsAMomentEarlier: the original comes two seconds later, and keeps its member.
+func TestTwin_CopyStartsAMomentEarlier(t *testing.T) {
+	fleet.Long(t)
+	f, c, original, copied, _ := copyFirst(t)
+	before := f.Members(c.Leader)
+	f.Await("the copy looks for its original", f.Pick(copied.Index), outside.InState("clone"))
+	f.ThroughoutMembers("two seconds pass", 2*time.Second, c.Leader, fleet.SameIDs(before))
+	f.Start(original)
+	f.Await("the copy stands by", f.Boards(), outside.Settled(3, 1), outside.OneCluster(before.Cluster()))
+	f.AwaitMembers("as before", c.Leader, fleet.SameIDs(before), fleet.ListsOnly(c.Voters...))
+	f.MustHaveSetAside(copied, 0, "clone")
+	f.MustKeep(0, c.Voters...)
+}
+
+// TestTwin_CopyRanTheMember: the original comes once the copy has acknowledged writes. It gets its ID back, and never
+// starts the member with its older log.
+func TestTwin_CopyRanTheMember(t *testing.T) {
+	fleet.Long(t)
+	f, c, original, copied, id := copyFirst(t)
+	before := f.Members(c.Leader)
+	f.Await("the copy votes", fleet.Without(f.Boards(), original), outside.Whole(3, 0))
+	w := f.Write(c.Leader, copied)
+	f.Start(original)
+	seen := f.Await("two boards, one of them a standby", f.Boards(), outside.Whole(3, 1),
+		outside.OneCluster(before.Cluster()))
+	if own, other := seen[original.Index-1].Board.ID, seen[copied.Index-1].Board.ID; own != id || other == id {
+		t.Errorf("the original is board %s and the copy %s, want the original alone to be %s", own, other, id)
+	}
+	w.Stop()
+	if strings.Count(original.Log(), "etcd is started from its data") > 0 {
+		t.Error("the original started the member with its older log")
+	}
+	f.MustHaveSetAside(copied, 0, "clone")
+	f.MustHaveSetAside(original, 0, "twin")
+	f.SameData(c.Leader)
 }

@@ -9,6 +9,7 @@ import (
 
 // start holds a start of etcd to the rules.
 func (j *Judge) start() {
+	j.rule(!j.s.Disk.Overtaken && !j.s.Disk.Copy, "a member that a copy has had is not started again on either board")
 	s, a := &j.s, &j.a
 	j.rule(s.Disk.Hardware == bootstrap.MatchSame && s.Shadow == "",
 		"nothing starts on other hardware, or beside another board with its own ID")

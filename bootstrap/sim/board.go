@@ -65,7 +65,7 @@ func (b *board) switchOn() {
 		return
 	}
 	b.power = true
-	if b.w.scenario.Weak {
+	if b.w.scenario.Weak && (b.drawn == 0 || !b.w.scenario.Stable) {
 		b.w.drawn++
 		b.drawn = b.w.drawn
 	}

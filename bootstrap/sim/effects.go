@@ -169,6 +169,9 @@ func (a *agent) setAside(act bootstrap.Action) {
 		}
 	}, func() {
 		next := d.aside
+		if next.id != d.id {
+			d.Origin = bootstrap.Origin{}
+		}
 		d.id, d.hardware, d.drawn, d.aside = next.id, next.hardware, a.b.drawn, aside{}
 		if d.Record = d.SetAside(next.Outcome); d.Born {
 			a.w.succeeds(d.archive[len(d.archive)-1].dir, d.dir)

@@ -82,7 +82,7 @@ func (w *World) unproven(a *agent, x *dir) string {
 		if x.cluster == w.main && !w.scenario.TwoClusters {
 			return "it is of the very cluster that users write to"
 		}
-	case x != nil && own && (w.aged(x) || w.strayed(x)):
+	case x != nil && own && (w.aged(x) || w.strayed(x) || w.inTwoBoards(b, x)):
 		if a.unlisted(x) {
 			return ""
 		}

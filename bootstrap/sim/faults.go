@@ -28,6 +28,7 @@ const (
 	Unplug       Kind = "unplug"      // the board has no address for For
 	Wipe         Kind = "wipe"        // off for For, and back with an empty disk
 	Clone        Kind = "clone"       // off, and back with a copy of the card of Other
+	CopyFirst    Kind = "copy-first"  // the same, while Other is off; that one comes back For later
 	CopyData     Kind = "copy-data"   // off, and back with the data directory of Other
 	Damage       Kind = "damage"      // off, and back with data that cannot be used
 	TailLost     Kind = "tail-lost"   // off, and back with the last N entries of the log gone
@@ -145,6 +146,8 @@ func (w *World) inject(f Fault) {
 		w.replay(f)
 	case Claim:
 		w.moveCard(b, f)
+	case CopyFirst:
+		w.copyFirst(b, f)
 	case Recover:
 		w.loseQuorum(b, f)
 	case Expel:

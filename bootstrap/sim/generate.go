@@ -40,6 +40,11 @@ func Generate(seed uint64) Scenario {
 	}
 	if r := rand.New(rand.NewPCG(seed, 19)); r.IntN(8) == 0 && !s.TwoClusters {
 		s.Weak = true
+		if s.Stable = r.IntN(2) == 0; s.Stable {
+			s.Faults = append(s.Faults, Fault{At: time.Duration(20000+r.IntN(100000)) * time.Millisecond,
+				Kind: CopyFirst, Board: r.IntN(s.Boards), Other: r.IntN(s.Boards),
+				For: time.Duration(r.IntN(30000)) * time.Millisecond})
+		}
 	}
 	if r := rand.New(rand.NewPCG(seed, 23)); r.IntN(8) == 0 && !s.TwoClusters {
 		at := time.Duration(20000+r.IntN(100000)) * time.Millisecond

@@ -26,6 +26,7 @@ func (a *agent) copied() bool { return !a.b.unsure && a.fits() == bootstrap.Matc
 // recognised keeps the address of today, once it is clear that the card is this board's.
 func (a *agent) recognised() {
 	if a.facts.Hardware == bootstrap.MatchLikely && a.fits() == bootstrap.MatchSame && !a.b.unsure {
+		a.b.disk.Changes++
 		a.own()
 	}
 }
@@ -52,7 +53,7 @@ func (a *agent) sign() {
 func (a *agent) claim() {
 	spoke := a.gossipID()
 	a.own()
-	a.order.Order = ""
+	a.order.Order, a.b.disk.Origin, a.state.Disk.Origin = "", bootstrap.Origin{}, bootstrap.Origin{}
 	a.look()
 	a.renamed(spoke)
 	a.makeMachine()
@@ -94,6 +95,20 @@ func (w *World) moveCard(b *board, f Fault) {
 		b.disk, o.disk, b.given, b.left = o.disk, &disk{}, true, false
 	})
 	w.after(5*time.Second, func() { w.settleClaim(b) })
+}
+
+// copyFirst switches a board off, starts a copy of its card in another one, and the original after f.For.
+func (w *World) copyFirst(b *board, f Fault) {
+	b = w.vacant(b)
+	w.off(w.boards[f.Other], time.Second+f.For, func() {})
+	w.off(b, time.Second, func() { w.spoil(b, Fault{Kind: Clone, Board: b.n, Other: f.Other}) })
+	w.inTwo(b, f)
+}
+
+// inTwoBoards reports whether a board is a copy that has taken over a member, or the original that has lost it.
+func (w *World) inTwoBoards(b *board, x *dir) bool {
+	machine, ran := w.fabric.hosts[x.cluster+"/"+x.member]
+	return w.scenario.Stable && (b.double != nil || ran && machine != b.n)
 }
 
 // inTwo notes that a card is in two boards, of which only both together tell which is the copy: until the copy has an

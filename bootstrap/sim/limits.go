@@ -49,7 +49,8 @@ func itoa(n int) string { return strconv.Itoa(n) }
 //   - A database becomes different only where its member works and is still listed, so
 //     that the others compare it with theirs, and is given up by order some time later.
 //   - Where nothing proves which board is which, a card is copied only while its board runs
-//     and the network is whole, and until the copy was recognised nothing befalls either.
+//     and the network is whole, and until the copy was recognised nothing befalls either. With stable
+//     addresses the copy may start first, if the other voters are a quorum without that card.
 //   - A board breaks whose card goes on in another one only as one may be off for good, or if
 //     it is the only voter, and the other one has no data.
 //   - All voters but one lose their cards only where that one works and has every write, all
@@ -102,6 +103,11 @@ func (w *World) bearable(f Fault) bool {
 			(f.Kind == Dead || b.disk.hardware == b.hardware) // nobody expels the original by the name on its copy
 	case Claim:
 		return w.movable(f)
+	case CopyFirst:
+		f.N = 1
+		o := w.boards[f.Other]
+		return w.scenario.Stable && w.movable(f) && w.allRun() && w.intact(o) > w.truth(w.main).voters()/2 &&
+			w.caughtUp(o)
 	case Plug:
 		return w.main != ""
 	case Recover:

@@ -105,7 +105,7 @@ func (a *agent) observe() bootstrap.Observation {
 		o.Peers = append(o.Peers, p)
 	}
 	slices.SortFunc(o.Peers, func(x, y bootstrap.Peer) int { return cmp.Compare(x.ID, y.ID) })
-	o.Shadow = a.shadow()
+	o.Shadow, o.ShadowSays = a.shadow()
 	a.learn(&o)
 	return o
 }
@@ -134,14 +134,14 @@ func (a *agent) founding() bootstrap.Founding {
 	return bootstrap.FoundingOf(a.machine.Status(), a.rival, a.gossipID())
 }
 
-// shadow is where another living board shows this board's ID.
-func (a *agent) shadow() string {
+// shadow is where another living board shows this board's ID, and its badge.
+func (a *agent) shadow() (string, bootstrap.Peer) {
 	for _, o := range a.w.boards {
 		if o != a.b && o.agent != nil && o.agent.gossipID() == a.gossipID() && a.w.visible(a.b, o) {
-			return o.host
+			return o.host, o.agent.shown
 		}
 	}
-	return ""
+	return "", bootstrap.Peer{}
 }
 
 // doubled reports whether two living boards in sight show an ID, in different lives.

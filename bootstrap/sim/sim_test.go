@@ -25,6 +25,9 @@ var (
 func goSyntax(s Scenario) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "{Seed: %d, Boards: %d, Spare: %d, Voters: %d", s.Seed, s.Boards, s.Spare, s.Voters)
+	if s.Stable {
+		b.WriteString(", Stable: true")
+	}
 	if s.Weak {
 		b.WriteString(", Weak: true")
 	}

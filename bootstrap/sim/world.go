@@ -23,6 +23,8 @@ type Scenario struct {
 	// Weak says that nothing on the boards proves which they are: each boot draws
 	// another network address, and the machine-id is the image's.
 	Weak bool
+	// Stable, with Weak, says that each board keeps its address all the same.
+	Stable bool
 	// Profile is what `boards` in the profile says; 0 means Boards.
 	Profile int
 	// Unwritten says that no client ever writes.
