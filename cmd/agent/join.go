@@ -43,8 +43,9 @@ it to change the secret by hand, board by board. Writes stop for a moment when h
 have the new secret.
 
 --from-boot puts a profile in place that was left on the boot partition, /boot/firmware/muster.yaml
-or /boot/muster.yaml, removes the secret from there, and starts nothing. muster-profile.service runs
-it before each start of the agent.`,
+or /boot/muster.yaml, removes the secret from there, and starts nothing. It also copies a snapshot
+called restore.db from there, which a blank fleet then starts from. muster-profile.service runs it
+before each start of the agent.`,
 		Example: `  (umask 077; agent profile new > lab.yaml)          once; it holds the secret of the fleet
   agent join --profile lab.yaml                      on every board, in any order
   agent join --profile lab.yaml --timeout 30m        when the other boards come later

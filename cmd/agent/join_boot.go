@@ -28,6 +28,16 @@ func (a *app) joinFromBoot(o joinOptions) error {
 	if err := a.needRootToJoin("--from-boot"); err != nil {
 		return err
 	}
+	// The snapshot first: a board with a profile and without it would help to found an empty cluster. After a failed
+	// copy the board needs its profile all the same, to make the others wait.
+	snapshot, failed := placing.RestoreFromBoot(a.global.configDir, o.bootRoot)
+	if failed == nil && snapshot != "" {
+		failed = a.sayln(snapshot + ": the snapshot is beside the profile now")
+	}
+	return errors.Join(failed, a.profileFromBoot(o))
+}
+
+func (a *app) profileFromBoot(o joinOptions) error {
 	b, err := placing.FromBoot(a.global.configDir, a.global.stateDir, o.bootRoot)
 	if e := placing.Renew(a.global.configDir, a.global.stateDir); e != nil {
 		f := &failure{what: "join", err: fmt.Errorf("the profile in place still has the fleet's old secret: %w", e),

@@ -1,0 +1,123 @@
+package placing
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"muster/agent/wholefile"
+	"muster/internal/regular"
+)
+
+// restoreNames are the names of a snapshot that a fleet is to start from. The first that is there counts. Each needs
+// a condition in muster-profile.service.
+var restoreNames = [...]string{"restore.db", "restore.db.gz"}
+
+// RestoreFile returns the path of the snapshot beside the profile, or "" if there is none.
+func RestoreFile(configDir string) string {
+	for _, name := range restoreNames {
+		if path := filepath.Join(configDir, name); wholefile.Exists(path) {
+			return path
+		}
+	}
+	return ""
+}
+
+// RestoreFromBoot copies a snapshot from the boot partition below root to its place beside the profile, and returns
+// where it lay; "" if there is none. The original may be the owner's only backup, so it is kept, as *.imported if the
+// partition can be written. A snapshot that is beside the profile already is made readable for the agent.
+func RestoreFromBoot(configDir, root string) (from string, err error) {
+	service, err := serviceReader()
+	if err != nil {
+		return "", err
+	}
+	if from, err = bootRestoreFile(root); err != nil {
+		return "", err
+	}
+	if from == "" {
+		if info, err := os.Lstat(RestoreFile(configDir)); err == nil && info.Mode().IsRegular() {
+			return "", letRead(service, RestoreFile(configDir))
+		}
+		return "", nil
+	}
+	// Always the first name, so that it counts. The agent tells gzip by the content.
+	to := filepath.Join(configDir, restoreNames[0])
+	if !sameContent(from, to) {
+		// An empty file first: if the copy fails, the fleet waits instead of founding an empty cluster.
+		err := errors.Join(makeConfigDir(configDir), wholefile.WriteFor(service, to, nil))
+		if err == nil {
+			err = copyFor(service, from, to)
+		}
+		if err != nil {
+			return from, fmt.Errorf("copy %s to %s: %w", from, to, err)
+		}
+	}
+	// On a read-only partition the file keeps its name, and the next start finds it copied.
+	if os.Rename(from, from+".imported") == nil {
+		return from, wholefile.SyncDir(filepath.Dir(from))
+	}
+	return from, nil
+}
+
+// bootRestoreFile finds the snapshot on the boot partition, in upper or lower case.
+func bootRestoreFile(root string) (string, error) {
+	for _, folder := range bootFolders(root) {
+		list, err := os.ReadDir(folder)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return "", err
+		}
+		for _, name := range restoreNames {
+			for _, e := range list {
+				if strings.EqualFold(e.Name(), name) {
+					return filepath.Join(folder, e.Name()), nil
+				}
+			}
+		}
+	}
+	return "", nil
+}
+
+// sameContent is false if either file cannot be read.
+func sameContent(a, b string) bool {
+	sum := func(path string) string {
+		f, err := regular.Open(path)
+		if err != nil {
+			return ""
+		}
+		defer f.Close()
+		h := sha256.New()
+		if _, err := io.Copy(h, f); err != nil {
+			return ""
+		}
+		return string(h.Sum(nil))
+	}
+	copied := sum(b)
+	return copied != "" && copied == sum(a)
+}
+
+// copyFor is wholefile.WriteFor for content that may not fit in memory.
+func copyFor(r wholefile.Reader, from, to string) error {
+	in, err := regular.Open(from)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	tmp := to + ".tmp"
+	out, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, r.Mode)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(out, in)
+	if err = errors.Join(err, r.Give(out), out.Sync(), out.Close()); err == nil {
+		err = os.Rename(tmp, to)
+	}
+	if err != nil {
+		return errors.Join(err, os.Remove(tmp))
+	}
+	return wholefile.SyncDir(filepath.Dir(to))
+}
