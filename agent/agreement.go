@@ -224,7 +224,15 @@ func (g *agreement) keep(r founding.Record) bool {
 
 // send does not wait: a board that just died takes seconds to be found out.
 func (g *agreement) send(gossip channel, m founding.Message) {
-	b, err := json.Marshal(m)
+	out := struct {
+		founding.Message
+		Certificates applications.Register `json:"certificates,omitempty"`
+	}{Message: m}
+	if m.Type == founding.TypeChosen {
+		// A board must know the revoked certificates before it can get a seat. After a restore only one board does.
+		out.Certificates = g.certificates
+	}
+	b, err := json.Marshal(out)
 	if err != nil {
 		g.log.Error().Err(err).Msg("encode a founding message")
 		return

@@ -25,8 +25,9 @@ func (f *fleet) aim(s *self, r *runner) {
 			t.endpoints = append(t.endpoints, t.local)
 		}
 	}
-	t.fence = f.watch.read().alarmed()
-	t.keys = t.fence || bootstrap.OthersSeen(s.state)
+	keys, fence := bootstrap.AsksForKeys(s.state)
+	t.fence = fence || f.watch.read().alarmed()
+	t.keys = keys || t.fence || bootstrap.OthersSeen(s.state)
 	own := t.local
 	if r.ending {
 		own = ""
@@ -38,7 +39,7 @@ func (f *fleet) aim(s *self, r *runner) {
 	f.watch.look(s)
 	f.keeper.aim(duty{place: bootstrap.KeeperPlace(s.state, f.profile.Backup.Keepers), every: f.profile.Backup.Every,
 		boards: f.profile.Backup.Keepers, to: f.profile.Backup.To, name: s.host, target: t,
-		own: s.disk.Member, server: f.certificates.server(s.memory)})
+		own: s.disk.Member, server: f.certificates.server(s.memory), origin: f.origin(s), issuer: &f.issuer})
 	if f.endpoint != nil {
 		_, election := periods(f.profile.Etcd, s.state.Pace, nil)
 		f.missing = f.endpoint.Aim(members, elections*election)

@@ -57,6 +57,7 @@
 //	keyring.go secrets.go certificates.go      by what boards know each other
 //	reach.go watch.go                          whose ports answer; what the quorum lists
 //	upgrade.go taking.go restoring.go          snapshots are taken, and brought back
+//	origin.go restore_file.go                  what a snapshot says of its fleet; the one beside the profile
 //	keeper.go target.go                        the snapshots that are kept; the members that are asked
 //	runner.go spare.go workers.go              the etcd child; what else runs beside the loop
 //

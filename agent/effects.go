@@ -92,6 +92,7 @@ func (f *fleet) propose(s *self, boards []string) {
 	if f.others.gossip != nil {
 		f.agree.machine.SetHeartbeat(int(bootstrap.FoundingPace(s.state)))
 		f.agree.machine.SetOrder(bootstrap.Suited(s.state))
+		f.agree.machine.SetRestorer(bootstrap.Restorer(s.state))
 		f.agree.propose(f.others.gossip, boards)
 		s.patience = rand.N(time.Second)
 	}

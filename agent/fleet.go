@@ -26,6 +26,7 @@ type fleet struct {
 	page         *page.Server    // nil: page.listen is off
 	reach        reach
 	keeper       keeper
+	restoreFile  restoreFile
 	auditor      auditor
 	issuer       applications.Issuer
 	shared       applications.Register // what boards that exchange state with this one are told

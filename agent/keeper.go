@@ -9,6 +9,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/applications"
 	"muster/agent/control"
 	"muster/agent/snapshots"
 	"muster/agent/statedir"
@@ -30,13 +31,15 @@ type duty struct {
 	target target
 	own    string      // the ID of this board's member; "" none
 	server etcd.Config // certificates and memory of a server on this board
+	// What a snapshot's manifest is made of.
+	origin control.Origin
+	issuer *applications.Issuer
 }
 
 // keeper keeps snapshots beside the loop.
 type keeper struct {
 	store  *snapshots.Store
 	dir    *statedir.Dir
-	config string // where the profile is
 	reader etcd.Apart
 	log    zerolog.Logger
 
@@ -53,7 +56,7 @@ type keeper struct {
 
 func (k *keeper) open(s *self) {
 	k.store, k.dir, k.reader = snapshots.NewStore(s.dir.Path("snapshots")), s.dir, s.apart()
-	k.config, k.log, k.started = s.config.ConfigDir, s.log, time.Now()
+	k.log, k.started = s.log, time.Now()
 	k.look()
 }
 

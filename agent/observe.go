@@ -60,6 +60,7 @@ func (f *fleet) observe(o *bootstrap.Observation, s *self, r *runner) {
 	if f.place.lacks != nil {
 		o.Self.Lacks, o.Self.Remedy = f.place.lacks.Why, f.place.lacks.Help
 	}
+	o.RestoreFile = f.restoreFile.look(s)
 	o.Plan, o.Founding = f.agree.machine.Chosen(), f.agree.status()
 	if o.Failed == "" {
 		o.Failed = f.agree.failure

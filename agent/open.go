@@ -89,6 +89,8 @@ func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, err
 	f.auditor = auditor{keeper: &f.keeper, ledger: a.ledger, states: make(chan bootstrap.State, 1)}
 	f.workers.begin("auditing the archive", func() { f.auditor.run(ctx) })
 	f.workers.begin("keeping snapshots", func() { f.keeper.run(ctx) })
+	f.restoreFile.kick = make(chan struct{}, 1)
+	f.workers.begin("reading the snapshot beside the profile", func() { f.restoreFile.run(ctx, &f.keeper, p.Cluster) })
 	if at := p.Etcd.LocalEndpoint; at.IsValid() && at != netip.AddrPortFrom(a.self.config.Address,
 		uint16(p.Etcd.ClientPort)) {
 		// A board in a lab may be at the very address; its own member answers there then.

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -42,6 +43,10 @@ func (a *Agent) take(o order) {
 	case o.cancel:
 		o.answer <- a.callOff()
 		return
+	case o.what == bootstrap.OrderRecover && a.self.board.Intent.Do == bootstrap.IntentRecover &&
+		o.From != a.self.board.Intent.From:
+		why = "this board is already making a new cluster from " + cmp.Or(a.self.board.Intent.From, "its data") +
+			"; wait for that, or call it off with `agent recover --cancel`"
 	case o.what == bootstrap.OrderRecover && a.self.board.Intent.Do == bootstrap.IntentRecover:
 		// Another owner, or another board, gave the same order.
 		o.answer <- ""
@@ -49,7 +54,11 @@ func (a *Agent) take(o order) {
 	case o.what == bootstrap.OrderRecover:
 		s := a.self.state
 		s.Succession = o.Succession
-		if why = a.fleet.keeper.lacks(o.From, a.self.state.Plan, snapshotsElsewhere(a.self.state)); why == "" {
+		if !bootstrap.ClusterWorks(s) {
+			// Snapshots of a cluster that works are no reason against the one that is to replace it.
+			why = a.fleet.keeper.lacks(o.From, s.Plan, snapshotsElsewhere(s))
+		}
+		if why == "" {
 			why = bootstrap.RecoverRefusal(s)
 		}
 	}

@@ -36,6 +36,15 @@ func (s *server) Recover(ctx context.Context, r control.Recovery) (by control.He
 	if heir.LastEntry != nil {
 		by.Entry = heir.LastEntry.String()
 	}
+	if o.From != "" {
+		k, err := s.keeper()
+		if err != nil {
+			return by, err.Error(), nil
+		}
+		if refusal := k.weighSnapshot(ctx, r, &o.Succession, &by); refusal != "" {
+			return by, refusal, nil
+		}
+	}
 	if by.Here {
 		refusal, err = s.ask(ctx, o)
 		return by, refusal, err

@@ -1,9 +1,11 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"time"
 
+	"muster/agent/control"
 	"muster/agent/snapshots"
 	"muster/agent/statedir"
 	"muster/bootstrap"
@@ -15,9 +17,23 @@ import (
 type remaking struct {
 	life    string         // in which this board will use it
 	plan    *founding.Plan // of the new cluster; nil: there is no such data
-	failed  error          // why the last attempt came to nothing
+	source  made
+	failed  error // why the last attempt came to nothing
 	retryAt time.Time
 	wait    time.Duration
+}
+
+// made describes the data that build has made.
+type made struct {
+	etcd.Remade
+	origin *control.Origin // of the snapshot that it was made from; nil: not known
+}
+
+func (m made) clusters() []string {
+	if m.origin == nil {
+		return nil
+	}
+	return m.origin.Clusters
 }
 
 // firstRemake is how long the second attempt waits. Each copies the whole database; the wait doubles up to mostRemake.
@@ -31,6 +47,14 @@ const (
 func (r *remaking) remake(s *self, f *fleet) (ready bool, err error) {
 	switch {
 	case r.plan != nil:
+		if s.board.Intent.From != "" {
+			// Only now: other boards may have founded a cluster meanwhile, which the plan must name.
+			r.plan = new(bootstrap.RestoredPlan(s.state, r.plan.Founders[0], r.plan.Token,
+				uint64(r.source.First/etcd.Leap)+1, r.source.clusters()))
+		}
+		if s.board.Intent.FromFile() {
+			f.restoreFile.lacks = originLacks(r.source.origin, f.origin(s))
+		}
 		return true, nil
 	case time.Now().Before(r.retryAt):
 		return false, r.failed
@@ -40,24 +64,29 @@ func (r *remaking) remake(s *self, f *fleet) (ready bool, err error) {
 		PeerURL: f.peerURL()}, randomHex(16))
 	next := s.board
 	next.Record = next.Next(life, false)
-	if err := f.build(s, next, plan); err != nil {
+	source, err := f.build(s, next, plan)
+	if err != nil {
 		r.wait = min(max(2*r.wait, firstRemake), mostRemake)
 		r.failed, r.retryAt = err, time.Now().Add(r.wait)
 		return false, err
 	}
-	*r = remaking{life: life, plan: &plan}
+	*r = remaking{life: life, plan: &plan, source: source}
 	return false, nil
 }
 
 // build makes the data of the only member of a plan, from that of this board or from a snapshot. The loop waits for it,
 // as for all that is done to a stopped database.
-func (f *fleet) build(s *self, next statedir.Record, plan founding.Plan) error {
+func (f *fleet) build(s *self, next statedir.Record, plan founding.Plan) (m made, err error) {
 	from, begun := s.board.Intent.From, time.Now()
 	if err := f.certify(s); err != nil {
-		return err
+		return m, err
 	}
 	size, err := etcd.DatabaseSize(s.dir.Path("etcd"))
-	if from != "" {
+	unpacked := f.keeper.store.Unpacked
+	switch {
+	case s.board.Intent.FromFile():
+		size, err, unpacked = f.restoreFile.snapshot().Size, nil, f.keeper.store.UnpackedFile
+	case from != "":
 		size, err = f.keeper.sizeOf(from), nil
 	}
 	if err == nil {
@@ -65,7 +94,7 @@ func (f *fleet) build(s *self, next statedir.Record, plan founding.Plan) error {
 		err = snapshots.Room(s.dir.Path(), 2*size+newLog)
 	}
 	if err != nil {
-		return err
+		return m, err
 	}
 	// It is copied, served, and read twice.
 	limit := 3*time.Minute + 6*time.Duration(size/slowestRead)*time.Second
@@ -73,30 +102,42 @@ func (f *fleet) build(s *self, next statedir.Record, plan founding.Plan) error {
 	defer cancel()
 	again := s.notify.Slow(limit)
 	defer func() { _ = again() }() // without systemd there is nobody to tell
-	var made etcd.Remade
 	err = s.dir.Build(next, func(path string) error {
 		me := plan.Founders[0]
 		r := etcd.Remaking{From: s.dir.Path("etcd"), Generation: plan.Generation,
 			Server: f.certificates.server(s.memory)}
 		r.Server.Dir, r.Server.Name, r.Server.PeerURL, r.Server.Token = path, me.Name, me.PeerURL, plan.Token
 		if from == "" {
-			made, err = s.apart().RemakeRevisions(ctx, r)
+			m.Remade, err = s.apart().RemakeRevisions(ctx, r)
 			return err
 		}
-		return f.keeper.store.Unpacked(ctx, from, func(file string) (err error) {
-			r.From, r.Snapshot = "", file
-			made, err = s.apart().RemakeRevisions(ctx, r)
+		return unpacked(ctx, from, func(file string) (err error) {
+			r.From, r.Snapshot, r.Least = "", file, revisionsUntil(time.Now())
+			if m.Remade, err = s.apart().RemakeRevisions(ctx, r); err == nil {
+				m.origin, err = f.takeManifest(file)
+			}
 			return err
 		})
 	})
 	if err == nil {
+		shared := m.Last
+		if kept, _ := f.keeper.named(from); from != "" && cmp.Or(kept.Cluster, snapshotCluster(m.origin)) != s.cluster() {
+			shared = 1 // the snapshot's revisions say nothing about another cluster: all writes of that one count
+		}
 		// A board that returns later compares its data with the new cluster from this revision on.
 		f.auditor.ledger.add(bootstrap.Ledger{Branches: []bootstrap.Branch{
-			{Cluster: bootstrap.FormatID(plan.ClusterID()), Revision: made.Last}}})
-		s.log.Info().Int64("revision", made.First).Dur("took_ms", time.Since(begun)).
+			{Cluster: bootstrap.FormatID(plan.ClusterID()), Revision: shared}}})
+		s.log.Info().Int64("revision", m.First).Dur("took_ms", time.Since(begun)).
 			Msg("the data of the new cluster is complete")
 	}
-	return err
+	return m, err
+}
+
+// revisionsUntil counts a thousand revisions for each second since 2025. A fleet that loses all cards twice cannot
+// remember that it has restored the same snapshot before, so the clock keeps the second cluster above the first. A
+// clock that is far off only costs this precaution.
+func revisionsUntil(now time.Time) int64 {
+	return min(max(now.Sub(time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)).Milliseconds(), 0), etcd.Leap*9/10)
 }
 
 // newLog is what a new member's log takes on the disk, in bytes: two segments.

@@ -4,13 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 
 	"muster/agent/control"
 	"muster/agent/snapshots"
-	"muster/agent/wholefile"
 )
 
 // serverMemory is what an etcd takes without any data, in bytes. A database of 500 MB of small keys takes a fifth of
@@ -28,7 +24,7 @@ func roomToServe(size int64) error {
 // source is the cluster, as this board reaches it.
 func (k *keeper) source(d duty, pace int) snapshots.Source {
 	return snapshots.Source{Endpoints: d.target.endpoints, Files: d.target.files, Cluster: d.target.cluster, Own: d.own,
-		Reader: k.reader, Pace: pace}
+		Reader: k.reader, Pace: pace, Manifest: d.manifest()}
 }
 
 // restore brings keys of the cluster back to what a snapshot, or data in the archive, has.
@@ -70,59 +66,4 @@ func (k *keeper) compare(ctx context.Context, r snapshots.Restoring, size int64)
 			Msg("keys of the cluster were brought back by order")
 	}
 	return done, err
-}
-
-// loadedFile says which cluster was filled from the owner's file, or is about to be.
-const loadedFile = "loaded.json"
-
-type loaded struct {
-	Cluster string `json:"cluster"`
-	Done    bool   `json:"done"`
-}
-
-// load fills a new cluster from a snapshot that its owner put beside the profile. It does so only if nobody has ever
-// written to the cluster, or to finish what it had begun. Several boards may have the file: each key is written once.
-func (k *keeper) load(ctx context.Context, t target) error {
-	path := ""
-	for _, name := range []string{"restore.db", "restore.db.gz"} {
-		if at := filepath.Join(k.config, name); path == "" && wholefile.Exists(at) {
-			path = at
-		}
-	}
-	if path == "" || len(t.endpoints) == 0 {
-		return nil
-	}
-	marker, was := k.dir.Path(loadedFile), loaded{}
-	if err := wholefile.ReadSealed(marker, &was); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	revision := k.revision(ctx, t)
-	switch {
-	case revision == 0, was.Cluster == t.cluster && was.Done:
-		return nil
-	case revision > 1 && was.Cluster != t.cluster:
-		k.log.Info().Str("file", path).Msg("the cluster has keys already, so they are not loaded from this file; " +
-			"`agent restore` does that by order")
-		return wholefile.WriteSealed(wholefile.Private(), marker, loaded{t.cluster, true})
-	}
-	if err := wholefile.WriteSealed(wholefile.Private(), marker, loaded{t.cluster, false}); err != nil {
-		return err
-	}
-	file, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	s, err := k.store.Import(ctx, file, k.reader)
-	if err != nil {
-		return err
-	}
-	_, err = k.restore(ctx, control.Restoring{From: s.Name, Missing: true}, func(control.Difference) error {
-		return nil
-	})
-	if err = errors.Join(err, k.store.Remove(ctx, s.Name)); err != nil {
-		return err
-	}
-	k.say("")
-	return wholefile.WriteSealed(wholefile.Private(), marker, loaded{t.cluster, true})
 }

@@ -83,7 +83,11 @@ func (s *server) Access(context.Context) (control.Access, error) {
 	if err != nil {
 		return control.Access{}, err
 	}
-	return v.access(), nil
+	access := v.access()
+	if v.keeper != nil {
+		access.Manifest = v.keeper.present().manifest()
+	}
+	return access, nil
 }
 
 // Events returns what happened after an event.

@@ -49,11 +49,6 @@ func (k *keeper) round(ctx context.Context) time.Duration {
 		taken = time.Time{}
 	}
 	k.mu.Unlock()
-	if err := k.load(ctx, d.target); err != nil && !errors.Is(err, context.Canceled) {
-		k.say("the new cluster could not be filled from the snapshot beside the profile, and it will be retried: " +
-			err.Error())
-		return dutyLook
-	}
 	if d.place < 0 && d.to != "" && (k.copied() || k.store.Medium(d.to) == nil) {
 		d.place = d.boards // where the medium is, it is used; where it was, its owner must hear that it is gone
 	}

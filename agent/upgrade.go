@@ -24,7 +24,8 @@ func (k *keeper) beforeUpgrade(old control.Snapshot) func(context.Context) {
 	k.tried++
 	return func(ctx context.Context) {
 		log := k.log.With().Str("etcd", etcd.Version()).Str("etcd_before", old.Etcd).Logger()
-		s, err := k.store.TakeStopped(ctx, etcd.DatabasePath(k.dir.Path("etcd")), old, k.reader)
+		s, err := k.store.TakeStoppedWith(ctx, etcd.DatabasePath(k.dir.Path("etcd")), k.present().manifest(), old,
+			k.reader)
 		k.look()
 		if err != nil {
 			// A member that stays away for want of room would cost the cluster more.

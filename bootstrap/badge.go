@@ -17,6 +17,7 @@ type Own struct {
 	Was      string // an ID that this very machine had before; "" none
 	Snapshot int64  // revision of the newest verified snapshot that it keeps of its cluster; 0: none
 	Secret   Secrets
+	Restore  RestoreFile
 }
 
 // Badge is what a board tells about itself, as the others will see it in their Peers.
@@ -46,6 +47,9 @@ func Badge(s State, o Own) Peer {
 	if !p.Data {
 		// Only the ways between members set the pace, and every change of a badge wakes all boards.
 		p.Measures.Trip = 0
+	}
+	if o.Plan == "" {
+		p.Restore = o.Restore.shown()
 	}
 	p.Healthy, p.Alarms, p.AlarmOf, p.ShutOut = Healthy(s), s.Etcd.Alarms, s.Etcd.AlarmOf, s.Etcd.ShutOut
 	p.Differs = s.Etcd.Fault == FaultDiverged || s.Etcd.Fault == FaultConflict

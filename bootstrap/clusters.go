@@ -53,6 +53,9 @@ func besideRival(s State) Action {
 				return a
 			}
 		}
+		if displaces(s.Plan, p.Cluster) {
+			return besideDisplaced(s, p)
+		}
 		return hold(TwoClusters, say,
 			fmt.Sprintf("run `agent status` on %s; if it names the same two clusters, decide which one stays, "+
 				"and run `agent yield` on each board of the other", p.Name))
@@ -100,6 +103,9 @@ func Deserted(s State) bool {
 	if s.Plan == nil || s.Founding.Rival == nil {
 		return false
 	}
+	if displaced(s) {
+		return true
+	}
 	mine, theirs := clusterID(s.Plan), clusterID(s.Founding.Rival)
 	held := s.Etcd.Proc == ProcRunning && s.Etcd.Quorum == QuorumHeld
 	if held || s.Cluster.known(s.Now) && s.Cluster.ID == mine || s.Disk.State == DiskMember && s.Disk.Cluster != mine {
@@ -132,6 +138,9 @@ func Deserted(s State) bool {
 // quorum of the other one has answered, and users have begun to write there. An
 // empty cluster is no reason: then this may be the data that they miss.
 func leaveDeserted(s State) Action {
+	if displaced(s) {
+		return leaveDisplaced(s)
+	}
 	theirs, keys := clusterID(s.Founding.Rival), false
 	for _, p := range s.Peers {
 		keys = keys || p.Alive && p.Healthy && p.Cluster == theirs && p.Keys == KeysSome
@@ -184,6 +193,10 @@ func pledged(s State) Action {
 func converts(s State) (Action, bool) {
 	if !Deserted(s) || s.Now.Sub(s.Settled) < rivalAfter {
 		return Action{}, false
+	}
+	if displaced(s) {
+		return Action{Do: TakePlan, Row: JoinStandby, Plan: s.Founding.Rival,
+			Why: "this board goes to cluster " + clusterID(s.Founding.Rival) + ", which holds the fleet's data"}, true
 	}
 	return Action{Do: TakePlan, Row: TwoClusters, Plan: s.Founding.Rival,
 		Why: fmt.Sprintf("most members of cluster %s are gone for good; this board goes to cluster %s",

@@ -63,8 +63,9 @@ func decide(s State) Action {
 		return Action{Do: Pledge, Row: Leave, Why: "this board was asked to leave", Intent: Intent{Do: IntentLeave},
 			Again: tend}
 	case s.Order == OrderRecover && RecoverRefusal(s) == "":
-		return Action{Do: Pledge, Row: Recover, Why: recoverSay(s.From),
-			Intent: Intent{Do: IntentRecover, Cluster: ownCluster(s), From: s.From}, Again: tend}
+		return pledgeRecovery(s, s.From, s.Replace && clusterSeen(s))
+	case fillsEmpty(s):
+		return pledgeRecovery(s, s.RestoreFile.Path, false)
 	case s.Disk.Intent.Do == IntentYield:
 		return pledged(s)
 	case inMemory(s.Want, s.Disk):
@@ -95,6 +96,8 @@ func decide(s State) Action {
 			"look at what it holds; "+byOrder)
 	case s.Self.PeerURL == "":
 		return noAddress(s)
+	case awaitsRestore(s):
+		return awaitRestore(s)
 	case s.Plan != nil:
 		return planned(s)
 	}

@@ -51,6 +51,7 @@
 //	pace.go rotate.go                          one heartbeat and one secret for the whole fleet
 //	aside.go identity.go nodisk.go twin.go     data, identities and disks that may not be used
 //	recover.go quorum.go logs.go ports.go      a lost quorum: what keeps the voters apart, and a new cluster by order
+//	restore.go restore_file.go                 a new cluster from a snapshot: by order, or from a file on a card
 //	record.go archive.go witness.go bearers.go  what a board keeps of its own life, old data, and others' members
 //
 // What many rows say and ask:

@@ -63,6 +63,9 @@ func found(s State) Action {
 // at a time is quick, and a turn is short because the boards below may not see
 // the fleet yet.
 func agree(s State, able []Peer) Action {
+	if a, wait := beforeFounding(s); wait {
+		return a
+	}
 	turn, crowd := s.Settled, time.Duration(1+len(able)/crowded)
 	if len(able)+1 < s.Want.Boards {
 		turn = turn.Add(settle)

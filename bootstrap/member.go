@@ -112,6 +112,9 @@ func running(s State) Action {
 		if a, ok := unfence(s); ok {
 			return a
 		}
+		if a, ok := fencedForRestore(s); ok {
+			return a
+		}
 		return Action{Do: Wait, Row: TwoClusters,
 			Why: "writes are blocked: this cluster was about to yield to another cluster of this fleet, which can " +
 				"no longer be seen",

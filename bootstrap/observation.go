@@ -31,6 +31,9 @@ type Observation struct {
 	Other      Cluster // the same of Founding.Rival's cluster, read where this board's own is deserted
 	Order      Order
 	Succession
+	// RestoreFile is the snapshot beside the profile.
+	RestoreFile RestoreFile `json:",omitzero"`
+
 	Restart  RestartWish
 	Turn     Turn
 	Pacing   Pacing
@@ -49,6 +52,9 @@ type Succession struct {
 	// Survivors is the last entry in the log of every living board that has data and told it, by board ID.
 	Survivors map[string]Mark `json:"survivors"`
 	Chosen    bool            `json:"chosen"` // the owner wants the data of this board, whatever others have
+	// With From, for a cluster that works: whether it has taken writes, and whether the owner gives those up.
+	Written Keys `json:"written,omitempty"`
+	Replace bool `json:"replace,omitempty"`
 }
 
 // Want is what the profile asks for. The zero value is a board without a
@@ -167,8 +173,10 @@ type Intent struct {
 	Do      string
 	Plan    string `json:",omitempty"` // IntentFound: digest of the plan it rests on
 	Member  string `json:",omitempty"` // IntentJoin: ID of the seat
-	From    string `json:",omitempty"` // IntentRecover: a snapshot; "" the data here
+	From    string `json:",omitempty"` // IntentRecover: a snapshot's name or path; "" the data here
 	Cluster string `json:",omitempty"` // IntentYield, IntentRecover: the cluster that is given up
+	// IntentRecover with From: that cluster gives way even if it works. The owner said so, or it is empty and fenced.
+	Displaces bool `json:",omitempty"`
 }
 
 // What can be begun.

@@ -50,6 +50,7 @@ type Peer struct {
 	ReplaceAfter time.Duration `badge:"3,s"`  // of its profile; below 0: never, 0: not known
 	Heartbeat    time.Duration `badge:"4,ms"` // of its profile, if that names it; 0: auto
 	Snapshot     int64         `badge:"6"`    // revision of the newest verified snapshot that it keeps; 0: none
+	Restore      int64         `badge:"rf"`   // revision of the snapshot beside its profile: see restore_file.go
 	Epoch        Epoch         // that it is in, without Finish; zero: its version cannot change the secret
 	Unsettled    bool          `badge:"1"` // its etcd has to restart for that
 

@@ -102,41 +102,6 @@ func behind(s State) string {
 	return ""
 }
 
-// restoreRefusal is RecoverRefusal for a snapshot. Any board's data is newer, so no board may have data any more.
-func restoreRefusal(s State) string {
-	if s.Plan == nil {
-		return "this board does not know which cluster the fleet has founded"
-	}
-	var off []string
-	for _, o := range bearers(s) {
-		p, name := peerByID(s.Peers, o.Board), s.called(o.Board)
-		if p != nil {
-			name = called(s, *p) // boards may share a host name
-		}
-		if o.Board != s.Self.ID && !lostDisk(s, o) && (p == nil || !p.Alive) && !s.declaredGone(o.Board, name) &&
-			!slices.Contains(off, name) {
-			off = append(off, name)
-		}
-	}
-	switch {
-	case s.Self.PeerURL == "":
-		return noAddressSay
-	case s.Disk.State == DiskEmpty && s.Disk.Born:
-		return "this board had data, which is gone; if its file system is mounted, run `agent yield` first"
-	case s.Disk.State != DiskEmpty && !lacksData(s.Etcd.Learner, s.Disk.Log):
-		return "this board has data, which is newer than any snapshot; run `agent recover` without --from; only if " +
-			"the data is damaged, run `agent yield` first"
-	case s.Cluster.known(s.Now), clusterSeen(s):
-		return "the cluster has a quorum"
-	case dataHolders(s) != nil:
-		return "data of the cluster, newer than any snapshot, is still on " + someOf(dataHolders(s)) +
-			"; run `agent recover` there"
-	case len(off) > 0:
-		return mayHaveNewer(off)
-	}
-	return ""
-}
-
 const noAddressSay = "this board has no address, and cannot see what the others have"
 
 func mayHaveNewer(boards []string) string {
@@ -196,6 +161,9 @@ func orNothing(format string, names []string) string {
 // recovering carries out the order to make a new cluster. The old data stays as it is until the new one is complete.
 // The order ends by itself if the old cluster answers.
 func recovering(s State) Action {
+	if s.Disk.Intent.From != "" {
+		return restoring(s)
+	}
 	if s.Cluster.known(s.Now) {
 		return Action{Do: Pledge, Row: Recover, Why: "a quorum of the cluster answers again, so there is nothing " +
 			"to recover",

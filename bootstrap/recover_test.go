@@ -157,7 +157,7 @@ func TestRecoverFromASnapshotRefusal(t *testing.T) {
 			"still on b"},
 		"a quorum answers":        {[]edit{func(s *State) { s.Cluster = list("a", "b", "c") }}, "has a quorum"},
 		"this board has its data": {[]edit{func(s *State) { s.Disk.State = DiskMember }}, "this board has data"},
-		"no plan is known":        {[]edit{func(s *State) { s.Plan = nil }}, "does not know which cluster"},
+		"no plan is known":        {[]edit{func(s *State) { s.Plan = nil }}, ""},
 	} {
 		s := emptied()
 		s.From = "0007-1234"

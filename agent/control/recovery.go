@@ -18,6 +18,10 @@ type Recovery struct {
 	From   string `json:"from"`
 	Cancel bool   `json:"cancel"` // the order that was given to this board before is called off
 	Check  bool   `json:"check"`  // nothing is ordered: it is only asked whether that would be refused
+	// Replace lets the snapshot in From replace a cluster that works and has taken writes.
+	Replace bool `json:"replace"`
+	// OtherFleet accepts a snapshot in From that was taken in a fleet of another name.
+	OtherFleet bool `json:"other_fleet"`
 }
 
 // Heir is the board that makes the new cluster.
@@ -28,6 +32,12 @@ type Heir struct {
 	// Others are the boards that have data as well, with the last entry of each log, such as "pi-2 (2/1011)".
 	Others []string `json:"others"`
 	Entry  string   `json:"entry"` // the last one of its own log: term/index; "" not known
+
+	// Of an order to start from a snapshot:
+	Snapshot *Snapshot `json:"snapshot"`
+	Lacks    []string  `json:"lacks"`    // what does not come back with it, a sentence each
+	Replaces string    `json:"replaces"` // the ID of a cluster that works and gives way; "" none
+	Empty    bool      `json:"empty"`    // no key was ever written to that cluster
 }
 
 func handleRecover(mux *http.ServeMux, a Agent) {

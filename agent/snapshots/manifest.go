@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 
 	"muster/agent/control"
 	"muster/bootstrap/etcd"
@@ -73,8 +72,5 @@ func (s *Store) DescribeFile(ctx context.Context, file string, reader etcd.Apart
 		known, err = describe(ctx, path, nil, control.Snapshot{Name: file, From: "a file"}, reader)
 		return err
 	})
-	if err != nil {
-		return control.Snapshot{}, fmt.Errorf("check snapshot: %w", err)
-	}
-	return known, nil
+	return known, err
 }

@@ -31,6 +31,8 @@ type Machine struct {
 	proposal *proposal
 	// heartbeat is for a new plan.
 	heartbeat int
+	// restorer is for a new plan.
+	restorer string
 	// order has the boards that should rather be founders first.
 	order []string
 	// reject is the last reason why a proposal of this board did not advance.
@@ -90,6 +92,9 @@ func (m *Machine) SetSelf(f Founder) {
 // SetHeartbeat sets the heartbeat that a new plan of this board would name, in
 // milliseconds; 0 is etcd's own. A plan that another board accepted keeps its own.
 func (m *Machine) SetHeartbeat(ms int) { m.heartbeat = ms }
+
+// SetRestorer sets the [Plan.Restorer] of a new plan of this board.
+func (m *Machine) SetRestorer(life string) { m.restorer = life }
 
 // SetOrder sets which boards a new plan of this board would rather have as founders, by ID, the first ones most. A
 // board that is not named comes last.

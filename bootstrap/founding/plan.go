@@ -46,6 +46,15 @@ type Plan struct {
 	// Adopted is the ID of a cluster that was set up by hand, hex. Such a plan has neither founders nor a token, and
 	// nobody votes on it: every board that has data of the cluster makes the same one.
 	Adopted string `json:"adopted,omitempty"`
+
+	// The following are no part of Digest and Equal: versions that do not know them drop them, and must still
+	// recognise the plan. The token tells plans apart.
+
+	// Restorer is the life of a board that has a snapshot to start the fleet from. Nobody starts etcd from such a plan:
+	// that board makes the next generation.
+	Restorer string `json:"restorer,omitempty"`
+	// Displaces says that the last of Former gives way to this cluster even if it works.
+	Displaces bool `json:"displaces,omitempty"`
 }
 
 // Adoption is the plan of a cluster that was set up by hand.

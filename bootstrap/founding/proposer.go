@@ -148,7 +148,7 @@ func (m *Machine) choose() (*Plan, error) {
 			len(founders), m.terms.Voters)
 	}
 	plan := &Plan{Cluster: m.terms.Cluster, Generation: m.terms.Generation, Token: m.token(), Founders: founders,
-		Heartbeat: m.heartbeat, Ballot: m.proposal.ballot}
+		Heartbeat: m.heartbeat, Ballot: m.proposal.ballot, Restorer: m.restorer}
 	if err := plan.Validate(m.terms); err != nil {
 		return nil, err
 	}

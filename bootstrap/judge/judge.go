@@ -27,6 +27,9 @@ func (j *Judge) Broken(s bootstrap.State, a bootstrap.Action) []string {
 	j.s, j.a, j.broken = s, a, j.broken[:0]
 	j.words()
 	j.unknown()
+	if j.restore() {
+		return j.broken
+	}
 	j.child()
 	switch a.Do {
 	case bootstrap.Propose:

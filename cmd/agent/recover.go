@@ -2,12 +2,16 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/bootstrap"
+	"muster/internal/quote"
 )
 
 func (a *app) recoverVerb() *cobra.Command {
@@ -15,7 +19,7 @@ func (a *app) recoverVerb() *cobra.Command {
 	var how control.Recovery
 	cmd := &cobra.Command{
 		Use:   "recover",
-		Short: "Make a new cluster from the data that is left, after the quorum was lost for good",
+		Short: "Make a new cluster from the data that is left, or from a snapshot",
 		Long: `A cluster works only while more than half of its voters have their data. If too many of them are lost for
 good, this order makes a new cluster from the data that is left. Give it on any board: the one with the
 newest data carries it out. All keys, leases and users in that data are kept. Writes that only the lost
@@ -23,37 +27,41 @@ boards had are gone.
 
 The other boards join the new cluster by themselves, and some become voters. The old data goes to the
 archive. The order is refused (exit code 5) while the cluster works or still can, and while a board that may
-have newer data is off. Switch that board on, or name it with --gone if it never comes back.`,
+have newer data is off. Switch that board on, or name it with --gone if it never comes back.
+
+After the loss of all cards, --from FILE makes the cluster from a snapshot: keys, leases, users, roles,
+access control and revoked certificates come back, and the revision starts above the old one. That works on
+any board, before the boards have founded a cluster or after. If that cluster has taken writes, the order
+is refused unless you add --replace.`,
 		Example: `  agent recover --check                would it be refused, and why?
   agent recover                        asks first
   agent recover --gone board4 --yes    board4 is broken
   agent recover --from board2          from the data there, though another board has newer data
   agent recover --from 0007-1234       no board has data any more: from a snapshot ("agent snapshot list")
+  agent recover --from /mnt/lab.db     all cards were lost: from a file ("agent snapshot save FILE")
   agent recover --cancel               the old boards came back after all`,
 		GroupID: groupBoard,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch {
-			case how.Cancel && (how.Check || how.From != "" || len(how.Gone) > 0):
+			case how.Cancel && (how.Check || how.From != "" || len(how.Gone) > 0 || how.Replace ||
+				how.OtherFleet):
 				return usage("give --cancel alone", "--cancel calls off an order and takes no other")
 			case how.Cancel:
 				return a.cancelRecovery(cmd.Context())
+			case how.From == "" && (how.Replace || how.OtherFleet):
+				return usage("name the snapshot with --from", "--replace and --other-fleet need a snapshot")
 			case how.Check:
-				return a.given(cmd.Context(), how.From, func(name string) error {
+				ctx, stop := untilSignal(cmd.Context())
+				defer stop()
+				shown := how.From
+				return a.given(ctx, how.From, func(name string) error {
 					how.From = name
-					return a.recoverable(cmd.Context(), how)
+					return a.recoverable(ctx, how, shown)
 				})
 			}
 			if err := a.checkOrder(o); err != nil {
 				return err
-			}
-			if isFile(how.From) {
-				// The board keeps it, because it may need it after this command has ended.
-				s, err := a.importFile(cmd.Context(), how.From)
-				if err != nil {
-					return err
-				}
-				how.From = s.Name
 			}
 			return a.recover(cmd.Context(), o, how)
 		},
@@ -63,6 +71,9 @@ have newer data is off. Switch that board on, or name it with --gone if it never
 	f.StringArrayVar(&how.Gone, "gone", nil, "a `BOARD` that never comes back, by name or ID; may be given again")
 	f.StringVar(&how.From, "from", "", "make the new cluster from the data of a board, or from a snapshot or file on "+
 		"the board where you run this: `BOARD|SNAPSHOT`")
+	f.BoolVar(&how.Replace, "replace", false, "let the snapshot replace a cluster that works and has taken writes; "+
+		"its data goes to the archives")
+	f.BoolVar(&how.OtherFleet, "other-fleet", false, "accept a snapshot of a fleet with another name")
 	f.BoolVar(&how.Check, "check", false, "change nothing, and tell whether it would be refused")
 	f.BoolVar(&how.Cancel, "cancel", false, "call off the order as long as the old data is in place")
 	return cmd
@@ -76,62 +87,141 @@ func (a *app) cancelRecovery(ctx context.Context) error {
 	return nil
 }
 
-func (a *app) recoverable(ctx context.Context, how control.Recovery) error {
+func (a *app) recoverable(ctx context.Context, how control.Recovery, shown string) error {
 	heir, err := a.client().Recover(ctx, how)
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(a.stdout, "the cluster can be recovered: the same command without --check does it\n%s\n",
-		heirText(heir, how))
+		heirText(heir, how, shown))
 	return nil
 }
 
 func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery) error {
-	client := a.client()
+	client, shown, given := a.client(), how.From, false
+	if isFile(how.From) {
+		importing, stop := untilSignal(ctx)
+		s, err := a.importFile(importing, how.From)
+		stop()
+		if err != nil {
+			return err
+		}
+		how.From = s.Name
+		defer func() {
+			// Once the order is given, the board may need its copy after this command has ended.
+			if !given {
+				removing, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+				defer cancel()
+				_ = client.RemoveSnapshot(removing, s.Name) // "agent snapshot list" shows what is left
+			}
+		}()
+	}
 	before, err := client.StatusToOrder(ctx)
 	if err != nil {
 		return err
 	}
 	// Check first, so that the owner is not asked to confirm an order that would be refused.
-	heir, err := client.Recover(ctx, control.Recovery{Gone: how.Gone, From: how.From, Check: true})
+	check := how
+	check.Check = true
+	heir, err := client.Recover(ctx, check)
 	if err != nil {
 		return err
 	}
-	if err := a.confirm(ctx, o.yes, heirText(heir, how)); err != nil {
+	if err := a.confirm(ctx, o.yes, heirText(heir, how, shown)); err != nil {
 		return err
 	}
+	progress := recoveryProgress{before: before, here: heir.Snapshot != nil}
 	return a.order(ctx, o, before, ordered{
 		give: func(ctx context.Context) error {
 			_, err := client.Recover(ctx, how)
+			given = !errors.Is(err, control.ErrRefused)
 			return err
 		},
-		done: func(s control.Status) bool { return replaced(before, s) },
-		did:  "the new cluster works; the other boards follow by themselves", not: "the new cluster does not work yet",
+		done: progress.over,
+		spoilt: func() error {
+			if !progress.calledOff {
+				return nil
+			}
+			given = false
+			if _, err := client.Recover(ctx, check); err != nil {
+				return err
+			}
+			return &failure{code: exitFailed, err: errors.New("the order was called off"),
+				hint: `"agent events" says why`}
+		},
+		did: "the new cluster works; the other boards follow by themselves", not: "the new cluster does not work yet",
 		late: heir.Name +
 			` goes on with it; "agent recover --cancel" there calls it off while the old data is in place`})
 }
 
-// replaced reports whether another cluster works than the one before.
-func replaced(before, s control.Status) bool {
-	return s.Cluster.ID != nil && (before.Cluster.ID == nil || *s.Cluster.ID != *before.Cluster.ID) &&
-		s.Cluster.Quorum != nil && *s.Cluster.Quorum
+// recoveryProgress follows an order to recover by this board's status.
+type recoveryProgress struct {
+	before    control.Status
+	here      bool // this board makes the new cluster from a snapshot
+	begun     bool
+	calledOff bool // it has stopped without a new cluster, for example because a client wrote to the present one
 }
 
-// heirText tells the owner what the order does, and what is lost by it.
-func heirText(heir control.Heir, how control.Recovery) string {
+// over reports whether the new cluster works, or the order was called off.
+func (p *recoveryProgress) over(s control.Status) bool {
+	was, is := p.before.Cluster, s.Cluster
+	// Other boards may found a cluster meanwhile. That has generation 1, and is not the one that was ordered.
+	made := is.Generation != nil && *is.Generation > 1 && (was.Generation == nil || *is.Generation > *was.Generation)
+	if made || !p.here {
+		return is.ID != nil && (was.ID == nil || *is.ID != *was.ID) && is.Quorum != nil && *is.Quorum
+	}
+	busy := s.Board.State == string(bootstrap.Recover) || s.Board.State == string(bootstrap.Resume)
+	p.calledOff = p.begun && !busy && s.Board.AgentSince.Equal(p.before.Board.AgentSince)
+	p.begun = p.begun || busy
+	return p.calledOff
+}
+
+// heirText tells the owner what the order does, and what is lost by it. shown is the snapshot as the owner named it.
+func heirText(heir control.Heir, how control.Recovery, shown string) string {
 	from, lost := "its data", "Writes that only other boards have are lost"
 	switch {
+	case heir.Snapshot != nil:
+		return snapshotHeirText(heir, how, shown)
 	case how.From != "" && heir.Entry == "":
 		from, lost = "snapshot "+how.From, "Writes made after that snapshot are lost"
 	case len(heir.Others) > 0:
 		from = fmt.Sprintf("its data, whose last entry is %s; %s as well", heir.Entry, have(heir.Others))
 	}
-	text := fmt.Sprintf("%s will make a new cluster from %s.\n%s says: %s\n%s", heir.Name, from, heir.Name,
-		sentence(heir.Why), lost)
-	if len(how.Gone) > 0 {
-		text += fmt.Sprintf(". If %s comes back, the old data there is set aside", strings.Join(how.Gone, " or "))
+	return fmt.Sprintf("%s will make a new cluster from %s.\n%s says: %s\n%s%s.", heir.Name, from, heir.Name,
+		sentence(heir.Why), lost, goneText(how))
+}
+
+func goneText(how control.Recovery) string {
+	if len(how.Gone) == 0 {
+		return ""
 	}
-	return text + "."
+	return fmt.Sprintf(". If %s comes back, the old data there is set aside", strings.Join(how.Gone, " or "))
+}
+
+// snapshotHeirText is heirText for a snapshot: what comes back, what does not, and what gives way.
+func snapshotHeirText(heir control.Heir, how control.Recovery, shown string) string {
+	back := "Keys, leases, users, roles and access control come back"
+	if o := heir.Snapshot.Origin; o != nil && o.Revoked > 0 {
+		back += ", and so does the list of " + count(o.Revoked, "revoked certificate")
+	}
+	lines := []string{fmt.Sprintf("%s will make a new cluster from snapshot %s, of revision %d.", heir.Name,
+		quote.Text(shown), heir.Snapshot.Revision), back + "."}
+	for _, lack := range heir.Lacks {
+		lines = append(lines, "Warning: "+quote.Text(lack)+".")
+	}
+	switch {
+	case heir.Replaces == "":
+		lines = append(lines, "No board that is on has data. If a board that is off has newer data, switch that "+
+			"on instead.")
+	case heir.Empty && !how.Replace:
+		lines = append(lines, fmt.Sprintf("The present cluster %s has never held a key. It stops taking writes, "+
+			"and its data goes to the archives.", heir.Replaces))
+	default:
+		lines = append(lines, fmt.Sprintf("The present cluster %s is replaced, with all that was written to it. "+
+			"Its data goes to the archive of each voter, and is reported as lost writes until you salvage or "+
+			"dismiss it.", heir.Replaces))
+	}
+	return strings.Join(append(lines, "Writes made after that snapshot are lost"+goneText(how)+"."), "\n")
 }
 
 func have(boards []string) string {

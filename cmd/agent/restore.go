@@ -26,11 +26,13 @@ and writes back what the snapshot has. The cluster keeps working, and clients th
 changes. Before it changes anything it takes a new snapshot, so that the restore can be undone.
 
 With --missing it only returns keys that were deleted since. Keys that a client writes or deletes after the
-comparison stay as the client left them, and are listed. Users and roles are not restored. Large restores
-take several transactions.
+comparison stay as the client left them, and are listed. Large restores take several transactions.
+
+Only keys and their leases are restored: not users, roles, access control, revoked certificates or the
+revision. "agent recover --from" makes a new cluster with all of them.
 
 FILE is a snapshot of any etcd from 3.4 on, also of another cluster, compressed with gzip or not; - is
-standard input. If the cluster itself is gone, use "agent recover --from" instead.`,
+standard input.`,
 		Example: `  agent restore --check 0007-1234             what would change?
   agent restore --missing 0007-1234           only bring back what was deleted
   agent restore --prefix /app/ 0007-1234      only keys that begin with /app/
@@ -50,7 +52,7 @@ standard input. If the cluster itself is gone, use "agent recover --from" instea
 			defer stop()
 			return a.given(ctx, args[0], func(name string) error {
 				how.From = name
-				return a.restore(ctx, how, yes)
+				return a.restore(ctx, how, yes, args[0])
 			})
 		},
 	}
@@ -99,7 +101,7 @@ func isFile(name string) bool {
 // shownKeys is how many keys are named before the rest is only counted.
 const shownKeys = 10
 
-func (a *app) restore(ctx context.Context, how control.Restoring, yes bool) error {
+func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, shown string) error {
 	ask, n := how, 0
 	ask.Check = true
 	would, err := a.client().Restore(ctx, ask, func(d control.Difference) {
@@ -113,6 +115,7 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool) erro
 	if n > shownKeys {
 		fmt.Fprintf(a.stdout, "  … and %d more\n", n-shownKeys)
 	}
+	fmt.Fprintln(a.stdout, notRestoredText(shown))
 	if n == 0 {
 		fmt.Fprintln(a.stdout, "there is nothing to restore: the cluster has the same keys")
 		return nil
@@ -152,6 +155,18 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool) erro
 		fmt.Fprintf(a.stdout, "to undo it: %s\n", undoCommand(how, done.Saved))
 	}
 	return nil
+}
+
+// notRestoredText says what a restore leaves out. shown is its source as the owner named it.
+func notRestoredText(shown string) string {
+	const text = "only keys and their leases are restored: not users, roles, access control, revoked certificates " +
+		"or the revision"
+	if !isFile(shown) {
+		// Data in the archive is no source for a recovery.
+		return text + `; "agent recover --from SNAPSHOT" makes a new cluster with all of them`
+	}
+	return fmt.Sprintf("%s; `agent recover --from %s` makes a new cluster with all of them", text,
+		quote.Text(quote.Shell(shown)))
 }
 
 // undoCommand keeps the prefix: without it, the undo would also take back later writes to all other keys.

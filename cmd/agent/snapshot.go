@@ -28,7 +28,10 @@ anything was written ("backup" in the profile). A snapshot is verified if a majo
 same data and no voter has other data.
 
 Snapshots are in /var/lib/muster/snapshots. They are etcd's own snapshot files, compressed with gzip. To
-restore one without the agent, run "gunzip" and then "etcdutl snapshot restore".`,
+restore one without the agent, run "gunzip" and then "etcdutl snapshot restore".
+
+A snapshot also lists the revoked certificates. With a snapshot file and the profile, "agent recover --from
+FILE" brings the whole cluster back after the loss of all cards.`,
 		Example: `  agent snapshot list                   what this board keeps, and what others do
   agent snapshot save                   take one now, on this board
   agent snapshot save /mnt/usb/lab.db   write one to a file, for a safe place
@@ -189,7 +192,7 @@ func (a *app) takeFile(ctx context.Context, path string) (control.Snapshot, erro
 		return control.Snapshot{}, err
 	}
 	return snapshots.Take(ctx, snapshots.Source{Endpoints: access.Endpoints, Reader: reader,
-		Files: etcd.TLSFiles{CA: access.CA, Cert: access.Cert, Key: access.Key}}, path)
+		Files: etcd.TLSFiles{CA: access.CA, Cert: access.Cert, Key: access.Key}, Manifest: access.Manifest}, path)
 }
 
 // databaseReader reads databases in a process of its own.

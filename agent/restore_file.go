@@ -1,0 +1,156 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"sync"
+	"time"
+
+	"muster/agent/control"
+	"muster/agent/placing"
+	"muster/agent/wholefile"
+	"muster/bootstrap"
+	"muster/bootstrap/etcd"
+	"muster/internal/quote"
+)
+
+// rereadAfter is when a restore file is read again if the failure was not its content's fault, such as a full disk.
+const rereadAfter = 5 * time.Second
+
+// restoreFile follows the snapshot file beside the profile. Reading a large one takes minutes, so run does that beside
+// the loop.
+type restoreFile struct {
+	kick chan struct{}
+
+	mu    sync.Mutex
+	info  fs.FileInfo // of the file that facts is about; nil if it cannot be had
+	facts bootstrap.RestoreFile
+	known control.Snapshot // zero until the file was found usable
+
+	// The loop's alone:
+	lacks   []string // what the cluster that this agent made from the file lacks
+	checked string   // the cluster for which loaded was looked up
+	loaded  bool
+}
+
+// look returns what is known of the file, and has it read if it is new or has changed.
+func (r *restoreFile) look(s *self) bootstrap.RestoreFile {
+	path := ""
+	if p := s.state.Plan; p == nil || s.board.Intent.FromFile() ||
+		len(p.Former) == 0 && p.Adopted == "" && !r.loadedBefore(s) {
+		path = placing.RestoreFile(s.config.ConfigDir)
+	}
+	info, _ := os.Stat(path) // run reports the error
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if path != r.facts.Path || !sameVersion(info, r.info) {
+		r.info, r.facts, r.known = info, bootstrap.RestoreFile{Path: path}, control.Snapshot{}
+		poke(r.kick)
+	}
+	if path != "" && s.state.Plan != nil && s.state.Cluster.Keys == bootstrap.KeysSome {
+		r.facts.TooLate = true
+	}
+	return r.facts
+}
+
+func sameVersion(a, b fs.FileInfo) bool {
+	if a == nil || b == nil {
+		return a == nil && b == nil
+	}
+	return os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime())
+}
+
+// loadedBefore reports whether an earlier version has dealt with the file for the present cluster. Those wrote the
+// file's keys into the running cluster, and noted that in loaded.json.
+func (r *restoreFile) loadedBefore(s *self) bool {
+	if cluster := s.cluster(); cluster != r.checked {
+		var note struct {
+			Cluster string `json:"cluster"`
+			Done    bool   `json:"done"`
+		}
+		err := wholefile.ReadSealed(s.dir.Path("loaded.json"), &note)
+		r.checked, r.loaded = cluster, err == nil && note.Done && note.Cluster == cluster
+	}
+	return r.loaded
+}
+
+// run reads the file whenever look has found a new one, until ctx ends. fleet is the profile's cluster name.
+func (r *restoreFile) run(ctx context.Context, k *keeper, fleet string) {
+	var again <-chan time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-r.kick:
+		case <-again:
+		}
+		r.mu.Lock()
+		path, info := r.facts.Path, r.info
+		r.mu.Unlock()
+		if again = nil; path == "" {
+			continue
+		}
+		known, err := k.store.DescribeFile(ctx, path, k.reader)
+		if err != nil && !errors.Is(err, etcd.ErrUnsound) {
+			again = time.After(rereadAfter)
+		}
+		r.mu.Lock()
+		if path == r.facts.Path && sameVersion(info, r.info) && ctx.Err() == nil {
+			r.take(known, err, fleet)
+		}
+		r.mu.Unlock()
+	}
+}
+
+// take keeps the result of reading the file. The caller holds mu.
+func (r *restoreFile) take(known control.Snapshot, err error, fleet string) {
+	f := &r.facts
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		f.Problem = fmt.Sprintf("the agent may not read it; run `chgrp _muster %[1]s; chmod g+r %[1]s`",
+			quote.Shell(f.Path))
+	case err != nil:
+		f.Problem = err.Error()
+	default:
+		f.Problem = originRefusal(known.Origin, fleet, f.Path, false)
+	}
+	if f.Problem != "" {
+		return
+	}
+	r.known, f.Revision, f.Cluster = known, known.Revision, snapshotCluster(known.Origin)
+}
+
+// snapshot returns what was read in the file; zero unless it is usable.
+func (r *restoreFile) snapshot() control.Snapshot {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.known
+}
+
+// warnings tell of a file that was not restored, and of what a restored one lacked. Removing the file ends them.
+func (r *restoreFile) warnings(s *self) (all []bootstrap.Warning) {
+	if len(r.lacks) > 0 && placing.RestoreFile(s.config.ConfigDir) == "" {
+		r.lacks = nil
+	}
+	for _, text := range r.lacks {
+		all = append(all, bootstrap.Warning{Name: "restore/lacks", What: "the snapshot did not bring everything back",
+			Text: text + "; removing the snapshot beside the profile ends this warning"})
+	}
+	const what = "the snapshot beside the profile was not restored"
+	switch f := s.state.RestoreFile; {
+	case !bootstrap.ClusterWorks(s.state):
+	case f.Problem != "":
+		all = append(all, bootstrap.Warning{Name: "restore/file", What: what,
+			Text: fmt.Sprintf("%s was not restored, because it cannot be used: %s; replace or remove it", f.Path,
+				f.Problem)})
+	case f.TooLate && f.Revision > 0 && f.Cluster != s.cluster():
+		all = append(all, bootstrap.Warning{Name: "restore/file", What: what,
+			Text: fmt.Sprintf("%s was not restored, because the cluster was founded without it and has taken writes; "+
+				"`agent recover --from %s --replace` restores it and moves the present data to the archives; if the "+
+				"present data is what you want, remove the file", f.Path, quote.Shell(f.Path))})
+	}
+	return all
+}

@@ -1,0 +1,249 @@
+package bootstrap
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"muster/bootstrap/founding"
+)
+
+// This file decides how a new cluster is made from a snapshot by order. restore_file.go gives the same order for a file
+// beside the profile.
+
+// restoreRefusal is RecoverRefusal for a snapshot. Any board's data is newer, so either no board has data any more, or
+// the cluster works and may be replaced.
+func restoreRefusal(s State) string {
+	switch {
+	case s.Self.PeerURL == "":
+		return noAddressSay
+	case clusterSeen(s):
+		return replaceRefusal(s)
+	case s.Disk.State == DiskEmpty && s.Disk.Born:
+		return "this board had data, which is gone; if its file system is mounted, run `agent yield` first"
+	case s.Disk.State != DiskEmpty && !lacksData(s.Etcd.Learner, s.Disk.Log):
+		return "this board has data, which is newer than any snapshot; run `agent recover` without --from; only if " +
+			"the data is damaged, run `agent yield` first"
+	case dataHolders(s) != nil:
+		return "data of the cluster, newer than any snapshot, is still on " + someOf(dataHolders(s)) +
+			"; run `agent recover` there"
+	}
+	if off := mayHoldData(s); len(off) > 0 {
+		return mayHaveNewer(off)
+	}
+	return ""
+}
+
+// replaceRefusal says why a cluster that works must not give way to a snapshot, or "".
+func replaceRefusal(s State) string {
+	other := otherCluster(s, ownCluster(s))
+	switch {
+	case s.Plan == nil || s.Disk.Intent.Do != "" || s.Disk.State != DiskEmpty && s.Disk.State != DiskMember:
+		return "the cluster has a quorum, and this board has no place in it now; try again in a moment, or on " +
+			"another board"
+	case other != nil:
+		return fmt.Sprintf("%s holds data of another cluster, %s, which may be newer than the snapshot; look at "+
+			"`agent status` there, or switch that board off", called(s, *other), other.Cluster)
+	case s.Replace, s.Written == KeysNone:
+		return ""
+	case s.Written == KeysUnknown:
+		return "the cluster has a quorum, and did not say whether it has taken writes; try again in a moment"
+	}
+	return "the cluster has a quorum and has taken writes; add --replace to move its data to the boards' archives " +
+		"and start from the snapshot, or use `agent restore` to write only the snapshot's keys into it"
+}
+
+// mayHoldData names the boards that are off, may have data of the fleet's cluster, and were not declared gone.
+func mayHoldData(s State) (off []string) {
+	add := func(board, name string) {
+		if !s.declaredGone(board, name) && !slices.Contains(off, name) {
+			off = append(off, name)
+		}
+	}
+	for _, p := range s.Peers {
+		if !p.Alive && (s.Plan == nil && p.Data || awaitsRestore(s) && p.Life == s.Plan.Restorer) {
+			add(p.ID, called(s, p))
+		}
+	}
+	if s.Plan == nil || awaitsRestore(s) {
+		return off
+	}
+	for _, o := range bearers(s) {
+		p, name := peerByID(s.Peers, o.Board), s.called(o.Board)
+		if p != nil {
+			name = called(s, *p) // boards may share a host name
+		}
+		if o.Board != s.Self.ID && !lostDisk(s, o) && (p == nil || !p.Alive) {
+			add(o.Board, name)
+		}
+	}
+	return off
+}
+
+// ClusterWorks reports whether a quorum of the fleet's cluster has answered, or a member says that it has a leader.
+func ClusterWorks(s State) bool { return clusterSeen(s) }
+
+// pledgeRecovery writes the order down, so that it outlasts a power cut.
+func pledgeRecovery(s State, from string, displaces bool) Action {
+	return Action{Do: Pledge, Row: Recover, Why: recoverSay(from), Again: tend,
+		Intent: Intent{Do: IntentRecover, Cluster: ownCluster(s), From: from, Displaces: displaces}}
+}
+
+// callOff ends the order without a new cluster.
+func callOff(why string) Action {
+	return Action{Do: Pledge, Row: Recover, Why: why + ", so this board makes no new cluster", Again: tend}
+}
+
+// restoring carries out the order to make a new cluster from a snapshot.
+func restoring(s State) Action {
+	in := s.Disk.Intent
+	say := recoverSay(in.From)
+	if by := forestalled(s); by != "" {
+		return callOff(by + " makes the new cluster")
+	}
+	switch p := otherCluster(s, ownCluster(s)); {
+	case s.Self.PeerURL == "":
+		return noAddress(s)
+	case p != nil && (p.Healthy || ofPast(s)):
+		return callOff(fmt.Sprintf("%s holds cluster %s", called(s, *p), p.Cluster))
+	case in.FromFile() && s.RestoreFile.Path != in.From:
+		return callOff(in.From + " was removed")
+	case in.FromFile() && s.RestoreFile.Revision == 0:
+		return ownFileNotReady(s, Recover)
+	}
+	if !in.Displaces {
+		if a, open := makeWay(s, say); open {
+			return a
+		}
+	}
+	a := setAside(s, Recover, say)
+	if a.Do == SetAside {
+		a.Why, a.Remake = say, true
+	}
+	return a
+}
+
+// makeWay checks that the new cluster costs no write: there is no other data, or the cluster has never taken a write
+// and is fenced so that it takes none. It is false once the way is clear. A cluster may appear at any time, because
+// other boards may have been founding one when the order came.
+func makeWay(s State, say string) (Action, bool) {
+	wait := Action{Do: Wait, Row: Recover, WaitsFor: []string{"cluster"}, Again: tend}
+	own := s.Disk.State == DiskMember && !lacksData(s.Etcd.Learner, s.Disk.Log)
+	switch c := s.Cluster; {
+	case c.known(s.Now) && c.Keys == KeysSome:
+		return callOff("the cluster has a quorum and has taken writes"), true
+	case c.known(s.Now) && c.Keys == KeysNone && c.Fenced:
+		return pledgeRecovery(s, s.Disk.Intent.From, true), true
+	case c.known(s.Now) && c.Keys == KeysNone:
+		return Action{Do: Fence, Row: Recover, Why: say + "; the empty cluster stops taking writes first",
+			Members: c.Members, Again: tend}, true
+	case own && s.Etcd.Proc != ProcRunning:
+		// After a power cut the quorum may need this member.
+		return member(s), true
+	case own, clusterSeen(s), dataHolders(s) != nil:
+		wait.Why = say + "; it waits until a quorum confirms that the present cluster is empty"
+		wait.Hint = "switch on the other voters; `agent recover --cancel` calls the order off"
+		return wait, true
+	case !lasts(s.Here, s.Now, lostAfter):
+		wait.Why = say + "; it looks for the old cluster first"
+		return wait, true
+	}
+	return Action{}, false
+}
+
+// AsksForKeys reports whether this board needs to know if its cluster has ever taken a write, and if it is fenced.
+func AsksForKeys(s State) (keys, fence bool) {
+	fence = s.Disk.Intent.From != "" && !s.Disk.Intent.Displaces
+	return fence || mayFill(s), fence
+}
+
+// noCluster stands in a plan's Former where nothing is known of the cluster before. No cluster has this ID.
+const noCluster = "0"
+
+// RestoredPlan is NextPlan for a cluster that is made from a snapshot. The fleet may have forgotten its past, so the
+// snapshot tells it: generation is the one above the snapshot's, and clusters are those that it names.
+func RestoredPlan(s State, f founding.Founder, token string, generation uint64, clusters []string) founding.Plan {
+	next := NextPlan(s, f, token)
+	next.Generation, next.Displaces = max(next.Generation, generation), s.Disk.Intent.Displaces
+	if s.Disk.Intent.FromFile() {
+		// Nobody has ordered those clusters to give way: one of them may still work somewhere.
+		clusters = nil
+	}
+	known := slices.DeleteFunc(next.Former, func(id string) bool { return id == "" })
+	next.Former = append(slices.DeleteFunc(slices.Clone(clusters),
+		func(id string) bool { return slices.Contains(known, id) }), known...)
+	if len(next.Former) == 0 {
+		next.Former = []string{noCluster}
+	}
+	return next
+}
+
+// displaces reports whether a plan's cluster takes the place of another one, even if that works.
+func displaces(p *founding.Plan, cluster string) bool {
+	return p != nil && p.Displaces && len(p.Former) > 0 && p.Former[len(p.Former)-1] == cluster
+}
+
+// displaced reports whether this board's cluster gives way to another one that works, whatever its own state: a
+// snapshot was restored over it, or it was planned only to wait for one.
+func displaced(s State) bool {
+	if s.Plan == nil || s.Founding.Rival == nil {
+		return false
+	}
+	mine, theirs := clusterID(s.Plan), clusterID(s.Founding.Rival)
+	return (displaces(s.Founding.Rival, mine) || awaitsRestore(s)) &&
+		(s.Disk.State != DiskMember || s.Disk.Cluster == mine) &&
+		slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Alive && p.Healthy && p.Cluster == theirs })
+}
+
+// leaveDisplaced sets the data of a displaced cluster aside once a quorum of the new one has answered.
+func leaveDisplaced(s State) Action {
+	theirs := clusterID(s.Founding.Rival)
+	say := fmt.Sprintf("cluster %s was replaced by cluster %s, which was made from a snapshot", s.Disk.Cluster, theirs)
+	if !s.Other.known(s.Now) || s.Other.ID != theirs {
+		return Action{Do: Wait, Row: StaleData, Why: say + "; this board waits for that cluster's answer",
+			WaitsFor: []string{"cluster"}, Again: tend}
+	}
+	a := setAside(s, StaleData, say)
+	if a.Do == SetAside {
+		a.Plan = s.Founding.Rival
+	}
+	return a
+}
+
+// besideDisplaced decides for a member of the restored cluster while board p still works in the replaced one.
+func besideDisplaced(s State, p *Peer) Action {
+	return Action{Do: Wait, Row: startedAs(s, Restart), WaitsFor: []string{p.Name}, Again: time.Second,
+		Why: fmt.Sprintf("etcd runs in the restored cluster; %s has not left the replaced cluster %s yet",
+			called(s, *p), p.Cluster),
+		Hint: "it follows by itself; an agent of an older version needs `agent yield` there"}
+}
+
+// recoveringPeer returns a board that carries out an order to recover, a living one if there is any; else nil.
+func recoveringPeer(s State) (found *Peer) {
+	for i, p := range s.Peers {
+		if p.State == Recover && (found == nil || p.Alive) {
+			found = &s.Peers[i]
+		}
+	}
+	return found
+}
+
+// fencedForRestore says why writes are blocked while another board restores a snapshot over this empty cluster.
+func fencedForRestore(s State) (Action, bool) {
+	p := recoveringPeer(s)
+	if p == nil {
+		return Action{}, false
+	}
+	a := Action{Do: Wait, Row: startedAs(s, Restart), WaitsFor: []string{p.Name}, Again: time.Second,
+		Why: "writes are blocked: " + called(s, *p) + " replaces this empty cluster with one made from a snapshot"}
+	if !p.Alive {
+		a.Hint = "switch that board on; if it is gone for good, run `agent recover --from FILE` here, or unblock " +
+			"writes with `agent etcdctl alarm disarm`"
+	}
+	return a, true
+}
+
+// FromFile reports whether the intent is to restore the file beside the profile. The snapshots that a board keeps
+// have no slash in their names.
+func (in Intent) FromFile() bool { return strings.Contains(in.From, "/") }

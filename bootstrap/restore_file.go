@@ -1,0 +1,180 @@
+package bootstrap
+
+import (
+	"fmt"
+	"time"
+)
+
+// A snapshot file beside the profile is the owner's order to start the fleet with that data. Blank boards agree on a
+// plan as usual, so the file takes effect only where a founding would. That plan names a restorer, and nobody starts
+// etcd from it: the restorer makes the next generation from its file, and the others go there.
+
+// RestoreFile is the snapshot file beside this board's profile. The zero value means that there is none, or that the
+// fleet is past the point where it could be used.
+type RestoreFile struct {
+	Path     string
+	Revision int64  // of the snapshot; 0: the file is being read, or cannot be used
+	Problem  string // why it cannot be used; "" if it can, or that is not known yet
+	Cluster  string // ID of the cluster that it was taken from; "" not known
+	TooLate  bool   // the fleet's cluster was seen to have taken writes
+}
+
+// What a badge shows in place of the revision of a restore file.
+const (
+	fileUnread   = -1
+	fileUnusable = -2
+)
+
+// shown is the file as a badge shows it.
+func (f RestoreFile) shown() int64 {
+	switch {
+	case f.Path == "" || f.Revision > 0:
+		return f.Revision
+	case f.Problem != "":
+		return fileUnusable
+	}
+	return fileUnread
+}
+
+// fileHolders returns the boards that show a restore file, this one included.
+func fileHolders(s State) (list []Peer) {
+	if own := s.RestoreFile.shown(); own != 0 {
+		list = append(list, Peer{ID: s.Self.ID, Life: s.Self.Life, Name: s.Self.Name, Alive: true, Restore: own})
+	}
+	for _, p := range s.Peers {
+		if p.Restore != 0 {
+			list = append(list, p)
+		}
+	}
+	return list
+}
+
+// bestFile returns the living board with the newest usable file, of equal ones that with the lowest ID; the zero Peer
+// if there is none.
+func bestFile(s State) (best Peer) {
+	for _, p := range fileHolders(s) {
+		if p.Alive && (p.Restore > best.Restore || p.Restore == best.Restore && p.ID < best.ID) {
+			best = p
+		}
+	}
+	return best
+}
+
+// Restorer is the life of the board that a new plan names to restore its file, or "".
+func Restorer(s State) string { return bestFile(s).Life }
+
+// beforeFounding keeps a board from proposing a plan until it is clear which snapshot the fleet starts from. A file
+// that cannot be used never leads to an empty cluster. It is false if nothing is in the way.
+func beforeFounding(s State) (Action, bool) {
+	wait := Action{Do: Wait, Row: FoundWaiting, Again: tend}
+	const off = "switch that board on; if it is gone for good, run `agent recover --from FILE` here, or restart the " +
+		"agents of this fleet to go on without it"
+	if p := recoveringPeer(s); p != nil {
+		wait.Why, wait.WaitsFor = called(s, *p)+" makes the cluster from a snapshot", []string{p.Name}
+		if !p.Alive {
+			wait.Hint = off
+		}
+		return wait, true
+	}
+	best := bestFile(s)
+	for _, p := range fileHolders(s) {
+		wait.WaitsFor = []string{p.Name}
+		switch unusable := p.Restore == fileUnusable; {
+		case best.Restore > 0 && (unusable || !p.Alive && p.Restore <= best.Restore), p.Alive && p.Restore > 0:
+			continue
+		case p.ID == s.Self.ID:
+			return ownFileNotReady(s, FoundWaiting), true
+		case !p.Alive:
+			wait.Why, wait.Hint = called(s, p)+" has a snapshot to start the cluster from, and is off", off
+		case unusable:
+			wait.Do, wait.Again = Hold, 0
+			wait.Why = called(s, p) + " has a snapshot to start the cluster from, which cannot be used"
+			wait.Hint = "`agent status` there says why; no empty cluster is founded in its place"
+		default:
+			wait.Why = called(s, p) + " checks the snapshot that the cluster is to start from"
+		}
+		return wait, true
+	}
+	return Action{}, false
+}
+
+func ownFileNotReady(s State, row Row) Action {
+	f := s.RestoreFile
+	if f.Problem == "" {
+		return Action{Do: Wait, Row: row, Why: "this board checks " + f.Path + ", which the cluster is to start from",
+			WaitsFor: []string{f.Path}, Again: tend}
+	}
+	return Action{Do: Hold, Row: row, WaitsFor: []string{"the owner"},
+		Why:  fmt.Sprintf("the cluster is to start from %s, which cannot be used: %s", f.Path, f.Problem),
+		Hint: "correct or replace that file, or remove it to go on without it; the agent notices by itself"}
+}
+
+// awaitsRestore reports whether this board knows a plan from which nobody is to start etcd. An agent of an older
+// version starts it anyway, and then it is an ordinary plan.
+func awaitsRestore(s State) bool {
+	if s.Plan == nil || s.Plan.Restorer == "" || s.Disk.State != DiskEmpty {
+		return false
+	}
+	mine := clusterID(s.Plan)
+	for _, p := range s.Peers {
+		if p.Alive && p.Cluster == mine {
+			return false
+		}
+	}
+	return true
+}
+
+// awaitRestore decides for an empty board while awaitsRestore is true.
+func awaitRestore(s State) Action {
+	if a, ok := converts(s); ok {
+		return a
+	}
+	a := Action{Do: Wait, Row: FoundWaiting, WaitsFor: []string{"cluster"}, Again: time.Second}
+	if p := otherCluster(s, clusterID(s.Plan)); p != nil {
+		a.Why = fmt.Sprintf("%s holds cluster %s; this board joins it once it works", called(s, *p), p.Cluster)
+		if !p.Healthy {
+			a.Hint = "`agent status` there says what it waits for"
+		}
+		return a
+	}
+	const byHand = "`agent recover --from FILE` on any board restores a snapshot by order; to start with an empty " +
+		"cluster, stop the agents of all boards, remove the file and their state directories, and start them again"
+	a.Why, a.Hint = "the boards agreed to start from a snapshot, and the board that has it is not here",
+		"switch that board on; else "+byHand
+	for _, p := range s.Peers {
+		if p.Alive && (p.Life == s.Plan.Restorer || p.State == Recover) {
+			a.Why, a.Hint = called(s, p)+" makes the cluster from a snapshot; no client is served until then", ""
+			a.WaitsFor = []string{p.Name}
+			if p.State == Recover {
+				return a
+			}
+		}
+	}
+	switch f := s.RestoreFile; {
+	case s.Plan.Restorer != s.Self.Life:
+		return a
+	case f.Path == "":
+		return hold(FoundWaiting, "the boards agreed to start from the snapshot on this board, and the file is gone",
+			"put it back beside the profile; else "+byHand)
+	case f.Revision == 0:
+		return ownFileNotReady(s, FoundWaiting)
+	}
+	return pledgeRecovery(s, s.RestoreFile.Path, false)
+}
+
+// mayFill reports whether the fleet founded its cluster without this board's file, and is not known to have written to
+// it. A cluster that was restored, recovered or adopted is never replaced without an order, nor the snapshot's own.
+func mayFill(s State) bool {
+	f := s.RestoreFile
+	return f.Revision > 0 && !f.TooLate && s.Plan != nil && len(s.Plan.Former) == 0 && s.Plan.Adopted == "" &&
+		f.Cluster != clusterID(s.Plan)
+}
+
+// fillsEmpty reports whether this board, which came too late for the founding, restores its file over a cluster that
+// has never taken a write.
+func fillsEmpty(s State) bool {
+	p := recoveringPeer(s)
+	return mayFill(s) && s.Cluster.known(s.Now) && s.Cluster.Keys == KeysNone && s.Founding.Rival == nil &&
+		s.Disk.Intent.Do == "" && (s.Disk.State == DiskMember || s.Disk.State == DiskEmpty && !s.Disk.Born) &&
+		!inMemory(s.Want, s.Disk) && (p == nil || !p.Alive) && otherCluster(s, clusterID(s.Plan)) == nil
+}
