@@ -17,7 +17,15 @@ import (
 
 // TestEject_KeepsSafeguards hands a member of a TLS fleet to a stock etcd, in a directory whose name a shell would run.
 // A revoked certificate stays refused there. Then the owner follows the printed way back.
-func TestEject_KeepsSafeguards(t *testing.T) {
+func TestEject_KeepsSafeguards(t *testing.T) { ejectAndReturn(t, false) }
+
+// TestEject_BackAfterItWasStopped comes back from a stock etcd that has ended.
+func TestEject_BackAfterItWasStopped(t *testing.T) {
+	fleet.Long(t)
+	ejectAndReturn(t, true)
+}
+
+func ejectAndReturn(t *testing.T, stopped bool) {
 	f := fleet.New(t, 4)
 	if err := fleet.Build("etcd", "go.etcd.io/etcd/server/v3"); err != nil {
 		t.Fatal(err)
@@ -28,6 +36,7 @@ func TestEject_KeepsSafeguards(t *testing.T) {
 		!strings.Contains(stderr, "standby") {
 		t.Errorf("on a standby: exit %d, want 5: %s", code, stderr)
 	}
+	f.Must(b, "agent", "access", "on")
 	valid, revoked := applicationAt(f, b, "valid"), applicationAt(f, b, "revoked")
 	f.Must(b, "agent", "cert", "revoke", "revoked")
 	w := f.Write(c.Leader)
@@ -37,19 +46,20 @@ func TestEject_KeepsSafeguards(t *testing.T) {
 	said := f.Must(b, "agent", "eject", "--yes", "--out", dir)
 	t.Log(said, f.Must(b, "cat", dir+"/etcd.env"))
 	b.StartCommand("sh", "-c", `echo $$ >/run/etcd.pid && set -a && . "$0/etcd.env" && exec etcd`, dir)
-	f.Eventually("the stock etcd serves", func(ctx context.Context) error { return write(ctx, valid, "a") })
+	f.Eventually("the stock etcd serves", func(ctx context.Context) error { return write(ctx, valid, "app/a") })
 	if err := refused(revoked)(t.Context()); err != nil {
 		t.Errorf("the revoked certificate: %v", err)
 	}
 
-	// Boards have no systemd, which would stop the unit.
-	f.Must(b, "sh", "-c", `p=$(cat /run/etcd.pid); kill $p; while kill -0 $p 2>/dev/null; do sleep 0.1; done`)
+	if stopped {
+		f.Must(b, "sh", "-c", `p=$(cat /run/etcd.pid); kill $p; while kill -0 $p 2>/dev/null; do sleep 0.1; done`)
+	}
 	back := regexp.MustCompile(`agent adopt .*`).FindString(said)
 	t.Log(f.Must(b, "sh", "-c", back+" --yes --no-start"))
 	f.Start(b)
 	f.Await("the board is back", f.Boards(), outside.Whole(3, 1), outside.OneCluster(before.Cluster()))
 	f.AwaitMembers("as before", c.Leader, fleet.SameIDs(before))
-	f.Eventually("its member serves", func(ctx context.Context) error { return write(ctx, valid, "a") })
+	f.Eventually("its member serves", func(ctx context.Context) error { return write(ctx, valid, "app/a") })
 	if err := refused(revoked)(t.Context()); err != nil {
 		t.Errorf("the revoked certificate, after the way back: %v", err)
 	}
@@ -61,7 +71,7 @@ func TestEject_KeepsSafeguards(t *testing.T) {
 func applicationAt(f *fleet.Fleet, b *boards.Board, name string) *clientv3.Client {
 	f.T.Helper()
 	dir := fmt.Sprintf("/run/%s/", name)
-	f.Must(b, "agent", "cert", "issue", name, "--out", dir)
+	f.Must(b, "agent", "cert", "issue", name, "--out", dir, "--role", "app/:rw")
 	identity, err := fleet.TLSFrom(b, dir+"ca.pem", dir+"cert.pem", dir+"key.pem")
 	if err != nil {
 		f.T.Fatal(err)

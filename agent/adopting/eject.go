@@ -1,13 +1,16 @@
 package adopting
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"muster/agent/internal/etcdconfig"
+	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/internal/quote"
@@ -84,6 +87,26 @@ func Files(dir string, m etcd.Member, p *profiles.Profile, heartbeat int) map[st
 	files, _ := Ejected{Dir: dir, Member: m, Profile: p, Pace: bootstrap.Pace(heartbeat)}.Files()
 	return files
 }
+
+// InFleet returns the server with the certificates that eject has left beside its data, if they are those of p's fleet.
+// Such a server can be adopted although it speaks https.
+func (s Server) InFleet(stateDir string, p *profiles.Profile) Server {
+	files := profiles.FilesIn(filepath.Join(filepath.Dir(s.Data), pkiName))
+	trusted, err := os.ReadFile(files.CA)
+	if err != nil || !p.Etcd.TLS {
+		return s
+	}
+	if secrets, err := statedir.SecretsOf(stateDir, p); err == nil {
+		p = secrets.InForce(p)
+	}
+	if a, err := p.Authority(); err == nil && bytes.Contains(trusted, a.Cert()) {
+		s.tls = etcd.TLSFiles{CA: files.CA, Cert: files.Client, Key: files.ClientKey}
+	}
+	return s
+}
+
+// ejected reports whether the server has the certificates of the fleet that adopts it.
+func (s Server) ejected() bool { return s.tls.CA != "" }
 
 // localURL is where clients on the board expect the cluster.
 func localURL(p *profiles.Profile) []string {

@@ -35,12 +35,15 @@ type Facts struct {
 
 // Ask asks the cluster through the server on this board.
 func Ask(ctx context.Context, s Server) (Facts, error) {
-	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: []string{s.ClientURL}})
+	c, err := s.dial()
 	if err != nil {
 		return Facts{}, err
 	}
 	defer c.Close()
-	needsLogin, err := c.NeedsLogin(ctx)
+	needsLogin := false
+	if !s.ejected() { // the agent's certificate logs in as root
+		needsLogin, err = c.NeedsLogin(ctx)
+	}
 	if needsLogin {
 		return Facts{NeedsLogin: true}, nil
 	}
@@ -65,7 +68,9 @@ func Ask(ctx context.Context, s Server) (Facts, error) {
 			}
 		}
 	}
-	f.Old, err = hasOldKeys(ctx, s.ClientURL)
+	if !s.ejected() {
+		f.Old, err = hasOldKeys(ctx, s.ClientURL)
+	}
 	return f, err
 }
 

@@ -47,7 +47,7 @@ func (leases) Runs(ctx context.Context, m etcd.Member) bool {
 // whenever they change. ctx ends the wait only as long as no other board can rely on this one. The wait also ends when
 // another member turns out to be adopted: its board has resumed after a failure, and raises no flag any more.
 func Meet(ctx context.Context, s Server, f Facts, waits func(missing []string)) error {
-	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: []string{s.ClientURL}})
+	c, err := s.dial()
 	if err != nil {
 		return err
 	}
@@ -180,7 +180,7 @@ const turn = 90 * time.Second
 // AwaitTurn waits until no other board restarts its member, and takes the lock for that. The agent gives it back once
 // the member is well. waits is called once if another board has it.
 func AwaitTurn(ctx context.Context, s Server, f Facts, waits func()) error {
-	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: []string{s.ClientURL}})
+	c, err := s.dial()
 	if err != nil {
 		return err
 	}

@@ -27,6 +27,12 @@ type Server struct {
 	ClientURL string
 	Command   string // by which it was started
 	Settings  Settings
+
+	tls etcd.TLSFiles // with which it is asked, if it was ejected from the fleet that adopts it; else zero
+}
+
+func (s Server) dial() (*etcd.Client, error) {
+	return etcd.Dial(etcd.ClientConfig{Endpoints: []string{s.ClientURL}, CA: s.tls.CA, Cert: s.tls.Cert, Key: s.tls.Key})
 }
 
 // Running finds the etcd servers in proc, which is /proc but in tests.

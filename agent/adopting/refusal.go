@@ -40,7 +40,7 @@ func Refusal(f Facts, p *profiles.Profile) (why, hint string) {
 	case f.Old:
 		return "the cluster has keys of etcd 2, which this version of etcd cannot read any more",
 			"copy them to the present API first (`etcdctl migrate` of etcd 3.4 or older), then switch off --enable-v2"
-	case p.Etcd.TLS:
+	case p.Etcd.TLS && !f.Server.ejected():
 		return "the members speak http, and the profile asks for https", "write `tls: false` under `etcd:` in the " +
 			"profile; once all boards are adopted, change it to true"
 	case voters > p.Voters:
@@ -59,7 +59,7 @@ func memberRefusal(f Facts) (why, hint string) {
 		name, said := cmp.Or(m.Name, m.ID), f.Said[m.ID]
 		_, answers := f.Said[m.ID]
 		switch {
-		case slices.ContainsFunc(append(slices.Clone(m.PeerURLs), m.ClientURLs...),
+		case !f.Server.ejected() && slices.ContainsFunc(append(slices.Clone(m.PeerURLs), m.ClientURLs...),
 			func(url string) bool { return strings.HasPrefix(url, "https:") }):
 			return fmt.Sprintf("member %s speaks https with certificates of its own, which this fleet's boards "+
 				"do not have", name), hintMigrate

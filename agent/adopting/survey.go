@@ -78,7 +78,7 @@ func surveyStopped(ctx context.Context, s Server, reader etcd.Apart) (Facts, err
 }
 
 func surveyRunning(ctx context.Context, s Server, unfinished *Journal) (Facts, error) {
-	if strings.HasPrefix(s.ClientURL, "https:") {
+	if strings.HasPrefix(s.ClientURL, "https:") && !s.ejected() {
 		return Facts{}, &Unfit{"the etcd server on this board speaks https with a certificate of its own, which this " +
 			"fleet's boards do not have", hintMigrate}
 	}
@@ -155,7 +155,7 @@ func current(v etcd.PeerView) bool { return etcd.Minor(v.Version) >= etcd.Minor(
 
 // SaveSnapshot writes a snapshot of the cluster to a file, in etcdctl's format.
 func SaveSnapshot(ctx context.Context, s Server, path string) error {
-	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: []string{s.ClientURL}})
+	c, err := s.dial()
 	if err != nil {
 		return err
 	}

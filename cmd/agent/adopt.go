@@ -260,6 +260,7 @@ const roomBeside = 24 << 20
 // judgeAdoption prints what there is to adopt, and fails with the reason if the agent cannot go on with it.
 func (a *app) judgeAdoption(ctx context.Context, job *adoption, p *profiles.Profile) (err error) {
 	refused := func(why, hint string) error { return &failure{code: exitRefused, err: errors.New(why), hint: hint} }
+	job.server = job.server.InFleet(a.global.stateDir, p)
 	job.facts, err = adopting.Survey(ctx, job.server, job.unfinished, job.reader)
 	if unfit, is := errors.AsType[*adopting.Unfit](err); is {
 		return refused(unfit.Why, unfit.Hint)

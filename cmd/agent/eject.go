@@ -95,10 +95,9 @@ func (a *app) eject(ctx context.Context, dir string, yes bool) error {
 	_, err = fmt.Fprintf(a.stdout,
 		`%[1]s has all that etcd needs. Install etcd 3.7 or later (github.com/etcd-io/etcd/releases), then:
   systemctl enable --now %[2]s
-To bring this board back to its fleet, stop that etcd and hand its data to the agent:
-  systemctl disable --now %[3]s
-  agent adopt --profile %[4]s --data-dir %[5]s
-`, dir, quote.Shell(filepath.Join(dir, adopting.UnitName(p))), adopting.UnitName(p),
+To bring this board back to its fleet while that etcd runs:
+  agent adopt --profile %[3]s --data-dir %[4]s
+`, dir, quote.Shell(filepath.Join(dir, adopting.UnitName(p))),
 		quote.Shell(placing.ProfilePath(a.global.configDir)), quote.Shell(filepath.Join(dir, adopting.DataName)))
 	return errors.Join(err, a.disableStopped(ctx))
 }
