@@ -14,6 +14,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/placing"
 	"muster/agent/statedir"
+	"muster/internal/quote"
 )
 
 type joinOptions struct {
@@ -118,7 +119,7 @@ func (a *app) join(ctx context.Context, o joinOptions) error {
 		defer stop()
 		return a.joinHere(ctx, config, o.exitWithStdin)
 	}
-	if err := a.needRootToJoin("--profile " + o.profile); err != nil {
+	if err := a.needRootToJoin("--profile " + quote.Shell(o.profile)); err != nil {
 		return err
 	}
 	there, err := a.serviceThere(ctx)

@@ -60,7 +60,7 @@ func serveOdd(t *testing.T, a *testApp) {
 func TestVerbs_EscapeControlCharacters(t *testing.T) {
 	for _, verb := range []string{"status", "members", "explain", "doctor", "events", "events --fleet", "access list",
 		"cert list", "snapshot list", "salvage", "salvage 0001-removed", "restore --check 0001-7",
-		"restore --check ./ODD", "profile check ODD"} {
+		"recover --check", "restore --check ./ODD", "profile check ODD"} {
 		a := newTestApp(t)
 		serveOdd(t, a)
 		args := strings.Fields(verb)
@@ -184,7 +184,8 @@ func TestHints_QuotePaths(t *testing.T) {
 		}
 	}
 	for want, args := range map[string][]string{
-		"agent profile check 'my $(lab)/profile.yaml'\n": {"doctor", "--config-dir", name},
+		"sudo agent join --profile 'my $(lab)/good.yaml'\n": {"join", "--profile", name + "/good.yaml"},
+		"agent profile check 'my $(lab)/profile.yaml'\n":    {"doctor", "--config-dir", name},
 	} {
 		a := newTestApp(t)
 		a.service.isRoot = func() bool { return false }

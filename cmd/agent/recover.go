@@ -178,6 +178,7 @@ func (p *recoveryProgress) over(s control.Status) bool {
 
 // heirText tells the owner what the order does, and what is lost by it. shown is the snapshot as the owner named it.
 func heirText(heir control.Heir, how control.Recovery, shown string) string {
+	heir, how = printable(heir), printable(how)
 	from, lost := "its data", "Writes that only other boards have are lost"
 	switch {
 	case heir.Snapshot != nil:
