@@ -23,7 +23,8 @@ func (s *self) lookAgain(now time.Time, runs bool) {
 	if runs {
 		return
 	}
-	held := s.state.Row == bootstrap.Clone || s.state.Row == bootstrap.Damaged || s.state.Row == bootstrap.DiskReadOnly
+	held := s.state.Row == bootstrap.Clone || s.state.Row == bootstrap.Damaged ||
+		s.state.Row == bootstrap.DiskReadOnly || s.state.Row == bootstrap.EtcdVersion
 	if s.disk.State == bootstrap.DiskUnknown || held && now.Sub(s.inspected) >= lookEvery {
 		s.inspect()
 	}
@@ -31,7 +32,7 @@ func (s *self) lookAgain(now time.Time, runs bool) {
 
 // inspect reads the data directory of a stopped member.
 func (s *self) inspect() {
-	s.inspected, s.written = time.Now(), ""
+	s.inspected = time.Now()
 	s.disk = bootstrap.Disk{Hardware: s.hardware.Matches(s.board.Fingerprints),
 		Signature: s.dir.SignatureMatch(s.board)}
 	d, err := s.inspectApart()
@@ -40,7 +41,7 @@ func (s *self) inspect() {
 		return
 	}
 	s.disk.Why, s.disk.Cluster, s.disk.Member, s.disk.Unlogged = d.Why, d.ClusterID, d.MemberID, d.Unlogged
-	s.disk.State, s.disk.Log, s.written = d.State, d.Log, d.Version
+	s.disk.State, s.disk.Log, s.disk.Etcd = d.State, d.Log, d.Version
 	s.disk.History = d.History
 	s.listed(d.Members)
 }

@@ -18,7 +18,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	o := bootstrap.Observation{
 		Now: now,
 		Self: bootstrap.Self{ID: a.self.board.ID, Life: a.self.board.Life, Name: a.self.host, Patience: a.self.patience,
-			Was: a.self.was},
+			Was: a.self.was, Etcd: etcd.Minor(etcd.Version())},
 		Want: bootstrap.Want{Problem: a.profile.problem},
 		Etcd: a.runner.facts(now),
 	}

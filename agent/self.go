@@ -34,7 +34,6 @@ type self struct {
 	watched   string        // the life that this agent has drawn, or whose member it or the agent before it has run
 	owesSkip  string        // the life whose member must skip to a new era at its next start
 	disk      bootstrap.Disk
-	written   string    // the version of etcd that the cluster had when that data was written; "" not known
 	inspected time.Time // when the data directory was last read
 	state     bootstrap.State
 }

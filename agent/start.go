@@ -26,7 +26,7 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 	}
 	c.Name, c.Dir = names(a.self.state)[a.self.board.ID], a.self.dir.Path("etcd")
 	c.PeerURL, c.ClientURL = f.peerURL(), f.clientURL()
-	c.RefuseOlderPeers = etcd.WritesV2(a.self.written)
+	c.RefuseOlderPeers = etcd.WritesV2(a.self.disk.Etcd)
 	c.WantMember, c.WantCluster, c.HoldAddresses = a.self.disk.Member, a.self.disk.Cluster, a.self.board.Readdressed
 	c.Heartbeat, c.Election = periods(f.profile.Etcd, a.self.state.Pace, act.Plan)
 	switch {
@@ -38,7 +38,7 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 		c.Eras = a.eras(act.Eras)
 		a.self.watched = a.self.board.Life
 		a.runner.start(ctx, c, f.keeper.beforeUpgrade(control.Snapshot{Cluster: a.self.disk.Cluster,
-			Etcd: a.self.written, From: c.Name}))
+			Etcd: a.self.disk.Etcd, From: c.Name}))
 		return nil
 	}
 	id, _ := act.Plan.MemberID(a.self.board.ID)

@@ -70,6 +70,8 @@ func decide(s State) Action {
 		return pledged(s)
 	case inMemory(s.Want, s.Disk):
 		return noDisk(s)
+	case wrongEtcd(s):
+		return etcdMismatch(s)
 	case s.Disk.State == DiskDamaged && !unfinished(s.Disk):
 		return damaged(s, s.Disk.Why)
 	case s.Disk.Born && s.Disk.State != DiskMember:

@@ -162,7 +162,8 @@ type row struct {
 // TestDecide has a case for each row of the design table, under its name.
 func TestDecide(t *testing.T) {
 	rows := slices.Concat(foundingRows(), lifeRows(), diskRows(), clustersRows(), seatRows(), suitedRows(),
-		restartRows(), olderRows(), forkRows(), identityRows(), rotateRows(), restoreRows(), newerRows())
+		restartRows(), olderRows(), forkRows(), identityRows(), rotateRows(), restoreRows(), newerRows(),
+		etcdVersionRows())
 	seen := map[Row]bool{}
 	for _, r := range rows {
 		want := Row(strings.Fields(r.name)[0])

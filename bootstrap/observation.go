@@ -93,6 +93,7 @@ type Self struct {
 	Remedy         string   // what helps against Lacks
 	Damage         string   // why the file that says who this board is cannot be believed; "" when it can
 	Newer          string   // which stored file only a newer version may use; "" none
+	Etcd           int      // the minor version of its etcd; 0: not known
 	Was            []string // the IDs that this very machine had before
 }
 
@@ -146,6 +147,7 @@ type Disk struct {
 	Why       string   // what is damaged or could not be read
 	Cluster   string   // cluster ID in the log, hex
 	Member    string   // member ID in the log, hex
+	Etcd      string   // the version that the cluster had when the data was written, as "3.7.0"; "" not known
 	PeerURL   string   // where the member is listed, by its own database
 	Members   []Member // the member list in the database; the log may hold later changes
 	Hardware  Match    // the kept fingerprints against this machine

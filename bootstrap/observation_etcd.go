@@ -51,6 +51,7 @@ const (
 	FaultPort             // another process listens where etcd should
 	FaultIO               // the disk answers with errors
 	FaultConflict         // the others' log lacks entries that were committed here
+	FaultDowngrade        // the log says that the cluster has a newer minor version than this etcd
 	FaultUnverified       // it met a leader whose history is not known to have the entries that were committed here
 )
 

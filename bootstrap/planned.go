@@ -22,6 +22,8 @@ func planned(s State) Action {
 		// member in. Nobody needs to be asked: no seat is given to a life that just began.
 		return Action{Do: SetAside, Row: PlanKnowsMeNot, Cause: PlanKnowsMeNot,
 			Why: "a plan was chosen without this board; it prepares to join that cluster"}
+	case unfitSpare(s):
+		return noSpare(s)
 	case seat(s) != nil:
 		return join(s, seat(s), JoinSeated)
 	case clusterSeen(s) && formerMemberListed(s) && s.doubled(s.Self.ID):

@@ -45,6 +45,7 @@ const (
 	Rotate         Row = "rotate"
 	Late           Row = "late"
 	NewerVersion   Row = "newer-version"
+	EtcdVersion    Row = "etcd-version"
 )
 
 // Rows lists all of them in the order of the design table.
@@ -53,5 +54,5 @@ func Rows() []Row {
 		PlanKnowsMeNot, JoinStandby, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus,
 		SeatBetter, Restart, RestartAsked, Moved, MovedAll, Removed, Reflashed, StaleData, Clone, Twin, Damaged,
 		DiskOlder, Forked, DiskFull, DiskReadOnly, LostQuorum, TwoClusters, Leave, Recover, Resume, Rotate, Late,
-		NewerVersion}
+		NewerVersion, EtcdVersion}
 }

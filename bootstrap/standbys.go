@@ -17,6 +17,7 @@ const (
 func standbys(s State) []Peer {
 	var able []Peer
 	goes, epochs := due(s), s.memberEpochs()
+	cluster := clusterEtcd(s, goes)
 	for _, p := range s.Peers {
 		// A member that is about to lose its seat may be listed where the standby is by now.
 		taken := slices.ContainsFunc(s.Cluster.Members,
@@ -25,7 +26,8 @@ func standbys(s State) []Peer {
 		// Members with and without TLS do not reach each other.
 		ours = ours && (s.Self.PeerURL == "" || tlsOf(p.PeerURL) == tlsOf(s.Self.PeerURL))
 		if p.Alive && p.Role == "standby" && !p.Data && p.Life != "" && p.PeerURL != "" && !taken && ours &&
-			p.Vote != VoteNever && !resting(s, p.ID) && s.Secret.follows(p.ID) && understood(p.Epoch, epochs) {
+			p.Vote != VoteNever && !resting(s, p.ID) && s.Secret.follows(p.ID) && understood(p.Epoch, epochs) &&
+			cluster.admits(p.Etcd) {
 			able = append(able, p)
 		}
 	}

@@ -34,6 +34,9 @@ func faultOf(words string) bootstrap.Fault {
 	if strings.Contains(words, conflictWords) {
 		return bootstrap.FaultConflict
 	}
+	if strings.Contains(words, downgradeWords) {
+		return bootstrap.FaultDowngrade
+	}
 	if contains(damageWords, words) {
 		return bootstrap.FaultDamaged
 	}
@@ -56,6 +59,10 @@ var systemWords = []struct {
 // different entries in one place. The log is whole, and may be the only one that is
 // right.
 const conflictWords = "conflict with committed entry"
+
+// downgradeWords are the panic of a member that learns of a newer cluster version from its log, before the database
+// has that version (etcd v3.7.3 server/etcdserver/version/downgrade.go).
+const downgradeWords = "invalid downgrade; server version is lower"
 
 // damageWords are what etcd v3.7.3, raft v3.7.0 and bbolt v1.5.0 say when what
 // they read cannot be right. Words that a full disk, missing rights or another

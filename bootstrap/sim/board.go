@@ -29,6 +29,7 @@ type board struct {
 	unsure     bool   // what hardware this is cannot be told
 	bare       bool   // it has no profile
 	rolledBack bool   // its agent is too old for the files on its disk
+	downgraded bool   // its etcd is too old for its data
 	spoilt     bool   // it has one that cannot be used
 	double     *board // whose twin it is
 	blank      bool   // and it has a disk of its own

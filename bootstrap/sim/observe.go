@@ -81,6 +81,9 @@ func (a *agent) observe() bootstrap.Observation {
 		Disk: a.facts, Etcd: a.etcd(), Cluster: a.cluster,
 	}
 	o.Disk.Errors = b.errors
+	if b.downgraded {
+		o.Self.Etcd, o.Disk.Etcd = 7, "3.8.0"
+	}
 	if b.rolledBack {
 		o.Want, o.Self.Newer = bootstrap.Want{}, "board.json: written by a newer version"
 	}

@@ -64,6 +64,8 @@ var rowScenarios = map[bootstrap.Row]Scenario{
 			For: time.Second}}},
 	bootstrap.Leave:   faulty(4, 3, Fault{At: 20 * time.Second, Kind: Leave, Board: 0}),
 	bootstrap.Recover: faulty(4, 3, Fault{At: 30 * time.Second, Kind: Recover, Board: 1, For: 5 * time.Second}),
+	bootstrap.EtcdVersion: faulty(3, 3, Fault{At: 20 * time.Second, Kind: RollBack, Board: 1, N: 1,
+		For: 30 * time.Second}),
 	bootstrap.NewerVersion: faulty(3, 3, Fault{At: 20 * time.Second, Kind: RollBack, Board: 1,
 		For: 30 * time.Second}),
 	bootstrap.Rotate: faulty(4, 3, Fault{At: 20 * time.Second, Kind: Rotate, For: 10 * time.Second}),

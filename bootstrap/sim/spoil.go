@@ -81,7 +81,9 @@ func (w *World) obscure(b *board, f Fault) {
 	case Bare:
 		what, b.spoilt = &b.bare, f.N > 0
 	case RollBack:
-		what = &b.rolledBack
+		if what = &b.rolledBack; f.N > 0 {
+			what = &b.downgraded // only its etcd is too old
+		}
 	case Unsure:
 		what = &b.unsure
 	case Unowned:
