@@ -219,9 +219,9 @@ func groupOf(dir string) (group string) {
 	text, _ := os.ReadFile(filepath.Join(dir, "cgroup"))
 	for line := range strings.Lines(string(text)) {
 		switch fields := strings.SplitN(strings.TrimSpace(line), ":", 3); {
-		case len(fields) == 3 && fields[1] == "name=systemd":
+		case len(fields) == 3 && fields[1] == "" && fields[2] != "/":
 			return fields[2]
-		case len(fields) == 3 && fields[1] == "":
+		case len(fields) == 3 && fields[1] == "name=systemd": // counts only where systemd does not use version 2
 			group = fields[2]
 		}
 	}
