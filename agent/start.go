@@ -140,7 +140,7 @@ func (a *Agent) childNews(n childReport) {
 	a.self.owesSkip = ""
 	a.self.disk = bootstrap.Disk{State: bootstrap.DiskMember, History: a.self.disk.History,
 		Cluster: n.event.ClusterID, Member: n.event.MemberID,
-		PeerURL: a.runner.config.PeerURL, Hardware: a.self.disk.Hardware,
+		PeerURL: a.runner.config.PeerURL, Hardware: a.self.disk.Hardware, Etcd: a.self.disk.Etcd,
 		Signature: a.self.dir.SignatureMatch(a.self.board)}
 	a.self.listed(n.event.Members)
 	if err := a.self.remember(a.fleet.inUse()); err != nil {

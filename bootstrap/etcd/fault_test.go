@@ -45,6 +45,8 @@ func TestFault(t *testing.T) {
 			bootstrap.FaultDamaged},
 		{ExitPanic, "panic: need non-empty snapshot", bootstrap.FaultDamaged},
 		{ExitPanic, "entry 17 conflict with committed entry [committed(20)]", bootstrap.FaultConflict},
+		{ExitPanic, "invalid downgrade; server version is lower than determined cluster version",
+			bootstrap.FaultDowngrade},
 		{ExitPanic, "18e5cb4824a28f0d state.commit 20 is out of range [5, 12]", bootstrap.FaultDamaged},
 		{ExitPanic, "failed to open database: invalid database", bootstrap.FaultDamaged},
 		{ExitPanic, "failed to open database: open /data/member/snap/db: permission denied", bootstrap.FaultNone},
