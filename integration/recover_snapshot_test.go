@@ -37,10 +37,16 @@ type lostFleet struct {
 	web, revoked *tls.Config
 }
 
-// loseAllCards founds a fleet, gives it keys, a lease, access control, an application and a revoked certificate, saves
-// a snapshot, writes on, and wipes every card.
+// loseAllCards is a fleet in use that has lost all cards.
 func loseAllCards(t *testing.T, n, voters int) *lostFleet {
-	l := &lostFleet{Fleet: fleet.New(t, n)}
+	l, leader := fleetInUse(t, n, voters)
+	l.lose(leader)
+	return l
+}
+
+// fleetInUse founds a fleet, and gives it keys, a lease, access control, an application and a revoked certificate.
+func fleetInUse(t *testing.T, n, voters int) (l *lostFleet, leader *boards.Board) {
+	l = &lostFleet{Fleet: fleet.New(t, n)}
 	p, c := l.Found(fleet.Profile{Cluster: "lab", Boards: n, Voters: voters})
 	b := c.Leader
 	l.profile = p
@@ -50,12 +56,18 @@ func loseAllCards(t *testing.T, n, voters int) *lostFleet {
 	l.Must(b, "agent", "access", "on")
 	l.web, l.revoked = l.issue(b, "web"), l.issue(b, "thief")
 	l.Must(b, "agent", "cert", "revoke", "thief")
-	l.lose(b)
-	return l
+	return l, b
 }
 
 // lose saves a snapshot through a board, writes on, and wipes every card.
 func (l *lostFleet) lose(b *boards.Board) {
+	l.T.Helper()
+	l.save(b)
+	l.StartOver()
+}
+
+// save saves a snapshot through a board, and writes on.
+func (l *lostFleet) save(b *boards.Board) {
 	l.T.Helper()
 	l.Must(b, "agent", "snapshot", "save", "/run/lab.db")
 	var err error
@@ -64,7 +76,6 @@ func (l *lostFleet) lose(b *boards.Board) {
 	}
 	l.Etcdctl(b, "put", "after the snapshot", "value")
 	l.revision = revisionAt(l.Fleet, b)
-	l.StartOver()
 }
 
 func (l *lostFleet) issue(b *boards.Board, name string) *tls.Config {
@@ -455,5 +466,60 @@ func TestRecover_AllCardsLost_SnapshotOfTheLastRelease(t *testing.T) {
 	}
 	if said := l.Etcdctl(b, "auth", "status"); !strings.Contains(said, "Status: true") {
 		t.Errorf("access control: %s", said)
+	}
+}
+
+// TestRecover_AllCardsLost_AnOldCardTurnsUp: one card was only mislaid, and has a write from after the snapshot. Its
+// board joins the restored cluster, and every board reports that write.
+func TestRecover_AllCardsLost_AnOldCardTurnsUp(t *testing.T) {
+	fleet.Long(t)
+	l, mislaid := fleetInUse(t, 3, 3)
+	l.save(mislaid)
+	l.PowerCut()
+	blank := fleet.Without(l.Boards(), mislaid)
+	for _, b := range blank {
+		b.Wipe()
+	}
+	l.profile.Seeds = []string{blank[0].Address()}
+	l.Join(l.profile.YAML(), blank...)
+	l.Await("two boards cannot found", blank, outside.SeesAlive(2))
+	l.mustRecoverFromFile(blank[0])
+	l.Join(l.profile.YAML(), mislaid)
+	l.mustBeBack()
+	l.Await("every board reports the write", l.Boards(), outside.Says(mislaid.Hostname+" holds committed writes", "1 key"))
+}
+
+// TestSnapshots_StockEtcdRestoresThem: upstream's etcdutl and etcd take a snapshot that lists a revoked certificate,
+// saved to a file or kept by a board, and find the owner's keys in it and no others.
+func TestSnapshots_StockEtcdRestoresThem(t *testing.T) {
+	fleet.Long(t)
+	l, b := fleetInUse(t, 1, 1)
+	if err := errors.Join(fleet.Build("etcd", "go.etcd.io/etcd/server/v3"),
+		fleet.Build("etcdutl", "go.etcd.io/etcd/etcdutl/v3")); err != nil {
+		t.Fatal(err)
+	}
+	l.Etcdctl(b, "user", "add", "reader:for-the-test")
+	l.Etcdctl(b, "user", "grant-role", "reader", "root")
+	kept, _, _ := strings.Cut(l.Must(b, "agent", "snapshot", "save"), ":")
+	if list := l.Must(b, "agent", "snapshot", "list", "-o", "json"); !strings.Contains(list, `"revoked": 1`) {
+		t.Errorf("the snapshot that the board keeps lists no revoked certificate:\n%s", list)
+	}
+	l.Must(b, "sh", "-c", "gunzip <"+fleet.StateDir+"snapshots/"+kept+".db.gz >/run/kept.db")
+	l.Must(b, "agent", "snapshot", "save", "/run/saved.db")
+	for i, name := range []string{"kept", "saved"} {
+		file, dir := "/run/"+name+".db", "/var/lib/"+name
+		l.Must(b, "etcdutl", "snapshot", "status", file)
+		l.Must(b, "etcdutl", "snapshot", "restore", file, "--data-dir", dir)
+		client, peer := fmt.Sprintf("http://127.0.0.1:%d", 4000+i), fmt.Sprintf("http://127.0.0.1:%d", 4100+i)
+		l.Must(b, "sh", "-c", fmt.Sprintf("etcd --data-dir %s --listen-client-urls %s --advertise-client-urls %[2]s "+
+			"--listen-peer-urls %s >/run/%s.log 2>&1 &", dir, client, peer, name))
+		l.Eventually("stock etcd has the keys", func(ctx context.Context) error {
+			out, why, _ := b.Exec(ctx, "etcdctl", "--endpoints", client, "--user", "reader:for-the-test", "get", "",
+				"--prefix", "--keys-only")
+			if !slices.Equal(strings.Fields(out), []string{"app/old", "leased"}) {
+				return fmt.Errorf("keys %q, %s", out, why)
+			}
+			return nil
+		})
 	}
 }

@@ -52,3 +52,36 @@ func TestRecover(t *testing.T) {
 		}
 	}
 }
+
+// TestRecoveryProgress: an order with a snapshot is done only when a later generation works, and ends early only when
+// the board has given it up.
+func TestRecoveryProgress(t *testing.T) {
+	status := func(state, cluster string, generation uint64, quorum bool) (s control.Status) {
+		s.Board.State = state
+		if cluster != "" {
+			s.Cluster.ID, s.Cluster.Generation, s.Cluster.Quorum = &cluster, &generation, &quorum
+		}
+		return s
+	}
+	blank, empty := status("found/waiting", "", 0, false), status("restart", "e", 1, true)
+	busy, restored := status("recover", "e", 1, true), status("restart", "f", 2, true)
+	for name, c := range map[string]struct {
+		seen      []control.Status // the first is from before the order, and the last ends the wait
+		calledOff bool
+	}{
+		"over an empty cluster":          {[]control.Status{empty, empty, busy, restored}, false},
+		"others found one meanwhile":     {[]control.Status{blank, busy, restored}, false},
+		"the old ID is shown for a time": {[]control.Status{empty, busy, status("restart", "e", 2, true), restored}, false},
+		"a client wrote first":           {[]control.Status{empty, busy, empty}, true},
+	} {
+		p := recoveryProgress{before: c.seen[0], here: true}
+		for i, s := range c.seen[1:] {
+			if last := i == len(c.seen)-2; p.over(s) != last {
+				t.Errorf("%s: status %d ends the wait: %v", name, i+1, !last)
+			}
+		}
+		if p.calledOff != c.calledOff {
+			t.Errorf("%s: called off: %v", name, p.calledOff)
+		}
+	}
+}
