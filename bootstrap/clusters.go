@@ -56,6 +56,11 @@ func besideRival(s State) Action {
 		if displaces(s.Plan, p.Cluster) {
 			return besideDisplaced(s, p)
 		}
+		if s.Founding.Rival == nil && p.Plan != "" && s.Now.Sub(s.Rivaled) < rivalAfter {
+			// A badge is faster than its plan, which may say that this cluster was replaced.
+			return Action{Do: Wait, Row: TwoClusters, Why: say + "; this board waits for that cluster's plan",
+				WaitsFor: []string{"plan"}, Again: tend}
+		}
 		return hold(TwoClusters, say,
 			fmt.Sprintf("run `agent status` on %s; if it names the same two clusters, decide which one stays, "+
 				"and run `agent yield` on each board of the other", p.Name))

@@ -113,6 +113,9 @@ func restoreRows() []row {
 			func(s *State) { s.peer("d").State = Recover }), Wait, "d replaces this empty cluster"},
 		{"stale-data displaced, before the new quorum answers", voter, restoredByD(true), Wait, "was replaced"},
 		{"stale-data displaced", voter, edits(restoredByD(true), newQuorumAnswers), Stop, "was replaced"},
+		{"two-clusters before the new plan arrives", voter, edits(restoredByD(true), func(s *State) {
+			s.peer("d").Plan, s.Founding.Rival, s.Rivaled = s.Founding.Rival.Digest(), nil, t0
+		}), Wait, "waits for that cluster's plan"},
 		{"two-clusters not displaced", voter, edits(restoredByD(false), newQuorumAnswers), Hold, "holds cluster"},
 	}
 }
