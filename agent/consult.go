@@ -44,7 +44,8 @@ func (s *server) tellAll(ctx context.Context, certificates applications.Register
 		return control.Reports{}, errors.New("the agent is busy; try again")
 	}
 	asked := slices.DeleteFunc(<-q.asked, func(board string) bool {
-		return slices.ContainsFunc(v.state.Peers, func(p bootstrap.Peer) bool { return p.ID == board && p.FirstRelease() })
+		return slices.ContainsFunc(v.state.Peers,
+			func(p bootstrap.Peer) bool { return p.ID == board && p.FirstRelease() })
 	})
 	reports := []control.Report{}
 	for open := true; open && len(asked) > 0; {

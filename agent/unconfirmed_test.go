@@ -29,7 +29,7 @@ func TestMembersThatMayAcceptARevokedCertificate(t *testing.T) {
 		status         *etcd.Status
 		running, older []string
 	}{
-		"its board is on, and answers for itself": {peers: []bootstrap.Peer{{Answers: true, Alive: true}}, status: serves},
+		"on, and answers for itself":  {peers: []bootstrap.Peer{{Answers: true, Alive: true}}, status: serves},
 		"off":                         {peers: []bootstrap.Peer{{Answers: true}}},
 		"off, and never seen":         {},
 		"off, with the first release": {peers: []bootstrap.Peer{{}}, older: []string{"pi-2"}},

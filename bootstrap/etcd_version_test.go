@@ -33,7 +33,8 @@ func etcdVersionRows() []row {
 	}
 	unlisted := func(s *State) { s.Cluster.Members = s.Cluster.Members[1:] }
 	return []row{
-		{"etcd-version a downgrade", stopped, wrote("3.8.0", 7), Hold, "etcd 3.8, and this version of Muster has etcd 3.7"},
+		{"etcd-version a downgrade", stopped, wrote("3.8.0", 7), Hold,
+			"etcd 3.8, and this version of Muster has etcd 3.7"},
 		{"etcd-version another major version", stopped, wrote("4.0.0", 7), Hold, "a downgrade is not possible"},
 		{"etcd-version newer data looks damaged", stopped, wrote("3.8.0", 7, func(s *State) {
 			s.Disk.State, s.Disk.Why = DiskDamaged, "unknown record"

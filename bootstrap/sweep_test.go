@@ -13,7 +13,7 @@ type Sweep struct {
 func Sweeps() []Sweep {
 	return []Sweep{foundings(), diskless(), disks(), addresses(), places(), rivals(), seats(), doubts(), betterPlaces(),
 		leavings(), restartSweep(), olderDisks(), olderBlanks(), identities(), recoveries(), restorations(),
-		rotateSweep()}
+		rotateSweep(), etcdVersions()}
 }
 
 // edit is one small value that a board may see.
