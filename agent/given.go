@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"muster/agent/statedir"
+	"muster/bootstrap"
 	"muster/bootstrap/founding"
 	"muster/profiles"
 )
@@ -34,6 +35,11 @@ func (s *self) takeGiven(p *profiles.Profile, agree *agreement) error {
 	if !s.dir.Handover().Signed(s.board) {
 		next := s.board
 		next.Record = next.Adopts(statedir.NewLife())
+		if id := s.hardware.BoardID(); id != "" && !s.board.Born &&
+			s.hardware.Matches(s.board.Fingerprints) != bootstrap.MatchSame {
+			// The card was copied before it had a member. The data is this board's, and must not count as a clone's.
+			next.ID, next.Fingerprints, next.Origin = id, s.hardware.Fingerprints, bootstrap.Origin{}
+		}
 		if err := s.dir.Handover().Sign(next); err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 
 	"muster/integration/boards"
 	"muster/integration/fleet"
+	"muster/integration/outside"
 )
 
 // TestAdopt_GrownByLearners: etcd up to 3.5.19 leaves a promoted member a learner in its database. The log also has a
@@ -130,4 +131,23 @@ func TestAdopt_ConfigurationFileOf34(t *testing.T) {
 	h.adoptAll()
 	h.Eventually("it takes writes", h.Accepts(b, "adopted", "yes"))
 	h.MustHold(b, "early", "1")
+}
+
+// TestAdopt_CardsFromOneImage: the agent ran once on the card that the others were copied from. The adopted data is
+// each board's own all the same, and must not count as a clone's.
+func TestAdopt_CardsFromOneImage(t *testing.T) {
+	h := newHandMade(t, "3.5.35")
+	first := h.all[0]
+	first.Start("run")
+	h.Await("the agent is idle", h.all[:1], outside.InState("idle/no-profile"))
+	h.StopAgent(first)
+	record, err := first.ReadFile(fleet.StateDir + "board.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, b := range h.all[1:] {
+		b.WriteFile(fleet.StateDir+"board.json", record, 0o600)
+	}
+	h.found("").adoptAll()
+	h.adopted()
 }
