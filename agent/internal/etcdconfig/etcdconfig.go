@@ -1,5 +1,5 @@
-// Package etcdconfig turns a profile and a board's certificates into etcd's configuration. The agent starts its member with
-// it, and `agent eject` hands the same to a stock etcd.
+// Package etcdconfig turns a profile and a board's certificates into etcd's configuration. The agent starts its
+// member with it, and `agent eject` hands the same to a stock etcd.
 package etcdconfig
 
 import (
