@@ -46,7 +46,7 @@ func (f *profileFile) load(now time.Time) bool {
 	if f.boot = note.Warning(); noteErr != nil {
 		f.boot = "what came of the profile on the boot partition is not known: " + noteErr.Error()
 	}
-	e, err := placing.InEffect(filepath.Dir(f.path), f.state)
+	e, err := placing.InEffect(f.path, f.state)
 	if errors.Is(err, fs.ErrNotExist) && !wholefile.Exists(f.path) {
 		f.problem = note.Refused
 		return false
@@ -94,7 +94,7 @@ func (f *profileFile) noteKeeping(s *self, err error) {
 // check finds what is wrong with the installed profile of a board that runs with inForce.
 func (f *profileFile) check(inForce *profiles.Profile) bootstrap.Warning {
 	w := bootstrap.Warning{Name: "profile/unusable", What: "this board does not use its installed profile"}
-	switch e, err := placing.InEffect(filepath.Dir(f.path), f.state); {
+	switch e, err := placing.InEffect(f.path, f.state); {
 	case err != nil:
 		w.Text = "the profile cannot be used, and this board will not start again without one; " +
 			"`agent profile check " + quote.Shell(f.path) + "` tells why"

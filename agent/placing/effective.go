@@ -21,11 +21,10 @@ type Effective struct {
 	Warning string
 }
 
-// InEffect reads the installed profile. A board outside a fleet reads it strictly, and the error is that of
+// InEffect reads the profile at path. A board outside a fleet reads it strictly, and the error is that of
 // profiles.Load. A board in a fleet must not drop out over a file: it ignores unknown keys, and falls back to the
 // profile that it last ran with. It fails only if it remembers none.
-func InEffect(configDir, stateDir string) (Effective, error) {
-	path := ProfilePath(configDir)
+func InEffect(path, stateDir string) (Effective, error) {
 	if !statedir.InFleet(stateDir) {
 		p, err := profiles.Load(path)
 		return Effective{Profile: p}, err

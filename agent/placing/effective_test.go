@@ -53,7 +53,7 @@ func TestBoardInAFleetFallsBackToItsLastProfile(t *testing.T) {
 	b := newFleetBoard(t)
 	secret := b.profile.Secret.Reveal()
 	fallsBack := func(name, says string) {
-		e, err := InEffect(b.config, b.state)
+		e, err := InEffect(ProfilePath(b.config), b.state)
 		if err != nil || !e.Remembered || !e.Profile.Equal(b.profile) || !strings.Contains(e.Warning, says) ||
 			strings.Contains(e.Warning, secret[5:25]) {
 			t.Errorf("%s: %+v, %v", name, e, err)
@@ -93,7 +93,7 @@ func TestBoardInAFleetIgnoresUnknownKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.install(t, b.text+"  future_key: 1\nvoters: 5\nfuture_section:\n  a: [1, 2]\n")
-	e, err := InEffect(b.config, b.state)
+	e, err := InEffect(ProfilePath(b.config), b.state)
 	if err != nil || e.Remembered || e.Profile.Voters != 5 || e.Profile.Etcd.TLS ||
 		!strings.Contains(e.Warning, "etcd.future_key (line 5), future_section (line 7)") {
 		t.Errorf("%+v, %v", e, err)
@@ -102,11 +102,11 @@ func TestBoardInAFleetIgnoresUnknownKeys(t *testing.T) {
 		t.Errorf("the secret in it cannot be renewed: %v", err)
 	}
 	var problems profiles.Problems
-	if _, err := InEffect(b.config, t.TempDir()); !errors.As(err, &problems) {
+	if _, err := InEffect(ProfilePath(b.config), t.TempDir()); !errors.As(err, &problems) {
 		t.Errorf("a board outside a fleet: %v", err)
 	}
 	b.install(t, "voters: 4\n")
-	if _, err := InEffect(b.config, b.state); !errors.As(err, &problems) {
+	if _, err := InEffect(ProfilePath(b.config), b.state); !errors.As(err, &problems) {
 		t.Errorf("a bad profile, and none remembered: %v", err)
 	}
 }
@@ -133,7 +133,7 @@ func TestBoardThatLeftForgetsItsProfile(t *testing.T) {
 		if err := b.dir.KeepProfile(b.profile); err != nil {
 			t.Fatal(err)
 		}
-		if e, err := InEffect(b.config, b.state); !errors.Is(err, os.ErrNotExist) {
+		if e, err := InEffect(ProfilePath(b.config), b.state); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("%s: %+v, %v", name, e, err)
 		}
 	}

@@ -66,7 +66,7 @@ func (a *app) withoutAgent(err error) []doctor.Finding {
 		found[0].Text, found[0].Help = "you may not ask the agent of this board", []string{"sudo agent doctor"}
 	}
 	path := placing.ProfilePath(a.global.configDir)
-	switch e, err := placing.InEffect(a.global.configDir, a.global.stateDir); {
+	switch e, err := placing.InEffect(path, a.global.stateDir); {
 	case errors.Is(err, fs.ErrNotExist):
 		found = append(found, doctor.Finding{Check: "profile", Grade: doctor.Broken, Text: "there is no profile at " +
 			path, Help: []string{"agent join --profile FILE"}})

@@ -193,7 +193,7 @@ func (a *app) profileToShow(args []string) (*profiles.Profile, error) {
 
 // profileInEffect is the profile that this board starts with. A fault of the installed one is told on stderr.
 func (a *app) profileInEffect() (*profiles.Profile, error) {
-	e, err := placing.InEffect(a.global.configDir, a.global.stateDir)
+	e, err := placing.InEffect(placing.ProfilePath(a.global.configDir), a.global.stateDir)
 	if e.Warning != "" {
 		fmt.Fprintln(a.stderr, "agent: warning: "+oneLine(e.Warning))
 	}
