@@ -1,8 +1,12 @@
 package integration
 
 import (
+	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -117,8 +121,8 @@ func healthyMembers(n int) func(outside.Status) error {
 // stock names the directory with servers of other versions, as `make adoption` fills it: etcd-3.6.16 and so on.
 const stock = "MUSTER_STOCK"
 
-// TestAdopt_FromEveryVersion takes over clusters of older servers while a client writes: from 3.6 on one board after
-// the other, before that on all boards at the same time. Then the boards change to https, one after the other.
+// TestAdopt_FromEveryVersion takes over clusters of older servers while a client writes: from 3.6.11 on one board
+// after the other, before that on all boards at the same time. Then the boards change to https, one after the other.
 func TestAdopt_FromEveryVersion(t *testing.T) {
 	dir := os.Getenv(stock)
 	if dir == "" {
@@ -163,6 +167,10 @@ func adoptFrom(t *testing.T, program string) {
 	c := f.AwaitRoles("three voters and a standby", f.Boards(), outside.Whole(3, 1))
 	w.Stop()
 	f.SameData(c.Leader)
+	// The leader raises the version a few seconds after the last member is back. Until then each start is an upgrade.
+	for _, b := range members {
+		f.Eventually("the cluster has the agent's version", upgraded(f, b))
+	}
 
 	p.NoTLS = false
 	for _, b := range f.Boards() {
@@ -181,4 +189,30 @@ func adoptFrom(t *testing.T, program string) {
 	f.Await("a member goes on without an agent", fleet.Without(f.Boards(), c.Followers[0]),
 		outside.Each(healthyMembers(3)))
 	f.SameData(c.Leader)
+}
+
+// upgraded is a probe that wants the cluster and the storage of a member to have the minor version of its server.
+func upgraded(f *fleet.Fleet, b *boards.Board) func(context.Context) error {
+	return func(ctx context.Context) error {
+		request, err := http.NewRequestWithContext(ctx, http.MethodGet, plainURL(b, 2379)+"/version", nil)
+		if err != nil {
+			return err
+		}
+		dial := func(_ context.Context, network, address string) (net.Conn, error) {
+			return f.Dial(net.Dialer{Timeout: fleet.CallLimit}, network, address)
+		}
+		response, err := (&http.Transport{DialContext: dial, DisableKeepAlives: true}).RoundTrip(request)
+		if err != nil {
+			return err
+		}
+		defer response.Body.Close()
+		var v struct{ EtcdServer, EtcdCluster, Storage string }
+		if err := json.NewDecoder(response.Body).Decode(&v); err != nil {
+			return err
+		}
+		if !strings.HasPrefix(v.EtcdServer, strings.TrimSuffix(v.EtcdCluster, "0")) || v.Storage != v.EtcdCluster {
+			return fmt.Errorf("board %d: %+v", b.Index, v)
+		}
+		return nil
+	}
 }
