@@ -16,7 +16,7 @@ type Agent struct {
 	operator    operator // has what is under way through the quorum
 	cleaner     cleaner
 	witness     witness
-	ledger      *ledger
+	ledger      ledger
 	orders      orders
 	restart     restart
 	remaking    remaking

@@ -21,12 +21,12 @@ type ledger struct {
 	unsent  bool // this board has added something, and has not told the others
 }
 
-func openLedger(dir *statedir.Dir, log zerolog.Logger) *ledger {
+func (l *ledger) open(dir *statedir.Dir, log zerolog.Logger) {
 	known, err := dir.Ledger()
 	if err != nil {
 		log.Warn().Err(err).Msg("ledger.json cannot be read; it will be relearned from the other boards")
 	}
-	return &ledger{dir: dir, log: log, known: known, changed: make(chan struct{}, 1)}
+	l.dir, l.log, l.known, l.changed = dir, log, known, make(chan struct{}, 1)
 }
 
 func (l *ledger) read() bootstrap.Ledger {

@@ -86,7 +86,7 @@ func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, err
 	}
 	f.workers.begin("reading the member list", func() { f.watch.run(ctx) })
 	f.workers.begin("reaching the members' ports", func() { f.reach.run(ctx) })
-	f.auditor = auditor{keeper: &f.keeper, ledger: a.ledger, states: make(chan bootstrap.State, 1)}
+	f.auditor = auditor{keeper: &f.keeper, ledger: &a.ledger, states: make(chan bootstrap.State, 1)}
 	f.workers.begin("auditing the archive", func() { f.auditor.run(ctx) })
 	f.workers.begin("keeping snapshots", func() { f.keeper.run(ctx) })
 	f.restoreFile.kick = make(chan struct{}, 1)

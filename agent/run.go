@@ -118,7 +118,7 @@ func newAgent(c Config, s *statedir.Dir) (*Agent, error) {
 		// It is learned again from the living.
 		a.self.log.Warn().Err(err).Msg("owners.json cannot be read; it will be relearned from the other boards")
 	}
-	a.ledger = openLedger(s, a.self.log)
+	a.ledger.open(s, a.self.log)
 	a.self.storage = s.Storage(a.self.log)
 	a.self.measure()
 	a.profile = profileFile{path: placing.ProfilePath(c.ConfigDir), state: c.StateDir}

@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -133,6 +134,9 @@ func fork(s State, row Row) (Action, bool) {
 			"this data is kept and not started; switch on the other voters: the side that has a quorum goes on, and "+
 				"the other one reports its lost writes; "+byOrder), true
 	}
+	if a, ok := deferToHolder(s, row); ok {
+		return a, true
+	}
 	if s.Etcd.Fault != FaultUnverified || s.Now.Sub(s.Etcd.Ended) >= unverifiedFor {
 		return Action{}, false
 	}
@@ -145,6 +149,33 @@ func fork(s State, row Row) (Action, bool) {
 	return Action{Do: Wait, Row: row, WaitsFor: []string{"cluster"}, Again: tend,
 		Why: "a voter has started without witnesses; the other boards are asked whether their history has all that " +
 			"is committed here"}, true
+}
+
+// deferToHolder prevents a fork where a majority lacks committed entries and their holder is on. The members that lack
+// them could elect each other, so fewer than a majority of them start until the holder leads.
+func deferToHolder(s State, row Row) (Action, bool) {
+	same, _, _ := byHistory(s)
+	if len(same) == 0 || withoutMe(s) {
+		return Action{}, false
+	}
+	holder := slices.MaxFunc(same, func(a, b logHolder) int {
+		return cmp.Compare(a.history.Commit.Index, b.history.Commit.Index)
+	})
+	top, members, ahead := holder.history.Commit, knownMembers(s), 0
+	for _, h := range same {
+		if m := listed(members, h.Member); m != nil && !m.Learner && top.Newer(h.history.Last) &&
+			(h.runs() || h.Member < s.Disk.Member && StandingOf(h.Peer) != Wrong) {
+			ahead++
+		}
+	}
+	waited := s.Now.Sub(later(later(holder.Since, s.Inquiring), s.Etcd.Ended)) >= vouching
+	if !top.Newer(s.Disk.History.Last) || ahead < voterCount(members)/2 || waited && !s.Want.WitnessRequired {
+		return Action{}, false
+	}
+	return Action{Do: Wait, Row: row, WaitsFor: []string{holder.Name}, Again: tend,
+		Why: fmt.Sprintf("%s has committed entries, up to %s, that most voters lack; etcd starts here once that "+
+			"board leads a quorum", holder.Name, top),
+		Hint: "if etcd does not start on " + holder.Name + ", `agent status` there says why"}, true
 }
 
 // forkedRunning stops a member without a leader whose history the others do not share: it would keep winning or
@@ -214,7 +245,8 @@ func historyUnasked(s State) []string {
 	if s.Disk.State != DiskMember || s.Etcd.Quorum == QuorumHeld || s.Etcd.Proc == ProcBackoff {
 		return nil
 	}
-	if s.Etcd.Fault != FaultUnverified && s.Row != Forked && !lasts(s.Leaderless, s.Now, stranded) {
+	_, defers := deferToHolder(s, s.Row)
+	if !defers && s.Etcd.Fault != FaultUnverified && s.Row != Forked && !lasts(s.Leaderless, s.Now, stranded) {
 		return nil
 	}
 	var boards []string

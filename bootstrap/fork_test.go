@@ -36,6 +36,7 @@ func refusedLeader(ago time.Duration) func(*State) {
 func forkRows() []row {
 	missedNothing := func(s *State) { s.Disk.History.Commit = in(0, 10) }
 	leaderless := func(s *State) { s.Etcd = Etcd{Proc: ProcRunning, Quorum: QuorumLost, PeerURL: s.Self.PeerURL} }
+	lagBehindB := func(s *State) { s.Recalled[0], s.Recalled[1] = logAt("b", in(0, 310)), logAt("c", in(0, 300)) }
 	required := func(s *State) {
 		s.Want.WitnessRequired, s.Inquiring = true, t0.Add(-time.Hour)
 		s.Recalled = []Recall{remembers("b", Mark{5, 200}, memberID("a")), remembers("d", Mark{5, 200})}
@@ -65,6 +66,15 @@ func forkRows() []row {
 			both(both(theyServe, missedNothing), refusedLeader(0)), Wait, "whether their history has all"},
 		{"restart and follows once it is verified", returning,
 			both(both(theyServe, missedNothing), refusedLeader(time.Second)), Start, ""},
+		{"restart a majority that lags lets the holder lead", returning, lagBehindB, Wait, "b has committed entries"},
+		{"restart but one of it starts", returning, both(lagBehindB, func(s *State) { s.Recalled[1] = logAt("c", in(0, 310)) }),
+			Start, ""},
+		{"restart a member that holds is not waited for", returning, both(lagBehindB, func(s *State) {
+			s.peer("c").Role, s.peer("c").State = "none", DiskOlder
+		}), Start, ""},
+		{"restart the holder has a minute to lead", returning, both(lagBehindB, func(s *State) {
+			s.Inquiring, s.peer("b").Since = t0.Add(-vouching), t0.Add(-vouching)
+		}), Start, ""},
 		{"restart a required witness is waited for", doubting, required, Hold, "out of date"},
 		{"restart a quorum is as good as a required witness", doubting,
 			both(required, func(s *State) { s.Cluster = list("a", "b", "c") }), Start, ""},

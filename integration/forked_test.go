@@ -145,6 +145,9 @@ func reportsLoss(f *fleet.Fleet, holder *boards.Board, keys string) (list, resto
 			})
 		}
 		status, _, _ := b.Run(f.T.Context(), "status")
+		if !strings.Contains(status, "BROKEN    "+words) {
+			f.T.Errorf("the status of board %d does not call it broken", b.Index)
+		}
 		f.T.Logf("agent status on %s:\n%s", b.Hostname, status)
 		if b == holder {
 			f.T.Logf("agent doctor:\n%s", out)

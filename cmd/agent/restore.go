@@ -115,7 +115,9 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, show
 	if n > shownKeys {
 		fmt.Fprintf(a.stdout, "  … and %d more\n", n-shownKeys)
 	}
-	fmt.Fprintln(a.stdout, notRestoredText(shown))
+	if how.After == 0 { // a recovery is no remedy for the few writes after a fork
+		fmt.Fprintln(a.stdout, notRestoredText(shown))
+	}
 	if n == 0 {
 		fmt.Fprintln(a.stdout, "there is nothing to restore: the cluster has the same keys")
 		return nil

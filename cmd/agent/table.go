@@ -47,7 +47,11 @@ func statusText(s control.Status, now time.Time, p palette) string {
 	field("waits for", strings.Join(s.Board.WaitsFor, ", "))
 	field("hint", s.Board.Hint)
 	for _, warning := range s.Board.Warnings {
-		field("warning", p.warn(warning))
+		label := "warning"
+		if slices.ContainsFunc(s.LostWrites, func(w control.LostWrites) bool { return strings.Contains(warning, w.Dismiss) }) {
+			label = "BROKEN"
+		}
+		field(label, p.warn(warning))
 	}
 	if s.Cluster.Founded {
 		field("margin", marginWords(s.Margin, p))
