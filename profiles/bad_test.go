@@ -111,7 +111,7 @@ func TestBadInput(t *testing.T) {
 			"p.yaml:3: etcd: is a single value, not a section; accepted: the keys client_port, peer_port, tls, " +
 				"quota, heartbeat, election, local_endpoint, gateway, max_request_size, max_txn_ops"},
 		{"section is a list", head + "heal: [10m]\n",
-			"p.yaml:3: heal: is a list, not a section; accepted: the keys replace_after, archive_keep, recover"},
+			"p.yaml:3: heal: is a list, not a section; accepted: the keys replace_after, archive_keep, recover, witness"},
 		{"value is a list", head + "boards: [3]\n", "p.yaml:3: boards: is a list, not a single value; " + boardsWants},
 		{"value is a section", head + "cluster_x: 1\nfounding:\n  auto: true\n",
 			"p.yaml:3: cluster_x: unknown key; did you mean \"cluster\"?; " + topKeys +

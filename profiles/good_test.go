@@ -196,6 +196,7 @@ heal:
   replace_after: 10m
   archive_keep: 3
   recover: order
+  witness: optional
 backup:
   every: 6h
   keepers: 2
