@@ -43,6 +43,7 @@
 //	member.go wedged.go backoff.go             a board with a member; an etcd that answers nothing, or ends by itself
 //	restart.go older.go                        etcd starts from its data, which may be older than its member
 //	history.go fork.go lost_writes.go          eras of a log; a member of another history; the report of what it lost
+//	peer_logs.go start_eras.go                 where the others' logs stand; which leaders a starting member trusts
 //	astray.go addresses.go                     members that are elsewhere than listed
 //	clusters.go                                two clusters in one fleet
 //	seats.go better.go standbys.go suited.go   who gets a seat, and who suits it better
