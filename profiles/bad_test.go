@@ -96,7 +96,7 @@ func TestBadInput(t *testing.T) {
 		{"mistyped key", head + "voter: 3\n", `p.yaml:3: voter: unknown key; did you mean "voters"?; ` + topKeys},
 		{"mistyped key of a section", head + "heal:\n  replace_afer: 10m\n",
 			`p.yaml:4: heal.replace_afer: unknown key; did you mean "heal.replace_after"?; accepted: replace_after, ` +
-				`archive_keep, recover`},
+				`archive_keep, recover, witness`},
 		{"key in the wrong section", head + "client_port: 2379\n",
 			`p.yaml:3: client_port: unknown key; did you mean "etcd.client_port"?; ` + topKeys},
 		{"key in a section instead of above it", head + "etcd:\n  boards: 3\n",
