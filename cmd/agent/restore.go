@@ -120,6 +120,10 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, show
 	}
 	if n == 0 {
 		fmt.Fprintln(a.stdout, "there is nothing to restore: the cluster has the same keys")
+		if how.Prefix != "" {
+			fmt.Fprintf(a.stdout, "only keys that begin with exactly %q were compared, and there may be none; "+
+				"a prefix has no wildcards\n", how.Prefix)
+		}
 		return nil
 	}
 	what := restoredText(would)
@@ -154,6 +158,7 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, show
 			"old value\n", count(left, "key"))
 	}
 	if done.Saved != "" {
+		fmt.Fprintln(a.stdout, "an undo works on this board only, and also reverts what clients write from now on")
 		fmt.Fprintf(a.stdout, "to undo it: %s\n", undoCommand(how, done.Saved))
 	}
 	return nil
@@ -216,7 +221,7 @@ func differenceText(d control.Difference) string {
 	case d.Now == nil:
 		return fmt.Sprintf("  %q is gone", d.Key)
 	case d.Old == nil:
-		return fmt.Sprintf("  %q is newer", d.Key)
+		return fmt.Sprintf("  %q is newer, and would be removed", d.Key)
 	}
 	return fmt.Sprintf("  %q has another value", d.Key)
 }

@@ -42,6 +42,7 @@ func TestRestore_NamesTheKeysThatItLeftAlone(t *testing.T) {
   "c" is left alone: a client wrote it meanwhile
 restored: 2 keys set to the old value, except 1 that a client changed first
 2 keys changed meanwhile and left as it is; run the same command again if you want the old value
+an undo works on this board only, and also reverts what clients write from now on
 to undo it: agent restore --prefix '$(my app)/' 0002-50
 `
 	if code != exitDone || !strings.HasSuffix(out, "old value.\n"+want) {
