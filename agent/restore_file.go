@@ -141,6 +141,10 @@ func (r *restoreFile) warnings(s *self) (all []bootstrap.Warning) {
 	}
 	const what = "the snapshot beside the profile was not restored"
 	switch f := s.state.RestoreFile; {
+	case f.Revision > 0 && s.state.Want.JoinOnly && s.state.Plan == nil:
+		all = append(all, bootstrap.Warning{Name: "restore/file", What: what,
+			Text: fmt.Sprintf("%s is not restored, because the profile says `founding: never`; if the fleet's cluster "+
+				"is lost, run `agent recover --from %s`, else remove the file", f.Path, quote.Shell(f.Path))})
 	case !bootstrap.ClusterWorks(s.state):
 	case f.Problem != "":
 		all = append(all, bootstrap.Warning{Name: "restore/file", What: what,

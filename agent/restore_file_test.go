@@ -2,8 +2,10 @@ package agent
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 
+	"muster/bootstrap"
 	"muster/bootstrap/founding"
 )
 
@@ -35,5 +37,19 @@ func TestRestoreFileCounts(t *testing.T) {
 		if got := new(restoreFile).look(s); (got.Path != "") != c.counts {
 			t.Errorf("%s: %+v", name, got)
 		}
+	}
+}
+
+// TestRestoreFileBesideAJoinOnlyProfile: such a board founds nothing, so it must say why the file has no effect.
+func TestRestoreFileBesideAJoinOnlyProfile(t *testing.T) {
+	s := &self{}
+	s.state.RestoreFile = bootstrap.RestoreFile{Path: "/etc/muster/restore.db", Revision: 7}
+	if got := new(restoreFile).warnings(s); len(got) > 0 {
+		t.Errorf("on a board that may found: %v", got)
+	}
+	s.state.Want.JoinOnly = true
+	if got := new(restoreFile).warnings(s); len(got) != 1 ||
+		!strings.Contains(got[0].Text, "`agent recover --from /etc/muster/restore.db`") {
+		t.Errorf("warnings: %v", got)
 	}
 }

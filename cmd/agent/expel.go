@@ -29,7 +29,8 @@ After that the old secret no longer gives access to gossip or etcd, and open con
 
 All certificates that were made with the old secret are refused. The command lists them before it asks.
 Boards that are off now stay behind too. To bring one back, run "agent join --profile FILE --instead" there
-with the present profile, which "agent profile show --join-only --out FILE" writes.
+with the present profile, which "agent profile show --join-only --out FILE" writes. Replace the profile that you
+keep beside your snapshots too: "agent profile show --full --out FILE".
 
 Until it is done the lost board is a full member of the fleet. Switch it off, or unplug it, if you can.
 It keeps the cluster's data that it already has.`,

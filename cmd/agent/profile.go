@@ -140,15 +140,15 @@ func oneFile(_ *cobra.Command, args []string) error {
 }
 
 func (a *app) profileShowVerb() *cobra.Command {
-	var joinOnly bool
+	var joinOnly, full bool
 	var out string
 	cmd := &cobra.Command{
 		Use:   "show [FILE]",
 		Short: "Show the effective profile with all defaults, the secret masked",
 		Long: `Shows the profile of this board, or of FILE, with all defaults, the secret masked.
 --join-only makes the profile for boards that are added later: they never found a cluster of their
-own. It holds the secret, so it is printed only to a terminal; --out writes it to a new file that
-only you can read.`,
+own. --full makes the profile to keep beside a snapshot. Both hold the fleet's present secret, so they are
+printed only to a terminal; --out writes them to a new file that only you can read.`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
 				return fmt.Errorf("takes at most one FILE, got %d", len(args))
@@ -156,26 +156,30 @@ only you can read.`,
 			return nil
 		},
 		RunE: func(_ *cobra.Command, args []string) error {
-			if out != "" && !joinOnly {
-				return usage(helpHint("profile show"), "--out needs --join-only")
+			if out != "" && !joinOnly && !full {
+				return usage(helpHint("profile show"), "--out needs --join-only or --full")
 			}
 			p, err := a.profileToShow(args)
 			if err != nil {
 				return err
 			}
-			if joinOnly {
+			if joinOnly || full {
 				// The secret may have been changed since the profile was put in place.
 				if p, err = statedir.InUse(a.global.stateDir, p); err != nil {
 					return err
 				}
-				return a.showJoinOnly(p, out)
+				if joinOnly {
+					p = p.JoinOnly()
+				}
+				return a.showWithSecret(p, out)
 			}
 			_, err = a.stdout.Write(p.YAML(false))
 			return err
 		},
 	}
 	cmd.Flags().BoolVar(&joinOnly, "join-only", false, "the profile for boards that are added later, with the secret")
-	cmd.Flags().StringVar(&out, "out", "", "with --join-only: write it to this new `FILE`, mode 0600")
+	cmd.Flags().BoolVar(&full, "full", false, "the profile as it is, with the fleet's present secret")
+	cmd.Flags().StringVar(&out, "out", "", "with --join-only or --full: write it to this new `FILE`, mode 0600")
 	return cmd
 }
 
@@ -200,10 +204,10 @@ func (a *app) profileInEffect() (*profiles.Profile, error) {
 	return e.Profile, err
 }
 
-// showJoinOnly hands out the secret: to a terminal, which somebody looks at,
+// showWithSecret hands out the secret: to a terminal, which somebody looks at,
 // or into a new file of the owner's. A pipe or a redirection ends up anywhere.
-func (a *app) showJoinOnly(p *profiles.Profile, out string) error {
-	text := p.JoinOnly().Portable()
+func (a *app) showWithSecret(p *profiles.Profile, out string) error {
+	text := p.Portable()
 	if out == "" {
 		if !isTerminal(a.stdout) {
 			return usage("add --out FILE, which only you can read",

@@ -106,6 +106,25 @@ func TestProfileShow(t *testing.T) {
 	}
 }
 
+// TestProfileFullCanFoundAgain: the profile that is kept beside a snapshot must be able to start a fleet.
+func TestProfileFullCanFoundAgain(t *testing.T) {
+	path, out := writeProfile(t, "lab"), filepath.Join(t.TempDir(), "kept.yaml")
+	a := newTestApp(t)
+	if code, text, _ := a.do(t, "profile", "show", "--full", path); code != exitUsage || text != "" {
+		t.Errorf("into a pipe: exit %d: %s", code, text)
+	}
+	if code, _, errs := a.do(t, "profile", "show", "--full", "--out", out, path); code != exitDone {
+		t.Fatalf("exit %d: %s", code, errs)
+	}
+	want, err := profiles.Load(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := profiles.Load(out); err != nil || string(got.YAML(true)) != string(want.YAML(true)) {
+		t.Errorf("the kept profile is not the fleet's: %v", err)
+	}
+}
+
 func TestProfileJoinOnlyKeepsTheSecretClose(t *testing.T) {
 	path := writeProfile(t, "lab")
 	p, err := profiles.Load(path)

@@ -64,7 +64,7 @@ func TestWrongUsage(t *testing.T) {
 		{"profile check /does/not/exist",
 			`agent: profile check: read profile: stat /does/not/exist: no such file or directory`,
 			`"agent profile new"`},
-		{"profile show --out x", `agent: profile show: --out needs --join-only`, `--help`},
+		{"profile show --out x", `agent: profile show: --out needs --join-only or --full`, `--help`},
 		{"profile new --voters 0", `agent: profile new: --voters 0: must be above 0`, `--help`},
 		{"completion", `agent: completion: names one shell: bash, zsh or fish`, `--help`},
 		{"completion tcsh", `agent: completion: names one shell: bash, zsh or fish`, `--help`},
