@@ -97,9 +97,11 @@ func (a *auditor) audit(ctx context.Context, s bootstrap.State) error {
 // compare counts the lost keys of an archive entry, and reports them.
 func (a *auditor) compare(ctx context.Context, w bootstrap.LostWrites) error {
 	keys := 0
+	w.Present = true
 	_, err := a.keeper.restore(ctx, control.Restoring{From: w.Archive, Check: true}, func(d control.Difference) error {
 		if w.Lost(d.OldRevision, d.NowRevision) {
 			keys++
+			w.Present = w.Present && d.NowRevision > 0
 		}
 		return nil
 	})

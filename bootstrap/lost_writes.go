@@ -22,6 +22,8 @@ type LostWrites struct {
 	// Keys is the number of keys whose last write or deletion the cluster lacks. It counts only if Counted is set.
 	Keys    int  `json:"keys"`
 	Counted bool `json:"counted"`
+	// Present says that the cluster has all of those keys, with other values: none is missing.
+	Present bool `json:"present,omitempty"`
 	Suspicion
 	// Settled says that nothing is lost any more, or that the owner has dismissed the report. It is final.
 	Settled bool `json:"settled,omitempty"`
@@ -120,14 +122,17 @@ func (w LostWrites) Compared(keys int) LostWrites {
 	return w
 }
 
-// SalvageCommands are the commands that list the lost keys, write the missing ones back, and end the report.
+// SalvageCommands are the commands that list the lost keys, write them back, and end the report.
 func (w LostWrites) SalvageCommands() (list, restore, dismiss string) {
 	since := ""
 	if w.Since > 0 {
 		since = fmt.Sprintf(" --after %d", w.Since)
 	}
-	return "agent salvage " + w.Archive + since, "agent restore --missing " + w.Archive + since,
-		"agent salvage --dismiss " + w.Archive
+	restore = "agent restore --missing "
+	if w.Present && w.Since > 0 {
+		restore = "agent restore "
+	}
+	return "agent salvage " + w.Archive + since, restore + w.Archive + since, "agent salvage --dismiss " + w.Archive
 }
 
 // lostWrites warns of every open report, on every board.
@@ -142,10 +147,14 @@ func lostWrites(s State) []Warning {
 			keys = count(w.Keys, "key")
 		}
 		list, restore, dismiss := w.SalvageCommands()
+		effect := "writes the missing keys back"
+		if w.Present && w.Since > 0 {
+			effect = "puts them in place of the cluster's values, which may be newer (--prefix selects keys)"
+		}
 		all = append(all, Warning{"lost-writes", "acknowledged writes are missing from the cluster", fmt.Sprintf(
 			"%s holds committed writes that the running cluster lacks: %s, in its archive entry %s; on %s, `%s` lists "+
-				"them and `%s` writes the missing keys back; to leave the rest as it is, run `%s`",
-			w.Name, keys, w.Archive, w.Name, list, restore, dismiss)})
+				"them and `%s` %s; to leave the rest as it is, run `%s`",
+			w.Name, keys, w.Archive, w.Name, list, restore, effect, dismiss)})
 	}
 	return all
 }

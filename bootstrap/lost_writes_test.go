@@ -90,6 +90,10 @@ func TestLedgersMergeInAnyOrder(t *testing.T) {
 			t.Errorf("%v lacks %q", got, want)
 		}
 	}
+	counted.Present = true
+	if _, restore, _ := counted.SalvageCommands(); restore != "agent restore 0001-forked-a1 --after 8" {
+		t.Errorf("with no key missing: %s", restore)
+	}
 	if s.Ledger = ledger(counted.Compared(0), 8); len(lostWrites(s)) > 0 {
 		t.Errorf("with no key left: %v", lostWrites(s))
 	}

@@ -12,7 +12,8 @@ type Sweep struct {
 // Sweeps are all of them, for a test outside this package: the judge imports it.
 func Sweeps() []Sweep {
 	return []Sweep{foundings(), diskless(), disks(), addresses(), places(), rivals(), seats(), doubts(), betterPlaces(),
-		leavings(), restartSweep(), olderDisks(), forks(), newerFormats(), olderBlanks(), identities(), recoveries(), restorations(),
+		leavings(), restartSweep(), olderDisks(), forks(), newerFormats(), olderBlanks(), identities(),
+		recoveries(), restorations(),
 		rotateSweep(), etcdVersions()}
 }
 

@@ -101,13 +101,14 @@ func (k fork) startWithoutHolder(puts int) {
 
 // neverServesLost reads from the holder's own member until the returned function is called.
 func (k fork) neverServesLost(options ...clientv3.OpOption) (stop func()) {
+	options = append(options, clientv3.WithPrefix(), clientv3.WithCountOnly())
 	client, done := k.client(k.holder), make(chan int64, 1)
 	ctx, cancel := context.WithCancel(k.T.Context())
 	go func() {
 		most := int64(0)
 		for tick := time.Tick(10 * time.Millisecond); ctx.Err() == nil; <-tick {
 			short, end := context.WithTimeout(ctx, fleet.PutLimit)
-			if r, err := client.Get(short, "lost/", append(options, clientv3.WithPrefix(), clientv3.WithCountOnly())...); err == nil {
+			if r, err := client.Get(short, "lost/", options...); err == nil {
 				most = max(most, r.Count)
 			}
 			end()
@@ -168,7 +169,8 @@ func (k fork) heals(stopReading func()) {
 	k.SameData(k.lagging)
 	list, restore, _ := reportsLoss(k.Fleet, k.holder, fmt.Sprint(lostKeys, " keys"))
 	stopReading()
-	if out := k.Must(k.holder, "sh", "-c", list); strings.Count(out, `"lost/`) != lostKeys || strings.Contains(out, "shared/") {
+	out := k.Must(k.holder, "sh", "-c", list)
+	if strings.Count(out, `"lost/`) != lostKeys || strings.Contains(out, "shared/") {
 		k.T.Errorf("%s:\n%s", list, out)
 	}
 	k.T.Log(k.Must(k.holder, "sh", "-c", restore+" --yes"))

@@ -134,8 +134,13 @@ func TestRecover_TheGoneComeBack(t *testing.T) {
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
 	left, off, flashed := c.Leader, c.Followers[0], c.Followers[1]
 	f.Etcdctl(left, "put", "deleted", "after the recovery, and so not lost")
+	f.Etcdctl(left, "put", "changed", "before")
+	f.Etcdctl(left, "put", "dropped", "before")
+	f.SameData(left)
 	left.Unplug()
 	f.Eventually("a key is written without one board", f.Accepts(off, "late", "value"))
+	f.Etcdctl(off, "put", "changed", "late")
+	f.Etcdctl(off, "del", "dropped")
 	boards.Vanish(off)
 	flashed.PowerCut()
 	flashed.Wipe()
@@ -171,8 +176,16 @@ func TestRecover_TheGoneComeBack(t *testing.T) {
 		!strings.Contains(said, "only here") {
 		t.Errorf("the archive is\n%s, and in its newest entry is\n%s", list, said)
 	}
-	_, restore, _ := reportsLoss(f, off, "1 key")
+	_, restore, _ := reportsLoss(f, off, "3 keys")
 	t.Log(f.Must(off, "sh", "-c", restore+" --yes"))
+	f.MustHold(left, "changed", "before")
+	// The hint changes once no key is missing.
+	_, restore, _ = reportsLoss(f, off, "2 keys")
+	f.Etcdctl(left, "put", "newer", "value")
+	t.Log(f.Must(off, "sh", "-c", restore+" --yes"))
+	f.MustHold(left, "changed", "late")
+	f.MustHold(left, "dropped", "")
+	f.MustHold(left, "newer", "value")
 	f.Await("the report ends", f.Boards(), outside.SaysNothingOf("committed writes"))
 	f.MustHold(left, "late", "value")
 	f.MustHold(left, "deleted", "")
