@@ -22,12 +22,13 @@ func FuzzStateFile(f *testing.F) {
 		f.Add(bytes.Replace(text, []byte("sum"), []byte("sun"), 1))
 	}
 	f.Add([]byte(`[{"Member": "77", "Board": "b"}]`))
+	f.Add([]byte(`{"format": 5, "writes": 30}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		for name, file := range stateFiles() {
 			into := reflect.New(reflect.TypeOf(file.into).Elem())
 			if err := wholefile.Unseal(text, into.Interface()); err != nil {
-				if !errors.Is(err, wholefile.ErrDamaged) {
-					t.Fatalf("%s: %v does not say that it is damaged", name, err)
+				if errors.Is(err, wholefile.ErrDamaged) == errors.Is(err, wholefile.ErrNewer) {
+					t.Fatalf("%s: %v must say either that it is damaged or that it is newer", name, err)
 				}
 				continue
 			}
