@@ -66,8 +66,13 @@ func (w *World) checkDecision(a *agent, act bootstrap.Action) {
 	}
 }
 
-// bearer is the board on whose card the data of a member is, where it was made.
+// bearer is the board on whose card the data of a member is, where it was made, or the copy that has taken it over.
 func (w *World) bearer(cluster, id string) *board {
+	if machine, ran := w.fabric.hosts[cluster+"/"+id]; ran && w.scenario.Stable {
+		if b := w.boards[machine]; b.double != nil && b.disk.dir != nil && b.disk.dir.member == id {
+			return b
+		}
+	}
 	for _, b := range w.boards {
 		if d := b.disk.dir; d != nil && d.member == id && d.cluster == cluster && d.logged && (b.owns(d) || b.given) {
 			return b
