@@ -80,7 +80,7 @@ func fork(s State, row Row) (Action, bool) {
 // them could elect each other, so fewer than a majority of them start until the holder leads.
 func deferToHolder(s State, row Row) (Action, bool) {
 	same, _, _ := byHistory(s)
-	if len(same) == 0 || withoutMe(s) {
+	if len(same) == 0 || withoutMe(s) || slices.ContainsFunc(same, serves) {
 		return Action{}, false
 	}
 	holder := slices.MaxFunc(same, func(a, b logHolder) int {

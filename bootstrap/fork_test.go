@@ -69,6 +69,9 @@ func forkRows() []row {
 		{"restart a majority that lags lets the holder lead", returning, lagBehindB, Wait, "b has committed entries"},
 		{"restart but one of it starts", returning, both(lagBehindB, func(s *State) { s.Recalled[1] = logAt("c", in(0, 310)) }),
 			Start, ""},
+		{"restart marks of working members differ only by their age", returning, both(lagBehindB, func(s *State) {
+			s.peer("b").Healthy, s.peer("c").Healthy = true, true
+		}), Start, ""},
 		{"restart a member that holds is not waited for", returning, both(lagBehindB, func(s *State) {
 			s.peer("c").Role, s.peer("c").State = "none", DiskOlder
 		}), Start, ""},
