@@ -169,9 +169,8 @@ func (g *agreement) carryOut(gossip channel, r founding.Ready) {
 		if r.Record != nil && !g.keep(*r.Record) {
 			return
 		}
-		if r.Conflict != nil && (g.rival == nil || !g.rival.Equal(*r.Conflict)) {
-			g.rival = r.Conflict
-			g.tellOfRival()
+		if r.Conflict != nil {
+			g.conflict(gossip, r.Conflict)
 		}
 		if r.Chosen != nil {
 			g.log.Info().Str("cluster_id", bootstrap.FormatID(r.Chosen.ClusterID())).Str("token", r.Chosen.Token).
@@ -185,6 +184,24 @@ func (g *agreement) carryOut(gossip channel, r founding.Ready) {
 			}
 			g.send(gossip, m)
 		}
+	}
+}
+
+// conflict takes a chosen plan that differs from this board's. It is a rival only if it is of another cluster: an
+// adopted member may belong to a cluster that the fleet founded, and the founding plan then says more.
+func (g *agreement) conflict(gossip channel, other *founding.Plan) {
+	switch own := g.machine.Chosen(); {
+	case own.ClusterID() != other.ClusterID():
+		if g.rival == nil || !g.rival.Equal(*other) {
+			g.rival = other
+			g.tellOfRival()
+		}
+	case own.Adopted != "" && other.Adopted == "":
+		if err := g.takePlan(*other); err != nil {
+			g.log.Warn().Err(err).Msg("the fleet's founding plan could not be saved; it will be retried")
+			return
+		}
+		g.share(gossip)
 	}
 }
 

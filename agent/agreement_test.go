@@ -148,3 +148,21 @@ func TestToldPlanWaitsForALivingBoard(t *testing.T) {
 		t.Error("a living board shows it, and it is not taken")
 	}
 }
+
+// TestAPlanOfTheSameClusterIsNoRival: a member that was ejected and adopted again brings a plan that names only the
+// cluster. As a rival it would hide every answer of the quorum from the decision, on all boards.
+func TestAPlanOfTheSameClusterIsNoRival(t *testing.T) {
+	founded := founding.Plan{Cluster: "lab", Generation: 1, Token: "t",
+		Founders: []founding.Founder{{Board: "a", Life: "a1", Name: "a", PeerURL: "https://10.0.0.1:2380"}}}
+	adopted := founding.Adoption("lab", founded.ClusterID())
+	for _, plans := range [][2]founding.Plan{{founded, adopted}, {adopted, founded}} {
+		g := openTestAgreement(t, newDir(t))
+		if err := g.takePlan(plans[0]); err != nil {
+			t.Fatal(err)
+		}
+		g.carryOut(shareNowhere{}, g.machine.Step(g.chosen(&plans[1], "b", "a")))
+		if g.rival != nil || !g.machine.Chosen().Equal(founded) {
+			t.Errorf("with %+v first: plan %+v, rival %+v", plans[0], g.machine.Chosen(), g.rival)
+		}
+	}
+}

@@ -50,8 +50,10 @@ func (s *self) takeGiven(p *profiles.Profile, agree *agreement) error {
 	if err := agree.reborn(founding.Founder{Board: s.board.ID, Life: s.board.Life}); err != nil {
 		return err
 	}
-	if err := agree.takePlan(founding.Adoption(p.Cluster, id)); err != nil {
-		return err
+	if agree.machine.Chosen() == nil { // else the member returns after `agent eject`
+		if err := agree.takePlan(founding.Adoption(p.Cluster, id)); err != nil {
+			return err
+		}
 	}
 	if err := s.dir.Handover().End(); err != nil {
 		return err

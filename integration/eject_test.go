@@ -65,6 +65,9 @@ func ejectAndReturn(t *testing.T, stopped bool) {
 	}
 	w.Stop()
 	f.SameData(b)
+	// The fleet still repairs itself.
+	f.Etcdctl(c.Leader, "member", "remove", fmt.Sprintf("%x", before.IDOf(c.Followers[1])))
+	f.AwaitMembers("the free seat is filled", c.Leader, fleet.VotersAre(3))
 }
 
 // applicationAt issues a certificate on a board, and returns a client that uses it with that board's member alone.
