@@ -78,6 +78,7 @@ func TestConfigJSON(t *testing.T) {
 		Key: "k", Revoked: "r", PeerName: "pn", Gateway: true, QuotaBytes: 1,
 		Heartbeat: 250 * time.Millisecond, Election: 2500 * time.Millisecond, MemoryLimit: 2, BoardMemory: 3,
 		WritesEvery: 4, LogLevel: "warn", Errand: &errand{Inspect: "db"},
+		Eras: &Eras{Trusted: []uint64{0, 5}, Own: 5, Skip: 7}, MaxRequestBytes: 5, MaxTxnOps: 6, RefuseOlderPeers: true,
 	}
 	for i, v := 0, reflect.ValueOf(c); i < v.NumField(); i++ {
 		if v.Field(i).IsZero() {
