@@ -111,4 +111,6 @@ func TestDocumentedAdoption(t *testing.T) {
 	if got := must(t, f.Board(4), "agent", "etcdctl", "get", "--print-value-only", "answer"); got != "42" {
 		t.Errorf("the key is %q after the restore", got)
 	}
+	follow("After an eject", members...)
+	await(t, "the board is back", f.Boards(), outside.Whole(3, 1), outside.OneCluster(id))
 }

@@ -33,11 +33,15 @@ func TestIdle(t *testing.T) {
 	b.Reboot()
 	goodIsKept(t, b, bad, awaitPlaces(t, "a good one", 1, b))
 
-	// A bad one in place, e.g. after an edit: idle, with line and key.
+	// A bad one in place, e.g. after an edit: the board stays in its fleet, and warns with line and key.
 	b.WriteFile(placeProfile, bad, 0o640)
 	must(t, b, "chgrp", "_muster", placeProfile)
 	must(t, b, "systemctl", "restart", "muster")
-	awaitText(t, b, "idle/no-profile", "profile.yaml:1: quorm")
+	awaitText(t, b, "the cluster has a quorum", "profile.yaml: quorm (line 1)")
+	b.WriteFile(placeProfile, []byte("cluster: [\n"), 0o640)
+	b.Reboot()
+	awaitText(t, b, "the cluster has a quorum", "profile.yaml:1")
+	must(t, b, "agent", "etcdctl", "put", "key", "value")
 }
 
 // awaitText waits until the service runs and says all these words about itself.
