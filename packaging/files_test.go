@@ -167,7 +167,7 @@ func testDocuments(t *testing.T, deb string) {
 	// Every key that the sample explains, the manual explains too.
 	page := unzipped(t, files["/usr/share/man/man5/muster.yaml.5.gz"].text)
 	sample := string(files["/usr/share/doc/muster/examples/profile.yaml"].text)
-	keys := regexp.MustCompile(`(?m)^ *(?:# )?([a-z_]+):`).FindAllStringSubmatch(sample, -1)
+	keys := regexp.MustCompile(`(?m)^ *(?:# ?)?([a-z_]+):`).FindAllStringSubmatch(sample, -1)
 	if len(keys) < 20 {
 		t.Errorf("the sample has %d keys:\n%s", len(keys), sample)
 	}
