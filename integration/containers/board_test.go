@@ -40,7 +40,7 @@ func TestIdle(t *testing.T) {
 	awaitText(t, b, "the cluster has a quorum", "profile.yaml: quorm (line 1)")
 	b.WriteFile(placeProfile, []byte("cluster: [\n"), 0o640)
 	b.Reboot()
-	awaitText(t, b, "the cluster has a quorum", "profile.yaml:1")
+	awaitText(t, b, "the cluster has a quorum", "profile.yaml:2: is not valid YAML", "the last profile that worked")
 	must(t, b, "agent", "etcdctl", "put", "key", "value")
 }
 
