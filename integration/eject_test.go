@@ -66,7 +66,13 @@ func ejectAndReturn(t *testing.T, stopped bool) {
 	w.Stop()
 	f.SameData(b)
 	// The fleet still repairs itself.
-	f.Etcdctl(c.Leader, "member", "remove", fmt.Sprintf("%x", before.IDOf(c.Followers[1])))
+	f.Eventually("etcd allows a removal, once all members were connected for 5 s", func(ctx context.Context) error {
+		id := fmt.Sprintf("%x", before.IDOf(c.Followers[1]))
+		if _, stderr, code := c.Leader.Run(ctx, "etcdctl", "member", "remove", id); code != 0 {
+			return fmt.Errorf("exit %d: %s", code, stderr)
+		}
+		return nil
+	})
 	f.AwaitMembers("the free seat is filled", c.Leader, fleet.VotersAre(3))
 }
 
