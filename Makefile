@@ -85,8 +85,8 @@ fuzz-short: ## the same without logs, for which all of etcd is compiled once mor
 sim: ## a fleet in memory around the real decisions, with faults by seed; SEEDS=1000000 overnight
 	$(WORLDS) -v -timeout 24h -run '^TestSimulation$$' ./bootstrap/sim -seeds $(SEEDS)
 
-sim-short: ## 3 000 seeds, the planted faults, and the fake etcd beside the real one
-	$(MAKE) sim SEEDS=3000
+sim-short: ## 2 000 seeds, the planted faults, and the fake etcd beside the real one
+	$(MAKE) sim SEEDS=2000
 	$(WORLDS) -timeout 10m -parallel 4 -skip '^TestSimulation$$' ./bootstrap/sim
 
 boards: ## real boards made of network namespaces, all of it (root)

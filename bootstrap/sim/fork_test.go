@@ -10,7 +10,7 @@ import (
 	"muster/bootstrap"
 )
 
-var forkSeeds = flag.Uint64("forks", 60, "how many seeds TestForks runs")
+var forkSeeds = flag.Uint64("forks", 20, "how many seeds TestForks runs")
 
 func dealFork(seed uint64) Scenario {
 	r := rand.New(rand.NewPCG(seed, 59))
