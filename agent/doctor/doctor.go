@@ -45,6 +45,10 @@ func Examine(r control.Reports) []Finding {
 		all = append(all, check(r)...)
 	}
 	slices.SortStableFunc(all, func(a, b Finding) int { return rank(a.Grade) - rank(b.Grade) })
+	if len(all) > 0 && all[0].Grade == Broken {
+		// "None needs help" would contradict the findings above it.
+		all = slices.DeleteFunc(all, func(f Finding) bool { return f.Check == "boards" && f.Grade == Fine })
+	}
 	return all
 }
 
@@ -214,7 +218,8 @@ func warned(r control.Reports) []Finding {
 
 // strangers may be boards of this fleet that have an old profile.
 func strangers(r control.Reports) []Finding {
-	const help = "if it belongs to this fleet:  agent join --profile FILE, there, with the present profile"
+	const help = "if it belongs to this fleet and was not expelled:  agent join --profile FILE, there, with the " +
+		"present profile"
 	var all []Finding
 	for _, b := range r.Boards {
 		for _, text := range b.Strangers {

@@ -92,7 +92,7 @@ func TestExamine(t *testing.T) {
 			r.Boards[0].Strangers, r.Boards[1].Strangers = []string{"pi-9 has another secret"},
 				[]string{"pi-9 has another secret"}
 		}, Weak, []string{"pi-9 has another secret | " +
-			"if it belongs to this fleet:  agent join --profile FILE, there, with the present profile"}},
+			"if it belongs to this fleet and was not expelled:  agent join --profile FILE, there, with the present profile"}},
 		{"two boards of one name", func(r *control.Reports) { r.Boards[0].Host, r.Boards[2].Host = "pi", "pi" }, Weak,
 			[]string{"pi-1 and pi-3 have one host name, pi | on one of them:  hostnamectl set-hostname NAME"}},
 		{"little room", func(r *control.Reports) { r.Boards[0].Room = new(int64(100 << 20)) }, Weak,
@@ -113,5 +113,20 @@ func TestExamine(t *testing.T) {
 		if all[0].Grade != tt.grade || !slices.Equal(got, tt.want) {
 			t.Errorf("%s: %s\ngot  %q\nwant %q", tt.name, all[0].Grade, got, tt.want)
 		}
+	}
+}
+
+// A line that says "none needs help" must not stand under a broken finding.
+func TestExamine_NoAllClearBesideBroken(t *testing.T) {
+	allClear := func(r control.Reports) bool {
+		return slices.ContainsFunc(Examine(r), func(f Finding) bool { return f.Check == "boards" && f.Grade == Fine })
+	}
+	r := three()
+	if !allClear(r) {
+		t.Error("a healthy fleet gets no all-clear")
+	}
+	r.Boards[1].Warnings = []control.Warning{{ID: "lost-writes", Text: "pi-2 holds committed writes"}}
+	if allClear(r) {
+		t.Error("a fleet with lost writes gets an all-clear")
 	}
 }
