@@ -172,12 +172,15 @@ func (c *callers) cut() (ended int, err error) {
 	return ended, err
 }
 
-// end shuts a connection down, unless its number has become another file's meanwhile.
+// end shuts a connection down, unless its descriptor has been reused meanwhile.
+//
+// A socket without a peer is spared: it may be the client port between bind(2) and listen(2). Linux refuses to shut
+// that down with ENOTCONN, but marks it all the same, and every connection that it accepts inherits the mark.
 func end(fd int, socket uint64) bool {
 	own, err := unix.FcntlInt(uintptr(fd), unix.F_DUPFD_CLOEXEC, 0)
 	if err != nil {
 		return false
 	}
 	defer unix.Close(own)
-	return socket != 0 && inode(own) == socket && unix.Shutdown(own, unix.SHUT_RDWR) == nil
+	return socket != 0 && inode(own) == socket && callerOf(own) != "" && unix.Shutdown(own, unix.SHUT_RDWR) == nil
 }

@@ -3,14 +3,18 @@ package etcd
 import (
 	"context"
 	"crypto/x509"
+	"fmt"
 	"io"
+	"net"
 	"net/http"
+	"os"
 	"path/filepath"
 	"sync"
 	"testing"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/sys/unix"
 )
 
 // TestRevokedLoseTheirConnections revokes one of two clients that write all the time: it fails at once, and no put and
@@ -108,4 +112,43 @@ func kept(t *testing.T, c Config, files TLSFiles) func() bool {
 		_, err = io.Copy(io.Discard, resp.Body)
 		return err == nil && resp.StatusCode == http.StatusOK
 	}
+}
+
+// TestCutSparesAPortThatIsBeingOpened cuts between bind(2) and listen(2) of the client port. The agent sends the list
+// of revoked certificates to each child as it starts, so the two can meet.
+func TestCutSparesAPortThatIsBeingOpened(t *testing.T) {
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+	must(err)
+	socket := os.NewFile(uintptr(fd), "client port")
+	defer socket.Close()
+	must(unix.Bind(fd, &unix.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}))
+	name, err := unix.Getsockname(fd)
+	must(err)
+	address := fmt.Sprintf("127.0.0.1:%d", name.(*unix.SockaddrInet4).Port)
+	revoked := filepath.Join(t.TempDir(), "revoked.crl")
+	newAuthority(t).revoke(t, revoked)
+
+	_, err = newCallers(Config{Revoked: revoked, ClientURL: "https://" + address}).cut()
+	must(err)
+
+	must(unix.Listen(fd, 1))
+	port, err := net.FileListener(socket)
+	must(err)
+	defer port.Close()
+	client, err := net.Dial("tcp", address)
+	must(err)
+	defer client.Close()
+	server, err := port.Accept()
+	must(err)
+	defer server.Close()
+	_, err = server.Write([]byte("x"))
+	must(err)
+	_, err = io.ReadFull(client, make([]byte, 1))
+	must(err)
 }
