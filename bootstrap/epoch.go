@@ -120,25 +120,25 @@ func (e Epoch) String() string {
 
 // Secrets is what a board knows of the secrets of its fleet.
 type Secrets struct {
-	Epoch Epoch // that it is in, by its disk
+	Epoch Epoch `json:"Epoch"` // that it is in, by its disk
 	// Runs is what its running etcd was started to trust: see [Epoch.Trusts]. "" where none runs, or where etcd does
 	// without certificates.
-	Runs string
+	Runs string `json:"Runs"`
 	// Late says that another board shows that the secret which this one uses was replaced, and that this one has the
 	// next.
-	Late bool
+	Late bool `json:"Late"`
 	// Only are the IDs of the boards that may follow to the next secret, this one included, where its owner has
 	// expelled others; nil: all.
-	Only []string
+	Only []string `json:"Only"`
 	// Strange are the IDs of boards in whose names somebody has asked for the next secret without their keys.
-	Strange []string
+	Strange []string `json:"Strange"`
 	// Left says that another board shows that the secret which this one uses was replaced, and that nothing leads to
 	// the next: this board was expelled, or off while another one was.
-	Left bool
+	Left bool `json:"Left"`
 	// Looks says that boards nearby which could tell that the secret was replaced have had no time to do so.
-	Looks bool
+	Looks bool `json:"Looks"`
 	// Replaced says that the present secret has replaced another one on this board.
-	Replaced bool
+	Replaced bool `json:"Replaced"`
 }
 
 // later reports whether the fleet had a cluster before this board had its present secret: it never founds another one.

@@ -26,9 +26,9 @@ func (p Pace) Election() time.Duration { return 10 * p.Heartbeat() }
 // Measures are what a board measured, in whole milliseconds rounded up; zero is
 // not known.
 type Measures struct {
-	Sync int `badge:"f"` // 99 of 100 writes were on its disk within that time, before etcd ran there
-	Trip int `badge:"i"` // a message to another board and back, the slowest of those boards
-	Used int `badge:"0"` // as Sync, of its member's writes in the best of its last six busy hours
+	Sync int `json:"Sync" badge:"f"` // 99 of 100 writes were on its disk within that time, before etcd ran there
+	Trip int `json:"Trip" badge:"i"` // a message to another board and back, the slowest of those boards
+	Used int `json:"Used" badge:"0"` // as Sync, of its member's writes in the best of its last six busy hours
 }
 
 // StartPace is the pace with which etcd starts: the plan's for a founder, else the fleet's.

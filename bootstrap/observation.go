@@ -10,39 +10,39 @@ import (
 // judgements are functions. Zero values mean unknown, and unknown is never the
 // same as absent: nothing that changes the world rests on it.
 type Observation struct {
-	Now        time.Time
-	Want       Want
-	Self       Self
-	Disk       Disk
-	Plan       *founding.Plan // the chosen plan, once it is known here
-	Founding   Founding
-	Peers      []Peer   // all other boards of the fleet that were ever seen, by ID
-	Bearers    []Bearer `json:"Owners"` // who started which member, as far as this board has ever learned
-	Seat       Seat     // the last seat that this board gave as steward
-	Shadow     string   // an address at which another living board shows this board's ID; "" none
-	ShadowSays Peer     // the badge of that board; zero if it cannot be read
-	Backlog    bool     // gossip shows many boards that have not answered yet: they may be on, and are not in Peers
-	Strangers  []Stranger
-	Beacons    []Beacon // boards that answered a multicast question lately, this one at its address left out
-	Contested  []Beacon // boards that gossip shows at an address where another one answers, and those others
-	Failed     string   // what the last effect failed of; "" if it worked
-	Etcd       Etcd
-	Cluster    Cluster
-	Other      Cluster // the same of Founding.Rival's cluster, read where this board's own is deserted
-	Order      Order
+	Now        time.Time      `json:"Now"`
+	Want       Want           `json:"Want"`
+	Self       Self           `json:"Self"`
+	Disk       Disk           `json:"Disk"`
+	Plan       *founding.Plan `json:"Plan"` // the chosen plan, once it is known here
+	Founding   Founding       `json:"Founding"`
+	Peers      []Peer         `json:"Peers"`      // all other boards of the fleet that were ever seen, by ID
+	Bearers    []Bearer       `json:"Owners"`     // who started which member, as far as this board has ever learned
+	Seat       Seat           `json:"Seat"`       // the last seat that this board gave as steward
+	Shadow     string         `json:"Shadow"`     // an address at which another living board shows this board's ID; "" none
+	ShadowSays Peer           `json:"ShadowSays"` // the badge of that board; zero if it cannot be read
+	Backlog    bool           `json:"Backlog"`    // gossip shows many boards that have not answered yet: they may be on, and are not in Peers
+	Strangers  []Stranger     `json:"Strangers"`
+	Beacons    []Beacon       `json:"Beacons"`   // boards that answered a multicast question lately, this one at its address left out
+	Contested  []Beacon       `json:"Contested"` // boards that gossip shows at an address where another one answers, and those others
+	Failed     string         `json:"Failed"`    // what the last effect failed of; "" if it worked
+	Etcd       Etcd           `json:"Etcd"`
+	Cluster    Cluster        `json:"Cluster"`
+	Other      Cluster        `json:"Other"` // the same of Founding.Rival's cluster, read where this board's own is deserted
+	Order      Order          `json:"Order"`
 	Succession
 	// RestoreFile is the snapshot beside the profile.
-	RestoreFile RestoreFile `json:",omitzero"`
+	RestoreFile RestoreFile `json:"RestoreFile,omitzero"`
 
-	Restart  RestartWish
-	Turn     Turn
-	Pacing   Pacing
-	Secret   Secrets
-	Recalled []Recall // what living boards said, to this agent, that they remember of this one, by ID
-	Ledger   Ledger
-	Refused  string    // what etcd refuses of the last change through the quorum, in its words; "" if it does not
-	Blocked  []Port    // ports of others that did not answer when this board last tried them
-	Local    []Warning // what the agent finds wrong on this machine
+	Restart  RestartWish `json:"Restart"`
+	Turn     Turn        `json:"Turn"`
+	Pacing   Pacing      `json:"Pacing"`
+	Secret   Secrets     `json:"Secret"`
+	Recalled []Recall    `json:"Recalled"` // what living boards said, to this agent, that they remember of this one, by ID
+	Ledger   Ledger      `json:"Ledger"`
+	Refused  string      `json:"Refused"` // what etcd refuses of the last change through the quorum, in its words; "" if it does not
+	Blocked  []Port      `json:"Blocked"` // ports of others that did not answer when this board last tried them
+	Local    []Warning   `json:"Local"`   // what the agent finds wrong on this machine
 }
 
 // Succession is what goes with OrderRecover.
@@ -60,19 +60,19 @@ type Succession struct {
 // Want is what the profile asks for. The zero value is a board without a
 // profile.
 type Want struct {
-	Cluster      string
-	Boards       int           // boards the fleet may hold at founding, 1 to 200
-	Voters       int           // 1, 3, 5 or 7
-	JoinOnly     bool          // founding: never
-	Vote         Vote          // what it says of a seat for this board
-	Preferences  string        // a digest of its lists of boards that should vote, or never; "" both are empty
-	AcceptsLoss  bool          // accept_data_loss: the board may work with its state in memory
-	ReplaceAfter time.Duration // a voter unseen that long is due to lose its seat; 0: never
-	Heartbeat    time.Duration // of etcd, if the profile names it; 0: auto
-	GossipPort   int
+	Cluster      string        `json:"Cluster"`
+	Boards       int           `json:"Boards"`       // boards the fleet may hold at founding, 1 to 200
+	Voters       int           `json:"Voters"`       // 1, 3, 5 or 7
+	JoinOnly     bool          `json:"JoinOnly"`     // founding: never
+	Vote         Vote          `json:"Vote"`         // what it says of a seat for this board
+	Preferences  string        `json:"Preferences"`  // a digest of its lists of boards that should vote, or never; "" both are empty
+	AcceptsLoss  bool          `json:"AcceptsLoss"`  // accept_data_loss: the board may work with its state in memory
+	ReplaceAfter time.Duration `json:"ReplaceAfter"` // a voter unseen that long is due to lose its seat; 0: never
+	Heartbeat    time.Duration `json:"Heartbeat"`    // of etcd, if the profile names it; 0: auto
+	GossipPort   int           `json:"GossipPort"`
 	// WitnessRequired is `heal.witness: required`: a disk that may be old never starts without witnesses.
-	WitnessRequired bool
-	Problem         string // why a profile that is there cannot be used; "" when it can
+	WitnessRequired bool   `json:"WitnessRequired"`
+	Problem         string `json:"Problem"` // why a profile that is there cannot be used; "" when it can
 }
 
 func (w Want) terms() founding.Terms {
@@ -83,18 +83,20 @@ func (w Want) terms() founding.Terms {
 // each attempt to found: two proposers that outbid each other once shall not do
 // so for ever.
 type Self struct {
-	ID, Life, Name string
-	Address        string // "" while the board has none
-	PeerURL        string // where its etcd would listen now; "" without an address
-	ClientURL      string // the same for clients
-	Patience       time.Duration
-	Trouble        string   // why this board cannot gossip; "" when it can
-	Lacks          string   // why no network interface has an address to advertise, or not Address; "" when one has
-	Remedy         string   // what helps against Lacks
-	Damage         string   // why the file that says who this board is cannot be believed; "" when it can
-	Newer          string   // which stored file only a newer version may use; "" none
-	Etcd           int      // the minor version of its etcd; 0: not known
-	Was            []string // the IDs that this very machine had before
+	ID        string        `json:"ID"`
+	Life      string        `json:"Life"`
+	Name      string        `json:"Name"`
+	Address   string        `json:"Address"`   // "" while the board has none
+	PeerURL   string        `json:"PeerURL"`   // where its etcd would listen now; "" without an address
+	ClientURL string        `json:"ClientURL"` // the same for clients
+	Patience  time.Duration `json:"Patience"`
+	Trouble   string        `json:"Trouble"` // why this board cannot gossip; "" when it can
+	Lacks     string        `json:"Lacks"`   // why no network interface has an address to advertise, or not Address; "" when one has
+	Remedy    string        `json:"Remedy"`  // what helps against Lacks
+	Damage    string        `json:"Damage"`  // why the file that says who this board is cannot be believed; "" when it can
+	Newer     string        `json:"Newer"`   // which stored file only a newer version may use; "" none
+	Etcd      int           `json:"Etcd"`    // the minor version of its etcd; 0: not known
+	Was       []string      `json:"Was"`     // the IDs that this very machine had before
 }
 
 // DiskState says what a look at the data directory found.
@@ -142,43 +144,43 @@ type Past struct {
 // Disk is what this board's own state directory says, read without starting
 // etcd.
 type Disk struct {
-	State     DiskState
-	Unlogged  bool     // damaged: no log and no readable database, as after a first start that was cut off
-	Why       string   // what is damaged or could not be read
-	Cluster   string   // cluster ID in the log, hex
-	Member    string   // member ID in the log, hex
-	Etcd      string   // the version that the cluster had when the data was written, as "3.7.0"; "" not known
-	PeerURL   string   // where the member is listed, by its own database
-	Members   []Member // the member list in the database; the log may hold later changes
-	Hardware  Match    // the kept fingerprints against this machine
-	Signature Match    `json:"Owner"` // the board and life the data was made by, against this board's
-	Log       Mark     // the end of the log; while the child runs, what it told last
-	History   History  // where the log stands among the eras of its cluster
+	State     DiskState `json:"State"`
+	Unlogged  bool      `json:"Unlogged"` // damaged: no log and no readable database, as after a first start that was cut off
+	Why       string    `json:"Why"`      // what is damaged or could not be read
+	Cluster   string    `json:"Cluster"`  // cluster ID in the log, hex
+	Member    string    `json:"Member"`   // member ID in the log, hex
+	Etcd      string    `json:"Etcd"`     // the version that the cluster had when the data was written, as "3.7.0"; "" not known
+	PeerURL   string    `json:"PeerURL"`  // where the member is listed, by its own database
+	Members   []Member  `json:"Members"`  // the member list in the database; the log may hold later changes
+	Hardware  Match     `json:"Hardware"` // the kept fingerprints against this machine
+	Signature Match     `json:"Owner"`    // the board and life the data was made by, against this board's
+	Log       Mark      `json:"Log"`      // the end of the log; while the child runs, what it told last
+	History   History   `json:"History"`  // where the log stands among the eras of its cluster
 	// Watched says that this agent has drawn the board's present life, or has run its
 	// member: the disk cannot be older than what was told of it.
-	Watched bool
+	Watched bool `json:"Watched"`
 	Past
 	// Memory is what keeps the state directory in memory, as "tmpfs at /var/lib"; "" if a
 	// disk holds it, or nobody can tell.
-	Memory string
+	Memory string `json:"Memory"`
 	// Fixed says which directory of the state directory cannot be renamed within it, and
 	// why, as "/var/lib/muster/etcd is a mount point"; "" if none is known.
-	Fixed string
+	Fixed string `json:"Fixed"`
 	// Errors is how many errors the kernel found in its file system since that was made or last repaired; 0 also if
 	// nobody counts them.
-	Errors int
+	Errors int `json:"Errors"`
 }
 
 // Intent is what was begun and not yet seen to its end when the agent was
 // killed. The zero value means that nothing was begun.
 type Intent struct {
-	Do      string
-	Plan    string `json:",omitempty"` // IntentFound: digest of the plan it rests on
-	Member  string `json:",omitempty"` // IntentJoin: ID of the seat
-	From    string `json:",omitempty"` // IntentRecover: a snapshot's name or path; "" the data here
-	Cluster string `json:",omitempty"` // IntentYield, IntentRecover: the cluster that is given up
+	Do      string `json:"Do"`
+	Plan    string `json:"Plan,omitempty"`    // IntentFound: digest of the plan it rests on
+	Member  string `json:"Member,omitempty"`  // IntentJoin: ID of the seat
+	From    string `json:"From,omitempty"`    // IntentRecover: a snapshot's name or path; "" the data here
+	Cluster string `json:"Cluster,omitempty"` // IntentYield, IntentRecover: the cluster that is given up
 	// IntentRecover with From: that cluster gives way even if it works. The owner said so, or it is empty and fenced.
-	Displaces bool `json:",omitempty"`
+	Displaces bool `json:"Displaces,omitempty"`
 }
 
 // What can be begun.
@@ -203,14 +205,14 @@ const (
 
 // Founding is how far this board's own proposal is.
 type Founding struct {
-	Promised  string         // the ballot this board is bound to, printed; "" none
-	Own       bool           // that ballot is its own
-	Rival     *founding.Plan // a second chosen plan that some board told of; nil: none
-	Proposing bool
-	Promises  int    // boards that promised in the present ballot
-	Accepts   int    // boards that accepted in it
-	Rejected  string // the last refusal, in words
-	Forgot    bool   // the plan rests on a promise of this board that its record does not have
+	Promised  string         `json:"Promised"` // the ballot this board is bound to, printed; "" none
+	Own       bool           `json:"Own"`      // that ballot is its own
+	Rival     *founding.Plan `json:"Rival"`    // a second chosen plan that some board told of; nil: none
+	Proposing bool           `json:"Proposing"`
+	Promises  int            `json:"Promises"` // boards that promised in the present ballot
+	Accepts   int            `json:"Accepts"`  // boards that accepted in it
+	Rejected  string         `json:"Rejected"` // the last refusal, in words
+	Forgot    bool           `json:"Forgot"`   // the plan rests on a promise of this board that its record does not have
 }
 
 // FoundingOf is what the founding machine of board self tells a decision.

@@ -76,39 +76,39 @@ type Progress struct {
 
 // Etcd is the child process on this board.
 type Etcd struct {
-	Proc      ProcState
-	Quorum    Quorum
-	Leader    bool   // this board's member leads
-	LedBy     string // the member that it follows, or its own if it leads; "" not known
-	Learner   bool
-	PeerURL   string     // where the present child listens for its peers
-	Progress  []Progress // of all members, if this board's member leads; nil: not known
-	Alarms    Alarms     // that this board's member tells of
-	AlarmOf   string     // the member for which the graver one was raised; "" not known
-	ShutOut   bool       // its access control lets this board's agent change nothing
-	Fault     Fault
-	Crashes   int // ends without an order, since it last served for a minute
-	LastWords string
-	Ended     time.Time // when the last child ended; zero: none has
-	RetryAt   time.Time
+	Proc      ProcState  `json:"Proc"`
+	Quorum    Quorum     `json:"Quorum"`
+	Leader    bool       `json:"Leader"` // this board's member leads
+	LedBy     string     `json:"LedBy"`  // the member that it follows, or its own if it leads; "" not known
+	Learner   bool       `json:"Learner"`
+	PeerURL   string     `json:"PeerURL"`  // where the present child listens for its peers
+	Progress  []Progress `json:"Progress"` // of all members, if this board's member leads; nil: not known
+	Alarms    Alarms     `json:"Alarms"`   // that this board's member tells of
+	AlarmOf   string     `json:"AlarmOf"`  // the member for which the graver one was raised; "" not known
+	ShutOut   bool       `json:"ShutOut"`  // its access control lets this board's agent change nothing
+	Fault     Fault      `json:"Fault"`
+	Crashes   int        `json:"Crashes"` // ends without an order, since it last served for a minute
+	LastWords string     `json:"LastWords"`
+	Ended     time.Time  `json:"Ended"` // when the last child ended; zero: none has
+	RetryAt   time.Time  `json:"RetryAt"`
 }
 
 // Cluster is the member list from a linearizable read.
 type Cluster struct {
-	AsOf    time.Time // zero: never read
-	ID      string
-	Members []Member
-	Keys    Keys // as of a linearizable read
-	Fenced  bool // writes were refused before Keys was read
+	AsOf    time.Time `json:"AsOf"` // zero: never read
+	ID      string    `json:"ID"`
+	Members []Member  `json:"Members"`
+	Keys    Keys      `json:"Keys"`   // as of a linearizable read
+	Fenced  bool      `json:"Fenced"` // writes were refused before Keys was read
 }
 
 // Member is one row of it.
 type Member struct {
-	ID      string // hex
-	Name    string // a founder's from the beginning, else "" until it has started
-	PeerURL string
-	Learner bool
-	Started bool // it was ready at least once
+	ID      string `json:"ID"`   // hex
+	Name    string `json:"Name"` // a founder's from the beginning, else "" until it has started
+	PeerURL string `json:"PeerURL"`
+	Learner bool   `json:"Learner"`
+	Started bool   `json:"Started"` // it was ready at least once
 }
 
 // known reports whether the quorum answered a short time ago.

@@ -12,11 +12,11 @@ import (
 // RestoreFile is the snapshot file beside this board's profile. The zero value means that there is none, or that the
 // fleet is past the point where it could be used.
 type RestoreFile struct {
-	Path     string
-	Revision int64  // of the snapshot; 0: the file is being read, or cannot be used
-	Problem  string // why it cannot be used; "" if it can, or that is not known yet
-	Cluster  string // ID of the cluster that it was taken from; "" not known
-	TooLate  bool   // the fleet's cluster was seen to have taken writes
+	Path     string `json:"Path"`
+	Revision int64  `json:"Revision"` // of the snapshot; 0: the file is being read, or cannot be used
+	Problem  string `json:"Problem"`  // why it cannot be used; "" if it can, or that is not known yet
+	Cluster  string `json:"Cluster"`  // ID of the cluster that it was taken from; "" not known
+	TooLate  bool   `json:"TooLate"`  // the fleet's cluster was seen to have taken writes
 }
 
 // What a badge shows in place of the revision of a restore file.

@@ -118,8 +118,8 @@ const DefaultQuota int64 = 2 << 30
 
 // Fleet tells which fleet a profile is of. It holds no secret and may be shown.
 type Fleet struct {
-	Cluster     string
-	Fingerprint string // of the secret, see Profile.Fingerprint
+	Cluster     string `json:"Cluster"`
+	Fingerprint string `json:"Fingerprint"` // of the secret, see Profile.Fingerprint
 }
 
 // defaults holds every default that does not depend on another key.

@@ -135,8 +135,8 @@ func number(name string) uint64 {
 // Archived is one entry of the archive, with the bytes that it takes on the
 // disk. Nothing else is known of it if it has no reason that can be read.
 type Archived struct {
-	Name string
-	At   time.Time // when it was set aside, by the board's clock
+	Name string    `json:"Name"`
+	At   time.Time `json:"At"` // when it was set aside, by the board's clock
 	bootstrap.Copy
 }
 
