@@ -125,6 +125,7 @@ func TestAdopt_ConfigurationFileOf34(t *testing.T) {
 		"initial-cluster: pi1=%[2]s\nlogger: capnslog\n", home, plainURL(b, 2380), plainURL(b, 2379)), 0o644)
 	b.StartCommand(home+"/etcd", "--config-file", home+"/etcd.yaml")
 	h.ctl(b, "put", "early", "1")
+	h.begin(b, "agent adopt --profile "+fleet.ProfilePath+" --check").ends(0, "it can be adopted")
 	h.begin(b, "agent adopt --profile "+fleet.ProfilePath+" --check --snapshot "+home+"/old.db").
 		ends(0, "it can be adopted", "note: Muster compacts history")
 	h.Must(b, "agent", "snapshot", "verify", home+"/old.db")

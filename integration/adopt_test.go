@@ -155,7 +155,10 @@ func adoptFrom(t *testing.T, program string) {
 	}
 	said := f.Must(members[0], "agent", "adopt", "--check", "--profile", fleet.ProfilePath)
 	t.Log(said)
-	together := strings.Contains(said, "at the same time")
+	together := filepath.Base(program) != "etcd-3.6.16" // the only stock server from 3.6.11 on
+	if strings.Contains(said, "at the same time") != together {
+		t.Fatalf("the check must ask for all boards at the same time: %v", together)
+	}
 	for _, b := range members {
 		b.StartCommand("sh", "-c", "agent adopt --yes --no-start --profile "+fleet.ProfilePath+
 			" && exec agent join --foreground --profile "+fleet.ProfilePath)
