@@ -63,7 +63,7 @@ func (s *server) tellAll(ctx context.Context, certificates applications.Register
 
 // reports puts the answers in order, and names who gave none.
 func (v *publication) reports(answers []control.Report, silent []string, own control.Report) control.Reports {
-	unique := names(v.state)
+	unique := bootstrap.BoardNames(v.state)
 	slices.SortFunc(answers, func(a, b control.Report) int { return cmp.Compare(a.Name, b.Name) })
 	out := control.Reports{From: own.Name, Boards: append([]control.Report{own}, answers...), Certificates: v.lent(),
 		Older: v.olderBoards()}
@@ -109,7 +109,7 @@ func (s *server) report() control.Report {
 	v := s.publication.Load()
 	b := v.board()
 	r := control.Report{Board: b.ID, Name: b.Name, Host: v.state.Self.Name, Role: b.Role, State: b.State, Why: b.Why,
-		Hint: b.Hint, Standing: v.own(names(v.state)).Standing, Version: b.Version, Disk: b.Disk, Room: room(v.dir),
+		Hint: b.Hint, Standing: v.own(bootstrap.BoardNames(v.state)).Standing, Version: b.Version, Disk: b.Disk, Room: room(v.dir),
 		Clock: time.Now()}
 	for _, w := range v.state.Warnings {
 		r.Warnings = append(r.Warnings, control.Warning{ID: w.Name, Text: w.Text})

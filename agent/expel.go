@@ -19,7 +19,7 @@ func (s *server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 		return who, "", err
 	}
 	unique, out := bootstrap.SeatedBoards(v.state), []string(nil)
-	maps.Copy(unique, names(v.state))
+	maps.Copy(unique, bootstrap.BoardNames(v.state))
 	for _, board := range e.Boards {
 		found := 0
 		for id, name := range unique {
@@ -78,12 +78,12 @@ func (s *server) passExpulsion(ctx context.Context, state bootstrap.State, e pas
 	i := slices.IndexFunc(state.Peers, func(p bootstrap.Peer) bool { return stays(p) && p.Etcd != 0 })
 	if older := slices.IndexFunc(state.Peers, stays); i < 0 && older >= 0 {
 		return "the boards that stay run an older version of Muster; give the order on one of them, such as " +
-			names(state)[state.Peers[older].ID], nil
+			bootstrap.BoardNames(state)[state.Peers[older].ID], nil
 	}
 	if i < 0 {
 		return "no board that stays in the fleet is on; switch one on, and give the order there", nil
 	}
-	name := names(state)[state.Peers[i].ID]
+	name := bootstrap.BoardNames(state)[state.Peers[i].ID]
 	q := consult{to: state.Peers[i].ID, expel: &e}
 	refusal, err := s.pass(ctx, q)
 	for tries := 0; refusal == stillLooks && tries < 10; tries++ {

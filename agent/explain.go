@@ -15,7 +15,7 @@ const maxStrangers = 3
 // explain tells what the present decision rests on, fact by fact.
 func (v *publication) explain() control.Explanation {
 	s, a := v.state, v.action
-	e := control.Explanation{Board: names(s)[s.Self.ID], State: string(a.Row), Why: a.Why, Hint: a.Hint,
+	e := control.Explanation{Board: bootstrap.BoardNames(s)[s.Self.ID], State: string(a.Row), Why: a.Why, Hint: a.Hint,
 		WaitsFor: orEmpty(a.WaitsFor), Since: v.shown(s.Since), Margin: v.margin(true), Next: v.next()}
 	e.Saw = append(e.Saw, profileSeen(s), addressSeen(s), boardsSeen(s), diskSeen(s), planSeen(s), etcdSeen(s),
 		quorumSeen(s))
@@ -64,7 +64,7 @@ func addressSeen(s bootstrap.State) string {
 
 func boardsSeen(s bootstrap.State) string {
 	var alive, gone []string
-	unique := names(s)
+	unique := bootstrap.BoardNames(s)
 	for _, p := range s.Peers {
 		if p.Alive {
 			alive = append(alive, unique[p.ID])
@@ -106,7 +106,7 @@ func logSeen(s bootstrap.State) string {
 	if s.Disk.Watched {
 		return text
 	}
-	unique := names(s)
+	unique := bootstrap.BoardNames(s)
 	for _, r := range s.Recalled {
 		for _, o := range r.Bearers {
 			if o.Member == s.Disk.Member {

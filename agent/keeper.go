@@ -2,7 +2,6 @@ package agent
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -15,7 +14,6 @@ import (
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
-	"muster/bootstrap/founding"
 )
 
 // takeLimit bounds one snapshot, with all that is asked for it.
@@ -118,34 +116,14 @@ func (k *keeper) copied() bool {
 	return slices.ContainsFunc(k.read(), func(s control.Snapshot) bool { return s.Copied != "" })
 }
 
-// lacks says why a new cluster cannot be made from a snapshot, or "". plan is that of the fleet's present cluster,
-// others is the revision of the newest snapshot on each other board.
-func (k *keeper) lacks(name string, plan *founding.Plan, others map[string]int64) string {
-	if name == "" || plan == nil {
-		return ""
-	}
-	ours := append(slices.Clip(plan.Former), bootstrap.FormatID(plan.ClusterID()))
+// inventory describes the stored snapshots for the decision, newest first.
+func (k *keeper) inventory() []bootstrap.KeptSnapshot {
+	var all []bootstrap.KeptSnapshot
 	for _, s := range k.read() {
-		switch {
-		case s.Name != name && s.Verified() && s.Cluster == ours[len(ours)-1]:
-			// The list begins with the newest.
-			return "this board keeps a newer one, " + s.Name
-		case s.Name != name:
-			continue
-		case s.SHA256 == "":
-			return "the record of snapshot " + name + " cannot be read, so its cluster is not known"
-		case s.Cluster != "" && !slices.Contains(ours, s.Cluster):
-			return name + " is a snapshot of cluster " + s.Cluster + ", which this fleet does not have"
-		}
-		for board, revision := range others {
-			if revision > s.Revision {
-				return fmt.Sprintf("%s keeps a newer one, of revision %d: run `agent recover --from` there", board,
-					revision)
-			}
-		}
-		return ""
+		all = append(all, bootstrap.KeptSnapshot{Name: s.Name, Cluster: s.Cluster, Revision: s.Revision,
+			Verified: s.Verified(), Readable: s.SHA256 != ""})
 	}
-	return "this board keeps no snapshot " + name
+	return all
 }
 
 // revision asks a quorum; 0: not known.

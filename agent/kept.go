@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"muster/agent/control"
+	"muster/bootstrap"
 )
 
 // What a publication says of the snapshots in the fleet.
@@ -14,7 +15,7 @@ func (v *publication) snapshots() control.Snapshots {
 	if v.keeper != nil {
 		all.Here = append(all.Here, v.keeper.read()...)
 	}
-	unique := names(v.state)
+	unique := bootstrap.BoardNames(v.state)
 	for _, p := range v.peers {
 		if p.Alive && p.Snapshot > 0 {
 			all.Elsewhere = append(all.Elsewhere, control.KeptBy{Board: unique[p.ID], Revision: p.Snapshot})
@@ -28,7 +29,7 @@ func (v *publication) backup() *control.Backup {
 	if v.keeper == nil {
 		return nil
 	}
-	b, unique := control.Backup{}, names(v.state)
+	b, unique := control.Backup{}, bootstrap.BoardNames(v.state)
 	add := func(board string, revision int64) {
 		if revision > 0 {
 			b.Revision, b.Boards = max(b.Revision, revision), append(b.Boards, unique[board])

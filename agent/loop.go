@@ -34,7 +34,7 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		for _, o := range a.orders.waiting() {
 			a.take(o)
 		}
-		a.recoverProven(ctx)
+		a.recoverByProfile(ctx)
 		action := bootstrap.Decide(a.self.state)
 		a.self.tellSystemd(action)
 		a.reports.decided(action, a.self.state.Warnings)

@@ -82,7 +82,7 @@ func (a *auditor) audit(ctx context.Context, s bootstrap.State) error {
 		if w.Settled || w.Counted && suspicion.Since <= w.Since || !suspect {
 			continue
 		}
-		w.Board, w.Name, w.Archive, w.Suspicion = s.Self.ID, names(s)[s.Self.ID], e.Name, suspicion
+		w.Board, w.Name, w.Archive, w.Suspicion = s.Self.ID, bootstrap.BoardNames(s)[s.Self.ID], e.Name, suspicion
 		if !reported && suspicion.Forked {
 			a.report(w) // the comparison may take minutes on a slow card
 		}

@@ -8,15 +8,13 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap"
-	"muster/profiles"
 )
 
 // take judges an order by what is known now.
 func (a *Agent) take(o order) {
 	why := ""
 	switch {
-	case (o.what == bootstrap.OrderClaim || o.what == bootstrap.OrderRotate || o.what == bootstrap.OrderExpel) &&
-		a.fleet != nil && bootstrap.StillLooks(a.self.state):
+	case a.fleet != nil && bootstrap.OrderWaits(a.self.state, o.what):
 		a.orders.early = append(a.orders.early, o)
 		return
 	case o.what == bootstrap.OrderRestart:
@@ -25,8 +23,7 @@ func (a *Agent) take(o order) {
 		why = a.self.takePart()
 	case a.fleet == nil:
 		why = "this board has no profile and belongs to no fleet"
-	case (o.what == bootstrap.OrderClaim || o.what == bootstrap.OrderExpel) &&
-		bootstrap.BacklogRefusal(a.self.state) != "":
+	case o.what == bootstrap.OrderExpel && bootstrap.BacklogRefusal(a.self.state) != "":
 		why = bootstrap.BacklogRefusal(a.self.state)
 	case o.what == bootstrap.OrderExpel && o.check:
 		_, why = a.fleet.keys.followers(&a.self, o.expelled)
@@ -34,12 +31,6 @@ func (a *Agent) take(o order) {
 		o.what == bootstrap.OrderExpel:
 		o.answer <- a.fleet.changeSecret(&a.self, o.what, o.expelled)
 		return
-	case o.what == bootstrap.OrderLeave:
-		why = bootstrap.LeaveRefusal(a.self.state)
-	case o.what == bootstrap.OrderYield:
-		why = bootstrap.YieldRefusal(a.self.state)
-	case o.what == bootstrap.OrderClaim:
-		why = bootstrap.ClaimRefusal(a.self.state)
 	case o.cancel:
 		o.answer <- a.callOff()
 		return
@@ -51,16 +42,10 @@ func (a *Agent) take(o order) {
 		// Another owner, or another board, gave the same order.
 		o.answer <- ""
 		return
-	case o.what == bootstrap.OrderRecover:
+	default:
 		s := a.self.state
 		s.Succession = o.Succession
-		if !bootstrap.ClusterWorks(s) {
-			// Snapshots of a cluster that works are no reason against the one that is to replace it.
-			why = a.fleet.keeper.lacks(o.From, s.Plan, snapshotsElsewhere(s))
-		}
-		if why == "" {
-			why = bootstrap.RecoverRefusal(s)
-		}
+		why = bootstrap.OrderRefusal(s, o.what, a.fleet.keeper.inventory())
 	}
 	if why == "" && !o.check && o.what != bootstrap.OrderRestart && o.what != bootstrap.OrderJoin {
 		a.orders.Ordered = bootstrap.Ordered{Order: o.what, At: time.Now(), Succession: o.Succession}
@@ -103,22 +88,9 @@ func (s *self) takePart() (why string) {
 	return ""
 }
 
-// snapshotsElsewhere are the revisions of the newest snapshots on other living boards, by their names.
-func snapshotsElsewhere(s bootstrap.State) map[string]int64 {
-	newest, unique := map[string]int64{}, names(s)
-	for _, p := range s.Peers {
-		if p.Alive && p.Snapshot > 0 {
-			newest[unique[p.ID]] = p.Snapshot
-		}
-	}
-	return newest
-}
-
-// recoverProven gives the order in the owner's name, where the profile says so. Every board that is left does: the one
-// with the newest data carries it out, once.
-func (a *Agent) recoverProven(ctx context.Context) {
-	if a.fleet == nil || a.fleet.profile.Heal.Recover != profiles.RecoverProven ||
-		time.Since(a.recoveredAt) < recoverAgain || !bootstrap.LostForGood(a.self.state) {
+// recoverByProfile gives the order to recover in the owner's name, once a minute while the decision asks for it.
+func (a *Agent) recoverByProfile(ctx context.Context) {
+	if !bootstrap.RecoversByProfile(a.self.state) || time.Since(a.recoveredAt) < recoverAgain {
 		return
 	}
 	// It goes on to be tried, and is told once.

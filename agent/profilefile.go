@@ -131,5 +131,6 @@ func (s *self) want(p *profiles.Profile) bootstrap.Want {
 	return bootstrap.Want{Vote: vote, Preferences: p.Preferences(), Cluster: p.Cluster, Boards: p.Boards,
 		Voters: p.Voters, JoinOnly: p.Founding == profiles.FoundingNever, AcceptsLoss: p.AcceptDataLoss,
 		ReplaceAfter: p.Heal.ReplaceAfter, WitnessRequired: p.Heal.WitnessRequired,
-		Heartbeat: p.Etcd.Heartbeat, GossipPort: p.Discovery.GossipPort}
+		Heartbeat: p.Etcd.Heartbeat, GossipPort: p.Discovery.GossipPort,
+		RecoverProven: p.Heal.Recover == profiles.RecoverProven}
 }

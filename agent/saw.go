@@ -72,7 +72,7 @@ func (v *publication) sees() []control.Event {
 		}
 		seen = append(seen, writes)
 	}
-	unique := names(v.state)
+	unique := bootstrap.BoardNames(v.state)
 	for _, m := range v.reading.members {
 		if board := v.boardOf(m); m.ID == v.reading.local.Leader && board != nil {
 			seen = append(seen, control.Event{Kind: "leader", Name: unique[*board],

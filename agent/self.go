@@ -3,6 +3,7 @@ package agent
 import (
 	"fmt"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -83,3 +84,15 @@ func (s *self) measure() {
 }
 
 func (s *self) cluster() string { return bootstrap.ClusterOf(s.state, s.disk, s.state.Plan) }
+
+// memberNameOf makes a member name out of a host name: what separates the
+// entries of initial-cluster, and what no certificate can carry, becomes '-'.
+func memberNameOf(host string) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case r >= 'a' && r <= 'z', r >= 'A' && r <= 'Z', r >= '0' && r <= '9', r == '-', r == '_', r == '.':
+			return r
+		}
+		return '-'
+	}, host)
+}

@@ -24,7 +24,7 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 	if f.profile.Etcd.TLS {
 		f.secrets.runs = f.secrets.Epoch.Trusts()
 	}
-	c.Name, c.Dir = names(a.self.state)[a.self.board.ID], a.self.dir.Path("etcd")
+	c.Name, c.Dir = bootstrap.BoardNames(a.self.state)[a.self.board.ID], a.self.dir.Path("etcd")
 	c.PeerURL, c.ClientURL = f.peerURL(), f.clientURL()
 	c.RefuseOlderPeers = etcd.WritesV2(a.self.disk.Etcd)
 	c.WantMember, c.WantCluster, c.HoldAddresses = a.self.disk.Member, a.self.disk.Cluster, a.self.board.Readdressed

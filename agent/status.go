@@ -95,7 +95,7 @@ func (v *publication) board() control.Board {
 	if wish := bootstrap.Wish(s); !wish.Since.IsZero() {
 		asked = new(v.shown(wish.Since))
 	}
-	return control.Board{ID: s.Self.ID, Name: names(s)[s.Self.ID], Address: text(s.Self.Address), Life: s.Self.Life,
+	return control.Board{ID: s.Self.ID, Name: bootstrap.BoardNames(s)[s.Self.ID], Address: text(s.Self.Address), Life: s.Self.Life,
 		Role:  bootstrap.Role(s),
 		State: string(a.Row), Why: a.Why, Hint: a.Hint, WaitsFor: orEmpty(a.WaitsFor), Since: v.shown(s.Since),
 		Holding: a.Do == bootstrap.Hold, Warnings: texts(s.Warnings), WarningIDs: ids(s.Warnings),
@@ -176,7 +176,7 @@ func (v *publication) cluster() control.Cluster {
 
 // boards are this board and all others that gossip has ever shown, by ID.
 func (v *publication) boards() []control.BoardSeen {
-	unique := names(v.state)
+	unique := bootstrap.BoardNames(v.state)
 	out := []control.BoardSeen{v.own(unique)}
 	for _, p := range v.peers {
 		out = append(out, v.seen(p, unique))

@@ -11,7 +11,7 @@ import (
 // olderBoards names the living boards that run the first release, which answers no questions.
 func (v *publication) olderBoards() []string {
 	older := []string{}
-	unique := names(v.state)
+	unique := bootstrap.BoardNames(v.state)
 	for _, p := range v.state.Peers {
 		if p.Alive && p.FirstRelease() {
 			older = append(older, unique[p.ID])
@@ -34,7 +34,7 @@ func askMembers(ctx context.Context, c *etcd.Client) (answer, error) {
 // for them. running serve clients now: the agent is cut off, or a stock etcd has the member. older are off, and would
 // come back with the first release. Any other member that is off hears of the revocation when it returns.
 func (v *publication) unreachedMembers(said answer) (running, older []string) {
-	unique := names(v.state)
+	unique := bootstrap.BoardNames(v.state)
 	for i, m := range said.list.Members {
 		id := v.boardOf(m)
 		at := slices.IndexFunc(v.state.Peers, func(p bootstrap.Peer) bool { return id != nil && p.ID == *id })

@@ -70,6 +70,8 @@ type Want struct {
 	ReplaceAfter time.Duration `json:"ReplaceAfter"` // a voter unseen that long is due to lose its seat; 0: never
 	Heartbeat    time.Duration `json:"Heartbeat"`    // of etcd, if the profile names it; 0: auto
 	GossipPort   int           `json:"GossipPort"`
+	// RecoverProven is `heal.recover: proven`: the boards recover by themselves once the quorum is lost for good.
+	RecoverProven bool `json:"RecoverProven,omitempty"`
 	// WitnessRequired is `heal.witness: required`: a disk that may be old never starts without witnesses.
 	WitnessRequired bool   `json:"WitnessRequired"`
 	Problem         string `json:"Problem"` // why a profile that is there cannot be used; "" when it can
