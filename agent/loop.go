@@ -88,7 +88,7 @@ func (a *Agent) publish(act bootstrap.Action) {
 
 // atRest reports whether nothing is under way that only the next look carries on.
 func (a *Agent) atRest(act bootstrap.Action) bool {
-	asked, _ := bootstrap.Teller(a.self.state)
+	asked, _ := bootstrap.SecretSource(a.self.state)
 	return act.Do == bootstrap.Wait && (act.Row == bootstrap.Restart || act.Row == bootstrap.JoinStandby) &&
 		asked == "" && len(a.orders.early) == 0 && a.fleet != nil && !a.fleet.missing
 }

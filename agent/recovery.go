@@ -68,7 +68,7 @@ func succeed(o *bootstrap.Succession, said []control.Report) (heir control.Repor
 			o.Survivors[r.Board] = *r.LastEntry
 		}
 	}
-	board := bootstrap.Heir(o.Survivors)
+	board := bootstrap.RecoverySource(o.Survivors)
 	for _, r := range said {
 		if o.From != "" && (o.From == r.Name || o.From == r.Board) {
 			board, o.From, o.Chosen = r.Board, "", true

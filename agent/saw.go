@@ -68,7 +68,7 @@ func (v *publication) sees() []control.Event {
 		case known && yes:
 			writes.Name, writes.Text = "yes", "the cluster takes writes"
 		case known:
-			writes.Name, writes.Text = "no", bootstrap.Ahead(v.state).Margin.String()
+			writes.Name, writes.Text = "no", bootstrap.Forecast(v.state).Margin.String()
 		}
 		seen = append(seen, writes)
 	}

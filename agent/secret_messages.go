@@ -30,7 +30,7 @@ const (
 // askSecret asks another board for the next secret, if that one has it and this one has not.
 func (f *fleet) askSecret(s *self) error {
 	x := &f.secrets
-	board, order := bootstrap.Teller(s.state)
+	board, order := bootstrap.SecretSource(s.state)
 	if board == "" || s.state.Now.Sub(x.askedAt) < askAgain {
 		return nil
 	}
@@ -68,7 +68,7 @@ func (f *fleet) secretTold(s *self, from string, m secretMessage) error {
 		f.tell(from, secretMessage{Secret: secretAnswer, Order: m.Order, Sealed: sealed, Only: x.Only}, "secret")
 		return nil
 	}
-	if _, order := bootstrap.Teller(s.state); order != m.Order || x.receiver == nil {
+	if _, order := bootstrap.SecretSource(s.state); order != m.Order || x.receiver == nil {
 		return nil
 	}
 	found, err := x.receiver.Open(m.Sealed, sealedFor(x.placed.Cluster, m.Order, s.gossipID(), m.Only))

@@ -92,7 +92,7 @@ func periodsShown(p *profiles.Profile, pace bootstrap.Pace) (heartbeat, election
 func (v *publication) board() control.Board {
 	s, a := v.state, v.action
 	var asked *time.Time
-	if wish := bootstrap.Wish(s); !wish.Since.IsZero() {
+	if wish := bootstrap.PendingRestart(s); !wish.Since.IsZero() {
 		asked = new(v.shown(wish.Since))
 	}
 	return control.Board{ID: s.Self.ID, Name: bootstrap.BoardNames(s)[s.Self.ID], Address: text(s.Self.Address), Life: s.Self.Life,
@@ -139,7 +139,7 @@ func byClock(at time.Time, ago time.Duration, now time.Time) time.Time {
 // margin is the last one that the loop has found. While no quorum answers it is only worth something if that says the
 // same.
 func (v *publication) margin(quorum bool) control.Margin {
-	m := bootstrap.Ahead(v.state).Margin
+	m := bootstrap.Forecast(v.state).Margin
 	out := control.Margin{Text: m.String(), Down: orEmpty(m.Down), Stopped: m.Halted()}
 	if n, known := m.MayFail(); known && (quorum || n == 0) {
 		out.MayFail = &n
@@ -151,7 +151,7 @@ func (v *publication) margin(quorum bool) control.Margin {
 
 func (v *publication) next() []control.Step {
 	steps := []control.Step{}
-	for _, step := range bootstrap.Ahead(v.state).Next {
+	for _, step := range bootstrap.Forecast(v.state).Next {
 		out := control.Step{What: step.What}
 		if !step.At.IsZero() {
 			out.At = new(v.shown(step.At))

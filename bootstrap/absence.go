@@ -24,9 +24,9 @@ const (
 	handing   = 5 * time.Second
 )
 
-// Longest is the voter that this board, as the steward, misses for the longest, for its
+// LongestMissing is the voter that this board, as the steward, misses for the longest, for its
 // badge; the zero value if it misses nobody.
-func Longest(s State) Missed {
+func LongestMissing(s State) Missed {
 	if !s.steers() {
 		return Missed{}
 	}

@@ -93,7 +93,7 @@ func TestLeadershipThatMovesLosesNoTime(t *testing.T) {
 		its.Peers = slices.Clone(s.Peers)
 		*its.peer("c") = with(peer("a", 1), holding(planID()))
 		mine.Peers = slices.Clone(s.Peers)
-		mine.peer("c").Missed, its.peer("a").Missed = Longest(c), Longest(a)
+		mine.peer("c").Missed, its.peer("a").Missed = LongestMissing(c), LongestMissing(a)
 		if leads == 0 {
 			its.Etcd.Leader, its.Etcd.Progress = false, nil
 		} else {
@@ -137,7 +137,7 @@ func TestLongestIsWhoIsMissedMost(t *testing.T) {
 	} {
 		s := voter()
 		tt.edit(&s)
-		if got := Longest(s); got != tt.want {
+		if got := LongestMissing(s); got != tt.want {
 			t.Errorf("%s: %+v, want %+v", tt.name, got, tt.want)
 		}
 	}

@@ -28,7 +28,7 @@ func Badge(s State, o Own) Peer {
 		Role:      Role(s), State: s.Row, Plan: o.Plan, Was: o.Was,
 		Boards: o.Want.Boards, Voters: o.Want.Voters, ReplaceAfter: o.Want.ReplaceAfter, Heartbeat: o.Want.Heartbeat,
 		GossipPort: o.Want.GossipPort, Vote: o.Want.Vote, Preferences: o.Want.Preferences,
-		JoinOnly: !Founds(o.Want, o.Disk), Restarts: !Wish(s).Since.IsZero(), Mislists: Mislisted(s),
+		JoinOnly: !Founds(o.Want, o.Disk), Restarts: !PendingRestart(s).Since.IsZero(), Mislists: Mislisted(s),
 		Measures: Measures{Sync: o.Measures.Sync}, Failing: o.Disk.Errors > 0,
 		Epoch: o.Secret.Epoch, Unsettled: !o.Secret.settled()}
 	p.Epoch.Finish = false // others follow who goes further
@@ -39,7 +39,7 @@ func Badge(s State, o Own) Peer {
 		// Nothing of what a copied card says is this board's.
 		return p
 	}
-	p.Twin, p.Missed, p.Seat, p.Measures, p.Snapshot = IsTwin(s), Longest(s), Offer(s), o.Measures, o.Snapshot
+	p.Twin, p.Missed, p.Seat, p.Measures, p.Snapshot = IsTwin(s), LongestMissing(s), Offer(s), o.Measures, o.Snapshot
 	if s.Shadow != "" {
 		p.Changes, p.Original = s.Disk.Changes, showsOriginal(s)
 	}

@@ -1,6 +1,6 @@
 package bootstrap
 
-// Names of the first release.
+// Names that earlier releases exported.
 
 const (
 	// Deprecated: Use [TakePlan].
@@ -22,3 +22,18 @@ func RenewRefusal(s State) string { return RestartRefusal(s) }
 
 // Deprecated: Use [SteeredPace].
 func Steers(s State) Pace { return SteeredPace(s) }
+
+// Deprecated: Use [Forecast].
+func Ahead(s State) Outlook { return Forecast(s) }
+
+// Deprecated: Use [LongestMissing].
+func Longest(s State) Missed { return LongestMissing(s) }
+
+// Deprecated: Use [RecoverySource].
+func Heir(survivors map[string]Mark) (board string) { return RecoverySource(survivors) }
+
+// Deprecated: Use [SecretSource].
+func Teller(s State) (board, next string) { return SecretSource(s) }
+
+// Deprecated: Use [PendingRestart].
+func Wish(s State) RestartWish { return PendingRestart(s) }

@@ -78,7 +78,7 @@ func TestStandbyWhoseEtcdCannotJoinIsNoSpare(t *testing.T) {
 		gone(&s)
 		minors(&s, c.a, c.dead, c.c, c.standby)
 		replaces := Decide(s).Do == Remove
-		foretells := slices.ContainsFunc(Ahead(s).Next, func(step Step) bool { return step.At != time.Time{} })
+		foretells := slices.ContainsFunc(Forecast(s).Next, func(step Step) bool { return step.At != time.Time{} })
 		if replaces != c.spare || foretells != c.spare {
 			t.Errorf("%s: the dead voter is removed: %t, its replacement foretold: %t", name, replaces, foretells)
 		}

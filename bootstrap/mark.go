@@ -31,7 +31,11 @@ func (m Mark) Beyond(o Mark) bool { return m.Term > o.Term || m.Index > o.Index 
 
 // Newer reports whether a log whose last entry is m has what one that ends at o lacks. It is how raft compares logs
 // before it gives a vote (Ongaro, Consensus, 3.6.1): by the last entry's term, then by its index.
-func (m Mark) Newer(o Mark) bool { return m.Term > o.Term || m.Term == o.Term && m.Index > o.Index }
+func (m Mark) Newer(o Mark) bool {
+	return m.Term > o.Term || m.Term == o.Term && m.Index > o.Index
+}
 
 // Max is the further of two marks, in each number.
-func (m Mark) Max(o Mark) Mark { return Mark{max(m.Term, o.Term), max(m.Index, o.Index)} }
+func (m Mark) Max(o Mark) Mark {
+	return Mark{max(m.Term, o.Term), max(m.Index, o.Index)}
+}

@@ -14,8 +14,8 @@ type Outlook struct {
 	Next   []Step // the soonest first; those that wait for something else than time come last
 }
 
-// Ahead is the outlook of a board in a state.
-func Ahead(s State) Outlook { return Outlook{margin(s), next(s)} }
+// Forecast is the outlook of a board in a state.
+func Forecast(s State) Outlook { return Outlook{margin(s), next(s)} }
 
 // Margin is how far the cluster is from losing its quorum. The zero value is not known.
 type Margin struct {

@@ -54,7 +54,7 @@ func TestMargin(t *testing.T) {
 	} {
 		s := voter()
 		tt.edit(&s)
-		if got := Ahead(Fold(s, s.Observation)).Margin.String(); got != tt.say {
+		if got := Forecast(Fold(s, s.Observation)).Margin.String(); got != tt.say {
 			t.Errorf("%s: %q, want %q", tt.name, got, tt.say)
 		}
 	}
@@ -85,7 +85,7 @@ func TestMarginAsAStandbySeesIt(t *testing.T) {
 	s := voter()
 	s.Self.ID, s.Self.Life, s.Disk, s.Etcd = "e", "e1", Disk{State: DiskEmpty, Watched: true}, Etcd{Proc: ProcStopped}
 	s.Peers = append(s.Peers, with(peer("a", 1), holding(planID())))
-	if got := Ahead(s).Margin; got.Voters != 3 || got.Spare != 1 || got.Down != nil || got.Unsure != nil {
+	if got := Forecast(s).Margin; got.Voters != 3 || got.Spare != 1 || got.Down != nil || got.Unsure != nil {
 		t.Errorf("%+v", got)
 	}
 }
@@ -126,11 +126,11 @@ func TestNext(t *testing.T) {
 		s := voter()
 		s.Want.ReplaceAfter = 10 * time.Minute
 		tt.edit(&s)
-		if got := Ahead(s).Next; !slices.Equal(got, tt.want) {
+		if got := Forecast(s).Next; !slices.Equal(got, tt.want) {
 			t.Errorf("%s: %v, want %v", tt.name, got, tt.want)
 		}
 	}
-	if got := Ahead(learning()).Next; len(got) != 1 || got[0].What != "d becomes a voter once it has all data" {
+	if got := Forecast(learning()).Next; len(got) != 1 || got[0].What != "d becomes a voter once it has all data" {
 		t.Errorf("a learner: %v", got)
 	}
 	// Until its etcd has told its name to the others, only the seat tells whose member it is.
@@ -138,7 +138,7 @@ func TestNext(t *testing.T) {
 		s := learning()
 		s.peer("d").Member = ""
 		s.peer("b").Seat = Seat{Member: "99", Life: of + "1"}
-		if got := Ahead(s).Next; len(got) != 1 || got[0].What != of+" becomes a voter once it has all data" {
+		if got := Forecast(s).Next; len(got) != 1 || got[0].What != of+" becomes a voter once it has all data" {
 			t.Errorf("a learner that has not started, on %s: %v", of, got)
 		}
 	}

@@ -139,10 +139,10 @@ func SteeredPace(s State) Pace {
 	return cmp.Or(s.Pace, DefaultPace)
 }
 
-// Wish is what this board is to restart for; the zero value is nothing. Its own
+// PendingRestart is what this board is to restart for; the zero value is nothing. Its own
 // etcd alone is restarted when it runs at another pace than the fleet's: gossip,
 // the local endpoint and the status stay.
-func Wish(s State) RestartWish {
+func PendingRestart(s State) RestartWish {
 	switch {
 	case !s.Restart.Since.IsZero() || s.Etcd.Learner:
 		// A learner is promoted first; boards with a restart pending are not promoted.

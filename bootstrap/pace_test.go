@@ -232,7 +232,7 @@ func TestWish(t *testing.T) {
 		s := paced(200, 150)
 		s.Pacing.Runs = 100
 		tt.edit(&s)
-		w := Wish(Fold(State{}, s.Observation))
+		w := PendingRestart(Fold(State{}, s.Observation))
 		if w.Since.IsZero() != (tt.why == "") || w.Etcd != tt.etcd || !strings.Contains(w.Why, tt.why) {
 			t.Errorf("%s: %+v", tt.name, w)
 		}

@@ -68,9 +68,9 @@ func Survives(s State) bool {
 		s.Etcd.Quorum != QuorumHeld && !s.Cluster.known(s.Now)
 }
 
-// Heir is the board that makes the new cluster: of all that have data the one whose log goes furthest, so that no write
+// RecoverySource is the board that makes the new cluster: of all that have data the one whose log goes furthest, so that no write
 // is lost that any of them has. Of equal ones it is that with the lowest ID, whoever asks. "" if none is known.
-func Heir(survivors map[string]Mark) (board string) {
+func RecoverySource(survivors map[string]Mark) (board string) {
 	for id, last := range survivors {
 		if at := survivors[board]; board == "" || last.Newer(at) || last == at && id < board {
 			board = id

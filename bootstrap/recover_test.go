@@ -118,7 +118,7 @@ func TestHeir(t *testing.T) {
 		"of equal ones the lowest ID":    {map[string]Mark{"c": {2, 7}, "b": {2, 7}, "d": {2, 7}}, "b"},
 		"an empty log is better than no": {map[string]Mark{"b": {}}, "b"},
 	} {
-		if got := Heir(c.of); got != c.want {
+		if got := RecoverySource(c.of); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}

@@ -149,10 +149,10 @@ func lags(own Epoch, p Peer) string {
 	return "it follows"
 }
 
-// Teller is the living board that this one asks for the next secret, and the order by which that was drawn; "" where
+// SecretSource is the living board that this one asks for the next secret, and the order by which that was drawn; "" where
 // this board has what it needs. Once a board understands the next secret all others go by that one. Those that have it
 // are asked in turn, a second each: one of them may never answer.
-func Teller(s State) (board, next string) {
+func SecretSource(s State) (board, next string) {
 	own, begun := s.Secret.Epoch, false
 	if own.Phase != PhaseAlone {
 		return "", ""

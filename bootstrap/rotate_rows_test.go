@@ -218,7 +218,7 @@ func TestTeller(t *testing.T) {
 	} {
 		s := changing(PhaseAlone)()
 		tt.edit(&s)
-		if board, next := Teller(s); board != tt.board || next != tt.next {
+		if board, next := SecretSource(s); board != tt.board || next != tt.next {
 			t.Errorf("%s: %q %q, want %q %q", tt.name, board, next, tt.board, tt.next)
 		}
 	}

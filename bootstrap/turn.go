@@ -50,7 +50,7 @@ func inTurn(s State, a Action) Action {
 	if s.Restart.Down && s.Etcd.Proc != ProcRunning && s.Etcd.Proc != ProcStarting {
 		return Action{Do: RestartAgent, Row: RestartAsked, Why: asked + s.Restart.Why}
 	}
-	s.Restart = Wish(s)
+	s.Restart = PendingRestart(s)
 	if a.Do != Wait && a.Do != Hold {
 		return alsoAsked(s, a)
 	}
@@ -176,7 +176,7 @@ func successor(s State) (Member, bool) {
 // restarting names the boards that wait for their turn to restart.
 func restarting(s State) []string {
 	var names []string
-	if !Wish(s).Since.IsZero() {
+	if !PendingRestart(s).Since.IsZero() {
 		names = append(names, s.Self.Name)
 	}
 	for _, p := range s.Peers {

@@ -57,7 +57,7 @@ func (w *World) orderRecover(lost string) {
 			o.Gone = append(o.Gone, b.disk.id)
 		case b.agent != nil && d != nil && d.cluster == lost && len(d.log) > 0:
 			o.Survivors[b.disk.id] = bootstrap.Mark{Term: uint64(d.log[len(d.log)-1].term), Index: uint64(len(d.log))}
-			if bootstrap.Heir(o.Survivors) == b.disk.id {
+			if bootstrap.RecoverySource(o.Survivors) == b.disk.id {
 				heir = b.agent
 			}
 		}

@@ -14,7 +14,7 @@ const turnKept = 15 * time.Second
 func (a *agent) checkTurnKept() {
 	s := a.server
 	well := s != nil && s.ready && a.healthy() && a.state.Row == bootstrap.Restart &&
-		bootstrap.Wish(a.state).Since.IsZero()
+		bootstrap.PendingRestart(a.state).Since.IsZero()
 	if !well || !a.w.fabric.pastOf(s.dir.cluster).owns(s.id, a.w.now) {
 		a.keeps = 0
 		return

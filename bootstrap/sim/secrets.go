@@ -103,7 +103,7 @@ func (a *agent) advance(act bootstrap.Action) {
 
 // askSecret asks another board for the next secret.
 func (a *agent) askSecret() {
-	board, next := bootstrap.Teller(a.state)
+	board, next := bootstrap.SecretSource(a.state)
 	if board == "" || a.w.now-a.askedAt < time.Second || a.w.lossy > 0 && a.w.random.Float64() < a.w.lossy {
 		return
 	}
@@ -122,7 +122,7 @@ func (a *agent) askSecret() {
 // takeSecret writes the next secret down, if it still is the one that this board lacks.
 func (a *agent) takeSecret(next string, only []string) {
 	d := &a.b.disk.secrets
-	if _, lacks := bootstrap.Teller(a.state); lacks == next && d.Phase == bootstrap.PhaseAlone {
+	if _, lacks := bootstrap.SecretSource(a.state); lacks == next && d.Phase == bootstrap.PhaseAlone {
 		d.Next, d.only = next, only
 	}
 }
