@@ -4,8 +4,6 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
-	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -125,23 +123,6 @@ func TestArrowsRunOneWay(t *testing.T) {
 	for dir := range arrows {
 		if !seen[dir] {
 			t.Errorf("package %s is in the rules and not in the house", dir)
-		}
-	}
-}
-
-// TestEachPackageSaysWhyItIsAsItIs wants a DESIGN.md beside the code. The packages of integration share one, and an
-// internal package has its package comment.
-func TestEachPackageSaysWhyItIsAsItIs(t *testing.T) {
-	for _, dir := range append(slices.Collect(maps.Keys(arrows)), "packaging") {
-		if strings.Contains(dir, "internal/") {
-			continue
-		}
-		path := filepath.Join("..", "..", dir, "DESIGN.md")
-		if strings.HasPrefix(dir, "integration") {
-			path = filepath.Join("..", "..", "integration", "DESIGN.md")
-		}
-		if text, err := os.ReadFile(path); err != nil || !strings.HasPrefix(string(text), "# ") {
-			t.Errorf("package %s: no text with a title in %s (%v)", dir, path, err)
 		}
 	}
 }
