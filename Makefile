@@ -157,7 +157,7 @@ bench-found: ## founding, next to three plain etcd servers with a static list (r
 bench-life: ## moves, deaths and growth, next to the same done by hand with etcdctl (root)
 	$(GO) test -count=1 -timeout 60m -run '^$$' -bench Life -benchtime 1x ./integration/bench
 
-bench-outage: ## how long writes stop, by kind of fault, in a fleet of five voters: docs/outages.md (root)
+bench-outage: ## how long writes stop, by kind of fault, in a fleet of five voters: docs/performance.md (root)
 	$(GO) test -count=1 -timeout 60m -run '^$$' -bench Outage -benchtime 1x ./integration/bench
 
 bench-idle: ## an idle fleet, next to three plain etcd: lines logged, bytes written, processor time; MUSTER_MINUTES=60 for longer (root)

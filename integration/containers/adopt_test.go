@@ -48,10 +48,10 @@ func runByHand(t *testing.T, on []*Board) {
 	})
 }
 
-// TestDocumentedAdoption does what docs/from-by-hand.md says, on the boards that it says it of.
+// TestDocumentedAdoption does what docs/migrating.md says, on the boards that it says it of.
 func TestDocumentedAdoption(t *testing.T) {
 	t.Parallel()
-	markdown, err := os.ReadFile("../../docs/from-by-hand.md")
+	markdown, err := os.ReadFile("../../docs/migrating.md")
 	if err != nil {
 		t.Fatal(err)
 	}
