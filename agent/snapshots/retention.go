@@ -1,7 +1,11 @@
 package snapshots
 
 import (
+	"errors"
+	"fmt"
 	"slices"
+
+	"golang.org/x/sys/unix"
 
 	"muster/agent/control"
 	"muster/bootstrap/etcd"
@@ -13,6 +17,22 @@ var steps = []struct {
 	every uint64 // of so many snapshots one counts
 	keep  int
 }{{1, 4}, {4, 7}, {28, 4}}
+
+// thin removes what surplus names, of the cluster that was just read.
+func (s *Store) thin(cluster string) error {
+	var disk unix.Statfs_t
+	if err := unix.Statfs(s.dir, &disk); err != nil {
+		return fmt.Errorf("size of the disk: %w", err)
+	}
+	list, err := s.List()
+	if err != nil {
+		return err
+	}
+	for _, i := range surplus(list, cluster, int64(disk.Blocks)*int64(disk.Bsize)/8) {
+		err = errors.Join(err, s.remove(list[i].Name))
+	}
+	return err
+}
 
 // surplus returns which snapshots of a cluster to remove, by their index in a list that begins with the newest. These
 // are the ones that no step keeps, then older ones until the rest fits into share bytes (0: no limit). The newest and

@@ -1,7 +1,6 @@
 package snapshots
 
 import (
-	"bufio"
 	"compress/gzip"
 	"context"
 	"errors"
@@ -10,8 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"muster/agent/control"
 	"muster/agent/wholefile"
@@ -61,24 +58,6 @@ func (s *Store) keepPlain(path string, known control.Snapshot) (control.Snapshot
 	return known, nil
 }
 
-// Import keeps a snapshot file that comes from elsewhere, compressed with gzip or not. It counts as a snapshot of no
-// cluster, so that it is never thinned out with those that this board takes.
-func (s *Store) Import(ctx context.Context, from io.Reader, reader etcd.Apart) (control.Snapshot, error) {
-	if err := s.begin(ctx); err != nil {
-		return control.Snapshot{}, err
-	}
-	defer s.unlock()
-	path := filepath.Join(s.dir, "given"+part)
-	if err := receive(ctx, from, path); err != nil {
-		return control.Snapshot{}, errors.Join(fmt.Errorf("import snapshot: %w", err), s.clean())
-	}
-	read, err := describe(ctx, path, nil, control.Snapshot{From: "a file"}, reader)
-	if err != nil {
-		return control.Snapshot{}, errors.Join(fmt.Errorf("import snapshot: %w", err), s.clean())
-	}
-	return s.keepPlain(path, read)
-}
-
 // holds adds to what is known of a snapshot what was read in it just now. No member has vouched for that yet.
 func holds(known control.Snapshot, read etcd.Snapshot) control.Snapshot {
 	known.Taken, known.Revision, known.Compacted, known.Changes =
@@ -86,19 +65,6 @@ func holds(known control.Snapshot, read etcd.Snapshot) control.Snapshot {
 	known.Size, known.SHA256, known.Hash = read.Size, read.SHA256, read.Hash
 	known.Same, known.Differ = []string{}, []string{}
 	return known
-}
-
-// receive writes a snapshot to a new file, without its compression.
-func receive(ctx context.Context, from io.Reader, path string) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	in, write := bufio.NewReader(from), fillSnapshot
-	if isPacked(in) {
-		write = unpack
-	}
-	return errors.Join(write(ctx, in, f), f.Close())
 }
 
 // pack compresses a file into a new one, and returns its size once it is on the disk.
@@ -123,22 +89,6 @@ func pack(from, to string) (size int64, err error) {
 		return 0, err
 	}
 	return info.Size(), nil
-}
-
-// thin removes what surplus names, of the cluster that was just read.
-func (s *Store) thin(cluster string) error {
-	var disk unix.Statfs_t
-	if err := unix.Statfs(s.dir, &disk); err != nil {
-		return fmt.Errorf("size of the disk: %w", err)
-	}
-	list, err := s.List()
-	if err != nil {
-		return err
-	}
-	for _, i := range surplus(list, cluster, int64(disk.Blocks)*int64(disk.Bsize)/8) {
-		err = errors.Join(err, s.remove(list[i].Name))
-	}
-	return err
 }
 
 // Place gives a file that Take has written its name, once it is on the disk.
