@@ -1,9 +1,11 @@
 # Few targets, each does one obvious thing. Go is all that most of them need; packages also need xz and ar. The tests
 # on boards need root, iproute2, nftables and util-linux, and skip without.
 GO       ?= go
-VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
-LDFLAGS  := -s -w -X main.version=$(VERSION)
-BUILD    := $(GO) build -ldflags '$(LDFLAGS)'
+PREFIX   ?= /usr/local
+VERSION  ?= $(shell packaging/version.sh)
+COMMIT   ?= $(shell packaging/version.sh commit)
+LDFLAGS   = -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
+BUILD     = $(GO) build -ldflags '$(LDFLAGS)'
 # The one that takes longest comes first.
 UNITS    := muster/bootstrap/etcd \
 	$(shell $(GO) list ./... 2>/dev/null | grep -v -e /integration -e /packaging -e bootstrap/etcd$$) ./integration/workload \
@@ -38,12 +40,19 @@ RACE     := $(shell command -v cc >/dev/null 2>&1 && echo -race)
 export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -buildvcs=false
 
-.PHONY: build demo test lint unit explore fuzz fuzz-short sim sim-short boards boards-short upgrade adoption containers arm64 arm64-demo \
+.PHONY: build install demo test lint unit explore fuzz fuzz-short sim sim-short boards boards-short upgrade adoption containers arm64 arm64-demo \
 	deb deb-test lintian repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover \
 	bench-attacks bench-owner bench-page bench-endpoint scale size clean api record-release agent-before
 
 build: ## the agent for this machine: bin/agent
 	$(BUILD) -o bin/agent ./cmd/agent
+
+# Builds only if bin/agent is missing or stale, so that `make build; sudo make install` needs no Go as root.
+install: ## agent, and muster as a link to it, in PREFIX/bin; DESTDIR=DIR for a staging tree
+	@test -x bin/agent && test -z "$$(find . -newer bin/agent \( -name '*.go' -o -name go.mod -o -name VERSION \))" || \
+		$(MAKE) --no-print-directory build
+	install -D -m 0755 bin/agent "$(DESTDIR)$(PREFIX)/bin/agent"
+	ln -sf agent "$(DESTDIR)$(PREFIX)/bin/muster"
 
 demo: build ## a fleet on loopback addresses, live
 	bin/agent demo

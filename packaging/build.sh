@@ -1,16 +1,21 @@
 #!/bin/sh
 # build.sh [ARCH…]: writes dist/muster_VERSION_ARCH.deb for arm64, amd64 and
-# armhf, or for those that are named. Needs Go, git, xz, ar and the usual tools of
+# armhf, or for those that are named. Needs Go, xz, ar and the usual tools of
 # a Linux system, nothing of Debian's. The same sources, Go and xz give the
-# same bytes; where there is no git, DEB_VERSION and SOURCE_DATE_EPOCH say what
-# it would have said.
+# same bytes. DEB_VERSION, COMMIT and SOURCE_DATE_EPOCH override what git reports.
 set -eu
 umask 022
 cd "$(dirname "$0")/.."
 
 export LC_ALL=C TZ=UTC
 DEB_VERSION=${DEB_VERSION:-$(packaging/version.sh)}
-SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
+COMMIT=${COMMIT:-$(packaging/version.sh commit)}
+if [ -e .git ]; then
+	SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
+else
+	# git archive gives every file the time of the commit.
+	SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(date -r cmd/agent/VERSION +%s)}
+fi
 export DEB_VERSION SOURCE_DATE_EPOCH
 MAINTAINER='Muster maintainers <maintainers@example.com>'
 export MAINTAINER
@@ -19,7 +24,7 @@ export MAINTAINER
 unset GOOS GOARCH GOEXPERIMENT
 export CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false' GOAMD64=v1 GOARM64=v8.0 GOARM=6
 build() { # GOARCH FILE
-	GOARCH=$1 go build -ldflags "-s -w -buildid= -X main.version=$DEB_VERSION" -o "$2" ./cmd/agent
+	GOARCH=$1 go build -ldflags "-s -w -buildid= -X main.version=$DEB_VERSION -X main.commit=$COMMIT" -o "$2" ./cmd/agent
 }
 
 # nfpm's own xz, written in Go, leaves a package a quarter larger.
@@ -50,7 +55,10 @@ mkdir "$stage/man"
 "$stage/agent" man "$stage/man"
 cp packaging/man/muster.yaml.5 "$stage/man"
 gzip -9n "$stage"/man/*
-for shell in bash zsh fish; do "$stage/agent" completion $shell >"$stage/completion.$shell"; done
+ln -s agent "$stage/muster"
+for name in agent muster; do
+	for shell in bash zsh fish; do "$stage/$name" completion $shell >"$stage/$name.$shell"; done
+done
 for unit in muster.service muster-profile.service muster-quorum.service muster-quorum.target; do
 	"$stage/agent" service print --bin /usr/bin/agent --unit "${unit%.service}" >"$stage/$unit"
 done

@@ -56,6 +56,8 @@ func testFiles(t *testing.T, deb string) {
 		"/usr/share/man/man8/agent.8.gz", "/usr/share/man/man8/agent-join.8.gz",
 		"/usr/share/bash-completion/completions/agent",
 		"/usr/share/zsh/vendor-completions/_agent", "/usr/share/fish/vendor_completions.d/agent.fish",
+		"/usr/share/bash-completion/completions/muster",
+		"/usr/share/zsh/vendor-completions/_muster", "/usr/share/fish/vendor_completions.d/muster.fish",
 		"/usr/share/doc/muster/examples/profile.yaml", "/usr/share/doc/muster/examples/52muster",
 		"/usr/share/doc/muster/copyright",
 		needrestartFile, "/usr/share/doc/muster/changelog.gz", "/usr/share/lintian/overrides/muster",
@@ -67,6 +69,12 @@ func testFiles(t *testing.T, deb string) {
 			t.Errorf("%s is missing or empty", name)
 		}
 	}
+	links := map[string]string{"/usr/bin/muster": "agent", "/usr/share/man/man8/muster.8.gz": "agent.8.gz"}
+	for name, target := range links {
+		if f := files[name]; f.Typeflag != tar.TypeSymlink || f.Linkname != target {
+			t.Errorf("%s is not a link to %s", name, target)
+		}
+	}
 	page := regexp.MustCompile(`^/usr/share/man/man8/agent(-[a-z]+)*\.8\.gz$`)
 	secret := regexp.MustCompile(`mst1-[A-Za-z0-9_-]{20}`)
 	for name, f := range files {
@@ -74,6 +82,8 @@ func testFiles(t *testing.T, deb string) {
 		switch {
 		case f.Typeflag == tar.TypeDir || name == "/usr/bin/agent":
 			mode = 0o755
+		case links[name] != "":
+			mode = 0o777
 		case f.Typeflag != tar.TypeReg:
 			t.Errorf("%s is neither file nor folder", name)
 		}
@@ -201,7 +211,7 @@ func testGenerated(t *testing.T, deb string) {
 	dir := t.TempDir()
 	run(t, nil, "dpkg-deb", "-x", deb, dir)
 	agent := dir + "/usr/bin/agent"
-	if out := run(t, nil, agent, "version"); !strings.Contains(out, testVersion) {
+	if out := run(t, nil, agent, "version"); !strings.Contains(out, testVersion+"\ncommit "+testCommit+"\n") {
 		t.Errorf("agent version says %q", out)
 	}
 	for file, args := range map[string][]string{
@@ -217,6 +227,17 @@ func testGenerated(t *testing.T, deb string) {
 	} {
 		if read(t, dir+file) != run(t, nil, agent, args...) {
 			t.Errorf("%s is not what agent %s says", file, strings.Join(args, " "))
+		}
+	}
+	// bash loads the script that is named like the command, and that script asks the command.
+	for _, name := range []string{"agent", "muster"} {
+		got := run(t, []string{"PATH=" + dir + "/usr/bin:/usr/bin:/bin"}, "bash", "-c", `
+			_get_comp_words_by_ref() { words=("$0" doc) cword=1 cur=doc prev=$0; } # of bash-completion
+			. "$1/usr/share/bash-completion/completions/$0"
+			[[ $(complete -p "$0") =~ -F\ ([^ ]+) ]] && "${BASH_REMATCH[1]}"
+			echo "${COMPREPLY[@]}"`, name, dir)
+		if got != "doctor\n" {
+			t.Errorf("bash completes %s doc to %q", name, got)
 		}
 	}
 	// With a secret of its own the sample is a profile as it stands.

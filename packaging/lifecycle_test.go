@@ -66,6 +66,14 @@ func testLifecycle(t *testing.T, deb string) {
 	if !strings.Contains(read(t, filepath.Join(root, "etc/passwd")), "\n_muster:") {
 		t.Error("there is no user _muster")
 	}
+	muster := filepath.Join(root, "usr/bin/muster")
+	if got := run(t, nil, muster, "--version"); got != run(t, nil, filepath.Join(root, "usr/bin/agent"), "version") {
+		t.Errorf("muster --version prints %q", got)
+	}
+	if page := read(t, filepath.Join(root, "usr/share/man/man8/muster.8.gz")); !strings.Contains(
+		unzipped(t, []byte(page)), `\fBmuster\fP is a second name`) {
+		t.Error("muster(8) does not name the command")
+	}
 	write(t, profile, "x", 0o640)
 	write(t, data, "x", 0o600)
 
@@ -79,6 +87,7 @@ func testLifecycle(t *testing.T, deb string) {
 
 	dpkg("-r", "muster")
 	expect("remove", filepath.Join(root, "usr/bin/agent"), false)
+	expect("remove", muster, false)
 	expect("remove", profile, true)
 	expect("remove", data, true)
 	dpkg("-i", deb)

@@ -36,9 +36,15 @@ contents:
   - {src: systemd/muster.tmpfiles, dst: /usr/lib/tmpfiles.d/muster.conf, file_info: {mode: 0644}}
   - {src: "${STAGE}/man/*.8.gz", dst: /usr/share/man/man8/, expand: true, file_info: {mode: 0644}}
   - {src: "${STAGE}/man/muster.yaml.5.gz", dst: /usr/share/man/man5/muster.yaml.5.gz, expand: true, file_info: {mode: 0644}}
-  - {src: "${STAGE}/completion.bash", dst: /usr/share/bash-completion/completions/agent, expand: true, file_info: {mode: 0644}}
-  - {src: "${STAGE}/completion.zsh", dst: /usr/share/zsh/vendor-completions/_agent, expand: true, file_info: {mode: 0644}}
-  - {src: "${STAGE}/completion.fish", dst: /usr/share/fish/vendor_completions.d/agent.fish, expand: true, file_info: {mode: 0644}}
+  - {src: "${STAGE}/agent.bash", dst: /usr/share/bash-completion/completions/agent, expand: true, file_info: {mode: 0644}}
+  - {src: "${STAGE}/agent.zsh", dst: /usr/share/zsh/vendor-completions/_agent, expand: true, file_info: {mode: 0644}}
+  - {src: "${STAGE}/agent.fish", dst: /usr/share/fish/vendor_completions.d/agent.fish, expand: true, file_info: {mode: 0644}}
+  # The command's second name.
+  - {src: agent, dst: /usr/bin/muster, type: symlink, file_info: {mode: 0777}}
+  - {src: agent.8.gz, dst: /usr/share/man/man8/muster.8.gz, type: symlink, file_info: {mode: 0777}}
+  - {src: "${STAGE}/muster.bash", dst: /usr/share/bash-completion/completions/muster, expand: true, file_info: {mode: 0644}}
+  - {src: "${STAGE}/muster.zsh", dst: /usr/share/zsh/vendor-completions/_muster, expand: true, file_info: {mode: 0644}}
+  - {src: "${STAGE}/muster.fish", dst: /usr/share/fish/vendor_completions.d/muster.fish, expand: true, file_info: {mode: 0644}}
   - {src: "${STAGE}/profile.yaml", dst: /usr/share/doc/muster/examples/profile.yaml, expand: true, file_info: {mode: 0644}}
   - {src: packaging/prometheus/rules.yaml, dst: /usr/share/muster/prometheus/rules.yaml, file_info: {mode: 0644}}
   - {src: packaging/prometheus/dashboard.json, dst: /usr/share/muster/prometheus/dashboard.json, file_info: {mode: 0644}}

@@ -16,6 +16,7 @@ import (
 
 const (
 	testVersion = "1.2.3~test+5.g0123456789ab"
+	testCommit  = "0123456789abcdef0123456789abcdef01234567"
 	testEpoch   = "1772323200" // 2026-03-01T00:00:00Z
 )
 
@@ -147,7 +148,7 @@ func build(t *testing.T, age time.Time, before string, environ ...string) string
 	if err != nil {
 		t.Fatal(err)
 	}
-	run(t, append(environ, "DEB_VERSION="+testVersion, "SOURCE_DATE_EPOCH="+testEpoch),
+	run(t, append(environ, "DEB_VERSION="+testVersion, "COMMIT="+testCommit, "SOURCE_DATE_EPOCH="+testEpoch),
 		"sh", "-c", before+`; exec "$0" "$@"`, filepath.Join(root, "packaging/build.sh"))
 	return filepath.Join(root, "dist")
 }

@@ -18,6 +18,7 @@ import (
 // app is everything a verb may touch: what the shell handed over, the clock,
 // and the effects behind the verbs. Tests replace any of it.
 type app struct {
+	calledAs       string // base name of argv[0]
 	environ        []string
 	stdin          io.Reader
 	stdout, stderr io.Writer

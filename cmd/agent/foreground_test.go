@@ -50,7 +50,7 @@ func TestJoinForegroundTellsHowItGoes(t *testing.T) {
 	}
 	if config.Name != "machine-1" || config.Address != netip.MustParseAddr("10.0.0.211") || config.Identity != "one" ||
 		config.RunDir != a.runDir || len(config.Child) != 2 || config.Child[0] != "/proc/self/exe" ||
-		config.Child[1] != "etcd" || config.Version != "dev" {
+		config.Child[1] != "etcd" || config.Version != strings.TrimSpace(release) {
 		t.Errorf("config: %+v", config)
 	}
 }

@@ -7,6 +7,7 @@ package main
 import (
 	"context"
 	"os"
+	"path/filepath"
 
 	"golang.org/x/sys/unix"
 )
@@ -15,5 +16,7 @@ func main() {
 	// A core would hold the fleet's secret. A limit on its size does not do: Linux passes over it where cores go to a
 	// program (core(5)). This cannot fail.
 	_ = unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0)
-	os.Exit(newApp(os.Environ(), os.Stdin, os.Stdout, os.Stderr).run(context.Background(), os.Args[1:]))
+	a := newApp(os.Environ(), os.Stdin, os.Stdout, os.Stderr)
+	a.calledAs = filepath.Base(os.Args[0])
+	os.Exit(a.run(context.Background(), os.Args[1:]))
 }

@@ -92,8 +92,10 @@ func manualPage(verb *cobra.Command, date time.Time) ([]byte, error) {
 }
 
 // manualOfProgram is what holds for all verbs and no verb says.
-const manualOfProgram = `.SH ENVIRONMENT
-Each option of this page is also an environment variable: \fB--run-dir\fP is \fBMUSTER_RUN_DIR\fP.
+const manualOfProgram = `.SH NOTES
+\fBmuster\fP is a second name for \fBagent\fP.
+.SH ENVIRONMENT
+Each global option is also an environment variable: \fB--run-dir\fP is \fBMUSTER_RUN_DIR\fP.
 The option wins. \fBNO_COLOR\fP is honoured.
 .SH EXIT STATUS
 .TP

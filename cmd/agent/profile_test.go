@@ -78,7 +78,7 @@ func TestUnknownKeyIsRefusedWithAWordOnVersions(t *testing.T) {
 	for _, args := range [][]string{{"profile", "check", path}, {"join", "--profile", path}} {
 		code, _, errs := newTestApp(t).do(t, args...)
 		if code != exitUsage || !strings.Contains(errs, "future_key: unknown key") ||
-			!strings.Contains(errs, "newer version of Muster than this one (dev)") {
+			!strings.Contains(errs, "newer version of Muster than this one ("+buildVersion()+")") {
 			t.Errorf("%q: exit %d: %s", args, code, errs)
 		}
 	}

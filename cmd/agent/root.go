@@ -28,6 +28,7 @@ func (a *app) newRoot() *cobra.Command {
 	// ambiguous. The verbs stand in the order in which an owner needs them.
 	cobra.EnablePrefixMatching = false
 	cobra.EnableCommandSorting = false
+	var showVersion bool
 	root := &cobra.Command{
 		Use:   "agent",
 		Short: "One etcd cluster out of many boards, with nobody at the keyboard",
@@ -37,7 +38,12 @@ it one. Make a profile once, take it to every board, join.`,
   agent join --profile lab.yaml        on every board
   agent status`,
 		Args: a.knownVerb,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if showVersion {
+				return a.printVersions()
+			}
+			return cmd.Help()
+		},
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
 			if err := a.applyEnvironment(cmd.Root().PersistentFlags()); err != nil {
 				return err
@@ -59,6 +65,7 @@ it one. Make a profile once, take it to every board, join.`,
 	root.SetUsageTemplate(usageTemplate)
 	root.SetFlagErrorFunc(flagError)
 	a.addGlobalFlags(root.PersistentFlags())
+	root.Flags().BoolVar(&showVersion, "version", false, `the same as "agent version"`)
 	root.AddGroup(
 		&cobra.Group{ID: groupFleet, Title: "Fleet:"},
 		&cobra.Group{ID: groupBoard, Title: "This board:"},

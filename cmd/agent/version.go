@@ -1,9 +1,12 @@
 package main
 
 import (
+	"cmp"
+	_ "embed"
 	"fmt"
 	"runtime"
 	"runtime/debug"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -11,16 +14,16 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// version is set when a release is linked: -ldflags "-X main.version=1.2.3".
-var version = ""
+// release is the newest release in this tree. packaging/version.sh reads the same file.
+//
+//go:embed VERSION
+var release string
 
-// buildVersion is the version of this binary, "dev" if nobody gave it one.
-func buildVersion() string {
-	if version == "" {
-		return "dev"
-	}
-	return version
-}
+// The Makefile and packaging/build.sh set these from packaging/version.sh: -ldflags "-X main.version=1.2.3+5.gSHA".
+var version, commit string
+
+// buildVersion returns the version that the linker set, or the release after a plain go build.
+func buildVersion() string { return cmp.Or(version, strings.TrimSpace(release)) }
 
 // versions is the document of `agent version -o json`.
 type versions struct {
@@ -34,15 +37,16 @@ type versions struct {
 func readVersions() versions {
 	v := versions{Version: buildVersion(), Etcd: etcd.Version(), Go: runtime.Version(), Arch: runtime.GOOS + "/" +
 		runtime.GOARCH}
-	if info, ok := debug.ReadBuildInfo(); ok {
-		v.Commit = commit(info.Settings)
+	if commit != "" {
+		v.Commit = new(commit)
+	} else if info, ok := debug.ReadBuildInfo(); ok {
+		v.Commit = stampedCommit(info.Settings)
 	}
 	return v
 }
 
-// commit is the revision that the build recorded, with a mark if the tree was
-// not clean.
-func commit(settings []debug.BuildSetting) *string {
+// stampedCommit returns the revision that go build recorded, with "-dirty" for a modified tree.
+func stampedCommit(settings []debug.BuildSetting) *string {
 	revision, mark := "", ""
 	for _, s := range settings {
 		switch {
@@ -59,6 +63,13 @@ func commit(settings []debug.BuildSetting) *string {
 	return &revision
 }
 
+func (a *app) printVersions() error {
+	v := readVersions()
+	_, err := fmt.Fprintf(a.stdout, "agent  %s\ncommit %s\netcd   %s\ngo     %s\narch   %s\n",
+		v.Version, control.Known(v.Commit), v.Etcd, v.Go, v.Arch)
+	return err
+}
+
 func (a *app) versionVerb() *cobra.Command {
 	var output string
 	cmd := &cobra.Command{
@@ -67,23 +78,24 @@ func (a *app) versionVerb() *cobra.Command {
 		GroupID: groupBoard,
 		Args:    noArgs,
 		RunE: func(*cobra.Command, []string) error {
-			v := readVersions()
 			if output == "json" {
-				return writeJSON(a.stdout, v)
+				return writeJSON(a.stdout, readVersions())
 			}
-			_, err := fmt.Fprintf(a.stdout, "agent  %s\ncommit %s\netcd   %s\ngo     %s\narch   %s\n",
-				v.Version, control.Known(v.Commit), v.Etcd, v.Go, v.Arch)
-			return err
+			return a.printVersions()
 		},
 	}
 	addOutputFlag(cmd, &output)
 	return cmd
 }
 
+// secondName is a link to the program. Help and hints say "agent" under either name; only completions depend on it.
+const secondName = "muster"
+
 func (a *app) completionVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:   "completion bash|zsh|fish",
 		Short: "Completions for a shell",
+		Long:  `Prints a completion script. "muster completion" prints one for the command's second name, muster.`,
 		Example: `  source <(agent completion bash)
   agent completion fish > ~/.config/fish/completions/agent.fish`,
 		GroupID:   groupBoard,
@@ -96,6 +108,10 @@ func (a *app) completionVerb() *cobra.Command {
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			root := cmd.Root()
+			if a.calledAs == secondName {
+				defer func(use string) { root.Use = use }(root.Use)
+				root.Use = secondName
+			}
 			switch args[0] {
 			case "bash":
 				return root.GenBashCompletionV2(a.stdout, true)
