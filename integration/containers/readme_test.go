@@ -20,7 +20,8 @@ const (
 	readmeLimit = 3 * time.Minute
 )
 
-// order is a command line of the README: "$ " is for one machine, any of them, "# " is for every board, as root.
+// order is a command line of the manual. Root's commands ("# ") run on every board, unless the paragraph before their
+// block says "on one board". A user's commands ("$ ") run once.
 type order struct {
 	everywhere bool
 	command    string
@@ -31,6 +32,7 @@ type order struct {
 // here-document to its end.
 func orders(markdown, heading string) []order {
 	var found []order
+	var paragraph []string // the words before the current block
 	depth, blank, goesOn := 0, true, false
 	for line := range strings.Lines(markdown) {
 		line = strings.TrimRight(line, "\n")
@@ -44,6 +46,14 @@ func orders(markdown, heading string) []order {
 		}
 		text, indented := strings.CutPrefix(line, "    ")
 		inBlock := depth > 0 && indented && blank
+		if words := strings.Fields(strings.ToLower(line)); !inBlock && len(words) > 0 {
+			if blank {
+				paragraph = nil
+			}
+			if line[0] != '#' {
+				paragraph = append(paragraph, words...)
+			}
+		}
 		// A block begins behind an empty line, and ends with the first that is not indented.
 		blank = strings.TrimSpace(line) == "" || inBlock
 		if !inBlock {
@@ -53,7 +63,8 @@ func orders(markdown, heading string) []order {
 		case goesOn:
 			found[len(found)-1].command += "\n" + strings.TrimPrefix(text, "> ")
 		case strings.HasPrefix(text, "# "), strings.HasPrefix(text, "$ "):
-			found = append(found, order{everywhere: text[0] == '#', command: text[2:]})
+			once := text[0] == '$' || strings.Contains(strings.Join(paragraph, " "), "on one board")
+			found = append(found, order{everywhere: !once, command: text[2:]})
 		default:
 			continue
 		}
@@ -87,7 +98,12 @@ Do this:
 and a list
     # that is no block
 
-### By file
+On one
+board:
+
+    # agent access on
+
+### By file, not on one board
 
     # cp lab.yaml /boot
 
@@ -96,7 +112,7 @@ and a list
     # not ours either
 `
 	want := []order{{true, "apt install ./x.deb"}, {false, "agent profile new \\\n  --boards 4 > lab.yaml"},
-		{true, "cat > x <<END\n# a comment\n[x]\nEND"}, {true, "cp lab.yaml /boot"}}
+		{true, "cat > x <<END\n# a comment\n[x]\nEND"}, {false, "agent access on"}, {true, "cp lab.yaml /boot"}}
 	if got := orders(text, "Install"); !slices.Equal(got, want) {
 		t.Errorf("orders %+v, want %+v", got, want)
 	}
