@@ -80,3 +80,14 @@ func (a Action) onDisk() bool {
 	}
 	return true
 }
+
+func hold(row Row, say, hint string) Action {
+	return Action{Do: Hold, Row: row, Why: say, Hint: hint}
+}
+
+func startedAs(s State, otherwise Row) Row {
+	if s.StartedAs != "" {
+		return s.StartedAs
+	}
+	return otherwise
+}

@@ -5,6 +5,49 @@ import (
 	"time"
 )
 
+// byOrder is how an owner decides for a board that holds for what is on its disk.
+const byOrder = "to give this data up (it is set aside, not deleted) and make this an empty board, run `agent " +
+	"yield` here"
+
+// setAside gives up what is on disk: the child ends first.
+func setAside(s State, row Row, say string) Action {
+	switch s.Etcd.Proc {
+	case ProcUnknown:
+		return Action{Do: Wait, Row: row, Why: say + "; whether etcd runs is not known yet"}
+	case ProcStarting, ProcRunning:
+		return Action{Do: Stop, Row: row, Why: say}
+	}
+	leaves := s.Disk.Intent.Do == IntentLeave || s.Disk.Intent.Do == IntentLeft
+	if leaves && s.Disk.Hardware == MatchSame {
+		return Action{Do: SetAside, Row: Leave, Why: say + "; its data is set aside, and it has left", Leaves: true,
+			Cause: row}
+	}
+	return Action{Do: SetAside, Row: row, Why: say + "; its data is set aside, and it goes on as an empty board",
+		Cause: row}
+}
+
+// giveUp sets aside what a live quorum, or the owner, has confirmed to be of no
+// use; else it holds, but not before there was time to ask.
+func giveUp(s State, row Row, confirmed bool, say, hint string) Action {
+	if confirmed {
+		return setAside(s, row, say)
+	}
+	if s.Order != OrderYield && !s.Here.IsZero() && s.Now.Sub(s.Here) < asking {
+		return Action{Do: Wait, Row: row, Why: say + "; the quorum is asked whether it is still needed",
+			WaitsFor: []string{"cluster"}, Again: tend}
+	}
+	return byOrderOnly(s, row, say, hint)
+}
+
+// byOrderOnly holds where nobody but the owner can say what is to become of what
+// is on disk.
+func byOrderOnly(s State, row Row, say, hint string) Action {
+	if s.Order == OrderYield {
+		return setAside(s, row, say)
+	}
+	return hold(row, say, hint)
+}
+
 // Copy is a data directory in the archive, by what was known when it was set aside.
 type Copy struct {
 	Cause   Row    `json:"cause,omitempty"`   // the row that gave it up; "": not known

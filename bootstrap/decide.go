@@ -105,3 +105,29 @@ func decide(s State) Action {
 	}
 	return found(s)
 }
+
+func noProfile(s State) Action {
+	if s.Want.Problem != "" {
+		return Action{Do: Hold, Row: NoProfile, Why: s.Want.Problem,
+			Hint: "correct it; an installed profile is read again every few seconds, one on the boot partition at " +
+				"the next boot", WaitsFor: []string{"profile"}}
+	}
+	return Action{Do: Wait, Row: NoProfile, Why: "no profile: this board does not know which fleet it belongs to",
+		Hint:     "run `agent join --profile FILE`, or put muster.yaml on the boot partition and boot",
+		WaitsFor: []string{"profile"}}
+}
+
+func noAddress(s State) Action {
+	if s.Self.Trouble != "" {
+		return Action{Do: Wait, Row: NoAddress, Why: "this board cannot take part: " + s.Self.Trouble,
+			Hint:     "it is retried automatically; if a port is taken, free it or name another one in every profile",
+			WaitsFor: []string{"address"}}
+	}
+	a := Action{Do: Wait, Row: NoAddress, Why: "this board has no address yet",
+		Hint:     "check its cable and DHCP, or name one with network.cidr or network.interface in the profile",
+		WaitsFor: []string{"address"}}
+	if s.Self.Lacks != "" {
+		a.Why, a.Hint = a.Why+": "+s.Self.Lacks, s.Self.Remedy
+	}
+	return a
+}

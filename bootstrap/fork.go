@@ -126,3 +126,145 @@ func sameHistory(s State, remembered Mark) bool {
 	forked, _ := lineageOf(s.Disk.Cluster, s.Disk.History.Branches, s.Ledger.Branches).forked(remembered, own)
 	return !forked
 }
+
+// historyFresh is how long another board's account of its log is used before the board is asked again.
+const historyFresh = 2 * time.Second
+
+// OwnHistory is the answer to a board that asks where the log here stands.
+func OwnHistory(d Disk) *History {
+	if d.State != DiskMember || d.Signature != MatchSame || d.Hardware != MatchSame {
+		return &History{}
+	}
+	h := d.History
+	h.Cluster, h.Member = d.Cluster, d.Member
+	return &h
+}
+
+// logHolder is a living board that holds another member of this board's cluster.
+type logHolder struct {
+	Peer
+	history History
+	at      time.Time // when it told its history; zero: only its badge speaks for it
+}
+
+// logHolders lists them. A board of an older version tells no history, and the badge stands in for it.
+func logHolders(s State) []logHolder {
+	var all []logHolder
+	for _, p := range s.Peers {
+		if !p.Alive || p.Member == "" || p.Member == s.Disk.Member || p.Cluster != s.Disk.Cluster {
+			continue
+		}
+		h := logHolder{Peer: p}
+		if r := recallOf(s, p.ID); r != nil && r.History != nil && r.History.Member == p.Member {
+			h.history, h.at = *r.History, r.At
+		}
+		if p.Log.known() {
+			h.history = h.history.Applied(p.Log)
+		}
+		all = append(all, h)
+	}
+	return all
+}
+
+func recallOf(s State, board string) *Recall {
+	if i := slices.IndexFunc(s.Recalled, func(r Recall) bool { return r.Board == board }); i >= 0 {
+		return &s.Recalled[i]
+	}
+	return nil
+}
+
+// lineage is all that this board and one other know of the cluster's eras.
+func (h logHolder) lineage(s State) Lineage {
+	return lineageOf(s.Disk.Cluster, h.history.Branches, s.Disk.History.Branches, s.Ledger.Branches)
+}
+
+// byHistory sorts the other members by whether their committed entries and those here belong to one history.
+func byHistory(s State) (same, forked, unknown []logHolder) {
+	for _, h := range logHolders(s) {
+		switch yes, known := h.lineage(s).forked(h.history.Commit, s.Disk.History.Commit); {
+		case yes:
+			forked = append(forked, h)
+		case known:
+			same = append(same, h)
+		case h.history.Commit.known() && s.Disk.History.Commit.known():
+			unknown = append(unknown, h)
+		}
+	}
+	return same, forked, unknown
+}
+
+// historyUnasked lists the boards whose logs a member without a leader needs a fresh account of.
+func historyUnasked(s State) []string {
+	if s.Disk.State != DiskMember || s.Etcd.Quorum == QuorumHeld || s.Etcd.Proc == ProcBackoff {
+		return nil
+	}
+	_, defers := deferToHolder(s, s.Row)
+	if !defers && s.Etcd.Fault != FaultUnverified && s.Row != Forked && !lasts(s.Leaderless, s.Now, stranded) {
+		return nil
+	}
+	var boards []string
+	for _, h := range logHolders(s) {
+		r := recallOf(s, h.ID)
+		if r == nil || !r.At.After(s.Etcd.Ended) || s.Now.Sub(r.At) >= historyFresh {
+			boards = append(boards, h.ID)
+		}
+	}
+	return boards
+}
+
+// Eras says in which eras a member may follow a leader: those whose history has all its committed entries.
+type Eras struct {
+	// Trusted are those eras. If there are none, the member has nothing to lose and follows any leader.
+	Trusted []uint64
+	// Skip says that the member starts without witnesses, and must begin a new era first.
+	Skip bool
+}
+
+// continues reports whether the other board's log is known to have every entry that is committed here.
+func (h logHolder) continues(s State) bool {
+	yes, _ := h.lineage(s).contains(h.history.Last, s.Disk.History.Commit)
+	return yes && h.history.Last.known()
+}
+
+// erasOf is what goes with a start from data.
+func erasOf(s State) Eras {
+	e := Eras{Skip: s.mayBeOlder() && unwitnessed(s)}
+	if !s.Disk.History.Commit.known() {
+		return e
+	}
+	e.Trusted = []uint64{Era(s.Disk.History.Commit.Term)}
+	for _, h := range logHolders(s) {
+		if h.continues(s) {
+			e.Trusted = append(e.Trusted, Era(h.history.Last.Term))
+		}
+	}
+	slices.Sort(e.Trusted)
+	e.Trusted = slices.Compact(e.Trusted)
+	return e
+}
+
+// unwitnessed reports whether this member could be part of a majority that lacks committed entries, if its disk is
+// older than it was: a voter has not shown its log, or one has committed entries that a majority lacks.
+func unwitnessed(s State) bool {
+	if withoutMe(s) {
+		return false
+	}
+	members := knownMembers(s)
+	if voterCount(members) < 2 {
+		return s.Want.Voters > 1 // there may be more voters by now
+	}
+	logs, top := []Mark{s.Disk.History.Last}, Mark{}
+	for _, m := range members {
+		if m.Learner || m.ID == s.Disk.Member {
+			continue
+		}
+		switch r := recallOf(s, boardOf(s, m.ID)); {
+		case r == nil || r.History != nil && r.History.Member != m.ID:
+			return true
+		case r.History != nil:
+			logs, top = append(logs, r.History.Last), top.Max(r.History.Commit)
+		}
+	}
+	lacking := len(slices.DeleteFunc(logs, func(last Mark) bool { return last.Index >= top.Index }))
+	return s.Disk.History.Last.Index < top.Index && lacking > voterCount(members)/2
+}

@@ -2,6 +2,8 @@ package bootstrap
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 )
@@ -201,4 +203,151 @@ func dataHolder(s State) *Peer {
 		}
 	}
 	return nil
+}
+
+// start founds from the plan, unless something speaks against it, or waits
+// while the child is busy.
+func start(s State, row Row, say string) Action {
+	id, _ := s.Plan.MemberID(s.Self.ID)
+	other := otherCluster(s, clusterID(s.Plan))
+	switch {
+	case s.Self.PeerURL == "":
+		return noAddress(s)
+	case s.Founding.Rival != nil:
+		a := byOrderOnly(s, TwoClusters, fmt.Sprintf("two founding plans were chosen in this fleet: %s here, %s "+
+			"elsewhere", s.Plan.Digest(), s.Founding.Rival.Digest()),
+			"`boards` was too small in a profile; decide which cluster stays, and run `agent yield` on each board of "+
+				"the other")
+		if a.Do == SetAside {
+			a.Plan = s.Founding.Rival
+		}
+		return a
+	case other != nil:
+		return byOrderOnly(s, TwoClusters,
+			fmt.Sprintf("the plan here makes cluster %s, and %s holds data of cluster %s", clusterID(s.Plan),
+				other.Name, other.Cluster), "if that card is an old one, switch its board off or empty it; else run "+
+				"`agent yield` here and the board takes no part in this plan")
+	case s.Cluster.known(s.Now) && !s.Cluster.lists(FormatID(id)):
+		return setAside(s, Removed, fmt.Sprintf("the quorum of cluster %s does not list the member that the plan "+
+			"names for this board", s.Cluster.ID))
+	case startedInList(s, FormatID(id)):
+		return giveUp(s, Damaged, withoutMe(s),
+			"the cluster lists this board's member as started, and its data is not here",
+			"it is not started again with an empty log; "+byOrder)
+	case s.Etcd.Proc == ProcStopped && s.Shadow != "":
+		return besideShadow(s, row)
+	case s.Etcd.Proc == ProcStopped:
+		if a, ask := askFounders(s, row); ask {
+			return a
+		}
+		return Action{Do: Start, Row: row, Why: say, Plan: s.Plan}
+	case s.StartedAs == FoundAgreed:
+		// The intent of this very start is on disk by now; nothing is resumed.
+		row, say = FoundAgreed, agreedSay
+	}
+	return child(s, row, say)
+}
+
+const agreedSay = "a plan was chosen that names this board"
+
+// FoundingRefusal is why this board takes no part in founding, or "".
+func FoundingRefusal(s State) string {
+	limit := s.Want.terms().Limit()
+	switch {
+	case s.Want.JoinOnly:
+		return "its profile says founding: never"
+	case s.Want.Vote == VoteNever:
+		return "its profile names it under never_vote"
+	case !Founds(s.Want, s.Disk):
+		return "its state directory does not last, so it cannot keep a promise"
+	case s.Secret.later() || s.Secret.Late || s.Secret.Left:
+		return "the secret of this fleet was changed, so it has a cluster"
+	case s.Disk.State != DiskEmpty:
+		return "its data directory is not empty"
+	case s.Disk.Born || s.Disk.Intent.Do != "":
+		return "a member of it was started before"
+	case s.Disk.Hardware != MatchSame:
+		return "its identity may have been made on other hardware"
+	case s.Shadow != "":
+		return "another living board has its board ID"
+	case Founders(s.Observation) > limit:
+		return fmt.Sprintf("it sees %d boards, and `boards: %d` allows %d at founding", Founders(s.Observation),
+			s.Want.Boards, limit)
+	}
+	return ""
+}
+
+// Founds reports whether this board may take part in founding, as far as its profile and
+// its disk say; its badge tells the others.
+func Founds(w Want, d Disk) bool {
+	return !w.JoinOnly && w.Vote != VoteNever && !inMemory(w, d) && d.Fixed == ""
+}
+
+// Founders is how many boards were seen that may promise, this one included; those
+// that are gone count too.
+func Founders(o Observation) int {
+	n := 1
+	for _, p := range o.Peers {
+		if !p.JoinOnly {
+			n++
+		}
+	}
+	return n
+}
+
+// acceptors are the living peers that can take part in founding: same terms,
+// no data.
+func acceptors(o Observation) []Peer {
+	var out []Peer
+	for _, p := range o.Peers {
+		if p.Alive && !p.Data && !p.JoinOnly && p.Boards == o.Want.Boards && p.Voters == o.Want.Voters {
+			out = append(out, p)
+		}
+	}
+	return out
+}
+
+// namesMe reports whether the plan names this board in this life. A founder that
+// lost its disk is not the founder that was named.
+func namesMe(s State) bool {
+	f, ok := s.Plan.Founder(s.Self.ID)
+	return ok && f.Life == s.Self.Life
+}
+
+func wasFounder(s State) bool {
+	f, ok := s.Plan.Founder(s.Self.ID)
+	return ok && f.Life != s.Self.Life
+}
+
+const (
+	// spreadAgain is how long a board that does not know the plan is left alone after it was told.
+	spreadAgain = 5 * time.Second
+	// spreadMost is how many boards are told in that time. Right after a founding no badge shows the plan yet, and
+	// every board would connect to every other one.
+	spreadMost = 4
+)
+
+// Spread picks the boards to which this one sends the founding plan. It goes round the board IDs, beginning after its
+// own: so boards pick different ones, and those that never take the plan do not stand in the way. The zero value is
+// ready.
+type Spread struct {
+	last string
+	told map[string]time.Time
+}
+
+// Next returns whom board self tells now, of the living boards whose badges do not show the plan. All are board IDs.
+func (s *Spread) Next(now time.Time, self string, lacking []string) (boards []string) {
+	if s.told == nil {
+		s.last, s.told = self, map[string]time.Time{}
+	}
+	maps.DeleteFunc(s.told, func(_ string, at time.Time) bool { return now.Sub(at) >= spreadAgain })
+	lacking = slices.Sorted(slices.Values(lacking))
+	from := max(0, slices.IndexFunc(lacking, func(id string) bool { return id > s.last }))
+	for _, id := range slices.Concat(lacking[from:], lacking[:from]) {
+		if _, told := s.told[id]; !told && len(s.told) < spreadMost {
+			s.last, s.told[id], boards = id, now, append(boards, id)
+		}
+	}
+	slices.Sort(boards)
+	return boards
 }

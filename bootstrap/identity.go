@@ -1,6 +1,10 @@
 package bootstrap
 
-import "time"
+import (
+	"fmt"
+	"maps"
+	"time"
+)
 
 // lookAround is how long a board looks for others before what rests on having seen them all is
 // judged: gossip finds living boards within a second or two.
@@ -102,3 +106,249 @@ func BacklogRefusal(s State) string {
 	}
 	return "many boards have not answered this one yet, so it does not know which are on; try again in a minute"
 }
+
+// eitherOrder names the ways out where the owner alone knows whose the data is.
+func eitherOrder(s State) string {
+	if ClaimRefusal(s) != "" {
+		return byOrder
+	}
+	return "if this data belongs to this board, run `agent claim` here, which keeps it; " + byOrder
+}
+
+// copied decides for a board whose identity was made on other hardware.
+func copied(s State) Action {
+	const say = "the identity on this disk was made on other hardware: this card was copied or moved"
+	if !s.Disk.Born && (s.Disk.State == DiskEmpty || s.Disk.State == DiskUnborn) {
+		// Nothing but promises to found is on it, and those are kept.
+		a := setAside(s, Clone, say+"; this board takes an identity of its own")
+		a.Copied = a.Do == SetAside
+		return a
+	}
+	// Only a copy that took itself for the original can have a running etcd, which ends first.
+	runs := s.Disk.Copy && (s.Etcd.Proc == ProcStarting || s.Etcd.Proc == ProcRunning) && s.Cluster.known(s.Now)
+	a := giveUp(s, Clone, withoutMe(s) || runs, say,
+		"this board does not start the data by itself, and no cluster that has it answers; put the card back, or "+
+			"switch on the boards of its cluster; "+eitherOrder(s))
+	a.Copied = a.Do == SetAside
+	return a
+}
+
+// foreign decides for data that another board or another life of this one made.
+func foreign(s State) Action {
+	return giveUp(s, Clone, withoutMe(s), "the data directory was made by another board or another life of this one",
+		"it is never started here; put it back on its own board, or switch on the boards of its cluster; "+byOrder)
+}
+
+// unsigned decides for data that does not say which board made it. Where no member of this board was ever started,
+// somebody put it there: most likely it is a cluster that works, made by hand, and its owner must not be led to give
+// it up.
+func unsigned(s State) Action {
+	const say = "the data directory does not say whose it is: its owner.json is missing or cannot be read"
+	if s.Disk.Born || s.Plan != nil && clusterID(s.Plan) == s.Disk.Cluster {
+		return byOrderOnly(s, Clone, say, "it is never started on a guess; put the file back; "+eitherOrder(s))
+	}
+	return byOrderOnly(s, Clone, "the data directory holds a member that no agent made, probably of a cluster that "+
+		"was set up by hand: it has no owner.json",
+		"nothing here is touched; move the directory back to where its own etcd finds it, start that, and let "+
+			"`agent adopt` take the member over")
+}
+
+// twinAfter is how long this board's own ID may be seen alive elsewhere before it is a twin. State.Shadow is where that
+// is (discovery/boards.go): it counts once a board has answered there, or at once if its version answers no questions.
+const twinAfter = 20 * time.Second
+
+// beside reports whether another board has lived with this one's ID for long enough.
+func (s State) beside() bool { return lasts(s.Shadowed, s.Now, twinAfter) }
+
+// anotherIdentity is what the owner of two boards with one ID can do.
+const anotherIdentity = "give one of the two another identity: write MUSTER_IDENTITY=NAME, with any name, into its " +
+	"/etc/default/muster, and restart its agent"
+
+// besideTwin holds until one of the two boards has an identity of its own.
+func besideTwin(s State) Action {
+	if besideCopy(s) || besideOriginal(s) {
+		which := map[bool]string{true: "that one", false: "this one"}[besideCopy(s)]
+		return hold(Twin, "another living board at "+s.Shadow+" has the same board ID; "+which+" is the copy, and "+
+			"may hold the newest data", copyGivesWay+": switch them on; if there are no other voters, keep the copy "+
+			"and switch the original off")
+	}
+	return hold(Twin, "another living board at "+s.Shadow+" has the same board ID",
+		anotherIdentity+"; or, where one is a copy, stop its agent, remove its state directory, and start it")
+}
+
+// watchTwins keeps which board IDs are or were lately shown by two boards.
+func (s State) watchTwins(prev State) State {
+	twins := maps.Clone(prev.Twins)
+	maps.DeleteFunc(twins, func(_ string, at time.Time) bool { return s.Now.Sub(at) >= twinLately })
+	note := func(board string) {
+		if twins == nil {
+			twins = map[string]time.Time{}
+		}
+		twins[board] = s.Now
+	}
+	for _, p := range s.Peers {
+		if p.Alive && p.Doubled {
+			note(p.ID)
+		}
+	}
+	if s.beside() && !s.Disk.Overtaken { // else the member is to be removed as soon as the copy has given way
+		note(s.Self.ID)
+	}
+	if s.Twins = twins; len(twins) == 0 {
+		s.Twins = nil
+	}
+	return s
+}
+
+// IsTwin says, for this board's badge, that another living board shows this one's ID or
+// lately did.
+func IsTwin(s State) bool { return s.doubled(s.Self.ID) }
+
+// besideShadow waits until it is clear whether this board's ID at another
+// address is its own past or a twin.
+func besideShadow(s State, row Row) Action {
+	return Action{Do: Wait, Row: row, Why: "a living board at " + s.Shadow +
+		" has the same board ID, so etcd is not started here",
+		Hint:     "if this board has just changed its address, this clears up by itself",
+		WaitsFor: []string{s.Shadow}, Again: time.Second}
+}
+
+// twinLately is how long nothing irreversible rests on what is seen of a board ID that
+// two boards showed: one of the two may only be restarting.
+const twinLately = 10 * time.Minute
+
+// namesake is another living board that shows the ID on this board's disk, seen by one that
+// gossips under the ID of its hardware; nil: none does.
+func namesake(s State) *Peer {
+	if p := peerByID(s.Peers, s.Self.ID); p != nil && p.Alive {
+		return p
+	}
+	return nil
+}
+
+// bearer is another living board that shows the member on this board's disk as its own; nil: none does.
+func bearer(s State) *Peer {
+	for i, p := range s.Peers {
+		if p.Alive && p.Member != "" && p.Member == s.Disk.Member {
+			return &s.Peers[i]
+		}
+	}
+	return nil
+}
+
+// livesElsewhere names the living board that has the ID or runs the member on this disk; "" none is
+// seen.
+func livesElsewhere(s State) string {
+	if s.Shadow != "" {
+		return "another living board at " + s.Shadow + " has the board ID of this data"
+	}
+	if s.unheard() {
+		return "another board was just seen with the board ID of this data, and may only use another secret by now"
+	}
+	if p := namesake(s); p != nil {
+		return fmt.Sprintf("%s at %s lives, and has the board ID of this data", p.Name, p.Address)
+	}
+	if p := bearer(s); p != nil {
+		return fmt.Sprintf("%s at %s lives, and has the member of this data", p.Name, p.Address)
+	}
+	if s.Cluster.known(s.Now) && s.Cluster.ID == s.Disk.Cluster && !s.Cluster.lists(s.Disk.Member) {
+		return "the quorum does not list the member of this data any more"
+	}
+	return ""
+}
+
+// unheard reports whether another board with this one's ID may be there still, though it is not seen any more: it may
+// use a secret already that this board does not understand yet.
+func (s State) unheard() bool {
+	return s.Secret.Epoch.Open() && !s.Parted.IsZero() && s.Now.Sub(s.Parted) < lent
+}
+
+// doubled reports whether two boards show, or lately showed, a board's ID, or that one of them
+// says so: which of them is seen at an instant says nothing of the other.
+func (s State) doubled(board string) bool {
+	if p := peerByID(s.Peers, board); p != nil {
+		return s.shownTwice(*p)
+	}
+	return s.shownTwice(Peer{ID: board})
+}
+
+// shownTwice is doubled for a peer that is at hand.
+func (s State) shownTwice(p Peer) bool {
+	at := s.Twins[p.ID]
+	return !at.IsZero() && s.Now.Sub(at) < twinLately || p.Alive && p.Twin
+}
+
+// A copy of a card on weak hardware takes the identity for its own if the original is off. Once both are on they can
+// tell which is which: the copy has counted one more change of hardware than the original. Then
+//
+//  1. the original notes that its data is out of date, if the copy has its member, and shows that it is the original;
+//  2. the copy notes that it is one, once the cluster can do without it, and goes on as any clone;
+//  3. the original keeps the board ID. It sets out-of-date data aside, and takes a seat as a new member.
+
+// Origin is what a board keeps on its disk to tell the original of a card from a copy.
+type Origin struct {
+	// Changes counts how often this identity was kept although a weak fingerprint had changed.
+	Changes int `json:"hardware_changes,omitempty"`
+	// Copy says that the original of this card has shown itself.
+	Copy bool `json:"copy,omitempty"`
+	// Overtaken says that a copy of this card has had its member, and may have voted and acknowledged writes since.
+	Overtaken bool `json:"overtaken,omitempty"`
+}
+
+// noted adds what follows from the sight of another board with this one's ID.
+func (o Origin) noted(s State) Origin {
+	o.Overtaken = o.Overtaken || overtakenNow(s)
+	o.Copy = o.Copy || besideOriginal(s) && dispensable(s)
+	return o
+}
+
+// besideCopy reports whether another board with this one's ID is a copy of it.
+func besideCopy(s State) bool {
+	return s.Shadow != "" && s.Disk.Hardware == MatchSame && s.ShadowSays.Changes > s.Disk.Changes
+}
+
+// besideOriginal reports whether another board with this one's ID has found that this one is its copy.
+func besideOriginal(s State) bool {
+	return s.Shadow != "" && s.Disk.Hardware == MatchSame && s.ShadowSays.Original &&
+		s.ShadowSays.Changes < s.Disk.Changes
+}
+
+// overtakenNow reports whether a copy has the member whose data lies here unused. The only voter's data is never out of
+// use: no quorum of others could replace it.
+func overtakenNow(s State) bool {
+	runs := s.Etcd.Proc == ProcStarting || s.Etcd.Proc == ProcRunning
+	return besideCopy(s) && s.Disk.State == DiskMember && s.ShadowSays.Member == s.Disk.Member && !runs &&
+		!singleVoter(s)
+}
+
+// showsOriginal reports whether this board tells its copy to give way. Once the copy has done so nothing else would
+// show that the data here is out of date, so that must be on the disk first.
+func showsOriginal(s State) bool { return besideCopy(s) && (s.Disk.Overtaken || !overtakenNow(s)) }
+
+// dispensable reports whether the cluster keeps its quorum, and so every acknowledged write, if this board's member
+// stops for good.
+func dispensable(s State) bool {
+	if s.Disk.State == DiskEmpty && !s.Disk.Born {
+		return s.Etcd.Proc == ProcStopped
+	}
+	well := 0
+	for _, m := range s.Cluster.Members {
+		if p := memberPeer(s, m.ID); !m.Learner && m.ID != s.Disk.Member && p != nil && p.Alive && p.Healthy {
+			well++
+		}
+	}
+	return s.Cluster.known(s.Now) && well > s.Cluster.voters()/2
+}
+
+// overtaken decides for the original of a card whose copy has had the member. Rule 5 forbids starting it here.
+func overtaken(s State) Action {
+	if s.Shadow != "" {
+		return Action{Do: Wait, Row: Twin, WaitsFor: []string{s.Shadow}, Again: tend, Hint: copyGivesWay,
+			Why: "a copy of this board's card at " + s.Shadow + " has its member, so etcd is not started here"}
+	}
+	return giveUp(s, Twin, withoutMe(s) && s.Cluster.AsOf.After(s.Parted),
+		"a copy of this board's card has had its member, so the data here may lack acknowledged writes",
+		"switch on the other voters: a quorum of them replaces it; or switch the copy on again; "+eitherOrder(s))
+}
+
+const copyGivesWay = "the copy gives way by itself once the other voters are a quorum without it"

@@ -202,10 +202,3 @@ func SameSeats(a, b []Member) bool {
 
 // lacksData reports whether a member is a learner that has received nothing yet.
 func lacksData(learner bool, log Mark) bool { return learner && !log.known() }
-
-// TellApart moves what was read of a rival's cluster from Cluster to Other.
-func (o *Observation) TellApart() {
-	if rival := o.Founding.Rival; rival != nil && o.Cluster.ID == clusterID(rival) {
-		o.Other, o.Cluster = o.Cluster, Cluster{}
-	}
-}

@@ -229,3 +229,19 @@ func FoundingOf(m founding.Status, rival *founding.Plan, self string) Founding {
 	}
 	return f
 }
+
+// Stranger is a board nearby that is not of this fleet: its cluster has another
+// name, or the same name and another secret.
+type Stranger struct {
+	Name    string `json:"Name"` // "" where only its packets are seen
+	Address string `json:"Address"`
+	Cluster string `json:"Cluster"` // the name of its cluster
+}
+
+// Beacon is the answer of a board nearby, of any fleet, to a question that all boards get at one time.
+type Beacon struct {
+	Board   string    `json:"Board"`
+	Name    string    `json:"Name"`
+	Address string    `json:"Address"`
+	Seen    time.Time `json:"Seen"`
+}

@@ -40,3 +40,22 @@ const (
 	// twinAfter, so that the copy steps back before the original calls itself a twin.
 	lent = 15 * time.Second
 )
+
+func since(prev, now time.Time, holds bool) time.Time {
+	switch {
+	case !holds:
+		return time.Time{}
+	case prev.IsZero():
+		return now
+	}
+	return prev
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+func lasts(from, now time.Time, d time.Duration) bool { return !from.IsZero() && now.Sub(from) >= d }

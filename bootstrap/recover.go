@@ -233,3 +233,7 @@ func succeeded(s State) bool {
 	return ofPast(s) && (e.voters == 0 || e.on <= e.voters/2 || idle) && slices.ContainsFunc(s.Peers,
 		func(p Peer) bool { return p.Alive && p.Healthy && p.Cluster == clusterID(s.Founding.Rival) })
 }
+
+// RecoversByProfile reports whether this board orders a recovery in the owner's name (`heal.recover: proven`). Every
+// surviving board does, and the one with the newest data carries the order out once.
+func RecoversByProfile(s State) bool { return s.Want.RecoverProven && LostForGood(s) }

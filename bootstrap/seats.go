@@ -1,9 +1,19 @@
 package bootstrap
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 )
+
+// Seat is a place as a learner that the steward gave to one board in one life.
+// The steward shows member and life on its badge; nobody else may start it.
+type Seat struct {
+	Member string `json:"Member" badge:"m"` // hex
+	Board  string `json:"Board"`
+	Life   string `json:"Life" badge:"l"`
+}
 
 // Timing of the steward.
 const (
@@ -155,16 +165,6 @@ func stalled(s State, l *Member) string {
 	return ""
 }
 
-// replace takes the seat of a dead voter: it goes first, because etcd v3.7.3
-// adds nobody while a voter is down (server/etcdserver/util.go).
-func replace(s State, m *Member) (Action, bool) {
-	if noReplacement(s) != "" {
-		return Action{}, false
-	}
-	text, _ := missedVoter(s, m)
-	return remove(s, SeatReplace, m, text+"; it loses its seat to a standby")
-}
-
 // remove takes a member out. One that answers goes only while all voters do. One
 // that is silent goes as soon as those that answer are a quorum of the rest: they
 // become no fewer, and what they have to be does not rise.
@@ -240,4 +240,116 @@ func add(s State, seats int) (Action, bool) {
 	return Action{Do: Add, Row: SeatAdd, Why: fmt.Sprintf("%d of %d seats are taken; %s gets one, as a learner "+
 		"first, when all voters have been connected for 5 s", voters, seats, p.Name),
 		Board: p.ID, Life: p.Life, PeerURL: p.PeerURL, Members: s.Cluster.Members, Again: tend}, true
+}
+
+// follow notes when a learner came further: a new member, a longer log, or the
+// first sign of life.
+func (l Learning) follow(s State, m Member) Learning {
+	p := progress(s, m.ID)
+	if l.Member != m.ID || p.Match > l.Match {
+		return Learning{Member: m.ID, Match: p.Match, Since: s.Now}
+	}
+	return l
+}
+
+// A board that gave up its seat rests for restFirst, then twice as long each
+// time, at most restMost.
+const (
+	restFirst = time.Minute
+	restMost  = 30 * time.Minute
+)
+
+// standbys are the boards that could take a seat, best candidate first.
+func standbys(s State) []Peer {
+	var able []Peer
+	goes, epochs := due(s), s.memberEpochs()
+	cluster := clusterEtcd(s, goes)
+	for _, p := range s.Peers {
+		// A member that is about to lose its seat may be listed where the standby is by now.
+		taken := slices.ContainsFunc(s.Cluster.Members,
+			func(m Member) bool { return m.PeerURL == p.PeerURL && (goes == nil || m.ID != goes.ID) })
+		ours := p.Plan == "" || s.Plan == nil || ownPlan(s, p.Plan)
+		// Members with and without TLS do not reach each other.
+		ours = ours && (s.Self.PeerURL == "" || tlsOf(p.PeerURL) == tlsOf(s.Self.PeerURL))
+		if p.Alive && p.Role == "standby" && !p.Data && p.Life != "" && p.PeerURL != "" && !taken && ours &&
+			p.Vote != VoteNever && !resting(s, p.ID) && s.Secret.follows(p.ID) && understood(p.Epoch, epochs) &&
+			cluster.admits(p.Etcd) {
+			able = append(able, p)
+		}
+	}
+	slices.SortStableFunc(able, func(a, b Peer) int {
+		return cmp.Or(s.Tried[a.ID].At.Compare(s.Tried[b.ID].At), suited(a, b), cmp.Compare(a.ID, b.ID))
+	})
+	return able
+}
+
+// ownPlan reports whether a digest is that of this board's plan. The first release drops the plan's ballot, and a board
+// that has its plan from there knows the whole plan's digest only from the members of its cluster.
+func ownPlan(s State, digest string) bool {
+	if digest == s.Plan.Digest() || digest == s.Plan.WithoutBallot().Digest() {
+		return true
+	}
+	return s.Plan.Ballot.IsZero() && slices.ContainsFunc(s.Peers, func(p Peer) bool {
+		return p.Plan == digest && p.runs() && p.Cluster == ownCluster(s)
+	})
+}
+
+// resting reports whether a board gave up a seat too short a time ago to be given one
+// again: a card that is too small, or a port that is taken, would go in circles.
+func resting(s State, board string) bool {
+	t := s.Tried[board]
+	return t.Times > 0 && s.Now.Sub(t.At) < min(restFirst<<min(t.Times-1, 10), restMost)
+}
+
+// openSeats says what the leader's board waits for among the seats.
+func openSeats(s State) string {
+	if !s.Etcd.Leader || !s.Cluster.known(s.Now) {
+		return ""
+	}
+	text := ""
+	for _, p := range s.Peers {
+		if s.shownTwice(p) {
+			text += fmt.Sprintf("; two boards show, or lately showed, the ID %s (%s), so it is not judged by gossip",
+				p.ID, p.Name)
+		}
+	}
+	for i := range s.Cluster.Members {
+		if what, after := missedVoter(s, &s.Cluster.Members[i]); what != "" {
+			switch text += "; " + what; {
+			case after == 0:
+			case len(standbys(s)) == 0:
+				text += ", and " + noStandby
+			case keepsSeat(s, s.Cluster.Members[i].ID) != "":
+				text += ", and keeps its seat: " + keepsSeat(s, s.Cluster.Members[i].ID)
+			default:
+				text += fmt.Sprintf(", and loses its seat after %s", after)
+			}
+			return text
+		}
+	}
+	return text + freeSeats(s)
+}
+
+// freeSeats says why the seats that are taken are not as many as are asked for.
+func freeSeats(s State) string {
+	voters := s.Cluster.voters()
+	low, high := voterBounds(s)
+	seats := max(high, fewest)
+	for _, p := range s.Peers {
+		if p.Alive && p.Role == "standby" && resting(s, p.ID) && voters < low {
+			return fmt.Sprintf("; %s was given a seat %s and could not take it; it will be retried later", p.Name,
+				times(s.Tried[p.ID].Times))
+		}
+	}
+	switch {
+	case voters < low:
+		return fmt.Sprintf("; %d of %d seats are taken, and more standbys are needed", voters, low)
+	case voters > high && high < fewest && voters <= fewest:
+		return fmt.Sprintf("; the profile asks for `voters: %d`: to get there, run `agent leave` on the boards that "+
+			"should give up their seats", high)
+	case voters > seats && !lowered(s):
+		return fmt.Sprintf("; %d of %d seats are taken, and one is given up once all profiles have asked for no more "+
+			"for a minute", voters, seats)
+	}
+	return ""
 }

@@ -4,7 +4,30 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"muster/bootstrap/founding"
 )
+
+// Bearer says which board, in which of its lives, started a member, and the furthest that
+// its log was shown to be.
+type Bearer struct {
+	Member  string `json:"Member"`
+	Board   string `json:"Board"`
+	Life    string `json:"Life"`
+	Log     Mark   `json:"Log,omitzero"`
+	Removed bool   `json:"Removed,omitempty"` // the quorum does not list the member any more
+}
+
+// Recall is what another board remembers of the members that this one started.
+type Recall struct {
+	Board   string   `json:"Board"`
+	Bearers []Bearer `json:"Owners"` // as versions before call them
+	Saw     []string `json:"Saw"`    // those that its present agent has seen run itself
+	Others  int      `json:"Others"` // how many members it knows that other boards started
+	// History is where that board's own log stands; nil: its version does not tell.
+	History *History  `json:"History,omitempty"`
+	At      time.Time `json:"At,omitzero"` // when the answer arrived
+}
 
 // Witness is what a board remembers of the members of its cluster, and what the others remember of its own member. A
 // disk that forgot is found out by that.
@@ -89,4 +112,63 @@ func runningMembers(peers []Peer) []string {
 		}
 	}
 	return members
+}
+
+// learnBearers adds what living boards say of the members that they run, and drops nothing: a
+// member of which nobody speaks any more may still be listed. news reports whether a
+// member has another bearer now, grown whether a log was shown to be further than before.
+func learnBearers(bearers []Bearer, peers []Peer) (next []Bearer, news, grown bool) {
+	next = bearers
+	for _, p := range peers {
+		if !p.Alive || !p.Data || p.Member == "" || p.Life == "" {
+			continue
+		}
+		o := Bearer{Member: p.Member, Board: p.ID, Life: p.Life, Log: p.Log}
+		i := slices.IndexFunc(next, func(x Bearer) bool { return x.Member == o.Member })
+		if i < 0 && p.Role != "voter" && p.Role != "learner" {
+			continue // what a stopped member says of itself is no memory of it: it may be the one that asks
+		}
+		if i < 0 {
+			next, news = append(slices.Clone(next), o), true
+			continue
+		}
+		was := next[i]
+		o.Log, o.Removed = was.Log.Max(o.Log), was.Removed
+		if p.Healthy && p.Log.known() && Era(p.Log.Term) != Era(was.Log.Term) {
+			o.Log = p.Log // after a fork the index may be lower than the one remembered
+		}
+		if o == was {
+			continue
+		}
+		news = news || o.Board != was.Board || o.Life != was.Life
+		grown = grown || o.Log != was.Log
+		next = slices.Clone(next)
+		next[i] = o
+	}
+	return next, news, grown
+}
+
+// forgetBearers drops the bearers of members that a quorum does not list: an ID that was removed never comes back.
+// Those of the plan's members are marked instead. An image of a founder's card from before the founding would start its
+// member again, and a voter that has not heard of the removal yet would vote with it.
+func forgetBearers(bearers []Bearer, members []Member, plan *founding.Plan) (kept []Bearer, changed bool) {
+	var planned []Member
+	if plan != nil {
+		planned = planMembers(plan)
+	}
+	for _, o := range bearers {
+		switch {
+		case listed(members, o.Member) != nil:
+			changed = changed || o.Removed
+			o.Removed = false
+		case listed(planned, o.Member) != nil:
+			changed = changed || !o.Removed
+			o.Removed = true
+		default:
+			changed = true
+			continue
+		}
+		kept = append(kept, o)
+	}
+	return kept, changed
 }

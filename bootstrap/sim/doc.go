@@ -66,9 +66,9 @@
 // what I/O has found:
 //
 //   - agent.go, observe.go, identity.go: the loop, and what a look at disk, hardware and others finds;
-//   - effects.go, restart.go, recover.go, archive.go: the writes of each effect in the agent's order, because a power
+//   - effects.go, rolling_restart.go, recover.go, archive.go: the writes of each effect in the agent's order, because a power
 //     cut may come between any two;
-//   - gossip.go, recall.go, secrets.go, watch.go, pace.go: when boards and quorum are asked, and what is lost on the
+//   - gossip.go, rollback.go, rotate.go, watch.go, raft_timing.go: when boards and quorum are asked, and what is lost on the
 //     way;
 //   - child.go: how an etcd starts and ends. The fake etcd itself is held to the real one (conformance_test.go).
 //

@@ -21,7 +21,7 @@ var (
 	all   = flag.Bool("all", false, "go on after a seed failed, and count the failures")
 )
 
-// goSyntax prints a scenario as a case of the table in replay_test.go.
+// goSyntax prints a scenario as a case of the table in regression_test.go.
 func goSyntax(s Scenario) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "{Seed: %d, Boards: %d, Spare: %d, Voters: %d", s.Seed, s.Boards, s.Spare, s.Voters)
@@ -101,7 +101,7 @@ func runSeeds(first, count uint64, deal func(seed uint64) Scenario, p plant, end
 }
 
 // TestSimulation plays many seeds. A seed that breaks a rule is made small and
-// printed as a case for replay_test.go.
+// printed as a case for regression_test.go.
 func TestSimulation(t *testing.T) {
 	began := time.Now()
 	count := *seeds

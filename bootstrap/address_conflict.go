@@ -1,0 +1,129 @@
+package bootstrap
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// atOnce is how far the answers of two boards to one question lie apart at most. No board
+// takes over the address of another one in that time.
+const atOnce = time.Second
+
+const (
+	// clashing is how long after the first time two boards must still, or again, be alive at one address. A
+	// board whose lease went to another one while it died is shown alive for some seconds more.
+	clashing = 30 * time.Second
+	// clashKept is how long that is remembered: gossip hears of the two in turn, with half minutes between.
+	clashKept = 3 * time.Minute
+)
+
+// watchPlaces notes which boards are shown at one address. Beacons tell sooner, where multicast works.
+func (s State) watchPlaces(prev State) State {
+	at := map[string][]string{}
+	claims := func(address, name, id string) {
+		if who := claimant(name, id); address != "" && id != s.Self.ID && !slices.Contains(at[address], who) {
+			at[address] = append(at[address], who)
+		}
+	}
+	for _, p := range s.Peers {
+		if p.Alive {
+			claims(p.Address, p.Name, p.ID)
+		}
+	}
+	for _, b := range s.Contested {
+		claims(b.Address, b.Name, b.Board)
+	}
+	s.Clashes = nil
+	keep := func(address string, c Clash) {
+		if s.Clashes == nil {
+			s.Clashes = map[string]Clash{}
+		}
+		s.Clashes[address] = c
+	}
+	for address, c := range prev.Clashes {
+		if s.Now.Sub(c.Last) < clashKept {
+			keep(address, c)
+		}
+	}
+	for address, boards := range at {
+		if len(boards) > 1 || address == s.Self.Address {
+			keep(address, Clash{Boards: boards, First: since(s.Clashes[address].First, s.Now, true), Last: s.Now})
+		}
+	}
+	return s
+}
+
+// misplacedBoards tells what is wrong with addresses, this board's or others', while the fleet goes on with them.
+func misplacedBoards(s State) []Warning {
+	var all []Warning
+	if s.Self.Address != "" && s.Self.Lacks != "" {
+		all = append(all, Warning{"address/gone", "this board's address is gone", fmt.Sprintf(
+			"the other boards know this one at %s, and it has no such address now: %s; %s", s.Self.Address,
+			s.Self.Lacks, s.Self.Remedy)})
+	}
+	const (
+		what   = "two boards have one address"
+		remedy = "their connections break at random; give each board an address of its own: " +
+			"look for a static one inside the DHCP server's range, or one that was set twice"
+	)
+	from := claimed(s)
+	for _, at := range slices.Sorted(maps.Keys(from)) {
+		if boards := claimants(s, at, from[at]); at == s.Self.Address && len(boards) > 0 {
+			all = append(all, Warning{"address/shared", what,
+				fmt.Sprintf("this board's address %s is also that of %s; %s", at, someOf(boards), remedy)})
+		} else if len(boards) > 1 {
+			all = append(all, Warning{"address/shared", what, fmt.Sprintf("%s have one address, %s; %s", someOf(boards),
+				at, remedy)})
+		}
+	}
+	return all
+}
+
+// claimed has the addresses at which there may be two boards, each with the beacons that came from there.
+func claimed(s State) map[string][]Beacon {
+	from := make(map[string][]Beacon, len(s.Beacons))
+	for at := range s.Clashes {
+		from[at] = nil
+	}
+	for _, b := range s.Beacons {
+		from[b.Address] = append(from[b.Address], b)
+	}
+	maps.DeleteFunc(from, func(at string, beacons []Beacon) bool {
+		_, clashes := s.Clashes[at]
+		return len(beacons) == 1 && at != s.Self.Address && !clashes
+	})
+	return from
+}
+
+// claimants are the boards that were at an address at one time: with this board, if it is its own,
+// else with the one that answered last. A board that went and left its address to another does not count.
+func claimants(s State, at string, beacons []Beacon) []string {
+	since := s.Here.Add(atOnce)
+	if at != s.Self.Address {
+		since = time.Time{}
+		for _, b := range beacons {
+			if b.Seen.After(since) {
+				since = b.Seen
+			}
+		}
+		since = since.Add(-atOnce)
+	}
+	var boards []string
+	if c := s.Clashes[at]; c.Last.Sub(c.First) >= clashing {
+		boards = slices.Clone(c.Boards)
+	}
+	for _, b := range beacons {
+		name := claimant(b.Name, b.Board)
+		if b.Board != s.Self.ID && b.Seen.After(since) && !slices.Contains(boards, name) {
+			boards = append(boards, name)
+		}
+	}
+	slices.SortFunc(boards, strings.Compare)
+	return boards
+}
+
+// claimant tells boards of one image apart: they have one host name.
+func claimant(name, id string) string { return fmt.Sprintf("%s (%.6s)", name, id) }

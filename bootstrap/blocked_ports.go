@@ -1,0 +1,149 @@
+package bootstrap
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Loss is what gets lost on the way to a port.
+type Loss int
+
+// The losses. LossLarge lets connections come about, and holds back what fills a packet, as a wrong MTU does.
+const (
+	LossAll Loss = iota
+	LossUDP
+	LossLarge
+)
+
+// Port is a port of another board, and what is lost on the way there if anything is.
+type Port struct {
+	Board  string
+	Number int
+	Loss   Loss
+}
+
+// blockedFor is how long a port must fail before that is told: an etcd that restarts opens its ports within seconds,
+// and its board's badge is as late.
+const blockedFor = 15 * time.Second
+
+// Compare sorts ports.
+func (p Port) Compare(o Port) int {
+	return cmp.Or(cmp.Compare(p.Number, o.Number), cmp.Compare(p.Board, o.Board))
+}
+
+// PortsToTry gives the ports, with their URLs, which this board needs and should find open: those of the etcds of its
+// own cluster that run on living boards. Whoever has no member needs no peer port.
+func PortsToTry(s State) map[Port]string {
+	ports := map[Port]string{}
+	for _, p := range s.Peers {
+		if !p.runs() || p.Cluster != ownCluster(s) {
+			continue
+		}
+		ports[Port{Board: p.ID, Number: numberOf(p.ClientURL)}] = p.ClientURL
+		if s.Etcd.Proc == ProcRunning {
+			ports[Port{Board: p.ID, Number: numberOf(p.PeerURL)}] = p.PeerURL
+		}
+	}
+	delete(ports, Port{})
+	return ports
+}
+
+// runs reports whether a board is alive and its etcd runs, whether or not that has a leader.
+func (p Peer) runs() bool {
+	return p.Alive && p.Cluster != "" && (p.Role == "voter" || p.Role == "learner")
+}
+
+func numberOf(memberURL string) int {
+	n, _ := strconv.Atoi(portOf(memberURL))
+	return n
+}
+
+// watchPorts notes since when ports of boards that are on do not answer this board.
+func (s State) watchPorts(prev State) State {
+	s.Shut = nil
+	for _, port := range s.Blocked {
+		p := peerByID(s.Peers, port.Board)
+		switch {
+		case p == nil || !p.Alive, port.Loss != LossUDP && !p.runs():
+			continue
+		case port.Loss == LossLarge && prev.Shut[port].IsZero() && !p.Healthy && p.State != LostQuorum:
+			// An etcd that hangs accepts connections too. One that could tell its board whether it has a leader does
+			// not hang, and may find and lose one again and again on such a way.
+			continue
+		}
+		if s.Shut == nil {
+			s.Shut = map[Port]time.Time{}
+		}
+		s.Shut[port] = since(prev.Shut[port], s.Now, true)
+	}
+	return s
+}
+
+// shut names the boards whose port, picked by its number, has not answered this board for long enough to be told.
+func (s State) shut(loss Loss, number func(Peer) int) (port int, boards []string) {
+	for _, p := range s.Peers {
+		n := number(p)
+		if lasts(s.Shut[Port{p.ID, n, loss}], s.Now, blockedFor) {
+			port, boards = n, append(boards, called(s, p))
+		}
+	}
+	return port, boards
+}
+
+func peerPort(p Peer) int   { return numberOf(p.PeerURL) }
+func clientPort(p Peer) int { return numberOf(p.ClientURL) }
+func gossipPort(p Peer) int { return p.GossipPort }
+
+// blockedPorts tells which ports a firewall seems to close.
+func blockedPorts(s State) []Warning {
+	var all []Warning
+	if port, boards := s.shut(LossLarge, peerPort); len(boards) > 0 {
+		all = append(all, Warning{"port/large", "large packets get lost between members", fmt.Sprintf(
+			"TCP port %d of %s accepts connections, but large packets between there and this board seem to get lost: "+
+				"a tunnel, a switch or a board may have a smaller MTU than the others, and etcd cannot work then; "+
+				"`ping -M do -s 1472 ADDRESS` shows where it is; set the same MTU everywhere", port,
+			someOf(boards))})
+	}
+	if port, boards := s.shut(LossAll, peerPort); len(boards) > 0 {
+		all = append(all, Warning{"port/peer", "members do not reach each other", fmt.Sprintf(
+			"this board does not reach TCP port %d of %s, where etcd runs: members that do not reach each other have "+
+				"no quorum once the leader fails; let the port through every firewall between the boards", port,
+			someOf(boards))})
+	}
+	if port, boards := s.shut(LossAll, clientPort); len(boards) > 0 {
+		all = append(all, Warning{"port/client", "clients do not reach all members", fmt.Sprintf(
+			"this board does not reach TCP port %d of %s, where etcd runs: its clients cannot use those members; "+
+				"let the port through every firewall between the boards", port, someOf(boards))})
+	}
+	if port, boards := s.shut(LossUDP, gossipPort); len(boards) > 0 {
+		all = append(all, Warning{"port/gossip", "gossip between the boards is hindered", fmt.Sprintf(
+			"UDP packets to port %d get lost between this board and %s, but TCP works: news of the fleet arrives "+
+				"late, also the news that a board is dead; let UDP through every firewall between the boards", port,
+			someOf(boards))})
+	}
+	return all
+}
+
+// MarshalText writes a port as board:number:loss, so that a map of them has a JSON form.
+func (p Port) MarshalText() ([]byte, error) {
+	return fmt.Appendf(nil, "%s:%d:%d", p.Board, p.Number, p.Loss), nil
+}
+
+// UnmarshalText is the inverse of MarshalText.
+func (p *Port) UnmarshalText(text []byte) error {
+	parts := strings.Split(string(text), ":")
+	if len(parts) != 3 {
+		return fmt.Errorf("port %q is not board:number:loss", text)
+	}
+	number, err := strconv.Atoi(parts[1])
+	loss, lossErr := strconv.Atoi(parts[2])
+	if err := errors.Join(err, lossErr); err != nil {
+		return fmt.Errorf("port %q: %w", text, err)
+	}
+	*p = Port{Board: parts[0], Number: number, Loss: Loss(loss)}
+	return nil
+}

@@ -1,0 +1,118 @@
+package bootstrap
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// noDisk holds a board whose state lies in memory. Data that is there is not started
+// either: after the next power cut it would be gone, or as old as the disk below it.
+func noDisk(s State) Action {
+	say := fmt.Sprintf("the state directory lies in memory (%s), and a power cut would empty it: this board takes no "+
+		"part in founding and holds no seat", s.Disk.Memory)
+	if s.Disk.State == DiskMember {
+		say += "; its data is not started"
+	}
+	return hold(NoDisk, say, "put the state directory on a disk: keep it out of the overlay or the tmpfs, or mount a "+
+		"file system there, and restart the agent; for a lab that may lose everything, set `accept_data_loss: true` "+
+		"in the profile")
+}
+
+// fixedHint helps with every Disk.Fixed, whether there is data in it or not.
+const fixedHint = "stop the agent, make it a plain directory of the state directory, with what it holds, and start " +
+	"the agent; to have all of the state on another disk, mount that at the state directory itself"
+
+// fixed holds a board without a member whose data directory could never be set aside.
+func fixed(s State) Action {
+	return hold(NoDisk, s.Disk.Fixed+": data could never be set aside from there, so this board takes no part in "+
+		"founding and holds no seat", fixedHint)
+}
+
+// stateDirectory tells where the state directory lies while the board works all the same.
+func stateDirectory(s State) []Warning {
+	var all []Warning
+	if s.Disk.Memory != "" && s.Want.AcceptsLoss {
+		all = append(all, Warning{"disk/memory", "a power cut takes all data of this board", fmt.Sprintf(
+			"the state directory lies in memory (%s), as `accept_data_loss` in the profile allows: "+
+				"a power cut takes all data of this board, and boards that lose their data at the same time found a "+
+				"new, empty cluster",
+			s.Disk.Memory)})
+	}
+	if s.Disk.Fixed != "" && s.Row != NoDisk {
+		all = append(all, Warning{"disk/fixed", "this board's data cannot be set aside",
+			s.Disk.Fixed + ": data cannot be set aside from there when it has to be; " + fixedHint})
+	}
+	if s.Disk.Errors > 0 {
+		// Without their number: it may grow all the time, and each new text is written to the log and to this very
+		// disk.
+		all = append(all, Warning{"disk/errors", "this board's disk has errors",
+			"the kernel found errors in the file system of this board's data: check it at boot (fsck), which ends " +
+				"this warning, and replace the card if they come back"})
+	}
+	return all
+}
+
+// inMemory reports whether a power cut would empty this board's state directory against
+// its owner's will. Founding rests on promises that outlast a power cut: boards that
+// forget theirs together found a second cluster, and none of them can tell.
+func inMemory(w Want, d Disk) bool { return d.Memory != "" && !w.AcceptsLoss }
+
+// damaged decides for data that etcd cannot use: others must hold the cluster.
+func damaged(s State, why string) Action {
+	hint := "it is kept as it is, because no quorum of others answers; switch on the other voters; " + byOrder
+	if voterCount(storedMembers(s)) == 1 && singleVoter(s) {
+		hint = "it is kept as it is, because this board is the only voter; put a copy of the state directory back if " +
+			"there is one; if `agent snapshot list` shows a snapshot, run `agent yield` and then `agent recover " +
+			"--from SNAPSHOT`; else " + startOver
+	}
+	return giveUp(s, Damaged, withoutMe(s), "the data directory is damaged: "+orUnknown(why), hint)
+}
+
+// lost decides for a board whose member ran before and whose data is gone.
+func lost(s State) Action {
+	return giveUp(s, Damaged, withoutMe(s), "a member of this board was started before, and its data directory is gone",
+		"it is not started again with an empty log; is its file system mounted? switch on the other voters; "+byOrder)
+}
+
+// startOver is the way on where there is neither data that etcd can use nor a snapshot. Nobody can ask a member for the
+// keys: etcd v3.7.3 serves no client after a start before it has seen a leader (server/embed/serve.go).
+const startOver = "stop the agents of all boards, move their state directories away and start the agents: they found " +
+	"a new cluster; to get back all but the newest keys, run `agent etcdutl snapshot restore --skip-hash-check` on " +
+	"etcd/member/snap/db in the directory of this board"
+
+// whoHasWhat lists how far each side's log of this board's cluster goes, as term and
+// entry: where members differ, nobody but the owner can say which of them is right, and
+// what one has beyond the other is what would be lost with it.
+func whoHasWhat(s State) string {
+	parts := []string{"here " + s.Disk.Log.String()}
+	for _, p := range s.Peers {
+		if p.Alive && p.Member != "" && s.Disk.Cluster != "" && p.Cluster == s.Disk.Cluster {
+			parts = append(parts, p.Name+" "+p.Log.String())
+		}
+	}
+	return strings.Join(parts, "; ")
+}
+
+// diverged decides for data that differs from a peer's at the same revision. One rotten
+// peer makes every good member that starts beside it say this.
+func diverged(s State) Action {
+	return sided(s, "the data here differs from a peer's at the same revision, and which of them is right is "+
+		"not known: "+s.Etcd.LastWords,
+		"compare all members with `agent etcdctl endpoint hashkv --cluster`; the member whose hash differs from "+
+			"all others may be the right one")
+}
+
+// conflicting decides for a log whose committed entries the other members do not have.
+func conflicting(s State) Action {
+	return sided(s, "the log here holds entries that were acknowledged as committed and that the other members do "+
+		"not have: one side has lost writes, and this side may be the right one: "+s.Etcd.LastWords,
+		"look at what each side holds before one is given up")
+}
+
+// sided holds until the owner has decided between this board's data and the others'.
+func sided(s State, say, hint string) Action {
+	a := byOrderOnly(s, Damaged, say, fmt.Sprintf("%s; logs by term/entry: %s; %s", hint, whoHasWhat(s), byOrder))
+	a.Again = max(s.Etcd.RetryAt.Sub(s.Now), time.Millisecond)
+	return a
+}

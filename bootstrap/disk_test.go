@@ -1,0 +1,227 @@
+package bootstrap
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// diskRows are the cases in which what lies on the disk decides.
+func diskRows() []row {
+	return []row{
+		{"stale-data", stopped, func(s *State) { s.Disk.Cluster = "77" }, Hold, "belongs to cluster 77"},
+		{"stale-data by the quorum's word", stopped,
+			func(s *State) { s.Cluster, s.Disk.Cluster = list("a", "b", "c"), "77" }, SetAside,
+			"belongs to cluster 77"},
+		{"stale-data by order", stopped, func(s *State) { s.Disk.Cluster, s.Order = "77", OrderYield }, SetAside,
+			"belongs to cluster 77"},
+		{"stale-data without a plan", stopped,
+			func(s *State) { s.Plan, s.Cluster, s.Disk.Cluster = nil, list("a", "b", "c"), "77" }, SetAside,
+			"this fleet's is "},
+		{"clone", stopped, func(s *State) { s.Disk.Hardware = MatchOther }, Hold, "copied or moved"},
+		{"clone by the quorum's word", stopped,
+			func(s *State) { s.Disk.Hardware, s.Cluster = MatchOther, list("a", "b", "c") }, SetAside,
+			"copied or moved"},
+		{"clone by order", stopped, func(s *State) { s.Disk.Hardware, s.Order = MatchOther, OrderYield }, SetAside,
+			"copied or moved"},
+		{"clone of a blank image", empty, func(s *State) { s.Disk.Hardware = MatchOther }, SetAside,
+			"an identity of its own"},
+		{"clone of the data", stopped, func(s *State) { s.Disk.Signature = MatchOther }, Hold, "made by another board"},
+		{"clone of the data by the quorum's word", stopped,
+			func(s *State) { s.Disk.Signature, s.Cluster = MatchOther, list("a", "b", "c") }, SetAside,
+			"made by another board"},
+		{"clone or not cannot be told yet", empty, func(s *State) { s.Disk.Hardware = MatchUnknown }, Wait,
+			"cannot tell yet"},
+		{"clone of nobody knows whom", voter, func(s *State) { s.Disk.Signature = MatchUnknown }, Hold, "whose it is"},
+		{"clone no, but data that somebody made by hand", voter, func(s *State) {
+			s.Disk.Signature, s.Disk.Born, s.Plan = MatchUnknown, false, nil
+		}, Hold, "probably of a cluster that was set up by hand"},
+		{"twin", voter, func(s *State) { s.Shadow, s.Shadowed = "10.0.0.7", t0.Add(-time.Minute) }, Hold, "10.0.0.7"},
+		{"restart a shadow of a moment is no twin", voter,
+			func(s *State) { s.Shadow, s.Shadowed = "10.0.0.7", t0.Add(-time.Second) }, Wait, "runs as a voter"},
+		{"damaged", stopped, func(s *State) { s.Disk.State, s.Disk.Why = DiskDamaged, "crc mismatch" }, Hold,
+			"crc mismatch"},
+		{"damaged who this board is", voter, func(s *State) { s.Self.Damage = "board.json: damaged" }, Hold,
+			"does not know who it is"},
+		{"damaged the quorum is asked first", stopped, func(s *State) { s.Disk.State, s.Here = DiskDamaged, t0 }, Wait,
+			"the quorum is asked"},
+		{"damaged and a quorum of others", stopped, func(s *State) {
+			s.Disk.State, s.Disk.Why, s.Cluster = DiskDamaged, "crc mismatch", list("a", "b", "c")
+		}, SetAside, "crc mismatch"},
+		{"damaged by etcd's word", stopped, func(s *State) {
+			s.Etcd = Etcd{Proc: ProcBackoff, Fault: FaultDamaged, LastWords: "tocommit(9) is out of range", Crashes: 1}
+			s.Cluster = list("a", "b", "c")
+		}, SetAside, "tocommit(9)"},
+		{"damaged diverged", stopped, func(s *State) {
+			s.Etcd, s.Cluster = Etcd{Proc: ProcBackoff, Fault: FaultDiverged, LastWords: "hash differs"},
+				list("a", "b", "c")
+		}, Hold, "which of them is right is not known: hash differs"},
+		{"damaged by a conflict", stopped, func(s *State) {
+			s.Etcd, s.Cluster = Etcd{Proc: ProcBackoff, Fault: FaultConflict,
+				LastWords: "conflict with committed entry"}, list("a", "b", "c")
+		}, Hold, "this side may be the right one: conflict with committed entry"},
+		{"restart etcd answers nothing", voter, func(s *State) {
+			s.Etcd.Quorum, s.Unanswered = QuorumUnknown, t0.Add(-2*time.Minute)
+		}, Stop, "etcd has not answered for 2m0s: it is killed and started again"},
+		{"restart etcd has not answered yet", voter, func(s *State) {
+			s.Etcd.Quorum, s.Unanswered = QuorumUnknown, t0.Add(-time.Minute)
+		}, Wait, "has not answered yet"},
+		{"restart after damage, nobody else works", stopped, func(s *State) {
+			s.Etcd, s.Cluster = Etcd{Proc: ProcBackoff, Fault: FaultDamaged, LastWords: "crc mismatch", Crashes: 3},
+				Cluster{}
+		}, Wait, "3 times: crc mismatch"},
+		{"disk/full", stopped, func(s *State) {
+			s.Etcd = Etcd{Proc: ProcBackoff, Fault: FaultFull, Crashes: 1, LastWords: "no space left"}
+		}, Wait, "no space left"},
+		{"disk/read-only", stopped, func(s *State) {
+			s.Etcd = Etcd{Proc: ProcBackoff, Fault: FaultReadOnly, Crashes: 1}
+		}, Wait, "ended by itself once"},
+		{"damaged unreadable", empty, func(s *State) { s.Disk = Disk{Why: "permission denied"} }, Hold,
+			"cannot be read: permission denied"},
+		{"damaged files without a log", empty, func(s *State) { s.Disk.State = DiskUnborn }, Hold,
+			"no write-ahead log"},
+		{"damaged gone after it was born", empty, func(s *State) { s.Plan, s.Disk.Born = plan(), true }, Hold,
+			"is gone"},
+		{"damaged gone, and a quorum of others", empty,
+			func(s *State) { s.Plan, s.Disk.Born, s.Cluster = plan(), true, list("a", "b", "c") }, SetAside, "is gone"},
+		{"damaged listed as started", empty, func(s *State) { s.Plan, s.Cluster = plan(), list("a", "b", "c") },
+			SetAside, "lists this board's member as started"},
+		{"resume sets aside to the end", stopped, func(s *State) { s.Disk.Intent.Do = IntentSetAside }, SetAside,
+			"was begun before"},
+		{"resume into the seat", seatedBoard,
+			func(s *State) { s.Disk.Intent, s.peer("b").Seat = Intent{Do: IntentJoin, Member: "99"}, Seat{} }, Start,
+			"added for its present life"},
+		{"resume the seat is gone", seatedBoard,
+			func(s *State) { s.Disk.Intent = Intent{Do: IntentJoin, Member: "98"} }, SetAside, "the seat is gone"},
+		{"resume the seat is not known", seatedBoard,
+			func(s *State) { s.Disk.Intent, s.Cluster = Intent{Do: IntentJoin, Member: "99"}, Cluster{} }, Wait,
+			"whether the seat is still there"},
+		{"resume", empty, func(s *State) { s.Plan, s.Disk.Intent = plan(), begun() }, Start, "made again"},
+		{"resume clears what is unborn", empty, func(s *State) {
+			s.Plan, s.Disk.Intent, s.Disk.State = plan(), begun(), DiskUnborn
+		}, Start, "made again"},
+		{"resume clears a database cut off", empty, func(s *State) {
+			s.Plan, s.Disk = plan(), Disk{State: DiskDamaged, Unlogged: true, Hardware: MatchSame, Watched: true,
+				Past: Past{Intent: begun()}}
+		}, Start, "made again"},
+		{"damaged without our intent", empty, func(s *State) {
+			s.Plan, s.Disk = plan(), Disk{State: DiskDamaged, Unlogged: true, Hardware: MatchSame, Watched: true}
+		}, Hold, "damaged"},
+		{"damaged and begun, listed as started", empty, func(s *State) {
+			s.Plan, s.Disk.Intent, s.Cluster = plan(), begun(), list("a", "b", "c")
+		}, SetAside, "lists this board's member as started"},
+		{"resume without the plan", empty, func(s *State) { s.Disk.Intent = Intent{Do: IntentFound, Plan: "x"} }, Hold,
+			"not known here any more"},
+		{"resume unknown", empty, func(s *State) { s.Disk.Intent = Intent{Do: "dance"} }, Hold,
+			"this version does not know"},
+		{"restart after the intent is done", voter, func(s *State) {
+			s.Etcd.Proc, s.Disk.Intent = ProcStopped, begun()
+		}, Start, "own data is on its disk"},
+	}
+}
+
+func TestStateDirectory(t *testing.T) {
+	for name, c := range map[string]struct {
+		edit func(*State)
+		want string // part of the only warning; "": none
+	}{
+		"a disk": {same, ""},
+		"memory, as allowed": {func(s *State) {
+			s.Disk.Memory, s.Want.AcceptsLoss = "tmpfs at /var/lib", true
+		}, "as `accept_data_loss`"},
+		"memory, which the row tells of": {func(s *State) { s.Disk.Memory = "tmpfs at /var/lib" }, ""},
+		"an allowance without need":      {func(s *State) { s.Want.AcceptsLoss = true }, ""},
+		"a member whose directory cannot be renamed": {func(s *State) { s.Disk.Fixed = "etcd is a mount point" },
+			"etcd is a mount point: data cannot be set aside"},
+		"a file system with errors": {func(s *State) { s.Disk.Errors = 3 }, "the kernel found errors"},
+		"a board that holds for it": {func(s *State) { s.Disk.Fixed, s.Row = "etcd is a mount point", NoDisk }, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := voter()
+			c.edit(&s)
+			got := stateDirectory(s)
+			if c.want == "" && len(got) != 0 || c.want != "" && (len(got) != 1 ||
+				!strings.Contains(got[0].Text, c.want)) {
+				t.Errorf("got %q, want …%s…", got, c.want)
+			}
+		})
+	}
+}
+
+// TestWarningStaysTheSameWhileErrorsGrow: each other text would be one more line in the log, and one more write to a
+// disk that fails.
+func TestWarningStaysTheSameWhileErrorsGrow(t *testing.T) {
+	s := voter()
+	s.Disk.Errors = 1
+	first := stateDirectory(s)
+	if s.Disk.Errors = 2; len(first) != 1 || !slices.Equal(stateDirectory(s), first) {
+		t.Errorf("got %q after %q", stateDirectory(s), first)
+	}
+}
+
+// TestDataThatCannotBeSetAsideSaysWhy: the disk is neither full nor read-only where a
+// mount point is in the way.
+func TestDataThatCannotBeSetAsideSaysWhy(t *testing.T) {
+	s := stopped()
+	s.Disk.Intent, s.Disk.Fixed, s.Failed = Intent{Do: IntentSetAside}, "/var/lib/muster/etcd is a mount point",
+		"device or resource busy"
+	if a := Decide(s); a.Do != SetAside || !strings.HasPrefix(a.Hint, s.Disk.Fixed) ||
+		strings.Contains(a.Hint, "full") {
+		t.Errorf("%s: %s; %s", a.Do, a.Why, a.Hint)
+	}
+}
+
+func TestWhoHasWhat(t *testing.T) {
+	for _, row := range []struct {
+		name string
+		edit func(*State)
+		want string
+	}{
+		{"each side", func(*State) {}, "here 5/900; b 5/960; c 6/40"},
+		{"not known", func(s *State) { s.Disk.Log, s.peer("c").Log = Mark{}, Mark{} },
+			"here not known; b 5/960; c not known"},
+		{"one is off", func(s *State) { s.peer("b").Alive = false }, "here 5/900; c 6/40"},
+		{"one is of another cluster", func(s *State) { s.peer("b").Cluster = "77" }, "here 5/900; c 6/40"},
+		{"one has no member", func(s *State) { s.peer("b").Member = "" }, "here 5/900; c 6/40"},
+	} {
+		s := sides(FaultConflict)
+		row.edit(&s)
+		if got := whoHasWhat(s); got != row.want {
+			t.Errorf("%s: %q, want %q", row.name, got, row.want)
+		}
+	}
+}
+
+// sides is board a, whose etcd ended with this fault beside b and c.
+func sides(f Fault) State {
+	s := stopped()
+	s.Etcd, s.Disk.Log = Etcd{Proc: ProcBackoff, Fault: f, LastWords: "raft's words", RetryAt: t0}, Mark{5, 900}
+	s.forget("d")
+	s.peer("b").Log, s.peer("c").Log = Mark{5, 960}, Mark{6, 40}
+	return s
+}
+
+// TestSidesAreShown: before an owner gives up one side, he sees what each has.
+func TestSidesAreShown(t *testing.T) {
+	for _, f := range []Fault{FaultDiverged, FaultConflict} {
+		s := sides(f)
+		s.Cluster = list("a", "b", "c")
+		a := Decide(s)
+		if a.Do != Hold || a.Row != Damaged || a.Again <= 0 {
+			t.Errorf("fault %d: %+v, want hold", f, a)
+		}
+		for _, want := range []string{"here 5/900; b 5/960; c 6/40", "agent yield"} {
+			if !strings.Contains(a.Hint, want) {
+				t.Errorf("fault %d: hint %q lacks %q", f, a.Hint, want)
+			}
+		}
+		if !strings.Contains(a.Why+a.Hint, "may be the right one") {
+			t.Errorf("fault %d: %q, %q", f, a.Why, a.Hint)
+		}
+		s.Order = OrderYield
+		if a := Decide(s); a.Do != SetAside {
+			t.Errorf("fault %d, by order: %+v", f, a)
+		}
+	}
+}

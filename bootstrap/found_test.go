@@ -1,0 +1,340 @@
+package bootstrap
+
+import (
+	"container/heap"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"muster/bootstrap/founding"
+)
+
+// foundingRows are the cases of a board without a cluster.
+func foundingRows() []row {
+	enough := func(s *State) {
+		s.Peers = []Peer{peer("b", 2), peer("c", 3), peer("d", 4)}
+		s.Settled = t0
+	}
+	return []row{
+		{"idle/no-profile", empty, func(s *State) { s.Want = Want{} }, Wait, "no profile"},
+		{"idle/no-profile bad", empty, func(s *State) { s.Want = Want{Problem: "profile.yaml:3: voters: bad"} }, Hold,
+			"profile.yaml:3"},
+		{"idle/no-address", empty, func(s *State) { s.Self.Address, s.Self.PeerURL = "", "" }, Wait, "no address"},
+		{"idle/no-address and why", empty, func(s *State) {
+			s.Self.Address, s.Self.PeerURL, s.Self.Lacks = "", "", "eth0 has no cable"
+		}, Wait, "no address yet: eth0 has no cable"},
+		{"idle/no-address port taken", empty, func(s *State) { enough(s); s.Self.Trouble = "10.0.0.1:7946 is in use" },
+			Wait, "10.0.0.1:7946 is in use"},
+
+		{"idle/no-disk", empty, func(s *State) { enough(s); s.Disk.Memory = "tmpfs at /var/lib" }, Hold,
+			"lies in memory (tmpfs at /var/lib)"},
+		{"idle/no-disk named by a plan", empty, func(s *State) { s.Plan, s.Disk.Memory = plan(), "tmpfs at /var/lib" },
+			Hold, "no part in founding"},
+		{"idle/no-disk with data", stopped, func(s *State) { s.Disk.Memory = "tmpfs at /var/lib" }, Hold,
+			"its data is not started"},
+		{"idle/no-disk a data directory that cannot be renamed", empty,
+			func(s *State) { enough(s); s.Disk.Fixed = "/var/lib/muster/etcd is a mount point" }, Hold,
+			"etcd is a mount point"},
+		{"idle/no-disk which is not quite empty", empty,
+			func(s *State) { s.Disk.State, s.Disk.Fixed = DiskUnborn, "/var/lib/muster/etcd is a mount point" }, Hold,
+			"etcd is a mount point"},
+		{"found/agreeing in memory, as its owner accepts", empty,
+			func(s *State) { enough(s); s.Disk.Memory, s.Want.AcceptsLoss = "tmpfs at /var/lib", true }, Propose,
+			"4 boards here"},
+		{"restart from a directory that cannot be renamed", stopped,
+			func(s *State) { s.Disk.Fixed = "/var/lib/muster/etcd is a mount point" }, Start, ""},
+
+		{"found/waiting alone", empty, nil, Wait, "1 board here, 3 are needed; switch on the others"},
+		{"found/waiting one", empty, func(s *State) { s.Peers = []Peer{peer("b", 2)} }, Wait,
+			"2 boards here, 3 are needed; switch on one more"},
+		{"found/waiting dead do not count", empty, func(s *State) {
+			s.Peers = []Peer{peer("b", 2), with(peer("c", 3), func(p *Peer) { p.Alive = false })}
+		}, Wait, "2 boards here, 3 are needed"},
+		{"found/waiting other profile does not count", empty, func(s *State) {
+			s.Peers = []Peer{peer("b", 2), with(peer("c", 3), func(p *Peer) { p.Boards = 9 })}
+		}, Wait, "2 boards here, 3 are needed"},
+		{"found/waiting wrong secret", empty, func(s *State) {
+			s.Strangers = []Stranger{{"pi", "10.0.0.9", "lab"}, {"", "10.0.0.8", "lab"}}
+		}, Wait, "another secret: pi at 10.0.0.9 and 10.0.0.8"},
+		{"found/waiting another cluster is no wrong secret", empty,
+			func(s *State) { s.Strangers = []Stranger{{"pi", "10.0.0.9", "other"}} }, Wait, "switch on the others"},
+		{"found/waiting not settled", empty, func(s *State) {
+			s.Peers = []Peer{peer("b", 2), peer("c", 3)}
+			s.Settled = t0.Add(-time.Second)
+		}, Wait, "3 of 4 boards here, enough to found"},
+		{"found/waiting beside its own ID", empty, func(s *State) { enough(s); s.Shadow = "10.0.0.7" }, Wait,
+			"10.0.0.7 has the same board ID"},
+		{"found/agreeing lowest", empty, enough, Propose, "4 boards here"},
+		{"found/agreeing settled without the fourth", empty, func(s *State) {
+			s.Peers = []Peer{peer("b", 2), peer("c", 3)}
+			s.Settled = t0.Add(-settle)
+		}, Propose, "3 boards here"},
+		{"found/agreeing not the lowest", empty, func(s *State) { enough(s); s.Self.ID = "z" }, Wait,
+			"4 boards here, enough to found; the plan is agreed on"},
+		{"found/agreeing two are lower", empty,
+			func(s *State) { enough(s); s.Self.ID = "cc"; s.Settled = t0.Add(-2*stagger + 1) }, Wait, ""},
+		{"found/agreeing its turn", empty, func(s *State) {
+			enough(s)
+			s.Self.ID = "cc"
+			s.Settled = t0.Add(-2 * stagger)
+		}, Propose, ""},
+		{"found/agreeing in a crowd turns are longer", empty, func(s *State) {
+			s.Want.Boards, s.Self.ID, s.Settled = 21, "b00", t0.Add(-2*stagger)
+			for i := range 20 {
+				s.Peers = append(s.Peers, with(peer(fmt.Sprintf("c%02d", i), byte(i+2)),
+					func(p *Peer) { p.Boards = 21 }))
+			}
+			s.Peers[0].ID = "a00" // the only one before it
+		}, Wait, "21 boards here"},
+		{"found/agreeing backs off", empty, func(s *State) { enough(s); s.Proposed = t0.Add(-time.Second) }, Wait, ""},
+		{"found/agreeing lets another's proposal end", empty, func(s *State) {
+			enough(s)
+			s.Settled, s.Founding.Promised, s.Bound = t0.Add(-time.Minute), "1@b", t0.Add(-3*time.Second)
+		}, Wait, ""},
+		{"found/agreeing another's proposal is over", empty, func(s *State) {
+			enough(s)
+			s.Settled, s.Founding.Promised, s.Bound = t0.Add(-time.Minute), "1@b", t0.Add(-5*time.Second)
+		}, Propose, ""},
+		{"found/agreeing waits longer each time", empty,
+			func(s *State) { enough(s); s.Proposed, s.Proposals = t0.Add(-10*time.Second), 4 }, Wait, ""},
+		{"found/agreeing cannot write its promise", empty,
+			func(s *State) { enough(s); s.Proposed, s.Failed = t0, "read-only file system" }, Wait,
+			"read-only file system"},
+		{"found/agreeing proposes again", empty, func(s *State) { enough(s); s.Proposed = t0.Add(-5 * time.Second) },
+			Propose, ""},
+		{"found/too-many", empty, func(s *State) {
+			for i, id := range []string{"b", "c", "d", "e", "f"} {
+				s.Peers = append(s.Peers, peer(id, byte(i+2)))
+			}
+		}, Hold, "6 boards were seen, and the profile says `boards: 4`"},
+		{"found/too-many the dead count", empty, func(s *State) {
+			for i, id := range []string{"b", "c", "d", "e", "f"} {
+				s.Peers = append(s.Peers, with(peer(id, byte(i+2)), func(p *Peer) { p.Alive = i < 3 }))
+			}
+		}, Hold, "6 boards were seen"},
+		{"found/never", empty, func(s *State) { enough(s); s.Want.JoinOnly = true }, Wait, "founding: never"},
+		{"found/plan-knows-me-not", empty, func(s *State) { s.Self.ID, s.Self.Life, s.Plan = "d", "d1", plan() }, Wait,
+			"without this board"},
+		{"found/plan-knows-me-not earlier life", empty, func(s *State) { s.Self.Life, s.Plan = "a2", plan() }, Wait,
+			"an earlier life"},
+		{"found/plan-knows-me-not data without a plan", empty, func(s *State) {
+			s.Peers = []Peer{with(peer("b", 2), func(p *Peer) { p.Data, p.Cluster = true, "77" }), peer("c", 3)}
+		}, Wait, "b holds data of cluster 77"},
+		{"found/agreed", empty, func(s *State) { s.Plan = plan() }, Start, "names this board"},
+		{"found/agreed late, the others run", empty, func(s *State) {
+			s.Plan, s.Cluster = plan(), list("a", "b", "c")
+			s.member("a").Started = false
+			s.Peers = []Peer{with(peer("b", 2), holding(planID())), with(peer("c", 3), holding(planID()))}
+		}, Start, "names this board"},
+		{"found/agreed an empty directory is nobody's, whoever signed it", empty,
+			func(s *State) { s.Plan, s.Disk.Signature = plan(), MatchOther }, Start, "names this board"},
+		{"found/agreed and the disk is full", empty,
+			func(s *State) { s.Plan, s.Failed = plan(), "no space left on device" }, Start, "no space left on device"},
+		{"found/agreed not beside its own ID", empty, func(s *State) { s.Plan, s.Shadow = plan(), "10.0.0.7" }, Wait,
+			"has the same board ID"},
+		{"found/agreed starting", empty, func(s *State) { s.Plan, s.Etcd.Proc = plan(), ProcStarting }, Wait,
+			"etcd is starting"},
+
+		{"found/agreed its own intent is no resume", empty, func(s *State) {
+			s.Plan, s.Etcd.Proc, s.StartedAs = plan(), ProcStarting, FoundAgreed
+			s.Disk.Intent = begun()
+		}, Wait, "etcd is starting"},
+	}
+}
+
+// crowd is a fleet in memory: the real decision and the real founding machines,
+// with slow disks and a network that takes its time. It has no faults; those
+// are explored in package founding. It shows that turns end in a plan.
+type crowd struct {
+	t      *testing.T
+	now    time.Time
+	random *rand.Rand
+	boards []*crowdBoard
+	events events
+	write  time.Duration // one synced write
+	net    time.Duration // one message
+	plans  map[string]int
+	asked  int
+}
+
+type crowdBoard struct {
+	id      string
+	machine *founding.Machine
+	state   State
+	busy    time.Time // its loop writes until then
+}
+
+type event struct {
+	at   time.Time
+	seq  int
+	work func()
+}
+
+type events []event
+
+func (e events) Len() int { return len(e) }
+func (e events) Less(i, j int) bool {
+	return e[i].at.Before(e[j].at) || e[i].at.Equal(e[j].at) && e[i].seq < e[j].seq
+}
+
+func (e events) Swap(i, j int) { e[i], e[j] = e[j], e[i] }
+func (e *events) Push(x any)   { *e = append(*e, x.(event)) }
+func (e *events) Pop() any {
+	old := *e
+	last := old[len(old)-1]
+	*e = old[:len(old)-1]
+	return last
+}
+
+func newCrowd(t *testing.T, n, voters int, write time.Duration, seed uint64) *crowd {
+	c := &crowd{t: t, now: t0, random: rand.New(rand.NewPCG(seed, 1)), write: write, net: 2 * time.Millisecond,
+		plans: map[string]int{}}
+	for i := range n {
+		id := fmt.Sprintf("%016x", i)
+		terms := founding.Terms{Cluster: "lab", Generation: 1, Boards: n, Voters: voters}
+		self := founding.Founder{Board: id, Life: id, Name: id, PeerURL: fmt.Sprintf("https://10.0.0.%d:2380", i+1)}
+		m, err := founding.New(founding.Config{Terms: terms, Self: self, Token: func() string { return id }})
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.boards = append(c.boards, &crowdBoard{id: id, machine: m})
+	}
+	for i := range c.boards {
+		c.after(time.Duration(c.random.Int64N(int64(50*time.Millisecond))), func() { c.loop(i) })
+	}
+	return c
+}
+
+func (c *crowd) after(d time.Duration, work func()) {
+	heap.Push(&c.events, event{c.now.Add(d), c.events.Len() + c.asked<<20, work})
+	c.asked++
+}
+
+// loop is one round of a board's loop: observe, fold, decide, act.
+func (c *crowd) loop(i int) {
+	b := c.boards[i]
+	if c.now.Before(b.busy) {
+		c.after(b.busy.Sub(c.now), func() { c.loop(i) })
+		return
+	}
+	if b.machine.Chosen() != nil {
+		return
+	}
+	terms, status := b.machine.Terms(), b.machine.Status()
+	o := Observation{Now: c.now, Want: Want{Cluster: "lab", Boards: terms.Boards, Voters: terms.Voters},
+		Self: Self{ID: b.id, Life: b.id, PeerURL: "https://10.0.0.1:2380",
+			Patience: time.Duration(c.random.Int64N(int64(proposeAgain)))},
+		Disk: Disk{State: DiskEmpty, Hardware: MatchSame}, Etcd: Etcd{Proc: ProcStopped}}
+	o.Founding = Founding{Promised: status.Promised.String(), Own: status.Promised.Board == b.id}
+	if status.Promised.IsZero() {
+		o.Founding.Promised = ""
+	}
+	for _, p := range c.boards {
+		if p != b {
+			o.Peers = append(o.Peers, Peer{ID: p.id, Life: p.id, Alive: true, Boards: terms.Boards,
+				Voters: terms.Voters})
+		}
+	}
+	b.state = Fold(b.state, o)
+	a := Decide(b.state)
+	b.state = b.state.Note(a)
+	if a.Do == Propose {
+		c.carryOut(i, b.machine.Propose(a.Boards))
+	}
+	c.after(min(time.Second, max(a.Again, time.Millisecond)), func() { c.loop(i) })
+}
+
+// carryOut writes, which keeps the board busy, and then sends.
+func (c *crowd) carryOut(i int, r founding.Ready) {
+	b := c.boards[i]
+	if b.busy.Before(c.now) {
+		b.busy = c.now
+	}
+	if r.Record != nil {
+		b.busy = b.busy.Add(c.write)
+	}
+	if r.Chosen != nil {
+		c.plans[r.Chosen.Digest()]++
+	}
+	for _, m := range r.Messages {
+		delay := b.busy.Sub(c.now)
+		if m.To != b.id {
+			delay += c.net
+		}
+		c.after(delay, func() { c.deliver(m) })
+	}
+}
+
+func (c *crowd) deliver(m founding.Message) {
+	for i, b := range c.boards {
+		if b.id != m.To {
+			continue
+		}
+		if c.now.Before(b.busy) {
+			c.after(b.busy.Sub(c.now), func() { c.deliver(m) })
+			return
+		}
+		c.carryOut(i, b.machine.Step(m))
+	}
+}
+
+// TestTurnsEndInOnePlan runs fleets up to the largest, on disks up to the
+// slowest, and wants one plan within the time that an owner would wait.
+func TestTurnsEndInOnePlan(t *testing.T) {
+	for _, tt := range []struct {
+		boards int
+		write  time.Duration
+		within time.Duration
+	}{
+		{3, time.Millisecond, time.Second},
+		{4, 20 * time.Millisecond, 2 * time.Second},
+		{20, 100 * time.Millisecond, 20 * time.Second},
+		{20, 500 * time.Millisecond, time.Minute},
+		{100, 100 * time.Millisecond, time.Minute},
+	} {
+		for seed := range uint64(10) {
+			c := newCrowd(t, tt.boards, 3, tt.write, seed)
+			everybody := func() bool { return len(c.plans) == 1 && c.plans[c.onlyPlan()] == tt.boards }
+			for len(c.events) > 0 && !everybody() && c.now.Sub(t0) <= tt.within {
+				e := heap.Pop(&c.events).(event)
+				c.now = e.at
+				e.work()
+			}
+			if !everybody() {
+				t.Errorf("%d boards, writes of %v, seed %d: after %v the plans are %v, want one on all boards",
+					tt.boards, tt.write, seed, c.now.Sub(t0), c.plans)
+			}
+		}
+	}
+}
+
+func (c *crowd) onlyPlan() string {
+	for digest := range c.plans {
+		return digest
+	}
+	return ""
+}
+
+func TestPlanIsToldToAFewAtATimeAndToAllInTheEnd(t *testing.T) {
+	var s Spread
+	for _, c := range []struct {
+		name          string
+		second        time.Duration
+		lacking, want string
+	}{
+		{"those after its own ID first", 0, "j i h g f e d b a", "d e f g"},
+		{"no more for a while", 4, "a b d e f g h i j", ""},
+		{"then the next ones, though the first still lack it", 5, "a b d e f g h i j", "a h i j"},
+		{"the last one", 10, "b", "b"},
+		{"one that comes is told at once, and nobody twice", 11, "b k", "k"},
+		{"again, if that was lost", 15, "b k", "b"},
+		{"all know it", 30, "", ""},
+	} {
+		got := strings.Join(s.Next(t0.Add(c.second*time.Second), "c", strings.Fields(c.lacking)), " ")
+		if got != c.want {
+			t.Errorf("%s: %q, want %q", c.name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,281 @@
+package bootstrap
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Role is what this board does in the cluster: voter, learner, standby or none. A
+// member whose etcd does not run votes for nothing.
+func Role(s State) string {
+	switch {
+	case s.Row == Removed, s.Row == Clone, s.Row == StaleData, s.Disk.Intent.Do == IntentYield:
+		return "none"
+	case s.Etcd.Proc == ProcRunning && s.Etcd.Learner:
+		return "learner"
+	case s.Etcd.Proc == ProcRunning:
+		return "voter"
+	case !s.Disk.Watched && s.Disk.State == DiskEmpty:
+		// It is about to begin a new life: a seat that is given to the present one is lost.
+		return "none"
+	case s.Row == JoinStandby, s.Row == PlanKnowsMeNot, s.Row == Reflashed, s.Row == JoinSeated:
+		return "standby"
+	}
+	return "none"
+}
+
+// Standing is how a board is doing, at a glance.
+type Standing string
+
+// The standings, the gravest first.
+const (
+	Gone  Standing = "gone"  // nobody hears it
+	Wrong Standing = "wrong" // it needs a person, or another board
+	Busy  Standing = "busy"  // it is on its way, and gets there by itself
+	Well  Standing = "well"
+)
+
+// StandingOf judges a board by what it shows. A row that it does not name is busy.
+func StandingOf(p Peer) Standing {
+	if !p.Alive {
+		return Gone
+	}
+	switch p.State {
+	case NoProfile, NoAddress, NoDisk, FoundTooMany, StaleData, Clone, Twin, Damaged, DiskOlder, Forked, DiskFull,
+		DiskReadOnly, LostQuorum, TwoClusters, NewerVersion, EtcdVersion:
+		return Wrong
+	case FoundAgreed, Restart, Resume, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus,
+		SeatBetter, Reflashed:
+		// The steward's board shows what it does for others.
+		if p.Role == "voter" && p.Healthy {
+			return Well
+		}
+	case JoinStandby, PlanKnowsMeNot, FoundNever:
+		return Well
+	case Leave:
+		if p.Role != "voter" {
+			return Well // it has left
+		}
+	}
+	return Busy
+}
+
+// Outlook is what an owner asks first: may more fail, and what happens next by itself. Every board works it out from
+// what it knows, so that any of them can be asked.
+type Outlook struct {
+	Margin Margin
+	Next   []Step // the soonest first; those that wait for something else than time come last
+}
+
+// Forecast is the outlook of a board in a state.
+func Forecast(s State) Outlook { return Outlook{margin(s), next(s)} }
+
+// Margin is how far the cluster is from losing its quorum. The zero value is not known.
+type Margin struct {
+	Voters  int      // that the cluster has; 0: no member list is known here
+	Spare   int      // how many of them may still fail; below 0: how many are missing for a quorum
+	Down    []string // the names of those that do not work
+	Unsure  []string // the names of those of which nothing is known; Spare counts them as down
+	Stopped string   // why nothing can be written now, if that has another reason than too few voters; else ""
+}
+
+func margin(s State) Margin {
+	members := clusterMembers(s)
+	if s.Cluster.known(s.Now) {
+		members = s.Cluster.Members
+	}
+	m := Margin{Voters: voterCount(members)}
+	if m.Voters == 0 {
+		return Margin{}
+	}
+	works := 0
+	for i, v := range members {
+		if v.Learner {
+			continue
+		}
+		switch on, known := voterWorks(s, v.ID); {
+		case !known:
+			m.Unsure = append(m.Unsure, nameOf(s, &members[i]))
+		case on:
+			works++
+		default:
+			m.Down = append(m.Down, nameOf(s, &members[i]))
+		}
+	}
+	m.Spare = works - m.Voters/2 - 1
+	switch {
+	case s.Warns("alarm/space") || s.Warns("alarm/corrupt"):
+		m.Stopped = "the cluster refuses all writes"
+	case m.Spare >= 0 && withoutLeader(s):
+		m.Stopped = "the voters that are on have no leader"
+	}
+	return m
+}
+
+// withoutLeader reports whether this board knows that its cluster has no leader now.
+func withoutLeader(s State) bool {
+	return s.Etcd.Proc == ProcRunning && s.Etcd.Quorum == QuorumLost || s.Warns("quorum")
+}
+
+// voterWorks reports whether a voter runs and can be reached. The leader knows that from raft, all others from badges
+// and from what stewards say. Without a leader no etcd calls itself healthy, so there it is enough that it runs.
+func voterWorks(s State, member string) (works, known bool) {
+	if member == s.Disk.Member {
+		return s.Etcd.Proc == ProcRunning, true
+	}
+	if s.Etcd.Leader && reported(s, member) {
+		return progress(s, member).Active, true
+	}
+	for _, p := range s.Peers {
+		if p.Member == member && p.Cluster == ownCluster(s) {
+			return p.runs() && (p.Healthy || withoutLeader(s)), true
+		}
+	}
+	missed := s.Heard[member]
+	return false, !missed.Unseen.IsZero() || !missed.Silent.IsZero() || lostMember(s, member)
+}
+
+// lostMember reports whether the board that started a member lives on without its data.
+func lostMember(s State, member string) bool {
+	bearer, known := bearerOf(s, member)
+	return known && lostDisk(s, bearer)
+}
+
+// MayFail is how many more voters may fail before nothing can be written.
+func (m Margin) MayFail() (n int, known bool) {
+	switch {
+	case m.Voters == 0 || m.Stopped == "" && m.Spare < 0 && m.Spare+len(m.Unsure) >= 0:
+		return 0, false
+	case m.Stopped != "":
+		return 0, true
+	}
+	return max(m.Spare, 0), true
+}
+
+// Halted reports whether the cluster is known to take no writes.
+func (m Margin) Halted() bool {
+	_, known := m.MayFail()
+	return known && (m.Stopped != "" || m.Spare < 0)
+}
+
+// TakesWrites reports whether the cluster takes writes now. That it does is known only if a quorum answered lately.
+func TakesWrites(s State) (yes, known bool) {
+	stopped := margin(s).Halted()
+	return !stopped, stopped || s.Cluster.known(s.Now)
+}
+
+// String says it in a few words, the same on every surface.
+func (m Margin) String() string {
+	switch _, known := m.MayFail(); {
+	case m.Voters == 0:
+		return "not known"
+	case !known:
+		return "not known: this board knows nothing of " + someOf(m.Unsure)
+	case m.Stopped != "":
+		return "writes have stopped: " + m.Stopped
+	case m.Spare < 0:
+		return "writes have stopped: " + m.needs()
+	case m.Voters == 1:
+		return "none: there is one voter, and everything stops without it"
+	case m.Spare == 0:
+		return "none: writes stop when one more voter fails"
+	}
+	return count(m.Spare, "more voter") + " may fail"
+}
+
+// needs names the voters of which some have to return.
+func (m Margin) needs() string {
+	off := slices.Concat(m.Down, m.Unsure)
+	if len(off) == -m.Spare {
+		return someOf(off) + " must return"
+	}
+	return fmt.Sprintf("%d of these must return: %s", -m.Spare, strings.Join(off, ", "))
+}
+
+// Step is something that the fleet does by itself.
+type Step struct {
+	What string    // a sentence without its full stop
+	At   time.Time // when; zero: as soon as what the sentence names has come about
+}
+
+func next(s State) []Step {
+	if !s.Cluster.known(s.Now) {
+		return nil
+	}
+	steps := seatsToMove(s)
+	slices.SortStableFunc(steps, func(a, b Step) int { return a.At.Compare(b.At) })
+	if l := learner(s); l != nil {
+		steps = append(steps, Step{What: nameOf(s, l) + " becomes a voter once it has all data"})
+	} else if low, _ := voterBounds(s); s.Cluster.voters() < low {
+		if to := heirs(s); to != "" {
+			steps = append(steps, Step{What: to + " gets a free seat"})
+		}
+	} else if m, to, byWord := outdone(s); m != nil && s.Cluster.voters() >= fewest && len(steps) == 0 {
+		reason := "if its disk is far faster for a day"
+		if byWord {
+			reason = "as the profile prefers it"
+		}
+		steps = append(steps, Step{
+			What: fmt.Sprintf("%s gets the seat of %s, %s", called(s, to), nameOf(s, m), reason)})
+	}
+	if names := restarting(s); len(names) == 1 {
+		steps = append(steps, Step{What: names[0] + " restarts in its turn"})
+	} else if len(names) > 1 {
+		steps = append(steps, Step{What: someOf(names) + " restart, one after the other"})
+	}
+	return steps
+}
+
+// seatsToMove are the seats of voters that are missed, if a standby could take them.
+func seatsToMove(s State) []Step {
+	after, to := replaceAfter(s), heirs(s)
+	if after <= 0 || to == "" || profileForbidsReplacement(s) != "" {
+		return nil
+	}
+	var steps []Step
+	for i, m := range s.Cluster.Members {
+		missed := Absence{Unseen: s.Unseen[m.ID], Silent: s.Silent[m.ID]}
+		if s.Unseen == nil {
+			missed = s.Heard[m.ID]
+		}
+		var at time.Time
+		if !missed.Silent.IsZero() {
+			at = missed.Silent.Add(silentFactor * after)
+		}
+		if unseen := missed.Unseen.Add(after); !missed.Unseen.IsZero() && (at.IsZero() || unseen.Before(at)) {
+			at = unseen
+		}
+		if m.Learner || at.IsZero() {
+			continue
+		}
+		name := nameOf(s, &s.Cluster.Members[i])
+		steps = append(steps, Step{fmt.Sprintf("%s gets the seat of %s, unless that comes back", to, name), at})
+	}
+	return steps
+}
+
+// heirs are the standbys to which a seat could go, in words; "" if there is none. Which one it will be only the steward
+// knows: it remembers who failed to take one.
+func heirs(s State) string {
+	var names []string
+	if Role(s) == "standby" {
+		names = append(names, s.Self.Name)
+	}
+	for _, p := range standbys(s) {
+		names = append(names, called(s, p))
+	}
+	switch {
+	case len(names) == 0:
+		return ""
+	case len(names) == 1 || s.steers():
+		return names[0]
+	}
+	return "a standby"
+}
+
+// Healthy reports whether clients can use this board's member.
+func Healthy(s State) bool {
+	return s.Etcd.Proc == ProcRunning && s.Etcd.Quorum == QuorumHeld && !s.Etcd.Learner
+}

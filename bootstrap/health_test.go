@@ -1,0 +1,196 @@
+package bootstrap
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+// absent takes a voter's board away, as the leader sees it.
+func absent(boards ...string) edit {
+	return func(s *State) {
+		for _, b := range boards {
+			s.peer(b).Alive = false
+			for i := range s.Etcd.Progress {
+				if s.Etcd.Progress[i].Member == memberID(b) {
+					s.Etcd.Progress[i].Active = false
+				}
+			}
+		}
+	}
+}
+
+// followed makes another board the leader.
+func followed(s *State) { s.Etcd.Leader, s.Etcd.Progress = false, nil }
+
+func TestMargin(t *testing.T) {
+	leaderless := func(s *State) { followed(s); s.Etcd.Quorum, s.Cluster = QuorumLost, Cluster{} }
+	for _, tt := range []struct {
+		name string
+		edit edit
+		say  string
+	}{
+		{"three voters", same, "1 more voter may fail"},
+		{"three voters, seen by one that follows", followed, "1 more voter may fail"},
+		{"one is off", absent("b"), "none: writes stop when one more voter fails"},
+		{"one is off, seen by one that follows", func(s *State) { followed(s); absent("b")(s) },
+			"none: writes stop when one more voter fails"},
+		{"the board is on, and raft does not hear of it", func(s *State) { s.Etcd.Progress[1].Active = false },
+			"none: writes stop when one more voter fails"},
+		{"one that nobody has told of may be well", func(s *State) {
+			followed(s)
+			s.peer("b").Member = ""
+			s.peer("c").Alive = false
+		}, "not known: this board knows nothing of b"},
+		{"two are off", func(s *State) { leaderless(s); absent("b", "c")(s) },
+			"writes have stopped: 1 of these must return: b, c"},
+		{"all are on, and no leader is found", leaderless,
+			"writes have stopped: the voters that are on have no leader"},
+		{"the quota is reached", func(s *State) { s.Etcd.Alarms = AlarmSpace },
+			"writes have stopped: the cluster refuses all writes"},
+		{"a single voter", func(s *State) { s.Cluster.Members = s.Cluster.Members[:1] },
+			"none: there is one voter, and everything stops without it"},
+		{"nothing is known", func(s *State) { *s = State{Observation: Observation{Now: t0}} }, "not known"},
+	} {
+		s := voter()
+		tt.edit(&s)
+		if got := Forecast(Fold(s, s.Observation)).Margin.String(); got != tt.say {
+			t.Errorf("%s: %q, want %q", tt.name, got, tt.say)
+		}
+	}
+}
+
+func TestTakesWritesIsKnownWhileAQuorumAnswers(t *testing.T) {
+	for _, tt := range []struct {
+		name       string
+		edit       edit
+		yes, known bool
+	}{
+		{"all is well", same, true, true},
+		{"no leader is found", func(s *State) { followed(s); s.Etcd.Quorum, s.Cluster = QuorumLost, Cluster{} }, false,
+			true},
+		{"the quota is reached", func(s *State) { s.Etcd.Alarms = AlarmSpace }, false, true},
+		{"no quorum has answered lately", func(s *State) { s.Cluster.AsOf = t0.Add(-time.Minute) }, true, false},
+	} {
+		s := voter()
+		tt.edit(&s)
+		if yes, known := TakesWrites(Fold(s, s.Observation)); known != tt.known || known && yes != tt.yes {
+			t.Errorf("%s: %t, known %t", tt.name, yes, known)
+		}
+	}
+}
+
+// TestMarginAsAStandbySeesIt: it has no data, and knows its cluster by the plan.
+func TestMarginAsAStandbySeesIt(t *testing.T) {
+	s := voter()
+	s.Self.ID, s.Self.Life, s.Disk, s.Etcd = "e", "e1", Disk{State: DiskEmpty, Watched: true}, Etcd{Proc: ProcStopped}
+	s.Peers = append(s.Peers, with(peer("a", 1), holding(planID())))
+	if got := Forecast(s).Margin; got.Voters != 3 || got.Spare != 1 || got.Down != nil || got.Unsure != nil {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestNext(t *testing.T) {
+	gone := func(s *State) {
+		absent("b")(s)
+		s.Unseen = map[string]time.Time{memberID("b"): t0.Add(-4 * time.Minute)}
+	}
+	const seat = "d gets the seat of b, unless that comes back"
+	for _, tt := range []struct {
+		name string
+		edit edit
+		want []Step
+	}{
+		{"nothing", same, nil},
+		{"a dead voter's seat", gone, []Step{{seat, t0.Add(6 * time.Minute)}}},
+		{"as the stewards told those that follow", func(s *State) {
+			gone(s)
+			followed(s)
+			s.Heard, s.Unseen = map[string]Absence{memberID("b"): {Unseen: s.Unseen[memberID("b")]}}, nil
+		}, []Step{{seat, t0.Add(6 * time.Minute)}}},
+		{"a voter that does not vote waits twice as long", func(s *State) {
+			s.Silent = map[string]time.Time{memberID("b"): t0}
+			s.Unseen = map[string]time.Time{}
+		}, []Step{{seat, t0.Add(20 * time.Minute)}}},
+		{"no standby, no move", func(s *State) { gone(s); s.peer("d").Role = "none" }, nil},
+		{"the profile says never", func(s *State) { gone(s); s.Want.ReplaceAfter = 0 }, nil},
+		{"a free seat", profiled(5), []Step{{What: "d gets a free seat"}}},
+		{"a board that should not vote", func(s *State) { s.peer("b").Vote = VoteNever },
+			[]Step{{What: "d gets the seat of b, as the profile prefers it"}}},
+		{"a slow disk", func(s *State) { s.peer("b").Measures.Sync, s.peer("d").Measures.Sync = 300, 5 },
+			[]Step{{What: "d gets the seat of b, if its disk is far faster for a day"}}},
+		{"restarts", func(s *State) { s.peer("b").Restarts, s.peer("c").Restarts = true, true },
+			[]Step{{What: "b and c restart, one after the other"}}},
+		{"nobody knows without a quorum", func(s *State) { gone(s); s.Cluster = Cluster{} }, nil},
+	} {
+		s := voter()
+		s.Want.ReplaceAfter = 10 * time.Minute
+		tt.edit(&s)
+		if got := Forecast(s).Next; !slices.Equal(got, tt.want) {
+			t.Errorf("%s: %v, want %v", tt.name, got, tt.want)
+		}
+	}
+	if got := Forecast(learning()).Next; len(got) != 1 || got[0].What != "d becomes a voter once it has all data" {
+		t.Errorf("a learner: %v", got)
+	}
+	// Until its etcd has told its name to the others, only the seat tells whose member it is.
+	for _, of := range []string{"a", "d"} {
+		s := learning()
+		s.peer("d").Member = ""
+		s.peer("b").Seat = Seat{Member: "99", Life: of + "1"}
+		if got := Forecast(s).Next; len(got) != 1 || got[0].What != of+" becomes a voter once it has all data" {
+			t.Errorf("a learner that has not started, on %s: %v", of, got)
+		}
+	}
+}
+
+func TestStanding(t *testing.T) {
+	leads := with(peer("b", 2), holding(planID()))
+	for _, tt := range []struct {
+		name string
+		edit func(*Peer)
+		want Standing
+	}{
+		{"a voter", func(p *Peer) { p.State = Restart }, Well},
+		{"the steward at work", func(p *Peer) { p.State = SeatReplace }, Well},
+		{"a voter without a leader", func(p *Peer) { p.State, p.Healthy = Restart, false }, Busy},
+		{"after long", func(p *Peer) { p.State, p.Healthy = LostQuorum, false }, Wrong},
+		{"a standby", func(p *Peer) { p.State, p.Role, p.Healthy = JoinStandby, "standby", false }, Well},
+		{"it waits for its turn", func(p *Peer) { p.State = RestartAsked }, Busy},
+		{"it has left", func(p *Peer) { p.State, p.Role = Leave, "none" }, Well},
+		{"of a newer version", func(p *Peer) { p.State = "something/new" }, Busy},
+		{"off", func(p *Peer) { p.State, p.Alive = Restart, false }, Gone},
+	} {
+		p := leads
+		tt.edit(&p)
+		if got := StandingOf(p); got != tt.want {
+			t.Errorf("%s: %s, want %s", tt.name, got, tt.want)
+		}
+	}
+}
+
+// TestEveryRowHasItsStanding asks of each new row how a board without a seat is doing that is in it.
+func TestEveryRowHasItsStanding(t *testing.T) {
+	standings := map[Standing][]Row{
+		Wrong: {NoProfile, NoAddress, NoDisk, FoundTooMany, StaleData, Clone, Twin, Damaged, DiskOlder, Forked, DiskFull,
+			DiskReadOnly, LostQuorum, TwoClusters, NewerVersion, EtcdVersion},
+		Busy: {FoundAgreed, FoundAgreeing, FoundWaiting, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace,
+			SeatSurplus, SeatBetter, Restart, RestartAsked, Moved, MovedAll, Removed, Reflashed, Recover, Resume,
+			Rotate, Late},
+		Well: {JoinStandby, PlanKnowsMeNot, FoundNever, Leave},
+	}
+	judged := map[Row]bool{}
+	for want, rows := range standings {
+		for _, row := range rows {
+			judged[row] = true
+			if got := StandingOf(Peer{Alive: true, Role: "none", State: row}); got != want {
+				t.Errorf("%s: %s, want %s", row, got, want)
+			}
+		}
+	}
+	for _, row := range Rows() {
+		if !judged[row] {
+			t.Errorf("health.go has to say how a board is doing in row %s, and this test as well", row)
+		}
+	}
+}

@@ -1,0 +1,104 @@
+package bootstrap
+
+import (
+	"fmt"
+	"time"
+)
+
+// planned decides for an empty board that knows the chosen plan.
+func planned(s State) Action {
+	switch {
+	case namesMe(s) && Deserted(s):
+		a, ok := converts(s)
+		if !ok {
+			a = Action{Do: Wait, Row: TwoClusters,
+				Why: "the plan names this board, and most others of it are gone for good", Again: time.Second}
+		}
+		return a
+	case namesMe(s):
+		return start(s, FoundAgreed, agreedSay)
+	case !s.Disk.Watched && s.Etcd.Proc == ProcStopped:
+		// An older image of this card would take the seat that a newer one has started a
+		// member in. Nobody needs to be asked: no seat is given to a life that just began.
+		return Action{Do: SetAside, Row: PlanKnowsMeNot, Cause: PlanKnowsMeNot,
+			Why: "a plan was chosen without this board; it prepares to join that cluster"}
+	case unfitSpare(s):
+		return noSpare(s)
+	case seat(s) != nil:
+		return join(s, seat(s), JoinSeated)
+	case clusterSeen(s) && formerMemberListed(s) && s.doubled(s.Self.ID):
+		return Action{Do: Wait, Row: Reflashed, WaitsFor: []string{"the other board"},
+			Why: "the cluster lists this board's ID under another life; the old member stays for now, because " +
+				"another board recently showed the same ID",
+			Hint: fmt.Sprintf("%s; an earlier member of this board is removed %s after the other was last seen",
+				anotherIdentity, twinLately)}
+	case clusterSeen(s) && formerMemberListed(s):
+		return Action{Do: Wait, Row: Reflashed,
+			Why: "the cluster lists this board under an earlier life, whose disk is gone; its old member is " +
+				"removed first",
+			WaitsFor: []string{"leader"}, Hint: "the leader's board does it, once all other voters answer and a " +
+				"replacement may be added; `agent status` there says what is missing"}
+	case clusterSeen(s):
+		return standby(s)
+	}
+	if a, ok := converts(s); ok {
+		return a
+	}
+	if a, ok := forsaken(s); ok {
+		return a
+	}
+	a := Action{Do: Wait, Row: PlanKnowsMeNot, Why: "a plan was chosen without this board; it waits for the cluster",
+		Hint:     "switch on the boards that hold the data; the boards never found a second cluster on their own",
+		WaitsFor: absentBearers(s)}
+	if wasFounder(s) {
+		a.Why = "the plan names an earlier life of this board, whose disk is gone; it waits for the cluster"
+	}
+	if len(a.WaitsFor) == 0 {
+		a.Hint = "the boards of the plan are here; their cluster has not answered yet"
+		if gone := forgetful(s); quorumGone(planMembers(s.Plan), len(gone)) {
+			a.Hint = neverAgain(gone)
+		}
+	}
+	return a
+}
+
+func standby(s State) Action {
+	a := Action{Do: Wait, Row: JoinStandby, Why: "the cluster runs without this board; it stands by"}
+	if s.Cluster.known(s.Now) {
+		a.Why = fmt.Sprintf("the cluster has %s; this board stands by", count(s.Cluster.voters(), "voter"))
+	}
+	return a
+}
+
+func formerMemberListed(s State) bool {
+	id, ok := s.Plan.MemberID(s.Self.ID)
+	return ok && wasFounder(s) && s.Cluster.known(s.Now) && s.Cluster.lists(FormatID(id))
+}
+
+// seat is the place that a steward gave to this board in its present life, if a
+// quorum lists it and nobody started it yet.
+func seat(s State) *Member {
+	if !s.Cluster.known(s.Now) || s.Self.Life == "" {
+		return nil
+	}
+	for _, p := range s.Peers {
+		m := listed(s.Cluster.Members, p.Seat.Member)
+		if m != nil && p.Alive && p.Seat.Life == s.Self.Life && m.PeerURL == s.Self.PeerURL && !m.Started {
+			return m
+		}
+	}
+	return nil
+}
+
+// join starts etcd into a seat, with exactly the members that the quorum lists.
+func join(s State, m *Member, row Row) Action {
+	if s.Etcd.Proc == ProcStopped && s.Shadow != "" {
+		return besideShadow(s, row)
+	}
+	if s.Etcd.Proc == ProcStopped {
+		return Action{Do: Start, Row: row, Why: seatedSay, Target: m.ID, Members: s.Cluster.Members}
+	}
+	return child(s, startedAs(s, row), seatedSay)
+}
+
+const seatedSay = "the quorum lists this board as a learner, added for its present life"

@@ -1,0 +1,206 @@
+package bootstrap
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// electorate is what is known of the boards of this cluster's voters.
+type electorate struct {
+	voters, on int      // how many there are, and how many are on with their data; this board is one of both
+	idle       []string // those that are on, and whose etcd does not run
+	blank      []string // those that live on with another disk
+}
+
+func electorateOf(s State) (e electorate) {
+	for _, m := range storedMembers(s) {
+		if m.Learner {
+			continue
+		}
+		e.voters++
+		bearer, known := bearerOf(s, m.ID)
+		switch p := peerByID(s.Peers, bearer.Board); {
+		case m.ID == s.Disk.Member:
+			e.on++
+		case known && lostDisk(s, bearer):
+			e.blank = append(e.blank, bearerName(s, bearer))
+		case p == nil || !p.Alive:
+		case !p.runs():
+			e.idle = append(e.idle, called(s, *p))
+			fallthrough
+		default:
+			e.on++
+		}
+	}
+	return e
+}
+
+// forGood reports whether too many voters live on without their data for a quorum.
+func (e electorate) forGood() bool { return len(e.blank) > 0 && e.voters-len(e.blank) <= e.voters/2 }
+
+// lostQuorum tells the owner why the member that runs here has no leader, by what is known of the other voters.
+func lostQuorum(s State) Action {
+	a := Action{Do: Wait, Row: LostQuorum, Why: fmt.Sprintf("etcd runs and has had no leader for %s",
+		s.Now.Sub(s.Leaderless).Round(time.Second)),
+		WaitsFor: deadMembers(s), Again: time.Second}
+	e := electorateOf(s)
+	enough := fmt.Sprintf("%d of %d voters are on", e.on, e.voters)
+	_, shut := s.shut(LossAll, peerPort)
+	_, narrow := s.shut(LossLarge, peerPort)
+	switch {
+	case e.voters < 2 && singleVoter(s):
+		a.Why = "this board is the only voter, but it cannot become leader: its log was cut short and lacks the " +
+			"entry that made it a voter"
+		a.Hint = "`agent recover` here makes a new cluster from the data of this board"
+		a.WaitsFor = []string{"the owner"}
+	case e.forGood():
+		a.Why = fmt.Sprintf("the cluster lost its quorum for good: it had %d voters, and these came back without "+
+			"their data: %s; logs that still exist, as term/entry: %s", e.voters, someOf(e.blank), whoHasWhat(s))
+		a.Hint = "if their former disks still work, put them back; what was set aside lies in the `archive` of their " +
+			"state directories; else `agent recover` makes a new cluster from the newest data that is left"
+		a.WaitsFor = []string{"the owner"}
+	case e.on <= e.voters/2:
+		a.Hint = "switch the other voters on; the cluster continues automatically when more than half of them are " +
+			"back; if they never come back, `agent recover` makes a new cluster from the newest data that is left"
+	case len(shut) > 0:
+		a.Why += ", though " + enough + ": this board does not reach the peer port of " + someOf(shut)
+		a.Hint = "let etcd's peer port through every firewall between the boards"
+		a.WaitsFor = shut
+	case len(narrow) > 0:
+		a.Why += ", though " + enough + ": large packets seem to get lost between this board and " + someOf(narrow)
+		a.Hint = "set the same MTU on all boards and switches; the warning says how to find where it is smaller"
+		a.WaitsFor = narrow
+	case len(e.idle) > 0:
+		a.Why += ", though " + enough + ": etcd does not run on " + someOf(e.idle)
+		a.Hint = "`agent status` there says why"
+		a.WaitsFor = e.idle
+	default:
+		a.Hint = enough + ", which is enough; is the peer port blocked between them?"
+	}
+	return a
+}
+
+func deadMembers(s State) []string {
+	var names []string
+	for _, p := range s.Peers {
+		member := p.Data
+		if s.Plan != nil {
+			_, founder := s.Plan.Founder(p.ID)
+			member = member || founder
+		}
+		if member && !p.Alive {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
+
+// quorumLost tells a board that has no member at work what those say that have.
+func quorumLost(s State) []Warning {
+	var without []string
+	for _, p := range s.Peers {
+		switch {
+		case !p.runs() || p.Cluster != ownCluster(s):
+		case p.Healthy:
+			return nil
+		case p.State == LostQuorum:
+			without = append(without, called(s, p))
+		}
+	}
+	if len(without) == 0 || s.Etcd.Proc == ProcRunning || s.Cluster.known(s.Now) {
+		return nil
+	}
+	return []Warning{{"quorum", "the cluster has no quorum",
+		fmt.Sprintf("the cluster has no quorum and answers nobody: etcd runs on %s and finds no leader; "+
+			"`agent status` there says why, and what helps", someOf(without))}}
+}
+
+// bearers are who started the members of the fleet's cluster, as far as this board knows: the founders, and who was
+// given a seat later.
+func bearers(s State) []Bearer {
+	bearers := slices.Clone(s.Bearers)
+	for _, m := range planMembers(s.Plan) {
+		if o, known := bearerOf(s, m.ID); known &&
+			!slices.ContainsFunc(bearers, func(x Bearer) bool { return x.Member == m.ID }) {
+			bearers = append(bearers, o)
+		}
+	}
+	return bearers
+}
+
+// absentBearers names the boards that are off and may hold data of the fleet's cluster.
+func absentBearers(s State) []string {
+	var names []string
+	for _, o := range bearers(s) {
+		p := peerByID(s.Peers, o.Board)
+		here := o.Board == s.Self.ID || p != nil && p.Alive && p.Life == o.Life
+		if name := s.called(o.Board); !here && !lostDisk(s, o) && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// forsaken says that no board which this one knows can bring the data of the fleet's cluster back: all that held it
+// live on without it, and none shows any. It is false while one of them is only off.
+func forsaken(s State) (Action, bool) {
+	var names []string
+	for _, o := range bearers(s) {
+		if !lostDisk(s, o) {
+			return Action{}, false
+		}
+		if name := bearerName(s, o); !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 || slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Data }) {
+		return Action{}, false
+	}
+	return Action{Do: Hold, Row: PlanKnowsMeNot, WaitsFor: []string{"the owner"},
+		Why: fmt.Sprintf("this fleet has a cluster, but no known board has its data any more: it was set aside or "+
+			"lost on %s", strings.Join(names, ", ")),
+		Hint: "to make a new cluster from a snapshot, find one with `agent snapshot list` and run `agent recover " +
+			"--from SNAPSHOT` on the board that keeps it; data that was set aside is in `archive` in the state " +
+			"directories. To start over with an empty cluster, stop the agents of all boards, then move all " +
+			"their state directories away, then start them"}, true
+}
+
+// bearerName is what the board that started a member is called now.
+func bearerName(s State, o Bearer) string {
+	if o.Board == s.Self.ID || slices.Contains(s.Self.Was, o.Board) {
+		return s.Self.Name
+	}
+	for _, p := range s.Peers {
+		if p.Alive && (p.ID == o.Board || p.Was == o.Board) {
+			return p.Name
+		}
+	}
+	return boardName(s, o.Board)
+}
+
+// forgetful names the voters of the fleet's cluster whose boards live on without their data.
+func forgetful(s State) []string {
+	var names []string
+	for _, m := range clusterMembers(s) {
+		if o, known := bearerOf(s, m.ID); known && !m.Learner && lostDisk(s, o) {
+			names = append(names, bearerName(s, o))
+		}
+	}
+	return names
+}
+
+// quorumGone reports whether a list can have no quorum without so many of its voters.
+func quorumGone(members []Member, without int) bool {
+	voters := voterCount(members)
+	return without > 0 && voters-without <= voters/2
+}
+
+// neverAgain says why a cluster has no quorum, and that waiting does not help.
+func neverAgain(gone []string) string {
+	return "the data of most voters is gone, so the quorum does not come back by itself; it was set aside or lost on " +
+		strings.Join(gone, ", ") +
+		", and what was set aside lies in the `archive` of the state directory there; " +
+		"`agent recover` on a board that still has its data makes a new cluster from that"
+}

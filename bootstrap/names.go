@@ -1,0 +1,114 @@
+package bootstrap
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+)
+
+// BoardNames returns a unique name for each board, by ID. The name is the host name, plus a prefix of the board ID where
+// two boards share one (every Raspberry Pi is called raspberrypi). A founder keeps its name from the plan until its
+// host is renamed, and no other board gets that name.
+func BoardNames(s State) map[string]string {
+	hosts := map[string]string{s.Self.ID: s.Self.Name}
+	for _, p := range s.Peers {
+		hosts[p.ID] = p.Name
+	}
+	out := map[string]string{}
+	taken := map[string]bool{}
+	if s.Plan != nil {
+		for _, f := range s.Plan.Founders {
+			if taken[f.Name] = true; derivedFrom(f.Name, hosts[f.Board], f.Board) {
+				out[f.Board] = f.Name
+			}
+		}
+	}
+	shared := map[string]int{}
+	for _, host := range hosts {
+		shared[host]++
+	}
+	for id, host := range hosts {
+		if out[id] != "" {
+			continue
+		}
+		if host == "" || shared[host] > 1 || taken[host] {
+			host = suffixed(host, id)
+		}
+		out[id] = host
+	}
+	return out
+}
+
+// derivedFrom reports whether a name in a plan is the host name, with or without a prefix of the board ID. An unknown
+// host name counts as unchanged.
+func derivedFrom(name, host, board string) bool {
+	piece, suffixed := strings.CutPrefix(name, host+"-")
+	return host == "" || name == host || name == board || suffixed && strings.HasPrefix(board, piece)
+}
+
+func suffixed(host, id string) string {
+	if host == "" {
+		host = "board"
+	}
+	return fmt.Sprintf("%s-%.6s", host, id)
+}
+
+// nameOf is what an owner calls a member: its own name, else its board's.
+func nameOf(s State, m *Member) string {
+	if m.Name != "" {
+		return m.Name
+	}
+	board := boardOf(s, m.ID)
+	if board == "" {
+		board = seatedIn(s, m.ID)
+	}
+	if board == s.Self.ID && s.Self.Name != "" {
+		return s.Self.Name
+	}
+	if p := peerByID(s.Peers, board); p != nil && p.Name != "" {
+		return p.Name
+	}
+	return m.ID
+}
+
+// memberName is what an owner calls the member with this ID.
+func memberName(s State, id string) string {
+	if id == s.Disk.Member {
+		return s.Self.Name
+	}
+	m := Member{ID: id}
+	if known := listed(s.Cluster.Members, id); known != nil {
+		m = *known
+	}
+	return nameOf(s, &m)
+}
+
+// called is the name of a board, told apart from others of that name.
+func called(s State, p Peer) string {
+	shared := p.Name == "" || p.Name == s.Self.Name
+	for _, o := range s.Peers {
+		shared = shared || o.ID != p.ID && o.Name == p.Name
+	}
+	if shared {
+		return fmt.Sprintf("%s-%.6s", cmp.Or(p.Name, "board"), p.ID)
+	}
+	return p.Name
+}
+
+// called is what an owner calls a board: its own name, else the plan's.
+func (s State) called(board string) string {
+	if p := peerByID(s.Peers, board); p == nil || p.Name == "" {
+		if f, ok := s.Plan.Founder(board); ok {
+			return f.Name
+		}
+	}
+	return boardName(s, board)
+}
+
+// boardName is what an owner calls another board.
+func boardName(s State, id string) string {
+	if p := peerByID(s.Peers, id); p != nil && p.Name != "" {
+		return p.Name
+	}
+	return id
+}

@@ -1,0 +1,180 @@
+package bootstrap
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Order is what the owner asked for, once. The zero value means no order.
+type Order string
+
+// OrderLeave gives up this board's seat in order. OrderYield gives up the data
+// of a board that holds, which is set aside: the owner has decided.
+const (
+	OrderLeave Order = "leave"
+	OrderYield Order = "yield"
+	// OrderClaim is the opposite of OrderYield: the data belongs to this board, though
+	// its hardware is not what the data was made on.
+	OrderClaim Order = "claim"
+	// OrderRecover makes a new cluster from the data of this board: see RecoverRefusal.
+	OrderRecover Order = "recover"
+	// OrderRestart is kept as a RestartWish; OrderJoin ends the state of having left.
+	OrderRestart Order = "restart"
+	OrderJoin    Order = "join"
+	// OrderRotate draws another secret for the whole fleet. OrderRotateFinish gives up the former one, OrderRotateStop
+	// the next. All three are carried out at once.
+	OrderRotate       Order = "rotate"
+	OrderRotateFinish Order = "rotate/finish"
+	OrderRotateStop   Order = "rotate/stop"
+	// OrderExpel is OrderRotate without the boards that lose their place in the fleet.
+	OrderExpel Order = "expel"
+)
+
+// orderLimit is how long an order waits to be begun; what has not begun by then would come as a surprise.
+const orderLimit = 30 * time.Second
+
+// Ordered is what the owner has ordered and the board has not begun.
+type Ordered struct {
+	Order Order // "" for none
+	At    time.Time
+	Succession
+}
+
+// Begun ends the order that has become an intent on the disk.
+func (o *Ordered) Begun(in Intent) {
+	if in.Do == IntentLeave || in.Do == IntentRecover {
+		o.Order = ""
+	}
+}
+
+// Present is the order as long as it is fresh, or "". One that has lapsed never comes back, whatever the clock does.
+func (o *Ordered) Present(now time.Time) Order {
+	if now.Sub(o.At) > orderLimit {
+		o.Order = ""
+	}
+	return o.Order
+}
+
+// KeptSnapshot is a snapshot in this board's store.
+type KeptSnapshot struct {
+	Name     string
+	Cluster  string // "": not known
+	Revision int64
+	Verified bool // its hash matched that of the voters
+	Readable bool // its record could be read
+}
+
+// OrderWaits reports whether an order must be put off, because this board has not finished looking for its peers.
+func OrderWaits(s State, o Order) bool {
+	return (o == OrderClaim || o == OrderRotate || o == OrderExpel) && StillLooks(s)
+}
+
+// OrderRefusal says why this board must not take an order now, or "". An order to recover is described by
+// s.Succession; kept are this board's snapshots, newest first.
+func OrderRefusal(s State, o Order, kept []KeptSnapshot) string {
+	switch o {
+	case OrderLeave:
+		return LeaveRefusal(s)
+	case OrderYield:
+		return YieldRefusal(s)
+	case OrderClaim:
+		return cmp.Or(BacklogRefusal(s), ClaimRefusal(s))
+	case OrderRecover:
+		return cmp.Or(snapshotRefusal(s, kept), RecoverRefusal(s))
+	}
+	return ""
+}
+
+// snapshotRefusal says why the snapshot s.From must not become the new cluster, or "": it is missing, of another fleet,
+// or not the newest. Snapshots of a working cluster do not count against the one that is to replace that cluster.
+func snapshotRefusal(s State, kept []KeptSnapshot) string {
+	if s.From == "" || s.Plan == nil || ClusterWorks(s) {
+		return ""
+	}
+	present := clusterID(s.Plan)
+	for _, k := range kept {
+		switch {
+		case k.Name != s.From && k.Verified && k.Cluster == present:
+			return "this board keeps a newer one, " + k.Name
+		case k.Name != s.From:
+			continue
+		case !k.Readable:
+			return "the record of snapshot " + k.Name + " cannot be read, so its cluster is not known"
+		case k.Cluster != "" && k.Cluster != present && !slices.Contains(s.Plan.Former, k.Cluster):
+			return k.Name + " is a snapshot of cluster " + k.Cluster + ", which this fleet does not have"
+		}
+		for _, p := range s.Peers {
+			if p.Alive && p.Snapshot > k.Revision {
+				return fmt.Sprintf("%s keeps a newer one, of revision %d: run `agent recover --from` there",
+					BoardNames(s)[p.ID], p.Snapshot)
+			}
+		}
+		return ""
+	}
+	return "this board keeps no snapshot " + s.From
+}
+
+// ClaimRefusal says why the data on this board cannot be claimed for it, or "". What another
+// living board uses is that board's.
+func ClaimRefusal(s State) string {
+	switch d := s.Disk; {
+	case d.State == DiskUnknown:
+		return "the data directory cannot be read, so nobody knows whose data it is"
+	case d.Intent.Do == IntentSetAside:
+		return "this data is being set aside"
+	case d.State != DiskMember && d.State != DiskDamaged && d.Hardware != MatchUnknown:
+		return "there is no data on this board to claim"
+	case d.Signature == MatchOther:
+		return "the data directory was made by another board or another life of this one; " +
+			"put the whole state directory of that board here, not the data directory alone"
+	case d.Hardware == MatchSame && d.Signature == MatchSame && !d.Overtaken:
+		return "the data on this board is its own already"
+	case s.Self.PeerURL == "":
+		return "this board has no address, and cannot see whether another one uses this data"
+	}
+	return livesElsewhere(s)
+}
+
+// LeaveRefusal says why this board may not leave now, or "" if it may: by
+// leaving it must not cost the cluster its quorum, nor the fleet its only data.
+func LeaveRefusal(s State) string {
+	switch {
+	case s.Disk.State == DiskEmpty && s.Plan == nil && s.Founding.Promised != "":
+		return "it takes part in a founding, and does not know yet whether it is a founder"
+	case s.Disk.State == DiskEmpty && s.Plan != nil && namesMe(s) && !s.Cluster.known(s.Now):
+		return "the plan names it as a founder, and no quorum answers that could do without it"
+	case s.Disk.State == DiskEmpty:
+		return ""
+	}
+	m := listed(s.Cluster.Members, s.Disk.Member)
+	switch {
+	case !s.Cluster.known(s.Now):
+		return "no quorum answers: whether the cluster can do without this board is not known"
+	case m == nil || m.Learner:
+		return ""
+	case s.Cluster.voters() == 1:
+		return "this board is the only voter: if it left, the data would be gone"
+	case len(unwell(s)) > 0:
+		return fmt.Sprintf("%s: without this board the cluster would have no quorum", strings.Join(unwell(s), ", "))
+	}
+	return ""
+}
+
+// YieldRefusal says why there is nothing on this board for its owner to give up,
+// or "": a member that works gives up its seat by leaving.
+func YieldRefusal(s State) string {
+	switch {
+	case s.Disk.State == DiskUnknown || s.Row == Twin && bearer(s) == nil && (!s.Disk.Overtaken || s.Shadow != ""):
+		return "`agent yield` does not help here; `agent explain` says what this board waits for"
+	case s.Disk.State == DiskEmpty && s.Disk.Intent.Do == "" && !s.Disk.Born && s.Row != TwoClusters:
+		return "there is no data on this board to give up"
+	case s.Etcd.Proc == ProcRunning && rival(s) == nil && !s.Cluster.Fenced && s.Etcd.Quorum == QuorumHeld:
+		return "this board works in a cluster that has its quorum; to take it out run `agent leave`"
+	case s.Etcd.Proc == ProcRunning && rival(s) == nil && !s.Cluster.Fenced && !lacksData(s.Etcd.Learner, s.Disk.Log):
+		return "etcd waits for its quorum here, and giving up this data would not bring that back"
+	}
+	return ""
+}

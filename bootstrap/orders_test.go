@@ -1,0 +1,131 @@
+package bootstrap
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestOrderRefusal_Snapshot(t *testing.T) {
+	named := KeptSnapshot{Name: "old", Cluster: planID(), Revision: 10, Verified: true, Readable: true}
+	newer := KeptSnapshot{Name: "new", Cluster: planID(), Revision: 20, Verified: true, Readable: true}
+	but := func(k KeptSnapshot, change func(*KeptSnapshot)) KeptSnapshot { change(&k); return k }
+	same := func(*State) {}
+	for _, tt := range []struct {
+		name string
+		kept []KeptSnapshot
+		edit edit
+		want string
+	}{
+		{"the newest", []KeptSnapshot{named}, same, ""},
+		{"missing", nil, same, "keeps no snapshot old"},
+		{"a newer one here", []KeptSnapshot{newer, named}, same, "this board keeps a newer one, new"},
+		{"a newer one that is not verified",
+			[]KeptSnapshot{but(newer, func(k *KeptSnapshot) { k.Verified = false }), named}, same, ""},
+		{"a newer one on another board", []KeptSnapshot{named}, func(s *State) { s.peer("b").Snapshot = 11 },
+			"b keeps a newer one, of revision 11"},
+		{"the same one on another board", []KeptSnapshot{named}, func(s *State) { s.peer("b").Snapshot = 10 }, ""},
+		{"an unreadable record", []KeptSnapshot{but(named, func(k *KeptSnapshot) { k.Readable = false })}, same,
+			"cannot be read"},
+		{"of another fleet", []KeptSnapshot{but(named, func(k *KeptSnapshot) { k.Cluster = "ff" })}, same,
+			"cluster ff, which this fleet does not have"},
+		{"no cluster yet", []KeptSnapshot{newer, named}, func(s *State) { s.Plan = nil }, ""},
+	} {
+		s := emptied()
+		s.From = named.Name
+		tt.edit(&s)
+		if got := OrderRefusal(s, OrderRecover, tt.kept); tt.want == "" && got != "" || !strings.Contains(got, tt.want) {
+			t.Errorf("%s: refused with %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestRecoversByProfile(t *testing.T) {
+	for _, tt := range []struct{ proven, lost, want bool }{{true, true, true}, {true, false, false}, {false, true, false}} {
+		s := lonelyVoter()
+		s.Want.ReplaceAfter, s.Want.RecoverProven, s.peer("c").Alive = 30*time.Second, tt.proven, tt.lost
+		if got := RecoversByProfile(s); got != tt.want {
+			t.Errorf("%+v: got %v", tt, got)
+		}
+	}
+}
+
+// TestOrdersLapse: what has not begun after half a minute would come as a surprise.
+func TestOrdersLapse(t *testing.T) {
+	g := Ordered{Order: OrderLeave, At: t0}
+	for _, after := range []time.Duration{0, time.Second, 30 * time.Second} {
+		if got := g.Present(t0.Add(after)); got != OrderLeave {
+			t.Errorf("after %v: %q", after, got)
+		}
+	}
+	if got := g.Present(t0.Add(31 * time.Second)); got != "" {
+		t.Errorf("too late: %q", got)
+	}
+	if got := g.Present(t0); got != "" {
+		t.Errorf("it comes back: %q", got)
+	}
+}
+
+// TestLeaveRefusal says when an order to leave is taken, and what refuses it.
+func TestLeaveRefusal(t *testing.T) {
+	for _, tt := range []struct {
+		name  string
+		state func() State
+		edit  func(*State)
+		want  string // part of the refusal; "": taken
+	}{
+		{"a voter of three", voter, nil, ""},
+		{"a standby", empty, nil, ""},
+		{"while no quorum answers", voter, func(s *State) { s.Cluster = Cluster{} }, "no quorum answers"},
+		{"on an old list", voter, func(s *State) { s.Cluster.AsOf = t0.Add(-time.Minute) }, "no quorum answers"},
+		{"the only voter", voter, func(s *State) { s.Cluster = list("a") }, "only voter"},
+		{"one of two, the other is well", voter, func(s *State) { s.Cluster = list("a", "b") }, ""},
+		{"one of two, the other is not", voter,
+			func(s *State) { s.Cluster, s.peer("b").Healthy = list("a", "b"), false }, "b is not healthy"},
+		{"one of three, one is dead", voter, func(s *State) { s.peer("b").Alive = false }, "b is not healthy"},
+		{"a learner beside one that is dead", voter,
+			func(s *State) { s.peer("b").Alive, s.member("a").Learner = false, true }, ""},
+		{"not listed any more", voter, func(s *State) { s.Cluster = list("b", "c") }, ""},
+		{"damaged, and nobody answers", stopped, func(s *State) { s.Disk.State = DiskDamaged }, "no quorum answers"},
+		{"it has promised and knows no plan", empty, func(s *State) { s.Founding.Promised = "1@b" },
+			"takes part in a founding"},
+		{"a founder that never ran", empty, func(s *State) { s.Plan = plan() }, "names it as a founder"},
+		{"a founder that never ran, and a quorum answers", empty,
+			func(s *State) { s.Plan, s.Cluster = plan(), list("a", "b", "c") }, ""},
+		{"another life than the plan names", empty, func(s *State) { s.Plan, s.Self.Life = plan(), "a2" }, ""},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			s := tt.state()
+			if tt.edit != nil {
+				tt.edit(&s)
+			}
+			got := LeaveRefusal(s)
+			if tt.want == "" && got != "" || !strings.Contains(got, tt.want) {
+				t.Errorf("refused with %q, want %q", got, tt.want)
+			}
+		})
+	}
+}
+
+// TestYieldRefusal says when there is nothing for an owner to decide.
+func TestYieldRefusal(t *testing.T) {
+	for _, tt := range []struct {
+		name  string
+		state State
+		want  string
+	}{
+		{"nothing here", empty(), "no data"},
+		{"works", voter(), "agent leave"},
+		{"works beside another cluster", unwritten(), ""},
+		{"does not run", stopped(), ""},
+		{"waits for its quorum", func() State { s := voter(); s.Etcd.Quorum = QuorumLost; return s }(),
+			"would not bring that back"},
+		{"a disk that cannot be read", State{}, "does not help here"},
+		{"an empty founder beside another plan", func() State { s := empty(); s.Row = TwoClusters; return s }(), ""},
+		{"set aside half way", func() State { s := empty(); s.Disk.Intent.Do = IntentSetAside; return s }(), ""},
+	} {
+		if got := YieldRefusal(tt.state); tt.want == "" && got != "" || !strings.Contains(got, tt.want) {
+			t.Errorf("%s: refused with %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}

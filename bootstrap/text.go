@@ -1,0 +1,58 @@
+package bootstrap
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+func orUnknown(s string) string {
+	if s == "" {
+		return "no reason was given"
+	}
+	return s
+}
+
+func times(n int) string {
+	if n == 1 {
+		return "once"
+	}
+	return fmt.Sprintf("%d times", n)
+}
+
+// someOf names three of many.
+func someOf(names []string) string {
+	const most = 3
+	switch n := len(names); {
+	case n > most+1:
+		return fmt.Sprintf("%s and %d others", strings.Join(names[:most], ", "), n-most)
+	case n > 1:
+		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
+	}
+	return names[0]
+}
+
+func number(n int) string {
+	if n <= 0 {
+		return ""
+	}
+	return fmt.Sprint(n)
+}
+
+// lasting is a time as profiles write it; below zero it is never.
+func lasting(d time.Duration) string {
+	switch {
+	case d < 0:
+		return "0"
+	case d == 0:
+		return ""
+	}
+	return d.String()
+}
+
+func count(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
