@@ -1,0 +1,72 @@
+// Testreport lists the tests that were skipped in several runs of go test, which by itself names them only among all
+// the output of -v. The Makefile runs its tests through it.
+//
+//	testreport run FILE go test ARGUMENT...   runs go test and appends each test's result to FILE
+//	testreport skipped FILE                   lists the skipped tests in FILE, grouped by reason
+//
+// The run verb prints one line per package and the output of failed tests, or all output if -v is among the arguments.
+// It fails when go test fails.
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"os/signal"
+	"slices"
+	"syscall"
+)
+
+func main() {
+	var err error
+	switch args := os.Args[1:]; {
+	case len(args) >= 4 && args[0] == "run":
+		// Ctrl-C reaches the tests too. They need this end of the pipe while they remove their boards.
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGINT)
+		err = run(args[1], args[2:], os.Stdout, os.Stderr)
+	case len(args) == 2 && args[0] == "skipped":
+		err = skipped(args[1], os.Stdout)
+	default:
+		err = errors.New("usage: testreport run FILE go test ARGUMENT... | testreport skipped FILE")
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "testreport:", err)
+		os.Exit(1)
+	}
+}
+
+// run runs a go test command with -json and appends the results to the file.
+func run(file string, command []string, stdout, stderr io.Writer) error {
+	results, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	if err != nil {
+		return err
+	}
+	defer results.Close()
+	cmd := exec.Command(command[0], slices.Insert(slices.Clone(command[1:]), 1, "-json")...)
+	cmd.Stderr = stderr
+	events, err := cmd.StdoutPipe()
+	if err != nil {
+		return err
+	}
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	err = filter(events, stdout, results, slices.Contains(command, "-v"))
+	// After an error nobody reads the pipe any more, and go test would block on it.
+	events.Close()
+	if failed := cmd.Wait(); failed != nil {
+		return errors.Join(err, fmt.Errorf("go test: %w", failed))
+	}
+	return err
+}
+
+func skipped(file string, out io.Writer) error {
+	results, err := os.Open(file)
+	if err != nil {
+		return err
+	}
+	defer results.Close()
+	return listSkipped(results, out)
+}

@@ -1,0 +1,102 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// TestRun runs the real go test on a module of one file, so that a change of its JSON shows here.
+func TestRun(t *testing.T) {
+	for _, tt := range []struct {
+		name, body string // the body of TestIt
+		flag       string
+		fails      bool
+		want, not  []string // in the output, followed by the list of skipped tests
+	}{
+		{name: "a pass is quiet", body: `t.Log("chatter")`,
+			want: []string{"ok  \tsample", "1 ran, 0 skipped"}, not: []string{"chatter", "RUN", "PASS"}},
+		{name: "-v prints all", body: `t.Log("chatter"); t.Skip("no root")`, flag: "-v",
+			want: []string{"chatter", "--- SKIP", "1 skipped: no root\n    sample TestIt\n"}},
+		{name: "the reason is the last message", body: `t.Log("chatter"); t.Skip("no\nroot")`,
+			want: []string{"1 skipped: no root\n"}, not: []string{"chatter"}},
+		{name: "a subtest is skipped", body: `t.Run("sub", func(t *testing.T) { t.Parallel(); t.Skip("no root") })`,
+			want: []string{"1 skipped: no root\n    sample TestIt/sub\n"}},
+		{name: "a failure prints its own output", fails: true,
+			body: `t.Run("good", func(t *testing.T) { t.Log("chatter") })
+				t.Run("bad", func(t *testing.T) { t.Log("before"); t.Error("wrong") })`,
+			want: []string{"before", "wrong", "--- FAIL: TestIt/bad", "FAIL\tsample"}, not: []string{"chatter"}},
+		{name: "a panic", body: `panic("boom")`, fails: true, want: []string{"panic: boom", "it_test.go:"}},
+		{name: "an exit", body: `t.Log("before"); syscall.Exit(3)`, fails: true, want: []string{"TestIt", "before"}},
+		{name: "a timeout", body: `t.Log("before"); select {}`, flag: "-timeout=1s", fails: true,
+			want: []string{"before", "test timed out"}},
+		{name: "a build error", body: `missing()`, fails: true, want: []string{"undefined: missing", "build failed"}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			for name, text := range map[string]string{
+				"go.mod": "module sample\n",
+				"it_test.go": "package sample\nimport (\"syscall\"; \"testing\")\nvar _ = syscall.Exit\n" +
+					"func TestIt(t *testing.T) {\n" + tt.body + "\n}\n",
+			} {
+				if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
+					t.Fatal(err)
+				}
+			}
+			command := strings.Fields("go test -vet=off -count=1 " + tt.flag + " .")
+			var out, stderr strings.Builder
+			results := filepath.Join(t.TempDir(), "results")
+			if err := run(results, command, &out, &stderr); (err != nil) != tt.fails {
+				t.Errorf("error %v, want one: %t\n%s", err, tt.fails, &stderr)
+			}
+			if err := skipped(results, &out); err != nil {
+				t.Fatal(err)
+			}
+			for _, text := range tt.want {
+				if !strings.Contains(out.String(), text) {
+					t.Errorf("no %q in:\n%s", text, &out)
+				}
+			}
+			for _, text := range tt.not {
+				if strings.Contains(out.String(), text) {
+					t.Errorf("%q in:\n%s", text, &out)
+				}
+			}
+		})
+	}
+}
+
+func TestFilterPrintsTheOutputOfAKilledRun(t *testing.T) {
+	events := "no JSON\n" + `{"Action":"output","Package":"p","Test":"TestA","Output":"last words\n"}`
+	var out, results strings.Builder
+	err := filter(strings.NewReader(events), &out, &results, false)
+	if want := "no JSON\n=== p TestA\nlast words\n"; err != nil || out.String() != want || results.Len() > 0 {
+		t.Errorf("%v: printed %q, want %q; results %q", err, &out, want, &results)
+	}
+}
+
+func TestListSkipped(t *testing.T) {
+	const results = `
+		{"package":"q","test":"TestB","skipped":true,"reason":"root"}
+		{"package":"p","test":"TestA","skipped":true,"reason":"root"}
+		{"package":"p","test":"TestA","skipped":true,"reason":"root"}
+		{"package":"p","test":"TestSilent","skipped":true}
+		{"package":"p","test":"TestRanLater","skipped":true,"reason":"short"}
+		{"package":"p","test":"TestRanLater"}
+		{"package":"p","test":"TestB"}
+		{"package":"p","test":"TestB","skipped":true,"reason":"short"}`
+	const want = `Tests and subtests: 2 ran, 3 skipped
+
+1 skipped: no reason given
+    p TestSilent
+
+2 skipped: root
+    p TestA
+    q TestB
+`
+	var out strings.Builder
+	if err := listSkipped(strings.NewReader(results), &out); err != nil || out.String() != want {
+		t.Errorf("%v:\n%s\nwant:\n%s", err, &out, want)
+	}
+}
