@@ -1,5 +1,4 @@
-# Few targets, each does one obvious thing. Go is all that most of them need; packages also need xz and ar. The tests
-# on boards need root, iproute2, nftables and util-linux, and skip without.
+# `make help` lists the targets. build, demo and test need only Go; docs/testing.md says what the others need.
 GO       ?= go
 PREFIX   ?= /usr/local
 VERSION  ?= $(shell packaging/version.sh)
@@ -16,33 +15,49 @@ FUZZTIME ?= 20000x
 FUZZ     := $(GO) test -run '^$$' -fuzztime $(FUZZTIME) -fuzzminimizetime 20x -fuzz
 ROUNDS   ?= 50
 SEEDS    ?= 10000
-# What `make test` runs, in this order.
-STAGES   := lint api unit explore fuzz-short sim-short boards-short deb-test containers arm64-demo
 # The Debian release of the boards with systemd: bullseye, bookworm or trixie.
 SUITE    ?= bookworm
 # Which of docs/recipes are typed: a regular expression.
 RECIPE   ?= .
 # The revisions from which boards are upgraded: all releases.
 BEFORE   ?= $(patsubst releases/%/,%,$(wildcard releases/*/))
-# What these decide shares nothing, so the race detector finds nothing in them. sim-short runs the second.
+# Pure code, in which the race detector has nothing to find. sim-short and conformance run the second package.
 PURE     := muster/bootstrap muster/bootstrap/sim
 # Boards wait more than they work, and so do tests that start etcd.
 PARALLEL ?= 7
 WAITING  := -p 4 -parallel 6
 # The worlds of simulation and exploration are garbage soon. To collect it less often takes a third less time.
-WORLDS   := GOGC=400 $(GO) test -count=1
+WORLDS    = GOGC=400 $(GOTEST) -count=1
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 # The race detector needs a C compiler.
-RACE     := $(shell command -v cc >/dev/null 2>&1 && echo -race)
+HAVE_CC  := $(shell command -v cc)
+NO_RACE  := no C compiler: the race detector was left out
+GOTEST   := $(GO) test
+# The stages of test and test-all record their durations and their tests' results here.
+RECORDS  := bin/test
+REPORT   := $(GO) run ./internal/testreport
+SUMMARY  := echo; $(REPORT) skipped $(RECORDS)/results; echo; cat $(RECORDS)/durations
+ALL      := $(filter test-all,$(MAKECMDGOALS))
+# At idle priority a process gets only the processor time that others leave unused.
+IDLE     := $(if $(shell command -v chrt),chrt --idle 0,nice -n 19)
+
+# $(call stages,TARGETS[,NOTE]) makes the targets in order, records each, and stops at the first that fails.
+stages = for stage in $(1); do \
+		from=$$(date +%s); \
+		$(MAKE) --no-print-directory $$stage GOTEST='$(REPORT) run $(RECORDS)/results $(GO) test'; status=$$?; \
+		printf '%6d s  %s\n' $$(($$(date +%s) - from)) "$$stage$(2)" >>$(RECORDS)/durations; \
+		[ $$status = 0 ] || { cat $(RECORDS)/durations; echo "FAIL: make $$stage"; exit 1; }; \
+	done
 
 # All is compiled with the flags of the packages, so that each module is compiled once for each architecture. Only the
 # race detector needs C.
 export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -buildvcs=false
 
-.PHONY: build install demo test lint unit explore fuzz fuzz-short sim sim-short boards boards-short upgrade adoption containers arm64 arm64-demo \
-	deb deb-test lintian repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover \
-	bench-attacks bench-owner bench-page bench-endpoint scale size clean api record-release agent-before
+.PHONY: build install demo help test test-all foreground background idle-stages lint unit race explore fuzz fuzz-short \
+	sim sim-short conformance boards boards-short upgrade adoption containers arm64 arm64-demo deb deb-test lintian \
+	repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover bench-attacks \
+	bench-owner bench-page bench-endpoint scale size clean api record-release agent-before
 
 build: ## the agent for this machine: bin/agent
 	$(BUILD) -o bin/agent ./cmd/agent
@@ -57,30 +72,53 @@ install: ## agent, and muster as a link to it, in PREFIX/bin; DESTDIR=DIR for a 
 demo: build ## a fleet on loopback addresses, live
 	bin/agent demo
 
-test: ## all of it, in the short forms, and how long each took; what CI runs
-	@for stage in $(STAGES); do \
-		from=$$(date +%s); $(MAKE) --no-print-directory $$stage || { printf "$$took"; exit 1; }; \
-		took="$$took$$(printf '%6d s  %s' $$(($$(date +%s) - from)) $$stage)\n"; \
-	done; printf "$$took"
+help: ## this list
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' Makefile
+
+# Before test-all the same tests run with the race detector, so that no package runs twice.
+test: ## lint and unit: needs only Go, and no root
+	@rm -rf $(RECORDS); mkdir -p $(RECORDS)
+	+@$(call stages,lint $(if $(ALL),race,unit))
+	@$(if $(ALL),,$(SUMMARY))
+
+# Containers have cgroups of their own, in which idle priority gives them no precedence, so they wait for background.
+test-all: test ## test with the race detector, then the short form of each suite; lists the skipped tests (root)
+	@$(MAKE) --no-print-directory -j2 foreground background
+	+@$(call stages,containers arm64-demo)
+	@$(SUMMARY); $(if $(HAVE_CC),,echo "$(NO_RACE)")
+
+foreground:
+	+@$(call stages,api fuzz-short conformance deb-test boards-short)
+
+# These stages only compute and use no real clock. They take the processor time that the boards leave while they wait.
+background:
+	@$(IDLE) $(MAKE) --no-print-directory idle-stages >$(RECORDS)/background.log 2>&1; \
+		status=$$?; cat $(RECORDS)/background.log; exit $$status
+
+idle-stages:
+	+@$(call stages,explore sim-short, (in the background))
 
 lint: ## gofmt, go vet, staticcheck
-	@out=$$(gofmt -l .); test -z "$$out" || { echo "gofmt would change:"; echo "$$out"; exit 1; }
+	@out=$$("$$($(GO) env GOROOT)/bin/gofmt" -l .) && test -z "$$out" || { echo "gofmt would change: $$out"; exit 1; }
 	$(GO) vet ./...
 	$(GO) run $(STATICCHECK) ./...
 
-unit: build ## all packages but the boards, with the race detector; all combinations of facts are left to explore
-	$(if $(RACE),,@echo "no C compiler: the race detector is left out")
-	MUSTER_CHILD=$(CURDIR)/bin/agent $(if $(RACE),CGO_ENABLED=1) $(GO) test $(RACE) -short $(WAITING) $(filter-out $(PURE),$(UNITS))
-	$(GO) test -short -skip TestEveryCombination muster/bootstrap
+unit: build ## the tests of all packages but boards, packaging and the simulation, with -short
+	MUSTER_CHILD=$(CURDIR)/bin/agent $(if $(RACE),CGO_ENABLED=1) $(GOTEST) $(RACE) -short $(WAITING) \
+		$(filter-out $(PURE),$(UNITS))
+	$(GOTEST) -short -skip TestEveryCombination muster/bootstrap
+
+race: ## unit with the race detector, which needs a C compiler
+	@$(MAKE) --no-print-directory unit $(if $(HAVE_CC),RACE=-race,&& echo "$(NO_RACE)")
 
 explore: ## the founding agreement in all interleavings of small worlds, every combination of facts; EXPLORE=-full for the largest
 	$(WORLDS) -v -timeout 30m -parallel 2 -run 'TestAgreement|TestCheckerCanFail' ./bootstrap/founding $(EXPLORE)
-	$(WORLDS) -v -run TestEveryCombination ./bootstrap
+	$(WORLDS) -v -timeout 30m -run TestEveryCombination ./bootstrap
 
 fuzz: fuzz-short ## what is read from outside or from a disk: profiles, gossip, beacons, founding messages, requests, state files, logs
 	$(FUZZ) FuzzLog ./bootstrap/etcd
 
-fuzz-short: ## the same without logs, for which all of etcd is compiled once more
+fuzz-short: ## fuzz without logs, for which all of etcd is compiled once more
 	$(FUZZ) FuzzParse ./profiles
 	$(FUZZ) FuzzMaskSecrets ./profiles
 	$(FUZZ) FuzzReadBadge ./discovery
@@ -94,15 +132,18 @@ fuzz-short: ## the same without logs, for which all of etcd is compiled once mor
 sim: ## a fleet in memory around the real decisions, with faults by seed; SEEDS=1000000 overnight
 	$(WORLDS) -v -timeout 24h -run '^TestSimulation$$' ./bootstrap/sim -seeds $(SEEDS)
 
-sim-short: ## 2 000 seeds, the planted faults, and the fake etcd beside the real one
+sim-short: ## 2,000 seeds, the fixed scenarios and the planted faults
 	$(MAKE) sim SEEDS=2000
-	$(WORLDS) -timeout 10m -parallel 4 -skip '^TestSimulation$$' ./bootstrap/sim
+	$(WORLDS) -timeout 30m -parallel 4 -skip '^(TestSimulation|TestEtcdConforms)$$' ./bootstrap/sim
 
-boards: ## real boards made of network namespaces, all of it (root)
+conformance: ## real etcd servers, held to the same suite as the simulation's fake etcd
+	$(GOTEST) -count=1 -parallel 4 -run '^TestEtcdConforms$$' ./bootstrap/sim
+
+boards: ## all scenarios on namespace boards (root)
 	MUSTER_LONG=1 $(GO) test -count=1 -timeout 90m -parallel $(PARALLEL) $(BOARDS)
 
-boards-short: ## the same without the scenarios that take minutes
-	$(GO) test -count=1 -timeout 40m -parallel $(PARALLEL) $(BOARDS)
+boards-short: ## boards without the scenarios that take minutes (root)
+	$(GOTEST) -count=1 -timeout 40m -parallel $(PARALLEL) $(BOARDS)
 
 api: ## the exported Go names against those of each release
 	releases/api.sh check
@@ -133,19 +174,19 @@ adoption: ## clusters made by hand with etcd 3.4 to 3.6, taken over while a clie
 	MUSTER_STOCK=$(CURDIR)/bin/stock $(GO) test -count=1 -v -timeout 15m -run AdoptAsOwnersStartIt ./integration/containers
 
 containers: ## boards with systemd, made of containers: the package's whole life, reboots, power cuts, the first boot (root); SUITE=trixie for all of them on that Debian
-	MUSTER_SUITE=$(SUITE) $(GO) test -count=1 -timeout 25m ./integration/containers
+	MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -timeout 25m ./integration/containers
 
 arm64: ## the package on arm64 machines in the emulator, with Debian's kernel (root); MUSTER_LONG=1 adds a fleet of three
 	$(GO) test -count=1 -v -timeout 120m -run 'TestBoard|TestFleet' ./integration/emulated -machines
 
 arm64-demo: ## the arm64 agent's demo, its instructions emulated (root)
-	$(GO) test -count=1 -v -timeout 15m -run 'TestDemo|TestEmulate|TestGuestAgent' ./integration/emulated
+	$(GOTEST) -count=1 -v -timeout 15m -run 'TestDemo|TestEmulate|TestGuestAgent' ./integration/emulated
 
 deb: ## the packages for arm64, amd64 and armhf: dist/muster_VERSION_ARCH.deb
 	packaging/build.sh
 
 deb-test: ## two builds compared, contents, lintian, maintainer scripts, the package's life with dpkg, an upgrade with apt (root)
-	$(GO) test -count=1 -timeout 30m ./packaging
+	$(GOTEST) -count=1 -timeout 30m ./packaging
 
 lintian: deb ## the packages of `make deb`: all tags of whatever severity
 	packaging/lintian.sh
@@ -201,5 +242,5 @@ scale: ## fleets of 5, 20 and 50 boards on this machine: how long they take to b
 size: ## stripped arm64 binary, memory of agent, etcd child and standby
 	$(GO) test -count=1 -timeout 30m -v -run '^TestSize$$' ./integration/bench -size
 
-clean:
+clean: ## removes bin and dist
 	rm -rf bin dist
