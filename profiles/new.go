@@ -117,8 +117,8 @@ etcd:
 heal:
   # A voter unseen for that long loses its seat to a standby, at least 10s. 0: never.
   replace_after: 10m
-  # How many data directories that were set aside are kept, 0 to 100, and in an eighth
-  # of the disk. Only what the cluster that works is proven to have is removed.
+  # How many archived data directories are kept, 0 to 100, within an eighth of the disk.
+  # An entry is pruned only when the working cluster provably has its data.
   archive_keep: 3
   # A quorum that is lost for good comes back only as a new cluster, made from the data that is left. With "order" you
   # run "agent recover" for that. With "proven" the boards do it by themselves where all voters are on, most of them

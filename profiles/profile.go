@@ -91,7 +91,7 @@ type Etcd struct {
 // Heal says how far a fleet repairs itself.
 type Heal struct {
 	ReplaceAfter time.Duration // a voter unseen that long loses its seat to a standby; 0: never
-	ArchiveKeep  int           // data directories set aside that are kept, 0 to 100
+	ArchiveKeep  int           // archived data directories that are kept, 0 to 100
 	Recover      Recovering    // who makes a new cluster from what is left, once the quorum is lost for good
 	// WitnessRequired: a voter whose disk may be out of date waits for the other voters, however long that takes.
 	WitnessRequired bool

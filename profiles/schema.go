@@ -13,6 +13,10 @@ type key struct {
 	list     bool // set is called for each item
 	set      func(*Profile, scalar) error
 	keys     []key // of a section
+
+	// For the reference; see Keys.
+	kind, help string
+	byDefault  string // in words, where defaults() does not hold the answer
 }
 
 const (
@@ -32,97 +36,199 @@ const (
 // schema is the whole profile in the order in which it is written.
 func schema() []key {
 	return []key{
-		{name: "cluster", accepted: acceptedCluster, set: setCluster},
-		{name: "secret", accepted: secretAccepted, set: func(p *Profile, v scalar) (err error) {
-			p.Secret, err = ParseSecret(v.text)
-			return err
-		}},
-		{name: "secret_file", accepted: "the path of a file with the secret, from the profile's folder",
-			set: setSecretFile},
-		{name: "boards", accepted: "a whole number from 1 to 200", set: func(p *Profile, v scalar) error {
-			return v.integer(&p.Boards, 1, 200)
-		}},
-		{name: "voters", accepted: acceptedVoters, set: setVoters},
-		{name: "voters_prefer", list: true, accepted: acceptedBoard, set: func(p *Profile, v scalar) error {
-			return v.board(&p.VotersPrefer)
-		}},
-		{name: "never_vote", list: true, accepted: acceptedBoard, set: func(p *Profile, v scalar) error {
-			return v.board(&p.NeverVote)
-		}},
-		{name: "founding", accepted: "auto or never", set: setFounding},
-		{name: "accept_data_loss", accepted: "true or false", set: func(p *Profile,
-			v scalar) error {
-			return v.boolean(&p.AcceptDataLoss)
-		}},
+		{name: "cluster", kind: "name", byDefault: "required",
+			help:     "The name of the cluster. Together with the secret it identifies the fleet.",
+			accepted: acceptedCluster, set: setCluster},
+		{name: "secret", kind: "text", byDefault: "required, or secret_file",
+			help: "The fleet's secret. All keys and certificates are derived from it. Set exactly one of `secret` " +
+				"and `secret_file`.",
+			accepted: secretAccepted, set: func(p *Profile, v scalar) (err error) {
+				p.Secret, err = ParseSecret(v.text)
+				return err
+			}},
+		{name: "secret_file", kind: "path", byDefault: "none",
+			help:     "A file that holds the secret. A relative path starts in the profile's directory.",
+			accepted: "the path of a file with the secret, from the profile's folder",
+			set:      setSecretFile},
+		{name: "boards", kind: "number", byDefault: "the value of voters",
+			help: "How many boards the fleet has when the cluster is founded. Founding needs a majority of them, " +
+				"and at least `voters` boards.",
+			accepted: "a whole number from 1 to 200", set: func(p *Profile, v scalar) error {
+				return v.integer(&p.Boards, 1, 200)
+			}},
+		{name: "voters", kind: "number", byDefault: "3, or 1 if boards is 1 or 2",
+			help:     "How many boards run a voting etcd member. The others are standbys.",
+			accepted: acceptedVoters, set: setVoters},
+		{name: "voters_prefer", kind: "list",
+			help: "Boards that get seats first. If one of them is a standby while an unlisted board votes, the " +
+				"seat moves after a minute. This list and `never_vote` apply only while all profiles name the " +
+				"same boards.",
+			list: true, accepted: acceptedBoard, set: func(p *Profile, v scalar) error {
+				return v.board(&p.VotersPrefer)
+			}},
+		{name: "never_vote", kind: "list",
+			help: "Boards that never vote, such as those on batteries or Wi-Fi. They take no part in founding: if " +
+				"they are half of the fleet or more, leave them out of `boards`. A listed voter gives its seat " +
+				"to a standby. Without a standby it keeps the seat, and `agent status` warns.",
+			list: true, accepted: acceptedBoard, set: func(p *Profile, v scalar) error {
+				return v.board(&p.NeverVote)
+			}},
+		{name: "founding", kind: "word",
+			help: "With `auto` the board founds the cluster together with the others. With `never` it only joins " +
+				"the fleet's existing cluster; use that for boards that are added later.",
+			accepted: "auto or never", set: setFounding},
+		{name: "accept_data_loss", kind: "boolean",
+			help: "A board whose `/var/lib/muster` is in memory (tmpfs, zram, or an overlay on one of them) takes " +
+				"no part in founding and gets no seat. A power cut would erase its data, and boards that lose " +
+				"their data together would found a second, empty cluster. With `true` such a board takes part " +
+				"anyway, and `agent status` warns. For labs only.",
+			accepted: "true or false", set: func(p *Profile,
+				v scalar) error {
+				return v.boolean(&p.AcceptDataLoss)
+			}},
 		{name: "discovery", keys: []key{
-			{name: "seeds", list: true, set: setSeed,
+			{name: "seeds", kind: "list",
+				help: "Addresses or host names of other boards. One that answers is enough. Names are resolved " +
+					"again periodically.",
+				list: true, set: setSeed,
 				accepted: "an address or a name, with or without a port, as in 10.0.0.211, lab.example:7946 or " +
 					"\"[fd00::1]:7946\""},
-			{name: "mdns", accepted: "true or false",
-				set: func(p *Profile, v scalar) error { return v.boolean(&p.Discovery.MDNS) }},
-			{name: "gossip_port", accepted: acceptedPort,
-				set: func(p *Profile, v scalar) error { return v.port(&p.Discovery.GossipPort) }},
+			{name: "mdns", kind: "boolean",
+				help:     "Find boards on the same network segment by multicast DNS.",
+				accepted: "true or false",
+				set:      func(p *Profile, v scalar) error { return v.boolean(&p.Discovery.MDNS) }},
+			{name: "gossip_port", kind: "port",
+				help: "The gossip port, TCP and UDP. It must be the same on every board, and differ from the " +
+					"other ports in the profile.",
+				accepted: acceptedPort,
+				set:      func(p *Profile, v scalar) error { return v.port(&p.Discovery.GossipPort) }},
 		}},
 		{name: "network", keys: []key{
-			{name: "cidr", accepted: "a network as in 10.0.0.0/24", set: setCIDR},
-			{name: "interface", accepted: "the name of a network interface, up to 15 characters, as in eth0",
-				set: setInterface},
+			{name: "cidr", kind: "network", byDefault: "none",
+				help: "Each board advertises its address in this network. Set at most one of `cidr` and " +
+					"`interface`. With neither, a board advertises the source address of its default route.",
+				accepted: "a network as in 10.0.0.0/24", set: setCIDR},
+			{name: "interface", kind: "name", byDefault: "none",
+				help:     "Each board advertises the address of this interface.",
+				accepted: "the name of a network interface, up to 15 characters, as in eth0",
+				set:      setInterface},
 		}},
 		{name: "etcd", keys: etcdSchema()},
 		{name: "heal", keys: []key{
-			{name: "replace_after", accepted: acceptedPeriod,
-				set: func(p *Profile, v scalar) error { return v.period(&p.Heal.ReplaceAfter) }},
-			{name: "archive_keep", accepted: "a whole number from 0 to 100", set: func(p *Profile, v scalar) error {
-				return v.integer(&p.Heal.ArchiveKeep, 0, 100)
-			}},
-			{name: "recover", accepted: "order or proven", set: setRecover},
-			{name: "witness", accepted: "optional or required", set: setWitness},
+			{name: "replace_after", kind: "duration",
+				help: "A voter that has not been seen for this long loses its seat to a standby. If the board is " +
+					"on and only its etcd is unreachable, the wait is twice as long.",
+				accepted: acceptedPeriod,
+				set:      func(p *Profile, v scalar) error { return v.period(&p.Heal.ReplaceAfter) }},
+			{name: "archive_keep", kind: "number",
+				help: "How many archived data directories a board retains, within an eighth of its disk. An entry " +
+					"is pruned only when the working cluster provably has its data. Data that differed, was " +
+					"damaged or was given up with `agent yield` stays until you remove it; `agent status` warns " +
+					"when it exceeds its share of the disk.",
+				accepted: "a whole number from 0 to 100", set: func(p *Profile, v scalar) error {
+					return v.integer(&p.Heal.ArchiveKeep, 0, 100)
+				}},
+			{name: "recover", kind: "word",
+				help: "Who makes a new cluster from the remaining data after the quorum is lost for good. With " +
+					"`order` you run `agent recover`. With `proven` the boards recover by themselves once all " +
+					"voters have been on for `replace_after`, most of them without their data. Do not use " +
+					"`proven` if you might put an old card back.",
+				accepted: "order or proven", set: setRecover},
+			{name: "witness", kind: "word",
+				help: "When a voter starts, it asks the other voters whether its disk is out of date. With " +
+					"`optional` it starts after a minute without answers, and writes that turn out to be lost " +
+					"are reported. With `required` it waits until a majority of the voters besides itself has " +
+					"answered, or a quorum runs without it. Two of three voters then do not restart after a " +
+					"power cut until the third is back.",
+				accepted: "optional or required", set: setWitness},
 		}},
 		{name: "backup", keys: []key{
-			{name: "every", accepted: acceptedPeriod,
-				set: func(p *Profile, v scalar) error { return v.period(&p.Backup.Every) }},
-			{name: "keepers", accepted: "a whole number from 1 to 200", set: func(p *Profile, v scalar) error {
-				return v.integer(&p.Backup.Keepers, 1, 200)
-			}},
-			{name: "to", accepted: "a directory as in /mnt/stick, or \"\" for none", set: setBackupTo},
+			{name: "every", kind: "duration",
+				help: "The interval between snapshots. None is taken while the data is unchanged. With `0`, " +
+					"snapshots are taken only on request.",
+				accepted: acceptedPeriod,
+				set:      func(p *Profile, v scalar) error { return v.period(&p.Backup.Every) }},
+			{name: "keepers", kind: "number",
+				help:     "How many boards store snapshots. Standbys are chosen first.",
+				accepted: "a whole number from 1 to 200", set: func(p *Profile, v scalar) error {
+					return v.integer(&p.Backup.Keepers, 1, 200)
+				}},
+			{name: "to", kind: "path",
+				help: "A directory on a USB stick, a disk or a network share. Every board that has it mounted " +
+					"copies its snapshots into a subdirectory with the board's name, and takes snapshots even " +
+					"if it is not one of the `keepers`. The service may write below `/mnt`, `/media` and " +
+					"`/srv`. The directory must belong to the user `_muster`.",
+				accepted: "a directory as in /mnt/stick, or \"\" for none", set: setBackupTo},
 		}},
 		{name: "storage", keys: []key{
-			{name: "endurance", accepted: acceptedEndurance, set: func(p *Profile, v scalar) error {
-				return v.terabytes(&p.Endurance)
-			}},
+			{name: "endurance", kind: "size",
+				help: "The rated write endurance of the cards, such as `30TB`. `agent status` then shows the " +
+					"share that a board uses up in a year.",
+				accepted: acceptedEndurance, set: func(p *Profile, v scalar) error {
+					return v.terabytes(&p.Endurance)
+				}},
 		}},
 		{name: "page", keys: []key{
-			{name: "listen", accepted: acceptedPage,
-				set: func(p *Profile, v scalar) error { return v.listen(&p.Page) }},
+			{name: "listen", kind: "address",
+				help: "Where each board serves its page and its Prometheus metrics. On an address other than " +
+					"loopback it serves HTTPS, needs `etcd.tls`, and asks for a certificate of the fleet or for " +
+					"the token in the address that `agent page` prints.",
+				accepted: acceptedPage,
+				set:      func(p *Profile, v scalar) error { return v.listen(&p.Page) }},
 		}},
 	}
 }
 
 func etcdSchema() []key {
 	return []key{
-		{name: "client_port", accepted: acceptedPort,
-			set: func(p *Profile, v scalar) error { return v.port(&p.Etcd.ClientPort) }},
-		{name: "peer_port", accepted: acceptedPort,
-			set: func(p *Profile, v scalar) error { return v.port(&p.Etcd.PeerPort) }},
-		{name: "tls", accepted: "true or false",
-			set: func(p *Profile, v scalar) error { return v.boolean(&p.Etcd.TLS) }},
-		{name: "quota", accepted: "16MiB to 8GiB, in B, KiB, MiB or GiB", set: func(p *Profile, v scalar) error {
-			return v.size(&p.Etcd.Quota, 16<<20, 8<<30)
-		}},
-		{name: "heartbeat", accepted: "auto, or 10ms to 10s in whole milliseconds",
+		{name: "client_port", kind: "port",
+			help:     "The port on which etcd serves clients, at the board's address.",
+			accepted: acceptedPort,
+			set:      func(p *Profile, v scalar) error { return v.port(&p.Etcd.ClientPort) }},
+		{name: "peer_port", kind: "port",
+			help:     "The port for traffic between etcd members.",
+			accepted: acceptedPort,
+			set:      func(p *Profile, v scalar) error { return v.port(&p.Etcd.PeerPort) }},
+		{name: "tls", kind: "boolean",
+			help:     "Mutual TLS for clients and peers. With `false` etcd uses plain HTTP.",
+			accepted: "true or false",
+			set:      func(p *Profile, v scalar) error { return v.boolean(&p.Etcd.TLS) }},
+		{name: "quota", kind: "size",
+			help: "The maximum size of the database. A 32-bit system caps it at 448MiB. The cluster refuses " +
+				"writes as soon as one member is full, so one 32-bit member limits all.",
+			accepted: "16MiB to 8GiB, in B, KiB, MiB or GiB", set: func(p *Profile, v scalar) error {
+				return v.size(&p.Etcd.Quota, 16<<20, 8<<30)
+			}},
+		{name: "heartbeat", kind: "duration",
+			help: "The raft heartbeat interval. `auto` selects 100ms, 200ms or 500ms for the whole fleet, from " +
+				"measurements of its disks and network.",
+			accepted: "auto, or 10ms to 10s in whole milliseconds",
 			set: func(p *Profile, v scalar) error {
 				return v.tick(&p.Etcd.Heartbeat, minHeartbeat, maxHeartbeat)
 			}},
-		{name: "election", accepted: acceptedElection, set: func(p *Profile, v scalar) error {
-			return v.tick(&p.Etcd.Election, electionTicks*minHeartbeat, maxElection)
-		}},
-		{name: "local_endpoint", accepted: acceptedLocal, set: setLocalEndpoint},
-		{name: "gateway", accepted: "true or false",
-			set: func(p *Profile, v scalar) error { return v.boolean(&p.Etcd.Gateway) }},
-		{name: "max_request_size", accepted: "1MiB to 256MiB, in B, KiB or MiB",
-			set: func(p *Profile, v scalar) error { return v.size(&p.Etcd.MaxRequestSize, 1<<20, 256<<20) }},
-		{name: "max_txn_ops", accepted: "128 to 1000000",
-			set: func(p *Profile, v scalar) error { return v.integer(&p.Etcd.MaxTxnOps, 128, 1_000_000) }},
+		{name: "election", kind: "duration",
+			help: "The raft election timeout: how long the leader may be silent before a failover. `auto` is ten " +
+				"heartbeats. Set both `heartbeat` and `election`, or neither.",
+			accepted: acceptedElection, set: func(p *Profile, v scalar) error {
+				return v.tick(&p.Etcd.Election, electionTicks*minHeartbeat, maxElection)
+			}},
+		{name: "local_endpoint", kind: "address",
+			help: "A loopback address that proxies to the cluster on every board, whatever the board's role. Its " +
+				"port may equal `client_port`.",
+			accepted: acceptedLocal, set: setLocalEndpoint},
+		{name: "gateway", kind: "boolean",
+			help:     "Also serve JSON over HTTP on the client port. Patroni and APISIX need it.",
+			accepted: "true or false",
+			set:      func(p *Profile, v scalar) error { return v.boolean(&p.Etcd.Gateway) }},
+		{name: "max_request_size", kind: "size",
+			help: "The largest client request. The default is etcd's. Each member holds several copies of a " +
+				"request in memory.",
+			accepted: "1MiB to 256MiB, in B, KiB or MiB",
+			set:      func(p *Profile, v scalar) error { return v.size(&p.Etcd.MaxRequestSize, 1<<20, 256<<20) }},
+		{name: "max_txn_ops", kind: "number",
+			help:     "The maximum number of operations in one transaction. The default is etcd's.",
+			accepted: "128 to 1000000",
+			set:      func(p *Profile, v scalar) error { return v.integer(&p.Etcd.MaxTxnOps, 128, 1_000_000) }},
 	}
 }
 

@@ -154,13 +154,12 @@ func keysOf(t reflect.Type) (keys []string) {
 	return keys
 }
 
-// TestOwnersFindEveryVerb holds the table of verbs in the README to the command line.
+// TestOwnersFindEveryVerb holds docs/commands.md to the command line.
 func TestOwnersFindEveryVerb(t *testing.T) {
-	_, table, _ := strings.Cut(document(t, "README.md"), "| verb | |")
-	table, _, _ = strings.Cut(table, "\n\n")
+	listed := document(t, "docs/commands.md")
 	for _, verb := range (&app{}).newRoot().Commands() {
-		if verb.IsAvailableCommand() && !strings.Contains(table, "`"+verb.Name()) {
-			t.Errorf("the README does not name the verb %s", verb.Name())
+		if verb.IsAvailableCommand() && !strings.Contains(listed, "\n## agent "+verb.Name()+"\n") {
+			t.Errorf("docs/commands.md does not name the verb %s", verb.Name())
 		}
 	}
 }

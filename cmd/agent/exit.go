@@ -19,11 +19,21 @@ import (
 const (
 	exitDone    = 0
 	exitFailed  = 1
-	exitUsage   = 2 // wrong usage or bad profile
-	exitNoAgent = 3 // no agent answers on this board
-	exitTimeout = 4 // timed out waiting
-	exitRefused = 5 // refused because it is not safe
+	exitUsage   = 2
+	exitNoAgent = 3
+	exitTimeout = 4
+	exitRefused = 5
 )
+
+// exitMeanings explains the exit codes in agent(8) and docs/commands.md.
+var exitMeanings = [...]string{
+	exitDone:    "done",
+	exitFailed:  "failed",
+	exitUsage:   "wrong usage or bad profile",
+	exitNoAgent: "no agent answers on this board",
+	exitTimeout: "timed out waiting",
+	exitRefused: "refused because it is not safe",
+}
 
 // failure is how a verb ends when it does not end well. It is printed as
 //

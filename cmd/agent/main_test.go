@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"flag"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -19,7 +20,7 @@ import (
 	"muster/bootstrap"
 )
 
-var update = flag.Bool("update", false, "write the golden files again")
+var update = flag.Bool("update", false, "rewrite the golden files and the generated references")
 
 // TestMain lets the test binary stand in for the agent that a demo starts.
 func TestMain(m *testing.M) {
@@ -209,11 +210,13 @@ func (f *fakeAgent) says(s ...control.Status) {
 // golden compares with testdata/name, or writes it with -update.
 func golden(t *testing.T, name, got string) {
 	t.Helper()
-	path := filepath.Join("testdata", name)
+	generated(t, filepath.Join("testdata", name), got)
+}
+
+// generated compares with a file, or writes it with -update.
+func generated(t *testing.T, path, got string) {
+	t.Helper()
 	if *update {
-		if err := os.MkdirAll("testdata", 0o755); err != nil {
-			t.Fatal(err)
-		}
 		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -223,8 +226,19 @@ func golden(t *testing.T, name, got string) {
 		t.Fatal(err)
 	}
 	if got != string(want) {
-		t.Errorf("%s differs (go test -update writes it again):\n--- got\n%s--- want\n%s", path, got, want)
+		t.Errorf("%s differs (go test ./cmd/agent -update rewrites it):\n%s", path, firstDifference(got, string(want)))
 	}
+}
+
+// firstDifference shows both texts from the first line in which they differ.
+func firstDifference(got, want string) string {
+	g, w := strings.SplitAfter(got, "\n"), strings.SplitAfter(want, "\n")
+	n := 0
+	for n < min(len(g), len(w)) && g[n] == w[n] {
+		n++
+	}
+	excerpt := func(lines []string) string { return strings.Join(lines[n:min(n+15, len(lines))], "") }
+	return fmt.Sprintf("--- got, from line %d\n%s--- want\n%s", n+1, excerpt(g), excerpt(w))
 }
 
 // eventually waits for a condition.

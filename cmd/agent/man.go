@@ -88,35 +88,21 @@ func manualPage(verb *cobra.Command, date time.Time) ([]byte, error) {
 	if at < 0 {
 		return nil, fmt.Errorf("manual page of %s: it has no section SEE ALSO", verb.CommandPath())
 	}
-	return slices.Insert(page.Bytes(), at, []byte(manualOfProgram)...), nil
+	var codes strings.Builder
+	for code, meaning := range exitMeanings {
+		fmt.Fprintf(&codes, ".TP\n%d\n%s\n", code, meaning)
+	}
+	return slices.Insert(page.Bytes(), at, fmt.Appendf(nil, manualOfProgram, &codes)...), nil
 }
 
-// manualOfProgram is what holds for all verbs and no verb says.
+// manualOfProgram holds the sections of agent(8) that cobra does not generate; %s takes the exit codes.
 const manualOfProgram = `.SH NOTES
 \fBmuster\fP is a second name for \fBagent\fP.
 .SH ENVIRONMENT
 Each global option is also an environment variable: \fB--run-dir\fP is \fBMUSTER_RUN_DIR\fP.
 The option wins. \fBNO_COLOR\fP is honoured.
 .SH EXIT STATUS
-.TP
-0
-done
-.TP
-1
-failed
-.TP
-2
-wrong usage or bad profile
-.TP
-3
-no agent answers on this board
-.TP
-4
-timed out waiting
-.TP
-5
-refused because it is not safe
-.SH FILES
+%s.SH FILES
 .TP
 \fI/etc/muster/profile.yaml\fP
 the profile of the fleet, see \fBmuster.yaml\fP(5)

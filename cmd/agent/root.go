@@ -111,8 +111,13 @@ func (a *app) applyEnvironment(flags *pflag.FlagSet) error {
 	return err
 }
 
+// variableOf names the environment variable of a flag.
+func variableOf(f *pflag.Flag) string {
+	return "MUSTER_" + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
+}
+
 func (a *app) fromEnvironment(f *pflag.Flag) error {
-	name := "MUSTER_" + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
+	name := variableOf(f)
 	value, _ := a.getenv(name)
 	if value == "" || f.Changed {
 		return nil

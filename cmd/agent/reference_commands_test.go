@@ -1,0 +1,148 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+func TestReferenceOfTheCommands(t *testing.T) {
+	generated(t, "../../docs/commands.md", commandsMarkdown(newTestApp(t).newRoot()))
+}
+
+// page is a generated document.
+type page struct{ strings.Builder }
+
+func (p *page) line(format string, args ...any) { fmt.Fprintf(p, format+"\n", args...) }
+func (p *page) paragraph(text string)           { p.line("%s\n", fill(text)) }
+func (p *page) code(text string)                { p.line("```text\n%s\n```\n", text) }
+func (p *page) text() string                    { return strings.TrimRight(p.String(), "\n") + "\n" }
+
+// fill wraps a paragraph at 120 columns. No line may begin with "- ", which Markdown reads as a list.
+func fill(text string) string {
+	const glued = " -\x00"
+	text = strings.ReplaceAll(strings.Join(strings.Fields(text), " "), " - ", glued)
+	return strings.ReplaceAll(strings.Join(wrap(text, 120, ""), "\n"), glued, " - ")
+}
+
+// literals matches what help texts mean literally: quoted text, flags, absolute paths and names with an underscore.
+var literals = regexp.MustCompile(`"[^"]+"|\B--[a-z][a-z-]*|\B/[\w/.-]*\w/?|\b\w*_\w+(=\w+)?|\S*\*`)
+
+// markdown turns a help text's literals into code spans.
+func markdown(text string) string {
+	return literals.ReplaceAllStringFunc(text, func(s string) string {
+		if rest, ok := strings.CutPrefix(s, "("); ok {
+			return "(`" + rest + "`"
+		}
+		return "`" + strings.Trim(s, `"`) + "`"
+	})
+}
+
+// documented returns the verbs below a command. Of the hidden ones, only man is meant to be typed.
+func documented(cmd *cobra.Command) []*cobra.Command {
+	return slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool {
+		return !c.IsAvailableCommand() && c.Name() != "man"
+	})
+}
+
+func commandsMarkdown(root *cobra.Command) string {
+	var p page
+	p.line("# Command reference\n")
+	p.paragraph("Generated from the help texts in `cmd/agent` by `go test ./cmd/agent -update`; do not edit.")
+	p.paragraph("The command is `agent VERB [flags]`; `muster` is a second name for it. `agent VERB --help` and " +
+		"`agent help VERB` print the texts below, and `agent --version` is `agent version`. " +
+		"[Global flags](#global-flags) and [exit codes](#exit-codes) apply to all verbs.")
+	var verbs []*cobra.Command
+	for _, group := range root.Groups() {
+		p.line("| %s | |\n|---|---|", strings.TrimSuffix(group.Title, ":"))
+		for _, verb := range documented(root) {
+			if cmp.Or(verb.GroupID, groupBoard) == group.ID {
+				p.line("| [`%s`](#agent-%[1]s) | %s |", verb.Name(), markdown(verb.Short))
+				verbs = append(verbs, verb)
+			}
+		}
+		p.line("")
+	}
+
+	p.line("## Global flags\n\n| flag | variable | default | meaning |\n|---|---|---|---|")
+	root.PersistentFlags().VisitAll(func(f *pflag.Flag) {
+		p.line("| `--%s` | `%s` | `%s` | %s |", f.Name, variableOf(f), f.DefValue, markdown(f.Usage))
+	})
+	p.line("")
+	p.paragraph("A flag overrides its variable. Colour and cursor movement are used only when standard output is a " +
+		"terminal; `NO_COLOR` or `TERM=dumb` turns colour off.")
+
+	p.line("## Exit codes\n\n| code | meaning |\n|---|---|")
+	for code, meaning := range exitMeanings {
+		p.line("| %d | %s |", code, meaning)
+	}
+	p.line("")
+	p.paragraph("An error goes to standard error as `agent: VERB: reason`, followed by `hint: next step` where " +
+		"there is one. With `-o json`, standard output holds only JSON. `agent etcdctl` exits with etcdctl's codes.")
+
+	for _, verb := range verbs {
+		p.verb(verb, "##")
+	}
+	return p.text()
+}
+
+func (p *page) verb(verb *cobra.Command, heading string) {
+	p.line("%s %s\n", heading, verb.CommandPath())
+	p.paragraph(markdown(verb.Short) + ".")
+	if verb.HasAvailableSubCommands() {
+		p.code(verb.CommandPath() + " VERB [flags]")
+	} else {
+		p.code(verb.UseLine())
+	}
+	for block := range strings.SplitSeq(verb.Long, "\n\n") {
+		if strings.HasPrefix(block, "  ") {
+			p.code(unindent(block))
+		} else if block != "" {
+			p.paragraph(markdown(block))
+		}
+	}
+	if verb.HasAvailableLocalFlags() {
+		p.line("| flag | default | meaning |\n|---|---|---|")
+		verb.LocalFlags().VisitAll(p.flag)
+		p.line("")
+	}
+	if verb.HasExample() {
+		p.line("Examples:\n")
+		p.code(unindent(verb.Example))
+	}
+	for _, below := range documented(verb) {
+		p.verb(below, heading+"#")
+	}
+}
+
+func (p *page) flag(f *pflag.Flag) {
+	if f.Hidden {
+		return
+	}
+	value, meaning := pflag.UnquoteUsage(f)
+	name := strings.TrimSpace("--" + f.Name + " " + placeholder(value))
+	if f.Shorthand != "" {
+		name = "-" + f.Shorthand + ", " + name
+	}
+	byDefault := ""
+	if !slices.Contains([]string{"", "0", "0s", "false", "[]"}, f.DefValue) {
+		byDefault = "`" + f.DefValue + "`"
+	} else if m := regexp.MustCompile(`^(.*) \(default: (.*)\)$`).FindStringSubmatch(meaning); m != nil {
+		meaning, byDefault = m[1], m[2]
+	}
+	cell := strings.NewReplacer("|", `\|`).Replace
+	p.line("| `%s` | %s | %s |", cell(name), byDefault, cell(markdown(meaning)))
+}
+
+// placeholder writes pflag's type names as the help texts write their own placeholders.
+func placeholder(value string) string {
+	return cmp.Or(map[string]string{"word": "WORD", "string": "TEXT", "int": "N", "duration": "DURATION"}[value], value)
+}
+
+func unindent(text string) string { return regexp.MustCompile(`(?m)^  `).ReplaceAllString(text, "") }

@@ -1,0 +1,130 @@
+package main
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"muster/profiles"
+)
+
+// aboutProfiles are the paragraphs with which both references begin.
+var aboutProfiles = []string{
+	"The profile says which fleet a board belongs to and how that fleet runs. It is the same file on every board. " +
+		"Whoever can read it is a full member of the fleet, so keep your copy at mode 0600. On a board it is " +
+		"`/etc/muster/profile.yaml`, owned by root and the group `_muster`, at mode 0640.",
+	"`agent profile new` writes a profile with a fresh secret, `agent profile check FILE` lists all errors in one, " +
+		"and `agent join --profile FILE` installs it. A profile on the boot partition, `/boot/firmware/muster.yaml` " +
+		"or `/boot/muster.yaml`, is checked and installed at boot; its secret is then removed from that partition.",
+	"The file is YAML in UTF-8 or UTF-16, up to 64 KiB, without anchors, aliases or tags. Unknown keys, values of " +
+		"the wrong type and values out of range are errors. An unknown key may belong to a newer version. So that " +
+		"older versions accept their output, `agent profile new` and `agent profile show --join-only` write " +
+		"defaults as comments.",
+	"A board that is already in a fleet ignores unknown keys, warns and keeps running. If its profile is missing, " +
+		"unreadable or invalid, has a misspelt key or is another fleet's, the board uses the last profile that " +
+		"worked. That copy is `/var/lib/muster/profile.json`, at mode 0600. It holds the secret, even with " +
+		"`secret_file`, until the board leaves its fleet.",
+}
+
+const exampleProfile = `cluster: lab
+secret: "mst1-…"
+boards: 4
+voters: 3
+discovery:
+  seeds: [10.0.0.211, lab.example]
+`
+
+func TestReferenceOfTheProfile(t *testing.T) {
+	for _, k := range profiles.Keys() {
+		if k.Type == "" || k.Default == "" || k.Accepted == "" || k.Help == "" {
+			t.Errorf("profiles/schema.go describes a key only in part: %+v", k)
+		}
+	}
+	generated(t, "../../docs/profile.md", profileMarkdown())
+	generated(t, "../../packaging/man/muster.yaml.5", profileManual())
+}
+
+func fullName(k profiles.Key) string { return strings.TrimPrefix(k.Section+"."+k.Name, ".") }
+
+func acceptedValues(k profiles.Key) string {
+	if k.Type == "list" {
+		return "for each item, " + k.Accepted
+	}
+	return k.Accepted
+}
+
+func profileMarkdown() string {
+	var p page
+	p.line("# Profile reference\n")
+	p.paragraph("Generated from `profiles/schema.go` by `go test ./cmd/agent -update`; do not edit.")
+	for _, text := range aboutProfiles {
+		p.paragraph(text)
+	}
+	p.line("```yaml\n%s```\n", exampleProfile)
+	p.line("## All keys\n")
+	p.paragraph("A dot stands for nesting: `etcd.quota` is the key `quota` in the section `etcd`.")
+	p.line("| key | type | default |\n|---|---|---|")
+	for _, k := range profiles.Keys() {
+		p.line("| [`%s`](#%s) | %s | %s |", fullName(k), k.Section+k.Name, k.Type, k.Default)
+	}
+	p.line("\n## Top level\n")
+	section := ""
+	for _, k := range profiles.Keys() {
+		if k.Section != section {
+			section = k.Section
+			p.line("## Section `%s`\n", section)
+		}
+		p.line("### `%s`\n", fullName(k))
+		p.paragraph(k.Help)
+		p.paragraph("Accepted: " + strings.ReplaceAll(acceptedValues(k), "*", "`*`") + ". Default: " + k.Default + ".")
+	}
+	return p.text()
+}
+
+func profileManual() string {
+	var p page
+	escape := strings.NewReplacer(`\`, `\e`, "-", `\-`, "'", `\(aq`)
+	literal := regexp.MustCompile("`([^`]*)`")
+	text := func(s string) { p.line("%s", literal.ReplaceAllString(fill(escape.Replace(s)), `\fB$1\fP`)) }
+	p.line(`.\" Generated from profiles/schema.go by "go test ./cmd/agent -update"; do not edit.
+.TH MUSTER.YAML 5 "" "Muster" "Muster"
+.SH NAME
+muster.yaml \- profile of a fleet of boards that form one etcd cluster
+.SH SYNOPSIS
+.I /etc/muster/profile.yaml
+.br
+.I /boot/firmware/muster.yaml
+.br
+.I /boot/muster.yaml
+.SH DESCRIPTION`)
+	for i, paragraph := range aboutProfiles {
+		if i > 0 {
+			p.line(".PP")
+		}
+		text(paragraph)
+	}
+	p.line(".SH KEYS")
+	section := ""
+	for _, k := range profiles.Keys() {
+		if k.Section != section {
+			section = k.Section
+			p.line(".SS %s", section)
+		}
+		p.line(".TP\n.BI %s: \" %s\"", k.Name, k.Type)
+		text(k.Help)
+		p.line(".IP")
+		text(fmt.Sprintf("Accepted: %s. Default: %s.", acceptedValues(k), k.Default))
+	}
+	p.line(`.SH FILES
+.I /usr/share/doc/muster/examples/profile.yaml
+has a comment on every key.
+.SH EXAMPLE
+.nf
+%s.fi
+.SH SEE ALSO
+.BR agent (8),
+.BR agent\-join (8),
+.BR agent\-profile (8)`, escape.Replace(exampleProfile))
+	return p.text()
+}
