@@ -124,7 +124,7 @@ func (s Selector) Pick(v Network, held Choice, others []netip.Addr) (Choice, err
 		fit = append(fit, c)
 	}
 	if len(fit) == 0 {
-		return Choice{}, s.lacks(v, held, barred, others)
+		return Choice{}, s.whyNoAddress(v, held, barred, others)
 	}
 	best := slices.MinFunc(fit, func(a, b candidate) int {
 		return cmp.Or(

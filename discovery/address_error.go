@@ -33,7 +33,7 @@ func (p place) fitting() string {
 
 // lacks says why the Selector finds nothing in v. barred are the addresses that it admits and
 // that may not take the place of held.
-func (s Selector) lacks(v Network, held Choice, barred []candidate, others []netip.Addr) *NoAddressError {
+func (s Selector) whyNoAddress(v Network, held Choice, barred []candidate, others []netip.Addr) *NoAddressError {
 	there := v.places()
 	if s.Interface != "" {
 		l := slices.IndexFunc(v.Links, func(l Link) bool { return l.Name == s.Interface })
@@ -55,9 +55,9 @@ func (s Selector) lacks(v Network, held Choice, barred []candidate, others []net
 	}
 	switch {
 	case len(barred) > 0:
-		return v.bars(held, barred[0], others)
+		return v.whyBarred(held, barred[0], others)
 	case len(there) == 0:
-		return v.bare(s.Interface)
+		return v.whyNoLink(s.Interface)
 	case s.CIDR.IsValid():
 		return &NoAddressError{fmt.Sprintf("no usable address inside network.cidr %s%s; %s", s.CIDR,
 			onInterface(s.Interface), list(there)),
@@ -84,7 +84,7 @@ func onInterface(name string) string {
 }
 
 // bars says why an address that fits does not take the place of the one that is gone.
-func (v Network) bars(held Choice, c candidate, others []netip.Addr) *NoAddressError {
+func (v Network) whyBarred(held Choice, c candidate, others []netip.Addr) *NoAddressError {
 	l, _ := v.link(c.Link)
 	there := place{l.Name, c.Prefix}
 	if slices.Contains(others, c.ip) {
@@ -103,7 +103,7 @@ func (v Network) bars(held Choice, c candidate, others []netip.Addr) *NoAddressE
 
 // bare says what is wrong where no link has an address that other boards could use. only is
 // the one link that counts; "": all do.
-func (v Network) bare(only string) *NoAddressError {
+func (v Network) whyNoLink(only string) *NoAddressError {
 	var down, up, odd []string
 	help := "check the cable and the DHCP server, or give the board a static address"
 	for _, l := range v.Links {

@@ -6,7 +6,7 @@ import (
 )
 
 // work runs what memberlist's callbacks must not wait for. All of it ends with the gossip.
-type work struct {
+type background struct {
 	running context.Context // what runs ends with it
 	end     context.CancelFunc
 
@@ -15,14 +15,14 @@ type work struct {
 	workers sync.WaitGroup
 }
 
-func newWork(ctx context.Context) *work {
-	w := &work{}
+func newBackground(ctx context.Context) *background {
+	w := &background{}
 	w.running, w.end = context.WithCancel(ctx)
 	return w
 }
 
 // start runs f beside everything else, but not once halt was called.
-func (w *work) start(f func(context.Context)) {
+func (w *background) start(f func(context.Context)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !w.halted {
@@ -31,7 +31,7 @@ func (w *work) start(f func(context.Context)) {
 }
 
 // halt ends everything and waits for it.
-func (w *work) halt() {
+func (w *background) halt() {
 	w.end()
 	w.mu.Lock()
 	w.halted = true

@@ -120,7 +120,7 @@ func (g *Gossip) joinerConfig(self netip.AddrPort) joinerConfig {
 			}
 			if err != nil {
 				// Perhaps because that board has another secret by now. Most are off, and say nothing.
-				if err := g.beacons.ask(g.work.running, at); err != nil {
+				if err := g.beacons.ask(g.background.running, at); err != nil {
 					g.log.Trace().Err(err).Msg("no beacon")
 				}
 			}

@@ -10,19 +10,19 @@ import (
 // memberlist takes a board for dead by datagrams that did not come. So a board that it buries gets a last question over
 // a stream. If it answers it is not dead, and is told so, until memberlist sees it again.
 
-// buryAgain is the pause between two such questions to a board that answers.
-const buryAgain = 500 * time.Millisecond
+// confirmInterval is the pause between two such questions to a board that answers.
+const confirmInterval = 500 * time.Millisecond
 
 // bury takes a node that memberlist takes for dead, or that has left.
 func (l *liveness) bury(name string) {
 	if l.view.bury(name) {
-		l.work.start(func(ctx context.Context) { l.lastQuestion(ctx, name) })
+		l.background.start(func(ctx context.Context) { l.confirmDead(ctx, name) })
 	} else if l.view.gone(name) {
 		l.news()
 	}
 }
 
-func (l *liveness) lastQuestion(ctx context.Context, name string) {
+func (l *liveness) confirmDead(ctx context.Context, name string) {
 	if !l.started(ctx) {
 		return
 	}
@@ -34,7 +34,7 @@ func (l *liveness) lastQuestion(ctx context.Context, name string) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(buryAgain):
+		case <-time.After(confirmInterval):
 		}
 	}
 	if ctx.Err() == nil && l.view.buried(name) && l.view.gone(name) {

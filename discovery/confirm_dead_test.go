@@ -34,7 +34,7 @@ func TestWhoLeavesSaysSo(t *testing.T) {
 	b := start(t, config(t, 2, a.config.Address))
 	eventually(t, 5*time.Second, "a sees b", sees(a, 2))
 	eventually(t, 5*time.Second, "b sees a", sees(b, 1))
-	b.work.end() // as Close does first
+	b.background.end() // as Close does first
 	name := nodeName(boardID(2), b.config.self())
 	delegate{a}.NotifyLeave(&memberlist.Node{Name: name})
 	eventually(t, proofAgain/2, "a knows that b leaves", func() bool { return !peer(t, a, 2).Alive })

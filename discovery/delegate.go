@@ -68,7 +68,7 @@ func (d delegate) NotifyJoin(n *memberlist.Node) { d.g.seen(n) }
 func (d delegate) NotifyUpdate(n *memberlist.Node) { d.g.seen(n) }
 
 func (d delegate) NotifyLeave(n *memberlist.Node) {
-	d.g.trips.forget(n.Name)
+	d.g.rtts.forget(n.Name)
 	d.g.liveness.bury(n.Name)
 }
 
@@ -82,7 +82,7 @@ func (d delegate) AckPayload() []byte { return nil }
 // NotifyPingComplete is called for each probe that was answered in time: one
 // board a second, each in its turn.
 func (d delegate) NotifyPingComplete(n *memberlist.Node, rtt time.Duration, _ []byte) {
-	d.g.trips.add(n.Name, rtt)
+	d.g.rtts.add(n.Name, rtt)
 }
 
 // The first byte of everything that boards send each other tells what it is. A kind never changes its layout: a new

@@ -35,14 +35,14 @@ type Gossip struct {
 	bridge     *logBridge
 	rejections *rejections
 	ring       *memberlist.Keyring
-	trips      *trips
+	rtts       *rtts
 	joiner     *joiner
 	beacons    *beacons
 	known      *known
 
-	liveness *liveness
-	inbox    *inbox
-	work     *work
+	liveness   *liveness
+	inbox      *inbox
+	background *background
 
 	viewed  chan struct{} // wakes watchView
 	changed chan struct{}
@@ -71,7 +71,7 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 	g := &Gossip{
 		config: c, log: c.Log, badge: c.Badge, ring: ring,
 		view:    newView(c.Badge.Board, nodeName(c.Badge.Board, self)),
-		trips:   newTrips(),
+		rtts:    newRTTs(),
 		viewed:  make(chan struct{}, 1),
 		changed: make(chan struct{}, 1),
 		spread:  make(chan struct{}, 1),
@@ -95,21 +95,21 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 	if err != nil {
 		return nil, err
 	}
-	g.work = newWork(ctx)
+	g.background = newBackground(ctx)
 	g.liveness = g.newLiveness()
-	g.bridge.lost, g.bridge.suspect = g.trips.lost, g.liveness.suspect
+	g.bridge.lost, g.bridge.suspect = g.rtts.lost, g.liveness.suspect
 	if g.list, err = memberlist.Create(g.memberlistConfig(self, t)); err != nil {
-		g.work.end()
+		g.background.end()
 		return nil, errors.Join(fmt.Errorf("gossip on address %s port %d: %w", c.Address, c.Port, err), t.Shutdown())
 	}
 	g.liveness.begins(g.list)
-	g.work.start(g.liveness.askQueued)
-	g.work.start(g.joiner.run)
-	g.work.start(g.known.run)
-	g.work.start(g.watchView)
-	g.work.start(g.spreadBadges)
+	g.background.start(g.liveness.askQueued)
+	g.background.start(g.joiner.run)
+	g.background.start(g.known.run)
+	g.background.start(g.watchView)
+	g.background.start(g.spreadBadges)
 	if c.MDNS {
-		g.work.start(g.beacons.run)
+		g.background.start(g.beacons.run)
 	}
 	return g, nil
 }
@@ -125,7 +125,7 @@ func (g *Gossip) Trips() map[string]time.Duration {
 	all := map[string]time.Duration{}
 	for _, p := range g.view.peers() {
 		name := nodeName(p.Board, netip.AddrPortFrom(p.Address, uint16(p.Port)))
-		if d, ok := g.trips.of(name); ok && p.Alive {
+		if d, ok := g.rtts.of(name); ok && p.Alive {
 			all[p.Board] = d
 		}
 	}
@@ -135,7 +135,7 @@ func (g *Gossip) Trips() map[string]time.Duration {
 // WithoutDatagrams gives the living boards that answer by TCP alone: something drops UDP between them and this board.
 func (g *Gossip) WithoutDatagrams() []Peer {
 	return slices.DeleteFunc(g.view.peers(), func(p Peer) bool {
-		return !p.Alive || !g.trips.isLost(nodeName(p.Board, netip.AddrPortFrom(p.Address, uint16(p.Port))))
+		return !p.Alive || !g.rtts.isLost(nodeName(p.Board, netip.AddrPortFrom(p.Address, uint16(p.Port))))
 	})
 }
 
@@ -196,7 +196,7 @@ func (g *Gossip) Rejected() []Rejection { return g.rejections.list() }
 // everything and waits for it.
 func (g *Gossip) Close(ctx context.Context) error {
 	g.closing.Do(func() {
-		g.work.end()
+		g.background.end()
 		wait := min(2*oneRound*g.config.slower(), leaveTimeout)
 		if deadline, ok := ctx.Deadline(); ok {
 			wait = min(wait, time.Until(deadline))
@@ -213,11 +213,11 @@ func (g *Gossip) Close(ctx context.Context) error {
 
 // halt stops without a word, as a power cut does.
 func (g *Gossip) halt() {
-	g.work.end()
+	g.background.end()
 	if err := g.list.Shutdown(); err != nil {
 		g.closed = fmt.Errorf("stop gossip: %w", err)
 	}
-	g.work.halt()
+	g.background.halt()
 }
 
 // spreadBadges hands fresh badges to memberlist, whose UpdateNode blocks.

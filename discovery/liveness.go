@@ -14,14 +14,14 @@ import (
 // liveness finds out which boards live, where memberlist's own datagrams do not tell for certain. It asks boards that
 // are shown, and those that are about to be buried. It tells those that are suspected, and answers when it is asked.
 type liveness struct {
-	board  string // this one
-	self   netip.AddrPort
-	slower time.Duration // see Config.slower
-	view   *view
-	bridge *logBridge
-	work   *work
-	badge  func() []byte // of this board; nil: it leaves
-	news   func()        // called when the view has changed
+	board      string // this one
+	self       netip.AddrPort
+	slower     time.Duration // see Config.slower
+	view       *view
+	bridge     *logBridge
+	background *background
+	badge      func() []byte // of this board; nil: it leaves
+	news       func()        // called when the view has changed
 
 	list  *memberlist.Memberlist
 	ready chan struct{} // closed when list is there
@@ -39,10 +39,10 @@ type liveness struct {
 
 func (g *Gossip) newLiveness() *liveness {
 	return &liveness{
-		board: g.config.Badge.Board, self: g.config.self(), view: g.view, bridge: g.bridge, work: g.work,
+		board: g.config.Badge.Board, self: g.config.self(), view: g.view, bridge: g.bridge, background: g.background,
 		news: g.viewChanged, slower: g.config.slower(),
 		badge: func() []byte {
-			if g.work.running.Err() != nil {
+			if g.background.running.Err() != nil {
 				return nil
 			}
 			g.mu.Lock()

@@ -96,7 +96,7 @@ func (l *liveness) askQueued(ctx context.Context) {
 			}
 		}
 		crowded := len(l.asking) == maxAsking
-		l.work.start(func(ctx context.Context) { l.ask(ctx, n, crowded) })
+		l.background.start(func(ctx context.Context) { l.ask(ctx, n, crowded) })
 	}
 }
 

@@ -12,9 +12,9 @@ import (
 // TestLostDatagramsAreNoticed reads memberlist's own words, and keeps them out of the log: they come at each probe.
 func TestLostDatagramsAreNoticed(t *testing.T) {
 	var log strings.Builder
-	trips := newTrips()
+	rtts := newRTTs()
 	b := newLogBridge(zerolog.New(&log).Level(zerolog.InfoLevel), func(netip.Addr, string) {})
-	b.lost = trips.lost
+	b.lost = rtts.lost
 	const node = "6f0c70f6d28035b0@10.77.0.11:7946"
 	miss := func() {
 		if _, err := b.Write([]byte("[WARN] memberlist: Was able to connect to " + node +
@@ -23,18 +23,18 @@ func TestLostDatagramsAreNoticed(t *testing.T) {
 		}
 	}
 	for i := range missesNeeded {
-		if trips.isLost(node) {
+		if rtts.isLost(node) {
 			t.Errorf("%d probes without a datagram count as a blocked port", i)
 		}
 		miss()
 	}
-	if !trips.isLost(node) || log.String() != "" {
-		t.Errorf("noticed: %v, logged %q", trips.isLost(node), log.String())
+	if !rtts.isLost(node) || log.String() != "" {
+		t.Errorf("noticed: %v, logged %q", rtts.isLost(node), log.String())
 	}
-	if trips.add(node, time.Millisecond); trips.isLost(node) {
+	if rtts.add(node, time.Millisecond); rtts.isLost(node) {
 		t.Error("a datagram was answered, and they still count as lost")
 	}
-	if miss(); trips.isLost(node) {
+	if miss(); rtts.isLost(node) {
 		t.Error("what was lost before the last answer still counts")
 	}
 }

@@ -25,29 +25,29 @@ func TestTripsMedian(t *testing.T) {
 		{"one that was late", ms(1, 1, 400, 1, 1), time.Millisecond, true},
 		{"slow lately", ms(1, 1, 1, 1, 1, 1, 1, 1, 1, 120, 120, 120, 120, 120), 120 * time.Millisecond, true},
 	} {
-		trips := newTrips()
+		rtts := newRTTs()
 		for _, d := range tt.heard {
-			trips.add("a", d)
+			rtts.add("a", d)
 		}
-		if got, known := trips.of("a"); got != tt.want || known != tt.known {
+		if got, known := rtts.of("a"); got != tt.want || known != tt.known {
 			t.Errorf("%s: %v, %v; want %v, %v", tt.name, got, known, tt.want, tt.known)
 		}
 	}
 }
 
 func TestTripsAreBounded(t *testing.T) {
-	trips := newTrips()
+	rtts := newRTTs()
 	for i := range maxEntries + 1 {
-		for range tripsNeeded {
-			trips.add(fmt.Sprint(i), time.Second)
+		for range rttsNeeded {
+			rtts.add(fmt.Sprint(i), time.Second)
 		}
 	}
-	if _, known := trips.of(fmt.Sprint(maxEntries)); known || len(trips.last) != maxEntries {
-		t.Errorf("%d nodes are remembered", len(trips.last))
+	if _, known := rtts.of(fmt.Sprint(maxEntries)); known || len(rtts.last) != maxEntries {
+		t.Errorf("%d nodes are remembered", len(rtts.last))
 	}
-	trips.forget("0")
-	trips.add("new", time.Second)
-	if len(trips.last) != maxEntries || len(trips.last["new"]) != 1 {
+	rtts.forget("0")
+	rtts.add("new", time.Second)
+	if len(rtts.last) != maxEntries || len(rtts.last["new"]) != 1 {
 		t.Error("a node that is gone leaves no room")
 	}
 }

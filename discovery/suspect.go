@@ -27,7 +27,7 @@ func (l *liveness) suspect(node string) {
 		return
 	}
 	l.telling[node] = true
-	l.work.start(func(ctx context.Context) {
+	l.background.start(func(ctx context.Context) {
 		l.tellSuspect(ctx, node)
 		l.mu.Lock()
 		defer l.mu.Unlock()

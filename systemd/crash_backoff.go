@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// shortLife is how long a process must have run for its crash to count as the first one.
-	shortLife  = time.Minute
+	// minUptime is how long a process must have run for its crash to count as the first one.
+	minUptime  = time.Minute
 	crashPause = 2 * time.Second
 	// runningFile is in the run directory while a process of the service runs, and after one that crashed.
 	runningFile = "running"
@@ -34,7 +34,7 @@ func Begin(ctx context.Context, runDir string) (ended func() error, err error) {
 // crashWait is how long the next process is held back. The file's time is when the one before was started.
 func crashWait(path string, now time.Time) time.Duration {
 	// A clock that was set meanwhile makes the time look long, and a crash like the first one.
-	if last, err := os.Stat(path); err == nil && now.Sub(last.ModTime()).Abs() < shortLife {
+	if last, err := os.Stat(path); err == nil && now.Sub(last.ModTime()).Abs() < minUptime {
 		return crashPause
 	}
 	return 0

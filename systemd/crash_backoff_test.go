@@ -21,8 +21,8 @@ func TestBeginHoldsBackWhoCrashes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for life, want := range map[time.Duration]time.Duration{0: crashPause, shortLife / 2: crashPause, 2 * shortLife: 0,
-		-2 * shortLife: 0} {
+	for life, want := range map[time.Duration]time.Duration{0: crashPause, minUptime / 2: crashPause, 2 * minUptime: 0,
+		-2 * minUptime: 0} {
 		if got := crashWait(path, now.Add(life)); got != want {
 			t.Errorf("after a crash %v after the start: %v, want %v", life, got, want)
 		}

@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	meetPoll = 200 * time.Millisecond
-	// flagLife is how long a flag lasts whose board has gone away.
-	flagLife = 30 * time.Second
+	barrierPoll = 200 * time.Millisecond
+	// flagTTL is how long a flag lasts whose board has gone away.
+	flagTTL = 30 * time.Second
 	// gone is how long the cluster must be silent before this board looks whether another one has ended its server.
 	gone = 2 * time.Second
 )
@@ -78,7 +78,7 @@ func Meet(ctx context.Context, s Server, f Facts, waits func(missing []string)) 
 func ready(ctx context.Context, c signals, f Facts, waits func(missing []string)) error {
 	var before []string
 	for {
-		if err := c.SetFlag(ctx, etcd.FlagReady, f.Own, flagLife); err != nil {
+		if err := c.SetFlag(ctx, etcd.FlagReady, f.Own, flagTTL); err != nil {
 			return err
 		}
 		// Whoever goes already does not renew the first flag.
@@ -105,7 +105,7 @@ func agree(ctx context.Context, c signals, f Facts) error {
 	said, silent := false, time.Time{}
 	look := func() (stands bool, missing []string, err error) {
 		if !said {
-			if err := c.SetFlag(ctx, etcd.FlagGoing, f.Own, flagLife); err != nil {
+			if err := c.SetFlag(ctx, etcd.FlagGoing, f.Own, flagTTL); err != nil {
 				return false, nil, err // it may be set all the same
 			}
 			said = true
@@ -169,13 +169,13 @@ func pause(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		return context.Cause(ctx)
-	case <-time.After(meetPoll):
+	case <-time.After(barrierPoll):
 		return nil
 	}
 }
 
 // turn is how long a board may take to go on with its member before the next one may begin.
-const turn = 90 * time.Second
+const lockHold = 90 * time.Second
 
 // AwaitTurn waits until no other board restarts its member, and takes the lock for that. The agent gives it back once
 // the member is well. waits is called once if another board has it.
@@ -186,9 +186,9 @@ func AwaitTurn(ctx context.Context, s Server, f Facts, waits func()) error {
 	}
 	defer c.Close()
 	for said := false; ; {
-		_, err := c.TakeTurn(ctx, f.Own, turn)
+		_, err := c.TakeTurn(ctx, f.Own, lockHold)
 		if err == nil {
-			return stillWhole(ctx, c, f)
+			return checkOthersAnswer(ctx, c, f)
 		}
 		if !errors.Is(err, bootstrap.ErrTurnTaken) {
 			return err
@@ -203,9 +203,9 @@ func AwaitTurn(ctx context.Context, s Server, f Facts, waits func()) error {
 	}
 }
 
-// stillWhole gives the turn back unless all other members answer. The lock of a board whose adoption has failed ends by
+// checkOthersAnswer gives the turn back unless all other members answer. The lock of a board whose adoption has failed ends by
 // itself, and a second member down would cost the quorum.
-func stillWhole(ctx context.Context, c *etcd.Client, f Facts) error {
+func checkOthersAnswer(ctx context.Context, c *etcd.Client, f Facts) error {
 	for _, m := range f.Members {
 		if _, _, answers := statusOf(ctx, c, m); !answers && m.ID != f.Own {
 			_, _ = c.ReleaseTurn(context.WithoutCancel(ctx), f.Own) // else it ends by itself

@@ -79,15 +79,15 @@ func TestNobodyTurnsBackAlone(t *testing.T) {
 		then func(*flagpole) // what becomes of the other board, a second later
 		want string          // what keeps this one from going on; "" nothing
 	}{
-		"the other goes on": {0, func(p *flagpole) { p.until["b goes"] = time.Now().Add(flagLife) }, ""},
+		"the other goes on": {0, func(p *flagpole) { p.until["b goes"] = time.Now().Add(flagTTL) }, ""},
 		"the other is so slow that this one's flag has just ended": {0, func(p *flagpole) {
-			time.AfterFunc(flagLife-time.Second-50*time.Millisecond, func() {
+			time.AfterFunc(flagTTL-time.Second-50*time.Millisecond, func() {
 				p.mu.Lock()
 				defer p.mu.Unlock()
-				p.until["b goes"] = time.Now().Add(flagLife)
+				p.until["b goes"] = time.Now().Add(flagTTL)
 			})
 		}, ""},
-		"the answer to its flag was lost": {2, func(p *flagpole) { p.until["b goes"] = time.Now().Add(flagLife) }, ""},
+		"the answer to its flag was lost": {2, func(p *flagpole) { p.until["b goes"] = time.Now().Add(flagTTL) }, ""},
 		"the other has ended its server":  {0, func(p *flagpole) { p.silent, p.ended = true, true }, ""},
 		"the other was stopped before":    {0, func(*flagpole) {}, "the command was stopped on two"},
 		"an election, and the other was stopped": {0, func(p *flagpole) {
@@ -136,7 +136,7 @@ func TestMeetingCanBeCalledOff(t *testing.T) {
 // TestWhoGoesIsReady: a board that has gone on does not renew its first flag, and the last one must not wait for that.
 func TestWhoGoesIsReady(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := &flagpole{until: map[string]time.Time{"b goes": time.Now().Add(flagLife)}}
+		p := &flagpole{until: map[string]time.Time{"b goes": time.Now().Add(flagTTL)}}
 		if err := ready(t.Context(), p, both, func(missing []string) {
 			t.Fatalf("it waits for %q",
 				missing)

@@ -179,7 +179,7 @@ func (j *Journal) Restart(ctx context.Context) (runs bool, err error) {
 			return true, nil
 		}
 		pid, err := s.runsAs()
-		if waited := time.Since(begun); waited > startLimit || err == nil && pid == 0 && waited > endLimit {
+		if waited := time.Since(begun); waited > startLimit || err == nil && pid == 0 && waited > stopTimeout {
 			return false, errors.New("the old server was started, and does not answer")
 		}
 		if err := pause(ctx); err != nil {

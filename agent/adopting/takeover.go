@@ -14,8 +14,8 @@ import (
 	"muster/systemd"
 )
 
-// endLimit is how long a server may take to end in order; a leader waits for a successor.
-const endLimit = 15 * time.Second
+// stopTimeout is how long a server may take to end in order; a leader waits for a successor.
+const stopTimeout = 15 * time.Second
 
 // TakeOver keeps a server from ever starting again, ends it, and gives a converted copy of its data, which is of that
 // cluster, to the next agent on a state directory. The original stays in [Server.Kept]. After a failure or a power cut
@@ -73,7 +73,7 @@ func end(ctx context.Context, s Server, kill bool) error {
 		if err := process.Signal(signal); err != nil && !errors.Is(err, os.ErrProcessDone) {
 			return fmt.Errorf("end the etcd server (process %d): %w", pid, err)
 		}
-		for until := time.Now().Add(endLimit); time.Now().Before(until); time.Sleep(10 * time.Millisecond) {
+		for until := time.Now().Add(stopTimeout); time.Now().Before(until); time.Sleep(10 * time.Millisecond) {
 			// Not a signal 0, which also reaches a process that has ended and whose parent has not noticed.
 			if _, is := commandOf(procDir(pid)); !is {
 				return nil

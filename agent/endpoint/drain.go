@@ -6,20 +6,20 @@ import (
 )
 
 const (
-	// partWithin is how long a connection that is to end may go on until nothing is asked over it.
-	partWithin = 250 * time.Millisecond
-	partTick   = 3 * time.Millisecond
+	// drainTimeout is how long a connection that is to end may go on until nothing is asked over it.
+	drainTimeout = 250 * time.Millisecond
+	drainTick    = 3 * time.Millisecond
 )
 
 // part ends connections, each in a moment in which nothing is asked over it: the client then connects again and has
-// lost no answer. Those that have no such moment within partWithin end then if there must be an end, else they stay. It
+// lost no answer. Those that have no such moment within drainTimeout end then if there must be an end, else they stay. It
 // is called with the lock, and done is closed when it is over.
-func (e *Proxy) part(which func(*relay) bool, must bool) (done <-chan struct{}) {
+func (e *Proxy) drain(which func(*relay) bool, must bool) (done <-chan struct{}) {
 	var leaving []*relay
 	for r := range e.open {
 		// One that is parting already may be allowed to stay.
-		if r.member != nil && (must || !r.parting) && which(r) {
-			r.parting = true
+		if r.member != nil && (must || !r.draining) && which(r) {
+			r.draining = true
 			leaving = append(leaving, r)
 		}
 	}
@@ -30,14 +30,14 @@ func (e *Proxy) part(which func(*relay) bool, must bool) (done <-chan struct{}) 
 	}
 	go func() {
 		defer close(over)
-		e.partQuietly(leaving, must)
+		e.closeWhenIdle(leaving, must)
 	}()
 	return over
 }
 
-func (e *Proxy) partQuietly(leaving []*relay, must bool) {
+func (e *Proxy) closeWhenIdle(leaving []*relay, must bool) {
 	carried := make(map[*relay]int64, len(leaving))
-	for end := time.Now().Add(partWithin); len(leaving) > 0; time.Sleep(partTick) {
+	for end := time.Now().Add(drainTimeout); len(leaving) > 0; time.Sleep(drainTick) {
 		over := time.Now().After(end)
 		e.mu.Lock()
 		leaving = slices.DeleteFunc(leaving, func(r *relay) bool {
@@ -47,7 +47,7 @@ func (e *Proxy) partQuietly(leaving []*relay, must bool) {
 			if quiet || over && must {
 				r.close()
 			}
-			r.parting = !over
+			r.draining = !over
 			return r.closed || over
 		})
 		e.mu.Unlock()
@@ -55,7 +55,7 @@ func (e *Proxy) partQuietly(leaving []*relay, must bool) {
 }
 
 // Leave moves the clients of this board's own member to the others, if there are any, before it ends. It returns when
-// that is done, after partWithin at most.
+// that is done, after drainTimeout at most.
 func (e *Proxy) Leave() {
 	e.mu.Lock()
 	own := e.own
@@ -65,7 +65,7 @@ func (e *Proxy) Leave() {
 	}
 	delete(e.served, own)
 	e.aimAt("", e.others)
-	moved := e.part(func(r *relay) bool { return r.backend == own }, true)
+	moved := e.drain(func(r *relay) bool { return r.backend == own }, true)
 	e.mu.Unlock()
 	<-moved
 }

@@ -32,7 +32,7 @@ func mustEndSoon(t *testing.T, c net.Conn) {
 // mustStay wants the endpoint not to end a connection: for longer than it waits for a quiet moment to do so.
 func mustStay(t *testing.T, c net.Conn) {
 	t.Helper()
-	c.SetReadDeadline(time.Now().Add(2 * partWithin))
+	c.SetReadDeadline(time.Now().Add(2 * drainTimeout))
 	if _, err := c.Read(make([]byte, 1)); !os.IsTimeout(err) {
 		t.Errorf("the connection does not stay: %v", err)
 	}
@@ -64,7 +64,7 @@ func TestLeavesItsMemberBetweenTwoQuestions(t *testing.T) {
 		}
 		return false
 	})
-	time.AfterFunc(partWithin/10, func() { answer <- "own\n" })
+	time.AfterFunc(drainTimeout/10, func() { answer <- "own\n" })
 	e.Leave()
 	if line, err := bufio.NewReader(asks).ReadString('\n'); line != "own\n" {
 		t.Errorf("the answer was lost: %q, %v", line, err)
@@ -147,7 +147,7 @@ func TestPrefersTheNearAndIdle(t *testing.T) {
 	e.Aim(Members{Others: []string{far}}, time.Minute)
 	says(t, e)
 	e.mu.Lock()
-	measured := e.greetings[far].took
+	measured := e.latencies[far].took
 	e.mu.Unlock()
 	if measured < took {
 		t.Errorf("the first answer took at least %v, and %v was measured", took, measured)
@@ -160,7 +160,7 @@ func TestPrefersTheNearAndIdle(t *testing.T) {
 	if len(first) != 2 {
 		t.Errorf("while nothing is known of one, %v come first", first)
 	}
-	e.greeted("near:2379", time.Millisecond)
+	e.recordLatency("near:2379", time.Millisecond)
 	for range 100 {
 		if got := e.backends()[0]; got == far {
 			t.Fatal("the far one comes first")
@@ -180,7 +180,7 @@ func TestWorse(t *testing.T) {
 		{20 * time.Millisecond, 0, false},
 		{0, time.Millisecond, false},
 	} {
-		if got := (greeting{took: tt.one}).worse(greeting{took: tt.other}); got != tt.want {
+		if got := (latency{took: tt.one}).worse(latency{took: tt.other}); got != tt.want {
 			t.Errorf("%v beside %v: worse %v, want %v", tt.one, tt.other, got, tt.want)
 		}
 	}
@@ -195,7 +195,7 @@ func TestConnectionThatMustEndDoesSoThoughItWasToMove(t *testing.T) {
 	io.WriteString(c, "a question without an answer\n")
 	eventually(t, "it is relayed", relaying(e))
 	e.mu.Lock()
-	e.part(func(*relay) bool { return true }, false)
+	e.drain(func(*relay) bool { return true }, false)
 	e.mu.Unlock()
 	e.Leave()
 	mustEndSoon(t, c)

@@ -41,7 +41,7 @@ type Proxy struct {
 	aimed     chan struct{}        // closed when these change
 	homeSince time.Time            // when own became what it is, or clients were last moved to it
 	served    map[string]time.Time // since when each of them is well no more; zero: it is
-	greetings map[string]greeting  // the last one of each member
+	latencies map[string]latency   // the last one of each member
 	open      map[*relay]struct{}
 	users     users
 	full      bool // clients were refused, and it is still more than half full
@@ -52,7 +52,7 @@ type Proxy struct {
 // New makes a proxy that listens at an address once it runs, on the socket in the slot if that is the one.
 func New(address netip.AddrPort, slot Slot, log zerolog.Logger) *Proxy {
 	e := &Proxy{Address: address, slot: slot, log: log, limit: connectionLimit(descriptors()), user: userOf,
-		aimed: make(chan struct{}), served: map[string]time.Time{}, greetings: map[string]greeting{},
+		aimed: make(chan struct{}), served: map[string]time.Time{}, latencies: map[string]latency{},
 		open: map[*relay]struct{}{}, users: users{}}
 	e.buffers.New = func() any { b := make([]byte, relayBuffer); return &b }
 	return e
@@ -150,7 +150,7 @@ func (e *Proxy) serve(ctx context.Context, l net.Listener) {
 				r.close()
 			}
 		}
-		e.part(func(*relay) bool { return true }, true)
+		e.drain(func(*relay) bool { return true }, true)
 	})
 	defer relays.Wait()
 	defer stop()
@@ -170,7 +170,7 @@ func (e *Proxy) serve(ctx context.Context, l net.Listener) {
 				continue
 			}
 		}
-		r := &relay{client: client.(*net.TCPConn), buffers: &e.buffers, greeted: e.greeted}
+		r := &relay{client: client.(*net.TCPConn), buffers: &e.buffers, recordLatency: e.recordLatency}
 		_ = r.client.SetKeepAliveConfig(probes) // it fails only where the client has gone already
 		r.user = e.user(r.client)
 		if !e.admit(ctx, r) {

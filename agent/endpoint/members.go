@@ -44,13 +44,13 @@ func (e *Proxy) Aim(to Members, patience time.Duration) (missing bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	now := time.Now()
-	maps.DeleteFunc(e.greetings, func(_ string, g greeting) bool { return now.Sub(g.at) >= greetingCounts })
+	maps.DeleteFunc(e.latencies, func(_ string, g latency) bool { return now.Sub(g.at) >= latencyMaxAge })
 	if len(to.Others) == 0 {
 		to.Others, to.Leaving = to.Leaving, nil
 	}
 	e.aimAt(to.Own, to.Others)
 	maps.DeleteFunc(e.served, func(backend string, _ time.Time) bool { return to.foreign(backend) })
-	e.part(func(r *relay) bool { return to.foreign(r.backend) }, true)
+	e.drain(func(r *relay) bool { return to.foreign(r.backend) }, true)
 	if to.Own == "" && len(to.Others) == 0 {
 		// Nobody better is known; what is open may still work.
 		for backend := range e.served {
@@ -73,11 +73,11 @@ func (e *Proxy) Aim(to Members, patience time.Duration) (missing bool) {
 	maps.DeleteFunc(e.served, func(_ string, missing time.Time) bool {
 		return !missing.IsZero() && now.Sub(missing) >= patience
 	})
-	e.part(func(r *relay) bool { _, serves := e.served[r.backend]; return !serves }, true)
-	e.part(func(r *relay) bool { return slices.Contains(to.Leaving, r.backend) }, false)
+	e.drain(func(r *relay) bool { _, serves := e.served[r.backend]; return !serves }, true)
+	e.drain(func(r *relay) bool { return slices.Contains(to.Leaving, r.backend) }, false)
 	if to.Own != "" && now.Sub(e.homeSince) > homeAfter {
 		e.homeSince = now
-		e.part(func(r *relay) bool { return r.backend != to.Own }, false)
+		e.drain(func(r *relay) bool { return r.backend != to.Own }, false)
 	}
 	for _, since := range e.served {
 		missing = missing || !since.IsZero()
@@ -138,7 +138,7 @@ func (e *Proxy) backends() []string {
 	all := slices.Clone(e.others)
 	// Not the best of all: the standbys of a fleet would load the same member.
 	rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	if len(all) > 1 && e.greetings[all[0]].worse(e.greetings[all[1]]) {
+	if len(all) > 1 && e.latencies[all[0]].worse(e.latencies[all[1]]) {
 		all[0], all[1] = all[1], all[0]
 	}
 	if e.own != "" {

@@ -48,20 +48,20 @@ const acquainted = 3
 // relay is one client's connection and the one to its member. Both are closed together: whoever waits on the one would
 // wait for ever if only the other were closed.
 type relay struct {
-	client  *net.TCPConn
-	buffers *sync.Pool
-	user    int          // of this board, -1 if not known
-	turns   atomic.Int32 // how often the one spoke after the other, up to acquainted
-	asked   atomic.Bool  // the client spoke last: it may wait for an answer
-	carried atomic.Int64 // bytes, both ways
-	spokeAt time.Time    // when the client's first words went to its member
-	greeted func(backend string, after time.Duration)
+	client        *net.TCPConn
+	buffers       *sync.Pool
+	user          int          // of this board, -1 if not known
+	turns         atomic.Int32 // how often the one spoke after the other, up to acquainted
+	asked         atomic.Bool  // the client spoke last: it may wait for an answer
+	carried       atomic.Int64 // bytes, both ways
+	spokeAt       time.Time    // when the client's first words went to its member
+	recordLatency func(backend string, after time.Duration)
 
 	// Under the endpoint's lock:
-	member  *net.TCPConn // nil until the client has spoken
-	backend string       // host:port of the member
-	parting bool         // it is to be closed soon
-	closed  bool
+	member   *net.TCPConn // nil until the client has spoken
+	backend  string       // host:port of the member
+	draining bool         // it is to be closed soon
+	closed   bool
 }
 
 // close closes both connections. It does not wait, and may be called again.
@@ -146,7 +146,7 @@ func (r *relay) heard(from *net.TCPConn, bytes int) {
 	case 0:
 		r.spokeAt = time.Now()
 	case 1:
-		r.greeted(r.backend, time.Since(r.spokeAt))
+		r.recordLatency(r.backend, time.Since(r.spokeAt))
 	}
 	r.turns.Store(n + 1) // nobody else does: it is this one's turn
 }

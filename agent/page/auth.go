@@ -14,7 +14,7 @@ const cookie = "muster-page"
 
 // guard lets in who may read the page: whoever is on this board if it listens on the loopback alone, else the holder of
 // the token or of a certificate of the fleet.
-func (s *Server) guard(next http.Handler) http.Handler {
+func (s *Server) authorize(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
 		h.Set("Content-Security-Policy", "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "+

@@ -193,7 +193,7 @@ func (s *Server) handler() http.Handler {
 	mux.HandleFunc("GET /sd", s.targets)
 	mux.HandleFunc("GET /healthz", s.healthy)
 	mux.HandleFunc("GET /readyz", s.ready)
-	return s.guard(mux)
+	return s.authorize(mux)
 }
 
 // healthy answers whether the agent itself works: a supervisor that restarts it can go by that.

@@ -19,7 +19,7 @@ const (
 	// unknown is what something was while this board did not watch it.
 	unknown = "unknown"
 	// troubled is how many strips there are for boards, told how many times one names something.
-	troubled, told = 12, 3
+	maxStrips, maxMentions = 12, 3
 	// together is the time within which boards that fell with one switch are found to be gone.
 	together = 2 * time.Minute
 )
@@ -190,10 +190,10 @@ func boards(runs []run, now time.Time) []strip {
 		return b.spans[len(b.spans)-1].From.Compare(a.spans[len(a.spans)-1].From)
 	})
 	var strips []strip
-	for _, f := range fates[:min(len(fates), troubled)] {
+	for _, f := range fates[:min(len(fates), maxStrips)] {
 		strips = append(strips, strip{Name: list(f.names), Text: words(f.spans, "well", now), Bars: bars(f.spans, now)})
 	}
-	if n := len(fates) - troubled; n > 0 {
+	if n := len(fates) - maxStrips; n > 0 {
 		strips = append(strips, strip{Name: "And more", Text: fmt.Sprintf("something happened to %d others; see "+
 			"`agent events`", n)})
 	}
@@ -254,8 +254,8 @@ func words(spans []span, usual string, now time.Time) string {
 				control.Span(s.To.Sub(s.From))))
 		}
 	}
-	if n := len(parts) - told; n > 0 {
-		parts = append(parts[:told], fmt.Sprintf("%d more before", n))
+	if n := len(parts) - maxMentions; n > 0 {
+		parts = append(parts[:maxMentions], fmt.Sprintf("%d more before", n))
 	}
 	return strings.Join(parts, ", ") + rest
 }

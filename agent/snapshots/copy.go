@@ -58,7 +58,7 @@ func (s *Store) CopyTo(ctx context.Context, known control.Snapshot, dir, board s
 	}
 	known.Copied = filepath.Join(to.dir, name+data)
 	return known.Copied, errors.Join(wholefile.WriteSealed(wholefile.Private(), filepath.Join(s.dir, name+fact), known),
-		to.thin(known.Cluster))
+		to.prune(known.Cluster))
 }
 
 func copyFile(ctx context.Context, from, to string) error {

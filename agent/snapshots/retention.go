@@ -19,7 +19,7 @@ var steps = []struct {
 }{{1, 4}, {4, 7}, {28, 4}}
 
 // thin removes what surplus names, of the cluster that was just read.
-func (s *Store) thin(cluster string) error {
+func (s *Store) prune(cluster string) error {
 	var disk unix.Statfs_t
 	if err := unix.Statfs(s.dir, &disk); err != nil {
 		return fmt.Errorf("size of the disk: %w", err)

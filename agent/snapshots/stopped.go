@@ -47,7 +47,7 @@ func (s *Store) TakeStoppedWith(ctx context.Context, database string, manifest [
 	if known, err = s.keepPlain(path, known); err != nil {
 		return control.Snapshot{}, err
 	}
-	return known, s.thin(known.Cluster)
+	return known, s.prune(known.Cluster)
 }
 
 // copyStopped copies a database to path, in the form of a snapshot.

@@ -25,7 +25,7 @@ func (s *Store) Take(ctx context.Context, from Source) (control.Snapshot, error)
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	return known, s.thin(known.Cluster)
+	return known, s.prune(known.Cluster)
 }
 
 // add takes a snapshot into the store, whose lock is held.

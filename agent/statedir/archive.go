@@ -116,7 +116,7 @@ func (a Archive) NextName(row, life string) (string, error) {
 	}
 	last := uint64(0)
 	for _, e := range list {
-		last = max(last, number(strings.TrimPrefix(e.Name(), going)))
+		last = max(last, number(strings.TrimPrefix(e.Name(), deletingPrefix)))
 	}
 	return fmt.Sprintf("%04d-%s-%.8s", last+1, strings.ReplaceAll(row, "/", "-"), life), nil
 }
@@ -155,7 +155,7 @@ func (a Archive) Entries() ([]Archived, error) {
 	list, err := a.list()
 	var entries []Archived
 	for _, e := range list {
-		if !e.IsDir() || strings.HasPrefix(e.Name(), going) {
+		if !e.IsDir() || strings.HasPrefix(e.Name(), deletingPrefix) {
 			continue
 		}
 		size, err := allocated(a.dir.Path("archive", e.Name()))

@@ -18,7 +18,7 @@ import (
 )
 
 // going begins the name of what was an entry and is being removed.
-const going = ".going-"
+const deletingPrefix = ".going-"
 
 // allocated counts the blocks below dir, in bytes, and follows no link. Lengths do
 // not tell: a log is allocated before it is written, a database may have holes.
@@ -59,21 +59,21 @@ func (a Archive) clear(keep int, share int64, h bootstrap.Holding, log zerolog.L
 	archive := a.dir.Path("archive")
 	for _, i := range bootstrap.Expendable(copies, keep, share, h) {
 		name := entries[i].Name
-		err = errors.Join(err, os.Rename(filepath.Join(archive, name), filepath.Join(archive, going+name)))
+		err = errors.Join(err, os.Rename(filepath.Join(archive, name), filepath.Join(archive, deletingPrefix+name)))
 	}
 	var stay []Archived
 	for _, i := range bootstrap.Unproven(copies, share, h) {
 		stay = append(stay, entries[i])
 	}
-	return crowded(archive, stay), errors.Join(err, a.clearGoing(log))
+	return crowded(archive, stay), errors.Join(err, a.removeMarked(log))
 }
 
-// clearGoing removes what is not an entry of the archive any more.
-func (a Archive) clearGoing(log zerolog.Logger) error {
+// removeMarked removes what is not an entry of the archive any more.
+func (a Archive) removeMarked(log zerolog.Logger) error {
 	archive := a.dir.Path("archive")
 	list, err := a.list()
 	list = slices.DeleteFunc(list, func(e fs.DirEntry) bool {
-		return !e.IsDir() || !strings.HasPrefix(e.Name(), going)
+		return !e.IsDir() || !strings.HasPrefix(e.Name(), deletingPrefix)
 	})
 	if err != nil || len(list) == 0 {
 		return err
@@ -86,7 +86,7 @@ func (a Archive) clearGoing(log zerolog.Logger) error {
 		size, serr := allocated(filepath.Join(archive, e.Name()))
 		rerr := os.RemoveAll(filepath.Join(archive, e.Name()))
 		if err = errors.Join(err, serr, rerr); rerr == nil {
-			log.Info().Str("archive", strings.TrimPrefix(e.Name(), going)).Int64("bytes", size).
+			log.Info().Str("archive", strings.TrimPrefix(e.Name(), deletingPrefix)).Int64("bytes", size).
 				Msg("removed archived data: its cluster's quorum has all of it, and the archive exceeded " +
 					"archive_keep or its share of the disk")
 		}

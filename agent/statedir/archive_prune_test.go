@@ -53,8 +53,8 @@ func TestClearArchive(t *testing.T) {
 	outside := filepath.Join(t.TempDir(), "outside")
 	put(t, outside, "keys")
 	for link, to := range map[string]string{s.Path("archive", "0000-link-x"): filepath.Dir(outside),
-		s.Path("archive", going+"link"):       filepath.Dir(outside),
-		s.Path("archive", "0001-a-x", "link"): filepath.Dir(outside)} {
+		s.Path("archive", deletingPrefix+"link"): filepath.Dir(outside),
+		s.Path("archive", "0001-a-x", "link"):    filepath.Dir(outside)} {
 		if err := os.Symlink(to, link); err != nil {
 			t.Fatal(err)
 		}
@@ -64,7 +64,7 @@ func TestClearArchive(t *testing.T) {
 	if _, err := s.Archive().Clear(1, held(), zerolog.New(&log)); err != nil {
 		t.Fatal(err)
 	}
-	want := []string{going + "link", "0000-link-x", "0002-b-x", "0003-c-x", "0005-e-x", "notes"}
+	want := []string{deletingPrefix + "link", "0000-link-x", "0002-b-x", "0003-c-x", "0005-e-x", "notes"}
 	if got := s.archiveNames(t); !slices.Equal(got, want) {
 		t.Errorf("left %q, want %q", got, want)
 	}
@@ -116,26 +116,26 @@ func TestClearArchiveCutOff(t *testing.T) {
 	s.entry(t, "0001-a-x", removed("c1"))
 	s.entry(t, "0002-b-x", removed("c1"))
 	// In the way of the rename of the first, and not what this agent made.
-	put(t, s.Path("archive", going+"0001-a-x"), "a file")
+	put(t, s.Path("archive", deletingPrefix+"0001-a-x"), "a file")
 	_, err := s.Archive().clear(0, 0, held(), zerolog.Nop())
 	if err == nil || !strings.Contains(err.Error(), "0001-a-x") {
 		t.Errorf("got %v, want an error that names what could not be removed", err)
 	}
-	if got, want := s.archiveNames(t), []string{going + "0001-a-x", "0001-a-x"}; !slices.Equal(got, want) {
+	if got, want := s.archiveNames(t), []string{deletingPrefix + "0001-a-x", "0001-a-x"}; !slices.Equal(got, want) {
 		t.Errorf("left %q, want %q", got, want)
 	}
 	if entries, err := s.Archive().Entries(); err != nil || len(entries) != 1 || entries[0].Cluster != "c1" ||
 		entries[0].Size < 100_000 {
 		t.Errorf("what was not removed is not whole: %+v, %v", entries, err)
 	}
-	if err := os.Remove(s.Path("archive", going+"0001-a-x")); err != nil {
+	if err := os.Remove(s.Path("archive", deletingPrefix+"0001-a-x")); err != nil {
 		t.Fatal(err)
 	}
 	// Killed when some of its files were gone.
-	if err := os.Rename(s.Path("archive", "0001-a-x"), s.Path("archive", going+"0001-a-x")); err != nil {
+	if err := os.Rename(s.Path("archive", "0001-a-x"), s.Path("archive", deletingPrefix+"0001-a-x")); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Remove(s.Path("archive", going+"0001-a-x", "reason.json")); err != nil {
+	if err := os.Remove(s.Path("archive", deletingPrefix+"0001-a-x", "reason.json")); err != nil {
 		t.Fatal(err)
 	}
 	if entries, err := s.Archive().Entries(); err != nil || len(entries) > 0 {

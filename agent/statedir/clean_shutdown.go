@@ -22,11 +22,11 @@ const untouchedFile = "untouched"
 
 // LeaveUntouched writes the note. To be called when nothing writes to the state directory any more.
 func (d *Dir) LeaveUntouched(runDir string) error {
-	lie, err := d.lie()
+	stamps, err := d.fileStamps()
 	if err != nil {
 		return err
 	}
-	return wholefile.Write(filepath.Join(runDir, untouchedFile), []byte(lie), 0o600)
+	return wholefile.Write(filepath.Join(runDir, untouchedFile), []byte(stamps), 0o600)
 }
 
 // FoundUntouched reports whether all files lie as LeaveUntouched saw them. The note is good for one start: an agent
@@ -37,13 +37,13 @@ func (d *Dir) FoundUntouched(runDir string) bool {
 	if err != nil || os.Remove(path) != nil {
 		return false
 	}
-	lie, err := d.lie()
-	return err == nil && lie == string(note)
+	stamps, err := d.fileStamps()
+	return err == nil && stamps == string(note)
 }
 
 // lie describes how the member's data and what the board has promised lie on the disk. Whatever is put back in their
 // place has another inode or a later time of change, which nobody can set.
-func (d *Dir) lie() (string, error) {
+func (d *Dir) fileStamps() (string, error) {
 	var b strings.Builder
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {

@@ -63,16 +63,16 @@ type Event struct {
 	Written int64
 	// Why comes with stopped, in words; Child.Exit has it in full.
 	Why   string
-	found *found
+	found *jobResult
 }
 
 // Child is a running etcd.
 type Child struct {
-	cmd    *exec.Cmd
-	stdin  io.WriteCloser
-	events chan Event
-	done   chan struct{}
-	relay  *relay
+	cmd       *exec.Cmd
+	stdin     io.WriteCloser
+	events    chan Event
+	done      chan struct{}
+	logFilter *logFilter
 
 	mu      sync.Mutex
 	ordered bool
@@ -124,7 +124,7 @@ func Launch(argv []string, log zerolog.Logger, inherit ...*os.File) (*Child, err
 		return nil, fmt.Errorf("start etcd: %w", err)
 	}
 	ch := &Child{
-		cmd: cmd, stdin: stdin, relay: newRelay(log),
+		cmd: cmd, stdin: stdin, logFilter: newLogFilter(log),
 		events: make(chan Event, eventRoom), done: make(chan struct{}),
 	}
 	go ch.own(stdout, stderr)
@@ -134,7 +134,7 @@ func Launch(argv []string, log zerolog.Logger, inherit ...*os.File) (*Child, err
 // Configure tells a launched child which server to run. Call it once. After an error the child has ended.
 func (c *Child) Configure(config Config) error {
 	if config.LogLevel == "" {
-		config.LogLevel = childLevel(c.relay.log)
+		config.LogLevel = childLevel(c.logFilter.log)
 	}
 	text, err := json.Marshal(config)
 	if err != nil {
@@ -152,11 +152,11 @@ func (c *Child) Configure(config Config) error {
 func (c *Child) own(stdout, stderr io.Reader) {
 	var readers sync.WaitGroup
 	readers.Go(func() { lines(stdout, c.hear) })
-	readers.Go(func() { lines(stderr, c.relay.line) })
+	readers.Go(func() { lines(stderr, c.logFilter.line) })
 	// Wait closes the pipes, so all must be read before.
 	readers.Wait()
 	_ = c.cmd.Wait() // the process state tells it all
-	words, crashed := c.relay.lastWords()
+	words, crashed := c.logFilter.lastWords()
 
 	c.mu.Lock()
 	c.exit = exitOf(c.cmd.ProcessState, c.ordered, crashed, words)
@@ -171,13 +171,13 @@ func (c *Child) own(stdout, stderr io.Reader) {
 func (c *Child) hear(line []byte) {
 	var m message
 	if err := json.Unmarshal(line, &m); err != nil {
-		c.relay.line(line)
+		c.logFilter.line(line)
 		return
 	}
 	switch m.Event {
 	case EventStarted, EventReady:
 		if m.Event == EventReady {
-			c.relay.enter(serving)
+			c.logFilter.enter(serving)
 		}
 		c.push(Event{Kind: m.Event, MemberID: m.Member, ClusterID: m.Cluster, Members: m.Members})
 	case EventMembers, EventProgress, EventMark, EventAccess, EventDisk:
@@ -188,7 +188,7 @@ func (c *Child) hear(line []byte) {
 	case eventFound:
 		c.push(Event{Kind: m.Event, found: m.Found})
 	case EventStopped:
-		c.relay.final(m.Why)
+		c.logFilter.final(m.Why)
 	}
 }
 
@@ -242,7 +242,7 @@ func (c *Child) Stop(ctx context.Context) error {
 	c.ordered = true
 	c.mu.Unlock()
 	if first {
-		c.relay.enter(ending)
+		c.logFilter.enter(ending)
 		if err := c.cmd.Process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
 			// The end of its input is the same order.
 			_ = c.stdin.Close()
@@ -265,7 +265,7 @@ func (c *Child) Stop(ctx context.Context) error {
 // that: for a board whose address is gone, which reaches no one to hand over to.
 // The log on disk is safe at any moment.
 func (c *Child) Kill() {
-	c.relay.enter(ending)
+	c.logFilter.enter(ending)
 	// Its only error is that the child has ended already.
 	_ = c.cmd.Process.Kill()
 	<-c.done

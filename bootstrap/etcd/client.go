@@ -41,9 +41,9 @@ type ClientConfig struct {
 
 // Client asks the cluster about itself. It is safe for concurrent use.
 type Client struct {
-	c       *clientv3.Client
-	timeout time.Duration
-	single  single
+	c        *clientv3.Client
+	timeout  time.Duration
+	connPool connPool
 }
 
 // Member is one row of a member list, with all URLs in it: PeerURL is the first of PeerURLs.
@@ -117,12 +117,12 @@ func Dial(cfg ClientConfig) (*Client, error) {
 		return nil, fmt.Errorf("etcd client: %w", err)
 	}
 	return &Client{c: c, timeout: cmp.Or(cfg.RequestTimeout, 3*time.Second),
-		single: single{open: map[string]*grpc.ClientConn{}}}, nil
+		connPool: connPool{open: map[string]*grpc.ClientConn{}}}, nil
 }
 
 // Close gives up the connections and ends open calls.
 func (c *Client) Close() error {
-	return errors.Join(c.single.close(), c.c.Close())
+	return errors.Join(c.connPool.close(), c.c.Close())
 }
 
 // MemberList is a member list and the cluster that it is of.
@@ -154,14 +154,14 @@ func (c *Client) Members(ctx context.Context) (MemberList, error) {
 func (c *Client) Status(ctx context.Context, endpoint string) (Status, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
-	conn, err := c.single.connection(endpoint, c.c.Dial)
+	conn, err := c.connPool.connection(endpoint, c.c.Dial)
 	if err != nil {
 		return Status{}, fmt.Errorf("status of %s: %w", endpoint, err)
 	}
 	r, err := clientv3.NewMaintenanceFromMaintenanceClient(clientv3.RetryMaintenanceClient(c.c, conn), c.c).Status(ctx,
 		endpoint)
 	if err != nil {
-		c.single.drop(endpoint, conn)
+		c.connPool.drop(endpoint, conn)
 		return Status{}, fmt.Errorf("status of %s: %w", endpoint, err)
 	}
 	s := Status{

@@ -97,7 +97,7 @@ type Config struct {
 	LogLevel string `json:"log_level,omitempty"`
 
 	// Errand is what [Apart] has the child do instead of running a server.
-	Errand *errand `json:"errand,omitempty"`
+	Errand *job `json:"errand,omitempty"`
 }
 
 // files are the certificates with which the member calls others.

@@ -13,12 +13,12 @@ var errClientClosed = errors.New("the client is closed")
 // single keeps connections to one member each, by client URL. clientv3 makes one
 // for each call of its Status, and a handshake of TLS costs both sides a hundred
 // times what the call does.
-type single struct {
+type connPool struct {
 	mu   sync.Mutex
 	open map[string]*grpc.ClientConn // nil: closed
 }
 
-func (s *single) connection(endpoint string, dial func(string) (*grpc.ClientConn, error)) (*grpc.ClientConn, error) {
+func (s *connPool) connection(endpoint string, dial func(string) (*grpc.ClientConn, error)) (*grpc.ClientConn, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.open == nil {
@@ -39,7 +39,7 @@ func (s *single) connection(endpoint string, dial func(string) (*grpc.ClientConn
 // wait for what is dead behind it, nor for gRPC to think of trying again. One that is
 // still being made goes on, for DialTimeout at the most: a busy member would never be
 // heard if each question restarted the handshake.
-func (s *single) drop(endpoint string, conn *grpc.ClientConn) {
+func (s *connPool) drop(endpoint string, conn *grpc.ClientConn) {
 	if conn.GetState() == connectivity.Connecting {
 		return
 	}
@@ -51,7 +51,7 @@ func (s *single) drop(endpoint string, conn *grpc.ClientConn) {
 	conn.Close()
 }
 
-func (s *single) close() error {
+func (s *connPool) close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var errs []error

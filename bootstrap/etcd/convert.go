@@ -24,7 +24,7 @@ import (
 // Convert copies the data of a stopped stock member, from etcd 3.4 on, into the new data directory dir, in a form that
 // the built-in etcd starts from. The member keeps its IDs, its vote and the end of its log. The original is only read.
 func (a Apart) Convert(ctx context.Context, from Stock, dir string) error {
-	_, err := a.errand(ctx, Config{Dir: dir}, errand{Convert: &from})
+	_, err := a.runJob(ctx, Config{Dir: dir}, job{Convert: &from})
 	return err
 }
 
@@ -109,7 +109,7 @@ func (l *stockLog) cut(taken, commit uint64, listed bool) (begin bootstrap.Mark,
 		begin = snapshot
 	}
 	for _, e := range l.tail {
-		if e.GetType() == raftpb.EntryNormal && ofVersion2(e.GetData()) {
+		if e.GetType() == raftpb.EntryNormal && isV2Request(e.GetData()) {
 			e.Data = nil
 		}
 		nothingToApply := len(e.GetData()) == 0 || listed && e.GetType() == raftpb.EntryConfChange

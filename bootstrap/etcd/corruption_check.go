@@ -7,9 +7,9 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 )
 
-// comparedBeside is how many election timeouts a leader must last after a
+// leaderStableTimeouts is how many election timeouts a leader must last after a
 // comparison for it to count: one that has lost its quorum steps down within two.
-const comparedBeside = 3
+const leaderStableTimeouts = 3
 
 // compare compares the hash of the data with those of the peers that answer, as
 // the feature gate InitialCorruptCheck does (etcd v3.7.3
@@ -30,7 +30,7 @@ func compare(ctx context.Context, e *embed.Etcd) <-chan error {
 func compareWithQuorum(ctx context.Context, e *embed.Etcd) error {
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
-	lasts := time.Duration(comparedBeside*e.Config().ElectionMs) * time.Millisecond
+	lasts := time.Duration(leaderStableTimeouts*e.Config().ElectionMs) * time.Millisecond
 	for {
 		led := e.Server.Leader() != 0
 		if err := check(e); err != nil {

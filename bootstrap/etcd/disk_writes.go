@@ -27,14 +27,14 @@ type step struct {
 }
 
 // writes tells, again and again, how much this server has written to the disk, and how fast that is if it was much.
-type writes struct {
+type writeStats struct {
 	every time.Duration
 	since time.Time
 	last  []step // at since
 }
 
-func newWrites(every time.Duration) writes {
-	return writes{every: cmp.Or(every, writesEvery), since: time.Now()}
+func newWriteStats(every time.Duration) writeStats {
+	return writeStats{every: cmp.Or(every, writesEvery), since: time.Now()}
 }
 
 // blockBytes is the unit in which the kernel tells what a process has written (getrusage(2), ru_oublock).
@@ -53,12 +53,12 @@ func Written() (bytes int64) {
 	return bytes
 }
 
-func (w *writes) look(r *reporter) {
+func (w *writeStats) look(r *reporter) {
 	now := time.Now()
 	if now.Sub(w.since) < w.every {
 		return
 	}
-	next := writes{w.every, now, histogram(prometheus.DefaultGatherer, writeTimes)}
+	next := writeStats{w.every, now, histogram(prometheus.DefaultGatherer, writeTimes)}
 	r.say(message{Event: EventDisk, Used: slowest(w.last, next.last), Written: Written()})
 	*w = next
 }

@@ -82,7 +82,7 @@ func TestWrittenIsWhatTheKernelCounts(t *testing.T) {
 // TestChildTellsWhatItHasWritten, from its start on. Once it has ended in whatever way, its parent counts all of it.
 func TestChildTellsWhatItHasWritten(t *testing.T) {
 	const size = 1 << 20
-	if every := newWrites(0).every; every != time.Hour {
+	if every := newWriteStats(0).every; every != time.Hour {
 		t.Errorf("by default it tells once in %v", every)
 	}
 	c := members(t, 1, TLSFiles{})[0]

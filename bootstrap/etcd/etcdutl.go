@@ -36,7 +36,7 @@ func onCopy(verb *cobra.Command) *cobra.Command {
 	run := verb.Run
 	verb.Run = nil
 	verb.RunE = func(cmd *cobra.Command, args []string) error {
-		f, err := nameless(args[0])
+		f, err := unlinkedCopy(args[0])
 		if err != nil {
 			return err
 		}
@@ -48,7 +48,7 @@ func onCopy(verb *cobra.Command) *cobra.Command {
 }
 
 // nameless copies a file to one without a name, which is gone however this process ends.
-func nameless(path string) (*os.File, error) {
+func unlinkedCopy(path string) (*os.File, error) {
 	from, err := regular.Open(path)
 	if err != nil {
 		return nil, err

@@ -19,11 +19,11 @@ const (
 	// not yet served (v3.7.3 server/etcdserver/cluster_util.go
 	// isMemberBootstrapped); with the barrier nobody meets such a port.
 	barrierWait = 3 * time.Second
-	// askAgain is the least time between two questions to a peer port that nobody listens on yet.
-	askAgain = 10 * time.Millisecond
+	// probeInterval is the least time between two questions to a peer port that nobody listens on yet.
+	probeInterval = 10 * time.Millisecond
 	// candidacy is how many heartbeats a member leaves to the one before it to win an election. An election costs two
 	// writes to disk one after the other, and a heartbeat is longer than one of them.
-	candidacy = 3
+	candidacyTicks = 3
 )
 
 // answers waits until the server behind a peer URL answers. It is false if ctx ended before. The longer it waits the
@@ -36,13 +36,13 @@ func answers(ctx context.Context, peerURL string, files TLSFiles) bool {
 		select {
 		case <-ctx.Done():
 			return false
-		case <-time.After(max(askAgain, min(time.Since(begun)/20, time.Second))):
+		case <-time.After(max(probeInterval, min(time.Since(begun)/20, time.Second))):
 		}
 	}
 }
 
-// awaitFirst keeps a founder behind the start barrier.
-func awaitFirst(ctx context.Context, c Config) {
+// awaitFirstFounder keeps a founder behind the start barrier.
+func awaitFirstFounder(ctx context.Context, c Config) {
 	if c.StartAfter == "" {
 		return
 	}
@@ -58,7 +58,7 @@ func awaitFirst(ctx context.Context, c Config) {
 //
 // To raft it is a timeout that was due. So it asks first who would vote for it (PreVote), and members that hear from a
 // leader do not: a member that comes back to a cluster at work disturbs nobody.
-func stand(ctx context.Context, c Config, e *embed.Etcd) {
+func hastenElection(ctx context.Context, c Config, e *embed.Etcd) {
 	// A database that a power cut took by surprise may know of no member yet: the log tells it.
 	if !reachesCommit(ctx, func(raft.Status) uint64 { return e.Server.AppliedIndex() }) {
 		return
@@ -67,13 +67,13 @@ func stand(ctx context.Context, c Config, e *embed.Etcd) {
 	if len(others) == 0 {
 		return // etcd hurries by itself where there is one voter
 	}
-	if !quorumBefore(ctx, c, e.Server, others) {
+	if !awaitQuorum(ctx, c, e.Server, others) {
 		return
 	}
-	turn := time.Duration(candidacy*int(e.Config().TickMs)) * time.Millisecond
+	slot := time.Duration(candidacyTicks*int(e.Config().TickMs)) * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(e.Config().ElectionMs)*time.Millisecond)
 	defer cancel()
-	for wait := time.Duration(place) * turn; ; wait = time.Duration(len(others)+1) * turn {
+	for wait := time.Duration(place) * slot; ; wait = time.Duration(len(others)+1) * slot {
 		select {
 		case <-time.After(wait):
 		case <-ctx.Done():
@@ -96,7 +96,7 @@ func reachesCommit(ctx context.Context, applied func(raft.Status) uint64) bool {
 			return true
 		}
 		select {
-		case <-time.After(askAgain):
+		case <-time.After(probeInterval):
 		case <-ctx.Done():
 			return false
 		}
@@ -110,9 +110,9 @@ func campaign(ctx context.Context, s *etcdserver.EtcdServer) {
 	_ = s.Process(ctx, &raftpb.Message{Type: raftpb.MsgHup.Enum(), To: &id, From: &self}) // raft goes on without
 }
 
-// quorumBefore waits until so many of the others answer that there is a quorum. It is false if there was a leader
+// awaitQuorum waits until so many of the others answer that there is a quorum. It is false if there was a leader
 // before, or an end to it all.
-func quorumBefore(ctx context.Context, c Config, s *etcdserver.EtcdServer, others []string) bool {
+func awaitQuorum(ctx context.Context, c Config, s *etcdserver.EtcdServer, others []string) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	led := s.LeaderChangedNotify()

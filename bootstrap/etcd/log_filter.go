@@ -32,7 +32,7 @@ const (
 
 // relay passes a child's log lines on to the parent's logger, and remembers the
 // last words.
-type relay struct {
+type logFilter struct {
 	log zerolog.Logger
 
 	mu      sync.Mutex
@@ -43,7 +43,7 @@ type relay struct {
 	told    repeats
 }
 
-func newRelay(log zerolog.Logger) *relay { return &relay{log: log, told: repeats{}} }
+func newLogFilter(log zerolog.Logger) *logFilter { return &logFilter{log: log, told: repeats{}} }
 
 // childLevel is what a child must write so that log shows what it would: see
 // shown.
@@ -56,7 +56,7 @@ func childLevel(log zerolog.Logger) string {
 
 // line takes one line of standard error: etcd's, as written by bridge, or plain
 // text, which is the Go runtime's report of a crash.
-func (r *relay) line(b []byte) {
+func (r *logFilter) line(b []byte) {
 	b = bytes.TrimSpace(b)
 	if len(b) == 0 {
 		return
@@ -82,7 +82,7 @@ func (r *relay) line(b []byte) {
 	if level >= zerolog.WarnLevel && !contains(alwaysNoise, text) {
 		r.words = withError(text, fields)
 	}
-	if level = shown(level, text, r.phase); level == zerolog.WarnLevel && r.told.again(text, fields, time.Now()) {
+	if level = displayLevel(level, text, r.phase); level == zerolog.WarnLevel && r.told.again(text, fields, time.Now()) {
 		level = zerolog.DebugLevel
 	}
 	r.mu.Unlock()
@@ -91,7 +91,7 @@ func (r *relay) line(b []byte) {
 
 // text passes plain text on. The first line of a crash tells the most: the
 // stacks follow.
-func (r *relay) text(s string) {
+func (r *logFilter) text(s string) {
 	r.mu.Lock()
 	crash := strings.HasPrefix(s, "panic:") || strings.HasPrefix(s, "fatal error:") ||
 		strings.HasPrefix(s, "unexpected fault address") || strings.HasPrefix(s, "SIG")
@@ -112,7 +112,7 @@ func (r *relay) text(s string) {
 }
 
 // final takes the child's own account of its end; an ordered one has none.
-func (r *relay) final(why string) {
+func (r *logFilter) final(why string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if why != "" && r.verdict == "" {
@@ -121,13 +121,13 @@ func (r *relay) final(why string) {
 }
 
 // enter says that the child has come to p; it never goes back.
-func (r *relay) enter(p phase) {
+func (r *logFilter) enter(p phase) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.phase = max(r.phase, p)
 }
 
-func (r *relay) lastWords() (words string, crashed bool) {
+func (r *logFilter) lastWords() (words string, crashed bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	words = r.words
@@ -144,7 +144,7 @@ func (r *relay) lastWords() (words string, crashed bool) {
 // not want the eighty lines of a start, so info becomes debug, and so do
 // warnings that say nothing of a fault. In an ordered stop all of them do: the
 // connections to peers are cut one by one.
-func shown(level zerolog.Level, text string, p phase) zerolog.Level {
+func displayLevel(level zerolog.Level, text string, p phase) zerolog.Level {
 	switch {
 	case level == zerolog.InfoLevel:
 		return zerolog.DebugLevel

@@ -7,11 +7,11 @@ import (
 )
 
 const (
-	// remindEvery is how often a warning about one caller is shown. Who is refused calls again and again until somebody
+	// repeatInterval is how often a warning about one caller is shown. Who is refused calls again and again until somebody
 	// mends it, and each line wears out the card.
-	remindEvery = time.Hour
-	// mostCallers are told apart. A stranger who makes up addresses gets no more lines than these.
-	mostCallers = 64
+	repeatInterval = time.Hour
+	// maxWarnedHosts are told apart. A stranger who makes up addresses gets no more lines than these.
+	maxWarnedHosts = 64
 )
 
 // repeats says when a warning about a caller was last shown.
@@ -24,9 +24,9 @@ func (r repeats) again(text string, fields map[string]any, now time.Time) bool {
 	if err != nil {
 		return false // it is about no caller
 	}
-	maps.DeleteFunc(r, func(_ string, shown time.Time) bool { return now.Sub(shown) >= remindEvery })
+	maps.DeleteFunc(r, func(_ string, shown time.Time) bool { return now.Sub(shown) >= repeatInterval })
 	key := text + " " + host
-	if _, told := r[key]; told || len(r) >= mostCallers {
+	if _, told := r[key]; told || len(r) >= maxWarnedHosts {
 		return true
 	}
 	r[key] = now

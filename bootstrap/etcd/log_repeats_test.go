@@ -32,18 +32,18 @@ func TestRefusalIsLoggedOnce(t *testing.T) {
 			t.Errorf("%s: %v", c.name, got)
 		}
 	}
-	for i := range 2 * mostCallers {
+	for i := range 2 * maxWarnedHosts {
 		r.again("rejected", from(fmt.Sprintf("10.1.0.%d:1", i)), now)
 	}
-	if len(r) > mostCallers {
+	if len(r) > maxWarnedHosts {
 		t.Errorf("%d callers are kept", len(r))
 	}
 
 	var log bytes.Buffer
-	relay := newRelay(zerolog.New(&log).Level(zerolog.InfoLevel))
-	relay.enter(serving)
+	logFilter := newLogFilter(zerolog.New(&log).Level(zerolog.InfoLevel))
+	logFilter.enter(serving)
 	for port := range 9 {
-		relay.line(fmt.Appendf(nil, `{"level":"warn","message":"rejected connection","remote-addr":"10.0.0.3:%d"}`,
+		logFilter.line(fmt.Appendf(nil, `{"level":"warn","message":"rejected connection","remote-addr":"10.0.0.3:%d"}`,
 			5000+port))
 	}
 	if n := strings.Count(log.String(), "rejected"); n != 1 {

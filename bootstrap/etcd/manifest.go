@@ -22,7 +22,7 @@ const (
 // WriteManifest stores a manifest in a snapshot file, in place of an earlier one, and renews the file's checksum. A
 // file whose checksum does not fit is left alone. After any other error the file must be removed.
 func (a Apart) WriteManifest(ctx context.Context, path string, manifest []byte) error {
-	if _, err := a.errand(ctx, Config{}, errand{Snapshot: path, Manifest: manifest}); err != nil {
+	if _, err := a.runJob(ctx, Config{}, job{Snapshot: path, Manifest: manifest}); err != nil {
 		return fmt.Errorf("add the fleet's records to snapshot %s: %w", path, err)
 	}
 	return nil

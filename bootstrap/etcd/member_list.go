@@ -23,7 +23,7 @@ type lists struct{ told []Member }
 
 func (l *lists) look(s *etcdserver.EtcdServer, r *reporter) (news bool) {
 	list := listOf(s)
-	if slices.EqualFunc(list, l.told, samePlace) {
+	if slices.EqualFunc(list, l.told, sameMember) {
 		return false
 	}
 	// What is told is in the database, with how far the log was applied. Whoever
@@ -35,7 +35,7 @@ func (l *lists) look(s *etcdserver.EtcdServer, r *reporter) (news bool) {
 	return true
 }
 
-func samePlace(a, b Member) bool {
+func sameMember(a, b Member) bool {
 	return a.ID == b.ID && a.Learner == b.Learner && slices.Equal(a.PeerURLs, b.PeerURLs)
 }
 

@@ -13,11 +13,11 @@ import (
 )
 
 func TestScale(t *testing.T) {
-	small, middle, large := scale{1000, 500, 50}, scale{2000, 1000, 50}, scale{5000, 5000, 100}
+	small, middle, large := sizing{1000, 500, 50}, sizing{2000, 1000, 50}, sizing{5000, 5000, 100}
 	for _, tt := range []struct {
 		name   string
 		memory int64
-		want   scale
+		want   sizing
 	}{
 		{"not known", 0, middle},
 		{"512 MB, less what the firmware takes", 426 << 20, small},
@@ -28,7 +28,7 @@ func TestScale(t *testing.T) {
 		{"4 GB", 3793 << 20, large},
 		{"a server", 64 << 30, large},
 	} {
-		if got := scaleOf(tt.memory); got != tt.want {
+		if got := sizingFor(tt.memory); got != tt.want {
 			t.Errorf("%s: %+v, want %+v", tt.name, got, tt.want)
 		}
 		e, err := settings(Config{Name: "one", PeerURL: "http://127.0.0.1:2380", ClientURL: "http://127.0.0.1:2379",

@@ -21,7 +21,7 @@ type Apart struct {
 }
 
 // errand is what a child does instead of running a server.
-type errand struct {
+type job struct {
 	Inspect   string            `json:"inspect,omitempty"`   // a database, by path
 	Snapshot  string            `json:"snapshot,omitempty"`  // a snapshot file, by path
 	Restore   string            `json:"restore,omitempty"`   // a snapshot file, into the configuration's Dir
@@ -36,7 +36,7 @@ type errand struct {
 }
 
 // found is what came of an errand.
-type found struct {
+type jobResult struct {
 	Size    int64    `json:"size,omitempty"`
 	Members []Member `json:"members,omitempty"`
 	InUse   bool     `json:"in_use,omitempty"`
@@ -53,7 +53,7 @@ type found struct {
 // Inspect is [Inspect]. It takes ctx's end for a database that cannot be read: an error, with bootstrap.DiskUnknown.
 func (a Apart) Inspect(ctx context.Context, dir string, beside ...string) (Data, error) {
 	return inspectWith(dir, beside, func(path string) (dbFacts, error) {
-		f, exit, err := a.run(ctx, Config{Errand: &errand{Inspect: path}})
+		f, exit, err := a.run(ctx, Config{Errand: &job{Inspect: path}})
 		switch {
 		case err != nil:
 			return dbFacts{}, err
@@ -80,7 +80,7 @@ func diedOfDamage(e Exit) bool {
 // ReadSnapshot reads all of a snapshot file and does not change it. Errors wrap [ErrUnsound], or say why the file could
 // not be read.
 func (a Apart) ReadSnapshot(ctx context.Context, path string) (Snapshot, error) {
-	f, exit, err := a.run(ctx, Config{Errand: &errand{Snapshot: path}})
+	f, exit, err := a.run(ctx, Config{Errand: &job{Snapshot: path}})
 	switch {
 	case err != nil:
 	case diedOfDamage(exit):
@@ -99,7 +99,7 @@ func (a Apart) ReadSnapshot(ctx context.Context, path string) (Snapshot, error) 
 
 // Readdress is [Readdress]. At ctx's end it is given up, and has changed all or nothing.
 func (a Apart) Readdress(ctx context.Context, dir string, urls map[string]string) (changed int, err error) {
-	f, exit, err := a.run(ctx, Config{Dir: dir, Errand: &errand{Readdress: urls}})
+	f, exit, err := a.run(ctx, Config{Dir: dir, Errand: &job{Readdress: urls}})
 	switch {
 	case err != nil:
 		return 0, fmt.Errorf("readdress %s: %w", dir, err)
@@ -116,32 +116,32 @@ func (a Apart) Readdress(ctx context.Context, dir string, urls map[string]string
 //
 // Deprecated: Fold changes the only copy of the data, and trusts the member list in its database. Use [Apart.Convert].
 func (a Apart) Fold(ctx context.Context, dir string) error {
-	if _, err := a.errand(ctx, Config{Dir: dir}, errand{Fold: true}); err != nil {
+	if _, err := a.runJob(ctx, Config{Dir: dir}, job{Fold: true}); err != nil {
 		return fmt.Errorf("prepare the data in %s: %w", dir, err)
 	}
 	return nil
 }
 
 // errand runs an errand for a caller that treats all failures alike.
-func (a Apart) errand(ctx context.Context, c Config, e errand) (found, error) {
+func (a Apart) runJob(ctx context.Context, c Config, e job) (jobResult, error) {
 	c.Errand = &e
 	f, exit, err := a.run(ctx, c)
 	switch {
 	case err != nil:
-		return found{}, err
+		return jobResult{}, err
 	case exit.Kind != ExitOrdered:
-		return found{}, errors.New(exit.String())
+		return jobResult{}, errors.New(exit.String())
 	case f.Err != "":
-		return found{}, errors.New(f.Err)
+		return jobResult{}, errors.New(f.Err)
 	}
 	return f, nil
 }
 
-func (a Apart) run(ctx context.Context, c Config) (f found, exit Exit, err error) {
+func (a Apart) run(ctx context.Context, c Config) (f jobResult, exit Exit, err error) {
 	// The last word tells it from a server in a list of processes.
 	child, err := Spawn(append(slices.Clip(a.Argv), "database"), c, a.Log)
 	if err != nil {
-		return found{}, Exit{}, err
+		return jobResult{}, Exit{}, err
 	}
 	defer context.AfterFunc(ctx, child.Kill)()
 	told := false
@@ -152,18 +152,18 @@ func (a Apart) run(ctx context.Context, c Config) (f found, exit Exit, err error
 	}
 	<-child.Done()
 	if ctx.Err() != nil {
-		return found{}, Exit{}, context.Cause(ctx)
+		return jobResult{}, Exit{}, context.Cause(ctx)
 	}
 	exit = child.Exit()
 	if exit.Kind == ExitOrdered && !told {
 		// An empty answer would read as a database that is gone.
-		return found{}, exit, errors.New("the process that reads the database ended without an answer")
+		return jobResult{}, exit, errors.New("the process that reads the database ended without an answer")
 	}
 	return f, exit, nil
 }
 
-// runErrand is the child's part.
-func runErrand(ctx context.Context, c Config, r *reporter, exit func(int)) int {
+// serveJob is the child's part.
+func serveJob(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 	path := cmp.Or(c.Errand.Inspect, c.Errand.Snapshot, c.Errand.Restore, DatabasePath(cmp.Or(c.Errand.Remake, c.Dir)))
 	if c.Errand.Convert != nil {
 		path = c.Errand.Convert.Database()
@@ -171,45 +171,45 @@ func runErrand(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 	if size, err := fileSize(path); err == nil {
 		watchMemory(ctx, 8*size, func(why string) { exit(r.end(CodeStartError, why)) })
 	}
-	var f found
+	var f jobResult
 	switch {
 	case c.Errand.Inspect != "":
 		db, err := readDatabase(path)
-		f = found{Size: db.size, Members: db.members, InUse: db.inUse, Taken: db.taken, Version: db.version,
-			Why: db.why, Err: wordsOf(err)}
+		f = jobResult{Size: db.size, Members: db.members, InUse: db.inUse, Taken: db.taken, Version: db.version,
+			Why: db.why, Err: errorText(err)}
 	case c.Errand.Manifest != nil:
-		f.Err = wordsOf(writeManifest(path, c.Errand.Manifest))
+		f.Err = errorText(writeManifest(path, c.Errand.Manifest))
 	case c.Errand.Snapshot != "":
 		s, err := readSnapshot(path)
 		if f.Snapshot = s; errors.Is(err, ErrUnsound) {
 			f.Why = strings.TrimPrefix(err.Error(), ErrUnsound.Error()+": ")
 		} else {
-			f.Err = wordsOf(err)
+			f.Err = errorText(err)
 		}
 	case c.Errand.Restore != "":
-		f.Err = wordsOf(restore(c))
+		f.Err = errorText(restore(c))
 	case c.Errand.Remake != "":
 		s, err := remake(c)
-		f.Snapshot, f.Err = s, wordsOf(err)
+		f.Snapshot, f.Err = s, errorText(err)
 	case c.Errand.HashAt != 0:
 		s, err := hashAt(c)
-		f.Snapshot, f.Err = s, wordsOf(err)
+		f.Snapshot, f.Err = s, errorText(err)
 	case c.Errand.Raise != 0:
 		made, err := raise(c.Dir, c.Errand.Raise, c.Errand.Least)
-		f.Remade, f.Err = made, wordsOf(err)
+		f.Remade, f.Err = made, errorText(err)
 	case c.Errand.Convert != nil:
-		f.Err = wordsOf(convert(*c.Errand.Convert, c.Dir))
+		f.Err = errorText(convert(*c.Errand.Convert, c.Dir))
 	case c.Errand.Fold:
-		f.Err = wordsOf(fold(c.Dir))
+		f.Err = errorText(fold(c.Dir))
 	default:
 		n, err := Readdress(c.Dir, c.Errand.Readdress)
-		f = found{Changed: n, Err: wordsOf(err)}
+		f = jobResult{Changed: n, Err: errorText(err)}
 	}
 	r.say(message{Event: eventFound, Found: &f})
 	return r.end(CodeOrdered, "")
 }
 
-func wordsOf(err error) string {
+func errorText(err error) string {
 	if err == nil {
 		return ""
 	}

@@ -68,11 +68,11 @@ func (a Apart) RemakeRevisions(ctx context.Context, r Remaking) (made Remade, er
 	var want Snapshot
 	if r.Snapshot != "" {
 		if want, err = a.ReadSnapshot(ctx, r.Snapshot); err == nil {
-			_, err = a.errand(ctx, c, errand{Restore: r.Snapshot})
+			_, err = a.runJob(ctx, c, job{Restore: r.Snapshot})
 		}
 	} else {
-		var copied found
-		copied, err = a.errand(ctx, c, errand{Remake: r.From})
+		var copied jobResult
+		copied, err = a.runJob(ctx, c, job{Remake: r.From})
 		want = copied.Snapshot
 	}
 	if err != nil {
@@ -85,7 +85,7 @@ func (a Apart) RemakeRevisions(ctx context.Context, r Remaking) (made Remade, er
 	if err := a.sameKeys(ctx, c, want); err != nil {
 		return made, err
 	}
-	raised, err := a.errand(ctx, c, errand{Raise: r.Generation, Least: r.Least})
+	raised, err := a.runJob(ctx, c, job{Raise: r.Generation, Least: r.Least})
 	return raised.Remade, err
 }
 
@@ -163,14 +163,14 @@ func readTail(dir string, taken uint64) ([][]byte, error) {
 	var tail [][]byte
 	for _, e := range entries {
 		if e.GetIndex() <= taken || e.GetType() != raftpb.EntryNormal || len(e.GetData()) == 0 ||
-			ofVersion2(e.GetData()) {
+			isV2Request(e.GetData()) {
 			continue // changes of the membership are another cluster's
 		}
 		var r pb.InternalRaftRequest
 		if err := proto.Unmarshal(e.GetData(), &r); err != nil {
 			return nil, fmt.Errorf("entry %d of the log: %w", e.GetIndex(), err)
 		}
-		if ofCluster(&r) {
+		if isClusterRequest(&r) {
 			continue
 		}
 		tail = append(tail, e.GetData())
@@ -178,10 +178,10 @@ func readTail(dir string, taken uint64) ([][]byte, error) {
 	return tail, nil
 }
 
-// ofVersion2 reports whether a request is one of etcd's version 2. Servers before 3.6 write such ones to the log, at
+// isV2Request reports whether a request is one of etcd's version 2. Servers before 3.6 write such ones to the log, at
 // least their own name at each start. No key of version 3 depends on them, and v3.7.3 cannot decode them. Their second
 // field is the method; in all later requests that number is reserved (api/etcdserverpb/raft_internal.proto).
-func ofVersion2(request []byte) bool {
+func isV2Request(request []byte) bool {
 	for len(request) > 0 {
 		field, _, size := protowire.ConsumeField(request)
 		if size < 0 || field == 2 {
@@ -192,8 +192,8 @@ func ofVersion2(request []byte) bool {
 	return false
 }
 
-// ofCluster reports whether a request is about members and versions of its cluster, and not about what that holds.
-func ofCluster(r *pb.InternalRaftRequest) bool {
+// isClusterRequest reports whether a request is about members and versions of its cluster, and not about what that holds.
+func isClusterRequest(r *pb.InternalRaftRequest) bool {
 	return r.ClusterMemberAttrSet != nil || r.ClusterVersionSet != nil || r.DowngradeInfoSet != nil ||
 		r.DowngradeVersionTest != nil || r.Alarm != nil
 }

@@ -38,7 +38,7 @@ func (a Apart) Rehearse(ctx context.Context, r Rehearsal) (time.Duration, error)
 		return 0, err
 	}
 	c, begun := r.server(), time.Now()
-	if _, err := a.errand(ctx, c, errand{Restore: r.Snapshot}); err != nil {
+	if _, err := a.runJob(ctx, c, job{Restore: r.Snapshot}); err != nil {
 		return 0, fmt.Errorf("rehearse: restore: %w", err)
 	}
 	c.Token = ""
@@ -59,11 +59,11 @@ func (a Apart) Rehearse(ctx context.Context, r Rehearsal) (time.Duration, error)
 // Reopen makes old data readable again: it restores a copy, of a member with all that its log has, starts a server from
 // it on a loopback address, and calls use with a client of that one. The scratch directory stays behind.
 func (a Apart) Reopen(ctx context.Context, r Rehearsal, client TLSFiles, use func(*Client) error) error {
-	c, copied := r.server(), errand{Restore: r.Snapshot}
+	c, copied := r.server(), job{Restore: r.Snapshot}
 	if r.Data != "" {
-		copied = errand{Remake: r.Data}
+		copied = job{Remake: r.Data}
 	}
-	if _, err := a.errand(ctx, c, copied); err != nil {
+	if _, err := a.runJob(ctx, c, copied); err != nil {
 		return fmt.Errorf("reopen %s: %w", cmp.Or(r.Data, r.Snapshot), err)
 	}
 	c.Token = ""
@@ -80,7 +80,7 @@ func (a Apart) Reopen(ctx context.Context, r Rehearsal, client TLSFiles, use fun
 // sameKeys compares the database of a stopped server with what it was made from. The server itself cannot be asked:
 // where access control is on without certificates, nobody here has a password.
 func (a Apart) sameKeys(ctx context.Context, c Config, want Snapshot) error {
-	f, err := a.errand(ctx, c, errand{HashAt: want.Revision})
+	f, err := a.runJob(ctx, c, job{HashAt: want.Revision})
 	if err != nil {
 		return err
 	}

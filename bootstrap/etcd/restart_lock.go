@@ -13,17 +13,17 @@ import (
 	"muster/bootstrap"
 )
 
-// turnLease is the lock: a lease of this ID, which etcd grants to one caller
+// lockLease is the lock: a lease of this ID, which etcd grants to one caller
 // only (etcd v3.7.3 server/lease/lessor.go, ErrLeaseExists). It needs no key in
 // the users' keyspace, and ends by itself. The IDs that etcd picks are positive
 // too, and meet this one as seldom as each other.
-const turnLease clientv3.LeaseID = 0x6d75737465720001
+const lockLease clientv3.LeaseID = 0x6d75737465720001
 
-// turnMargin is how much longer the lock lives than the mark that says whose it is:
+// lockMargin is how much longer the lock lives than the mark that says whose it is:
 // longer than the mark can be on its way after the lock was granted, and than the
 // lock can be on its way after the mark was revoked. A client gives up each request
 // after 3 s.
-const turnMargin = 15 * time.Second
+const lockMargin = 15 * time.Second
 
 // markOf is the lease that says that the turn is this member's. It is granted after
 // the lock and revoked before it, and one leader's clock counts both down; a new
@@ -52,7 +52,7 @@ func (c *Client) TakeTurn(ctx context.Context, member string, hold time.Duration
 		return 0, err
 	}
 	// A refused grant goes through the log as well; a look at the lease does not.
-	lock, left, err := c.turnOf(ctx, mark)
+	lock, left, err := c.leaseTTLs(ctx, mark)
 	switch {
 	case err != nil:
 		return 0, err
@@ -63,7 +63,7 @@ func (c *Client) TakeTurn(ctx context.Context, member string, hold time.Duration
 	}
 	// The lock comes first. Without its mark it is nobody's and ends by itself, while
 	// a mark without its lock would give away what another board has by then.
-	if err := c.grant(ctx, turnLease, hold+turnMargin); err != nil {
+	if err := c.grant(ctx, lockLease, hold+lockMargin); err != nil {
 		return 0, err
 	}
 	if left > 0 {
@@ -87,23 +87,23 @@ func (c *Client) ReleaseTurn(ctx context.Context, member string) (had bool, err 
 	if err != nil {
 		return false, err
 	}
-	lock, left, err := c.turnOf(ctx, mark)
+	lock, left, err := c.leaseTTLs(ctx, mark)
 	switch {
 	case err != nil || left <= 0:
 		return false, err
 	case !owns(lock, left):
 		return false, bootstrap.ErrTurnTaken
 	}
-	return c.giveBack(ctx, mark)
+	return c.revokeLock(ctx, mark)
 }
 
-// giveBack revokes the lock if the mark was still there to be revoked: the one proof
+// revokeLock revokes the lock if the mark was still there to be revoked: the one proof
 // that it is the member's, since what was read may be old by now.
-func (c *Client) giveBack(ctx context.Context, mark clientv3.LeaseID) (had bool, err error) {
+func (c *Client) revokeLock(ctx context.Context, mark clientv3.LeaseID) (had bool, err error) {
 	if had, err = c.revoke(ctx, mark); err != nil || !had {
 		return false, err
 	}
-	_, err = c.revoke(ctx, turnLease)
+	_, err = c.revoke(ctx, lockLease)
 	return true, err
 }
 
@@ -113,19 +113,19 @@ func (c *Client) giveBack(ctx context.Context, mark clientv3.LeaseID) (had bool,
 // the margin, because a new leader gives a lock of the term before its election
 // timeout on top.
 func owns(lock, mark time.Duration) bool {
-	return mark > 0 && lock >= mark && lock-mark <= 2*turnMargin
+	return mark > 0 && lock >= mark && lock-mark <= 2*lockMargin
 }
 
-// turnOf is how long the lock and a mark live yet, in whole seconds rounded down; not
+// leaseTTLs is how long the lock and a mark live yet, in whole seconds rounded down; not
 // positive if there is none. A leader answers, by what it has applied.
-func (c *Client) turnOf(ctx context.Context, mark clientv3.LeaseID) (lock, left time.Duration, err error) {
+func (c *Client) leaseTTLs(ctx context.Context, mark clientv3.LeaseID) (lock, left time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
 	// The mark comes first: a slow answer would make the lock outlive it by more.
 	for _, l := range []struct {
 		id   clientv3.LeaseID
 		left *time.Duration
-	}{{mark, &left}, {turnLease, &lock}} {
+	}{{mark, &left}, {lockLease, &lock}} {
 		lease, err := c.c.TimeToLive(ctx, l.id)
 		if err != nil {
 			return 0, 0, fmt.Errorf("look who has the turn: %w", err)
@@ -136,7 +136,7 @@ func (c *Client) turnOf(ctx context.Context, mark clientv3.LeaseID) (lock, left 
 }
 
 func (c *Client) grant(ctx context.Context, id clientv3.LeaseID, ttl time.Duration) error {
-	return noTurn(c.newLease(ctx, id, ttl), "take the turn")
+	return lockError(c.newLease(ctx, id, ttl), "take the turn")
 }
 
 // newLease makes a lease, unless there is one of this ID. It is asked for once: a
@@ -159,11 +159,11 @@ func (c *Client) revoke(ctx context.Context, id clientv3.LeaseID) (was bool, err
 	if errors.Is(rpctypes.Error(err), rpctypes.ErrLeaseNotFound) {
 		return false, nil
 	}
-	return err == nil, noTurn(err, "give the turn back")
+	return err == nil, lockError(err, "give the turn back")
 }
 
-// noTurn says why etcd refused a lease.
-func noTurn(err error, what string) error {
+// lockError says why etcd refused a lease.
+func lockError(err error, what string) error {
 	switch err = rpctypes.Error(err); {
 	case errors.Is(err, rpctypes.ErrLeaseExist):
 		return bootstrap.ErrTurnTaken

@@ -78,7 +78,7 @@ func mustGetOneTurn(t *testing.T, m Config) (has, lacks string) {
 // mustNotTrustHalves leaves a lock without a mark behind, and a mark without a lock.
 func mustNotTrustHalves(t *testing.T, c *Client) {
 	t.Helper()
-	if err := c.grant(t.Context(), turnLease, time.Minute); err != nil {
+	if err := c.grant(t.Context(), lockLease, time.Minute); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := c.TakeTurn(t.Context(), "1", time.Minute); !errors.Is(err, bootstrap.ErrTurnTaken) {
@@ -95,10 +95,10 @@ func mustNotTrustHalves(t *testing.T, c *Client) {
 		t.Errorf("another's lock is given back by a mark that is left over: %v, %v", had, err)
 	}
 	// A mark that went after it was read.
-	if had, err := c.giveBack(t.Context(), 2); had || err != nil {
+	if had, err := c.revokeLock(t.Context(), 2); had || err != nil {
 		t.Errorf("another's lock is given back without a mark: %v, %v", had, err)
 	}
-	if was, err := c.revoke(t.Context(), turnLease); !was || err != nil {
+	if was, err := c.revoke(t.Context(), lockLease); !was || err != nil {
 		t.Fatalf("the lock is gone: %v, %v", was, err)
 	}
 	if had, err := c.ReleaseTurn(t.Context(), "1"); had || !errors.Is(err, bootstrap.ErrTurnTaken) {

@@ -21,7 +21,7 @@ import (
 //
 // Only clients that speak gRPC can be told apart. The others, such as those of the JSON gateway, lose their connection
 // whoever was revoked, and connect again.
-type callers struct {
+type clientConns struct {
 	revoked string // path of the list
 	url     string // of the client port
 
@@ -37,12 +37,12 @@ type caller struct {
 	socket uint64
 }
 
-func newCallers(c Config) *callers {
-	return &callers{revoked: c.Revoked, url: c.ClientURL, known: map[string]*caller{}}
+func newClientConns(c Config) *clientConns {
+	return &clientConns{revoked: c.Revoked, url: c.ClientURL, known: map[string]*caller{}}
 }
 
 // options have the server tell of each request.
-func (c *callers) options() []grpc.ServerOption {
+func (c *clientConns) options() []grpc.ServerOption {
 	if c.revoked == "" {
 		return nil
 	}
@@ -60,7 +60,7 @@ func (c *callers) options() []grpc.ServerOption {
 	}
 }
 
-func (c *callers) note(request context.Context) {
+func (c *clientConns) note(request context.Context) {
 	from, ok := peer.FromContext(request)
 	if !ok {
 		return
@@ -78,7 +78,7 @@ func (c *callers) note(request context.Context) {
 }
 
 // look binds new callers to their sockets, and forgets those that are gone.
-func (c *callers) look() {
+func (c *clientConns) look() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.news {
@@ -95,7 +95,7 @@ func (c *callers) look() {
 }
 
 // connections calls do with each connection to the client port, its inode, and its caller if that is known.
-func (c *callers) connections(do func(fd int, socket uint64, k *caller)) error {
+func (c *clientConns) connections(do func(fd int, socket uint64, k *caller)) error {
 	at, err := listenAddress(c.url)
 	if err != nil {
 		return err
@@ -130,7 +130,7 @@ func inode(fd int) uint64 {
 }
 
 // obey ends the connections of revoked certificates each time that a byte comes in, until in ends.
-func (c *callers) obey(in io.Reader, lg *zap.Logger) {
+func (c *clientConns) cutOnRequest(in io.Reader, lg *zap.Logger) {
 	order := make([]byte, 64)
 	for {
 		n, err := in.Read(order)
@@ -149,7 +149,7 @@ func (c *callers) obey(in io.Reader, lg *zap.Logger) {
 }
 
 // cut ends all connections to the client port but those of callers whose certificate is known and not revoked.
-func (c *callers) cut() (ended int, err error) {
+func (c *clientConns) cut() (ended int, err error) {
 	list, err := os.ReadFile(c.revoked)
 	if err != nil {
 		return 0, fmt.Errorf("list of revoked certificates: %w", err)

@@ -134,7 +134,7 @@ func TestCutSparesAPortThatIsBeingOpened(t *testing.T) {
 	revoked := filepath.Join(t.TempDir(), "revoked.crl")
 	newAuthority(t).revoke(t, revoked)
 
-	_, err = newCallers(Config{Revoked: revoked, ClientURL: "https://" + address}).cut()
+	_, err = newClientConns(Config{Revoked: revoked, ClientURL: "https://" + address}).cut()
 	must(err)
 
 	must(unix.Listen(fd, 1))

@@ -38,7 +38,7 @@ type message struct {
 	Used     int                  `json:"used,omitempty"`
 	Written  int64                `json:"written,omitempty"`
 	Why      string               `json:"why,omitempty"`
-	Found    *found               `json:"found,omitempty"`
+	Found    *jobResult           `json:"found,omitempty"`
 }
 
 // reporter writes messages; etcd's goroutines use it too, from the fatal hooks.
@@ -88,24 +88,24 @@ func Serve(ctx context.Context, in io.Reader, out, logs io.Writer, exit func(int
 		return r.end(CodeStartError, fmt.Sprintf("read configuration: %v", err))
 	}
 	if c.Errand != nil {
-		return runErrand(ctx, c, r, exit)
+		return serveJob(ctx, c, r, exit)
 	}
 	level, err := zerolog.ParseLevel(c.LogLevel)
 	if err != nil || c.LogLevel == "" {
 		level = zerolog.InfoLevel
 	}
 	lg := newZap(logs, level, lastLine{r, exit, CodeFatal}, lastLine{r, exit, CodePanic})
-	clients := newCallers(c)
+	clients := newClientConns(c)
 	go func() {
 		// This goroutine ends with the pipe or with the process.
-		clients.obey(in, lg)
+		clients.cutOnRequest(in, lg)
 		cancel()
 	}()
 	return run(ctx, c, clients, r, lg, exit)
 }
 
 // run starts etcd and stays with it to its end.
-func run(ctx context.Context, c Config, clients *callers, r *reporter, lg *zap.Logger, exit func(int)) int {
+func run(ctx context.Context, c Config, clients *clientConns, r *reporter, lg *zap.Logger, exit func(int)) int {
 	eras := *cmp.Or(c.Eras, &Eras{})
 	guard := &eraGuard{trusted: eras.Trusted, refuse: func(why string) { exit(r.end(CodeUnverified, why)) }}
 	cfg, err := settings(c, guard.watch(lg))
@@ -151,7 +151,7 @@ func run(ctx context.Context, c Config, clients *callers, r *reporter, lg *zap.L
 				lg.Warn("addresses in the log may win over those in the database", zap.Error(err))
 			}
 		}
-		if awaitFirst(ctx, c); ctx.Err() != nil {
+		if awaitFirstFounder(ctx, c); ctx.Err() != nil {
 			return // run has seen it
 		}
 		e, err := embed.StartEtcd(cfg)
@@ -178,13 +178,13 @@ func run(ctx context.Context, c Config, clients *callers, r *reporter, lg *zap.L
 }
 
 // accompany says what has started and stays with it.
-func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *callers, history *eraWatch, haveLog bool,
+func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *clientConns, history *eraWatch, haveLog bool,
 	r *reporter, lg *zap.Logger) int {
 	member, cluster := e.Server.MemberID().String(), e.Server.Cluster().ID().String()
 	if why := foreign(c, member, cluster); why != "" {
 		return r.end(CodeForeignIDs, why)
 	}
-	if err := limitSilence(cmp.Or(c.ListenPeerURL, c.PeerURL),
+	if err := setTCPTimeout(cmp.Or(c.ListenPeerURL, c.PeerURL),
 		time.Duration(e.Config().ElectionMs)*time.Millisecond); err != nil {
 		lg.Warn("peers that fall silent are noticed late", zap.Error(err))
 	}
@@ -195,7 +195,7 @@ func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *callers, h
 	}
 	r.say(message{Event: EventStarted, Member: member, Cluster: cluster, Members: list})
 	history.look(e.Server, r)
-	go stand(ctx, c, e) // nobody waits for it, as for the polls below
+	go hastenElection(ctx, c, e) // nobody waits for it, as for the polls below
 	saidReady := make(chan struct{})
 	// It ends with the order to stop or with the server. Nobody waits for it: the
 	// process ends at once, and must not hang because it does.

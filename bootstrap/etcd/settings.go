@@ -39,7 +39,7 @@ func tuneProcess(c Config) {
 	// The variable must be set before StartEtcd opens the log; etcd has no
 	// setting for it (storage/wal/wal.go).
 	wal.SegmentSizeBytes = segmentBytes
-	debug.SetGCPercent(scaleOf(c.BoardMemory).gcPercent)
+	debug.SetGCPercent(sizingFor(c.BoardMemory).gcPercent)
 	if c.MemoryLimit > 0 {
 		LimitMemory(c.MemoryLimit)
 	}
@@ -101,8 +101,8 @@ func settings(c Config, lg *zap.Logger) (*embed.Config, error) {
 	e.PreVote = true
 	e.InitialElectionTickAdvance = true
 
-	scale := scaleOf(c.BoardMemory)
-	e.SnapshotCount, e.SnapshotCatchUpEntries = scale.snapshotCount, scale.catchUpEntries
+	sizing := sizingFor(c.BoardMemory)
+	e.SnapshotCount, e.SnapshotCatchUpEntries = sizing.snapshotCount, sizing.catchUpEntries
 	// Files beyond these are removed. Snapshot files are not read by 3.7.
 	e.MaxSnapFiles = 2
 	e.MaxWalFiles = 3

@@ -24,7 +24,7 @@ func StockEnv(c Config, extra ...string) (map[string]string, error) {
 	}
 	values := changedFlags(ours)
 	maps.Copy(values, unboundFlags(ours, extra))
-	env := map[string]string{"GOGC": strconv.Itoa(scaleOf(c.BoardMemory).gcPercent)}
+	env := map[string]string{"GOGC": strconv.Itoa(sizingFor(c.BoardMemory).gcPercent)}
 	if c.MemoryLimit > 0 {
 		env["GOMEMLIMIT"] = strconv.FormatInt(c.MemoryLimit, 10)
 	}

@@ -7,12 +7,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// shortestSilence is the least time for which data may stay without an answer
+// minTCPTimeout is the least time for which data may stay without an answer
 // before a peer's connection is given up. A board's kernel answers even while its
 // programs wait for a slow card.
-const shortestSilence = 2 * time.Second
+const minTCPTimeout = 2 * time.Second
 
-// limitSilence lets the kernel give up connections of peers that stopped
+// setTCPTimeout lets the kernel give up connections of peers that stopped
 // answering after two election timeouts, at least 2 s: boards that lost their
 // power or their address say no good-bye. A leader goes on writing to such a
 // connection until its buffer is full, then waits 5 s for each of the next two
@@ -23,12 +23,12 @@ const shortestSilence = 2 * time.Second
 // The option is set on the listening socket, whose connections inherit it
 // (tcp(7), TCP_USER_TIMEOUT): a peer fetches its messages over connections that it
 // opens. They must be plain TCP, see childEnv.
-func limitSilence(peerURL string, election time.Duration) error {
+func setTCPTimeout(peerURL string, election time.Duration) error {
 	want, err := listenAddress(peerURL)
 	if err != nil {
 		return err
 	}
-	limit := max(shortestSilence, 2*election)
+	limit := max(minTCPTimeout, 2*election)
 	sockets, err := socketsAt(want)
 	if err != nil {
 		return err

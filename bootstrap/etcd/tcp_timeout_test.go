@@ -25,7 +25,7 @@ func TestLimitSilence(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer l.Close()
-		if err := limitSilence("https://"+l.Addr().String(), tt.election); err != nil {
+		if err := setTCPTimeout("https://"+l.Addr().String(), tt.election); err != nil {
 			t.Fatal(err)
 		}
 		c, err := net.Dial("tcp", l.Addr().String())
@@ -56,7 +56,7 @@ func TestLimitSilence(t *testing.T) {
 }
 
 func TestLimitSilenceWhereNobodyListens(t *testing.T) {
-	if err := limitSilence("https://127.0.0.1:1", time.Second); err == nil || !strings.Contains(err.Error(),
+	if err := setTCPTimeout("https://127.0.0.1:1", time.Second); err == nil || !strings.Contains(err.Error(),
 		"nothing listens") {
 		t.Errorf("%v, want that nothing listens", err)
 	}

@@ -129,7 +129,7 @@ func TestRelay(t *testing.T) {
 			strings.Repeat("é", 246) + "…", true},
 	} {
 		var b bytes.Buffer
-		r := newRelay(zerolog.New(&b))
+		r := newLogFilter(zerolog.New(&b))
 		r.enter(row.phase)
 		r.line([]byte(row.line + "\n"))
 		r.line([]byte("  \n"))
@@ -147,14 +147,14 @@ func TestRelay(t *testing.T) {
 // TestLastWords: the child's account of its end, or the first line of a crash,
 // wins over later chatter.
 func TestLastWords(t *testing.T) {
-	r := newRelay(zerolog.Nop())
+	r := newLogFilter(zerolog.Nop())
 	r.line([]byte("panic: first"))
 	r.line([]byte("goroutine 1 [running]:"))
 	r.line([]byte(`{"level":"error","message":"another goroutine"}`))
 	if words, _ := r.lastWords(); words != "panic: first" {
 		t.Errorf("after a crash: %q", words)
 	}
-	r = newRelay(zerolog.Nop())
+	r = newLogFilter(zerolog.Nop())
 	r.line([]byte(`{"level":"error","message":"cause"}`))
 	r.final("")
 	if words, _ := r.lastWords(); words != "cause" {
