@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// NoAddressError tells an owner why there is no address to advertise.
+// NoAddressError explains to an owner why there is no address to advertise.
 type NoAddressError struct {
-	Why  string // what is there, and why none of it does
-	Help string // what would help
+	Why  string // which addresses exist, and why none is usable
+	Help string // the remedy
 }
 
 func (e *NoAddressError) Error() string { return "no address to advertise: " + e.Why }
@@ -23,7 +23,7 @@ type place struct {
 
 func (p place) String() string { return fmt.Sprintf("%s has %s", p.link, p.prefix) }
 
-// fitting is the key of the profile that would admit the address on every board.
+// fitting returns the profile setting that would select this address on every board.
 func (p place) fitting() string {
 	if p.prefix.IsSingleIP() {
 		return "`network.interface: " + p.link + "`"
@@ -31,8 +31,8 @@ func (p place) fitting() string {
 	return "`network.cidr: " + p.prefix.Masked().String() + "`"
 }
 
-// lacks says why the Selector finds nothing in v. barred are the addresses that it admits and
-// that may not take the place of held.
+// whyNoAddress explains why the Selector finds no address in v. barred are the addresses that match the Selector but
+// may not replace held.
 func (s Selector) whyNoAddress(v Network, held Choice, barred []candidate, others []netip.Addr) *NoAddressError {
 	there := v.places()
 	if s.Interface != "" {
@@ -83,7 +83,7 @@ func onInterface(name string) string {
 	return " on network.interface " + name
 }
 
-// bars says why an address that fits does not take the place of the one that is gone.
+// whyBarred explains why a matching address may not replace the one that is gone.
 func (v Network) whyBarred(held Choice, c candidate, others []netip.Addr) *NoAddressError {
 	l, _ := v.link(c.Link)
 	there := place{l.Name, c.Prefix}
@@ -101,8 +101,7 @@ func (v Network) whyBarred(held Choice, c candidate, others []netip.Addr) *NoAdd
 			"`network.interface: %s` in every profile", c.ip, l.Name)}
 }
 
-// bare says what is wrong where no link has an address that other boards could use. only is
-// the one link that counts; "": all do.
+// whyNoLink explains why no link has an address that other boards could use. If only is set, other links are ignored.
 func (v Network) whyNoLink(only string) *NoAddressError {
 	var down, up, odd []string
 	help := "check the cable and the DHCP server, or give the board a static address"
@@ -153,7 +152,7 @@ func (v Network) whyNoLink(only string) *NoAddressError {
 		"check that the kernel has a driver for the network interface"}
 }
 
-// places are the addresses at which other boards could reach this one, the likeliest first.
+// places returns the addresses at which other boards could reach this one, the likeliest first.
 func (v Network) places() []place {
 	var out, later []place
 	for _, a := range v.usable() {
@@ -177,7 +176,7 @@ func (v Network) names() string {
 	return strings.Join(all, ", ")
 }
 
-// list names three of many.
+// list formats the first three places.
 func list(there []place) string {
 	var all []string
 	for _, p := range there[:min(len(there), 3)] {

@@ -5,9 +5,9 @@ import (
 	"sync"
 )
 
-// work runs what memberlist's callbacks must not wait for. All of it ends with the gossip.
+// background runs the goroutines that memberlist's callbacks must not wait for. They all end when gossip stops.
 type background struct {
-	running context.Context // what runs ends with it
+	running context.Context // cancelled by end
 	end     context.CancelFunc
 
 	mu      sync.Mutex
@@ -21,7 +21,7 @@ func newBackground(ctx context.Context) *background {
 	return w
 }
 
-// start runs f beside everything else, but not once halt was called.
+// start runs f in a goroutine, unless halt was called.
 func (w *background) start(f func(context.Context)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -30,7 +30,7 @@ func (w *background) start(f func(context.Context)) {
 	}
 }
 
-// halt ends everything and waits for it.
+// halt cancels all goroutines and waits for them.
 func (w *background) halt() {
 	w.end()
 	w.mu.Lock()

@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// memberlist takes a board for dead by datagrams that did not come. So a board that it buries gets a last question over
-// a stream. If it answers it is not dead, and is told so, until memberlist sees it again.
+// memberlist declares a node dead when datagrams go missing, so such a node gets one last probe over TCP. A node that
+// answers stays alive in the view, and is told of the claim until memberlist sees it again.
 
-// confirmInterval is the pause between two such questions to a board that answers.
+// confirmInterval is the pause between two probes of a node that answers.
 const confirmInterval = 500 * time.Millisecond
 
-// bury takes a node that memberlist takes for dead, or that has left.
+// bury handles a node that memberlist has declared dead, or that has left.
 func (l *liveness) bury(name string) {
 	if l.view.bury(name) {
 		l.background.start(func(ctx context.Context) { l.confirmDead(ctx, name) })
@@ -29,7 +29,7 @@ func (l *liveness) confirmDead(ctx context.Context, name string) {
 	_, where, _ := strings.Cut(name, "@")
 	at, err := netip.ParseAddrPort(where)
 	for err == nil && l.view.asks(name) && l.answers(ctx, name, at) {
-		// That exchanges the states of both: it reads of its death, and objects.
+		// A join exchanges state, so the node learns that it was declared dead and refutes it.
 		_, _ = l.list.Join([]string{where})
 		select {
 		case <-ctx.Done():
@@ -42,8 +42,8 @@ func (l *liveness) confirmDead(ctx context.Context, name string) {
 	}
 }
 
-// answers asks a node over a stream, and waits for proofAgain at most. It is false also for one that says that it
-// leaves.
+// answers challenges a node over TCP and waits up to proofAgain. It also returns false if the node says that it is
+// leaving.
 func (l *liveness) answers(ctx context.Context, name string, at netip.AddrPort) bool {
 	forget, err := l.pose(name, at, byStream)
 	defer forget()

@@ -7,28 +7,27 @@ import (
 )
 
 const (
-	// rttsKept is how many of a node's last answers are remembered: in a fleet of
-	// four boards those of half a minute.
+	// rttsKept is how many round-trip times are stored per node: half a minute's worth in a fleet of four boards.
 	rttsKept = 9
-	// rttsNeeded is how many there must be before anything is said.
+	// rttsNeeded is the minimum number of samples for a median.
 	rttsNeeded = 3
-	// missesNeeded is how many probes in a row must go unanswered by datagram before those count as blocked. A busy
-	// network loses one now and then, and in a fleet of 24 boards each board is probed twice a minute.
+	// missesNeeded is how many UDP probes in a row must fail before UDP counts as blocked. A busy network loses one now
+	// and then, and in a fleet of 24 boards each board is probed twice a minute.
 	missesNeeded = 3
 )
 
-// trips remembers how fast each node answered lately.
+// rtts stores the recent round-trip times of each node.
 type rtts struct {
 	mu   sync.Mutex
-	last map[string][]time.Duration // by the node's name, newest last
-	mute map[string]int             // by the node's name, how many of its last answers came by TCP alone
+	last map[string][]time.Duration // by node name, newest last
+	mute map[string]int             // by node name: probes in a row that were answered only over TCP
 }
 
 func newRTTs() *rtts {
 	return &rtts{last: make(map[string][]time.Duration), mute: make(map[string]int)}
 }
 
-// lost notes that a node answered a probe by TCP and not by datagram.
+// lost records that a node answered a probe over TCP but not over UDP.
 func (t *rtts) lost(node string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -37,14 +36,14 @@ func (t *rtts) lost(node string) {
 	}
 }
 
-// isLost tells whether datagrams to a node or from it are blocked.
+// isLost reports whether UDP to or from a node is blocked.
 func (t *rtts) isLost(node string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.mute[node] >= missesNeeded
 }
 
-// add takes an answer. Nodes beyond maxEntries are not remembered.
+// add records a round-trip time. Nodes beyond maxEntries are ignored.
 func (t *rtts) add(node string, d time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -59,7 +58,7 @@ func (t *rtts) add(node string, d time.Duration) {
 	t.last[node] = append(kept, d)
 }
 
-// of is the median of a node's last answers, false while there are too few.
+// of returns the median of a node's recent round-trip times, or false while there are too few.
 func (t *rtts) of(node string) (time.Duration, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -9,18 +9,20 @@ import (
 )
 
 const (
-	// minUptime is how long a process must have run for its crash to count as the first one.
+	// minUptime is how long a process must have run for its crash not to delay the next start.
 	minUptime  = time.Minute
 	crashPause = 2 * time.Second
-	// runningFile is in the run directory while a process of the service runs, and after one that crashed.
+	// runningFile exists in the run directory while the service's process runs, and remains after a crash.
 	runningFile = "running"
 )
 
-// Begin notes that this process runs, and ended that it has ended in order. If the process of this service before
-// crashed or failed within a minute of its start, Begin waits for 2 s, or until ctx ends. The unit has systemd start
-// the next process at once, because clients wait for it after an upgrade; one that dies each time would keep the
-// processor busy and fill the journal. runDir is the service's run directory, which lasts while the service is
-// restarted.
+// Begin records that this process runs; call ended on a clean exit. If the previous process crashed or failed within a
+// minute of its start, Begin first waits for 2 s or until ctx ends. runDir is the service's run directory, which
+// survives restarts.
+//
+// The unit restarts the service at once, because clients wait for it after an upgrade, and RestartSec= cannot
+// distinguish an upgrade from a crash. Without this back-off a crash loop would occupy the processor and fill the
+// journal.
 func Begin(ctx context.Context, runDir string) (ended func() error, err error) {
 	path := filepath.Join(runDir, runningFile)
 	select {
@@ -31,9 +33,9 @@ func Begin(ctx context.Context, runDir string) (ended func() error, err error) {
 		os.Chtimes(path, time.Time{}, time.Now()))
 }
 
-// crashWait is how long the next process is held back. The file's time is when the one before was started.
+// crashWait returns how long to delay this start. The file's modification time is the start of the previous process.
 func crashWait(path string, now time.Time) time.Duration {
-	// A clock that was set meanwhile makes the time look long, and a crash like the first one.
+	// If the clock was set in between, the uptime looks long, and one back-off is skipped.
 	if last, err := os.Stat(path); err == nil && now.Sub(last.ModTime()).Abs() < minUptime {
 		return crashPause
 	}

@@ -10,16 +10,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Slot is a place for one file in systemd's file descriptor store, which outlives the processes of a service
-// (sd_notify(3), FDSTORE=1). systemd empties it when the service is stopped for good. Without systemd a file lasts as
-// long as this process.
+// Slot holds one file in systemd's file descriptor store, which outlives the processes of a service (sd_notify(3),
+// FDSTORE=1). systemd empties the store when the service is stopped. Without systemd the file lasts as long as this
+// process.
 type Slot struct {
 	name string
 	file *os.File
 }
 
-// OpenSlot finds what an earlier process of this service has left in the slot of that name. Only the first call of a
-// process can find anything: it closes what is in other slots.
+// OpenSlot opens the named slot, with the file that an earlier process of this service stored in it. It closes the
+// files of all other slots, so only the first call in a process can find one.
 func OpenSlot(name string) *Slot {
 	s := &Slot{name: name}
 	for _, f := range activation.Files(true) {
@@ -32,10 +32,10 @@ func OpenSlot(name string) *Slot {
 	return s
 }
 
-// File is what is in the slot, put there by this process or an earlier one; nil if nothing. Only Empty closes it.
+// File returns the stored file, or nil. Only Empty closes it.
 func (s *Slot) File() *os.File { return s.file }
 
-// Keep puts a file into the empty slot, which has a descriptor of its own for it.
+// Keep stores a duplicate of the file's descriptor. The slot must be empty.
 func (s *Slot) Keep(file syscall.RawConn) error {
 	var failed error
 	err := file.Control(func(fd uintptr) {
@@ -48,7 +48,7 @@ func (s *Slot) Keep(file syscall.RawConn) error {
 	return errors.Join(err, failed)
 }
 
-// Empty closes what is in the slot, here and in systemd.
+// Empty closes the stored file, in this process and in systemd.
 func (s *Slot) Empty() error {
 	if s.file == nil {
 		return nil
@@ -58,7 +58,7 @@ func (s *Slot) Empty() error {
 	return errors.Join(file.Close(), s.send("FDSTOREREMOVE=1"))
 }
 
-// send is daemon.SdNotify with files, which that cannot send.
+// send is like daemon.SdNotify, but can also pass file descriptors.
 func (s *Slot) send(what string, files ...int) error {
 	to := os.Getenv("NOTIFY_SOCKET")
 	if to == "" {

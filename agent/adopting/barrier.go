@@ -15,20 +15,20 @@ import (
 
 const (
 	barrierPoll = 200 * time.Millisecond
-	// flagTTL is how long a flag lasts whose board has gone away.
+	// flagTTL is how long a flag outlasts the board that set it.
 	flagTTL = 30 * time.Second
-	// gone is how long the cluster must be silent before this board looks whether another one has ended its server.
+	// gone is how long the cluster must be silent before this board checks whether another one has stopped its server.
 	gone = 2 * time.Second
 )
 
-// signals are what boards tell each other through the running cluster.
+// signals is how boards communicate through the running cluster.
 type signals interface {
 	SetFlag(ctx context.Context, f etcd.Flag, member string, life time.Duration) error
 	HasFlag(ctx context.Context, f etcd.Flag, member string) (bool, error)
-	Runs(ctx context.Context, m etcd.Member) bool // its old server takes connections
+	Runs(ctx context.Context, m etcd.Member) bool // the old server accepts connections
 }
 
-// leases are signals by leases in the cluster, and by its peer ports.
+// leases implements signals with etcd leases and probes of the peer ports.
 type leases struct{ *etcd.Client }
 
 func (leases) Runs(ctx context.Context, m etcd.Member) bool {
@@ -36,16 +36,18 @@ func (leases) Runs(ctx context.Context, m etcd.Member) bool {
 	defer cancel()
 	return slices.ContainsFunc(m.PeerURLs, func(url string) bool {
 		if view, err := etcd.ViewOf(ctx, url); err == nil {
-			return !current(view) // else an agent has the port by now
+			return !current(view) // a current version means that an agent serves the port
 		}
 		return etcd.Knock(ctx, url, etcd.TLSFiles{}) == nil
 	})
 }
 
-// Meet waits until members are adopted on all boards of a cluster at the same time, and returns when each board knows
-// that. They tell each other by leases in the cluster itself. waits is called with the names of those that are missing,
-// whenever they change. ctx ends the wait only as long as no other board can rely on this one. The wait also ends when
-// another member turns out to be adopted: its board has resumed after a failure, and raises no flag any more.
+// Meet is the barrier for adopting all members at once. It returns when every board is ready and knows that the others
+// are. The boards signal through leases in the old cluster. waits is called with the names of the missing members
+// whenever they change.
+//
+// ctx cancels the wait only until another board may rely on this one. The wait also ends if another member is already
+// adopted: its board has resumed after a failure and no longer sets flags.
 func Meet(ctx context.Context, s Server, f Facts, waits func(missing []string)) error {
 	c, err := s.dial()
 	if err != nil {
@@ -65,7 +67,7 @@ func Meet(ctx context.Context, s Server, f Facts, waits func(missing []string)) 
 		stop()
 	}()
 	if err = ready(waiting, leases{c}, f, waits); err == nil {
-		// Another board may see the next flag and end its server, so an order to stop comes too late from here on.
+		// Another board may see FlagGoing and stop its server, so it is too late to cancel.
 		err = agree(context.WithoutCancel(ctx), leases{c}, f)
 	}
 	if err != nil && len(adoptedPeers(ctx, f)) > 0 {
@@ -74,14 +76,14 @@ func Meet(ctx context.Context, s Server, f Facts, waits func(missing []string)) 
 	return err
 }
 
-// ready returns when all boards have said that they are.
+// ready is the first phase. It sets FlagReady and returns when all boards have set a flag.
 func ready(ctx context.Context, c signals, f Facts, waits func(missing []string)) error {
 	var before []string
 	for {
 		if err := c.SetFlag(ctx, etcd.FlagReady, f.Own, flagTTL); err != nil {
 			return err
 		}
-		// Whoever goes already does not renew the first flag.
+		// A board in the second phase no longer renews FlagReady.
 		missing, err := without(ctx, c, f, etcd.FlagReady, etcd.FlagGoing)
 		if err != nil {
 			return err
@@ -99,14 +101,14 @@ func ready(ctx context.Context, c signals, f Facts, waits func(missing []string)
 	}
 }
 
-// agree says that this board has seen all others ready, and returns when all have said so. Nobody can see all of these
-// flags once this board's own has ended: only then may it turn back.
+// agree is the second phase. It sets FlagGoing and returns when all boards have set it. This board may back out only
+// after its own flag has expired, because then no board can see all flags.
 func agree(ctx context.Context, c signals, f Facts) error {
 	said, silent := false, time.Time{}
 	look := func() (stands bool, missing []string, err error) {
 		if !said {
 			if err := c.SetFlag(ctx, etcd.FlagGoing, f.Own, flagTTL); err != nil {
-				return false, nil, err // it may be set all the same
+				return false, nil, err // the flag may be set despite the error
 			}
 			said = true
 		}
@@ -119,7 +121,7 @@ func agree(ctx context.Context, c signals, f Facts) error {
 		stands, missing, err := look()
 		switch {
 		case err == nil && !stands && len(missing) == 0:
-			said = false // the last one was slow: say it again, or it would go alone
+			said = false // the last board was slow: set the flag again, or that board would go on alone
 		case err == nil && !stands:
 			return fmt.Errorf("the command was stopped on %s; run it again on all boards", strings.Join(missing, ", "))
 		case err == nil && len(missing) == 0:
@@ -131,7 +133,7 @@ func agree(ctx context.Context, c signals, f Facts) error {
 		case time.Since(silent) > gone && slices.ContainsFunc(f.Members, func(m etcd.Member) bool {
 			return m.ID != f.Own && !c.Runs(ctx, m)
 		}):
-			return nil // that board has seen all flags, and ended its server
+			return nil // that board has seen all flags and stopped its server
 		}
 		if err := pause(ctx); err != nil {
 			return err
@@ -139,7 +141,7 @@ func agree(ctx context.Context, c signals, f Facts) error {
 	}
 }
 
-// linger lets the others see the flags too, before the cluster that has them ends.
+// linger gives the other boards time to see the flags before the old cluster stops.
 func linger(ctx context.Context) error {
 	for range 3 {
 		if err := pause(ctx); err != nil {
@@ -174,11 +176,11 @@ func pause(ctx context.Context) error {
 	}
 }
 
-// turn is how long a board may take to go on with its member before the next one may begin.
+// lockHold is how long a board may take to bring its member back before the next board may begin.
 const lockHold = 90 * time.Second
 
-// AwaitTurn waits until no other board restarts its member, and takes the lock for that. The agent gives it back once
-// the member is well. waits is called once if another board has it.
+// AwaitTurn waits for the restart lock and takes it. The agent releases the lock once the member is healthy. waits is
+// called once if another board holds the lock.
 func AwaitTurn(ctx context.Context, s Server, f Facts, waits func()) error {
 	c, err := s.dial()
 	if err != nil {
@@ -203,12 +205,12 @@ func AwaitTurn(ctx context.Context, s Server, f Facts, waits func()) error {
 	}
 }
 
-// checkOthersAnswer gives the turn back unless all other members answer. The lock of a board whose adoption has failed ends by
-// itself, and a second member down would cost the quorum.
+// checkOthersAnswer releases the restart lock and fails unless all other members answer. The lock of a failed adoption
+// expires while its member is still down, and a second member down would cost the quorum.
 func checkOthersAnswer(ctx context.Context, c *etcd.Client, f Facts) error {
 	for _, m := range f.Members {
 		if _, _, answers := statusOf(ctx, c, m); !answers && m.ID != f.Own {
-			_, _ = c.ReleaseTurn(context.WithoutCancel(ctx), f.Own) // else it ends by itself
+			_, _ = c.ReleaseTurn(context.WithoutCancel(ctx), f.Own) // on failure the lock expires
 			return fmt.Errorf("member %s does not answer any more; finish its adoption first", cmp.Or(m.Name, m.ID))
 		}
 	}

@@ -14,12 +14,12 @@ import (
 	"muster/systemd"
 )
 
-// stopTimeout is how long a server may take to end in order; a leader waits for a successor.
+// stopTimeout is how long a server may take to shut down. A leader first waits for a successor.
 const stopTimeout = 15 * time.Second
 
-// TakeOver keeps a server from ever starting again, ends it, and gives a converted copy of its data, which is of that
-// cluster, to the next agent on a state directory. The original stays in [Server.Kept]. After a failure or a power cut
-// it can be called again. kill does not let the server end in order; etcd 3.5.0 to 3.5.2 can lose a write that way.
+// TakeOver fences the server so that it cannot start again, stops it, and hands a converted copy of its data to the
+// next agent on d. The data must belong to cluster. The original stays in [Server.Kept]. TakeOver can be repeated after
+// a failure or a power cut. kill skips the clean shutdown; etcd 3.5.0 to 3.5.2 can lose a write that way.
 func TakeOver(ctx context.Context, d *statedir.Dir, s Server, cluster string, kill bool, reader etcd.Apart) error {
 	// The fence comes first: a supervisor may start the server again as soon as it has ended.
 	if err := s.raiseFence(); err != nil {
@@ -49,7 +49,8 @@ func TakeOver(ctx context.Context, d *statedir.Dir, s Server, cluster string, ki
 	return nil
 }
 
-// end ends the server that runs on s.Data now. s.PID may be another program's after a reboot or a long wait.
+// end stops the server that currently runs on s.Data. It ignores s.PID, which may belong to another program after a
+// reboot or a long wait.
 func end(ctx context.Context, s Server, kill bool) error {
 	if s.Unit != "" {
 		if err := systemd.Retire(ctx, s.Unit, kill); err != nil {
@@ -74,7 +75,7 @@ func end(ctx context.Context, s Server, kill bool) error {
 			return fmt.Errorf("end the etcd server (process %d): %w", pid, err)
 		}
 		for until := time.Now().Add(stopTimeout); time.Now().Before(until); time.Sleep(10 * time.Millisecond) {
-			// Not a signal 0, which also reaches a process that has ended and whose parent has not noticed.
+			// Signal 0 would not do: it also succeeds for a zombie.
 			if _, is := commandOf(procDir(pid)); !is {
 				return nil
 			}

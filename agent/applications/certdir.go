@@ -16,9 +16,10 @@ import (
 	"muster/internal/quote"
 )
 
-// MakeRoom makes the directory in which the agent with that state directory keeps a certificate for an application, and
-// lets the group of the user whom that runs as read it. It needs root: the agent is in no such group. made is false if
-// the directory was there.
+// MakeRoom creates the directory in which the agent maintains an application's certificate. The directory belongs to
+// the agent's account and to the group of account, and is set-group-ID, so the application can read whatever the agent
+// writes there. MakeRoom needs root, because the agent is not in that group. made is false if the directory already
+// existed.
 func MakeRoom(stateDir, name, account string) (made bool, err error) {
 	if err := control.CheckApplication(name); err != nil {
 		return false, err
@@ -45,7 +46,7 @@ func MakeRoom(stateDir, name, account string) (made bool, err error) {
 	}
 	if err == nil {
 		err = errors.Join(os.Lchown(dir, int(agent.Sys().(*syscall.Stat_t).Uid), group),
-			os.Chmod(dir, os.ModeSetgid|0o750)) // a change of owner takes the bit away
+			os.Chmod(dir, os.ModeSetgid|0o750)) // chown clears the setgid bit
 	}
 	if err != nil {
 		return made, fmt.Errorf("directory for the certificate: %w", err)
@@ -53,11 +54,11 @@ func MakeRoom(stateDir, name, account string) (made bool, err error) {
 	return made, nil
 }
 
-// Room returns the directory of a certificate that an agent keeps.
+// Room returns the directory that MakeRoom creates.
 func Room(stateDir, name string) string { return filepath.Join(Dir(stateDir), name) }
 
-// CheckOut fails if one of the files of a certificate is in a directory already, or if the file env cannot name that
-// directory.
+// CheckOut fails if dir already holds one of a certificate's files, or if the path of dir cannot be quoted in the env
+// file.
 func CheckOut(dir string) error {
 	if _, err := quote.Env(dir); err != nil {
 		return err
@@ -70,7 +71,7 @@ func CheckOut(dir string) error {
 	return nil
 }
 
-// PutOut writes the files of a certificate for elsewhere into a directory, for nobody but the caller to read.
+// PutOut writes the files of a certificate for another machine into dir, readable only by the caller.
 func PutOut(dir string, files map[string][]byte) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err

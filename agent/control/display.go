@@ -10,9 +10,9 @@ import (
 	"muster/bootstrap"
 )
 
-// What people read of a status is the same on the terminal and on the board's page.
+// The terminal and the board's page share these helpers, so that both display a status in the same words.
 
-// Known shows what may be unknown: "?" where it is, never a made-up zero.
+// Known formats an optional value. An unknown value is "?", never a zero.
 func Known[T any](v *T) string {
 	if v == nil {
 		return "?"
@@ -20,7 +20,7 @@ func Known[T any](v *T) string {
 	return fmt.Sprint(*v)
 }
 
-// Span is a duration as people say it, in its two largest units.
+// Span formats a duration in its two largest units.
 func Span(d time.Duration) string {
 	d = d.Round(time.Second)
 	days, hours, minutes, seconds := int(d.Hours())/24, int(d.Hours())%24, int(d.Minutes())%60, int(d.Seconds())%60
@@ -72,22 +72,22 @@ func (s Status) Standings() string {
 	return text
 }
 
-// Line is a board in a list, in words: "?" is what is not known, "-" what is not there.
+// Line is one row of the list of boards, ready for display. "?" means unknown, "-" means none.
 type Line struct {
-	Sign    string // "x" gone, "!" to look at, "~" on its way, " " well
+	Sign    string // "x" gone, "!" needs attention, "~" busy, " " well
 	Name    string
 	Address string
-	Role    string // with "leader" among them
-	State   string // its row, "well", or for how long it has been gone
-	Disk    string // how fast it is
+	Role    string // also "leader"
+	State   string // the board's state, "well", or how long it has been gone
+	Disk    string // write latency
 	Version string
-	Data    string // the ID of the cluster of which it holds data
-	This    bool   // it is the board that says all this
+	Data    string // the ID of the cluster whose data the board holds
+	This    bool   // the status comes from this board
 
 	rank int
 }
 
-// Lines are all boards, the gravest first.
+// Lines returns a Line for each board, the worst condition first.
 func (s Status) Lines(now time.Time) []Line {
 	lines := make([]Line, len(s.Boards))
 	for i, b := range s.Boards {
@@ -103,7 +103,7 @@ func (s Status) line(b BoardSeen, now time.Time) Line {
 	l := Line{Sign: " ", Name: cmp.Or(b.Name, "-"), Address: Known(b.Address), Role: Known(b.Role),
 		State: Known(b.State), Disk: "-", Version: Known(b.Version), Data: Known(b.ClusterID), This: b.ID == s.Board.ID}
 	if b.ClusterID == nil && b.State != nil {
-		l.Data = "-" // it has told all that it knows
+		l.Data = "-" // the board has reported, so it holds no data
 	}
 	if b.Disk != nil {
 		l.Disk = fmt.Sprintf("%d ms", *b.Disk)

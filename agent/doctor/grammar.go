@@ -12,7 +12,7 @@ func boards(n int) string {
 	return fmt.Sprintf("%d boards", n)
 }
 
-// join names boards, and the rest by their number.
+// join lists up to four names and counts the rest.
 func join(names []string) string {
 	const most = 4
 	switch n := len(names); {
@@ -31,7 +31,7 @@ func is(names []string) string {
 	return " are "
 }
 
-// es is the end of a verb.
+// es returns the verb ending that agrees with the number of names.
 func es(names []string) string {
 	if len(names) == 1 {
 		return "es"

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// userOf is the ID of the user of this machine whose connection it is; -1 if the kernel does not tell, as for a client
-// on another machine.
+// userOf returns the UID of the local user who opened the connection. It returns -1 if the kernel does not know, as for
+// a client on another machine.
 func userOf(client *net.TCPConn) int {
 	from, ok := client.RemoteAddr().(*net.TCPAddr)
 	to, same := client.LocalAddr().(*net.TCPAddr)
@@ -26,8 +26,8 @@ func userOf(client *net.TCPConn) int {
 	return int(binary.NativeEndian.Uint32(found[0][userAt:]))
 }
 
-// socket asks for exactly one TCP socket, by its own address and the other end's: struct inet_diag_req_v2 of
-// linux/inet_diag.h. netlink.SocketGet would read through all sockets of the machine each time.
+// socket is a query for one TCP socket by its two addresses: struct inet_diag_req_v2 of linux/inet_diag.h.
+// netlink.SocketGet would scan all sockets of the machine each time.
 type socket struct{ own, other netip.AddrPort }
 
 const (

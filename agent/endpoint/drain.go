@@ -6,18 +6,18 @@ import (
 )
 
 const (
-	// drainTimeout is how long a connection that is to end may go on until nothing is asked over it.
+	// drainTimeout is how long a draining connection may take to become idle.
 	drainTimeout = 250 * time.Millisecond
 	drainTick    = 3 * time.Millisecond
 )
 
-// part ends connections, each in a moment in which nothing is asked over it: the client then connects again and has
-// lost no answer. Those that have no such moment within drainTimeout end then if there must be an end, else they stay. It
-// is called with the lock, and done is closed when it is over.
+// drain closes the selected connections, each at a moment when no request is in flight, so that the client reconnects
+// without losing a response. A connection that is still busy after drainTimeout is closed if must is set, and otherwise
+// stays open. The caller holds e.mu. done is closed when draining is over.
 func (e *Proxy) drain(which func(*relay) bool, must bool) (done <-chan struct{}) {
 	var leaving []*relay
 	for r := range e.open {
-		// One that is parting already may be allowed to stay.
+		// A forced drain includes connections that are already draining, because the earlier drain may spare them.
 		if r.member != nil && (must || !r.draining) && which(r) {
 			r.draining = true
 			leaving = append(leaving, r)
@@ -54,8 +54,8 @@ func (e *Proxy) closeWhenIdle(leaving []*relay, must bool) {
 	}
 }
 
-// Leave moves the clients of this board's own member to the others, if there are any, before it ends. It returns when
-// that is done, after drainTimeout at most.
+// Leave drains the clients of this board's own member before that member stops, provided that other members can serve
+// them. It returns after drainTimeout at most.
 func (e *Proxy) Leave() {
 	e.mu.Lock()
 	own := e.own

@@ -3,21 +3,20 @@ package endpoint
 import "time"
 
 const (
-	// latencyMaxAge is how long a greeting tells of its member.
+	// latencyMaxAge is how long a latency sample counts.
 	latencyMaxAge = time.Minute
-	// latencyMargin is more than what two members differ by that are near and idle.
+	// latencyMargin exceeds the usual difference between two nearby, idle members.
 	latencyMargin = 5 * time.Millisecond
 )
 
-// greeting is how a member took its last client: how long it was until the first answer, which is the way there and
-// back, and the time that a busy board needs for a handshake. It costs nothing to know, and does not depend on what the
-// client wants.
+// latency is a member's time to first byte on its most recent connection: one round trip, plus the time that a busy
+// board needs for a handshake. Measuring it is free, and it does not depend on the client's request.
 type latency struct {
 	took time.Duration
 	at   time.Time
 }
 
-// worse reports whether a member is much farther away or busier than another one. What is not known is not worse.
+// worse reports whether a member is much farther away or busier than another. An unknown latency is never worse.
 func (g latency) worse(other latency) bool {
 	return other.took > 0 && g.took > 2*other.took+latencyMargin
 }

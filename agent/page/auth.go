@@ -12,8 +12,8 @@ import (
 // cookie carries the token after the first visit, so that it does not stay in the address.
 const cookie = "muster-page"
 
-// guard lets in who may read the page: whoever is on this board if it listens on the loopback alone, else the holder of
-// the token or of a certificate of the fleet.
+// authorize restricts access to the page. On loopback any local user may read it. On other addresses a request needs
+// the token or a certificate of the fleet.
 func (s *Server) authorize(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
@@ -24,7 +24,7 @@ func (s *Server) authorize(next http.Handler) http.Handler {
 		h.Set("Cache-Control", "no-store")
 		switch {
 		case s.Token() == "" && !byAddress(r.Host):
-			// A site on the Internet can let its own name lead to 127.0.0.1, and would read along (DNS rebinding).
+			// A web site could point its own name at 127.0.0.1 and read the page (DNS rebinding).
 			http.Error(w, "open this page by its IP address, or as localhost", http.StatusMisdirectedRequest)
 		case s.Token() == "", r.TLS != nil && len(r.TLS.VerifiedChains) > 0, s.holdsToken(r):
 			next.ServeHTTP(w, r)

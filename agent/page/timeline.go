@@ -10,27 +10,28 @@ import (
 	"muster/agent/control"
 )
 
-// The last 24 hours are made of the events that this board keeps. While its agent did not run, nobody knows.
+// The timeline of the last 24 hours is built from this board's events. Periods in which its agent did not run are shown
+// as unknown.
 
 const (
 	day = 24 * time.Hour
-	// column is the time that the narrowest piece of a strip stands for: a phone shows 288 of them.
+	// column is the timeline's resolution. A day has 288 columns, which fit on a phone.
 	column = 5 * time.Minute
-	// unknown is what something was while this board did not watch it.
+	// unknown is the state during a period that this board did not observe.
 	unknown = "unknown"
-	// troubled is how many strips there are for boards, told how many times one names something.
+	// maxStrips limits the strips for boards, and maxMentions the incidents that one strip's text lists.
 	maxStrips, maxMentions = 12, 3
-	// together is the time within which boards that fell with one switch are found to be gone.
+	// together is the time within which boards behind one failed switch are all detected as gone.
 	together = 2 * time.Minute
 )
 
-// span is a time in which something stayed as it was.
+// span is a period with one unchanged state.
 type span struct {
 	From, To time.Time
 	What     string // yes or no; well, wrong or gone; unknown
 }
 
-// strip is the last day of the cluster, or of boards to which the same happened.
+// strip is the timeline of the cluster, or of a group of boards with the same history.
 type strip struct {
 	Name, Text string
 	Bars       []bar
@@ -43,8 +44,8 @@ type bar struct {
 	What     string
 }
 
-// lastDay makes the strips of what a board saw: one of the cluster, then those of boards to which something happened,
-// the latest first.
+// lastDay builds the strips from a board's events: first the cluster's, then those of boards whose state changed, most
+// recent first.
 func lastDay(events []control.Event, now time.Time) []strip {
 	runs := runsOf(events, now)
 	writes := spans(runs, "writes", now)
@@ -57,14 +58,14 @@ func lastDay(events []control.Event, now time.Time) []strip {
 	return append([]strip{s}, boards(runs, now)...)
 }
 
-// run is what one run of the agent told, and until when it is known to have run.
+// run holds the events of one agent process, and the last time at which that process is known to have run.
 type run struct {
 	events []control.Event
 	end    time.Time
 }
 
-// runsOf are the runs of an agent that still runs. One that cannot be placed in time, because its clock was ahead of
-// the next one's, is left out.
+// runsOf groups events by run; the last run is the current one. A run whose clock was ahead of the next run's cannot be
+// placed in time and is left out.
 func runsOf(events []control.Event, now time.Time) []run {
 	var runs []run
 	next := now // when the run after it began
@@ -86,7 +87,7 @@ func runsOf(events []control.Event, now time.Time) []run {
 	return runs
 }
 
-// spans are the last day of a subject of events, without a gap.
+// spans returns one subject's states over the last day, without gaps.
 func spans(runs []run, subject string, now time.Time) []span {
 	var all []span
 	at := now.Add(-day)
@@ -103,7 +104,7 @@ func spans(runs []run, subject string, now time.Time) []span {
 	}
 	usual := unknown
 	if strings.HasPrefix(subject, "board ") {
-		usual = "well" // as long as nothing else is told
+		usual = "well" // until an event says otherwise
 	}
 	last := usual
 	for _, r := range runs {
@@ -117,7 +118,7 @@ func spans(runs []run, subject string, now time.Time) []span {
 			if e.Subject() != subject {
 				continue
 			}
-			// What a run finds soon was so before it began to look.
+			// A state that a run detects soon after its start is taken to have held from the start.
 			if since := e.At.Add(-e.Lasted()); since.Sub(begun) > e.Lasted()/2 {
 				add(since, what)
 			}
@@ -133,7 +134,7 @@ func spans(runs []run, subject string, now time.Time) []span {
 	return all
 }
 
-// leaders are when the leader changed, and that in words.
+// leaders returns the times at which the leader changed, and a sentence that summarizes them.
 func leaders(runs []run, now time.Time) (changes []time.Time, text string) {
 	leader := ""
 	for _, r := range runs {
@@ -159,7 +160,7 @@ func leaders(runs []run, now time.Time) (changes []time.Time, text string) {
 	}
 }
 
-// boards are the strips of those that were seen in more than one condition.
+// boards returns the strips of the boards that were seen in more than one state.
 func boards(runs []run, now time.Time) []strip {
 	type fate struct {
 		names []string
@@ -216,7 +217,7 @@ func alike(a, b []span) bool {
 	})
 }
 
-// columnOf is the column of a time within the last day. The last one is not over yet.
+// columnOf returns the column of a time within the last day. The last column is still in progress.
 func columnOf(at, now time.Time) int {
 	last := int(day / column)
 	return min(max(last-int(now.Truncate(column).Sub(at.Truncate(column))/column), 0), last)
@@ -231,7 +232,7 @@ func bars(spans []span, now time.Time) []bar {
 	return all
 }
 
-// words say when something was not as usual, the latest first.
+// words describes the spans whose state is not the usual one, most recent first.
 func words(spans []span, usual string, now time.Time) string {
 	called := map[string]string{unknown: "not known", "wrong": "to look at"}
 	var parts []string

@@ -18,8 +18,7 @@ import (
 	"muster/profiles"
 )
 
-// ForeignFleetError says that this board belongs to another fleet than a
-// profile is of: it has a plan or data of that fleet.
+// ForeignFleetError means that this board has a founding plan or data of another fleet than the profile's.
 type ForeignFleetError struct{ Has, Wants profiles.Fleet }
 
 func (e *ForeignFleetError) Error() string {
@@ -31,17 +30,15 @@ func (e *ForeignFleetError) Error() string {
 		e.Wants.Cluster)
 }
 
-// ProfilePath is where the profile of a board lies.
+// ProfilePath returns the path of a board's installed profile.
 func ProfilePath(configDir string) string { return filepath.Join(configDir, "profile.yaml") }
 
-// ProfileID tells two profiles apart that do not want the same. It holds no
-// secret.
+// ProfileID returns a digest that differs between profiles with different settings. It does not reveal the secret.
 func ProfileID(p *profiles.Profile) string { return digest(p.YAML(true))[:16] }
 
-// FromFile validates the profile in file and puts it in place in configDir;
-// changed is false if it is there already. It returns profiles.Problems for a
-// bad profile, *ForeignFleetError if the board with that state directory
-// belongs to another fleet; then nothing was touched.
+// FromFile validates the profile in file and installs it in configDir. changed is false if it was already installed.
+// The error is profiles.Problems for an invalid profile, and *ForeignFleetError if the board belongs to another fleet;
+// in both cases nothing was changed.
 func FromFile(configDir, stateDir, file string) (changed bool, err error) {
 	data, err := profiles.Read(file)
 	if err != nil {
@@ -52,15 +49,15 @@ func FromFile(configDir, stateDir, file string) (changed bool, err error) {
 		return false, err
 	}
 	if p.SecretFile != "" && !filepath.IsAbs(p.SecretFile) {
-		// The path is meant from where the file lies now.
+		// The path is relative to the file's present location.
 		data = p.Portable()
 	}
 	return placeText(configDir, stateDir, p, profiles.Text(data))
 }
 
-// Instead is FromFile for a board whose owner brings it another secret of its fleet: it was off or expelled when that
-// was changed, so it cannot follow by itself. The cluster must have the same name. The board keeps its data: once it
-// reaches the others it sees whether that is still of use.
+// Instead is like FromFile, but accepts a different secret for a cluster of the same name. It serves a board that was
+// off or expelled during a secret rotation and cannot catch up by itself. The board keeps its data, and learns from the
+// other boards whether that data is still usable.
 func Instead(configDir, stateDir, file string) (changed bool, err error) {
 	changed, err = FromFile(configDir, stateDir, file)
 	var foreign *ForeignFleetError
@@ -81,8 +78,8 @@ func Instead(configDir, stateDir, file string) (changed bool, err error) {
 	return FromFile(configDir, stateDir, file)
 }
 
-// Renew puts the secret that the fleet has by now into the profile in place: the agent may not write there, and the
-// former one is to leave the card.
+// Renew writes the fleet's current secret into the installed profile, which removes the previous secret from the card.
+// The agent itself may not write that file.
 func Renew(configDir, stateDir string) error {
 	target := ProfilePath(configDir)
 	data, err := profiles.Read(target)
@@ -100,7 +97,7 @@ func Renew(configDir, stateDir string) error {
 	return err
 }
 
-// placeText puts a valid profile in place in the text that its owner wrote, with the secret that the fleet has by now.
+// placeText installs a valid profile as its owner wrote it, but with the fleet's current secret.
 func placeText(configDir, stateDir string, p *profiles.Profile, data []byte) (changed bool, err error) {
 	has, err := statedir.FleetOf(stateDir)
 	if err != nil {
@@ -134,8 +131,7 @@ func placeText(configDir, stateDir string, p *profiles.Profile, data []byte) (ch
 	return true, nil
 }
 
-// makeConfigDir makes the directory, if need be, one that the service may look
-// into, whatever the umask of the caller is.
+// makeConfigDir creates the directory if needed, readable by the service regardless of the caller's umask.
 func makeConfigDir(dir string) error {
 	if wholefile.Exists(dir) {
 		return nil
@@ -143,8 +139,8 @@ func makeConfigDir(dir string) error {
 	return errors.Join(os.MkdirAll(dir, 0o755), os.Chmod(dir, 0o755))
 }
 
-// serviceReader is the service's group, where there is one: a board without the
-// package has no such group.
+// serviceReader returns the permissions that let the service's group read a file. Without root, or on a board without
+// that group, only the file's owner may read it.
 func serviceReader() (wholefile.Reader, error) {
 	group, err := user.LookupGroup("_muster")
 	if err != nil || os.Geteuid() != 0 {
@@ -157,7 +153,7 @@ func serviceReader() (wholefile.Reader, error) {
 	return wholefile.Reader{GID: gid, Mode: 0o640}, nil
 }
 
-// letRead opens a file that is there to its reader.
+// letRead grants r read access to an existing file.
 func letRead(r wholefile.Reader, path string) error {
 	f, err := os.Open(path)
 	if err != nil {

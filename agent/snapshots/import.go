@@ -13,8 +13,8 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// Import keeps a snapshot file that comes from elsewhere, compressed with gzip or not. It counts as a snapshot of no
-// cluster, so that it is never thinned out with those that this board takes.
+// Import adds an external snapshot file, plain or gzipped, to the store. The snapshot belongs to no cluster, so it is
+// never pruned.
 func (s *Store) Import(ctx context.Context, from io.Reader, reader etcd.Apart) (control.Snapshot, error) {
 	if err := s.begin(ctx); err != nil {
 		return control.Snapshot{}, err
@@ -31,7 +31,7 @@ func (s *Store) Import(ctx context.Context, from io.Reader, reader etcd.Apart) (
 	return s.keepPlain(path, read)
 }
 
-// receive writes a snapshot to a new file, without its compression.
+// receive writes a snapshot to a new file, decompressing it if necessary.
 func receive(ctx context.Context, from io.Reader, path string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {

@@ -8,11 +8,11 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// difference is a key that two clusters do not hold alike.
+// difference is a key that differs between two clusters.
 type difference struct{ old, now *etcd.Key } // nil: there is no such key
 
-// differences compares the keys of two clusters, each in order. Keys with the same value are left out, whenever that
-// was written. It ends with the first error.
+// differences merges two sorted key sequences and yields the keys whose values differ, regardless of their revisions.
+// It stops at the first error.
 func differences(old, now iter.Seq2[etcd.Key, error]) iter.Seq2[difference, error] {
 	return func(yield func(difference, error) bool) {
 		nextOld, endOld := iter.Pull2(old)
@@ -49,7 +49,7 @@ func differences(old, now iter.Seq2[etcd.Key, error]) iter.Seq2[difference, erro
 	}
 }
 
-// following is the next key; nil: there is none.
+// following returns the next key, or nil at the end.
 func following(next func() (etcd.Key, error, bool)) (*etcd.Key, error) {
 	k, err, ok := next()
 	if !ok || err != nil {

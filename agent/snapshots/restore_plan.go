@@ -12,7 +12,7 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// plan is the list of writes that a restore will make. It lies in a file, because it can be as large as the data.
+// plan is the list of writes that a restore will make. It is stored in a file, because it can be as large as the data.
 type plan struct {
 	file    *os.File
 	buffer  *bufio.Writer
@@ -44,7 +44,7 @@ func (p *plan) add(w etcd.Write) error {
 	return p.encoder.Encode(w)
 }
 
-// etcd takes no more in one transaction: see [etcd.Client.Commit].
+// The limits of one etcd transaction: see [etcd.Client.Commit].
 const (
 	mostWrites = 128
 	mostBytes  = 1 << 20

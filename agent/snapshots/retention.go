@@ -11,14 +11,15 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// A board keeps the newest snapshots, and of the older ones fewer and fewer. They are counted, not dated. With four a
-// day these are a day, a week, and four weeks.
+// steps is the retention policy: the newest 4 snapshots, then every 4th (up to 7), then every 28th (up to 4). At four
+// snapshots a day these cover a day, a week and four weeks. Snapshots are chosen by number, not by date, because a
+// board without a clock battery starts in 1970.
 var steps = []struct {
-	every uint64 // of so many snapshots one counts
+	every uint64 // every nth snapshot qualifies
 	keep  int
 }{{1, 4}, {4, 7}, {28, 4}}
 
-// thin removes what surplus names, of the cluster that was just read.
+// prune applies the retention policy to a cluster's snapshots, with an eighth of the disk as their budget.
 func (s *Store) prune(cluster string) error {
 	var disk unix.Statfs_t
 	if err := unix.Statfs(s.dir, &disk); err != nil {
@@ -34,10 +35,12 @@ func (s *Store) prune(cluster string) error {
 	return err
 }
 
-// surplus returns which snapshots of a cluster to remove, by their index in a list that begins with the newest. These
-// are the ones that no step keeps, then older ones until the rest fits into share bytes (0: no limit). The newest and
-// the newest verified one stay, and the newest one that an older minor version of etcd wrote, because that version
-// cannot read the later ones. So do those of another or an unknown cluster: only the owner knows if they are needed.
+// surplus returns the indexes of the cluster's snapshots to remove; list is sorted newest first. It selects those that
+// no step retains, then older ones until the rest fits into share bytes (0: no limit).
+//
+// It always spares the newest snapshot, the newest verified one, and the newest one written by an older minor version
+// of etcd, because that version cannot read later ones. It also spares those of another or an unknown cluster: only the
+// owner knows whether they are needed.
 func surplus(list []control.Snapshot, cluster string, share int64) []int {
 	if cluster == "" {
 		return nil
@@ -68,8 +71,8 @@ func surplus(list []control.Snapshot, cluster string, share int64) []int {
 	return gone
 }
 
-// counts reports whether a snapshot is one of so many. The first one ever is.
+// counts reports whether a snapshot is an every-th one, counting from the first ever taken.
 func counts(name string, every uint64) bool { return number(name)%every == 1%every }
 
-// ForLong reports whether a snapshot is one of those that are kept for the longest time.
+// ForLong reports whether a snapshot belongs to the longest retention step.
 func ForLong(s control.Snapshot) bool { return counts(s.Name, steps[len(steps)-1].every) }

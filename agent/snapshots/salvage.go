@@ -16,17 +16,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Outside is etcd's data in a directory that is no agent's, such as one on a card in a reader. It is only read. The
-// agent's account may not do even that, so whoever may packs the data up for it.
+// Outside is an etcd data directory that no agent manages, such as one on a card in a reader. It is only read. The
+// agent's account may lack access, so `agent salvage` packs the data and sends it over the control socket. The agent
+// works on a copy, which it removes afterwards or at its next start.
 type Outside struct {
 	dir      string   // the member directory
-	root     *os.Root // the same: nothing in it leads out of it
-	database *os.File // keeps etcd from starting with the data meanwhile
+	root     *os.Root // confines all paths to dir
+	database *os.File // locked, so that no etcd starts on the data meanwhile
 	size     int64    // of the database
 	logs     []string // names of the log's files
 }
 
-// What is read of a member directory.
+// The parts of a member directory that are read.
 const (
 	memberDir    = "member"
 	databaseFile = "snap/db"
@@ -36,8 +37,8 @@ const (
 const acceptedOutside = "accepted are a directory with member/snap/db and member/wal in it, and that member " +
 	"directory itself"
 
-// OpenOutside opens a data directory, or the member directory in one. It fails if that is in use: a copy of a database
-// that is written to is damaged. etcd holds a lock on its database as long as it runs.
+// OpenOutside opens a data directory, or the member directory in one. It fails if a running etcd holds the database's
+// lock, because a copy of a live database would be corrupt.
 func OpenOutside(dir string) (*Outside, error) {
 	o := &Outside{dir: filepath.Clean(dir)}
 	if info, err := os.Lstat(filepath.Join(dir, memberDir)); err == nil && info.IsDir() {
@@ -89,7 +90,8 @@ func (o *Outside) open() error {
 	return nil
 }
 
-// check fails unless there is something of that kind. A link would lead to what its owner did not name.
+// check fails unless name exists and has that file type. Links are refused, because they could lead to files that the
+// owner did not name.
 func (o *Outside) check(name string, kind fs.FileMode) error {
 	info, err := o.root.Lstat(name)
 	switch {
@@ -104,7 +106,7 @@ func (o *Outside) check(name string, kind fs.FileMode) error {
 	return nil
 }
 
-// file opens a regular file of the data, and tells its size.
+// file opens a regular file of the data and returns its size.
 func (o *Outside) file(name string) (*os.File, int64, error) {
 	if err := o.check(name, 0); err != nil {
 		return nil, 0, err
@@ -120,10 +122,10 @@ func (o *Outside) file(name string) (*os.File, int64, error) {
 	return f, info.Size(), nil
 }
 
-// Size is how many bytes the database has.
+// Size returns the size of the database in bytes.
 func (o *Outside) Size() int64 { return o.size }
 
-// Close lets etcd use the data again.
+// Close releases the lock on the database.
 func (o *Outside) Close() error {
 	if o.database == nil {
 		return o.root.Close()
@@ -131,7 +133,7 @@ func (o *Outside) Close() error {
 	return errors.Join(o.database.Close(), o.root.Close())
 }
 
-// Pack writes what a comparison reads: the database, then the log. Its form is that of tar.
+// Pack writes the database and then the log files as a tar stream.
 func (o *Outside) Pack(w io.Writer) error {
 	t := tar.NewWriter(w)
 	for _, name := range slices.Concat([]string{databaseFile}, o.logs) {
@@ -158,13 +160,13 @@ func (o *Outside) pack(t *tar.Writer, name string) error {
 	return err
 }
 
-// unpackData writes what Pack has packed into a new directory. Whoever may give orders can send anything, so it takes
-// only regular files that are to lie below the member directory, and no more than the disk has room for.
+// unpackData extracts the output of Pack into a new directory. A client of the control socket can send anything, so it
+// accepts only regular files below the member directory that fit on the disk.
 func unpackData(ctx context.Context, from io.Reader, dir string) error {
 	for t := tar.NewReader(from); ; {
 		h, err := t.Next()
 		if errors.Is(err, io.EOF) {
-			// Only who reads to the end hears later that the sender has gone away.
+			// Read to the end: only then is a later disconnect of the sender noticed.
 			_, err = io.Copy(io.Discard, from)
 			return err
 		}

@@ -15,7 +15,7 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// Take takes a snapshot into the store, and removes those that it replaces.
+// Take takes a snapshot into the store and prunes older ones.
 func (s *Store) Take(ctx context.Context, from Source) (control.Snapshot, error) {
 	if err := s.begin(ctx); err != nil {
 		return control.Snapshot{}, err
@@ -28,7 +28,7 @@ func (s *Store) Take(ctx context.Context, from Source) (control.Snapshot, error)
 	return known, s.prune(known.Cluster)
 }
 
-// add takes a snapshot into the store, whose lock is held.
+// add takes a snapshot into the store. The caller holds the lock.
 func (s *Store) add(ctx context.Context, from Source) (control.Snapshot, error) {
 	path := filepath.Join(s.dir, "plain"+part)
 	known, err := Take(ctx, from, path)
@@ -38,7 +38,7 @@ func (s *Store) add(ctx context.Context, from Source) (control.Snapshot, error) 
 	return s.keepPlain(path, known)
 }
 
-// keepPlain compresses a snapshot file, which is gone afterwards, and gives it the next name.
+// keepPlain compresses a snapshot file into the store under the next name, and removes the original.
 func (s *Store) keepPlain(path string, known control.Snapshot) (control.Snapshot, error) {
 	packed, last := filepath.Join(s.dir, "packed"+part), uint64(0)
 	list, err := s.List()
@@ -58,7 +58,7 @@ func (s *Store) keepPlain(path string, known control.Snapshot) (control.Snapshot
 	return known, nil
 }
 
-// holds adds to what is known of a snapshot what was read in it just now. No member has vouched for that yet.
+// holds fills in the facts just read from a snapshot's file. No member has confirmed them yet.
 func holds(known control.Snapshot, read etcd.Snapshot) control.Snapshot {
 	known.Taken, known.Revision, known.Compacted, known.Changes =
 		time.Now(), read.Revision, read.Compacted, read.Changes
@@ -67,7 +67,7 @@ func holds(known control.Snapshot, read etcd.Snapshot) control.Snapshot {
 	return known
 }
 
-// pack compresses a file into a new one, and returns its size once it is on the disk.
+// pack compresses a file into a new one, syncs it, and returns its size.
 func pack(from, to string) (size int64, err error) {
 	in, err := os.Open(from)
 	if err != nil {
@@ -91,7 +91,7 @@ func pack(from, to string) (size int64, err error) {
 	return info.Size(), nil
 }
 
-// Place gives a file that Take has written its name, once it is on the disk.
+// Place syncs a file that Take has written and renames it to path.
 func Place(part, path string) error {
 	f, err := os.Open(part)
 	if err == nil {

@@ -17,28 +17,27 @@ import (
 	"muster/bootstrap"
 )
 
-// going begins the name of what was an entry and is being removed.
+// deletingPrefix marks a former archive entry whose deletion has begun.
 const deletingPrefix = ".going-"
 
-// allocated counts the blocks below dir, in bytes, and follows no link. Lengths do
-// not tell: a log is allocated before it is written, a database may have holes.
+// allocated returns the bytes allocated below dir, without following links. File lengths would mislead: a WAL is
+// preallocated, and a database may have holes.
 func allocated(dir string) (sum int64, err error) {
 	err = filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 		var st unix.Stat_t
 		if err = cmp.Or(err, unix.Lstat(path, &st)); err != nil {
 			return fmt.Errorf("measure %s: %w", path, err)
 		}
-		// In units of 512 bytes, whatever the file system's own are: stat(2).
+		// st.Blocks is in units of 512 bytes on every file system: stat(2).
 		sum += st.Blocks * 512
 		return nil
 	})
 	return sum, err
 }
 
-// Clear removes the surplus beyond keep entries and an eighth of the file
-// system, and says what an owner should know of the rest. How often is in agent/tidy.go. To be called only right after
-// a linearizable read from the quorum that h is of succeeded, and while no intent to
-// set data aside is open.
+// Clear prunes the archive down to keep entries and an eighth of the file system; [bootstrap.Expendable] chooses the
+// entries. It returns a warning if entries that it may not remove take too much space. Call it only right after a
+// successful linearizable read from the quorum that h describes, and while no intent to archive data is open.
 func (a Archive) Clear(keep int, h bootstrap.Holding, log zerolog.Logger) (warning string, err error) {
 	var disk unix.Statfs_t
 	if err := unix.Statfs(a.dir.path, &disk); err != nil {
@@ -68,7 +67,7 @@ func (a Archive) clear(keep int, share int64, h bootstrap.Holding, log zerolog.L
 	return crowded(archive, stay), errors.Join(err, a.removeMarked(log))
 }
 
-// removeMarked removes what is not an entry of the archive any more.
+// removeMarked deletes the directories that carry deletingPrefix.
 func (a Archive) removeMarked(log zerolog.Logger) error {
 	archive := a.dir.Path("archive")
 	list, err := a.list()
@@ -78,7 +77,7 @@ func (a Archive) removeMarked(log zerolog.Logger) error {
 	if err != nil || len(list) == 0 {
 		return err
 	}
-	// Or a power cut could give half a directory the name of a whole copy back.
+	// Sync the renames first, or a power cut could restore an entry's name to a half-deleted directory.
 	if err := wholefile.SyncDir(archive); err != nil {
 		return err
 	}
@@ -97,8 +96,8 @@ func (a Archive) removeMarked(log zerolog.Logger) error {
 // crowdedNames is how many entries a warning names: it has to fit a line.
 const crowdedNames = 3
 
-// crowded is the warning about entries, newest first, that take too much and that only
-// the owner can remove; "" without any.
+// crowded returns the warning about oversized entries that only the owner may remove, or "" if there are none. stay is
+// sorted newest first.
 func crowded(archive string, stay []Archived) string {
 	if len(stay) == 0 {
 		return ""

@@ -12,15 +12,16 @@ import (
 	"muster/agent/wholefile"
 )
 
-// An agent that has just started asks the other boards whether its disk is older than its member: nothing on a disk
-// says so. It need not ask where the agent before it ended in order and nobody has touched the files since. A note in
-// the run directory says that. The directory is empty after each boot; a container may keep it, so the note names the
-// boot too.
+// A starting agent asks the other boards whether its disk was rolled back, because the disk itself cannot show that. It
+// skips the question if the previous agent shut down cleanly and no file has changed since. Otherwise a lone voter
+// would wait a minute at each restart for boards that are not there. A note in the run directory records the clean
+// shutdown. That directory is normally empty after a boot, but a container may preserve it, so the note includes the
+// boot ID.
 
-// The releases compare the whole note, so it has no room for a format version. Another layout needs another name.
+// Every release compares the whole note, so it has no room for a format version. A new layout needs a new file name.
 const untouchedFile = "untouched"
 
-// LeaveUntouched writes the note. To be called when nothing writes to the state directory any more.
+// LeaveUntouched records a clean shutdown. Call it after the last write to the state directory.
 func (d *Dir) LeaveUntouched(runDir string) error {
 	stamps, err := d.fileStamps()
 	if err != nil {
@@ -29,8 +30,8 @@ func (d *Dir) LeaveUntouched(runDir string) error {
 	return wholefile.Write(filepath.Join(runDir, untouchedFile), []byte(stamps), 0o600)
 }
 
-// FoundUntouched reports whether all files lie as LeaveUntouched saw them. The note is good for one start: an agent
-// that is killed leaves none.
+// FoundUntouched reports whether no file has changed since LeaveUntouched. It consumes the note, so an agent that is
+// killed leaves none.
 func (d *Dir) FoundUntouched(runDir string) bool {
 	path := filepath.Join(runDir, untouchedFile)
 	note, err := os.ReadFile(path)
@@ -41,8 +42,8 @@ func (d *Dir) FoundUntouched(runDir string) bool {
 	return err == nil && stamps == string(note)
 }
 
-// lie describes how the member's data and what the board has promised lie on the disk. Whatever is put back in their
-// place has another inode or a later time of change, which nobody can set.
+// fileStamps lists the boot ID and the inode, size and ctime of the member's data, the board's record and its founding
+// promises. A file restored from a copy has another inode or a later ctime, which cannot be set.
 func (d *Dir) fileStamps() (string, error) {
 	var b strings.Builder
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")

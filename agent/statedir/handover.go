@@ -13,11 +13,11 @@ import (
 	"muster/bootstrap"
 )
 
-// Given is data of a member that was set up by hand. `agent adopt` brings it into the state directory as givenDir; the
-// next agent takes it for its own.
+// Given describes the data of an adopted member. `agent adopt` puts the data into givenDir, and the next agent accepts
+// it as its own.
 type Given struct {
-	Cluster string `json:"cluster"` // its ID, hex
-	From    string `json:"from"`    // the data directory that it was
+	Cluster string `json:"cluster"` // cluster ID, hex
+	From    string `json:"from"`    // the original data directory
 }
 
 const (
@@ -25,15 +25,15 @@ const (
 	givenFile = "given.json"
 )
 
-// Handover is how given data comes from whoever adopts a member to the next agent.
+// Handover passes an adopted member's data from `agent adopt` to the next agent.
 type Handover struct{ dir *Dir }
 
-// Handover returns that of this state directory.
+// Handover returns the Handover of this state directory.
 func (d *Dir) Handover() Handover { return Handover{d} }
 
-// Give moves the data directory of a stopped member here, with the log if that lies elsewhere. prepare is called
-// before, when both are in one place. If that fails everything is where it was. Called again after a power cut with the
-// same arguments it finishes. The state directory must hold no data.
+// Give moves a stopped member's data directory here, along with a WAL that is stored elsewhere. It calls prepare once
+// both are in one place, before the move; if prepare fails, everything is put back. After a power cut, a call with the
+// same arguments finishes the move. The state directory must hold no data.
 //
 // Deprecated: Give moves the only copy of the data. Use [Handover.Receive].
 func (h Handover) Give(g Given, log string, prepare func(dir string) error) error {
@@ -47,7 +47,7 @@ func (h Handover) Give(g Given, log string, prepare func(dir string) error) erro
 	return err
 }
 
-// HoldsData reports whether there is data of a member here.
+// HoldsData reports whether the state directory holds a member's data.
 func (d *Dir) HoldsData() (bool, error) { return holdsData(d.Path("etcd")) }
 
 func (h Handover) give(g Given, log string, prepare func(dir string) error) error {
@@ -61,7 +61,7 @@ func (h Handover) give(g Given, log string, prepare func(dir string) error) erro
 	} else if there {
 		return nil
 	}
-	// Written first: from the rename on, only this file tells what the data is.
+	// Write this file first: after the rename it is the only record of what the data is.
 	if err := h.dir.write(givenFile, g); err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (h Handover) give(g Given, log string, prepare func(dir string) error) erro
 	return move(g.From, h.dir.Path(givenDir))
 }
 
-// chown gives files to the user who has the state directory: the service's, which is not the one who adopts.
+// chown gives files to the owner of the state directory. That is the service's account, not the user who adopts.
 func (d *Dir) chown(names ...string) error {
 	var owner unix.Stat_t
 	err := unix.Stat(d.path, &owner)
@@ -93,7 +93,8 @@ func (d *Dir) chown(names ...string) error {
 	return err
 }
 
-// move renames a directory, or copies it to another file system. It is whole in one of the two places at any moment.
+// move renames a directory, or copies it across file systems. A complete copy exists in one of the two places at any
+// moment.
 func move(from, to string) error {
 	err := os.Rename(from, to)
 	if !errors.Is(err, unix.EXDEV) {
@@ -109,11 +110,11 @@ func move(from, to string) error {
 	if err := errors.Join(os.Rename(part, to), wholefile.SyncDir(filepath.Dir(to))); err != nil {
 		return err
 	}
-	// The original is no use any more, and harm if it is started: its member has another disk now.
+	// The original must never start again, because its member now runs from the copy.
 	return os.Rename(from, from+".adopted")
 }
 
-// copyPrivate copies a directory for its owner alone, and brings all files to the disk.
+// copyPrivate copies a directory with owner-only permissions and syncs all files.
 func copyPrivate(to, from string) error {
 	if err := os.CopyFS(to, os.DirFS(from)); err != nil {
 		return err
@@ -133,7 +134,7 @@ func copyPrivate(to, from string) error {
 	})
 }
 
-// Given tells of data that waits to be taken; there is false if none does.
+// Given describes the adopted data that waits to be accepted. there is false if none waits.
 func (h Handover) Given() (g Given, there bool, err error) {
 	if !wholefile.Exists(h.dir.Path(givenDir)) {
 		return Given{}, false, nil
@@ -141,7 +142,7 @@ func (h Handover) Given() (g Given, there bool, err error) {
 	return g, true, h.dir.read(givenFile, &g)
 }
 
-// Accept puts given data that was signed in the place of the board's own.
+// Accept makes the adopted data this board's data directory. Call Sign first.
 func (h Handover) Accept() error {
 	if data, err := holdsData(h.dir.Path("etcd")); err != nil || data {
 		return errors.Join(errors.New("take the adopted data: other data is there"), err)
@@ -154,10 +155,10 @@ func (h Handover) Accept() error {
 	return nil
 }
 
-// Sign says whose given data is: called before b is the board's record.
+// Sign marks the adopted data as owned by b. Call it before b becomes the board's record.
 func (h Handover) Sign(b Record) error {
 	return h.dir.write(filepath.Join(givenDir, "owner.json"), signatureOf(b))
 }
 
-// Signed reports whether given data is already that of this board and life.
+// Signed reports whether the adopted data is already marked as owned by this board and life.
 func (h Handover) Signed(b Record) bool { return h.dir.signatureIn(givenDir, b) == bootstrap.MatchSame }

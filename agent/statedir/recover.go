@@ -17,8 +17,8 @@ const (
 	partialDir = "etcd.part"
 )
 
-// Build makes a second data directory beside the present one. build is handed a path that does not exist yet. next is
-// the record that the new data belongs to. Whatever an earlier call left is removed first.
+// Build creates a second data directory beside the present one, for a recovery. build receives a path that does not
+// exist yet. next is the record that will own the new data. Leftovers of an earlier call are removed first.
 func (d *Dir) Build(next Record, build func(path string) error) error {
 	path := d.Path(partialDir)
 	err := d.DropBuilt()
@@ -37,13 +37,13 @@ func (d *Dir) Build(next Record, build func(path string) error) error {
 	return nil
 }
 
-// DropBuilt removes what Build has made.
+// DropBuilt removes the directory that Build created.
 func (d *Dir) DropBuilt() error {
 	return errors.Join(os.RemoveAll(d.Path(partialDir)), os.RemoveAll(d.Path(nextDir)))
 }
 
-// Exchange puts the data that Build made for next in the place of the present data, which goes to the archive as e.
-// After a power cut, call Exchange again to finish.
+// Exchange archives the present data as e and replaces it with the data that Build created for next. After a power cut,
+// call Exchange again to finish.
 func (d *Dir) Exchange(e Entry, next Record) error {
 	if d.SignatureMatch(next) == bootstrap.MatchSame {
 		return nil
@@ -67,7 +67,7 @@ func (d *Dir) Exchange(e Entry, next Record) error {
 	return nil
 }
 
-// syncAll waits until the entries of all directories below dir are on the disk.
+// syncAll syncs dir and all directories below it.
 func syncAll(dir string) error {
 	return filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		if err != nil || !e.IsDir() {

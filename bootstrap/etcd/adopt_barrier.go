@@ -10,14 +10,14 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// Flag is something that the boards of a cluster tell each other of a member, by a lease. It needs no key in the users'
-// keyspace, works with any etcd 3, and ends by itself.
+// Flag is a signal about one member that boards exchange through an etcd lease. A lease needs no key in the users'
+// keyspace, works with any etcd 3, and expires by itself.
 type Flag int64
 
-// The flags while a cluster is adopted whose members must all change at the same time.
+// The two phases of the barrier for adopting all members of a cluster at once.
 const (
-	FlagReady Flag = 0x6d75737465720100 // its board is ready
-	FlagGoing Flag = 0x6d75737465720200 // its board has seen that all are
+	FlagReady Flag = 0x6d75737465720100 // the member's board is ready
+	FlagGoing Flag = 0x6d75737465720200 // the member's board has seen FlagReady of all members
 )
 
 func (f Flag) of(member string) (clientv3.LeaseID, error) {
@@ -25,7 +25,7 @@ func (f Flag) of(member string) (clientv3.LeaseID, error) {
 	return clientv3.LeaseID((id ^ uint64(f)) &^ (1 << 63)), err
 }
 
-// SetFlag sets a flag for some whole seconds, unless it is set already.
+// SetFlag sets a flag that expires after life, in whole seconds. A flag that is already set is not renewed.
 func (c *Client) SetFlag(ctx context.Context, f Flag, member string, life time.Duration) error {
 	id, err := f.of(member)
 	if err == nil {

@@ -32,7 +32,7 @@ const (
 	EventAccess   EventKind = "access"   // whether etcd's access control shuts the agent out has changed
 	EventDisk     EventKind = "disk"     // how much it has written, and how fast it did in the last hour
 	EventStopped  EventKind = "stopped"  // it has ended; always the last one
-	eventFound    EventKind = "found"    // what came of an errand
+	eventFound    EventKind = "found"    // the result of an offline job
 )
 
 // eventRoom is how many events a child keeps for a slow reader.

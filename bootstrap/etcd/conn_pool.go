@@ -10,9 +10,8 @@ import (
 
 var errClientClosed = errors.New("the client is closed")
 
-// single keeps connections to one member each, by client URL. clientv3 makes one
-// for each call of its Status, and a handshake of TLS costs both sides a hundred
-// times what the call does.
+// connPool caches one gRPC connection per client URL. clientv3 dials anew for each Status call, and a TLS handshake
+// costs both sides a hundred times as much as the call.
 type connPool struct {
 	mu   sync.Mutex
 	open map[string]*grpc.ClientConn // nil: closed
@@ -35,10 +34,9 @@ func (s *connPool) connection(endpoint string, dial func(string) (*grpc.ClientCo
 	return conn, nil
 }
 
-// drop gives up a connection over which no answer came. The next question must not
-// wait for what is dead behind it, nor for gRPC to think of trying again. One that is
-// still being made goes on, for DialTimeout at the most: a busy member would never be
-// heard if each question restarted the handshake.
+// drop closes a connection on which a request went unanswered, so that the next request waits neither for a dead peer
+// nor for gRPC's back-off. A connection that is still being established stays, for DialTimeout at most: a busy member
+// would never answer if each request restarted the handshake.
 func (s *connPool) drop(endpoint string, conn *grpc.ClientConn) {
 	if conn.GetState() == connectivity.Connecting {
 		return

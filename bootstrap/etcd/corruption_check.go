@@ -7,20 +7,17 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 )
 
-// leaderStableTimeouts is how many election timeouts a leader must last after a
-// comparison for it to count: one that has lost its quorum steps down within two.
+// leaderStableTimeouts is how many election timeouts a leader must last after a comparison for the result to count. A
+// leader that has lost its quorum steps down within two.
 const leaderStableTimeouts = 3
 
-// compare compares the hash of the data with those of the peers that answer, as
-// the feature gate InitialCorruptCheck does (etcd v3.7.3
-// server/etcdserver/corrupt.go), but while peers are served already: settings has
-// the reason. A channel that yields nil, or nothing for long, means that no
-// difference was found.
+// compare checks this member's data hash against those of the peers that answer, like the feature gate
+// InitialCorruptCheck (etcd v3.7.3 server/etcdserver/corrupt.go), but with the peer port already served; settings
+// explains why. The channel yields an error only if the hashes differ.
 //
-// It is made at once, and again until a quorum was there for it. Where the data
-// of two members differs, either may be the first to find out and end, and the
-// other then finds nobody to compare with: if that one is the rotten one, it would
-// stay up, and every good member that starts beside it would end.
+// The check runs at once and repeats until a quorum was present for it. If two members differ, either may notice first
+// and exit, leaving the other with no peer to compare with. If the survivor is the corrupt one, it would stay up, and
+// every good member that starts beside it would exit.
 func compare(ctx context.Context, e *embed.Etcd) <-chan error {
 	result := make(chan error, 1)
 	go func() { result <- compareWithQuorum(ctx, e) }()
@@ -44,16 +41,17 @@ func compareWithQuorum(ctx context.Context, e *embed.Etcd) error {
 				return nil
 			}
 		}
-		// Without a leader too: a peer that finds the difference first is gone within
-		// a fraction of a second, before there is any.
+		// Repeat without a leader too: a peer that finds the difference first exits within a fraction of a second,
+		// before any election.
 		if !waited(ctx, e, tick) {
 			return nil
 		}
 	}
 }
 
-// check compares once. A server that ends by itself, because its member was removed, closes the database below it:
-// v3.7.3 panics then (server/storage/backend/batch_tx.go, unsafeForEach), and how the server ended would not be told.
+// check compares once. A server whose member was removed stops and closes the database during the check, and v3.7.3
+// then panics (server/storage/backend/batch_tx.go, unsafeForEach). The panic is recovered so that it does not hide the
+// real reason for the exit.
 func check(e *embed.Etcd) error {
 	defer func() {
 		if p := recover(); p != nil {
@@ -67,7 +65,7 @@ func check(e *embed.Etcd) error {
 	return e.Server.CorruptionChecker().InitialCheck()
 }
 
-// waited is false when there is nothing more to wait for.
+// waited waits for the next tick. It returns false if ctx ends or the server stops first.
 func waited(ctx context.Context, e *embed.Etcd, tick *time.Ticker) bool {
 	select {
 	case <-ctx.Done():

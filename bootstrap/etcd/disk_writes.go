@@ -10,23 +10,22 @@ import (
 )
 
 const (
-	// writesEvery is how long the writes are watched for one figure if the configuration does not say: a card that
-	// cleans itself up is slow for minutes.
+	// writesEvery is the default length of one measuring period. It is long because a card's internal garbage
+	// collection can slow it down for minutes.
 	writesEvery = time.Hour
-	// manyWrites are enough for the slowest one of a hundred to be more than chance.
+	// manyWrites is the number of writes needed for a meaningful 99th percentile.
 	manyWrites = 1000
-	// writeTimes is etcd's own histogram of the synced writes of its log, in seconds (v3.7.3
-	// server/storage/wal/metrics.go).
+	// writeTimes names etcd's histogram of WAL fsync durations, in seconds (v3.7.3 server/storage/wal/metrics.go).
 	writeTimes = "etcd_disk_wal_fsync_duration_seconds"
 )
 
-// step says how many writes took no longer than a bound, in seconds.
+// step is a cumulative histogram bucket: done writes took at most bound seconds.
 type step struct {
 	bound float64
 	done  uint64
 }
 
-// writes tells, again and again, how much this server has written to the disk, and how fast that is if it was much.
+// writeStats periodically reports how many bytes this server has written and, after enough writes, their latency.
 type writeStats struct {
 	every time.Duration
 	since time.Time
@@ -37,12 +36,12 @@ func newWriteStats(every time.Duration) writeStats {
 	return writeStats{every: cmp.Or(every, writesEvery), since: time.Now()}
 }
 
-// blockBytes is the unit in which the kernel tells what a process has written (getrusage(2), ru_oublock).
+// blockBytes is the unit of ru_oublock (getrusage(2)).
 const blockBytes = 512
 
-// Written is how many bytes this process, and its children that have ended in whatever way, have written to disks so
-// far, by the kernel's count. That includes data deleted before it reached a disk. /proc/self/io tells that apart, but
-// without core dumps only root may read it.
+// Written returns how many bytes this process and its exited children have written to disks, by the kernel's count. The
+// count includes data deleted before it reached a disk. /proc/self/io would separate that, but with core dumps disabled
+// only root may read it.
 func Written() (bytes int64) {
 	for _, who := range []int{unix.RUSAGE_SELF, unix.RUSAGE_CHILDREN} {
 		var used unix.Rusage
@@ -63,9 +62,9 @@ func (w *writeStats) look(r *reporter) {
 	*w = next
 }
 
-// histogram is one of a process's metrics; nil: it has none of that name.
+// histogram returns the buckets of the named metric, or nil if there is no such metric.
 func histogram(from prometheus.Gatherer, name string) (steps []step) {
-	// What could be gathered comes also with an error.
+	// Gather returns partial results along with an error.
 	all, _ := from.Gather()
 	for _, family := range all {
 		if family.GetName() != name || len(family.GetMetric()) != 1 {
@@ -80,8 +79,8 @@ func histogram(from prometheus.Gatherer, name string) (steps []step) {
 	return nil
 }
 
-// slowest is the first bound in ms within which 99 of 100 writes between two states of a histogram were done, the last
-// one where more took longer; 0: there were too few.
+// slowest returns the 99th percentile, in ms, of the writes between two states of a histogram. The result is a bucket
+// bound, at most the last finite one. It is 0 if there were too few writes.
 func slowest(before, after []step) int {
 	since := func(i int) uint64 {
 		if i < len(before) {

@@ -7,24 +7,19 @@ import (
 	"go.etcd.io/etcd/etcdctl/v3/ctlv3"
 )
 
-// Ctl is the real etcdctl with these arguments (without a program name). A verb
-// that fails ends the process with etcdctl's own exit code; Ctl returns only
-// after success.
+// Ctl runs the real etcdctl with args, which exclude the program name. It returns only on success: a failing command
+// exits the process with etcdctl's exit code.
 //
-// Linking etcdctl sets the global cobra.EnablePrefixMatching: a command line
-// made with cobra in the same binary accepts shortened verbs unless it sets the
-// variable back in its main. Its root command is not exported and reads os.Args,
-// which Ctl therefore replaces.
+// Linking etcdctl sets the global cobra.EnablePrefixMatching, so other cobra commands in the binary accept abbreviated
+// verbs unless main resets it. etcdctl's root command is unexported and reads os.Args, which Ctl therefore replaces.
 func Ctl(args []string) {
 	os.Args = append([]string{"etcdctl"}, args...)
 	ctlv3.MustStart()
 }
 
-// CtlEnv is the environment, as KEY=value, to be set before [Ctl] with args so
-// that the user need not name endpoints and certificates. endpoints are comma
-// separated. A setting is left out where its value is empty, where the user has
-// passed the flag himself (etcdctl dies of "conflicting environment variable"
-// when it finds both), and where environ, the user's environment, has it.
+// CtlEnv returns the variables, as KEY=value, to set before [Ctl] so that the user need not name endpoints and
+// certificates. endpoints is comma-separated. A variable is omitted if its value is empty, if environ already sets it,
+// or if args has the matching flag (etcdctl fails with "conflicting environment variable" when it finds both).
 func CtlEnv(endpoints, ca, cert, key string, args []string, environ ...string) []string {
 	var env []string
 	for _, preset := range []struct{ flag, name, value string }{
@@ -53,7 +48,7 @@ func hasFlag(args []string, name string) bool {
 	return false
 }
 
-// hasVariable takes an empty value for unset, as etcdctl does.
+// hasVariable treats an empty value as unset, as etcdctl does.
 func hasVariable(environ []string, name string) bool {
 	for _, v := range environ {
 		if value, ok := strings.CutPrefix(v, name+"="); ok && value != "" {

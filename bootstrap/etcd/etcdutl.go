@@ -13,10 +13,10 @@ import (
 	"muster/internal/regular"
 )
 
-// Utl is the real etcdutl with these arguments (without a program name). A verb that fails ends the process with
-// etcdutl's own exit code, or returns an error of the command line.
+// Utl runs the real etcdutl with args, which exclude the program name. It returns usage errors; a failing command exits
+// the process with etcdutl's exit code.
 //
-// The root command is made here, of etcdutl's own verbs: v3.7.3 has it in its package main.
+// The root command is rebuilt here from etcdutl's subcommands, because v3.7.3 defines it in package main.
 func Utl(args []string) error {
 	root := &cobra.Command{Use: "etcdutl", Short: "An administrative command line tool for etcd3."}
 	flags := root.PersistentFlags()
@@ -30,8 +30,8 @@ func Utl(args []string) error {
 	return root.Execute()
 }
 
-// onCopy lets a verb that only asks something of a file work on a copy. etcdutl v3.7.3 opens the file for writing in
-// "hashkv": its checksum does not fit afterwards, and nothing restores it any more.
+// onCopy makes a read-only command work on a copy of its file. etcdutl v3.7.3 opens the file for writing in "hashkv",
+// which breaks the checksum, so that the snapshot can no longer be restored.
 func onCopy(verb *cobra.Command) *cobra.Command {
 	run := verb.Run
 	verb.Run = nil
@@ -47,7 +47,7 @@ func onCopy(verb *cobra.Command) *cobra.Command {
 	return verb
 }
 
-// nameless copies a file to one without a name, which is gone however this process ends.
+// unlinkedCopy copies a file to an unlinked temporary file, which disappears however this process ends.
 func unlinkedCopy(path string) (*os.File, error) {
 	from, err := regular.Open(path)
 	if err != nil {

@@ -14,20 +14,19 @@ import (
 )
 
 const (
-	// barrierWait is how long a founder waits for the first one's server. etcd
-	// probes its peers one by one, a second each, when their port is bound and
-	// not yet served (v3.7.3 server/etcdserver/cluster_util.go
-	// isMemberBootstrapped); with the barrier nobody meets such a port.
+	// barrierWait is how long a founder waits for the first founder's server. etcd probes its peers one by one, and
+	// loses a second on each port that is bound but not yet served (v3.7.3 server/etcdserver/cluster_util.go
+	// isMemberBootstrapped). The start barrier avoids such ports.
 	barrierWait = 3 * time.Second
-	// probeInterval is the least time between two questions to a peer port that nobody listens on yet.
+	// probeInterval is the shortest pause between two probes of a peer port that is still closed.
 	probeInterval = 10 * time.Millisecond
-	// candidacy is how many heartbeats a member leaves to the one before it to win an election. An election costs two
-	// writes to disk one after the other, and a heartbeat is longer than one of them.
+	// candidacyTicks is how many heartbeats a member gives the previous candidate to win. An election costs two disk
+	// writes in sequence, and a heartbeat is longer than one write.
 	candidacyTicks = 3
 )
 
-// answers waits until the server behind a peer URL answers. It is false if ctx ended before. The longer it waits the
-// more seldom it asks: a board may be off for days.
+// answers waits until the server behind a peer URL answers, and returns false if ctx ends first. The probes back off to
+// one a second, because a board may be off for days.
 func answers(ctx context.Context, peerURL string, files TLSFiles) bool {
 	for begun := time.Now(); ; {
 		if _, err := Probe(ctx, peerURL, files); err == nil {
@@ -41,7 +40,7 @@ func answers(ctx context.Context, peerURL string, files TLSFiles) bool {
 	}
 }
 
-// awaitFirstFounder keeps a founder behind the start barrier.
+// awaitFirstFounder is the start barrier: it waits up to barrierWait for the first founder's server.
 func awaitFirstFounder(ctx context.Context, c Config) {
 	if c.StartAfter == "" {
 		return
@@ -51,21 +50,21 @@ func awaitFirstFounder(ctx context.Context, c Config) {
 	answers(ctx, c.StartAfter, c.files())
 }
 
-// stand has this member stand for election as soon as a quorum can vote, where there is no leader: after its start raft
-// would sleep for up to two election timeouts first. Votes may get lost: a peer port answers a moment before the
-// streams to it are up. So it stands again, after all others had their turn, until one election timeout is over. By
-// then raft does it by itself.
+// hastenElection campaigns as soon as a quorum is reachable and there is no leader. After a start raft would otherwise
+// sleep for up to two election timeouts. Votes can be lost, because a peer port answers shortly before its streams are
+// up. The member therefore campaigns again after each other voter's slot, for one election timeout; then raft's own
+// timer takes over.
 //
-// To raft it is a timeout that was due. So it asks first who would vote for it (PreVote), and members that hear from a
-// leader do not: a member that comes back to a cluster at work disturbs nobody.
+// Raft treats the campaign as an ordinary timeout and runs PreVote first. Members that hear from a leader refuse the
+// pre-vote, so a returning member does not disturb a working cluster.
 func hastenElection(ctx context.Context, c Config, e *embed.Etcd) {
-	// A database that a power cut took by surprise may know of no member yet: the log tells it.
+	// After a power cut the database may list no member until the log is replayed.
 	if !reachesCommit(ctx, func(raft.Status) uint64 { return e.Server.AppliedIndex() }) {
 		return
 	}
 	place, others := candidates(listOf(e.Server), bootstrap.FormatID(uint64(e.Server.MemberID())))
 	if len(others) == 0 {
-		return // etcd hurries by itself where there is one voter
+		return // etcd elects a single voter at once
 	}
 	if !awaitQuorum(ctx, c, e.Server, others) {
 		return
@@ -79,8 +78,8 @@ func hastenElection(ctx context.Context, c Config, e *embed.Etcd) {
 		case <-ctx.Done():
 			return
 		}
-		// Before raft has taken note of all that the server has applied, a candidate looks at entries which the server
-		// may have dropped already, and panics (raft v3.7.0 raft.go, hasUnappliedConfChanges).
+		// Raft's applied index must catch up with the server's first. Otherwise a candidate reads entries that the
+		// server may have compacted, and panics (raft v3.7.0 raft.go, hasUnappliedConfChanges).
 		if e.Server.Leader() != 0 || !reachesCommit(ctx, func(s raft.Status) uint64 { return s.Applied }) {
 			return
 		}
@@ -88,8 +87,7 @@ func hastenElection(ctx context.Context, c Config, e *embed.Etcd) {
 	}
 }
 
-// reachesCommit waits until what is applied has reached the last entry that raft knows to be committed. It is false if
-// ctx ended before.
+// reachesCommit waits until the applied index reaches raft's commit index. It returns false if ctx ends first.
 func reachesCommit(ctx context.Context, applied func(raft.Status) uint64) bool {
 	for {
 		if status, ok := raftStatus(); ok && applied(status) >= status.GetCommit() {
@@ -103,15 +101,15 @@ func reachesCommit(ctx context.Context, applied func(raft.Status) uint64) bool {
 	}
 }
 
-// campaign is raft's Campaign, which is this message (raft v3.7.0 node.go). Its node takes local messages from its own
-// threads only, and embed gives no other way to it.
+// campaign sends the message that raft's Campaign sends (raft v3.7.0 node.go); embed does not expose that method. The
+// sender is LocalAppendThread because the node accepts local messages only from its own threads.
 func campaign(ctx context.Context, s *etcdserver.EtcdServer) {
 	id, self := uint64(s.MemberID()), uint64(raft.LocalAppendThread)
-	_ = s.Process(ctx, &raftpb.Message{Type: raftpb.MsgHup.Enum(), To: &id, From: &self}) // raft goes on without
+	_ = s.Process(ctx, &raftpb.Message{Type: raftpb.MsgHup.Enum(), To: &id, From: &self}) // best effort
 }
 
-// awaitQuorum waits until so many of the others answer that there is a quorum. It is false if there was a leader
-// before, or an end to it all.
+// awaitQuorum waits until enough of the other voters answer to form a quorum. It returns false if a leader appears, the
+// server stops or ctx ends first.
 func awaitQuorum(ctx context.Context, c Config, s *etcdserver.EtcdServer, others []string) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -138,8 +136,8 @@ func awaitQuorum(ctx context.Context, c Config, s *etcdserver.EtcdServer, others
 	return true
 }
 
-// candidates is the place of a member among the voters in the order in which they stand for election, and where the
-// others are. The first one is the founder that starts before the others. It returns no others for who is no voter.
+// candidates returns a member's position in the campaign order, and the peer URLs of the other voters. The order is by
+// peer URL, so the founder that starts first also campaigns first. others is empty if self is not a voter.
 func candidates(list []Member, self string) (place int, others []string) {
 	var voters []Member
 	for _, m := range list {

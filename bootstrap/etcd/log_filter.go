@@ -14,39 +14,37 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// maxLine is the longest line, in bytes, that is taken from a child; the rest of
-// a longer one is dropped.
+// maxLine is the length in bytes at which a child's log line is truncated.
 const maxLine = 64 << 10
 
-// maxWords is the longest of last words, in bytes.
+// maxWords is the length in bytes at which a child's last words are truncated.
 const maxWords = 500
 
-// phase is what a child is in the middle of.
+// phase is the stage of a child's life.
 type phase int
 
 const (
 	starting phase = iota
 	serving
-	ending // by order
+	ending // the parent asked it to stop
 )
 
-// relay passes a child's log lines on to the parent's logger, and remembers the
-// last words.
+// logFilter forwards a child's log lines to the parent's logger, demotes noise to debug level, and remembers the last
+// words, which explain why the child ended.
 type logFilter struct {
 	log zerolog.Logger
 
 	mu      sync.Mutex
 	phase   phase
 	words   string // the last line at level warn or above
-	verdict string // what the child or the Go runtime said about its end
-	crashed bool   // verdict is the Go runtime's
+	verdict string // the reason for the exit, from the child or the Go runtime
+	crashed bool   // verdict comes from the Go runtime
 	told    repeats
 }
 
 func newLogFilter(log zerolog.Logger) *logFilter { return &logFilter{log: log, told: repeats{}} }
 
-// childLevel is what a child must write so that log shows what it would: see
-// shown.
+// childLevel returns the level at which a child must log so that log misses no line; see displayLevel.
 func childLevel(log zerolog.Logger) string {
 	if max(log.GetLevel(), zerolog.GlobalLevel()) <= zerolog.DebugLevel {
 		return zerolog.InfoLevel.String()
@@ -54,8 +52,8 @@ func childLevel(log zerolog.Logger) string {
 	return zerolog.WarnLevel.String()
 }
 
-// line takes one line of standard error: etcd's, as written by bridge, or plain
-// text, which is the Go runtime's report of a crash.
+// line handles one line of standard error: JSON from etcd, written by bridge, or plain text such as the Go runtime's
+// crash report.
 func (r *logFilter) line(b []byte) {
 	b = bytes.TrimSpace(b)
 	if len(b) == 0 {
@@ -89,8 +87,7 @@ func (r *logFilter) line(b []byte) {
 	r.log.WithLevel(level).Fields(fields).Msg(text)
 }
 
-// text passes plain text on. The first line of a crash tells the most: the
-// stacks follow.
+// text forwards plain text. Of a crash report it logs the first line as an error and the stacks at debug level.
 func (r *logFilter) text(s string) {
 	r.mu.Lock()
 	crash := strings.HasPrefix(s, "panic:") || strings.HasPrefix(s, "fatal error:") ||
@@ -111,7 +108,7 @@ func (r *logFilter) text(s string) {
 	r.log.WithLevel(level).Msg(s)
 }
 
-// final takes the child's own account of its end; an ordered one has none.
+// final records the reason that the child gave for its exit. A requested stop has none.
 func (r *logFilter) final(why string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -120,7 +117,7 @@ func (r *logFilter) final(why string) {
 	}
 }
 
-// enter says that the child has come to p; it never goes back.
+// enter advances the phase to p. The phase never goes back.
 func (r *logFilter) enter(p phase) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -140,10 +137,9 @@ func (r *logFilter) lastWords() (words string, crashed bool) {
 	return words, r.crashed
 }
 
-// shown is the level at which the parent shows a line of etcd. An owner does
-// not want the eighty lines of a start, so info becomes debug, and so do
-// warnings that say nothing of a fault. In an ordered stop all of them do: the
-// connections to peers are cut one by one.
+// displayLevel returns the level at which the parent logs a line from etcd. Info becomes debug, because a start alone
+// has eighty lines, and so do warnings that indicate no fault. During a requested stop all warnings become debug,
+// because the connections to peers close one by one.
 func displayLevel(level zerolog.Level, text string, p phase) zerolog.Level {
 	switch {
 	case level == zerolog.InfoLevel:
@@ -153,37 +149,37 @@ func displayLevel(level zerolog.Level, text string, p phase) zerolog.Level {
 		level == zerolog.WarnLevel && p == starting && contains(startNoise, text):
 		return min(level, zerolog.DebugLevel)
 	case level > zerolog.ErrorLevel && level < zerolog.NoLevel:
-		// Fatal and panic are the child's end, not ours.
+		// Fatal and panic end the child, not the parent.
 		return zerolog.ErrorLevel
 	default:
 		return level
 	}
 }
 
-// alwaysNoise are warnings and errors of etcd v3.7.3 that no owner can act on.
-// That a peer is lost stays, as "peer became inactive", once.
+// alwaysNoise lists the warnings and errors of etcd v3.7.3 that no owner can act on. A lost peer is still logged once,
+// as "peer became inactive".
 var alwaysNoise = []string{
-	// Of our settings: clients and health checks share a port, no one uses JWT.
+	// Caused by Muster's settings: clients and health checks share a port, and JWT is unused.
 	"Running http and grpc server on single port",
 	"simple token is not cryptographically signed",
 	// A new database has no version until the first snapshot (version/monitor.go
 	// tries every 4 s).
 	"Failed to detect schema version",
 	"failed to update storage version",
-	// One for each stream of a lost peer, and for each dial of it to us.
+	// Logged for each stream of a lost peer, and each time that peer dials in.
 	"lost TCP streaming connection",
 	"closed TCP streaming connection",
 	"failed to find remote peer in cluster",
-	// A read that had to wait for an election; that there was one is seen.
+	// A read waited for an election, which is logged anyway.
 	"request stats",
 	"waiting for ReadIndex response took too long",
 	"ignored out-of-date read index response",
 	"timed out waiting for read index response",
-	// For each peer that is off or not reached, again and again as long as it is so.
+	// Repeated for as long as a peer is off or unreachable.
 	"prober detected unhealthy status",
 	"failed to reach the peer URL",
 	"failed to get version",
-	// Refusals of what this board's steward asked for: it gets them as errors, tries again, and says what it waits for.
+	// Refused membership changes. The leader's agent gets them as errors, retries, and reports what it waits for.
 	"rejecting member add",
 	"rejecting member promote",
 	"rejecting member remove",
@@ -192,7 +188,7 @@ var alwaysNoise = []string{
 	"prober found high clock drift",
 }
 
-// startNoise are warnings about peers that are not there yet.
+// startNoise lists the warnings about peers that have not started yet.
 var startNoise = []string{
 	"failed to get cluster response",
 	"failed hash kv request",
@@ -213,8 +209,8 @@ func withError(text string, fields map[string]any) string {
 	return text
 }
 
-// lines calls f with each line of r, cut at maxLine, until r ends. It never
-// stops reading before: a full pipe would stop the writer.
+// lines calls f with each line of r, truncated to maxLine. It always reads to the end, because a full pipe would block
+// the writer.
 func lines(r io.Reader, f func([]byte)) {
 	br := bufio.NewReaderSize(r, maxLine)
 	for {

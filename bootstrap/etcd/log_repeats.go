@@ -7,22 +7,22 @@ import (
 )
 
 const (
-	// repeatInterval is how often a warning about one caller is shown. Who is refused calls again and again until somebody
-	// mends it, and each line wears out the card.
+	// repeatInterval is how often a warning about one remote host is logged. A refused client retries until someone
+	// fixes it, and each line wears the card.
 	repeatInterval = time.Hour
-	// maxWarnedHosts are told apart. A stranger who makes up addresses gets no more lines than these.
+	// maxWarnedHosts bounds the table, so that forged source addresses cannot flood the log.
 	maxWarnedHosts = 64
 )
 
-// repeats says when a warning about a caller was last shown.
+// repeats records when each warning was last logged for each remote host.
 type repeats map[string]time.Time
 
-// again reports whether a warning was shown lately that differs only in the caller's port.
+// again reports whether to suppress a warning: it was logged recently for the same host, or the table is full.
 func (r repeats) again(text string, fields map[string]any, now time.Time) bool {
 	at, _ := fields["remote-addr"].(string)
 	host, _, err := net.SplitHostPort(at)
 	if err != nil {
-		return false // it is about no caller
+		return false // the warning names no remote host
 	}
 	maps.DeleteFunc(r, func(_ string, shown time.Time) bool { return now.Sub(shown) >= repeatInterval })
 	key := text + " " + host

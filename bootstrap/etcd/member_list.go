@@ -6,8 +6,8 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver"
 )
 
-// listOf is the member list as a server has it: at its start the initial cluster,
-// or what its database says, and then what it has applied of the log.
+// listOf returns a server's current member list. It starts as the initial cluster or the database's list, and follows
+// the log as the server applies it.
 func listOf(s *etcdserver.EtcdServer) []Member {
 	var list []Member
 	for _, m := range s.Cluster().Members() {
@@ -16,9 +16,8 @@ func listOf(s *etcdserver.EtcdServer) []Member {
 	return list
 }
 
-// lists tells the member list whenever it differs from what was told last in whom
-// it lists, where, and who votes: nobody else would see that replay of the log has
-// undone a [Readdress].
+// lists reports the member list to the parent whenever IDs, peer URLs or learner flags change. The parent has no other
+// way to notice that log replay has undone a [Readdress].
 type lists struct{ told []Member }
 
 func (l *lists) look(s *etcdserver.EtcdServer, r *reporter) (news bool) {
@@ -26,9 +25,8 @@ func (l *lists) look(s *etcdserver.EtcdServer, r *reporter) (news bool) {
 	if slices.EqualFunc(list, l.told, sameMember) {
 		return false
 	}
-	// What is told is in the database, with how far the log was applied. Whoever
-	// ends this process now and rewrites the addresses there would else find
-	// these replayed over it once more.
+	// Commit the list and the applied index before reporting. Otherwise, if the parent killed this process now and
+	// rewrote the addresses, the next start would replay the old ones over them.
 	commit(s)
 	l.told = list
 	r.say(message{Event: EventMembers, Members: list})
@@ -39,15 +37,14 @@ func sameMember(a, b Member) bool {
 	return a.ID == b.ID && a.Learner == b.Learner && slices.Equal(a.PeerURLs, b.PeerURLs)
 }
 
-// commit writes what the server has applied into its database. One that stops by
-// itself, as a removed member does, closes that database, and etcd's hook would
-// then panic in the commit; what is attached to the server it waits for.
+// commit flushes the applied state to the database. It runs attached because a server that stops by itself, as a
+// removed member does, closes the database, and etcd's commit hook would then panic.
 func commit(s *etcdserver.EtcdServer) {
 	attached(s, func() { s.KV().Commit() })
 }
 
-// attached runs what needs the server's database, which the server closes only
-// after it. It reports whether it was done: a server that ends does not begin it.
+// attached runs do while the server's database is guaranteed to stay open. It reports whether do finished; a stopping
+// server does not start it.
 func attached(s *etcdserver.EtcdServer, do func()) bool {
 	done := make(chan struct{})
 	s.GoAttach(func() {

@@ -13,14 +13,15 @@ import (
 	"muster/bootstrap"
 )
 
-// Apart reads and changes databases that no server uses in a process of its own. A damaged page can make bbolt panic in
-// a goroutine where nobody recovers, and pages that point at each other fill the memory. The caller survives both.
+// Apart runs offline jobs, which read or change a database that no server has open, in a child process. A damaged page
+// can make bbolt panic in a goroutine that nothing recovers, and a cycle of pages exhausts the memory. The caller
+// survives both.
 type Apart struct {
 	Argv []string // a command that runs [Serve]
 	Log  zerolog.Logger
 }
 
-// errand is what a child does instead of running a server.
+// job is the offline work that a child does instead of running a server.
 type job struct {
 	Inspect   string            `json:"inspect,omitempty"`   // a database, by path
 	Snapshot  string            `json:"snapshot,omitempty"`  // a snapshot file, by path
@@ -29,13 +30,13 @@ type job struct {
 	HashAt    int64             `json:"hash_at,omitempty"`   // of the keys in the configuration's Dir, at this revision
 	Raise     uint64            `json:"raise,omitempty"`     // the generation for the revisions in the Dir
 	Least     int64             `json:"least,omitempty"`     // with Raise: see [Remaking]
-	Manifest  []byte            `json:"manifest,omitempty"`  // with Snapshot: is written into that file
+	Manifest  []byte            `json:"manifest,omitempty"`  // with Snapshot: written into that file
 	Fold      bool              `json:"fold,omitempty"`      // the log in the configuration's Dir: [Apart.Fold]
 	Convert   *Stock            `json:"convert,omitempty"`   // into the configuration's Dir: [Apart.Convert]
 	Readdress map[string]string `json:"readdress,omitempty"` // of the configuration's Dir, see [Readdress]
 }
 
-// found is what came of an errand.
+// jobResult is the child's answer to a job.
 type jobResult struct {
 	Size    int64    `json:"size,omitempty"`
 	Members []Member `json:"members,omitempty"`
@@ -50,7 +51,7 @@ type jobResult struct {
 	Remade   Remade   `json:"remade,omitzero"`
 }
 
-// Inspect is [Inspect]. It takes ctx's end for a database that cannot be read: an error, with bootstrap.DiskUnknown.
+// Inspect runs [Inspect] in a child. If ctx ends first, it returns an error and bootstrap.DiskUnknown.
 func (a Apart) Inspect(ctx context.Context, dir string, beside ...string) (Data, error) {
 	return inspectWith(dir, beside, func(path string) (dbFacts, error) {
 		f, exit, err := a.run(ctx, Config{Errand: &job{Inspect: path}})
@@ -70,8 +71,8 @@ func (a Apart) Inspect(ctx context.Context, dir string, beside ...string) (Data,
 	})
 }
 
-// diedOfDamage reports whether what a child read made it end. A page that holds nonsense sends bbolt past a slice's
-// end; a Go runtime that lacks memory says other words.
+// diedOfDamage reports whether damaged data ended the child. A corrupt page makes bbolt index past the end of a slice,
+// which panics with "runtime error"; running out of memory prints another message.
 func diedOfDamage(e Exit) bool {
 	return e.Fault() == bootstrap.FaultDamaged || e.Kind == ExitPanic &&
 		strings.Contains(e.LastWords, "runtime error: ")
@@ -97,7 +98,7 @@ func (a Apart) ReadSnapshot(ctx context.Context, path string) (Snapshot, error) 
 	return Snapshot{}, fmt.Errorf("read snapshot %s: %w", path, err)
 }
 
-// Readdress is [Readdress]. At ctx's end it is given up, and has changed all or nothing.
+// Readdress runs [Readdress] in a child. If ctx ends first, the child is killed and has changed all URLs or none.
 func (a Apart) Readdress(ctx context.Context, dir string, urls map[string]string) (changed int, err error) {
 	f, exit, err := a.run(ctx, Config{Dir: dir, Errand: &job{Readdress: urls}})
 	switch {
@@ -111,8 +112,8 @@ func (a Apart) Readdress(ctx context.Context, dir string, urls map[string]string
 	return f.Changed, nil
 }
 
-// Fold lets this version of etcd start from the data of a stopped member that an older one wrote, from 3.4 on. What the
-// database has taken in is not replayed any more. It may be called again.
+// Fold prepares the data of a stopped member, written by etcd 3.4 or later, for the built-in etcd. Log entries that the
+// database has applied are no longer replayed. Fold is idempotent.
 //
 // Deprecated: Fold changes the only copy of the data, and trusts the member list in its database. Use [Apart.Convert].
 func (a Apart) Fold(ctx context.Context, dir string) error {
@@ -122,7 +123,7 @@ func (a Apart) Fold(ctx context.Context, dir string) error {
 	return nil
 }
 
-// errand runs an errand for a caller that treats all failures alike.
+// runJob runs a job for a caller that treats all failures alike.
 func (a Apart) runJob(ctx context.Context, c Config, e job) (jobResult, error) {
 	c.Errand = &e
 	f, exit, err := a.run(ctx, c)
@@ -138,7 +139,7 @@ func (a Apart) runJob(ctx context.Context, c Config, e job) (jobResult, error) {
 }
 
 func (a Apart) run(ctx context.Context, c Config) (f jobResult, exit Exit, err error) {
-	// The last word tells it from a server in a list of processes.
+	// The extra argument distinguishes the child from a server in a process list.
 	child, err := Spawn(append(slices.Clip(a.Argv), "database"), c, a.Log)
 	if err != nil {
 		return jobResult{}, Exit{}, err
@@ -156,13 +157,13 @@ func (a Apart) run(ctx context.Context, c Config) (f jobResult, exit Exit, err e
 	}
 	exit = child.Exit()
 	if exit.Kind == ExitOrdered && !told {
-		// An empty answer would read as a database that is gone.
+		// An empty result would be mistaken for a missing database.
 		return jobResult{}, exit, errors.New("the process that reads the database ended without an answer")
 	}
 	return f, exit, nil
 }
 
-// serveJob is the child's part.
+// serveJob runs the job inside the child and returns the exit code.
 func serveJob(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 	path := cmp.Or(c.Errand.Inspect, c.Errand.Snapshot, c.Errand.Restore, DatabasePath(cmp.Or(c.Errand.Remake, c.Dir)))
 	if c.Errand.Convert != nil {

@@ -9,12 +9,13 @@ import (
 	"net/url"
 )
 
-// ErrStalled is what Knock returns where a connection comes about and no TLS handshake: its certificates fill a packet.
+// ErrStalled means that the TCP connection succeeded but the TLS handshake did not finish. The certificates fill a
+// whole packet, so this happens on a path that drops large packets.
 var ErrStalled = errors.New("the member accepts the connection and does not answer")
 
-// Knock connects to a peer or client URL of a member, makes a TLS handshake if the URL asks for one, and hangs up. It
-// returns an error if no connection comes about before ctx ends: nobody listens, or a firewall is in the way; and
-// ErrStalled if the handshake is not over by then. A handshake that fails is an answer.
+// Knock probes a member's peer or client URL: it connects, makes a TLS handshake for https, and closes. It returns an
+// error if the connection fails (nothing listens, or a firewall blocks it), and ErrStalled if ctx ends during the
+// handshake. A rejected handshake counts as an answer.
 func Knock(ctx context.Context, memberURL string, files TLSFiles) error {
 	u, err := url.Parse(memberURL)
 	if err != nil {
@@ -26,7 +27,7 @@ func Knock(ctx context.Context, memberURL string, files TLSFiles) error {
 	}
 	defer conn.Close()
 	if t, err := clientTLS(files); err == nil && t != nil && u.Scheme == "https" {
-		// The member would log a connection that ends before its handshake as one that it rejected.
+		// Without a handshake the member would log a rejected connection.
 		t.ServerName = u.Hostname()
 		if err := tls.Client(conn, t).HandshakeContext(ctx); err != nil && ctx.Err() != nil {
 			return ErrStalled

@@ -20,22 +20,21 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Remaking is what Remake works with.
+// Remaking holds the arguments of [Apart.Remake].
 type Remaking struct {
 	From     string // the data directory of a stopped member, which is only read; or
 	Snapshot string // a snapshot file
-	// Generation is that of the new cluster, from 2 on: see [Leap].
+	// Generation is the new cluster's generation, 2 or higher: see [Leap].
 	Generation uint64
-	// Least is how far above the start of its generation the new revision lies at least; below Leap.
+	// Least is the minimum offset of the new revision from the start of its generation. It must be below Leap.
 	Least int64
-	// Server is the one that the new data is for: Dir, which must not exist, Name, PeerURL, Token, certificates and
-	// memory.
+	// Server describes the new member: Dir, which must not exist, Name, PeerURL, Token, certificates and memory.
 	Server Config
 }
 
-// Leap is how far apart the revisions of two generations start. The lost writes had higher revisions than the data that
-// is left. Without the leap the new cluster would use those revisions again, and watches would miss changes. No cluster
-// writes so often: a hundred times a second that takes three hundred years.
+// Leap is the distance between the first revisions of two generations. Lost writes had higher revisions than the
+// surviving data. Without the leap the new cluster would reuse those revisions, and watches would miss changes. At a
+// hundred writes a second, a generation lasts three hundred years.
 const Leap = 1_000_000_000_000
 
 // Remake makes the data of a new cluster with one member, from a member whose cluster lost its quorum for good. It
@@ -51,7 +50,7 @@ func (a Apart) Remake(ctx context.Context, r Remaking) (revision int64, err erro
 	return made.First, err
 }
 
-// Remade are the revisions on both sides of a recovery.
+// Remade holds the revisions on both sides of a recovery.
 type Remade struct {
 	Last  int64 // of the old data: later writes of the old cluster are lost
 	First int64 // of the new cluster
@@ -89,7 +88,8 @@ func (a Apart) RemakeRevisions(ctx context.Context, r Remaking) (made Remade, er
 	return raised.Remade, err
 }
 
-// remake is the first step: the database under new IDs, and behind it all that the old log has beyond it.
+// remake is the first step of a recovery. It copies the database under new IDs, and appends the old log's unapplied
+// entries to the new log.
 func remake(c Config) (s Snapshot, err error) {
 	defer func() {
 		// A damaged record makes protobuf panic.
@@ -122,17 +122,18 @@ func remake(c Config) (s Snapshot, err error) {
 	return s, appendTail(datadir.ToWALDir(c.Dir), tail)
 }
 
-// restoreFrom makes the data directory of a cluster of one member. copied says that the file is a database, without the
-// checksum of a snapshot.
+// restoreFrom creates the data directory of a one-member cluster. copied means that the file is a plain database, which
+// lacks a snapshot's checksum.
 func restoreFrom(path string, size int64, c Config, copied bool) error {
 	return snapshots.NewV3(zap.NewNop()).Restore(snapshots.RestoreConfig{SnapshotPath: path, Name: c.Name,
 		OutputDataDir: c.Dir, PeerURLs: []string{c.PeerURL}, InitialCluster: c.Name + "=" + c.PeerURL,
 		InitialClusterToken: c.Token, SkipHashCheck: copied,
-		// By default 10 GiB are mapped, which a process of 32 bits cannot.
+		// The default maps 10 GiB, too much for a 32-bit process.
 		InitialMmapSize: uint64(size)})
 }
 
-// readTail reads what a log has beyond the entry that the database took in last, as far as another cluster can use it.
+// readTail returns the requests in a log after index taken, the last one that the database applied. It skips those that
+// are meaningless in another cluster.
 func readTail(dir string, taken uint64) ([][]byte, error) {
 	lg := zap.NewNop()
 	marks, err := wal.ValidSnapshotEntries(lg, dir)
@@ -164,7 +165,7 @@ func readTail(dir string, taken uint64) ([][]byte, error) {
 	for _, e := range entries {
 		if e.GetIndex() <= taken || e.GetType() != raftpb.EntryNormal || len(e.GetData()) == 0 ||
 			isV2Request(e.GetData()) {
-			continue // changes of the membership are another cluster's
+			continue // membership changes belong to the old cluster
 		}
 		var r pb.InternalRaftRequest
 		if err := proto.Unmarshal(e.GetData(), &r); err != nil {
@@ -178,9 +179,9 @@ func readTail(dir string, taken uint64) ([][]byte, error) {
 	return tail, nil
 }
 
-// isV2Request reports whether a request is one of etcd's version 2. Servers before 3.6 write such ones to the log, at
-// least their own name at each start. No key of version 3 depends on them, and v3.7.3 cannot decode them. Their second
-// field is the method; in all later requests that number is reserved (api/etcdserverpb/raft_internal.proto).
+// isV2Request reports whether a request belongs to etcd's v2 API. Servers before 3.6 log such requests, at least their
+// own name at each start. No v3 key depends on them, and v3.7.3 cannot decode them. Their field 2 is the method; later
+// requests reserve that number (api/etcdserverpb/raft_internal.proto).
 func isV2Request(request []byte) bool {
 	for len(request) > 0 {
 		field, _, size := protowire.ConsumeField(request)
@@ -192,13 +193,13 @@ func isV2Request(request []byte) bool {
 	return false
 }
 
-// isClusterRequest reports whether a request is about members and versions of its cluster, and not about what that holds.
+// isClusterRequest reports whether a request concerns members, versions or alarms rather than stored data.
 func isClusterRequest(r *pb.InternalRaftRequest) bool {
 	return r.ClusterMemberAttrSet != nil || r.ClusterVersionSet != nil || r.DowngradeInfoSet != nil ||
 		r.DowngradeVersionTest != nil || r.Alarm != nil
 }
 
-// appendTail writes requests to the end of a new log, as committed.
+// appendTail appends requests to a new log and marks them committed.
 func appendTail(dir string, tail [][]byte) (err error) {
 	lg := zap.NewNop()
 	marks, err := wal.ValidSnapshotEntries(lg, dir)
@@ -232,8 +233,8 @@ func appendTail(dir string, tail [][]byte) (err error) {
 	return w.Sync()
 }
 
-// raise moves the revisions into those of a generation, and counts all history as compacted. etcdutl v3.7.3
-// (snapshot/v3_snapshot.go, modifyLatestRevision) does that too, but before the rest of the log is applied.
+// raise bumps the revision into a generation's range and marks all history as compacted. etcdutl v3.7.3 does the same
+// (snapshot/v3_snapshot.go, modifyLatestRevision), but too early: before the rest of the log is applied.
 func raise(dir string, generation uint64, least int64) (made Remade, err error) {
 	err = withDatabase(datadir.ToBackendFileName(dir), writable(), func(b *bolt.DB) error {
 		return b.Update(func(tx *bolt.Tx) error {

@@ -13,23 +13,19 @@ import (
 	"muster/bootstrap"
 )
 
-// lockLease is the lock: a lease of this ID, which etcd grants to one caller
-// only (etcd v3.7.3 server/lease/lessor.go, ErrLeaseExists). It needs no key in
-// the users' keyspace, and ends by itself. The IDs that etcd picks are positive
-// too, and meet this one as seldom as each other.
+// lockLease is the restart lock: a lease with a fixed ID, which etcd grants to only one caller (etcd v3.7.3
+// server/lease/lessor.go, ErrLeaseExists). A lease needs no key in the users' keyspace and expires by itself. The IDs
+// that etcd picks collide with this one as rarely as with each other.
 const lockLease clientv3.LeaseID = 0x6d75737465720001
 
-// lockMargin is how much longer the lock lives than the mark that says whose it is:
-// longer than the mark can be on its way after the lock was granted, and than the
-// lock can be on its way after the mark was revoked. A client gives up each request
-// after 3 s.
+// lockMargin is how much longer the lock lives than its owner's mark. It exceeds the time for which the mark's grant
+// can be in flight after the lock's, and the lock's revocation after the mark's. A request times out after 3 s.
 const lockMargin = 15 * time.Second
 
-// markOf is the lease that says that the turn is this member's. It is granted after
-// the lock and revoked before it, and one leader's clock counts both down; a new
-// leader gives both their whole time again (server/lease/lessor.go, Promote). So as
-// long as the mark lives the turn is the member's, whatever the clock of its board
-// says, after a reboot too.
+// markOf returns the ID of the mark: a second lease that names the member as the lock's owner. The mark is granted
+// after the lock and revoked before it. One leader's clock counts both down, and a new leader resets both to their full
+// TTL (server/lease/lessor.go, Promote). So the member holds the lock while its mark lives, regardless of its board's
+// clock and across reboots.
 func markOf(member string) (clientv3.LeaseID, error) {
 	id, err := numberOf(member)
 	if err != nil {
@@ -38,20 +34,21 @@ func markOf(member string) (clientv3.LeaseID, error) {
 	return clientv3.LeaseID(id &^ (1 << 63)), nil
 }
 
-// TakeTurn takes the lock under which one voter at a time goes down, for a member
-// that has it for at least left from before the call: hold for one that takes it, and
-// less for one that had it already. hold is in whole seconds, and no less than 1.5
-// election timeouts: etcd makes longer what is shorter (server/etcdserver/server.go,
-// minTTL), and the mark would live as long as the lock. It returns [bootstrap.ErrTurnTaken]
-// while another board has it, or the time of an earlier turn of this one is nearly
-// over, and [bootstrap.ErrNoTurns] while an alarm of etcd refuses all writes. After any other
-// error the turn may be the member's.
+// TakeTurn takes the restart lock, which lets one voter at a time go down. The member holds the lock for at least left,
+// counted from before the call: hold for a new lock, less for one that it already held.
+//
+// hold is in whole seconds and must be at least 1.5 election timeouts. etcd extends a shorter TTL
+// (server/etcdserver/server.go, minTTL), and the mark would then live as long as the lock.
+//
+// The error is [bootstrap.ErrTurnTaken] while another board holds the lock or this board's earlier lock is about to
+// expire, and [bootstrap.ErrNoTurns] while an etcd alarm blocks all writes. After any other error the member may hold
+// the lock.
 func (c *Client) TakeTurn(ctx context.Context, member string, hold time.Duration) (left time.Duration, err error) {
 	mark, err := markOf(member)
 	if err != nil {
 		return 0, err
 	}
-	// A refused grant goes through the log as well; a look at the lease does not.
+	// Read first: even a refused grant is written to the raft log.
 	lock, left, err := c.leaseTTLs(ctx, mark)
 	switch {
 	case err != nil:
@@ -61,13 +58,13 @@ func (c *Client) TakeTurn(ctx context.Context, member string, hold time.Duration
 	case lock > 0:
 		return 0, bootstrap.ErrTurnTaken
 	}
-	// The lock comes first. Without its mark it is nobody's and ends by itself, while
-	// a mark without its lock would give away what another board has by then.
+	// Grant the lock first. A lock without a mark has no owner and expires, whereas a mark without its lock could
+	// release a lock that another board has taken since.
 	if err := c.grant(ctx, lockLease, hold+lockMargin); err != nil {
 		return 0, err
 	}
 	if left > 0 {
-		// It outlived its lock.
+		// The mark is left over from an earlier lock.
 		if _, err := c.revoke(ctx, mark); err != nil {
 			return 0, err
 		}
@@ -78,10 +75,9 @@ func (c *Client) TakeTurn(ctx context.Context, member string, hold time.Duration
 	return hold, nil
 }
 
-// ReleaseTurn gives the turn back if it is the member's; if it is not, or has
-// expired, nothing is done and had is false. It returns [bootstrap.ErrTurnTaken] while a mark
-// is the member's and the lock does not seem to be, as when a leader was elected
-// between the two answers: it is to be asked again.
+// ReleaseTurn releases the restart lock if the member holds it. Otherwise it does nothing, and had is false. It returns
+// [bootstrap.ErrTurnTaken] if the member has a mark that does not match the lock, for example after an election between
+// the two reads; the caller then retries.
 func (c *Client) ReleaseTurn(ctx context.Context, member string) (had bool, err error) {
 	mark, err := markOf(member)
 	if err != nil {
@@ -97,8 +93,8 @@ func (c *Client) ReleaseTurn(ctx context.Context, member string) (had bool, err 
 	return c.revokeLock(ctx, mark)
 }
 
-// revokeLock revokes the lock if the mark was still there to be revoked: the one proof
-// that it is the member's, since what was read may be old by now.
+// revokeLock revokes the mark, and then the lock if the mark still existed. Only that revocation proves ownership,
+// because an earlier read may be stale.
 func (c *Client) revokeLock(ctx context.Context, mark clientv3.LeaseID) (had bool, err error) {
 	if had, err = c.revoke(ctx, mark); err != nil || !had {
 		return false, err
@@ -107,21 +103,19 @@ func (c *Client) revokeLock(ctx context.Context, mark clientv3.LeaseID) (had boo
 	return true, err
 }
 
-// owns reports whether a mark is of this lock, by what is left of them: it was granted
-// after it, but soon. The lock of another board is much younger than a mark that is
-// left over, should one outlive its lock because a leader was late to apply it. Twice
-// the margin, because a new leader gives a lock of the term before its election
-// timeout on top.
+// owns reports whether a mark belongs to this lock, judging by their remaining TTLs: the mark is granted shortly after
+// the lock. A leftover mark, which outlives its lock if a leader applies it late, is much older than another board's
+// lock. The limit is twice the margin because a new leader adds its election timeout to a lock from the previous term.
 func owns(lock, mark time.Duration) bool {
 	return mark > 0 && lock >= mark && lock-mark <= 2*lockMargin
 }
 
-// leaseTTLs is how long the lock and a mark live yet, in whole seconds rounded down; not
-// positive if there is none. A leader answers, by what it has applied.
+// leaseTTLs returns the remaining TTLs of the lock and of a mark, rounded down to whole seconds; not positive for a
+// lease that does not exist. The leader answers from its applied state.
 func (c *Client) leaseTTLs(ctx context.Context, mark clientv3.LeaseID) (lock, left time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
-	// The mark comes first: a slow answer would make the lock outlive it by more.
+	// Read the mark first: in the other order a slow answer would widen the gap between the two TTLs.
 	for _, l := range []struct {
 		id   clientv3.LeaseID
 		left *time.Duration
@@ -139,8 +133,8 @@ func (c *Client) grant(ctx context.Context, id clientv3.LeaseID, ttl time.Durati
 	return lockError(c.newLease(ctx, id, ttl), "take the turn")
 }
 
-// newLease makes a lease, unless there is one of this ID. It is asked for once: a
-// request that is repeated meets what it did itself.
+// newLease grants a lease unless one with this ID exists. It never retries, because a retry would collide with its own
+// first attempt.
 func (c *Client) newLease(ctx context.Context, id clientv3.LeaseID, ttl time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
@@ -149,9 +143,8 @@ func (c *Client) newLease(ctx context.Context, id clientv3.LeaseID, ttl time.Dur
 	return rpctypes.Error(err)
 }
 
-// revoke ends a lease, and says whether there was one. It is asked for once, because
-// one of this ID may be another board's by the second time; the client of etcd would
-// repeat it.
+// revoke revokes a lease and reports whether it existed. Unlike etcd's client it never retries, because by then the ID
+// may belong to another board's lease.
 func (c *Client) revoke(ctx context.Context, id clientv3.LeaseID) (was bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
@@ -162,7 +155,7 @@ func (c *Client) revoke(ctx context.Context, id clientv3.LeaseID) (was bool, err
 	return err == nil, lockError(err, "give the turn back")
 }
 
-// lockError says why etcd refused a lease.
+// lockError translates etcd's refusal of a lease request.
 func lockError(err error, what string) error {
 	switch err = rpctypes.Error(err); {
 	case errors.Is(err, rpctypes.ErrLeaseExist):

@@ -15,25 +15,24 @@ import (
 	"google.golang.org/grpc/peer"
 )
 
-// callers knows whose certificate is behind which connection to the client port, so that a certificate that is revoked
-// costs nobody else a request. etcd looks at the list of revoked certificates during the handshake alone (v3.7.3
-// client/pkg/transport/listener_tls.go).
+// clientConns maps connections on the client port to their certificates, so that a revocation closes only the affected
+// connections. etcd checks the revocation list only during the handshake (v3.7.3 client/pkg/transport/listener_tls.go).
 //
-// Only clients that speak gRPC can be told apart. The others, such as those of the JSON gateway, lose their connection
-// whoever was revoked, and connect again.
+// Only gRPC clients can be identified. Other clients, such as those of the JSON gateway, lose their connection at every
+// revocation and reconnect.
 type clientConns struct {
-	revoked string // path of the list
+	revoked string // path of the revocation list
 	url     string // of the client port
 
 	mu    sync.Mutex
-	known map[string]*caller // by the address that it calls from
-	news  bool               // some are not bound to their socket yet
+	known map[string]*caller // by remote address
+	news  bool               // some callers are not yet bound to their socket
 }
 
 // caller is a client that has sent a request.
 type caller struct {
 	certificate *x509.Certificate
-	// socket is its inode, which tells it from a later one with the same address; 0: not known yet.
+	// socket is the connection's inode, which distinguishes it from a later one with the same address; 0 if unknown.
 	socket uint64
 }
 
@@ -41,7 +40,7 @@ func newClientConns(c Config) *clientConns {
 	return &clientConns{revoked: c.Revoked, url: c.ClientURL, known: map[string]*caller{}}
 }
 
-// options have the server tell of each request.
+// options returns the gRPC interceptors that record the caller of each request.
 func (c *clientConns) options() []grpc.ServerOption {
 	if c.revoked == "" {
 		return nil
@@ -77,7 +76,7 @@ func (c *clientConns) note(request context.Context) {
 	}
 }
 
-// look binds new callers to their sockets, and forgets those that are gone.
+// look binds new callers to their sockets and forgets those that have disconnected.
 func (c *clientConns) look() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -90,7 +89,7 @@ func (c *clientConns) look() {
 		if k != nil {
 			here[callerOf(fd)] = k
 		}
-	}) // where it fails nobody is known, and nobody spared
+	}) // on failure no caller is known, so the next revocation closes all connections
 	c.known = here
 }
 
@@ -120,7 +119,7 @@ func (c *clientConns) connections(do func(fd int, socket uint64, k *caller)) err
 	return nil
 }
 
-// inode is the number of an open file; 0 if it is closed.
+// inode returns the inode of an open file, or 0 if it is closed.
 func inode(fd int) uint64 {
 	var file unix.Stat_t
 	if unix.Fstat(fd, &file) != nil {
@@ -129,7 +128,7 @@ func inode(fd int) uint64 {
 	return uint64(file.Ino)
 }
 
-// obey ends the connections of revoked certificates each time that a byte comes in, until in ends.
+// cutOnRequest calls cut whenever the parent writes to in, until in is closed.
 func (c *clientConns) cutOnRequest(in io.Reader, lg *zap.Logger) {
 	order := make([]byte, 64)
 	for {
@@ -148,7 +147,7 @@ func (c *clientConns) cutOnRequest(in io.Reader, lg *zap.Logger) {
 	}
 }
 
-// cut ends all connections to the client port but those of callers whose certificate is known and not revoked.
+// cut closes every connection to the client port unless its certificate is known and not revoked.
 func (c *clientConns) cut() (ended int, err error) {
 	list, err := os.ReadFile(c.revoked)
 	if err != nil {

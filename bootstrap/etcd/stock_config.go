@@ -8,9 +8,9 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// ServerFile reads the configuration file of a stock server, and returns its top-level settings by the names of their
-// flags. Paths are as they stand there. Nothing is validated: older servers accept values that the built-in one does
-// not, such as "logger: capnslog".
+// ServerFile reads the configuration file of a stock etcd and returns its top-level settings by flag name. Paths are
+// returned unresolved. Nothing is validated, because older servers accept values that the built-in one rejects, such as
+// "logger: capnslog".
 func ServerFile(path string) (map[string]string, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {

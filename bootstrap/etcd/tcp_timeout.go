@@ -7,22 +7,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// minTCPTimeout is the least time for which data may stay without an answer
-// before a peer's connection is given up. A board's kernel answers even while its
-// programs wait for a slow card.
+// minTCPTimeout is the shortest time for which data to a peer may stay unacknowledged. It can be this short because a
+// board's kernel acknowledges data even while its programs wait for a slow card.
 const minTCPTimeout = 2 * time.Second
 
-// setTCPTimeout lets the kernel give up connections of peers that stopped
-// answering after two election timeouts, at least 2 s: boards that lost their
-// power or their address say no good-bye. A leader goes on writing to such a
-// connection until its buffer is full, then waits 5 s for each of the next two
-// writes, and cannot use the new connection of that peer before (etcd v3.7.3
-// server/etcdserver/api/rafthttp/stream.go, streamWriter.run; its own read
-// timeouts are not in force, client/pkg/transport/timeout_transport.go).
+// setTCPTimeout makes the kernel drop a peer's connection after two election timeouts without an acknowledgement, and 2
+// s at least. A board that loses its power or its address does not close its connections. A leader would write to such
+// a connection until the buffer is full, then wait 5 s for each of the next two writes, and only then use the peer's
+// new connection (etcd v3.7.3 server/etcdserver/api/rafthttp/stream.go, streamWriter.run; etcd's own read timeouts are
+// not in force, client/pkg/transport/timeout_transport.go).
 //
-// The option is set on the listening socket, whose connections inherit it
-// (tcp(7), TCP_USER_TIMEOUT): a peer fetches its messages over connections that it
-// opens. They must be plain TCP, see childEnv.
+// The option (tcp(7), TCP_USER_TIMEOUT) is set on the listening socket, and accepted connections inherit it. That
+// suffices because a peer opens the connections over which it receives messages. They must be plain TCP, see childEnv.
 func setTCPTimeout(peerURL string, election time.Duration) error {
 	want, err := listenAddress(peerURL)
 	if err != nil {
