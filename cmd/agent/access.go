@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 )
 
@@ -66,7 +67,7 @@ func (a *app) accessOffVerb() *cobra.Command {
 }
 
 func (a *app) accessListVerb() *cobra.Command {
-	var output string
+	var format string
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "The users of etcd, what they may do, and which certificates are out for them",
@@ -76,15 +77,15 @@ func (a *app) accessListVerb() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if output == "json" {
-				return writeJSON(a.stdout, users)
+			if format == "json" {
+				return output.WriteJSON(a.stdout, users)
 			}
 			state := "off: every certificate may read and write everything"
 			if users.On {
 				state = "on"
 			}
 			fmt.Fprintln(a.stdout, "access control is "+state)
-			t := newTable(a.stdout)
+			t := output.NewTable(a.stdout)
 			fmt.Fprintln(t, "USER\tREADS\tWRITES\tCERTIFICATES")
 			for _, u := range users.Users {
 				reads, writes := grantWords(u)
@@ -93,7 +94,7 @@ func (a *app) accessListVerb() *cobra.Command {
 			return t.Flush()
 		},
 	}
-	addOutputFlag(cmd, &output)
+	addOutputFlag(cmd, &format)
 	return cmd
 }
 
@@ -112,7 +113,7 @@ func grantWords(u control.User) (reads, writes string) {
 			w = append(w, keys)
 		}
 	}
-	return orDash(strings.Join(r, " ")), orDash(strings.Join(w, " "))
+	return output.OrDash(strings.Join(r, " ")), output.OrDash(strings.Join(w, " "))
 }
 
 // keysText shows the keys of a grant as PREFIX*, KEY or FIRST..END. Text that could be mistaken for another form is in
@@ -144,5 +145,5 @@ func outFor(u control.User) string {
 	for _, c := range u.Certificates {
 		out = append(out, fmt.Sprintf("%s, %s", c.Board, c.Issued.Format("2006-01-02")))
 	}
-	return orDash(strings.Join(out, "; "))
+	return output.OrDash(strings.Join(out, "; "))
 }

@@ -19,6 +19,7 @@ import (
 	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 	"muster/profiles"
 )
@@ -309,7 +310,7 @@ func adoptionText(f adopting.Facts, p *profiles.Profile) string {
 		if said, ok := f.Said[m.ID]; ok {
 			version = "etcd " + said.Version
 		}
-		line("  member %s at %s, %s%s", orDash(m.Name), strings.Join(m.PeerURLs, ", "), version, here)
+		line("  member %s at %s, %s%s", output.OrDash(m.Name), strings.Join(m.PeerURLs, ", "), version, here)
 	}
 	if f.Begun {
 		line("the adoption of this cluster has begun, and is finished on this board now")

@@ -13,6 +13,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/placing"
 	"muster/bootstrap/etcd"
+	"muster/cmd/agent/internal/output"
 )
 
 // app is everything a verb may touch: what the shell handed over, the clock,
@@ -95,4 +96,11 @@ func untilSignal(ctx context.Context) (context.Context, context.CancelFunc) {
 
 func (a *app) client() *control.Client {
 	return control.NewClient(control.SocketPath(a.global.runDir))
+}
+
+// colour tells whether escape sequences for colour may go to w.
+func (a *app) colour(w io.Writer) bool {
+	no, _ := a.getenv("NO_COLOR")
+	kind, _ := a.getenv("TERM")
+	return no == "" && kind != "dumb" && output.IsTerminal(w)
 }

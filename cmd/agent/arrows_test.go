@@ -22,7 +22,9 @@ type arrow struct {
 var arrows = map[string]arrow{
 	"cmd/agent": {module: []string{"agent", "agent/adopting", "agent/applications", "agent/control", "agent/doctor",
 		"agent/placing", "agent/snapshots", "agent/statedir", "agent/wholefile", "bootstrap",
-		"bootstrap/etcd", "profiles", "systemd"}},
+		"bootstrap/etcd", "cmd/agent/internal/demo", "cmd/agent/internal/output", "profiles", "systemd"}},
+	"cmd/agent/internal/demo":   {module: []string{"agent/control", "cmd/agent/internal/output", "profiles"}},
+	"cmd/agent/internal/output": {module: []string{"agent/control"}},
 	"agent": {module: []string{"agent/applications", "agent/control", "agent/endpoint", "agent/events",
 		"agent/hardware", "agent/internal/etcdconfig", "agent/page", "agent/placing", "agent/snapshots",
 		"agent/statedir", "agent/wholefile", "bootstrap", "bootstrap/etcd", "bootstrap/founding", "discovery",

@@ -14,6 +14,7 @@ import (
 
 	"muster/agent/applications"
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 )
 
@@ -160,7 +161,7 @@ func (a *app) issue(ctx context.Context, o certificateOrder) error {
 }
 
 func (a *app) certListVerb() *cobra.Command {
-	var output string
+	var format string
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "The certificates that the fleet has issued to applications",
@@ -170,15 +171,15 @@ func (a *app) certListVerb() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if output == "json" {
-				return writeJSON(a.stdout, list)
+			if format == "json" {
+				return output.WriteJSON(a.stdout, list)
 			}
 			if len(list) == 0 {
 				fmt.Fprintln(a.stdout, "no certificate was issued to an application; "+
 					`"agent cert issue --help" tells how`)
 				return nil
 			}
-			t := newTable(a.stdout)
+			t := output.NewTable(a.stdout)
 			fmt.Fprintln(t, "NAME\tISSUED\tBY\tSTATE\tSERIAL")
 			for _, c := range printable(list) {
 				fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", c.Name, c.Issued.In(a.now().Location()).Format(time.DateTime),
@@ -187,7 +188,7 @@ func (a *app) certListVerb() *cobra.Command {
 			return t.Flush()
 		},
 	}
-	addOutputFlag(cmd, &output)
+	addOutputFlag(cmd, &format)
 	return cmd
 }
 
@@ -222,7 +223,7 @@ accept them, as one with the first release of Muster does.`,
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(a.stdout, "%s: %s revoked\n", quote.Text(args[0]), count(out.Certificates, "certificate"))
+			fmt.Fprintf(a.stdout, "%s: %s revoked\n", quote.Text(args[0]), output.Count(out.Certificates, "certificate"))
 			if len(out.Unconfirmed) > 0 {
 				f := &failure{code: exitFailed, err: errors.New("these boards have not confirmed that they refuse " +
 					"it: " + strings.Join(out.Unconfirmed, ", ")),

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 )
 
 func (a *app) claimVerb() *cobra.Command {
@@ -46,7 +47,7 @@ func (a *app) claim(ctx context.Context, o orderOptions) error {
 		return err
 	}
 	text := fmt.Sprintf("%s is in the state %s: %s\nThe data on it is taken for its own, and etcd starts from it.",
-		thisBoard(before), orDash(before.Board.State), sentence(before.Board.Why))
+		thisBoard(before), output.OrDash(before.Board.State), sentence(before.Board.Why))
 	if !slices.ContainsFunc(before.Boards, func(b control.BoardSeen) bool {
 		return b.Alive && b.ID != before.Board.ID
 	}) {

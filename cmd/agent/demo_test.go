@@ -3,16 +3,14 @@ package main
 import (
 	"bufio"
 	"fmt"
-	"net/netip"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
-	"muster/profiles"
+	"muster/cmd/agent/internal/demo"
 )
 
 // demoProcess runs "agent demo" with stand-ins for boards.
@@ -134,8 +132,8 @@ func TestDemoNotReadyShowsTheLogs(t *testing.T) {
 		a.environ = append(os.Environ(), fakeVariable+"="+mark, "FAKE_BOARDS=crash")
 		a.executable = os.Executable
 		a.now = time.Now
-		f := asFailure("demo", a.demo(t.Context(), demoOptions{boards: 3, exitAfterReady: true, patience: patience}),
-			true)
+		o := demo.Options{Boards: 3, ExitAfterReady: true, Timeout: patience}
+		f := asFailure("demo", a.runDemo(t.Context(), o), true)
 		if f.code != exitTimeout {
 			t.Fatalf("code %d", f.code)
 		}
@@ -151,64 +149,5 @@ func TestDemoNotReadyShowsTheLogs(t *testing.T) {
 	}
 	if left := marked(mark); len(left) > 0 {
 		t.Errorf("left behind: %q", left)
-	}
-}
-
-func TestDemoKeep(t *testing.T) {
-	dir := shortDir(t)
-	first, err := prepareGround(dir, 5)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p := first.profile
-	if p.Cluster != demoCluster || p.Boards != 5 || p.Voters != 3 || p.Discovery.MDNS ||
-		p.Etcd.LocalEndpoint.IsValid() || len(p.Discovery.Seeds) != 2 {
-		t.Errorf("profile: %+v", p)
-	}
-	if first.addresses[0].As4()[2] < demoFirstNet || first.addresses[4].As4()[3] != demoFirstIP+4 {
-		t.Errorf("addresses: %v", first.addresses)
-	}
-	again, err := prepareGround(dir, 0)
-	if err != nil || !again.profile.Equal(p) || fmt.Sprint(again.addresses) != fmt.Sprint(first.addresses) {
-		t.Errorf("taken up: %+v, %v", again, err)
-	}
-	if _, err := prepareGround(dir, 4); err == nil || !strings.Contains(err.Error(), "holds a fleet of 5 boards") {
-		t.Errorf("another number of boards: %v", err)
-	}
-	if err := first.remove(); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(first.profilePath()); err != nil {
-		t.Errorf("a kept folder was removed: %v", err)
-	}
-	if _, err := prepareGround(filepath.Join(dir, strings.Repeat("x", 100)), 0); err == nil ||
-		!strings.Contains(err.Error(), "too long") {
-		t.Errorf("a path that is too long: %v", err)
-	}
-	foreign := shortDir(t)
-	text, err := profiles.New(profiles.NewOptions{Seeds: []string{"10.0.0.1"}})
-	if err == nil {
-		err = os.WriteFile(filepath.Join(foreign, "profile.yaml"), text, 0o600)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := prepareGround(foreign, 0); err == nil || !strings.Contains(err.Error(), "not the profile of a demo") {
-		t.Errorf("a profile of real boards: %v", err)
-	}
-}
-
-func TestBusy(t *testing.T) {
-	ip := netip.MustParseAddr("127.0.250.11")
-	if err := busy([]netip.Addr{ip}, 7946, 2379, 2380); err != nil {
-		t.Fatalf("free ports: %v", err)
-	}
-	l, err := listenTCP(ip, 2380)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	if err := busy([]netip.Addr{ip}, 7946, 2379, 2380); err == nil {
-		t.Error("a busy port is not seen")
 	}
 }

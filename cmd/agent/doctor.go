@@ -12,6 +12,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/doctor"
 	"muster/agent/placing"
+	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 )
 
@@ -24,7 +25,7 @@ type diagnosis struct {
 }
 
 func (a *app) doctorVerb() *cobra.Command {
-	var output string
+	var format string
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "What is wrong in the fleet, and what helps",
@@ -43,10 +44,10 @@ Exit code 0 if nothing is broken, else 1.`,
 			} else if err != nil {
 				return err
 			}
-			if output == "json" {
-				err = writeJSON(a.stdout, d)
+			if format == "json" {
+				err = output.WriteJSON(a.stdout, d)
 			} else {
-				_, err = io.WriteString(a.stdout, diagnosisText(d, palette(a.colour(a.stdout))))
+				_, err = io.WriteString(a.stdout, diagnosisText(d, output.Palette(a.colour(a.stdout))))
 			}
 			if err == nil && d.Findings[0].Grade == doctor.Broken {
 				err = silent(exitFailed)
@@ -54,7 +55,7 @@ Exit code 0 if nothing is broken, else 1.`,
 			return err
 		},
 	}
-	addOutputFlag(cmd, &output)
+	addOutputFlag(cmd, &format)
 	return cmd
 }
 
@@ -87,7 +88,7 @@ func (a *app) withoutAgent(err error) []doctor.Finding {
 const doctorWidth = 100
 
 // diagnosisText is the diagnosis for people.
-func diagnosisText(d diagnosis, p palette) string {
+func diagnosisText(d diagnosis, p output.Palette) string {
 	d = printable(d)
 	n := map[doctor.Grade]int{}
 	for _, f := range d.Findings {
@@ -95,24 +96,24 @@ func diagnosisText(d diagnosis, p palette) string {
 	}
 	var b strings.Builder
 	if d.Boards > 0 {
-		fmt.Fprintf(&b, "%s: %s answered %s; ", orDash(d.Cluster), count(d.Boards, "board"), d.From)
+		fmt.Fprintf(&b, "%s: %s answered %s; ", output.OrDash(d.Cluster), output.Count(d.Boards, "board"), d.From)
 	}
 	fmt.Fprintf(&b, "%d broken, %d weak\n\n", n[doctor.Broken], n[doctor.Weak])
 	plain := func(s string) string { return s }
 	for _, f := range d.Findings {
-		head, paint := "ok", p.good
+		head, paint := "ok", p.Good
 		switch f.Grade {
 		case doctor.Broken:
-			head, paint = "BROKEN", p.bad
+			head, paint = "BROKEN", p.Bad
 		case doctor.Weak:
-			head, paint = "WEAK", p.warn
+			head, paint = "WEAK", p.Warn
 		case doctor.Unknown:
 			head, paint = "?", plain
 		}
-		text := strings.Join(wrap(fmt.Sprintf("%-6s  %s", head, f.Text), doctorWidth, "        "), "\n")
+		text := strings.Join(output.Wrap(fmt.Sprintf("%-6s  %s", head, f.Text), doctorWidth, "        "), "\n")
 		b.WriteString(paint(text[:len("BROKEN")]) + text[len("BROKEN"):] + "\n")
 		for _, help := range f.Help {
-			b.WriteString(strings.Join(wrap("          "+help, doctorWidth, "          "), "\n") + "\n")
+			b.WriteString(strings.Join(output.Wrap("          "+help, doctorWidth, "          "), "\n") + "\n")
 		}
 	}
 	return b.String()

@@ -13,10 +13,11 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/cmd/agent/internal/output"
 )
 
 func (a *app) eventsVerb() *cobra.Command {
-	var output string
+	var format string
 	var follow, fleet bool
 	cmd := &cobra.Command{
 		Use:   "events",
@@ -36,17 +37,17 @@ by time; differences between the clocks are taken into account.`,
 				return usage("leave one of them out", "--fleet and --follow exclude each other")
 			}
 			if fleet {
-				return a.fleetEvents(cmd.Context(), output)
+				return a.fleetEvents(cmd.Context(), format)
 			}
 			events, err := a.client().Events(cmd.Context(), 0)
 			if err != nil {
 				return err
 			}
-			if output == "json" && !follow {
-				return writeJSON(a.stdout, events)
+			if format == "json" && !follow {
+				return output.WriteJSON(a.stdout, events)
 			}
 			show := a.printEvent
-			if output == "json" {
+			if format == "json" {
 				show = a.printEventJSON
 			}
 			last, err := showAll(events, 0, show)
@@ -56,7 +57,7 @@ by time; differences between the clocks are taken into account.`,
 			return a.followEvents(cmd, last, show)
 		},
 	}
-	addOutputFlag(cmd, &output)
+	addOutputFlag(cmd, &format)
 	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "go on with what happens next; as JSON each event has a line")
 	cmd.Flags().BoolVar(&fleet, "fleet", false, "the last events of all boards")
 	return cmd
@@ -69,7 +70,7 @@ type fleetEvent struct {
 }
 
 // fleetEvents shows the last events of all boards, by the clock of this one.
-func (a *app) fleetEvents(ctx context.Context, output string) error {
+func (a *app) fleetEvents(ctx context.Context, format string) error {
 	r, err := a.client().Reports(ctx)
 	if err != nil {
 		return err
@@ -84,8 +85,8 @@ func (a *app) fleetEvents(ctx context.Context, output string) error {
 	}
 	// Stable: the events of one board stay in the order in which they happened.
 	slices.SortStableFunc(all, func(x, y fleetEvent) int { return x.At.Compare(y.At) })
-	if output == "json" {
-		return writeJSON(a.stdout, all)
+	if format == "json" {
+		return output.WriteJSON(a.stdout, all)
 	}
 	for _, e := range all {
 		e.Text = fmt.Sprintf("%-*s  %s", width, e.Board, e.Text)
@@ -142,10 +143,10 @@ const nameWidth = len(bootstrap.PlanKnowsMeNot)
 
 func (a *app) printEvent(e control.Event) error {
 	e = printable(e)
-	sign, p := " ", palette(a.colour(a.stdout))
+	sign, p := " ", output.Palette(a.colour(a.stdout))
 	paint := func(s string) string { return s }
 	if e.Kind == "warning" || e.Kind == "failure" {
-		sign, paint = "!", p.warn
+		sign, paint = "!", p.Warn
 	}
 	text := fmt.Sprintf("%s %s %-*s %s", e.At.In(a.now().Location()).Format(time.DateTime), sign, nameWidth, e.Name,
 		e.Text)

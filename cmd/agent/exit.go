@@ -11,6 +11,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/placing"
 	"muster/agent/statedir"
+	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 	"muster/profiles"
 )
@@ -122,7 +123,7 @@ func (f *failure) classify(err error) {
 		for _, p := range problems {
 			f.lines = append(f.lines, p.Error())
 		}
-		f.err = fmt.Errorf("the profile is not valid: %s", count(len(problems), "problem"))
+		f.err = fmt.Errorf("the profile is not valid: %s", output.Count(len(problems), "problem"))
 		f.hint = `correct it and try "agent profile check FILE"`
 		if newer := newerKeyHint(problems); newer != "" {
 			f.hint += "; " + newer
@@ -159,12 +160,4 @@ func helpHint(what string) string {
 		return `"agent --help" lists the verbs`
 	}
 	return fmt.Sprintf(`"agent %s --help" shows how it is used`, what)
-}
-
-// count says n things, with the plural where it is due.
-func count(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }

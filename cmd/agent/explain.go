@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 )
 
 func (a *app) explainVerb() *cobra.Command {
@@ -54,7 +55,7 @@ func (a *app) dumpState(ctx context.Context) error {
 func explainText(e control.Explanation, now time.Time) string {
 	e = printable(e)
 	var b strings.Builder
-	fmt.Fprintf(&b, "This board, %s, is in the state %s, %s.\n", orDash(e.Board), orDash(e.State),
+	fmt.Fprintf(&b, "This board, %s, is in the state %s, %s.\n", output.OrDash(e.Board), output.OrDash(e.State),
 		sinceWords(e.Since, now))
 	if e.Why != "" {
 		fmt.Fprintf(&b, "The reason: %s\n", sentence(e.Why))

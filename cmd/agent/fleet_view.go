@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 )
 
 const (
@@ -18,15 +19,15 @@ const (
 )
 
 // watchText is the fleet on one screen: whether more may fail, what happens next, and the boards, the gravest first.
-func watchText(s control.Status, err error, height int, now time.Time, p palette) string {
+func watchText(s control.Status, err error, height int, now time.Time, p output.Palette) string {
 	if err != nil {
-		return now.Format(time.TimeOnly) + "  " + p.bad(oneLine(err.Error())) + "\n"
+		return now.Format(time.TimeOnly) + "  " + p.Bad(oneLine(err.Error())) + "\n"
 	}
 	s = printable(s)
 	var b strings.Builder
 	line := func(name, text string) {
 		if text != "" {
-			fmt.Fprintf(&b, "%s%s\n", p.title(fmt.Sprintf("%-10s", name)), text)
+			fmt.Fprintf(&b, "%s%s\n", p.Title(fmt.Sprintf("%-10s", name)), text)
 		}
 	}
 	name := "no profile"
@@ -43,7 +44,7 @@ func watchText(s control.Status, err error, height int, now time.Time, p palette
 		line("next", step.Words(now))
 	}
 	for _, warning := range s.Board.Warnings {
-		line("warning", p.warn(warning))
+		line("warning", p.Warn(warning))
 	}
 	if !s.Cluster.Founded || s.Board.Holding || len(s.Board.WaitsFor) > 0 {
 		line("here", s.Board.State+": "+s.Board.Why)
@@ -56,19 +57,19 @@ func watchText(s control.Status, err error, height int, now time.Time, p palette
 }
 
 // marginWords colours what must not be read over.
-func marginWords(m control.Margin, p palette) string {
+func marginWords(m control.Margin, p output.Palette) string {
 	switch {
 	case m.MayFail == nil:
 		return m.Text
 	case *m.MayFail == 0:
-		return p.warn(m.Text)
+		return p.Warn(m.Text)
 	}
-	return p.good(m.Text)
+	return p.Good(m.Text)
 }
 
 // writeBoards lists the boards, the gravest first, in at most that many lines, the head included. Where those do not
 // suffice, boards that are alike share one.
-func writeBoards(w io.Writer, s control.Status, lines int, now time.Time, p palette) {
+func writeBoards(w io.Writer, s control.Status, lines int, now time.Time, p output.Palette) {
 	if len(s.Boards) == 0 {
 		fmt.Fprintln(w, "boards    none seen")
 		return
@@ -83,7 +84,7 @@ func writeBoards(w io.Writer, s control.Status, lines int, now time.Time, p pale
 	}
 	delete(clusters, "?")
 	var table strings.Builder
-	t := newTable(&table)
+	t := output.NewTable(&table)
 	several := len(clusters) > 1
 	row := func(r control.Line) {
 		fmt.Fprintf(t, "%s %s\t%s\t%s\t%s\t%s\t%s", r.Sign, r.Name, r.Address, r.Role, r.State, r.Disk, r.Version)
@@ -102,9 +103,9 @@ func writeBoards(w io.Writer, s control.Status, lines int, now time.Time, p pale
 		line = strings.TrimRight(line, " \n")
 		switch line[0] {
 		case 'x':
-			line = p.bad(line)
+			line = p.Bad(line)
 		case '!':
-			line = p.warn(line)
+			line = p.Warn(line)
 		}
 		fmt.Fprintln(w, line)
 	}

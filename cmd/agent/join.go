@@ -14,6 +14,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/placing"
 	"muster/agent/statedir"
+	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 )
 
@@ -272,7 +273,7 @@ func (a *app) awaitPlace(ctx context.Context, timeout time.Duration, id string, 
 	waiting, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	done := func(s control.Status) bool {
-		return placed(s) && (s.Fleet == nil || s.Fleet.Profile == "" || s.Fleet.Profile == id)
+		return output.Placed(s) && (s.Fleet == nil || s.Fleet.Profile == "" || s.Fleet.Profile == id)
 	}
 	last := a.follow(waiting, "", say, done)
 	switch {

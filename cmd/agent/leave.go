@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 )
 
 func (a *app) leaveVerb() *cobra.Command {
@@ -47,7 +48,7 @@ board back, as a new one.`,
 // hasLeft tells whether the board has left: nothing of it runs, and it stays out
 // until it is told to join.
 func hasLeft(s control.Status) bool {
-	return s.Board.State == stateLeave && s.Board.Role == "none" && !s.Board.Holding &&
+	return s.Board.State == output.StateLeave && s.Board.Role == "none" && !s.Board.Holding &&
 		slices.Contains(s.Board.WaitsFor, "agent join")
 }
 
@@ -101,7 +102,7 @@ func leaveText(s control.Status) string {
 			cluster = " in" + cluster
 		}
 	}
-	if seats := seatCount(s); seats != "" {
+	if seats := output.SeatCount(s); seats != "" {
 		cluster += " (" + seats + ")"
 	}
 	return thisBoard(s) + " " + does + cluster + " and stays out."
@@ -112,7 +113,7 @@ func leaveText(s control.Status) string {
 // such an order stands.
 func (a *app) orderLeave(ctx context.Context, before control.Status, timeout time.Duration, say func(string)) (
 	begun bool, failed *failure) {
-	begun = before.Board.State == stateLeave
+	begun = before.Board.State == output.StateLeave
 	if !begun {
 		if err := a.client().Leave(ctx); err != nil {
 			return false, notTaken(err)
@@ -121,7 +122,7 @@ func (a *app) orderLeave(ctx context.Context, before control.Status, timeout tim
 	waiting, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	last := a.follow(waiting, words(before), say, func(s control.Status) bool {
-		begun = begun || s.Board.State == stateLeave
+		begun = begun || s.Board.State == output.StateLeave
 		return hasLeft(s)
 	})
 	switch {

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 )
 
 // orderOptions are the flags of a verb that gives the agent an order.
@@ -35,7 +36,7 @@ func (a *app) checkOrder(o orderOptions) error {
 }
 
 func (a *app) canConfirm(yes bool) error {
-	if !yes && !(isTerminal(a.stdin) && isTerminal(a.stderr)) {
+	if !yes && !(output.IsTerminal(a.stdin) && output.IsTerminal(a.stderr)) {
 		return usage("add --yes to order it without being asked", "cannot ask for confirmation: not a terminal")
 	}
 	return nil

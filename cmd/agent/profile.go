@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 
 	"github.com/spf13/cobra"
 
 	"muster/agent/placing"
 	"muster/agent/statedir"
+	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 	"muster/profiles"
 )
@@ -69,7 +69,7 @@ the fleet: the umask in the examples keeps it to you.`,
 // and line of a problem mean nothing here: there is no file yet.
 func optionProblems(problems profiles.Problems) error {
 	f := &failure{code: exitUsage, err: fmt.Errorf("no profile can be made of this: %s",
-		count(len(problems), "problem")),
+		output.Count(len(problems), "problem")),
 		hint: helpHint("profile new")}
 	for _, p := range problems {
 		line := p.What
@@ -107,7 +107,7 @@ func (a *app) profileCheckVerb() *cobra.Command {
 			}
 			_, err = fmt.Fprintf(a.stdout, "%s: ok: cluster %s, %s, %s, founding %s, fingerprint %s\n",
 				quote.Text(args[0]), p.Cluster,
-				count(p.Boards, "board"), count(p.Voters, "voter"), p.Founding, p.Fleet().Fingerprint)
+				output.Count(p.Boards, "board"), output.Count(p.Voters, "voter"), p.Founding, p.Fleet().Fingerprint)
 			return err
 		},
 	}
@@ -209,14 +209,14 @@ func (a *app) profileInEffect() (*profiles.Profile, error) {
 func (a *app) showWithSecret(p *profiles.Profile, out string) error {
 	text := p.Portable()
 	if out == "" {
-		if !isTerminal(a.stdout) {
+		if !output.IsTerminal(a.stdout) {
 			return usage("add --out FILE, which only you can read",
 				"the profile holds the secret and stdout is not a terminal")
 		}
 		_, err := a.stdout.Write(text)
 		return err
 	}
-	if err := writeNewFile(out, text); err != nil {
+	if err := output.WriteNewFile(out, text); err != nil {
 		if errors.Is(err, fs.ErrExist) {
 			return &failure{code: exitFailed, err: err,
 				hint: "nothing is overwritten: name another file, or remove that one"}
@@ -225,25 +225,5 @@ func (a *app) showWithSecret(p *profiles.Profile, out string) error {
 	}
 	_, err := fmt.Fprintf(a.stdout, "%s: written, mode 0600; it holds the secret of cluster %s\n", quote.Text(out),
 		p.Cluster)
-	return err
-}
-
-// writeNewFile writes a file of mode 0600 that must not exist; a link is not
-// followed. What could not be written whole is removed.
-func writeNewFile(path string, data []byte) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	if err == nil {
-		err = f.Sync()
-	}
-	if e := f.Close(); err == nil {
-		err = e
-	}
-	if err != nil {
-		_ = os.Remove(path)
-	}
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 )
 
 // pollEvery is how often a verb that waits asks the agent, and pollPlaced how
@@ -18,26 +19,9 @@ const (
 	pollMembers = time.Minute
 )
 
-// stateLeave is the row of the design table in which a board leaves, and stays
-// once it has left.
-const stateLeave = "leave"
-
-// placed tells whether the board has its place in a cluster that has quorum. One
-// that is about to give it up has none.
-func placed(s control.Status) bool {
-	if s.Board.State == stateLeave {
-		return false
-	}
-	switch s.Board.Role {
-	case "voter", "learner", "standby":
-		return s.Cluster.Quorum != nil && *s.Cluster.Quorum
-	}
-	return false
-}
-
 // words tells an owner how this board is doing, in one sentence.
 func words(s control.Status) string {
-	if !placed(s) {
+	if !output.Placed(s) {
 		return s.Board.Why
 	}
 	text := "this board is a " + s.Board.Role
@@ -47,41 +31,12 @@ func words(s control.Status) string {
 	if s.Cluster.ID != nil {
 		text += " (id " + *s.Cluster.ID + ")"
 	}
-	if seats := seatCount(s); seats != "" {
+	if seats := output.SeatCount(s); seats != "" {
 		text += ", " + seats
 	}
 	text += "; quorum held"
 	if s.Fleet != nil && s.Fleet.Secret.Words() != "" {
 		text += "; " + s.Fleet.Secret.Words()
-	}
-	return text
-}
-
-// seatCount says how many voters, learners and standbys there are; "" if the
-// member list is not known.
-func seatCount(s control.Status) string {
-	if s.Members == nil {
-		return ""
-	}
-	voters, learners, standbys := 0, 0, 0
-	for _, m := range s.Members {
-		if m.Learner {
-			learners++
-		} else {
-			voters++
-		}
-	}
-	for _, b := range s.Boards {
-		if b.Alive && b.Role != nil && *b.Role == "standby" {
-			standbys++
-		}
-	}
-	text := count(voters, "voter")
-	if learners > 0 {
-		text += ", " + count(learners, "learner")
-	}
-	if standbys > 0 {
-		text += ", " + count(standbys, "standby")
 	}
 	return text
 }
@@ -99,7 +54,7 @@ func (a *app) follow(ctx context.Context, said string, say func(string),
 	for {
 		// Whoever has waited for hours need not hear of it within the second, and each question costs the members work.
 		pause := min(max(pollEvery, time.Since(begun)/50), pollPlaced)
-		if done == nil && last != nil && placed(*last) && time.Since(asked) < pollMembers &&
+		if done == nil && last != nil && output.Placed(*last) && time.Since(asked) < pollMembers &&
 			sameReasons(ctx, client, *last) {
 			pause = pollPlaced
 		} else if s, err := client.Status(ctx); err == nil {
@@ -111,7 +66,7 @@ func (a *app) follow(ctx context.Context, said string, say func(string),
 			switch {
 			case done != nil && done(s):
 				return last
-			case done == nil && placed(s):
+			case done == nil && output.Placed(s):
 				pause = pollPlaced
 			}
 		}

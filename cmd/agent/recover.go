@@ -11,6 +11,7 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 )
 
@@ -203,7 +204,7 @@ func goneText(how control.Recovery) string {
 func snapshotHeirText(heir control.Heir, how control.Recovery, shown string) string {
 	back := "Keys, leases, users, roles and access control come back"
 	if o := heir.Snapshot.Origin; o != nil && o.Revoked > 0 {
-		back += ", and so does the list of " + count(o.Revoked, "revoked certificate")
+		back += ", and so does the list of " + output.Count(o.Revoked, "revoked certificate")
 	}
 	lines := []string{fmt.Sprintf("%s will make a new cluster from snapshot %s, of revision %d.", heir.Name,
 		quote.Text(shown), heir.Snapshot.Revision), back + "."}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"muster/cmd/agent/internal/output"
+
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
@@ -28,7 +30,7 @@ func (p *page) text() string                    { return strings.TrimRight(p.Str
 func fill(text string) string {
 	const glued = " -\x00"
 	text = strings.ReplaceAll(strings.Join(strings.Fields(text), " "), " - ", glued)
-	return strings.ReplaceAll(strings.Join(wrap(text, 120, ""), "\n"), glued, " - ")
+	return strings.ReplaceAll(strings.Join(output.Wrap(text, 120, ""), "\n"), glued, " - ")
 }
 
 // literals matches what help texts mean literally: quoted text, flags, absolute paths and names with an underscore.

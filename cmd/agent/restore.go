@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 )
 
@@ -155,7 +156,7 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, show
 	// With --missing, a second run would not overwrite them either.
 	if left = max(left, done.Left); left > 0 && !how.Missing {
 		fmt.Fprintf(a.stdout, "%s changed meanwhile and left as it is; run the same command again if you want the "+
-			"old value\n", count(left, "key"))
+			"old value\n", output.Count(left, "key"))
 	}
 	if done.Saved != "" {
 		fmt.Fprintln(a.stdout, "an undo works on this board only, and also reverts what clients write from now on")
@@ -209,7 +210,7 @@ func restoredText(r control.Restored) string {
 		what string
 	}{{r.Returned, "brought back"}, {r.Changed, "set to the old value"}, {r.Removed, "removed"}} {
 		if p.n > 0 {
-			parts = append(parts, count(p.n, "key")+" "+p.what)
+			parts = append(parts, output.Count(p.n, "key")+" "+p.what)
 		}
 	}
 	return strings.Join(parts, ", ")

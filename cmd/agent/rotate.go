@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 )
 
 func (a *app) rotateVerb() *cobra.Command {
@@ -89,7 +90,7 @@ func fleetText(s control.Status) string {
 	if s.Fleet == nil {
 		return "boards"
 	}
-	return fmt.Sprintf("%s of cluster %s", count(s.Fleet.BoardsAlive, "board"), s.Fleet.Cluster)
+	return fmt.Sprintf("%s of cluster %s", output.Count(s.Fleet.BoardsAlive, "board"), s.Fleet.Cluster)
 }
 
 func (a *app) rotate(ctx context.Context, o orderOptions, order secretOrder) error {

@@ -18,10 +18,11 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/snapshots"
+	"muster/cmd/agent/internal/output"
 )
 
 func (a *app) salvageVerb() *cobra.Command {
-	var output, prefix string
+	var format, prefix string
 	var after int64
 	var dismiss bool
 	cmd := &cobra.Command{
@@ -57,13 +58,13 @@ on any board.`,
 				return a.dismissLostWrites(ctx, args)
 			}
 			if len(args) == 0 {
-				return a.listArchive(ctx, output)
+				return a.listArchive(ctx, format)
 			}
 			outside, err := a.isOutside(ctx, args[0])
 			if err != nil {
 				return err
 			}
-			return a.salvage(ctx, output, after, func(ctx context.Context, tell func(control.Difference)) error {
+			return a.salvage(ctx, format, after, func(ctx context.Context, tell func(control.Difference)) error {
 				if outside {
 					return a.salvageOutside(ctx, args[0], prefix, tell)
 				}
@@ -72,7 +73,7 @@ on any board.`,
 			})
 		},
 	}
-	addOutputFlag(cmd, &output)
+	addOutputFlag(cmd, &format)
 	cmd.Flags().StringVar(&prefix, "prefix", "", "only keys that begin with `KEY`")
 	cmd.Flags().Int64Var(&after, "after", 0, "only keys that the old data wrote or deleted after `REVISION`")
 	cmd.Flags().BoolVar(&dismiss, "dismiss", false, "end the report of lost writes in ARCHIVE; the data stays")
@@ -98,19 +99,19 @@ func (a *app) dismissLostWrites(ctx context.Context, args []string) error {
 	return nil
 }
 
-func (a *app) listArchive(ctx context.Context, output string) error {
+func (a *app) listArchive(ctx context.Context, format string) error {
 	list, err := a.client().Archive(ctx)
 	switch {
 	case err != nil:
 		return err
-	case output == "json":
-		return writeJSON(a.stdout, list)
+	case format == "json":
+		return output.WriteJSON(a.stdout, list)
 	case len(list) == 0:
 		fmt.Fprintln(a.stdout, "this board has never set data aside, or has removed it because the cluster has "+
 			"all of it")
 		return nil
 	}
-	t := newTable(a.stdout)
+	t := output.NewTable(a.stdout)
 	defer t.Flush()
 	fmt.Fprintln(t, "ARCHIVE\tSET ASIDE\tSTATE\tCLUSTER\tSIZE")
 	for _, e := range printable(list) {
@@ -118,7 +119,7 @@ func (a *app) listArchive(ctx context.Context, output string) error {
 		if !e.At.IsZero() {
 			at = e.At.In(a.now().Location()).Format(time.DateTime)
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", e.Name, at, orDash(e.Why), orDash(e.Cluster), size(&e.Size))
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", e.Name, at, output.OrDash(e.Why), output.OrDash(e.Cluster), size(&e.Size))
 	}
 	return nil
 }
@@ -164,13 +165,13 @@ func (a *app) salvageOutside(ctx context.Context, dir, prefix string, tell func(
 
 // salvage prints the keys that only the old data has, each as soon as find tells it: their values can be larger than
 // this board's memory.
-func (a *app) salvage(ctx context.Context, output string, after int64,
+func (a *app) salvage(ctx context.Context, format string, after int64,
 	find func(context.Context, func(control.Difference)) error) error {
 	finding, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	out, n := bufio.NewWriter(contextWriter{ctx, a.stdout}), 0
 	write := writeSalvagedLine
-	if output == "json" {
+	if format == "json" {
 		write = writeSalvagedJSON
 	}
 	err := find(finding, func(d control.Difference) {
@@ -187,9 +188,9 @@ func (a *app) salvage(ctx context.Context, output string, after int64,
 		// The JSON array stays open, so that no program takes the list for a whole one.
 		_ = out.Flush()
 		return cmp.Or(context.Cause(finding), err)
-	case output == "json" && n == 0:
+	case format == "json" && n == 0:
 		out.WriteString("[]\n")
-	case output == "json":
+	case format == "json":
 		out.WriteString("\n]\n")
 	case n == 0:
 		out.WriteString("the cluster has everything that this data has\n")

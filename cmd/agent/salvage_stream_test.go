@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 )
 
 // fakeComparison is an agent whose comparison a test writes.
@@ -41,7 +42,7 @@ func TestSalvage_JSONIsOneIndentedArray(t *testing.T) {
 				return errors.Join(err, failure)
 			})
 			var want bytes.Buffer
-			if err := writeJSON(&want, all[:n]); err != nil {
+			if err := output.WriteJSON(&want, all[:n]); err != nil {
 				t.Fatal(err)
 			}
 			code, out, _ := a.do(t, "salvage", "0001-removed", "-o", "json")
@@ -58,7 +59,7 @@ func TestSalvage_JSONIsOneIndentedArray(t *testing.T) {
 // TestSalvage_Streams: the first key is printed long before the last one is found, and the command ends when its reader
 // goes away or, while the reader stalls, at a signal.
 func TestSalvage_Streams(t *testing.T) {
-	for _, output := range []string{"table", "json"} {
+	for _, format := range []string{"table", "json"} {
 		for _, end := range []string{"closed", "interrupted"} {
 			a := comparing(t, func(tell func(control.Difference) error) error {
 				d := control.Difference{Key: bytes.Repeat([]byte("k"), 1000), Old: []byte("1")}
@@ -67,14 +68,14 @@ func TestSalvage_Streams(t *testing.T) {
 						return err
 					}
 				}
-				t.Errorf("%s, %s: 20 MB were taken from the agent while nobody read the output", output, end)
+				t.Errorf("%s, %s: 20 MB were taken from the agent while nobody read the output", format, end)
 				return nil
 			})
 			r, w := newPipe(t)
 			a.stdout = w
 			ctx, interrupt := context.WithCancel(t.Context())
 			defer interrupt()
-			wait := a.start(ctx, t, "salvage", "0001-removed", "-o", output)
+			wait := a.start(ctx, t, "salvage", "0001-removed", "-o", format)
 			if _, err := r.Read(make([]byte, 1)); err != nil {
 				t.Fatal(err)
 			}
@@ -86,7 +87,7 @@ func TestSalvage_Streams(t *testing.T) {
 				interrupt()
 			}
 			if code := wait(); code != exitFailed || !strings.Contains(a.err.String(), want) {
-				t.Errorf("%s, %s: exit %d: %s", output, end, code, a.err)
+				t.Errorf("%s, %s: exit %d: %s", format, end, code, a.err)
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 )
 
 type restartOptions struct {
@@ -77,7 +78,7 @@ func (a *app) restartInTurn(ctx context.Context, o restartOptions) error {
 	last := a.follow(waiting, words(before), say, restarted)
 	switch {
 	case last != nil && restarted(*last):
-		say("it has restarted, version " + orDash(last.Board.Version))
+		say("it has restarted, version " + output.OrDash(last.Board.Version))
 		return nil
 	case ctx.Err() != nil:
 		return &failure{code: exitFailed, err: errors.New("interrupted"),

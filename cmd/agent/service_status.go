@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster/cmd/agent/internal/output"
 	"muster/systemd"
 )
 
@@ -44,7 +45,7 @@ func unlessZero[T comparable](v T) *T {
 }
 
 func (a *app) serviceStatusVerb() *cobra.Command {
-	var output string
+	var format string
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "What systemd says about the service; exit code 0 if it runs, 3 if not",
@@ -54,10 +55,10 @@ func (a *app) serviceStatusVerb() *cobra.Command {
 			if err != nil {
 				return serviceFailure(err)
 			}
-			if output == "json" {
-				err = writeJSON(a.stdout, serviceDocumentOf(s))
+			if format == "json" {
+				err = output.WriteJSON(a.stdout, serviceDocumentOf(s))
 			} else {
-				_, err = io.WriteString(a.stdout, serviceText(s, palette(a.colour(a.stdout))))
+				_, err = io.WriteString(a.stdout, serviceText(s, output.Palette(a.colour(a.stdout))))
 			}
 			if err == nil && !s.Up() {
 				err = silent(exitNoAgent)
@@ -65,33 +66,33 @@ func (a *app) serviceStatusVerb() *cobra.Command {
 			return err
 		},
 	}
-	addOutputFlag(cmd, &output)
+	addOutputFlag(cmd, &format)
 	return cmd
 }
 
 // serviceText is the state of the service for a person.
-func serviceText(s systemd.State, p palette) string {
+func serviceText(s systemd.State, p output.Palette) string {
 	s = printable(s)
 	var b strings.Builder
 	field := func(name, text string) {
-		fmt.Fprintf(&b, "%s%s\n", p.title(fmt.Sprintf("%-10s", name)), text)
+		fmt.Fprintf(&b, "%s%s\n", p.Title(fmt.Sprintf("%-10s", name)), text)
 	}
 	state := s.String()
 	if s.PID != 0 {
 		state += fmt.Sprintf(", process %d", s.PID)
 	}
 	if s.Restarts > 0 {
-		state += fmt.Sprintf(", started again %s by systemd", count(s.Restarts, "time"))
+		state += fmt.Sprintf(", started again %s by systemd", output.Count(s.Restarts, "time"))
 	}
 	if s.Up() {
-		state = p.good(state)
+		state = p.Good(state)
 	} else {
-		state = p.bad(state)
+		state = p.Bad(state)
 	}
 	field("service", state)
 	if s.Unit != "" {
 		field("unit", s.Unit)
-		field("at boot", orDash(s.Enabled))
+		field("at boot", output.OrDash(s.Enabled))
 	}
 	if s.Text != "" && s.PID != 0 {
 		field("says", s.Text)

@@ -16,6 +16,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/snapshots"
 	"muster/bootstrap/etcd"
+	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 )
 
@@ -48,7 +49,7 @@ FILE" brings the whole cluster back after the loss of all cards.`,
 }
 
 func (a *app) snapshotListVerb() *cobra.Command {
-	var output string
+	var format string
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "The snapshots of this board, and the newest of the others",
@@ -58,14 +59,14 @@ func (a *app) snapshotListVerb() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if output == "json" {
-				return writeJSON(a.stdout, list)
+			if format == "json" {
+				return output.WriteJSON(a.stdout, list)
 			}
 			_, err = io.WriteString(a.stdout, snapshotsText(list, a.now()))
 			return err
 		},
 	}
-	addOutputFlag(cmd, &output)
+	addOutputFlag(cmd, &format)
 	return cmd
 }
 
@@ -76,14 +77,14 @@ func snapshotsText(list control.Snapshots, now time.Time) string {
 	if len(list.Here) == 0 {
 		fmt.Fprintln(&b, "this board keeps no snapshot; `agent snapshot save` takes one now")
 	} else {
-		t := newTable(&b)
+		t := output.NewTable(&b)
 		fmt.Fprintln(t, "SNAPSHOT\tTAKEN\tREVISION\tSIZE\tCLUSTER\tSTATE")
 		for _, s := range list.Here {
 			taken, revision := "?", "?"
 			if !s.Taken.IsZero() {
 				taken, revision = s.Taken.In(now.Location()).Format(time.DateTime), fmt.Sprint(s.Revision)
 			}
-			fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\n", s.Name, taken, revision, size(&s.Packed), orDash(s.Cluster),
+			fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\n", s.Name, taken, revision, size(&s.Packed), output.OrDash(s.Cluster),
 				proofWords(s))
 		}
 		t.Flush()
@@ -107,7 +108,7 @@ func proofWords(s control.Snapshot) string {
 	case len(s.Differ) > 0:
 		return "differs from the data on " + strings.Join(s.Differ, ", ")
 	case s.Verified():
-		text := fmt.Sprintf("verified, the same on %d of %s", len(s.Same), count(s.Voters, "voter"))
+		text := fmt.Sprintf("verified, the same on %d of %s", len(s.Same), output.Count(s.Voters, "voter"))
 		if s.Rehearsed != nil {
 			text += fmt.Sprintf("; restored in %.1f s", *s.Rehearsed)
 		}
@@ -116,7 +117,7 @@ func proofWords(s control.Snapshot) string {
 		}
 		return text
 	default:
-		return fmt.Sprintf("not verified, compared with %d of %s", len(s.Same), count(s.Voters, "voter"))
+		return fmt.Sprintf("not verified, compared with %d of %s", len(s.Same), output.Count(s.Voters, "voter"))
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 	"muster/internal/regular"
 )
 
@@ -22,7 +23,7 @@ const standardStream = "-"
 // is refused: nobody may ever write to it. Reads end with ctx.
 func (a *app) openSnapshot(ctx context.Context, path string) (io.ReadCloser, error) {
 	if path == standardStream {
-		if isTerminal(a.stdin) {
+		if output.IsTerminal(a.stdin) {
 			return nil, usage("name the file, or redirect standard input", "a snapshot is not read from a terminal")
 		}
 		return io.NopCloser(contextReader{ctx, a.stdin}), nil
@@ -47,7 +48,7 @@ func (a *app) openSnapshot(ctx context.Context, path string) (io.ReadCloser, err
 // saveToStdout writes a snapshot to standard output. It goes through a temporary file, so that no byte is written before
 // the snapshot has been checked.
 func (a *app) saveToStdout(ctx context.Context) (control.Snapshot, error) {
-	if isTerminal(a.stdout) {
+	if output.IsTerminal(a.stdout) {
 		return control.Snapshot{}, usage("redirect it to a file or a command, or name a FILE",
 			"a snapshot is binary, and standard output is a terminal")
 	}

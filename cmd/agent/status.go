@@ -11,16 +11,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 )
 
 // addOutputFlag adds -o, the form of the output.
-func addOutputFlag(cmd *cobra.Command, output *string) {
-	*output = "table"
-	cmd.Flags().VarP(oneOf(output, "table", "json"), "output", "o", "table or json")
+func addOutputFlag(cmd *cobra.Command, format *string) {
+	*format = "table"
+	cmd.Flags().VarP(oneOf(format, "table", "json"), "output", "o", "table or json")
 }
 
 func (a *app) statusVerb() *cobra.Command {
-	var output string
+	var format string
 	var watch bool
 	cmd := &cobra.Command{
 		Use:     "status",
@@ -28,25 +29,25 @@ func (a *app) statusVerb() *cobra.Command {
 		GroupID: groupFleet,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if watch && output == "json" {
+			if watch && format == "json" {
 				return usage("leave one of them out", "--watch and -o json exclude each other")
 			}
 			s, err := a.client().Status(cmd.Context())
 			switch {
 			case err != nil:
 				return err
-			case output == "json":
-				return writeJSON(a.stdout, s)
+			case format == "json":
+				return output.WriteJSON(a.stdout, s)
 			case watch:
 				ctx, stop := untilSignal(cmd.Context())
 				defer stop()
 				return a.watchStatus(ctx, s)
 			}
-			_, err = io.WriteString(a.stdout, statusText(printable(s), a.now(), palette(a.colour(a.stdout))))
+			_, err = io.WriteString(a.stdout, statusText(printable(s), a.now(), output.Palette(a.colour(a.stdout))))
 			return err
 		},
 	}
-	addOutputFlag(cmd, &output)
+	addOutputFlag(cmd, &format)
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false,
 		"refresh every second; if stdout is not a terminal, print only changes")
 	return cmd
@@ -55,13 +56,13 @@ func (a *app) statusVerb() *cobra.Command {
 // watchStatus shows the status until ctx ends: repainted on a terminal, else
 // again whenever it says something new.
 func (a *app) watchStatus(ctx context.Context, s control.Status) error {
-	client, colours := a.client(), palette(a.colour(a.stdout))
+	client, colours := a.client(), output.Palette(a.colour(a.stdout))
 	show := a.printWhenNew()
-	if isTerminal(a.stdout) {
-		display := newScreen(a.stdout, "")
+	if output.IsTerminal(a.stdout) {
+		display := output.NewScreen(a.stdout, "")
 		show = func(s control.Status, err error) {
-			_, height := display.size()
-			display.paint(watchText(s, err, height, a.now(), colours), false)
+			_, height := display.Size()
+			display.Paint(watchText(s, err, height, a.now(), colours), false)
 		}
 	}
 	tick := time.NewTicker(time.Second)
@@ -96,7 +97,7 @@ func (a *app) printWhenNew() func(control.Status, error) {
 		if !first {
 			fmt.Fprintln(a.stdout)
 		}
-		io.WriteString(a.stdout, watchText(s, err, screenLines, a.now(), palette(false)))
+		io.WriteString(a.stdout, watchText(s, err, screenLines, a.now(), output.Palette(false)))
 		first, last, lastErr = false, settled(s), text
 	}
 }
@@ -116,7 +117,7 @@ func settled(s control.Status) control.Status {
 }
 
 func (a *app) membersVerb() *cobra.Command {
-	var output string
+	var format string
 	cmd := &cobra.Command{
 		Use:     "members",
 		Short:   "The cluster's member list, joined with the boards",
@@ -127,8 +128,8 @@ func (a *app) membersVerb() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if output == "json" {
-				if err := writeJSON(a.stdout, s.Members); err != nil {
+			if format == "json" {
+				if err := output.WriteJSON(a.stdout, s.Members); err != nil {
 					return err
 				}
 			}
@@ -136,7 +137,7 @@ func (a *app) membersVerb() *cobra.Command {
 				return &failure{code: exitFailed, err: fmt.Errorf("not known, no quorum has answered: %s", s.Board.Why),
 					hint: `"agent status" shows more`}
 			}
-			if output == "json" {
+			if format == "json" {
 				return nil
 			}
 			var b strings.Builder
@@ -145,6 +146,6 @@ func (a *app) membersVerb() *cobra.Command {
 			return err
 		},
 	}
-	addOutputFlag(cmd, &output)
+	addOutputFlag(cmd, &format)
 	return cmd
 }

@@ -6,14 +6,11 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 )
-
-// orDash shows what may be empty.
-func orDash(s string) string { return cmp.Or(s, "-") }
 
 // yesNo shows a fact that may be unknown.
 func yesNo(v *bool) string {
@@ -29,18 +26,18 @@ func yesNo(v *bool) string {
 
 // statusText is the status for a person at night: first this board and why it
 // is as it is, then the fleet, the cluster, and the lists.
-func statusText(s control.Status, now time.Time, p palette) string {
+func statusText(s control.Status, now time.Time, p output.Palette) string {
 	var b strings.Builder
 	field := func(name, text string) {
 		if text != "" {
-			fmt.Fprintf(&b, "%s%s\n", p.title(fmt.Sprintf("%-10s", name)), text)
+			fmt.Fprintf(&b, "%s%s\n", p.Title(fmt.Sprintf("%-10s", name)), text)
 		}
 	}
-	field("board", fmt.Sprintf("%s, %s, at %s, id %s", orDash(s.Board.Name), roleWords(s.Board.Role),
-		control.Known(s.Board.Address), orDash(s.Board.ID)))
-	state := orDash(s.Board.State)
+	field("board", fmt.Sprintf("%s, %s, at %s, id %s", output.OrDash(s.Board.Name), roleWords(s.Board.Role),
+		control.Known(s.Board.Address), output.OrDash(s.Board.ID)))
+	state := output.OrDash(s.Board.State)
 	if s.Board.Holding {
-		state = p.warn(state + ", holding: nothing more happens by itself")
+		state = p.Warn(state + ", holding: nothing more happens by itself")
 	}
 	field("state", state+", "+sinceWords(s.Board.Since, now))
 	field("why", s.Board.Why)
@@ -51,7 +48,7 @@ func statusText(s control.Status, now time.Time, p palette) string {
 		if slices.ContainsFunc(s.LostWrites, func(w control.LostWrites) bool { return strings.Contains(warning, w.Dismiss) }) {
 			label = "BROKEN"
 		}
-		field(label, p.warn(warning))
+		field(label, p.Warn(warning))
 	}
 	if s.Cluster.Founded {
 		field("margin", marginWords(s.Margin, p))
@@ -100,7 +97,7 @@ func fleetWords(f *control.Fleet) string {
 		return "no profile yet"
 	}
 	text := fmt.Sprintf("%s, %d of %s here, %s wanted, founding needs %d",
-		f.Cluster, f.BoardsAlive, count(f.BoardsExpected, "board"), count(f.Voters, "voter"), f.FoundingQuorum)
+		f.Cluster, f.BoardsAlive, output.Count(f.BoardsExpected, "board"), output.Count(f.Voters, "voter"), f.FoundingQuorum)
 	if f.Heartbeat != nil && f.Election != nil {
 		text += fmt.Sprintf(", heartbeat %d ms, election %d ms", *f.Heartbeat, *f.Election)
 	}
@@ -123,7 +120,7 @@ func diskWords(d *control.Disk) string {
 	return words
 }
 
-func clusterWords(c control.Cluster, p palette) string {
+func clusterWords(c control.Cluster, p output.Palette) string {
 	if !c.Founded && c.ID == nil {
 		return "none yet"
 	}
@@ -132,14 +129,14 @@ func clusterWords(c control.Cluster, p palette) string {
 		control.Known(c.RaftTerm), control.Known(c.Generation))
 }
 
-func quorumWords(c control.Cluster, p palette) string {
+func quorumWords(c control.Cluster, p output.Palette) string {
 	switch {
 	case c.Quorum == nil:
-		return p.warn("quorum not known")
+		return p.Warn("quorum not known")
 	case *c.Quorum:
-		return p.good("quorum held")
+		return p.Good("quorum held")
 	}
-	return p.bad("NO QUORUM")
+	return p.Bad("NO QUORUM")
 }
 
 // backupWords says where copies of the cluster's data are; "" if nobody keeps any.
@@ -150,15 +147,13 @@ func backupWords(b *control.Backup) string {
 	return fmt.Sprintf("verified snapshots on %s, the newest of revision %d", strings.Join(b.Boards, ", "), b.Revision)
 }
 
-func newTable(w io.Writer) *tabwriter.Writer { return tabwriter.NewWriter(w, 0, 0, 2, ' ', 0) }
-
 // writeMembers writes the member list, or that it is not known.
 func writeMembers(w io.Writer, s control.Status) {
 	if s.Members == nil {
 		fmt.Fprintln(w, "members   not known: no quorum has answered")
 		return
 	}
-	t := newTable(w)
+	t := output.NewTable(w)
 	fmt.Fprintln(t, "MEMBER\tID\tROLE\tHEALTHY\tDB\tPEER\tBOARD")
 	byName := func(x, y control.Member) int { return cmp.Or(cmp.Compare(x.Name, y.Name), cmp.Compare(x.ID, y.ID)) }
 	for _, m := range slices.SortedFunc(slices.Values(s.Members), byName) {
@@ -173,8 +168,8 @@ func writeMembers(w io.Writer, s control.Status) {
 		if !m.Started {
 			healthy = "not started"
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", orDash(m.Name), m.ID, role, healthy, size(m.DBSize),
-			orDash(strings.Join(m.PeerURLs, ",")), boardName(m.Board, s.Boards))
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", output.OrDash(m.Name), m.ID, role, healthy, size(m.DBSize),
+			output.OrDash(strings.Join(m.PeerURLs, ",")), boardName(m.Board, s.Boards))
 	}
 	t.Flush()
 }

@@ -12,6 +12,7 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap/etcd"
+	"muster/cmd/agent/internal/output"
 )
 
 // release is the newest release in this tree. packaging/version.sh reads the same file.
@@ -71,20 +72,20 @@ func (a *app) printVersions() error {
 }
 
 func (a *app) versionVerb() *cobra.Command {
-	var output string
+	var format string
 	cmd := &cobra.Command{
 		Use:     "version",
 		Short:   "Versions of the agent and of the etcd in it",
 		GroupID: groupBoard,
 		Args:    noArgs,
 		RunE: func(*cobra.Command, []string) error {
-			if output == "json" {
-				return writeJSON(a.stdout, readVersions())
+			if format == "json" {
+				return output.WriteJSON(a.stdout, readVersions())
 			}
 			return a.printVersions()
 		},
 	}
-	addOutputFlag(cmd, &output)
+	addOutputFlag(cmd, &format)
 	return cmd
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 )
 
 func (a *app) waitVerb() *cobra.Command {
@@ -79,7 +80,7 @@ func awaited(what string) (func(control.Status) bool, error) {
 	case what == "quorum":
 		return func(s control.Status) bool { return s.Cluster.Quorum != nil && *s.Cluster.Quorum }, nil
 	case what == "place":
-		return placed, nil
+		return output.Placed, nil
 	case counts && err == nil && n > 0:
 		return func(s control.Status) bool { return s.Fleet != nil && s.Fleet.BoardsAlive >= n }, nil
 	}

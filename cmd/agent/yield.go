@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 )
 
 func (a *app) yieldVerb() *cobra.Command {
@@ -45,7 +46,7 @@ func (a *app) yield(ctx context.Context, o orderOptions) error {
 	}
 	text := fmt.Sprintf("%s is in the state %s: %s\nIts data is set aside, never deleted, and it goes on as an empty "+
 		"board of its fleet.",
-		thisBoard(before), orDash(before.Board.State), sentence(before.Board.Why))
+		thisBoard(before), output.OrDash(before.Board.State), sentence(before.Board.Why))
 	if err := a.confirm(ctx, o.yes, text); err != nil {
 		return err
 	}

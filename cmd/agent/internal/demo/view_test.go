@@ -1,8 +1,8 @@
-package main
+package demo
 
 import (
-	"net"
-	"net/netip"
+	"flag"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -11,8 +11,37 @@ import (
 	"muster/agent/control"
 )
 
-func listenTCP(ip netip.Addr, port uint16) (net.Listener, error) {
-	return net.ListenTCP("tcp", net.TCPAddrFromAddrPort(netip.AddrPortFrom(ip, port)))
+var update = flag.Bool("update", false, "rewrite the files in testdata")
+
+func golden(t *testing.T, name, got string) {
+	t.Helper()
+	path := "testdata/" + name
+	if *update {
+		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if want, err := os.ReadFile(path); err != nil || got != string(want) {
+		t.Errorf("%s: %v\n--- got\n%s--- want\n%s", path, err, got, want)
+	}
+}
+
+// healthy is the status of a voter in a cluster of three voters and a standby.
+func healthy() control.Status {
+	return control.Status{
+		Board:   control.Board{Role: "voter", State: "restart", Why: "etcd runs with the data of this board"},
+		Fleet:   &control.Fleet{Voters: 3},
+		Cluster: control.Cluster{ID: new("4886a0bd2ae03355"), Quorum: new(true)},
+		Members: slices.Repeat([]control.Member{{Started: true}}, 3),
+		Boards:  []control.BoardSeen{{Alive: true, Role: new("voter")}, {Alive: true, Role: new("standby")}},
+	}
+}
+
+func quorumLost() control.Status {
+	s := healthy()
+	s.Board.State, s.Board.Why = "lost-quorum", "no leader for 40 s: machine-2 and machine-3 do not answer"
+	s.Cluster.Quorum, s.Members = new(false), nil
+	return s
 }
 
 // fleetViews are four boards of one cluster, led by board 3.
@@ -77,19 +106,6 @@ func TestDemoScreenFits(t *testing.T) {
 	}
 }
 
-func TestWrap(t *testing.T) {
-	for line, want := range map[string][]string{
-		"   0.9s  short":                        {"   0.9s  short"},
-		"   0.9s  found after a while":          {"   0.9s  found after a", "         while"},
-		"   0.9s  " + strings.Repeat("x", 30):   {"   0.9s  " + strings.Repeat("x", 30)},
-		"   0.9s  größer als größer als größer": {"   0.9s  größer als", "         größer als", "         größer"},
-	} {
-		if got := wrap(line, 22, "         "); !slices.Equal(got, want) {
-			t.Errorf("%q:\ngot  %q\nwant %q", line, got, want)
-		}
-	}
-}
-
 func TestDemoChanges(t *testing.T) {
 	before, after := fleetViews(), fleetViews()
 	if got := demoChanges(before, after); len(got) != 0 {
@@ -117,23 +133,6 @@ func TestDemoSummary(t *testing.T) {
 	}
 }
 
-func TestTourCast(t *testing.T) {
-	views := fleetViews()
-	if victim, witness := tourCast(views); victim != 3 || witness != 1 {
-		t.Errorf("leader 3: %d, %d", victim, witness)
-	}
-	for i := range views {
-		views[i].Status.Cluster.Leader = new("board-1")
-	}
-	if victim, witness := tourCast(views); victim != 1 || witness != 2 {
-		t.Errorf("leader 1: %d, %d", victim, witness)
-	}
-	views[1].On, views[1].Status = false, (*control.Status)(nil)
-	if victim, witness := tourCast(views); victim != 0 || witness != 0 {
-		t.Errorf("two voters: %d, %d", victim, witness)
-	}
-}
-
 func TestParseDemoKey(t *testing.T) {
 	for line, want := range map[string]demoKey{"": {}, " 2 \n": {board: 2}, "q": {quit: true}, "Q\r": {quit: true}} {
 		if got, err := parseDemoKey(line, 4); err != nil || got != want {
@@ -143,14 +142,6 @@ func TestParseDemoKey(t *testing.T) {
 	for _, line := range []string{"0", "5", "-1", "x", "1 2"} {
 		if _, err := parseDemoKey(line, 4); err == nil {
 			t.Errorf("%q is taken", line)
-		}
-	}
-}
-
-func TestParentOf(t *testing.T) {
-	for stat, want := range map[string]int{"12 (a b) S 7 1 1": 7, "12 (a) ) S 9) R 8 1": 8, "12 (x) S": 0, "": 0} {
-		if got := parentOf(stat); got != want {
-			t.Errorf("%q: %d, want %d", stat, got, want)
 		}
 	}
 }

@@ -1,13 +1,13 @@
-package main
+package demo
 
 import (
 	"fmt"
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 )
 
@@ -17,7 +17,7 @@ func allPlaced(views []boardView) bool {
 	cluster := ""
 	for _, v := range views {
 		s := v.Status
-		if !v.On || s == nil || !placed(*s) || s.Cluster.ID == nil || s.Board.Role == "learner" {
+		if !v.On || s == nil || !output.Placed(*s) || s.Cluster.ID == nil || s.Board.Role == "learner" {
 			return false
 		}
 		if cluster == "" {
@@ -71,20 +71,20 @@ func (v boardView) telling() (role, state, why string) {
 	case v.Status == nil:
 		return "-", "-", ""
 	default:
-		return orDash(v.Status.Board.Role), orDash(v.Status.Board.State), v.Status.Board.Why
+		return output.OrDash(v.Status.Board.Role), output.OrDash(v.Status.Board.State), v.Status.Board.Why
 	}
 }
 
 // fleetTable is the live picture of the demo.
-func fleetTable(views []boardView, elapsed, founded time.Duration, kept bool, p palette) string {
+func fleetTable(views []boardView, elapsed, founded time.Duration, kept bool, p output.Palette) string {
 	var b strings.Builder
 	when := "not complete yet"
 	if founded > 0 {
-		when = p.good(fmt.Sprintf("%s after %.1f s", foundOrBack(kept), founded.Seconds()))
+		when = p.Good(fmt.Sprintf("%s after %.1f s", foundOrBack(kept), founded.Seconds()))
 	}
-	fmt.Fprintf(&b, "%s, %s on this machine, %.0f s, %s\n\n", p.title("Muster"), count(len(views), "board"),
+	fmt.Fprintf(&b, "%s, %s on this machine, %.0f s, %s\n\n", p.Title("Muster"), output.Count(len(views), "board"),
 		elapsed.Seconds(), when)
-	t := newTable(&b)
+	t := output.NewTable(&b)
 	fmt.Fprintln(t, "\tBOARD\tADDRESS\tPOWER\tROLE\t\tSTATE\tWHY")
 	leader := leaderOf(views)
 	for _, v := range views {
@@ -107,24 +107,10 @@ func demoScreen(table string, said []string, width, height int) string {
 	room := max(height-strings.Count(table, "\n")-strings.Count(keys, "\n")-2, 3)
 	var lines []string
 	for _, line := range said {
-		lines = append(lines, wrap(line, width, "         ")...) // as far as the text behind the time
+		lines = append(lines, output.Wrap(line, width, "         ")...) // as far as the text behind the time
 	}
 	lines = lines[max(0, len(lines)-room):]
 	return table + "\n" + strings.Join(lines, "\n") + "\n" + keys
-}
-
-// wrap breaks a line at its blanks and sets in what follows. A word that is too long stays whole.
-func wrap(line string, width int, indent string) []string {
-	var lines []string
-	for utf8.RuneCountInString(line) > width {
-		cut := strings.LastIndexByte(string([]rune(line)[:width+1]), ' ')
-		if cut <= len(indent) {
-			break
-		}
-		lines = append(lines, line[:cut])
-		line = indent + line[cut+1:]
-	}
-	return append(lines, line)
 }
 
 // demoChanges are the lines that tell, where nothing can be repainted, what is
@@ -164,10 +150,10 @@ func demoSummary(views []boardView, founded time.Duration, kept bool) string {
 	}
 	text := fmt.Sprintf("%s after %.2f s: cluster %s", foundOrBack(kept), founded.Seconds(),
 		control.Known(s.Cluster.ID))
-	if seats := seatCount(s); seats != "" {
+	if seats := output.SeatCount(s); seats != "" {
 		text += ", " + seats
 	}
-	return text + ", led by " + orDash(leaderOf(views))
+	return text + ", led by " + output.OrDash(leaderOf(views))
 }
 
 // foundOrBack says what a fleet has done when all boards have their place.

@@ -1,4 +1,4 @@
-package main
+package demo
 
 import (
 	"errors"
@@ -11,6 +11,7 @@ import (
 	"strconv"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 	"muster/profiles"
 )
 
@@ -97,7 +98,7 @@ func (g *ground) found(boards int) error {
 		if err != nil {
 			return err
 		}
-		if err := writeNewFile(g.profilePath(), text); err != nil {
+		if err := output.WriteNewFile(g.profilePath(), text); err != nil {
 			return fmt.Errorf("write the profile of the demo: %w", err)
 		}
 		g.profile, err = profiles.Load(g.profilePath())
@@ -111,7 +112,7 @@ func (g *ground) found(boards int) error {
 func (g *ground) takeUp(boards int) error {
 	if boards != 0 && boards != g.profile.Boards {
 		return usage("leave out --boards, or use another --keep DIR", "%s holds a fleet of %s", g.dir,
-			count(g.profile.Boards, "board"))
+			output.Count(g.profile.Boards, "board"))
 	}
 	if len(g.profile.Discovery.Seeds) == 0 {
 		return fmt.Errorf("%s is not the profile of a demo: it has no seeds", g.profilePath())
@@ -123,7 +124,7 @@ func (g *ground) takeUp(boards int) error {
 	g.addresses = boardAddresses(first, g.profile.Boards)
 	if err := busy(g.addresses, g.profile.Discovery.GossipPort, g.profile.Etcd.ClientPort,
 		g.profile.Etcd.PeerPort, int(g.profile.Page.Port())); err != nil {
-		return &failure{code: exitFailed, err: err, hint: "a demo in this folder runs already?"}
+		return &Error{Err: err, Hint: "a demo in this folder runs already?"}
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package main
+package demo
 
 import (
 	"bytes"
@@ -8,11 +8,15 @@ import (
 	"os/exec"
 	"strings"
 	"time"
+
+	"muster/cmd/agent/internal/output"
 )
 
 // tourPatience is how long one step of the tour may take, in all: an election
 // is about a second, a slow machine some more.
 const tourPatience = 30 * time.Second
+
+const retryPause = 200 * time.Millisecond
 
 const tourKey = "muster/tour"
 
@@ -58,7 +62,7 @@ func (f *demoFleet) tour(ctx context.Context) error {
 	defer cancel()
 	if !f.until(waiting, func(views []boardView) bool {
 		v := views[victim-1]
-		return v.Status != nil && v.Status.Board.Role == "voter" && placed(*v.Status)
+		return v.Status != nil && v.Status.Board.Role == "voter" && output.Placed(*v.Status)
 	}) {
 		return fmt.Errorf("%s did not come back within %v", lost.name, tourPatience)
 	}
@@ -130,7 +134,7 @@ func (f *demoFleet) retry(ctx context.Context, step func(context.Context) error)
 		if err == nil {
 			return nil
 		}
-		pause := time.NewTimer(pollEvery)
+		pause := time.NewTimer(retryPause)
 		select {
 		case <-ctx.Done():
 			pause.Stop()

@@ -1,0 +1,96 @@
+package output
+
+import (
+	"io"
+	"os"
+	"strings"
+
+	"golang.org/x/term"
+)
+
+// IsTerminal tells whether w or r is a terminal, where a person may be looking.
+func IsTerminal(stream any) bool {
+	f, ok := stream.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
+}
+
+// Palette colours words, or leaves them alone.
+type Palette bool
+
+func (p Palette) paint(code, s string) string {
+	if !p {
+		return s
+	}
+	return "\x1b[" + code + "m" + s + "\x1b[0m"
+}
+
+func (p Palette) Good(s string) string  { return p.paint("32", s) }
+func (p Palette) Bad(s string) string   { return p.paint("31", s) }
+func (p Palette) Warn(s string) string  { return p.paint("33", s) }
+func (p Palette) Title(s string) string { return p.paint("1", s) }
+
+// Screen repaints a terminal in place. What is typed below stays where it is.
+type Screen struct {
+	w      io.Writer
+	Size   func() (width, height int)
+	prompt string
+	drawn  int // lines on the screen; 0: nothing yet
+}
+
+func NewScreen(w io.Writer, prompt string) *Screen {
+	size := func() (int, int) {
+		if f, ok := w.(*os.File); ok {
+			if width, height, err := term.GetSize(int(f.Fd())); err == nil && width > 0 {
+				return width, height
+			}
+		}
+		return 80, 24
+	}
+	return &Screen{w: w, Size: size, prompt: prompt}
+}
+
+// Paint shows the text. afresh clears the screen first: after a key, whose
+// echo moved the cursor.
+func (s *Screen) Paint(text string, afresh bool) {
+	width, _ := s.Size()
+	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
+	var b strings.Builder
+	whole := afresh || len(lines) != s.drawn
+	if whole {
+		b.WriteString("\x1b[H\x1b[J")
+	} else {
+		b.WriteString("\x1b7\x1b[H")
+	}
+	for _, line := range lines {
+		b.WriteString(clip(line, width))
+		b.WriteString("\x1b[K\n")
+	}
+	if whole {
+		b.WriteString(s.prompt)
+	} else {
+		b.WriteString("\x1b8")
+	}
+	s.drawn = len(lines)
+	io.WriteString(s.w, b.String())
+}
+
+// clip cuts a line to the width of the terminal, for a wrapped line would
+// shift all that follow. Escape sequences take no room.
+func clip(line string, width int) string {
+	var b strings.Builder
+	column, escape := 0, false
+	for _, r := range line {
+		switch {
+		case r == '\x1b':
+			escape = true
+		case escape:
+			escape = r < '@' || r > '~' || r == '['
+		case column == width:
+			continue
+		default:
+			column++
+		}
+		b.WriteRune(r)
+	}
+	return b.String()
+}
