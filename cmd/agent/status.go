@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"reflect"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -114,38 +113,4 @@ func settled(s control.Status) control.Status {
 		s.Members = members
 	}
 	return s
-}
-
-func (a *app) membersVerb() *cobra.Command {
-	var format string
-	cmd := &cobra.Command{
-		Use:     "members",
-		Short:   "The cluster's member list, joined with the boards",
-		GroupID: groupFleet,
-		Args:    noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, err := a.client().Status(cmd.Context())
-			if err != nil {
-				return err
-			}
-			if format == "json" {
-				if err := output.WriteJSON(a.stdout, s.Members); err != nil {
-					return err
-				}
-			}
-			if s.Members == nil {
-				return &failure{code: exitFailed, err: fmt.Errorf("not known, no quorum has answered: %s", s.Board.Why),
-					hint: `"agent status" shows more`}
-			}
-			if format == "json" {
-				return nil
-			}
-			var b strings.Builder
-			writeMembers(&b, printable(s))
-			_, err = io.WriteString(a.stdout, b.String())
-			return err
-		},
-	}
-	addOutputFlag(cmd, &format)
-	return cmd
 }

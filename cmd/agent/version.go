@@ -88,39 +88,3 @@ func (a *app) versionVerb() *cobra.Command {
 	addOutputFlag(cmd, &format)
 	return cmd
 }
-
-// secondName is a link to the program. Help and hints say "agent" under either name; only completions depend on it.
-const secondName = "muster"
-
-func (a *app) completionVerb() *cobra.Command {
-	return &cobra.Command{
-		Use:   "completion bash|zsh|fish",
-		Short: "Completions for a shell",
-		Long:  `Prints a completion script. "muster completion" prints one for the command's second name, muster.`,
-		Example: `  source <(agent completion bash)
-  agent completion fish > ~/.config/fish/completions/agent.fish`,
-		GroupID:   groupBoard,
-		ValidArgs: []string{"bash", "zsh", "fish"},
-		Args: func(cmd *cobra.Command, args []string) error {
-			if err := cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs)(cmd, args); err != nil {
-				return fmt.Errorf("names one shell: bash, zsh or fish")
-			}
-			return nil
-		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			root := cmd.Root()
-			if a.calledAs == secondName {
-				defer func(use string) { root.Use = use }(root.Use)
-				root.Use = secondName
-			}
-			switch args[0] {
-			case "bash":
-				return root.GenBashCompletionV2(a.stdout, true)
-			case "zsh":
-				return root.GenZshCompletion(a.stdout)
-			default:
-				return root.GenFishCompletion(a.stdout, true)
-			}
-		},
-	}
-}

@@ -16,9 +16,9 @@ import (
 	"muster/agent/control"
 )
 
-// demoBoard is one board of the demo: a process that can lose its power. Its
+// board is one board of the demo: a process that can lose its power. Its
 // owner calls one method at a time.
-type demoBoard struct {
+type board struct {
 	number  int
 	name    string
 	address string
@@ -33,26 +33,26 @@ type demoBoard struct {
 	done  chan struct{}
 }
 
-func (g *ground) board(number int, executable string, environ []string) *demoBoard {
-	dir, id := g.boardDir(number), strconv.Itoa(number)
-	b := &demoBoard{number: number, name: "board-" + id, address: g.addresses[number-1].String(), dir: dir,
+func (w *workspace) board(number int, executable string, environ []string) *board {
+	dir, id := w.boardDir(number), strconv.Itoa(number)
+	b := &board{number: number, name: "board-" + id, address: w.addresses[number-1].String(), dir: dir,
 		environ: environ}
-	if at := g.profile.Page; at.IsValid() {
+	if at := w.profile.Page; at.IsValid() {
 		b.page = fmt.Sprintf("http://%s:%d/", b.address, at.Port())
 	}
 	b.client = control.NewClient(control.SocketPath(b.runDir()))
 	b.argv = []string{executable, "join", "--foreground", "--exit-with-stdin",
-		"--profile", g.profilePath(), "--log-format", "console",
+		"--profile", w.profilePath(), "--log-format", "console",
 		"--state-dir", filepath.Join(dir, "state"), "--config-dir", filepath.Join(dir, "etc"), "--run-dir", b.runDir(),
 		"--address", b.address, "--identity", "demo-" + id, "--name", b.name}
 	return b
 }
 
-func (b *demoBoard) runDir() string  { return filepath.Join(b.dir, "run") }
-func (b *demoBoard) logPath() string { return b.dir + ".log" }
+func (b *board) runDir() string  { return filepath.Join(b.dir, "run") }
+func (b *board) logPath() string { return b.dir + ".log" }
 
 // powerOn starts the board. It is an error if its power is on.
-func (b *demoBoard) powerOn() error {
+func (b *board) powerOn() error {
 	if b.on() {
 		return fmt.Errorf("%s is on already", b.name)
 	}
@@ -90,7 +90,7 @@ func (b *demoBoard) powerOn() error {
 }
 
 // on tells whether the board's process runs.
-func (b *demoBoard) on() bool {
+func (b *board) on() bool {
 	if b.cmd == nil {
 		return false
 	}
@@ -103,7 +103,7 @@ func (b *demoBoard) on() bool {
 }
 
 // ended says how a board ended that nobody switched off; "" otherwise.
-func (b *demoBoard) ended() string {
+func (b *board) ended() string {
 	if b.cmd == nil || b.on() {
 		return ""
 	}
@@ -112,7 +112,7 @@ func (b *demoBoard) ended() string {
 
 // cutPower kills the agent and its etcd at one instant and returns when both
 // are gone. A board without power is left as it is.
-func (b *demoBoard) cutPower() {
+func (b *board) cutPower() {
 	if b.cmd == nil {
 		return
 	}
@@ -133,14 +133,14 @@ func (b *demoBoard) cutPower() {
 }
 
 // terminate asks the board to end in order.
-func (b *demoBoard) terminate() {
+func (b *board) terminate() {
 	if b.on() {
 		_ = b.cmd.Process.Signal(unix.SIGTERM)
 	}
 }
 
 // forget takes note that the process is gone.
-func (b *demoBoard) forget() {
+func (b *board) forget() {
 	<-b.done
 	_ = b.stdin.Close()
 	b.cmd, b.stdin = nil, nil
@@ -157,9 +157,9 @@ func adoptOrphans() error {
 	return nil
 }
 
-// buryOrphans ends what is left of boards that are gone. No process of this one
+// killOrphans ends what is left of boards that are gone. No process of this one
 // but orphans may be left when it is called.
-func buryOrphans() {
+func killOrphans() {
 	for _, pid := range descendants(os.Getpid()) {
 		_ = unix.Kill(pid, unix.SIGKILL)
 		reap(pid)

@@ -17,8 +17,8 @@ import (
 const MaxBoards = 15
 
 const (
-	demoGrace   = 5 * time.Second // for the boards to shut down cleanly
-	demoLogTail = 15              // lines of each log that are shown after a timeout
+	shutdownGrace = 5 * time.Second // for the boards to shut down cleanly
+	logTail       = 15              // lines of each log that are shown after a timeout
 )
 
 // Options are the flags of "agent demo".
@@ -62,26 +62,26 @@ func Run(ctx context.Context, h Host, o Options) (err error) {
 	if err := adoptOrphans(); err != nil {
 		return err
 	}
-	g, err := prepareGround(o.Keep, o.Boards)
+	w, err := openWorkspace(o.Keep, o.Boards)
 	if err != nil {
 		return err
 	}
 	defer func() {
-		if e := g.remove(); e != nil && err == nil {
+		if e := w.remove(); e != nil && err == nil {
 			err = fmt.Errorf("remove the folder of the demo: %w", e)
 		}
 	}()
-	var boards []*demoBoard
-	for n := range g.addresses {
-		boards = append(boards, g.board(n+1, h.Executable, boardEnviron(h.Environ)))
+	var boards []*board
+	for n := range w.addresses {
+		boards = append(boards, w.board(n+1, h.Executable, boardEnviron(h.Environ)))
 	}
-	fleet := newDemoFleet(boards, h.Now)
-	fleet.kept = g.kept
-	defer fleet.shutdown(demoGrace)
-	if err := fleet.powerOnAll(); err != nil {
+	f := newFleet(boards, h.Now)
+	f.kept = w.kept
+	defer f.shutdown(shutdownGrace)
+	if err := f.powerOnAll(); err != nil {
 		return err
 	}
-	return h.playDemo(ctx, fleet, o)
+	return h.play(ctx, f, o)
 }
 
 // boardEnviron is what boards inherit: not what was meant for this process.
@@ -99,87 +99,87 @@ func boardEnviron(environ []string) []string {
 	return all
 }
 
-// playDemo shows the fleet until the viewer or a signal ends it. All goroutines
+// play shows the fleet until the viewer or a signal ends it. All goroutines
 // that it starts have ended when it returns.
-func (h Host) playDemo(ctx context.Context, fleet *demoFleet, o Options) error {
+func (h Host) play(ctx context.Context, f *fleet, o Options) error {
 	ctx, quit := context.WithCancel(ctx)
-	var beside sync.WaitGroup
-	defer beside.Wait()
+	var background sync.WaitGroup
+	defer background.Wait()
 	defer quit()
-	beside.Go(func() { fleet.poll(ctx) })
-	beside.Go(func() { h.showDemo(ctx, fleet) })
+	background.Go(func() { f.poll(ctx) })
+	background.Go(func() { h.show(ctx, f) })
 	if h.Keyboard != nil {
-		beside.Go(func() { h.readDemoKeys(ctx, fleet, quit) })
+		background.Go(func() { h.readKeys(ctx, f, quit) })
 	}
 
 	waiting, cancel := context.WithTimeout(ctx, o.Timeout)
 	defer cancel()
-	ready := fleet.until(waiting, allPlaced)
+	ready := f.until(waiting, allPlaced)
 	switch {
 	case ctx.Err() != nil:
 		return nil
 	case !ready && o.ExitAfterReady:
 		quit()
-		beside.Wait()
-		return demoNotReady(fleet, o.Timeout)
+		background.Wait()
+		return notReady(f, o.Timeout)
 	case !ready:
-		fleet.say("not all boards have a place after %v; their logs: %s", o.Timeout, fleet.boards[0].logPath())
-		if !fleet.until(ctx, allPlaced) {
+		f.say("not all boards have a place after %v; their logs: %s", o.Timeout, f.boards[0].logPath())
+		if !f.until(ctx, allPlaced) {
 			return nil
 		}
 	}
-	views, _, founded, _ := fleet.snapshot()
+	views, _, founded, _ := f.snapshot()
 	if o.ExitAfterReady {
 		quit()
-		beside.Wait()
-		_, err := fmt.Fprintln(h.Stdout, demoSummary(views, founded, fleet.kept))
+		background.Wait()
+		_, err := fmt.Fprintln(h.Stdout, summary(views, founded, f.kept))
 		return err
 	}
-	fleet.say("%s", demoSummary(views, founded, fleet.kept))
-	if err := fleet.tour(ctx); err != nil && ctx.Err() == nil {
-		fleet.say("the tour ends early: %v", err)
+	f.say("%s", summary(views, founded, f.kept))
+	if err := f.tour(ctx); err != nil && ctx.Err() == nil {
+		f.say("the tour ends early: %v", err)
 	}
 	if ctx.Err() == nil {
-		for _, line := range howToPlay(fleet.boards[0]) {
-			fleet.say("%s", line)
+		for _, line := range howToPlay(f.boards[0]) {
+			f.say("%s", line)
 		}
 	}
 	<-ctx.Done()
 	return nil
 }
 
-// demoNotReady shows the end of each board's log: that is where the reason is.
-func demoNotReady(fleet *demoFleet, patience time.Duration) error {
-	views, _, _, _ := fleet.snapshot()
-	f := &Error{Timeout: true, Err: fmt.Errorf("not all boards have a place after %v", patience),
+// notReady shows the end of each board's log: that is where the reason is.
+func notReady(f *fleet, timeout time.Duration) error {
+	views, _, _, _ := f.snapshot()
+	e := &Error{Timeout: true, Err: fmt.Errorf("not all boards have a place after %v", timeout),
 		Hint: `"agent demo --keep DIR" keeps the logs`}
 	for i, v := range views {
-		_, state, why := v.telling()
-		f.Logs = append(f.Logs, fmt.Sprintf("--- %s: %s, %s: %s", v.Name, v.power(), state, why))
-		data, err := os.ReadFile(fleet.boards[i].logPath())
+		_, state, why := v.describe()
+		e.Logs = append(e.Logs, fmt.Sprintf("--- %s: %s, %s: %s", v.Name, v.power(), state, why))
+		data, err := os.ReadFile(f.boards[i].logPath())
 		if err != nil {
-			f.Logs = append(f.Logs, err.Error())
+			e.Logs = append(e.Logs, err.Error())
 			continue
 		}
 		lines := strings.Split(strings.TrimRight(string(data), "\n"), "\n")
-		f.Logs = append(f.Logs, lines[max(0, len(lines)-demoLogTail):]...)
+		e.Logs = append(e.Logs, lines[max(0, len(lines)-logTail):]...)
 	}
-	return f
+	return e
 }
 
-// showDemo shows the fleet: repainted on a terminal, else a line for whatever
+// show shows the fleet: repainted on a terminal, else a line for whatever
 // is new.
-func (h Host) showDemo(ctx context.Context, fleet *demoFleet) {
+func (h Host) show(ctx context.Context, f *fleet) {
 	if output.IsTerminal(h.Stdout) {
-		h.paintDemo(ctx, fleet)
+		h.paint(ctx, f)
 		return
 	}
-	before, _, _, _ := fleet.snapshot()
+	before, _, _, _ := f.snapshot()
 	told := 0
 	for {
-		views, said, _, old := fleet.snapshot()
-		for _, line := range demoChanges(before, views) {
-			fmt.Fprintf(h.Stdout, "%6.1fs  %s\n", fleet.elapsed().Seconds(), line)
+		views, said, _, old := f.snapshot()
+		for _, line := range changes(before, views) {
+			fmt.Fprintf(h.Stdout, "%6.1fs  %s\n", f.elapsed().Seconds(), line)
 		}
 		for _, line := range said[told:] {
 			fmt.Fprintln(h.Stdout, line)
@@ -193,19 +193,19 @@ func (h Host) showDemo(ctx context.Context, fleet *demoFleet) {
 	}
 }
 
-func (h Host) paintDemo(ctx context.Context, fleet *demoFleet) {
+func (h Host) paint(ctx context.Context, f *fleet) {
 	display := output.NewScreen(h.Stdout, "> ")
 	colours := output.Palette(h.Colour)
 	told := 0
-	pace := time.NewTicker(demoPoll)
-	defer pace.Stop()
+	throttle := time.NewTicker(pollFast)
+	defer throttle.Stop()
 	for {
-		views, said, founded, old := fleet.snapshot()
+		views, said, founded, old := f.snapshot()
 		width, height := display.Size()
-		table := fleetTable(views, fleet.elapsed(), founded, fleet.kept, colours)
+		table := fleetTable(views, f.elapsed(), founded, f.kept, colours)
 		// A key was pressed, or something else moved the cursor: paint afresh
 		// whenever there is something new to tell.
-		display.Paint(demoScreen(table, said, width, height), len(said) != told)
+		display.Paint(screenText(table, said, width, height), len(said) != told)
 		told = len(said)
 		select {
 		case <-ctx.Done():
@@ -216,34 +216,34 @@ func (h Host) paintDemo(ctx context.Context, fleet *demoFleet) {
 		// There is news more often than eyes and serial lines can take.
 		select {
 		case <-ctx.Done():
-		case <-pace.C:
+		case <-throttle.C:
 		}
 	}
 }
 
-// readDemoKeys switches boards as the viewer says, until ctx ends.
-func (h Host) readDemoKeys(ctx context.Context, fleet *demoFleet, quit func()) {
+// readKeys switches boards as the viewer says, until ctx ends.
+func (h Host) readKeys(ctx context.Context, f *fleet, quit func()) {
 	lines := bufio.NewScanner(h.Keyboard(ctx))
 	for lines.Scan() {
-		key, err := parseDemoKey(lines.Text(), len(fleet.boards))
+		pressed, err := parseKey(lines.Text(), len(f.boards))
 		switch {
 		case err != nil:
-			fleet.say("%v", err)
-		case key.quit:
+			f.say("%v", err)
+		case pressed.quit:
 			quit()
 			return
-		case key.board > 0:
-			on, err := fleet.toggle(key.board)
+		case pressed.board > 0:
+			on, err := f.toggle(pressed.board)
 			switch {
 			case err != nil:
-				fleet.say("%v", err)
+				f.say("%v", err)
 			case on:
-				fleet.say("you gave board-%d its power back", key.board)
+				f.say("you gave board-%d its power back", pressed.board)
 			default:
-				fleet.say("you cut the power of board-%d", key.board)
+				f.say("you cut the power of board-%d", pressed.board)
 			}
 		default:
-			fleet.say("a board's number, or q")
+			f.say("a board's number, or q")
 		}
 	}
 }

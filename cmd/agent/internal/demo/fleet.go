@@ -22,37 +22,37 @@ type boardView struct {
 }
 
 const (
-	// demoAsk is how long a board may take to answer: while a member is gone a
+	// statusTimeout is how long a board may take to answer: while a member is gone a
 	// status takes its time, for it asks the cluster.
-	demoAsk = 4 * time.Second
-	// demoStale is how long an answer stands for a board that is silent.
-	demoStale = 5 * time.Second
-	// demoPoll is how often a board is asked until all have their place, and
-	// demoPollSlow afterwards.
-	demoPoll     = 100 * time.Millisecond
-	demoPollSlow = 500 * time.Millisecond
+	statusTimeout = 4 * time.Second
+	// staleAfter is how long an answer stands for a board that is silent.
+	staleAfter = 5 * time.Second
+	// pollFast is how often a board is asked until all have their place, and
+	// pollSlow afterwards.
+	pollFast = 100 * time.Millisecond
+	pollSlow = 500 * time.Millisecond
 )
 
-// demoFleet is the boards, what is known of them, and what was said. Display,
+// fleet is the boards, what is known of them, and what was said. Display,
 // keys and tour share it.
-type demoFleet struct {
+type fleet struct {
 	start time.Time
 	now   func() time.Time
 	kept  bool // it was founded in an earlier demo
 
 	power  sync.Mutex // held while boards are switched; taken before mu
-	boards []*demoBoard
+	boards []*board
 
 	mu       sync.Mutex
 	views    []boardView
 	answered []time.Time // when each board answered last
 	said     []string
-	news     chan struct{} // closed when views or said change
+	changed  chan struct{} // closed when views or said change
 	founded  time.Duration // from the start to the first moment at which all had their place; 0: not yet
 }
 
-func newDemoFleet(boards []*demoBoard, now func() time.Time) *demoFleet {
-	f := &demoFleet{boards: boards, now: now, start: now(), news: make(chan struct{}),
+func newFleet(boards []*board, now func() time.Time) *fleet {
+	f := &fleet{boards: boards, now: now, start: now(), changed: make(chan struct{}),
 		answered: make([]time.Time, len(boards))}
 	for _, b := range boards {
 		f.views = append(f.views, boardView{Number: b.number, Name: b.name, Address: b.address})
@@ -61,30 +61,30 @@ func newDemoFleet(boards []*demoBoard, now func() time.Time) *demoFleet {
 }
 
 // snapshot is what is known now, and a channel that tells when that is old.
-func (f *demoFleet) snapshot() (views []boardView, said []string, founded time.Duration, old <-chan struct{}) {
+func (f *fleet) snapshot() (views []boardView, said []string, founded time.Duration, old <-chan struct{}) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.Clone(f.views), slices.Clone(f.said), f.founded, f.news
+	return slices.Clone(f.views), slices.Clone(f.said), f.founded, f.changed
 }
 
-func (f *demoFleet) elapsed() time.Duration { return f.now().Sub(f.start) }
+func (f *fleet) elapsed() time.Duration { return f.now().Sub(f.start) }
 
 // say adds a line to what was told.
-func (f *demoFleet) say(format string, args ...any) {
+func (f *fleet) say(format string, args ...any) {
 	line := fmt.Sprintf("%6.1fs  %s", f.elapsed().Seconds(), fmt.Sprintf(format, args...))
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.said = append(f.said, line)
-	f.announce()
+	f.notify()
 }
 
-func (f *demoFleet) announce() {
-	close(f.news)
-	f.news = make(chan struct{})
+func (f *fleet) notify() {
+	close(f.changed)
+	f.changed = make(chan struct{})
 }
 
 // until waits for a state of the fleet; it returns false if ctx ends first.
-func (f *demoFleet) until(ctx context.Context, reached func([]boardView) bool) bool {
+func (f *fleet) until(ctx context.Context, reached func([]boardView) bool) bool {
 	for {
 		views, _, _, old := f.snapshot()
 		if reached(views) {
@@ -100,16 +100,16 @@ func (f *demoFleet) until(ctx context.Context, reached func([]boardView) bool) b
 
 // poll asks all boards at a steady pace until ctx ends, each for itself: one
 // that is slow to answer does not hold up the picture of the others.
-func (f *demoFleet) poll(ctx context.Context) {
+func (f *fleet) poll(ctx context.Context) {
 	var all sync.WaitGroup
 	for i := range f.boards {
 		all.Go(func() {
 			for ctx.Err() == nil {
-				f.look(ctx, i)
+				f.pollBoard(ctx, i)
 				_, _, founded, _ := f.snapshot()
-				pause := demoPoll
+				pause := pollFast
 				if founded > 0 {
-					pause = demoPollSlow
+					pause = pollSlow
 				}
 				next := time.NewTimer(pause)
 				select {
@@ -123,15 +123,15 @@ func (f *demoFleet) poll(ctx context.Context) {
 	all.Wait()
 }
 
-// look asks one board and takes note of the answer.
-func (f *demoFleet) look(ctx context.Context, i int) {
+// pollBoard asks one board and takes note of the answer.
+func (f *fleet) pollBoard(ctx context.Context, i int) {
 	f.power.Lock()
 	b := f.boards[i]
 	process, on := b.cmd, b.on()
 	f.power.Unlock()
 	var status *control.Status
 	if on {
-		ask, cancel := context.WithTimeout(ctx, demoAsk)
+		ask, cancel := context.WithTimeout(ctx, statusTimeout)
 		defer cancel()
 		if s, err := b.client.Status(ask); err == nil {
 			status = &s
@@ -149,7 +149,7 @@ func (f *demoFleet) look(ctx context.Context, i int) {
 }
 
 // note stores what was learned of a board; its caller holds power.
-func (f *demoFleet) note(i int, status *control.Status) {
+func (f *fleet) note(i int, status *control.Status) {
 	b := f.boards[i]
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -160,7 +160,7 @@ func (f *demoFleet) note(i int, status *control.Status) {
 		v.Status = nil
 	case status != nil:
 		f.answered[i] = f.now()
-	case before.Status != nil && f.now().Sub(f.answered[i]) < demoStale:
+	case before.Status != nil && f.now().Sub(f.answered[i]) < staleAfter:
 		v.Status = before.Status
 	default:
 		v.Silent = before.Status != nil || before.Silent
@@ -169,29 +169,29 @@ func (f *demoFleet) note(i int, status *control.Status) {
 	if f.founded == 0 && allPlaced(f.views) {
 		f.founded = f.elapsed()
 	}
-	f.announce()
+	f.notify()
 }
 
 // toggle cuts the power of a board, or gives it back, and tells which.
-func (f *demoFleet) toggle(number int) (on bool, err error) {
+func (f *fleet) toggle(number int) (on bool, err error) {
 	f.power.Lock()
 	defer f.power.Unlock()
 	on = !f.boards[number-1].on()
-	return on, f.turn(number-1, on)
+	return on, f.setPower(number-1, on)
 }
 
 // switchTo cuts the power of a board or gives it back, unless it is so already.
-func (f *demoFleet) switchTo(number int, on bool) error {
+func (f *fleet) switchTo(number int, on bool) error {
 	f.power.Lock()
 	defer f.power.Unlock()
 	if f.boards[number-1].on() == on {
 		return nil
 	}
-	return f.turn(number-1, on)
+	return f.setPower(number-1, on)
 }
 
-// turn switches a board; its caller holds power.
-func (f *demoFleet) turn(i int, on bool) error {
+// setPower switches a board; its caller holds power.
+func (f *fleet) setPower(i int, on bool) error {
 	var err error
 	if on {
 		err = f.boards[i].powerOn()
@@ -206,7 +206,7 @@ func (f *demoFleet) turn(i int, on bool) error {
 	return err
 }
 
-func (f *demoFleet) powerOnAll() error {
+func (f *fleet) powerOnAll() error {
 	f.power.Lock()
 	defer f.power.Unlock()
 	for _, b := range f.boards {
@@ -219,7 +219,7 @@ func (f *demoFleet) powerOnAll() error {
 }
 
 // shutdown ends all boards in order, and by force what is left after the grace.
-func (f *demoFleet) shutdown(grace time.Duration) {
+func (f *fleet) shutdown(grace time.Duration) {
 	f.power.Lock()
 	defer f.power.Unlock()
 	for _, b := range f.boards {
@@ -238,5 +238,5 @@ func (f *demoFleet) shutdown(grace time.Duration) {
 		}
 		b.cutPower()
 	}
-	buryOrphans()
+	killOrphans()
 }

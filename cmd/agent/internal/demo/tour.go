@@ -12,9 +12,9 @@ import (
 	"muster/cmd/agent/internal/output"
 )
 
-// tourPatience is how long one step of the tour may take, in all: an election
+// tourTimeout is how long one step of the tour may take, in all: an election
 // is about a second, a slow machine some more.
-const tourPatience = 30 * time.Second
+const tourTimeout = 30 * time.Second
 
 const retryPause = 200 * time.Millisecond
 
@@ -22,9 +22,9 @@ const tourKey = "muster/tour"
 
 // tour shows once, by itself, what the cluster is for: a voter loses its power
 // and nothing is lost.
-func (f *demoFleet) tour(ctx context.Context) error {
+func (f *fleet) tour(ctx context.Context) error {
 	views, _, _, _ := f.snapshot()
-	victim, witness := tourCast(views)
+	victim, witness := tourBoards(views)
 	if victim == 0 {
 		f.say("the tour is left out: it takes three voters to lose one")
 		return nil
@@ -58,13 +58,13 @@ func (f *demoFleet) tour(ctx context.Context) error {
 	}
 	back := f.now()
 	f.say("%s has power again", lost.name)
-	waiting, cancel := context.WithTimeout(ctx, tourPatience)
+	waiting, cancel := context.WithTimeout(ctx, tourTimeout)
 	defer cancel()
 	if !f.until(waiting, func(views []boardView) bool {
 		v := views[victim-1]
 		return v.Status != nil && v.Status.Board.Role == "voter" && output.Placed(*v.Status)
 	}) {
-		return fmt.Errorf("%s did not come back within %v", lost.name, tourPatience)
+		return fmt.Errorf("%s did not come back within %v", lost.name, tourTimeout)
 	}
 	if err := f.expect(ctx, lost, "without "+lost.name); err != nil {
 		return err
@@ -75,21 +75,21 @@ func (f *demoFleet) tour(ctx context.Context) error {
 }
 
 // newLeader waits until the boards name another leader than the one that is lost.
-func (f *demoFleet) newLeader(ctx context.Context, lost string) (leader string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, tourPatience)
+func (f *fleet) newLeader(ctx context.Context, lost string) (leader string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, tourTimeout)
 	defer cancel()
 	if !f.until(ctx, func(views []boardView) bool {
 		leader = leaderOf(views)
 		return leader != "" && leader != lost
 	}) {
-		return "", fmt.Errorf("no other board leads after %v", tourPatience)
+		return "", fmt.Errorf("no other board leads after %v", tourTimeout)
 	}
 	return leader, nil
 }
 
-// tourCast chooses the voter that will lose its power, the leader if possible,
+// tourBoards chooses the voter that will lose its power, the leader if possible,
 // and another one to look on from; zeros if the fleet can't spare a voter.
-func tourCast(views []boardView) (victim, witness int) {
+func tourBoards(views []boardView) (victim, witness int) {
 	leader, voters := leaderOf(views), 0
 	for _, v := range views {
 		if v.Status == nil || !v.On || v.Status.Board.Role != "voter" {
@@ -108,14 +108,14 @@ func tourCast(views []boardView) (victim, witness int) {
 	return victim, witness
 }
 
-func (f *demoFleet) put(ctx context.Context, b *demoBoard, value string) error {
+func (f *fleet) put(ctx context.Context, b *board, value string) error {
 	return f.retry(ctx, func(ctx context.Context) error {
 		_, err := b.etcdctl(ctx, "put", tourKey, value)
 		return err
 	})
 }
 
-func (f *demoFleet) expect(ctx context.Context, b *demoBoard, value string) error {
+func (f *fleet) expect(ctx context.Context, b *board, value string) error {
 	return f.retry(ctx, func(ctx context.Context) error {
 		got, err := b.etcdctl(ctx, "get", tourKey, "--print-value-only")
 		if err == nil && strings.TrimSpace(got) != value {
@@ -126,8 +126,8 @@ func (f *demoFleet) expect(ctx context.Context, b *demoBoard, value string) erro
 }
 
 // retry tries a step until it works, as an election lets one fail.
-func (f *demoFleet) retry(ctx context.Context, step func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, tourPatience)
+func (f *fleet) retry(ctx context.Context, step func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, tourTimeout)
 	defer cancel()
 	for {
 		err := step(ctx)
@@ -145,7 +145,7 @@ func (f *demoFleet) retry(ctx context.Context, step func(context.Context) error)
 }
 
 // etcdctl runs the agent's own etcdctl on the board, as an owner would.
-func (b *demoBoard) etcdctl(ctx context.Context, args ...string) (string, error) {
+func (b *board) etcdctl(ctx context.Context, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, b.argv[0],
 		append([]string{"--run-dir", b.runDir(), "etcdctl", "--command-timeout=3s"}, args...)...)
 	cmd.Env = b.environ

@@ -63,8 +63,8 @@ func (v boardView) power() string {
 	}
 }
 
-// telling is what there is to say of a board: role, state and why.
-func (v boardView) telling() (role, state, why string) {
+// describe is what there is to say of a board: role, state and why.
+func (v boardView) describe() (role, state, why string) {
 	switch {
 	case v.Ended != "":
 		return "-", "-", v.Ended
@@ -88,7 +88,7 @@ func fleetTable(views []boardView, elapsed, founded time.Duration, kept bool, p 
 	fmt.Fprintln(t, "\tBOARD\tADDRESS\tPOWER\tROLE\t\tSTATE\tWHY")
 	leader := leaderOf(views)
 	for _, v := range views {
-		role, state, why := v.telling()
+		role, state, why := v.describe()
 		mark := ""
 		if v.On && v.Name == leader {
 			mark = "leader"
@@ -100,9 +100,9 @@ func fleetTable(views []boardView, elapsed, founded time.Duration, kept bool, p 
 	return b.String()
 }
 
-// demoScreen is everything on the terminal: the table, what was said last, and
+// screenText is everything on the terminal: the table, what was said last, and
 // the keys. It has at most height lines, one of which is left for the prompt.
-func demoScreen(table string, said []string, width, height int) string {
+func screenText(table string, said []string, width, height int) string {
 	keys := "\nA board's number and Enter cuts its power, or gives it back.\nq and Enter, or Ctrl-C, ends.\n"
 	room := max(height-strings.Count(table, "\n")-strings.Count(keys, "\n")-2, 3)
 	var lines []string
@@ -113,13 +113,13 @@ func demoScreen(table string, said []string, width, height int) string {
 	return table + "\n" + strings.Join(lines, "\n") + "\n" + keys
 }
 
-// demoChanges are the lines that tell, where nothing can be repainted, what is
+// changes are the lines that tell, where nothing can be repainted, what is
 // new between two pictures.
-func demoChanges(before, after []boardView) []string {
+func changes(before, after []boardView) []string {
 	var lines []string
 	for i, v := range after {
-		role, state, why := v.telling()
-		oldRole, oldState, oldWhy := before[i].telling()
+		role, state, why := v.describe()
+		oldRole, oldState, oldWhy := before[i].describe()
 		if v.power() == before[i].power() && role == oldRole && state == oldState && why == oldWhy {
 			continue
 		}
@@ -138,9 +138,9 @@ func demoChanges(before, after []boardView) []string {
 	return lines
 }
 
-// demoSummary tells in one line what was found. The views are of a fleet in
+// summary tells in one line what was found. The views are of a fleet in
 // which every board has its place.
-func demoSummary(views []boardView, founded time.Duration, kept bool) string {
+func summary(views []boardView, founded time.Duration, kept bool) string {
 	var s control.Status
 	for _, v := range views {
 		if v.Status != nil {
@@ -164,30 +164,30 @@ func foundOrBack(kept bool) string {
 	return "found"
 }
 
-// demoKey is what the viewer asked for with a line.
-type demoKey struct {
+// key is what the viewer asked for with a line.
+type key struct {
 	quit  bool
 	board int // 0: none
 }
 
-// parseDemoKey reads a line of the viewer's.
-func parseDemoKey(line string, boards int) (demoKey, error) {
+// parseKey reads a line of the viewer's.
+func parseKey(line string, boards int) (key, error) {
 	line = strings.TrimSpace(line)
 	switch strings.ToLower(line) {
 	case "":
-		return demoKey{}, nil
+		return key{}, nil
 	case "q", "quit", "exit":
-		return demoKey{quit: true}, nil
+		return key{quit: true}, nil
 	}
 	n, err := strconv.Atoi(line)
 	if err != nil || n < 1 || n > boards {
-		return demoKey{}, fmt.Errorf("%.20q is neither a board (1 to %d) nor q", line, boards)
+		return key{}, fmt.Errorf("%.20q is neither a board (1 to %d) nor q", line, boards)
 	}
-	return demoKey{board: n}, nil
+	return key{board: n}, nil
 }
 
 // howToPlay tells what can be done from elsewhere.
-func howToPlay(b *demoBoard) []string {
+func howToPlay(b *board) []string {
 	prefix := fmt.Sprintf("  %s --run-dir %s ", quote.Shell(b.argv[0]), quote.Shell(b.runDir()))
 	lines := []string{"from another terminal:", prefix + "status", prefix + "etcdctl put a b"}
 	if b.page != "" {

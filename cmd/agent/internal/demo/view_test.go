@@ -98,17 +98,17 @@ func TestFleetTable(t *testing.T) {
 	golden(t, "demo-trouble.txt", fleetTable(views, 12*time.Second, 0, false, false))
 }
 
-func TestDemoScreenFits(t *testing.T) {
+func TestScreenFits(t *testing.T) {
 	said := slices.Repeat([]string{"said"}, 50)
-	text := demoScreen(fleetTable(fleetViews(), 0, 0, false, false), said, 80, 24)
+	text := screenText(fleetTable(fleetViews(), 0, 0, false, false), said, 80, 24)
 	if n := strings.Count(text, "\n"); n > 23 {
 		t.Errorf("%d lines, the prompt needs one of 24", n)
 	}
 }
 
-func TestDemoChanges(t *testing.T) {
+func TestChanges(t *testing.T) {
 	before, after := fleetViews(), fleetViews()
-	if got := demoChanges(before, after); len(got) != 0 {
+	if got := changes(before, after); len(got) != 0 {
 		t.Errorf("nothing changed: %q", got)
 	}
 	after[2].On, after[2].Status = false, nil
@@ -121,26 +121,26 @@ func TestDemoChanges(t *testing.T) {
 	after[3] = boardView{Name: "board-4", Ended: "ended by itself: exit status 1"}
 	want := []string{"board-2: voter, lost-quorum: no leader", "board-3: off",
 		"board-4: ended by itself: exit status 1", "board-1 leads the cluster"}
-	if got := demoChanges(before, after); !slices.Equal(got, want) {
+	if got := changes(before, after); !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
 }
 
-func TestDemoSummary(t *testing.T) {
+func TestSummary(t *testing.T) {
 	want := "found after 1.34 s: cluster 4886a0bd2ae03355, 3 voters, 1 standby, led by board-3"
-	if got := demoSummary(fleetViews(), 1340*time.Millisecond, false); got != want {
+	if got := summary(fleetViews(), 1340*time.Millisecond, false); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-func TestParseDemoKey(t *testing.T) {
-	for line, want := range map[string]demoKey{"": {}, " 2 \n": {board: 2}, "q": {quit: true}, "Q\r": {quit: true}} {
-		if got, err := parseDemoKey(line, 4); err != nil || got != want {
+func TestParseKey(t *testing.T) {
+	for line, want := range map[string]key{"": {}, " 2 \n": {board: 2}, "q": {quit: true}, "Q\r": {quit: true}} {
+		if got, err := parseKey(line, 4); err != nil || got != want {
 			t.Errorf("%q: %+v, %v", line, got, err)
 		}
 	}
 	for _, line := range []string{"0", "5", "-1", "x", "1 2"} {
-		if _, err := parseDemoKey(line, 4); err == nil {
+		if _, err := parseKey(line, 4); err == nil {
 			t.Errorf("%q is taken", line)
 		}
 	}

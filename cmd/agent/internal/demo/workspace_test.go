@@ -12,25 +12,25 @@ import (
 	"muster/profiles"
 )
 
-func TestDemoKeep(t *testing.T) {
+func TestKeep(t *testing.T) {
 	dir := t.TempDir()
-	first, err := prepareGround(dir, 5)
+	first, err := openWorkspace(dir, 5)
 	if err != nil {
 		t.Fatal(err)
 	}
 	p := first.profile
-	if p.Cluster != demoCluster || p.Boards != 5 || p.Voters != 3 || p.Discovery.MDNS ||
+	if p.Cluster != clusterName || p.Boards != 5 || p.Voters != 3 || p.Discovery.MDNS ||
 		p.Etcd.LocalEndpoint.IsValid() || len(p.Discovery.Seeds) != 2 {
 		t.Errorf("profile: %+v", p)
 	}
-	if first.addresses[0].As4()[2] < demoFirstNet || first.addresses[4].As4()[3] != demoFirstIP+4 {
+	if first.addresses[0].As4()[2] < firstSubnet || first.addresses[4].As4()[3] != firstHost+4 {
 		t.Errorf("addresses: %v", first.addresses)
 	}
-	again, err := prepareGround(dir, 0)
+	again, err := openWorkspace(dir, 0)
 	if err != nil || !again.profile.Equal(p) || fmt.Sprint(again.addresses) != fmt.Sprint(first.addresses) {
 		t.Errorf("taken up: %+v, %v", again, err)
 	}
-	if _, err := prepareGround(dir, 4); err == nil || !strings.Contains(err.Error(), "holds a fleet of 5 boards") {
+	if _, err := openWorkspace(dir, 4); err == nil || !strings.Contains(err.Error(), "holds a fleet of 5 boards") {
 		t.Errorf("another number of boards: %v", err)
 	}
 	if err := first.remove(); err != nil {
@@ -39,7 +39,7 @@ func TestDemoKeep(t *testing.T) {
 	if _, err := os.Stat(first.profilePath()); err != nil {
 		t.Errorf("a kept folder was removed: %v", err)
 	}
-	if _, err := prepareGround(filepath.Join(dir, strings.Repeat("x", 100)), 0); err == nil ||
+	if _, err := openWorkspace(filepath.Join(dir, strings.Repeat("x", 100)), 0); err == nil ||
 		!strings.Contains(err.Error(), "too long") {
 		t.Errorf("a path that is too long: %v", err)
 	}
@@ -51,7 +51,7 @@ func TestDemoKeep(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := prepareGround(foreign, 0); err == nil || !strings.Contains(err.Error(), "not the profile of a demo") {
+	if _, err := openWorkspace(foreign, 0); err == nil || !strings.Contains(err.Error(), "not the profile of a demo") {
 		t.Errorf("a profile of real boards: %v", err)
 	}
 }

@@ -1,0 +1,181 @@
+package demo
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
+	"muster/profiles"
+)
+
+const (
+	clusterName = "demo"
+	firstSubnet = 64  // 127.0.64.x: out of the way of what distributions use
+	lastSubnet  = 223 // above, nothing is wrong; this is enough
+	firstHost   = 11
+	// socketPathLimit is the room for a path in sockaddr_un, less its NUL (unix(7)), and less what the name under
+	// which the agent makes a socket is longer.
+	socketPathLimit = 107 - 4
+)
+
+// workspace is what a demo stands on: a folder, a profile, and an address for
+// each board.
+type workspace struct {
+	dir       string
+	temporary bool
+	kept      bool // the fleet of an earlier demo goes on
+	profile   *profiles.Profile
+	addresses []netip.Addr
+}
+
+func (w *workspace) profilePath() string { return filepath.Join(w.dir, "profile.yaml") }
+
+func (w *workspace) boardDir(number int) string {
+	return filepath.Join(w.dir, fmt.Sprintf("board-%d", number))
+}
+
+func (w *workspace) remove() error {
+	if !w.temporary {
+		return nil
+	}
+	return os.RemoveAll(w.dir)
+}
+
+// openWorkspace makes the folder and the profile, or takes up those of an
+// earlier demo in keep. boards is 0 where the user left it open.
+func openWorkspace(keep string, boards int) (*workspace, error) {
+	w := &workspace{dir: keep}
+	var err error
+	if keep == "" {
+		w.temporary = true
+		w.dir, err = os.MkdirTemp("", "muster-demo-")
+	} else if w.dir, err = filepath.Abs(keep); err == nil {
+		err = os.MkdirAll(w.dir, 0o700)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("make the folder of the demo: %w", err)
+	}
+	if err := w.prepare(boards); err != nil {
+		return nil, errors.Join(err, w.remove())
+	}
+	return w, nil
+}
+
+func (w *workspace) prepare(boards int) error {
+	if path := control.SocketPath(filepath.Join(w.boardDir(99), "run")); len(path) > socketPathLimit {
+		return usage("use a shorter --keep DIR, such as /tmp/fleet (without --keep: a shorter TMPDIR)",
+			"%s: too long for the path of a socket", w.dir)
+	}
+	p, err := profiles.Load(w.profilePath())
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		err = w.create(boards)
+	case err == nil:
+		w.profile, w.kept = p, true
+		err = w.resume(boards)
+	}
+	return err
+}
+
+// found makes a new fleet at free addresses.
+func (w *workspace) create(boards int) error {
+	if boards == 0 {
+		boards = 4
+	}
+	for subnet := byte(firstSubnet); subnet <= lastSubnet; subnet++ {
+		w.addresses = boardAddresses(netip.AddrFrom4([4]byte{127, 0, subnet, firstHost}), boards)
+		if busy(w.addresses, 7946, 2379, 2380, 7980) != nil {
+			continue
+		}
+		text, err := loopbackProfile(w.addresses)
+		if err != nil {
+			return err
+		}
+		if err := output.WriteNewFile(w.profilePath(), text); err != nil {
+			return fmt.Errorf("write the profile of the demo: %w", err)
+		}
+		w.profile, err = profiles.Load(w.profilePath())
+		return err
+	}
+	return errors.New("no free addresses on 127.0.0.0/8: other demos run?")
+}
+
+// resume continues the fleet of an earlier demo, whose boards must come back at
+// their addresses.
+func (w *workspace) resume(boards int) error {
+	if boards != 0 && boards != w.profile.Boards {
+		return usage("leave out --boards, or use another --keep DIR", "%s holds a fleet of %s", w.dir,
+			output.Count(w.profile.Boards, "board"))
+	}
+	if len(w.profile.Discovery.Seeds) == 0 {
+		return fmt.Errorf("%s is not the profile of a demo: it has no seeds", w.profilePath())
+	}
+	first, err := netip.ParseAddr(w.profile.Discovery.Seeds[0].Host)
+	if err != nil || !first.Is4() || !first.IsLoopback() {
+		return fmt.Errorf("%s is not the profile of a demo: its first seed is not on 127.0.0.0/8", w.profilePath())
+	}
+	w.addresses = boardAddresses(first, w.profile.Boards)
+	if err := busy(w.addresses, w.profile.Discovery.GossipPort, w.profile.Etcd.ClientPort,
+		w.profile.Etcd.PeerPort, int(w.profile.Page.Port())); err != nil {
+		return &Error{Err: err, Hint: "a demo in this folder runs already?"}
+	}
+	return nil
+}
+
+// boardAddresses are n addresses in a row.
+func boardAddresses(first netip.Addr, n int) []netip.Addr {
+	all := make([]netip.Addr, n)
+	for i := range all {
+		all[i] = first
+		first = first.Next()
+	}
+	return all
+}
+
+// loopbackProfile is a profile for boards on loopback: seeds instead of multicast,
+// and no local endpoint, for which they would fight.
+func loopbackProfile(addresses []netip.Addr) ([]byte, error) {
+	o := profiles.NewOptions{Cluster: clusterName, Boards: len(addresses)}
+	for _, ip := range addresses[:min(2, len(addresses))] {
+		o.Seeds = append(o.Seeds, ip.String())
+	}
+	text, err := profiles.New(o)
+	if err != nil {
+		return nil, err
+	}
+	p, err := profiles.Parse("demo", text)
+	if err != nil {
+		return nil, err
+	}
+	p.Discovery.MDNS = false
+	p.AcceptDataLoss = true // the folder for temporary files may lie in memory
+	p.Etcd.LocalEndpoint = netip.AddrPort{}
+	return p.YAML(true), nil
+}
+
+// busy tries the ports at each address, the first also for UDP, and returns why
+// one can't be had.
+func busy(addresses []netip.Addr, gossip int, others ...int) error {
+	for _, ip := range addresses {
+		for _, port := range append(others, gossip) {
+			l, err := net.Listen("tcp", net.JoinHostPort(ip.String(), strconv.Itoa(port)))
+			if err != nil {
+				return err
+			}
+			_ = l.Close()
+		}
+		u, err := net.ListenPacket("udp", net.JoinHostPort(ip.String(), strconv.Itoa(gossip)))
+		if err != nil {
+			return err
+		}
+		_ = u.Close()
+	}
+	return nil
+}
