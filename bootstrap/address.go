@@ -67,21 +67,21 @@ func unlisted(s State) bool {
 	return s.Cluster.known(s.Now) && m != nil && m.PeerURL != s.Self.PeerURL
 }
 
-// follow tells the quorum where this board's member is now.
-func follow(s State) Action {
+// updatePeerURL tells the quorum where this board's member is now.
+func updatePeerURL(s State) Action {
 	row := Moved
 	if s.Disk.Readdressed {
 		row = MovedAll
 	}
 	if !s.Cluster.known(s.Now) {
 		return Action{Do: Wait, Row: row, Why: "this board moved; the member list is read before it is corrected",
-			WaitsFor: []string{"cluster"}, Again: tend}
+			WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	}
 	for i, m := range s.Cluster.Members {
 		if m.ID != s.Disk.Member && m.PeerURL == s.Self.PeerURL {
 			if vacated(s, m.ID) {
 				return Action{Do: Update, Row: row, Target: m.ID, PeerURL: atPort(s.Self.PeerURL, vacatedPort),
-					Members: s.Cluster.Members, Again: tend,
+					Members: s.Cluster.Members, Again: recheckInterval,
 					Why: fmt.Sprintf("this board moved to %s; member %s is still listed there and its board is away, "+
 						"so that entry is changed",
 						s.Self.PeerURL, nameOf(s, &s.Cluster.Members[i]))}
@@ -92,12 +92,12 @@ func follow(s State) Action {
 				Why: fmt.Sprintf("this board moved to %s; member %s is still listed there, so this one is listed at "+
 					"another port for a moment", s.Self.PeerURL, m.ID),
 				Target: s.Disk.Member, PeerURL: atPort(s.Self.PeerURL, parkedPort), Members: s.Cluster.Members,
-				Again: tend}
+				Again: recheckInterval}
 		}
 	}
 	return Action{Do: Update, Row: row,
 		Why:    fmt.Sprintf("this board moved; the quorum is told that its member is at %s", s.Self.PeerURL),
-		Target: s.Disk.Member, PeerURL: s.Self.PeerURL, Members: s.Cluster.Members, Again: tend}
+		Target: s.Disk.Member, PeerURL: s.Self.PeerURL, Members: s.Cluster.Members, Again: recheckInterval}
 }
 
 // Ports on which no member listens: that of a member that stepped aside, and that of one
@@ -183,10 +183,10 @@ func Mislisted(s State) string {
 	return ""
 }
 
-// sayAgain tells the quorum where this board's member is although it is listed
+// reannounce tells the quorum where this board's member is although it is listed
 // there: a peer's list has it elsewhere, and the entry in the log makes all lists
 // the same.
-func sayAgain(s State) (Action, bool) {
+func reannounce(s State) (Action, bool) {
 	if s.Disk.Member == "" || !s.Cluster.known(s.Now) || s.Etcd.PeerURL != s.Self.PeerURL || parked(s) {
 		return Action{}, false
 	}

@@ -8,20 +8,20 @@ import (
 	"time"
 )
 
-// atOnce is how far the answers of two boards to one question lie apart at most. No board
+// beaconSpread is how far the answers of two boards to one question lie apart at most. No board
 // takes over the address of another one in that time.
-const atOnce = time.Second
+const beaconSpread = time.Second
 
 const (
-	// clashing is how long after the first time two boards must still, or again, be alive at one address. A
+	// conflictAfter is how long after the first time two boards must still, or again, be alive at one address. A
 	// board whose lease went to another one while it died is shown alive for some seconds more.
-	clashing = 30 * time.Second
-	// clashKept is how long that is remembered: gossip hears of the two in turn, with half minutes between.
-	clashKept = 3 * time.Minute
+	conflictAfter = 30 * time.Second
+	// conflictTTL is how long that is remembered: gossip hears of the two in turn, with half minutes between.
+	conflictTTL = 3 * time.Minute
 )
 
-// watchPlaces notes which boards are shown at one address. Beacons tell sooner, where multicast works.
-func (s State) watchPlaces(prev State) State {
+// watchAddresses notes which boards are shown at one address. Beacons tell sooner, where multicast works.
+func (s State) watchAddresses(prev State) State {
 	at := map[string][]string{}
 	claims := func(address, name, id string) {
 		if who := claimant(name, id); address != "" && id != s.Self.ID && !slices.Contains(at[address], who) {
@@ -44,7 +44,7 @@ func (s State) watchPlaces(prev State) State {
 		s.Clashes[address] = c
 	}
 	for address, c := range prev.Clashes {
-		if s.Now.Sub(c.Last) < clashKept {
+		if s.Now.Sub(c.Last) < conflictTTL {
 			keep(address, c)
 		}
 	}
@@ -56,8 +56,8 @@ func (s State) watchPlaces(prev State) State {
 	return s
 }
 
-// misplacedBoards tells what is wrong with addresses, this board's or others', while the fleet goes on with them.
-func misplacedBoards(s State) []Warning {
+// addressWarnings tells what is wrong with addresses, this board's or others', while the fleet goes on with them.
+func addressWarnings(s State) []Warning {
 	var all []Warning
 	if s.Self.Address != "" && s.Self.Lacks != "" {
 		all = append(all, Warning{"address/gone", "this board's address is gone", fmt.Sprintf(
@@ -101,7 +101,7 @@ func claimed(s State) map[string][]Beacon {
 // claimants are the boards that were at an address at one time: with this board, if it is its own,
 // else with the one that answered last. A board that went and left its address to another does not count.
 func claimants(s State, at string, beacons []Beacon) []string {
-	since := s.Here.Add(atOnce)
+	since := s.Here.Add(beaconSpread)
 	if at != s.Self.Address {
 		since = time.Time{}
 		for _, b := range beacons {
@@ -109,10 +109,10 @@ func claimants(s State, at string, beacons []Beacon) []string {
 				since = b.Seen
 			}
 		}
-		since = since.Add(-atOnce)
+		since = since.Add(-beaconSpread)
 	}
 	var boards []string
-	if c := s.Clashes[at]; c.Last.Sub(c.First) >= clashing {
+	if c := s.Clashes[at]; c.Last.Sub(c.First) >= conflictAfter {
 		boards = slices.Clone(c.Boards)
 	}
 	for _, b := range beacons {

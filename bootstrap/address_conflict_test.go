@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestMisplacedBoards(t *testing.T) {
+func TestAddressWarnings(t *testing.T) {
 	seen := func(board, at string, ago time.Duration) Beacon {
 		return Beacon{Board: board + board + board, Name: "pi", Address: at, Seen: t0.Add(-ago)}
 	}
@@ -35,7 +35,7 @@ func TestMisplacedBoards(t *testing.T) {
 			s := empty()
 			s.Here = t0.Add(-time.Hour)
 			c.change(&s)
-			got := inWords(misplacedBoards(s))
+			got := inWords(addressWarnings(s))
 			if got != "" != (c.want != "") || !strings.Contains(got, c.want) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
@@ -54,7 +54,7 @@ func TestFoldTellsAClashFromALeaseThatWentOn(t *testing.T) {
 		o := s.Observation
 		o.Now, o.Peers = t0.Add(after), []Peer{at("b", b), at("c", c)}
 		s = Fold(s, o)
-		return inWords(misplacedBoards(s))
+		return inWords(addressWarnings(s))
 	}
 	for _, step := range []struct {
 		after time.Duration
@@ -64,7 +64,7 @@ func TestFoldTellsAClashFromALeaseThatWentOn(t *testing.T) {
 		{0, true, false, false}, {time.Second, true, true, false}, {9 * time.Second, true, true, false},
 		{10 * time.Second, false, true, false},
 		{50 * time.Second, true, true, true}, {60 * time.Second, true, false, true},
-		{50*time.Second + clashKept, true, false, false},
+		{50*time.Second + conflictTTL, true, false, false},
 		{time.Hour, true, true, false},
 	} {
 		if got := see(step.after, step.b, step.c); got != "" != step.warns {
@@ -79,13 +79,13 @@ func TestFoldTellsAClashOfABoardThatNeverAnswers(t *testing.T) {
 	for _, step := range []struct {
 		after time.Duration
 		warns bool
-	}{{0, false}, {clashing - time.Second, false}, {clashing, true}} {
+	}{{0, false}, {conflictAfter - time.Second, false}, {conflictAfter, true}} {
 		o := s.Observation
 		o.Now = t0.Add(step.after)
 		o.Contested = []Beacon{{Board: "bbbbbbbb", Name: "pi", Address: s.Self.Address},
 			{Board: s.Self.ID, Name: "pi", Address: s.Self.Address}}
 		s = Fold(s, o)
-		if got := inWords(misplacedBoards(s)); strings.Contains(got, "is also that of pi (bbbbbb);") != step.warns {
+		if got := inWords(addressWarnings(s)); strings.Contains(got, "is also that of pi (bbbbbb);") != step.warns {
 			t.Errorf("after %v: %q", step.after, got)
 		}
 	}

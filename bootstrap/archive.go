@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// byOrder is how an owner decides for a board that holds for what is on its disk.
-const byOrder = "to give this data up (it is set aside, not deleted) and make this an empty board, run `agent " +
+// yieldHint is how an owner decides for a board that holds for what is on its disk.
+const yieldHint = "to give this data up (it is set aside, not deleted) and make this an empty board, run `agent " +
 	"yield` here"
 
-// setAside gives up what is on disk: the child ends first.
-func setAside(s State, row Row, say string) Action {
+// archiveData gives up what is on disk: the child ends first.
+func archiveData(s State, row Row, say string) Action {
 	switch s.Etcd.Proc {
 	case ProcUnknown:
 		return Action{Do: Wait, Row: row, Why: say + "; whether etcd runs is not known yet"}
@@ -26,24 +26,24 @@ func setAside(s State, row Row, say string) Action {
 		Cause: row}
 }
 
-// giveUp sets aside what a live quorum, or the owner, has confirmed to be of no
+// archiveIf sets aside what a live quorum, or the owner, has confirmed to be of no
 // use; else it holds, but not before there was time to ask.
-func giveUp(s State, row Row, confirmed bool, say, hint string) Action {
+func archiveIf(s State, row Row, confirmed bool, say, hint string) Action {
 	if confirmed {
-		return setAside(s, row, say)
+		return archiveData(s, row, say)
 	}
-	if s.Order != OrderYield && !s.Here.IsZero() && s.Now.Sub(s.Here) < asking {
+	if s.Order != OrderYield && !s.Here.IsZero() && s.Now.Sub(s.Here) < quorumReadWait {
 		return Action{Do: Wait, Row: row, Why: say + "; the quorum is asked whether it is still needed",
-			WaitsFor: []string{"cluster"}, Again: tend}
+			WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	}
-	return byOrderOnly(s, row, say, hint)
+	return awaitYield(s, row, say, hint)
 }
 
-// byOrderOnly holds where nobody but the owner can say what is to become of what
+// awaitYield holds where nobody but the owner can say what is to become of what
 // is on disk.
-func byOrderOnly(s State, row Row, say, hint string) Action {
+func awaitYield(s State, row Row, say, hint string) Action {
 	if s.Order == OrderYield {
-		return setAside(s, row, say)
+		return archiveData(s, row, say)
 	}
 	return hold(row, say, hint)
 }
@@ -106,16 +106,16 @@ func corrupt(s State, cluster string) bool {
 	return false
 }
 
-// vouches is how old the read from a quorum may be that vouches for its cluster while
+// maxQuorumReadAge is how old the read from a quorum may be that vouches for its cluster while
 // copies of its data are removed.
-const vouches = 5 * time.Second
+const maxQuorumReadAge = 5 * time.Second
 
 // Held is how far the quorum is that has answered just now: what this board's own
 // member has applied there, or beside none the furthest that the badge of a member at
 // work shows. What was applied is committed, so the quorum has it and all before it.
 func Held(s State) Holding {
 	c := s.Cluster
-	if !c.known(s.Now) || s.Now.Sub(c.AsOf) > vouches || corrupt(s, c.ID) {
+	if !c.known(s.Now) || s.Now.Sub(c.AsOf) > maxQuorumReadAge || corrupt(s, c.ID) {
 		return Holding{}
 	}
 	h := Holding{Cluster: c.ID}

@@ -53,8 +53,8 @@ func TestRedundant(t *testing.T) {
 	}
 }
 
-// asideState is a board whose member was removed, and ended.
-func asideState() State {
+// archivingState is a board whose member was removed, and ended.
+func archivingState() State {
 	s := stopped()
 	s.Disk.Log, s.Cluster = Mark{Term: 3, Index: 100}, list("b", "c")
 	return s
@@ -94,7 +94,7 @@ func TestCopyOf(t *testing.T) {
 		"a copied card":   {func(s *State) { s.Disk.Hardware = MatchOther }, Copy{Cause: Clone, Cluster: planID()}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := asideState()
+			s := archivingState()
 			tt.edit(&s)
 			a := Decide(s)
 			if got := CopyOf(s, a); a.Do != SetAside || got != tt.want {
@@ -102,7 +102,7 @@ func TestCopyOf(t *testing.T) {
 			}
 		})
 	}
-	s := asideState()
+	s := archivingState()
 	s.Etcd.Proc = ProcRunning
 	if got := CopyOf(s, Action{Do: SetAside, Row: Removed}); got.Log != (Mark{}) || got.Cause != Removed {
 		t.Errorf("what a running member told is taken for the end of its log: %+v", got)
@@ -142,9 +142,11 @@ func TestHeld(t *testing.T) {
 		"its own member's is another's": {[]func(*State){standby, func(s *State) {
 			s.Disk.Cluster, s.Disk.Log, s.Etcd.Proc = "77", Mark{9, 999}, ProcRunning
 		}}, ours(Mark{5, 110})},
-		"it was read a moment ago": {[]func(*State){func(s *State) { s.Now = s.Now.Add(vouches) }},
+		"it was read a moment ago": {[]func(*State){
+			func(s *State) { s.Now = s.Now.Add(maxQuorumReadAge) }},
 			ours(Mark{5, 100})},
-		"it was read a while ago": {[]func(*State){func(s *State) { s.Now = s.Now.Add(vouches + time.Millisecond) }},
+		"it was read a while ago": {[]func(*State){
+			func(s *State) { s.Now = s.Now.Add(maxQuorumReadAge + time.Millisecond) }},
 			Holding{}},
 		"it was never read": {[]func(*State){func(s *State) { s.Cluster = Cluster{} }}, Holding{}},
 		"its own tells that members differ": {[]func(*State){func(s *State) { s.Etcd.Alarms = AlarmCorrupt }},

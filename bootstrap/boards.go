@@ -25,12 +25,12 @@ func living(peers []Peer) []string {
 	return ids
 }
 
-// calm reports whether not many boards came or went lately, the given one left out.
+// lowChurn reports whether not many boards came or went lately, the given one left out.
 // After a mains cut nothing is replaced before everybody had the time to be back.
-func calm(s State, but string) bool {
+func lowChurn(s State, but string) bool {
 	boards := map[string]bool{}
 	for _, m := range s.Moves {
-		if m.Board != but && s.Now.Sub(m.At) < steady {
+		if m.Board != but && s.Now.Sub(m.At) < churnWindow {
 			boards[m.Board] = true
 		}
 	}
@@ -51,9 +51,9 @@ func lostDisk(s State, o Bearer) bool {
 	})
 }
 
-// bearerOf says which board started a member, in which life, or for whom it was
+// hostOf says which board started a member, in which life, or for whom it was
 // added.
-func bearerOf(s State, member string) (Bearer, bool) {
+func hostOf(s State, member string) (Bearer, bool) {
 	if s.Disk.Member == member && member != "" {
 		return Bearer{Member: member, Board: s.Self.ID, Life: s.Self.Life}, true
 	}
@@ -81,16 +81,16 @@ func bearerOf(s State, member string) (Bearer, bool) {
 }
 
 func boardOf(s State, member string) string {
-	o, _ := bearerOf(s, member)
+	o, _ := hostOf(s, member)
 	return o.Board
 }
 
 // seatedIn is the board for which another one, as steward, added a member that nobody has started yet; "" if nobody
 // says.
 func seatedIn(s State, member string) string {
-	for _, steward := range s.Peers {
-		life := steward.Seat.Life
-		if steward.Seat.Member != member || life == "" {
+	for _, leader := range s.Peers {
+		life := leader.Seat.Life
+		if leader.Seat.Member != member || life == "" {
 			continue
 		}
 		if life == s.Self.Life {

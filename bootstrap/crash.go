@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// child says how the etcd process of this board is doing.
-func child(s State, row Row, say string) Action {
+// etcdStatus says how the etcd process of this board is doing.
+func etcdStatus(s State, row Row, say string) Action {
 	a := Action{Do: Wait, Row: row, Why: say}
 	switch s.Etcd.Proc {
 	case ProcStarting:
@@ -39,21 +39,21 @@ func child(s State, row Row, say string) Action {
 // How long a board waits before it starts an etcd again that ended by itself.
 const (
 	backoffFirst = time.Second
-	backoffMost  = time.Minute
+	backoffMax   = time.Minute
 )
 
 // Backoff counts an end of etcd without an order, and says how long the board waits before the next start. Only an etcd
 // that served for long begins a new count: one that dies each time it is ready must not be an election a second.
 // lasting says that what it died of does not pass by itself.
 func Backoff(before int, served time.Duration, lasting bool) (crashes int, wait time.Duration) {
-	if served > backoffMost {
+	if served > backoffMax {
 		before = 0
 	}
 	crashes = before + 1
 	if lasting || crashes > 6 {
-		return crashes, backoffMost
+		return crashes, backoffMax
 	}
-	return crashes, min(backoffFirst<<(crashes-1), backoffMost)
+	return crashes, min(backoffFirst<<(crashes-1), backoffMax)
 }
 
 // wedgedAfter is how long an etcd that was ready may answer nothing before it is killed:

@@ -4,7 +4,7 @@ package bootstrap
 // first case that matches wins: safety stands above progress, and the order of
 // the cases is the design.
 func Decide(s State) Action {
-	a := inEpoch(s, inTurn(s, besideNewer(s, decide(s))))
+	a := withRotation(s, withRestart(s, besideNewer(s, decide(s))))
 	if s.Failed != "" && (a.Do != Wait && a.Do != Hold || a.Row == FoundAgreeing) {
 		a.Why += ": " + s.Failed
 		a.Hint = "it is retried automatically"
@@ -18,7 +18,7 @@ func Decide(s State) Action {
 	if s.Refused != "" && !a.onDisk() {
 		a.Why += "; etcd refuses it: " + s.Refused
 	}
-	return butWarned(s, a)
+	return withWarnings(s, a)
 }
 
 func decide(s State) Action {
@@ -52,22 +52,22 @@ func decide(s State) Action {
 	case s.Disk.Signature == MatchOther && s.Disk.State != DiskEmpty:
 		return foreign(s)
 	case s.Disk.Signature == MatchUnknown && s.Disk.State == DiskMember:
-		return unsigned(s)
-	case s.beside():
+		return unmarked(s)
+	case s.twinConfirmed():
 		return besideTwin(s)
 	case s.Disk.Intent.Do == IntentLeave && (s.Disk.State == DiskEmpty || s.Disk.State == DiskUnborn):
-		return setAside(s, Leave, "this board leaves as it was asked to")
+		return archiveData(s, Leave, "this board leaves as it was asked to")
 	case s.Disk.Intent.Do == IntentLeft:
 		return left(s)
 	case s.Order == OrderLeave:
 		return Action{Do: Pledge, Row: Leave, Why: "this board was asked to leave", Intent: Intent{Do: IntentLeave},
-			Again: tend}
+			Again: recheckInterval}
 	case s.Order == OrderRecover && RecoverRefusal(s) == "":
 		return pledgeRecovery(s, s.From, s.Replace && clusterSeen(s))
 	case fillsEmpty(s):
 		return pledgeRecovery(s, s.RestoreFile.Path, false)
 	case s.Disk.Intent.Do == IntentYield:
-		return pledged(s)
+		return finishYield(s)
 	case inMemory(s.Want, s.Disk):
 		return noDisk(s)
 	case wrongEtcd(s):
@@ -79,7 +79,7 @@ func decide(s State) Action {
 		// member back with an empty log.
 		return lost(s)
 	}
-	if a, ok := forgotten(s); ok {
+	if a, ok := blankRollback(s); ok {
 		// Stands above Resume as well: what was begun was ended long ago.
 		return a
 	}
@@ -93,9 +93,9 @@ func decide(s State) Action {
 	case s.Disk.Fixed != "":
 		return fixed(s)
 	case s.Disk.State == DiskUnborn:
-		return byOrderOnly(s, Damaged, "the data directory holds files but no write-ahead log, and no start was "+
+		return awaitYield(s, Damaged, "the data directory holds files but no write-ahead log, and no start was "+
 			"begun here",
-			"look at what it holds; "+byOrder)
+			"look at what it holds; "+yieldHint)
 	case s.Self.PeerURL == "":
 		return noAddress(s)
 	case awaitsRestore(s):

@@ -234,7 +234,7 @@ func TestDesignTableListsEveryRow(t *testing.T) {
 func TestOnlyLikelyFoundersExpectAStart(t *testing.T) {
 	for _, row := range Rows() {
 		small, large := State{Row: row}, State{Row: row}
-		small.Peers, large.Peers = make([]Peer, crowded-1), make([]Peer, crowded)
+		small.Peers, large.Peers = make([]Peer, largeFleet-1), make([]Peer, largeFleet)
 		if got, want := FoundsSoon(small), row == FoundAgreeing || row == FoundAgreed; got != want {
 			t.Errorf("%s in a small fleet: %v", row, got)
 		}

@@ -60,31 +60,32 @@ func inMemory(w Want, d Disk) bool { return d.Memory != "" && !w.AcceptsLoss }
 
 // damaged decides for data that etcd cannot use: others must hold the cluster.
 func damaged(s State, why string) Action {
-	hint := "it is kept as it is, because no quorum of others answers; switch on the other voters; " + byOrder
+	hint := "it is kept as it is, because no quorum of others answers; switch on the other voters; " + yieldHint
 	if voterCount(storedMembers(s)) == 1 && singleVoter(s) {
 		hint = "it is kept as it is, because this board is the only voter; put a copy of the state directory back if " +
 			"there is one; if `agent snapshot list` shows a snapshot, run `agent yield` and then `agent recover " +
-			"--from SNAPSHOT`; else " + startOver
+			"--from SNAPSHOT`; else " + startOverHint
 	}
-	return giveUp(s, Damaged, withoutMe(s), "the data directory is damaged: "+orUnknown(why), hint)
+	return archiveIf(s, Damaged, withoutMe(s), "the data directory is damaged: "+orUnknown(why), hint)
 }
 
 // lost decides for a board whose member ran before and whose data is gone.
 func lost(s State) Action {
-	return giveUp(s, Damaged, withoutMe(s), "a member of this board was started before, and its data directory is gone",
-		"it is not started again with an empty log; is its file system mounted? switch on the other voters; "+byOrder)
+	return archiveIf(s, Damaged, withoutMe(s),
+		"a member of this board was started before, and its data directory is gone",
+		"it is not started again with an empty log; is its file system mounted? switch on the other voters; "+yieldHint)
 }
 
-// startOver is the way on where there is neither data that etcd can use nor a snapshot. Nobody can ask a member for the
+// startOverHint is the way on where there is neither data that etcd can use nor a snapshot. Nobody can ask a member for the
 // keys: etcd v3.7.3 serves no client after a start before it has seen a leader (server/embed/serve.go).
-const startOver = "stop the agents of all boards, move their state directories away and start the agents: they found " +
-	"a new cluster; to get back all but the newest keys, run `agent etcdutl snapshot restore --skip-hash-check` on " +
-	"etcd/member/snap/db in the directory of this board"
+const startOverHint = "stop the agents of all boards, move their state directories away and start the agents: they " +
+	"found a new cluster; to get back all but the newest keys, run `agent etcdutl snapshot restore " +
+	"--skip-hash-check` on etcd/member/snap/db in the directory of this board"
 
-// whoHasWhat lists how far each side's log of this board's cluster goes, as term and
+// logPositions lists how far each side's log of this board's cluster goes, as term and
 // entry: where members differ, nobody but the owner can say which of them is right, and
 // what one has beyond the other is what would be lost with it.
-func whoHasWhat(s State) string {
+func logPositions(s State) string {
 	parts := []string{"here " + s.Disk.Log.String()}
 	for _, p := range s.Peers {
 		if p.Alive && p.Member != "" && s.Disk.Cluster != "" && p.Cluster == s.Disk.Cluster {
@@ -97,7 +98,7 @@ func whoHasWhat(s State) string {
 // diverged decides for data that differs from a peer's at the same revision. One rotten
 // peer makes every good member that starts beside it say this.
 func diverged(s State) Action {
-	return sided(s, "the data here differs from a peer's at the same revision, and which of them is right is "+
+	return holdDiverged(s, "the data here differs from a peer's at the same revision, and which of them is right is "+
 		"not known: "+s.Etcd.LastWords,
 		"compare all members with `agent etcdctl endpoint hashkv --cluster`; the member whose hash differs from "+
 			"all others may be the right one")
@@ -105,14 +106,14 @@ func diverged(s State) Action {
 
 // conflicting decides for a log whose committed entries the other members do not have.
 func conflicting(s State) Action {
-	return sided(s, "the log here holds entries that were acknowledged as committed and that the other members do "+
-		"not have: one side has lost writes, and this side may be the right one: "+s.Etcd.LastWords,
+	return holdDiverged(s, "the log here holds entries that were acknowledged as committed and that the other members "+
+		"do not have: one side has lost writes, and this side may be the right one: "+s.Etcd.LastWords,
 		"look at what each side holds before one is given up")
 }
 
-// sided holds until the owner has decided between this board's data and the others'.
-func sided(s State, say, hint string) Action {
-	a := byOrderOnly(s, Damaged, say, fmt.Sprintf("%s; logs by term/entry: %s; %s", hint, whoHasWhat(s), byOrder))
+// holdDiverged holds until the owner has decided between this board's data and the others'.
+func holdDiverged(s State, say, hint string) Action {
+	a := awaitYield(s, Damaged, say, fmt.Sprintf("%s; logs by term/entry: %s; %s", hint, logPositions(s), yieldHint))
 	a.Again = max(s.Etcd.RetryAt.Sub(s.Now), time.Millisecond)
 	return a
 }

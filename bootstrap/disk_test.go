@@ -172,7 +172,7 @@ func TestDataThatCannotBeSetAsideSaysWhy(t *testing.T) {
 	}
 }
 
-func TestWhoHasWhat(t *testing.T) {
+func TestLogPositions(t *testing.T) {
 	for _, row := range []struct {
 		name string
 		edit func(*State)
@@ -187,7 +187,7 @@ func TestWhoHasWhat(t *testing.T) {
 	} {
 		s := sides(FaultConflict)
 		row.edit(&s)
-		if got := whoHasWhat(s); got != row.want {
+		if got := logPositions(s); got != row.want {
 			t.Errorf("%s: %q, want %q", row.name, got, row.want)
 		}
 	}

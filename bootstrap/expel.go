@@ -32,7 +32,8 @@ func deposeExpelled(s State) (Action, bool) {
 		return Action{}, false
 	}
 	return Action{Do: Transfer, Row: SeatSurplus, From: leader.ID, Target: s.Disk.Member, Members: s.Cluster.Members,
-		Why: nameOf(s, leader) + " is expelled and leads; this board takes over leadership", Again: tend}, true
+		Why:   nameOf(s, leader) + " is expelled and leads; this board takes over leadership",
+		Again: recheckInterval}, true
 }
 
 // Followers are the boards that get the next secret if some are expelled, this one first, and those of the others that

@@ -46,7 +46,7 @@ func outvoted(s State) (by []logHolder, serving bool) {
 	return forked, false
 }
 
-func forkSay(s State, by []logHolder) string {
+func forkWhy(s State, by []logHolder) string {
 	return fmt.Sprintf("the log here has committed entries, up to %s, that are not in the history on %s: a voter "+
 		"started from an old disk while this board was away", s.Disk.History.Commit, holderNames(by))
 }
@@ -55,9 +55,9 @@ func forkSay(s State, by []logHolder) string {
 // member can start.
 func fork(s State, row Row) (Action, bool) {
 	if by, serving := outvoted(s); len(by) > 0 {
-		return giveUp(s, Forked, serving && withoutMe(s), forkSay(s, by),
+		return archiveIf(s, Forked, serving && withoutMe(s), forkWhy(s, by),
 			"this data is kept and not started; switch on the other voters: the side that has a quorum goes on, and "+
-				"the other one reports its lost writes; "+byOrder), true
+				"the other one reports its lost writes; "+yieldHint), true
 	}
 	if a, ok := deferToHolder(s, row); ok {
 		return a, true
@@ -71,7 +71,7 @@ func fork(s State, row Row) (Action, bool) {
 	}) {
 		return Action{}, false
 	}
-	return Action{Do: Wait, Row: row, WaitsFor: []string{"cluster"}, Again: tend,
+	return Action{Do: Wait, Row: row, WaitsFor: []string{"cluster"}, Again: recheckInterval,
 		Why: "a voter has started without witnesses; the other boards are asked whether their history has all that " +
 			"is committed here"}, true
 }
@@ -93,11 +93,11 @@ func deferToHolder(s State, row Row) (Action, bool) {
 			ahead++
 		}
 	}
-	waited := s.Now.Sub(later(later(holder.Since, s.Inquiring), s.Etcd.Ended)) >= vouching
+	waited := s.Now.Sub(later(later(holder.Since, s.Inquiring), s.Etcd.Ended)) >= witnessWait
 	if !top.Newer(s.Disk.History.Last) || ahead < voterCount(members)/2 || waited && !s.Want.WitnessRequired {
 		return Action{}, false
 	}
-	return Action{Do: Wait, Row: row, WaitsFor: []string{holder.Name}, Again: tend,
+	return Action{Do: Wait, Row: row, WaitsFor: []string{holder.Name}, Again: recheckInterval,
 		Why: fmt.Sprintf("%s has committed entries, up to %s, that most voters lack; etcd starts here once that "+
 			"board leads a quorum", holder.Name, top),
 		Hint: "if etcd does not start on " + holder.Name + ", `agent status` there says why"}, true
@@ -113,7 +113,7 @@ func forkedRunning(s State) (Action, bool) {
 	if len(by) == 0 {
 		return Action{}, false
 	}
-	return Action{Do: Stop, Row: Forked, Why: forkSay(s, by)}, true
+	return Action{Do: Stop, Row: Forked, Why: forkWhy(s, by)}, true
 }
 
 // sameHistory reports whether a remembered log position may belong to the history on this disk. A position on the
@@ -199,7 +199,7 @@ func historyUnasked(s State) []string {
 		return nil
 	}
 	_, defers := deferToHolder(s, s.Row)
-	if !defers && s.Etcd.Fault != FaultUnverified && s.Row != Forked && !lasts(s.Leaderless, s.Now, stranded) {
+	if !defers && s.Etcd.Fault != FaultUnverified && s.Row != Forked && !lasts(s.Leaderless, s.Now, readdressAfter) {
 		return nil
 	}
 	var boards []string

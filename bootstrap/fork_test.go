@@ -76,7 +76,7 @@ func forkRows() []row {
 			s.peer("c").Role, s.peer("c").State = "none", DiskOlder
 		}), Start, ""},
 		{"restart the holder has a minute to lead", returning, both(lagBehindB, func(s *State) {
-			s.Inquiring, s.peer("b").Since = t0.Add(-vouching), t0.Add(-vouching)
+			s.Inquiring, s.peer("b").Since = t0.Add(-witnessWait), t0.Add(-witnessWait)
 		}), Start, ""},
 		{"restart a required witness is waited for", doubting, required, Hold, "out of date"},
 		{"restart a quorum is as good as a required witness", doubting,

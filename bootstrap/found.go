@@ -51,11 +51,11 @@ func found(s State) Action {
 				Founders(s.Observation)))
 	case len(able)+1 < q:
 		return tooFew(s, able, q)
-	case len(able)+1 < s.Want.Boards && s.Now.Sub(s.Settled) < settle:
+	case len(able)+1 < s.Want.Boards && s.Now.Sub(s.Settled) < settleTime:
 		return Action{Do: Wait, Row: FoundWaiting,
 			Why: fmt.Sprintf("%d of %d boards here, enough to found; the others get a moment to show up", len(able)+1,
 				s.Want.Boards),
-			WaitsFor: missing(s), Again: settle - s.Now.Sub(s.Settled)}
+			WaitsFor: missing(s), Again: settleTime - s.Now.Sub(s.Settled)}
 	}
 	return agree(s, able)
 }
@@ -68,22 +68,22 @@ func agree(s State, able []Peer) Action {
 	if a, wait := beforeFounding(s); wait {
 		return a
 	}
-	turn, crowd := s.Settled, time.Duration(1+len(able)/crowded)
+	slot, crowd := s.Settled, time.Duration(1+len(able)/largeFleet)
 	if len(able)+1 < s.Want.Boards {
-		turn = turn.Add(settle)
+		slot = slot.Add(settleTime)
 	}
 	for _, p := range able {
 		if p.ID < s.Self.ID {
-			turn = turn.Add(stagger * crowd)
+			slot = slot.Add(proposerStagger * crowd)
 		}
 	}
-	again := min(proposeAgain*crowd<<min(max(s.Proposals-1, 0), 10), proposeMost) + s.Self.Patience
+	again := min(proposeAgain*crowd<<min(max(s.Proposals-1, 0), 10), proposeMax) + s.Self.Patience
 	if !s.Proposed.IsZero() {
-		turn = later(turn, s.Proposed.Add(again))
+		slot = later(slot, s.Proposed.Add(again))
 	}
 	if !s.Bound.IsZero() {
 		// Another board's proposal is under way: outbidding it would only end it.
-		turn = later(turn, s.Bound.Add(again))
+		slot = later(slot, s.Bound.Add(again))
 	}
 	a := Action{Do: Wait, Row: FoundAgreeing, Why: count(len(able)+1, "board") +
 		" here, enough to found; the plan is agreed on", WaitsFor: []string{"plan"}}
@@ -94,12 +94,12 @@ func agree(s State, able []Peer) Action {
 	if s.Founding.Rejected != "" {
 		a.Hint = "last refusal: " + s.Founding.Rejected
 	}
-	if wait := turn.Sub(s.Now); wait > 0 {
+	if wait := slot.Sub(s.Now); wait > 0 {
 		a.Again = wait
 		return a
 	}
 	if s.Secret.Looks {
-		a.Again = tend
+		a.Again = recheckInterval
 		return a
 	}
 	a.Do = Propose
@@ -113,7 +113,7 @@ func agree(s State, able []Peer) Action {
 // FoundsSoon reports whether this board is likely to start etcd as a founder within moments. In a large fleet most
 // boards will not, so there it is false until the plan names this board.
 func FoundsSoon(s State) bool {
-	return s.Row == FoundAgreed || s.Row == FoundAgreeing && len(s.Peers) < crowded
+	return s.Row == FoundAgreed || s.Row == FoundAgreeing && len(s.Peers) < largeFleet
 }
 
 // neverVoting names the living boards that take no part in founding because the profile forbids them to vote.
@@ -214,7 +214,7 @@ func start(s State, row Row, say string) Action {
 	case s.Self.PeerURL == "":
 		return noAddress(s)
 	case s.Founding.Rival != nil:
-		a := byOrderOnly(s, TwoClusters, fmt.Sprintf("two founding plans were chosen in this fleet: %s here, %s "+
+		a := awaitYield(s, TwoClusters, fmt.Sprintf("two founding plans were chosen in this fleet: %s here, %s "+
 			"elsewhere", s.Plan.Digest(), s.Founding.Rival.Digest()),
 			"`boards` was too small in a profile; decide which cluster stays, and run `agent yield` on each board of "+
 				"the other")
@@ -223,17 +223,17 @@ func start(s State, row Row, say string) Action {
 		}
 		return a
 	case other != nil:
-		return byOrderOnly(s, TwoClusters,
+		return awaitYield(s, TwoClusters,
 			fmt.Sprintf("the plan here makes cluster %s, and %s holds data of cluster %s", clusterID(s.Plan),
 				other.Name, other.Cluster), "if that card is an old one, switch its board off or empty it; else run "+
 				"`agent yield` here and the board takes no part in this plan")
 	case s.Cluster.known(s.Now) && !s.Cluster.lists(FormatID(id)):
-		return setAside(s, Removed, fmt.Sprintf("the quorum of cluster %s does not list the member that the plan "+
+		return archiveData(s, Removed, fmt.Sprintf("the quorum of cluster %s does not list the member that the plan "+
 			"names for this board", s.Cluster.ID))
 	case startedInList(s, FormatID(id)):
-		return giveUp(s, Damaged, withoutMe(s),
+		return archiveIf(s, Damaged, withoutMe(s),
 			"the cluster lists this board's member as started, and its data is not here",
-			"it is not started again with an empty log; "+byOrder)
+			"it is not started again with an empty log; "+yieldHint)
 	case s.Etcd.Proc == ProcStopped && s.Shadow != "":
 		return besideShadow(s, row)
 	case s.Etcd.Proc == ProcStopped:
@@ -243,12 +243,12 @@ func start(s State, row Row, say string) Action {
 		return Action{Do: Start, Row: row, Why: say, Plan: s.Plan}
 	case s.StartedAs == FoundAgreed:
 		// The intent of this very start is on disk by now; nothing is resumed.
-		row, say = FoundAgreed, agreedSay
+		row, say = FoundAgreed, agreedWhy
 	}
-	return child(s, row, say)
+	return etcdStatus(s, row, say)
 }
 
-const agreedSay = "a plan was chosen that names this board"
+const agreedWhy = "a plan was chosen that names this board"
 
 // FoundingRefusal is why this board takes no part in founding, or "".
 func FoundingRefusal(s State) string {
@@ -322,9 +322,9 @@ func wasFounder(s State) bool {
 const (
 	// spreadAgain is how long a board that does not know the plan is left alone after it was told.
 	spreadAgain = 5 * time.Second
-	// spreadMost is how many boards are told in that time. Right after a founding no badge shows the plan yet, and
+	// spreadMax is how many boards are told in that time. Right after a founding no badge shows the plan yet, and
 	// every board would connect to every other one.
-	spreadMost = 4
+	spreadMax = 4
 )
 
 // Spread picks the boards to which this one sends the founding plan. It goes round the board IDs, beginning after its
@@ -344,7 +344,7 @@ func (s *Spread) Next(now time.Time, self string, lacking []string) (boards []st
 	lacking = slices.Sorted(slices.Values(lacking))
 	from := max(0, slices.IndexFunc(lacking, func(id string) bool { return id > s.last }))
 	for _, id := range slices.Concat(lacking[from:], lacking[:from]) {
-		if _, told := s.told[id]; !told && len(s.told) < spreadMost {
+		if _, told := s.told[id]; !told && len(s.told) < spreadMax {
 			s.last, s.told[id], boards = id, now, append(boards, id)
 		}
 	}

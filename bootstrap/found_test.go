@@ -69,19 +69,19 @@ func foundingRows() []row {
 		{"found/agreeing lowest", empty, enough, Propose, "4 boards here"},
 		{"found/agreeing settled without the fourth", empty, func(s *State) {
 			s.Peers = []Peer{peer("b", 2), peer("c", 3)}
-			s.Settled = t0.Add(-settle)
+			s.Settled = t0.Add(-settleTime)
 		}, Propose, "3 boards here"},
 		{"found/agreeing not the lowest", empty, func(s *State) { enough(s); s.Self.ID = "z" }, Wait,
 			"4 boards here, enough to found; the plan is agreed on"},
 		{"found/agreeing two are lower", empty,
-			func(s *State) { enough(s); s.Self.ID = "cc"; s.Settled = t0.Add(-2*stagger + 1) }, Wait, ""},
+			func(s *State) { enough(s); s.Self.ID = "cc"; s.Settled = t0.Add(-2*proposerStagger + 1) }, Wait, ""},
 		{"found/agreeing its turn", empty, func(s *State) {
 			enough(s)
 			s.Self.ID = "cc"
-			s.Settled = t0.Add(-2 * stagger)
+			s.Settled = t0.Add(-2 * proposerStagger)
 		}, Propose, ""},
 		{"found/agreeing in a crowd turns are longer", empty, func(s *State) {
-			s.Want.Boards, s.Self.ID, s.Settled = 21, "b00", t0.Add(-2*stagger)
+			s.Want.Boards, s.Self.ID, s.Settled = 21, "b00", t0.Add(-2*proposerStagger)
 			for i := range 20 {
 				s.Peers = append(s.Peers, with(peer(fmt.Sprintf("c%02d", i), byte(i+2)),
 					func(p *Peer) { p.Boards = 21 }))

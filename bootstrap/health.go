@@ -139,8 +139,8 @@ func voterWorks(s State, member string) (works, known bool) {
 
 // lostMember reports whether the board that started a member lives on without its data.
 func lostMember(s State, member string) bool {
-	bearer, known := bearerOf(s, member)
-	return known && lostDisk(s, bearer)
+	host, known := hostOf(s, member)
+	return known && lostDisk(s, host)
 }
 
 // MayFail is how many more voters may fail before nothing can be written.
@@ -209,10 +209,10 @@ func next(s State) []Step {
 	if l := learner(s); l != nil {
 		steps = append(steps, Step{What: nameOf(s, l) + " becomes a voter once it has all data"})
 	} else if low, _ := voterBounds(s); s.Cluster.voters() < low {
-		if to := heirs(s); to != "" {
+		if to := seatCandidates(s); to != "" {
 			steps = append(steps, Step{What: to + " gets a free seat"})
 		}
-	} else if m, to, byWord := outdone(s); m != nil && s.Cluster.voters() >= fewest && len(steps) == 0 {
+	} else if m, to, byWord := outdone(s); m != nil && s.Cluster.voters() >= minVoters && len(steps) == 0 {
 		reason := "if its disk is far faster for a day"
 		if byWord {
 			reason = "as the profile prefers it"
@@ -230,7 +230,7 @@ func next(s State) []Step {
 
 // seatsToMove are the seats of voters that are missed, if a standby could take them.
 func seatsToMove(s State) []Step {
-	after, to := replaceAfter(s), heirs(s)
+	after, to := replaceAfter(s), seatCandidates(s)
 	if after <= 0 || to == "" || profileForbidsReplacement(s) != "" {
 		return nil
 	}
@@ -256,9 +256,9 @@ func seatsToMove(s State) []Step {
 	return steps
 }
 
-// heirs are the standbys to which a seat could go, in words; "" if there is none. Which one it will be only the steward
+// seatCandidates are the standbys to which a seat could go, in words; "" if there is none. Which one it will be only the steward
 // knows: it remembers who failed to take one.
-func heirs(s State) string {
+func seatCandidates(s State) string {
 	var names []string
 	if Role(s) == "standby" {
 		names = append(names, s.Self.Name)
@@ -269,7 +269,7 @@ func heirs(s State) string {
 	switch {
 	case len(names) == 0:
 		return ""
-	case len(names) == 1 || s.steers():
+	case len(names) == 1 || s.isLeader():
 		return names[0]
 	}
 	return "a standby"

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// lookAround is how long a board looks for others before what rests on having seen them all is
+// peerScanTime is how long a board looks for others before what rests on having seen them all is
 // judged: gossip finds living boards within a second or two.
-const lookAround = 5 * time.Second
+const peerScanTime = 5 * time.Second
 
 // recognise decides whose an identity is for which only weak fingerprints speak: this
 // board's own, unless another living board shows the same ID. The answer takes the place
@@ -21,27 +21,27 @@ func (s State) recognise(prev State) State {
 		s.Copied = false
 		return s
 	}
-	s.Copied = prev.Copied || lasts(s.Shadowed, s.Now, lent) || namesake(s) != nil
+	s.Copied = prev.Copied || lasts(s.Shadowed, s.Now, cloneAfter) || namesake(s) != nil
 	switch {
 	case s.Copied:
 		s.Disk.Hardware = MatchOther
-	case s.unheard():
+	case s.twinMayBeHidden():
 	case s.Shadow == "" && !s.Here.IsZero() && s.Now.Sub(s.Here) >= s.looksForOriginal():
 		s.Disk.Hardware = MatchSame
 	}
 	return s
 }
 
-// firstChange is how long a member looks for its original the first time that its weak fingerprints change. Boards that
+// firstChangeWait is how long a member looks for its original the first time that its weak fingerprints change. Boards that
 // get power together boot within seconds of each other, and an original that comes in time keeps its member.
-const firstChange = 10 * time.Second
+const firstChangeWait = 10 * time.Second
 
 // looksForOriginal is short where fingerprints have changed before: such a board draws an address at each boot.
 func (s State) looksForOriginal() time.Duration {
 	if s.Disk.State == DiskMember && s.Disk.Changes == 0 {
-		return firstChange
+		return firstChangeWait
 	}
-	return looking
+	return discoveryWait
 }
 
 // Fits says whether a machine is the one that the identity on its disk was made on: what the decision has concluded
@@ -53,15 +53,15 @@ func Fits(s State, found Match) Match {
 	return found
 }
 
-// speaksForItself reports whether this board gossips under the ID of its hardware, not the one on its disk.
-func (s State) speaksForItself() bool { return s.Disk.Hardware == MatchOther }
+// usesHardwareID reports whether this board gossips under the ID of its hardware, not the one on its disk.
+func (s State) usesHardwareID() bool { return s.Disk.Hardware == MatchOther }
 
 // recognising waits until it is clear whether another living board has this one's ID.
 func recognising(s State) Action {
 	if s.Self.PeerURL == "" {
 		return noAddress(s)
 	}
-	a := Action{Do: Wait, Row: Clone, WaitsFor: []string{"boards"}, Again: tend,
+	a := Action{Do: Wait, Row: Clone, WaitsFor: []string{"boards"}, Again: recheckInterval,
 		Why: "there is no serial number or MAC address that would tell this board from a copy; it looks for another " +
 			"living board with the same ID",
 		Hint: "this clears up on its own"}
@@ -92,16 +92,16 @@ func claim() Action {
 
 // StillLooks reports whether this board has not looked for others for long enough to have seen all that are on.
 func StillLooks(s State) bool {
-	return s.Self.PeerURL != "" && (s.Here.IsZero() || s.Now.Sub(s.Here) < lookAround)
+	return s.Self.PeerURL != "" && (s.Here.IsZero() || s.Now.Sub(s.Here) < peerScanTime)
 }
 
-// backlogMost is how long after its start a board minds a backlog. Whoever has the secret can make up boards that never
+// maxBacklogWait is how long after its start a board minds a backlog. Whoever has the secret can make up boards that never
 // answer, and a stolen board must not escape being expelled that way.
-const backlogMost = time.Minute
+const maxBacklogWait = time.Minute
 
 // BacklogRefusal says why this board cannot judge an order that rests on having seen all living boards, or "".
 func BacklogRefusal(s State) string {
-	if !s.Backlog || lasts(s.Here, s.Now, backlogMost) {
+	if !s.Backlog || lasts(s.Here, s.Now, maxBacklogWait) {
 		return ""
 	}
 	return "many boards have not answered this one yet, so it does not know which are on; try again in a minute"
@@ -110,9 +110,9 @@ func BacklogRefusal(s State) string {
 // eitherOrder names the ways out where the owner alone knows whose the data is.
 func eitherOrder(s State) string {
 	if ClaimRefusal(s) != "" {
-		return byOrder
+		return yieldHint
 	}
-	return "if this data belongs to this board, run `agent claim` here, which keeps it; " + byOrder
+	return "if this data belongs to this board, run `agent claim` here, which keeps it; " + yieldHint
 }
 
 // copied decides for a board whose identity was made on other hardware.
@@ -120,13 +120,13 @@ func copied(s State) Action {
 	const say = "the identity on this disk was made on other hardware: this card was copied or moved"
 	if !s.Disk.Born && (s.Disk.State == DiskEmpty || s.Disk.State == DiskUnborn) {
 		// Nothing but promises to found is on it, and those are kept.
-		a := setAside(s, Clone, say+"; this board takes an identity of its own")
+		a := archiveData(s, Clone, say+"; this board takes an identity of its own")
 		a.Copied = a.Do == SetAside
 		return a
 	}
 	// Only a copy that took itself for the original can have a running etcd, which ends first.
 	runs := s.Disk.Copy && (s.Etcd.Proc == ProcStarting || s.Etcd.Proc == ProcRunning) && s.Cluster.known(s.Now)
-	a := giveUp(s, Clone, withoutMe(s) || runs, say,
+	a := archiveIf(s, Clone, withoutMe(s) || runs, say,
 		"this board does not start the data by itself, and no cluster that has it answers; put the card back, or "+
 			"switch on the boards of its cluster; "+eitherOrder(s))
 	a.Copied = a.Do == SetAside
@@ -135,19 +135,19 @@ func copied(s State) Action {
 
 // foreign decides for data that another board or another life of this one made.
 func foreign(s State) Action {
-	return giveUp(s, Clone, withoutMe(s), "the data directory was made by another board or another life of this one",
-		"it is never started here; put it back on its own board, or switch on the boards of its cluster; "+byOrder)
+	return archiveIf(s, Clone, withoutMe(s), "the data directory was made by another board or another life of this one",
+		"it is never started here; put it back on its own board, or switch on the boards of its cluster; "+yieldHint)
 }
 
-// unsigned decides for data that does not say which board made it. Where no member of this board was ever started,
+// unmarked decides for data that does not say which board made it. Where no member of this board was ever started,
 // somebody put it there: most likely it is a cluster that works, made by hand, and its owner must not be led to give
 // it up.
-func unsigned(s State) Action {
+func unmarked(s State) Action {
 	const say = "the data directory does not say whose it is: its owner.json is missing or cannot be read"
 	if s.Disk.Born || s.Plan != nil && clusterID(s.Plan) == s.Disk.Cluster {
-		return byOrderOnly(s, Clone, say, "it is never started on a guess; put the file back; "+eitherOrder(s))
+		return awaitYield(s, Clone, say, "it is never started on a guess; put the file back; "+eitherOrder(s))
 	}
-	return byOrderOnly(s, Clone, "the data directory holds a member that no agent made, probably of a cluster that "+
+	return awaitYield(s, Clone, "the data directory holds a member that no agent made, probably of a cluster that "+
 		"was set up by hand: it has no owner.json",
 		"nothing here is touched; move the directory back to where its own etcd finds it, start that, and let "+
 			"`agent adopt` take the member over")
@@ -157,8 +157,8 @@ func unsigned(s State) Action {
 // is (discovery/boards.go): it counts once a board has answered there, or at once if its version answers no questions.
 const twinAfter = 20 * time.Second
 
-// beside reports whether another board has lived with this one's ID for long enough.
-func (s State) beside() bool { return lasts(s.Shadowed, s.Now, twinAfter) }
+// twinConfirmed reports whether another board has lived with this one's ID for long enough.
+func (s State) twinConfirmed() bool { return lasts(s.Shadowed, s.Now, twinAfter) }
 
 // anotherIdentity is what the owner of two boards with one ID can do.
 const anotherIdentity = "give one of the two another identity: write MUSTER_IDENTITY=NAME, with any name, into its " +
@@ -179,7 +179,7 @@ func besideTwin(s State) Action {
 // watchTwins keeps which board IDs are or were lately shown by two boards.
 func (s State) watchTwins(prev State) State {
 	twins := maps.Clone(prev.Twins)
-	maps.DeleteFunc(twins, func(_ string, at time.Time) bool { return s.Now.Sub(at) >= twinLately })
+	maps.DeleteFunc(twins, func(_ string, at time.Time) bool { return s.Now.Sub(at) >= twinWindow })
 	note := func(board string) {
 		if twins == nil {
 			twins = map[string]time.Time{}
@@ -191,7 +191,7 @@ func (s State) watchTwins(prev State) State {
 			note(p.ID)
 		}
 	}
-	if s.beside() && !s.Disk.Overtaken { // else the member is to be removed as soon as the copy has given way
+	if s.twinConfirmed() && !s.Disk.Overtaken { // else the member is to be removed as soon as the copy has given way
 		note(s.Self.ID)
 	}
 	if s.Twins = twins; len(twins) == 0 {
@@ -213,9 +213,9 @@ func besideShadow(s State, row Row) Action {
 		WaitsFor: []string{s.Shadow}, Again: time.Second}
 }
 
-// twinLately is how long nothing irreversible rests on what is seen of a board ID that
+// twinWindow is how long nothing irreversible rests on what is seen of a board ID that
 // two boards showed: one of the two may only be restarting.
-const twinLately = 10 * time.Minute
+const twinWindow = 10 * time.Minute
 
 // namesake is another living board that shows the ID on this board's disk, seen by one that
 // gossips under the ID of its hardware; nil: none does.
@@ -226,8 +226,8 @@ func namesake(s State) *Peer {
 	return nil
 }
 
-// bearer is another living board that shows the member on this board's disk as its own; nil: none does.
-func bearer(s State) *Peer {
+// otherHost is another living board that shows the member on this board's disk as its own; nil: none does.
+func otherHost(s State) *Peer {
 	for i, p := range s.Peers {
 		if p.Alive && p.Member != "" && p.Member == s.Disk.Member {
 			return &s.Peers[i]
@@ -242,13 +242,13 @@ func livesElsewhere(s State) string {
 	if s.Shadow != "" {
 		return "another living board at " + s.Shadow + " has the board ID of this data"
 	}
-	if s.unheard() {
+	if s.twinMayBeHidden() {
 		return "another board was just seen with the board ID of this data, and may only use another secret by now"
 	}
 	if p := namesake(s); p != nil {
 		return fmt.Sprintf("%s at %s lives, and has the board ID of this data", p.Name, p.Address)
 	}
-	if p := bearer(s); p != nil {
+	if p := otherHost(s); p != nil {
 		return fmt.Sprintf("%s at %s lives, and has the member of this data", p.Name, p.Address)
 	}
 	if s.Cluster.known(s.Now) && s.Cluster.ID == s.Disk.Cluster && !s.Cluster.lists(s.Disk.Member) {
@@ -257,10 +257,10 @@ func livesElsewhere(s State) string {
 	return ""
 }
 
-// unheard reports whether another board with this one's ID may be there still, though it is not seen any more: it may
+// twinMayBeHidden reports whether another board with this one's ID may be there still, though it is not seen any more: it may
 // use a secret already that this board does not understand yet.
-func (s State) unheard() bool {
-	return s.Secret.Epoch.Open() && !s.Parted.IsZero() && s.Now.Sub(s.Parted) < lent
+func (s State) twinMayBeHidden() bool {
+	return s.Secret.Epoch.Open() && !s.Parted.IsZero() && s.Now.Sub(s.Parted) < cloneAfter
 }
 
 // doubled reports whether two boards show, or lately showed, a board's ID, or that one of them
@@ -275,7 +275,7 @@ func (s State) doubled(board string) bool {
 // shownTwice is doubled for a peer that is at hand.
 func (s State) shownTwice(p Peer) bool {
 	at := s.Twins[p.ID]
-	return !at.IsZero() && s.Now.Sub(at) < twinLately || p.Alive && p.Twin
+	return !at.IsZero() && s.Now.Sub(at) < twinWindow || p.Alive && p.Twin
 }
 
 // A copy of a card on weak hardware takes the identity for its own if the original is off. Once both are on they can
@@ -343,10 +343,10 @@ func dispensable(s State) bool {
 // overtaken decides for the original of a card whose copy has had the member. Rule 5 forbids starting it here.
 func overtaken(s State) Action {
 	if s.Shadow != "" {
-		return Action{Do: Wait, Row: Twin, WaitsFor: []string{s.Shadow}, Again: tend, Hint: copyGivesWay,
+		return Action{Do: Wait, Row: Twin, WaitsFor: []string{s.Shadow}, Again: recheckInterval, Hint: copyGivesWay,
 			Why: "a copy of this board's card at " + s.Shadow + " has its member, so etcd is not started here"}
 	}
-	return giveUp(s, Twin, withoutMe(s) && s.Cluster.AsOf.After(s.Parted),
+	return archiveIf(s, Twin, withoutMe(s) && s.Cluster.AsOf.After(s.Parted),
 		"a copy of this board's card has had its member, so the data here may lack acknowledged writes",
 		"switch on the other voters: a quorum of them replaces it; or switch the copy on again; "+eitherOrder(s))
 }

@@ -136,9 +136,9 @@ func TestWeakHardwareIsRecognised(t *testing.T) {
 	}
 	s := at(State{}, 0, nil)
 	want(s, "just started", MatchLikely)
-	want(at(s, looking, nil), "its original may still boot", MatchLikely)
-	want(at(s, looking, func(o *Observation) { o.Disk.Changes = 1 }), "its address has changed before", MatchSame)
-	want(at(s, firstChange, nil), "nobody else has its ID", MatchSame)
+	want(at(s, discoveryWait, nil), "its original may still boot", MatchLikely)
+	want(at(s, discoveryWait, func(o *Observation) { o.Disk.Changes = 1 }), "its address has changed before", MatchSame)
+	want(at(s, firstChangeWait, nil), "nobody else has its ID", MatchSame)
 	want(at(s, time.Hour, func(o *Observation) { o.Self.PeerURL = "" }), "it has no address, and sees nobody",
 		MatchLikely)
 
@@ -147,9 +147,9 @@ func TestWeakHardwareIsRecognised(t *testing.T) {
 	changing := func(o *Observation) { o.Secret.Epoch = Epoch{Secret: formerSecret, Next: order1} }
 	unheard := at(s, 10*time.Second, changing)
 	want(unheard, "the other one may use a secret that is not understood here", MatchLikely)
-	want(at(unheard, 10*time.Second+lent, changing), "and is not seen for longer", MatchSame)
+	want(at(unheard, 10*time.Second+cloneAfter, changing), "and is not seen for longer", MatchSame)
 	want(at(s, 10*time.Second, nil), "that was its own past address", MatchSame)
-	s = at(s, time.Second+lent, shadow)
+	s = at(s, time.Second+cloneAfter, shadow)
 	want(s, "another board lives with its ID", MatchOther)
 	// It does not see the original before the others have answered to its new ID.
 	if !StillLooks(s) {

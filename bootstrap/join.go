@@ -9,14 +9,14 @@ import (
 func planned(s State) Action {
 	switch {
 	case namesMe(s) && Deserted(s):
-		a, ok := converts(s)
+		a, ok := switchPlan(s)
 		if !ok {
 			a = Action{Do: Wait, Row: TwoClusters,
 				Why: "the plan names this board, and most others of it are gone for good", Again: time.Second}
 		}
 		return a
 	case namesMe(s):
-		return start(s, FoundAgreed, agreedSay)
+		return start(s, FoundAgreed, agreedWhy)
 	case !s.Disk.Watched && s.Etcd.Proc == ProcStopped:
 		// An older image of this card would take the seat that a newer one has started a
 		// member in. Nobody needs to be asked: no seat is given to a life that just began.
@@ -31,7 +31,7 @@ func planned(s State) Action {
 			Why: "the cluster lists this board's ID under another life; the old member stays for now, because " +
 				"another board recently showed the same ID",
 			Hint: fmt.Sprintf("%s; an earlier member of this board is removed %s after the other was last seen",
-				anotherIdentity, twinLately)}
+				anotherIdentity, twinWindow)}
 	case clusterSeen(s) && formerMemberListed(s):
 		return Action{Do: Wait, Row: Reflashed,
 			Why: "the cluster lists this board under an earlier life, whose disk is gone; its old member is " +
@@ -41,22 +41,22 @@ func planned(s State) Action {
 	case clusterSeen(s):
 		return standby(s)
 	}
-	if a, ok := converts(s); ok {
+	if a, ok := switchPlan(s); ok {
 		return a
 	}
-	if a, ok := forsaken(s); ok {
+	if a, ok := allDataLost(s); ok {
 		return a
 	}
 	a := Action{Do: Wait, Row: PlanKnowsMeNot, Why: "a plan was chosen without this board; it waits for the cluster",
 		Hint:     "switch on the boards that hold the data; the boards never found a second cluster on their own",
-		WaitsFor: absentBearers(s)}
+		WaitsFor: absentHosts(s)}
 	if wasFounder(s) {
 		a.Why = "the plan names an earlier life of this board, whose disk is gone; it waits for the cluster"
 	}
 	if len(a.WaitsFor) == 0 {
 		a.Hint = "the boards of the plan are here; their cluster has not answered yet"
-		if gone := forgetful(s); quorumGone(planMembers(s.Plan), len(gone)) {
-			a.Hint = neverAgain(gone)
+		if gone := wipedVoters(s); quorumGone(planMembers(s.Plan), len(gone)) {
+			a.Hint = quorumGoneHint(gone)
 		}
 	}
 	return a
@@ -96,9 +96,9 @@ func join(s State, m *Member, row Row) Action {
 		return besideShadow(s, row)
 	}
 	if s.Etcd.Proc == ProcStopped {
-		return Action{Do: Start, Row: row, Why: seatedSay, Target: m.ID, Members: s.Cluster.Members}
+		return Action{Do: Start, Row: row, Why: seatedWhy, Target: m.ID, Members: s.Cluster.Members}
 	}
-	return child(s, startedAs(s, row), seatedSay)
+	return etcdStatus(s, startedAs(s, row), seatedWhy)
 }
 
-const seatedSay = "the quorum lists this board as a learner, added for its present life"
+const seatedWhy = "the quorum lists this board as a learner, added for its present life"

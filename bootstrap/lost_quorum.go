@@ -20,12 +20,12 @@ func electorateOf(s State) (e electorate) {
 			continue
 		}
 		e.voters++
-		bearer, known := bearerOf(s, m.ID)
-		switch p := peerByID(s.Peers, bearer.Board); {
+		host, known := hostOf(s, m.ID)
+		switch p := peerByID(s.Peers, host.Board); {
 		case m.ID == s.Disk.Member:
 			e.on++
-		case known && lostDisk(s, bearer):
-			e.blank = append(e.blank, bearerName(s, bearer))
+		case known && lostDisk(s, host):
+			e.blank = append(e.blank, hostName(s, host))
 		case p == nil || !p.Alive:
 		case !p.runs():
 			e.idle = append(e.idle, called(s, *p))
@@ -57,7 +57,7 @@ func lostQuorum(s State) Action {
 		a.WaitsFor = []string{"the owner"}
 	case e.forGood():
 		a.Why = fmt.Sprintf("the cluster lost its quorum for good: it had %d voters, and these came back without "+
-			"their data: %s; logs that still exist, as term/entry: %s", e.voters, someOf(e.blank), whoHasWhat(s))
+			"their data: %s; logs that still exist, as term/entry: %s", e.voters, someOf(e.blank), logPositions(s))
 		a.Hint = "if their former disks still work, put them back; what was set aside lies in the `archive` of their " +
 			"state directories; else `agent recover` makes a new cluster from the newest data that is left"
 		a.WaitsFor = []string{"the owner"}
@@ -117,23 +117,23 @@ func quorumLost(s State) []Warning {
 			"`agent status` there says why, and what helps", someOf(without))}}
 }
 
-// bearers are who started the members of the fleet's cluster, as far as this board knows: the founders, and who was
+// memberHosts are who started the members of the fleet's cluster, as far as this board knows: the founders, and who was
 // given a seat later.
-func bearers(s State) []Bearer {
-	bearers := slices.Clone(s.Bearers)
+func memberHosts(s State) []Bearer {
+	hosts := slices.Clone(s.Bearers)
 	for _, m := range planMembers(s.Plan) {
-		if o, known := bearerOf(s, m.ID); known &&
-			!slices.ContainsFunc(bearers, func(x Bearer) bool { return x.Member == m.ID }) {
-			bearers = append(bearers, o)
+		if o, known := hostOf(s, m.ID); known &&
+			!slices.ContainsFunc(hosts, func(x Bearer) bool { return x.Member == m.ID }) {
+			hosts = append(hosts, o)
 		}
 	}
-	return bearers
+	return hosts
 }
 
-// absentBearers names the boards that are off and may hold data of the fleet's cluster.
-func absentBearers(s State) []string {
+// absentHosts names the boards that are off and may hold data of the fleet's cluster.
+func absentHosts(s State) []string {
 	var names []string
-	for _, o := range bearers(s) {
+	for _, o := range memberHosts(s) {
 		p := peerByID(s.Peers, o.Board)
 		here := o.Board == s.Self.ID || p != nil && p.Alive && p.Life == o.Life
 		if name := s.called(o.Board); !here && !lostDisk(s, o) && !slices.Contains(names, name) {
@@ -143,15 +143,15 @@ func absentBearers(s State) []string {
 	return names
 }
 
-// forsaken says that no board which this one knows can bring the data of the fleet's cluster back: all that held it
+// allDataLost says that no board which this one knows can bring the data of the fleet's cluster back: all that held it
 // live on without it, and none shows any. It is false while one of them is only off.
-func forsaken(s State) (Action, bool) {
+func allDataLost(s State) (Action, bool) {
 	var names []string
-	for _, o := range bearers(s) {
+	for _, o := range memberHosts(s) {
 		if !lostDisk(s, o) {
 			return Action{}, false
 		}
-		if name := bearerName(s, o); !slices.Contains(names, name) {
+		if name := hostName(s, o); !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
@@ -167,8 +167,8 @@ func forsaken(s State) (Action, bool) {
 			"their state directories away, then start them"}, true
 }
 
-// bearerName is what the board that started a member is called now.
-func bearerName(s State, o Bearer) string {
+// hostName is what the board that started a member is called now.
+func hostName(s State, o Bearer) string {
 	if o.Board == s.Self.ID || slices.Contains(s.Self.Was, o.Board) {
 		return s.Self.Name
 	}
@@ -180,12 +180,12 @@ func bearerName(s State, o Bearer) string {
 	return boardName(s, o.Board)
 }
 
-// forgetful names the voters of the fleet's cluster whose boards live on without their data.
-func forgetful(s State) []string {
+// wipedVoters names the voters of the fleet's cluster whose boards live on without their data.
+func wipedVoters(s State) []string {
 	var names []string
 	for _, m := range clusterMembers(s) {
-		if o, known := bearerOf(s, m.ID); known && !m.Learner && lostDisk(s, o) {
-			names = append(names, bearerName(s, o))
+		if o, known := hostOf(s, m.ID); known && !m.Learner && lostDisk(s, o) {
+			names = append(names, hostName(s, o))
 		}
 	}
 	return names
@@ -197,8 +197,8 @@ func quorumGone(members []Member, without int) bool {
 	return without > 0 && voters-without <= voters/2
 }
 
-// neverAgain says why a cluster has no quorum, and that waiting does not help.
-func neverAgain(gone []string) string {
+// quorumGoneHint says why a cluster has no quorum, and that waiting does not help.
+func quorumGoneHint(gone []string) string {
 	return "the data of most voters is gone, so the quorum does not come back by itself; it was set aside or lost on " +
 		strings.Join(gone, ", ") +
 		", and what was set aside lies in the `archive` of the state directory there; " +

@@ -20,12 +20,12 @@ func member(s State) Action {
 		return leaveDeserted(s)
 	case s.Plan == nil && otherCluster(s, s.Disk.Cluster) != nil && s.Etcd.Proc != ProcRunning:
 		p := otherCluster(s, s.Disk.Cluster)
-		return byOrderOnly(s, TwoClusters,
+		return awaitYield(s, TwoClusters,
 			fmt.Sprintf("the data here belongs to cluster %s, %s holds cluster %s, and no "+
 				"plan says which is the fleet's", s.Disk.Cluster, p.Name, p.Cluster),
-			"switch on a board that knows the plan, or decide which cluster stays; "+byOrder)
+			"switch on a board that knows the plan, or decide which cluster stays; "+yieldHint)
 	case s.Cluster.known(s.Now) && !s.Cluster.lists(s.Disk.Member):
-		return setAside(s, Removed,
+		return archiveData(s, Removed,
 			fmt.Sprintf("the quorum of cluster %s does not list this board's member %s any more", s.Cluster.ID,
 				s.Disk.Member))
 	case s.Etcd.Fault == FaultDamaged && s.Etcd.Proc != ProcRunning && withoutMe(s):
@@ -37,7 +37,7 @@ func member(s State) Action {
 	case s.Order == OrderYield && s.Etcd.Proc != ProcRunning && rival(s) != nil:
 		return yield(s, "the owner gives this board's cluster up for the other one")
 	case s.Order == OrderYield && s.Etcd.Proc != ProcRunning:
-		return setAside(s, startedAs(s, Restart), "the owner gives this board's data up")
+		return archiveData(s, startedAs(s, Restart), "the owner gives this board's data up")
 	case s.Self.PeerURL == "":
 		return noAddress(s)
 	}
@@ -55,7 +55,7 @@ func member(s State) Action {
 			return running(s)
 		}
 	}
-	return child(s, startedAs(s, Restart), "the data of this board and this life is here")
+	return etcdStatus(s, startedAs(s, Restart), "the data of this board and this life is here")
 }
 
 // running says how a member that runs is doing, and beside the leader what the
@@ -76,8 +76,8 @@ func running(s State) Action {
 				s.Now.Sub(s.Unanswered).Round(time.Second))}
 	case unlisted(s) && answered(s) && !parked(s):
 		// The others may have found each other again without this board.
-		return follow(s)
-	case len(stray) > 0 && lasts(s.Leaderless, s.Now, stranded) &&
+		return updatePeerURL(s)
+	case len(stray) > 0 && lasts(s.Leaderless, s.Now, readdressAfter) &&
 		(!answeredSince(s, s.Leaderless) || s.Now.Sub(s.Leaderless) >= lostAfter):
 		// Where a quorum answers it may be about to find this member; one that has lost
 		// its way finds it again only by the quorum's list.
@@ -95,9 +95,9 @@ func running(s State) Action {
 		return Action{Do: Wait, Row: row, Why: "etcd runs and waits for a leader", WaitsFor: deadMembers(s),
 			Again: time.Second}
 	case unlisted(s) && !parked(s):
-		return follow(s)
+		return updatePeerURL(s)
 	}
-	if a, wanted := sayAgain(s); wanted {
+	if a, wanted := reannounce(s); wanted {
 		return a
 	}
 	switch {
@@ -124,7 +124,7 @@ func running(s State) Action {
 	case s.Etcd.Learner:
 		return Action{Do: Wait, Row: row, Why: "etcd runs as a learner and the cluster has a quorum"}
 	case s.Etcd.Leader && s.Cluster.known(s.Now):
-		if a, open := steward(s); open {
+		if a, open := reconcileSeats(s); open {
 			return a
 		}
 	default:
@@ -135,7 +135,7 @@ func running(s State) Action {
 	switch {
 	case s.Disk.Intent.Do == IntentLeave:
 		return Action{Do: Wait, Row: Leave, Why: "this board was asked to leave and cannot yet: " + LeaveRefusal(s),
-			Hint: "switch on the other voters", WaitsFor: []string{"cluster"}, Again: tend}
+			Hint: "switch on the other voters", WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	case unlisted(s):
 		return Action{Do: Wait, Row: Moved, Why: fmt.Sprintf("this board moved to %s, where another member is "+
 			"listed; it waits until that one is listed elsewhere or removed", s.Self.PeerURL), Again: time.Second}
@@ -144,12 +144,12 @@ func running(s State) Action {
 }
 
 const (
-	// stranded is how long etcd may be without a leader before the addresses in
+	// readdressAfter is how long etcd may be without a leader before the addresses in
 	// its database are compared with those in gossip.
-	stranded = 3 * time.Second
-	// rumoured is how long the word of a server that stopped by itself stands
+	readdressAfter = 3 * time.Second
+	// removalWait is how long the word of a server that stopped by itself stands
 	// against starting it again.
-	rumoured = time.Minute
+	removalWait = time.Minute
 )
 
 // restart starts etcd from its data, once it is clear that the data is of use,
@@ -163,15 +163,15 @@ func restart(s State) Action {
 	if s.Shadow != "" {
 		return besideShadow(s, row)
 	}
-	if p := bearer(s); p != nil {
-		return byOrderOnly(s, Twin, fmt.Sprintf("%s at %s has the member of the data here too: its data directory "+
+	if p := otherHost(s); p != nil {
+		return awaitYield(s, Twin, fmt.Sprintf("%s at %s has the member of the data here too: its data directory "+
 			"was copied", p.Name, p.Address),
-			"a member never runs on two boards; switch the other one off if this is the right one, else "+byOrder)
+			"a member never runs on two boards; switch the other one off if this is the right one, else "+yieldHint)
 	}
 	if a, ok := fork(s, row); ok {
 		return a
 	}
-	if a, ok := older(s, row); ok {
+	if a, ok := checkRollback(s, row); ok {
 		return a
 	}
 	if urls := misplaced(s); len(urls) > 0 {
@@ -191,11 +191,11 @@ func restart(s State) Action {
 		// member that starts before that may wait 7 s until it publishes itself again
 		// (etcd v3.7.3 server/etcdserver/server.go publishV3).
 		if answered(s) {
-			return follow(s)
+			return updatePeerURL(s)
 		}
-		if waited := s.Now.Sub(later(s.Here, s.Etcd.Ended)); waited < stranded {
+		if waited := s.Now.Sub(later(s.Here, s.Etcd.Ended)); waited < readdressAfter {
 			return Action{Do: Wait, Row: Moved, Why: say + "; the others are told first", WaitsFor: []string{"cluster"},
-				Again: tend}
+				Again: recheckInterval}
 		}
 	}
 	if s.Disk.Readdressed {
@@ -218,19 +218,19 @@ func askFirst(s State, row Row) (Action, bool) {
 		}
 	}
 	waited := s.Now.Sub(s.Here)
-	wait := Action{Do: Wait, Row: row, WaitsFor: []string{"cluster"}, Again: tend}
+	wait := Action{Do: Wait, Row: row, WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	switch {
-	case s.Etcd.Fault == FaultRemoved && !s.Cluster.AsOf.After(s.Etcd.Ended) && s.Now.Sub(s.Etcd.Ended) < rumoured:
+	case s.Etcd.Fault == FaultRemoved && !s.Cluster.AsOf.After(s.Etcd.Ended) && s.Now.Sub(s.Etcd.Ended) < removalWait:
 		wait.Why = "etcd says that its member was removed; the quorum is asked"
 		return wait, true
 	case s.Cluster.known(s.Now), others == 0 && len(storedMembers(s)) > 0:
 		return Action{}, false
 	case healthySeen(s):
 		wait.Why = "the quorum is asked whether it still lists this board's member"
-		return wait, waited < asking
+		return wait, waited < quorumReadWait
 	case others == here && others > 0:
 		return Action{}, false
 	}
 	wait.Why = "this board's own data is on its disk; the other members get a moment to be seen"
-	return wait, waited < looking
+	return wait, waited < discoveryWait
 }

@@ -92,20 +92,20 @@ func lifeRows() []row {
 		{"moved/all tells the quorum", voter, func(s *State) { s.Disk.Readdressed = true }, Update,
 			"the quorum is told"},
 		{"moved/all stranded", voter, func(s *State) {
-			s.Etcd.Quorum, s.Leaderless, s.Cluster = QuorumLost, t0.Add(-stranded), Cluster{}
+			s.Etcd.Quorum, s.Leaderless, s.Cluster = QuorumLost, t0.Add(-readdressAfter), Cluster{}
 			s.peer("b").PeerURL = "https://10.0.0.8:2380"
 		}, Stop, "1 member elsewhere than listed"},
 		{"moved/all undone by what the log replayed", voter, func(s *State) {
 			s.Disk.Readdressed, s.StartedAs, s.Cluster.AsOf, s.Etcd.Ended = true, MovedAll, t0.Add(-5*time.Second),
 				t0.Add(-4*time.Second)
-			s.Etcd.Quorum, s.Leaderless, s.peer("b").PeerURL = QuorumLost, t0.Add(-stranded), "https://10.0.0.8:2380"
+			s.Etcd.Quorum, s.Leaderless, s.peer("b").PeerURL = QuorumLost, t0.Add(-readdressAfter), "https://10.0.0.8:2380"
 		}, Stop, "1 member elsewhere than listed"},
 		{"moved/all rewritten once more", stopped, func(s *State) {
 			s.Disk.Readdressed = true
 			s.Self.PeerURL, s.peer("b").PeerURL = "https://10.0.0.9:2380", "https://10.0.0.8:2380"
 		}, Readdress, "2 members elsewhere than listed"},
 		{"restart on its way through the log while a quorum answers", voter, func(s *State) {
-			s.Etcd.Quorum, s.Leaderless, s.peer("b").PeerURL = QuorumLost, t0.Add(-stranded), "https://10.0.0.8:2380"
+			s.Etcd.Quorum, s.Leaderless, s.peer("b").PeerURL = QuorumLost, t0.Add(-readdressAfter), "https://10.0.0.8:2380"
 		}, Wait, "waits for a leader"},
 		{"restart another moved, and the quorum knows", voter,
 			func(s *State) { s.peer("b").PeerURL = "https://10.0.0.8:2380" }, Wait, "runs as a voter"},
@@ -135,10 +135,10 @@ func lifeRows() []row {
 		{"leave hands over leadership", leaving, nil, Transfer, "leadership goes to b"},
 		{"leave tells the others first", leaving, func(s *State) { s.Etcd.Leader = false }, Wait, "its clients change"},
 		{"leave lets its clients move", leaving, func(s *State) {
-			s.Etcd.Leader, s.Row, s.Since = false, Leave, s.Now.Add(-telling+1)
+			s.Etcd.Leader, s.Row, s.Since = false, Leave, s.Now.Add(-leaveNotice+1)
 		}, Wait, "its clients change"},
 		{"leave removes its member", leaving, func(s *State) {
-			s.Etcd.Leader, s.Row, s.Since = false, Leave, s.Now.Add(-telling)
+			s.Etcd.Leader, s.Row, s.Since = false, Leave, s.Now.Add(-leaveNotice)
 		}, Remove, "its member is removed"},
 		{"removed ends etcd to leave", leaving, func(s *State) { s.Cluster = list("b", "c") }, Stop, "does not list"},
 		{"leave sets its data aside", leaving, func(s *State) { s.Cluster, s.Etcd.Proc = list("b", "c"), ProcStopped },

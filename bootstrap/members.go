@@ -140,8 +140,8 @@ func singleVoter(s State) bool {
 
 func voterCount(members []Member) int { return Cluster{Members: members}.voters() }
 
-// steers reports whether this board is the steward of the fleet's own cluster.
-func (s State) steers() bool {
+// isLeader reports whether this board is the steward of the fleet's own cluster.
+func (s State) isLeader() bool {
 	own := s.Plan == nil || s.Cluster.ID == clusterID(s.Plan)
 	return own && s.Etcd.Leader && s.Etcd.Quorum == QuorumHeld && s.Cluster.known(s.Now) &&
 		s.Cluster.lists(s.Disk.Member)
@@ -159,9 +159,9 @@ func silent(s State, but string) []string {
 	return names
 }
 
-// shows reports whether a member is seen: by raft, or on a living board's badge. Where two
+// memberSeen reports whether a member is seen: by raft, or on a living board's badge. Where two
 // boards show the ID of its own, the other one's badge may hide it.
-func shows(s State, m Member) bool {
+func memberSeen(s State, m Member) bool {
 	if m.ID == s.Disk.Member || progress(s, m.ID).Active || s.doubled(boardOf(s, m.ID)) {
 		return true
 	}

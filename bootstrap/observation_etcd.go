@@ -113,7 +113,7 @@ type Member struct {
 
 // known reports whether the quorum answered a short time ago.
 func (c Cluster) known(now time.Time) bool {
-	return !c.AsOf.IsZero() && now.Sub(c.AsOf) <= fresh && c.ID != "" && len(c.Members) > 0
+	return !c.AsOf.IsZero() && now.Sub(c.AsOf) <= maxListAge && c.ID != "" && len(c.Members) > 0
 }
 
 func (c Cluster) lists(member string) bool {
@@ -135,9 +135,9 @@ func (c Cluster) voters() int {
 	return n
 }
 
-// fresh is how old a linearizable read may be to count as what the quorum
+// maxListAge is how old a linearizable read may be to count as what the quorum
 // says now. Standbys read every few seconds.
-const fresh = 15 * time.Second
+const maxListAge = 15 * time.Second
 
 // Alarms are etcd's, raised for the whole cluster: as long as one stands, writes are
 // refused.

@@ -167,7 +167,7 @@ func LeaveRefusal(s State) string {
 // or "": a member that works gives up its seat by leaving.
 func YieldRefusal(s State) string {
 	switch {
-	case s.Disk.State == DiskUnknown || s.Row == Twin && bearer(s) == nil && (!s.Disk.Overtaken || s.Shadow != ""):
+	case s.Disk.State == DiskUnknown || s.Row == Twin && otherHost(s) == nil && (!s.Disk.Overtaken || s.Shadow != ""):
 		return "`agent yield` does not help here; `agent explain` says what this board waits for"
 	case s.Disk.State == DiskEmpty && s.Disk.Intent.Do == "" && !s.Disk.Born && s.Row != TwoClusters:
 		return "there is no data on this board to give up"

@@ -19,8 +19,8 @@ const (
 
 // Which boards vote. All boards of a fleet have the same software, but not the same card, power supply or network.
 
-// worth puts what profiles say in order: boards with the lowest worth vote first.
-func (v Vote) worth() int {
+// rank puts what profiles say in order: boards with the lowest worth vote first.
+func (v Vote) rank() int {
 	switch v {
 	case VoteRather:
 		return 0
@@ -34,9 +34,9 @@ const (
 	// SlowDisk is the time in ms for 99 of 100 synced writes from which a disk counts as slow. etcd asks for 10, and
 	// few cards have that.
 	SlowDisk = 100
-	// farApart is how many times faster another board's disk must be to be worth a change of the membership. Two
+	// fasterFactor is how many times faster another board's disk must be to be worth a change of the membership. Two
 	// measures of one card may differ by half.
-	farApart = 4
+	fasterFactor = 4
 )
 
 // slowness is the longer of the two times on a disk, in ms; 0: not known.
@@ -47,7 +47,7 @@ func (m Measures) grade() int {
 	switch ms := m.slowness(); {
 	case ms < SlowDisk:
 		return 0
-	case ms < farApart*SlowDisk:
+	case ms < fasterFactor*SlowDisk:
 		return 1
 	}
 	return 2
@@ -55,7 +55,7 @@ func (m Measures) grade() int {
 
 // suited compares two boards: it is below 0 if the first one should rather have a seat.
 func suited(a, b Peer) int {
-	return cmp.Or(cmp.Compare(a.Vote.worth(), b.Vote.worth()), cmp.Compare(a.diskGrade(), b.diskGrade()))
+	return cmp.Or(cmp.Compare(a.Vote.rank(), b.Vote.rank()), cmp.Compare(a.diskGrade(), b.diskGrade()))
 }
 
 // diskGrade is the class of a board's disk; one with errors is the last choice, however fast it is.
@@ -103,7 +103,7 @@ const betterAfter = 24 * time.Hour
 func better(s State) (Action, bool) {
 	m, to, byWord := outdone(s)
 	if m == nil || s.Outdone.Member != m.ID || s.Outdone.ByWord != byWord || !s.outdoneLong() ||
-		!seated(s) || !lowered(s) || !calm(s, "") || len(silent(s, "")) > 0 || len(restarting(s)) > 0 {
+		!seated(s) || !targetStable(s) || !lowChurn(s, "") || len(silent(s, "")) > 0 || len(restarting(s)) > 0 {
 		return Action{}, false
 	}
 	why := fmt.Sprintf("%s has a far faster disk than %s, and gets a seat", to.Name, nameOf(s, m))
@@ -115,14 +115,14 @@ func better(s State) (Action, bool) {
 	}
 	if m.ID != s.Disk.Member {
 		return Action{Do: Add, Row: SeatBetter, Why: why, Board: to.ID, Life: to.Life, PeerURL: to.PeerURL,
-			Members: s.Cluster.Members, Again: tend}, true
+			Members: s.Cluster.Members, Again: recheckInterval}, true
 	}
 	// A leader is not removed. The next one sees the same, and decides.
 	next, ok := successor(s)
 	if !ok {
 		return Action{}, false
 	}
-	return Action{Do: Transfer, Row: SeatBetter, Target: next.ID, Members: s.Cluster.Members, Again: tend,
+	return Action{Do: Transfer, Row: SeatBetter, Target: next.ID, Members: s.Cluster.Members, Again: recheckInterval,
 		Why: why + " once another voter leads"}, true
 }
 
@@ -148,11 +148,11 @@ func outdone(s State) (voter *Member, to Peer, byWord bool) {
 // outdoes reports whether a board should have the seat of a voter, by the word of their profiles or by their disks.
 // Times on disks are compared only with those that were measured alike: before etcd ran there, or under the same log.
 func outdoes(s State, p, voter Peer) (byWord, ok bool) {
-	if a, b := p.Vote.worth(), voter.Vote.worth(); a != b {
+	if a, b := p.Vote.rank(), voter.Vote.rank(); a != b {
 		return true, a < b
 	}
 	here, there := p.Measures, voter.Measures
-	far := func(slow, fast int) bool { return fast > 0 && slow >= SlowDisk && slow >= farApart*fast }
+	far := func(slow, fast int) bool { return fast > 0 && slow >= SlowDisk && slow >= fasterFactor*fast }
 	if p.Failing != voter.Failing {
 		// One error is no reason for a disk that is far slower, or that nobody has measured.
 		return false, voter.Failing && here.slowness() > 0 && !far(here.slowness(), there.slowness())
@@ -180,12 +180,12 @@ func (s State) watchSuited(prev State) State {
 		return s // the list is late, and says nothing new
 	}
 	_, high := voterBounds(s)
-	if moving := learner(s) != nil || s.Cluster.voters() > max(high, fewest); votes && moving && s.outdoneLong() {
+	if moving := learner(s) != nil || s.Cluster.voters() > max(high, minVoters); votes && moving && s.outdoneLong() {
 		return s // no other voter is to lose its seat instead
 	}
 	m, _, byWord := outdone(s)
 	switch {
-	case !votes || s.Cluster.voters() < fewest:
+	case !votes || s.Cluster.voters() < minVoters:
 		s.Outdone = Outdone{}
 	case m == nil:
 		if !s.outdoneAsLastSeen() {
@@ -229,7 +229,7 @@ func (s State) outdoneAsLastSeen() bool {
 func (s State) outdoneLong() bool {
 	after := betterAfter
 	if s.Outdone.ByWord {
-		after = steady
+		after = churnWindow
 	}
 	return lasts(s.Outdone.Since, s.Now, after)
 }
@@ -248,7 +248,7 @@ func (s State) worse(a, b Peer) int {
 	if s.outdoneLong() {
 		long = same
 	}
-	return cmp.Or(cmp.Compare(a.Vote.worth(), b.Vote.worth()), long, cmp.Compare(a.diskGrade(), b.diskGrade()), same,
+	return cmp.Or(cmp.Compare(a.Vote.rank(), b.Vote.rank()), long, cmp.Compare(a.diskGrade(), b.diskGrade()), same,
 		cmp.Compare(a.Measures.slowness(), b.Measures.slowness()))
 }
 
@@ -256,14 +256,14 @@ func (s State) worse(a, b Peer) int {
 // count only by the day that watchSuited ends with a hand-over: a full badge leaves their figures out, so two leaders
 // could each take itself for the worse one for ever.
 func (s State) leaderGoesFirst(worst Peer) bool {
-	return s.Want.Vote.worth() > worst.Vote.worth() || s.Outdone.Member == s.Disk.Member && s.outdoneLong()
+	return s.Want.Vote.rank() > worst.Vote.rank() || s.Outdone.Member == s.Disk.Member && s.outdoneLong()
 }
 
 // votesAnyway warns of this board's vote where the profile forbids it and no standby is about to take it over.
 func votesAnyway(s State) []Warning {
 	_, high := voterBounds(s)
-	moves := s.Outdone.Member != "" || learner(s) != nil || s.Cluster.voters() > max(high, fewest)
-	if s.Want.Vote != VoteNever || s.Etcd.Proc != ProcRunning || moves || !lasts(s.Here, s.Now, steady) {
+	moves := s.Outdone.Member != "" || learner(s) != nil || s.Cluster.voters() > max(high, minVoters)
+	if s.Want.Vote != VoteNever || s.Etcd.Proc != ProcRunning || moves || !lasts(s.Here, s.Now, churnWindow) {
 		return nil
 	}
 	return []Warning{{"never-vote", "this board votes against its profile", "the profile names this board under " +
@@ -274,7 +274,7 @@ func votesAnyway(s State) []Warning {
 // seated reports whether all profiles ask for as many voters as there are. Below three they do not lead.
 func seated(s State) bool {
 	low, high := voterBounds(s)
-	return low == high && s.Cluster.voters() == max(high, fewest)
+	return low == high && s.Cluster.voters() == max(high, minVoters)
 }
 
 // takesOver reports whether a learner has its seat because it outdoes a voter.

@@ -22,15 +22,15 @@ func suitedRows() []row {
 	}
 	takes := func(s *State) { never(s); s.progress("d").InSync = true }
 	return []row{
-		{"seat/better by the profile", voter, func(s *State) { never(s); since(true, steady)(s) }, Add,
+		{"seat/better by the profile", voter, func(s *State) { never(s); since(true, churnWindow)(s) }, Add,
 			"by the profile d should vote rather than b"},
 		{"seat/better a board that the profile prefers", voter, func(s *State) {
 			profiled(3)(s)
 			s.peer("c").Vote, s.Want.Vote, s.peer("d").Vote = VoteRather, VoteRather, VoteRather
-			since(true, steady)(s)
+			since(true, churnWindow)(s)
 		}, Add, "by the profile d should vote rather than b"},
 		{"restart not before the profile has said so for a minute", voter,
-			func(s *State) { never(s); since(true, steady-time.Second)(s) }, Wait, "the cluster has a quorum"},
+			func(s *State) { never(s); since(true, churnWindow-time.Second)(s) }, Wait, "the cluster has a quorum"},
 		{"restart not where the standby is no better", voter,
 			func(s *State) { never(s); s.peer("d").Vote = VoteNever; since(true, time.Hour)(s) }, Wait,
 			"the cluster has a quorum"},
@@ -46,7 +46,7 @@ func suitedRows() []row {
 		{"seat/better also where the profiles ask for fewer voters than three", voter, func(s *State) {
 			never(s)
 			profiled(1)(s)
-			since(true, steady)(s)
+			since(true, churnWindow)(s)
 		}, Add, "by the profile d should vote rather than b"},
 		{"restart a disk's word of a minute is no profile's", voter,
 			func(s *State) { slow(s); since(true, time.Hour)(s) }, Wait, "the cluster has a quorum"},
@@ -74,21 +74,21 @@ func suitedRows() []row {
 			func(s *State) { slow(s); since(false, betterAfter-time.Hour)(s) }, Wait, "the cluster has a quorum"},
 		{"seat/better a leader lets another one lead first", voter, func(s *State) {
 			profiled(3)(s)
-			s.Want.Vote, s.Outdone = VoteNever, Outdone{memberID("a"), true, s.Now.Add(-steady)}
+			s.Want.Vote, s.Outdone = VoteNever, Outdone{memberID("a"), true, s.Now.Add(-churnWindow)}
 		}, Transfer, "rather than a, and gets a seat once another voter leads"},
 		{"seat/promote a learner that takes over votes beside the others first", learning, takes, Promote,
 			"learner d is in sync"},
 		{"seat/promote a learner that is in sync before its badge shows it keeps its seat", learning,
-			func(s *State) { takes(s); since(true, steady)(s); s.peer("d").Member = "" }, Wait,
+			func(s *State) { takes(s); since(true, churnWindow)(s); s.peer("d").Member = "" }, Wait,
 			"gossip does not show it as a member"},
 		{"seat/promote and while gossip misses the voter that it outdoes", learning,
-			func(s *State) { takes(s); since(true, steady)(s); s.peer("b").Alive = false }, Wait,
+			func(s *State) { takes(s); since(true, churnWindow)(s); s.peer("b").Alive = false }, Wait,
 			"learner d is in sync"},
 		{"seat/surplus a learner that outdoes nobody any more", learning,
-			func(s *State) { takes(s); since(true, steady)(s); s.peer("d").Vote = VoteNever }, Remove,
+			func(s *State) { takes(s); since(true, churnWindow)(s); s.peer("d").Vote = VoteNever }, Remove,
 			"learner d is not needed"},
 		{"restart no other voter goes while gossip misses the one that is outdone", five,
-			func(s *State) { never(s); since(true, steady)(s); s.peer("b").Alive = false }, Wait,
+			func(s *State) { never(s); since(true, churnWindow)(s); s.peer("b").Alive = false }, Wait,
 			"the cluster has a quorum"},
 		{"seat/surplus then the one that suits least goes", five, func(s *State) {
 			profiled(3)(s)

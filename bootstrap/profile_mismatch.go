@@ -13,9 +13,9 @@ import (
 // change of it is on its way, or forgotten on a card in a drawer, copies differ. No
 // single one of them decides what is taken from the fleet.
 
-// apart is how long profiles differ before that is said: a new one reaches the boards
+// reportMismatchAfter is how long profiles differ before that is said: a new one reaches the boards
 // one after the other.
-const apart = 10 * time.Second
+const reportMismatchAfter = 10 * time.Second
 
 // voterBounds are the lowest and the highest `voters` in the profiles of this board
 // and of all living ones. A board that shows none has no say.
@@ -29,14 +29,14 @@ func voterBounds(s State) (low, high int) {
 	return low, high
 }
 
-// fewest is what `voters` can bring the fleet down to. Fewer than three survive no
+// minVoters is what `voters` can bring the fleet down to. Fewer than three survive no
 // death: down to there a board goes only by an order of its own, `agent leave`.
-const fewest = 3
+const minVoters = 3
 
-// lowered reports whether for a minute no profile has asked for more voters than the highest
+// targetStable reports whether for a minute no profile has asked for more voters than the highest
 // does now. The board of a voter that answers and whose badge is not seen may ask for
 // more.
-func lowered(s State) bool {
+func targetStable(s State) bool {
 	for _, m := range s.Cluster.Members {
 		if m.ID == s.Disk.Member || m.Learner || !progress(s, m.ID).Active {
 			continue
@@ -45,7 +45,7 @@ func lowered(s State) bool {
 			return false
 		}
 	}
-	return lasts(s.Asks.Since, s.Now, steady)
+	return lasts(s.Asks.Since, s.Now, churnWindow)
 }
 
 // replaceAfter is the longest `replace_after` in the profiles of this board and of all
@@ -76,7 +76,7 @@ func (s State) watchProfiles(prev State) State {
 // profilesDiffer tells which boards have other values in their profiles than this one
 // where they must be the same in the whole fleet.
 func profilesDiffer(s State) []Warning {
-	if !lasts(s.Apart, s.Now, apart) {
+	if !lasts(s.Apart, s.Now, reportMismatchAfter) {
 		return nil
 	}
 	var all []Warning
@@ -94,8 +94,8 @@ type fleetwide struct {
 	goes string            // what the fleet does meanwhile
 }
 
-// mend is what the owner does about it.
-const mend = "give all boards one and the same profile"
+// sameProfileHint is what the owner does about it.
+const sameProfileHint = "give all boards one and the same profile"
 
 func differences(s State) []string {
 	if s.Want.Cluster == "" || s.Want.Voters < 1 {
@@ -108,12 +108,12 @@ func differences(s State) []string {
 	for _, v := range []fleetwide{
 		{"voters", number(s.Want.Voters), func(p Peer) string { return number(p.Voters) },
 			fmt.Sprintf("until they agree, voters are added only up to %d and removed only down to %d", low,
-				max(high, fewest))},
+				max(high, minVoters))},
 		{"boards", number(s.Want.Boards), func(p Peer) string { return number(p.Boards) },
 			"such boards do not found a cluster together"},
-		{"heal.replace_after", lasting(after), func(p Peer) string { return lasting(p.ReplaceAfter) },
+		{"heal.replace_after", formatDuration(after), func(p Peer) string { return formatDuration(p.ReplaceAfter) },
 			"until they agree a dead voter keeps its seat for the longest of them"},
-		{"etcd.heartbeat", beat(s.Want.Heartbeat), heartbeatOf, "etcd wants one pace in the whole fleet"},
+		{"etcd.heartbeat", formatHeartbeat(s.Want.Heartbeat), heartbeatOf, "etcd wants one pace in the whole fleet"},
 		{"discovery.gossip_port", number(s.Want.GossipPort), func(p Peer) string { return number(p.GossipPort) }, own},
 		{"etcd.peer_port", portOf(s.Self.PeerURL), func(p Peer) string { return portOf(p.PeerURL) }, own},
 		{"etcd.client_port", portOf(s.Self.ClientURL), func(p Peer) string { return portOf(p.ClientURL) },
@@ -127,7 +127,7 @@ func differences(s State) []string {
 	}
 	if other := preferOthers(s); len(other) > 0 {
 		told = append(told, fmt.Sprintf("the profiles differ: `voters_prefer` or `never_vote` names other boards on "+
-			"%s than here; until they agree, no seat moves for that; %s", someOf(other), mend))
+			"%s than here; until they agree, no seat moves for that; %s", someOf(other), sameProfileHint))
 	}
 	return told
 }
@@ -173,10 +173,10 @@ func (v fleetwide) differs(s State) string {
 		others = append(others, fmt.Sprintf("%s %s `%s: %s`", someOf(boards[x]), verb, v.key, x))
 	}
 	return fmt.Sprintf("the profiles differ: %s, this board has `%s: %s`; %s; %s",
-		strings.Join(others, ", "), v.key, v.own, v.goes, mend)
+		strings.Join(others, ", "), v.key, v.own, v.goes, sameProfileHint)
 }
 
-func beat(d time.Duration) string {
+func formatHeartbeat(d time.Duration) string {
 	if d == 0 {
 		return "auto"
 	}
@@ -189,7 +189,7 @@ func heartbeatOf(p Peer) string {
 	if p.ReplaceAfter == 0 {
 		return ""
 	}
-	return beat(p.Heartbeat)
+	return formatHeartbeat(p.Heartbeat)
 }
 
 func portOf(text string) string {

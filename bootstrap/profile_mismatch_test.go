@@ -77,7 +77,7 @@ func TestDifferences(t *testing.T) {
 				t.Errorf("said at once: %q", got)
 			}
 			o := s.Observation
-			o.Now = o.Now.Add(apart)
+			o.Now = o.Now.Add(reportMismatchAfter)
 			got := Fold(s, o).Warnings
 			if !slices.EqualFunc(got, tt.want,
 				func(w Warning, part string) bool { return strings.Contains(w.Text, part) }) {

@@ -10,8 +10,8 @@ import (
 // DefaultPace is etcd's own: it suits what answers within 100 ms.
 const DefaultPace Pace = 100
 
-// maxPace is the slowest that etcd takes: an election timeout of 50 s.
-const maxPace Pace = 5000
+// maxHeartbeat is the slowest that etcd takes: an election timeout of 50 s.
+const maxHeartbeat Pace = 5000
 
 // Pace is etcd's heartbeat in milliseconds, of which ten are the election
 // timeout. Zero is not known.
@@ -96,16 +96,16 @@ func PaceFor(boards []Measures) (p Pace, whole bool) {
 	return 500, whole
 }
 
-// watchPace finds the pace that this board goes by. The steward decides it and
+// watchTiming finds the pace that this board goes by. The steward decides it and
 // shows it on its badge; all others follow the badge, and keep what they have as long
 // as there is none.
-func (s State) watchPace(prev State) State {
-	s.Pace = pastPace(s)
+func (s State) watchTiming(prev State) State {
+	s.Pace = storedTiming(s)
 	s.TooFast, s.TooSlow, s.OffPace = time.Time{}, time.Time{}, time.Time{}
 	if s.Pacing.Fixed {
 		return s
 	}
-	if s.steers() {
+	if s.isLeader() {
 		need, whole := PaceFor(s.memberMeasures())
 		present := cmp.Or(s.Pace, DefaultPace)
 		s.TooFast = since(prev.TooFast, s.Now, need > present)
@@ -113,7 +113,7 @@ func (s State) watchPace(prev State) State {
 		if lasts(s.TooFast, s.Now, slowDownAfter) || lasts(s.TooSlow, s.Now, speedUpAfter) {
 			s.Pace, s.TooFast, s.TooSlow = need, time.Time{}, time.Time{}
 		}
-	} else if p := s.shownPace(); p != 0 {
+	} else if p := s.leaderTiming(); p != 0 {
 		s.Pace = p
 	}
 	s.OffPace = since(prev.OffPace, s.Now, s.Etcd.Proc == ProcRunning && s.Pacing.Runs != 0 && s.Pace != 0 &&
@@ -121,8 +121,8 @@ func (s State) watchPace(prev State) State {
 	return s
 }
 
-// pastPace is the one that this board went by before: what it kept, else the plan's.
-func pastPace(s State) Pace {
+// storedTiming is the one that this board went by before: what it kept, else the plan's.
+func storedTiming(s State) Pace {
 	if s.Pacing.Kept == 0 && s.Plan != nil {
 		return PlanPace(s.Plan)
 	}
@@ -132,7 +132,7 @@ func pastPace(s State) Pace {
 // Unkept is the pace that this board must not forget, because a restart would go by
 // another one; zero if there is none.
 func Unkept(s State) Pace {
-	if s.Pacing.Fixed || s.Pace == pastPace(s) {
+	if s.Pacing.Fixed || s.Pace == storedTiming(s) {
 		return 0
 	}
 	return s.Pace
@@ -154,9 +154,9 @@ func (s State) memberMeasures() []Measures {
 	return all
 }
 
-// shownPace is what the steward of this board's cluster shows. While leadership
+// leaderTiming is what the steward of this board's cluster shows. While leadership
 // moves two badges may show one: if they differ neither is followed.
-func (s State) shownPace() Pace {
+func (s State) leaderTiming() Pace {
 	cluster := s.Disk.Cluster
 	if s.Plan != nil {
 		cluster = clusterID(s.Plan)
@@ -164,7 +164,7 @@ func (s State) shownPace() Pace {
 	var shown Pace
 	for _, p := range s.Peers {
 		switch {
-		case !p.Alive || !p.Healthy || p.Pace <= 0 || p.Pace > maxPace || cluster == "" || p.Cluster != cluster:
+		case !p.Alive || !p.Healthy || p.Pace <= 0 || p.Pace > maxHeartbeat || cluster == "" || p.Cluster != cluster:
 		case shown != 0 && shown != p.Pace:
 			return 0
 		default:
@@ -177,7 +177,7 @@ func (s State) shownPace() Pace {
 // SteeredPace is the pace that this board shows to the fleet; zero if it is not the
 // steward, or the profile names the values.
 func SteeredPace(s State) Pace {
-	if s.Pacing.Fixed || !s.steers() {
+	if s.Pacing.Fixed || !s.isLeader() {
 		return 0
 	}
 	return cmp.Or(s.Pace, DefaultPace)

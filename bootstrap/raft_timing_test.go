@@ -74,8 +74,8 @@ func TestFoundingPace(t *testing.T) {
 	}
 }
 
-// paced is a voter that runs at a pace beside two that measured this.
-func paced(pace Pace, sync int) State {
+// withTiming is a voter that runs at a pace beside two that measured this.
+func withTiming(pace Pace, sync int) State {
 	s := voter()
 	s.Pacing = Pacing{Own: Measures{Sync: 1, Trip: 10}, Kept: pace, Runs: pace}
 	s.Peers = slices.Clone(s.Peers)
@@ -102,7 +102,7 @@ func over(base State, span time.Duration, edits ...edit) State {
 	return s
 }
 
-func TestStewardSetsThePace(t *testing.T) {
+func TestLeaderSetsRaftTiming(t *testing.T) {
 	missing := func(s *State) {
 		s.Peers = slices.Clone(s.Peers)
 		s.peer("b").Alive = false
@@ -114,23 +114,23 @@ func TestStewardSetsThePace(t *testing.T) {
 		edits []edit
 		want  Pace
 	}{
-		{"as it is", paced(100, 1), 48 * time.Hour, []edit{same}, 100},
-		{"slower after a minute", paced(100, 150), time.Minute, []edit{same}, 200},
-		{"not before", paced(100, 150), 59 * time.Second, []edit{same}, 100},
-		{"two steps at once", paced(100, 400), time.Minute, []edit{same}, 500},
-		{"slower although a board is missing", paced(100, 150), time.Minute, []edit{missing}, 200},
-		{"faster after a day", paced(500, 1), 24 * time.Hour, []edit{same}, 100},
-		{"not before a day is over", paced(500, 1), 23 * time.Hour, []edit{same}, 500},
-		{"not faster while a board is missing", paced(500, 1), 48 * time.Hour, []edit{missing}, 500},
-		{"a missing board begins the day again", paced(500, 1), 40 * time.Hour, []edit{same, missing, same, same}, 500},
-		{"a disk that is not known is not fast", paced(500, 0), 48 * time.Hour, []edit{same}, 500},
-		{"nobody steers without a quorum", paced(100, 150), time.Minute,
+		{"as it is", withTiming(100, 1), 48 * time.Hour, []edit{same}, 100},
+		{"slower after a minute", withTiming(100, 150), time.Minute, []edit{same}, 200},
+		{"not before", withTiming(100, 150), 59 * time.Second, []edit{same}, 100},
+		{"two steps at once", withTiming(100, 400), time.Minute, []edit{same}, 500},
+		{"slower although a board is missing", withTiming(100, 150), time.Minute, []edit{missing}, 200},
+		{"faster after a day", withTiming(500, 1), 24 * time.Hour, []edit{same}, 100},
+		{"not before a day is over", withTiming(500, 1), 23 * time.Hour, []edit{same}, 500},
+		{"not faster while a board is missing", withTiming(500, 1), 48 * time.Hour, []edit{missing}, 500},
+		{"a missing board begins the day again", withTiming(500, 1), 40 * time.Hour, []edit{same, missing, same, same}, 500},
+		{"a disk that is not known is not fast", withTiming(500, 0), 48 * time.Hour, []edit{same}, 500},
+		{"nobody steers without a quorum", withTiming(100, 150), time.Minute,
 			[]edit{func(s *State) { s.Etcd.Quorum = QuorumLost }}, 100},
-		{"nobody steers by an old list", paced(100, 150), time.Minute,
+		{"nobody steers by an old list", withTiming(100, 150), time.Minute,
 			[]edit{func(s *State) { s.Cluster.AsOf = t0.Add(-time.Hour) }}, 100},
-		{"a follower does not steer", paced(100, 150), time.Minute, []edit{func(s *State) { s.Etcd.Leader = false }},
+		{"a follower does not steer", withTiming(100, 150), time.Minute, []edit{func(s *State) { s.Etcd.Leader = false }},
 			100},
-		{"a standby's disk does not count", paced(100, 1), time.Minute, []edit{func(s *State) {
+		{"a standby's disk does not count", withTiming(100, 1), time.Minute, []edit{func(s *State) {
 			s.Peers = slices.Clone(s.Peers)
 			s.peer("d").Measures.Sync = 400
 		}}, 100},
@@ -166,19 +166,19 @@ func TestPaceIsFollowed(t *testing.T) {
 		{"nothing known without a plan", State{}, nil, 0, 0},
 		{"etcd's own, as in a plan that names none", empty(), []edit{func(s *State) { s.Plan = plan() }}, 100, 0},
 		{"the plan's", empty(), []edit{planned}, 200, 0},
-		{"what was kept stands above the plan", paced(500, 1), []edit{planned, shows("b", 0)}, 500, 0},
-		{"the steward's badge", paced(100, 1), []edit{shows("b", 200)}, 200, 200},
+		{"what was kept stands above the plan", withTiming(500, 1), []edit{planned, shows("b", 0)}, 500, 0},
+		{"the steward's badge", withTiming(100, 1), []edit{shows("b", 200)}, 200, 200},
 		{"a standby too", standby, []edit{shows("b", 500)}, 500, 500},
-		{"no badge", paced(200, 1), []edit{shows("b", 0)}, 200, 0},
-		{"two badges that differ", paced(100, 1), []edit{shows("b", 200), shows("c", 500)}, 100, 0},
-		{"two badges that agree", paced(100, 1), []edit{shows("b", 200), shows("c", 200)}, 200, 200},
-		{"the badge of a board that is gone", paced(100, 1), []edit{shows("b", 200),
+		{"no badge", withTiming(200, 1), []edit{shows("b", 0)}, 200, 0},
+		{"two badges that differ", withTiming(100, 1), []edit{shows("b", 200), shows("c", 500)}, 100, 0},
+		{"two badges that agree", withTiming(100, 1), []edit{shows("b", 200), shows("c", 200)}, 200, 200},
+		{"the badge of a board that is gone", withTiming(100, 1), []edit{shows("b", 200),
 			func(s *State) { s.peer("b").Alive = false }}, 100, 0},
-		{"the badge of another cluster", paced(100, 1),
+		{"the badge of another cluster", withTiming(100, 1),
 			[]edit{shows("b", 200), func(s *State) { s.peer("b").Cluster = "77" }}, 100, 0},
-		{"a pace that etcd does not take", paced(100, 1), []edit{shows("b", 5001)}, 100, 0},
-		{"an invalid pace", paced(100, 1), []edit{shows("b", -1)}, 100, 0},
-		{"the profile's word wins", paced(100, 1), []edit{shows("b", 200), func(s *State) { s.Pacing.Fixed = true }},
+		{"a pace that etcd does not take", withTiming(100, 1), []edit{shows("b", 5001)}, 100, 0},
+		{"an invalid pace", withTiming(100, 1), []edit{shows("b", -1)}, 100, 0},
+		{"the profile's word wins", withTiming(100, 1), []edit{shows("b", 200), func(s *State) { s.Pacing.Fixed = true }},
 			100, 0},
 	} {
 		s := tt.base
@@ -192,7 +192,7 @@ func TestPaceIsFollowed(t *testing.T) {
 	}
 }
 
-func TestStewardShowsThePace(t *testing.T) {
+func TestLeaderShowsRaftTiming(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		edit edit
@@ -204,7 +204,7 @@ func TestStewardShowsThePace(t *testing.T) {
 		{"etcd's own", func(s *State) { s.Pacing.Kept = 0 }, 100},
 		{"another cluster answered", func(s *State) { s.Cluster.ID = "77" }, 0},
 	} {
-		s := paced(200, 150)
+		s := withTiming(200, 150)
 		tt.edit(&s)
 		if got := SteeredPace(Fold(State{}, s.Observation)); got != tt.want {
 			t.Errorf("%s: %d, want %d", tt.name, got, tt.want)
@@ -229,7 +229,7 @@ func TestWish(t *testing.T) {
 		{"how it runs is not known", func(s *State) { s.Pacing.Runs = 0 }, false, ""},
 		{"the profile names the values", func(s *State) { s.Pacing.Fixed = true }, false, ""},
 	} {
-		s := paced(200, 150)
+		s := withTiming(200, 150)
 		s.Pacing.Runs = 100
 		tt.edit(&s)
 		w := PendingRestart(Fold(State{}, s.Observation))

@@ -22,7 +22,7 @@ func RecoverRefusal(s State) string {
 	case s.Disk.State != DiskMember || s.Disk.Cluster == "":
 		return "this board has no data of the cluster; give the order on a board that has" + orNothing(" (%s)",
 			dataHolders(s))
-	case ofPast(s):
+	case superseded(s):
 		return "the data here belongs to an earlier generation of the cluster; switch on the boards that hold the " +
 			"present one"
 	case s.Etcd.Proc != ProcRunning:
@@ -30,7 +30,7 @@ func RecoverRefusal(s State) string {
 	case lacksData(s.Etcd.Learner, s.Disk.Log):
 		return "this board is a learner and has not received the cluster's data yet"
 	case s.Self.PeerURL == "":
-		return noAddressSay
+		return noAddressWhy
 	case s.Etcd.Quorum == QuorumHeld, healthySeen(s):
 		return "the cluster has a quorum"
 	case s.Cluster.known(s.Now):
@@ -48,7 +48,7 @@ func RecoverRefusal(s State) string {
 	case len(off) > 0:
 		return mayHaveNewer(off)
 	}
-	return behind(s)
+	return newerDataRefusal(s)
 }
 
 // LostForGood reports whether this board's cluster can never have a quorum again, whatever is switched on: the boards
@@ -64,7 +64,7 @@ func LostForGood(s State) bool {
 // Survives reports whether the data here may be what a new cluster is made from: it is of the fleet's present cluster,
 // as far as this board knows, and no quorum of that is known.
 func Survives(s State) bool {
-	return s.Disk.State == DiskMember && s.Plan != nil && s.Disk.Cluster == clusterID(s.Plan) && !ofPast(s) &&
+	return s.Disk.State == DiskMember && s.Plan != nil && s.Disk.Cluster == clusterID(s.Plan) && !superseded(s) &&
 		s.Etcd.Quorum != QuorumHeld && !s.Cluster.known(s.Now)
 }
 
@@ -79,8 +79,8 @@ func RecoverySource(survivors map[string]Mark) (board string) {
 	return board
 }
 
-// behind says why this board must not go on with its data because another living one has some too, or "".
-func behind(s State) string {
+// newerDataRefusal says why this board must not go on with its data because another living one has some too, or "".
+func newerDataRefusal(s State) string {
 	if s.Chosen {
 		return ""
 	}
@@ -102,7 +102,7 @@ func behind(s State) string {
 	return ""
 }
 
-const noAddressSay = "this board has no address, and cannot see what the others have"
+const noAddressWhy = "this board has no address, and cannot see what the others have"
 
 func mayHaveNewer(boards []string) string {
 	return someOf(boards) + " may have newer data: switch on every board that still works, and name the others " +
@@ -117,14 +117,14 @@ func (s State) declaredGone(names ...string) bool {
 // were declared gone but are on, or were a moment ago (here).
 func awaited(s State) (off, here []string) {
 	for _, m := range storedMembers(s) {
-		bearer, known := bearerOf(s, m.ID)
-		if m.Learner || m.ID == s.Disk.Member || known && lostDisk(s, bearer) {
+		host, known := hostOf(s, m.ID)
+		if m.Learner || m.ID == s.Disk.Member || known && lostDisk(s, host) {
 			continue
 		}
-		p, name := peerByID(s.Peers, bearer.Board), nameOf(s, &m)
-		declared := s.declaredGone(name, bearer.Board, m.Name)
+		p, name := peerByID(s.Peers, host.Board), nameOf(s, &m)
+		declared := s.declaredGone(name, host.Board, m.Name)
 		switch {
-		case declared && p != nil && (p.Alive || s.Now.Sub(p.Since) < steady):
+		case declared && p != nil && (p.Alive || s.Now.Sub(p.Since) < churnWindow):
 			here = append(here, name)
 		case !declared && (p == nil || !p.Alive):
 			off = append(off, name)
@@ -167,32 +167,33 @@ func recovering(s State) Action {
 	if s.Cluster.known(s.Now) {
 		return Action{Do: Pledge, Row: Recover, Why: "a quorum of the cluster answers again, so there is nothing " +
 			"to recover",
-			Again: tend}
+			Again: recheckInterval}
 	}
-	if by := forestalled(s); by != "" {
-		return Action{Do: Pledge, Row: Recover, Why: by + " makes the new cluster, so this board does not", Again: tend}
+	if by := otherRecoverer(s); by != "" {
+		return Action{Do: Pledge, Row: Recover, Why: by + " makes the new cluster, so this board does not",
+			Again: recheckInterval}
 	}
-	say := recoverSay(s.Disk.Intent.From)
+	say := recoverWhy(s.Disk.Intent.From)
 	switch {
 	case s.Self.PeerURL == "":
 		return noAddress(s)
 	case !lasts(s.Here, s.Now, lostAfter):
 		// After a power cut the others may come back with their data too.
 		return Action{Do: Wait, Row: Recover, Why: say + "; it looks for the old cluster first",
-			WaitsFor: []string{"cluster"}, Again: tend}
+			WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	}
-	a := setAside(s, Recover, say)
+	a := archiveData(s, Recover, say)
 	if a.Do == SetAside {
 		a.Why, a.Remake = say, true
 	}
 	return a
 }
 
-// forestalled names another board that makes a new cluster by order, or has made one, or is "". Of two that were given
+// otherRecoverer names another board that makes a new cluster by order, or has made one, or is "". Of two that were given
 // the order at the same moment the one with the lower ID goes on.
-func forestalled(s State) string {
+func otherRecoverer(s State) string {
 	for _, p := range s.Peers {
-		made := ofPast(s) && p.Healthy && p.Cluster == clusterID(s.Founding.Rival)
+		made := superseded(s) && p.Healthy && p.Cluster == clusterID(s.Founding.Rival)
 		if p.Alive && (made || p.State == Recover && p.ID < s.Self.ID) {
 			return called(s, p)
 		}
@@ -200,7 +201,7 @@ func forestalled(s State) string {
 	return ""
 }
 
-func recoverSay(snapshot string) string {
+func recoverWhy(snapshot string) string {
 	if snapshot != "" {
 		return "by order, this board makes a new cluster from snapshot " + snapshot
 	}
@@ -218,8 +219,8 @@ func NextPlan(s State, f founding.Founder, token string) founding.Plan {
 	return next
 }
 
-// ofPast reports whether this board has heard of a later generation of its cluster.
-func ofPast(s State) bool {
+// superseded reports whether this board has heard of a later generation of its cluster.
+func superseded(s State) bool {
 	next := s.Founding.Rival
 	return next != nil && s.Plan != nil && slices.Contains(next.Former, clusterID(s.Plan))
 }
@@ -230,7 +231,7 @@ func ofPast(s State) bool {
 func succeeded(s State) bool {
 	e := electorateOf(s)
 	idle := s.Etcd.Proc == ProcStopped && len(e.idle) == e.on-1
-	return ofPast(s) && (e.voters == 0 || e.on <= e.voters/2 || idle) && slices.ContainsFunc(s.Peers,
+	return superseded(s) && (e.voters == 0 || e.on <= e.voters/2 || idle) && slices.ContainsFunc(s.Peers,
 		func(p Peer) bool { return p.Alive && p.Healthy && p.Cluster == clusterID(s.Founding.Rival) })
 }
 

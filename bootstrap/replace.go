@@ -12,23 +12,23 @@ const (
 	// vote: its agent, or a person who reads why it does not, may still mend it, and to
 	// set its data aside costs more than to take a dead board's seat.
 	silentFactor = 2
-	// quietly is how long a voter may be silent before that is told: it may restart.
-	quietly = 10 * time.Second
-	// heardLasts is how long what a steward said of a voter counts without a steward
+	// reportSilenceAfter is how long a voter may be silent before that is told: it may restart.
+	reportSilenceAfter = 10 * time.Second
+	// absenceTTL is how long what a steward said of a voter counts without a steward
 	// that says so: from one leader to the next it is a few elections.
-	heardLasts = 3 * time.Minute
+	absenceTTL = 3 * time.Minute
 	// maxMissed bounds the minutes that are believed.
 	maxMissed = 1 << 20
 	// A steward that may be blind hands leadership over once in handAgain, and goes on
 	// trying for handing: the voter that is asked may not be able to lead.
-	handAgain = 10 * time.Minute
-	handing   = 5 * time.Second
+	handOverInterval = 10 * time.Minute
+	handOverWindow   = 5 * time.Second
 )
 
 // LongestMissing is the voter that this board, as the steward, misses for the longest, for its
 // badge; the zero value if it misses nobody.
 func LongestMissing(s State) Missed {
-	if !s.steers() {
+	if !s.isLeader() {
 		return Missed{}
 	}
 	longest, worst := Missed{}, time.Duration(-1)
@@ -50,7 +50,7 @@ func LongestMissing(s State) Missed {
 func (s State) watchHeard(prev State) State {
 	heard := map[string]Absence{}
 	for id, a := range prev.Heard {
-		if s.Now.Sub(a.Said) < heardLasts {
+		if s.Now.Sub(a.Said) < absenceTTL {
 			heard[id] = a
 		}
 	}
@@ -71,9 +71,9 @@ func (s State) watchHeard(prev State) State {
 		}
 		a, at := heard[m.Member], s.Now.Add(-time.Duration(m.Minutes)*time.Minute)
 		if m.Silent {
-			a.Silent = goesOn(a.Silent, at)
+			a.Silent = mergeAbsence(a.Silent, at)
 		} else {
-			a.Unseen = goesOn(a.Unseen, at)
+			a.Unseen = mergeAbsence(a.Unseen, at)
 		}
 		a.Said = s.Now
 		heard[m.Member] = a
@@ -93,18 +93,18 @@ func (s State) watchHeard(prev State) State {
 	return s
 }
 
-// goesOn joins what was known of an absence with what a badge says, which is up to a
+// mergeAbsence joins what was known of an absence with what a badge says, which is up to a
 // minute too late, and some seconds old. What is much later is another absence.
-func goesOn(known, told time.Time) time.Time {
+func mergeAbsence(known, told time.Time) time.Time {
 	if known.IsZero() || told.Before(known) || told.Sub(known) > 2*time.Minute {
 		return told
 	}
 	return known
 }
 
-// due is a voter whose seat is free: unseen for as long as all profiles allow, or with
+// overdueVoter is a voter whose seat is free: unseen for as long as all profiles allow, or with
 // its board on and silent for longer.
-func due(s State) *Member {
+func overdueVoter(s State) *Member {
 	for i, m := range s.Cluster.Members {
 		if !m.Learner && overdue(s, m.ID) {
 			return &s.Cluster.Members[i]
@@ -123,7 +123,7 @@ func missedVoter(s State, m *Member) (text string, after time.Duration) {
 		return "", 0
 	case !unseen.IsZero() && !dueSilent:
 		return fmt.Sprintf("voter %s has been unseen for %s", nameOf(s, m), s.Now.Sub(unseen).Round(time.Second)), after
-	case lasts(silent, s.Now, quietly):
+	case lasts(silent, s.Now, reportSilenceAfter):
 		on := ""
 		if unseen.IsZero() && !s.doubled(boardOf(s, m.ID)) {
 			on = " though its board is on"
@@ -163,24 +163,25 @@ func handOver(s State, m *Member) (Action, bool) {
 			hidden = cmp.Or(hidden, &s.Cluster.Members[i])
 		}
 	}
-	if hidden == nil || missed < there || !s.hands() && !s.Handed.IsZero() && s.Now.Sub(s.Handed) < handAgain {
+	if hidden == nil || missed < there ||
+		!s.handingOver() && !s.Handed.IsZero() && s.Now.Sub(s.Handed) < handOverInterval {
 		return Action{}, false
 	}
 	text, _ := missedVoter(s, m)
-	return Action{Do: Transfer, Row: SeatReplace, Target: hidden.ID, Members: s.Cluster.Members, Again: tend,
+	return Action{Do: Transfer, Row: SeatReplace, Target: hidden.ID, Members: s.Cluster.Members, Again: recheckInterval,
 		Why: fmt.Sprintf("%s, and this board sees no standby. Member %[2]s answers though its board is not "+
 			"seen: leadership goes to %[2]s, which may see more", text, nameOf(s, hidden))}, true
 }
 
-// hands reports whether this board has just begun to hand leadership over.
-func (s State) hands() bool { return !s.Handed.IsZero() && s.Now.Sub(s.Handed) < handing }
+// handingOver reports whether this board has just begun to hand leadership over.
+func (s State) handingOver() bool { return !s.Handed.IsZero() && s.Now.Sub(s.Handed) < handOverWindow }
 
 // watchSeats notes since when each member is unseen or silent, from where replace_after counts; shows says what counts
 // as seen.
 func (s State) watchSeats(prev State) State {
 	s.Moves = nil
 	for _, m := range prev.Moves {
-		if s.Now.Sub(m.At) < steady {
+		if s.Now.Sub(m.At) < churnWindow {
 			s.Moves = append(s.Moves, m)
 		}
 	}
@@ -207,7 +208,7 @@ func (s State) watchSeats(prev State) State {
 			// It goes on where the steward before it was. Later it knows better by itself.
 			heard = s.Heard[m.ID]
 		}
-		if !shows(s, m) {
+		if !memberSeen(s, m) {
 			unseen[m.ID] = since(cmp.Or(prev.Unseen[m.ID], heard.Unseen), s.Now, true)
 		}
 		if !m.Learner && m.ID != s.Disk.Member && reported(s, m.ID) && !progress(s, m.ID).Active {
@@ -238,7 +239,7 @@ func replace(s State, m *Member) (Action, bool) {
 // is left out: add may wait for a second standby where the count would be even. Four voters of which one is dead
 // survive no further failure, three do.
 func noReplacement(s State) string {
-	if _, high := voterBounds(s); s.Cluster.voters() > max(high, fewest) && lowered(s) {
+	if _, high := voterBounds(s); s.Cluster.voters() > max(high, minVoters) && targetStable(s) {
 		return "" // the seat is surplus
 	}
 	if why := profileForbidsReplacement(s); why != "" {
@@ -310,9 +311,9 @@ func overdue(s State, member string) bool {
 // reflashedBoard is the board that started a member and lives on with another disk, if raft does not hear of that
 // member; else nil.
 func reflashedBoard(s State, member string) *Peer {
-	bearer, known := bearerOf(s, member)
-	p := peerByID(s.Peers, bearer.Board)
-	if known && p != nil && p.Alive && p.Life != "" && p.Life != bearer.Life && p.Member != member &&
+	host, known := hostOf(s, member)
+	p := peerByID(s.Peers, host.Board)
+	if known && p != nil && p.Alive && p.Life != "" && p.Life != host.Life && p.Member != member &&
 		!s.doubled(p.ID) && !progress(s, member).Active {
 		return p
 	}

@@ -50,8 +50,8 @@ func TestFoldCountsRaftSilenceSeparately(t *testing.T) {
 	}
 }
 
-// TestFoldForgetsWhatNoStewardSays: what was heard counts for some minutes only.
-func TestFoldForgetsWhatNoStewardSays(t *testing.T) {
+// TestFoldForgetsWhatNoLeaderReports: what was heard counts for some minutes only.
+func TestFoldForgetsWhatNoLeaderReports(t *testing.T) {
 	s := then(voter(), unled(says(memberID("b"), 7)))
 	o := voter().Observation
 	o.Etcd.Leader = false
@@ -59,7 +59,7 @@ func TestFoldForgetsWhatNoStewardSays(t *testing.T) {
 	for _, step := range []struct {
 		after time.Duration
 		heard int
-	}{{heardLasts - time.Second, 1}, {heardLasts, 0}} {
+	}{{absenceTTL - time.Second, 1}, {absenceTTL, 0}} {
 		o.Now = t0.Add(step.after)
 		if got := Fold(s, o).Heard; len(got) != step.heard {
 			t.Errorf("after %v: %v", step.after, got)
@@ -67,9 +67,9 @@ func TestFoldForgetsWhatNoStewardSays(t *testing.T) {
 	}
 }
 
-// TestFoldHearsStewardsOnAStandby: it has no data of the cluster that they speak of, and its owner asks it all the
+// TestFoldHearsLeadersOnAStandby: it has no data of the cluster that they speak of, and its owner asks it all the
 // same.
-func TestFoldHearsStewardsOnAStandby(t *testing.T) {
+func TestFoldHearsLeadersOnAStandby(t *testing.T) {
 	s := voter()
 	unled(says(memberID("b"), 7))(&s)
 	s.Disk, s.Etcd = Disk{State: DiskEmpty}, Etcd{}
@@ -108,7 +108,7 @@ func TestLeadershipThatMovesLosesNoTime(t *testing.T) {
 	if got := now.Now.Sub(now.Unseen[b]); got < 10*time.Minute+50*time.Second || got > 11*time.Minute+10*time.Second {
 		t.Errorf("after eleven minutes it has been unseen for %v", got)
 	}
-	if m := due(now); m == nil || m.ID != b {
+	if m := overdueVoter(now); m == nil || m.ID != b {
 		t.Errorf("due %v", m)
 	}
 }
@@ -155,14 +155,14 @@ func TestFoldRemembersTwins(t *testing.T) {
 		{0, func(*Observation) {}, false, false},
 		{time.Second, func(o *Observation) { o.peer("b").Doubled = true }, true, false},
 		{2 * time.Second, func(o *Observation) { o.peer("b").Doubled = false }, true, false},
-		{twinLately, func(o *Observation) { o.peer("b").Twin = true }, true, false},
-		{2 * twinLately, func(*Observation) {}, true, false},
-		{2*twinLately + time.Second, func(o *Observation) { o.peer("b").Alive = false }, false, false},
-		{3 * twinLately, func(o *Observation) { o.Shadow = "10.0.0.7" }, false, false},
-		{3*twinLately + twinAfter - time.Second, func(*Observation) {}, false, false},
-		{3*twinLately + twinAfter, func(*Observation) {}, false, true},
-		{3*twinLately + twinAfter + time.Second, func(o *Observation) { o.Shadow = "" }, false, true},
-		{4*twinLately + twinAfter, func(*Observation) {}, false, false},
+		{twinWindow, func(o *Observation) { o.peer("b").Twin = true }, true, false},
+		{2 * twinWindow, func(*Observation) {}, true, false},
+		{2*twinWindow + time.Second, func(o *Observation) { o.peer("b").Alive = false }, false, false},
+		{3 * twinWindow, func(o *Observation) { o.Shadow = "10.0.0.7" }, false, false},
+		{3*twinWindow + twinAfter - time.Second, func(*Observation) {}, false, false},
+		{3*twinWindow + twinAfter, func(*Observation) {}, false, true},
+		{3*twinWindow + twinAfter + time.Second, func(o *Observation) { o.Shadow = "" }, false, true},
+		{4*twinWindow + twinAfter, func(*Observation) {}, false, false},
 	} {
 		step.edit(&facts)
 		facts.Now = t0.Add(step.after)

@@ -17,7 +17,7 @@ import (
 func restoreRefusal(s State) string {
 	switch {
 	case s.Self.PeerURL == "":
-		return noAddressSay
+		return noAddressWhy
 	case clusterSeen(s):
 		return replaceRefusal(s)
 	case s.Disk.State == DiskEmpty && s.Disk.Born:
@@ -69,7 +69,7 @@ func mayHoldData(s State) (off []string) {
 	if s.Plan == nil || awaitsRestore(s) {
 		return off
 	}
-	for _, o := range bearers(s) {
+	for _, o := range memberHosts(s) {
 		p, name := peerByID(s.Peers, o.Board), s.called(o.Board)
 		if p != nil {
 			name = called(s, *p) // boards may share a host name
@@ -86,26 +86,26 @@ func ClusterWorks(s State) bool { return clusterSeen(s) }
 
 // pledgeRecovery writes the order down, so that it outlasts a power cut.
 func pledgeRecovery(s State, from string, displaces bool) Action {
-	return Action{Do: Pledge, Row: Recover, Why: recoverSay(from), Again: tend,
+	return Action{Do: Pledge, Row: Recover, Why: recoverWhy(from), Again: recheckInterval,
 		Intent: Intent{Do: IntentRecover, Cluster: ownCluster(s), From: from, Displaces: displaces}}
 }
 
 // callOff ends the order without a new cluster.
 func callOff(why string) Action {
-	return Action{Do: Pledge, Row: Recover, Why: why + ", so this board makes no new cluster", Again: tend}
+	return Action{Do: Pledge, Row: Recover, Why: why + ", so this board makes no new cluster", Again: recheckInterval}
 }
 
 // restoring carries out the order to make a new cluster from a snapshot.
 func restoring(s State) Action {
 	in := s.Disk.Intent
-	say := recoverSay(in.From)
-	if by := forestalled(s); by != "" {
+	say := recoverWhy(in.From)
+	if by := otherRecoverer(s); by != "" {
 		return callOff(by + " makes the new cluster")
 	}
 	switch p := otherCluster(s, ownCluster(s)); {
 	case s.Self.PeerURL == "":
 		return noAddress(s)
-	case p != nil && (p.Healthy || ofPast(s)):
+	case p != nil && (p.Healthy || superseded(s)):
 		return callOff(fmt.Sprintf("%s holds cluster %s", called(s, *p), p.Cluster))
 	case in.FromFile() && s.RestoreFile.Path != in.From:
 		return callOff(in.From + " was removed")
@@ -113,22 +113,22 @@ func restoring(s State) Action {
 		return ownFileNotReady(s, Recover)
 	}
 	if !in.Displaces {
-		if a, open := makeWay(s, say); open {
+		if a, open := fenceIfEmpty(s, say); open {
 			return a
 		}
 	}
-	a := setAside(s, Recover, say)
+	a := archiveData(s, Recover, say)
 	if a.Do == SetAside {
 		a.Why, a.Remake = say, true
 	}
 	return a
 }
 
-// makeWay checks that the new cluster costs no write: there is no other data, or the cluster has never taken a write
+// fenceIfEmpty checks that the new cluster costs no write: there is no other data, or the cluster has never taken a write
 // and is fenced so that it takes none. It is false once the way is clear. A cluster may appear at any time, because
 // other boards may have been founding one when the order came.
-func makeWay(s State, say string) (Action, bool) {
-	wait := Action{Do: Wait, Row: Recover, WaitsFor: []string{"cluster"}, Again: tend}
+func fenceIfEmpty(s State, say string) (Action, bool) {
+	wait := Action{Do: Wait, Row: Recover, WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	own := s.Disk.State == DiskMember && !lacksData(s.Etcd.Learner, s.Disk.Log)
 	switch c := s.Cluster; {
 	case c.known(s.Now) && c.Keys == KeysSome:
@@ -137,7 +137,7 @@ func makeWay(s State, say string) (Action, bool) {
 		return pledgeRecovery(s, s.Disk.Intent.From, true), true
 	case c.known(s.Now) && c.Keys == KeysNone:
 		return Action{Do: Fence, Row: Recover, Why: say + "; the empty cluster stops taking writes first",
-			Members: c.Members, Again: tend}, true
+			Members: c.Members, Again: recheckInterval}, true
 	case own && s.Etcd.Proc != ProcRunning:
 		// After a power cut the quorum may need this member.
 		return member(s), true
@@ -202,9 +202,9 @@ func leaveDisplaced(s State) Action {
 	say := fmt.Sprintf("cluster %s was replaced by cluster %s, which was made from a snapshot", s.Disk.Cluster, theirs)
 	if !s.Other.known(s.Now) || s.Other.ID != theirs {
 		return Action{Do: Wait, Row: StaleData, Why: say + "; this board waits for that cluster's answer",
-			WaitsFor: []string{"cluster"}, Again: tend}
+			WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	}
-	a := setAside(s, StaleData, say)
+	a := archiveData(s, StaleData, say)
 	if a.Do == SetAside {
 		a.Plan = s.Founding.Rival
 	}

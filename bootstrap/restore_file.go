@@ -66,7 +66,7 @@ func Restorer(s State) string { return bestFile(s).Life }
 // beforeFounding keeps a board from proposing a plan until it is clear which snapshot the fleet starts from. A file
 // that cannot be used never leads to an empty cluster. It is false if nothing is in the way.
 func beforeFounding(s State) (Action, bool) {
-	wait := Action{Do: Wait, Row: FoundWaiting, Again: tend}
+	wait := Action{Do: Wait, Row: FoundWaiting, Again: recheckInterval}
 	const off = "switch that board on; if it is gone for good, run `agent recover --from FILE` here, or restart the " +
 		"agents of this fleet to go on without it"
 	if p := recoveringPeer(s); p != nil {
@@ -102,7 +102,7 @@ func ownFileNotReady(s State, row Row) Action {
 	f := s.RestoreFile
 	if f.Problem == "" {
 		return Action{Do: Wait, Row: row, Why: "this board checks " + f.Path + ", which the cluster is to start from",
-			WaitsFor: []string{f.Path}, Again: tend}
+			WaitsFor: []string{f.Path}, Again: recheckInterval}
 	}
 	return Action{Do: Hold, Row: row, WaitsFor: []string{"the owner"},
 		Why:  fmt.Sprintf("the cluster is to start from %s, which cannot be used: %s", f.Path, f.Problem),
@@ -126,7 +126,7 @@ func awaitsRestore(s State) bool {
 
 // awaitRestore decides for an empty board while awaitsRestore is true.
 func awaitRestore(s State) Action {
-	if a, ok := converts(s); ok {
+	if a, ok := switchPlan(s); ok {
 		return a
 	}
 	a := Action{Do: Wait, Row: FoundWaiting, WaitsFor: []string{"cluster"}, Again: time.Second}

@@ -12,7 +12,7 @@ func resume(s State) Action {
 	case IntentRecover:
 		return recovering(s)
 	case IntentSetAside:
-		return setAside(s, Resume, "setting data aside was begun before and is finished")
+		return archiveData(s, Resume, "setting data aside was begun before and is finished")
 	}
 	return hold(Resume, fmt.Sprintf("%q was begun before, which this version does not know", s.Disk.Intent.Do),
 		"a newer version of the agent can finish it")
@@ -26,12 +26,12 @@ func resumeFound(s State) Action {
 	}
 	switch {
 	case s.Plan == nil || s.Plan.Digest() != s.Disk.Intent.Plan:
-		return byOrderOnly(s, Resume, "the first start from a plan was begun, and that plan is not known here any more",
+		return awaitYield(s, Resume, "the first start from a plan was begun, and that plan is not known here any more",
 			"do not delete anything; bring founding.json back to the state directory, and start the agent again; "+
-				byOrder)
+				yieldHint)
 	case !namesMe(s):
-		return giveUp(s, Resume, withoutMe(s),
-			"the first start from a plan was begun that does not name this board and life", byOrder)
+		return archiveIf(s, Resume, withoutMe(s),
+			"the first start from a plan was begun that does not name this board and life", yieldHint)
 	}
 	a := start(s, Resume, "etcd's first start was interrupted, and is made again")
 	a.Clear = a.Do == Start && s.Disk.State != DiskEmpty
@@ -45,7 +45,7 @@ func resumeJoin(s State) Action {
 		return member(s)
 	}
 	if s.Etcd.Proc == ProcStarting || s.Etcd.Proc == ProcRunning {
-		return child(s, startedAs(s, JoinSeated), seatedSay)
+		return etcdStatus(s, startedAs(s, JoinSeated), seatedWhy)
 	}
 	if s.Self.PeerURL == "" {
 		return noAddress(s)
@@ -57,7 +57,7 @@ func resumeJoin(s State) Action {
 	}
 	m := listed(s.Cluster.Members, s.Disk.Intent.Member)
 	if m == nil || m.Started || m.PeerURL != s.Self.PeerURL {
-		return setAside(s, Resume, "the start into a seat was begun, and the seat is gone")
+		return archiveData(s, Resume, "the start into a seat was begun, and the seat is gone")
 	}
 	a := join(s, m, Resume)
 	a.Clear = a.Do == Start && s.Disk.State != DiskEmpty

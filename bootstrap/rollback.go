@@ -13,13 +13,13 @@ import (
 // started asks them before it lets its member vote again.
 
 const (
-	// vouching is how long a board waits for boards that may remember more than its
+	// witnessWait is how long a board waits for boards that may remember more than its
 	// disk has. After a mains cut identical boards come back within seconds of each
 	// other. A member whose partner is gone for good waits that long at each start, so
 	// it is no longer.
-	vouching = time.Minute
-	// mostAsked bounds how many boards are asked at a time, the holders of data first.
-	mostAsked = 8
+	witnessWait = time.Minute
+	// maxAsked bounds how many boards are asked at a time, the holders of data first.
+	maxAsked = 8
 )
 
 // mayBeOlder reports whether the disk may be older than what was told of it: this agent has
@@ -51,23 +51,23 @@ func Unasked(s State) []string {
 		}
 	}
 	all := append(first, then...)
-	return all[:min(len(all), mostAsked)]
+	return all[:min(len(all), maxAsked)]
 }
 
-// older decides for data of which other boards may remember more than is on the disk.
+// checkRollback decides for data of which other boards may remember more than is on the disk.
 // It is false where the data can be trusted.
-func older(s State, row Row) (Action, bool) {
+func checkRollback(s State, row Row) (Action, bool) {
 	if !s.mayBeOlder() {
 		return Action{}, false
 	}
 	members := knownMembers(s)
 	if o, by := furthest(s); o.Log.Beyond(s.Disk.Log) && !singleVoter(s) {
 		if s.doubled(s.Self.ID) {
-			return untilOne(s, behindMember(s, o, by)), true
+			return awaitTwinGone(s, behindMember(s, o, by)), true
 		}
-		return giveUp(s, DiskOlder, withoutMe(s), behindMember(s, o, by),
+		return archiveIf(s, DiskOlder, withoutMe(s), behindMember(s, o, by),
 			"it is never started, because acknowledged writes would be lost; "+
-				"switch on the other voters: a quorum of them replaces it; "+byOrder), true
+				"switch on the other voters: a quorum of them replaces it; "+yieldHint), true
 	}
 	if s.Want.WitnessRequired && !witnessed(s, members) {
 		return awaitWitness(s, row, members), true
@@ -75,9 +75,9 @@ func older(s State, row Row) (Action, bool) {
 	if patienceLeft(s) <= 0 {
 		return Action{}, false
 	}
-	if ofPast(s) {
+	if superseded(s) {
 		// Two boards with old data could form a quorum and revive the old cluster.
-		return Action{Do: Wait, Row: StaleData, WaitsFor: []string{"cluster"}, Again: tend,
+		return Action{Do: Wait, Row: StaleData, WaitsFor: []string{"cluster"}, Again: recheckInterval,
 			Why: "the data here belongs to an earlier generation of the cluster; this board waits for the present " +
 				"one to answer",
 			Hint: fmt.Sprintf("switch on the boards of the new cluster; otherwise this board starts etcd with its "+
@@ -105,13 +105,13 @@ func knownMembers(s State) []Member {
 // patienceLeft is how long this board still waits for answers.
 func patienceLeft(s State) time.Duration {
 	if s.Inquiring.IsZero() {
-		return vouching
+		return witnessWait
 	}
-	return vouching - s.Now.Sub(s.Inquiring)
+	return witnessWait - s.Now.Sub(s.Inquiring)
 }
 
-// olderAlone says what is lost of a single voter whose disk is older than its member.
-func olderAlone(s State) []Warning {
+// singleVoterRollback says what is lost of a single voter whose disk is older than its member.
+func singleVoterRollback(s State) []Warning {
 	o, by := furthest(s)
 	if !s.Disk.Log.known() || !o.Log.Beyond(s.Disk.Log) || !singleVoter(s) {
 		return nil
@@ -125,7 +125,7 @@ func olderAlone(s State) []Warning {
 func allHeard(s State) bool {
 	return !slices.ContainsFunc(Unasked(s), func(board string) bool {
 		p := peerByID(s.Peers, board)
-		return recallOf(s, board) == nil && s.Now.Sub(later(p.Since, s.Inquiring)) < looking
+		return recallOf(s, board) == nil && s.Now.Sub(later(p.Since, s.Inquiring)) < discoveryWait
 	})
 }
 
@@ -139,7 +139,7 @@ func behindMember(s State, o Bearer, by string) string {
 
 // askOthers waits for boards that may know more than this disk.
 func askOthers(s State, row Row, members []Member) Action {
-	a := Action{Do: Wait, Row: row, WaitsFor: silentVoters(s, members), Again: tend,
+	a := Action{Do: Wait, Row: row, WaitsFor: silentVoters(s, members), Again: recheckInterval,
 		Why: "before etcd starts, the other boards are asked whether this disk is out of date"}
 	missing := "the other boards"
 	if len(a.WaitsFor) > 0 {
@@ -232,9 +232,9 @@ func silentVoters(s State, members []Member) []string {
 	return names
 }
 
-// before is the member that another board has seen this board start in its present life,
+// earlierMember is the member that another board has seen this board start in its present life,
 // although there is no trace of one on this disk.
-func before(s State) (o Bearer, by string) {
+func earlierMember(s State) (o Bearer, by string) {
 	for _, r := range s.Recalled {
 		for _, o := range r.Bearers {
 			if o.Life == s.Self.Life {
@@ -245,14 +245,14 @@ func before(s State) (o Bearer, by string) {
 	return Bearer{}, ""
 }
 
-// forgotten decides for a board without data whose disk is older than what the others
+// blankRollback decides for a board without data whose disk is older than what the others
 // know of it: it begins a new life, in which it has promised and started nothing.
-func forgotten(s State) (Action, bool) {
+func blankRollback(s State) (Action, bool) {
 	if s.Disk.Watched || s.Disk.State == DiskMember || s.Disk.Born {
 		return Action{}, false
 	}
 	say := ""
-	switch o, by := before(s); {
+	switch o, by := earlierMember(s); {
 	case o.Member != "":
 		say = fmt.Sprintf("this disk is older than its member: %s has seen this board run member %s in its "+
 			"present life, and there is no trace of it here", by, o.Member)
@@ -266,17 +266,17 @@ func forgotten(s State) (Action, bool) {
 	case s.Shadow != "":
 		return besideShadow(s, DiskOlder), true
 	case s.doubled(s.Self.ID):
-		return untilOne(s, say), true
+		return awaitTwinGone(s, say), true
 	}
-	return setAside(s, DiskOlder, say), true
+	return archiveData(s, DiskOlder, say), true
 }
 
-// untilOne waits until it is long ago that another board showed this one's ID: what others
+// awaitTwinGone waits until it is long ago that another board showed this one's ID: what others
 // remember of it may be of that one.
-func untilOne(s State, say string) Action {
+func awaitTwinGone(s State, say string) Action {
 	return Action{Do: Wait, Row: DiskOlder, WaitsFor: []string{"the other board"},
 		Why:  say + "; but another board lately showed the same board ID, and may be the one that is meant",
-		Hint: fmt.Sprintf("%s; this board goes on %s after the other was last seen", anotherIdentity, twinLately)}
+		Hint: fmt.Sprintf("%s; this board goes on %s after the other was last seen", anotherIdentity, twinWindow)}
 }
 
 // askFounders waits, before the first start from a plan, for the founders that may have
@@ -301,6 +301,6 @@ func askFounders(s State, row Row) (Action, bool) {
 	if s.Want.WitnessRequired {
 		a = awaitWitness(s, row, members)
 	}
-	a.Why = agreedSay + "; the other founders are asked whether they have seen it start before"
+	a.Why = agreedWhy + "; the other founders are asked whether they have seen it start before"
 	return a, true
 }

@@ -46,7 +46,7 @@ func olderRows() []row {
 		s.Recalled = []Recall{remembers("b", Mark{5, 500}, memberID("a"))}
 	}
 	later := func(s *State) { // all have had the time to answer
-		s.Inquiring = t0.Add(-looking)
+		s.Inquiring = t0.Add(-discoveryWait)
 		for i := range s.Peers {
 			s.Peers[i].Since = s.Inquiring
 		}
@@ -167,7 +167,7 @@ func TestWhoIsAskedWhatItRemembers(t *testing.T) {
 		many.Peers = append(many.Peers, peer(string(rune('e'+i)), byte(i)))
 	}
 	many.Peers = append(many.Peers, *s.peer("c"))
-	if got := Unasked(many); len(got) > mostAsked {
+	if got := Unasked(many); len(got) > maxAsked {
 		t.Errorf("asks %d boards of a large fleet", len(got))
 	}
 	for len(Unasked(many)) > 0 {
@@ -245,15 +245,15 @@ func TestOffer(t *testing.T) {
 // TestOlderAlone tells the owner of a single voter what is lost.
 func TestOlderAlone(t *testing.T) {
 	s := single()
-	if w := olderAlone(s); w != nil {
+	if w := singleVoterRollback(s); w != nil {
 		t.Errorf("warns without a word of others: %v", w)
 	}
 	s.Recalled = []Recall{remembers("b", Mark{5, 500})}
-	if w := olderAlone(s); len(w) != 1 || !strings.Contains(w[0].Text, "b remembers entry 500") ||
+	if w := singleVoterRollback(s); len(w) != 1 || !strings.Contains(w[0].Text, "b remembers entry 500") ||
 		!strings.Contains(w[0].Text, "no other board holds its data") {
 		t.Errorf("says %v", w)
 	}
-	if w := olderAlone(doubting()); w != nil {
+	if w := singleVoterRollback(doubting()); w != nil {
 		t.Errorf("warns of a member whose data others hold: %v", w)
 	}
 }

@@ -31,8 +31,8 @@ type Turn struct {
 // turn take a few minutes.
 const restartPatience = 30 * time.Minute
 
-// askAgain is how long a board that was denied the turn waits before it asks again.
-const askAgain = 2 * time.Second
+// lockRetry is how long a board that was denied the turn waits before it asks again.
+const lockRetry = 2 * time.Second
 
 // What etcd may say to a board that asks for the turn.
 var (
@@ -64,86 +64,86 @@ func (t Turn) After(do Verb, now, until time.Time, err error) Turn {
 // held reports whether no other board can have the turn.
 func (t Turn) held(now time.Time) bool { return now.Before(t.Until) }
 
-// inTurn puts an agent that was asked to restart into its turn, where the
+// withRestart puts an agent that was asked to restart into its turn, where the
 // decision has nothing to do meanwhile. What does not vote goes at once.
-func inTurn(s State, a Action) Action {
+func withRestart(s State, a Action) Action {
 	if s.Restart.Down && s.Etcd.Proc != ProcRunning && s.Etcd.Proc != ProcStarting {
-		return Action{Do: RestartAgent, Row: RestartAsked, Why: asked + s.Restart.Why}
+		return Action{Do: RestartAgent, Row: RestartAsked, Why: restartPrefix + s.Restart.Why}
 	}
 	s.Restart = PendingRestart(s)
 	if a.Do != Wait && a.Do != Hold {
-		return alsoAsked(s, a)
+		return mentionRestart(s, a)
 	}
 	if s.Restart.Since.IsZero() {
-		return giveTurnBack(s, a)
+		return releaseLock(s, a)
 	}
-	last, say := RestartAgent, asked+s.Restart.Why
-	able := inOrder(s) && s.Self.PeerURL != ""
+	last, say := RestartAgent, restartPrefix+s.Restart.Why
+	able := ownsMember(s) && s.Self.PeerURL != ""
 	switch {
-	case s.Restart.Etcd && !inPeace(s, a):
+	case s.Restart.Etcd && !otherwiseHealthy(s, a):
 		return a
 	case s.Restart.Etcd:
 		last, say = RestartEtcd, "etcd on this board has to restart: "+s.Restart.Why
 	}
 	switch {
 	case s.Etcd.Proc == ProcStarting && !s.Restart.Down:
-		return alsoAsked(s, a)
-	case s.Etcd.Proc == ProcRunning && s.Etcd.Learner && !s.Restart.Down && s.Now.Sub(s.Restart.Since) < othersFirst:
-		return waitInTurn(s, say+"; it waits a moment, so that the leader does not promote it just before the restart",
-			tend)
+		return mentionRestart(s, a)
+	case s.Etcd.Proc == ProcRunning && s.Etcd.Learner && !s.Restart.Down && s.Now.Sub(s.Restart.Since) < restartNotice:
+		return waitToRestart(s,
+			say+"; it waits a moment, so that the leader does not promote it just before the restart", recheckInterval)
 	case s.Etcd.Proc != ProcRunning || s.Etcd.Learner:
 		return Action{Do: RestartAgent, Row: RestartAsked, Why: say}
 	case !able && !s.Restart.Down:
 		// What is wrong with it is what its owner has to see first.
-		return alsoAsked(s, a)
+		return mentionRestart(s, a)
 	}
 	why := RestartRefusal(s)
-	between := !s.Leaderless.IsZero() && s.Now.Sub(s.Leaderless) < betweenLeaders
+	between := !s.Leaderless.IsZero() && s.Now.Sub(s.Leaderless) < electionGrace
 	if s.Restart.Down && (!able || s.Etcd.Quorum != QuorumHeld && !between || !s.Cluster.known(s.Now)) {
 		// Nothing can be saved by waiting, nor asked for.
 		return Action{Do: RestartAgent, Row: RestartAsked, Why: say}
 	}
 	if why != "" {
-		wait := waitInTurn(s, say+"; it waits, because "+why, tend)
-		if why == afterOthers(s) {
+		wait := waitToRestart(s, say+"; it waits, because "+why, recheckInterval)
+		if why == leaderGoesLast(s) {
 			// They need the turn.
-			return giveTurnBack(s, wait)
+			return releaseLock(s, wait)
 		}
 		return wait
 	}
 	if !s.Turn.held(s.Now) && s.Cluster.voters() > 1 {
-		if s.Now.Sub(s.Turn.Denied) < askAgain {
-			return waitInTurn(s, say+"; "+cmp.Or(s.Turn.Why, "another board has its turn"), askAgain)
+		if s.Now.Sub(s.Turn.Denied) < lockRetry {
+			return waitToRestart(s, say+"; "+cmp.Or(s.Turn.Why, "another board has its turn"), lockRetry)
 		}
 		return Action{Do: TakeTurn, Row: RestartAsked, Why: say + "; it asks for its turn", Target: s.Disk.Member,
-			Members: s.Cluster.Members, Again: tend}
+			Members: s.Cluster.Members, Again: recheckInterval}
 	}
 	if s.Etcd.Leader {
 		if m, ok := successor(s); ok {
 			return Action{Do: Transfer, Row: RestartAsked, Why: say + "; leadership goes to " + nameOf(s, &m),
-				Target: m.ID, Members: s.Cluster.Members, Again: tend}
+				Target: m.ID, Members: s.Cluster.Members, Again: recheckInterval}
 		}
 	}
 	return Action{Do: last, Row: RestartAsked, Why: say}
 }
 
-// betweenLeaders is how long a board that is being stopped takes a missing leader for an election: the one that led may
+// electionGrace is how long a board that is being stopped takes a missing leader for an election: the one that led may
 // have gone down in its turn just now, and two at once would end the quorum.
-const betweenLeaders = 3 * time.Second
+const electionGrace = 3 * time.Second
 
-// asked begins what an owner reads.
-const asked = "restart requested: "
+// restartPrefix begins what an owner reads.
+const restartPrefix = "restart requested: "
 
-// alsoAsked adds the wish to an action that comes first.
-func alsoAsked(s State, a Action) Action {
+// mentionRestart adds the wish to an action that comes first.
+func mentionRestart(s State, a Action) Action {
 	if !s.Restart.Since.IsZero() && !s.Restart.Etcd {
 		a.Why += "; a restart was also requested"
 	}
 	return a
 }
 
-// waitInTurn waits, and after long says that this needs a person.
-func waitInTurn(s State, say string, again time.Duration) Action {
+// waitToRestart waits, and after long says that this needs a person.
+func waitToRestart(s State, say string, again time.Duration) Action {
 	a := Action{Do: Wait, Row: RestartAsked, Why: say, WaitsFor: []string{"cluster"}, Again: again,
 		Hint: "it continues automatically; `agent service restart --now` does not wait"}
 	switch {
@@ -155,28 +155,28 @@ func waitInTurn(s State, say string, again time.Duration) Action {
 	return a
 }
 
-// inPeace reports whether the wrong pace is all that is amiss. etcd works at either pace, so
+// otherwiseHealthy reports whether the wrong pace is all that is amiss. etcd works at either pace, so
 // anything else comes first.
-func inPeace(s State, a Action) bool {
+func otherwiseHealthy(s State, a Action) bool {
 	ordinary := a.Row == Restart || a.Row == FoundAgreed || a.Row == JoinSeated || a.Row == Resume
 	return a.Do == Wait && ordinary && s.Etcd.Proc == ProcRunning && !s.Etcd.Learner && s.Etcd.Quorum == QuorumHeld &&
 		s.Cluster.known(s.Now)
 }
 
-// inOrder reports whether what runs here is this board's own, and may speak for it.
-func inOrder(s State) bool {
+// ownsMember reports whether what runs here is this board's own, and may speak for it.
+func ownsMember(s State) bool {
 	return s.Want.Cluster != "" && s.Disk.State == DiskMember && s.Disk.Hardware == MatchSame &&
-		s.Disk.Signature == MatchSame && !s.beside()
+		s.Disk.Signature == MatchSame && !s.twinConfirmed()
 }
 
-// giveTurnBack releases the turn once this board is healthy again or must let others go first.
+// releaseLock releases the turn once this board is healthy again or must let others go first.
 // Whether a previous agent took it only etcd knows.
-func giveTurnBack(s State, a Action) Action {
+func releaseLock(s State, a Action) Action {
 	has := s.Turn.Unknown || s.Turn.held(s.Now)
-	well := (a.Do == Wait || a.Row == RestartAsked) && inOrder(s) && s.Etcd.Proc == ProcRunning &&
+	well := (a.Do == Wait || a.Row == RestartAsked) && ownsMember(s) && s.Etcd.Proc == ProcRunning &&
 		s.Etcd.Quorum == QuorumHeld && s.Cluster.known(s.Now) && s.Cluster.lists(s.Disk.Member)
-	if has && well && s.Now.Sub(s.Turn.Denied) >= askAgain {
-		a.Do, a.Target, a.Members, a.Again = ReleaseTurn, s.Disk.Member, s.Cluster.Members, tend
+	if has && well && s.Now.Sub(s.Turn.Denied) >= lockRetry {
+		a.Do, a.Target, a.Members, a.Again = ReleaseTurn, s.Disk.Member, s.Cluster.Members, recheckInterval
 	}
 	return a
 }
@@ -231,9 +231,9 @@ func PendingRestart(s State) RestartWish {
 // it: it may be in its turn.
 const backSoon = 30 * time.Second
 
-// othersFirst is how long a leader waits for the wishes of others to be heard of: an
+// restartNotice is how long a leader waits for the wishes of others to be heard of: an
 // upgrade reaches all boards in the same second. A learner waits as long for its own.
-const othersFirst = 3 * time.Second
+const restartNotice = 3 * time.Second
 
 // RestartRefusal says why a voter that runs may not go down for a moment, or "".
 // Every other member must be well: if two are down at once the cluster is.
@@ -258,11 +258,11 @@ func RestartRefusal(s State) string {
 			reasons = append(reasons, nameOf(s, &s.Cluster.Members[i])+" is not healthy")
 		}
 	}
-	return cmp.Or(strings.Join(reasons, ", "), afterOthers(s))
+	return cmp.Or(strings.Join(reasons, ", "), leaderGoesLast(s))
 }
 
-// afterOthers says for whom a leader waits, which goes last, or "".
-func afterOthers(s State) string {
+// leaderGoesLast says for whom a leader waits, which goes last, or "".
+func leaderGoesLast(s State) string {
 	if !s.Etcd.Leader || s.Restart.Down {
 		return ""
 	}
@@ -275,7 +275,7 @@ func afterOthers(s State) string {
 	switch {
 	case len(before) > 0:
 		return fmt.Sprintf("it leads, and goes after %s", someOf(before))
-	case s.Cluster.voters() > 1 && s.Now.Sub(s.Restart.Since) < othersFirst:
+	case s.Cluster.voters() > 1 && s.Now.Sub(s.Restart.Since) < restartNotice:
 		return "it leads, and lets the others go first"
 	}
 	return ""

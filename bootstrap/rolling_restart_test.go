@@ -10,16 +10,16 @@ func follower() State {
 	return s
 }
 
-// turned is the same with the turn.
-func turned() State {
+// withLock is the same with the turn.
+func withLock() State {
 	s := follower()
 	s.Turn.Until = t0.Add(time.Minute)
 	return s
 }
 
-// offPace is the same with an etcd that runs at another pace than the fleet's.
-func offPace() State {
-	s := turned()
+// offTiming is the same with an etcd that runs at another pace than the fleet's.
+func offTiming() State {
+	s := withLock()
 	s.Restart, s.OffPace, s.Pace, s.Pacing.Runs = RestartWish{}, t0.Add(-5*time.Second), 200, 100
 	return s
 }
@@ -32,7 +32,7 @@ func restartRows() []row {
 		{"restart/asked without an address, on its way down", follower, func(s *State) {
 			s.Self.PeerURL, s.Restart.Down = "", true
 		}, RestartAgent, ""},
-		{"restart/asked in its turn", turned, nil, RestartAgent, "restart requested"},
+		{"restart/asked in its turn", withLock, nil, RestartAgent, "restart requested"},
 		{"restart/asked another has the turn", follower, func(s *State) { s.Turn.Denied = t0.Add(-time.Second) }, Wait,
 			"another board has its turn"},
 		{"restart/asked etcd grants no turn", follower,
@@ -43,38 +43,38 @@ func restartRows() []row {
 		}, Hold, "etcd has no space"},
 		{"restart/asked asks again", follower, func(s *State) { s.Turn.Denied = t0.Add(-2 * time.Second) }, TakeTurn,
 			""},
-		{"restart/asked its turn may be over", turned, func(s *State) { s.Turn.Until = t0 }, TakeTurn, ""},
-		{"restart/asked another voter is not healthy", turned, func(s *State) { s.peer("b").Healthy = false }, Wait,
+		{"restart/asked its turn may be over", withLock, func(s *State) { s.Turn.Until = t0 }, TakeTurn, ""},
+		{"restart/asked another voter is not healthy", withLock, func(s *State) { s.peer("b").Healthy = false }, Wait,
 			"because b is not healthy"},
-		{"restart/asked another voter is gone", turned, func(s *State) { s.peer("b").Alive = false }, Wait,
+		{"restart/asked another voter is gone", withLock, func(s *State) { s.peer("b").Alive = false }, Wait,
 			"because b is not healthy"},
-		{"restart/asked another voter was never seen", turned, func(s *State) { s.forget("b") }, Wait,
+		{"restart/asked another voter was never seen", withLock, func(s *State) { s.forget("b") }, Wait,
 			"because b is not healthy"},
-		{"restart/asked beside a learner", turned, func(s *State) {
+		{"restart/asked beside a learner", withLock, func(s *State) {
 			s.Cluster.Members = append(s.Cluster.Members, Member{ID: "99", PeerURL: "https://10.0.0.4:2380",
 				Learner: true, Started: true})
 		}, Wait, "is still a learner"},
-		{"restart/asked no quorum answers", turned, func(s *State) { s.Cluster.AsOf = t0.Add(-time.Minute) }, Wait,
+		{"restart/asked no quorum answers", withLock, func(s *State) { s.Cluster.AsOf = t0.Add(-time.Minute) }, Wait,
 			"because no quorum answers"},
-		{"restart/asked in vain for long", turned, func(s *State) {
+		{"restart/asked in vain for long", withLock, func(s *State) {
 			s.peer("b").Healthy, s.Restart.Since = false, t0.Add(-time.Hour)
 		}, Hold, "because b is not healthy"},
 		{"restart/asked the leader goes last", follower,
 			func(s *State) { s.Etcd.Leader, s.peer("c").Restarts = true, true }, Wait, "it leads, and goes after c"},
-		{"restart/asked the leader that goes last lets the others have its turn", turned,
+		{"restart/asked the leader that goes last lets the others have its turn", withLock,
 			func(s *State) { s.Etcd.Leader, s.peer("c").Restarts = true, true }, ReleaseTurn,
 			"it leads, and goes after c"},
-		{"restart/asked the leader does so after long too", turned, func(s *State) {
+		{"restart/asked the leader does so after long too", withLock, func(s *State) {
 			s.Etcd.Leader, s.peer("c").Restarts, s.Restart.Since = true, true, t0.Add(-time.Hour)
 		}, ReleaseTurn, "it leads, and goes after c"},
-		{"restart/asked the leader keeps it while others are not well", turned, func(s *State) {
+		{"restart/asked the leader keeps it while others are not well", withLock, func(s *State) {
 			s.Etcd.Leader, s.peer("c").Restarts, s.peer("b").Healthy = true, true, false
 		}, Wait, "because b is not healthy"},
 		{"restart/asked the leader listens first", follower,
 			func(s *State) { s.Etcd.Leader, s.Restart.Since = true, t0 }, Wait, "lets the others go first"},
 		{"restart/asked a follower does not wait for others", follower, func(s *State) { s.peer("c").Restarts = true },
 			TakeTurn, ""},
-		{"restart/asked the leader hands over", turned, func(s *State) { s.Etcd.Leader = true }, Transfer,
+		{"restart/asked the leader hands over", withLock, func(s *State) { s.Etcd.Leader = true }, Transfer,
 			"leadership goes to b"},
 		{"restart/asked the only voter", follower, func(s *State) { s.Etcd.Leader, s.Cluster = true, list("a") },
 			RestartAgent, "restart requested"},
@@ -95,13 +95,13 @@ func restartRows() []row {
 			func(s *State) { s.Etcd = Etcd{Proc: ProcBackoff, RetryAt: t0.Add(time.Minute)} }, RestartAgent, ""},
 		{"restart an order to restart waits while etcd starts", follower, func(s *State) { s.Etcd.Proc = ProcStarting },
 			Wait, "etcd is starting"},
-		{"restart/asked a board that goes down waits for a member in its turn", turned, func(s *State) {
+		{"restart/asked a board that goes down waits for a member in its turn", withLock, func(s *State) {
 			s.Restart.Down, s.peer("b").Alive, s.peer("b").Since = true, false, t0.Add(-5*time.Second)
 		}, Wait, "because b is not healthy"},
-		{"restart/asked a board that goes down waits for no dead one", turned, func(s *State) {
+		{"restart/asked a board that goes down waits for no dead one", withLock, func(s *State) {
 			s.Restart.Down, s.peer("b").Alive, s.peer("b").Since = true, false, t0.Add(-time.Hour)
 		}, RestartAgent, ""},
-		{"restart/asked a board that goes down does not take a member for dead that it never saw", turned,
+		{"restart/asked a board that goes down does not take a member for dead that it never saw", withLock,
 			func(s *State) {
 				s.Restart.Down = true
 				s.forget("b")
@@ -109,54 +109,54 @@ func restartRows() []row {
 		{"restart/asked a board that goes down without a quorum", follower,
 			func(s *State) { s.Restart.Down, s.Cluster.AsOf = true, time.Time{} }, RestartAgent, ""},
 		{"restart/asked one that is stopped waits for an election", follower, func(s *State) {
-			s.Restart.Down, s.Etcd.Quorum, s.Leaderless = true, QuorumLost, t0.Add(-betweenLeaders+time.Second)
+			s.Restart.Down, s.Etcd.Quorum, s.Leaderless = true, QuorumLost, t0.Add(-electionGrace+time.Second)
 		}, Wait, "no quorum answers"},
 		{"restart/asked one that is stopped waits for no lost quorum", follower, func(s *State) {
-			s.Restart.Down, s.Etcd.Quorum, s.Leaderless = true, QuorumLost, t0.Add(-betweenLeaders)
+			s.Restart.Down, s.Etcd.Quorum, s.Leaderless = true, QuorumLost, t0.Add(-electionGrace)
 		}, RestartAgent, ""},
-		{"restart/asked a leader that goes down waits for no order of others", turned, func(s *State) {
+		{"restart/asked a leader that goes down waits for no order of others", withLock, func(s *State) {
 			s.Restart.Down, s.Etcd.Leader, s.peer("c").Restarts = true, true, true
 		}, Transfer, ""},
-		{"restart/asked etcd runs at another pace", offPace, func(s *State) { s.Turn = Turn{} }, TakeTurn,
+		{"restart/asked etcd runs at another pace", offTiming, func(s *State) { s.Turn = Turn{} }, TakeTurn,
 			"the fleet's heartbeat is now 200ms, and this etcd still uses 100ms; it asks for its turn"},
-		{"restart/asked etcd alone in its turn", offPace, nil, RestartEtcd, "etcd on this board has to restart"},
-		{"restart/asked etcd alone is no reason for a person", offPace, func(s *State) {
+		{"restart/asked etcd alone in its turn", offTiming, nil, RestartEtcd, "etcd on this board has to restart"},
+		{"restart/asked etcd alone is no reason for a person", offTiming, func(s *State) {
 			s.peer("b").Healthy, s.OffPace = false, t0.Add(-time.Hour)
 		}, Wait, "because b is not healthy"},
-		{"restart/asked etcd alone the leader hands over", offPace, func(s *State) { s.Etcd.Leader = true }, Transfer,
+		{"restart/asked etcd alone the leader hands over", offTiming, func(s *State) { s.Etcd.Leader = true }, Transfer,
 			"leadership goes to b"},
-		{"restart/asked the agent comes before etcd alone", offPace,
+		{"restart/asked the agent comes before etcd alone", offTiming,
 			func(s *State) { s.Restart = RestartWish{Since: t0, Why: "version 2 is installed"} }, RestartAgent,
 			"version 2"},
-		{"restart another pace is nothing without a quorum", offPace, func(s *State) { s.Etcd.Quorum = QuorumLost },
+		{"restart another pace is nothing without a quorum", offTiming, func(s *State) { s.Etcd.Quorum = QuorumLost },
 			Wait, "waits for a leader"},
-		{"restart another pace is nothing to a learner", offPace,
+		{"restart another pace is nothing to a learner", offTiming,
 			func(s *State) { s.Etcd.Learner, s.Turn = true, Turn{} }, Wait, "as a learner"},
-		{"restart another pace is nothing to a single voter", offPace,
+		{"restart another pace is nothing to a single voter", offTiming,
 			func(s *State) { s.Cluster, s.Turn = list("a"), Turn{} }, Wait, "runs as a voter"},
-		{"idle/no-address stands above another pace", offPace,
+		{"idle/no-address stands above another pace", offTiming,
 			func(s *State) { s.Self.PeerURL, s.Self.Address = "", "" }, Wait, "no address"},
-		{"leave stands above another pace", offPace,
+		{"leave stands above another pace", offTiming,
 			func(s *State) { s.Disk.Intent.Do, s.peer("b").Healthy = IntentLeave, false }, Wait, "asked to leave"},
-		{"restart at the fleet's pace gives its turn back", offPace, func(s *State) { s.OffPace = time.Time{} },
+		{"restart at the fleet's pace gives its turn back", offTiming, func(s *State) { s.OffPace = time.Time{} },
 			ReleaseTurn, "runs as a voter"},
-		{"moved stands above an order to restart", turned, func(s *State) { s.Self.PeerURL = "https://10.0.0.9:2380" },
+		{"moved stands above an order to restart", withLock, func(s *State) { s.Self.PeerURL = "https://10.0.0.9:2380" },
 			Stop, "this board moved"},
-		{"restart gives its turn back", turned, func(s *State) { s.Restart = RestartWish{} }, ReleaseTurn,
+		{"restart gives its turn back", withLock, func(s *State) { s.Restart = RestartWish{} }, ReleaseTurn,
 			"runs as a voter"},
-		{"restart gives back what an agent before this one took, if it did", turned,
+		{"restart gives back what an agent before this one took, if it did", withLock,
 			func(s *State) { s.Restart, s.Turn = RestartWish{}, Turn{Unknown: true} }, ReleaseTurn, "runs as a voter"},
-		{"restart does not ask all the time", turned, func(s *State) {
+		{"restart does not ask all the time", withLock, func(s *State) {
 			s.Restart, s.Turn = RestartWish{}, Turn{Unknown: true, Denied: t0.Add(-time.Second)}
 		}, Wait, "runs as a voter"},
-		{"restart does so once it is well", turned, func(s *State) {
+		{"restart does so once it is well", withLock, func(s *State) {
 			s.Restart, s.Turn, s.Etcd.Quorum = RestartWish{}, Turn{Unknown: true}, QuorumLost
 		}, Wait, "waits for a leader"},
 		{"restart/asked asks for a turn that it may have", follower, func(s *State) { s.Turn.Unknown = true }, TakeTurn,
 			"it asks for its turn"},
-		{"restart keeps its turn until it is well", turned,
+		{"restart keeps its turn until it is well", withLock,
 			func(s *State) { s.Restart, s.Etcd.Quorum = RestartWish{}, QuorumLost }, Wait, "waits for a leader"},
-		{"restart leaves a turn alone that may be another's by now", turned,
+		{"restart leaves a turn alone that may be another's by now", withLock,
 			func(s *State) { s.Restart, s.Turn.Until = RestartWish{}, t0 }, Wait, "runs as a voter"},
 	}
 }

@@ -13,9 +13,9 @@ import (
 // knows of another may be old, and the other can only be further by now.
 
 const (
-	// leftBehind is how long a standby may be unseen before a change of the secret goes on without it. A member is
+	// standbyTimeout is how long a standby may be unseen before a change of the secret goes on without it. A member is
 	// waited for as long as it is one.
-	leftBehind = 2 * time.Minute
+	standbyTimeout = 2 * time.Minute
 	// remindAfter is how long boards use the next secret before their owner is reminded that the former one works too.
 	remindAfter = 24 * time.Hour
 )
@@ -28,16 +28,16 @@ func (s State) watchSecrets(prev State) State {
 	return s
 }
 
-// inEpoch takes this board one phase further in a change of the secret, where the decision has nothing to do meanwhile.
+// withRotation takes this board one phase further in a change of the secret, where the decision has nothing to do meanwhile.
 // One that is late goes first: it can talk to nobody, and may take itself for the only board there is.
-func inEpoch(s State, a Action) Action {
+func withRotation(s State, a Action) Action {
 	e := s.Secret.Epoch
 	if s.Want.Cluster == "" || s.Self.Damage != "" || s.Self.PeerURL == "" || s.Disk.State == DiskUnknown {
 		return a
 	}
 	if s.Secret.Late {
 		return Action{Do: Advance, Row: Late, Why: "the secret of this fleet was changed while this board was off; " +
-			"it follows", Again: tend}
+			"it follows", Again: recheckInterval}
 	}
 	if s.Secret.Left && !s.Cluster.known(s.Now) && (a.Do == Wait || a.Do == Hold || a.Do == Propose) {
 		return hold(Late, "this board has a secret that its fleet gave up without it: it was expelled, or it was "+
@@ -45,7 +45,8 @@ func inEpoch(s State, a Action) Action {
 			"if it belongs to the fleet, run `agent join --profile FILE --instead` here with the present profile, "+
 				"which `agent profile show --join-only --out FILE` writes on the other boards")
 	}
-	if a.Do != Wait && a.Do != Hold || !e.Open() || e.Phase == PhaseSpeaks && !ends(s) || len(Laggards(s)) > 0 {
+	if a.Do != Wait && a.Do != Hold || !e.Open() || e.Phase == PhaseSpeaks && !dropsOldSecret(s) ||
+		len(Laggards(s)) > 0 {
 		return a
 	}
 	say := map[Phase]string{
@@ -53,12 +54,14 @@ func inEpoch(s State, a Action) Action {
 		PhaseHears:  "this board uses the next one from now on, and still understands the former",
 		PhaseSpeaks: "this board gives up the former one",
 	}
-	return Action{Do: Advance, Row: Rotate, Why: "the secret is being changed: " + say[e.Phase], Again: tend}
+	return Action{Do: Advance, Row: Rotate, Why: "the secret is being changed: " + say[e.Phase], Again: recheckInterval}
 }
 
-// ends reports whether the former secret is to be given up. Nobody waits for programs that have its certificates where
+// dropsOldSecret reports whether the former secret is to be given up. Nobody waits for programs that have its certificates where
 // a board is expelled.
-func ends(s State) bool { return s.Secret.Epoch.Finish || s.Secret.Only != nil || outpaced(s) }
+func dropsOldSecret(s State) bool {
+	return s.Secret.Epoch.Finish || s.Secret.Only != nil || peerIsAhead(s)
+}
 
 // Rotates reports whether this board or another one that is on is in the middle of a change of the secret.
 func Rotates(s State) bool {
@@ -66,8 +69,8 @@ func Rotates(s State) bool {
 		func(p Peer) bool { return p.Alive && (p.Epoch.Open() || p.Unsettled) })
 }
 
-// outpaced reports whether a living board is further than this one.
-func outpaced(s State) bool {
+// peerIsAhead reports whether a living board is further than this one.
+func peerIsAhead(s State) bool {
 	return slices.ContainsFunc(s.Peers, func(p Peer) bool {
 		phases, related := s.Secret.Epoch.ahead(p.Epoch)
 		return p.Alive && related && phases > 0
@@ -99,7 +102,7 @@ func Laggards(s State) []string {
 		case why != "" && seat && slices.Contains(s.Secret.Strange, p.ID):
 			all = append(all, called(s, p)+": somebody asks in its name without its key; if its disk was emptied, "+
 				"expel it too, and let it join again")
-		case why != "" && (p.Alive || seat || s.Now.Sub(p.Since) < leftBehind):
+		case why != "" && (p.Alive || seat || s.Now.Sub(p.Since) < standbyTimeout):
 			all = append(all, called(s, p)+": "+why)
 		}
 	}
@@ -160,28 +163,28 @@ func SecretSource(s State) (board, next string) {
 		return "", ""
 	}
 	next = own.Next
-	var tellers []string
+	var sources []string
 	for _, p := range s.Peers {
 		began := p.Epoch.Phase != PhaseAlone
 		if !p.Alive || !s.Secret.follows(p.ID) || p.Epoch.Secret != own.Secret || begun && !began {
 			continue
 		}
 		if began && !begun || p.Epoch.Next > next {
-			tellers, next, begun = nil, p.Epoch.Next, began
+			sources, next, begun = nil, p.Epoch.Next, began
 		}
 		if p.Epoch.Next == next {
-			tellers = append(tellers, p.ID)
+			sources = append(sources, p.ID)
 		}
 	}
 	if next == own.Next {
 		return "", ""
 	}
-	return tellers[int(s.Now.Unix()%int64(len(tellers)))], next
+	return sources[int(s.Now.Unix()%int64(len(sources)))], next
 }
 
 // RotateRefusal says why the secret cannot be changed now, or "".
 func RotateRefusal(s State) string {
-	if s.Secret.Epoch.Open() || outpaced(s) {
+	if s.Secret.Epoch.Open() || peerIsAhead(s) {
 		return "the secret is being changed already; `agent rotate --finish` gives up the former one"
 	}
 	all := Laggards(s)
@@ -207,7 +210,7 @@ func FinishRefusal(s State) string {
 // StopRefusal says why a change of the secret cannot be called off any more, or "". Phases only rise: of a board that
 // went back others could know more than what is so.
 func StopRefusal(s State) string {
-	if s.Secret.Epoch.Phase != PhaseAlone || s.Secret.Epoch.Open() && outpaced(s) {
+	if s.Secret.Epoch.Phase != PhaseAlone || s.Secret.Epoch.Open() && peerIsAhead(s) {
 		return "boards understand both secrets already, and nothing stops working while they do; " +
 			"`agent rotate --finish` gives up the former one"
 	}
@@ -218,10 +221,10 @@ func StopRefusal(s State) string {
 func secretWaits(s State) []Warning {
 	const what = "the secret is not changed yet"
 	switch {
-	case lasts(s.Lagging, s.Now, steady):
+	case lasts(s.Lagging, s.Now, churnWindow):
 		return []Warning{{"secret", what, fmt.Sprintf("the change of the secret waits for %s; until then the former "+
 			"secret works as well", someOf(Laggards(s)))}}
-	case lasts(s.Speaking, s.Now, remindAfter) && !ends(s):
+	case lasts(s.Speaking, s.Now, remindAfter) && !dropsOldSecret(s):
 		return []Warning{{"secret", what, "all boards use the next secret, and still understand the former one; once " +
 			"no application needs the old certificates, `agent rotate --finish` gives it up"}}
 	}

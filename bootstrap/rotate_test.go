@@ -69,7 +69,7 @@ func rotateRows() []row {
 		{"restart a standby that is off is waited for", hears,
 			both(off("d", time.Minute), inPhase("d", without)), Wait, ""},
 		{"rotate a standby that is off for long is left behind", hears,
-			both(off("d", leftBehind), inPhase("d", without)), Advance, ""},
+			both(off("d", standbyTimeout), inPhase("d", without)), Advance, ""},
 		{"restart/asked etcd has to trust the next secret", hears,
 			func(s *State) { s.Secret.Runs, s.OffTrust = formerSecret, t0.Add(-time.Minute) }, TakeTurn,
 			"the secret of the fleet is being changed"},

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// stewardOf is the steward of so many boards, each with an address and a beacon of its own.
-func stewardOf(boards int) State {
+// leaderOf is the steward of so many boards, each with an address and a beacon of its own.
+func leaderOf(boards int) State {
 	s := voter()
 	for n := len(s.Peers) + 1; n < boards; n++ {
 		p := standbyPeer(fmt.Sprintf("%016x", n), byte(n))
@@ -30,7 +30,7 @@ func onePass(s State) State {
 // TestDecisionGrowsLinearly counts allocations, which unlike times are the same on every machine.
 func TestDecisionGrowsLinearly(t *testing.T) {
 	perBoard := func(boards int) float64 {
-		s := stewardOf(boards)
+		s := leaderOf(boards)
 		return testing.AllocsPerRun(3, func() { s = onePass(s) }) / float64(boards)
 	}
 	if few, many := perBoard(50), perBoard(500); many > 1.5*few {
@@ -42,7 +42,7 @@ func TestDecisionGrowsLinearly(t *testing.T) {
 func BenchmarkDecide(b *testing.B) {
 	for _, boards := range []int{5, 50, 500, 5000} {
 		b.Run(fmt.Sprint(boards), func(b *testing.B) {
-			s := stewardOf(boards)
+			s := leaderOf(boards)
 			for b.Loop() {
 				s.Now = s.Now.Add(time.Second)
 				s.Cluster.AsOf = s.Now // without a fresh list a steward has nothing to decide

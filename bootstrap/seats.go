@@ -28,10 +28,10 @@ const (
 	stallSnapshot  = 10 * time.Minute
 )
 
-// steward decides, beside the leader, for the seats of the whole fleet: one
+// reconcileSeats decides, beside the leader, for the seats of the whole fleet: one
 // change at a time, never while the cluster is not whole but for the very member
 // that is replaced. It is false while there is nothing to do.
-func steward(s State) (Action, bool) {
+func reconcileSeats(s State) (Action, bool) {
 	if s.Etcd.Progress == nil || s.Want.Voters < 1 {
 		return Action{}, false
 	}
@@ -45,23 +45,23 @@ func steward(s State) (Action, bool) {
 		return a, true
 	}
 	if l := learner(s); l != nil {
-		return tendLearner(s, l), true
+		return reconcileLearner(s, l), true
 	}
-	switch m := due(s); {
+	switch m := overdueVoter(s); {
 	case m == nil:
 	case len(standbys(s)) == 0:
 		if a, ok := handOver(s, m); ok {
 			return a, true
 		}
-	case calm(s, boardOf(s, m.ID)):
+	case lowChurn(s, boardOf(s, m.ID)):
 		if a, ok := replace(s, m); ok {
 			return a, true
 		}
 	}
 	low, high := voterBounds(s)
 	switch voters := s.Cluster.voters(); {
-	case voters > max(high, fewest) && lowered(s):
-		return surplus(s, max(high, fewest))
+	case voters > max(high, minVoters) && targetStable(s):
+		return surplus(s, max(high, minVoters))
 	case voters < low:
 		return add(s, low)
 	}
@@ -78,13 +78,13 @@ func Offer(s State) Seat {
 	return s.Seat
 }
 
-// tendLearner brings the one open change to its end: the learner becomes a
+// reconcileLearner brings the one open change to its end: the learner becomes a
 // voter, or gives up its seat.
-func tendLearner(s State, l *Member) Action {
+func reconcileLearner(s State, l *Member) Action {
 	p, voters := progress(s, l.ID), s.Cluster.voters()
 	low, high := voterBounds(s)
 	wait := Action{Do: Wait, Row: SeatPromote, Why: fmt.Sprintf("learner %s catches up", nameOf(s, l)),
-		WaitsFor: []string{nameOf(s, l)}, Again: tend}
+		WaitsFor: []string{nameOf(s, l)}, Again: recheckInterval}
 	if why := stalled(s, l); why != "" {
 		if a, ok := remove(s, SeatStalled, l, fmt.Sprintf("learner %s gives up its seat: %s", nameOf(s, l), why)); ok {
 			a.Board = boardOf(s, l.ID)
@@ -100,7 +100,7 @@ func tendLearner(s State, l *Member) Action {
 		wait.Why = fmt.Sprintf("learner %s is in sync; gossip does not show it as a member yet", nameOf(s, l))
 		return wait
 	}
-	if voters >= high && lowered(s) && !moves {
+	if voters >= high && targetStable(s) && !moves {
 		if a, ok := remove(s, SeatSurplus, l, fmt.Sprintf("learner %s is not needed: all %d seats are taken",
 			nameOf(s, l), high)); ok {
 			return a
@@ -117,9 +117,9 @@ func tendLearner(s State, l *Member) Action {
 	case len(silent(s, "")) == 0:
 		return Action{Do: Promote, Row: SeatPromote, Why: fmt.Sprintf("learner %s is in sync and becomes a voter",
 			nameOf(s, l)),
-			Target: l.ID, Members: s.Cluster.Members, Again: tend}
+			Target: l.ID, Members: s.Cluster.Members, Again: recheckInterval}
 	default:
-		if m := due(s); m != nil && calm(s, boardOf(s, m.ID)) {
+		if m := overdueVoter(s); m != nil && lowChurn(s, boardOf(s, m.ID)) {
 			if a, ok := replace(s, m); ok {
 				return a
 			}
@@ -142,13 +142,13 @@ func stalled(s State, l *Member) string {
 	if s.Learning.Member != l.ID {
 		return ""
 	}
-	bearer, known := bearerOf(s, l.ID)
-	board := peerByID(s.Peers, bearer.Board)
+	host, known := hostOf(s, l.ID)
+	board := peerByID(s.Peers, host.Board)
 	claimed := board != nil && board.Alive && board.Member == l.ID
 	switch {
-	case known && board != nil && board.Alive && !claimed && !s.doubled(bearer.Board) && board.Life != bearer.Life:
+	case known && board != nil && board.Alive && !claimed && !s.doubled(host.Board) && board.Life != host.Life:
 		return "its board has another disk by now"
-	case known && board != nil && board.Alive && !claimed && !s.doubled(bearer.Board) && !p.Active &&
+	case known && board != nil && board.Alive && !claimed && !s.doubled(host.Board) && !p.Active &&
 		board.PeerURL != l.PeerURL:
 		return "its board is at another address by now"
 	case !known && !l.Started && !p.Active && idle >= stallUnclaimed:
@@ -182,7 +182,8 @@ func remove(s State, row Row, m *Member, say string) (Action, bool) {
 	if m.ID == s.Disk.Member || !reported(s, m.ID) || well <= rest/2 || well < rest && progress(s, m.ID).Active {
 		return Action{}, false
 	}
-	return Action{Do: Remove, Row: row, Why: say, Target: m.ID, Members: s.Cluster.Members, Again: tend}, true
+	return Action{Do: Remove, Row: row, Why: say, Target: m.ID, Members: s.Cluster.Members,
+		Again: recheckInterval}, true
 }
 
 // surplus takes a seat away after `voters` was lowered in all profiles, or after another board got one that suits it
@@ -199,7 +200,7 @@ func surplus(s State, seats int) (Action, bool) {
 			spare, worst = &s.Cluster.Members[i], board
 		}
 	}
-	if spare == nil || !progress(s, spare.ID).Active && !lasts(s.Silent[spare.ID], s.Now, steady) {
+	if spare == nil || !progress(s, spare.ID).Active && !lasts(s.Silent[spare.ID], s.Now, churnWindow) {
 		// One that only restarts would lose its seat, and get it back from a board that suits it less.
 		return Action{}, false
 	}
@@ -207,8 +208,9 @@ func surplus(s State, seats int) (Action, bool) {
 	if len(silent(s, "")) == 0 && s.leaderGoesFirst(worst) {
 		// A better voter would go in the leader's place, and be added again.
 		next, ok := successor(s)
-		return Action{Do: Transfer, Row: SeatBetter, Target: next.ID, Members: s.Cluster.Members, Again: tend,
-			Why: taken + "; " + s.Self.Name + " gives up its own once another voter leads"}, ok
+		return Action{Do: Transfer, Row: SeatBetter, Target: next.ID, Members: s.Cluster.Members,
+			Again: recheckInterval,
+			Why:   taken + "; " + s.Self.Name + " gives up its own once another voter leads"}, ok
 	}
 	return remove(s, SeatSurplus, spare, taken+"; voter "+nameOf(s, spare)+" gives up its own")
 }
@@ -239,7 +241,7 @@ func add(s State, seats int) (Action, bool) {
 	p := able[0]
 	return Action{Do: Add, Row: SeatAdd, Why: fmt.Sprintf("%d of %d seats are taken; %s gets one, as a learner "+
 		"first, when all voters have been connected for 5 s", voters, seats, p.Name),
-		Board: p.ID, Life: p.Life, PeerURL: p.PeerURL, Members: s.Cluster.Members, Again: tend}, true
+		Board: p.ID, Life: p.Life, PeerURL: p.PeerURL, Members: s.Cluster.Members, Again: recheckInterval}, true
 }
 
 // follow notes when a learner came further: a new member, a longer log, or the
@@ -256,13 +258,13 @@ func (l Learning) follow(s State, m Member) Learning {
 // time, at most restMost.
 const (
 	restFirst = time.Minute
-	restMost  = 30 * time.Minute
+	restMax   = 30 * time.Minute
 )
 
 // standbys are the boards that could take a seat, best candidate first.
 func standbys(s State) []Peer {
 	var able []Peer
-	goes, epochs := due(s), s.memberEpochs()
+	goes, epochs := overdueVoter(s), s.memberEpochs()
 	cluster := clusterEtcd(s, goes)
 	for _, p := range s.Peers {
 		// A member that is about to lose its seat may be listed where the standby is by now.
@@ -298,7 +300,7 @@ func ownPlan(s State, digest string) bool {
 // again: a card that is too small, or a port that is taken, would go in circles.
 func resting(s State, board string) bool {
 	t := s.Tried[board]
-	return t.Times > 0 && s.Now.Sub(t.At) < min(restFirst<<min(t.Times-1, 10), restMost)
+	return t.Times > 0 && s.Now.Sub(t.At) < min(restFirst<<min(t.Times-1, 10), restMax)
 }
 
 // openSeats says what the leader's board waits for among the seats.
@@ -334,7 +336,7 @@ func openSeats(s State) string {
 func freeSeats(s State) string {
 	voters := s.Cluster.voters()
 	low, high := voterBounds(s)
-	seats := max(high, fewest)
+	seats := max(high, minVoters)
 	for _, p := range s.Peers {
 		if p.Alive && p.Role == "standby" && resting(s, p.ID) && voters < low {
 			return fmt.Sprintf("; %s was given a seat %s and could not take it; it will be retried later", p.Name,
@@ -344,10 +346,10 @@ func freeSeats(s State) string {
 	switch {
 	case voters < low:
 		return fmt.Sprintf("; %d of %d seats are taken, and more standbys are needed", voters, low)
-	case voters > high && high < fewest && voters <= fewest:
+	case voters > high && high < minVoters && voters <= minVoters:
 		return fmt.Sprintf("; the profile asks for `voters: %d`: to get there, run `agent leave` on the boards that "+
 			"should give up their seats", high)
-	case voters > seats && !lowered(s):
+	case voters > seats && !targetStable(s):
 		return fmt.Sprintf("; %d of %d seats are taken, and one is given up once all profiles have asked for no more "+
 			"for a minute", voters, seats)
 	}

@@ -156,7 +156,7 @@ func Fold(prev State, facts Observation) State {
 	}
 	next.Shadowed = since(next.Shadowed, facts.Now, facts.Shadow != "")
 	next = next.recognise(prev)
-	if next.speaksForItself() != prev.speaksForItself() {
+	if next.usesHardwareID() != prev.usesHardwareID() {
 		// Under another ID it has not seen anybody yet, the original of its SD card least of all.
 		next.Here = since(time.Time{}, facts.Now, facts.Self.PeerURL != "")
 	}
@@ -166,7 +166,7 @@ func Fold(prev State, facts Observation) State {
 		next.StartedAs = ""
 	}
 	next = next.watchTwins(prev).watchProfiles(prev).watchHeard(prev).watchSeats(prev).watchSuited(prev)
-	next = next.watchPace(prev).watchStray(prev).watchPorts(prev).watchPlaces(prev)
+	next = next.watchTiming(prev).watchStray(prev).watchPorts(prev).watchAddresses(prev)
 	next = next.watchSecrets(prev)
 	next.Warnings = warnings(next)
 	return next
@@ -184,7 +184,7 @@ func (s State) Note(a Action) State {
 	case Start:
 		s.StartedAs = a.Row
 	case Transfer:
-		if a.Row == SeatReplace && !s.hands() {
+		if a.Row == SeatReplace && !s.handingOver() {
 			s.Handed = s.Now
 		}
 	case Stop:

@@ -224,7 +224,7 @@ func TestFoldRemembersMovesForAMinute(t *testing.T) {
 		s = Fold(s, o)
 		most = max(most, len(s.Moves))
 		for _, m := range s.Moves {
-			if o.Now.Sub(m.At) >= steady || m.Board != "b" {
+			if o.Now.Sub(m.At) >= churnWindow || m.Board != "b" {
 				t.Fatalf("at %d s a move of %s at %v is remembered", i, m.Board, m.At)
 			}
 		}
@@ -340,7 +340,7 @@ func TestNoteTriedSendsTheNextSeatElsewhere(t *testing.T) {
 		t.Fatalf("tried %v", s.Tried)
 	}
 	// It is decided again and again until the quorum has done it.
-	s.Now = s.Now.Add(tend)
+	s.Now = s.Now.Add(recheckInterval)
 	if s = s.Note(a); s.Tried["d"] != (Try{Member: a.Target, At: s.Now, Times: 1}) {
 		t.Errorf("one seat in vain counts as %+v", s.Tried["d"])
 	}
@@ -400,23 +400,23 @@ func TestLearnAndForget(t *testing.T) {
 		{"a member that shows no log", []Bearer{further(3, 50), c}, shown, []Bearer{further(3, 50), c}, false, false},
 	} {
 		before := slices.Clone(tt.known)
-		got, news, grown := learnBearers(tt.known, []Peer{tt.peer})
+		got, news, grown := learnHosts(tt.known, []Peer{tt.peer})
 		if !slices.Equal(got, tt.want) || news != tt.news || grown != tt.grown {
 			t.Errorf("%s: got %v %v %v, want %v %v %v", tt.name, got, news, grown, tt.want, tt.news, tt.grown)
 		}
 		if !slices.Equal(tt.known, before) {
 			t.Errorf("%s: Learn wrote to what it was given", tt.name)
 		}
-		if again, news, grown := learnBearers(got, []Peer{tt.peer}); news || grown || !slices.Equal(again, got) {
+		if again, news, grown := learnHosts(got, []Peer{tt.peer}); news || grown || !slices.Equal(again, got) {
 			t.Errorf("%s: the same badge is news twice", tt.name)
 		}
 	}
 	known := []Bearer{b, c}
-	got, fewer := forgetBearers(known, []Member{{ID: "33"}, {ID: "44"}}, nil)
+	got, fewer := forgetHosts(known, []Member{{ID: "33"}, {ID: "44"}}, nil)
 	if !slices.Equal(got, []Bearer{c}) || !fewer || !slices.Equal(known, []Bearer{b, c}) {
 		t.Errorf("got %v %v, and what was known is %v", got, fewer, known)
 	}
-	if got, fewer := forgetBearers(known, []Member{{ID: "22"}, {ID: "33"}}, nil); !slices.Equal(got, known) || fewer {
+	if got, fewer := forgetHosts(known, []Member{{ID: "22"}, {ID: "33"}}, nil); !slices.Equal(got, known) || fewer {
 		t.Errorf("got %v %v, want all kept", got, fewer)
 	}
 }
@@ -427,7 +427,7 @@ func TestForgetKeepsThePlansMembers(t *testing.T) {
 	p := plan()
 	first := planMembers(p)[0]
 	known := []Bearer{{Member: first.ID, Board: "a", Life: "a1"}, {Member: "22", Board: "x", Life: "x1"}}
-	got, changed := forgetBearers(known, []Member{{ID: "33"}}, p)
+	got, changed := forgetHosts(known, []Member{{ID: "33"}}, p)
 	if len(got) != 1 || got[0].Member != first.ID || !got[0].Removed || !changed {
 		t.Fatalf("%+v, changed %v", got, changed)
 	}
@@ -437,7 +437,7 @@ func TestForgetKeepsThePlansMembers(t *testing.T) {
 	if r := Remember(got, nil, "b"); r.Others != 0 {
 		t.Errorf("a removed member counts as one: %+v", r)
 	}
-	if again, changed := forgetBearers(got, []Member{{ID: "33"}}, p); changed || len(again) != 1 {
+	if again, changed := forgetHosts(got, []Member{{ID: "33"}}, p); changed || len(again) != 1 {
 		t.Errorf("%+v, changed %v the second time", again, changed)
 	}
 }

@@ -68,7 +68,7 @@ func diskless() Sweep {
 	seat.Members = append(seat.Members, Member{ID: "99", PeerURL: "https://10.0.0.1:2380", Learner: true})
 	others := plan()
 	others.Founders = others.Founders[1:]
-	steward := with(peer("b", 2), func(p *Peer) { holding(planID())(p); p.Seat = Seat{Member: "99", Life: "a1"} })
+	leader := with(peer("b", 2), func(p *Peer) { holding(planID())(p); p.Seat = Seat{Member: "99", Life: "a1"} })
 	data := stopped().Disk
 	dims := []dim{
 		vary(func(s *State) { s.Disk.Memory = "tmpfs at /var/lib" },
@@ -88,7 +88,7 @@ func diskless() Sweep {
 		intents(Intent{}, begun(), Intent{Do: IntentJoin, Member: "99"}, Intent{Do: IntentSetAside},
 			Intent{Do: IntentLeave}, Intent{Do: IntentLeft}),
 		vary(same, func(s *State) { s.Plan = plan() }, func(s *State) { s.Plan = others }),
-		peers(nil, nil, []Peer{peer("b", 2), peer("c", 3), peer("d", 4)}, []Peer{steward,
+		peers(nil, nil, []Peer{peer("b", 2), peer("c", 3), peer("d", 4)}, []Peer{leader,
 			with(peer("c", 3), holding(planID()))}),
 		lists(nil, Cluster{}, list("a", "b", "c"), list("b", "c"), seat),
 		procs(),

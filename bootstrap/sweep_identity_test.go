@@ -7,7 +7,7 @@ import "time"
 func identities() Sweep {
 	b, c := with(peer("b", 2), holding(planID())), with(peer("c", 3), holding(planID()))
 	namesake := with(peer("a", 7), func(p *Peer) { p.Life = "a1" })
-	bearer := with(peer("e", 5), func(p *Peer) { holding(planID())(p); p.Member = memberID("a") })
+	host := with(peer("e", 5), func(p *Peer) { holding(planID())(p); p.Member = memberID("a") })
 	off := func(p Peer) Peer { p.Alive = false; return p }
 	looked := func(d time.Duration) edit { return func(s *State) { s.Here = s.Now.Add(-d) } }
 	base := stopped()
@@ -19,8 +19,8 @@ func identities() Sweep {
 			func(s *State) { s.Disk.Hardware = MatchLikely }),
 		vary(same, func(s *State) { s.Disk.Signature = MatchOther },
 			func(s *State) { s.Disk.Signature = MatchUnknown }),
-		peers(nil, nil, []Peer{b, c}, []Peer{namesake, b, c}, []Peer{off(namesake), b, c}, []Peer{b, bearer},
-			[]Peer{b, off(bearer)}),
+		peers(nil, nil, []Peer{b, c}, []Peer{namesake, b, c}, []Peer{off(namesake), b, c}, []Peer{b, host},
+			[]Peer{b, off(host)}),
 		vary(looked(time.Hour), looked(0), looked(3*time.Second), func(s *State) { s.Here = time.Time{} },
 			func(s *State) { s.Self.PeerURL, s.Here = "", time.Time{} }),
 		vary(same, func(s *State) { s.Shadow, s.Shadowed = "10.0.0.7", s.Now },

@@ -176,7 +176,7 @@ func leavings() Sweep {
 		vary(same, func(s *State) { s.Self.PeerURL = "" }),
 		orders("", OrderLeave, OrderYield),
 		varyWhere(func(s State) bool { return s.Etcd.Proc == ProcRunning }, same,
-			func(s *State) { s.Row, s.Since = Leave, s.Now.Add(-telling) }),
+			func(s *State) { s.Row, s.Since = Leave, s.Now.Add(-leaveNotice) }),
 	}
 	each := func(f func(State)) {
 		for _, fates := range fatesOf(3) {

@@ -39,8 +39,8 @@ func number(n int) string {
 	return fmt.Sprint(n)
 }
 
-// lasting is a time as profiles write it; below zero it is never.
-func lasting(d time.Duration) string {
+// formatDuration is a time as profiles write it; below zero it is never.
+func formatDuration(d time.Duration) string {
 	switch {
 	case d < 0:
 		return "0"

@@ -11,9 +11,9 @@ const (
 	// rivalAfter is how long a second cluster is seen before anything is done about
 	// it: a board that has just been set aside shows its past badge for a moment.
 	rivalAfter = 5 * time.Second
-	// together is how long a board that gives way waits for the others of its
+	// yieldGrace is how long a board that gives way waits for the others of its
 	// cluster, so that each of them can still ask their quorum.
-	together = 15 * time.Second
+	yieldGrace = 15 * time.Second
 )
 
 // ClusterOf is the ID of the cluster that this board is of: the plan's, else the one of its data; "" while it knows
@@ -49,7 +49,7 @@ func besideRival(s State) Action {
 		}
 		if s.Etcd.Leader && s.Cluster.known(s.Now) {
 			// Its seats are kept all the same.
-			if a, open := steward(s); open {
+			if a, open := reconcileSeats(s); open {
 				return a
 			}
 		}
@@ -59,7 +59,7 @@ func besideRival(s State) Action {
 		if s.Founding.Rival == nil && p.Plan != "" && s.Now.Sub(s.Rivaled) < rivalAfter {
 			// A badge is faster than its plan, which may say that this cluster was replaced.
 			return Action{Do: Wait, Row: TwoClusters, Why: say + "; this board waits for that cluster's plan",
-				WaitsFor: []string{"plan"}, Again: tend}
+				WaitsFor: []string{"plan"}, Again: recheckInterval}
 		}
 		return hold(TwoClusters, say,
 			fmt.Sprintf("run `agent status` on %s; if it names the same two clusters, decide which one stays, "+
@@ -132,7 +132,7 @@ func Deserted(s State) bool {
 			continue
 		}
 		voters++
-		if bearer, known := bearerOf(s, m.ID); known && lostDisk(s, bearer) {
+		if host, known := hostOf(s, m.ID); known && lostDisk(s, host) {
 			gone++
 		}
 	}
@@ -150,9 +150,9 @@ func leaveDeserted(s State) Action {
 	for _, p := range s.Peers {
 		keys = keys || p.Alive && p.Healthy && p.Cluster == theirs && p.Keys == KeysSome
 	}
-	a := giveUp(s, StaleData, keys && s.Other.known(s.Now) && s.Other.ID == theirs,
+	a := archiveIf(s, StaleData, keys && s.Other.known(s.Now) && s.Other.ID == theirs,
 		fmt.Sprintf("the data here belongs to cluster %s, most of whose members are gone for good; this fleet holds "+
-			"cluster %s now", s.Disk.Cluster, theirs), byOrder)
+			"cluster %s now", s.Disk.Cluster, theirs), yieldHint)
 	if a.Do == SetAside {
 		a.Plan = s.Founding.Rival
 	}
@@ -161,23 +161,23 @@ func leaveDeserted(s State) Action {
 
 // yield gives up this board's cluster for the other one.
 func yield(s State, say string) Action {
-	a := setAside(s, TwoClusters, say)
+	a := archiveData(s, TwoClusters, say)
 	if a.Do == SetAside {
 		a.Plan = s.Founding.Rival
 	}
 	return a
 }
 
-// pledged goes on where this board has pledged to give up its cluster. The
+// finishYield goes on where this board has pledged to give up its cluster. The
 // evidence was a quorum's: it lasts, although the quorum may be gone by now.
-func pledged(s State) Action {
+func finishYield(s State) Action {
 	say := fmt.Sprintf("cluster %s has no keys and gives way to the fleet's other cluster", s.Disk.Intent.Cluster)
 	if s.Cluster.known(s.Now) && s.Cluster.Keys == KeysSome {
 		// Somebody took the fence away by hand.
-		return byOrderOnly(s, TwoClusters, say+", and was written to since", "decide which cluster stays; "+byOrder)
+		return awaitYield(s, TwoClusters, say+", and was written to since", "decide which cluster stays; "+yieldHint)
 	}
 	if s.Disk.State == DiskMember && s.Disk.Cluster != s.Disk.Intent.Cluster {
-		return byOrderOnly(s, TwoClusters, say+", and other data is here", byOrder)
+		return awaitYield(s, TwoClusters, say+", and other data is here", yieldHint)
 	}
 	if s.Founding.Rival == nil && s.Plan != nil && clusterID(s.Plan) == s.Disk.Intent.Cluster {
 		return Action{Do: Wait, Row: TwoClusters, Why: say + "; this board waits for that cluster's plan",
@@ -185,7 +185,7 @@ func pledged(s State) Action {
 	}
 	for _, p := range s.Peers {
 		if p.Alive && p.Role == "voter" && p.Cluster == s.Disk.Intent.Cluster && s.Row == TwoClusters &&
-			s.Now.Sub(s.Since) < together+rivalAfter {
+			s.Now.Sub(s.Since) < yieldGrace+rivalAfter {
 			return Action{Do: Wait, Row: TwoClusters, Why: say + "; its other boards get a moment to follow",
 				WaitsFor: []string{p.Name}, Again: time.Second}
 		}
@@ -193,9 +193,9 @@ func pledged(s State) Action {
 	return yield(s, say)
 }
 
-// converts decides for a board without data that knows the plan of a deserted
+// switchPlan decides for a board without data that knows the plan of a deserted
 // cluster.
-func converts(s State) (Action, bool) {
+func switchPlan(s State) (Action, bool) {
 	if !Deserted(s) || s.Now.Sub(s.Settled) < rivalAfter {
 		return Action{}, false
 	}
@@ -211,10 +211,10 @@ func converts(s State) (Action, bool) {
 // stale decides for data of another cluster than the fleet's.
 func stale(s State, fleets string) Action {
 	confirmed := s.Cluster.known(s.Now) && s.Cluster.ID != s.Disk.Cluster
-	return giveUp(s, StaleData, confirmed, fmt.Sprintf("the data here belongs to cluster %s, this fleet's is %s",
+	return archiveIf(s, StaleData, confirmed, fmt.Sprintf("the data here belongs to cluster %s, this fleet's is %s",
 		s.Disk.Cluster, fleets),
 		"the data is kept and not started until a quorum of this fleet answers; switch on the boards that hold it; "+
-			byOrder)
+			yieldHint)
 }
 
 // otherCluster is a living peer that holds data of another cluster than id.

@@ -74,11 +74,11 @@ func wrongEtcd(s State) bool {
 func etcdMismatch(s State) Action {
 	if s.Disk.Intent.Do == IntentLeave && s.Cluster.known(s.Now) && s.Cluster.ID == s.Disk.Cluster &&
 		s.Disk.Member != "" && !s.Cluster.lists(s.Disk.Member) {
-		return setAside(s, Removed, "the quorum does not list this board's member any more")
+		return archiveData(s, Removed, "the quorum does not list this board's member any more")
 	}
 	why, install := dataMismatch(s)
-	return byOrderOnly(s, EtcdVersion, why, "etcd is not started, and the data is kept; "+install+
-		"; or, if the other voters hold the quorum: "+byOrder)
+	return awaitYield(s, EtcdVersion, why, "etcd is not started, and the data is kept; "+install+
+		"; or, if the other voters hold the quorum: "+yieldHint)
 }
 
 // dataMismatch says why this board's etcd must not use the stored data, and what to install; "" if nothing is known

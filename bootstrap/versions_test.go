@@ -135,7 +135,7 @@ func TestStandbyWithThePlanOfTheFirstReleaseIsASpare(t *testing.T) {
 	whole := *plan()
 	whole.Ballot = founding.Ballot{Counter: 1, Board: "a", Life: "a1"}
 	for name, c := range map[string]struct {
-		steward          *founding.Plan
+		leader           *founding.Plan
 		members, standby string
 		spares           int
 	}{
@@ -144,7 +144,7 @@ func TestStandbyWithThePlanOfTheFirstReleaseIsASpare(t *testing.T) {
 		"another plan":                {plan(), whole.Digest(), "5e", 0},
 	} {
 		s := voter()
-		s.Plan, s.peer("b").Plan, s.peer("d").Plan = c.steward, c.members, c.standby
+		s.Plan, s.peer("b").Plan, s.peer("d").Plan = c.leader, c.members, c.standby
 		if got := standbys(s); len(got) != c.spares {
 			t.Errorf("%s: %d spares", name, len(got))
 		}
@@ -158,7 +158,7 @@ func TestFirstReleaseIsNamedAndNotReliedOn(t *testing.T) {
 		t.Errorf("place %d beside a standby that keeps no snapshots", place)
 	}
 	s.peer("b").Version = "0.1"
-	if why := behind(s); !strings.Contains(why, "b has data too, and runs an older version") {
+	if why := newerDataRefusal(s); !strings.Contains(why, "b has data too, and runs an older version") {
 		t.Errorf("recover says %q", why)
 	}
 }

@@ -25,9 +25,9 @@ func warnings(s State) []Warning {
 		lostWrites,
 		alarms,
 		shutOut,
-		olderAlone,
+		singleVoterRollback,
 		blockedPorts,
-		misplacedBoards,
+		addressWarnings,
 		stateDirectory,
 		newerBoards,
 		profilesDiffer,
@@ -44,9 +44,9 @@ func (s State) Warns(name string) bool {
 	return slices.ContainsFunc(s.Warnings, func(w Warning) bool { return w.Name == name })
 }
 
-// butWarned adds to a decision that has nothing else to tell what is wrong all the same: an owner who reads that all is
+// withWarnings adds to a decision that has nothing else to tell what is wrong all the same: an owner who reads that all is
 // well reads no further.
-func butWarned(s State, a Action) Action {
+func withWarnings(s State, a Action) Action {
 	if a.Do != Wait || a.Hint != "" || len(a.WaitsFor) > 0 || len(s.Warnings) == 0 {
 		return a
 	}

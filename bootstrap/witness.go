@@ -40,34 +40,34 @@ type Witness struct {
 	unwritten bool      // Bearers knows more than the disk
 }
 
-// bearersEvery is how long what was shown of logs may wait to be written down, unless there is more news: it bounds
+// witnessSaveInterval is how long what was shown of logs may wait to be written down, unless there is more news: it bounds
 // both how much a disk may go back unnoticed and what the cards are worn by a cluster that is written to all the time.
-const bearersEvery = 15 * time.Second
+const witnessSaveInterval = 15 * time.Second
 
 // Learn takes what a reading of the quorum and the badges of others tell of the members of a cluster, this board's own,
 // and adds to o what is known by then. due reports whether Bearers is to be written down now: Wrote takes what comes of
 // it.
 func (w *Witness) Learn(o *Observation, cluster string) (due bool) {
-	bearers, news, grown := learnBearers(w.Bearers, o.Peers)
+	hosts, news, grown := learnHosts(w.Bearers, o.Peers)
 	if news {
 		w.learnedAt = o.Now
 	}
 	if c := o.Cluster; !c.AsOf.IsZero() && c.ID == cluster {
-		kept, fewer := forgetBearers(bearers, c.Members, o.Plan)
+		kept, fewer := forgetHosts(hosts, c.Members, o.Plan)
 		// Those that a living board's badge still shows would be learned again.
-		again, _, _ := learnBearers(kept, o.Peers)
+		again, _, _ := learnHosts(kept, o.Peers)
 		if fewer && c.AsOf.After(w.learnedAt) && len(again) == len(kept) {
-			bearers, news = kept, true
+			hosts, news = kept, true
 		}
 	}
-	w.Bearers, w.unwritten = bearers, w.unwritten || news || grown
+	w.Bearers, w.unwritten = hosts, w.unwritten || news || grown
 	for _, m := range runningMembers(o.Peers) {
 		if !slices.Contains(w.Seen, m) {
 			w.Seen = append(w.Seen, m)
 		}
 	}
 	o.Bearers, o.Recalled = w.Bearers, w.Recalled
-	if !w.unwritten || !news && o.Now.Sub(w.writtenAt) < bearersEvery {
+	if !w.unwritten || !news && o.Now.Sub(w.writtenAt) < witnessSaveInterval {
 		return false
 	}
 	// A failed write is tried again as late as the next: this is no place to hurry.
@@ -87,8 +87,8 @@ func (w *Witness) Hear(answer Recall) {
 
 // Remember is what a board answers to another that asks: the members which that one
 // started, and which of them this agent has seen run.
-func Remember(bearers []Bearer, seen []string, board string) (r Recall) {
-	for _, o := range bearers {
+func Remember(hosts []Bearer, seen []string, board string) (r Recall) {
+	for _, o := range hosts {
 		if o.Board != board {
 			if !o.Removed {
 				r.Others++
@@ -114,11 +114,11 @@ func runningMembers(peers []Peer) []string {
 	return members
 }
 
-// learnBearers adds what living boards say of the members that they run, and drops nothing: a
+// learnHosts adds what living boards say of the members that they run, and drops nothing: a
 // member of which nobody speaks any more may still be listed. news reports whether a
 // member has another bearer now, grown whether a log was shown to be further than before.
-func learnBearers(bearers []Bearer, peers []Peer) (next []Bearer, news, grown bool) {
-	next = bearers
+func learnHosts(hosts []Bearer, peers []Peer) (next []Bearer, news, grown bool) {
+	next = hosts
 	for _, p := range peers {
 		if !p.Alive || !p.Data || p.Member == "" || p.Life == "" {
 			continue
@@ -148,15 +148,15 @@ func learnBearers(bearers []Bearer, peers []Peer) (next []Bearer, news, grown bo
 	return next, news, grown
 }
 
-// forgetBearers drops the bearers of members that a quorum does not list: an ID that was removed never comes back.
+// forgetHosts drops the bearers of members that a quorum does not list: an ID that was removed never comes back.
 // Those of the plan's members are marked instead. An image of a founder's card from before the founding would start its
 // member again, and a voter that has not heard of the removal yet would vote with it.
-func forgetBearers(bearers []Bearer, members []Member, plan *founding.Plan) (kept []Bearer, changed bool) {
+func forgetHosts(hosts []Bearer, members []Member, plan *founding.Plan) (kept []Bearer, changed bool) {
 	var planned []Member
 	if plan != nil {
 		planned = planMembers(plan)
 	}
-	for _, o := range bearers {
+	for _, o := range hosts {
 		switch {
 		case listed(members, o.Member) != nil:
 			changed = changed || o.Removed

@@ -94,7 +94,7 @@ func (g *Gossip) memberlistConfig(self netip.AddrPort, t *transport) *memberlist
 	m.RetransmitMult = 8
 	m.GossipInterval *= g.config.slower()
 	// Probes keep their pace up to 200 boards, the most that a profile allows: the decision counts on how soon a dead
-	// board is noticed (lent in bootstrap/periods.go).
+	// board is noticed (cloneAfter in bootstrap/periods.go).
 	probes := max(1, g.config.slower()-1)
 	m.ProbeInterval, m.ProbeTimeout = probes*m.ProbeInterval, probes*m.ProbeTimeout
 	m.Transport = t

@@ -2,8 +2,8 @@ package judge
 
 import "muster/bootstrap"
 
-// setAside holds the giving up of a data directory, and of a life, to rule 3.
-func (j *Judge) setAside() {
+// archiveData holds the giving up of a data directory, and of a life, to rule 3.
+func (j *Judge) archiveData() {
 	s, a := &j.s, &j.a
 	j.proof()
 	j.rule(j.wanted() || j.useless(),

@@ -37,7 +37,7 @@ func (j *Judge) Broken(s bootstrap.State, a bootstrap.Action) []string {
 	case bootstrap.Start:
 		j.start()
 	case bootstrap.SetAside:
-		j.setAside()
+		j.archiveData()
 	case bootstrap.Readdress:
 		j.readdress()
 	case bootstrap.Pledge, bootstrap.TakePlan:

@@ -60,14 +60,14 @@ func (j *Judge) throughTheQuorum() {
 				"a leader gives leadership away for a better seat only where its own seat is to move")
 			return
 		}
-		j.rule((leaves || j.turn()) && s.Etcd.Leader && a.Target != s.Disk.Member,
+		j.rule((leaves || j.restartLock()) && s.Etcd.Leader && a.Target != s.Disk.Member,
 			"only a leader that leaves, or goes down in its turn, hands over")
 		j.rule(m != nil && !m.Learner && p != nil && p.Healthy, "leadership goes to a voter that works")
 	case bootstrap.TakeTurn:
-		j.rule(j.wish() && !j.turn() && j.othersWork() && a.Target == s.Disk.Member,
+		j.rule(j.wish() && !j.restartLock() && j.othersWork() && a.Target == s.Disk.Member,
 			"a turn is taken for a wish, once, and while the others work")
 	case bootstrap.ReleaseTurn:
-		j.rule((j.turn() || s.Turn.Unknown) && a.Target == s.Disk.Member && (j.goesLast() ||
+		j.rule((j.restartLock() || s.Turn.Unknown) && a.Target == s.Disk.Member && (j.goesLast() ||
 			!(j.wish() && (!s.Restart.Since.IsZero() || len(j.voters()) > 1))),
 			"who gives a turn back has it, or may have it, and needs it no more, or leads and goes last")
 	case bootstrap.Fence:

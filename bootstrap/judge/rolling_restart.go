@@ -28,7 +28,7 @@ func (j *Judge) restartAsked() {
 	if !quorum {
 		return
 	}
-	j.rule(j.turn() || len(j.voters()) <= 1, "a voter goes down in its turn")
+	j.rule(j.restartLock() || len(j.voters()) <= 1, "a voter goes down in its turn")
 	j.rule(j.othersWork(), "a voter goes down while the others work")
 	heir := false
 	for _, m := range j.voters() {
@@ -46,7 +46,7 @@ func (j *Judge) wish() bool {
 	return !s.Restart.Since.IsZero() || (!s.OffPace.IsZero() || !s.OffTrust.IsZero()) && !s.Etcd.Learner
 }
 
-func (j *Judge) turn() bool { return j.s.Now.Before(j.s.Turn.Until) }
+func (j *Judge) restartLock() bool { return j.s.Now.Before(j.s.Turn.Until) }
 
 // goesLast reports whether this board leads, and others go before it or have not had the
 // time to say so.

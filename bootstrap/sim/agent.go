@@ -10,35 +10,35 @@ import (
 
 // agent is what a kill takes away.
 type agent struct {
-	b        *board
-	w        *World
-	machine  *founding.Machine
-	hearsay  founding.Hearsay
-	plan     *founding.Plan // that it knows
-	digest   string         // of the plan
-	fleets   string         // the cluster of the plan
-	state    bootstrap.State
-	seat     bootstrap.Seat
-	order    bootstrap.Ordered
-	do       bootstrap.Verb // of the last decision
-	restart  bootstrap.RestartWish
-	turnOf   bootstrap.Turn
-	keeps    time.Duration  // since when it is well and keeps its turn; 0: it does not
-	facts    bootstrap.Disk // as last read
-	looked   time.Duration
-	peers    map[string]*heard
-	planTo   bootstrap.Spread
-	shown    bootstrap.Peer
-	rival    *founding.Plan
-	remade   *founding.Plan // of the data that lies ready beside the present, by order
-	failed   string
-	patience time.Duration
-	given    []word        // lists that quorums gave
-	blind    bool          // the disk could not be read when it was looked at
-	unsure   bool          // nor what hardware this is
-	asideAt  time.Duration // when it last set data aside
-	clearAt  time.Duration // when it last looked through its archive
-	mute     time.Duration // since when it waits for something that it does not name; -1: it does not
+	b          *board
+	w          *World
+	machine    *founding.Machine
+	hearsay    founding.Hearsay
+	plan       *founding.Plan // that it knows
+	digest     string         // of the plan
+	fleets     string         // the cluster of the plan
+	state      bootstrap.State
+	seat       bootstrap.Seat
+	order      bootstrap.Ordered
+	do         bootstrap.Verb // of the last decision
+	restart    bootstrap.RestartWish
+	lock       bootstrap.Turn
+	keeps      time.Duration  // since when it is well and keeps its turn; 0: it does not
+	facts      bootstrap.Disk // as last read
+	looked     time.Duration
+	peers      map[string]*heard
+	planTo     bootstrap.Spread
+	shown      bootstrap.Peer
+	rival      *founding.Plan
+	remade     *founding.Plan // of the data that lies ready beside the present, by order
+	failed     string
+	patience   time.Duration
+	given      []word        // lists that quorums gave
+	blind      bool          // the disk could not be read when it was looked at
+	unsure     bool          // nor what hardware this is
+	archivedAt time.Duration // when it last set data aside
+	clearAt    time.Duration // when it last looked through its archive
+	mute       time.Duration // since when it waits for something that it does not name; -1: it does not
 
 	busy    bool     // in the middle of an effect
 	waiting []func() // what comes meanwhile
@@ -147,7 +147,7 @@ func (a *agent) loop() {
 	a.w.checkKnown(a, act)
 	a.w.checkSays(a, act)
 	a.w.checkAlarm(a)
-	a.checkTurnKept()
+	a.checkLockReleased()
 	a.act(act)
 	if !a.alive() {
 		return

@@ -32,7 +32,7 @@ func (s *server) shows() bootstrap.Mark {
 func (a *agent) clearArchive() {
 	b, d, w := a.b, a.b.disk, a.w
 	if len(d.archive) == 0 || d.Intent.Do == bootstrap.IntentSetAside || b.unreadable || w.now-a.clearAt < clearEvery ||
-		w.now-a.asideAt < clearAfter {
+		w.now-a.archivedAt < clearAfter {
 		return
 	}
 	h := bootstrap.Held(a.state)
@@ -99,7 +99,7 @@ func (w *World) missed(x *dir) string {
 func (w *World) kept(cluster string, i int, e entry) bool {
 	l, have, lack := w.truth(cluster), 0, 0
 	for _, m := range l.members {
-		switch b := w.bearer(cluster, m.id); {
+		switch b := w.hostOf(cluster, m.id); {
 		case m.learner || b == nil:
 		case i < len(b.disk.dir.log) && b.disk.dir.log[i] == e:
 			have++

@@ -90,7 +90,7 @@ func (b *board) boot() {
 	}
 	a := &agent{b: b, w: b.w, peers: map[string]*heard{},
 		patience: b.w.some(time.Second), mute: -1}
-	a.proc, a.turnOf.Unknown = bootstrap.ProcStopped, true
+	a.proc, a.lock.Unknown = bootstrap.ProcStopped, true
 	a.Bearers, a.asked, a.bootedAt = d.bearers, map[string]time.Duration{}, b.w.now
 	if drawn {
 		a.watched = d.Life

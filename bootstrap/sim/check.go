@@ -46,7 +46,7 @@ func (w *World) checkWrites(p *past) {
 		if m.learner || p.taken[m.id] {
 			continue
 		}
-		if b := w.bearer(p.cluster, m.id); b == nil || !p.holds(b.disk.dir) {
+		if b := w.hostOf(p.cluster, m.id); b == nil || !p.holds(b.disk.dir) {
 			lack++
 		}
 	}
@@ -66,8 +66,8 @@ func (w *World) checkDecision(a *agent, act bootstrap.Action) {
 	}
 }
 
-// bearer is the board on whose card the data of a member is, where it was made, or the copy that has taken it over.
-func (w *World) bearer(cluster, id string) *board {
+// hostOf is the board on whose card the data of a member is, where it was made, or the copy that has taken it over.
+func (w *World) hostOf(cluster, id string) *board {
 	if machine, ran := w.fabric.hosts[cluster+"/"+id]; ran && w.scenario.Stable {
 		if b := w.boards[machine]; b.double != nil && b.disk.dir != nil && b.disk.dir.member == id {
 			return b

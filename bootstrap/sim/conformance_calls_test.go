@@ -110,7 +110,7 @@ func (b *etcdBed) transfer(i int, id string) error {
 
 func (b *etcdBed) take(i int, id string) error {
 	return b.client(i, func(ctx context.Context, c *etcd.Client) error {
-		_, err := c.TakeTurn(ctx, id, turnFor)
+		_, err := c.TakeTurn(ctx, id, lockOwnerTTL)
 		return err
 	})
 }

@@ -171,7 +171,7 @@ func fenceHolds(t *testing.T, b bed) {
 	works(b, 0)
 }
 
-func oneTurn(t *testing.T, b bed) {
+func oneLockHolder(t *testing.T, b bed) {
 	foundOn(t, b, 0, 1, 2)
 	zero, one := idOf(t, b, 0, 0), idOf(t, b, 0, 1)
 	done(t, b, func() error { return b.take(0, zero) })

@@ -61,7 +61,7 @@ var scenarios = []struct {
 	{"two swap places", swapPlaces},
 	{"leadership is handed over", handOver},
 	{"a fence refuses writes", fenceHolds},
-	{"one member has its turn, over an election too", oneTurn},
+	{"one member has its turn, over an election too", oneLockHolder},
 	{"new beside a member that has started is refused", newAgain},
 }
 

@@ -40,7 +40,7 @@ func (w *World) unfinished() string {
 		// Below three only orders lead.
 		return fmt.Sprintf("%d voters, want %d: %s", l.voters(), want, w.rows())
 	}
-	if why := w.offPace(lead); why != "" && !w.waitsForDead(lead) {
+	if why := w.offTiming(lead); why != "" && !w.waitsForDead(lead) {
 		return why
 	}
 	if why := w.unchanged(); why != "" && !w.waitsForDead(lead) {
@@ -108,7 +108,7 @@ func (w *World) unsuited(l list) string {
 	}
 	order := []bootstrap.Vote{bootstrap.VoteRather, bootstrap.VoteAny, bootstrap.VoteNever}
 	for _, m := range l.members {
-		v := w.bearer(w.main, m.id)
+		v := w.hostOf(w.main, m.id)
 		for _, b := range w.boards {
 			if v != nil && w.spares(b) && slices.Index(order, b.vote) < slices.Index(order, v.vote) {
 				return fmt.Sprintf("%s should have the seat of %s: %s", b.name(), v.name(), w.rows())
@@ -127,7 +127,7 @@ func (w *World) excused(b *board) bool {
 // voter goes down by itself, and says so, until a person or a standby helps.
 func (w *World) waitsForDead(lead *server) bool {
 	return slices.ContainsFunc(lead.list.members, func(m member) bool {
-		b := w.bearer(w.main, m.id)
+		b := w.hostOf(w.main, m.id)
 		return b == nil || b.dead && b.agent == nil
 	})
 }

@@ -162,7 +162,7 @@ func (d *days) note(l *server, before list, e entry) {
 	d.disturb(l, e)
 	was, _ := before.find(e.member.id)
 	if e.kind == entryPromote || e.kind == entryRemove && !was.learner {
-		b := d.bearer(l.dir.cluster, e.member.id)
+		b := d.hostOf(l.dir.cluster, e.member.id)
 		d.changes = append(d.changes, seatChange{d.now - d.dealt, b.name(), d.cards[b.n], e.kind == entryPromote})
 	}
 }

@@ -21,14 +21,14 @@
 // empty log, nor runs on a machine other than its own (5). What is half done is named
 // on the disk (6). Every decision says why and since when, and a board that is not in
 // its place what it waits for or what would help (7). checkWrites, checkCard,
-// checkChange, checkTurn, checkAside, checkKnown, checkPromise and checkSays are where.
+// checkChange, checkLock, checkArchiving, checkKnown, checkPromise and checkSays are where.
 // Before that, package judge holds each decision against the rules by what its board
 // knew (checkDecision).
 //
 // The pace of etcd: a member starts only at the plan's or at one that a board's disk
 // needed, not before a slower one was needed for a minute, and as its own disk says,
-// so that its next start is the same (checkPace). Once the fleet is quiet all members
-// run at one pace, which is slow enough for their disks (offPace).
+// so that its next start is the same (checkTiming). Once the fleet is quiet all members
+// run at one pace, which is slow enough for their disks (offTiming).
 //
 // The secret of the fleet: no two cards of members are ever two phases apart, whether their boards are on or off
 // (checkSecrets). Once the fleet is quiet all boards have one secret, and every etcd trusts that alone (unchanged).

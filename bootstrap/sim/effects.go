@@ -15,7 +15,7 @@ func (a *agent) founder() founding.Founder {
 // act carries out one action.
 func (a *agent) act(act bootstrap.Action) {
 	a.remember()
-	if a.keepPace(); !a.alive() {
+	if a.saveTiming(); !a.alive() {
 		return
 	}
 	a.machine.Refuse(bootstrap.FoundingRefusal(a.state))
@@ -39,7 +39,7 @@ func (a *agent) act(act bootstrap.Action) {
 		}
 		a.steps(func() { a.halt(act.Abrupt) })
 	case bootstrap.SetAside:
-		a.setAside(act)
+		a.archiveData(act)
 	case bootstrap.Readdress:
 		a.steps(a.doubtAddresses, func() {
 			readdress(a.b.disk.dir, act.URLs)
@@ -82,7 +82,7 @@ func (a *agent) start(act bootstrap.Action) {
 	b, d := a.b, a.b.disk
 	l := launch{trusts: d.secrets.Trusts(), name: b.name(), url: b.peerURL(), wantMember: a.facts.Member,
 		wantCluster: a.facts.Cluster, pace: bootstrap.StartPace(act.Plan, a.state.Pace)}
-	a.w.checkPace(a, l.pace, act.Plan != nil)
+	a.w.checkTiming(a, l.pace, act.Plan != nil)
 	barrier := ""
 	switch {
 	case act.Plan != nil:
@@ -128,13 +128,13 @@ func (a *agent) start(act bootstrap.Action) {
 	})
 }
 
-// setAside moves the data away and makes the board a new one.
-func (a *agent) setAside(act bootstrap.Action) {
+// archiveData moves the data away and makes the board a new one.
+func (a *agent) archiveData(act bootstrap.Action) {
 	d := a.b.disk
 	if a.server != nil {
 		a.w.broke(a.b.name() + " sets data aside while etcd runs on it")
 	}
-	a.w.checkAside(a, act)
+	a.w.checkArchiving(a, act)
 	if act.Remake && a.remade == nil && d.Intent.Do != bootstrap.IntentSetAside {
 		a.steps(a.remake)
 		return
@@ -180,7 +180,7 @@ func (a *agent) setAside(act bootstrap.Action) {
 		a.crashes, a.fault, a.proc, a.words = 0, bootstrap.FaultNone, bootstrap.ProcStopped, ""
 		a.remade = nil
 		a.turn++
-		a.asideAt = a.w.now
+		a.archivedAt = a.w.now
 		a.makeMachine()
 		a.look()
 	})
@@ -200,7 +200,7 @@ func (a *agent) ask(act bootstrap.Action) {
 	}
 	a.asking = true
 	if act.Do == bootstrap.ReleaseTurn {
-		a.turnOf = bootstrap.Turn{Unknown: true}
+		a.lock = bootstrap.Turn{Unknown: true}
 	}
 	asked := a.w.now
 	a.later((2*time.Millisecond+a.w.some(30*time.Millisecond))*a.b.slow, func() {
@@ -210,7 +210,7 @@ func (a *agent) ask(act bootstrap.Action) {
 		got, err := a.call(act)
 		a.later((2*time.Millisecond+a.w.some(30*time.Millisecond))*a.b.slow, func() {
 			a.asking, a.failed = false, ""
-			a.turnOf = a.turnOf.After(act.Do, a.w.time(), epoch.Add(asked+got.turn), err)
+			a.lock = a.lock.After(act.Do, a.w.time(), epoch.Add(asked+got.turn), err)
 			pause := time.Duration(0)
 			if err != nil {
 				a.failed, pause = err.Error(), 200*time.Millisecond
@@ -294,10 +294,10 @@ func (a *agent) callAt(s *server, act bootstrap.Action) (got answer, err error) 
 	case bootstrap.Update:
 		return got, f.update(s, act.Target, act.PeerURL)
 	case bootstrap.TakeTurn:
-		got.turn, err = f.takeTurn(s, act.Target, a.b.n)
+		got.turn, err = f.takeLock(s, act.Target, a.b.n)
 		return got, err
 	case bootstrap.ReleaseTurn:
-		_, err = f.releaseTurn(s, act.Target, a.b.n)
+		_, err = f.releaseLock(s, act.Target, a.b.n)
 		return got, err
 	case bootstrap.Transfer:
 		if l := s.leader; act.From != "" && (l == nil || l.id != act.From || !f.both(a.b.host, l.host)) {

@@ -35,10 +35,10 @@ func (a *agent) said(cluster string, since time.Duration) *word {
 	return nil
 }
 
-// checkAside holds a set-aside against rule 3: no data is given up unless a live
+// checkArchiving holds a set-aside against rule 3: no data is given up unless a live
 // quorum, read linearizably, has said that it is of no use. Where others than
 // this board must hold the data, that was after this board's etcd had ended.
-func (w *World) checkAside(a *agent, act bootstrap.Action) {
+func (w *World) checkArchiving(a *agent, act bootstrap.Action) {
 	b, d := a.b, a.b.disk
 	x := d.dir
 	if x == nil || !x.logged {

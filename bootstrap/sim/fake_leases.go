@@ -9,13 +9,13 @@ import (
 
 // How long the turn lasts of who takes it, and how much longer the lock that it is.
 const (
-	turnFor    = 75 * time.Second
-	turnMargin = 15 * time.Second
+	lockOwnerTTL = 75 * time.Second
+	lockMargin   = 15 * time.Second
 )
 
-// turnLock is the lease that is the lock under which one voter at a time goes down.
+// restartLock is the lease that is the lock under which one voter at a time goes down.
 // The mark that says whose it is has the member's ID.
-const turnLock = "lock"
+const restartLock = "lock"
 
 // lease is one that a cluster granted. The board is the world's alone.
 type lease struct {
@@ -60,12 +60,12 @@ func (f *fabric) led() {
 
 // owns reports whether the turn is a member's: its mark lives, and was granted with the lock.
 func (p *past) owns(member string, now time.Duration) bool {
-	lock, mark := p.left(turnLock, now), p.left(member, now)
-	return mark > 0 && lock >= mark && lock-mark <= 2*turnMargin
+	lock, mark := p.left(restartLock, now), p.left(member, now)
+	return mark > 0 && lock >= mark && lock-mark <= 2*lockMargin
 }
 
-// takeTurn asks the quorum behind s for the turn of a member, for its board.
-func (f *fabric) takeTurn(s *server, member string, board int) (left time.Duration, err error) {
+// takeLock asks the quorum behind s for the turn of a member, for its board.
+func (f *fabric) takeLock(s *server, member string, board int) (left time.Duration, err error) {
 	l, err := f.leaderOf(s)
 	if err != nil {
 		return 0, err
@@ -74,23 +74,23 @@ func (f *fabric) takeTurn(s *server, member string, board int) (left time.Durati
 	switch {
 	case p.owns(member, f.now()):
 		return p.left(member, f.now()), nil
-	case p.left(turnLock, f.now()) > 0:
+	case p.left(restartLock, f.now()) > 0:
 		return 0, bootstrap.ErrTurnTaken
 	case l.list.fenced || f.alarmed():
 		return 0, bootstrap.ErrNoTurns
 	}
-	for _, e := range []entry{{kind: entryGrant, lease: turnLock, ttl: turnFor + turnMargin, board: board},
+	for _, e := range []entry{{kind: entryGrant, lease: restartLock, ttl: lockOwnerTTL + lockMargin, board: board},
 		{kind: entryRevoke, lease: member},
-		{kind: entryGrant, lease: member, ttl: turnFor, board: board}} {
+		{kind: entryGrant, lease: member, ttl: lockOwnerTTL, board: board}} {
 		if err := f.propose(s, e); err != nil {
 			return 0, err
 		}
 	}
-	return turnFor, nil
+	return lockOwnerTTL, nil
 }
 
-// releaseTurn gives the turn back if it is the member's.
-func (f *fabric) releaseTurn(s *server, member string, board int) (had bool, err error) {
+// releaseLock gives the turn back if it is the member's.
+func (f *fabric) releaseLock(s *server, member string, board int) (had bool, err error) {
 	if _, err := f.leaderOf(s); err != nil {
 		return false, err
 	}
@@ -98,10 +98,10 @@ func (f *fabric) releaseTurn(s *server, member string, board int) (had bool, err
 	if !p.owns(member, f.now()) && !f.blind {
 		return false, nil
 	}
-	if by := p.leases[turnLock].board; by != board && p.left(turnLock, f.now()) > 0 {
+	if by := p.leases[restartLock].board; by != board && p.left(restartLock, f.now()) > 0 {
 		f.broken(fmt.Sprintf("rule 4: board-%d gives back the turn of board-%d", board+1, by+1))
 	}
-	for _, id := range []string{member, turnLock} {
+	for _, id := range []string{member, restartLock} {
 		if err := f.propose(s, entry{kind: entryRevoke, lease: id}); err != nil {
 			return false, err
 		}

@@ -53,7 +53,7 @@ func TestSimulationCanFail(t *testing.T) {
 			}
 			return a
 		}}},
-		{"give back another's turn", "rule 4", plant{blindTurn: true}},
+		{"give back another's turn", "rule 4", plant{blindLock: true}},
 		{"start what is on the disk and ask nobody", "acknowledged write", plant{trusting: true}},
 		{"found once more from an image of before", "rule 5", plant{decide: func(s bootstrap.State) bootstrap.Action {
 			if s.Disk.State != bootstrap.DiskMember {
@@ -92,7 +92,7 @@ func TestSimulationCanFail(t *testing.T) {
 		{"believe recorded gossip", "rule 4: voter", plant{gullible: true}},
 		{"take memory for a disk", "rule 1", plant{lasting: true}},
 		{"change the pace at once", "pace:", plant{hasty: true}},
-		{"forget the pace", "rule 6", plant{noPace: true}},
+		{"forget the pace", "rule 6", plant{noTiming: true}},
 		{"clear what is not proven from the archive", "rule 3: board-", plant{clearsAll: true}},
 		{"cut off an etcd that is given up in order", "judge: a child is cut off only",
 			plant{judged: true, decide: func(s bootstrap.State) bootstrap.Action {

@@ -44,7 +44,7 @@ func (w *World) measured(b *board, f Fault) {
 // pacing is what the agent knows of the fleet's pace.
 func (a *agent) pacing() bootstrap.Pacing {
 	p := bootstrap.Pacing{Own: a.b.measures(), Kept: a.b.disk.Pace}
-	if a.w.plant.noPace {
+	if a.w.plant.noTiming {
 		p.Kept = a.state.Pace
 	}
 	if a.proc == bootstrap.ProcRunning {
@@ -53,10 +53,10 @@ func (a *agent) pacing() bootstrap.Pacing {
 	return p
 }
 
-// keepPace writes the fleet's pace down where a restart would go by another one.
-func (a *agent) keepPace() {
+// saveTiming writes the fleet's pace down where a restart would go by another one.
+func (a *agent) saveTiming() {
 	p := bootstrap.Unkept(a.state)
-	if p == 0 || a.w.plant.noPace || a.fatal() {
+	if p == 0 || a.w.plant.noTiming || a.fatal() {
 		return
 	}
 	a.w.say("%s: the fleet's pace is %d", a.b.name(), p)
@@ -65,14 +65,14 @@ func (a *agent) keepPace() {
 
 // restartEtcd ends the child in order; the next decision starts it again.
 func (a *agent) restartEtcd() {
-	a.checkTurn()
+	a.checkLock()
 	a.steps(func() { a.halt(false) })
 }
 
-// checkPace holds the pace with which a member starts against what was measured. A
+// checkTiming holds the pace with which a member starts against what was measured. A
 // change restarts every member's etcd, so that it takes a minute of need; and it is
 // on the disk first, or the next start would go by another one (6).
-func (w *World) checkPace(a *agent, p bootstrap.Pace, founds bool) {
+func (w *World) checkTiming(a *agent, p bootstrap.Pace, founds bool) {
 	planned := bootstrap.DefaultPace
 	if a.plan != nil {
 		planned = bootstrap.PlanPace(a.plan)
@@ -90,10 +90,10 @@ func (w *World) checkPace(a *agent, p bootstrap.Pace, founds bool) {
 	}
 }
 
-// offPace says which member of a quiet fleet does not run at the pace of its leader,
+// offTiming says which member of a quiet fleet does not run at the pace of its leader,
 // or that this is too fast for them, or "". A single voter has nobody to be in pace
 // with.
-func (w *World) offPace(lead *server) string {
+func (w *World) offTiming(lead *server) string {
 	if lead.list.voters() < 2 {
 		return ""
 	}

@@ -17,7 +17,7 @@ func (w *World) loseQuorum(b *board, f Fault) {
 	lost, away := b.disk.dir.cluster, f.N > 0
 	also := w.truth(lost).voters() >= 5
 	for _, o := range w.boards {
-		if o == b || w.bearer(lost, memberOn(o)) != o {
+		if o == b || w.hostOf(lost, memberOn(o)) != o {
 			continue
 		}
 		if m, _ := w.truth(lost).find(memberOn(o)); also && !m.learner {

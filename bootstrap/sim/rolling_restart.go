@@ -7,11 +7,11 @@ import (
 	"muster/bootstrap"
 )
 
-// turnKept is how long a board may be well and keep its turn.
-const turnKept = 15 * time.Second
+// maxLockHeld is how long a board may be well and keep its turn.
+const maxLockHeld = 15 * time.Second
 
-// checkTurnKept wants who is well, and has nothing to go down for, to let others go.
-func (a *agent) checkTurnKept() {
+// checkLockReleased wants who is well, and has nothing to go down for, to let others go.
+func (a *agent) checkLockReleased() {
 	s := a.server
 	well := s != nil && s.ready && a.healthy() && a.state.Row == bootstrap.Restart &&
 		bootstrap.PendingRestart(a.state).Since.IsZero()
@@ -22,24 +22,25 @@ func (a *agent) checkTurnKept() {
 	if a.keeps == 0 {
 		a.keeps = a.w.now
 	}
-	if a.w.now-a.keeps > turnKept {
+	if a.w.now-a.keeps > maxLockHeld {
 		a.w.broke(fmt.Sprintf("turn: %s is well and keeps its turn", a.b.name()))
 	}
 }
 
 // restartAgent ends the agent in order; it is restarted.
 func (a *agent) restartAgent() {
-	a.checkTurn()
+	a.checkLock()
 	a.steps(func() { a.halt(false) }, func() { a.b.kill(time.Second + a.w.some(2*time.Second)) })
 }
 
-// checkTurn holds a voter that goes down by itself against rule 4: it has its turn.
-func (a *agent) checkTurn() {
+// checkLock holds a voter that goes down by itself against rule 4: it has its turn.
+func (a *agent) checkLock() {
 	s := a.server
 	if s == nil || !s.ready || !a.healthy() || s.list.voters() < 2 {
 		return
 	}
-	if p := a.w.fabric.pastOf(s.dir.cluster); p.leases[turnLock].board != a.b.n || p.left(turnLock, a.w.now) == 0 {
+	if p := a.w.fabric.pastOf(s.dir.cluster); p.leases[restartLock].board != a.b.n ||
+		p.left(restartLock, a.w.now) == 0 {
 		a.w.broke(fmt.Sprintf("rule 4: %s, a voter, goes down and it is not its turn", a.b.name()))
 	}
 }

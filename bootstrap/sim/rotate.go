@@ -245,7 +245,7 @@ func (w *World) checkSecrets() {
 	}
 	var cards []*board
 	for _, m := range w.truth(w.main).members {
-		b := w.bearer(w.main, m.id)
+		b := w.hostOf(w.main, m.id)
 		if b == nil || b.disk.secrets.image {
 			continue
 		}

@@ -73,7 +73,7 @@ const told = time.Minute
 // is on and only its etcd is not heard, after twice as long.
 func (w *World) checkRemoval(l *server, before list, m member) {
 	p := w.fabric.pastOf(l.dir.cluster)
-	b := w.bearer(l.dir.cluster, m.id)
+	b := w.hostOf(l.dir.cluster, m.id)
 	if b == nil || b.left || b.stolen {
 		return
 	}

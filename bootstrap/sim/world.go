@@ -61,8 +61,8 @@ type plant struct {
 	lasting      bool // a board whose state lies in memory does not know
 	unknownEmpty bool // a disk that cannot be read is reported as empty
 	early        bool // a write is acknowledged before a quorum has it
-	noPace       bool // the pace that the fleet goes by is kept in memory only
-	blindTurn    bool // a turn is given back without asking whose it is
+	noTiming     bool // the pace that the fleet goes by is kept in memory only
+	blindLock    bool // a turn is given back without asking whose it is
 	hasty        bool // a board goes by what its own disk needs at once
 	trusting     bool // no board asks the others what they remember of its member
 	gullible     bool // a badge brings a board back to life, whenever it was sent
@@ -136,7 +136,7 @@ func newWorld(s Scenario, p plant) *World {
 		w.judge = judge.New()
 	}
 	w.fabric = newFabric(func() time.Duration { return w.now }, w.linked, w.broke)
-	w.fabric.eager, w.fabric.early, w.fabric.blind = p.earlyPromote, p.early, p.blindTurn
+	w.fabric.eager, w.fabric.early, w.fabric.blind = p.earlyPromote, p.early, p.blindLock
 	w.fabric.ended = w.serverEnded
 	w.fabric.gone = func(s *server) { w.boards[s.machine].ended = w.now }
 	w.fabric.changed = w.checkChange
