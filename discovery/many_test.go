@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"muster/integration/boards"
 )
 
 // setting is a whole number above 0 from the environment.
@@ -34,6 +36,7 @@ func setting(t *testing.T, variable string, otherwise int) int {
 // dead, not even for a moment. `make scale` has ten minutes of that, with 200 and with 500 boards.
 func TestManyBoards(t *testing.T) {
 	count, span := setting(t, "MUSTER_BOARDS", 40), time.Duration(setting(t, "MUSTER_SECONDS", 20))*time.Second
+	boards.Require(t, map[string]string{"nft": "nftables"})
 	inNamespaces(t, 1, func(t *testing.T, _ int) {
 		ip(t, "link", "set", "lo", "up")
 		begun, all := time.Now(), make([]*Gossip, count)

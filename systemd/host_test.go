@@ -40,10 +40,13 @@ type outcome struct {
 	Left         string // what is in a folder that was made for this call
 }
 
+// unitDirs are the folders that onHost mounts over.
+var unitDirs = []string{ownDir, "/usr/lib/systemd/system"}
+
 // onHost gives this process, in a mount namespace of its own, folders for units
 // instead of the machine's, and calls a function of the package.
 func onHost(dir string, call []string) int {
-	for _, bind := range []string{ownDir, "/usr/lib/systemd/system"} {
+	for _, bind := range unitDirs {
 		from := filepath.Join(dir, "root", bind)
 		if err := unix.Mount(from, bind, "", unix.MS_BIND, ""); err != nil {
 			fmt.Fprintf(os.Stderr, "mount %s: %v\n", bind, err)
@@ -195,6 +198,11 @@ func (h *host) do(t *testing.T, call ...string) outcome {
 
 func (h *host) doWith(t *testing.T, environ []string, call ...string) outcome {
 	t.Helper()
+	for _, dir := range unitDirs {
+		if _, err := os.Stat(dir); err != nil {
+			boards.Refuse(t, "this machine has no "+dir+" to mount over")
+		}
+	}
 	exe, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -212,7 +220,8 @@ func (h *host) doWith(t *testing.T, environ []string, call ...string) outcome {
 		cmd.SysProcAttr.GidMappings = []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getgid(), Size: 1}}
 	}
 	out, err := cmd.Output()
-	if errors.Is(err, syscall.EPERM) {
+	// ENOSPC: user.max_user_namespaces is 0. EACCES: AppArmor forbids it.
+	if errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EACCES) {
 		boards.Refuse(t, "this machine lets nobody but root make a mount namespace")
 	}
 	var o outcome

@@ -159,6 +159,9 @@ func analyze(t *testing.T, only func(unit string) bool, edit func(string) string
 		}
 	}
 	out, err := exec.CommandContext(t.Context(), "systemd-analyze", args...).CombinedOutput()
+	if strings.Contains(string(out), "unrecognized option '--offline") {
+		boards.Refuse(t, "systemd-analyze security --offline needs systemd 250")
+	}
 	return string(out), err != nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"muster/agent/wholefile"
+	"muster/integration/boards"
 	"muster/profiles"
 )
 
@@ -107,7 +108,9 @@ func readOnly(t *testing.T, dir string) {
 	runtime.LockOSThread()
 	if err := errors.Join(unix.Unshare(unix.CLONE_FS|unix.CLONE_NEWNS), unix.Mount("", "/", "",
 		unix.MS_REC|unix.MS_PRIVATE, ""),
-		unix.Mount(dir, dir, "", unix.MS_BIND, "")); err != nil {
+		unix.Mount(dir, dir, "", unix.MS_BIND, "")); errors.Is(err, unix.EPERM) {
+		boards.Refuse(t, "this root may not mount (a container without CAP_SYS_ADMIN?)")
+	} else if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = unix.Unmount(dir, 0) }) // or the folder could not be removed

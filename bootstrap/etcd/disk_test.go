@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -26,6 +27,9 @@ func mounted(t *testing.T, script string, c Config) *Child {
 	t.Helper()
 	if os.Geteuid() != 0 {
 		boards.Refuse(t, "only root may mount")
+	}
+	if out, err := exec.Command("unshare", "--mount", "mount", "--version").CombinedOutput(); err != nil {
+		boards.Refuse(t, "cannot run mount in a mount namespace: "+err.Error()+" "+string(out))
 	}
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 		t.Fatal(err)
