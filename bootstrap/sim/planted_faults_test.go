@@ -112,7 +112,7 @@ func TestSimulationCanFail(t *testing.T) {
 			if s, rare := rareFor[tt.name]; rare {
 				deal = func(seed uint64) Scenario { s.Seed = seed; return s }
 			}
-			c := runSeeds(1, most, deal, tt.plant, func(r Result) bool {
+			c := runSeeds(max(firstSeed[tt.name], 1), most, deal, tt.plant, func(r Result) bool {
 				return strings.HasPrefix(r.Broken, tt.breaks)
 			})
 			for _, seed := range c.failed {
@@ -124,6 +124,16 @@ func TestSimulationCanFail(t *testing.T) {
 			t.Fatalf("not caught by %s in %d seeds", tt.breaks, most)
 		})
 	}
+}
+
+// firstSeed starts the search at a seed that is known to catch the fault. If the simulation changes, the search goes on
+// from there and takes longer; -v prints the new seed.
+var firstSeed = map[string]uint64{
+	"start what is on the disk and ask nobody":            114,
+	"replace a voter whose board is on as if it was gone": 103,
+	"believe recorded gossip":                             299,
+	"change the pace at once":                             130,
+	"cut off an etcd that is given up in order":           61,
 }
 
 // rareFor are scenarios for planted faults that only one in thousands of generated

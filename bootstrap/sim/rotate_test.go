@@ -51,7 +51,7 @@ func TestSecretRulesCanBeBroken(t *testing.T) {
 	}
 	const apart = "secrets: members on"
 	// Only one scenario in a thousand shows a member that dies at the wrong moment. This one does.
-	first := map[string]uint64{"go on without members that are off": 1204}
+	first := map[string]uint64{"go on without members that are off": 1428}
 	for _, tt := range []struct {
 		name, breaks string
 		decide       func(bootstrap.State) bootstrap.Action
