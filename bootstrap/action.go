@@ -6,73 +6,72 @@ import (
 	"muster/bootstrap/founding"
 )
 
-// Verb is the one effect of an action.
+// Verb names the effect of an action.
 type Verb string
 
-// The verbs. Wait and Hold do nothing about the situation: Wait expects the world to change by itself, Hold needs a
-// person. While a board waits, its agent may tidy up its archive.
+// The verbs. Wait and Hold change nothing: Wait expects the situation to resolve itself, Hold needs a person. The agent
+// may prune its archive while the board waits.
 const (
 	Wait    Verb = "wait"
 	Hold    Verb = "hold"
 	Propose Verb = "propose" // ask the boards in Boards to agree on a plan
 
-	// On this board alone.
-	Start     Verb = "start"     // start etcd: from Plan, into the seat Target among Members, or from its data
-	Stop      Verb = "stop"      // end the child
-	SetAside  Verb = "set-aside" // move the data, if there is any, into the archive; the board draws a new life
+	// Local effects.
+	Start     Verb = "start"     // start etcd: found from Plan, join as Target among Members, or use its data
+	Stop      Verb = "stop"      // stop etcd
+	SetAside  Verb = "set-aside" // archive the data, if there is any, and begin a new life
 	Readdress Verb = "readdress" // rewrite the peer URLs of the members in URLs in the database
-	Pledge    Verb = "pledge"    // write Intent down
-	TakePlan  Verb = "take-plan" // take Plan for the one that was known here
-	Claim     Verb = "claim"     // take this hardware for that of the identity and the data on disk
-	Advance   Verb = "advance"   // go one phase further from one secret of the fleet to the next
+	Pledge    Verb = "pledge"    // persist Intent
+	TakePlan  Verb = "take-plan" // replace the known founding plan with Plan
+	Claim     Verb = "claim"     // bind the identity and the data on disk to this hardware
+	Advance   Verb = "advance"   // enter the next phase of a secret rotation
 
-	RestartAgent Verb = "restart-agent" // end the agent in order; it is restarted
-	RestartEtcd  Verb = "restart-etcd"  // end the child in order; it is started again from its data
+	RestartAgent Verb = "restart-agent" // stop the agent gracefully, to be restarted
+	RestartEtcd  Verb = "restart-etcd"  // stop etcd gracefully, to be restarted from its data
 
-	// Through the quorum. Each rests on Members: if the quorum lists others by
-	// then, nothing is done.
+	// Effects through the quorum. Each is skipped if the member list no longer equals Members.
 	Add      Verb = "add"      // add Board, in its present Life, at PeerURL as a learner
 	Promote  Verb = "promote"  // make the learner Target a voter
 	Remove   Verb = "remove"   // remove the member Target
-	Update   Verb = "update"   // list the member Target at PeerURL
+	Update   Verb = "update"   // set the peer URL of the member Target to PeerURL
 	Transfer Verb = "transfer" // hand leadership to the member Target
-	Fence    Verb = "fence"    // refuse all writes to the cluster
-	Unfence  Verb = "unfence"  // accept them again
+	Fence    Verb = "fence"    // block all writes to the cluster
+	Unfence  Verb = "unfence"  // unblock writes
 
-	TakeTurn    Verb = "take-turn"    // take the lock under which one voter at a time goes down
-	ReleaseTurn Verb = "release-turn" // give it back
+	TakeTurn    Verb = "take-turn"    // acquire the restart lock
+	ReleaseTurn Verb = "release-turn" // release the restart lock
 )
 
 // Action is exactly one effect, with its reason.
 type Action struct {
 	Do       Verb
 	Row      Row
-	Why      string   // one sentence for the owner; says what is waited for
-	Hint     string   // what would help; "" when nothing needs to be done
+	Why      string   // the reason, in one sentence for the owner
+	Hint     string   // the remedy; "" if none is needed
 	WaitsFor []string // the boards or things waited for
 
-	Boards  []string          // Propose: whom to ask
-	Plan    *founding.Plan    // Start: found from it. SetAside, TakePlan: it replaces the one known here
-	Clear   bool              // Start: an unfinished directory is in the way and is set aside first
-	Eras    Eras              // Start from its data
-	Members []Member          // the list that the action rests on
+	Boards  []string          // Propose: the boards to ask
+	Plan    *founding.Plan    // Start: the plan to found from. SetAside, TakePlan: replaces the known plan
+	Clear   bool              // Start: archive an unfinished data directory first
+	Eras    Eras              // Start from existing data
+	Members []Member          // the member list that the decision was based on
 	Target  string            // a member ID
-	From    string            // Transfer: the member that leads, if that is not this board's
+	From    string            // Transfer: the present leader, if it is not this board's member
 	PeerURL string            // Add, Update
-	Board   string            // board ID. Add: whose seat it is. Remove: which board failed to take its seat
+	Board   string            // board ID. Add: gets the seat. Remove: failed to take its seat
 	Life    string            // Add
 	URLs    map[string]string // Readdress: peer URL by member ID
 	Intent  Intent            // Pledge
-	Abrupt  bool              // Stop: without handing over leadership; the address for that is gone
-	Copied  bool              // SetAside: the identity is another board's; this one takes that of its own hardware
-	Remake  bool              // SetAside: a new cluster is made from the data first, with this board alone
+	Abrupt  bool              // Stop: do not transfer leadership, as when the address is gone
+	Copied  bool              // SetAside: the identity is a copy; derive a new one from this hardware
+	Remake  bool              // SetAside: first build a one-member cluster from the data
 	Leaves  bool              // SetAside: the board takes no seat until its owner runs `agent join` again
-	Cause   Row               // SetAside: the row that gives the data up; Why may be that the board leaves
+	Cause   Row               // SetAside: the row that archives the data; Row may be Leave instead
 
-	Again time.Duration // look again after this long even if nothing changes; 0: no need
+	Again time.Duration // decide again after this long even without an event; 0: no timer
 }
 
-// onDisk reports whether the effect is on this board alone.
+// onDisk reports whether the effect is local, and does not go through the quorum.
 func (a Action) onDisk() bool {
 	switch a.Do {
 	case Add, Promote, Remove, Update, Transfer, Fence, Unfence, TakeTurn, ReleaseTurn:

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// misplaced gives the members that the database lists where they are not: by the
-// quorum's word if it answers, else by their own badges.
+// misplaced returns the present peer URLs of the members whose stored URL is stale, by member ID. It trusts the quorum
+// if one answers, else the members' badges.
 func misplaced(s State) map[string]string {
 	if !answered(s) {
 		return elsewhere(s)
@@ -22,9 +22,8 @@ func misplaced(s State) map[string]string {
 	return urls
 }
 
-// elsewhere gives the members of this board's cluster that are alive at other
-// addresses than listed, by the word of their own badges; this board included if
-// there is any other.
+// elsewhere returns the peer URLs of the living members whose badges differ from the stored member list. This board's
+// own move is included only if another member has moved too.
 func elsewhere(s State) map[string]string {
 	urls := map[string]string{}
 	for _, m := range s.Disk.Members {
@@ -40,8 +39,7 @@ func elsewhere(s State) map[string]string {
 	return urls
 }
 
-// inPlace reports whether a quorum of the listed voters is where it is listed, as far
-// as gossip shows.
+// inPlace reports whether gossip shows a quorum of voters at their stored addresses.
 func inPlace(s State) bool {
 	voters, there := 0, 0
 	for _, m := range s.Disk.Members {
@@ -57,8 +55,8 @@ func inPlace(s State) bool {
 	return there > voters/2
 }
 
-// unlisted reports whether the quorum does not list this board's member where it is,
-// or may not: after a rewritten database only an update makes sure.
+// unlisted reports whether the quorum may have a stale peer URL for this board's member. After an offline rewrite of
+// the database, only a member update settles that.
 func unlisted(s State) bool {
 	if s.Disk.Readdressed {
 		return true
@@ -67,7 +65,7 @@ func unlisted(s State) bool {
 	return s.Cluster.known(s.Now) && m != nil && m.PeerURL != s.Self.PeerURL
 }
 
-// updatePeerURL tells the quorum where this board's member is now.
+// updatePeerURL registers this board's present peer URL with the quorum.
 func updatePeerURL(s State) Action {
 	row := Moved
 	if s.Disk.Readdressed {
@@ -86,8 +84,8 @@ func updatePeerURL(s State) Action {
 						"so that entry is changed",
 						s.Self.PeerURL, nameOf(s, &s.Cluster.Members[i]))}
 			}
-			// Boards that swapped addresses stand in each other's way: etcd wants peer
-			// URLs to be unique. Each gives way for a moment.
+			// etcd requires unique peer URLs, so boards that swapped addresses block each other. Each parks its entry
+			// on an unused port first.
 			return Action{Do: Update, Row: row,
 				Why: fmt.Sprintf("this board moved to %s; member %s is still listed there, so this one is listed at "+
 					"another port for a moment", s.Self.PeerURL, m.ID),
@@ -100,14 +98,14 @@ func updatePeerURL(s State) Action {
 		Target: s.Disk.Member, PeerURL: s.Self.PeerURL, Members: s.Cluster.Members, Again: recheckInterval}
 }
 
-// Ports on which no member listens: that of a member that stepped aside, and that of one
-// whose address another board has by now.
+// Unused ports that free a peer URL. A member parks its own entry on parkedPort. The entry of an absent member whose
+// address was reassigned moves to vacatedPort.
 const (
 	parkedPort  = ":1"
 	vacatedPort = ":2"
 )
 
-// atPort is a peer URL at the same address and another port.
+// atPort returns peerURL with its port replaced.
 func atPort(peerURL, port string) string {
 	if i := strings.LastIndexByte(peerURL, ':'); i >= 0 {
 		return peerURL[:i] + port
@@ -115,8 +113,8 @@ func atPort(peerURL, port string) string {
 	return peerURL
 }
 
-// parked reports whether this board stepped aside and has to wait: another member is still
-// listed where it is now, and its board will say by itself where it went.
+// parked reports whether this board has parked its entry and must wait for another member, still listed at this
+// address, to update its own.
 func parked(s State) bool {
 	me := listed(s.Cluster.Members, s.Disk.Member)
 	return s.Cluster.known(s.Now) && me != nil && me.PeerURL == atPort(s.Self.PeerURL, parkedPort) &&
@@ -125,18 +123,16 @@ func parked(s State) bool {
 		})
 }
 
-// vacated reports whether the board of a member, at whose address this one is, has been
-// away for so long that it cannot be asked to say where it is: it may be off for good, and
-// its lease was given to this board. When it comes back it tells the quorum its place.
+// vacated reports whether a member that is listed at this board's address has been away too long to wait for. Its board
+// may be off for good and its DHCP lease reassigned. If the board returns, it registers its new address.
 func vacated(s State, member string) bool {
 	there := func(p *Peer) bool { return p != nil && (p.Alive || s.Now.Sub(p.Since) < lostAfter) }
 	return lasts(s.Here, s.Now, lostAfter) && !there(memberPeer(s, member)) &&
 		!there(peerByID(s.Peers, boardOf(s, member)))
 }
 
-// listedURL is where this board's member is listed: by the quorum, by its own
-// database, which may not have taken in the list yet after a first start, else by
-// the plan.
+// listedURL returns the registered peer URL of this board's member: from the quorum, else from the database, else from
+// the plan. After a first start the database may not have the member list yet.
 func listedURL(s State) string {
 	if m := listed(s.Cluster.Members, s.Disk.Member); m != nil && s.Cluster.known(s.Now) {
 		return m.PeerURL
@@ -148,12 +144,11 @@ func listedURL(s State) string {
 	return f.PeerURL
 }
 
-// strayAfter is how long a healthy member is seen elsewhere than this board's etcd
-// lists it before this board says so: one that moves tells the quorum within
-// seconds.
+// strayAfter is how long a healthy member's badge must differ from the local member list before this board reports the
+// difference. A member that moves updates the quorum within seconds.
 const strayAfter = 10 * time.Second
 
-// watchStray notes such a member, and since when.
+// watchStray tracks one healthy member whose badge differs from the local member list.
 func (s State) watchStray(prev State) State {
 	s.Stray = Stray{}
 	if s.Etcd.Proc != ProcRunning || s.Etcd.Quorum != QuorumHeld {
@@ -175,7 +170,7 @@ func (s State) watchStray(prev State) State {
 	return s
 }
 
-// Mislisted is the member that this board asks to say again where it is; "" none.
+// Mislisted returns the member that this board asks to register its address again, or "".
 func Mislisted(s State) string {
 	if s.Stray.Member != "" && s.Now.Sub(s.Stray.Since) >= strayAfter {
 		return s.Stray.Member
@@ -183,9 +178,8 @@ func Mislisted(s State) string {
 	return ""
 }
 
-// reannounce tells the quorum where this board's member is although it is listed
-// there: a peer's list has it elsewhere, and the entry in the log makes all lists
-// the same.
+// reannounce repeats this board's member update because a peer's local list has a stale URL. The new log entry makes
+// all lists equal.
 func reannounce(s State) (Action, bool) {
 	if s.Disk.Member == "" || !s.Cluster.known(s.Now) || s.Etcd.PeerURL != s.Self.PeerURL || parked(s) {
 		return Action{}, false

@@ -8,19 +8,21 @@ import (
 	"time"
 )
 
-// beaconSpread is how far the answers of two boards to one question lie apart at most. No board
-// takes over the address of another one in that time.
+// beaconSpread is the longest time between two boards' answers to one beacon query. An address cannot pass from one
+// board to another that quickly.
 const beaconSpread = time.Second
 
 const (
-	// conflictAfter is how long after the first time two boards must still, or again, be alive at one address. A
-	// board whose lease went to another one while it died is shown alive for some seconds more.
+	// conflictAfter is how long two boards must keep appearing at one address to count as a conflict. Gossip shows a
+	// dead board as alive for some seconds after its DHCP lease has passed to another.
 	conflictAfter = 30 * time.Second
-	// conflictTTL is how long that is remembered: gossip hears of the two in turn, with half minutes between.
+	// conflictTTL is how long a conflict is remembered. Gossip hears the two boards alternately, about half a minute
+	// apart.
 	conflictTTL = 3 * time.Minute
 )
 
-// watchAddresses notes which boards are shown at one address. Beacons tell sooner, where multicast works.
+// watchAddresses tracks the addresses at which gossip shows several boards. Beacons detect that sooner where multicast
+// works.
 func (s State) watchAddresses(prev State) State {
 	at := map[string][]string{}
 	claims := func(address, name, id string) {
@@ -56,7 +58,7 @@ func (s State) watchAddresses(prev State) State {
 	return s
 }
 
-// addressWarnings tells what is wrong with addresses, this board's or others', while the fleet goes on with them.
+// addressWarnings warns of a lost own address and of addresses that two boards share.
 func addressWarnings(s State) []Warning {
 	var all []Warning
 	if s.Self.Address != "" && s.Self.Lacks != "" {
@@ -82,7 +84,7 @@ func addressWarnings(s State) []Warning {
 	return all
 }
 
-// claimed has the addresses at which there may be two boards, each with the beacons that came from there.
+// claimed returns the addresses that may be shared, each with the beacons received from it.
 func claimed(s State) map[string][]Beacon {
 	from := make(map[string][]Beacon, len(s.Beacons))
 	for at := range s.Clashes {
@@ -98,8 +100,8 @@ func claimed(s State) map[string][]Beacon {
 	return from
 }
 
-// claimants are the boards that were at an address at one time: with this board, if it is its own,
-// else with the one that answered last. A board that went and left its address to another does not count.
+// claimants names the boards that used an address at the same time as this board or, for another address, as the board
+// that answered last. A board that has passed its address on does not count.
 func claimants(s State, at string, beacons []Beacon) []string {
 	since := s.Here.Add(beaconSpread)
 	if at != s.Self.Address {
@@ -125,5 +127,5 @@ func claimants(s State, at string, beacons []Beacon) []string {
 	return boards
 }
 
-// claimant tells boards of one image apart: they have one host name.
+// claimant adds an ID prefix to a name, because boards flashed from one image share a host name.
 func claimant(name, id string) string { return fmt.Sprintf("%s (%.6s)", name, id) }

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// yieldHint is how an owner decides for a board that holds for what is on its disk.
+// yieldHint is the remedy for a board that holds because of its data.
 const yieldHint = "to give this data up (it is set aside, not deleted) and make this an empty board, run `agent " +
 	"yield` here"
 
-// archiveData gives up what is on disk: the child ends first.
+// archiveData moves the data directory into the archive, after stopping etcd.
 func archiveData(s State, row Row, say string) Action {
 	switch s.Etcd.Proc {
 	case ProcUnknown:
@@ -26,8 +26,8 @@ func archiveData(s State, row Row, say string) Action {
 		Cause: row}
 }
 
-// archiveIf sets aside what a live quorum, or the owner, has confirmed to be of no
-// use; else it holds, but not before there was time to ask.
+// archiveIf archives the data once a live quorum or the owner has confirmed that it is obsolete. Otherwise the board
+// waits quorumReadWait for the quorum, and then holds.
 func archiveIf(s State, row Row, confirmed bool, say, hint string) Action {
 	if confirmed {
 		return archiveData(s, row, say)
@@ -39,8 +39,7 @@ func archiveIf(s State, row Row, confirmed bool, say, hint string) Action {
 	return awaitYield(s, row, say, hint)
 }
 
-// awaitYield holds where nobody but the owner can say what is to become of what
-// is on disk.
+// awaitYield holds until the owner runs `agent yield`, and then archives the data.
 func awaitYield(s State, row Row, say, hint string) Action {
 	if s.Order == OrderYield {
 		return archiveData(s, row, say)
@@ -48,42 +47,41 @@ func awaitYield(s State, row Row, say, hint string) Action {
 	return hold(row, say, hint)
 }
 
-// Copy is a data directory in the archive, by what was known when it was set aside.
+// Copy describes an archive entry as it was when it was archived.
 type Copy struct {
-	Cause   Row    `json:"cause,omitempty"`   // the row that gave it up; "": not known
-	Cluster string `json:"cluster,omitempty"` // as the data itself says; "": not known
-	Log     Mark   `json:"log,omitzero"`      // its end, as read then; zero: not known
-	Commit  Mark   `json:"commit,omitzero"`   // its last committed entry; zero: not known
-	Order   bool   `json:"order,omitempty"`   // an owner had ordered the board to yield
-	Doubted bool   `json:"doubted,omitempty"` // members were said to hold different data while this was in use
-	Size    int64  `json:"-"`                 // what it takes on the disk
+	Cause   Row    `json:"cause,omitempty"`   // the row that archived it; "": unknown
+	Cluster string `json:"cluster,omitempty"` // the cluster ID in the data; "": unknown
+	Log     Mark   `json:"log,omitzero"`      // its last log entry; zero: unknown
+	Commit  Mark   `json:"commit,omitzero"`   // its last committed entry; zero: unknown
+	Order   bool   `json:"order,omitempty"`   // archived by `agent yield`
+	Doubted bool   `json:"doubted,omitempty"` // members reported diverging data while it was in use
+	Size    int64  `json:"-"`                 // bytes on disk
 }
 
-// Holding is how far the quorum of a cluster is known to be. The zero value is not
-// known.
+// Holding is the log position that a cluster's quorum is known to have reached. The zero value means unknown.
 type Holding struct {
 	Cluster string
 	Log     Mark
-	Lineage *Lineage // of that cluster; nil: no branch is known
+	Lineage *Lineage // the cluster's eras; nil: no branch is known
 }
 
-// Known reports whether a quorum has answered, and that it is known what it has.
+// Known reports whether a quorum has answered and its log position is known.
 func (h Holding) Known() bool { return h.Cluster != "" && h.Log.known() }
 
-// CopyOf is what is known of the data that an action sets aside.
+// CopyOf describes the data that the action archives.
 func CopyOf(s State, a Action) Copy {
 	c := Copy{Cause: cmp.Or(a.Cause, a.Row), Cluster: s.Disk.Cluster,
 		Order: s.Order == OrderYield, Doubted: s.Disk.Doubted || Differs(s)}
 	ended := s.Etcd.Proc == ProcStopped || s.Etcd.Proc == ProcBackoff
 	if ended && s.Disk.State == DiskMember && s.Disk.Signature == MatchSame && s.Disk.Hardware == MatchSame {
-		// Of one that runs it would only be what it had told.
+		// While etcd runs, these hold only its last report, not the end of the log.
 		c.Log, c.Commit = s.Disk.Log, s.Disk.History.Commit
 	}
 	return c
 }
 
-// Differs reports whether members of this board's cluster do not agree on what they hold, or
-// that its own etcd cannot use what it has: whose data is right nobody knows.
+// Differs reports whether members of this board's cluster hold different data, or the local etcd cannot use its own.
+// Nobody knows then whose data is right.
 func Differs(s State) bool {
 	switch s.Etcd.Fault {
 	case FaultDamaged, FaultDiverged, FaultConflict:
@@ -92,8 +90,8 @@ func Differs(s State) bool {
 	return s.Disk.Cluster != "" && corrupt(s, s.Disk.Cluster)
 }
 
-// corrupt reports whether a member of a cluster tells of different data: by etcd's alarm, or because its own etcd ended
-// for it. Of two members that differ the good one may be the first to end.
+// corrupt reports whether any member of a cluster reports diverging data, through etcd's alarm or because its etcd
+// exited. Of two members that differ, the correct one may exit first.
 func corrupt(s State, cluster string) bool {
 	if s.Disk.Cluster == cluster && s.Etcd.Alarms&AlarmCorrupt != 0 {
 		return true
@@ -106,13 +104,12 @@ func corrupt(s State, cluster string) bool {
 	return false
 }
 
-// maxQuorumReadAge is how old the read from a quorum may be that vouches for its cluster while
-// copies of its data are removed.
+// maxQuorumReadAge is the maximum age of the quorum read that permits pruning.
 const maxQuorumReadAge = 5 * time.Second
 
-// Held is how far the quorum is that has answered just now: what this board's own
-// member has applied there, or beside none the furthest that the badge of a member at
-// work shows. What was applied is committed, so the quorum has it and all before it.
+// Held returns the log position of the quorum that has just answered. That is the entry which this board's member has
+// applied or, without a local member, the furthest one on a healthy member's badge. An applied entry is committed, so
+// the quorum has that entry and all earlier ones.
 func Held(s State) Holding {
 	c := s.Cluster
 	if !c.known(s.Now) || s.Now.Sub(c.AsOf) > maxQuorumReadAge || corrupt(s, c.ID) {
@@ -136,17 +133,14 @@ func Held(s State) Holding {
 	return h
 }
 
-// provable reports whether a later word of a quorum can prove that it has all that is in a
-// copy. The index alone proves it only where all members of the cluster share one log.
-// So of all rows only removed counts: the member worked, and its quorum had no use for
-// it any more. In every other row the data was damaged, older, another's or another
-// cluster's, or somebody chose between two; then it may be the last copy of something.
+// provable reports whether a quorum's log position can ever prove the entry redundant. An index is proof only if all
+// members share one log, so only row removed qualifies: the member was healthy and its quorum dropped it. In every
+// other row the data was damaged, rolled back, foreign or one side of a choice, and may be the last copy of some write.
 func (c Copy) provable() bool {
 	return c.Cause == Removed && c.Cluster != "" && c.Log.known() && !c.Order && !c.Doubted
 }
 
-// Redundant reports whether the quorum is proven to have all that is in a copy: its log
-// goes on from where the copy's ends.
+// Redundant reports whether the quorum's log provably continues the entry's log.
 func (c Copy) Redundant(h Holding) bool {
 	if !c.provable() || !h.Known() || h.Cluster != c.Cluster || c.Log.Beyond(h.Log) {
 		return false
@@ -156,10 +150,10 @@ func (c Copy) Redundant(h Holding) bool {
 	return shared
 }
 
-// Expendable says which copies go, newest first: of those that are proven to be redundant
-// the ones behind the first keep of whatever kind, and behind the first share bytes.
-// Share 0 is not known and no bound. The newest of them never goes by it, nor the newest
-// of all: what was given up last is what an owner comes back for.
+// Expendable returns the indexes of the entries to prune; copies is sorted newest first. Only redundant entries are
+// pruned: those beyond the first keep entries of any kind, and those beyond the first share bytes. A share of 0 means
+// unknown and sets no limit. The size limit never prunes the newest redundant entry, and so never the newest of all,
+// which an owner is most likely to need.
 func Expendable(copies []Copy, keep int, share int64, h Holding) []int {
 	var gone []int
 	sum, newest := int64(0), true
@@ -175,8 +169,7 @@ func Expendable(copies []Copy, keep int, share int64, h Holding) []int {
 	return gone
 }
 
-// Unproven are the copies that only an owner can remove, if they alone take more than
-// the share; else none.
+// Unproven returns the entries that only the owner may delete, if they alone exceed share bytes; else nil.
 func Unproven(copies []Copy, share int64, h Holding) []int {
 	var stay []int
 	sum := int64(0)

@@ -2,98 +2,138 @@ package bootstrap
 
 import "time"
 
-// Peer is a board of the fleet: what its badge in gossip says, and below that where and how gossip sees it.
+// Peer is another board of the fleet: the fields of its badge, followed by gossip's view of the board.
 //
-// The tags are the keys of the badge, short because there is room for 512 bytes; badge_encoding.go reads them. A new key
-// must differ from all others by more than its case: earlier versions take it for the other one (package
-// encoding/json).
+// The badge tags are the wire keys (badge_encoding.go), short because a badge has 512 bytes. A new key must differ from
+// all others by more than case, because older versions match keys case-insensitively (package encoding/json).
 type Peer struct {
-	ID           string        `json:"ID" badge:"b"`      // 16 hex digits
-	Life         string        `json:"Life" badge:"l"`    // random ID born with the data directory, 16 hex digits
-	Name         string        `json:"Name" badge:"n"`    // host name as the board has it; not unique
-	Seq          uint64        `json:"Seq" badge:"q"`     // of two badges of one board the higher is the present one
-	Answers      bool          `json:"Answers" badge:"5"` // its version answers when gossip asks whether it lives
-	Version      string        `json:"Version" badge:"v"`
-	Format       int           `json:"Format" badge:"$"`   // of the badge itself; 0 means 1
-	Etcd         int           `json:"Etcd" badge:"^"`     // the 7 of its etcd 3.7; 0: not known, as with older agents
-	Twin         bool          `json:"Twin" badge:"2"`     // it has lately seen its own ID alive elsewhere
-	Changes      int           `json:"Changes" badge:"%"`  // as in Origin; shown only while it sees its own ID alive elsewhere
-	Original     bool          `json:"Original" badge:"~"` // it has found that the other board with its ID is a copy
-	Was          string        `json:"Was" badge:"7"`      // an ID that this very machine had before; "" none
-	Role         string        `json:"Role" badge:"r"`
-	State        Row           `json:"State" badge:"s"`   // of its last decision
-	Data         bool          `json:"Data" badge:"d"`    // it holds a member's data
-	Cluster      string        `json:"Cluster" badge:"c"` // cluster ID of that data, hex
-	Member       string        `json:"Member" badge:"m"`  // member ID of that data, hex; "" none, or not the board's own
-	Plan         string        `json:"Plan" badge:"p"`    // digest of the founding plan it knows; "" none
-	PeerURL      string        `json:"PeerURL" badge:"u"`
-	ClientURL    string        `json:"ClientURL" badge:"k"`
-	Healthy      bool          `json:"Healthy" badge:"h"`     // its etcd answers and has a leader
-	Seat         Seat          `json:"Seat" badge:"t"`        // what it last gave as steward; Board is not told, the life is that board's alone
-	Keys         Keys          `json:"Keys" badge:"e"`        // whether a key was ever written to its cluster
-	Boards       int           `json:"Boards" badge:"B"`      // founding terms of its profile
-	Voters       int           `json:"Voters" badge:"V"`      // the same
-	JoinOnly     bool          `json:"JoinOnly" badge:"N"`    // it promises nothing: its profile says so, or its disk is not fit for it
-	Mislists     string        `json:"Mislists" badge:"o"`    // the member that its own etcd lists elsewhere than that one's badge says
-	Restarts     bool          `json:"Restarts" badge:"R"`    // it was asked to restart and has not yet
-	Vote         Vote          `json:"Vote" badge:"9"`        // what its profile says of a seat for it
-	Preferences  string        `json:"Preferences" badge:"!"` // as in Want
-	Failing      bool          `json:"Failing" badge:"#"`     // the file system on its disk has errors
-	Measures     Measures      `json:"Measures"`
-	Pace         Pace          `json:"Pace" badge:"a"` // the fleet's, if it is the steward; zero else
-	Log          Mark          `json:"Log" badge:"w"`  // of its running member; zero: none runs, or not known
-	Alarms       Alarms        `json:"Alarms" badge:"z"`
-	AlarmOf      string        `json:"AlarmOf" badge:"y"` // the member for which its etcd raises the graver one; "" not known
-	ShutOut      bool          `json:"ShutOut" badge:"x"` // its etcd's access control lets its agent change nothing
-	Differs      bool          `json:"Differs" badge:"j"` // its etcd ended because its data is not what the others hold
-	Missed       Missed        `json:"Missed" badge:"g"`
-	ReplaceAfter time.Duration `json:"ReplaceAfter" badge:"3,s"` // of its profile; below 0: never, 0: not known
-	Heartbeat    time.Duration `json:"Heartbeat" badge:"4,ms"`   // of its profile, if that names it; 0: auto
-	Snapshot     int64         `json:"Snapshot" badge:"6"`       // revision of the newest verified snapshot that it keeps; 0: none
-	Restore      int64         `json:"Restore" badge:"rf"`       // revision of the snapshot beside its profile: see restore_file.go
-	Epoch        Epoch         `json:"Epoch"`                    // that it is in, without Finish; zero: its version cannot change the secret
-	Unsettled    bool          `json:"Unsettled" badge:"1"`      // its etcd has to restart for that
+	// Board ID, 16 hex digits.
+	ID string `json:"ID" badge:"b"`
+	// Its incarnation: a random ID created with the data directory, 16 hex digits.
+	Life string `json:"Life" badge:"l"`
+	// Host name; not unique.
+	Name string `json:"Name" badge:"n"`
+	// Orders the badges of one board; the highest is current.
+	Seq uint64 `json:"Seq" badge:"q"`
+	// Its version answers gossip's liveness probes.
+	Answers bool   `json:"Answers" badge:"5"`
+	Version string `json:"Version" badge:"v"`
+	// Badge format; 0 means 1.
+	Format int `json:"Format" badge:"$"`
+	// Minor version of its etcd, the 7 of 3.7; 0: unknown, as with older agents.
+	Etcd int `json:"Etcd" badge:"^"`
+	// It has recently seen another living board with its ID.
+	Twin bool `json:"Twin" badge:"2"`
+	// Origin.Changes; set only while it sees another living board with its ID.
+	Changes int `json:"Changes" badge:"%"`
+	// It has identified the other board with its ID as a copy.
+	Original bool `json:"Original" badge:"~"`
+	// A former board ID of the same machine; "": none.
+	Was  string `json:"Was" badge:"7"`
+	Role string `json:"Role" badge:"r"`
+	// The row of its last decision.
+	State Row `json:"State" badge:"s"`
+	// It holds a member's data.
+	Data bool `json:"Data" badge:"d"`
+	// Cluster ID of that data, hex.
+	Cluster string `json:"Cluster" badge:"c"`
+	// Member ID of that data, hex; "" if there is none or the data is foreign.
+	Member string `json:"Member" badge:"m"`
+	// Digest of its founding plan; "": none.
+	Plan      string `json:"Plan" badge:"p"`
+	PeerURL   string `json:"PeerURL" badge:"u"`
+	ClientURL string `json:"ClientURL" badge:"k"`
+	// Its etcd answers and has a leader.
+	Healthy bool `json:"Healthy" badge:"h"`
+	// The last seat that it offered as leader; Board is not sent, because Life identifies the board.
+	Seat Seat `json:"Seat" badge:"t"`
+	// Whether a key was ever written to its cluster.
+	Keys Keys `json:"Keys" badge:"e"`
+	// `boards` in its profile.
+	Boards int `json:"Boards" badge:"B"`
+	// `voters` in its profile.
+	Voters int `json:"Voters" badge:"V"`
+	// It takes no part in founding, because of its profile or its disk.
+	JoinOnly bool `json:"JoinOnly" badge:"N"`
+	// A member whose badge differs from this board's local member list.
+	Mislists string `json:"Mislists" badge:"o"`
+	// It has a restart pending.
+	Restarts bool `json:"Restarts" badge:"R"`
+	// Its profile's preference for it as a voter.
+	Vote Vote `json:"Vote" badge:"9"`
+	// Want.Preferences.
+	Preferences string `json:"Preferences" badge:"!"`
+	// Its file system has errors.
+	Failing  bool     `json:"Failing" badge:"#"`
+	Measures Measures `json:"Measures"`
+	// The fleet's raft timing, if it is the leader; else zero.
+	Pace Pace `json:"Pace" badge:"a"`
+	// Log position of its running member; zero: none runs, or unknown.
+	Log    Mark   `json:"Log" badge:"w"`
+	Alarms Alarms `json:"Alarms" badge:"z"`
+	// The member that its most severe alarm is about; "": unknown.
+	AlarmOf string `json:"AlarmOf" badge:"y"`
+	// etcd's access control denies its agent all changes.
+	ShutOut bool `json:"ShutOut" badge:"x"`
+	// Its etcd exited because its data differs from the other members'.
+	Differs bool   `json:"Differs" badge:"j"`
+	Missed  Missed `json:"Missed" badge:"g"`
+	// `heal.replace_after` in its profile; below 0: never, 0: unknown.
+	ReplaceAfter time.Duration `json:"ReplaceAfter" badge:"3,s"`
+	// `etcd.heartbeat` in its profile; 0: auto.
+	Heartbeat time.Duration `json:"Heartbeat" badge:"4,ms"`
+	// Revision of its newest verified snapshot; 0: none.
+	Snapshot int64 `json:"Snapshot" badge:"6"`
+	// Revision of the snapshot file beside its profile (restore_file.go).
+	Restore int64 `json:"Restore" badge:"rf"`
+	// Its rotation state, without Finish; zero: its version cannot rotate the secret.
+	Epoch Epoch `json:"Epoch"`
+	// Its etcd must restart to trust the CAs of Epoch.
+	Unsettled bool `json:"Unsettled" badge:"1"`
 
-	Address    string    `json:"Address"`
-	GossipPort int       `json:"GossipPort"` // at which it is seen; 0: not known
-	Alive      bool      `json:"Alive"`
-	Since      time.Time `json:"Since"`   // of the last change of Alive
-	Doubled    bool      `json:"Doubled"` // two living boards show this ID, in different lives
+	Address string `json:"Address"`
+	// The port at which gossip sees it; 0: unknown.
+	GossipPort int  `json:"GossipPort"`
+	Alive      bool `json:"Alive"`
+	// When Alive last changed.
+	Since time.Time `json:"Since"`
+	// Two living boards show this ID, in different lives.
+	Doubled bool `json:"Doubled"`
 }
 
-// FirstRelease reports whether the board is known to run the first release of Muster. That one answers no questions of
-// other boards, keeps no snapshots and knows nothing of revoked certificates.
+// FirstRelease reports whether the board is known to run the first release of Muster, which answers no queries from
+// other boards, keeps no snapshots and cannot revoke certificates.
 func (p Peer) FirstRelease() bool { return !p.Answers && p.Version != "" }
 
-// Missed is the voter that a steward has missed for the longest, and for how many whole minutes: whoever leads next
-// goes on from there.
+// Missed is the voter that the leader has missed longest, and for how many whole minutes. The next leader continues the
+// count.
 type Missed struct {
 	Member  string `json:"Member" badge:"m"` // hex
 	Minutes int    `json:"Minutes" badge:"n"`
-	Silent  bool   `json:"Silent" badge:"s"` // its board is on, and raft does not hear of it
+	Silent  bool   `json:"Silent" badge:"s"` // its board is on, but raft does not hear the member
 }
 
-// Own is what a board knows of itself at this very moment. A State may be older: the first badge of a board comes
-// before its first decision.
+// Own holds a board's current facts about itself. A State may be older, because the first badge is published before the
+// first decision.
 type Own struct {
-	Self     Self // ID is the one under which it gossips
+	Self     Self // ID is the board ID used in gossip
 	Seq      uint64
 	Version  string
-	Etcd     int // the minor version of its etcd
+	Etcd     int // minor version of its etcd
 	Want     Want
 	Disk     Disk
-	Fits     Match // whether this machine is the one of the identity on its disk
+	Fits     Match // whether the identity on disk was created on this machine
 	Measures Measures
-	Kept     Pace   // that is on its disk
-	Log      Mark   // of its running member; zero: none runs
-	Plan     string // digest of the plan that it knows; "" none
-	Was      string // an ID that this very machine had before; "" none
-	Snapshot int64  // revision of the newest verified snapshot that it keeps of its cluster; 0: none
+	Kept     Pace   // the raft timing stored on disk
+	Log      Mark   // log position of its running member; zero: none runs
+	Plan     string // digest of its founding plan; "": none
+	Was      string // a former board ID of this machine; "": none
+	Snapshot int64  // revision of its newest verified snapshot of the cluster; 0: none
 	Secret   Secrets
 	Restore  RestoreFile
 }
 
-// Badge is what a board tells about itself, as the others will see it in their Peers.
+// Badge returns the metadata that this board publishes in gossip, as other boards will see it in Peers.
 func Badge(s State, o Own) Peer {
 	p := Peer{Format: badgeFormat, Answers: true, Seq: o.Seq, Version: o.Version, Etcd: o.Etcd,
 		ID: o.Self.ID, Life: o.Self.Life, Name: o.Self.Name, Address: o.Self.Address, PeerURL: o.Self.PeerURL,
@@ -104,12 +144,12 @@ func Badge(s State, o Own) Peer {
 		JoinOnly: !Founds(o.Want, o.Disk), Restarts: !PendingRestart(s).Since.IsZero(), Mislists: Mislisted(s),
 		Measures: Measures{Sync: o.Measures.Sync}, Failing: o.Disk.Errors > 0,
 		Epoch: o.Secret.Epoch, Unsettled: !o.Secret.settled()}
-	p.Epoch.Finish = false // others follow who goes further
+	p.Epoch.Finish = false // other boards finish when they see a peer ahead of them
 	if p.ReplaceAfter == 0 {
 		p.ReplaceAfter = -1 // never
 	}
 	if o.Fits == MatchOther || o.Fits == MatchLikely {
-		// Nothing of what a copied card says is this board's.
+		// The data on a copied card belongs to another board.
 		return p
 	}
 	p.Twin, p.Missed, p.Seat, p.Measures, p.Snapshot = IsTwin(s), LongestMissing(s), Offer(s), o.Measures, o.Snapshot
@@ -118,7 +158,7 @@ func Badge(s State, o Own) Peer {
 	}
 	p.Cluster, p.Data = o.Disk.Cluster, o.Disk.State == DiskMember || o.Disk.State == DiskDamaged
 	if !p.Data {
-		// Only the ways between members set the pace, and every change of a badge wakes all boards.
+		// Only round trips between members affect the raft timing, and every badge change wakes all boards.
 		p.Measures.Trip = 0
 	}
 	if o.Plan == "" {
@@ -127,13 +167,13 @@ func Badge(s State, o Own) Peer {
 	p.Healthy, p.Alarms, p.AlarmOf, p.ShutOut = Healthy(s), s.Etcd.Alarms, s.Etcd.AlarmOf, s.Etcd.ShutOut
 	p.Differs = s.Etcd.Fault == FaultDiverged || s.Etcd.Fault == FaultConflict
 	if s.Cluster.ID == o.Disk.Cluster {
-		p.Keys = s.Cluster.Keys // of another cluster they would tell nothing of this one's
+		p.Keys = s.Cluster.Keys // another cluster's keys say nothing about this one
 	}
-	// Never of a log that only lies here: what of it was not committed may yet be
-	// overwritten, and others would take that for a loss.
+	// Publish only a running member's position. A stopped log may end in uncommitted entries, and peers would mistake
+	// their truncation for a rollback.
 	p.Log = o.Log
 	if next := Unkept(s); next == 0 || next == o.Kept {
-		// Others follow it, so it must not be forgotten by a restart.
+		// Peers follow the published timing, so it must be on disk first.
 		p.Pace = SteeredPace(s)
 	}
 	if o.Disk.Signature == MatchSame && o.Disk.State == DiskMember {

@@ -9,25 +9,25 @@ import (
 	"unicode"
 )
 
-// A badge is a JSON object whose keys are the tags `badge` of its fields. Zero values are left out. A struct without a
-// tag is a group: its fields stand beside the others. A duration is a whole number of the unit behind its key.
+// A badge is a JSON object keyed by the `badge` tags of Peer. Zero values are omitted. The fields of an untagged struct
+// are inlined. A duration is a whole number of the unit that follows its key.
 
-// Longer texts are cut: they are for reading, nothing is decided by them.
+// Length limits of the texts that are only displayed. No decision depends on them.
 const (
 	maxName    = 63
 	maxState   = 40
 	maxVersion = 32
 )
 
-// EncodeBadge gives the badge of a board as it travels, in at most so many bytes. Long names, states and versions are
-// cut. Where that is not enough, what is only read goes, the name first, and then what can come later. It is an error
-// if the badge is too long even then.
+// EncodeBadge encodes a badge in at most most bytes. It truncates long names, states and versions. If that is not
+// enough, it drops display-only fields, the name first, and then fields that can be sent later. It fails if the badge
+// is still too long.
 func EncodeBadge(p Peer, most int) ([]byte, error) {
 	p.State, p.Version = Row(cut(string(p.State), maxState)), cut(p.Version, maxVersion)
-	// JSON escapes can make a name six times as long, so its length is tried, not computed.
+	// JSON escapes can make a name six times as long, so try lengths instead of computing one.
 	give := []func(){func() { p.Name = cut(p.Name, maxName) }}
 	if p.Format == 1 {
-		give = append(give, func() { p.Format = 0 }) // means the same
+		give = append(give, func() { p.Format = 0 }) // 0 also means format 1
 	}
 	for n := maxName / 2; n > 0; n /= 2 {
 		give = append(give, func() { p.Name = cut(p.Name, n) })
@@ -51,23 +51,23 @@ func EncodeBadge(p Peer, most int) ([]byte, error) {
 	return nil, fmt.Errorf("badge of board %s takes %d bytes, %d is the limit", p.ID, size, most)
 }
 
-// DecodeBadge reads what EncodeBadge wrote. It ignores unknown keys, so that a newer version can say more. In a
-// badge of a newer format it also ignores values that it cannot read: that board must not seem absent.
+// DecodeBadge is the inverse of EncodeBadge. It ignores unknown keys, so that newer versions can add some. In a badge
+// of a newer format it also ignores unreadable values, because that board must not seem absent.
 func DecodeBadge(b []byte) (Peer, error) {
 	var p Peer
 	if err := unpack(b, reflect.ValueOf(&p).Elem()); err != nil && p.Format <= badgeFormat {
 		return Peer{}, fmt.Errorf("decode badge: %w", err)
 	}
 	if p.Keys < KeysUnknown || p.Keys > KeysSome {
-		p.Keys = KeysUnknown // a newer version's word
+		p.Keys = KeysUnknown // a value of a newer version
 	}
 	return p, nil
 }
 
-// cut shortens s to at most n bytes, and splits no rune.
+// cut truncates s to at most n bytes without splitting a rune.
 func cut(s string, n int) string { return strings.ToValidUTF8(s[:min(len(s), n)], "") }
 
-// tagged is a field that is on badges.
+// tagged is a struct field with a badge tag.
 type tagged struct {
 	key   string
 	unit  time.Duration // of a duration; 0 for other values
@@ -88,7 +88,7 @@ func fieldsOf(v reflect.Value) (all []tagged) {
 	return all
 }
 
-// pack gives a struct by the keys of badges.
+// pack returns the non-zero fields of a struct by badge key.
 func pack(v reflect.Value) map[string]any {
 	out := map[string]any{}
 	for _, f := range fieldsOf(v) {
@@ -105,7 +105,8 @@ func pack(v reflect.Value) map[string]any {
 	return out
 }
 
-// units gives whole ones, as who compares badges counts them, and never 0, which means that nothing is known.
+// units converts d to whole units, rounding down like the code that compares badges. It never returns 0, which means
+// unknown.
 func units(d, unit time.Duration) int64 {
 	if d < 0 {
 		return -1
@@ -113,9 +114,9 @@ func units(d, unit time.Duration) int64 {
 	return max(int64(d/unit), 1)
 }
 
-// unpack fills a struct from what pack has made of one. It goes on after a value that it cannot read.
+// unpack is the inverse of pack. It continues after an unreadable value.
 func unpack(text []byte, v reflect.Value) (failed error) {
-	// Not into a struct: package encoding/json takes "B" for "b" where only one of them is there.
+	// Decode into a map: into a struct, encoding/json would match "B" to "b" if only one of them is present.
 	var said map[string]json.RawMessage
 	if err := json.Unmarshal(text, &said); err != nil {
 		return err
@@ -145,8 +146,8 @@ func unpack(text []byte, v reflect.Value) (failed error) {
 	return failed
 }
 
-// Printable drops what could steer a terminal. Whoever has the secret may send anything, and all of it reaches
-// terminals and logs.
+// Printable removes control characters. Anyone with the secret can send any text, and that text reaches terminals and
+// logs.
 func Printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {

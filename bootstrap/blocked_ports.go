@@ -9,34 +9,34 @@ import (
 	"time"
 )
 
-// Loss is what gets lost on the way to a port.
+// Loss is the kind of traffic that fails to reach a port.
 type Loss int
 
-// The losses. LossLarge lets connections come about, and holds back what fills a packet, as a wrong MTU does.
+// The kinds of loss. With LossLarge connections open but full-sized packets are dropped, as with a wrong MTU.
 const (
 	LossAll Loss = iota
 	LossUDP
 	LossLarge
 )
 
-// Port is a port of another board, and what is lost on the way there if anything is.
+// Port is a port of another board, and the kind of loss on the path to it, if any.
 type Port struct {
 	Board  string
 	Number int
 	Loss   Loss
 }
 
-// blockedFor is how long a port must fail before that is told: an etcd that restarts opens its ports within seconds,
-// and its board's badge is as late.
+// blockedFor is how long a port must fail before a warning. A restarting etcd reopens its ports within seconds, and its
+// badge lags as much.
 const blockedFor = 15 * time.Second
 
-// Compare sorts ports.
+// Compare orders ports by number, then by board.
 func (p Port) Compare(o Port) int {
 	return cmp.Or(cmp.Compare(p.Number, o.Number), cmp.Compare(p.Board, o.Board))
 }
 
-// PortsToTry gives the ports, with their URLs, which this board needs and should find open: those of the etcds of its
-// own cluster that run on living boards. Whoever has no member needs no peer port.
+// PortsToTry returns the ports to probe, with their URLs: those of the running members of this board's cluster. Peer
+// ports are included only while the local etcd runs.
 func PortsToTry(s State) map[Port]string {
 	ports := map[Port]string{}
 	for _, p := range s.Peers {
@@ -52,7 +52,7 @@ func PortsToTry(s State) map[Port]string {
 	return ports
 }
 
-// runs reports whether a board is alive and its etcd runs, whether or not that has a leader.
+// runs reports whether a board is alive and runs etcd, with or without a leader.
 func (p Peer) runs() bool {
 	return p.Alive && p.Cluster != "" && (p.Role == "voter" || p.Role == "learner")
 }
@@ -62,7 +62,7 @@ func numberOf(memberURL string) int {
 	return n
 }
 
-// watchPorts notes since when ports of boards that are on do not answer this board.
+// watchPorts tracks since when each port of a living board has been unreachable.
 func (s State) watchPorts(prev State) State {
 	s.Shut = nil
 	for _, port := range s.Blocked {
@@ -71,8 +71,8 @@ func (s State) watchPorts(prev State) State {
 		case p == nil || !p.Alive, port.Loss != LossUDP && !p.runs():
 			continue
 		case port.Loss == LossLarge && prev.Shut[port].IsZero() && !p.Healthy && p.State != LostQuorum:
-			// An etcd that hangs accepts connections too. One that could tell its board whether it has a leader does
-			// not hang, and may find and lose one again and again on such a way.
+			// A hung etcd also accepts connections. One that reports its leader status is not hung, though it may keep
+			// finding and losing a leader over such a path.
 			continue
 		}
 		if s.Shut == nil {
@@ -83,7 +83,7 @@ func (s State) watchPorts(prev State) State {
 	return s
 }
 
-// shut names the boards whose port, picked by its number, has not answered this board for long enough to be told.
+// shut names the boards whose port, selected by number, has been unreachable for blockedFor.
 func (s State) shut(loss Loss, number func(Peer) int) (port int, boards []string) {
 	for _, p := range s.Peers {
 		n := number(p)
@@ -98,7 +98,7 @@ func peerPort(p Peer) int   { return numberOf(p.PeerURL) }
 func clientPort(p Peer) int { return numberOf(p.ClientURL) }
 func gossipPort(p Peer) int { return p.GossipPort }
 
-// blockedPorts tells which ports a firewall seems to close.
+// blockedPorts warns of ports that a firewall or a wrong MTU seems to block.
 func blockedPorts(s State) []Warning {
 	var all []Warning
 	if port, boards := s.shut(LossLarge, peerPort); len(boards) > 0 {
@@ -128,7 +128,7 @@ func blockedPorts(s State) []Warning {
 	return all
 }
 
-// MarshalText writes a port as board:number:loss, so that a map of them has a JSON form.
+// MarshalText encodes a port as board:number:loss, so that Port can be a JSON map key.
 func (p Port) MarshalText() ([]byte, error) {
 	return fmt.Appendf(nil, "%s:%d:%d", p.Board, p.Number, p.Loss), nil
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// memberPeer is the board that runs a member, by its own badge.
+// memberPeer returns the peer whose badge shows the member, or nil.
 func memberPeer(s State, member string) *Peer {
 	for i, p := range s.Peers {
 		if p.Member == member && p.Cluster == s.Disk.Cluster && member != "" {
@@ -25,8 +25,8 @@ func living(peers []Peer) []string {
 	return ids
 }
 
-// lowChurn reports whether not many boards came or went lately, the given one left out.
-// After a mains cut nothing is replaced before everybody had the time to be back.
+// lowChurn reports whether few boards, not counting but, have come or gone within churnWindow. After a mains cut
+// nothing is replaced until all boards have had time to return.
 func lowChurn(s State, but string) bool {
 	boards := map[string]bool{}
 	for _, m := range s.Moves {
@@ -37,8 +37,8 @@ func lowChurn(s State, but string) bool {
 	return len(boards) < max(2, (len(s.Peers)+1)/4)
 }
 
-// lostDisk reports whether the board that started a member lives on without that member's data: in another life,
-// or under another ID. What two boards show under one ID says nothing.
+// lostDisk reports whether a member's host is alive without the member's data: in another life or under another ID. It
+// concludes nothing from an ID that two boards show.
 func lostDisk(s State, o Bearer) bool {
 	if o.Board == s.Self.ID {
 		return o.Life != s.Self.Life && !s.doubled(o.Board)
@@ -51,8 +51,7 @@ func lostDisk(s State, o Bearer) bool {
 	})
 }
 
-// hostOf says which board started a member, in which life, or for whom it was
-// added.
+// hostOf returns the board and life that started a member, or that the member was added for.
 func hostOf(s State, member string) (Bearer, bool) {
 	if s.Disk.Member == member && member != "" {
 		return Bearer{Member: member, Board: s.Self.ID, Life: s.Self.Life}, true
@@ -85,8 +84,7 @@ func boardOf(s State, member string) string {
 	return o.Board
 }
 
-// seatedIn is the board for which another one, as steward, added a member that nobody has started yet; "" if nobody
-// says.
+// seatedIn returns the board for which another leader added a member that has not started yet, or "".
 func seatedIn(s State, member string) string {
 	for _, leader := range s.Peers {
 		life := leader.Seat.Life
@@ -118,7 +116,7 @@ func peerByID(peers []Peer, id string) *Peer {
 // without leading zeros.
 func FormatID(id uint64) string { return fmt.Sprintf("%x", id) }
 
-// Present drops the boards that are gone because they live on under another ID: nobody waits for those.
+// Present drops the dead peers whose machines are alive under another ID, so that nobody waits for them.
 func Present(peers []Peer) []Peer {
 	return slices.DeleteFunc(slices.Clone(peers), func(gone Peer) bool {
 		return !gone.Alive && slices.ContainsFunc(peers, func(p Peer) bool { return p.Alive && p.Was == gone.ID })

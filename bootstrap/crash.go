@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// etcdStatus says how the etcd process of this board is doing.
+// etcdStatus reports the state of the local etcd process, with a remedy if it has crashed.
 func etcdStatus(s State, row Row, say string) Action {
 	a := Action{Do: Wait, Row: row, Why: say}
 	switch s.Etcd.Proc {
@@ -36,15 +36,15 @@ func etcdStatus(s State, row Row, say string) Action {
 	return a
 }
 
-// How long a board waits before it starts an etcd again that ended by itself.
+// Bounds of the back-off before a crashed etcd is restarted.
 const (
 	backoffFirst = time.Second
 	backoffMax   = time.Minute
 )
 
-// Backoff counts an end of etcd without an order, and says how long the board waits before the next start. Only an etcd
-// that served for long begins a new count: one that dies each time it is ready must not be an election a second.
-// lasting says that what it died of does not pass by itself.
+// Backoff counts a crash of etcd and returns the delay before the next start. The count resets only after etcd has
+// served for a while, or an etcd that crashes as soon as it is ready would cause an election every second. lasting
+// marks a cause that does not clear by itself.
 func Backoff(before int, served time.Duration, lasting bool) (crashes int, wait time.Duration) {
 	if served > backoffMax {
 		before = 0
@@ -56,17 +56,14 @@ func Backoff(before int, served time.Duration, lasting bool) (crashes int, wait 
 	return crashes, min(backoffFirst<<(crashes-1), backoffMax)
 }
 
-// wedgedAfter is how long an etcd that was ready may answer nothing before it is killed:
-// a slow card stalls it for seconds, and it can be of no use to anybody for minutes only
-// if nothing else would ever end it.
+// wedgedAfter is how long an etcd that was ready may be unresponsive before it is killed. A slow card stalls etcd for
+// seconds, not for minutes.
 const wedgedAfter = 2 * time.Minute
 
-// wedged reports whether the running etcd answers nothing for so long that it is killed. Where
-// that did not help, the question may be at fault and not the answer, and members that
-// serve others well would be killed again and again: so each further time takes twice as
-// long, up to an hour.
+// wedged reports whether the running etcd has been unresponsive long enough to be killed. The limit doubles with each
+// kill that did not help, up to an hour: the probe may be at fault, and healthy members would be killed over and over.
 //
-// An etcd whose access control refuses this board's agent is not wedged: it works for others.
+// An etcd whose access control refuses the agent still serves other clients, and is not wedged.
 func wedged(s State) bool {
 	if s.Etcd.ShutOut {
 		return false

@@ -1,8 +1,7 @@
 package bootstrap
 
-// Decide turns what a board knows into exactly one action. It is pure. The
-// first case that matches wins: safety stands above progress, and the order of
-// the cases is the design.
+// Decide returns the one action that a board takes next. It is pure. The first matching case wins, and the cases are
+// ordered so that safety comes before progress.
 func Decide(s State) Action {
 	a := withRotation(s, withRestart(s, besideNewer(s, decide(s))))
 	if s.Failed != "" && (a.Do != Wait && a.Do != Hold || a.Row == FoundAgreeing) {
@@ -23,7 +22,7 @@ func Decide(s State) Action {
 
 func decide(s State) Action {
 	if s.Plan != nil && s.Cluster.ID != clusterID(s.Plan) {
-		// Another cluster's word counts for nothing here, whoever read it.
+		// Ignore the member list of any cluster but the plan's.
 		s.Cluster = Cluster{}
 	}
 	switch {
@@ -75,12 +74,11 @@ func decide(s State) Action {
 	case s.Disk.State == DiskDamaged && !unfinished(s.Disk):
 		return damaged(s, s.Disk.Why)
 	case s.Disk.Born && s.Disk.State != DiskMember:
-		// Stands above Resume: an intent that was not cleared must not bring a
-		// member back with an empty log.
+		// Checked before resume: a leftover intent must not restart a member with an empty log.
 		return lost(s)
 	}
 	if a, ok := blankRollback(s); ok {
-		// Stands above Resume as well: what was begun was ended long ago.
+		// Also checked before resume: an intent on a rolled-back disk was completed long ago.
 		return a
 	}
 	switch {

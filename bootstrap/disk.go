@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// noDisk holds a board whose state lies in memory. Data that is there is not started
-// either: after the next power cut it would be gone, or as old as the disk below it.
+// noDisk holds a board whose state directory is in memory. Existing data is not started either: the next power cut
+// would erase it, or roll it back to the disk below the overlay.
 func noDisk(s State) Action {
 	say := fmt.Sprintf("the state directory lies in memory (%s), and a power cut would empty it: this board takes no "+
 		"part in founding and holds no seat", s.Disk.Memory)
@@ -19,17 +19,17 @@ func noDisk(s State) Action {
 		"in the profile")
 }
 
-// fixedHint helps with every Disk.Fixed, whether there is data in it or not.
+// fixedHint is the remedy for any Disk.Fixed, with or without data.
 const fixedHint = "stop the agent, make it a plain directory of the state directory, with what it holds, and start " +
 	"the agent; to have all of the state on another disk, mount that at the state directory itself"
 
-// fixed holds a board without a member whose data directory could never be set aside.
+// fixed holds a board without a member whose data directory cannot be renamed, and so could never be archived.
 func fixed(s State) Action {
 	return hold(NoDisk, s.Disk.Fixed+": data could never be set aside from there, so this board takes no part in "+
 		"founding and holds no seat", fixedHint)
 }
 
-// stateDirectory tells where the state directory lies while the board works all the same.
+// stateDirectory warns of problems with the state directory that do not stop the board.
 func stateDirectory(s State) []Warning {
 	var all []Warning
 	if s.Disk.Memory != "" && s.Want.AcceptsLoss {
@@ -44,8 +44,7 @@ func stateDirectory(s State) []Warning {
 			s.Disk.Fixed + ": data cannot be set aside from there when it has to be; " + fixedHint})
 	}
 	if s.Disk.Errors > 0 {
-		// Without their number: it may grow all the time, and each new text is written to the log and to this very
-		// disk.
+		// Omit the error count. It may grow constantly, and each new text is logged and written to this same disk.
 		all = append(all, Warning{"disk/errors", "this board's disk has errors",
 			"the kernel found errors in the file system of this board's data: check it at boot (fsck), which ends " +
 				"this warning, and replace the card if they come back"})
@@ -53,12 +52,11 @@ func stateDirectory(s State) []Warning {
 	return all
 }
 
-// inMemory reports whether a power cut would empty this board's state directory against
-// its owner's will. Founding rests on promises that outlast a power cut: boards that
-// forget theirs together found a second cluster, and none of them can tell.
+// inMemory reports whether a power cut would empty the state directory and the profile does not accept that. Founding
+// needs durable promises: boards that lose theirs together found a second cluster without noticing.
 func inMemory(w Want, d Disk) bool { return d.Memory != "" && !w.AcceptsLoss }
 
-// damaged decides for data that etcd cannot use: others must hold the cluster.
+// damaged handles data that etcd cannot use. The data is archived only if the other voters hold the quorum.
 func damaged(s State, why string) Action {
 	hint := "it is kept as it is, because no quorum of others answers; switch on the other voters; " + yieldHint
 	if voterCount(storedMembers(s)) == 1 && singleVoter(s) {
@@ -69,22 +67,21 @@ func damaged(s State, why string) Action {
 	return archiveIf(s, Damaged, withoutMe(s), "the data directory is damaged: "+orUnknown(why), hint)
 }
 
-// lost decides for a board whose member ran before and whose data is gone.
+// lost handles a board whose member has run before and whose data is gone.
 func lost(s State) Action {
 	return archiveIf(s, Damaged, withoutMe(s),
 		"a member of this board was started before, and its data directory is gone",
 		"it is not started again with an empty log; is its file system mounted? switch on the other voters; "+yieldHint)
 }
 
-// startOverHint is the way on where there is neither data that etcd can use nor a snapshot. Nobody can ask a member for the
-// keys: etcd v3.7.3 serves no client after a start before it has seen a leader (server/embed/serve.go).
+// startOverHint is the remedy when there is neither usable data nor a snapshot. The keys cannot be read from a member:
+// after a start, etcd v3.7.3 serves no client until it has seen a leader (server/embed/serve.go).
 const startOverHint = "stop the agents of all boards, move their state directories away and start the agents: they " +
 	"found a new cluster; to get back all but the newest keys, run `agent etcdutl snapshot restore " +
 	"--skip-hash-check` on etcd/member/snap/db in the directory of this board"
 
-// logPositions lists how far each side's log of this board's cluster goes, as term and
-// entry: where members differ, nobody but the owner can say which of them is right, and
-// what one has beyond the other is what would be lost with it.
+// logPositions lists the log position of each living member as term/entry. When members differ, only the owner can pick
+// a side, and the positions show how much each choice would lose.
 func logPositions(s State) string {
 	parts := []string{"here " + s.Disk.Log.String()}
 	for _, p := range s.Peers {
@@ -95,8 +92,8 @@ func logPositions(s State) string {
 	return strings.Join(parts, "; ")
 }
 
-// diverged decides for data that differs from a peer's at the same revision. One rotten
-// peer makes every good member that starts beside it say this.
+// diverged handles data that differs from a peer's at the same revision. One corrupt peer makes every correct member
+// that starts beside it report this.
 func diverged(s State) Action {
 	return holdDiverged(s, "the data here differs from a peer's at the same revision, and which of them is right is "+
 		"not known: "+s.Etcd.LastWords,
@@ -104,14 +101,14 @@ func diverged(s State) Action {
 			"all others may be the right one")
 }
 
-// conflicting decides for a log whose committed entries the other members do not have.
+// conflicting handles a log with committed entries that the other members lack.
 func conflicting(s State) Action {
 	return holdDiverged(s, "the log here holds entries that were acknowledged as committed and that the other members "+
 		"do not have: one side has lost writes, and this side may be the right one: "+s.Etcd.LastWords,
 		"look at what each side holds before one is given up")
 }
 
-// holdDiverged holds until the owner has decided between this board's data and the others'.
+// holdDiverged holds until the owner has chosen between this board's data and the other members'.
 func holdDiverged(s State, say, hint string) Action {
 	a := awaitYield(s, Damaged, say, fmt.Sprintf("%s; logs by term/entry: %s; %s", hint, logPositions(s), yieldHint))
 	a.Again = max(s.Etcd.RetryAt.Sub(s.Now), time.Millisecond)

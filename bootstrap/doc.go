@@ -1,28 +1,24 @@
-// Package bootstrap decides what one board does next. It is pure: standard
-// library only, no clock, no I/O, no goroutines.
+// Package bootstrap decides what one board does next. It is pure: standard library only, no clock, no I/O, no
+// goroutines. DESIGN.md gives the reasons behind the decisions.
 //
-// A board observes (facts, as an Observation), folds (what only time can tell,
-// as a State), decides (exactly one Action with its reason, a Row) and acts.
-// Decide is a flat list of cases, the first that matches wins, and safety
-// stands above progress:
+// A board observes facts ([Observation]), folds them into its timers ([Fold], [State]), decides on exactly one [Action]
+// with its reason ([Decide], [Row]), and acts. Decide is a flat list of cases. The first match wins, and safety comes
+// before progress:
 //
-//  1. what cannot be known or does not belong here stops everything: no
-//     profile, an unreadable disk, an identity or data made elsewhere, a twin;
-//  2. what was begun is finished (Resume);
-//  3. data of this board and this life is started, or held with a reason;
-//  4. an empty board with a plan that names it founds; with a plan that does
-//     not, it stands by;
-//  5. only an empty board that knows of no plan and no data anywhere, and sees
-//     a founding quorum, proposes one.
+//  1. Anything unknown or foreign stops the board: no profile, an unreadable disk, an identity or data created
+//     elsewhere, a twin.
+//  2. An interrupted operation is finished ([Resume]).
+//  3. Data of this board's present life is started, or held with a reason.
+//  4. An empty board founds the cluster if the plan names it, and otherwise stands by.
+//  5. Only an empty board that knows of no plan and no data anywhere, and sees a founding quorum, proposes a plan.
 //
-// What may never happen, whatever is observed:
+// Whatever is observed, these invariants hold:
 //
-//   - etcd never starts with state "new" but from a chosen plan that names
-//     this board in this life, on a directory without a log, before any member
-//     of this life was started;
-//   - data never starts on other hardware or for another board or life;
-//   - nothing but Wait and Hold rests on an unknown.
+//   - etcd starts with state "new" only from a chosen plan that names this board's present life, on a directory without
+//     a log, and before any member was started in this life.
+//   - Data never starts on other hardware, or for another board or life.
+//   - Only [Wait] and [Hold] may be based on an unknown.
 //
-// A cluster that lost its quorum for good is recognised and held, with a reason. Its owner's order, or a profile that
-// allows it, has the survivor with the newest data make a new one (recover.go).
+// A cluster that has lost its quorum for good is recognised, and its boards say so. On the owner's order, or if the
+// profile allows it, the survivor with the newest data then makes a new cluster (recover.go).
 package bootstrap

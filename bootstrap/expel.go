@@ -2,7 +2,7 @@ package bootstrap
 
 import "slices"
 
-// isExpelled reports whether the board of a member is to lose the secret.
+// isExpelled reports whether a member's board is excluded from the next secret.
 func isExpelled(s State, member string) bool {
 	if s.Secret.Only == nil {
 		return false
@@ -11,8 +11,8 @@ func isExpelled(s State, member string) bool {
 	return board != "" && board != s.Self.ID && !s.Secret.follows(board)
 }
 
-// unseatExpelled removes a member of an expelled board. All of them are tried: one that answers can only go after those
-// that do not.
+// unseatExpelled removes one member of an expelled board. It tries them all, because a responsive member can be removed
+// only after the unresponsive ones.
 func unseatExpelled(s State) (Action, bool) {
 	for i := range s.Cluster.Members {
 		if m := &s.Cluster.Members[i]; isExpelled(s, m.ID) {
@@ -24,8 +24,8 @@ func unseatExpelled(s State) (Action, bool) {
 	return Action{}, false
 }
 
-// deposeExpelled takes leadership from an expelled board. That board never learns of the order, so as the steward it
-// would keep its own seat for ever. Every voter asks; the leader refuses all requests but the first.
+// deposeExpelled takes leadership from an expelled board. That board never receives the order, so as leader it would
+// keep its own seat for ever. Every voter requests the transfer; the leader refuses all requests but the first.
 func deposeExpelled(s State) (Action, bool) {
 	leader, own := listed(s.Cluster.Members, s.Etcd.LedBy), listed(s.Cluster.Members, s.Disk.Member)
 	if leader == nil || own == nil || own.Learner || !s.Cluster.known(s.Now) || !isExpelled(s, leader.ID) {
@@ -36,8 +36,8 @@ func deposeExpelled(s State) (Action, bool) {
 		Again: recheckInterval}, true
 }
 
-// Followers are the boards that get the next secret if some are expelled, this one first, and those of the others that
-// are off and stay behind. Boards that nobody knows by now are strangers.
+// Followers returns the boards that receive the next secret after an expulsion, this board first, and the boards that
+// are left behind because they are off and have no seat. Boards that are unknown by now receive nothing.
 func Followers(s State, expelled []string) (follow, behind []string) {
 	if !slices.Contains(expelled, s.Self.ID) {
 		follow = []string{s.Self.ID}
@@ -54,7 +54,7 @@ func Followers(s State, expelled []string) (follow, behind []string) {
 	return follow, behind
 }
 
-// ExpelRefusal says why this board cannot draw a secret without some boards now, or "".
+// ExpelRefusal returns why this board cannot expel the given boards now, or "".
 func ExpelRefusal(s State, expelled []string) string {
 	if slices.Contains(expelled, s.Self.ID) {
 		return "a board does not expel itself; give the order on another one"
@@ -78,8 +78,8 @@ func ExpelRefusal(s State, expelled []string) string {
 	return RotateRefusal(s)
 }
 
-// SeatedBoards names the boards that hold a seat by their members, by board ID. It includes those that this agent has
-// never seen in gossip, such as one that was stolen before the last power cut.
+// SeatedBoards returns the member name of each board that holds a seat, by board ID. It includes boards that this agent
+// has never seen in gossip, such as one stolen before the last power cut.
 func SeatedBoards(s State) map[string]string {
 	names := map[string]string{}
 	for i, m := range s.Cluster.Members {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// unverifiedFor is how long a member waits for the history of a leader that it has refused to follow.
+// unverifiedFor is how long a member waits to learn the history of a leader that it has refused to follow.
 const unverifiedFor = 10 * time.Second
 
 func serves(h logHolder) bool { return h.Healthy }
@@ -20,12 +20,12 @@ func holderNames(all []logHolder) string {
 	return someOf(names)
 }
 
-// outvoted names the boards of another history, unless this member's own side can form a quorum and theirs has none.
-// serving reports whether their side has a quorum.
+// outvoted returns the boards on the other side of a fork if this member must give way to them. It need not if its own
+// side can form a quorum and the other side has none. serving reports whether the other side has a quorum.
 func outvoted(s State) (by []logHolder, serving bool) {
 	same, forked, unknown := byHistory(s)
 	if s.Etcd.Fault == FaultUnverified && s.Now.Sub(s.Etcd.Ended) >= unverifiedFor {
-		// Nobody knows where the leader's era began. Archiving this data and joining afresh is safe either way.
+		// The start of the leader's era is unknown. Archiving this data and rejoining is safe either way.
 		forked = append(forked, slices.DeleteFunc(unknown, func(h logHolder) bool { return !h.Healthy })...)
 	}
 	if len(forked) == 0 || slices.ContainsFunc(same, serves) && !slices.ContainsFunc(forked, serves) {
@@ -51,8 +51,8 @@ func forkWhy(s State, by []logHolder) string {
 		"started from an old disk while this board was away", s.Disk.History.Commit, holderNames(by))
 }
 
-// fork decides for a stopped member whose log may not belong to the history of the others. It is false where the
-// member can start.
+// fork checks a stopped member's log against the history of the other members. It returns false if the member can
+// start.
 func fork(s State, row Row) (Action, bool) {
 	if by, serving := outvoted(s); len(by) > 0 {
 		return archiveIf(s, Forked, serving && withoutMe(s), forkWhy(s, by),
@@ -76,8 +76,8 @@ func fork(s State, row Row) (Action, bool) {
 			"is committed here"}, true
 }
 
-// deferToHolder prevents a fork where a majority lacks committed entries and their holder is on. The members that lack
-// them could elect each other, so fewer than a majority of them start until the holder leads.
+// deferToHolder prevents a fork when a majority lacks committed entries and a member that has them is on. The lagging
+// members could elect each other, so fewer than a majority of them start until that member leads.
 func deferToHolder(s State, row Row) (Action, bool) {
 	same, _, _ := byHistory(s)
 	if len(same) == 0 || withoutMe(s) || slices.ContainsFunc(same, serves) {
@@ -103,8 +103,8 @@ func deferToHolder(s State, row Row) (Action, bool) {
 		Hint: "if etcd does not start on " + holder.Name + ", `agent status` there says why"}, true
 }
 
-// forkedRunning stops a member without a leader whose history the others do not share: it would keep winning or
-// disturbing their elections.
+// forkedRunning stops a leaderless member whose history the others do not share. It would keep winning or disrupting
+// their elections.
 func forkedRunning(s State) (Action, bool) {
 	if s.Etcd.Quorum != QuorumLost {
 		return Action{}, false
@@ -116,8 +116,8 @@ func forkedRunning(s State) (Action, bool) {
 	return Action{Do: Stop, Row: Forked, Why: forkWhy(s, by)}, true
 }
 
-// sameHistory reports whether a remembered log position may belong to the history on this disk. A position on the
-// other side of a fork says nothing about the age of the disk.
+// sameHistory reports whether a remembered log position may belong to the history on this disk. A position across a
+// fork says nothing about a rollback.
 func sameHistory(s State, remembered Mark) bool {
 	own := s.Disk.History.Commit
 	if Era(remembered.Term) < Era(own.Term) {
@@ -127,10 +127,10 @@ func sameHistory(s State, remembered Mark) bool {
 	return !forked
 }
 
-// historyFresh is how long another board's account of its log is used before the board is asked again.
+// historyFresh is how long a peer's reported history is used before the peer is asked again.
 const historyFresh = 2 * time.Second
 
-// OwnHistory is the answer to a board that asks where the log here stands.
+// OwnHistory returns this board's reply to a peer that asks for its log position.
 func OwnHistory(d Disk) *History {
 	if d.State != DiskMember || d.Signature != MatchSame || d.Hardware != MatchSame {
 		return &History{}
@@ -144,10 +144,11 @@ func OwnHistory(d Disk) *History {
 type logHolder struct {
 	Peer
 	history History
-	at      time.Time // when it told its history; zero: only its badge speaks for it
+	at      time.Time // when it reported its history; zero: only its badge is known
 }
 
-// logHolders lists them. A board of an older version tells no history, and the badge stands in for it.
+// logHolders lists the living boards with another member of this cluster. For an older version, which reports no
+// history, the badge is used instead.
 func logHolders(s State) []logHolder {
 	var all []logHolder
 	for _, p := range s.Peers {
@@ -173,12 +174,12 @@ func recallOf(s State, board string) *Recall {
 	return nil
 }
 
-// lineage is all that this board and one other know of the cluster's eras.
+// lineage combines the branches known to this board and to h.
 func (h logHolder) lineage(s State) Lineage {
 	return lineageOf(s.Disk.Cluster, h.history.Branches, s.Disk.History.Branches, s.Ledger.Branches)
 }
 
-// byHistory sorts the other members by whether their committed entries and those here belong to one history.
+// byHistory groups the other members by whether their committed entries share one history with this board's.
 func byHistory(s State) (same, forked, unknown []logHolder) {
 	for _, h := range logHolders(s) {
 		switch yes, known := h.lineage(s).forked(h.history.Commit, s.Disk.History.Commit); {
@@ -193,7 +194,7 @@ func byHistory(s State) (same, forked, unknown []logHolder) {
 	return same, forked, unknown
 }
 
-// historyUnasked lists the boards whose logs a member without a leader needs a fresh account of.
+// historyUnasked lists the boards whose current history a leaderless member has yet to fetch.
 func historyUnasked(s State) []string {
 	if s.Disk.State != DiskMember || s.Etcd.Quorum == QuorumHeld || s.Etcd.Proc == ProcBackoff {
 		return nil
@@ -212,21 +213,21 @@ func historyUnasked(s State) []string {
 	return boards
 }
 
-// Eras says in which eras a member may follow a leader: those whose history has all its committed entries.
+// Eras lists the eras whose leaders a member may follow: those whose history contains all its committed entries.
 type Eras struct {
-	// Trusted are those eras. If there are none, the member has nothing to lose and follows any leader.
+	// Trusted is empty if the member has nothing to lose, and may follow any leader.
 	Trusted []uint64
 	// Skip says that the member starts without witnesses, and must begin a new era first.
 	Skip bool
 }
 
-// continues reports whether the other board's log is known to have every entry that is committed here.
+// continues reports whether h's log is known to contain every entry that is committed on this board.
 func (h logHolder) continues(s State) bool {
 	yes, _ := h.lineage(s).contains(h.history.Last, s.Disk.History.Commit)
 	return yes && h.history.Last.known()
 }
 
-// erasOf is what goes with a start from data.
+// erasOf computes Action.Eras for a start from existing data.
 func erasOf(s State) Eras {
 	e := Eras{Skip: s.mayBeOlder() && unwitnessed(s)}
 	if !s.Disk.History.Commit.known() {
@@ -243,15 +244,15 @@ func erasOf(s State) Eras {
 	return e
 }
 
-// unwitnessed reports whether this member could be part of a majority that lacks committed entries, if its disk is
-// older than it was: a voter has not shown its log, or one has committed entries that a majority lacks.
+// unwitnessed reports whether this member, if its disk was rolled back, could join a majority that lacks committed
+// entries. That is so if a voter has not reported its log, or has committed entries that a majority lacks.
 func unwitnessed(s State) bool {
 	if withoutMe(s) {
 		return false
 	}
 	members := knownMembers(s)
 	if voterCount(members) < 2 {
-		return s.Want.Voters > 1 // there may be more voters by now
+		return s.Want.Voters > 1 // the cluster may have grown since
 	}
 	logs, top := []Mark{s.Disk.History.Last}, Mark{}
 	for _, m := range members {

@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// found decides for an empty board while no plan is known: the only place
-// from which a cluster can come.
+// found handles an empty board that knows no plan. Only this function proposes a founding.
 func found(s State) Action {
 	q, limit := s.Want.terms().Quorum(), s.Want.terms().Limit()
 	able := acceptors(s.Observation)
@@ -60,10 +59,9 @@ func found(s State) Action {
 	return agree(s, able)
 }
 
-// agree proposes when it is this board's turn: the lowest board ID at once,
-// the next one a moment later, and so on. Any number of proposers is safe; one
-// at a time is quick, and a turn is short because the boards below may not see
-// the fleet yet.
+// agree proposes a plan when this board's time slot comes: the lowest board ID at once, the next one a moment later,
+// and so on. Concurrent proposers are safe, but a single one is faster. Slots are short because a board with a lower ID
+// may not see the fleet yet.
 func agree(s State, able []Peer) Action {
 	if a, wait := beforeFounding(s); wait {
 		return a
@@ -82,7 +80,7 @@ func agree(s State, able []Peer) Action {
 		slot = later(slot, s.Proposed.Add(again))
 	}
 	if !s.Bound.IsZero() {
-		// Another board's proposal is under way: outbidding it would only end it.
+		// Another board's proposal is in progress, and a higher ballot would only abort it.
 		slot = later(slot, s.Bound.Add(again))
 	}
 	a := Action{Do: Wait, Row: FoundAgreeing, Why: count(len(able)+1, "board") +
@@ -116,7 +114,7 @@ func FoundsSoon(s State) bool {
 	return s.Row == FoundAgreed || s.Row == FoundAgreeing && len(s.Peers) < largeFleet
 }
 
-// neverVoting names the living boards that take no part in founding because the profile forbids them to vote.
+// neverVoting names the living boards that cannot found because the profile lists them under never_vote.
 func neverVoting(s State) []string {
 	var names []string
 	for _, p := range s.Peers {
@@ -158,7 +156,7 @@ func tooFew(s State, able []Peer, q int) Action {
 	return a
 }
 
-// strangers tells boards with another secret from those of other clusters.
+// strangers names the nearby boards of other fleets: those with the same cluster name and another secret, and the rest.
 func strangers(s State) (same, other []string) {
 	for _, x := range s.Strangers {
 		switch {
@@ -205,8 +203,7 @@ func dataHolder(s State) *Peer {
 	return nil
 }
 
-// start founds from the plan, unless something speaks against it, or waits
-// while the child is busy.
+// start starts etcd as a founder of the plan, unless that is unsafe or etcd has been started already.
 func start(s State, row Row, say string) Action {
 	id, _ := s.Plan.MemberID(s.Self.ID)
 	other := otherCluster(s, clusterID(s.Plan))
@@ -242,7 +239,7 @@ func start(s State, row Row, say string) Action {
 		}
 		return Action{Do: Start, Row: row, Why: say, Plan: s.Plan}
 	case s.StartedAs == FoundAgreed:
-		// The intent of this very start is on disk by now; nothing is resumed.
+		// The intent on disk belongs to this same start, so nothing is being resumed.
 		row, say = FoundAgreed, agreedWhy
 	}
 	return etcdStatus(s, row, say)
@@ -250,7 +247,7 @@ func start(s State, row Row, say string) Action {
 
 const agreedWhy = "a plan was chosen that names this board"
 
-// FoundingRefusal is why this board takes no part in founding, or "".
+// FoundingRefusal returns why this board takes no part in founding, or "".
 func FoundingRefusal(s State) string {
 	limit := s.Want.terms().Limit()
 	switch {
@@ -277,14 +274,13 @@ func FoundingRefusal(s State) string {
 	return ""
 }
 
-// Founds reports whether this board may take part in founding, as far as its profile and
-// its disk say; its badge tells the others.
+// Founds reports whether the profile and the disk allow this board to take part in founding. The badge publishes the
+// result.
 func Founds(w Want, d Disk) bool {
 	return !w.JoinOnly && w.Vote != VoteNever && !inMemory(w, d) && d.Fixed == ""
 }
 
-// Founders is how many boards were seen that may promise, this one included; those
-// that are gone count too.
+// Founders counts the boards that may take part in founding, including this one and those that are gone.
 func Founders(o Observation) int {
 	n := 1
 	for _, p := range o.Peers {
@@ -295,8 +291,7 @@ func Founders(o Observation) int {
 	return n
 }
 
-// acceptors are the living peers that can take part in founding: same terms,
-// no data.
+// acceptors returns the living peers that can take part in founding: they have the same terms and no data.
 func acceptors(o Observation) []Peer {
 	var out []Peer
 	for _, p := range o.Peers {
@@ -307,8 +302,7 @@ func acceptors(o Observation) []Peer {
 	return out
 }
 
-// namesMe reports whether the plan names this board in this life. A founder that
-// lost its disk is not the founder that was named.
+// namesMe reports whether the plan names this board in its present life. A founder that lost its disk no longer counts.
 func namesMe(s State) bool {
 	f, ok := s.Plan.Founder(s.Self.ID)
 	return ok && f.Life == s.Self.Life
@@ -320,22 +314,23 @@ func wasFounder(s State) bool {
 }
 
 const (
-	// spreadAgain is how long a board that does not know the plan is left alone after it was told.
+	// spreadAgain is the minimum interval between two sends of the plan to one board.
 	spreadAgain = 5 * time.Second
-	// spreadMax is how many boards are told in that time. Right after a founding no badge shows the plan yet, and
-	// every board would connect to every other one.
+	// spreadMax limits the sends per spreadAgain. Right after a founding no badge shows the plan yet, and every board
+	// would otherwise connect to every other.
 	spreadMax = 4
 )
 
-// Spread picks the boards to which this one sends the founding plan. It goes round the board IDs, beginning after its
-// own: so boards pick different ones, and those that never take the plan do not stand in the way. The zero value is
-// ready.
+// Spread picks the boards to which this board sends the founding plan. It cycles through the board IDs, starting after
+// its own, so that senders pick different boards and a board that never accepts the plan blocks no other. The zero
+// value is ready to use.
 type Spread struct {
 	last string
 	told map[string]time.Time
 }
 
-// Next returns whom board self tells now, of the living boards whose badges do not show the plan. All are board IDs.
+// Next returns the boards that self sends the plan to now. lacking are the living boards whose badges do not show the
+// plan. All are board IDs.
 func (s *Spread) Next(now time.Time, self string, lacking []string) (boards []string) {
 	if s.told == nil {
 		s.last, s.told = self, map[string]time.Time{}

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Role is what this board does in the cluster: voter, learner, standby or none. A
-// member whose etcd does not run votes for nothing.
+// Role returns this board's role in the cluster: voter, learner, standby or none. A member whose etcd is not running
+// does not count as a voter.
 func Role(s State) string {
 	switch {
 	case s.Row == Removed, s.Row == Clone, s.Row == StaleData, s.Disk.Intent.Do == IntentYield:
@@ -18,7 +18,7 @@ func Role(s State) string {
 	case s.Etcd.Proc == ProcRunning:
 		return "voter"
 	case !s.Disk.Watched && s.Disk.State == DiskEmpty:
-		// It is about to begin a new life: a seat that is given to the present one is lost.
+		// The board is about to begin a new life, so a seat offered to the present life would be wasted.
 		return "none"
 	case s.Row == JoinStandby, s.Row == PlanKnowsMeNot, s.Row == Reflashed, s.Row == JoinSeated:
 		return "standby"
@@ -26,18 +26,18 @@ func Role(s State) string {
 	return "none"
 }
 
-// Standing is how a board is doing, at a glance.
+// Standing is a one-word summary of a board's health.
 type Standing string
 
-// The standings, the gravest first.
+// The standings, the most severe first.
 const (
-	Gone  Standing = "gone"  // nobody hears it
-	Wrong Standing = "wrong" // it needs a person, or another board
-	Busy  Standing = "busy"  // it is on its way, and gets there by itself
+	Gone  Standing = "gone"  // not seen in gossip
+	Wrong Standing = "wrong" // needs a person, or another board
+	Busy  Standing = "busy"  // in a transition that completes by itself
 	Well  Standing = "well"
 )
 
-// StandingOf judges a board by what it shows. A row that it does not name is busy.
+// StandingOf derives a board's standing from its badge. Rows that are not listed here count as busy.
 func StandingOf(p Peer) Standing {
 	if !p.Alive {
 		return Gone
@@ -48,7 +48,7 @@ func StandingOf(p Peer) Standing {
 		return Wrong
 	case FoundAgreed, Restart, Resume, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus,
 		SeatBetter, Reflashed:
-		// The steward's board shows what it does for others.
+		// The leader shows the row of the change that it makes for another board.
 		if p.Role == "voter" && p.Healthy {
 			return Well
 		}
@@ -62,23 +62,23 @@ func StandingOf(p Peer) Standing {
 	return Busy
 }
 
-// Outlook is what an owner asks first: may more fail, and what happens next by itself. Every board works it out from
-// what it knows, so that any of them can be asked.
+// Outlook is the forecast: how many more voters may fail, and what the fleet will do next. Every board computes it from
+// its own view, so the owner can ask any board.
 type Outlook struct {
 	Margin Margin
-	Next   []Step // the soonest first; those that wait for something else than time come last
+	Next   []Step // the soonest first; steps without a time come last
 }
 
-// Forecast is the outlook of a board in a state.
+// Forecast returns the fault tolerance and the next steps as this board sees them.
 func Forecast(s State) Outlook { return Outlook{margin(s), next(s)} }
 
-// Margin is how far the cluster is from losing its quorum. The zero value is not known.
+// Margin is the cluster's remaining fault tolerance. The zero value means unknown.
 type Margin struct {
-	Voters  int      // that the cluster has; 0: no member list is known here
-	Spare   int      // how many of them may still fail; below 0: how many are missing for a quorum
-	Down    []string // the names of those that do not work
-	Unsure  []string // the names of those of which nothing is known; Spare counts them as down
-	Stopped string   // why nothing can be written now, if that has another reason than too few voters; else ""
+	Voters  int      // the number of voters; 0: no member list is known
+	Spare   int      // how many voters may still fail; below 0: how many a quorum lacks
+	Down    []string // names of the voters that are down
+	Unsure  []string // names of the voters whose state is unknown; Spare counts them as down
+	Stopped string   // why writes fail for a reason other than too few voters; else ""
 }
 
 func margin(s State) Margin {
@@ -119,8 +119,8 @@ func withoutLeader(s State) bool {
 	return s.Etcd.Proc == ProcRunning && s.Etcd.Quorum == QuorumLost || s.Warns("quorum")
 }
 
-// voterWorks reports whether a voter runs and can be reached. The leader knows that from raft, all others from badges
-// and from what stewards say. Without a leader no etcd calls itself healthy, so there it is enough that it runs.
+// voterWorks reports whether a voter runs and is reachable. The leader asks raft; other boards use badges and the
+// leader's reports. Without a leader no etcd is healthy, so running is then enough.
 func voterWorks(s State, member string) (works, known bool) {
 	if member == s.Disk.Member {
 		return s.Etcd.Proc == ProcRunning, true
@@ -137,13 +137,13 @@ func voterWorks(s State, member string) (works, known bool) {
 	return false, !missed.Unseen.IsZero() || !missed.Silent.IsZero() || lostMember(s, member)
 }
 
-// lostMember reports whether the board that started a member lives on without its data.
+// lostMember reports whether a member's host is alive without the member's data.
 func lostMember(s State, member string) bool {
 	host, known := hostOf(s, member)
 	return known && lostDisk(s, host)
 }
 
-// MayFail is how many more voters may fail before nothing can be written.
+// MayFail returns how many more voters may fail before writes stop.
 func (m Margin) MayFail() (n int, known bool) {
 	switch {
 	case m.Voters == 0 || m.Stopped == "" && m.Spare < 0 && m.Spare+len(m.Unsure) >= 0:
@@ -160,13 +160,13 @@ func (m Margin) Halted() bool {
 	return known && (m.Stopped != "" || m.Spare < 0)
 }
 
-// TakesWrites reports whether the cluster takes writes now. That it does is known only if a quorum answered lately.
+// TakesWrites reports whether the cluster accepts writes now. A yes is known only if a quorum has answered recently.
 func TakesWrites(s State) (yes, known bool) {
 	stopped := margin(s).Halted()
 	return !stopped, stopped || s.Cluster.known(s.Now)
 }
 
-// String says it in a few words, the same on every surface.
+// String returns the short text that every output uses for the margin.
 func (m Margin) String() string {
 	switch _, known := m.MayFail(); {
 	case m.Voters == 0:
@@ -185,7 +185,7 @@ func (m Margin) String() string {
 	return count(m.Spare, "more voter") + " may fail"
 }
 
-// needs names the voters of which some have to return.
+// needs says how many of which voters must return.
 func (m Margin) needs() string {
 	off := slices.Concat(m.Down, m.Unsure)
 	if len(off) == -m.Spare {
@@ -194,10 +194,10 @@ func (m Margin) needs() string {
 	return fmt.Sprintf("%d of these must return: %s", -m.Spare, strings.Join(off, ", "))
 }
 
-// Step is something that the fleet does by itself.
+// Step is a change that the fleet will make by itself.
 type Step struct {
 	What string    // a sentence without its full stop
-	At   time.Time // when; zero: as soon as what the sentence names has come about
+	At   time.Time // when; zero: as soon as the condition in What is met
 }
 
 func next(s State) []Step {
@@ -228,7 +228,7 @@ func next(s State) []Step {
 	return steps
 }
 
-// seatsToMove are the seats of voters that are missed, if a standby could take them.
+// seatsToMove forecasts the replacement of missing voters, if a standby could take their seats.
 func seatsToMove(s State) []Step {
 	after, to := replaceAfter(s), seatCandidates(s)
 	if after <= 0 || to == "" || profileForbidsReplacement(s) != "" {
@@ -256,8 +256,8 @@ func seatsToMove(s State) []Step {
 	return steps
 }
 
-// seatCandidates are the standbys to which a seat could go, in words; "" if there is none. Which one it will be only the steward
-// knows: it remembers who failed to take one.
+// seatCandidates names the standby that would get a seat, or returns "". Among several, only the leader can name one,
+// because only the leader remembers which boards failed to take a seat.
 func seatCandidates(s State) string {
 	var names []string
 	if Role(s) == "standby" {

@@ -6,19 +6,17 @@ import (
 	"slices"
 )
 
-// Mark is how far a member's log goes: the term and the index of an entry. The zero
-// value is not known.
+// Mark is a log position: the term and index of an entry. The zero value means unknown.
 //
-// Of a running member it is the last entry that it has applied, as of some seconds
-// ago: by then the entry is on its disk. Of a stopped one it is the end of the log on
-// its disk and the last term in it. What a member has applied is committed and never
-// taken back, so neither number of a healthy disk is ever below one that was shown.
+// For a running member it is the last entry applied some seconds ago, which is on disk by now. For a stopped member it
+// is the last index and term on disk. Applied entries are committed and never truncated, so on a healthy disk neither
+// number falls below a published one.
 type Mark struct {
 	Term  uint64 `json:"term,omitempty" badge:"t"`
 	Index uint64 `json:"index,omitempty" badge:"i"`
 }
 
-// String is term/entry, such as "2/1012".
+// String returns term/entry, such as "2/1012".
 func (m Mark) String() string {
 	if m == (Mark{}) {
 		return "not known"
@@ -26,34 +24,34 @@ func (m Mark) String() string {
 	return fmt.Sprintf("%d/%d", m.Term, m.Index)
 }
 
-// known reports whether there is an entry of that term and index.
+// known reports whether m names an entry.
 func (m Mark) known() bool { return m.Term > 0 && m.Index > 0 }
 
-// Beyond reports whether a disk whose log ends at o lacks what m shows: a later entry,
-// or a later term, in which its member may have voted.
+// Beyond reports whether m has a later index or a later term than a log that ends at o. The member may have voted in
+// that later term.
 func (m Mark) Beyond(o Mark) bool { return m.Term > o.Term || m.Index > o.Index }
 
-// Newer reports whether a log whose last entry is m has what one that ends at o lacks. It is how raft compares logs
-// before it gives a vote (Ongaro, Consensus, 3.6.1): by the last entry's term, then by its index.
+// Newer reports whether a log that ends at m is more up to date than one that ends at o. This is raft's rule for
+// granting a vote (Ongaro, Consensus, 3.6.1): compare the last term, then the last index.
 func (m Mark) Newer(o Mark) bool {
 	return m.Term > o.Term || m.Term == o.Term && m.Index > o.Index
 }
 
-// Max is the further of two marks, in each number.
+// Max returns the higher term and the higher index of two marks.
 func (m Mark) Max(o Mark) Mark {
 	return Mark{max(m.Term, o.Term), max(m.Index, o.Index)}
 }
 
-// Raft assumes that no disk forgets. If one does, a majority can form that lacks committed entries, and the log forks.
-// Raft cannot detect a fork in which both sides use the same terms. So a member that starts without witnesses first
-// skips to a random, much later term. The terms of one such stretch are an era. Within an era there is one history,
-// and the eras of a cluster form a tree whose edges are Branch values.
+// Raft assumes that no disk loses synced writes. If one does, a majority can form that lacks committed entries, and the
+// log forks. Raft cannot detect a fork in which both sides use the same terms. So a member that starts without
+// witnesses first skips to a random, much later term. The terms are divided into eras. Within an era there is one
+// history, and the eras of a cluster form a tree whose edges are Branch values.
 
 const (
 	// eraTerms is the number of terms in an era: far more elections than a cluster holds in its life.
 	eraTerms = 1_000_000
-	// EraSkip is the largest number of eras that one start skips. Two starts from the same image draw the same era
-	// once in that many times.
+	// EraSkip is the largest number of eras that one start skips. Two starts from the same image pick the same era with
+	// a probability of 1/EraSkip.
 	EraSkip = 100_000
 	// branchesKept bounds the branches that a board keeps of one cluster.
 	branchesKept = 128
@@ -62,7 +60,7 @@ const (
 // Era is the era of a raft term.
 func Era(term uint64) uint64 { return term / eraTerms }
 
-// SkipTerm is the first term of the era that lies so many eras after the one of term.
+// SkipTerm returns the first term of the era that is eras after the era of term.
 func SkipTerm(term, eras uint64) uint64 { return (Era(term) + eras) * eraTerms }
 
 // Branch records where an era of a cluster began. Era 0 has one only if the cluster was made by a recovery.
@@ -71,7 +69,7 @@ type Branch struct {
 	Era     uint64 `json:"era"`
 	// From is the last log entry before the era.
 	From Mark `json:"from,omitzero"`
-	// Revision is a revision that the keys had reached by then; 0: not known. It may be too low, never too high.
+	// Revision is a lower bound on the cluster's revision at From; 0: unknown.
 	Revision int64 `json:"revision,omitempty"`
 }
 
@@ -81,7 +79,7 @@ type History struct {
 	Member  string `json:"member,omitempty"`
 	Last    Mark   `json:"last,omitzero"`   // the last entry, committed or not
 	Commit  Mark   `json:"commit,omitzero"` // the last entry that is known to be committed
-	// Branches are those that the log itself shows, committed or not.
+	// Branches are the branches found in the log itself, committed or not.
 	Branches []Branch `json:"branches,omitempty"`
 }
 
@@ -96,14 +94,14 @@ func (h History) Applied(m Mark) History {
 	return h
 }
 
-// Ledger returns the branches whose era has a committed entry. Only those hold for every member.
+// Ledger returns the branches whose era has a committed entry. Only those are valid for every member.
 func (h History) Ledger() Ledger {
 	return Ledger{Branches: slices.DeleteFunc(slices.Clone(h.Branches), func(b Branch) bool {
 		return b.Era > Era(h.Commit.Term) || b.From.Index >= h.Commit.Index
 	})}
 }
 
-// Lineage is a set of branches of one cluster. Where two name the same era, the first counts.
+// Lineage is a set of branches of one cluster. Of two branches for the same era, the first counts.
 type Lineage struct{ Branches []Branch }
 
 // lineageOf collects the branches of a cluster.
@@ -124,7 +122,7 @@ func (l Lineage) ancestry(era uint64) []Branch {
 	return path
 }
 
-// contains reports whether the history that leads through the entry tip also has the committed entry m.
+// contains reports whether the history that leads to the entry tip contains the committed entry m.
 func (l Lineage) contains(tip, m Mark) (yes, known bool) {
 	era, want := Era(tip.Term), Era(m.Term)
 	if era == want {
@@ -138,7 +136,7 @@ func (l Lineage) contains(tip, m Mark) (yes, known bool) {
 	return false, era < want
 }
 
-// forked reports whether two committed entries lie in histories of which neither continues the other.
+// forked reports whether two committed entries belong to histories of which neither continues the other.
 func (l Lineage) forked(a, b Mark) (yes, known bool) {
 	if !a.known() || !b.known() {
 		return false, false
@@ -150,9 +148,9 @@ func (l Lineage) forked(a, b Mark) (yes, known bool) {
 	return known && !shared, known
 }
 
-// forkRevision is a revision up to which the histories through two entries hold the same keys; 0: not known.
+// forkRevision returns a revision up to which the histories of two entries hold the same keys; 0: unknown.
 func (l Lineage) forkRevision(a, b Mark) int64 {
-	var left []Branch // by which the two histories leave the latest era that they share
+	var left []Branch // the branches by which the two histories leave their last common era
 	for x, y := Era(a.Term), Era(b.Term); x != y; {
 		if x < y {
 			x, y = y, x

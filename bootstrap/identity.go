@@ -6,13 +6,12 @@ import (
 	"time"
 )
 
-// peerScanTime is how long a board looks for others before what rests on having seen them all is
-// judged: gossip finds living boards within a second or two.
+// peerScanTime is how long a board looks for peers before it assumes that it has seen all living boards. Gossip finds
+// them within a second or two.
 const peerScanTime = 5 * time.Second
 
-// recognise decides whose an identity is for which only weak fingerprints speak: this
-// board's own, unless another living board shows the same ID. The answer takes the place
-// of MatchLikely as soon as there was time to look.
+// recognise resolves MatchLikely, an identity that only weak fingerprints support. The identity is this board's own
+// unless another living board shows the same ID while this one looks for it.
 func (s State) recognise(prev State) State {
 	if s.Disk.Copy && s.Disk.Hardware != MatchUnknown {
 		s.Disk.Hardware = MatchOther
@@ -32,11 +31,13 @@ func (s State) recognise(prev State) State {
 	return s
 }
 
-// firstChangeWait is how long a member looks for its original the first time that its weak fingerprints change. Boards that
-// get power together boot within seconds of each other, and an original that comes in time keeps its member.
+// firstChangeWait is how long a member looks for its original the first time that its weak fingerprints change. Boards
+// that are powered on together boot within seconds of each other, and an original that appears in time keeps its
+// member.
 const firstChangeWait = 10 * time.Second
 
-// looksForOriginal is short where fingerprints have changed before: such a board draws an address at each boot.
+// looksForOriginal returns how long to look for the original. The time is short if the fingerprints have changed
+// before, because such a board gets a random MAC address at each boot.
 func (s State) looksForOriginal() time.Duration {
 	if s.Disk.State == DiskMember && s.Disk.Changes == 0 {
 		return firstChangeWait
@@ -44,8 +45,8 @@ func (s State) looksForOriginal() time.Duration {
 	return discoveryWait
 }
 
-// Fits says whether a machine is the one that the identity on its disk was made on: what the decision has concluded
-// where only weak fingerprints speak, else what the fingerprints say.
+// Fits returns whether the identity on disk was created on this machine. found is the result of comparing fingerprints;
+// the conclusion of Fold overrides it if only weak ones match or the card is a known copy.
 func Fits(s State, found Match) Match {
 	if (found == MatchLikely || s.Disk.Copy) && s.Disk.Hardware != MatchUnknown {
 		return s.Disk.Hardware
@@ -56,7 +57,7 @@ func Fits(s State, found Match) Match {
 // usesHardwareID reports whether this board gossips under the ID of its hardware, not the one on its disk.
 func (s State) usesHardwareID() bool { return s.Disk.Hardware == MatchOther }
 
-// recognising waits until it is clear whether another living board has this one's ID.
+// recognising waits until it is clear whether another living board has this board's ID.
 func recognising(s State) Action {
 	if s.Self.PeerURL == "" {
 		return noAddress(s)
@@ -72,7 +73,7 @@ func recognising(s State) Action {
 	return a
 }
 
-// unrecognised waits where there is nothing to compare this hardware by.
+// unrecognised waits while the hardware has no fingerprint to compare.
 func unrecognised(s State) Action {
 	a := Action{Do: Wait, Row: Clone, WaitsFor: []string{"hardware"},
 		Why: "cannot tell yet whether this disk belongs to this board: there is no serial number or MAC address " +
@@ -85,21 +86,21 @@ func unrecognised(s State) Action {
 	return a
 }
 
-// claim takes this hardware for that of the identity and the data on its disk.
+// claim binds the identity and the data on disk to this hardware.
 func claim() Action {
 	return Action{Do: Claim, Row: Clone, Why: "the owner claims the data on this disk for this board"}
 }
 
-// StillLooks reports whether this board has not looked for others for long enough to have seen all that are on.
+// StillLooks reports whether this board has been in gossip too briefly to have seen all living boards.
 func StillLooks(s State) bool {
 	return s.Self.PeerURL != "" && (s.Here.IsZero() || s.Now.Sub(s.Here) < peerScanTime)
 }
 
-// maxBacklogWait is how long after its start a board minds a backlog. Whoever has the secret can make up boards that never
-// answer, and a stolen board must not escape being expelled that way.
+// maxBacklogWait is how long after its start a board refuses orders because of a gossip backlog. Anyone with the secret
+// can invent boards that never answer, and a stolen board must not avoid expulsion that way.
 const maxBacklogWait = time.Minute
 
-// BacklogRefusal says why this board cannot judge an order that rests on having seen all living boards, or "".
+// BacklogRefusal returns why this board cannot yet judge an order that depends on seeing all living boards, or "".
 func BacklogRefusal(s State) string {
 	if !s.Backlog || lasts(s.Here, s.Now, maxBacklogWait) {
 		return ""
@@ -107,7 +108,7 @@ func BacklogRefusal(s State) string {
 	return "many boards have not answered this one yet, so it does not know which are on; try again in a minute"
 }
 
-// eitherOrder names the ways out where the owner alone knows whose the data is.
+// eitherOrder is the remedy when only the owner knows whose data this is: claim it or yield it.
 func eitherOrder(s State) string {
 	if ClaimRefusal(s) != "" {
 		return yieldHint
@@ -115,16 +116,16 @@ func eitherOrder(s State) string {
 	return "if this data belongs to this board, run `agent claim` here, which keeps it; " + yieldHint
 }
 
-// copied decides for a board whose identity was made on other hardware.
+// copied handles a board whose identity was created on other hardware.
 func copied(s State) Action {
 	const say = "the identity on this disk was made on other hardware: this card was copied or moved"
 	if !s.Disk.Born && (s.Disk.State == DiskEmpty || s.Disk.State == DiskUnborn) {
-		// Nothing but promises to found is on it, and those are kept.
+		// The disk holds only founding promises, and those are kept.
 		a := archiveData(s, Clone, say+"; this board takes an identity of its own")
 		a.Copied = a.Do == SetAside
 		return a
 	}
-	// Only a copy that took itself for the original can have a running etcd, which ends first.
+	// etcd runs here only on a copy that took itself for the original. It is stopped first.
 	runs := s.Disk.Copy && (s.Etcd.Proc == ProcStarting || s.Etcd.Proc == ProcRunning) && s.Cluster.known(s.Now)
 	a := archiveIf(s, Clone, withoutMe(s) || runs, say,
 		"this board does not start the data by itself, and no cluster that has it answers; put the card back, or "+
@@ -133,15 +134,14 @@ func copied(s State) Action {
 	return a
 }
 
-// foreign decides for data that another board or another life of this one made.
+// foreign handles data created by another board, or by another life of this board.
 func foreign(s State) Action {
 	return archiveIf(s, Clone, withoutMe(s), "the data directory was made by another board or another life of this one",
 		"it is never started here; put it back on its own board, or switch on the boards of its cluster; "+yieldHint)
 }
 
-// unmarked decides for data that does not say which board made it. Where no member of this board was ever started,
-// somebody put it there: most likely it is a cluster that works, made by hand, and its owner must not be led to give
-// it up.
+// unmarked handles data without an ownership mark. If this board never started a member, a person put the data there.
+// It most likely belongs to a working cluster that was set up by hand, so the hint must not suggest giving it up.
 func unmarked(s State) Action {
 	const say = "the data directory does not say whose it is: its owner.json is missing or cannot be read"
 	if s.Disk.Born || s.Plan != nil && clusterID(s.Plan) == s.Disk.Cluster {
@@ -153,14 +153,15 @@ func unmarked(s State) Action {
 			"`agent adopt` take the member over")
 }
 
-// twinAfter is how long this board's own ID may be seen alive elsewhere before it is a twin. State.Shadow is where that
-// is (discovery/boards.go): it counts once a board has answered there, or at once if its version answers no questions.
+// twinAfter is how long this board's ID may be seen alive elsewhere before the board counts as a twin. State.Shadow is
+// the other address (discovery/boards.go). It is set once a board has answered there, or at once if that board's
+// version answers no probes.
 const twinAfter = 20 * time.Second
 
-// twinConfirmed reports whether another board has lived with this one's ID for long enough.
+// twinConfirmed reports whether another living board has shown this board's ID for twinAfter.
 func (s State) twinConfirmed() bool { return lasts(s.Shadowed, s.Now, twinAfter) }
 
-// anotherIdentity is what the owner of two boards with one ID can do.
+// anotherIdentity is the remedy for two boards with one ID.
 const anotherIdentity = "give one of the two another identity: write MUSTER_IDENTITY=NAME, with any name, into its " +
 	"/etc/default/muster, and restart its agent"
 
@@ -176,7 +177,7 @@ func besideTwin(s State) Action {
 		anotherIdentity+"; or, where one is a copy, stop its agent, remove its state directory, and start it")
 }
 
-// watchTwins keeps which board IDs are or were lately shown by two boards.
+// watchTwins tracks the board IDs that two boards show, or showed within twinWindow.
 func (s State) watchTwins(prev State) State {
 	twins := maps.Clone(prev.Twins)
 	maps.DeleteFunc(twins, func(_ string, at time.Time) bool { return s.Now.Sub(at) >= twinWindow })
@@ -191,7 +192,7 @@ func (s State) watchTwins(prev State) State {
 			note(p.ID)
 		}
 	}
-	if s.twinConfirmed() && !s.Disk.Overtaken { // else the member is to be removed as soon as the copy has given way
+	if s.twinConfirmed() && !s.Disk.Overtaken { // an overtaken member must be removed as soon as the copy gives way
 		note(s.Self.ID)
 	}
 	if s.Twins = twins; len(twins) == 0 {
@@ -200,12 +201,10 @@ func (s State) watchTwins(prev State) State {
 	return s
 }
 
-// IsTwin says, for this board's badge, that another living board shows this one's ID or
-// lately did.
+// IsTwin reports, for the badge, whether another living board shows or recently showed this board's ID.
 func IsTwin(s State) bool { return s.doubled(s.Self.ID) }
 
-// besideShadow waits until it is clear whether this board's ID at another
-// address is its own past or a twin.
+// besideShadow waits until it is clear whether this board's ID at another address is a stale gossip entry or a twin.
 func besideShadow(s State, row Row) Action {
 	return Action{Do: Wait, Row: row, Why: "a living board at " + s.Shadow +
 		" has the same board ID, so etcd is not started here",
@@ -213,12 +212,12 @@ func besideShadow(s State, row Row) Action {
 		WaitsFor: []string{s.Shadow}, Again: time.Second}
 }
 
-// twinWindow is how long nothing irreversible rests on what is seen of a board ID that
-// two boards showed: one of the two may only be restarting.
+// twinWindow is how long an ID that two boards showed is no basis for irreversible steps. One of the two may only be
+// restarting.
 const twinWindow = 10 * time.Minute
 
-// namesake is another living board that shows the ID on this board's disk, seen by one that
-// gossips under the ID of its hardware; nil: none does.
+// namesake returns another living board that shows the ID on this board's disk, or nil. It finds one only while this
+// board gossips under the ID of its hardware.
 func namesake(s State) *Peer {
 	if p := peerByID(s.Peers, s.Self.ID); p != nil && p.Alive {
 		return p
@@ -226,7 +225,7 @@ func namesake(s State) *Peer {
 	return nil
 }
 
-// otherHost is another living board that shows the member on this board's disk as its own; nil: none does.
+// otherHost returns another living board that shows the member on this board's disk as its own, or nil.
 func otherHost(s State) *Peer {
 	for i, p := range s.Peers {
 		if p.Alive && p.Member != "" && p.Member == s.Disk.Member {
@@ -236,8 +235,8 @@ func otherHost(s State) *Peer {
 	return nil
 }
 
-// livesElsewhere names the living board that has the ID or runs the member on this disk; "" none is
-// seen.
+// livesElsewhere returns the evidence that the ID or the member on this disk is in use elsewhere, or was removed; "" if
+// there is none.
 func livesElsewhere(s State) string {
 	if s.Shadow != "" {
 		return "another living board at " + s.Shadow + " has the board ID of this data"
@@ -257,14 +256,14 @@ func livesElsewhere(s State) string {
 	return ""
 }
 
-// twinMayBeHidden reports whether another board with this one's ID may be there still, though it is not seen any more: it may
-// use a secret already that this board does not understand yet.
+// twinMayBeHidden reports whether a twin that has just disappeared may still be on: during a rotation it may already
+// use a secret that this board lacks.
 func (s State) twinMayBeHidden() bool {
 	return s.Secret.Epoch.Open() && !s.Parted.IsZero() && s.Now.Sub(s.Parted) < cloneAfter
 }
 
-// doubled reports whether two boards show, or lately showed, a board's ID, or that one of them
-// says so: which of them is seen at an instant says nothing of the other.
+// doubled reports whether two boards show or recently showed an ID, or one of them reports a twin. The badge seen for
+// that ID then says nothing about the other board.
 func (s State) doubled(board string) bool {
 	if p := peerByID(s.Peers, board); p != nil {
 		return s.shownTwice(*p)
@@ -272,57 +271,57 @@ func (s State) doubled(board string) bool {
 	return s.shownTwice(Peer{ID: board})
 }
 
-// shownTwice is doubled for a peer that is at hand.
+// shownTwice is doubled for a peer that has already been looked up.
 func (s State) shownTwice(p Peer) bool {
 	at := s.Twins[p.ID]
 	return !at.IsZero() && s.Now.Sub(at) < twinWindow || p.Alive && p.Twin
 }
 
-// A copy of a card on weak hardware takes the identity for its own if the original is off. Once both are on they can
-// tell which is which: the copy has counted one more change of hardware than the original. Then
+// On hardware with only weak fingerprints, a copied card assumes the identity if the original is off. Once both are on
+// they can be told apart, because the copy has counted one more hardware change. Then:
 //
-//  1. the original notes that its data is out of date, if the copy has its member, and shows that it is the original;
-//  2. the copy notes that it is one, once the cluster can do without it, and goes on as any clone;
-//  3. the original keeps the board ID. It sets out-of-date data aside, and takes a seat as a new member.
+//  1. The original records that its data is out of date, if the copy has its member, and announces itself.
+//  2. The copy records that it is a copy, once the cluster can do without it, and continues as a clone.
+//  3. The original keeps the board ID, archives any out-of-date data, and joins as a new member.
 
-// Origin is what a board keeps on its disk to tell the original of a card from a copy.
+// Origin is the stored evidence that distinguishes an original card from a copy.
 type Origin struct {
 	// Changes counts how often this identity was kept although a weak fingerprint had changed.
 	Changes int `json:"hardware_changes,omitempty"`
-	// Copy says that the original of this card has shown itself.
+	// Copy says that this card is a copy: its original has announced itself.
 	Copy bool `json:"copy,omitempty"`
-	// Overtaken says that a copy of this card has had its member, and may have voted and acknowledged writes since.
+	// Overtaken says that a copy of this card has run its member, and may have voted and acknowledged writes since.
 	Overtaken bool `json:"overtaken,omitempty"`
 }
 
-// noted adds what follows from the sight of another board with this one's ID.
+// noted updates the evidence after another board was seen with this board's ID.
 func (o Origin) noted(s State) Origin {
 	o.Overtaken = o.Overtaken || overtakenNow(s)
 	o.Copy = o.Copy || besideOriginal(s) && dispensable(s)
 	return o
 }
 
-// besideCopy reports whether another board with this one's ID is a copy of it.
+// besideCopy reports whether the other board with this ID is a copy of this board.
 func besideCopy(s State) bool {
 	return s.Shadow != "" && s.Disk.Hardware == MatchSame && s.ShadowSays.Changes > s.Disk.Changes
 }
 
-// besideOriginal reports whether another board with this one's ID has found that this one is its copy.
+// besideOriginal reports whether the other board with this ID has announced itself as the original.
 func besideOriginal(s State) bool {
 	return s.Shadow != "" && s.Disk.Hardware == MatchSame && s.ShadowSays.Original &&
 		s.ShadowSays.Changes < s.Disk.Changes
 }
 
-// overtakenNow reports whether a copy has the member whose data lies here unused. The only voter's data is never out of
-// use: no quorum of others could replace it.
+// overtakenNow reports whether a copy has the member whose data is unused on this board. A single voter is never
+// overtaken, because no quorum of others could replace its data.
 func overtakenNow(s State) bool {
 	runs := s.Etcd.Proc == ProcStarting || s.Etcd.Proc == ProcRunning
 	return besideCopy(s) && s.Disk.State == DiskMember && s.ShadowSays.Member == s.Disk.Member && !runs &&
 		!singleVoter(s)
 }
 
-// showsOriginal reports whether this board tells its copy to give way. Once the copy has done so nothing else would
-// show that the data here is out of date, so that must be on the disk first.
+// showsOriginal reports whether this board announces itself as the original. Overtaken must be on disk first: once the
+// copy has given way, nothing else shows that the local data is out of date.
 func showsOriginal(s State) bool { return besideCopy(s) && (s.Disk.Overtaken || !overtakenNow(s)) }
 
 // dispensable reports whether the cluster keeps its quorum, and so every acknowledged write, if this board's member
@@ -340,7 +339,7 @@ func dispensable(s State) bool {
 	return s.Cluster.known(s.Now) && well > s.Cluster.voters()/2
 }
 
-// overtaken decides for the original of a card whose copy has had the member. Rule 5 forbids starting it here.
+// overtaken handles the original of a card whose copy has run the member. Rule 5 forbids starting that member here.
 func overtaken(s State) Action {
 	if s.Shadow != "" {
 		return Action{Do: Wait, Row: Twin, WaitsFor: []string{s.Shadow}, Again: recheckInterval, Hint: copyGivesWay,

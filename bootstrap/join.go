@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// planned decides for an empty board that knows the chosen plan.
+// planned handles an empty board that knows the chosen plan: it founds, joins or stands by.
 func planned(s State) Action {
 	switch {
 	case namesMe(s) && Deserted(s):
@@ -18,8 +18,8 @@ func planned(s State) Action {
 	case namesMe(s):
 		return start(s, FoundAgreed, agreedWhy)
 	case !s.Disk.Watched && s.Etcd.Proc == ProcStopped:
-		// An older image of this card would take the seat that a newer one has started a
-		// member in. Nobody needs to be asked: no seat is given to a life that just began.
+		// Begin a new life, or an old image of this card could take the seat in which a newer one has started a member.
+		// No witness is needed, because no seat was ever offered to a new life.
 		return Action{Do: SetAside, Row: PlanKnowsMeNot, Cause: PlanKnowsMeNot,
 			Why: "a plan was chosen without this board; it prepares to join that cluster"}
 	case unfitSpare(s):
@@ -75,8 +75,7 @@ func formerMemberListed(s State) bool {
 	return ok && wasFounder(s) && s.Cluster.known(s.Now) && s.Cluster.lists(FormatID(id))
 }
 
-// seat is the place that a steward gave to this board in its present life, if a
-// quorum lists it and nobody started it yet.
+// seat returns the member that a leader added for this board's present life, if a quorum lists it as not started.
 func seat(s State) *Member {
 	if !s.Cluster.known(s.Now) || s.Self.Life == "" {
 		return nil
@@ -90,7 +89,7 @@ func seat(s State) *Member {
 	return nil
 }
 
-// join starts etcd into a seat, with exactly the members that the quorum lists.
+// join starts etcd as the member m, with exactly the member list of the quorum.
 func join(s State, m *Member, row Row) Action {
 	if s.Etcd.Proc == ProcStopped && s.Shadow != "" {
 		return besideShadow(s, row)

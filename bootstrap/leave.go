@@ -2,13 +2,12 @@ package bootstrap
 
 import "time"
 
-// leaveNotice is how long a board shows that it leaves before its member goes. Gossip takes some tenths of a second to tell
-// all boards, and their local endpoints as long to move the clients.
+// leaveNotice is how long a board announces that it leaves before its member is removed. Gossip takes some tenths of a
+// second to reach all boards, and their local endpoints as long to move the clients.
 const leaveNotice = time.Second
 
-// leave carries out the order beside a member that works and that the others can
-// do without: leadership first, then the seat. That it is not listed any more, and
-// what follows, is found by the row removed.
+// leave removes a healthy member that the cluster can do without: it transfers leadership, then gives up the seat. Row
+// removed then archives the data.
 func leave(s State) Action {
 	if s.Etcd.Leader {
 		if m, ok := successor(s); ok {
@@ -16,7 +15,7 @@ func leave(s State) Action {
 				Target: m.ID, Members: s.Cluster.Members, Again: recheckInterval}
 		}
 		if s.Cluster.voters() > 1 {
-			// Without this board the others might not reach each other.
+			// The other voters may be unable to reach each other.
 			return Action{Do: Wait, Row: Leave,
 				Why:      "this board was asked to leave and leads, and no other voter can take over",
 				WaitsFor: []string{"leader"}, Again: recheckInterval}
@@ -30,8 +29,8 @@ func leave(s State) Action {
 		Members: s.Cluster.Members, Again: recheckInterval}
 }
 
-// left stays out until `agent join` is run again, however often the service starts until then. With --foreground every
-// start is such a run (newAgent in agent/run.go).
+// left keeps the board out of the cluster, across restarts of the service, until `agent join` is run again. With
+// --foreground every start counts as such a run.
 func left(State) Action {
 	return Action{Do: Wait, Row: Leave, Why: "this board has left the cluster as it was asked to, and takes no seat",
 		Hint: "to have it back, run `agent join` with the profile", WaitsFor: []string{"agent join"}}

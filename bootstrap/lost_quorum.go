@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// electorate is what is known of the boards of this cluster's voters.
+// electorate summarises the state of the voters' boards.
 type electorate struct {
-	voters, on int      // how many there are, and how many are on with their data; this board is one of both
-	idle       []string // those that are on, and whose etcd does not run
-	blank      []string // those that live on with another disk
+	voters, on int      // all voters, and those that are on with their data; both include this board
+	idle       []string // boards that are on but do not run etcd
+	blank      []string // boards that are on with another disk
 }
 
 func electorateOf(s State) (e electorate) {
@@ -37,10 +37,10 @@ func electorateOf(s State) (e electorate) {
 	return e
 }
 
-// forGood reports whether too many voters live on without their data for a quorum.
+// forGood reports whether so many voters are alive without their data that no quorum can form again.
 func (e electorate) forGood() bool { return len(e.blank) > 0 && e.voters-len(e.blank) <= e.voters/2 }
 
-// lostQuorum tells the owner why the member that runs here has no leader, by what is known of the other voters.
+// lostQuorum diagnoses why the local member has no leader, from the state of the other voters.
 func lostQuorum(s State) Action {
 	a := Action{Do: Wait, Row: LostQuorum, Why: fmt.Sprintf("etcd runs and has had no leader for %s",
 		s.Now.Sub(s.Leaderless).Round(time.Second)),
@@ -97,7 +97,7 @@ func deadMembers(s State) []string {
 	return names
 }
 
-// quorumLost tells a board that has no member at work what those say that have.
+// quorumLost warns a board without a running member that the running members report a lost quorum.
 func quorumLost(s State) []Warning {
 	var without []string
 	for _, p := range s.Peers {
@@ -117,8 +117,7 @@ func quorumLost(s State) []Warning {
 			"`agent status` there says why, and what helps", someOf(without))}}
 }
 
-// memberHosts are who started the members of the fleet's cluster, as far as this board knows: the founders, and who was
-// given a seat later.
+// memberHosts returns the known hosts of the cluster's members: the founders, and the boards that got a seat later.
 func memberHosts(s State) []Bearer {
 	hosts := slices.Clone(s.Bearers)
 	for _, m := range planMembers(s.Plan) {
@@ -143,8 +142,8 @@ func absentHosts(s State) []string {
 	return names
 }
 
-// allDataLost says that no board which this one knows can bring the data of the fleet's cluster back: all that held it
-// live on without it, and none shows any. It is false while one of them is only off.
+// allDataLost holds if no known board can bring the cluster's data back: every member host is alive without the data,
+// and no badge shows any. It returns false while one of the hosts is merely off.
 func allDataLost(s State) (Action, bool) {
 	var names []string
 	for _, o := range memberHosts(s) {
@@ -167,7 +166,7 @@ func allDataLost(s State) (Action, bool) {
 			"their state directories away, then start them"}, true
 }
 
-// hostName is what the board that started a member is called now.
+// hostName returns the present name of the board that started a member.
 func hostName(s State, o Bearer) string {
 	if o.Board == s.Self.ID || slices.Contains(s.Self.Was, o.Board) {
 		return s.Self.Name
@@ -180,7 +179,7 @@ func hostName(s State, o Bearer) string {
 	return boardName(s, o.Board)
 }
 
-// wipedVoters names the voters of the fleet's cluster whose boards live on without their data.
+// wipedVoters names the voters whose boards are alive without their data.
 func wipedVoters(s State) []string {
 	var names []string
 	for _, m := range clusterMembers(s) {
@@ -191,13 +190,13 @@ func wipedVoters(s State) []string {
 	return names
 }
 
-// quorumGone reports whether a list can have no quorum without so many of its voters.
+// quorumGone reports whether members cannot form a quorum after losing that many voters.
 func quorumGone(members []Member, without int) bool {
 	voters := voterCount(members)
 	return without > 0 && voters-without <= voters/2
 }
 
-// quorumGoneHint says why a cluster has no quorum, and that waiting does not help.
+// quorumGoneHint explains that the quorum will not return by itself, and how to recover.
 func quorumGoneHint(gone []string) string {
 	return "the data of most voters is gone, so the quorum does not come back by itself; it was set aside or lost on " +
 		strings.Join(gone, ", ") +

@@ -6,9 +6,8 @@ import (
 	"slices"
 )
 
-// Ledger is what every board keeps of the fleet's past: where the history of a cluster branched, and which archived
-// data holds writes that the running cluster lacks. Boards exchange their ledgers, and any order of merges gives the
-// same result.
+// Ledger is every board's record of the fleet's past: where a cluster's history branched, and which archive entries
+// hold writes that the running cluster lacks. Boards exchange ledgers, and any order of merges gives the same result.
 type Ledger struct {
 	Branches []Branch     `json:"branches,omitempty"`
 	Lost     []LostWrites `json:"lost_writes,omitempty"`
@@ -17,12 +16,12 @@ type Ledger struct {
 // LostWrites is the result of comparing one archive entry with the running cluster.
 type LostWrites struct {
 	Board   string `json:"board"` // ID of the board that holds the entry
-	Name    string `json:"name"`  // of that board
+	Name    string `json:"name"`  // name of that board
 	Archive string `json:"archive"`
-	// Keys is the number of keys whose last write or deletion the cluster lacks. It counts only if Counted is set.
+	// Keys is the number of keys whose last write or deletion the cluster lacks. It is valid only if Counted is set.
 	Keys    int  `json:"keys"`
 	Counted bool `json:"counted"`
-	// Present says that the cluster has all of those keys, with other values: none is missing.
+	// Present says that all those keys exist in the cluster, with other values.
 	Present bool `json:"present,omitempty"`
 	Suspicion
 	// Settled says that nothing is lost any more, or that the owner has dismissed the report. It is final.
@@ -48,7 +47,7 @@ func (l Ledger) Merge(o Ledger) Ledger {
 	return Ledger{mergeBranches(l.Branches, o.Branches), lost}
 }
 
-// Equal reports whether two merged ledgers hold the same.
+// Equal reports whether two merged ledgers have the same contents.
 func (l Ledger) Equal(o Ledger) bool {
 	return slices.Equal(l.Branches, o.Branches) && slices.Equal(l.Lost, o.Lost)
 }
@@ -69,9 +68,9 @@ func (l Ledger) Report(board, archive string) (LostWrites, bool) {
 
 // Suspicion is the reason to compare an archive entry with the running cluster.
 type Suspicion struct {
-	// Since is the revision after which the entry's writes are lost; 0: not known, and a count may be too high.
+	// Since is the revision after which the entry's writes are lost; 0: unknown, and the count may be too high.
 	Since int64 `json:"since,omitempty"`
-	// Forked says that the entry's log has left the cluster's history. Otherwise it is of an earlier generation.
+	// Forked says that the entry's log has forked from the cluster's. Otherwise the entry is of an earlier generation.
 	Forked bool `json:"forked,omitempty"`
 }
 
@@ -99,7 +98,7 @@ func Suspect(s State, c Copy) (Suspicion, bool) {
 			return Suspicion{Since: b.Revision}, true
 		}
 	}
-	// An older version made the recovery, and kept no revision. Only data that missed the recovery is compared.
+	// An older version ran the recovery and recorded no revision. Compare only data that missed the recovery.
 	return Suspicion{}, c.Cause == StaleData || c.Cause == TwoClusters
 }
 
@@ -116,13 +115,13 @@ func (x Suspicion) Lost(old, now int64) bool {
 	return x.Forked || old > now
 }
 
-// Compared returns the report after a comparison that found so many lost keys.
+// Compared returns the report updated with the number of lost keys that a comparison found.
 func (w LostWrites) Compared(keys int) LostWrites {
 	w.Keys, w.Counted, w.Settled, w.Seq = keys, true, keys == 0, w.Seq+1
 	return w
 }
 
-// SalvageCommands are the commands that list the lost keys, write them back, and end the report.
+// SalvageCommands returns the commands that list the lost keys, write them back, and dismiss the report.
 func (w LostWrites) SalvageCommands() (list, restore, dismiss string) {
 	since := ""
 	if w.Since > 0 {

@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// member decides for a board whose data directory holds a member of this board
-// and this life.
+// member handles a board whose data directory holds a member of this board's present life.
 func member(s State) Action {
 	switch {
 	case s.Disk.Member == "" || s.Disk.Cluster == "":
@@ -46,7 +45,7 @@ func member(s State) Action {
 		return restart(s)
 	case ProcStarting, ProcRunning:
 		if s.Etcd.PeerURL != "" && s.Etcd.PeerURL != s.Self.PeerURL {
-			// rafthttp's streams from the old address would take minutes to be given up.
+			// rafthttp would take minutes to drop its streams from the old address.
 			return Action{Do: Stop, Row: Moved, Abrupt: true,
 				Why: fmt.Sprintf("this board moved from %s to %s; etcd is started again there", s.Etcd.PeerURL,
 					s.Self.PeerURL)}
@@ -58,8 +57,7 @@ func member(s State) Action {
 	return etcdStatus(s, startedAs(s, Restart), "the data of this board and this life is here")
 }
 
-// running says how a member that runs is doing, and beside the leader what the
-// fleet needs.
+// running handles a running member. On the leader it also reconciles the fleet's seats.
 func running(s State) Action {
 	row := startedAs(s, Restart)
 	if (row == Moved || row == MovedAll) && s.Etcd.Quorum == QuorumHeld && !unlisted(s) {
@@ -75,14 +73,13 @@ func running(s State) Action {
 			Why: fmt.Sprintf("etcd has not answered for %s: it is killed and started again",
 				s.Now.Sub(s.Unanswered).Round(time.Second))}
 	case unlisted(s) && answered(s) && !parked(s):
-		// The others may have found each other again without this board.
+		// The other members may have formed a quorum without this board.
 		return updatePeerURL(s)
 	case len(stray) > 0 && lasts(s.Leaderless, s.Now, readdressAfter) &&
 		(!answeredSince(s, s.Leaderless) || s.Now.Sub(s.Leaderless) >= lostAfter):
-		// Where a quorum answers it may be about to find this member; one that has lost
-		// its way finds it again only by the quorum's list.
-		// The database may list them right: the log has updates of before. What is
-		// replayed of them at a start, the child tells.
+		// A quorum that answers may be about to reach this member, so it gets until lostAfter. After that only the
+		// quorum's member list can reconnect the member. The database may be right while the log holds older updates;
+		// etcd reports the addresses that it replays at a start.
 		return Action{Do: Stop, Row: MovedAll, Abrupt: true,
 			Why: fmt.Sprintf("etcd has no leader, and %s elsewhere than listed; the list is corrected",
 				count(len(stray), "member"))}
@@ -144,16 +141,14 @@ func running(s State) Action {
 }
 
 const (
-	// readdressAfter is how long etcd may be without a leader before the addresses in
-	// its database are compared with those in gossip.
+	// readdressAfter is how long etcd may be leaderless before its stored addresses are compared with gossip.
 	readdressAfter = 3 * time.Second
-	// removalWait is how long the word of a server that stopped by itself stands
-	// against starting it again.
+	// removalWait is how long etcd's own report that its member was removed delays a restart, while the quorum is
+	// asked.
 	removalWait = time.Minute
 )
 
-// restart starts etcd from its data, once it is clear that the data is of use,
-// and with the addresses where the other members are now.
+// restart starts etcd from existing data, once the data is known to be valid and the stored peer addresses are current.
 func restart(s State) Action {
 	row, say := Restart, "this board's own data is on its disk"
 	if listedURL(s) != "" && listedURL(s) != s.Self.PeerURL {
@@ -187,9 +182,8 @@ func restart(s State) Action {
 		return a
 	}
 	if row == Moved && healthySeen(s) && !parked(s) {
-		// The leader dials this board as soon as it listens if it knows where. A
-		// member that starts before that may wait 7 s until it publishes itself again
-		// (etcd v3.7.3 server/etcdserver/server.go publishV3).
+		// Update the address first, so that the leader dials this board as soon as it listens. A member that starts
+		// earlier may wait 7 s before it publishes itself again (etcd v3.7.3 server/etcdserver/server.go publishV3).
 		if answered(s) {
 			return updatePeerURL(s)
 		}
@@ -204,8 +198,7 @@ func restart(s State) Action {
 	return Action{Do: Start, Row: row, Why: say, Eras: erasOf(s)}
 }
 
-// askFirst waits for a member list where there may be one: a member that was
-// removed meanwhile is never started.
+// askFirst waits briefly for the quorum's member list, so that a member removed in the meantime is not started.
 func askFirst(s State, row Row) (Action, bool) {
 	others, here := 0, 0
 	for _, m := range storedMembers(s) {

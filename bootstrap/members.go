@@ -7,21 +7,20 @@ import (
 	"muster/bootstrap/founding"
 )
 
-// answered reports whether the quorum has answered since this board has its present
-// address and since its etcd ended: it does so now, without this board.
+// answered reports whether the quorum has answered since this board got its address and since its etcd stopped, and so
+// works without this board.
 func answered(s State) bool {
 	return answeredSince(s, s.Here) && answeredSince(s, s.Etcd.Ended)
 }
 
-// answeredSince reports whether the quorum has answered a short time ago, and since then.
-// A member that it reaches may be on its way through a log in which others are
-// where they were.
+// answeredSince reports whether the quorum has answered recently, and after then. A member that the quorum reaches may
+// still be replaying log entries with the old addresses of others.
 func answeredSince(s State, then time.Time) bool {
 	return s.Cluster.known(s.Now) && s.Cluster.AsOf.After(then)
 }
 
-// storedMembers is the member list by the database, which may not have taken it
-// in yet after a first start, else by the plan.
+// storedMembers returns the member list in the database, else the plan's. After a first start the database may not have
+// the list yet.
 func storedMembers(s State) []Member {
 	if len(s.Disk.Members) > 0 || s.Plan == nil || clusterID(s.Plan) != s.Disk.Cluster {
 		return s.Disk.Members
@@ -29,7 +28,7 @@ func storedMembers(s State) []Member {
 	return planMembers(s.Plan)
 }
 
-// planMembers is the member list that a plan makes.
+// planMembers returns the initial member list of a plan.
 func planMembers(p *founding.Plan) []Member {
 	var out []Member
 	for _, f := range p.Founders {
@@ -48,7 +47,7 @@ func listed(members []Member, id string) *Member {
 	return nil
 }
 
-// healthySeen reports whether a member of this board's cluster says that it works.
+// healthySeen reports whether another member of this board's cluster reports itself healthy.
 func healthySeen(s State) bool {
 	for _, p := range s.Peers {
 		if p.Alive && p.Healthy && p.Cluster == s.Disk.Cluster {
@@ -58,8 +57,8 @@ func healthySeen(s State) bool {
 	return false
 }
 
-// clusterSeen reports whether the fleet's cluster answers now: to this board, or by
-// the word of a member.
+// clusterSeen reports whether the fleet's cluster works: a quorum has answered this board, or a member reports itself
+// healthy.
 func clusterSeen(s State) bool {
 	if s.Cluster.known(s.Now) {
 		return true
@@ -72,7 +71,7 @@ func clusterSeen(s State) bool {
 	return false
 }
 
-// ownCluster is the ID of the cluster that this board is of, "" if it knows none.
+// ownCluster returns the ID of this board's cluster, or "" if it knows none.
 func ownCluster(s State) string {
 	if s.Plan != nil {
 		return clusterID(s.Plan)
@@ -80,15 +79,14 @@ func ownCluster(s State) string {
 	return s.Disk.Cluster
 }
 
-// withoutMe reports whether a live quorum has answered that did not need this board:
-// its own etcd does not run, and had ended before.
+// withoutMe reports whether a quorum has answered without this board's vote: the local etcd had stopped before the
+// read, and is still stopped.
 func withoutMe(s State) bool {
 	running := s.Etcd.Proc == ProcStarting || s.Etcd.Proc == ProcRunning
 	return s.Cluster.known(s.Now) && !running && s.Cluster.AsOf.After(s.Etcd.Ended)
 }
 
-// clusterMembers are the members of the fleet's cluster as far as this board knows. A board without data of its own
-// goes by the plan.
+// clusterMembers returns the cluster's members as stored on this board, or from the plan if the board has no data.
 func clusterMembers(s State) []Member {
 	if s.Disk.State != DiskMember && s.Plan != nil {
 		return planMembers(s.Plan)
@@ -107,8 +105,7 @@ func startedInList(s State, id string) bool {
 
 func clusterID(p *founding.Plan) string { return FormatID(p.ClusterID()) }
 
-// unwell names the other voters that are not known to work, if those that do
-// would not be a quorum without this board.
+// unwell names the other voters that are not known to be healthy, if the healthy ones are no quorum without this board.
 func unwell(s State) []string {
 	var names []string
 	voters, well := 0, 0
@@ -130,9 +127,8 @@ func unwell(s State) []string {
 	return names
 }
 
-// singleVoter reports whether nobody else holds the data of this board: then holding it
-// back would help nobody. What the disk lists may be of a time when there was one voter,
-// so the others are asked for that too.
+// singleVoter reports whether no other board holds this board's data, so that delaying its start would help nobody. The
+// stored list may date from a time with one voter, so the witnesses' answers count too.
 func singleVoter(s State) bool {
 	more := slices.ContainsFunc(s.Recalled, func(r Recall) bool { return r.Others > 0 })
 	return voterCount(storedMembers(s)) < 2 && !more
@@ -140,15 +136,14 @@ func singleVoter(s State) bool {
 
 func voterCount(members []Member) int { return Cluster{Members: members}.voters() }
 
-// isLeader reports whether this board is the steward of the fleet's own cluster.
+// isLeader reports whether this board's member leads the fleet's cluster.
 func (s State) isLeader() bool {
 	own := s.Plan == nil || s.Cluster.ID == clusterID(s.Plan)
 	return own && s.Etcd.Leader && s.Etcd.Quorum == QuorumHeld && s.Cluster.known(s.Now) &&
 		s.Cluster.lists(s.Disk.Member)
 }
 
-// silent names the voters, but for one, of which raft has heard nothing for
-// seconds.
+// silent names the voters, except but, that raft has not heard for some seconds.
 func silent(s State, but string) []string {
 	var names []string
 	for i, m := range s.Cluster.Members {
@@ -159,8 +154,8 @@ func silent(s State, but string) []string {
 	return names
 }
 
-// memberSeen reports whether a member is seen: by raft, or on a living board's badge. Where two
-// boards show the ID of its own, the other one's badge may hide it.
+// memberSeen reports whether raft or a living board's badge shows the member. A member whose board ID is doubled counts
+// as seen, because the twin's badge may hide it.
 func memberSeen(s State, m Member) bool {
 	if m.ID == s.Disk.Member || progress(s, m.ID).Active || s.doubled(boardOf(s, m.ID)) {
 		return true
@@ -168,8 +163,7 @@ func memberSeen(s State, m Member) bool {
 	return slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Alive && p.Member == m.ID })
 }
 
-// reported reports whether raft has told of a member at all: one of which it has not is
-// unknown, not silent.
+// reported reports whether raft has progress for a member. A member without any is unknown, not silent.
 func reported(s State, member string) bool {
 	return slices.ContainsFunc(s.Etcd.Progress, func(p Progress) bool { return p.Member == member })
 }
@@ -192,8 +186,8 @@ func learner(s State) *Member {
 	return nil
 }
 
-// SameSeats compares what a decision about seats rests on. Names, and whether a member has started, may change at any
-// time.
+// SameSeats reports whether two member lists are equal in all that a membership decision depends on. Name and Started
+// may change at any time, and are ignored.
 func SameSeats(a, b []Member) bool {
 	return slices.EqualFunc(a, b, func(x, y Member) bool {
 		return x.ID == y.ID && x.PeerURL == y.PeerURL && x.Learner == y.Learner

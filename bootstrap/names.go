@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// BoardNames returns a unique name for each board, by ID. The name is the host name, plus a prefix of the board ID where
-// two boards share one (every Raspberry Pi is called raspberrypi). A founder keeps its name from the plan until its
-// host is renamed, and no other board gets that name.
+// BoardNames returns a unique name for each board, by ID. The name is the host name, plus a prefix of the board ID
+// where two boards share one (every Raspberry Pi is called raspberrypi). A founder keeps its name from the plan until
+// its host is renamed, and no other board gets that name.
 func BoardNames(s State) map[string]string {
 	hosts := map[string]string{s.Self.ID: s.Self.Name}
 	for _, p := range s.Peers {
@@ -53,7 +53,7 @@ func suffixed(host, id string) string {
 	return fmt.Sprintf("%s-%.6s", host, id)
 }
 
-// nameOf is what an owner calls a member: its own name, else its board's.
+// nameOf returns a member's display name: its own, else its board's, else its ID.
 func nameOf(s State, m *Member) string {
 	if m.Name != "" {
 		return m.Name
@@ -71,7 +71,7 @@ func nameOf(s State, m *Member) string {
 	return m.ID
 }
 
-// memberName is what an owner calls the member with this ID.
+// memberName is nameOf for a member ID.
 func memberName(s State, id string) string {
 	if id == s.Disk.Member {
 		return s.Self.Name
@@ -83,7 +83,7 @@ func memberName(s State, id string) string {
 	return nameOf(s, &m)
 }
 
-// called is the name of a board, told apart from others of that name.
+// called returns a peer's display name, with an ID prefix if another board has the same name.
 func called(s State, p Peer) string {
 	shared := p.Name == "" || p.Name == s.Self.Name
 	for _, o := range s.Peers {
@@ -95,7 +95,7 @@ func called(s State, p Peer) string {
 	return p.Name
 }
 
-// called is what an owner calls a board: its own name, else the plan's.
+// called returns a board's name from its badge, else from the plan.
 func (s State) called(board string) string {
 	if p := peerByID(s.Peers, board); p == nil || p.Name == "" {
 		if f, ok := s.Plan.Founder(board); ok {
@@ -105,7 +105,7 @@ func (s State) called(board string) string {
 	return boardName(s, board)
 }
 
-// boardName is what an owner calls another board.
+// boardName returns a board's name from its badge, else its ID.
 func boardName(s State, id string) string {
 	if p := peerByID(s.Peers, id); p != nil && p.Name != "" {
 		return p.Name

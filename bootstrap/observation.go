@@ -6,107 +6,128 @@ import (
 	"muster/bootstrap/founding"
 )
 
-// Observation is everything one board knows at one instant. It holds facts;
-// judgements are functions. Zero values mean unknown, and unknown is never the
-// same as absent: nothing that changes the world rests on it.
+// Observation is everything that one board knows at one instant. It holds facts; judgements are functions. A zero value
+// means unknown, which is not the same as absent: no change is ever based on an unknown.
 type Observation struct {
-	Now        time.Time      `json:"Now"`
-	Want       Want           `json:"Want"`
-	Self       Self           `json:"Self"`
-	Disk       Disk           `json:"Disk"`
-	Plan       *founding.Plan `json:"Plan"` // the chosen plan, once it is known here
-	Founding   Founding       `json:"Founding"`
-	Peers      []Peer         `json:"Peers"`      // all other boards of the fleet that were ever seen, by ID
-	Bearers    []Bearer       `json:"Owners"`     // who started which member, as far as this board has ever learned
-	Seat       Seat           `json:"Seat"`       // the last seat that this board gave as steward
-	Shadow     string         `json:"Shadow"`     // an address at which another living board shows this board's ID; "" none
-	ShadowSays Peer           `json:"ShadowSays"` // the badge of that board; zero if it cannot be read
-	Backlog    bool           `json:"Backlog"`    // gossip shows many boards that have not answered yet: they may be on, and are not in Peers
-	Strangers  []Stranger     `json:"Strangers"`
-	Beacons    []Beacon       `json:"Beacons"`   // boards that answered a multicast question lately, this one at its address left out
-	Contested  []Beacon       `json:"Contested"` // boards that gossip shows at an address where another one answers, and those others
-	Failed     string         `json:"Failed"`    // what the last effect failed of; "" if it worked
-	Etcd       Etcd           `json:"Etcd"`
-	Cluster    Cluster        `json:"Cluster"`
-	Other      Cluster        `json:"Other"` // the same of Founding.Rival's cluster, read where this board's own is deserted
-	Order      Order          `json:"Order"`
+	Now  time.Time `json:"Now"`
+	Want Want      `json:"Want"`
+	Self Self      `json:"Self"`
+	Disk Disk      `json:"Disk"`
+	// The chosen founding plan; nil until this board knows it.
+	Plan     *founding.Plan `json:"Plan"`
+	Founding Founding       `json:"Founding"`
+	// All other boards of the fleet that were ever seen, sorted by ID.
+	Peers []Peer `json:"Peers"`
+	// The host of each member, as far as this board has learned.
+	Bearers []Bearer `json:"Owners"`
+	// The last seat that this board offered as leader.
+	Seat Seat `json:"Seat"`
+	// An address at which another living board shows this board's ID; "": none.
+	Shadow string `json:"Shadow"`
+	// The badge of the board at Shadow; zero if it is unreadable.
+	ShadowSays Peer `json:"ShadowSays"`
+	// Many boards in gossip have not answered yet; they may be on, but are not in Peers.
+	Backlog   bool       `json:"Backlog"`
+	Strangers []Stranger `json:"Strangers"`
+	// Recent answers to a multicast query, except this board's own from its present address.
+	Beacons []Beacon `json:"Beacons"`
+	// Boards that gossip shows at an address where another board answers, and those other boards.
+	Contested []Beacon `json:"Contested"`
+	// The error of the last effect; "" if it succeeded.
+	Failed  string  `json:"Failed"`
+	Etcd    Etcd    `json:"Etcd"`
+	Cluster Cluster `json:"Cluster"`
+	// The member list of Founding.Rival's cluster, read if this board's own cluster is deserted.
+	Other Cluster `json:"Other"`
+	Order Order   `json:"Order"`
 	Succession
 	// RestoreFile is the snapshot beside the profile.
 	RestoreFile RestoreFile `json:"RestoreFile,omitzero"`
 
-	Restart  RestartWish `json:"Restart"`
-	Turn     Turn        `json:"Turn"`
-	Pacing   Pacing      `json:"Pacing"`
-	Secret   Secrets     `json:"Secret"`
-	Recalled []Recall    `json:"Recalled"` // what living boards said, to this agent, that they remember of this one, by ID
-	Ledger   Ledger      `json:"Ledger"`
-	Refused  string      `json:"Refused"` // what etcd refuses of the last change through the quorum, in its words; "" if it does not
-	Blocked  []Port      `json:"Blocked"` // ports of others that did not answer when this board last tried them
-	Local    []Warning   `json:"Local"`   // what the agent finds wrong on this machine
+	Restart RestartWish `json:"Restart"`
+	Turn    Turn        `json:"Turn"`
+	Pacing  Pacing      `json:"Pacing"`
+	Secret  Secrets     `json:"Secret"`
+	// What living boards told this agent that they remember of this board, sorted by ID.
+	Recalled []Recall `json:"Recalled"`
+	Ledger   Ledger   `json:"Ledger"`
+	// etcd's reason for refusing the last change through the quorum; "": not refused.
+	Refused string `json:"Refused"`
+	// Ports of other boards that failed the last probe.
+	Blocked []Port `json:"Blocked"`
+	// Warnings that the agent found on this machine.
+	Local []Warning `json:"Local"`
 }
 
-// Succession is what goes with OrderRecover.
+// Succession holds the arguments of OrderRecover.
 type Succession struct {
-	Gone []string `json:"gone"` // boards that the owner declared to be gone for good, by name or ID
-	From string   `json:"from"` // the snapshot of this board that the new cluster is made from; "" its data
-	// Survivors is the last entry in the log of every living board that has data and told it, by board ID.
+	Gone []string `json:"gone"` // boards that the owner declared gone for good, by name or ID
+	From string   `json:"from"` // the snapshot to recover from; "": this board's data
+	// Survivors is the last log entry of each living board that has data and reported it, by board ID.
 	Survivors map[string]Mark `json:"survivors"`
-	Chosen    bool            `json:"chosen"` // the owner wants the data of this board, whatever others have
-	// With From, for a cluster that works: whether it has taken writes, and whether the owner gives those up.
+	Chosen    bool            `json:"chosen"` // the owner wants this board's data even if another board has newer data
+	// With From and a working cluster: whether that cluster has taken writes, and whether the owner gives them up.
 	Written Keys `json:"written,omitempty"`
 	Replace bool `json:"replace,omitempty"`
 }
 
-// Want is what the profile asks for. The zero value is a board without a
-// profile.
+// Want is the desired state, from the profile. The zero value means that there is no profile.
 type Want struct {
 	Cluster      string        `json:"Cluster"`
-	Boards       int           `json:"Boards"`       // boards the fleet may hold at founding, 1 to 200
+	Boards       int           `json:"Boards"`       // the expected number of boards at founding, 1 to 200
 	Voters       int           `json:"Voters"`       // 1, 3, 5 or 7
 	JoinOnly     bool          `json:"JoinOnly"`     // founding: never
-	Vote         Vote          `json:"Vote"`         // what it says of a seat for this board
-	Preferences  string        `json:"Preferences"`  // a digest of its lists of boards that should vote, or never; "" both are empty
-	AcceptsLoss  bool          `json:"AcceptsLoss"`  // accept_data_loss: the board may work with its state in memory
-	ReplaceAfter time.Duration `json:"ReplaceAfter"` // a voter unseen that long is due to lose its seat; 0: never
-	Heartbeat    time.Duration `json:"Heartbeat"`    // of etcd, if the profile names it; 0: auto
+	Vote         Vote          `json:"Vote"`         // the profile's preference for this board as a voter
+	Preferences  string        `json:"Preferences"`  // digest of voters_prefer and never_vote; "": both are empty
+	AcceptsLoss  bool          `json:"AcceptsLoss"`  // accept_data_loss: the state directory may be in memory
+	ReplaceAfter time.Duration `json:"ReplaceAfter"` // how long a voter may be unseen before it is replaced; 0: never
+	Heartbeat    time.Duration `json:"Heartbeat"`    // etcd.heartbeat; 0: auto
 	GossipPort   int           `json:"GossipPort"`
 	// RecoverProven is `heal.recover: proven`: the boards recover by themselves once the quorum is lost for good.
 	RecoverProven bool `json:"RecoverProven,omitempty"`
 	// WitnessRequired is `heal.witness: required`: a disk that may be old never starts without witnesses.
 	WitnessRequired bool   `json:"WitnessRequired"`
-	Problem         string `json:"Problem"` // why a profile that is there cannot be used; "" when it can
+	Problem         string `json:"Problem"` // why an existing profile is invalid; "" if it is valid
 }
 
 func (w Want) terms() founding.Terms {
 	return founding.Terms{Cluster: w.Cluster, Generation: 1, Boards: w.Boards, Voters: w.Voters}
 }
 
-// Self is this board. Patience is random, below proposeAgain, and drawn again for
-// each attempt to found: two proposers that outbid each other once shall not do
-// so for ever.
+// Self describes this board. Patience is a random jitter below proposeAgain, drawn anew for each founding attempt, so
+// that two proposers do not outbid each other for ever.
 type Self struct {
-	ID        string        `json:"ID"`
-	Life      string        `json:"Life"`
-	Name      string        `json:"Name"`
-	Address   string        `json:"Address"`   // "" while the board has none
-	PeerURL   string        `json:"PeerURL"`   // where its etcd would listen now; "" without an address
-	ClientURL string        `json:"ClientURL"` // the same for clients
+	ID   string `json:"ID"`
+	Life string `json:"Life"`
+	Name string `json:"Name"`
+	// "" while the board has none.
+	Address string `json:"Address"`
+	// Where its etcd would listen now; "" without an address.
+	PeerURL string `json:"PeerURL"`
+	// The same for clients.
+	ClientURL string        `json:"ClientURL"`
 	Patience  time.Duration `json:"Patience"`
-	Trouble   string        `json:"Trouble"` // why this board cannot gossip; "" when it can
-	Lacks     string        `json:"Lacks"`   // why no network interface has an address to advertise, or not Address; "" when one has
-	Remedy    string        `json:"Remedy"`  // what helps against Lacks
-	Damage    string        `json:"Damage"`  // why the file that says who this board is cannot be believed; "" when it can
-	Newer     string        `json:"Newer"`   // which stored file only a newer version may use; "" none
-	Etcd      int           `json:"Etcd"`    // the minor version of its etcd; 0: not known
-	Was       []string      `json:"Was"`     // the IDs that this very machine had before
+	// Why this board cannot gossip; "" when it can.
+	Trouble string `json:"Trouble"`
+	// Why no interface has an address to advertise, or none has Address; "" if one has.
+	Lacks string `json:"Lacks"`
+	// The remedy for Lacks.
+	Remedy string `json:"Remedy"`
+	// Why the identity file is unusable; "" if it is intact.
+	Damage string `json:"Damage"`
+	// A stored file that needs a newer version; "": none.
+	Newer string `json:"Newer"`
+	// Minor version of its etcd; 0: unknown.
+	Etcd int `json:"Etcd"`
+	// Former board IDs of this machine.
+	Was []string `json:"Was"`
 }
 
-// DiskState says what a look at the data directory found.
+// DiskState is the result of inspecting the data directory.
 type DiskState int
 
-// The states of a data directory. DiskUnborn has files but no write-ahead log:
-// nothing in it ever was a member (etcd v3.7.3 makes member/snap before it
-// validates the cluster).
+// The states of a data directory. DiskUnborn has files but no write-ahead log, so it never held a member (etcd v3.7.3
+// creates member/snap before it validates the cluster).
 const (
 	DiskUnknown DiskState = iota
 	DiskEmpty
@@ -115,12 +136,12 @@ const (
 	DiskDamaged
 )
 
-// Match compares two identities.
+// Match is the result of comparing two identities.
 type Match int
 
-// The outcomes of a comparison. MatchUnknown has nothing to compare. MatchLikely is of
-// hardware alone: nothing that no copy could have speaks for it or against it, and Fold
-// decides as soon as there was time to look for another board with the same ID.
+// The results. MatchUnknown means that there is nothing to compare. MatchLikely applies only to hardware: only
+// fingerprints that a copy could share match. Fold resolves it once the board has had time to look for another with the
+// same ID.
 const (
 	MatchUnknown Match = iota
 	MatchSame
@@ -128,96 +149,111 @@ const (
 	MatchLikely
 )
 
-// Past is what a board writes down of what it did to its data in this life: no look at the data tells it.
+// Past records what a board did to its data in this life, which the data itself does not show.
 type Past struct {
-	// Born reports whether a member of this life was started: from then on an empty directory is a loss, not a
-	// beginning.
+	// Born says that a member was started in this life. From then on an empty data directory means data loss.
 	Born bool `json:"born"`
-	// Readdressed reports whether addresses in the stopped database were, or are to be, rewritten, and the quorum has
-	// not confirmed this board's own since.
+	// Readdressed says that peer URLs in the stopped database were, or are about to be, rewritten, and that the quorum
+	// has not confirmed this board's own URL since.
 	Readdressed bool `json:"readdressed,omitempty"`
-	// Doubted reports whether members were said to hold different data in this life: see Differs.
+	// Doubted says that members reported diverging data in this life: see Differs.
 	Doubted bool `json:"doubted,omitempty"`
-	// Intent is what was begun.
+	// Intent is the operation in progress.
 	Intent Intent `json:"intent,omitzero"`
 	Origin
 }
 
-// Disk is what this board's own state directory says, read without starting
-// etcd.
+// Disk describes this board's state directory, read without starting etcd.
 type Disk struct {
-	State     DiskState `json:"State"`
-	Unlogged  bool      `json:"Unlogged"` // damaged: no log and no readable database, as after a first start that was cut off
-	Why       string    `json:"Why"`      // what is damaged or could not be read
-	Cluster   string    `json:"Cluster"`  // cluster ID in the log, hex
-	Member    string    `json:"Member"`   // member ID in the log, hex
-	Etcd      string    `json:"Etcd"`     // the version that the cluster had when the data was written, as "3.7.0"; "" not known
-	PeerURL   string    `json:"PeerURL"`  // where the member is listed, by its own database
-	Members   []Member  `json:"Members"`  // the member list in the database; the log may hold later changes
-	Hardware  Match     `json:"Hardware"` // the kept fingerprints against this machine
-	Signature Match     `json:"Owner"`    // the board and life the data was made by, against this board's
-	Log       Mark      `json:"Log"`      // the end of the log; while the child runs, what it told last
-	History   History   `json:"History"`  // where the log stands among the eras of its cluster
-	// Watched says that this agent has drawn the board's present life, or has run its
-	// member: the disk cannot be older than what was told of it.
+	State DiskState `json:"State"`
+	// With DiskDamaged: neither a log nor a readable database, as after an interrupted first start.
+	Unlogged bool `json:"Unlogged"`
+	// What is damaged or unreadable.
+	Why string `json:"Why"`
+	// Cluster ID in the log, hex.
+	Cluster string `json:"Cluster"`
+	// Member ID in the log, hex.
+	Member string `json:"Member"`
+	// The cluster version when the data was written, such as "3.7.0"; "": unknown.
+	Etcd string `json:"Etcd"`
+	// This member's peer URL in its own database.
+	PeerURL string `json:"PeerURL"`
+	// The member list in the database; the log may hold later changes.
+	Members []Member `json:"Members"`
+	// The stored fingerprints compared with this machine.
+	Hardware Match `json:"Hardware"`
+	// The data's ownership mark compared with this board and life.
+	Signature Match `json:"Owner"`
+	// The end of the log; while etcd runs, its last reported position.
+	Log Mark `json:"Log"`
+	// The log's position among the eras of its cluster.
+	History History `json:"History"`
+	// Watched says that this agent process created the board's present life or has run its member. The disk then cannot
+	// have been rolled back.
 	Watched bool `json:"Watched"`
 	Past
-	// Memory is what keeps the state directory in memory, as "tmpfs at /var/lib"; "" if a
-	// disk holds it, or nobody can tell.
+	// Memory names the in-memory file system that holds the state directory, such as "tmpfs at /var/lib"; "" if the
+	// directory is on a disk or that is unknown.
 	Memory string `json:"Memory"`
-	// Fixed says which directory of the state directory cannot be renamed within it, and
-	// why, as "/var/lib/muster/etcd is a mount point"; "" if none is known.
+	// Fixed says which subdirectory of the state directory cannot be renamed and why, such as "/var/lib/muster/etcd is
+	// a mount point"; "" if none is known.
 	Fixed string `json:"Fixed"`
-	// Errors is how many errors the kernel found in its file system since that was made or last repaired; 0 also if
-	// nobody counts them.
+	// Errors is the kernel's error count for the file system since it was created or last repaired; 0 also if the file
+	// system keeps no count.
 	Errors int `json:"Errors"`
 }
 
-// Intent is what was begun and not yet seen to its end when the agent was
-// killed. The zero value means that nothing was begun.
+// Intent is an operation that was begun and not finished. It is persisted so that the next agent can resume it. The
+// zero value means none.
 type Intent struct {
 	Do      string `json:"Do"`
-	Plan    string `json:"Plan,omitempty"`    // IntentFound: digest of the plan it rests on
-	Member  string `json:"Member,omitempty"`  // IntentJoin: ID of the seat
-	From    string `json:"From,omitempty"`    // IntentRecover: a snapshot's name or path; "" the data here
+	Plan    string `json:"Plan,omitempty"`    // IntentFound: digest of the plan
+	Member  string `json:"Member,omitempty"`  // IntentJoin: the member ID
+	From    string `json:"From,omitempty"`    // IntentRecover: a snapshot's name or path; "": this board's data
 	Cluster string `json:"Cluster,omitempty"` // IntentYield, IntentRecover: the cluster that is given up
-	// IntentRecover with From: that cluster gives way even if it works. The owner said so, or it is empty and fenced.
+	// IntentRecover with From: replace that cluster even if it works, because the owner said so or it is empty and
+	// fenced.
 	Displaces bool `json:"Displaces,omitempty"`
 }
 
-// What can be begun.
+// The values of Intent.Do.
 const (
-	// IntentFound is on disk from before the first start of etcd from a plan
-	// until its log is seen; IntentJoin the same for a start into a seat.
+	// IntentFound lasts from before etcd's first start as a founder until its log exists. IntentJoin is the same for a
+	// joining member.
 	IntentFound = "found"
 	IntentJoin  = "join"
-	// IntentSetAside is on disk from before a data directory moves until the
-	// board has its new life.
+	// IntentSetAside lasts from before a data directory is archived until the board has its new life.
 	IntentSetAside = "set-aside"
-	// IntentLeave is on disk from the order until the data is set aside,
-	// IntentLeft from then on until its owner runs `agent join` again.
+	// IntentLeave lasts from the order until the data is archived, IntentLeft from then until `agent join` is run
+	// again.
 	IntentLeave = "leave"
 	IntentLeft  = "left"
-	// IntentYield says that the quorum of this board's own cluster has
-	// confirmed, behind a fence, that no key was ever written.
+	// IntentYield says that this board's own quorum has confirmed, behind a fence, that no key was ever written.
 	IntentYield = "yield"
-	// IntentRecover is on disk from the order until another cluster was made from this board's data.
+	// IntentRecover lasts from the order until the new cluster's data is in place.
 	IntentRecover = "recover"
 )
 
-// Founding is how far this board's own proposal is.
+// Founding is this board's state in the founding agreement.
 type Founding struct {
-	Promised  string         `json:"Promised"` // the ballot this board is bound to, printed; "" none
-	Own       bool           `json:"Own"`      // that ballot is its own
-	Rival     *founding.Plan `json:"Rival"`    // a second chosen plan that some board told of; nil: none
+	// The ballot that this board has promised, printed; "": none.
+	Promised string `json:"Promised"`
+	// That ballot is this board's own.
+	Own bool `json:"Own"`
+	// A second chosen plan that a peer has sent; nil: none.
+	Rival     *founding.Plan `json:"Rival"`
 	Proposing bool           `json:"Proposing"`
-	Promises  int            `json:"Promises"` // boards that promised in the present ballot
-	Accepts   int            `json:"Accepts"`  // boards that accepted in it
-	Rejected  string         `json:"Rejected"` // the last refusal, in words
-	Forgot    bool           `json:"Forgot"`   // the plan rests on a promise of this board that its record does not have
+	// Boards that promised in the present ballot.
+	Promises int `json:"Promises"`
+	// Boards that accepted in it.
+	Accepts int `json:"Accepts"`
+	// The last rejection, as text.
+	Rejected string `json:"Rejected"`
+	// The plan relies on a promise of this board that is missing from its disk.
+	Forgot bool `json:"Forgot"`
 }
 
-// FoundingOf is what the founding machine of board self tells a decision.
+// FoundingOf converts the status of board self's founding machine.
 func FoundingOf(m founding.Status, rival *founding.Plan, self string) Founding {
 	f := Founding{Rival: rival, Proposing: !m.Ballot.IsZero(), Promises: m.Promises, Accepts: m.Accepts,
 		Forgot: m.Forgot}
@@ -233,12 +269,12 @@ func FoundingOf(m founding.Status, rival *founding.Plan, self string) Founding {
 // Stranger is a board nearby that is not of this fleet: its cluster has another
 // name, or the same name and another secret.
 type Stranger struct {
-	Name    string `json:"Name"` // "" where only its packets are seen
+	Name    string `json:"Name"` // "" if only its packets are seen
 	Address string `json:"Address"`
 	Cluster string `json:"Cluster"` // the name of its cluster
 }
 
-// Beacon is the answer of a board nearby, of any fleet, to a question that all boards get at one time.
+// Beacon is the answer of a nearby board, of any fleet, to a multicast query.
 type Beacon struct {
 	Board   string    `json:"Board"`
 	Name    string    `json:"Name"`

@@ -5,8 +5,8 @@ import "time"
 // ProcState is the state of the etcd child.
 type ProcState int
 
-// The states of the etcd child. ProcStarting includes waiting at the start
-// barrier; ProcBackoff has crashed and is not to be started before RetryAt.
+// The states of the etcd child. ProcStarting includes waiting at the start barrier. ProcBackoff means that etcd has
+// crashed and is not restarted before RetryAt.
 const (
 	ProcUnknown ProcState = iota
 	ProcStopped
@@ -15,62 +15,58 @@ const (
 	ProcBackoff
 )
 
-// Quorum is what this board's etcd says of its leader.
+// Quorum says whether the local etcd has a leader.
 type Quorum int
 
-// Whether a leader is known.
+// The values of Quorum.
 const (
 	QuorumUnknown Quorum = iota
 	QuorumHeld
 	QuorumLost
 )
 
-// Keys says whether a user ever wrote to a cluster: its revision, read from a
-// quorum, is 1 as long as nobody did.
+// Keys says whether a client ever wrote to a cluster. The revision, read from a quorum, is 1 until the first write.
 type Keys int
 
-// What is known of a cluster's keys.
+// The values of Keys.
 const (
 	KeysUnknown Keys = iota
 	KeysNone
 	KeysSome
 )
 
-// Fault is what the last end of the etcd child tells of the board. It stays
-// until a child is ready.
+// Fault is the cause of etcd's last exit. It is kept until etcd is ready again.
 type Fault int
 
-// The faults. FaultNone includes those that pass by themselves.
+// The faults. FaultNone includes transient causes.
 const (
 	FaultNone       Fault = iota
-	FaultRemoved          // the server stopped by itself: the quorum removed its member
+	FaultRemoved          // etcd stopped because the quorum removed its member
 	FaultDamaged          // the log or the database cannot be used
 	FaultDiverged         // the data differs from the peers'
 	FaultFull             // no space left on the disk
 	FaultReadOnly         // the file system cannot be written
-	FaultPort             // another process listens where etcd should
-	FaultIO               // the disk answers with errors
+	FaultPort             // another process listens on etcd's port
+	FaultIO               // the disk returns I/O errors
 	FaultConflict         // the others' log lacks entries that were committed here
 	FaultDowngrade        // the log says that the cluster has a newer minor version than this etcd
-	FaultUnverified       // it met a leader whose history is not known to have the entries that were committed here
+	FaultUnverified       // etcd met a leader that is not known to have the entries committed here
 )
 
-// Progress is what the leader's raft knows of one member, itself included.
+// Progress is the leader's raft progress for one member, which may be the leader itself.
 type Progress struct {
 	Member string `json:"member"`
-	// Active: it has answered the leader within the last two election timeouts
-	// (at least 2 s) or so. A member that was just added counts as active until
-	// it has been silent that long, as for raft itself.
+	// Active says that the member has answered the leader within about two election timeouts (at least 2 s). As in
+	// raft, a newly added member counts as active until it has been silent that long.
 	Active bool `json:"active,omitempty"`
-	// Learner: it does not vote.
+	// Learner says that the member does not vote.
 	Learner bool `json:"learner,omitempty"`
-	// InSync: its log reached nine tenths of the leader's within the same time,
-	// which is what etcd asks of a learner to be promoted.
+	// InSync says that its log reached 90% of the leader's within the same period, which etcd requires for a promotion.
 	InSync bool `json:"in_sync,omitempty"`
-	// Snapshot: it lags so far that the leader sends it the whole database.
+	// Snapshot says that the member lags so far that the leader is sending it the whole database.
 	Snapshot bool `json:"snapshot,omitempty"`
-	// Match is the last entry of the log that it is known to have. It is kept up
-	// to date, about once a second, only for members that are not in sync.
+	// Match is the last log index that the member is known to have. It is refreshed, about once a second, only for
+	// members that are not in sync.
 	Match uint64 `json:"match,omitempty"`
 }
 
@@ -79,17 +75,17 @@ type Etcd struct {
 	Proc      ProcState  `json:"Proc"`
 	Quorum    Quorum     `json:"Quorum"`
 	Leader    bool       `json:"Leader"` // this board's member leads
-	LedBy     string     `json:"LedBy"`  // the member that it follows, or its own if it leads; "" not known
+	LedBy     string     `json:"LedBy"`  // the leader's member ID; "": unknown
 	Learner   bool       `json:"Learner"`
-	PeerURL   string     `json:"PeerURL"`  // where the present child listens for its peers
-	Progress  []Progress `json:"Progress"` // of all members, if this board's member leads; nil: not known
-	Alarms    Alarms     `json:"Alarms"`   // that this board's member tells of
-	AlarmOf   string     `json:"AlarmOf"`  // the member for which the graver one was raised; "" not known
-	ShutOut   bool       `json:"ShutOut"`  // its access control lets this board's agent change nothing
+	PeerURL   string     `json:"PeerURL"`  // where the running etcd listens for peers
+	Progress  []Progress `json:"Progress"` // of all members, on the leader; nil: unknown
+	Alarms    Alarms     `json:"Alarms"`   // as the local member reports them
+	AlarmOf   string     `json:"AlarmOf"`  // the member that the most severe alarm is about; "": unknown
+	ShutOut   bool       `json:"ShutOut"`  // etcd's access control denies this agent all changes
 	Fault     Fault      `json:"Fault"`
-	Crashes   int        `json:"Crashes"` // ends without an order, since it last served for a minute
+	Crashes   int        `json:"Crashes"` // unrequested exits since etcd last served for a minute
 	LastWords string     `json:"LastWords"`
-	Ended     time.Time  `json:"Ended"` // when the last child ended; zero: none has
+	Ended     time.Time  `json:"Ended"` // when etcd last exited; zero: never
 	RetryAt   time.Time  `json:"RetryAt"`
 }
 
@@ -102,16 +98,16 @@ type Cluster struct {
 	Fenced  bool      `json:"Fenced"` // writes were refused before Keys was read
 }
 
-// Member is one row of it.
+// Member is one entry of the member list.
 type Member struct {
 	ID      string `json:"ID"`   // hex
-	Name    string `json:"Name"` // a founder's from the beginning, else "" until it has started
+	Name    string `json:"Name"` // "" until it has started, except for a founder
 	PeerURL string `json:"PeerURL"`
 	Learner bool   `json:"Learner"`
 	Started bool   `json:"Started"` // it was ready at least once
 }
 
-// known reports whether the quorum answered a short time ago.
+// known reports whether the list was read within maxListAge.
 func (c Cluster) known(now time.Time) bool {
 	return !c.AsOf.IsZero() && now.Sub(c.AsOf) <= maxListAge && c.ID != "" && len(c.Members) > 0
 }
@@ -135,16 +131,14 @@ func (c Cluster) voters() int {
 	return n
 }
 
-// maxListAge is how old a linearizable read may be to count as what the quorum
-// says now. Standbys read every few seconds.
+// maxListAge is how long a linearizable read counts as current. Standbys read every few seconds.
 const maxListAge = 15 * time.Second
 
-// Alarms are etcd's, raised for the whole cluster: as long as one stands, writes are
-// refused.
+// Alarms is a set of etcd alarms. While one is active, the whole cluster refuses writes.
 type Alarms int
 
-// The alarms, as bits. AlarmSpace is not the fence of row two-clusters.
+// The alarms, as bits. The fence of row two-clusters does not count as AlarmSpace.
 const (
-	AlarmSpace   Alarms = 1 << iota // a member has no room: its database reached the quota
+	AlarmSpace   Alarms = 1 << iota // a member's database has reached its quota
 	AlarmCorrupt                    // members hold different data
 )

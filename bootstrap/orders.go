@@ -8,49 +8,48 @@ import (
 	"time"
 )
 
-// Order is what the owner asked for, once. The zero value means no order.
+// Order is a one-time command from the owner. The zero value means none.
 type Order string
 
-// OrderLeave gives up this board's seat in order. OrderYield gives up the data
-// of a board that holds, which is set aside: the owner has decided.
+// OrderLeave gives up this board's seat gracefully. OrderYield archives the data of a board that holds.
 const (
 	OrderLeave Order = "leave"
 	OrderYield Order = "yield"
-	// OrderClaim is the opposite of OrderYield: the data belongs to this board, though
-	// its hardware is not what the data was made on.
+	// OrderClaim is the opposite of OrderYield: the data belongs to this board, though it was created on other
+	// hardware.
 	OrderClaim Order = "claim"
 	// OrderRecover makes a new cluster from the data of this board: see RecoverRefusal.
 	OrderRecover Order = "recover"
-	// OrderRestart is kept as a RestartWish; OrderJoin ends the state of having left.
+	// OrderRestart becomes a RestartWish. OrderJoin readmits a board that has left.
 	OrderRestart Order = "restart"
 	OrderJoin    Order = "join"
-	// OrderRotate draws another secret for the whole fleet. OrderRotateFinish gives up the former one, OrderRotateStop
-	// the next. All three are carried out at once.
+	// OrderRotate creates a new secret for the fleet. OrderRotateFinish drops the old secret, and OrderRotateStop the
+	// new one. All three are carried out at once.
 	OrderRotate       Order = "rotate"
 	OrderRotateFinish Order = "rotate/finish"
 	OrderRotateStop   Order = "rotate/stop"
-	// OrderExpel is OrderRotate without the boards that lose their place in the fleet.
+	// OrderExpel is OrderRotate, except that the expelled boards do not get the new secret.
 	OrderExpel Order = "expel"
 )
 
-// orderLimit is how long an order waits to be begun; what has not begun by then would come as a surprise.
+// orderLimit is how long an order may wait to begin. Carrying it out later would surprise the owner.
 const orderLimit = 30 * time.Second
 
-// Ordered is what the owner has ordered and the board has not begun.
+// Ordered is an order that the board has accepted and not begun.
 type Ordered struct {
 	Order Order // "" for none
 	At    time.Time
 	Succession
 }
 
-// Begun ends the order that has become an intent on the disk.
+// Begun clears the order once it has become an intent on disk.
 func (o *Ordered) Begun(in Intent) {
 	if in.Do == IntentLeave || in.Do == IntentRecover {
 		o.Order = ""
 	}
 }
 
-// Present is the order as long as it is fresh, or "". One that has lapsed never comes back, whatever the clock does.
+// Present returns the order, or "" once it has expired. An expired order stays expired even if the clock goes back.
 func (o *Ordered) Present(now time.Time) Order {
 	if now.Sub(o.At) > orderLimit {
 		o.Order = ""
@@ -61,7 +60,7 @@ func (o *Ordered) Present(now time.Time) Order {
 // KeptSnapshot is a snapshot in this board's store.
 type KeptSnapshot struct {
 	Name     string
-	Cluster  string // "": not known
+	Cluster  string // "": unknown
 	Revision int64
 	Verified bool // its hash matched that of the voters
 	Readable bool // its record could be read
@@ -72,8 +71,8 @@ func OrderWaits(s State, o Order) bool {
 	return (o == OrderClaim || o == OrderRotate || o == OrderExpel) && StillLooks(s)
 }
 
-// OrderRefusal says why this board must not take an order now, or "". An order to recover is described by
-// s.Succession; kept are this board's snapshots, newest first.
+// OrderRefusal returns why this board must refuse an order now, or "". s.Succession describes an order to recover; kept
+// are this board's snapshots, newest first.
 func OrderRefusal(s State, o Order, kept []KeptSnapshot) string {
 	switch o {
 	case OrderLeave:
@@ -88,8 +87,9 @@ func OrderRefusal(s State, o Order, kept []KeptSnapshot) string {
 	return ""
 }
 
-// snapshotRefusal says why the snapshot s.From must not become the new cluster, or "": it is missing, of another fleet,
-// or not the newest. Snapshots of a working cluster do not count against the one that is to replace that cluster.
+// snapshotRefusal returns why the snapshot s.From must not become the new cluster, or "": it is missing, of another
+// fleet, or not the newest. Snapshots of a working cluster do not count against the snapshot that is to replace that
+// cluster.
 func snapshotRefusal(s State, kept []KeptSnapshot) string {
 	if s.From == "" || s.Plan == nil || ClusterWorks(s) {
 		return ""
@@ -117,8 +117,8 @@ func snapshotRefusal(s State, kept []KeptSnapshot) string {
 	return "this board keeps no snapshot " + s.From
 }
 
-// ClaimRefusal says why the data on this board cannot be claimed for it, or "". What another
-// living board uses is that board's.
+// ClaimRefusal returns why this board cannot claim the data on its disk, or "". Data that another living board uses
+// belongs to that board.
 func ClaimRefusal(s State) string {
 	switch d := s.Disk; {
 	case d.State == DiskUnknown:
@@ -138,8 +138,8 @@ func ClaimRefusal(s State) string {
 	return livesElsewhere(s)
 }
 
-// LeaveRefusal says why this board may not leave now, or "" if it may: by
-// leaving it must not cost the cluster its quorum, nor the fleet its only data.
+// LeaveRefusal returns why this board may not leave now, or "". Leaving must cost neither the quorum nor the only copy
+// of the data.
 func LeaveRefusal(s State) string {
 	switch {
 	case s.Disk.State == DiskEmpty && s.Plan == nil && s.Founding.Promised != "":
@@ -163,8 +163,8 @@ func LeaveRefusal(s State) string {
 	return ""
 }
 
-// YieldRefusal says why there is nothing on this board for its owner to give up,
-// or "": a member that works gives up its seat by leaving.
+// YieldRefusal returns why `agent yield` does not apply to this board, or "". A healthy member must use `agent leave`
+// instead.
 func YieldRefusal(s State) string {
 	switch {
 	case s.Disk.State == DiskUnknown || s.Row == Twin && otherHost(s) == nil && (!s.Disk.Overtaken || s.Shadow != ""):

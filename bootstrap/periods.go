@@ -2,42 +2,37 @@ package bootstrap
 
 import "time"
 
-// How long things may take, where more than one file goes by it.
+// Durations that several files use. The raft heartbeat and election timeout are in raft_timing.go.
 const (
-	// settleTime is how long a view with enough, but not all, boards must stand
-	// still before founding starts without the rest: a board that is plugged
-	// in by hand a moment later still becomes a founder.
+	// settleTime is how long the set of boards must be stable before founding starts with a quorum but not all of them.
+	// A board that is plugged in a moment later still becomes a founder.
 	settleTime = 2 * time.Second
-	// proposerStagger is what lies between the turns of two proposers: long enough for
-	// the first one to be through, a few round trips and writes to a disk.
+	// proposerStagger separates the time slots of two proposers. It lets the first one finish a few round trips and
+	// disk writes.
 	proposerStagger = 100 * time.Millisecond
-	// largeFleet is the number of other boards from which on turns are longer: twice as long, and three times from
-	// twice as many on. To ask 50 boards takes longer, and proposals that meet there end each other for minutes.
+	// largeFleet is the number of peers at which the slots double; at twice that number they triple. A round with 50
+	// boards takes longer, and colliding proposals there abort each other for minutes.
 	largeFleet = 10
-	// proposeAgain is how long a first proposal may be without an outcome,
-	// whether it is this board's or another's. On a LAN with fast disks it takes
-	// some milliseconds; three synced writes to a slow card can take a second,
-	// so the wait doubles with each vain attempt, up to proposeMost.
+	// proposeAgain is the timeout of a first proposal, by this board or another. With fast disks on a LAN a proposal
+	// takes milliseconds, but three synced writes to a slow card can take a second. The timeout doubles with each
+	// failed attempt, up to proposeMax.
 	proposeAgain = 1 * time.Second
 	proposeMax   = 30 * time.Second
-	// lostAfter is how long etcd may be without a leader before it counts as
-	// a lost quorum: a few elections of a slow board.
+	// lostAfter is how long etcd may be leaderless before the quorum counts as lost: a few elections on a slow board.
 	lostAfter = 10 * time.Second
-	// churnWindow is how long the fleet is looked back upon before a seat is taken
-	// away: after a mains cut boards come back one by one, for minutes.
+	// churnWindow is how long the fleet must have been stable before a seat is taken away. After a mains cut boards
+	// return one by one, for minutes.
 	churnWindow = time.Minute
-	// recheckInterval is how soon an open change is looked at again.
+	// recheckInterval is the polling interval while a change is in progress.
 	recheckInterval = 200 * time.Millisecond
-	// quorumReadWait is how long a member with data waits, after its agent or its address
-	// came up, for the quorum's word on whether it is still listed, while healthy
-	// members are seen; looking is how long it waits for anybody to be seen. A
-	// fleet that comes back from a power cut must not wait for itself.
+	// quorumReadWait is how long a stopped member that sees healthy members waits for the member list, counted from
+	// when its agent or its address came up. discoveryWait is how long it waits to see any peer. Both are short, so
+	// that a fleet does not wait for itself after a power cut.
 	quorumReadWait = 10 * time.Second
 	discoveryWait  = 2 * time.Second
-	// cloneAfter is how long this board's ID must be seen alive elsewhere before a board for
-	// which only weak fingerprints speak counts as the copy. It is longer than gossip
-	// takes to bury a board that was cut off at another address, and shorter than
-	// twinAfter, so that the copy steps back before the original calls itself a twin.
+	// cloneAfter is how long this board's ID must be seen alive elsewhere before a board with only weak fingerprints
+	// counts as the copy. It is longer than gossip takes to declare this board's old address dead. It is shorter than
+	// twinAfter, so that the copy gives way before the original reports a twin.
 	cloneAfter = 15 * time.Second
 )
 

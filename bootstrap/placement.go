@@ -7,19 +7,20 @@ import (
 	"time"
 )
 
-// Vote is what a board's own profile says of a seat for it.
+// Vote is the profile's preference for a board as a voter.
 type Vote int
 
-// The values of Vote, the most wanted last.
+// The values of Vote.
 const (
-	VoteAny    Vote = iota // nothing; or it is not known
-	VoteNever              // never_vote names it
-	VoteRather             // voters_prefer names it
+	VoteAny    Vote = iota // no preference, or unknown
+	VoteNever              // listed under never_vote
+	VoteRather             // listed under voters_prefer
 )
 
-// Which boards vote. All boards of a fleet have the same software, but not the same card, power supply or network.
+// Placement decides which boards vote. All boards of a fleet run the same software, but their cards, power supplies and
+// networks differ.
 
-// rank puts what profiles say in order: boards with the lowest worth vote first.
+// rank orders the preferences: boards with the lowest rank get seats first.
 func (v Vote) rank() int {
 	switch v {
 	case VoteRather:
@@ -31,18 +32,18 @@ func (v Vote) rank() int {
 }
 
 const (
-	// SlowDisk is the time in ms for 99 of 100 synced writes from which a disk counts as slow. etcd asks for 10, and
-	// few cards have that.
+	// SlowDisk is the 99th percentile of synced writes, in ms, from which a disk counts as slow. etcd recommends 10,
+	// which few cards achieve.
 	SlowDisk = 100
-	// fasterFactor is how many times faster another board's disk must be to be worth a change of the membership. Two
-	// measures of one card may differ by half.
+	// fasterFactor is how many times faster a disk must be to justify a membership change. Two measurements of one card
+	// may differ by half.
 	fasterFactor = 4
 )
 
-// slowness is the longer of the two times on a disk, in ms; 0: not known.
+// slowness returns the higher of the two disk latencies, in ms; 0: unknown.
 func (m Measures) slowness() int { return max(m.Sync, m.Used) }
 
-// grade puts disks into classes, so that those that hardly differ count as equal. What is not known counts as fast.
+// grade sorts disks into classes, so that similar disks count as equal. An unmeasured disk counts as fast.
 func (m Measures) grade() int {
 	switch ms := m.slowness(); {
 	case ms < SlowDisk:
@@ -53,12 +54,12 @@ func (m Measures) grade() int {
 	return 2
 }
 
-// suited compares two boards: it is below 0 if the first one should rather have a seat.
+// suited compares two boards as voters. It is negative if a is the better one.
 func suited(a, b Peer) int {
 	return cmp.Or(cmp.Compare(a.Vote.rank(), b.Vote.rank()), cmp.Compare(a.diskGrade(), b.diskGrade()))
 }
 
-// diskGrade is the class of a board's disk; one with errors is the last choice, however fast it is.
+// diskGrade returns the class of a board's disk. A disk with errors comes last, however fast it is.
 func (p Peer) diskGrade() int {
 	if p.Failing {
 		return 3
@@ -66,7 +67,7 @@ func (p Peer) diskGrade() int {
 	return p.Measures.grade()
 }
 
-// Suited are the IDs of this board and of all others, those first that should rather be founders.
+// Suited returns the IDs of all boards, including this one, the best founders first.
 func Suited(s State) []string {
 	all := append(slices.Clone(s.Peers), ownPeer(s))
 	slices.SortStableFunc(all, func(a, b Peer) int { return cmp.Or(suited(a, b), cmp.Compare(a.ID, b.ID)) })
@@ -77,13 +78,13 @@ func Suited(s State) []string {
 	return ids
 }
 
-// ownPeer is this board as suited wants it.
+// ownPeer returns this board as a Peer, with the fields that placement compares.
 func ownPeer(s State) Peer {
 	return Peer{ID: s.Self.ID, Name: s.Self.Name, Member: s.Disk.Member, Vote: s.Want.Vote, Measures: s.Pacing.Own,
 		Failing: s.Disk.Errors > 0, Alive: true}
 }
 
-// boardOfVoter is the living board of a member, this one included; false if it is not seen.
+// boardOfVoter returns the living board of a member, which may be this board; false if the board is not seen.
 func boardOfVoter(s State, member string) (Peer, bool) {
 	if member == s.Disk.Member {
 		return ownPeer(s), true
@@ -94,12 +95,12 @@ func boardOfVoter(s State, member string) (Peer, bool) {
 	return Peer{}, false
 }
 
-// betterAfter is how long the disks must say that another board suits a seat better. A night of backups is no reason,
-// and a seat that has moved can move again only a day later.
+// betterAfter is how long the disk measurements must favour another board before a seat moves. One night of backups
+// moves no seat, and a seat moves at most once a day.
 const betterAfter = 24 * time.Hour
 
-// better moves a seat to a board that suits it far more. That board learns first and then votes beside all others; only
-// then one of them has a seat too many, and goes. So the cluster bears as many failures as before at any moment.
+// better moves a seat to a much better board. That board joins as a learner and is promoted; only then is a surplus
+// voter removed. The cluster's fault tolerance therefore never drops.
 func better(s State) (Action, bool) {
 	m, to, byWord := outdone(s)
 	if m == nil || s.Outdone.Member != m.ID || s.Outdone.ByWord != byWord || !s.outdoneLong() ||
@@ -117,7 +118,7 @@ func better(s State) (Action, bool) {
 		return Action{Do: Add, Row: SeatBetter, Why: why, Board: to.ID, Life: to.Life, PeerURL: to.PeerURL,
 			Members: s.Cluster.Members, Again: recheckInterval}, true
 	}
-	// A leader is not removed. The next one sees the same, and decides.
+	// A leader is never removed. The next leader sees the same facts, and moves the seat.
 	next, ok := successor(s)
 	if !ok {
 		return Action{}, false
@@ -126,7 +127,8 @@ func better(s State) (Action, bool) {
 		Why: why + " once another voter leads"}, true
 }
 
-// outdone finds the voter that suits its seat least, and the first of the standbys that should have it.
+// outdone returns the worst voter that a standby should replace, and the best such standby. byWord is true if the
+// profile is the reason, and false if the disks are.
 func outdone(s State) (voter *Member, to Peer, byWord bool) {
 	var worst Peer
 	able, differ := standbys(s), len(preferOthers(s)) > 0
@@ -145,8 +147,8 @@ func outdone(s State) (voter *Member, to Peer, byWord bool) {
 	return voter, to, byWord
 }
 
-// outdoes reports whether a board should have the seat of a voter, by the word of their profiles or by their disks.
-// Times on disks are compared only with those that were measured alike: before etcd ran there, or under the same log.
+// outdoes reports whether p should take the seat of voter, because of the profile (byWord) or their disks. Latencies
+// are compared only like with like: measured before etcd ran, or under the same log.
 func outdoes(s State, p, voter Peer) (byWord, ok bool) {
 	if a, b := p.Vote.rank(), voter.Vote.rank(); a != b {
 		return true, a < b
@@ -154,7 +156,7 @@ func outdoes(s State, p, voter Peer) (byWord, ok bool) {
 	here, there := p.Measures, voter.Measures
 	far := func(slow, fast int) bool { return fast > 0 && slow >= SlowDisk && slow >= fasterFactor*fast }
 	if p.Failing != voter.Failing {
-		// One error is no reason for a disk that is far slower, or that nobody has measured.
+		// A single error does not justify moving to a disk that is far slower or unmeasured.
 		return false, voter.Failing && here.slowness() > 0 && !far(here.slowness(), there.slowness())
 	}
 	if far(there.Sync, here.slowness()) {
@@ -166,22 +168,22 @@ func outdoes(s State, p, voter Peer) (byWord, ok bool) {
 	})
 }
 
-// watchSuited notes since when a voter is outdone. Every voter counts, or each change of leadership would restart the
-// count.
+// watchSuited tracks since when a voter has been outdone. Every voter tracks this, or each leader change would restart
+// the timer.
 func (s State) watchSuited(prev State) State {
 	s.Outdone = prev.Outdone
 	if prev.Etcd.Leader && !s.Etcd.Leader && s.Outdone.Member == s.Disk.Member && s.outdoneLong() {
-		// It has left the matter to the next leader, which may take its own seat for the worst. The two would hand
-		// leadership back and forth for ever.
+		// This board has handed over because of its own seat. The next leader may rate its own seat the worst, and
+		// without this reset the two would pass leadership back and forth for ever.
 		s.Outdone = Outdone{}
 	}
 	votes := s.Etcd.Proc == ProcRunning && !s.Etcd.Learner
 	if votes && !s.Cluster.known(s.Now) {
-		return s // the list is late, and says nothing new
+		return s // the member list is stale
 	}
 	_, high := voterBounds(s)
 	if moving := learner(s) != nil || s.Cluster.voters() > max(high, minVoters); votes && moving && s.outdoneLong() {
-		return s // no other voter is to lose its seat instead
+		return s // keep the choice while the seat moves
 	}
 	m, _, byWord := outdone(s)
 	switch {
@@ -192,15 +194,15 @@ func (s State) watchSuited(prev State) State {
 			s.Outdone = Outdone{}
 		}
 	case !byWord && s.outdoneButOff():
-		// Were the next worst one noted meanwhile, the day of each would end with every reboot.
+		// Keep the timer. Switching to the next worst voter would restart it at every reboot.
 	case s.Outdone.Member != m.ID || s.Outdone.ByWord != byWord:
 		s.Outdone = Outdone{m.ID, byWord, s.Now}
 	}
 	return s
 }
 
-// outdoneButOff reports whether the disks would still speak against the same voter if no board were off. A better
-// board is waited for only until the day is over: it may be gone for good.
+// outdoneButOff reports whether the same voter would still be outdone on disk speed if no board were off. An absent
+// better board counts only until betterAfter has passed, because it may be gone for good.
 func (s State) outdoneButOff() bool {
 	if !s.outdoneAsLastSeen() {
 		return false
@@ -212,8 +214,8 @@ func (s State) outdoneButOff() bool {
 	})
 }
 
-// outdoneAsLastSeen reports whether the disks may still speak against the same voter, though its board or the better
-// one is off just now. A voter with a failing card may well reboot every day.
+// outdoneAsLastSeen reports whether the same voter may still be outdone on disk speed, though its board or the better
+// one is off just now. A voter with a failing card may reboot every day.
 func (s State) outdoneAsLastSeen() bool {
 	if s.Outdone.ByWord || !s.Cluster.lists(s.Outdone.Member) {
 		return false
@@ -225,7 +227,7 @@ func (s State) outdoneAsLastSeen() bool {
 	})
 }
 
-// outdoneLong reports whether a voter has been outdone for so long that its seat moves.
+// outdoneLong reports whether a voter has been outdone long enough to lose its seat.
 func (s State) outdoneLong() bool {
 	after := betterAfter
 	if s.Outdone.ByWord {
@@ -234,9 +236,9 @@ func (s State) outdoneLong() bool {
 	return lasts(s.Outdone.Since, s.Now, after)
 }
 
-// worse compares two voters: it is above 0 if the first one suits its seat less. Which one has been outdone for long
-// counts for more than what was measured last: another may be slower for a night. Of two that are equally bad it stays
-// the same one, or neither would ever be outdone for long.
+// worse compares two voters, and is positive if a is the worse one. Having been outdone for long outweighs the latest
+// measurement, because another voter may be slower for one night. A tie goes to the voter already tracked, or neither
+// timer would ever expire.
 func (s State) worse(a, b Peer) int {
 	noted := func(p Peer) int {
 		if p.Member != "" && p.Member == s.Outdone.Member {
@@ -252,14 +254,14 @@ func (s State) worse(a, b Peer) int {
 		cmp.Compare(a.Measures.slowness(), b.Measures.slowness()))
 }
 
-// leaderGoesFirst reports whether this board's seat, and not that of the worst other voter, is the one too many. Disks
-// count only by the day that watchSuited ends with a hand-over: a full badge leaves their figures out, so two leaders
-// could each take itself for the worse one for ever.
+// leaderGoesFirst reports whether the surplus seat is the leader's own, not that of the worst other voter. Disks count
+// only through the timer of watchSuited, which a hand-over resets. A full badge omits the disk figures, so two leaders
+// could otherwise each rate themselves worse for ever.
 func (s State) leaderGoesFirst(worst Peer) bool {
 	return s.Want.Vote.rank() > worst.Vote.rank() || s.Outdone.Member == s.Disk.Member && s.outdoneLong()
 }
 
-// votesAnyway warns of this board's vote where the profile forbids it and no standby is about to take it over.
+// votesAnyway warns if this board votes although the profile forbids that, and no standby is about to take its seat.
 func votesAnyway(s State) []Warning {
 	_, high := voterBounds(s)
 	moves := s.Outdone.Member != "" || learner(s) != nil || s.Cluster.voters() > max(high, minVoters)
@@ -271,13 +273,14 @@ func votesAnyway(s State) []Warning {
 		"profile everywhere; provide those, or take this board off the list"}}
 }
 
-// seated reports whether all profiles ask for as many voters as there are. Below three they do not lead.
+// seated reports whether all profiles agree on `voters` and the cluster has that many. A value below three counts as
+// three.
 func seated(s State) bool {
 	low, high := voterBounds(s)
 	return low == high && s.Cluster.voters() == max(high, minVoters)
 }
 
-// takesOver reports whether a learner has its seat because it outdoes a voter.
+// takesOver reports whether a learner was added to take the seat of a worse voter.
 func takesOver(s State, l *Member) bool {
 	p := memberPeer(s, l.ID)
 	differ := len(preferOthers(s)) > 0

@@ -9,16 +9,15 @@ import (
 	"time"
 )
 
-// The profile is the same on all boards, but each board reads its own copy: while a
-// change of it is on its way, or forgotten on a card in a drawer, copies differ. No
-// single one of them decides what is taken from the fleet.
+// Each board reads its own copy of the profile. The copies differ while a change is rolled out, or when an old card
+// returns. No single copy may therefore remove a seat.
 
-// reportMismatchAfter is how long profiles differ before that is said: a new one reaches the boards
-// one after the other.
+// reportMismatchAfter is how long profiles must differ before a warning, because a new profile reaches the boards one
+// by one.
 const reportMismatchAfter = 10 * time.Second
 
-// voterBounds are the lowest and the highest `voters` in the profiles of this board
-// and of all living ones. A board that shows none has no say.
+// voterBounds returns the lowest and the highest `voters` in the profiles of all living boards, including this one.
+// Boards that publish no value are ignored.
 func voterBounds(s State) (low, high int) {
 	low, high = s.Want.Voters, s.Want.Voters
 	for _, p := range s.Peers {
@@ -29,13 +28,12 @@ func voterBounds(s State) (low, high int) {
 	return low, high
 }
 
-// minVoters is what `voters` can bring the fleet down to. Fewer than three survive no
-// death: down to there a board goes only by an order of its own, `agent leave`.
+// minVoters is the smallest size to which `voters` shrinks a cluster. Fewer than three voters tolerate no failure, so
+// going lower needs an explicit `agent leave`.
 const minVoters = 3
 
-// targetStable reports whether for a minute no profile has asked for more voters than the highest
-// does now. The board of a voter that answers and whose badge is not seen may ask for
-// more.
+// targetStable reports whether the highest `voters` has been unchanged for churnWindow. It is false while a responsive
+// voter's badge is missing, because that profile may ask for more.
 func targetStable(s State) bool {
 	for _, m := range s.Cluster.Members {
 		if m.ID == s.Disk.Member || m.Learner || !progress(s, m.ID).Active {
@@ -48,8 +46,8 @@ func targetStable(s State) bool {
 	return lasts(s.Asks.Since, s.Now, churnWindow)
 }
 
-// replaceAfter is the longest `replace_after` in the profiles of this board and of all
-// living ones; 0: one of them says never.
+// replaceAfter returns the longest `replace_after` in the profiles of all living boards, including this one; 0 if any
+// says never.
 func replaceAfter(s State) time.Duration {
 	longest := s.Want.ReplaceAfter
 	for _, p := range s.Peers {
@@ -64,7 +62,7 @@ func replaceAfter(s State) time.Duration {
 	return longest
 }
 
-// watchProfiles notes how long the profiles say what they say.
+// watchProfiles tracks since when the highest `voters` has had its value, and since when the profiles have differed.
 func (s State) watchProfiles(prev State) State {
 	if _, high := voterBounds(s); s.Asks.Most != high || s.Asks.Since.IsZero() {
 		s.Asks = Asks{high, s.Now}
@@ -73,8 +71,7 @@ func (s State) watchProfiles(prev State) State {
 	return s
 }
 
-// profilesDiffer tells which boards have other values in their profiles than this one
-// where they must be the same in the whole fleet.
+// profilesDiffer warns of fleet-wide settings whose values differ between this board and others.
 func profilesDiffer(s State) []Warning {
 	if !lasts(s.Apart, s.Now, reportMismatchAfter) {
 		return nil
@@ -86,15 +83,15 @@ func profilesDiffer(s State) []Warning {
 	return all
 }
 
-// fleetwide is a value that has to be the same in all profiles.
+// fleetwide is a setting that must be the same in all profiles.
 type fleetwide struct {
 	key  string
 	own  string
-	of   func(Peer) string // "": not known
-	goes string            // what the fleet does meanwhile
+	of   func(Peer) string // "": unknown
+	goes string            // the consequence while the values differ
 }
 
-// sameProfileHint is what the owner does about it.
+// sameProfileHint is the remedy for differing profiles.
 const sameProfileHint = "give all boards one and the same profile"
 
 func differences(s State) []string {
@@ -132,7 +129,7 @@ func differences(s State) []string {
 	return told
 }
 
-// preferOthers names the living boards whose profiles want other boards as voters, or never.
+// preferOthers names the living boards whose voters_prefer or never_vote differs from this board's.
 func preferOthers(s State) []string {
 	var names []string
 	for _, p := range s.Peers {
@@ -143,7 +140,7 @@ func preferOthers(s State) []string {
 	return names
 }
 
-// differs says which living boards have which other values, or "".
+// differs describes the living boards that have another value, or returns "".
 func (v fleetwide) differs(s State) string {
 	if v.own == "" {
 		return ""
@@ -183,8 +180,8 @@ func formatHeartbeat(d time.Duration) string {
 	return d.String()
 }
 
-// heartbeatOf is not known of a board whose version does not tell, which says nothing
-// of replace_after either.
+// heartbeatOf returns a peer's `etcd.heartbeat`, or "" for an older version. Such a version publishes no replace_after
+// either.
 func heartbeatOf(p Peer) string {
 	if p.ReplaceAfter == 0 {
 		return ""

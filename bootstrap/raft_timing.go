@@ -7,31 +7,30 @@ import (
 	"muster/bootstrap/founding"
 )
 
-// DefaultPace is etcd's own: it suits what answers within 100 ms.
+// DefaultPace is etcd's default heartbeat. It suits disks and networks that answer within 100 ms.
 const DefaultPace Pace = 100
 
-// maxHeartbeat is the slowest that etcd takes: an election timeout of 50 s.
+// maxHeartbeat is the slowest timing that etcd accepts: an election timeout of 50 s.
 const maxHeartbeat Pace = 5000
 
-// Pace is etcd's heartbeat in milliseconds, of which ten are the election
-// timeout. Zero is not known.
+// Pace is the raft timing: etcd's heartbeat interval in milliseconds. The election timeout is ten heartbeats. Zero
+// means unknown.
 type Pace int
 
-// Heartbeat is how often a leader shows itself; zero if the pace is not known.
+// Heartbeat returns the heartbeat interval; zero if the timing is unknown.
 func (p Pace) Heartbeat() time.Duration { return time.Duration(p) * time.Millisecond }
 
-// Election is the silence after which a new leader is elected.
+// Election returns the election timeout.
 func (p Pace) Election() time.Duration { return 10 * p.Heartbeat() }
 
-// Measures are what a board measured, in whole milliseconds rounded up; zero is
-// not known.
+// Measures are a board's measured latencies, in milliseconds rounded up; zero means unknown.
 type Measures struct {
-	Sync int `json:"Sync" badge:"f"` // 99 of 100 writes were on its disk within that time, before etcd ran there
-	Trip int `json:"Trip" badge:"i"` // a message to another board and back, the slowest of those boards
-	Used int `json:"Used" badge:"0"` // as Sync, of its member's writes in the best of its last six busy hours
+	Sync int `json:"Sync" badge:"f"` // 99th percentile of synced writes, before etcd ran on this disk
+	Trip int `json:"Trip" badge:"i"` // round-trip time to the slowest peer
+	Used int `json:"Used" badge:"0"` // like Sync, for etcd's writes in the best of its last six busy hours
 }
 
-// StartPace is the pace with which etcd starts: the plan's for a founder, else the fleet's.
+// StartPace returns the raft timing to start etcd with: the plan's for a founder, else the fleet's.
 func StartPace(p *founding.Plan, fleet Pace) Pace {
 	if p != nil {
 		return PlanPace(p)
@@ -39,28 +38,27 @@ func StartPace(p *founding.Plan, fleet Pace) Pace {
 	return cmp.Or(fleet, DefaultPace)
 }
 
-// PlanPace is the pace that the founders start with.
+// PlanPace returns the raft timing that the founders start with.
 func PlanPace(p *founding.Plan) Pace { return cmp.Or(Pace(p.Heartbeat), DefaultPace) }
 
-// Pacing is what a board knows of the fleet's pace by itself.
+// Pacing holds a board's local inputs to the raft timing.
 type Pacing struct {
-	Fixed bool     `json:"Fixed"` // the profile names the values
+	Fixed bool     `json:"Fixed"` // the profile fixes the timing
 	Own   Measures `json:"Own"`
-	Kept  Pace     `json:"Kept"` // what this board last went by
-	Runs  Pace     `json:"Runs"` // that of its running etcd; zero where none runs
+	Kept  Pace     `json:"Kept"` // the fleet's timing as stored on this board
+	Runs  Pace     `json:"Runs"` // the timing of the running etcd; zero if none runs
 }
 
-// How long the members must have needed another pace before the steward changes
-// it. A change restarts the etcd of every member once: a night of backups is no
-// reason, and a fleet that is slower than it must be only finds a dead leader some
-// seconds later.
+// How long the members must need another timing before the leader changes it. A change restarts every member's etcd
+// once. One night of backups does not justify that, and a timing that is too slow only delays a failover by some
+// seconds.
 const (
 	slowDownAfter = time.Minute
 	speedUpAfter  = 24 * time.Hour
 )
 
-// FoundingPace is what a plan that this board proposes would name: for the slowest
-// of the boards that could found. Zero stands for DefaultPace.
+// FoundingPace returns the raft timing for a plan that this board proposes, which suits the slowest possible founder.
+// Zero means DefaultPace.
 func FoundingPace(s State) Pace {
 	boards := []Measures{s.Pacing.Own}
 	for _, p := range acceptors(s.Observation) {
@@ -73,12 +71,10 @@ func FoundingPace(s State) Pace {
 	return p
 }
 
-// PaceFor is the pace for boards that measured this: the first that has a
-// heartbeat as long as their slowest disk and way, as etcd advises for the network
-// (etcd.io/docs/v3.6/tuning). A disk counts like the network, because a leader
-// sends no heartbeat while its log is on the way to the disk. Ten heartbeats then
-// hold ten such writes in a row. What no pace suits gets the slowest. It is zero
-// while nothing is known; whole says that nothing is missing.
+// PaceFor returns the fastest timing whose heartbeat covers the slowest disk and round trip of the boards, as etcd
+// advises for the network (etcd.io/docs/v3.6/tuning). Disks count too, because a leader sends no heartbeat while it
+// syncs its log. An election timeout then covers ten such writes in a row. Boards that are too slow for every timing
+// get the slowest. p is zero if nothing was measured; whole reports whether all measurements are present.
 func PaceFor(boards []Measures) (p Pace, whole bool) {
 	slowest, whole := 0, len(boards) > 0
 	for _, m := range boards {
@@ -96,9 +92,8 @@ func PaceFor(boards []Measures) (p Pace, whole bool) {
 	return 500, whole
 }
 
-// watchTiming finds the pace that this board goes by. The steward decides it and
-// shows it on its badge; all others follow the badge, and keep what they have as long
-// as there is none.
+// watchTiming updates the fleet's raft timing. The leader chooses the timing and publishes it on its badge. Other
+// boards follow that badge, and keep their stored value while there is none.
 func (s State) watchTiming(prev State) State {
 	s.Pace = storedTiming(s)
 	s.TooFast, s.TooSlow, s.OffPace = time.Time{}, time.Time{}, time.Time{}
@@ -121,7 +116,7 @@ func (s State) watchTiming(prev State) State {
 	return s
 }
 
-// storedTiming is the one that this board went by before: what it kept, else the plan's.
+// storedTiming returns the timing stored on this board, else the plan's.
 func storedTiming(s State) Pace {
 	if s.Pacing.Kept == 0 && s.Plan != nil {
 		return PlanPace(s.Plan)
@@ -129,8 +124,8 @@ func storedTiming(s State) Pace {
 	return s.Pacing.Kept
 }
 
-// Unkept is the pace that this board must not forget, because a restart would go by
-// another one; zero if there is none.
+// Unkept returns a new timing that must be persisted, because a restart would otherwise use the old one; zero if there
+// is none.
 func Unkept(s State) Pace {
 	if s.Pacing.Fixed || s.Pace == storedTiming(s) {
 		return 0
@@ -138,7 +133,7 @@ func Unkept(s State) Pace {
 	return s.Pace
 }
 
-// memberMeasures are those of all members, zero for one whose board is not seen.
+// memberMeasures returns the measurements of all members; zero for a member whose board is not seen.
 func (s State) memberMeasures() []Measures {
 	var all []Measures
 	for _, m := range s.Cluster.Members {
@@ -154,8 +149,8 @@ func (s State) memberMeasures() []Measures {
 	return all
 }
 
-// leaderTiming is what the steward of this board's cluster shows. While leadership
-// moves two badges may show one: if they differ neither is followed.
+// leaderTiming returns the timing on the badge of this cluster's leader. During a leader change two badges may show
+// one; if they differ, it returns zero.
 func (s State) leaderTiming() Pace {
 	cluster := s.Disk.Cluster
 	if s.Plan != nil {
@@ -174,8 +169,8 @@ func (s State) leaderTiming() Pace {
 	return shown
 }
 
-// SteeredPace is the pace that this board shows to the fleet; zero if it is not the
-// steward, or the profile names the values.
+// SteeredPace returns the timing that this board publishes; zero if it is not the leader or the profile fixes the
+// timing.
 func SteeredPace(s State) Pace {
 	if s.Pacing.Fixed || !s.isLeader() {
 		return 0

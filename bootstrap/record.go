@@ -6,25 +6,24 @@ import (
 	"muster/bootstrap/founding"
 )
 
-// Record is what a board keeps on its disk of its own life: how far that has come, and what was begun. Its steps are
-// pure, and return the next record; whoever takes one writes it to the disk first.
+// Record is a board's persistent state in one life. Its methods are pure and return the next record, which the caller
+// must persist before acting on it.
 type Record struct {
-	// Life is drawn with a data directory: the same board with a new disk has another one.
+	// Life is the incarnation. It is created with the data directory, so a board with a new disk has a new one.
 	Life string `json:"life"`
 	// Seq rises with each start of the agent, each change of address and each life.
 	Seq uint64 `json:"seq"`
 	Past
-	// Pace is the fleet's, as this board last went by it; 0: the plan's.
+	// Pace is the fleet's raft timing as this board last knew it; 0: the plan's.
 	Pace Pace `json:"heartbeat_ms,omitempty"`
-	// Yielded are the clusters whose plans are never taken again.
+	// Yielded are the clusters whose plans are never accepted again.
 	Yielded []string `json:"yielded,omitempty"`
 }
 
-// Noted keeps what a board must not forget of what it sees on its disk: that a member of this life was started, and
-// that its data may not be what the others hold. A log that is seen proves that there was a member, whether or not etcd
-// runs now: it may have voted. What was begun with a first start has then ended. A log that has no readable signature
-// proves that only where this board had begun a first start: else somebody put it there, and the board stays free to
-// found or join once it is moved away.
+// Noted records what the disk proves: that a member was started in this life, and that its data may differ from the
+// others'. An existing log proves a member, which may have voted, whether or not etcd runs now. It also completes the
+// intent of a first start. A log without a readable ownership mark counts only if this board began a first start.
+// Otherwise a person put it there, and the board may still found or join once it is moved away.
 func (r Record) Noted(s State, d Disk) Record {
 	if s.Self.Life == r.Life && r.Intent.Do != IntentSetAside {
 		r.Origin = r.noted(s)
@@ -42,8 +41,8 @@ func (r Record) Noted(s State, d Disk) Record {
 	return r
 }
 
-// Begins is what a board writes down before it carries out an action that a power cut must not leave unnamed: a first
-// start, or the setting aside of data. It is the zero Intent for any other action.
+// Begins returns the intent to persist before an action that must be resumed after a power cut: a first start, or
+// archiving. It returns the zero Intent for other actions.
 func Begins(a Action) Intent {
 	switch {
 	case a.Do == SetAside:
@@ -56,7 +55,7 @@ func Begins(a Action) Intent {
 	return Intent{}
 }
 
-// Confirmed notes that a list of the quorum, read after member was updated, has it at this board's peer URL.
+// Confirmed clears Readdressed if list, read from the quorum after the member update, shows the member at peerURL.
 func (r Record) Confirmed(list []Member, member, peerURL string) Record {
 	if m := listed(list, member); m != nil && m.PeerURL == peerURL {
 		r.Readdressed = false
@@ -64,7 +63,7 @@ func (r Record) Confirmed(list []Member, member, peerURL string) Record {
 	return r
 }
 
-// Forgoes notes that the plan of a cluster is never taken again.
+// Forgoes records that a cluster's plan is never accepted again.
 func (r Record) Forgoes(cluster string) Record {
 	if cluster != "" && !slices.Contains(r.Yielded, cluster) {
 		r.Yielded = append(slices.Clip(r.Yielded), cluster)
@@ -72,8 +71,8 @@ func (r Record) Forgoes(cluster string) Record {
 	return r
 }
 
-// Replaced is the cluster whose plan gives way to another one, or "". In a recovery it is the one whose data goes on,
-// even if this board knows no plan of it; else that of the known plan.
+// Replaced returns the cluster that the plan by replaces, or "". In a recovery that is the cluster whose data is
+// carried over, even if this board knows no plan for it. Otherwise it is the cluster of the known plan.
 func Replaced(by, known *founding.Plan, recovery bool) string {
 	switch {
 	case by == nil:
@@ -86,14 +85,14 @@ func Replaced(by, known *founding.Plan, recovery bool) string {
 	return clusterID(known)
 }
 
-// GaveUp reports whether the cluster of a plan was given up by this board. The plan of an earlier generation than the
-// present one is heard of all the same: the owner may have made the later one by mistake, and give that up.
+// GaveUp reports whether this board has given up the cluster of plan p. It is false for an earlier generation of the
+// present plan: the owner may have created the later one by mistake, and give that up instead.
 func (r Record) GaveUp(p, present *founding.Plan) bool {
 	id := clusterID(p)
 	return slices.Contains(r.Yielded, id) && (present == nil || !slices.Contains(present.Former, id))
 }
 
-// Next begins another life, once the data of this one lies in the archive. A board that leaves takes no seat in it.
+// Next begins a new life after the present life's data was archived. If leaves is set, the board takes no seat in it.
 func (r Record) Next(life string, leaves bool) Record {
 	next := Record{Life: life, Seq: r.Seq + 1, Yielded: r.Yielded}
 	next.Changes = r.Changes
@@ -103,23 +102,22 @@ func (r Record) Next(life string, leaves bool) Record {
 	return next
 }
 
-// Outcome is what comes of setting data aside. A board decides it before it moves anything, and keeps it with the
-// intent.
+// Outcome is the result of archiving. A board decides it before it moves anything, and persists it with the intent.
 type Outcome struct {
-	Life   string // the next one
-	Leaves bool   // the board takes no seat in it
-	Gone   string // the cluster whose plan is never taken again; "" none
-	Remade bool   // the data of a new cluster takes the place of the old
+	Life   string // the next life
+	Leaves bool   // the board takes no seat in that life
+	Gone   string // the cluster whose plan is never accepted again; "": none
+	Remade bool   // the data of a new cluster replaces the old data
 }
 
-// SetAside is the record once the data lies in the archive. Data that was remade has a member from the start.
+// SetAside returns the record after archiving. Remade data already holds a member.
 func (r Record) SetAside(o Outcome) Record {
 	next := r.Next(o.Life, o.Leaves).Forgoes(o.Gone)
 	next.Born = o.Remade
 	return next
 }
 
-// Adopts begins a life with data that has a member already, such as that of a cluster made by hand.
+// Adopts begins a life with data that already holds a member, such as that of a cluster set up by hand.
 func (r Record) Adopts(life string) Record {
 	next := r.Next(life, false)
 	next.Born = true

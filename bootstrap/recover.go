@@ -9,9 +9,9 @@ import (
 	"muster/bootstrap/founding"
 )
 
-// RecoverRefusal says why this board must not make a new cluster from its data now, or "". Only the owner can know that
-// a board that is off, or a replaced disk, never comes back. The board can see everything else for itself, and refuses
-// while the old cluster works or still can.
+// RecoverRefusal returns why this board must not make a new cluster from its data now, or "". Only the owner knows that
+// a board which is off, or a replaced disk, will never return. The board checks everything else itself, and refuses
+// while the old cluster works or still could.
 func RecoverRefusal(s State) string {
 	if s.From != "" {
 		return restoreRefusal(s)
@@ -51,25 +51,24 @@ func RecoverRefusal(s State) string {
 	return newerDataRefusal(s)
 }
 
-// LostForGood reports whether this board's cluster can never have a quorum again, whatever is switched on: the boards
-// of all its voters are on, most of them live on without their data, and it has been so for as long as a voter may be
-// silent before it loses its seat. It is false where the fleet has another cluster: the data here may be a former
-// one's.
+// LostForGood reports whether this board's cluster can never have a quorum again: all voters' boards are on, most of
+// them without their data, and the cluster has been leaderless for replace_after. It is false if the fleet has another
+// cluster, because the local data may then be of a former one.
 func LostForGood(s State) bool {
 	e, after := electorateOf(s), replaceAfter(s)
 	return Survives(s) && s.Founding.Rival == nil && s.Etcd.Proc == ProcRunning &&
 		e.forGood() && e.on+len(e.blank) == e.voters && after > 0 && lasts(s.Leaderless, s.Now, after)
 }
 
-// Survives reports whether the data here may be what a new cluster is made from: it is of the fleet's present cluster,
-// as far as this board knows, and no quorum of that is known.
+// Survives reports whether a new cluster may be made from the local data: it belongs to the fleet's present cluster, as
+// far as this board knows, and that cluster has no known quorum.
 func Survives(s State) bool {
 	return s.Disk.State == DiskMember && s.Plan != nil && s.Disk.Cluster == clusterID(s.Plan) && !superseded(s) &&
 		s.Etcd.Quorum != QuorumHeld && !s.Cluster.known(s.Now)
 }
 
-// RecoverySource is the board that makes the new cluster: of all that have data the one whose log goes furthest, so that no write
-// is lost that any of them has. Of equal ones it is that with the lowest ID, whoever asks. "" if none is known.
+// RecoverySource returns the board that makes the new cluster, or "". It is the survivor with the most up-to-date log,
+// so that no surviving write is lost. The lowest ID wins a tie, so all boards agree.
 func RecoverySource(survivors map[string]Mark) (board string) {
 	for id, last := range survivors {
 		if at := survivors[board]; board == "" || last.Newer(at) || last == at && id < board {
@@ -79,7 +78,7 @@ func RecoverySource(survivors map[string]Mark) (board string) {
 	return board
 }
 
-// newerDataRefusal says why this board must not go on with its data because another living one has some too, or "".
+// newerDataRefusal returns why another living board may have newer data than this one, or "".
 func newerDataRefusal(s State) string {
 	if s.Chosen {
 		return ""
@@ -113,8 +112,8 @@ func (s State) declaredGone(names ...string) bool {
 	return slices.ContainsFunc(s.Gone, func(g string) bool { return slices.Contains(names, g) })
 }
 
-// awaited names the voters' boards that are off, not declared gone, and may come back with data (off), and those that
-// were declared gone but are on, or were a moment ago (here).
+// awaited names the voters' boards that block a recovery. Those in off are off, not declared gone, and may return with
+// data. Those in here were declared gone but are on, or were a moment ago.
 func awaited(s State) (off, here []string) {
 	for _, m := range storedMembers(s) {
 		host, known := hostOf(s, m.ID)
@@ -133,7 +132,7 @@ func awaited(s State) (off, here []string) {
 	return off, here
 }
 
-// holders are the other living boards that hold data of this board's cluster.
+// holders returns the other living boards that hold data of this board's cluster.
 func holders(s State) (list []Peer) {
 	for _, p := range s.Peers {
 		if p.Alive && p.Data && !lacksData(p.Role == "learner", p.Log) &&
@@ -158,8 +157,8 @@ func orNothing(format string, names []string) string {
 	return fmt.Sprintf(format, strings.Join(names, ", "))
 }
 
-// recovering carries out the order to make a new cluster. The old data stays as it is until the new one is complete.
-// The order ends by itself if the old cluster answers.
+// recovering carries out the order to make a new cluster. The old data is untouched until the new data is complete. The
+// order is cancelled if the old cluster answers.
 func recovering(s State) Action {
 	if s.Disk.Intent.From != "" {
 		return restoring(s)
@@ -178,7 +177,7 @@ func recovering(s State) Action {
 	case s.Self.PeerURL == "":
 		return noAddress(s)
 	case !lasts(s.Here, s.Now, lostAfter):
-		// After a power cut the others may come back with their data too.
+		// After a power cut the other voters may return with their data.
 		return Action{Do: Wait, Row: Recover, Why: say + "; it looks for the old cluster first",
 			WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	}
@@ -189,8 +188,8 @@ func recovering(s State) Action {
 	return a
 }
 
-// otherRecoverer names another board that makes a new cluster by order, or has made one, or is "". Of two that were given
-// the order at the same moment the one with the lower ID goes on.
+// otherRecoverer names another board that is making or has made a new cluster, or returns "". If two boards got the
+// order at the same time, the lower ID continues.
 func otherRecoverer(s State) string {
 	for _, p := range s.Peers {
 		made := superseded(s) && p.Healthy && p.Cluster == clusterID(s.Founding.Rival)
@@ -208,8 +207,8 @@ func recoverWhy(snapshot string) string {
 	return "by order, this board makes a new cluster from its data"
 }
 
-// NextPlan is the plan of the new cluster that a board makes from the present one's data. Former names the present
-// cluster, so that the other boards leave it for the new one.
+// NextPlan returns the plan of the cluster that a recovery creates. Former names the present cluster, so that the other
+// boards leave it for the new one.
 func NextPlan(s State, f founding.Founder, token string) founding.Plan {
 	next := founding.Plan{Cluster: s.Want.Cluster, Generation: 2, Token: token, Founders: []founding.Founder{f}}
 	if s.Plan != nil {
@@ -225,9 +224,9 @@ func superseded(s State) bool {
 	return next != nil && s.Plan != nil && slices.Contains(next.Former, clusterID(s.Plan))
 }
 
-// succeeded reports whether a later generation of this board's cluster is at work, and this one is not: a cluster that
-// works gives way only by order. It does not work where too few of its boards are on, or none of them has started etcd:
-// two that come back together would else wait for each other, and revive it.
+// succeeded reports whether a later generation of this board's cluster works and this one does not. A working cluster
+// gives way only by order. A cluster does not work if too few of its boards are on, or if none of them has started
+// etcd. Without the second case, two boards that return together would wait for each other and revive it.
 func succeeded(s State) bool {
 	e := electorateOf(s)
 	idle := s.Etcd.Proc == ProcStopped && len(e.idle) == e.on-1

@@ -8,25 +8,24 @@ import (
 )
 
 const (
-	// silentFactor is how many times replace_after a voter whose board is on may not
-	// vote: its agent, or a person who reads why it does not, may still mend it, and to
-	// set its data aside costs more than to take a dead board's seat.
+	// silentFactor multiplies replace_after for a voter whose board is on but which does not vote. Its agent or a
+	// person may still repair it, and archiving its data costs more than replacing a dead board.
 	silentFactor = 2
-	// reportSilenceAfter is how long a voter may be silent before that is told: it may restart.
+	// reportSilenceAfter is how long a voter may be silent before that is reported. It may only be restarting.
 	reportSilenceAfter = 10 * time.Second
-	// absenceTTL is how long what a steward said of a voter counts without a steward
-	// that says so: from one leader to the next it is a few elections.
+	// absenceTTL is how long a leader's report of a missing voter stays valid without being repeated. It spans the few
+	// elections of a failover.
 	absenceTTL = 3 * time.Minute
-	// maxMissed bounds the minutes that are believed.
+	// maxMissed bounds the minutes that are accepted from a badge.
 	maxMissed = 1 << 20
-	// A steward that may be blind hands leadership over once in handAgain, and goes on
-	// trying for handing: the voter that is asked may not be able to lead.
+	// A leader that may be cut off from gossip hands over at most once per handOverInterval. It retries for
+	// handOverWindow, because the chosen voter may be unable to lead.
 	handOverInterval = 10 * time.Minute
 	handOverWindow   = 5 * time.Second
 )
 
-// LongestMissing is the voter that this board, as the steward, misses for the longest, for its
-// badge; the zero value if it misses nobody.
+// LongestMissing returns, for the leader's badge, the voter that has been missing longest. It is zero if none is
+// missing or this board does not lead.
 func LongestMissing(s State) Missed {
 	if !s.isLeader() {
 		return Missed{}
@@ -45,8 +44,8 @@ func LongestMissing(s State) Missed {
 	return longest
 }
 
-// watchHeard keeps what the stewards of this board's cluster say that they miss, this
-// board among them, until a board shows that the voter is back.
+// watchHeard remembers the missing voters that this cluster's leaders report, including this board, until a badge shows
+// that the voter is back.
 func (s State) watchHeard(prev State) State {
 	heard := map[string]Absence{}
 	for id, a := range prev.Heard {
@@ -81,7 +80,7 @@ func (s State) watchHeard(prev State) State {
 	for _, p := range s.Peers {
 		if a, ok := heard[p.Member]; ok && p.Alive {
 			if a.Unseen = (time.Time{}); p.Healthy {
-				// Its etcd has a leader: whatever it was silent for is over.
+				// Its etcd has a leader, so it is no longer silent.
 				a.Silent = time.Time{}
 			}
 			heard[p.Member] = a
@@ -93,8 +92,8 @@ func (s State) watchHeard(prev State) State {
 	return s
 }
 
-// mergeAbsence joins what was known of an absence with what a badge says, which is up to a
-// minute too late, and some seconds old. What is much later is another absence.
+// mergeAbsence merges the known start of an absence with the one from a badge, which is rounded to minutes and some
+// seconds old. A much later start is a new absence.
 func mergeAbsence(known, told time.Time) time.Time {
 	if known.IsZero() || told.Before(known) || told.Sub(known) > 2*time.Minute {
 		return told
@@ -102,8 +101,7 @@ func mergeAbsence(known, told time.Time) time.Time {
 	return known
 }
 
-// overdueVoter is a voter whose seat is free: unseen for as long as all profiles allow, or with
-// its board on and silent for longer.
+// overdueVoter returns a voter that is due for replacement, or nil.
 func overdueVoter(s State) *Member {
 	for i, m := range s.Cluster.Members {
 		if !m.Learner && overdue(s, m.ID) {
@@ -113,8 +111,8 @@ func overdueVoter(s State) *Member {
 	return nil
 }
 
-// missedVoter says of a voter for how long it is missed, or "", and after how long it loses
-// its seat for that.
+// missedVoter describes how long a voter has been missing, or returns "". after is the absence at which it loses its
+// seat.
 func missedVoter(s State, m *Member) (text string, after time.Duration) {
 	after = replaceAfter(s)
 	unseen, silent := s.Unseen[m.ID], s.Silent[m.ID]
@@ -134,8 +132,7 @@ func missedVoter(s State, m *Member) (text string, after time.Duration) {
 	return "", 0
 }
 
-// NotVoting says of each voter whose board is on, and which raft does not hear, for how long that is so. Only the
-// leader's board knows.
+// NotVoting describes each voter whose board is on but which raft does not hear. Only the leader knows.
 func NotVoting(s State) []string {
 	var all []string
 	for i, m := range s.Cluster.Members {
@@ -146,9 +143,8 @@ func NotVoting(s State) []string {
 	return all
 }
 
-// handOver gives leadership to a voter whose board this one does not see, where a seat
-// waits for a standby and this board may be the one that sees none: boards of voters
-// that answer are missing in its gossip, as many as are there.
+// handOver transfers leadership when a voter is overdue, no standby is visible, and this board may be cut off from
+// gossip: at least half of the responsive voters' boards are not seen. The target is one of those voters.
 func handOver(s State, m *Member) (Action, bool) {
 	there, hidden := 0, (*Member)(nil)
 	missed := 0
@@ -176,8 +172,8 @@ func handOver(s State, m *Member) (Action, bool) {
 // handingOver reports whether this board has just begun to hand leadership over.
 func (s State) handingOver() bool { return !s.Handed.IsZero() && s.Now.Sub(s.Handed) < handOverWindow }
 
-// watchSeats notes since when each member is unseen or silent, from where replace_after counts; shows says what counts
-// as seen.
+// watchSeats tracks boards that come and go and, on the leader, since when each member is unseen (see memberSeen) or
+// silent. replace_after counts from those times.
 func (s State) watchSeats(prev State) State {
 	s.Moves = nil
 	for _, m := range prev.Moves {
@@ -205,7 +201,7 @@ func (s State) watchSeats(prev State) State {
 	for _, m := range s.Cluster.Members {
 		heard := Absence{}
 		if prev.Unseen == nil {
-			// It goes on where the steward before it was. Later it knows better by itself.
+			// A new leader continues its predecessor's timers, and then relies on its own view.
 			heard = s.Heard[m.ID]
 		}
 		if !memberSeen(s, m) {
@@ -222,8 +218,8 @@ func (s State) watchSeats(prev State) State {
 	return s
 }
 
-// replace takes the seat of a dead voter: it goes first, because etcd v3.7.3
-// adds nobody while a voter is down (server/etcdserver/util.go).
+// replace removes a dead voter so that a standby can take its seat. The removal comes first, because etcd v3.7.3 adds
+// no member while a voter is down (server/etcdserver/util.go).
 func replace(s State, m *Member) (Action, bool) {
 	if noReplacement(s) != "" {
 		return Action{}, false
@@ -232,12 +228,12 @@ func replace(s State, m *Member) (Action, bool) {
 	return remove(s, SeatReplace, m, text+"; it loses its seat to a standby")
 }
 
-// noReplacement says why no other board could get the seat of a voter that does not answer, or "". Such a voter keeps
-// its seat: it may return, and without it the cluster would stay smaller for good.
+// noReplacement returns why no board could take the seat of an unresponsive voter, or "". Such a voter keeps its seat:
+// it may return, and without it the cluster would stay smaller for good.
 //
-// The conditions are those of add and tendLearner, applied to the member list as it will be after the removal. One
-// is left out: add may wait for a second standby where the count would be even. Four voters of which one is dead
-// survive no further failure, three do.
+// The conditions are those of add and reconcileLearner, applied to the member list after the removal. One is omitted:
+// add may wait for a second standby if the count would become even. Four voters of which one is dead tolerate no
+// further failure, but three do.
 func noReplacement(s State) string {
 	if _, high := voterBounds(s); s.Cluster.voters() > max(high, minVoters) && targetStable(s) {
 		return "" // the seat is surplus
@@ -245,7 +241,8 @@ func noReplacement(s State) string {
 	if why := profileForbidsReplacement(s); why != "" {
 		return why
 	}
-	// etcd adds nobody while a voter is down, so all silent voters must go before the first replacement comes.
+	// etcd adds no member while a voter is down, so all silent voters must be removed before the first replacement
+	// joins.
 	after, need := s, 0
 	after.Cluster.Members = nil
 	for i, m := range s.Cluster.Members {
@@ -271,7 +268,7 @@ func noReplacement(s State) string {
 	return ""
 }
 
-// keepsSeat says why a voter that is missed will not be replaced when its time is up, or "".
+// keepsSeat returns why a missing voter will not be replaced when it becomes overdue, or "".
 func keepsSeat(s State, member string) string {
 	if overdue(s, member) || reflashedBoard(s, member) != nil {
 		return noReplacement(s)
@@ -281,7 +278,8 @@ func keepsSeat(s State, member string) string {
 
 const noStandby = "no standby could take its seat"
 
-// profileForbidsReplacement names the boards whose profiles ask for fewer voters than there are, or is "".
+// profileForbidsReplacement returns a reason that names the boards whose profiles ask for fewer voters than there are,
+// or "".
 func profileForbidsReplacement(s State) string {
 	low, _ := voterBounds(s)
 	if s.Cluster.voters() <= low {
@@ -299,7 +297,7 @@ func profileForbidsReplacement(s State) string {
 	return fmt.Sprintf("no replacement may be added while the profile of %s says `voters: %d`", someOf(boards), low)
 }
 
-// overdue reports whether a voter has been missed for as long as all profiles allow.
+// overdue reports whether a voter has been unseen for the longest replace_after, or silent for silentFactor times that.
 func overdue(s State, member string) bool {
 	if s.Unseen[member].IsZero() && s.Silent[member].IsZero() {
 		return false
@@ -308,8 +306,7 @@ func overdue(s State, member string) bool {
 	return after > 0 && (lasts(s.Unseen[member], s.Now, after) || lasts(s.Silent[member], s.Now, silentFactor*after))
 }
 
-// reflashedBoard is the board that started a member and lives on with another disk, if raft does not hear of that
-// member; else nil.
+// reflashedBoard returns a silent member's host if that board is alive with another disk; else nil.
 func reflashedBoard(s State, member string) *Peer {
 	host, known := hostOf(s, member)
 	p := peerByID(s.Peers, host.Board)
@@ -320,8 +317,8 @@ func reflashedBoard(s State, member string) *Peer {
 	return nil
 }
 
-// reflashed finds a member whose data is gone and which may be removed, and the name of its board. A voter needs no
-// replacement if its board was told to leave, or if no profile asks for its seat.
+// reflashed returns a removable member whose data is gone, and its board's name. A voter needs no replacement if its
+// board was ordered to leave, or if no profile asks for its seat.
 func reflashed(s State) (*Member, string) {
 	_, high := voterBounds(s)
 	i := slices.IndexFunc(s.Cluster.Members, func(m Member) bool {

@@ -9,11 +9,11 @@ import (
 	"muster/bootstrap/founding"
 )
 
-// This file decides how a new cluster is made from a snapshot by order. restore_file.go gives the same order for a file
-// beside the profile.
+// A restore makes a new cluster from a snapshot, by order. In restore_file.go a snapshot file beside the profile gives
+// the same order.
 
-// restoreRefusal is RecoverRefusal for a snapshot. Any board's data is newer, so either no board has data any more, or
-// the cluster works and may be replaced.
+// restoreRefusal is RecoverRefusal for a snapshot. Any board's data is newer than a snapshot, so either no board may
+// have data, or the cluster must be working and replaceable.
 func restoreRefusal(s State) string {
 	switch {
 	case s.Self.PeerURL == "":
@@ -35,7 +35,7 @@ func restoreRefusal(s State) string {
 	return ""
 }
 
-// replaceRefusal says why a cluster that works must not give way to a snapshot, or "".
+// replaceRefusal returns why a snapshot must not replace the working cluster, or "".
 func replaceRefusal(s State) string {
 	other := otherCluster(s, ownCluster(s))
 	switch {
@@ -81,16 +81,16 @@ func mayHoldData(s State) (off []string) {
 	return off
 }
 
-// ClusterWorks reports whether a quorum of the fleet's cluster has answered, or a member says that it has a leader.
+// ClusterWorks reports whether a quorum of the fleet's cluster has answered, or a member reports a leader.
 func ClusterWorks(s State) bool { return clusterSeen(s) }
 
-// pledgeRecovery writes the order down, so that it outlasts a power cut.
+// pledgeRecovery persists the order, so that it survives a power cut.
 func pledgeRecovery(s State, from string, displaces bool) Action {
 	return Action{Do: Pledge, Row: Recover, Why: recoverWhy(from), Again: recheckInterval,
 		Intent: Intent{Do: IntentRecover, Cluster: ownCluster(s), From: from, Displaces: displaces}}
 }
 
-// callOff ends the order without a new cluster.
+// callOff cancels the order.
 func callOff(why string) Action {
 	return Action{Do: Pledge, Row: Recover, Why: why + ", so this board makes no new cluster", Again: recheckInterval}
 }
@@ -124,9 +124,9 @@ func restoring(s State) Action {
 	return a
 }
 
-// fenceIfEmpty checks that the new cluster costs no write: there is no other data, or the cluster has never taken a write
-// and is fenced so that it takes none. It is false once the way is clear. A cluster may appear at any time, because
-// other boards may have been founding one when the order came.
+// fenceIfEmpty ensures that the restore loses no write: either there is no other data, or the cluster is empty and
+// fenced. It returns false once the restore can proceed. A cluster may appear at any time, because other boards may
+// have been founding one when the order arrived.
 func fenceIfEmpty(s State, say string) (Action, bool) {
 	wait := Action{Do: Wait, Row: Recover, WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	own := s.Disk.State == DiskMember && !lacksData(s.Etcd.Learner, s.Disk.Log)
@@ -152,22 +152,22 @@ func fenceIfEmpty(s State, say string) (Action, bool) {
 	return Action{}, false
 }
 
-// AsksForKeys reports whether this board needs to know if its cluster has ever taken a write, and if it is fenced.
+// AsksForKeys reports whether the agent must read if the cluster has ever taken a write, and if it is fenced.
 func AsksForKeys(s State) (keys, fence bool) {
 	fence = s.Disk.Intent.From != "" && !s.Disk.Intent.Displaces
 	return fence || mayFill(s), fence
 }
 
-// noCluster stands in a plan's Former where nothing is known of the cluster before. No cluster has this ID.
+// noCluster is the placeholder in Plan.Former for an unknown predecessor. No cluster has this ID.
 const noCluster = "0"
 
-// RestoredPlan is NextPlan for a cluster that is made from a snapshot. The fleet may have forgotten its past, so the
-// snapshot tells it: generation is the one above the snapshot's, and clusters are those that it names.
+// RestoredPlan is NextPlan for a restore. The fleet may have lost its history, so the snapshot supplies it: generation
+// is the snapshot's plus one, and clusters are the IDs that the snapshot names.
 func RestoredPlan(s State, f founding.Founder, token string, generation uint64, clusters []string) founding.Plan {
 	next := NextPlan(s, f, token)
 	next.Generation, next.Displaces = max(next.Generation, generation), s.Disk.Intent.Displaces
 	if s.Disk.Intent.FromFile() {
-		// Nobody has ordered those clusters to give way: one of them may still work somewhere.
+		// No order has told those clusters to give way, and one of them may still work somewhere.
 		clusters = nil
 	}
 	known := slices.DeleteFunc(next.Former, func(id string) bool { return id == "" })
@@ -179,13 +179,13 @@ func RestoredPlan(s State, f founding.Founder, token string, generation uint64, 
 	return next
 }
 
-// displaces reports whether a plan's cluster takes the place of another one, even if that works.
+// displaces reports whether the plan's cluster replaces the given cluster even if that one works.
 func displaces(p *founding.Plan, cluster string) bool {
 	return p != nil && p.Displaces && len(p.Former) > 0 && p.Former[len(p.Former)-1] == cluster
 }
 
-// displaced reports whether this board's cluster gives way to another one that works, whatever its own state: a
-// snapshot was restored over it, or it was planned only to wait for one.
+// displaced reports whether this board's cluster must give way to another working cluster, whatever its own state: a
+// snapshot was restored over it, or its plan only awaited a restore.
 func displaced(s State) bool {
 	if s.Plan == nil || s.Founding.Rival == nil {
 		return false
@@ -196,7 +196,7 @@ func displaced(s State) bool {
 		slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Alive && p.Healthy && p.Cluster == theirs })
 }
 
-// leaveDisplaced sets the data of a displaced cluster aside once a quorum of the new one has answered.
+// leaveDisplaced archives the data of a displaced cluster once a quorum of the new one has answered.
 func leaveDisplaced(s State) Action {
 	theirs := clusterID(s.Founding.Rival)
 	say := fmt.Sprintf("cluster %s was replaced by cluster %s, which was made from a snapshot", s.Disk.Cluster, theirs)
@@ -211,7 +211,7 @@ func leaveDisplaced(s State) Action {
 	return a
 }
 
-// besideDisplaced decides for a member of the restored cluster while board p still works in the replaced one.
+// besideDisplaced handles a member of the restored cluster while board p still runs in the replaced one.
 func besideDisplaced(s State, p *Peer) Action {
 	return Action{Do: Wait, Row: startedAs(s, Restart), WaitsFor: []string{p.Name}, Again: time.Second,
 		Why: fmt.Sprintf("etcd runs in the restored cluster; %s has not left the replaced cluster %s yet",
@@ -219,7 +219,7 @@ func besideDisplaced(s State, p *Peer) Action {
 		Hint: "it follows by itself; an agent of an older version needs `agent yield` there"}
 }
 
-// recoveringPeer returns a board that carries out an order to recover, a living one if there is any; else nil.
+// recoveringPeer returns a board in row recover, preferably a living one; else nil.
 func recoveringPeer(s State) (found *Peer) {
 	for i, p := range s.Peers {
 		if p.State == Recover && (found == nil || p.Alive) {
@@ -229,7 +229,8 @@ func recoveringPeer(s State) (found *Peer) {
 	return found
 }
 
-// fencedForRestore says why writes are blocked while another board restores a snapshot over this empty cluster.
+// fencedForRestore explains that writes are blocked because another board is restoring a snapshot over this empty
+// cluster.
 func fencedForRestore(s State) (Action, bool) {
 	p := recoveringPeer(s)
 	if p == nil {
@@ -244,6 +245,6 @@ func fencedForRestore(s State) (Action, bool) {
 	return a, true
 }
 
-// FromFile reports whether the intent is to restore the file beside the profile. The snapshots that a board keeps
-// have no slash in their names.
+// FromFile reports whether the intent restores the file beside the profile. The names of stored snapshots contain no
+// slash.
 func (in Intent) FromFile() bool { return strings.Contains(in.From, "/") }

@@ -6,26 +6,26 @@ import (
 )
 
 // A snapshot file beside the profile is the owner's order to start the fleet with that data. Blank boards agree on a
-// plan as usual, so the file takes effect only where a founding would. That plan names a restorer, and nobody starts
-// etcd from it: the restorer makes the next generation from its file, and the others go there.
+// plan as usual, so the file takes effect only where a founding would. That plan names a restorer, and no board starts
+// etcd from it. The restorer makes the next generation from its file, and the other boards join that.
 
-// RestoreFile is the snapshot file beside this board's profile. The zero value means that there is none, or that the
-// fleet is past the point where it could be used.
+// RestoreFile is the snapshot file beside this board's profile. The zero value means that there is none, or that it can
+// no longer apply.
 type RestoreFile struct {
 	Path     string `json:"Path"`
-	Revision int64  `json:"Revision"` // of the snapshot; 0: the file is being read, or cannot be used
-	Problem  string `json:"Problem"`  // why it cannot be used; "" if it can, or that is not known yet
-	Cluster  string `json:"Cluster"`  // ID of the cluster that it was taken from; "" not known
-	TooLate  bool   `json:"TooLate"`  // the fleet's cluster was seen to have taken writes
+	Revision int64  `json:"Revision"` // 0: the file is being read, or is unusable
+	Problem  string `json:"Problem"`  // why it is unusable; "" if it is usable or still being read
+	Cluster  string `json:"Cluster"`  // ID of the cluster that it was taken from; "": unknown
+	TooLate  bool   `json:"TooLate"`  // the fleet's cluster has taken writes
 }
 
-// What a badge shows in place of the revision of a restore file.
+// Values of Peer.Restore other than a revision.
 const (
 	fileUnread   = -1
 	fileUnusable = -2
 )
 
-// shown is the file as a badge shows it.
+// shown returns the file's value for Peer.Restore.
 func (f RestoreFile) shown() int64 {
 	switch {
 	case f.Path == "" || f.Revision > 0:
@@ -49,8 +49,7 @@ func fileHolders(s State) (list []Peer) {
 	return list
 }
 
-// bestFile returns the living board with the newest usable file, of equal ones that with the lowest ID; the zero Peer
-// if there is none.
+// bestFile returns the living board with the newest usable file, or the zero Peer. The lowest ID wins a tie.
 func bestFile(s State) (best Peer) {
 	for _, p := range fileHolders(s) {
 		if p.Alive && (p.Restore > best.Restore || p.Restore == best.Restore && p.ID < best.ID) {
@@ -60,11 +59,11 @@ func bestFile(s State) (best Peer) {
 	return best
 }
 
-// Restorer is the life of the board that a new plan names to restore its file, or "".
+// Restorer returns the life of the board whose file a new plan restores, or "".
 func Restorer(s State) string { return bestFile(s).Life }
 
-// beforeFounding keeps a board from proposing a plan until it is clear which snapshot the fleet starts from. A file
-// that cannot be used never leads to an empty cluster. It is false if nothing is in the way.
+// beforeFounding delays a proposal until it is clear which snapshot the fleet starts from. An unusable file never leads
+// to an empty cluster. It returns false if the board may propose.
 func beforeFounding(s State) (Action, bool) {
 	wait := Action{Do: Wait, Row: FoundWaiting, Again: recheckInterval}
 	const off = "switch that board on; if it is gone for good, run `agent recover --from FILE` here, or restart the " +
@@ -109,8 +108,8 @@ func ownFileNotReady(s State, row Row) Action {
 		Hint: "correct or replace that file, or remove it to go on without it; the agent notices by itself"}
 }
 
-// awaitsRestore reports whether this board knows a plan from which nobody is to start etcd. An agent of an older
-// version starts it anyway, and then it is an ordinary plan.
+// awaitsRestore reports whether the known plan names a restorer, so that no board may start etcd from it. If an older
+// agent starts it anyway, it becomes an ordinary plan.
 func awaitsRestore(s State) bool {
 	if s.Plan == nil || s.Plan.Restorer == "" || s.Disk.State != DiskEmpty {
 		return false
@@ -124,7 +123,7 @@ func awaitsRestore(s State) bool {
 	return true
 }
 
-// awaitRestore decides for an empty board while awaitsRestore is true.
+// awaitRestore handles an empty board while awaitsRestore is true.
 func awaitRestore(s State) Action {
 	if a, ok := switchPlan(s); ok {
 		return a
@@ -163,15 +162,15 @@ func awaitRestore(s State) Action {
 }
 
 // mayFill reports whether the fleet founded its cluster without this board's file, and is not known to have written to
-// it. A cluster that was restored, recovered or adopted is never replaced without an order, nor the snapshot's own.
+// it. Only an order replaces a restored, recovered or adopted cluster, or the cluster that the snapshot came from.
 func mayFill(s State) bool {
 	f := s.RestoreFile
 	return f.Revision > 0 && !f.TooLate && s.Plan != nil && len(s.Plan.Former) == 0 && s.Plan.Adopted == "" &&
 		f.Cluster != clusterID(s.Plan)
 }
 
-// fillsEmpty reports whether this board, which came too late for the founding, restores its file over a cluster that
-// has never taken a write.
+// fillsEmpty reports whether this board, which missed the founding, restores its file over a cluster that has never
+// taken a write.
 func fillsEmpty(s State) bool {
 	p := recoveringPeer(s)
 	return mayFill(s) && s.Cluster.known(s.Now) && s.Cluster.Keys == KeysNone && s.Founding.Rival == nil &&

@@ -2,7 +2,7 @@ package bootstrap
 
 import "fmt"
 
-// resume finishes what was begun before the agent was killed.
+// resume finishes the operation that the previous agent began.
 func resume(s State) Action {
 	switch s.Disk.Intent.Do {
 	case IntentFound:
@@ -18,8 +18,7 @@ func resume(s State) Action {
 		"a newer version of the agent can finish it")
 }
 
-// resumeFound makes the first start from a plan again: until its log exists the
-// member has answered nobody.
+// resumeFound repeats a founder's first start. That is safe, because a member without a log has answered nobody.
 func resumeFound(s State) Action {
 	if s.Disk.State == DiskMember {
 		return member(s)
@@ -38,8 +37,8 @@ func resumeFound(s State) Action {
 	return a
 }
 
-// resumeJoin makes the start into a seat again, as long as the seat is there. The
-// intent says that it was given to this life.
+// resumeJoin repeats a joining member's first start if the seat still exists. The intent proves that the seat was
+// offered to this life.
 func resumeJoin(s State) Action {
 	if s.Disk.State == DiskMember {
 		return member(s)
@@ -64,9 +63,8 @@ func resumeJoin(s State) Action {
 	return a
 }
 
-// unfinished reports whether what is on disk is left of a first start which this
-// board began and which never got as far as a log: the member in it answered
-// nobody.
+// unfinished reports whether the data directory is left over from a first start by this board that never created a log.
+// Such a member has answered nobody.
 func unfinished(d Disk) bool {
 	first := d.Intent.Do == IntentFound || d.Intent.Do == IntentJoin
 	return first && !d.Born && (d.State == DiskUnborn || d.State == DiskDamaged && d.Unlogged)

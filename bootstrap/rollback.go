@@ -6,32 +6,27 @@ import (
 	"time"
 )
 
-// A disk that is older than its member has lost what the member acknowledged, and
-// perhaps a vote: an image was put back, a disk lied about fsync, a virtual machine went
-// back to a snapshot. Nothing on it says so. The other boards can tell: they keep how far
-// the log of each member was last shown to be (Owner.Log), and an agent that has just
-// started asks them before it lets its member vote again.
+// A rolled-back disk has lost entries that its member acknowledged, and perhaps a vote: an image was written back, the
+// disk lied about fsync, or a virtual machine reverted to a snapshot. The disk itself does not show this. Other boards
+// act as witnesses: they store each member's last published log position (Bearer.Log), and a newly started agent asks
+// them before its member votes again.
 
 const (
-	// witnessWait is how long a board waits for boards that may remember more than its
-	// disk has. After a mains cut identical boards come back within seconds of each
-	// other. A member whose partner is gone for good waits that long at each start, so
-	// it is no longer.
+	// witnessWait is how long a board waits for witnesses. After a mains cut identical boards return within seconds of
+	// each other. A member whose partner is gone for good waits this long at every start, so it is kept short.
 	witnessWait = time.Minute
-	// maxAsked bounds how many boards are asked at a time, the holders of data first.
+	// maxAsked bounds how many boards are asked at a time. Boards with data are asked first.
 	maxAsked = 8
 )
 
-// mayBeOlder reports whether the disk may be older than what was told of it: this agent has
-// neither drawn the board's life nor run its member. A board without data that is not in the
-// plan begins a new life instead of asking.
+// mayBeOlder reports whether the disk may have been rolled back: this agent has neither created the board's life nor
+// run its member. An empty board that is not in the plan begins a new life instead of asking.
 func (s State) mayBeOlder() bool {
 	return !s.Disk.Watched && s.Self.Life != "" && s.Self.PeerURL != "" && s.Disk.Hardware == MatchSame &&
 		(s.Disk.State == DiskMember || s.Plan != nil && namesMe(s))
 }
 
-// Unasked lists the boards that are to be asked what they remember of this one, and
-// have not answered yet.
+// Unasked lists the boards that must be asked what they remember of this board, and have not answered yet.
 func Unasked(s State) []string {
 	if boards := historyUnasked(s); len(boards) > 0 || !s.mayBeOlder() {
 		return boards
@@ -54,8 +49,8 @@ func Unasked(s State) []string {
 	return all[:min(len(all), maxAsked)]
 }
 
-// checkRollback decides for data of which other boards may remember more than is on the disk.
-// It is false where the data can be trusted.
+// checkRollback compares the local log with the positions that witnesses remember. It returns false if the data can be
+// trusted.
 func checkRollback(s State, row Row) (Action, bool) {
 	if !s.mayBeOlder() {
 		return Action{}, false
@@ -90,8 +85,8 @@ func checkRollback(s State, row Row) (Action, bool) {
 	return askOthers(s, row, members), true
 }
 
-// knownMembers is the member list on disk and whoever shows itself as a member besides. An
-// image may be of a time when there were fewer voters, and the word of fewer was enough.
+// knownMembers returns the stored member list plus the peers that show a member of this cluster. An old image may list
+// fewer voters, and would then need too few witnesses.
 func knownMembers(s State) []Member {
 	members := slices.Clone(storedMembers(s))
 	for _, p := range s.Peers {
@@ -102,7 +97,7 @@ func knownMembers(s State) []Member {
 	return members
 }
 
-// patienceLeft is how long this board still waits for answers.
+// patienceLeft returns how much longer this board waits for witnesses.
 func patienceLeft(s State) time.Duration {
 	if s.Inquiring.IsZero() {
 		return witnessWait
@@ -110,7 +105,7 @@ func patienceLeft(s State) time.Duration {
 	return witnessWait - s.Now.Sub(s.Inquiring)
 }
 
-// singleVoterRollback says what is lost of a single voter whose disk is older than its member.
+// singleVoterRollback warns of the lost writes of a single voter whose disk was rolled back.
 func singleVoterRollback(s State) []Warning {
 	o, by := furthest(s)
 	if !s.Disk.Log.known() || !o.Log.Beyond(s.Disk.Log) || !singleVoter(s) {
@@ -120,8 +115,8 @@ func singleVoterRollback(s State) []Warning {
 		"; no other board holds its data, so what was written since is lost unless the newer disk is put back"}}
 }
 
-// allHeard reports whether every living board that was asked has answered, or has had
-// the time to: one of them may know more than those whose word is enough.
+// allHeard reports whether every living board that was asked has answered or timed out. One of them may remember more
+// than the witnesses that already suffice.
 func allHeard(s State) bool {
 	return !slices.ContainsFunc(Unasked(s), func(board string) bool {
 		p := peerByID(s.Peers, board)
@@ -129,7 +124,7 @@ func allHeard(s State) bool {
 	})
 }
 
-// behindMember says what another board remembers, and what is here.
+// behindMember describes a rollback: the position that a witness remembers, and the local one.
 func behindMember(s State, o Bearer, by string) string {
 	return fmt.Sprintf("this disk is older than its member: %s remembers entry %d of term %d, "+
 		"and the log here ends at entry %d of term %d; an old image of it was put back, or the disk lost what it had "+
@@ -137,7 +132,7 @@ func behindMember(s State, o Bearer, by string) string {
 		by, o.Log.Index, o.Log.Term, s.Disk.Log.Index, s.Disk.Log.Term)
 }
 
-// askOthers waits for boards that may know more than this disk.
+// askOthers waits for witnesses.
 func askOthers(s State, row Row, members []Member) Action {
 	a := Action{Do: Wait, Row: row, WaitsFor: silentVoters(s, members), Again: recheckInterval,
 		Why: "before etcd starts, the other boards are asked whether this disk is out of date"}
@@ -152,8 +147,8 @@ func askOthers(s State, row Row, members []Member) Action {
 	return a
 }
 
-// witnessed is vouched for `heal.witness: required`. Only voters count, because a standby that was off vouches in good
-// faith. A majority of voters besides this one has every committed entry.
+// witnessed replaces vouched under `heal.witness: required`. Only voters count, because a standby that was off has
+// stale knowledge. A majority of voters without this one has every committed entry.
 func witnessed(s State, members []Member) bool {
 	voters := voterCount(members)
 	if voters < 2 {
@@ -174,7 +169,7 @@ func awaitWitness(s State, row Row, members []Member) Action {
 	return a
 }
 
-// furthest is what is remembered of this board's member, and by whom.
+// furthest returns the furthest remembered position of this board's member, and the witness's name.
 func furthest(s State) (most Bearer, by string) {
 	for _, r := range s.Recalled {
 		for _, o := range r.Bearers {
@@ -187,11 +182,13 @@ func furthest(s State) (most Bearer, by string) {
 	return most, by
 }
 
-// vouched reports whether enough boards have answered for a member to start: one that has seen it run in the time of
-// its present agent, and so until it ended; else so many voters' worth of boards that remember it that nothing can have
-// been committed by this board and boards that are all silent now; or a quorum that needs it not. Once the boards of
-// all voters have answered, nobody is left to wait for: one may have lost its disk, and after a power cut in the middle
-// of the founding none has seen another run.
+// vouched reports whether enough witnesses have answered for the member to start. Any of these suffices:
+//
+//  1. A quorum answers without this board.
+//  2. A witness's present agent has seen the member run, and so has seen it until it stopped.
+//  3. So many witnesses remember the member that it cannot have committed anything with the silent boards alone.
+//  4. All voters' boards have answered, so nobody is left to wait for. One may have lost its disk, and after a power
+//     cut during founding none has seen another run.
 func vouched(s State, members []Member) bool {
 	if withoutMe(s) {
 		return true
@@ -210,7 +207,7 @@ func vouched(s State, members []Member) bool {
 	}
 	others := 0
 	if voterCount(members) < 2 && s.Want.Voters > 1 {
-		others = 1 // there may be more voters by now
+		others = 1 // the cluster may have grown since
 	}
 	for _, m := range members {
 		if !m.Learner && m.ID != s.Disk.Member {
@@ -220,7 +217,7 @@ func vouched(s State, members []Member) bool {
 	return remember >= min(voterCount(members)/2+1, others)
 }
 
-// silentVoters names the voters whose boards have not said what they remember.
+// silentVoters names the voters whose boards have not answered as witnesses.
 func silentVoters(s State, members []Member) []string {
 	var names []string
 	for i, m := range members {
@@ -232,8 +229,7 @@ func silentVoters(s State, members []Member) []string {
 	return names
 }
 
-// earlierMember is the member that another board has seen this board start in its present life,
-// although there is no trace of one on this disk.
+// earlierMember returns a member that a witness saw this board start in its present life, and the witness's name.
 func earlierMember(s State) (o Bearer, by string) {
 	for _, r := range s.Recalled {
 		for _, o := range r.Bearers {
@@ -245,8 +241,8 @@ func earlierMember(s State) (o Bearer, by string) {
 	return Bearer{}, ""
 }
 
-// blankRollback decides for a board without data whose disk is older than what the others
-// know of it: it begins a new life, in which it has promised and started nothing.
+// blankRollback handles an empty board whose disk predates a member or a promise that other boards know of. The board
+// begins a new life, in which it has promised and started nothing.
 func blankRollback(s State) (Action, bool) {
 	if s.Disk.Watched || s.Disk.State == DiskMember || s.Disk.Born {
 		return Action{}, false
@@ -271,16 +267,15 @@ func blankRollback(s State) (Action, bool) {
 	return archiveData(s, DiskOlder, say), true
 }
 
-// awaitTwinGone waits until it is long ago that another board showed this one's ID: what others
-// remember of it may be of that one.
+// awaitTwinGone waits until no twin has been seen for twinWindow, because the witnesses may remember the twin.
 func awaitTwinGone(s State, say string) Action {
 	return Action{Do: Wait, Row: DiskOlder, WaitsFor: []string{"the other board"},
 		Why:  say + "; but another board lately showed the same board ID, and may be the one that is meant",
 		Hint: fmt.Sprintf("%s; this board goes on %s after the other was last seen", anotherIdentity, twinWindow)}
 }
 
-// askFounders waits, before the first start from a plan, for the founders that may have
-// seen it before: only an agent that has drawn the board's life itself needs nobody.
+// askFounders delays a founder's first start until the other founders confirm that it has not run before. An agent that
+// created the board's life itself needs no confirmation.
 func askFounders(s State, row Row) (Action, bool) {
 	if !s.mayBeOlder() {
 		return Action{}, false
@@ -292,7 +287,7 @@ func askFounders(s State, row Row) (Action, bool) {
 		}
 	}
 	members := planMembers(s.Plan)
-	// A quorum lists a member as started only some time after others have seen it run.
+	// A quorum lists a member as started only some time after peers have seen it run.
 	enough := s.Cluster.known(s.Now) || answered >= min(len(members)/2+1, len(members)-1)
 	if enough && allHeard(s) || patienceLeft(s) <= 0 && !s.Want.WitnessRequired {
 		return Action{}, false

@@ -8,42 +8,40 @@ import (
 	"time"
 )
 
-// RestartWish is the wish that the agent of this board ends in order and is
-// restarted. The zero value means that nobody asked.
+// RestartWish is a request to stop this board's agent gracefully and restart it. The zero value means none.
 type RestartWish struct {
 	Since time.Time `json:"Since"`
-	Why   string    `json:"Why"`  // what asked for it, as part of a sentence
-	Down  bool      `json:"Down"` // the board goes down within seconds, whatever comes
-	Etcd  bool      `json:"Etcd"` // the etcd child alone; it can wait for ever
+	Why   string    `json:"Why"`  // the reason, as part of a sentence
+	Down  bool      `json:"Down"` // the board shuts down within seconds in any case
+	Etcd  bool      `json:"Etcd"` // restart only etcd; such a request can wait for ever
 }
 
-// Turn is the lock under which one voter at a time goes down: a lease in etcd
-// that only one board can have been granted.
+// Turn is this board's view of the restart lock, which lets one voter at a time go down in a rolling restart. The lock
+// is an etcd lease that only one board can be granted.
 type Turn struct {
-	Until   time.Time `json:"Until"`   // it may have expired by then; zero: this board does not have it
-	Unknown bool      `json:"Unknown"` // whether it does is not known: an agent before this one may have taken it
-	Denied  time.Time `json:"Denied"`  // when this board last asked in vain
-	Why     string    `json:"Why"`     // why it did, if not because another board has it
+	Until   time.Time `json:"Until"`   // the earliest expiry; zero: this board does not hold the lock
+	Unknown bool      `json:"Unknown"` // this board may hold the lock: a previous agent may have acquired it
+	Denied  time.Time `json:"Denied"`  // when this board was last denied the lock
+	Why     string    `json:"Why"`     // the reason for the denial, unless another board held the lock
 }
 
-// restartPatience is how long an agent that was asked to restart waits for its
-// turn before it says that this needs a person: all boards of a large fleet in
-// turn take a few minutes.
+// restartPatience is how long a requested restart may wait before the board holds. A rolling restart of a large fleet
+// takes a few minutes.
 const restartPatience = 30 * time.Minute
 
-// lockRetry is how long a board that was denied the turn waits before it asks again.
+// lockRetry is how long a board waits after it was denied the restart lock.
 const lockRetry = 2 * time.Second
 
-// What etcd may say to a board that asks for the turn.
+// Errors of a request for the restart lock.
 var (
-	// ErrTurnTaken: another board has it.
+	// ErrTurnTaken means that another board holds the lock.
 	ErrTurnTaken = errors.New("another board has its turn")
-	// ErrNoTurns: etcd grants no lock before somebody has mended it.
+	// ErrNoTurns means that etcd cannot grant the lock until it is repaired.
 	ErrNoTurns = errors.New("etcd cannot grant the restart lock")
 )
 
-// After is the turn once etcd has answered a board that asked for it, or that gave it back; any other verb changes
-// nothing. until is when it may expire, if it was granted.
+// After returns the lock state after etcd has answered TakeTurn or ReleaseTurn; other verbs change nothing. until is
+// the earliest expiry of a granted lock.
 func (t Turn) After(do Verb, now, until time.Time, err error) Turn {
 	switch {
 	case do != TakeTurn && do != ReleaseTurn:
@@ -52,7 +50,7 @@ func (t Turn) After(do Verb, now, until time.Time, err error) Turn {
 	case errors.Is(err, ErrNoTurns):
 		t.Denied, t.Why = now, err.Error()
 	case err != nil:
-		t.Unknown = true // etcd alone knows
+		t.Unknown = true // the request may have succeeded
 	case do == TakeTurn:
 		t = Turn{Until: until}
 	default:
@@ -61,11 +59,11 @@ func (t Turn) After(do Verb, now, until time.Time, err error) Turn {
 	return t
 }
 
-// held reports whether no other board can have the turn.
+// held reports whether this board certainly holds the lock.
 func (t Turn) held(now time.Time) bool { return now.Before(t.Until) }
 
-// withRestart puts an agent that was asked to restart into its turn, where the
-// decision has nothing to do meanwhile. What does not vote goes at once.
+// withRestart replaces a Wait or Hold with the next step of a pending restart: wait for healthy members, acquire the
+// restart lock, transfer leadership, restart. A board that does not vote needs no lock.
 func withRestart(s State, a Action) Action {
 	if s.Restart.Down && s.Etcd.Proc != ProcRunning && s.Etcd.Proc != ProcStarting {
 		return Action{Do: RestartAgent, Row: RestartAsked, Why: restartPrefix + s.Restart.Why}
@@ -94,19 +92,19 @@ func withRestart(s State, a Action) Action {
 	case s.Etcd.Proc != ProcRunning || s.Etcd.Learner:
 		return Action{Do: RestartAgent, Row: RestartAsked, Why: say}
 	case !able && !s.Restart.Down:
-		// What is wrong with it is what its owner has to see first.
+		// The owner must see the board's own problem first.
 		return mentionRestart(s, a)
 	}
 	why := RestartRefusal(s)
 	between := !s.Leaderless.IsZero() && s.Now.Sub(s.Leaderless) < electionGrace
 	if s.Restart.Down && (!able || s.Etcd.Quorum != QuorumHeld && !between || !s.Cluster.known(s.Now)) {
-		// Nothing can be saved by waiting, nor asked for.
+		// Waiting would save no quorum, and the lock cannot be requested.
 		return Action{Do: RestartAgent, Row: RestartAsked, Why: say}
 	}
 	if why != "" {
 		wait := waitToRestart(s, say+"; it waits, because "+why, recheckInterval)
 		if why == leaderGoesLast(s) {
-			// They need the turn.
+			// The other members restart first, and need the lock.
 			return releaseLock(s, wait)
 		}
 		return wait
@@ -127,14 +125,14 @@ func withRestart(s State, a Action) Action {
 	return Action{Do: last, Row: RestartAsked, Why: say}
 }
 
-// electionGrace is how long a board that is being stopped takes a missing leader for an election: the one that led may
-// have gone down in its turn just now, and two at once would end the quorum.
+// electionGrace is how long a board that is shutting down treats a missing leader as an election in progress. The
+// leader may just have restarted, and two voters down at once would lose the quorum.
 const electionGrace = 3 * time.Second
 
-// restartPrefix begins what an owner reads.
+// restartPrefix begins every message about a requested restart.
 const restartPrefix = "restart requested: "
 
-// mentionRestart adds the wish to an action that comes first.
+// mentionRestart adds the pending restart to the reason of an action that takes precedence.
 func mentionRestart(s State, a Action) Action {
 	if !s.Restart.Since.IsZero() && !s.Restart.Etcd {
 		a.Why += "; a restart was also requested"
@@ -142,7 +140,7 @@ func mentionRestart(s State, a Action) Action {
 	return a
 }
 
-// waitToRestart waits, and after long says that this needs a person.
+// waitToRestart waits, and holds after restartPatience.
 func waitToRestart(s State, say string, again time.Duration) Action {
 	a := Action{Do: Wait, Row: RestartAsked, Why: say, WaitsFor: []string{"cluster"}, Again: again,
 		Hint: "it continues automatically; `agent service restart --now` does not wait"}
@@ -155,22 +153,22 @@ func waitToRestart(s State, say string, again time.Duration) Action {
 	return a
 }
 
-// otherwiseHealthy reports whether the wrong pace is all that is amiss. etcd works at either pace, so
-// anything else comes first.
+// otherwiseHealthy reports whether nothing is wrong except that etcd needs a restart. etcd works in the meantime, so
+// any other problem comes first.
 func otherwiseHealthy(s State, a Action) bool {
 	ordinary := a.Row == Restart || a.Row == FoundAgreed || a.Row == JoinSeated || a.Row == Resume
 	return a.Do == Wait && ordinary && s.Etcd.Proc == ProcRunning && !s.Etcd.Learner && s.Etcd.Quorum == QuorumHeld &&
 		s.Cluster.known(s.Now)
 }
 
-// ownsMember reports whether what runs here is this board's own, and may speak for it.
+// ownsMember reports whether the local member provably belongs to this board, so that the agent may act for it.
 func ownsMember(s State) bool {
 	return s.Want.Cluster != "" && s.Disk.State == DiskMember && s.Disk.Hardware == MatchSame &&
 		s.Disk.Signature == MatchSame && !s.twinConfirmed()
 }
 
-// releaseLock releases the turn once this board is healthy again or must let others go first.
-// Whether a previous agent took it only etcd knows.
+// releaseLock releases the restart lock once this board is healthy again, or must let others restart first. Only etcd
+// knows whether a previous agent acquired the lock.
 func releaseLock(s State, a Action) Action {
 	has := s.Turn.Unknown || s.Turn.held(s.Now)
 	well := (a.Do == Wait || a.Row == RestartAsked) && ownsMember(s) && s.Etcd.Proc == ProcRunning &&
@@ -181,7 +179,7 @@ func releaseLock(s State, a Action) Action {
 	return a
 }
 
-// successor is the healthy voter that leadership goes to.
+// successor returns a healthy voter to transfer leadership to.
 func successor(s State) (Member, bool) {
 	for _, m := range s.Cluster.Members {
 		p := memberPeer(s, m.ID)
@@ -193,7 +191,7 @@ func successor(s State) (Member, bool) {
 	return Member{}, false
 }
 
-// restarting names the boards that wait for their turn to restart.
+// restarting names the boards with a pending restart.
 func restarting(s State) []string {
 	var names []string
 	if !PendingRestart(s).Since.IsZero() {
@@ -207,19 +205,18 @@ func restarting(s State) []string {
 	return names
 }
 
-// PendingRestart is what this board is to restart for; the zero value is nothing. Its own
-// etcd alone is restarted when it runs at another pace than the fleet's: gossip,
-// the local endpoint and the status stay.
+// PendingRestart returns this board's pending restart; the zero value means none. New raft timing or new CA
+// certificates restart only etcd, so gossip, the local endpoint and the status stay up.
 func PendingRestart(s State) RestartWish {
 	switch {
 	case !s.Restart.Since.IsZero() || s.Etcd.Learner:
-		// A learner is promoted first; boards with a restart pending are not promoted.
+		// A learner is promoted first, because a pending restart would block its promotion.
 		return s.Restart
 	case !s.OffTrust.IsZero():
 		return RestartWish{Since: s.OffTrust, Etcd: true,
 			Why: "the secret of the fleet is being changed, and etcd has to load its CA certificates again"}
 	case s.OffPace.IsZero() || s.Cluster.voters() < 2:
-		// A single voter has nobody to hear its heartbeat.
+		// A single voter sends no heartbeats.
 		return s.Restart
 	}
 	return RestartWish{Since: s.OffPace, Etcd: true,
@@ -227,16 +224,15 @@ func PendingRestart(s State) RestartWish {
 			s.Pacing.Runs.Heartbeat())}
 }
 
-// backSoon is how long a member may be away for a board that goes down to wait for
-// it: it may be in its turn.
+// backSoon is how long a board that is shutting down waits for an absent member, which may only be restarting.
 const backSoon = 30 * time.Second
 
-// restartNotice is how long a leader waits for the wishes of others to be heard of: an
-// upgrade reaches all boards in the same second. A learner waits as long for its own.
+// restartNotice is how long a leader waits to hear of other pending restarts, because an upgrade reaches all boards in
+// the same second. A learner waits as long for the leader to hear of its own.
 const restartNotice = 3 * time.Second
 
-// RestartRefusal says why a voter that runs may not go down for a moment, or "".
-// Every other member must be well: if two are down at once the cluster is.
+// RestartRefusal returns why a running voter may not restart now, or "". Every other member must be healthy, because
+// two members down at once can lose the quorum.
 func RestartRefusal(s State) string {
 	switch {
 	case s.Etcd.Quorum != QuorumHeld || !s.Cluster.known(s.Now):
@@ -261,7 +257,7 @@ func RestartRefusal(s State) string {
 	return cmp.Or(strings.Join(reasons, ", "), leaderGoesLast(s))
 }
 
-// leaderGoesLast says for whom a leader waits, which goes last, or "".
+// leaderGoesLast returns why the leader, which restarts last, still waits; or "".
 func leaderGoesLast(s State) string {
 	if !s.Etcd.Leader || s.Restart.Down {
 		return ""

@@ -8,19 +8,19 @@ import (
 	"time"
 )
 
-// Nobody leads a change of the secret. Each board goes one phase further once it sees that all others are as far as it
-// is itself. So no two boards are ever two phases apart, whoever is off, restarts or leads etcd meanwhile: what a board
-// knows of another may be old, and the other can only be further by now.
+// Secret rotation has no coordinator. Each board advances one phase once it sees that all others have reached its own.
+// A stale view can only underestimate a peer's phase, so no two boards are ever two phases apart, whichever boards are
+// off, restart or lead etcd.
 
 const (
-	// standbyTimeout is how long a standby may be unseen before a change of the secret goes on without it. A member is
-	// waited for as long as it is one.
+	// standbyTimeout is how long a standby may be unseen before a rotation continues without it. A member is awaited
+	// for as long as it is a member.
 	standbyTimeout = 2 * time.Minute
-	// remindAfter is how long boards use the next secret before their owner is reminded that the former one works too.
+	// remindAfter is how long boards use the new secret before the owner is reminded that the old one still works.
 	remindAfter = 24 * time.Hour
 )
 
-// watchSecrets notes how long a change of the secret waits, and for what.
+// watchSecrets updates the timers of a rotation.
 func (s State) watchSecrets(prev State) State {
 	s.OffTrust = since(prev.OffTrust, s.Now, s.Etcd.Proc == ProcRunning && !s.Secret.settled())
 	s.Lagging = since(prev.Lagging, s.Now, s.Secret.Epoch.Open() && len(Laggards(s)) > 0)
@@ -28,8 +28,8 @@ func (s State) watchSecrets(prev State) State {
 	return s
 }
 
-// withRotation takes this board one phase further in a change of the secret, where the decision has nothing to do meanwhile.
-// One that is late goes first: it can talk to nobody, and may take itself for the only board there is.
+// withRotation replaces a Wait or Hold with the next phase of a rotation. A board that missed a rotation catches up
+// before any other action: it can talk to nobody, and might take itself for the only board.
 func withRotation(s State, a Action) Action {
 	e := s.Secret.Epoch
 	if s.Want.Cluster == "" || s.Self.Damage != "" || s.Self.PeerURL == "" || s.Disk.State == DiskUnknown {
@@ -57,19 +57,19 @@ func withRotation(s State, a Action) Action {
 	return Action{Do: Advance, Row: Rotate, Why: "the secret is being changed: " + say[e.Phase], Again: recheckInterval}
 }
 
-// dropsOldSecret reports whether the former secret is to be given up. Nobody waits for programs that have its certificates where
-// a board is expelled.
+// dropsOldSecret reports whether the old secret is to be dropped. An expulsion does not wait for applications that
+// still use the old certificates.
 func dropsOldSecret(s State) bool {
 	return s.Secret.Epoch.Finish || s.Secret.Only != nil || peerIsAhead(s)
 }
 
-// Rotates reports whether this board or another one that is on is in the middle of a change of the secret.
+// Rotates reports whether this board or a living peer is in the middle of a rotation.
 func Rotates(s State) bool {
 	return s.Secret.Epoch.Open() || !s.Secret.settled() || slices.ContainsFunc(s.Peers,
 		func(p Peer) bool { return p.Alive && (p.Epoch.Open() || p.Unsettled) })
 }
 
-// peerIsAhead reports whether a living board is further than this one.
+// peerIsAhead reports whether a living board is in a later phase than this one.
 func peerIsAhead(s State) bool {
 	return slices.ContainsFunc(s.Peers, func(p Peer) bool {
 		phases, related := s.Secret.Epoch.ahead(p.Epoch)
@@ -77,7 +77,7 @@ func peerIsAhead(s State) bool {
 	})
 }
 
-// Laggards names what keeps this board from going one phase further, each with its reason; none: nothing does.
+// Laggards lists what keeps this board from the next phase, each with its reason.
 func Laggards(s State) []string {
 	switch {
 	case !s.Cluster.known(s.Now) || s.Cluster.ID != ownCluster(s):
@@ -109,7 +109,7 @@ func Laggards(s State) []string {
 	return all
 }
 
-// seatOf is the member that the quorum lists and another board shows as its own; "" none.
+// seatOf returns the member on a peer's badge if the quorum lists it, else "".
 func (s State) seatOf(p Peer) string {
 	if p.Cluster == s.Cluster.ID && s.Cluster.lists(p.Member) {
 		return p.Member
@@ -117,7 +117,7 @@ func (s State) seatOf(p Peer) string {
 	return ""
 }
 
-// memberEpochs are those of the members, each once.
+// memberEpochs returns the distinct epochs of the members.
 func (s State) memberEpochs() []Epoch {
 	all := []Epoch{s.Secret.Epoch}
 	for _, p := range s.Peers {
@@ -128,8 +128,8 @@ func (s State) memberEpochs() []Epoch {
 	return all
 }
 
-// understood reports whether a board is no more than one phase away from all members: a new one needs to talk to them.
-// Versions that tell no epoch have none.
+// understood reports whether a board is at most one phase from every member, as a new member must be to talk to them.
+// Versions without an epoch are ignored.
 func understood(board Epoch, members []Epoch) bool {
 	return !slices.ContainsFunc(members, func(e Epoch) bool {
 		phases, related := e.ahead(board)
@@ -137,7 +137,7 @@ func understood(board Epoch, members []Epoch) bool {
 	})
 }
 
-// lags says why another board is not as far as one in this epoch, or "".
+// lags returns why a peer has not reached the epoch own, or "".
 func lags(own Epoch, p Peer) string {
 	phases, related := own.ahead(p.Epoch)
 	same := own.Phase != PhaseAlone || p.Epoch.Next == own.Next
@@ -154,9 +154,9 @@ func lags(own Epoch, p Peer) string {
 	return "it follows"
 }
 
-// SecretSource is the living board that this one asks for the next secret, and the order by which that was drawn; "" where
-// this board has what it needs. Once a board understands the next secret all others go by that one. Those that have it
-// are asked in turn, a second each: one of them may never answer.
+// SecretSource returns the living board to ask for the next secret, and that secret's Epoch.Next; "" if this board
+// needs none. Once any board accepts a next secret, all others adopt that one. The boards that have it are asked
+// round-robin, a second each, because one may never answer.
 func SecretSource(s State) (board, next string) {
 	own, begun := s.Secret.Epoch, false
 	if own.Phase != PhaseAlone {
@@ -182,7 +182,7 @@ func SecretSource(s State) (board, next string) {
 	return sources[int(s.Now.Unix()%int64(len(sources)))], next
 }
 
-// RotateRefusal says why the secret cannot be changed now, or "".
+// RotateRefusal returns why the secret cannot be rotated now, or "".
 func RotateRefusal(s State) string {
 	if s.Secret.Epoch.Open() || peerIsAhead(s) {
 		return "the secret is being changed already; `agent rotate --finish` gives up the former one"
@@ -199,7 +199,7 @@ func RotateRefusal(s State) string {
 	return ""
 }
 
-// FinishRefusal says why there is no former secret to be given up, or "".
+// FinishRefusal returns why there is no old secret to drop, or "".
 func FinishRefusal(s State) string {
 	if !s.Secret.Epoch.Open() {
 		return "the secret is not being changed"
@@ -207,8 +207,8 @@ func FinishRefusal(s State) string {
 	return ""
 }
 
-// StopRefusal says why a change of the secret cannot be called off any more, or "". Phases only rise: of a board that
-// went back others could know more than what is so.
+// StopRefusal returns why a rotation can no longer be cancelled, or "". Phases only rise: if a board went back, a stale
+// view could overestimate its phase.
 func StopRefusal(s State) string {
 	if s.Secret.Epoch.Phase != PhaseAlone || s.Secret.Epoch.Open() && peerIsAhead(s) {
 		return "boards understand both secrets already, and nothing stops working while they do; " +
@@ -217,7 +217,7 @@ func StopRefusal(s State) string {
 	return FinishRefusal(s)
 }
 
-// secretWaits tells of a change of the secret that does not go on by itself.
+// secretWaits warns of a rotation that is stuck, or that awaits `agent rotate --finish`.
 func secretWaits(s State) []Warning {
 	const what = "the secret is not changed yet"
 	switch {
@@ -231,33 +231,33 @@ func secretWaits(s State) []Warning {
 	return nil
 }
 
-// Epoch is how far a board is from one secret of its fleet to the next. Secrets are named by the first 8 hex digits of
-// their fingerprints. The zero value is not known. Its steps are pure, and return the next epoch; whoever takes one
-// writes it to the disk first.
+// Epoch is a board's progress in a secret rotation. A secret is named by the first 8 hex digits of its fingerprint. The
+// zero value means unknown. The methods are pure and return the next epoch, which the caller must persist before acting
+// on it.
 type Epoch struct {
-	Secret string `json:"secret" badge:"8"` // names the present one
+	Secret string `json:"secret" badge:"8"` // name of the present secret
 	Phase  Phase  `json:"phase,omitempty" badge:"+"`
-	// Next is the order by which the next secret was drawn, 8 hex digits, and its name; "" none was.
+	// Next is the number of the last rotation order, 8 hex digits, followed by the next secret's name; "": no order.
 	Next string `json:"next,omitempty" badge:"*"`
-	// Finish says that the owner wants the present secret to be gone as soon as all boards use the next one.
+	// Finish says that the owner wants the present secret dropped as soon as all boards use the next one.
 	Finish bool `json:"finish,omitempty"`
 }
 
-// Phase is what a board does with two secrets. Boards whose phases are neighbours understand each other in gossip and
-// in etcd; boards that are two phases apart do not.
+// Phase says which secrets a board accepts and uses. Boards in adjacent phases can talk to each other in gossip and in
+// etcd; boards two phases apart cannot.
 type Phase int
 
 // The phases, in their order. After PhaseSpeaks comes PhaseAlone with the next secret.
 const (
-	PhaseAlone  Phase = iota // only the present secret is understood; the next one may lie on the disk
-	PhaseHears               // both are understood, and the present one is used
-	PhaseSpeaks              // both are understood, and the next one is used
+	PhaseAlone  Phase = iota // accepts only the present secret; the next one may be on disk
+	PhaseHears               // accepts both secrets, and uses the present one
+	PhaseSpeaks              // accepts both secrets, and uses the next one
 )
 
-// noSecret is the name in an order that calls the one before off.
+// noSecret is the secret name in an order that cancels the previous order.
 const noSecret = "--------"
 
-// Coming names the next secret; "" none is to come.
+// Coming returns the name of the next secret, or "".
 func (e Epoch) Coming() string {
 	if name := e.Next[min(len(e.Next), len(noSecret)):]; name != noSecret {
 		return name
@@ -265,7 +265,7 @@ func (e Epoch) Coming() string {
 	return ""
 }
 
-// Open reports whether the secret is being changed.
+// Open reports whether a rotation is in progress.
 func (e Epoch) Open() bool { return e.Coming() != "" }
 
 // Used names the secret that gossip is encrypted with.
@@ -276,9 +276,9 @@ func (e Epoch) Used() string {
 	return e.Secret
 }
 
-// Behind is where a board goes on that was left behind, by what another board shows: its epoch, and the order by which
-// it has replaced the secret that this board uses, "" if it has not. It is false for a board that was not: the others
-// waited for every one that they saw.
+// Behind returns the epoch at which a board that missed a rotation continues. other is a peer's epoch, and replaced is
+// the order by which that peer replaced this board's secret, or "". The result is false if the board missed nothing:
+// the others wait for every board that they see.
 func (e Epoch) Behind(other Epoch, replaced string) (Epoch, bool) {
 	switch {
 	case replaced != "":
@@ -289,8 +289,8 @@ func (e Epoch) Behind(other Epoch, replaced string) (Epoch, bool) {
 	return e, false
 }
 
-// Trusts names the secrets whose certificates are taken. etcd has to restart when that changes: it reads its
-// authorities once (v3.7.3 client/pkg/transport/listener.go).
+// Trusts names the secrets whose certificates are accepted. etcd must restart when they change, because it reads its
+// CAs only once (v3.7.3 client/pkg/transport/listener.go).
 func (e Epoch) Trusts() string {
 	if e.Phase == PhaseAlone {
 		return e.Secret
@@ -298,25 +298,24 @@ func (e Epoch) Trusts() string {
 	return e.Secret + "," + e.Coming()
 }
 
-// Order makes a secret the next one, or with "" calls off the one that was to come. Of two orders the higher one
-// counts, so that a board never comes back to a secret that it has given up: what is known of another board may be old,
-// and must never be more than what is so.
+// Order makes secret the next one; "" cancels the pending one. The higher order number wins, so a board never returns
+// to a secret that it has dropped, and a stale view never overestimates a peer's progress.
 func (e Epoch) Order(secret string) Epoch {
 	if secret == "" {
 		secret = noSecret
 	}
-	before, _ := strconv.ParseUint(e.Next[:min(len(e.Next), len(noSecret))], 16, 32) // "" is 0
+	before, _ := strconv.ParseUint(e.Next[:min(len(e.Next), len(noSecret))], 16, 32) // "" parses as 0
 	e.Next, e.Finish = fmt.Sprintf("%08x%.8s", before+1, secret), false
 	return e
 }
 
-// Ordered takes the next secret that another board has told of.
+// Ordered adopts the order next, received from another board.
 func (e Epoch) Ordered(next string) Epoch {
 	e.Next, e.Finish = next, false
 	return e
 }
 
-// Further is the phase after this one.
+// Further returns the epoch of the next phase.
 func (e Epoch) Further() Epoch {
 	if e.Phase == PhaseSpeaks {
 		return Epoch{Secret: e.Coming()}
@@ -325,7 +324,7 @@ func (e Epoch) Further() Epoch {
 	return e
 }
 
-// ahead is by how many phases another board is further than this one; false if the two have no secret in common.
+// ahead returns by how many phases o is ahead of e. related is false if they share no secret.
 func (e Epoch) ahead(o Epoch) (phases int, related bool) {
 	switch {
 	case o.Secret == e.Secret && (o.Next == e.Next || o.Phase == PhaseAlone || e.Phase == PhaseAlone):
@@ -342,34 +341,32 @@ func (e Epoch) String() string {
 	return e.Secret + strings.Repeat("+", int(e.Phase)) + strings.TrimSpace(" "+e.Next)
 }
 
-// Secrets is what a board knows of the secrets of its fleet.
+// Secrets is a board's view of the fleet's secrets.
 type Secrets struct {
-	Epoch Epoch `json:"Epoch"` // that it is in, by its disk
-	// Runs is what its running etcd was started to trust: see [Epoch.Trusts]. "" where none runs, or where etcd does
-	// without certificates.
+	Epoch Epoch `json:"Epoch"` // as stored on disk
+	// Runs is the [Epoch.Trusts] that the running etcd was started with; "" if none runs or etcd uses no TLS.
 	Runs string `json:"Runs"`
-	// Late says that another board shows that the secret which this one uses was replaced, and that this one has the
-	// next.
+	// Late says that a peer shows this board's secret as replaced, and that this board has obtained the next one.
 	Late bool `json:"Late"`
-	// Only are the IDs of the boards that may follow to the next secret, this one included, where its owner has
-	// expelled others; nil: all.
+	// Only lists the IDs of the boards that may receive the next secret after an expulsion, including this one; nil:
+	// all.
 	Only []string `json:"Only"`
-	// Strange are the IDs of boards in whose names somebody has asked for the next secret without their keys.
+	// Strange lists the IDs of boards in whose name the next secret was requested without their key.
 	Strange []string `json:"Strange"`
-	// Left says that another board shows that the secret which this one uses was replaced, and that nothing leads to
-	// the next: this board was expelled, or off while another one was.
+	// Left says that a peer shows this board's secret as replaced, and that the next one is unobtainable: this board
+	// was expelled, or was off during an expulsion.
 	Left bool `json:"Left"`
-	// Looks says that boards nearby which could tell that the secret was replaced have had no time to do so.
+	// Looks says that nearby boards have not had time yet to report a replaced secret.
 	Looks bool `json:"Looks"`
 	// Replaced says that the present secret has replaced another one on this board.
 	Replaced bool `json:"Replaced"`
 }
 
-// later reports whether the fleet had a cluster before this board had its present secret: it never founds another one.
+// later reports whether the secret has been rotated. The fleet then has a cluster, and must never found another.
 func (s Secrets) later() bool { return s.Replaced || s.Epoch.Phase != PhaseAlone }
 
-// follows reports whether a board may have the next secret.
+// follows reports whether a board may receive the next secret.
 func (s Secrets) follows(board string) bool { return s.Only == nil || slices.Contains(s.Only, board) }
 
-// settled reports whether what runs here trusts what the epoch says.
+// settled reports whether the running etcd, if any, trusts the CAs of the present epoch.
 func (s Secrets) settled() bool { return s.Runs == "" || s.Runs == s.Epoch.Trusts() }

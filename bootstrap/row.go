@@ -1,10 +1,11 @@
 package bootstrap
 
-// Row is the name of a row of the design table: why a board does what it does.
+// Row names a row of the decision table in docs/design.md: the situation that a board is in. Operators see it as the
+// board's state.
 type Row string
 
-// The rows. Each is a case of one table test, and a test on real boards, under
-// the same name. docs/design.md describes them.
+// The rows. Each has a case in the table test, a scenario in the simulation and a test on namespace boards, all under
+// the same name.
 const (
 	NoProfile      Row = "idle/no-profile"
 	NoAddress      Row = "idle/no-address"
@@ -48,7 +49,7 @@ const (
 	EtcdVersion    Row = "etcd-version"
 )
 
-// Rows lists all of them in the order of the design table.
+// Rows lists all rows in the order of the table.
 func Rows() []Row {
 	return []Row{NoProfile, NoAddress, NoDisk, FoundAgreed, FoundAgreeing, FoundWaiting, FoundTooMany, FoundNever,
 		PlanKnowsMeNot, JoinStandby, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus,

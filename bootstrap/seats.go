@@ -7,20 +7,19 @@ import (
 	"time"
 )
 
-// Seat is a place as a learner that the steward gave to one board in one life.
-// The steward shows member and life on its badge; nobody else may start it.
+// Seat is a learner that the leader added for one life of one board. The leader's badge shows the member and the life,
+// and no other board may start that member.
 type Seat struct {
 	Member string `json:"Member" badge:"m"` // hex
 	Board  string `json:"Board"`
 	Life   string `json:"Life" badge:"l"`
 }
 
-// Timing of the steward.
+// Timeouts of a learner.
 const (
-	// A learner gives up its seat after this long without coming further: if
-	// nobody knows for whom it was added, if its board is gone, if its etcd does
-	// not start, if its log does not grow, and if it is being sent a snapshot, of
-	// which raft sees nothing before the end (2 GiB at 100 Mbit/s take 3 min).
+	// A learner is removed after this long without progress, if: the board it was added for is unknown; its board is
+	// gone; its etcd does not start; its log does not grow; it is receiving a snapshot. Raft shows no progress during a
+	// snapshot (2 GiB at 100 Mbit/s take 3 min).
 	stallUnclaimed = 5 * time.Second
 	stallGone      = 10 * time.Second
 	stallStart     = 30 * time.Second
@@ -28,9 +27,8 @@ const (
 	stallSnapshot  = 10 * time.Minute
 )
 
-// reconcileSeats decides, beside the leader, for the seats of the whole fleet: one
-// change at a time, never while the cluster is not whole but for the very member
-// that is replaced. It is false while there is nothing to do.
+// reconcileSeats runs on the leader and returns the next membership change, or false if none is needed. It makes one
+// change at a time, and none while a voter is down, except to remove that voter.
 func reconcileSeats(s State) (Action, bool) {
 	if s.Etcd.Progress == nil || s.Want.Voters < 1 {
 		return Action{}, false
@@ -68,9 +66,8 @@ func reconcileSeats(s State) (Action, bool) {
 	return better(s)
 }
 
-// Offer is the seat that this board shows as steward: once its member has been seen, the
-// board that took it needs the badge no more, and an older image of its disk must not take
-// it again.
+// Offer returns the seat that this board publishes as leader. The offer is withdrawn once the learner has received
+// entries, so that an old image of its disk cannot take the seat again.
 func Offer(s State) Seat {
 	if s.Learning.Member == s.Seat.Member && s.Learning.Match > 0 {
 		return Seat{}
@@ -78,8 +75,7 @@ func Offer(s State) Seat {
 	return s.Seat
 }
 
-// reconcileLearner brings the one open change to its end: the learner becomes a
-// voter, or gives up its seat.
+// reconcileLearner completes the membership change in progress: it promotes or removes the learner.
 func reconcileLearner(s State, l *Member) Action {
 	p, voters := progress(s, l.ID), s.Cluster.voters()
 	low, high := voterBounds(s)
@@ -96,7 +92,7 @@ func reconcileLearner(s State, l *Member) Action {
 	}
 	moves := takesOver(s, l)
 	if memberPeer(s, l.ID) == nil && s.outdoneLong() && seated(s) && len(silent(s, "")) == 0 {
-		// Raft can be faster than gossip, and only the badge tells whether this learner takes over a seat.
+		// Raft can be faster than gossip, and only the badge shows whether this learner takes over a seat.
 		wait.Why = fmt.Sprintf("learner %s is in sync; gossip does not show it as a member yet", nameOf(s, l))
 		return wait
 	}
@@ -130,13 +126,13 @@ func reconcileLearner(s State, l *Member) Action {
 	return wait
 }
 
-// restarts reports whether a member's board shows the wish to restart.
+// restarts reports whether a member's board has a restart pending.
 func restarts(s State, member string) bool {
 	p := memberPeer(s, member)
 	return p != nil && p.Alive && p.Restarts
 }
 
-// stalled says why a learner is given up, or "".
+// stalled returns why a learner must be removed, or "".
 func stalled(s State, l *Member) string {
 	p, idle := progress(s, l.ID), s.Now.Sub(s.Learning.Since)
 	if s.Learning.Member != l.ID {
@@ -165,9 +161,9 @@ func stalled(s State, l *Member) string {
 	return ""
 }
 
-// remove takes a member out. One that answers goes only while all voters do. One
-// that is silent goes as soon as those that answer are a quorum of the rest: they
-// become no fewer, and what they have to be does not rise.
+// remove removes a member if that is safe. A responsive member is removed only while all voters respond. A silent one
+// is removed once the responsive voters are a quorum of the rest: their number stays the same, and the quorum size does
+// not grow.
 func remove(s State, row Row, m *Member, say string) (Action, bool) {
 	rest, well := 0, 0
 	for _, o := range s.Cluster.Members {
@@ -186,8 +182,8 @@ func remove(s State, row Row, m *Member, say string) (Action, bool) {
 		Again: recheckInterval}, true
 }
 
-// surplus takes a seat away after `voters` was lowered in all profiles, or after another board got one that suits it
-// better, but never from the leader. A voter that has not answered for a minute is the first to lose one.
+// surplus removes a voter after `voters` was lowered in all profiles, or after a better board got a seat. It never
+// removes the leader. A voter that has been silent for a minute is removed first.
 func surplus(s State, seats int) (Action, bool) {
 	var spare *Member
 	var worst Peer
@@ -201,12 +197,12 @@ func surplus(s State, seats int) (Action, bool) {
 		}
 	}
 	if spare == nil || !progress(s, spare.ID).Active && !lasts(s.Silent[spare.ID], s.Now, churnWindow) {
-		// One that only restarts would lose its seat, and get it back from a board that suits it less.
+		// The voter may only be restarting. It would lose its seat and then win it back from a worse board.
 		return Action{}, false
 	}
 	taken := fmt.Sprintf("%d of %d seats are taken", s.Cluster.voters(), seats)
 	if len(silent(s, "")) == 0 && s.leaderGoesFirst(worst) {
-		// A better voter would go in the leader's place, and be added again.
+		// Otherwise a better voter would be removed instead of the leader, and then be added again.
 		next, ok := successor(s)
 		return Action{Do: Transfer, Row: SeatBetter, Target: next.ID, Members: s.Cluster.Members,
 			Again: recheckInterval,
@@ -215,8 +211,8 @@ func surplus(s State, seats int) (Action, bool) {
 	return remove(s, SeatSurplus, spare, taken+"; voter "+nameOf(s, spare)+" gives up its own")
 }
 
-// goesBefore says which of two voters is the first to lose a seat: the one that has been silent for longer, else the
-// one that suits its seat less, else m, whose ID is higher. a and b are their boards.
+// goesBefore reports whether voter m loses its seat before voter other; a and b are their boards. The voter that has
+// been silent longer goes first, else the worse board, else m, whose ID is higher.
 func (s State) goesBefore(m Member, a Peer, other Member, b Peer) bool {
 	answers, answersToo := progress(s, m.ID).Active, progress(s, other.ID).Active
 	switch since, sinceToo := s.Silent[m.ID], s.Silent[other.ID]; {
@@ -228,8 +224,8 @@ func (s State) goesBefore(m Member, a Peer, other Member, b Peer) bool {
 	return s.worse(a, b) >= 0
 }
 
-// add gives a free seat to a standby. Four voters survive no more
-// failures than three, so an even number is passed through only if a second standby is ready.
+// add gives a free seat to a standby. Four voters tolerate no more failures than three, so the cluster grows through an
+// even count only if a second standby is ready.
 func add(s State, seats int) (Action, bool) {
 	able, voters := standbys(s), s.Cluster.voters()
 	if len(able) == 0 || len(silent(s, "")) > 0 {
@@ -244,8 +240,7 @@ func add(s State, seats int) (Action, bool) {
 		Board: p.ID, Life: p.Life, PeerURL: p.PeerURL, Members: s.Cluster.Members, Again: recheckInterval}, true
 }
 
-// follow notes when a learner came further: a new member, a longer log, or the
-// first sign of life.
+// follow restarts the stall timer when the learner is a new one or its log has grown.
 func (l Learning) follow(s State, m Member) Learning {
 	p := progress(s, m.ID)
 	if l.Member != m.ID || p.Match > l.Match {
@@ -254,20 +249,19 @@ func (l Learning) follow(s State, m Member) Learning {
 	return l
 }
 
-// A board that gave up its seat rests for restFirst, then twice as long each
-// time, at most restMost.
+// Back-off for a board that failed to take a seat: restFirst, doubling with each failure up to restMax.
 const (
 	restFirst = time.Minute
 	restMax   = 30 * time.Minute
 )
 
-// standbys are the boards that could take a seat, best candidate first.
+// standbys returns the boards that could take a seat, the best candidate first.
 func standbys(s State) []Peer {
 	var able []Peer
 	goes, epochs := overdueVoter(s), s.memberEpochs()
 	cluster := clusterEtcd(s, goes)
 	for _, p := range s.Peers {
-		// A member that is about to lose its seat may be listed where the standby is by now.
+		// A member that is about to be removed may still be listed at the standby's address.
 		taken := slices.ContainsFunc(s.Cluster.Members,
 			func(m Member) bool { return m.PeerURL == p.PeerURL && (goes == nil || m.ID != goes.ID) })
 		ours := p.Plan == "" || s.Plan == nil || ownPlan(s, p.Plan)
@@ -285,8 +279,8 @@ func standbys(s State) []Peer {
 	return able
 }
 
-// ownPlan reports whether a digest is that of this board's plan. The first release drops the plan's ballot, and a board
-// that has its plan from there knows the whole plan's digest only from the members of its cluster.
+// ownPlan reports whether digest belongs to this board's plan. The first release drops the plan's ballot. A board that
+// got its plan from that release can recognise the full plan's digest only on the badges of its cluster's members.
 func ownPlan(s State, digest string) bool {
 	if digest == s.Plan.Digest() || digest == s.Plan.WithoutBallot().Digest() {
 		return true
@@ -296,14 +290,14 @@ func ownPlan(s State, digest string) bool {
 	})
 }
 
-// resting reports whether a board gave up a seat too short a time ago to be given one
-// again: a card that is too small, or a port that is taken, would go in circles.
+// resting reports whether a board is in back-off after failing to take a seat. Without it, a card that is too small or
+// a port that is taken would cause an endless loop.
 func resting(s State, board string) bool {
 	t := s.Tried[board]
 	return t.Times > 0 && s.Now.Sub(t.At) < min(restFirst<<min(t.Times-1, 10), restMax)
 }
 
-// openSeats says what the leader's board waits for among the seats.
+// openSeats describes, on the leader, the membership changes that are pending and what they wait for.
 func openSeats(s State) string {
 	if !s.Etcd.Leader || !s.Cluster.known(s.Now) {
 		return ""
@@ -332,7 +326,7 @@ func openSeats(s State) string {
 	return text + freeSeats(s)
 }
 
-// freeSeats says why the seats that are taken are not as many as are asked for.
+// freeSeats explains why the number of voters differs from the profile.
 func freeSeats(s State) string {
 	voters := s.Cluster.voters()
 	low, high := voterBounds(s)

@@ -2,9 +2,9 @@ package bootstrap
 
 import "cmp"
 
-// KeeperPlace returns the place of this board among the n that keep snapshots of the cluster's data: 0 to n-1, or -1 if
-// it keeps none. Standbys come first, because a snapshot on a voter's card is lost together with that voter's data.
-// Boards that see each other agree. If they do not, more of them keep snapshots.
+// KeeperPlace returns this board's rank among the n boards that keep snapshots: 0 to n-1, or -1 if it keeps none.
+// Standbys come first, because a snapshot on a voter's card is lost together with that voter's data. Boards that see
+// each other agree on the ranks; otherwise more than n boards keep snapshots.
 func KeeperPlace(s State, n int) int {
 	own := Peer{ID: s.Self.ID, Role: Role(s)}
 	if !keeps(own) {
@@ -22,6 +22,5 @@ func KeeperPlace(s State, n int) int {
 	return place
 }
 
-// keeps reports whether a board can keep copies: it knows its cluster and works for it. The alphabet puts these two
-// roles in the order that is wanted.
+// keeps reports whether a board can keep snapshots. KeeperPlace relies on "standby" sorting before "voter".
 func keeps(p Peer) bool { return (p.Role == "standby" || p.Role == "voter") && !p.FirstRelease() }

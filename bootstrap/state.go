@@ -6,107 +6,141 @@ import (
 	"time"
 )
 
-// Absence is since when a steward misses a voter: neither seen, or not heard of by
-// raft alone; zero: it does not say. Said is when it last said so.
+// Absence is a leader's report of a missing voter. Unseen and Silent are as in State; zero: not reported. Said is the
+// time of the last report.
 type Absence struct {
 	Unseen time.Time `json:"Unseen"`
 	Silent time.Time `json:"Silent"`
 	Said   time.Time `json:"Said"`
 }
 
-// Stray is a member that this board's own etcd lists elsewhere than that member's
-// board says it is. Lists can differ: a database that was re-addressed keeps what
-// it was given until the member is updated again, and a list that is read
-// linearizably is the answering member's own (etcd v3.7.3
-// server/etcdserver/api/v3rpc/member.go). The zero value means that there is none.
+// Stray is a member whose badge shows another peer URL than the local member list. The zero value means none. Lists can
+// differ between members: a rewritten database keeps its URLs until the next member update, and even a linearizable
+// read returns the answering member's own list (etcd v3.7.3 server/etcdserver/api/v3rpc/member.go).
 type Stray struct {
 	Member string    `json:"Member"`
 	Since  time.Time `json:"Since"`
 }
 
-// Asks is the highest number of voters that a living board's profile asks for, and
-// since when it is that. The zero value is not known.
+// Asks is the highest `voters` in any living board's profile, and since when it has had that value. The zero value
+// means unknown.
 type Asks struct {
 	Most  int       `json:"Most"`
 	Since time.Time `json:"Since"`
 }
 
-// State is the present observation and what only time can tell.
+// State is the present observation plus the timers and counters that Fold carries between observations. A "since when"
+// field is zero while its condition is false.
 type State struct {
 	Observation
 
-	// since when it gossips at its present address, under its present ID and with its present secret
-	Here       time.Time `json:"Here"`
-	Settled    time.Time `json:"Settled"`    // since when the set of living peers has not changed
-	Leaderless time.Time `json:"Leaderless"` // since when its running etcd knows no leader; zero: it does
-	Unanswered time.Time `json:"Unanswered"` // since when its running etcd, which was ready, answers nothing; zero: it does
-	Wedged     int       `json:"Wedged"`     // how often it was killed for that, since it last answered
-	Shadowed   time.Time `json:"Shadowed"`   // since when Shadow is the same living address; zero: none
-	Parted     time.Time `json:"Parted"`     // when a Shadow was last gone; zero: never
-	Rivaled    time.Time `json:"Rivaled"`    // since when a board at work in another cluster is seen; zero: none
-	Inquiring  time.Time `json:"Inquiring"`  // since when the others are asked what they remember of this board; zero: they are not
+	// Since when this board has gossiped at its present address, under its present ID and with its present secret.
+	Here time.Time `json:"Here"`
+	// Since when the set of living peers has been unchanged.
+	Settled time.Time `json:"Settled"`
+	// Since when the running etcd has had no leader.
+	Leaderless time.Time `json:"Leaderless"`
+	// Since when the running etcd, once ready, has been unresponsive.
+	Unanswered time.Time `json:"Unanswered"`
+	// How often etcd was killed as unresponsive since it last answered.
+	Wedged int `json:"Wedged"`
+	// Since when a twin has been alive at the present Shadow address.
+	Shadowed time.Time `json:"Shadowed"`
+	// When a twin (Shadow) last disappeared; zero: never.
+	Parted time.Time `json:"Parted"`
+	// Since when a healthy member of another cluster has been visible.
+	Rivaled time.Time `json:"Rivaled"`
+	// Since when this board has been asking witnesses about a rollback.
+	Inquiring time.Time `json:"Inquiring"`
 
 	Stray Stray `json:"Stray"`
 
-	Copied bool `json:"Copied"` // the ID on disk, for which only weak fingerprints speak, was seen alive elsewhere
+	// The ID on disk, which only weak fingerprints support, was seen alive elsewhere.
+	Copied bool `json:"Copied"`
 
-	Pace    Pace      `json:"Pace"`    // the fleet's, as this board goes by it; zero: not known
-	TooFast time.Time `json:"TooFast"` // since when the steward sees that members need a slower one; zero: they do not
-	TooSlow time.Time `json:"TooSlow"` // the same for a faster one
-	OffPace time.Time `json:"OffPace"` // since when its running etcd goes by another one; zero: it does not
+	// The fleet's raft timing as this board knows it; zero: unknown.
+	Pace Pace `json:"Pace"`
+	// On the leader: since when the members have needed a slower timing.
+	TooFast time.Time `json:"TooFast"`
+	// On the leader: since when a faster timing would have suited all members.
+	TooSlow time.Time `json:"TooSlow"`
+	// Since when the running etcd has used a timing other than Pace.
+	OffPace time.Time `json:"OffPace"`
 
-	OffTrust time.Time `json:"OffTrust"` // since when its running etcd trusts others than the epoch says; zero: it does not
-	Lagging  time.Time `json:"Lagging"`  // since when a change of the secret waits for others; zero: it does not
-	Speaking time.Time `json:"Speaking"` // since when this board uses the next secret and understands the former; zero: it does not
+	// Since when the running etcd has trusted other CAs than the epoch requires.
+	OffTrust time.Time `json:"OffTrust"`
+	// Since when a rotation has been waiting for Laggards.
+	Lagging time.Time `json:"Lagging"`
+	// Since when this board has used the next secret while still accepting the old one.
+	Speaking time.Time `json:"Speaking"`
 
-	Row       Row       `json:"Row"`       // of the last decision
-	Since     time.Time `json:"Since"`     // since when it is Row
-	StartedAs Row       `json:"StartedAs"` // the row under which the running etcd was started
-	Proposed  time.Time `json:"Proposed"`  // when this board last proposed; zero: never
-	Proposals int       `json:"Proposals"` // how often it has, since it last saw the fleet change
-	Bound     time.Time `json:"Bound"`     // since when it is bound to the present ballot of another board; zero: it is not
+	// The row of the last decision.
+	Row Row `json:"Row"`
+	// When Row last changed.
+	Since time.Time `json:"Since"`
+	// The row under which the running etcd was started.
+	StartedAs Row `json:"StartedAs"`
+	// When this board last proposed; zero: never.
+	Proposed time.Time `json:"Proposed"`
+	// The number of proposals since the set of living peers last changed.
+	Proposals int `json:"Proposals"`
+	// Since when this board's founding promise has been to the present ballot of another board.
+	Bound time.Time `json:"Bound"`
 
-	Shut map[Port]time.Time `json:"Shut"` // since when ports of living boards do not answer this one
+	// By port of a living board: since when it has been unreachable.
+	Shut map[Port]time.Time `json:"Shut"`
 
-	Asks  Asks      `json:"Asks"`
-	Apart time.Time `json:"Apart"` // since when the profiles of living boards differ; zero: they do not
+	Asks Asks `json:"Asks"`
+	// Since when the profiles of living boards have differed.
+	Apart time.Time `json:"Apart"`
 
-	Twins   map[string]time.Time `json:"Twins"`   // by board ID: when it was last shown by two boards
-	Clashes map[string]Clash     `json:"Clashes"` // by address
-	Heard   map[string]Absence   `json:"Heard"`   // by member ID: the voters that a steward says it misses, this board itself before
+	// By board ID: when two boards last showed it.
+	Twins map[string]time.Time `json:"Twins"`
+	// Address conflicts, by address.
+	Clashes map[string]Clash `json:"Clashes"`
+	// By member ID: the missing voters that leaders report, including this board when it led.
+	Heard map[string]Absence `json:"Heard"`
 
-	// What a steward remembers. Its agent starts over: a board counts as unseen only
-	// for as long as somebody has looked.
-	Unseen   map[string]time.Time `json:"Unseen"` // by member ID: since when neither gossip nor raft shows it
-	Silent   map[string]time.Time `json:"Silent"` // by member ID of a voter: since when raft does not, whatever gossip shows
-	Handed   time.Time            `json:"Handed"` // when it last gave leadership to a board that may see more; zero: never
-	Learning Learning             `json:"Learning"`
-	Outdone  Outdone              `json:"Outdone"` // every voter remembers it
-	Tried    map[string]Try       `json:"Tried"`   // by board ID: that it gave up a seat as a learner
-	Moves    []Move               `json:"Moves"`   // boards that came or went within the last steady
+	// The fields from here to Moves serve membership changes. They start empty with each agent: a board counts as
+	// unseen only for as long as some agent has been watching.
 
-	Warnings []Warning `json:"Warnings"` // the gravest first
+	// By member ID: since when neither gossip nor raft has shown the member.
+	Unseen map[string]time.Time `json:"Unseen"`
+	// By member ID: since when raft has not heard the voter, whatever gossip shows.
+	Silent map[string]time.Time `json:"Silent"`
+	// When this board last transferred leadership to a board that may see more of the fleet; zero: never.
+	Handed   time.Time `json:"Handed"`
+	Learning Learning  `json:"Learning"`
+	// Tracked by every voter.
+	Outdone Outdone `json:"Outdone"`
+	// By board ID: its failures to take a seat.
+	Tried map[string]Try `json:"Tried"`
+	// Boards that came or went within churnWindow.
+	Moves []Move `json:"Moves"`
+
+	// The most severe first.
+	Warnings []Warning `json:"Warnings"`
 }
 
-// Learning is how far the present learner has come.
+// Learning is the progress of the present learner.
 type Learning struct {
 	Member string    `json:"Member"`
 	Match  uint64    `json:"Match"`
-	Since  time.Time `json:"Since"` // when it last came further
+	Since  time.Time `json:"Since"` // when it last made progress
 }
 
-// Outdone is a voter whose board suits a seat far less than another one that could have it, and since when that is
-// so. The zero value means that no voter is.
+// Outdone is a voter that an available standby would replace with a clear gain, and since when. The zero value means
+// none.
 type Outdone struct {
 	Member string    `json:"Member"`
-	ByWord bool      `json:"ByWord"` // the profile says so; else the disks do
+	ByWord bool      `json:"ByWord"` // the profile is the reason; else the disks are
 	Since  time.Time `json:"Since"`
 }
 
-// Try is a board that was given a seat in vain.
+// Try counts a board's failures to take a seat.
 type Try struct {
-	Member string    `json:"Member"` // that it was to be, the last one
-	At     time.Time `json:"At"`     // the last time
+	Member string    `json:"Member"` // the member ID of the last attempt
+	At     time.Time `json:"At"`     // when the last attempt failed
 	Times  int       `json:"Times"`
 }
 
@@ -116,15 +150,14 @@ type Move struct {
 	At    time.Time `json:"At"`
 }
 
-// Clash is what gossip shows of boards that are alive at one address.
+// Clash is an address conflict: gossip shows several living boards at one address.
 type Clash struct {
-	Boards []string  `json:"Boards"` // as claimants names them, this one left out
+	Boards []string  `json:"Boards"` // as claimant names them, without this board
 	First  time.Time `json:"First"`
 	Last   time.Time `json:"Last"`
 }
 
-// Fold carries what only time can tell from one observation to the next. It is
-// pure; facts.Now is its clock.
+// Fold merges a new observation into the state and updates the timers. It is pure; facts.Now is its clock.
 func Fold(prev State, facts Observation) State {
 	next := prev
 	next.Observation = facts
@@ -142,7 +175,7 @@ func Fold(prev State, facts Observation) State {
 	next.Bound = since(next.Bound, facts.Now, facts.Founding.Promised != "" && !facts.Founding.Own)
 	next.Leaderless = since(prev.Leaderless, facts.Now, facts.Etcd.Proc == ProcRunning &&
 		facts.Etcd.Quorum == QuorumLost)
-	// One that is not ready yet says that it has no leader.
+	// An etcd that is not ready yet reports QuorumLost, so it does not count as unresponsive.
 	next.Unanswered = since(prev.Unanswered, facts.Now, facts.Etcd.Proc == ProcRunning &&
 		facts.Etcd.Quorum == QuorumUnknown)
 	if facts.Etcd.Quorum == QuorumHeld {
@@ -157,7 +190,7 @@ func Fold(prev State, facts Observation) State {
 	next.Shadowed = since(next.Shadowed, facts.Now, facts.Shadow != "")
 	next = next.recognise(prev)
 	if next.usesHardwareID() != prev.usesHardwareID() {
-		// Under another ID it has not seen anybody yet, the original of its SD card least of all.
+		// Under its new ID the board has seen no peer yet, not even the original of its card.
 		next.Here = since(time.Time{}, facts.Now, facts.Self.PeerURL != "")
 	}
 	next.Inquiring = since(prev.Inquiring, facts.Now, next.mayBeOlder())
@@ -192,7 +225,7 @@ func (s State) Note(a Action) State {
 			s.Wedged, s.Unanswered = s.Wedged+1, s.Now
 		}
 	case Promote:
-		// It took this seat, so what it failed to do before is over.
+		// The board took its seat, so forget its earlier failures.
 		s.Tried = maps.Clone(s.Tried)
 		delete(s.Tried, boardOf(s, a.Target))
 	case Remove:
@@ -210,7 +243,7 @@ func (s State) Note(a Action) State {
 		}
 	}
 	if a.Row == Restart && (s.StartedAs == Moved || s.StartedAs == MovedAll) {
-		// It is listed at its new place: what it moved from is over.
+		// The quorum lists the new address, so the move is complete.
 		s.StartedAs = Restart
 	}
 	return s

@@ -20,7 +20,7 @@ func times(n int) string {
 	return fmt.Sprintf("%d times", n)
 }
 
-// someOf names three of many.
+// someOf joins names into a phrase. Of a long list it names three and counts the rest.
 func someOf(names []string) string {
 	const most = 3
 	switch n := len(names); {
@@ -39,7 +39,7 @@ func number(n int) string {
 	return fmt.Sprint(n)
 }
 
-// formatDuration is a time as profiles write it; below zero it is never.
+// formatDuration formats d as in a profile: "0" (never) if d is negative, "" if d is unknown.
 func formatDuration(d time.Duration) string {
 	switch {
 	case d < 0:

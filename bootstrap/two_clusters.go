@@ -8,16 +8,16 @@ import (
 )
 
 const (
-	// rivalAfter is how long a second cluster is seen before anything is done about
-	// it: a board that has just been set aside shows its past badge for a moment.
+	// rivalAfter is how long a second cluster must be visible before a board reacts. A board that has just archived its
+	// data shows its old badge for a moment.
 	rivalAfter = 5 * time.Second
-	// yieldGrace is how long a board that gives way waits for the others of its
-	// cluster, so that each of them can still ask their quorum.
+	// yieldGrace is how long a yielding board waits for the other boards of its cluster, so that each can still read
+	// from their quorum.
 	yieldGrace = 15 * time.Second
 )
 
-// ClusterOf is the ID of the cluster that this board is of: the plan's, else the one of its data; "" while it knows
-// neither. Where its own is deserted it is the other one. disk and plan may be newer than the state.
+// ClusterOf returns the ID of this board's cluster: the plan's, else the data's, else "". If that cluster is deserted,
+// it returns the rival's ID. disk and plan may be newer than s.
 func ClusterOf(s State, disk Disk, plan *founding.Plan) string {
 	switch {
 	case Deserted(s):
@@ -28,15 +28,14 @@ func ClusterOf(s State, disk Disk, plan *founding.Plan) string {
 	return disk.Cluster
 }
 
-// OthersSeen reports whether a living board holds data of another cluster than this
-// board's: then whether users ever wrote to this one decides.
+// OthersSeen reports whether a living board holds data of another cluster. The agent must then read whether clients
+// ever wrote to this one.
 func OthersSeen(s State) bool {
 	return s.Disk.Cluster != "" && otherCluster(s, s.Disk.Cluster) != nil
 }
 
-// besideRival decides for a member that works while another cluster of this
-// fleet works too. The cluster that no user ever wrote to gives way: behind a
-// fence, so that nobody writes to it any more once that was read.
+// besideRival handles a running member while another cluster of the fleet also works. A cluster that no client ever
+// wrote to gives way. It is fenced first, so that no write arrives after the check.
 func besideRival(s State) Action {
 	p := rival(s)
 	say := fmt.Sprintf("etcd runs here in cluster %s, and %s holds cluster %s", s.Disk.Cluster, p.Name, p.Cluster)
@@ -48,7 +47,7 @@ func besideRival(s State) Action {
 			return a
 		}
 		if s.Etcd.Leader && s.Cluster.known(s.Now) {
-			// Its seats are kept all the same.
+			// The leader keeps reconciling the seats meanwhile.
 			if a, open := reconcileSeats(s); open {
 				return a
 			}
@@ -57,7 +56,7 @@ func besideRival(s State) Action {
 			return besideDisplaced(s, p)
 		}
 		if s.Founding.Rival == nil && p.Plan != "" && s.Now.Sub(s.Rivaled) < rivalAfter {
-			// A badge is faster than its plan, which may say that this cluster was replaced.
+			// The badge arrives before the plan, which may say that this cluster was replaced.
 			return Action{Do: Wait, Row: TwoClusters, Why: say + "; this board waits for that cluster's plan",
 				WaitsFor: []string{"plan"}, Again: recheckInterval}
 		}
@@ -79,9 +78,8 @@ func besideRival(s State) Action {
 		WaitsFor: []string{"leader"}, Again: time.Second}
 }
 
-// unfence lets a cluster take writes again in which keys were found behind the
-// fence. Where none were found a board may have pledged itself on that, and what
-// was written from then on could be given up.
+// unfence unblocks writes if keys were found behind the fence. If none were found, the fence must stay: a board may
+// already have pledged to yield, and later writes could be lost.
 func unfence(s State) (Action, bool) {
 	if !s.Cluster.Fenced || !s.Etcd.Leader || !s.Cluster.known(s.Now) || s.Cluster.Keys != KeysSome {
 		return Action{}, false
@@ -91,19 +89,19 @@ func unfence(s State) (Action, bool) {
 		Members: s.Cluster.Members, Again: time.Second}, true
 }
 
-// givesWay reports whether this board's cluster is the one to go: a quorum of it has
-// just said that it has no keys, and the other has some; of two without, the one
-// with the higher ID goes.
+// givesWay reports whether this board's cluster is the one to yield: its quorum has just reported no keys, and the
+// other cluster has some. If both are empty, the higher cluster ID yields.
 func givesWay(s State, p *Peer) bool {
 	if s.Plan != nil && s.Founding.Rival == nil || !s.Cluster.known(s.Now) || s.Cluster.Keys != KeysNone {
-		// Without the other plan this board would have no fleet to go to.
+		// Without the other plan this board would have no cluster to join.
 		return false
 	}
 	return p.Keys == KeysSome || p.Keys == KeysNone && s.Disk.Cluster > p.Cluster
 }
 
-// Deserted reports whether another plan's cluster works and has replaced this board's cluster: it was made from this
-// one's data, or too many voters here lost their data for a quorum and no living board has any.
+// Deserted reports whether another plan's cluster works and has replaced this board's cluster. Either it was made from
+// this cluster's data, or so many voters of this cluster lost their data that no quorum can form, and no living board
+// has any.
 func Deserted(s State) bool {
 	if s.Plan == nil || s.Founding.Rival == nil {
 		return false
@@ -139,9 +137,8 @@ func Deserted(s State) bool {
 	return works && voters > 0 && voters-gone <= voters/2
 }
 
-// leaveDeserted gives up data of a cluster that can have no quorum any more, once a
-// quorum of the other one has answered, and users have begun to write there. An
-// empty cluster is no reason: then this may be the data that they miss.
+// leaveDeserted archives the data of a deserted cluster once a quorum of the other cluster has answered and has keys.
+// Beside an empty cluster the board holds, because its data may be what the clients are missing.
 func leaveDeserted(s State) Action {
 	if displaced(s) {
 		return leaveDisplaced(s)
@@ -168,12 +165,12 @@ func yield(s State, say string) Action {
 	return a
 }
 
-// finishYield goes on where this board has pledged to give up its cluster. The
-// evidence was a quorum's: it lasts, although the quorum may be gone by now.
+// finishYield continues after this board has pledged to give up its cluster. The pledge was based on a quorum read, and
+// stays valid even if that quorum is gone by now.
 func finishYield(s State) Action {
 	say := fmt.Sprintf("cluster %s has no keys and gives way to the fleet's other cluster", s.Disk.Intent.Cluster)
 	if s.Cluster.known(s.Now) && s.Cluster.Keys == KeysSome {
-		// Somebody took the fence away by hand.
+		// The fence was removed by hand.
 		return awaitYield(s, TwoClusters, say+", and was written to since", "decide which cluster stays; "+yieldHint)
 	}
 	if s.Disk.State == DiskMember && s.Disk.Cluster != s.Disk.Intent.Cluster {
@@ -193,8 +190,7 @@ func finishYield(s State) Action {
 	return yield(s, say)
 }
 
-// switchPlan decides for a board without data that knows the plan of a deserted
-// cluster.
+// switchPlan moves an empty board from the plan of a deserted cluster to the rival's plan.
 func switchPlan(s State) (Action, bool) {
 	if !Deserted(s) || s.Now.Sub(s.Settled) < rivalAfter {
 		return Action{}, false
@@ -208,7 +204,7 @@ func switchPlan(s State) (Action, bool) {
 			clusterID(s.Plan), clusterID(s.Founding.Rival))}, true
 }
 
-// stale decides for data of another cluster than the fleet's.
+// stale handles data of a cluster other than the fleet's.
 func stale(s State, fleets string) Action {
 	confirmed := s.Cluster.known(s.Now) && s.Cluster.ID != s.Disk.Cluster
 	return archiveIf(s, StaleData, confirmed, fmt.Sprintf("the data here belongs to cluster %s, this fleet's is %s",
@@ -217,7 +213,7 @@ func stale(s State, fleets string) Action {
 			yieldHint)
 }
 
-// otherCluster is a living peer that holds data of another cluster than id.
+// otherCluster returns a living peer with data of a cluster other than id, or nil.
 func otherCluster(s State, id string) *Peer {
 	for i, p := range s.Peers {
 		if p.Alive && p.Cluster != "" && p.Cluster != id {
@@ -227,8 +223,7 @@ func otherCluster(s State, id string) *Peer {
 	return nil
 }
 
-// rival is a living peer that works in another cluster. An old card that only
-// holds data of one is not a rival.
+// rival returns a healthy member of another cluster, or nil. An old card that merely holds such data is not a rival.
 func rival(s State) *Peer {
 	for i, p := range s.Peers {
 		if p.Alive && p.Healthy && p.Cluster != "" && s.Disk.Cluster != "" && p.Cluster != s.Disk.Cluster {
@@ -238,7 +233,7 @@ func rival(s State) *Peer {
 	return nil
 }
 
-// TellApart moves what was read of a rival's cluster from Cluster to Other.
+// TellApart moves a member list of the rival's cluster from Cluster to Other.
 func (o *Observation) TellApart() {
 	if rival := o.Founding.Rival; rival != nil && o.Cluster.ID == clusterID(rival) {
 		o.Other, o.Cluster = o.Cluster, Cluster{}

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// badgeFormat is the format of the badges that this version shows and fully understands. A badge without one has
-// format 1. docs/formats.md says when it rises.
+// badgeFormat is the badge format that this version writes and fully understands. A badge without a format has format
+// 1. docs/formats.md says when to raise it.
 const badgeFormat = 1
 
 // newerFile holds a board whose state directory has a file that only a newer version may use.
@@ -20,12 +20,12 @@ func newerFile(s State) Action {
 
 const upgradeHint = "install the same version on this board"
 
-// besideNewer replaces an action that cannot be undone with a hold while a living board shows a badge of a newer
-// format: this version may misread that badge. The member keeps running, and the board may restart for its upgrade.
+// besideNewer replaces an irreversible action with a hold while a living board shows a badge of a newer format, which
+// this version may misread. The member keeps running, and the board may restart for its upgrade.
 func besideNewer(s State, a Action) Action {
 	switch a.Do {
 	case Propose, Add, Promote, Remove, SetAside, Readdress, TakePlan:
-		// Data that is half set aside was decided on earlier.
+		// Archiving that has begun was decided earlier, and must finish.
 		if why := newerBadges(s); why != "" && s.Disk.Intent.Do != IntentSetAside {
 			return hold(NewerVersion, fmt.Sprintf("%s, so this board does not go on with %s", why, a.Row), upgradeHint)
 		}
@@ -63,8 +63,8 @@ func newerBadges(s State) string {
 // firstMinor is the minor version of etcd in the first release of Muster.
 const firstMinor = 7
 
-// wrongEtcd reports whether this board's etcd must not start from the stored data. That is decided before any verdict
-// on damage: a newer version's files may look damaged to this one.
+// wrongEtcd reports whether this board's etcd version must not use the stored data. This is checked before damage,
+// because a newer version's files may look damaged to this one.
 func wrongEtcd(s State) bool {
 	why, _ := dataMismatch(s)
 	return why != "" && s.Etcd.Proc != ProcRunning && s.Etcd.Proc != ProcStarting
@@ -81,8 +81,8 @@ func etcdMismatch(s State) Action {
 		"; or, if the other voters hold the quorum: "+yieldHint)
 }
 
-// dataMismatch says why this board's etcd must not use the stored data, and what to install; "" if nothing is known
-// against it.
+// dataMismatch returns why this board's etcd must not use the stored data, and what to install; "" if no mismatch is
+// known.
 func dataMismatch(s State) (why, install string) {
 	const has = "the data here was written by etcd %d.%d, and this version of Muster has etcd 3.%d: %s"
 	own := s.Self.Etcd
@@ -105,7 +105,7 @@ func dataMismatch(s State) (why, install string) {
 	return "", ""
 }
 
-// release reads the 3 and the 7 of "3.7.0"; zeros if that is no version.
+// release parses the major and minor number of a version such as "3.7.0"; zeros if it is invalid.
 func release(version string) (major, minor int) {
 	first, rest, _ := strings.Cut(version, ".")
 	second, _, _ := strings.Cut(rest, ".")
@@ -117,14 +117,14 @@ func release(version string) (major, minor int) {
 	return major, minor
 }
 
-// etcdMinors is what is known of the minor versions of a cluster's members.
+// etcdMinors summarises the minor versions of a cluster's members.
 type etcdMinors struct {
-	lowest  int  // of those that are known; 0: none is
-	unknown bool // some member does not tell, and may be lower
+	lowest  int  // the lowest known minor version; 0: none is known
+	unknown bool // some member's version is unknown, and may be lower
 }
 
-// clusterEtcd counts only the members that run, and not the one that is leaving: without the others the cluster moves
-// on to the version of the rest.
+// clusterEtcd collects the versions of the running members, except leaving: without the others, the cluster upgrades to
+// the version of these.
 func clusterEtcd(s State, leaving *Member) (c etcdMinors) {
 	note := func(member string, minor int) {
 		switch {
@@ -147,7 +147,7 @@ func clusterEtcd(s State, leaving *Member) (c etcdMinors) {
 	return c
 }
 
-// admits reports whether an etcd of that minor version may join. What is not known speaks against nobody.
+// admits reports whether an etcd of that minor version may join. Unknown versions exclude nobody.
 func (c etcdMinors) admits(minor int) bool {
 	return minor == 0 || c.lowest == 0 || (minor >= c.lowest || c.unknown) && minor <= c.lowest+1
 }
@@ -158,7 +158,8 @@ func unfitSpare(s State) bool {
 		!clusterEtcd(s, nil).admits(s.Self.Etcd)
 }
 
-// noSpare holds such a board. Its role is then none, so that even a steward of an older version gives it no seat.
+// noSpare holds an empty board whose etcd cannot join. Its role is then none, so that even a leader of an older version
+// offers it no seat.
 func noSpare(s State) Action {
 	const install = "install the version of Muster that the voters have"
 	own, cluster := s.Self.Etcd, clusterEtcd(s, nil).lowest

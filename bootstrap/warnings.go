@@ -6,18 +6,18 @@ import (
 	"strings"
 )
 
-// Warning is something that the owner should know of this board, its fleet or its cluster, whatever the board does
+// Warning is a problem of this board, its fleet or its cluster that the owner should know of, whatever the board does
 // next.
 type Warning struct {
-	Name string `json:"Name"` // its kind, for logs and programs: "alarm/space"
-	What string `json:"What"` // what is wrong, in a few words that go on after "but": "the cluster refuses all writes"
-	// Text tells what is wrong, why, and what helps. It is logged whenever it changes, so it tells no running times.
+	Name string `json:"Name"` // the ID for logs and programs, such as "alarm/space"
+	What string `json:"What"` // a short clause that can follow "but": "the cluster refuses all writes"
+	// Text gives the problem, its cause and the remedy. It is logged whenever it changes, so it must not contain
+	// elapsed times.
 	Text string `json:"Text"`
 }
 
-// warnings finds everything that an owner should know, the gravest first. Fold calls it last, so that each finding can
-// rest on what only time can tell: what passes by itself within seconds is no warning. Status, explain, log and `why`
-// all show its result.
+// warnings collects all warnings, the most severe first. Fold calls it last, so that a check can use the timers to
+// ignore problems that clear within seconds. Status, explain, the log and `why` all show the result.
 func warnings(s State) []Warning {
 	var all []Warning
 	for _, find := range []func(State) []Warning{
@@ -39,13 +39,13 @@ func warnings(s State) []Warning {
 	return append(all, s.Local...)
 }
 
-// Warns reports whether a warning of a kind stands.
+// Warns reports whether the named warning is active.
 func (s State) Warns(name string) bool {
 	return slices.ContainsFunc(s.Warnings, func(w Warning) bool { return w.Name == name })
 }
 
-// withWarnings adds to a decision that has nothing else to tell what is wrong all the same: an owner who reads that all is
-// well reads no further.
+// withWarnings appends the active warnings to a decision that otherwise reports no problem. An owner who reads that all
+// is well reads no further.
 func withWarnings(s State, a Action) Action {
 	if a.Do != Wait || a.Hint != "" || len(a.WaitsFor) > 0 || len(s.Warnings) == 0 {
 		return a
@@ -60,9 +60,8 @@ func withWarnings(s State, a Action) Action {
 	return a
 }
 
-// alarms says which alarms stand in this board's cluster, what each means, and
-// what helps. etcd raises one for the whole cluster, so any member's word will do: a
-// standby and a board whose etcd is down say it too.
+// alarms warns of the cluster's active etcd alarms. An alarm is cluster-wide, so any member's report counts, and
+// standbys and boards whose etcd is down warn too.
 func alarms(s State) []Warning {
 	stands, of := s.Etcd.Alarms, s.Etcd.AlarmOf
 	for _, p := range s.Peers {
@@ -75,7 +74,7 @@ func alarms(s State) []Warning {
 	if stands&AlarmSpace != 0 {
 		member := of
 		if stands&AlarmCorrupt != 0 {
-			member = "" // that one's
+			member = "" // AlarmOf belongs to the CORRUPT alarm
 		}
 		all = append(all, Warning{"alarm/space", "the cluster refuses all writes", "etcd raises the alarm NOSPACE" +
 			raisedFor(s, member) + ": the cluster refuses all writes, because a member's database has reached its " +
@@ -99,9 +98,8 @@ func raisedFor(s State, member string) string {
 	return " for member " + memberName(s, member)
 }
 
-// shutOut tells when etcd's access control keeps the agents from repairing this board's cluster. Any member's word
-// will do, so standbys tell it too. An agent that cannot prove who it is may not even ask a member how it is, so none
-// of the members need look healthy.
+// shutOut warns if etcd's access control keeps the agents from repairing the cluster. Any member's report counts, so
+// standbys warn too. The member need not look healthy, because an unauthenticated agent may not even query its health.
 func shutOut(s State) []Warning {
 	out := s.Etcd.ShutOut
 	for _, p := range s.Peers {

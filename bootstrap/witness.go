@@ -8,45 +8,44 @@ import (
 	"muster/bootstrap/founding"
 )
 
-// Bearer says which board, in which of its lives, started a member, and the furthest that
-// its log was shown to be.
+// Bearer is a member's host: the board and life that started the member, and the furthest log position that it has
+// published.
 type Bearer struct {
 	Member  string `json:"Member"`
 	Board   string `json:"Board"`
 	Life    string `json:"Life"`
 	Log     Mark   `json:"Log,omitzero"`
-	Removed bool   `json:"Removed,omitempty"` // the quorum does not list the member any more
+	Removed bool   `json:"Removed,omitempty"` // the quorum no longer lists the member
 }
 
-// Recall is what another board remembers of the members that this one started.
+// Recall is a witness's answer: what another board remembers of the members that this board started.
 type Recall struct {
 	Board   string   `json:"Board"`
-	Bearers []Bearer `json:"Owners"` // as versions before call them
-	Saw     []string `json:"Saw"`    // those that its present agent has seen run itself
-	Others  int      `json:"Others"` // how many members it knows that other boards started
-	// History is where that board's own log stands; nil: its version does not tell.
+	Bearers []Bearer `json:"Owners"` // the JSON name is that of earlier versions
+	Saw     []string `json:"Saw"`    // the members that the witness's present agent has seen run
+	Others  int      `json:"Others"` // how many members of other boards the witness knows
+	// History is the witness's own log position; nil: its version reports none.
 	History *History  `json:"History,omitempty"`
 	At      time.Time `json:"At,omitzero"` // when the answer arrived
 }
 
-// Witness is what a board remembers of the members of its cluster, and what the others remember of its own member. A
-// disk that forgot is found out by that.
+// Witness holds what a board remembers of its cluster's members, and what other boards remember of its own member. It
+// is the evidence that detects a rolled-back disk (rollback.go).
 type Witness struct {
-	Bearers   []Bearer  // who started which member, and how far its log was
-	Recalled  []Recall  // what other boards said of this one's member, by ID
+	Bearers   []Bearer  // the host and log position of each member
+	Recalled  []Recall  // other boards' answers about this board's member, sorted by ID
 	Seen      []string  // the members that this agent has seen run on other boards
-	learnedAt time.Time // when it last heard who started a member
-	writtenAt time.Time // when Bearers was last written down, or that failed
-	unwritten bool      // Bearers knows more than the disk
+	learnedAt time.Time // when a member's host last changed
+	writtenAt time.Time // when Bearers was last saved, or that was attempted
+	unwritten bool      // Bearers has unsaved changes
 }
 
-// witnessSaveInterval is how long what was shown of logs may wait to be written down, unless there is more news: it bounds
-// both how much a disk may go back unnoticed and what the cards are worn by a cluster that is written to all the time.
+// witnessSaveInterval is the longest delay before new log positions are saved. It bounds both the rollback that can go
+// unnoticed and the card wear under constant writes.
 const witnessSaveInterval = 15 * time.Second
 
-// Learn takes what a reading of the quorum and the badges of others tell of the members of a cluster, this board's own,
-// and adds to o what is known by then. due reports whether Bearers is to be written down now: Wrote takes what comes of
-// it.
+// Learn updates the witness from the badges in o and from o's member list of cluster, and copies the result into o. due
+// reports whether Bearers must be saved now; the caller reports the outcome through Wrote.
 func (w *Witness) Learn(o *Observation, cluster string) (due bool) {
 	hosts, news, grown := learnHosts(w.Bearers, o.Peers)
 	if news {
@@ -54,7 +53,7 @@ func (w *Witness) Learn(o *Observation, cluster string) (due bool) {
 	}
 	if c := o.Cluster; !c.AsOf.IsZero() && c.ID == cluster {
 		kept, fewer := forgetHosts(hosts, c.Members, o.Plan)
-		// Those that a living board's badge still shows would be learned again.
+		// A member that a living board's badge still shows would be learned again.
 		again, _, _ := learnHosts(kept, o.Peers)
 		if fewer && c.AsOf.After(w.learnedAt) && len(again) == len(kept) {
 			hosts, news = kept, true
@@ -70,23 +69,23 @@ func (w *Witness) Learn(o *Observation, cluster string) (due bool) {
 	if !w.unwritten || !news && o.Now.Sub(w.writtenAt) < witnessSaveInterval {
 		return false
 	}
-	// A failed write is tried again as late as the next: this is no place to hurry.
+	// A failed save is retried at the next interval, not sooner.
 	w.writtenAt = o.Now
 	return true
 }
 
-// Wrote notes whether Bearers is on the disk.
+// Wrote records whether Bearers was saved.
 func (w *Witness) Wrote(done bool) { w.unwritten = !done }
 
-// Hear takes what another board remembers of this one's member, in place of what it said before.
+// Hear stores a witness's answer, replacing its previous one.
 func (w *Witness) Hear(answer Recall) {
 	w.Recalled = slices.DeleteFunc(slices.Clone(w.Recalled), func(r Recall) bool { return r.Board == answer.Board })
 	w.Recalled = append(w.Recalled, answer)
 	slices.SortFunc(w.Recalled, func(x, y Recall) int { return strings.Compare(x.Board, y.Board) })
 }
 
-// Remember is what a board answers to another that asks: the members which that one
-// started, and which of them this agent has seen run.
+// Remember returns the answer to a board that asks this witness: the members that the board started, and which of them
+// this agent has seen run.
 func Remember(hosts []Bearer, seen []string, board string) (r Recall) {
 	for _, o := range hosts {
 		if o.Board != board {
@@ -114,9 +113,8 @@ func runningMembers(peers []Peer) []string {
 	return members
 }
 
-// learnHosts adds what living boards say of the members that they run, and drops nothing: a
-// member of which nobody speaks any more may still be listed. news reports whether a
-// member has another bearer now, grown whether a log was shown to be further than before.
+// learnHosts adds the members on the badges of living boards. It drops nothing, because a member that no badge shows
+// may still be listed. news reports whether a member has a new host, grown whether a log position has changed.
 func learnHosts(hosts []Bearer, peers []Peer) (next []Bearer, news, grown bool) {
 	next = hosts
 	for _, p := range peers {
@@ -126,7 +124,7 @@ func learnHosts(hosts []Bearer, peers []Peer) (next []Bearer, news, grown bool) 
 		o := Bearer{Member: p.Member, Board: p.ID, Life: p.Life, Log: p.Log}
 		i := slices.IndexFunc(next, func(x Bearer) bool { return x.Member == o.Member })
 		if i < 0 && p.Role != "voter" && p.Role != "learner" {
-			continue // what a stopped member says of itself is no memory of it: it may be the one that asks
+			continue // a stopped member's own claim is no evidence: it may be the board that asks
 		}
 		if i < 0 {
 			next, news = append(slices.Clone(next), o), true
@@ -148,9 +146,9 @@ func learnHosts(hosts []Bearer, peers []Peer) (next []Bearer, news, grown bool) 
 	return next, news, grown
 }
 
-// forgetHosts drops the bearers of members that a quorum does not list: an ID that was removed never comes back.
-// Those of the plan's members are marked instead. An image of a founder's card from before the founding would start its
-// member again, and a voter that has not heard of the removal yet would vote with it.
+// forgetHosts drops the hosts of members that the quorum does not list, because a removed ID never returns. The plan's
+// members are marked as removed instead: an image of a founder's card from before the founding would start its member
+// again, and a voter that missed the removal would vote with it.
 func forgetHosts(hosts []Bearer, members []Member, plan *founding.Plan) (kept []Bearer, changed bool) {
 	var planned []Member
 	if plan != nil {

@@ -21,8 +21,8 @@ func (g *Gossip) Backlog() bool { return g.view.backlog() >= maxAsking }
 func (l *liveness) pace(n unproven, crowded bool) (way byte, wait time.Duration) {
 	patience := l.patience()
 	if strings.HasPrefix(n.name, l.board+"@") {
-		// A possible twin gets no brakes: this board starts its member once it has seen none for two seconds (looking
-		// in bootstrap/periods.go).
+		// A possible twin gets no brakes: this board starts its member once it has seen none for two seconds
+		// (discoveryWait in bootstrap/periods.go).
 		crowded, patience = false, 1
 	}
 	if n.tries == 0 || crowded && n.tries < 3 {
