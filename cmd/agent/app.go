@@ -98,7 +98,7 @@ func (a *app) client() *control.Client {
 	return control.NewClient(control.SocketPath(a.global.runDir))
 }
 
-// colour tells whether escape sequences for colour may go to w.
+// colour reports whether output to w may be coloured.
 func (a *app) colour(w io.Writer) bool {
 	no, _ := a.getenv("NO_COLOR")
 	kind, _ := a.getenv("TERM")

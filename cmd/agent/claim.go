@@ -60,7 +60,7 @@ func (a *app) claim(ctx context.Context, o orderOptions) error {
 		did: "the data belongs to this board now", not: "the data has not been claimed"})
 }
 
-// stateClone is the row of the design table in which a board does not start data that may be another's.
+// stateClone is the state of a board that does not start data which may belong to another board.
 const stateClone = "clone"
 
 // claimed tells whether the board takes the data on its disk for its own.

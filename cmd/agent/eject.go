@@ -144,7 +144,7 @@ func (a *app) checkEjectable(ctx context.Context) error {
 	return nil
 }
 
-// retire ends the service in its turn, as at a shutdown, once it is clear that dir can be made.
+// retire stops the service under the restart lock, as a shutdown does, after checking that dir can be created.
 func (a *app) retire(ctx context.Context, dir string) error {
 	service, err := a.service.serves(ctx, control.SocketPath(a.global.runDir))
 	if err != nil || !service {

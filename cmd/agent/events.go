@@ -138,7 +138,7 @@ func showAll(events []control.Event, last uint64, show func(control.Event) error
 	return last, nil
 }
 
-// nameWidth is that of the longest row, so that what is still to come stands below what was printed.
+// nameWidth is the length of the longest state name, so that later events line up with those already printed.
 const nameWidth = len(bootstrap.PlanKnowsMeNot)
 
 func (a *app) printEvent(e control.Event) error {

@@ -12,17 +12,15 @@ import (
 	"muster/systemd"
 )
 
-// patience is how long the service waits, when it is stopped, until the cluster
-// can do without this board; systemd waits longer (TimeoutStopSec=).
+// patience is how long a stopped service waits until the cluster can spare this board. The unit's TimeoutStopSec= is
+// longer.
 const patience = 15 * time.Second
 
-// restartedVariable tells the next program that its arguments are not an owner's word
-// once more: a board that has left stays out.
+// restartedVariable marks a re-executed agent. Its arguments are not a new "agent join", so a board that has left stays
+// out.
 const restartedVariable = "MUSTER_STARTED_ANEW"
 
-// runDaemon runs the daemon. One that is to restart ends in order where
-// systemd brings it back, and becomes the program that its file is by now
-// everywhere else.
+// runDaemon runs the daemon. To restart, it exits under systemd, and otherwise re-executes the installed binary.
 func (a *app) runDaemon(ctx context.Context, config agent.Config) (failed error) {
 	_, config.Restarted = a.getenv(restartedVariable)
 	_, supervised := a.getenv("NOTIFY_SOCKET")

@@ -16,8 +16,7 @@ import (
 	"muster/agent/control"
 )
 
-// board is one board of the demo: a process that can lose its power. Its
-// owner calls one method at a time.
+// board is one agent process whose power can be cut. Its methods are not safe for concurrent use.
 type board struct {
 	number  int
 	name    string
@@ -29,7 +28,7 @@ type board struct {
 	client  *control.Client
 
 	cmd   *exec.Cmd // nil while the power is off
-	stdin io.Closer // its end tells the board that the demo is gone
+	stdin io.Closer // the board exits when this pipe closes, so it cannot outlive the demo
 	done  chan struct{}
 }
 
@@ -51,7 +50,7 @@ func (w *workspace) board(number int, executable string, environ []string) *boar
 func (b *board) runDir() string  { return filepath.Join(b.dir, "run") }
 func (b *board) logPath() string { return b.dir + ".log" }
 
-// powerOn starts the board. It is an error if its power is on.
+// powerOn starts the board, which must be off.
 func (b *board) powerOn() error {
 	if b.on() {
 		return fmt.Errorf("%s is on already", b.name)
@@ -71,7 +70,7 @@ func (b *board) powerOn() error {
 	defer log.Close()
 	cmd := exec.Command(b.argv[0], b.argv[1:]...)
 	cmd.Env, cmd.Stdout, cmd.Stderr = b.environ, log, log
-	// A group of its own: Ctrl-C is for the demo, which ends the boards in order.
+	// A separate process group keeps Ctrl-C from the boards, so that the demo can stop them cleanly.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
@@ -82,14 +81,14 @@ func (b *board) powerOn() error {
 	}
 	done := make(chan struct{})
 	go func() {
-		_ = cmd.Wait() // how it ended stands in cmd.ProcessState
+		_ = cmd.Wait() // cmd.ProcessState has the result
 		close(done)
 	}()
 	b.cmd, b.stdin, b.done = cmd, stdin, done
 	return nil
 }
 
-// on tells whether the board's process runs.
+// on reports whether the board's process runs.
 func (b *board) on() bool {
 	if b.cmd == nil {
 		return false
@@ -102,7 +101,7 @@ func (b *board) on() bool {
 	}
 }
 
-// ended says how a board ended that nobody switched off; "" otherwise.
+// ended describes an unexpected exit of the board, or returns "".
 func (b *board) ended() string {
 	if b.cmd == nil || b.on() {
 		return ""
@@ -110,15 +109,14 @@ func (b *board) ended() string {
 	return "ended by itself: " + b.cmd.ProcessState.String()
 }
 
-// cutPower kills the agent and its etcd at one instant and returns when both
-// are gone. A board without power is left as it is.
+// cutPower kills the agent and its etcd together and waits for both. It does nothing if the board is off.
 func (b *board) cutPower() {
 	if b.cmd == nil {
 		return
 	}
 	if b.on() {
 		agent := b.cmd.Process.Pid
-		// Stopped first, so that it starts nothing while its children are counted.
+		// Stop the agent first, so that it cannot fork while its children are listed.
 		_ = unix.Kill(agent, unix.SIGSTOP)
 		children := descendants(agent)
 		for _, pid := range append(children, agent) {
@@ -132,33 +130,31 @@ func (b *board) cutPower() {
 	b.forget()
 }
 
-// terminate asks the board to end in order.
+// terminate asks the board to shut down cleanly.
 func (b *board) terminate() {
 	if b.on() {
 		_ = b.cmd.Process.Signal(unix.SIGTERM)
 	}
 }
 
-// forget takes note that the process is gone.
+// forget waits for the process and marks the board as off.
 func (b *board) forget() {
 	<-b.done
 	_ = b.stdin.Close()
 	b.cmd, b.stdin = nil, nil
 }
 
-// adoptOrphans makes this process the parent of whatever its boards leave
-// behind, so that it can wait for an etcd whose agent was killed.
+// adoptOrphans makes this process a subreaper, so that it can wait for an etcd whose agent was killed.
 func adoptOrphans() error {
 	err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
-	// An emulator may not know the call (qemu-user 7.2). Orphans are then init's.
+	// qemu-user 7.2 lacks this call; init then reaps the orphans.
 	if err != nil && !errors.Is(err, unix.EINVAL) {
 		return fmt.Errorf("become the parent of orphaned processes: %w", err)
 	}
 	return nil
 }
 
-// killOrphans ends what is left of boards that are gone. No process of this one
-// but orphans may be left when it is called.
+// killOrphans kills and reaps all descendants of this process. Call it only after the boards have exited.
 func killOrphans() {
 	for _, pid := range descendants(os.Getpid()) {
 		_ = unix.Kill(pid, unix.SIGKILL)
@@ -166,8 +162,7 @@ func killOrphans() {
 	}
 }
 
-// reap waits for a killed child. Without the adoption it is somebody else's, and
-// there is nothing to wait for.
+// reap waits for a killed child. It returns at once if the process is not our child.
 func reap(pid int) {
 	for {
 		if _, err := unix.Wait4(pid, nil, 0, nil); err != unix.EINTR {
@@ -176,7 +171,7 @@ func reap(pid int) {
 	}
 }
 
-// descendants are the processes below pid, parents before children.
+// descendants lists the processes below pid, parents before children.
 func descendants(pid int) []int {
 	parents := map[int][]int{}
 	entries, err := os.ReadDir("/proc")
@@ -201,8 +196,8 @@ func descendants(pid int) []int {
 	return all
 }
 
-// parentOf reads the parent from /proc/PID/stat (proc(5)): the second field
-// behind the name, which stands in brackets and may hold anything.
+// parentOf reads the parent's PID from /proc/PID/stat (proc(5)). It is the second field after the command name, which
+// is in parentheses and may contain any character.
 func parentOf(stat string) int {
 	fields := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
 	if len(fields) < 2 {

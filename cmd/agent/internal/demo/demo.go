@@ -84,7 +84,7 @@ func Run(ctx context.Context, h Host, o Options) (err error) {
 	return h.play(ctx, f, o)
 }
 
-// boardEnviron is what boards inherit: not what was meant for this process.
+// boardEnviron removes the variables that were meant for the demo process alone.
 func boardEnviron(environ []string) []string {
 	var all []string
 	for _, v := range environ {
@@ -99,8 +99,7 @@ func boardEnviron(environ []string) []string {
 	return all
 }
 
-// play shows the fleet until the viewer or a signal ends it. All goroutines
-// that it starts have ended when it returns.
+// play shows the fleet until the viewer quits or ctx ends, and waits for the goroutines that it started.
 func (h Host) play(ctx context.Context, f *fleet, o Options) error {
 	ctx, quit := context.WithCancel(ctx)
 	var background sync.WaitGroup
@@ -148,7 +147,7 @@ func (h Host) play(ctx context.Context, f *fleet, o Options) error {
 	return nil
 }
 
-// notReady shows the end of each board's log: that is where the reason is.
+// notReady builds the timeout error, with the end of each board's log.
 func notReady(f *fleet, timeout time.Duration) error {
 	views, _, _, _ := f.snapshot()
 	e := &Error{Timeout: true, Err: fmt.Errorf("not all boards have a place after %v", timeout),
@@ -167,8 +166,7 @@ func notReady(f *fleet, timeout time.Duration) error {
 	return e
 }
 
-// show shows the fleet: repainted on a terminal, else a line for whatever
-// is new.
+// show repaints the fleet on a terminal, and prints a line for each change elsewhere.
 func (h Host) show(ctx context.Context, f *fleet) {
 	if output.IsTerminal(h.Stdout) {
 		h.paint(ctx, f)
@@ -203,8 +201,7 @@ func (h Host) paint(ctx context.Context, f *fleet) {
 		views, said, founded, old := f.snapshot()
 		width, height := display.Size()
 		table := fleetTable(views, f.elapsed(), founded, f.kept, colours)
-		// A key was pressed, or something else moved the cursor: paint afresh
-		// whenever there is something new to tell.
+		// A new message often follows a key press, whose echo moved the cursor, so clear the screen.
 		display.Paint(screenText(table, said, width, height), len(said) != told)
 		told = len(said)
 		select {
@@ -213,7 +210,7 @@ func (h Host) paint(ctx context.Context, f *fleet) {
 			return
 		case <-old:
 		}
-		// There is news more often than eyes and serial lines can take.
+		// Limit the repaint rate for readers and serial lines.
 		select {
 		case <-ctx.Done():
 		case <-throttle.C:
@@ -221,7 +218,7 @@ func (h Host) paint(ctx context.Context, f *fleet) {
 	}
 }
 
-// readKeys switches boards as the viewer says, until ctx ends.
+// readKeys switches boards on and off from the viewer's input, until ctx ends.
 func (h Host) readKeys(ctx context.Context, f *fleet, quit func()) {
 	lines := bufio.NewScanner(h.Keyboard(ctx))
 	for lines.Scan() {

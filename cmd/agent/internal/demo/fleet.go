@@ -10,35 +10,32 @@ import (
 	"muster/agent/control"
 )
 
-// boardView is what the demo shows of one board.
+// boardView is the displayed state of one board.
 type boardView struct {
 	Number  int
 	Name    string
 	Address string
 	On      bool
-	Ended   string          // how it ended by itself; "" otherwise
-	Silent  bool            // it did answer since its power is on, and does not any more
+	Ended   string          // describes an unexpected exit; "" otherwise
+	Silent  bool            // the board answered since power-on, and has stopped answering
 	Status  *control.Status // the last answer; nil: none yet, or too old
 }
 
 const (
-	// statusTimeout is how long a board may take to answer: while a member is gone a
-	// status takes its time, for it asks the cluster.
+	// statusTimeout is generous because a status queries the cluster, which is slow while a member is down.
 	statusTimeout = 4 * time.Second
-	// staleAfter is how long an answer stands for a board that is silent.
+	// staleAfter is how long a silent board's last answer is still shown.
 	staleAfter = 5 * time.Second
-	// pollFast is how often a board is asked until all have their place, and
-	// pollSlow afterwards.
+	// Boards are polled at pollFast until all have their role, then at pollSlow.
 	pollFast = 100 * time.Millisecond
 	pollSlow = 500 * time.Millisecond
 )
 
-// fleet is the boards, what is known of them, and what was said. Display,
-// keys and tour share it.
+// fleet holds the boards, their last known state and the messages. Display, keyboard and tour share it.
 type fleet struct {
 	start time.Time
 	now   func() time.Time
-	kept  bool // it was founded in an earlier demo
+	kept  bool // an earlier demo founded the cluster
 
 	power  sync.Mutex // held while boards are switched; taken before mu
 	boards []*board
@@ -48,7 +45,7 @@ type fleet struct {
 	answered []time.Time // when each board answered last
 	said     []string
 	changed  chan struct{} // closed when views or said change
-	founded  time.Duration // from the start to the first moment at which all had their place; 0: not yet
+	founded  time.Duration // time until all boards first had their role; 0: not yet
 }
 
 func newFleet(boards []*board, now func() time.Time) *fleet {
@@ -60,7 +57,7 @@ func newFleet(boards []*board, now func() time.Time) *fleet {
 	return f
 }
 
-// snapshot is what is known now, and a channel that tells when that is old.
+// snapshot returns the current state, and a channel that closes at the next change.
 func (f *fleet) snapshot() (views []boardView, said []string, founded time.Duration, old <-chan struct{}) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -69,7 +66,7 @@ func (f *fleet) snapshot() (views []boardView, said []string, founded time.Durat
 
 func (f *fleet) elapsed() time.Duration { return f.now().Sub(f.start) }
 
-// say adds a line to what was told.
+// say adds a message for the viewer.
 func (f *fleet) say(format string, args ...any) {
 	line := fmt.Sprintf("%6.1fs  %s", f.elapsed().Seconds(), fmt.Sprintf(format, args...))
 	f.mu.Lock()
@@ -98,8 +95,7 @@ func (f *fleet) until(ctx context.Context, reached func([]boardView) bool) bool 
 	}
 }
 
-// poll asks all boards at a steady pace until ctx ends, each for itself: one
-// that is slow to answer does not hold up the picture of the others.
+// poll queries the boards until ctx ends. Each has its own goroutine, so that a slow board does not delay the others.
 func (f *fleet) poll(ctx context.Context) {
 	var all sync.WaitGroup
 	for i := range f.boards {
@@ -123,7 +119,7 @@ func (f *fleet) poll(ctx context.Context) {
 	all.Wait()
 }
 
-// pollBoard asks one board and takes note of the answer.
+// pollBoard queries one board's status and records it.
 func (f *fleet) pollBoard(ctx context.Context, i int) {
 	f.power.Lock()
 	b := f.boards[i]
@@ -138,17 +134,17 @@ func (f *fleet) pollBoard(ctx context.Context, i int) {
 		}
 	}
 	if ctx.Err() != nil {
-		return // the demo ends; an answer that was cut off says nothing
+		return // a cancelled request does not mean that the board is silent
 	}
 	f.power.Lock()
 	defer f.power.Unlock()
 	if b.cmd != process {
-		return // switched in between: the answer is of an earlier life
+		return // the board was switched meanwhile, so the answer is from its previous process
 	}
 	f.note(i, status)
 }
 
-// note stores what was learned of a board; its caller holds power.
+// note records a board's status. The caller holds power.
 func (f *fleet) note(i int, status *control.Status) {
 	b := f.boards[i]
 	f.mu.Lock()
@@ -172,7 +168,7 @@ func (f *fleet) note(i int, status *control.Status) {
 	f.notify()
 }
 
-// toggle cuts the power of a board, or gives it back, and tells which.
+// toggle switches a board's power and returns the new state.
 func (f *fleet) toggle(number int) (on bool, err error) {
 	f.power.Lock()
 	defer f.power.Unlock()
@@ -180,7 +176,7 @@ func (f *fleet) toggle(number int) (on bool, err error) {
 	return on, f.setPower(number-1, on)
 }
 
-// switchTo cuts the power of a board or gives it back, unless it is so already.
+// switchTo switches a board on or off, unless it already is.
 func (f *fleet) switchTo(number int, on bool) error {
 	f.power.Lock()
 	defer f.power.Unlock()
@@ -190,7 +186,7 @@ func (f *fleet) switchTo(number int, on bool) error {
 	return f.setPower(number-1, on)
 }
 
-// setPower switches a board; its caller holds power.
+// setPower switches a board. The caller holds power.
 func (f *fleet) setPower(i int, on bool) error {
 	var err error
 	if on {
@@ -198,7 +194,7 @@ func (f *fleet) setPower(i int, on bool) error {
 	} else {
 		f.boards[i].cutPower()
 	}
-	// What was known of the board was of the life that ended just now.
+	// The last status came from the previous process.
 	f.mu.Lock()
 	f.views[i].Status, f.views[i].Silent = nil, false
 	f.mu.Unlock()
@@ -218,7 +214,7 @@ func (f *fleet) powerOnAll() error {
 	return nil
 }
 
-// shutdown ends all boards in order, and by force what is left after the grace.
+// shutdown sends SIGTERM to all boards, and kills those that still run after the grace period.
 func (f *fleet) shutdown(grace time.Duration) {
 	f.power.Lock()
 	defer f.power.Unlock()

@@ -12,16 +12,14 @@ import (
 	"muster/cmd/agent/internal/output"
 )
 
-// tourTimeout is how long one step of the tour may take, in all: an election
-// is about a second, a slow machine some more.
+// tourTimeout limits one step of the tour. An election takes about a second, and longer on a slow machine.
 const tourTimeout = 30 * time.Second
 
 const retryPause = 200 * time.Millisecond
 
 const tourKey = "muster/tour"
 
-// tour shows once, by itself, what the cluster is for: a voter loses its power
-// and nothing is lost.
+// tour demonstrates a failover: it cuts the leader's power and shows that no write is lost.
 func (f *fleet) tour(ctx context.Context) error {
 	views, _, _, _ := f.snapshot()
 	victim, witness := tourBoards(views)
@@ -74,7 +72,7 @@ func (f *fleet) tour(ctx context.Context) error {
 	return nil
 }
 
-// newLeader waits until the boards name another leader than the one that is lost.
+// newLeader waits until a board other than the lost one leads.
 func (f *fleet) newLeader(ctx context.Context, lost string) (leader string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, tourTimeout)
 	defer cancel()
@@ -87,8 +85,8 @@ func (f *fleet) newLeader(ctx context.Context, lost string) (leader string, err 
 	return leader, nil
 }
 
-// tourBoards chooses the voter that will lose its power, the leader if possible,
-// and another one to look on from; zeros if the fleet can't spare a voter.
+// tourBoards chooses the voter to switch off, preferably the leader, and another voter for reads and writes. It returns
+// zeros if the fleet cannot spare a voter.
 func tourBoards(views []boardView) (victim, witness int) {
 	leader, voters := leaderOf(views), 0
 	for _, v := range views {
@@ -125,7 +123,7 @@ func (f *fleet) expect(ctx context.Context, b *board, value string) error {
 	})
 }
 
-// retry tries a step until it works, as an election lets one fail.
+// retry repeats a step until it succeeds, because requests fail during an election.
 func (f *fleet) retry(ctx context.Context, step func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, tourTimeout)
 	defer cancel()

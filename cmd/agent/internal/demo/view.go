@@ -11,8 +11,7 @@ import (
 	"muster/internal/quote"
 )
 
-// allPlaced tells whether every board has its place in one and the same
-// cluster, and all its seats are filled and started.
+// allPlaced reports whether all boards have their role in the same cluster, and all seats hold a started voter.
 func allPlaced(views []boardView) bool {
 	cluster := ""
 	for _, v := range views {
@@ -35,8 +34,7 @@ func allPlaced(views []boardView) bool {
 	return len(views) > 0
 }
 
-// leaderOf names the leader, as the boards that have a quorum see it; "" if
-// none does.
+// leaderOf returns the leader according to the first board that sees a quorum, or "".
 func leaderOf(views []boardView) string {
 	for _, v := range views {
 		if v.Status != nil && v.Status.Cluster.Leader != nil && v.Status.Cluster.Quorum != nil &&
@@ -47,7 +45,7 @@ func leaderOf(views []boardView) string {
 	return ""
 }
 
-// power says whether a board is on, in the words of the table.
+// power returns the text of the POWER column.
 func (v boardView) power() string {
 	switch {
 	case v.Ended != "":
@@ -63,7 +61,7 @@ func (v boardView) power() string {
 	}
 }
 
-// describe is what there is to say of a board: role, state and why.
+// describe returns the ROLE, STATE and WHY columns.
 func (v boardView) describe() (role, state, why string) {
 	switch {
 	case v.Ended != "":
@@ -75,7 +73,7 @@ func (v boardView) describe() (role, state, why string) {
 	}
 }
 
-// fleetTable is the live picture of the demo.
+// fleetTable renders the heading and the table of boards.
 func fleetTable(views []boardView, elapsed, founded time.Duration, kept bool, p output.Palette) string {
 	var b strings.Builder
 	when := "not complete yet"
@@ -100,21 +98,20 @@ func fleetTable(views []boardView, elapsed, founded time.Duration, kept bool, p 
 	return b.String()
 }
 
-// screenText is everything on the terminal: the table, what was said last, and
-// the keys. It has at most height lines, one of which is left for the prompt.
+// screenText renders the table, the latest messages and the key legend. It leaves one of the height lines for the
+// prompt.
 func screenText(table string, said []string, width, height int) string {
 	keys := "\nA board's number and Enter cuts its power, or gives it back.\nq and Enter, or Ctrl-C, ends.\n"
 	room := max(height-strings.Count(table, "\n")-strings.Count(keys, "\n")-2, 3)
 	var lines []string
 	for _, line := range said {
-		lines = append(lines, output.Wrap(line, width, "         ")...) // as far as the text behind the time
+		lines = append(lines, output.Wrap(line, width, "         ")...) // indent past the time stamp
 	}
 	lines = lines[max(0, len(lines)-room):]
 	return table + "\n" + strings.Join(lines, "\n") + "\n" + keys
 }
 
-// changes are the lines that tell, where nothing can be repainted, what is
-// new between two pictures.
+// changes describes the differences between two states, for output that is not a terminal.
 func changes(before, after []boardView) []string {
 	var lines []string
 	for i, v := range after {
@@ -138,8 +135,7 @@ func changes(before, after []boardView) []string {
 	return lines
 }
 
-// summary tells in one line what was found. The views are of a fleet in
-// which every board has its place.
+// summary describes the cluster in one line. All boards must have their role.
 func summary(views []boardView, founded time.Duration, kept bool) string {
 	var s control.Status
 	for _, v := range views {
@@ -156,7 +152,7 @@ func summary(views []boardView, founded time.Duration, kept bool) string {
 	return text + ", led by " + output.OrDash(leaderOf(views))
 }
 
-// foundOrBack says what a fleet has done when all boards have their place.
+// foundOrBack distinguishes a new cluster from a restarted one.
 func foundOrBack(kept bool) string {
 	if kept {
 		return "back"
@@ -164,13 +160,13 @@ func foundOrBack(kept bool) string {
 	return "found"
 }
 
-// key is what the viewer asked for with a line.
+// key is one command of the viewer.
 type key struct {
 	quit  bool
 	board int // 0: none
 }
 
-// parseKey reads a line of the viewer's.
+// parseKey parses one line of input.
 func parseKey(line string, boards int) (key, error) {
 	line = strings.TrimSpace(line)
 	switch strings.ToLower(line) {
@@ -186,7 +182,7 @@ func parseKey(line string, boards int) (key, error) {
 	return key{board: n}, nil
 }
 
-// howToPlay tells what can be done from elsewhere.
+// howToPlay lists commands to try from another terminal.
 func howToPlay(b *board) []string {
 	prefix := fmt.Sprintf("  %s --run-dir %s ", quote.Shell(b.argv[0]), quote.Shell(b.runDir()))
 	lines := []string{"from another terminal:", prefix + "status", prefix + "etcdctl put a b"}

@@ -17,20 +17,19 @@ import (
 
 const (
 	clusterName = "demo"
-	firstSubnet = 64  // 127.0.64.x: out of the way of what distributions use
-	lastSubnet  = 223 // above, nothing is wrong; this is enough
+	firstSubnet = 64  // 127.0.64.x avoids the loopback addresses that distributions use
+	lastSubnet  = 223 // an arbitrary limit
 	firstHost   = 11
-	// socketPathLimit is the room for a path in sockaddr_un, less its NUL (unix(7)), and less what the name under
-	// which the agent makes a socket is longer.
+	// socketPathLimit is the size of sockaddr_un's path without its NUL (unix(7)), minus the extra length of the
+	// temporary name under which the agent creates a socket.
 	socketPathLimit = 107 - 4
 )
 
-// workspace is what a demo stands on: a folder, a profile, and an address for
-// each board.
+// workspace is the demo's directory, its profile, and an address for each board.
 type workspace struct {
 	dir       string
 	temporary bool
-	kept      bool // the fleet of an earlier demo goes on
+	kept      bool // the directory holds the fleet of an earlier demo
 	profile   *profiles.Profile
 	addresses []netip.Addr
 }
@@ -48,8 +47,8 @@ func (w *workspace) remove() error {
 	return os.RemoveAll(w.dir)
 }
 
-// openWorkspace makes the folder and the profile, or takes up those of an
-// earlier demo in keep. boards is 0 where the user left it open.
+// openWorkspace creates the directory and the profile, or reuses those of an earlier demo in keep. boards is 0 if the
+// user gave no number.
 func openWorkspace(keep string, boards int) (*workspace, error) {
 	w := &workspace{dir: keep}
 	var err error
@@ -84,7 +83,7 @@ func (w *workspace) prepare(boards int) error {
 	return err
 }
 
-// found makes a new fleet at free addresses.
+// create writes the profile of a new fleet at free addresses.
 func (w *workspace) create(boards int) error {
 	if boards == 0 {
 		boards = 4
@@ -107,8 +106,7 @@ func (w *workspace) create(boards int) error {
 	return errors.New("no free addresses on 127.0.0.0/8: other demos run?")
 }
 
-// resume continues the fleet of an earlier demo, whose boards must come back at
-// their addresses.
+// resume continues the fleet of an earlier demo at the same addresses.
 func (w *workspace) resume(boards int) error {
 	if boards != 0 && boards != w.profile.Boards {
 		return usage("leave out --boards, or use another --keep DIR", "%s holds a fleet of %s", w.dir,
@@ -129,7 +127,7 @@ func (w *workspace) resume(boards int) error {
 	return nil
 }
 
-// boardAddresses are n addresses in a row.
+// boardAddresses returns n consecutive addresses.
 func boardAddresses(first netip.Addr, n int) []netip.Addr {
 	all := make([]netip.Addr, n)
 	for i := range all {
@@ -139,8 +137,8 @@ func boardAddresses(first netip.Addr, n int) []netip.Addr {
 	return all
 }
 
-// loopbackProfile is a profile for boards on loopback: seeds instead of multicast,
-// and no local endpoint, for which they would fight.
+// loopbackProfile uses seeds instead of multicast, and no local endpoint, because the boards would compete for its
+// port.
 func loopbackProfile(addresses []netip.Addr) ([]byte, error) {
 	o := profiles.NewOptions{Cluster: clusterName, Boards: len(addresses)}
 	for _, ip := range addresses[:min(2, len(addresses))] {
@@ -155,13 +153,12 @@ func loopbackProfile(addresses []netip.Addr) ([]byte, error) {
 		return nil, err
 	}
 	p.Discovery.MDNS = false
-	p.AcceptDataLoss = true // the folder for temporary files may lie in memory
+	p.AcceptDataLoss = true // the temporary directory may be a tmpfs
 	p.Etcd.LocalEndpoint = netip.AddrPort{}
 	return p.YAML(true), nil
 }
 
-// busy tries the ports at each address, the first also for UDP, and returns why
-// one can't be had.
+// busy returns an error if a port is taken at one of the addresses. The gossip port is tried for UDP too.
 func busy(addresses []netip.Addr, gossip int, others ...int) error {
 	for _, ip := range addresses {
 		for _, port := range append(others, gossip) {

@@ -52,7 +52,7 @@ func TestKeep(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := openWorkspace(foreign, 0); err == nil || !strings.Contains(err.Error(), "not the profile of a demo") {
-		t.Errorf("a profile of real boards: %v", err)
+		t.Errorf("a profile that is not a demo's: %v", err)
 	}
 }
 

@@ -2,12 +2,10 @@ package output
 
 import "muster/agent/control"
 
-// StateLeave is the row of the design table in which a board leaves, and stays
-// once it has left.
+// StateLeave is the state of a board that is leaving or has left.
 const StateLeave = "leave"
 
-// Placed tells whether the board has its place in a cluster that has quorum. One
-// that is about to give it up has none.
+// Placed reports whether the board is a voter, learner or standby in a cluster with quorum, and is not leaving.
 func Placed(s control.Status) bool {
 	if s.Board.State == StateLeave {
 		return false
@@ -19,8 +17,7 @@ func Placed(s control.Status) bool {
 	return false
 }
 
-// SeatCount says how many voters, learners and standbys there are; "" if the
-// member list is not known.
+// SeatCount formats the numbers of voters, learners and standbys, or returns "" if the member list is unknown.
 func SeatCount(s control.Status) string {
 	if s.Members == nil {
 		return ""

@@ -8,13 +8,13 @@ import (
 	"golang.org/x/term"
 )
 
-// IsTerminal tells whether w or r is a terminal, where a person may be looking.
+// IsTerminal reports whether a reader or writer is a terminal.
 func IsTerminal(stream any) bool {
 	f, ok := stream.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-// Palette colours words, or leaves them alone.
+// Palette adds colour escapes to text if it is true.
 type Palette bool
 
 func (p Palette) paint(code, s string) string {
@@ -29,7 +29,7 @@ func (p Palette) Bad(s string) string   { return p.paint("31", s) }
 func (p Palette) Warn(s string) string  { return p.paint("33", s) }
 func (p Palette) Title(s string) string { return p.paint("1", s) }
 
-// Screen repaints a terminal in place. What is typed below stays where it is.
+// Screen repaints a terminal in place, and preserves the input line below the text.
 type Screen struct {
 	w      io.Writer
 	Size   func() (width, height int)
@@ -37,6 +37,7 @@ type Screen struct {
 	drawn  int // lines on the screen; 0: nothing yet
 }
 
+// NewScreen returns a screen on w. It assumes 80 by 24 if the size is unknown.
 func NewScreen(w io.Writer, prompt string) *Screen {
 	size := func() (int, int) {
 		if f, ok := w.(*os.File); ok {
@@ -49,8 +50,7 @@ func NewScreen(w io.Writer, prompt string) *Screen {
 	return &Screen{w: w, Size: size, prompt: prompt}
 }
 
-// Paint shows the text. afresh clears the screen first: after a key, whose
-// echo moved the cursor.
+// Paint shows the text. afresh clears the screen first, which is needed after a key's echo has moved the cursor.
 func (s *Screen) Paint(text string, afresh bool) {
 	width, _ := s.Size()
 	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
@@ -74,8 +74,8 @@ func (s *Screen) Paint(text string, afresh bool) {
 	io.WriteString(s.w, b.String())
 }
 
-// clip cuts a line to the width of the terminal, for a wrapped line would
-// shift all that follow. Escape sequences take no room.
+// clip truncates a line to the terminal's width, because a wrapped line would shift those below. Escape sequences have
+// no width.
 func clip(line string, width int) string {
 	var b strings.Builder
 	column, escape := 0, false

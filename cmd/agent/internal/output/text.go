@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 )
 
-// Count says n things, with the plural where it is due.
+// Count formats a number with a regular noun: "1 board", "2 boards".
 func Count(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun
@@ -19,12 +19,13 @@ func Count(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// OrDash shows what may be empty.
+// OrDash returns s, or "-" if s is empty.
 func OrDash(s string) string { return cmp.Or(s, "-") }
 
+// NewTable aligns tab-separated columns, two spaces apart. The caller must flush it.
 func NewTable(w io.Writer) *tabwriter.Writer { return tabwriter.NewWriter(w, 0, 0, 2, ' ', 0) }
 
-// Wrap breaks a line at its blanks and sets in what follows. A word that is too long stays whole.
+// Wrap breaks a line at spaces and indents the continuation lines. It never splits a word.
 func Wrap(line string, width int, indent string) []string {
 	var lines []string
 	for utf8.RuneCountInString(line) > width {
@@ -38,7 +39,7 @@ func Wrap(line string, width int, indent string) []string {
 	return append(lines, line)
 }
 
-// WriteJSON writes one JSON document, indented for people.
+// WriteJSON writes one indented JSON document.
 func WriteJSON(w io.Writer, document any) error {
 	enc := json.NewEncoder(w)
 	enc.SetIndent("", "  ")
@@ -49,8 +50,8 @@ func WriteJSON(w io.Writer, document any) error {
 	return nil
 }
 
-// WriteNewFile writes a file of mode 0600 that must not exist; a link is not
-// followed. What could not be written whole is removed.
+// WriteNewFile creates a file of mode 0600. It fails if the path exists, even as a link, and removes a partly written
+// file.
 func WriteNewFile(path string, data []byte) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
