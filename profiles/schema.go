@@ -39,7 +39,7 @@ func schema() []key {
 		{name: "cluster", kind: "name", byDefault: "required",
 			help:     "The name of the cluster. Together with the secret it identifies the fleet.",
 			accepted: acceptedCluster, set: setCluster},
-		{name: "secret", kind: "text", byDefault: "required, or secret_file",
+		{name: "secret", kind: "text", byDefault: "required without `secret_file`",
 			help: "The fleet's secret. All keys and certificates are derived from it. Set exactly one of `secret` " +
 				"and `secret_file`.",
 			accepted: secretAccepted, set: func(p *Profile, v scalar) (err error) {
@@ -50,19 +50,19 @@ func schema() []key {
 			help:     "A file that holds the secret. A relative path starts in the profile's directory.",
 			accepted: "the path of a file with the secret, from the profile's folder",
 			set:      setSecretFile},
-		{name: "boards", kind: "number", byDefault: "the value of voters",
+		{name: "boards", kind: "number", byDefault: "the value of `voters`",
 			help: "How many boards the fleet has when the cluster is founded. Founding needs a majority of them, " +
 				"and at least `voters` boards.",
 			accepted: "a whole number from 1 to 200", set: func(p *Profile, v scalar) error {
 				return v.integer(&p.Boards, 1, 200)
 			}},
-		{name: "voters", kind: "number", byDefault: "3, or 1 if boards is 1 or 2",
+		{name: "voters", kind: "number", byDefault: "3, or 1 if `boards` is 1 or 2",
 			help:     "How many boards run a voting etcd member. The others are standbys.",
 			accepted: acceptedVoters, set: setVoters},
 		{name: "voters_prefer", kind: "list",
-			help: "Boards that get seats first. If one of them is a standby while an unlisted board votes, the " +
-				"seat moves after a minute. This list and `never_vote` apply only while all profiles name the " +
-				"same boards.",
+			help: "Boards that get seats first. If one of them is a standby while an unlisted board votes, the seat " +
+				"moves after a minute. Seats move for this list and `never_vote` only while the profiles of all " +
+				"living boards name the same boards.",
 			list: true, accepted: acceptedBoard, set: func(p *Profile, v scalar) error {
 				return v.board(&p.VotersPrefer)
 			}},

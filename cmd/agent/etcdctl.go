@@ -16,8 +16,12 @@ import (
 
 func (a *app) etcdctlVerb() *cobra.Command {
 	return &cobra.Command{
-		Use:     "etcdctl …",
-		Short:   "The real etcdctl, with endpoints and certificates filled in",
+		Use:   "etcdctl …",
+		Short: "The real etcdctl, with endpoints and certificates filled in",
+		Long: `Runs etcd's own client with all of its verbs, flags and exit codes. It works on every board, also on a
+standby. Global flags of the agent go before the word etcdctl.`,
+		Example: `  agent etcdctl put greeting hello
+  agent etcdctl endpoint status --cluster -w table`,
 		GroupID: groupEtcd,
 		// Every flag behind the verb is etcdctl's. Ours stand before it.
 		DisableFlagParsing: true,

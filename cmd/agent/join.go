@@ -215,7 +215,7 @@ func (a *app) joinService(ctx context.Context, o joinOptions, id string, changed
 	s, err := a.client().Status(ctx)
 	// An earlier join may have been cut off before the agent was restarted.
 	behind := err == nil && s.Fleet != nil && s.Fleet.Profile != "" && s.Fleet.Profile != id
-	// The others may be joined again in the same minute. Boards that have another secret by then give nobody a turn.
+	// The others may be joined again in the same minute. Boards that have another secret by then grant no restart lock.
 	inTurn := !o.instead && (changed || behind) && err == nil && s.Board.Role == "voter" && s.Cluster.Quorum != nil &&
 		*s.Cluster.Quorum
 	// An agent without a profile looks for one all the time.
@@ -239,7 +239,7 @@ func (a *app) joinService(ctx context.Context, o joinOptions, id string, changed
 	say := a.progressLines()
 	switch {
 	case inTurn:
-		say("the profile is in place; the agent restarts with it when its turn comes")
+		say("the profile is in place; the agent restarts with it when the cluster can spare this board")
 	case changed:
 		say("the profile is in place and the service runs")
 	case again:

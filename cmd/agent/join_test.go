@@ -157,7 +157,7 @@ func TestJoinAgainChangesNothing(t *testing.T) {
 			t.Fatalf("exit %d: %s", code, errs)
 		}
 	}
-	// A voter restarts in its turn: all boards may be joined in the same minute.
+	// A voter restarts under the restart lock: all boards may be joined in the same minute.
 	if !slices.Equal(restarts, []bool{false, false}) || !slices.Equal(did.list(), []string{"restart"}) {
 		t.Errorf("service restarts %v, orders %v; a voter is asked to restart, for a changed profile only", restarts,
 			did.list())
@@ -246,7 +246,7 @@ func TestJoinOfAVoterWaitsForItsTurn(t *testing.T) {
 		return nil
 	}
 	code, out, errs := a.do(t, "join", "--profile", path, "--timeout", "20s")
-	if code != exitDone || !strings.Contains(out, "when its turn comes") || !slices.Equal(did.list(),
+	if code != exitDone || !strings.Contains(out, "when the cluster can spare this board") || !slices.Equal(did.list(),
 		[]string{"restart"}) {
 		t.Errorf("exit %d, orders %v\n%s%s", code, did.list(), out, errs)
 	}

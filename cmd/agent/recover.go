@@ -197,7 +197,7 @@ func goneText(how control.Recovery) string {
 	if len(how.Gone) == 0 {
 		return ""
 	}
-	return fmt.Sprintf(". If %s comes back, the old data there is set aside", strings.Join(how.Gone, " or "))
+	return fmt.Sprintf(". If %s comes back, the old data there is archived", strings.Join(how.Gone, " or "))
 }
 
 // snapshotHeirText is heirText for a snapshot: what comes back, what does not, and what gives way.

@@ -102,7 +102,9 @@ func (p *page) verb(verb *cobra.Command, heading string) {
 	} else {
 		p.code(verb.UseLine())
 	}
-	for block := range strings.SplitSeq(verb.Long, "\n\n") {
+	// Indented lines are a block of their own, even without blank lines around them.
+	long := regexp.MustCompile(`(?m)(^  .*\n?)+`).ReplaceAllString(verb.Long, "\n$0\n")
+	for _, block := range regexp.MustCompile(`\n\n+`).Split(strings.Trim(long, "\n"), -1) {
 		if strings.HasPrefix(block, "  ") {
 			p.code(unindent(block))
 		} else if block != "" {

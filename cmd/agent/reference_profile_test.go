@@ -54,6 +54,13 @@ func acceptedValues(k profiles.Key) string {
 	return k.Accepted
 }
 
+func defaultSentence(k profiles.Key) string {
+	if rest, ok := strings.CutPrefix(k.Default, "required"); ok {
+		return "Required" + rest + "."
+	}
+	return "Default: " + k.Default + "."
+}
+
 func profileMarkdown() string {
 	var p page
 	p.line("# Profile reference\n")
@@ -77,7 +84,9 @@ func profileMarkdown() string {
 		}
 		p.line("### `%s`\n", fullName(k))
 		p.paragraph(k.Help)
-		p.paragraph("Accepted: " + strings.ReplaceAll(acceptedValues(k), "*", "`*`") + ". Default: " + k.Default + ".")
+		// The quotes stay: YAML needs them.
+		accepted := regexp.MustCompile(`"[^"]*"|\S*\*`).ReplaceAllString(acceptedValues(k), "`$0`")
+		p.paragraph("Accepted: " + accepted + ". " + defaultSentence(k))
 	}
 	return p.text()
 }
@@ -114,7 +123,7 @@ muster.yaml \- profile of a fleet of boards that form one etcd cluster
 		p.line(".TP\n.BI %s: \" %s\"", k.Name, k.Type)
 		text(k.Help)
 		p.line(".IP")
-		text(fmt.Sprintf("Accepted: %s. Default: %s.", acceptedValues(k), k.Default))
+		text(fmt.Sprintf("Accepted: %s. %s", acceptedValues(k), defaultSentence(k)))
 	}
 	p.line(`.SH FILES
 .I /usr/share/doc/muster/examples/profile.yaml

@@ -107,13 +107,13 @@ func (a *app) listArchive(ctx context.Context, format string) error {
 	case format == "json":
 		return output.WriteJSON(a.stdout, list)
 	case len(list) == 0:
-		fmt.Fprintln(a.stdout, "this board has never set data aside, or has removed it because the cluster has "+
+		fmt.Fprintln(a.stdout, "this board has never archived data, or has pruned it because the cluster has "+
 			"all of it")
 		return nil
 	}
 	t := output.NewTable(a.stdout)
 	defer t.Flush()
-	fmt.Fprintln(t, "ARCHIVE\tSET ASIDE\tSTATE\tCLUSTER\tSIZE")
+	fmt.Fprintln(t, "ARCHIVE\tARCHIVED\tSTATE\tCLUSTER\tSIZE")
 	for _, e := range printable(list) {
 		at := "?"
 		if !e.At.IsZero() {

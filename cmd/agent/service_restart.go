@@ -23,9 +23,9 @@ func (a *app) serviceRestartVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restart",
 		Short: "Let the agent restart when the cluster can do without this board for a moment",
-		Long: `Asks the agent to end in order and to be restarted, as after an upgrade. It goes when its turn
-comes: boards of a cluster go one at a time, only while all voters answer, the leader last. --now
-does not ask: the service is restarted at once.`,
+		Long: `Asks the agent to shut down cleanly and restart, as after an upgrade. Run on several boards, this is a
+rolling restart: a voter waits for the restart lock, so voters restart one at a time, only while all
+of them answer, and the leader last. --now restarts the service at once, without the lock.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch {
@@ -38,7 +38,7 @@ does not ask: the service is restarted at once.`,
 			}
 			ctx, stop := untilSignal(cmd.Context())
 			defer stop()
-			return a.restartInTurn(ctx, o)
+			return a.restartWithLock(ctx, o)
 		},
 	}
 	f := cmd.Flags()
@@ -58,8 +58,8 @@ func (a *app) restartNow(ctx context.Context) error {
 	return a.sayln("the service was restarted")
 }
 
-// restartInTurn leaves the request with the agent and waits for the next one.
-func (a *app) restartInTurn(ctx context.Context, o restartOptions) error {
+// restartWithLock leaves the request with the agent and waits for the next one.
+func (a *app) restartWithLock(ctx context.Context, o restartOptions) error {
 	before, err := a.client().StatusToOrder(ctx)
 	if err != nil {
 		return err
@@ -68,10 +68,10 @@ func (a *app) restartInTurn(ctx context.Context, o restartOptions) error {
 		return notTaken(err)
 	}
 	if o.noWait {
-		return a.sayln("the agent restarts when its turn comes")
+		return a.sayln("the agent restarts when the cluster can spare it")
 	}
 	say := a.progressLines()
-	say("the agent restarts when its turn comes")
+	say("the agent restarts when the cluster can spare it")
 	waiting, cancel := context.WithTimeout(ctx, o.timeout)
 	defer cancel()
 	restarted := func(s control.Status) bool { return s.Board.AgentRun != before.Board.AgentRun }
@@ -82,13 +82,14 @@ func (a *app) restartInTurn(ctx context.Context, o restartOptions) error {
 		return nil
 	case ctx.Err() != nil:
 		return &failure{code: exitFailed, err: errors.New("interrupted"),
-			hint: `the agent will still restart in its turn; "agent status" shows its progress`}
+			hint: `the agent will restart when the cluster can spare it; "agent status" shows its progress`}
 	case last == nil:
 		last = &before
 	}
 	f := &failure{code: exitTimeout, err: fmt.Errorf("after %v the agent has not restarted: %s", o.timeout,
 		waitText(*last)),
-		hint: `the agent will still restart in its turn; "agent explain" tells what it waits for; --now does not wait`}
+		hint: `the agent will restart when the cluster can spare it; "agent explain" shows what it waits for; ` +
+			`--now does not wait`}
 	if len(last.Board.Warnings) > 0 {
 		f.hint = strings.Join(last.Board.Warnings, "; ") + "; " + f.hint
 	}

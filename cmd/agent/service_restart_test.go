@@ -34,13 +34,13 @@ func TestServiceRestartInTurn(t *testing.T) {
 	}{
 		"waits for the next agent": {"", &fakeAgent{after: []control.Status{healthy(), clockSet(waits),
 			restarted(healthy())}}, []string{"restart"}, exitDone,
-			"the agent restarts when its turn comes\n   0.0s  it has restarted, version 1.3.0\n", ""},
+			"the agent restarts when the cluster can spare it\n   0.0s  it has restarted, version 1.3.0\n", ""},
 		"leaves the request": {"--no-wait", &fakeAgent{after: []control.Status{waits}}, []string{"restart"},
-			exitDone, "the agent restarts when its turn comes\n", ""},
-		"does not get its turn": {"--timeout 300ms", &fakeAgent{after: []control.Status{waits}}, []string{"restart"},
+			exitDone, "the agent restarts when the cluster can spare it\n", ""},
+		"does not get the lock": {"--timeout 300ms", &fakeAgent{after: []control.Status{waits}}, []string{"restart"},
 			exitTimeout, "", "agent: service restart: after 300ms the agent has not restarted: etcd runs with the " +
 				"data of this board (waits for the turn of machine-2)\n  hint: it runs the old version since 02:00; " +
-				"the agent will still restart in its turn; "},
+				"the agent will restart when the cluster can spare it; "},
 		"refused": {"", &fakeAgent{refuse: "this board is leaving"}, []string{"restart"}, exitRefused,
 			"", "this board is leaving"},
 		"not known": {"--no-wait", &fakeAgent{fails: true}, []string{"restart"}, exitFailed, "",

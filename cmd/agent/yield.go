@@ -14,7 +14,7 @@ func (a *app) yieldVerb() *cobra.Command {
 	var o orderOptions
 	cmd := &cobra.Command{
 		Use:   "yield",
-		Short: "Set aside the data that keeps this board on hold",
+		Short: "Archive the data that keeps this board on hold",
 		Long: `A board holds if it cannot know whether its data is still needed: it starts nothing and gives up
 nothing until a quorum or its owner decides. This command says that you do not need the data of this
 board. The data moves to the archive and is not deleted. The board stays in the fleet, empty.
@@ -44,7 +44,7 @@ func (a *app) yield(ctx context.Context, o orderOptions) error {
 	if err != nil {
 		return err
 	}
-	text := fmt.Sprintf("%s is in the state %s: %s\nIts data is set aside, never deleted, and it goes on as an empty "+
+	text := fmt.Sprintf("%s is in the state %s: %s\nIts data is archived, never deleted, and it goes on as an empty "+
 		"board of its fleet.",
 		thisBoard(before), output.OrDash(before.Board.State), sentence(before.Board.Why))
 	if err := a.confirm(ctx, o.yes, text); err != nil {
@@ -52,7 +52,7 @@ func (a *app) yield(ctx context.Context, o orderOptions) error {
 	}
 	return a.order(ctx, o, before, ordered{give: client.Yield,
 		done: func(s control.Status) bool { return gaveUp(before, s) },
-		did:  "the data is set aside; this board goes on as an empty one", not: "the data has not been set aside"})
+		did:  "the data is archived; this board goes on as an empty one", not: "the data has not been archived"})
 }
 
 // gaveUp tells whether the board has begun a new life since. The state alone

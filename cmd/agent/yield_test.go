@@ -26,17 +26,17 @@ func TestYield(t *testing.T) {
 		"held": {before: damaged(), fake: &fakeAgent{after: []control.Status{damaged(), during, emptied()}},
 			out: []string{
 				"This board, machine-1, is in the state damaged: the data directory is damaged: a record of the log " +
-					"is torn.\nIts data is set aside, never deleted",
-				"this board is a standby of cluster lab", "the data is set aside; this board goes on as an empty one"}},
+					"is torn.\nIts data is archived, never deleted",
+				"this board is a standby of cluster lab", "the data is archived; this board goes on as an empty one"}},
 		"nothing to give up": {before: healthy(), fake: &fakeAgent{refuse: nothing}, code: exitRefused,
 			err: "agent: yield: refused: " + nothing + "\n  hint: this order changed nothing"},
 		"not known": {before: damaged(), fake: &fakeAgent{fails: true}, code: exitFailed,
 			err: "hint: whether the order was taken is not known"},
 		"timed out": {before: damaged(), fake: &fakeAgent{after: []control.Status{damaged()}}, code: exitTimeout,
-			err: "agent: yield: after 300ms the data has not been set aside: the data directory is damaged: a record " +
+			err: "agent: yield: after 300ms the data has not been archived: the data directory is damaged: a record " +
 				"of the log is torn (waits for machine-2, machine-3)\n  hint: switch them on; the order"},
 		"works again": {before: damaged(), fake: &fakeAgent{after: []control.Status{well}}, code: exitTimeout,
-			err: "after 300ms the data has not been set aside: etcd runs with the data of this board\n" +
+			err: "after 300ms the data has not been archived: etcd runs with the data of this board\n" +
 				"  hint: the order was not carried out"},
 	} {
 		t.Run(name, func(t *testing.T) {
