@@ -1,12 +1,30 @@
 #!/bin/sh
-# changelog.sh VERSION MAINTAINER: prints the newest section of CHANGELOG.md as
-# the Debian changelog of that version. SOURCE_DATE_EPOCH says its date.
+# changelog.sh VERSION MAINTAINER: prints the list items of the newest release in CHANGELOG.md as the Debian changelog
+# of that version, dated SOURCE_DATE_EPOCH. A subheading becomes an item, with its list below it.
 set -eu
 
 echo "muster ($1) stable; urgency=medium"
 echo
-awk '/^## /{n++} n==1 && /^- /{print substr($0, 3)}' CHANGELOG.md | while read -r line; do
-	echo "$line" | fold -s -w 74 | sed -e '1s/^/  * /' -e '2,$s/^/    /' -e 's/ *$//'
-done
+awk '
+function flush(    n, words, i, line) {
+	n = split(item, words, " ")
+	line = bullet words[1]
+	for (i = 2; i <= n; i++) {
+		if (length(line " " words[i]) > 78) {
+			print line
+			line = substr("      ", 1, length(bullet)) words[i]
+		} else
+			line = line " " words[i]
+	}
+	if (n) print line
+	item = ""
+}
+/^  / && item != "" { item = item $0; next }
+{ flush() }
+/^## / && ++release > 1 { exit }
+release && /^### / { bullet = "  * "; item = substr($0, 5) ":"; nested = 1 }
+release && /^- / { bullet = nested ? "    - " : "  * "; item = substr($0, 3) }
+END { flush() }
+' CHANGELOG.md
 echo
 echo " -- $2  $(date -u -R -d "@$SOURCE_DATE_EPOCH")"

@@ -84,7 +84,7 @@ func TestPackages(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds all packages, which takes minutes; runs without -short")
 	}
-	need(t, "dpkg-deb", "gzip", "fold", "xz", "ar")
+	need(t, "dpkg-deb", "gzip", "awk", "xz", "ar")
 	dist := build(t, time.Unix(1e9, 0), "umask 022")
 	debs := map[string]string{}
 	for _, arch := range arches() {
