@@ -47,9 +47,8 @@ func (a *Agent) project(ctx context.Context) error {
 		f.agree.listen(f.others.gossip)
 		f.agree.tell(f.others.gossip, a.self.state.Now, f.others.peers())
 		a.witness.askRecall(a.self.state, f)
-		a.ledger.spread(f)
-		f.keys.meet(&a.self, f)
-		err = errors.Join(err, f.askSecret(&a.self))
+		f.spreadLedger()
+		err = errors.Join(err, f.rotator.sync(a.self.asSeen()))
 	}
 	a.runner.expect(bootstrap.FoundsSoon(a.self.state))
 	f.aim(&a.self, a.runner)

@@ -164,19 +164,17 @@ func TestCopyThatIsRecognisedLateSpeaksForItself(t *testing.T) {
 // A child takes seconds to end, and the loop turns on.
 func TestStopIsToldOnce(t *testing.T) {
 	said := &lines{}
-	r := newRunner(nil, zerolog.Nop())
-	r.proc = bootstrap.ProcStarting
-	at := loopback(t, 1)[0]
+	r := startingEtcd(t, etcd.Config{})
 	a := &Agent{self: self{dir: newDir(t), log: zerolog.New(said), board: statedir.Record{ID: "a",
 		Record: bootstrap.Record{Life: "a1"}}},
 		runner: r, operator: operator{chore: newChore()}, reports: reporter{log: zerolog.New(said)}}
-	a.fleet = &fleet{profile: loadProfile(t, loopbackProfile(t, 3, 3, at)), watch: newWatch(),
-		agree: openTestAgreement(t, a.self.dir)}
+	a.fleet = idleFleet(t)
+	a.fleet.agree = openTestAgreement(t, a.self.dir)
 	for range 3 {
 		a.act(t.Context(), bootstrap.Action{Do: bootstrap.Stop, Row: bootstrap.Moved, Why: "it moved"})
 	}
-	if n := strings.Count(said.String(), "etcd is stopped"); n != 1 || !r.ending {
-		t.Errorf("told %d times, ending %v", n, r.ending)
+	if n := strings.Count(said.String(), "etcd is stopped"); n != 1 || !r.stopping() {
+		t.Errorf("told %d times, ending %v", n, r.stopping())
 	}
 }
 
@@ -184,7 +182,7 @@ func TestStopIsToldOnce(t *testing.T) {
 func TestSteppingAsideDoesNotConfirmAnAddress(t *testing.T) {
 	const away = "https://10.0.0.9:1"
 	f := &fleet{profile: loadProfile(t, loopbackProfile(t, 3, 3, loopback(t, 1)[0])),
-		place: place{at: netip.MustParseAddr("10.0.0.9")}, watch: newWatch()}
+		place: place{at: netip.MustParseAddr("10.0.0.9")}, watch: newWatch("")}
 	a := &Agent{self: self{dir: newDir(t), log: zerolog.Nop(), disk: bootstrap.Disk{Member: "m1"},
 		board: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1",
 			Past: bootstrap.Past{Readdressed: true}}}}, fleet: f,

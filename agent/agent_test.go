@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -19,6 +20,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/placing"
+	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/profiles"
 )
@@ -330,5 +332,23 @@ func TestWhatCannotBeWrittenIsSaid(t *testing.T) {
 				return *s.Cluster.Quorum && s.Board.State == "found/agreed"
 			})
 		})
+	}
+}
+
+// TestDumpOfARunningAgentDecidesTheSame: what `agent explain --dump` prints is enough for a row test.
+func TestDumpOfARunningAgentDecidesTheSame(t *testing.T) {
+	at := loopback(t, 1)[0]
+	r := power(t, t.TempDir(), "one", at, loopbackProfile(t, 3, 3, at))
+	status := r.status(t, "it waits for the others", inState("found/waiting"))
+	dump, err := r.client.State(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var state bootstrap.State
+	if err := json.Unmarshal(dump, &state); err != nil {
+		t.Fatal(err)
+	}
+	if a := bootstrap.Decide(state); string(a.Row) != status.Board.State || a.Why != status.Board.Why {
+		t.Errorf("the dump decides %s: %s; the agent %s: %s", a.Row, a.Why, status.Board.State, status.Board.Why)
 	}
 }

@@ -1,6 +1,8 @@
 package agent
 
 import (
+	"crypto/rand"
+	"encoding/hex"
 	"encoding/json"
 	"sync"
 	"time"
@@ -296,4 +298,11 @@ func (g *agreement) tell(gossip channel, now time.Time, peers []bootstrap.Peer) 
 	for _, board := range g.spread.Next(now, self, lacking) {
 		g.send(gossip, g.chosen(p, self, board))
 	}
+}
+
+// randomHex draws n random bytes. crypto/rand.Read never fails (Go 1.24).
+func randomHex(n int) string {
+	b := make([]byte, n)
+	rand.Read(b)
+	return hex.EncodeToString(b)
 }

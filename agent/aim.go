@@ -17,9 +17,9 @@ const elections = 3
 // this board's own cluster and no other: an old card with the fleet's secret
 // may serve another one, and would take the clients' writes.
 func (f *fleet) aim(s *self, r *runner) {
-	t := target{files: f.certificates.client(), trusts: f.secrets.Epoch.Trusts(), cluster: s.cluster()}
-	if r.proc == bootstrap.ProcRunning && r.ready && s.disk.Cluster == t.cluster {
-		t.local = r.config.ClientURL
+	t := target{files: f.certificates.client(), trusts: f.rotator.epoch().Trusts(), cluster: s.cluster()}
+	if r.serves() && s.disk.Cluster == t.cluster {
+		t.local = r.started().ClientURL
 		if !s.state.Etcd.Learner {
 			// A learner answers nothing about the cluster.
 			t.endpoints = append(t.endpoints, t.local)
@@ -29,14 +29,14 @@ func (f *fleet) aim(s *self, r *runner) {
 	t.fence = fence || f.watch.read().alarmed()
 	t.keys = keys || t.fence || bootstrap.OthersSeen(s.state)
 	own := t.local
-	if r.ending {
+	if r.stopping() {
 		own = ""
 	}
 	members, others := serving(s.state, t.cluster, own)
 	t.endpoints = append(t.endpoints, others...)
 	f.watch.aim(t)
 	f.reach.aim(bootstrap.PortsToTry(s.state), f.certificates.node(), reachAmong(len(s.state.Peers), t.local != ""))
-	f.watch.look(s)
+	f.watch.offer(offeredSeat(s))
 	f.keeper.aim(duty{place: bootstrap.KeeperPlace(s.state, f.profile.Backup.Keepers), every: f.profile.Backup.Every,
 		boards: f.profile.Backup.Keepers, to: f.profile.Backup.To, name: s.host, target: t,
 		own: s.disk.Member, server: f.certificates.server(s.memory), origin: f.origin(s), issuer: &f.issuer})
@@ -87,16 +87,12 @@ func host(clientURL string) string {
 	return net.JoinHostPort(u.Hostname(), u.Port())
 }
 
-// look reads the list at once when a steward shows a seat for this board's life: a standby reads it seldom otherwise.
-func (w *watch) look(s *self) {
-	seat := ""
+// offeredSeat returns the member that the leader's agent has added for this life of this board, or "".
+func offeredSeat(s *self) (member string) {
 	for _, p := range s.state.Peers {
 		if p.Alive && p.Seat.Life == s.board.Life {
-			seat = p.Seat.Member
+			member = p.Seat.Member
 		}
 	}
-	if seat != w.offered && seat != "" {
-		poke(w.kick)
-	}
-	w.offered = seat
+	return member
 }

@@ -11,27 +11,8 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// heed makes what is known of certificates count: other boards hear of it, and a revoked one loses its connections.
-func (f *fleet) heed(r *runner) {
-	known, refused := f.issuer.Known()
-	r.refuse(refused)
-	if f.others.gossip != nil && !slices.Equal(known, f.shared) {
-		f.shared, f.agree.certificates = known, known
-		f.agree.share(f.others.gossip)
-	}
-}
-
-// lender answers what is asked of the certificates and users of applications; server answers all else.
-type lender struct{ *server }
-
-// answers is all that the sockets offer.
-type answers struct {
-	*server
-	lender
-}
-
 // issuing is the present publication of a board that can issue certificates.
-func (s lender) issuing() (*publication, error) {
+func (s *server) issuing() (*publication, error) {
 	v, err := s.seen()
 	switch {
 	case err != nil:
@@ -45,7 +26,7 @@ func (s lender) issuing() (*publication, error) {
 }
 
 // administer is issuing, with a client that may change the users of etcd.
-func (s lender) administer() (*publication, *etcd.Client, error) {
+func (s *server) administer() (*publication, *etcd.Client, error) {
 	v, err := s.issuing()
 	if err != nil {
 		return nil, nil, err
@@ -58,7 +39,7 @@ func (s lender) administer() (*publication, *etcd.Client, error) {
 }
 
 // Certificates lists what was issued to applications, on any board.
-func (s lender) Certificates(context.Context) ([]control.Certificate, error) {
+func (s *server) Certificates(context.Context) ([]control.Certificate, error) {
 	v, err := s.seen()
 	if err != nil || v.issuer == nil {
 		return []control.Certificate{}, err
@@ -68,7 +49,7 @@ func (s lender) Certificates(context.Context) ([]control.Certificate, error) {
 
 // IssueCertificate makes the user first: a certificate without one could do nothing, and a user without one harms
 // nobody.
-func (s lender) IssueCertificate(ctx context.Context, app control.Application) (control.Issued, error) {
+func (s *server) IssueCertificate(ctx context.Context, app control.Application) (control.Issued, error) {
 	if err := control.CheckApplication(app.Name); err != nil {
 		return control.Issued{}, err
 	}
@@ -104,7 +85,7 @@ func (s lender) IssueCertificate(ctx context.Context, app control.Application) (
 }
 
 // RevokeCertificates has every board refuse them before it asks the quorum for anything.
-func (s lender) RevokeCertificates(ctx context.Context, name string) (control.Revoked, error) {
+func (s *server) RevokeCertificates(ctx context.Context, name string) (control.Revoked, error) {
 	v, err := s.issuing()
 	if err != nil {
 		return control.Revoked{}, err
@@ -149,7 +130,7 @@ func behind(said control.Reports, refused int) []string {
 }
 
 // Users joins the users of etcd with the certificates that are out for them.
-func (s lender) Users(ctx context.Context) (control.Users, error) {
+func (s *server) Users(ctx context.Context) (control.Users, error) {
 	v, c, err := s.administer()
 	if err != nil {
 		return control.Users{}, err
@@ -183,7 +164,7 @@ func (s lender) Users(ctx context.Context) (control.Users, error) {
 
 // SwitchAccess refuses to shut out a board whose version has no certificate of the user root. Versions that know of
 // applications have one.
-func (s lender) SwitchAccess(ctx context.Context, on bool) (control.Switched, error) {
+func (s *server) SwitchAccess(ctx context.Context, on bool) (control.Switched, error) {
 	v, c, err := s.administer()
 	if err != nil {
 		return control.Switched{}, err

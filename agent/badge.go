@@ -20,8 +20,8 @@ func (f *fleet) badge(s *self, r *runner) (discovery.Badge, error) {
 			ClientURL: f.clientURL()},
 		Seq: s.board.Seq, Version: s.config.Version, Etcd: etcd.Minor(etcd.Version()),
 		Want: s.want(f.profile), Disk: disk, Fits: s.fits(), Measures: measures(s.speed, s.state.Pacing.Own.Trip),
-		Kept: s.board.Pace, Log: r.told.mark, Plan: plan, Was: formerID(s.was, s.state.Plan),
-		Snapshot: f.keeper.newest(s.cluster()), Secret: f.secretFacts(r), Restore: f.restoreFile.look(s),
+		Kept: s.board.Pace, Log: r.applied(), Plan: plan, Was: formerID(s.was, s.state.Plan),
+		Snapshot: f.keeper.newest(s.cluster()), Secret: f.secretFacts(r), Restore: f.lookAtRestoreFile(s),
 	}), discovery.MaxBadge)
 	if err != nil {
 		return discovery.Badge{}, err

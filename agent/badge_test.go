@@ -9,18 +9,18 @@ import (
 	"muster/agent/hardware"
 	"muster/agent/statedir"
 	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 	"muster/profiles"
 )
 
 func TestBadge(t *testing.T) {
-	profile := loadProfile(t, loopbackProfile(t, 3, 3, loopback(t, 1)[0]))
 	badgeOf := func(edit func(*Agent)) bootstrap.Peer {
 		a := &Agent{self: self{host: "h", board: statedir.Record{ID: boardID("one"),
 			Record: bootstrap.Record{Life: "a1", Seq: 3}},
 			hardware: hardware.Labelled("one"), disk: bootstrap.Disk{State: bootstrap.DiskMember, Cluster: "c",
 				Member:    "m1",
 				Hardware:  bootstrap.MatchSame,
-				Signature: bootstrap.MatchSame}}, fleet: &fleet{profile: profile}, runner: newRunner(nil,
+				Signature: bootstrap.MatchSame}}, fleet: idleFleet(t), runner: newRunner(nil,
 			zerolog.Nop()), operator: operator{seat: bootstrap.Seat{Member: "m9", Board: "b", Life: "b1"}}}
 		a.self.state.Row, a.self.state.Cluster.ID, a.self.state.Cluster.Keys = bootstrap.Restart, "c",
 			bootstrap.KeysSome
@@ -102,7 +102,10 @@ func TestBadge(t *testing.T) {
 			a.self.state.Self.ID, a.self.state.Now = a.self.board.ID, time.Now()
 			a.self.state.Twins = map[string]time.Time{a.self.board.ID: a.self.state.Now.Add(-time.Minute)}
 		}, func(c bootstrap.Peer) bool { return c.Twin }},
-		"how far its log is": {func(a *Agent) { a.runner.told.mark = bootstrap.Mark{Term: 3, Index: 70} },
+		"how far its log is": {func(a *Agent) {
+			a.runner.note(time.Now(), childReport{event: etcd.Event{Kind: etcd.EventMark,
+				Mark: bootstrap.Mark{Term: 3, Index: 70}}})
+		},
 			func(c bootstrap.Peer) bool { return c.Log == bootstrap.Mark{Term: 3, Index: 70} }},
 		"a log that only lies here": {func(a *Agent) { a.self.disk.Log = bootstrap.Mark{Term: 3, Index: 70} },
 			func(c bootstrap.Peer) bool { return c.Log == bootstrap.Mark{} }},

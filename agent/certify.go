@@ -86,11 +86,12 @@ func forApplications(local *endpoint.Proxy, members []etcd.Member) []string {
 	return clientURLs(members)
 }
 
-func clientURLs(of []etcd.Member) []string {
-	var urls []string
-	for _, m := range of {
-		urls = append(urls, m.ClientURLs...)
+// heed makes what is known of certificates count: other boards hear of it, and a revoked one loses its connections.
+func (f *fleet) heed(r *runner) {
+	known, refused := f.issuer.Known()
+	r.refuse(refused)
+	if f.others.gossip != nil && !slices.Equal(known, f.shared) {
+		f.shared, f.agree.certificates = known, known
+		f.agree.share(f.others.gossip)
 	}
-	slices.Sort(urls)
-	return urls
 }

@@ -27,20 +27,28 @@ func TestReportTellsOfTheCertificates(t *testing.T) {
 	}
 	s := &self{dir: newDir(t), log: zerolog.Nop(), host: "pi-1", board: statedir.Record{ID: "a"},
 		config: Config{Address: netip.MustParseAddr("127.0.0.1")}}
-	f := &fleet{profile: p, watch: newWatch(), place: place{at: s.config.Address},
+	f := &fleet{profile: p, watch: newWatch(""), place: place{at: s.config.Address},
 		certificates: certificates{authority: authority}}
 	f.issuer.Open(s.dir.Path(), s.log)
-	tell := func() *publication {
-		return &publication{files: f.certificates.files, trouble: f.certificates.trouble, issuer: &f.issuer}
+	// tell returns the board's answer to doctor.
+	tell := func() control.Reports {
+		server := newServer()
+		server.show(&publication{files: f.certificates.files, trouble: f.certificates.trouble, issuer: &f.issuer})
+		go func() { (<-server.consults).asked <- nil }()
+		r, err := server.Reports(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return r
 	}
-	if err := f.certify(s); err != nil || tell().certificate() != nil {
-		t.Errorf("without TLS: %v, %+v", err, tell().certificate())
+	if err := f.certify(s); err != nil || tell().Boards[0].Certificate != nil {
+		t.Errorf("without TLS: %v, %+v", err, tell().Boards[0].Certificate)
 	}
 	p.Etcd.TLS = true
 	if err := f.certify(s); err != nil {
 		t.Fatal(err)
 	}
-	if c := tell().certificate(); c == nil || c.Until != nil || c.From.Unix() != 0 || c.Trouble != "" {
+	if c := tell().Boards[0].Certificate; c == nil || c.Until != nil || c.From.Unix() != 0 || c.Trouble != "" {
 		t.Errorf("up to date: %+v", c)
 	}
 	for _, days := range []int{0, 30} {
@@ -49,7 +57,7 @@ func TestReportTellsOfTheCertificates(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if lent := tell().lent(); len(lent) != 2 || lent[0].Name != "laptop" || lent[0].Serial+lent[1].Serial != "" ||
+	if lent := tell().Certificates; len(lent) != 2 || lent[0].Name != "laptop" || lent[0].Serial+lent[1].Serial != "" ||
 		(lent[0].Until == nil) == (lent[1].Until == nil) {
 		t.Errorf("of applications elsewhere: %+v", lent)
 	}
@@ -62,13 +70,13 @@ func TestReportTellsOfTheCertificates(t *testing.T) {
 		t.Fatal(err)
 	}
 	err = f.certify(s)
-	if c := tell().certificate(); err == nil || c == nil || c.Trouble != err.Error() {
+	if c := tell().Boards[0].Certificate; err == nil || c == nil || c.Trouble != err.Error() {
 		t.Errorf("they cannot be written: %v, %+v", err, c)
 	}
 	if err := os.Remove(pki); err != nil {
 		t.Fatal(err)
 	}
-	if err := f.certify(s); err != nil || tell().certificate().Trouble != "" {
-		t.Errorf("they can be written again: %v, %+v", err, tell().certificate())
+	if err := f.certify(s); err != nil || tell().Boards[0].Certificate.Trouble != "" {
+		t.Errorf("they can be written again: %v, %+v", err, tell().Boards[0].Certificate)
 	}
 }

@@ -130,7 +130,7 @@ func (s *server) report() control.Report {
 	}
 	r.LastEntry, r.NotVoting, r.Certificate = v.lastEntry(), bootstrap.NotVoting(v.state), v.certificate()
 	// What it saw of others they tell themselves.
-	events := slices.DeleteFunc(s.events.After(0), func(e control.Event) bool { return e.Subject() != "" })
+	events := slices.DeleteFunc(s.eventLog.After(0), func(e control.Event) bool { return e.Subject() != "" })
 	r.Events = events[max(len(events)-eventsTold, 0):]
 	return r
 }

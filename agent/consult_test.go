@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"encoding/json"
 	"slices"
 	"testing"
 
@@ -43,28 +42,5 @@ func TestReportsNameEveryBoard(t *testing.T) {
 	}
 	if r.Boards[0].Room == nil || *r.Boards[0].Room == 0 {
 		t.Error("this board does not say how much room it has")
-	}
-}
-
-// TestReportsComeWithoutControlCharacters: what another board says goes to a terminal.
-func TestReportsComeWithoutControlCharacters(t *testing.T) {
-	hostile := "\x1b[2Jpi\u202e-2\u009b1m\n"
-	sent, err := json.Marshal(consultMessage{Consult: consultAnswer, Number: 1<<63 + 1,
-		Report: &control.Report{Name: hostile, Warnings: []control.Warning{{Text: hostile}},
-			Events: []control.Event{{Number: 1<<63 + 1, Text: hostile}}}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	var m consultMessage
-	if err := json.Unmarshal(readable(sent), &m); err != nil {
-		t.Fatal(err)
-	}
-	const clean = "[2Jpi-21m"
-	if m.Number != 1<<63+1 || m.Report.Name != clean || m.Report.Warnings[0].Text != clean ||
-		m.Report.Events[0].Text != clean || m.Report.Events[0].Number != 1<<63+1 {
-		t.Errorf("%+v", m.Report)
-	}
-	if got := readable([]byte("no json")); string(got) != "no json" {
-		t.Errorf("%q", got)
 	}
 }

@@ -9,7 +9,6 @@ import (
 
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
-	"muster/profiles"
 )
 
 // effect is how a verb is carried out: on this board, or through the quorum.
@@ -96,21 +95,6 @@ func (f *fleet) propose(s *self, boards []string) {
 		f.agree.propose(f.others.gossip, boards)
 		s.patience = rand.N(time.Second)
 	}
-}
-
-// advance goes one phase further, or to where the others are that did not wait for this board.
-func (a *Agent) advance(_ context.Context, act bootstrap.Action) error {
-	f := a.fleet
-	if act.Row != bootstrap.Late {
-		return f.enter(&a.self, f.secrets.Epoch.Further(), profiles.Secret{}, f.secrets.Only)
-	}
-	e, found, late, _ := f.secrets.behind(f.others.sightings())
-	if !late {
-		return nil
-	}
-	// No other member takes its certificate, so nobody misses it. It starts again with what it trusts from now on.
-	a.runner.end(true)
-	return f.enter(&a.self, e, found, f.secrets.Only)
 }
 
 // claim takes this machine for the one that the identity and the data on disk belong to. Killed

@@ -90,7 +90,7 @@ func (s *server) passExpulsion(ctx context.Context, state bootstrap.State, e pas
 		select {
 		case <-ctx.Done():
 			return "", ctx.Err()
-		case <-time.After(askAgain):
+		case <-time.After(time.Second):
 		}
 		refusal, err = s.pass(ctx, q)
 	}
@@ -98,18 +98,4 @@ func (s *server) passExpulsion(ctx context.Context, state bootstrap.State, e pas
 		err = fmt.Errorf("%s was asked to draw the new secret and did not answer; give the order there", name)
 	}
 	return refusal, err
-}
-
-// takeExpulsion judges an order that another board has passed on, and returns why it is refused, or "".
-func (a *Agent) takeExpulsion(from string, e passedExpulsion) string {
-	switch {
-	case !slices.Contains(e.Boards, from):
-		return "only a board that is itself expelled passes the order on"
-	case bootstrap.StillLooks(a.self.state):
-		// take would put the order off, and the loop must not wait for its own answer.
-		return stillLooks
-	}
-	answer := make(chan string, 1)
-	a.take(order{what: bootstrap.OrderExpel, check: e.Check, expelled: e.Boards, answer: answer})
-	return <-answer
 }

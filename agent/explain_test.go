@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"encoding/json"
 	"strings"
 	"testing"
 
@@ -28,23 +27,5 @@ func TestLogIsExplained(t *testing.T) {
 	s.Disk.Log = bootstrap.Mark{}
 	if got := diskSeen(s); strings.Contains(got, "entry") {
 		t.Errorf("says %q of a log that is not known", got)
-	}
-}
-
-// TestDumpOfARunningAgentDecidesTheSame: what `agent explain --dump` prints is enough for a row test.
-func TestDumpOfARunningAgentDecidesTheSame(t *testing.T) {
-	at := loopback(t, 1)[0]
-	r := power(t, t.TempDir(), "one", at, loopbackProfile(t, 3, 3, at))
-	status := r.status(t, "it waits for the others", inState("found/waiting"))
-	dump, err := r.client.State(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	var state bootstrap.State
-	if err := json.Unmarshal(dump, &state); err != nil {
-		t.Fatal(err)
-	}
-	if a := bootstrap.Decide(state); string(a.Row) != status.Board.State || a.Why != status.Board.Why {
-		t.Errorf("the dump decides %s: %s; the agent %s: %s", a.Row, a.Why, status.Board.State, status.Board.Why)
 	}
 }

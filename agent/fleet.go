@@ -16,8 +16,8 @@ import (
 // fleet is what a board runs once it has a profile. A nil fleet has no events.
 type fleet struct {
 	profile      *profiles.Profile // with the secret in force
-	secrets      secrets
-	keys         keyring
+	rotator      *rotator
+	etcdTrusts   string // the authorities that the last etcd was started with; "" without TLS
 	certificates certificates
 	agree        *agreement
 	watch        *watch
@@ -25,9 +25,10 @@ type fleet struct {
 	missing      bool            // a member that clients of the endpoint are connected to may be gone
 	page         *page.Server    // nil: page.listen is off
 	reach        reach
-	keeper       keeper
-	restoreFile  restoreFile
-	auditor      auditor
+	keeper       *keeper
+	restoreFile  *restoreFile
+	auditor      *auditor
+	ledger       *ledger
 	issuer       applications.Issuer
 	shared       applications.Register // what boards that exchange state with this one are told
 
@@ -57,7 +58,7 @@ func (f *fleet) clientURL() string { return f.place.url(f.profile.Etcd.TLS, f.pr
 // askNow has the member list read at once: what it said before may be over.
 func (f *fleet) askNow() {
 	if f != nil {
-		poke(f.watch.kick)
+		f.watch.kick.Send()
 	}
 }
 

@@ -4,7 +4,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"muster/agent/control"
+	"muster/agent/snapshots"
 	"muster/bootstrap"
 )
 
@@ -41,7 +44,7 @@ func TestFoundingIsFinishedByTheNextStart(t *testing.T) {
 			second := park(t, dir, "one", at, "")
 			eventually(t, "the cluster works", func() bool {
 				second.step()
-				return second.runner.ready && second.self.board.Born && second.self.board.Intent.Do == ""
+				return second.runner.serves() && second.self.board.Born && second.self.board.Intent.Do == ""
 			})
 			if plan != nil && second.self.disk.Cluster != clusterOf(plan) {
 				t.Errorf("cluster %s, planned was %s", second.self.disk.Cluster, clusterOf(plan))
@@ -59,4 +62,42 @@ func (p *parked) step() bootstrap.Action {
 		p.childNews(<-p.runner.reports)
 	}
 	return p.turn()
+}
+
+func TestAgentLaunchesTheChildBeforeThereIsAPlan(t *testing.T) {
+	at := loopback(t, 1)[0]
+	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
+	if act := p.turn(); act.Row != bootstrap.FoundAgreeing {
+		t.Fatalf("in row %s", act.Row)
+	}
+	child := childOf(t)
+	eventually(t, "etcd is started", func() bool { return p.turn().Do == bootstrap.Start })
+	awaitEtcd(t, p.runner, "ready", func() bool { return p.runner.serves() })
+	if childOf(t) != child {
+		t.Error("etcd runs in another process")
+	}
+}
+
+func TestSnapshotBeforeAnUpgradeIsRetriedUntilOneIsKept(t *testing.T) {
+	at := loopback(t, 1)[0]
+	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
+	p.turn()
+	k, old := p.fleet.keeper, control.Snapshot{Cluster: "c1", Etcd: "3.5.0", From: "one"}
+	k.beforeUpgrade(old)(t.Context()) // fails: there is no database yet
+
+	eventually(t, "etcd is started", func() bool { return p.turn().Do == bootstrap.Start })
+	awaitEtcd(t, p.runner, "ready", func() bool { return p.runner.serves() })
+	p.runner.end(false)
+	awaitEtcd(t, p.runner, "ended", func() bool { return p.runner.facts(time.Now()).Proc == bootstrap.ProcStopped })
+	retry := k.beforeUpgrade(old)
+	if retry == nil {
+		t.Fatal("a snapshot that failed is not retried")
+	}
+	retry(t.Context())
+	if kept, err := snapshots.NewStore(p.self.dir.Path("snapshots")).List(); err != nil || len(kept) != 1 {
+		t.Fatalf("kept %v, %v", kept, err)
+	}
+	if k.beforeUpgrade(old) != nil {
+		t.Error("the next start keeps another one")
+	}
 }

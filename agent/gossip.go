@@ -35,7 +35,7 @@ func (f *fleet) startGossip(ctx context.Context, s *self, r *runner) {
 		return
 	}
 	g, err := discovery.Start(ctx, discovery.Config{
-		Cluster: p.Cluster, Secrets: f.secrets.spoken(), Badge: badge, Address: f.place.at,
+		Cluster: p.Cluster, Secrets: f.rotator.gossip(), Badge: badge, Address: f.place.at,
 		Port:  p.Discovery.GossipPort,
 		Seeds: seeds, KnownFile: s.dir.Path("peers.json"), Write: wholefile.Write, Expected: p.Boards,
 		MDNS: p.Discovery.MDNS, Log: s.log,

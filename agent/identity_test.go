@@ -131,7 +131,7 @@ func TestNewAddressAtEachBootIsTheSameBoard(t *testing.T) {
 // TestClaimWaitsUntilOthersWereLookedFor gives the order to an agent that has just started: silence is no proof yet.
 func TestClaimWaitsUntilOthersWereLookedFor(t *testing.T) {
 	now := time.Now()
-	a := &Agent{server: newServer(), self: self{log: zerolog.Nop()}, fleet: &fleet{}}
+	a := &Agent{server: newServer(), self: self{log: zerolog.Nop()}, fleet: idleFleet(t)}
 	a.self.state.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Hardware: bootstrap.MatchOther,
 		Signature: bootstrap.MatchSame, Member: "m"}
 	a.self.state.Self, a.self.state.Now, a.self.state.Here = bootstrap.Self{ID: "a", PeerURL: "https://10.0.0.1:2380"},

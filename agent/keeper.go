@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"io"
 	"slices"
 	"sync"
 	"time"
@@ -52,10 +53,12 @@ type keeper struct {
 	trouble string             // why the last one could not be taken, or what it showed; "" nothing
 }
 
-func (k *keeper) open(s *self) {
-	k.store, k.dir, k.reader = snapshots.NewStore(s.dir.Path("snapshots")), s.dir, s.apart()
-	k.log, k.started = s.log, time.Now()
+// newKeeper opens the snapshot store of a state directory. reader reads stopped databases.
+func newKeeper(dir *statedir.Dir, reader etcd.Apart, log zerolog.Logger) *keeper {
+	k := &keeper{store: snapshots.NewStore(dir.Path("snapshots")), dir: dir, reader: reader, log: log,
+		started: time.Now()}
 	k.look()
+	return k
 }
 
 func (k *keeper) aim(d duty) {
@@ -156,4 +159,21 @@ func (k *keeper) warning() string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.trouble
+}
+
+// verify reads a snapshot again and compares it with its record.
+func (k *keeper) verify(ctx context.Context, name string) (control.Snapshot, error) {
+	return k.store.Verify(ctx, name, k.reader)
+}
+
+// remove deletes a snapshot, unless it is the last verified one.
+func (k *keeper) remove(ctx context.Context, name string) error {
+	defer k.look()
+	return k.store.Remove(ctx, name)
+}
+
+// importFile adds a snapshot file from elsewhere to the store.
+func (k *keeper) importFile(ctx context.Context, file io.Reader) (control.Snapshot, error) {
+	defer k.look()
+	return k.store.Import(ctx, file, k.reader)
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/KimMachineGun/automemlimit/memlimit"
+
 	"muster/agent/control"
 )
 
@@ -43,7 +45,11 @@ func TestSnapshotIsDue(t *testing.T) {
 }
 
 func TestSpareMemory(t *testing.T) {
-	if got, all := spareMemory(), boardMemory(); got <= 0 || all > 0 && got > 2*all {
+	all, err := memlimit.FromSystem()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := spareMemory(); got <= 0 || got > 2*int64(all) {
 		t.Errorf("%d bytes are free, and the board has %d", got, all)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"muster/agent/statedir"
 	"muster/bootstrap"
 )
@@ -25,42 +27,42 @@ type keyring struct {
 const meetWritten = 15 * time.Second
 
 // open reads keys.json for the ID under which this board gossips.
-func (k *keyring) open(s *self) error {
-	if k.Board == s.gossipID() || k.trouble != "" && s.state.Now.Sub(k.writtenAt) < meetWritten {
+func (k *keyring) open(dir *statedir.Dir, b seenBoard) error {
+	if k.Board == b.ID || k.trouble != "" && b.State.Now.Sub(k.writtenAt) < meetWritten {
 		return nil
 	}
-	k.writtenAt = s.state.Now
-	kept, err := s.dir.Keys(s.gossipID())
+	k.writtenAt = b.State.Now
+	kept, err := dir.Keys(b.ID)
 	if err == nil {
 		*k = keyring{Keys: kept, askAt: map[string]time.Time{}}
 	}
 	return err
 }
 
-func (k *keyring) write(s *self) error {
-	if !k.unwritten || s.state.Now.Sub(k.writtenAt) < meetWritten {
+func (k *keyring) write(dir *statedir.Dir, b seenBoard) error {
+	if !k.unwritten || b.State.Now.Sub(k.writtenAt) < meetWritten {
 		return nil
 	}
-	k.writtenAt = s.state.Now
-	err := s.dir.KeepKeys(k.Keys)
+	k.writtenAt = b.State.Now
+	err := dir.KeepKeys(k.Keys)
 	k.unwritten = err != nil
 	return err
 }
 
 // followers are the boards that get the next secret if some are expelled, with their keys. The refusal says why that
 // cannot be now, or is "".
-func (k *keyring) followers(s *self, expelled []string) (only map[string][]byte, refusal string) {
-	if refusal = bootstrap.ExpelRefusal(s.state, expelled); refusal != "" {
+func (k *keyring) followers(b seenBoard, expelled []string) (only map[string][]byte, refusal string) {
+	if refusal = bootstrap.ExpelRefusal(*b.State, expelled); refusal != "" {
 		return nil, refusal
 	}
-	follow, _ := bootstrap.Followers(s.state, expelled)
-	return k.keysOf(s, follow)
+	follow, _ := bootstrap.Followers(*b.State, expelled)
+	return k.keysOf(b, follow)
 }
 
 // keysOf are the keys of boards, by their IDs. The refusal names one that has not shown its own.
-func (k *keyring) keysOf(s *self, boards []string) (keys map[string][]byte, refusal string) {
-	keys = map[string][]byte{s.gossipID(): k.Public()}
-	for _, p := range s.state.Peers {
+func (k *keyring) keysOf(b seenBoard, boards []string) (keys map[string][]byte, refusal string) {
+	keys = map[string][]byte{b.ID: k.Public()}
+	for _, p := range b.State.Peers {
 		if !slices.Contains(boards, p.ID) {
 			continue
 		}
@@ -73,14 +75,14 @@ func (k *keyring) keysOf(s *self, boards []string) (keys map[string][]byte, refu
 
 // vouched reports whether a board that may have the next secret has signed a text, and notes in whose names somebody
 // else did.
-func (k *keyring) vouched(s *self, board string, key []byte, text string, signature []byte) bool {
+func (k *keyring) vouched(log zerolog.Logger, board string, key []byte, text string, signature []byte) bool {
 	if statedir.Signed(key, text, signature) {
 		k.strange = slices.DeleteFunc(slices.Clone(k.strange), func(b string) bool { return b == board })
 		return true
 	}
 	if !slices.Contains(k.strange, board) {
 		k.strange = append(slices.Clone(k.strange), board)
-		s.log.Warn().Str("board", board).Msg("somebody asks for the next secret in the name of this board, without " +
+		log.Warn().Str("board", board).Msg("somebody asks for the next secret in the name of this board, without " +
 			"its key, and does not get it")
 	}
 	return false

@@ -15,7 +15,7 @@ import (
 
 func keysOf(t *testing.T, board string) statedir.Keys {
 	t.Helper()
-	k, err := newDir(t).Keys(board)
+	k, err := keyDir(t).Keys(board)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +25,7 @@ func keysOf(t *testing.T, board string) statedir.Keys {
 // TestNobodyAsksInAnotherName: who has the secret of a fleet can speak in any board's name. When he is expelled, he
 // gets the next secret in nobody's.
 func TestNobodyAsksInAnotherName(t *testing.T) {
-	s, k := &self{log: zerolog.Nop()}, &keyring{}
+	k := &keyring{}
 	theirs, thief := keysOf(t, "b"), keysOf(t, "b")
 	m := secretMessage{Secret: secretAsk, Order: "00000001aaaaaaaa", Key: []byte("for the answer")}
 	other := m
@@ -43,12 +43,12 @@ func TestNobodyAsksInAnotherName(t *testing.T) {
 		{"nothing is signed", nil, false, []string{"b"}},
 		{"the board again", theirs.Sign(asked(m)), true, nil},
 	} {
-		if got := k.vouched(s, "b", theirs.Public(), asked(m), step.signature); got != step.want ||
+		if got := k.vouched(zerolog.Nop(), "b", theirs.Public(), asked(m), step.signature); got != step.want ||
 			!slices.Equal(k.strange, step.strange) {
 			t.Errorf("%s: taken: %v, strange: %q", step.name, got, k.strange)
 		}
 	}
-	if k.vouched(s, "c", nil, asked(m), theirs.Sign(asked(m))) {
+	if k.vouched(zerolog.Nop(), "c", nil, asked(m), theirs.Sign(asked(m))) {
 		t.Error("a board whose key nobody knows gets the secret")
 	}
 }
@@ -56,8 +56,8 @@ func TestNobodyAsksInAnotherName(t *testing.T) {
 // TestKeysStayForALife: a board keeps the key that it showed first until its disk is emptied, and that is remembered.
 func TestKeysStayForALife(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
-	s := &self{log: zerolog.Nop(), board: statedir.Record{ID: "a"}}
-	f := &fleet{profile: &profiles.Profile{Cluster: "lab"}, keys: keyring{Keys: keysOf(t, "a")}}
+	s := seenBoard{ID: "a", State: &bootstrap.State{}}
+	r := &rotator{secrets: secrets{placed: &profiles.Profile{Cluster: "lab"}}, keys: keyring{Keys: keysOf(t, "a")}}
 	first, emptied, thief := keysOf(t, "b"), keysOf(t, "b"), keysOf(t, "b")
 	says := func(k statedir.Keys, life string) keyMessage {
 		return keyMessage{Meet: meetAnswer, Key: k.Public(), Signature: k.Sign(keyText("lab", "b", life))}
@@ -80,9 +80,9 @@ func TestKeysStayForALife(t *testing.T) {
 		{"and later", bootstrap.Peer{Life: "b4", Alive: true}, says(emptied, "b4"), emptied, true},
 	} {
 		step.peer.ID = "b"
-		s.state.Now, s.state.Peers = now, []bootstrap.Peer{step.peer}
-		f.keys.met(s, f, "b", step.message)
-		got := f.keys.Met["b"]
+		s.State.Now, s.State.Peers = now, []bootstrap.Peer{step.peer}
+		r.keyShown(s, "b", step.message)
+		got := r.keys.Met["b"]
 		if !slices.Equal(got.Key, step.want.Public()) || got.Changed.IsZero() == step.changed {
 			t.Errorf("%s: another key is kept, or it changed: %v", step.name, got.Changed)
 		}
@@ -91,8 +91,8 @@ func TestKeysStayForALife(t *testing.T) {
 
 // TestExpelNeedsAllKeys: a board that has shown none could be anybody.
 func TestExpelNeedsAllKeys(t *testing.T) {
-	s, k := &self{board: statedir.Record{ID: "a"}}, keyring{Keys: keysOf(t, "a")}
-	s.state.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-2"}, {ID: "c", Name: "pi-3"}}
+	s, k := seenBoard{ID: "a", State: &bootstrap.State{}}, keyring{Keys: keysOf(t, "a")}
+	s.State.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-2"}, {ID: "c", Name: "pi-3"}}
 	k.Keys = k.Meet("b", "b1", []byte("key"), time.Time{}, nil)
 	if only, why := k.keysOf(s, []string{"a", "b"}); why != "" || len(only) != 2 {
 		t.Errorf("%v, refused: %q", only, why)
@@ -104,7 +104,7 @@ func TestExpelNeedsAllKeys(t *testing.T) {
 
 // TestACopiedCardDrawsItsOwnKey: else the copy could speak for the original.
 func TestACopiedCardDrawsItsOwnKey(t *testing.T) {
-	dir := newDir(t)
+	dir := keyDir(t)
 	first, err := dir.Keys("a")
 	if err != nil {
 		t.Fatal(err)
@@ -135,4 +135,14 @@ func TestLargeFleetsSpreadTheirQuestionsForKeys(t *testing.T) {
 			t.Errorf("of %d boards %d are asked again after 9 s, and %d after 10 s", others, early, due)
 		}
 	}
+}
+
+func keyDir(t *testing.T) *statedir.Dir {
+	t.Helper()
+	d, err := statedir.Open(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { d.Close() })
+	return d
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/internal/wake"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 )
@@ -13,7 +14,7 @@ import (
 type ledger struct {
 	dir     *statedir.Dir
 	log     zerolog.Logger
-	changed chan struct{} // wakes the loop
+	changed wake.Signal // wakes the loop
 
 	mu      sync.Mutex
 	known   bootstrap.Ledger
@@ -26,7 +27,7 @@ func (l *ledger) open(dir *statedir.Dir, log zerolog.Logger) {
 	if err != nil {
 		log.Warn().Err(err).Msg("ledger.json cannot be read; it will be relearned from the other boards")
 	}
-	l.dir, l.log, l.known, l.changed = dir, log, known, make(chan struct{}, 1)
+	l.dir, l.log, l.known, l.changed = dir, log, known, wake.New()
 }
 
 func (l *ledger) read() bootstrap.Ledger {
@@ -46,7 +47,7 @@ func (l *ledger) merge(o bootstrap.Ledger, own bool) {
 	defer l.mu.Unlock()
 	if next := l.known.Merge(o); !next.Equal(l.known) {
 		l.known, l.unsent = next, l.unsent || own
-		poke(l.changed)
+		l.changed.Send()
 	} else if !l.unsaved {
 		return
 	}
@@ -57,22 +58,10 @@ func (l *ledger) merge(o bootstrap.Ledger, own bool) {
 	l.unsaved = err != nil
 }
 
-// spread offers the ledger to boards that exchange state with this one, and sends this board's own news at once.
-func (l *ledger) spread(f *fleet) {
+// outgoing returns the ledger, and whether this board has added to it since the last call.
+func (l *ledger) outgoing() (known bootstrap.Ledger, news bool) {
 	l.mu.Lock()
-	known, unsent := l.known, l.unsent
-	l.unsent = false
-	l.mu.Unlock()
-	if !known.Equal(f.agree.ledger) {
-		f.agree.ledger = known
-		f.agree.share(f.others.gossip)
-	}
-	if !unsent {
-		return
-	}
-	for _, p := range f.others.peers() {
-		if p.Alive {
-			f.tell(p.ID, recallMessage{Recall: recallLedger, Ledger: known}, "ledger")
-		}
-	}
+	defer l.mu.Unlock()
+	news, l.unsent = l.unsent, false
+	return l.known, news
 }

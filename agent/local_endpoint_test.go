@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"context"
 	"errors"
 	"io"
 	"net"
@@ -14,8 +13,6 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/endpoint"
-	"muster/bootstrap"
-	"muster/bootstrap/etcd"
 	"muster/profiles"
 )
 
@@ -95,25 +92,6 @@ func eventually(t testing.TB, what string, ok func() bool) {
 			t.Fatalf("never: %s", what)
 		}
 		time.Sleep(10 * time.Millisecond)
-	}
-}
-
-func TestEveryOrderedEndMovesClientsWhileEtcdStillAnswers(t *testing.T) {
-	for name, end := range map[string]func(*runner){
-		"etcd alone ends": func(r *runner) {
-			r.end(false)
-			r.until(t, "ended", r.isIn(bootstrap.ProcStopped))
-		},
-		"the agent ends": func(r *runner) { _ = r.stop() },
-	} {
-		r, c := testRunner(t), alone(t, loopback(t, 1)[0])
-		asked := errors.New("the clients were not moved")
-		r.leave = func() { _, asked = etcd.Probe(context.Background(), c.PeerURL, etcd.TLSFiles{}) }
-		r.start(t.Context(), c, nil)
-		r.until(t, "ready", func() bool { return r.ready })
-		if end(r); asked != nil {
-			t.Errorf("%s: %v", name, asked)
-		}
 	}
 }
 

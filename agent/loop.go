@@ -41,7 +41,7 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		a.self.state = a.self.state.Note(action)
 		a.reports.plays(bootstrap.Role(a.self.state))
 		a.publish(action)
-		a.reports.saw(a.server.publication.Load())
+		a.reports.saw(a.server.current())
 		a.act(ctx, action)
 		if a.restart.due(now) {
 			return
@@ -68,10 +68,11 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 // publish makes the present state visible.
 func (a *Agent) publish(act bootstrap.Action) {
 	v := &publication{version: a.self.config.Version, started: a.server.started, run: a.server.run, state: a.self.state,
-		action: act, speed: a.self.speed, wear: a.self.wear, dir: a.self.dir.Path("")}
+		action: act, speed: a.self.speed, written: a.self.wear.shown(), dir: a.self.dir.Path(""),
+		archive: a.self.dir.Archive()}
 	if f := a.fleet; f != nil {
-		v.profile, v.keeper, v.issuer, v.met = f.profile, &f.keeper, &f.issuer, f.keys.Met
-		v.auditor, v.peers = &f.auditor, f.others.peers()
+		v.profile, v.keeper, v.issuer, v.met = f.profile, f.keeper, &f.issuer, f.rotator.met()
+		v.auditor, v.peers = f.auditor, f.others.peers()
 		v.reading = f.watch.read()
 		v.target = f.watch.aimed()
 		v.node, v.files, v.trouble = f.certificates.node(), f.certificates.files, f.certificates.trouble

@@ -3,7 +3,6 @@ package agent
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -25,6 +24,11 @@ type auditor struct {
 	// The loop's:
 	last   auditKey
 	lastAt time.Time
+}
+
+// newAuditor returns an auditor that compares through k and reports to l.
+func newAuditor(k *keeper, l *ledger) *auditor {
+	return &auditor{keeper: k, ledger: l, states: make(chan bootstrap.State, 1)}
 }
 
 // auditKey holds all that can make another archive entry suspect.
@@ -59,14 +63,14 @@ func (a *auditor) run(ctx context.Context) {
 			return
 		case s := <-a.states:
 			if err := a.audit(ctx, s); err != nil && ctx.Err() == nil {
-				a.keeper.log.Warn().Err(err).Msg("archived data could not be compared with the cluster; it will be retried")
+				a.ledger.log.Warn().Err(err).Msg("archived data could not be compared with the cluster; it will be retried")
 			}
 		}
 	}
 }
 
 func (a *auditor) audit(ctx context.Context, s bootstrap.State) error {
-	entries, err := a.keeper.dir.Archive().Entries()
+	entries, err := a.ledger.dir.Archive().Entries()
 	if err != nil {
 		return err
 	}
@@ -115,7 +119,7 @@ func (a *auditor) compare(ctx context.Context, w bootstrap.LostWrites) error {
 func (a *auditor) restored(ctx context.Context, board, archive string) {
 	if w, reported := a.ledger.read().Report(board, archive); reported && !w.Settled {
 		if err := a.compare(ctx, w); err != nil {
-			a.keeper.log.Warn().Err(err).Str("archive", archive).Msg("the lost writes could not be counted again")
+			a.ledger.log.Warn().Err(err).Str("archive", archive).Msg("the lost writes could not be counted again")
 		}
 	}
 }
@@ -129,37 +133,13 @@ func (a *auditor) settle(w bootstrap.LostWrites) {
 	a.report(w)
 }
 
-// DismissLostWrites ends the report on an archive entry of any board. The entry stays.
-func (s *server) DismissLostWrites(_ context.Context, archive string) error {
-	v, err := s.seen()
-	if err != nil {
-		return err
-	}
-	if v.auditor == nil {
-		return errors.New("this board has no profile and belongs to no fleet")
-	}
-	found := false
-	for _, w := range v.auditor.ledger.read().Lost {
+// dismiss settles the reports on an archive entry of any board. It returns false if there is none.
+func (a *auditor) dismiss(archive string) (found bool) {
+	for _, w := range a.ledger.read().Lost {
 		if w.Archive == archive {
 			found = true
-			v.auditor.settle(w)
+			a.settle(w)
 		}
 	}
-	if !found {
-		return fmt.Errorf("no lost writes are reported for an archive entry %q; `agent status` names the entry", archive)
-	}
-	return nil
-}
-
-// lostWrites are the open reports, for the status.
-func (v *publication) lostWrites() []control.LostWrites {
-	all := []control.LostWrites{}
-	for _, w := range v.state.Ledger.Open() {
-		out := control.LostWrites{Board: w.Board, Name: w.Name, Archive: w.Archive}
-		if out.Salvage, out.Restore, out.Dismiss = w.SalvageCommands(); w.Counted {
-			out.Keys = &w.Keys
-		}
-		all = append(all, out)
-	}
-	return all
+	return found
 }

@@ -33,31 +33,32 @@ func keyText(cluster, board, life string) string { return cluster + "/" + board 
 
 // meet asks living boards for their keys that have not shown any in their present life. Nothing else waits for that: a
 // board without keys.json does all but follow when another one is expelled.
-func (k *keyring) meet(s *self, f *fleet) {
-	err := k.open(s)
+func (r *rotator) meet(b seenBoard) {
+	k := &r.keys
+	err := k.open(r.dir, b)
 	if err == nil {
-		k.ask(s, f)
-		err = k.write(s)
+		r.askKeys(b)
+		err = k.write(r.dir, b)
 	}
 	switch {
 	case err == nil:
 		k.trouble = ""
 	case err.Error() != k.trouble:
 		k.trouble = err.Error()
-		s.log.Warn().Err(err).Msg("the keys of the boards are not kept; it will be retried")
+		r.log.Warn().Err(err).Msg("the keys of the boards are not kept; it will be retried")
 	}
 }
 
-func (k *keyring) ask(s *self, f *fleet) {
-	asked := 0
-	for _, p := range s.state.Peers {
+func (r *rotator) askKeys(b seenBoard) {
+	k, asked := &r.keys, 0
+	for _, p := range b.State.Peers {
 		if k.Board == "" || asked == meetAtOnce {
 			return
 		}
 		if p.Alive && p.Epoch.Secret != "" && k.Met[p.ID].Life != p.Life &&
-			k.hasTurn(p.ID, s.state.Now, len(s.state.Peers)) {
+			k.hasTurn(p.ID, b.State.Now, len(b.State.Peers)) {
 			asked++
-			k.show(s, f, p.ID, meetAsk)
+			r.showKey(b, p.ID, meetAsk)
 		}
 	}
 }
@@ -75,26 +76,28 @@ func (k *keyring) hasTurn(board string, now time.Time, others int) bool {
 	return true
 }
 
-func (k *keyring) show(s *self, f *fleet, to, what string) {
-	text := keyText(f.profile.Cluster, s.gossipID(), s.board.Life)
-	f.tell(to, keyMessage{Meet: what, Key: k.Public(), Signature: k.Sign(text)}, "key")
+func (r *rotator) showKey(b seenBoard, to, what string) {
+	k := &r.keys
+	text := keyText(r.secrets.placed.Cluster, b.ID, b.Life)
+	send(r.host, to, keyMessage{Meet: what, Key: k.Public(), Signature: k.Sign(text)}, "key")
 }
 
-// met takes the key that another board shows.
-func (k *keyring) met(s *self, f *fleet, from string, m keyMessage) {
-	i := slices.IndexFunc(s.state.Peers, func(p bootstrap.Peer) bool { return p.ID == from })
-	if k.Board == "" || i < 0 || !s.state.Peers[i].Alive {
+// keyShown takes the key that another board shows.
+func (r *rotator) keyShown(b seenBoard, from string, m keyMessage) {
+	k := &r.keys
+	i := slices.IndexFunc(b.State.Peers, func(p bootstrap.Peer) bool { return p.ID == from })
+	if k.Board == "" || i < 0 || !b.State.Peers[i].Alive {
 		return // it asks again
 	}
-	p := s.state.Peers[i]
+	p := b.State.Peers[i]
 	if !p.Doubled && !p.Twin && k.Met[from].Life != p.Life &&
-		statedir.Signed(m.Key, keyText(f.profile.Cluster, from, p.Life), m.Signature) {
+		statedir.Signed(m.Key, keyText(r.secrets.placed.Cluster, from, p.Life), m.Signature) {
 		delete(k.askAt, from)
-		k.Keys, k.unwritten = k.Meet(from, p.Life, m.Key, s.state.Now, func(board string) bool {
-			return slices.ContainsFunc(s.state.Peers, func(p bootstrap.Peer) bool { return p.ID == board })
+		k.Keys, k.unwritten = k.Meet(from, p.Life, m.Key, b.State.Now, func(board string) bool {
+			return slices.ContainsFunc(b.State.Peers, func(p bootstrap.Peer) bool { return p.ID == board })
 		}), true
 	}
 	if m.Meet == meetAsk {
-		k.show(s, f, from, meetAnswer)
+		r.showKey(b, from, meetAnswer)
 	}
 }

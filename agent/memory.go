@@ -2,8 +2,6 @@ package agent
 
 import (
 	"fmt"
-	"os"
-	"strings"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
@@ -70,20 +68,4 @@ func quotaWarning(quota int64, bits int) string {
 	}
 	return fmt.Sprintf("this is a 32-bit system, whose database can grow to %d MiB, not to the %d MiB of etcd.quota; "+
 		"the cluster refuses writes when its first member is full, so this holds for all of it", most>>20, quota>>20)
-}
-
-// spareMemory is how many bytes new processes of this board can take without swapping; 0: not known. See
-// proc_meminfo(5), MemAvailable.
-func spareMemory() int64 {
-	text, err := os.ReadFile("/proc/meminfo")
-	if err != nil {
-		return 0
-	}
-	for line := range strings.Lines(string(text)) {
-		var kib int64
-		if n, err := fmt.Sscanf(line, "MemAvailable: %d kB", &kib); n == 1 && err == nil {
-			return kib << 10
-		}
-	}
-	return 0
 }

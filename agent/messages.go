@@ -19,16 +19,12 @@ func (a *Agent) received(in discovery.Message) {
 		a.fleet.others.newer = newerMessage{from: in.From, why: err, at: time.Now()}
 		return
 	}
-	if m, is := secretIn(in.Payload); is && !in.Shared {
-		if err := a.fleet.secretTold(&a.self, in.From, m); err != nil {
-			a.self.log.Warn().Err(err).Str("from", in.From).Msg("the next secret was not passed on")
-		}
+	if !in.Shared && a.fleet.rotator.receive(a.self.asSeen(), in.From, in.Payload) {
 		return
 	}
 	var m struct {
 		recallMessage
 		consultMessage
-		keyMessage
 	}
 	err := json.Unmarshal(in.Payload, &m)
 	if err == nil && len(m.Certificates) > 0 {
@@ -40,13 +36,11 @@ func (a *Agent) received(in discovery.Message) {
 	if err == nil {
 		a.ledger.hear(m.Ledger)
 	}
-	if in.Shared || err != nil || m.Recall == "" && m.Consult == "" && m.Meet == "" {
+	if in.Shared || err != nil || m.Recall == "" && m.Consult == "" {
 		a.fleet.agree.receive(a.fleet.others.gossip, in)
 		return
 	}
 	switch {
-	case m.Meet != "":
-		a.fleet.keys.met(&a.self, a.fleet, in.From, m.keyMessage)
 	case m.Consult != "":
 		var c consultMessage
 		if json.Unmarshal(readable(in.Payload), &c) == nil {

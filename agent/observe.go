@@ -22,10 +22,10 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 		Want: bootstrap.Want{Problem: a.profile.problem},
 		Etcd: a.runner.facts(now),
 	}
-	if a.runner.proc != bootstrap.ProcStarting && a.runner.proc != bootstrap.ProcRunning {
+	if !a.runner.alive() {
 		a.self.wear = a.self.wear.alone(now, etcd.Written())
 	}
-	a.self.lookAgain(now, a.runner.proc == bootstrap.ProcStarting || a.runner.proc == bootstrap.ProcRunning)
+	a.self.lookAgain(now, a.runner.alive())
 	if a.self.disk.Hardware != bootstrap.MatchSame {
 		// A network interface may come late.
 		a.self.readHardware()
@@ -60,21 +60,21 @@ func (f *fleet) observe(o *bootstrap.Observation, s *self, r *runner) {
 	if f.place.lacks != nil {
 		o.Self.Lacks, o.Self.Remedy = f.place.lacks.Why, f.place.lacks.Help
 	}
-	o.RestoreFile = f.restoreFile.look(s)
+	o.RestoreFile = f.lookAtRestoreFile(s)
 	o.Plan, o.Founding = f.agree.machine.Chosen(), f.agree.status()
 	if o.Failed == "" {
 		o.Failed = f.agree.failure
 	}
 	o.Secret, o.Blocked = f.secretFacts(r), slices.Clone(f.reach.read())
 	if f.others.gossip != nil {
-		f.others.lookAround(o, f.profile.Cluster, f.secrets.spoken())
+		f.others.lookAround(o, f.profile.Cluster, f.rotator.gossip())
 	}
 	o.Pacing = f.pacing(s, r, o.Peers)
 	read := f.watch.read()
 	o.Cluster = bootstrap.Cluster{AsOf: read.listAt, ID: read.clusterID, Members: members(read.members),
 		Keys: read.keys, Fenced: read.fenced}
 	o.TellApart()
-	if o.Etcd.Proc == bootstrap.ProcRunning && r.ready && !read.localAt.IsZero() {
+	if r.serves() && !read.localAt.IsZero() {
 		o.Etcd.Quorum = bootstrap.QuorumLost
 		if read.local.Leader != "" {
 			o.Etcd.Quorum = bootstrap.QuorumHeld

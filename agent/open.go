@@ -9,7 +9,6 @@ import (
 
 	"muster/agent/endpoint"
 	"muster/agent/placing"
-	"muster/bootstrap"
 	"muster/bootstrap/founding"
 	"muster/discovery"
 	"muster/profiles"
@@ -41,14 +40,15 @@ func (a *Agent) follow(ctx context.Context) {
 }
 
 func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, error) {
-	secrets, err := a.self.openSecrets(p)
+	f := &fleet{ledger: &a.ledger, watch: newWatch(a.self.board.ID), others: others{log: a.self.log}, log: a.self.log}
+	secrets, err := openRotator(a.self.dir, p, rotationHost{f, &a.self}, a.self.log)
 	if err != nil {
 		return nil, err
 	}
-	if a.self.board.Fleet != nil && !secrets.Same(*a.self.board.Fleet, p.Fleet()) {
+	if a.self.board.Fleet != nil && !secrets.sameFleet(*a.self.board.Fleet) {
 		return nil, &placing.ForeignFleetError{Has: *a.self.board.Fleet, Wants: p.Fleet()}
 	}
-	p = secrets.InForce(p)
+	p = secrets.profile()
 	if err := a.self.dropDamagedPlan(); err != nil {
 		return nil, err
 	}
@@ -70,10 +70,10 @@ func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, err
 	}
 	agree.givenUp = func(p *founding.Plan) bool { return a.self.board.GaveUp(p, agree.machine.Chosen()) }
 	ctx, cancel := context.WithCancel(ctx)
-	f := &fleet{profile: p, secrets: secrets, certificates: certificates{authority: authority}, agree: agree,
-		watch: newWatch(), others: others{log: a.self.log}, log: a.self.log, cancel: cancel}
-	f.watch.board = a.self.board.ID
-	f.keeper.open(&a.self)
+	f.profile, f.rotator, f.certificates.authority, f.agree, f.cancel = p, secrets, authority, agree, cancel
+	f.keeper = newKeeper(a.self.dir, a.self.apart(), a.self.log)
+	f.restoreFile = newRestoreFile(a.self.dir, a.self.config.ConfigDir)
+	f.auditor = newAuditor(f.keeper, f.ledger)
 	f.issuer.Open(a.self.dir.Path(), a.self.log)
 	agree.shown = f.others.showsPlan
 	selector := discovery.Selector{Fixed: a.self.config.Address, CIDR: p.Network.CIDR, Interface: p.Network.Interface}
@@ -86,11 +86,9 @@ func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, err
 	}
 	f.workers.begin("reading the member list", func() { f.watch.run(ctx) })
 	f.workers.begin("reaching the members' ports", func() { f.reach.run(ctx) })
-	f.auditor = auditor{keeper: &f.keeper, ledger: &a.ledger, states: make(chan bootstrap.State, 1)}
 	f.workers.begin("auditing the archive", func() { f.auditor.run(ctx) })
 	f.workers.begin("keeping snapshots", func() { f.keeper.run(ctx) })
-	f.restoreFile.kick = make(chan struct{}, 1)
-	f.workers.begin("reading the snapshot beside the profile", func() { f.restoreFile.run(ctx, &f.keeper, p.Cluster) })
+	f.workers.begin("reading the snapshot beside the profile", func() { f.restoreFile.run(ctx, f.keeper, p.Cluster) })
 	if at := p.Etcd.LocalEndpoint; at.IsValid() && at != netip.AddrPortFrom(a.self.config.Address,
 		uint16(p.Etcd.ClientPort)) {
 		// A board in a lab may be at the very address; its own member answers there then.
@@ -98,7 +96,7 @@ func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, err
 		a.runner.leave = f.endpoint.Leave
 		f.workers.begin("the local endpoint", func() { f.endpoint.Run(ctx) })
 	}
-	if f.page = a.server.openPage(p, a.self.config); f.page != nil {
+	if f.page = a.server.openPage(p, a.self.config.Address, a.self.log); f.page != nil {
 		f.workers.begin("the board's page", func() { f.page.Run(ctx) })
 	}
 	return f, nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"muster/agent/control"
@@ -26,10 +27,10 @@ func (a *Agent) take(o order) {
 	case o.what == bootstrap.OrderExpel && bootstrap.BacklogRefusal(a.self.state) != "":
 		why = bootstrap.BacklogRefusal(a.self.state)
 	case o.what == bootstrap.OrderExpel && o.check:
-		_, why = a.fleet.keys.followers(&a.self, o.expelled)
+		why = a.fleet.rotator.expelRefusal(a.self.asSeen(), o.expelled)
 	case o.what == bootstrap.OrderRotate, o.what == bootstrap.OrderRotateFinish, o.what == bootstrap.OrderRotateStop,
 		o.what == bootstrap.OrderExpel:
-		o.answer <- a.fleet.changeSecret(&a.self, o.what, o.expelled)
+		o.answer <- a.fleet.rotator.changeSecret(a.self.asSeen(), o.what, o.expelled)
 		return
 	case o.cancel:
 		o.answer <- a.callOff()
@@ -108,3 +109,30 @@ func (a *Agent) recoverByProfile(ctx context.Context) {
 
 // recoverAgain is how long an order that the profile gives may take until it is given again.
 const recoverAgain = time.Minute
+
+// takeExpulsion judges an order that another board has passed on, and returns why it is refused, or "".
+func (a *Agent) takeExpulsion(from string, e passedExpulsion) string {
+	switch {
+	case !slices.Contains(e.Boards, from):
+		return "only a board that is itself expelled passes the order on"
+	case bootstrap.StillLooks(a.self.state):
+		// take would put the order off, and the loop must not wait for its own answer.
+		return stillLooks
+	}
+	answer := make(chan string, 1)
+	a.take(order{what: bootstrap.OrderExpel, check: e.Check, expelled: e.Boards, answer: answer})
+	return <-answer
+}
+
+// orders are what the owner has ordered and the loop has not begun.
+type orders struct {
+	bootstrap.Ordered
+	early []order // that cannot be judged yet
+}
+
+// waiting gives the orders that came before enough was known, to judge them once more.
+func (o *orders) waiting() []order {
+	early := o.early
+	o.early = nil
+	return early
+}

@@ -105,7 +105,7 @@ func TestOnlyItsOwnerBringsALeftBoardBack(t *testing.T) {
 }
 
 func TestOrderIsJudgedByTheLoop(t *testing.T) {
-	a := &Agent{server: newServer(), self: self{log: zerolog.Nop()}, fleet: &fleet{}}
+	a := &Agent{server: newServer(), self: self{log: zerolog.Nop()}, fleet: idleFleet(t)}
 	a.self.state.Disk.State = bootstrap.DiskEmpty
 	taken := make(chan struct{})
 	go func() { a.take(<-a.server.orders); close(taken) }()

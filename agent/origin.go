@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"muster/agent/applications"
 	"muster/agent/control"
 	"muster/agent/snapshots"
 	"muster/bootstrap"
@@ -14,23 +13,6 @@ import (
 )
 
 // What a snapshot says about its fleet, and what follows from that when a cluster is made from it.
-
-// origin is what a snapshot that is taken now says about the fleet.
-func (f *fleet) origin(s *self) control.Origin {
-	e := f.secrets.Epoch
-	o := control.Origin{Format: snapshots.ManifestFormat, Fleet: f.profile.Cluster, Clusters: []string{},
-		Secrets: []string{e.Secret}, Replaced: []string{}}
-	if p := s.state.Plan; p != nil {
-		o.Clusters = append(slices.Clone(p.Former), bootstrap.FormatID(p.ClusterID()))
-	}
-	if e.Open() {
-		o.Secrets = append(o.Secrets, e.Coming())
-	}
-	for _, r := range f.secrets.Replaced {
-		o.Replaced = append(o.Replaced, r.Secret)
-	}
-	return o
-}
 
 // snapshotCluster returns the ID of the cluster that a snapshot is of; "" if it does not say.
 func snapshotCluster(o *control.Origin) string {
@@ -58,27 +40,13 @@ func (d duty) manifest() []byte {
 	return text
 }
 
+// manifest returns the manifest of a snapshot that is taken now.
+func (k *keeper) manifest() []byte { return k.present().manifest() }
+
 func (k *keeper) present() duty {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.duty
-}
-
-// takeManifest adds the certificates that a sound snapshot file lists to this board's register. It returns the file's
-// origin, or nil.
-func (f *fleet) takeManifest(file string) (*control.Origin, error) {
-	m, err := snapshots.ReadManifest(file)
-	if err != nil || m == nil {
-		return nil, err
-	}
-	if m.Fleet != f.profile.Cluster || m.Certificates == nil {
-		return &m.Origin, nil // another fleet's certificates do not work here
-	}
-	var register applications.Register
-	if err := json.Unmarshal(m.Certificates, &register); err != nil {
-		return nil, fmt.Errorf("the snapshot's list of certificates cannot be read: %w", err)
-	}
-	return &m.Origin, f.issuer.Hear(register)
 }
 
 // originRefusal says why a fleet makes no cluster from a snapshot, or "". file is the snapshot's path, or "FILE".

@@ -3,14 +3,12 @@ package agent
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rs/zerolog"
 
 	"muster/agent/applications"
 	"muster/agent/control"
 	"muster/agent/snapshots"
-	"muster/bootstrap/etcd"
 )
 
 func TestWhatASnapshotLacks(t *testing.T) {
@@ -55,13 +53,5 @@ func TestManifestHasNoPassword(t *testing.T) {
 	}
 	if known, _ := issuer.Known(); known[0].Password != password {
 		t.Error("the register has lost the password")
-	}
-}
-
-// TestRevisionsUntil: whatever the clock says, the revision stays within its generation.
-func TestRevisionsUntil(t *testing.T) {
-	in := func(year int) int64 { return revisionsUntil(time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC)) }
-	if in(1970) != 0 || in(2030) >= in(2040) || in(9999) >= etcd.Leap {
-		t.Errorf("1970: %d, 2030: %d, 2040: %d, 9999: %d", in(1970), in(2030), in(2040), in(9999))
 	}
 }

@@ -30,8 +30,8 @@ func tripStep(d time.Duration) int {
 // pacing is what this board knows of the fleet's pace.
 func (f *fleet) pacing(s *self, r *runner, peers []bootstrap.Peer) bootstrap.Pacing {
 	p := bootstrap.Pacing{Fixed: f.profile.Etcd.Heartbeat != 0, Kept: s.board.Pace, Own: measures(s.speed, 0)}
-	if r.proc == bootstrap.ProcRunning {
-		p.Runs = bootstrap.Pace(r.config.Heartbeat.Milliseconds())
+	if r.running() {
+		p.Runs = bootstrap.Pace(r.started().Heartbeat.Milliseconds())
 	}
 	if g := f.others.gossip; g != nil {
 		far, trips := time.Duration(0), g.Trips()

@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"muster/agent/page"
 	"muster/bootstrap/etcd"
 	"muster/profiles"
@@ -14,12 +16,12 @@ import (
 
 // openPage returns this board's page; nil if the profile wants none. In a lab many boards share a machine: each is at a
 // loopback address of its own then, and so is its page.
-func (s *server) openPage(p *profiles.Profile, c Config) *page.Server {
+func (s *server) openPage(p *profiles.Profile, own netip.Addr, log zerolog.Logger) *page.Server {
 	if !p.Page.IsValid() {
 		return nil
 	}
-	out := page.Config{Listen: p.Page, Log: c.Log}
-	if own := c.Address; own.IsLoopback() && p.Page.Addr().IsLoopback() {
+	out := page.Config{Listen: p.Page, Log: log}
+	if own.IsLoopback() && p.Page.Addr().IsLoopback() {
 		out.Listen = netip.AddrPortFrom(own, p.Page.Port())
 	}
 	if !p.Page.Addr().IsLoopback() {
@@ -62,4 +64,12 @@ func (s *server) EtcdMetrics(ctx context.Context, to io.Writer) error {
 		return page.ErrNoEtcd
 	}
 	return etcd.Metrics(ctx, v.target.local, v.target.files, to)
+}
+
+// pageToken opens the pages of a fleet; "" where they are for the boards alone.
+func pageToken(p *profiles.Profile) string {
+	if p.Page.Addr().IsLoopback() {
+		return ""
+	}
+	return p.PageToken()
 }

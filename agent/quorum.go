@@ -68,7 +68,7 @@ func (a *Agent) operated(out outcome) {
 			f.watch.take(*out.list, out.at)
 		}
 		// Who leads may have changed with it.
-		poke(f.watch.kick)
+		f.watch.kick.Send()
 	}
 	act := out.action
 	if out.err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -79,32 +80,6 @@ func listed(id string, urls ...string) etcd.Member {
 	return m
 }
 
-func TestSameMembers(t *testing.T) {
-	list := []etcd.Member{{Member: bootstrap.Member{ID: "1", Name: "a", Started: true},
-		PeerURLs: []string{"u1"}, ClientURLs: []string{"c1"}}}
-	for name, c := range map[string]struct {
-		edit func(*etcd.Member)
-		same bool
-	}{
-		"the same":           {func(*etcd.Member) {}, true},
-		"a name":             {func(m *etcd.Member) { m.Name = "b" }, false},
-		"learner":            {func(m *etcd.Member) { m.Learner = true }, false},
-		"not started":        {func(m *etcd.Member) { m.Started = false }, false},
-		"another peer URL":   {func(m *etcd.Member) { m.PeerURLs = []string{"u2"} }, false},
-		"one more peer URL":  {func(m *etcd.Member) { m.PeerURLs = []string{"u1", "u2"} }, false},
-		"another client URL": {func(m *etcd.Member) { m.ClientURLs = nil }, false},
-	} {
-		other := slices.Clone(list)
-		c.edit(&other[0])
-		if got := sameMembers(list, other); got != c.same {
-			t.Errorf("%s: %v", name, got)
-		}
-	}
-	if sameMembers(list, nil) {
-		t.Error("a list is the same as none")
-	}
-}
-
 func TestAddressIsConfirmedByAListReadAfterwards(t *testing.T) {
 	const url = "https://10.0.0.9:2380"
 	list := func(id string, urls ...string) *etcd.MemberList {
@@ -115,7 +90,7 @@ func TestAddressIsConfirmedByAListReadAfterwards(t *testing.T) {
 	another := update
 	another.Target = "m2"
 	f := &fleet{profile: loadProfile(t, loopbackProfile(t, 3, 3, loopback(t, 1)[0])),
-		place: place{at: netip.MustParseAddr("10.0.0.9")}, watch: newWatch()}
+		place: place{at: netip.MustParseAddr("10.0.0.9")}, watch: newWatch("")}
 	for name, c := range map[string]struct {
 		out       outcome
 		confirmed bool
@@ -163,7 +138,7 @@ func TestAddressIsConfirmedByAListReadAfterwards(t *testing.T) {
 func TestOperationOutcomes(t *testing.T) {
 	said := &lines{}
 	a := &Agent{operator: operator{chore: newChore()}, self: self{log: zerolog.New(said)},
-		reports: reporter{log: zerolog.New(said)}, fleet: &fleet{watch: newWatch()}}
+		reports: reporter{log: zerolog.New(said)}, fleet: &fleet{watch: newWatch("")}}
 	add := bootstrap.Action{Do: bootstrap.Add, Board: "b", Life: "b1", PeerURL: "u"}
 	list := etcd.MemberList{ClusterID: "c", Members: []etcd.Member{listed("m1")}}
 	seat := bootstrap.Seat{Member: "m2", Board: "b", Life: "b1"}
@@ -197,10 +172,15 @@ type quorum struct {
 
 func startQuorum(t *testing.T) quorum {
 	t.Helper()
-	r := testRunner(t)
-	q := quorum{conf: alone(t, loopback(t, 1)[0])}
+	r := newRunner([]string{"/proc/self/exe", "etcd"}, zerolog.New(t.Output()))
+	t.Cleanup(func() {
+		if err := r.stop(); err != nil {
+			t.Errorf("the child ended with %v", err)
+		}
+	})
+	q := quorum{conf: aloneAt(t, loopback(t, 1)[0])}
 	r.start(t.Context(), q.conf, nil)
-	r.until(t, "ready", func() bool { return r.ready })
+	awaitEtcd(t, r, "ready", r.serves)
 	var err error
 	if q.client, err = etcd.Dial(etcd.ClientConfig{Endpoints: []string{q.conf.ClientURL}}); err != nil {
 		t.Fatal(err)
@@ -303,4 +283,13 @@ func TestOperate(t *testing.T) {
 			t.Errorf("%s: %v, fenced %v (%v)", c.do, out.err, fenced, err)
 		}
 	}
+}
+
+// aloneAt is a cluster of one without TLS.
+func aloneAt(t *testing.T, at netip.Addr) etcd.Config {
+	peer := "http://" + netip.AddrPortFrom(at, 2380).String()
+	return etcd.Config{Name: "one", Dir: filepath.Join(t.TempDir(), "etcd"), PeerURL: peer, ClientURL: "http://" +
+		netip.AddrPortFrom(at, 2379).String(),
+		InitialCluster: "one=" + peer, Token: "t", State: "new", Heartbeat: 50 * time.Millisecond,
+		Election: 500 * time.Millisecond}
 }

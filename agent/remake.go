@@ -3,8 +3,12 @@ package agent
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
 	"time"
 
+	"muster/agent/applications"
 	"muster/agent/control"
 	"muster/agent/snapshots"
 	"muster/agent/statedir"
@@ -53,7 +57,7 @@ func (r *remaking) remake(s *self, f *fleet) (ready bool, err error) {
 				uint64(r.source.First/etcd.Leap)+1, r.source.clusters()))
 		}
 		if s.board.Intent.FromFile() {
-			f.restoreFile.lacks = originLacks(r.source.origin, f.origin(s))
+			f.restoreFile.restored(r.source.origin, f.origin(s))
 		}
 		return true, nil
 	case time.Now().Before(r.retryAt):
@@ -82,10 +86,10 @@ func (f *fleet) build(s *self, next statedir.Record, plan founding.Plan) (m made
 		return m, err
 	}
 	size, err := etcd.DatabaseSize(s.dir.Path("etcd"))
-	unpacked := f.keeper.store.Unpacked
+	unpacked := f.keeper.unpacked
 	switch {
 	case s.board.Intent.FromFile():
-		size, err, unpacked = f.restoreFile.snapshot().Size, nil, f.keeper.store.UnpackedFile
+		size, err, unpacked = f.restoreFile.snapshot().Size, nil, f.keeper.unpackedFile
 	case from != "":
 		size, err = f.keeper.sizeOf(from), nil
 	}
@@ -125,7 +129,7 @@ func (f *fleet) build(s *self, next statedir.Record, plan founding.Plan) (m made
 			shared = 1 // the snapshot's revisions say nothing about another cluster: all writes of that one count
 		}
 		// A board that returns later compares its data with the new cluster from this revision on.
-		f.auditor.ledger.add(bootstrap.Ledger{Branches: []bootstrap.Branch{
+		f.ledger.add(bootstrap.Ledger{Branches: []bootstrap.Branch{
 			{Cluster: bootstrap.FormatID(plan.ClusterID()), Revision: shared}}})
 		s.log.Info().Int64("revision", m.First).Dur("took_ms", time.Since(begun)).
 			Msg("the data of the new cluster is complete")
@@ -147,4 +151,40 @@ const newLog = 128 << 20
 func (r *remaking) drop(d *statedir.Dir) error {
 	*r = remaking{}
 	return d.DropBuilt()
+}
+
+// origin is what a snapshot that is taken now says about the fleet.
+func (f *fleet) origin(s *self) control.Origin {
+	e := f.rotator.epoch()
+	o := control.Origin{Format: snapshots.ManifestFormat, Fleet: f.profile.Cluster, Clusters: []string{},
+		Secrets: []string{e.Secret}, Replaced: f.rotator.replaced()}
+	if p := s.state.Plan; p != nil {
+		o.Clusters = append(slices.Clone(p.Former), bootstrap.FormatID(p.ClusterID()))
+	}
+	if e.Open() {
+		o.Secrets = append(o.Secrets, e.Coming())
+	}
+	return o
+}
+
+// takeManifest adds the certificates that a sound snapshot file lists to this board's register. It returns the file's
+// origin, or nil.
+func (f *fleet) takeManifest(file string) (*control.Origin, error) {
+	m, err := snapshots.ReadManifest(file)
+	if err != nil || m == nil {
+		return nil, err
+	}
+	if m.Fleet != f.profile.Cluster || m.Certificates == nil {
+		return &m.Origin, nil // another fleet's certificates do not work here
+	}
+	var register applications.Register
+	if err := json.Unmarshal(m.Certificates, &register); err != nil {
+		return nil, fmt.Errorf("the snapshot's list of certificates cannot be read: %w", err)
+	}
+	return &m.Origin, f.issuer.Hear(register)
+}
+
+// lookAtRestoreFile returns the facts about the snapshot beside the profile.
+func (f *fleet) lookAtRestoreFile(s *self) bootstrap.RestoreFile {
+	return f.restoreFile.look(s.state, s.cluster(), s.board.Intent.FromFile())
 }

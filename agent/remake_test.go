@@ -2,10 +2,12 @@ package agent
 
 import (
 	"testing"
+	"time"
 
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 )
 
 // TestAnOrderToRecoverIsCalledOff: until the new data takes the place of the old one, nothing is lost by going back.
@@ -34,5 +36,13 @@ func TestAnOrderToRecoverIsCalledOff(t *testing.T) {
 	}
 	if wholefile.Exists(s.Path("etcd.next")) || !wholefile.Exists(s.Path("etcd", "member", "wal", "0.wal")) {
 		t.Error("want the old data alone")
+	}
+}
+
+// TestRevisionsUntil: whatever the clock says, the revision stays within its generation.
+func TestRevisionsUntil(t *testing.T) {
+	in := func(year int) int64 { return revisionsUntil(time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC)) }
+	if in(1970) != 0 || in(2030) >= in(2040) || in(9999) >= etcd.Leap {
+		t.Errorf("1970: %d, 2030: %d, 2040: %d, 9999: %d", in(1970), in(2030), in(2040), in(9999))
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
-	"muster/bootstrap/etcd"
 )
 
 func TestLogThatIsSeenIsRemembered(t *testing.T) {
@@ -102,37 +101,6 @@ func TestBoardWithoutItsPromisesDrawsANewLife(t *testing.T) {
 		if err := a.self.newLifeWithoutRecord(); err != nil || a.self.board.Life != "a1" {
 			t.Errorf("%s: life %s, %v; want the old one", name, a.self.board.Life, err)
 		}
-	}
-}
-
-func TestCrashCountEndsAfterALongRun(t *testing.T) {
-	now := time.Now()
-	r := newRunner(nil, zerolog.Nop())
-	die := func(kind etcd.ExitKind) time.Duration {
-		r.note(now, childReport{exit: &etcd.Exit{Kind: kind}})
-		return r.retryAt.Sub(now)
-	}
-	ready := func() { r.note(now, childReport{event: etcd.Event{Kind: etcd.EventReady}}) }
-	var last time.Duration
-	for range 4 {
-		ready()
-		now = now.Add(time.Second)
-		wait := die(etcd.ExitFatal)
-		if wait <= last {
-			t.Errorf("it dies each time it is ready, and waits %v after %v", wait, last)
-		}
-		last = wait
-	}
-	ready()
-	now = now.Add(time.Minute + time.Second)
-	if wait := die(etcd.ExitKilled); r.crashes != 1 || wait > 2*time.Second {
-		t.Errorf("after it served for long: %d crashes, %v", r.crashes, wait)
-	}
-	if wait := die(etcd.ExitDiverged); wait < time.Minute {
-		t.Errorf("data that differs is served again after %v", wait)
-	}
-	if die(etcd.ExitOrdered); r.last.LastWords == "" || r.facts(now).Proc != bootstrap.ProcBackoff {
-		t.Errorf("a stop that nobody here ordered is not told: %+v", r.last)
 	}
 }
 

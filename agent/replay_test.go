@@ -18,10 +18,9 @@ func TestMemberListComesFromChild(t *testing.T) {
 	list := func(own, other string) []etcd.Member {
 		return []etcd.Member{listed("m1", own), listed("m2", other)}
 	}
-	r := newRunner(nil, zerolog.Nop())
+	r := startingEtcd(t, etcd.Config{PeerURL: now})
 	a := &Agent{self: self{dir: newDir(t), log: zerolog.Nop(), board: statedir.Record{ID: "a",
 		Record: bootstrap.Record{Life: "a1"}}}, runner: r}
-	r.config.PeerURL = now
 	hear := func(e etcd.Event, own, other string) {
 		t.Helper()
 		a.childNews(childReport{event: e})
@@ -46,7 +45,7 @@ func TestMemberListComesFromChild(t *testing.T) {
 // the present one ends.
 func TestStrandedStopIsWrittenDown(t *testing.T) {
 	for why, want := range map[bootstrap.Row]bool{bootstrap.MovedAll: true, bootstrap.Moved: false} {
-		r := newRunner(nil, zerolog.Nop())
+		r := startingEtcd(t, etcd.Config{})
 		a := &Agent{self: self{dir: newDir(t), log: zerolog.Nop(), board: statedir.Record{ID: "a",
 			Record: bootstrap.Record{Life: "a1"}}},
 			runner: r}
@@ -55,16 +54,47 @@ func TestStrandedStopIsWrittenDown(t *testing.T) {
 		}
 		act := bootstrap.Action{Do: bootstrap.Stop, Row: why, Abrupt: true}
 		undo := block(t, a.self.dir, "board.json")
-		r.proc = bootstrap.ProcStarting
-		if err := a.stop(t.Context(), act); (err != nil) != want || r.ending == want || a.self.board.Readdressed {
-			t.Errorf("%s, and nothing can be written: %v, ending %v, in memory %v", why, err, r.ending,
+		if err := a.stop(t.Context(), act); (err != nil) != want || r.stopping() == want || a.self.board.Readdressed {
+			t.Errorf("%s, and nothing can be written: %v, ending %v, in memory %v", why, err, r.stopping(),
 				a.self.board.Readdressed)
 		}
 		undo()
-		if err := a.stop(t.Context(), act); err != nil || !r.ending || a.self.board.Readdressed != want ||
+		if err := a.stop(t.Context(), act); err != nil || !r.stopping() || a.self.board.Readdressed != want ||
 			onDisk(t, a.self.dir).Readdressed != want {
-			t.Errorf("%s: %v, ending %v, in memory %v, on disk %+v", why, err, r.ending, a.self.board.Readdressed,
+			t.Errorf("%s: %v, ending %v, in memory %v, on disk %+v", why, err, r.stopping(), a.self.board.Readdressed,
 				onDisk(t, a.self.dir))
 		}
+	}
+}
+
+// TestListIsAskedForAtOnce: the watch rests, so whatever makes a list old has to
+// wake it.
+func TestListIsAskedForAtOnce(t *testing.T) {
+	a := &Agent{self: self{dir: newDir(t)}, fleet: &fleet{watch: newWatch("")}, runner: &runner{}}
+	a.childNews(childReport{event: etcd.Event{Kind: etcd.EventMembers}})
+	select {
+	case <-a.fleet.watch.kick:
+	default:
+		t.Error("another list in this board's own database wakes nobody")
+	}
+	a.fleet = nil
+	a.childNews(childReport{event: etcd.Event{Kind: etcd.EventMembers}})
+}
+
+// TestLogEndComesFromTheChild: while a child runs, what it told last stands. Until it tells
+// anything nothing is known: the log may end with entries that were not committed.
+func TestLogEndComesFromTheChild(t *testing.T) {
+	told := bootstrap.Mark{Term: 3, Index: 91}
+	a := &Agent{self: self{dir: newDir(t), board: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}},
+		runner: newRunner(nil,
+			zerolog.Nop())}
+	a.self.disk.Log = bootstrap.Mark{Term: 2, Index: 90}
+	a.childNews(childReport{event: etcd.Event{Kind: etcd.EventStarted, MemberID: "m1", ClusterID: "c"}})
+	if a.self.disk.Log != (bootstrap.Mark{}) {
+		t.Errorf("after the start: %v, want nothing known", a.self.disk.Log)
+	}
+	a.childNews(childReport{event: etcd.Event{Kind: etcd.EventMark, Mark: told}})
+	if a.self.disk.Log != told {
+		t.Errorf("after it was told: %v, want %v", a.self.disk.Log, told)
 	}
 }

@@ -18,19 +18,6 @@ type order struct {
 	expelled []string // OrderExpel: the IDs of the boards
 }
 
-// orders are what the owner has ordered and the loop has not begun.
-type orders struct {
-	bootstrap.Ordered
-	early []order // that cannot be judged yet
-}
-
-// waiting gives the orders that came before enough was known, to judge them once more.
-func (o *orders) waiting() []order {
-	early := o.early
-	o.early = nil
-	return early
-}
-
 // passedOrder is an order to recover on its way to the board that carries it out.
 type passedOrder struct {
 	Check bool `json:"check"`

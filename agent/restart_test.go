@@ -99,7 +99,7 @@ func TestTurnIsKnownToEtcdOnly(t *testing.T) {
 func TestTurnBeingReleasedIsNotHeld(t *testing.T) {
 	has := bootstrap.Turn{Until: time.Now().Add(time.Minute)}
 	a := &Agent{operator: operator{chore: newChore()}, self: self{log: zerolog.Nop()}, restart: restart{turn: has},
-		fleet: &fleet{watch: newWatch()}}
+		fleet: &fleet{watch: newWatch("")}}
 	a.self.state.Now = time.Now()
 	defer a.operator.end()
 	a.throughQuorum(t.Context(), bootstrap.Action{Do: bootstrap.TakeTurn})

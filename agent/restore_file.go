@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/internal/wake"
 	"muster/agent/placing"
+	"muster/agent/statedir"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -23,7 +25,9 @@ const rereadAfter = 5 * time.Second
 // restoreFile follows the snapshot file beside the profile. Reading a large one takes minutes, so run does that beside
 // the loop.
 type restoreFile struct {
-	kick chan struct{}
+	dir       *statedir.Dir
+	configDir string
+	kick      wake.Signal
 
 	mu    sync.Mutex
 	info  fs.FileInfo // of the file that facts is about; nil if it cannot be had
@@ -36,21 +40,27 @@ type restoreFile struct {
 	loaded  bool
 }
 
-// look returns what is known of the file, and has it read if it is new or has changed.
-func (r *restoreFile) look(s *self) bootstrap.RestoreFile {
+// newRestoreFile watches the directory of the profile.
+func newRestoreFile(dir *statedir.Dir, configDir string) *restoreFile {
+	return &restoreFile{dir: dir, configDir: configDir, kick: wake.New()}
+}
+
+// look returns what is known of the file, and has it read if it is new or has changed. cluster is this
+// board's; restoring is true while this board makes a cluster from the file.
+func (r *restoreFile) look(s bootstrap.State, cluster string, restoring bool) bootstrap.RestoreFile {
 	path := ""
-	if p := s.state.Plan; p == nil || s.board.Intent.FromFile() ||
-		len(p.Former) == 0 && p.Adopted == "" && !r.loadedBefore(s) {
-		path = placing.RestoreFile(s.config.ConfigDir)
+	if p := s.Plan; p == nil || restoring ||
+		len(p.Former) == 0 && p.Adopted == "" && !r.loadedBefore(cluster) {
+		path = placing.RestoreFile(r.configDir)
 	}
 	info, _ := os.Stat(path) // run reports the error
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if path != r.facts.Path || !sameVersion(info, r.info) {
 		r.info, r.facts, r.known = info, bootstrap.RestoreFile{Path: path}, control.Snapshot{}
-		poke(r.kick)
+		r.kick.Send()
 	}
-	if path != "" && s.state.Plan != nil && s.state.Cluster.Keys == bootstrap.KeysSome {
+	if path != "" && s.Plan != nil && s.Cluster.Keys == bootstrap.KeysSome {
 		r.facts.TooLate = true
 	}
 	return r.facts
@@ -65,13 +75,13 @@ func sameVersion(a, b fs.FileInfo) bool {
 
 // loadedBefore reports whether an earlier version has dealt with the file for the present cluster. Those wrote the
 // file's keys into the running cluster, and noted that in loaded.json.
-func (r *restoreFile) loadedBefore(s *self) bool {
-	if cluster := s.cluster(); cluster != r.checked {
+func (r *restoreFile) loadedBefore(cluster string) bool {
+	if cluster != r.checked {
 		var note struct {
 			Cluster string `json:"cluster"`
 			Done    bool   `json:"done"`
 		}
-		err := wholefile.ReadSealed(s.dir.Path("loaded.json"), &note)
+		err := wholefile.ReadSealed(r.dir.Path("loaded.json"), &note)
 		r.checked, r.loaded = cluster, err == nil && note.Done && note.Cluster == cluster
 	}
 	return r.loaded
@@ -130,9 +140,14 @@ func (r *restoreFile) snapshot() control.Snapshot {
 	return r.known
 }
 
+// restored notes that a cluster was made from the file. of is the file's origin, now the fleet's.
+func (r *restoreFile) restored(of *control.Origin, now control.Origin) {
+	r.lacks = originLacks(of, now)
+}
+
 // warnings tell of a file that was not restored, and of what a restored one lacked. Removing the file ends them.
-func (r *restoreFile) warnings(s *self) (all []bootstrap.Warning) {
-	if len(r.lacks) > 0 && placing.RestoreFile(s.config.ConfigDir) == "" {
+func (r *restoreFile) warnings(s bootstrap.State, cluster string) (all []bootstrap.Warning) {
+	if len(r.lacks) > 0 && placing.RestoreFile(r.configDir) == "" {
 		r.lacks = nil
 	}
 	for _, text := range r.lacks {
@@ -140,17 +155,17 @@ func (r *restoreFile) warnings(s *self) (all []bootstrap.Warning) {
 			Text: text + "; removing the snapshot beside the profile ends this warning"})
 	}
 	const what = "the snapshot beside the profile was not restored"
-	switch f := s.state.RestoreFile; {
-	case f.Revision > 0 && s.state.Want.JoinOnly && s.state.Plan == nil:
+	switch f := s.RestoreFile; {
+	case f.Revision > 0 && s.Want.JoinOnly && s.Plan == nil:
 		all = append(all, bootstrap.Warning{Name: "restore/file", What: what,
 			Text: fmt.Sprintf("%s is not restored, because the profile says `founding: never`; if the fleet's cluster "+
 				"is lost, run `agent recover --from %s`, else remove the file", f.Path, quote.Shell(f.Path))})
-	case !bootstrap.ClusterWorks(s.state):
+	case !bootstrap.ClusterWorks(s):
 	case f.Problem != "":
 		all = append(all, bootstrap.Warning{Name: "restore/file", What: what,
 			Text: fmt.Sprintf("%s was not restored, because it cannot be used: %s; replace or remove it", f.Path,
 				f.Problem)})
-	case f.TooLate && f.Revision > 0 && f.Cluster != s.cluster():
+	case f.TooLate && f.Revision > 0 && f.Cluster != cluster:
 		all = append(all, bootstrap.Warning{Name: "restore/file", What: what,
 			Text: fmt.Sprintf("%s was not restored, because the cluster was founded without it and has taken writes; "+
 				"`agent recover --from %s --replace` restores it and moves the present data to the archives; if the "+

@@ -1,10 +1,12 @@
 package agent
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
 )
@@ -28,13 +30,14 @@ func TestRestoreFileCounts(t *testing.T) {
 		"loaded before":         {&founded, "true", false},
 		"loading was cut short": {&founded, "false", true},
 	} {
-		s := &self{dir: newDir(t), config: Config{ConfigDir: t.TempDir()}}
-		s.state.Plan = c.plan
-		put(t, filepath.Join(s.config.ConfigDir, "restore.db.gz"), "snapshot")
+		r, s := newRestoreFile(stateDir(t), t.TempDir()), bootstrap.State{}
+		s.Plan = c.plan
+		cluster := bootstrap.ClusterOf(s, s.Disk, s.Plan)
+		writeFile(t, filepath.Join(r.configDir, "restore.db.gz"), "snapshot")
 		if c.loaded != "" {
-			put(t, s.dir.Path("loaded.json"), `{"cluster": "`+s.cluster()+`", "done": `+c.loaded+`}`)
+			writeFile(t, r.dir.Path("loaded.json"), `{"cluster": "`+cluster+`", "done": `+c.loaded+`}`)
 		}
-		if got := new(restoreFile).look(s); (got.Path != "") != c.counts {
+		if got := r.look(s, cluster, false); (got.Path != "") != c.counts {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}
@@ -42,14 +45,31 @@ func TestRestoreFileCounts(t *testing.T) {
 
 // TestRestoreFileBesideAJoinOnlyProfile: such a board founds nothing, so it must say why the file has no effect.
 func TestRestoreFileBesideAJoinOnlyProfile(t *testing.T) {
-	s := &self{}
-	s.state.RestoreFile = bootstrap.RestoreFile{Path: "/etc/muster/restore.db", Revision: 7}
-	if got := new(restoreFile).warnings(s); len(got) > 0 {
+	var s bootstrap.State
+	s.RestoreFile = bootstrap.RestoreFile{Path: "/etc/muster/restore.db", Revision: 7}
+	if got := new(restoreFile).warnings(s, ""); len(got) > 0 {
 		t.Errorf("on a board that may found: %v", got)
 	}
-	s.state.Want.JoinOnly = true
-	if got := new(restoreFile).warnings(s); len(got) != 1 ||
+	s.Want.JoinOnly = true
+	if got := new(restoreFile).warnings(s, ""); len(got) != 1 ||
 		!strings.Contains(got[0].Text, "`agent recover --from /etc/muster/restore.db`") {
 		t.Errorf("warnings: %v", got)
+	}
+}
+
+func stateDir(t *testing.T) *statedir.Dir {
+	t.Helper()
+	d, err := statedir.Open(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { d.Close() })
+	return d
+}
+
+func writeFile(t *testing.T, path, content string) {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
 	}
 }

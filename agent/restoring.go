@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"os"
+	"strings"
 
 	"muster/agent/control"
 	"muster/agent/snapshots"
@@ -66,4 +69,38 @@ func (k *keeper) compare(ctx context.Context, r snapshots.Restoring, size int64)
 			Msg("keys of the cluster were brought back by order")
 	}
 	return done, err
+}
+
+// spareMemory is how many bytes new processes of this board can take without swapping; 0: not known. See
+// proc_meminfo(5), MemAvailable.
+func spareMemory() int64 {
+	text, err := os.ReadFile("/proc/meminfo")
+	if err != nil {
+		return 0
+	}
+	for line := range strings.Lines(string(text)) {
+		var kib int64
+		if n, err := fmt.Sscanf(line, "MemAvailable: %d kB", &kib); n == 1 && err == nil {
+			return kib << 10
+		}
+	}
+	return 0
+}
+
+// salvage compares a database from outside this board with the cluster, and changes nothing.
+func (k *keeper) salvage(ctx context.Context, what control.Outside, packed io.Reader,
+	tell func(control.Difference) error) (control.Restored, error) {
+	return k.compare(ctx, snapshots.Restoring{
+		Order:  control.Restoring{From: what.Path, Prefix: what.Prefix, Check: true},
+		Packed: packed, Size: what.Size, Tell: tell}, what.Size)
+}
+
+// unpacked calls use with a temporary, uncompressed copy of a snapshot in the store.
+func (k *keeper) unpacked(ctx context.Context, name string, use func(file string) error) error {
+	return k.store.Unpacked(ctx, name, use)
+}
+
+// unpackedFile is the same for a snapshot file outside the store.
+func (k *keeper) unpackedFile(ctx context.Context, path string, use func(file string) error) error {
+	return k.store.UnpackedFile(ctx, path, use)
 }

@@ -3,22 +3,132 @@ package agent
 import (
 	"maps"
 	"slices"
+	"time"
 
+	"github.com/rs/zerolog"
+
+	"muster/agent/statedir"
 	"muster/bootstrap"
+	"muster/discovery"
 	"muster/profiles"
 )
 
+// rotationDriver is the part of the agent that a rotation drives.
+type rotationDriver interface {
+	// Send delivers a message to another board, best effort. kind is for the log.
+	Send(board string, payload []byte, kind string)
+	// Recertify issues this board's certificates under an authority, and then calls save. If either fails, the former
+	// authority stays in use.
+	Recertify(authority *profiles.Authority, save func() error) error
+	// Use switches the profile in force and the gossip keys.
+	Use(*profiles.Profile, discovery.Secrets) error
+}
+
+// seenBoard is this board at one pass of the loop.
+type seenBoard struct {
+	ID    string // under which it gossips
+	Life  string
+	State *bootstrap.State
+}
+
+// rotator holds the fleet's secrets, and carries out the phases of a rotation that bootstrap decides on. Only the loop
+// calls it.
+type rotator struct {
+	dir  *statedir.Dir
+	host rotationDriver
+	log  zerolog.Logger
+
+	secrets  secrets
+	keys     keyring
+	receiver *profiles.Receiver // decrypts the next secret; nil until it is needed
+	askedAt  time.Time          // when a board was last asked for the next secret
+}
+
+// openRotator reads which secret is in force for the installed profile.
+func openRotator(dir *statedir.Dir, installed *profiles.Profile, host rotationDriver, log zerolog.Logger) (*rotator, error) {
+	x, err := openSecrets(dir, installed, log)
+	return &rotator{dir: dir, host: host, log: log, secrets: x}, err
+}
+
+// profile returns the installed profile with the secret that is in force.
+func (r *rotator) profile() *profiles.Profile { return r.secrets.InForce(r.secrets.placed) }
+
+// authority returns the authority that signs this board's certificates.
+func (r *rotator) authority() (*profiles.Authority, error) { return r.secrets.authority() }
+
+// gossip returns the keys that gossip uses and accepts.
+func (r *rotator) gossip() discovery.Secrets { return r.secrets.spoken() }
+
+// epoch returns the secret in force and the phase of its rotation.
+func (r *rotator) epoch() bootstrap.Epoch { return r.secrets.Epoch }
+
+// replaced returns the names of former secrets, newest first.
+func (r *rotator) replaced() []string {
+	names := []string{}
+	for _, former := range r.secrets.Replaced {
+		names = append(names, former.Secret)
+	}
+	return names
+}
+
+// sameFleet reports whether the installed profile is of a fleet, under any of its secrets.
+func (r *rotator) sameFleet(f profiles.Fleet) bool {
+	return r.secrets.Same(f, r.secrets.placed.Fleet())
+}
+
+// met returns the public keys of other boards, by ID. Callers must not change the map.
+func (r *rotator) met() map[string]statedir.Met { return r.keys.Met }
+
+// facts describes the secrets for the decision. beacons show where the fleet went while this board was off.
+func (r *rotator) facts(beacons []discovery.Sighting) bootstrap.Secrets {
+	x := &r.secrets
+	s := bootstrap.Secrets{Epoch: x.Epoch, Replaced: len(x.Replaced) > 0, Strange: r.keys.strange}
+	if x.Only != nil {
+		s.Only = slices.Sorted(maps.Keys(x.Only))
+	}
+	_, _, s.Late, s.Left = x.behind(beacons)
+	return s
+}
+
+// sync asks other boards for their keys, and for a next secret that this board lacks.
+func (r *rotator) sync(b seenBoard) error {
+	r.meet(b)
+	return r.askSecret(b)
+}
+
+// advance enters the next phase.
+func (r *rotator) advance() error {
+	return r.enter(r.secrets.Epoch.Further(), profiles.Secret{}, r.secrets.Only)
+}
+
+// catchUp follows a rotation that happened while this board was off. It calls stopEtcd first: no other member accepts
+// the old certificate, and etcd reads its authorities only at its start.
+func (r *rotator) catchUp(beacons []discovery.Sighting, stopEtcd func()) error {
+	e, found, late, _ := r.secrets.behind(beacons)
+	if !late {
+		return nil
+	}
+	stopEtcd()
+	return r.enter(e, found, r.secrets.Only)
+}
+
+// expelRefusal says why some boards cannot be expelled now, or "".
+func (r *rotator) expelRefusal(b seenBoard, expelled []string) string {
+	_, refusal := r.keys.followers(b, expelled)
+	return refusal
+}
+
 // changeSecret carries out an order about the secret.
-func (f *fleet) changeSecret(s *self, what bootstrap.Order, expelled []string) (refusal string) {
-	x := &f.secrets
+func (r *rotator) changeSecret(b seenBoard, what bootstrap.Order, expelled []string) (refusal string) {
+	x := &r.secrets
 	next, drawn, only := x.Epoch, profiles.Secret{}, x.Only
 	var err error
 	switch what {
 	case bootstrap.OrderRotate, bootstrap.OrderExpel:
 		if only = nil; what == bootstrap.OrderExpel {
-			only, refusal = f.keys.followers(s, expelled)
+			only, refusal = r.keys.followers(b, expelled)
 		} else {
-			refusal = bootstrap.RotateRefusal(s.state)
+			refusal = bootstrap.RotateRefusal(*b.State)
 		}
 		if refusal == "" {
 			drawn, err = profiles.NewSecret(nil)
@@ -27,14 +137,14 @@ func (f *fleet) changeSecret(s *self, what bootstrap.Order, expelled []string) (
 			next = next.Order(x.placed.With(drawn).SecretName())
 		}
 	case bootstrap.OrderRotateFinish:
-		refusal = bootstrap.FinishRefusal(s.state)
+		refusal = bootstrap.FinishRefusal(*b.State)
 		next.Finish = true
 	case bootstrap.OrderRotateStop:
-		refusal = bootstrap.StopRefusal(s.state)
+		refusal = bootstrap.StopRefusal(*b.State)
 		next = next.Order("")
 	}
 	if err == nil && refusal == "" {
-		err = f.enter(s, next, drawn, only)
+		err = r.enter(next, drawn, only)
 	}
 	if err != nil {
 		return err.Error()
@@ -47,8 +157,8 @@ func (f *fleet) changeSecret(s *self, what bootstrap.Order, expelled []string) (
 // the next epoch work in this one too.
 //
 // only are the keys of the boards that may have the next secret; nil: all.
-func (f *fleet) enter(s *self, e bootstrap.Epoch, found profiles.Secret, only map[string][]byte) error {
-	x := &f.secrets
+func (r *rotator) enter(e bootstrap.Epoch, found profiles.Secret, only map[string][]byte) error {
+	x := &r.secrets
 	next, err := x.Into(e, x.placed, found)
 	if err != nil {
 		return err
@@ -57,41 +167,15 @@ func (f *fleet) enter(s *self, e bootstrap.Epoch, found profiles.Secret, only ma
 		next.Only = only
 	}
 	coming := secrets{Secrets: next, placed: x.placed}
-	before := f.certificates.authority
-	if f.certificates.authority, err = coming.authority(); err == nil {
-		err = f.certify(s)
-	}
-	if err == nil {
-		err = s.dir.KeepSecrets(&x.Secrets, next)
-	}
+	authority, err := coming.authority()
 	if err != nil {
-		f.certificates.authority = before
 		return err
 	}
-	f.profile = x.InForce(x.placed)
-	if f.page != nil {
-		f.page.SetToken(pageToken(f.profile))
+	if err := r.host.Recertify(authority, func() error { return r.dir.KeepSecrets(&x.Secrets, next) }); err != nil {
+		return err
 	}
 	if e.Phase == bootstrap.PhaseAlone {
-		s.log.Info().Str("secret", e.Secret).Str("next", e.Coming()).Msg("the secrets of this fleet")
+		r.log.Info().Str("secret", e.Secret).Str("next", e.Coming()).Msg("the secrets of this fleet")
 	}
-	if f.others.gossip == nil {
-		return nil
-	}
-	return f.others.gossip.SetSecrets(x.spoken())
-}
-
-// secretFacts are what the decision is told of the secrets.
-func (f *fleet) secretFacts(r *runner) bootstrap.Secrets {
-	x := &f.secrets
-	s := bootstrap.Secrets{Epoch: x.Epoch, Replaced: len(x.Replaced) > 0, Strange: f.keys.strange}
-	if x.Only != nil {
-		s.Only = slices.Sorted(maps.Keys(x.Only))
-	}
-	if r.proc == bootstrap.ProcStarting || r.proc == bootstrap.ProcRunning {
-		s.Runs = x.runs
-	}
-	_, _, s.Late, s.Left = x.behind(f.others.sightings())
-	s.Looks = f.others.gossip != nil && f.others.gossip.Looks()
-	return s
+	return r.host.Use(r.profile(), x.spoken())
 }

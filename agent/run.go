@@ -52,7 +52,7 @@ func Run(ctx context.Context, c Config) error {
 		return err
 	}
 	var serving sync.WaitGroup
-	serving.Go(func() { sockets.serve(ctx, answers{a.server, lender{a.server}}, c.RunDir, a.self.log) })
+	serving.Go(func() { sockets.serve(ctx, a.server, c.RunDir, a.self.log) })
 	defer serving.Wait()
 	defer cancel()
 	if unusable != nil {
@@ -136,7 +136,7 @@ func (a *Agent) keepEvents() {
 		a.self.log.Warn().Err(err).Msg("no events are kept")
 		return
 	}
-	a.reports.events, a.server.events, a.reports.sights = log, log, recalled(log.After(0))
+	a.reports.events, a.server.eventLog, a.reports.sights = log, log, recalled(log.After(0))
 	log.Add(control.Event{Kind: "agent", Name: "started", Text: "agent " + a.self.config.Version + " started"})
 }
 

@@ -179,7 +179,7 @@ func (r *runner) crashed(now time.Time, e etcd.Exit) {
 // that may be started.
 func (r *runner) facts(now time.Time) bootstrap.Etcd {
 	f := bootstrap.Etcd{Proc: r.proc, Crashes: r.crashes, Ended: r.endedAt, RetryAt: r.retryAt}
-	if r.proc == bootstrap.ProcStarting || r.proc == bootstrap.ProcRunning {
+	if r.alive() {
 		f.PeerURL = cmp.Or(r.config.ListenPeerURL, r.config.PeerURL)
 	}
 	if r.last.Kind != etcd.ExitUnknown {
@@ -210,7 +210,7 @@ func (r *runner) refuse(list [sha256.Size]byte) {
 // end orders the child to end, beside the loop; a report tells when it has.
 // abrupt is without handing over leadership, where there is no way to anybody.
 func (r *runner) end(abrupt bool) {
-	if r.ending || r.proc != bootstrap.ProcStarting && r.proc != bootstrap.ProcRunning {
+	if r.ending || !r.alive() {
 		return
 	}
 	r.ending = true
@@ -269,3 +269,24 @@ func (r *runner) stop() error {
 		}
 	}
 }
+
+// alive reports whether a child is starting or running.
+func (r *runner) alive() bool { return r.proc == bootstrap.ProcStarting || r.running() }
+
+// running reports whether the child has started its server.
+func (r *runner) running() bool { return r.proc == bootstrap.ProcRunning }
+
+// serves reports whether the child has joined a quorum and accepts clients.
+func (r *runner) serves() bool { return r.running() && r.ready }
+
+// stopping reports whether the child was ordered to stop and has not exited yet.
+func (r *runner) stopping() bool { return r.ending }
+
+// started returns the configuration of the present or last child.
+func (r *runner) started() etcd.Config { return r.config }
+
+// applied returns how far the present child has applied its log.
+func (r *runner) applied() bootstrap.Mark { return r.told.mark }
+
+// delayRetry extends the back-off after a crash.
+func (r *runner) delayRetry(d time.Duration) { r.retryAt = r.retryAt.Add(d) }

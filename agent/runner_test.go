@@ -2,8 +2,9 @@ package agent
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -42,26 +43,13 @@ func testRunner(t *testing.T) *runner {
 	if err != nil {
 		t.Fatal(err)
 	}
-	said := &lines{}
-	r := newRunner([]string{exe, "etcd"}, zerolog.New(said))
+	r := newRunner([]string{exe, "etcd"}, zerolog.New(t.Output()))
 	t.Cleanup(func() {
 		if err := r.stop(); err != nil {
 			t.Errorf("the child ended with %v", err)
 		}
-		if t.Failed() {
-			t.Logf("log:\n%s", said)
-		}
 	})
 	return r
-}
-
-// alone is a cluster of one without TLS.
-func alone(t *testing.T, at netip.Addr) etcd.Config {
-	peer := "http://" + netip.AddrPortFrom(at, 2380).String()
-	return etcd.Config{Name: "one", Dir: filepath.Join(t.TempDir(), "etcd"), PeerURL: peer, ClientURL: "http://" +
-		netip.AddrPortFrom(at, 2379).String(),
-		InitialCluster: "one=" + peer, Token: "t", State: "new", Heartbeat: 50 * time.Millisecond,
-		Election: 500 * time.Millisecond}
 }
 
 // ended checks that a child ended by an order, which is no crash.
@@ -80,7 +68,7 @@ func (r *runner) ended(t *testing.T) {
 func TestEndBeforeItStarts(t *testing.T) {
 	for _, abrupt := range []bool{false, true} {
 		r := testRunner(t)
-		c := alone(t, loopback(t, 1)[0])
+		c := alone(t)
 		r.start(t.Context(), c, func(ctx context.Context) { <-ctx.Done() })
 		r.end(abrupt)
 		r.end(abrupt)
@@ -93,11 +81,10 @@ func TestEndBeforeItStarts(t *testing.T) {
 }
 
 func TestEndWhileItStarts(t *testing.T) {
-	at := loopback(t, 1)[0]
 	for name, heard := range map[string]bool{"its report is on the way": false, "it is known": true} {
 		for _, abrupt := range []bool{false, true} {
 			r := testRunner(t)
-			r.start(t.Context(), alone(t, at), nil)
+			r.start(t.Context(), alone(t), nil)
 			var spawned childReport
 			select {
 			case spawned = <-r.reports:
@@ -121,9 +108,8 @@ func TestEndWhileItStarts(t *testing.T) {
 }
 
 func TestEndWhileItRuns(t *testing.T) {
-	at := loopback(t, 1)[0]
 	r := testRunner(t)
-	c := alone(t, at)
+	c := alone(t)
 	for i, abrupt := range []bool{false, true, false} {
 		r.start(t.Context(), c, nil)
 		if f := r.facts(time.Now()); f.Proc != bootstrap.ProcStarting || f.PeerURL != c.PeerURL || f.Progress != nil {
@@ -294,4 +280,62 @@ func TestProgressOnlyWhileLeading(t *testing.T) {
 	if got := r.facts(now).Progress; got != nil {
 		t.Errorf("it ended, and knows %+v", got)
 	}
+}
+
+func TestEveryOrderedEndMovesClientsWhileEtcdStillAnswers(t *testing.T) {
+	for name, end := range map[string]func(*runner){
+		"etcd alone ends": func(r *runner) {
+			r.end(false)
+			r.until(t, "ended", r.isIn(bootstrap.ProcStopped))
+		},
+		"the agent ends": func(r *runner) { _ = r.stop() },
+	} {
+		r, c := testRunner(t), alone(t)
+		asked := errors.New("the clients were not moved")
+		r.leave = func() { _, asked = etcd.Probe(context.Background(), c.PeerURL, etcd.TLSFiles{}) }
+		r.start(t.Context(), c, nil)
+		r.until(t, "ready", func() bool { return r.ready })
+		if end(r); asked != nil {
+			t.Errorf("%s: %v", name, asked)
+		}
+	}
+}
+
+func TestCrashCountEndsAfterALongRun(t *testing.T) {
+	now := time.Now()
+	r := newRunner(nil, zerolog.Nop())
+	die := func(kind etcd.ExitKind) time.Duration {
+		r.note(now, childReport{exit: &etcd.Exit{Kind: kind}})
+		return r.retryAt.Sub(now)
+	}
+	ready := func() { r.note(now, childReport{event: etcd.Event{Kind: etcd.EventReady}}) }
+	var last time.Duration
+	for range 4 {
+		ready()
+		now = now.Add(time.Second)
+		wait := die(etcd.ExitFatal)
+		if wait <= last {
+			t.Errorf("it dies each time it is ready, and waits %v after %v", wait, last)
+		}
+		last = wait
+	}
+	ready()
+	now = now.Add(time.Minute + time.Second)
+	if wait := die(etcd.ExitKilled); r.crashes != 1 || wait > 2*time.Second {
+		t.Errorf("after it served for long: %d crashes, %v", r.crashes, wait)
+	}
+	if wait := die(etcd.ExitDiverged); wait < time.Minute {
+		t.Errorf("data that differs is served again after %v", wait)
+	}
+	if die(etcd.ExitOrdered); r.last.LastWords == "" || r.facts(now).Proc != bootstrap.ProcBackoff {
+		t.Errorf("a stop that nobody here ordered is not told: %+v", r.last)
+	}
+}
+
+// alone is a cluster of one without TLS, at a loopback address that no other test process uses.
+func alone(t *testing.T) etcd.Config {
+	host := fmt.Sprintf("http://127.9.%d.%d", os.Getpid()/250%250, 1+os.Getpid()%250)
+	return etcd.Config{Name: "one", Dir: filepath.Join(t.TempDir(), "etcd"), PeerURL: host + ":2380",
+		ClientURL: host + ":2379", InitialCluster: "one=" + host + ":2380", Token: "t", State: "new",
+		Heartbeat: 50 * time.Millisecond, Election: 500 * time.Millisecond}
 }

@@ -3,60 +3,10 @@ package agent
 import (
 	"maps"
 	"slices"
-	"time"
 
 	"muster/agent/control"
 	"muster/bootstrap"
 )
-
-// sights is what a board told last of its fleet, and what it has seen since. Keys are subjects of events.
-type sights struct {
-	told  map[string]string
-	fresh map[string]sight
-}
-
-// sight is something that is not as it was told last.
-type sight struct {
-	what  string
-	since time.Time
-}
-
-// recalled goes on from what earlier runs told. Whatever was not well then is told again: nobody has watched since.
-func recalled(events []control.Event) sights {
-	s := sights{map[string]string{}, map[string]sight{}}
-	for _, e := range events {
-		switch about := e.Subject(); {
-		case e.Kind == string(bootstrap.Well):
-			delete(s.told, about)
-		case about != "":
-			s.told[about] = ""
-		}
-	}
-	return s
-}
-
-// news are those of the things that a board sees now which differ from what was told, and have for long enough. That
-// a board is well is no news if nothing else was ever told of it.
-func (s sights) news(now time.Time, seen []control.Event) []control.Event {
-	var news []control.Event
-	for _, e := range seen {
-		about, what := e.Subject(), e.Kind+" "+e.Name
-		told, ever := s.told[about]
-		if told == what || !ever && e.Kind == string(bootstrap.Well) {
-			delete(s.fresh, about)
-			continue
-		}
-		if s.fresh[about].what != what {
-			s.fresh[about] = sight{what, now}
-		}
-		if now.Sub(s.fresh[about].since) >= e.Lasted() {
-			s.told[about] = what
-			delete(s.fresh, about)
-			news = append(news, e)
-		}
-	}
-	return news
-}
 
 // sees is what a board sees of its fleet now, as it would be told.
 func (v *publication) sees() []control.Event {

@@ -3,6 +3,7 @@ package agent
 import (
 	"encoding/json"
 	"fmt"
+	"time"
 
 	"muster/bootstrap"
 	"muster/profiles"
@@ -27,37 +28,62 @@ const (
 	secretAnswer = "answer"
 )
 
+// secretAgain is how long a board may take to answer before the next one is asked for the secret.
+const secretAgain = time.Second
+
+// receive takes a message of another board. It returns false if the message is not about secrets or keys.
+func (r *rotator) receive(b seenBoard, from string, payload []byte) bool {
+	var secret secretMessage
+	if json.Unmarshal(payload, &secret) == nil && (secret.Secret == secretAsk || secret.Secret == secretAnswer) {
+		if err := r.secretTold(b, from, secret); err != nil {
+			r.log.Warn().Err(err).Str("from", from).Msg("the next secret was not passed on")
+		}
+		return true
+	}
+	var key keyMessage
+	if json.Unmarshal(payload, &key) != nil || key.Meet == "" {
+		return false
+	}
+	r.keyShown(b, from, key)
+	return true
+}
+
+func send[M secretMessage | keyMessage](host rotationDriver, to string, m M, kind string) {
+	payload, _ := json.Marshal(m) // strings and bytes cannot fail
+	host.Send(to, payload, kind)
+}
+
 // askSecret asks another board for the next secret, if that one has it and this one has not.
-func (f *fleet) askSecret(s *self) error {
-	x := &f.secrets
-	board, order := bootstrap.SecretSource(s.state)
-	if board == "" || s.state.Now.Sub(x.askedAt) < askAgain {
+func (r *rotator) askSecret(b seenBoard) error {
+	x := &r.secrets
+	board, order := bootstrap.SecretSource(*b.State)
+	if board == "" || b.State.Now.Sub(r.askedAt) < secretAgain {
 		return nil
 	}
-	x.askedAt = s.state.Now
+	r.askedAt = b.State.Now
 	if next := x.Epoch.Ordered(order); !next.Open() {
-		return f.enter(s, next, profiles.Secret{}, x.Only) // the one that was to come was called off
+		return r.enter(next, profiles.Secret{}, x.Only) // the one that was to come was called off
 	}
-	if x.receiver == nil {
-		r, err := profiles.NewReceiver()
+	if r.receiver == nil {
+		receiver, err := profiles.NewReceiver()
 		if err != nil {
 			return err
 		}
-		x.receiver = r
+		r.receiver = receiver
 	}
-	m := secretMessage{Secret: secretAsk, Order: order, Key: x.receiver.Key()}
-	if f.keys.Board != "" {
-		m.Signature = f.keys.Sign(m.question(x.placed.Cluster, s.gossipID()))
+	m := secretMessage{Secret: secretAsk, Order: order, Key: r.receiver.Key()}
+	if r.keys.Board != "" {
+		m.Signature = r.keys.Sign(m.question(x.placed.Cluster, b.ID))
 	}
-	f.tell(board, m, "question for a secret")
+	send(r.host, board, m, "question for a secret")
 	return nil
 }
 
 // secretTold takes another board's question for the next secret, or its answer.
-func (f *fleet) secretTold(s *self, from string, m secretMessage) error {
-	x := &f.secrets
+func (r *rotator) secretTold(b seenBoard, from string, m secretMessage) error {
+	x := &r.secrets
 	if m.Secret == secretAsk {
-		if m.Order != x.Epoch.Next || x.Coming.IsZero() || x.Only != nil && !f.keys.vouched(s, from, x.Only[from],
+		if m.Order != x.Epoch.Next || x.Coming.IsZero() || x.Only != nil && !r.keys.vouched(r.log, from, x.Only[from],
 			m.question(x.placed.Cluster, from), m.Signature) {
 			return nil // it asks who has it, or is expelled
 		}
@@ -65,17 +91,17 @@ func (f *fleet) secretTold(s *self, from string, m secretMessage) error {
 		if err != nil {
 			return err
 		}
-		f.tell(from, secretMessage{Secret: secretAnswer, Order: m.Order, Sealed: sealed, Only: x.Only}, "secret")
+		send(r.host, from, secretMessage{Secret: secretAnswer, Order: m.Order, Sealed: sealed, Only: x.Only}, "secret")
 		return nil
 	}
-	if _, order := bootstrap.SecretSource(s.state); order != m.Order || x.receiver == nil {
+	if _, order := bootstrap.SecretSource(*b.State); order != m.Order || r.receiver == nil {
 		return nil
 	}
-	found, err := x.receiver.Open(m.Sealed, sealedFor(x.placed.Cluster, m.Order, s.gossipID(), m.Only))
+	found, err := r.receiver.Open(m.Sealed, sealedFor(x.placed.Cluster, m.Order, b.ID, m.Only))
 	if err != nil {
 		return err
 	}
-	return f.enter(s, x.Epoch.Ordered(m.Order), found, m.Only)
+	return r.enter(x.Epoch.Ordered(m.Order), found, m.Only)
 }
 
 // question is what a board signs that asks.
@@ -85,9 +111,4 @@ func (m secretMessage) question(cluster, board string) string {
 
 func sealedFor(cluster, order, board string, only map[string][]byte) string {
 	return fmt.Sprintf("%s/%s/%s/%x", cluster, order, board, only) // package fmt sorts maps
-}
-
-// secretIn reads a message about the next secret; false for any other message.
-func secretIn(payload []byte) (m secretMessage, is bool) {
-	return m, json.Unmarshal(payload, &m) == nil && (m.Secret == secretAsk || m.Secret == secretAnswer)
 }

@@ -3,7 +3,8 @@ package agent
 import (
 	"encoding/base64"
 	"errors"
-	"time"
+
+	"github.com/rs/zerolog"
 
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
@@ -12,25 +13,22 @@ import (
 	"muster/profiles"
 )
 
-// secrets is what this board does with the secrets of its fleet. When it goes from one to the next the decision says.
+// secrets derives authorities and gossip keys from the stored secrets of the fleet.
 type secrets struct {
 	statedir.Secrets
-	placed   *profiles.Profile  // as it lies in the config directory, whatever secret the fleet has by now
-	receiver *profiles.Receiver // takes the next one from another board; nil until it is needed
-	askedAt  time.Time          // when a board was last asked for it
-	runs     string             // what the last etcd was started to trust; "" without certificates
+	placed *profiles.Profile // as installed, whatever secret the fleet has by now
 }
 
 // openSecrets reads which secret is in force for the profile in place.
-func (s *self) openSecrets(p *profiles.Profile) (secrets, error) {
-	kept, err := statedir.SecretsOf(s.dir.Path(""), p)
+func openSecrets(dir *statedir.Dir, p *profiles.Profile, log zerolog.Logger) (secrets, error) {
+	kept, err := statedir.SecretsOf(dir.Path(""), p)
 	if errors.Is(err, wholefile.ErrDamaged) {
-		s.log.Error().Err(err).Msg("how far this board has followed the secrets of its fleet is not known any more; " +
+		log.Error().Err(err).Msg("how far this board has followed the secrets of its fleet is not known any more; " +
 			"it begins with the one in its profile")
-		if err := s.dir.SetSecretsAside(); err != nil {
+		if err := dir.SetSecretsAside(); err != nil {
 			return secrets{}, err
 		}
-		kept, err = statedir.SecretsOf(s.dir.Path(""), p)
+		kept, err = statedir.SecretsOf(dir.Path(""), p)
 	}
 	return secrets{Secrets: kept, placed: p}, err
 }
@@ -110,12 +108,4 @@ func (x *secrets) behind(beacons []discovery.Sighting) (e bootstrap.Epoch, found
 
 func gossipSecret(p *profiles.Profile) discovery.Secret {
 	return discovery.Secret{Key: p.GossipKey(), Fingerprint: p.Fingerprint()}
-}
-
-// pageToken opens the pages of a fleet; "" where they are for the boards alone.
-func pageToken(p *profiles.Profile) string {
-	if p.Page.Addr().IsLoopback() {
-		return ""
-	}
-	return p.PageToken()
 }

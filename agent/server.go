@@ -23,7 +23,7 @@ type server struct {
 	consults    chan consult
 	started     time.Time
 	run         string // a random number of this run
-	events      *events.Log
+	eventLog    *events.Log
 	kept        connections
 }
 
@@ -37,6 +37,9 @@ func (s *server) show(v *publication) {
 		close(s.decided)
 	}
 }
+
+// current returns the last publication; nil before the first.
+func (s *server) current() *publication { return s.publication.Load() }
 
 // seen returns the present publication.
 func (s *server) seen() (*publication, error) {
@@ -85,14 +88,14 @@ func (s *server) Access(context.Context) (control.Access, error) {
 	}
 	access := v.access()
 	if v.keeper != nil {
-		access.Manifest = v.keeper.present().manifest()
+		access.Manifest = v.keeper.manifest()
 	}
 	return access, nil
 }
 
 // Events returns what happened after an event.
 func (s *server) Events(_ context.Context, after uint64) ([]control.Event, error) {
-	return s.events.After(after), nil
+	return s.eventLog.After(after), nil
 }
 
 // Order hands an order to the loop and waits for its answer.

@@ -6,7 +6,6 @@ import (
 	"io"
 
 	"muster/agent/control"
-	"muster/agent/snapshots"
 )
 
 // Snapshots tells what this board keeps, and what the badges of the others say.
@@ -18,14 +17,20 @@ func (s *server) Snapshots(context.Context) (control.Snapshots, error) {
 	return v.snapshots(), nil
 }
 
+// inFleet returns the present view, or an error if the board has no profile.
+func (s *server) inFleet() (*publication, error) {
+	v, err := s.seen()
+	if err == nil && v.keeper == nil {
+		err = errors.New("this board has no profile and belongs to no fleet")
+	}
+	return v, err
+}
+
 // keeper is what takes snapshots on this board.
 func (s *server) keeper() (*keeper, error) {
-	v, err := s.seen()
+	v, err := s.inFleet()
 	if err != nil {
 		return nil, err
-	}
-	if v.keeper == nil {
-		return nil, errors.New("this board has no profile and belongs to no fleet")
 	}
 	return v.keeper, nil
 }
@@ -45,7 +50,7 @@ func (s *server) VerifySnapshot(ctx context.Context, name string) (control.Snaps
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	return k.store.Verify(ctx, name, k.reader)
+	return k.verify(ctx, name)
 }
 
 // RehearseSnapshot starts a server from one, aside.
@@ -63,8 +68,7 @@ func (s *server) RemoveSnapshot(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	defer k.look()
-	return k.store.Remove(ctx, name)
+	return k.remove(ctx, name)
 }
 
 // ImportSnapshot keeps a snapshot file from elsewhere.
@@ -73,8 +77,7 @@ func (s *server) ImportSnapshot(ctx context.Context, file io.Reader) (control.Sn
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	defer k.look()
-	return k.store.Import(ctx, file, k.reader)
+	return k.importFile(ctx, file)
 }
 
 // Restore brings keys of the cluster back.
@@ -98,18 +101,16 @@ func (s *server) Salvage(ctx context.Context, what control.Outside, packed io.Re
 	if err != nil {
 		return control.Restored{}, err
 	}
-	return k.compare(ctx, snapshots.Restoring{
-		Order:  control.Restoring{From: what.Path, Prefix: what.Prefix, Check: true},
-		Packed: packed, Size: what.Size, Tell: tell}, what.Size)
+	return k.salvage(ctx, what, packed, tell)
 }
 
 // Archive lists what this board gave up.
 func (s *server) Archive(context.Context) ([]control.Aside, error) {
-	k, err := s.keeper()
+	v, err := s.inFleet()
 	if err != nil {
 		return nil, err
 	}
-	entries, err := k.dir.Archive().Entries()
+	entries, err := v.archive.Entries()
 	list := make([]control.Aside, len(entries))
 	for i, e := range entries {
 		list[i] = control.Aside{Name: e.Name, At: e.At, Why: string(e.Cause), Cluster: e.Cluster, Size: e.Size}

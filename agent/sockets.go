@@ -15,6 +15,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/control"
+	"muster/agent/statedir"
 )
 
 // statusReaders is how many connections to the status socket each user of the board has at a time.
@@ -34,7 +35,7 @@ func listen(runDir string) (sockets, error) {
 	}
 	if c, err := net.Dial("unix", path); err == nil {
 		c.Close()
-		return sockets{}, fmt.Errorf("control socket %s: %w", path, ErrSecondAgent)
+		return sockets{}, fmt.Errorf("control socket %s: %w", path, statedir.ErrInUse)
 	}
 	all, err := listenAt(path, 0o660)
 	if err != nil {

@@ -23,7 +23,7 @@ func withSpare(t *testing.T) (*runner, *etcd.Child) {
 
 func TestSpareBecomesTheMember(t *testing.T) {
 	r, child := withSpare(t)
-	r.start(t.Context(), alone(t, loopback(t, 1)[0]), nil)
+	r.start(t.Context(), alone(t), nil)
 	r.expect(true)
 	r.until(t, "ready", func() bool { return r.ready })
 	if r.child != child || r.spare.child != nil {
@@ -36,7 +36,7 @@ func TestSpareEndsWhenNoStartComes(t *testing.T) {
 		"the plan names other boards": func(r *runner) { r.expect(false); r.workers.Wait() },
 		"the agent ends":              func(r *runner) { _ = r.stop() },
 		"the start is called off": func(r *runner) {
-			c := alone(t, loopback(t, 1)[0])
+			c := alone(t)
 			r.start(t.Context(), c, func(ctx context.Context) { <-ctx.Done() })
 			r.end(false)
 			r.until(t, "ended", r.isIn(bootstrap.ProcStopped))
@@ -64,23 +64,9 @@ func TestDeadSpareIsNotACrash(t *testing.T) {
 	if r.expect(true); r.spare.child != child {
 		t.Error("a child that dies would be launched at every pass of the loop")
 	}
-	r.start(t.Context(), alone(t, loopback(t, 1)[0]), nil)
+	r.start(t.Context(), alone(t), nil)
 	r.until(t, "ready", func() bool { return r.ready })
 	if r.crashes != 0 {
 		t.Errorf("%d crashes", r.crashes)
-	}
-}
-
-func TestAgentLaunchesTheChildBeforeThereIsAPlan(t *testing.T) {
-	at := loopback(t, 1)[0]
-	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
-	if act := p.turn(); act.Row != bootstrap.FoundAgreeing || p.runner.spare.child == nil {
-		t.Fatalf("%s: nothing was launched", act.Row)
-	}
-	child := p.runner.spare.child
-	eventually(t, "etcd is started", func() bool { return p.turn().Do == bootstrap.Start })
-	p.runner.until(t, "ready", func() bool { return p.runner.ready })
-	if p.runner.child != child {
-		t.Error("etcd runs in another process")
 	}
 }

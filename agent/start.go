@@ -20,9 +20,9 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 		return err
 	}
 	c := etcdconfig.WithProfile(f.certificates.server(a.self.memory), f.profile.Etcd)
-	f.secrets.runs = ""
+	f.etcdTrusts = ""
 	if f.profile.Etcd.TLS {
-		f.secrets.runs = f.secrets.Epoch.Trusts()
+		f.etcdTrusts = f.rotator.epoch().Trusts()
 	}
 	c.Name, c.Dir = bootstrap.BoardNames(a.self.state)[a.self.board.ID], a.self.dir.Path("etcd")
 	c.PeerURL, c.ClientURL = f.peerURL(), f.clientURL()
@@ -109,7 +109,7 @@ func (a *Agent) childNews(n childReport) {
 		begun := time.Now()
 		a.self.inspect()
 		// Reading the data is no pause: whoever asks why etcd does not run must be able to see it.
-		a.runner.retryAt = a.runner.retryAt.Add(time.Since(begun))
+		a.runner.delayRetry(time.Since(begun))
 		// What follows rests on what the others say from now on.
 		a.fleet.askNow()
 		return
@@ -140,7 +140,7 @@ func (a *Agent) childNews(n childReport) {
 	a.self.owesSkip = ""
 	a.self.disk = bootstrap.Disk{State: bootstrap.DiskMember, History: a.self.disk.History,
 		Cluster: n.event.ClusterID, Member: n.event.MemberID,
-		PeerURL: a.runner.config.PeerURL, Hardware: a.self.disk.Hardware, Etcd: a.self.disk.Etcd,
+		PeerURL: a.runner.started().PeerURL, Hardware: a.self.disk.Hardware, Etcd: a.self.disk.Etcd,
 		Signature: a.self.dir.SignatureMatch(a.self.board)}
 	a.self.listed(n.event.Members)
 	if err := a.self.remember(a.fleet.inUse()); err != nil {
@@ -156,7 +156,7 @@ func (a *Agent) stop(_ context.Context, act bootstrap.Action) error {
 			return err
 		}
 	}
-	if !a.runner.ending {
+	if !a.runner.stopping() {
 		a.self.log.Info().Str("state", string(act.Row)).Msg("etcd is stopped: " + act.Why)
 	}
 	a.runner.end(act.Abrupt)
@@ -167,7 +167,7 @@ func (a *Agent) stop(_ context.Context, act bootstrap.Action) error {
 // what gossip, the local endpoint and readers of the status know would be lost with
 // it, and systemd would have to bring it back.
 func (a *Agent) restartEtcd(_ context.Context, act bootstrap.Action) error {
-	if !a.runner.ending {
+	if !a.runner.stopping() {
 		a.self.log.Info().Str("state", string(act.Row)).Msg(act.Why)
 	}
 	a.runner.end(false)

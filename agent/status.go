@@ -32,7 +32,8 @@ type publication struct {
 	trouble string         // why they could not be renewed, or ""
 	reading reading
 	speed   statedir.DiskSpeed
-	wear    wear
+	written *int64 // bytes a day to this board's disk; nil: not known yet
+	archive statedir.Archive
 	keeper  *keeper                 // nil without a fleet
 	auditor *auditor                // nil without a fleet
 	issuer  *applications.Issuer    // nil without a fleet
@@ -108,10 +109,9 @@ func (v *publication) disk() *control.Disk {
 		return nil
 	}
 	d := control.Disk{P50: v.speed.P50, P99: v.speed.P99}
-	if a, known := v.wear.perDay(); known {
-		d.Written = &a
+	if d.Written = v.written; v.written != nil {
 		if v.profile != nil && v.profile.Endurance > 0 {
-			d.Worn = new(float64(a) * 365 / float64(v.profile.Endurance))
+			d.Worn = new(float64(*v.written) * 365 / float64(v.profile.Endurance))
 		}
 	}
 	return &d

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/profiles"
@@ -64,6 +65,32 @@ func TestAccess(t *testing.T) {
 		}
 		if len(a.Endpoints) > 0 && a.CA != c.publication.target.files.CA {
 			t.Errorf("%s: CA %q", name, a.CA)
+		}
+	}
+}
+
+// TestWornIsAPartOfTheRatedLife: what the profile names as the card's endurance is what a year's writes are compared
+// with.
+func TestWornIsAPartOfTheRatedLife(t *testing.T) {
+	const daily = 30_000_000_000 / 365 // a thousandth of 30 TB in a year
+	for name, c := range map[string]struct {
+		perDay    *int64
+		endurance int64
+		written   bool
+		worn      float64
+	}{
+		"in the first hour":  {nil, 30e12, false, 0},
+		"no endurance named": {new(int64(daily)), 0, true, 0},
+		"a thousandth":       {new(int64(daily)), 30e12, true, 0.001},
+		"nothing is written": {new(int64(0)), 30e12, true, 0},
+	} {
+		v := publication{speed: statedir.DiskSpeed{Writes: 1}, written: c.perDay, profile: &profiles.Profile{}}
+		v.profile.Endurance = c.endurance
+		d := v.disk()
+		if (d.Written != nil) != c.written || (d.Worn != nil) != (c.written && c.endurance > 0) {
+			t.Errorf("%s: written %v, worn %v", name, d.Written, d.Worn)
+		} else if d.Worn != nil && (*d.Worn < c.worn*0.999 || *d.Worn > c.worn*1.001) {
+			t.Errorf("%s: %v of its life a year, want %v", name, *d.Worn, c.worn)
 		}
 	}
 }

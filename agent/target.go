@@ -56,3 +56,12 @@ func (t target) within(o target) bool {
 	t.endpoints = o.endpoints
 	return !gone && t.equal(o)
 }
+
+func clientURLs(of []etcd.Member) []string {
+	var urls []string
+	for _, m := range of {
+		urls = append(urls, m.ClientURLs...)
+	}
+	slices.Sort(urls)
+	return urls
+}

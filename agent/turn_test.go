@@ -16,6 +16,7 @@ import (
 	"muster/agent/placing"
 	"muster/agent/statedir"
 	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 	"muster/bootstrap/founding"
 	"muster/profiles"
 )
@@ -119,4 +120,38 @@ func loadProfile(t *testing.T, path string) *profiles.Profile {
 		t.Fatal(err)
 	}
 	return p
+}
+
+// startingEtcd returns a supervisor whose child stays in its start until it is stopped.
+func startingEtcd(t *testing.T, c etcd.Config) *runner {
+	r := newRunner(nil, zerolog.Nop())
+	r.start(t.Context(), c, func(ctx context.Context) { <-ctx.Done() })
+	return r
+}
+
+// awaitEtcd passes the child's reports to the supervisor until the condition holds.
+func awaitEtcd(t *testing.T, r *runner, what string, ok func() bool) {
+	t.Helper()
+	for late := time.After(time.Minute); !ok(); {
+		select {
+		case n := <-r.reports:
+			r.note(time.Now(), n)
+		case <-late:
+			t.Fatalf("never %s; %+v", what, r.facts(time.Now()))
+		}
+	}
+}
+
+// idleFleet returns a fleet whose parts exist and do not run.
+func idleFleet(t *testing.T) *fleet {
+	t.Helper()
+	s := &self{dir: newDir(t), config: Config{ConfigDir: t.TempDir()}}
+	f := &fleet{profile: loadProfile(t, loopbackProfile(t, 3, 3, loopback(t, 1)[0])), watch: newWatch(""),
+		ledger: &ledger{}, keeper: newKeeper(s.dir, s.apart(), s.log), restoreFile: newRestoreFile(s.dir, s.config.ConfigDir)}
+	f.auditor = newAuditor(f.keeper, f.ledger)
+	var err error
+	if f.rotator, err = openRotator(s.dir, f.profile, rotationHost{f, s}, s.log); err != nil {
+		t.Fatal(err)
+	}
+	return f
 }

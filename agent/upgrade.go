@@ -24,7 +24,7 @@ func (k *keeper) beforeUpgrade(old control.Snapshot) func(context.Context) {
 	k.tried++
 	return func(ctx context.Context) {
 		log := k.log.With().Str("etcd", etcd.Version()).Str("etcd_before", old.Etcd).Logger()
-		s, err := k.store.TakeStoppedWith(ctx, etcd.DatabasePath(k.dir.Path("etcd")), k.present().manifest(), old,
+		s, err := k.store.TakeStoppedWith(ctx, etcd.DatabasePath(k.dir.Path("etcd")), k.manifest(), old,
 			k.reader)
 		k.look()
 		if err != nil {

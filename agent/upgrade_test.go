@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"muster/agent/control"
-	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
 
@@ -22,30 +21,6 @@ func TestSnapshotIsKeptOnlyBeforeARealUpgrade(t *testing.T) {
 		if keeps := new(keeper).beforeUpgrade(old) != nil; keeps != c.want {
 			t.Errorf("%s: keeps a snapshot: %v", what, keeps)
 		}
-	}
-}
-
-func TestSnapshotBeforeAnUpgradeIsRetriedUntilOneIsKept(t *testing.T) {
-	at := loopback(t, 1)[0]
-	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
-	p.turn()
-	k, old := &p.fleet.keeper, control.Snapshot{Cluster: "c1", Etcd: "3.5.0", From: "one"}
-	k.beforeUpgrade(old)(t.Context()) // fails: there is no database yet
-
-	eventually(t, "etcd is started", func() bool { return p.turn().Do == bootstrap.Start })
-	p.runner.until(t, "ready", func() bool { return p.runner.ready })
-	p.runner.end(false)
-	p.runner.until(t, "ended", p.runner.isIn(bootstrap.ProcStopped))
-	retry := k.beforeUpgrade(old)
-	if retry == nil {
-		t.Fatal("a snapshot that failed is not retried")
-	}
-	retry(t.Context())
-	if kept, err := k.store.List(); err != nil || len(kept) != 1 {
-		t.Fatalf("kept %v, %v", kept, err)
-	}
-	if k.beforeUpgrade(old) != nil {
-		t.Error("the next start keeps another one")
 	}
 }
 

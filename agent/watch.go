@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"muster/agent/internal/wake"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
@@ -48,9 +49,9 @@ type watch struct {
 	last   reading
 	abort  context.CancelFunc // ends the round under way
 
-	kick    chan struct{} // the target changed
-	changed chan struct{} // something was read that differs
-	offered string        // the seat that a steward's badge shows for this board; the loop's
+	kick    wake.Signal // the target changed
+	changed wake.Signal // something was read that differs
+	offered string      // the seat that a steward's badge shows for this board; the loop's
 
 	// Owned by run:
 	client *etcd.Client
@@ -59,8 +60,8 @@ type watch struct {
 	turn   int
 }
 
-func newWatch() *watch {
-	return &watch{kick: make(chan struct{}, 1), changed: make(chan struct{}, 1)}
+func newWatch(board string) *watch {
+	return &watch{board: board, kick: wake.New(), changed: wake.New()}
 }
 
 // aim sets what is read.
@@ -75,7 +76,7 @@ func (w *watch) aim(t target) {
 	}
 	w.mu.Unlock()
 	if !same {
-		poke(w.kick)
+		w.kick.Send()
 	}
 }
 
@@ -250,7 +251,7 @@ func (w *watch) publish(r reading) {
 		old.local.Learner != r.local.Learner ||
 		old.local.Alarms != r.local.Alarms || old.local.AlarmOf != r.local.AlarmOf ||
 		!sameMembers(old.members, r.members) {
-		poke(w.changed)
+		w.changed.Send()
 	}
 }
 
@@ -260,9 +261,10 @@ func sameMembers(a, b []etcd.Member) bool {
 	})
 }
 
-func poke(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
+// offer has the list read at once when a new seat is offered to this board: a standby reads it seldom otherwise.
+func (w *watch) offer(seat string) {
+	if seat != w.offered && seat != "" {
+		w.kick.Send()
 	}
+	w.offered = seat
 }

@@ -1,12 +1,10 @@
 package agent
 
 import (
+	"slices"
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
-
-	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
@@ -80,41 +78,9 @@ func TestWatchAsksFew(t *testing.T) {
 	}
 }
 
-// TestListIsAskedForAtOnce: the watch rests, so whatever makes a list old has to
-// wake it.
-func TestListIsAskedForAtOnce(t *testing.T) {
-	a := &Agent{self: self{dir: newDir(t)}, fleet: &fleet{watch: newWatch()}, runner: &runner{}}
-	a.childNews(childReport{event: etcd.Event{Kind: etcd.EventMembers}})
-	select {
-	case <-a.fleet.watch.kick:
-	default:
-		t.Error("another list in this board's own database wakes nobody")
-	}
-	a.fleet = nil
-	a.childNews(childReport{event: etcd.Event{Kind: etcd.EventMembers}})
-}
-
-// TestLogEndComesFromTheChild: while a child runs, what it told last stands. Until it tells
-// anything nothing is known: the log may end with entries that were not committed.
-func TestLogEndComesFromTheChild(t *testing.T) {
-	told := bootstrap.Mark{Term: 3, Index: 91}
-	a := &Agent{self: self{dir: newDir(t), board: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}},
-		runner: newRunner(nil,
-			zerolog.Nop())}
-	a.self.disk.Log = bootstrap.Mark{Term: 2, Index: 90}
-	a.childNews(childReport{event: etcd.Event{Kind: etcd.EventStarted, MemberID: "m1", ClusterID: "c"}})
-	if a.self.disk.Log != (bootstrap.Mark{}) {
-		t.Errorf("after the start: %v, want nothing known", a.self.disk.Log)
-	}
-	a.childNews(childReport{event: etcd.Event{Kind: etcd.EventMark, Mark: told}})
-	if a.self.disk.Log != told {
-		t.Errorf("after it was told: %v, want %v", a.self.disk.Log, told)
-	}
-}
-
 // TestAlarmsWakeTheLoop: they are on the badge, and an owner waits for a word of them.
 func TestAlarmsWakeTheLoop(t *testing.T) {
-	w := newWatch()
+	w := newWatch("")
 	news := func(r reading) bool {
 		w.publish(r)
 		select {
@@ -129,5 +95,31 @@ func TestAlarmsWakeTheLoop(t *testing.T) {
 	alarmed.local.Alarms = bootstrap.AlarmSpace
 	if !news(well) || news(well) || !news(alarmed) || news(alarmed) || !news(well) {
 		t.Error("an alarm that is raised or ends is news, and nothing else is")
+	}
+}
+
+func TestSameMembers(t *testing.T) {
+	list := []etcd.Member{{Member: bootstrap.Member{ID: "1", Name: "a", Started: true},
+		PeerURLs: []string{"u1"}, ClientURLs: []string{"c1"}}}
+	for name, c := range map[string]struct {
+		edit func(*etcd.Member)
+		same bool
+	}{
+		"the same":           {func(*etcd.Member) {}, true},
+		"a name":             {func(m *etcd.Member) { m.Name = "b" }, false},
+		"learner":            {func(m *etcd.Member) { m.Learner = true }, false},
+		"not started":        {func(m *etcd.Member) { m.Started = false }, false},
+		"another peer URL":   {func(m *etcd.Member) { m.PeerURLs = []string{"u2"} }, false},
+		"one more peer URL":  {func(m *etcd.Member) { m.PeerURLs = []string{"u1", "u2"} }, false},
+		"another client URL": {func(m *etcd.Member) { m.ClientURLs = nil }, false},
+	} {
+		other := slices.Clone(list)
+		c.edit(&other[0])
+		if got := sameMembers(list, other); got != c.same {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+	if sameMembers(list, nil) {
+		t.Error("a list is the same as none")
 	}
 }

@@ -32,3 +32,11 @@ func (w wear) perDay() (int64, bool) {
 	}
 	return int64(float64(w.bytes) / w.over.Hours() * 24), true
 }
+
+// shown is perDay for the status: nil while it is not known.
+func (w wear) shown() *int64 {
+	if n, known := w.perDay(); known {
+		return &n
+	}
+	return nil
+}

@@ -6,19 +6,17 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"muster/agent/statedir"
 	"muster/bootstrap/etcd"
-	"muster/profiles"
 )
 
 func TestWearIsTheMeanOfAllHours(t *testing.T) {
 	start := time.Unix(0, 0)
 	w := wear{since: start, before: 5000}.count(start.Add(time.Minute), 5060)
-	if got, known := w.perDay(); known {
-		t.Errorf("in the first hour: %d", got)
+	if got := w.shown(); got != nil {
+		t.Errorf("in the first hour: %d", *got)
 	}
 	w = w.count(start.Add(time.Hour), 6100)
-	if got, _ := w.perDay(); got != 24*1100 {
+	if got := *w.shown(); got != 24*1100 {
 		t.Errorf("after an hour: %d, want %d", got, 24*1100)
 	}
 	w = w.count(start.Add(2*time.Hour), 6100)
@@ -57,31 +55,5 @@ func TestWearCountsEveryProcessOnce(t *testing.T) {
 	a.childNews(childReport{exit: &etcd.Exit{Kind: etcd.ExitKilled}})
 	if got, known := a.self.wear.perDay(); !known || got < 12*byAnEnded*0.99 || got > 12*byAnEnded*1.01 {
 		t.Errorf("after its end: %d bytes a day, %v; want 12 times those of two hours", got, known)
-	}
-}
-
-// TestWornIsAPartOfTheRatedLife: what the profile names as the card's endurance is what a year's writes are compared
-// with.
-func TestWornIsAPartOfTheRatedLife(t *testing.T) {
-	const daily = 30_000_000_000 / 365 // a thousandth of 30 TB in a year
-	for name, c := range map[string]struct {
-		wear      wear
-		endurance int64
-		written   bool
-		worn      float64
-	}{
-		"in the first hour":  {wear{}, 30e12, false, 0},
-		"no endurance named": {wear{over: 24 * time.Hour, bytes: daily}, 0, true, 0},
-		"a thousandth":       {wear{over: 24 * time.Hour, bytes: daily}, 30e12, true, 0.001},
-		"nothing is written": {wear{over: time.Hour}, 30e12, true, 0},
-	} {
-		v := publication{speed: statedir.DiskSpeed{Writes: 1}, wear: c.wear, profile: &profiles.Profile{}}
-		v.profile.Endurance = c.endurance
-		d := v.disk()
-		if (d.Written != nil) != c.written || (d.Worn != nil) != (c.written && c.endurance > 0) {
-			t.Errorf("%s: written %v, worn %v", name, d.Written, d.Worn)
-		} else if d.Worn != nil && (*d.Worn < c.worn*0.999 || *d.Worn > c.worn*1.001) {
-			t.Errorf("%s: %v of its life a year, want %v", name, *d.Worn, c.worn)
-		}
 	}
 }

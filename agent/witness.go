@@ -49,3 +49,20 @@ func (w *witness) askRecall(s bootstrap.State, f *fleet) {
 		f.tell(board, recallMessage{Recall: recallAsk}, "recall ask")
 	}
 }
+
+// spreadLedger offers the ledger to boards that exchange state with this one, and sends this board's own news at once.
+func (f *fleet) spreadLedger() {
+	known, news := f.ledger.outgoing()
+	if !known.Equal(f.agree.ledger) {
+		f.agree.ledger = known
+		f.agree.share(f.others.gossip)
+	}
+	if !news {
+		return
+	}
+	for _, p := range f.others.peers() {
+		if p.Alive {
+			f.tell(p.ID, recallMessage{Recall: recallLedger, Ledger: known}, "ledger")
+		}
+	}
+}

@@ -1,11 +1,6 @@
 package agent
 
-import (
-	"crypto/rand"
-	"encoding/hex"
-
-	"muster/bootstrap"
-)
+import "muster/bootstrap"
 
 func text(s string) *string {
 	if s == "" {
@@ -37,11 +32,4 @@ func orEmpty(s []string) []string {
 		return []string{}
 	}
 	return s
-}
-
-// randomHex draws n random bytes. crypto/rand.Read never fails (Go 1.24).
-func randomHex(n int) string {
-	b := make([]byte, n)
-	rand.Read(b)
-	return hex.EncodeToString(b)
 }

@@ -1,0 +1,16 @@
+// Package wake lets one goroutine wake another without waiting for it.
+package wake
+
+// Signal holds at most one pending wake-up. The receiver reads the channel.
+type Signal chan struct{}
+
+// New returns a signal with no wake-up pending.
+func New() Signal { return make(Signal, 1) }
+
+// Send wakes the receiver, unless a wake-up is pending already.
+func (s Signal) Send() {
+	select {
+	case s <- struct{}{}:
+	default:
+	}
+}

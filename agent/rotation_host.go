@@ -1,0 +1,68 @@
+package agent
+
+import (
+	"context"
+
+	"muster/bootstrap"
+	"muster/discovery"
+	"muster/profiles"
+)
+
+// rotationHost applies a rotation to the certificates, the page and gossip.
+type rotationHost struct {
+	fleet *fleet
+	self  *self
+}
+
+func (h rotationHost) Send(board string, payload []byte, kind string) {
+	h.fleet.agree.post(h.fleet.others.gossip, board, payload, kind)
+}
+
+func (h rotationHost) Recertify(authority *profiles.Authority, save func() error) error {
+	c := &h.fleet.certificates
+	before := c.authority
+	c.authority = authority
+	err := h.fleet.certify(h.self)
+	if err == nil {
+		err = save()
+	}
+	if err != nil {
+		c.authority = before
+	}
+	return err
+}
+
+func (h rotationHost) Use(p *profiles.Profile, keys discovery.Secrets) error {
+	f := h.fleet
+	f.profile = p
+	if f.page != nil {
+		f.page.SetToken(pageToken(p))
+	}
+	if f.others.gossip == nil {
+		return nil
+	}
+	return f.others.gossip.SetSecrets(keys)
+}
+
+// asSeen describes this board for the rotator.
+func (s *self) asSeen() seenBoard {
+	return seenBoard{ID: s.gossipID(), Life: s.board.Life, State: &s.state}
+}
+
+// secretFacts describes the secrets for the decision.
+func (f *fleet) secretFacts(r *runner) bootstrap.Secrets {
+	s := f.rotator.facts(f.others.sightings())
+	if r.alive() {
+		s.Runs = f.etcdTrusts
+	}
+	s.Looks = f.others.gossip != nil && f.others.gossip.Looks()
+	return s
+}
+
+// advance enters the next phase of a rotation, or catches up with one that did not wait for this board.
+func (a *Agent) advance(_ context.Context, act bootstrap.Action) error {
+	if act.Row != bootstrap.Late {
+		return a.fleet.rotator.advance()
+	}
+	return a.fleet.rotator.catchUp(a.fleet.others.sightings(), func() { a.runner.end(true) })
+}
