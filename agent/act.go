@@ -48,11 +48,11 @@ func (a *Agent) project(ctx context.Context) error {
 		f.agree.tell(f.others.gossip, a.self.state.Now, f.others.peers())
 		a.witness.askRecall(a.self.state, f)
 		f.spreadLedger()
-		err = errors.Join(err, f.rotator.sync(a.self.asSeen()))
+		err = errors.Join(err, f.rotator.Sync(a.self.asSeen()))
 	}
-	a.runner.expect(bootstrap.FoundsSoon(a.self.state))
+	a.runner.Expect(bootstrap.FoundsSoon(a.self.state))
 	f.aim(&a.self, a.runner)
-	f.auditor.look(a.self.state)
+	f.auditor.Look(a.self.state)
 	f.heed(a.runner)
 	return errors.Join(err, f.keepCertified(&a.self))
 }

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"time"
 
+	"muster/agent/internal/supervisor"
 	"muster/discovery"
 )
 
@@ -14,7 +15,7 @@ const firstLook = 500 * time.Millisecond
 
 // firstAddress gives the first look at the addresses a moment, so that a board
 // that has one does not begin by saying that it has none.
-func (f *fleet) firstAddress(ctx context.Context, s *self, r *runner) {
+func (f *fleet) firstAddress(ctx context.Context, s *self, r *supervisor.Runner) {
 	select {
 	case n, ok := <-f.place.watched.News:
 		if ok {
@@ -26,7 +27,7 @@ func (f *fleet) firstAddress(ctx context.Context, s *self, r *runner) {
 }
 
 // addressNews takes the kernel's news of this board's address.
-func (f *fleet) addressNews(ctx context.Context, s *self, r *runner, n discovery.AddressNews) {
+func (f *fleet) addressNews(ctx context.Context, s *self, r *supervisor.Runner, n discovery.AddressNews) {
 	f.place.lacks = n.None
 	if n.None != nil {
 		return
@@ -55,7 +56,7 @@ func (f *fleet) addressNews(ctx context.Context, s *self, r *runner, n discovery
 
 // move takes this board to a new address: certificate, badge and gossip name
 // follow at once. Its member follows by a decision.
-func (f *fleet) move(ctx context.Context, s *self, r *runner, at netip.Addr) {
+func (f *fleet) move(ctx context.Context, s *self, r *supervisor.Runner, at netip.Addr) {
 	e := s.log.Info().Stringer("address", at)
 	if f.place.at.IsValid() {
 		e = e.Stringer("before", f.place.at)

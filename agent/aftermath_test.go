@@ -12,6 +12,8 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/hardware"
+	"muster/agent/internal/monitor"
+	"muster/agent/internal/supervisor"
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
@@ -110,7 +112,7 @@ func TestLastCopyIsNotClearedByAnOlderAnswer(t *testing.T) {
 			p.self.disk = bootstrap.Disk{State: bootstrap.DiskMember, Signature: bootstrap.MatchSame,
 				Hardware: bootstrap.MatchSame, Cluster: id, Member: "m1", Log: end}
 			list := etcd.MemberList{ClusterID: id, Members: []etcd.Member{{Member: bootstrap.Member{ID: "m2"}}}}
-			p.fleet.watch.take(list, time.Now().Add(-time.Second))
+			p.fleet.watch.Take(list, time.Now().Add(-time.Second))
 			left := func() int {
 				p.self.state = bootstrap.Fold(p.self.state, p.observe(time.Now()))
 				p.self.state.Peers = []bootstrap.Peer{{ID: "b", Alive: true, Healthy: true, Cluster: id, Log: end}}
@@ -173,8 +175,8 @@ func TestStopIsToldOnce(t *testing.T) {
 	for range 3 {
 		a.act(t.Context(), bootstrap.Action{Do: bootstrap.Stop, Row: bootstrap.Moved, Why: "it moved"})
 	}
-	if n := strings.Count(said.String(), "etcd is stopped"); n != 1 || !r.stopping() {
-		t.Errorf("told %d times, ending %v", n, r.stopping())
+	if n := strings.Count(said.String(), "etcd is stopped"); n != 1 || !r.Stopping() {
+		t.Errorf("told %d times, ending %v", n, r.Stopping())
 	}
 }
 
@@ -182,7 +184,7 @@ func TestStopIsToldOnce(t *testing.T) {
 func TestSteppingAsideDoesNotConfirmAnAddress(t *testing.T) {
 	const away = "https://10.0.0.9:1"
 	f := &fleet{profile: loadProfile(t, loopbackProfile(t, 3, 3, loopback(t, 1)[0])),
-		place: place{at: netip.MustParseAddr("10.0.0.9")}, watch: newWatch("")}
+		place: place{at: netip.MustParseAddr("10.0.0.9")}, watch: monitor.NewWatch("")}
 	a := &Agent{self: self{dir: newDir(t), log: zerolog.Nop(), disk: bootstrap.Disk{Member: "m1"},
 		board: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1",
 			Past: bootstrap.Past{Readdressed: true}}}}, fleet: f,
@@ -198,7 +200,7 @@ func TestSteppingAsideDoesNotConfirmAnAddress(t *testing.T) {
 // What was read before a member was added says nothing about who started it.
 func TestOldListForgetsNobody(t *testing.T) {
 	a := &Agent{self: self{dir: newDir(t), log: zerolog.Nop(), disk: bootstrap.Disk{Cluster: "c", Member: "m1"}},
-		runner: newRunner(nil, zerolog.Nop())}
+		runner: supervisor.NewRunner(nil, zerolog.Nop())}
 	now := time.Now()
 	old := bootstrap.Cluster{AsOf: now.Add(-time.Hour), ID: "c", Members: []bootstrap.Member{{ID: "m1"}}}
 	b := bootstrap.Peer{ID: "b", Life: "b1", Alive: true, Data: true, Cluster: "c", Member: "m2",

@@ -3,6 +3,9 @@ package agent
 import (
 	"time"
 
+	"muster/agent/internal/api"
+	"muster/agent/internal/lostwrites"
+	"muster/agent/internal/supervisor"
 	"muster/systemd"
 )
 
@@ -12,20 +15,20 @@ type Agent struct {
 	self        self
 	profile     profileFile
 	fleet       *fleet // nil without a usable profile
-	runner      *runner
+	runner      *supervisor.Runner
 	operator    operator // has what is under way through the quorum
 	cleaner     cleaner
 	witness     witness
-	ledger      ledger
+	ledger      lostwrites.Ledger
 	orders      orders
 	restart     restart
 	remaking    remaking
 	recoveredAt time.Time // when the profile last gave the order to recover
 	consults    consults
 	reports     reporter
-	server      *server
+	server      *api.Server
 	slot        *systemd.Slot // has the local endpoint's socket while no agent runs
 }
 
 // consults are the owner's open questions to other boards, the newest last.
-type consults []consult
+type consults []api.Consult

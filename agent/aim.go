@@ -6,6 +6,9 @@ import (
 	"strings"
 
 	"muster/agent/endpoint"
+	"muster/agent/internal/backup"
+	"muster/agent/internal/monitor"
+	"muster/agent/internal/supervisor"
 	"muster/bootstrap"
 )
 
@@ -16,30 +19,30 @@ const elections = 3
 // aim points the watch and the local endpoint at the members that answer, of
 // this board's own cluster and no other: an old card with the fleet's secret
 // may serve another one, and would take the clients' writes.
-func (f *fleet) aim(s *self, r *runner) {
-	t := target{files: f.certificates.client(), trusts: f.rotator.epoch().Trusts(), cluster: s.cluster()}
-	if r.serves() && s.disk.Cluster == t.cluster {
-		t.local = r.started().ClientURL
+func (f *fleet) aim(s *self, r *supervisor.Runner) {
+	t := monitor.Target{Files: f.certificates.client(), Trusts: f.rotator.Epoch().Trusts(), Cluster: s.cluster()}
+	if r.Serves() && s.disk.Cluster == t.Cluster {
+		t.Local = r.Started().ClientURL
 		if !s.state.Etcd.Learner {
 			// A learner answers nothing about the cluster.
-			t.endpoints = append(t.endpoints, t.local)
+			t.Endpoints = append(t.Endpoints, t.Local)
 		}
 	}
 	keys, fence := bootstrap.AsksForKeys(s.state)
-	t.fence = fence || f.watch.read().alarmed()
-	t.keys = keys || t.fence || bootstrap.OthersSeen(s.state)
-	own := t.local
-	if r.stopping() {
+	t.Fence = fence || f.watch.Read().Alarmed()
+	t.Keys = keys || t.Fence || bootstrap.OthersSeen(s.state)
+	own := t.Local
+	if r.Stopping() {
 		own = ""
 	}
-	members, others := serving(s.state, t.cluster, own)
-	t.endpoints = append(t.endpoints, others...)
-	f.watch.aim(t)
-	f.reach.aim(bootstrap.PortsToTry(s.state), f.certificates.node(), reachAmong(len(s.state.Peers), t.local != ""))
-	f.watch.offer(offeredSeat(s))
-	f.keeper.aim(duty{place: bootstrap.KeeperPlace(s.state, f.profile.Backup.Keepers), every: f.profile.Backup.Every,
-		boards: f.profile.Backup.Keepers, to: f.profile.Backup.To, name: s.host, target: t,
-		own: s.disk.Member, server: f.certificates.server(s.memory), origin: f.origin(s), issuer: &f.issuer})
+	members, others := serving(s.state, t.Cluster, own)
+	t.Endpoints = append(t.Endpoints, others...)
+	f.watch.Aim(t)
+	f.reach.Aim(bootstrap.PortsToTry(s.state), f.certificates.node(), monitor.ReachAmong(len(s.state.Peers), t.Local != ""))
+	f.watch.Offer(offeredSeat(s))
+	f.keeper.Aim(backup.Duty{Place: bootstrap.KeeperPlace(s.state, f.profile.Backup.Keepers), Every: f.profile.Backup.Every,
+		Boards: f.profile.Backup.Keepers, To: f.profile.Backup.To, Name: s.host, Target: t,
+		Own: s.disk.Member, Server: f.certificates.server(s.memory), Origin: f.origin(s), Issuer: &f.issuer})
 	if f.endpoint != nil {
 		_, election := periods(f.profile.Etcd, s.state.Pace, nil)
 		f.missing = f.endpoint.Aim(members, elections*election)

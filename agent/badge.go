@@ -3,13 +3,14 @@ package agent
 import (
 	"time"
 
+	"muster/agent/internal/supervisor"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/discovery"
 )
 
 // badge is what this board tells about itself.
-func (f *fleet) badge(s *self, r *runner) (discovery.Badge, error) {
+func (f *fleet) badge(s *self, r *supervisor.Runner) (discovery.Badge, error) {
 	disk, plan := s.disk, ""
 	disk.Memory, disk.Fixed, disk.Errors = s.storage.Memory, s.storage.Fixed, s.storage.Errors(time.Now())
 	if p := s.state.Plan; p != nil {
@@ -20,8 +21,8 @@ func (f *fleet) badge(s *self, r *runner) (discovery.Badge, error) {
 			ClientURL: f.clientURL()},
 		Seq: s.board.Seq, Version: s.config.Version, Etcd: etcd.Minor(etcd.Version()),
 		Want: s.want(f.profile), Disk: disk, Fits: s.fits(), Measures: measures(s.speed, s.state.Pacing.Own.Trip),
-		Kept: s.board.Pace, Log: r.applied(), Plan: plan, Was: formerID(s.was, s.state.Plan),
-		Snapshot: f.keeper.newest(s.cluster()), Secret: f.secretFacts(r), Restore: f.lookAtRestoreFile(s),
+		Kept: s.board.Pace, Log: r.Applied(), Plan: plan, Was: formerID(s.was, s.state.Plan),
+		Snapshot: f.keeper.Newest(s.cluster()), Secret: f.secretFacts(r), Restore: f.lookAtRestoreFile(s),
 	}), discovery.MaxBadge)
 	if err != nil {
 		return discovery.Badge{}, err

@@ -7,6 +7,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/hardware"
+	"muster/agent/internal/supervisor"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -20,7 +21,7 @@ func TestBadge(t *testing.T) {
 			hardware: hardware.Labelled("one"), disk: bootstrap.Disk{State: bootstrap.DiskMember, Cluster: "c",
 				Member:    "m1",
 				Hardware:  bootstrap.MatchSame,
-				Signature: bootstrap.MatchSame}}, fleet: idleFleet(t), runner: newRunner(nil,
+				Signature: bootstrap.MatchSame}}, fleet: idleFleet(t), runner: supervisor.NewRunner(nil,
 			zerolog.Nop()), operator: operator{seat: bootstrap.Seat{Member: "m9", Board: "b", Life: "b1"}}}
 		a.self.state.Row, a.self.state.Cluster.ID, a.self.state.Cluster.Keys = bootstrap.Restart, "c",
 			bootstrap.KeysSome
@@ -103,7 +104,7 @@ func TestBadge(t *testing.T) {
 			a.self.state.Twins = map[string]time.Time{a.self.board.ID: a.self.state.Now.Add(-time.Minute)}
 		}, func(c bootstrap.Peer) bool { return c.Twin }},
 		"how far its log is": {func(a *Agent) {
-			a.runner.note(time.Now(), childReport{event: etcd.Event{Kind: etcd.EventMark,
+			a.runner.Note(time.Now(), supervisor.ChildReport{Event: etcd.Event{Kind: etcd.EventMark,
 				Mark: bootstrap.Mark{Term: 3, Index: 70}}})
 		},
 			func(c bootstrap.Peer) bool { return c.Log == bootstrap.Mark{Term: 3, Index: 70} }},

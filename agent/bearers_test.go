@@ -9,6 +9,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/internal/supervisor"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
 )
@@ -16,7 +17,7 @@ import (
 func TestBearersAreKept(t *testing.T) {
 	said := &lines{}
 	a := &Agent{self: self{dir: newDir(t), log: zerolog.New(said), disk: bootstrap.Disk{Cluster: "c", Member: "m1"}},
-		runner: newRunner(nil, zerolog.Nop()), reports: reporter{log: zerolog.New(said)}}
+		runner: supervisor.NewRunner(nil, zerolog.Nop()), reports: reporter{log: zerolog.New(said)}}
 	peer := func(member, board, life string) bootstrap.Peer {
 		return bootstrap.Peer{ID: board, Life: life, Alive: true, Data: true, Cluster: "c", Member: member,
 			Role: "voter"}

@@ -8,6 +8,8 @@ import (
 
 	"muster/agent/applications"
 	"muster/agent/endpoint"
+	"muster/agent/internal/monitor"
+	"muster/agent/internal/supervisor"
 	"muster/agent/wholefile"
 	"muster/bootstrap/etcd"
 	"muster/discovery"
@@ -53,7 +55,7 @@ func (f *fleet) renew(s *self) error {
 	}
 	f.certificates.files, f.certificates.comparedAt = files, time.Now()
 	f.issuer.Renew(applications.Ground{Board: s.host, Authority: f.certificates.authority, Files: files,
-		Endpoints: forApplications(f.endpoint, f.watch.read().members)})
+		Endpoints: forApplications(f.endpoint, f.watch.Read().Members)})
 	return nil
 }
 
@@ -83,13 +85,13 @@ func forApplications(local *endpoint.Proxy, members []etcd.Member) []string {
 	if local != nil {
 		return []string{"https://" + local.Address.String()}
 	}
-	return clientURLs(members)
+	return monitor.ClientURLs(members)
 }
 
 // heed makes what is known of certificates count: other boards hear of it, and a revoked one loses its connections.
-func (f *fleet) heed(r *runner) {
+func (f *fleet) heed(r *supervisor.Runner) {
 	known, refused := f.issuer.Known()
-	r.refuse(refused)
+	r.Refuse(refused)
 	if f.others.gossip != nil && !slices.Equal(known, f.shared) {
 		f.shared, f.agree.certificates = known, known
 		f.agree.share(f.others.gossip)

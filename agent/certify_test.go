@@ -9,6 +9,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/control"
+	"muster/agent/internal/api"
+	"muster/agent/internal/monitor"
 	"muster/agent/statedir"
 	"muster/profiles"
 )
@@ -27,14 +29,14 @@ func TestReportTellsOfTheCertificates(t *testing.T) {
 	}
 	s := &self{dir: newDir(t), log: zerolog.Nop(), host: "pi-1", board: statedir.Record{ID: "a"},
 		config: Config{Address: netip.MustParseAddr("127.0.0.1")}}
-	f := &fleet{profile: p, watch: newWatch(""), place: place{at: s.config.Address},
+	f := &fleet{profile: p, watch: monitor.NewWatch(""), place: place{at: s.config.Address},
 		certificates: certificates{authority: authority}}
 	f.issuer.Open(s.dir.Path(), s.log)
 	// tell returns the board's answer to doctor.
 	tell := func() control.Reports {
-		server := newServer()
-		server.show(&publication{files: f.certificates.files, trouble: f.certificates.trouble, issuer: &f.issuer})
-		go func() { (<-server.consults).asked <- nil }()
+		server := api.NewServer()
+		server.Show(&api.Publication{Files: f.certificates.files, Trouble: f.certificates.trouble, Issuer: &f.issuer})
+		go func() { (<-server.Consults).Asked <- nil }()
 		r, err := server.Reports(t.Context())
 		if err != nil {
 			t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"muster/agent/internal/monitor"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
@@ -21,7 +22,7 @@ type effect struct {
 	alone bool
 
 	// quorum makes the one change. It is called beside the loop.
-	quorum func(context.Context, *etcd.Client, target, etcd.MemberList, *outcome) error
+	quorum func(context.Context, *etcd.Client, monitor.Target, etcd.MemberList, *outcome) error
 	done   string // what is logged then
 }
 
@@ -119,14 +120,14 @@ func (s *self) claim(o *orders) error {
 
 // The changes through the quorum.
 
-func addLearner(ctx context.Context, c *etcd.Client, _ target, _ etcd.MemberList, out *outcome) (err error) {
+func addLearner(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, out *outcome) (err error) {
 	act := out.action
 	out.seat = bootstrap.Seat{Board: act.Board, Life: act.Life}
 	out.seat.Member, err = c.AddLearner(ctx, act.PeerURL)
 	return err
 }
 
-func promote(ctx context.Context, c *etcd.Client, _ target, _ etcd.MemberList, out *outcome) error {
+func promote(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, out *outcome) error {
 	return c.Promote(ctx, out.action.Target)
 }
 
@@ -134,10 +135,10 @@ func promote(ctx context.Context, c *etcd.Client, _ target, _ etcd.MemberList, o
 // request, and counts who is connected as seen from there (etcd v3.7.3
 // server/etcdserver/server.go, mayRemoveMember): one that leaves would count
 // voters that reach each other through nobody else.
-func removeAtLeader(ctx context.Context, c *etcd.Client, t target, list etcd.MemberList, out *outcome) error {
+func removeAtLeader(ctx context.Context, c *etcd.Client, t monitor.Target, list etcd.MemberList, out *outcome) error {
 	id := out.action.Target
 	leads := ""
-	for _, url := range t.endpoints {
+	for _, url := range t.Endpoints {
 		if s, err := c.Status(ctx, url); err == nil && s.Leader != "" {
 			leads = s.Leader
 			break
@@ -147,8 +148,8 @@ func removeAtLeader(ctx context.Context, c *etcd.Client, t target, list etcd.Mem
 	if i < 0 {
 		return fmt.Errorf("remove member %s: %w: nobody that answers says who leads", id, etcd.ErrNotLeader)
 	}
-	t.endpoints = list.Members[i].ClientURLs
-	leader, err := etcd.Dial(t.client())
+	t.Endpoints = list.Members[i].ClientURLs
+	leader, err := etcd.Dial(t.Client())
 	if err != nil {
 		return err
 	}
@@ -156,12 +157,12 @@ func removeAtLeader(ctx context.Context, c *etcd.Client, t target, list etcd.Mem
 	return leader.Remove(ctx, id)
 }
 
-func update(ctx context.Context, c *etcd.Client, _ target, _ etcd.MemberList, out *outcome) error {
+func update(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, out *outcome) error {
 	return c.UpdatePeerURL(ctx, out.action.Target, out.action.PeerURL)
 }
 
-func transfer(ctx context.Context, c *etcd.Client, t target, list etcd.MemberList, out *outcome) error {
-	leader := t.local
+func transfer(ctx context.Context, c *etcd.Client, t monitor.Target, list etcd.MemberList, out *outcome) error {
+	leader := t.Local
 	for _, m := range list.Members {
 		if m.ID == out.action.From && len(m.ClientURLs) > 0 {
 			leader = m.ClientURLs[0]
@@ -170,20 +171,20 @@ func transfer(ctx context.Context, c *etcd.Client, t target, list etcd.MemberLis
 	return c.MoveLeader(ctx, leader, out.action.Target)
 }
 
-func fence(ctx context.Context, c *etcd.Client, _ target, _ etcd.MemberList, _ *outcome) error {
+func fence(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, _ *outcome) error {
 	return c.Fence(ctx)
 }
 
-func unfence(ctx context.Context, c *etcd.Client, _ target, _ etcd.MemberList, _ *outcome) error {
+func unfence(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, _ *outcome) error {
 	return c.Unfence(ctx)
 }
 
-func takeTurn(ctx context.Context, c *etcd.Client, _ target, _ etcd.MemberList, out *outcome) (err error) {
+func takeTurn(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, out *outcome) (err error) {
 	out.turn, err = c.TakeTurn(ctx, out.action.Target, turnFor)
 	return err
 }
 
-func releaseTurn(ctx context.Context, c *etcd.Client, _ target, _ etcd.MemberList, out *outcome) error {
+func releaseTurn(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, out *outcome) error {
 	had, err := c.ReleaseTurn(ctx, out.action.Target)
 	out.idle = !had
 	return err

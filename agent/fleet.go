@@ -7,6 +7,10 @@ import (
 
 	"muster/agent/applications"
 	"muster/agent/endpoint"
+	"muster/agent/internal/backup"
+	"muster/agent/internal/lostwrites"
+	"muster/agent/internal/monitor"
+	"muster/agent/internal/rotation"
 	"muster/agent/page"
 	"muster/bootstrap/founding"
 	"muster/discovery"
@@ -16,19 +20,19 @@ import (
 // fleet is what a board runs once it has a profile. A nil fleet has no events.
 type fleet struct {
 	profile      *profiles.Profile // with the secret in force
-	rotator      *rotator
+	rotator      *rotation.Rotator
 	etcdTrusts   string // the authorities that the last etcd was started with; "" without TLS
 	certificates certificates
 	agree        *agreement
-	watch        *watch
+	watch        *monitor.Watch
 	endpoint     *endpoint.Proxy // nil: etcd.local_endpoint is off
 	missing      bool            // a member that clients of the endpoint are connected to may be gone
 	page         *page.Server    // nil: page.listen is off
-	reach        reach
-	keeper       *keeper
-	restoreFile  *restoreFile
-	auditor      *auditor
-	ledger       *ledger
+	reach        monitor.Reach
+	keeper       *backup.Keeper
+	restoreFile  *backup.RestoreFile
+	auditor      *lostwrites.Auditor
+	ledger       *lostwrites.Ledger
 	issuer       applications.Issuer
 	shared       applications.Register // what boards that exchange state with this one are told
 
@@ -58,7 +62,7 @@ func (f *fleet) clientURL() string { return f.place.url(f.profile.Etcd.TLS, f.pr
 // askNow has the member list read at once: what it said before may be over.
 func (f *fleet) askNow() {
 	if f != nil {
-		f.watch.kick.Send()
+		f.watch.Kick.Send()
 	}
 }
 
@@ -80,6 +84,6 @@ func (f *fleet) news() (n news) {
 	if f.place.watched != nil {
 		n.addresses = f.place.watched.News
 	}
-	n.quorum = f.watch.changed
+	n.quorum = f.watch.Changed
 	return n
 }

@@ -44,7 +44,7 @@ func TestFoundingIsFinishedByTheNextStart(t *testing.T) {
 			second := park(t, dir, "one", at, "")
 			eventually(t, "the cluster works", func() bool {
 				second.step()
-				return second.runner.serves() && second.self.board.Born && second.self.board.Intent.Do == ""
+				return second.runner.Serves() && second.self.board.Born && second.self.board.Intent.Do == ""
 			})
 			if plan != nil && second.self.disk.Cluster != clusterOf(plan) {
 				t.Errorf("cluster %s, planned was %s", second.self.disk.Cluster, clusterOf(plan))
@@ -58,8 +58,8 @@ func TestFoundingIsFinishedByTheNextStart(t *testing.T) {
 
 // step is a turn after the news of the child.
 func (p *parked) step() bootstrap.Action {
-	for len(p.runner.reports) > 0 {
-		p.childNews(<-p.runner.reports)
+	for len(p.runner.Reports) > 0 {
+		p.childNews(<-p.runner.Reports)
 	}
 	return p.turn()
 }
@@ -72,7 +72,7 @@ func TestAgentLaunchesTheChildBeforeThereIsAPlan(t *testing.T) {
 	}
 	child := childOf(t)
 	eventually(t, "etcd is started", func() bool { return p.turn().Do == bootstrap.Start })
-	awaitEtcd(t, p.runner, "ready", func() bool { return p.runner.serves() })
+	awaitEtcd(t, p.runner, "ready", func() bool { return p.runner.Serves() })
 	if childOf(t) != child {
 		t.Error("etcd runs in another process")
 	}
@@ -83,13 +83,13 @@ func TestSnapshotBeforeAnUpgradeIsRetriedUntilOneIsKept(t *testing.T) {
 	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
 	p.turn()
 	k, old := p.fleet.keeper, control.Snapshot{Cluster: "c1", Etcd: "3.5.0", From: "one"}
-	k.beforeUpgrade(old)(t.Context()) // fails: there is no database yet
+	k.BeforeUpgrade(old)(t.Context()) // fails: there is no database yet
 
 	eventually(t, "etcd is started", func() bool { return p.turn().Do == bootstrap.Start })
-	awaitEtcd(t, p.runner, "ready", func() bool { return p.runner.serves() })
-	p.runner.end(false)
-	awaitEtcd(t, p.runner, "ended", func() bool { return p.runner.facts(time.Now()).Proc == bootstrap.ProcStopped })
-	retry := k.beforeUpgrade(old)
+	awaitEtcd(t, p.runner, "ready", func() bool { return p.runner.Serves() })
+	p.runner.End(false)
+	awaitEtcd(t, p.runner, "ended", func() bool { return p.runner.Facts(time.Now()).Proc == bootstrap.ProcStopped })
+	retry := k.BeforeUpgrade(old)
 	if retry == nil {
 		t.Fatal("a snapshot that failed is not retried")
 	}
@@ -97,7 +97,7 @@ func TestSnapshotBeforeAnUpgradeIsRetriedUntilOneIsKept(t *testing.T) {
 	if kept, err := snapshots.NewStore(p.self.dir.Path("snapshots")).List(); err != nil || len(kept) != 1 {
 		t.Fatalf("kept %v, %v", kept, err)
 	}
-	if k.beforeUpgrade(old) != nil {
+	if k.BeforeUpgrade(old) != nil {
 		t.Error("the next start keeps another one")
 	}
 }

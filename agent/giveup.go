@@ -57,7 +57,7 @@ func (a *Agent) giveUp(ctx context.Context, act bootstrap.Action) error {
 	a.remaking = remaking{}
 	a.orders.Order, a.operator.seat, a.cleaner.lookedAt, a.cleaner.asideAt = "", bootstrap.Seat{}, time.Time{},
 		time.Now()
-	a.runner.forget()
+	a.runner.Forget()
 	a.self.inspect()
 	if in.ID != "" {
 		return a.reopen()

@@ -7,13 +7,14 @@ import (
 	"slices"
 	"time"
 
+	"muster/agent/internal/supervisor"
 	"muster/agent/wholefile"
 	"muster/discovery"
 )
 
 // startGossip makes this board seen, once it could also be a member: a founder
 // without a certificate would hold up the fleet.
-func (f *fleet) startGossip(ctx context.Context, s *self, r *runner) {
+func (f *fleet) startGossip(ctx context.Context, s *self, r *supervisor.Runner) {
 	p := f.profile
 	if f.others.speaker == "" {
 		if err := f.knowHardware(s); err != nil {
@@ -35,7 +36,7 @@ func (f *fleet) startGossip(ctx context.Context, s *self, r *runner) {
 		return
 	}
 	g, err := discovery.Start(ctx, discovery.Config{
-		Cluster: p.Cluster, Secrets: f.rotator.gossip(), Badge: badge, Address: f.place.at,
+		Cluster: p.Cluster, Secrets: f.rotator.Gossip(), Badge: badge, Address: f.place.at,
 		Port:  p.Discovery.GossipPort,
 		Seeds: seeds, KnownFile: s.dir.Path("peers.json"), Write: wholefile.Write, Expected: p.Boards,
 		MDNS: p.Discovery.MDNS, Log: s.log,

@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/hardware"
+	"muster/agent/internal/api"
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
@@ -131,17 +132,17 @@ func TestNewAddressAtEachBootIsTheSameBoard(t *testing.T) {
 // TestClaimWaitsUntilOthersWereLookedFor gives the order to an agent that has just started: silence is no proof yet.
 func TestClaimWaitsUntilOthersWereLookedFor(t *testing.T) {
 	now := time.Now()
-	a := &Agent{server: newServer(), self: self{log: zerolog.Nop()}, fleet: idleFleet(t)}
+	a := &Agent{server: api.NewServer(), self: self{log: zerolog.Nop()}, fleet: idleFleet(t)}
 	a.self.state.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Hardware: bootstrap.MatchOther,
 		Signature: bootstrap.MatchSame, Member: "m"}
 	a.self.state.Self, a.self.state.Now, a.self.state.Here = bootstrap.Self{ID: "a", PeerURL: "https://10.0.0.1:2380"},
 		now, now
-	o := order{what: bootstrap.OrderClaim, answer: make(chan string, 1)}
+	o := api.Order{What: bootstrap.OrderClaim, Answer: make(chan string, 1)}
 	a.take(o)
 	for _, o := range a.orders.waiting() {
 		a.take(o)
 	}
-	if len(o.answer) != 0 || a.orders.Order != "" {
+	if len(o.Answer) != 0 || a.orders.Order != "" {
 		t.Fatalf("judged at once: order %q", a.orders.Order)
 	}
 	a.self.state.Now = now.Add(time.Minute)
@@ -149,12 +150,12 @@ func TestClaimWaitsUntilOthersWereLookedFor(t *testing.T) {
 	for _, o := range a.orders.waiting() {
 		a.take(o)
 	}
-	if why := <-o.answer; why == "" || a.orders.Order != "" {
+	if why := <-o.Answer; why == "" || a.orders.Order != "" {
 		t.Errorf("its ID lives, and the order was taken")
 	}
 	a.self.state.Peers = nil
 	a.take(o)
-	if why := <-o.answer; why != "" || a.orders.Order != bootstrap.OrderClaim || len(a.orders.early) != 0 {
+	if why := <-o.Answer; why != "" || a.orders.Order != bootstrap.OrderClaim || len(a.orders.early) != 0 {
 		t.Errorf("refused: %s", why)
 	}
 }

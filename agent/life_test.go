@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/hardware"
+	"muster/agent/internal/supervisor"
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
@@ -42,7 +43,7 @@ func TestWhichIntentALogEnds(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			a := &Agent{self: self{dir: newDir(t), disk: c.disk, board: statedir.Record{ID: "a", Aside: c.aside,
 				Record: bootstrap.Record{Life: "a1", Past: bootstrap.Past{Intent: c.intent}}}},
-				runner: newRunner(nil, zerolog.Nop())}
+				runner: supervisor.NewRunner(nil, zerolog.Nop())}
 			if err := a.self.dir.Keep(&a.self.board, a.self.board); err != nil {
 				t.Fatal(err)
 			}

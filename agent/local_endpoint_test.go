@@ -65,7 +65,7 @@ func TestClientsLeaveAMemberBeforeItEnds(t *testing.T) {
 	if _, err := member.Read(make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}
-	a.runner.leave()
+	a.runner.Leave()
 	client.SetReadDeadline(time.Now().Add(20 * time.Second))
 	if _, err := client.Read(make([]byte, 1)); !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("its connection to the member that ends: %v, want it closed", err)

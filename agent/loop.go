@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"muster/agent/internal/api"
 	"muster/bootstrap"
 	"muster/systemd"
 )
@@ -41,7 +42,7 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		a.self.state = a.self.state.Note(action)
 		a.reports.plays(bootstrap.Role(a.self.state))
 		a.publish(action)
-		a.reports.saw(a.server.current())
+		a.reports.saw(a.server.Current())
 		a.act(ctx, action)
 		if a.restart.due(now) {
 			return
@@ -67,24 +68,24 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 
 // publish makes the present state visible.
 func (a *Agent) publish(act bootstrap.Action) {
-	v := &publication{version: a.self.config.Version, started: a.server.started, run: a.server.run, state: a.self.state,
-		action: act, speed: a.self.speed, written: a.self.wear.shown(), dir: a.self.dir.Path(""),
-		archive: a.self.dir.Archive()}
+	v := &api.Publication{Version: a.self.config.Version, Started: a.server.Started, Run: a.server.Run, State: a.self.state,
+		Action: act, Speed: a.self.speed, Written: a.self.wear.shown(), Dir: a.self.dir.Path(""),
+		Archive: a.self.dir.Archive()}
 	if f := a.fleet; f != nil {
-		v.profile, v.keeper, v.issuer, v.met = f.profile, f.keeper, &f.issuer, f.rotator.met()
-		v.auditor, v.peers = f.auditor, f.others.peers()
-		v.reading = f.watch.read()
-		v.target = f.watch.aimed()
-		v.node, v.files, v.trouble = f.certificates.node(), f.certificates.files, f.certificates.trouble
+		v.Profile, v.Keeper, v.Issuer, v.Met = f.profile, f.keeper, &f.issuer, f.rotator.Met()
+		v.Auditor, v.Peers = f.auditor, f.others.peers()
+		v.Reading = f.watch.Read()
+		v.Target = f.watch.Aimed()
+		v.Node, v.Files, v.Trouble = f.certificates.node(), f.certificates.files, f.certificates.trouble
 		if f.page != nil {
-			v.page = pageAccess{url: f.page.URL(a.self.state.Self.Address), near: f.page.URL("127.0.0.1"),
-				token: f.page.Token()}
+			v.Page = api.PageAccess{Url: f.page.URL(a.self.state.Self.Address), Near: f.page.URL("127.0.0.1"),
+				Token: f.page.Token()}
 		}
 		if f.endpoint != nil && f.endpoint.Listening() {
-			v.local = f.endpoint.Address.String()
+			v.Local = f.endpoint.Address.String()
 		}
 	}
-	a.server.show(v)
+	a.server.Show(v)
 }
 
 // atRest reports whether nothing is under way that only the next look carries on.
@@ -117,8 +118,8 @@ func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, rest time.Du
 		case <-timer.C:
 		case <-gossip:
 		case <-news.quorum:
-		case <-a.ledger.changed:
-		case n := <-a.runner.reports:
+		case <-a.ledger.Changed:
+		case n := <-a.runner.Reports:
 			a.childNews(n)
 		case n, ok := <-news.addresses:
 			if !ok {
@@ -130,9 +131,9 @@ func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, rest time.Du
 			a.operated(out)
 		case out := <-a.cleaner.results:
 			a.cleaner.cleared(out, a.self.log)
-		case o := <-a.server.orders:
+		case o := <-a.server.Orders:
 			a.take(o)
-		case q := <-a.server.consults:
+		case q := <-a.server.Consults:
 			a.consults.ask(a.fleet, q)
 		case m := <-news.messages:
 			a.received(m)

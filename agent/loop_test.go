@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/agent/internal/api"
 	"muster/bootstrap"
 )
 
@@ -44,7 +45,7 @@ func TestPendingWorkIsCheckedSoon(t *testing.T) {
 			func(*Agent) {}, false},
 		"the data is set aside": {bootstrap.Action{Do: bootstrap.SetAside, Row: bootstrap.Removed},
 			func(*Agent) {}, false},
-		"an order cannot be judged": {waits, func(a *Agent) { a.orders.early = []order{{}} }, false},
+		"an order cannot be judged": {waits, func(a *Agent) { a.orders.early = []api.Order{{}} }, false},
 		"a member is missing":       {waits, func(a *Agent) { a.fleet.missing = true }, false},
 	} {
 		a := &Agent{fleet: &fleet{}}

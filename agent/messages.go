@@ -8,6 +8,7 @@ import (
 
 	"muster/agent/applications"
 	"muster/agent/control"
+	"muster/agent/internal/api"
 	"muster/bootstrap"
 	"muster/discovery"
 	"muster/internal/format"
@@ -19,7 +20,7 @@ func (a *Agent) received(in discovery.Message) {
 		a.fleet.others.newer = newerMessage{from: in.From, why: err, at: time.Now()}
 		return
 	}
-	if !in.Shared && a.fleet.rotator.receive(a.self.asSeen(), in.From, in.Payload) {
+	if !in.Shared && a.fleet.rotator.Receive(a.self.asSeen(), in.From, in.Payload) {
 		return
 	}
 	var m struct {
@@ -34,7 +35,7 @@ func (a *Agent) received(in discovery.Message) {
 		a.fleet.heed(a.runner) // before anybody is told that they were heard
 	}
 	if err == nil {
-		a.ledger.hear(m.Ledger)
+		a.ledger.Hear(m.Ledger)
 	}
 	if in.Shared || err != nil || m.Recall == "" && m.Consult == "" {
 		a.fleet.agree.receive(a.fleet.others.gossip, in)
@@ -49,7 +50,7 @@ func (a *Agent) received(in discovery.Message) {
 	case m.Recall == recallAsk:
 		answer := bootstrap.Remember(a.witness.Bearers, a.witness.Seen, in.From)
 		answer.History = bootstrap.OwnHistory(a.self.disk)
-		a.fleet.tell(in.From, recallMessage{Recall: recallAnswer, Answer: answer, Ledger: a.ledger.read()},
+		a.fleet.tell(in.From, recallMessage{Recall: recallAnswer, Answer: answer, Ledger: a.ledger.Read()},
 			"recall answer")
 	case m.Recall == recallAnswer:
 		m.Answer.Board, m.Answer.At = in.From, time.Now()
@@ -59,12 +60,12 @@ func (a *Agent) received(in discovery.Message) {
 
 // consultMessage travels beside the messages of founding, which have no such key.
 type consultMessage struct {
-	Consult string           `json:"consult"` // consultAsk or consultAnswer
-	Number  uint64           `json:"number"`  // of the question, drawn at random
-	Report  *control.Report  `json:"report,omitempty"`
-	Recover *passedOrder     `json:"recover,omitempty"` // consultAsk: what is ordered, in place of a question
-	Expel   *passedExpulsion `json:"expel,omitempty"`   // the same
-	Refusal *string          `json:"refusal,omitempty"` // consultAnswer: why that was refused, or ""
+	Consult string               `json:"consult"` // consultAsk or consultAnswer
+	Number  uint64               `json:"number"`  // of the question, drawn at random
+	Report  *control.Report      `json:"report,omitempty"`
+	Recover *api.PassedOrder     `json:"recover,omitempty"` // consultAsk: what is ordered, in place of a question
+	Expel   *api.PassedExpulsion `json:"expel,omitempty"`   // the same
+	Refusal *string              `json:"refusal,omitempty"` // consultAnswer: why that was refused, or ""
 	// Certificates come with a question, and a board's state: they are taken in before the answer.
 	Certificates applications.Register `json:"certificates,omitempty"`
 }
@@ -79,27 +80,27 @@ const (
 const consultsKept = 4
 
 // ask passes an owner's question on to all living boards, or an order to one. f is nil without a profile.
-func (c *consults) ask(f *fleet, q consult) {
+func (c *consults) ask(f *fleet, q api.Consult) {
 	boards := []string{}
 	if f != nil && f.others.gossip != nil {
 		for _, p := range f.others.gossip.Peers() {
-			if p.Alive && (q.to == p.Board || q.to == "" && len(boards) < cap(q.answers)) {
+			if p.Alive && (q.To == p.Board || q.To == "" && len(boards) < cap(q.Answers)) {
 				boards = append(boards, p.Board)
-				f.tell(p.Board, consultMessage{Consult: consultAsk, Number: q.number, Recover: q.recover, Expel: q.expel,
-					Certificates: q.certificates}, "question")
+				f.tell(p.Board, consultMessage{Consult: consultAsk, Number: q.Number, Recover: q.Recover, Expel: q.Expel,
+					Certificates: q.Certificates}, "question")
 			}
 		}
 	}
 	*c = append((*c)[max(len(*c)+1-consultsKept, 0):], q)
-	q.asked <- boards
+	q.Asked <- boards
 }
 
 // consulted takes another board's question, or its answer.
 func (a *Agent) consulted(from string, m consultMessage) {
 	if m.Recover != nil {
 		answer := make(chan string, 1)
-		a.take(order{what: bootstrap.OrderRecover, check: m.Recover.Check, Succession: m.Recover.Succession,
-			answer: answer})
+		a.take(api.Order{What: bootstrap.OrderRecover, Check: m.Recover.Check, Succession: m.Recover.Succession,
+			Answer: answer})
 		refusal := <-answer
 		a.fleet.tell(from, consultMessage{Consult: consultAnswer, Number: m.Number, Refusal: &refusal},
 			"answer to an order")
@@ -112,7 +113,7 @@ func (a *Agent) consulted(from string, m consultMessage) {
 		return
 	}
 	if m.Consult == consultAsk {
-		r := a.server.report()
+		r := a.server.Report()
 		a.fleet.tell(from, consultMessage{Consult: consultAnswer, Number: m.Number, Report: &r}, "report")
 		return
 	}
@@ -122,17 +123,17 @@ func (a *Agent) consulted(from string, m consultMessage) {
 // answered hands a board's answer to whoever waits for it.
 func (c consults) answered(from string, m consultMessage) {
 	for _, q := range c {
-		if q.number == m.Number && m.Refusal != nil && q.to == from {
-			q.answer(*m.Refusal)
+		if q.Number == m.Number && m.Refusal != nil && q.To == from {
+			q.Answer(*m.Refusal)
 		}
-		if q.number != m.Number || m.Report == nil || q.to != "" {
+		if q.Number != m.Number || m.Report == nil || q.To != "" {
 			continue
 		}
 		m.Report.Board = from
 		// The board looked at its clock halfway between question and answer.
-		m.Report.Ahead = m.Report.Clock.Sub(q.at.Add(time.Since(q.at) / 2)).Round(100 * time.Millisecond).Seconds()
+		m.Report.Ahead = m.Report.Clock.Sub(q.At.Add(time.Since(q.At) / 2)).Round(100 * time.Millisecond).Seconds()
 		select {
-		case q.answers <- *m.Report:
+		case q.Answers <- *m.Report:
 		default: // it answers more often than it was asked
 		}
 	}

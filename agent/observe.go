@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"muster/agent/internal/supervisor"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
@@ -20,12 +21,12 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 		Self: bootstrap.Self{ID: a.self.board.ID, Life: a.self.board.Life, Name: a.self.host, Patience: a.self.patience,
 			Was: a.self.was, Etcd: etcd.Minor(etcd.Version())},
 		Want: bootstrap.Want{Problem: a.profile.problem},
-		Etcd: a.runner.facts(now),
+		Etcd: a.runner.Facts(now),
 	}
-	if !a.runner.alive() {
+	if !a.runner.Alive() {
 		a.self.wear = a.self.wear.alone(now, etcd.Written())
 	}
-	a.self.lookAgain(now, a.runner.alive())
+	a.self.lookAgain(now, a.runner.Alive())
 	if a.self.disk.Hardware != bootstrap.MatchSame {
 		// A network interface may come late.
 		a.self.readHardware()
@@ -40,9 +41,9 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	o.Disk.Watched, o.Recalled = a.self.watched == a.self.board.Life, a.witness.Recalled
 	o.Seat, o.Order, o.Succession = a.operator.seat, a.orders.Present(now), a.orders.Succession
 	if o.Disk.Signature == bootstrap.MatchSame {
-		a.ledger.add(o.Disk.History.Ledger())
+		a.ledger.Add(o.Disk.History.Ledger())
 	}
-	o.Ledger = a.ledger.read()
+	o.Ledger = a.ledger.Read()
 	o.Restart, o.Turn = a.restart.wish, a.restart.turn
 	if a.fleet == nil {
 		return o
@@ -54,7 +55,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 }
 
 // observe adds what this board knows of its fleet, and of its place in it.
-func (f *fleet) observe(o *bootstrap.Observation, s *self, r *runner) {
+func (f *fleet) observe(o *bootstrap.Observation, s *self, r *supervisor.Runner) {
 	o.Self.PeerURL, o.Self.ClientURL, o.Self.Trouble = f.peerURL(), f.clientURL(), f.others.trouble
 	o.Self.Address = addressText(f.place.at)
 	if f.place.lacks != nil {
@@ -65,22 +66,22 @@ func (f *fleet) observe(o *bootstrap.Observation, s *self, r *runner) {
 	if o.Failed == "" {
 		o.Failed = f.agree.failure
 	}
-	o.Secret, o.Blocked = f.secretFacts(r), slices.Clone(f.reach.read())
+	o.Secret, o.Blocked = f.secretFacts(r), slices.Clone(f.reach.Read())
 	if f.others.gossip != nil {
-		f.others.lookAround(o, f.profile.Cluster, f.rotator.gossip())
+		f.others.lookAround(o, f.profile.Cluster, f.rotator.Gossip())
 	}
 	o.Pacing = f.pacing(s, r, o.Peers)
-	read := f.watch.read()
-	o.Cluster = bootstrap.Cluster{AsOf: read.listAt, ID: read.clusterID, Members: members(read.members),
-		Keys: read.keys, Fenced: read.fenced}
+	read := f.watch.Read()
+	o.Cluster = bootstrap.Cluster{AsOf: read.ListAt, ID: read.ClusterID, Members: members(read.Members),
+		Keys: read.Keys, Fenced: read.Fenced}
 	o.TellApart()
-	if r.serves() && !read.localAt.IsZero() {
+	if r.Serves() && !read.LocalAt.IsZero() {
 		o.Etcd.Quorum = bootstrap.QuorumLost
-		if read.local.Leader != "" {
+		if read.Local.Leader != "" {
 			o.Etcd.Quorum = bootstrap.QuorumHeld
 		}
-		o.Etcd.Leader, o.Etcd.LedBy = read.local.Leader == read.local.MemberID, read.local.Leader
-		o.Etcd.Learner = read.local.Learner
-		o.Etcd.Alarms, o.Etcd.AlarmOf = read.local.Alarms, read.local.AlarmOf
+		o.Etcd.Leader, o.Etcd.LedBy = read.Local.Leader == read.Local.MemberID, read.Local.Leader
+		o.Etcd.Learner = read.Local.Learner
+		o.Etcd.Alarms, o.Etcd.AlarmOf = read.Local.Alarms, read.Local.AlarmOf
 	}
 }

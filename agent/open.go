@@ -8,6 +8,10 @@ import (
 	"time"
 
 	"muster/agent/endpoint"
+	"muster/agent/internal/backup"
+	"muster/agent/internal/lostwrites"
+	"muster/agent/internal/monitor"
+	"muster/agent/internal/rotation"
 	"muster/agent/placing"
 	"muster/bootstrap/founding"
 	"muster/discovery"
@@ -40,22 +44,22 @@ func (a *Agent) follow(ctx context.Context) {
 }
 
 func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, error) {
-	f := &fleet{ledger: &a.ledger, watch: newWatch(a.self.board.ID), others: others{log: a.self.log}, log: a.self.log}
-	secrets, err := openRotator(a.self.dir, p, rotationHost{f, &a.self}, a.self.log)
+	f := &fleet{ledger: &a.ledger, watch: monitor.NewWatch(a.self.board.ID), others: others{log: a.self.log}, log: a.self.log}
+	secrets, err := rotation.OpenRotator(a.self.dir, p, rotationHost{f, &a.self}, a.self.log)
 	if err != nil {
 		return nil, err
 	}
-	if a.self.board.Fleet != nil && !secrets.sameFleet(*a.self.board.Fleet) {
+	if a.self.board.Fleet != nil && !secrets.SameFleet(*a.self.board.Fleet) {
 		return nil, &placing.ForeignFleetError{Has: *a.self.board.Fleet, Wants: p.Fleet()}
 	}
-	p = secrets.profile()
+	p = secrets.Profile()
 	if err := a.self.dropDamagedPlan(); err != nil {
 		return nil, err
 	}
 	if err := a.self.newLifeWithoutRecord(); err != nil {
 		return nil, err
 	}
-	authority, err := secrets.authority()
+	authority, err := secrets.Authority()
 	if err != nil {
 		return nil, err
 	}
@@ -71,9 +75,9 @@ func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, err
 	agree.givenUp = func(p *founding.Plan) bool { return a.self.board.GaveUp(p, agree.machine.Chosen()) }
 	ctx, cancel := context.WithCancel(ctx)
 	f.profile, f.rotator, f.certificates.authority, f.agree, f.cancel = p, secrets, authority, agree, cancel
-	f.keeper = newKeeper(a.self.dir, a.self.apart(), a.self.log)
-	f.restoreFile = newRestoreFile(a.self.dir, a.self.config.ConfigDir)
-	f.auditor = newAuditor(f.keeper, f.ledger)
+	f.keeper = backup.NewKeeper(a.self.dir, a.self.apart(), a.self.log)
+	f.restoreFile = backup.NewRestoreFile(a.self.dir, a.self.config.ConfigDir)
+	f.auditor = lostwrites.NewAuditor(f.keeper, f.ledger)
 	f.issuer.Open(a.self.dir.Path(), a.self.log)
 	agree.shown = f.others.showsPlan
 	selector := discovery.Selector{Fixed: a.self.config.Address, CIDR: p.Network.CIDR, Interface: p.Network.Interface}
@@ -84,19 +88,19 @@ func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, err
 		cancel()
 		return nil, err
 	}
-	f.workers.begin("reading the member list", func() { f.watch.run(ctx) })
-	f.workers.begin("reaching the members' ports", func() { f.reach.run(ctx) })
-	f.workers.begin("auditing the archive", func() { f.auditor.run(ctx) })
-	f.workers.begin("keeping snapshots", func() { f.keeper.run(ctx) })
-	f.workers.begin("reading the snapshot beside the profile", func() { f.restoreFile.run(ctx, f.keeper, p.Cluster) })
+	f.workers.begin("reading the member list", func() { f.watch.Run(ctx) })
+	f.workers.begin("reaching the members' ports", func() { f.reach.Run(ctx) })
+	f.workers.begin("auditing the archive", func() { f.auditor.Run(ctx) })
+	f.workers.begin("keeping snapshots", func() { f.keeper.Run(ctx) })
+	f.workers.begin("reading the snapshot beside the profile", func() { f.restoreFile.Run(ctx, f.keeper, p.Cluster) })
 	if at := p.Etcd.LocalEndpoint; at.IsValid() && at != netip.AddrPortFrom(a.self.config.Address,
 		uint16(p.Etcd.ClientPort)) {
 		// A board in a lab may be at the very address; its own member answers there then.
 		f.endpoint = endpoint.New(at, a.slot, a.self.log)
-		a.runner.leave = f.endpoint.Leave
+		a.runner.Leave = f.endpoint.Leave
 		f.workers.begin("the local endpoint", func() { f.endpoint.Run(ctx) })
 	}
-	if f.page = a.server.openPage(p, a.self.config.Address, a.self.log); f.page != nil {
+	if f.page = a.server.OpenPage(p, a.self.config.Address, a.self.log); f.page != nil {
 		f.workers.begin("the board's page", func() { f.page.Run(ctx) })
 	}
 	return f, nil

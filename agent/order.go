@@ -8,51 +8,52 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/internal/api"
 	"muster/bootstrap"
 )
 
 // take judges an order by what is known now.
-func (a *Agent) take(o order) {
+func (a *Agent) take(o api.Order) {
 	why := ""
 	switch {
-	case a.fleet != nil && bootstrap.OrderWaits(a.self.state, o.what):
+	case a.fleet != nil && bootstrap.OrderWaits(a.self.state, o.What):
 		a.orders.early = append(a.orders.early, o)
 		return
-	case o.what == bootstrap.OrderRestart:
+	case o.What == bootstrap.OrderRestart:
 		a.restart.ask(time.Now(), reasonToRestart(a.self.config.Version))
-	case o.what == bootstrap.OrderJoin:
+	case o.What == bootstrap.OrderJoin:
 		why = a.self.takePart()
 	case a.fleet == nil:
 		why = "this board has no profile and belongs to no fleet"
-	case o.what == bootstrap.OrderExpel && bootstrap.BacklogRefusal(a.self.state) != "":
+	case o.What == bootstrap.OrderExpel && bootstrap.BacklogRefusal(a.self.state) != "":
 		why = bootstrap.BacklogRefusal(a.self.state)
-	case o.what == bootstrap.OrderExpel && o.check:
-		why = a.fleet.rotator.expelRefusal(a.self.asSeen(), o.expelled)
-	case o.what == bootstrap.OrderRotate, o.what == bootstrap.OrderRotateFinish, o.what == bootstrap.OrderRotateStop,
-		o.what == bootstrap.OrderExpel:
-		o.answer <- a.fleet.rotator.changeSecret(a.self.asSeen(), o.what, o.expelled)
+	case o.What == bootstrap.OrderExpel && o.Check:
+		why = a.fleet.rotator.ExpelRefusal(a.self.asSeen(), o.Expelled)
+	case o.What == bootstrap.OrderRotate, o.What == bootstrap.OrderRotateFinish, o.What == bootstrap.OrderRotateStop,
+		o.What == bootstrap.OrderExpel:
+		o.Answer <- a.fleet.rotator.ChangeSecret(a.self.asSeen(), o.What, o.Expelled)
 		return
-	case o.cancel:
-		o.answer <- a.callOff()
+	case o.Cancel:
+		o.Answer <- a.callOff()
 		return
-	case o.what == bootstrap.OrderRecover && a.self.board.Intent.Do == bootstrap.IntentRecover &&
+	case o.What == bootstrap.OrderRecover && a.self.board.Intent.Do == bootstrap.IntentRecover &&
 		o.From != a.self.board.Intent.From:
 		why = "this board is already making a new cluster from " + cmp.Or(a.self.board.Intent.From, "its data") +
 			"; wait for that, or call it off with `agent recover --cancel`"
-	case o.what == bootstrap.OrderRecover && a.self.board.Intent.Do == bootstrap.IntentRecover:
+	case o.What == bootstrap.OrderRecover && a.self.board.Intent.Do == bootstrap.IntentRecover:
 		// Another owner, or another board, gave the same order.
-		o.answer <- ""
+		o.Answer <- ""
 		return
 	default:
 		s := a.self.state
 		s.Succession = o.Succession
-		why = bootstrap.OrderRefusal(s, o.what, a.fleet.keeper.inventory())
+		why = bootstrap.OrderRefusal(s, o.What, a.fleet.keeper.Inventory())
 	}
-	if why == "" && !o.check && o.what != bootstrap.OrderRestart && o.what != bootstrap.OrderJoin {
-		a.orders.Ordered = bootstrap.Ordered{Order: o.what, At: time.Now(), Succession: o.Succession}
-		a.self.log.Warn().Str("order", string(o.what)).Msg("an order was taken")
+	if why == "" && !o.Check && o.What != bootstrap.OrderRestart && o.What != bootstrap.OrderJoin {
+		a.orders.Ordered = bootstrap.Ordered{Order: o.What, At: time.Now(), Succession: o.Succession}
+		a.self.log.Warn().Str("order", string(o.What)).Msg("an order was taken")
 	}
-	o.answer <- why
+	o.Answer <- why
 }
 
 // callOff ends an order to recover, and returns why that is not possible, or "".
@@ -111,27 +112,27 @@ func (a *Agent) recoverByProfile(ctx context.Context) {
 const recoverAgain = time.Minute
 
 // takeExpulsion judges an order that another board has passed on, and returns why it is refused, or "".
-func (a *Agent) takeExpulsion(from string, e passedExpulsion) string {
+func (a *Agent) takeExpulsion(from string, e api.PassedExpulsion) string {
 	switch {
 	case !slices.Contains(e.Boards, from):
 		return "only a board that is itself expelled passes the order on"
 	case bootstrap.StillLooks(a.self.state):
 		// take would put the order off, and the loop must not wait for its own answer.
-		return stillLooks
+		return api.StillLooks
 	}
 	answer := make(chan string, 1)
-	a.take(order{what: bootstrap.OrderExpel, check: e.Check, expelled: e.Boards, answer: answer})
+	a.take(api.Order{What: bootstrap.OrderExpel, Check: e.Check, Expelled: e.Boards, Answer: answer})
 	return <-answer
 }
 
 // orders are what the owner has ordered and the loop has not begun.
 type orders struct {
 	bootstrap.Ordered
-	early []order // that cannot be judged yet
+	early []api.Order // that cannot be judged yet
 }
 
 // waiting gives the orders that came before enough was known, to judge them once more.
-func (o *orders) waiting() []order {
+func (o *orders) waiting() []api.Order {
 	early := o.early
 	o.early = nil
 	return early

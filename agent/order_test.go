@@ -11,6 +11,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/hardware"
+	"muster/agent/internal/api"
 	"muster/agent/placing"
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
@@ -105,10 +106,10 @@ func TestOnlyItsOwnerBringsALeftBoardBack(t *testing.T) {
 }
 
 func TestOrderIsJudgedByTheLoop(t *testing.T) {
-	a := &Agent{server: newServer(), self: self{log: zerolog.Nop()}, fleet: idleFleet(t)}
+	a := &Agent{server: api.NewServer(), self: self{log: zerolog.Nop()}, fleet: idleFleet(t)}
 	a.self.state.Disk.State = bootstrap.DiskEmpty
 	taken := make(chan struct{})
-	go func() { a.take(<-a.server.orders); close(taken) }()
+	go func() { a.take(<-a.server.Orders); close(taken) }()
 	if why, err := a.server.Order(t.Context(), bootstrap.OrderYield); err != nil || why == "" || a.orders.Order != "" {
 		t.Errorf("%q, %v, order %q", why, err, a.orders.Order)
 	}
@@ -116,7 +117,7 @@ func TestOrderIsJudgedByTheLoop(t *testing.T) {
 	// A board that holds data and is not at work has something to give up.
 	a.self.state.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Past: bootstrap.Past{Born: true}}
 	taken = make(chan struct{})
-	go func() { a.take(<-a.server.orders); close(taken) }()
+	go func() { a.take(<-a.server.Orders); close(taken) }()
 	why, err := a.server.Order(t.Context(), bootstrap.OrderYield)
 	<-taken
 	if err != nil || why != "" || a.orders.Order != bootstrap.OrderYield || time.Since(a.orders.At) > time.Minute {
@@ -156,7 +157,7 @@ func TestBacklogRefusesClaimAndExpel(t *testing.T) {
 	p.self.state.Here, p.self.state.Backlog = p.self.state.Now.Add(-10*time.Second), true
 	for _, what := range []bootstrap.Order{bootstrap.OrderClaim, bootstrap.OrderExpel} {
 		answer := make(chan string, 1)
-		p.take(order{what: what, answer: answer})
+		p.take(api.Order{What: what, Answer: answer})
 		if why := <-answer; why == "" || why != bootstrap.BacklogRefusal(p.self.state) {
 			t.Errorf("%s: %q", what, why)
 		}

@@ -3,6 +3,7 @@ package agent
 import (
 	"time"
 
+	"muster/agent/internal/supervisor"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
@@ -28,10 +29,10 @@ func tripStep(d time.Duration) int {
 }
 
 // pacing is what this board knows of the fleet's pace.
-func (f *fleet) pacing(s *self, r *runner, peers []bootstrap.Peer) bootstrap.Pacing {
+func (f *fleet) pacing(s *self, r *supervisor.Runner, peers []bootstrap.Peer) bootstrap.Pacing {
 	p := bootstrap.Pacing{Fixed: f.profile.Etcd.Heartbeat != 0, Kept: s.board.Pace, Own: measures(s.speed, 0)}
-	if r.running() {
-		p.Runs = bootstrap.Pace(r.started().Heartbeat.Milliseconds())
+	if r.Running() {
+		p.Runs = bootstrap.Pace(r.Started().Heartbeat.Milliseconds())
 	}
 	if g := f.others.gossip; g != nil {
 		far, trips := time.Duration(0), g.Trips()

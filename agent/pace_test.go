@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/internal/supervisor"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -174,7 +175,7 @@ func TestBadgeShowsADiskAsSlowOnlyAfterSixBusyHours(t *testing.T) {
 		{512, 0}, {0, 0}, {256, 0}, {512, 0}, {512, 0}, {512, 0}, {1024, 256}, {0, 256}, {512, 256}, {512, 512},
 		{8, 8}, {512, 8},
 	} {
-		p.childNews(childReport{event: etcd.Event{Kind: etcd.EventDisk, Used: hour.told}})
+		p.childNews(supervisor.ChildReport{Event: etcd.Event{Kind: etcd.EventDisk, Used: hour.told}})
 		if got := p.shown(t).Measures.Used; got != hour.shown {
 			t.Errorf("hour %d: the badge shows %d ms, want %d", i, got, hour.shown)
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"muster/agent/internal/monitor"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
@@ -15,7 +16,7 @@ func (a *Agent) throughQuorum(ctx context.Context, act bootstrap.Action) {
 	if a.operator.justDid(act, a.self.state.Now) {
 		return
 	}
-	t := a.fleet.watch.aimed()
+	t := a.fleet.watch.Aimed()
 	begun := a.operator.begin(ctx, func(ctx context.Context) outcome { return operate(ctx, t, act) })
 	if begun && act.Do == bootstrap.ReleaseTurn {
 		// While it is given back it is nothing to go down by.
@@ -25,13 +26,13 @@ func (a *Agent) throughQuorum(ctx context.Context, act bootstrap.Action) {
 
 // operate makes sure that the quorum lists what the decision rested on, makes the
 // one change, and reads the list again.
-func operate(ctx context.Context, t target, act bootstrap.Action) (out outcome) {
+func operate(ctx context.Context, t monitor.Target, act bootstrap.Action) (out outcome) {
 	out.action = act
-	if len(t.endpoints) == 0 {
+	if len(t.Endpoints) == 0 {
 		out.err = errors.New("no member of the cluster answers")
 		return out
 	}
-	c, err := etcd.Dial(t.client())
+	c, err := etcd.Dial(t.Client())
 	if err != nil {
 		out.err = err
 		return out
@@ -42,8 +43,8 @@ func operate(ctx context.Context, t target, act bootstrap.Action) (out outcome) 
 	case err != nil:
 		out.err = err
 		return out
-	case before.ClusterID != t.cluster:
-		out.err = fmt.Errorf("cluster %s answered instead of %s", before.ClusterID, t.cluster)
+	case before.ClusterID != t.Cluster:
+		out.err = fmt.Errorf("cluster %s answered instead of %s", before.ClusterID, t.Cluster)
 		return out
 	case !bootstrap.SameSeats(act.Members, members(before.Members)):
 		out.err = errListChanged
@@ -54,7 +55,7 @@ func operate(ctx context.Context, t target, act bootstrap.Action) (out outcome) 
 		out.err = effectOf(act.Do).quorum(ctx, c, t, before, &out)
 	}
 	out.at = time.Now()
-	if after, err := c.Members(ctx); err == nil && after.ClusterID == t.cluster {
+	if after, err := c.Members(ctx); err == nil && after.ClusterID == t.Cluster {
 		out.list = &after
 	}
 	return out
@@ -65,10 +66,10 @@ func (a *Agent) operated(out outcome) {
 	a.operator.busy = false
 	if f := a.fleet; f != nil {
 		if out.list != nil {
-			f.watch.take(*out.list, out.at)
+			f.watch.Take(*out.list, out.at)
 		}
 		// Who leads may have changed with it.
-		f.watch.kick.Send()
+		f.watch.Kick.Send()
 	}
 	act := out.action
 	if out.err != nil {

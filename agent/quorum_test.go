@@ -12,6 +12,8 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/internal/monitor"
+	"muster/agent/internal/supervisor"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -60,12 +62,12 @@ func TestOperationEndsWithTheAgent(t *testing.T) {
 }
 
 func TestOperateWithoutAMember(t *testing.T) {
-	out := operate(t.Context(), target{cluster: "c"}, bootstrap.Action{Do: bootstrap.Remove, Target: "m"})
+	out := operate(t.Context(), monitor.Target{Cluster: "c"}, bootstrap.Action{Do: bootstrap.Remove, Target: "m"})
 	if out.err == nil || out.list != nil || out.action.Do != bootstrap.Remove {
 		t.Errorf("%+v", out)
 	}
-	out = operate(t.Context(), target{cluster: "c", endpoints: []string{"https://127.0.0.1:1"},
-		files: etcd.TLSFiles{CA: "/nowhere"}}, bootstrap.Action{Do: bootstrap.Remove})
+	out = operate(t.Context(), monitor.Target{Cluster: "c", Endpoints: []string{"https://127.0.0.1:1"},
+		Files: etcd.TLSFiles{CA: "/nowhere"}}, bootstrap.Action{Do: bootstrap.Remove})
 	if out.err == nil || out.list != nil {
 		t.Errorf("with no certificate to read: %+v", out)
 	}
@@ -90,7 +92,7 @@ func TestAddressIsConfirmedByAListReadAfterwards(t *testing.T) {
 	another := update
 	another.Target = "m2"
 	f := &fleet{profile: loadProfile(t, loopbackProfile(t, 3, 3, loopback(t, 1)[0])),
-		place: place{at: netip.MustParseAddr("10.0.0.9")}, watch: newWatch("")}
+		place: place{at: netip.MustParseAddr("10.0.0.9")}, watch: monitor.NewWatch("")}
 	for name, c := range map[string]struct {
 		out       outcome
 		confirmed bool
@@ -138,19 +140,19 @@ func TestAddressIsConfirmedByAListReadAfterwards(t *testing.T) {
 func TestOperationOutcomes(t *testing.T) {
 	said := &lines{}
 	a := &Agent{operator: operator{chore: newChore()}, self: self{log: zerolog.New(said)},
-		reports: reporter{log: zerolog.New(said)}, fleet: &fleet{watch: newWatch("")}}
+		reports: reporter{log: zerolog.New(said)}, fleet: &fleet{watch: monitor.NewWatch("")}}
 	add := bootstrap.Action{Do: bootstrap.Add, Board: "b", Life: "b1", PeerURL: "u"}
 	list := etcd.MemberList{ClusterID: "c", Members: []etcd.Member{listed("m1")}}
 	seat := bootstrap.Seat{Member: "m2", Board: "b", Life: "b1"}
 	at := time.Now()
 	a.operated(outcome{action: add, list: &list, at: at, err: errListChanged})
-	if r := a.fleet.watch.read(); !r.listAt.Equal(at) || r.clusterID != "c" || a.reports.failure != "" ||
+	if r := a.fleet.watch.Read(); !r.ListAt.Equal(at) || r.ClusterID != "c" || a.reports.failure != "" ||
 		a.operator.seat != (bootstrap.Seat{}) || said.String() != "" {
 		t.Errorf("%+v, %q, seat %v, said %s", r, a.reports.failure, a.operator.seat, said)
 	}
 	a.operated(outcome{action: add, list: &etcd.MemberList{ClusterID: "c"}, at: at.Add(-time.Second),
 		err: errors.New("no answer")})
-	if r := a.fleet.watch.read(); len(r.members) != 1 || a.reports.failure != "no answer" ||
+	if r := a.fleet.watch.Read(); len(r.Members) != 1 || a.reports.failure != "no answer" ||
 		a.operator.seat != (bootstrap.Seat{}) {
 		t.Errorf("%+v, %q, seat %v", r, a.reports.failure, a.operator.seat)
 	}
@@ -165,22 +167,22 @@ func TestOperationOutcomes(t *testing.T) {
 // quorum is one real member, and what an operator aims at.
 type quorum struct {
 	conf   etcd.Config
-	target target
+	target monitor.Target
 	client *etcd.Client
 	own    string // ID of the member
 }
 
 func startQuorum(t *testing.T) quorum {
 	t.Helper()
-	r := newRunner([]string{"/proc/self/exe", "etcd"}, zerolog.New(t.Output()))
+	r := supervisor.NewRunner([]string{"/proc/self/exe", "etcd"}, zerolog.New(t.Output()))
 	t.Cleanup(func() {
-		if err := r.stop(); err != nil {
+		if err := r.Stop(); err != nil {
 			t.Errorf("the child ended with %v", err)
 		}
 	})
 	q := quorum{conf: aloneAt(t, loopback(t, 1)[0])}
-	r.start(t.Context(), q.conf, nil)
-	awaitEtcd(t, r, "ready", r.serves)
+	r.Start(t.Context(), q.conf, nil)
+	awaitEtcd(t, r, "ready", r.Serves)
 	var err error
 	if q.client, err = etcd.Dial(etcd.ClientConfig{Endpoints: []string{q.conf.ClientURL}}); err != nil {
 		t.Fatal(err)
@@ -188,7 +190,7 @@ func startQuorum(t *testing.T) quorum {
 	t.Cleanup(func() { q.client.Close() })
 	first := q.list(t)
 	q.own = first.Members[0].ID
-	q.target = target{cluster: first.ClusterID, local: q.conf.ClientURL, endpoints: []string{q.conf.ClientURL}}
+	q.target = monitor.Target{Cluster: first.ClusterID, Local: q.conf.ClientURL, Endpoints: []string{q.conf.ClientURL}}
 	return q
 }
 
@@ -230,11 +232,11 @@ func TestChangedListStopsAnOperation(t *testing.T) {
 	update.Members = []bootstrap.Member{{ID: q.own, PeerURL: "http://10.0.0.1:2380"}}
 	out := operate(t.Context(), q.target, update)
 	if !errors.Is(out.err, errListChanged) || !notYet(out.err) || out.list == nil ||
-		!sameMembers(out.list.Members, first.Members) || out.at.Before(begun) {
+		!monitor.SameMembers(out.list.Members, first.Members) || out.at.Before(begun) {
 		t.Errorf("on a list that is not the quorum's: %+v", out)
 	}
 	foreign := q.target
-	foreign.cluster = "feed"
+	foreign.Cluster = "feed"
 	update.Members = members(first.Members)
 	if out := operate(t.Context(), foreign, update); out.err == nil || out.list != nil {
 		t.Errorf("in another cluster: %+v", out)
@@ -242,7 +244,7 @@ func TestChangedListStopsAnOperation(t *testing.T) {
 	if out := q.do(t, bootstrap.Action{Do: bootstrap.Start}); out.err == nil {
 		t.Error("a start went through the quorum")
 	}
-	if now := q.list(t); !sameMembers(now.Members, first.Members) {
+	if now := q.list(t); !monitor.SameMembers(now.Members, first.Members) {
 		t.Errorf("the list was changed to %+v", now)
 	}
 }

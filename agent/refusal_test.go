@@ -9,6 +9,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/internal/supervisor"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
@@ -79,7 +80,7 @@ func TestRefusedWords(t *testing.T) {
 // TestRefusalReachesTheObservation: by way of the operator, and it is logged nowhere.
 func TestRefusalReachesTheObservation(t *testing.T) {
 	said := &lines{}
-	a := &Agent{operator: operator{chore: newChore()}, runner: newRunner(nil, zerolog.Nop()),
+	a := &Agent{operator: operator{chore: newChore()}, runner: supervisor.NewRunner(nil, zerolog.Nop()),
 		self: self{log: zerolog.New(said), disk: bootstrap.Disk{State: bootstrap.DiskEmpty,
 			Hardware: bootstrap.MatchSame}}, reports: reporter{log: zerolog.New(said)}}
 	promote := bootstrap.Action{Do: bootstrap.Promote, Target: "m2"}

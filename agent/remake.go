@@ -10,6 +10,7 @@ import (
 
 	"muster/agent/applications"
 	"muster/agent/control"
+	"muster/agent/internal/backup"
 	"muster/agent/snapshots"
 	"muster/agent/statedir"
 	"muster/bootstrap"
@@ -57,7 +58,7 @@ func (r *remaking) remake(s *self, f *fleet) (ready bool, err error) {
 				uint64(r.source.First/etcd.Leap)+1, r.source.clusters()))
 		}
 		if s.board.Intent.FromFile() {
-			f.restoreFile.restored(r.source.origin, f.origin(s))
+			f.restoreFile.Restored(r.source.origin, f.origin(s))
 		}
 		return true, nil
 	case time.Now().Before(r.retryAt):
@@ -86,12 +87,12 @@ func (f *fleet) build(s *self, next statedir.Record, plan founding.Plan) (m made
 		return m, err
 	}
 	size, err := etcd.DatabaseSize(s.dir.Path("etcd"))
-	unpacked := f.keeper.unpacked
+	unpacked := f.keeper.Unpacked
 	switch {
 	case s.board.Intent.FromFile():
-		size, err, unpacked = f.restoreFile.snapshot().Size, nil, f.keeper.unpackedFile
+		size, err, unpacked = f.restoreFile.Snapshot().Size, nil, f.keeper.UnpackedFile
 	case from != "":
-		size, err = f.keeper.sizeOf(from), nil
+		size, err = f.keeper.SizeOf(from), nil
 	}
 	if err == nil {
 		// A copy and a new log; a snapshot is unpacked besides.
@@ -125,11 +126,11 @@ func (f *fleet) build(s *self, next statedir.Record, plan founding.Plan) (m made
 	})
 	if err == nil {
 		shared := m.Last
-		if kept, _ := f.keeper.named(from); from != "" && cmp.Or(kept.Cluster, snapshotCluster(m.origin)) != s.cluster() {
+		if kept, _ := f.keeper.Named(from); from != "" && cmp.Or(kept.Cluster, backup.SnapshotCluster(m.origin)) != s.cluster() {
 			shared = 1 // the snapshot's revisions say nothing about another cluster: all writes of that one count
 		}
 		// A board that returns later compares its data with the new cluster from this revision on.
-		f.ledger.add(bootstrap.Ledger{Branches: []bootstrap.Branch{
+		f.ledger.Add(bootstrap.Ledger{Branches: []bootstrap.Branch{
 			{Cluster: bootstrap.FormatID(plan.ClusterID()), Revision: shared}}})
 		s.log.Info().Int64("revision", m.First).Dur("took_ms", time.Since(begun)).
 			Msg("the data of the new cluster is complete")
@@ -155,9 +156,9 @@ func (r *remaking) drop(d *statedir.Dir) error {
 
 // origin is what a snapshot that is taken now says about the fleet.
 func (f *fleet) origin(s *self) control.Origin {
-	e := f.rotator.epoch()
+	e := f.rotator.Epoch()
 	o := control.Origin{Format: snapshots.ManifestFormat, Fleet: f.profile.Cluster, Clusters: []string{},
-		Secrets: []string{e.Secret}, Replaced: f.rotator.replaced()}
+		Secrets: []string{e.Secret}, Replaced: f.rotator.Replaced()}
 	if p := s.state.Plan; p != nil {
 		o.Clusters = append(slices.Clone(p.Former), bootstrap.FormatID(p.ClusterID()))
 	}
@@ -186,5 +187,5 @@ func (f *fleet) takeManifest(file string) (*control.Origin, error) {
 
 // lookAtRestoreFile returns the facts about the snapshot beside the profile.
 func (f *fleet) lookAtRestoreFile(s *self) bootstrap.RestoreFile {
-	return f.restoreFile.look(s.state, s.cluster(), s.board.Intent.FromFile())
+	return f.restoreFile.Look(s.state, s.cluster(), s.board.Intent.FromFile())
 }

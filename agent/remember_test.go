@@ -8,6 +8,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/internal/supervisor"
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
@@ -32,7 +33,7 @@ func TestLogThatIsSeenIsRemembered(t *testing.T) {
 			intent := bootstrap.Intent{Do: bootstrap.IntentFound, Plan: "p"}
 			a := &Agent{self: self{dir: newDir(t), disk: c.disk, board: statedir.Record{ID: "a",
 				Record: bootstrap.Record{Life: "a1", Past: bootstrap.Past{Intent: intent}}}},
-				runner: newRunner(nil, zerolog.Nop())}
+				runner: supervisor.NewRunner(nil, zerolog.Nop())}
 			if err := a.self.remember(a.fleet.inUse()); err != nil {
 				t.Fatal(err)
 			}
@@ -53,7 +54,7 @@ func TestDoubtIsRemembered(t *testing.T) {
 	a := &Agent{self: self{dir: newDir(t), board: statedir.Record{ID: "a",
 		Record: bootstrap.Record{Life: "a1", Past: bootstrap.Past{Born: true}}},
 		disk: bootstrap.Disk{State: bootstrap.DiskMember, Signature: bootstrap.MatchSame, Cluster: "c"}},
-		runner: newRunner(nil, zerolog.Nop())}
+		runner: supervisor.NewRunner(nil, zerolog.Nop())}
 	a.self.state.Disk = a.self.disk
 	if err := a.self.remember(a.fleet.inUse()); err != nil || a.self.board.Doubted ||
 		wholefile.Exists(a.self.dir.Path("board.json")) {
@@ -107,7 +108,7 @@ func TestBoardWithoutItsPromisesDrawsANewLife(t *testing.T) {
 func TestRepairedDiskIsNoticed(t *testing.T) {
 	s := newDir(t)
 	a := &Agent{self: self{dir: s, board: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1"}},
-		disk: bootstrap.Disk{State: bootstrap.DiskMember}}, runner: newRunner(nil, zerolog.Nop())}
+		disk: bootstrap.Disk{State: bootstrap.DiskMember}}, runner: supervisor.NewRunner(nil, zerolog.Nop())}
 	if a.self.lookAgain(time.Now(), false); a.self.disk.Signature != bootstrap.MatchUnknown {
 		t.Fatalf("signature %v before the file is back", a.self.disk.Signature)
 	}

@@ -6,6 +6,8 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/internal/monitor"
+	"muster/agent/internal/supervisor"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -23,7 +25,7 @@ func TestMemberListComesFromChild(t *testing.T) {
 		Record: bootstrap.Record{Life: "a1"}}}, runner: r}
 	hear := func(e etcd.Event, own, other string) {
 		t.Helper()
-		a.childNews(childReport{event: e})
+		a.childNews(supervisor.ChildReport{Event: e})
 		o := bootstrap.Observation{Now: time.Now(), Disk: a.self.disk,
 			Cluster: bootstrap.Cluster{AsOf: time.Now(), ID: "c",
 				Members: members(list("https://10.0.9.1:2380", "https://10.0.9.2:2380"))}}
@@ -54,14 +56,14 @@ func TestStrandedStopIsWrittenDown(t *testing.T) {
 		}
 		act := bootstrap.Action{Do: bootstrap.Stop, Row: why, Abrupt: true}
 		undo := block(t, a.self.dir, "board.json")
-		if err := a.stop(t.Context(), act); (err != nil) != want || r.stopping() == want || a.self.board.Readdressed {
-			t.Errorf("%s, and nothing can be written: %v, ending %v, in memory %v", why, err, r.stopping(),
+		if err := a.stop(t.Context(), act); (err != nil) != want || r.Stopping() == want || a.self.board.Readdressed {
+			t.Errorf("%s, and nothing can be written: %v, ending %v, in memory %v", why, err, r.Stopping(),
 				a.self.board.Readdressed)
 		}
 		undo()
-		if err := a.stop(t.Context(), act); err != nil || !r.stopping() || a.self.board.Readdressed != want ||
+		if err := a.stop(t.Context(), act); err != nil || !r.Stopping() || a.self.board.Readdressed != want ||
 			onDisk(t, a.self.dir).Readdressed != want {
-			t.Errorf("%s: %v, ending %v, in memory %v, on disk %+v", why, err, r.stopping(), a.self.board.Readdressed,
+			t.Errorf("%s: %v, ending %v, in memory %v, on disk %+v", why, err, r.Stopping(), a.self.board.Readdressed,
 				onDisk(t, a.self.dir))
 		}
 	}
@@ -70,15 +72,15 @@ func TestStrandedStopIsWrittenDown(t *testing.T) {
 // TestListIsAskedForAtOnce: the watch rests, so whatever makes a list old has to
 // wake it.
 func TestListIsAskedForAtOnce(t *testing.T) {
-	a := &Agent{self: self{dir: newDir(t)}, fleet: &fleet{watch: newWatch("")}, runner: &runner{}}
-	a.childNews(childReport{event: etcd.Event{Kind: etcd.EventMembers}})
+	a := &Agent{self: self{dir: newDir(t)}, fleet: &fleet{watch: monitor.NewWatch("")}, runner: &supervisor.Runner{}}
+	a.childNews(supervisor.ChildReport{Event: etcd.Event{Kind: etcd.EventMembers}})
 	select {
-	case <-a.fleet.watch.kick:
+	case <-a.fleet.watch.Kick:
 	default:
 		t.Error("another list in this board's own database wakes nobody")
 	}
 	a.fleet = nil
-	a.childNews(childReport{event: etcd.Event{Kind: etcd.EventMembers}})
+	a.childNews(supervisor.ChildReport{Event: etcd.Event{Kind: etcd.EventMembers}})
 }
 
 // TestLogEndComesFromTheChild: while a child runs, what it told last stands. Until it tells
@@ -86,14 +88,14 @@ func TestListIsAskedForAtOnce(t *testing.T) {
 func TestLogEndComesFromTheChild(t *testing.T) {
 	told := bootstrap.Mark{Term: 3, Index: 91}
 	a := &Agent{self: self{dir: newDir(t), board: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}},
-		runner: newRunner(nil,
+		runner: supervisor.NewRunner(nil,
 			zerolog.Nop())}
 	a.self.disk.Log = bootstrap.Mark{Term: 2, Index: 90}
-	a.childNews(childReport{event: etcd.Event{Kind: etcd.EventStarted, MemberID: "m1", ClusterID: "c"}})
+	a.childNews(supervisor.ChildReport{Event: etcd.Event{Kind: etcd.EventStarted, MemberID: "m1", ClusterID: "c"}})
 	if a.self.disk.Log != (bootstrap.Mark{}) {
 		t.Errorf("after the start: %v, want nothing known", a.self.disk.Log)
 	}
-	a.childNews(childReport{event: etcd.Event{Kind: etcd.EventMark, Mark: told}})
+	a.childNews(supervisor.ChildReport{Event: etcd.Event{Kind: etcd.EventMark, Mark: told}})
 	if a.self.disk.Log != told {
 		t.Errorf("after it was told: %v, want %v", a.self.disk.Log, told)
 	}

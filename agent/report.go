@@ -8,6 +8,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/events"
+	"muster/agent/internal/api"
 	"muster/bootstrap"
 )
 
@@ -30,7 +31,7 @@ func (s *self) tellSystemd(act bootstrap.Action) {
 		s.log.Warn().Err(err).Msg("systemd does not hear that the agent is ready")
 	}
 	_ = s.notify.Alive() // without systemd there is nobody to hear it
-	_ = s.notify.Status(statusLine(act, texts(s.state.Warnings)))
+	_ = s.notify.Status(statusLine(act, api.Texts(s.state.Warnings)))
 }
 
 // decided logs a decision when its row changes, when the board begins or ceases to hold, and at the first hint in a
@@ -70,11 +71,11 @@ func (r *reporter) plays(role string) {
 }
 
 // saw keeps what is new in the fleet.
-func (r *reporter) saw(v *publication) {
+func (r *reporter) saw(v *api.Publication) {
 	if r.events == nil {
 		return
 	}
-	for _, e := range r.sights.news(v.state.Now, v.sees()) {
+	for _, e := range r.sights.news(v.State.Now, v.Sees()) {
 		r.events.Add(e)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/control"
+	"muster/agent/internal/monitor"
 	"muster/bootstrap"
 )
 
@@ -99,7 +100,7 @@ func TestTurnIsKnownToEtcdOnly(t *testing.T) {
 func TestTurnBeingReleasedIsNotHeld(t *testing.T) {
 	has := bootstrap.Turn{Until: time.Now().Add(time.Minute)}
 	a := &Agent{operator: operator{chore: newChore()}, self: self{log: zerolog.Nop()}, restart: restart{turn: has},
-		fleet: &fleet{watch: newWatch("")}}
+		fleet: &fleet{watch: monitor.NewWatch("")}}
 	a.self.state.Now = time.Now()
 	defer a.operator.end()
 	a.throughQuorum(t.Context(), bootstrap.Action{Do: bootstrap.TakeTurn})

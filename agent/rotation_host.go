@@ -3,6 +3,9 @@ package agent
 import (
 	"context"
 
+	"muster/agent/internal/api"
+	"muster/agent/internal/rotation"
+	"muster/agent/internal/supervisor"
 	"muster/bootstrap"
 	"muster/discovery"
 	"muster/profiles"
@@ -36,7 +39,7 @@ func (h rotationHost) Use(p *profiles.Profile, keys discovery.Secrets) error {
 	f := h.fleet
 	f.profile = p
 	if f.page != nil {
-		f.page.SetToken(pageToken(p))
+		f.page.SetToken(api.PageToken(p))
 	}
 	if f.others.gossip == nil {
 		return nil
@@ -45,14 +48,14 @@ func (h rotationHost) Use(p *profiles.Profile, keys discovery.Secrets) error {
 }
 
 // asSeen describes this board for the rotator.
-func (s *self) asSeen() seenBoard {
-	return seenBoard{ID: s.gossipID(), Life: s.board.Life, State: &s.state}
+func (s *self) asSeen() rotation.SeenBoard {
+	return rotation.SeenBoard{ID: s.gossipID(), Life: s.board.Life, State: &s.state}
 }
 
 // secretFacts describes the secrets for the decision.
-func (f *fleet) secretFacts(r *runner) bootstrap.Secrets {
-	s := f.rotator.facts(f.others.sightings())
-	if r.alive() {
+func (f *fleet) secretFacts(r *supervisor.Runner) bootstrap.Secrets {
+	s := f.rotator.Facts(f.others.sightings())
+	if r.Alive() {
 		s.Runs = f.etcdTrusts
 	}
 	s.Looks = f.others.gossip != nil && f.others.gossip.Looks()
@@ -62,7 +65,7 @@ func (f *fleet) secretFacts(r *runner) bootstrap.Secrets {
 // advance enters the next phase of a rotation, or catches up with one that did not wait for this board.
 func (a *Agent) advance(_ context.Context, act bootstrap.Action) error {
 	if act.Row != bootstrap.Late {
-		return a.fleet.rotator.advance()
+		return a.fleet.rotator.Advance()
 	}
-	return a.fleet.rotator.catchUp(a.fleet.others.sightings(), func() { a.runner.end(true) })
+	return a.fleet.rotator.CatchUp(a.fleet.others.sightings(), func() { a.runner.End(true) })
 }

@@ -10,6 +10,8 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/events"
+	"muster/agent/internal/api"
+	"muster/agent/internal/supervisor"
 	"muster/agent/placing"
 	"muster/agent/statedir"
 	"muster/bootstrap"
@@ -47,12 +49,12 @@ func Run(ctx context.Context, c Config) error {
 	down := ctx.Done()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	sockets, err := listen(c.RunDir)
+	sockets, err := api.Listen(c.RunDir)
 	if err != nil {
 		return err
 	}
 	var serving sync.WaitGroup
-	serving.Go(func() { sockets.serve(ctx, a.server, c.RunDir, a.self.log) })
+	serving.Go(func() { sockets.Serve(ctx, a.server, c.RunDir, a.self.log) })
 	defer serving.Wait()
 	defer cancel()
 	if unusable != nil {
@@ -72,14 +74,14 @@ func Run(ctx context.Context, c Config) error {
 
 // newAgent reads who this board is. With an error for which standsStill is true the agent is of use to standStill alone.
 func newAgent(c Config, s *statedir.Dir) (*Agent, error) {
-	a := &Agent{self: self{config: c, log: c.Log, dir: s, host: c.Name}, server: newServer(),
+	a := &Agent{self: self{config: c, log: c.Log, dir: s, host: c.Name}, server: api.NewServer(),
 		reports: reporter{log: c.Log}, operator: operator{chore: newChore()}, cleaner: cleaner{chore: newChore()},
 		witness: witness{asked: map[string]time.Time{}}, slot: systemd.OpenSlot("local_endpoint")}
 	if _, err := a.self.readHost(); err != nil {
 		return nil, err
 	}
-	a.server.started, a.server.run = time.Now(), randomHex(4)
-	a.self.wear = wear{since: a.server.started, before: etcd.Written()}
+	a.server.Started, a.server.Run = time.Now(), randomHex(4)
+	a.self.wear = wear{since: a.server.Started, before: etcd.Written()}
 	a.self.readHardware()
 	if a.self.hardware.BoardID() == "" {
 		return nil, ErrNoIdentity
@@ -112,13 +114,13 @@ func newAgent(c Config, s *statedir.Dir) (*Agent, error) {
 	}
 	a.self.patience = rand.N(time.Second)
 	a.restart.turn.Unknown = true
-	a.runner = newRunner(c.Child, a.self.log.With().Str("from", "etcd").Logger())
-	a.runner.lock = s.Lock()
+	a.runner = supervisor.NewRunner(c.Child, a.self.log.With().Str("from", "etcd").Logger())
+	a.runner.Lock = s.Lock()
 	if a.witness.Bearers, err = s.Bearers(); err != nil {
 		// It is learned again from the living.
 		a.self.log.Warn().Err(err).Msg("owners.json cannot be read; it will be relearned from the other boards")
 	}
-	a.ledger.open(s, a.self.log)
+	a.ledger.Open(s, a.self.log)
 	a.self.storage = s.Storage(a.self.log)
 	a.self.measure()
 	a.profile = profileFile{path: placing.ProfilePath(c.ConfigDir), state: c.StateDir}
@@ -131,12 +133,12 @@ func newAgent(c Config, s *statedir.Dir) (*Agent, error) {
 
 // keepEvents lets events of earlier runs be read, and keeps those of this one.
 func (a *Agent) keepEvents() {
-	log, err := events.Open(a.self.dir.Path("events.jsonl"), a.server.run)
+	log, err := events.Open(a.self.dir.Path("events.jsonl"), a.server.Run)
 	if err != nil {
 		a.self.log.Warn().Err(err).Msg("no events are kept")
 		return
 	}
-	a.reports.events, a.server.eventLog, a.reports.sights = log, log, recalled(log.After(0))
+	a.reports.events, a.server.EventLog, a.reports.sights = log, log, recalled(log.After(0))
 	log.Add(control.Event{Kind: "agent", Name: "started", Text: "agent " + a.self.config.Version + " started"})
 }
 
@@ -148,7 +150,7 @@ func (a *Agent) shutdown() error {
 	// etcd ends here.
 	operated := within(a.self.log, "a change through the quorum", endLimit, a.operator.end)
 	// An etcd that even SIGKILL does not end still holds the lock on the state directory: the next agent waits for it.
-	stopped := within(a.self.log, "etcd", childGrace+endLimit, a.runner.stop)
+	stopped := within(a.self.log, "etcd", supervisor.ChildGrace+endLimit, a.runner.Stop)
 	cleared := within(a.self.log, "clearing the archive", endLimit, a.cleaner.end)
 	var closed error
 	if a.fleet != nil {

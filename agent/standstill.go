@@ -39,12 +39,12 @@ func (a *Agent) standStill(down <-chan struct{}, cause error) error {
 			return a.self.notify.Stopping()
 		case <-restart:
 			return ErrRestart
-		case o := <-a.server.orders:
-			if o.what != bootstrap.OrderRestart {
-				o.answer <- act.Why
+		case o := <-a.server.Orders:
+			if o.What != bootstrap.OrderRestart {
+				o.Answer <- act.Why
 				break
 			}
-			o.answer <- ""
+			o.Answer <- ""
 			restart, look = time.After(answerTime), nil
 		case <-look:
 			if self.Newer != "" {

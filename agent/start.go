@@ -8,6 +8,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/internal/etcdconfig"
+	"muster/agent/internal/supervisor"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
@@ -22,7 +23,7 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 	c := etcdconfig.WithProfile(f.certificates.server(a.self.memory), f.profile.Etcd)
 	f.etcdTrusts = ""
 	if f.profile.Etcd.TLS {
-		f.etcdTrusts = f.rotator.epoch().Trusts()
+		f.etcdTrusts = f.rotator.Epoch().Trusts()
 	}
 	c.Name, c.Dir = bootstrap.BoardNames(a.self.state)[a.self.board.ID], a.self.dir.Path("etcd")
 	c.PeerURL, c.ClientURL = f.peerURL(), f.clientURL()
@@ -37,7 +38,7 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 			Msg("etcd is started from its data")
 		c.Eras = a.eras(act.Eras)
 		a.self.watched = a.self.board.Life
-		a.runner.start(ctx, c, f.keeper.beforeUpgrade(control.Snapshot{Cluster: a.self.disk.Cluster,
+		a.runner.Start(ctx, c, f.keeper.BeforeUpgrade(control.Snapshot{Cluster: a.self.disk.Cluster,
 			Etcd: a.self.disk.Etcd, From: c.Name}))
 		return nil
 	}
@@ -58,7 +59,7 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 		c.StartAfter = first.PeerURL
 	}
 	a.self.watched = a.self.board.Life
-	a.runner.start(ctx, c, nil)
+	a.runner.Start(ctx, c, nil)
 	return nil
 }
 
@@ -97,40 +98,40 @@ func (a *Agent) startInSeat(ctx context.Context, act bootstrap.Action, c etcd.Co
 	a.self.log.Info().Str("state", string(act.Row)).Str("member_id", c.WantMember).Str("cluster_id", c.WantCluster).
 		Str("initial_cluster", c.InitialCluster).Msg("joining as a learner")
 	a.self.disk.Members, a.self.watched = act.Members, a.self.board.Life
-	a.runner.start(ctx, c, nil)
+	a.runner.Start(ctx, c, nil)
 	return nil
 }
 
 // childNews takes a report of the child, and what is known of the disk from it.
-func (a *Agent) childNews(n childReport) {
-	started, ended := a.runner.note(time.Now(), n)
+func (a *Agent) childNews(n supervisor.ChildReport) {
+	started, ended := a.runner.Note(time.Now(), n)
 	if ended {
 		a.self.wear = a.self.wear.count(time.Now(), etcd.Written())
 		begun := time.Now()
 		a.self.inspect()
 		// Reading the data is no pause: whoever asks why etcd does not run must be able to see it.
-		a.runner.delayRetry(time.Since(begun))
+		a.runner.DelayRetry(time.Since(begun))
 		// What follows rests on what the others say from now on.
 		a.fleet.askNow()
 		return
 	}
 	switch {
-	case n.event.Kind == etcd.EventMembers:
-		a.self.listed(n.event.Members)
+	case n.Event.Kind == etcd.EventMembers:
+		a.self.listed(n.Event.Members)
 		a.fleet.askNow()
 		return
-	case n.event.Kind == etcd.EventMark:
-		a.self.disk.Log, a.self.disk.History = n.event.Mark, a.self.disk.History.Applied(n.event.Mark)
+	case n.Event.Kind == etcd.EventMark:
+		a.self.disk.Log, a.self.disk.History = n.Event.Mark, a.self.disk.History.Applied(n.Event.Mark)
 		return
-	case n.event.Kind == etcd.EventHistory:
-		a.self.disk.History = n.event.History
+	case n.Event.Kind == etcd.EventHistory:
+		a.self.disk.History = n.Event.History
 		return
-	case n.event.Kind == etcd.EventDisk:
-		a.self.wear = a.self.wear.count(time.Now(), etcd.Written()+n.event.Written)
-		if n.event.Used == 0 {
+	case n.Event.Kind == etcd.EventDisk:
+		a.self.wear = a.self.wear.count(time.Now(), etcd.Written()+n.Event.Written)
+		if n.Event.Used == 0 {
 			return
 		}
-		if err := a.self.dir.KeepUsed(&a.self.speed, n.event.Used); err != nil {
+		if err := a.self.dir.KeepUsed(&a.self.speed, n.Event.Used); err != nil {
 			a.self.log.Warn().Err(err).Msg("how fast this board's disk is could not be written down")
 		}
 		return
@@ -139,10 +140,10 @@ func (a *Agent) childNews(n childReport) {
 	}
 	a.self.owesSkip = ""
 	a.self.disk = bootstrap.Disk{State: bootstrap.DiskMember, History: a.self.disk.History,
-		Cluster: n.event.ClusterID, Member: n.event.MemberID,
-		PeerURL: a.runner.started().PeerURL, Hardware: a.self.disk.Hardware, Etcd: a.self.disk.Etcd,
+		Cluster: n.Event.ClusterID, Member: n.Event.MemberID,
+		PeerURL: a.runner.Started().PeerURL, Hardware: a.self.disk.Hardware, Etcd: a.self.disk.Etcd,
 		Signature: a.self.dir.SignatureMatch(a.self.board)}
-	a.self.listed(n.event.Members)
+	a.self.listed(n.Event.Members)
 	if err := a.self.remember(a.fleet.inUse()); err != nil {
 		a.self.log.Error().Err(err).Msg("that a member was started is not on disk yet; it will be retried")
 	}
@@ -156,10 +157,10 @@ func (a *Agent) stop(_ context.Context, act bootstrap.Action) error {
 			return err
 		}
 	}
-	if !a.runner.stopping() {
+	if !a.runner.Stopping() {
 		a.self.log.Info().Str("state", string(act.Row)).Msg("etcd is stopped: " + act.Why)
 	}
-	a.runner.end(act.Abrupt)
+	a.runner.End(act.Abrupt)
 	return nil
 }
 
@@ -167,9 +168,9 @@ func (a *Agent) stop(_ context.Context, act bootstrap.Action) error {
 // what gossip, the local endpoint and readers of the status know would be lost with
 // it, and systemd would have to bring it back.
 func (a *Agent) restartEtcd(_ context.Context, act bootstrap.Action) error {
-	if !a.runner.stopping() {
+	if !a.runner.Stopping() {
 		a.self.log.Info().Str("state", string(act.Row)).Msg(act.Why)
 	}
-	a.runner.end(false)
+	a.runner.End(false)
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/internal/api"
 )
 
 // TestStatusSocketTakesNoOrders: every user of a board may open it.
@@ -53,7 +54,7 @@ func TestStatusSocketTakesNoOrders(t *testing.T) {
 		}
 	}
 	// Whoever keeps all its connections is in nobody's way but on this socket, and there not for long.
-	for range statusReaders {
+	for range api.StatusReaders {
 		idle, err := net.Dial("unix", path)
 		if err != nil {
 			t.Fatal(err)

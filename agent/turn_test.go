@@ -13,6 +13,11 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/hardware"
+	"muster/agent/internal/backup"
+	"muster/agent/internal/lostwrites"
+	"muster/agent/internal/monitor"
+	"muster/agent/internal/rotation"
+	"muster/agent/internal/supervisor"
 	"muster/agent/placing"
 	"muster/agent/statedir"
 	"muster/bootstrap"
@@ -123,21 +128,21 @@ func loadProfile(t *testing.T, path string) *profiles.Profile {
 }
 
 // startingEtcd returns a supervisor whose child stays in its start until it is stopped.
-func startingEtcd(t *testing.T, c etcd.Config) *runner {
-	r := newRunner(nil, zerolog.Nop())
-	r.start(t.Context(), c, func(ctx context.Context) { <-ctx.Done() })
+func startingEtcd(t *testing.T, c etcd.Config) *supervisor.Runner {
+	r := supervisor.NewRunner(nil, zerolog.Nop())
+	r.Start(t.Context(), c, func(ctx context.Context) { <-ctx.Done() })
 	return r
 }
 
 // awaitEtcd passes the child's reports to the supervisor until the condition holds.
-func awaitEtcd(t *testing.T, r *runner, what string, ok func() bool) {
+func awaitEtcd(t *testing.T, r *supervisor.Runner, what string, ok func() bool) {
 	t.Helper()
 	for late := time.After(time.Minute); !ok(); {
 		select {
-		case n := <-r.reports:
-			r.note(time.Now(), n)
+		case n := <-r.Reports:
+			r.Note(time.Now(), n)
 		case <-late:
-			t.Fatalf("never %s; %+v", what, r.facts(time.Now()))
+			t.Fatalf("never %s; %+v", what, r.Facts(time.Now()))
 		}
 	}
 }
@@ -146,11 +151,11 @@ func awaitEtcd(t *testing.T, r *runner, what string, ok func() bool) {
 func idleFleet(t *testing.T) *fleet {
 	t.Helper()
 	s := &self{dir: newDir(t), config: Config{ConfigDir: t.TempDir()}}
-	f := &fleet{profile: loadProfile(t, loopbackProfile(t, 3, 3, loopback(t, 1)[0])), watch: newWatch(""),
-		ledger: &ledger{}, keeper: newKeeper(s.dir, s.apart(), s.log), restoreFile: newRestoreFile(s.dir, s.config.ConfigDir)}
-	f.auditor = newAuditor(f.keeper, f.ledger)
+	f := &fleet{profile: loadProfile(t, loopbackProfile(t, 3, 3, loopback(t, 1)[0])), watch: monitor.NewWatch(""),
+		ledger: &lostwrites.Ledger{}, keeper: backup.NewKeeper(s.dir, s.apart(), s.log), restoreFile: backup.NewRestoreFile(s.dir, s.config.ConfigDir)}
+	f.auditor = lostwrites.NewAuditor(f.keeper, f.ledger)
 	var err error
-	if f.rotator, err = openRotator(s.dir, f.profile, rotationHost{f, s}, s.log); err != nil {
+	if f.rotator, err = rotation.OpenRotator(s.dir, f.profile, rotationHost{f, s}, s.log); err != nil {
 		t.Fatal(err)
 	}
 	return f

@@ -40,8 +40,8 @@ func (a *Agent) troubles() []bootstrap.Warning {
 			strconv.IntSize))
 	}
 	if a.fleet != nil {
-		add("snapshot", "the last snapshot failed, or a voter has other data", a.fleet.keeper.warning())
-		all = append(all, a.fleet.restoreFile.warnings(a.self.state, a.self.cluster())...)
+		add("snapshot", "the last snapshot failed, or a voter has other data", a.fleet.keeper.Warning())
+		all = append(all, a.fleet.restoreFile.Warnings(a.self.state, a.self.cluster())...)
 	}
 	if a.fleet != nil && a.fleet.endpoint != nil {
 		add("local-endpoint", "clients on this board cannot use the local endpoint", a.fleet.endpoint.Warning())

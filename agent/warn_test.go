@@ -11,6 +11,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/internal/api"
 	"muster/discovery"
 )
 
@@ -54,7 +55,7 @@ func TestOwnerIsToldOfTheArchiveOnce(t *testing.T) {
 		a.cleaner.cleared(outcome{warning: "the archive holds much"}, zerolog.Nop())
 		a.reports.warn(a.troubles())
 	}
-	if got := texts(a.troubles()); a.cleaner.busy || !slices.Contains(got, "the archive holds much") ||
+	if got := api.Texts(a.troubles()); a.cleaner.busy || !slices.Contains(got, "the archive holds much") ||
 		strings.Count(said.String(), "holds much") != 1 {
 		t.Errorf("warnings %q, said %s", got, said)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/internal/supervisor"
 	"muster/bootstrap/etcd"
 )
 
@@ -45,14 +46,14 @@ func TestWearOfAStandby(t *testing.T) {
 // TestWearCountsEveryProcessOnce: a running etcd tells of itself, and the kernel tells of those that have ended.
 func TestWearCountsEveryProcessOnce(t *testing.T) {
 	const told, byAnEnded = 300e6, 1200e6
-	a := &Agent{self: self{dir: newDir(t)}, runner: newRunner(nil, zerolog.Nop())}
+	a := &Agent{self: self{dir: newDir(t)}, runner: supervisor.NewRunner(nil, zerolog.Nop())}
 	a.self.wear = wear{since: time.Now().Add(-2 * time.Hour), before: etcd.Written()}
-	a.childNews(childReport{event: etcd.Event{Kind: etcd.EventDisk, Written: told}})
+	a.childNews(supervisor.ChildReport{Event: etcd.Event{Kind: etcd.EventDisk, Written: told}})
 	if got, known := a.self.wear.perDay(); !known || got < 12*told*0.99 || got > 12*told*1.01 {
 		t.Errorf("while etcd runs: %d bytes a day, %v; want 12 times those of two hours", got, known)
 	}
 	a.self.wear.before -= byAnEnded // as if the kernel's count had grown
-	a.childNews(childReport{exit: &etcd.Exit{Kind: etcd.ExitKilled}})
+	a.childNews(supervisor.ChildReport{Exit: &etcd.Exit{Kind: etcd.ExitKilled}})
 	if got, known := a.self.wear.perDay(); !known || got < 12*byAnEnded*0.99 || got > 12*byAnEnded*1.01 {
 		t.Errorf("after its end: %d bytes a day, %v; want 12 times those of two hours", got, known)
 	}

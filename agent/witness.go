@@ -52,7 +52,7 @@ func (w *witness) askRecall(s bootstrap.State, f *fleet) {
 
 // spreadLedger offers the ledger to boards that exchange state with this one, and sends this board's own news at once.
 func (f *fleet) spreadLedger() {
-	known, news := f.ledger.outgoing()
+	known, news := f.ledger.Outgoing()
 	if !known.Equal(f.agree.ledger) {
 		f.agree.ledger = known
 		f.agree.share(f.others.gossip)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/internal/supervisor"
 	"muster/bootstrap"
 	"muster/discovery"
 )
@@ -46,7 +47,7 @@ func TestAnswersAreKept(t *testing.T) {
 // how long what was shown may wait for it.
 func TestMarksAreSeldomWritten(t *testing.T) {
 	a := &Agent{self: self{dir: newDir(t), log: zerolog.Nop(), disk: bootstrap.Disk{Cluster: "c", Member: "m1"}},
-		runner: newRunner(nil, zerolog.Nop())}
+		runner: supervisor.NewRunner(nil, zerolog.Nop())}
 	now, index := time.Now(), uint64(100)
 	look := func(after time.Duration) uint64 {
 		now = now.Add(after)

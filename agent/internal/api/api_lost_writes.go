@@ -1,0 +1,33 @@
+package api
+
+import (
+	"context"
+	"fmt"
+
+	"muster/agent/control"
+)
+
+// DismissLostWrites ends the report on an archive entry of any board. The entry stays.
+func (s *Server) DismissLostWrites(_ context.Context, archive string) error {
+	v, err := s.inFleet()
+	if err != nil {
+		return err
+	}
+	if !v.Auditor.Dismiss(archive) {
+		return fmt.Errorf("no lost writes are reported for an archive entry %q; `agent status` names the entry", archive)
+	}
+	return nil
+}
+
+// lostWrites are the open reports, for the status.
+func (v *Publication) lostWrites() []control.LostWrites {
+	all := []control.LostWrites{}
+	for _, w := range v.State.Ledger.Open() {
+		out := control.LostWrites{Board: w.Board, Name: w.Name, Archive: w.Archive}
+		if out.Salvage, out.Restore, out.Dismiss = w.SalvageCommands(); w.Counted {
+			out.Keys = &w.Keys
+		}
+		all = append(all, out)
+	}
+	return all
+}

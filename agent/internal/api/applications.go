@@ -1,0 +1,194 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"muster/agent/control"
+	"muster/bootstrap/etcd"
+)
+
+// issuing is the present publication of a board that can issue certificates.
+func (s *Server) issuing() (*Publication, error) {
+	v, err := s.seen()
+	switch {
+	case err != nil:
+		return nil, err
+	case v.Issuer == nil:
+		return nil, errors.New("this board has no profile and belongs to no fleet")
+	case !v.Profile.Etcd.TLS:
+		return nil, fmt.Errorf("%w: the profile says etcd.tls: false, so nobody has a certificate", control.ErrRefused)
+	}
+	return v, nil
+}
+
+// administer is issuing, with a client that may change the users of etcd.
+func (s *Server) administer() (*Publication, *etcd.Client, error) {
+	v, err := s.issuing()
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(v.Target.Endpoints) == 0 {
+		return nil, nil, errors.New("no member of the cluster answers")
+	}
+	c, err := etcd.Dial(v.Target.Client())
+	return v, c, err
+}
+
+// Certificates lists what was issued to applications, on any board.
+func (s *Server) Certificates(context.Context) ([]control.Certificate, error) {
+	v, err := s.seen()
+	if err != nil || v.Issuer == nil {
+		return []control.Certificate{}, err
+	}
+	return v.Issuer.List(), nil
+}
+
+// IssueCertificate makes the user first: a certificate without one could do nothing, and a user without one harms
+// nobody.
+func (s *Server) IssueCertificate(ctx context.Context, app control.Application) (control.Issued, error) {
+	if err := control.CheckApplication(app.Name); err != nil {
+		return control.Issued{}, err
+	}
+	v, c, err := s.administer()
+	if err != nil {
+		return control.Issued{}, err
+	}
+	defer c.Close()
+	password := ""
+	if app.Gateway {
+		password = v.Issuer.Password(app.Name)
+	}
+	grants := make([]etcd.Grant, len(app.Grants))
+	for i, g := range app.Grants {
+		grants[i] = etcd.Grant(g)
+	}
+	if err := c.SetUser(ctx, app.Name, password, grants); err != nil {
+		return control.Issued{}, err
+	}
+	on, err := c.AccessOn(ctx)
+	if err != nil {
+		return control.Issued{}, err
+	}
+	out, err := v.Issuer.Issue(app, password, v.members())
+	if err != nil {
+		return control.Issued{}, err
+	}
+	out.Controlled = on
+	// So that any board can revoke it. Those that do not hear of it now do when they next exchange their state.
+	known, _ := v.Issuer.Known()
+	_, _ = s.tellAll(ctx, known)
+	return out, nil
+}
+
+// RevokeCertificates has every board refuse them before it asks the quorum for anything.
+func (s *Server) RevokeCertificates(ctx context.Context, name string) (control.Revoked, error) {
+	v, err := s.issuing()
+	if err != nil {
+		return control.Revoked{}, err
+	}
+	had, err := v.Issuer.Revoke(name)
+	if err != nil {
+		return control.Revoked{}, fmt.Errorf("revoke certificates of %s: %w", name, err)
+	}
+	known, _ := v.Issuer.Known()
+	said, err := s.tellAll(ctx, known)
+	if err != nil {
+		return control.Revoked{}, err
+	}
+	v, c, err := s.administer()
+	if err == nil {
+		defer c.Close()
+		err = c.RemoveUser(ctx, name)
+	}
+	if err != nil {
+		return control.Revoked{}, fmt.Errorf("the certificates are revoked, and the user is still there: %w", err)
+	}
+	members, err := askMembers(ctx, c)
+	if err != nil {
+		return control.Revoked{}, fmt.Errorf("the certificates are revoked, and whether every member refuses them is "+
+			"not known; run it again: %w", err)
+	}
+	running, older := v.unreachedMembers(members)
+	return control.Revoked{Certificates: had, Older: append(said.Older, older...),
+		Unconfirmed: append(behind(said, known.Refused()), slices.Concat(running, older)...)}, nil
+}
+
+// behind names the boards that are on and have not said that they refuse so many certificates: those that are silent,
+// and those whose version knows of none.
+func behind(said control.Reports, refused int) []string {
+	names := append([]string{}, slices.Concat(said.Silent, said.Older)...)
+	for _, r := range said.Boards {
+		if r.Refused == nil || *r.Refused < refused {
+			names = append(names, r.Name)
+		}
+	}
+	return names
+}
+
+// Users joins the users of etcd with the certificates that are out for them.
+func (s *Server) Users(ctx context.Context) (control.Users, error) {
+	v, c, err := s.administer()
+	if err != nil {
+		return control.Users{}, err
+	}
+	defer c.Close()
+	on, err := c.AccessOn(ctx)
+	if err != nil {
+		return control.Users{}, err
+	}
+	users, err := c.Users(ctx)
+	if err != nil {
+		return control.Users{}, err
+	}
+	issued := v.Issuer.List()
+	out := control.Users{On: on, Users: []control.User{}}
+	for _, u := range users {
+		user := control.User{Name: u.Name, Admin: u.Admin, Grants: []control.Grant{},
+			Certificates: []control.Certificate{}}
+		for _, g := range u.Grants {
+			user.Grants = append(user.Grants, control.Grant(g))
+		}
+		for _, certificate := range issued {
+			if certificate.Name == u.Name && !certificate.Revoked && !certificate.Ended {
+				user.Certificates = append(user.Certificates, certificate)
+			}
+		}
+		out.Users = append(out.Users, user)
+	}
+	return out, nil
+}
+
+// SwitchAccess refuses to shut out a board whose version has no certificate of the user root. Versions that know of
+// applications have one.
+func (s *Server) SwitchAccess(ctx context.Context, on bool) (control.Switched, error) {
+	v, c, err := s.administer()
+	if err != nil {
+		return control.Switched{}, err
+	}
+	defer c.Close()
+	if !on {
+		return control.Switched{}, c.DisableAccess(ctx)
+	}
+	said, err := s.Reports(ctx)
+	if err != nil {
+		return control.Switched{}, err
+	}
+	members, err := askMembers(ctx, c)
+	if err != nil {
+		return control.Switched{}, err
+	}
+	if _, off := v.unreachedMembers(members); len(said.Older)+len(off) > 0 {
+		return control.Switched{}, fmt.Errorf("%w: these boards have an older version of Muster that access control "+
+			"would shut out; upgrade them first: %s", control.ErrRefused, strings.Join(append(said.Older, off...), ", "))
+	}
+	if old := behind(said, 0); len(old) > 0 {
+		return control.Switched{}, fmt.Errorf("%w: these boards did not answer, or have an older version that access "+
+			"control would shut out: %s", control.ErrRefused, strings.Join(old, ", "))
+	}
+	password, err := c.EnableAccess(ctx)
+	return control.Switched{Password: password}, err
+}

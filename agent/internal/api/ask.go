@@ -1,0 +1,176 @@
+package api
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"muster/agent/control"
+	"muster/agent/internal/monitor"
+	"muster/bootstrap/etcd"
+)
+
+const (
+	// statusTimeout bounds all that a status asks of the cluster.
+	statusTimeout = 2 * time.Second
+	// memberTimeout bounds what one member may take to tell about itself: one
+	// that has lost its power must not keep a reader waiting.
+	memberTimeout = 700 * time.Millisecond
+	// connectionKept is for how long connections wait for the next status: a little longer than Prometheus usually
+	// does.
+	connectionKept = 20 * time.Second
+)
+
+// connections are those of the last status, kept for the next one. An open page asks every two seconds, and each
+// handshake costs a voter more than the answer.
+type connections struct{ last atomic.Pointer[connection] }
+
+type connection struct {
+	target monitor.Target
+	client *etcd.Client
+}
+
+// take returns a client of a target's members that nobody else uses meanwhile, or nil.
+func (c *connections) take(t monitor.Target) *etcd.Client {
+	last := c.last.Swap(nil)
+	switch {
+	case last == nil:
+		return nil
+	case !last.target.Equal(t):
+		last.client.Close()
+		return nil
+	}
+	return last.client
+}
+
+func (c *connections) keep(t monitor.Target, client *etcd.Client) {
+	kept := &connection{t, client}
+	if other := c.last.Swap(kept); other != nil {
+		other.client.Close()
+	}
+	time.AfterFunc(connectionKept, func() {
+		if c.last.CompareAndSwap(kept, nil) {
+			client.Close()
+		}
+	})
+}
+
+// answer is what the cluster said when it was asked: the member list by a
+// linearizable read, and each member about itself.
+type answer struct {
+	quorum bool
+	list   etcd.MemberList
+	each   []*etcd.Status // by the order of the list; nil where a member did not answer
+}
+
+// status joins what the cluster said with this publication.
+func (v *Publication) status(said answer) control.Status {
+	out := control.Status{Board: v.board(), Fleet: v.fleet(), Cluster: v.cluster(), Boards: v.boards(),
+		Backup: v.backup(), Margin: v.margin(said.quorum), Next: v.next(), LostWrites: v.lostWrites()}
+	out.Cluster.Quorum = &said.quorum
+	if !said.quorum {
+		return out
+	}
+	out.Cluster.ID, out.Cluster.Founded = &said.list.ClusterID, true
+	leader := said.newest(&out.Cluster)
+	out.Members = make([]control.Member, len(said.list.Members))
+	for i, m := range said.list.Members {
+		out.Members[i] = v.member(m, said.each[i], leader)
+		if m.ID == leader {
+			out.Cluster.Leader = &said.list.Members[i].Name
+		}
+	}
+	return out
+}
+
+func (v *Publication) ask(ctx context.Context, kept *connections) answer {
+	t := v.Target
+	if len(t.Endpoints) == 0 {
+		return answer{}
+	}
+	if c := kept.take(t); c != nil {
+		if said := askCluster(ctx, c, t.Cluster, memberTimeout); said.quorum {
+			kept.keep(t, c)
+			return said
+		}
+		c.Close() // it may lead to a member that has lost its power since: others may answer
+	}
+	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: t.Endpoints, CA: t.Files.CA, Cert: t.Files.Cert, Key: t.Files.Key,
+		RequestTimeout: statusTimeout})
+	if err != nil {
+		return answer{}
+	}
+	said := askCluster(ctx, c, t.Cluster, statusTimeout)
+	if !said.quorum {
+		c.Close()
+		return said
+	}
+	kept.keep(t, c)
+	return said
+}
+
+// askCluster asks for the member list, for which it waits no longer than limit, and then every member.
+func askCluster(ctx context.Context, c *etcd.Client, cluster string, limit time.Duration) answer {
+	reading, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	list, err := c.Members(reading)
+	if err != nil || list.ClusterID != cluster {
+		return answer{}
+	}
+	return answer{quorum: true, list: list, each: askEach(ctx, c, list.Members)}
+}
+
+// askEach asks every member about itself, all at once.
+func askEach(ctx context.Context, c *etcd.Client, list []etcd.Member) []*etcd.Status {
+	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
+	defer cancel()
+	each := make([]*etcd.Status, len(list))
+	var asking sync.WaitGroup
+	for i, m := range list {
+		if len(m.ClientURLs) == 0 {
+			continue
+		}
+		asking.Go(func() {
+			if s, err := c.Status(ctx, m.ClientURLs[0]); err == nil {
+				each[i] = &s
+			}
+		})
+	}
+	asking.Wait()
+	return each
+}
+
+// newest fills in term and revision, and returns the leader's ID: the answer of
+// the highest term knows the present one.
+func (a answer) newest(c *control.Cluster) (leader string) {
+	for _, s := range a.each {
+		if s == nil {
+			continue
+		}
+		if c.RaftTerm == nil || s.Term > *c.RaftTerm || s.Term == *c.RaftTerm && leader == "" {
+			c.RaftTerm, leader = &s.Term, s.Leader
+		}
+		if c.Revision == nil || s.Revision > *c.Revision {
+			c.Revision = &s.Revision
+		}
+	}
+	return leader
+}
+
+// member joins one row of the list with what the member says and with its
+// board. A member that does not answer in time is not healthy.
+func (v *Publication) member(m etcd.Member, said *etcd.Status, leader string) control.Member {
+	healthy := said != nil && len(said.Errors) == 0 && said.Leader != ""
+	row := control.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: orEmpty(m.ClientURLs),
+		Learner: m.Learner,
+		Started: m.Started, Healthy: &healthy, Board: v.boardOf(m)}
+	if said != nil {
+		row.DBSize = &said.DBSize
+	}
+	if leader != "" {
+		leads := m.ID == leader
+		row.Leader = &leads
+	}
+	return row
+}

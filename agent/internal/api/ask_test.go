@@ -1,0 +1,39 @@
+package api
+
+import (
+	"testing"
+
+	"muster/agent/internal/monitor"
+	"muster/bootstrap/etcd"
+)
+
+// TestConnectionsServeOneStatusAtATime, and only the members that they were made for.
+func TestConnectionsServeOneStatusAtATime(t *testing.T) {
+	dial := func() *etcd.Client {
+		c, err := etcd.Dial(etcd.ClientConfig{Endpoints: []string{"http://127.0.0.1:1"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = c.Close() }) // most are closed by then
+		return c
+	}
+	var kept connections
+	one, other := monitor.Target{Cluster: "1"}, monitor.Target{Cluster: "2"}
+	if kept.take(one) != nil {
+		t.Error("connections before there are any")
+	}
+	first, second := dial(), dial()
+	kept.keep(one, first)
+	if kept.take(one) != first || kept.take(one) != nil {
+		t.Error("they are not for one alone")
+	}
+	kept.keep(one, first)
+	kept.keep(one, second)
+	if kept.take(one) != second {
+		t.Error("the last ones are not kept")
+	}
+	kept.keep(one, second)
+	if kept.take(other) != nil || kept.take(one) != nil {
+		t.Error("they outlive their members")
+	}
+}

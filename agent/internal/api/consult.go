@@ -1,0 +1,173 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"muster/agent/applications"
+	"muster/agent/control"
+	"muster/bootstrap"
+	"muster/bootstrap/etcd"
+)
+
+// An owner can ask any board for all others: it passes the question on, and each answers for itself.
+
+const (
+	consultLimit = 3 * time.Second // for all answers
+	eventsTold   = 40              // how many of its events a board tells
+)
+
+// Reports asks all living boards how they are.
+func (s *Server) Reports(ctx context.Context) (control.Reports, error) { return s.tellAll(ctx, nil) }
+
+// tellAll is Reports, and tells the boards of certificates before they answer.
+func (s *Server) tellAll(ctx context.Context, certificates applications.Register) (control.Reports, error) {
+	v, err := s.seen()
+	if err != nil {
+		return control.Reports{}, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, consultLimit)
+	defer cancel()
+	q := Consult{Number: rand.Uint64(), At: time.Now(), Asked: make(chan []string, 1),
+		Answers: make(chan control.Report, len(v.Peers)+1), Certificates: certificates}
+	select {
+	case s.Consults <- q:
+	case <-ctx.Done():
+		return control.Reports{}, errors.New("the agent is busy; try again")
+	}
+	asked := slices.DeleteFunc(<-q.Asked, func(board string) bool {
+		return slices.ContainsFunc(v.State.Peers,
+			func(p bootstrap.Peer) bool { return p.ID == board && p.FirstRelease() })
+	})
+	reports := []control.Report{}
+	for open := true; open && len(asked) > 0; {
+		select {
+		case r := <-q.Answers:
+			if i := slices.Index(asked, r.Board); i >= 0 {
+				asked, reports = slices.Delete(asked, i, i+1), append(reports, r)
+			}
+		case <-ctx.Done():
+			open = false
+		}
+	}
+	return s.publication.Load().reports(reports, asked, s.Report()), nil
+}
+
+// reports puts the answers in order, and names who gave none.
+func (v *Publication) reports(answers []control.Report, silent []string, own control.Report) control.Reports {
+	unique := bootstrap.BoardNames(v.State)
+	slices.SortFunc(answers, func(a, b control.Report) int { return cmp.Compare(a.Name, b.Name) })
+	out := control.Reports{From: own.Name, Boards: append([]control.Report{own}, answers...), Certificates: v.lent(),
+		Older: v.olderBoards()}
+	if v.Profile != nil {
+		out.Cluster = v.Profile.Cluster
+	}
+	for _, board := range silent {
+		out.Silent = append(out.Silent, unique[board])
+	}
+	seats := v.State.Cluster.Members
+	if len(seats) == 0 {
+		seats = v.State.Disk.Members // as of the last time that there was a quorum
+	}
+	for _, p := range v.State.Peers {
+		if p.Alive {
+			continue
+		}
+		out.Gone = append(out.Gone, unique[p.ID])
+		// What its badge said last may be over: a standby may have got its seat.
+		if slices.ContainsFunc(seats, func(m bootstrap.Member) bool { return m.ID == p.Member && !m.Learner }) {
+			out.GoneVoters = append(out.GoneVoters, unique[p.ID])
+		}
+	}
+	return out
+}
+
+// lent are the certificates that applications on other machines have, which no board renews.
+func (v *Publication) lent() []control.Certificate {
+	out := []control.Certificate{}
+	if v.Issuer == nil {
+		return out
+	}
+	for _, c := range v.Issuer.List() {
+		if c.Serial = ""; !c.Kept && !c.Revoked && !c.Ended {
+			out = append(out, c)
+		}
+	}
+	return out
+}
+
+// Report is how this board is.
+func (s *Server) Report() control.Report {
+	v := s.publication.Load()
+	b := v.board()
+	r := control.Report{Board: b.ID, Name: b.Name, Host: v.State.Self.Name, Role: b.Role, State: b.State, Why: b.Why,
+		Hint: b.Hint, Standing: v.own(bootstrap.BoardNames(v.State)).Standing, Version: b.Version, Disk: b.Disk, Room: room(v.Dir),
+		Clock: time.Now()}
+	for _, w := range v.State.Warnings {
+		r.Warnings = append(r.Warnings, control.Warning{ID: w.Name, Text: w.Text})
+	}
+	for _, x := range v.State.Strangers[:min(len(v.State.Strangers), maxStrangers)] {
+		if x.Cluster == v.State.Want.Cluster {
+			r.Strangers = append(r.Strangers, strings.TrimSuffix(strangerSeen(x, x.Cluster), "."))
+		}
+	}
+	for port := range v.State.Shut {
+		loss := map[bootstrap.Loss]string{bootstrap.LossAll: "tcp", bootstrap.LossUDP: "udp",
+			bootstrap.LossLarge: "large"}
+		r.Blocked = append(r.Blocked, control.Blocked{Board: port.Board, Port: port.Number, Loss: loss[port.Loss]})
+	}
+	if v.Issuer != nil {
+		certificates, _ := v.Issuer.Known()
+		r.Refused = new(certificates.Refused())
+	}
+	r.LastEntry, r.NotVoting, r.Certificate = v.lastEntry(), bootstrap.NotVoting(v.State), v.certificate()
+	// What it saw of others they tell themselves.
+	events := slices.DeleteFunc(s.EventLog.After(0), func(e control.Event) bool { return e.Subject() != "" })
+	r.Events = events[max(len(events)-eventsTold, 0):]
+	return r
+}
+
+// lastEntry is that of the log here, if a new cluster may be made from this data: nil if not, or if it cannot be read.
+func (v *Publication) lastEntry() *bootstrap.Mark {
+	if !bootstrap.Survives(v.State) {
+		return nil
+	}
+	last, err := etcd.LastEntry(filepath.Join(v.Dir, "etcd"))
+	if err != nil || last == (bootstrap.Mark{}) {
+		return nil
+	}
+	return &last
+}
+
+// certificate tells how long this board's certificates are valid; nil if it has none, or that cannot be read.
+func (v *Publication) certificate() *control.Validity {
+	out := &control.Validity{Trouble: v.Trouble}
+	if out.Trouble == "" && v.Issuer != nil {
+		out.Trouble = v.Issuer.Trouble()
+	}
+	from, until, err := v.Files.Validity()
+	if err != nil && out.Trouble == "" {
+		return nil
+	}
+	if out.From = from; !until.IsZero() {
+		out.Until = &until
+	}
+	return out
+}
+
+// room is how much is free on the disk of a directory, in bytes; nil if the kernel does not say.
+func room(dir string) *int64 {
+	var disk unix.Statfs_t
+	if err := unix.Statfs(dir, &disk); err != nil {
+		return nil
+	}
+	return new(int64(disk.Bavail) * int64(disk.Bsize))
+}

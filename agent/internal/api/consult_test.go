@@ -1,0 +1,46 @@
+package api
+
+import (
+	"slices"
+	"testing"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+)
+
+// TestReportsNameEveryBoard that answered, that did not, and that is gone. A board counts once however often it
+// answers.
+func TestReportsNameEveryBoard(t *testing.T) {
+	s := NewServer()
+	v := &Publication{Dir: t.TempDir()}
+	v.State.Self.ID, v.State.Self.Name = "a", "pi-1"
+	for i, id := range []string{"b", "c", "d", "e", "f"} {
+		v.State.Peers = append(v.State.Peers, bootstrap.Peer{ID: id, Name: "pi-" + string("23456"[i]), Alive: id < "e",
+			Role: "voter", Member: "member of " + id})
+	}
+	v.State.Cluster.Members = []bootstrap.Member{{ID: "member of b"}, {ID: "member of e"}} // another has the seat of f
+	s.Show(v)
+	go func() {
+		q := <-s.Consults
+		answers := q.Answers
+		q.Asked <- []string{"b", "c", "d"}
+		for _, board := range []string{"c", "c", "stranger", "b"} {
+			answers <- control.Report{Board: board, Name: "of " + board}
+		}
+	}()
+	r, err := s.Reports(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var names []string
+	for _, b := range r.Boards {
+		names = append(names, b.Name)
+	}
+	if !slices.Equal(names, []string{"pi-1", "of b", "of c"}) || !slices.Equal(r.Silent, []string{"pi-4"}) ||
+		!slices.Equal(r.Gone, []string{"pi-5", "pi-6"}) || !slices.Equal(r.GoneVoters, []string{"pi-5"}) {
+		t.Errorf("%q, silent %q, gone %q, of them voters %q", names, r.Silent, r.Gone, r.GoneVoters)
+	}
+	if r.Boards[0].Room == nil || *r.Boards[0].Room == 0 {
+		t.Error("this board does not say how much room it has")
+	}
+}

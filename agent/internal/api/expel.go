@@ -1,0 +1,101 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+)
+
+// Expel gives the fleet another secret without some boards, and tells who gets it.
+func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Followers, refusal string, err error) {
+	v, err := s.seen()
+	if err != nil {
+		return who, "", err
+	}
+	unique, out := bootstrap.SeatedBoards(v.State), []string(nil)
+	maps.Copy(unique, bootstrap.BoardNames(v.State))
+	for _, board := range e.Boards {
+		found := 0
+		for id, name := range unique {
+			if id == board || name == board {
+				out, found = append(out, id), found+1
+			}
+		}
+		_, met := v.Met[board]
+		switch {
+		case found > 1:
+			return who, fmt.Sprintf("several boards are called %s; name the one to expel by its ID", board), nil
+		case found == 0 && met:
+			out = append(out, board)
+		case found == 0:
+			return who, fmt.Sprintf("no board %s is known here; a standby that has been off since this agent "+
+				"started is known only by its ID", board), nil
+		}
+	}
+	follow, behind := bootstrap.Followers(v.State, out)
+	named := func(ids []string) []string {
+		list := []string{}
+		for _, id := range ids {
+			list = append(list, unique[id])
+		}
+		slices.Sort(list)
+		return list
+	}
+	if slices.Contains(out, v.State.Self.ID) {
+		refusal, err = s.passExpulsion(ctx, v.State, PassedExpulsion{Check: e.Check, Boards: out})
+	} else {
+		refusal, err = s.ask(ctx, Order{What: bootstrap.OrderExpel, Check: e.Check, Expelled: out})
+	}
+	who = control.Followers{Follow: named(follow), Behind: named(behind), Renewed: map[string]time.Time{}}
+	for _, id := range follow {
+		if at := v.Met[id].Changed; !at.IsZero() {
+			who.Renewed[unique[id]] = at
+		}
+	}
+	return who, refusal, err
+}
+
+// PassedExpulsion is an order to expel on its way from a board that it names to one that stays.
+type PassedExpulsion struct {
+	Check  bool     `json:"check"`
+	Boards []string `json:"boards"` // by ID
+}
+
+const StillLooks = "the board that would draw the new secret has only just started; give the order again"
+
+// passExpulsion has another board draw the next secret, which this board must never see.
+func (s *Server) passExpulsion(ctx context.Context, state bootstrap.State, e PassedExpulsion) (string, error) {
+	stays := func(p bootstrap.Peer) bool {
+		return p.Alive && !slices.Contains(e.Boards, p.ID) && (p.Role == "voter" || p.Role == "standby")
+	}
+	// Versions whose badge does not name their etcd take no expulsion from another board.
+	i := slices.IndexFunc(state.Peers, func(p bootstrap.Peer) bool { return stays(p) && p.Etcd != 0 })
+	if older := slices.IndexFunc(state.Peers, stays); i < 0 && older >= 0 {
+		return "the boards that stay run an older version of Muster; give the order on one of them, such as " +
+			bootstrap.BoardNames(state)[state.Peers[older].ID], nil
+	}
+	if i < 0 {
+		return "no board that stays in the fleet is on; switch one on, and give the order there", nil
+	}
+	name := bootstrap.BoardNames(state)[state.Peers[i].ID]
+	q := Consult{To: state.Peers[i].ID, Expel: &e}
+	refusal, err := s.pass(ctx, q)
+	for tries := 0; refusal == StillLooks && tries < 10; tries++ {
+		select {
+		case <-ctx.Done():
+			return "", ctx.Err()
+		case <-time.After(time.Second):
+		}
+		refusal, err = s.pass(ctx, q)
+	}
+	if errors.Is(err, errUnanswered) {
+		err = fmt.Errorf("%s was asked to draw the new secret and did not answer; give the order there", name)
+	}
+	return refusal, err
+}

@@ -1,0 +1,76 @@
+package api
+
+import (
+	"net"
+	"runtime"
+	"slices"
+	"sync"
+
+	"golang.org/x/sys/unix"
+)
+
+// readers bounds the connections of each user of the board. One that opens more loses its own oldest one, so that it is
+// in nobody else's way.
+type readers struct {
+	net.Listener
+	most int                // for each user
+	user func(net.Conn) int // whose a connection is
+
+	mu   sync.Mutex
+	held map[int][]*reader // the oldest first
+}
+
+type reader struct {
+	net.Conn
+	of   *readers
+	user int
+}
+
+func newReaders(l net.Listener, most int, user func(net.Conn) int) *readers {
+	return &readers{Listener: l, most: most, user: user, held: map[int][]*reader{}}
+}
+
+func (r *readers) Accept() (net.Conn, error) {
+	runtime.Gosched() // a flood must not keep the only processor: see "Small boards" in agent/DESIGN.md
+	conn, err := r.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	c := &reader{conn, r, r.user(conn)}
+	r.mu.Lock()
+	r.held[c.user] = append(r.held[c.user], c)
+	var oldest *reader
+	if all := r.held[c.user]; len(all) > r.most {
+		oldest = all[0]
+	}
+	r.mu.Unlock()
+	if oldest != nil {
+		oldest.Close()
+	}
+	return c, nil
+}
+
+func (c *reader) Close() error {
+	c.of.mu.Lock()
+	left := slices.DeleteFunc(c.of.held[c.user], func(o *reader) bool { return o == c })
+	if c.of.held[c.user] = left; len(left) == 0 {
+		delete(c.of.held, c.user)
+	}
+	c.of.mu.Unlock()
+	return c.Conn.Close()
+}
+
+// userOf is the ID of the user at the other end of a Unix socket; -1 if the kernel does not tell.
+func userOf(conn net.Conn) int {
+	raw, err := conn.(*net.UnixConn).SyscallConn()
+	if err != nil {
+		return -1
+	}
+	user := -1
+	_ = raw.Control(func(fd uintptr) {
+		if cred, err := unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED); err == nil {
+			user = int(cred.Uid)
+		}
+	}) // a connection that is closed by now has no user
+	return user
+}

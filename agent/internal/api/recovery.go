@@ -1,0 +1,110 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+)
+
+// An owner gives the order to recover on any board. That board asks all others how far their logs go, and passes the
+// order on to the one with the newest data.
+
+// Recover finds the board with the newest data, and orders it to make the new cluster.
+func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.Heir, refusal string, err error) {
+	o := Order{What: bootstrap.OrderRecover, Check: r.Check, Cancel: r.Cancel,
+		Succession: bootstrap.Succession{Gone: r.Gone, From: r.From}}
+	if r.Cancel {
+		refusal, err = s.ask(ctx, o)
+		return control.Heir{Here: true}, refusal, err
+	}
+	said, err := s.Reports(ctx)
+	if err != nil {
+		return control.Heir{}, "", err
+	}
+	if slices.Contains(said.Older, r.From) {
+		return control.Heir{}, r.From + " runs an older version of Muster, which cannot make a new cluster; upgrade " +
+			"it, run `agent service restart --now` there, and give the order again", nil
+	}
+	heir, others := succeed(&o.Succession, said.Boards)
+	by = control.Heir{Name: heir.Name, Here: heir.Board == said.Boards[0].Board, Why: heir.Why, Others: others}
+	if heir.LastEntry != nil {
+		by.Entry = heir.LastEntry.String()
+	}
+	if o.From != "" {
+		k, err := s.keeper()
+		if err != nil {
+			return by, err.Error(), nil
+		}
+		if refusal := k.WeighSnapshot(ctx, r, &o.Succession, &by); refusal != "" {
+			return by, refusal, nil
+		}
+	}
+	if by.Here {
+		refusal, err = s.ask(ctx, o)
+		return by, refusal, err
+	}
+	refusal, err = s.pass(ctx, Consult{To: heir.Board, Recover: &PassedOrder{r.Check, o.Succession}})
+	switch {
+	case errors.Is(err, errUnanswered):
+		err = fmt.Errorf("%s has the newest data and did not answer; run `agent recover` again", heir.Name)
+	case refusal != "":
+		refusal = heir.Name + " refuses: " + refusal
+	}
+	return by, refusal, err
+}
+
+// succeed completes an order with what the boards say of their logs, the one that was asked first, and returns which of
+// them makes the new cluster, and what the others have.
+func succeed(o *bootstrap.Succession, said []control.Report) (heir control.Report, others []string) {
+	o.Survivors = map[string]bootstrap.Mark{}
+	for _, r := range said {
+		if r.LastEntry != nil {
+			o.Survivors[r.Board] = *r.LastEntry
+		}
+	}
+	board := bootstrap.RecoverySource(o.Survivors)
+	for _, r := range said {
+		if o.From != "" && (o.From == r.Name || o.From == r.Board) {
+			board, o.From, o.Chosen = r.Board, "", true
+			break
+		}
+	}
+	heir = said[0]
+	for _, r := range said {
+		if r.Board == board && o.From == "" {
+			heir = r
+		}
+	}
+	for _, r := range said {
+		if r.LastEntry != nil && r.Board != heir.Board {
+			others = append(others, fmt.Sprintf("%s (%s)", r.Name, r.LastEntry))
+		}
+	}
+	return heir, others
+}
+
+var errUnanswered = errors.New("the board that the order was passed to did not answer")
+
+// pass hands an order to another board, and returns why that refused it, or "".
+func (s *Server) pass(ctx context.Context, q Consult) (refusal string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, consultLimit)
+	defer cancel()
+	q.Number, q.At, q.Asked, q.refusal = rand.Uint64(), time.Now(), make(chan []string, 1), make(chan string, 1)
+	select {
+	case s.Consults <- q:
+	case <-ctx.Done():
+		return "", errors.New("the agent is busy; try again")
+	}
+	select {
+	case refusal = <-q.refusal:
+		return refusal, nil
+	case <-ctx.Done():
+		return "", errUnanswered
+	}
+}

@@ -1,0 +1,49 @@
+package api
+
+import (
+	"maps"
+	"slices"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+)
+
+// Sees is what a board sees of its fleet now, as it would be told.
+func (v *Publication) Sees() []control.Event {
+	var seen []control.Event
+	if v.cluster().Founded {
+		writes := control.Event{Kind: "writes", Name: "unknown",
+			Text: "this board does not know whether the cluster takes writes"}
+		switch yes, known := bootstrap.TakesWrites(v.State); {
+		case known && yes:
+			writes.Name, writes.Text = "yes", "the cluster takes writes"
+		case known:
+			writes.Name, writes.Text = "no", bootstrap.Forecast(v.State).Margin.String()
+		}
+		seen = append(seen, writes)
+	}
+	unique := bootstrap.BoardNames(v.State)
+	for _, m := range v.Reading.Members {
+		if board := v.boardOf(m); m.ID == v.Reading.Local.Leader && board != nil {
+			seen = append(seen, control.Event{Kind: "leader", Name: unique[*board],
+				Text: unique[*board] + " leads the cluster"})
+		}
+	}
+	standings := map[string]bootstrap.Standing{v.State.Self.ID: bootstrap.Standing(v.own(unique).Standing)}
+	for _, p := range v.State.Peers {
+		standings[p.ID] = bootstrap.StandingOf(p)
+	}
+	for _, id := range slices.Sorted(maps.Keys(standings)) {
+		e := control.Event{Kind: string(standings[id]), Name: unique[id]}
+		switch standings[id] {
+		case bootstrap.Gone:
+			e.Text = e.Name + " has been gone for a minute"
+		case bootstrap.Wrong:
+			e.Text = e.Name + " has needed a person, or another board, for a minute"
+		default:
+			e.Kind, e.Text = string(bootstrap.Well), e.Name+" has been all right again for a minute"
+		}
+		seen = append(seen, e)
+	}
+	return seen
+}

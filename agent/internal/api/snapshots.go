@@ -1,0 +1,120 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	"muster/agent/control"
+	"muster/agent/internal/backup"
+)
+
+// Snapshots tells what this board keeps, and what the badges of the others say.
+func (s *Server) Snapshots(context.Context) (control.Snapshots, error) {
+	v, err := s.seen()
+	if err != nil {
+		return control.Snapshots{}, err
+	}
+	return v.snapshots(), nil
+}
+
+// inFleet returns the present view, or an error if the board has no profile.
+func (s *Server) inFleet() (*Publication, error) {
+	v, err := s.seen()
+	if err == nil && v.Keeper == nil {
+		err = errors.New("this board has no profile and belongs to no fleet")
+	}
+	return v, err
+}
+
+// keeper is what takes snapshots on this board.
+func (s *Server) keeper() (*backup.Keeper, error) {
+	v, err := s.inFleet()
+	if err != nil {
+		return nil, err
+	}
+	return v.Keeper, nil
+}
+
+// TakeSnapshot takes one now, as fast as it goes.
+func (s *Server) TakeSnapshot(ctx context.Context) (control.Snapshot, error) {
+	k, err := s.keeper()
+	if err != nil {
+		return control.Snapshot{}, err
+	}
+	return k.Take(ctx, 0)
+}
+
+// VerifySnapshot reads one again.
+func (s *Server) VerifySnapshot(ctx context.Context, name string) (control.Snapshot, error) {
+	k, err := s.keeper()
+	if err != nil {
+		return control.Snapshot{}, err
+	}
+	return k.Verify(ctx, name)
+}
+
+// RehearseSnapshot starts a server from one, aside.
+func (s *Server) RehearseSnapshot(ctx context.Context, name string) (control.Snapshot, error) {
+	k, err := s.keeper()
+	if err != nil {
+		return control.Snapshot{}, err
+	}
+	return k.Rehearse(ctx, name)
+}
+
+// RemoveSnapshot removes one, unless it is the last that can be relied on.
+func (s *Server) RemoveSnapshot(ctx context.Context, name string) error {
+	k, err := s.keeper()
+	if err != nil {
+		return err
+	}
+	return k.Remove(ctx, name)
+}
+
+// ImportSnapshot keeps a snapshot file from elsewhere.
+func (s *Server) ImportSnapshot(ctx context.Context, file io.Reader) (control.Snapshot, error) {
+	k, err := s.keeper()
+	if err != nil {
+		return control.Snapshot{}, err
+	}
+	return k.ImportFile(ctx, file)
+}
+
+// Restore brings keys of the cluster back.
+func (s *Server) Restore(ctx context.Context, how control.Restoring,
+	tell func(control.Difference) error) (control.Restored, error) {
+	k, err := s.keeper()
+	if err != nil {
+		return control.Restored{}, err
+	}
+	done, err := k.Restore(ctx, how, tell)
+	if v := s.publication.Load(); err == nil && !how.Check && v.Auditor != nil {
+		v.Auditor.Restored(ctx, v.State.Self.ID, how.From)
+	}
+	return done, err
+}
+
+// Salvage compares data from outside with the cluster.
+func (s *Server) Salvage(ctx context.Context, what control.Outside, packed io.Reader,
+	tell func(control.Difference) error) (control.Restored, error) {
+	k, err := s.keeper()
+	if err != nil {
+		return control.Restored{}, err
+	}
+	return k.Salvage(ctx, what, packed, tell)
+}
+
+// Archive lists what this board gave up.
+func (s *Server) Archive(context.Context) ([]control.Aside, error) {
+	v, err := s.inFleet()
+	if err != nil {
+		return nil, err
+	}
+	entries, err := v.Archive.Entries()
+	list := make([]control.Aside, len(entries))
+	for i, e := range entries {
+		list[i] = control.Aside{Name: e.Name, At: e.At, Why: string(e.Cause), Cluster: e.Cluster, Size: e.Size}
+	}
+	return list, err
+}

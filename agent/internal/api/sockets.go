@@ -1,0 +1,89 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"muster/agent/control"
+	"muster/agent/statedir"
+)
+
+// StatusReaders is how many connections to the status socket each user of the board has at a time.
+const StatusReaders = 16
+
+// sockets are where this agent answers: the control socket to root and the service's group, the status socket to
+// everybody on the board. That group may read the profile, and with it the secret; whoever watches a board needs
+// neither.
+type sockets struct{ control, status net.Listener }
+
+// Listen makes the sockets. The state directory is locked by then, so that a socket that answers belongs to an agent
+// with another state directory.
+func Listen(runDir string) (sockets, error) {
+	path := control.SocketPath(runDir)
+	if err := os.MkdirAll(runDir, 0o755); err != nil {
+		return sockets{}, fmt.Errorf("control socket: %w", err)
+	}
+	if c, err := net.Dial("unix", path); err == nil {
+		c.Close()
+		return sockets{}, fmt.Errorf("control socket %s: %w", path, statedir.ErrInUse)
+	}
+	all, err := listenAt(path, 0o660)
+	if err != nil {
+		return sockets{}, fmt.Errorf("control socket: %w", err)
+	}
+	status, err := listenAt(control.StatusSocketPath(path), 0o666)
+	if err != nil {
+		return sockets{}, errors.Join(fmt.Errorf("status socket: %w", err), all.Close(), os.Remove(path))
+	}
+	return sockets{all, newReaders(status, StatusReaders, userOf)}, nil
+}
+
+// listenAt makes a socket under another name first and gives it its mode before anybody can open it.
+func listenAt(path string, mode fs.FileMode) (net.Listener, error) {
+	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, err
+	}
+	tmp := filepath.Join(filepath.Dir(path), fmt.Sprintf(".agent.%d", os.Getpid()))
+	l, err := net.Listen("unix", tmp)
+	if err != nil {
+		return nil, err
+	}
+	l.(*net.UnixListener).SetUnlinkOnClose(false)
+	if err := errors.Join(os.Chmod(tmp, mode), os.Rename(tmp, path)); err != nil {
+		return nil, errors.Join(err, l.Close(), os.Remove(tmp))
+	}
+	return l, nil
+}
+
+// Serve answers on the sockets until ctx ends.
+func (s sockets) Serve(ctx context.Context, a control.Agent, runDir string, log zerolog.Logger) {
+	var serving sync.WaitGroup
+	defer serving.Wait()
+	path := control.SocketPath(runDir)
+	serving.Go(func() { serveOn(ctx, s.status, control.StatusHandler(a), control.StatusSocketPath(path), log) })
+	serveOn(ctx, s.control, control.Handler(a), path, log)
+}
+
+func serveOn(ctx context.Context, l net.Listener, handler http.Handler, path string, log zerolog.Logger) {
+	server := &http.Server{Handler: handler, ReadHeaderTimeout: 5 * time.Second, IdleTimeout: 5 * time.Second,
+		MaxHeaderBytes: 4096, BaseContext: func(net.Listener) context.Context { return ctx }}
+	closed := context.AfterFunc(ctx, func() {
+		// Before Close: that lets this agent end, and the next one make a socket.
+		os.Remove(path)
+		server.Close()
+	})
+	defer closed()
+	if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
+		log.Error().Err(err).Str("socket", path).Msg("a socket ended")
+	}
+}

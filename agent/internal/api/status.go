@@ -1,0 +1,261 @@
+package api
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"muster/agent/applications"
+	"muster/agent/control"
+	"muster/agent/internal/backup"
+	"muster/agent/internal/lostwrites"
+	"muster/agent/internal/monitor"
+	"muster/agent/placing"
+	"muster/agent/statedir"
+	"muster/bootstrap"
+	"muster/bootstrap/etcd"
+	"muster/profiles"
+)
+
+// Publication is everything a reader of the control socket may see. The loop makes it, and nobody changes it.
+type Publication struct {
+	Version string
+	Started time.Time
+	Run     string
+	State   bootstrap.State
+	Action  bootstrap.Action
+	Profile *profiles.Profile // nil without one
+	Peers   []bootstrap.Peer  // also those that live on under another ID
+	Target  monitor.Target
+	Local   string // local endpoint, "" if it is off or not listening
+	Dir     string // where the board's state is
+	Page    PageAccess
+	Node    etcd.TLSFiles
+	Files   profiles.Files // this board's certificates
+	Trouble string         // why they could not be renewed, or ""
+	Reading monitor.Reading
+	Speed   statedir.DiskSpeed
+	Written *int64 // bytes a day to this board's disk; nil: not known yet
+	Archive statedir.Archive
+	Keeper  *backup.Keeper          // nil without a fleet
+	Auditor *lostwrites.Auditor     // nil without a fleet
+	Issuer  *applications.Issuer    // nil without a fleet
+	Met     map[string]statedir.Met // the keys of other boards
+}
+
+// PageAccess is how the board's page is opened; zero if it is off.
+type PageAccess struct {
+	Url   string
+	Near  string // the URL for programs on the board: it stays when the board moves
+	Token string // opens it from elsewhere
+}
+
+func (v *Publication) fleet() *control.Fleet {
+	p := v.Profile
+	if p == nil {
+		return nil
+	}
+	f := &control.Fleet{Cluster: p.Cluster, BoardsExpected: p.Boards, BoardsAlive: 1, FoundingQuorum: p.Quorum(),
+		Voters: p.Voters, Profile: placing.ProfileID(p)}
+	f.Heartbeat, f.Election = periodsShown(p, v.State.Pace)
+	f.Secret = secretShown(v.State)
+	for _, peer := range v.Peers {
+		if peer.Alive {
+			f.BoardsAlive++
+		}
+	}
+	return f
+}
+
+// secretShown tells how far a change of the secret is.
+func secretShown(s bootstrap.State) control.Secret {
+	e := s.Secret.Epoch
+	out := control.Secret{Name: e.Secret, Next: e.Coming(), Phase: control.SecretSettled, WaitsFor: []string{}}
+	if bootstrap.Rotates(s) {
+		out.WaitsFor = append(out.WaitsFor, bootstrap.Laggards(s)...)
+	}
+	if e.Open() {
+		out.Phase = map[bootstrap.Phase]string{bootstrap.PhaseAlone: control.SecretComing,
+			bootstrap.PhaseHears: control.SecretBoth, bootstrap.PhaseSpeaks: control.SecretNext}[e.Phase]
+	}
+	return out
+}
+
+// periodsShown are etcd's in the whole fleet, in milliseconds.
+func periodsShown(p *profiles.Profile, pace bootstrap.Pace) (heartbeat, election *int64) {
+	h, e := pace.Heartbeat().Milliseconds(), pace.Election().Milliseconds()
+	if p.Etcd.Heartbeat != 0 {
+		h, e = p.Etcd.Heartbeat.Milliseconds(), p.Etcd.Election.Milliseconds()
+	}
+	if h == 0 {
+		return nil, nil
+	}
+	return &h, &e
+}
+
+func (v *Publication) board() control.Board {
+	s, a := v.State, v.Action
+	var asked *time.Time
+	if wish := bootstrap.PendingRestart(s); !wish.Since.IsZero() {
+		asked = new(v.shown(wish.Since))
+	}
+	return control.Board{ID: s.Self.ID, Name: bootstrap.BoardNames(s)[s.Self.ID], Address: text(s.Self.Address), Life: s.Self.Life,
+		Role:  bootstrap.Role(s),
+		State: string(a.Row), Why: a.Why, Hint: a.Hint, WaitsFor: orEmpty(a.WaitsFor), Since: v.shown(s.Since),
+		Holding: a.Do == bootstrap.Hold, Warnings: Texts(s.Warnings), WarningIDs: ids(s.Warnings),
+		Page: text(v.Page.Url), Version: v.Version,
+		AgentSince: v.shown(v.Started), AgentRun: v.Run, RestartAsked: asked, Disk: v.disk()}
+}
+
+func (v *Publication) disk() *control.Disk {
+	if v.Speed.Writes == 0 {
+		return nil
+	}
+	d := control.Disk{P50: v.Speed.P50, P99: v.Speed.P99}
+	if d.Written = v.Written; v.Written != nil {
+		if v.Profile != nil && v.Profile.Endurance > 0 {
+			d.Worn = new(float64(*v.Written) * 365 / float64(v.Profile.Endurance))
+		}
+	}
+	return &d
+}
+
+// shown is a time as owners read it, by the clock of now.
+func (v *Publication) shown(t time.Time) time.Time {
+	return byClock(t, v.State.Now.Sub(t), v.State.Now)
+}
+
+// clockSet is the difference from which the wall clock counts as set meanwhile.
+const clockSet = 2 * time.Second
+
+// byClock corrects a past time for a clock that was set since: at is what the clock showed, ago how long
+// ago it was by the monotonic clock. A board without a clock battery starts in 1970 and learns the time later.
+func byClock(at time.Time, ago time.Duration, now time.Time) time.Time {
+	// Without the monotonic clock's readings, by which the two never differ.
+	moved := now.Round(0).Sub(at.Round(0)) - ago
+	if at.IsZero() || moved.Abs() < clockSet {
+		return at
+	}
+	return at.Round(0).Add(moved).Truncate(time.Millisecond)
+}
+
+// margin is the last one that the loop has found. While no quorum answers it is only worth something if that says the
+// same.
+func (v *Publication) margin(quorum bool) control.Margin {
+	m := bootstrap.Forecast(v.State).Margin
+	out := control.Margin{Text: m.String(), Down: orEmpty(m.Down), Stopped: m.Halted()}
+	if n, known := m.MayFail(); known && (quorum || n == 0) {
+		out.MayFail = &n
+	} else if known {
+		out.Text = "not known: no quorum has answered"
+	}
+	return out
+}
+
+func (v *Publication) next() []control.Step {
+	steps := []control.Step{}
+	for _, step := range bootstrap.Forecast(v.State).Next {
+		out := control.Step{What: step.What}
+		if !step.At.IsZero() {
+			out.At = new(v.shown(step.At))
+		}
+		steps = append(steps, out)
+	}
+	return steps
+}
+
+func (v *Publication) cluster() control.Cluster {
+	s := v.State
+	c := control.Cluster{Founded: s.Plan != nil || s.Disk.Cluster != ""}
+	if p := s.Plan; p != nil {
+		id := bootstrap.FormatID(p.ClusterID())
+		// Of a cluster that was adopted they are not known.
+		c.Generation, c.ID, c.Token, c.InitialCluster = &p.Generation, &id, text(p.Token), text(p.InitialCluster())
+	} else if s.Disk.Cluster != "" {
+		c.ID = &s.Disk.Cluster
+	}
+	return c
+}
+
+// boards are this board and all others that gossip has ever shown, by ID.
+func (v *Publication) boards() []control.BoardSeen {
+	unique := bootstrap.BoardNames(v.State)
+	out := []control.BoardSeen{v.own(unique)}
+	for _, p := range v.Peers {
+		out = append(out, v.seen(p, unique))
+	}
+	slices.SortFunc(out, func(a, b control.BoardSeen) int { return cmp.Compare(a.ID, b.ID) })
+	return out
+}
+
+// own is this board as it shows itself to the others.
+func (v *Publication) own(names map[string]string) control.BoardSeen {
+	s := v.State
+	b := v.seen(bootstrap.Peer{ID: s.Self.ID, Address: s.Self.Address, Alive: true, Since: v.Started,
+		Role: bootstrap.Role(s), State: v.Action.Row, Healthy: bootstrap.Healthy(s), Cluster: s.Disk.Cluster,
+		Measures: bootstrap.Measures{Sync: v.Speed.OnBadge()}, Version: v.Version}, names)
+	if v.Action.Do == bootstrap.Hold {
+		b.Standing = string(bootstrap.Wrong)
+	}
+	return b
+}
+
+func (v *Publication) seen(p bootstrap.Peer, names map[string]string) control.BoardSeen {
+	b := control.BoardSeen{ID: p.ID, Name: names[p.ID], Address: text(p.Address), Alive: p.Alive, Role: text(p.Role),
+		State: text(string(p.State)), ClusterID: text(p.Cluster), Version: text(p.Version),
+		Standing: string(bootstrap.StandingOf(p)), Since: new(v.shown(p.Since))}
+	if p.Measures.Sync > 0 {
+		b.Disk = &p.Measures.Sync
+	}
+	return b
+}
+
+// boardOf is the board behind a member: by the member ID on its badge, else by
+// the plan.
+func (v *Publication) boardOf(m etcd.Member) *string {
+	s := v.State
+	if s.Disk.Member == m.ID {
+		return &s.Self.ID
+	}
+	for _, p := range v.Peers {
+		if p.Member == m.ID {
+			return &p.ID
+		}
+	}
+	if s.Plan != nil {
+		for _, f := range s.Plan.Founders {
+			if id, _ := s.Plan.MemberID(f.Board); bootstrap.FormatID(id) == m.ID {
+				return &f.Board
+			}
+		}
+	}
+	return nil
+}
+
+// access prefers the local endpoint: it follows the members.
+func (v *Publication) access() control.Access {
+	t := v.Target
+	a := control.Access{CA: t.Files.CA, Cert: t.Files.Cert, Key: t.Files.Key, Page: v.Page.Near,
+		PageToken: v.Page.Token}
+	if v.Profile == nil || v.Profile.Etcd.TLS && t.Files.CA == "" {
+		// Whoever evaluates this keeps it: no address is better than one without
+		// the certificates that it needs.
+		return control.Access{Endpoints: []string{}}
+	}
+	switch {
+	case v.Local != "" && t.Files.CA != "":
+		a.Endpoints = []string{"https://" + v.Local}
+	case v.Local != "":
+		a.Endpoints = []string{"http://" + v.Local}
+	default:
+		a.Endpoints = v.members()
+	}
+	return a
+}
+
+// members are the client URLs of all members that are known, sorted.
+func (v *Publication) members() []string {
+	urls := append(monitor.ClientURLs(v.Reading.Members), v.Target.Endpoints...)
+	slices.Sort(urls)
+	return orEmpty(slices.Compact(urls))
+}

@@ -1,0 +1,54 @@
+package api
+
+import (
+	"slices"
+	"testing"
+
+	"muster/bootstrap"
+	"muster/bootstrap/etcd"
+)
+
+func TestOlderBoardIsNeitherSilentNorWaitedFor(t *testing.T) {
+	s, v := NewServer(), &Publication{Dir: t.TempDir()}
+	v.State.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-2", Version: "0.1", Alive: true}}
+	s.Show(v)
+	go func() { (<-s.Consults).Asked <- []string{"b"} }()
+	r, err := s.Reports(t.Context())
+	if err != nil || !slices.Equal(r.Older, []string{"pi-2"}) || len(r.Silent)+len(r.Gone) > 0 {
+		t.Errorf("%+v, %v", r, err)
+	}
+	if got := behind(r, 0); !slices.Contains(got, "pi-2") {
+		t.Errorf("it counts as having confirmed: %q", got)
+	}
+}
+
+func TestMembersThatMayAcceptARevokedCertificate(t *testing.T) {
+	serves := &etcd.Status{}
+	for name, c := range map[string]struct {
+		peers          []bootstrap.Peer
+		status         *etcd.Status
+		running, older []string
+	}{
+		"on, and answers for itself":  {peers: []bootstrap.Peer{{Answers: true, Alive: true}}, status: serves},
+		"off":                         {peers: []bootstrap.Peer{{Answers: true}}},
+		"off, and never seen":         {},
+		"off, with the first release": {peers: []bootstrap.Peer{{}}, older: []string{"pi-2"}},
+		"cut off from gossip": {peers: []bootstrap.Peer{{Answers: true}}, status: serves,
+			running: []string{"pi-2"}},
+		"a stock etcd": {status: serves, running: []string{"stock"}},
+	} {
+		for i := range c.peers {
+			p := &c.peers[i]
+			p.ID, p.Name, p.Member, p.Version = "b", "pi-2", "2", "0.1"
+		}
+		v := &Publication{Peers: c.peers}
+		v.State.Disk.Member, v.State.Peers = "1", c.peers
+		said := answer{each: []*etcd.Status{serves, c.status}, list: etcd.MemberList{Members: []etcd.Member{
+			{Member: bootstrap.Member{ID: "1", Started: true}},
+			{Member: bootstrap.Member{ID: "2", Name: "stock", Started: true}}}}}
+		running, older := v.unreachedMembers(said)
+		if !slices.Equal(running, c.running) || !slices.Equal(older, c.older) {
+			t.Errorf("%s: running %q, older %q", name, running, older)
+		}
+	}
+}

@@ -1,0 +1,55 @@
+package backup
+
+import (
+	"testing"
+	"time"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
+
+	"muster/agent/control"
+)
+
+func TestSnapshotIsDue(t *testing.T) {
+	const minute, hour = time.Minute, time.Hour
+	now := time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
+	for name, c := range map[string]struct {
+		place         int
+		every         time.Duration
+		last          time.Duration // age of the last one by the clock; 0: there is none
+		started, took time.Duration // ago; took 0: this agent has taken none
+		want          time.Duration
+	}{
+		"the first keeper of a new fleet":      {0, 6 * hour, 0, minute, 0, 9 * minute},
+		"the second one is half a turn later":  {1, 6 * hour, 0, minute, 0, 3*hour + 9*minute},
+		"a short turn":                         {0, 30 * time.Second, 0, 10 * time.Second, 0, 20 * time.Second},
+		"this agent took one":                  {1, 6 * hour, 2 * hour, 9 * hour, 2 * hour, 4 * hour},
+		"and the clock was set since":          {0, 6 * hour, -50 * 365 * 24 * hour, 9 * hour, 2 * hour, 4 * hour},
+		"the agent before took one":            {0, 6 * hour, 2 * hour, minute, 0, 4 * hour},
+		"that is long ago":                     {0, 6 * hour, 20 * hour, minute, 0, 9 * minute},
+		"this board believes that it is 1970":  {0, 6 * hour, -50 * 365 * 24 * hour, 11 * minute, 0, -minute},
+		"it is late because nothing was taken": {0, hour, 0, 3 * hour, 0, -3*hour + 10*minute},
+	} {
+		var last control.Snapshot
+		if c.last != 0 {
+			last.Taken = now.Add(-c.last)
+		}
+		var took time.Time
+		if c.took != 0 {
+			took = now.Add(-c.took)
+		}
+		got := dueIn(Duty{Place: c.place, Every: c.every, Boards: 2}, last, now.Add(-c.started), took, now)
+		if got != c.want {
+			t.Errorf("%s: in %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestSpareMemory(t *testing.T) {
+	all, err := memlimit.FromSystem()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := spareMemory(); got <= 0 || got > 2*int64(all) {
+		t.Errorf("%d bytes are free, and the board has %d", got, all)
+	}
+}

@@ -1,0 +1,125 @@
+package backup
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"muster/agent/control"
+	"muster/agent/snapshots"
+	"muster/bootstrap"
+	"muster/internal/quote"
+)
+
+// What a snapshot says about its fleet, and what follows from that when a cluster is made from it.
+
+// SnapshotCluster returns the ID of the cluster that a snapshot is of; "" if it does not say.
+func SnapshotCluster(o *control.Origin) string {
+	if o == nil || len(o.Clusters) == 0 {
+		return ""
+	}
+	return o.Clusters[len(o.Clusters)-1]
+}
+
+// manifest is what a snapshot that is taken now carries besides etcd's data; nil before the loop has set the duty.
+func (d Duty) manifest() []byte {
+	if d.Issuer == nil {
+		return nil
+	}
+	register, _ := d.Issuer.Known()
+	register = slices.Clone(register)
+	for i := range register {
+		// Snapshots leave the boards. etcd's own hash of the password is in the file and keeps the login working.
+		register[i].Password = ""
+	}
+	m := snapshots.Manifest{Origin: d.Origin}
+	m.Revoked = register.Refused()
+	m.Certificates, _ = json.Marshal(register) // strings and numbers cannot fail
+	text, _ := json.Marshal(m)
+	return text
+}
+
+// Manifest returns the manifest of a snapshot that is taken now.
+func (k *Keeper) Manifest() []byte { return k.present().manifest() }
+
+func (k *Keeper) present() Duty {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.duty
+}
+
+// originRefusal says why a fleet makes no cluster from a snapshot, or "". file is the snapshot's path, or "FILE".
+func originRefusal(o *control.Origin, fleet, file string, otherFleet bool) string {
+	switch {
+	case o == nil:
+	case o.Format > snapshots.ManifestFormat:
+		return "the snapshot was written by a newer version of the agent, and this one cannot read its list of " +
+			"revoked certificates; upgrade the agent"
+	case o.Fleet != fleet && !otherFleet:
+		return fmt.Sprintf("the snapshot is of fleet %q, and this is fleet %q; to start from it anyway, run `agent "+
+			"recover --from %s --other-fleet`", o.Fleet, fleet, quote.Shell(file))
+	}
+	return ""
+}
+
+// originLacks says, a sentence each, what a cluster that is made from a snapshot does not get back. now describes this
+// fleet.
+func originLacks(o *control.Origin, now control.Origin) []string {
+	const rotate = "`agent rotate` and `agent rotate --finish` end all of them"
+	in := func(names []string) bool {
+		return slices.ContainsFunc(now.Secrets, func(name string) bool { return slices.Contains(names, name) })
+	}
+	switch {
+	case o == nil:
+		return []string{"the snapshot has no list of certificates, because stock etcd or an earlier version of the " +
+			"agent wrote it: unless a board still has that list, revoked certificates work again and earlier ones " +
+			"cannot be listed or revoked; " + rotate}
+	case o.Fleet != now.Fleet:
+		return []string{fmt.Sprintf("the snapshot is of fleet %q, whose certificates do not work here; its users "+
+			"and their passwords do", o.Fleet)}
+	case in(o.Secrets):
+		return nil
+	case in(o.Replaced):
+		return []string{"the profile has a secret that the fleet had replaced before the snapshot: certificates " +
+			"issued since then do not work, and those of the old secret, expelled boards included, work again; " +
+			"`agent rotate` and `agent rotate --finish` end the old certificates, `agent expel` a board"}
+	}
+	return []string{"the snapshot was taken under another secret than the profile has, before a rotation or in " +
+		"another fleet of this name: certificates of that secret do not work, so issue them again"}
+}
+
+// WeighSnapshot completes an order to make a cluster from a snapshot, and the answer to it, with what that would cost.
+// It returns why the snapshot cannot be used, or "".
+func (k *Keeper) WeighSnapshot(ctx context.Context, r control.Recovery, o *bootstrap.Succession,
+	by *control.Heir) (refusal string) {
+	d := k.present()
+	known, there := k.Named(o.From)
+	if !there {
+		return "this board keeps no snapshot " + o.From
+	}
+	if refusal := originRefusal(known.Origin, d.Origin.Fleet, "FILE", r.OtherFleet); refusal != "" {
+		return refusal
+	}
+	by.Snapshot, by.Lacks, o.Replace = &known, originLacks(known.Origin, d.Origin), r.Replace
+	if len(d.Target.Endpoints) == 0 {
+		return ""
+	}
+	by.Replaces = d.Target.Cluster
+	switch revision := k.revision(ctx, d.Target); {
+	case revision == 1:
+		o.Written, by.Empty = bootstrap.KeysNone, true
+	case revision > 1:
+		o.Written = bootstrap.KeysSome
+	}
+	return ""
+}
+
+// Named returns a snapshot that this board keeps.
+func (k *Keeper) Named(name string) (control.Snapshot, bool) {
+	kept := k.Read()
+	if i := slices.IndexFunc(kept, func(s control.Snapshot) bool { return s.Name == name }); i >= 0 {
+		return kept[i], true
+	}
+	return control.Snapshot{}, false
+}

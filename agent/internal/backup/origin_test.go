@@ -1,0 +1,57 @@
+package backup
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/rs/zerolog"
+
+	"muster/agent/applications"
+	"muster/agent/control"
+	"muster/agent/snapshots"
+)
+
+func TestWhatASnapshotLacks(t *testing.T) {
+	of := func(fleet string, secrets, replaced string) *control.Origin {
+		return &control.Origin{Format: snapshots.ManifestFormat, Fleet: fleet, Secrets: strings.Fields(secrets),
+			Replaced: strings.Fields(replaced)}
+	}
+	for name, c := range map[string]struct {
+		origin         *control.Origin
+		refusal, lacks string
+	}{
+		"of this fleet":        {of("lab", "b", "a"), "", ""},
+		"during a rotation":    {of("lab", "a b", ""), "", ""},
+		"before a rotation":    {of("lab", "a", ""), "", "issue them again"},
+		"the profile is older": {of("lab", "c", "b a"), "", "expelled boards included"},
+		"without a manifest":   {nil, "", "revoked certificates work again"},
+		"of another fleet":     {of("prod", "x", ""), "--from 'my file' --other-fleet", `fleet "prod"`},
+		"of a newer version":   {&control.Origin{Format: snapshots.ManifestFormat + 1}, "newer version", "fleet"},
+	} {
+		refusal := originRefusal(c.origin, "lab", "my file", false)
+		lacks := strings.Join(originLacks(c.origin, *of("lab", "b", "")), "\n")
+		for _, is := range [][2]string{{refusal, c.refusal}, {lacks, c.lacks}} {
+			if got, want := is[0], is[1]; !strings.Contains(got, want) || want == "" && got != "" {
+				t.Errorf("%s: %q, want %q", name, got, want)
+			}
+		}
+	}
+}
+
+// TestManifestHasNoPassword: snapshots leave the boards.
+func TestManifestHasNoPassword(t *testing.T) {
+	const password = "GATEWAYPASSWORD"
+	entry := applications.Entry{Serial: "4" + strings.Repeat("1", 35), Name: "web", Password: password, Revoked: true}
+	var issuer applications.Issuer
+	issuer.Open(t.TempDir(), zerolog.Nop())
+	if err := issuer.Hear(applications.Register{entry}); err != nil {
+		t.Fatal(err)
+	}
+	if text := string(Duty{Issuer: &issuer}.manifest()); !strings.Contains(text, entry.Serial) ||
+		!strings.Contains(text, `"revoked":1`) || strings.Contains(text, password) {
+		t.Errorf("manifest: %s", text)
+	}
+	if known, _ := issuer.Known(); known[0].Password != password {
+		t.Error("the register has lost the password")
+	}
+}

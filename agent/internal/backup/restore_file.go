@@ -1,0 +1,175 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"sync"
+	"time"
+
+	"muster/agent/control"
+	"muster/agent/internal/wake"
+	"muster/agent/placing"
+	"muster/agent/statedir"
+	"muster/agent/wholefile"
+	"muster/bootstrap"
+	"muster/bootstrap/etcd"
+	"muster/internal/quote"
+)
+
+// rereadAfter is when a restore file is read again if the failure was not its content's fault, such as a full disk.
+const rereadAfter = 5 * time.Second
+
+// RestoreFile follows the snapshot file beside the profile. Reading a large one takes minutes, so run does that beside
+// the loop.
+type RestoreFile struct {
+	dir       *statedir.Dir
+	configDir string
+	kick      wake.Signal
+
+	mu    sync.Mutex
+	info  fs.FileInfo // of the file that facts is about; nil if it cannot be had
+	facts bootstrap.RestoreFile
+	known control.Snapshot // zero until the file was found usable
+
+	// The loop's alone:
+	lacks   []string // what the cluster that this agent made from the file lacks
+	checked string   // the cluster for which loaded was looked up
+	loaded  bool
+}
+
+// NewRestoreFile watches the directory of the profile.
+func NewRestoreFile(dir *statedir.Dir, configDir string) *RestoreFile {
+	return &RestoreFile{dir: dir, configDir: configDir, kick: wake.New()}
+}
+
+// Look returns what is known of the file, and has it read if it is new or has changed. cluster is this
+// board's; restoring is true while this board makes a cluster from the file.
+func (r *RestoreFile) Look(s bootstrap.State, cluster string, restoring bool) bootstrap.RestoreFile {
+	path := ""
+	if p := s.Plan; p == nil || restoring ||
+		len(p.Former) == 0 && p.Adopted == "" && !r.loadedBefore(cluster) {
+		path = placing.RestoreFile(r.configDir)
+	}
+	info, _ := os.Stat(path) // run reports the error
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if path != r.facts.Path || !sameVersion(info, r.info) {
+		r.info, r.facts, r.known = info, bootstrap.RestoreFile{Path: path}, control.Snapshot{}
+		r.kick.Send()
+	}
+	if path != "" && s.Plan != nil && s.Cluster.Keys == bootstrap.KeysSome {
+		r.facts.TooLate = true
+	}
+	return r.facts
+}
+
+func sameVersion(a, b fs.FileInfo) bool {
+	if a == nil || b == nil {
+		return a == nil && b == nil
+	}
+	return os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime())
+}
+
+// loadedBefore reports whether an earlier version has dealt with the file for the present cluster. Those wrote the
+// file's keys into the running cluster, and noted that in loaded.json.
+func (r *RestoreFile) loadedBefore(cluster string) bool {
+	if cluster != r.checked {
+		var note struct {
+			Cluster string `json:"cluster"`
+			Done    bool   `json:"done"`
+		}
+		err := wholefile.ReadSealed(r.dir.Path("loaded.json"), &note)
+		r.checked, r.loaded = cluster, err == nil && note.Done && note.Cluster == cluster
+	}
+	return r.loaded
+}
+
+// Run reads the file whenever look has found a new one, until ctx ends. fleet is the profile's cluster name.
+func (r *RestoreFile) Run(ctx context.Context, k *Keeper, fleet string) {
+	var again <-chan time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-r.kick:
+		case <-again:
+		}
+		r.mu.Lock()
+		path, info := r.facts.Path, r.info
+		r.mu.Unlock()
+		if again = nil; path == "" {
+			continue
+		}
+		known, err := k.store.DescribeFile(ctx, path, k.reader)
+		if err != nil && !errors.Is(err, etcd.ErrUnsound) {
+			again = time.After(rereadAfter)
+		}
+		r.mu.Lock()
+		if path == r.facts.Path && sameVersion(info, r.info) && ctx.Err() == nil {
+			r.take(known, err, fleet)
+		}
+		r.mu.Unlock()
+	}
+}
+
+// take keeps the result of reading the file. The caller holds mu.
+func (r *RestoreFile) take(known control.Snapshot, err error, fleet string) {
+	f := &r.facts
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		f.Problem = fmt.Sprintf("the agent may not read it; run `chgrp _muster %[1]s; chmod g+r %[1]s`",
+			quote.Shell(f.Path))
+	case err != nil:
+		f.Problem = err.Error()
+	default:
+		f.Problem = originRefusal(known.Origin, fleet, f.Path, false)
+	}
+	if f.Problem != "" {
+		return
+	}
+	r.known, f.Revision, f.Cluster = known, known.Revision, SnapshotCluster(known.Origin)
+}
+
+// Snapshot returns what was read in the file; zero unless it is usable.
+func (r *RestoreFile) Snapshot() control.Snapshot {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.known
+}
+
+// Restored notes that a cluster was made from the file. of is the file's origin, now the fleet's.
+func (r *RestoreFile) Restored(of *control.Origin, now control.Origin) {
+	r.lacks = originLacks(of, now)
+}
+
+// Warnings tell of a file that was not restored, and of what a restored one lacked. Removing the file ends them.
+func (r *RestoreFile) Warnings(s bootstrap.State, cluster string) (all []bootstrap.Warning) {
+	if len(r.lacks) > 0 && placing.RestoreFile(r.configDir) == "" {
+		r.lacks = nil
+	}
+	for _, text := range r.lacks {
+		all = append(all, bootstrap.Warning{Name: "restore/lacks", What: "the snapshot did not bring everything back",
+			Text: text + "; removing the snapshot beside the profile ends this warning"})
+	}
+	const what = "the snapshot beside the profile was not restored"
+	switch f := s.RestoreFile; {
+	case f.Revision > 0 && s.Want.JoinOnly && s.Plan == nil:
+		all = append(all, bootstrap.Warning{Name: "restore/file", What: what,
+			Text: fmt.Sprintf("%s is not restored, because the profile says `founding: never`; if the fleet's cluster "+
+				"is lost, run `agent recover --from %s`, else remove the file", f.Path, quote.Shell(f.Path))})
+	case !bootstrap.ClusterWorks(s):
+	case f.Problem != "":
+		all = append(all, bootstrap.Warning{Name: "restore/file", What: what,
+			Text: fmt.Sprintf("%s was not restored, because it cannot be used: %s; replace or remove it", f.Path,
+				f.Problem)})
+	case f.TooLate && f.Revision > 0 && f.Cluster != cluster:
+		all = append(all, bootstrap.Warning{Name: "restore/file", What: what,
+			Text: fmt.Sprintf("%s was not restored, because the cluster was founded without it and has taken writes; "+
+				"`agent recover --from %s --replace` restores it and moves the present data to the archives; if the "+
+				"present data is what you want, remove the file", f.Path, quote.Shell(f.Path))})
+	}
+	return all
+}

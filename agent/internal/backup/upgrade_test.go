@@ -1,0 +1,37 @@
+package backup
+
+import (
+	"testing"
+
+	"muster/agent/control"
+	"muster/bootstrap/etcd"
+)
+
+func TestSnapshotIsKeptOnlyBeforeARealUpgrade(t *testing.T) {
+	for what, c := range map[string]struct {
+		version string
+		want    bool
+	}{
+		"an earlier version":                    {"3.5.0", true},
+		"the same one":                          {etcd.Version(), false},
+		"none is known":                         {"", false},
+		"the members had not agreed on one yet": {"3.0.0", false},
+	} {
+		old := control.Snapshot{Cluster: "c1", Etcd: c.version}
+		if keeps := new(Keeper).BeforeUpgrade(old) != nil; keeps != c.want {
+			t.Errorf("%s: keeps a snapshot: %v", what, keeps)
+		}
+	}
+}
+
+func TestSnapshotBeforeAnUpgradeIsNotRetriedForEver(t *testing.T) {
+	k, tries := new(Keeper), 0
+	for range 100 {
+		if k.BeforeUpgrade(control.Snapshot{Cluster: "c1", Etcd: "3.5.0"}) != nil {
+			tries++
+		}
+	}
+	if tries != upgradeTries {
+		t.Errorf("%d tries in a hundred starts, want %d", tries, upgradeTries)
+	}
+}

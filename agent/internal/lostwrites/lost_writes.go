@@ -1,0 +1,146 @@
+package lostwrites
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"muster/agent/control"
+	"muster/agent/internal/backup"
+	"muster/agent/statedir"
+	"muster/bootstrap"
+)
+
+// auditEvery is how often the archive is checked again while it holds lost writes: a comparison may have failed, and
+// the owner may have removed the entry.
+const auditEvery = time.Minute
+
+// Auditor compares archived data with the running cluster beside the loop, and reports lost writes in the ledger.
+type Auditor struct {
+	keeper *backup.Keeper
+	ledger *Ledger
+	states chan bootstrap.State
+
+	// The loop's:
+	last   auditKey
+	lastAt time.Time
+}
+
+// NewAuditor returns an auditor that compares through k and reports to l.
+func NewAuditor(k *backup.Keeper, l *Ledger) *Auditor {
+	return &Auditor{keeper: k, ledger: l, states: make(chan bootstrap.State, 1)}
+}
+
+// auditKey holds all that can make another archive entry suspect.
+type auditKey struct {
+	life, cluster string
+	era           uint64
+	branches      int
+}
+
+// Look starts an audit if one is due.
+func (a *Auditor) Look(s bootstrap.State) {
+	h := bootstrap.Held(s)
+	if !h.Known() {
+		return
+	}
+	key := auditKey{s.Self.Life, h.Cluster, bootstrap.Era(h.Log.Term), len(s.Ledger.Branches)}
+	open := slices.ContainsFunc(s.Ledger.Open(), func(w bootstrap.LostWrites) bool { return w.Board == s.Self.ID })
+	if key == a.last && (!open || s.Now.Sub(a.lastAt) < auditEvery) {
+		return
+	}
+	select {
+	case a.states <- s:
+		a.last, a.lastAt = key, s.Now
+	default: // an audit is waiting already
+	}
+}
+
+func (a *Auditor) Run(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case s := <-a.states:
+			if err := a.audit(ctx, s); err != nil && ctx.Err() == nil {
+				a.ledger.log.Warn().Err(err).Msg("archived data could not be compared with the cluster; it will be retried")
+			}
+		}
+	}
+}
+
+func (a *Auditor) audit(ctx context.Context, s bootstrap.State) error {
+	entries, err := a.ledger.dir.Archive().Entries()
+	if err != nil {
+		return err
+	}
+	for _, w := range a.ledger.Read().Open() {
+		if w.Board == s.Self.ID &&
+			!slices.ContainsFunc(entries, func(e statedir.Archived) bool { return e.Name == w.Archive }) {
+			a.settle(w) // the owner has removed the entry
+		}
+	}
+	for _, e := range entries {
+		w, reported := a.ledger.Read().Report(s.Self.ID, e.Name)
+		suspicion, suspect := bootstrap.Suspect(s, e.Copy)
+		if w.Settled || w.Counted && suspicion.Since <= w.Since || !suspect {
+			continue
+		}
+		w.Board, w.Name, w.Archive, w.Suspicion = s.Self.ID, bootstrap.BoardNames(s)[s.Self.ID], e.Name, suspicion
+		if !reported && suspicion.Forked {
+			a.report(w) // the comparison may take minutes on a slow card
+		}
+		if failed := a.compare(ctx, w); failed != nil && ctx.Err() == nil {
+			a.report(w)
+			err = errors.Join(err, failed)
+		}
+	}
+	return err
+}
+
+// compare counts the lost keys of an archive entry, and reports them.
+func (a *Auditor) compare(ctx context.Context, w bootstrap.LostWrites) error {
+	keys := 0
+	w.Present = true
+	_, err := a.keeper.Restore(ctx, control.Restoring{From: w.Archive, Check: true}, func(d control.Difference) error {
+		if w.Lost(d.OldRevision, d.NowRevision) {
+			keys++
+			w.Present = w.Present && d.NowRevision > 0
+		}
+		return nil
+	})
+	if err == nil {
+		a.report(w.Compared(keys))
+	}
+	return err
+}
+
+// Restored counts again after keys were written back from an archive entry of this board.
+func (a *Auditor) Restored(ctx context.Context, board, archive string) {
+	if w, reported := a.ledger.Read().Report(board, archive); reported && !w.Settled {
+		if err := a.compare(ctx, w); err != nil {
+			a.ledger.log.Warn().Err(err).Str("archive", archive).Msg("the lost writes could not be counted again")
+		}
+	}
+}
+
+func (a *Auditor) report(w bootstrap.LostWrites) {
+	a.ledger.Add(bootstrap.Ledger{Lost: []bootstrap.LostWrites{w}})
+}
+
+func (a *Auditor) settle(w bootstrap.LostWrites) {
+	w.Settled = true
+	a.report(w)
+}
+
+// Dismiss settles the reports on an archive entry of any board. It returns false if there is none.
+func (a *Auditor) Dismiss(archive string) (found bool) {
+	for _, w := range a.ledger.Read().Lost {
+		if w.Archive == archive {
+			found = true
+			a.settle(w)
+		}
+	}
+	return found
+}

@@ -1,0 +1,270 @@
+package monitor
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"muster/agent/internal/wake"
+	"muster/bootstrap"
+	"muster/bootstrap/etcd"
+)
+
+// How often the cluster is read: quickly until it has answered once, then
+// slowly; a standby asks a member over the network and asks seldom. The list takes
+// a round of messages between all voters: one whose member tells nothing new reads
+// it half as often as it asks that member.
+const (
+	watchSoon    = 150 * time.Millisecond
+	watchMember  = 2 * time.Second
+	watchList    = 2 * watchMember
+	watchStandby = 5 * time.Second
+)
+
+// Reading is what one round found. Zero times mean that the read failed.
+type Reading struct {
+	ListAt    time.Time
+	ClusterID string
+	Members   []etcd.Member
+	Keys      bootstrap.Keys
+	Fenced    bool // writes were refused before keys was read
+	LocalAt   time.Time
+	Local     etcd.Status
+}
+
+// Alarmed reports whether this board's member tells of an alarm for lack of space: it may
+// be the fence.
+func (r Reading) Alarmed() bool {
+	return slices.ContainsFunc(r.Local.Errors, func(e string) bool { return strings.Contains(e, "NOSPACE") })
+}
+
+// Watch reads the member list and this board's own member, beside the loop and
+// bounded, again and again. It keeps the last good list: its age is a fact.
+type Watch struct {
+	mu     sync.Mutex
+	target Target
+	dialed Target // what the connections are for; zero: there are none
+	last   Reading
+	abort  context.CancelFunc // ends the round under way
+
+	Kick    wake.Signal // the target changed
+	Changed wake.Signal // something was read that differs
+	offered string      // the seat that a steward's badge shows for this board; the loop's
+
+	// Owned by run:
+	client *etcd.Client
+	since  time.Time // when it was made
+	board  string    // the ID of this one
+	turn   int
+}
+
+func NewWatch(board string) *Watch {
+	return &Watch{board: board, Kick: wake.New(), Changed: wake.New()}
+}
+
+// Aim sets what is read.
+func (w *Watch) Aim(t Target) {
+	w.mu.Lock()
+	// Members that are new, or not asked anyway, are no reason to begin again.
+	same := w.target.Equal(t) || w.dialed.within(t)
+	w.target = t
+	if !same && w.abort != nil {
+		// It may ask over a connection from an address that is gone.
+		w.abort()
+	}
+	w.mu.Unlock()
+	if !same {
+		w.Kick.Send()
+	}
+}
+
+func (w *Watch) Aimed() Target {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.target
+}
+
+func (w *Watch) Read() Reading {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.last
+}
+
+// Run reads until ctx ends.
+func (w *Watch) Run(ctx context.Context) {
+	defer w.hangUp()
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	now := true // the list is to be read whatever this board's member says
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-w.Kick:
+			now = true
+		case <-timer.C:
+		}
+		w.mu.Lock()
+		t := w.target
+		round, abort := context.WithCancel(ctx)
+		w.abort = abort
+		w.mu.Unlock()
+		if len(t.Endpoints) == 0 && t.Local == "" {
+			abort()
+			w.publish(Reading{})
+			timer.Reset(watchStandby)
+			continue
+		}
+		r, quiet := w.round(round, t, now)
+		abort()
+		w.publish(r)
+		now = r.ListAt.IsZero() && !quiet
+		switch {
+		case now:
+			timer.Reset(watchSoon)
+		case t.Local != "":
+			timer.Reset(watchMember)
+		default:
+			timer.Reset(watchStandby)
+		}
+	}
+}
+
+// connect makes sure that there are connections to members of a target.
+func (w *Watch) connect(t Target) bool {
+	if w.client != nil && w.dialed.within(t) {
+		return true
+	}
+	w.hangUp()
+	few := t.few(w.board, w.turn)
+	c, err := etcd.Dial(few.Client())
+	if err != nil {
+		return false
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.client, w.since, w.dialed = c, time.Now(), few
+	return true
+}
+
+func (w *Watch) hangUp() {
+	if w.client == nil {
+		return
+	}
+	w.client.Close()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.client, w.dialed = nil, Target{}
+}
+
+// round asks this board's member, and the cluster unless it may rest: then it is
+// quiet.
+func (w *Watch) round(ctx context.Context, t Target, now bool) (r Reading, quiet bool) {
+	if !w.connect(t) {
+		return Reading{}, false
+	}
+	before := w.Read()
+	// The age of an answer counts from before the question.
+	asked := time.Now()
+	if t.Local != "" {
+		if s, err := w.client.Status(ctx, t.Local); err == nil {
+			r.LocalAt, r.Local = asked, s
+		}
+		// At once: without a quorum the list takes its whole time to fail.
+		w.publish(r)
+	}
+	asked = time.Now()
+	if !now && !t.Keys && before.ListAt.After(asked.Add(-watchList)) && sameVoter(before, r) {
+		return r, true
+	}
+	list, err := w.client.Members(ctx)
+	if err != nil || list.ClusterID != t.Cluster {
+		if time.Since(w.since) > watchMember {
+			w.hangUp() // others may answer
+			w.turn++
+		}
+		return r, false
+	}
+	r.ListAt, r.ClusterID, r.Members = asked, list.ClusterID, list.Members
+	if t.Keys {
+		r.Fenced, r.Keys = readKeys(ctx, w.client, t.Fence)
+	}
+	return r, false
+}
+
+// sameVoter reports whether this board's member answers as before: it votes, follows the
+// same leader or leads, and has nothing to complain of.
+func sameVoter(before, r Reading) bool {
+	was, is := before.Local, r.Local
+	return !before.LocalAt.IsZero() && !r.LocalAt.IsZero() && !is.Learner && is.Leader != "" && len(is.Errors) == 0 &&
+		is.MemberID == was.MemberID && is.Leader == was.Leader && is.Term == was.Term && !was.Learner &&
+		len(was.Errors) == 0
+}
+
+// readKeys tells whether any key was ever written: the revision of a store that
+// nobody wrote to is 1 (etcd v3.7.3 server/storage/mvcc/kvstore.go). The fence is
+// read first, so that a later write cannot have come between.
+func readKeys(ctx context.Context, c *etcd.Client, fence bool) (fenced bool, keys bootstrap.Keys) {
+	if fence {
+		var err error
+		if fenced, err = c.Fenced(ctx); err != nil {
+			return false, bootstrap.KeysUnknown
+		}
+	}
+	revision, err := c.Revision(ctx)
+	switch {
+	case err != nil:
+		return false, bootstrap.KeysUnknown
+	case revision == 1:
+		return fenced, bootstrap.KeysNone
+	}
+	return fenced, bootstrap.KeysSome
+}
+
+// Take publishes a list that was read elsewhere.
+func (w *Watch) Take(list etcd.MemberList, at time.Time) {
+	r := w.Read()
+	if !at.After(r.ListAt) {
+		return
+	}
+	r.ListAt, r.ClusterID, r.Members = at, list.ClusterID, list.Members
+	// Those are of an earlier question.
+	r.Keys, r.Fenced = bootstrap.KeysUnknown, false
+	w.publish(r)
+}
+
+// publish keeps the last good list and wakes the loop if something is new.
+func (w *Watch) publish(r Reading) {
+	w.mu.Lock()
+	old := w.last
+	if r.ListAt.Before(old.ListAt) {
+		// Not read, or asked before one that was read elsewhere.
+		r.ListAt, r.ClusterID, r.Members, r.Keys, r.Fenced = old.ListAt, old.ClusterID, old.Members, old.Keys,
+			old.Fenced
+	}
+	w.last = r
+	w.mu.Unlock()
+	if old.ListAt.IsZero() != r.ListAt.IsZero() || old.LocalAt.IsZero() != r.LocalAt.IsZero() ||
+		old.Keys != r.Keys || old.Fenced != r.Fenced || old.Local.Leader != r.Local.Leader ||
+		old.Local.Learner != r.Local.Learner ||
+		old.Local.Alarms != r.Local.Alarms || old.Local.AlarmOf != r.Local.AlarmOf ||
+		!SameMembers(old.Members, r.Members) {
+		w.Changed.Send()
+	}
+}
+
+func SameMembers(a, b []etcd.Member) bool {
+	return slices.EqualFunc(a, b, func(x, y etcd.Member) bool {
+		return x.Member == y.Member && slices.Equal(x.PeerURLs, y.PeerURLs) && slices.Equal(x.ClientURLs, y.ClientURLs)
+	})
+}
+
+// Offer has the list read at once when a new seat is offered to this board: a standby reads it seldom otherwise.
+func (w *Watch) Offer(seat string) {
+	if seat != w.offered && seat != "" {
+		w.Kick.Send()
+	}
+	w.offered = seat
+}

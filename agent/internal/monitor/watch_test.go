@@ -1,0 +1,125 @@
+package monitor
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"muster/bootstrap"
+	"muster/bootstrap/etcd"
+)
+
+// TestSameVoter: only a member at which nothing has happened lets the list rest.
+func TestSameVoter(t *testing.T) {
+	well := func() Reading {
+		return Reading{LocalAt: time.Now(), Local: etcd.Status{MemberID: "m1", Leader: "m2", Term: 3}}
+	}
+	for name, c := range map[string]struct {
+		edit func(before, now *Reading)
+		same bool
+	}{
+		"nothing happened": {func(_, _ *Reading) {}, true},
+		"more keys":        {func(_, now *Reading) { now.Local.Revision = 9 }, true},
+		"first answer":     {func(before, _ *Reading) { *before = Reading{} }, false},
+		"no answer":        {func(_, now *Reading) { *now = Reading{} }, false},
+		"no leader":        {func(_, now *Reading) { now.Local.Leader = "" }, false},
+		"no leader still":  {func(before, now *Reading) { before.Local.Leader, now.Local.Leader = "", "" }, false},
+		"another leader":   {func(_, now *Reading) { now.Local.Leader = "m3" }, false},
+		"a new term":       {func(_, now *Reading) { now.Local.Term = 4 }, false},
+		"promoted":         {func(before, _ *Reading) { before.Local.Learner = true }, false},
+		"a learner": {func(before, now *Reading) { before.Local.Learner, now.Local.Learner = true, true },
+			false},
+		"another member": {func(before, _ *Reading) { before.Local.MemberID = "m9" }, false},
+		"an alarm":       {func(_, now *Reading) { now.Local.Errors = []string{"alarm:NOSPACE"} }, false},
+		"an alarm ended": {func(before, _ *Reading) { before.Local.Errors = []string{"alarm:NOSPACE"} }, false},
+	} {
+		before, now := well(), well()
+		if c.edit(&before, &now); sameVoter(before, now) != c.same {
+			t.Errorf("%s: %v", name, !c.same)
+		}
+	}
+}
+
+// TestWatchAsksFew: what changes among members that a board does not ask costs it nothing.
+func TestWatchAsksFew(t *testing.T) {
+	all := Target{Cluster: "c", Endpoints: []string{"a", "b", "c", "d", "e"}}
+	seen := map[string]bool{}
+	for turn := range 30 {
+		few := all.few("pi-1", turn)
+		if len(few.Endpoints) != watched || !few.within(all) {
+			t.Fatalf("turn %d: %v", turn, few.Endpoints)
+		}
+		for _, url := range few.Endpoints {
+			seen[url] = true
+		}
+	}
+	if len(seen) != len(all.Endpoints) {
+		t.Errorf("in its turns it asks only %v", seen)
+	}
+	few := Target{Cluster: "c", Local: "d", Endpoints: []string{"d", "a"}}
+	member := all
+	member.Local = "d"
+	if got := member.few("pi-1", 0); got.Endpoints[0] != "d" || len(got.Endpoints) != watched {
+		t.Errorf("a member asks %v, want itself first", got.Endpoints)
+	}
+	for name, c := range map[string]struct {
+		o    Target
+		want bool
+	}{
+		"the same":                    {few, true},
+		"one more":                    {Target{Cluster: "c", Local: "d", Endpoints: []string{"a", "b", "d"}}, true},
+		"one that is asked is gone":   {Target{Cluster: "c", Local: "d", Endpoints: []string{"d"}}, false},
+		"of another cluster":          {Target{Cluster: "x", Local: "d", Endpoints: few.Endpoints}, false},
+		"something else is asked for": {Target{Cluster: "c", Local: "d", Endpoints: few.Endpoints, Keys: true}, false},
+	} {
+		if got := few.within(c.o); got != c.want {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+// TestAlarmsWakeTheLoop: they are on the badge, and an owner waits for a word of them.
+func TestAlarmsWakeTheLoop(t *testing.T) {
+	w := NewWatch("")
+	news := func(r Reading) bool {
+		w.publish(r)
+		select {
+		case <-w.Changed:
+			return true
+		default:
+			return false
+		}
+	}
+	well := Reading{LocalAt: time.Now(), Local: etcd.Status{MemberID: "m1", Leader: "m1"}}
+	alarmed := well
+	alarmed.Local.Alarms = bootstrap.AlarmSpace
+	if !news(well) || news(well) || !news(alarmed) || news(alarmed) || !news(well) {
+		t.Error("an alarm that is raised or ends is news, and nothing else is")
+	}
+}
+
+func TestSameMembers(t *testing.T) {
+	list := []etcd.Member{{Member: bootstrap.Member{ID: "1", Name: "a", Started: true},
+		PeerURLs: []string{"u1"}, ClientURLs: []string{"c1"}}}
+	for name, c := range map[string]struct {
+		edit func(*etcd.Member)
+		same bool
+	}{
+		"the same":           {func(*etcd.Member) {}, true},
+		"a name":             {func(m *etcd.Member) { m.Name = "b" }, false},
+		"learner":            {func(m *etcd.Member) { m.Learner = true }, false},
+		"not started":        {func(m *etcd.Member) { m.Started = false }, false},
+		"another peer URL":   {func(m *etcd.Member) { m.PeerURLs = []string{"u2"} }, false},
+		"one more peer URL":  {func(m *etcd.Member) { m.PeerURLs = []string{"u1", "u2"} }, false},
+		"another client URL": {func(m *etcd.Member) { m.ClientURLs = nil }, false},
+	} {
+		other := slices.Clone(list)
+		c.edit(&other[0])
+		if got := SameMembers(list, other); got != c.same {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+	if SameMembers(list, nil) {
+		t.Error("a list is the same as none")
+	}
+}

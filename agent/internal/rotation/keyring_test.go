@@ -1,0 +1,148 @@
+package rotation
+
+import (
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"muster/agent/statedir"
+	"muster/bootstrap"
+	"muster/profiles"
+)
+
+func keysOf(t *testing.T, board string) statedir.Keys {
+	t.Helper()
+	k, err := keyDir(t).Keys(board)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return k
+}
+
+// TestNobodyAsksInAnotherName: who has the secret of a fleet can speak in any board's name. When he is expelled, he
+// gets the next secret in nobody's.
+func TestNobodyAsksInAnotherName(t *testing.T) {
+	k := &keyring{}
+	theirs, thief := keysOf(t, "b"), keysOf(t, "b")
+	m := secretMessage{Secret: secretAsk, Order: "00000001aaaaaaaa", Key: []byte("for the answer")}
+	other := m
+	other.Key = []byte("the thief's")
+	asked := func(m secretMessage) string { return m.question("lab", "b") }
+	for _, step := range []struct {
+		name      string
+		signature []byte
+		want      bool
+		strange   []string
+	}{
+		{"the board", theirs.Sign(asked(m)), true, nil},
+		{"a thief with a key of his own", thief.Sign(asked(m)), false, []string{"b"}},
+		{"the board's word for another question", theirs.Sign(asked(other)), false, []string{"b"}},
+		{"nothing is signed", nil, false, []string{"b"}},
+		{"the board again", theirs.Sign(asked(m)), true, nil},
+	} {
+		if got := k.vouched(zerolog.Nop(), "b", theirs.Public(), asked(m), step.signature); got != step.want ||
+			!slices.Equal(k.strange, step.strange) {
+			t.Errorf("%s: taken: %v, strange: %q", step.name, got, k.strange)
+		}
+	}
+	if k.vouched(zerolog.Nop(), "c", nil, asked(m), theirs.Sign(asked(m))) {
+		t.Error("a board whose key nobody knows gets the secret")
+	}
+}
+
+// TestKeysStayForALife: a board keeps the key that it showed first until its disk is emptied, and that is remembered.
+func TestKeysStayForALife(t *testing.T) {
+	now := time.Unix(1_800_000_000, 0)
+	s := SeenBoard{ID: "a", State: &bootstrap.State{}}
+	r := &Rotator{secrets: secrets{placed: &profiles.Profile{Cluster: "lab"}}, keys: keyring{Keys: keysOf(t, "a")}}
+	first, emptied, thief := keysOf(t, "b"), keysOf(t, "b"), keysOf(t, "b")
+	says := func(k statedir.Keys, life string) keyMessage {
+		return keyMessage{Meet: meetAnswer, Key: k.Public(), Signature: k.Sign(keyText("lab", "b", life))}
+	}
+	for _, step := range []struct {
+		name    string
+		peer    bootstrap.Peer
+		message keyMessage
+		want    statedir.Keys
+		changed bool
+	}{
+		{"first met", bootstrap.Peer{Life: "b1", Alive: true}, says(first, "b1"), first, false},
+		{"somebody else in the same life", bootstrap.Peer{Life: "b1", Alive: true}, says(thief, "b1"), first, false},
+		{"in another life", bootstrap.Peer{Life: "b2", Alive: true}, says(first, "b2"), first, false},
+		{"a former word", bootstrap.Peer{Life: "b3", Alive: true}, says(thief, "b1"), first, false},
+		{"beside the board itself", bootstrap.Peer{Life: "b3", Alive: true, Doubled: true},
+			says(thief, "b3"), first, false},
+		{"while it is off", bootstrap.Peer{Life: "b3"}, says(thief, "b3"), first, false},
+		{"with an emptied disk", bootstrap.Peer{Life: "b3", Alive: true}, says(emptied, "b3"), emptied, true},
+		{"and later", bootstrap.Peer{Life: "b4", Alive: true}, says(emptied, "b4"), emptied, true},
+	} {
+		step.peer.ID = "b"
+		s.State.Now, s.State.Peers = now, []bootstrap.Peer{step.peer}
+		r.keyShown(s, "b", step.message)
+		got := r.keys.Met["b"]
+		if !slices.Equal(got.Key, step.want.Public()) || got.Changed.IsZero() == step.changed {
+			t.Errorf("%s: another key is kept, or it changed: %v", step.name, got.Changed)
+		}
+	}
+}
+
+// TestExpelNeedsAllKeys: a board that has shown none could be anybody.
+func TestExpelNeedsAllKeys(t *testing.T) {
+	s, k := SeenBoard{ID: "a", State: &bootstrap.State{}}, keyring{Keys: keysOf(t, "a")}
+	s.State.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-2"}, {ID: "c", Name: "pi-3"}}
+	k.Keys = k.Meet("b", "b1", []byte("key"), time.Time{}, nil)
+	if only, why := k.keysOf(s, []string{"a", "b"}); why != "" || len(only) != 2 {
+		t.Errorf("%v, refused: %q", only, why)
+	}
+	if _, why := k.keysOf(s, []string{"a", "b", "c"}); why == "" {
+		t.Error("the order is taken, and pi-3 has shown no key")
+	}
+}
+
+// TestACopiedCardDrawsItsOwnKey: else the copy could speak for the original.
+func TestACopiedCardDrawsItsOwnKey(t *testing.T) {
+	dir := keyDir(t)
+	first, err := dir.Keys("a")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if again, err := dir.Keys("a"); err != nil || !slices.Equal(again.Seed, first.Seed) {
+		t.Errorf("another key after a restart: %v", err)
+	}
+	if copied, err := dir.Keys("b"); err != nil || slices.Equal(copied.Seed, first.Seed) {
+		t.Errorf("the copy has the key of the original: %v", err)
+	}
+}
+
+func TestLargeFleetsSpreadTheirQuestionsForKeys(t *testing.T) {
+	for others, c := range map[int]struct{ atOnce, within int }{9: {9, 0}, 49: {0, 40}, 199: {0, 40}} {
+		k, begun := keyring{askAt: map[string]time.Time{}}, time.Now()
+		turns := func(seconds int) (n int) {
+			for i := range others {
+				if k.hasTurn(strconv.Itoa(i), begun.Add(time.Duration(seconds)*time.Second), others) {
+					n++
+				}
+			}
+			return n
+		}
+		if first, rest := turns(0), turns(c.within); first != c.atOnce || first+rest != others {
+			t.Errorf("of %d boards %d are asked at once, and %d more within %d s", others, first, rest, c.within)
+		}
+		if early, due := turns(c.within+9), turns(c.within+10); early != 0 || due != others {
+			t.Errorf("of %d boards %d are asked again after 9 s, and %d after 10 s", others, early, due)
+		}
+	}
+}
+
+func keyDir(t *testing.T) *statedir.Dir {
+	t.Helper()
+	d, err := statedir.Open(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { d.Close() })
+	return d
+}

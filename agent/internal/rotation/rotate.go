@@ -1,0 +1,181 @@
+package rotation
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"muster/agent/statedir"
+	"muster/bootstrap"
+	"muster/discovery"
+	"muster/profiles"
+)
+
+// rotationDriver is the part of the agent that a rotation drives.
+type rotationDriver interface {
+	// Send delivers a message to another board, best effort. kind is for the log.
+	Send(board string, payload []byte, kind string)
+	// Recertify issues this board's certificates under an authority, and then calls save. If either fails, the former
+	// authority stays in use.
+	Recertify(authority *profiles.Authority, save func() error) error
+	// Use switches the profile in force and the gossip keys.
+	Use(*profiles.Profile, discovery.Secrets) error
+}
+
+// SeenBoard is this board at one pass of the loop.
+type SeenBoard struct {
+	ID    string // under which it gossips
+	Life  string
+	State *bootstrap.State
+}
+
+// Rotator holds the fleet's secrets, and carries out the phases of a rotation that bootstrap decides on. Only the loop
+// calls it.
+type Rotator struct {
+	dir  *statedir.Dir
+	host rotationDriver
+	log  zerolog.Logger
+
+	secrets  secrets
+	keys     keyring
+	receiver *profiles.Receiver // decrypts the next secret; nil until it is needed
+	askedAt  time.Time          // when a board was last asked for the next secret
+}
+
+// OpenRotator reads which secret is in force for the installed profile.
+func OpenRotator(dir *statedir.Dir, installed *profiles.Profile, host rotationDriver, log zerolog.Logger) (*Rotator, error) {
+	x, err := openSecrets(dir, installed, log)
+	return &Rotator{dir: dir, host: host, log: log, secrets: x}, err
+}
+
+// Profile returns the installed profile with the secret that is in force.
+func (r *Rotator) Profile() *profiles.Profile { return r.secrets.InForce(r.secrets.placed) }
+
+// Authority returns the authority that signs this board's certificates.
+func (r *Rotator) Authority() (*profiles.Authority, error) { return r.secrets.authority() }
+
+// Gossip returns the keys that gossip uses and accepts.
+func (r *Rotator) Gossip() discovery.Secrets { return r.secrets.spoken() }
+
+// Epoch returns the secret in force and the phase of its rotation.
+func (r *Rotator) Epoch() bootstrap.Epoch { return r.secrets.Epoch }
+
+// Replaced returns the names of former secrets, newest first.
+func (r *Rotator) Replaced() []string {
+	names := []string{}
+	for _, former := range r.secrets.Replaced {
+		names = append(names, former.Secret)
+	}
+	return names
+}
+
+// SameFleet reports whether the installed profile is of a fleet, under any of its secrets.
+func (r *Rotator) SameFleet(f profiles.Fleet) bool {
+	return r.secrets.Same(f, r.secrets.placed.Fleet())
+}
+
+// Met returns the public keys of other boards, by ID. Callers must not change the map.
+func (r *Rotator) Met() map[string]statedir.Met { return r.keys.Met }
+
+// Facts describes the secrets for the decision. beacons show where the fleet went while this board was off.
+func (r *Rotator) Facts(beacons []discovery.Sighting) bootstrap.Secrets {
+	x := &r.secrets
+	s := bootstrap.Secrets{Epoch: x.Epoch, Replaced: len(x.Replaced) > 0, Strange: r.keys.strange}
+	if x.Only != nil {
+		s.Only = slices.Sorted(maps.Keys(x.Only))
+	}
+	_, _, s.Late, s.Left = x.behind(beacons)
+	return s
+}
+
+// Sync asks other boards for their keys, and for a next secret that this board lacks.
+func (r *Rotator) Sync(b SeenBoard) error {
+	r.meet(b)
+	return r.askSecret(b)
+}
+
+// Advance enters the next phase.
+func (r *Rotator) Advance() error {
+	return r.enter(r.secrets.Epoch.Further(), profiles.Secret{}, r.secrets.Only)
+}
+
+// CatchUp follows a rotation that happened while this board was off. It calls stopEtcd first: no other member accepts
+// the old certificate, and etcd reads its authorities only at its start.
+func (r *Rotator) CatchUp(beacons []discovery.Sighting, stopEtcd func()) error {
+	e, found, late, _ := r.secrets.behind(beacons)
+	if !late {
+		return nil
+	}
+	stopEtcd()
+	return r.enter(e, found, r.secrets.Only)
+}
+
+// ExpelRefusal says why some boards cannot be expelled now, or "".
+func (r *Rotator) ExpelRefusal(b SeenBoard, expelled []string) string {
+	_, refusal := r.keys.followers(b, expelled)
+	return refusal
+}
+
+// ChangeSecret carries out an order about the secret.
+func (r *Rotator) ChangeSecret(b SeenBoard, what bootstrap.Order, expelled []string) (refusal string) {
+	x := &r.secrets
+	next, drawn, only := x.Epoch, profiles.Secret{}, x.Only
+	var err error
+	switch what {
+	case bootstrap.OrderRotate, bootstrap.OrderExpel:
+		if only = nil; what == bootstrap.OrderExpel {
+			only, refusal = r.keys.followers(b, expelled)
+		} else {
+			refusal = bootstrap.RotateRefusal(*b.State)
+		}
+		if refusal == "" {
+			drawn, err = profiles.NewSecret(nil)
+		}
+		if refusal == "" && err == nil {
+			next = next.Order(x.placed.With(drawn).SecretName())
+		}
+	case bootstrap.OrderRotateFinish:
+		refusal = bootstrap.FinishRefusal(*b.State)
+		next.Finish = true
+	case bootstrap.OrderRotateStop:
+		refusal = bootstrap.StopRefusal(*b.State)
+		next = next.Order("")
+	}
+	if err == nil && refusal == "" {
+		err = r.enter(next, drawn, only)
+	}
+	if err != nil {
+		return err.Error()
+	}
+	return refusal
+}
+
+// enter goes on in another epoch. A power cut at any moment leaves a board that is in the one or in the other: at its
+// start all follows from the file. The certificates come first, because the others go by what the badge shows: those of
+// the next epoch work in this one too.
+//
+// only are the keys of the boards that may have the next secret; nil: all.
+func (r *Rotator) enter(e bootstrap.Epoch, found profiles.Secret, only map[string][]byte) error {
+	x := &r.secrets
+	next, err := x.Into(e, x.placed, found)
+	if err != nil {
+		return err
+	}
+	if next.Only = nil; e.Open() {
+		next.Only = only
+	}
+	coming := secrets{Secrets: next, placed: x.placed}
+	authority, err := coming.authority()
+	if err != nil {
+		return err
+	}
+	if err := r.host.Recertify(authority, func() error { return r.dir.KeepSecrets(&x.Secrets, next) }); err != nil {
+		return err
+	}
+	if e.Phase == bootstrap.PhaseAlone {
+		r.log.Info().Str("secret", e.Secret).Str("next", e.Coming()).Msg("the secrets of this fleet")
+	}
+	return r.host.Use(r.Profile(), x.spoken())
+}

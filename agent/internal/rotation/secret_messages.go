@@ -1,0 +1,114 @@
+package rotation
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"muster/bootstrap"
+	"muster/profiles"
+)
+
+// secretMessage brings the next secret from one board to another. It travels beside the messages of founding, which
+// have no such key.
+type secretMessage struct {
+	Secret string `json:"secret"` // secretAsk or secretAnswer
+	Order  string `json:"order"`  // by which it was drawn
+	Key    []byte `json:"key,omitempty"`
+	// Signature is that of a question, with the asker's own key.
+	Signature []byte `json:"signature,omitempty"`
+	// Only has the keys of the boards that may have it, by their IDs; nil: all.
+	Only   map[string][]byte `json:"only,omitempty"`
+	Sealed []byte            `json:"sealed,omitempty"` // for the key of the question
+}
+
+// What a secretMessage may be.
+const (
+	secretAsk    = "ask"
+	secretAnswer = "answer"
+)
+
+// secretAgain is how long a board may take to answer before the next one is asked for the secret.
+const secretAgain = time.Second
+
+// Receive takes a message of another board. It returns false if the message is not about secrets or keys.
+func (r *Rotator) Receive(b SeenBoard, from string, payload []byte) bool {
+	var secret secretMessage
+	if json.Unmarshal(payload, &secret) == nil && (secret.Secret == secretAsk || secret.Secret == secretAnswer) {
+		if err := r.secretTold(b, from, secret); err != nil {
+			r.log.Warn().Err(err).Str("from", from).Msg("the next secret was not passed on")
+		}
+		return true
+	}
+	var key keyMessage
+	if json.Unmarshal(payload, &key) != nil || key.Meet == "" {
+		return false
+	}
+	r.keyShown(b, from, key)
+	return true
+}
+
+func send[M secretMessage | keyMessage](host rotationDriver, to string, m M, kind string) {
+	payload, _ := json.Marshal(m) // strings and bytes cannot fail
+	host.Send(to, payload, kind)
+}
+
+// askSecret asks another board for the next secret, if that one has it and this one has not.
+func (r *Rotator) askSecret(b SeenBoard) error {
+	x := &r.secrets
+	board, order := bootstrap.SecretSource(*b.State)
+	if board == "" || b.State.Now.Sub(r.askedAt) < secretAgain {
+		return nil
+	}
+	r.askedAt = b.State.Now
+	if next := x.Epoch.Ordered(order); !next.Open() {
+		return r.enter(next, profiles.Secret{}, x.Only) // the one that was to come was called off
+	}
+	if r.receiver == nil {
+		receiver, err := profiles.NewReceiver()
+		if err != nil {
+			return err
+		}
+		r.receiver = receiver
+	}
+	m := secretMessage{Secret: secretAsk, Order: order, Key: r.receiver.Key()}
+	if r.keys.Board != "" {
+		m.Signature = r.keys.Sign(m.question(x.placed.Cluster, b.ID))
+	}
+	send(r.host, board, m, "question for a secret")
+	return nil
+}
+
+// secretTold takes another board's question for the next secret, or its answer.
+func (r *Rotator) secretTold(b SeenBoard, from string, m secretMessage) error {
+	x := &r.secrets
+	if m.Secret == secretAsk {
+		if m.Order != x.Epoch.Next || x.Coming.IsZero() || x.Only != nil && !r.keys.vouched(r.log, from, x.Only[from],
+			m.question(x.placed.Cluster, from), m.Signature) {
+			return nil // it asks who has it, or is expelled
+		}
+		sealed, err := x.Coming.SealFor(m.Key, sealedFor(x.placed.Cluster, m.Order, from, x.Only))
+		if err != nil {
+			return err
+		}
+		send(r.host, from, secretMessage{Secret: secretAnswer, Order: m.Order, Sealed: sealed, Only: x.Only}, "secret")
+		return nil
+	}
+	if _, order := bootstrap.SecretSource(*b.State); order != m.Order || r.receiver == nil {
+		return nil
+	}
+	found, err := r.receiver.Open(m.Sealed, sealedFor(x.placed.Cluster, m.Order, b.ID, m.Only))
+	if err != nil {
+		return err
+	}
+	return r.enter(x.Epoch.Ordered(m.Order), found, m.Only)
+}
+
+// question is what a board signs that asks.
+func (m secretMessage) question(cluster, board string) string {
+	return fmt.Sprintf("%s/%s/%s/%x", cluster, m.Order, board, m.Key)
+}
+
+func sealedFor(cluster, order, board string, only map[string][]byte) string {
+	return fmt.Sprintf("%s/%s/%s/%x", cluster, order, board, only) // package fmt sorts maps
+}
