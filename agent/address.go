@@ -15,54 +15,54 @@ const firstLook = 500 * time.Millisecond
 
 // firstAddress gives the first look at the addresses a moment, so that a board
 // that has one does not begin by saying that it has none.
-func (f *fleet) firstAddress(ctx context.Context, s *self, r *supervisor.Runner) {
+func (f *fleet) firstAddress(ctx context.Context, s *board, r *supervisor.Etcd) {
 	select {
-	case n, ok := <-f.place.watched.News:
+	case n, ok := <-f.address.watched.News:
 		if ok {
-			f.addressNews(ctx, s, r, n)
+			f.handleAddress(ctx, s, r, n)
 		}
 	case <-time.After(firstLook):
 	case <-ctx.Done():
 	}
 }
 
-// addressNews takes the kernel's news of this board's address.
-func (f *fleet) addressNews(ctx context.Context, s *self, r *supervisor.Runner, n discovery.AddressNews) {
-	f.place.lacks = n.None
+// handleAddress takes the kernel's news of this board's address.
+func (f *fleet) handleAddress(ctx context.Context, s *board, r *supervisor.Etcd, n discovery.AddressNews) {
+	f.address.lacks = n.None
 	if n.None != nil {
 		return
 	}
-	moved := f.place.at.IsValid() && n.Choice.Address != f.place.at
+	moved := f.address.ip.IsValid() && n.Choice.Address != f.address.ip
 	choice := n.Choice
 	if s.config.Address.IsValid() {
 		choice = discovery.Choice{} // nothing was chosen
 	}
-	if moved || choice != s.board.Address {
-		next := s.board
+	if moved || choice != s.record.Address {
+		next := s.record
 		next.Address = choice
 		if moved {
 			next.Seq++
 		}
-		if err := s.dir.Keep(&s.board, next); err != nil {
+		if err := s.dir.Keep(&s.record, next); err != nil {
 			s.log.Error().Err(err).Msg("this board's address is not on disk")
 			// The others must find it where it is now, whatever its disk does.
-			s.board = next
+			s.record = next
 		}
 	}
-	if n.Choice.Address != f.place.at {
+	if n.Choice.Address != f.address.ip {
 		f.move(ctx, s, r, n.Choice.Address)
 	}
 }
 
 // move takes this board to a new address: certificate, badge and gossip name
 // follow at once. Its member follows by a decision.
-func (f *fleet) move(ctx context.Context, s *self, r *supervisor.Runner, at netip.Addr) {
+func (f *fleet) move(ctx context.Context, s *board, r *supervisor.Etcd, at netip.Addr) {
 	e := s.log.Info().Stringer("address", at)
-	if f.place.at.IsValid() {
-		e = e.Stringer("before", f.place.at)
+	if f.address.ip.IsValid() {
+		e = e.Stringer("before", f.address.ip)
 	}
 	e.Msg("this board's address")
-	f.place.at = at
+	f.address.ip = at
 	if f.endpoint != nil {
 		f.endpoint.Moved()
 	}
@@ -72,5 +72,5 @@ func (f *fleet) move(ctx context.Context, s *self, r *supervisor.Runner, at neti
 	f.agree.setSelf(f.founder(s))
 	f.startGossip(ctx, s, r)
 	// What the quorum said before is of before the move.
-	f.askNow()
+	f.refreshMembers()
 }

@@ -82,10 +82,10 @@ func TestPlanThatWasAdopted(t *testing.T) {
 // A board that knows no plan does not take one of a cluster that it gave up.
 func TestPlanThatWasGivenUpIsNotLearned(t *testing.T) {
 	ours := planOf("ours", founding.Founder{Board: "b", Life: "b1", Name: "b", PeerURL: "https://10.0.0.2:2380"})
-	a := &Agent{self: self{board: statedir.Record{Record: bootstrap.Record{Yielded: []string{clusterOf(ours)}}}}}
+	a := &Agent{board: board{record: statedir.Record{Record: bootstrap.Record{Yielded: []string{clusterOf(ours)}}}}}
 	s := newDir(t)
 	g := openTestAgreement(t, s)
-	g.givenUp = func(p *founding.Plan) bool { return a.self.board.GaveUp(p, g.machine.Chosen()) }
+	g.givenUp = func(p *founding.Plan) bool { return a.board.record.GaveUp(p, g.machine.Chosen()) }
 	b, err := json.Marshal(ours)
 	if err != nil {
 		t.Fatal(err)
@@ -94,7 +94,7 @@ func TestPlanThatWasGivenUpIsNotLearned(t *testing.T) {
 	if g.machine.Chosen() != nil || wholefile.Exists(s.Path("founding.json")) {
 		t.Errorf("taken: %v", g.machine.Chosen())
 	}
-	a.self.board.Yielded = nil
+	a.board.record.Yielded = nil
 	g.receive(shareNowhere{}, discovery.Message{From: "b", Payload: b, Shared: true})
 	if g.machine.Chosen() == nil {
 		t.Error("a plan of a cluster that was not given up is not taken either: the test shows nothing")

@@ -26,22 +26,22 @@ import (
 func TestNextLifeIsTheOneThatFounds(t *testing.T) {
 	at := loopback(t, 1)[0]
 	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
-	put(t, p.self.dir.Path("etcd", "stray"), "data of nobody knows whom")
-	p.self.inspect()
-	p.turn()
-	before := p.self.board.Life
+	put(t, p.board.dir.Path("etcd", "stray"), "data of nobody knows whom")
+	p.board.inspect()
+	p.pass()
+	before := p.board.record.Life
 	p.orders.Order, p.orders.At = bootstrap.OrderYield, time.Now()
-	if act := p.turn(); act.Do != bootstrap.SetAside || p.self.board.Life == before {
-		t.Fatalf("%s, life %s: %s", act.Do, p.self.board.Life, p.reports.failure)
+	if act := p.pass(); act.Do != bootstrap.SetAside || p.board.record.Life == before {
+		t.Fatalf("%s, life %s: %s", act.Do, p.board.record.Life, p.reports.failure)
 	}
 	var plan *founding.Plan
 	eventually(t, "a plan is chosen", func() bool {
-		p.turn()
+		p.pass()
 		plan = p.fleet.agree.machine.Chosen()
 		return plan != nil
 	})
-	if me, ok := plan.Founder(p.self.board.ID); !ok || me.Life != p.self.board.Life {
-		t.Errorf("the plan names life %s, the board's is %s; it was %s before", me.Life, p.self.board.Life, before)
+	if me, ok := plan.Founder(p.board.record.ID); !ok || me.Life != p.board.record.Life {
+		t.Errorf("the plan names life %s, the board's is %s; it was %s before", me.Life, p.board.record.Life, before)
 	}
 }
 
@@ -52,7 +52,7 @@ func TestPlanThatWasGivenUpIsNotHandedOn(t *testing.T) {
 	profile, dir, l := loopbackProfile(t, 3, 3, at[0]), t.TempDir(), losses()["yields"]
 	holder(t, dir, profile, l)
 	p := park(t, dir, l.identity, at[0], profile)
-	p.turn()
+	p.pass()
 	p.act(p.ctx, l.act)
 	p.rest(t)
 
@@ -101,38 +101,38 @@ func TestLastCopyIsNotClearedByAnOlderAnswer(t *testing.T) {
 			at := loopback(t, 1)[0]
 			p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
 			// A fleet of one agrees at once.
-			p.turn()
+			p.pass()
 			id := "c1"
 			if cluster == "the fleet's" {
 				id = clusterOf(p.fleet.agree.machine.Chosen())
 			}
 			p.fleet.profile.Heal.ArchiveKeep = 0
-			put(t, p.self.dir.Path("etcd", "member", "wal", "0.wal"), "log")
+			put(t, p.board.dir.Path("etcd", "member", "wal", "0.wal"), "log")
 			end := bootstrap.Mark{Term: 2, Index: 9}
-			p.self.disk = bootstrap.Disk{State: bootstrap.DiskMember, Signature: bootstrap.MatchSame,
+			p.board.disk = bootstrap.Disk{State: bootstrap.DiskMember, Signature: bootstrap.MatchSame,
 				Hardware: bootstrap.MatchSame, Cluster: id, Member: "m1", Log: end}
 			list := etcd.MemberList{ClusterID: id, Members: []etcd.Member{{Member: bootstrap.Member{ID: "m2"}}}}
-			p.fleet.watch.Take(list, time.Now().Add(-time.Second))
+			p.fleet.monitor.Record(list, time.Now().Add(-time.Second))
 			left := func() int {
-				p.self.state = bootstrap.Fold(p.self.state, p.observe(time.Now()))
-				p.self.state.Peers = []bootstrap.Peer{{ID: "b", Alive: true, Healthy: true, Cluster: id, Log: end}}
-				p.cleaner.tidy(p.ctx, &p.self, p.fleet.profile.Heal.ArchiveKeep, bootstrap.Action{Do: bootstrap.Wait})
-				if p.cleaner.busy {
-					p.cleaner.cleared(<-p.cleaner.results, p.self.log)
+				p.board.state = bootstrap.Fold(p.board.state, p.observe(time.Now()))
+				p.board.state.Peers = []bootstrap.Peer{{ID: "b", Alive: true, Healthy: true, Cluster: id, Log: end}}
+				p.pruner.prune(p.ctx, &p.board, p.fleet.profile.Heal.ArchiveKeep, bootstrap.Action{Do: bootstrap.Wait})
+				if p.pruner.busy {
+					p.pruner.done(<-p.pruner.results, p.board.log)
 				}
-				return len(archiveNames(t, p.self.dir))
+				return len(archiveNames(t, p.board.dir))
 			}
-			p.self.state = bootstrap.Fold(p.self.state, p.observe(time.Now()))
+			p.board.state = bootstrap.Fold(p.board.state, p.observe(time.Now()))
 			p.act(p.ctx, bootstrap.Action{Do: bootstrap.SetAside, Row: bootstrap.Removed,
 				Why: "the quorum does not list it"})
 			if left() != 1 {
-				t.Fatalf("nobody has answered since, and the archive holds %q; %s", archiveNames(t, p.self.dir),
+				t.Fatalf("nobody has answered since, and the archive holds %q; %s", archiveNames(t, p.board.dir),
 					p.reports.failure)
 			}
-			p.cleaner.asideAt = p.cleaner.asideAt.Add(-clearAfter)
+			p.pruner.archivedAt = p.pruner.archivedAt.Add(-pruneAfter)
 			want := map[string]int{"the fleet's": 0, "another": 1}[cluster]
 			if got := left(); got != want {
-				t.Errorf("others answer who have it, and the archive holds %q, want %d", archiveNames(t, p.self.dir),
+				t.Errorf("others answer who have it, and the archive holds %q, want %d", archiveNames(t, p.board.dir),
 					want)
 			}
 		})
@@ -146,17 +146,17 @@ func TestCopyThatIsRecognisedLateSpeaksForItself(t *testing.T) {
 	profile, dir := loopbackProfile(t, 3, 3, at), t.TempDir()
 	holder(t, dir, profile, losses()["copied"])
 	p := park(t, dir, "another", at, profile)
-	p.self.board.Fingerprints = []hardware.Fingerprint{{Kind: hardware.KindMAC, Value: "1"}}
-	p.self.inspect()
-	if act := p.turn(); p.self.disk.Hardware != bootstrap.MatchUnknown || act.Do != bootstrap.Wait {
-		t.Fatalf("%v, %s", p.self.disk.Hardware, act.Do)
+	p.board.record.Fingerprints = []hardware.Fingerprint{{Kind: hardware.KindMAC, Value: "1"}}
+	p.board.inspect()
+	if act := p.pass(); p.board.disk.Hardware != bootstrap.MatchUnknown || act.Do != bootstrap.Wait {
+		t.Fatalf("%v, %s", p.board.disk.Hardware, act.Do)
 	}
-	p.self.board.Fingerprints = hardware.Labelled("one").Fingerprints
+	p.board.record.Fingerprints = hardware.Labelled("one").Fingerprints
 	for range 3 {
-		p.turn()
+		p.pass()
 	}
-	if p.self.disk.Hardware != bootstrap.MatchOther || p.self.state.Row != bootstrap.Clone {
-		t.Fatalf("%v, %s", p.self.disk.Hardware, p.self.state.Row)
+	if p.board.disk.Hardware != bootstrap.MatchOther || p.board.state.Row != bootstrap.Clone {
+		t.Fatalf("%v, %s", p.board.disk.Hardware, p.board.state.Row)
 	}
 	if n := strings.Count(p.said.String(), "badge not spread"); n > 0 {
 		t.Errorf("%d badges were refused: it still gossips in the other board's name", n)
@@ -167,11 +167,11 @@ func TestCopyThatIsRecognisedLateSpeaksForItself(t *testing.T) {
 func TestStopIsToldOnce(t *testing.T) {
 	said := &lines{}
 	r := startingEtcd(t, etcd.Config{})
-	a := &Agent{self: self{dir: newDir(t), log: zerolog.New(said), board: statedir.Record{ID: "a",
+	a := &Agent{board: board{dir: newDir(t), log: zerolog.New(said), record: statedir.Record{ID: "a",
 		Record: bootstrap.Record{Life: "a1"}}},
-		runner: r, operator: operator{chore: newChore()}, reports: reporter{log: zerolog.New(said)}}
+		etcd: r, changer: memberChanger{task: newTask()}, reports: reporter{log: zerolog.New(said)}}
 	a.fleet = idleFleet(t)
-	a.fleet.agree = openTestAgreement(t, a.self.dir)
+	a.fleet.agree = openTestAgreement(t, a.board.dir)
 	for range 3 {
 		a.act(t.Context(), bootstrap.Action{Do: bootstrap.Stop, Row: bootstrap.Moved, Why: "it moved"})
 	}
@@ -184,32 +184,32 @@ func TestStopIsToldOnce(t *testing.T) {
 func TestSteppingAsideDoesNotConfirmAnAddress(t *testing.T) {
 	const away = "https://10.0.0.9:1"
 	f := &fleet{profile: loadProfile(t, loopbackProfile(t, 3, 3, loopback(t, 1)[0])),
-		place: place{at: netip.MustParseAddr("10.0.0.9")}, watch: monitor.NewWatch("")}
-	a := &Agent{self: self{dir: newDir(t), log: zerolog.Nop(), disk: bootstrap.Disk{Member: "m1"},
-		board: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1",
+		address: address{ip: netip.MustParseAddr("10.0.0.9")}, monitor: monitor.NewCluster("")}
+	a := &Agent{board: board{dir: newDir(t), log: zerolog.Nop(), disk: bootstrap.Disk{Member: "m1"},
+		record: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1",
 			Past: bootstrap.Past{Readdressed: true}}}}, fleet: f,
-		operator: operator{chore: newChore()}}
+		changer: memberChanger{task: newTask()}}
 	list := etcd.MemberList{ClusterID: "c", Members: []etcd.Member{listed("m1", away)}}
-	a.operated(outcome{action: bootstrap.Action{Do: bootstrap.Update, Target: "m1", PeerURL: away}, list: &list,
+	a.handleChangeResult(outcome{action: bootstrap.Action{Do: bootstrap.Update, Target: "m1", PeerURL: away}, list: &list,
 		at: time.Now()})
-	if !a.self.board.Readdressed {
+	if !a.board.record.Readdressed {
 		t.Error("the quorum lists it at port 1, and its address counts as confirmed")
 	}
 }
 
 // What was read before a member was added says nothing about who started it.
 func TestOldListForgetsNobody(t *testing.T) {
-	a := &Agent{self: self{dir: newDir(t), log: zerolog.Nop(), disk: bootstrap.Disk{Cluster: "c", Member: "m1"}},
-		runner: supervisor.NewRunner(nil, zerolog.Nop())}
+	a := &Agent{board: board{dir: newDir(t), log: zerolog.Nop(), disk: bootstrap.Disk{Cluster: "c", Member: "m1"}},
+		etcd: supervisor.New(nil, zerolog.Nop())}
 	now := time.Now()
 	old := bootstrap.Cluster{AsOf: now.Add(-time.Hour), ID: "c", Members: []bootstrap.Member{{ID: "m1"}}}
 	b := bootstrap.Peer{ID: "b", Life: "b1", Alive: true, Data: true, Cluster: "c", Member: "m2",
 		Role: "voter"}
 	o := bootstrap.Observation{Now: now, Cluster: old, Peers: []bootstrap.Peer{b}}
-	a.witness.learn(&o, &a.self)
+	a.witness.learn(&o, &a.board)
 	b.Alive = false
 	o = bootstrap.Observation{Now: now, Cluster: old, Peers: []bootstrap.Peer{b}}
-	a.witness.learn(&o, &a.self)
+	a.witness.learn(&o, &a.board)
 	if want := []bootstrap.Bearer{{Member: "m2", Board: "b", Life: "b1"}}; !slices.Equal(o.Bearers, want) {
 		t.Errorf("owners %v, want %v", o.Bearers, want)
 	}

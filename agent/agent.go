@@ -12,23 +12,23 @@ import (
 // Agent is the daemon of one board. Its fields belong to the loop, but for
 // server, which answers on the sockets.
 type Agent struct {
-	self        self
+	board       board
 	profile     profileFile
 	fleet       *fleet // nil without a usable profile
-	runner      *supervisor.Runner
-	operator    operator // has what is under way through the quorum
-	cleaner     cleaner
+	etcd        *supervisor.Etcd
+	changer     memberChanger // has what is under way through the quorum
+	pruner      pruner
 	witness     witness
 	ledger      lostwrites.Ledger
 	orders      orders
 	restart     restart
-	remaking    remaking
+	recovery    recovery
 	recoveredAt time.Time // when the profile last gave the order to recover
-	consults    consults
+	questions   questions
 	reports     reporter
 	server      *api.Server
 	slot        *systemd.Slot // has the local endpoint's socket while no agent runs
 }
 
-// consults are the owner's open questions to other boards, the newest last.
-type consults []api.Consult
+// questions are the owner's open questions to other boards, the newest last.
+type questions []api.Question

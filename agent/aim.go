@@ -16,20 +16,20 @@ import (
 // election in which nobody else stands (etcd-io/raft, randomizedElectionTimeout).
 const elections = 3
 
-// aim points the watch and the local endpoint at the members that answer, of
+// updateTargets points the watch and the local endpoint at the members that answer, of
 // this board's own cluster and no other: an old card with the fleet's secret
 // may serve another one, and would take the clients' writes.
-func (f *fleet) aim(s *self, r *supervisor.Runner) {
+func (f *fleet) updateTargets(s *board, r *supervisor.Etcd) {
 	t := monitor.Target{Files: f.certificates.client(), Trusts: f.rotator.Epoch().Trusts(), Cluster: s.cluster()}
-	if r.Serves() && s.disk.Cluster == t.Cluster {
-		t.Local = r.Started().ClientURL
+	if r.Ready() && s.disk.Cluster == t.Cluster {
+		t.Local = r.Config().ClientURL
 		if !s.state.Etcd.Learner {
 			// A learner answers nothing about the cluster.
 			t.Endpoints = append(t.Endpoints, t.Local)
 		}
 	}
 	keys, fence := bootstrap.AsksForKeys(s.state)
-	t.Fence = fence || f.watch.Read().Alarmed()
+	t.Fence = fence || f.monitor.Read().NoSpace()
 	t.Keys = keys || t.Fence || bootstrap.OthersSeen(s.state)
 	own := t.Local
 	if r.Stopping() {
@@ -37,14 +37,14 @@ func (f *fleet) aim(s *self, r *supervisor.Runner) {
 	}
 	members, others := serving(s.state, t.Cluster, own)
 	t.Endpoints = append(t.Endpoints, others...)
-	f.watch.Aim(t)
-	f.reach.Aim(bootstrap.PortsToTry(s.state), f.certificates.node(), monitor.ReachAmong(len(s.state.Peers), t.Local != ""))
-	f.watch.Offer(offeredSeat(s))
-	f.keeper.Aim(backup.Duty{Place: bootstrap.KeeperPlace(s.state, f.profile.Backup.Keepers), Every: f.profile.Backup.Every,
-		Boards: f.profile.Backup.Keepers, To: f.profile.Backup.To, Name: s.host, Target: t,
-		Own: s.disk.Member, Server: f.certificates.server(s.memory), Origin: f.origin(s), Issuer: &f.issuer})
+	f.monitor.SetTarget(t)
+	f.ports.SetTargets(bootstrap.PortsToTry(s.state), f.certificates.node(), monitor.ProbeInterval(len(s.state.Peers), t.Local != ""))
+	f.monitor.SeatOffered(offeredSeat(s))
+	f.backups.Configure(backup.Config{Slot: bootstrap.KeeperPlace(s.state, f.profile.Backup.Keepers), Every: f.profile.Backup.Every,
+		Keepers: f.profile.Backup.Keepers, To: f.profile.Backup.To, Name: s.host, Target: t,
+		Member: s.disk.Member, Server: f.certificates.server(s.memory), Origin: f.origin(s), Issuer: &f.issuer})
 	if f.endpoint != nil {
-		_, election := periods(f.profile.Etcd, s.state.Pace, nil)
+		_, election := raftTiming(f.profile.Etcd, s.state.Pace, nil)
 		f.missing = f.endpoint.Aim(members, elections*election)
 	}
 }
@@ -91,9 +91,9 @@ func host(clientURL string) string {
 }
 
 // offeredSeat returns the member that the leader's agent has added for this life of this board, or "".
-func offeredSeat(s *self) (member string) {
+func offeredSeat(s *board) (member string) {
 	for _, p := range s.state.Peers {
-		if p.Alive && p.Seat.Life == s.board.Life {
+		if p.Alive && p.Seat.Life == s.record.Life {
 			member = p.Seat.Member
 		}
 	}

@@ -16,19 +16,19 @@ import (
 
 func TestBadge(t *testing.T) {
 	badgeOf := func(edit func(*Agent)) bootstrap.Peer {
-		a := &Agent{self: self{host: "h", board: statedir.Record{ID: boardID("one"),
+		a := &Agent{board: board{host: "h", record: statedir.Record{ID: boardID("one"),
 			Record: bootstrap.Record{Life: "a1", Seq: 3}},
 			hardware: hardware.Labelled("one"), disk: bootstrap.Disk{State: bootstrap.DiskMember, Cluster: "c",
 				Member:    "m1",
 				Hardware:  bootstrap.MatchSame,
-				Signature: bootstrap.MatchSame}}, fleet: idleFleet(t), runner: supervisor.NewRunner(nil,
-			zerolog.Nop()), operator: operator{seat: bootstrap.Seat{Member: "m9", Board: "b", Life: "b1"}}}
-		a.self.state.Row, a.self.state.Cluster.ID, a.self.state.Cluster.Keys = bootstrap.Restart, "c",
+				Signature: bootstrap.MatchSame}}, fleet: idleFleet(t), etcd: supervisor.New(nil,
+			zerolog.Nop()), changer: memberChanger{seat: bootstrap.Seat{Member: "m9", Board: "b", Life: "b1"}}}
+		a.board.state.Row, a.board.state.Cluster.ID, a.board.state.Cluster.Keys = bootstrap.Restart, "c",
 			bootstrap.KeysSome
-		a.self.state.Etcd = bootstrap.Etcd{Proc: bootstrap.ProcRunning, Quorum: bootstrap.QuorumHeld}
+		a.board.state.Etcd = bootstrap.Etcd{Proc: bootstrap.ProcRunning, Quorum: bootstrap.QuorumHeld}
 		edit(a)
-		a.self.state.Seat = a.operator.seat
-		badge, err := a.fleet.badge(&a.self, a.runner)
+		a.board.state.Seat = a.changer.seat
+		badge, err := a.fleet.badge(&a.board, a.etcd)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -42,10 +42,10 @@ func TestBadge(t *testing.T) {
 	// The steward of a fleet that has just been given a slower pace, of which its disk has this.
 	steers := func(onDisk bootstrap.Pace) func(*Agent) {
 		return func(a *Agent) {
-			a.self.board.Pace, a.self.state.Pace, a.self.state.Now, a.self.state.Etcd.Leader = onDisk, 200, time.Now(),
+			a.board.record.Pace, a.board.state.Pace, a.board.state.Now, a.board.state.Etcd.Leader = onDisk, 200, time.Now(),
 				true
-			a.self.state.Disk = a.self.disk
-			a.self.state.Cluster = bootstrap.Cluster{AsOf: a.self.state.Now, ID: "c",
+			a.board.state.Disk = a.board.disk
+			a.board.state.Cluster = bootstrap.Cluster{AsOf: a.board.state.Now, ID: "c",
 				Members: []bootstrap.Member{{ID: "m1"}}}
 		}
 	}
@@ -59,62 +59,62 @@ func TestBadge(t *testing.T) {
 		}},
 		// Who proposes a plan may see no other badge of it before.
 		"the first, before anything was decided": {func(a *Agent) {
-			a.self.state, a.self.speed = bootstrap.State{}, statedir.DiskSpeed{P99: 150, Writes: 30}
+			a.board.state, a.board.speed = bootstrap.State{}, statedir.DiskSpeed{P99: 150, Writes: 30}
 		}, func(c bootstrap.Peer) bool {
 			return c.Measures.Sync == 150
 		}},
 		"on other hardware": {func(a *Agent) {
-			a.self.hardware, a.self.disk.Hardware, a.self.state.Row = hardware.Labelled("another"),
+			a.board.hardware, a.board.disk.Hardware, a.board.state.Row = hardware.Labelled("another"),
 				bootstrap.MatchOther,
 				bootstrap.Clone
-			a.self.state.Etcd = bootstrap.Etcd{Proc: bootstrap.ProcStopped}
+			a.board.state.Etcd = bootstrap.Etcd{Proc: bootstrap.ProcStopped}
 		}, func(c bootstrap.Peer) bool {
 			return c.ID == boardID("another") && !c.Data && c.Cluster == "" && c.Member == "" && !c.Healthy &&
 				c.Role == "none" && c.Seat == bootstrap.Seat{} && c.Keys == 0
 		}},
 		"other hardware that has no ID": {func(a *Agent) {
-			a.self.hardware, a.self.disk.Hardware = hardware.Machine{}, bootstrap.MatchOther
+			a.board.hardware, a.board.disk.Hardware = hardware.Machine{}, bootstrap.MatchOther
 		}, func(c bootstrap.Peer) bool {
 			return c.ID == boardID("one") && !c.Data && c.Member == ""
 		}},
-		"data that another board signed": {func(a *Agent) { a.self.disk.Signature = bootstrap.MatchOther },
+		"data that another board signed": {func(a *Agent) { a.board.disk.Signature = bootstrap.MatchOther },
 			func(c bootstrap.Peer) bool {
 				return c.ID == boardID("one") && c.Data && c.Cluster == "c" && c.Member == "" && c.Seat == seat
 			}},
-		"data of nobody knows whom": {func(a *Agent) { a.self.disk.Signature = bootstrap.MatchUnknown },
+		"data of nobody knows whom": {func(a *Agent) { a.board.disk.Signature = bootstrap.MatchUnknown },
 			func(c bootstrap.Peer) bool { return c.Data && c.Member == "" }},
-		"damaged": {func(a *Agent) { a.self.disk.State = bootstrap.DiskDamaged },
+		"damaged": {func(a *Agent) { a.board.disk.State = bootstrap.DiskDamaged },
 			func(c bootstrap.Peer) bool { return c.Data && c.Member == "" }},
-		"a learner": {func(a *Agent) { a.self.state.Etcd.Learner = true },
+		"a learner": {func(a *Agent) { a.board.state.Etcd.Learner = true },
 			func(c bootstrap.Peer) bool { return c.Role == "learner" && !c.Healthy && c.Member == "m1" }},
-		"without a leader": {func(a *Agent) { a.self.state.Etcd.Quorum = bootstrap.QuorumLost },
+		"without a leader": {func(a *Agent) { a.board.state.Etcd.Quorum = bootstrap.QuorumLost },
 			func(c bootstrap.Peer) bool { return c.Role == "voter" && !c.Healthy }},
 		"a pace that it keeps":    {steers(200), func(c bootstrap.Peer) bool { return c.Pace == 200 }},
 		"one that is not on disk": {steers(0), func(c bootstrap.Peer) bool { return c.Pace == 0 }},
 		"a voter that is missed": {func(a *Agent) {
 			steers(200)(a)
-			a.self.state.Cluster.Members = append(a.self.state.Cluster.Members, bootstrap.Member{ID: "m2"})
-			a.self.state.Unseen = map[string]time.Time{"m2": a.self.state.Now.Add(-3 * time.Minute)}
+			a.board.state.Cluster.Members = append(a.board.state.Cluster.Members, bootstrap.Member{ID: "m2"})
+			a.board.state.Unseen = map[string]time.Time{"m2": a.board.state.Now.Add(-3 * time.Minute)}
 		}, func(c bootstrap.Peer) bool { return c.Missed == bootstrap.Missed{Member: "m2", Minutes: 3} }},
 		"nobody is missed": {steers(200), func(c bootstrap.Peer) bool {
 			return c.Missed == bootstrap.Missed{} && !c.Twin
 		}},
 		"a twin": {func(a *Agent) {
-			a.self.state.Self.ID, a.self.state.Now = a.self.board.ID, time.Now()
-			a.self.state.Twins = map[string]time.Time{a.self.board.ID: a.self.state.Now.Add(-time.Minute)}
+			a.board.state.Self.ID, a.board.state.Now = a.board.record.ID, time.Now()
+			a.board.state.Twins = map[string]time.Time{a.board.record.ID: a.board.state.Now.Add(-time.Minute)}
 		}, func(c bootstrap.Peer) bool { return c.Twin }},
 		"how far its log is": {func(a *Agent) {
-			a.runner.Note(time.Now(), supervisor.ChildReport{Event: etcd.Event{Kind: etcd.EventMark,
+			a.etcd.Handle(time.Now(), supervisor.Report{Event: etcd.Event{Kind: etcd.EventMark,
 				Mark: bootstrap.Mark{Term: 3, Index: 70}}})
 		},
 			func(c bootstrap.Peer) bool { return c.Log == bootstrap.Mark{Term: 3, Index: 70} }},
-		"a log that only lies here": {func(a *Agent) { a.self.disk.Log = bootstrap.Mark{Term: 3, Index: 70} },
+		"a log that only lies here": {func(a *Agent) { a.board.disk.Log = bootstrap.Mark{Term: 3, Index: 70} },
 			func(c bootstrap.Peer) bool { return c.Log == bootstrap.Mark{} }},
-		"data that differs": {func(a *Agent) { a.self.state.Etcd.Fault = bootstrap.FaultDiverged },
+		"data that differs": {func(a *Agent) { a.board.state.Etcd.Fault = bootstrap.FaultDiverged },
 			func(c bootstrap.Peer) bool { return c.Differs }},
-		"keys of another cluster": {func(a *Agent) { a.self.state.Cluster.ID = "other" },
+		"keys of another cluster": {func(a *Agent) { a.board.state.Cluster.ID = "other" },
 			func(c bootstrap.Peer) bool { return c.Keys == 0 }},
-		"no seat given": {func(a *Agent) { a.operator.seat = bootstrap.Seat{} },
+		"no seat given": {func(a *Agent) { a.changer.seat = bootstrap.Seat{} },
 			func(c bootstrap.Peer) bool { return c.Seat == bootstrap.Seat{} }},
 	} {
 		if got := badgeOf(c.edit); !c.want(got) {
@@ -126,7 +126,7 @@ func TestBadge(t *testing.T) {
 // shown is this board as the others read it from its badge.
 func (p *parked) shown(t *testing.T) bootstrap.Peer {
 	t.Helper()
-	badge, err := p.fleet.badge(&p.self, p.runner)
+	badge, err := p.fleet.badge(&p.board, p.etcd)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -151,8 +151,8 @@ func TestBadgeShowsWhatTheProfileSaysOfThisBoardsVote(t *testing.T) {
 		p := park(t, t.TempDir(), "one", at, writeProfile(t, profiles.NewOptions{Cluster: "lab", Boards: 3, Voters: 3},
 			"mdns: true", "mdns: false", "local_endpoint: 127.0.0.1:2379", `local_endpoint: "off"`,
 			"voters_prefer: []", "voters_prefer: ["+c.prefer+"]", "never_vote: []", "never_vote: ["+c.never+"]"))
-		if p.turn(); p.shown(t).Vote != c.want || p.self.state.Want.Vote != c.want {
-			t.Errorf("%+v: shows %v, decides by %v", c, p.shown(t).Vote, p.self.state.Want.Vote)
+		if p.pass(); p.shown(t).Vote != c.want || p.board.state.Want.Vote != c.want {
+			t.Errorf("%+v: shows %v, decides by %v", c, p.shown(t).Vote, p.board.state.Want.Vote)
 		}
 		p.end()
 	}

@@ -16,19 +16,19 @@ import (
 
 func TestBearersAreKept(t *testing.T) {
 	said := &lines{}
-	a := &Agent{self: self{dir: newDir(t), log: zerolog.New(said), disk: bootstrap.Disk{Cluster: "c", Member: "m1"}},
-		runner: supervisor.NewRunner(nil, zerolog.Nop()), reports: reporter{log: zerolog.New(said)}}
+	a := &Agent{board: board{dir: newDir(t), log: zerolog.New(said), disk: bootstrap.Disk{Cluster: "c", Member: "m1"}},
+		etcd: supervisor.New(nil, zerolog.Nop()), reports: reporter{log: zerolog.New(said)}}
 	peer := func(member, board, life string) bootstrap.Peer {
 		return bootstrap.Peer{ID: board, Life: life, Alive: true, Data: true, Cluster: "c", Member: member,
 			Role: "voter"}
 	}
 	look := func(c bootstrap.Cluster, peers ...bootstrap.Peer) []bootstrap.Bearer {
 		o := bootstrap.Observation{Now: time.Now(), Peers: peers, Cluster: c}
-		a.witness.learn(&o, &a.self)
+		a.witness.learn(&o, &a.board)
 		return o.Bearers
 	}
 	disk := func() []bootstrap.Bearer {
-		kept, err := a.self.dir.Bearers()
+		kept, err := a.board.dir.Bearers()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -36,7 +36,7 @@ func TestBearersAreKept(t *testing.T) {
 	}
 	two := bootstrap.Bearer{Member: "m2", Board: "b", Life: "b1"}
 	three := bootstrap.Bearer{Member: "m3", Board: "c", Life: "c1"}
-	if got := look(bootstrap.Cluster{}); len(got) > 0 || wholefile.Exists(a.self.dir.Path("owners.json")) {
+	if got := look(bootstrap.Cluster{}); len(got) > 0 || wholefile.Exists(a.board.dir.Path("owners.json")) {
 		t.Errorf("out of nothing: %v", got)
 	}
 	look(bootstrap.Cluster{}, peer("m2", "b", "b1"))
@@ -44,9 +44,9 @@ func TestBearersAreKept(t *testing.T) {
 		!slices.Equal(disk(), got) {
 		t.Errorf("%v, on disk %v", got, disk())
 	}
-	put(t, a.self.dir.Path("owners.json"), "untouched")
+	put(t, a.board.dir.Path("owners.json"), "untouched")
 	look(bootstrap.Cluster{}, peer("m2", "b", "b1"), peer("m3", "c", "c1"))
-	if b, err := os.ReadFile(a.self.dir.Path("owners.json")); err != nil || string(b) != "untouched" {
+	if b, err := os.ReadFile(a.board.dir.Path("owners.json")); err != nil || string(b) != "untouched" {
 		t.Errorf("written with nothing new: %s, %v", b, err)
 	}
 	// The quorum lists m3 no more, but its board still shows it; another cluster's
@@ -68,7 +68,7 @@ func TestBearersAreKept(t *testing.T) {
 		t.Errorf("%v, on disk %v", got, disk())
 	}
 	// What cannot be written is known all the same, and said.
-	block(t, a.self.dir, "owners.json")
+	block(t, a.board.dir, "owners.json")
 	if got := look(bootstrap.Cluster{}, peer("m4", "d", "d1")); len(got) != 2 ||
 		!strings.Contains(said.String(), "owners.json") {
 		t.Errorf("%v, said %s", got, said)
@@ -93,7 +93,7 @@ func TestBearersAreReadAtTheStart(t *testing.T) {
 			if len(p.witness.Bearers) != c.want || strings.Contains(p.said.String(), "owners.json") != c.warns {
 				t.Errorf("%v, said %s", p.witness.Bearers, p.said)
 			}
-			if act := p.turn(); act.Row != bootstrap.NoProfile || len(p.witness.Bearers) != c.want {
+			if act := p.pass(); act.Row != bootstrap.NoProfile || len(p.witness.Bearers) != c.want {
 				t.Errorf("%s with owners %v", act.Row, p.witness.Bearers)
 			}
 		})

@@ -16,15 +16,15 @@ import (
 	"muster/profiles"
 )
 
-// recertify is how often the certificate is compared with this board's
+// certificateInterval is how often the certificate is compared with this board's
 // addresses. etcd checks the address that a peer calls from against the peer's
 // certificate (v3.7.3 client/pkg/transport/listener_tls.go), and the kernel may
 // call from any address of the board.
-const recertify = 15 * time.Second
+const certificateInterval = 15 * time.Second
 
-// keepCertified is certify, now and then.
-func (f *fleet) keepCertified(s *self) error {
-	if !f.place.at.IsValid() || s.state.Now.Sub(f.certificates.comparedAt) < recertify {
+// recheckCertificates is certify, now and then.
+func (f *fleet) recheckCertificates(s *board) error {
+	if !f.address.ip.IsValid() || s.state.Now.Sub(f.certificates.comparedAt) < certificateInterval {
 		return nil
 	}
 	return f.certify(s)
@@ -33,7 +33,7 @@ func (f *fleet) keepCertified(s *self) error {
 // certify makes sure that the certificates on disk are complete, and that the one of
 // this board's member is for all present addresses of this board, and for the one where
 // the member is listed, if that is another. etcd reads them again at each handshake.
-func (f *fleet) certify(s *self) error {
+func (f *fleet) certify(s *board) error {
 	if !f.profile.Etcd.TLS {
 		return nil
 	}
@@ -44,9 +44,9 @@ func (f *fleet) certify(s *self) error {
 	return err
 }
 
-func (f *fleet) renew(s *self) error {
+func (f *fleet) renew(s *board) error {
 	files, err := f.certificates.authority.Certify(s.dir.Path("pki"),
-		profiles.Request{CommonName: s.board.ID, IPs: ownAddresses(s, f.place.at), DNS: []string{s.host}},
+		profiles.Request{CommonName: s.record.ID, IPs: ownAddresses(s, f.address.ip), DNS: []string{s.host}},
 		// etcd takes the common name for the user once its access control is on, and
 		// only root may change the membership or hand over leadership.
 		profiles.Request{CommonName: etcd.RootUser, Client: true}, wholefile.Write)
@@ -55,14 +55,14 @@ func (f *fleet) renew(s *self) error {
 	}
 	f.certificates.files, f.certificates.comparedAt = files, time.Now()
 	f.issuer.Renew(applications.Ground{Board: s.host, Authority: f.certificates.authority, Files: files,
-		Endpoints: forApplications(f.endpoint, f.watch.Read().Members)})
+		Endpoints: forApplications(f.endpoint, f.monitor.Read().Members)})
 	return nil
 }
 
 // ownAddresses are the advertised address, the one where the member is listed,
 // and all others that the kernel has. If those cannot be read now, the
 // certificate stays narrower until the next look.
-func ownAddresses(s *self, at netip.Addr) []netip.Addr {
+func ownAddresses(s *board, at netip.Addr) []netip.Addr {
 	ips := []netip.Addr{at}
 	if u, err := url.Parse(s.disk.PeerURL); err == nil {
 		if listed, err := netip.ParseAddr(u.Hostname()); err == nil {
@@ -88,12 +88,12 @@ func forApplications(local *endpoint.Proxy, members []etcd.Member) []string {
 	return monitor.ClientURLs(members)
 }
 
-// heed makes what is known of certificates count: other boards hear of it, and a revoked one loses its connections.
-func (f *fleet) heed(r *supervisor.Runner) {
+// applyRevocations makes what is known of certificates count: other boards hear of it, and a revoked one loses its connections.
+func (f *fleet) applyRevocations(r *supervisor.Etcd) {
 	known, refused := f.issuer.Known()
-	r.Refuse(refused)
-	if f.others.gossip != nil && !slices.Equal(known, f.shared) {
+	r.CutRevoked(refused)
+	if f.peers.gossip != nil && !slices.Equal(known, f.shared) {
 		f.shared, f.agree.certificates = known, known
-		f.agree.share(f.others.gossip)
+		f.agree.share(f.peers.gossip)
 	}
 }

@@ -27,16 +27,16 @@ func TestReportTellsOfTheCertificates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &self{dir: newDir(t), log: zerolog.Nop(), host: "pi-1", board: statedir.Record{ID: "a"},
+	s := &board{dir: newDir(t), log: zerolog.Nop(), host: "pi-1", record: statedir.Record{ID: "a"},
 		config: Config{Address: netip.MustParseAddr("127.0.0.1")}}
-	f := &fleet{profile: p, watch: monitor.NewWatch(""), place: place{at: s.config.Address},
+	f := &fleet{profile: p, monitor: monitor.NewCluster(""), address: address{ip: s.config.Address},
 		certificates: certificates{authority: authority}}
 	f.issuer.Open(s.dir.Path(), s.log)
 	// tell returns the board's answer to doctor.
 	tell := func() control.Reports {
 		server := api.NewServer()
-		server.Show(&api.Publication{Files: f.certificates.files, Trouble: f.certificates.trouble, Issuer: &f.issuer})
-		go func() { (<-server.Consults).Asked <- nil }()
+		server.Publish(&api.View{Files: f.certificates.files, CertificateError: f.certificates.trouble, Issuer: &f.issuer})
+		go func() { (<-server.Questions).Asked <- nil }()
 		r, err := server.Reports(t.Context())
 		if err != nil {
 			t.Fatal(err)

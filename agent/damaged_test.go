@@ -53,13 +53,13 @@ func TestDamagedPlanIsLearnedAgain(t *testing.T) {
 			}
 			put(t, filepath.Join(dir, "state", "founding.json"), `{"record": {"promised"`)
 			p := park(t, dir, "one", at, profile)
-			p.turn()
+			p.pass()
 			if p.fleet == nil || p.fleet.agree.machine.Chosen() != nil ||
-				!wholefile.Exists(p.self.dir.Path("founding.json.damaged")) {
+				!wholefile.Exists(p.board.dir.Path("founding.json.damaged")) {
 				t.Fatalf("the board is idle, or believes a damaged plan: %q", p.profile.problem)
 			}
-			if same := p.self.board.Life == "a1a1a1a1a1a1a1a1"; same != c.data {
-				t.Errorf("life %s, with data: %v", p.self.board.Life, c.data)
+			if same := p.board.record.Life == "a1a1a1a1a1a1a1a1"; same != c.data {
+				t.Errorf("life %s, with data: %v", p.board.record.Life, c.data)
 			}
 		})
 	}

@@ -10,32 +10,32 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// lookEvery is how often a board that holds for what is on its disk looks
+// diskRecheck is how often a board that holds for what is on its disk looks
 // whether somebody has mended it.
-const lookEvery = 10 * time.Second
+const diskRecheck = 10 * time.Second
 
-// lookAgain reads the disk again where that may change a decision: etcd does
+// recheckDisk reads the disk again where that may change a decision: etcd does
 // not run, and the disk is what keeps it from running.
-func (s *self) lookAgain(now time.Time, runs bool) {
+func (s *board) recheckDisk(now time.Time, runs bool) {
 	if s.disk.Signature == bootstrap.MatchUnknown && s.disk.State == bootstrap.DiskMember {
-		s.disk.Signature = s.dir.SignatureMatch(s.board)
+		s.disk.Signature = s.dir.SignatureMatch(s.record)
 	}
 	if runs {
 		return
 	}
 	held := s.state.Row == bootstrap.Clone || s.state.Row == bootstrap.Damaged ||
 		s.state.Row == bootstrap.DiskReadOnly || s.state.Row == bootstrap.EtcdVersion
-	if s.disk.State == bootstrap.DiskUnknown || held && now.Sub(s.inspected) >= lookEvery {
+	if s.disk.State == bootstrap.DiskUnknown || held && now.Sub(s.inspected) >= diskRecheck {
 		s.inspect()
 	}
 }
 
 // inspect reads the data directory of a stopped member.
-func (s *self) inspect() {
+func (s *board) inspect() {
 	s.inspected = time.Now()
-	s.disk = bootstrap.Disk{Hardware: s.hardware.Matches(s.board.Fingerprints),
-		Signature: s.dir.SignatureMatch(s.board)}
-	d, err := s.inspectApart()
+	s.disk = bootstrap.Disk{Hardware: s.hardware.Matches(s.record.Fingerprints),
+		Signature: s.dir.SignatureMatch(s.record)}
+	d, err := s.inspectOffline()
 	if err != nil {
 		s.disk.Why = err.Error()
 		return
@@ -46,7 +46,7 @@ func (s *self) inspect() {
 	s.listed(d.Members)
 }
 
-func (s *self) inspectApart() (etcd.Data, error) {
+func (s *board) inspectOffline() (etcd.Data, error) {
 	limit, err := readingTime(s.dir.Path("etcd"))
 	if err != nil {
 		return etcd.Data{}, err
@@ -55,11 +55,11 @@ func (s *self) inspectApart() (etcd.Data, error) {
 	defer cancel()
 	again := s.notify.Slow(limit)
 	defer func() { _ = again() }() // without systemd there is nobody to tell
-	return s.apart().Inspect(ctx, s.dir.Path("etcd"), statedir.BesideData()...)
+	return s.offline().Inspect(ctx, s.dir.Path("etcd"), statedir.BesideData()...)
 }
 
-// apart reads stopped databases in a process of its own.
-func (s *self) apart() etcd.Apart { return etcd.Apart{Argv: s.config.Child, Log: s.log} }
+// offline reads stopped databases in a process of its own.
+func (s *board) offline() etcd.Apart { return etcd.Apart{Argv: s.config.Child, Log: s.log} }
 
 // slowestRead is what the slowest of cards reads in a second.
 const slowestRead = 1 << 20
@@ -75,7 +75,7 @@ func readingTime(data string) (time.Duration, error) {
 }
 
 // listed takes the member list in the database of this board's member.
-func (s *self) listed(list []etcd.Member) {
+func (s *board) listed(list []etcd.Member) {
 	s.disk.Members = members(list)
 	for _, m := range s.disk.Members {
 		if m.ID == s.disk.Member && m.PeerURL != "" {

@@ -31,12 +31,12 @@ func effectOf(v bootstrap.Verb) effect {
 	switch v {
 	case bootstrap.Wait, bootstrap.Hold:
 		return effect{here: func(a *Agent, ctx context.Context, act bootstrap.Action) error {
-			a.cleaner.tidy(ctx, &a.self, a.fleet.profile.Heal.ArchiveKeep, act)
+			a.pruner.prune(ctx, &a.board, a.fleet.profile.Heal.ArchiveKeep, act)
 			return nil
 		}, anyway: true}
 	case bootstrap.Propose:
 		return effect{here: func(a *Agent, _ context.Context, act bootstrap.Action) error {
-			a.fleet.propose(&a.self, act.Boards)
+			a.fleet.propose(&a.board, act.Boards)
 			return nil
 		}, anyway: true}
 	case bootstrap.Start:
@@ -46,20 +46,20 @@ func effectOf(v bootstrap.Verb) effect {
 	case bootstrap.Stop:
 		return effect{here: (*Agent).stop, anyway: true}
 	case bootstrap.SetAside:
-		return effect{here: (*Agent).giveUp, alone: true}
+		return effect{here: (*Agent).archiveData, alone: true}
 	case bootstrap.Readdress:
 		return effect{here: func(a *Agent, ctx context.Context, act bootstrap.Action) error {
-			return a.self.readdress(ctx, act)
+			return a.board.readdress(ctx, act)
 		}, alone: true}
 	case bootstrap.Pledge:
-		return effect{here: (*Agent).pledge, alone: true}
+		return effect{here: (*Agent).recordIntent, alone: true}
 	case bootstrap.Claim:
 		return effect{here: func(a *Agent, _ context.Context, _ bootstrap.Action) error {
-			return a.self.claim(&a.orders)
+			return a.board.claim(&a.orders)
 		}, alone: true}
 	case bootstrap.TakePlan:
 		return effect{here: func(a *Agent, _ context.Context, act bootstrap.Action) error {
-			return a.fleet.takePlan(&a.self, *act.Plan)
+			return a.fleet.takePlan(&a.board, *act.Plan)
 		}, alone: true}
 	case bootstrap.Advance:
 		return effect{here: (*Agent).advance, anyway: true}
@@ -78,9 +78,9 @@ func effectOf(v bootstrap.Verb) effect {
 	case bootstrap.Unfence:
 		return effect{quorum: unfence, done: "the cluster takes writes again"}
 	case bootstrap.TakeTurn:
-		return effect{quorum: takeTurn, done: "this board holds the restart lock"}
+		return effect{quorum: takeRestartLock, done: "this board holds the restart lock"}
 	case bootstrap.ReleaseTurn:
-		return effect{quorum: releaseTurn, done: "this board has given the restart lock back"}
+		return effect{quorum: releaseRestartLock, done: "this board has given the restart lock back"}
 	}
 	return effect{here: func(*Agent, context.Context, bootstrap.Action) error {
 		return fmt.Errorf("nothing is known to do for %q", v)
@@ -88,27 +88,27 @@ func effectOf(v bootstrap.Verb) effect {
 }
 
 // propose asks the boards that are seen to agree on a plan.
-func (f *fleet) propose(s *self, boards []string) {
-	if f.others.gossip != nil {
+func (f *fleet) propose(s *board, boards []string) {
+	if f.peers.gossip != nil {
 		f.agree.machine.SetHeartbeat(int(bootstrap.FoundingPace(s.state)))
 		f.agree.machine.SetOrder(bootstrap.Suited(s.state))
 		f.agree.machine.SetRestorer(bootstrap.Restorer(s.state))
-		f.agree.propose(f.others.gossip, boards)
+		f.agree.propose(f.peers.gossip, boards)
 		s.patience = rand.N(time.Second)
 	}
 }
 
 // claim takes this machine for the one that the identity and the data on disk belong to. Killed
 // between the two writes, the board still holds, and its owner gives the order again.
-func (s *self) claim(o *orders) error {
-	next := s.board
+func (s *board) claim(o *orders) error {
+	next := s.record
 	next.Fingerprints, next.Origin = slices.Clone(s.hardware.Fingerprints), bootstrap.Origin{}
 	if s.disk.State == bootstrap.DiskMember || s.disk.State == bootstrap.DiskDamaged {
 		if err := s.dir.SignData(next); err != nil {
 			return err
 		}
 	}
-	if err := s.dir.Keep(&s.board, next); err != nil {
+	if err := s.dir.Keep(&s.record, next); err != nil {
 		return err
 	}
 	o.Order = ""
@@ -179,12 +179,12 @@ func unfence(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.Membe
 	return c.Unfence(ctx)
 }
 
-func takeTurn(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, out *outcome) (err error) {
-	out.turn, err = c.TakeTurn(ctx, out.action.Target, turnFor)
+func takeRestartLock(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, out *outcome) (err error) {
+	out.turn, err = c.TakeTurn(ctx, out.action.Target, restartLockTTL)
 	return err
 }
 
-func releaseTurn(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, out *outcome) error {
+func releaseRestartLock(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, out *outcome) error {
 	had, err := c.ReleaseTurn(ctx, out.action.Target)
 	out.idle = !had
 	return err

@@ -24,28 +24,28 @@ type fleet struct {
 	etcdTrusts   string // the authorities that the last etcd was started with; "" without TLS
 	certificates certificates
 	agree        *agreement
-	watch        *monitor.Watch
+	monitor      *monitor.Cluster
 	endpoint     *endpoint.Proxy // nil: etcd.local_endpoint is off
 	missing      bool            // a member that clients of the endpoint are connected to may be gone
 	page         *page.Server    // nil: page.listen is off
-	reach        monitor.Reach
-	keeper       *backup.Keeper
+	ports        monitor.Ports
+	backups      *backup.Service
 	restoreFile  *backup.RestoreFile
 	auditor      *lostwrites.Auditor
 	ledger       *lostwrites.Ledger
 	issuer       applications.Issuer
 	shared       applications.Register // what boards that exchange state with this one are told
 
-	place   place
-	others  others
+	address address
+	peers   peers
 	log     zerolog.Logger
 	cancel  context.CancelFunc
 	workers workers
 }
 
 // founder is this board as it would stand in a plan.
-func (f *fleet) founder(s *self) founding.Founder {
-	return founding.Founder{Board: s.board.ID, Life: s.board.Life, Name: s.host, PeerURL: f.peerURL()}
+func (f *fleet) founder(s *board) founding.Founder {
+	return founding.Founder{Board: s.record.ID, Life: s.record.Life, Name: s.host, PeerURL: f.peerURL()}
 }
 
 // inUse returns the profile; nil without a fleet.
@@ -56,13 +56,15 @@ func (f *fleet) inUse() *profiles.Profile {
 	return f.profile
 }
 
-func (f *fleet) peerURL() string   { return f.place.url(f.profile.Etcd.TLS, f.profile.Etcd.PeerPort) }
-func (f *fleet) clientURL() string { return f.place.url(f.profile.Etcd.TLS, f.profile.Etcd.ClientPort) }
+func (f *fleet) peerURL() string { return f.address.url(f.profile.Etcd.TLS, f.profile.Etcd.PeerPort) }
+func (f *fleet) clientURL() string {
+	return f.address.url(f.profile.Etcd.TLS, f.profile.Etcd.ClientPort)
+}
 
-// askNow has the member list read at once: what it said before may be over.
-func (f *fleet) askNow() {
+// refreshMembers has the member list read at once: what it said before may be over.
+func (f *fleet) refreshMembers() {
 	if f != nil {
-		f.watch.Kick.Send()
+		f.monitor.Refresh.Send()
 	}
 }
 
@@ -78,12 +80,12 @@ func (f *fleet) news() (n news) {
 	if f == nil {
 		return n
 	}
-	if g := f.others.gossip; g != nil {
+	if g := f.peers.gossip; g != nil {
 		n.gossip, n.messages = g.Changed(), g.Messages()
 	}
-	if f.place.watched != nil {
-		n.addresses = f.place.watched.News
+	if f.address.watched != nil {
+		n.addresses = f.address.watched.News
 	}
-	n.quorum = f.watch.Changed
+	n.quorum = f.monitor.Changed
 	return n
 }

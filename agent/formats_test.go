@@ -113,10 +113,10 @@ func (o outbox) SetShared(payload []byte)            { o <- payload }
 func TestMessagesHaveAFormatAndNewerOnesAreIgnored(t *testing.T) {
 	at := loopback(t, 1)[0]
 	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 3, 3, at))
-	p.turn()
+	p.pass()
 	agree, other := p.fleet.agree, boardID("two")
 	sent := make(outbox, 1)
-	agree.send(sent, founding.Message{Type: founding.TypePrepare, From: other, To: p.self.board.ID,
+	agree.send(sent, founding.Message{Type: founding.TypePrepare, From: other, To: p.board.record.ID,
 		Terms: agree.machine.Terms(), Ballot: founding.Ballot{Counter: 7, Board: other, Life: "b1"}})
 	prepare := string(<-sent)
 	if !strings.HasPrefix(prepare, `{"format":1,`) || !json.Valid([]byte(prepare)) {
@@ -124,11 +124,11 @@ func TestMessagesHaveAFormatAndNewerOnesAreIgnored(t *testing.T) {
 	}
 	warns := func(w bootstrap.Warning) bool { return strings.Contains(w.Text, "written by a newer version") }
 
-	p.received(discovery.Message{From: other, Payload: []byte(strings.Replace(prepare, ":1,", ":2,", 1))})
-	if agree.durable.Promised.Counter != 0 || !slices.ContainsFunc(p.troubles(), warns) {
-		t.Errorf("promised %+v, warnings %+v", agree.durable.Promised, p.troubles())
+	p.handleMessage(discovery.Message{From: other, Payload: []byte(strings.Replace(prepare, ":1,", ":2,", 1))})
+	if agree.durable.Promised.Counter != 0 || !slices.ContainsFunc(p.localWarnings(), warns) {
+		t.Errorf("promised %+v, warnings %+v", agree.durable.Promised, p.localWarnings())
 	}
-	p.received(discovery.Message{From: other, Payload: []byte(prepare)})
+	p.handleMessage(discovery.Message{From: other, Payload: []byte(prepare)})
 	if agree.durable.Promised.Counter != 7 {
 		t.Errorf("the same message in this version's format is not answered: %+v", agree.durable)
 	}

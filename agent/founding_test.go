@@ -29,11 +29,11 @@ func TestFoundingIsFinishedByTheNextStart(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			first := park(t, dir, "one", at, profile)
-			first.follow(first.ctx)
+			first.ensureFleet(first.ctx)
 			eventually(t, "it comes that far", func() bool {
 				return write.after == "" || first.step().Do == write.after
 			})
-			undo := block(t, first.self.dir, write.file)
+			undo := block(t, first.board.dir, write.file)
 			eventually(t, "the write fails", func() bool {
 				first.step()
 				return strings.Contains(first.said.String(), filepath.Base(write.file))
@@ -44,12 +44,12 @@ func TestFoundingIsFinishedByTheNextStart(t *testing.T) {
 			second := park(t, dir, "one", at, "")
 			eventually(t, "the cluster works", func() bool {
 				second.step()
-				return second.runner.Serves() && second.self.board.Born && second.self.board.Intent.Do == ""
+				return second.etcd.Ready() && second.board.record.Born && second.board.record.Intent.Do == ""
 			})
-			if plan != nil && second.self.disk.Cluster != clusterOf(plan) {
-				t.Errorf("cluster %s, planned was %s", second.self.disk.Cluster, clusterOf(plan))
+			if plan != nil && second.board.disk.Cluster != clusterOf(plan) {
+				t.Errorf("cluster %s, planned was %s", second.board.disk.Cluster, clusterOf(plan))
 			}
-			if names := archiveNames(t, second.self.dir); len(names) > 0 {
+			if names := archiveNames(t, second.board.dir); len(names) > 0 {
 				t.Errorf("set aside: %q", names)
 			}
 		})
@@ -58,21 +58,21 @@ func TestFoundingIsFinishedByTheNextStart(t *testing.T) {
 
 // step is a turn after the news of the child.
 func (p *parked) step() bootstrap.Action {
-	for len(p.runner.Reports) > 0 {
-		p.childNews(<-p.runner.Reports)
+	for len(p.etcd.Reports) > 0 {
+		p.handleEtcdReport(<-p.etcd.Reports)
 	}
-	return p.turn()
+	return p.pass()
 }
 
 func TestAgentLaunchesTheChildBeforeThereIsAPlan(t *testing.T) {
 	at := loopback(t, 1)[0]
 	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
-	if act := p.turn(); act.Row != bootstrap.FoundAgreeing {
+	if act := p.pass(); act.Row != bootstrap.FoundAgreeing {
 		t.Fatalf("in row %s", act.Row)
 	}
 	child := childOf(t)
-	eventually(t, "etcd is started", func() bool { return p.turn().Do == bootstrap.Start })
-	awaitEtcd(t, p.runner, "ready", func() bool { return p.runner.Serves() })
+	eventually(t, "etcd is started", func() bool { return p.pass().Do == bootstrap.Start })
+	awaitEtcd(t, p.etcd, "ready", func() bool { return p.etcd.Ready() })
 	if childOf(t) != child {
 		t.Error("etcd runs in another process")
 	}
@@ -81,20 +81,20 @@ func TestAgentLaunchesTheChildBeforeThereIsAPlan(t *testing.T) {
 func TestSnapshotBeforeAnUpgradeIsRetriedUntilOneIsKept(t *testing.T) {
 	at := loopback(t, 1)[0]
 	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
-	p.turn()
-	k, old := p.fleet.keeper, control.Snapshot{Cluster: "c1", Etcd: "3.5.0", From: "one"}
+	p.pass()
+	k, old := p.fleet.backups, control.Snapshot{Cluster: "c1", Etcd: "3.5.0", From: "one"}
 	k.BeforeUpgrade(old)(t.Context()) // fails: there is no database yet
 
-	eventually(t, "etcd is started", func() bool { return p.turn().Do == bootstrap.Start })
-	awaitEtcd(t, p.runner, "ready", func() bool { return p.runner.Serves() })
-	p.runner.End(false)
-	awaitEtcd(t, p.runner, "ended", func() bool { return p.runner.Facts(time.Now()).Proc == bootstrap.ProcStopped })
+	eventually(t, "etcd is started", func() bool { return p.pass().Do == bootstrap.Start })
+	awaitEtcd(t, p.etcd, "ready", func() bool { return p.etcd.Ready() })
+	p.etcd.Stop(false)
+	awaitEtcd(t, p.etcd, "ended", func() bool { return p.etcd.Facts(time.Now()).Proc == bootstrap.ProcStopped })
 	retry := k.BeforeUpgrade(old)
 	if retry == nil {
 		t.Fatal("a snapshot that failed is not retried")
 	}
 	retry(t.Context())
-	if kept, err := snapshots.NewStore(p.self.dir.Path("snapshots")).List(); err != nil || len(kept) != 1 {
+	if kept, err := snapshots.NewStore(p.board.dir.Path("snapshots")).List(); err != nil || len(kept) != 1 {
 		t.Fatalf("kept %v, %v", kept, err)
 	}
 	if k.BeforeUpgrade(old) != nil {

@@ -22,21 +22,21 @@ func TestNextStartTakesGivenData(t *testing.T) {
 	for n := range 6 {
 		dir := t.TempDir()
 		first := park(t, dir, "one", at, "")
-		next := first.self.board
+		next := first.board.record
 		next.Record = next.Next(statedir.NewLife(), false)
 		next.Born = true
 		fleet := loadProfile(t, profile).Fleet()
 		next.Fleet = &fleet
 		for i, step := range []func() error{
-			func() error { return give(t, first.self.dir) },
-			func() error { return first.self.dir.Handover().Sign(next) },
-			func() error { return first.self.dir.Keep(&first.self.board, next) },
+			func() error { return give(t, first.board.dir) },
+			func() error { return first.board.dir.Handover().Sign(next) },
+			func() error { return first.board.dir.Keep(&first.board.record, next) },
 			func() error {
-				return first.self.dir.KeepFounding(statedir.Founding{Generation: 1,
+				return first.board.dir.KeepFounding(statedir.Founding{Generation: 1,
 					Record: founding.Record{Chosen: &plan}})
 			},
-			func() error { return first.self.dir.Handover().End() },
-			func() error { return os.Rename(first.self.dir.Path("etcd.given"), first.self.dir.Path("etcd")) },
+			func() error { return first.board.dir.Handover().End() },
+			func() error { return os.Rename(first.board.dir.Path("etcd.given"), first.board.dir.Path("etcd")) },
 		}[:n+1] {
 			if err := step(); err != nil {
 				t.Fatalf("step %d: %v", i, err)
@@ -44,17 +44,17 @@ func TestNextStartTakesGivenData(t *testing.T) {
 		}
 		first.end()
 		second := park(t, dir, "one", at, profile)
-		second.turn()
-		b := onDisk(t, second.self.dir)
-		if !b.Born || b.Fleet == nil || second.self.dir.SignatureMatch(b) != bootstrap.MatchSame ||
-			!wholefile.Exists(second.self.dir.Path("etcd", "member", "wal", "0.wal")) ||
-			wholefile.Exists(second.self.dir.Path("etcd.given")) {
+		second.pass()
+		b := onDisk(t, second.board.dir)
+		if !b.Born || b.Fleet == nil || second.board.dir.SignatureMatch(b) != bootstrap.MatchSame ||
+			!wholefile.Exists(second.board.dir.Path("etcd", "member", "wal", "0.wal")) ||
+			wholefile.Exists(second.board.dir.Path("etcd.given")) {
 			t.Errorf("killed after step %d: %+v", n, b)
 		}
 		if p := second.fleet.agree.machine.Chosen(); p == nil || !p.Equal(plan) {
 			t.Errorf("killed after step %d: the plan is %+v", n, p)
 		}
-		if _, unfinished := statedir.Adopting(second.self.dir.Path()); unfinished {
+		if _, unfinished := statedir.Adopting(second.board.dir.Path()); unfinished {
 			t.Errorf("killed after step %d: the adoption counts as unfinished", n)
 		}
 		second.end()
@@ -67,17 +67,17 @@ func TestGivenDataOfAnotherCluster(t *testing.T) {
 	profile := loopbackProfile(t, 3, 3, at)
 	dir := t.TempDir()
 	first := park(t, dir, "one", at, "")
-	plan := planOf("ours", founderAt("one", first.self.board.Life, "10.0.0.1"), founderAt("two", "b1", "10.0.0.2"),
+	plan := planOf("ours", founderAt("one", first.board.record.Life, "10.0.0.1"), founderAt("two", "b1", "10.0.0.2"),
 		founderAt("three", "c1", "10.0.0.3"))
-	err := errors.Join(first.self.dir.KeepFounding(statedir.Founding{Generation: 1,
+	err := errors.Join(first.board.dir.KeepFounding(statedir.Founding{Generation: 1,
 		Record: founding.Record{Chosen: plan}}),
-		give(t, first.self.dir))
+		give(t, first.board.dir))
 	if err != nil {
 		t.Fatal(err)
 	}
 	first.end()
 	second := park(t, dir, "one", at, profile)
-	if act := second.turn(); act.Do != bootstrap.Hold || !wholefile.Exists(second.self.dir.Path("etcd.given",
+	if act := second.pass(); act.Do != bootstrap.Hold || !wholefile.Exists(second.board.dir.Path("etcd.given",
 		"member")) {
 		t.Errorf("%+v", act)
 	}
@@ -96,12 +96,12 @@ func give(t *testing.T, d *statedir.Dir) error {
 func TestUnfinishedAdoptionFoundsNothing(t *testing.T) {
 	at, dir := loopback(t, 1)[0], t.TempDir()
 	first := park(t, dir, "one", at, "")
-	if err := first.self.dir.Handover().Begin("agent adopt --yes"); err != nil {
+	if err := first.board.dir.Handover().Begin("agent adopt --yes"); err != nil {
 		t.Fatal(err)
 	}
 	first.end()
 	second := park(t, dir, "one", at, loopbackProfile(t, 1, 1, at))
-	if act := second.turn(); act.Do != bootstrap.Hold || !strings.Contains(act.Why, "run `agent adopt --yes`") ||
+	if act := second.pass(); act.Do != bootstrap.Hold || !strings.Contains(act.Why, "run `agent adopt --yes`") ||
 		second.fleet != nil {
 		t.Errorf("%+v", act)
 	}

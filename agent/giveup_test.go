@@ -120,23 +120,23 @@ func given(t *testing.T, s *statedir.Dir, l loss, plan *founding.Plan, in stated
 func still(t *testing.T, p *parked, again func() *parked) {
 	t.Helper()
 	kept := func() map[string]string {
-		files := filesOf(t, p.self.dir)
+		files := filesOf(t, p.board.dir)
 		maps.DeleteFunc(files, func(path, _ string) bool { return strings.HasPrefix(path, "pki/") })
 		return files
 	}
 	p.rest(t)
-	b, before := onDisk(t, p.self.dir), kept()
-	p.turn()
+	b, before := onDisk(t, p.board.dir), kept()
+	p.pass()
 	if after := kept(); !maps.Equal(before, after) {
 		t.Errorf("one more turn made\n%q, was\n%q", after, before)
 	}
 	p.end()
 	p = again()
 	p.rest(t)
-	after := onDisk(t, p.self.dir)
+	after := onDisk(t, p.board.dir)
 	if same := after.Life == b.Life; same != (b.Intent.Do == bootstrap.IntentLeft) || after.ID != b.ID ||
-		after.Intent != b.Intent || after.Born || len(archiveNames(t, p.self.dir)) != 1 {
-		t.Errorf("one more start made %+v, was %+v; archive %v", after, b, archiveNames(t, p.self.dir))
+		after.Intent != b.Intent || after.Born || len(archiveNames(t, p.board.dir)) != 1 {
+		t.Errorf("one more start made %+v, was %+v; archive %v", after, b, archiveNames(t, p.board.dir))
 	}
 }
 
@@ -144,27 +144,27 @@ func still(t *testing.T, p *parked, again func() *parked) {
 func (p *parked) until(t *testing.T, act bootstrap.Action, n int) bool {
 	t.Helper()
 	half := func(name string) func() error {
-		return func() error { return os.WriteFile(p.self.dir.Path(name), []byte(`{"ha`), 0o600) }
+		return func() error { return os.WriteFile(p.board.dir.Path(name), []byte(`{"ha`), 0o600) }
 	}
-	in := func() statedir.Aside { return *p.self.board.Aside }
+	in := func() statedir.Aside { return *p.board.record.Aside }
 	steps := []func() error{
 		half("board.json.tmp"),
 		func() error {
-			return errors.Join(os.Remove(p.self.dir.Path("board.json.tmp")), p.self.intendGiveUp(act, &p.remaking))
+			return errors.Join(os.Remove(p.board.dir.Path("board.json.tmp")), p.board.intendArchive(act, &p.recovery))
 		},
-		func() error { return os.Mkdir(p.self.dir.Path("archive"), 0o700) },
+		func() error { return os.Mkdir(p.board.dir.Path("archive"), 0o700) },
 		half("etcd/reason.json.tmp"),
 		func() error {
-			return errors.Join(os.Remove(p.self.dir.Path("etcd/reason.json.tmp")), write(p.self.dir, "etcd/reason.json",
+			return errors.Join(os.Remove(p.board.dir.Path("etcd/reason.json.tmp")), write(p.board.dir, "etcd/reason.json",
 				in().Reason))
 		},
-		func() error { return os.Rename(p.self.dir.Path("etcd"), p.self.dir.Path("archive", in().Name)) },
+		func() error { return os.Rename(p.board.dir.Path("etcd"), p.board.dir.Path("archive", in().Name)) },
 		half("founding.json.tmp"),
 		func() error {
 			if in().Plan == nil {
 				return nil
 			}
-			return errors.Join(os.Remove(p.self.dir.Path("founding.json.tmp")), p.fleet.agree.takePlan(*in().Plan))
+			return errors.Join(os.Remove(p.board.dir.Path("founding.json.tmp")), p.fleet.agree.takePlan(*in().Plan))
 		},
 		half("board.json.tmp"),
 	}
@@ -189,42 +189,42 @@ func TestGiveUpIsFinishedByTheNextStart(t *testing.T) {
 				dir := t.TempDir()
 				plan := holder(t, dir, profile, l)
 				first := park(t, dir, l.identity, at, profile)
-				first.turn()
+				first.pass()
 				if !first.until(t, l.act, n) {
 					break
 				}
-				begun := first.self.board.Aside != nil
+				begun := first.board.record.Aside != nil
 				first.end()
 				second := park(t, dir, l.identity, at, "")
 				if !begun {
 					// Nothing was decided as far as the disk knows.
-					second.turn()
-					if b := onDisk(t, second.self.dir); b.Life != "a1a1a1a1a1a1a1a1" ||
-						!wholefile.Exists(second.self.dir.Path("etcd", "member", "wal", "0.wal")) {
+					second.pass()
+					if b := onDisk(t, second.board.dir); b.Life != "a1a1a1a1a1a1a1a1" ||
+						!wholefile.Exists(second.board.dir.Path("etcd", "member", "wal", "0.wal")) {
 						t.Fatalf("step %d: given up without an intent: %+v", n, b)
 					}
 					second.act(second.ctx, l.act)
 				}
-				in := second.self.board.Aside
+				in := second.board.record.Aside
 				if begun {
-					for i := 0; second.self.board.Aside != nil && i < 5; i++ {
-						second.turn()
+					for i := 0; second.board.record.Aside != nil && i < 5; i++ {
+						second.pass()
 					}
 				} else {
 					var r statedir.Reason
-					names := archiveNames(t, second.self.dir)
+					names := archiveNames(t, second.board.dir)
 					if len(names) != 1 || !strings.HasPrefix(names[0], "0001-") {
 						t.Fatalf("archive %q", names)
 					}
-					err := wholefile.ReadSealed(second.self.dir.Path("archive", names[0], "reason.json"), &r)
+					err := wholefile.ReadSealed(second.board.dir.Path("archive", names[0], "reason.json"), &r)
 					if err != nil {
 						t.Fatal(err)
 					}
-					in = &statedir.Aside{Entry: statedir.Entry{Name: names[0], Reason: r}, Life: second.self.board.Life}
+					in = &statedir.Aside{Entry: statedir.Entry{Name: names[0], Reason: r}, Life: second.board.record.Life}
 				}
-				given(t, second.self.dir, l, plan, *in)
+				given(t, second.board.dir, l, plan, *in)
 				if l.act.Leaves && second.rest(t).Row != bootstrap.Leave {
-					t.Errorf("step %d: it left, and is in state %s", n, second.self.state.Row)
+					t.Errorf("step %d: it left, and is in state %s", n, second.board.state.Row)
 				}
 				still(t, second, func() *parked { return park(t, dir, l.identity, at, "") })
 				if t.Failed() {
@@ -244,11 +244,11 @@ func TestGiveUpGoesOnAfterAFailedWrite(t *testing.T) {
 			dir := t.TempDir()
 			plan := holder(t, dir, profile, l)
 			p := park(t, dir, l.identity, at, profile)
-			p.turn()
-			before, watched := filesOf(t, p.self.dir), p.self.watched
+			p.pass()
+			before, watched := filesOf(t, p.board.dir), p.board.watched
 			fails := func(file string, again func()) {
 				t.Helper()
-				undo := block(t, p.self.dir, file)
+				undo := block(t, p.board.dir, file)
 				again()
 				if !strings.Contains(p.reports.failure, filepath.Base(file)) {
 					t.Errorf("%s cannot be written, and what failed is %q", file, p.reports.failure)
@@ -256,29 +256,29 @@ func TestGiveUpGoesOnAfterAFailedWrite(t *testing.T) {
 				undo()
 			}
 			fails("board.json", func() { p.act(p.ctx, l.act) })
-			if p.self.board.Aside != nil || !maps.Equal(before, filesOf(t, p.self.dir)) {
+			if p.board.record.Aside != nil || !maps.Equal(before, filesOf(t, p.board.dir)) {
 				t.Error("it went on without the intent on disk")
 			}
-			if p.self.watched != watched {
-				t.Errorf("it goes by life %q, which is on no disk; before: %q", p.self.watched, watched)
+			if p.board.watched != watched {
+				t.Errorf("it goes by life %q, which is on no disk; before: %q", p.board.watched, watched)
 			}
 			fails("etcd/reason.json", func() { p.act(p.ctx, l.act) })
-			in := p.self.board.Aside
+			in := p.board.record.Aside
 			if in == nil {
 				t.Fatal("no intent")
 			}
 			if l.rival != nil {
-				fails("founding.json", func() { p.turn() })
+				fails("founding.json", func() { p.pass() })
 			}
-			fails("board.json", func() { p.turn() })
-			if p.self.board.Life != "a1a1a1a1a1a1a1a1" || p.self.board.Aside == nil {
+			fails("board.json", func() { p.pass() })
+			if p.board.record.Life != "a1a1a1a1a1a1a1a1" || p.board.record.Aside == nil {
 				t.Error("the new life began before it was on disk")
 			}
 			p.rest(t)
-			given(t, p.self.dir, l, plan, *in)
-			if p.operator.seat != (bootstrap.Seat{}) || p.orders.Order != "" ||
-				p.self.disk.State != bootstrap.DiskEmpty || p.self.disk.Hardware != bootstrap.MatchSame {
-				t.Errorf("it remembers seat %v, order %q, disk %+v", p.operator.seat, p.orders.Order, p.self.disk)
+			given(t, p.board.dir, l, plan, *in)
+			if p.changer.seat != (bootstrap.Seat{}) || p.orders.Order != "" ||
+				p.board.disk.State != bootstrap.DiskEmpty || p.board.disk.Hardware != bootstrap.MatchSame {
+				t.Errorf("it remembers seat %v, order %q, disk %+v", p.changer.seat, p.orders.Order, p.board.disk)
 			}
 			still(t, p, func() *parked { return park(t, dir, l.identity, at, "") })
 		})
@@ -291,16 +291,16 @@ func TestGiveUpWithoutData(t *testing.T) {
 	profile, dir, l := loopbackProfile(t, 3, 3, at), t.TempDir(), losses()["removed"]
 	holder(t, dir, profile, l)
 	p := park(t, dir, "one", at, profile)
-	p.turn()
-	if err := os.RemoveAll(p.self.dir.Path("etcd")); err != nil {
+	p.pass()
+	if err := os.RemoveAll(p.board.dir.Path("etcd")); err != nil {
 		t.Fatal(err)
 	}
-	p.self.inspect()
+	p.board.inspect()
 	p.act(p.ctx, l.act)
-	if b := onDisk(t, p.self.dir); p.reports.failure != "" || b.Born || b.Life == "a1a1a1a1a1a1a1a1" || b.Aside != nil {
+	if b := onDisk(t, p.board.dir); p.reports.failure != "" || b.Born || b.Life == "a1a1a1a1a1a1a1a1" || b.Aside != nil {
 		t.Errorf("%q, %+v", p.reports.failure, b)
 	}
-	if _, err := os.Stat(p.self.dir.Path("archive")); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(p.board.dir.Path("archive")); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("an archive of nothing: %v", err)
 	}
 }
@@ -310,18 +310,18 @@ func TestNothingIsGivenUpBesideOtherWork(t *testing.T) {
 	profile, dir, l := loopbackProfile(t, 3, 3, at), t.TempDir(), losses()["removed"]
 	holder(t, dir, profile, l)
 	p := park(t, dir, "one", at, profile)
-	p.turn()
-	before := filesOf(t, p.self.dir)
-	for _, beside := range []*chore{&p.operator.chore, &p.cleaner.chore} {
+	p.pass()
+	before := filesOf(t, p.board.dir)
+	for _, beside := range []*task{&p.changer.task, &p.pruner.task} {
 		beside.busy = true
 		p.act(p.ctx, l.act)
-		if !maps.Equal(before, filesOf(t, p.self.dir)) || p.reports.failure != "" {
-			t.Errorf("%q, %q", p.reports.failure, filesOf(t, p.self.dir))
+		if !maps.Equal(before, filesOf(t, p.board.dir)) || p.reports.failure != "" {
+			t.Errorf("%q, %q", p.reports.failure, filesOf(t, p.board.dir))
 		}
 		beside.busy = false
 	}
 	p.act(p.ctx, l.act)
-	if len(archiveNames(t, p.self.dir)) != 1 {
+	if len(archiveNames(t, p.board.dir)) != 1 {
 		t.Error("it is not given up afterwards either")
 	}
 }

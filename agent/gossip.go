@@ -14,16 +14,16 @@ import (
 
 // startGossip makes this board seen, once it could also be a member: a founder
 // without a certificate would hold up the fleet.
-func (f *fleet) startGossip(ctx context.Context, s *self, r *supervisor.Runner) {
+func (f *fleet) startGossip(ctx context.Context, s *board, r *supervisor.Etcd) {
 	p := f.profile
-	if f.others.speaker == "" {
+	if f.peers.id == "" {
 		if err := f.knowHardware(s); err != nil {
-			f.others.troubled(err)
+			f.peers.failed(err)
 			return
 		}
 	}
 	if err := f.certify(s); err != nil {
-		f.others.troubled(err)
+		f.peers.failed(err)
 		return
 	}
 	seeds := make([]discovery.Seed, len(p.Discovery.Seeds))
@@ -32,34 +32,34 @@ func (f *fleet) startGossip(ctx context.Context, s *self, r *supervisor.Runner) 
 	}
 	badge, err := f.badge(s, r)
 	if err != nil {
-		f.others.troubled(err)
+		f.peers.failed(err)
 		return
 	}
 	g, err := discovery.Start(ctx, discovery.Config{
-		Cluster: p.Cluster, Secrets: f.rotator.Gossip(), Badge: badge, Address: f.place.at,
+		Cluster: p.Cluster, Secrets: f.rotator.Gossip(), Badge: badge, Address: f.address.ip,
 		Port:  p.Discovery.GossipPort,
 		Seeds: seeds, KnownFile: s.dir.Path("peers.json"), Write: wholefile.Write, Expected: p.Boards,
 		MDNS: p.Discovery.MDNS, Log: s.log,
 	})
 	if err != nil {
-		f.others.troubled(err)
+		f.peers.failed(err)
 		return
 	}
-	s.spoke(f.others.speaker)
-	f.others.gossip, f.others.speaker, f.others.trouble = g, s.gossipID(), ""
+	s.noteFormerID(f.peers.id)
+	f.peers.gossip, f.peers.id, f.peers.trouble = g, s.gossipID(), ""
 	f.agree.share(g)
 }
 
 // knowHardware looks at the hardware once more before this board shows itself to
 // the others: its network interface may have come later than its agent.
-func (f *fleet) knowHardware(s *self) error {
+func (f *fleet) knowHardware(s *board) error {
 	s.readHardware()
-	next := s.board.On(s.hardware)
-	if next.ID == s.board.ID && slices.Equal(next.Fingerprints, s.board.Fingerprints) {
+	next := s.record.On(s.hardware)
+	if next.ID == s.record.ID && slices.Equal(next.Fingerprints, s.record.Fingerprints) {
 		return nil
 	}
-	before := s.board.ID
-	if err := s.dir.Keep(&s.board, next); err != nil {
+	before := s.record.ID
+	if err := s.dir.Keep(&s.record, next); err != nil {
 		return fmt.Errorf("identity of this board: %w", err)
 	}
 	if next.ID == before {
@@ -71,11 +71,11 @@ func (f *fleet) knowHardware(s *self) error {
 }
 
 func (f *fleet) closeGossip(ctx context.Context) error {
-	if f.others.gossip == nil {
+	if f.peers.gossip == nil {
 		return nil
 	}
-	g := f.others.gossip
-	f.others.gossip = nil
+	g := f.peers.gossip
+	f.peers.gossip = nil
 	err := g.Close(ctx)
 	f.agree.sends.Wait()
 	return err
@@ -84,12 +84,12 @@ func (f *fleet) closeGossip(ctx context.Context) error {
 // askAgain is how long an answer may take before a board is asked once more.
 const askAgain = time.Second
 
-// tell sends a message to another board beside the loop.
-func (f *fleet) tell(board string, message any, what string) {
+// send sends a message to another board beside the loop.
+func (f *fleet) send(board string, message any, what string) {
 	b, err := json.Marshal(message)
 	if err != nil {
 		f.log.Error().Err(err).Str("type", what).Msg("encode a message to another board")
 		return
 	}
-	f.agree.post(f.others.gossip, board, b, what)
+	f.agree.post(f.peers.gossip, board, b, what)
 }

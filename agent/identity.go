@@ -8,18 +8,18 @@ import (
 )
 
 // fits says whether this machine is the one that the identity on disk was made on.
-func (s *self) fits() bootstrap.Match { return bootstrap.Fits(s.state, s.disk.Hardware) }
+func (s *board) fits() bootstrap.Match { return bootstrap.Fits(s.state, s.disk.Hardware) }
 
 // recognised keeps the fingerprints of this machine once it is clear that the identity is its own:
 // the next boot may bring other weak ones.
-func (s *self) recognised() error {
+func (s *board) recognised() error {
 	if s.disk.Hardware != bootstrap.MatchLikely || s.fits() != bootstrap.MatchSame {
 		return nil
 	}
-	next := s.board
+	next := s.record
 	next.Fingerprints = s.hardware.Keep(next.Fingerprints)
 	next.Changes++
-	if err := s.dir.Keep(&s.board, next); err != nil {
+	if err := s.dir.Keep(&s.record, next); err != nil {
 		return err
 	}
 	s.disk.Hardware = s.hardware.Matches(next.Fingerprints)
@@ -30,16 +30,16 @@ func (s *self) recognised() error {
 
 // gossipID is the ID under which this board gossips: a card that was made on
 // other hardware must not speak in that board's name.
-func (s *self) gossipID() string {
+func (s *board) gossipID() string {
 	if s.fits() == bootstrap.MatchOther && s.hardware.BoardID() != "" {
 		return s.hardware.BoardID()
 	}
-	return s.board.ID
+	return s.record.ID
 }
 
-// spoke notes an ID under which this board has gossiped before it claimed its present one: the others remember a board
+// noteFormerID notes an ID under which this board has gossiped before it claimed its present one: the others remember a board
 // of that ID, which never comes back. A copy that spoke for another board does not become that one.
-func (s *self) spoke(id string) {
+func (s *board) noteFormerID(id string) {
 	if id == "" || id == s.gossipID() || s.fits() != bootstrap.MatchSame {
 		return
 	}

@@ -29,40 +29,40 @@ func TestClaimKeepsEverythingButTheHardware(t *testing.T) {
 		dir := t.TempDir()
 		holder(t, dir, profile, l)
 		p := park(t, dir, l.identity, at, profile)
-		p.turn()
-		before := onDisk(t, p.self.dir)
-		if p.self.state.Disk.Hardware != bootstrap.MatchOther {
-			t.Fatalf("hardware %v", p.self.state.Disk.Hardware)
+		p.pass()
+		before := onDisk(t, p.board.dir)
+		if p.board.state.Disk.Hardware != bootstrap.MatchOther {
+			t.Fatalf("hardware %v", p.board.state.Disk.Hardware)
 		}
 		claim := bootstrap.Action{Do: bootstrap.Claim, Row: bootstrap.Clone, Why: "claimed"}
 		if cut != "" {
-			undo := block(t, p.self.dir, cut)
-			if p.act(p.ctx, claim); p.reports.failure == "" || p.self.disk.Hardware != bootstrap.MatchOther {
-				t.Fatalf("cut at %s: %q, hardware %v", cut, p.reports.failure, p.self.disk.Hardware)
+			undo := block(t, p.board.dir, cut)
+			if p.act(p.ctx, claim); p.reports.failure == "" || p.board.disk.Hardware != bootstrap.MatchOther {
+				t.Fatalf("cut at %s: %q, hardware %v", cut, p.reports.failure, p.board.disk.Hardware)
 			}
 			undo()
 			p.end()
 			p = park(t, dir, l.identity, at, profile)
-			if act := p.turn(); act.Row != bootstrap.Clone || !slices.Equal(onDisk(t, p.self.dir).Fingerprints,
+			if act := p.pass(); act.Row != bootstrap.Clone || !slices.Equal(onDisk(t, p.board.dir).Fingerprints,
 				before.Fingerprints) {
-				t.Fatalf("cut at %s: %s, %+v", cut, act.Row, onDisk(t, p.self.dir))
+				t.Fatalf("cut at %s: %s, %+v", cut, act.Row, onDisk(t, p.board.dir))
 			}
 		}
 		p.act(p.ctx, claim)
 		p.end()
 		p = park(t, dir, l.identity, at, profile)
-		act, after := p.turn(), onDisk(t, p.self.dir)
-		if act.Row == bootstrap.Clone || p.self.disk.Hardware != bootstrap.MatchSame ||
-			p.self.disk.Signature != bootstrap.MatchSame {
-			t.Errorf("cut at %q: %s, hardware %v, signature %v", cut, act.Row, p.self.disk.Hardware,
-				p.self.disk.Signature)
+		act, after := p.pass(), onDisk(t, p.board.dir)
+		if act.Row == bootstrap.Clone || p.board.disk.Hardware != bootstrap.MatchSame ||
+			p.board.disk.Signature != bootstrap.MatchSame {
+			t.Errorf("cut at %q: %s, hardware %v, signature %v", cut, act.Row, p.board.disk.Hardware,
+				p.board.disk.Signature)
 		}
 		if after.ID != before.ID || after.Life != before.Life || !after.Born || !slices.Equal(after.Fingerprints,
 			hardware.Labelled(l.identity).Fingerprints) {
 			t.Errorf("cut at %q: %+v, was %+v", cut, after, before)
 		}
-		if !wholefile.Exists(p.self.dir.Path("etcd", "member", "wal", "0.wal")) ||
-			wholefile.Exists(p.self.dir.Path("archive")) {
+		if !wholefile.Exists(p.board.dir.Path("etcd", "member", "wal", "0.wal")) ||
+			wholefile.Exists(p.board.dir.Path("archive")) {
 			t.Errorf("cut at %q: the data is not where it was", cut)
 		}
 	}
@@ -74,17 +74,17 @@ func TestClaimSignsDataWithoutASignature(t *testing.T) {
 	profile, dir := loopbackProfile(t, 3, 3, at), t.TempDir()
 	holder(t, dir, profile, losses()["removed"])
 	p := park(t, dir, "one", at, profile)
-	if err := os.Remove(p.self.dir.Path("etcd", "owner.json")); err != nil {
+	if err := os.Remove(p.board.dir.Path("etcd", "owner.json")); err != nil {
 		t.Fatal(err)
 	}
-	p.self.inspect()
-	if p.self.disk.Signature != bootstrap.MatchUnknown {
-		t.Fatalf("signature %v", p.self.disk.Signature)
+	p.board.inspect()
+	if p.board.disk.Signature != bootstrap.MatchUnknown {
+		t.Fatalf("signature %v", p.board.disk.Signature)
 	}
-	p.turn()
+	p.pass()
 	p.act(p.ctx, bootstrap.Action{Do: bootstrap.Claim, Row: bootstrap.Clone, Why: "claimed"})
-	if p.reports.failure != "" || p.self.disk.Signature != bootstrap.MatchSame {
-		t.Errorf("signature %v, %q", p.self.disk.Signature, p.reports.failure)
+	if p.reports.failure != "" || p.board.disk.Signature != bootstrap.MatchSame {
+		t.Errorf("signature %v, %q", p.board.disk.Signature, p.reports.failure)
 	}
 }
 
@@ -105,25 +105,25 @@ func TestNewAddressAtEachBootIsTheSameBoard(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		a := &Agent{self: self{dir: s, hardware: hw, board: b, log: zerolog.Nop()}}
-		a.self.disk.Hardware = hw.Matches(b.Fingerprints)
-		if a.self.disk.Hardware != bootstrap.MatchLikely {
-			t.Fatalf("address %s: %v", drawn, a.self.disk.Hardware)
+		a := &Agent{board: board{dir: s, hardware: hw, record: b, log: zerolog.Nop()}}
+		a.board.disk.Hardware = hw.Matches(b.Fingerprints)
+		if a.board.disk.Hardware != bootstrap.MatchLikely {
+			t.Fatalf("address %s: %v", drawn, a.board.disk.Hardware)
 		}
-		if err := a.self.recognised(); err != nil || a.self.disk.Hardware != bootstrap.MatchLikely ||
-			a.self.gossipID() != "a" {
-			t.Errorf("before others were looked for: %v, %v, it gossips as %s", err, a.self.disk.Hardware,
-				a.self.gossipID())
+		if err := a.board.recognised(); err != nil || a.board.disk.Hardware != bootstrap.MatchLikely ||
+			a.board.gossipID() != "a" {
+			t.Errorf("before others were looked for: %v, %v, it gossips as %s", err, a.board.disk.Hardware,
+				a.board.gossipID())
 		}
-		if a.self.state.Disk.Hardware = bootstrap.MatchOther; a.self.gossipID() != hw.BoardID() ||
-			a.self.recognised() != nil ||
+		if a.board.state.Disk.Hardware = bootstrap.MatchOther; a.board.gossipID() != hw.BoardID() ||
+			a.board.recognised() != nil ||
 			!slices.Equal(onDisk(t, s).Fingerprints, first.Fingerprints) {
-			t.Errorf("another board has its ID: it gossips as %s, and keeps %+v", a.self.gossipID(), onDisk(t, s))
+			t.Errorf("another board has its ID: it gossips as %s, and keeps %+v", a.board.gossipID(), onDisk(t, s))
 		}
-		a.self.state.Disk.Hardware = bootstrap.MatchSame
-		if err := a.self.recognised(); err != nil || a.self.disk.Hardware != bootstrap.MatchSame ||
+		a.board.state.Disk.Hardware = bootstrap.MatchSame
+		if err := a.board.recognised(); err != nil || a.board.disk.Hardware != bootstrap.MatchSame ||
 			!slices.Equal(onDisk(t, s).Fingerprints, hw.Fingerprints) {
-			t.Errorf("recognised: %v, %v, %+v", err, a.self.disk.Hardware, onDisk(t, s))
+			t.Errorf("recognised: %v, %v, %+v", err, a.board.disk.Hardware, onDisk(t, s))
 		}
 		first = onDisk(t, s)
 	}
@@ -132,29 +132,29 @@ func TestNewAddressAtEachBootIsTheSameBoard(t *testing.T) {
 // TestClaimWaitsUntilOthersWereLookedFor gives the order to an agent that has just started: silence is no proof yet.
 func TestClaimWaitsUntilOthersWereLookedFor(t *testing.T) {
 	now := time.Now()
-	a := &Agent{server: api.NewServer(), self: self{log: zerolog.Nop()}, fleet: idleFleet(t)}
-	a.self.state.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Hardware: bootstrap.MatchOther,
+	a := &Agent{server: api.NewServer(), board: board{log: zerolog.Nop()}, fleet: idleFleet(t)}
+	a.board.state.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Hardware: bootstrap.MatchOther,
 		Signature: bootstrap.MatchSame, Member: "m"}
-	a.self.state.Self, a.self.state.Now, a.self.state.Here = bootstrap.Self{ID: "a", PeerURL: "https://10.0.0.1:2380"},
+	a.board.state.Self, a.board.state.Now, a.board.state.Here = bootstrap.Self{ID: "a", PeerURL: "https://10.0.0.1:2380"},
 		now, now
-	o := api.Order{What: bootstrap.OrderClaim, Answer: make(chan string, 1)}
-	a.take(o)
+	o := api.Order{Kind: bootstrap.OrderClaim, Answer: make(chan string, 1)}
+	a.handleOrder(o)
 	for _, o := range a.orders.waiting() {
-		a.take(o)
+		a.handleOrder(o)
 	}
 	if len(o.Answer) != 0 || a.orders.Order != "" {
 		t.Fatalf("judged at once: order %q", a.orders.Order)
 	}
-	a.self.state.Now = now.Add(time.Minute)
-	a.self.state.Peers = []bootstrap.Peer{{ID: "a", Name: "old", Alive: true}}
+	a.board.state.Now = now.Add(time.Minute)
+	a.board.state.Peers = []bootstrap.Peer{{ID: "a", Name: "old", Alive: true}}
 	for _, o := range a.orders.waiting() {
-		a.take(o)
+		a.handleOrder(o)
 	}
 	if why := <-o.Answer; why == "" || a.orders.Order != "" {
 		t.Errorf("its ID lives, and the order was taken")
 	}
-	a.self.state.Peers = nil
-	a.take(o)
+	a.board.state.Peers = nil
+	a.handleOrder(o)
 	if why := <-o.Answer; why != "" || a.orders.Order != bootstrap.OrderClaim || len(a.orders.early) != 0 {
 		t.Errorf("refused: %s", why)
 	}

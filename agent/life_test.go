@@ -41,25 +41,25 @@ func TestWhichIntentALogEnds(t *testing.T) {
 			&statedir.Aside{Life: "a2"}, seated, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := &Agent{self: self{dir: newDir(t), disk: c.disk, board: statedir.Record{ID: "a", Aside: c.aside,
+			a := &Agent{board: board{dir: newDir(t), disk: c.disk, record: statedir.Record{ID: "a", Aside: c.aside,
 				Record: bootstrap.Record{Life: "a1", Past: bootstrap.Past{Intent: c.intent}}}},
-				runner: supervisor.NewRunner(nil, zerolog.Nop())}
-			if err := a.self.dir.Keep(&a.self.board, a.self.board); err != nil {
+				etcd: supervisor.New(nil, zerolog.Nop())}
+			if err := a.board.dir.Keep(&a.board.record, a.board.record); err != nil {
 				t.Fatal(err)
 			}
 			for range 2 {
-				if err := a.self.remember(a.fleet.inUse()); err != nil {
+				if err := a.board.remember(a.fleet.inUse()); err != nil {
 					t.Fatal(err)
 				}
 			}
-			if (a.self.board.Intent == bootstrap.Intent{}) != c.cleared || !c.cleared &&
-				a.self.board.Intent != c.intent ||
-				a.self.board.Born != c.born {
-				t.Errorf("intent %+v, born %v", a.self.board.Intent, a.self.board.Born)
+			if (a.board.record.Intent == bootstrap.Intent{}) != c.cleared || !c.cleared &&
+				a.board.record.Intent != c.intent ||
+				a.board.record.Born != c.born {
+				t.Errorf("intent %+v, born %v", a.board.record.Intent, a.board.record.Born)
 			}
-			if b := onDisk(t, a.self.dir); b.Intent != a.self.board.Intent || b.Born != a.self.board.Born ||
+			if b := onDisk(t, a.board.dir); b.Intent != a.board.record.Intent || b.Born != a.board.record.Born ||
 				(b.Aside == nil) != (c.aside == nil) {
-				t.Errorf("on disk %+v, in memory %+v", b, a.self.board)
+				t.Errorf("on disk %+v, in memory %+v", b, a.board.record)
 			}
 		})
 	}
@@ -68,30 +68,30 @@ func TestWhichIntentALogEnds(t *testing.T) {
 // The intent stands on the disk before the data directory is claimed, and a
 // start that is made again writes nothing new.
 func TestIntentComesBeforeTheClaim(t *testing.T) {
-	a := &Agent{self: self{dir: newDir(t), board: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}}}
+	a := &Agent{board: board{dir: newDir(t), record: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}}}
 	in := bootstrap.Intent{Do: bootstrap.IntentJoin, Member: "m"}
 	act := bootstrap.Action{Do: bootstrap.Start, Target: "m"}
-	undo := block(t, a.self.dir, "board.json")
-	if err := a.self.begin(act, nil); err == nil ||
-		wholefile.Exists(a.self.dir.Path("etcd")) ||
-		a.self.board.Intent.Do != "" {
-		t.Fatalf("without the intent on disk: %v, claimed %v, %+v", err, wholefile.Exists(a.self.dir.Path("etcd")),
-			a.self.board.Intent)
+	undo := block(t, a.board.dir, "board.json")
+	if err := a.board.begin(act, nil); err == nil ||
+		wholefile.Exists(a.board.dir.Path("etcd")) ||
+		a.board.record.Intent.Do != "" {
+		t.Fatalf("without the intent on disk: %v, claimed %v, %+v", err, wholefile.Exists(a.board.dir.Path("etcd")),
+			a.board.record.Intent)
 	}
 	undo()
-	if err := a.self.dir.SignData(a.self.board); err != nil {
+	if err := a.board.dir.SignData(a.board.record); err != nil {
 		t.Fatal(err)
 	}
-	put(t, a.self.dir.Path("etcd", "member", "snap", "db.tmp"), "half")
+	put(t, a.board.dir.Path("etcd", "member", "snap", "db.tmp"), "half")
 	for range 2 {
-		act.Clear = len(archiveNames(t, a.self.dir)) == 0
-		if err := a.self.begin(act, nil); err != nil {
+		act.Clear = len(archiveNames(t, a.board.dir)) == 0
+		if err := a.board.begin(act, nil); err != nil {
 			t.Fatal(err)
 		}
-		if b := onDisk(t, a.self.dir); b.Intent != in || a.self.dir.SignatureMatch(b) != bootstrap.MatchSame {
-			t.Errorf("%+v, signature %v", b, a.self.dir.SignatureMatch(b))
+		if b := onDisk(t, a.board.dir); b.Intent != in || a.board.dir.SignatureMatch(b) != bootstrap.MatchSame {
+			t.Errorf("%+v, signature %v", b, a.board.dir.SignatureMatch(b))
 		}
-		if names := archiveNames(t, a.self.dir); !slices.Equal(names, []string{"0001-unborn-a1"}) {
+		if names := archiveNames(t, a.board.dir); !slices.Equal(names, []string{"0001-unborn-a1"}) {
 			t.Errorf("archive %q", names)
 		}
 	}
@@ -120,7 +120,7 @@ func TestBoardOfTheReleaseBeforeIsRead(t *testing.T) {
 				c.more).Replace(before)
 			put(t, dir+"/state/board.json", text)
 			p := park(t, dir, "one", loopback(t, 1)[0], "")
-			for _, b := range []statedir.Record{p.self.board, onDisk(t, p.self.dir)} {
+			for _, b := range []statedir.Record{p.board.record, onDisk(t, p.board.dir)} {
 				if b.ID != boardID("one") || b.Life != "a1" || b.Seq != 42 || b.Fleet == nil ||
 					b.Born != (c.born == "true") || b.Intent != c.want {
 					t.Errorf("%+v", b)

@@ -43,7 +43,7 @@ func TestClientsLeaveAMemberBeforeItEnds(t *testing.T) {
 	profile := writeProfile(t, profiles.NewOptions{Cluster: "lab", Boards: 3, Voters: 3}, "mdns: true", "mdns: false",
 		"local_endpoint: 127.0.0.1:2379", "local_endpoint: "+local)
 	a := park(t, t.TempDir(), "one", at[0], profile)
-	a.follow(a.ctx)
+	a.ensureFleet(a.ctx)
 	eventually(t, "the endpoint listens", a.fleet.endpoint.Listening)
 	own, other := listenFor(t), listenFor(t)
 	members := endpoint.Members{Own: own.Addr().String(), Others: []string{other.Addr().String()}}
@@ -65,7 +65,7 @@ func TestClientsLeaveAMemberBeforeItEnds(t *testing.T) {
 	if _, err := member.Read(make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}
-	a.runner.Leave()
+	a.etcd.Drain()
 	client.SetReadDeadline(time.Now().Add(20 * time.Second))
 	if _, err := client.Read(make([]byte, 1)); !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("its connection to the member that ends: %v, want it closed", err)

@@ -28,19 +28,19 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		beat = min(beat, every)
 	}
 	for {
-		a.follow(ctx)
+		a.ensureFleet(ctx)
 		a.clearSlot()
 		now := time.Now()
-		a.self.state = bootstrap.Fold(a.self.state, a.observe(now))
+		a.board.state = bootstrap.Fold(a.board.state, a.observe(now))
 		for _, o := range a.orders.waiting() {
-			a.take(o)
+			a.handleOrder(o)
 		}
 		a.recoverByProfile(ctx)
-		action := bootstrap.Decide(a.self.state)
-		a.self.tellSystemd(action)
-		a.reports.decided(action, a.self.state.Warnings)
-		a.self.state = a.self.state.Note(action)
-		a.reports.plays(bootstrap.Role(a.self.state))
+		action := bootstrap.Decide(a.board.state)
+		a.board.tellSystemd(action)
+		a.reports.decided(action, a.board.state.Warnings)
+		a.board.state = a.board.state.Note(action)
+		a.reports.plays(bootstrap.Role(a.board.state))
 		a.publish(action)
 		a.reports.saw(a.server.Current())
 		a.act(ctx, action)
@@ -49,16 +49,16 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		}
 		sleep := min(beat, idle)
 		if down != nil && a.atRest(action) {
-			sleep = min(beat, idleAmong(len(a.self.state.Peers)))
+			sleep = min(beat, idleAmong(len(a.board.state.Peers)))
 		}
 		if action.Again > 0 {
 			sleep = min(sleep, action.Again)
 		}
-		if a.self.state.Plan == nil && a.fleet != nil && a.fleet.agree.machine.Chosen() != nil {
+		if a.board.state.Plan == nil && a.fleet != nil && a.fleet.agree.machine.Chosen() != nil {
 			sleep = 0 // the action itself brought the plan: a fleet of one needs nobody else
 		}
-		if a.sleep(ctx, down, sleep, rest(time.Since(now), len(a.self.state.Peers))) {
-			if a.restart.goDown(time.Now(), a.self.config.Patience) {
+		if a.sleep(ctx, down, sleep, rest(time.Since(now), len(a.board.state.Peers))) {
+			if a.restart.goDown(time.Now(), a.board.config.Patience) {
 				return
 			}
 			down = nil
@@ -68,29 +68,29 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 
 // publish makes the present state visible.
 func (a *Agent) publish(act bootstrap.Action) {
-	v := &api.Publication{Version: a.self.config.Version, Started: a.server.Started, Run: a.server.Run, State: a.self.state,
-		Action: act, Speed: a.self.speed, Written: a.self.wear.shown(), Dir: a.self.dir.Path(""),
-		Archive: a.self.dir.Archive()}
+	v := &api.View{Version: a.board.config.Version, Started: a.server.Started, Run: a.server.Run, State: a.board.state,
+		Action: act, Speed: a.board.speed, WrittenPerDay: a.board.wear.shown(), Dir: a.board.dir.Path(""),
+		Archive: a.board.dir.Archive()}
 	if f := a.fleet; f != nil {
-		v.Profile, v.Keeper, v.Issuer, v.Met = f.profile, f.keeper, &f.issuer, f.rotator.Met()
-		v.Auditor, v.Peers = f.auditor, f.others.peers()
-		v.Reading = f.watch.Read()
-		v.Target = f.watch.Aimed()
-		v.Node, v.Files, v.Trouble = f.certificates.node(), f.certificates.files, f.certificates.trouble
+		v.Profile, v.Backups, v.Issuer, v.PeerKeys = f.profile, f.backups, &f.issuer, f.rotator.PeerKeys()
+		v.Auditor, v.Peers = f.auditor, f.peers.list()
+		v.Reading = f.monitor.Read()
+		v.Target = f.monitor.Target()
+		v.Node, v.Files, v.CertificateError = f.certificates.node(), f.certificates.files, f.certificates.trouble
 		if f.page != nil {
-			v.Page = api.PageAccess{Url: f.page.URL(a.self.state.Self.Address), Near: f.page.URL("127.0.0.1"),
+			v.Page = api.PageAccess{URL: f.page.URL(a.board.state.Self.Address), LocalURL: f.page.URL("127.0.0.1"),
 				Token: f.page.Token()}
 		}
 		if f.endpoint != nil && f.endpoint.Listening() {
-			v.Local = f.endpoint.Address.String()
+			v.LocalEndpoint = f.endpoint.Address.String()
 		}
 	}
-	a.server.Show(v)
+	a.server.Publish(v)
 }
 
 // atRest reports whether nothing is under way that only the next look carries on.
 func (a *Agent) atRest(act bootstrap.Action) bool {
-	asked, _ := bootstrap.SecretSource(a.self.state)
+	asked, _ := bootstrap.SecretSource(a.board.state)
 	return act.Do == bootstrap.Wait && (act.Row == bootstrap.Restart || act.Row == bootstrap.JoinStandby) &&
 		asked == "" && len(a.orders.early) == 0 && a.fleet != nil && !a.fleet.missing
 }
@@ -119,28 +119,28 @@ func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, rest time.Du
 		case <-gossip:
 		case <-news.quorum:
 		case <-a.ledger.Changed:
-		case n := <-a.runner.Reports:
-			a.childNews(n)
+		case n := <-a.etcd.Reports:
+			a.handleEtcdReport(n)
 		case n, ok := <-news.addresses:
 			if !ok {
-				a.fleet.place.watched = nil
+				a.fleet.address.watched = nil
 				break
 			}
-			a.fleet.addressNews(ctx, &a.self, a.runner, n)
-		case out := <-a.operator.results:
-			a.operated(out)
-		case out := <-a.cleaner.results:
-			a.cleaner.cleared(out, a.self.log)
+			a.fleet.handleAddress(ctx, &a.board, a.etcd, n)
+		case out := <-a.changer.results:
+			a.handleChangeResult(out)
+		case out := <-a.pruner.results:
+			a.pruner.done(out, a.board.log)
 		case o := <-a.server.Orders:
-			a.take(o)
-		case q := <-a.server.Consults:
-			a.consults.ask(a.fleet, q)
+			a.handleOrder(o)
+		case q := <-a.server.Questions:
+			a.questions.ask(a.fleet, q)
 		case m := <-news.messages:
-			a.received(m)
+			a.handleMessage(m)
 			for range len(news.messages) {
 				select {
 				case m := <-news.messages:
-					a.received(m)
+					a.handleMessage(m)
 				default: // gossip itself takes the oldest away where there are too many
 				}
 			}

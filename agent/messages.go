@@ -14,13 +14,13 @@ import (
 	"muster/internal/format"
 )
 
-// received takes a message of another board.
-func (a *Agent) received(in discovery.Message) {
+// handleMessage takes a message of another board.
+func (a *Agent) handleMessage(in discovery.Message) {
 	if err := format.CheckMessage(in.Payload); err != nil {
-		a.fleet.others.newer = newerMessage{from: in.From, why: err, at: time.Now()}
+		a.fleet.peers.newer = newerMessage{from: in.From, why: err, at: time.Now()}
 		return
 	}
-	if !in.Shared && a.fleet.rotator.Receive(a.self.asSeen(), in.From, in.Payload) {
+	if !in.Shared && a.fleet.rotator.Receive(a.board.forRotation(), in.From, in.Payload) {
 		return
 	}
 	var m struct {
@@ -30,27 +30,27 @@ func (a *Agent) received(in discovery.Message) {
 	err := json.Unmarshal(in.Payload, &m)
 	if err == nil && len(m.Certificates) > 0 {
 		if err := a.fleet.issuer.Hear(m.Certificates); err != nil {
-			a.self.log.Error().Err(err).Msg("a revoked certificate may still be accepted here; it will be retried")
+			a.board.log.Error().Err(err).Msg("a revoked certificate may still be accepted here; it will be retried")
 		}
-		a.fleet.heed(a.runner) // before anybody is told that they were heard
+		a.fleet.applyRevocations(a.etcd) // before anybody is told that they were heard
 	}
 	if err == nil {
-		a.ledger.Hear(m.Ledger)
+		a.ledger.Merge(m.Ledger)
 	}
 	if in.Shared || err != nil || m.Recall == "" && m.Consult == "" {
-		a.fleet.agree.receive(a.fleet.others.gossip, in)
+		a.fleet.agree.receive(a.fleet.peers.gossip, in)
 		return
 	}
 	switch {
 	case m.Consult != "":
 		var c consultMessage
 		if json.Unmarshal(readable(in.Payload), &c) == nil {
-			a.consulted(in.From, c)
+			a.handleQuestion(in.From, c)
 		}
 	case m.Recall == recallAsk:
 		answer := bootstrap.Remember(a.witness.Bearers, a.witness.Seen, in.From)
-		answer.History = bootstrap.OwnHistory(a.self.disk)
-		a.fleet.tell(in.From, recallMessage{Recall: recallAnswer, Answer: answer, Ledger: a.ledger.Read()},
+		answer.History = bootstrap.OwnHistory(a.board.disk)
+		a.fleet.send(in.From, recallMessage{Recall: recallAnswer, Answer: answer, Ledger: a.ledger.Read()},
 			"recall answer")
 	case m.Recall == recallAnswer:
 		m.Answer.Board, m.Answer.At = in.From, time.Now()
@@ -60,12 +60,12 @@ func (a *Agent) received(in discovery.Message) {
 
 // consultMessage travels beside the messages of founding, which have no such key.
 type consultMessage struct {
-	Consult string               `json:"consult"` // consultAsk or consultAnswer
-	Number  uint64               `json:"number"`  // of the question, drawn at random
-	Report  *control.Report      `json:"report,omitempty"`
-	Recover *api.PassedOrder     `json:"recover,omitempty"` // consultAsk: what is ordered, in place of a question
-	Expel   *api.PassedExpulsion `json:"expel,omitempty"`   // the same
-	Refusal *string              `json:"refusal,omitempty"` // consultAnswer: why that was refused, or ""
+	Consult string                  `json:"consult"` // consultAsk or consultAnswer
+	Number  uint64                  `json:"number"`  // of the question, drawn at random
+	Report  *control.Report         `json:"report,omitempty"`
+	Recover *api.ForwardedRecovery  `json:"recover,omitempty"` // consultAsk: what is ordered, in place of a question
+	Expel   *api.ForwardedExpulsion `json:"expel,omitempty"`   // the same
+	Refusal *string                 `json:"refusal,omitempty"` // consultAnswer: why that was refused, or ""
 	// Certificates come with a question, and a board's state: they are taken in before the answer.
 	Certificates applications.Register `json:"certificates,omitempty"`
 }
@@ -76,52 +76,52 @@ const (
 	consultAnswer = "answer"
 )
 
-// consultsKept is how many questions may be open at a time. The oldest gets no more answers.
-const consultsKept = 4
+// maxQuestions is how many questions may be open at a time. The oldest gets no more answers.
+const maxQuestions = 4
 
 // ask passes an owner's question on to all living boards, or an order to one. f is nil without a profile.
-func (c *consults) ask(f *fleet, q api.Consult) {
+func (c *questions) ask(f *fleet, q api.Question) {
 	boards := []string{}
-	if f != nil && f.others.gossip != nil {
-		for _, p := range f.others.gossip.Peers() {
+	if f != nil && f.peers.gossip != nil {
+		for _, p := range f.peers.gossip.Peers() {
 			if p.Alive && (q.To == p.Board || q.To == "" && len(boards) < cap(q.Answers)) {
 				boards = append(boards, p.Board)
-				f.tell(p.Board, consultMessage{Consult: consultAsk, Number: q.Number, Recover: q.Recover, Expel: q.Expel,
+				f.send(p.Board, consultMessage{Consult: consultAsk, Number: q.Number, Recover: q.Recover, Expel: q.Expel,
 					Certificates: q.Certificates}, "question")
 			}
 		}
 	}
-	*c = append((*c)[max(len(*c)+1-consultsKept, 0):], q)
+	*c = append((*c)[max(len(*c)+1-maxQuestions, 0):], q)
 	q.Asked <- boards
 }
 
-// consulted takes another board's question, or its answer.
-func (a *Agent) consulted(from string, m consultMessage) {
+// handleQuestion takes another board's question, or its answer.
+func (a *Agent) handleQuestion(from string, m consultMessage) {
 	if m.Recover != nil {
 		answer := make(chan string, 1)
-		a.take(api.Order{What: bootstrap.OrderRecover, Check: m.Recover.Check, Succession: m.Recover.Succession,
+		a.handleOrder(api.Order{Kind: bootstrap.OrderRecover, Check: m.Recover.Check, Succession: m.Recover.Succession,
 			Answer: answer})
 		refusal := <-answer
-		a.fleet.tell(from, consultMessage{Consult: consultAnswer, Number: m.Number, Refusal: &refusal},
+		a.fleet.send(from, consultMessage{Consult: consultAnswer, Number: m.Number, Refusal: &refusal},
 			"answer to an order")
 		return
 	}
 	if m.Expel != nil {
-		refusal := a.takeExpulsion(from, *m.Expel)
-		a.fleet.tell(from, consultMessage{Consult: consultAnswer, Number: m.Number, Refusal: &refusal},
+		refusal := a.handleExpulsion(from, *m.Expel)
+		a.fleet.send(from, consultMessage{Consult: consultAnswer, Number: m.Number, Refusal: &refusal},
 			"answer to an order")
 		return
 	}
 	if m.Consult == consultAsk {
 		r := a.server.Report()
-		a.fleet.tell(from, consultMessage{Consult: consultAnswer, Number: m.Number, Report: &r}, "report")
+		a.fleet.send(from, consultMessage{Consult: consultAnswer, Number: m.Number, Report: &r}, "report")
 		return
 	}
-	a.consults.answered(from, m)
+	a.questions.answered(from, m)
 }
 
 // answered hands a board's answer to whoever waits for it.
-func (c consults) answered(from string, m consultMessage) {
+func (c questions) answered(from string, m consultMessage) {
 	for _, q := range c {
 		if q.Number == m.Number && m.Refusal != nil && q.To == from {
 			q.Answer(*m.Refusal)

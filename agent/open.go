@@ -18,9 +18,9 @@ import (
 	"muster/profiles"
 )
 
-// follow brings the fleet up as soon as there is a usable profile, and gossip
+// ensureFleet brings the fleet up as soon as there is a usable profile, and gossip
 // as soon as it can listen.
-func (a *Agent) follow(ctx context.Context) {
+func (a *Agent) ensureFleet(ctx context.Context) {
 	if now := time.Now(); a.profile.load(now) {
 		f, err := a.openFleet(ctx, a.profile.profile)
 		if err != nil {
@@ -28,35 +28,35 @@ func (a *Agent) follow(ctx context.Context) {
 			return
 		}
 		a.fleet = f
-		defer f.firstAddress(ctx, &a.self, a.runner)
-		a.self.log.Info().Str("cluster", f.profile.Cluster).Int("boards", f.profile.Boards).
+		defer f.firstAddress(ctx, &a.board, a.etcd)
+		a.board.log.Info().Str("cluster", f.profile.Cluster).Int("boards", f.profile.Boards).
 			Int("voters", f.profile.Voters).Int("founding_quorum", f.profile.Quorum()).Msg("profile taken")
 	}
 	f := a.fleet
 	if f == nil {
 		return
 	}
-	a.profile.watch(time.Now(), &a.self, f.profile)
-	if f.others.gossip == nil && f.place.at.IsValid() && time.Now().After(f.others.retryAt) {
-		f.startGossip(ctx, &a.self, a.runner)
+	a.profile.watch(time.Now(), &a.board, f.profile)
+	if f.peers.gossip == nil && f.address.ip.IsValid() && time.Now().After(f.peers.retryAt) {
+		f.startGossip(ctx, &a.board, a.etcd)
 	}
-	f.place.keepClear(f.others.gossip)
+	f.address.avoidPeers(f.peers.gossip)
 }
 
 func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, error) {
-	f := &fleet{ledger: &a.ledger, watch: monitor.NewWatch(a.self.board.ID), others: others{log: a.self.log}, log: a.self.log}
-	secrets, err := rotation.OpenRotator(a.self.dir, p, rotationHost{f, &a.self}, a.self.log)
+	f := &fleet{ledger: &a.ledger, monitor: monitor.NewCluster(a.board.record.ID), peers: peers{log: a.board.log}, log: a.board.log}
+	secrets, err := rotation.Open(a.board.dir, p, rotationHost{f, &a.board}, a.board.log)
 	if err != nil {
 		return nil, err
 	}
-	if a.self.board.Fleet != nil && !secrets.SameFleet(*a.self.board.Fleet) {
-		return nil, &placing.ForeignFleetError{Has: *a.self.board.Fleet, Wants: p.Fleet()}
+	if a.board.record.Fleet != nil && !secrets.SameFleet(*a.board.record.Fleet) {
+		return nil, &placing.ForeignFleetError{Has: *a.board.record.Fleet, Wants: p.Fleet()}
 	}
 	p = secrets.Profile()
-	if err := a.self.dropDamagedPlan(); err != nil {
+	if err := a.board.dropDamagedPlan(); err != nil {
 		return nil, err
 	}
-	if err := a.self.newLifeWithoutRecord(); err != nil {
+	if err := a.board.newLifeWithoutRecord(); err != nil {
 		return nil, err
 	}
 	authority, err := secrets.Authority()
@@ -64,43 +64,43 @@ func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, err
 		return nil, err
 	}
 	terms := founding.Terms{Cluster: p.Cluster, Generation: 1, Boards: p.Boards, Voters: p.Voters}
-	agree, err := openAgreement(a.self.dir, terms, founding.Founder{Board: a.self.board.ID, Life: a.self.board.Life},
-		func() error { return a.self.bindFleet(p) }, a.self.log)
+	agree, err := openAgreement(a.board.dir, terms, founding.Founder{Board: a.board.record.ID, Life: a.board.record.Life},
+		func() error { return a.board.bindFleet(p) }, a.board.log)
 	if err != nil {
 		return nil, err
 	}
-	if err := a.self.takeGiven(p, agree); err != nil {
+	if err := a.board.takeAdopted(p, agree); err != nil {
 		return nil, err
 	}
-	agree.givenUp = func(p *founding.Plan) bool { return a.self.board.GaveUp(p, agree.machine.Chosen()) }
+	agree.givenUp = func(p *founding.Plan) bool { return a.board.record.GaveUp(p, agree.machine.Chosen()) }
 	ctx, cancel := context.WithCancel(ctx)
 	f.profile, f.rotator, f.certificates.authority, f.agree, f.cancel = p, secrets, authority, agree, cancel
-	f.keeper = backup.NewKeeper(a.self.dir, a.self.apart(), a.self.log)
-	f.restoreFile = backup.NewRestoreFile(a.self.dir, a.self.config.ConfigDir)
-	f.auditor = lostwrites.NewAuditor(f.keeper, f.ledger)
-	f.issuer.Open(a.self.dir.Path(), a.self.log)
-	agree.shown = f.others.showsPlan
-	selector := discovery.Selector{Fixed: a.self.config.Address, CIDR: p.Network.CIDR, Interface: p.Network.Interface}
-	if a.self.config.Interface != "" {
-		selector.CIDR, selector.Interface = netip.Prefix{}, a.self.config.Interface
+	f.backups = backup.New(a.board.dir, a.board.offline(), a.board.log)
+	f.restoreFile = backup.NewRestoreFile(a.board.dir, a.board.config.ConfigDir)
+	f.auditor = lostwrites.NewAuditor(f.backups, f.ledger)
+	f.issuer.Open(a.board.dir.Path(), a.board.log)
+	agree.shown = f.peers.showsPlan
+	selector := discovery.Selector{Fixed: a.board.config.Address, CIDR: p.Network.CIDR, Interface: p.Network.Interface}
+	if a.board.config.Interface != "" {
+		selector.CIDR, selector.Interface = netip.Prefix{}, a.board.config.Interface
 	}
-	if f.place.watched, err = discovery.WatchAddress(ctx, selector, a.self.board.Address, a.self.log); err != nil {
+	if f.address.watched, err = discovery.WatchAddress(ctx, selector, a.board.record.Address, a.board.log); err != nil {
 		cancel()
 		return nil, err
 	}
-	f.workers.begin("reading the member list", func() { f.watch.Run(ctx) })
-	f.workers.begin("reaching the members' ports", func() { f.reach.Run(ctx) })
+	f.workers.begin("reading the member list", func() { f.monitor.Run(ctx) })
+	f.workers.begin("reaching the members' ports", func() { f.ports.Run(ctx) })
 	f.workers.begin("auditing the archive", func() { f.auditor.Run(ctx) })
-	f.workers.begin("keeping snapshots", func() { f.keeper.Run(ctx) })
-	f.workers.begin("reading the snapshot beside the profile", func() { f.restoreFile.Run(ctx, f.keeper, p.Cluster) })
-	if at := p.Etcd.LocalEndpoint; at.IsValid() && at != netip.AddrPortFrom(a.self.config.Address,
+	f.workers.begin("keeping snapshots", func() { f.backups.Run(ctx) })
+	f.workers.begin("reading the snapshot beside the profile", func() { f.restoreFile.Run(ctx, f.backups, p.Cluster) })
+	if at := p.Etcd.LocalEndpoint; at.IsValid() && at != netip.AddrPortFrom(a.board.config.Address,
 		uint16(p.Etcd.ClientPort)) {
 		// A board in a lab may be at the very address; its own member answers there then.
-		f.endpoint = endpoint.New(at, a.slot, a.self.log)
-		a.runner.Leave = f.endpoint.Leave
+		f.endpoint = endpoint.New(at, a.slot, a.board.log)
+		a.etcd.Drain = f.endpoint.Leave
 		f.workers.begin("the local endpoint", func() { f.endpoint.Run(ctx) })
 	}
-	if f.page = a.server.OpenPage(p, a.self.config.Address, a.self.log); f.page != nil {
+	if f.page = a.server.OpenPage(p, a.board.config.Address, a.board.log); f.page != nil {
 		f.workers.begin("the board's page", func() { f.page.Run(ctx) })
 	}
 	return f, nil
@@ -120,18 +120,18 @@ func (a *Agent) reopen() error {
 	return nil
 }
 
-// goodbye is how long gossip may take to leave in order.
-const goodbye = 5 * time.Second
+// leaveTimeout is how long gossip may take to leave in order.
+const leaveTimeout = 5 * time.Second
 
 // close ends the fleet and waits for all that it runs.
 func (f *fleet) close() error {
-	ctx, cancel := context.WithTimeout(context.Background(), goodbye)
+	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)
 	defer cancel()
-	err := within(f.log, "gossip", goodbye+endLimit, func() error { return f.closeGossip(ctx) })
+	err := within(f.log, "gossip", leaveTimeout+endLimit, func() error { return f.closeGossip(ctx) })
 	f.cancel()
-	if f.place.watched != nil {
+	if f.address.watched != nil {
 		f.workers.begin("the watch of addresses", func() {
-			for range f.place.watched.News {
+			for range f.address.watched.News {
 				// It ends with the context; its channel says when.
 			}
 		})
@@ -148,6 +148,6 @@ func (a *Agent) clearSlot() {
 		return // it has the slot now
 	}
 	if err := a.slot.Empty(); err != nil {
-		a.self.log.Warn().Err(err).Msg("systemd still keeps the socket of the local endpoint")
+		a.board.log.Warn().Err(err).Msg("systemd still keeps the socket of the local endpoint")
 	}
 }

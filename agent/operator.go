@@ -6,9 +6,9 @@ import (
 	"muster/bootstrap"
 )
 
-// operator carries out what goes through the quorum: a member that just died takes seconds to be found out.
-type operator struct {
-	chore
+// memberChanger carries out what goes through the quorum: a member that just died takes seconds to be found out.
+type memberChanger struct {
+	task
 	last     bootstrap.Action // that worked
 	lastAt   time.Time
 	failedAt time.Time
@@ -16,18 +16,18 @@ type operator struct {
 	refusal  refusal
 }
 
-// again is how long nothing is tried after something failed: what woke the loop may
+// retryDelay is how long nothing is tried after something failed: what woke the loop may
 // have been the failure.
-const again = 200 * time.Millisecond
+const retryDelay = 200 * time.Millisecond
 
-// settles is how long the same thing is not done again after it worked: what is read
+// settleTime is how long the same thing is not done again after it worked: what is read
 // beside the loop may not show it yet.
-const settles = time.Second
+const settleTime = time.Second
 
 // justDid reports whether it is too early for this.
-func (o *operator) justDid(act bootstrap.Action, now time.Time) bool {
-	if now.Sub(o.failedAt) < again {
+func (o *memberChanger) justDid(act bootstrap.Action, now time.Time) bool {
+	if now.Sub(o.failedAt) < retryDelay {
 		return true
 	}
-	return now.Sub(o.lastAt) < settles && sameChange(act, o.last)
+	return now.Sub(o.lastAt) < settleTime && sameChange(act, o.last)
 }

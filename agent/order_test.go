@@ -106,18 +106,18 @@ func TestOnlyItsOwnerBringsALeftBoardBack(t *testing.T) {
 }
 
 func TestOrderIsJudgedByTheLoop(t *testing.T) {
-	a := &Agent{server: api.NewServer(), self: self{log: zerolog.Nop()}, fleet: idleFleet(t)}
-	a.self.state.Disk.State = bootstrap.DiskEmpty
+	a := &Agent{server: api.NewServer(), board: board{log: zerolog.Nop()}, fleet: idleFleet(t)}
+	a.board.state.Disk.State = bootstrap.DiskEmpty
 	taken := make(chan struct{})
-	go func() { a.take(<-a.server.Orders); close(taken) }()
+	go func() { a.handleOrder(<-a.server.Orders); close(taken) }()
 	if why, err := a.server.Order(t.Context(), bootstrap.OrderYield); err != nil || why == "" || a.orders.Order != "" {
 		t.Errorf("%q, %v, order %q", why, err, a.orders.Order)
 	}
 	<-taken
 	// A board that holds data and is not at work has something to give up.
-	a.self.state.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Past: bootstrap.Past{Born: true}}
+	a.board.state.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Past: bootstrap.Past{Born: true}}
 	taken = make(chan struct{})
-	go func() { a.take(<-a.server.Orders); close(taken) }()
+	go func() { a.handleOrder(<-a.server.Orders); close(taken) }()
 	why, err := a.server.Order(t.Context(), bootstrap.OrderYield)
 	<-taken
 	if err != nil || why != "" || a.orders.Order != bootstrap.OrderYield || time.Since(a.orders.At) > time.Minute {
@@ -134,18 +134,18 @@ func TestOrderIsJudgedByTheLoop(t *testing.T) {
 func TestPledgeTakesTheOrder(t *testing.T) {
 	for intent, left := range map[string]bootstrap.Order{bootstrap.IntentLeave: "",
 		bootstrap.IntentYield: bootstrap.OrderLeave} {
-		a := &Agent{self: self{dir: newDir(t), board: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}},
+		a := &Agent{board: board{dir: newDir(t), record: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}},
 			orders: orders{Ordered: bootstrap.Ordered{Order: bootstrap.OrderLeave}}}
 		act := bootstrap.Action{Do: bootstrap.Pledge, Intent: bootstrap.Intent{Do: intent}}
-		undo := block(t, a.self.dir, "board.json")
-		if err := a.pledge(t.Context(), act); err == nil || a.orders.Order != bootstrap.OrderLeave ||
-			a.self.board.Intent.Do != "" {
-			t.Errorf("%s: not on disk: %v, order %q, %+v", intent, err, a.orders.Order, a.self.board.Intent)
+		undo := block(t, a.board.dir, "board.json")
+		if err := a.recordIntent(t.Context(), act); err == nil || a.orders.Order != bootstrap.OrderLeave ||
+			a.board.record.Intent.Do != "" {
+			t.Errorf("%s: not on disk: %v, order %q, %+v", intent, err, a.orders.Order, a.board.record.Intent)
 		}
 		undo()
-		if err := a.pledge(t.Context(), act); err != nil || a.orders.Order != left || onDisk(t,
-			a.self.dir).Intent.Do != intent {
-			t.Errorf("%s: %v, order %q, on disk %+v", intent, err, a.orders.Order, onDisk(t, a.self.dir).Intent)
+		if err := a.recordIntent(t.Context(), act); err != nil || a.orders.Order != left || onDisk(t,
+			a.board.dir).Intent.Do != intent {
+			t.Errorf("%s: %v, order %q, on disk %+v", intent, err, a.orders.Order, onDisk(t, a.board.dir).Intent)
 		}
 	}
 }
@@ -153,12 +153,12 @@ func TestPledgeTakesTheOrder(t *testing.T) {
 func TestBacklogRefusesClaimAndExpel(t *testing.T) {
 	at := loopback(t, 1)[0]
 	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 3, 3, at))
-	p.turn()
-	p.self.state.Here, p.self.state.Backlog = p.self.state.Now.Add(-10*time.Second), true
+	p.pass()
+	p.board.state.Here, p.board.state.Backlog = p.board.state.Now.Add(-10*time.Second), true
 	for _, what := range []bootstrap.Order{bootstrap.OrderClaim, bootstrap.OrderExpel} {
 		answer := make(chan string, 1)
-		p.take(api.Order{What: what, Answer: answer})
-		if why := <-answer; why == "" || why != bootstrap.BacklogRefusal(p.self.state) {
+		p.handleOrder(api.Order{Kind: what, Answer: answer})
+		if why := <-answer; why == "" || why != bootstrap.BacklogRefusal(p.board.state) {
 			t.Errorf("%s: %q", what, why)
 		}
 	}

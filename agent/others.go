@@ -12,11 +12,11 @@ import (
 	"muster/discovery"
 )
 
-// others is how this board shows itself to the other boards of its fleet, and what it sees of them.
-type others struct {
+// peers is how this board shows itself to the other boards of its fleet, and what it sees of them.
+type peers struct {
 	log     zerolog.Logger
 	gossip  *discovery.Gossip // nil until there is an address to gossip from
-	speaker string            // the board ID under which it gossips
+	id      string            // the board ID under which it gossips
 	trouble string            // why there is none, in words
 	retryAt time.Time
 	badges  map[string]*badge // by board ID
@@ -32,7 +32,7 @@ type badge struct {
 }
 
 // show gives this board's badge to gossip. Nothing waits for that: one that cannot be shown leaves the one before.
-func (x *others) show(b discovery.Badge, err error) {
+func (x *peers) show(b discovery.Badge, err error) {
 	why := ""
 	if err != nil {
 		why = err.Error()
@@ -45,9 +45,9 @@ func (x *others) show(b discovery.Badge, err error) {
 	x.unshown = why
 }
 
-// peers are the other boards, as gossip sees them and their badges tell. A badge that cannot be read changes nothing:
+// list are the other boards, as gossip sees them and their badges tell. A badge that cannot be read changes nothing:
 // its board stays what it was.
-func (x *others) peers() []bootstrap.Peer {
+func (x *peers) list() []bootstrap.Peer {
 	if x.gossip == nil {
 		return nil
 	}
@@ -55,14 +55,14 @@ func (x *others) peers() []bootstrap.Peer {
 }
 
 // sightings are the beacons nearby; none without gossip.
-func (x *others) sightings() []discovery.Sighting {
+func (x *peers) sightings() []discovery.Sighting {
 	if x.gossip == nil {
 		return nil
 	}
 	return x.gossip.Sightings()
 }
 
-func (x *others) read(seen []discovery.Peer) []bootstrap.Peer {
+func (x *peers) read(seen []discovery.Peer) []bootstrap.Peer {
 	out, badges := make([]bootstrap.Peer, 0, len(seen)), make(map[string]*badge, len(seen))
 	for _, p := range seen {
 		b := x.badges[p.Board]
@@ -97,9 +97,9 @@ func addressText(a netip.Addr) string {
 	return a.String()
 }
 
-// lookAround adds what gossip and beacons show.
-func (x *others) lookAround(o *bootstrap.Observation, cluster string, own discovery.Secrets) {
-	o.Peers = bootstrap.Present(x.peers())
+// observe adds what gossip and beacons show.
+func (x *peers) observe(o *bootstrap.Observation, cluster string, own discovery.Secrets) {
+	o.Peers = bootstrap.Present(x.list())
 	o.Backlog = x.gossip.Backlog()
 	o.Strangers = strangers(x.gossip, cluster, own, o.Now)
 	for _, b := range x.gossip.Sightings() {
@@ -146,12 +146,12 @@ func strangers(g *discovery.Gossip, cluster string, own discovery.Secrets, now t
 }
 
 // showsPlan reports whether a living board shows on its badge that it knows a plan.
-func (x *others) showsPlan(digest string) bool {
-	return slices.ContainsFunc(x.peers(), func(p bootstrap.Peer) bool { return p.Alive && p.Plan == digest })
+func (x *peers) showsPlan(digest string) bool {
+	return slices.ContainsFunc(x.list(), func(p bootstrap.Peer) bool { return p.Alive && p.Plan == digest })
 }
 
-// troubled notes why this board cannot gossip.
-func (x *others) troubled(err error) {
+// failed notes why this board cannot gossip.
+func (x *peers) failed(err error) {
 	if x.trouble != err.Error() {
 		x.log.Error().Err(err).Msg("this board cannot take part; it tries again")
 	}

@@ -14,7 +14,7 @@ import (
 // TestBadgeThatCannotBeShown is told once, and stops nothing.
 func TestBadgeThatCannotBeShown(t *testing.T) {
 	said := &lines{}
-	x := others{log: zerolog.New(said)}
+	x := peers{log: zerolog.New(said)}
 	for range 3 {
 		x.show(discovery.Badge{}, errors.New("512 is the limit"))
 	}
@@ -26,7 +26,7 @@ func TestBadgeThatCannotBeShown(t *testing.T) {
 // TestBadgeThatCannotBeRead: its board stays what it was, and one that never showed another is not taken for a board
 // without data.
 func TestBadgeThatCannotBeRead(t *testing.T) {
-	x := others{log: zerolog.Nop()}
+	x := peers{log: zerolog.Nop()}
 	shown := func(text string) discovery.Peer {
 		b, err := discovery.ReadBadge([]byte(text))
 		if err != nil {

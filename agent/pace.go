@@ -10,31 +10,31 @@ import (
 	"muster/profiles"
 )
 
-// tripSteps are what the badge tells of round trips, in milliseconds: so few that a
+// rttSteps are what the badge tells of round trips, in milliseconds: so few that a
 // badge does not change all the time, and no pace lies between two.
-var tripSteps = [...]int{10, 50, 100, 200, 500, 1000}
+var rttSteps = [...]int{10, 50, 100, 200, 500, 1000}
 
-// tripStep is the first step that is as long as d, the last one at most; 0 for 0,
+// rttStep is the first step that is as long as d, the last one at most; 0 for 0,
 // which is not known.
-func tripStep(d time.Duration) int {
+func rttStep(d time.Duration) int {
 	if d == 0 {
 		return 0
 	}
-	for _, ms := range tripSteps {
+	for _, ms := range rttSteps {
 		if d <= time.Duration(ms)*time.Millisecond {
 			return ms
 		}
 	}
-	return tripSteps[len(tripSteps)-1]
+	return rttSteps[len(rttSteps)-1]
 }
 
-// pacing is what this board knows of the fleet's pace.
-func (f *fleet) pacing(s *self, r *supervisor.Runner, peers []bootstrap.Peer) bootstrap.Pacing {
-	p := bootstrap.Pacing{Fixed: f.profile.Etcd.Heartbeat != 0, Kept: s.board.Pace, Own: measures(s.speed, 0)}
+// timingFacts is what this board knows of the fleet's pace.
+func (f *fleet) timingFacts(s *board, r *supervisor.Etcd, peers []bootstrap.Peer) bootstrap.Pacing {
+	p := bootstrap.Pacing{Fixed: f.profile.Etcd.Heartbeat != 0, Kept: s.record.Pace, Own: measures(s.speed, 0)}
 	if r.Running() {
-		p.Runs = bootstrap.Pace(r.Started().Heartbeat.Milliseconds())
+		p.Runs = bootstrap.Pace(r.Config().Heartbeat.Milliseconds())
 	}
-	if g := f.others.gossip; g != nil {
+	if g := f.peers.gossip; g != nil {
 		far, trips := time.Duration(0), g.Trips()
 		for _, peer := range peers {
 			if peer.Data {
@@ -42,7 +42,7 @@ func (f *fleet) pacing(s *self, r *supervisor.Runner, peers []bootstrap.Peer) bo
 				far = max(far, trips[peer.ID])
 			}
 		}
-		p.Own.Trip = tripStep(far)
+		p.Own.Trip = rttStep(far)
 	}
 	return p
 }
@@ -52,17 +52,17 @@ func measures(disk statedir.DiskSpeed, trip int) bootstrap.Measures {
 	return bootstrap.Measures{Sync: disk.OnBadge(), Used: disk.Used(), Trip: trip}
 }
 
-// keepPace writes the fleet's pace down when it is another than the one that a
+// saveRaftTiming writes the fleet's pace down when it is another than the one that a
 // restart would go by.
-func (s *self) keepPace() error {
+func (s *board) saveRaftTiming() error {
 	pace := bootstrap.Unkept(s.state)
 	if pace == 0 {
 		return nil
 	}
 	before := s.state.Pacing.Kept
-	next := s.board
+	next := s.record
 	next.Pace = pace
-	if err := s.dir.Keep(&s.board, next); err != nil {
+	if err := s.dir.Keep(&s.record, next); err != nil {
 		return err
 	}
 	s.log.Info().Dur("heartbeat_ms", pace.Heartbeat()).Dur("election_ms", pace.Election()).
@@ -71,9 +71,9 @@ func (s *self) keepPace() error {
 	return nil
 }
 
-// periods are the heartbeat and the election timeout that etcd is started with: the
+// raftTiming are the heartbeat and the election timeout that etcd is started with: the
 // profile's, else the plan's for a founder, else pace, the fleet's.
-func periods(e profiles.Etcd, pace bootstrap.Pace, plan *founding.Plan) (heartbeat, election time.Duration) {
+func raftTiming(e profiles.Etcd, pace bootstrap.Pace, plan *founding.Plan) (heartbeat, election time.Duration) {
 	if e.Heartbeat != 0 {
 		return e.Heartbeat, e.Election
 	}

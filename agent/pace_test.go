@@ -20,7 +20,7 @@ func TestTripStep(t *testing.T) {
 	const ms = time.Millisecond
 	for d, want := range map[time.Duration]int{0: 0, 1: 10, 10 * ms: 10, 11 * ms: 50, 100 * ms: 100, 100*ms + 1: 200,
 		time.Second: 1000, time.Minute: 1000} {
-		if got := tripStep(d); got != want {
+		if got := rttStep(d); got != want {
 			t.Errorf("%v: %d, want %d", d, got, want)
 		}
 	}
@@ -43,8 +43,8 @@ func TestPeriods(t *testing.T) {
 	} {
 		a := &Agent{fleet: &fleet{profile: &profiles.Profile{Etcd: profiles.Etcd{Heartbeat: tt.profile,
 			Election: 7 * time.Second}}}}
-		a.self.state.Pace = tt.pace
-		if h, e := periods(a.fleet.profile.Etcd, a.self.state.Pace, tt.plan); h != tt.heartbeat || e != tt.election {
+		a.board.state.Pace = tt.pace
+		if h, e := raftTiming(a.fleet.profile.Etcd, a.board.state.Pace, tt.plan); h != tt.heartbeat || e != tt.election {
 			t.Errorf("%s: %v and %v, want %v and %v", tt.name, h, e, tt.heartbeat, tt.election)
 		}
 	}
@@ -170,19 +170,19 @@ func mustFollowTheLeader(t *testing.T, fleet []*running) {
 func TestBadgeShowsADiskAsSlowOnlyAfterSixBusyHours(t *testing.T) {
 	at, dir := loopback(t, 1)[0], t.TempDir()
 	p := park(t, dir, "one", at, loopbackProfile(t, 3, 3, at))
-	p.turn()
+	p.pass()
 	for i, hour := range []struct{ told, shown int }{
 		{512, 0}, {0, 0}, {256, 0}, {512, 0}, {512, 0}, {512, 0}, {1024, 256}, {0, 256}, {512, 256}, {512, 512},
 		{8, 8}, {512, 8},
 	} {
-		p.childNews(supervisor.ChildReport{Event: etcd.Event{Kind: etcd.EventDisk, Used: hour.told}})
+		p.handleEtcdReport(supervisor.Report{Event: etcd.Event{Kind: etcd.EventDisk, Used: hour.told}})
 		if got := p.shown(t).Measures.Used; got != hour.shown {
 			t.Errorf("hour %d: the badge shows %d ms, want %d", i, got, hour.shown)
 		}
 	}
 	p.end()
 	p = park(t, dir, "one", at, "")
-	if p.turn(); p.shown(t).Measures.Used != 8 {
+	if p.pass(); p.shown(t).Measures.Used != 8 {
 		t.Errorf("after a restart the badge shows %+v", p.shown(t).Measures)
 	}
 }

@@ -8,27 +8,27 @@ import (
 	"muster/discovery"
 )
 
-// place is where this board is in its network.
-type place struct {
+// address is where this board is in its network.
+type address struct {
 	watched *discovery.AddressWatch   // nil once that has ended
-	at      netip.Addr                // zero: no address yet
+	ip      netip.Addr                // zero: no address yet
 	lacks   *discovery.NoAddressError // why it is not there now; nil: it is
 }
 
 // url is that of a port of this board; "" without an address.
-func (p place) url(tls bool, port int) string {
-	if !p.at.IsValid() {
+func (p address) url(tls bool, port int) string {
+	if !p.ip.IsValid() {
 		return ""
 	}
 	scheme := "http"
 	if tls {
 		scheme = "https"
 	}
-	return scheme + "://" + net.JoinHostPort(p.at.String(), strconv.Itoa(port))
+	return scheme + "://" + net.JoinHostPort(p.ip.String(), strconv.Itoa(port))
 }
 
-// keepClear keeps this board from moving to where another one is.
-func (p *place) keepClear(g *discovery.Gossip) {
+// avoidPeers keeps this board from moving to where another one is.
+func (p *address) avoidPeers(g *discovery.Gossip) {
 	if g == nil || p.watched == nil {
 		return
 	}

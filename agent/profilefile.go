@@ -60,12 +60,12 @@ func (f *profileFile) load(now time.Time) bool {
 }
 
 // watch remembers the profile in force for the next start, and rechecks the installed one every profileRetry.
-func (f *profileFile) watch(now time.Time, s *self, inForce *profiles.Profile) {
+func (f *profileFile) watch(now time.Time, s *board, inForce *profiles.Profile) {
 	due := !now.Before(f.checkAt)
 	if due {
 		f.checkAt = now.Add(profileRetry)
 	}
-	if !s.board.InFleet() {
+	if !s.record.InFleet() {
 		if due {
 			f.kept, f.warning = nil, bootstrap.Warning{}
 			f.noteKeeping(s, s.dir.ForgetProfile())
@@ -81,7 +81,7 @@ func (f *profileFile) watch(now time.Time, s *self, inForce *profiles.Profile) {
 	}
 }
 
-func (f *profileFile) noteKeeping(s *self, err error) {
+func (f *profileFile) noteKeeping(s *board, err error) {
 	before := f.keepFault
 	if f.keepFault = ""; err != nil {
 		f.keepFault = err.Error()
@@ -120,12 +120,12 @@ func (f *profileFile) refuse(now time.Time, why error) {
 func (f *profileFile) again() { f.profile, f.retryAt = nil, time.Time{} }
 
 // want is a profile as the decision takes it, and what it says of this board.
-func (s *self) want(p *profiles.Profile) bootstrap.Want {
+func (s *board) want(p *profiles.Profile) bootstrap.Want {
 	vote := bootstrap.VoteAny
 	switch {
-	case profiles.Names(p.NeverVote, s.host, s.board.ID):
+	case profiles.Names(p.NeverVote, s.host, s.record.ID):
 		vote = bootstrap.VoteNever
-	case profiles.Names(p.VotersPrefer, s.host, s.board.ID):
+	case profiles.Names(p.VotersPrefer, s.host, s.record.ID):
 		vote = bootstrap.VoteRather
 	}
 	return bootstrap.Want{Vote: vote, Preferences: p.Preferences(), Cluster: p.Cluster, Boards: p.Boards,

@@ -13,20 +13,20 @@ import (
 
 // throughQuorum begins an action that the quorum carries out.
 func (a *Agent) throughQuorum(ctx context.Context, act bootstrap.Action) {
-	if a.operator.justDid(act, a.self.state.Now) {
+	if a.changer.justDid(act, a.board.state.Now) {
 		return
 	}
-	t := a.fleet.watch.Aimed()
-	begun := a.operator.begin(ctx, func(ctx context.Context) outcome { return operate(ctx, t, act) })
+	t := a.fleet.monitor.Target()
+	begun := a.changer.begin(ctx, func(ctx context.Context) outcome { return changeMembership(ctx, t, act) })
 	if begun && act.Do == bootstrap.ReleaseTurn {
 		// While it is given back it is nothing to go down by.
-		a.restart.turn = bootstrap.Turn{Unknown: true}
+		a.restart.lock = bootstrap.Turn{Unknown: true}
 	}
 }
 
-// operate makes sure that the quorum lists what the decision rested on, makes the
+// changeMembership makes sure that the quorum lists what the decision rested on, makes the
 // one change, and reads the list again.
-func operate(ctx context.Context, t monitor.Target, act bootstrap.Action) (out outcome) {
+func changeMembership(ctx context.Context, t monitor.Target, act bootstrap.Action) (out outcome) {
 	out.action = act
 	if len(t.Endpoints) == 0 {
 		out.err = errors.New("no member of the cluster answers")
@@ -61,22 +61,22 @@ func operate(ctx context.Context, t monitor.Target, act bootstrap.Action) (out o
 	return out
 }
 
-// operated takes what came of an operation.
-func (a *Agent) operated(out outcome) {
-	a.operator.busy = false
+// handleChangeResult takes what came of an operation.
+func (a *Agent) handleChangeResult(out outcome) {
+	a.changer.busy = false
 	if f := a.fleet; f != nil {
 		if out.list != nil {
-			f.watch.Take(*out.list, out.at)
+			f.monitor.Record(*out.list, out.at)
 		}
 		// Who leads may have changed with it.
-		f.watch.Kick.Send()
+		f.monitor.Refresh.Send()
 	}
 	act := out.action
 	if out.err != nil {
-		a.operator.failedAt = time.Now()
+		a.changer.failedAt = time.Now()
 	}
-	a.operator.refusal.note(out, time.Now())
-	a.restart.turn = a.restart.turn.After(act.Do, time.Now(), out.from.Add(out.turn), out.err)
+	a.changer.refusal.note(out, time.Now())
+	a.restart.lock = a.restart.lock.After(act.Do, time.Now(), out.from.Add(out.turn), out.err)
 	if notYet(out.err) {
 		// The same decision follows for as long as it is right.
 		return
@@ -85,23 +85,23 @@ func (a *Agent) operated(out outcome) {
 	if out.err != nil {
 		return
 	}
-	a.operator.last, a.operator.lastAt = act, time.Now()
+	a.changer.last, a.changer.lastAt = act, time.Now()
 	if out.idle {
 		return
 	}
-	e := a.self.log.Info().Str("state", string(act.Row)).Str("do", string(act.Do))
+	e := a.board.log.Info().Str("state", string(act.Row)).Str("do", string(act.Do))
 	if act.Target != "" {
 		e = e.Str("member_id", act.Target)
 	}
 	switch act.Do {
 	case bootstrap.Add:
-		a.operator.seat = out.seat
+		a.changer.seat = out.seat
 		e = e.Str("member_id", out.seat.Member).Str("board", act.Board).Str("life", act.Life).
 			Str("peer_url", act.PeerURL)
 	case bootstrap.Update:
 		e = e.Str("peer_url", act.PeerURL)
 		if f := a.fleet; f != nil && out.list != nil && act.PeerURL == f.peerURL() {
-			if err := a.self.confirmAddress(act, out.list.Members); err != nil {
+			if err := a.board.confirmAddress(act, out.list.Members); err != nil {
 				a.reports.failed(act, err)
 			}
 		}

@@ -20,8 +20,8 @@ import (
 )
 
 func TestOneOperationAtATime(t *testing.T) {
-	a := &Agent{operator: operator{chore: newChore()}, self: self{log: zerolog.Nop()}}
-	o := &a.operator
+	a := &Agent{changer: memberChanger{task: newTask()}, board: board{log: zerolog.Nop()}}
+	o := &a.changer
 	defer o.workers.Wait()
 	ran, release := make(chan string, 3), make(chan struct{})
 	begin := func(name string) {
@@ -37,9 +37,9 @@ func TestOneOperationAtATime(t *testing.T) {
 	begin("first")
 	begin("second")
 	close(release)
-	a.operated(<-o.results)
+	a.handleChangeResult(<-o.results)
 	begin("third")
-	a.operated(<-o.results)
+	a.handleChangeResult(<-o.results)
 	close(ran)
 	var names []string
 	for name := range ran {
@@ -52,7 +52,7 @@ func TestOneOperationAtATime(t *testing.T) {
 
 func TestOperationEndsWithTheAgent(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	o := &operator{chore: newChore()}
+	o := &memberChanger{task: newTask()}
 	o.begin(ctx, func(ctx context.Context) outcome { <-ctx.Done(); return outcome{err: ctx.Err()} })
 	cancel()
 	o.workers.Wait() // nobody takes the result
@@ -62,11 +62,11 @@ func TestOperationEndsWithTheAgent(t *testing.T) {
 }
 
 func TestOperateWithoutAMember(t *testing.T) {
-	out := operate(t.Context(), monitor.Target{Cluster: "c"}, bootstrap.Action{Do: bootstrap.Remove, Target: "m"})
+	out := changeMembership(t.Context(), monitor.Target{Cluster: "c"}, bootstrap.Action{Do: bootstrap.Remove, Target: "m"})
 	if out.err == nil || out.list != nil || out.action.Do != bootstrap.Remove {
 		t.Errorf("%+v", out)
 	}
-	out = operate(t.Context(), monitor.Target{Cluster: "c", Endpoints: []string{"https://127.0.0.1:1"},
+	out = changeMembership(t.Context(), monitor.Target{Cluster: "c", Endpoints: []string{"https://127.0.0.1:1"},
 		Files: etcd.TLSFiles{CA: "/nowhere"}}, bootstrap.Action{Do: bootstrap.Remove})
 	if out.err == nil || out.list != nil {
 		t.Errorf("with no certificate to read: %+v", out)
@@ -92,7 +92,7 @@ func TestAddressIsConfirmedByAListReadAfterwards(t *testing.T) {
 	another := update
 	another.Target = "m2"
 	f := &fleet{profile: loadProfile(t, loopbackProfile(t, 3, 3, loopback(t, 1)[0])),
-		place: place{at: netip.MustParseAddr("10.0.0.9")}, watch: monitor.NewWatch("")}
+		address: address{ip: netip.MustParseAddr("10.0.0.9")}, monitor: monitor.NewCluster("")}
 	for name, c := range map[string]struct {
 		out       outcome
 		confirmed bool
@@ -109,59 +109,59 @@ func TestAddressIsConfirmedByAListReadAfterwards(t *testing.T) {
 			list: list("m1", url)}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := &Agent{self: self{dir: newDir(t), log: zerolog.Nop(), disk: bootstrap.Disk{Member: "m1"},
-				board: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1",
+			a := &Agent{board: board{dir: newDir(t), log: zerolog.Nop(), disk: bootstrap.Disk{Member: "m1"},
+				record: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1",
 					Past: bootstrap.Past{Readdressed: true}}}}, fleet: f,
-				operator: operator{chore: newChore()}}
-			if err := a.self.dir.Keep(&a.self.board, a.self.board); err != nil {
+				changer: memberChanger{task: newTask()}}
+			if err := a.board.dir.Keep(&a.board.record, a.board.record); err != nil {
 				t.Fatal(err)
 			}
-			a.operator.busy = true
-			a.operated(c.out)
-			if a.self.board.Readdressed == c.confirmed || onDisk(t, a.self.dir).Readdressed == c.confirmed ||
-				a.operator.busy {
-				t.Errorf("in memory %v, on disk %v, busy %v", a.self.board.Readdressed, onDisk(t,
-					a.self.dir).Readdressed,
-					a.operator.busy)
+			a.changer.busy = true
+			a.handleChangeResult(c.out)
+			if a.board.record.Readdressed == c.confirmed || onDisk(t, a.board.dir).Readdressed == c.confirmed ||
+				a.changer.busy {
+				t.Errorf("in memory %v, on disk %v, busy %v", a.board.record.Readdressed, onDisk(t,
+					a.board.dir).Readdressed,
+					a.changer.busy)
 			}
 		})
 	}
-	a := &Agent{self: self{dir: newDir(t), log: zerolog.Nop(), disk: bootstrap.Disk{Member: "m1"},
-		board: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1",
+	a := &Agent{board: board{dir: newDir(t), log: zerolog.Nop(), disk: bootstrap.Disk{Member: "m1"},
+		record: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1",
 			Past: bootstrap.Past{Readdressed: true}}}}, fleet: f,
-		operator: operator{chore: newChore()}}
-	block(t, a.self.dir, "board.json")
-	if a.operated(outcome{action: update, list: list("m1", url)}); !a.self.board.Readdressed ||
+		changer: memberChanger{task: newTask()}}
+	block(t, a.board.dir, "board.json")
+	if a.handleChangeResult(outcome{action: update, list: list("m1", url)}); !a.board.record.Readdressed ||
 		!strings.Contains(a.reports.failure, "board.json") {
-		t.Errorf("confirmed without the disk: %v, %q", a.self.board.Readdressed, a.reports.failure)
+		t.Errorf("confirmed without the disk: %v, %q", a.board.record.Readdressed, a.reports.failure)
 	}
 }
 
 func TestOperationOutcomes(t *testing.T) {
 	said := &lines{}
-	a := &Agent{operator: operator{chore: newChore()}, self: self{log: zerolog.New(said)},
-		reports: reporter{log: zerolog.New(said)}, fleet: &fleet{watch: monitor.NewWatch("")}}
+	a := &Agent{changer: memberChanger{task: newTask()}, board: board{log: zerolog.New(said)},
+		reports: reporter{log: zerolog.New(said)}, fleet: &fleet{monitor: monitor.NewCluster("")}}
 	add := bootstrap.Action{Do: bootstrap.Add, Board: "b", Life: "b1", PeerURL: "u"}
 	list := etcd.MemberList{ClusterID: "c", Members: []etcd.Member{listed("m1")}}
 	seat := bootstrap.Seat{Member: "m2", Board: "b", Life: "b1"}
 	at := time.Now()
-	a.operated(outcome{action: add, list: &list, at: at, err: errListChanged})
-	if r := a.fleet.watch.Read(); !r.ListAt.Equal(at) || r.ClusterID != "c" || a.reports.failure != "" ||
-		a.operator.seat != (bootstrap.Seat{}) || said.String() != "" {
-		t.Errorf("%+v, %q, seat %v, said %s", r, a.reports.failure, a.operator.seat, said)
+	a.handleChangeResult(outcome{action: add, list: &list, at: at, err: errListChanged})
+	if r := a.fleet.monitor.Read(); !r.ListAt.Equal(at) || r.ClusterID != "c" || a.reports.failure != "" ||
+		a.changer.seat != (bootstrap.Seat{}) || said.String() != "" {
+		t.Errorf("%+v, %q, seat %v, said %s", r, a.reports.failure, a.changer.seat, said)
 	}
-	a.operated(outcome{action: add, list: &etcd.MemberList{ClusterID: "c"}, at: at.Add(-time.Second),
+	a.handleChangeResult(outcome{action: add, list: &etcd.MemberList{ClusterID: "c"}, at: at.Add(-time.Second),
 		err: errors.New("no answer")})
-	if r := a.fleet.watch.Read(); len(r.Members) != 1 || a.reports.failure != "no answer" ||
-		a.operator.seat != (bootstrap.Seat{}) {
-		t.Errorf("%+v, %q, seat %v", r, a.reports.failure, a.operator.seat)
+	if r := a.fleet.monitor.Read(); len(r.Members) != 1 || a.reports.failure != "no answer" ||
+		a.changer.seat != (bootstrap.Seat{}) {
+		t.Errorf("%+v, %q, seat %v", r, a.reports.failure, a.changer.seat)
 	}
-	if a.operated(outcome{action: add, seat: seat}); a.operator.seat != seat || a.reports.failure != "" ||
+	if a.handleChangeResult(outcome{action: add, seat: seat}); a.changer.seat != seat || a.reports.failure != "" ||
 		!strings.Contains(said.String(), `"member_id":"m2"`) {
-		t.Errorf("seat %v, %q, said %s", a.operator.seat, a.reports.failure, said)
+		t.Errorf("seat %v, %q, said %s", a.changer.seat, a.reports.failure, said)
 	}
 	a.fleet = nil
-	a.operated(outcome{action: add, list: &list, at: at.Add(time.Second)})
+	a.handleChangeResult(outcome{action: add, list: &list, at: at.Add(time.Second)})
 }
 
 // quorum is one real member, and what an operator aims at.
@@ -174,15 +174,15 @@ type quorum struct {
 
 func startQuorum(t *testing.T) quorum {
 	t.Helper()
-	r := supervisor.NewRunner([]string{"/proc/self/exe", "etcd"}, zerolog.New(t.Output()))
+	r := supervisor.New([]string{"/proc/self/exe", "etcd"}, zerolog.New(t.Output()))
 	t.Cleanup(func() {
-		if err := r.Stop(); err != nil {
+		if err := r.Shutdown(); err != nil {
 			t.Errorf("the child ended with %v", err)
 		}
 	})
 	q := quorum{conf: aloneAt(t, loopback(t, 1)[0])}
 	r.Start(t.Context(), q.conf, nil)
-	awaitEtcd(t, r, "ready", r.Serves)
+	awaitEtcd(t, r, "ready", r.Ready)
 	var err error
 	if q.client, err = etcd.Dial(etcd.ClientConfig{Endpoints: []string{q.conf.ClientURL}}); err != nil {
 		t.Fatal(err)
@@ -207,7 +207,7 @@ func (q quorum) list(t *testing.T) etcd.MemberList {
 func (q quorum) do(t *testing.T, a bootstrap.Action) outcome {
 	t.Helper()
 	a.Members = members(q.list(t).Members)
-	return operate(t.Context(), q.target, a)
+	return changeMembership(t.Context(), q.target, a)
 }
 
 // url is where the member itself is listed.
@@ -230,7 +230,7 @@ func TestChangedListStopsAnOperation(t *testing.T) {
 	update := bootstrap.Action{Do: bootstrap.Update, Target: q.own, PeerURL: strings.Replace(q.conf.PeerURL, ":2380",
 		":3380", 1)}
 	update.Members = []bootstrap.Member{{ID: q.own, PeerURL: "http://10.0.0.1:2380"}}
-	out := operate(t.Context(), q.target, update)
+	out := changeMembership(t.Context(), q.target, update)
 	if !errors.Is(out.err, errListChanged) || !notYet(out.err) || out.list == nil ||
 		!monitor.SameMembers(out.list.Members, first.Members) || out.at.Before(begun) {
 		t.Errorf("on a list that is not the quorum's: %+v", out)
@@ -238,7 +238,7 @@ func TestChangedListStopsAnOperation(t *testing.T) {
 	foreign := q.target
 	foreign.Cluster = "feed"
 	update.Members = members(first.Members)
-	if out := operate(t.Context(), foreign, update); out.err == nil || out.list != nil {
+	if out := changeMembership(t.Context(), foreign, update); out.err == nil || out.list != nil {
 		t.Errorf("in another cluster: %+v", out)
 	}
 	if out := q.do(t, bootstrap.Action{Do: bootstrap.Start}); out.err == nil {

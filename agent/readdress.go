@@ -12,17 +12,17 @@ import (
 // doubtAddresses writes down that the addresses in the database and in the log may
 // differ: the next start holds those in the database, and the quorum must be told
 // this board's own.
-func (s *self) doubtAddresses() error {
-	if s.board.Readdressed {
+func (s *board) doubtAddresses() error {
+	if s.record.Readdressed {
 		return nil
 	}
-	next := s.board
+	next := s.record
 	next.Readdressed = true
-	return s.dir.Keep(&s.board, next)
+	return s.dir.Keep(&s.record, next)
 }
 
 // readdress corrects the addresses in the database of a stopped member.
-func (s *self) readdress(_ context.Context, act bootstrap.Action) error {
+func (s *board) readdress(_ context.Context, act bootstrap.Action) error {
 	if err := s.doubtAddresses(); err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func (s *self) readdress(_ context.Context, act bootstrap.Action) error {
 	ctx, cancel := context.WithTimeoutCause(context.Background(), limit, errReading)
 	defer cancel()
 	again := s.notify.Slow(limit)
-	n, err := s.apart().Readdress(ctx, s.dir.Path("etcd"), act.URLs)
+	n, err := s.offline().Readdress(ctx, s.dir.Path("etcd"), act.URLs)
 	if err := errors.Join(err, again()); err != nil {
 		return err
 	}
@@ -45,14 +45,14 @@ func (s *self) readdress(_ context.Context, act bootstrap.Action) error {
 }
 
 // confirmAddress notes that the quorum lists this board where it is, once a list that was read afterwards says so.
-func (s *self) confirmAddress(act bootstrap.Action, list []etcd.Member) error {
+func (s *board) confirmAddress(act bootstrap.Action, list []etcd.Member) error {
 	twice := func(m etcd.Member) bool { return m.ID == act.Target && len(m.PeerURLs) > 1 }
-	if !s.board.Readdressed || act.Target != s.disk.Member || slices.ContainsFunc(list, twice) {
+	if !s.record.Readdressed || act.Target != s.disk.Member || slices.ContainsFunc(list, twice) {
 		return nil
 	}
-	next := s.board
+	next := s.record
 	if next.Record = next.Confirmed(members(list), act.Target, act.PeerURL); next.Readdressed {
 		return nil
 	}
-	return s.dir.Keep(&s.board, next)
+	return s.dir.Keep(&s.record, next)
 }

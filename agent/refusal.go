@@ -30,7 +30,7 @@ func (r *refusal) note(out outcome, now time.Time) {
 	if errors.Is(out.err, errListChanged) {
 		return // that was not asked of etcd at all
 	}
-	why := wordsOf(out.err)
+	why := refusalText(out.err)
 	if why == "" {
 		*r = refusal{}
 		return
@@ -60,9 +60,9 @@ func sameChange(a, b bootstrap.Action) bool {
 	return a.Do == b.Do && a.Target == b.Target && a.PeerURL == b.PeerURL && a.Life == b.Life
 }
 
-// wordsOf says in words what etcd minds, "" if it minds nothing. Who has the turn to go
+// refusalText says in words what etcd minds, "" if it minds nothing. Who has the turn to go
 // down is told by the turn itself.
-func wordsOf(err error) string {
+func refusalText(err error) string {
 	switch {
 	case errors.Is(err, etcd.ErrUnhealthy):
 		return "members are down, not started, or connected for less than 5 s, and the change could cost the quorum"

@@ -61,13 +61,13 @@ func TestRefusalIsToldWhenItLasts(t *testing.T) {
 func TestRefusedWords(t *testing.T) {
 	for _, err := range []error{etcd.ErrUnhealthy, etcd.ErrNotInSync, etcd.ErrTooManyLearners, etcd.ErrPeerURLTaken,
 		etcd.ErrNotLeader} {
-		if wordsOf(fmt.Errorf("promote: %w", err)) == "" || !notYet(err) {
+		if refusalText(fmt.Errorf("promote: %w", err)) == "" || !notYet(err) {
 			t.Errorf("%v has no words", err)
 		}
 	}
 	for _, err := range []error{nil, errListChanged, bootstrap.ErrTurnTaken, bootstrap.ErrNoTurns,
 		errors.New("no answer")} {
-		if got := wordsOf(err); got != "" {
+		if got := refusalText(err); got != "" {
 			t.Errorf("%v is no refusal, and says %q", err, got)
 		}
 	}
@@ -80,11 +80,11 @@ func TestRefusedWords(t *testing.T) {
 // TestRefusalReachesTheObservation: by way of the operator, and it is logged nowhere.
 func TestRefusalReachesTheObservation(t *testing.T) {
 	said := &lines{}
-	a := &Agent{operator: operator{chore: newChore()}, runner: supervisor.NewRunner(nil, zerolog.Nop()),
-		self: self{log: zerolog.New(said), disk: bootstrap.Disk{State: bootstrap.DiskEmpty,
+	a := &Agent{changer: memberChanger{task: newTask()}, etcd: supervisor.New(nil, zerolog.Nop()),
+		board: board{log: zerolog.New(said), disk: bootstrap.Disk{State: bootstrap.DiskEmpty,
 			Hardware: bootstrap.MatchSame}}, reports: reporter{log: zerolog.New(said)}}
 	promote := bootstrap.Action{Do: bootstrap.Promote, Target: "m2"}
-	a.operated(outcome{action: promote, err: etcd.ErrNotInSync})
+	a.handleChangeResult(outcome{action: promote, err: etcd.ErrNotInSync})
 	now := time.Now()
 	if got := a.observe(now).Refused; got != "" {
 		t.Errorf("at once: %q", got)

@@ -18,23 +18,23 @@ import (
 	"muster/bootstrap/founding"
 )
 
-// remaking is the data of a new cluster that lies beside the present data, until it takes its place.
-type remaking struct {
+// recovery is the data of a new cluster that lies beside the present data, until it takes its place.
+type recovery struct {
 	life    string         // in which this board will use it
 	plan    *founding.Plan // of the new cluster; nil: there is no such data
-	source  made
+	source  builtData
 	failed  error // why the last attempt came to nothing
 	retryAt time.Time
 	wait    time.Duration
 }
 
-// made describes the data that build has made.
-type made struct {
+// builtData describes the data that build has made.
+type builtData struct {
 	etcd.Remade
 	origin *control.Origin // of the snapshot that it was made from; nil: not known
 }
 
-func (m made) clusters() []string {
+func (m builtData) clusters() []string {
 	if m.origin == nil {
 		return nil
 	}
@@ -43,21 +43,21 @@ func (m made) clusters() []string {
 
 // firstRemake is how long the second attempt waits. Each copies the whole database; the wait doubles up to mostRemake.
 const (
-	firstRemake = 15 * time.Second
-	mostRemake  = 10 * time.Minute
+	firstRebuild = 15 * time.Second
+	maxRebuild   = 10 * time.Minute
 )
 
-// remake makes the data of a new cluster, by order, and reports whether it was complete before this call. The caller
+// prepare makes the data of a new cluster, by order, and reports whether it was complete before this call. The caller
 // decides again in between, because the old cluster may answer by then.
-func (r *remaking) remake(s *self, f *fleet) (ready bool, err error) {
+func (r *recovery) prepare(s *board, f *fleet) (ready bool, err error) {
 	switch {
 	case r.plan != nil:
-		if s.board.Intent.From != "" {
+		if s.record.Intent.From != "" {
 			// Only now: other boards may have founded a cluster meanwhile, which the plan must name.
 			r.plan = new(bootstrap.RestoredPlan(s.state, r.plan.Founders[0], r.plan.Token,
 				uint64(r.source.First/etcd.Leap)+1, r.source.clusters()))
 		}
-		if s.board.Intent.FromFile() {
+		if s.record.Intent.FromFile() {
 			f.restoreFile.Restored(r.source.origin, f.origin(s))
 		}
 		return true, nil
@@ -65,34 +65,34 @@ func (r *remaking) remake(s *self, f *fleet) (ready bool, err error) {
 		return false, r.failed
 	}
 	life := statedir.NewLife()
-	plan := bootstrap.NextPlan(s.state, founding.Founder{Board: s.board.ID, Life: life, Name: s.host,
+	plan := bootstrap.NextPlan(s.state, founding.Founder{Board: s.record.ID, Life: life, Name: s.host,
 		PeerURL: f.peerURL()}, randomHex(16))
-	next := s.board
+	next := s.record
 	next.Record = next.Next(life, false)
 	source, err := f.build(s, next, plan)
 	if err != nil {
-		r.wait = min(max(2*r.wait, firstRemake), mostRemake)
+		r.wait = min(max(2*r.wait, firstRebuild), maxRebuild)
 		r.failed, r.retryAt = err, time.Now().Add(r.wait)
 		return false, err
 	}
-	*r = remaking{life: life, plan: &plan, source: source}
+	*r = recovery{life: life, plan: &plan, source: source}
 	return false, nil
 }
 
 // build makes the data of the only member of a plan, from that of this board or from a snapshot. The loop waits for it,
 // as for all that is done to a stopped database.
-func (f *fleet) build(s *self, next statedir.Record, plan founding.Plan) (m made, err error) {
-	from, begun := s.board.Intent.From, time.Now()
+func (f *fleet) build(s *board, next statedir.Record, plan founding.Plan) (m builtData, err error) {
+	from, begun := s.record.Intent.From, time.Now()
 	if err := f.certify(s); err != nil {
 		return m, err
 	}
 	size, err := etcd.DatabaseSize(s.dir.Path("etcd"))
-	unpacked := f.keeper.Unpacked
+	unpacked := f.backups.Unpacked
 	switch {
-	case s.board.Intent.FromFile():
-		size, err, unpacked = f.restoreFile.Snapshot().Size, nil, f.keeper.UnpackedFile
+	case s.record.Intent.FromFile():
+		size, err, unpacked = f.restoreFile.Snapshot().Size, nil, f.backups.UnpackedFile
 	case from != "":
-		size, err = f.keeper.SizeOf(from), nil
+		size, err = f.backups.SizeOf(from), nil
 	}
 	if err == nil {
 		// A copy and a new log; a snapshot is unpacked besides.
@@ -113,12 +113,12 @@ func (f *fleet) build(s *self, next statedir.Record, plan founding.Plan) (m made
 			Server: f.certificates.server(s.memory)}
 		r.Server.Dir, r.Server.Name, r.Server.PeerURL, r.Server.Token = path, me.Name, me.PeerURL, plan.Token
 		if from == "" {
-			m.Remade, err = s.apart().RemakeRevisions(ctx, r)
+			m.Remade, err = s.offline().RemakeRevisions(ctx, r)
 			return err
 		}
 		return unpacked(ctx, from, func(file string) (err error) {
 			r.From, r.Snapshot, r.Least = "", file, revisionsUntil(time.Now())
-			if m.Remade, err = s.apart().RemakeRevisions(ctx, r); err == nil {
+			if m.Remade, err = s.offline().RemakeRevisions(ctx, r); err == nil {
 				m.origin, err = f.takeManifest(file)
 			}
 			return err
@@ -126,7 +126,7 @@ func (f *fleet) build(s *self, next statedir.Record, plan founding.Plan) (m made
 	})
 	if err == nil {
 		shared := m.Last
-		if kept, _ := f.keeper.Named(from); from != "" && cmp.Or(kept.Cluster, backup.SnapshotCluster(m.origin)) != s.cluster() {
+		if kept, _ := f.backups.Find(from); from != "" && cmp.Or(kept.Cluster, backup.SnapshotCluster(m.origin)) != s.cluster() {
 			shared = 1 // the snapshot's revisions say nothing about another cluster: all writes of that one count
 		}
 		// A board that returns later compares its data with the new cluster from this revision on.
@@ -149,13 +149,13 @@ func revisionsUntil(now time.Time) int64 {
 const newLog = 128 << 20
 
 // drop removes what was made beside the present data.
-func (r *remaking) drop(d *statedir.Dir) error {
-	*r = remaking{}
+func (r *recovery) drop(d *statedir.Dir) error {
+	*r = recovery{}
 	return d.DropBuilt()
 }
 
 // origin is what a snapshot that is taken now says about the fleet.
-func (f *fleet) origin(s *self) control.Origin {
+func (f *fleet) origin(s *board) control.Origin {
 	e := f.rotator.Epoch()
 	o := control.Origin{Format: snapshots.ManifestFormat, Fleet: f.profile.Cluster, Clusters: []string{},
 		Secrets: []string{e.Secret}, Replaced: f.rotator.Replaced()}
@@ -186,6 +186,6 @@ func (f *fleet) takeManifest(file string) (*control.Origin, error) {
 }
 
 // lookAtRestoreFile returns the facts about the snapshot beside the profile.
-func (f *fleet) lookAtRestoreFile(s *self) bootstrap.RestoreFile {
-	return f.restoreFile.Look(s.state, s.cluster(), s.board.Intent.FromFile())
+func (f *fleet) lookAtRestoreFile(s *board) bootstrap.RestoreFile {
+	return f.restoreFile.Facts(s.state, s.cluster(), s.record.Intent.FromFile())
 }

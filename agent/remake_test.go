@@ -13,26 +13,26 @@ import (
 // TestAnOrderToRecoverIsCalledOff: until the new data takes the place of the old one, nothing is lost by going back.
 func TestAnOrderToRecoverIsCalledOff(t *testing.T) {
 	s := newDir(t)
-	a := &Agent{self: self{dir: s, board: statedir.Record{ID: boardID("one"),
+	a := &Agent{board: board{dir: s, record: statedir.Record{ID: boardID("one"),
 		Record: bootstrap.Record{Life: "a1a1a1a1a1a1a1a1"}}}}
-	if why := a.callOff(); why == "" {
+	if why := a.cancelRecovery(); why == "" {
 		t.Error("an order that nobody gave was called off")
 	}
-	next := a.self.board
+	next := a.board.record
 	next.Intent = bootstrap.Intent{Do: bootstrap.IntentRecover, Cluster: "feed"}
-	if err := s.Keep(&a.self.board, next); err != nil {
+	if err := s.Keep(&a.board.record, next); err != nil {
 		t.Fatal(err)
 	}
 	put(t, s.Path("etcd", "member", "wal", "0.wal"), "log")
 	put(t, s.Path("etcd.next", "member", "wal", "0.wal"), "new")
-	a.self.board.Aside = &statedir.Aside{Remake: true}
-	if why := a.callOff(); why == "" || !wholefile.Exists(s.Path("etcd.next")) {
+	a.board.record.Aside = &statedir.Aside{Remake: true}
+	if why := a.cancelRecovery(); why == "" || !wholefile.Exists(s.Path("etcd.next")) {
 		t.Errorf("%q: it was called off while the new data takes its place", why)
 	}
-	a.self.board.Aside = nil
-	if why := a.callOff(); why != "" || a.self.board.Intent != (bootstrap.Intent{}) ||
-		onDisk(t, s).Intent != a.self.board.Intent {
-		t.Errorf("%q, intent %+v", why, a.self.board.Intent)
+	a.board.record.Aside = nil
+	if why := a.cancelRecovery(); why != "" || a.board.record.Intent != (bootstrap.Intent{}) ||
+		onDisk(t, s).Intent != a.board.record.Intent {
+		t.Errorf("%q, intent %+v", why, a.board.record.Intent)
 	}
 	if wholefile.Exists(s.Path("etcd.next")) || !wholefile.Exists(s.Path("etcd", "member", "wal", "0.wal")) {
 		t.Error("want the old data alone")

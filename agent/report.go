@@ -14,24 +14,24 @@ import (
 
 // reporter tells what this agent does, once until it changes: in the log and as events.
 type reporter struct {
-	log     zerolog.Logger
-	row     bootstrap.Row // of the decision that was logged last
-	held    bool          // that decision was to hold
-	hinted  bool          // a hint was logged in that row
-	failure string        // what the last effect failed of; "" if it worked
-	role    string        // that this board played last
-	warned  []bootstrap.Warning
-	sights  sights
-	events  *events.Log // keeps the same for `agent events`
+	log         zerolog.Logger
+	row         bootstrap.Row // of the decision that was logged last
+	held        bool          // that decision was to hold
+	hinted      bool          // a hint was logged in that row
+	failure     string        // what the last effect failed of; "" if it worked
+	role        string        // that this board played last
+	warned      []bootstrap.Warning
+	fleetEvents fleetEvents
+	events      *events.Log // keeps the same for `agent events`
 }
 
 // tellSystemd shows a decision in systemd's status line, and that the loop is alive.
-func (s *self) tellSystemd(act bootstrap.Action) {
+func (s *board) tellSystemd(act bootstrap.Action) {
 	if err := s.notify.Ready(); err != nil {
 		s.log.Warn().Err(err).Msg("systemd does not hear that the agent is ready")
 	}
 	_ = s.notify.Alive() // without systemd there is nobody to hear it
-	_ = s.notify.Status(statusLine(act, api.Texts(s.state.Warnings)))
+	_ = s.notify.Status(statusLine(act, api.WarningTexts(s.state.Warnings)))
 }
 
 // decided logs a decision when its row changes, when the board begins or ceases to hold, and at the first hint in a
@@ -71,11 +71,11 @@ func (r *reporter) plays(role string) {
 }
 
 // saw keeps what is new in the fleet.
-func (r *reporter) saw(v *api.Publication) {
+func (r *reporter) saw(v *api.View) {
 	if r.events == nil {
 		return
 	}
-	for _, e := range r.sights.news(v.State.Now, v.Sees()) {
+	for _, e := range r.fleetEvents.news(v.State.Now, v.FleetEvents()) {
 		r.events.Add(e)
 	}
 }

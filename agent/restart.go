@@ -9,16 +9,16 @@ import (
 	"muster/bootstrap"
 )
 
-// turnFor is how long the turn lasts unless it is given back: a restart of a slow
+// restartLockTTL is how long the turn lasts unless it is given back: a restart of a slow
 // board, and 1.5 of the longest election timeouts that a profile may ask for. A board
 // that does not come back is missed by then, and as long as a member is missed nobody
 // else goes.
-const turnFor = 75 * time.Second
+const restartLockTTL = 75 * time.Second
 
 // restart is what the agent knows of its own end.
 type restart struct {
 	wish   bootstrap.RestartWish
-	turn   bootstrap.Turn
+	lock   bootstrap.Turn
 	over   bool      // the agent is to end now
 	downBy time.Time // when a board that is stopped waits no longer; zero: it is not being stopped
 }
@@ -32,15 +32,15 @@ func (r *restart) ask(now time.Time, why string) {
 
 // reasonToRestart is what the owner reads.
 func reasonToRestart(version string) string {
-	if w := outlived(version); w != "" {
+	if w := replacedBinary(version); w != "" {
 		return w
 	}
 	return "its service has to be restarted"
 }
 
-// outlived says that this program is not the installed one any more, or "": after
+// replacedBinary says that this program is not the installed one any more, or "": after
 // an upgrade the kernel says that its file is gone (proc_pid_exe(5)).
-func outlived(version string) string {
+func replacedBinary(version string) string {
 	if file, err := os.Readlink("/proc/self/exe"); err != nil || !strings.HasSuffix(file, " (deleted)") {
 		return ""
 	}

@@ -88,10 +88,10 @@ func TestTurnIsKnownToEtcdOnly(t *testing.T) {
 		"something else": {has, outcome{action: bootstrap.Action{Do: bootstrap.Promote}, err: lost},
 			func(u bootstrap.Turn) bool { return u == has }},
 	} {
-		a := &Agent{operator: operator{chore: newChore()}, self: self{log: zerolog.Nop()},
-			restart: restart{turn: c.before}}
-		if a.operated(c.out); !c.want(a.restart.turn) {
-			t.Errorf("%s: %+v", name, a.restart.turn)
+		a := &Agent{changer: memberChanger{task: newTask()}, board: board{log: zerolog.Nop()},
+			restart: restart{lock: c.before}}
+		if a.handleChangeResult(c.out); !c.want(a.restart.lock) {
+			t.Errorf("%s: %+v", name, a.restart.lock)
 		}
 	}
 }
@@ -99,19 +99,19 @@ func TestTurnIsKnownToEtcdOnly(t *testing.T) {
 // TestTurnBeingReleasedIsNotHeld begins to give a turn back and does not wait for the answer.
 func TestTurnBeingReleasedIsNotHeld(t *testing.T) {
 	has := bootstrap.Turn{Until: time.Now().Add(time.Minute)}
-	a := &Agent{operator: operator{chore: newChore()}, self: self{log: zerolog.Nop()}, restart: restart{turn: has},
-		fleet: &fleet{watch: monitor.NewWatch("")}}
-	a.self.state.Now = time.Now()
-	defer a.operator.end()
+	a := &Agent{changer: memberChanger{task: newTask()}, board: board{log: zerolog.Nop()}, restart: restart{lock: has},
+		fleet: &fleet{monitor: monitor.NewCluster("")}}
+	a.board.state.Now = time.Now()
+	defer a.changer.end()
 	a.throughQuorum(t.Context(), bootstrap.Action{Do: bootstrap.TakeTurn})
-	if a.throughQuorum(t.Context(), bootstrap.Action{Do: bootstrap.ReleaseTurn}); a.restart.turn != has {
-		t.Fatalf("not begun, and yet the turn is %+v", a.restart.turn)
+	if a.throughQuorum(t.Context(), bootstrap.Action{Do: bootstrap.ReleaseTurn}); a.restart.lock != has {
+		t.Fatalf("not begun, and yet the turn is %+v", a.restart.lock)
 	}
-	a.operator.busy = false
-	<-a.operator.results
+	a.changer.busy = false
+	<-a.changer.results
 	if a.throughQuorum(t.Context(),
-		bootstrap.Action{Do: bootstrap.ReleaseTurn}); a.restart.turn != (bootstrap.Turn{Unknown: true}) {
-		t.Errorf("%+v", a.restart.turn)
+		bootstrap.Action{Do: bootstrap.ReleaseTurn}); a.restart.lock != (bootstrap.Turn{Unknown: true}) {
+		t.Errorf("%+v", a.restart.lock)
 	}
 }
 
@@ -145,8 +145,8 @@ func awaitRestarts(t *testing.T, fleet []*running, before map[string]time.Time) 
 func mustGiveTurnBack(t *testing.T, r *running) {
 	t.Helper()
 	c := r.etcd(t)
-	for deadline := time.Now().Add(turnFor / 2); ; time.Sleep(50 * time.Millisecond) {
-		_, err := c.TakeTurn(t.Context(), "1", turnFor)
+	for deadline := time.Now().Add(restartLockTTL / 2); ; time.Sleep(50 * time.Millisecond) {
+		_, err := c.TakeTurn(t.Context(), "1", restartLockTTL)
 		if err == nil {
 			return
 		}

@@ -14,11 +14,11 @@ import (
 // rotationHost applies a rotation to the certificates, the page and gossip.
 type rotationHost struct {
 	fleet *fleet
-	self  *self
+	self  *board
 }
 
 func (h rotationHost) Send(board string, payload []byte, kind string) {
-	h.fleet.agree.post(h.fleet.others.gossip, board, payload, kind)
+	h.fleet.agree.post(h.fleet.peers.gossip, board, payload, kind)
 }
 
 func (h rotationHost) Recertify(authority *profiles.Authority, save func() error) error {
@@ -41,24 +41,24 @@ func (h rotationHost) Use(p *profiles.Profile, keys discovery.Secrets) error {
 	if f.page != nil {
 		f.page.SetToken(api.PageToken(p))
 	}
-	if f.others.gossip == nil {
+	if f.peers.gossip == nil {
 		return nil
 	}
-	return f.others.gossip.SetSecrets(keys)
+	return f.peers.gossip.SetSecrets(keys)
 }
 
-// asSeen describes this board for the rotator.
-func (s *self) asSeen() rotation.SeenBoard {
-	return rotation.SeenBoard{ID: s.gossipID(), Life: s.board.Life, State: &s.state}
+// forRotation describes this board for the rotator.
+func (s *board) forRotation() rotation.Board {
+	return rotation.Board{ID: s.gossipID(), Life: s.record.Life, State: &s.state}
 }
 
 // secretFacts describes the secrets for the decision.
-func (f *fleet) secretFacts(r *supervisor.Runner) bootstrap.Secrets {
-	s := f.rotator.Facts(f.others.sightings())
+func (f *fleet) secretFacts(r *supervisor.Etcd) bootstrap.Secrets {
+	s := f.rotator.Facts(f.peers.sightings())
 	if r.Alive() {
 		s.Runs = f.etcdTrusts
 	}
-	s.Looks = f.others.gossip != nil && f.others.gossip.Looks()
+	s.Looks = f.peers.gossip != nil && f.peers.gossip.Looks()
 	return s
 }
 
@@ -67,5 +67,5 @@ func (a *Agent) advance(_ context.Context, act bootstrap.Action) error {
 	if act.Row != bootstrap.Late {
 		return a.fleet.rotator.Advance()
 	}
-	return a.fleet.rotator.CatchUp(a.fleet.others.sightings(), func() { a.runner.End(true) })
+	return a.fleet.rotator.CatchUp(a.fleet.peers.sightings(), func() { a.etcd.Stop(true) })
 }

@@ -54,7 +54,7 @@ func Run(ctx context.Context, c Config) error {
 		return err
 	}
 	var serving sync.WaitGroup
-	serving.Go(func() { sockets.Serve(ctx, a.server, c.RunDir, a.self.log) })
+	serving.Go(func() { sockets.Serve(ctx, a.server, c.RunDir, a.board.log) })
 	defer serving.Wait()
 	defer cancel()
 	if unusable != nil {
@@ -65,7 +65,7 @@ func Run(ctx context.Context, c Config) error {
 	if !a.restart.wish.Down {
 		if err != nil {
 			// No reason to stay away.
-			a.self.log.Error().Err(err).Msg("not all ended in order")
+			a.board.log.Error().Err(err).Msg("not all ended in order")
 		}
 		err = ErrRestart
 	}
@@ -74,16 +74,16 @@ func Run(ctx context.Context, c Config) error {
 
 // newAgent reads who this board is. With an error for which standsStill is true the agent is of use to standStill alone.
 func newAgent(c Config, s *statedir.Dir) (*Agent, error) {
-	a := &Agent{self: self{config: c, log: c.Log, dir: s, host: c.Name}, server: api.NewServer(),
-		reports: reporter{log: c.Log}, operator: operator{chore: newChore()}, cleaner: cleaner{chore: newChore()},
+	a := &Agent{board: board{config: c, log: c.Log, dir: s, host: c.Name}, server: api.NewServer(),
+		reports: reporter{log: c.Log}, changer: memberChanger{task: newTask()}, pruner: pruner{task: newTask()},
 		witness: witness{asked: map[string]time.Time{}}, slot: systemd.OpenSlot("local_endpoint")}
-	if _, err := a.self.readHost(); err != nil {
+	if _, err := a.board.readHost(); err != nil {
 		return nil, err
 	}
 	a.server.Started, a.server.Run = time.Now(), randomHex(4)
-	a.self.wear = wear{since: a.server.Started, before: etcd.Written()}
-	a.self.readHardware()
-	if a.self.hardware.BoardID() == "" {
+	a.board.wear = wear{since: a.server.Started, before: etcd.Written()}
+	a.board.readHardware()
+	if a.board.hardware.BoardID() == "" {
 		return nil, ErrNoIdentity
 	}
 	if err := s.CheckFormats(); err != nil {
@@ -92,78 +92,78 @@ func newAgent(c Config, s *statedir.Dir) (*Agent, error) {
 	var drawn bool
 	var err error
 	untouched := s.FoundUntouched(c.RunDir)
-	if a.self.board, drawn, err = s.Board(a.self.hardware); err != nil {
+	if a.board.record, drawn, err = s.Board(a.board.hardware); err != nil {
 		return a, fmt.Errorf("identity of this board: %w", err)
 	}
 	if drawn || untouched {
-		a.self.watched = a.self.board.Life
+		a.board.watched = a.board.record.Life
 	}
-	if a.self.board.Aside == nil {
-		if err := a.remaking.drop(a.self.dir); err != nil {
-			a.self.log.Warn().Err(err).Msg("the unfinished data of a new cluster was not removed")
+	if a.board.record.Aside == nil {
+		if err := a.recovery.drop(a.board.dir); err != nil {
+			a.board.log.Warn().Err(err).Msg("the unfinished data of a new cluster was not removed")
 		}
 	}
-	next := a.self.board
+	next := a.board.record
 	next.Seq++
-	if c.Profile != "" && !c.Restarted && a.self.board.Intent.Do == bootstrap.IntentLeft {
+	if c.Profile != "" && !c.Restarted && a.board.record.Intent.Do == bootstrap.IntentLeft {
 		// Its owner joins it again. A start alone, as after an upgrade, says nothing.
 		next.Intent = bootstrap.Intent{}
 	}
-	if err := s.Keep(&a.self.board, next); err != nil {
+	if err := s.Keep(&a.board.record, next); err != nil {
 		return nil, fmt.Errorf("identity of this board: %w", err)
 	}
-	a.self.patience = rand.N(time.Second)
-	a.restart.turn.Unknown = true
-	a.runner = supervisor.NewRunner(c.Child, a.self.log.With().Str("from", "etcd").Logger())
-	a.runner.Lock = s.Lock()
+	a.board.patience = rand.N(time.Second)
+	a.restart.lock.Unknown = true
+	a.etcd = supervisor.New(c.Child, a.board.log.With().Str("from", "etcd").Logger())
+	a.etcd.Lock = s.Lock()
 	if a.witness.Bearers, err = s.Bearers(); err != nil {
 		// It is learned again from the living.
-		a.self.log.Warn().Err(err).Msg("owners.json cannot be read; it will be relearned from the other boards")
+		a.board.log.Warn().Err(err).Msg("owners.json cannot be read; it will be relearned from the other boards")
 	}
-	a.ledger.Open(s, a.self.log)
-	a.self.storage = s.Storage(a.self.log)
-	a.self.measure()
+	a.ledger.Open(s, a.board.log)
+	a.board.storage = s.Storage(a.board.log)
+	a.board.measure()
 	a.profile = profileFile{path: placing.ProfilePath(c.ConfigDir), state: c.StateDir}
-	a.self.inspect()
-	a.self.was = s.Archive().FormerIDs(a.self.hardware, a.self.board.ID)
-	a.self.log.Info().Str("board", a.self.board.ID).Str("name", a.self.host).Str("version", c.Version).
+	a.board.inspect()
+	a.board.was = s.Archive().FormerIDs(a.board.hardware, a.board.record.ID)
+	a.board.log.Info().Str("board", a.board.record.ID).Str("name", a.board.host).Str("version", c.Version).
 		Msg("agent started")
 	return a, nil
 }
 
 // keepEvents lets events of earlier runs be read, and keeps those of this one.
 func (a *Agent) keepEvents() {
-	log, err := events.Open(a.self.dir.Path("events.jsonl"), a.server.Run)
+	log, err := events.Open(a.board.dir.Path("events.jsonl"), a.server.Run)
 	if err != nil {
-		a.self.log.Warn().Err(err).Msg("no events are kept")
+		a.board.log.Warn().Err(err).Msg("no events are kept")
 		return
 	}
-	a.reports.events, a.server.EventLog, a.reports.sights = log, log, recalled(log.After(0))
-	log.Add(control.Event{Kind: "agent", Name: "started", Text: "agent " + a.self.config.Version + " started"})
+	a.reports.events, a.server.EventLog, a.reports.fleetEvents = log, log, resumeFleetEvents(log.After(0))
+	log.Add(control.Event{Kind: "agent", Name: "started", Text: "agent " + a.board.config.Version + " started"})
 }
 
 // shutdown ends everything in order: leadership first, gossip after it, so that
 // the others still see this board until its member has let go.
 func (a *Agent) shutdown() error {
-	stopping := a.self.notify.Stopping()
+	stopping := a.board.notify.Stopping()
 	// First, or the rest of a turn that is being given back would free the others while
 	// etcd ends here.
-	operated := within(a.self.log, "a change through the quorum", endLimit, a.operator.end)
+	operated := within(a.board.log, "a change through the quorum", endLimit, a.changer.end)
 	// An etcd that even SIGKILL does not end still holds the lock on the state directory: the next agent waits for it.
-	stopped := within(a.self.log, "etcd", supervisor.ChildGrace+endLimit, a.runner.Stop)
-	cleared := within(a.self.log, "clearing the archive", endLimit, a.cleaner.end)
+	stopped := within(a.board.log, "etcd", supervisor.StopGrace+endLimit, a.etcd.Shutdown)
+	cleared := within(a.board.log, "clearing the archive", endLimit, a.pruner.end)
 	var closed error
 	if a.fleet != nil {
 		closed = a.fleet.close()
 	}
-	if a.self.watched == a.self.board.Life && a.self.owesSkip != a.self.board.Life {
-		if err := a.self.dir.LeaveUntouched(a.self.config.RunDir); err != nil {
-			a.self.log.Warn().Err(err).
+	if a.board.watched == a.board.record.Life && a.board.owesSkip != a.board.record.Life {
+		if err := a.board.dir.LeaveUntouched(a.board.config.RunDir); err != nil {
+			a.board.log.Warn().Err(err).
 				Msg("the next agent has to ask the other boards whether this disk is out of date")
 		}
 	}
-	a.self.log.Info().Msg("agent ended")
+	a.board.log.Info().Msg("agent ended")
 	a.reports.events.Add(control.Event{Kind: "agent", Name: "ended", Text: "agent ended in order"})
-	told := within(a.self.log, "writing events", endLimit, a.reports.events.Close)
+	told := within(a.board.log, "writing events", endLimit, a.reports.events.Close)
 	return errors.Join(stopping, operated, stopped, cleared, closed, told)
 }

@@ -15,9 +15,9 @@ import (
 	"muster/systemd"
 )
 
-// self is this board by itself: its machine, its record, the data on its disk, and what the loop has concluded. Its
+// board is this board by itself: its machine, its record, the data on its disk, and what the loop has concluded. Its
 // methods reach neither other boards nor the etcd that runs.
-type self struct {
+type board struct {
 	config   Config
 	log      zerolog.Logger
 	notify   systemd.Notifier
@@ -29,7 +29,7 @@ type self struct {
 	wear     wear
 	speed    statedir.DiskSpeed // of the disk below StateDir; zero: not known
 
-	board     statedir.Record
+	record    statedir.Record
 	patience  time.Duration // before this board proposes a plan once more
 	was       []string      // the IDs that this very machine had before, the last one last
 	watched   string        // the life that this agent has drawn, or whose member it or the agent before it has run
@@ -41,7 +41,7 @@ type self struct {
 
 // readHost follows the host's name, which an owner may set at any time, unless the agent was started with another one.
 // renamed reports whether it has changed.
-func (s *self) readHost() (renamed bool, err error) {
+func (s *board) readHost() (renamed bool, err error) {
 	if s.config.Name != "" {
 		return false, nil
 	}
@@ -57,7 +57,7 @@ func (s *self) readHost() (renamed bool, err error) {
 	return true, nil
 }
 
-func (s *self) readHardware() {
+func (s *board) readHardware() {
 	if s.config.Identity != "" {
 		s.hardware = hardware.Labelled(s.config.Identity)
 		return
@@ -72,7 +72,7 @@ func (s *self) readHardware() {
 
 // measure looks at what this board has to work with, and limits this process to its
 // share.
-func (s *self) measure() {
+func (s *board) measure() {
 	s.memory = boardMemory()
 	if own, _ := memoryShares(s.memory); own > 0 {
 		etcd.LimitMemory(own)
@@ -83,7 +83,7 @@ func (s *self) measure() {
 	}
 }
 
-func (s *self) cluster() string { return bootstrap.ClusterOf(s.state, s.disk, s.state.Plan) }
+func (s *board) cluster() string { return bootstrap.ClusterOf(s.state, s.disk, s.state.Plan) }
 
 // memberNameOf makes a member name out of a host name: what separates the
 // entries of initial-cluster, and what no certificate can carry, becomes '-'.

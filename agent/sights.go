@@ -7,21 +7,21 @@ import (
 	"muster/bootstrap"
 )
 
-// sights is what a board told last of its fleet, and what it has seen since. Keys are subjects of events.
-type sights struct {
+// fleetEvents is what a board told last of its fleet, and what it has seen since. Keys are subjects of events.
+type fleetEvents struct {
 	told  map[string]string
-	fresh map[string]sight
+	fresh map[string]pendingEvent
 }
 
-// sight is something that is not as it was told last.
-type sight struct {
+// pendingEvent is something that is not as it was told last.
+type pendingEvent struct {
 	what  string
 	since time.Time
 }
 
-// recalled goes on from what earlier runs told. Whatever was not well then is told again: nobody has watched since.
-func recalled(events []control.Event) sights {
-	s := sights{map[string]string{}, map[string]sight{}}
+// resumeFleetEvents goes on from what earlier runs told. Whatever was not well then is told again: nobody has watched since.
+func resumeFleetEvents(events []control.Event) fleetEvents {
+	s := fleetEvents{map[string]string{}, map[string]pendingEvent{}}
 	for _, e := range events {
 		switch about := e.Subject(); {
 		case e.Kind == string(bootstrap.Well):
@@ -35,7 +35,7 @@ func recalled(events []control.Event) sights {
 
 // news are those of the things that a board sees now which differ from what was told, and have for long enough. That
 // a board is well is no news if nothing else was ever told of it.
-func (s sights) news(now time.Time, seen []control.Event) []control.Event {
+func (s fleetEvents) news(now time.Time, seen []control.Event) []control.Event {
 	var news []control.Event
 	for _, e := range seen {
 		about, what := e.Subject(), e.Kind+" "+e.Name
@@ -45,7 +45,7 @@ func (s sights) news(now time.Time, seen []control.Event) []control.Event {
 			continue
 		}
 		if s.fresh[about].what != what {
-			s.fresh[about] = sight{what, now}
+			s.fresh[about] = pendingEvent{what, now}
 		}
 		if now.Sub(s.fresh[about].since) >= e.Lasted() {
 			s.told[about] = what

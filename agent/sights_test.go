@@ -37,7 +37,7 @@ func TestOnlyWhatLastsIsToldOfTheFleet(t *testing.T) {
 			for _, kind := range tt.before {
 				before = append(before, control.Event{Kind: kind, Name: "pi-2"})
 			}
-			s, start, got := recalled(before), time.Now(), []string(nil)
+			s, start, got := resumeFleetEvents(before), time.Now(), []string(nil)
 			board, writes := "", ""
 			for second := range 200 {
 				board, writes = cmp.Or(tt.board[second], board), cmp.Or(tt.writes[second], writes)

@@ -22,25 +22,25 @@ func standsStill(err error) bool {
 func (a *Agent) standStill(down <-chan struct{}, cause error) error {
 	a.clearSlot()
 	var restart <-chan time.Time
-	look := time.Tick(lookEvery)
+	look := time.Tick(diskRecheck)
 	for standsStill(cause) {
-		self := bootstrap.Self{Name: a.self.host, Damage: cause.Error()}
+		self := bootstrap.Self{Name: a.board.host, Damage: cause.Error()}
 		if errors.Is(cause, wholefile.ErrNewer) {
 			self.Damage, self.Newer = "", cause.Error()
 		}
-		a.self.state = bootstrap.Fold(a.self.state, bootstrap.Observation{Now: time.Now(), Self: self})
-		act := bootstrap.Decide(a.self.state)
-		a.self.tellSystemd(act)
-		a.reports.decided(act, a.self.state.Warnings)
-		a.self.state = a.self.state.Note(act)
+		a.board.state = bootstrap.Fold(a.board.state, bootstrap.Observation{Now: time.Now(), Self: self})
+		act := bootstrap.Decide(a.board.state)
+		a.board.tellSystemd(act)
+		a.reports.decided(act, a.board.state.Warnings)
+		a.board.state = a.board.state.Note(act)
 		a.publish(act)
 		select {
 		case <-down:
-			return a.self.notify.Stopping()
+			return a.board.notify.Stopping()
 		case <-restart:
 			return ErrRestart
 		case o := <-a.server.Orders:
-			if o.What != bootstrap.OrderRestart {
+			if o.Kind != bootstrap.OrderRestart {
 				o.Answer <- act.Why
 				break
 			}
@@ -48,9 +48,9 @@ func (a *Agent) standStill(down <-chan struct{}, cause error) error {
 			restart, look = time.After(answerTime), nil
 		case <-look:
 			if self.Newer != "" {
-				cause = a.self.dir.CheckFormats()
+				cause = a.board.dir.CheckFormats()
 			} else {
-				_, cause = a.self.dir.Identity()
+				_, cause = a.board.dir.Identity()
 			}
 		}
 	}

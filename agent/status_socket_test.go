@@ -54,7 +54,7 @@ func TestStatusSocketTakesNoOrders(t *testing.T) {
 		}
 	}
 	// Whoever keeps all its connections is in nobody's way but on this socket, and there not for long.
-	for range api.StatusReaders {
+	for range api.StatusConnections {
 		idle, err := net.Dial("unix", path)
 		if err != nil {
 			t.Fatal(err)

@@ -82,12 +82,12 @@ func park(t *testing.T, dir, identity string, at netip.Addr, profile string) *pa
 	return p
 }
 
-// turn is the loop's body.
-func (p *parked) turn() bootstrap.Action {
-	p.follow(p.ctx)
-	p.self.state = bootstrap.Fold(p.self.state, p.observe(time.Now()))
-	act := bootstrap.Decide(p.self.state)
-	p.self.state = p.self.state.Note(act)
+// pass is the loop's body.
+func (p *parked) pass() bootstrap.Action {
+	p.ensureFleet(p.ctx)
+	p.board.state = bootstrap.Fold(p.board.state, p.observe(time.Now()))
+	act := bootstrap.Decide(p.board.state)
+	p.board.state = p.board.state.Note(act)
 	p.act(p.ctx, act)
 	return act
 }
@@ -96,7 +96,7 @@ func (p *parked) turn() bootstrap.Action {
 func (p *parked) rest(t *testing.T) bootstrap.Action {
 	t.Helper()
 	for range 5 {
-		if act := p.turn(); act.Do != bootstrap.SetAside {
+		if act := p.pass(); act.Do != bootstrap.SetAside {
 			return act
 		}
 	}
@@ -128,19 +128,19 @@ func loadProfile(t *testing.T, path string) *profiles.Profile {
 }
 
 // startingEtcd returns a supervisor whose child stays in its start until it is stopped.
-func startingEtcd(t *testing.T, c etcd.Config) *supervisor.Runner {
-	r := supervisor.NewRunner(nil, zerolog.Nop())
+func startingEtcd(t *testing.T, c etcd.Config) *supervisor.Etcd {
+	r := supervisor.New(nil, zerolog.Nop())
 	r.Start(t.Context(), c, func(ctx context.Context) { <-ctx.Done() })
 	return r
 }
 
 // awaitEtcd passes the child's reports to the supervisor until the condition holds.
-func awaitEtcd(t *testing.T, r *supervisor.Runner, what string, ok func() bool) {
+func awaitEtcd(t *testing.T, r *supervisor.Etcd, what string, ok func() bool) {
 	t.Helper()
 	for late := time.After(time.Minute); !ok(); {
 		select {
 		case n := <-r.Reports:
-			r.Note(time.Now(), n)
+			r.Handle(time.Now(), n)
 		case <-late:
 			t.Fatalf("never %s; %+v", what, r.Facts(time.Now()))
 		}
@@ -150,12 +150,12 @@ func awaitEtcd(t *testing.T, r *supervisor.Runner, what string, ok func() bool) 
 // idleFleet returns a fleet whose parts exist and do not run.
 func idleFleet(t *testing.T) *fleet {
 	t.Helper()
-	s := &self{dir: newDir(t), config: Config{ConfigDir: t.TempDir()}}
-	f := &fleet{profile: loadProfile(t, loopbackProfile(t, 3, 3, loopback(t, 1)[0])), watch: monitor.NewWatch(""),
-		ledger: &lostwrites.Ledger{}, keeper: backup.NewKeeper(s.dir, s.apart(), s.log), restoreFile: backup.NewRestoreFile(s.dir, s.config.ConfigDir)}
-	f.auditor = lostwrites.NewAuditor(f.keeper, f.ledger)
+	s := &board{dir: newDir(t), config: Config{ConfigDir: t.TempDir()}}
+	f := &fleet{profile: loadProfile(t, loopbackProfile(t, 3, 3, loopback(t, 1)[0])), monitor: monitor.NewCluster(""),
+		ledger: &lostwrites.Ledger{}, backups: backup.New(s.dir, s.offline(), s.log), restoreFile: backup.NewRestoreFile(s.dir, s.config.ConfigDir)}
+	f.auditor = lostwrites.NewAuditor(f.backups, f.ledger)
 	var err error
-	if f.rotator, err = rotation.OpenRotator(s.dir, f.profile, rotationHost{f, s}, s.log); err != nil {
+	if f.rotator, err = rotation.Open(s.dir, f.profile, rotationHost{f, s}, s.log); err != nil {
 		t.Fatal(err)
 	}
 	return f

@@ -12,8 +12,8 @@ import (
 	"muster/internal/quote"
 )
 
-// troubles are what the agent finds wrong on this machine, for bootstrap to put beside what is wrong in the fleet.
-func (a *Agent) troubles() []bootstrap.Warning {
+// localWarnings are what the agent finds wrong on this machine, for bootstrap to put beside what is wrong in the fleet.
+func (a *Agent) localWarnings() []bootstrap.Warning {
 	var all []bootstrap.Warning
 	add := func(name, what, text string) {
 		if text != "" {
@@ -24,15 +24,15 @@ func (a *Agent) troubles() []bootstrap.Warning {
 		add("profile/boot", "a profile on the boot partition was not taken", a.profile.boot)
 	}
 	add(a.profile.warning.Name, a.profile.warning.What, a.profile.warning.Text)
-	add("disk/slow", "this board's disk is slow", a.self.speed.Warning())
-	add("archive", "the archive takes too much of the disk", a.cleaner.crowded)
-	if a.fleet != nil && a.fleet.others.gossip != nil {
+	add("disk/slow", "this board's disk is slow", a.board.speed.Warning())
+	add("archive", "the archive takes too much of the disk", a.pruner.crowded)
+	if a.fleet != nil && a.fleet.peers.gossip != nil {
 		add("gossip/full", "something keeps other boards from reaching this one",
-			crowd(a.fleet.others.gossip.Rejected(), time.Now()))
+			gossipFlood(a.fleet.peers.gossip.Rejected(), time.Now()))
 		add("gossip/crowded", "gossip shows more boards than this fleet can have",
-			ghosts(a.fleet.others.gossip.Crowded()))
+			tooManyBoards(a.fleet.peers.gossip.Crowded()))
 		add("newer-version/message", "other boards use a format that this version does not know",
-			a.fleet.others.newer.warning(time.Now()))
+			a.fleet.peers.newer.warning(time.Now()))
 	}
 	add("profile/open", "every user of this board can read the fleet's secret", openProfile(a.profile.path))
 	if a.fleet != nil {
@@ -40,8 +40,8 @@ func (a *Agent) troubles() []bootstrap.Warning {
 			strconv.IntSize))
 	}
 	if a.fleet != nil {
-		add("snapshot", "the last snapshot failed, or a voter has other data", a.fleet.keeper.Warning())
-		all = append(all, a.fleet.restoreFile.Warnings(a.self.state, a.self.cluster())...)
+		add("snapshot", "the last snapshot failed, or a voter has other data", a.fleet.backups.Warning())
+		all = append(all, a.fleet.restoreFile.Warnings(a.board.state, a.board.cluster())...)
 	}
 	if a.fleet != nil && a.fleet.endpoint != nil {
 		add("local-endpoint", "clients on this board cannot use the local endpoint", a.fleet.endpoint.Warning())
@@ -49,7 +49,7 @@ func (a *Agent) troubles() []bootstrap.Warning {
 	if a.fleet != nil && a.fleet.page != nil {
 		add("page", "this board's page cannot be shown", a.fleet.page.Warning())
 	}
-	if w := outlived(a.self.config.Version); w != "" && a.restart.wish.Since.IsZero() {
+	if w := replacedBinary(a.board.config.Version); w != "" && a.restart.wish.Since.IsZero() {
 		// Whoever installed it did not ask this agent, or not in time.
 		add("version", "the agent that runs is not the one installed",
 			w+"; `agent service restart` lets it take over when the cluster can do without this board")
@@ -57,8 +57,8 @@ func (a *Agent) troubles() []bootstrap.Warning {
 	return all
 }
 
-// ghosts tells that boards are passed over because there are more than most, or "".
-func ghosts(most int) string {
+// tooManyBoards tells that boards are passed over because there are more than most, or "".
+func tooManyBoards(most int) string {
 	if most == 0 {
 		return ""
 	}
@@ -67,8 +67,8 @@ func ghosts(most int) string {
 		"new secret", most)
 }
 
-// crowd names who keeps the gossip port busy, or "".
-func crowd(refused []discovery.Rejection, now time.Time) string {
+// gossipFlood names who keeps the gossip port busy, or "".
+func gossipFlood(refused []discovery.Rejection, now time.Time) string {
 	var from []string
 	for _, r := range refused {
 		if r.Why == discovery.TooMany && now.Sub(r.Last) < time.Minute {

@@ -20,13 +20,13 @@ func TestCrowdNamesWhoKeepsThePortBusy(t *testing.T) {
 	refused := func(host, why string, ago time.Duration) discovery.Rejection {
 		return discovery.Rejection{Address: netip.MustParseAddr(host), Why: why, Last: now.Add(-ago)}
 	}
-	got := crowd([]discovery.Rejection{refused("10.0.0.7", discovery.TooMany, time.Second),
+	got := gossipFlood([]discovery.Rejection{refused("10.0.0.7", discovery.TooMany, time.Second),
 		refused("10.0.0.8", discovery.TooMany, time.Hour),
 		refused("10.0.0.9", discovery.AnotherSecret, 0)}, now)
 	if !strings.HasPrefix(got, "10.0.0.7 opens") {
 		t.Errorf("%q", got)
 	}
-	if got := crowd(nil, now); got != "" {
+	if got := gossipFlood(nil, now); got != "" {
 		t.Errorf("nobody is refused, and %q", got)
 	}
 }
@@ -51,16 +51,16 @@ func TestOwnerIsToldOfTheArchiveOnce(t *testing.T) {
 	said := &lines{}
 	a := &Agent{reports: reporter{log: zerolog.New(said)}}
 	for range 2 {
-		a.cleaner.busy = true
-		a.cleaner.cleared(outcome{warning: "the archive holds much"}, zerolog.Nop())
-		a.reports.warn(a.troubles())
+		a.pruner.busy = true
+		a.pruner.done(outcome{warning: "the archive holds much"}, zerolog.Nop())
+		a.reports.warn(a.localWarnings())
 	}
-	if got := api.Texts(a.troubles()); a.cleaner.busy || !slices.Contains(got, "the archive holds much") ||
+	if got := api.WarningTexts(a.localWarnings()); a.pruner.busy || !slices.Contains(got, "the archive holds much") ||
 		strings.Count(said.String(), "holds much") != 1 {
 		t.Errorf("warnings %q, said %s", got, said)
 	}
-	a.cleaner.cleared(outcome{}, zerolog.Nop())
-	a.reports.warn(a.troubles())
+	a.pruner.done(outcome{}, zerolog.Nop())
+	a.reports.warn(a.localWarnings())
 	if len(a.reports.warned) > 0 || !strings.Contains(said.String(), "resolved: the archive takes too much") {
 		t.Errorf("afterwards: %q, said %s", a.reports.warned, said)
 	}

@@ -46,15 +46,15 @@ func TestWearOfAStandby(t *testing.T) {
 // TestWearCountsEveryProcessOnce: a running etcd tells of itself, and the kernel tells of those that have ended.
 func TestWearCountsEveryProcessOnce(t *testing.T) {
 	const told, byAnEnded = 300e6, 1200e6
-	a := &Agent{self: self{dir: newDir(t)}, runner: supervisor.NewRunner(nil, zerolog.Nop())}
-	a.self.wear = wear{since: time.Now().Add(-2 * time.Hour), before: etcd.Written()}
-	a.childNews(supervisor.ChildReport{Event: etcd.Event{Kind: etcd.EventDisk, Written: told}})
-	if got, known := a.self.wear.perDay(); !known || got < 12*told*0.99 || got > 12*told*1.01 {
+	a := &Agent{board: board{dir: newDir(t)}, etcd: supervisor.New(nil, zerolog.Nop())}
+	a.board.wear = wear{since: time.Now().Add(-2 * time.Hour), before: etcd.Written()}
+	a.handleEtcdReport(supervisor.Report{Event: etcd.Event{Kind: etcd.EventDisk, Written: told}})
+	if got, known := a.board.wear.perDay(); !known || got < 12*told*0.99 || got > 12*told*1.01 {
 		t.Errorf("while etcd runs: %d bytes a day, %v; want 12 times those of two hours", got, known)
 	}
-	a.self.wear.before -= byAnEnded // as if the kernel's count had grown
-	a.childNews(supervisor.ChildReport{Exit: &etcd.Exit{Kind: etcd.ExitKilled}})
-	if got, known := a.self.wear.perDay(); !known || got < 12*byAnEnded*0.99 || got > 12*byAnEnded*1.01 {
+	a.board.wear.before -= byAnEnded // as if the kernel's count had grown
+	a.handleEtcdReport(supervisor.Report{Exit: &etcd.Exit{Kind: etcd.ExitKilled}})
+	if got, known := a.board.wear.perDay(); !known || got < 12*byAnEnded*0.99 || got > 12*byAnEnded*1.01 {
 		t.Errorf("after its end: %d bytes a day, %v; want 12 times those of two hours", got, known)
 	}
 }

@@ -13,7 +13,7 @@ type witness struct {
 }
 
 // learn keeps what a reading of the quorum and the badges of others tell of the members of this board's cluster.
-func (w *witness) learn(o *bootstrap.Observation, s *self) {
+func (w *witness) learn(o *bootstrap.Observation, s *board) {
 	if !w.Learn(o, s.cluster()) {
 		return
 	}
@@ -46,7 +46,7 @@ func (w *witness) askRecall(s bootstrap.State, f *fleet) {
 			continue
 		}
 		w.asked[board] = s.Now
-		f.tell(board, recallMessage{Recall: recallAsk}, "recall ask")
+		f.send(board, recallMessage{Recall: recallAsk}, "recall ask")
 	}
 }
 
@@ -55,14 +55,14 @@ func (f *fleet) spreadLedger() {
 	known, news := f.ledger.Outgoing()
 	if !known.Equal(f.agree.ledger) {
 		f.agree.ledger = known
-		f.agree.share(f.others.gossip)
+		f.agree.share(f.peers.gossip)
 	}
 	if !news {
 		return
 	}
-	for _, p := range f.others.peers() {
+	for _, p := range f.peers.list() {
 		if p.Alive {
-			f.tell(p.ID, recallMessage{Recall: recallLedger, Ledger: known}, "ledger")
+			f.send(p.ID, recallMessage{Recall: recallLedger, Ledger: known}, "ledger")
 		}
 	}
 }

@@ -32,7 +32,7 @@ func TestAnswersAreKept(t *testing.T) {
 	later.Log.Index = 9
 	for _, in := range []discovery.Message{answerOf(t, "c", first), answerOf(t, "b", first), answerOf(t, "c", later),
 		{From: "d", Payload: []byte(`{"recall":"nobody knows this one"}`)}, {From: "d", Payload: []byte("junk")}} {
-		a.received(in)
+		a.handleMessage(in)
 	}
 	want := []bootstrap.Recall{{Board: "b", Bearers: []bootstrap.Bearer{first}, Saw: []string{"m"}},
 		{Board: "c", Bearers: []bootstrap.Bearer{later}, Saw: []string{"m"}}}
@@ -46,16 +46,16 @@ func TestAnswersAreKept(t *testing.T) {
 // TestMarksAreSeldomWritten bounds how often owners.json is written while logs grow, and
 // how long what was shown may wait for it.
 func TestMarksAreSeldomWritten(t *testing.T) {
-	a := &Agent{self: self{dir: newDir(t), log: zerolog.Nop(), disk: bootstrap.Disk{Cluster: "c", Member: "m1"}},
-		runner: supervisor.NewRunner(nil, zerolog.Nop())}
+	a := &Agent{board: board{dir: newDir(t), log: zerolog.Nop(), disk: bootstrap.Disk{Cluster: "c", Member: "m1"}},
+		etcd: supervisor.New(nil, zerolog.Nop())}
 	now, index := time.Now(), uint64(100)
 	look := func(after time.Duration) uint64 {
 		now = now.Add(after)
 		o := bootstrap.Observation{Now: now, Peers: []bootstrap.Peer{{ID: "b", Life: "b1", Alive: true, Data: true,
 			Cluster: "c", Member: "m2", Role: "voter",
 			Log: bootstrap.Mark{Term: 2, Index: index}}}}
-		a.witness.learn(&o, &a.self)
-		kept, err := a.self.dir.Bearers()
+		a.witness.learn(&o, &a.board)
+		kept, err := a.board.dir.Bearers()
 		if err != nil || o.Bearers[0].Log.Index != index {
 			t.Fatalf("%v, known is %+v", err, o.Bearers)
 		}
@@ -75,7 +75,7 @@ func TestMarksAreSeldomWritten(t *testing.T) {
 	if got := look(15 * time.Second); got != 300 {
 		t.Errorf("after a quiet time the disk says %d", got)
 	}
-	put(t, a.self.dir.Path("owners.json"), `[{"Member":"m2","Log":{"index":7}}]`)
+	put(t, a.board.dir.Path("owners.json"), `[{"Member":"m2","Log":{"index":7}}]`)
 	if got := look(time.Hour); got != 7 {
 		t.Errorf("written with nothing new: %d", got)
 	}

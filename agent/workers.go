@@ -31,15 +31,15 @@ func (all *workers) begin(part string, run func()) {
 // operationLimit bounds one change through the quorum, reads included.
 const operationLimit = 8 * time.Second
 
-// chore is work beside the loop, one piece at a time: it may take seconds.
-type chore struct {
+// task is work beside the loop, one piece at a time: it may take seconds.
+type task struct {
 	busy    bool // the loop's
 	results chan outcome
 	cancel  context.CancelFunc // of what is under way
 	workers sync.WaitGroup
 }
 
-func newChore() chore { return chore{results: make(chan outcome, 1), cancel: func() {}} }
+func newTask() task { return task{results: make(chan outcome, 1), cancel: func() {}} }
 
 // outcome is what came of one operation.
 type outcome struct {
@@ -57,7 +57,7 @@ type outcome struct {
 
 // begin starts work unless some is under way already, and says whether it did: what
 // is decided is decided again as long as it is needed.
-func (o *chore) begin(ctx context.Context, work func(context.Context) outcome) bool {
+func (o *task) begin(ctx context.Context, work func(context.Context) outcome) bool {
 	if o.busy {
 		return false
 	}
@@ -72,7 +72,7 @@ func (o *chore) begin(ctx context.Context, work func(context.Context) outcome) b
 }
 
 // end waits for what is under way, and does not let it take its time.
-func (o *chore) end() error {
+func (o *task) end() error {
 	o.cancel()
 	o.workers.Wait()
 	return nil

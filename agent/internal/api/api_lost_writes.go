@@ -20,7 +20,7 @@ func (s *Server) DismissLostWrites(_ context.Context, archive string) error {
 }
 
 // lostWrites are the open reports, for the status.
-func (v *Publication) lostWrites() []control.LostWrites {
+func (v *View) lostWrites() []control.LostWrites {
 	all := []control.LostWrites{}
 	for _, w := range v.State.Ledger.Open() {
 		out := control.LostWrites{Board: w.Board, Name: w.Name, Archive: w.Archive}

@@ -12,8 +12,8 @@ import (
 )
 
 // issuing is the present publication of a board that can issue certificates.
-func (s *Server) issuing() (*Publication, error) {
-	v, err := s.seen()
+func (s *Server) issuing() (*View, error) {
+	v, err := s.awaitView()
 	switch {
 	case err != nil:
 		return nil, err
@@ -26,7 +26,7 @@ func (s *Server) issuing() (*Publication, error) {
 }
 
 // administer is issuing, with a client that may change the users of etcd.
-func (s *Server) administer() (*Publication, *etcd.Client, error) {
+func (s *Server) administer() (*View, *etcd.Client, error) {
 	v, err := s.issuing()
 	if err != nil {
 		return nil, nil, err
@@ -40,7 +40,7 @@ func (s *Server) administer() (*Publication, *etcd.Client, error) {
 
 // Certificates lists what was issued to applications, on any board.
 func (s *Server) Certificates(context.Context) ([]control.Certificate, error) {
-	v, err := s.seen()
+	v, err := s.awaitView()
 	if err != nil || v.Issuer == nil {
 		return []control.Certificate{}, err
 	}
@@ -80,7 +80,7 @@ func (s *Server) IssueCertificate(ctx context.Context, app control.Application) 
 	out.Controlled = on
 	// So that any board can revoke it. Those that do not hear of it now do when they next exchange their state.
 	known, _ := v.Issuer.Known()
-	_, _ = s.tellAll(ctx, known)
+	_, _ = s.askAll(ctx, known)
 	return out, nil
 }
 
@@ -95,7 +95,7 @@ func (s *Server) RevokeCertificates(ctx context.Context, name string) (control.R
 		return control.Revoked{}, fmt.Errorf("revoke certificates of %s: %w", name, err)
 	}
 	known, _ := v.Issuer.Known()
-	said, err := s.tellAll(ctx, known)
+	said, err := s.askAll(ctx, known)
 	if err != nil {
 		return control.Revoked{}, err
 	}
@@ -114,12 +114,12 @@ func (s *Server) RevokeCertificates(ctx context.Context, name string) (control.R
 	}
 	running, older := v.unreachedMembers(members)
 	return control.Revoked{Certificates: had, Older: append(said.Older, older...),
-		Unconfirmed: append(behind(said, known.Refused()), slices.Concat(running, older)...)}, nil
+		Unconfirmed: append(unconfirmed(said, known.Refused()), slices.Concat(running, older)...)}, nil
 }
 
-// behind names the boards that are on and have not said that they refuse so many certificates: those that are silent,
+// unconfirmed names the boards that are on and have not said that they refuse so many certificates: those that are silent,
 // and those whose version knows of none.
-func behind(said control.Reports, refused int) []string {
+func unconfirmed(said control.Reports, refused int) []string {
 	names := append([]string{}, slices.Concat(said.Silent, said.Older)...)
 	for _, r := range said.Boards {
 		if r.Refused == nil || *r.Refused < refused {
@@ -185,7 +185,7 @@ func (s *Server) SwitchAccess(ctx context.Context, on bool) (control.Switched, e
 		return control.Switched{}, fmt.Errorf("%w: these boards have an older version of Muster that access control "+
 			"would shut out; upgrade them first: %s", control.ErrRefused, strings.Join(append(said.Older, off...), ", "))
 	}
-	if old := behind(said, 0); len(old) > 0 {
+	if old := unconfirmed(said, 0); len(old) > 0 {
 		return control.Switched{}, fmt.Errorf("%w: these boards did not answer, or have an older version that access "+
 			"control would shut out: %s", control.ErrRefused, strings.Join(old, ", "))
 	}

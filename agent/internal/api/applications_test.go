@@ -22,7 +22,7 @@ func TestBoardsThatAreBehind(t *testing.T) {
 		"one is late":   {control.Reports{Boards: []control.Report{board("a", new(2)), board("b", new(1))}}, 2, b},
 		"one is off":    {control.Reports{Boards: []control.Report{board("a", new(0))}, Gone: b}, 0, nil},
 	} {
-		if got := behind(c.said, c.refused); !slices.Equal(got, c.want) {
+		if got := unconfirmed(c.said, c.refused); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}

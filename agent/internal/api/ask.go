@@ -56,16 +56,16 @@ func (c *connections) keep(t monitor.Target, client *etcd.Client) {
 	})
 }
 
-// answer is what the cluster said when it was asked: the member list by a
+// clusterAnswer is what the cluster said when it was asked: the member list by a
 // linearizable read, and each member about itself.
-type answer struct {
+type clusterAnswer struct {
 	quorum bool
 	list   etcd.MemberList
 	each   []*etcd.Status // by the order of the list; nil where a member did not answer
 }
 
 // status joins what the cluster said with this publication.
-func (v *Publication) status(said answer) control.Status {
+func (v *View) status(said clusterAnswer) control.Status {
 	out := control.Status{Board: v.board(), Fleet: v.fleet(), Cluster: v.cluster(), Boards: v.boards(),
 		Backup: v.backup(), Margin: v.margin(said.quorum), Next: v.next(), LostWrites: v.lostWrites()}
 	out.Cluster.Quorum = &said.quorum
@@ -84,10 +84,10 @@ func (v *Publication) status(said answer) control.Status {
 	return out
 }
 
-func (v *Publication) ask(ctx context.Context, kept *connections) answer {
+func (v *View) queryCluster(ctx context.Context, kept *connections) clusterAnswer {
 	t := v.Target
 	if len(t.Endpoints) == 0 {
-		return answer{}
+		return clusterAnswer{}
 	}
 	if c := kept.take(t); c != nil {
 		if said := askCluster(ctx, c, t.Cluster, memberTimeout); said.quorum {
@@ -99,7 +99,7 @@ func (v *Publication) ask(ctx context.Context, kept *connections) answer {
 	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: t.Endpoints, CA: t.Files.CA, Cert: t.Files.Cert, Key: t.Files.Key,
 		RequestTimeout: statusTimeout})
 	if err != nil {
-		return answer{}
+		return clusterAnswer{}
 	}
 	said := askCluster(ctx, c, t.Cluster, statusTimeout)
 	if !said.quorum {
@@ -111,14 +111,14 @@ func (v *Publication) ask(ctx context.Context, kept *connections) answer {
 }
 
 // askCluster asks for the member list, for which it waits no longer than limit, and then every member.
-func askCluster(ctx context.Context, c *etcd.Client, cluster string, limit time.Duration) answer {
+func askCluster(ctx context.Context, c *etcd.Client, cluster string, limit time.Duration) clusterAnswer {
 	reading, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	list, err := c.Members(reading)
 	if err != nil || list.ClusterID != cluster {
-		return answer{}
+		return clusterAnswer{}
 	}
-	return answer{quorum: true, list: list, each: askEach(ctx, c, list.Members)}
+	return clusterAnswer{quorum: true, list: list, each: askEach(ctx, c, list.Members)}
 }
 
 // askEach asks every member about itself, all at once.
@@ -143,7 +143,7 @@ func askEach(ctx context.Context, c *etcd.Client, list []etcd.Member) []*etcd.St
 
 // newest fills in term and revision, and returns the leader's ID: the answer of
 // the highest term knows the present one.
-func (a answer) newest(c *control.Cluster) (leader string) {
+func (a clusterAnswer) newest(c *control.Cluster) (leader string) {
 	for _, s := range a.each {
 		if s == nil {
 			continue
@@ -160,7 +160,7 @@ func (a answer) newest(c *control.Cluster) (leader string) {
 
 // member joins one row of the list with what the member says and with its
 // board. A member that does not answer in time is not healthy.
-func (v *Publication) member(m etcd.Member, said *etcd.Status, leader string) control.Member {
+func (v *View) member(m etcd.Member, said *etcd.Status, leader string) control.Member {
 	healthy := said != nil && len(said.Errors) == 0 && said.Leader != ""
 	row := control.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: orEmpty(m.ClientURLs),
 		Learner: m.Learner,

@@ -21,25 +21,25 @@ import (
 // An owner can ask any board for all others: it passes the question on, and each answers for itself.
 
 const (
-	consultLimit = 3 * time.Second // for all answers
-	eventsTold   = 40              // how many of its events a board tells
+	questionTimeout = 3 * time.Second // for all answers
+	eventsReported  = 40              // how many of its events a board tells
 )
 
 // Reports asks all living boards how they are.
-func (s *Server) Reports(ctx context.Context) (control.Reports, error) { return s.tellAll(ctx, nil) }
+func (s *Server) Reports(ctx context.Context) (control.Reports, error) { return s.askAll(ctx, nil) }
 
-// tellAll is Reports, and tells the boards of certificates before they answer.
-func (s *Server) tellAll(ctx context.Context, certificates applications.Register) (control.Reports, error) {
-	v, err := s.seen()
+// askAll is Reports, and tells the boards of certificates before they answer.
+func (s *Server) askAll(ctx context.Context, certificates applications.Register) (control.Reports, error) {
+	v, err := s.awaitView()
 	if err != nil {
 		return control.Reports{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, consultLimit)
+	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
 	defer cancel()
-	q := Consult{Number: rand.Uint64(), At: time.Now(), Asked: make(chan []string, 1),
+	q := Question{Number: rand.Uint64(), At: time.Now(), Asked: make(chan []string, 1),
 		Answers: make(chan control.Report, len(v.Peers)+1), Certificates: certificates}
 	select {
-	case s.Consults <- q:
+	case s.Questions <- q:
 	case <-ctx.Done():
 		return control.Reports{}, errors.New("the agent is busy; try again")
 	}
@@ -58,14 +58,14 @@ func (s *Server) tellAll(ctx context.Context, certificates applications.Register
 			open = false
 		}
 	}
-	return s.publication.Load().reports(reports, asked, s.Report()), nil
+	return s.view.Load().reports(reports, asked, s.Report()), nil
 }
 
 // reports puts the answers in order, and names who gave none.
-func (v *Publication) reports(answers []control.Report, silent []string, own control.Report) control.Reports {
+func (v *View) reports(answers []control.Report, silent []string, own control.Report) control.Reports {
 	unique := bootstrap.BoardNames(v.State)
 	slices.SortFunc(answers, func(a, b control.Report) int { return cmp.Compare(a.Name, b.Name) })
-	out := control.Reports{From: own.Name, Boards: append([]control.Report{own}, answers...), Certificates: v.lent(),
+	out := control.Reports{From: own.Name, Boards: append([]control.Report{own}, answers...), Certificates: v.externalCertificates(),
 		Older: v.olderBoards()}
 	if v.Profile != nil {
 		out.Cluster = v.Profile.Cluster
@@ -90,8 +90,8 @@ func (v *Publication) reports(answers []control.Report, silent []string, own con
 	return out
 }
 
-// lent are the certificates that applications on other machines have, which no board renews.
-func (v *Publication) lent() []control.Certificate {
+// externalCertificates are the certificates that applications on other machines have, which no board renews.
+func (v *View) externalCertificates() []control.Certificate {
 	out := []control.Certificate{}
 	if v.Issuer == nil {
 		return out
@@ -106,10 +106,10 @@ func (v *Publication) lent() []control.Certificate {
 
 // Report is how this board is.
 func (s *Server) Report() control.Report {
-	v := s.publication.Load()
+	v := s.view.Load()
 	b := v.board()
 	r := control.Report{Board: b.ID, Name: b.Name, Host: v.State.Self.Name, Role: b.Role, State: b.State, Why: b.Why,
-		Hint: b.Hint, Standing: v.own(bootstrap.BoardNames(v.State)).Standing, Version: b.Version, Disk: b.Disk, Room: room(v.Dir),
+		Hint: b.Hint, Standing: v.own(bootstrap.BoardNames(v.State)).Standing, Version: b.Version, Disk: b.Disk, Room: freeSpace(v.Dir),
 		Clock: time.Now()}
 	for _, w := range v.State.Warnings {
 		r.Warnings = append(r.Warnings, control.Warning{ID: w.Name, Text: w.Text})
@@ -131,12 +131,12 @@ func (s *Server) Report() control.Report {
 	r.LastEntry, r.NotVoting, r.Certificate = v.lastEntry(), bootstrap.NotVoting(v.State), v.certificate()
 	// What it saw of others they tell themselves.
 	events := slices.DeleteFunc(s.EventLog.After(0), func(e control.Event) bool { return e.Subject() != "" })
-	r.Events = events[max(len(events)-eventsTold, 0):]
+	r.Events = events[max(len(events)-eventsReported, 0):]
 	return r
 }
 
 // lastEntry is that of the log here, if a new cluster may be made from this data: nil if not, or if it cannot be read.
-func (v *Publication) lastEntry() *bootstrap.Mark {
+func (v *View) lastEntry() *bootstrap.Mark {
 	if !bootstrap.Survives(v.State) {
 		return nil
 	}
@@ -148,8 +148,8 @@ func (v *Publication) lastEntry() *bootstrap.Mark {
 }
 
 // certificate tells how long this board's certificates are valid; nil if it has none, or that cannot be read.
-func (v *Publication) certificate() *control.Validity {
-	out := &control.Validity{Trouble: v.Trouble}
+func (v *View) certificate() *control.Validity {
+	out := &control.Validity{Trouble: v.CertificateError}
 	if out.Trouble == "" && v.Issuer != nil {
 		out.Trouble = v.Issuer.Trouble()
 	}
@@ -163,8 +163,8 @@ func (v *Publication) certificate() *control.Validity {
 	return out
 }
 
-// room is how much is free on the disk of a directory, in bytes; nil if the kernel does not say.
-func room(dir string) *int64 {
+// freeSpace is how much is free on the disk of a directory, in bytes; nil if the kernel does not say.
+func freeSpace(dir string) *int64 {
 	var disk unix.Statfs_t
 	if err := unix.Statfs(dir, &disk); err != nil {
 		return nil

@@ -12,16 +12,16 @@ import (
 // answers.
 func TestReportsNameEveryBoard(t *testing.T) {
 	s := NewServer()
-	v := &Publication{Dir: t.TempDir()}
+	v := &View{Dir: t.TempDir()}
 	v.State.Self.ID, v.State.Self.Name = "a", "pi-1"
 	for i, id := range []string{"b", "c", "d", "e", "f"} {
 		v.State.Peers = append(v.State.Peers, bootstrap.Peer{ID: id, Name: "pi-" + string("23456"[i]), Alive: id < "e",
 			Role: "voter", Member: "member of " + id})
 	}
 	v.State.Cluster.Members = []bootstrap.Member{{ID: "member of b"}, {ID: "member of e"}} // another has the seat of f
-	s.Show(v)
+	s.Publish(v)
 	go func() {
-		q := <-s.Consults
+		q := <-s.Questions
 		answers := q.Answers
 		q.Asked <- []string{"b", "c", "d"}
 		for _, board := range []string{"c", "c", "stranger", "b"} {

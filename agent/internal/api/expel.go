@@ -14,7 +14,7 @@ import (
 
 // Expel gives the fleet another secret without some boards, and tells who gets it.
 func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Followers, refusal string, err error) {
-	v, err := s.seen()
+	v, err := s.awaitView()
 	if err != nil {
 		return who, "", err
 	}
@@ -27,7 +27,7 @@ func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 				out, found = append(out, id), found+1
 			}
 		}
-		_, met := v.Met[board]
+		_, met := v.PeerKeys[board]
 		switch {
 		case found > 1:
 			return who, fmt.Sprintf("several boards are called %s; name the one to expel by its ID", board), nil
@@ -48,29 +48,29 @@ func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 		return list
 	}
 	if slices.Contains(out, v.State.Self.ID) {
-		refusal, err = s.passExpulsion(ctx, v.State, PassedExpulsion{Check: e.Check, Boards: out})
+		refusal, err = s.forwardExpulsion(ctx, v.State, ForwardedExpulsion{Check: e.Check, Boards: out})
 	} else {
-		refusal, err = s.ask(ctx, Order{What: bootstrap.OrderExpel, Check: e.Check, Expelled: out})
+		refusal, err = s.submit(ctx, Order{Kind: bootstrap.OrderExpel, Check: e.Check, Expelled: out})
 	}
 	who = control.Followers{Follow: named(follow), Behind: named(behind), Renewed: map[string]time.Time{}}
 	for _, id := range follow {
-		if at := v.Met[id].Changed; !at.IsZero() {
+		if at := v.PeerKeys[id].Changed; !at.IsZero() {
 			who.Renewed[unique[id]] = at
 		}
 	}
 	return who, refusal, err
 }
 
-// PassedExpulsion is an order to expel on its way from a board that it names to one that stays.
-type PassedExpulsion struct {
+// ForwardedExpulsion is an order to expel on its way from a board that it names to one that stays.
+type ForwardedExpulsion struct {
 	Check  bool     `json:"check"`
 	Boards []string `json:"boards"` // by ID
 }
 
-const StillLooks = "the board that would draw the new secret has only just started; give the order again"
+const JustStarted = "the board that would draw the new secret has only just started; give the order again"
 
-// passExpulsion has another board draw the next secret, which this board must never see.
-func (s *Server) passExpulsion(ctx context.Context, state bootstrap.State, e PassedExpulsion) (string, error) {
+// forwardExpulsion has another board draw the next secret, which this board must never see.
+func (s *Server) forwardExpulsion(ctx context.Context, state bootstrap.State, e ForwardedExpulsion) (string, error) {
 	stays := func(p bootstrap.Peer) bool {
 		return p.Alive && !slices.Contains(e.Boards, p.ID) && (p.Role == "voter" || p.Role == "standby")
 	}
@@ -84,15 +84,15 @@ func (s *Server) passExpulsion(ctx context.Context, state bootstrap.State, e Pas
 		return "no board that stays in the fleet is on; switch one on, and give the order there", nil
 	}
 	name := bootstrap.BoardNames(state)[state.Peers[i].ID]
-	q := Consult{To: state.Peers[i].ID, Expel: &e}
-	refusal, err := s.pass(ctx, q)
-	for tries := 0; refusal == StillLooks && tries < 10; tries++ {
+	q := Question{To: state.Peers[i].ID, Expel: &e}
+	refusal, err := s.forward(ctx, q)
+	for tries := 0; refusal == JustStarted && tries < 10; tries++ {
 		select {
 		case <-ctx.Done():
 			return "", ctx.Err()
 		case <-time.After(time.Second):
 		}
-		refusal, err = s.pass(ctx, q)
+		refusal, err = s.forward(ctx, q)
 	}
 	if errors.Is(err, errUnanswered) {
 		err = fmt.Errorf("%s was asked to draw the new secret and did not answer; give the order there", name)

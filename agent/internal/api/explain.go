@@ -13,10 +13,10 @@ import (
 const maxStrangers = 3
 
 // explain tells what the present decision rests on, fact by fact.
-func (v *Publication) explain() control.Explanation {
+func (v *View) explain() control.Explanation {
 	s, a := v.State, v.Action
 	e := control.Explanation{Board: bootstrap.BoardNames(s)[s.Self.ID], State: string(a.Row), Why: a.Why, Hint: a.Hint,
-		WaitsFor: orEmpty(a.WaitsFor), Since: v.shown(s.Since), Margin: v.margin(true), Next: v.next()}
+		WaitsFor: orEmpty(a.WaitsFor), Since: v.wallClock(s.Since), Margin: v.margin(true), Next: v.next()}
 	e.Saw = append(e.Saw, profileSeen(s), addressSeen(s), boardsSeen(s), diskSeen(s), planSeen(s), etcdSeen(s),
 		quorumSeen(s))
 	for i, x := range s.Strangers {
@@ -27,7 +27,7 @@ func (v *Publication) explain() control.Explanation {
 		}
 		e.Saw = append(e.Saw, strangerSeen(x, s.Want.Cluster))
 	}
-	e.Saw = append(e.Saw, Texts(s.Warnings)...)
+	e.Saw = append(e.Saw, WarningTexts(s.Warnings)...)
 	return e
 }
 

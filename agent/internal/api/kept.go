@@ -10,10 +10,10 @@ import (
 // What a publication says of the snapshots in the fleet.
 
 // snapshots are those of this board, and the newest of each other living one.
-func (v *Publication) snapshots() control.Snapshots {
+func (v *View) snapshots() control.Snapshots {
 	all := control.Snapshots{Here: []control.Snapshot{}, Elsewhere: []control.KeptBy{}, Older: v.olderBoards()}
-	if v.Keeper != nil {
-		all.Here = append(all.Here, v.Keeper.Read()...)
+	if v.Backups != nil {
+		all.Here = append(all.Here, v.Backups.List()...)
 	}
 	unique := bootstrap.BoardNames(v.State)
 	for _, p := range v.Peers {
@@ -25,8 +25,8 @@ func (v *Publication) snapshots() control.Snapshots {
 }
 
 // backup is where verified snapshots are, by what this board has and the badges of the others say.
-func (v *Publication) backup() *control.Backup {
-	if v.Keeper == nil {
+func (v *View) backup() *control.Backup {
+	if v.Backups == nil {
 		return nil
 	}
 	b, unique := control.Backup{}, bootstrap.BoardNames(v.State)
@@ -35,7 +35,7 @@ func (v *Publication) backup() *control.Backup {
 			b.Revision, b.Boards = max(b.Revision, revision), append(b.Boards, unique[board])
 		}
 	}
-	add(v.State.Self.ID, v.Keeper.Newest(v.Target.Cluster))
+	add(v.State.Self.ID, v.Backups.Newest(v.Target.Cluster))
 	for _, p := range v.Peers {
 		if p.Alive {
 			add(p.ID, p.Snapshot)

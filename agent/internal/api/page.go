@@ -32,23 +32,23 @@ func (s *Server) OpenPage(p *profiles.Profile, own netip.Addr, log zerolog.Logge
 
 // pageFiles are this board's certificates as they are now.
 func (s *Server) pageFiles() (page.Files, error) {
-	v, err := s.seen()
+	v, err := s.awaitView()
 	if err != nil {
 		return page.Files{}, err
 	}
 	return page.Files(v.Node), nil
 }
 
-// stalls is how long the loop may take for one turn. Making a new cluster from a large database takes the longest.
-const stalls = 5 * time.Minute
+// maxLoopTime is how long the loop may take for one turn. Making a new cluster from a large database takes the longest.
+const maxLoopTime = 5 * time.Minute
 
 // Alive returns an error if the loop has not come round for longer than it ever takes.
 func (s *Server) Alive() error {
-	v, err := s.seen()
+	v, err := s.awaitView()
 	if err != nil {
 		return err
 	}
-	if silent := time.Since(v.State.Now); silent > stalls {
+	if silent := time.Since(v.State.Now); silent > maxLoopTime {
 		return fmt.Errorf("the agent has decided nothing for %s", silent.Round(time.Second))
 	}
 	return nil
@@ -56,7 +56,7 @@ func (s *Server) Alive() error {
 
 // EtcdMetrics copies what the etcd of this board tells Prometheus.
 func (s *Server) EtcdMetrics(ctx context.Context, to io.Writer) error {
-	v, err := s.seen()
+	v, err := s.awaitView()
 	if err != nil {
 		return err
 	}

@@ -9,37 +9,37 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// readers bounds the connections of each user of the board. One that opens more loses its own oldest one, so that it is
+// connLimiter bounds the connections of each user of the board. One that opens more loses its own oldest one, so that it is
 // in nobody else's way.
-type readers struct {
+type connLimiter struct {
 	net.Listener
 	most int                // for each user
 	user func(net.Conn) int // whose a connection is
 
 	mu   sync.Mutex
-	held map[int][]*reader // the oldest first
+	held map[int][]*limitedConn // the oldest first
 }
 
-type reader struct {
+type limitedConn struct {
 	net.Conn
-	of   *readers
+	of   *connLimiter
 	user int
 }
 
-func newReaders(l net.Listener, most int, user func(net.Conn) int) *readers {
-	return &readers{Listener: l, most: most, user: user, held: map[int][]*reader{}}
+func newConnLimiter(l net.Listener, most int, user func(net.Conn) int) *connLimiter {
+	return &connLimiter{Listener: l, most: most, user: user, held: map[int][]*limitedConn{}}
 }
 
-func (r *readers) Accept() (net.Conn, error) {
+func (r *connLimiter) Accept() (net.Conn, error) {
 	runtime.Gosched() // a flood must not keep the only processor: see "Small boards" in agent/DESIGN.md
 	conn, err := r.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
-	c := &reader{conn, r, r.user(conn)}
+	c := &limitedConn{conn, r, r.user(conn)}
 	r.mu.Lock()
 	r.held[c.user] = append(r.held[c.user], c)
-	var oldest *reader
+	var oldest *limitedConn
 	if all := r.held[c.user]; len(all) > r.most {
 		oldest = all[0]
 	}
@@ -50,9 +50,9 @@ func (r *readers) Accept() (net.Conn, error) {
 	return c, nil
 }
 
-func (c *reader) Close() error {
+func (c *limitedConn) Close() error {
 	c.of.mu.Lock()
-	left := slices.DeleteFunc(c.of.held[c.user], func(o *reader) bool { return o == c })
+	left := slices.DeleteFunc(c.of.held[c.user], func(o *limitedConn) bool { return o == c })
 	if c.of.held[c.user] = left; len(left) == 0 {
 		delete(c.of.held, c.user)
 	}

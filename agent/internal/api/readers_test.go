@@ -26,7 +26,7 @@ func TestReadersDoNotBlockOthers(t *testing.T) {
 		here.Close()
 	}
 	user := 0
-	r := newReaders(l, 2, func(net.Conn) int { return user })
+	r := newConnLimiter(l, 2, func(net.Conn) int { return user })
 	open := func(as int) net.Conn {
 		t.Helper()
 		c, err := net.Dial("unix", l.Addr().String())

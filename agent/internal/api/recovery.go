@@ -17,10 +17,10 @@ import (
 
 // Recover finds the board with the newest data, and orders it to make the new cluster.
 func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.Heir, refusal string, err error) {
-	o := Order{What: bootstrap.OrderRecover, Check: r.Check, Cancel: r.Cancel,
+	o := Order{Kind: bootstrap.OrderRecover, Check: r.Check, Cancel: r.Cancel,
 		Succession: bootstrap.Succession{Gone: r.Gone, From: r.From}}
 	if r.Cancel {
-		refusal, err = s.ask(ctx, o)
+		refusal, err = s.submit(ctx, o)
 		return control.Heir{Here: true}, refusal, err
 	}
 	said, err := s.Reports(ctx)
@@ -31,25 +31,25 @@ func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.He
 		return control.Heir{}, r.From + " runs an older version of Muster, which cannot make a new cluster; upgrade " +
 			"it, run `agent service restart --now` there, and give the order again", nil
 	}
-	heir, others := succeed(&o.Succession, said.Boards)
+	heir, others := chooseSource(&o.Succession, said.Boards)
 	by = control.Heir{Name: heir.Name, Here: heir.Board == said.Boards[0].Board, Why: heir.Why, Others: others}
 	if heir.LastEntry != nil {
 		by.Entry = heir.LastEntry.String()
 	}
 	if o.From != "" {
-		k, err := s.keeper()
+		k, err := s.backups()
 		if err != nil {
 			return by, err.Error(), nil
 		}
-		if refusal := k.WeighSnapshot(ctx, r, &o.Succession, &by); refusal != "" {
+		if refusal := k.PrepareRecovery(ctx, r, &o.Succession, &by); refusal != "" {
 			return by, refusal, nil
 		}
 	}
 	if by.Here {
-		refusal, err = s.ask(ctx, o)
+		refusal, err = s.submit(ctx, o)
 		return by, refusal, err
 	}
-	refusal, err = s.pass(ctx, Consult{To: heir.Board, Recover: &PassedOrder{r.Check, o.Succession}})
+	refusal, err = s.forward(ctx, Question{To: heir.Board, Recover: &ForwardedRecovery{r.Check, o.Succession}})
 	switch {
 	case errors.Is(err, errUnanswered):
 		err = fmt.Errorf("%s has the newest data and did not answer; run `agent recover` again", heir.Name)
@@ -59,9 +59,9 @@ func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.He
 	return by, refusal, err
 }
 
-// succeed completes an order with what the boards say of their logs, the one that was asked first, and returns which of
+// chooseSource completes an order with what the boards say of their logs, the one that was asked first, and returns which of
 // them makes the new cluster, and what the others have.
-func succeed(o *bootstrap.Succession, said []control.Report) (heir control.Report, others []string) {
+func chooseSource(o *bootstrap.Succession, said []control.Report) (heir control.Report, others []string) {
 	o.Survivors = map[string]bootstrap.Mark{}
 	for _, r := range said {
 		if r.LastEntry != nil {
@@ -91,13 +91,13 @@ func succeed(o *bootstrap.Succession, said []control.Report) (heir control.Repor
 
 var errUnanswered = errors.New("the board that the order was passed to did not answer")
 
-// pass hands an order to another board, and returns why that refused it, or "".
-func (s *Server) pass(ctx context.Context, q Consult) (refusal string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, consultLimit)
+// forward hands an order to another board, and returns why that refused it, or "".
+func (s *Server) forward(ctx context.Context, q Question) (refusal string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
 	defer cancel()
 	q.Number, q.At, q.Asked, q.refusal = rand.Uint64(), time.Now(), make(chan []string, 1), make(chan string, 1)
 	select {
-	case s.Consults <- q:
+	case s.Questions <- q:
 	case <-ctx.Done():
 		return "", errors.New("the agent is busy; try again")
 	}

@@ -10,7 +10,7 @@ import (
 
 // Order is what the owner asks of the loop. The answer is "" or why not.
 type Order struct {
-	What   bootstrap.Order
+	Kind   bootstrap.Order
 	Check  bool // it is only asked whether the order would be taken
 	Cancel bool // OrderRecover: the order that was given before is called off
 	Answer chan string
@@ -18,14 +18,14 @@ type Order struct {
 	Expelled []string // OrderExpel: the IDs of the boards
 }
 
-// PassedOrder is an order to recover on its way to the board that carries it out.
-type PassedOrder struct {
+// ForwardedRecovery is an order to recover on its way to the board that carries it out.
+type ForwardedRecovery struct {
 	Check bool `json:"check"`
 	bootstrap.Succession
 }
 
-// Consult is a question to all living boards.
-type Consult struct {
+// Question is a question to all living boards.
+type Question struct {
 	Number  uint64
 	At      time.Time
 	Asked   chan []string       // receives the boards that are asked, once
@@ -33,14 +33,14 @@ type Consult struct {
 
 	Certificates applications.Register // sent with the question
 
-	To      string       // the board that gets an order; "" for a question to all
-	Recover *PassedOrder // the order, unless it is expel
-	Expel   *PassedExpulsion
+	To      string             // the board that gets an order; "" for a question to all
+	Recover *ForwardedRecovery // the order, unless it is expel
+	Expel   *ForwardedExpulsion
 	refusal chan string
 }
 
 // Answer hands over what came of an order; a second answer is dropped.
-func (q Consult) Answer(refusal string) {
+func (q Question) Answer(refusal string) {
 	select {
 	case q.refusal <- refusal:
 	default:

@@ -8,8 +8,8 @@ import (
 	"muster/bootstrap"
 )
 
-// Sees is what a board sees of its fleet now, as it would be told.
-func (v *Publication) Sees() []control.Event {
+// FleetEvents is what a board sees of its fleet now, as it would be told.
+func (v *View) FleetEvents() []control.Event {
 	var seen []control.Event
 	if v.cluster().Founded {
 		writes := control.Event{Kind: "writes", Name: "unknown",

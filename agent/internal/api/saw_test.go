@@ -11,12 +11,12 @@ import (
 
 // TestABoardSeesItsFleet: without a cluster there are no writes, and only a voter knows the leader.
 func TestABoardSeesItsFleet(t *testing.T) {
-	v := &Publication{State: bootstrap.State{Observation: bootstrap.Observation{Now: time.Now(),
+	v := &View{State: bootstrap.State{Observation: bootstrap.Observation{Now: time.Now(),
 		Self: bootstrap.Self{ID: "a", Name: "pi-1"}, Peers: []bootstrap.Peer{{ID: "b", Name: "pi-2"},
 			{ID: "c", Name: "pi-3", Alive: true, State: bootstrap.DiskFull}}}}}
 	said := func() string {
 		var all []string
-		for _, e := range v.Sees() {
+		for _, e := range v.FleetEvents() {
 			if e.Text == "" {
 				t.Errorf("%s %s has no text", e.Kind, e.Name)
 			}

@@ -17,35 +17,35 @@ const firstView = 5 * time.Second
 // Server answers on the sockets. It is all that their goroutines and the loop share: a publication that the loop makes
 // and nobody changes, and the orders that wait for the loop.
 type Server struct {
-	publication atomic.Pointer[Publication]
+	view        atomic.Pointer[View]
 	decided     chan struct{} // closed when there is a publication
 	Orders      chan Order
-	Consults    chan Consult
+	Questions   chan Question
 	Started     time.Time
 	Run         string // a random number of this run
 	EventLog    *events.Log
-	kept        connections
+	connections connections
 }
 
 func NewServer() *Server {
-	return &Server{decided: make(chan struct{}), Orders: make(chan Order), Consults: make(chan Consult)}
+	return &Server{decided: make(chan struct{}), Orders: make(chan Order), Questions: make(chan Question)}
 }
 
-// Show makes a publication visible. The loop alone calls it.
-func (s *Server) Show(v *Publication) {
-	if s.publication.Swap(v) == nil {
+// Publish makes a publication visible. The loop alone calls it.
+func (s *Server) Publish(v *View) {
+	if s.view.Swap(v) == nil {
 		close(s.decided)
 	}
 }
 
 // Current returns the last publication; nil before the first.
-func (s *Server) Current() *Publication { return s.publication.Load() }
+func (s *Server) Current() *View { return s.view.Load() }
 
-// seen returns the present publication.
-func (s *Server) seen() (*Publication, error) {
+// awaitView returns the present publication.
+func (s *Server) awaitView() (*View, error) {
 	select {
 	case <-s.decided:
-		return s.publication.Load(), nil
+		return s.view.Load(), nil
 	case <-time.After(firstView):
 		return nil, errors.New("the agent has not decided anything yet")
 	}
@@ -53,18 +53,18 @@ func (s *Server) seen() (*Publication, error) {
 
 // Status asks the cluster now and joins what it says with the present publication.
 func (s *Server) Status(ctx context.Context) (control.Status, error) {
-	v, err := s.seen()
+	v, err := s.awaitView()
 	if err != nil {
 		return control.Status{}, err
 	}
-	said := v.ask(ctx, &s.kept)
+	said := v.queryCluster(ctx, &s.connections)
 	// Asking may have taken seconds, in which this board has gone on.
-	return s.publication.Load().status(said), nil
+	return s.view.Load().status(said), nil
 }
 
 // Explain tells what the present decision rests on.
 func (s *Server) Explain(context.Context) (control.Explanation, error) {
-	v, err := s.seen()
+	v, err := s.awaitView()
 	if err != nil {
 		return control.Explanation{}, err
 	}
@@ -73,7 +73,7 @@ func (s *Server) Explain(context.Context) (control.Explanation, error) {
 
 // State returns the state that the present decision rests on.
 func (s *Server) State(context.Context) (any, error) {
-	v, err := s.seen()
+	v, err := s.awaitView()
 	if err != nil {
 		return nil, err
 	}
@@ -82,13 +82,13 @@ func (s *Server) State(context.Context) (any, error) {
 
 // Access tells how a client on this board reaches the cluster.
 func (s *Server) Access(context.Context) (control.Access, error) {
-	v, err := s.seen()
+	v, err := s.awaitView()
 	if err != nil {
 		return control.Access{}, err
 	}
 	access := v.access()
-	if v.Keeper != nil {
-		access.Manifest = v.Keeper.Manifest()
+	if v.Backups != nil {
+		access.Manifest = v.Backups.Manifest()
 	}
 	return access, nil
 }
@@ -100,10 +100,10 @@ func (s *Server) Events(_ context.Context, after uint64) ([]control.Event, error
 
 // Order hands an order to the loop and waits for its answer.
 func (s *Server) Order(ctx context.Context, what bootstrap.Order) (refusal string, err error) {
-	return s.ask(ctx, Order{What: what})
+	return s.submit(ctx, Order{Kind: what})
 }
 
-func (s *Server) ask(ctx context.Context, o Order) (refusal string, err error) {
+func (s *Server) submit(ctx context.Context, o Order) (refusal string, err error) {
 	o.Answer = make(chan string, 1)
 	select {
 	case s.Orders <- o:

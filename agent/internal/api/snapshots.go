@@ -11,7 +11,7 @@ import (
 
 // Snapshots tells what this board keeps, and what the badges of the others say.
 func (s *Server) Snapshots(context.Context) (control.Snapshots, error) {
-	v, err := s.seen()
+	v, err := s.awaitView()
 	if err != nil {
 		return control.Snapshots{}, err
 	}
@@ -19,26 +19,26 @@ func (s *Server) Snapshots(context.Context) (control.Snapshots, error) {
 }
 
 // inFleet returns the present view, or an error if the board has no profile.
-func (s *Server) inFleet() (*Publication, error) {
-	v, err := s.seen()
-	if err == nil && v.Keeper == nil {
+func (s *Server) inFleet() (*View, error) {
+	v, err := s.awaitView()
+	if err == nil && v.Backups == nil {
 		err = errors.New("this board has no profile and belongs to no fleet")
 	}
 	return v, err
 }
 
-// keeper is what takes snapshots on this board.
-func (s *Server) keeper() (*backup.Keeper, error) {
+// backups is what takes snapshots on this board.
+func (s *Server) backups() (*backup.Service, error) {
 	v, err := s.inFleet()
 	if err != nil {
 		return nil, err
 	}
-	return v.Keeper, nil
+	return v.Backups, nil
 }
 
 // TakeSnapshot takes one now, as fast as it goes.
 func (s *Server) TakeSnapshot(ctx context.Context) (control.Snapshot, error) {
-	k, err := s.keeper()
+	k, err := s.backups()
 	if err != nil {
 		return control.Snapshot{}, err
 	}
@@ -47,7 +47,7 @@ func (s *Server) TakeSnapshot(ctx context.Context) (control.Snapshot, error) {
 
 // VerifySnapshot reads one again.
 func (s *Server) VerifySnapshot(ctx context.Context, name string) (control.Snapshot, error) {
-	k, err := s.keeper()
+	k, err := s.backups()
 	if err != nil {
 		return control.Snapshot{}, err
 	}
@@ -56,7 +56,7 @@ func (s *Server) VerifySnapshot(ctx context.Context, name string) (control.Snaps
 
 // RehearseSnapshot starts a server from one, aside.
 func (s *Server) RehearseSnapshot(ctx context.Context, name string) (control.Snapshot, error) {
-	k, err := s.keeper()
+	k, err := s.backups()
 	if err != nil {
 		return control.Snapshot{}, err
 	}
@@ -65,7 +65,7 @@ func (s *Server) RehearseSnapshot(ctx context.Context, name string) (control.Sna
 
 // RemoveSnapshot removes one, unless it is the last that can be relied on.
 func (s *Server) RemoveSnapshot(ctx context.Context, name string) error {
-	k, err := s.keeper()
+	k, err := s.backups()
 	if err != nil {
 		return err
 	}
@@ -74,22 +74,22 @@ func (s *Server) RemoveSnapshot(ctx context.Context, name string) error {
 
 // ImportSnapshot keeps a snapshot file from elsewhere.
 func (s *Server) ImportSnapshot(ctx context.Context, file io.Reader) (control.Snapshot, error) {
-	k, err := s.keeper()
+	k, err := s.backups()
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	return k.ImportFile(ctx, file)
+	return k.Import(ctx, file)
 }
 
 // Restore brings keys of the cluster back.
 func (s *Server) Restore(ctx context.Context, how control.Restoring,
 	tell func(control.Difference) error) (control.Restored, error) {
-	k, err := s.keeper()
+	k, err := s.backups()
 	if err != nil {
 		return control.Restored{}, err
 	}
 	done, err := k.Restore(ctx, how, tell)
-	if v := s.publication.Load(); err == nil && !how.Check && v.Auditor != nil {
+	if v := s.view.Load(); err == nil && !how.Check && v.Auditor != nil {
 		v.Auditor.Restored(ctx, v.State.Self.ID, how.From)
 	}
 	return done, err
@@ -98,7 +98,7 @@ func (s *Server) Restore(ctx context.Context, how control.Restoring,
 // Salvage compares data from outside with the cluster.
 func (s *Server) Salvage(ctx context.Context, what control.Outside, packed io.Reader,
 	tell func(control.Difference) error) (control.Restored, error) {
-	k, err := s.keeper()
+	k, err := s.backups()
 	if err != nil {
 		return control.Restored{}, err
 	}

@@ -18,8 +18,8 @@ import (
 	"muster/agent/statedir"
 )
 
-// StatusReaders is how many connections to the status socket each user of the board has at a time.
-const StatusReaders = 16
+// StatusConnections is how many connections to the status socket each user of the board has at a time.
+const StatusConnections = 16
 
 // sockets are where this agent answers: the control socket to root and the service's group, the status socket to
 // everybody on the board. That group may read the profile, and with it the secret; whoever watches a board needs
@@ -45,7 +45,7 @@ func Listen(runDir string) (sockets, error) {
 	if err != nil {
 		return sockets{}, errors.Join(fmt.Errorf("status socket: %w", err), all.Close(), os.Remove(path))
 	}
-	return sockets{all, newReaders(status, StatusReaders, userOf)}, nil
+	return sockets{all, newConnLimiter(status, StatusConnections, userOf)}, nil
 }
 
 // listenAt makes a socket under another name first and gives it its mode before anybody can open it.

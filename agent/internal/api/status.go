@@ -17,48 +17,48 @@ import (
 	"muster/profiles"
 )
 
-// Publication is everything a reader of the control socket may see. The loop makes it, and nobody changes it.
-type Publication struct {
-	Version string
-	Started time.Time
-	Run     string
-	State   bootstrap.State
-	Action  bootstrap.Action
-	Profile *profiles.Profile // nil without one
-	Peers   []bootstrap.Peer  // also those that live on under another ID
-	Target  monitor.Target
-	Local   string // local endpoint, "" if it is off or not listening
-	Dir     string // where the board's state is
-	Page    PageAccess
-	Node    etcd.TLSFiles
-	Files   profiles.Files // this board's certificates
-	Trouble string         // why they could not be renewed, or ""
-	Reading monitor.Reading
-	Speed   statedir.DiskSpeed
-	Written *int64 // bytes a day to this board's disk; nil: not known yet
-	Archive statedir.Archive
-	Keeper  *backup.Keeper          // nil without a fleet
-	Auditor *lostwrites.Auditor     // nil without a fleet
-	Issuer  *applications.Issuer    // nil without a fleet
-	Met     map[string]statedir.Met // the keys of other boards
+// View is everything a reader of the control socket may see. The loop makes it, and nobody changes it.
+type View struct {
+	Version          string
+	Started          time.Time
+	Run              string
+	State            bootstrap.State
+	Action           bootstrap.Action
+	Profile          *profiles.Profile // nil without one
+	Peers            []bootstrap.Peer  // also those that live on under another ID
+	Target           monitor.Target
+	LocalEndpoint    string // local endpoint, "" if it is off or not listening
+	Dir              string // where the board's state is
+	Page             PageAccess
+	Node             etcd.TLSFiles
+	Files            profiles.Files // this board's certificates
+	CertificateError string         // why they could not be renewed, or ""
+	Reading          monitor.Reading
+	Speed            statedir.DiskSpeed
+	WrittenPerDay    *int64 // bytes a day to this board's disk; nil: not known yet
+	Archive          statedir.Archive
+	Backups          *backup.Service         // nil without a fleet
+	Auditor          *lostwrites.Auditor     // nil without a fleet
+	Issuer           *applications.Issuer    // nil without a fleet
+	PeerKeys         map[string]statedir.Met // the keys of other boards
 }
 
 // PageAccess is how the board's page is opened; zero if it is off.
 type PageAccess struct {
-	Url   string
-	Near  string // the URL for programs on the board: it stays when the board moves
-	Token string // opens it from elsewhere
+	URL      string
+	LocalURL string // the URL for programs on the board: it stays when the board moves
+	Token    string // opens it from elsewhere
 }
 
-func (v *Publication) fleet() *control.Fleet {
+func (v *View) fleet() *control.Fleet {
 	p := v.Profile
 	if p == nil {
 		return nil
 	}
 	f := &control.Fleet{Cluster: p.Cluster, BoardsExpected: p.Boards, BoardsAlive: 1, FoundingQuorum: p.Quorum(),
 		Voters: p.Voters, Profile: placing.ProfileID(p)}
-	f.Heartbeat, f.Election = periodsShown(p, v.State.Pace)
-	f.Secret = secretShown(v.State)
+	f.Heartbeat, f.Election = raftTiming(p, v.State.Pace)
+	f.Secret = secretStatus(v.State)
 	for _, peer := range v.Peers {
 		if peer.Alive {
 			f.BoardsAlive++
@@ -67,8 +67,8 @@ func (v *Publication) fleet() *control.Fleet {
 	return f
 }
 
-// secretShown tells how far a change of the secret is.
-func secretShown(s bootstrap.State) control.Secret {
+// secretStatus tells how far a change of the secret is.
+func secretStatus(s bootstrap.State) control.Secret {
 	e := s.Secret.Epoch
 	out := control.Secret{Name: e.Secret, Next: e.Coming(), Phase: control.SecretSettled, WaitsFor: []string{}}
 	if bootstrap.Rotates(s) {
@@ -81,8 +81,8 @@ func secretShown(s bootstrap.State) control.Secret {
 	return out
 }
 
-// periodsShown are etcd's in the whole fleet, in milliseconds.
-func periodsShown(p *profiles.Profile, pace bootstrap.Pace) (heartbeat, election *int64) {
+// raftTiming are etcd's in the whole fleet, in milliseconds.
+func raftTiming(p *profiles.Profile, pace bootstrap.Pace) (heartbeat, election *int64) {
 	h, e := pace.Heartbeat().Milliseconds(), pace.Election().Milliseconds()
 	if p.Etcd.Heartbeat != 0 {
 		h, e = p.Etcd.Heartbeat.Milliseconds(), p.Etcd.Election.Milliseconds()
@@ -93,35 +93,35 @@ func periodsShown(p *profiles.Profile, pace bootstrap.Pace) (heartbeat, election
 	return &h, &e
 }
 
-func (v *Publication) board() control.Board {
+func (v *View) board() control.Board {
 	s, a := v.State, v.Action
 	var asked *time.Time
 	if wish := bootstrap.PendingRestart(s); !wish.Since.IsZero() {
-		asked = new(v.shown(wish.Since))
+		asked = new(v.wallClock(wish.Since))
 	}
-	return control.Board{ID: s.Self.ID, Name: bootstrap.BoardNames(s)[s.Self.ID], Address: text(s.Self.Address), Life: s.Self.Life,
+	return control.Board{ID: s.Self.ID, Name: bootstrap.BoardNames(s)[s.Self.ID], Address: orNull(s.Self.Address), Life: s.Self.Life,
 		Role:  bootstrap.Role(s),
-		State: string(a.Row), Why: a.Why, Hint: a.Hint, WaitsFor: orEmpty(a.WaitsFor), Since: v.shown(s.Since),
-		Holding: a.Do == bootstrap.Hold, Warnings: Texts(s.Warnings), WarningIDs: ids(s.Warnings),
-		Page: text(v.Page.Url), Version: v.Version,
-		AgentSince: v.shown(v.Started), AgentRun: v.Run, RestartAsked: asked, Disk: v.disk()}
+		State: string(a.Row), Why: a.Why, Hint: a.Hint, WaitsFor: orEmpty(a.WaitsFor), Since: v.wallClock(s.Since),
+		Holding: a.Do == bootstrap.Hold, Warnings: WarningTexts(s.Warnings), WarningIDs: warningIDs(s.Warnings),
+		Page: orNull(v.Page.URL), Version: v.Version,
+		AgentSince: v.wallClock(v.Started), AgentRun: v.Run, RestartAsked: asked, Disk: v.disk()}
 }
 
-func (v *Publication) disk() *control.Disk {
+func (v *View) disk() *control.Disk {
 	if v.Speed.Writes == 0 {
 		return nil
 	}
 	d := control.Disk{P50: v.Speed.P50, P99: v.Speed.P99}
-	if d.Written = v.Written; v.Written != nil {
+	if d.Written = v.WrittenPerDay; v.WrittenPerDay != nil {
 		if v.Profile != nil && v.Profile.Endurance > 0 {
-			d.Worn = new(float64(*v.Written) * 365 / float64(v.Profile.Endurance))
+			d.Worn = new(float64(*v.WrittenPerDay) * 365 / float64(v.Profile.Endurance))
 		}
 	}
 	return &d
 }
 
-// shown is a time as owners read it, by the clock of now.
-func (v *Publication) shown(t time.Time) time.Time {
+// wallClock is a time as owners read it, by the clock of now.
+func (v *View) wallClock(t time.Time) time.Time {
 	return byClock(t, v.State.Now.Sub(t), v.State.Now)
 }
 
@@ -141,7 +141,7 @@ func byClock(at time.Time, ago time.Duration, now time.Time) time.Time {
 
 // margin is the last one that the loop has found. While no quorum answers it is only worth something if that says the
 // same.
-func (v *Publication) margin(quorum bool) control.Margin {
+func (v *View) margin(quorum bool) control.Margin {
 	m := bootstrap.Forecast(v.State).Margin
 	out := control.Margin{Text: m.String(), Down: orEmpty(m.Down), Stopped: m.Halted()}
 	if n, known := m.MayFail(); known && (quorum || n == 0) {
@@ -152,25 +152,25 @@ func (v *Publication) margin(quorum bool) control.Margin {
 	return out
 }
 
-func (v *Publication) next() []control.Step {
+func (v *View) next() []control.Step {
 	steps := []control.Step{}
 	for _, step := range bootstrap.Forecast(v.State).Next {
 		out := control.Step{What: step.What}
 		if !step.At.IsZero() {
-			out.At = new(v.shown(step.At))
+			out.At = new(v.wallClock(step.At))
 		}
 		steps = append(steps, out)
 	}
 	return steps
 }
 
-func (v *Publication) cluster() control.Cluster {
+func (v *View) cluster() control.Cluster {
 	s := v.State
 	c := control.Cluster{Founded: s.Plan != nil || s.Disk.Cluster != ""}
 	if p := s.Plan; p != nil {
 		id := bootstrap.FormatID(p.ClusterID())
 		// Of a cluster that was adopted they are not known.
-		c.Generation, c.ID, c.Token, c.InitialCluster = &p.Generation, &id, text(p.Token), text(p.InitialCluster())
+		c.Generation, c.ID, c.Token, c.InitialCluster = &p.Generation, &id, orNull(p.Token), orNull(p.InitialCluster())
 	} else if s.Disk.Cluster != "" {
 		c.ID = &s.Disk.Cluster
 	}
@@ -178,20 +178,20 @@ func (v *Publication) cluster() control.Cluster {
 }
 
 // boards are this board and all others that gossip has ever shown, by ID.
-func (v *Publication) boards() []control.BoardSeen {
+func (v *View) boards() []control.BoardSeen {
 	unique := bootstrap.BoardNames(v.State)
 	out := []control.BoardSeen{v.own(unique)}
 	for _, p := range v.Peers {
-		out = append(out, v.seen(p, unique))
+		out = append(out, v.boardSeen(p, unique))
 	}
 	slices.SortFunc(out, func(a, b control.BoardSeen) int { return cmp.Compare(a.ID, b.ID) })
 	return out
 }
 
 // own is this board as it shows itself to the others.
-func (v *Publication) own(names map[string]string) control.BoardSeen {
+func (v *View) own(names map[string]string) control.BoardSeen {
 	s := v.State
-	b := v.seen(bootstrap.Peer{ID: s.Self.ID, Address: s.Self.Address, Alive: true, Since: v.Started,
+	b := v.boardSeen(bootstrap.Peer{ID: s.Self.ID, Address: s.Self.Address, Alive: true, Since: v.Started,
 		Role: bootstrap.Role(s), State: v.Action.Row, Healthy: bootstrap.Healthy(s), Cluster: s.Disk.Cluster,
 		Measures: bootstrap.Measures{Sync: v.Speed.OnBadge()}, Version: v.Version}, names)
 	if v.Action.Do == bootstrap.Hold {
@@ -200,10 +200,10 @@ func (v *Publication) own(names map[string]string) control.BoardSeen {
 	return b
 }
 
-func (v *Publication) seen(p bootstrap.Peer, names map[string]string) control.BoardSeen {
-	b := control.BoardSeen{ID: p.ID, Name: names[p.ID], Address: text(p.Address), Alive: p.Alive, Role: text(p.Role),
-		State: text(string(p.State)), ClusterID: text(p.Cluster), Version: text(p.Version),
-		Standing: string(bootstrap.StandingOf(p)), Since: new(v.shown(p.Since))}
+func (v *View) boardSeen(p bootstrap.Peer, names map[string]string) control.BoardSeen {
+	b := control.BoardSeen{ID: p.ID, Name: names[p.ID], Address: orNull(p.Address), Alive: p.Alive, Role: orNull(p.Role),
+		State: orNull(string(p.State)), ClusterID: orNull(p.Cluster), Version: orNull(p.Version),
+		Standing: string(bootstrap.StandingOf(p)), Since: new(v.wallClock(p.Since))}
 	if p.Measures.Sync > 0 {
 		b.Disk = &p.Measures.Sync
 	}
@@ -212,7 +212,7 @@ func (v *Publication) seen(p bootstrap.Peer, names map[string]string) control.Bo
 
 // boardOf is the board behind a member: by the member ID on its badge, else by
 // the plan.
-func (v *Publication) boardOf(m etcd.Member) *string {
+func (v *View) boardOf(m etcd.Member) *string {
 	s := v.State
 	if s.Disk.Member == m.ID {
 		return &s.Self.ID
@@ -233,9 +233,9 @@ func (v *Publication) boardOf(m etcd.Member) *string {
 }
 
 // access prefers the local endpoint: it follows the members.
-func (v *Publication) access() control.Access {
+func (v *View) access() control.Access {
 	t := v.Target
-	a := control.Access{CA: t.Files.CA, Cert: t.Files.Cert, Key: t.Files.Key, Page: v.Page.Near,
+	a := control.Access{CA: t.Files.CA, Cert: t.Files.Cert, Key: t.Files.Key, Page: v.Page.LocalURL,
 		PageToken: v.Page.Token}
 	if v.Profile == nil || v.Profile.Etcd.TLS && t.Files.CA == "" {
 		// Whoever evaluates this keeps it: no address is better than one without
@@ -243,10 +243,10 @@ func (v *Publication) access() control.Access {
 		return control.Access{Endpoints: []string{}}
 	}
 	switch {
-	case v.Local != "" && t.Files.CA != "":
-		a.Endpoints = []string{"https://" + v.Local}
-	case v.Local != "":
-		a.Endpoints = []string{"http://" + v.Local}
+	case v.LocalEndpoint != "" && t.Files.CA != "":
+		a.Endpoints = []string{"https://" + v.LocalEndpoint}
+	case v.LocalEndpoint != "":
+		a.Endpoints = []string{"http://" + v.LocalEndpoint}
 	default:
 		a.Endpoints = v.members()
 	}
@@ -254,7 +254,7 @@ func (v *Publication) access() control.Access {
 }
 
 // members are the client URLs of all members that are known, sorted.
-func (v *Publication) members() []string {
+func (v *View) members() []string {
 	urls := append(monitor.ClientURLs(v.Reading.Members), v.Target.Endpoints...)
 	slices.Sort(urls)
 	return orEmpty(slices.Compact(urls))

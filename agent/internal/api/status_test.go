@@ -34,8 +34,8 @@ func TestByClock(t *testing.T) {
 	}
 	// As the publication calls it: two times of this process differ by its monotonic clock.
 	s := time.Now()
-	if got := (&Publication{State: bootstrap.State{
-		Observation: bootstrap.Observation{Now: time.Now()}}}).shown(s); !got.Equal(s) {
+	if got := (&View{State: bootstrap.State{
+		Observation: bootstrap.Observation{Now: time.Now()}}}).wallClock(s); !got.Equal(s) {
 		t.Errorf("%v is shown as %v", s, got)
 	}
 }
@@ -47,18 +47,18 @@ func TestAccess(t *testing.T) {
 	files := etcd.TLSFiles{CA: "ca.pem", Cert: "node.pem", Key: "node-key.pem"}
 	members := []string{"https://10.0.0.1:2379"}
 	for name, c := range map[string]struct {
-		publication Publication
+		publication View
 		want        []string
 	}{
-		"the local endpoint": {Publication{Profile: secured, Local: "127.0.0.1:2379",
+		"the local endpoint": {View{Profile: secured, LocalEndpoint: "127.0.0.1:2379",
 			Target: monitor.Target{Files: files, Endpoints: members}}, []string{"https://127.0.0.1:2379"}},
-		"the members without it": {Publication{Profile: secured, Target: monitor.Target{Files: files, Endpoints: members}},
+		"the members without it": {View{Profile: secured, Target: monitor.Target{Files: files, Endpoints: members}},
 			members},
-		"without TLS": {Publication{Profile: plain, Local: "127.0.0.1:2379"},
+		"without TLS": {View{Profile: plain, LocalEndpoint: "127.0.0.1:2379"},
 			[]string{"http://127.0.0.1:2379"}},
-		"before there are certificates":     {Publication{Profile: secured, Local: "127.0.0.1:2379"}, nil},
-		"without a profile":                 {Publication{}, nil},
-		"while no member is known, without": {Publication{Profile: secured, Target: monitor.Target{Files: files}}, nil},
+		"before there are certificates":     {View{Profile: secured, LocalEndpoint: "127.0.0.1:2379"}, nil},
+		"without a profile":                 {View{}, nil},
+		"while no member is known, without": {View{Profile: secured, Target: monitor.Target{Files: files}}, nil},
 	} {
 		a := c.publication.access()
 		if !slices.Equal(a.Endpoints, c.want) || a.Endpoints == nil {
@@ -85,7 +85,7 @@ func TestWornIsAPartOfTheRatedLife(t *testing.T) {
 		"a thousandth":       {new(int64(daily)), 30e12, true, 0.001},
 		"nothing is written": {new(int64(0)), 30e12, true, 0},
 	} {
-		v := Publication{Speed: statedir.DiskSpeed{Writes: 1}, Written: c.perDay, Profile: &profiles.Profile{}}
+		v := View{Speed: statedir.DiskSpeed{Writes: 1}, WrittenPerDay: c.perDay, Profile: &profiles.Profile{}}
 		v.Profile.Endurance = c.endurance
 		d := v.disk()
 		if (d.Written != nil) != c.written || (d.Worn != nil) != (c.written && c.endurance > 0) {

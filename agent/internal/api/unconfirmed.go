@@ -9,7 +9,7 @@ import (
 )
 
 // olderBoards names the living boards that run the first release, which answers no questions.
-func (v *Publication) olderBoards() []string {
+func (v *View) olderBoards() []string {
 	older := []string{}
 	unique := bootstrap.BoardNames(v.State)
 	for _, p := range v.State.Peers {
@@ -22,18 +22,18 @@ func (v *Publication) olderBoards() []string {
 }
 
 // askMembers reads the member list, and asks each member whether it serves clients.
-func askMembers(ctx context.Context, c *etcd.Client) (answer, error) {
+func askMembers(ctx context.Context, c *etcd.Client) (clusterAnswer, error) {
 	list, err := c.Members(ctx)
 	if err != nil {
-		return answer{}, err
+		return clusterAnswer{}, err
 	}
-	return answer{quorum: true, list: list, each: askEach(ctx, c, list.Members)}, nil
+	return clusterAnswer{quorum: true, list: list, each: askEach(ctx, c, list.Members)}, nil
 }
 
 // unreachedMembers names the members that may accept a revoked certificate although gossip shows no living board
 // for them. running serve clients now: the agent is cut off, or a stock etcd has the member. older are off, and would
 // come back with the first release. Any other member that is off hears of the revocation when it returns.
-func (v *Publication) unreachedMembers(said answer) (running, older []string) {
+func (v *View) unreachedMembers(said clusterAnswer) (running, older []string) {
 	unique := bootstrap.BoardNames(v.State)
 	for i, m := range said.list.Members {
 		id := v.boardOf(m)

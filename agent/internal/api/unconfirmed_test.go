@@ -9,15 +9,15 @@ import (
 )
 
 func TestOlderBoardIsNeitherSilentNorWaitedFor(t *testing.T) {
-	s, v := NewServer(), &Publication{Dir: t.TempDir()}
+	s, v := NewServer(), &View{Dir: t.TempDir()}
 	v.State.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-2", Version: "0.1", Alive: true}}
-	s.Show(v)
-	go func() { (<-s.Consults).Asked <- []string{"b"} }()
+	s.Publish(v)
+	go func() { (<-s.Questions).Asked <- []string{"b"} }()
 	r, err := s.Reports(t.Context())
 	if err != nil || !slices.Equal(r.Older, []string{"pi-2"}) || len(r.Silent)+len(r.Gone) > 0 {
 		t.Errorf("%+v, %v", r, err)
 	}
-	if got := behind(r, 0); !slices.Contains(got, "pi-2") {
+	if got := unconfirmed(r, 0); !slices.Contains(got, "pi-2") {
 		t.Errorf("it counts as having confirmed: %q", got)
 	}
 }
@@ -41,9 +41,9 @@ func TestMembersThatMayAcceptARevokedCertificate(t *testing.T) {
 			p := &c.peers[i]
 			p.ID, p.Name, p.Member, p.Version = "b", "pi-2", "2", "0.1"
 		}
-		v := &Publication{Peers: c.peers}
+		v := &View{Peers: c.peers}
 		v.State.Disk.Member, v.State.Peers = "1", c.peers
-		said := answer{each: []*etcd.Status{serves, c.status}, list: etcd.MemberList{Members: []etcd.Member{
+		said := clusterAnswer{each: []*etcd.Status{serves, c.status}, list: etcd.MemberList{Members: []etcd.Member{
 			{Member: bootstrap.Member{ID: "1", Started: true}},
 			{Member: bootstrap.Member{ID: "2", Name: "stock", Started: true}}}}}
 		running, older := v.unreachedMembers(said)

@@ -2,15 +2,15 @@ package api
 
 import "muster/bootstrap"
 
-func text(s string) *string {
+func orNull(s string) *string {
 	if s == "" {
 		return nil
 	}
 	return &s
 }
 
-// Texts are warnings as owners read them.
-func Texts(warnings []bootstrap.Warning) []string {
+// WarningTexts are warnings as owners read them.
+func WarningTexts(warnings []bootstrap.Warning) []string {
 	var all []string
 	for _, w := range warnings {
 		all = append(all, w.Text)
@@ -18,8 +18,8 @@ func Texts(warnings []bootstrap.Warning) []string {
 	return all
 }
 
-// ids are warnings as programs read them.
-func ids(warnings []bootstrap.Warning) []string {
+// warningIDs are warnings as programs read them.
+func warningIDs(warnings []bootstrap.Warning) []string {
 	var all []string
 	for _, w := range warnings {
 		all = append(all, w.Name)

@@ -18,26 +18,26 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// takeLimit bounds one snapshot, with all that is asked for it.
-const takeLimit = 2 * time.Hour
+// takeTimeout bounds one snapshot, with all that is asked for it.
+const takeTimeout = 2 * time.Hour
 
-// Duty is what the loop tells the keeper.
-type Duty struct {
-	Place  int           // among the boards that keep snapshots; -1: this one does not
-	Every  time.Duration // backup.every; 0: no snapshot is taken without an order
-	Boards int           // backup.keepers
-	To     string        // backup.to
-	Name   string        // of this board's directory there
-	Target monitor.Target
-	Own    string      // the ID of this board's member; "" none
-	Server etcd.Config // certificates and memory of a server on this board
+// Config is what the loop tells the keeper.
+type Config struct {
+	Slot    int           // among the boards that keep snapshots; -1: this one does not
+	Every   time.Duration // backup.every; 0: no snapshot is taken without an order
+	Keepers int           // backup.keepers
+	To      string        // backup.to
+	Name    string        // of this board's directory there
+	Target  monitor.Target
+	Member  string      // the ID of this board's member; "" none
+	Server  etcd.Config // certificates and memory of a server on this board
 	// What a snapshot's manifest is made of.
 	Origin control.Origin
 	Issuer *applications.Issuer
 }
 
-// Keeper keeps snapshots beside the loop.
-type Keeper struct {
+// Service keeps snapshots beside the loop.
+type Service struct {
 	store  *snapshots.Store
 	dir    *statedir.Dir
 	reader etcd.Apart
@@ -46,30 +46,30 @@ type Keeper struct {
 	started time.Time
 
 	mu      sync.Mutex
-	duty    Duty
+	config  Config
 	taken   time.Time          // when this agent took the last one
 	takenOf string             // of which cluster that was
 	tried   int                // to keep one before an upgrade of etcd; upgradeTries once that is done
 	kept    []control.Snapshot // newest first
-	trouble string             // why the last one could not be taken, or what it showed; "" nothing
+	warning string             // why the last one could not be taken, or what it showed; "" nothing
 }
 
-// NewKeeper opens the snapshot store of a state directory. reader reads stopped databases.
-func NewKeeper(dir *statedir.Dir, reader etcd.Apart, log zerolog.Logger) *Keeper {
-	k := &Keeper{store: snapshots.NewStore(dir.Path("snapshots")), dir: dir, reader: reader, log: log,
+// New opens the snapshot store of a state directory. reader reads stopped databases.
+func New(dir *statedir.Dir, reader etcd.Apart, log zerolog.Logger) *Service {
+	k := &Service{store: snapshots.NewStore(dir.Path("snapshots")), dir: dir, reader: reader, log: log,
 		started: time.Now()}
-	k.look()
+	k.reload()
 	return k
 }
 
-func (k *Keeper) Aim(d Duty) {
+func (k *Service) Configure(d Config) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.duty = d
+	k.config = d
 }
 
-// look reads what is kept.
-func (k *Keeper) look() {
+// reload reads what is kept.
+func (k *Service) reload() {
 	list, err := k.store.List()
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -78,16 +78,16 @@ func (k *Keeper) look() {
 	}
 }
 
-// Read returns what is kept, newest first.
-func (k *Keeper) Read() []control.Snapshot {
+// List returns what is kept, newest first.
+func (k *Service) List() []control.Snapshot {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.kept
 }
 
 // lastOf is the newest snapshot of a cluster; the zero value if there is none.
-func (k *Keeper) lastOf(cluster string) control.Snapshot {
-	for _, s := range k.Read() {
+func (k *Service) lastOf(cluster string) control.Snapshot {
+	for _, s := range k.List() {
 		if s.Cluster == cluster {
 			return s
 		}
@@ -96,8 +96,8 @@ func (k *Keeper) lastOf(cluster string) control.Snapshot {
 }
 
 // Newest is the revision of the newest verified snapshot of a cluster; 0: there is none.
-func (k *Keeper) Newest(cluster string) int64 {
-	for _, s := range k.Read() {
+func (k *Service) Newest(cluster string) int64 {
+	for _, s := range k.List() {
 		if s.Cluster == cluster && s.Verified() {
 			return s.Revision
 		}
@@ -106,8 +106,8 @@ func (k *Keeper) Newest(cluster string) int64 {
 }
 
 // SizeOf is the size of a snapshot's database in bytes; 0: not known.
-func (k *Keeper) SizeOf(name string) int64 {
-	for _, s := range k.Read() {
+func (k *Service) SizeOf(name string) int64 {
+	for _, s := range k.List() {
 		if s.Name == name {
 			return s.Size
 		}
@@ -116,14 +116,14 @@ func (k *Keeper) SizeOf(name string) int64 {
 }
 
 // copied reports whether this board has ever had the medium.
-func (k *Keeper) copied() bool {
-	return slices.ContainsFunc(k.Read(), func(s control.Snapshot) bool { return s.Copied != "" })
+func (k *Service) copied() bool {
+	return slices.ContainsFunc(k.List(), func(s control.Snapshot) bool { return s.Copied != "" })
 }
 
 // Inventory describes the stored snapshots for the decision, newest first.
-func (k *Keeper) Inventory() []bootstrap.KeptSnapshot {
+func (k *Service) Inventory() []bootstrap.KeptSnapshot {
 	var all []bootstrap.KeptSnapshot
-	for _, s := range k.Read() {
+	for _, s := range k.List() {
 		all = append(all, bootstrap.KeptSnapshot{Name: s.Name, Cluster: s.Cluster, Revision: s.Revision,
 			Verified: s.Verified(), Readable: s.SHA256 != ""})
 	}
@@ -131,7 +131,7 @@ func (k *Keeper) Inventory() []bootstrap.KeptSnapshot {
 }
 
 // revision asks a quorum; 0: not known.
-func (k *Keeper) revision(ctx context.Context, t monitor.Target) int64 {
+func (k *Service) revision(ctx context.Context, t monitor.Target) int64 {
 	c, err := etcd.Dial(t.Client())
 	if err != nil {
 		return 0
@@ -144,11 +144,11 @@ func (k *Keeper) revision(ctx context.Context, t monitor.Target) int64 {
 	return r
 }
 
-// say keeps a trouble, or that there is none any more. Only news is logged.
-func (k *Keeper) say(trouble string) {
+// setWarning keeps a trouble, or that there is none any more. Only news is logged.
+func (k *Service) setWarning(trouble string) {
 	k.mu.Lock()
-	news := trouble != "" && trouble != k.trouble
-	k.trouble = trouble
+	news := trouble != "" && trouble != k.warning
+	k.warning = trouble
 	k.mu.Unlock()
 	if news {
 		k.log.Warn().Msg(trouble)
@@ -156,25 +156,25 @@ func (k *Keeper) say(trouble string) {
 }
 
 // Warning is what the owner should know of the snapshots; "" nothing.
-func (k *Keeper) Warning() string {
+func (k *Service) Warning() string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.trouble
+	return k.warning
 }
 
 // Verify reads a snapshot again and compares it with its record.
-func (k *Keeper) Verify(ctx context.Context, name string) (control.Snapshot, error) {
+func (k *Service) Verify(ctx context.Context, name string) (control.Snapshot, error) {
 	return k.store.Verify(ctx, name, k.reader)
 }
 
 // Remove deletes a snapshot, unless it is the last verified one.
-func (k *Keeper) Remove(ctx context.Context, name string) error {
-	defer k.look()
+func (k *Service) Remove(ctx context.Context, name string) error {
+	defer k.reload()
 	return k.store.Remove(ctx, name)
 }
 
-// ImportFile adds a snapshot file from elsewhere to the store.
-func (k *Keeper) ImportFile(ctx context.Context, file io.Reader) (control.Snapshot, error) {
-	defer k.look()
+// Import adds a snapshot file from elsewhere to the store.
+func (k *Service) Import(ctx context.Context, file io.Reader) (control.Snapshot, error) {
+	defer k.reload()
 	return k.store.Import(ctx, file, k.reader)
 }

@@ -37,7 +37,7 @@ func TestSnapshotIsDue(t *testing.T) {
 		if c.took != 0 {
 			took = now.Add(-c.took)
 		}
-		got := dueIn(Duty{Place: c.place, Every: c.every, Boards: 2}, last, now.Add(-c.started), took, now)
+		got := dueIn(Config{Slot: c.place, Every: c.every, Keepers: 2}, last, now.Add(-c.started), took, now)
 		if got != c.want {
 			t.Errorf("%s: in %v, want %v", name, got, c.want)
 		}
@@ -49,7 +49,7 @@ func TestSpareMemory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := spareMemory(); got <= 0 || got > 2*int64(all) {
+	if got := availableMemory(); got <= 0 || got > 2*int64(all) {
 		t.Errorf("%d bytes are free, and the board has %d", got, all)
 	}
 }

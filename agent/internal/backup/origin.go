@@ -23,7 +23,7 @@ func SnapshotCluster(o *control.Origin) string {
 }
 
 // manifest is what a snapshot that is taken now carries besides etcd's data; nil before the loop has set the duty.
-func (d Duty) manifest() []byte {
+func (d Config) manifest() []byte {
 	if d.Issuer == nil {
 		return nil
 	}
@@ -41,12 +41,12 @@ func (d Duty) manifest() []byte {
 }
 
 // Manifest returns the manifest of a snapshot that is taken now.
-func (k *Keeper) Manifest() []byte { return k.present().manifest() }
+func (k *Service) Manifest() []byte { return k.currentConfig().manifest() }
 
-func (k *Keeper) present() Duty {
+func (k *Service) currentConfig() Config {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.duty
+	return k.config
 }
 
 // originRefusal says why a fleet makes no cluster from a snapshot, or "". file is the snapshot's path, or "FILE".
@@ -89,12 +89,12 @@ func originLacks(o *control.Origin, now control.Origin) []string {
 		"another fleet of this name: certificates of that secret do not work, so issue them again"}
 }
 
-// WeighSnapshot completes an order to make a cluster from a snapshot, and the answer to it, with what that would cost.
+// PrepareRecovery completes an order to make a cluster from a snapshot, and the answer to it, with what that would cost.
 // It returns why the snapshot cannot be used, or "".
-func (k *Keeper) WeighSnapshot(ctx context.Context, r control.Recovery, o *bootstrap.Succession,
+func (k *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bootstrap.Succession,
 	by *control.Heir) (refusal string) {
-	d := k.present()
-	known, there := k.Named(o.From)
+	d := k.currentConfig()
+	known, there := k.Find(o.From)
 	if !there {
 		return "this board keeps no snapshot " + o.From
 	}
@@ -115,9 +115,9 @@ func (k *Keeper) WeighSnapshot(ctx context.Context, r control.Recovery, o *boots
 	return ""
 }
 
-// Named returns a snapshot that this board keeps.
-func (k *Keeper) Named(name string) (control.Snapshot, bool) {
-	kept := k.Read()
+// Find returns a snapshot that this board keeps.
+func (k *Service) Find(name string) (control.Snapshot, bool) {
+	kept := k.List()
 	if i := slices.IndexFunc(kept, func(s control.Snapshot) bool { return s.Name == name }); i >= 0 {
 		return kept[i], true
 	}

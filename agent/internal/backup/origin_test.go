@@ -47,7 +47,7 @@ func TestManifestHasNoPassword(t *testing.T) {
 	if err := issuer.Hear(applications.Register{entry}); err != nil {
 		t.Fatal(err)
 	}
-	if text := string(Duty{Issuer: &issuer}.manifest()); !strings.Contains(text, entry.Serial) ||
+	if text := string(Config{Issuer: &issuer}.manifest()); !strings.Contains(text, entry.Serial) ||
 		!strings.Contains(text, `"revoked":1`) || strings.Contains(text, password) {
 		t.Errorf("manifest: %s", text)
 	}

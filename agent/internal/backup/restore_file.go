@@ -27,7 +27,7 @@ const rereadAfter = 5 * time.Second
 type RestoreFile struct {
 	dir       *statedir.Dir
 	configDir string
-	kick      wake.Signal
+	changed   wake.Signal
 
 	mu    sync.Mutex
 	info  fs.FileInfo // of the file that facts is about; nil if it cannot be had
@@ -42,12 +42,12 @@ type RestoreFile struct {
 
 // NewRestoreFile watches the directory of the profile.
 func NewRestoreFile(dir *statedir.Dir, configDir string) *RestoreFile {
-	return &RestoreFile{dir: dir, configDir: configDir, kick: wake.New()}
+	return &RestoreFile{dir: dir, configDir: configDir, changed: wake.New()}
 }
 
-// Look returns what is known of the file, and has it read if it is new or has changed. cluster is this
+// Facts returns what is known of the file, and has it read if it is new or has changed. cluster is this
 // board's; restoring is true while this board makes a cluster from the file.
-func (r *RestoreFile) Look(s bootstrap.State, cluster string, restoring bool) bootstrap.RestoreFile {
+func (r *RestoreFile) Facts(s bootstrap.State, cluster string, restoring bool) bootstrap.RestoreFile {
 	path := ""
 	if p := s.Plan; p == nil || restoring ||
 		len(p.Former) == 0 && p.Adopted == "" && !r.loadedBefore(cluster) {
@@ -58,7 +58,7 @@ func (r *RestoreFile) Look(s bootstrap.State, cluster string, restoring bool) bo
 	defer r.mu.Unlock()
 	if path != r.facts.Path || !sameVersion(info, r.info) {
 		r.info, r.facts, r.known = info, bootstrap.RestoreFile{Path: path}, control.Snapshot{}
-		r.kick.Send()
+		r.changed.Send()
 	}
 	if path != "" && s.Plan != nil && s.Cluster.Keys == bootstrap.KeysSome {
 		r.facts.TooLate = true
@@ -88,13 +88,13 @@ func (r *RestoreFile) loadedBefore(cluster string) bool {
 }
 
 // Run reads the file whenever look has found a new one, until ctx ends. fleet is the profile's cluster name.
-func (r *RestoreFile) Run(ctx context.Context, k *Keeper, fleet string) {
+func (r *RestoreFile) Run(ctx context.Context, k *Service, fleet string) {
 	var again <-chan time.Time
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-r.kick:
+		case <-r.changed:
 		case <-again:
 		}
 		r.mu.Lock()

@@ -37,7 +37,7 @@ func TestRestoreFileCounts(t *testing.T) {
 		if c.loaded != "" {
 			writeFile(t, r.dir.Path("loaded.json"), `{"cluster": "`+cluster+`", "done": `+c.loaded+`}`)
 		}
-		if got := r.Look(s, cluster, false); (got.Path != "") != c.counts {
+		if got := r.Facts(s, cluster, false); (got.Path != "") != c.counts {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}

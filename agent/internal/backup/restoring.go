@@ -16,22 +16,22 @@ import (
 // its size besides.
 const serverMemory = 64 << 20
 
-// roomToServe fails if this board lacks the memory for a second etcd with so many bytes of data.
-func roomToServe(size int64) error {
-	if free, needs := spareMemory(), serverMemory+size/4; free > 0 && free < needs {
+// checkMemory fails if this board lacks the memory for a second etcd with so many bytes of data.
+func checkMemory(size int64) error {
+	if free, needs := availableMemory(), serverMemory+size/4; free > 0 && free < needs {
 		return fmt.Errorf("a second etcd needs %d MB of memory, and %d MB are free", needs/1e6, free/1e6)
 	}
 	return nil
 }
 
 // source is the cluster, as this board reaches it.
-func (k *Keeper) source(d Duty, pace int) snapshots.Source {
-	return snapshots.Source{Endpoints: d.Target.Endpoints, Files: d.Target.Files, Cluster: d.Target.Cluster, Own: d.Own,
+func (k *Service) source(d Config, pace int) snapshots.Source {
+	return snapshots.Source{Endpoints: d.Target.Endpoints, Files: d.Target.Files, Cluster: d.Target.Cluster, Own: d.Member,
 		Reader: k.reader, Pace: pace, Manifest: d.manifest()}
 }
 
 // Restore brings keys of the cluster back to what a snapshot, or data in the archive, has.
-func (k *Keeper) Restore(ctx context.Context, how control.Restoring,
+func (k *Service) Restore(ctx context.Context, how control.Restoring,
 	tell func(control.Difference) error) (control.Restored, error) {
 	r, size := snapshots.Restoring{Order: how, Tell: tell}, k.SizeOf(how.From)
 	archived, err := k.dir.Archive().Entries()
@@ -47,20 +47,20 @@ func (k *Keeper) Restore(ctx context.Context, how control.Restoring,
 }
 
 // compare compares old data, whose database has that size, with the cluster, and makes the changes that r orders.
-func (k *Keeper) compare(ctx context.Context, r snapshots.Restoring, size int64) (control.Restored, error) {
+func (k *Service) compare(ctx context.Context, r snapshots.Restoring, size int64) (control.Restored, error) {
 	k.mu.Lock()
-	d := k.duty
+	d := k.config
 	k.mu.Unlock()
 	if len(d.Target.Endpoints) == 0 {
 		return control.Restored{}, errors.New("no member of the cluster answers; if its data is gone, `agent recover " +
 			"--from` makes a new cluster from a snapshot")
 	}
-	if err := roomToServe(size); err != nil {
+	if err := checkMemory(size); err != nil {
 		return control.Restored{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, takeLimit)
+	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
 	defer cancel()
-	defer k.look()
+	defer k.reload()
 	r.Server = d.Server
 	done, err := k.store.Restore(ctx, k.source(d, 0), r)
 	if !r.Order.Check {
@@ -71,9 +71,9 @@ func (k *Keeper) compare(ctx context.Context, r snapshots.Restoring, size int64)
 	return done, err
 }
 
-// spareMemory is how many bytes new processes of this board can take without swapping; 0: not known. See
+// availableMemory is how many bytes new processes of this board can take without swapping; 0: not known. See
 // proc_meminfo(5), MemAvailable.
-func spareMemory() int64 {
+func availableMemory() int64 {
 	text, err := os.ReadFile("/proc/meminfo")
 	if err != nil {
 		return 0
@@ -88,7 +88,7 @@ func spareMemory() int64 {
 }
 
 // Salvage compares a database from outside this board with the cluster, and changes nothing.
-func (k *Keeper) Salvage(ctx context.Context, what control.Outside, packed io.Reader,
+func (k *Service) Salvage(ctx context.Context, what control.Outside, packed io.Reader,
 	tell func(control.Difference) error) (control.Restored, error) {
 	return k.compare(ctx, snapshots.Restoring{
 		Order:  control.Restoring{From: what.Path, Prefix: what.Prefix, Check: true},
@@ -96,11 +96,11 @@ func (k *Keeper) Salvage(ctx context.Context, what control.Outside, packed io.Re
 }
 
 // Unpacked calls use with a temporary, uncompressed copy of a snapshot in the store.
-func (k *Keeper) Unpacked(ctx context.Context, name string, use func(file string) error) error {
+func (k *Service) Unpacked(ctx context.Context, name string, use func(file string) error) error {
 	return k.store.Unpacked(ctx, name, use)
 }
 
 // UnpackedFile is the same for a snapshot file outside the store.
-func (k *Keeper) UnpackedFile(ctx context.Context, path string, use func(file string) error) error {
+func (k *Service) UnpackedFile(ctx context.Context, path string, use func(file string) error) error {
 	return k.store.UnpackedFile(ctx, path, use)
 }

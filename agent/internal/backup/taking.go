@@ -15,16 +15,16 @@ import (
 const (
 	// firstSnapshot is how long after its start an agent takes the first snapshot, unless it keeps a young one.
 	firstSnapshot = 10 * time.Minute
-	// snapshotLook is the longest time after which a board that keeps snapshots looks again whether one is due,
+	// recheckInterval is the longest time after which a board that keeps snapshots looks again whether one is due,
 	// dutyLook the time after which any other looks whether it is to keep some now.
-	snapshotLook = 10 * time.Minute
-	dutyLook     = 10 * time.Second
-	// snapshotPace is how fast data is copied, in bytes a second, so that the cluster's clients do not notice.
-	snapshotPace = 8 << 20
+	recheckInterval = 10 * time.Minute
+	idleInterval    = 10 * time.Second
+	// copyRate is how fast data is copied, in bytes a second, so that the cluster's clients do not notice.
+	copyRate = 8 << 20
 )
 
 // Run takes snapshots when they are due, until ctx ends.
-func (k *Keeper) Run(ctx context.Context) {
+func (k *Service) Run(ctx context.Context) {
 	if err := k.store.Tidy(ctx); err != nil {
 		k.log.Warn().Err(err).Msg("what is left of an interrupted snapshot could not be removed; the next one tries " +
 			"again")
@@ -37,48 +37,48 @@ func (k *Keeper) Run(ctx context.Context) {
 			return
 		case <-timer.C:
 		}
-		timer.Reset(k.round(ctx))
+		timer.Reset(k.takeIfDue(ctx))
 	}
 }
 
-// round takes a snapshot if one is due, and returns when to look again.
-func (k *Keeper) round(ctx context.Context) time.Duration {
+// takeIfDue takes a snapshot if one is due, and returns when to look again.
+func (k *Service) takeIfDue(ctx context.Context) time.Duration {
 	k.mu.Lock()
-	d, taken := k.duty, k.taken
+	d, taken := k.config, k.taken
 	if k.takenOf != d.Target.Cluster {
 		taken = time.Time{}
 	}
 	k.mu.Unlock()
-	if d.Place < 0 && d.To != "" && (k.copied() || k.store.Medium(d.To) == nil) {
-		d.Place = d.Boards // where the medium is, it is used; where it was, its owner must hear that it is gone
+	if d.Slot < 0 && d.To != "" && (k.copied() || k.store.Medium(d.To) == nil) {
+		d.Slot = d.Keepers // where the medium is, it is used; where it was, its owner must hear that it is gone
 	}
-	if d.Place < 0 {
-		k.say("") // it is another board's matter now
+	if d.Slot < 0 {
+		k.setWarning("") // it is another board's matter now
 	}
-	if d.Every == 0 || d.Place < 0 || len(d.Target.Endpoints) == 0 {
-		return dutyLook
+	if d.Every == 0 || d.Slot < 0 || len(d.Target.Endpoints) == 0 {
+		return idleInterval
 	}
 	last := k.lastOf(d.Target.Cluster)
 	if left := dueIn(d, last, k.started, taken, time.Now()); left > 0 {
-		return min(left, snapshotLook)
+		return min(left, recheckInterval)
 	}
 	if last.Verified() && k.revision(ctx, d.Target) == last.Revision {
-		return min(d.Every, snapshotLook)
+		return min(d.Every, recheckInterval)
 	}
-	s, err := k.Take(ctx, snapshotPace)
-	k.note(s, err)
+	s, err := k.Take(ctx, copyRate)
+	k.noteResult(s, err)
 	if err == nil && snapshots.ForLong(s) {
 		if _, err := k.Rehearse(ctx, s.Name); err != nil {
 			k.log.Warn().Err(err).Str("snapshot", s.Name).Msg("could not prove that this snapshot can be restored; " +
 				"try it with `agent snapshot rehearse`")
 		}
 	}
-	return min(d.Every, snapshotLook)
+	return min(d.Every, recheckInterval)
 }
 
 // dueIn returns how long to wait until the next snapshot. The board's clock may be wrong, so after a restart the age of
 // the last one counts only if it is between 0 and d.every.
-func dueIn(d Duty, last control.Snapshot, started, taken, now time.Time) time.Duration {
+func dueIn(d Config, last control.Snapshot, started, taken, now time.Time) time.Duration {
 	if !taken.IsZero() {
 		return d.Every - now.Sub(taken)
 	}
@@ -86,28 +86,28 @@ func dueIn(d Duty, last control.Snapshot, started, taken, now time.Time) time.Du
 		return d.Every - age
 	}
 	// Keepers start at different times, so that the newest snapshot in the fleet is younger than one interval.
-	return min(firstSnapshot, d.Every) + d.Every*time.Duration(d.Place)/time.Duration(d.Boards) - now.Sub(started)
+	return min(firstSnapshot, d.Every) + d.Every*time.Duration(d.Slot)/time.Duration(d.Keepers) - now.Sub(started)
 }
 
-// errAlone comes with a snapshot that was taken.
-var errAlone = errors.New("the snapshot was taken, and its copy on another medium failed")
+// errCopyFailed comes with a snapshot that was taken.
+var errCopyFailed = errors.New("the snapshot was taken, and its copy on another medium failed")
 
 // Take takes a snapshot now.
-func (k *Keeper) Take(ctx context.Context, pace int) (control.Snapshot, error) {
+func (k *Service) Take(ctx context.Context, pace int) (control.Snapshot, error) {
 	k.mu.Lock()
-	d := k.duty
+	d := k.config
 	k.mu.Unlock()
 	if len(d.Target.Endpoints) == 0 {
 		return control.Snapshot{}, errors.New("no member of the cluster answers")
 	}
 	// A member or a disk that hangs must not keep the next one from being taken.
-	ctx, cancel := context.WithTimeout(ctx, takeLimit)
+	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
 	defer cancel()
 	s, err := k.store.Take(ctx, k.source(d, pace))
 	if err == nil {
 		s.Copied, err = k.copy(ctx, d, s)
 	}
-	k.look()
+	k.reload()
 	if s.Name != "" {
 		k.mu.Lock()
 		k.taken, k.takenOf = time.Now(), s.Cluster
@@ -121,7 +121,7 @@ func (k *Keeper) Take(ctx context.Context, pace int) (control.Snapshot, error) {
 
 // copy copies a snapshot to the medium that the profile names. The profile is the same on boards that have no such
 // medium: nothing is wrong there, unless there was one before.
-func (k *Keeper) copy(ctx context.Context, d Duty, s control.Snapshot) (path string, err error) {
+func (k *Service) copy(ctx context.Context, d Config, s control.Snapshot) (path string, err error) {
 	if d.To == "" {
 		return "", nil
 	}
@@ -131,28 +131,28 @@ func (k *Keeper) copy(ctx context.Context, d Duty, s control.Snapshot) (path str
 	case err == nil, errors.Is(err, fs.ErrNotExist) && !had:
 		return path, nil
 	}
-	return "", fmt.Errorf("%w: snapshot %s: %w", errAlone, s.Name, err)
+	return "", fmt.Errorf("%w: snapshot %s: %w", errCopyFailed, s.Name, err)
 }
 
 // Rehearse proves that a snapshot can be restored.
-func (k *Keeper) Rehearse(ctx context.Context, name string) (control.Snapshot, error) {
+func (k *Service) Rehearse(ctx context.Context, name string) (control.Snapshot, error) {
 	k.mu.Lock()
-	d := k.duty
+	d := k.config
 	k.mu.Unlock()
-	if err := roomToServe(k.SizeOf(name)); err != nil {
+	if err := checkMemory(k.SizeOf(name)); err != nil {
 		return control.Snapshot{}, err
 	}
-	defer k.look()
+	defer k.reload()
 	return k.store.Rehearse(ctx, name, k.reader, d.Server)
 }
 
-// note keeps what is wrong with the snapshots that this board takes by itself. Who orders one reads it there and then.
-func (k *Keeper) note(s control.Snapshot, err error) {
+// noteResult keeps what is wrong with the snapshots that this board takes by itself. Who orders one reads it there and then.
+func (k *Service) noteResult(s control.Snapshot, err error) {
 	trouble := ""
 	switch {
 	case errors.Is(err, context.Canceled):
 		return
-	case errors.Is(err, errAlone):
+	case errors.Is(err, errCopyFailed):
 		trouble = err.Error()
 	case err != nil:
 		trouble = "taking a snapshot, or removing old ones, failed: " + err.Error()
@@ -161,5 +161,5 @@ func (k *Keeper) note(s control.Snapshot, err error) {
 			"members with `agent etcdctl endpoint hashkv --cluster`",
 			s.Name, s.From, s.Revision, strings.Join(s.Differ, " and "))
 	}
-	k.say(trouble)
+	k.setWarning(trouble)
 }

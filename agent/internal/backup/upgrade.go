@@ -14,7 +14,7 @@ const upgradeTries = 3
 // members run a newer minor version, that may change the data so that the one before cannot read it any more. So each
 // of them keeps a snapshot of what it had. old says of which cluster, version and member that is.
 // One is enough: if each retry after a crash kept another, they would push the older snapshots out of the store.
-func (k *Keeper) BeforeUpgrade(old control.Snapshot) func(context.Context) {
+func (k *Service) BeforeUpgrade(old control.Snapshot) func(context.Context) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if old.Etcd == "" || old.Etcd == etcd.Unagreed() || etcd.Minor(old.Etcd) >= etcd.Minor(etcd.Version()) ||
@@ -26,7 +26,7 @@ func (k *Keeper) BeforeUpgrade(old control.Snapshot) func(context.Context) {
 		log := k.log.With().Str("etcd", etcd.Version()).Str("etcd_before", old.Etcd).Logger()
 		s, err := k.store.TakeStoppedWith(ctx, etcd.DatabasePath(k.dir.Path("etcd")), k.Manifest(), old,
 			k.reader)
-		k.look()
+		k.reload()
 		if err != nil {
 			// A member that stays away for want of room would cost the cluster more.
 			log.Warn().Err(err).Msg("etcd is upgraded without a snapshot of this member's data; the other members " +

@@ -18,14 +18,14 @@ func TestSnapshotIsKeptOnlyBeforeARealUpgrade(t *testing.T) {
 		"the members had not agreed on one yet": {"3.0.0", false},
 	} {
 		old := control.Snapshot{Cluster: "c1", Etcd: c.version}
-		if keeps := new(Keeper).BeforeUpgrade(old) != nil; keeps != c.want {
+		if keeps := new(Service).BeforeUpgrade(old) != nil; keeps != c.want {
 			t.Errorf("%s: keeps a snapshot: %v", what, keeps)
 		}
 	}
 }
 
 func TestSnapshotBeforeAnUpgradeIsNotRetriedForEver(t *testing.T) {
-	k, tries := new(Keeper), 0
+	k, tries := new(Service), 0
 	for range 100 {
 		if k.BeforeUpgrade(control.Snapshot{Cluster: "c1", Etcd: "3.5.0"}) != nil {
 			tries++

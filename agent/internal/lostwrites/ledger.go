@@ -36,8 +36,8 @@ func (l *Ledger) Read() bootstrap.Ledger {
 	return l.known
 }
 
-// Hear merges the ledger of another board.
-func (l *Ledger) Hear(o bootstrap.Ledger) { l.merge(o, false) }
+// Merge merges the ledger of another board.
+func (l *Ledger) Merge(o bootstrap.Ledger) { l.merge(o, false) }
 
 // Add merges what this board has found out itself.
 func (l *Ledger) Add(o bootstrap.Ledger) { l.merge(o, true) }

@@ -18,9 +18,9 @@ const auditEvery = time.Minute
 
 // Auditor compares archived data with the running cluster beside the loop, and reports lost writes in the ledger.
 type Auditor struct {
-	keeper *backup.Keeper
-	ledger *Ledger
-	states chan bootstrap.State
+	backups *backup.Service
+	ledger  *Ledger
+	states  chan bootstrap.State
 
 	// The loop's:
 	last   auditKey
@@ -28,8 +28,8 @@ type Auditor struct {
 }
 
 // NewAuditor returns an auditor that compares through k and reports to l.
-func NewAuditor(k *backup.Keeper, l *Ledger) *Auditor {
-	return &Auditor{keeper: k, ledger: l, states: make(chan bootstrap.State, 1)}
+func NewAuditor(k *backup.Service, l *Ledger) *Auditor {
+	return &Auditor{backups: k, ledger: l, states: make(chan bootstrap.State, 1)}
 }
 
 // auditKey holds all that can make another archive entry suspect.
@@ -39,8 +39,8 @@ type auditKey struct {
 	branches      int
 }
 
-// Look starts an audit if one is due.
-func (a *Auditor) Look(s bootstrap.State) {
+// Check starts an audit if one is due.
+func (a *Auditor) Check(s bootstrap.State) {
 	h := bootstrap.Held(s)
 	if !h.Known() {
 		return
@@ -103,7 +103,7 @@ func (a *Auditor) audit(ctx context.Context, s bootstrap.State) error {
 func (a *Auditor) compare(ctx context.Context, w bootstrap.LostWrites) error {
 	keys := 0
 	w.Present = true
-	_, err := a.keeper.Restore(ctx, control.Restoring{From: w.Archive, Check: true}, func(d control.Difference) error {
+	_, err := a.backups.Restore(ctx, control.Restoring{From: w.Archive, Check: true}, func(d control.Difference) error {
 		if w.Lost(d.OldRevision, d.NowRevision) {
 			keys++
 			w.Present = w.Present && d.NowRevision > 0

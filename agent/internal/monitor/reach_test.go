@@ -23,15 +23,15 @@ func TestReachTellsWhichPortsAreClosed(t *testing.T) {
 	}
 	closed.Close()
 	open, shut := bootstrap.Port{Board: "a", Number: 1}, bootstrap.Port{Board: "b", Number: 2}
-	r := &Reach{}
-	r.Aim(map[bootstrap.Port]string{open: "http://" + listens.Addr().String(), shut: "http://" +
-		closed.Addr().String()}, etcd.TLSFiles{}, reachEvery)
-	if well := r.round(t.Context()); well || !slices.Equal(r.Read(), []bootstrap.Port{shut}) {
-		t.Errorf("all well: %v, closed %v", well, r.Read())
+	r := &Ports{}
+	r.SetTargets(map[bootstrap.Port]string{open: "http://" + listens.Addr().String(), shut: "http://" +
+		closed.Addr().String()}, etcd.TLSFiles{}, probeEvery)
+	if well := r.probe(t.Context()); well || !slices.Equal(r.Blocked(), []bootstrap.Port{shut}) {
+		t.Errorf("all well: %v, closed %v", well, r.Blocked())
 	}
-	r.Aim(map[bootstrap.Port]string{open: "http://" + listens.Addr().String()}, etcd.TLSFiles{}, reachEvery)
-	if well := r.round(t.Context()); !well || len(r.Read()) > 0 {
-		t.Errorf("all well: %v, closed %v", well, r.Read())
+	r.SetTargets(map[bootstrap.Port]string{open: "http://" + listens.Addr().String()}, etcd.TLSFiles{}, probeEvery)
+	if well := r.probe(t.Context()); !well || len(r.Blocked()) > 0 {
+		t.Errorf("all well: %v, closed %v", well, r.Blocked())
 	}
 }
 
@@ -46,15 +46,15 @@ func TestStandbysOfALargeFleetTryPortsLessOften(t *testing.T) {
 		"a standby of 50": {49, false, 100 * time.Second},
 		"a member of 50":  {49, true, 20 * time.Second},
 	} {
-		r, every := &Reach{}, ReachAmong(c.others, c.member)
-		r.Aim(nil, etcd.TLSFiles{}, every)
-		if r.round(t.Context()); r.due(c.want-1) || !r.due(c.want) {
+		r, every := &Ports{}, ProbeInterval(c.others, c.member)
+		r.SetTargets(nil, etcd.TLSFiles{}, every)
+		if r.probe(t.Context()); r.due(c.want-1) || !r.due(c.want) {
 			t.Errorf("%s: the second round does not come after %v", name, c.want)
 		}
-		if r.Aim(map[bootstrap.Port]string{{Board: "a"}: "://"}, etcd.TLSFiles{}, every); !r.due(0) {
+		if r.SetTargets(map[bootstrap.Port]string{{Board: "a"}: "://"}, etcd.TLSFiles{}, every); !r.due(0) {
 			t.Errorf("%s: a new member has to wait", name)
 		}
-		if r.round(t.Context()); !r.due(0) {
+		if r.probe(t.Context()); !r.due(0) {
 			t.Errorf("%s: a port that was closed has to wait", name)
 		}
 	}

@@ -29,13 +29,13 @@ func (t Target) Equal(o Target) bool {
 		t.Files == o.Files && t.Trusts == o.Trusts && slices.Equal(t.Endpoints, o.Endpoints)
 }
 
-// watched is how many members a board keeps connections to. In a large fleet each that it asks besides costs the voters
+// maxConnections is how many members a board keeps connections to. In a large fleet each that it asks besides costs the voters
 // a handshake whenever one of them is well or not well again.
-const watched = 2
+const maxConnections = 2
 
-// few returns a target with at most watched of its members: this board's own, and others by their hash with the board
+// subset returns a target with at most watched of its members: this board's own, and others by their hash with the board
 // and a turn, so that the boards of a fleet spread over the members, and a board comes to all of them in time.
-func (t Target) few(board string, turn int) Target {
+func (t Target) subset(board string, turn int) Target {
 	rank := func(url string) uint32 {
 		h := fnv.New32a()
 		fmt.Fprint(h, board, turn, url)
@@ -46,7 +46,7 @@ func (t Target) few(board string, turn int) Target {
 	if len(others) < len(t.Endpoints) {
 		others = append([]string{t.Local}, others...)
 	}
-	t.Endpoints = others[:min(len(others), watched)]
+	t.Endpoints = others[:min(len(others), maxConnections)]
 	return t
 }
 

@@ -17,10 +17,10 @@ import (
 // a round of messages between all voters: one whose member tells nothing new reads
 // it half as often as it asks that member.
 const (
-	watchSoon    = 150 * time.Millisecond
-	watchMember  = 2 * time.Second
-	watchList    = 2 * watchMember
-	watchStandby = 5 * time.Second
+	pollRetry   = 150 * time.Millisecond
+	pollMember  = 2 * time.Second
+	pollList    = 2 * pollMember
+	pollStandby = 5 * time.Second
 )
 
 // Reading is what one round found. Zero times mean that the read failed.
@@ -34,38 +34,38 @@ type Reading struct {
 	Local     etcd.Status
 }
 
-// Alarmed reports whether this board's member tells of an alarm for lack of space: it may
+// NoSpace reports whether this board's member tells of an alarm for lack of space: it may
 // be the fence.
-func (r Reading) Alarmed() bool {
+func (r Reading) NoSpace() bool {
 	return slices.ContainsFunc(r.Local.Errors, func(e string) bool { return strings.Contains(e, "NOSPACE") })
 }
 
-// Watch reads the member list and this board's own member, beside the loop and
+// Cluster reads the member list and this board's own member, beside the loop and
 // bounded, again and again. It keeps the last good list: its age is a fact.
-type Watch struct {
+type Cluster struct {
 	mu     sync.Mutex
 	target Target
 	dialed Target // what the connections are for; zero: there are none
 	last   Reading
 	abort  context.CancelFunc // ends the round under way
 
-	Kick    wake.Signal // the target changed
+	Refresh wake.Signal // the target changed
 	Changed wake.Signal // something was read that differs
 	offered string      // the seat that a steward's badge shows for this board; the loop's
 
 	// Owned by run:
-	client *etcd.Client
-	since  time.Time // when it was made
-	board  string    // the ID of this one
-	turn   int
+	client  *etcd.Client
+	since   time.Time // when it was made
+	board   string    // the ID of this one
+	attempt int
 }
 
-func NewWatch(board string) *Watch {
-	return &Watch{board: board, Kick: wake.New(), Changed: wake.New()}
+func NewCluster(board string) *Cluster {
+	return &Cluster{board: board, Refresh: wake.New(), Changed: wake.New()}
 }
 
-// Aim sets what is read.
-func (w *Watch) Aim(t Target) {
+// SetTarget sets what is read.
+func (w *Cluster) SetTarget(t Target) {
 	w.mu.Lock()
 	// Members that are new, or not asked anyway, are no reason to begin again.
 	same := w.target.Equal(t) || w.dialed.within(t)
@@ -76,25 +76,25 @@ func (w *Watch) Aim(t Target) {
 	}
 	w.mu.Unlock()
 	if !same {
-		w.Kick.Send()
+		w.Refresh.Send()
 	}
 }
 
-func (w *Watch) Aimed() Target {
+func (w *Cluster) Target() Target {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.target
 }
 
-func (w *Watch) Read() Reading {
+func (w *Cluster) Read() Reading {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.last
 }
 
 // Run reads until ctx ends.
-func (w *Watch) Run(ctx context.Context) {
-	defer w.hangUp()
+func (w *Cluster) Run(ctx context.Context) {
+	defer w.disconnect()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	now := true // the list is to be read whatever this board's member says
@@ -102,7 +102,7 @@ func (w *Watch) Run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-w.Kick:
+		case <-w.Refresh:
 			now = true
 		case <-timer.C:
 		}
@@ -114,31 +114,31 @@ func (w *Watch) Run(ctx context.Context) {
 		if len(t.Endpoints) == 0 && t.Local == "" {
 			abort()
 			w.publish(Reading{})
-			timer.Reset(watchStandby)
+			timer.Reset(pollStandby)
 			continue
 		}
-		r, quiet := w.round(round, t, now)
+		r, quiet := w.poll(round, t, now)
 		abort()
 		w.publish(r)
 		now = r.ListAt.IsZero() && !quiet
 		switch {
 		case now:
-			timer.Reset(watchSoon)
+			timer.Reset(pollRetry)
 		case t.Local != "":
-			timer.Reset(watchMember)
+			timer.Reset(pollMember)
 		default:
-			timer.Reset(watchStandby)
+			timer.Reset(pollStandby)
 		}
 	}
 }
 
 // connect makes sure that there are connections to members of a target.
-func (w *Watch) connect(t Target) bool {
+func (w *Cluster) connect(t Target) bool {
 	if w.client != nil && w.dialed.within(t) {
 		return true
 	}
-	w.hangUp()
-	few := t.few(w.board, w.turn)
+	w.disconnect()
+	few := t.subset(w.board, w.attempt)
 	c, err := etcd.Dial(few.Client())
 	if err != nil {
 		return false
@@ -149,7 +149,7 @@ func (w *Watch) connect(t Target) bool {
 	return true
 }
 
-func (w *Watch) hangUp() {
+func (w *Cluster) disconnect() {
 	if w.client == nil {
 		return
 	}
@@ -159,9 +159,9 @@ func (w *Watch) hangUp() {
 	w.client, w.dialed = nil, Target{}
 }
 
-// round asks this board's member, and the cluster unless it may rest: then it is
+// poll asks this board's member, and the cluster unless it may rest: then it is
 // quiet.
-func (w *Watch) round(ctx context.Context, t Target, now bool) (r Reading, quiet bool) {
+func (w *Cluster) poll(ctx context.Context, t Target, now bool) (r Reading, quiet bool) {
 	if !w.connect(t) {
 		return Reading{}, false
 	}
@@ -176,14 +176,14 @@ func (w *Watch) round(ctx context.Context, t Target, now bool) (r Reading, quiet
 		w.publish(r)
 	}
 	asked = time.Now()
-	if !now && !t.Keys && before.ListAt.After(asked.Add(-watchList)) && sameVoter(before, r) {
+	if !now && !t.Keys && before.ListAt.After(asked.Add(-pollList)) && sameVoter(before, r) {
 		return r, true
 	}
 	list, err := w.client.Members(ctx)
 	if err != nil || list.ClusterID != t.Cluster {
-		if time.Since(w.since) > watchMember {
-			w.hangUp() // others may answer
-			w.turn++
+		if time.Since(w.since) > pollMember {
+			w.disconnect() // others may answer
+			w.attempt++
 		}
 		return r, false
 	}
@@ -223,8 +223,8 @@ func readKeys(ctx context.Context, c *etcd.Client, fence bool) (fenced bool, key
 	return fenced, bootstrap.KeysSome
 }
 
-// Take publishes a list that was read elsewhere.
-func (w *Watch) Take(list etcd.MemberList, at time.Time) {
+// Record publishes a list that was read elsewhere.
+func (w *Cluster) Record(list etcd.MemberList, at time.Time) {
 	r := w.Read()
 	if !at.After(r.ListAt) {
 		return
@@ -236,7 +236,7 @@ func (w *Watch) Take(list etcd.MemberList, at time.Time) {
 }
 
 // publish keeps the last good list and wakes the loop if something is new.
-func (w *Watch) publish(r Reading) {
+func (w *Cluster) publish(r Reading) {
 	w.mu.Lock()
 	old := w.last
 	if r.ListAt.Before(old.ListAt) {
@@ -261,10 +261,10 @@ func SameMembers(a, b []etcd.Member) bool {
 	})
 }
 
-// Offer has the list read at once when a new seat is offered to this board: a standby reads it seldom otherwise.
-func (w *Watch) Offer(seat string) {
+// SeatOffered has the list read at once when a new seat is offered to this board: a standby reads it seldom otherwise.
+func (w *Cluster) SeatOffered(seat string) {
 	if seat != w.offered && seat != "" {
-		w.Kick.Send()
+		w.Refresh.Send()
 	}
 	w.offered = seat
 }

@@ -45,8 +45,8 @@ func TestWatchAsksFew(t *testing.T) {
 	all := Target{Cluster: "c", Endpoints: []string{"a", "b", "c", "d", "e"}}
 	seen := map[string]bool{}
 	for turn := range 30 {
-		few := all.few("pi-1", turn)
-		if len(few.Endpoints) != watched || !few.within(all) {
+		few := all.subset("pi-1", turn)
+		if len(few.Endpoints) != maxConnections || !few.within(all) {
 			t.Fatalf("turn %d: %v", turn, few.Endpoints)
 		}
 		for _, url := range few.Endpoints {
@@ -59,7 +59,7 @@ func TestWatchAsksFew(t *testing.T) {
 	few := Target{Cluster: "c", Local: "d", Endpoints: []string{"d", "a"}}
 	member := all
 	member.Local = "d"
-	if got := member.few("pi-1", 0); got.Endpoints[0] != "d" || len(got.Endpoints) != watched {
+	if got := member.subset("pi-1", 0); got.Endpoints[0] != "d" || len(got.Endpoints) != maxConnections {
 		t.Errorf("a member asks %v, want itself first", got.Endpoints)
 	}
 	for name, c := range map[string]struct {
@@ -80,7 +80,7 @@ func TestWatchAsksFew(t *testing.T) {
 
 // TestAlarmsWakeTheLoop: they are on the badge, and an owner waits for a word of them.
 func TestAlarmsWakeTheLoop(t *testing.T) {
-	w := NewWatch("")
+	w := NewCluster("")
 	news := func(r Reading) bool {
 		w.publish(r)
 		select {

@@ -18,17 +18,17 @@ type keyring struct {
 	askAt     map[string]time.Time // when a board is asked for its key next
 	writtenAt time.Time
 	unwritten bool   // keys.json lacks what was learned since
-	trouble   string // why the file cannot be read or written, or ""
-	// strange are the boards in whose names somebody has asked for the next secret with another key.
-	strange []string
+	lastError string // why the file cannot be read or written, or ""
+	// impersonated are the boards in whose names somebody has asked for the next secret with another key.
+	impersonated []string
 }
 
-// meetWritten is how long a key that was shown may wait to be written down.
-const meetWritten = 15 * time.Second
+// writeDelay is how long a key that was shown may wait to be written down.
+const writeDelay = 15 * time.Second
 
 // open reads keys.json for the ID under which this board gossips.
-func (k *keyring) open(dir *statedir.Dir, b SeenBoard) error {
-	if k.Board == b.ID || k.trouble != "" && b.State.Now.Sub(k.writtenAt) < meetWritten {
+func (k *keyring) open(dir *statedir.Dir, b Board) error {
+	if k.Board == b.ID || k.lastError != "" && b.State.Now.Sub(k.writtenAt) < writeDelay {
 		return nil
 	}
 	k.writtenAt = b.State.Now
@@ -39,8 +39,8 @@ func (k *keyring) open(dir *statedir.Dir, b SeenBoard) error {
 	return err
 }
 
-func (k *keyring) write(dir *statedir.Dir, b SeenBoard) error {
-	if !k.unwritten || b.State.Now.Sub(k.writtenAt) < meetWritten {
+func (k *keyring) write(dir *statedir.Dir, b Board) error {
+	if !k.unwritten || b.State.Now.Sub(k.writtenAt) < writeDelay {
 		return nil
 	}
 	k.writtenAt = b.State.Now
@@ -51,7 +51,7 @@ func (k *keyring) write(dir *statedir.Dir, b SeenBoard) error {
 
 // followers are the boards that get the next secret if some are expelled, with their keys. The refusal says why that
 // cannot be now, or is "".
-func (k *keyring) followers(b SeenBoard, expelled []string) (only map[string][]byte, refusal string) {
+func (k *keyring) followers(b Board, expelled []string) (only map[string][]byte, refusal string) {
 	if refusal = bootstrap.ExpelRefusal(*b.State, expelled); refusal != "" {
 		return nil, refusal
 	}
@@ -60,7 +60,7 @@ func (k *keyring) followers(b SeenBoard, expelled []string) (only map[string][]b
 }
 
 // keysOf are the keys of boards, by their IDs. The refusal names one that has not shown its own.
-func (k *keyring) keysOf(b SeenBoard, boards []string) (keys map[string][]byte, refusal string) {
+func (k *keyring) keysOf(b Board, boards []string) (keys map[string][]byte, refusal string) {
 	keys = map[string][]byte{b.ID: k.Public()}
 	for _, p := range b.State.Peers {
 		if !slices.Contains(boards, p.ID) {
@@ -73,15 +73,15 @@ func (k *keyring) keysOf(b SeenBoard, boards []string) (keys map[string][]byte, 
 	return keys, ""
 }
 
-// vouched reports whether a board that may have the next secret has signed a text, and notes in whose names somebody
+// verify reports whether a board that may have the next secret has signed a text, and notes in whose names somebody
 // else did.
-func (k *keyring) vouched(log zerolog.Logger, board string, key []byte, text string, signature []byte) bool {
+func (k *keyring) verify(log zerolog.Logger, board string, key []byte, text string, signature []byte) bool {
 	if statedir.Signed(key, text, signature) {
-		k.strange = slices.DeleteFunc(slices.Clone(k.strange), func(b string) bool { return b == board })
+		k.impersonated = slices.DeleteFunc(slices.Clone(k.impersonated), func(b string) bool { return b == board })
 		return true
 	}
-	if !slices.Contains(k.strange, board) {
-		k.strange = append(slices.Clone(k.strange), board)
+	if !slices.Contains(k.impersonated, board) {
+		k.impersonated = append(slices.Clone(k.impersonated), board)
 		log.Warn().Str("board", board).Msg("somebody asks for the next secret in the name of this board, without " +
 			"its key, and does not get it")
 	}

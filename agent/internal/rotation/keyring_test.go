@@ -43,12 +43,12 @@ func TestNobodyAsksInAnotherName(t *testing.T) {
 		{"nothing is signed", nil, false, []string{"b"}},
 		{"the board again", theirs.Sign(asked(m)), true, nil},
 	} {
-		if got := k.vouched(zerolog.Nop(), "b", theirs.Public(), asked(m), step.signature); got != step.want ||
-			!slices.Equal(k.strange, step.strange) {
-			t.Errorf("%s: taken: %v, strange: %q", step.name, got, k.strange)
+		if got := k.verify(zerolog.Nop(), "b", theirs.Public(), asked(m), step.signature); got != step.want ||
+			!slices.Equal(k.impersonated, step.strange) {
+			t.Errorf("%s: taken: %v, strange: %q", step.name, got, k.impersonated)
 		}
 	}
-	if k.vouched(zerolog.Nop(), "c", nil, asked(m), theirs.Sign(asked(m))) {
+	if k.verify(zerolog.Nop(), "c", nil, asked(m), theirs.Sign(asked(m))) {
 		t.Error("a board whose key nobody knows gets the secret")
 	}
 }
@@ -56,8 +56,8 @@ func TestNobodyAsksInAnotherName(t *testing.T) {
 // TestKeysStayForALife: a board keeps the key that it showed first until its disk is emptied, and that is remembered.
 func TestKeysStayForALife(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
-	s := SeenBoard{ID: "a", State: &bootstrap.State{}}
-	r := &Rotator{secrets: secrets{placed: &profiles.Profile{Cluster: "lab"}}, keys: keyring{Keys: keysOf(t, "a")}}
+	s := Board{ID: "a", State: &bootstrap.State{}}
+	r := &Rotator{secrets: secrets{installed: &profiles.Profile{Cluster: "lab"}}, keys: keyring{Keys: keysOf(t, "a")}}
 	first, emptied, thief := keysOf(t, "b"), keysOf(t, "b"), keysOf(t, "b")
 	says := func(k statedir.Keys, life string) keyMessage {
 		return keyMessage{Meet: meetAnswer, Key: k.Public(), Signature: k.Sign(keyText("lab", "b", life))}
@@ -81,7 +81,7 @@ func TestKeysStayForALife(t *testing.T) {
 	} {
 		step.peer.ID = "b"
 		s.State.Now, s.State.Peers = now, []bootstrap.Peer{step.peer}
-		r.keyShown(s, "b", step.message)
+		r.receiveKey(s, "b", step.message)
 		got := r.keys.Met["b"]
 		if !slices.Equal(got.Key, step.want.Public()) || got.Changed.IsZero() == step.changed {
 			t.Errorf("%s: another key is kept, or it changed: %v", step.name, got.Changed)
@@ -91,7 +91,7 @@ func TestKeysStayForALife(t *testing.T) {
 
 // TestExpelNeedsAllKeys: a board that has shown none could be anybody.
 func TestExpelNeedsAllKeys(t *testing.T) {
-	s, k := SeenBoard{ID: "a", State: &bootstrap.State{}}, keyring{Keys: keysOf(t, "a")}
+	s, k := Board{ID: "a", State: &bootstrap.State{}}, keyring{Keys: keysOf(t, "a")}
 	s.State.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-2"}, {ID: "c", Name: "pi-3"}}
 	k.Keys = k.Meet("b", "b1", []byte("key"), time.Time{}, nil)
 	if only, why := k.keysOf(s, []string{"a", "b"}); why != "" || len(only) != 2 {
@@ -122,7 +122,7 @@ func TestLargeFleetsSpreadTheirQuestionsForKeys(t *testing.T) {
 		k, begun := keyring{askAt: map[string]time.Time{}}, time.Now()
 		turns := func(seconds int) (n int) {
 			for i := range others {
-				if k.hasTurn(strconv.Itoa(i), begun.Add(time.Duration(seconds)*time.Second), others) {
+				if k.due(strconv.Itoa(i), begun.Add(time.Duration(seconds)*time.Second), others) {
 					n++
 				}
 			}

@@ -13,8 +13,8 @@ import (
 	"muster/profiles"
 )
 
-// rotationDriver is the part of the agent that a rotation drives.
-type rotationDriver interface {
+// Host is the part of the agent that a rotation drives.
+type Host interface {
 	// Send delivers a message to another board, best effort. kind is for the log.
 	Send(board string, payload []byte, kind string)
 	// Recertify issues this board's certificates under an authority, and then calls save. If either fails, the former
@@ -24,8 +24,8 @@ type rotationDriver interface {
 	Use(*profiles.Profile, discovery.Secrets) error
 }
 
-// SeenBoard is this board at one pass of the loop.
-type SeenBoard struct {
+// Board is this board at one pass of the loop.
+type Board struct {
 	ID    string // under which it gossips
 	Life  string
 	State *bootstrap.State
@@ -35,7 +35,7 @@ type SeenBoard struct {
 // calls it.
 type Rotator struct {
 	dir  *statedir.Dir
-	host rotationDriver
+	host Host
 	log  zerolog.Logger
 
 	secrets  secrets
@@ -44,20 +44,20 @@ type Rotator struct {
 	askedAt  time.Time          // when a board was last asked for the next secret
 }
 
-// OpenRotator reads which secret is in force for the installed profile.
-func OpenRotator(dir *statedir.Dir, installed *profiles.Profile, host rotationDriver, log zerolog.Logger) (*Rotator, error) {
+// Open reads which secret is in force for the installed profile.
+func Open(dir *statedir.Dir, installed *profiles.Profile, host Host, log zerolog.Logger) (*Rotator, error) {
 	x, err := openSecrets(dir, installed, log)
 	return &Rotator{dir: dir, host: host, log: log, secrets: x}, err
 }
 
 // Profile returns the installed profile with the secret that is in force.
-func (r *Rotator) Profile() *profiles.Profile { return r.secrets.InForce(r.secrets.placed) }
+func (r *Rotator) Profile() *profiles.Profile { return r.secrets.InForce(r.secrets.installed) }
 
 // Authority returns the authority that signs this board's certificates.
 func (r *Rotator) Authority() (*profiles.Authority, error) { return r.secrets.authority() }
 
 // Gossip returns the keys that gossip uses and accepts.
-func (r *Rotator) Gossip() discovery.Secrets { return r.secrets.spoken() }
+func (r *Rotator) Gossip() discovery.Secrets { return r.secrets.gossip() }
 
 // Epoch returns the secret in force and the phase of its rotation.
 func (r *Rotator) Epoch() bootstrap.Epoch { return r.secrets.Epoch }
@@ -73,26 +73,26 @@ func (r *Rotator) Replaced() []string {
 
 // SameFleet reports whether the installed profile is of a fleet, under any of its secrets.
 func (r *Rotator) SameFleet(f profiles.Fleet) bool {
-	return r.secrets.Same(f, r.secrets.placed.Fleet())
+	return r.secrets.Same(f, r.secrets.installed.Fleet())
 }
 
-// Met returns the public keys of other boards, by ID. Callers must not change the map.
-func (r *Rotator) Met() map[string]statedir.Met { return r.keys.Met }
+// PeerKeys returns the public keys of other boards, by ID. Callers must not change the map.
+func (r *Rotator) PeerKeys() map[string]statedir.Met { return r.keys.Met }
 
 // Facts describes the secrets for the decision. beacons show where the fleet went while this board was off.
 func (r *Rotator) Facts(beacons []discovery.Sighting) bootstrap.Secrets {
 	x := &r.secrets
-	s := bootstrap.Secrets{Epoch: x.Epoch, Replaced: len(x.Replaced) > 0, Strange: r.keys.strange}
+	s := bootstrap.Secrets{Epoch: x.Epoch, Replaced: len(x.Replaced) > 0, Strange: r.keys.impersonated}
 	if x.Only != nil {
 		s.Only = slices.Sorted(maps.Keys(x.Only))
 	}
-	_, _, s.Late, s.Left = x.behind(beacons)
+	_, _, s.Late, s.Left = x.missed(beacons)
 	return s
 }
 
 // Sync asks other boards for their keys, and for a next secret that this board lacks.
-func (r *Rotator) Sync(b SeenBoard) error {
-	r.meet(b)
+func (r *Rotator) Sync(b Board) error {
+	r.exchangeKeys(b)
 	return r.askSecret(b)
 }
 
@@ -104,7 +104,7 @@ func (r *Rotator) Advance() error {
 // CatchUp follows a rotation that happened while this board was off. It calls stopEtcd first: no other member accepts
 // the old certificate, and etcd reads its authorities only at its start.
 func (r *Rotator) CatchUp(beacons []discovery.Sighting, stopEtcd func()) error {
-	e, found, late, _ := r.secrets.behind(beacons)
+	e, found, late, _ := r.secrets.missed(beacons)
 	if !late {
 		return nil
 	}
@@ -113,13 +113,13 @@ func (r *Rotator) CatchUp(beacons []discovery.Sighting, stopEtcd func()) error {
 }
 
 // ExpelRefusal says why some boards cannot be expelled now, or "".
-func (r *Rotator) ExpelRefusal(b SeenBoard, expelled []string) string {
+func (r *Rotator) ExpelRefusal(b Board, expelled []string) string {
 	_, refusal := r.keys.followers(b, expelled)
 	return refusal
 }
 
-// ChangeSecret carries out an order about the secret.
-func (r *Rotator) ChangeSecret(b SeenBoard, what bootstrap.Order, expelled []string) (refusal string) {
+// Order carries out an order about the secret.
+func (r *Rotator) Order(b Board, what bootstrap.Order, expelled []string) (refusal string) {
 	x := &r.secrets
 	next, drawn, only := x.Epoch, profiles.Secret{}, x.Only
 	var err error
@@ -134,7 +134,7 @@ func (r *Rotator) ChangeSecret(b SeenBoard, what bootstrap.Order, expelled []str
 			drawn, err = profiles.NewSecret(nil)
 		}
 		if refusal == "" && err == nil {
-			next = next.Order(x.placed.With(drawn).SecretName())
+			next = next.Order(x.installed.With(drawn).SecretName())
 		}
 	case bootstrap.OrderRotateFinish:
 		refusal = bootstrap.FinishRefusal(*b.State)
@@ -159,14 +159,14 @@ func (r *Rotator) ChangeSecret(b SeenBoard, what bootstrap.Order, expelled []str
 // only are the keys of the boards that may have the next secret; nil: all.
 func (r *Rotator) enter(e bootstrap.Epoch, found profiles.Secret, only map[string][]byte) error {
 	x := &r.secrets
-	next, err := x.Into(e, x.placed, found)
+	next, err := x.Into(e, x.installed, found)
 	if err != nil {
 		return err
 	}
 	if next.Only = nil; e.Open() {
 		next.Only = only
 	}
-	coming := secrets{Secrets: next, placed: x.placed}
+	coming := secrets{Secrets: next, installed: x.installed}
 	authority, err := coming.authority()
 	if err != nil {
 		return err
@@ -177,5 +177,5 @@ func (r *Rotator) enter(e bootstrap.Epoch, found profiles.Secret, only map[strin
 	if e.Phase == bootstrap.PhaseAlone {
 		r.log.Info().Str("secret", e.Secret).Str("next", e.Coming()).Msg("the secrets of this fleet")
 	}
-	return r.host.Use(r.Profile(), x.spoken())
+	return r.host.Use(r.Profile(), x.gossip())
 }

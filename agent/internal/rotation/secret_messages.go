@@ -28,14 +28,14 @@ const (
 	secretAnswer = "answer"
 )
 
-// secretAgain is how long a board may take to answer before the next one is asked for the secret.
-const secretAgain = time.Second
+// secretRetry is how long a board may take to answer before the next one is asked for the secret.
+const secretRetry = time.Second
 
 // Receive takes a message of another board. It returns false if the message is not about secrets or keys.
-func (r *Rotator) Receive(b SeenBoard, from string, payload []byte) bool {
+func (r *Rotator) Receive(b Board, from string, payload []byte) bool {
 	var secret secretMessage
 	if json.Unmarshal(payload, &secret) == nil && (secret.Secret == secretAsk || secret.Secret == secretAnswer) {
-		if err := r.secretTold(b, from, secret); err != nil {
+		if err := r.receiveSecret(b, from, secret); err != nil {
 			r.log.Warn().Err(err).Str("from", from).Msg("the next secret was not passed on")
 		}
 		return true
@@ -44,20 +44,20 @@ func (r *Rotator) Receive(b SeenBoard, from string, payload []byte) bool {
 	if json.Unmarshal(payload, &key) != nil || key.Meet == "" {
 		return false
 	}
-	r.keyShown(b, from, key)
+	r.receiveKey(b, from, key)
 	return true
 }
 
-func send[M secretMessage | keyMessage](host rotationDriver, to string, m M, kind string) {
+func send[M secretMessage | keyMessage](host Host, to string, m M, kind string) {
 	payload, _ := json.Marshal(m) // strings and bytes cannot fail
 	host.Send(to, payload, kind)
 }
 
 // askSecret asks another board for the next secret, if that one has it and this one has not.
-func (r *Rotator) askSecret(b SeenBoard) error {
+func (r *Rotator) askSecret(b Board) error {
 	x := &r.secrets
 	board, order := bootstrap.SecretSource(*b.State)
-	if board == "" || b.State.Now.Sub(r.askedAt) < secretAgain {
+	if board == "" || b.State.Now.Sub(r.askedAt) < secretRetry {
 		return nil
 	}
 	r.askedAt = b.State.Now
@@ -73,21 +73,21 @@ func (r *Rotator) askSecret(b SeenBoard) error {
 	}
 	m := secretMessage{Secret: secretAsk, Order: order, Key: r.receiver.Key()}
 	if r.keys.Board != "" {
-		m.Signature = r.keys.Sign(m.question(x.placed.Cluster, b.ID))
+		m.Signature = r.keys.Sign(m.question(x.installed.Cluster, b.ID))
 	}
 	send(r.host, board, m, "question for a secret")
 	return nil
 }
 
-// secretTold takes another board's question for the next secret, or its answer.
-func (r *Rotator) secretTold(b SeenBoard, from string, m secretMessage) error {
+// receiveSecret takes another board's question for the next secret, or its answer.
+func (r *Rotator) receiveSecret(b Board, from string, m secretMessage) error {
 	x := &r.secrets
 	if m.Secret == secretAsk {
-		if m.Order != x.Epoch.Next || x.Coming.IsZero() || x.Only != nil && !r.keys.vouched(r.log, from, x.Only[from],
-			m.question(x.placed.Cluster, from), m.Signature) {
+		if m.Order != x.Epoch.Next || x.Coming.IsZero() || x.Only != nil && !r.keys.verify(r.log, from, x.Only[from],
+			m.question(x.installed.Cluster, from), m.Signature) {
 			return nil // it asks who has it, or is expelled
 		}
-		sealed, err := x.Coming.SealFor(m.Key, sealedFor(x.placed.Cluster, m.Order, from, x.Only))
+		sealed, err := x.Coming.SealFor(m.Key, sealedFor(x.installed.Cluster, m.Order, from, x.Only))
 		if err != nil {
 			return err
 		}
@@ -97,7 +97,7 @@ func (r *Rotator) secretTold(b SeenBoard, from string, m secretMessage) error {
 	if _, order := bootstrap.SecretSource(*b.State); order != m.Order || r.receiver == nil {
 		return nil
 	}
-	found, err := r.receiver.Open(m.Sealed, sealedFor(x.placed.Cluster, m.Order, b.ID, m.Only))
+	found, err := r.receiver.Open(m.Sealed, sealedFor(x.installed.Cluster, m.Order, b.ID, m.Only))
 	if err != nil {
 		return err
 	}

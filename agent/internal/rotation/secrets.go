@@ -16,7 +16,7 @@ import (
 // secrets derives authorities and gossip keys from the stored secrets of the fleet.
 type secrets struct {
 	statedir.Secrets
-	placed *profiles.Profile // as installed, whatever secret the fleet has by now
+	installed *profiles.Profile // as installed, whatever secret the fleet has by now
 }
 
 // openSecrets reads which secret is in force for the profile in place.
@@ -30,13 +30,13 @@ func openSecrets(dir *statedir.Dir, p *profiles.Profile, log zerolog.Logger) (se
 		}
 		kept, err = statedir.SecretsOf(dir.Path(""), p)
 	}
-	return secrets{Secrets: kept, placed: p}, err
+	return secrets{Secrets: kept, installed: p}, err
 }
 
 // authority is the one by which this board's certificates are made, with the other that is trusted beside it.
 func (x *secrets) authority() (*profiles.Authority, error) {
-	present, err := x.InForce(x.placed).Authority()
-	next := x.Next(x.placed)
+	present, err := x.InForce(x.installed).Authority()
+	next := x.Next(x.installed)
 	if err != nil || x.Epoch.Phase == bootstrap.PhaseAlone || next == nil {
 		return present, err
 	}
@@ -50,9 +50,9 @@ func (x *secrets) authority() (*profiles.Authority, error) {
 	return coming.After(present)
 }
 
-// spoken is what gossip uses, understands, and tells boards that were off.
-func (x *secrets) spoken() discovery.Secrets {
-	present, next := x.InForce(x.placed), x.Next(x.placed)
+// gossip is what gossip uses, understands, and tells boards that were off.
+func (x *secrets) gossip() discovery.Secrets {
+	present, next := x.InForce(x.installed), x.Next(x.installed)
 	s, replaced := discovery.Secrets{Used: gossipSecret(present)}, x.Replaced
 	switch x.Epoch.Phase {
 	case bootstrap.PhaseHears:
@@ -72,13 +72,13 @@ func (x *secrets) spoken() discovery.Secrets {
 	return s
 }
 
-// behind is where the others have gone without this board while it was off, as their beacons show, with the secret that
+// missed is where the others have gone without this board while it was off, as their beacons show, with the secret that
 // it needs to follow. Anybody can send a beacon; only who has the secret that this board uses can seal the next with
 // it. left says that a beacon leads nowhere, which anybody can make up.
-func (x *secrets) behind(beacons []discovery.Sighting) (e bootstrap.Epoch, found profiles.Secret, late, left bool) {
-	used := x.InForce(x.placed)
+func (x *secrets) missed(beacons []discovery.Sighting) (e bootstrap.Epoch, found profiles.Secret, late, left bool) {
+	used := x.InForce(x.installed)
 	if x.Epoch.Phase == bootstrap.PhaseSpeaks {
-		used = x.Next(x.placed)
+		used = x.Next(x.installed)
 	}
 	for _, s := range beacons {
 		for _, r := range s.Replaced {

@@ -16,72 +16,72 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// ChildGrace is how long an ordered child may take: handing over leadership takes at most 2 s.
-const ChildGrace = 8 * time.Second
+// StopGrace is how long an ordered child may take: handing over leadership takes at most 2 s.
+const StopGrace = 8 * time.Second
 
-// ChildReport is news of the child, for the loop.
-type ChildReport struct {
+// Report is news of the child, for the loop.
+type Report struct {
 	spawned *etcd.Child
 	Event   etcd.Event
 	Exit    *etcd.Exit
 	err     error // it could not be started at all
 }
 
-// told is what the present child has told of itself. It ends with that child.
-type told struct {
+// childState is what the present child has told of itself. It ends with that child.
+type childState struct {
 	progress []bootstrap.Progress // what a leader's raft knows of the members
 	mark     bootstrap.Mark       // how far it has applied its log
 	shutOut  bool                 // access control lets the agent change nothing
 }
 
-// Runner owns the etcd child of this board. Its fields belong to the loop;
+// Etcd owns the etcd child of this board. Its fields belong to the loop;
 // what happens beside the loop comes back through reports.
-type Runner struct {
+type Etcd struct {
 	argv    []string
 	log     zerolog.Logger
-	Reports chan ChildReport
+	Reports chan Report
 
-	proc    bootstrap.ProcState
-	config  etcd.Config // of the present or last child
-	child   *etcd.Child
-	spare   spare
-	ready   bool
-	readyAt time.Time
-	ending  bool // it was ordered to end
-	told    told
-	refuses [sha256.Size]byte // the list of revoked certificates that the present child was last told of
-	crashes int
-	last    etcd.Exit // the last end without an order, while nothing ran well since
-	endedAt time.Time
-	retryAt time.Time
+	proc        bootstrap.ProcState
+	config      etcd.Config // of the present or last child
+	child       *etcd.Child
+	prelaunched prelaunched
+	ready       bool
+	readyAt     time.Time
+	stopping    bool // it was ordered to end
+	reported    childState
+	revoked     [sha256.Size]byte // the list of revoked certificates that the present child was last told of
+	crashes     int
+	lastExit    etcd.Exit // the last end without an order, while nothing ran well since
+	endedAt     time.Time
+	retryAt     time.Time
 
 	Lock    *os.File // inherited by the child: see statedir.Dir.Lock
-	Leave   func()   // moves this board's clients to other members, before the child ends in order
+	Drain   func()   // moves this board's clients to other members, before the child ends in order
 	cancel  context.CancelFunc
 	workers sync.WaitGroup
 }
 
-func NewRunner(argv []string, log zerolog.Logger) *Runner {
-	return &Runner{argv: argv, log: log, Reports: make(chan ChildReport, 8), proc: bootstrap.ProcStopped,
-		cancel: func() {}, Leave: func() {}}
+func New(argv []string, log zerolog.Logger) *Etcd {
+	return &Etcd{argv: argv, log: log, Reports: make(chan Report, 8), proc: bootstrap.ProcStopped,
+		cancel: func() {}, Drain: func() {}}
 }
 
-// Expect keeps a child launched for as long as a start is expected soon.
-func (r *Runner) Expect(soon bool) {
+// Prelaunch keeps a child launched for as long as a start is expected soon.
+func (r *Etcd) Prelaunch(soon bool) {
 	if soon && r.proc == bootstrap.ProcStopped {
-		r.spare.launch(r.argv, r.log, r.Lock)
-	} else if child := r.spare.take(); child != nil {
+		r.prelaunched.launch(r.argv, r.log, r.Lock)
+	} else if child := r.prelaunched.take(); child != nil {
 		r.workers.Go(child.Kill)
 	}
 }
 
 // Start begins to start a child and returns. before, unless it is nil, is done first, beside the loop.
-func (r *Runner) Start(ctx context.Context, c etcd.Config, before func(context.Context)) {
+func (r *Etcd) Start(ctx context.Context, c etcd.Config, before func(context.Context)) {
 	r.cancel()
 	ctx, r.cancel = context.WithCancel(ctx)
-	r.proc, r.config, r.ready, r.ending = bootstrap.ProcStarting, c, false, false
-	r.told = told{}
-	child := r.spare.take()
+	r.proc, r.config, r.ready, r.stopping = bootstrap.ProcStarting, c, false, false
+	r.reported = childState{}
+	child := r.prelaunched.take()
 	r.workers.Go(func() {
 		if before != nil {
 			before(ctx)
@@ -96,33 +96,33 @@ func (r *Runner) Start(ctx context.Context, c etcd.Config, before func(context.C
 			child.Kill()
 		}
 		if err != nil {
-			r.Reports <- ChildReport{err: err}
+			r.Reports <- Report{err: err}
 			return
 		}
-		r.Reports <- ChildReport{spawned: child}
+		r.Reports <- Report{spawned: child}
 		for e := range child.Events() {
 			if e.Kind != etcd.EventStopped {
-				r.Reports <- ChildReport{Event: e}
+				r.Reports <- Report{Event: e}
 			}
 		}
 		<-child.Done()
 		exit := child.Exit()
-		r.Reports <- ChildReport{Exit: &exit}
+		r.Reports <- Report{Exit: &exit}
 	})
 }
 
-// Note takes a report into the runner's state. started says that the IDs of a
+// Handle takes a report into the runner's state. started says that the IDs of a
 // child are known for the first time, ended that it is gone.
-func (r *Runner) Note(now time.Time, n ChildReport) (started, ended bool) {
+func (r *Etcd) Handle(now time.Time, n Report) (started, ended bool) {
 	switch {
 	case n.spawned != nil:
 		r.child = n.spawned
-		if r.ending {
-			r.endChild(true)
+		if r.stopping {
+			r.stopChild(true)
 		}
-	case r.ending && (n.err != nil || n.Exit != nil):
-		r.child, r.proc, r.ready, r.ending, r.endedAt = nil, bootstrap.ProcStopped, false, false, now
-		r.told = told{}
+	case r.stopping && (n.err != nil || n.Exit != nil):
+		r.child, r.proc, r.ready, r.stopping, r.endedAt = nil, bootstrap.ProcStopped, false, false, now
+		r.reported = childState{}
 		return false, true
 	case n.err != nil:
 		r.crashed(now, etcd.Exit{Kind: etcd.ExitStartError, Code: -1, LastWords: n.err.Error()})
@@ -138,25 +138,25 @@ func (r *Runner) Note(now time.Time, n ChildReport) (started, ended bool) {
 		r.proc = bootstrap.ProcRunning
 		return true, false
 	case n.Event.Kind == etcd.EventReady:
-		r.ready, r.readyAt, r.last = true, now, etcd.Exit{}
+		r.ready, r.readyAt, r.lastExit = true, now, etcd.Exit{}
 		r.log.Info().Str("member_id", n.Event.MemberID).Str("cluster_id", n.Event.ClusterID).Msg("etcd is ready")
 	case n.Event.Kind == etcd.EventProgress:
-		r.told.progress = n.Event.Progress
+		r.reported.progress = n.Event.Progress
 	case n.Event.Kind == etcd.EventMark:
-		r.told.mark = n.Event.Mark
+		r.reported.mark = n.Event.Mark
 	case n.Event.Kind == etcd.EventAccess:
-		r.told.shutOut = n.Event.ShutOut
+		r.reported.shutOut = n.Event.ShutOut
 	}
 	return false, false
 }
 
 // crashed counts an end without an order and sets when to try again.
-func (r *Runner) crashed(now time.Time, e etcd.Exit) {
-	r.told, r.endedAt = told{}, now
+func (r *Etcd) crashed(now time.Time, e etcd.Exit) {
+	r.reported, r.endedAt = childState{}, now
 	if e.Fault() == bootstrap.FaultRemoved || e.Fault() == bootstrap.FaultUnverified {
 		// No crash: the server ended on purpose. It is not started again before the
 		// others were asked.
-		r.proc, r.last, r.ready, r.retryAt = bootstrap.ProcStopped, e, false, now
+		r.proc, r.lastExit, r.ready, r.retryAt = bootstrap.ProcStopped, e, false, now
 		r.log.Warn().Str("last_words", e.LastWords).Msg("etcd ended by itself")
 		return
 	}
@@ -170,24 +170,24 @@ func (r *Runner) crashed(now time.Time, e etcd.Exit) {
 	r.crashes, wait = bootstrap.Backoff(r.crashes, served, lasting)
 	// Jitter, so that boards that crash together do not start together for ever.
 	wait += rand.N(wait / 4)
-	r.proc, r.last, r.ready, r.retryAt = bootstrap.ProcBackoff, e, false, now.Add(wait)
+	r.proc, r.lastExit, r.ready, r.retryAt = bootstrap.ProcBackoff, e, false, now.Add(wait)
 	r.log.Warn().Str("exit", e.Kind.String()).Str("last_words", e.LastWords).Int("crashes", r.crashes).
 		Dur("again_in_ms", wait).Msg("etcd ended by itself")
 }
 
 // Facts are what Decide sees of the child. A back-off that is over is a child
 // that may be started.
-func (r *Runner) Facts(now time.Time) bootstrap.Etcd {
+func (r *Etcd) Facts(now time.Time) bootstrap.Etcd {
 	f := bootstrap.Etcd{Proc: r.proc, Crashes: r.crashes, Ended: r.endedAt, RetryAt: r.retryAt}
 	if r.Alive() {
 		f.PeerURL = cmp.Or(r.config.ListenPeerURL, r.config.PeerURL)
 	}
-	if r.last.Kind != etcd.ExitUnknown {
-		f.LastWords = fmt.Sprintf("%s (%s)", r.last.LastWords, r.last.Kind)
-		f.Fault = r.last.Fault()
+	if r.lastExit.Kind != etcd.ExitUnknown {
+		f.LastWords = fmt.Sprintf("%s (%s)", r.lastExit.LastWords, r.lastExit.Kind)
+		f.Fault = r.lastExit.Fault()
 	}
-	f.Progress = r.told.progress
-	f.ShutOut = r.told.shutOut && r.proc == bootstrap.ProcRunning
+	f.Progress = r.reported.progress
+	f.ShutOut = r.reported.shutOut && r.proc == bootstrap.ProcRunning
 	if f.Proc == bootstrap.ProcBackoff && !now.Before(r.retryAt) {
 		f.Proc = bootstrap.ProcStopped
 	}
@@ -199,38 +199,38 @@ func (r *Runner) Facts(now time.Time) bootstrap.Etcd {
 	return f
 }
 
-// Refuse has the child end the connections of revoked certificates, if their list has changed.
-func (r *Runner) Refuse(list [sha256.Size]byte) {
-	if r.child != nil && r.refuses != list {
-		r.refuses = list
+// CutRevoked has the child end the connections of revoked certificates, if their list has changed.
+func (r *Etcd) CutRevoked(list [sha256.Size]byte) {
+	if r.child != nil && r.revoked != list {
+		r.revoked = list
 		r.child.CutRevoked()
 	}
 }
 
-// End orders the child to end, beside the loop; a report tells when it has.
+// Stop orders the child to end, beside the loop; a report tells when it has.
 // abrupt is without handing over leadership, where there is no way to anybody.
-func (r *Runner) End(abrupt bool) {
-	if r.ending || !r.Alive() {
+func (r *Etcd) Stop(abrupt bool) {
+	if r.stopping || !r.Alive() {
 		return
 	}
-	r.ending = true
+	r.stopping = true
 	if r.child == nil {
 		// Its report is on the way.
 		r.cancel()
 		return
 	}
-	r.endChild(abrupt)
+	r.stopChild(abrupt)
 }
 
-func (r *Runner) endChild(abrupt bool) {
+func (r *Etcd) stopChild(abrupt bool) {
 	child := r.child
 	r.workers.Go(func() {
 		if abrupt {
 			child.Kill()
 			return
 		}
-		r.Leave()
-		ctx, cancel := context.WithTimeout(context.Background(), ChildGrace)
+		r.Drain()
+		ctx, cancel := context.WithTimeout(context.Background(), StopGrace)
 		defer cancel()
 		if err := child.Stop(ctx); err != nil {
 			r.log.Warn().Err(err).Msg("etcd did not end in order")
@@ -238,23 +238,23 @@ func (r *Runner) endChild(abrupt bool) {
 	})
 }
 
-// Forget lets go of what past children told: the data that it was about is gone.
-func (r *Runner) Forget() {
-	r.proc, r.crashes, r.last, r.endedAt = bootstrap.ProcStopped, 0, etcd.Exit{}, time.Time{}
+// Reset lets go of what past children told: the data that it was about is gone.
+func (r *Etcd) Reset() {
+	r.proc, r.crashes, r.lastExit, r.endedAt = bootstrap.ProcStopped, 0, etcd.Exit{}, time.Time{}
 }
 
-// Stop ends the child in order, or kills it after childGrace, and waits for
+// Shutdown ends the child in order, or kills it after childGrace, and waits for
 // everything that start began.
-func (r *Runner) Stop() error {
+func (r *Etcd) Shutdown() error {
 	r.cancel()
-	r.Expect(false)
+	r.Prelaunch(false)
 	var err error
 	done := make(chan struct{})
 	go func() { r.workers.Wait(); close(done) }()
 	for {
 		if r.child != nil {
-			r.Leave()
-			ctx, cancel := context.WithTimeout(context.Background(), ChildGrace)
+			r.Drain()
+			ctx, cancel := context.WithTimeout(context.Background(), StopGrace)
 			err = r.child.Stop(ctx)
 			cancel()
 			r.child = nil
@@ -271,22 +271,22 @@ func (r *Runner) Stop() error {
 }
 
 // Alive reports whether a child is starting or running.
-func (r *Runner) Alive() bool { return r.proc == bootstrap.ProcStarting || r.Running() }
+func (r *Etcd) Alive() bool { return r.proc == bootstrap.ProcStarting || r.Running() }
 
 // Running reports whether the child has started its server.
-func (r *Runner) Running() bool { return r.proc == bootstrap.ProcRunning }
+func (r *Etcd) Running() bool { return r.proc == bootstrap.ProcRunning }
 
-// Serves reports whether the child has joined a quorum and accepts clients.
-func (r *Runner) Serves() bool { return r.Running() && r.ready }
+// Ready reports whether the child has joined a quorum and accepts clients.
+func (r *Etcd) Ready() bool { return r.Running() && r.ready }
 
 // Stopping reports whether the child was ordered to stop and has not exited yet.
-func (r *Runner) Stopping() bool { return r.ending }
+func (r *Etcd) Stopping() bool { return r.stopping }
 
-// Started returns the configuration of the present or last child.
-func (r *Runner) Started() etcd.Config { return r.config }
+// Config returns the configuration of the present or last child.
+func (r *Etcd) Config() etcd.Config { return r.config }
 
 // Applied returns how far the present child has applied its log.
-func (r *Runner) Applied() bootstrap.Mark { return r.told.mark }
+func (r *Etcd) Applied() bootstrap.Mark { return r.reported.mark }
 
 // DelayRetry extends the back-off after a crash.
-func (r *Runner) DelayRetry(d time.Duration) { r.retryAt = r.retryAt.Add(d) }
+func (r *Etcd) DelayRetry(d time.Duration) { r.retryAt = r.retryAt.Add(d) }

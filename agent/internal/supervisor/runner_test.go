@@ -19,33 +19,33 @@ import (
 )
 
 // until waits until what the runner has heard meets the condition.
-func (r *Runner) until(t *testing.T, what string, ok func() bool) {
+func (r *Etcd) until(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	late := time.After(60 * time.Second)
 	for !ok() {
 		select {
 		case n := <-r.Reports:
-			r.Note(time.Now(), n)
+			r.Handle(time.Now(), n)
 		case <-late:
 			t.Fatalf("never %s; %+v", what, r.Facts(time.Now()))
 		}
 	}
 }
 
-func (r *Runner) isIn(s bootstrap.ProcState) func() bool {
+func (r *Etcd) isIn(s bootstrap.ProcState) func() bool {
 	return func() bool { return r.Facts(time.Now()).Proc == s }
 }
 
-// testRunner runs this test binary as the child.
-func testRunner(t *testing.T) *Runner {
+// testSupervisor runs this test binary as the child.
+func testSupervisor(t *testing.T) *Etcd {
 	t.Helper()
 	exe, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := NewRunner([]string{exe, "etcd"}, zerolog.New(t.Output()))
+	r := New([]string{exe, "etcd"}, zerolog.New(t.Output()))
 	t.Cleanup(func() {
-		if err := r.Stop(); err != nil {
+		if err := r.Shutdown(); err != nil {
 			t.Errorf("the child ended with %v", err)
 		}
 	})
@@ -53,25 +53,25 @@ func testRunner(t *testing.T) *Runner {
 }
 
 // ended checks that a child ended by an order, which is no crash.
-func (r *Runner) ended(t *testing.T) {
+func (r *Etcd) ended(t *testing.T) {
 	t.Helper()
 	f := r.Facts(time.Now())
 	if f.Proc != bootstrap.ProcStopped || f.Crashes != 0 || f.LastWords != "" || f.Fault != bootstrap.FaultNone ||
 		f.Ended.IsZero() || f.Progress != nil || f.PeerURL != "" {
 		t.Errorf("after an ordered end: %+v", f)
 	}
-	if r.child != nil || r.ready || r.ending {
-		t.Errorf("child %v, ready %v, ending %v", r.child, r.ready, r.ending)
+	if r.child != nil || r.ready || r.stopping {
+		t.Errorf("child %v, ready %v, ending %v", r.child, r.ready, r.stopping)
 	}
 }
 
 func TestEndBeforeItStarts(t *testing.T) {
 	for _, abrupt := range []bool{false, true} {
-		r := testRunner(t)
+		r := testSupervisor(t)
 		c := alone(t)
 		r.Start(t.Context(), c, func(ctx context.Context) { <-ctx.Done() })
-		r.End(abrupt)
-		r.End(abrupt)
+		r.Stop(abrupt)
+		r.Stop(abrupt)
 		r.until(t, "ended", r.isIn(bootstrap.ProcStopped))
 		r.ended(t)
 		if wholefile.Exists(c.Dir) {
@@ -83,9 +83,9 @@ func TestEndBeforeItStarts(t *testing.T) {
 func TestEndWhileItStarts(t *testing.T) {
 	for name, heard := range map[string]bool{"its report is on the way": false, "it is known": true} {
 		for _, abrupt := range []bool{false, true} {
-			r := testRunner(t)
+			r := testSupervisor(t)
 			r.Start(t.Context(), alone(t), nil)
-			var spawned ChildReport
+			var spawned Report
 			select {
 			case spawned = <-r.Reports:
 			case <-time.After(60 * time.Second):
@@ -95,11 +95,11 @@ func TestEndWhileItStarts(t *testing.T) {
 				t.Fatalf("%s: first of all it reports %+v", name, spawned)
 			}
 			if heard {
-				r.Note(time.Now(), spawned)
-				r.End(abrupt)
+				r.Handle(time.Now(), spawned)
+				r.Stop(abrupt)
 			} else {
-				r.End(abrupt)
-				r.Note(time.Now(), spawned)
+				r.Stop(abrupt)
+				r.Handle(time.Now(), spawned)
 			}
 			r.until(t, "ended", r.isIn(bootstrap.ProcStopped))
 			r.ended(t)
@@ -108,7 +108,7 @@ func TestEndWhileItStarts(t *testing.T) {
 }
 
 func TestEndWhileItRuns(t *testing.T) {
-	r := testRunner(t)
+	r := testSupervisor(t)
 	c := alone(t)
 	for i, abrupt := range []bool{false, true, false} {
 		r.Start(t.Context(), c, nil)
@@ -119,12 +119,12 @@ func TestEndWhileItRuns(t *testing.T) {
 		if !r.ready && r.Facts(time.Now()).Quorum != bootstrap.QuorumLost {
 			t.Errorf("%d: a quorum before it is ready: %+v", i, r.Facts(time.Now()))
 		}
-		r.until(t, "the leader", func() bool { return r.ready && r.told.progress != nil })
+		r.until(t, "the leader", func() bool { return r.ready && r.reported.progress != nil })
 		if p := r.Facts(time.Now()).Progress; len(p) != 1 || !p[0].InSync {
 			t.Errorf("%d: progress %+v", i, p)
 		}
-		r.End(abrupt)
-		r.End(!abrupt)
+		r.Stop(abrupt)
+		r.Stop(!abrupt)
 		r.until(t, "ended", r.isIn(bootstrap.ProcStopped))
 		r.ended(t)
 		// The log is there from now on.
@@ -133,24 +133,24 @@ func TestEndWhileItRuns(t *testing.T) {
 }
 
 func TestEndWithoutChild(t *testing.T) {
-	r := NewRunner(nil, zerolog.Nop())
-	r.End(false)
-	if r.ending {
+	r := New(nil, zerolog.Nop())
+	r.Stop(false)
+	if r.stopping {
 		t.Error("nothing runs, and it is ending")
 	}
-	r.Note(time.Now(), ChildReport{Exit: &etcd.Exit{Kind: etcd.ExitFatal}})
-	r.End(true)
-	if r.ending || r.Facts(time.Now()).Proc != bootstrap.ProcBackoff {
+	r.Handle(time.Now(), Report{Exit: &etcd.Exit{Kind: etcd.ExitFatal}})
+	r.Stop(true)
+	if r.stopping || r.Facts(time.Now()).Proc != bootstrap.ProcBackoff {
 		t.Errorf("it is in back-off, and an order ends it: %+v", r.Facts(time.Now()))
 	}
 }
 
 func TestRemovedMemberIsNotACrash(t *testing.T) {
 	now := time.Now()
-	r := NewRunner(nil, zerolog.Nop())
-	r.Note(now, ChildReport{Exit: &etcd.Exit{Kind: etcd.ExitFatal}})
-	r.proc, r.ready, r.told.progress = bootstrap.ProcRunning, true, []bootstrap.Progress{{Member: "m"}}
-	_, ended := r.Note(now, ChildReport{Exit: &etcd.Exit{Kind: etcd.ExitStopped, Code: etcd.CodeStopped,
+	r := New(nil, zerolog.Nop())
+	r.Handle(now, Report{Exit: &etcd.Exit{Kind: etcd.ExitFatal}})
+	r.proc, r.ready, r.reported.progress = bootstrap.ProcRunning, true, []bootstrap.Progress{{Member: "m"}}
+	_, ended := r.Handle(now, Report{Exit: &etcd.Exit{Kind: etcd.ExitStopped, Code: etcd.CodeStopped,
 		LastWords: "the server stopped"}})
 	f := r.Facts(now)
 	if !ended || f.Proc != bootstrap.ProcStopped || f.Crashes != 1 || f.Fault != bootstrap.FaultRemoved ||
@@ -173,27 +173,27 @@ func TestFaultStaysUntilItIsReady(t *testing.T) {
 		"something else":                                         bootstrap.FaultNone,
 	} {
 		now := time.Now()
-		r := NewRunner(nil, zerolog.Nop())
+		r := New(nil, zerolog.Nop())
 		fault := func() bootstrap.Fault { return r.Facts(now).Fault }
-		r.Note(now, ChildReport{Exit: &etcd.Exit{Kind: etcd.ExitFatal, LastWords: words}})
+		r.Handle(now, Report{Exit: &etcd.Exit{Kind: etcd.ExitFatal, LastWords: words}})
 		if fault() != want {
 			t.Errorf("%s: %v, want %v", words, fault(), want)
 		}
 		// An order that ends the next one early does not mend anything.
-		r.proc, r.ending = bootstrap.ProcStarting, true
-		r.Note(now, ChildReport{Exit: &etcd.Exit{Kind: etcd.ExitOrdered}})
+		r.proc, r.stopping = bootstrap.ProcStarting, true
+		r.Handle(now, Report{Exit: &etcd.Exit{Kind: etcd.ExitOrdered}})
 		r.proc = bootstrap.ProcStarting
-		r.Note(now, ChildReport{Event: etcd.Event{Kind: etcd.EventStarted}})
+		r.Handle(now, Report{Event: etcd.Event{Kind: etcd.EventStarted}})
 		if fault() != want || r.crashes != 1 {
 			t.Errorf("%s: %v after an ordered end and another start, %d crashes", words, fault(), r.crashes)
 		}
-		r.Note(now, ChildReport{Event: etcd.Event{Kind: etcd.EventReady}})
+		r.Handle(now, Report{Event: etcd.Event{Kind: etcd.EventReady}})
 		if f := r.Facts(now); f.Fault != bootstrap.FaultNone || f.LastWords != "" {
 			t.Errorf("%s: ready, and %+v", words, f)
 		}
 	}
-	r := NewRunner(nil, zerolog.Nop())
-	r.Note(time.Now(), ChildReport{Exit: &etcd.Exit{Kind: etcd.ExitDiverged}})
+	r := New(nil, zerolog.Nop())
+	r.Handle(time.Now(), Report{Exit: &etcd.Exit{Kind: etcd.ExitDiverged}})
 	if got := r.Facts(time.Now()).Fault; got != bootstrap.FaultDiverged {
 		t.Errorf("%v, want diverged", got)
 	}
@@ -204,8 +204,8 @@ func TestLastingFaultsAreSeldomRetried(t *testing.T) {
 	for words, lasting := range map[string]bool{"entry 17 conflict with committed entry [committed(20)]": true,
 		"something else": false} {
 		now := time.Now()
-		r := NewRunner(nil, zerolog.Nop())
-		r.Note(now, ChildReport{Exit: &etcd.Exit{Kind: etcd.ExitPanic, LastWords: words}})
+		r := New(nil, zerolog.Nop())
+		r.Handle(now, Report{Exit: &etcd.Exit{Kind: etcd.ExitPanic, LastWords: words}})
 		if got := r.retryAt.Sub(now) >= time.Minute; got != lasting {
 			t.Errorf("%s: again after %v", words, r.retryAt.Sub(now))
 		}
@@ -216,54 +216,54 @@ func TestLastingFaultsAreSeldomRetried(t *testing.T) {
 // nobody.
 func TestMarkComesFromThePresentChild(t *testing.T) {
 	now, mark := time.Now(), bootstrap.Mark{Term: 3, Index: 70}
-	tell := ChildReport{Event: etcd.Event{Kind: etcd.EventMark, Mark: mark}}
-	for name, end := range map[string]func(*Runner){
-		"it crashed": func(r *Runner) { r.Note(now, ChildReport{Exit: &etcd.Exit{Kind: etcd.ExitFatal}}) },
-		"it was ended": func(r *Runner) {
-			r.ending = true
-			r.Note(now, ChildReport{Exit: &etcd.Exit{Kind: etcd.ExitOrdered}})
+	tell := Report{Event: etcd.Event{Kind: etcd.EventMark, Mark: mark}}
+	for name, end := range map[string]func(*Etcd){
+		"it crashed": func(r *Etcd) { r.Handle(now, Report{Exit: &etcd.Exit{Kind: etcd.ExitFatal}}) },
+		"it was ended": func(r *Etcd) {
+			r.stopping = true
+			r.Handle(now, Report{Exit: &etcd.Exit{Kind: etcd.ExitOrdered}})
 		},
-		"it was removed":   func(r *Runner) { r.Note(now, ChildReport{Exit: &etcd.Exit{Kind: etcd.ExitStopped}}) },
-		"it never started": func(r *Runner) { r.Note(now, ChildReport{err: net.ErrClosed}) },
-		"the next starts": func(r *Runner) {
+		"it was removed":   func(r *Etcd) { r.Handle(now, Report{Exit: &etcd.Exit{Kind: etcd.ExitStopped}}) },
+		"it never started": func(r *Etcd) { r.Handle(now, Report{err: net.ErrClosed}) },
+		"the next starts": func(r *Etcd) {
 			ctx, cancel := context.WithCancel(context.Background())
 			cancel()
 			r.Start(ctx, etcd.Config{}, nil)
 			r.workers.Wait()
 		},
 	} {
-		r := NewRunner(nil, zerolog.Nop())
-		r.Note(now, tell)
-		if r.told.mark != mark {
-			t.Errorf("%s: told %v, and it knows %v", name, mark, r.told.mark)
+		r := New(nil, zerolog.Nop())
+		r.Handle(now, tell)
+		if r.reported.mark != mark {
+			t.Errorf("%s: told %v, and it knows %v", name, mark, r.reported.mark)
 		}
-		if end(r); r.told.mark != (bootstrap.Mark{}) {
-			t.Errorf("%s: still %v", name, r.told.mark)
+		if end(r); r.reported.mark != (bootstrap.Mark{}) {
+			t.Errorf("%s: still %v", name, r.reported.mark)
 		}
 	}
 }
 
 func TestForgottenChild(t *testing.T) {
 	now := time.Now()
-	r := NewRunner(nil, zerolog.Nop())
+	r := New(nil, zerolog.Nop())
 	for range 3 {
-		r.Note(now, ChildReport{Exit: &etcd.Exit{Kind: etcd.ExitFatal, LastWords: "walpb: crc mismatch"}})
+		r.Handle(now, Report{Exit: &etcd.Exit{Kind: etcd.ExitFatal, LastWords: "walpb: crc mismatch"}})
 	}
-	r.Forget()
+	r.Reset()
 	if f := r.Facts(now); f.Proc != bootstrap.ProcStopped || f.Crashes != 0 || f.Fault != bootstrap.FaultNone ||
 		f.LastWords != "" || !f.Ended.IsZero() || f.Progress != nil {
 		t.Errorf("it remembers %+v", f)
 	}
-	if r.Note(now, ChildReport{Exit: &etcd.Exit{Kind: etcd.ExitFatal}}); r.retryAt.Sub(now) > 2*time.Second {
+	if r.Handle(now, Report{Exit: &etcd.Exit{Kind: etcd.ExitFatal}}); r.retryAt.Sub(now) > 2*time.Second {
 		t.Errorf("the first crash on other data waits %v", r.retryAt.Sub(now))
 	}
 }
 
 func TestProgressOnlyWhileLeading(t *testing.T) {
 	now := time.Now()
-	r := NewRunner(nil, zerolog.Nop())
+	r := New(nil, zerolog.Nop())
 	tell := func(p []bootstrap.Progress) []bootstrap.Progress {
-		r.Note(now, ChildReport{Event: etcd.Event{Kind: etcd.EventProgress, Progress: p}})
+		r.Handle(now, Report{Event: etcd.Event{Kind: etcd.EventProgress, Progress: p}})
 		return r.Facts(now).Progress
 	}
 	got := tell([]bootstrap.Progress{{Member: "m1", Active: true, InSync: true, Match: 9},
@@ -276,23 +276,23 @@ func TestProgressOnlyWhileLeading(t *testing.T) {
 		t.Errorf("it leads no more, and knows %+v", got)
 	}
 	tell([]bootstrap.Progress{{Member: "m1"}})
-	r.Note(now, ChildReport{err: net.ErrClosed})
+	r.Handle(now, Report{err: net.ErrClosed})
 	if got := r.Facts(now).Progress; got != nil {
 		t.Errorf("it ended, and knows %+v", got)
 	}
 }
 
 func TestEveryOrderedEndMovesClientsWhileEtcdStillAnswers(t *testing.T) {
-	for name, end := range map[string]func(*Runner){
-		"etcd alone ends": func(r *Runner) {
-			r.End(false)
+	for name, end := range map[string]func(*Etcd){
+		"etcd alone ends": func(r *Etcd) {
+			r.Stop(false)
 			r.until(t, "ended", r.isIn(bootstrap.ProcStopped))
 		},
-		"the agent ends": func(r *Runner) { _ = r.Stop() },
+		"the agent ends": func(r *Etcd) { _ = r.Shutdown() },
 	} {
-		r, c := testRunner(t), alone(t)
+		r, c := testSupervisor(t), alone(t)
 		asked := errors.New("the clients were not moved")
-		r.Leave = func() { _, asked = etcd.Probe(context.Background(), c.PeerURL, etcd.TLSFiles{}) }
+		r.Drain = func() { _, asked = etcd.Probe(context.Background(), c.PeerURL, etcd.TLSFiles{}) }
 		r.Start(t.Context(), c, nil)
 		r.until(t, "ready", func() bool { return r.ready })
 		if end(r); asked != nil {
@@ -303,12 +303,12 @@ func TestEveryOrderedEndMovesClientsWhileEtcdStillAnswers(t *testing.T) {
 
 func TestCrashCountEndsAfterALongRun(t *testing.T) {
 	now := time.Now()
-	r := NewRunner(nil, zerolog.Nop())
+	r := New(nil, zerolog.Nop())
 	die := func(kind etcd.ExitKind) time.Duration {
-		r.Note(now, ChildReport{Exit: &etcd.Exit{Kind: kind}})
+		r.Handle(now, Report{Exit: &etcd.Exit{Kind: kind}})
 		return r.retryAt.Sub(now)
 	}
-	ready := func() { r.Note(now, ChildReport{Event: etcd.Event{Kind: etcd.EventReady}}) }
+	ready := func() { r.Handle(now, Report{Event: etcd.Event{Kind: etcd.EventReady}}) }
 	var last time.Duration
 	for range 4 {
 		ready()
@@ -327,8 +327,8 @@ func TestCrashCountEndsAfterALongRun(t *testing.T) {
 	if wait := die(etcd.ExitDiverged); wait < time.Minute {
 		t.Errorf("data that differs is served again after %v", wait)
 	}
-	if die(etcd.ExitOrdered); r.last.LastWords == "" || r.Facts(now).Proc != bootstrap.ProcBackoff {
-		t.Errorf("a stop that nobody here ordered is not told: %+v", r.last)
+	if die(etcd.ExitOrdered); r.lastExit.LastWords == "" || r.Facts(now).Proc != bootstrap.ProcBackoff {
+		t.Errorf("a stop that nobody here ordered is not told: %+v", r.lastExit)
 	}
 }
 

@@ -8,14 +8,14 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// spare is a child that was launched ahead and waits for its configuration. Loading the program takes longer than
+// prelaunched is a child that was launched ahead and waits for its configuration. Loading the program takes longer than
 // starting an empty etcd, and a founding has time for it while it waits for beacons.
-type spare struct {
+type prelaunched struct {
 	child *etcd.Child
 	tried bool // one that failed or died is not launched again: the start does that, and reports it
 }
 
-func (s *spare) launch(argv []string, log zerolog.Logger, lock *os.File) {
+func (s *prelaunched) launch(argv []string, log zerolog.Logger, lock *os.File) {
 	if !s.tried {
 		s.child, _ = etcd.Launch(argv, log, lock)
 		s.tried = true
@@ -23,9 +23,9 @@ func (s *spare) launch(argv []string, log zerolog.Logger, lock *os.File) {
 }
 
 // take hands the child over. It returns nil if none is alive.
-func (s *spare) take() *etcd.Child {
+func (s *prelaunched) take() *etcd.Child {
 	child := s.child
-	if *s = (spare{}); child == nil {
+	if *s = (prelaunched{}); child == nil {
 		return nil
 	}
 	select {

@@ -10,13 +10,13 @@ import (
 )
 
 // withSpare is a runner that expects a start, and the child that it has launched for it.
-func withSpare(t *testing.T) (*Runner, *etcd.Child) {
+func withSpare(t *testing.T) (*Etcd, *etcd.Child) {
 	t.Helper()
-	r := testRunner(t)
-	r.Expect(true)
-	child := r.spare.child
-	if r.Expect(true); child == nil || r.spare.child != child {
-		t.Fatalf("launched %p, and then %p", child, r.spare.child)
+	r := testSupervisor(t)
+	r.Prelaunch(true)
+	child := r.prelaunched.child
+	if r.Prelaunch(true); child == nil || r.prelaunched.child != child {
+		t.Fatalf("launched %p, and then %p", child, r.prelaunched.child)
 	}
 	return r, child
 }
@@ -24,21 +24,21 @@ func withSpare(t *testing.T) (*Runner, *etcd.Child) {
 func TestSpareBecomesTheMember(t *testing.T) {
 	r, child := withSpare(t)
 	r.Start(t.Context(), alone(t), nil)
-	r.Expect(true)
+	r.Prelaunch(true)
 	r.until(t, "ready", func() bool { return r.ready })
-	if r.child != child || r.spare.child != nil {
-		t.Errorf("launched ahead %p, runs %p, waits %p", child, r.child, r.spare.child)
+	if r.child != child || r.prelaunched.child != nil {
+		t.Errorf("launched ahead %p, runs %p, waits %p", child, r.child, r.prelaunched.child)
 	}
 }
 
 func TestSpareEndsWhenNoStartComes(t *testing.T) {
-	for name, end := range map[string]func(*Runner){
-		"the plan names other boards": func(r *Runner) { r.Expect(false); r.workers.Wait() },
-		"the agent ends":              func(r *Runner) { _ = r.Stop() },
-		"the start is called off": func(r *Runner) {
+	for name, end := range map[string]func(*Etcd){
+		"the plan names other boards": func(r *Etcd) { r.Prelaunch(false); r.workers.Wait() },
+		"the agent ends":              func(r *Etcd) { _ = r.Shutdown() },
+		"the start is called off": func(r *Etcd) {
 			c := alone(t)
 			r.Start(t.Context(), c, func(ctx context.Context) { <-ctx.Done() })
-			r.End(false)
+			r.Stop(false)
 			r.until(t, "ended", r.isIn(bootstrap.ProcStopped))
 			if wholefile.Exists(c.Dir) {
 				t.Error("etcd was started all the same")
@@ -61,7 +61,7 @@ func TestSpareEndsWhenNoStartComes(t *testing.T) {
 func TestDeadSpareIsNotACrash(t *testing.T) {
 	r, child := withSpare(t)
 	child.Kill()
-	if r.Expect(true); r.spare.child != child {
+	if r.Prelaunch(true); r.prelaunched.child != child {
 		t.Error("a child that dies would be launched at every pass of the loop")
 	}
 	r.Start(t.Context(), alone(t), nil)
