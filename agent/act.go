@@ -3,8 +3,11 @@ package agent
 import (
 	"context"
 	"errors"
+	"fmt"
 
+	"muster/agent/internal/monitor"
 	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 )
 
 // act carries out one action. Each effect is idempotent; what failed is seen, and decided on, again.
@@ -55,4 +58,79 @@ func (a *Agent) reconcile(ctx context.Context) error {
 	f.auditor.Check(a.board.state)
 	f.applyRevocations(a.etcd)
 	return errors.Join(err, f.recheckCertificates(&a.board))
+}
+
+// effect is how a verb is carried out: on this board, or through the quorum.
+type effect struct {
+	here func(*Agent, context.Context, bootstrap.Action) error
+	// anyway: also when something that belongs to every pass has failed.
+	anyway bool
+	// alone: not beside a change through the quorum, nor while the archive is cleared, which rests on an answer from
+	// before.
+	alone bool
+
+	// quorum makes the one change. It is called beside the loop.
+	quorum func(context.Context, *etcd.Client, monitor.Target, etcd.MemberList, *outcome) error
+	done   string // what is logged then
+}
+
+// effectOf finds the effect of a verb. That of one that is missing here is an error.
+func effectOf(v bootstrap.Verb) effect {
+	switch v {
+	case bootstrap.Wait, bootstrap.Hold:
+		return effect{here: func(a *Agent, ctx context.Context, act bootstrap.Action) error {
+			a.pruner.prune(ctx, &a.board, a.fleet.profile.Heal.ArchiveKeep, act)
+			return nil
+		}, anyway: true}
+	case bootstrap.Propose:
+		return effect{here: func(a *Agent, _ context.Context, act bootstrap.Action) error {
+			a.fleet.propose(&a.board, act.Boards)
+			return nil
+		}, anyway: true}
+	case bootstrap.Start:
+		return effect{here: (*Agent).start}
+	case bootstrap.RestartEtcd:
+		return effect{here: (*Agent).restartEtcd, anyway: true}
+	case bootstrap.Stop:
+		return effect{here: (*Agent).stop, anyway: true}
+	case bootstrap.SetAside:
+		return effect{here: (*Agent).archiveData, alone: true}
+	case bootstrap.Readdress:
+		return effect{here: func(a *Agent, ctx context.Context, act bootstrap.Action) error {
+			return a.board.readdress(ctx, act)
+		}, alone: true}
+	case bootstrap.Pledge:
+		return effect{here: (*Agent).recordIntent, alone: true}
+	case bootstrap.Claim:
+		return effect{here: func(a *Agent, _ context.Context, _ bootstrap.Action) error {
+			return a.board.claim(&a.orders)
+		}, alone: true}
+	case bootstrap.TakePlan:
+		return effect{here: func(a *Agent, _ context.Context, act bootstrap.Action) error {
+			return a.fleet.takePlan(&a.board, *act.Plan)
+		}, alone: true}
+	case bootstrap.Advance:
+		return effect{here: (*Agent).advance, anyway: true}
+	case bootstrap.Add:
+		return effect{quorum: addLearner, done: "a learner was added"}
+	case bootstrap.Promote:
+		return effect{quorum: promote, done: "a learner became a voter"}
+	case bootstrap.Remove:
+		return effect{quorum: removeAtLeader, done: "a member was removed"}
+	case bootstrap.Update:
+		return effect{quorum: update, done: "the quorum lists this board at its address"}
+	case bootstrap.Transfer:
+		return effect{quorum: transfer, done: "leadership was handed over"}
+	case bootstrap.Fence:
+		return effect{quorum: fence, done: "the cluster takes no writes"}
+	case bootstrap.Unfence:
+		return effect{quorum: unfence, done: "the cluster takes writes again"}
+	case bootstrap.TakeTurn:
+		return effect{quorum: takeRestartLock, done: "this board holds the restart lock"}
+	case bootstrap.ReleaseTurn:
+		return effect{quorum: releaseRestartLock, done: "this board has given the restart lock back"}
+	}
+	return effect{here: func(*Agent, context.Context, bootstrap.Action) error {
+		return fmt.Errorf("nothing is known to do for %q", v)
+	}}
 }

@@ -2,6 +2,10 @@ package agent
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"time"
 
 	"github.com/rs/zerolog"
 
@@ -12,6 +16,7 @@ import (
 	"muster/agent/internal/monitor"
 	"muster/agent/internal/rotation"
 	"muster/agent/page"
+	"muster/agent/placing"
 	"muster/bootstrap/founding"
 	"muster/discovery"
 	"muster/profiles"
@@ -88,4 +93,138 @@ func (f *fleet) news() (n news) {
 	}
 	n.quorum = f.monitor.Changed
 	return n
+}
+
+// ensureFleet brings the fleet up as soon as there is a usable profile, and gossip
+// as soon as it can listen.
+func (a *Agent) ensureFleet(ctx context.Context) {
+	if now := time.Now(); a.profile.load(now) {
+		f, err := a.openFleet(ctx, a.profile.profile)
+		if err != nil {
+			a.profile.refuse(now, err)
+			return
+		}
+		a.fleet = f
+		defer f.firstAddress(ctx, &a.board, a.etcd)
+		a.board.log.Info().Str("cluster", f.profile.Cluster).Int("boards", f.profile.Boards).
+			Int("voters", f.profile.Voters).Int("founding_quorum", f.profile.Quorum()).Msg("profile taken")
+	}
+	f := a.fleet
+	if f == nil {
+		return
+	}
+	a.profile.watch(time.Now(), &a.board, f.profile)
+	if f.peers.gossip == nil && f.address.ip.IsValid() && time.Now().After(f.peers.retryAt) {
+		f.startGossip(ctx, &a.board, a.etcd)
+	}
+	f.address.avoidPeers(f.peers.gossip)
+}
+
+func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, error) {
+	f := &fleet{ledger: &a.ledger, monitor: monitor.NewCluster(a.board.record.ID), peers: peers{log: a.board.log}, log: a.board.log}
+	secrets, err := rotation.Open(a.board.dir, p, rotationHost{f, &a.board}, a.board.log)
+	if err != nil {
+		return nil, err
+	}
+	if a.board.record.Fleet != nil && !secrets.SameFleet(*a.board.record.Fleet) {
+		return nil, &placing.ForeignFleetError{Has: *a.board.record.Fleet, Wants: p.Fleet()}
+	}
+	p = secrets.Profile()
+	if err := a.board.dropDamagedPlan(); err != nil {
+		return nil, err
+	}
+	if err := a.board.newLifeWithoutRecord(); err != nil {
+		return nil, err
+	}
+	authority, err := secrets.Authority()
+	if err != nil {
+		return nil, err
+	}
+	terms := founding.Terms{Cluster: p.Cluster, Generation: 1, Boards: p.Boards, Voters: p.Voters}
+	agree, err := openAgreement(a.board.dir, terms, founding.Founder{Board: a.board.record.ID, Life: a.board.record.Life},
+		func() error { return a.board.bindFleet(p) }, a.board.log)
+	if err != nil {
+		return nil, err
+	}
+	if err := a.board.takeAdopted(p, agree); err != nil {
+		return nil, err
+	}
+	agree.givenUp = func(p *founding.Plan) bool { return a.board.record.GaveUp(p, agree.machine.Chosen()) }
+	ctx, cancel := context.WithCancel(ctx)
+	f.profile, f.rotator, f.certificates.authority, f.agree, f.cancel = p, secrets, authority, agree, cancel
+	f.backups = backup.New(a.board.dir, a.board.offline(), a.board.log)
+	f.restoreFile = backup.NewRestoreFile(a.board.dir, a.board.config.ConfigDir)
+	f.auditor = lostwrites.NewAuditor(f.backups, f.ledger)
+	f.issuer.Open(a.board.dir.Path(), a.board.log)
+	agree.shown = f.peers.showsPlan
+	selector := discovery.Selector{Fixed: a.board.config.Address, CIDR: p.Network.CIDR, Interface: p.Network.Interface}
+	if a.board.config.Interface != "" {
+		selector.CIDR, selector.Interface = netip.Prefix{}, a.board.config.Interface
+	}
+	if f.address.watched, err = discovery.WatchAddress(ctx, selector, a.board.record.Address, a.board.log); err != nil {
+		cancel()
+		return nil, err
+	}
+	f.workers.begin("reading the member list", func() { f.monitor.Run(ctx) })
+	f.workers.begin("reaching the members' ports", func() { f.ports.Run(ctx) })
+	f.workers.begin("auditing the archive", func() { f.auditor.Run(ctx) })
+	f.workers.begin("keeping snapshots", func() { f.backups.Run(ctx) })
+	f.workers.begin("reading the snapshot beside the profile", func() { f.restoreFile.Run(ctx, f.backups, p.Cluster) })
+	if at := p.Etcd.LocalEndpoint; at.IsValid() && at != netip.AddrPortFrom(a.board.config.Address,
+		uint16(p.Etcd.ClientPort)) {
+		// A board in a lab may be at the very address; its own member answers there then.
+		f.endpoint = endpoint.New(at, a.slot, a.board.log)
+		a.etcd.Drain = f.endpoint.Leave
+		f.workers.begin("the local endpoint", func() { f.endpoint.Run(ctx) })
+	}
+	if f.page = a.server.OpenPage(p, a.board.config.Address, a.board.log); f.page != nil {
+		f.workers.begin("the board's page", func() { f.page.Run(ctx) })
+	}
+	return f, nil
+}
+
+// reopen closes the fleet and opens it again under the present identity.
+func (a *Agent) reopen() error {
+	f := a.fleet
+	a.fleet = nil
+	a.profile.again()
+	if f == nil {
+		return nil
+	}
+	if err := f.close(); err != nil {
+		return fmt.Errorf("take the new identity: %w", err)
+	}
+	return nil
+}
+
+// leaveTimeout is how long gossip may take to leave in order.
+const leaveTimeout = 5 * time.Second
+
+// close ends the fleet and waits for all that it runs.
+func (f *fleet) close() error {
+	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)
+	defer cancel()
+	err := within(f.log, "gossip", leaveTimeout+endLimit, func() error { return f.closeGossip(ctx) })
+	f.cancel()
+	if f.address.watched != nil {
+		f.workers.begin("the watch of addresses", func() {
+			for range f.address.watched.News {
+				// It ends with the context; its channel says when.
+			}
+		})
+	}
+	for _, w := range f.workers {
+		err = errors.Join(err, within(f.log, w.part, endLimit, func() error { <-w.done; return nil }))
+	}
+	return err
+}
+
+// clearSlot closes the socket of a local endpoint that there is no more: clients would wait in it for ever.
+func (a *Agent) clearSlot() {
+	if a.fleet != nil && a.fleet.endpoint != nil {
+		return // it has the slot now
+	}
+	if err := a.slot.Empty(); err != nil {
+		a.board.log.Warn().Err(err).Msg("systemd still keeps the socket of the local endpoint")
+	}
 }

@@ -3,6 +3,7 @@ package agent
 import (
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -157,5 +158,29 @@ func TestClaimWaitsUntilOthersWereLookedFor(t *testing.T) {
 	a.handleOrder(o)
 	if why := <-o.Answer; why != "" || a.orders.Order != bootstrap.OrderClaim || len(a.orders.early) != 0 {
 		t.Errorf("refused: %s", why)
+	}
+}
+
+// Gossip began under the card's identity, because nothing told that it is a
+// copy; then the network interface came.
+func TestCopyThatIsRecognisedLateSpeaksForItself(t *testing.T) {
+	at := loopback(t, 1)[0]
+	profile, dir := loopbackProfile(t, 3, 3, at), t.TempDir()
+	holder(t, dir, profile, losses()["copied"])
+	p := park(t, dir, "another", at, profile)
+	p.board.record.Fingerprints = []hardware.Fingerprint{{Kind: hardware.KindMAC, Value: "1"}}
+	p.board.inspect()
+	if act := p.pass(); p.board.disk.Hardware != bootstrap.MatchUnknown || act.Do != bootstrap.Wait {
+		t.Fatalf("%v, %s", p.board.disk.Hardware, act.Do)
+	}
+	p.board.record.Fingerprints = hardware.Labelled("one").Fingerprints
+	for range 3 {
+		p.pass()
+	}
+	if p.board.disk.Hardware != bootstrap.MatchOther || p.board.state.Row != bootstrap.Clone {
+		t.Fatalf("%v, %s", p.board.disk.Hardware, p.board.state.Row)
+	}
+	if n := strings.Count(p.said.String(), "badge not spread"); n > 0 {
+		t.Errorf("%d badges were refused: it still gossips in the other board's name", n)
 	}
 }

@@ -188,3 +188,23 @@ func (m newerMessage) warning(now time.Time) string {
 	return fmt.Sprintf("messages of board %s are ignored because they were %v; install the same version on this board",
 		m.from, m.why)
 }
+
+// questions are the owner's open questions to other boards, the newest last.
+type questions []api.Question
+
+// spreadLedger offers the ledger to boards that exchange state with this one, and sends this board's own news at once.
+func (f *fleet) spreadLedger() {
+	known, news := f.ledger.Outgoing()
+	if !known.Equal(f.agree.ledger) {
+		f.agree.ledger = known
+		f.agree.share(f.peers.gossip)
+	}
+	if !news {
+		return
+	}
+	for _, p := range f.peers.list() {
+		if p.Alive {
+			f.send(p.ID, recallMessage{Recall: recallLedger, Ledger: known}, "ledger")
+		}
+	}
+}

@@ -1,11 +1,16 @@
 package agent
 
 import (
+	"cmp"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/control"
 	"muster/bootstrap"
 )
 
@@ -51,5 +56,54 @@ func TestStatusLine(t *testing.T) {
 		if got := statusLine(c.act, c.warnings); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+// TestOnlyWhatLastsIsToldOfTheFleet, once, and after a start again what was not well before.
+func TestOnlyWhatLastsIsToldOfTheFleet(t *testing.T) {
+	type seen map[int]string // what a subject is from a second on
+	for _, tt := range []struct {
+		name          string
+		before        []string // kinds that an earlier run told
+		board, writes seen
+		want          []string
+	}{
+		{name: "all is well", board: seen{0: "well"}, writes: seen{0: "yes"}, want: []string{"5 writes yes"}},
+		{name: "gone and back", board: seen{0: "well", 10: "gone", 100: "well"},
+			want: []string{"70 gone pi-2", "160 well pi-2"}},
+		{name: "comes and goes", board: seen{0: "well", 10: "gone", 60: "well", 80: "gone", 130: "well"}},
+		{name: "writes stop for a moment", writes: seen{0: "yes", 20: "no", 22: "yes"}, want: []string{"5 writes yes"}},
+		{name: "writes stop", writes: seen{0: "yes", 20: "no", 50: "unknown"},
+			want: []string{"5 writes yes", "25 writes no", "55 writes unknown"}},
+		{name: "gone before the start and after", before: []string{"gone"}, board: seen{0: "gone"},
+			want: []string{"60 gone pi-2"}},
+		{name: "back since the start", before: []string{"gone"}, board: seen{0: "gone", 5: "well"},
+			want: []string{"65 well pi-2"}},
+		{name: "well before the start and after", before: []string{"gone", "well"}, board: seen{0: "gone", 5: "well"}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			var before []control.Event
+			for _, kind := range tt.before {
+				before = append(before, control.Event{Kind: kind, Name: "pi-2"})
+			}
+			s, start, got := resumeFleetEvents(before), time.Now(), []string(nil)
+			board, writes := "", ""
+			for second := range 200 {
+				board, writes = cmp.Or(tt.board[second], board), cmp.Or(tt.writes[second], writes)
+				var now []control.Event
+				if board != "" {
+					now = append(now, control.Event{Kind: board, Name: "pi-2"})
+				}
+				if writes != "" {
+					now = append(now, control.Event{Kind: "writes", Name: writes})
+				}
+				for _, e := range s.news(start.Add(time.Duration(second)*time.Second), now) {
+					got = append(got, fmt.Sprint(second, " ", e.Kind, " ", e.Name))
+				}
+			}
+			if !slices.Equal(got, tt.want) {
+				t.Errorf("got  %q\nwant %q", got, tt.want)
+			}
+		})
 	}
 }

@@ -49,20 +49,3 @@ func (w *witness) askRecall(s bootstrap.State, f *fleet) {
 		f.send(board, recallMessage{Recall: recallAsk}, "recall ask")
 	}
 }
-
-// spreadLedger offers the ledger to boards that exchange state with this one, and sends this board's own news at once.
-func (f *fleet) spreadLedger() {
-	known, news := f.ledger.Outgoing()
-	if !known.Equal(f.agree.ledger) {
-		f.agree.ledger = known
-		f.agree.share(f.peers.gossip)
-	}
-	if !news {
-		return
-	}
-	for _, p := range f.peers.list() {
-		if p.Alive {
-			f.send(p.ID, recallMessage{Recall: recallLedger, Ledger: known}, "ledger")
-		}
-	}
-}

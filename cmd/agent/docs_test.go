@@ -114,7 +114,7 @@ func TestOwnersFindEveryWarning(t *testing.T) {
 	listed, n := document(t, "docs/status.md"), 0
 	made := regexp.MustCompile(`(?:Warning\{+|add\()"([a-z/-]+)"`)
 	sources(t, func(path, text string) {
-		if strings.HasSuffix(path, "_test.go") || !strings.HasPrefix(path, "bootstrap/") && path != "agent/warn.go" {
+		if strings.HasSuffix(path, "_test.go") || !strings.HasPrefix(path, "bootstrap/") && path != "agent/warnings.go" {
 			return
 		}
 		for _, m := range made.FindAllStringSubmatch(text, -1) {

@@ -5,50 +5,12 @@ import (
 	"slices"
 	"time"
 
-	"muster/agent/applications"
 	"muster/agent/control"
-	"muster/agent/internal/backup"
-	"muster/agent/internal/lostwrites"
-	"muster/agent/internal/monitor"
 	"muster/agent/placing"
-	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/profiles"
 )
-
-// View is everything a reader of the control socket may see. The loop makes it, and nobody changes it.
-type View struct {
-	Version          string
-	Started          time.Time
-	Run              string
-	State            bootstrap.State
-	Action           bootstrap.Action
-	Profile          *profiles.Profile // nil without one
-	Peers            []bootstrap.Peer  // also those that live on under another ID
-	Target           monitor.Target
-	LocalEndpoint    string // local endpoint, "" if it is off or not listening
-	Dir              string // where the board's state is
-	Page             PageAccess
-	Node             etcd.TLSFiles
-	Files            profiles.Files // this board's certificates
-	CertificateError string         // why they could not be renewed, or ""
-	Reading          monitor.Reading
-	Speed            statedir.DiskSpeed
-	WrittenPerDay    *int64 // bytes a day to this board's disk; nil: not known yet
-	Archive          statedir.Archive
-	Backups          *backup.Service         // nil without a fleet
-	Auditor          *lostwrites.Auditor     // nil without a fleet
-	Issuer           *applications.Issuer    // nil without a fleet
-	PeerKeys         map[string]statedir.Met // the keys of other boards
-}
-
-// PageAccess is how the board's page is opened; zero if it is off.
-type PageAccess struct {
-	URL      string
-	LocalURL string // the URL for programs on the board: it stays when the board moves
-	Token    string // opens it from elsewhere
-}
 
 func (v *View) fleet() *control.Fleet {
 	p := v.Profile
@@ -232,30 +194,34 @@ func (v *View) boardOf(m etcd.Member) *string {
 	return nil
 }
 
-// access prefers the local endpoint: it follows the members.
-func (v *View) access() control.Access {
-	t := v.Target
-	a := control.Access{CA: t.Files.CA, Cert: t.Files.Cert, Key: t.Files.Key, Page: v.Page.LocalURL,
-		PageToken: v.Page.Token}
-	if v.Profile == nil || v.Profile.Etcd.TLS && t.Files.CA == "" {
-		// Whoever evaluates this keeps it: no address is better than one without
-		// the certificates that it needs.
-		return control.Access{Endpoints: []string{}}
+func orNull(s string) *string {
+	if s == "" {
+		return nil
 	}
-	switch {
-	case v.LocalEndpoint != "" && t.Files.CA != "":
-		a.Endpoints = []string{"https://" + v.LocalEndpoint}
-	case v.LocalEndpoint != "":
-		a.Endpoints = []string{"http://" + v.LocalEndpoint}
-	default:
-		a.Endpoints = v.members()
-	}
-	return a
+	return &s
 }
 
-// members are the client URLs of all members that are known, sorted.
-func (v *View) members() []string {
-	urls := append(monitor.ClientURLs(v.Reading.Members), v.Target.Endpoints...)
-	slices.Sort(urls)
-	return orEmpty(slices.Compact(urls))
+// WarningTexts are warnings as owners read them.
+func WarningTexts(warnings []bootstrap.Warning) []string {
+	var all []string
+	for _, w := range warnings {
+		all = append(all, w.Text)
+	}
+	return all
+}
+
+// warningIDs are warnings as programs read them.
+func warningIDs(warnings []bootstrap.Warning) []string {
+	var all []string
+	for _, w := range warnings {
+		all = append(all, w.Name)
+	}
+	return all
+}
+
+func orEmpty(s []string) []string {
+	if s == nil {
+		return []string{}
+	}
+	return s
 }

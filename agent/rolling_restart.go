@@ -1,12 +1,15 @@
 package agent
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"strings"
 	"time"
 
+	"muster/agent/internal/monitor"
 	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 )
 
 // restartLockTTL is how long the turn lasts unless it is given back: a restart of a slow
@@ -58,4 +61,15 @@ func (r *restart) goDown(now time.Time, patience time.Duration) (over bool) {
 // due reports whether the agent ends now.
 func (r *restart) due(now time.Time) bool {
 	return r.over || !r.downBy.IsZero() && !now.Before(r.downBy)
+}
+
+func takeRestartLock(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, out *outcome) (err error) {
+	out.turn, err = c.TakeTurn(ctx, out.action.Target, restartLockTTL)
+	return err
+}
+
+func releaseRestartLock(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, out *outcome) error {
+	had, err := c.ReleaseTurn(ctx, out.action.Target)
+	out.idle = !had
+	return err
 }

@@ -3,11 +3,9 @@ package agent
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
-	"muster/agent/control"
 	"muster/agent/internal/api"
 	"muster/bootstrap"
 )
@@ -56,26 +54,6 @@ func (a *Agent) handleOrder(o api.Order) {
 	o.Answer <- why
 }
 
-// cancelRecovery ends an order to recover, and returns why that is not possible, or "".
-func (a *Agent) cancelRecovery() string {
-	switch {
-	case a.board.record.Intent.Do != bootstrap.IntentRecover && a.orders.Order != bootstrap.OrderRecover:
-		return "this board does not make a new cluster"
-	case a.board.record.Aside != nil:
-		return "the new cluster is complete and takes the place of the old one right now"
-	}
-	a.orders.Order = ""
-	next := a.board.record
-	if next.Intent.Do == bootstrap.IntentRecover {
-		next.Intent = bootstrap.Intent{}
-	}
-	if err := errors.Join(a.board.dir.Keep(&a.board.record, next), a.recovery.drop(a.board.dir)); err != nil {
-		return err.Error()
-	}
-	a.board.log.Warn().Msg("the order to make a new cluster was called off")
-	return ""
-}
-
 // rejoin lets a board that has left take a seat again.
 func (s *board) rejoin() (why string) {
 	if s.record.Intent.Do != bootstrap.IntentLeft {
@@ -89,27 +67,6 @@ func (s *board) rejoin() (why string) {
 	s.log.Info().Msg("this board takes part again")
 	return ""
 }
-
-// recoverByProfile gives the order to recover in the owner's name, once a minute while the decision asks for it.
-func (a *Agent) recoverByProfile(ctx context.Context) {
-	if !bootstrap.RecoversByProfile(a.board.state) || time.Since(a.recoveredAt) < recoverAgain {
-		return
-	}
-	// It goes on to be tried, and is told once.
-	first := a.recoveredAt.IsZero()
-	if a.recoveredAt = time.Now(); first {
-		a.board.log.Warn().Msg("the quorum is lost for good, and the profile says that the boards then make a new " +
-			"cluster by themselves (heal.recover: proven)")
-	}
-	go func() {
-		if _, refusal, err := a.server.Recover(ctx, control.Recovery{}); first && (refusal != "" || err != nil) {
-			a.board.log.Warn().AnErr("error", err).Str("refusal", refusal).Msg("no new cluster is made yet")
-		}
-	}()
-}
-
-// recoverAgain is how long an order that the profile gives may take until it is given again.
-const recoverAgain = time.Minute
 
 // handleExpulsion judges an order that another board has passed on, and returns why it is refused, or "".
 func (a *Agent) handleExpulsion(from string, e api.ForwardedExpulsion) string {
@@ -136,4 +93,18 @@ func (o *orders) waiting() []api.Order {
 	early := o.early
 	o.early = nil
 	return early
+}
+
+// recordIntent writes an intent down.
+func (a *Agent) recordIntent(_ context.Context, act bootstrap.Action) error {
+	next := a.board.record
+	next.Intent = act.Intent
+	if err := a.board.dir.Keep(&a.board.record, next); err != nil {
+		return err
+	}
+	a.orders.Begun(act.Intent)
+	if act.Intent.Do == "" {
+		return a.recovery.drop(a.board.dir)
+	}
+	return nil
 }

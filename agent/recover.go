@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -153,6 +154,47 @@ func (r *recovery) drop(d *statedir.Dir) error {
 	*r = recovery{}
 	return d.DropBuilt()
 }
+
+// cancelRecovery ends an order to recover, and returns why that is not possible, or "".
+func (a *Agent) cancelRecovery() string {
+	switch {
+	case a.board.record.Intent.Do != bootstrap.IntentRecover && a.orders.Order != bootstrap.OrderRecover:
+		return "this board does not make a new cluster"
+	case a.board.record.Aside != nil:
+		return "the new cluster is complete and takes the place of the old one right now"
+	}
+	a.orders.Order = ""
+	next := a.board.record
+	if next.Intent.Do == bootstrap.IntentRecover {
+		next.Intent = bootstrap.Intent{}
+	}
+	if err := errors.Join(a.board.dir.Keep(&a.board.record, next), a.recovery.drop(a.board.dir)); err != nil {
+		return err.Error()
+	}
+	a.board.log.Warn().Msg("the order to make a new cluster was called off")
+	return ""
+}
+
+// recoverByProfile gives the order to recover in the owner's name, once a minute while the decision asks for it.
+func (a *Agent) recoverByProfile(ctx context.Context) {
+	if !bootstrap.RecoversByProfile(a.board.state) || time.Since(a.recoveredAt) < recoverAgain {
+		return
+	}
+	// It goes on to be tried, and is told once.
+	first := a.recoveredAt.IsZero()
+	if a.recoveredAt = time.Now(); first {
+		a.board.log.Warn().Msg("the quorum is lost for good, and the profile says that the boards then make a new " +
+			"cluster by themselves (heal.recover: proven)")
+	}
+	go func() {
+		if _, refusal, err := a.server.Recover(ctx, control.Recovery{}); first && (refusal != "" || err != nil) {
+			a.board.log.Warn().AnErr("error", err).Str("refusal", refusal).Msg("no new cluster is made yet")
+		}
+	}()
+}
+
+// recoverAgain is how long an order that the profile gives may take until it is given again.
+const recoverAgain = time.Minute
 
 // origin is what a snapshot that is taken now says about the fleet.
 func (f *fleet) origin(s *board) control.Origin {

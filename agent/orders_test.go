@@ -163,3 +163,24 @@ func TestBacklogRefusesClaimAndExpel(t *testing.T) {
 		}
 	}
 }
+
+// A cluster that stopped taking writes for another one, which then went away,
+// has a way out.
+func TestLoneFencedClusterCanBeYielded(t *testing.T) {
+	at := loopback(t, 1)
+	r := power(t, t.TempDir(), "one", at[0], loopbackProfile(t, 1, 1, at[0]))
+	before := r.status(t, "a cluster of one", func(s control.Status) bool {
+		return *s.Cluster.Quorum && s.Board.Role == "voter"
+	})
+	if err := r.etcd(t).Fence(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	s := r.status(t, "told that it takes no writes", inState("two-clusters"))
+	if !strings.Contains(s.Board.Why, "writes are blocked") || !strings.Contains(s.Board.Hint, "agent yield") {
+		t.Errorf("%q, hint %q", s.Board.Why, s.Board.Hint)
+	}
+	if err := r.client.Yield(t.Context()); err != nil {
+		t.Fatalf("its hint is %q, and the answer is %v", s.Board.Hint, err)
+	}
+	r.status(t, "an empty board", func(s control.Status) bool { return s.Board.Life != before.Board.Life })
+}

@@ -9,11 +9,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"muster/agent/hardware"
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 	"muster/bootstrap/founding"
 )
 
@@ -323,5 +325,50 @@ func TestNothingIsGivenUpBesideOtherWork(t *testing.T) {
 	p.act(p.ctx, l.act)
 	if len(archiveNames(t, p.board.dir)) != 1 {
 		t.Error("it is not given up afterwards either")
+	}
+}
+
+// The quorum that answered a moment ago may have been this very board.
+func TestLastCopyIsNotClearedByAnOlderAnswer(t *testing.T) {
+	for _, cluster := range []string{"the fleet's", "another"} {
+		t.Run(cluster, func(t *testing.T) {
+			at := loopback(t, 1)[0]
+			p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
+			// A fleet of one agrees at once.
+			p.pass()
+			id := "c1"
+			if cluster == "the fleet's" {
+				id = clusterOf(p.fleet.agree.machine.Chosen())
+			}
+			p.fleet.profile.Heal.ArchiveKeep = 0
+			put(t, p.board.dir.Path("etcd", "member", "wal", "0.wal"), "log")
+			end := bootstrap.Mark{Term: 2, Index: 9}
+			p.board.disk = bootstrap.Disk{State: bootstrap.DiskMember, Signature: bootstrap.MatchSame,
+				Hardware: bootstrap.MatchSame, Cluster: id, Member: "m1", Log: end}
+			list := etcd.MemberList{ClusterID: id, Members: []etcd.Member{{Member: bootstrap.Member{ID: "m2"}}}}
+			p.fleet.monitor.Record(list, time.Now().Add(-time.Second))
+			left := func() int {
+				p.board.state = bootstrap.Fold(p.board.state, p.observe(time.Now()))
+				p.board.state.Peers = []bootstrap.Peer{{ID: "b", Alive: true, Healthy: true, Cluster: id, Log: end}}
+				p.pruner.prune(p.ctx, &p.board, p.fleet.profile.Heal.ArchiveKeep, bootstrap.Action{Do: bootstrap.Wait})
+				if p.pruner.busy {
+					p.pruner.done(<-p.pruner.results, p.board.log)
+				}
+				return len(archiveNames(t, p.board.dir))
+			}
+			p.board.state = bootstrap.Fold(p.board.state, p.observe(time.Now()))
+			p.act(p.ctx, bootstrap.Action{Do: bootstrap.SetAside, Row: bootstrap.Removed,
+				Why: "the quorum does not list it"})
+			if left() != 1 {
+				t.Fatalf("nobody has answered since, and the archive holds %q; %s", archiveNames(t, p.board.dir),
+					p.reports.failure)
+			}
+			p.pruner.archivedAt = p.pruner.archivedAt.Add(-pruneAfter)
+			want := map[string]int{"the fleet's": 0, "another": 1}[cluster]
+			if got := left(); got != want {
+				t.Errorf("others answer who have it, and the archive holds %q, want %d", archiveNames(t, p.board.dir),
+					want)
+			}
+		})
 	}
 }

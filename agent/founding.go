@@ -1,9 +1,9 @@
 package agent
 
 import (
-	"crypto/rand"
-	"encoding/hex"
 	"encoding/json"
+	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -300,9 +300,31 @@ func (g *agreement) tell(gossip channel, now time.Time, peers []bootstrap.Peer) 
 	}
 }
 
-// randomHex draws n random bytes. crypto/rand.Read never fails (Go 1.24).
-func randomHex(n int) string {
-	b := make([]byte, n)
-	rand.Read(b)
-	return hex.EncodeToString(b)
+// propose asks the boards that are seen to agree on a plan.
+func (f *fleet) propose(s *board, boards []string) {
+	if f.peers.gossip != nil {
+		f.agree.machine.SetHeartbeat(int(bootstrap.FoundingPace(s.state)))
+		f.agree.machine.SetOrder(bootstrap.Suited(s.state))
+		f.agree.machine.SetRestorer(bootstrap.Restorer(s.state))
+		f.agree.propose(f.peers.gossip, boards)
+		s.patience = rand.N(time.Second)
+	}
+}
+
+// takePlan takes another plan for the one that was known here.
+func (f *fleet) takePlan(s *board, plan founding.Plan) error {
+	gone := bootstrap.FormatID(s.state.Plan.ClusterID())
+	if next := s.record; !slices.Contains(next.Yielded, gone) {
+		next.Record = next.Forgoes(gone)
+		if err := s.dir.Keep(&s.record, next); err != nil {
+			return err
+		}
+	}
+	if err := f.agree.takePlan(plan); err != nil {
+		return err
+	}
+	s.log.Warn().Str("cluster_id_before", gone).Str("cluster_id", bootstrap.FormatID(plan.ClusterID())).
+		Msg("this board goes to the other cluster of its fleet")
+	f.agree.share(f.peers.gossip)
+	return nil
 }
