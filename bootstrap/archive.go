@@ -6,7 +6,7 @@ import (
 )
 
 // yieldHint is the remedy for a board that holds because of its data.
-const yieldHint = "to give this data up (it is set aside, not deleted) and make this an empty board, run `agent " +
+const yieldHint = "to give this data up (it is archived, not deleted) and make this an empty board, run `agent " +
 	"yield` here"
 
 // archiveData moves the data directory into the archive, after stopping etcd.
@@ -19,10 +19,10 @@ func archiveData(s State, row Row, say string) Action {
 	}
 	leaves := s.Disk.Intent.Do == IntentLeave || s.Disk.Intent.Do == IntentLeft
 	if leaves && s.Disk.Hardware == MatchSame {
-		return Action{Do: SetAside, Row: Leave, Why: say + "; its data is set aside, and it has left", Leaves: true,
+		return Action{Do: SetAside, Row: Leave, Why: say + "; its data is archived, and it has left", Leaves: true,
 			Cause: row}
 	}
-	return Action{Do: SetAside, Row: row, Why: say + "; its data is set aside, and it goes on as an empty board",
+	return Action{Do: SetAside, Row: row, Why: say + "; its data is archived, and it goes on as an empty board",
 		Cause: row}
 }
 

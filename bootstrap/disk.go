@@ -25,7 +25,7 @@ const fixedHint = "stop the agent, make it a plain directory of the state direct
 
 // fixed holds a board without a member whose data directory cannot be renamed, and so could never be archived.
 func fixed(s State) Action {
-	return hold(NoDisk, s.Disk.Fixed+": data could never be set aside from there, so this board takes no part in "+
+	return hold(NoDisk, s.Disk.Fixed+": data could never be archived from there, so this board takes no part in "+
 		"founding and holds no seat", fixedHint)
 }
 
@@ -40,8 +40,8 @@ func stateDirectory(s State) []Warning {
 			s.Disk.Memory)})
 	}
 	if s.Disk.Fixed != "" && s.Row != NoDisk {
-		all = append(all, Warning{"disk/fixed", "this board's data cannot be set aside",
-			s.Disk.Fixed + ": data cannot be set aside from there when it has to be; " + fixedHint})
+		all = append(all, Warning{"disk/fixed", "this board's data cannot be archived",
+			s.Disk.Fixed + ": data cannot be archived from there when it has to be; " + fixedHint})
 	}
 	if s.Disk.Errors > 0 {
 		// Omit the error count. It may grow constantly, and each new text is logged and written to this same disk.

@@ -133,7 +133,7 @@ func TestStateDirectory(t *testing.T) {
 		"memory, which the row tells of": {func(s *State) { s.Disk.Memory = "tmpfs at /var/lib" }, ""},
 		"an allowance without need":      {func(s *State) { s.Want.AcceptsLoss = true }, ""},
 		"a member whose directory cannot be renamed": {func(s *State) { s.Disk.Fixed = "etcd is a mount point" },
-			"etcd is a mount point: data cannot be set aside"},
+			"etcd is a mount point: data cannot be archived"},
 		"a file system with errors": {func(s *State) { s.Disk.Errors = 3 }, "the kernel found errors"},
 		"a board that holds for it": {func(s *State) { s.Disk.Fixed, s.Row = "etcd is a mount point", NoDisk }, ""},
 	} {

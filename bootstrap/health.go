@@ -221,7 +221,7 @@ func next(s State) []Step {
 			What: fmt.Sprintf("%s gets the seat of %s, %s", called(s, to), nameOf(s, m), reason)})
 	}
 	if names := restarting(s); len(names) == 1 {
-		steps = append(steps, Step{What: names[0] + " restarts in its turn"})
+		steps = append(steps, Step{What: names[0] + " restarts once that is safe"})
 	} else if len(names) > 1 {
 		steps = append(steps, Step{What: someOf(names) + " restart, one after the other"})
 	}

@@ -38,7 +38,7 @@ func identityRows() []row {
 		{"twin of its member under another board ID", stopped, func(s *State) { s.peer("d").Member = memberID("a") },
 			Hold, "d at 10.0.0.4 has the member of the data here too"},
 		{"found/plan-knows-me-not all that held the data gave it up", emptied, nil, Hold,
-			"no known board has its data any more: it was set aside or lost on a, b, c"},
+			"no known board has its data any more: it was archived or lost on a, b, c"},
 		{"found/plan-knows-me-not one that may hold the data is off", emptied,
 			func(s *State) { s.peer("c").Alive = false }, Wait, "it waits for the cluster"},
 		{"found/plan-knows-me-not a board that came later may hold it", emptied,
@@ -48,7 +48,7 @@ func identityRows() []row {
 			s.Self.ID, s.Self.Was = "x", []string{"a"}
 			s.Peers = []Peer{with(peer("y", 2), func(p *Peer) { p.Was = "b" }), with(peer("z", 3),
 				func(p *Peer) { p.Was = "c" })}
-		}, Hold, "it was set aside or lost on a, y, z"},
+		}, Hold, "it was archived or lost on a, y, z"},
 		{"idle/no-address whose disk it is can wait", stopped,
 			func(s *State) { s.Disk.Hardware, s.Self.PeerURL = MatchLikely, "" }, Wait, "no address"},
 	}
@@ -105,7 +105,7 @@ func TestClaimRefusal(t *testing.T) {
 			func(s *State) { s.Disk.State, s.Disk.Hardware = DiskEmpty, MatchUnknown }, ""},
 		{"another board's data directory", func(s *State) { s.Disk.Signature = MatchOther }, "made by another board"},
 		{"a disk that cannot be read", func(s *State) { s.Disk.State = DiskUnknown }, "cannot be read"},
-		{"being set aside", func(s *State) { s.Disk.Intent.Do = IntentSetAside }, "set aside"},
+		{"being set aside", func(s *State) { s.Disk.Intent.Do = IntentSetAside }, "being archived"},
 		{"no address", func(s *State) { s.Self.PeerURL = "" }, "no address"},
 	} {
 		s := cloned()
@@ -214,7 +214,7 @@ func TestNobodyWaitsForBoardsThatDoNotExist(t *testing.T) {
 		"a board that has another ID now": {waiting, FoundWaiting, "c", ""},
 		"one founder gave its data up":    {off, PlanKnowsMeNot, "c", "switch on the boards that hold the data"},
 		"most voters came back with other data": {lost(func(*State) {}), LostQuorum, "the owner",
-			"what was set aside lies in the `archive`"},
+			"archived data is in the `archive`"},
 		"one did, the other is off": {lost(func(s *State) { s.peer("c").Alive, s.peer("c").Life = false, "c1" }),
 			LostQuorum, "c", "switch the other voters on"},
 		"two boards show one ID": {lost(func(s *State) { s.Twins = map[string]time.Time{"b": t0} }),

@@ -58,7 +58,7 @@ func lostQuorum(s State) Action {
 	case e.forGood():
 		a.Why = fmt.Sprintf("the cluster lost its quorum for good: it had %d voters, and these came back without "+
 			"their data: %s; logs that still exist, as term/entry: %s", e.voters, someOf(e.blank), logPositions(s))
-		a.Hint = "if their former disks still work, put them back; what was set aside lies in the `archive` of their " +
+		a.Hint = "if their former disks still work, put them back; archived data is in the `archive` of their " +
 			"state directories; else `agent recover` makes a new cluster from the newest data that is left"
 		a.WaitsFor = []string{"the owner"}
 	case e.on <= e.voters/2:
@@ -158,10 +158,10 @@ func allDataLost(s State) (Action, bool) {
 		return Action{}, false
 	}
 	return Action{Do: Hold, Row: PlanKnowsMeNot, WaitsFor: []string{"the owner"},
-		Why: fmt.Sprintf("this fleet has a cluster, but no known board has its data any more: it was set aside or "+
+		Why: fmt.Sprintf("this fleet has a cluster, but no known board has its data any more: it was archived or "+
 			"lost on %s", strings.Join(names, ", ")),
 		Hint: "to make a new cluster from a snapshot, find one with `agent snapshot list` and run `agent recover " +
-			"--from SNAPSHOT` on the board that keeps it; data that was set aside is in `archive` in the state " +
+			"--from SNAPSHOT` on the board that keeps it; archived data is in `archive` in the state " +
 			"directories. To start over with an empty cluster, stop the agents of all boards, then move all " +
 			"their state directories away, then start them"}, true
 }
@@ -198,8 +198,8 @@ func quorumGone(members []Member, without int) bool {
 
 // quorumGoneHint explains that the quorum will not return by itself, and how to recover.
 func quorumGoneHint(gone []string) string {
-	return "the data of most voters is gone, so the quorum does not come back by itself; it was set aside or lost on " +
+	return "the data of most voters is gone, so the quorum does not come back by itself; it was archived or lost on " +
 		strings.Join(gone, ", ") +
-		", and what was set aside lies in the `archive` of the state directory there; " +
+		", and archived data is in the `archive` of the state directory there; " +
 		"`agent recover` on a board that still has its data makes a new cluster from that"
 }

@@ -124,7 +124,7 @@ func ClaimRefusal(s State) string {
 	case d.State == DiskUnknown:
 		return "the data directory cannot be read, so nobody knows whose data it is"
 	case d.Intent.Do == IntentSetAside:
-		return "this data is being set aside"
+		return "this data is being archived"
 	case d.State != DiskMember && d.State != DiskDamaged && d.Hardware != MatchUnknown:
 		return "there is no data on this board to claim"
 	case d.Signature == MatchOther:

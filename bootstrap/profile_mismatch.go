@@ -110,7 +110,7 @@ func differences(s State) []string {
 			"such boards do not found a cluster together"},
 		{"heal.replace_after", formatDuration(after), func(p Peer) string { return formatDuration(p.ReplaceAfter) },
 			"until they agree a dead voter keeps its seat for the longest of them"},
-		{"etcd.heartbeat", formatHeartbeat(s.Want.Heartbeat), heartbeatOf, "etcd wants one pace in the whole fleet"},
+		{"etcd.heartbeat", formatHeartbeat(s.Want.Heartbeat), heartbeatOf, "all members need the same raft timing"},
 		{"discovery.gossip_port", number(s.Want.GossipPort), func(p Peer) string { return number(p.GossipPort) }, own},
 		{"etcd.peer_port", portOf(s.Self.PeerURL), func(p Peer) string { return portOf(p.PeerURL) }, own},
 		{"etcd.client_port", portOf(s.Self.ClientURL), func(p Peer) string { return portOf(p.ClientURL) },

@@ -12,7 +12,7 @@ func resume(s State) Action {
 	case IntentRecover:
 		return recovering(s)
 	case IntentSetAside:
-		return archiveData(s, Resume, "setting data aside was begun before and is finished")
+		return archiveData(s, Resume, "archiving the data was begun before and is finished")
 	}
 	return hold(Resume, fmt.Sprintf("%q was begun before, which this version does not know", s.Disk.Intent.Do),
 		"a newer version of the agent can finish it")

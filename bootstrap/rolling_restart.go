@@ -35,7 +35,7 @@ const lockRetry = 2 * time.Second
 // Errors of a request for the restart lock.
 var (
 	// ErrTurnTaken means that another board holds the lock.
-	ErrTurnTaken = errors.New("another board has its turn")
+	ErrTurnTaken = errors.New("another board holds the restart lock")
 	// ErrNoTurns means that etcd cannot grant the lock until it is repaired.
 	ErrNoTurns = errors.New("etcd cannot grant the restart lock")
 )
@@ -111,10 +111,10 @@ func withRestart(s State, a Action) Action {
 	}
 	if !s.Turn.held(s.Now) && s.Cluster.voters() > 1 {
 		if s.Now.Sub(s.Turn.Denied) < lockRetry {
-			return waitToRestart(s, say+"; "+cmp.Or(s.Turn.Why, "another board has its turn"), lockRetry)
+			return waitToRestart(s, say+"; "+cmp.Or(s.Turn.Why, "another board holds the restart lock"), lockRetry)
 		}
-		return Action{Do: TakeTurn, Row: RestartAsked, Why: say + "; it asks for its turn", Target: s.Disk.Member,
-			Members: s.Cluster.Members, Again: recheckInterval}
+		return Action{Do: TakeTurn, Row: RestartAsked, Why: say + "; it asks for the restart lock",
+			Target: s.Disk.Member, Members: s.Cluster.Members, Again: recheckInterval}
 	}
 	if s.Etcd.Leader {
 		if m, ok := successor(s); ok {

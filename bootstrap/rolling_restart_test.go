@@ -27,14 +27,14 @@ func offTiming() State {
 // restartRows are the cases of an agent that was asked to restart.
 func restartRows() []row {
 	return []row{
-		{"restart/asked", follower, nil, TakeTurn, "restart requested: version 2 is installed; it asks for its turn"},
+		{"restart/asked", follower, nil, TakeTurn, "restart requested: version 2 is installed; it asks for the restart lock"},
 		{"idle/no-address a restart waits", follower, func(s *State) { s.Self.PeerURL = "" }, Wait, "no address"},
 		{"restart/asked without an address, on its way down", follower, func(s *State) {
 			s.Self.PeerURL, s.Restart.Down = "", true
 		}, RestartAgent, ""},
 		{"restart/asked in its turn", withLock, nil, RestartAgent, "restart requested"},
 		{"restart/asked another has the turn", follower, func(s *State) { s.Turn.Denied = t0.Add(-time.Second) }, Wait,
-			"another board has its turn"},
+			"another board holds the restart lock"},
 		{"restart/asked etcd grants no turn", follower,
 			func(s *State) { s.Turn.Denied, s.Turn.Why = t0.Add(-time.Second), "etcd has no space" }, Wait,
 			"is installed; etcd has no space"},
@@ -118,7 +118,7 @@ func restartRows() []row {
 			s.Restart.Down, s.Etcd.Leader, s.peer("c").Restarts = true, true, true
 		}, Transfer, ""},
 		{"restart/asked etcd runs at another pace", offTiming, func(s *State) { s.Turn = Turn{} }, TakeTurn,
-			"the fleet's heartbeat is now 200ms, and this etcd still uses 100ms; it asks for its turn"},
+			"the fleet's heartbeat is now 200ms, and this etcd still uses 100ms; it asks for the restart lock"},
 		{"restart/asked etcd alone in its turn", offTiming, nil, RestartEtcd, "etcd on this board has to restart"},
 		{"restart/asked etcd alone is no reason for a person", offTiming, func(s *State) {
 			s.peer("b").Healthy, s.OffPace = false, t0.Add(-time.Hour)
@@ -153,7 +153,7 @@ func restartRows() []row {
 			s.Restart, s.Turn, s.Etcd.Quorum = RestartWish{}, Turn{Unknown: true}, QuorumLost
 		}, Wait, "waits for a leader"},
 		{"restart/asked asks for a turn that it may have", follower, func(s *State) { s.Turn.Unknown = true }, TakeTurn,
-			"it asks for its turn"},
+			"it asks for the restart lock"},
 		{"restart keeps its turn until it is well", withLock,
 			func(s *State) { s.Restart, s.Etcd.Quorum = RestartWish{}, QuorumLost }, Wait, "waits for a leader"},
 		{"restart leaves a turn alone that may be another's by now", withLock,

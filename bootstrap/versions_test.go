@@ -48,7 +48,7 @@ func etcdVersionRows() []row {
 		{"etcd-version the seat is lost meanwhile", stopped, wrote("3.8.0", 7, unlisted), Hold, "downgrade"},
 		{"etcd-version a skipped version", stopped, wrote("3.7.0", 9), Hold, "cannot skip a minor version"},
 		{"etcd-version given up by order", stopped, wrote("3.8.0", 7, func(s *State) { s.Order = OrderYield }), SetAside,
-			"set aside"},
+			"its data is archived"},
 		{"leave with newer data, once the seat is gone", stopped, wrote("3.8.0", 7, unlisted, func(s *State) {
 			s.Disk.Intent.Do = IntentLeave
 		}), SetAside, "it has left"},

@@ -275,7 +275,7 @@ func TestRestartAsked_PaceChangeCutOff(t *testing.T) {
 func TestReruns(t *testing.T) {
 	begin := time.Date(2026, 3, 1, 12, 0, 0, 0, time.Local)
 	const log = "12:00:01.000 INF etcd on this board has to restart: the fleet's heartbeat is now 200ms, and this " +
-		"etcd still uses 100ms; it asks for its turn state=restart/asked\n" +
+		"etcd still uses 100ms; it asks for the restart lock state=restart/asked\n" +
 		"12:00:02.000 INF etcd on this board has to restart: the fleet's heartbeat is now 200ms, and this etcd still " +
 		"uses 100ms state=restart/asked\n" +
 		"12:00:02.100 INF etcd on this board has to restart: the fleet's heartbeat is now 200ms, and this etcd still " +
