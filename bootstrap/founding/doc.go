@@ -6,11 +6,26 @@
 //
 // The package is a state machine without clock, disk or network, in the manner
 // of etcd-io/raft: messages in; a record to write, then messages to send, out.
+// Plans of recovered and adopted clusters have the same form, and need no vote.
+//
+// # Alternatives
+//
+//   - The lowest board ID founds: each half of a divided network would found a
+//     cluster, both would accept writes, and one would later lose all of its own
+//     with nobody there to notice.
+//   - The owner names a board: one card would need special treatment, and that
+//     board may be the one that fails.
+//   - A discovery service like etcd's: it needs the Internet or an existing
+//     cluster.
+//   - Raft: it orders many decisions under a leader. Here there is one decision,
+//     which any board may propose at any time. Single-decree Paxos is far less
+//     code, and its small worlds can be explored completely.
+//   - Waiting for all boards: one dead board of four would block the others.
 //
 // # The protocol
 //
 // Let Q be [Terms.Quorum]. Every board is an acceptor. Any may propose; when it
-// does is decided outside.
+// does is decided in package bootstrap.
 //
 //  1. The proposer takes a ballot above all that it has met, writes it to its
 //     disk, and sends prepare to the boards that it sees, itself included.
@@ -48,6 +63,12 @@
 // 2Q-N, so up to 2Q-N-1 different boards may lose their disks, each any number
 // of times, before all others know the outcome: none of 3 with Q=2, two of 3
 // with Q=3, one of 4 with Q=3.
+//
+// # Model checking
+//
+// `make explore` checks all orders of messages, losses and crashes in small
+// worlds. To show that the checker can fail, faults_test.go plants bugs and
+// requires each to be found.
 //
 // # What is not covered
 //

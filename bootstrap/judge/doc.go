@@ -1,11 +1,12 @@
-// Package judge holds the decision of a board against the rules of docs/design.md, by what that board itself knew.
+// Package judge checks one decision of a board against the rules of docs/design.md, using only what that board knew.
 //
-// It is written a second time, from the facts alone: it shares no rule with Decide, because what is wrong in both
-// would not be seen. Where a rule is about what comes next, it asks Decide what that would be.
+// The rules are written here a second time, because a test that calls the code under test shares its faults. Decide
+// follows the order in which a board examines its situation; the judge checks rule by rule, from the facts alone. It
+// calls Decide only to learn what would come next. The price is that every new rule is written twice.
 //
-// Two tests call it. TestEveryCombinationKeepsTheRules in bootstrap hands it every combination of small values, most of
-// which no board will ever see. The simulation (bootstrap/sim) hands it every decision of every board, from states that
-// real steps lead to; what a board cannot know, the simulation checks itself.
+// Only tests import it. TestEveryCombinationKeepsTheRules in bootstrap passes it every combination of small values,
+// most of which no board will ever see. The simulation (bootstrap/sim) passes it every decision of every board.
 //
-// No program imports it.
+// The simulation checks what the judge cannot: facts of the whole fleet, such as a lost write, and progress. A board
+// that waits for ever breaks no rule, so the simulation requires every fleet to converge.
 package judge

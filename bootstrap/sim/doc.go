@@ -1,80 +1,89 @@
-// Package sim is a world in memory around the real decision: boards with disks
-// that survive and memory that does not, gossip that is late, a network that
-// breaks, a fake etcd, and a virtual clock. Fold, Decide and the founding
-// machine in it are the real ones; the thin parts of an agent are modelled.
+// Package sim is a deterministic simulation of a fleet around the real decision code. It models boards with durable
+// disks and volatile memory, delayed gossip, an unreliable network, a fake etcd and a virtual clock. Its faults include
+// power cuts at every write, copied and old cards, partitions, and wrong orders from the owner.
 //
-// A [Scenario] is a seed for all delays and a list of faults with their times.
-// [Run] plays it and, after the last fault, waits for the fleet to be whole. The
-// same scenario always plays the same way.
+// A [Scenario] is a seed for all delays and a list of timed faults. [Run] plays it and, after the last fault, waits for
+// the fleet to converge. The same scenario always plays the same way. A failing seed is shrunk to the faults that
+// matter, and printed as a case for regression_test.go. If the bug is in the decision, it also gets a row test in
+// bootstrap.
 //
-// # What is checked
+// # Invariants
 //
-// After every event the world, which sees everything, is held against the rules of
-// the design. Every acknowledged write is in the log of whoever leads, and in one
-// log at least of every quorum that can still form. No two clusters are founded, and
-// none but one takes writes (1). Nothing is done with a disk, a hardware or an owner
-// that could not be told (2). Data is set aside only on a list that a quorum really
-// gave to this agent, after this board's etcd had ended where others must hold the
-// data, and none is ever gone (3). At the instant at which a change of the members is
-// committed its leader reaches a quorum of them, one learner at most is open, and a
-// voter that goes down by itself has its turn (4). No member begins twice with an
-// empty log, nor runs on a machine other than its own (5). What is half done is named
-// on the disk (6). Every decision says why and since when, and a board that is not in
-// its place what it waits for or what would help (7). checkWrites, checkCard,
-// checkChange, checkLock, checkArchiving, checkKnown, checkPromise and checkSays are where.
-// Before that, package judge holds each decision against the rules by what its board
-// knew (checkDecision).
+// Package judge checks each decision against what its board knew (checkDecision). After every event the simulation,
+// which sees everything, checks the rules of docs/design.md, numbered here as there:
 //
-// The pace of etcd: a member starts only at the plan's or at one that a board's disk
-// needed, not before a slower one was needed for a minute, and as its own disk says,
-// so that its next start is the same (checkTiming). Once the fleet is quiet all members
-// run at one pace, which is slow enough for their disks (offTiming).
+//  1. Every acknowledged write is in the leader's log, and in at least one log of every quorum that can still form. No
+//     two clusters are founded, and only one takes writes.
+//  2. No action depends on a disk, hardware or ownership that could not be determined.
+//  3. Data is archived only on a member list that a quorum really gave to this agent. Where other members must hold the
+//     data, the list was read after this board's etcd had stopped. No data ever disappears.
+//  4. When a membership change commits, its leader reaches a quorum of the members, and there is at most one learner. A
+//     voter that restarts by choice holds the restart lock.
+//  5. No member starts twice with an empty log, or runs on a machine other than its own.
+//  6. Every unfinished operation is recorded on disk.
+//  7. Every decision says why and since when. A board that has not converged says what it waits for or what would help.
 //
-// The secret of the fleet: no two cards of members are ever two phases apart, whether their boards are on or off
-// (checkSecrets). Once the fleet is quiet all boards have one secret, and every etcd trusts that alone (unchanged).
+// The checks are checkWrites, checkCard, checkChange, checkLock, checkArchiving, checkKnown, checkPromise and
+// checkSays.
 //
-// # What is promised
+// Raft timing: a member starts only with the plan's timing or one that a board's disk needed, and with a slower one
+// only after it was needed for a minute. It uses the timing stored on its disk, so that its next start is the same
+// (checkTiming). Once the fleet is quiet, all members use one timing that suits their disks (offTiming).
 //
-// Faults stay within what the design promises to survive, and a fault that would not is left out when its time comes
-// (see limits.go): the disks that are wiped, overwritten or damaged always leave a quorum of voters whose data is
-// intact; before the plan has spread no more disks are wiped than the founding agreement bears, 2Q-N-1, and never so
-// many founders that those left have no quorum; a disk that is copied is copied to another board; partitions end;
-// boards that are switched off are switched on again, but for one that may be off for good. Where only a person can
-// decide, an owner does after a while what the board asks for.
+// Secret rotation: no two members' cards are ever two phases apart, whether their boards are on or off (checkSecrets).
+// Once the fleet is quiet, all boards have one secret, and every etcd trusts only that one (unchanged).
 //
-// One seed in twelve of those with several voters deals an old card while every board that could tell is away, for any
-// length of time (fork.go). The history may then fork once. No member may follow a leader of the other side, and at the
-// end every board must report an archive entry that holds each stranded write.
+// To show that the checks can fail, planted_faults_test.go plants bugs in the decision and requires each to be found.
 //
-// One seed in twenty deals a fleet that is larger than its profile allows at founding,
-// where the design promises one cluster only if the boards see each other: two may be
-// founded, and then the one without keys gives way, or both go on and say so.
+// # Fault limits
 //
-// # What is modelled simply
+// Faults stay within what the design promises to survive. A fault that would not is skipped (limits.go):
 //
-// Elections take a fixed time at every pace, and the way between two boards is always
-// short. Every agent asks the others after a restart, also where the real one would
-// find its data untouched. Where a run lasts for days (days.go) the clock jumps over most of them. A log is brought to
-// a follower at once and to a joiner after a while, and a write is all or nothing but
-// for what a leader without a quorum wrote into its own log. Wall clocks only matter
-// where the real ones do, in the IDs of members that are added.
+//   - Wiped, overwritten and damaged disks always leave a quorum of voters with intact data.
+//   - Before the plan has spread, no more disks are wiped than the founding agreement tolerates, 2Q-N-1, and never so
+//     many founders that the rest have no quorum.
+//   - A copied disk goes to another board.
+//   - Partitions end, and boards that are switched off return, except that one may stay off for good.
 //
-// # What is written again
+// Where only a person can decide, a simulated owner does after a while what the board asks for.
 //
-// The decision, the record of a board and what follows from it, founding, what is learned of others, orders, turns and
-// back-off are the real code. These parts of the agent are here a second time, because the real ones are I/O, or join
-// what I/O has found:
+// One in twelve seeds with several voters rolls a card back while every witness is away, for any length of time
+// (fork.go). The history may then fork once. No member may follow a leader of the other side, and at the end every
+// board must report an archive entry that holds each stranded write.
 //
-//   - agent.go, observe.go, identity.go: the loop, and what a look at disk, hardware and others finds;
-//   - effects.go, rolling_restart.go, recover.go, archive.go: the writes of each effect in the agent's order, because a power
-//     cut may come between any two;
-//   - gossip.go, rollback.go, rotate.go, watch.go, raft_timing.go: when boards and quorum are asked, and what is lost on the
-//     way;
-//   - child.go: how an etcd starts and ends. The fake etcd itself is held to the real one (conformance_test.go).
+// One in twenty seeds has more boards than the profile allows at founding. The design then promises a single cluster
+// only if the boards see each other. If two are founded, the one without keys yields, or both continue and report it.
 //
-// The fake etcd has its own names for faults (fake.go); child.go translates them, as the agent does with last words.
+// # Simplifications
 //
-// Two rules are left out, which is harder on the decision. The agent holds back some effects while a change through the
-// quorum is under way (agent/effects.go, alone); here they may meet. And it does not make the same change again within
-// a second (agent/operator.go, settles).
+// Elections take a fixed time at every raft timing, and round trips are always short. Every agent asks its witnesses
+// after a restart, even where the real one would find its data untouched. In a run of several days (days.go) the clock
+// skips most of the time. A log reaches a follower at once and a joining member after a delay. A write is atomic,
+// except for entries that a leader without a quorum appended to its own log. Wall clocks matter only where the real
+// ones do, in the IDs of added members.
+//
+// # Real and modelled code
+//
+// The decision, the board's record, founding, the witness, orders, the restart lock and back-off are the real code.
+// These parts of the agent are modelled, because the real ones do I/O or combine its results:
+//
+//   - agent.go, observe.go, identity.go: the loop, and the observation of disk, hardware and peers;
+//   - effects.go, rolling_restart.go, recover.go, archive.go: the writes of each effect in the agent's order, because a
+//     power cut may come between any two;
+//   - gossip.go, rollback.go, rotate.go, watch.go, raft_timing.go: when peers and the quorum are asked, and which
+//     messages are lost;
+//   - child.go: how etcd starts and exits. It translates the fake's faults (fake.go), as the agent translates etcd's
+//     last log lines.
+//
+// Keep the modelled part small: a rule that is written twice drifts, and the simulation cannot notice.
+//
+// A fake etcd that is more forgiving than the real one would prove nothing. So conformance_test.go plays the same steps
+// on both, and requires the same results. Changes in a new etcd release show there first.
+//
+// Two of the agent's rules are omitted, which is harder on the decision. The agent delays some effects while a change
+// through the quorum is in progress, and does not repeat a change within a second.
+//
+// Running real agents under a simulated clock and network is not an option: they read the kernel's addresses, lock
+// files and start processes, so most of the machine would need simulating too. The namespace boards of package
+// integration run the real program, and play one fleet in the time in which the simulation plays hundreds.
 package sim
