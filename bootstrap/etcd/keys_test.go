@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -101,6 +102,8 @@ func TestKeys(t *testing.T) {
 		}
 	})
 	t.Run("large values behind small ones come in small pages", func(t *testing.T) {
+		c := dial(t, cs...)
+		c.timeout = time.Minute // etcd reads 48 MiB for the page that is dropped, which takes long on a busy machine
 		n := len(putMany(t, c, "sized/a", 300, "small")) + len(putMany(t, c, "sized/b", 96, strings.Repeat("x", 1<<19)))
 		heap := func() int64 {
 			var m runtime.MemStats

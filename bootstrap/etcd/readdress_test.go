@@ -278,6 +278,8 @@ func refuses(t *testing.T, name, dir string, content []byte, urls map[string]str
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		t.Errorf("%s: the lock is left: %v", name, err)
 	}
+	// Closing is not enough: a child that a parallel test has just forked shares the lock until its exec.
+	_ = syscall.Flock(int(f.Fd()), syscall.LOCK_UN)
 	return refused != nil
 }
 

@@ -18,8 +18,8 @@ import (
 
 // BenchmarkOutage measures how long writes stop when something happens to a fleet of five voters and a standby, for two
 // clients that begin a put every outagePulse: one on the network, which knows the members that are left, and one on the
-// standby, which knows its local endpoint alone. The clock starts right before the event. docs/performance.md explains the
-// figures, and is where they go. Nothing is judged, but for an acknowledged write that is missing at the end.
+// standby, which knows its local endpoint alone. The clock starts right before the event. docs/performance.md explains
+// the figures, and is where they go. Nothing is judged, but for an acknowledged write that is missing at the end.
 func BenchmarkOutage(b *testing.B) {
 	rounds := setting(b, roundsEnv, defaultLifeRounds)
 	o := newOutages(b)
