@@ -103,7 +103,7 @@ func TestNext(t *testing.T) {
 	}{
 		{"nothing", same, nil},
 		{"a dead voter's seat", gone, []Step{{seat, t0.Add(6 * time.Minute)}}},
-		{"as the stewards told those that follow", func(s *State) {
+		{"as the leaders told those that follow", func(s *State) {
 			gone(s)
 			followed(s)
 			s.Heard, s.Unseen = map[string]Absence{memberID("b"): {Unseen: s.Unseen[memberID("b")]}}, nil
@@ -152,7 +152,7 @@ func TestStanding(t *testing.T) {
 		want Standing
 	}{
 		{"a voter", func(p *Peer) { p.State = Restart }, Well},
-		{"the steward at work", func(p *Peer) { p.State = SeatReplace }, Well},
+		{"the leader at work", func(p *Peer) { p.State = SeatReplace }, Well},
 		{"a voter without a leader", func(p *Peer) { p.State, p.Healthy = Restart, false }, Busy},
 		{"after long", func(p *Peer) { p.State, p.Healthy = LostQuorum, false }, Wrong},
 		{"a standby", func(p *Peer) { p.State, p.Role, p.Healthy = JoinStandby, "standby", false }, Well},

@@ -203,7 +203,7 @@ func lifeRows() []row {
 	}
 }
 
-// seatedBoard is board d, for whose life d1 the steward on b added member 99.
+// seatedBoard is board d, for whose life d1 the leader on b added member 99.
 func seatedBoard() State {
 	s := empty()
 	s.Self.ID, s.Self.Life, s.Self.PeerURL, s.Plan, s.Cluster = "d", "d1", "https://10.0.0.4:2380", plan(),

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// suitedRows are the cases of a steward whose standby d could have the seat of another board. All voters answer.
+// suitedRows are the cases of a leader whose standby d could have the seat of another board. All voters answer.
 func suitedRows() []row {
 	since := func(byWord bool, long time.Duration) edit {
 		return func(s *State) { s.Outdone = Outdone{memberID("b"), byWord, s.Now.Add(-long)} }

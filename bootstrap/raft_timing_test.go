@@ -167,7 +167,7 @@ func TestPaceIsFollowed(t *testing.T) {
 		{"etcd's own, as in a plan that names none", empty(), []edit{func(s *State) { s.Plan = plan() }}, 100, 0},
 		{"the plan's", empty(), []edit{planned}, 200, 0},
 		{"what was kept stands above the plan", withTiming(500, 1), []edit{planned, shows("b", 0)}, 500, 0},
-		{"the steward's badge", withTiming(100, 1), []edit{shows("b", 200)}, 200, 200},
+		{"the leader's badge", withTiming(100, 1), []edit{shows("b", 200)}, 200, 200},
 		{"a standby too", standby, []edit{shows("b", 500)}, 500, 500},
 		{"no badge", withTiming(200, 1), []edit{shows("b", 0)}, 200, 0},
 		{"two badges that differ", withTiming(100, 1), []edit{shows("b", 200), shows("c", 500)}, 100, 0},
@@ -198,7 +198,7 @@ func TestLeaderShowsRaftTiming(t *testing.T) {
 		edit edit
 		want Pace
 	}{
-		{"the steward", same, 200},
+		{"the leader", same, 200},
 		{"a follower", func(s *State) { s.Etcd.Leader = false }, 0},
 		{"the profile names the values", func(s *State) { s.Pacing.Fixed = true }, 0},
 		{"etcd's own", func(s *State) { s.Pacing.Kept = 0 }, 100},

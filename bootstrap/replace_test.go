@@ -10,7 +10,7 @@ import (
 // unled lets another board lead.
 func unled(f edit) edit { return func(s *State) { f(s); s.Etcd.Leader, s.Etcd.Progress = false, nil } }
 
-// says lets board c, as the steward, miss a member.
+// says lets board c, as the leader, miss a member.
 func says(member string, minutes int) edit {
 	return func(s *State) {
 		silence(s)
@@ -35,7 +35,7 @@ func TestFoldCountsRaftSilenceSeparately(t *testing.T) {
 			map[string]time.Time{b: at(2)}},
 		{"who is not known to raft is not silent", []edit{func(s *State) { s.Etcd.Progress = active("a", "c") }}, nil},
 		{"not the leader itself", []edit{func(s *State) { s.Etcd.Progress = active("b", "c") }}, nil},
-		{"goes on where the steward before was", []edit{unled(quiet), unled(unheard), unheard},
+		{"goes on where the leader before was", []edit{unled(quiet), unled(unheard), unheard},
 			map[string]time.Time{b: at(0).Add(-7 * time.Minute)}},
 		{"goes on when leadership is back", []edit{unheard, unled(unheard), unheard}, map[string]time.Time{b: at(0)}},
 		{"not where its etcd had a leader meanwhile", []edit{unled(quiet), unled(same), unheard},

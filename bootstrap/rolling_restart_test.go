@@ -86,7 +86,7 @@ func restartRows() []row {
 			return State{Observation: Observation{Now: t0, Restart: RestartWish{Since: t0}}}
 		}, nil, RestartAgent, ""},
 		{"restart/asked a learner", follower, func(s *State) { s.Etcd.Learner = true }, RestartAgent, ""},
-		{"restart/asked a learner lets the steward hear of it", follower,
+		{"restart/asked a learner lets the leader hear of it", follower,
 			func(s *State) { s.Etcd.Learner, s.Restart.Since = true, t0 }, Wait, "the leader does not promote it"},
 		{"restart/asked a learner that goes down waits for nobody", follower, func(s *State) {
 			s.Etcd.Learner, s.Restart.Since, s.Restart.Down = true, t0, true

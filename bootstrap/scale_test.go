@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// leaderOf is the steward of so many boards, each with an address and a beacon of its own.
+// leaderOf is the leader of so many boards, each with an address and a beacon of its own.
 func leaderOf(boards int) State {
 	s := voter()
 	for n := len(s.Peers) + 1; n < boards; n++ {
@@ -38,14 +38,14 @@ func TestDecisionGrowsLinearly(t *testing.T) {
 	}
 }
 
-// BenchmarkDecide is one pass of the steward in fleets of all sizes. The time per board should be the same in all.
+// BenchmarkDecide is one pass of the leader in fleets of all sizes. The time per board should be the same in all.
 func BenchmarkDecide(b *testing.B) {
 	for _, boards := range []int{5, 50, 500, 5000} {
 		b.Run(fmt.Sprint(boards), func(b *testing.B) {
 			s := leaderOf(boards)
 			for b.Loop() {
 				s.Now = s.Now.Add(time.Second)
-				s.Cluster.AsOf = s.Now // without a fresh list a steward has nothing to decide
+				s.Cluster.AsOf = s.Now // without a fresh list a leader has nothing to decide
 				s = onePass(s)
 			}
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*boards), "ns/board")

@@ -126,7 +126,7 @@ func seatRows() []row {
 			"no replacement may be added while the profile of d says `voters: 1`"},
 		{"restart a standby without TLS could not take the seat", voter,
 			func(s *State) { gone(s); s.peer("d").PeerURL = "http://10.0.0.4:2380" }, Wait, "no standby could take"},
-		{"restart the steward's profile forbids the replacement", voter,
+		{"restart the leader's profile forbids the replacement", voter,
 			func(s *State) { gone(s); s.Want.Voters = 1 }, Wait, "the profile of a says `voters: 1`"},
 		{"restart all profiles forbid the replacement", voter, func(s *State) { profiled(1)(s); gone(s) }, Wait,
 			"no replacement may be added"},
@@ -180,7 +180,7 @@ func seatRows() []row {
 		{"seat/replace a shorter replace_after of another does not count against it", voter,
 			func(s *State) { gone(s); s.peer("d").ReplaceAfter = time.Minute }, Remove, "voter b"},
 
-		{"seat/replace a steward that sees no standby, nor a voter that answers, hands over", voter, blind, Transfer,
+		{"seat/replace a leader that sees no standby, nor a voter that answers, hands over", voter, blind, Transfer,
 			"leadership goes to c, which may see more"},
 		{"seat/replace it goes on handing over for a moment", voter,
 			func(s *State) { blind(s); s.Handed = t0.Add(-time.Second) }, Transfer, "leadership goes"},
@@ -283,7 +283,7 @@ func mute(d time.Duration) edit {
 	}
 }
 
-// blind is a steward whose gossip shows nobody any more.
+// blind is a leader whose gossip shows nobody any more.
 func blind(s *State) {
 	gone(s)
 	for i := range s.Peers {

@@ -41,7 +41,7 @@ func seats() Sweep {
 			product(fleet(fates), dims, f)
 		}
 	}
-	return Sweep{"the steward", each, []Verb{Wait, Add, Promote, Remove, Update},
+	return Sweep{"the leader", each, []Verb{Wait, Add, Promote, Remove, Update},
 		[]Row{SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus, Reflashed, Restart}}
 }
 

@@ -32,7 +32,7 @@ func doubts() Sweep {
 			product(s, dims, f)
 		}
 	}
-	return Sweep{"the steward in doubt", each, []Verb{Wait, Add, Promote, Remove, Transfer},
+	return Sweep{"the leader in doubt", each, []Verb{Wait, Add, Promote, Remove, Transfer},
 		[]Row{SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus, Reflashed, Restart}}
 }
 
@@ -76,7 +76,7 @@ func betterPlaces() Sweep {
 			product(s, dims, f)
 		}
 	}
-	return Sweep{"the steward and boards that suit a seat more", each, []Verb{Wait, Add, Promote, Remove, Transfer},
+	return Sweep{"the leader and boards that suit a seat more", each, []Verb{Wait, Add, Promote, Remove, Transfer},
 		[]Row{SeatBetter, SeatPromote, SeatSurplus, Restart}}
 }
 

@@ -140,7 +140,7 @@ func TestStandbyWithThePlanOfTheFirstReleaseIsASpare(t *testing.T) {
 		spares           int
 	}{
 		"the standby lost the ballot": {&whole, whole.Digest(), plan().Digest(), 1},
-		"the steward lost it":         {plan(), whole.Digest(), whole.Digest(), 1},
+		"the leader lost it":          {plan(), whole.Digest(), whole.Digest(), 1},
 		"another plan":                {plan(), whole.Digest(), "5e", 0},
 	} {
 		s := voter()

@@ -186,7 +186,7 @@ func (j *Judge) surplus(m *bootstrap.Member) {
 	}
 }
 
-// handOver: a steward that may be blind gives leadership to a voter that answers.
+// handOver: a leader that may be blind gives leadership to a voter that answers.
 func (j *Judge) handOver(m *bootstrap.Member) {
 	s := &j.s
 	shown := func(id string) bool {

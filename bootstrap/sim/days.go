@@ -149,7 +149,7 @@ func (d *days) settle() {
 	}
 }
 
-// note keeps who gets a vote and who loses one, and wants all voters to be there at that moment. A steward notices a
+// note keeps who gets a vote and who loses one, and wants all voters to be there at that moment. A leader notices a
 // little later that one is gone.
 func (d *days) note(l *server, before list, e entry) {
 	const notices = 3 * time.Second

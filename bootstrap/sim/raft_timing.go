@@ -16,7 +16,7 @@ const (
 )
 
 // slowDownAfter is how long members must have needed a slower pace before the
-// steward may change it.
+// leader may change it.
 const slowDownAfter = time.Minute
 
 // measures are what the board tells of its disk and of the way to the others.

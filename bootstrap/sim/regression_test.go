@@ -80,7 +80,7 @@ var replays = []struct {
 			{At: 23148 * time.Millisecond, Kind: Swap, Board: 0, Other: 1},
 			{At: 33181 * time.Millisecond, Kind: Mains, Board: 2, For: 11 * time.Second},
 		}}},
-	{"a leader that was asked to leave goes on as steward until it can",
+	{"a leader that was asked to leave goes on changing seats until it can",
 		Scenario{Seed: 1717, Boards: 4, Voters: 3, Faults: []Fault{
 			{At: 16100 * time.Millisecond, Kind: Leave, Board: 0},
 			{At: 16100 * time.Millisecond, Kind: DataLost, Board: 2, For: 27 * time.Second},
@@ -116,7 +116,7 @@ var replays = []struct {
 			{At: 7500 * time.Millisecond, Kind: PowerCut, Board: 2, For: 39 * time.Second},
 			{At: 28011 * time.Millisecond, Kind: Twin, Board: 0, Other: 1, For: 40 * time.Second},
 		}}},
-	{"a voter that was silent once, and voted since, is not held to that by the next steward",
+	{"a voter that was silent once, and voted since, is not held to that by the next leader",
 		Scenario{Seed: 335, Boards: 5, Spare: 1, Voters: 3, Faults: []Fault{
 			{At: 17678 * time.Millisecond, Kind: Kill, Board: 3, For: 31 * time.Second},
 			{At: 43954 * time.Millisecond, Kind: Unplug, Board: 4, For: 9 * time.Second},

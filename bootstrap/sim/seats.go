@@ -49,7 +49,7 @@ func (w *World) checkAlarm(a *agent) {
 }
 
 // hears notes which members the leaders are connected to. Of one that comes for a moment
-// a steward need not know.
+// a leader need not know.
 func (f *fabric) hears() {
 	for _, l := range f.servers {
 		if l.leader != l {
