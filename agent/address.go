@@ -11,6 +11,10 @@ import (
 	"muster/discovery"
 )
 
+// firstLook is how long a board waits for its first address before it says that
+// it has none; reading them from the kernel takes a millisecond.
+const firstLook = 500 * time.Millisecond
+
 // address is where this board is in its network.
 type address struct {
 	watched *discovery.AddressWatch   // nil once that has ended
@@ -43,10 +47,6 @@ func (p *address) avoidPeers(g *discovery.Gossip) {
 	}
 	p.watched.Others(others)
 }
-
-// firstLook is how long a board waits for its first address before it says that
-// it has none; reading them from the kernel takes a millisecond.
-const firstLook = 500 * time.Millisecond
 
 // firstAddress gives the first look at the addresses a moment, so that a board
 // that has one does not begin by saying that it has none.
@@ -108,4 +108,12 @@ func (f *fleet) move(ctx context.Context, s *board, r *supervisor.Etcd, at netip
 	f.startGossip(ctx, s, r)
 	// What the quorum said before is of before the move.
 	f.refreshMembers()
+}
+
+// addressText is an address as text, "" for none.
+func addressText(a netip.Addr) string {
+	if !a.IsValid() {
+		return ""
+	}
+	return a.String()
 }

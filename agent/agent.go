@@ -16,27 +16,6 @@ import (
 	"muster/systemd"
 )
 
-// Agent is the daemon of one board. Its fields belong to the loop, but for
-// server, which answers on the sockets.
-type Agent struct {
-	board       board
-	profile     profileFile
-	fleet       *fleet // nil without a usable profile
-	etcd        *supervisor.Etcd
-	changer     memberChanger // has what is under way through the quorum
-	pruner      pruner
-	witness     witness
-	ledger      lostwrites.Ledger
-	orders      orders
-	restart     restart
-	recovery    recovery
-	recoveredAt time.Time // when the profile last gave the order to recover
-	questions   questions
-	reports     reporter
-	server      *api.Server
-	slot        *systemd.Slot // has the local endpoint's socket while no agent runs
-}
-
 // Config is what the daemon is started with. The profile is not part of it: it
 // is read from ConfigDir, and may come later.
 type Config struct {
@@ -65,6 +44,27 @@ var ErrSecondAgent = statedir.ErrInUse
 
 // ErrRestart means that the agent ended because it was asked to restart.
 var ErrRestart = errors.New("the agent has to be restarted")
+
+// Agent is the daemon of one board. Its fields belong to the loop, but for
+// server, which answers on the sockets.
+type Agent struct {
+	board       board
+	profile     profileFile
+	fleet       *fleet // nil without a usable profile
+	etcd        *supervisor.Etcd
+	changer     memberChanger // has what is under way through the quorum
+	pruner      pruner
+	witness     witness
+	ledger      lostwrites.Ledger
+	orders      orders
+	restart     restart
+	recovery    recovery
+	recoveredAt time.Time // when the profile last gave the order to recover
+	questions   questions
+	reports     reporter
+	server      *api.Server
+	slot        *systemd.Slot // has the local endpoint's socket while no agent runs
+}
 
 // randomHex draws n random bytes. crypto/rand.Read never fails (Go 1.24).
 func randomHex(n int) string {

@@ -88,18 +88,6 @@ func (s *board) measure() {
 
 func (s *board) cluster() string { return bootstrap.ClusterOf(s.state, s.disk, s.state.Plan) }
 
-// memberNameOf makes a member name out of a host name: what separates the
-// entries of initial-cluster, and what no certificate can carry, becomes '-'.
-func memberNameOf(host string) string {
-	return strings.Map(func(r rune) rune {
-		switch {
-		case r >= 'a' && r <= 'z', r >= 'A' && r <= 'Z', r >= '0' && r <= '9', r == '-', r == '_', r == '.':
-			return r
-		}
-		return '-'
-	}, host)
-}
-
 // remember writes down what this board must not forget, as soon as it is known: which fleet it is of, and
 // [bootstrap.Record.Noted]. What could not be written is written the next time.
 func (s *board) remember(p *profiles.Profile) error {
@@ -124,6 +112,14 @@ func (s *board) bind(next statedir.Record, p *profiles.Profile) error {
 	return s.dir.Keep(&s.record, next)
 }
 
+// bindFleet writes down, before the first promise, which fleet this board is of.
+func (s *board) bindFleet(p *profiles.Profile) error {
+	if s.record.Fleet != nil {
+		return nil
+	}
+	return s.bind(s.record, p)
+}
+
 // begin writes down what this board starts for the first time, before it does.
 func (s *board) begin(act bootstrap.Action, p *profiles.Profile) error {
 	if in := bootstrap.Begins(act); in != s.record.Intent {
@@ -141,14 +137,6 @@ func (s *board) begin(act bootstrap.Action, p *profiles.Profile) error {
 		s.log.Warn().Str("archive", name).Msg("an unfinished data directory was set aside")
 	}
 	return s.dir.SignData(s.record)
-}
-
-// bindFleet writes down, before the first promise, which fleet this board is of.
-func (s *board) bindFleet(p *profiles.Profile) error {
-	if s.record.Fleet != nil {
-		return nil
-	}
-	return s.bind(s.record, p)
 }
 
 // newLifeWithoutRecord makes a board whose founding.json is gone a board with a
@@ -183,4 +171,16 @@ func (s *board) dropDamagedPlan() error {
 	}
 	s.log.Warn().Err(damage).Msg("the founding plan is learned from the other boards again; look at this board's disk")
 	return nil
+}
+
+// memberNameOf makes a member name out of a host name: what separates the
+// entries of initial-cluster, and what no certificate can carry, becomes '-'.
+func memberNameOf(host string) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case r >= 'a' && r <= 'z', r >= 'A' && r <= 'Z', r >= '0' && r <= '9', r == '-', r == '_', r == '.':
+			return r
+		}
+		return '-'
+	}, host)
 }

@@ -17,6 +17,12 @@ import (
 	"muster/profiles"
 )
 
+// certificateInterval is how often the certificate is compared with this board's
+// addresses. etcd checks the address that a peer calls from against the peer's
+// certificate (v3.7.3 client/pkg/transport/listener_tls.go), and the kernel may
+// call from any address of the board.
+const certificateInterval = 15 * time.Second
+
 // certificates are the files by which this board is known to etcd and its clients.
 type certificates struct {
 	authority  *profiles.Authority
@@ -42,12 +48,6 @@ func (c *certificates) server(memory int64) etcd.Config {
 	_, s.MemoryLimit = memoryShares(memory)
 	return s
 }
-
-// certificateInterval is how often the certificate is compared with this board's
-// addresses. etcd checks the address that a peer calls from against the peer's
-// certificate (v3.7.3 client/pkg/transport/listener_tls.go), and the kernel may
-// call from any address of the board.
-const certificateInterval = 15 * time.Second
 
 // recheckCertificates is certify, now and then.
 func (f *fleet) recheckCertificates(s *board) error {
@@ -86,6 +86,16 @@ func (f *fleet) renew(s *board) error {
 	return nil
 }
 
+// applyRevocations makes what is known of certificates count: other boards hear of it, and a revoked one loses its connections.
+func (f *fleet) applyRevocations(r *supervisor.Etcd) {
+	known, refused := f.issuer.Known()
+	r.CutRevoked(refused)
+	if f.peers.gossip != nil && !slices.Equal(known, f.shared) {
+		f.shared, f.agree.certificates = known, known
+		f.agree.share(f.peers.gossip)
+	}
+}
+
 // ownAddresses are the advertised address, the one where the member is listed,
 // and all others that the kernel has. If those cannot be read now, the
 // certificate stays narrower until the next look.
@@ -113,14 +123,4 @@ func forApplications(local *endpoint.Proxy, members []etcd.Member) []string {
 		return []string{"https://" + local.Address.String()}
 	}
 	return monitor.ClientURLs(members)
-}
-
-// applyRevocations makes what is known of certificates count: other boards hear of it, and a revoked one loses its connections.
-func (f *fleet) applyRevocations(r *supervisor.Etcd) {
-	known, refused := f.issuer.Known()
-	r.CutRevoked(refused)
-	if f.peers.gossip != nil && !slices.Equal(known, f.shared) {
-		f.shared, f.agree.certificates = known, known
-		f.agree.share(f.peers.gossip)
-	}
 }

@@ -15,6 +15,12 @@ import (
 // whether somebody has mended it.
 const diskRecheck = 10 * time.Second
 
+// slowestRead is what the slowest of cards reads in a second.
+const slowestRead = 1 << 20
+
+// errReading is what is said of a database that is not read to its end within readingTime.
+var errReading = errors.New("reading the database took too long; the disk hangs, or the database is damaged")
+
 // recheckDisk reads the disk again where that may change a decision: etcd does
 // not run, and the disk is what keeps it from running.
 func (s *board) recheckDisk(now time.Time, runs bool) {
@@ -62,19 +68,6 @@ func (s *board) inspectOffline() (etcd.Data, error) {
 // offline reads stopped databases in a process of its own.
 func (s *board) offline() etcd.Apart { return etcd.Apart{Argv: s.config.Child, Log: s.log} }
 
-// slowestRead is what the slowest of cards reads in a second.
-const slowestRead = 1 << 20
-
-// errReading is what is said of a database that is not read to its end within readingTime.
-var errReading = errors.New("reading the database took too long; the disk hangs, or the database is damaged")
-
-// readingTime is how long the stopped database may take to be read twice, a minute
-// for what else is done included.
-func readingTime(data string) (time.Duration, error) {
-	size, err := etcd.DatabaseSize(data)
-	return time.Minute + 2*time.Duration(size/slowestRead)*time.Second, err
-}
-
 // listed takes the member list in the database of this board's member.
 func (s *board) listed(list []etcd.Member) {
 	s.disk.Members = members(list)
@@ -83,18 +76,6 @@ func (s *board) listed(list []etcd.Member) {
 			s.disk.PeerURL = m.PeerURL
 		}
 	}
-}
-
-// members are the rows of a list, as the decision takes them; nil for nil, which is not known.
-func members(list []etcd.Member) []bootstrap.Member {
-	if list == nil {
-		return nil
-	}
-	out := make([]bootstrap.Member, len(list))
-	for i, m := range list {
-		out[i] = m.Member
-	}
-	return out
 }
 
 // doubtAddresses writes down that the addresses in the database and in the log may
@@ -143,4 +124,23 @@ func (s *board) confirmAddress(act bootstrap.Action, list []etcd.Member) error {
 		return nil
 	}
 	return s.dir.Keep(&s.record, next)
+}
+
+// readingTime is how long the stopped database may take to be read twice, a minute
+// for what else is done included.
+func readingTime(data string) (time.Duration, error) {
+	size, err := etcd.DatabaseSize(data)
+	return time.Minute + 2*time.Duration(size/slowestRead)*time.Second, err
+}
+
+// members are the rows of a list, as the decision takes them; nil for nil, which is not known.
+func members(list []etcd.Member) []bootstrap.Member {
+	if list == nil {
+		return nil
+	}
+	out := make([]bootstrap.Member, len(list))
+	for i, m := range list {
+		out[i] = m.Member
+	}
+	return out
 }

@@ -63,21 +63,6 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 	return nil
 }
 
-// eras turns the decision's into etcd's. A skip is owed until a child has started with one: the child may end before
-// it has raised the term.
-func (a *Agent) eras(e bootstrap.Eras) *etcd.Eras {
-	out := &etcd.Eras{Trusted: e.Trusted, Own: bootstrap.Era(a.board.disk.History.Commit.Term)}
-	if e.Skip {
-		a.board.owesSkip = a.board.record.Life
-	}
-	if a.board.owesSkip == a.board.record.Life {
-		out.Skip = 1 + rand.N[uint64](bootstrap.EraSkip)
-		a.board.log.Info().Msg("not every voter has shown its log; the raft term skips ahead, so that a fork can be " +
-			"detected if this disk is out of date")
-	}
-	return out
-}
-
 // startInSeat starts etcd as the learner that the steward added for this life of
 // this board. etcd wants exactly the members that are listed, and compares their
 // peer URLs; all names but the own one are only for reading.
@@ -99,6 +84,47 @@ func (a *Agent) startInSeat(ctx context.Context, act bootstrap.Action, c etcd.Co
 		Str("initial_cluster", c.InitialCluster).Msg("joining as a learner")
 	a.board.disk.Members, a.board.watched = act.Members, a.board.record.Life
 	a.etcd.Start(ctx, c, nil)
+	return nil
+}
+
+// eras turns the decision's into etcd's. A skip is owed until a child has started with one: the child may end before
+// it has raised the term.
+func (a *Agent) eras(e bootstrap.Eras) *etcd.Eras {
+	out := &etcd.Eras{Trusted: e.Trusted, Own: bootstrap.Era(a.board.disk.History.Commit.Term)}
+	if e.Skip {
+		a.board.owesSkip = a.board.record.Life
+	}
+	if a.board.owesSkip == a.board.record.Life {
+		out.Skip = 1 + rand.N[uint64](bootstrap.EraSkip)
+		a.board.log.Info().Msg("not every voter has shown its log; the raft term skips ahead, so that a fork can be " +
+			"detected if this disk is out of date")
+	}
+	return out
+}
+
+// stop ends etcd.
+func (a *Agent) stop(_ context.Context, act bootstrap.Action) error {
+	if act.Row == bootstrap.MovedAll {
+		// Before it ends: its database may already be right, and its log not.
+		if err := a.board.doubtAddresses(); err != nil {
+			return err
+		}
+	}
+	if !a.etcd.Stopping() {
+		a.board.log.Info().Str("state", string(act.Row)).Msg("etcd is stopped: " + act.Why)
+	}
+	a.etcd.Stop(act.Abrupt)
+	return nil
+}
+
+// restartEtcd ends the child in order; the next decision starts it again. The agent stays:
+// what gossip, the local endpoint and readers of the status know would be lost with
+// it, and systemd would have to bring it back.
+func (a *Agent) restartEtcd(_ context.Context, act bootstrap.Action) error {
+	if !a.etcd.Stopping() {
+		a.board.log.Info().Str("state", string(act.Row)).Msg(act.Why)
+	}
+	a.etcd.Stop(false)
 	return nil
 }
 
@@ -147,30 +173,4 @@ func (a *Agent) handleEtcdReport(n supervisor.Report) {
 	if err := a.board.remember(a.fleet.inUse()); err != nil {
 		a.board.log.Error().Err(err).Msg("that a member was started is not on disk yet; it will be retried")
 	}
-}
-
-// stop ends etcd.
-func (a *Agent) stop(_ context.Context, act bootstrap.Action) error {
-	if act.Row == bootstrap.MovedAll {
-		// Before it ends: its database may already be right, and its log not.
-		if err := a.board.doubtAddresses(); err != nil {
-			return err
-		}
-	}
-	if !a.etcd.Stopping() {
-		a.board.log.Info().Str("state", string(act.Row)).Msg("etcd is stopped: " + act.Why)
-	}
-	a.etcd.Stop(act.Abrupt)
-	return nil
-}
-
-// restartEtcd ends the child in order; the next decision starts it again. The agent stays:
-// what gossip, the local endpoint and readers of the status know would be lost with
-// it, and systemd would have to bring it back.
-func (a *Agent) restartEtcd(_ context.Context, act bootstrap.Action) error {
-	if !a.etcd.Stopping() {
-		a.board.log.Info().Str("state", string(act.Row)).Msg(act.Why)
-	}
-	a.etcd.Stop(false)
-	return nil
 }

@@ -48,53 +48,6 @@ type fleet struct {
 	workers workers
 }
 
-// founder is this board as it would stand in a plan.
-func (f *fleet) founder(s *board) founding.Founder {
-	return founding.Founder{Board: s.record.ID, Life: s.record.Life, Name: s.host, PeerURL: f.peerURL()}
-}
-
-// inUse returns the profile; nil without a fleet.
-func (f *fleet) inUse() *profiles.Profile {
-	if f == nil {
-		return nil
-	}
-	return f.profile
-}
-
-func (f *fleet) peerURL() string { return f.address.url(f.profile.Etcd.TLS, f.profile.Etcd.PeerPort) }
-func (f *fleet) clientURL() string {
-	return f.address.url(f.profile.Etcd.TLS, f.profile.Etcd.ClientPort)
-}
-
-// refreshMembers has the member list read at once: what it said before may be over.
-func (f *fleet) refreshMembers() {
-	if f != nil {
-		f.monitor.Refresh.Send()
-	}
-}
-
-// news is what may change a decision. A nil fleet has none, and one without gossip has none of other boards.
-type news struct {
-	gossip    <-chan struct{}
-	messages  <-chan discovery.Message
-	quorum    <-chan struct{}
-	addresses <-chan discovery.AddressNews
-}
-
-func (f *fleet) news() (n news) {
-	if f == nil {
-		return n
-	}
-	if g := f.peers.gossip; g != nil {
-		n.gossip, n.messages = g.Changed(), g.Messages()
-	}
-	if f.address.watched != nil {
-		n.addresses = f.address.watched.News
-	}
-	n.quorum = f.monitor.Changed
-	return n
-}
-
 // ensureFleet brings the fleet up as soon as there is a usable profile, and gossip
 // as soon as it can listen.
 func (a *Agent) ensureFleet(ctx context.Context) {
@@ -197,6 +150,16 @@ func (a *Agent) reopen() error {
 	return nil
 }
 
+// clearSlot closes the socket of a local endpoint that there is no more: clients would wait in it for ever.
+func (a *Agent) clearSlot() {
+	if a.fleet != nil && a.fleet.endpoint != nil {
+		return // it has the slot now
+	}
+	if err := a.slot.Empty(); err != nil {
+		a.board.log.Warn().Err(err).Msg("systemd still keeps the socket of the local endpoint")
+	}
+}
+
 // leaveTimeout is how long gossip may take to leave in order.
 const leaveTimeout = 5 * time.Second
 
@@ -219,12 +182,50 @@ func (f *fleet) close() error {
 	return err
 }
 
-// clearSlot closes the socket of a local endpoint that there is no more: clients would wait in it for ever.
-func (a *Agent) clearSlot() {
-	if a.fleet != nil && a.fleet.endpoint != nil {
-		return // it has the slot now
+// founder is this board as it would stand in a plan.
+func (f *fleet) founder(s *board) founding.Founder {
+	return founding.Founder{Board: s.record.ID, Life: s.record.Life, Name: s.host, PeerURL: f.peerURL()}
+}
+
+// inUse returns the profile; nil without a fleet.
+func (f *fleet) inUse() *profiles.Profile {
+	if f == nil {
+		return nil
 	}
-	if err := a.slot.Empty(); err != nil {
-		a.board.log.Warn().Err(err).Msg("systemd still keeps the socket of the local endpoint")
+	return f.profile
+}
+
+func (f *fleet) peerURL() string { return f.address.url(f.profile.Etcd.TLS, f.profile.Etcd.PeerPort) }
+
+func (f *fleet) clientURL() string {
+	return f.address.url(f.profile.Etcd.TLS, f.profile.Etcd.ClientPort)
+}
+
+// refreshMembers has the member list read at once: what it said before may be over.
+func (f *fleet) refreshMembers() {
+	if f != nil {
+		f.monitor.Refresh.Send()
 	}
+}
+
+// news is what may change a decision. A nil fleet has none, and one without gossip has none of other boards.
+type news struct {
+	gossip    <-chan struct{}
+	messages  <-chan discovery.Message
+	quorum    <-chan struct{}
+	addresses <-chan discovery.AddressNews
+}
+
+func (f *fleet) news() (n news) {
+	if f == nil {
+		return n
+	}
+	if g := f.peers.gossip; g != nil {
+		n.gossip, n.messages = g.Changed(), g.Messages()
+	}
+	if f.address.watched != nil {
+		n.addresses = f.address.watched.News
+	}
+	n.quorum = f.monitor.Changed
+	return n
 }

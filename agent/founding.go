@@ -23,6 +23,13 @@ type channel interface {
 	SetShared([]byte)
 }
 
+// sharedState is what boards hand each other at once when they meet, and from time to time.
+type sharedState struct {
+	*founding.Plan
+	Certificates applications.Register `json:"certificates,omitempty"`
+	Ledger       bootstrap.Ledger      `json:"ledger,omitzero"`
+}
+
 // agreement drives the founding machine: it puts its record on disk before its
 // messages leave, carries the messages, and spreads the outcome. All methods
 // but send are called by the loop alone.
@@ -49,13 +56,6 @@ type agreement struct {
 	// certificates are shared beside the plan.
 	ledger       bootstrap.Ledger // shared with the plan
 	certificates applications.Register
-}
-
-// sharedState is what boards hand each other at once when they meet, and from time to time.
-type sharedState struct {
-	*founding.Plan
-	Certificates applications.Register `json:"certificates,omitempty"`
-	Ledger       bootstrap.Ledger      `json:"ledger,omitzero"`
 }
 
 // openAgreement reads founding.json. A damaged one is an error: the promises in

@@ -83,19 +83,6 @@ func (f *fleet) closeGossip(ctx context.Context) error {
 	return err
 }
 
-// askAgain is how long an answer may take before a board is asked once more.
-const askAgain = time.Second
-
-// send sends a message to another board beside the loop.
-func (f *fleet) send(board string, message any, what string) {
-	b, err := json.Marshal(message)
-	if err != nil {
-		f.log.Error().Err(err).Str("type", what).Msg("encode a message to another board")
-		return
-	}
-	f.agree.post(f.peers.gossip, board, b, what)
-}
-
 // badge is what this board tells about itself.
 func (f *fleet) badge(s *board, r *supervisor.Etcd) (discovery.Badge, error) {
 	disk, plan := s.disk, ""
@@ -115,4 +102,14 @@ func (f *fleet) badge(s *board, r *supervisor.Etcd) (discovery.Badge, error) {
 		return discovery.Badge{}, err
 	}
 	return discovery.ReadBadge(text)
+}
+
+// send sends a message to another board beside the loop.
+func (f *fleet) send(board string, message any, what string) {
+	b, err := json.Marshal(message)
+	if err != nil {
+		f.log.Error().Err(err).Str("type", what).Msg("encode a message to another board")
+		return
+	}
+	f.agree.post(f.peers.gossip, board, b, what)
 }

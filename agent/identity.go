@@ -28,6 +28,26 @@ func (s *board) recognised() error {
 	return nil
 }
 
+// claim takes this machine for the one that the identity and the data on disk belong to. Killed
+// between the two writes, the board still holds, and its owner gives the order again.
+func (s *board) claim(o *orders) error {
+	next := s.record
+	next.Fingerprints, next.Origin = slices.Clone(s.hardware.Fingerprints), bootstrap.Origin{}
+	if s.disk.State == bootstrap.DiskMember || s.disk.State == bootstrap.DiskDamaged {
+		if err := s.dir.SignData(next); err != nil {
+			return err
+		}
+	}
+	if err := s.dir.Keep(&s.record, next); err != nil {
+		return err
+	}
+	o.Order = ""
+	s.inspect()
+	s.log.Warn().Str("board", next.ID).Str("member", s.disk.Member).
+		Msg("its owner claimed the data on this disk for this board")
+	return nil
+}
+
 // gossipID is the ID under which this board gossips: a card that was made on
 // other hardware must not speak in that board's name.
 func (s *board) gossipID() string {
@@ -60,24 +80,4 @@ func formerID(was []string, plan *founding.Plan) string {
 		}
 	}
 	return was[len(was)-1]
-}
-
-// claim takes this machine for the one that the identity and the data on disk belong to. Killed
-// between the two writes, the board still holds, and its owner gives the order again.
-func (s *board) claim(o *orders) error {
-	next := s.record
-	next.Fingerprints, next.Origin = slices.Clone(s.hardware.Fingerprints), bootstrap.Origin{}
-	if s.disk.State == bootstrap.DiskMember || s.disk.State == bootstrap.DiskDamaged {
-		if err := s.dir.SignData(next); err != nil {
-			return err
-		}
-	}
-	if err := s.dir.Keep(&s.record, next); err != nil {
-		return err
-	}
-	o.Order = ""
-	s.inspect()
-	s.log.Warn().Str("board", next.ID).Str("member", s.disk.Member).
-		Msg("its owner claimed the data on this disk for this board")
-	return nil
 }

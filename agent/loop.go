@@ -15,11 +15,6 @@ const (
 	idleMost = 5 * time.Second
 )
 
-// idleAmong is the longest sleep beside so many other boards.
-func idleAmong(others int) time.Duration {
-	return min(max(idle, idle*time.Duration(others)/10), idleMost)
-}
-
 // loop observes, folds, decides and acts until the agent is over, which it is
 // soon after down is closed.
 func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
@@ -64,42 +59,6 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 			down = nil
 		}
 	}
-}
-
-// publish makes the present state visible.
-func (a *Agent) publish(act bootstrap.Action) {
-	v := &api.View{Version: a.board.config.Version, Started: a.server.Started, Run: a.server.Run, State: a.board.state,
-		Action: act, Speed: a.board.speed, WrittenPerDay: a.board.wear.shown(), Dir: a.board.dir.Path(""),
-		Archive: a.board.dir.Archive()}
-	if f := a.fleet; f != nil {
-		v.Profile, v.Backups, v.Issuer, v.PeerKeys = f.profile, f.backups, &f.issuer, f.rotator.PeerKeys()
-		v.Auditor, v.Peers = f.auditor, f.peers.list()
-		v.Reading = f.monitor.Read()
-		v.Target = f.monitor.Target()
-		v.Node, v.Files, v.CertificateError = f.certificates.node(), f.certificates.files, f.certificates.trouble
-		if f.page != nil {
-			v.Page = api.PageAccess{URL: f.page.URL(a.board.state.Self.Address), LocalURL: f.page.URL("127.0.0.1"),
-				Token: f.page.Token()}
-		}
-		if f.endpoint != nil && f.endpoint.Listening() {
-			v.LocalEndpoint = f.endpoint.Address.String()
-		}
-	}
-	a.server.Publish(v)
-}
-
-// atRest reports whether nothing is under way that only the next look carries on.
-func (a *Agent) atRest(act bootstrap.Action) bool {
-	asked, _ := bootstrap.SecretSource(a.board.state)
-	return act.Do == bootstrap.Wait && (act.Row == bootstrap.Restart || act.Row == bootstrap.JoinStandby) &&
-		asked == "" && len(a.orders.early) == 0 && a.fleet != nil && !a.fleet.missing
-}
-
-// rest is how long a board passes over what gossip has to tell, after a look that took so long. A fleet of 50 that
-// starts has news a thousand times a second, and each look costs more the more boards there are: without a rest the
-// looks take the time that the boards need for what they are about.
-func rest(took time.Duration, others int) time.Duration {
-	return min(took*time.Duration(others/10), time.Second)
 }
 
 // sleep waits for whatever may change a decision, after rest also for gossip's news. It is true when down is closed.
@@ -147,4 +106,45 @@ func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, rest time.Du
 		}
 		return false
 	}
+}
+
+// publish makes the present state visible.
+func (a *Agent) publish(act bootstrap.Action) {
+	v := &api.View{Version: a.board.config.Version, Started: a.server.Started, Run: a.server.Run, State: a.board.state,
+		Action: act, Speed: a.board.speed, WrittenPerDay: a.board.wear.shown(), Dir: a.board.dir.Path(""),
+		Archive: a.board.dir.Archive()}
+	if f := a.fleet; f != nil {
+		v.Profile, v.Backups, v.Issuer, v.PeerKeys = f.profile, f.backups, &f.issuer, f.rotator.PeerKeys()
+		v.Auditor, v.Peers = f.auditor, f.peers.list()
+		v.Reading = f.monitor.Read()
+		v.Target = f.monitor.Target()
+		v.Node, v.Files, v.CertificateError = f.certificates.node(), f.certificates.files, f.certificates.trouble
+		if f.page != nil {
+			v.Page = api.PageAccess{URL: f.page.URL(a.board.state.Self.Address), LocalURL: f.page.URL("127.0.0.1"),
+				Token: f.page.Token()}
+		}
+		if f.endpoint != nil && f.endpoint.Listening() {
+			v.LocalEndpoint = f.endpoint.Address.String()
+		}
+	}
+	a.server.Publish(v)
+}
+
+// atRest reports whether nothing is under way that only the next look carries on.
+func (a *Agent) atRest(act bootstrap.Action) bool {
+	asked, _ := bootstrap.SecretSource(a.board.state)
+	return act.Do == bootstrap.Wait && (act.Row == bootstrap.Restart || act.Row == bootstrap.JoinStandby) &&
+		asked == "" && len(a.orders.early) == 0 && a.fleet != nil && !a.fleet.missing
+}
+
+// idleAmong is the longest sleep beside so many other boards.
+func idleAmong(others int) time.Duration {
+	return min(max(idle, idle*time.Duration(others)/10), idleMost)
+}
+
+// rest is how long a board passes over what gossip has to tell, after a look that took so long. A fleet of 50 that
+// starts has news a thousand times a second, and each look costs more the more boards there are: without a rest the
+// looks take the time that the boards need for what they are about.
+func rest(took time.Duration, others int) time.Duration {
+	return min(took*time.Duration(others/10), time.Second)
 }

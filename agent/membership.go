@@ -13,6 +13,50 @@ import (
 	"muster/bootstrap/etcd"
 )
 
+// retryDelay is how long nothing is tried after something failed: what woke the loop may
+// have been the failure.
+const retryDelay = 200 * time.Millisecond
+
+// settleTime is how long the same thing is not done again after it worked: what is read
+// beside the loop may not show it yet.
+const settleTime = time.Second
+
+// errListChanged says that the quorum lists other members by now than those on
+// which a decision rested. It is decided again.
+var errListChanged = errors.New("the member list has changed meanwhile")
+
+// memberChanger carries out what goes through the quorum: a member that just died takes seconds to be found out.
+type memberChanger struct {
+	task
+	last     bootstrap.Action // that worked
+	lastAt   time.Time
+	failedAt time.Time
+	seat     bootstrap.Seat // the last one that this board gave as steward
+	refusal  refusal
+}
+
+// justDid reports whether it is too early for this.
+func (o *memberChanger) justDid(act bootstrap.Action, now time.Time) bool {
+	if now.Sub(o.failedAt) < retryDelay {
+		return true
+	}
+	return now.Sub(o.lastAt) < settleTime && sameChange(act, o.last)
+}
+
+// outcome is what came of one operation.
+type outcome struct {
+	action bootstrap.Action
+	seat   bootstrap.Seat   // Add: the seat
+	turn   time.Duration    // TakeTurn: how long it is this board's, counted from before the change
+	idle   bool             // ReleaseTurn: there was nothing to give back
+	list   *etcd.MemberList // as the quorum said afterwards; nil if that is not known
+	at     time.Time        // from before it was asked
+	from   time.Time        // from before the change
+	err    error
+
+	warning string // of the archive: what the owner should know
+}
+
 // throughQuorum begins an action that the quorum carries out.
 func (a *Agent) throughQuorum(ctx context.Context, act bootstrap.Action) {
 	if a.changer.justDid(act, a.board.state.Now) {
@@ -181,39 +225,9 @@ func unfence(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.Membe
 	return c.Unfence(ctx)
 }
 
-// memberChanger carries out what goes through the quorum: a member that just died takes seconds to be found out.
-type memberChanger struct {
-	task
-	last     bootstrap.Action // that worked
-	lastAt   time.Time
-	failedAt time.Time
-	seat     bootstrap.Seat // the last one that this board gave as steward
-	refusal  refusal
-}
-
-// retryDelay is how long nothing is tried after something failed: what woke the loop may
-// have been the failure.
-const retryDelay = 200 * time.Millisecond
-
-// settleTime is how long the same thing is not done again after it worked: what is read
-// beside the loop may not show it yet.
-const settleTime = time.Second
-
-// justDid reports whether it is too early for this.
-func (o *memberChanger) justDid(act bootstrap.Action, now time.Time) bool {
-	if now.Sub(o.failedAt) < retryDelay {
-		return true
-	}
-	return now.Sub(o.lastAt) < settleTime && sameChange(act, o.last)
-}
-
 // refusedFor is how long etcd must refuse one change before it is told: most refusals
 // pass within moments, and are no news.
 const refusedFor = 10 * time.Second
-
-// errListChanged says that the quorum lists other members by now than those on
-// which a decision rested. It is decided again.
-var errListChanged = errors.New("the member list has changed meanwhile")
 
 // refusal is that etcd keeps refusing one change. The zero value means that it does not.
 type refusal struct {

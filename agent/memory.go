@@ -1,12 +1,7 @@
 package agent
 
 import (
-	"fmt"
-
 	"github.com/KimMachineGun/automemlimit/memlimit"
-
-	"muster/bootstrap/etcd"
-	"muster/profiles"
 )
 
 // boardMemory is how many bytes of memory there are for this board's processes:
@@ -57,15 +52,4 @@ func MemberMemory() (board, limit int64) {
 	board = boardMemory()
 	_, limit = memoryShares(board)
 	return board, limit
-}
-
-// quotaWarning tells an owner who asked for a larger database than a process with words
-// of so many bits can keep. The default is no wish: there the quota follows the board.
-func quotaWarning(quota int64, bits int) string {
-	most := etcd.MostQuota(bits)
-	if quota <= most || quota == profiles.DefaultQuota {
-		return ""
-	}
-	return fmt.Sprintf("this is a 32-bit system, whose database can grow to %d MiB, not to the %d MiB of etcd.quota; "+
-		"the cluster refuses writes when its first member is full, so this holds for all of it", most>>20, quota>>20)
 }

@@ -58,6 +58,23 @@ func (a *Agent) handleMessage(in discovery.Message) {
 	}
 }
 
+// spreadLedger offers the ledger to boards that exchange state with this one, and sends this board's own news at once.
+func (f *fleet) spreadLedger() {
+	known, news := f.ledger.Outgoing()
+	if !known.Equal(f.agree.ledger) {
+		f.agree.ledger = known
+		f.agree.share(f.peers.gossip)
+	}
+	if !news {
+		return
+	}
+	for _, p := range f.peers.list() {
+		if p.Alive {
+			f.send(p.ID, recallMessage{Recall: recallLedger, Ledger: known}, "ledger")
+		}
+	}
+}
+
 // consultMessage travels beside the messages of founding, which have no such key.
 type consultMessage struct {
 	Consult string                  `json:"consult"` // consultAsk or consultAnswer
@@ -79,6 +96,9 @@ const (
 // maxQuestions is how many questions may be open at a time. The oldest gets no more answers.
 const maxQuestions = 4
 
+// questions are the owner's open questions to other boards, the newest last.
+type questions []api.Question
+
 // ask passes an owner's question on to all living boards, or an order to one. f is nil without a profile.
 func (c *questions) ask(f *fleet, q api.Question) {
 	boards := []string{}
@@ -93,6 +113,25 @@ func (c *questions) ask(f *fleet, q api.Question) {
 	}
 	*c = append((*c)[max(len(*c)+1-maxQuestions, 0):], q)
 	q.Asked <- boards
+}
+
+// answered hands a board's answer to whoever waits for it.
+func (c questions) answered(from string, m consultMessage) {
+	for _, q := range c {
+		if q.Number == m.Number && m.Refusal != nil && q.To == from {
+			q.Answer(*m.Refusal)
+		}
+		if q.Number != m.Number || m.Report == nil || q.To != "" {
+			continue
+		}
+		m.Report.Board = from
+		// The board looked at its clock halfway between question and answer.
+		m.Report.Ahead = m.Report.Clock.Sub(q.At.Add(time.Since(q.At) / 2)).Round(100 * time.Millisecond).Seconds()
+		select {
+		case q.Answers <- *m.Report:
+		default: // it answers more often than it was asked
+		}
+	}
 }
 
 // handleQuestion takes another board's question, or its answer.
@@ -118,25 +157,6 @@ func (a *Agent) handleQuestion(from string, m consultMessage) {
 		return
 	}
 	a.questions.answered(from, m)
-}
-
-// answered hands a board's answer to whoever waits for it.
-func (c questions) answered(from string, m consultMessage) {
-	for _, q := range c {
-		if q.Number == m.Number && m.Refusal != nil && q.To == from {
-			q.Answer(*m.Refusal)
-		}
-		if q.Number != m.Number || m.Report == nil || q.To != "" {
-			continue
-		}
-		m.Report.Board = from
-		// The board looked at its clock halfway between question and answer.
-		m.Report.Ahead = m.Report.Clock.Sub(q.At.Add(time.Since(q.At) / 2)).Round(100 * time.Millisecond).Seconds()
-		select {
-		case q.Answers <- *m.Report:
-		default: // it answers more often than it was asked
-		}
-	}
 }
 
 // readable leaves out of a JSON document what would do something to a terminal. Invalid JSON stays as it is.
@@ -170,15 +190,15 @@ func printable(content any) any {
 	return content
 }
 
+// newerTold outlasts the half minute after which boards exchange their state again.
+const newerTold = 2 * time.Minute
+
 // newerMessage is a message that was ignored because of its format.
 type newerMessage struct {
 	from string // board ID
 	why  error
 	at   time.Time
 }
-
-// newerTold outlasts the half minute after which boards exchange their state again.
-const newerTold = 2 * time.Minute
 
 // warning tells of the message for a while, or is "".
 func (m newerMessage) warning(now time.Time) string {
@@ -187,24 +207,4 @@ func (m newerMessage) warning(now time.Time) string {
 	}
 	return fmt.Sprintf("messages of board %s are ignored because they were %v; install the same version on this board",
 		m.from, m.why)
-}
-
-// questions are the owner's open questions to other boards, the newest last.
-type questions []api.Question
-
-// spreadLedger offers the ledger to boards that exchange state with this one, and sends this board's own news at once.
-func (f *fleet) spreadLedger() {
-	known, news := f.ledger.Outgoing()
-	if !known.Equal(f.agree.ledger) {
-		f.agree.ledger = known
-		f.agree.share(f.peers.gossip)
-	}
-	if !news {
-		return
-	}
-	for _, p := range f.peers.list() {
-		if p.Alive {
-			f.send(p.ID, recallMessage{Recall: recallLedger, Ledger: known}, "ledger")
-		}
-	}
 }

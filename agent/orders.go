@@ -10,6 +10,19 @@ import (
 	"muster/bootstrap"
 )
 
+// orders are what the owner has ordered and the loop has not begun.
+type orders struct {
+	bootstrap.Ordered
+	early []api.Order // that cannot be judged yet
+}
+
+// waiting gives the orders that came before enough was known, to judge them once more.
+func (o *orders) waiting() []api.Order {
+	early := o.early
+	o.early = nil
+	return early
+}
+
 // handleOrder judges an order by what is known now.
 func (a *Agent) handleOrder(o api.Order) {
 	why := ""
@@ -54,20 +67,6 @@ func (a *Agent) handleOrder(o api.Order) {
 	o.Answer <- why
 }
 
-// rejoin lets a board that has left take a seat again.
-func (s *board) rejoin() (why string) {
-	if s.record.Intent.Do != bootstrap.IntentLeft {
-		return ""
-	}
-	next := s.record
-	next.Intent = bootstrap.Intent{}
-	if err := s.dir.Keep(&s.record, next); err != nil {
-		return err.Error()
-	}
-	s.log.Info().Msg("this board takes part again")
-	return ""
-}
-
 // handleExpulsion judges an order that another board has passed on, and returns why it is refused, or "".
 func (a *Agent) handleExpulsion(from string, e api.ForwardedExpulsion) string {
 	switch {
@@ -82,19 +81,6 @@ func (a *Agent) handleExpulsion(from string, e api.ForwardedExpulsion) string {
 	return <-answer
 }
 
-// orders are what the owner has ordered and the loop has not begun.
-type orders struct {
-	bootstrap.Ordered
-	early []api.Order // that cannot be judged yet
-}
-
-// waiting gives the orders that came before enough was known, to judge them once more.
-func (o *orders) waiting() []api.Order {
-	early := o.early
-	o.early = nil
-	return early
-}
-
 // recordIntent writes an intent down.
 func (a *Agent) recordIntent(_ context.Context, act bootstrap.Action) error {
 	next := a.board.record
@@ -107,4 +93,18 @@ func (a *Agent) recordIntent(_ context.Context, act bootstrap.Action) error {
 		return a.recovery.drop(a.board.dir)
 	}
 	return nil
+}
+
+// rejoin lets a board that has left take a seat again.
+func (s *board) rejoin() (why string) {
+	if s.record.Intent.Do != bootstrap.IntentLeft {
+		return ""
+	}
+	next := s.record
+	next.Intent = bootstrap.Intent{}
+	if err := s.dir.Keep(&s.record, next); err != nil {
+		return err.Error()
+	}
+	s.log.Info().Msg("this board takes part again")
+	return ""
 }

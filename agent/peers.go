@@ -2,7 +2,6 @@ package agent
 
 import (
 	"cmp"
-	"net/netip"
 	"slices"
 	"time"
 
@@ -54,14 +53,6 @@ func (x *peers) list() []bootstrap.Peer {
 	return x.read(x.gossip.Peers())
 }
 
-// sightings are the beacons nearby; none without gossip.
-func (x *peers) sightings() []discovery.Sighting {
-	if x.gossip == nil {
-		return nil
-	}
-	return x.gossip.Sightings()
-}
-
 func (x *peers) read(seen []discovery.Peer) []bootstrap.Peer {
 	out, badges := make([]bootstrap.Peer, 0, len(seen)), make(map[string]*badge, len(seen))
 	for _, p := range seen {
@@ -89,12 +80,12 @@ func (x *peers) read(seen []discovery.Peer) []bootstrap.Peer {
 	return out
 }
 
-// addressText is an address as text, "" for none.
-func addressText(a netip.Addr) string {
-	if !a.IsValid() {
-		return ""
+// sightings are the beacons nearby; none without gossip.
+func (x *peers) sightings() []discovery.Sighting {
+	if x.gossip == nil {
+		return nil
 	}
-	return a.String()
+	return x.gossip.Sightings()
 }
 
 // observe adds what gossip and beacons show.
@@ -121,6 +112,19 @@ func (x *peers) observe(o *bootstrap.Observation, cluster string, own discovery.
 	}
 }
 
+// showsPlan reports whether a living board shows on its badge that it knows a plan.
+func (x *peers) showsPlan(digest string) bool {
+	return slices.ContainsFunc(x.list(), func(p bootstrap.Peer) bool { return p.Alive && p.Plan == digest })
+}
+
+// failed notes why this board cannot gossip.
+func (x *peers) failed(err error) {
+	if x.trouble != err.Error() {
+		x.log.Error().Err(err).Msg("this board cannot take part; it tries again")
+	}
+	x.trouble, x.retryAt = err.Error(), time.Now().Add(2*time.Second)
+}
+
 // strangerKept is how long a board whose packets were refused is told of.
 const strangerKept = 2 * time.Minute
 
@@ -143,17 +147,4 @@ func strangers(g *discovery.Gossip, cluster string, own discovery.Secrets, now t
 	}
 	slices.SortFunc(out, func(x, y bootstrap.Stranger) int { return cmp.Compare(x.Address, y.Address) })
 	return out
-}
-
-// showsPlan reports whether a living board shows on its badge that it knows a plan.
-func (x *peers) showsPlan(digest string) bool {
-	return slices.ContainsFunc(x.list(), func(p bootstrap.Peer) bool { return p.Alive && p.Plan == digest })
-}
-
-// failed notes why this board cannot gossip.
-func (x *peers) failed(err error) {
-	if x.trouble != err.Error() {
-		x.log.Error().Err(err).Msg("this board cannot take part; it tries again")
-	}
-	x.trouble, x.retryAt = err.Error(), time.Now().Add(2*time.Second)
 }

@@ -59,6 +59,14 @@ func (f *profileFile) load(now time.Time) bool {
 	return true
 }
 
+// refuse says why there is no usable profile after all.
+func (f *profileFile) refuse(now time.Time, why error) {
+	f.profile, f.problem, f.retryAt = nil, why.Error(), now.Add(profileRetry)
+}
+
+// again lets the profile be read again.
+func (f *profileFile) again() { f.profile, f.retryAt = nil, time.Time{} }
+
 // watch remembers the profile in force for the next start, and rechecks the installed one every profileRetry.
 func (f *profileFile) watch(now time.Time, s *board, inForce *profiles.Profile) {
 	due := !now.Before(f.checkAt)
@@ -110,14 +118,6 @@ func (f *profileFile) check(inForce *profiles.Profile) bootstrap.Warning {
 	}
 	return w
 }
-
-// refuse says why there is no usable profile after all.
-func (f *profileFile) refuse(now time.Time, why error) {
-	f.profile, f.problem, f.retryAt = nil, why.Error(), now.Add(profileRetry)
-}
-
-// again lets the profile be read again.
-func (f *profileFile) again() { f.profile, f.retryAt = nil, time.Time{} }
 
 // want is a profile as the decision takes it, and what it says of this board.
 func (s *board) want(p *profiles.Profile) bootstrap.Want {

@@ -10,22 +10,14 @@ import (
 	"muster/profiles"
 )
 
-// rttSteps are what the badge tells of round trips, in milliseconds: so few that a
-// badge does not change all the time, and no pace lies between two.
-var rttSteps = [...]int{10, 50, 100, 200, 500, 1000}
-
-// rttStep is the first step that is as long as d, the last one at most; 0 for 0,
-// which is not known.
-func rttStep(d time.Duration) int {
-	if d == 0 {
-		return 0
+// raftTiming are the heartbeat and the election timeout that etcd is started with: the
+// profile's, else the plan's for a founder, else pace, the fleet's.
+func raftTiming(e profiles.Etcd, pace bootstrap.Pace, plan *founding.Plan) (heartbeat, election time.Duration) {
+	if e.Heartbeat != 0 {
+		return e.Heartbeat, e.Election
 	}
-	for _, ms := range rttSteps {
-		if d <= time.Duration(ms)*time.Millisecond {
-			return ms
-		}
-	}
-	return rttSteps[len(rttSteps)-1]
+	pace = bootstrap.StartPace(plan, pace)
+	return pace.Heartbeat(), pace.Election()
 }
 
 // timingFacts is what this board knows of the fleet's pace.
@@ -47,11 +39,6 @@ func (f *fleet) timingFacts(s *board, r *supervisor.Etcd, peers []bootstrap.Peer
 	return p
 }
 
-// measures are what this board measured; trip is the way to the others in ms.
-func measures(disk statedir.DiskSpeed, trip int) bootstrap.Measures {
-	return bootstrap.Measures{Sync: disk.OnBadge(), Used: disk.Used(), Trip: trip}
-}
-
 // saveRaftTiming writes the fleet's pace down when it is another than the one that a
 // restart would go by.
 func (s *board) saveRaftTiming() error {
@@ -71,12 +58,25 @@ func (s *board) saveRaftTiming() error {
 	return nil
 }
 
-// raftTiming are the heartbeat and the election timeout that etcd is started with: the
-// profile's, else the plan's for a founder, else pace, the fleet's.
-func raftTiming(e profiles.Etcd, pace bootstrap.Pace, plan *founding.Plan) (heartbeat, election time.Duration) {
-	if e.Heartbeat != 0 {
-		return e.Heartbeat, e.Election
+// measures are what this board measured; trip is the way to the others in ms.
+func measures(disk statedir.DiskSpeed, trip int) bootstrap.Measures {
+	return bootstrap.Measures{Sync: disk.OnBadge(), Used: disk.Used(), Trip: trip}
+}
+
+// rttSteps are what the badge tells of round trips, in milliseconds: so few that a
+// badge does not change all the time, and no pace lies between two.
+var rttSteps = [...]int{10, 50, 100, 200, 500, 1000}
+
+// rttStep is the first step that is as long as d, the last one at most; 0 for 0,
+// which is not known.
+func rttStep(d time.Duration) int {
+	if d == 0 {
+		return 0
 	}
-	pace = bootstrap.StartPace(plan, pace)
-	return pace.Heartbeat(), pace.Election()
+	for _, ms := range rttSteps {
+		if d <= time.Duration(ms)*time.Millisecond {
+			return ms
+		}
+	}
+	return rttSteps[len(rttSteps)-1]
 }

@@ -19,6 +19,12 @@ import (
 	"muster/bootstrap/founding"
 )
 
+// firstRemake is how long the second attempt waits. Each copies the whole database; the wait doubles up to mostRemake.
+const (
+	firstRebuild = 15 * time.Second
+	maxRebuild   = 10 * time.Minute
+)
+
 // recovery is the data of a new cluster that lies beside the present data, until it takes its place.
 type recovery struct {
 	life    string         // in which this board will use it
@@ -28,25 +34,6 @@ type recovery struct {
 	retryAt time.Time
 	wait    time.Duration
 }
-
-// builtData describes the data that build has made.
-type builtData struct {
-	etcd.Remade
-	origin *control.Origin // of the snapshot that it was made from; nil: not known
-}
-
-func (m builtData) clusters() []string {
-	if m.origin == nil {
-		return nil
-	}
-	return m.origin.Clusters
-}
-
-// firstRemake is how long the second attempt waits. Each copies the whole database; the wait doubles up to mostRemake.
-const (
-	firstRebuild = 15 * time.Second
-	maxRebuild   = 10 * time.Minute
-)
 
 // prepare makes the data of a new cluster, by order, and reports whether it was complete before this call. The caller
 // decides again in between, because the old cluster may answer by then.
@@ -79,6 +66,28 @@ func (r *recovery) prepare(s *board, f *fleet) (ready bool, err error) {
 	*r = recovery{life: life, plan: &plan, source: source}
 	return false, nil
 }
+
+// drop removes what was made beside the present data.
+func (r *recovery) drop(d *statedir.Dir) error {
+	*r = recovery{}
+	return d.DropBuilt()
+}
+
+// builtData describes the data that build has made.
+type builtData struct {
+	etcd.Remade
+	origin *control.Origin // of the snapshot that it was made from; nil: not known
+}
+
+func (m builtData) clusters() []string {
+	if m.origin == nil {
+		return nil
+	}
+	return m.origin.Clusters
+}
+
+// newLog is what a new member's log takes on the disk, in bytes: two segments.
+const newLog = 128 << 20
 
 // build makes the data of the only member of a plan, from that of this board or from a snapshot. The loop waits for it,
 // as for all that is done to a stopped database.
@@ -139,20 +148,28 @@ func (f *fleet) build(s *board, next statedir.Record, plan founding.Plan) (m bui
 	return m, err
 }
 
+// takeManifest adds the certificates that a sound snapshot file lists to this board's register. It returns the file's
+// origin, or nil.
+func (f *fleet) takeManifest(file string) (*control.Origin, error) {
+	m, err := snapshots.ReadManifest(file)
+	if err != nil || m == nil {
+		return nil, err
+	}
+	if m.Fleet != f.profile.Cluster || m.Certificates == nil {
+		return &m.Origin, nil // another fleet's certificates do not work here
+	}
+	var register applications.Register
+	if err := json.Unmarshal(m.Certificates, &register); err != nil {
+		return nil, fmt.Errorf("the snapshot's list of certificates cannot be read: %w", err)
+	}
+	return &m.Origin, f.issuer.Hear(register)
+}
+
 // revisionsUntil counts a thousand revisions for each second since 2025. A fleet that loses all cards twice cannot
 // remember that it has restored the same snapshot before, so the clock keeps the second cluster above the first. A
 // clock that is far off only costs this precaution.
 func revisionsUntil(now time.Time) int64 {
 	return min(max(now.Sub(time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)).Milliseconds(), 0), etcd.Leap*9/10)
-}
-
-// newLog is what a new member's log takes on the disk, in bytes: two segments.
-const newLog = 128 << 20
-
-// drop removes what was made beside the present data.
-func (r *recovery) drop(d *statedir.Dir) error {
-	*r = recovery{}
-	return d.DropBuilt()
 }
 
 // cancelRecovery ends an order to recover, and returns why that is not possible, or "".
@@ -175,6 +192,9 @@ func (a *Agent) cancelRecovery() string {
 	return ""
 }
 
+// recoverAgain is how long an order that the profile gives may take until it is given again.
+const recoverAgain = time.Minute
+
 // recoverByProfile gives the order to recover in the owner's name, once a minute while the decision asks for it.
 func (a *Agent) recoverByProfile(ctx context.Context) {
 	if !bootstrap.RecoversByProfile(a.board.state) || time.Since(a.recoveredAt) < recoverAgain {
@@ -193,9 +213,6 @@ func (a *Agent) recoverByProfile(ctx context.Context) {
 	}()
 }
 
-// recoverAgain is how long an order that the profile gives may take until it is given again.
-const recoverAgain = time.Minute
-
 // origin is what a snapshot that is taken now says about the fleet.
 func (f *fleet) origin(s *board) control.Origin {
 	e := f.rotator.Epoch()
@@ -208,23 +225,6 @@ func (f *fleet) origin(s *board) control.Origin {
 		o.Secrets = append(o.Secrets, e.Coming())
 	}
 	return o
-}
-
-// takeManifest adds the certificates that a sound snapshot file lists to this board's register. It returns the file's
-// origin, or nil.
-func (f *fleet) takeManifest(file string) (*control.Origin, error) {
-	m, err := snapshots.ReadManifest(file)
-	if err != nil || m == nil {
-		return nil, err
-	}
-	if m.Fleet != f.profile.Cluster || m.Certificates == nil {
-		return &m.Origin, nil // another fleet's certificates do not work here
-	}
-	var register applications.Register
-	if err := json.Unmarshal(m.Certificates, &register); err != nil {
-		return nil, fmt.Errorf("the snapshot's list of certificates cannot be read: %w", err)
-	}
-	return &m.Origin, f.issuer.Hear(register)
 }
 
 // lookAtRestoreFile returns the facts about the snapshot beside the profile.

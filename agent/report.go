@@ -26,15 +26,6 @@ type reporter struct {
 	events      *events.Log // keeps the same for `agent events`
 }
 
-// tellSystemd shows a decision in systemd's status line, and that the loop is alive.
-func (s *board) tellSystemd(act bootstrap.Action) {
-	if err := s.notify.Ready(); err != nil {
-		s.log.Warn().Err(err).Msg("systemd does not hear that the agent is ready")
-	}
-	_ = s.notify.Alive() // without systemd there is nobody to hear it
-	_ = s.notify.Status(statusLine(act, api.WarningTexts(s.state.Warnings)))
-}
-
 // decided logs a decision when its row changes, when the board begins or ceases to hold, and at the first hint in a
 // row. Its words may change more often: those go to systemd's status line.
 func (r *reporter) decided(act bootstrap.Action, warnings []bootstrap.Warning) {
@@ -81,16 +72,6 @@ func (r *reporter) saw(v *api.View) {
 	}
 }
 
-// statusLine is what `systemctl status` shows: the row, why, what would help
-// where it waits, and what the owner should know besides.
-func statusLine(act bootstrap.Action, warnings []string) string {
-	line := string(act.Row) + ": " + act.Why
-	if act.Hint != "" && len(act.WaitsFor) > 0 {
-		line += "; " + act.Hint
-	}
-	return strings.Join(append([]string{line}, warnings...), "; ")
-}
-
 // failed logs what could not be done, once until it fails in another way or
 // works.
 func (r *reporter) failed(act bootstrap.Action, err error) {
@@ -122,6 +103,25 @@ func (r *reporter) warn(now []bootstrap.Warning) {
 		}
 	}
 	r.warned = now
+}
+
+// tellSystemd shows a decision in systemd's status line, and that the loop is alive.
+func (s *board) tellSystemd(act bootstrap.Action) {
+	if err := s.notify.Ready(); err != nil {
+		s.log.Warn().Err(err).Msg("systemd does not hear that the agent is ready")
+	}
+	_ = s.notify.Alive() // without systemd there is nobody to hear it
+	_ = s.notify.Status(statusLine(act, api.WarningTexts(s.state.Warnings)))
+}
+
+// statusLine is what `systemctl status` shows: the row, why, what would help
+// where it waits, and what the owner should know besides.
+func statusLine(act bootstrap.Action, warnings []string) string {
+	line := string(act.Row) + ": " + act.Why
+	if act.Hint != "" && len(act.WaitsFor) > 0 {
+		line += "; " + act.Hint
+	}
+	return strings.Join(append([]string{line}, warnings...), "; ")
 }
 
 // fleetEvents is what a board told last of its fleet, and what it has seen since. Keys are subjects of events.

@@ -33,23 +33,6 @@ func (r *restart) ask(now time.Time, why string) {
 	}
 }
 
-// reasonToRestart is what the owner reads.
-func reasonToRestart(version string) string {
-	if w := replacedBinary(version); w != "" {
-		return w
-	}
-	return "its service has to be restarted"
-}
-
-// replacedBinary says that this program is not the installed one any more, or "": after
-// an upgrade the kernel says that its file is gone (proc_pid_exe(5)).
-func replacedBinary(version string) string {
-	if file, err := os.Readlink("/proc/self/exe"); err != nil || !strings.HasSuffix(file, " (deleted)") {
-		return ""
-	}
-	return fmt.Sprintf("a different version is installed than the one running (%s)", version)
-}
-
 // goDown notes that the process is being stopped and will exit within patience. over reports that
 // it need not wait at all.
 func (r *restart) goDown(now time.Time, patience time.Duration) (over bool) {
@@ -72,4 +55,21 @@ func releaseRestartLock(ctx context.Context, c *etcd.Client, _ monitor.Target, _
 	had, err := c.ReleaseTurn(ctx, out.action.Target)
 	out.idle = !had
 	return err
+}
+
+// reasonToRestart is what the owner reads.
+func reasonToRestart(version string) string {
+	if w := replacedBinary(version); w != "" {
+		return w
+	}
+	return "its service has to be restarted"
+}
+
+// replacedBinary says that this program is not the installed one any more, or "": after
+// an upgrade the kernel says that its file is gone (proc_pid_exe(5)).
+func replacedBinary(version string) string {
+	if file, err := os.Readlink("/proc/self/exe"); err != nil || !strings.HasSuffix(file, " (deleted)") {
+		return ""
+	}
+	return fmt.Sprintf("a different version is installed than the one running (%s)", version)
 }

@@ -11,11 +11,6 @@ import (
 // answerTime lets the answer to an order reach its client before the agent closes the socket.
 const answerTime = time.Second
 
-// standsStill reports whether an error of the state directory keeps the agent from running but not from answering.
-func standsStill(err error) bool {
-	return errors.Is(err, wholefile.ErrDamaged) || errors.Is(err, wholefile.ErrNewer)
-}
-
 // standStill keeps an agent up whose board.json is damaged, or whose state directory has a file of a newer format. The
 // agent starts and promises nothing, and answers on its sockets. It returns ErrRestart when the cause is gone or a
 // restart is ordered, as the package does after installing another version, and nil when down is closed.
@@ -55,4 +50,9 @@ func (a *Agent) standStill(down <-chan struct{}, cause error) error {
 		}
 	}
 	return ErrRestart
+}
+
+// standsStill reports whether an error of the state directory keeps the agent from running but not from answering.
+func standsStill(err error) bool {
+	return errors.Is(err, wholefile.ErrDamaged) || errors.Is(err, wholefile.ErrNewer)
 }

@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 	"muster/discovery"
 	"muster/internal/quote"
+	"muster/profiles"
 )
 
 // localWarnings are what the agent finds wrong on this machine, for bootstrap to put beside what is wrong in the fleet.
@@ -91,4 +93,15 @@ func openProfile(path string) string {
 	}
 	return fmt.Sprintf("%s has mode %04o, and every user of this board can read the fleet's secret in it: "+
 		"`chmod o= %s`", path, info.Mode().Perm(), quote.Shell(path))
+}
+
+// quotaWarning tells an owner who asked for a larger database than a process with words
+// of so many bits can keep. The default is no wish: there the quota follows the board.
+func quotaWarning(quota int64, bits int) string {
+	most := etcd.MostQuota(bits)
+	if quota <= most || quota == profiles.DefaultQuota {
+		return ""
+	}
+	return fmt.Sprintf("this is a 32-bit system, whose database can grow to %d MiB, not to the %d MiB of etcd.quota; "+
+		"the cluster refuses writes when its first member is full, so this holds for all of it", most>>20, quota>>20)
 }

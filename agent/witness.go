@@ -6,6 +6,24 @@ import (
 	"muster/bootstrap"
 )
 
+// recallMessage is what boards say to each other of the members that one of them
+// started. It travels beside the messages of founding, which have no such key.
+type recallMessage struct {
+	Recall string           `json:"recall"` // recallAsk, recallAnswer or recallLedger
+	Answer bootstrap.Recall `json:"answer,omitzero"`
+	Ledger bootstrap.Ledger `json:"ledger,omitzero"`
+}
+
+// What a recallMessage may be.
+const (
+	recallAsk    = "ask"
+	recallAnswer = "answer"
+	recallLedger = "ledger" // older versions ignore it
+)
+
+// askAgain is how long an answer may take before a board is asked once more.
+const askAgain = time.Second
+
 // witness asks other boards what they remember of this one's member, and keeps what it learns of theirs.
 type witness struct {
 	bootstrap.Witness
@@ -23,21 +41,6 @@ func (w *witness) learn(o *bootstrap.Observation, s *board) {
 			"learned again")
 	}
 }
-
-// recallMessage is what boards say to each other of the members that one of them
-// started. It travels beside the messages of founding, which have no such key.
-type recallMessage struct {
-	Recall string           `json:"recall"` // recallAsk, recallAnswer or recallLedger
-	Answer bootstrap.Recall `json:"answer,omitzero"`
-	Ledger bootstrap.Ledger `json:"ledger,omitzero"`
-}
-
-// What a recallMessage may be.
-const (
-	recallAsk    = "ask"
-	recallAnswer = "answer"
-	recallLedger = "ledger" // older versions ignore it
-)
 
 // askRecall asks the boards that have not said yet what they remember of this one.
 func (w *witness) askRecall(s bootstrap.State, f *fleet) {

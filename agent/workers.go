@@ -6,9 +6,6 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
-
-	"muster/bootstrap"
-	"muster/bootstrap/etcd"
 )
 
 // worker runs beside the loop until the fleet is closed.
@@ -40,20 +37,6 @@ type task struct {
 }
 
 func newTask() task { return task{results: make(chan outcome, 1), cancel: func() {}} }
-
-// outcome is what came of one operation.
-type outcome struct {
-	action bootstrap.Action
-	seat   bootstrap.Seat   // Add: the seat
-	turn   time.Duration    // TakeTurn: how long it is this board's, counted from before the change
-	idle   bool             // ReleaseTurn: there was nothing to give back
-	list   *etcd.MemberList // as the quorum said afterwards; nil if that is not known
-	at     time.Time        // from before it was asked
-	from   time.Time        // from before the change
-	err    error
-
-	warning string // of the archive: what the owner should know
-}
 
 // begin starts work unless some is under way already, and says whether it did: what
 // is decided is decided again as long as it is needed.
