@@ -12,12 +12,12 @@ import (
 
 // effect is how a verb is carried out: on this board, or through the quorum.
 type effect struct {
-	here func(*Agent, context.Context, bootstrap.Action) error
+	local func(*Agent, context.Context, bootstrap.Action) error
 	// anyway: also when something that belongs to every pass has failed.
-	anyway bool
+	despiteErrors bool
 	// alone: not beside a change through the quorum, nor while the archive is cleared, which rests on an answer from
 	// before.
-	alone bool
+	exclusive bool
 
 	// quorum makes the one change. It is called beside the loop.
 	quorum func(context.Context, *etcd.Client, monitor.Target, etcd.MemberList, *outcome) error
@@ -28,39 +28,39 @@ type effect struct {
 func effectOf(v bootstrap.Verb) effect {
 	switch v {
 	case bootstrap.Wait, bootstrap.Hold:
-		return effect{here: func(a *Agent, ctx context.Context, act bootstrap.Action) error {
+		return effect{local: func(a *Agent, ctx context.Context, act bootstrap.Action) error {
 			a.pruner.prune(ctx, &a.board, a.fleet.profile.Heal.ArchiveKeep, act)
 			return nil
-		}, anyway: true}
+		}, despiteErrors: true}
 	case bootstrap.Propose:
-		return effect{here: func(a *Agent, _ context.Context, act bootstrap.Action) error {
+		return effect{local: func(a *Agent, _ context.Context, act bootstrap.Action) error {
 			a.fleet.propose(&a.board, act.Boards)
 			return nil
-		}, anyway: true}
+		}, despiteErrors: true}
 	case bootstrap.Start:
-		return effect{here: (*Agent).start}
+		return effect{local: (*Agent).start}
 	case bootstrap.RestartEtcd:
-		return effect{here: (*Agent).restartEtcd, anyway: true}
+		return effect{local: (*Agent).restartEtcd, despiteErrors: true}
 	case bootstrap.Stop:
-		return effect{here: (*Agent).stop, anyway: true}
+		return effect{local: (*Agent).stop, despiteErrors: true}
 	case bootstrap.SetAside:
-		return effect{here: (*Agent).archiveData, alone: true}
+		return effect{local: (*Agent).archiveData, exclusive: true}
 	case bootstrap.Readdress:
-		return effect{here: func(a *Agent, ctx context.Context, act bootstrap.Action) error {
+		return effect{local: func(a *Agent, ctx context.Context, act bootstrap.Action) error {
 			return a.board.readdress(ctx, act)
-		}, alone: true}
+		}, exclusive: true}
 	case bootstrap.Pledge:
-		return effect{here: (*Agent).recordIntent, alone: true}
+		return effect{local: (*Agent).recordIntent, exclusive: true}
 	case bootstrap.Claim:
-		return effect{here: func(a *Agent, _ context.Context, _ bootstrap.Action) error {
+		return effect{local: func(a *Agent, _ context.Context, _ bootstrap.Action) error {
 			return a.board.claim(&a.orders)
-		}, alone: true}
+		}, exclusive: true}
 	case bootstrap.TakePlan:
-		return effect{here: func(a *Agent, _ context.Context, act bootstrap.Action) error {
+		return effect{local: func(a *Agent, _ context.Context, act bootstrap.Action) error {
 			return a.fleet.takePlan(&a.board, *act.Plan)
-		}, alone: true}
+		}, exclusive: true}
 	case bootstrap.Advance:
-		return effect{here: (*Agent).advance, anyway: true}
+		return effect{local: (*Agent).advance, despiteErrors: true}
 	case bootstrap.Add:
 		return effect{quorum: addLearner, done: "a learner was added"}
 	case bootstrap.Promote:
@@ -80,14 +80,14 @@ func effectOf(v bootstrap.Verb) effect {
 	case bootstrap.ReleaseTurn:
 		return effect{quorum: releaseRestartLock, done: "this board has given the restart lock back"}
 	}
-	return effect{here: func(*Agent, context.Context, bootstrap.Action) error {
+	return effect{local: func(*Agent, context.Context, bootstrap.Action) error {
 		return fmt.Errorf("nothing is known to do for %q", v)
 	}}
 }
 
 // act carries out one action. Each effect is idempotent; what failed is seen, and decided on, again.
 func (a *Agent) act(ctx context.Context, act bootstrap.Action) {
-	err := errors.Join(a.board.recognised(), a.board.remember(a.fleet.inUse()))
+	err := errors.Join(a.board.updateFingerprints(), a.board.updateRecord(a.fleet.activeProfile()))
 	a.changer.refusal.decided(act)
 	if act.Do == bootstrap.RestartAgent {
 		a.restart.over = true
@@ -99,13 +99,13 @@ func (a *Agent) act(ctx context.Context, act bootstrap.Action) {
 	}
 	err = errors.Join(err, a.reconcile(ctx))
 	switch e := effectOf(act.Do); {
-	case err != nil && !e.anyway, e.alone && (a.changer.busy || a.pruner.busy):
+	case err != nil && !e.despiteErrors, e.exclusive && (a.changer.busy || a.pruner.busy):
 	case e.quorum != nil:
 		// What comes of it is told later.
-		a.throughQuorum(ctx, act)
+		a.startQuorumChange(ctx, act)
 		return
 	default:
-		err = errors.Join(err, e.here(a, ctx, act))
+		err = errors.Join(err, e.local(a, ctx, act))
 	}
 	a.reports.failed(act, err)
 }
@@ -122,8 +122,8 @@ func (a *Agent) reconcile(ctx context.Context) error {
 	}
 	if f.peers.gossip != nil {
 		f.peers.show(f.badge(&a.board, a.etcd))
-		f.agree.listen(f.peers.gossip)
-		f.agree.tell(f.peers.gossip, a.board.state.Now, f.peers.list())
+		f.agree.acceptConfirmedPlans(f.peers.gossip)
+		f.agree.spreadPlan(f.peers.gossip, a.board.state.Now, f.peers.list())
 		a.witness.askRecall(a.board.state, f)
 		f.spreadLedger()
 		err = errors.Join(err, f.rotator.Sync(a.board.forRotation()))

@@ -23,9 +23,9 @@ func TestEveryVerbHasAnEffect(t *testing.T) {
 		if v == bootstrap.RestartAgent {
 			continue // that is the end of the loop
 		}
-		if e := effectOf(v); (e.here == nil) == (e.quorum == nil) || (e.quorum == nil) != (e.done == "") {
+		if e := effectOf(v); (e.local == nil) == (e.quorum == nil) || (e.quorum == nil) != (e.done == "") {
 			t.Errorf("%s has no effect, or more than one", v)
-		} else if e.here != nil && !e.anyway && !e.alone && v != bootstrap.Start {
+		} else if e.local != nil && !e.despiteErrors && !e.exclusive && v != bootstrap.Start {
 			t.Errorf("%s is not known here", v)
 		}
 	}

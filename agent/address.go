@@ -11,9 +11,9 @@ import (
 	"muster/discovery"
 )
 
-// firstLook is how long a board waits for its first address before it says that
+// firstAddressWait is how long a board waits for its first address before it says that
 // it has none; reading them from the kernel takes a millisecond.
-const firstLook = 500 * time.Millisecond
+const firstAddressWait = 500 * time.Millisecond
 
 // address is where this board is in its network.
 type address struct {
@@ -23,20 +23,20 @@ type address struct {
 }
 
 // url is that of a port of this board; "" without an address.
-func (p address) url(tls bool, port int) string {
-	if !p.ip.IsValid() {
+func (a address) url(tls bool, port int) string {
+	if !a.ip.IsValid() {
 		return ""
 	}
 	scheme := "http"
 	if tls {
 		scheme = "https"
 	}
-	return scheme + "://" + net.JoinHostPort(p.ip.String(), strconv.Itoa(port))
+	return scheme + "://" + net.JoinHostPort(a.ip.String(), strconv.Itoa(port))
 }
 
 // avoidPeers keeps this board from moving to where another one is.
-func (p *address) avoidPeers(g *discovery.Gossip) {
-	if g == nil || p.watched == nil {
+func (a *address) avoidPeers(g *discovery.Gossip) {
+	if g == nil || a.watched == nil {
 		return
 	}
 	var others []netip.Addr
@@ -45,54 +45,54 @@ func (p *address) avoidPeers(g *discovery.Gossip) {
 			others = append(others, peer.Address)
 		}
 	}
-	p.watched.Others(others)
+	a.watched.Others(others)
 }
 
 // firstAddress gives the first look at the addresses a moment, so that a board
 // that has one does not begin by saying that it has none.
-func (f *fleet) firstAddress(ctx context.Context, s *board, r *supervisor.Etcd) {
+func (f *fleet) firstAddress(ctx context.Context, b *board, child *supervisor.Etcd) {
 	select {
 	case n, ok := <-f.address.watched.News:
 		if ok {
-			f.handleAddress(ctx, s, r, n)
+			f.handleAddress(ctx, b, child, n)
 		}
-	case <-time.After(firstLook):
+	case <-time.After(firstAddressWait):
 	case <-ctx.Done():
 	}
 }
 
 // handleAddress takes the kernel's news of this board's address.
-func (f *fleet) handleAddress(ctx context.Context, s *board, r *supervisor.Etcd, n discovery.AddressNews) {
+func (f *fleet) handleAddress(ctx context.Context, b *board, child *supervisor.Etcd, n discovery.AddressNews) {
 	f.address.lacks = n.None
 	if n.None != nil {
 		return
 	}
 	moved := f.address.ip.IsValid() && n.Choice.Address != f.address.ip
 	choice := n.Choice
-	if s.config.Address.IsValid() {
+	if b.config.Address.IsValid() {
 		choice = discovery.Choice{} // nothing was chosen
 	}
-	if moved || choice != s.record.Address {
-		next := s.record
+	if moved || choice != b.record.Address {
+		next := b.record
 		next.Address = choice
 		if moved {
 			next.Seq++
 		}
-		if err := s.dir.Keep(&s.record, next); err != nil {
-			s.log.Error().Err(err).Msg("this board's address is not on disk")
+		if err := b.dir.Keep(&b.record, next); err != nil {
+			b.log.Error().Err(err).Msg("this board's address is not on disk")
 			// The others must find it where it is now, whatever its disk does.
-			s.record = next
+			b.record = next
 		}
 	}
 	if n.Choice.Address != f.address.ip {
-		f.move(ctx, s, r, n.Choice.Address)
+		f.move(ctx, b, child, n.Choice.Address)
 	}
 }
 
 // move takes this board to a new address: certificate, badge and gossip name
 // follow at once. Its member follows by a decision.
-func (f *fleet) move(ctx context.Context, s *board, r *supervisor.Etcd, at netip.Addr) {
-	e := s.log.Info().Stringer("address", at)
+func (f *fleet) move(ctx context.Context, b *board, child *supervisor.Etcd, at netip.Addr) {
+	e := b.log.Info().Stringer("address", at)
 	if f.address.ip.IsValid() {
 		e = e.Stringer("before", f.address.ip)
 	}
@@ -102,10 +102,10 @@ func (f *fleet) move(ctx context.Context, s *board, r *supervisor.Etcd, at netip
 		f.endpoint.Moved()
 	}
 	if err := f.closeGossip(ctx); err != nil {
-		s.log.Warn().Err(err).Msg("gossip at the old address did not end in order")
+		b.log.Warn().Err(err).Msg("gossip at the old address did not end in order")
 	}
-	f.agree.setSelf(f.founder(s))
-	f.startGossip(ctx, s, r)
+	f.agree.setSelf(f.founder(b))
+	f.startGossip(ctx, b, child)
 	// What the quorum said before is of before the move.
 	f.refreshMembers()
 }

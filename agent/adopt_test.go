@@ -25,14 +25,14 @@ func TestNextStartTakesGivenData(t *testing.T) {
 	plan := founding.Adoption("lab", 0xbeef)
 	for n := range 6 {
 		dir := t.TempDir()
-		first := park(t, dir, "one", at, "")
+		first := openManual(t, dir, "one", at, "")
 		next := first.board.record
 		next.Record = next.Next(statedir.NewLife(), false)
 		next.Born = true
 		fleet := loadProfile(t, profile).Fleet()
 		next.Fleet = &fleet
 		for i, step := range []func() error{
-			func() error { return give(t, first.board.dir) },
+			func() error { return handOverData(t, first.board.dir) },
 			func() error { return first.board.dir.Handover().Sign(next) },
 			func() error { return first.board.dir.Keep(&first.board.record, next) },
 			func() error {
@@ -47,7 +47,7 @@ func TestNextStartTakesGivenData(t *testing.T) {
 			}
 		}
 		first.end()
-		second := park(t, dir, "one", at, profile)
+		second := openManual(t, dir, "one", at, profile)
 		second.pass()
 		b := onDisk(t, second.board.dir)
 		if !b.Born || b.Fleet == nil || second.board.dir.SignatureMatch(b) != bootstrap.MatchSame ||
@@ -70,17 +70,17 @@ func TestGivenDataOfAnotherCluster(t *testing.T) {
 	at := loopback(t, 1)[0]
 	profile := loopbackProfile(t, 3, 3, at)
 	dir := t.TempDir()
-	first := park(t, dir, "one", at, "")
+	first := openManual(t, dir, "one", at, "")
 	plan := planOf("ours", founderAt("one", first.board.record.Life, "10.0.0.1"), founderAt("two", "b1", "10.0.0.2"),
 		founderAt("three", "c1", "10.0.0.3"))
 	err := errors.Join(first.board.dir.KeepFounding(statedir.Founding{Generation: 1,
 		Record: founding.Record{Chosen: plan}}),
-		give(t, first.board.dir))
+		handOverData(t, first.board.dir))
 	if err != nil {
 		t.Fatal(err)
 	}
 	first.end()
-	second := park(t, dir, "one", at, profile)
+	second := openManual(t, dir, "one", at, profile)
 	if act := second.pass(); act.Do != bootstrap.Hold || !wholefile.Exists(second.board.dir.Path("etcd.given",
 		"member")) {
 		t.Errorf("%+v", act)
@@ -88,7 +88,7 @@ func TestGivenDataOfAnotherCluster(t *testing.T) {
 }
 
 // give does the part of `agent adopt`, with a member of cluster beef.
-func give(t *testing.T, d *statedir.Dir) error {
+func handOverData(t *testing.T, d *statedir.Dir) error {
 	return errors.Join(d.Handover().Begin("agent adopt"), d.Handover().Receive(statedir.Given{Cluster: "beef"},
 		func(dir string) error {
 			put(t, filepath.Join(dir, "member", "wal", "0.wal"), "log")
@@ -99,12 +99,12 @@ func give(t *testing.T, d *statedir.Dir) error {
 // TestUnfinishedAdoptionFoundsNothing: a lone board with a profile and no data would found a cluster at once.
 func TestUnfinishedAdoptionFoundsNothing(t *testing.T) {
 	at, dir := loopback(t, 1)[0], t.TempDir()
-	first := park(t, dir, "one", at, "")
+	first := openManual(t, dir, "one", at, "")
 	if err := first.board.dir.Handover().Begin("agent adopt --yes"); err != nil {
 		t.Fatal(err)
 	}
 	first.end()
-	second := park(t, dir, "one", at, loopbackProfile(t, 1, 1, at))
+	second := openManual(t, dir, "one", at, loopbackProfile(t, 1, 1, at))
 	if act := second.pass(); act.Do != bootstrap.Hold || !strings.Contains(act.Why, "run `agent adopt --yes`") ||
 		second.fleet != nil {
 		t.Errorf("%+v", act)
@@ -204,7 +204,7 @@ func TestPlanThatWasGivenUpIsNotLearned(t *testing.T) {
 func TestDataThatNoAgentMade(t *testing.T) {
 	dir, at := t.TempDir(), loopback(t, 1)[0]
 	profile := loopbackProfile(t, 1, 1, at)
-	r := power(t, dir, "alone", at, profile)
+	r := startAgent(t, dir, "alone", at, profile)
 	r.status(t, "a cluster of one", func(s control.Status) bool {
 		return s.Board.State == "found/agreed" && *s.Cluster.Quorum
 	})
@@ -225,7 +225,7 @@ func TestDataThatNoAgentMade(t *testing.T) {
 	if err := os.Remove(filepath.Join(r.config.StateDir, "etcd", "owner.json")); err != nil {
 		t.Fatal(err)
 	}
-	s := power(t, dir, "alone", at, profile).status(t, "it holds", func(s control.Status) bool {
+	s := startAgent(t, dir, "alone", at, profile).status(t, "it holds", func(s control.Status) bool {
 		return s.Board.Holding
 	})
 	if s.Board.State != "clone" || !strings.Contains(s.Board.Why, "set up by hand") ||

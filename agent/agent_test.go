@@ -75,7 +75,7 @@ func (r *running) etcd(t *testing.T) *etcd.Client {
 
 // power starts an agent with a profile at an address, in a directory that
 // outlives it.
-func power(t *testing.T, dir, name string, address netip.Addr, profile string) *running {
+func startAgent(t *testing.T, dir, name string, address netip.Addr, profile string) *running {
 	t.Helper()
 	exe, err := os.Executable()
 	if err != nil {
@@ -191,7 +191,7 @@ func TestThreeAgentsFoundRestartAndEnd(t *testing.T) {
 		var all []*running
 		for i, a := range at {
 			name := fmt.Sprintf("b%d", i)
-			all = append(all, power(t, filepath.Join(dir, name), name, a, profile))
+			all = append(all, startAgent(t, filepath.Join(dir, name), name, a, profile))
 		}
 		return all
 	}
@@ -245,7 +245,7 @@ func TestThreeAgentsFoundRestartAndEnd(t *testing.T) {
 
 func TestAgentWithoutAProfileIdlesUntilThereIsOne(t *testing.T) {
 	at := loopback(t, 1)
-	r := power(t, t.TempDir(), "alone", at[0], "")
+	r := startAgent(t, t.TempDir(), "alone", at[0], "")
 	s := r.status(t, "idle", inState("idle/no-profile"))
 	if s.Fleet != nil || s.Members != nil || s.Board.Hint == "" || s.Cluster.ID != nil {
 		t.Errorf("without a profile: %+v", s)
@@ -261,7 +261,7 @@ func TestAgentWithoutAProfileIdlesUntilThereIsOne(t *testing.T) {
 func TestSecondAgentOnOneStateDirectory(t *testing.T) {
 	at := loopback(t, 1)
 	dir := t.TempDir()
-	r := power(t, dir, "one", at[0], loopbackProfile(t, 3, 3, at[0]))
+	r := startAgent(t, dir, "one", at[0], loopbackProfile(t, 3, 3, at[0]))
 	r.status(t, "waiting", inState("found/waiting"))
 	if err := Run(t.Context(), r.config); !errors.Is(err, ErrSecondAgent) {
 		t.Errorf("got %v, want ErrSecondAgent", err)
@@ -291,7 +291,7 @@ func TestSecondAgentOnOneStateDirectory(t *testing.T) {
 
 func TestExplainTellsWhatTheDecisionRestsOn(t *testing.T) {
 	at := loopback(t, 1)
-	r := power(t, t.TempDir(), "one", at[0], loopbackProfile(t, 3, 3, at[0]))
+	r := startAgent(t, t.TempDir(), "one", at[0], loopbackProfile(t, 3, 3, at[0]))
 	r.status(t, "waiting", inState("found/waiting"))
 	e, err := r.client.Explain(t.Context())
 	if err != nil {
@@ -318,7 +318,7 @@ func TestWhatCannotBeWrittenIsSaid(t *testing.T) {
 			if err := os.MkdirAll(inside, 0o700); err != nil {
 				t.Fatal(err)
 			}
-			r := power(t, dir, "one", at[0], loopbackProfile(t, 1, 1, at[0]))
+			r := startAgent(t, dir, "one", at[0], loopbackProfile(t, 1, 1, at[0]))
 			s := r.status(t, "told what fails",
 				func(s control.Status) bool { return strings.Contains(s.Board.Why, filepath.Base(block)) })
 			if s.Board.Hint == "" || s.Cluster.Founded {
@@ -338,7 +338,7 @@ func TestWhatCannotBeWrittenIsSaid(t *testing.T) {
 // TestDumpOfARunningAgentDecidesTheSame: what `agent explain --dump` prints is enough for a row test.
 func TestDumpOfARunningAgentDecidesTheSame(t *testing.T) {
 	at := loopback(t, 1)[0]
-	r := power(t, t.TempDir(), "one", at, loopbackProfile(t, 3, 3, at))
+	r := startAgent(t, t.TempDir(), "one", at, loopbackProfile(t, 3, 3, at))
 	status := r.status(t, "it waits for the others", inState("found/waiting"))
 	dump, err := r.client.State(t.Context())
 	if err != nil {

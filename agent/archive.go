@@ -19,7 +19,7 @@ func (a *Agent) archiveData(ctx context.Context, act bootstrap.Action) error {
 		}
 	}
 	if a.board.record.Aside == nil {
-		if err := a.board.intendArchive(act, &a.recovery); err != nil {
+		if err := a.board.recordArchiveIntent(act, &a.recovery); err != nil {
 			return err
 		}
 	}
@@ -63,7 +63,7 @@ func (a *Agent) archiveData(ctx context.Context, act bootstrap.Action) error {
 		return a.reopen()
 	}
 	// The next life promises, and no message of the former one is answered.
-	if err := a.fleet.agree.reborn(a.fleet.founder(&a.board)); err != nil {
+	if err := a.fleet.agree.setLife(a.fleet.founder(&a.board)); err != nil {
 		return err
 	}
 	if a.fleet.peers.gossip != nil {
@@ -72,30 +72,30 @@ func (a *Agent) archiveData(ctx context.Context, act bootstrap.Action) error {
 	return nil
 }
 
-// intendArchive writes down what is about to happen.
-func (s *board) intendArchive(act bootstrap.Action, made *recovery) error {
-	name, err := s.dir.Archive().NextName(string(act.Row), s.record.Life)
+// recordArchiveIntent writes down what is about to happen.
+func (b *board) recordArchiveIntent(act bootstrap.Action, rec *recovery) error {
+	name, err := b.dir.Archive().NextName(string(act.Row), b.record.Life)
 	if err != nil {
 		return err
 	}
 	in := statedir.Aside{Life: statedir.NewLife(), Left: act.Leaves,
-		Entry: statedir.Entry{Name: name, Reason: statedir.ReasonFor(s.state, act)}}
+		Entry: statedir.Entry{Name: name, Reason: statedir.ReasonFor(b.state, act)}}
 	if act.Remake {
-		in.Life, in.Plan, in.Remake = made.life, made.plan, true
+		in.Life, in.Plan, in.Remake = rec.life, rec.plan, true
 	}
 	if act.Copied {
-		in.ID, in.Fingerprints = s.hardware.BoardID(), s.hardware.Fingerprints
+		in.ID, in.Fingerprints = b.hardware.BoardID(), b.hardware.Fingerprints
 	}
 	if act.Plan != nil {
 		in.Plan = act.Plan
 	}
-	in.Gone = bootstrap.Replaced(in.Plan, s.state.Plan, in.Remake)
-	next := s.record
+	in.Gone = bootstrap.Replaced(in.Plan, b.state.Plan, in.Remake)
+	next := b.record
 	next.Intent, next.Aside = bootstrap.Begins(act), &in
-	if err := s.dir.Keep(&s.record, next); err != nil {
+	if err := b.dir.Keep(&b.record, next); err != nil {
 		return err
 	}
-	s.watched = in.Life
+	b.watched = in.Life
 	return nil
 }
 
@@ -119,35 +119,35 @@ type pruner struct {
 }
 
 // due reports whether to look through the archive, while the quorum has what h says.
-func (c *pruner) due(now time.Time, h bootstrap.Holding) bool {
+func (p *pruner) due(now time.Time, h bootstrap.Holding) bool {
 	every := pruneEvery
-	if c.crowded != "" || !h.Known() {
+	if p.crowded != "" || !h.Known() {
 		every = pruneSoon
 	}
-	return now.Sub(c.checkedAt) >= every && now.Sub(c.archivedAt) >= pruneAfter
+	return now.Sub(p.checkedAt) >= every && now.Sub(p.archivedAt) >= pruneAfter
 }
 
 // prune bounds the archive beside the loop, in a quiet moment after a
 // quorum of this board's cluster has answered.
-func (c *pruner) prune(ctx context.Context, s *board, keep int, act bootstrap.Action) {
-	h := bootstrap.Held(s.state)
-	if act.Do != bootstrap.Wait || s.record.Aside != nil || c.busy || h.Cluster == "" || h.Cluster != s.cluster() ||
-		!c.due(s.state.Now, h) {
+func (p *pruner) prune(ctx context.Context, b *board, keep int, act bootstrap.Action) {
+	h := bootstrap.Held(b.state)
+	if act.Do != bootstrap.Wait || b.record.Aside != nil || p.busy || h.Cluster == "" || h.Cluster != b.cluster() ||
+		!p.due(b.state.Now, h) {
 		return
 	}
-	c.checkedAt = s.state.Now
-	dir, log := s.dir, s.log
-	c.begin(ctx, func(context.Context) outcome {
+	p.checkedAt = b.state.Now
+	dir, log := b.dir, b.log
+	p.begin(ctx, func(context.Context) outcome {
 		warning, err := dir.Archive().Clear(keep, h, log)
 		return outcome{action: act, err: err, warning: warning}
 	})
 }
 
 // done takes what came of it.
-func (c *pruner) done(out outcome, log zerolog.Logger) {
-	c.busy = false
+func (p *pruner) done(out outcome, log zerolog.Logger) {
+	p.busy = false
 	if out.err != nil {
 		log.Warn().Err(out.err).Msg("the archive could not be cleared; it will be retried later")
 	}
-	c.crowded = out.warning
+	p.crowded = out.warning
 }

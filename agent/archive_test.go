@@ -42,7 +42,7 @@ func losses() map[string]loss {
 
 // holder makes a state directory below dir in which board "one" holds data that
 // it was a founder of.
-func holder(t *testing.T, dir, profile string, l loss) (plan *founding.Plan) {
+func dirWithData(t *testing.T, dir, profile string, l loss) (plan *founding.Plan) {
 	t.Helper()
 	s, err := statedir.Open(filepath.Join(dir, "state"))
 	if err != nil {
@@ -69,9 +69,9 @@ func holder(t *testing.T, dir, profile string, l loss) (plan *founding.Plan) {
 }
 
 // given checks that all of a loss is on disk, and nothing more.
-func given(t *testing.T, s *statedir.Dir, l loss, plan *founding.Plan, in statedir.Aside) {
+func mustBeArchived(t *testing.T, dir *statedir.Dir, l loss, plan *founding.Plan, in statedir.Aside) {
 	t.Helper()
-	b := onDisk(t, s)
+	b := onDisk(t, dir)
 	id, marks, gone := boardID("one"), hardware.Labelled("one").Fingerprints, []string{"feed"}
 	if l.act.Copied {
 		id, marks = boardID(l.identity), hardware.Labelled(l.identity).Fingerprints
@@ -92,13 +92,13 @@ func given(t *testing.T, s *statedir.Dir, l loss, plan *founding.Plan, in stated
 		b.Intent.Do != bootstrap.IntentLeft {
 		t.Errorf("intent %+v", b.Intent)
 	}
-	r, err := s.Founding()
+	r, err := dir.Founding()
 	if err != nil || r.Record.Chosen == nil || !r.Record.Chosen.Equal(*plan) ||
 		r.Record.Promised.Counter != 4 {
 		t.Errorf("founding record %+v, %v; want the promise and plan %s", r, err, plan.Digest())
 	}
 	entry := "archive/" + in.Name + "/"
-	archive := filesOf(t, s)
+	archive := filesOf(t, dir)
 	maps.DeleteFunc(archive, func(path, _ string) bool {
 		return !strings.HasPrefix(path, "archive/") && !strings.HasPrefix(path, "etcd/")
 	})
@@ -119,14 +119,14 @@ func given(t *testing.T, s *statedir.Dir, l loss, plan *founding.Plan, in stated
 
 // still checks that neither another turn nor another start changes anything, but for the life: an empty board that
 // has not left begins a new one at each start of its agent.
-func still(t *testing.T, p *parked, again func() *parked) {
+func mustStayUnchanged(t *testing.T, p *manualAgent, again func() *manualAgent) {
 	t.Helper()
 	kept := func() map[string]string {
 		files := filesOf(t, p.board.dir)
 		maps.DeleteFunc(files, func(path, _ string) bool { return strings.HasPrefix(path, "pki/") })
 		return files
 	}
-	p.rest(t)
+	p.settle(t)
 	b, before := onDisk(t, p.board.dir), kept()
 	p.pass()
 	if after := kept(); !maps.Equal(before, after) {
@@ -134,7 +134,7 @@ func still(t *testing.T, p *parked, again func() *parked) {
 	}
 	p.end()
 	p = again()
-	p.rest(t)
+	p.settle(t)
 	after := onDisk(t, p.board.dir)
 	if same := after.Life == b.Life; same != (b.Intent.Do == bootstrap.IntentLeft) || after.ID != b.ID ||
 		after.Intent != b.Intent || after.Born || len(archiveNames(t, p.board.dir)) != 1 {
@@ -143,7 +143,7 @@ func still(t *testing.T, p *parked, again func() *parked) {
 }
 
 // until is giveUp, killed before its step n; false: there are no more steps.
-func (p *parked) until(t *testing.T, act bootstrap.Action, n int) bool {
+func (p *manualAgent) archiveUntil(t *testing.T, act bootstrap.Action, n int) bool {
 	t.Helper()
 	half := func(name string) func() error {
 		return func() error { return os.WriteFile(p.board.dir.Path(name), []byte(`{"ha`), 0o600) }
@@ -152,7 +152,7 @@ func (p *parked) until(t *testing.T, act bootstrap.Action, n int) bool {
 	steps := []func() error{
 		half("board.json.tmp"),
 		func() error {
-			return errors.Join(os.Remove(p.board.dir.Path("board.json.tmp")), p.board.intendArchive(act, &p.recovery))
+			return errors.Join(os.Remove(p.board.dir.Path("board.json.tmp")), p.board.recordArchiveIntent(act, &p.recovery))
 		},
 		func() error { return os.Mkdir(p.board.dir.Path("archive"), 0o700) },
 		half("etcd/reason.json.tmp"),
@@ -189,15 +189,15 @@ func TestGiveUpIsFinishedByTheNextStart(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			for n := 0; ; n++ {
 				dir := t.TempDir()
-				plan := holder(t, dir, profile, l)
-				first := park(t, dir, l.identity, at, profile)
+				plan := dirWithData(t, dir, profile, l)
+				first := openManual(t, dir, l.identity, at, profile)
 				first.pass()
-				if !first.until(t, l.act, n) {
+				if !first.archiveUntil(t, l.act, n) {
 					break
 				}
 				begun := first.board.record.Aside != nil
 				first.end()
-				second := park(t, dir, l.identity, at, "")
+				second := openManual(t, dir, l.identity, at, "")
 				if !begun {
 					// Nothing was decided as far as the disk knows.
 					second.pass()
@@ -224,11 +224,11 @@ func TestGiveUpIsFinishedByTheNextStart(t *testing.T) {
 					}
 					in = &statedir.Aside{Entry: statedir.Entry{Name: names[0], Reason: r}, Life: second.board.record.Life}
 				}
-				given(t, second.board.dir, l, plan, *in)
-				if l.act.Leaves && second.rest(t).Row != bootstrap.Leave {
+				mustBeArchived(t, second.board.dir, l, plan, *in)
+				if l.act.Leaves && second.settle(t).Row != bootstrap.Leave {
 					t.Errorf("step %d: it left, and is in state %s", n, second.board.state.Row)
 				}
-				still(t, second, func() *parked { return park(t, dir, l.identity, at, "") })
+				mustStayUnchanged(t, second, func() *manualAgent { return openManual(t, dir, l.identity, at, "") })
 				if t.Failed() {
 					t.Fatalf("killed before step %d", n)
 				}
@@ -244,8 +244,8 @@ func TestGiveUpGoesOnAfterAFailedWrite(t *testing.T) {
 	for name, l := range losses() {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			plan := holder(t, dir, profile, l)
-			p := park(t, dir, l.identity, at, profile)
+			plan := dirWithData(t, dir, profile, l)
+			p := openManual(t, dir, l.identity, at, profile)
 			p.pass()
 			before, watched := filesOf(t, p.board.dir), p.board.watched
 			fails := func(file string, again func()) {
@@ -276,13 +276,13 @@ func TestGiveUpGoesOnAfterAFailedWrite(t *testing.T) {
 			if p.board.record.Life != "a1a1a1a1a1a1a1a1" || p.board.record.Aside == nil {
 				t.Error("the new life began before it was on disk")
 			}
-			p.rest(t)
-			given(t, p.board.dir, l, plan, *in)
+			p.settle(t)
+			mustBeArchived(t, p.board.dir, l, plan, *in)
 			if p.changer.seat != (bootstrap.Seat{}) || p.orders.Order != "" ||
 				p.board.disk.State != bootstrap.DiskEmpty || p.board.disk.Hardware != bootstrap.MatchSame {
 				t.Errorf("it remembers seat %v, order %q, disk %+v", p.changer.seat, p.orders.Order, p.board.disk)
 			}
-			still(t, p, func() *parked { return park(t, dir, l.identity, at, "") })
+			mustStayUnchanged(t, p, func() *manualAgent { return openManual(t, dir, l.identity, at, "") })
 		})
 	}
 }
@@ -291,8 +291,8 @@ func TestGiveUpGoesOnAfterAFailedWrite(t *testing.T) {
 func TestGiveUpWithoutData(t *testing.T) {
 	at := loopback(t, 1)[0]
 	profile, dir, l := loopbackProfile(t, 3, 3, at), t.TempDir(), losses()["removed"]
-	holder(t, dir, profile, l)
-	p := park(t, dir, "one", at, profile)
+	dirWithData(t, dir, profile, l)
+	p := openManual(t, dir, "one", at, profile)
 	p.pass()
 	if err := os.RemoveAll(p.board.dir.Path("etcd")); err != nil {
 		t.Fatal(err)
@@ -310,8 +310,8 @@ func TestGiveUpWithoutData(t *testing.T) {
 func TestNothingIsGivenUpBesideOtherWork(t *testing.T) {
 	at := loopback(t, 1)[0]
 	profile, dir, l := loopbackProfile(t, 3, 3, at), t.TempDir(), losses()["removed"]
-	holder(t, dir, profile, l)
-	p := park(t, dir, "one", at, profile)
+	dirWithData(t, dir, profile, l)
+	p := openManual(t, dir, "one", at, profile)
 	p.pass()
 	before := filesOf(t, p.board.dir)
 	for _, beside := range []*task{&p.changer.task, &p.pruner.task} {
@@ -333,7 +333,7 @@ func TestLastCopyIsNotClearedByAnOlderAnswer(t *testing.T) {
 	for _, cluster := range []string{"the fleet's", "another"} {
 		t.Run(cluster, func(t *testing.T) {
 			at := loopback(t, 1)[0]
-			p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
+			p := openManual(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
 			// A fleet of one agrees at once.
 			p.pass()
 			id := "c1"

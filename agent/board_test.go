@@ -51,7 +51,7 @@ func TestWhichIntentALogEnds(t *testing.T) {
 				t.Fatal(err)
 			}
 			for range 2 {
-				if err := a.board.remember(a.fleet.inUse()); err != nil {
+				if err := a.board.updateRecord(a.fleet.activeProfile()); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -75,7 +75,7 @@ func TestIntentComesBeforeTheClaim(t *testing.T) {
 	in := bootstrap.Intent{Do: bootstrap.IntentJoin, Member: "m"}
 	act := bootstrap.Action{Do: bootstrap.Start, Target: "m"}
 	undo := block(t, a.board.dir, "board.json")
-	if err := a.board.begin(act, nil); err == nil ||
+	if err := a.board.prepareFirstStart(act, nil); err == nil ||
 		wholefile.Exists(a.board.dir.Path("etcd")) ||
 		a.board.record.Intent.Do != "" {
 		t.Fatalf("without the intent on disk: %v, claimed %v, %+v", err, wholefile.Exists(a.board.dir.Path("etcd")),
@@ -88,7 +88,7 @@ func TestIntentComesBeforeTheClaim(t *testing.T) {
 	put(t, a.board.dir.Path("etcd", "member", "snap", "db.tmp"), "half")
 	for range 2 {
 		act.Clear = len(archiveNames(t, a.board.dir)) == 0
-		if err := a.board.begin(act, nil); err != nil {
+		if err := a.board.prepareFirstStart(act, nil); err != nil {
 			t.Fatal(err)
 		}
 		if b := onDisk(t, a.board.dir); b.Intent != in || a.board.dir.SignatureMatch(b) != bootstrap.MatchSame {
@@ -122,7 +122,7 @@ func TestBoardOfTheReleaseBeforeIsRead(t *testing.T) {
 			text := strings.NewReplacer("%ID", boardID("one"), "%MARKS", string(marks), "%BORN", c.born, "%MORE",
 				c.more).Replace(before)
 			put(t, dir+"/state/board.json", text)
-			p := park(t, dir, "one", loopback(t, 1)[0], "")
+			p := openManual(t, dir, "one", loopback(t, 1)[0], "")
 			for _, b := range []statedir.Record{p.board.record, onDisk(t, p.board.dir)} {
 				if b.ID != boardID("one") || b.Life != "a1" || b.Seq != 42 || b.Fleet == nil ||
 					b.Born != (c.born == "true") || b.Intent != c.want {
@@ -156,7 +156,7 @@ func TestLogThatIsSeenIsRemembered(t *testing.T) {
 			a := &Agent{board: board{dir: newDir(t), disk: c.disk, record: statedir.Record{ID: "a",
 				Record: bootstrap.Record{Life: "a1", Past: bootstrap.Past{Intent: intent}}}},
 				etcd: supervisor.New(nil, zerolog.Nop())}
-			if err := a.board.remember(a.fleet.inUse()); err != nil {
+			if err := a.board.updateRecord(a.fleet.activeProfile()); err != nil {
 				t.Fatal(err)
 			}
 			if a.board.record.Born != c.born || (a.board.record.Intent == intent) == c.born {
@@ -178,13 +178,13 @@ func TestDoubtIsRemembered(t *testing.T) {
 		disk: bootstrap.Disk{State: bootstrap.DiskMember, Signature: bootstrap.MatchSame, Cluster: "c"}},
 		etcd: supervisor.New(nil, zerolog.Nop())}
 	a.board.state.Disk = a.board.disk
-	if err := a.board.remember(a.fleet.inUse()); err != nil || a.board.record.Doubted ||
+	if err := a.board.updateRecord(a.fleet.activeProfile()); err != nil || a.board.record.Doubted ||
 		wholefile.Exists(a.board.dir.Path("board.json")) {
 		t.Fatalf("without a reason: %+v, %v", a.board.record, err)
 	}
 	a.board.state.Peers = []bootstrap.Peer{{ID: "b", Alive: true, Cluster: "c", Alarms: bootstrap.AlarmCorrupt}}
 	for range 2 {
-		err := a.board.remember(a.fleet.inUse())
+		err := a.board.updateRecord(a.fleet.activeProfile())
 		onDisk, readErr := a.board.dir.Identity()
 		if err := errors.Join(err, readErr); err != nil || !onDisk.Doubted {
 			t.Errorf("on disk: %+v, %v", onDisk, err)

@@ -50,30 +50,30 @@ func (c *certificates) server(memory int64) etcd.Config {
 }
 
 // recheckCertificates is certify, now and then.
-func (f *fleet) recheckCertificates(s *board) error {
-	if !f.address.ip.IsValid() || s.state.Now.Sub(f.certificates.comparedAt) < certificateInterval {
+func (f *fleet) recheckCertificates(b *board) error {
+	if !f.address.ip.IsValid() || b.state.Now.Sub(f.certificates.comparedAt) < certificateInterval {
 		return nil
 	}
-	return f.certify(s)
+	return f.certify(b)
 }
 
 // certify makes sure that the certificates on disk are complete, and that the one of
 // this board's member is for all present addresses of this board, and for the one where
 // the member is listed, if that is another. etcd reads them again at each handshake.
-func (f *fleet) certify(s *board) error {
+func (f *fleet) certify(b *board) error {
 	if !f.profile.Etcd.TLS {
 		return nil
 	}
-	err := f.renew(s)
+	err := f.renew(b)
 	if f.certificates.trouble = ""; err != nil {
 		f.certificates.trouble = err.Error()
 	}
 	return err
 }
 
-func (f *fleet) renew(s *board) error {
-	files, err := f.certificates.authority.Certify(s.dir.Path("pki"),
-		profiles.Request{CommonName: s.record.ID, IPs: ownAddresses(s, f.address.ip), DNS: []string{s.host}},
+func (f *fleet) renew(b *board) error {
+	files, err := f.certificates.authority.Certify(b.dir.Path("pki"),
+		profiles.Request{CommonName: b.record.ID, IPs: ownAddresses(b, f.address.ip), DNS: []string{b.host}},
 		// etcd takes the common name for the user once its access control is on, and
 		// only root may change the membership or hand over leadership.
 		profiles.Request{CommonName: etcd.RootUser, Client: true}, wholefile.Write)
@@ -81,15 +81,15 @@ func (f *fleet) renew(s *board) error {
 		return err
 	}
 	f.certificates.files, f.certificates.comparedAt = files, time.Now()
-	f.issuer.Renew(applications.Ground{Board: s.host, Authority: f.certificates.authority, Files: files,
-		Endpoints: forApplications(f.endpoint, f.monitor.Read().Members)})
+	f.issuer.Renew(applications.Ground{Board: b.host, Authority: f.certificates.authority, Files: files,
+		Endpoints: applicationEndpoints(f.endpoint, f.monitor.Read().Members)})
 	return nil
 }
 
 // applyRevocations makes what is known of certificates count: other boards hear of it, and a revoked one loses its connections.
-func (f *fleet) applyRevocations(r *supervisor.Etcd) {
+func (f *fleet) applyRevocations(child *supervisor.Etcd) {
 	known, refused := f.issuer.Known()
-	r.CutRevoked(refused)
+	child.CutRevoked(refused)
 	if f.peers.gossip != nil && !slices.Equal(known, f.shared) {
 		f.shared, f.agree.certificates = known, known
 		f.agree.share(f.peers.gossip)
@@ -99,15 +99,15 @@ func (f *fleet) applyRevocations(r *supervisor.Etcd) {
 // ownAddresses are the advertised address, the one where the member is listed,
 // and all others that the kernel has. If those cannot be read now, the
 // certificate stays narrower until the next look.
-func ownAddresses(s *board, at netip.Addr) []netip.Addr {
+func ownAddresses(b *board, at netip.Addr) []netip.Addr {
 	ips := []netip.Addr{at}
-	if u, err := url.Parse(s.disk.PeerURL); err == nil {
+	if u, err := url.Parse(b.disk.PeerURL); err == nil {
 		if listed, err := netip.ParseAddr(u.Hostname()); err == nil {
 			ips = append(ips, listed)
 		}
 	}
 	// A board whose address was given does not look for others.
-	if !s.config.Address.IsValid() || !at.IsLoopback() {
+	if !b.config.Address.IsValid() || !at.IsLoopback() {
 		if view, err := discovery.ReadNetwork(); err == nil {
 			ips = append(ips, view.Addresses()...)
 		}
@@ -116,9 +116,9 @@ func ownAddresses(s *board, at netip.Addr) []netip.Addr {
 	return slices.Compact(ips)
 }
 
-// forApplications is where applications on this board reach the cluster: at the local endpoint, which is the same
+// applicationEndpoints is where applications on this board reach the cluster: at the local endpoint, which is the same
 // whatever the members do, or else at the members. None if these are not known now.
-func forApplications(local *endpoint.Proxy, members []etcd.Member) []string {
+func applicationEndpoints(local *endpoint.Proxy, members []etcd.Member) []string {
 	if local != nil {
 		return []string{"https://" + local.Address.String()}
 	}

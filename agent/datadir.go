@@ -18,117 +18,117 @@ const diskRecheck = 10 * time.Second
 // slowestRead is what the slowest of cards reads in a second.
 const slowestRead = 1 << 20
 
-// errReading is what is said of a database that is not read to its end within readingTime.
-var errReading = errors.New("reading the database took too long; the disk hangs, or the database is damaged")
+// errReadTimeout is what is said of a database that is not read to its end within readTimeout.
+var errReadTimeout = errors.New("reading the database took too long; the disk hangs, or the database is damaged")
 
 // recheckDisk reads the disk again where that may change a decision: etcd does
 // not run, and the disk is what keeps it from running.
-func (s *board) recheckDisk(now time.Time, runs bool) {
-	if s.disk.Signature == bootstrap.MatchUnknown && s.disk.State == bootstrap.DiskMember {
-		s.disk.Signature = s.dir.SignatureMatch(s.record)
+func (b *board) recheckDisk(now time.Time, runs bool) {
+	if b.disk.Signature == bootstrap.MatchUnknown && b.disk.State == bootstrap.DiskMember {
+		b.disk.Signature = b.dir.SignatureMatch(b.record)
 	}
 	if runs {
 		return
 	}
-	held := s.state.Row == bootstrap.Clone || s.state.Row == bootstrap.Damaged ||
-		s.state.Row == bootstrap.DiskReadOnly || s.state.Row == bootstrap.EtcdVersion
-	if s.disk.State == bootstrap.DiskUnknown || held && now.Sub(s.inspected) >= diskRecheck {
-		s.inspect()
+	held := b.state.Row == bootstrap.Clone || b.state.Row == bootstrap.Damaged ||
+		b.state.Row == bootstrap.DiskReadOnly || b.state.Row == bootstrap.EtcdVersion
+	if b.disk.State == bootstrap.DiskUnknown || held && now.Sub(b.inspected) >= diskRecheck {
+		b.inspect()
 	}
 }
 
 // inspect reads the data directory of a stopped member.
-func (s *board) inspect() {
-	s.inspected = time.Now()
-	s.disk = bootstrap.Disk{Hardware: s.hardware.Matches(s.record.Fingerprints),
-		Signature: s.dir.SignatureMatch(s.record)}
-	d, err := s.inspectOffline()
+func (b *board) inspect() {
+	b.inspected = time.Now()
+	b.disk = bootstrap.Disk{Hardware: b.hardware.Matches(b.record.Fingerprints),
+		Signature: b.dir.SignatureMatch(b.record)}
+	d, err := b.inspectOffline()
 	if err != nil {
-		s.disk.Why = err.Error()
+		b.disk.Why = err.Error()
 		return
 	}
-	s.disk.Why, s.disk.Cluster, s.disk.Member, s.disk.Unlogged = d.Why, d.ClusterID, d.MemberID, d.Unlogged
-	s.disk.State, s.disk.Log, s.disk.Etcd = d.State, d.Log, d.Version
-	s.disk.History = d.History
-	s.listed(d.Members)
+	b.disk.Why, b.disk.Cluster, b.disk.Member, b.disk.Unlogged = d.Why, d.ClusterID, d.MemberID, d.Unlogged
+	b.disk.State, b.disk.Log, b.disk.Etcd = d.State, d.Log, d.Version
+	b.disk.History = d.History
+	b.setMembers(d.Members)
 }
 
-func (s *board) inspectOffline() (etcd.Data, error) {
-	limit, err := readingTime(s.dir.Path("etcd"))
+func (b *board) inspectOffline() (etcd.Data, error) {
+	limit, err := readTimeout(b.dir.Path("etcd"))
 	if err != nil {
 		return etcd.Data{}, err
 	}
-	ctx, cancel := context.WithTimeoutCause(context.Background(), limit, errReading)
+	ctx, cancel := context.WithTimeoutCause(context.Background(), limit, errReadTimeout)
 	defer cancel()
-	again := s.notify.Slow(limit)
-	defer func() { _ = again() }() // without systemd there is nobody to tell
-	return s.offline().Inspect(ctx, s.dir.Path("etcd"), statedir.BesideData()...)
+	restoreWatchdog := b.notify.Slow(limit)
+	defer func() { _ = restoreWatchdog() }() // without systemd there is nobody to tell
+	return b.offline().Inspect(ctx, b.dir.Path("etcd"), statedir.BesideData()...)
 }
 
 // offline reads stopped databases in a process of its own.
-func (s *board) offline() etcd.Apart { return etcd.Apart{Argv: s.config.Child, Log: s.log} }
+func (b *board) offline() etcd.Apart { return etcd.Apart{Argv: b.config.Child, Log: b.log} }
 
 // listed takes the member list in the database of this board's member.
-func (s *board) listed(list []etcd.Member) {
-	s.disk.Members = members(list)
-	for _, m := range s.disk.Members {
-		if m.ID == s.disk.Member && m.PeerURL != "" {
-			s.disk.PeerURL = m.PeerURL
+func (b *board) setMembers(list []etcd.Member) {
+	b.disk.Members = members(list)
+	for _, m := range b.disk.Members {
+		if m.ID == b.disk.Member && m.PeerURL != "" {
+			b.disk.PeerURL = m.PeerURL
 		}
 	}
 }
 
-// doubtAddresses writes down that the addresses in the database and in the log may
+// markReaddressed writes down that the addresses in the database and in the log may
 // differ: the next start holds those in the database, and the quorum must be told
 // this board's own.
-func (s *board) doubtAddresses() error {
-	if s.record.Readdressed {
+func (b *board) markReaddressed() error {
+	if b.record.Readdressed {
 		return nil
 	}
-	next := s.record
+	next := b.record
 	next.Readdressed = true
-	return s.dir.Keep(&s.record, next)
+	return b.dir.Keep(&b.record, next)
 }
 
 // readdress corrects the addresses in the database of a stopped member.
-func (s *board) readdress(_ context.Context, act bootstrap.Action) error {
-	if err := s.doubtAddresses(); err != nil {
+func (b *board) readdress(_ context.Context, act bootstrap.Action) error {
+	if err := b.markReaddressed(); err != nil {
 		return err
 	}
 	// The whole database is read before anything in it is changed.
-	limit, err := readingTime(s.dir.Path("etcd"))
+	limit, err := readTimeout(b.dir.Path("etcd"))
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(context.Background(), limit, errReading)
+	ctx, cancel := context.WithTimeoutCause(context.Background(), limit, errReadTimeout)
 	defer cancel()
-	again := s.notify.Slow(limit)
-	n, err := s.offline().Readdress(ctx, s.dir.Path("etcd"), act.URLs)
-	if err := errors.Join(err, again()); err != nil {
+	restoreWatchdog := b.notify.Slow(limit)
+	n, err := b.offline().Readdress(ctx, b.dir.Path("etcd"), act.URLs)
+	if err := errors.Join(err, restoreWatchdog()); err != nil {
 		return err
 	}
-	s.log.Info().Str("state", string(act.Row)).Int("members", n).
+	b.log.Info().Str("state", string(act.Row)).Int("members", n).
 		Msg("addresses of members were corrected in the stopped database")
-	s.inspect()
+	b.inspect()
 	return nil
 }
 
 // confirmAddress notes that the quorum lists this board where it is, once a list that was read afterwards says so.
-func (s *board) confirmAddress(act bootstrap.Action, list []etcd.Member) error {
+func (b *board) confirmAddress(act bootstrap.Action, list []etcd.Member) error {
 	twice := func(m etcd.Member) bool { return m.ID == act.Target && len(m.PeerURLs) > 1 }
-	if !s.record.Readdressed || act.Target != s.disk.Member || slices.ContainsFunc(list, twice) {
+	if !b.record.Readdressed || act.Target != b.disk.Member || slices.ContainsFunc(list, twice) {
 		return nil
 	}
-	next := s.record
+	next := b.record
 	if next.Record = next.Confirmed(members(list), act.Target, act.PeerURL); next.Readdressed {
 		return nil
 	}
-	return s.dir.Keep(&s.record, next)
+	return b.dir.Keep(&b.record, next)
 }
 
-// readingTime is how long the stopped database may take to be read twice, a minute
+// readTimeout is how long the stopped database may take to be read twice, a minute
 // for what else is done included.
-func readingTime(data string) (time.Duration, error) {
+func readTimeout(data string) (time.Duration, error) {
 	size, err := etcd.DatabaseSize(data)
 	return time.Minute + 2*time.Duration(size/slowestRead)*time.Second, err
 }

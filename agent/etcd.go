@@ -50,7 +50,7 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 		c.PeerURL, c.ListenPeerURL = me.PeerURL, c.PeerURL
 	}
 	c.WantMember, c.WantCluster = bootstrap.FormatID(id), bootstrap.FormatID(act.Plan.ClusterID())
-	if err := a.board.begin(act, f.profile); err != nil {
+	if err := a.board.prepareFirstStart(act, f.profile); err != nil {
 		return err
 	}
 	a.board.log.Info().Str("member_id", c.WantMember).Str("cluster_id", c.WantCluster).Str("token", c.Token).
@@ -77,7 +77,7 @@ func (a *Agent) startInSeat(ctx context.Context, act bootstrap.Action, c etcd.Co
 		parts[i] = name + "=" + m.PeerURL
 	}
 	c.InitialCluster = strings.Join(parts, ",")
-	if err := a.board.begin(act, a.fleet.profile); err != nil {
+	if err := a.board.prepareFirstStart(act, a.fleet.profile); err != nil {
 		return err
 	}
 	a.board.log.Info().Str("state", string(act.Row)).Str("member_id", c.WantMember).Str("cluster_id", c.WantCluster).
@@ -92,9 +92,9 @@ func (a *Agent) startInSeat(ctx context.Context, act bootstrap.Action, c etcd.Co
 func (a *Agent) eras(e bootstrap.Eras) *etcd.Eras {
 	out := &etcd.Eras{Trusted: e.Trusted, Own: bootstrap.Era(a.board.disk.History.Commit.Term)}
 	if e.Skip {
-		a.board.owesSkip = a.board.record.Life
+		a.board.pendingSkip = a.board.record.Life
 	}
-	if a.board.owesSkip == a.board.record.Life {
+	if a.board.pendingSkip == a.board.record.Life {
 		out.Skip = 1 + rand.N[uint64](bootstrap.EraSkip)
 		a.board.log.Info().Msg("not every voter has shown its log; the raft term skips ahead, so that a fork can be " +
 			"detected if this disk is out of date")
@@ -106,7 +106,7 @@ func (a *Agent) eras(e bootstrap.Eras) *etcd.Eras {
 func (a *Agent) stop(_ context.Context, act bootstrap.Action) error {
 	if act.Row == bootstrap.MovedAll {
 		// Before it ends: its database may already be right, and its log not.
-		if err := a.board.doubtAddresses(); err != nil {
+		if err := a.board.markReaddressed(); err != nil {
 			return err
 		}
 	}
@@ -143,7 +143,7 @@ func (a *Agent) handleEtcdReport(n supervisor.Report) {
 	}
 	switch {
 	case n.Event.Kind == etcd.EventMembers:
-		a.board.listed(n.Event.Members)
+		a.board.setMembers(n.Event.Members)
 		a.fleet.refreshMembers()
 		return
 	case n.Event.Kind == etcd.EventMark:
@@ -164,13 +164,13 @@ func (a *Agent) handleEtcdReport(n supervisor.Report) {
 	case !started:
 		return
 	}
-	a.board.owesSkip = ""
+	a.board.pendingSkip = ""
 	a.board.disk = bootstrap.Disk{State: bootstrap.DiskMember, History: a.board.disk.History,
 		Cluster: n.Event.ClusterID, Member: n.Event.MemberID,
 		PeerURL: a.etcd.Config().PeerURL, Hardware: a.board.disk.Hardware, Etcd: a.board.disk.Etcd,
 		Signature: a.board.dir.SignatureMatch(a.board.record)}
-	a.board.listed(n.Event.Members)
-	if err := a.board.remember(a.fleet.inUse()); err != nil {
+	a.board.setMembers(n.Event.Members)
+	if err := a.board.updateRecord(a.fleet.activeProfile()); err != nil {
 		a.board.log.Error().Err(err).Msg("that a member was started is not on disk yet; it will be retried")
 	}
 }

@@ -117,7 +117,7 @@ func TestEtcdThatCannotStartIsRetried(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer taken.Close()
-	r := power(t, t.TempDir(), "one", at[0], loopbackProfile(t, 1, 1, at[0]))
+	r := startAgent(t, t.TempDir(), "one", at[0], loopbackProfile(t, 1, 1, at[0]))
 	s := r.status(t, "told that etcd ended", func(s control.Status) bool {
 		return strings.Contains(s.Board.Why, "etcd ended by itself")
 	})
@@ -135,7 +135,7 @@ func TestEtcdThatCannotStartIsRetried(t *testing.T) {
 
 func TestKilledEtcdComesBack(t *testing.T) {
 	at := loopback(t, 1)
-	r := power(t, t.TempDir(), "one", at[0], loopbackProfile(t, 1, 1, at[0]))
+	r := startAgent(t, t.TempDir(), "one", at[0], loopbackProfile(t, 1, 1, at[0]))
 	healthy := func(s control.Status) bool { return *s.Cluster.Quorum && s.Board.Role == "voter" }
 	before := r.status(t, "a cluster of one", healthy)
 	pid := childOf(t)

@@ -140,7 +140,7 @@ func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, err
 func (a *Agent) reopen() error {
 	f := a.fleet
 	a.fleet = nil
-	a.profile.again()
+	a.profile.reset()
 	if f == nil {
 		return nil
 	}
@@ -167,7 +167,7 @@ const leaveTimeout = 5 * time.Second
 func (f *fleet) close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)
 	defer cancel()
-	err := within(f.log, "gossip", leaveTimeout+endLimit, func() error { return f.closeGossip(ctx) })
+	err := awaitShutdown(f.log, "gossip", leaveTimeout+shutdownTimeout, func() error { return f.closeGossip(ctx) })
 	f.cancel()
 	if f.address.watched != nil {
 		f.workers.begin("the watch of addresses", func() {
@@ -177,18 +177,18 @@ func (f *fleet) close() error {
 		})
 	}
 	for _, w := range f.workers {
-		err = errors.Join(err, within(f.log, w.part, endLimit, func() error { <-w.done; return nil }))
+		err = errors.Join(err, awaitShutdown(f.log, w.part, shutdownTimeout, func() error { <-w.done; return nil }))
 	}
 	return err
 }
 
 // founder is this board as it would stand in a plan.
-func (f *fleet) founder(s *board) founding.Founder {
-	return founding.Founder{Board: s.record.ID, Life: s.record.Life, Name: s.host, PeerURL: f.peerURL()}
+func (f *fleet) founder(b *board) founding.Founder {
+	return founding.Founder{Board: b.record.ID, Life: b.record.Life, Name: b.host, PeerURL: f.peerURL()}
 }
 
-// inUse returns the profile; nil without a fleet.
-func (f *fleet) inUse() *profiles.Profile {
+// activeProfile returns the profile; nil without a fleet.
+func (f *fleet) activeProfile() *profiles.Profile {
 	if f == nil {
 		return nil
 	}

@@ -43,12 +43,12 @@ func TestNewerFileHoldsTheBoardAndNothingChanges(t *testing.T) {
 		"snapshots/000001.json", "unknown-to-this-version.json"} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			holder(t, dir, profile, losses()["removed"])
+			dirWithData(t, dir, profile, losses()["removed"])
 			state := filepath.Join(dir, "state")
 			file := filepath.Join(state, name)
 			put(t, file, `{"sum":"of another kind","format":3,"id":["another type"]}`+"\n")
 			before := filesIn(t, state)
-			r := power(t, dir, "one", at, "")
+			r := startAgent(t, dir, "one", at, "")
 			s := r.status(t, "it says so", inState("newer-version"))
 			if !s.Board.Holding || !strings.Contains(s.Board.Why, file+": written by a newer version") ||
 				strings.Contains(s.Board.Why+s.Board.Hint+r.log.String(), "damaged") {
@@ -72,7 +72,7 @@ func TestStartKeepsUnknownKeysOfTheBoardFile(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "state", "board.json")
 	start := func() string {
-		r := power(t, dir, "one", at, "")
+		r := startAgent(t, dir, "one", at, "")
 		r.status(t, "idle", inState("idle/no-profile"))
 		if err := r.stop(); err != nil {
 			t.Fatal(err)
@@ -95,7 +95,7 @@ func TestBoardThatStandsStillRestartsByOrder(t *testing.T) {
 	for state, text := range map[string]string{"newer-version": `{"format":3}`, "damaged": `{"id": "ha`} {
 		dir := t.TempDir()
 		put(t, filepath.Join(dir, "state", "board.json"), text)
-		r := power(t, dir, "one", loopback(t, 1)[0], "")
+		r := startAgent(t, dir, "one", loopback(t, 1)[0], "")
 		before := r.status(t, "it says so", inState(state))
 		if err := r.client.Restart(t.Context()); err != nil {
 			t.Fatalf("%s: %v", state, err)
@@ -112,7 +112,7 @@ func (o outbox) SetShared(payload []byte)            { o <- payload }
 
 func TestMessagesHaveAFormatAndNewerOnesAreIgnored(t *testing.T) {
 	at := loopback(t, 1)[0]
-	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 3, 3, at))
+	p := openManual(t, t.TempDir(), "one", at, loopbackProfile(t, 3, 3, at))
 	p.pass()
 	agree, other := p.fleet.agree, boardID("two")
 	sent := make(outbox, 1)

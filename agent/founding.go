@@ -77,253 +77,253 @@ func openAgreement(d *statedir.Dir, terms founding.Terms, self founding.Founder,
 }
 
 // rebuild makes the machine again from what is on disk.
-func (g *agreement) rebuild() error {
-	c := g.config
-	c.Record = g.durable
+func (ag *agreement) rebuild() error {
+	c := ag.config
+	c.Record = ag.durable
 	m, err := founding.New(c)
 	if err != nil {
 		return err
 	}
-	m.Refuse(g.refuse)
-	g.machine = m
+	m.Refuse(ag.refuse)
+	ag.machine = m
 	return nil
 }
 
 // setRefusal says why this board takes no part; "" if it does.
-func (g *agreement) setRefusal(reason string) {
-	if g.broken != "" {
-		reason = g.broken
+func (ag *agreement) setRefusal(reason string) {
+	if ag.broken != "" {
+		reason = ag.broken
 	}
-	g.refuse = reason
-	g.machine.Refuse(reason)
+	ag.refuse = reason
+	ag.machine.Refuse(reason)
 }
 
 // setSelf follows a changed name or address.
-func (g *agreement) setSelf(f founding.Founder) {
-	g.config.Self = f
-	g.machine.SetSelf(f)
+func (ag *agreement) setSelf(f founding.Founder) {
+	ag.config.Self = f
+	ag.machine.SetSelf(f)
 }
 
 // reborn goes on in another life of this board.
-func (g *agreement) reborn(f founding.Founder) error {
-	g.config.Self = f
-	return g.rebuild()
+func (ag *agreement) setLife(f founding.Founder) error {
+	ag.config.Self = f
+	return ag.rebuild()
 }
 
-func (g *agreement) status() bootstrap.Founding {
-	return bootstrap.FoundingOf(g.machine.Status(), g.rival, g.config.Self.Board)
+func (ag *agreement) status() bootstrap.Founding {
+	return bootstrap.FoundingOf(ag.machine.Status(), ag.rival, ag.config.Self.Board)
 }
 
-func (g *agreement) propose(gossip channel, boards []string) {
-	g.carryOut(gossip, g.machine.Propose(boards))
+func (ag *agreement) propose(gossip channel, boards []string) {
+	ag.processReady(gossip, ag.machine.Propose(boards))
 }
 
 // receive takes what came over gossip: a message, or the plan by state exchange.
-func (g *agreement) receive(gossip channel, in discovery.Message) {
+func (ag *agreement) receive(gossip channel, in discovery.Message) {
 	var msg founding.Message
 	if in.Shared {
 		var p founding.Plan
 		if err := json.Unmarshal(in.Payload, &p); err != nil {
-			g.log.Debug().Err(err).Msg("a plan that came by gossip cannot be read")
+			ag.log.Debug().Err(err).Msg("a plan that came by gossip cannot be read")
 			return
 		}
-		msg = g.chosen(&p, "gossip", g.config.Self.Board)
+		msg = ag.chosen(&p, "gossip", ag.config.Self.Board)
 	} else if err := json.Unmarshal(in.Payload, &msg); err != nil || msg.From != in.From {
-		g.log.Debug().Err(err).Str("from", in.From).Msg("a founding message cannot be read")
+		ag.log.Debug().Err(err).Str("from", in.From).Msg("a founding message cannot be read")
 		return
 	}
-	if msg.Plan != nil && g.givenUp != nil && g.givenUp(msg.Plan) {
+	if msg.Plan != nil && ag.givenUp != nil && ag.givenUp(msg.Plan) {
 		return
 	}
-	if g.hearsay.Hear(msg, g.durable, g.shown) {
-		g.carryOut(gossip, g.machine.Step(msg))
+	if ag.hearsay.Hear(msg, ag.durable, ag.shown) {
+		ag.processReady(gossip, ag.machine.Step(msg))
 	}
 }
 
 // listen takes the plans that a living board shows by now.
-func (g *agreement) listen(gossip channel) {
-	for _, msg := range g.hearsay.Due(g.durable, g.shown) {
-		g.carryOut(gossip, g.machine.Step(msg))
+func (ag *agreement) acceptConfirmedPlans(gossip channel) {
+	for _, msg := range ag.hearsay.Due(ag.durable, ag.shown) {
+		ag.processReady(gossip, ag.machine.Step(msg))
 	}
 }
 
 // takePlan takes another plan for the one that was chosen here. What was promised
 // stays: it binds too much, and never too little.
-func (g *agreement) takePlan(p founding.Plan) error {
-	r := g.durable
+func (ag *agreement) takePlan(p founding.Plan) error {
+	r := ag.durable
 	r.Chosen = &p
-	if err := g.dir.KeepFounding(statedir.Founding{Generation: g.machine.Terms().Generation, Record: r}); err != nil {
+	if err := ag.dir.KeepFounding(statedir.Founding{Generation: ag.machine.Terms().Generation, Record: r}); err != nil {
 		return err
 	}
-	g.durable, g.rival = r, nil
-	return g.rebuild()
+	ag.durable, ag.rival = r, nil
+	return ag.rebuild()
 }
 
-func (g *agreement) chosen(p *founding.Plan, from, to string) founding.Message {
-	return founding.Message{Type: founding.TypeChosen, From: from, To: to, Terms: g.machine.Terms(), Plan: p}
+func (ag *agreement) chosen(p *founding.Plan, from, to string) founding.Message {
+	return founding.Message{Type: founding.TypeChosen, From: from, To: to, Terms: ag.machine.Terms(), Plan: p}
 }
 
-// carryOut does what a Ready asks for, in its order. Messages of the board to
+// processReady does what a Ready asks for, in its order. Messages of the board to
 // itself go back into the machine after the write, like all others.
-func (g *agreement) carryOut(gossip channel, r founding.Ready) {
+func (ag *agreement) processReady(gossip channel, r founding.Ready) {
 	for queue := []founding.Ready{r}; len(queue) > 0; {
 		r, queue = queue[0], queue[1:]
-		if r.Record != nil && !g.keep(*r.Record) {
+		if r.Record != nil && !ag.persist(*r.Record) {
 			return
 		}
 		if r.Conflict != nil {
-			g.conflict(gossip, r.Conflict)
+			ag.conflict(gossip, r.Conflict)
 		}
 		if r.Chosen != nil {
-			g.log.Info().Str("cluster_id", bootstrap.FormatID(r.Chosen.ClusterID())).Str("token", r.Chosen.Token).
+			ag.log.Info().Str("cluster_id", bootstrap.FormatID(r.Chosen.ClusterID())).Str("token", r.Chosen.Token).
 				Str("initial_cluster", r.Chosen.InitialCluster()).Msg("a founding plan was chosen")
-			g.share(gossip)
+			ag.share(gossip)
 		}
 		for _, m := range r.Messages {
-			if m.To == g.config.Self.Board {
-				queue = append(queue, g.machine.Step(m))
+			if m.To == ag.config.Self.Board {
+				queue = append(queue, ag.machine.Step(m))
 				continue
 			}
-			g.send(gossip, m)
+			ag.send(gossip, m)
 		}
 	}
 }
 
 // conflict takes a chosen plan that differs from this board's. It is a rival only if it is of another cluster: an
 // adopted member may belong to a cluster that the fleet founded, and the founding plan then says more.
-func (g *agreement) conflict(gossip channel, other *founding.Plan) {
-	switch own := g.machine.Chosen(); {
+func (ag *agreement) conflict(gossip channel, other *founding.Plan) {
+	switch own := ag.machine.Chosen(); {
 	case own.ClusterID() != other.ClusterID():
-		if g.rival == nil || !g.rival.Equal(*other) {
-			g.rival = other
-			g.tellOfRival()
+		if ag.rival == nil || !ag.rival.Equal(*other) {
+			ag.rival = other
+			ag.logRival()
 		}
 	case own.Adopted != "" && other.Adopted == "":
-		if err := g.takePlan(*other); err != nil {
-			g.log.Warn().Err(err).Msg("the fleet's founding plan could not be saved; it will be retried")
+		if err := ag.takePlan(*other); err != nil {
+			ag.log.Warn().Err(err).Msg("the fleet's founding plan could not be saved; it will be retried")
 			return
 		}
-		g.share(gossip)
+		ag.share(gossip)
 	}
 }
 
-// tellOfRival logs that there is a second plan. One that was made by `agent recover` is no fault.
-func (g *agreement) tellOfRival() {
-	here := g.machine.Chosen()
-	e, text := g.log.Error(), "two founding plans were chosen in one fleet; `boards` in a profile was too small"
-	if len(here.Former) != len(g.rival.Former) {
-		e, text = g.log.Info(), "this fleet has two generations of its cluster"
+// logRival logs that there is a second plan. One that was made by `agent recover` is no fault.
+func (ag *agreement) logRival() {
+	here := ag.machine.Chosen()
+	e, text := ag.log.Error(), "two founding plans were chosen in one fleet; `boards` in a profile was too small"
+	if len(here.Former) != len(ag.rival.Former) {
+		e, text = ag.log.Info(), "this fleet has two generations of its cluster"
 	}
-	e.Str("here", here.Digest()).Str("there", g.rival.Digest()).Msg(text)
+	e.Str("here", here.Digest()).Str("there", ag.rival.Digest()).Msg(text)
 }
 
 // keep puts a record on disk. If that fails the machine is ahead of its disk:
 // nothing it says may leave, and it must forget. If the write got further than
 // its error says, the disk holds a promise that nobody was given, which binds
 // too much and never too little.
-func (g *agreement) keep(r founding.Record) bool {
-	err := g.bind()
+func (ag *agreement) persist(r founding.Record) bool {
+	err := ag.bind()
 	if err == nil {
-		err = g.dir.KeepFounding(statedir.Founding{Generation: g.machine.Terms().Generation, Record: r})
+		err = ag.dir.KeepFounding(statedir.Founding{Generation: ag.machine.Terms().Generation, Record: r})
 	}
 	if err == nil {
-		g.durable, g.failure = r, ""
+		ag.durable, ag.failure = r, ""
 		return true
 	}
-	if err.Error() != g.failure {
-		g.failure = err.Error()
-		g.log.Error().Err(err).Msg("a founding promise could not be saved, so it was not sent")
+	if err.Error() != ag.failure {
+		ag.failure = err.Error()
+		ag.log.Error().Err(err).Msg("a founding promise could not be saved, so it was not sent")
 	}
-	if err := g.rebuild(); err != nil {
-		g.broken = "its founding record cannot be used: " + err.Error()
-		g.setRefusal(g.broken)
+	if err := ag.rebuild(); err != nil {
+		ag.broken = "its founding record cannot be used: " + err.Error()
+		ag.setRefusal(ag.broken)
 	}
 	return false
 }
 
 // send does not wait: a board that just died takes seconds to be found out.
-func (g *agreement) send(gossip channel, m founding.Message) {
+func (ag *agreement) send(gossip channel, m founding.Message) {
 	out := struct {
 		founding.Message
 		Certificates applications.Register `json:"certificates,omitempty"`
 	}{Message: m}
 	if m.Type == founding.TypeChosen {
 		// A board must know the revoked certificates before it can get a seat. After a restore only one board does.
-		out.Certificates = g.certificates
+		out.Certificates = ag.certificates
 	}
 	b, err := json.Marshal(out)
 	if err != nil {
-		g.log.Error().Err(err).Msg("encode a founding message")
+		ag.log.Error().Err(err).Msg("encode a founding message")
 		return
 	}
-	g.post(gossip, m.To, b, string(m.Type))
+	ag.post(gossip, m.To, b, string(m.Type))
 }
 
 // post sends a message beside the loop; what is lost is sent again by who needs it.
-func (g *agreement) post(gossip channel, to string, payload []byte, what string) {
-	g.sends.Go(func() {
+func (ag *agreement) post(gossip channel, to string, payload []byte, what string) {
+	ag.sends.Go(func() {
 		if err := gossip.Send(to, format.Stamp(payload)); err != nil {
-			g.log.Debug().Err(err).Str("to", to).Str("type", what).Msg("a message to another board was lost")
+			ag.log.Debug().Err(err).Str("to", to).Str("type", what).Msg("a message to another board was lost")
 		}
 	})
 }
 
 // share hands the plan, the certificates of applications and the ledger to every board that exchanges state with this one.
-func (g *agreement) share(gossip channel) {
-	p := g.machine.Chosen()
+func (ag *agreement) share(gossip channel) {
+	p := ag.machine.Chosen()
 	if p == nil {
 		return
 	}
-	b, err := json.Marshal(sharedState{p, g.certificates, g.ledger})
+	b, err := json.Marshal(sharedState{p, ag.certificates, ag.ledger})
 	if err != nil {
-		g.log.Error().Err(err).Msg("encode the founding plan")
+		ag.log.Error().Err(err).Msg("encode the founding plan")
 		return
 	}
 	gossip.SetShared(format.Stamp(b))
 }
 
 // tell sends the plan to living boards whose badge shows that they do not know it.
-func (g *agreement) tell(gossip channel, now time.Time, peers []bootstrap.Peer) {
-	p := g.machine.Chosen()
+func (ag *agreement) spreadPlan(gossip channel, now time.Time, peers []bootstrap.Peer) {
+	p := ag.machine.Chosen()
 	if p == nil {
 		return
 	}
-	self, digest := g.config.Self.Board, p.Digest()
+	self, digest := ag.config.Self.Board, p.Digest()
 	var lacking []string
 	for _, peer := range peers {
 		if peer.Alive && peer.Plan != digest {
 			lacking = append(lacking, peer.ID)
 		}
 	}
-	for _, board := range g.spread.Next(now, self, lacking) {
-		g.send(gossip, g.chosen(p, self, board))
+	for _, board := range ag.spread.Next(now, self, lacking) {
+		ag.send(gossip, ag.chosen(p, self, board))
 	}
 }
 
 // propose asks the boards that are seen to agree on a plan.
-func (f *fleet) propose(s *board, boards []string) {
+func (f *fleet) propose(b *board, boards []string) {
 	if f.peers.gossip != nil {
-		f.agree.machine.SetHeartbeat(int(bootstrap.FoundingPace(s.state)))
-		f.agree.machine.SetOrder(bootstrap.Suited(s.state))
-		f.agree.machine.SetRestorer(bootstrap.Restorer(s.state))
+		f.agree.machine.SetHeartbeat(int(bootstrap.FoundingPace(b.state)))
+		f.agree.machine.SetOrder(bootstrap.Suited(b.state))
+		f.agree.machine.SetRestorer(bootstrap.Restorer(b.state))
 		f.agree.propose(f.peers.gossip, boards)
-		s.patience = rand.N(time.Second)
+		b.patience = rand.N(time.Second)
 	}
 }
 
 // takePlan takes another plan for the one that was known here.
-func (f *fleet) takePlan(s *board, plan founding.Plan) error {
-	gone := bootstrap.FormatID(s.state.Plan.ClusterID())
-	if next := s.record; !slices.Contains(next.Yielded, gone) {
+func (f *fleet) takePlan(b *board, plan founding.Plan) error {
+	gone := bootstrap.FormatID(b.state.Plan.ClusterID())
+	if next := b.record; !slices.Contains(next.Yielded, gone) {
 		next.Record = next.Forgoes(gone)
-		if err := s.dir.Keep(&s.record, next); err != nil {
+		if err := b.dir.Keep(&b.record, next); err != nil {
 			return err
 		}
 	}
 	if err := f.agree.takePlan(plan); err != nil {
 		return err
 	}
-	s.log.Warn().Str("cluster_id_before", gone).Str("cluster_id", bootstrap.FormatID(plan.ClusterID())).
+	b.log.Warn().Str("cluster_id_before", gone).Str("cluster_id", bootstrap.FormatID(plan.ClusterID())).
 		Msg("this board goes to the other cluster of its fleet")
 	f.agree.share(f.peers.gossip)
 	return nil

@@ -37,7 +37,7 @@ func TestFoundingIsFinishedByTheNextStart(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			first := park(t, dir, "one", at, profile)
+			first := openManual(t, dir, "one", at, profile)
 			first.ensureFleet(first.ctx)
 			eventually(t, "it comes that far", func() bool {
 				return write.after == "" || first.step().Do == write.after
@@ -50,7 +50,7 @@ func TestFoundingIsFinishedByTheNextStart(t *testing.T) {
 			plan := first.fleet.agree.machine.Chosen()
 			first.end()
 			undo()
-			second := park(t, dir, "one", at, "")
+			second := openManual(t, dir, "one", at, "")
 			eventually(t, "the cluster works", func() bool {
 				second.step()
 				return second.etcd.Ready() && second.board.record.Born && second.board.record.Intent.Do == ""
@@ -66,7 +66,7 @@ func TestFoundingIsFinishedByTheNextStart(t *testing.T) {
 }
 
 // step is a turn after the news of the child.
-func (p *parked) step() bootstrap.Action {
+func (p *manualAgent) step() bootstrap.Action {
 	for len(p.etcd.Reports) > 0 {
 		p.handleEtcdReport(<-p.etcd.Reports)
 	}
@@ -75,7 +75,7 @@ func (p *parked) step() bootstrap.Action {
 
 func TestAgentLaunchesTheChildBeforeThereIsAPlan(t *testing.T) {
 	at := loopback(t, 1)[0]
-	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
+	p := openManual(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
 	if act := p.pass(); act.Row != bootstrap.FoundAgreeing {
 		t.Fatalf("in row %s", act.Row)
 	}
@@ -89,7 +89,7 @@ func TestAgentLaunchesTheChildBeforeThereIsAPlan(t *testing.T) {
 
 func TestSnapshotBeforeAnUpgradeIsRetriedUntilOneIsKept(t *testing.T) {
 	at := loopback(t, 1)[0]
-	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
+	p := openManual(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
 	p.pass()
 	k, old := p.fleet.backups, control.Snapshot{Cluster: "c1", Etcd: "3.5.0", From: "one"}
 	k.BeforeUpgrade(old)(t.Context()) // fails: there is no database yet
@@ -120,9 +120,9 @@ func (shareNowhere) SetShared([]byte)          {}
 func unbound() error { return nil }
 
 // openTestAgreement is a board whose fleet shows every plan that it is told.
-func openTestAgreement(t *testing.T, s *statedir.Dir) *agreement {
+func openTestAgreement(t *testing.T, dir *statedir.Dir) *agreement {
 	t.Helper()
-	g, err := openAgreement(s, founding.Terms{Cluster: "lab", Generation: 1, Boards: 1, Voters: 1},
+	g, err := openAgreement(dir, founding.Terms{Cluster: "lab", Generation: 1, Boards: 1, Voters: 1},
 		founding.Founder{Board: "a", Life: "a1", Name: "a", PeerURL: "https://10.0.0.1:2380"}, unbound, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
@@ -144,7 +144,7 @@ func TestPromiseThatCannotBeWrittenIsNotGiven(t *testing.T) {
 	if r.Record == nil {
 		t.Fatal("a proposal without a record proves nothing")
 	}
-	g.carryOut(shareNowhere{}, r)
+	g.processReady(shareNowhere{}, r)
 	if got := g.machine.Record(); got.Promised != (founding.Ballot{}) || got.Chosen != nil {
 		t.Errorf("the machine is ahead of its disk: %+v", got)
 	}
@@ -157,7 +157,7 @@ func TestPromiseThatCannotBeWrittenIsNotGiven(t *testing.T) {
 	}
 	// A fleet of one needs nobody else: the messages to itself go through the
 	// same writes.
-	g.carryOut(shareNowhere{}, g.machine.Propose([]string{"a"}))
+	g.processReady(shareNowhere{}, g.machine.Propose([]string{"a"}))
 	if g.machine.Chosen() == nil {
 		t.Fatal("with the disk back nothing was chosen")
 	}
@@ -216,7 +216,7 @@ func TestRecordOnDiskKeepsItsGeneration(t *testing.T) {
 func TestNoPromiseBeforeTheFleetIsWrittenDown(t *testing.T) {
 	g := openTestAgreement(t, newDir(t))
 	g.bind = func() error { return errors.New("disk full") }
-	g.carryOut(shareNowhere{}, g.machine.Propose([]string{"a"}))
+	g.processReady(shareNowhere{}, g.machine.Propose([]string{"a"}))
 	if g.machine.Chosen() != nil || g.machine.Record().Promised != (founding.Ballot{}) {
 		t.Errorf("promised without it: %+v", g.machine.Record())
 	}
@@ -237,11 +237,11 @@ func TestToldPlanWaitsForALivingBoard(t *testing.T) {
 	living := false
 	g.shown = func(digest string) bool { return living && digest == told.Digest() }
 	g.receive(shareNowhere{}, discovery.Message{From: "b", Payload: text, Shared: true})
-	if g.listen(shareNowhere{}); g.machine.Chosen() != nil {
+	if g.acceptConfirmedPlans(shareNowhere{}); g.machine.Chosen() != nil {
 		t.Fatal("a plan that nobody shows is taken")
 	}
 	living = true
-	if g.listen(shareNowhere{}); g.machine.Chosen() == nil {
+	if g.acceptConfirmedPlans(shareNowhere{}); g.machine.Chosen() == nil {
 		t.Error("a living board shows it, and it is not taken")
 	}
 }
@@ -257,7 +257,7 @@ func TestAPlanOfTheSameClusterIsNoRival(t *testing.T) {
 		if err := g.takePlan(plans[0]); err != nil {
 			t.Fatal(err)
 		}
-		g.carryOut(shareNowhere{}, g.machine.Step(g.chosen(&plans[1], "b", "a")))
+		g.processReady(shareNowhere{}, g.machine.Step(g.chosen(&plans[1], "b", "a")))
 		if g.rival != nil || !g.machine.Chosen().Equal(founded) {
 			t.Errorf("with %+v first: plan %+v, rival %+v", plans[0], g.machine.Chosen(), g.rival)
 		}
@@ -267,7 +267,7 @@ func TestAPlanOfTheSameClusterIsNoRival(t *testing.T) {
 // A founder that is named in the life that it gave up would never start.
 func TestNextLifeIsTheOneThatFounds(t *testing.T) {
 	at := loopback(t, 1)[0]
-	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
+	p := openManual(t, t.TempDir(), "one", at, loopbackProfile(t, 1, 1, at))
 	put(t, p.board.dir.Path("etcd", "stray"), "data of nobody knows whom")
 	p.board.inspect()
 	p.pass()
@@ -292,11 +292,11 @@ func TestNextLifeIsTheOneThatFounds(t *testing.T) {
 func TestPlanThatWasGivenUpIsNotHandedOn(t *testing.T) {
 	at := loopback(t, 2)
 	profile, dir, l := loopbackProfile(t, 3, 3, at[0]), t.TempDir(), losses()["yields"]
-	holder(t, dir, profile, l)
-	p := park(t, dir, l.identity, at[0], profile)
+	dirWithData(t, dir, profile, l)
+	p := openManual(t, dir, l.identity, at[0], profile)
 	p.pass()
 	p.act(p.ctx, l.act)
-	p.rest(t)
+	p.settle(t)
 
 	conf := loadProfile(t, profile)
 	text, err := bootstrap.EncodeBadge(bootstrap.Peer{ID: boardID("new"), Life: "n1", Name: "new", Boards: 3, Voters: 3,

@@ -16,15 +16,15 @@ import (
 
 // startGossip makes this board seen, once it could also be a member: a founder
 // without a certificate would hold up the fleet.
-func (f *fleet) startGossip(ctx context.Context, s *board, r *supervisor.Etcd) {
+func (f *fleet) startGossip(ctx context.Context, b *board, child *supervisor.Etcd) {
 	p := f.profile
 	if f.peers.id == "" {
-		if err := f.knowHardware(s); err != nil {
+		if err := f.rereadHardware(b); err != nil {
 			f.peers.failed(err)
 			return
 		}
 	}
-	if err := f.certify(s); err != nil {
+	if err := f.certify(b); err != nil {
 		f.peers.failed(err)
 		return
 	}
@@ -32,7 +32,7 @@ func (f *fleet) startGossip(ctx context.Context, s *board, r *supervisor.Etcd) {
 	for i, seed := range p.Discovery.Seeds {
 		seeds[i] = discovery.Seed{Host: seed.Host, Port: seed.Port}
 	}
-	badge, err := f.badge(s, r)
+	badge, err := f.badge(b, child)
 	if err != nil {
 		f.peers.failed(err)
 		return
@@ -40,36 +40,36 @@ func (f *fleet) startGossip(ctx context.Context, s *board, r *supervisor.Etcd) {
 	g, err := discovery.Start(ctx, discovery.Config{
 		Cluster: p.Cluster, Secrets: f.rotator.Gossip(), Badge: badge, Address: f.address.ip,
 		Port:  p.Discovery.GossipPort,
-		Seeds: seeds, KnownFile: s.dir.Path("peers.json"), Write: wholefile.Write, Expected: p.Boards,
-		MDNS: p.Discovery.MDNS, Log: s.log,
+		Seeds: seeds, KnownFile: b.dir.Path("peers.json"), Write: wholefile.Write, Expected: p.Boards,
+		MDNS: p.Discovery.MDNS, Log: b.log,
 	})
 	if err != nil {
 		f.peers.failed(err)
 		return
 	}
-	s.noteFormerID(f.peers.id)
-	f.peers.gossip, f.peers.id, f.peers.trouble = g, s.gossipID(), ""
+	b.noteFormerID(f.peers.id)
+	f.peers.gossip, f.peers.id, f.peers.trouble = g, b.gossipID(), ""
 	f.agree.share(g)
 }
 
-// knowHardware looks at the hardware once more before this board shows itself to
+// rereadHardware looks at the hardware once more before this board shows itself to
 // the others: its network interface may have come later than its agent.
-func (f *fleet) knowHardware(s *board) error {
-	s.readHardware()
-	next := s.record.On(s.hardware)
-	if next.ID == s.record.ID && slices.Equal(next.Fingerprints, s.record.Fingerprints) {
+func (f *fleet) rereadHardware(b *board) error {
+	b.readHardware()
+	next := b.record.On(b.hardware)
+	if next.ID == b.record.ID && slices.Equal(next.Fingerprints, b.record.Fingerprints) {
 		return nil
 	}
-	before := s.record.ID
-	if err := s.dir.Keep(&s.record, next); err != nil {
+	before := b.record.ID
+	if err := b.dir.Keep(&b.record, next); err != nil {
 		return fmt.Errorf("identity of this board: %w", err)
 	}
 	if next.ID == before {
 		return nil
 	}
-	s.log.Info().Str("board", next.ID).Str("before", before).
+	b.log.Info().Str("board", next.ID).Str("before", before).
 		Msg("a network interface appeared: the board ID is now derived from it instead of from the machine-id")
-	return f.agree.reborn(f.founder(s))
+	return f.agree.setLife(f.founder(b))
 }
 
 func (f *fleet) closeGossip(ctx context.Context) error {
@@ -84,19 +84,19 @@ func (f *fleet) closeGossip(ctx context.Context) error {
 }
 
 // badge is what this board tells about itself.
-func (f *fleet) badge(s *board, r *supervisor.Etcd) (discovery.Badge, error) {
-	disk, plan := s.disk, ""
-	disk.Memory, disk.Fixed, disk.Errors = s.storage.Memory, s.storage.Fixed, s.storage.Errors(time.Now())
-	if p := s.state.Plan; p != nil {
+func (f *fleet) badge(b *board, child *supervisor.Etcd) (discovery.Badge, error) {
+	disk, plan := b.disk, ""
+	disk.Memory, disk.Fixed, disk.Errors = b.storage.Memory, b.storage.Fixed, b.storage.Errors(time.Now())
+	if p := b.state.Plan; p != nil {
 		plan = p.Digest()
 	}
-	text, err := bootstrap.EncodeBadge(bootstrap.Badge(s.state, bootstrap.Own{
-		Self: bootstrap.Self{ID: s.gossipID(), Life: s.record.Life, Name: s.host, PeerURL: f.peerURL(),
+	text, err := bootstrap.EncodeBadge(bootstrap.Badge(b.state, bootstrap.Own{
+		Self: bootstrap.Self{ID: b.gossipID(), Life: b.record.Life, Name: b.host, PeerURL: f.peerURL(),
 			ClientURL: f.clientURL()},
-		Seq: s.record.Seq, Version: s.config.Version, Etcd: etcd.Minor(etcd.Version()),
-		Want: s.want(f.profile), Disk: disk, Fits: s.fits(), Measures: measures(s.speed, s.state.Pacing.Own.Trip),
-		Kept: s.record.Pace, Log: r.Applied(), Plan: plan, Was: formerID(s.was, s.state.Plan),
-		Snapshot: f.backups.Newest(s.cluster()), Secret: f.secretFacts(r), Restore: f.lookAtRestoreFile(s),
+		Seq: b.record.Seq, Version: b.config.Version, Etcd: etcd.Minor(etcd.Version()),
+		Want: b.want(f.profile), Disk: disk, Fits: b.fits(), Measures: measures(b.speed, b.state.Pacing.Own.Trip),
+		Kept: b.record.Pace, Log: child.Applied(), Plan: plan, Was: formerID(b.was, b.state.Plan),
+		Snapshot: f.backups.Newest(b.cluster()), Secret: f.secretFacts(child), Restore: f.restoreFileFacts(b),
 	}), discovery.MaxBadge)
 	if err != nil {
 		return discovery.Badge{}, err

@@ -124,7 +124,7 @@ func TestBadge(t *testing.T) {
 }
 
 // shown is this board as the others read it from its badge.
-func (p *parked) shown(t *testing.T) bootstrap.Peer {
+func (p *manualAgent) shown(t *testing.T) bootstrap.Peer {
 	t.Helper()
 	badge, err := p.fleet.badge(&p.board, p.etcd)
 	if err != nil {
@@ -148,7 +148,7 @@ func TestBadgeShowsWhatTheProfileSaysOfThisBoardsVote(t *testing.T) {
 		{`"bo*"`, "board", bootstrap.VoteNever},
 	} {
 		at := loopback(t, 1)[0]
-		p := park(t, t.TempDir(), "one", at, writeProfile(t, profiles.NewOptions{Cluster: "lab", Boards: 3, Voters: 3},
+		p := openManual(t, t.TempDir(), "one", at, writeProfile(t, profiles.NewOptions{Cluster: "lab", Boards: 3, Voters: 3},
 			"mdns: true", "mdns: false", "local_endpoint: 127.0.0.1:2379", `local_endpoint: "off"`,
 			"voters_prefer: []", "voters_prefer: ["+c.prefer+"]", "never_vote: []", "never_vote: ["+c.never+"]"))
 		if p.pass(); p.shown(t).Vote != c.want || p.board.state.Want.Vote != c.want {

@@ -29,8 +29,8 @@ import (
 	"muster/profiles"
 )
 
-// parked is an agent whose loop is turned by hand.
-type parked struct {
+// manualAgent is an agent whose loop is turned by hand.
+type manualAgent struct {
 	*Agent
 	ctx  context.Context
 	said *lines
@@ -38,13 +38,13 @@ type parked struct {
 }
 
 // park opens an agent on the state directory below dir, as Run does.
-func park(t *testing.T, dir, identity string, at netip.Addr, profile string) *parked {
+func openManual(t *testing.T, dir, identity string, at netip.Addr, profile string) *manualAgent {
 	t.Helper()
 	exe, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &parked{said: &lines{}}
+	p := &manualAgent{said: &lines{}}
 	c := Config{StateDir: filepath.Join(dir, "state"), ConfigDir: filepath.Join(dir, "etc"),
 		RunDir: filepath.Join(dir, "run"), Name: "board",
 		Address: at, Identity: identity, Child: []string{exe, "etcd"}, Version: "test",
@@ -86,7 +86,7 @@ func park(t *testing.T, dir, identity string, at netip.Addr, profile string) *pa
 }
 
 // pass is the loop's body.
-func (p *parked) pass() bootstrap.Action {
+func (p *manualAgent) pass() bootstrap.Action {
 	p.ensureFleet(p.ctx)
 	p.board.state = bootstrap.Fold(p.board.state, p.observe(time.Now()))
 	act := bootstrap.Decide(p.board.state)
@@ -96,7 +96,7 @@ func (p *parked) pass() bootstrap.Action {
 }
 
 // rest turns until nothing is set aside any more.
-func (p *parked) rest(t *testing.T) bootstrap.Action {
+func (p *manualAgent) settle(t *testing.T) bootstrap.Action {
 	t.Helper()
 	for range 5 {
 		if act := p.pass(); act.Do != bootstrap.SetAside {
@@ -138,14 +138,14 @@ func startingEtcd(t *testing.T, c etcd.Config) *supervisor.Etcd {
 }
 
 // awaitEtcd passes the child's reports to the supervisor until the condition holds.
-func awaitEtcd(t *testing.T, r *supervisor.Etcd, what string, ok func() bool) {
+func awaitEtcd(t *testing.T, child *supervisor.Etcd, what string, ok func() bool) {
 	t.Helper()
 	for late := time.After(time.Minute); !ok(); {
 		select {
-		case n := <-r.Reports:
-			r.Handle(time.Now(), n)
+		case n := <-child.Reports:
+			child.Handle(time.Now(), n)
 		case <-late:
-			t.Fatalf("never %s; %+v", what, r.Facts(time.Now()))
+			t.Fatalf("never %s; %+v", what, child.Facts(time.Now()))
 		}
 	}
 }

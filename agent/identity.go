@@ -8,62 +8,62 @@ import (
 )
 
 // fits says whether this machine is the one that the identity on disk was made on.
-func (s *board) fits() bootstrap.Match { return bootstrap.Fits(s.state, s.disk.Hardware) }
+func (b *board) fits() bootstrap.Match { return bootstrap.Fits(b.state, b.disk.Hardware) }
 
 // recognised keeps the fingerprints of this machine once it is clear that the identity is its own:
 // the next boot may bring other weak ones.
-func (s *board) recognised() error {
-	if s.disk.Hardware != bootstrap.MatchLikely || s.fits() != bootstrap.MatchSame {
+func (b *board) updateFingerprints() error {
+	if b.disk.Hardware != bootstrap.MatchLikely || b.fits() != bootstrap.MatchSame {
 		return nil
 	}
-	next := s.record
-	next.Fingerprints = s.hardware.Keep(next.Fingerprints)
+	next := b.record
+	next.Fingerprints = b.hardware.Keep(next.Fingerprints)
 	next.Changes++
-	if err := s.dir.Keep(&s.record, next); err != nil {
+	if err := b.dir.Keep(&b.record, next); err != nil {
 		return err
 	}
-	s.disk.Hardware = s.hardware.Matches(next.Fingerprints)
-	s.log.Info().Str("board", next.ID).Msg("this board has another network address since its last start, and no " +
+	b.disk.Hardware = b.hardware.Matches(next.Fingerprints)
+	b.log.Info().Str("board", next.ID).Msg("this board has another network address since its last start, and no " +
 		"other board has its ID: it is the same board")
 	return nil
 }
 
 // claim takes this machine for the one that the identity and the data on disk belong to. Killed
 // between the two writes, the board still holds, and its owner gives the order again.
-func (s *board) claim(o *orders) error {
-	next := s.record
-	next.Fingerprints, next.Origin = slices.Clone(s.hardware.Fingerprints), bootstrap.Origin{}
-	if s.disk.State == bootstrap.DiskMember || s.disk.State == bootstrap.DiskDamaged {
-		if err := s.dir.SignData(next); err != nil {
+func (b *board) claim(o *orders) error {
+	next := b.record
+	next.Fingerprints, next.Origin = slices.Clone(b.hardware.Fingerprints), bootstrap.Origin{}
+	if b.disk.State == bootstrap.DiskMember || b.disk.State == bootstrap.DiskDamaged {
+		if err := b.dir.SignData(next); err != nil {
 			return err
 		}
 	}
-	if err := s.dir.Keep(&s.record, next); err != nil {
+	if err := b.dir.Keep(&b.record, next); err != nil {
 		return err
 	}
 	o.Order = ""
-	s.inspect()
-	s.log.Warn().Str("board", next.ID).Str("member", s.disk.Member).
+	b.inspect()
+	b.log.Warn().Str("board", next.ID).Str("member", b.disk.Member).
 		Msg("its owner claimed the data on this disk for this board")
 	return nil
 }
 
 // gossipID is the ID under which this board gossips: a card that was made on
 // other hardware must not speak in that board's name.
-func (s *board) gossipID() string {
-	if s.fits() == bootstrap.MatchOther && s.hardware.BoardID() != "" {
-		return s.hardware.BoardID()
+func (b *board) gossipID() string {
+	if b.fits() == bootstrap.MatchOther && b.hardware.BoardID() != "" {
+		return b.hardware.BoardID()
 	}
-	return s.record.ID
+	return b.record.ID
 }
 
 // noteFormerID notes an ID under which this board has gossiped before it claimed its present one: the others remember a board
 // of that ID, which never comes back. A copy that spoke for another board does not become that one.
-func (s *board) noteFormerID(id string) {
-	if id == "" || id == s.gossipID() || s.fits() != bootstrap.MatchSame {
+func (b *board) noteFormerID(id string) {
+	if id == "" || id == b.gossipID() || b.fits() != bootstrap.MatchSame {
 		return
 	}
-	s.was = append(slices.DeleteFunc(slices.Clone(s.was), func(o string) bool { return o == id || o == s.gossipID() }),
+	b.was = append(slices.DeleteFunc(slices.Clone(b.was), func(o string) bool { return o == id || o == b.gossipID() }),
 		id)
 }
 

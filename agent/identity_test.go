@@ -28,8 +28,8 @@ func TestClaimKeepsEverythingButTheHardware(t *testing.T) {
 	l := losses()["copied"]
 	for _, cut := range []string{"", "etcd/owner.json", "board.json"} {
 		dir := t.TempDir()
-		holder(t, dir, profile, l)
-		p := park(t, dir, l.identity, at, profile)
+		dirWithData(t, dir, profile, l)
+		p := openManual(t, dir, l.identity, at, profile)
 		p.pass()
 		before := onDisk(t, p.board.dir)
 		if p.board.state.Disk.Hardware != bootstrap.MatchOther {
@@ -43,7 +43,7 @@ func TestClaimKeepsEverythingButTheHardware(t *testing.T) {
 			}
 			undo()
 			p.end()
-			p = park(t, dir, l.identity, at, profile)
+			p = openManual(t, dir, l.identity, at, profile)
 			if act := p.pass(); act.Row != bootstrap.Clone || !slices.Equal(onDisk(t, p.board.dir).Fingerprints,
 				before.Fingerprints) {
 				t.Fatalf("cut at %s: %s, %+v", cut, act.Row, onDisk(t, p.board.dir))
@@ -51,7 +51,7 @@ func TestClaimKeepsEverythingButTheHardware(t *testing.T) {
 		}
 		p.act(p.ctx, claim)
 		p.end()
-		p = park(t, dir, l.identity, at, profile)
+		p = openManual(t, dir, l.identity, at, profile)
 		act, after := p.pass(), onDisk(t, p.board.dir)
 		if act.Row == bootstrap.Clone || p.board.disk.Hardware != bootstrap.MatchSame ||
 			p.board.disk.Signature != bootstrap.MatchSame {
@@ -73,8 +73,8 @@ func TestClaimKeepsEverythingButTheHardware(t *testing.T) {
 func TestClaimSignsDataWithoutASignature(t *testing.T) {
 	at := loopback(t, 1)[0]
 	profile, dir := loopbackProfile(t, 3, 3, at), t.TempDir()
-	holder(t, dir, profile, losses()["removed"])
-	p := park(t, dir, "one", at, profile)
+	dirWithData(t, dir, profile, losses()["removed"])
+	p := openManual(t, dir, "one", at, profile)
 	if err := os.Remove(p.board.dir.Path("etcd", "owner.json")); err != nil {
 		t.Fatal(err)
 	}
@@ -111,18 +111,18 @@ func TestNewAddressAtEachBootIsTheSameBoard(t *testing.T) {
 		if a.board.disk.Hardware != bootstrap.MatchLikely {
 			t.Fatalf("address %s: %v", drawn, a.board.disk.Hardware)
 		}
-		if err := a.board.recognised(); err != nil || a.board.disk.Hardware != bootstrap.MatchLikely ||
+		if err := a.board.updateFingerprints(); err != nil || a.board.disk.Hardware != bootstrap.MatchLikely ||
 			a.board.gossipID() != "a" {
 			t.Errorf("before others were looked for: %v, %v, it gossips as %s", err, a.board.disk.Hardware,
 				a.board.gossipID())
 		}
 		if a.board.state.Disk.Hardware = bootstrap.MatchOther; a.board.gossipID() != hw.BoardID() ||
-			a.board.recognised() != nil ||
+			a.board.updateFingerprints() != nil ||
 			!slices.Equal(onDisk(t, s).Fingerprints, first.Fingerprints) {
 			t.Errorf("another board has its ID: it gossips as %s, and keeps %+v", a.board.gossipID(), onDisk(t, s))
 		}
 		a.board.state.Disk.Hardware = bootstrap.MatchSame
-		if err := a.board.recognised(); err != nil || a.board.disk.Hardware != bootstrap.MatchSame ||
+		if err := a.board.updateFingerprints(); err != nil || a.board.disk.Hardware != bootstrap.MatchSame ||
 			!slices.Equal(onDisk(t, s).Fingerprints, hw.Fingerprints) {
 			t.Errorf("recognised: %v, %v, %+v", err, a.board.disk.Hardware, onDisk(t, s))
 		}
@@ -166,8 +166,8 @@ func TestClaimWaitsUntilOthersWereLookedFor(t *testing.T) {
 func TestCopyThatIsRecognisedLateSpeaksForItself(t *testing.T) {
 	at := loopback(t, 1)[0]
 	profile, dir := loopbackProfile(t, 3, 3, at), t.TempDir()
-	holder(t, dir, profile, losses()["copied"])
-	p := park(t, dir, "another", at, profile)
+	dirWithData(t, dir, profile, losses()["copied"])
+	p := openManual(t, dir, "another", at, profile)
 	p.board.record.Fingerprints = []hardware.Fingerprint{{Kind: hardware.KindMAC, Value: "1"}}
 	p.board.inspect()
 	if act := p.pass(); p.board.disk.Hardware != bootstrap.MatchUnknown || act.Do != bootstrap.Wait {

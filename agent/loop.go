@@ -11,14 +11,14 @@ import (
 
 // How long the loop sleeps at most if no event wakes it. Looks cost more in large fleets, so they are rarer there.
 const (
-	idle     = time.Second
-	idleMost = 5 * time.Second
+	idle    = time.Second
+	maxIdle = 5 * time.Second
 )
 
 // loop observes, folds, decides and acts until the agent is over, which it is
 // soon after down is closed.
 func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
-	beat := idleMost
+	beat := maxIdle
 	if every, err := systemd.WatchdogEvery(); err == nil && every > 0 {
 		beat = min(beat, every)
 	}
@@ -32,19 +32,19 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		}
 		a.recoverByProfile(ctx)
 		action := bootstrap.Decide(a.board.state)
-		a.board.tellSystemd(action)
+		a.board.notifySystemd(action)
 		a.reports.decided(action, a.board.state.Warnings)
 		a.board.state = a.board.state.Note(action)
-		a.reports.plays(bootstrap.Role(a.board.state))
+		a.reports.roleChanged(bootstrap.Role(a.board.state))
 		a.publish(action)
-		a.reports.saw(a.server.Current())
+		a.reports.logFleetEvents(a.server.Current())
 		a.act(ctx, action)
 		if a.restart.due(now) {
 			return
 		}
 		sleep := min(beat, idle)
-		if down != nil && a.atRest(action) {
-			sleep = min(beat, idleAmong(len(a.board.state.Peers)))
+		if down != nil && a.isSteady(action) {
+			sleep = min(beat, idleInterval(len(a.board.state.Peers)))
 		}
 		if action.Again > 0 {
 			sleep = min(sleep, action.Again)
@@ -52,8 +52,8 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		if a.board.state.Plan == nil && a.fleet != nil && a.fleet.agree.machine.Chosen() != nil {
 			sleep = 0 // the action itself brought the plan: a fleet of one needs nobody else
 		}
-		if a.sleep(ctx, down, sleep, rest(time.Since(now), len(a.board.state.Peers))) {
-			if a.restart.goDown(time.Now(), a.board.config.Patience) {
+		if a.sleep(ctx, down, sleep, debounceTime(time.Since(now), len(a.board.state.Peers))) {
+			if a.restart.beginShutdown(time.Now(), a.board.config.Patience) {
 				return
 			}
 			down = nil
@@ -62,14 +62,14 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 }
 
 // sleep waits for whatever may change a decision, after rest also for gossip's news. It is true when down is closed.
-func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, rest time.Duration) bool {
-	timer, rested := time.NewTimer(d), time.NewTimer(rest)
+func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, debounce time.Duration) bool {
+	timer, debounced := time.NewTimer(d), time.NewTimer(debounce)
 	defer timer.Stop()
-	defer rested.Stop()
+	defer debounced.Stop()
 	news, gossip := a.fleet.news(), (<-chan struct{})(nil)
 	for {
 		select {
-		case <-rested.C:
+		case <-debounced.C:
 			gossip = news.gossip
 			continue
 		case <-down:
@@ -130,21 +130,21 @@ func (a *Agent) publish(act bootstrap.Action) {
 	a.server.Publish(v)
 }
 
-// atRest reports whether nothing is under way that only the next look carries on.
-func (a *Agent) atRest(act bootstrap.Action) bool {
+// isSteady reports whether nothing is under way that only the next look carries on.
+func (a *Agent) isSteady(act bootstrap.Action) bool {
 	asked, _ := bootstrap.SecretSource(a.board.state)
 	return act.Do == bootstrap.Wait && (act.Row == bootstrap.Restart || act.Row == bootstrap.JoinStandby) &&
 		asked == "" && len(a.orders.early) == 0 && a.fleet != nil && !a.fleet.missing
 }
 
-// idleAmong is the longest sleep beside so many other boards.
-func idleAmong(others int) time.Duration {
-	return min(max(idle, idle*time.Duration(others)/10), idleMost)
+// idleInterval is the longest sleep beside so many other boards.
+func idleInterval(others int) time.Duration {
+	return min(max(idle, idle*time.Duration(others)/10), maxIdle)
 }
 
 // rest is how long a board passes over what gossip has to tell, after a look that took so long. A fleet of 50 that
 // starts has news a thousand times a second, and each look costs more the more boards there are: without a rest the
 // looks take the time that the boards need for what they are about.
-func rest(took time.Duration, others int) time.Duration {
+func debounceTime(took time.Duration, others int) time.Duration {
 	return min(took*time.Duration(others/10), time.Second)
 }

@@ -17,7 +17,7 @@ func TestRestGrowsWithTheFleet(t *testing.T) {
 		{3, time.Second, 0}, {9, time.Second, 0}, {49, time.Millisecond, 4 * time.Millisecond},
 		{199, time.Second, time.Second},
 	} {
-		if got := rest(c.took, c.others); got != c.want {
+		if got := debounceTime(c.took, c.others); got != c.want {
 			t.Errorf("%d other boards, after a look of %v: %v, want %v", c.others, c.took, got, c.want)
 		}
 	}
@@ -25,8 +25,8 @@ func TestRestGrowsWithTheFleet(t *testing.T) {
 
 // TestLargeFleetsLookLessOften: small ones once a second, and none less than every five.
 func TestLargeFleetsLookLessOften(t *testing.T) {
-	for others, want := range map[int]time.Duration{0: idle, 10: idle, 19: 1900 * time.Millisecond, 199: idleMost} {
-		if got := idleAmong(others); got != want {
+	for others, want := range map[int]time.Duration{0: idle, 10: idle, 19: 1900 * time.Millisecond, 199: maxIdle} {
+		if got := idleInterval(others); got != want {
 			t.Errorf("beside %d boards: %v, want %v", others, got, want)
 		}
 	}
@@ -49,7 +49,7 @@ func TestPendingWorkIsCheckedSoon(t *testing.T) {
 		"a member is missing":       {waits, func(a *Agent) { a.fleet.missing = true }, false},
 	} {
 		a := &Agent{fleet: &fleet{}}
-		if c.edit(a); a.atRest(c.act) != c.want {
+		if c.edit(a); a.isSteady(c.act) != c.want {
 			t.Errorf("%s: at rest is %v", name, !c.want)
 		}
 	}

@@ -22,7 +22,7 @@ const retryDelay = 200 * time.Millisecond
 const settleTime = time.Second
 
 // errListChanged says that the quorum lists other members by now than those on
-// which a decision rested. It is decided again.
+// which a decision debounced. It is decided again.
 var errListChanged = errors.New("the member list has changed meanwhile")
 
 // memberChanger carries out what goes through the quorum: a member that just died takes seconds to be found out.
@@ -35,31 +35,31 @@ type memberChanger struct {
 	refusal  refusal
 }
 
-// justDid reports whether it is too early for this.
-func (o *memberChanger) justDid(act bootstrap.Action, now time.Time) bool {
-	if now.Sub(o.failedAt) < retryDelay {
+// tooSoon reports whether it is too early for this.
+func (c *memberChanger) tooSoon(act bootstrap.Action, now time.Time) bool {
+	if now.Sub(c.failedAt) < retryDelay {
 		return true
 	}
-	return now.Sub(o.lastAt) < settleTime && sameChange(act, o.last)
+	return now.Sub(c.lastAt) < settleTime && sameChange(act, c.last)
 }
 
 // outcome is what came of one operation.
 type outcome struct {
-	action bootstrap.Action
-	seat   bootstrap.Seat   // Add: the seat
-	turn   time.Duration    // TakeTurn: how long it is this board's, counted from before the change
-	idle   bool             // ReleaseTurn: there was nothing to give back
-	list   *etcd.MemberList // as the quorum said afterwards; nil if that is not known
-	at     time.Time        // from before it was asked
-	from   time.Time        // from before the change
-	err    error
+	action  bootstrap.Action
+	seat    bootstrap.Seat   // Add: the seat
+	lockTTL time.Duration    // TakeTurn: how long it is this board's, counted from before the change
+	idle    bool             // ReleaseTurn: there was nothing to give back
+	list    *etcd.MemberList // as the quorum said afterwards; nil if that is not known
+	at      time.Time        // from before it was asked
+	from    time.Time        // from before the change
+	err     error
 
 	warning string // of the archive: what the owner should know
 }
 
-// throughQuorum begins an action that the quorum carries out.
-func (a *Agent) throughQuorum(ctx context.Context, act bootstrap.Action) {
-	if a.changer.justDid(act, a.board.state.Now) {
+// startQuorumChange begins an action that the quorum carries out.
+func (a *Agent) startQuorumChange(ctx context.Context, act bootstrap.Action) {
+	if a.changer.tooSoon(act, a.board.state.Now) {
 		return
 	}
 	t := a.fleet.monitor.Target()
@@ -70,7 +70,7 @@ func (a *Agent) throughQuorum(ctx context.Context, act bootstrap.Action) {
 	}
 }
 
-// changeMembership makes sure that the quorum lists what the decision rested on, makes the
+// changeMembership makes sure that the quorum lists what the decision debounced on, makes the
 // one change, and reads the list again.
 func changeMembership(ctx context.Context, t monitor.Target, act bootstrap.Action) (out outcome) {
 	out.action = act
@@ -122,8 +122,8 @@ func (a *Agent) handleChangeResult(out outcome) {
 		a.changer.failedAt = time.Now()
 	}
 	a.changer.refusal.note(out, time.Now())
-	a.restart.lock = a.restart.lock.After(act.Do, time.Now(), out.from.Add(out.turn), out.err)
-	if notYet(out.err) {
+	a.restart.lock = a.restart.lock.After(act.Do, time.Now(), out.from.Add(out.lockTTL), out.err)
+	if isTransient(out.err) {
 		// The same decision follows for as long as it is right.
 		return
 	}
@@ -155,8 +155,8 @@ func (a *Agent) handleChangeResult(out outcome) {
 	e.Msg(effectOf(act.Do).done)
 }
 
-// notYet reports whether an error passes by itself within moments and is no news.
-func notYet(err error) bool {
+// isTransient reports whether an error passes by itself within moments and is no news.
+func isTransient(err error) bool {
 	for _, passing := range []error{errListChanged, etcd.ErrUnhealthy, etcd.ErrNotInSync, etcd.ErrTooManyLearners,
 		etcd.ErrPeerURLTaken, etcd.ErrNotLeader, bootstrap.ErrTurnTaken, bootstrap.ErrNoTurns} {
 		if errors.Is(err, passing) {
@@ -225,9 +225,9 @@ func unfence(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.Membe
 	return c.Unfence(ctx)
 }
 
-// refusedFor is how long etcd must refuse one change before it is told: most refusals
+// refusalWarnAfter is how long etcd must refuse one change before it is told: most refusals
 // pass within moments, and are no news.
-const refusedFor = 10 * time.Second
+const refusalWarnAfter = 10 * time.Second
 
 // refusal is that etcd keeps refusing one change. The zero value means that it does not.
 type refusal struct {
@@ -249,7 +249,7 @@ func (r *refusal) note(out outcome, now time.Time) {
 	if !sameChange(r.action, out.action) {
 		*r = refusal{action: out.action, since: now}
 	}
-	r.why = about(out.action) + why
+	r.why = changeSubject(out.action) + why
 }
 
 // decided forgets a refusal when something else is to be done.
@@ -260,8 +260,8 @@ func (r *refusal) decided(act bootstrap.Action) {
 }
 
 // told is what an owner should know of it by now, "" if nothing.
-func (r *refusal) told(now time.Time) string {
-	if r.since.IsZero() || now.Sub(r.since) < refusedFor {
+func (r *refusal) warning(now time.Time) string {
+	if r.since.IsZero() || now.Sub(r.since) < refusalWarnAfter {
 		return ""
 	}
 	return r.why
@@ -290,7 +290,7 @@ func refusalText(err error) string {
 }
 
 // about names the member or board that a change is about.
-func about(act bootstrap.Action) string {
+func changeSubject(act bootstrap.Action) string {
 	if act.Do == bootstrap.Add {
 		return "the board at " + act.PeerURL + ": "
 	}

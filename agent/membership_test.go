@@ -27,7 +27,7 @@ func TestOneOperationAtATime(t *testing.T) {
 	ran, release := make(chan string, 3), make(chan struct{})
 	begin := func(name string) {
 		o.begin(t.Context(), func(ctx context.Context) outcome {
-			if at, ok := ctx.Deadline(); !ok || time.Until(at) > operationLimit {
+			if at, ok := ctx.Deadline(); !ok || time.Until(at) > operationTimeout {
 				t.Errorf("%s is not bounded", name)
 			}
 			ran <- name
@@ -232,7 +232,7 @@ func TestChangedListStopsAnOperation(t *testing.T) {
 		":3380", 1)}
 	update.Members = []bootstrap.Member{{ID: q.own, PeerURL: "http://10.0.0.1:2380"}}
 	out := changeMembership(t.Context(), q.target, update)
-	if !errors.Is(out.err, errListChanged) || !notYet(out.err) || out.list == nil ||
+	if !errors.Is(out.err, errListChanged) || !isTransient(out.err) || out.list == nil ||
 		!monitor.SameMembers(out.list.Members, first.Members) || out.at.Before(begun) {
 		t.Errorf("on a list that is not the quorum's: %+v", out)
 	}
@@ -259,12 +259,12 @@ func TestOperate(t *testing.T) {
 		t.Fatalf("%+v", out)
 	}
 	seat := out.seat.Member
-	if out := q.do(t, bootstrap.Action{Do: bootstrap.Promote, Target: seat}); !notYet(out.err) {
+	if out := q.do(t, bootstrap.Action{Do: bootstrap.Promote, Target: seat}); !isTransient(out.err) {
 		t.Errorf("a learner that never ran is promoted: %+v", out)
 	}
 	// The learner stands where this member belongs.
 	move := bootstrap.Action{Do: bootstrap.Update, Target: q.own, PeerURL: elsewhere}
-	if out := q.do(t, move); !errors.Is(out.err, etcd.ErrPeerURLTaken) || !notYet(out.err) ||
+	if out := q.do(t, move); !errors.Is(out.err, etcd.ErrPeerURLTaken) || !isTransient(out.err) ||
 		q.url(out.list) != q.conf.PeerURL {
 		t.Errorf("%+v, want the member where it was", out)
 	}
@@ -329,11 +329,11 @@ func TestRefusalIsToldWhenItLasts(t *testing.T) {
 	} {
 		var r refusal
 		r.note(outcome{action: remove, err: unhealthy}, start)
-		if got := r.told(start.Add(refusedFor - time.Second)); got != "" {
+		if got := r.warning(start.Add(refusalWarnAfter - time.Second)); got != "" {
 			t.Errorf("%s: told at once: %q", row.name, got)
 		}
 		row.then(&r)
-		got := r.told(start.Add(refusedFor + 2*time.Second))
+		got := r.warning(start.Add(refusalWarnAfter + 2*time.Second))
 		if (got != "") != row.want || row.want && (!strings.Contains(got, "pi-02") ||
 			!strings.Contains(got, "cost the quorum")) {
 			t.Errorf("%s: %q, want it told: %v", row.name, got, row.want)
@@ -344,7 +344,7 @@ func TestRefusalIsToldWhenItLasts(t *testing.T) {
 func TestRefusedWords(t *testing.T) {
 	for _, err := range []error{etcd.ErrUnhealthy, etcd.ErrNotInSync, etcd.ErrTooManyLearners, etcd.ErrPeerURLTaken,
 		etcd.ErrNotLeader} {
-		if refusalText(fmt.Errorf("promote: %w", err)) == "" || !notYet(err) {
+		if refusalText(fmt.Errorf("promote: %w", err)) == "" || !isTransient(err) {
 			t.Errorf("%v has no words", err)
 		}
 	}
@@ -355,7 +355,7 @@ func TestRefusedWords(t *testing.T) {
 		}
 	}
 	add := bootstrap.Action{Do: bootstrap.Add, PeerURL: "https://10.0.0.4:2380"}
-	if got := about(add); !strings.Contains(got, "10.0.0.4") {
+	if got := changeSubject(add); !strings.Contains(got, "10.0.0.4") {
 		t.Errorf("about %q", got)
 	}
 }
@@ -372,7 +372,7 @@ func TestRefusalReachesTheObservation(t *testing.T) {
 	if got := a.observe(now).Refused; got != "" {
 		t.Errorf("at once: %q", got)
 	}
-	if got := a.observe(now.Add(refusedFor)).Refused; !strings.Contains(got, "m2: the learner lacks") {
+	if got := a.observe(now.Add(refusalWarnAfter)).Refused; !strings.Contains(got, "m2: the learner lacks") {
 		t.Errorf("after a while: %q", got)
 	}
 	if said.String() != "" {

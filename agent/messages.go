@@ -100,7 +100,7 @@ const maxQuestions = 4
 type questions []api.Question
 
 // ask passes an owner's question on to all living boards, or an order to one. f is nil without a profile.
-func (c *questions) ask(f *fleet, q api.Question) {
+func (qs *questions) ask(f *fleet, q api.Question) {
 	boards := []string{}
 	if f != nil && f.peers.gossip != nil {
 		for _, p := range f.peers.gossip.Peers() {
@@ -111,13 +111,13 @@ func (c *questions) ask(f *fleet, q api.Question) {
 			}
 		}
 	}
-	*c = append((*c)[max(len(*c)+1-maxQuestions, 0):], q)
+	*qs = append((*qs)[max(len(*qs)+1-maxQuestions, 0):], q)
 	q.Asked <- boards
 }
 
 // answered hands a board's answer to whoever waits for it.
-func (c questions) answered(from string, m consultMessage) {
-	for _, q := range c {
+func (qs questions) answered(from string, m consultMessage) {
+	for _, q := range qs {
 		if q.Number == m.Number && m.Refusal != nil && q.To == from {
 			q.Answer(*m.Refusal)
 		}
@@ -190,8 +190,8 @@ func printable(content any) any {
 	return content
 }
 
-// newerTold outlasts the half minute after which boards exchange their state again.
-const newerTold = 2 * time.Minute
+// newerWarningTTL outlasts the half minute after which boards exchange their state again.
+const newerWarningTTL = 2 * time.Minute
 
 // newerMessage is a message that was ignored because of its format.
 type newerMessage struct {
@@ -202,7 +202,7 @@ type newerMessage struct {
 
 // warning tells of the message for a while, or is "".
 func (m newerMessage) warning(now time.Time) string {
-	if m.why == nil || now.Sub(m.at) > newerTold {
+	if m.why == nil || now.Sub(m.at) > newerWarningTTL {
 		return ""
 	}
 	return fmt.Sprintf("messages of board %s are ignored because they were %v; install the same version on this board",

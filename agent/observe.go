@@ -24,7 +24,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 		Etcd: a.etcd.Facts(now),
 	}
 	if !a.etcd.Alive() {
-		a.board.wear = a.board.wear.alone(now, etcd.Written())
+		a.board.wear = a.board.wear.countHourly(now, etcd.Written())
 	}
 	a.board.recheckDisk(now, a.etcd.Alive())
 	if a.board.disk.Hardware != bootstrap.MatchSame {
@@ -33,7 +33,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 		a.board.disk.Hardware = a.board.hardware.Matches(a.board.record.Fingerprints)
 	}
 	o.Local = a.localWarnings()
-	o.Failed, o.Refused = a.reports.failure, a.changer.refusal.told(now)
+	o.Failed, o.Refused = a.reports.failure, a.changer.refusal.warning(now)
 	o.Disk = a.board.disk
 	o.Disk.Past = a.board.record.Past
 	o.Disk.Memory, o.Disk.Fixed = a.board.storage.Memory, a.board.storage.Fixed
@@ -55,27 +55,27 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 }
 
 // observe adds what this board knows of its fleet, and of its place in it.
-func (f *fleet) observe(o *bootstrap.Observation, s *board, r *supervisor.Etcd) {
+func (f *fleet) observe(o *bootstrap.Observation, b *board, child *supervisor.Etcd) {
 	o.Self.PeerURL, o.Self.ClientURL, o.Self.Trouble = f.peerURL(), f.clientURL(), f.peers.trouble
 	o.Self.Address = addressText(f.address.ip)
 	if f.address.lacks != nil {
 		o.Self.Lacks, o.Self.Remedy = f.address.lacks.Why, f.address.lacks.Help
 	}
-	o.RestoreFile = f.lookAtRestoreFile(s)
+	o.RestoreFile = f.restoreFileFacts(b)
 	o.Plan, o.Founding = f.agree.machine.Chosen(), f.agree.status()
 	if o.Failed == "" {
 		o.Failed = f.agree.failure
 	}
-	o.Secret, o.Blocked = f.secretFacts(r), slices.Clone(f.ports.Blocked())
+	o.Secret, o.Blocked = f.secretFacts(child), slices.Clone(f.ports.Blocked())
 	if f.peers.gossip != nil {
 		f.peers.observe(o, f.profile.Cluster, f.rotator.Gossip())
 	}
-	o.Pacing = f.timingFacts(s, r, o.Peers)
+	o.Pacing = f.timingFacts(b, child, o.Peers)
 	read := f.monitor.Read()
 	o.Cluster = bootstrap.Cluster{AsOf: read.ListAt, ID: read.ClusterID, Members: members(read.Members),
 		Keys: read.Keys, Fenced: read.Fenced}
 	o.TellApart()
-	if r.Ready() && !read.LocalAt.IsZero() {
+	if child.Ready() && !read.LocalAt.IsZero() {
 		o.Etcd.Quorum = bootstrap.QuorumLost
 		if read.Local.Leader != "" {
 			o.Etcd.Quorum = bootstrap.QuorumHeld

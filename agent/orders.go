@@ -96,15 +96,15 @@ func (a *Agent) recordIntent(_ context.Context, act bootstrap.Action) error {
 }
 
 // rejoin lets a board that has left take a seat again.
-func (s *board) rejoin() (why string) {
-	if s.record.Intent.Do != bootstrap.IntentLeft {
+func (b *board) rejoin() (why string) {
+	if b.record.Intent.Do != bootstrap.IntentLeft {
 		return ""
 	}
-	next := s.record
+	next := b.record
 	next.Intent = bootstrap.Intent{}
-	if err := s.dir.Keep(&s.record, next); err != nil {
+	if err := b.dir.Keep(&b.record, next); err != nil {
 		return err.Error()
 	}
-	s.log.Info().Msg("this board takes part again")
+	b.log.Info().Msg("this board takes part again")
 	return ""
 }

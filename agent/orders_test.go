@@ -28,7 +28,7 @@ func refused(t *testing.T, what string, err error, why string) {
 
 func TestOrdersThatWouldCostTheClusterAreRefused(t *testing.T) {
 	at := loopback(t, 1)
-	r := power(t, t.TempDir(), "one", at[0], loopbackProfile(t, 1, 1, at[0]))
+	r := startAgent(t, t.TempDir(), "one", at[0], loopbackProfile(t, 1, 1, at[0]))
 	voter := func(s control.Status) bool { return *s.Cluster.Quorum && s.Board.Role == "voter" }
 	before := r.status(t, "a cluster of one", voter)
 	refused(t, "leave", r.client.Leave(t.Context()), "the only voter")
@@ -43,7 +43,7 @@ func TestOrdersThatWouldCostTheClusterAreRefused(t *testing.T) {
 
 func TestEmptyBoardLeavesUntilItIsRestarted(t *testing.T) {
 	at, dir := loopback(t, 1), t.TempDir()
-	r := power(t, dir, "one", at[0], "")
+	r := startAgent(t, dir, "one", at[0], "")
 	r.status(t, "idle", inState("idle/no-profile"))
 	refused(t, "leave", r.client.Leave(t.Context()), "no profile")
 	refused(t, "yield", r.client.Yield(t.Context()), "no profile")
@@ -74,7 +74,7 @@ func TestEmptyBoardLeavesUntilItIsRestarted(t *testing.T) {
 	if err := r.client.Leave(t.Context()); !errors.Is(err, control.ErrNoAgent) {
 		t.Errorf("with no agent: %v", err)
 	}
-	again := power(t, dir, "one", at[0], "")
+	again := startAgent(t, dir, "one", at[0], "")
 	again.status(t, "still out: a start says nothing", inState("leave"))
 	if err := again.client.Join(t.Context()); err != nil {
 		t.Fatal(err)
@@ -152,7 +152,7 @@ func TestPledgeTakesTheOrder(t *testing.T) {
 
 func TestBacklogRefusesClaimAndExpel(t *testing.T) {
 	at := loopback(t, 1)[0]
-	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 3, 3, at))
+	p := openManual(t, t.TempDir(), "one", at, loopbackProfile(t, 3, 3, at))
 	p.pass()
 	p.board.state.Here, p.board.state.Backlog = p.board.state.Now.Add(-10*time.Second), true
 	for _, what := range []bootstrap.Order{bootstrap.OrderClaim, bootstrap.OrderExpel} {
@@ -168,7 +168,7 @@ func TestBacklogRefusesClaimAndExpel(t *testing.T) {
 // has a way out.
 func TestLoneFencedClusterCanBeYielded(t *testing.T) {
 	at := loopback(t, 1)
-	r := power(t, t.TempDir(), "one", at[0], loopbackProfile(t, 1, 1, at[0]))
+	r := startAgent(t, t.TempDir(), "one", at[0], loopbackProfile(t, 1, 1, at[0]))
 	before := r.status(t, "a cluster of one", func(s control.Status) bool {
 		return *s.Cluster.Quorum && s.Board.Role == "voter"
 	})

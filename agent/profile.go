@@ -33,83 +33,83 @@ type profileFile struct {
 	checkAt   time.Time
 	fellBack  bool              // the board was started with the remembered profile
 	kept      *profiles.Profile // the profile that was last remembered
-	keepFault string            // why that failed, to log it once
+	saveError string            // why that failed, to log it once
 }
 
 // load reads the profile; it is true if a usable one came. A file that appears
 // is seen at once.
-func (f *profileFile) load(now time.Time) bool {
-	if f.profile != nil || now.Before(f.retryAt) {
+func (pf *profileFile) load(now time.Time) bool {
+	if pf.profile != nil || now.Before(pf.retryAt) {
 		return false
 	}
-	note, noteErr := placing.ReadBootNote(filepath.Dir(f.path))
-	if f.boot = note.Warning(); noteErr != nil {
-		f.boot = "what came of the profile on the boot partition is not known: " + noteErr.Error()
+	note, noteErr := placing.ReadBootNote(filepath.Dir(pf.path))
+	if pf.boot = note.Warning(); noteErr != nil {
+		pf.boot = "what came of the profile on the boot partition is not known: " + noteErr.Error()
 	}
-	e, err := placing.InEffect(f.path, f.state)
-	if errors.Is(err, fs.ErrNotExist) && !wholefile.Exists(f.path) {
-		f.problem = note.Refused
+	e, err := placing.InEffect(pf.path, pf.state)
+	if errors.Is(err, fs.ErrNotExist) && !wholefile.Exists(pf.path) {
+		pf.problem = note.Refused
 		return false
 	}
 	if err != nil {
-		f.refuse(now, fmt.Errorf("the profile cannot be used: %w", err))
+		pf.refuse(now, fmt.Errorf("the profile cannot be used: %w", err))
 		return false
 	}
-	f.profile, f.problem, f.fellBack, f.checkAt = e.Profile, "", e.Remembered, time.Time{}
+	pf.profile, pf.problem, pf.fellBack, pf.checkAt = e.Profile, "", e.Remembered, time.Time{}
 	return true
 }
 
 // refuse says why there is no usable profile after all.
-func (f *profileFile) refuse(now time.Time, why error) {
-	f.profile, f.problem, f.retryAt = nil, why.Error(), now.Add(profileRetry)
+func (pf *profileFile) refuse(now time.Time, why error) {
+	pf.profile, pf.problem, pf.retryAt = nil, why.Error(), now.Add(profileRetry)
 }
 
 // again lets the profile be read again.
-func (f *profileFile) again() { f.profile, f.retryAt = nil, time.Time{} }
+func (pf *profileFile) reset() { pf.profile, pf.retryAt = nil, time.Time{} }
 
 // watch remembers the profile in force for the next start, and rechecks the installed one every profileRetry.
-func (f *profileFile) watch(now time.Time, s *board, inForce *profiles.Profile) {
-	due := !now.Before(f.checkAt)
+func (pf *profileFile) watch(now time.Time, b *board, active *profiles.Profile) {
+	due := !now.Before(pf.checkAt)
 	if due {
-		f.checkAt = now.Add(profileRetry)
+		pf.checkAt = now.Add(profileRetry)
 	}
-	if !s.record.InFleet() {
+	if !b.record.InFleet() {
 		if due {
-			f.kept, f.warning = nil, bootstrap.Warning{}
-			f.noteKeeping(s, s.dir.ForgetProfile())
+			pf.kept, pf.warning = nil, bootstrap.Warning{}
+			pf.logSaveError(b, b.dir.ForgetProfile())
 		}
 		return
 	}
-	if due || f.kept != inForce {
-		f.kept = inForce
-		f.noteKeeping(s, s.dir.KeepProfile(inForce))
+	if due || pf.kept != active {
+		pf.kept = active
+		pf.logSaveError(b, b.dir.KeepProfile(active))
 	}
 	if due {
-		f.warning = f.check(inForce)
+		pf.warning = pf.check(active)
 	}
 }
 
-func (f *profileFile) noteKeeping(s *board, err error) {
-	before := f.keepFault
-	if f.keepFault = ""; err != nil {
-		f.keepFault = err.Error()
+func (pf *profileFile) logSaveError(b *board, err error) {
+	before := pf.saveError
+	if pf.saveError = ""; err != nil {
+		pf.saveError = err.Error()
 	}
-	if f.keepFault != before && err != nil {
-		s.log.Warn().Err(err).Msg("the remembered profile is not up to date; it will be retried")
+	if pf.saveError != before && err != nil {
+		b.log.Warn().Err(err).Msg("the remembered profile is not up to date; it will be retried")
 	}
 }
 
-// check finds what is wrong with the installed profile of a board that runs with inForce.
-func (f *profileFile) check(inForce *profiles.Profile) bootstrap.Warning {
+// check finds what is wrong with the installed profile of a board that runs with active.
+func (pf *profileFile) check(active *profiles.Profile) bootstrap.Warning {
 	w := bootstrap.Warning{Name: "profile/unusable", What: "this board does not use its installed profile"}
-	switch e, err := placing.InEffect(f.path, f.state); {
+	switch e, err := placing.InEffect(pf.path, pf.state); {
 	case err != nil:
 		w.Text = "the profile cannot be used, and this board will not start again without one; " +
-			"`agent profile check " + quote.Shell(f.path) + "` tells why"
+			"`agent profile check " + quote.Shell(pf.path) + "` tells why"
 	case e.Remembered:
 		w.Text = e.Warning
-	case f.fellBack && !e.Profile.With(inForce.Secret).Equal(inForce):
-		w.Text = f.path + " can be used again, and differs from the profile that this board runs with; " +
+	case pf.fellBack && !e.Profile.With(active.Secret).Equal(active):
+		w.Text = pf.path + " can be used again, and differs from the profile that this board runs with; " +
 			"`agent service restart` applies it"
 	case e.Warning != "":
 		w = bootstrap.Warning{Name: "profile/unknown-key", What: "the profile has an unknown key", Text: e.Warning}
@@ -120,12 +120,12 @@ func (f *profileFile) check(inForce *profiles.Profile) bootstrap.Warning {
 }
 
 // want is a profile as the decision takes it, and what it says of this board.
-func (s *board) want(p *profiles.Profile) bootstrap.Want {
+func (b *board) want(p *profiles.Profile) bootstrap.Want {
 	vote := bootstrap.VoteAny
 	switch {
-	case profiles.Names(p.NeverVote, s.host, s.record.ID):
+	case profiles.Names(p.NeverVote, b.host, b.record.ID):
 		vote = bootstrap.VoteNever
-	case profiles.Names(p.VotersPrefer, s.host, s.record.ID):
+	case profiles.Names(p.VotersPrefer, b.host, b.record.ID):
 		vote = bootstrap.VoteRather
 	}
 	return bootstrap.Want{Vote: vote, Preferences: p.Preferences(), Cluster: p.Cluster, Boards: p.Boards,

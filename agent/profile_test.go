@@ -42,7 +42,7 @@ func TestProfileFileIsReadWhenItComes(t *testing.T) {
 
 func TestNoteOfTheBootPartitionIsShown(t *testing.T) {
 	at := loopback(t, 1)
-	r := power(t, t.TempDir(), "alone", at[0], "")
+	r := startAgent(t, t.TempDir(), "alone", at[0], "")
 	root := t.TempDir()
 	bad := placing.BootPaths(root)[0]
 	text := "cluster: lab\nsecret: " + loadProfile(t, loopbackProfile(t, 1, 1, at[0])).Secret.Reveal() +

@@ -21,10 +21,10 @@ func raftTiming(e profiles.Etcd, pace bootstrap.Pace, plan *founding.Plan) (hear
 }
 
 // timingFacts is what this board knows of the fleet's pace.
-func (f *fleet) timingFacts(s *board, r *supervisor.Etcd, peers []bootstrap.Peer) bootstrap.Pacing {
-	p := bootstrap.Pacing{Fixed: f.profile.Etcd.Heartbeat != 0, Kept: s.record.Pace, Own: measures(s.speed, 0)}
-	if r.Running() {
-		p.Runs = bootstrap.Pace(r.Config().Heartbeat.Milliseconds())
+func (f *fleet) timingFacts(b *board, child *supervisor.Etcd, peers []bootstrap.Peer) bootstrap.Pacing {
+	p := bootstrap.Pacing{Fixed: f.profile.Etcd.Heartbeat != 0, Kept: b.record.Pace, Own: measures(b.speed, 0)}
+	if child.Running() {
+		p.Runs = bootstrap.Pace(child.Config().Heartbeat.Milliseconds())
 	}
 	if g := f.peers.gossip; g != nil {
 		far, trips := time.Duration(0), g.Trips()
@@ -41,18 +41,18 @@ func (f *fleet) timingFacts(s *board, r *supervisor.Etcd, peers []bootstrap.Peer
 
 // saveRaftTiming writes the fleet's pace down when it is another than the one that a
 // restart would go by.
-func (s *board) saveRaftTiming() error {
-	pace := bootstrap.Unkept(s.state)
+func (b *board) saveRaftTiming() error {
+	pace := bootstrap.Unkept(b.state)
 	if pace == 0 {
 		return nil
 	}
-	before := s.state.Pacing.Kept
-	next := s.record
+	before := b.state.Pacing.Kept
+	next := b.record
 	next.Pace = pace
-	if err := s.dir.Keep(&s.record, next); err != nil {
+	if err := b.dir.Keep(&b.record, next); err != nil {
 		return err
 	}
-	s.log.Info().Dur("heartbeat_ms", pace.Heartbeat()).Dur("election_ms", pace.Election()).
+	b.log.Info().Dur("heartbeat_ms", pace.Heartbeat()).Dur("election_ms", pace.Election()).
 		Dur("heartbeat_before_ms", before.Heartbeat()).
 		Msg("the fleet has another pace")
 	return nil

@@ -54,7 +54,7 @@ func TestPeriods(t *testing.T) {
 // two boards come back with another pace than the third: whoever leads is followed,
 // by the boards' etcd alone, one at a time.
 func TestPaceOfAFleet(t *testing.T) {
-	f := newPacedFleet(t, "one", "two", "three")
+	f := newTimingFleet(t, "one", "two", "three")
 	for _, name := range f.names {
 		// Not as this machine's disk happens to be.
 		d := statedir.DiskSpeed{P50: 1, P99: 2, Writes: 30}
@@ -64,7 +64,7 @@ func TestPaceOfAFleet(t *testing.T) {
 		f.opened(t, name, func(s *statedir.Dir) error { return write(s, "disk.json", d) })
 	}
 	first := f.start(t)
-	mustHavePlannedPace(t, first)
+	mustHavePlannedTiming(t, first)
 	for _, r := range first {
 		if err := r.stop(); err != nil {
 			t.Error(err)
@@ -80,23 +80,23 @@ func TestPaceOfAFleet(t *testing.T) {
 	mustFollowTheLeader(t, f.start(t))
 }
 
-// pacedFleet is the state directories of boards that are started more than once.
-type pacedFleet struct {
+// timingFleet is the state directories of boards that are started more than once.
+type timingFleet struct {
 	names   []string
 	at      []netip.Addr
 	dir     string
 	profile string
 }
 
-func newPacedFleet(t *testing.T, names ...string) *pacedFleet {
+func newTimingFleet(t *testing.T, names ...string) *timingFleet {
 	t.Helper()
 	at := loopback(t, len(names))
-	return &pacedFleet{names: names, at: at, dir: t.TempDir(), profile: loopbackProfile(t, len(names), len(names),
+	return &timingFleet{names: names, at: at, dir: t.TempDir(), profile: loopbackProfile(t, len(names), len(names),
 		at[0])}
 }
 
 // opened does something with the store of a board that is off.
-func (f *pacedFleet) opened(t *testing.T, name string, do func(*statedir.Dir) error) {
+func (f *timingFleet) opened(t *testing.T, name string, do func(*statedir.Dir) error) {
 	t.Helper()
 	s, err := statedir.Open(filepath.Join(f.dir, name, "state"))
 	if err != nil {
@@ -108,25 +108,25 @@ func (f *pacedFleet) opened(t *testing.T, name string, do func(*statedir.Dir) er
 	}
 }
 
-func (f *pacedFleet) start(t *testing.T) (all []*running) {
+func (f *timingFleet) start(t *testing.T) (all []*running) {
 	t.Helper()
 	for i, name := range f.names {
-		all = append(all, power(t, filepath.Join(f.dir, name), name, f.at[i], f.profile))
+		all = append(all, startAgent(t, filepath.Join(f.dir, name), name, f.at[i], f.profile))
 	}
 	return all
 }
 
-// isPaced tells whether a board is one of three voters whose pace is known.
-func isPaced(s control.Status) bool {
+// hasRaftTiming tells whether a board is one of three voters whose pace is known.
+func hasRaftTiming(s control.Status) bool {
 	return len(s.Members) == 3 && s.Board.Role == "voter" && s.Fleet.Heartbeat != nil && s.Fleet.Election != nil &&
 		s.Board.RestartAsked == nil
 }
 
-// mustHavePlannedPace wants the pace that the slow disk of board "two" needs on all, and a warning on that one.
-func mustHavePlannedPace(t *testing.T, fleet []*running) {
+// mustHavePlannedTiming wants the pace that the slow disk of board "two" needs on all, and a warning on that one.
+func mustHavePlannedTiming(t *testing.T, fleet []*running) {
 	t.Helper()
 	for _, r := range fleet {
-		s := r.status(t, "a voter", isPaced)
+		s := r.status(t, "a voter", hasRaftTiming)
 		if *s.Fleet.Heartbeat != 200 || *s.Fleet.Election != 2000 || s.Board.Disk == nil {
 			t.Errorf("%s: heartbeat %d, election %d, disk %v", r.config.Name, *s.Fleet.Heartbeat, *s.Fleet.Election,
 				s.Board.Disk)
@@ -151,7 +151,7 @@ func mustFollowTheLeader(t *testing.T, fleet []*running) {
 		for _, r := range fleet {
 			again += strings.Count(r.log.String(), "etcd on this board has to restart: the fleet's heartbeat is")
 			o, err := r.client.Status(t.Context())
-			if err != nil || !isPaced(o) || leader != 0 && *o.Fleet.Heartbeat != leader {
+			if err != nil || !hasRaftTiming(o) || leader != 0 && *o.Fleet.Heartbeat != leader {
 				return false
 			}
 			leader = *o.Fleet.Heartbeat
@@ -169,7 +169,7 @@ func mustFollowTheLeader(t *testing.T, fleet []*running) {
 // TestBadgeShowsADiskAsSlowOnlyAfterSixBusyHours follows what etcd tells of its writes to the disk and to the badge.
 func TestBadgeShowsADiskAsSlowOnlyAfterSixBusyHours(t *testing.T) {
 	at, dir := loopback(t, 1)[0], t.TempDir()
-	p := park(t, dir, "one", at, loopbackProfile(t, 3, 3, at))
+	p := openManual(t, dir, "one", at, loopbackProfile(t, 3, 3, at))
 	p.pass()
 	for i, hour := range []struct{ told, shown int }{
 		{512, 0}, {0, 0}, {256, 0}, {512, 0}, {512, 0}, {512, 0}, {1024, 256}, {0, 256}, {512, 256}, {512, 512},
@@ -181,7 +181,7 @@ func TestBadgeShowsADiskAsSlowOnlyAfterSixBusyHours(t *testing.T) {
 		}
 	}
 	p.end()
-	p = park(t, dir, "one", at, "")
+	p = openManual(t, dir, "one", at, "")
 	if p.pass(); p.shown(t).Measures.Used != 8 {
 		t.Errorf("after a restart the badge shows %+v", p.shown(t).Measures)
 	}

@@ -21,8 +21,8 @@ import (
 
 // firstRemake is how long the second attempt waits. Each copies the whole database; the wait doubles up to mostRemake.
 const (
-	firstRebuild = 15 * time.Second
-	maxRebuild   = 10 * time.Minute
+	minRebuildDelay = 15 * time.Second
+	maxRebuildDelay = 10 * time.Minute
 )
 
 // recovery is the data of a new cluster that lies beside the present data, until it takes its place.
@@ -37,29 +37,29 @@ type recovery struct {
 
 // prepare makes the data of a new cluster, by order, and reports whether it was complete before this call. The caller
 // decides again in between, because the old cluster may answer by then.
-func (r *recovery) prepare(s *board, f *fleet) (ready bool, err error) {
+func (r *recovery) prepare(b *board, f *fleet) (ready bool, err error) {
 	switch {
 	case r.plan != nil:
-		if s.record.Intent.From != "" {
+		if b.record.Intent.From != "" {
 			// Only now: other boards may have founded a cluster meanwhile, which the plan must name.
-			r.plan = new(bootstrap.RestoredPlan(s.state, r.plan.Founders[0], r.plan.Token,
+			r.plan = new(bootstrap.RestoredPlan(b.state, r.plan.Founders[0], r.plan.Token,
 				uint64(r.source.First/etcd.Leap)+1, r.source.clusters()))
 		}
-		if s.record.Intent.FromFile() {
-			f.restoreFile.Restored(r.source.origin, f.origin(s))
+		if b.record.Intent.FromFile() {
+			f.restoreFile.Restored(r.source.origin, f.origin(b))
 		}
 		return true, nil
 	case time.Now().Before(r.retryAt):
 		return false, r.failed
 	}
 	life := statedir.NewLife()
-	plan := bootstrap.NextPlan(s.state, founding.Founder{Board: s.record.ID, Life: life, Name: s.host,
+	plan := bootstrap.NextPlan(b.state, founding.Founder{Board: b.record.ID, Life: life, Name: b.host,
 		PeerURL: f.peerURL()}, randomHex(16))
-	next := s.record
+	next := b.record
 	next.Record = next.Next(life, false)
-	source, err := f.build(s, next, plan)
+	source, err := f.build(b, next, plan)
 	if err != nil {
-		r.wait = min(max(2*r.wait, firstRebuild), maxRebuild)
+		r.wait = min(max(2*r.wait, minRebuildDelay), maxRebuildDelay)
 		r.failed, r.retryAt = err, time.Now().Add(r.wait)
 		return false, err
 	}
@@ -79,73 +79,73 @@ type builtData struct {
 	origin *control.Origin // of the snapshot that it was made from; nil: not known
 }
 
-func (m builtData) clusters() []string {
-	if m.origin == nil {
+func (built builtData) clusters() []string {
+	if built.origin == nil {
 		return nil
 	}
-	return m.origin.Clusters
+	return built.origin.Clusters
 }
 
-// newLog is what a new member's log takes on the disk, in bytes: two segments.
-const newLog = 128 << 20
+// newWALSize is what a new member's log takes on the disk, in bytes: two segments.
+const newWALSize = 128 << 20
 
 // build makes the data of the only member of a plan, from that of this board or from a snapshot. The loop waits for it,
 // as for all that is done to a stopped database.
-func (f *fleet) build(s *board, next statedir.Record, plan founding.Plan) (m builtData, err error) {
-	from, begun := s.record.Intent.From, time.Now()
-	if err := f.certify(s); err != nil {
-		return m, err
+func (f *fleet) build(b *board, next statedir.Record, plan founding.Plan) (built builtData, err error) {
+	from, begun := b.record.Intent.From, time.Now()
+	if err := f.certify(b); err != nil {
+		return built, err
 	}
-	size, err := etcd.DatabaseSize(s.dir.Path("etcd"))
+	size, err := etcd.DatabaseSize(b.dir.Path("etcd"))
 	unpacked := f.backups.Unpacked
 	switch {
-	case s.record.Intent.FromFile():
+	case b.record.Intent.FromFile():
 		size, err, unpacked = f.restoreFile.Snapshot().Size, nil, f.backups.UnpackedFile
 	case from != "":
 		size, err = f.backups.SizeOf(from), nil
 	}
 	if err == nil {
 		// A copy and a new log; a snapshot is unpacked besides.
-		err = snapshots.Room(s.dir.Path(), 2*size+newLog)
+		err = snapshots.Room(b.dir.Path(), 2*size+newWALSize)
 	}
 	if err != nil {
-		return m, err
+		return built, err
 	}
 	// It is copied, served, and read twice.
 	limit := 3*time.Minute + 6*time.Duration(size/slowestRead)*time.Second
-	ctx, cancel := context.WithTimeoutCause(context.Background(), limit, errReading)
+	ctx, cancel := context.WithTimeoutCause(context.Background(), limit, errReadTimeout)
 	defer cancel()
-	again := s.notify.Slow(limit)
-	defer func() { _ = again() }() // without systemd there is nobody to tell
-	err = s.dir.Build(next, func(path string) error {
+	restoreWatchdog := b.notify.Slow(limit)
+	defer func() { _ = restoreWatchdog() }() // without systemd there is nobody to tell
+	err = b.dir.Build(next, func(path string) error {
 		me := plan.Founders[0]
-		r := etcd.Remaking{From: s.dir.Path("etcd"), Generation: plan.Generation,
-			Server: f.certificates.server(s.memory)}
+		r := etcd.Remaking{From: b.dir.Path("etcd"), Generation: plan.Generation,
+			Server: f.certificates.server(b.memory)}
 		r.Server.Dir, r.Server.Name, r.Server.PeerURL, r.Server.Token = path, me.Name, me.PeerURL, plan.Token
 		if from == "" {
-			m.Remade, err = s.offline().RemakeRevisions(ctx, r)
+			built.Remade, err = b.offline().RemakeRevisions(ctx, r)
 			return err
 		}
 		return unpacked(ctx, from, func(file string) (err error) {
 			r.From, r.Snapshot, r.Least = "", file, revisionsUntil(time.Now())
-			if m.Remade, err = s.offline().RemakeRevisions(ctx, r); err == nil {
-				m.origin, err = f.takeManifest(file)
+			if built.Remade, err = b.offline().RemakeRevisions(ctx, r); err == nil {
+				built.origin, err = f.takeManifest(file)
 			}
 			return err
 		})
 	})
 	if err == nil {
-		shared := m.Last
-		if kept, _ := f.backups.Find(from); from != "" && cmp.Or(kept.Cluster, backup.SnapshotCluster(m.origin)) != s.cluster() {
+		shared := built.Last
+		if kept, _ := f.backups.Find(from); from != "" && cmp.Or(kept.Cluster, backup.SnapshotCluster(built.origin)) != b.cluster() {
 			shared = 1 // the snapshot's revisions say nothing about another cluster: all writes of that one count
 		}
 		// A board that returns later compares its data with the new cluster from this revision on.
 		f.ledger.Add(bootstrap.Ledger{Branches: []bootstrap.Branch{
 			{Cluster: bootstrap.FormatID(plan.ClusterID()), Revision: shared}}})
-		s.log.Info().Int64("revision", m.First).Dur("took_ms", time.Since(begun)).
+		b.log.Info().Int64("revision", built.First).Dur("took_ms", time.Since(begun)).
 			Msg("the data of the new cluster is complete")
 	}
-	return m, err
+	return built, err
 }
 
 // takeManifest adds the certificates that a sound snapshot file lists to this board's register. It returns the file's
@@ -192,12 +192,12 @@ func (a *Agent) cancelRecovery() string {
 	return ""
 }
 
-// recoverAgain is how long an order that the profile gives may take until it is given again.
-const recoverAgain = time.Minute
+// recoverRetry is how long an order that the profile gives may take until it is given again.
+const recoverRetry = time.Minute
 
 // recoverByProfile gives the order to recover in the owner's name, once a minute while the decision asks for it.
 func (a *Agent) recoverByProfile(ctx context.Context) {
-	if !bootstrap.RecoversByProfile(a.board.state) || time.Since(a.recoveredAt) < recoverAgain {
+	if !bootstrap.RecoversByProfile(a.board.state) || time.Since(a.recoveredAt) < recoverRetry {
 		return
 	}
 	// It goes on to be tried, and is told once.
@@ -214,11 +214,11 @@ func (a *Agent) recoverByProfile(ctx context.Context) {
 }
 
 // origin is what a snapshot that is taken now says about the fleet.
-func (f *fleet) origin(s *board) control.Origin {
+func (f *fleet) origin(b *board) control.Origin {
 	e := f.rotator.Epoch()
 	o := control.Origin{Format: snapshots.ManifestFormat, Fleet: f.profile.Cluster, Clusters: []string{},
 		Secrets: []string{e.Secret}, Replaced: f.rotator.Replaced()}
-	if p := s.state.Plan; p != nil {
+	if p := b.state.Plan; p != nil {
 		o.Clusters = append(slices.Clone(p.Former), bootstrap.FormatID(p.ClusterID()))
 	}
 	if e.Open() {
@@ -227,7 +227,7 @@ func (f *fleet) origin(s *board) control.Origin {
 	return o
 }
 
-// lookAtRestoreFile returns the facts about the snapshot beside the profile.
-func (f *fleet) lookAtRestoreFile(s *board) bootstrap.RestoreFile {
-	return f.restoreFile.Facts(s.state, s.cluster(), s.record.Intent.FromFile())
+// restoreFileFacts returns the facts about the snapshot beside the profile.
+func (f *fleet) restoreFileFacts(b *board) bootstrap.RestoreFile {
+	return f.restoreFile.Facts(b.state, b.cluster(), b.record.Intent.FromFile())
 }

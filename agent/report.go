@@ -54,7 +54,7 @@ func (r *reporter) decided(act bootstrap.Action, warnings []bootstrap.Warning) {
 }
 
 // plays keeps that this board has another role.
-func (r *reporter) plays(role string) {
+func (r *reporter) roleChanged(role string) {
 	if role == r.role || r.role == "" && role == "none" {
 		return
 	}
@@ -63,7 +63,7 @@ func (r *reporter) plays(role string) {
 }
 
 // saw keeps what is new in the fleet.
-func (r *reporter) saw(v *api.View) {
+func (r *reporter) logFleetEvents(v *api.View) {
 	if r.events == nil {
 		return
 	}
@@ -105,13 +105,13 @@ func (r *reporter) warn(now []bootstrap.Warning) {
 	r.warned = now
 }
 
-// tellSystemd shows a decision in systemd's status line, and that the loop is alive.
-func (s *board) tellSystemd(act bootstrap.Action) {
-	if err := s.notify.Ready(); err != nil {
-		s.log.Warn().Err(err).Msg("systemd does not hear that the agent is ready")
+// notifySystemd shows a decision in systemd's status line, and that the loop is alive.
+func (b *board) notifySystemd(act bootstrap.Action) {
+	if err := b.notify.Ready(); err != nil {
+		b.log.Warn().Err(err).Msg("systemd does not hear that the agent is ready")
 	}
-	_ = s.notify.Alive() // without systemd there is nobody to hear it
-	_ = s.notify.Status(statusLine(act, api.WarningTexts(s.state.Warnings)))
+	_ = b.notify.Alive() // without systemd there is nobody to hear it
+	_ = b.notify.Status(statusLine(act, api.WarningTexts(b.state.Warnings)))
 }
 
 // statusLine is what `systemctl status` shows: the row, why, what would help
@@ -126,8 +126,8 @@ func statusLine(act bootstrap.Action, warnings []string) string {
 
 // fleetEvents is what a board told last of its fleet, and what it has seen since. Keys are subjects of events.
 type fleetEvents struct {
-	told  map[string]string
-	fresh map[string]pendingEvent
+	reported map[string]string
+	pending  map[string]pendingEvent
 }
 
 // pendingEvent is something that is not as it was told last.
@@ -142,9 +142,9 @@ func resumeFleetEvents(events []control.Event) fleetEvents {
 	for _, e := range events {
 		switch about := e.Subject(); {
 		case e.Kind == string(bootstrap.Well):
-			delete(s.told, about)
+			delete(s.reported, about)
 		case about != "":
-			s.told[about] = ""
+			s.reported[about] = ""
 		}
 	}
 	return s
@@ -152,21 +152,21 @@ func resumeFleetEvents(events []control.Event) fleetEvents {
 
 // news are those of the things that a board sees now which differ from what was told, and have for long enough. That
 // a board is well is no news if nothing else was ever told of it.
-func (s fleetEvents) news(now time.Time, seen []control.Event) []control.Event {
+func (fe fleetEvents) news(now time.Time, seen []control.Event) []control.Event {
 	var news []control.Event
 	for _, e := range seen {
 		about, what := e.Subject(), e.Kind+" "+e.Name
-		told, ever := s.told[about]
+		told, ever := fe.reported[about]
 		if told == what || !ever && e.Kind == string(bootstrap.Well) {
-			delete(s.fresh, about)
+			delete(fe.pending, about)
 			continue
 		}
-		if s.fresh[about].what != what {
-			s.fresh[about] = pendingEvent{what, now}
+		if fe.pending[about].what != what {
+			fe.pending[about] = pendingEvent{what, now}
 		}
-		if now.Sub(s.fresh[about].since) >= e.Lasted() {
-			s.told[about] = what
-			delete(s.fresh, about)
+		if now.Sub(fe.pending[about].since) >= e.Lasted() {
+			fe.reported[about] = what
+			delete(fe.pending, about)
 			news = append(news, e)
 		}
 	}

@@ -20,10 +20,10 @@ const restartLockTTL = 75 * time.Second
 
 // restart is what the agent knows of its own end.
 type restart struct {
-	wish   bootstrap.RestartWish
-	lock   bootstrap.Turn
-	over   bool      // the agent is to end now
-	downBy time.Time // when a board that is stopped waits no longer; zero: it is not being stopped
+	wish     bootstrap.RestartWish
+	lock     bootstrap.Turn
+	over     bool      // the agent is to end now
+	deadline time.Time // when a board that is stopped waits no longer; zero: it is not being stopped
 }
 
 // ask notes the wish to end and be restarted; the decision says when.
@@ -33,21 +33,21 @@ func (r *restart) ask(now time.Time, why string) {
 	}
 }
 
-// goDown notes that the process is being stopped and will exit within patience. over reports that
+// beginShutdown notes that the process is being stopped and will exit within patience. over reports that
 // it need not wait at all.
-func (r *restart) goDown(now time.Time, patience time.Duration) (over bool) {
+func (r *restart) beginShutdown(now time.Time, patience time.Duration) (over bool) {
 	r.wish = bootstrap.RestartWish{Since: now, Why: "it is being stopped", Down: true}
-	r.downBy = now.Add(patience)
+	r.deadline = now.Add(patience)
 	return patience == 0
 }
 
 // due reports whether the agent ends now.
 func (r *restart) due(now time.Time) bool {
-	return r.over || !r.downBy.IsZero() && !now.Before(r.downBy)
+	return r.over || !r.deadline.IsZero() && !now.Before(r.deadline)
 }
 
 func takeRestartLock(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, out *outcome) (err error) {
-	out.turn, err = c.TakeTurn(ctx, out.action.Target, restartLockTTL)
+	out.lockTTL, err = c.TakeTurn(ctx, out.action.Target, restartLockTTL)
 	return err
 }
 

@@ -20,7 +20,7 @@ func TestRestartAsked_AllAtOnce(t *testing.T) {
 	profile := loopbackProfile(t, 3, 3, at[0])
 	var fleet []*running
 	for i, name := range []string{"one", "two", "three"} {
-		fleet = append(fleet, power(t, t.TempDir(), name, at[i], profile))
+		fleet = append(fleet, startAgent(t, t.TempDir(), name, at[i], profile))
 	}
 	whole := func(s control.Status) bool {
 		well := func(m control.Member) bool { return m.Healthy != nil && *m.Healthy }
@@ -54,7 +54,7 @@ func TestRestartAsked_AllAtOnce(t *testing.T) {
 			t.Errorf("%s still is to restart: %+v", r.config.Name, s.Board)
 		}
 	}
-	mustGiveTurnBack(t, fleet[0])
+	mustReleaseRestartLock(t, fleet[0])
 }
 
 // TestTurnIsKnownToEtcdOnly goes through what can come of asking for the turn, and of giving it back: where it is not
@@ -69,7 +69,7 @@ func TestTurnIsKnownToEtcdOnly(t *testing.T) {
 		out    outcome
 		want   func(bootstrap.Turn) bool
 	}{
-		"taken": {bootstrap.Turn{Unknown: true}, outcome{action: take, from: from, turn: time.Minute},
+		"taken": {bootstrap.Turn{Unknown: true}, outcome{action: take, from: from, lockTTL: time.Minute},
 			func(u bootstrap.Turn) bool { return u == has }},
 		"another's": {bootstrap.Turn{}, outcome{action: take, err: bootstrap.ErrTurnTaken},
 			func(u bootstrap.Turn) bool { return !u.Unknown && !u.Denied.IsZero() && u.Why == "" }},
@@ -103,13 +103,13 @@ func TestTurnBeingReleasedIsNotHeld(t *testing.T) {
 		fleet: &fleet{monitor: monitor.NewCluster("")}}
 	a.board.state.Now = time.Now()
 	defer a.changer.end()
-	a.throughQuorum(t.Context(), bootstrap.Action{Do: bootstrap.TakeTurn})
-	if a.throughQuorum(t.Context(), bootstrap.Action{Do: bootstrap.ReleaseTurn}); a.restart.lock != has {
+	a.startQuorumChange(t.Context(), bootstrap.Action{Do: bootstrap.TakeTurn})
+	if a.startQuorumChange(t.Context(), bootstrap.Action{Do: bootstrap.ReleaseTurn}); a.restart.lock != has {
 		t.Fatalf("not begun, and yet the turn is %+v", a.restart.lock)
 	}
 	a.changer.busy = false
 	<-a.changer.results
-	if a.throughQuorum(t.Context(),
+	if a.startQuorumChange(t.Context(),
 		bootstrap.Action{Do: bootstrap.ReleaseTurn}); a.restart.lock != (bootstrap.Turn{Unknown: true}) {
 		t.Errorf("%+v", a.restart.lock)
 	}
@@ -141,8 +141,8 @@ func awaitRestarts(t *testing.T, fleet []*running, before map[string]time.Time) 
 	return after
 }
 
-// mustGiveTurnBack wants a turn that nobody has any more, well before it ends by itself.
-func mustGiveTurnBack(t *testing.T, r *running) {
+// mustReleaseRestartLock wants a turn that nobody has any more, well before it ends by itself.
+func mustReleaseRestartLock(t *testing.T, r *running) {
 	t.Helper()
 	c := r.etcd(t)
 	for deadline := time.Now().Add(restartLockTTL / 2); ; time.Sleep(50 * time.Millisecond) {

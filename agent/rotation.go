@@ -14,7 +14,7 @@ import (
 // rotationHost applies a rotation to the certificates, the page and gossip.
 type rotationHost struct {
 	fleet *fleet
-	self  *board
+	board *board
 }
 
 func (h rotationHost) Send(board string, payload []byte, kind string) {
@@ -25,7 +25,7 @@ func (h rotationHost) Recertify(authority *profiles.Authority, save func() error
 	c := &h.fleet.certificates
 	before := c.authority
 	c.authority = authority
-	err := h.fleet.certify(h.self)
+	err := h.fleet.certify(h.board)
 	if err == nil {
 		err = save()
 	}
@@ -48,14 +48,14 @@ func (h rotationHost) Use(p *profiles.Profile, keys discovery.Secrets) error {
 }
 
 // forRotation describes this board for the rotator.
-func (s *board) forRotation() rotation.Board {
-	return rotation.Board{ID: s.gossipID(), Life: s.record.Life, State: &s.state}
+func (b *board) forRotation() rotation.Board {
+	return rotation.Board{ID: b.gossipID(), Life: b.record.Life, State: &b.state}
 }
 
 // secretFacts describes the secrets for the decision.
-func (f *fleet) secretFacts(r *supervisor.Etcd) bootstrap.Secrets {
+func (f *fleet) secretFacts(child *supervisor.Etcd) bootstrap.Secrets {
 	s := f.rotator.Facts(f.peers.sightings())
-	if r.Alive() {
+	if child.Alive() {
 		s.Runs = f.etcdTrusts
 	}
 	s.Looks = f.peers.gossip != nil && f.peers.gossip.Looks()

@@ -24,12 +24,12 @@ import (
 // for a profile that is not put in place, ErrNoIdentity, and other errors only for what makes a start senseless: a
 // state directory that cannot be used, a control socket that cannot be made.
 func Run(ctx context.Context, c Config) error {
-	s, err := statedir.OpenUnchecked(c.StateDir)
+	dir, err := statedir.OpenUnchecked(c.StateDir)
 	if err != nil {
 		return err
 	}
-	defer s.Close()
-	newer := s.CheckFormats()
+	defer dir.Close()
+	newer := dir.CheckFormats()
 	if c.Profile != "" && newer == nil {
 		place := placing.FromFile
 		if c.Instead {
@@ -39,12 +39,12 @@ func Run(ctx context.Context, c Config) error {
 			return err
 		}
 	}
-	a, unusable := newAgent(c, s)
-	if unusable != nil && !standsStill(unusable) {
+	a, unusable := newAgent(c, dir)
+	if unusable != nil && !needsSafeMode(unusable) {
 		return unusable
 	}
 	if newer == nil {
-		a.keepEvents()
+		a.openEventLog()
 	}
 	down := ctx.Done()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
@@ -58,7 +58,7 @@ func Run(ctx context.Context, c Config) error {
 	defer serving.Wait()
 	defer cancel()
 	if unusable != nil {
-		return a.standStill(down, unusable)
+		return a.runSafeMode(down, unusable)
 	}
 	a.loop(ctx, down)
 	err = a.shutdown()
@@ -72,9 +72,9 @@ func Run(ctx context.Context, c Config) error {
 	return err
 }
 
-// newAgent reads who this board is. With an error for which standsStill is true the agent is of use to standStill alone.
-func newAgent(c Config, s *statedir.Dir) (*Agent, error) {
-	a := &Agent{board: board{config: c, log: c.Log, dir: s, host: c.Name}, server: api.NewServer(),
+// newAgent reads who this board is. With an error for which needsSafeMode is true the agent is of use to runSafeMode alone.
+func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
+	a := &Agent{board: board{config: c, log: c.Log, dir: dir, host: c.Name}, server: api.NewServer(),
 		reports: reporter{log: c.Log}, changer: memberChanger{task: newTask()}, pruner: pruner{task: newTask()},
 		witness: witness{asked: map[string]time.Time{}}, slot: systemd.OpenSlot("local_endpoint")}
 	if _, err := a.board.readHost(); err != nil {
@@ -86,13 +86,13 @@ func newAgent(c Config, s *statedir.Dir) (*Agent, error) {
 	if a.board.hardware.BoardID() == "" {
 		return nil, ErrNoIdentity
 	}
-	if err := s.CheckFormats(); err != nil {
+	if err := dir.CheckFormats(); err != nil {
 		return a, err
 	}
 	var drawn bool
 	var err error
-	untouched := s.FoundUntouched(c.RunDir)
-	if a.board.record, drawn, err = s.Board(a.board.hardware); err != nil {
+	untouched := dir.FoundUntouched(c.RunDir)
+	if a.board.record, drawn, err = dir.Board(a.board.hardware); err != nil {
 		return a, fmt.Errorf("identity of this board: %w", err)
 	}
 	if drawn || untouched {
@@ -109,30 +109,30 @@ func newAgent(c Config, s *statedir.Dir) (*Agent, error) {
 		// Its owner joins it again. A start alone, as after an upgrade, says nothing.
 		next.Intent = bootstrap.Intent{}
 	}
-	if err := s.Keep(&a.board.record, next); err != nil {
+	if err := dir.Keep(&a.board.record, next); err != nil {
 		return nil, fmt.Errorf("identity of this board: %w", err)
 	}
 	a.board.patience = rand.N(time.Second)
 	a.restart.lock.Unknown = true
 	a.etcd = supervisor.New(c.Child, a.board.log.With().Str("from", "etcd").Logger())
-	a.etcd.Lock = s.Lock()
-	if a.witness.Bearers, err = s.Bearers(); err != nil {
+	a.etcd.Lock = dir.Lock()
+	if a.witness.Bearers, err = dir.Bearers(); err != nil {
 		// It is learned again from the living.
 		a.board.log.Warn().Err(err).Msg("owners.json cannot be read; it will be relearned from the other boards")
 	}
-	a.ledger.Open(s, a.board.log)
-	a.board.storage = s.Storage(a.board.log)
+	a.ledger.Open(dir, a.board.log)
+	a.board.storage = dir.Storage(a.board.log)
 	a.board.measure()
 	a.profile = profileFile{path: placing.ProfilePath(c.ConfigDir), state: c.StateDir}
 	a.board.inspect()
-	a.board.was = s.Archive().FormerIDs(a.board.hardware, a.board.record.ID)
+	a.board.was = dir.Archive().FormerIDs(a.board.hardware, a.board.record.ID)
 	a.board.log.Info().Str("board", a.board.record.ID).Str("name", a.board.host).Str("version", c.Version).
 		Msg("agent started")
 	return a, nil
 }
 
-// keepEvents lets events of earlier runs be read, and keeps those of this one.
-func (a *Agent) keepEvents() {
+// openEventLog lets events of earlier runs be read, and keeps those of this one.
+func (a *Agent) openEventLog() {
 	log, err := events.Open(a.board.dir.Path("events.jsonl"), a.server.Run)
 	if err != nil {
 		a.board.log.Warn().Err(err).Msg("no events are kept")
@@ -148,15 +148,15 @@ func (a *Agent) shutdown() error {
 	stopping := a.board.notify.Stopping()
 	// First, or the rest of a turn that is being given back would free the others while
 	// etcd ends here.
-	operated := within(a.board.log, "a change through the quorum", endLimit, a.changer.end)
+	changed := awaitShutdown(a.board.log, "a change through the quorum", shutdownTimeout, a.changer.end)
 	// An etcd that even SIGKILL does not end still holds the lock on the state directory: the next agent waits for it.
-	stopped := within(a.board.log, "etcd", supervisor.StopGrace+endLimit, a.etcd.Shutdown)
-	cleared := within(a.board.log, "clearing the archive", endLimit, a.pruner.end)
+	stopped := awaitShutdown(a.board.log, "etcd", supervisor.StopGrace+shutdownTimeout, a.etcd.Shutdown)
+	pruned := awaitShutdown(a.board.log, "clearing the archive", shutdownTimeout, a.pruner.end)
 	var closed error
 	if a.fleet != nil {
 		closed = a.fleet.close()
 	}
-	if a.board.watched == a.board.record.Life && a.board.owesSkip != a.board.record.Life {
+	if a.board.watched == a.board.record.Life && a.board.pendingSkip != a.board.record.Life {
 		if err := a.board.dir.LeaveUntouched(a.board.config.RunDir); err != nil {
 			a.board.log.Warn().Err(err).
 				Msg("the next agent has to ask the other boards whether this disk is out of date")
@@ -164,6 +164,6 @@ func (a *Agent) shutdown() error {
 	}
 	a.board.log.Info().Msg("agent ended")
 	a.reports.events.Add(control.Event{Kind: "agent", Name: "ended", Text: "agent ended in order"})
-	told := within(a.board.log, "writing events", endLimit, a.reports.events.Close)
-	return errors.Join(stopping, operated, stopped, cleared, closed, told)
+	flushed := awaitShutdown(a.board.log, "writing events", shutdownTimeout, a.reports.events.Close)
+	return errors.Join(stopping, changed, stopped, pruned, closed, flushed)
 }

@@ -8,24 +8,24 @@ import (
 	"muster/bootstrap"
 )
 
-// answerTime lets the answer to an order reach its client before the agent closes the socket.
-const answerTime = time.Second
+// answerGrace lets the answer to an order reach its client before the agent closes the socket.
+const answerGrace = time.Second
 
-// standStill keeps an agent up whose board.json is damaged, or whose state directory has a file of a newer format. The
+// runSafeMode keeps an agent up whose board.json is damaged, or whose state directory has a file of a newer format. The
 // agent starts and promises nothing, and answers on its sockets. It returns ErrRestart when the cause is gone or a
 // restart is ordered, as the package does after installing another version, and nil when down is closed.
-func (a *Agent) standStill(down <-chan struct{}, cause error) error {
+func (a *Agent) runSafeMode(down <-chan struct{}, cause error) error {
 	a.clearSlot()
 	var restart <-chan time.Time
 	look := time.Tick(diskRecheck)
-	for standsStill(cause) {
+	for needsSafeMode(cause) {
 		self := bootstrap.Self{Name: a.board.host, Damage: cause.Error()}
 		if errors.Is(cause, wholefile.ErrNewer) {
 			self.Damage, self.Newer = "", cause.Error()
 		}
 		a.board.state = bootstrap.Fold(a.board.state, bootstrap.Observation{Now: time.Now(), Self: self})
 		act := bootstrap.Decide(a.board.state)
-		a.board.tellSystemd(act)
+		a.board.notifySystemd(act)
 		a.reports.decided(act, a.board.state.Warnings)
 		a.board.state = a.board.state.Note(act)
 		a.publish(act)
@@ -40,7 +40,7 @@ func (a *Agent) standStill(down <-chan struct{}, cause error) error {
 				break
 			}
 			o.Answer <- ""
-			restart, look = time.After(answerTime), nil
+			restart, look = time.After(answerGrace), nil
 		case <-look:
 			if self.Newer != "" {
 				cause = a.board.dir.CheckFormats()
@@ -52,7 +52,7 @@ func (a *Agent) standStill(down <-chan struct{}, cause error) error {
 	return ErrRestart
 }
 
-// standsStill reports whether an error of the state directory keeps the agent from running but not from answering.
-func standsStill(err error) bool {
+// needsSafeMode reports whether an error of the state directory keeps the agent from running but not from answering.
+func needsSafeMode(err error) bool {
 	return errors.Is(err, wholefile.ErrDamaged) || errors.Is(err, wholefile.ErrNewer)
 }

@@ -17,7 +17,7 @@ func TestDamagedBoardFileIsTold(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "state", "board.json")
 	put(t, file, `{"id": "ha`)
-	r := power(t, dir, "one", at, "")
+	r := startAgent(t, dir, "one", at, "")
 	s := r.status(t, "it says so", inState("damaged"))
 	if !s.Board.Holding || !strings.Contains(s.Board.Why, file) || s.Board.Hint == "" {
 		t.Errorf("%+v", s.Board)
@@ -41,7 +41,7 @@ func TestDamagedPlanIsLearnedAgain(t *testing.T) {
 	}{{"data", true}, {"none", false}} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
-			holder(t, dir, profile, losses()["removed"])
+			dirWithData(t, dir, profile, losses()["removed"])
 			if !c.data {
 				state := dirOf(t, filepath.Join(dir, "state"))
 				b := onDisk(t, state)
@@ -52,7 +52,7 @@ func TestDamagedPlanIsLearnedAgain(t *testing.T) {
 				}
 			}
 			put(t, filepath.Join(dir, "state", "founding.json"), `{"record": {"promised"`)
-			p := park(t, dir, "one", at, profile)
+			p := openManual(t, dir, "one", at, profile)
 			p.pass()
 			if p.fleet == nil || p.fleet.agree.machine.Chosen() != nil ||
 				!wholefile.Exists(p.board.dir.Path("founding.json.damaged")) {

@@ -14,7 +14,7 @@ import (
 
 // TestStatusSocketTakesNoOrders: every user of a board may open it.
 func TestStatusSocketTakesNoOrders(t *testing.T) {
-	r := power(t, t.TempDir(), "alone", loopback(t, 1)[0], "")
+	r := startAgent(t, t.TempDir(), "alone", loopback(t, 1)[0], "")
 	r.status(t, "idle", inState("idle/no-profile"))
 	path := control.StatusSocketPath(control.SocketPath(r.config.RunDir))
 	for _, s := range []struct {

@@ -19,32 +19,32 @@ const elections = 3
 // updateTargets points the watch and the local endpoint at the members that answer, of
 // this board's own cluster and no other: an old card with the fleet's secret
 // may serve another one, and would take the clients' writes.
-func (f *fleet) updateTargets(s *board, r *supervisor.Etcd) {
-	t := monitor.Target{Files: f.certificates.client(), Trusts: f.rotator.Epoch().Trusts(), Cluster: s.cluster()}
-	if r.Ready() && s.disk.Cluster == t.Cluster {
-		t.Local = r.Config().ClientURL
-		if !s.state.Etcd.Learner {
+func (f *fleet) updateTargets(b *board, child *supervisor.Etcd) {
+	t := monitor.Target{Files: f.certificates.client(), Trusts: f.rotator.Epoch().Trusts(), Cluster: b.cluster()}
+	if child.Ready() && b.disk.Cluster == t.Cluster {
+		t.Local = child.Config().ClientURL
+		if !b.state.Etcd.Learner {
 			// A learner answers nothing about the cluster.
 			t.Endpoints = append(t.Endpoints, t.Local)
 		}
 	}
-	keys, fence := bootstrap.AsksForKeys(s.state)
+	keys, fence := bootstrap.AsksForKeys(b.state)
 	t.Fence = fence || f.monitor.Read().NoSpace()
-	t.Keys = keys || t.Fence || bootstrap.OthersSeen(s.state)
+	t.Keys = keys || t.Fence || bootstrap.OthersSeen(b.state)
 	own := t.Local
-	if r.Stopping() {
+	if child.Stopping() {
 		own = ""
 	}
-	members, others := serving(s.state, t.Cluster, own)
+	members, others := serving(b.state, t.Cluster, own)
 	t.Endpoints = append(t.Endpoints, others...)
 	f.monitor.SetTarget(t)
-	f.ports.SetTargets(bootstrap.PortsToTry(s.state), f.certificates.node(), monitor.ProbeInterval(len(s.state.Peers), t.Local != ""))
-	f.monitor.SeatOffered(offeredSeat(s))
-	f.backups.Configure(backup.Config{Slot: bootstrap.KeeperPlace(s.state, f.profile.Backup.Keepers), Every: f.profile.Backup.Every,
-		Keepers: f.profile.Backup.Keepers, To: f.profile.Backup.To, Name: s.host, Target: t,
-		Member: s.disk.Member, Server: f.certificates.server(s.memory), Origin: f.origin(s), Issuer: &f.issuer})
+	f.ports.SetTargets(bootstrap.PortsToTry(b.state), f.certificates.node(), monitor.ProbeInterval(len(b.state.Peers), t.Local != ""))
+	f.monitor.SeatOffered(offeredSeat(b))
+	f.backups.Configure(backup.Config{Slot: bootstrap.KeeperPlace(b.state, f.profile.Backup.Keepers), Every: f.profile.Backup.Every,
+		Keepers: f.profile.Backup.Keepers, To: f.profile.Backup.To, Name: b.host, Target: t,
+		Member: b.disk.Member, Server: f.certificates.server(b.memory), Origin: f.origin(b), Issuer: &f.issuer})
 	if f.endpoint != nil {
-		_, election := raftTiming(f.profile.Etcd, s.state.Pace, nil)
+		_, election := raftTiming(f.profile.Etcd, b.state.Pace, nil)
 		f.missing = f.endpoint.Aim(members, elections*election)
 	}
 }
@@ -91,9 +91,9 @@ func host(clientURL string) string {
 }
 
 // offeredSeat returns the member that the leader's agent has added for this life of this board, or "".
-func offeredSeat(s *board) (member string) {
-	for _, p := range s.state.Peers {
-		if p.Alive && p.Seat.Life == s.record.Life {
+func offeredSeat(b *board) (member string) {
+	for _, p := range b.state.Peers {
+		if p.Alive && p.Seat.Life == b.record.Life {
 			member = p.Seat.Member
 		}
 	}

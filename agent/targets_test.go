@@ -71,7 +71,7 @@ func TestBoardAtItsLocalEndpoint(t *testing.T) {
 	at := loopback(t, 1)[0]
 	profile := writeProfile(t, profiles.NewOptions{Cluster: "lab", Boards: 1, Voters: 1}, "mdns: true", "mdns: false",
 		"local_endpoint: 127.0.0.1:2379", "local_endpoint: "+netip.AddrPortFrom(at, 2379).String())
-	r := power(t, t.TempDir(), "one", at, profile)
+	r := startAgent(t, t.TempDir(), "one", at, profile)
 	r.status(t, "a cluster of one", func(s control.Status) bool {
 		return s.Board.State == "found/agreed" && *s.Cluster.Quorum
 	})
@@ -91,7 +91,7 @@ func TestClientsLeaveAMemberBeforeItEnds(t *testing.T) {
 	local := netip.AddrPortFrom(at[1], 2379).String()
 	profile := writeProfile(t, profiles.NewOptions{Cluster: "lab", Boards: 3, Voters: 3}, "mdns: true", "mdns: false",
 		"local_endpoint: 127.0.0.1:2379", "local_endpoint: "+local)
-	a := park(t, t.TempDir(), "one", at[0], profile)
+	a := openManual(t, t.TempDir(), "one", at[0], profile)
 	a.ensureFleet(a.ctx)
 	eventually(t, "the endpoint listens", a.fleet.endpoint.Listening)
 	own, other := listenFor(t), listenFor(t)
@@ -147,7 +147,7 @@ func eventually(t testing.TB, what string, ok func() bool) {
 // TestSocketOfAnEndpointThatIsOffNowIsClosed: systemd would keep it, and clients would wait in it for ever.
 func TestSocketOfAnEndpointThatIsOffNowIsClosed(t *testing.T) {
 	at := loopback(t, 1)[0]
-	p := park(t, t.TempDir(), "one", at, loopbackProfile(t, 3, 3, at))
+	p := openManual(t, t.TempDir(), "one", at, loopbackProfile(t, 3, 3, at))
 	left := listenFor(t)
 	socket, err := left.SyscallConn()
 	if err != nil {

@@ -18,7 +18,7 @@ func (w wear) count(now time.Time, written int64) wear {
 }
 
 // alone is count once an hour, while no etcd runs that would tell of each.
-func (w wear) alone(now time.Time, written int64) wear {
+func (w wear) countHourly(now time.Time, written int64) wear {
 	if now.Sub(w.since) < w.over+time.Hour {
 		return w
 	}

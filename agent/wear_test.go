@@ -30,15 +30,15 @@ func TestWearIsTheMeanOfAllHours(t *testing.T) {
 func TestWearOfAStandby(t *testing.T) {
 	w := wear{since: time.Unix(0, 0)}
 	for _, second := range []int64{0, 3599} {
-		if w = w.alone(time.Unix(second, 0), second/36); w.over != 0 {
+		if w = w.countHourly(time.Unix(second, 0), second/36); w.over != 0 {
 			t.Errorf("after %d s: %+v", second, w)
 		}
 	}
-	w = w.alone(time.Unix(3600, 0), 200)
+	w = w.countHourly(time.Unix(3600, 0), 200)
 	if got, known := w.perDay(); !known || got != 24*200 {
 		t.Errorf("after an hour: %d, %v", got, known)
 	}
-	if again := w.alone(time.Unix(3700, 0), 300); again != w {
+	if again := w.countHourly(time.Unix(3700, 0), 300); again != w {
 		t.Errorf("soon after it: %+v", again)
 	}
 }

@@ -21,8 +21,8 @@ const (
 	recallLedger = "ledger" // older versions ignore it
 )
 
-// askAgain is how long an answer may take before a board is asked once more.
-const askAgain = time.Second
+// recallRetry is how long an answer may take before a board is asked once more.
+const recallRetry = time.Second
 
 // witness asks other boards what they remember of this one's member, and keeps what it learns of theirs.
 type witness struct {
@@ -31,13 +31,13 @@ type witness struct {
 }
 
 // learn keeps what a reading of the quorum and the badges of others tell of the members of this board's cluster.
-func (w *witness) learn(o *bootstrap.Observation, s *board) {
-	if !w.Learn(o, s.cluster()) {
+func (w *witness) learn(o *bootstrap.Observation, b *board) {
+	if !w.Learn(o, b.cluster()) {
 		return
 	}
-	err := s.dir.KeepBearers(w.Bearers)
+	err := b.dir.KeepBearers(w.Bearers)
 	if w.Wrote(err == nil); err != nil && o.Failed == "" {
-		s.log.Warn().Err(err).Msg("who started which member, and how far its log was, could not be written; it is " +
+		b.log.Warn().Err(err).Msg("who started which member, and how far its log was, could not be written; it is " +
 			"learned again")
 	}
 }
@@ -45,7 +45,7 @@ func (w *witness) learn(o *bootstrap.Observation, s *board) {
 // askRecall asks the boards that have not said yet what they remember of this one.
 func (w *witness) askRecall(s bootstrap.State, f *fleet) {
 	for _, board := range bootstrap.Unasked(s) {
-		if s.Now.Sub(w.asked[board]) < askAgain {
+		if s.Now.Sub(w.asked[board]) < recallRetry {
 			continue
 		}
 		w.asked[board] = s.Now

@@ -162,7 +162,7 @@ func TestBearersAreReadAtTheStart(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			put(t, dir+"/state/owners.json", c.content)
-			p := park(t, dir, "one", loopback(t, 1)[0], "")
+			p := openManual(t, dir, "one", loopback(t, 1)[0], "")
 			if len(p.witness.Bearers) != c.want || strings.Contains(p.said.String(), "owners.json") != c.warns {
 				t.Errorf("%v, said %s", p.witness.Bearers, p.said)
 			}

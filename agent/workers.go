@@ -16,17 +16,17 @@ type worker struct {
 
 type workers []worker
 
-func (all *workers) begin(part string, run func()) {
+func (ws *workers) begin(part string, run func()) {
 	w := worker{part, make(chan struct{})}
-	*all = append(*all, w)
+	*ws = append(*ws, w)
 	go func() {
 		defer close(w.done)
 		run()
 	}()
 }
 
-// operationLimit bounds one change through the quorum, reads included.
-const operationLimit = 8 * time.Second
+// operationTimeout bounds one change through the quorum, reads included.
+const operationTimeout = 8 * time.Second
 
 // task is work beside the loop, one piece at a time: it may take seconds.
 type task struct {
@@ -40,34 +40,34 @@ func newTask() task { return task{results: make(chan outcome, 1), cancel: func()
 
 // begin starts work unless some is under way already, and says whether it did: what
 // is decided is decided again as long as it is needed.
-func (o *task) begin(ctx context.Context, work func(context.Context) outcome) bool {
-	if o.busy {
+func (t *task) begin(ctx context.Context, work func(context.Context) outcome) bool {
+	if t.busy {
 		return false
 	}
-	o.busy = true
-	ctx, o.cancel = context.WithTimeout(ctx, operationLimit)
-	cancel := o.cancel
-	o.workers.Go(func() {
+	t.busy = true
+	ctx, t.cancel = context.WithTimeout(ctx, operationTimeout)
+	cancel := t.cancel
+	t.workers.Go(func() {
 		defer cancel()
-		o.results <- work(ctx)
+		t.results <- work(ctx)
 	})
 	return true
 }
 
 // end waits for what is under way, and does not let it take its time.
-func (o *task) end() error {
-	o.cancel()
-	o.workers.Wait()
+func (t *task) end() error {
+	t.cancel()
+	t.workers.Wait()
 	return nil
 }
 
-// endLimit bounds the end of each part of the agent. Whatever takes longer hangs, on a disk or a network that does not
+// shutdownTimeout bounds the end of each part of the agent. Whatever takes longer hangs, on a disk or a network that does not
 // answer any more. All bounds together stay below TimeoutStopSec= of the unit.
-const endLimit = 3 * time.Second
+const shutdownTimeout = 3 * time.Second
 
 // within waits for a part of the agent to end and returns its error. After limit it names the part in the log and
 // returns nil: the end of the process ends that part too, and must not wait for it.
-func within(log zerolog.Logger, part string, limit time.Duration, end func() error) error {
+func awaitShutdown(log zerolog.Logger, part string, limit time.Duration, end func() error) error {
 	ended := make(chan error, 1)
 	go func() { ended <- end() }()
 	select {

@@ -14,7 +14,7 @@ func TestWithinNamesWhatDoesNotEnd(t *testing.T) {
 	var said bytes.Buffer
 	hang := make(chan struct{})
 	defer close(hang)
-	if err := within(zerolog.New(&said), "the part that hangs", time.Millisecond,
+	if err := awaitShutdown(zerolog.New(&said), "the part that hangs", time.Millisecond,
 		func() error { <-hang; return nil }); err != nil {
 		t.Error(err)
 	}
@@ -22,7 +22,7 @@ func TestWithinNamesWhatDoesNotEnd(t *testing.T) {
 		t.Errorf("the log says %q", said.String())
 	}
 	said.Reset()
-	if err := within(zerolog.New(&said), "another", time.Minute, func() error { return io.EOF }); err != io.EOF ||
+	if err := awaitShutdown(zerolog.New(&said), "another", time.Minute, func() error { return io.EOF }); err != io.EOF ||
 		said.Len() > 0 {
 		t.Errorf("%v, %q", err, said.String())
 	}
