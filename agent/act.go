@@ -10,21 +10,20 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// effect is how a verb is carried out: on this board, or through the quorum.
+// effect describes how a verb is executed: locally, or through the quorum.
 type effect struct {
 	local func(*Agent, context.Context, bootstrap.Action) error
-	// anyway: also when something that belongs to every pass has failed.
+	// despiteErrors runs the effect even if reconciling failed in this iteration.
 	despiteErrors bool
-	// alone: not beside a change through the quorum, nor while the archive is cleared, which rests on an answer from
-	// before.
+	// exclusive skips the effect while a quorum change or a pruning runs. Pruning relies on an earlier quorum read.
 	exclusive bool
 
-	// quorum makes the one change. It is called beside the loop.
+	// quorum makes a single change. It runs in the background.
 	quorum func(context.Context, *etcd.Client, monitor.Target, etcd.MemberList, *outcome) error
-	done   string // what is logged then
+	done   string // log message on success
 }
 
-// effectOf finds the effect of a verb. That of one that is missing here is an error.
+// effectOf returns the effect of a verb. The effect of an unknown verb returns an error.
 func effectOf(v bootstrap.Verb) effect {
 	switch v {
 	case bootstrap.Wait, bootstrap.Hold:
@@ -85,7 +84,8 @@ func effectOf(v bootstrap.Verb) effect {
 	}}
 }
 
-// act carries out one action. Each effect is idempotent; what failed is seen, and decided on, again.
+// act executes one action. Effects are idempotent, so a failed one is retried when a later iteration decides on it
+// again.
 func (a *Agent) act(ctx context.Context, act bootstrap.Action) {
 	err := errors.Join(a.board.updateFingerprints(), a.board.updateRecord(a.fleet.activeProfile()))
 	a.changer.refusal.decided(act)
@@ -101,7 +101,7 @@ func (a *Agent) act(ctx context.Context, act bootstrap.Action) {
 	switch e := effectOf(act.Do); {
 	case err != nil && !e.despiteErrors, e.exclusive && (a.changer.busy || a.pruner.busy):
 	case e.quorum != nil:
-		// What comes of it is told later.
+		// handleChangeResult reports the result.
 		a.startQuorumChange(ctx, act)
 		return
 	default:
@@ -110,8 +110,9 @@ func (a *Agent) act(ctx context.Context, act bootstrap.Action) {
 	a.reports.failed(act, err)
 }
 
-// reconcile brings in line, at every pass of the loop, what follows from the present state whatever was decided: the pace
-// on disk, the badge, what the founding machine refuses, the targets of watch and endpoint, the certificate.
+// reconcile updates everything that follows from the state regardless of the decision: the stored raft timing, the
+// founding refusal, the badge, the targets of monitor and local endpoint, and the certificates. It runs in every
+// iteration.
 func (a *Agent) reconcile(ctx context.Context) error {
 	err := a.board.saveRaftTiming()
 	f := a.fleet

@@ -11,18 +11,18 @@ import (
 	"muster/discovery"
 )
 
-// firstAddressWait is how long a board waits for its first address before it says that
-// it has none; reading them from the kernel takes a millisecond.
+// firstAddressWait is how long a board waits for its first address before reporting that it has none. Reading the
+// addresses from the kernel takes a millisecond.
 const firstAddressWait = 500 * time.Millisecond
 
-// address is where this board is in its network.
+// address tracks this board's network address.
 type address struct {
-	watched *discovery.AddressWatch   // nil once that has ended
+	watched *discovery.AddressWatch   // nil after the watch has ended
 	ip      netip.Addr                // zero: no address yet
-	lacks   *discovery.NoAddressError // why it is not there now; nil: it is
+	lacks   *discovery.NoAddressError // why there is no address now; nil if there is one
 }
 
-// url is that of a port of this board; "" without an address.
+// url returns the URL of a port on this board, or "" without an address.
 func (a address) url(tls bool, port int) string {
 	if !a.ip.IsValid() {
 		return ""
@@ -34,7 +34,7 @@ func (a address) url(tls bool, port int) string {
 	return scheme + "://" + net.JoinHostPort(a.ip.String(), strconv.Itoa(port))
 }
 
-// avoidPeers keeps this board from moving to where another one is.
+// avoidPeers prevents this board from choosing an address that a live peer uses.
 func (a *address) avoidPeers(g *discovery.Gossip) {
 	if g == nil || a.watched == nil {
 		return
@@ -48,8 +48,8 @@ func (a *address) avoidPeers(g *discovery.Gossip) {
 	a.watched.Others(others)
 }
 
-// firstAddress gives the first look at the addresses a moment, so that a board
-// that has one does not begin by saying that it has none.
+// firstAddress briefly waits for the first address event, so that a board with an address does not start by reporting
+// that it has none.
 func (f *fleet) firstAddress(ctx context.Context, b *board, child *supervisor.Etcd) {
 	select {
 	case n, ok := <-f.address.watched.News:
@@ -61,7 +61,7 @@ func (f *fleet) firstAddress(ctx context.Context, b *board, child *supervisor.Et
 	}
 }
 
-// handleAddress takes the kernel's news of this board's address.
+// handleAddress persists the address chosen after a kernel event, and moves the board if the address changed.
 func (f *fleet) handleAddress(ctx context.Context, b *board, child *supervisor.Etcd, n discovery.AddressNews) {
 	f.address.lacks = n.None
 	if n.None != nil {
@@ -70,7 +70,7 @@ func (f *fleet) handleAddress(ctx context.Context, b *board, child *supervisor.E
 	moved := f.address.ip.IsValid() && n.Choice.Address != f.address.ip
 	choice := n.Choice
 	if b.config.Address.IsValid() {
-		choice = discovery.Choice{} // nothing was chosen
+		choice = discovery.Choice{} // a fixed address is not a choice to persist
 	}
 	if moved || choice != b.record.Address {
 		next := b.record
@@ -80,7 +80,7 @@ func (f *fleet) handleAddress(ctx context.Context, b *board, child *supervisor.E
 		}
 		if err := b.dir.Keep(&b.record, next); err != nil {
 			b.log.Error().Err(err).Msg("this board's address is not on disk")
-			// The others must find it where it is now, whatever its disk does.
+			// Peers must learn the new address even if the disk fails.
 			b.record = next
 		}
 	}
@@ -89,8 +89,8 @@ func (f *fleet) handleAddress(ctx context.Context, b *board, child *supervisor.E
 	}
 }
 
-// move takes this board to a new address: certificate, badge and gossip name
-// follow at once. Its member follows by a decision.
+// move switches certificate, badge and gossip to a new address at once. The member's peer URL is updated later, by a
+// decision.
 func (f *fleet) move(ctx context.Context, b *board, child *supervisor.Etcd, at netip.Addr) {
 	e := b.log.Info().Stringer("address", at)
 	if f.address.ip.IsValid() {
@@ -106,11 +106,11 @@ func (f *fleet) move(ctx context.Context, b *board, child *supervisor.Etcd, at n
 	}
 	f.agree.setSelf(f.founder(b))
 	f.startGossip(ctx, b, child)
-	// What the quorum said before is of before the move.
+	// The cached member list predates the move.
 	f.refreshMembers()
 }
 
-// addressText is an address as text, "" for none.
+// addressText formats an address; the zero address is "".
 func addressText(a netip.Addr) string {
 	if !a.IsValid() {
 		return ""

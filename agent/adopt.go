@@ -10,9 +10,9 @@ import (
 	"muster/profiles"
 )
 
-// takeAdopted takes data for this board's own that `agent adopt` has brought: that of a member which was set up by hand.
-// Its cluster is the fleet's from then on. After a power cut the next start goes on. It fails while an adoption is
-// unfinished and has brought no data, so that the agent founds no cluster in the place of that one.
+// takeAdopted takes ownership of the data that `agent adopt` handed over from a manually configured member, whose
+// cluster becomes the fleet's. It resumes after a power cut. It fails while an unfinished adoption has delivered no
+// data, so that the agent does not found a second cluster instead.
 func (b *board) takeAdopted(p *profiles.Profile, agree *agreement) error {
 	given, there, err := b.dir.Handover().Given()
 	if err != nil {
@@ -61,7 +61,7 @@ func (b *board) takeAdopted(p *profiles.Profile, agree *agreement) error {
 	if err := b.dir.Handover().Accept(); err != nil {
 		return err
 	}
-	// Nobody else can have seen it further: it ran until just now.
+	// The member ran until just now, so no peer can have seen a longer log.
 	b.watched = b.record.Life
 	b.inspect()
 	b.log.Warn().Str("cluster_id", given.Cluster).Str("member_id", b.disk.Member).Str("from", given.From).

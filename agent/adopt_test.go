@@ -65,7 +65,7 @@ func TestNextStartTakesGivenData(t *testing.T) {
 	}
 }
 
-// TestGivenDataOfAnotherCluster: a board whose fleet has a cluster keeps it, and says what lies there.
+// TestGivenDataOfAnotherCluster: a board whose fleet has a cluster keeps it, and reports the adopted data.
 func TestGivenDataOfAnotherCluster(t *testing.T) {
 	at := loopback(t, 1)[0]
 	profile := loopbackProfile(t, 3, 3, at)
@@ -87,7 +87,7 @@ func TestGivenDataOfAnotherCluster(t *testing.T) {
 	}
 }
 
-// give does the part of `agent adopt`, with a member of cluster beef.
+// handOverData does the work of `agent adopt`, with a member of cluster beef.
 func handOverData(t *testing.T, d *statedir.Dir) error {
 	return errors.Join(d.Handover().Begin("agent adopt"), d.Handover().Receive(statedir.Given{Cluster: "beef"},
 		func(dir string) error {
@@ -200,7 +200,7 @@ func TestPlanThatWasGivenUpIsNotLearned(t *testing.T) {
 	}
 }
 
-// TestDataThatNoAgentMade: it may be of a cluster that works, so its owner is not led to give it up.
+// TestDataThatNoAgentMade: the data may belong to a working cluster, so the owner is not advised to give it up.
 func TestDataThatNoAgentMade(t *testing.T) {
 	dir, at := t.TempDir(), loopback(t, 1)[0]
 	profile := loopbackProfile(t, 1, 1, at)

@@ -16,57 +16,54 @@ import (
 	"muster/systemd"
 )
 
-// Config is what the daemon is started with. The profile is not part of it: it
-// is read from ConfigDir, and may come later.
+// Config configures the daemon. The profile is read from ConfigDir instead, and may appear after the start.
 type Config struct {
 	StateDir, ConfigDir, RunDir string
-	Profile                     string     // put in place once the state directory is ours; "" : nothing
-	Instead                     bool       // Profile may have another secret than the one that this board has
-	Restarted                   bool       // no owner started it: it ended before with ErrRestart
-	Name                        string     // "" : the host's name
-	Address                     netip.Addr // zero: looked for
-	Interface                   string     // "" : as the profile says
-	Identity                    string     // stands in for the hardware; "" : the hardware
+	Profile                     string     // file to install once the state directory is locked; "": none
+	Instead                     bool       // Profile may replace a profile with a different secret
+	Restarted                   bool       // the previous run ended with ErrRestart; no owner started this one
+	Name                        string     // "": the host name
+	Address                     netip.Addr // zero: detected
+	Interface                   string     // "": taken from the profile
+	Identity                    string     // replaces the hardware identity; "": read the hardware
 	Child                       []string   // command that runs etcd.Serve
 	Version                     string
-	// Patience is how long an agent whose context has ended waits, as a voter,
-	// until the cluster can do without it; 0: not at all.
+	// Patience is how long a voter's agent waits, after its context ends, until the cluster can do without it. With 0
+	// it does not wait.
 	Patience time.Duration
 	Log      zerolog.Logger
 }
 
-// ErrNoIdentity means that nothing tells this hardware from another board: it has no serial number, no address of a
-// network interface and no machine-id.
+// ErrNoIdentity means that the hardware has no serial number, MAC address or machine-id to derive a board ID from.
 var ErrNoIdentity = errors.New("this hardware has nothing to be told apart by")
 
-// ErrSecondAgent reports that another agent works on the same state directory, or answers on the same socket.
+// ErrSecondAgent means that another agent uses the same state directory or socket.
 var ErrSecondAgent = statedir.ErrInUse
 
 // ErrRestart means that the agent ended because it was asked to restart.
 var ErrRestart = errors.New("the agent has to be restarted")
 
-// Agent is the daemon of one board. Its fields belong to the loop, but for
-// server, which answers on the sockets.
+// Agent is the daemon of one board. Only the loop accesses its fields, except for server, which serves the sockets.
 type Agent struct {
 	board       board
 	profile     profileFile
 	fleet       *fleet // nil without a usable profile
 	etcd        *supervisor.Etcd
-	changer     memberChanger // has what is under way through the quorum
+	changer     memberChanger // runs changes through the quorum
 	pruner      pruner
 	witness     witness
 	ledger      lostwrites.Ledger
 	orders      orders
 	restart     restart
 	recovery    recovery
-	recoveredAt time.Time // when the profile last gave the order to recover
+	recoveredAt time.Time // when recoverByProfile last ordered a recovery
 	questions   questions
 	reports     reporter
 	server      *api.Server
-	slot        *systemd.Slot // has the local endpoint's socket while no agent runs
+	slot        *systemd.Slot // holds the local endpoint's socket while no agent runs
 }
 
-// randomHex draws n random bytes. crypto/rand.Read never fails (Go 1.24).
+// randomHex returns n random bytes in hex. crypto/rand.Read never fails (Go 1.24).
 func randomHex(n int) string {
 	b := make([]byte, n)
 	rand.Read(b)

@@ -41,7 +41,7 @@ type running struct {
 	log    *lines
 }
 
-// lines keeps a log for the test.
+// lines captures a log.
 type lines struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -69,12 +69,11 @@ func (r *running) etcd(t *testing.T) *etcd.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = c.Close() }) // nothing is asked of it any more
+	t.Cleanup(func() { _ = c.Close() }) // the test is done with the client
 	return c
 }
 
-// power starts an agent with a profile at an address, in a directory that
-// outlives it.
+// startAgent runs an agent with a profile at an address, in a directory that outlives the agent.
 func startAgent(t *testing.T, dir, name string, address netip.Addr, profile string) *running {
 	t.Helper()
 	exe, err := os.Executable()
@@ -163,7 +162,7 @@ func writeProfile(t *testing.T, o profiles.NewOptions, edits ...string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Defaults are comments, and an edit is to take effect.
+	// Defaults are commented out, and an edit must take effect.
 	text := strings.NewReplacer(edits...).Replace(regexp.MustCompile(`(?m)^( *)#([a-z])`).ReplaceAllString(string(b),
 		"$1$2"))
 	path := filepath.Join(t.TempDir(), "lab.yaml")

@@ -10,8 +10,8 @@ import (
 	"muster/bootstrap"
 )
 
-// archiveData sets the data directory aside and begins a new life. Each step may be
-// the last before a power cut; the next start goes on where this one ended.
+// archiveData moves the data directory into the archive and begins a new life. After a power cut between any two steps,
+// the next start resumes from the recorded intent.
 func (a *Agent) archiveData(ctx context.Context, act bootstrap.Action) error {
 	if a.board.record.Aside == nil && act.Remake {
 		if ready, err := a.recovery.prepare(&a.board, a.fleet); err != nil || !ready {
@@ -62,7 +62,7 @@ func (a *Agent) archiveData(ctx context.Context, act bootstrap.Action) error {
 	if in.ID != "" {
 		return a.reopen()
 	}
-	// The next life promises, and no message of the former one is answered.
+	// From here on only the new life makes promises; messages for the old one get no answer.
 	if err := a.fleet.agree.setLife(a.fleet.founder(&a.board)); err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (a *Agent) archiveData(ctx context.Context, act bootstrap.Action) error {
 	return nil
 }
 
-// recordArchiveIntent writes down what is about to happen.
+// recordArchiveIntent persists everything that archiveData needs to resume.
 func (b *board) recordArchiveIntent(act bootstrap.Action, rec *recovery) error {
 	name, err := b.dir.Archive().NextName(string(act.Row), b.record.Life)
 	if err != nil {
@@ -100,25 +100,24 @@ func (b *board) recordArchiveIntent(act bootstrap.Action, rec *recovery) error {
 }
 
 const (
-	// pruneEvery is how often the archive is looked through; clearSoon while that has
-	// told the owner of it, who may act on it, or could not tell.
+	// pruneEvery is the pruning interval. pruneSoon replaces it while a warning is active, which the owner may act on,
+	// or while the quorum's log position is unknown.
 	pruneEvery = time.Hour
 	pruneSoon  = time.Minute
-	// pruneAfter is how long after data was set aside that is first done. A quorum whose
-	// answer counts then has answered since: the one before may have been the one whose
-	// data this is. And the badges show by then how far it was.
+	// pruneAfter delays the first pruning after archiving. An earlier quorum read may have come from the very data that
+	// was archived. By then the badges also show the quorum's log position.
 	pruneAfter = 20 * time.Second
 )
 
-// pruner looks through the archive: it may take long on a slow card.
+// pruner prunes the archive in the background, because that can take long on a slow card.
 type pruner struct {
 	task
-	checkedAt  time.Time // when the archive was last looked through
-	archivedAt time.Time // when data was last set aside
-	crowded    string    // what the owner should know of the archive, as last looked through
+	checkedAt  time.Time // start of the last pruning
+	archivedAt time.Time // when data was last archived
+	crowded    string    // warning from the last pruning, or ""
 }
 
-// due reports whether to look through the archive, while the quorum has what h says.
+// due reports whether it is time to prune. h is the quorum's log position.
 func (p *pruner) due(now time.Time, h bootstrap.Holding) bool {
 	every := pruneEvery
 	if p.crowded != "" || !h.Known() {
@@ -127,8 +126,7 @@ func (p *pruner) due(now time.Time, h bootstrap.Holding) bool {
 	return now.Sub(p.checkedAt) >= every && now.Sub(p.archivedAt) >= pruneAfter
 }
 
-// prune bounds the archive beside the loop, in a quiet moment after a
-// quorum of this board's cluster has answered.
+// prune starts a pruning if one is due, the board is idle, and a quorum of its own cluster has just answered.
 func (p *pruner) prune(ctx context.Context, b *board, keep int, act bootstrap.Action) {
 	h := bootstrap.Held(b.state)
 	if act.Do != bootstrap.Wait || b.record.Aside != nil || p.busy || h.Cluster == "" || h.Cluster != b.cluster() ||
@@ -143,7 +141,7 @@ func (p *pruner) prune(ctx context.Context, b *board, keep int, act bootstrap.Ac
 	})
 }
 
-// done takes what came of it.
+// done handles the result of a pruning.
 func (p *pruner) done(out outcome, log zerolog.Logger) {
 	p.busy = false
 	if out.err != nil {

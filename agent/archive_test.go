@@ -40,8 +40,7 @@ func losses() map[string]loss {
 	}
 }
 
-// holder makes a state directory below dir in which board "one" holds data that
-// it was a founder of.
+// dirWithData creates a state directory below dir in which board "one" holds a founder's data.
 func dirWithData(t *testing.T, dir, profile string, l loss) (plan *founding.Plan) {
 	t.Helper()
 	s, err := statedir.Open(filepath.Join(dir, "state"))
@@ -68,7 +67,7 @@ func dirWithData(t *testing.T, dir, profile string, l loss) (plan *founding.Plan
 	return plan
 }
 
-// given checks that all of a loss is on disk, and nothing more.
+// mustBeArchived checks that the disk holds the complete result of a loss, and nothing more.
 func mustBeArchived(t *testing.T, dir *statedir.Dir, l loss, plan *founding.Plan, in statedir.Aside) {
 	t.Helper()
 	b := onDisk(t, dir)
@@ -117,8 +116,8 @@ func mustBeArchived(t *testing.T, dir *statedir.Dir, l loss, plan *founding.Plan
 	}
 }
 
-// still checks that neither another turn nor another start changes anything, but for the life: an empty board that
-// has not left begins a new one at each start of its agent.
+// mustStayUnchanged checks that neither another iteration nor another start changes anything except the life: an empty
+// board that has not left begins a new one at each start of its agent.
 func mustStayUnchanged(t *testing.T, p *manualAgent, again func() *manualAgent) {
 	t.Helper()
 	kept := func() map[string]string {
@@ -142,7 +141,7 @@ func mustStayUnchanged(t *testing.T, p *manualAgent, again func() *manualAgent) 
 	}
 }
 
-// until is giveUp, killed before its step n; false: there are no more steps.
+// archiveUntil imitates archiveData killed before step n. It returns false if there is no such step.
 func (p *manualAgent) archiveUntil(t *testing.T, act bootstrap.Action, n int) bool {
 	t.Helper()
 	half := func(name string) func() error {
@@ -181,7 +180,7 @@ func (p *manualAgent) archiveUntil(t *testing.T, act bootstrap.Action, n int) bo
 	return true
 }
 
-// Killed between any two steps, the next start comes to the same end.
+// After a kill between any two steps, the next start reaches the same result.
 func TestGiveUpIsFinishedByTheNextStart(t *testing.T) {
 	at := loopback(t, 1)[0]
 	profile := loopbackProfile(t, 3, 3, at)
@@ -237,7 +236,7 @@ func TestGiveUpIsFinishedByTheNextStart(t *testing.T) {
 	}
 }
 
-// Where a write fails the loop tries again, in the same life of the agent.
+// The loop retries a failed write without a restart of the agent.
 func TestGiveUpGoesOnAfterAFailedWrite(t *testing.T) {
 	at := loopback(t, 1)[0]
 	profile := loopbackProfile(t, 3, 3, at)

@@ -18,8 +18,8 @@ import (
 	"muster/systemd"
 )
 
-// board is this board by itself: its machine, its record, the data on its disk, and what the loop has concluded. Its
-// methods reach neither other boards nor the etcd that runs.
+// board is the local state: the machine, board.json, the data directory and the folded state. Its methods contact
+// neither peers nor the running etcd.
 type board struct {
 	config   Config
 	log      zerolog.Logger
@@ -27,23 +27,23 @@ type board struct {
 	dir      *statedir.Dir
 	hardware hardware.Machine
 	host     string
-	memory   int64            // bytes that this board has; 0: not known
+	memory   int64            // bytes; 0: unknown
 	storage  statedir.Storage // of the state directory
 	wear     wear
-	speed    statedir.DiskSpeed // of the disk below StateDir; zero: not known
+	speed    statedir.DiskSpeed // of the disk that holds StateDir; zero: unknown
 
 	record      statedir.Record
-	patience    time.Duration // before this board proposes a plan once more
-	was         []string      // the IDs that this very machine had before, the last one last
-	watched     string        // the life that this agent has drawn, or whose member it or the agent before it has run
-	pendingSkip string        // the life whose member must skip to a new era at its next start
+	patience    time.Duration // random delay before the next founding proposal
+	was         []string      // former IDs of this machine, oldest first
+	watched     string        // a life that this agent created, or whose member it or its predecessor ran
+	pendingSkip string        // a life whose member must skip to a new era at its next start
 	disk        bootstrap.Disk
 	inspected   time.Time // when the data directory was last read
 	state       bootstrap.State
 }
 
-// readHost follows the host's name, which an owner may set at any time, unless the agent was started with another one.
-// renamed reports whether it has changed.
+// readHost rereads the host name, which can change at any time, and reports whether it did. A configured name takes
+// precedence.
 func (b *board) readHost() (renamed bool, err error) {
 	if b.config.Name != "" {
 		return false, nil
@@ -67,14 +67,13 @@ func (b *board) readHardware() {
 	}
 	hw, err := hardware.Read("/")
 	if err != nil && len(b.hardware.Fingerprints) == 0 {
-		// One kind of fingerprint that cannot be read is no reason to stay off.
+		// One unreadable kind of fingerprint must not prevent the start.
 		b.log.Warn().Err(err).Msg("not all of this board's hardware could be read")
 	}
 	b.hardware = hw
 }
 
-// measure looks at what this board has to work with, and limits this process to its
-// share.
+// measure determines the board's memory and disk speed, and limits this process to its share of the memory.
 func (b *board) measure() {
 	b.memory = boardMemory()
 	if own, _ := memoryShares(b.memory); own > 0 {
@@ -88,8 +87,8 @@ func (b *board) measure() {
 
 func (b *board) cluster() string { return bootstrap.ClusterOf(b.state, b.disk, b.state.Plan) }
 
-// remember writes down what this board must not forget, as soon as it is known: which fleet it is of, and
-// [bootstrap.Record.Noted]. What could not be written is written the next time.
+// updateRecord persists the board's fleet and [bootstrap.Record.Noted] as soon as they are known. The next call retries
+// a failed write.
 func (b *board) updateRecord(p *profiles.Profile) error {
 	next := b.record
 	if next.Aside == nil {
@@ -103,7 +102,7 @@ func (b *board) updateRecord(p *profiles.Profile) error {
 	return b.bind(next, p)
 }
 
-// bind writes board.json, with the fleet in it if there is a profile.
+// bind writes board.json, including the fleet if there is a profile.
 func (b *board) bind(next statedir.Record, p *profiles.Profile) error {
 	if p != nil {
 		fleet := p.Fleet()
@@ -112,7 +111,7 @@ func (b *board) bind(next statedir.Record, p *profiles.Profile) error {
 	return b.dir.Keep(&b.record, next)
 }
 
-// bindFleet writes down, before the first promise, which fleet this board is of.
+// bindFleet persists the board's fleet. It must precede the first founding promise.
 func (b *board) bindFleet(p *profiles.Profile) error {
 	if b.record.Fleet != nil {
 		return nil
@@ -120,7 +119,7 @@ func (b *board) bindFleet(p *profiles.Profile) error {
 	return b.bind(b.record, p)
 }
 
-// begin writes down what this board starts for the first time, before it does.
+// prepareFirstStart persists the intent and marks ownership of the data directory before a member's first start.
 func (b *board) prepareFirstStart(act bootstrap.Action, p *profiles.Profile) error {
 	if in := bootstrap.Begins(act); in != b.record.Intent {
 		next := b.record
@@ -139,9 +138,8 @@ func (b *board) prepareFirstStart(act bootstrap.Action, p *profiles.Profile) err
 	return b.dir.SignData(b.record)
 }
 
-// newLifeWithoutRecord makes a board whose founding.json is gone a board with a
-// new disk: it may have promised, and does not know what. Its ballots carry the
-// life, so that none of the forgotten ones can be used again.
+// newLifeWithoutRecord begins a new life if founding.json is missing, as after a disk replacement: the board may have
+// made promises that it no longer knows. Ballots include the life, so no forgotten ballot can be reused.
 func (b *board) newLifeWithoutRecord() error {
 	if b.record.Fleet == nil || b.record.Born || b.record.Intent.Do != "" && b.record.Intent.Do != bootstrap.IntentLeft ||
 		b.dir.HasFounding() {
@@ -159,8 +157,8 @@ func (b *board) newLifeWithoutRecord() error {
 	return nil
 }
 
-// dropDamagedPlan sets a damaged founding.json aside. What this board promised is forgotten then, so that without data
-// it begins a new life before it promises again. The plan is learned from the fleet once more.
+// dropDamagedPlan moves a damaged founding.json out of the way. Its promises are lost, so a board without data begins a
+// new life before it promises again. The plan is relearned from the fleet.
 func (b *board) dropDamagedPlan() error {
 	_, damage := b.dir.Founding()
 	if !errors.Is(damage, wholefile.ErrDamaged) {
@@ -173,8 +171,8 @@ func (b *board) dropDamagedPlan() error {
 	return nil
 }
 
-// memberNameOf makes a member name out of a host name: what separates the
-// entries of initial-cluster, and what no certificate can carry, becomes '-'.
+// memberNameOf derives a member name from a host name. Separators of initial-cluster and characters that are invalid in
+// a certificate become '-'.
 func memberNameOf(host string) string {
 	return strings.Map(func(r rune) rune {
 		switch {

@@ -68,8 +68,7 @@ func TestWhichIntentALogEnds(t *testing.T) {
 	}
 }
 
-// The intent stands on the disk before the data directory is claimed, and a
-// start that is made again writes nothing new.
+// The intent is persisted before the data directory is marked, and a repeated start writes nothing new.
 func TestIntentComesBeforeTheClaim(t *testing.T) {
 	a := &Agent{board: board{dir: newDir(t), record: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}}}
 	in := bootstrap.Intent{Do: bootstrap.IntentJoin, Member: "m"}
@@ -170,8 +169,7 @@ func TestLogThatIsSeenIsRemembered(t *testing.T) {
 	}
 }
 
-// That members differed must outlast the agent: the next one may find this member
-// removed, and know nothing else of it.
+// A divergence must survive a restart: the next agent may find this member removed, and have no other evidence.
 func TestDoubtIsRemembered(t *testing.T) {
 	a := &Agent{board: board{dir: newDir(t), record: statedir.Record{ID: "a",
 		Record: bootstrap.Record{Life: "a1", Past: bootstrap.Past{Born: true}}},

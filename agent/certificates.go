@@ -17,31 +17,30 @@ import (
 	"muster/profiles"
 )
 
-// certificateInterval is how often the certificate is compared with this board's
-// addresses. etcd checks the address that a peer calls from against the peer's
-// certificate (v3.7.3 client/pkg/transport/listener_tls.go), and the kernel may
-// call from any address of the board.
+// certificateInterval is how often the certificate is compared with this board's addresses. etcd checks a peer's source
+// address against the peer's certificate (v3.7.3 client/pkg/transport/listener_tls.go), and the kernel may use any
+// address of the board as the source.
 const certificateInterval = 15 * time.Second
 
-// certificates are the files by which this board is known to etcd and its clients.
+// certificates holds the TLS files that identify this board to etcd and its clients.
 type certificates struct {
 	authority  *profiles.Authority
 	files      profiles.Files // zero with tls: false, or while there is no address
-	comparedAt time.Time      // with the addresses of this board
-	trouble    string         // why they could not be renewed; "" they are up to date
+	comparedAt time.Time      // last comparison with the board's addresses
+	trouble    string         // why renewal failed; "" if up to date
 }
 
-// client returns what this board's agent, and its owner, call etcd with.
+// client returns the client credentials of this board's agent and owner.
 func (c *certificates) client() etcd.TLSFiles {
 	return etcd.TLSFiles{CA: c.files.CA, Cert: c.files.Client, Key: c.files.ClientKey}
 }
 
-// node returns the files for calling both ports of etcd: a peer port takes only the certificate of a board.
+// node returns credentials for both etcd ports. A peer port accepts only a board's certificate.
 func (c *certificates) node() etcd.TLSFiles {
 	return etcd.TLSFiles{CA: c.files.CA, Cert: c.files.Node, Key: c.files.NodeKey}
 }
 
-// server is what any etcd on this board is configured with: its certificates and its share of the board's memory.
+// server returns the base configuration of every etcd on this board: certificates and memory limit.
 func (c *certificates) server(memory int64) etcd.Config {
 	s := etcdconfig.Secured(c.files)
 	s.BoardMemory = memory
@@ -49,7 +48,7 @@ func (c *certificates) server(memory int64) etcd.Config {
 	return s
 }
 
-// recheckCertificates is certify, now and then.
+// recheckCertificates calls certify once per certificateInterval.
 func (f *fleet) recheckCertificates(b *board) error {
 	if !f.address.ip.IsValid() || b.state.Now.Sub(f.certificates.comparedAt) < certificateInterval {
 		return nil
@@ -57,9 +56,8 @@ func (f *fleet) recheckCertificates(b *board) error {
 	return f.certify(b)
 }
 
-// certify makes sure that the certificates on disk are complete, and that the one of
-// this board's member is for all present addresses of this board, and for the one where
-// the member is listed, if that is another. etcd reads them again at each handshake.
+// certify ensures that the certificates on disk are complete, and that the member's certificate covers all of
+// ownAddresses. etcd rereads the files at each handshake.
 func (f *fleet) certify(b *board) error {
 	if !f.profile.Etcd.TLS {
 		return nil
@@ -74,8 +72,8 @@ func (f *fleet) certify(b *board) error {
 func (f *fleet) renew(b *board) error {
 	files, err := f.certificates.authority.Certify(b.dir.Path("pki"),
 		profiles.Request{CommonName: b.record.ID, IPs: ownAddresses(b, f.address.ip), DNS: []string{b.host}},
-		// etcd takes the common name for the user once its access control is on, and
-		// only root may change the membership or hand over leadership.
+		// With access control on, etcd uses the common name as the user, and only root may change the membership or
+		// transfer leadership.
 		profiles.Request{CommonName: etcd.RootUser, Client: true}, wholefile.Write)
 	if err != nil {
 		return err
@@ -86,7 +84,7 @@ func (f *fleet) renew(b *board) error {
 	return nil
 }
 
-// applyRevocations makes what is known of certificates count: other boards hear of it, and a revoked one loses its connections.
+// applyRevocations closes the connections of revoked certificates and shares the register with peers.
 func (f *fleet) applyRevocations(child *supervisor.Etcd) {
 	known, refused := f.issuer.Known()
 	child.CutRevoked(refused)
@@ -96,9 +94,8 @@ func (f *fleet) applyRevocations(child *supervisor.Etcd) {
 	}
 }
 
-// ownAddresses are the advertised address, the one where the member is listed,
-// and all others that the kernel has. If those cannot be read now, the
-// certificate stays narrower until the next look.
+// ownAddresses returns the advertised address, the member's listed address, and all other addresses of the board. If
+// the kernel's list is unreadable, the certificate lacks those until the next check.
 func ownAddresses(b *board, at netip.Addr) []netip.Addr {
 	ips := []netip.Addr{at}
 	if u, err := url.Parse(b.disk.PeerURL); err == nil {
@@ -106,7 +103,7 @@ func ownAddresses(b *board, at netip.Addr) []netip.Addr {
 			ips = append(ips, listed)
 		}
 	}
-	// A board whose address was given does not look for others.
+	// A board with a fixed loopback address needs no others.
 	if !b.config.Address.IsValid() || !at.IsLoopback() {
 		if view, err := discovery.ReadNetwork(); err == nil {
 			ips = append(ips, view.Addresses()...)
@@ -116,8 +113,8 @@ func ownAddresses(b *board, at netip.Addr) []netip.Addr {
 	return slices.Compact(ips)
 }
 
-// applicationEndpoints is where applications on this board reach the cluster: at the local endpoint, which is the same
-// whatever the members do, or else at the members. None if these are not known now.
+// applicationEndpoints returns the URLs for applications on this board: the local endpoint, which is stable across
+// membership changes, or else the members' client URLs, if known.
 func applicationEndpoints(local *endpoint.Proxy, members []etcd.Member) []string {
 	if local != nil {
 		return []string{"https://" + local.Address.String()}

@@ -15,8 +15,8 @@ import (
 	"muster/profiles"
 )
 
-// TestReportTellsOfTheCertificates: that they have no end, and why they could not be renewed until they are. Of a board
-// without any nothing is told.
+// TestReportTellsOfTheCertificates: the report shows that they never expire, and a renewal error until renewal
+// succeeds. A board without certificates reports none.
 func TestReportTellsOfTheCertificates(t *testing.T) {
 	secret, err := profiles.NewSecret(strings.NewReader(strings.Repeat("s", 32)))
 	if err != nil {

@@ -11,18 +11,17 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// diskRecheck is how often a board that holds for what is on its disk looks
-// whether somebody has mended it.
+// diskRecheck is how often a board that holds because of its disk checks whether the disk was repaired.
 const diskRecheck = 10 * time.Second
 
-// slowestRead is what the slowest of cards reads in a second.
+// slowestRead is the read rate of the slowest cards, in bytes per second.
 const slowestRead = 1 << 20
 
-// errReadTimeout is what is said of a database that is not read to its end within readTimeout.
+// errReadTimeout means that reading a database exceeded its time limit.
 var errReadTimeout = errors.New("reading the database took too long; the disk hangs, or the database is damaged")
 
-// recheckDisk reads the disk again where that may change a decision: etcd does
-// not run, and the disk is what keeps it from running.
+// recheckDisk rereads the data directory if that could change the decision: etcd is stopped, and the disk is the
+// reason.
 func (b *board) recheckDisk(now time.Time, runs bool) {
 	if b.disk.Signature == bootstrap.MatchUnknown && b.disk.State == bootstrap.DiskMember {
 		b.disk.Signature = b.dir.SignatureMatch(b.record)
@@ -61,14 +60,14 @@ func (b *board) inspectOffline() (etcd.Data, error) {
 	ctx, cancel := context.WithTimeoutCause(context.Background(), limit, errReadTimeout)
 	defer cancel()
 	restoreWatchdog := b.notify.Slow(limit)
-	defer func() { _ = restoreWatchdog() }() // without systemd there is nobody to tell
+	defer func() { _ = restoreWatchdog() }() // best effort: systemd may be absent
 	return b.offline().Inspect(ctx, b.dir.Path("etcd"), statedir.BesideData()...)
 }
 
-// offline reads stopped databases in a process of its own.
+// offline returns a reader that opens stopped databases in a subprocess.
 func (b *board) offline() etcd.Apart { return etcd.Apart{Argv: b.config.Child, Log: b.log} }
 
-// listed takes the member list in the database of this board's member.
+// setMembers records the member list stored in the local member's database.
 func (b *board) setMembers(list []etcd.Member) {
 	b.disk.Members = members(list)
 	for _, m := range b.disk.Members {
@@ -78,9 +77,8 @@ func (b *board) setMembers(list []etcd.Member) {
 	}
 }
 
-// markReaddressed writes down that the addresses in the database and in the log may
-// differ: the next start holds those in the database, and the quorum must be told
-// this board's own.
+// markReaddressed persists that the peer URLs in the database and in the raft log may differ. The next start pins those
+// in the database, and this board's own must be updated through the quorum.
 func (b *board) markReaddressed() error {
 	if b.record.Readdressed {
 		return nil
@@ -113,7 +111,7 @@ func (b *board) readdress(_ context.Context, act bootstrap.Action) error {
 	return nil
 }
 
-// confirmAddress notes that the quorum lists this board where it is, once a list that was read afterwards says so.
+// confirmAddress clears the mark of markReaddressed once a member list read after the update shows the new peer URL.
 func (b *board) confirmAddress(act bootstrap.Action, list []etcd.Member) error {
 	twice := func(m etcd.Member) bool { return m.ID == act.Target && len(m.PeerURLs) > 1 }
 	if !b.record.Readdressed || act.Target != b.disk.Member || slices.ContainsFunc(list, twice) {
@@ -126,14 +124,13 @@ func (b *board) confirmAddress(act bootstrap.Action, list []etcd.Member) error {
 	return b.dir.Keep(&b.record, next)
 }
 
-// readTimeout is how long the stopped database may take to be read twice, a minute
-// for what else is done included.
+// readTimeout is the time to read the stopped database twice, plus a minute for other work.
 func readTimeout(data string) (time.Duration, error) {
 	size, err := etcd.DatabaseSize(data)
 	return time.Minute + 2*time.Duration(size/slowestRead)*time.Second, err
 }
 
-// members are the rows of a list, as the decision takes them; nil for nil, which is not known.
+// members converts a member list for Decide. nil means unknown and stays nil.
 func members(list []etcd.Member) []bootstrap.Member {
 	if list == nil {
 		return nil

@@ -13,8 +13,8 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// start launches the etcd child. What must survive a kill is on disk before:
-// the fleet, the intent, and whose data directory it is.
+// start launches the etcd child. It first persists what must survive a kill: the fleet, the intent, and the ownership
+// of the data directory.
 func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 	f := a.fleet
 	if err := f.certify(&a.board); err != nil {
@@ -46,7 +46,7 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 	c.InitialCluster, c.Token, c.State = act.Plan.InitialCluster(), act.Plan.Token, "new"
 	me, _ := act.Plan.Founder(a.board.record.ID)
 	if c.Name = me.Name; me.PeerURL != c.PeerURL {
-		// It moved since the plan was made. The quorum is told once there is one.
+		// The board moved after the plan was chosen. Its peer URL is updated once there is a quorum.
 		c.PeerURL, c.ListenPeerURL = me.PeerURL, c.PeerURL
 	}
 	c.WantMember, c.WantCluster = bootstrap.FormatID(id), bootstrap.FormatID(act.Plan.ClusterID())
@@ -63,9 +63,8 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 	return nil
 }
 
-// startInSeat starts etcd as the learner that the steward added for this life of
-// this board. etcd wants exactly the members that are listed, and compares their
-// peer URLs; all names but the own one are only for reading.
+// startInSeat starts etcd as the learner that the leader's agent added for this life. etcd requires exactly the listed
+// members and compares their peer URLs. Names other than the local one are informational.
 func (a *Agent) startInSeat(ctx context.Context, act bootstrap.Action, c etcd.Config) error {
 	c.WantMember, c.WantCluster, c.State = act.Target, a.board.cluster(), "existing"
 	parts := make([]string, len(act.Members))
@@ -87,8 +86,8 @@ func (a *Agent) startInSeat(ctx context.Context, act bootstrap.Action, c etcd.Co
 	return nil
 }
 
-// eras turns the decision's into etcd's. A skip is owed until a child has started with one: the child may end before
-// it has raised the term.
+// eras converts the decision's eras to etcd's. A skip stays pending until a child has started with it, because the
+// child may exit before it raises the term.
 func (a *Agent) eras(e bootstrap.Eras) *etcd.Eras {
 	out := &etcd.Eras{Trusted: e.Trusted, Own: bootstrap.Era(a.board.disk.History.Commit.Term)}
 	if e.Skip {
@@ -102,10 +101,10 @@ func (a *Agent) eras(e bootstrap.Eras) *etcd.Eras {
 	return out
 }
 
-// stop ends etcd.
+// stop stops the etcd child.
 func (a *Agent) stop(_ context.Context, act bootstrap.Action) error {
 	if act.Row == bootstrap.MovedAll {
-		// Before it ends: its database may already be right, and its log not.
+		// Mark first: the database may already have the new addresses while the raft log does not.
 		if err := a.board.markReaddressed(); err != nil {
 			return err
 		}
@@ -117,9 +116,8 @@ func (a *Agent) stop(_ context.Context, act bootstrap.Action) error {
 	return nil
 }
 
-// restartEtcd ends the child in order; the next decision starts it again. The agent stays:
-// what gossip, the local endpoint and readers of the status know would be lost with
-// it, and systemd would have to bring it back.
+// restartEtcd stops the child gracefully; the next decision starts it again. The agent keeps running, because its
+// restart would lose the state of gossip, local endpoint and status, and would depend on systemd.
 func (a *Agent) restartEtcd(_ context.Context, act bootstrap.Action) error {
 	if !a.etcd.Stopping() {
 		a.board.log.Info().Str("state", string(act.Row)).Msg(act.Why)
@@ -128,16 +126,16 @@ func (a *Agent) restartEtcd(_ context.Context, act bootstrap.Action) error {
 	return nil
 }
 
-// handleEtcdReport takes a report of the child, and what is known of the disk from it.
+// handleEtcdReport passes a report of the child to the supervisor, and updates the disk facts from it.
 func (a *Agent) handleEtcdReport(n supervisor.Report) {
 	started, ended := a.etcd.Handle(time.Now(), n)
 	if ended {
 		a.board.wear = a.board.wear.count(time.Now(), etcd.Written())
 		begun := time.Now()
 		a.board.inspect()
-		// Reading the data is no pause: whoever asks why etcd does not run must be able to see it.
+		// Inspection does not count as backoff: the status must show why etcd is down for a while.
 		a.etcd.DelayRetry(time.Since(begun))
-		// What follows rests on what the others say from now on.
+		// The next decision needs a member list read after the exit.
 		a.fleet.refreshMembers()
 		return
 	}

@@ -22,8 +22,7 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// TestMemberListComesFromChild: what the child says of its list stands, whatever a quorum
-// listed before.
+// TestMemberListComesFromChild: the child's member list overrides an earlier quorum read.
 func TestMemberListComesFromChild(t *testing.T) {
 	const past, now = "https://10.0.0.1:2380", "https://10.0.1.1:2380"
 	list := func(own, other string) []etcd.Member {
@@ -52,8 +51,7 @@ func TestMemberListComesFromChild(t *testing.T) {
 	hear(etcd.Event{Kind: etcd.EventMembers, Members: list(now, past)}, now, past)
 }
 
-// TestStrandedStopIsWrittenDown: the log is not trusted by the next start, before
-// the present one ends.
+// TestStrandedStopIsWrittenDown: before etcd stops, the agent records that the next start must not trust the log.
 func TestStrandedStopIsWrittenDown(t *testing.T) {
 	for why, want := range map[bootstrap.Row]bool{bootstrap.MovedAll: true, bootstrap.Moved: false} {
 		r := startingEtcd(t, etcd.Config{})
@@ -78,8 +76,7 @@ func TestStrandedStopIsWrittenDown(t *testing.T) {
 	}
 }
 
-// TestListIsAskedForAtOnce: the watch rests, so whatever makes a list old has to
-// wake it.
+// TestListIsAskedForAtOnce: the monitor sleeps between reads, so every event that makes the list stale must wake it.
 func TestListIsAskedForAtOnce(t *testing.T) {
 	a := &Agent{board: board{dir: newDir(t)}, fleet: &fleet{monitor: monitor.NewCluster("")}, etcd: &supervisor.Etcd{}}
 	a.handleEtcdReport(supervisor.Report{Event: etcd.Event{Kind: etcd.EventMembers}})
@@ -92,8 +89,8 @@ func TestListIsAskedForAtOnce(t *testing.T) {
 	a.handleEtcdReport(supervisor.Report{Event: etcd.Event{Kind: etcd.EventMembers}})
 }
 
-// TestLogEndComesFromTheChild: while a child runs, what it told last stands. Until it tells
-// anything nothing is known: the log may end with entries that were not committed.
+// TestLogEndComesFromTheChild: the running child's last report counts. Before its first report the position is unknown,
+// because the log may end with uncommitted entries.
 func TestLogEndComesFromTheChild(t *testing.T) {
 	told := bootstrap.Mark{Term: 3, Index: 91}
 	a := &Agent{board: board{dir: newDir(t), record: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}},
@@ -142,7 +139,7 @@ func TestKilledEtcdComesBack(t *testing.T) {
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	// Not by a status: that asks the cluster, and is over the moment too late.
+	// A status request would query the cluster and return too late.
 	eventually(t, "the end is told", func() bool {
 		e, err := r.client.Explain(t.Context())
 		return err == nil && strings.Contains(e.Why, "etcd ended by itself once")
@@ -182,7 +179,7 @@ func childOf(t *testing.T) int {
 	return pid
 }
 
-// A child takes seconds to end, and the loop turns on.
+// A child takes seconds to exit, and the loop keeps running meanwhile.
 func TestStopIsToldOnce(t *testing.T) {
 	said := &lines{}
 	r := startingEtcd(t, etcd.Config{})

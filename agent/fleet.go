@@ -22,16 +22,16 @@ import (
 	"muster/profiles"
 )
 
-// fleet is what a board runs once it has a profile. A nil fleet has no events.
+// fleet holds the components that run once the board has a profile. A nil fleet has no events.
 type fleet struct {
-	profile      *profiles.Profile // with the secret in force
+	profile      *profiles.Profile // with the current secret
 	rotator      *rotation.Rotator
-	etcdTrusts   string // the authorities that the last etcd was started with; "" without TLS
+	etcdTrusts   string // the CAs that etcd was last started with; "" without TLS
 	certificates certificates
 	agree        *agreement
 	monitor      *monitor.Cluster
 	endpoint     *endpoint.Proxy // nil: etcd.local_endpoint is off
-	missing      bool            // a member that clients of the endpoint are connected to may be gone
+	missing      bool            // a member with connected endpoint clients may be down
 	page         *page.Server    // nil: page.listen is off
 	ports        monitor.Ports
 	backups      *backup.Service
@@ -39,7 +39,7 @@ type fleet struct {
 	auditor      *lostwrites.Auditor
 	ledger       *lostwrites.Ledger
 	issuer       applications.Issuer
-	shared       applications.Register // what boards that exchange state with this one are told
+	shared       applications.Register // the register last offered in gossip's state exchange
 
 	address address
 	peers   peers
@@ -48,8 +48,7 @@ type fleet struct {
 	workers workers
 }
 
-// ensureFleet brings the fleet up as soon as there is a usable profile, and gossip
-// as soon as it can listen.
+// ensureFleet opens the fleet once there is a usable profile, and starts gossip once it can listen.
 func (a *Agent) ensureFleet(ctx context.Context) {
 	if now := time.Now(); a.profile.load(now) {
 		f, err := a.openFleet(ctx, a.profile.profile)
@@ -125,7 +124,7 @@ func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, err
 	f.workers.begin("reading the snapshot beside the profile", func() { f.restoreFile.Run(ctx, f.backups, p.Cluster) })
 	if at := p.Etcd.LocalEndpoint; at.IsValid() && at != netip.AddrPortFrom(a.board.config.Address,
 		uint16(p.Etcd.ClientPort)) {
-		// A board in a lab may be at the very address; its own member answers there then.
+		// In a lab the board's own client address may equal the local endpoint; its member then serves that port.
 		f.endpoint = endpoint.New(at, a.slot, a.board.log)
 		a.etcd.Drain = f.endpoint.Leave
 		f.workers.begin("the local endpoint", func() { f.endpoint.Run(ctx) })
@@ -136,7 +135,7 @@ func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, err
 	return f, nil
 }
 
-// reopen closes the fleet and opens it again under the present identity.
+// reopen closes the fleet, so that the next iteration opens it under the new identity.
 func (a *Agent) reopen() error {
 	f := a.fleet
 	a.fleet = nil
@@ -150,20 +149,21 @@ func (a *Agent) reopen() error {
 	return nil
 }
 
-// clearSlot closes the socket of a local endpoint that there is no more: clients would wait in it for ever.
+// clearSlot closes the socket that systemd holds for a local endpoint that no longer exists. Clients would otherwise
+// hang in its backlog.
 func (a *Agent) clearSlot() {
 	if a.fleet != nil && a.fleet.endpoint != nil {
-		return // it has the slot now
+		return // the endpoint owns the slot
 	}
 	if err := a.slot.Empty(); err != nil {
 		a.board.log.Warn().Err(err).Msg("systemd still keeps the socket of the local endpoint")
 	}
 }
 
-// leaveTimeout is how long gossip may take to leave in order.
+// leaveTimeout bounds a graceful leave from gossip.
 const leaveTimeout = 5 * time.Second
 
-// close ends the fleet and waits for all that it runs.
+// close stops the fleet's components and waits for them.
 func (f *fleet) close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)
 	defer cancel()
@@ -172,7 +172,7 @@ func (f *fleet) close() error {
 	if f.address.watched != nil {
 		f.workers.begin("the watch of addresses", func() {
 			for range f.address.watched.News {
-				// It ends with the context; its channel says when.
+				// The watch closes its channel after the context ends.
 			}
 		})
 	}
@@ -182,7 +182,7 @@ func (f *fleet) close() error {
 	return err
 }
 
-// founder is this board as it would stand in a plan.
+// founder returns this board's entry for a founding plan.
 func (f *fleet) founder(b *board) founding.Founder {
 	return founding.Founder{Board: b.record.ID, Life: b.record.Life, Name: b.host, PeerURL: f.peerURL()}
 }
@@ -201,14 +201,14 @@ func (f *fleet) clientURL() string {
 	return f.address.url(f.profile.Etcd.TLS, f.profile.Etcd.ClientPort)
 }
 
-// refreshMembers has the member list read at once: what it said before may be over.
+// refreshMembers triggers an immediate read of the member list, because the cached one may be stale.
 func (f *fleet) refreshMembers() {
 	if f != nil {
 		f.monitor.Refresh.Send()
 	}
 }
 
-// news is what may change a decision. A nil fleet has none, and one without gossip has none of other boards.
+// news holds the fleet's channels that wake the loop. A channel is nil while its source does not run.
 type news struct {
 	gossip    <-chan struct{}
 	messages  <-chan discovery.Message

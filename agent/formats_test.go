@@ -104,7 +104,7 @@ func TestBoardThatStandsStillRestartsByOrder(t *testing.T) {
 	}
 }
 
-// outbox keeps what is sent to other boards.
+// outbox captures the messages sent to peers.
 type outbox chan []byte
 
 func (o outbox) Send(_ string, payload []byte) error { o <- payload; return nil }

@@ -23,43 +23,42 @@ type channel interface {
 	SetShared([]byte)
 }
 
-// sharedState is what boards hand each other at once when they meet, and from time to time.
+// sharedState is the payload of gossip's state exchange, which runs on first contact and periodically.
 type sharedState struct {
 	*founding.Plan
 	Certificates applications.Register `json:"certificates,omitempty"`
 	Ledger       bootstrap.Ledger      `json:"ledger,omitzero"`
 }
 
-// agreement drives the founding machine: it puts its record on disk before its
-// messages leave, carries the messages, and spreads the outcome. All methods
-// but send are called by the loop alone.
+// agreement drives the founding state machine: it persists the machine's record before sending its messages, and
+// spreads the chosen plan. Only the loop calls its methods; sends finish in the background.
 type agreement struct {
 	dir     *statedir.Dir
 	config  founding.Config
-	durable founding.Record // what the disk holds
+	durable founding.Record // the record on disk
 	refuse  string
-	// bind writes down which fleet this board is of. It comes before the first
-	// promise: a board that has promised is not free for another fleet.
+	// bind persists the board's fleet. It precedes the first promise, because a board that has promised must not join
+	// another fleet.
 	bind    func() error
 	failure string         // why the last write failed, "" if it worked
-	broken  string         // why the machine can never be used again
-	rival   *founding.Plan // a second plan that was chosen
-	// givenUp says whether this board gave up the cluster of a plan; nil: of none.
+	broken  string         // why the machine is permanently unusable
+	rival   *founding.Plan // a conflicting plan that was also chosen
+	// givenUp reports whether this board abandoned a plan's cluster. It may be nil.
 	givenUp func(*founding.Plan) bool
-	// shown reports whether a living board shows on its badge that it knows the plan of a digest.
+	// shown reports whether a live peer's badge shows the plan with this digest.
 	shown   func(digest string) bool
 	hearsay founding.Hearsay
 	machine *founding.Machine
 	log     zerolog.Logger
 	spread  bootstrap.Spread
 	sends   sync.WaitGroup
-	// certificates are shared beside the plan.
-	ledger       bootstrap.Ledger // shared with the plan
+	// Shared together with the plan.
+	ledger       bootstrap.Ledger
 	certificates applications.Register
 }
 
-// openAgreement reads founding.json. A damaged one is an error: the promises in
-// it may be what keeps a second plan from being chosen.
+// openAgreement reads founding.json. A damaged file is an error, because its promises may be all that prevents a second
+// plan from being chosen.
 func openAgreement(d *statedir.Dir, terms founding.Terms, self founding.Founder, bind func() error,
 	log zerolog.Logger) (*agreement, error) {
 	g := &agreement{dir: d, log: log, bind: bind,
@@ -76,7 +75,7 @@ func openAgreement(d *statedir.Dir, terms founding.Terms, self founding.Founder,
 	return g, g.rebuild()
 }
 
-// rebuild makes the machine again from what is on disk.
+// rebuild recreates the machine from the persisted record.
 func (ag *agreement) rebuild() error {
 	c := ag.config
 	c.Record = ag.durable
@@ -89,7 +88,7 @@ func (ag *agreement) rebuild() error {
 	return nil
 }
 
-// setRefusal says why this board takes no part; "" if it does.
+// setRefusal sets why this board takes no part in founding; "" lets it take part.
 func (ag *agreement) setRefusal(reason string) {
 	if ag.broken != "" {
 		reason = ag.broken
@@ -98,13 +97,13 @@ func (ag *agreement) setRefusal(reason string) {
 	ag.machine.Refuse(reason)
 }
 
-// setSelf follows a changed name or address.
+// setSelf applies a changed name or address.
 func (ag *agreement) setSelf(f founding.Founder) {
 	ag.config.Self = f
 	ag.machine.SetSelf(f)
 }
 
-// reborn goes on in another life of this board.
+// setLife restarts the machine under a new life or ID of this board.
 func (ag *agreement) setLife(f founding.Founder) error {
 	ag.config.Self = f
 	return ag.rebuild()
@@ -118,7 +117,7 @@ func (ag *agreement) propose(gossip channel, boards []string) {
 	ag.processReady(gossip, ag.machine.Propose(boards))
 }
 
-// receive takes what came over gossip: a message, or the plan by state exchange.
+// receive handles a founding message, or a plan from gossip's state exchange.
 func (ag *agreement) receive(gossip channel, in discovery.Message) {
 	var msg founding.Message
 	if in.Shared {
@@ -140,15 +139,14 @@ func (ag *agreement) receive(gossip channel, in discovery.Message) {
 	}
 }
 
-// listen takes the plans that a living board shows by now.
+// acceptConfirmedPlans delivers the deferred plans that a live peer's badge now confirms.
 func (ag *agreement) acceptConfirmedPlans(gossip channel) {
 	for _, msg := range ag.hearsay.Due(ag.durable, ag.shown) {
 		ag.processReady(gossip, ag.machine.Step(msg))
 	}
 }
 
-// takePlan takes another plan for the one that was chosen here. What was promised
-// stays: it binds too much, and never too little.
+// takePlan replaces the chosen plan. Promises are kept: an extra promise is safe, a lost one is not.
 func (ag *agreement) takePlan(p founding.Plan) error {
 	r := ag.durable
 	r.Chosen = &p
@@ -163,8 +161,7 @@ func (ag *agreement) chosen(p *founding.Plan, from, to string) founding.Message 
 	return founding.Message{Type: founding.TypeChosen, From: from, To: to, Terms: ag.machine.Terms(), Plan: p}
 }
 
-// processReady does what a Ready asks for, in its order. Messages of the board to
-// itself go back into the machine after the write, like all others.
+// processReady executes a Ready in order. Messages to this board itself are also delivered only after the write.
 func (ag *agreement) processReady(gossip channel, r founding.Ready) {
 	for queue := []founding.Ready{r}; len(queue) > 0; {
 		r, queue = queue[0], queue[1:]
@@ -189,8 +186,8 @@ func (ag *agreement) processReady(gossip channel, r founding.Ready) {
 	}
 }
 
-// conflict takes a chosen plan that differs from this board's. It is a rival only if it is of another cluster: an
-// adopted member may belong to a cluster that the fleet founded, and the founding plan then says more.
+// conflict handles a chosen plan that differs from this board's. It is a rival only if its cluster ID differs: an
+// adopted member may belong to a cluster that the fleet founded, and the founding plan is then the more complete one.
 func (ag *agreement) conflict(gossip channel, other *founding.Plan) {
 	switch own := ag.machine.Chosen(); {
 	case own.ClusterID() != other.ClusterID():
@@ -207,7 +204,7 @@ func (ag *agreement) conflict(gossip channel, other *founding.Plan) {
 	}
 }
 
-// logRival logs that there is a second plan. One that was made by `agent recover` is no fault.
+// logRival logs the second plan. A plan created by `agent recover` is not an error.
 func (ag *agreement) logRival() {
 	here := ag.machine.Chosen()
 	e, text := ag.log.Error(), "two founding plans were chosen in one fleet; `boards` in a profile was too small"
@@ -217,10 +214,9 @@ func (ag *agreement) logRival() {
 	e.Str("here", here.Digest()).Str("there", ag.rival.Digest()).Msg(text)
 }
 
-// keep puts a record on disk. If that fails the machine is ahead of its disk:
-// nothing it says may leave, and it must forget. If the write got further than
-// its error says, the disk holds a promise that nobody was given, which binds
-// too much and never too little.
+// persist writes a record and reports success. After a failure the machine is ahead of the disk, so its messages must
+// be dropped and it is rebuilt. If the write succeeded despite the error, the disk holds a promise that was never sent,
+// which is safe.
 func (ag *agreement) persist(r founding.Record) bool {
 	err := ag.bind()
 	if err == nil {
@@ -241,14 +237,14 @@ func (ag *agreement) persist(r founding.Record) bool {
 	return false
 }
 
-// send does not wait: a board that just died takes seconds to be found out.
+// send does not block, because a send to a board that just died takes seconds to fail.
 func (ag *agreement) send(gossip channel, m founding.Message) {
 	out := struct {
 		founding.Message
 		Certificates applications.Register `json:"certificates,omitempty"`
 	}{Message: m}
 	if m.Type == founding.TypeChosen {
-		// A board must know the revoked certificates before it can get a seat. After a restore only one board does.
+		// A board must know the revoked certificates before it gets a seat. After a restore only one board knows them.
 		out.Certificates = ag.certificates
 	}
 	b, err := json.Marshal(out)
@@ -259,7 +255,7 @@ func (ag *agreement) send(gossip channel, m founding.Message) {
 	ag.post(gossip, m.To, b, string(m.Type))
 }
 
-// post sends a message beside the loop; what is lost is sent again by who needs it.
+// post sends a message in the background. Callers resend lost messages as needed.
 func (ag *agreement) post(gossip channel, to string, payload []byte, what string) {
 	ag.sends.Go(func() {
 		if err := gossip.Send(to, format.Stamp(payload)); err != nil {
@@ -268,7 +264,7 @@ func (ag *agreement) post(gossip channel, to string, payload []byte, what string
 	})
 }
 
-// share hands the plan, the certificates of applications and the ledger to every board that exchanges state with this one.
+// share offers the plan, the application certificates and the ledger in gossip's state exchange.
 func (ag *agreement) share(gossip channel) {
 	p := ag.machine.Chosen()
 	if p == nil {
@@ -282,7 +278,7 @@ func (ag *agreement) share(gossip channel) {
 	gossip.SetShared(format.Stamp(b))
 }
 
-// tell sends the plan to living boards whose badge shows that they do not know it.
+// spreadPlan sends the plan to live peers whose badge does not show it.
 func (ag *agreement) spreadPlan(gossip channel, now time.Time, peers []bootstrap.Peer) {
 	p := ag.machine.Chosen()
 	if p == nil {
@@ -300,7 +296,7 @@ func (ag *agreement) spreadPlan(gossip channel, now time.Time, peers []bootstrap
 	}
 }
 
-// propose asks the boards that are seen to agree on a plan.
+// propose starts a founding round among the given boards.
 func (f *fleet) propose(b *board, boards []string) {
 	if f.peers.gossip != nil {
 		f.agree.machine.SetHeartbeat(int(bootstrap.FoundingPace(b.state)))
@@ -311,7 +307,7 @@ func (f *fleet) propose(b *board, boards []string) {
 	}
 }
 
-// takePlan takes another plan for the one that was known here.
+// takePlan records that this board abandons its cluster, and switches to the other cluster's plan.
 func (f *fleet) takePlan(b *board, plan founding.Plan) error {
 	gone := bootstrap.FormatID(b.state.Plan.ClusterID())
 	if next := b.record; !slices.Contains(next.Yielded, gone) {

@@ -65,7 +65,7 @@ func TestFoundingIsFinishedByTheNextStart(t *testing.T) {
 	}
 }
 
-// step is a turn after the news of the child.
+// step runs one iteration after handling the child's reports.
 func (p *manualAgent) step() bootstrap.Action {
 	for len(p.etcd.Reports) > 0 {
 		p.handleEtcdReport(<-p.etcd.Reports)
@@ -119,7 +119,7 @@ func (shareNowhere) SetShared([]byte)          {}
 
 func unbound() error { return nil }
 
-// openTestAgreement is a board whose fleet shows every plan that it is told.
+// openTestAgreement opens an agreement whose peers confirm every plan.
 func openTestAgreement(t *testing.T, dir *statedir.Dir) *agreement {
 	t.Helper()
 	g, err := openAgreement(dir, founding.Terms{Cluster: "lab", Generation: 1, Boards: 1, Voters: 1},
@@ -287,8 +287,7 @@ func TestNextLifeIsTheOneThatFounds(t *testing.T) {
 	}
 }
 
-// Who meets this board after it went over to the other cluster hears of that
-// one's plan, and not of the one that was given up.
+// After the board switches clusters, peers receive the new cluster's plan and not the abandoned one.
 func TestPlanThatWasGivenUpIsNotHandedOn(t *testing.T) {
 	at := loopback(t, 2)
 	profile, dir, l := loopbackProfile(t, 3, 3, at[0]), t.TempDir(), losses()["yields"]

@@ -14,8 +14,8 @@ import (
 	"muster/discovery"
 )
 
-// startGossip makes this board seen, once it could also be a member: a founder
-// without a certificate would hold up the fleet.
+// startGossip joins gossip, but only once the board could also run a member: a founder without a certificate would
+// block the fleet.
 func (f *fleet) startGossip(ctx context.Context, b *board, child *supervisor.Etcd) {
 	p := f.profile
 	if f.peers.id == "" {
@@ -52,8 +52,8 @@ func (f *fleet) startGossip(ctx context.Context, b *board, child *supervisor.Etc
 	f.agree.share(g)
 }
 
-// rereadHardware looks at the hardware once more before this board shows itself to
-// the others: its network interface may have come later than its agent.
+// rereadHardware refreshes the identity before the board first gossips, because the network interface may appear after
+// the agent starts.
 func (f *fleet) rereadHardware(b *board) error {
 	b.readHardware()
 	next := b.record.On(b.hardware)
@@ -83,7 +83,7 @@ func (f *fleet) closeGossip(ctx context.Context) error {
 	return err
 }
 
-// badge is what this board tells about itself.
+// badge builds this board's gossip metadata.
 func (f *fleet) badge(b *board, child *supervisor.Etcd) (discovery.Badge, error) {
 	disk, plan := b.disk, ""
 	disk.Memory, disk.Fixed, disk.Errors = b.storage.Memory, b.storage.Fixed, b.storage.Errors(time.Now())
@@ -104,7 +104,7 @@ func (f *fleet) badge(b *board, child *supervisor.Etcd) (discovery.Badge, error)
 	return discovery.ReadBadge(text)
 }
 
-// send sends a message to another board beside the loop.
+// send encodes a message and sends it to a peer in the background.
 func (f *fleet) send(board string, message any, what string) {
 	b, err := json.Marshal(message)
 	if err != nil {

@@ -39,7 +39,7 @@ func TestBadge(t *testing.T) {
 		return shown
 	}
 	seat := bootstrap.Seat{Member: "m9", Life: "b1"}
-	// The steward of a fleet that has just been given a slower pace, of which its disk has this.
+	// The leader's agent of a fleet that has just switched to a slower raft timing, with this timing on its disk.
 	steers := func(onDisk bootstrap.Pace) func(*Agent) {
 		return func(a *Agent) {
 			a.board.record.Pace, a.board.state.Pace, a.board.state.Now, a.board.state.Etcd.Leader = onDisk, 200, time.Now(),
@@ -57,7 +57,7 @@ func TestBadge(t *testing.T) {
 			return c.ID == boardID("one") && c.Life == "a1" && c.Data && c.Cluster == "c" && c.Member == "m1" &&
 				c.Healthy && c.Role == "voter" && c.Seat == seat && c.Keys == bootstrap.KeysSome
 		}},
-		// Who proposes a plan may see no other badge of it before.
+		// A proposer may not see a later badge before it proposes.
 		"the first, before anything was decided": {func(a *Agent) {
 			a.board.state, a.board.speed = bootstrap.State{}, statedir.DiskSpeed{P99: 150, Writes: 30}
 		}, func(c bootstrap.Peer) bool {
@@ -123,7 +123,7 @@ func TestBadge(t *testing.T) {
 	}
 }
 
-// shown is this board as the others read it from its badge.
+// shown decodes this board's badge as a peer would.
 func (p *manualAgent) shown(t *testing.T) bootstrap.Peer {
 	t.Helper()
 	badge, err := p.fleet.badge(&p.board, p.etcd)

@@ -29,15 +29,15 @@ import (
 	"muster/profiles"
 )
 
-// manualAgent is an agent whose loop is turned by hand.
+// manualAgent is an agent whose loop the test advances step by step.
 type manualAgent struct {
 	*Agent
 	ctx  context.Context
 	said *lines
-	end  func() // in order; what it did stays on disk
+	end  func() // graceful shutdown; the state directory remains
 }
 
-// park opens an agent on the state directory below dir, as Run does.
+// openManual opens an agent on the state directory below dir, as Run does.
 func openManual(t *testing.T, dir, identity string, at netip.Addr, profile string) *manualAgent {
 	t.Helper()
 	exe, err := os.Executable()
@@ -85,7 +85,7 @@ func openManual(t *testing.T, dir, identity string, at netip.Addr, profile strin
 	return p
 }
 
-// pass is the loop's body.
+// pass runs one iteration of the loop.
 func (p *manualAgent) pass() bootstrap.Action {
 	p.ensureFleet(p.ctx)
 	p.board.state = bootstrap.Fold(p.board.state, p.observe(time.Now()))
@@ -95,7 +95,7 @@ func (p *manualAgent) pass() bootstrap.Action {
 	return act
 }
 
-// rest turns until nothing is set aside any more.
+// settle runs iterations until archiving is finished.
 func (p *manualAgent) settle(t *testing.T) bootstrap.Action {
 	t.Helper()
 	for range 5 {
@@ -164,7 +164,7 @@ func idleFleet(t *testing.T) *fleet {
 	return f
 }
 
-// These look into a state directory, and put things there, behind the back of package statedir.
+// The following helpers read and write a state directory directly, bypassing package statedir.
 
 func newDir(t *testing.T) *statedir.Dir {
 	t.Helper()
@@ -244,8 +244,8 @@ func archiveNames(t *testing.T, d *statedir.Dir) []string {
 	return names
 }
 
-// block lets a write of a file of the state directory fail until it is undone:
-// a directory that is not empty stands where its temporary file belongs.
+// block makes writes of a state file fail until undo is called, by putting a non-empty directory at the path of its
+// temporary file.
 func block(t *testing.T, d *statedir.Dir, name string) (undo func()) {
 	t.Helper()
 	way := d.Path(name + ".tmp")

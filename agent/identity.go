@@ -7,11 +7,11 @@ import (
 	"muster/bootstrap/founding"
 )
 
-// fits says whether this machine is the one that the identity on disk was made on.
+// fits reports whether the identity on disk was created on this machine.
 func (b *board) fits() bootstrap.Match { return bootstrap.Fits(b.state, b.disk.Hardware) }
 
-// recognised keeps the fingerprints of this machine once it is clear that the identity is its own:
-// the next boot may bring other weak ones.
+// updateFingerprints persists this machine's fingerprints once the identity is known to be its own, because the weak
+// ones may change again at the next boot.
 func (b *board) updateFingerprints() error {
 	if b.disk.Hardware != bootstrap.MatchLikely || b.fits() != bootstrap.MatchSame {
 		return nil
@@ -28,8 +28,8 @@ func (b *board) updateFingerprints() error {
 	return nil
 }
 
-// claim takes this machine for the one that the identity and the data on disk belong to. Killed
-// between the two writes, the board still holds, and its owner gives the order again.
+// claim binds the identity and the data on disk to this machine. If the agent is killed between the two writes, the
+// board still holds and the owner repeats the order.
 func (b *board) claim(o *orders) error {
 	next := b.record
 	next.Fingerprints, next.Origin = slices.Clone(b.hardware.Fingerprints), bootstrap.Origin{}
@@ -48,8 +48,7 @@ func (b *board) claim(o *orders) error {
 	return nil
 }
 
-// gossipID is the ID under which this board gossips: a card that was made on
-// other hardware must not speak in that board's name.
+// gossipID returns the ID under which this board gossips. A card from other hardware must not use that board's ID.
 func (b *board) gossipID() string {
 	if b.fits() == bootstrap.MatchOther && b.hardware.BoardID() != "" {
 		return b.hardware.BoardID()
@@ -57,8 +56,8 @@ func (b *board) gossipID() string {
 	return b.record.ID
 }
 
-// noteFormerID notes an ID under which this board has gossiped before it claimed its present one: the others remember a board
-// of that ID, which never comes back. A copy that spoke for another board does not become that one.
+// noteFormerID records an ID under which this board gossiped before it claimed its current one. Peers remember that ID
+// as a board that never returns. A copy that used another board's ID does not record it.
 func (b *board) noteFormerID(id string) {
 	if id == "" || id == b.gossipID() || b.fits() != bootstrap.MatchSame {
 		return
@@ -67,7 +66,7 @@ func (b *board) noteFormerID(id string) {
 		id)
 }
 
-// formerID is the one among a board's former IDs that the others may wait for: a founder's, else the last.
+// formerID returns the former ID that peers may be waiting for: a founder's, or else the latest.
 func formerID(was []string, plan *founding.Plan) string {
 	if len(was) == 0 {
 		return ""

@@ -89,8 +89,8 @@ func TestClaimSignsDataWithoutASignature(t *testing.T) {
 	}
 }
 
-// TestNewAddressAtEachBootIsTheSameBoard boots a board with nothing strong, and a state file of an agent that knew no
-// weights, at another address each time.
+// TestNewAddressAtEachBootIsTheSameBoard boots a board with a different MAC address each time. It has only weak
+// fingerprints, and a state file from a version without weights.
 func TestNewAddressAtEachBootIsTheSameBoard(t *testing.T) {
 	s := newDir(t)
 	id := trait(hardware.KindMachineID, "1", hardware.Weak)
@@ -161,8 +161,7 @@ func TestClaimWaitsUntilOthersWereLookedFor(t *testing.T) {
 	}
 }
 
-// Gossip began under the card's identity, because nothing told that it is a
-// copy; then the network interface came.
+// Gossip started under the card's identity, because nothing revealed the copy until the network interface appeared.
 func TestCopyThatIsRecognisedLateSpeaksForItself(t *testing.T) {
 	at := loopback(t, 1)[0]
 	profile, dir := loopbackProfile(t, 3, 3, at), t.TempDir()

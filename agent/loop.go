@@ -9,14 +9,13 @@ import (
 	"muster/systemd"
 )
 
-// How long the loop sleeps at most if no event wakes it. Looks cost more in large fleets, so they are rarer there.
+// Bounds of the loop's sleep when no event wakes it. Iterations cost more in large fleets, so those sleep longer.
 const (
 	idle    = time.Second
 	maxIdle = 5 * time.Second
 )
 
-// loop observes, folds, decides and acts until the agent is over, which it is
-// soon after down is closed.
+// loop observes, folds, decides and acts until the agent must restart or, after down is closed, may shut down.
 func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 	beat := maxIdle
 	if every, err := systemd.WatchdogEvery(); err == nil && every > 0 {
@@ -50,7 +49,7 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 			sleep = min(sleep, action.Again)
 		}
 		if a.board.state.Plan == nil && a.fleet != nil && a.fleet.agree.machine.Chosen() != nil {
-			sleep = 0 // the action itself brought the plan: a fleet of one needs nobody else
+			sleep = 0 // the action chose the plan: a fleet of one waits for no peer
 		}
 		if a.sleep(ctx, down, sleep, debounceTime(time.Since(now), len(a.board.state.Peers))) {
 			if a.restart.beginShutdown(time.Now(), a.board.config.Patience) {
@@ -61,7 +60,11 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 	}
 }
 
-// sleep waits for whatever may change a decision, after rest also for gossip's news. It is true when down is closed.
+// sleep waits up to d for an event, and reports whether down was closed. Gossip changes count only after debounce.
+//
+// Some events are handled here, without passing Decide: an address change writes board.json and restarts gossip; a
+// peer's message can make a founding promise or revoke a certificate; an owner's order can start a rotation of the
+// secret or cancel a recovery. Reports of the child and results of background tasks are also recorded here.
 func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, debounce time.Duration) bool {
 	timer, debounced := time.NewTimer(d), time.NewTimer(debounce)
 	defer timer.Stop()
@@ -100,7 +103,7 @@ func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, debounce tim
 				select {
 				case m := <-news.messages:
 					a.handleMessage(m)
-				default: // gossip itself takes the oldest away where there are too many
+				default: // gossip drops the oldest messages when the queue is full
 				}
 			}
 		}
@@ -108,7 +111,7 @@ func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, debounce tim
 	}
 }
 
-// publish makes the present state visible.
+// publish hands a view of the current state to the API server.
 func (a *Agent) publish(act bootstrap.Action) {
 	v := &api.View{Version: a.board.config.Version, Started: a.server.Started, Run: a.server.Run, State: a.board.state,
 		Action: act, Speed: a.board.speed, WrittenPerDay: a.board.wear.shown(), Dir: a.board.dir.Path(""),
@@ -130,21 +133,21 @@ func (a *Agent) publish(act bootstrap.Action) {
 	a.server.Publish(v)
 }
 
-// isSteady reports whether nothing is under way that only the next look carries on.
+// isSteady reports whether no pending work depends on the next iteration.
 func (a *Agent) isSteady(act bootstrap.Action) bool {
 	asked, _ := bootstrap.SecretSource(a.board.state)
 	return act.Do == bootstrap.Wait && (act.Row == bootstrap.Restart || act.Row == bootstrap.JoinStandby) &&
 		asked == "" && len(a.orders.early) == 0 && a.fleet != nil && !a.fleet.missing
 }
 
-// idleInterval is the longest sleep beside so many other boards.
+// idleInterval returns the longest sleep for the given number of peers.
 func idleInterval(others int) time.Duration {
 	return min(max(idle, idle*time.Duration(others)/10), maxIdle)
 }
 
-// rest is how long a board passes over what gossip has to tell, after a look that took so long. A fleet of 50 that
-// starts has news a thousand times a second, and each look costs more the more boards there are: without a rest the
-// looks take the time that the boards need for what they are about.
+// debounceTime returns how long to ignore gossip changes after an iteration of the given duration. A starting fleet of
+// 50 produces a thousand changes a second, and iterations cost more with each peer. Without debouncing they would
+// starve the boards' real work.
 func debounceTime(took time.Duration, others int) time.Duration {
 	return min(took*time.Duration(others/10), time.Second)
 }

@@ -23,7 +23,7 @@ func TestRestGrowsWithTheFleet(t *testing.T) {
 	}
 }
 
-// TestLargeFleetsLookLessOften: small ones once a second, and none less than every five.
+// TestLargeFleetsLookLessOften: small fleets iterate once a second, and every fleet at least every five seconds.
 func TestLargeFleetsLookLessOften(t *testing.T) {
 	for others, want := range map[int]time.Duration{0: idle, 10: idle, 19: 1900 * time.Millisecond, 199: maxIdle} {
 		if got := idleInterval(others); got != want {
@@ -32,7 +32,7 @@ func TestLargeFleetsLookLessOften(t *testing.T) {
 	}
 }
 
-// TestPendingWorkIsCheckedSoon: only a member or a standby to which nothing happens may look seldom.
+// TestPendingWorkIsCheckedSoon: only an idle member or standby may sleep longer.
 func TestPendingWorkIsCheckedSoon(t *testing.T) {
 	waits := bootstrap.Action{Do: bootstrap.Wait, Row: bootstrap.JoinStandby}
 	for name, c := range map[string]struct {

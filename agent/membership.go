@@ -13,29 +13,27 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// retryDelay is how long nothing is tried after something failed: what woke the loop may
-// have been the failure.
+// retryDelay is the pause after a failed change. The failure itself wakes the loop, which would otherwise spin.
 const retryDelay = 200 * time.Millisecond
 
-// settleTime is how long the same thing is not done again after it worked: what is read
-// beside the loop may not show it yet.
+// settleTime suppresses a repeat of a successful change, which the monitor's cached list may not show yet.
 const settleTime = time.Second
 
-// errListChanged says that the quorum lists other members by now than those on
-// which a decision debounced. It is decided again.
+// errListChanged means that the member list changed after the decision. The loop decides again.
 var errListChanged = errors.New("the member list has changed meanwhile")
 
-// memberChanger carries out what goes through the quorum: a member that just died takes seconds to be found out.
+// memberChanger runs quorum changes in the background, because a request to a member that just died takes seconds to
+// fail.
 type memberChanger struct {
 	task
-	last     bootstrap.Action // that worked
+	last     bootstrap.Action // the last successful change
 	lastAt   time.Time
 	failedAt time.Time
-	seat     bootstrap.Seat // the last one that this board gave as steward
+	seat     bootstrap.Seat // the last seat that this board assigned as the leader's agent
 	refusal  refusal
 }
 
-// tooSoon reports whether it is too early for this.
+// tooSoon reports whether retryDelay or settleTime still blocks the action.
 func (c *memberChanger) tooSoon(act bootstrap.Action, now time.Time) bool {
 	if now.Sub(c.failedAt) < retryDelay {
 		return true
@@ -43,21 +41,21 @@ func (c *memberChanger) tooSoon(act bootstrap.Action, now time.Time) bool {
 	return now.Sub(c.lastAt) < settleTime && sameChange(act, c.last)
 }
 
-// outcome is what came of one operation.
+// outcome is the result of a task.
 type outcome struct {
 	action  bootstrap.Action
-	seat    bootstrap.Seat   // Add: the seat
-	lockTTL time.Duration    // TakeTurn: how long it is this board's, counted from before the change
-	idle    bool             // ReleaseTurn: there was nothing to give back
-	list    *etcd.MemberList // as the quorum said afterwards; nil if that is not known
-	at      time.Time        // from before it was asked
-	from    time.Time        // from before the change
+	seat    bootstrap.Seat   // Add: the assigned seat
+	lockTTL time.Duration    // TakeTurn: lifetime of the restart lock, counted from the field from
+	idle    bool             // ReleaseTurn: the lock was not held
+	list    *etcd.MemberList // read after the change; nil if that failed
+	at      time.Time        // just before list was requested
+	from    time.Time        // just before the change
 	err     error
 
-	warning string // of the archive: what the owner should know
+	warning string // pruning: a warning for the owner
 }
 
-// startQuorumChange begins an action that the quorum carries out.
+// startQuorumChange starts an action that goes through the quorum, in the background.
 func (a *Agent) startQuorumChange(ctx context.Context, act bootstrap.Action) {
 	if a.changer.tooSoon(act, a.board.state.Now) {
 		return
@@ -65,13 +63,12 @@ func (a *Agent) startQuorumChange(ctx context.Context, act bootstrap.Action) {
 	t := a.fleet.monitor.Target()
 	begun := a.changer.begin(ctx, func(ctx context.Context) outcome { return changeMembership(ctx, t, act) })
 	if begun && act.Do == bootstrap.ReleaseTurn {
-		// While it is given back it is nothing to go down by.
+		// A restart lock that is being released must not permit a restart.
 		a.restart.lock = bootstrap.Turn{Unknown: true}
 	}
 }
 
-// changeMembership makes sure that the quorum lists what the decision debounced on, makes the
-// one change, and reads the list again.
+// changeMembership verifies that the member list still matches the decision's, makes one change, and rereads the list.
 func changeMembership(ctx context.Context, t monitor.Target, act bootstrap.Action) (out outcome) {
 	out.action = act
 	if len(t.Endpoints) == 0 {
@@ -107,14 +104,14 @@ func changeMembership(ctx context.Context, t monitor.Target, act bootstrap.Actio
 	return out
 }
 
-// handleChangeResult takes what came of an operation.
+// handleChangeResult records and logs the result of a quorum change.
 func (a *Agent) handleChangeResult(out outcome) {
 	a.changer.busy = false
 	if f := a.fleet; f != nil {
 		if out.list != nil {
 			f.monitor.Record(*out.list, out.at)
 		}
-		// Who leads may have changed with it.
+		// The leader may have changed too.
 		f.monitor.Refresh.Send()
 	}
 	act := out.action
@@ -124,7 +121,7 @@ func (a *Agent) handleChangeResult(out outcome) {
 	a.changer.refusal.note(out, time.Now())
 	a.restart.lock = a.restart.lock.After(act.Do, time.Now(), out.from.Add(out.lockTTL), out.err)
 	if isTransient(out.err) {
-		// The same decision follows for as long as it is right.
+		// Decide repeats the action for as long as it applies.
 		return
 	}
 	a.reports.failed(act, out.err)
@@ -155,7 +152,7 @@ func (a *Agent) handleChangeResult(out outcome) {
 	e.Msg(effectOf(act.Do).done)
 }
 
-// isTransient reports whether an error passes by itself within moments and is no news.
+// isTransient reports whether an error usually clears within moments and is not worth logging.
 func isTransient(err error) bool {
 	for _, passing := range []error{errListChanged, etcd.ErrUnhealthy, etcd.ErrNotInSync, etcd.ErrTooManyLearners,
 		etcd.ErrPeerURLTaken, etcd.ErrNotLeader, bootstrap.ErrTurnTaken, bootstrap.ErrNoTurns} {
@@ -177,10 +174,9 @@ func promote(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.Membe
 	return c.Promote(ctx, out.action.Target)
 }
 
-// removeAtLeader asks the leader itself to remove a member. Any member takes the
-// request, and counts who is connected as seen from there (etcd v3.7.3
-// server/etcdserver/server.go, mayRemoveMember): one that leaves would count
-// voters that reach each other through nobody else.
+// removeAtLeader sends the removal to the leader. Any member accepts the request, but checks quorum safety against its
+// own connections (etcd v3.7.3 server/etcdserver/server.go, mayRemoveMember). A leaving member would count voters that
+// are connected to it but not to each other.
 func removeAtLeader(ctx context.Context, c *etcd.Client, t monitor.Target, list etcd.MemberList, out *outcome) error {
 	id := out.action.Target
 	leads := ""
@@ -225,21 +221,20 @@ func unfence(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.Membe
 	return c.Unfence(ctx)
 }
 
-// refusalWarnAfter is how long etcd must refuse one change before it is told: most refusals
-// pass within moments, and are no news.
+// refusalWarnAfter is how long etcd must refuse a change before that is reported. Most refusals are transient.
 const refusalWarnAfter = 10 * time.Second
 
-// refusal is that etcd keeps refusing one change. The zero value means that it does not.
+// refusal tracks a change that etcd keeps refusing. The zero value means none.
 type refusal struct {
 	action bootstrap.Action
 	why    string
 	since  time.Time
 }
 
-// note takes what came of a change.
+// note records the result of a change.
 func (r *refusal) note(out outcome, now time.Time) {
 	if errors.Is(out.err, errListChanged) {
-		return // that was not asked of etcd at all
+		return // the change never reached etcd
 	}
 	why := refusalText(out.err)
 	if why == "" {
@@ -252,14 +247,14 @@ func (r *refusal) note(out outcome, now time.Time) {
 	r.why = changeSubject(out.action) + why
 }
 
-// decided forgets a refusal when something else is to be done.
+// decided resets the refusal when a different action is decided.
 func (r *refusal) decided(act bootstrap.Action) {
 	if !sameChange(r.action, act) {
 		*r = refusal{}
 	}
 }
 
-// told is what an owner should know of it by now, "" if nothing.
+// warning returns the reason once the refusal has lasted refusalWarnAfter, or else "".
 func (r *refusal) warning(now time.Time) string {
 	if r.since.IsZero() || now.Sub(r.since) < refusalWarnAfter {
 		return ""
@@ -271,8 +266,7 @@ func sameChange(a, b bootstrap.Action) bool {
 	return a.Do == b.Do && a.Target == b.Target && a.PeerURL == b.PeerURL && a.Life == b.Life
 }
 
-// refusalText says in words what etcd minds, "" if it minds nothing. Who has the turn to go
-// down is told by the turn itself.
+// refusalText explains a refusal by etcd, or returns "". A taken restart lock is reported through the lock's own state.
 func refusalText(err error) string {
 	switch {
 	case errors.Is(err, etcd.ErrUnhealthy):
@@ -289,7 +283,7 @@ func refusalText(err error) string {
 	return ""
 }
 
-// about names the member or board that a change is about.
+// changeSubject names the member or board that a change affects, as a message prefix.
 func changeSubject(act bootstrap.Action) string {
 	if act.Do == bootstrap.Add {
 		return "the board at " + act.PeerURL + ": "

@@ -74,7 +74,7 @@ func TestOperateWithoutAMember(t *testing.T) {
 	}
 }
 
-// listed is a member as a list has it, at all these peer URLs.
+// listed returns a member list entry with these peer URLs.
 func listed(id string, urls ...string) etcd.Member {
 	m := etcd.Member{Member: bootstrap.Member{ID: id}, PeerURLs: urls}
 	if len(urls) > 0 {
@@ -165,7 +165,7 @@ func TestOperationOutcomes(t *testing.T) {
 	a.handleChangeResult(outcome{action: add, list: &list, at: at.Add(time.Second)})
 }
 
-// quorum is one real member, and what an operator aims at.
+// quorum is one real member and the target for changes to it.
 type quorum struct {
 	conf   etcd.Config
 	target monitor.Target
@@ -204,7 +204,7 @@ func (q quorum) list(t *testing.T) etcd.MemberList {
 	return l
 }
 
-// do operates on the list as it is.
+// do runs a change against the current member list.
 func (q quorum) do(t *testing.T, a bootstrap.Action) outcome {
 	t.Helper()
 	a.Members = members(q.list(t).Members)
@@ -262,7 +262,7 @@ func TestOperate(t *testing.T) {
 	if out := q.do(t, bootstrap.Action{Do: bootstrap.Promote, Target: seat}); !isTransient(out.err) {
 		t.Errorf("a learner that never ran is promoted: %+v", out)
 	}
-	// The learner stands where this member belongs.
+	// The learner occupies this member's address.
 	move := bootstrap.Action{Do: bootstrap.Update, Target: q.own, PeerURL: elsewhere}
 	if out := q.do(t, move); !errors.Is(out.err, etcd.ErrPeerURLTaken) || !isTransient(out.err) ||
 		q.url(out.list) != q.conf.PeerURL {
@@ -297,7 +297,7 @@ func aloneAt(t *testing.T, at netip.Addr) etcd.Config {
 		Election: 500 * time.Millisecond}
 }
 
-// TestRefusalIsToldWhenItLasts: what etcd refuses for long is named, and nothing else.
+// TestRefusalIsToldWhenItLasts: only lasting refusals are reported.
 func TestRefusalIsToldWhenItLasts(t *testing.T) {
 	remove := bootstrap.Action{Do: bootstrap.Remove, Target: "m2",
 		Members: []bootstrap.Member{{ID: "m2", Name: "pi-02"}}}
@@ -360,7 +360,7 @@ func TestRefusedWords(t *testing.T) {
 	}
 }
 
-// TestRefusalReachesTheObservation: by way of the operator, and it is logged nowhere.
+// TestRefusalReachesTheObservation: memberChanger passes the refusal on without logging it.
 func TestRefusalReachesTheObservation(t *testing.T) {
 	said := &lines{}
 	a := &Agent{changer: memberChanger{task: newTask()}, etcd: supervisor.New(nil, zerolog.Nop()),
@@ -380,7 +380,7 @@ func TestRefusalReachesTheObservation(t *testing.T) {
 	}
 }
 
-// A step aside is not the place where this board is.
+// A temporary peer URL does not confirm this board's address.
 func TestSteppingAsideDoesNotConfirmAnAddress(t *testing.T) {
 	const away = "https://10.0.0.9:1"
 	f := &fleet{profile: loadProfile(t, loopbackProfile(t, 3, 3, loopback(t, 1)[0])),

@@ -4,10 +4,9 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
-// boardMemory is how many bytes of memory there are for this board's processes:
-// the machine's, or the limit of the control group if that is lower; 0 if neither
-// is known. A limit of systemd's is of no use on boards whose firmware turns the
-// memory controller off, so the processes limit themselves.
+// boardMemory returns the bytes available to this board's processes: the lower of physical memory and the cgroup limit,
+// or 0 if both are unknown. The processes limit themselves, because a systemd limit has no effect where the firmware
+// disables the memory controller.
 func boardMemory() int64 {
 	machine, err := memlimit.FromSystem()
 	if err != nil {
@@ -15,13 +14,13 @@ func boardMemory() int64 {
 	}
 	group, err := memlimit.FromCgroup()
 	if err != nil {
-		// Also where there is no limit.
+		// Having no limit is reported as an error too.
 		group = 0
 	}
 	return lower(machine, group)
 }
 
-// lower is the lower of two sizes of which 0 is not known.
+// lower returns the smaller of two sizes, where 0 means unknown.
 func lower(a, b uint64) int64 {
 	if a == 0 || b != 0 && b < a {
 		a = b
@@ -29,15 +28,12 @@ func lower(a, b uint64) int64 {
 	return int64(min(a, 1<<62))
 }
 
-// memoryShares divides a board's memory into the soft limits, in bytes, of the Go
-// heaps of agent and child; 0, no limit, if it is not known. The mapped database
-// and the programs themselves count for neither.
+// memoryShares returns the soft limits, in bytes, of the Go heaps of agent and child; 0 (no limit) if total is unknown.
+// The mapped database and the binaries count toward neither.
 //
-// The agent needs a few MB, and some tens while hostile datagrams rain on it: an
-// eighth, 32 to 128 MiB. The child gets a quarter, and no less than a cluster with a
-// full history of small keys needs, 128 MiB, as long as that is half of what there
-// is. A limit that is too low is worse than none: the collector would run all the
-// time.
+// The agent needs a few MB, or tens of MB under a flood of hostile datagrams, and gets an eighth, between 32 and 128
+// MiB. The child gets a quarter, and at least the 128 MiB that a full history of small keys needs, up to half of the
+// total. Too low a limit is worse than none, because the garbage collector would run constantly.
 func memoryShares(total int64) (agent, child int64) {
 	if total <= 0 {
 		return 0, 0
@@ -47,7 +43,7 @@ func memoryShares(total int64) (agent, child int64) {
 	return agent, child
 }
 
-// MemberMemory returns this board's memory, and the soft limit that the agent gives etcd's heap, in bytes; 0: not known.
+// MemberMemory returns this board's memory and the soft limit of etcd's heap, in bytes; 0 means unknown.
 func MemberMemory() (board, limit int64) {
 	board = boardMemory()
 	_, limit = memoryShares(board)

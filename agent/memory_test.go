@@ -40,7 +40,7 @@ func TestLowerOfMachineAndGroup(t *testing.T) {
 	}
 }
 
-// TestQuotaThatABoardCannotKeep: only an owner who asked for more than the default is told.
+// TestQuotaThatABoardCannotKeep: only a quota above the default causes a warning.
 func TestQuotaThatABoardCannotKeep(t *testing.T) {
 	for _, c := range []struct {
 		quota int64

@@ -14,7 +14,7 @@ import (
 	"muster/internal/format"
 )
 
-// handleMessage takes a message of another board.
+// handleMessage dispatches a peer's message to the rotator, the founding agreement, the questions or the witness.
 func (a *Agent) handleMessage(in discovery.Message) {
 	if err := format.CheckMessage(in.Payload); err != nil {
 		a.fleet.peers.newer = newerMessage{from: in.From, why: err, at: time.Now()}
@@ -32,7 +32,7 @@ func (a *Agent) handleMessage(in discovery.Message) {
 		if err := a.fleet.issuer.Hear(m.Certificates); err != nil {
 			a.board.log.Error().Err(err).Msg("a revoked certificate may still be accepted here; it will be retried")
 		}
-		a.fleet.applyRevocations(a.etcd) // before anybody is told that they were heard
+		a.fleet.applyRevocations(a.etcd) // before the answer acknowledges them
 	}
 	if err == nil {
 		a.ledger.Merge(m.Ledger)
@@ -58,7 +58,7 @@ func (a *Agent) handleMessage(in discovery.Message) {
 	}
 }
 
-// spreadLedger offers the ledger to boards that exchange state with this one, and sends this board's own news at once.
+// spreadLedger offers the ledger in gossip's state exchange, and sends this board's new entries to live peers at once.
 func (f *fleet) spreadLedger() {
 	known, news := f.ledger.Outgoing()
 	if !known.Equal(f.agree.ledger) {
@@ -75,31 +75,32 @@ func (f *fleet) spreadLedger() {
 	}
 }
 
-// consultMessage travels beside the messages of founding, which have no such key.
+// consultMessage is a question, a forwarded order, or the answer to one. Its "consult" key distinguishes it from
+// founding messages.
 type consultMessage struct {
 	Consult string                  `json:"consult"` // consultAsk or consultAnswer
-	Number  uint64                  `json:"number"`  // of the question, drawn at random
+	Number  uint64                  `json:"number"`  // random ID of the question
 	Report  *control.Report         `json:"report,omitempty"`
-	Recover *api.ForwardedRecovery  `json:"recover,omitempty"` // consultAsk: what is ordered, in place of a question
-	Expel   *api.ForwardedExpulsion `json:"expel,omitempty"`   // the same
-	Refusal *string                 `json:"refusal,omitempty"` // consultAnswer: why that was refused, or ""
-	// Certificates come with a question, and a board's state: they are taken in before the answer.
+	Recover *api.ForwardedRecovery  `json:"recover,omitempty"` // consultAsk: an order instead of a question
+	Expel   *api.ForwardedExpulsion `json:"expel,omitempty"`   // likewise
+	Refusal *string                 `json:"refusal,omitempty"` // consultAnswer: why the order was refused, or ""
+	// Certificates accompany questions and state exchanges. The receiver applies them before it answers.
 	Certificates applications.Register `json:"certificates,omitempty"`
 }
 
-// What a consultMessage may be.
+// Values of consultMessage.Consult.
 const (
 	consultAsk    = "ask"
 	consultAnswer = "answer"
 )
 
-// maxQuestions is how many questions may be open at a time. The oldest gets no more answers.
+// maxQuestions limits the open questions. Beyond it, the oldest gets no more answers.
 const maxQuestions = 4
 
 // questions are the owner's open questions to other boards, the newest last.
 type questions []api.Question
 
-// ask passes an owner's question on to all living boards, or an order to one. f is nil without a profile.
+// ask forwards an owner's question to all live peers, or an order to one. f is nil without a profile.
 func (qs *questions) ask(f *fleet, q api.Question) {
 	boards := []string{}
 	if f != nil && f.peers.gossip != nil {
@@ -115,7 +116,7 @@ func (qs *questions) ask(f *fleet, q api.Question) {
 	q.Asked <- boards
 }
 
-// answered hands a board's answer to whoever waits for it.
+// answered delivers a peer's answer to the waiting request.
 func (qs questions) answered(from string, m consultMessage) {
 	for _, q := range qs {
 		if q.Number == m.Number && m.Refusal != nil && q.To == from {
@@ -125,16 +126,16 @@ func (qs questions) answered(from string, m consultMessage) {
 			continue
 		}
 		m.Report.Board = from
-		// The board looked at its clock halfway between question and answer.
+		// Assume that the peer read its clock halfway through the round trip.
 		m.Report.Ahead = m.Report.Clock.Sub(q.At.Add(time.Since(q.At) / 2)).Round(100 * time.Millisecond).Seconds()
 		select {
 		case q.Answers <- *m.Report:
-		default: // it answers more often than it was asked
+		default: // more answers than questions
 		}
 	}
 }
 
-// handleQuestion takes another board's question, or its answer.
+// handleQuestion handles a peer's question, forwarded order or answer.
 func (a *Agent) handleQuestion(from string, m consultMessage) {
 	if m.Recover != nil {
 		answer := make(chan string, 1)
@@ -159,7 +160,7 @@ func (a *Agent) handleQuestion(from string, m consultMessage) {
 	a.questions.answered(from, m)
 }
 
-// readable leaves out of a JSON document what would do something to a terminal. Invalid JSON stays as it is.
+// readable strips terminal control characters from the strings of a JSON document. Invalid JSON is returned unchanged.
 func readable(document []byte) []byte {
 	var content any
 	d := json.NewDecoder(bytes.NewReader(document))
@@ -190,17 +191,17 @@ func printable(content any) any {
 	return content
 }
 
-// newerWarningTTL outlasts the half minute after which boards exchange their state again.
+// newerWarningTTL outlasts the 30 s between state exchanges, so that the warning does not flap.
 const newerWarningTTL = 2 * time.Minute
 
-// newerMessage is a message that was ignored because of its format.
+// newerMessage records a message that was ignored because its format is too new.
 type newerMessage struct {
 	from string // board ID
 	why  error
 	at   time.Time
 }
 
-// warning tells of the message for a while, or is "".
+// warning describes the message for newerWarningTTL, and is "" afterwards.
 func (m newerMessage) warning(now time.Time) string {
 	if m.why == nil || now.Sub(m.at) > newerWarningTTL {
 		return ""

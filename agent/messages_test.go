@@ -7,7 +7,7 @@ import (
 	"muster/agent/control"
 )
 
-// TestReportsComeWithoutControlCharacters: what another board says goes to a terminal.
+// TestReportsComeWithoutControlCharacters: a peer's report is printed on a terminal.
 func TestReportsComeWithoutControlCharacters(t *testing.T) {
 	hostile := "\x1b[2Jpi\u202e-2\u009b1m\n"
 	sent, err := json.Marshal(consultMessage{Consult: consultAnswer, Number: 1<<63 + 1,

@@ -9,10 +9,10 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// observe gathers what is known at this instant. It waits for no other board: what must be asked for was read beside
-// the loop. This board's own disk may hold it up, as when data was set aside and is read again.
+// observe collects the current facts. It never waits for the network: remote facts are read in the background. It can
+// block on the local disk, as when the data directory is reread after archiving.
 func (a *Agent) observe(now time.Time) bootstrap.Observation {
-	// What it was called last is as good where that cannot be read.
+	// If the host name is unreadable, the previous one stays in use.
 	if renamed, _ := a.board.readHost(); renamed && a.fleet != nil {
 		a.fleet.agree.setSelf(a.fleet.founder(&a.board))
 	}
@@ -28,7 +28,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	}
 	a.board.recheckDisk(now, a.etcd.Alive())
 	if a.board.disk.Hardware != bootstrap.MatchSame {
-		// A network interface may come late.
+		// A network interface may appear late.
 		a.board.readHardware()
 		a.board.disk.Hardware = a.board.hardware.Matches(a.board.record.Fingerprints)
 	}
@@ -54,7 +54,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	return o
 }
 
-// observe adds what this board knows of its fleet, and of its place in it.
+// observe adds the facts about peers, founding and the cluster.
 func (f *fleet) observe(o *bootstrap.Observation, b *board, child *supervisor.Etcd) {
 	o.Self.PeerURL, o.Self.ClientURL, o.Self.Trouble = f.peerURL(), f.clientURL(), f.peers.trouble
 	o.Self.Address = addressText(f.address.ip)

@@ -10,20 +10,20 @@ import (
 	"muster/bootstrap"
 )
 
-// orders are what the owner has ordered and the loop has not begun.
+// orders holds the owner's orders that the loop has not started yet.
 type orders struct {
 	bootstrap.Ordered
-	early []api.Order // that cannot be judged yet
+	early []api.Order // deferred until enough is known
 }
 
-// waiting gives the orders that came before enough was known, to judge them once more.
+// waiting removes and returns the deferred orders, to be handled again.
 func (o *orders) waiting() []api.Order {
 	early := o.early
 	o.early = nil
 	return early
 }
 
-// handleOrder judges an order by what is known now.
+// handleOrder accepts, refuses or defers an owner's order, based on the current state.
 func (a *Agent) handleOrder(o api.Order) {
 	why := ""
 	switch {
@@ -67,13 +67,13 @@ func (a *Agent) handleOrder(o api.Order) {
 	o.Answer <- why
 }
 
-// handleExpulsion judges an order that another board has passed on, and returns why it is refused, or "".
+// handleExpulsion handles an expulsion forwarded by a peer, and returns why it is refused, or "".
 func (a *Agent) handleExpulsion(from string, e api.ForwardedExpulsion) string {
 	switch {
 	case !slices.Contains(e.Boards, from):
 		return "only a board that is itself expelled passes the order on"
 	case bootstrap.StillLooks(a.board.state):
-		// take would put the order off, and the loop must not wait for its own answer.
+		// handleOrder would defer the order, and the loop would deadlock waiting for its own answer.
 		return api.JustStarted
 	}
 	answer := make(chan string, 1)
@@ -81,7 +81,7 @@ func (a *Agent) handleExpulsion(from string, e api.ForwardedExpulsion) string {
 	return <-answer
 }
 
-// recordIntent writes an intent down.
+// recordIntent persists the action's intent.
 func (a *Agent) recordIntent(_ context.Context, act bootstrap.Action) error {
 	next := a.board.record
 	next.Intent = act.Intent
@@ -95,7 +95,7 @@ func (a *Agent) recordIntent(_ context.Context, act bootstrap.Action) error {
 	return nil
 }
 
-// rejoin lets a board that has left take a seat again.
+// rejoin lets a board that has left take a seat again. It returns the reason for a failure, or "".
 func (b *board) rejoin() (why string) {
 	if b.record.Intent.Do != bootstrap.IntentLeft {
 		return ""

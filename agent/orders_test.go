@@ -82,7 +82,7 @@ func TestEmptyBoardLeavesUntilItIsRestarted(t *testing.T) {
 	again.status(t, "back among the waiting", inState("found/waiting"))
 }
 
-// "agent join --foreground" that becomes the installed version has its arguments still.
+// "agent join --foreground" keeps its arguments when it restarts into the installed version.
 func TestOnlyItsOwnerBringsALeftBoardBack(t *testing.T) {
 	at := loopback(t, 1)
 	profile := loopbackProfile(t, 3, 3, at[0])
@@ -114,7 +114,7 @@ func TestOrderIsJudgedByTheLoop(t *testing.T) {
 		t.Errorf("%q, %v, order %q", why, err, a.orders.Order)
 	}
 	<-taken
-	// A board that holds data and is not at work has something to give up.
+	// A board with data and no running member has something to give up.
 	a.board.state.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Past: bootstrap.Past{Born: true}}
 	taken = make(chan struct{})
 	go func() { a.handleOrder(<-a.server.Orders); close(taken) }()

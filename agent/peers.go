@@ -11,26 +11,26 @@ import (
 	"muster/discovery"
 )
 
-// peers is how this board shows itself to the other boards of its fleet, and what it sees of them.
+// peers wraps gossip: it publishes this board's badge and decodes those of other boards.
 type peers struct {
 	log        zerolog.Logger
 	gossip     *discovery.Gossip // nil until there is an address to gossip from
-	id         string            // the board ID under which it gossips
-	trouble    string            // why there is none, in words
+	id         string            // the board ID used in gossip
+	trouble    string            // why gossip is not running
 	retryAt    time.Time
 	badges     map[string]*badge // by board ID
-	newer      newerMessage      // the last one that was ignored
-	badgeError string            // why this board's badge is not the present one, or ""
+	newer      newerMessage      // the last ignored message
+	badgeError string            // why the published badge is stale, or ""
 }
 
-// badge is what another board showed last. Most badges are the same at every look, and are read once.
+// badge caches a peer's decoded badge, which rarely changes between iterations.
 type badge struct {
 	shown discovery.Badge
 	says  bootstrap.Peer
-	known bool // one of this board could be read
+	known bool // at least one badge of this peer was decoded
 }
 
-// show gives this board's badge to gossip. Nothing waits for that: one that cannot be shown leaves the one before.
+// show publishes this board's badge. On an error it logs once and leaves the previous badge in place.
 func (ps *peers) show(b discovery.Badge, err error) {
 	why := ""
 	if err != nil {
@@ -44,8 +44,7 @@ func (ps *peers) show(b discovery.Badge, err error) {
 	ps.badgeError = why
 }
 
-// list are the other boards, as gossip sees them and their badges tell. A badge that cannot be read changes nothing:
-// its board stays what it was.
+// list returns the peers with their liveness and badges. A peer with an unreadable badge keeps its previous one.
 func (ps *peers) list() []bootstrap.Peer {
 	if ps.gossip == nil {
 		return nil
@@ -80,7 +79,7 @@ func (ps *peers) read(seen []discovery.Peer) []bootstrap.Peer {
 	return out
 }
 
-// sightings are the beacons nearby; none without gossip.
+// sightings returns the beacons nearby, or nil without gossip.
 func (ps *peers) sightings() []discovery.Sighting {
 	if ps.gossip == nil {
 		return nil
@@ -88,7 +87,7 @@ func (ps *peers) sightings() []discovery.Sighting {
 	return ps.gossip.Sightings()
 }
 
-// observe adds what gossip and beacons show.
+// observe adds the facts from gossip and beacons.
 func (ps *peers) observe(o *bootstrap.Observation, cluster string, own discovery.Secrets) {
 	o.Peers = bootstrap.Present(ps.list())
 	o.Backlog = ps.gossip.Backlog()
@@ -112,12 +111,12 @@ func (ps *peers) observe(o *bootstrap.Observation, cluster string, own discovery
 	}
 }
 
-// showsPlan reports whether a living board shows on its badge that it knows a plan.
+// showsPlan reports whether a live peer's badge shows the plan with this digest.
 func (ps *peers) showsPlan(digest string) bool {
 	return slices.ContainsFunc(ps.list(), func(p bootstrap.Peer) bool { return p.Alive && p.Plan == digest })
 }
 
-// failed notes why this board cannot gossip.
+// failed records why gossip could not start, and schedules a retry.
 func (ps *peers) failed(err error) {
 	if ps.trouble != err.Error() {
 		ps.log.Error().Err(err).Msg("this board cannot take part; it tries again")
@@ -125,11 +124,11 @@ func (ps *peers) failed(err error) {
 	ps.trouble, ps.retryAt = err.Error(), time.Now().Add(2*time.Second)
 }
 
-// strangerTTL is how long a board whose packets were refused is told of.
+// strangerTTL is how long a board is reported after its last rejected packet.
 const strangerTTL = 2 * time.Minute
 
-// strangers are boards nearby that are not of this fleet: by their beacons, and
-// by packets with our cluster's name that our key cannot open.
+// strangers returns nearby boards of other fleets, detected by their beacons or by packets that carry this cluster's
+// name but cannot be decrypted.
 func strangers(g *discovery.Gossip, cluster string, own discovery.Secrets, now time.Time) []bootstrap.Stranger {
 	var out []bootstrap.Stranger
 	seen := map[string]bool{}

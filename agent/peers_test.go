@@ -11,7 +11,7 @@ import (
 	"muster/discovery"
 )
 
-// TestBadgeThatCannotBeShown is told once, and stops nothing.
+// TestBadgeThatCannotBeShown: the error is logged once and blocks nothing.
 func TestBadgeThatCannotBeShown(t *testing.T) {
 	said := &lines{}
 	x := peers{log: zerolog.New(said)}
@@ -23,8 +23,7 @@ func TestBadgeThatCannotBeShown(t *testing.T) {
 	}
 }
 
-// TestBadgeThatCannotBeRead: its board stays what it was, and one that never showed another is not taken for a board
-// without data.
+// TestBadgeThatCannotBeRead: the peer keeps its previous badge. A peer without one is not mistaken for an empty board.
 func TestBadgeThatCannotBeRead(t *testing.T) {
 	x := peers{log: zerolog.Nop()}
 	shown := func(text string) discovery.Peer {

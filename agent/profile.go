@@ -14,30 +14,29 @@ import (
 	"muster/profiles"
 )
 
-// profileRetry is how often a profile that could not be used is tried again:
-// what was wrong may be the file, another file that it names, or the disk.
+// profileRetry is how often an unusable profile is retried. The fault may be in the file, in a file that it names, or
+// in the disk.
 const profileRetry = 3 * time.Second
 
-// profileFile follows the profile on disk until there is one that can be used, and then watches it for faults.
+// profileFile polls the profile on disk until it is usable, and then monitors it for faults.
 type profileFile struct {
 	path    string
 	state   string // the state directory
 	profile *profiles.Profile
-	problem string // why there is none, in a sentence; "" if there is no file
-	// boot is what an owner should know of a profile on the boot partition, "" for
-	// nothing. It is looked at before each start, so it is read with the profile.
+	problem string // why there is no profile; "" if the file is absent
+	// boot is a warning about a profile on the boot partition, or "". That partition is checked before each start, so
+	// the result is read together with the profile.
 	boot    string
 	retryAt time.Time
 
-	warning   bootstrap.Warning // about the installed profile of a board that runs; zero: none
+	warning   bootstrap.Warning // about the installed profile while running; zero: none
 	checkAt   time.Time
 	fellBack  bool              // the board was started with the remembered profile
 	kept      *profiles.Profile // the profile that was last remembered
-	saveError string            // why that failed, to log it once
+	saveError string            // why saving it failed; logged once
 }
 
-// load reads the profile; it is true if a usable one came. A file that appears
-// is seen at once.
+// load reads the profile and reports whether a usable one has appeared. A missing file is checked at every call.
 func (pf *profileFile) load(now time.Time) bool {
 	if pf.profile != nil || now.Before(pf.retryAt) {
 		return false
@@ -59,15 +58,15 @@ func (pf *profileFile) load(now time.Time) bool {
 	return true
 }
 
-// refuse says why there is no usable profile after all.
+// refuse discards the profile, records why, and schedules a retry.
 func (pf *profileFile) refuse(now time.Time, why error) {
 	pf.profile, pf.problem, pf.retryAt = nil, why.Error(), now.Add(profileRetry)
 }
 
-// again lets the profile be read again.
+// reset makes the next load reread the profile.
 func (pf *profileFile) reset() { pf.profile, pf.retryAt = nil, time.Time{} }
 
-// watch remembers the profile in force for the next start, and rechecks the installed one every profileRetry.
+// watch saves the active profile for the next start, and rechecks the installed one every profileRetry.
 func (pf *profileFile) watch(now time.Time, b *board, active *profiles.Profile) {
 	due := !now.Before(pf.checkAt)
 	if due {
@@ -99,7 +98,7 @@ func (pf *profileFile) logSaveError(b *board, err error) {
 	}
 }
 
-// check finds what is wrong with the installed profile of a board that runs with active.
+// check returns a warning about the installed profile of a board that runs with the active one.
 func (pf *profileFile) check(active *profiles.Profile) bootstrap.Warning {
 	w := bootstrap.Warning{Name: "profile/unusable", What: "this board does not use its installed profile"}
 	switch e, err := placing.InEffect(pf.path, pf.state); {
@@ -119,7 +118,7 @@ func (pf *profileFile) check(active *profiles.Profile) bootstrap.Warning {
 	return w
 }
 
-// want is a profile as the decision takes it, and what it says of this board.
+// want converts the profile to the desired state for Decide, including this board's voting preference.
 func (b *board) want(p *profiles.Profile) bootstrap.Want {
 	vote := bootstrap.VoteAny
 	switch {

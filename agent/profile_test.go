@@ -59,7 +59,7 @@ func TestNoteOfTheBootPartitionIsShown(t *testing.T) {
 	if s.Board.State != "idle/no-profile" || len(s.Board.Warnings) != 0 {
 		t.Errorf("%+v", s.Board)
 	}
-	// With a good one it runs, and says it besides.
+	// With a valid profile the board runs, and still shows the warning.
 	if _, err := placing.FromFile(r.config.ConfigDir, r.config.StateDir, loopbackProfile(t, 1, 1, at[0])); err != nil {
 		t.Fatal(err)
 	}

@@ -10,8 +10,8 @@ import (
 	"muster/profiles"
 )
 
-// raftTiming are the heartbeat and the election timeout that etcd is started with: the
-// profile's, else the plan's for a founder, else pace, the fleet's.
+// raftTiming returns the heartbeat interval and election timeout for starting etcd: the profile's if set, else the
+// plan's for a founder, else the fleet's (pace).
 func raftTiming(e profiles.Etcd, pace bootstrap.Pace, plan *founding.Plan) (heartbeat, election time.Duration) {
 	if e.Heartbeat != 0 {
 		return e.Heartbeat, e.Election
@@ -20,7 +20,7 @@ func raftTiming(e profiles.Etcd, pace bootstrap.Pace, plan *founding.Plan) (hear
 	return pace.Heartbeat(), pace.Election()
 }
 
-// timingFacts is what this board knows of the fleet's pace.
+// timingFacts collects the inputs for choosing the raft timing.
 func (f *fleet) timingFacts(b *board, child *supervisor.Etcd, peers []bootstrap.Peer) bootstrap.Pacing {
 	p := bootstrap.Pacing{Fixed: f.profile.Etcd.Heartbeat != 0, Kept: b.record.Pace, Own: measures(b.speed, 0)}
 	if child.Running() {
@@ -30,7 +30,7 @@ func (f *fleet) timingFacts(b *board, child *supervisor.Etcd, peers []bootstrap.
 		far, trips := time.Duration(0), g.Trips()
 		for _, peer := range peers {
 			if peer.Data {
-				// The way to a board without a member is nothing to etcd.
+				// Latency to a board without a member does not affect etcd.
 				far = max(far, trips[peer.ID])
 			}
 		}
@@ -39,8 +39,7 @@ func (f *fleet) timingFacts(b *board, child *supervisor.Etcd, peers []bootstrap.
 	return p
 }
 
-// saveRaftTiming writes the fleet's pace down when it is another than the one that a
-// restart would go by.
+// saveRaftTiming persists the fleet's raft timing if a restart would otherwise use a different one.
 func (b *board) saveRaftTiming() error {
 	pace := bootstrap.Unkept(b.state)
 	if pace == 0 {
@@ -58,17 +57,16 @@ func (b *board) saveRaftTiming() error {
 	return nil
 }
 
-// measures are what this board measured; trip is the way to the others in ms.
+// measures returns this board's measurements. trip is the round-trip time to its peers in milliseconds.
 func measures(disk statedir.DiskSpeed, trip int) bootstrap.Measures {
 	return bootstrap.Measures{Sync: disk.OnBadge(), Used: disk.Used(), Trip: trip}
 }
 
-// rttSteps are what the badge tells of round trips, in milliseconds: so few that a
-// badge does not change all the time, and no pace lies between two.
+// rttSteps are the round-trip times that a badge can show, in milliseconds. They are coarse so that badges rarely
+// change, and no raft timing lies between two steps.
 var rttSteps = [...]int{10, 50, 100, 200, 500, 1000}
 
-// rttStep is the first step that is as long as d, the last one at most; 0 for 0,
-// which is not known.
+// rttStep rounds d up to a step, at most the last one. 0 means unknown and stays 0.
 func rttStep(d time.Duration) int {
 	if d == 0 {
 		return 0

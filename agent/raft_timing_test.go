@@ -50,13 +50,12 @@ func TestPeriods(t *testing.T) {
 	}
 }
 
-// TestPaceOfAFleet founds with one slow disk, which the plan says to all, and lets
-// two boards come back with another pace than the third: whoever leads is followed,
-// by the boards' etcd alone, one at a time.
+// TestPaceOfAFleet founds a cluster with one slow disk, whose raft timing the plan distributes. Two boards then return
+// with a different timing than the third. All adopt the leader's, in a rolling restart of etcd alone.
 func TestPaceOfAFleet(t *testing.T) {
 	f := newTimingFleet(t, "one", "two", "three")
 	for _, name := range f.names {
-		// Not as this machine's disk happens to be.
+		// Do not depend on the speed of this machine's disk.
 		d := statedir.DiskSpeed{P50: 1, P99: 2, Writes: 30}
 		if name == "two" {
 			d.P99 = 150
@@ -95,7 +94,7 @@ func newTimingFleet(t *testing.T, names ...string) *timingFleet {
 		at[0])}
 }
 
-// opened does something with the store of a board that is off.
+// opened calls do with the state directory of a stopped board.
 func (f *timingFleet) opened(t *testing.T, name string, do func(*statedir.Dir) error) {
 	t.Helper()
 	s, err := statedir.Open(filepath.Join(f.dir, name, "state"))
@@ -116,13 +115,13 @@ func (f *timingFleet) start(t *testing.T) (all []*running) {
 	return all
 }
 
-// hasRaftTiming tells whether a board is one of three voters whose pace is known.
+// hasRaftTiming reports whether a board is one of three voters and knows its raft timing.
 func hasRaftTiming(s control.Status) bool {
 	return len(s.Members) == 3 && s.Board.Role == "voter" && s.Fleet.Heartbeat != nil && s.Fleet.Election != nil &&
 		s.Board.RestartAsked == nil
 }
 
-// mustHavePlannedTiming wants the pace that the slow disk of board "two" needs on all, and a warning on that one.
+// mustHavePlannedTiming checks that all boards use the timing for the slow disk of board "two", and that it warns.
 func mustHavePlannedTiming(t *testing.T, fleet []*running) {
 	t.Helper()
 	for _, r := range fleet {
@@ -138,7 +137,7 @@ func mustHavePlannedTiming(t *testing.T, fleet []*running) {
 	}
 }
 
-// mustFollowTheLeader wants boards of two paces to come to one, for which no agent restarts.
+// mustFollowTheLeader checks that two raft timings converge without a restart of any agent.
 func mustFollowTheLeader(t *testing.T, fleet []*running) {
 	t.Helper()
 	since := map[string]time.Time{}
@@ -166,7 +165,7 @@ func mustFollowTheLeader(t *testing.T, fleet []*running) {
 	}
 }
 
-// TestBadgeShowsADiskAsSlowOnlyAfterSixBusyHours follows what etcd tells of its writes to the disk and to the badge.
+// TestBadgeShowsADiskAsSlowOnlyAfterSixBusyHours traces etcd's write statistics to the disk and the badge.
 func TestBadgeShowsADiskAsSlowOnlyAfterSixBusyHours(t *testing.T) {
 	at, dir := loopback(t, 1)[0], t.TempDir()
 	p := openManual(t, dir, "one", at, loopbackProfile(t, 3, 3, at))

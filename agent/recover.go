@@ -19,29 +19,29 @@ import (
 	"muster/bootstrap/founding"
 )
 
-// firstRemake is how long the second attempt waits. Each copies the whole database; the wait doubles up to mostRemake.
+// Bounds of the exponential backoff between attempts, each of which copies the whole database.
 const (
 	minRebuildDelay = 15 * time.Second
 	maxRebuildDelay = 10 * time.Minute
 )
 
-// recovery is the data of a new cluster that lies beside the present data, until it takes its place.
+// recovery tracks a new cluster's data, which is built next to the current data and then replaces it.
 type recovery struct {
-	life    string         // in which this board will use it
-	plan    *founding.Plan // of the new cluster; nil: there is no such data
+	life    string         // the life that will use the data
+	plan    *founding.Plan // of the new cluster; nil: nothing is built
 	source  builtData
-	failed  error // why the last attempt came to nothing
+	failed  error // error of the last attempt
 	retryAt time.Time
 	wait    time.Duration
 }
 
-// prepare makes the data of a new cluster, by order, and reports whether it was complete before this call. The caller
-// decides again in between, because the old cluster may answer by then.
+// prepare builds the data of an ordered recovery, and reports whether it was already complete before this call. The
+// loop thus decides once more after the build, because the old cluster may be back by then.
 func (r *recovery) prepare(b *board, f *fleet) (ready bool, err error) {
 	switch {
 	case r.plan != nil:
 		if b.record.Intent.From != "" {
-			// Only now: other boards may have founded a cluster meanwhile, which the plan must name.
+			// Finalize the plan only now: it must name any cluster that peers have founded meanwhile.
 			r.plan = new(bootstrap.RestoredPlan(b.state, r.plan.Founders[0], r.plan.Token,
 				uint64(r.source.First/etcd.Leap)+1, r.source.clusters()))
 		}
@@ -67,16 +67,16 @@ func (r *recovery) prepare(b *board, f *fleet) (ready bool, err error) {
 	return false, nil
 }
 
-// drop removes what was made beside the present data.
+// drop deletes the built data and resets the recovery.
 func (r *recovery) drop(d *statedir.Dir) error {
 	*r = recovery{}
 	return d.DropBuilt()
 }
 
-// builtData describes the data that build has made.
+// builtData describes the result of build.
 type builtData struct {
 	etcd.Remade
-	origin *control.Origin // of the snapshot that it was made from; nil: not known
+	origin *control.Origin // of the source snapshot; nil: unknown
 }
 
 func (built builtData) clusters() []string {
@@ -86,11 +86,11 @@ func (built builtData) clusters() []string {
 	return built.origin.Clusters
 }
 
-// newWALSize is what a new member's log takes on the disk, in bytes: two segments.
+// newWALSize is the disk space of a new member's WAL, in bytes: two segments.
 const newWALSize = 128 << 20
 
-// build makes the data of the only member of a plan, from that of this board or from a snapshot. The loop waits for it,
-// as for all that is done to a stopped database.
+// build creates the data of a plan's only member from the local data or a snapshot. It blocks the loop, like all work
+// on a stopped database.
 func (f *fleet) build(b *board, next statedir.Record, plan founding.Plan) (built builtData, err error) {
 	from, begun := b.record.Intent.From, time.Now()
 	if err := f.certify(b); err != nil {
@@ -105,18 +105,18 @@ func (f *fleet) build(b *board, next statedir.Record, plan founding.Plan) (built
 		size, err = f.backups.SizeOf(from), nil
 	}
 	if err == nil {
-		// A copy and a new log; a snapshot is unpacked besides.
+		// Room for a copy, a new WAL and an unpacked snapshot.
 		err = snapshots.Room(b.dir.Path(), 2*size+newWALSize)
 	}
 	if err != nil {
 		return built, err
 	}
-	// It is copied, served, and read twice.
+	// The database is copied, served, and read twice.
 	limit := 3*time.Minute + 6*time.Duration(size/slowestRead)*time.Second
 	ctx, cancel := context.WithTimeoutCause(context.Background(), limit, errReadTimeout)
 	defer cancel()
 	restoreWatchdog := b.notify.Slow(limit)
-	defer func() { _ = restoreWatchdog() }() // without systemd there is nobody to tell
+	defer func() { _ = restoreWatchdog() }() // best effort: systemd may be absent
 	err = b.dir.Build(next, func(path string) error {
 		me := plan.Founders[0]
 		r := etcd.Remaking{From: b.dir.Path("etcd"), Generation: plan.Generation,
@@ -148,8 +148,8 @@ func (f *fleet) build(b *board, next statedir.Record, plan founding.Plan) (built
 	return built, err
 }
 
-// takeManifest adds the certificates that a sound snapshot file lists to this board's register. It returns the file's
-// origin, or nil.
+// takeManifest merges the certificates listed in a verified snapshot file into this board's register. It returns the
+// file's origin, or nil.
 func (f *fleet) takeManifest(file string) (*control.Origin, error) {
 	m, err := snapshots.ReadManifest(file)
 	if err != nil || m == nil {
@@ -165,14 +165,14 @@ func (f *fleet) takeManifest(file string) (*control.Origin, error) {
 	return &m.Origin, f.issuer.Hear(register)
 }
 
-// revisionsUntil counts a thousand revisions for each second since 2025. A fleet that loses all cards twice cannot
-// remember that it has restored the same snapshot before, so the clock keeps the second cluster above the first. A
-// clock that is far off only costs this precaution.
+// revisionsUntil returns a minimum revision: 1000 per second since 2025. A fleet that loses all cards twice cannot know
+// that it already restored the same snapshot, so the clock keeps the second cluster's revisions above the first's. A
+// wrong clock only defeats this precaution.
 func revisionsUntil(now time.Time) int64 {
 	return min(max(now.Sub(time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)).Milliseconds(), 0), etcd.Leap*9/10)
 }
 
-// cancelRecovery ends an order to recover, and returns why that is not possible, or "".
+// cancelRecovery cancels an ordered recovery, and returns why it cannot, or "".
 func (a *Agent) cancelRecovery() string {
 	switch {
 	case a.board.record.Intent.Do != bootstrap.IntentRecover && a.orders.Order != bootstrap.OrderRecover:
@@ -192,15 +192,16 @@ func (a *Agent) cancelRecovery() string {
 	return ""
 }
 
-// recoverRetry is how long an order that the profile gives may take until it is given again.
+// recoverRetry is the interval between recovery orders given by the profile.
 const recoverRetry = time.Minute
 
-// recoverByProfile gives the order to recover in the owner's name, once a minute while the decision asks for it.
+// recoverByProfile orders a recovery on the owner's behalf, once per recoverRetry while bootstrap.RecoversByProfile
+// holds.
 func (a *Agent) recoverByProfile(ctx context.Context) {
 	if !bootstrap.RecoversByProfile(a.board.state) || time.Since(a.recoveredAt) < recoverRetry {
 		return
 	}
-	// It goes on to be tried, and is told once.
+	// Only the first attempt is logged.
 	first := a.recoveredAt.IsZero()
 	if a.recoveredAt = time.Now(); first {
 		a.board.log.Warn().Msg("the quorum is lost for good, and the profile says that the boards then make a new " +
@@ -213,7 +214,7 @@ func (a *Agent) recoverByProfile(ctx context.Context) {
 	}()
 }
 
-// origin is what a snapshot that is taken now says about the fleet.
+// origin returns the fleet metadata for a snapshot taken now.
 func (f *fleet) origin(b *board) control.Origin {
 	e := f.rotator.Epoch()
 	o := control.Origin{Format: snapshots.ManifestFormat, Fleet: f.profile.Cluster, Clusters: []string{},

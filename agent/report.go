@@ -13,26 +13,26 @@ import (
 	"muster/bootstrap"
 )
 
-// reporter tells what this agent does, once until it changes: in the log and as events.
+// reporter writes the agent's state changes to the log and the event log, once per change.
 type reporter struct {
 	log         zerolog.Logger
-	row         bootstrap.Row // of the decision that was logged last
-	held        bool          // that decision was to hold
+	row         bootstrap.Row // of the last logged decision
+	held        bool          // that decision was Hold
 	hinted      bool          // a hint was logged in that row
-	failure     string        // what the last effect failed of; "" if it worked
-	role        string        // that this board played last
+	failure     string        // error of the last effect; "" on success
+	role        string        // last reported role
 	warned      []bootstrap.Warning
 	fleetEvents fleetEvents
-	events      *events.Log // keeps the same for `agent events`
+	events      *events.Log // read by `agent events`
 }
 
-// decided logs a decision when its row changes, when the board begins or ceases to hold, and at the first hint in a
-// row. Its words may change more often: those go to systemd's status line.
+// decided logs a decision when its row changes, when a hold begins or ends, and at a row's first hint. More frequent
+// changes of its text appear only in systemd's status line.
 func (r *reporter) decided(act bootstrap.Action, warnings []bootstrap.Warning) {
 	r.warn(warnings)
 	holds := act.Do == bootstrap.Hold
 	if act.Do == bootstrap.TakeTurn || act.Do == bootstrap.ReleaseTurn {
-		holds = r.held // that it asks once more is no news to whom it holds for
+		holds = r.held // an operation on the restart lock neither begins nor ends a hold
 	}
 	if act.Row == r.row && holds == r.held && (r.hinted || act.Hint == "") {
 		return
@@ -53,7 +53,7 @@ func (r *reporter) decided(act bootstrap.Action, warnings []bootstrap.Warning) {
 	r.events.Add(control.Event{Kind: "state", Name: string(act.Row), Text: act.Why, Hint: act.Hint})
 }
 
-// plays keeps that this board has another role.
+// roleChanged adds an event if the role differs from the last reported one.
 func (r *reporter) roleChanged(role string) {
 	if role == r.role || r.role == "" && role == "none" {
 		return
@@ -62,7 +62,7 @@ func (r *reporter) roleChanged(role string) {
 	r.events.Add(control.Event{Kind: "role", Name: role, Text: "the role of this board is now: " + role})
 }
 
-// saw keeps what is new in the fleet.
+// logFleetEvents adds events for changes in the fleet.
 func (r *reporter) logFleetEvents(v *api.View) {
 	if r.events == nil {
 		return
@@ -72,8 +72,7 @@ func (r *reporter) logFleetEvents(v *api.View) {
 	}
 }
 
-// failed logs what could not be done, once until it fails in another way or
-// works.
+// failed logs an action's error, unless it repeats the previous one. A nil error resets that.
 func (r *reporter) failed(act bootstrap.Action, err error) {
 	text := ""
 	if err != nil {
@@ -87,7 +86,7 @@ func (r *reporter) failed(act bootstrap.Action, err error) {
 	r.failure = text
 }
 
-// warn writes a line for each warning that is new or says something else, and one when a kind is over.
+// warn logs each new or changed warning, and each kind of warning that is resolved.
 func (r *reporter) warn(now []bootstrap.Warning) {
 	for _, w := range now {
 		if !slices.Contains(r.warned, w) {
@@ -105,17 +104,16 @@ func (r *reporter) warn(now []bootstrap.Warning) {
 	r.warned = now
 }
 
-// notifySystemd shows a decision in systemd's status line, and that the loop is alive.
+// notifySystemd signals readiness, feeds the watchdog, and shows the decision in the status line.
 func (b *board) notifySystemd(act bootstrap.Action) {
 	if err := b.notify.Ready(); err != nil {
 		b.log.Warn().Err(err).Msg("systemd does not hear that the agent is ready")
 	}
-	_ = b.notify.Alive() // without systemd there is nobody to hear it
+	_ = b.notify.Alive() // best effort: systemd may be absent
 	_ = b.notify.Status(statusLine(act, api.WarningTexts(b.state.Warnings)))
 }
 
-// statusLine is what `systemctl status` shows: the row, why, what would help
-// where it waits, and what the owner should know besides.
+// statusLine formats the line for `systemctl status`: row, reason, a hint if the board is waiting, and warnings.
 func statusLine(act bootstrap.Action, warnings []string) string {
 	line := string(act.Row) + ": " + act.Why
 	if act.Hint != "" && len(act.WaitsFor) > 0 {
@@ -124,19 +122,20 @@ func statusLine(act bootstrap.Action, warnings []string) string {
 	return strings.Join(append([]string{line}, warnings...), "; ")
 }
 
-// fleetEvents is what a board told last of its fleet, and what it has seen since. Keys are subjects of events.
+// fleetEvents debounces events about the fleet. Both maps are keyed by event subject.
 type fleetEvents struct {
 	reported map[string]string
 	pending  map[string]pendingEvent
 }
 
-// pendingEvent is something that is not as it was told last.
+// pendingEvent is a change that has not lasted long enough to be reported.
 type pendingEvent struct {
 	what  string
 	since time.Time
 }
 
-// resumeFleetEvents goes on from what earlier runs told. Whatever was not well then is told again: nobody has watched since.
+// resumeFleetEvents restores the state from the events of earlier runs. Problems that were open then are reported
+// again, because they went unobserved in between.
 func resumeFleetEvents(events []control.Event) fleetEvents {
 	s := fleetEvents{map[string]string{}, map[string]pendingEvent{}}
 	for _, e := range events {
@@ -150,8 +149,8 @@ func resumeFleetEvents(events []control.Event) fleetEvents {
 	return s
 }
 
-// news are those of the things that a board sees now which differ from what was told, and have for long enough. That
-// a board is well is no news if nothing else was ever told of it.
+// news returns the events in seen that differ from the last report and have lasted long enough. A healthy board is
+// reported only after an earlier problem.
 func (fe fleetEvents) news(now time.Time, seen []control.Event) []control.Event {
 	var news []control.Event
 	for _, e := range seen {

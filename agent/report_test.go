@@ -59,12 +59,12 @@ func TestStatusLine(t *testing.T) {
 	}
 }
 
-// TestOnlyWhatLastsIsToldOfTheFleet, once, and after a start again what was not well before.
+// TestOnlyWhatLastsIsToldOfTheFleet: a lasting change is reported once, and an open problem again after a restart.
 func TestOnlyWhatLastsIsToldOfTheFleet(t *testing.T) {
-	type seen map[int]string // what a subject is from a second on
+	type seen map[int]string // a subject's state from a given second on
 	for _, tt := range []struct {
 		name          string
-		before        []string // kinds that an earlier run told
+		before        []string // kinds that an earlier run reported
 		board, writes seen
 		want          []string
 	}{

@@ -12,36 +12,34 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// restartLockTTL is how long the turn lasts unless it is given back: a restart of a slow
-// board, and 1.5 of the longest election timeouts that a profile may ask for. A board
-// that does not come back is missed by then, and as long as a member is missed nobody
-// else goes.
+// restartLockTTL is how long an unreleased restart lock lasts: the restart of a slow board plus 1.5 times the longest
+// election timeout that a profile allows. By then a board that has not returned counts as missing, which blocks further
+// restarts.
 const restartLockTTL = 75 * time.Second
 
-// restart is what the agent knows of its own end.
+// restart tracks the agent's pending restart or shutdown.
 type restart struct {
 	wish     bootstrap.RestartWish
 	lock     bootstrap.Turn
-	over     bool      // the agent is to end now
-	deadline time.Time // when a board that is stopped waits no longer; zero: it is not being stopped
+	over     bool      // the agent must exit now
+	deadline time.Time // latest exit of a shutdown; zero: not shutting down
 }
 
-// ask notes the wish to end and be restarted; the decision says when.
+// ask requests a restart. Decide chooses the moment.
 func (r *restart) ask(now time.Time, why string) {
 	if r.wish.Since.IsZero() {
 		r.wish = bootstrap.RestartWish{Since: now, Why: why}
 	}
 }
 
-// beginShutdown notes that the process is being stopped and will exit within patience. over reports that
-// it need not wait at all.
+// beginShutdown records that the process must exit within patience, and reports whether it must exit at once.
 func (r *restart) beginShutdown(now time.Time, patience time.Duration) (over bool) {
 	r.wish = bootstrap.RestartWish{Since: now, Why: "it is being stopped", Down: true}
 	r.deadline = now.Add(patience)
 	return patience == 0
 }
 
-// due reports whether the agent ends now.
+// due reports whether the agent must exit now.
 func (r *restart) due(now time.Time) bool {
 	return r.over || !r.deadline.IsZero() && !now.Before(r.deadline)
 }
@@ -57,7 +55,7 @@ func releaseRestartLock(ctx context.Context, c *etcd.Client, _ monitor.Target, _
 	return err
 }
 
-// reasonToRestart is what the owner reads.
+// reasonToRestart returns the reason shown to the owner.
 func reasonToRestart(version string) string {
 	if w := replacedBinary(version); w != "" {
 		return w
@@ -65,8 +63,8 @@ func reasonToRestart(version string) string {
 	return "its service has to be restarted"
 }
 
-// replacedBinary says that this program is not the installed one any more, or "": after
-// an upgrade the kernel says that its file is gone (proc_pid_exe(5)).
+// replacedBinary returns a message if the running binary is no longer the installed one, or else "". After an upgrade
+// the kernel marks its path as deleted (proc_pid_exe(5)).
 func replacedBinary(version string) string {
 	if file, err := os.Readlink("/proc/self/exe"); err != nil || !strings.HasSuffix(file, " (deleted)") {
 		return ""

@@ -13,8 +13,8 @@ import (
 	"muster/bootstrap"
 )
 
-// TestRestartAsked_AllAtOnce asks all boards of a fleet to restart in the same
-// second: never are two of them down, and who leads goes last.
+// TestRestartAsked_AllAtOnce asks all boards to restart in the same second. No two are ever down together, and the
+// leader restarts last.
 func TestRestartAsked_AllAtOnce(t *testing.T) {
 	at := loopback(t, 3)
 	profile := loopbackProfile(t, 3, 3, at[0])
@@ -57,8 +57,8 @@ func TestRestartAsked_AllAtOnce(t *testing.T) {
 	mustReleaseRestartLock(t, fleet[0])
 }
 
-// TestTurnIsKnownToEtcdOnly goes through what can come of asking for the turn, and of giving it back: where it is not
-// certain that the board has it, it asks again before it goes down.
+// TestTurnIsKnownToEtcdOnly covers the results of taking and releasing the restart lock. A board that is not certain to
+// hold the lock asks again before it restarts.
 func TestTurnIsKnownToEtcdOnly(t *testing.T) {
 	take, release := bootstrap.Action{Do: bootstrap.TakeTurn, Target: "m1"}, bootstrap.Action{Do: bootstrap.ReleaseTurn,
 		Target: "m1"}
@@ -96,7 +96,7 @@ func TestTurnIsKnownToEtcdOnly(t *testing.T) {
 	}
 }
 
-// TestTurnBeingReleasedIsNotHeld begins to give a turn back and does not wait for the answer.
+// TestTurnBeingReleasedIsNotHeld starts to release the restart lock and does not wait for the answer.
 func TestTurnBeingReleasedIsNotHeld(t *testing.T) {
 	has := bootstrap.Turn{Until: time.Now().Add(time.Minute)}
 	a := &Agent{changer: memberChanger{task: newTask()}, board: board{log: zerolog.Nop()}, restart: restart{lock: has},
@@ -115,8 +115,8 @@ func TestTurnBeingReleasedIsNotHeld(t *testing.T) {
 	}
 }
 
-// awaitRestarts waits until every agent has restarted, of which no two may be down at the same time, and returns
-// since when each runs.
+// awaitRestarts waits until every agent has restarted, checks that no two are down together, and returns their start
+// times.
 func awaitRestarts(t *testing.T, fleet []*running, before map[string]time.Time) map[string]time.Time {
 	t.Helper()
 	down := func(r *running) bool {
@@ -141,7 +141,7 @@ func awaitRestarts(t *testing.T, fleet []*running, before map[string]time.Time) 
 	return after
 }
 
-// mustReleaseRestartLock wants a turn that nobody has any more, well before it ends by itself.
+// mustReleaseRestartLock checks that the restart lock is released well before it expires.
 func mustReleaseRestartLock(t *testing.T, r *running) {
 	t.Helper()
 	c := r.etcd(t)

@@ -62,7 +62,7 @@ func (f *fleet) secretFacts(child *supervisor.Etcd) bootstrap.Secrets {
 	return s
 }
 
-// advance enters the next phase of a rotation, or catches up with one that did not wait for this board.
+// advance enters the next phase of a rotation, or catches up with a rotation that proceeded without this board.
 func (a *Agent) advance(_ context.Context, act bootstrap.Action) error {
 	if act.Row != bootstrap.Late {
 		return a.fleet.rotator.Advance()

@@ -19,10 +19,10 @@ import (
 	"muster/systemd"
 )
 
-// Run is the daemon until ctx ends; then it ends in order, within Patience and some seconds, and returns nil. It
-// returns ErrRestart if it was asked to, ErrSecondAgent if the state directory is taken, what placing.FromFile returns
-// for a profile that is not put in place, ErrNoIdentity, and other errors only for what makes a start senseless: a
-// state directory that cannot be used, a control socket that cannot be made.
+// Run runs the daemon until ctx ends, then shuts down gracefully within Patience plus a few seconds. It returns
+// ErrRestart if a restart was requested, ErrSecondAgent if the state directory is in use, ErrNoIdentity, or the error
+// of placing.FromFile if the profile cannot be installed. Other errors at startup are fatal ones, such as an unusable
+// state directory or a control socket that cannot be created.
 func Run(ctx context.Context, c Config) error {
 	dir, err := statedir.OpenUnchecked(c.StateDir)
 	if err != nil {
@@ -64,7 +64,7 @@ func Run(ctx context.Context, c Config) error {
 	err = a.shutdown()
 	if !a.restart.wish.Down {
 		if err != nil {
-			// No reason to stay away.
+			// An unclean shutdown must not prevent the restart.
 			a.board.log.Error().Err(err).Msg("not all ended in order")
 		}
 		err = ErrRestart
@@ -72,7 +72,8 @@ func Run(ctx context.Context, c Config) error {
 	return err
 }
 
-// newAgent reads who this board is. With an error for which needsSafeMode is true the agent is of use to runSafeMode alone.
+// newAgent loads the board's identity and local state. If needsSafeMode is true of the error, the returned agent is
+// usable only for runSafeMode.
 func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 	a := &Agent{board: board{config: c, log: c.Log, dir: dir, host: c.Name}, server: api.NewServer(),
 		reports: reporter{log: c.Log}, changer: memberChanger{task: newTask()}, pruner: pruner{task: newTask()},
@@ -106,7 +107,7 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 	next := a.board.record
 	next.Seq++
 	if c.Profile != "" && !c.Restarted && a.board.record.Intent.Do == bootstrap.IntentLeft {
-		// Its owner joins it again. A start alone, as after an upgrade, says nothing.
+		// The owner is rejoining the board. A plain start, as after an upgrade, must not do that.
 		next.Intent = bootstrap.Intent{}
 	}
 	if err := dir.Keep(&a.board.record, next); err != nil {
@@ -117,7 +118,7 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 	a.etcd = supervisor.New(c.Child, a.board.log.With().Str("from", "etcd").Logger())
 	a.etcd.Lock = dir.Lock()
 	if a.witness.Bearers, err = dir.Bearers(); err != nil {
-		// It is learned again from the living.
+		// Not fatal: live peers supply the same facts.
 		a.board.log.Warn().Err(err).Msg("owners.json cannot be read; it will be relearned from the other boards")
 	}
 	a.ledger.Open(dir, a.board.log)
@@ -131,7 +132,7 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 	return a, nil
 }
 
-// openEventLog lets events of earlier runs be read, and keeps those of this one.
+// openEventLog opens the event log, which includes the events of earlier runs, and records the start.
 func (a *Agent) openEventLog() {
 	log, err := events.Open(a.board.dir.Path("events.jsonl"), a.server.Run)
 	if err != nil {
@@ -142,14 +143,13 @@ func (a *Agent) openEventLog() {
 	log.Add(control.Event{Kind: "agent", Name: "started", Text: "agent " + a.board.config.Version + " started"})
 }
 
-// shutdown ends everything in order: leadership first, gossip after it, so that
-// the others still see this board until its member has let go.
+// shutdown stops all components. etcd stops before gossip, so that peers see this board until its member has given up
+// leadership and exited.
 func (a *Agent) shutdown() error {
 	stopping := a.board.notify.Stopping()
-	// First, or the rest of a turn that is being given back would free the others while
-	// etcd ends here.
+	// Cancel this first: a release of the restart lock that is in flight would let peers restart while etcd stops here.
 	changed := awaitShutdown(a.board.log, "a change through the quorum", shutdownTimeout, a.changer.end)
-	// An etcd that even SIGKILL does not end still holds the lock on the state directory: the next agent waits for it.
+	// An etcd that survives SIGKILL still holds the state directory's lock, so the next agent waits for it.
 	stopped := awaitShutdown(a.board.log, "etcd", supervisor.StopGrace+shutdownTimeout, a.etcd.Shutdown)
 	pruned := awaitShutdown(a.board.log, "clearing the archive", shutdownTimeout, a.pruner.end)
 	var closed error

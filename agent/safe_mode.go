@@ -11,9 +11,9 @@ import (
 // answerGrace lets the answer to an order reach its client before the agent closes the socket.
 const answerGrace = time.Second
 
-// runSafeMode keeps an agent up whose board.json is damaged, or whose state directory has a file of a newer format. The
-// agent starts and promises nothing, and answers on its sockets. It returns ErrRestart when the cause is gone or a
-// restart is ordered, as the package does after installing another version, and nil when down is closed.
+// runSafeMode runs an agent whose board.json is damaged, or whose state directory has a file of a newer format. The
+// agent serves its sockets, but starts no etcd and makes no promises. It returns ErrRestart when the cause is gone or a
+// restart is ordered, as the package does after installing another version. It exits normally when down is closed.
 func (a *Agent) runSafeMode(down <-chan struct{}, cause error) error {
 	a.clearSlot()
 	var restart <-chan time.Time
@@ -52,7 +52,7 @@ func (a *Agent) runSafeMode(down <-chan struct{}, cause error) error {
 	return ErrRestart
 }
 
-// needsSafeMode reports whether an error of the state directory keeps the agent from running but not from answering.
+// needsSafeMode reports whether an error of the state directory prevents normal operation but not serving the sockets.
 func needsSafeMode(err error) bool {
 	return errors.Is(err, wholefile.ErrDamaged) || errors.Is(err, wholefile.ErrNewer)
 }

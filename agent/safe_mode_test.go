@@ -11,7 +11,7 @@ import (
 	"muster/agent/wholefile"
 )
 
-// TestDamagedBoardFileIsTold: the agent stays up and says what is wrong, and restarts once the file is mended.
+// TestDamagedBoardFileIsTold: the agent stays up, reports the damage, and restarts once the file is repaired.
 func TestDamagedBoardFileIsTold(t *testing.T) {
 	at := loopback(t, 1)[0]
 	dir := t.TempDir()
@@ -30,8 +30,8 @@ func TestDamagedBoardFileIsTold(t *testing.T) {
 	}
 }
 
-// TestDamagedPlanIsLearnedAgain: beside data only the promise is lost, which a board with data never uses; an empty
-// board begins a new life, because it may have promised.
+// TestDamagedPlanIsLearnedAgain: a board with data loses only its promise, which it no longer needs. An empty board
+// begins a new life, because it may have promised.
 func TestDamagedPlanIsLearnedAgain(t *testing.T) {
 	at := loopback(t, 1)[0]
 	profile := loopbackProfile(t, 3, 3, at)

@@ -53,7 +53,7 @@ func TestStatusSocketTakesNoOrders(t *testing.T) {
 			t.Errorf("%s %s: %s, want %d", ask.method, ask.path, answer.Status, ask.want)
 		}
 	}
-	// Whoever keeps all its connections is in nobody's way but on this socket, and there not for long.
+	// A client that holds all connections blocks only this socket, and only briefly.
 	for range api.StatusConnections {
 		idle, err := net.Dial("unix", path)
 		if err != nil {

@@ -12,19 +12,18 @@ import (
 	"muster/bootstrap"
 )
 
-// elections is how many election timeouts clients stay with a member that has no leader. Raft needs up to two for an
-// election in which nobody else stands (etcd-io/raft, randomizedElectionTimeout).
+// elections is how many election timeouts clients stay with a leaderless member before failover. An uncontested raft
+// election takes up to two (etcd-io/raft, randomizedElectionTimeout).
 const elections = 3
 
-// updateTargets points the watch and the local endpoint at the members that answer, of
-// this board's own cluster and no other: an old card with the fleet's secret
-// may serve another one, and would take the clients' writes.
+// updateTargets points the monitor, the backups and the local endpoint at the serving members of this board's cluster.
+// Other clusters are excluded: an old card with the fleet's secret may serve one, and would accept the clients' writes.
 func (f *fleet) updateTargets(b *board, child *supervisor.Etcd) {
 	t := monitor.Target{Files: f.certificates.client(), Trusts: f.rotator.Epoch().Trusts(), Cluster: b.cluster()}
 	if child.Ready() && b.disk.Cluster == t.Cluster {
 		t.Local = child.Config().ClientURL
 		if !b.state.Etcd.Learner {
-			// A learner answers nothing about the cluster.
+			// A learner does not serve cluster requests.
 			t.Endpoints = append(t.Endpoints, t.Local)
 		}
 	}
@@ -49,11 +48,11 @@ func (f *fleet) updateTargets(b *board, child *supervisor.Etcd) {
 	}
 }
 
-// serving are the members of a cluster that serve clients, and the client URLs of other boards among them. own is that
-// of this board's member, "" if clients should not begin anything there.
+// serving classifies the members for the local endpoint, and returns the client URLs of the serving peers. own is the
+// local member's client URL, or "" if it should get no new connections.
 func serving(s bootstrap.State, cluster, own string) (m endpoint.Members, others []string) {
-	// A member that refuses the agents serves clients that have a password: its owner
-	// must get through to switch access control off.
+	// A member that rejects the agents still serves clients with a password, and the owner must reach it to disable
+	// access control.
 	if bootstrap.Healthy(s) || s.Etcd.ShutOut {
 		m.Own = host(own)
 	}
@@ -81,7 +80,7 @@ func serving(s bootstrap.State, cluster, own string) (m endpoint.Members, others
 	return m, others
 }
 
-// host is host:port of a client URL, "" if the URL is not valid.
+// host returns the host:port of a client URL, or "" if the URL is invalid.
 func host(clientURL string) string {
 	u, err := url.Parse(clientURL)
 	if err != nil || strings.TrimSpace(u.Host) == "" {

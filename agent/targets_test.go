@@ -65,8 +65,7 @@ func TestClientsOfABoardThatLeavesMoveToo(t *testing.T) {
 	}
 }
 
-// A board in a lab may be at the very address of its local endpoint: both would want
-// one port, and etcd end again and again.
+// In a lab a board's address may equal its local endpoint. Both would bind one port, and etcd would crash-loop.
 func TestBoardAtItsLocalEndpoint(t *testing.T) {
 	at := loopback(t, 1)[0]
 	profile := writeProfile(t, profiles.NewOptions{Cluster: "lab", Boards: 1, Voters: 1}, "mdns: true", "mdns: false",
@@ -84,8 +83,7 @@ func TestBoardAtItsLocalEndpoint(t *testing.T) {
 	}
 }
 
-// TestClientsLeaveAMemberBeforeItEnds: whoever ends this board's etcd in order has the local endpoint move its clients
-// first.
+// TestClientsLeaveAMemberBeforeItEnds: the local endpoint drains its clients before a graceful stop of etcd.
 func TestClientsLeaveAMemberBeforeItEnds(t *testing.T) {
 	at := loopback(t, 2)
 	local := netip.AddrPortFrom(at[1], 2379).String()
@@ -102,7 +100,7 @@ func TestClientsLeaveAMemberBeforeItEnds(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	// The endpoint chooses a member only for a client that has spoken.
+	// The endpoint chooses a member only after the client has sent data.
 	if _, err := client.Write([]byte{0}); err != nil {
 		t.Fatal(err)
 	}

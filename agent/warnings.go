@@ -14,7 +14,7 @@ import (
 	"muster/profiles"
 )
 
-// localWarnings are what the agent finds wrong on this machine, for bootstrap to put beside what is wrong in the fleet.
+// localWarnings returns the warnings about this machine. Package bootstrap adds those about the fleet.
 func (a *Agent) localWarnings() []bootstrap.Warning {
 	var all []bootstrap.Warning
 	add := func(name, what, text string) {
@@ -52,14 +52,14 @@ func (a *Agent) localWarnings() []bootstrap.Warning {
 		add("page", "this board's page cannot be shown", a.fleet.page.Warning())
 	}
 	if w := replacedBinary(a.board.config.Version); w != "" && a.restart.wish.Since.IsZero() {
-		// Whoever installed it did not ask this agent, or not in time.
+		// The installer did not request a restart, or not in time.
 		add("version", "the agent that runs is not the one installed",
 			w+"; `agent service restart` lets it take over when the cluster can do without this board")
 	}
 	return all
 }
 
-// tooManyBoards tells that boards are passed over because there are more than most, or "".
+// tooManyBoards warns that gossip ignores boards beyond the limit most. It returns "" if most is 0.
 func tooManyBoards(most int) string {
 	if most == 0 {
 		return ""
@@ -69,7 +69,7 @@ func tooManyBoards(most int) string {
 		"new secret", most)
 }
 
-// gossipFlood names who keeps the gossip port busy, or "".
+// gossipFlood warns of addresses that flood the gossip port, or returns "".
 func gossipFlood(refused []discovery.Rejection, now time.Time) string {
 	var from []string
 	for _, r := range refused {
@@ -85,7 +85,7 @@ func gossipFlood(refused []discovery.Rejection, now time.Time) string {
 		strings.Join(from, ", "))
 }
 
-// openProfile tells when the mode of the profile lets every user read it, or "".
+// openProfile warns if the profile is world-readable, or returns "".
 func openProfile(path string) string {
 	info, err := os.Stat(path)
 	if err != nil || info.Mode().Perm()&0o004 == 0 {
@@ -95,8 +95,8 @@ func openProfile(path string) string {
 		"`chmod o= %s`", path, info.Mode().Perm(), quote.Shell(path))
 }
 
-// quotaWarning tells an owner who asked for a larger database than a process with words
-// of so many bits can keep. The default is no wish: there the quota follows the board.
+// quotaWarning warns if the configured quota exceeds what a process of the given word size can map. The default quota
+// gets no warning, because it adapts to the board.
 func quotaWarning(quota int64, bits int) string {
 	most := etcd.MostQuota(bits)
 	if quota <= most || quota == profiles.DefaultQuota {

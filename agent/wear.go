@@ -2,22 +2,23 @@ package agent
 
 import "time"
 
-// wear is how much this board's agent and the processes that it started have written since the agent began. What
-// starts write counts too, also on a board whose etcd never runs for an hour.
+// wear counts the bytes that the agent and its children have written since the agent started. It includes the writes of
+// etcd's starts, even if etcd never runs for a full hour.
 type wear struct {
-	since  time.Time // when the agent began
-	before int64     // the kernel's count then: it goes on over a restart that keeps the process
+	since  time.Time // the agent's start
+	before int64     // the kernel's counter at that time; it survives a restart within the same process
 	over   time.Duration
 	bytes  int64
 }
 
-// count takes the kernel's count for this process and those that have ended, plus what a running etcd tells of itself.
+// count updates the total. written is the kernel's counter for this process and its exited children, plus the running
+// etcd's own.
 func (w wear) count(now time.Time, written int64) wear {
 	w.over, w.bytes = now.Sub(w.since), written-w.before
 	return w
 }
 
-// alone is count once an hour, while no etcd runs that would tell of each.
+// countHourly calls count at most once an hour. It stands in for etcd's hourly reports while etcd is stopped.
 func (w wear) countHourly(now time.Time, written int64) wear {
 	if now.Sub(w.since) < w.over+time.Hour {
 		return w
@@ -25,7 +26,7 @@ func (w wear) countHourly(now time.Time, written int64) wear {
 	return w.count(now, written)
 }
 
-// perDay is what is written a day, in bytes; false in the first hour, in which it is not known.
+// perDay returns the bytes written per day, or false during the first hour.
 func (w wear) perDay() (int64, bool) {
 	if w.over < time.Hour {
 		return 0, false
@@ -33,7 +34,7 @@ func (w wear) perDay() (int64, bool) {
 	return int64(float64(w.bytes) / w.over.Hours() * 24), true
 }
 
-// shown is perDay for the status: nil while it is not known.
+// shown returns perDay for the status, or nil while it is unknown.
 func (w wear) shown() *int64 {
 	if n, known := w.perDay(); known {
 		return &n

@@ -26,7 +26,7 @@ func TestWearIsTheMeanOfAllHours(t *testing.T) {
 	}
 }
 
-// TestWearOfAStandby: no etcd tells of the hours of a board without a member. The agent counts its own.
+// TestWearOfAStandby: a standby gets no hourly reports from etcd, so the agent counts its own writes.
 func TestWearOfAStandby(t *testing.T) {
 	w := wear{since: time.Unix(0, 0)}
 	for _, second := range []int64{0, 3599} {
@@ -43,7 +43,8 @@ func TestWearOfAStandby(t *testing.T) {
 	}
 }
 
-// TestWearCountsEveryProcessOnce: a running etcd tells of itself, and the kernel tells of those that have ended.
+// TestWearCountsEveryProcessOnce: a running etcd reports its own writes, and the kernel counts those of exited
+// children.
 func TestWearCountsEveryProcessOnce(t *testing.T) {
 	const told, byAnEnded = 300e6, 1200e6
 	a := &Agent{board: board{dir: newDir(t)}, etcd: supervisor.New(nil, zerolog.Nop())}

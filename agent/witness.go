@@ -6,31 +6,31 @@ import (
 	"muster/bootstrap"
 )
 
-// recallMessage is what boards say to each other of the members that one of them
-// started. It travels beside the messages of founding, which have no such key.
+// recallMessage asks or answers what a peer remembers of the members that a board started. Its "recall" key
+// distinguishes it from founding messages.
 type recallMessage struct {
 	Recall string           `json:"recall"` // recallAsk, recallAnswer or recallLedger
 	Answer bootstrap.Recall `json:"answer,omitzero"`
 	Ledger bootstrap.Ledger `json:"ledger,omitzero"`
 }
 
-// What a recallMessage may be.
+// Values of recallMessage.Recall.
 const (
 	recallAsk    = "ask"
 	recallAnswer = "answer"
 	recallLedger = "ledger" // older versions ignore it
 )
 
-// recallRetry is how long an answer may take before a board is asked once more.
+// recallRetry is how long to wait for an answer before asking a peer again.
 const recallRetry = time.Second
 
-// witness asks other boards what they remember of this one's member, and keeps what it learns of theirs.
+// witness asks peers what they remember of this board's member, and records the same about theirs.
 type witness struct {
 	bootstrap.Witness
 	asked map[string]time.Time // when each board was last asked
 }
 
-// learn keeps what a reading of the quorum and the badges of others tell of the members of this board's cluster.
+// learn persists the member hosts and log positions shown by quorum reads and peers' badges.
 func (w *witness) learn(o *bootstrap.Observation, b *board) {
 	if !w.Learn(o, b.cluster()) {
 		return
@@ -42,7 +42,7 @@ func (w *witness) learn(o *bootstrap.Observation, b *board) {
 	}
 }
 
-// askRecall asks the boards that have not said yet what they remember of this one.
+// askRecall asks the peers that have not answered yet what they remember of this board.
 func (w *witness) askRecall(s bootstrap.State, f *fleet) {
 	for _, board := range bootstrap.Unasked(s) {
 		if s.Now.Sub(w.asked[board]) < recallRetry {

@@ -140,7 +140,7 @@ func TestBearersAreKept(t *testing.T) {
 	if got := look(list("c", "m1", "m2")); !slices.Equal(got, []bootstrap.Bearer{two}) || !slices.Equal(disk(), got) {
 		t.Errorf("%v, on disk %v", got, disk())
 	}
-	// What cannot be written is known all the same, and said.
+	// A failed write is logged, and the facts stay in memory.
 	block(t, a.board.dir, "owners.json")
 	if got := look(bootstrap.Cluster{}, peer("m4", "d", "d1")); len(got) != 2 ||
 		!strings.Contains(said.String(), "owners.json") {

@@ -8,9 +8,9 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// worker runs beside the loop until the fleet is closed.
+// worker is a goroutine that runs until the fleet is closed.
 type worker struct {
-	part string // what it does, for the log
+	part string // name for the log
 	done chan struct{}
 }
 
@@ -25,21 +25,21 @@ func (ws *workers) begin(part string, run func()) {
 	}()
 }
 
-// operationTimeout bounds one change through the quorum, reads included.
+// operationTimeout bounds one quorum change, including its reads.
 const operationTimeout = 8 * time.Second
 
-// task is work beside the loop, one piece at a time: it may take seconds.
+// task runs slow work in the background, one operation at a time.
 type task struct {
-	busy    bool // the loop's
+	busy    bool // accessed only by the loop
 	results chan outcome
-	cancel  context.CancelFunc // of what is under way
+	cancel  context.CancelFunc // cancels the running operation
 	workers sync.WaitGroup
 }
 
 func newTask() task { return task{results: make(chan outcome, 1), cancel: func() {}} }
 
-// begin starts work unless some is under way already, and says whether it did: what
-// is decided is decided again as long as it is needed.
+// begin starts work unless the task is busy, and reports whether it did. Nothing is queued, because Decide repeats an
+// action for as long as it is needed.
 func (t *task) begin(ctx context.Context, work func(context.Context) outcome) bool {
 	if t.busy {
 		return false
@@ -54,19 +54,19 @@ func (t *task) begin(ctx context.Context, work func(context.Context) outcome) bo
 	return true
 }
 
-// end waits for what is under way, and does not let it take its time.
+// end cancels the running operation and waits for it.
 func (t *task) end() error {
 	t.cancel()
 	t.workers.Wait()
 	return nil
 }
 
-// shutdownTimeout bounds the end of each part of the agent. Whatever takes longer hangs, on a disk or a network that does not
-// answer any more. All bounds together stay below TimeoutStopSec= of the unit.
+// shutdownTimeout bounds the shutdown of each component. One that takes longer is stuck on the disk or the network. The
+// sum of all bounds stays below the unit's TimeoutStopSec=.
 const shutdownTimeout = 3 * time.Second
 
-// within waits for a part of the agent to end and returns its error. After limit it names the part in the log and
-// returns nil: the end of the process ends that part too, and must not wait for it.
+// awaitShutdown calls end and returns its error. After limit it logs the component and returns nil, because the process
+// exit ends the component anyway and must not wait for it.
 func awaitShutdown(log zerolog.Logger, part string, limit time.Duration, end func() error) error {
 	ended := make(chan error, 1)
 	go func() { ended <- end() }()
