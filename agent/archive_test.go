@@ -151,13 +151,15 @@ func (p *manualAgent) archiveUntil(t *testing.T, act bootstrap.Action, n int) bo
 	steps := []func() error{
 		half("board.json.tmp"),
 		func() error {
-			return errors.Join(os.Remove(p.board.dir.Path("board.json.tmp")), p.board.recordArchiveIntent(act, &p.recovery))
+			return errors.Join(os.Remove(p.board.dir.Path("board.json.tmp")),
+				p.board.recordArchiveIntent(act, &p.recovery))
 		},
 		func() error { return os.Mkdir(p.board.dir.Path("archive"), 0o700) },
 		half("etcd/reason.json.tmp"),
 		func() error {
-			return errors.Join(os.Remove(p.board.dir.Path("etcd/reason.json.tmp")), write(p.board.dir, "etcd/reason.json",
-				in().Reason))
+			return errors.Join(os.Remove(p.board.dir.Path("etcd/reason.json.tmp")),
+				write(p.board.dir, "etcd/reason.json",
+					in().Reason))
 		},
 		func() error { return os.Rename(p.board.dir.Path("etcd"), p.board.dir.Path("archive", in().Name)) },
 		half("founding.json.tmp"),
@@ -221,7 +223,8 @@ func TestGiveUpIsFinishedByTheNextStart(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					in = &statedir.Aside{Entry: statedir.Entry{Name: names[0], Reason: r}, Life: second.board.record.Life}
+					in = &statedir.Aside{Entry: statedir.Entry{Name: names[0], Reason: r},
+						Life: second.board.record.Life}
 				}
 				mustBeArchived(t, second.board.dir, l, plan, *in)
 				if l.act.Leaves && second.settle(t).Row != bootstrap.Leave {
@@ -298,7 +301,8 @@ func TestGiveUpWithoutData(t *testing.T) {
 	}
 	p.board.inspect()
 	p.act(p.ctx, l.act)
-	if b := onDisk(t, p.board.dir); p.reports.failure != "" || b.Born || b.Life == "a1a1a1a1a1a1a1a1" || b.Aside != nil {
+	if b := onDisk(t, p.board.dir); p.reports.failure != "" || b.Born || b.Life == "a1a1a1a1a1a1a1a1" ||
+		b.Aside != nil {
 		t.Errorf("%q, %+v", p.reports.failure, b)
 	}
 	if _, err := os.Stat(p.board.dir.Path("archive")); !errors.Is(err, fs.ErrNotExist) {

@@ -141,7 +141,8 @@ func (b *board) prepareFirstStart(act bootstrap.Action, p *profiles.Profile) err
 // newLifeWithoutRecord begins a new life if founding.json is missing, as after a disk replacement: the board may have
 // made promises that it no longer knows. Ballots include the life, so no forgotten ballot can be reused.
 func (b *board) newLifeWithoutRecord() error {
-	if b.record.Fleet == nil || b.record.Born || b.record.Intent.Do != "" && b.record.Intent.Do != bootstrap.IntentLeft ||
+	if b.record.Fleet == nil || b.record.Born || b.record.Intent.Do != "" &&
+		b.record.Intent.Do != bootstrap.IntentLeft ||
 		b.dir.HasFounding() {
 		return nil
 	}

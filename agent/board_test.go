@@ -194,7 +194,8 @@ func TestDoubtIsRemembered(t *testing.T) {
 func TestBoardWithoutItsPromisesDrawsANewLife(t *testing.T) {
 	board := func(t *testing.T) *Agent {
 		p := loopbackProfile(t, 3, 3, loopback(t, 1)[0])
-		a := &Agent{board: board{dir: newDir(t), record: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}}}
+		a := &Agent{board: board{dir: newDir(t), record: statedir.Record{ID: "a",
+			Record: bootstrap.Record{Life: "a1"}}}}
 		f := profileFile{path: p}
 		if !f.load(time.Now()) {
 			t.Fatal(f.problem)

@@ -35,7 +35,8 @@ func TestReportTellsOfTheCertificates(t *testing.T) {
 	// tell returns the board's answer to doctor.
 	tell := func() control.Reports {
 		server := api.NewServer()
-		server.Publish(&api.View{Files: f.certificates.files, CertificateError: f.certificates.trouble, Issuer: &f.issuer})
+		server.Publish(&api.View{Files: f.certificates.files, CertificateError: f.certificates.trouble,
+			Issuer: &f.issuer})
 		go func() { (<-server.Questions).Asked <- nil }()
 		r, err := server.Reports(t.Context())
 		if err != nil {

@@ -73,7 +73,8 @@ func (a *Agent) ensureFleet(ctx context.Context) {
 }
 
 func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, error) {
-	f := &fleet{ledger: &a.ledger, monitor: monitor.NewCluster(a.board.record.ID), peers: peers{log: a.board.log}, log: a.board.log}
+	f := &fleet{ledger: &a.ledger, monitor: monitor.NewCluster(a.board.record.ID), peers: peers{log: a.board.log},
+		log: a.board.log}
 	secrets, err := rotation.Open(a.board.dir, p, rotationHost{f, &a.board}, a.board.log)
 	if err != nil {
 		return nil, err
@@ -93,7 +94,8 @@ func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, err
 		return nil, err
 	}
 	terms := founding.Terms{Cluster: p.Cluster, Generation: 1, Boards: p.Boards, Voters: p.Voters}
-	agree, err := openAgreement(a.board.dir, terms, founding.Founder{Board: a.board.record.ID, Life: a.board.record.Life},
+	agree, err := openAgreement(a.board.dir, terms,
+		founding.Founder{Board: a.board.record.ID, Life: a.board.record.Life},
 		func() error { return a.board.bindFleet(p) }, a.board.log)
 	if err != nil {
 		return nil, err

@@ -42,7 +42,8 @@ func TestBadge(t *testing.T) {
 	// The leader's agent of a fleet that has just switched to a slower raft timing, with this timing on its disk.
 	steers := func(onDisk bootstrap.Pace) func(*Agent) {
 		return func(a *Agent) {
-			a.board.record.Pace, a.board.state.Pace, a.board.state.Now, a.board.state.Etcd.Leader = onDisk, 200, time.Now(),
+			a.board.record.Pace, a.board.state.Pace, a.board.state.Now, a.board.state.Etcd.Leader = onDisk, 200,
+				time.Now(),
 				true
 			a.board.state.Disk = a.board.disk
 			a.board.state.Cluster = bootstrap.Cluster{AsOf: a.board.state.Now, ID: "c",
@@ -148,7 +149,8 @@ func TestBadgeShowsWhatTheProfileSaysOfThisBoardsVote(t *testing.T) {
 		{`"bo*"`, "board", bootstrap.VoteNever},
 	} {
 		at := loopback(t, 1)[0]
-		p := openManual(t, t.TempDir(), "one", at, writeProfile(t, profiles.NewOptions{Cluster: "lab", Boards: 3, Voters: 3},
+		p := openManual(t, t.TempDir(), "one", at, writeProfile(t,
+			profiles.NewOptions{Cluster: "lab", Boards: 3, Voters: 3},
 			"mdns: true", "mdns: false", "local_endpoint: 127.0.0.1:2379", `local_endpoint: "off"`,
 			"voters_prefer: []", "voters_prefer: ["+c.prefer+"]", "never_vote: []", "never_vote: ["+c.never+"]"))
 		if p.pass(); p.shown(t).Vote != c.want || p.board.state.Want.Vote != c.want {

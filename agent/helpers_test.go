@@ -155,7 +155,8 @@ func idleFleet(t *testing.T) *fleet {
 	t.Helper()
 	s := &board{dir: newDir(t), config: Config{ConfigDir: t.TempDir()}}
 	f := &fleet{profile: loadProfile(t, loopbackProfile(t, 3, 3, loopback(t, 1)[0])), monitor: monitor.NewCluster(""),
-		ledger: &lostwrites.Ledger{}, backups: backup.New(s.dir, s.offline(), s.log), restoreFile: backup.NewRestoreFile(s.dir, s.config.ConfigDir)}
+		ledger: &lostwrites.Ledger{}, backups: backup.New(s.dir, s.offline(), s.log),
+		restoreFile: backup.NewRestoreFile(s.dir, s.config.ConfigDir)}
 	f.auditor = lostwrites.NewAuditor(f.backups, f.ledger)
 	var err error
 	if f.rotator, err = rotation.Open(s.dir, f.profile, rotationHost{f, s}, s.log); err != nil {

@@ -136,7 +136,8 @@ func TestClaimWaitsUntilOthersWereLookedFor(t *testing.T) {
 	a := &Agent{server: api.NewServer(), board: board{log: zerolog.Nop()}, fleet: idleFleet(t)}
 	a.board.state.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Hardware: bootstrap.MatchOther,
 		Signature: bootstrap.MatchSame, Member: "m"}
-	a.board.state.Self, a.board.state.Now, a.board.state.Here = bootstrap.Self{ID: "a", PeerURL: "https://10.0.0.1:2380"},
+	a.board.state.Self, a.board.state.Now, a.board.state.Here = bootstrap.Self{ID: "a",
+		PeerURL: "https://10.0.0.1:2380"},
 		now, now
 	o := api.Order{Kind: bootstrap.OrderClaim, Answer: make(chan string, 1)}
 	a.handleOrder(o)

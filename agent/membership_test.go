@@ -63,7 +63,8 @@ func TestOperationEndsWithTheAgent(t *testing.T) {
 }
 
 func TestOperateWithoutAMember(t *testing.T) {
-	out := changeMembership(t.Context(), monitor.Target{Cluster: "c"}, bootstrap.Action{Do: bootstrap.Remove, Target: "m"})
+	out := changeMembership(t.Context(), monitor.Target{Cluster: "c"},
+		bootstrap.Action{Do: bootstrap.Remove, Target: "m"})
 	if out.err == nil || out.list != nil || out.action.Do != bootstrap.Remove {
 		t.Errorf("%+v", out)
 	}
@@ -390,8 +391,9 @@ func TestSteppingAsideDoesNotConfirmAnAddress(t *testing.T) {
 			Past: bootstrap.Past{Readdressed: true}}}}, fleet: f,
 		changer: memberChanger{task: newTask()}}
 	list := etcd.MemberList{ClusterID: "c", Members: []etcd.Member{listed("m1", away)}}
-	a.handleChangeResult(outcome{action: bootstrap.Action{Do: bootstrap.Update, Target: "m1", PeerURL: away}, list: &list,
-		at: time.Now()})
+	a.handleChangeResult(outcome{action: bootstrap.Action{Do: bootstrap.Update, Target: "m1", PeerURL: away},
+		list: &list,
+		at:   time.Now()})
 	if !a.board.record.Readdressed {
 		t.Error("the quorum lists it at port 1, and its address counts as confirmed")
 	}

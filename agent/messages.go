@@ -107,7 +107,8 @@ func (qs *questions) ask(f *fleet, q api.Question) {
 		for _, p := range f.peers.gossip.Peers() {
 			if p.Alive && (q.To == p.Board || q.To == "" && len(boards) < cap(q.Answers)) {
 				boards = append(boards, p.Board)
-				f.send(p.Board, consultMessage{Consult: consultAsk, Number: q.Number, Recover: q.Recover, Expel: q.Expel,
+				f.send(p.Board, consultMessage{Consult: consultAsk, Number: q.Number, Recover: q.Recover,
+					Expel:        q.Expel,
 					Certificates: q.Certificates}, "question")
 			}
 		}

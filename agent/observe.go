@@ -18,8 +18,9 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	}
 	o := bootstrap.Observation{
 		Now: now,
-		Self: bootstrap.Self{ID: a.board.record.ID, Life: a.board.record.Life, Name: a.board.host, Patience: a.board.patience,
-			Was: a.board.was, Etcd: etcd.Minor(etcd.Version())},
+		Self: bootstrap.Self{ID: a.board.record.ID, Life: a.board.record.Life, Name: a.board.host,
+			Patience: a.board.patience,
+			Was:      a.board.was, Etcd: etcd.Minor(etcd.Version())},
 		Want: bootstrap.Want{Problem: a.profile.problem},
 		Etcd: a.etcd.Facts(now),
 	}

@@ -134,7 +134,8 @@ func TestOrderIsJudgedByTheLoop(t *testing.T) {
 func TestPledgeTakesTheOrder(t *testing.T) {
 	for intent, left := range map[string]bootstrap.Order{bootstrap.IntentLeave: "",
 		bootstrap.IntentYield: bootstrap.OrderLeave} {
-		a := &Agent{board: board{dir: newDir(t), record: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}},
+		a := &Agent{board: board{dir: newDir(t), record: statedir.Record{ID: "a",
+			Record: bootstrap.Record{Life: "a1"}}},
 			orders: orders{Ordered: bootstrap.Ordered{Order: bootstrap.OrderLeave}}}
 		act := bootstrap.Action{Do: bootstrap.Pledge, Intent: bootstrap.Intent{Do: intent}}
 		undo := block(t, a.board.dir, "board.json")

@@ -44,7 +44,8 @@ func TestPeriods(t *testing.T) {
 		a := &Agent{fleet: &fleet{profile: &profiles.Profile{Etcd: profiles.Etcd{Heartbeat: tt.profile,
 			Election: 7 * time.Second}}}}
 		a.board.state.Pace = tt.pace
-		if h, e := raftTiming(a.fleet.profile.Etcd, a.board.state.Pace, tt.plan); h != tt.heartbeat || e != tt.election {
+		if h, e := raftTiming(a.fleet.profile.Etcd, a.board.state.Pace, tt.plan); h != tt.heartbeat ||
+			e != tt.election {
 			t.Errorf("%s: %v and %v, want %v and %v", tt.name, h, e, tt.heartbeat, tt.election)
 		}
 	}

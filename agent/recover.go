@@ -136,7 +136,8 @@ func (f *fleet) build(b *board, next statedir.Record, plan founding.Plan) (built
 	})
 	if err == nil {
 		shared := built.Last
-		if kept, _ := f.backups.Find(from); from != "" && cmp.Or(kept.Cluster, backup.SnapshotCluster(built.origin)) != b.cluster() {
+		if kept, _ := f.backups.Find(from); from != "" &&
+			cmp.Or(kept.Cluster, backup.SnapshotCluster(built.origin)) != b.cluster() {
 			shared = 1 // the snapshot's revisions say nothing about another cluster: all writes of that one count
 		}
 		// A board that returns later compares its data with the new cluster from this revision on.

@@ -44,7 +44,8 @@ func (r *restart) due(now time.Time) bool {
 	return r.over || !r.deadline.IsZero() && !now.Before(r.deadline)
 }
 
-func takeRestartLock(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, out *outcome) (err error) {
+func takeRestartLock(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList,
+	out *outcome) (err error) {
 	out.lockTTL, err = c.TakeTurn(ctx, out.action.Target, restartLockTTL)
 	return err
 }

@@ -37,9 +37,11 @@ func (f *fleet) updateTargets(b *board, child *supervisor.Etcd) {
 	members, others := serving(b.state, t.Cluster, own)
 	t.Endpoints = append(t.Endpoints, others...)
 	f.monitor.SetTarget(t)
-	f.ports.SetTargets(bootstrap.PortsToTry(b.state), f.certificates.node(), monitor.ProbeInterval(len(b.state.Peers), t.Local != ""))
+	f.ports.SetTargets(bootstrap.PortsToTry(b.state), f.certificates.node(),
+		monitor.ProbeInterval(len(b.state.Peers), t.Local != ""))
 	f.monitor.SeatOffered(offeredSeat(b))
-	f.backups.Configure(backup.Config{Slot: bootstrap.KeeperPlace(b.state, f.profile.Backup.Keepers), Every: f.profile.Backup.Every,
+	f.backups.Configure(backup.Config{Slot: bootstrap.KeeperPlace(b.state, f.profile.Backup.Keepers),
+		Every:   f.profile.Backup.Every,
 		Keepers: f.profile.Backup.Keepers, To: f.profile.Backup.To, Name: b.host, Target: t,
 		Member: b.disk.Member, Server: f.certificates.server(b.memory), Origin: f.origin(b), Issuer: &f.issuer})
 	if f.endpoint != nil {

@@ -22,7 +22,8 @@ func TestWithinNamesWhatDoesNotEnd(t *testing.T) {
 		t.Errorf("the log says %q", said.String())
 	}
 	said.Reset()
-	if err := awaitShutdown(zerolog.New(&said), "another", time.Minute, func() error { return io.EOF }); err != io.EOF ||
+	if err := awaitShutdown(zerolog.New(&said), "another", time.Minute,
+		func() error { return io.EOF }); err != io.EOF ||
 		said.Len() > 0 {
 		t.Errorf("%v, %q", err, said.String())
 	}
