@@ -77,7 +77,7 @@ func effectOf(v bootstrap.Verb) effect {
 	case bootstrap.TakeTurn:
 		return effect{quorum: takeRestartLock, done: "this board holds the restart lock"}
 	case bootstrap.ReleaseTurn:
-		return effect{quorum: releaseRestartLock, done: "this board has given the restart lock back"}
+		return effect{quorum: releaseRestartLock, done: "this board released the restart lock"}
 	}
 	return effect{local: func(*Agent, context.Context, bootstrap.Action) error {
 		return fmt.Errorf("nothing is known to do for %q", v)

@@ -52,7 +52,7 @@ func (a *Agent) archiveData(ctx context.Context, act bootstrap.Action) error {
 		a.board.log.Info().Str("state", in.Reason.Row).Str("life", next.Life).Msg("this board begins a new life")
 	} else {
 		a.board.log.Warn().Str("state", in.Reason.Row).Str("archive", in.Name).Str("life", next.Life).
-			Msg("data was set aside; the board goes on as an empty one")
+			Msg("data was archived; the board continues as an empty one")
 	}
 	a.recovery = recovery{}
 	a.orders.Order, a.changer.seat, a.pruner.checkedAt, a.pruner.archivedAt = "", bootstrap.Seat{}, time.Time{},
@@ -145,7 +145,7 @@ func (p *pruner) prune(ctx context.Context, b *board, keep int, act bootstrap.Ac
 func (p *pruner) done(out outcome, log zerolog.Logger) {
 	p.busy = false
 	if out.err != nil {
-		log.Warn().Err(out.err).Msg("the archive could not be cleared; it will be retried later")
+		log.Warn().Err(out.err).Msg("the archive could not be pruned; it will be retried later")
 	}
 	p.crowded = out.warning
 }

@@ -133,7 +133,7 @@ func (b *board) prepareFirstStart(act bootstrap.Action, p *profiles.Profile) err
 		if err != nil {
 			return err
 		}
-		b.log.Warn().Str("archive", name).Msg("an unfinished data directory was set aside")
+		b.log.Warn().Str("archive", name).Msg("an unfinished data directory was archived")
 	}
 	return b.dir.SignData(b.record)
 }

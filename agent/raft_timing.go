@@ -53,7 +53,7 @@ func (b *board) saveRaftTiming() error {
 	}
 	b.log.Info().Dur("heartbeat_ms", pace.Heartbeat()).Dur("election_ms", pace.Election()).
 		Dur("heartbeat_before_ms", before.Heartbeat()).
-		Msg("the fleet has another pace")
+		Msg("the raft timing of the fleet changed")
 	return nil
 }
 

@@ -151,7 +151,7 @@ func (a *Agent) shutdown() error {
 	changed := awaitShutdown(a.board.log, "a change through the quorum", shutdownTimeout, a.changer.end)
 	// An etcd that survives SIGKILL still holds the state directory's lock, so the next agent waits for it.
 	stopped := awaitShutdown(a.board.log, "etcd", supervisor.StopGrace+shutdownTimeout, a.etcd.Shutdown)
-	pruned := awaitShutdown(a.board.log, "clearing the archive", shutdownTimeout, a.pruner.end)
+	pruned := awaitShutdown(a.board.log, "pruning the archive", shutdownTimeout, a.pruner.end)
 	var closed error
 	if a.fleet != nil {
 		closed = a.fleet.close()

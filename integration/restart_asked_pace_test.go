@@ -181,7 +181,7 @@ func TestRestartAsked_PaceOfASlowDisk(t *testing.T) {
 
 	f.Within(untilPaced).Eventually("the first board has the slower pace", func(context.Context) error {
 		for _, text := range f.LogsSince(logged) {
-			if strings.Contains(text, "the fleet has another pace") {
+			if strings.Contains(text, "the raft timing of the fleet changed") {
 				return nil
 			}
 		}

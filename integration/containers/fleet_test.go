@@ -69,7 +69,7 @@ func TestFleet(t *testing.T) {
 			w.stop()
 			eventually(t, "its turn is given back", func(ctx context.Context) error {
 				_, err := try(ctx, leader, "journalctl", "--boot", "--unit", "muster", "--grep",
-					"this board has given the restart lock back")
+					"this board released the restart lock")
 				return err
 			})
 		}},
