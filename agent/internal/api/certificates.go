@@ -13,7 +13,7 @@ import (
 )
 
 // issuing is the present publication of a board that can issue certificates.
-func (s *Server) issuing() (*View, error) {
+func (s *Server) issuerView() (*View, error) {
 	v, err := s.awaitView()
 	switch {
 	case err != nil:
@@ -27,8 +27,8 @@ func (s *Server) issuing() (*View, error) {
 }
 
 // administer is issuing, with a client that may change the users of etcd.
-func (s *Server) administer() (*View, *etcd.Client, error) {
-	v, err := s.issuing()
+func (s *Server) adminClient() (*View, *etcd.Client, error) {
+	v, err := s.issuerView()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -54,7 +54,7 @@ func (s *Server) IssueCertificate(ctx context.Context, app control.Application) 
 	if err := control.CheckApplication(app.Name); err != nil {
 		return control.Issued{}, err
 	}
-	v, c, err := s.administer()
+	v, c, err := s.adminClient()
 	if err != nil {
 		return control.Issued{}, err
 	}
@@ -87,7 +87,7 @@ func (s *Server) IssueCertificate(ctx context.Context, app control.Application) 
 
 // RevokeCertificates has every board refuse them before it asks the quorum for anything.
 func (s *Server) RevokeCertificates(ctx context.Context, name string) (control.Revoked, error) {
-	v, err := s.issuing()
+	v, err := s.issuerView()
 	if err != nil {
 		return control.Revoked{}, err
 	}
@@ -96,11 +96,11 @@ func (s *Server) RevokeCertificates(ctx context.Context, name string) (control.R
 		return control.Revoked{}, fmt.Errorf("revoke certificates of %s: %w", name, err)
 	}
 	known, _ := v.Issuer.Known()
-	said, err := s.askAll(ctx, known)
+	reports, err := s.askAll(ctx, known)
 	if err != nil {
 		return control.Revoked{}, err
 	}
-	v, c, err := s.administer()
+	v, c, err := s.adminClient()
 	if err == nil {
 		defer c.Close()
 		err = c.RemoveUser(ctx, name)
@@ -114,15 +114,15 @@ func (s *Server) RevokeCertificates(ctx context.Context, name string) (control.R
 			"not known; run it again: %w", err)
 	}
 	running, older := v.unreachedMembers(members)
-	return control.Revoked{Certificates: had, Older: append(said.Older, older...),
-		Unconfirmed: append(unconfirmed(said, known.Refused()), slices.Concat(running, older)...)}, nil
+	return control.Revoked{Certificates: had, Older: append(reports.Older, older...),
+		Unconfirmed: append(unconfirmed(reports, known.Refused()), slices.Concat(running, older)...)}, nil
 }
 
 // unconfirmed names the boards that are on and have not said that they refuse so many certificates: those that are silent,
 // and those whose version knows of none.
-func unconfirmed(said control.Reports, refused int) []string {
-	names := append([]string{}, slices.Concat(said.Silent, said.Older)...)
-	for _, r := range said.Boards {
+func unconfirmed(reports control.Reports, refused int) []string {
+	names := append([]string{}, slices.Concat(reports.Silent, reports.Older)...)
+	for _, r := range reports.Boards {
 		if r.Refused == nil || *r.Refused < refused {
 			names = append(names, r.Name)
 		}
@@ -132,7 +132,7 @@ func unconfirmed(said control.Reports, refused int) []string {
 
 // Users joins the users of etcd with the certificates that are out for them.
 func (s *Server) Users(ctx context.Context) (control.Users, error) {
-	v, c, err := s.administer()
+	v, c, err := s.adminClient()
 	if err != nil {
 		return control.Users{}, err
 	}
@@ -166,7 +166,7 @@ func (s *Server) Users(ctx context.Context) (control.Users, error) {
 // SwitchAccess refuses to shut out a board whose version has no certificate of the user root. Versions that know of
 // applications have one.
 func (s *Server) SwitchAccess(ctx context.Context, on bool) (control.Switched, error) {
-	v, c, err := s.administer()
+	v, c, err := s.adminClient()
 	if err != nil {
 		return control.Switched{}, err
 	}
@@ -174,7 +174,7 @@ func (s *Server) SwitchAccess(ctx context.Context, on bool) (control.Switched, e
 	if !on {
 		return control.Switched{}, c.DisableAccess(ctx)
 	}
-	said, err := s.Reports(ctx)
+	reports, err := s.Reports(ctx)
 	if err != nil {
 		return control.Switched{}, err
 	}
@@ -182,11 +182,11 @@ func (s *Server) SwitchAccess(ctx context.Context, on bool) (control.Switched, e
 	if err != nil {
 		return control.Switched{}, err
 	}
-	if _, off := v.unreachedMembers(members); len(said.Older)+len(off) > 0 {
+	if _, off := v.unreachedMembers(members); len(reports.Older)+len(off) > 0 {
 		return control.Switched{}, fmt.Errorf("%w: these boards have an older version of Muster that access control "+
-			"would shut out; upgrade them first: %s", control.ErrRefused, strings.Join(append(said.Older, off...), ", "))
+			"would shut out; upgrade them first: %s", control.ErrRefused, strings.Join(append(reports.Older, off...), ", "))
 	}
-	if old := unconfirmed(said, 0); len(old) > 0 {
+	if old := unconfirmed(reports, 0); len(old) > 0 {
 		return control.Switched{}, fmt.Errorf("%w: these boards did not answer, or have an older version that access "+
 			"control would shut out: %s", control.ErrRefused, strings.Join(old, ", "))
 	}
@@ -197,10 +197,10 @@ func (s *Server) SwitchAccess(ctx context.Context, on bool) (control.Switched, e
 // olderBoards names the living boards that run the first release, which answers no questions.
 func (v *View) olderBoards() []string {
 	older := []string{}
-	unique := bootstrap.BoardNames(v.State)
+	names := bootstrap.BoardNames(v.State)
 	for _, p := range v.State.Peers {
 		if p.Alive && p.FirstRelease() {
-			older = append(older, unique[p.ID])
+			older = append(older, names[p.ID])
 		}
 	}
 	slices.Sort(older)
@@ -219,23 +219,23 @@ func askMembers(ctx context.Context, c *etcd.Client) (clusterAnswer, error) {
 // unreachedMembers names the members that may accept a revoked certificate although gossip shows no living board
 // for them. running serve clients now: the agent is cut off, or a stock etcd has the member. older are off, and would
 // come back with the first release. Any other member that is off hears of the revocation when it returns.
-func (v *View) unreachedMembers(said clusterAnswer) (running, older []string) {
-	unique := bootstrap.BoardNames(v.State)
-	for i, m := range said.list.Members {
+func (v *View) unreachedMembers(answer clusterAnswer) (running, older []string) {
+	names := bootstrap.BoardNames(v.State)
+	for i, m := range answer.list.Members {
 		id := v.boardOf(m)
 		at := slices.IndexFunc(v.State.Peers, func(p bootstrap.Peer) bool { return id != nil && p.ID == *id })
 		var board bootstrap.Peer
 		name := m.Name
 		if at >= 0 {
 			board = v.State.Peers[at]
-			name = unique[board.ID]
+			name = names[board.ID]
 		}
 		switch {
 		case m.ID == v.State.Disk.Member || board.Alive:
 		case !m.Started: // a learner that was just added
 		case board.FirstRelease():
 			older = append(older, name)
-		case said.each[i] != nil:
+		case answer.each[i] != nil:
 			running = append(running, name)
 		}
 	}

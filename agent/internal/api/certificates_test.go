@@ -14,7 +14,7 @@ func TestBoardsThatAreBehind(t *testing.T) {
 	board := func(name string, refused *int) control.Report { return control.Report{Name: name, Refused: refused} }
 	b := []string{"b"}
 	for name, c := range map[string]struct {
-		said    control.Reports
+		reports control.Reports
 		refused int
 		want    []string
 	}{
@@ -24,7 +24,7 @@ func TestBoardsThatAreBehind(t *testing.T) {
 		"one is late":   {control.Reports{Boards: []control.Report{board("a", new(2)), board("b", new(1))}}, 2, b},
 		"one is off":    {control.Reports{Boards: []control.Report{board("a", new(0))}, Gone: b}, 0, nil},
 	} {
-		if got := unconfirmed(c.said, c.refused); !slices.Equal(got, c.want) {
+		if got := unconfirmed(c.reports, c.refused); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}
@@ -65,10 +65,10 @@ func TestMembersThatMayAcceptARevokedCertificate(t *testing.T) {
 		}
 		v := &View{Peers: c.peers}
 		v.State.Disk.Member, v.State.Peers = "1", c.peers
-		said := clusterAnswer{each: []*etcd.Status{serves, c.status}, list: etcd.MemberList{Members: []etcd.Member{
+		answer := clusterAnswer{each: []*etcd.Status{serves, c.status}, list: etcd.MemberList{Members: []etcd.Member{
 			{Member: bootstrap.Member{ID: "1", Started: true}},
 			{Member: bootstrap.Member{ID: "2", Name: "stock", Started: true}}}}}
-		running, older := v.unreachedMembers(said)
+		running, older := v.unreachedMembers(answer)
 		if !slices.Equal(running, c.running) || !slices.Equal(older, c.older) {
 			t.Errorf("%s: running %q, older %q", name, running, older)
 		}

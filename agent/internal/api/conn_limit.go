@@ -13,8 +13,8 @@ import (
 // in nobody else's way.
 type connLimiter struct {
 	net.Listener
-	most int                // for each user
-	user func(net.Conn) int // whose a connection is
+	limit int                // for each user
+	user  func(net.Conn) int // whose a connection is
 
 	mu   sync.Mutex
 	held map[int][]*limitedConn // the oldest first
@@ -22,28 +22,28 @@ type connLimiter struct {
 
 type limitedConn struct {
 	net.Conn
-	of   *connLimiter
-	user int
+	limiter *connLimiter
+	user    int
 }
 
-func newConnLimiter(l net.Listener, most int, user func(net.Conn) int) *connLimiter {
-	return &connLimiter{Listener: l, most: most, user: user, held: map[int][]*limitedConn{}}
+func newConnLimiter(l net.Listener, limit int, user func(net.Conn) int) *connLimiter {
+	return &connLimiter{Listener: l, limit: limit, user: user, held: map[int][]*limitedConn{}}
 }
 
-func (r *connLimiter) Accept() (net.Conn, error) {
+func (l *connLimiter) Accept() (net.Conn, error) {
 	runtime.Gosched() // a flood must not keep the only processor: see "Small boards" in agent/DESIGN.md
-	conn, err := r.Listener.Accept()
+	conn, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
-	c := &limitedConn{conn, r, r.user(conn)}
-	r.mu.Lock()
-	r.held[c.user] = append(r.held[c.user], c)
+	c := &limitedConn{conn, l, l.user(conn)}
+	l.mu.Lock()
+	l.held[c.user] = append(l.held[c.user], c)
 	var oldest *limitedConn
-	if all := r.held[c.user]; len(all) > r.most {
+	if all := l.held[c.user]; len(all) > l.limit {
 		oldest = all[0]
 	}
-	r.mu.Unlock()
+	l.mu.Unlock()
 	if oldest != nil {
 		oldest.Close()
 	}
@@ -51,12 +51,12 @@ func (r *connLimiter) Accept() (net.Conn, error) {
 }
 
 func (c *limitedConn) Close() error {
-	c.of.mu.Lock()
-	left := slices.DeleteFunc(c.of.held[c.user], func(o *limitedConn) bool { return o == c })
-	if c.of.held[c.user] = left; len(left) == 0 {
-		delete(c.of.held, c.user)
+	c.limiter.mu.Lock()
+	left := slices.DeleteFunc(c.limiter.held[c.user], func(o *limitedConn) bool { return o == c })
+	if c.limiter.held[c.user] = left; len(left) == 0 {
+		delete(c.limiter.held, c.user)
 	}
-	c.of.mu.Unlock()
+	c.limiter.mu.Unlock()
 	return c.Conn.Close()
 }
 

@@ -18,11 +18,11 @@ func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 	if err != nil {
 		return who, "", err
 	}
-	unique, out := bootstrap.SeatedBoards(v.State), []string(nil)
-	maps.Copy(unique, bootstrap.BoardNames(v.State))
+	names, out := bootstrap.SeatedBoards(v.State), []string(nil)
+	maps.Copy(names, bootstrap.BoardNames(v.State))
 	for _, board := range e.Boards {
 		found := 0
-		for id, name := range unique {
+		for id, name := range names {
 			if id == board || name == board {
 				out, found = append(out, id), found+1
 			}
@@ -42,7 +42,7 @@ func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 	named := func(ids []string) []string {
 		list := []string{}
 		for _, id := range ids {
-			list = append(list, unique[id])
+			list = append(list, names[id])
 		}
 		slices.Sort(list)
 		return list
@@ -55,7 +55,7 @@ func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 	who = control.Followers{Follow: named(follow), Behind: named(behind), Renewed: map[string]time.Time{}}
 	for _, id := range follow {
 		if at := v.PeerKeys[id].Changed; !at.IsZero() {
-			who.Renewed[unique[id]] = at
+			who.Renewed[names[id]] = at
 		}
 	}
 	return who, refusal, err

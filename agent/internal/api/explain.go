@@ -17,31 +17,31 @@ func (v *View) explain() control.Explanation {
 	s, a := v.State, v.Action
 	e := control.Explanation{Board: bootstrap.BoardNames(s)[s.Self.ID], State: string(a.Row), Why: a.Why, Hint: a.Hint,
 		WaitsFor: orEmpty(a.WaitsFor), Since: v.wallClock(s.Since), Margin: v.margin(true), Next: v.next()}
-	e.Saw = append(e.Saw, profileSeen(s), addressSeen(s), boardsSeen(s), diskSeen(s), planSeen(s), etcdSeen(s),
-		quorumSeen(s))
-	for i, x := range s.Strangers {
+	e.Saw = append(e.Saw, describeProfile(s), describeAddress(s), describeBoards(s), describeDisk(s), describePlan(s), describeEtcd(s),
+		describeQuorum(s))
+	for i, stranger := range s.Strangers {
 		if i == maxStrangers {
 			// Anybody can make them up.
 			e.Saw = append(e.Saw, fmt.Sprintf("%d more boards of other fleets are seen.", len(s.Strangers)-i))
 			break
 		}
-		e.Saw = append(e.Saw, strangerSeen(x, s.Want.Cluster))
+		e.Saw = append(e.Saw, describeStranger(stranger, s.Want.Cluster))
 	}
 	e.Saw = append(e.Saw, WarningTexts(s.Warnings)...)
 	return e
 }
 
-func strangerSeen(x bootstrap.Stranger, cluster string) string {
+func describeStranger(stranger bootstrap.Stranger, cluster string) string {
 	switch {
-	case x.Cluster != cluster:
-		return fmt.Sprintf("%s at %s belongs to another cluster, %q.", x.Name, x.Address, x.Cluster)
-	case x.Name == "":
-		return fmt.Sprintf("A board at %s uses the name of this cluster with another secret.", x.Address)
+	case stranger.Cluster != cluster:
+		return fmt.Sprintf("%s at %s belongs to another cluster, %q.", stranger.Name, stranger.Address, stranger.Cluster)
+	case stranger.Name == "":
+		return fmt.Sprintf("A board at %s uses the name of this cluster with another secret.", stranger.Address)
 	}
-	return fmt.Sprintf("%s at %s uses the name of this cluster with another secret.", x.Name, x.Address)
+	return fmt.Sprintf("%s at %s uses the name of this cluster with another secret.", stranger.Name, stranger.Address)
 }
 
-func profileSeen(s bootstrap.State) string {
+func describeProfile(s bootstrap.State) string {
 	switch {
 	case s.Want.Problem != "":
 		return "The profile cannot be used."
@@ -52,7 +52,7 @@ func profileSeen(s bootstrap.State) string {
 		s.Want.Boards, s.Want.Voters)
 }
 
-func addressSeen(s bootstrap.State) string {
+func describeAddress(s bootstrap.State) string {
 	switch {
 	case s.Self.Address == "" && s.Self.Lacks != "":
 		return fmt.Sprintf("This board has no address: %s.", s.Self.Lacks)
@@ -62,14 +62,14 @@ func addressSeen(s bootstrap.State) string {
 	return fmt.Sprintf("This board is at %s.", s.Self.Address)
 }
 
-func boardsSeen(s bootstrap.State) string {
+func describeBoards(s bootstrap.State) string {
 	var alive, gone []string
-	unique := bootstrap.BoardNames(s)
+	names := bootstrap.BoardNames(s)
 	for _, p := range s.Peers {
 		if p.Alive {
-			alive = append(alive, unique[p.ID])
+			alive = append(alive, names[p.ID])
 		} else {
-			gone = append(gone, fmt.Sprintf("%s (for %s)", unique[p.ID], s.Now.Sub(p.Since).Round(time.Second)))
+			gone = append(gone, fmt.Sprintf("%s (for %s)", names[p.ID], s.Now.Sub(p.Since).Round(time.Second)))
 		}
 	}
 	text := "No other board of the fleet is seen."
@@ -82,7 +82,7 @@ func boardsSeen(s bootstrap.State) string {
 	return text
 }
 
-func diskSeen(s bootstrap.State) string {
+func describeDisk(s bootstrap.State) string {
 	switch s.Disk.State {
 	case bootstrap.DiskEmpty:
 		return "The data directory is empty."
@@ -90,7 +90,7 @@ func diskSeen(s bootstrap.State) string {
 		return "The data directory holds an unfinished start."
 	case bootstrap.DiskMember:
 		return fmt.Sprintf("The data directory holds member %s of cluster %s.", s.Disk.Member, s.Disk.Cluster) +
-			logSeen(s)
+			describeLog(s)
 	case bootstrap.DiskDamaged:
 		return fmt.Sprintf("The data directory is damaged: %s.", s.Disk.Why)
 	}
@@ -98,7 +98,7 @@ func diskSeen(s bootstrap.State) string {
 }
 
 // logSeen says how far the member's log is known to be, here and by what others remember.
-func logSeen(s bootstrap.State) string {
+func describeLog(s bootstrap.State) string {
 	text := ""
 	if at := s.Disk.Log; at != (bootstrap.Mark{}) {
 		text = fmt.Sprintf(" Its log is at entry %d of term %d.", at.Index, at.Term)
@@ -106,11 +106,11 @@ func logSeen(s bootstrap.State) string {
 	if s.Disk.Watched {
 		return text
 	}
-	unique := bootstrap.BoardNames(s)
+	names := bootstrap.BoardNames(s)
 	for _, r := range s.Recalled {
 		for _, o := range r.Bearers {
 			if o.Member == s.Disk.Member {
-				text += fmt.Sprintf(" %s remembers it at entry %d of term %d.", unique[r.Board], o.Log.Index,
+				text += fmt.Sprintf(" %s remembers it at entry %d of term %d.", names[r.Board], o.Log.Index,
 					o.Log.Term)
 			}
 		}
@@ -118,7 +118,7 @@ func logSeen(s bootstrap.State) string {
 	return text
 }
 
-func planSeen(s bootstrap.State) string {
+func describePlan(s bootstrap.State) string {
 	if s.Plan == nil {
 		return "No founding plan is known here."
 	}
@@ -130,7 +130,7 @@ func planSeen(s bootstrap.State) string {
 		bootstrap.FormatID(s.Plan.ClusterID()))
 }
 
-func etcdSeen(s bootstrap.State) string {
+func describeEtcd(s bootstrap.State) string {
 	switch s.Etcd.Proc {
 	case bootstrap.ProcStarting:
 		return "etcd is starting here."
@@ -150,7 +150,7 @@ func etcdSeen(s bootstrap.State) string {
 	return "etcd does not run here."
 }
 
-func quorumSeen(s bootstrap.State) string {
+func describeQuorum(s bootstrap.State) string {
 	if s.Cluster.AsOf.IsZero() {
 		return "No member list was read from a quorum yet."
 	}

@@ -17,15 +17,15 @@ func TestLogIsExplained(t *testing.T) {
 		{Member: "m1", Log: bootstrap.Mark{Term: 5, Index: 500}}, {Member: "m0",
 			Log: bootstrap.Mark{Term: 1, Index: 9}}}}}
 	want := " Its log is at entry 200 of term 5. pi-02 remembers it at entry 500 of term 5."
-	if got := diskSeen(s); !strings.HasSuffix(got, want) || strings.Contains(got, "entry 9") {
+	if got := describeDisk(s); !strings.HasSuffix(got, want) || strings.Contains(got, "entry 9") {
 		t.Errorf("says %q, want …%q", got, want)
 	}
 	s.Disk.Watched = true
-	if got := diskSeen(s); strings.Contains(got, "remembers") {
+	if got := describeDisk(s); strings.Contains(got, "remembers") {
 		t.Errorf("says %q of a disk that this agent has run", got)
 	}
 	s.Disk.Log = bootstrap.Mark{}
-	if got := diskSeen(s); strings.Contains(got, "entry") {
+	if got := describeDisk(s); strings.Contains(got, "entry") {
 		t.Errorf("says %q of a log that is not known", got)
 	}
 }

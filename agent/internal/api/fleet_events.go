@@ -22,19 +22,19 @@ func (v *View) FleetEvents() []control.Event {
 		}
 		seen = append(seen, writes)
 	}
-	unique := bootstrap.BoardNames(v.State)
+	names := bootstrap.BoardNames(v.State)
 	for _, m := range v.Reading.Members {
 		if board := v.boardOf(m); m.ID == v.Reading.Local.Leader && board != nil {
-			seen = append(seen, control.Event{Kind: "leader", Name: unique[*board],
-				Text: unique[*board] + " leads the cluster"})
+			seen = append(seen, control.Event{Kind: "leader", Name: names[*board],
+				Text: names[*board] + " leads the cluster"})
 		}
 	}
-	standings := map[string]bootstrap.Standing{v.State.Self.ID: bootstrap.Standing(v.own(unique).Standing)}
+	standings := map[string]bootstrap.Standing{v.State.Self.ID: bootstrap.Standing(v.own(names).Standing)}
 	for _, p := range v.State.Peers {
 		standings[p.ID] = bootstrap.StandingOf(p)
 	}
 	for _, id := range slices.Sorted(maps.Keys(standings)) {
-		e := control.Event{Kind: string(standings[id]), Name: unique[id]}
+		e := control.Event{Kind: string(standings[id]), Name: names[id]}
 		switch standings[id] {
 		case bootstrap.Gone:
 			e.Text = e.Name + " has been gone for a minute"

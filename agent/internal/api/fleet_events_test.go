@@ -14,7 +14,7 @@ func TestABoardSeesItsFleet(t *testing.T) {
 	v := &View{State: bootstrap.State{Observation: bootstrap.Observation{Now: time.Now(),
 		Self: bootstrap.Self{ID: "a", Name: "pi-1"}, Peers: []bootstrap.Peer{{ID: "b", Name: "pi-2"},
 			{ID: "c", Name: "pi-3", Alive: true, State: bootstrap.DiskFull}}}}}
-	said := func() string {
+	events := func() string {
 		var all []string
 		for _, e := range v.FleetEvents() {
 			if e.Text == "" {
@@ -25,16 +25,16 @@ func TestABoardSeesItsFleet(t *testing.T) {
 		return strings.Join(all, ", ")
 	}
 	const boards = "well pi-1, gone pi-2, wrong pi-3"
-	if got := said(); got != boards {
+	if got := events(); got != boards {
 		t.Errorf("without a cluster: %s", got)
 	}
 	v.State.Disk = bootstrap.Disk{Cluster: "c1", Member: "m1"}
 	v.Reading.Members = []etcd.Member{{Member: bootstrap.Member{ID: "m1"}}, {Member: bootstrap.Member{ID: "m2"}}}
-	if got := said(); got != "writes unknown, "+boards {
+	if got := events(); got != "writes unknown, "+boards {
 		t.Errorf("nobody has answered: %s", got)
 	}
 	v.Reading.Local.Leader = "m1"
-	if got := said(); got != "writes unknown, leader pi-1, "+boards {
+	if got := events(); got != "writes unknown, leader pi-1, "+boards {
 		t.Errorf("this board leads: %s", got)
 	}
 }

@@ -19,20 +19,20 @@ const (
 	memberTimeout = 700 * time.Millisecond
 	// connectionKept is for how long connections wait for the next status: a little longer than Prometheus usually
 	// does.
-	connectionKept = 20 * time.Second
+	clientIdleTimeout = 20 * time.Second
 )
 
 // connections are those of the last status, kept for the next one. An open page asks every two seconds, and each
 // handshake costs a voter more than the answer.
-type connections struct{ last atomic.Pointer[connection] }
+type clientCache struct{ last atomic.Pointer[cachedClient] }
 
-type connection struct {
+type cachedClient struct {
 	target monitor.Target
 	client *etcd.Client
 }
 
 // take returns a client of a target's members that nobody else uses meanwhile, or nil.
-func (c *connections) take(t monitor.Target) *etcd.Client {
+func (c *clientCache) take(t monitor.Target) *etcd.Client {
 	last := c.last.Swap(nil)
 	switch {
 	case last == nil:
@@ -44,13 +44,13 @@ func (c *connections) take(t monitor.Target) *etcd.Client {
 	return last.client
 }
 
-func (c *connections) keep(t monitor.Target, client *etcd.Client) {
-	kept := &connection{t, client}
-	if other := c.last.Swap(kept); other != nil {
+func (c *clientCache) put(t monitor.Target, client *etcd.Client) {
+	entry := &cachedClient{t, client}
+	if other := c.last.Swap(entry); other != nil {
 		other.client.Close()
 	}
-	time.AfterFunc(connectionKept, func() {
-		if c.last.CompareAndSwap(kept, nil) {
+	time.AfterFunc(clientIdleTimeout, func() {
+		if c.last.CompareAndSwap(entry, nil) {
 			client.Close()
 		}
 	})
@@ -65,34 +65,34 @@ type clusterAnswer struct {
 }
 
 // status joins what the cluster said with this publication.
-func (v *View) status(said clusterAnswer) control.Status {
+func (v *View) status(answer clusterAnswer) control.Status {
 	out := control.Status{Board: v.board(), Fleet: v.fleet(), Cluster: v.cluster(), Boards: v.boards(),
-		Backup: v.backup(), Margin: v.margin(said.quorum), Next: v.next(), LostWrites: v.lostWrites()}
-	out.Cluster.Quorum = &said.quorum
-	if !said.quorum {
+		Backup: v.backup(), Margin: v.margin(answer.quorum), Next: v.next(), LostWrites: v.lostWrites()}
+	out.Cluster.Quorum = &answer.quorum
+	if !answer.quorum {
 		return out
 	}
-	out.Cluster.ID, out.Cluster.Founded = &said.list.ClusterID, true
-	leader := said.newest(&out.Cluster)
-	out.Members = make([]control.Member, len(said.list.Members))
-	for i, m := range said.list.Members {
-		out.Members[i] = v.member(m, said.each[i], leader)
+	out.Cluster.ID, out.Cluster.Founded = &answer.list.ClusterID, true
+	leader := answer.newest(&out.Cluster)
+	out.Members = make([]control.Member, len(answer.list.Members))
+	for i, m := range answer.list.Members {
+		out.Members[i] = v.member(m, answer.each[i], leader)
 		if m.ID == leader {
-			out.Cluster.Leader = &said.list.Members[i].Name
+			out.Cluster.Leader = &answer.list.Members[i].Name
 		}
 	}
 	return out
 }
 
-func (v *View) queryCluster(ctx context.Context, kept *connections) clusterAnswer {
+func (v *View) queryCluster(ctx context.Context, cache *clientCache) clusterAnswer {
 	t := v.Target
 	if len(t.Endpoints) == 0 {
 		return clusterAnswer{}
 	}
-	if c := kept.take(t); c != nil {
-		if said := askCluster(ctx, c, t.Cluster, memberTimeout); said.quorum {
-			kept.keep(t, c)
-			return said
+	if c := cache.take(t); c != nil {
+		if answer := askCluster(ctx, c, t.Cluster, memberTimeout); answer.quorum {
+			cache.put(t, c)
+			return answer
 		}
 		c.Close() // it may lead to a member that has lost its power since: others may answer
 	}
@@ -101,13 +101,13 @@ func (v *View) queryCluster(ctx context.Context, kept *connections) clusterAnswe
 	if err != nil {
 		return clusterAnswer{}
 	}
-	said := askCluster(ctx, c, t.Cluster, statusTimeout)
-	if !said.quorum {
+	answer := askCluster(ctx, c, t.Cluster, statusTimeout)
+	if !answer.quorum {
 		c.Close()
-		return said
+		return answer
 	}
-	kept.keep(t, c)
-	return said
+	cache.put(t, c)
+	return answer
 }
 
 // askCluster asks for the member list, for which it waits no longer than limit, and then every member.
@@ -160,17 +160,17 @@ func (a clusterAnswer) newest(c *control.Cluster) (leader string) {
 
 // member joins one row of the list with what the member says and with its
 // board. A member that does not answer in time is not healthy.
-func (v *View) member(m etcd.Member, said *etcd.Status, leader string) control.Member {
-	healthy := said != nil && len(said.Errors) == 0 && said.Leader != ""
-	row := control.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: orEmpty(m.ClientURLs),
+func (v *View) member(m etcd.Member, status *etcd.Status, leader string) control.Member {
+	healthy := status != nil && len(status.Errors) == 0 && status.Leader != ""
+	out := control.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: orEmpty(m.ClientURLs),
 		Learner: m.Learner,
 		Started: m.Started, Healthy: &healthy, Board: v.boardOf(m)}
-	if said != nil {
-		row.DBSize = &said.DBSize
+	if status != nil {
+		out.DBSize = &status.DBSize
 	}
 	if leader != "" {
 		leads := m.ID == leader
-		row.Leader = &leads
+		out.Leader = &leads
 	}
-	return row
+	return out
 }

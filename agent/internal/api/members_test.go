@@ -17,23 +17,23 @@ func TestConnectionsServeOneStatusAtATime(t *testing.T) {
 		t.Cleanup(func() { _ = c.Close() }) // most are closed by then
 		return c
 	}
-	var kept connections
+	var cache clientCache
 	one, other := monitor.Target{Cluster: "1"}, monitor.Target{Cluster: "2"}
-	if kept.take(one) != nil {
+	if cache.take(one) != nil {
 		t.Error("connections before there are any")
 	}
 	first, second := dial(), dial()
-	kept.keep(one, first)
-	if kept.take(one) != first || kept.take(one) != nil {
+	cache.put(one, first)
+	if cache.take(one) != first || cache.take(one) != nil {
 		t.Error("they are not for one alone")
 	}
-	kept.keep(one, first)
-	kept.keep(one, second)
-	if kept.take(one) != second {
+	cache.put(one, first)
+	cache.put(one, second)
+	if cache.take(one) != second {
 		t.Error("the last ones are not kept")
 	}
-	kept.keep(one, second)
-	if kept.take(other) != nil || kept.take(one) != nil {
+	cache.put(one, second)
+	if cache.take(other) != nil || cache.take(one) != nil {
 		t.Error("they outlive their members")
 	}
 }

@@ -23,25 +23,25 @@ func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.He
 		refusal, err = s.submit(ctx, o)
 		return control.Heir{Here: true}, refusal, err
 	}
-	said, err := s.Reports(ctx)
+	reports, err := s.Reports(ctx)
 	if err != nil {
 		return control.Heir{}, "", err
 	}
-	if slices.Contains(said.Older, r.From) {
+	if slices.Contains(reports.Older, r.From) {
 		return control.Heir{}, r.From + " runs an older version of Muster, which cannot make a new cluster; upgrade " +
 			"it, run `agent service restart --now` there, and give the order again", nil
 	}
-	heir, others := chooseSource(&o.Succession, said.Boards)
-	by = control.Heir{Name: heir.Name, Here: heir.Board == said.Boards[0].Board, Why: heir.Why, Others: others}
-	if heir.LastEntry != nil {
-		by.Entry = heir.LastEntry.String()
+	source, others := chooseSource(&o.Succession, reports.Boards)
+	by = control.Heir{Name: source.Name, Here: source.Board == reports.Boards[0].Board, Why: source.Why, Others: others}
+	if source.LastEntry != nil {
+		by.Entry = source.LastEntry.String()
 	}
 	if o.From != "" {
-		k, err := s.backups()
+		backups, err := s.backups()
 		if err != nil {
 			return by, err.Error(), nil
 		}
-		if refusal := k.PrepareRecovery(ctx, r, &o.Succession, &by); refusal != "" {
+		if refusal := backups.PrepareRecovery(ctx, r, &o.Succession, &by); refusal != "" {
 			return by, refusal, nil
 		}
 	}
@@ -49,44 +49,44 @@ func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.He
 		refusal, err = s.submit(ctx, o)
 		return by, refusal, err
 	}
-	refusal, err = s.forward(ctx, Question{To: heir.Board, Recover: &ForwardedRecovery{r.Check, o.Succession}})
+	refusal, err = s.forward(ctx, Question{To: source.Board, Recover: &ForwardedRecovery{r.Check, o.Succession}})
 	switch {
 	case errors.Is(err, errUnanswered):
-		err = fmt.Errorf("%s has the newest data and did not answer; run `agent recover` again", heir.Name)
+		err = fmt.Errorf("%s has the newest data and did not answer; run `agent recover` again", source.Name)
 	case refusal != "":
-		refusal = heir.Name + " refuses: " + refusal
+		refusal = source.Name + " refuses: " + refusal
 	}
 	return by, refusal, err
 }
 
 // chooseSource completes an order with what the boards say of their logs, the one that was asked first, and returns which of
 // them makes the new cluster, and what the others have.
-func chooseSource(o *bootstrap.Succession, said []control.Report) (heir control.Report, others []string) {
+func chooseSource(o *bootstrap.Succession, reports []control.Report) (source control.Report, others []string) {
 	o.Survivors = map[string]bootstrap.Mark{}
-	for _, r := range said {
+	for _, r := range reports {
 		if r.LastEntry != nil {
 			o.Survivors[r.Board] = *r.LastEntry
 		}
 	}
 	board := bootstrap.RecoverySource(o.Survivors)
-	for _, r := range said {
+	for _, r := range reports {
 		if o.From != "" && (o.From == r.Name || o.From == r.Board) {
 			board, o.From, o.Chosen = r.Board, "", true
 			break
 		}
 	}
-	heir = said[0]
-	for _, r := range said {
+	source = reports[0]
+	for _, r := range reports {
 		if r.Board == board && o.From == "" {
-			heir = r
+			source = r
 		}
 	}
-	for _, r := range said {
-		if r.LastEntry != nil && r.Board != heir.Board {
+	for _, r := range reports {
+		if r.LastEntry != nil && r.Board != source.Board {
 			others = append(others, fmt.Sprintf("%s (%s)", r.Name, r.LastEntry))
 		}
 	}
-	return heir, others
+	return source, others
 }
 
 var errUnanswered = errors.New("the board that the order was passed to did not answer")

@@ -63,7 +63,7 @@ func (s *Server) askAll(ctx context.Context, certificates applications.Register)
 
 // reports puts the answers in order, and names who gave none.
 func (v *View) reports(answers []control.Report, silent []string, own control.Report) control.Reports {
-	unique := bootstrap.BoardNames(v.State)
+	names := bootstrap.BoardNames(v.State)
 	slices.SortFunc(answers, func(a, b control.Report) int { return cmp.Compare(a.Name, b.Name) })
 	out := control.Reports{From: own.Name, Boards: append([]control.Report{own}, answers...), Certificates: v.externalCertificates(),
 		Older: v.olderBoards()}
@@ -71,7 +71,7 @@ func (v *View) reports(answers []control.Report, silent []string, own control.Re
 		out.Cluster = v.Profile.Cluster
 	}
 	for _, board := range silent {
-		out.Silent = append(out.Silent, unique[board])
+		out.Silent = append(out.Silent, names[board])
 	}
 	seats := v.State.Cluster.Members
 	if len(seats) == 0 {
@@ -81,10 +81,10 @@ func (v *View) reports(answers []control.Report, silent []string, own control.Re
 		if p.Alive {
 			continue
 		}
-		out.Gone = append(out.Gone, unique[p.ID])
+		out.Gone = append(out.Gone, names[p.ID])
 		// What its badge said last may be over: a standby may have got its seat.
 		if slices.ContainsFunc(seats, func(m bootstrap.Member) bool { return m.ID == p.Member && !m.Learner }) {
-			out.GoneVoters = append(out.GoneVoters, unique[p.ID])
+			out.GoneVoters = append(out.GoneVoters, names[p.ID])
 		}
 	}
 	return out
@@ -116,7 +116,7 @@ func (s *Server) Report() control.Report {
 	}
 	for _, x := range v.State.Strangers[:min(len(v.State.Strangers), maxStrangers)] {
 		if x.Cluster == v.State.Want.Cluster {
-			r.Strangers = append(r.Strangers, strings.TrimSuffix(strangerSeen(x, x.Cluster), "."))
+			r.Strangers = append(r.Strangers, strings.TrimSuffix(describeStranger(x, x.Cluster), "."))
 		}
 	}
 	for port := range v.State.Shut {

@@ -12,19 +12,19 @@ import (
 )
 
 // firstView is how long a reader waits for the first decision after a start.
-const firstView = 5 * time.Second
+const firstViewTimeout = 5 * time.Second
 
 // Server answers on the sockets. It is all that their goroutines and the loop share: a publication that the loop makes
 // and nobody changes, and the orders that wait for the loop.
 type Server struct {
-	view        atomic.Pointer[View]
-	decided     chan struct{} // closed when there is a publication
-	Orders      chan Order
-	Questions   chan Question
-	Started     time.Time
-	Run         string // a random number of this run
-	EventLog    *events.Log
-	connections connections
+	view      atomic.Pointer[View]
+	decided   chan struct{} // closed when there is a publication
+	Orders    chan Order
+	Questions chan Question
+	Started   time.Time
+	Run       string // a random number of this run
+	EventLog  *events.Log
+	clients   clientCache
 }
 
 func NewServer() *Server {
@@ -46,7 +46,7 @@ func (s *Server) awaitView() (*View, error) {
 	select {
 	case <-s.decided:
 		return s.view.Load(), nil
-	case <-time.After(firstView):
+	case <-time.After(firstViewTimeout):
 		return nil, errors.New("the agent has not decided anything yet")
 	}
 }
@@ -57,9 +57,9 @@ func (s *Server) Status(ctx context.Context) (control.Status, error) {
 	if err != nil {
 		return control.Status{}, err
 	}
-	said := v.queryCluster(ctx, &s.connections)
+	answer := v.queryCluster(ctx, &s.clients)
 	// Asking may have taken seconds, in which this board has gone on.
-	return s.view.Load().status(said), nil
+	return s.view.Load().status(answer), nil
 }
 
 // Explain tells what the present decision rests on.
@@ -99,8 +99,8 @@ func (s *Server) Events(_ context.Context, after uint64) ([]control.Event, error
 }
 
 // Order hands an order to the loop and waits for its answer.
-func (s *Server) Order(ctx context.Context, what bootstrap.Order) (refusal string, err error) {
-	return s.submit(ctx, Order{Kind: what})
+func (s *Server) Order(ctx context.Context, kind bootstrap.Order) (refusal string, err error) {
+	return s.submit(ctx, Order{Kind: kind})
 }
 
 func (s *Server) submit(ctx context.Context, o Order) (refusal string, err error) {

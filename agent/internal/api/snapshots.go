@@ -40,57 +40,57 @@ func (s *Server) backups() (*backup.Service, error) {
 
 // TakeSnapshot takes one now, as fast as it goes.
 func (s *Server) TakeSnapshot(ctx context.Context) (control.Snapshot, error) {
-	k, err := s.backups()
+	backups, err := s.backups()
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	return k.Take(ctx, 0)
+	return backups.Take(ctx, 0)
 }
 
 // VerifySnapshot reads one again.
 func (s *Server) VerifySnapshot(ctx context.Context, name string) (control.Snapshot, error) {
-	k, err := s.backups()
+	backups, err := s.backups()
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	return k.Verify(ctx, name)
+	return backups.Verify(ctx, name)
 }
 
 // RehearseSnapshot starts a server from one, aside.
 func (s *Server) RehearseSnapshot(ctx context.Context, name string) (control.Snapshot, error) {
-	k, err := s.backups()
+	backups, err := s.backups()
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	return k.Rehearse(ctx, name)
+	return backups.Rehearse(ctx, name)
 }
 
 // RemoveSnapshot removes one, unless it is the last that can be relied on.
 func (s *Server) RemoveSnapshot(ctx context.Context, name string) error {
-	k, err := s.backups()
+	backups, err := s.backups()
 	if err != nil {
 		return err
 	}
-	return k.Remove(ctx, name)
+	return backups.Remove(ctx, name)
 }
 
 // ImportSnapshot keeps a snapshot file from elsewhere.
 func (s *Server) ImportSnapshot(ctx context.Context, file io.Reader) (control.Snapshot, error) {
-	k, err := s.backups()
+	backups, err := s.backups()
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	return k.Import(ctx, file)
+	return backups.Import(ctx, file)
 }
 
 // Restore brings keys of the cluster back.
 func (s *Server) Restore(ctx context.Context, how control.Restoring,
-	tell func(control.Difference) error) (control.Restored, error) {
-	k, err := s.backups()
+	report func(control.Difference) error) (control.Restored, error) {
+	backups, err := s.backups()
 	if err != nil {
 		return control.Restored{}, err
 	}
-	done, err := k.Restore(ctx, how, tell)
+	done, err := backups.Restore(ctx, how, report)
 	if v := s.view.Load(); err == nil && !how.Check && v.Auditor != nil {
 		v.Auditor.Restored(ctx, v.State.Self.ID, how.From)
 	}
@@ -99,12 +99,12 @@ func (s *Server) Restore(ctx context.Context, how control.Restoring,
 
 // Salvage compares data from outside with the cluster.
 func (s *Server) Salvage(ctx context.Context, what control.Outside, packed io.Reader,
-	tell func(control.Difference) error) (control.Restored, error) {
-	k, err := s.backups()
+	report func(control.Difference) error) (control.Restored, error) {
+	backups, err := s.backups()
 	if err != nil {
 		return control.Restored{}, err
 	}
-	return k.Salvage(ctx, what, packed, tell)
+	return backups.Salvage(ctx, what, packed, report)
 }
 
 // Archive lists what this board gave up.
@@ -129,10 +129,10 @@ func (v *View) snapshots() control.Snapshots {
 	if v.Backups != nil {
 		all.Here = append(all.Here, v.Backups.List()...)
 	}
-	unique := bootstrap.BoardNames(v.State)
+	names := bootstrap.BoardNames(v.State)
 	for _, p := range v.Peers {
 		if p.Alive && p.Snapshot > 0 {
-			all.Elsewhere = append(all.Elsewhere, control.KeptBy{Board: unique[p.ID], Revision: p.Snapshot})
+			all.Elsewhere = append(all.Elsewhere, control.KeptBy{Board: names[p.ID], Revision: p.Snapshot})
 		}
 	}
 	return all
@@ -143,10 +143,10 @@ func (v *View) backup() *control.Backup {
 	if v.Backups == nil {
 		return nil
 	}
-	b, unique := control.Backup{}, bootstrap.BoardNames(v.State)
+	b, names := control.Backup{}, bootstrap.BoardNames(v.State)
 	add := func(board string, revision int64) {
 		if revision > 0 {
-			b.Revision, b.Boards = max(b.Revision, revision), append(b.Boards, unique[board])
+			b.Revision, b.Boards = max(b.Revision, revision), append(b.Boards, names[board])
 		}
 	}
 	add(v.State.Self.ID, v.Backups.Newest(v.Target.Cluster))

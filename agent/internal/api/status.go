@@ -44,8 +44,8 @@ func secretStatus(s bootstrap.State) control.Secret {
 }
 
 // raftTiming are etcd's in the whole fleet, in milliseconds.
-func raftTiming(p *profiles.Profile, pace bootstrap.Pace) (heartbeat, election *int64) {
-	h, e := pace.Heartbeat().Milliseconds(), pace.Election().Milliseconds()
+func raftTiming(p *profiles.Profile, timing bootstrap.Pace) (heartbeat, election *int64) {
+	h, e := timing.Heartbeat().Milliseconds(), timing.Election().Milliseconds()
 	if p.Etcd.Heartbeat != 0 {
 		h, e = p.Etcd.Heartbeat.Milliseconds(), p.Etcd.Election.Milliseconds()
 	}
@@ -58,8 +58,8 @@ func raftTiming(p *profiles.Profile, pace bootstrap.Pace) (heartbeat, election *
 func (v *View) board() control.Board {
 	s, a := v.State, v.Action
 	var asked *time.Time
-	if wish := bootstrap.PendingRestart(s); !wish.Since.IsZero() {
-		asked = new(v.wallClock(wish.Since))
+	if restart := bootstrap.PendingRestart(s); !restart.Since.IsZero() {
+		asked = new(v.wallClock(restart.Since))
 	}
 	return control.Board{ID: s.Self.ID, Name: bootstrap.BoardNames(s)[s.Self.ID], Address: orNull(s.Self.Address), Life: s.Self.Life,
 		Role:  bootstrap.Role(s),
@@ -84,18 +84,18 @@ func (v *View) disk() *control.Disk {
 
 // wallClock is a time as owners read it, by the clock of now.
 func (v *View) wallClock(t time.Time) time.Time {
-	return byClock(t, v.State.Now.Sub(t), v.State.Now)
+	return correctClockStep(t, v.State.Now.Sub(t), v.State.Now)
 }
 
 // clockSet is the difference from which the wall clock counts as set meanwhile.
-const clockSet = 2 * time.Second
+const minClockStep = 2 * time.Second
 
 // byClock corrects a past time for a clock that was set since: at is what the clock showed, ago how long
 // ago it was by the monotonic clock. A board without a clock battery starts in 1970 and learns the time later.
-func byClock(at time.Time, ago time.Duration, now time.Time) time.Time {
+func correctClockStep(at time.Time, ago time.Duration, now time.Time) time.Time {
 	// Without the monotonic clock's readings, by which the two never differ.
 	moved := now.Round(0).Sub(at.Round(0)) - ago
-	if at.IsZero() || moved.Abs() < clockSet {
+	if at.IsZero() || moved.Abs() < minClockStep {
 		return at
 	}
 	return at.Round(0).Add(moved).Truncate(time.Millisecond)
@@ -141,10 +141,10 @@ func (v *View) cluster() control.Cluster {
 
 // boards are this board and all others that gossip has ever shown, by ID.
 func (v *View) boards() []control.BoardSeen {
-	unique := bootstrap.BoardNames(v.State)
-	out := []control.BoardSeen{v.own(unique)}
+	names := bootstrap.BoardNames(v.State)
+	out := []control.BoardSeen{v.own(names)}
 	for _, p := range v.Peers {
-		out = append(out, v.boardSeen(p, unique))
+		out = append(out, v.boardSeen(p, names))
 	}
 	slices.SortFunc(out, func(a, b control.BoardSeen) int { return cmp.Compare(a.ID, b.ID) })
 	return out

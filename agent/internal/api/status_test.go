@@ -13,7 +13,7 @@ import (
 )
 
 // A board without a clock battery begins in 1970 and learns the time later.
-func TestByClock(t *testing.T) {
+func TestCorrectClockStep(t *testing.T) {
 	now := time.Date(2026, 11, 28, 12, 0, 0, 5e6, time.UTC)
 	ago := func(d time.Duration) time.Time { return now.Add(-d) }
 	for name, c := range map[string]struct {
@@ -28,7 +28,7 @@ func TestByClock(t *testing.T) {
 		"it was set by five sec":    {ago(time.Minute), time.Minute + 5*time.Second, ago(time.Minute + 5*time.Second)},
 		"nothing has been recorded": {time.Time{}, time.Minute, time.Time{}},
 	} {
-		if got := byClock(c.at, c.ago, now); !got.Equal(c.want) {
+		if got := correctClockStep(c.at, c.ago, now); !got.Equal(c.want) {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}
@@ -47,8 +47,8 @@ func TestAccess(t *testing.T) {
 	files := etcd.TLSFiles{CA: "ca.pem", Cert: "node.pem", Key: "node-key.pem"}
 	members := []string{"https://10.0.0.1:2379"}
 	for name, c := range map[string]struct {
-		publication View
-		want        []string
+		view View
+		want []string
 	}{
 		"the local endpoint": {View{Profile: secured, LocalEndpoint: "127.0.0.1:2379",
 			Target: monitor.Target{Files: files, Endpoints: members}}, []string{"https://127.0.0.1:2379"}},
@@ -60,11 +60,11 @@ func TestAccess(t *testing.T) {
 		"without a profile":                 {View{}, nil},
 		"while no member is known, without": {View{Profile: secured, Target: monitor.Target{Files: files}}, nil},
 	} {
-		a := c.publication.access()
+		a := c.view.access()
 		if !slices.Equal(a.Endpoints, c.want) || a.Endpoints == nil {
 			t.Errorf("%s: endpoints %#v, want %q", name, a.Endpoints, c.want)
 		}
-		if len(a.Endpoints) > 0 && a.CA != c.publication.Target.Files.CA {
+		if len(a.Endpoints) > 0 && a.CA != c.view.Target.Files.CA {
 			t.Errorf("%s: CA %q", name, a.CA)
 		}
 	}

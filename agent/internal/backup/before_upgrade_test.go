@@ -25,13 +25,13 @@ func TestSnapshotIsKeptOnlyBeforeARealUpgrade(t *testing.T) {
 }
 
 func TestSnapshotBeforeAnUpgradeIsNotRetriedForEver(t *testing.T) {
-	k, tries := new(Service), 0
+	s, tries := new(Service), 0
 	for range 100 {
-		if k.BeforeUpgrade(control.Snapshot{Cluster: "c1", Etcd: "3.5.0"}) != nil {
+		if s.BeforeUpgrade(control.Snapshot{Cluster: "c1", Etcd: "3.5.0"}) != nil {
 			tries++
 		}
 	}
-	if tries != upgradeTries {
-		t.Errorf("%d tries in a hundred starts, want %d", tries, upgradeTries)
+	if tries != maxUpgradeAttempts {
+		t.Errorf("%d tries in a hundred starts, want %d", tries, maxUpgradeAttempts)
 	}
 }

@@ -23,17 +23,17 @@ func SnapshotCluster(o *control.Origin) string {
 }
 
 // manifest is what a snapshot that is taken now carries besides etcd's data; nil before the loop has set the duty.
-func (d Config) manifest() []byte {
-	if d.Issuer == nil {
+func (c Config) manifest() []byte {
+	if c.Issuer == nil {
 		return nil
 	}
-	register, _ := d.Issuer.Known()
+	register, _ := c.Issuer.Known()
 	register = slices.Clone(register)
 	for i := range register {
 		// Snapshots leave the boards. etcd's own hash of the password is in the file and keeps the login working.
 		register[i].Password = ""
 	}
-	m := snapshots.Manifest{Origin: d.Origin}
+	m := snapshots.Manifest{Origin: c.Origin}
 	m.Revoked = register.Refused()
 	m.Certificates, _ = json.Marshal(register) // strings and numbers cannot fail
 	text, _ := json.Marshal(m)
@@ -41,12 +41,12 @@ func (d Config) manifest() []byte {
 }
 
 // Manifest returns the manifest of a snapshot that is taken now.
-func (k *Service) Manifest() []byte { return k.currentConfig().manifest() }
+func (s *Service) Manifest() []byte { return s.currentConfig().manifest() }
 
-func (k *Service) currentConfig() Config {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.config
+func (s *Service) currentConfig() Config {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.config
 }
 
 // originRefusal says why a fleet makes no cluster from a snapshot, or "". file is the snapshot's path, or "FILE".
@@ -91,22 +91,22 @@ func originLacks(o *control.Origin, now control.Origin) []string {
 
 // PrepareRecovery completes an order to make a cluster from a snapshot, and the answer to it, with what that would cost.
 // It returns why the snapshot cannot be used, or "".
-func (k *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bootstrap.Succession,
+func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bootstrap.Succession,
 	by *control.Heir) (refusal string) {
-	d := k.currentConfig()
-	known, there := k.Find(o.From)
-	if !there {
+	cfg := s.currentConfig()
+	known, found := s.Find(o.From)
+	if !found {
 		return "this board keeps no snapshot " + o.From
 	}
-	if refusal := originRefusal(known.Origin, d.Origin.Fleet, "FILE", r.OtherFleet); refusal != "" {
+	if refusal := originRefusal(known.Origin, cfg.Origin.Fleet, "FILE", r.OtherFleet); refusal != "" {
 		return refusal
 	}
-	by.Snapshot, by.Lacks, o.Replace = &known, originLacks(known.Origin, d.Origin), r.Replace
-	if len(d.Target.Endpoints) == 0 {
+	by.Snapshot, by.Lacks, o.Replace = &known, originLacks(known.Origin, cfg.Origin), r.Replace
+	if len(cfg.Target.Endpoints) == 0 {
 		return ""
 	}
-	by.Replaces = d.Target.Cluster
-	switch revision := k.revision(ctx, d.Target); {
+	by.Replaces = cfg.Target.Cluster
+	switch revision := s.revision(ctx, cfg.Target); {
 	case revision == 1:
 		o.Written, by.Empty = bootstrap.KeysNone, true
 	case revision > 1:
@@ -116,10 +116,10 @@ func (k *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bo
 }
 
 // Find returns a snapshot that this board keeps.
-func (k *Service) Find(name string) (control.Snapshot, bool) {
-	kept := k.List()
-	if i := slices.IndexFunc(kept, func(s control.Snapshot) bool { return s.Name == name }); i >= 0 {
-		return kept[i], true
+func (s *Service) Find(name string) (control.Snapshot, bool) {
+	stored := s.List()
+	if i := slices.IndexFunc(stored, func(snap control.Snapshot) bool { return snap.Name == name }); i >= 0 {
+		return stored[i], true
 	}
 	return control.Snapshot{}, false
 }

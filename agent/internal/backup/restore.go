@@ -25,33 +25,33 @@ func checkMemory(size int64) error {
 }
 
 // source is the cluster, as this board reaches it.
-func (k *Service) source(d Config, pace int) snapshots.Source {
-	return snapshots.Source{Endpoints: d.Target.Endpoints, Files: d.Target.Files, Cluster: d.Target.Cluster, Own: d.Member,
-		Reader: k.reader, Pace: pace, Manifest: d.manifest()}
+func (s *Service) source(cfg Config, rate int) snapshots.Source {
+	return snapshots.Source{Endpoints: cfg.Target.Endpoints, Files: cfg.Target.Files, Cluster: cfg.Target.Cluster, Own: cfg.Member,
+		Reader: s.reader, Pace: rate, Manifest: cfg.manifest()}
 }
 
 // Restore brings keys of the cluster back to what a snapshot, or data in the archive, has.
-func (k *Service) Restore(ctx context.Context, how control.Restoring,
-	tell func(control.Difference) error) (control.Restored, error) {
-	r, size := snapshots.Restoring{Order: how, Tell: tell}, k.SizeOf(how.From)
-	archived, err := k.dir.Archive().Entries()
+func (s *Service) Restore(ctx context.Context, how control.Restoring,
+	report func(control.Difference) error) (control.Restored, error) {
+	r, size := snapshots.Restoring{Order: how, Tell: report}, s.SizeOf(how.From)
+	archived, err := s.dir.Archive().Entries()
 	if err != nil {
 		return control.Restored{}, err
 	}
 	for _, e := range archived {
 		if e.Name == how.From {
-			r.Data, size = k.dir.Path("archive", e.Name), e.Size
+			r.Data, size = s.dir.Path("archive", e.Name), e.Size
 		}
 	}
-	return k.compare(ctx, r, size)
+	return s.compare(ctx, r, size)
 }
 
 // compare compares old data, whose database has that size, with the cluster, and makes the changes that r orders.
-func (k *Service) compare(ctx context.Context, r snapshots.Restoring, size int64) (control.Restored, error) {
-	k.mu.Lock()
-	d := k.config
-	k.mu.Unlock()
-	if len(d.Target.Endpoints) == 0 {
+func (s *Service) compare(ctx context.Context, r snapshots.Restoring, size int64) (control.Restored, error) {
+	s.mu.Lock()
+	cfg := s.config
+	s.mu.Unlock()
+	if len(cfg.Target.Endpoints) == 0 {
 		return control.Restored{}, errors.New("no member of the cluster answers; if its data is gone, `agent recover " +
 			"--from` makes a new cluster from a snapshot")
 	}
@@ -60,11 +60,11 @@ func (k *Service) compare(ctx context.Context, r snapshots.Restoring, size int64
 	}
 	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
 	defer cancel()
-	defer k.reload()
-	r.Server = d.Server
-	done, err := k.store.Restore(ctx, k.source(d, 0), r)
+	defer s.reload()
+	r.Server = cfg.Server
+	done, err := s.store.Restore(ctx, s.source(cfg, 0), r)
 	if !r.Order.Check {
-		k.log.Warn().Err(err).Str("from", r.Order.From).Str("saved", done.Saved).Int("returned", done.Returned).
+		s.log.Warn().Err(err).Str("from", r.Order.From).Str("saved", done.Saved).Int("returned", done.Returned).
 			Int("changed", done.Changed).Int("removed", done.Removed).Int("left", done.Left).
 			Msg("keys of the cluster were brought back by order")
 	}
@@ -88,19 +88,19 @@ func availableMemory() int64 {
 }
 
 // Salvage compares a database from outside this board with the cluster, and changes nothing.
-func (k *Service) Salvage(ctx context.Context, what control.Outside, packed io.Reader,
-	tell func(control.Difference) error) (control.Restored, error) {
-	return k.compare(ctx, snapshots.Restoring{
-		Order:  control.Restoring{From: what.Path, Prefix: what.Prefix, Check: true},
-		Packed: packed, Size: what.Size, Tell: tell}, what.Size)
+func (s *Service) Salvage(ctx context.Context, outside control.Outside, packed io.Reader,
+	report func(control.Difference) error) (control.Restored, error) {
+	return s.compare(ctx, snapshots.Restoring{
+		Order:  control.Restoring{From: outside.Path, Prefix: outside.Prefix, Check: true},
+		Packed: packed, Size: outside.Size, Tell: report}, outside.Size)
 }
 
 // Unpacked calls use with a temporary, uncompressed copy of a snapshot in the store.
-func (k *Service) Unpacked(ctx context.Context, name string, use func(file string) error) error {
-	return k.store.Unpacked(ctx, name, use)
+func (s *Service) Unpacked(ctx context.Context, name string, use func(file string) error) error {
+	return s.store.Unpacked(ctx, name, use)
 }
 
 // UnpackedFile is the same for a snapshot file outside the store.
-func (k *Service) UnpackedFile(ctx context.Context, path string, use func(file string) error) error {
-	return k.store.UnpackedFile(ctx, path, use)
+func (s *Service) UnpackedFile(ctx context.Context, path string, use func(file string) error) error {
+	return s.store.UnpackedFile(ctx, path, use)
 }

@@ -88,7 +88,7 @@ func (r *RestoreFile) loadedBefore(cluster string) bool {
 }
 
 // Run reads the file whenever look has found a new one, until ctx ends. fleet is the profile's cluster name.
-func (r *RestoreFile) Run(ctx context.Context, k *Service, fleet string) {
+func (r *RestoreFile) Run(ctx context.Context, backups *Service, fleet string) {
 	var again <-chan time.Time
 	for {
 		select {
@@ -103,20 +103,20 @@ func (r *RestoreFile) Run(ctx context.Context, k *Service, fleet string) {
 		if again = nil; path == "" {
 			continue
 		}
-		known, err := k.store.DescribeFile(ctx, path, k.reader)
+		known, err := backups.store.DescribeFile(ctx, path, backups.reader)
 		if err != nil && !errors.Is(err, etcd.ErrUnsound) {
 			again = time.After(rereadAfter)
 		}
 		r.mu.Lock()
 		if path == r.facts.Path && sameVersion(info, r.info) && ctx.Err() == nil {
-			r.take(known, err, fleet)
+			r.setResult(known, err, fleet)
 		}
 		r.mu.Unlock()
 	}
 }
 
 // take keeps the result of reading the file. The caller holds mu.
-func (r *RestoreFile) take(known control.Snapshot, err error, fleet string) {
+func (r *RestoreFile) setResult(known control.Snapshot, err error, fleet string) {
 	f := &r.facts
 	switch {
 	case errors.Is(err, fs.ErrPermission):

@@ -13,7 +13,7 @@ func TestSnapshotIsDue(t *testing.T) {
 	const minute, hour = time.Minute, time.Hour
 	now := time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
 	for name, c := range map[string]struct {
-		place         int
+		slot          int
 		every         time.Duration
 		last          time.Duration // age of the last one by the clock; 0: there is none
 		started, took time.Duration // ago; took 0: this agent has taken none
@@ -37,14 +37,14 @@ func TestSnapshotIsDue(t *testing.T) {
 		if c.took != 0 {
 			took = now.Add(-c.took)
 		}
-		got := dueIn(Config{Slot: c.place, Every: c.every, Keepers: 2}, last, now.Add(-c.started), took, now)
+		got := dueIn(Config{Slot: c.slot, Every: c.every, Keepers: 2}, last, now.Add(-c.started), took, now)
 		if got != c.want {
 			t.Errorf("%s: in %v, want %v", name, got, c.want)
 		}
 	}
 }
 
-func TestSpareMemory(t *testing.T) {
+func TestAvailableMemory(t *testing.T) {
 	all, err := memlimit.FromSystem()
 	if err != nil {
 		t.Fatal(err)

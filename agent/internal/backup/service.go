@@ -45,93 +45,93 @@ type Service struct {
 
 	started time.Time
 
-	mu      sync.Mutex
-	config  Config
-	taken   time.Time          // when this agent took the last one
-	takenOf string             // of which cluster that was
-	tried   int                // to keep one before an upgrade of etcd; upgradeTries once that is done
-	kept    []control.Snapshot // newest first
-	warning string             // why the last one could not be taken, or what it showed; "" nothing
+	mu              sync.Mutex
+	config          Config
+	taken           time.Time          // when this agent took the last one
+	takenOf         string             // of which cluster that was
+	upgradeAttempts int                // to keep one before an upgrade of etcd; upgradeTries once that is done
+	stored          []control.Snapshot // newest first
+	warning         string             // why the last one could not be taken, or what it showed; "" nothing
 }
 
 // New opens the snapshot store of a state directory. reader reads stopped databases.
 func New(dir *statedir.Dir, reader etcd.Apart, log zerolog.Logger) *Service {
-	k := &Service{store: snapshots.NewStore(dir.Path("snapshots")), dir: dir, reader: reader, log: log,
+	s := &Service{store: snapshots.NewStore(dir.Path("snapshots")), dir: dir, reader: reader, log: log,
 		started: time.Now()}
-	k.reload()
-	return k
+	s.reload()
+	return s
 }
 
-func (k *Service) Configure(d Config) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.config = d
+func (s *Service) Configure(cfg Config) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.config = cfg
 }
 
 // reload reads what is kept.
-func (k *Service) reload() {
-	list, err := k.store.List()
-	k.mu.Lock()
-	defer k.mu.Unlock()
+func (s *Service) reload() {
+	list, err := s.store.List()
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if err == nil {
-		k.kept = list
+		s.stored = list
 	}
 }
 
 // List returns what is kept, newest first.
-func (k *Service) List() []control.Snapshot {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.kept
+func (s *Service) List() []control.Snapshot {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.stored
 }
 
 // lastOf is the newest snapshot of a cluster; the zero value if there is none.
-func (k *Service) lastOf(cluster string) control.Snapshot {
-	for _, s := range k.List() {
-		if s.Cluster == cluster {
-			return s
+func (s *Service) lastOf(cluster string) control.Snapshot {
+	for _, snap := range s.List() {
+		if snap.Cluster == cluster {
+			return snap
 		}
 	}
 	return control.Snapshot{}
 }
 
 // Newest is the revision of the newest verified snapshot of a cluster; 0: there is none.
-func (k *Service) Newest(cluster string) int64 {
-	for _, s := range k.List() {
-		if s.Cluster == cluster && s.Verified() {
-			return s.Revision
+func (s *Service) Newest(cluster string) int64 {
+	for _, snap := range s.List() {
+		if snap.Cluster == cluster && snap.Verified() {
+			return snap.Revision
 		}
 	}
 	return 0
 }
 
 // SizeOf is the size of a snapshot's database in bytes; 0: not known.
-func (k *Service) SizeOf(name string) int64 {
-	for _, s := range k.List() {
-		if s.Name == name {
-			return s.Size
+func (s *Service) SizeOf(name string) int64 {
+	for _, snap := range s.List() {
+		if snap.Name == name {
+			return snap.Size
 		}
 	}
 	return 0
 }
 
 // copied reports whether this board has ever had the medium.
-func (k *Service) copied() bool {
-	return slices.ContainsFunc(k.List(), func(s control.Snapshot) bool { return s.Copied != "" })
+func (s *Service) copied() bool {
+	return slices.ContainsFunc(s.List(), func(snap control.Snapshot) bool { return snap.Copied != "" })
 }
 
 // Inventory describes the stored snapshots for the decision, newest first.
-func (k *Service) Inventory() []bootstrap.KeptSnapshot {
+func (s *Service) Inventory() []bootstrap.KeptSnapshot {
 	var all []bootstrap.KeptSnapshot
-	for _, s := range k.List() {
-		all = append(all, bootstrap.KeptSnapshot{Name: s.Name, Cluster: s.Cluster, Revision: s.Revision,
-			Verified: s.Verified(), Readable: s.SHA256 != ""})
+	for _, snap := range s.List() {
+		all = append(all, bootstrap.KeptSnapshot{Name: snap.Name, Cluster: snap.Cluster, Revision: snap.Revision,
+			Verified: snap.Verified(), Readable: snap.SHA256 != ""})
 	}
 	return all
 }
 
 // revision asks a quorum; 0: not known.
-func (k *Service) revision(ctx context.Context, t monitor.Target) int64 {
+func (s *Service) revision(ctx context.Context, t monitor.Target) int64 {
 	c, err := etcd.Dial(t.Client())
 	if err != nil {
 		return 0
@@ -145,36 +145,36 @@ func (k *Service) revision(ctx context.Context, t monitor.Target) int64 {
 }
 
 // setWarning keeps a trouble, or that there is none any more. Only news is logged.
-func (k *Service) setWarning(trouble string) {
-	k.mu.Lock()
-	news := trouble != "" && trouble != k.warning
-	k.warning = trouble
-	k.mu.Unlock()
-	if news {
-		k.log.Warn().Msg(trouble)
+func (s *Service) setWarning(warning string) {
+	s.mu.Lock()
+	changed := warning != "" && warning != s.warning
+	s.warning = warning
+	s.mu.Unlock()
+	if changed {
+		s.log.Warn().Msg(warning)
 	}
 }
 
 // Warning is what the owner should know of the snapshots; "" nothing.
-func (k *Service) Warning() string {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.warning
+func (s *Service) Warning() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.warning
 }
 
 // Verify reads a snapshot again and compares it with its record.
-func (k *Service) Verify(ctx context.Context, name string) (control.Snapshot, error) {
-	return k.store.Verify(ctx, name, k.reader)
+func (s *Service) Verify(ctx context.Context, name string) (control.Snapshot, error) {
+	return s.store.Verify(ctx, name, s.reader)
 }
 
 // Remove deletes a snapshot, unless it is the last verified one.
-func (k *Service) Remove(ctx context.Context, name string) error {
-	defer k.reload()
-	return k.store.Remove(ctx, name)
+func (s *Service) Remove(ctx context.Context, name string) error {
+	defer s.reload()
+	return s.store.Remove(ctx, name)
 }
 
 // Import adds a snapshot file from elsewhere to the store.
-func (k *Service) Import(ctx context.Context, file io.Reader) (control.Snapshot, error) {
-	defer k.reload()
-	return k.store.Import(ctx, file, k.reader)
+func (s *Service) Import(ctx context.Context, file io.Reader) (control.Snapshot, error) {
+	defer s.reload()
+	return s.store.Import(ctx, file, s.reader)
 }

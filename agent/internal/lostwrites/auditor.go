@@ -28,8 +28,8 @@ type Auditor struct {
 }
 
 // NewAuditor returns an auditor that compares through k and reports to l.
-func NewAuditor(k *backup.Service, l *Ledger) *Auditor {
-	return &Auditor{backups: k, ledger: l, states: make(chan bootstrap.State, 1)}
+func NewAuditor(backups *backup.Service, ledger *Ledger) *Auditor {
+	return &Auditor{backups: backups, ledger: ledger, states: make(chan bootstrap.State, 1)}
 }
 
 // auditKey holds all that can make another archive entry suspect.

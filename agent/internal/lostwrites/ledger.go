@@ -59,9 +59,9 @@ func (l *Ledger) merge(o bootstrap.Ledger, own bool) {
 }
 
 // Outgoing returns the ledger, and whether this board has added to it since the last call.
-func (l *Ledger) Outgoing() (known bootstrap.Ledger, news bool) {
+func (l *Ledger) Outgoing() (known bootstrap.Ledger, added bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	news, l.unsent = l.unsent, false
-	return l.known, news
+	added, l.unsent = l.unsent, false
+	return l.known, added
 }

@@ -65,64 +65,64 @@ func NewCluster(board string) *Cluster {
 }
 
 // SetTarget sets what is read.
-func (w *Cluster) SetTarget(t Target) {
-	w.mu.Lock()
+func (c *Cluster) SetTarget(t Target) {
+	c.mu.Lock()
 	// Members that are new, or not asked anyway, are no reason to begin again.
-	same := w.target.Equal(t) || w.dialed.within(t)
-	w.target = t
-	if !same && w.abort != nil {
+	same := c.target.Equal(t) || c.dialed.within(t)
+	c.target = t
+	if !same && c.abort != nil {
 		// It may ask over a connection from an address that is gone.
-		w.abort()
+		c.abort()
 	}
-	w.mu.Unlock()
+	c.mu.Unlock()
 	if !same {
-		w.Refresh.Send()
+		c.Refresh.Send()
 	}
 }
 
-func (w *Cluster) Target() Target {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.target
+func (c *Cluster) Target() Target {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.target
 }
 
-func (w *Cluster) Read() Reading {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.last
+func (c *Cluster) Read() Reading {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.last
 }
 
 // Run reads until ctx ends.
-func (w *Cluster) Run(ctx context.Context) {
-	defer w.disconnect()
+func (c *Cluster) Run(ctx context.Context) {
+	defer c.disconnect()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	now := true // the list is to be read whatever this board's member says
+	force := true // the list is to be read whatever this board's member says
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-w.Refresh:
-			now = true
+		case <-c.Refresh:
+			force = true
 		case <-timer.C:
 		}
-		w.mu.Lock()
-		t := w.target
+		c.mu.Lock()
+		t := c.target
 		round, abort := context.WithCancel(ctx)
-		w.abort = abort
-		w.mu.Unlock()
+		c.abort = abort
+		c.mu.Unlock()
 		if len(t.Endpoints) == 0 && t.Local == "" {
 			abort()
-			w.publish(Reading{})
+			c.publish(Reading{})
 			timer.Reset(pollStandby)
 			continue
 		}
-		r, quiet := w.poll(round, t, now)
+		r, skipped := c.poll(round, t, force)
 		abort()
-		w.publish(r)
-		now = r.ListAt.IsZero() && !quiet
+		c.publish(r)
+		force = r.ListAt.IsZero() && !skipped
 		switch {
-		case now:
+		case force:
 			timer.Reset(pollRetry)
 		case t.Local != "":
 			timer.Reset(pollMember)
@@ -133,63 +133,63 @@ func (w *Cluster) Run(ctx context.Context) {
 }
 
 // connect makes sure that there are connections to members of a target.
-func (w *Cluster) connect(t Target) bool {
-	if w.client != nil && w.dialed.within(t) {
+func (c *Cluster) connect(t Target) bool {
+	if c.client != nil && c.dialed.within(t) {
 		return true
 	}
-	w.disconnect()
-	few := t.subset(w.board, w.attempt)
-	c, err := etcd.Dial(few.Client())
+	c.disconnect()
+	subset := t.subset(c.board, c.attempt)
+	client, err := etcd.Dial(subset.Client())
 	if err != nil {
 		return false
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.client, w.since, w.dialed = c, time.Now(), few
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.client, c.since, c.dialed = client, time.Now(), subset
 	return true
 }
 
-func (w *Cluster) disconnect() {
-	if w.client == nil {
+func (c *Cluster) disconnect() {
+	if c.client == nil {
 		return
 	}
-	w.client.Close()
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.client, w.dialed = nil, Target{}
+	c.client.Close()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.client, c.dialed = nil, Target{}
 }
 
 // poll asks this board's member, and the cluster unless it may rest: then it is
 // quiet.
-func (w *Cluster) poll(ctx context.Context, t Target, now bool) (r Reading, quiet bool) {
-	if !w.connect(t) {
+func (c *Cluster) poll(ctx context.Context, t Target, force bool) (r Reading, skipped bool) {
+	if !c.connect(t) {
 		return Reading{}, false
 	}
-	before := w.Read()
+	before := c.Read()
 	// The age of an answer counts from before the question.
 	asked := time.Now()
 	if t.Local != "" {
-		if s, err := w.client.Status(ctx, t.Local); err == nil {
+		if s, err := c.client.Status(ctx, t.Local); err == nil {
 			r.LocalAt, r.Local = asked, s
 		}
 		// At once: without a quorum the list takes its whole time to fail.
-		w.publish(r)
+		c.publish(r)
 	}
 	asked = time.Now()
-	if !now && !t.Keys && before.ListAt.After(asked.Add(-pollList)) && sameVoter(before, r) {
+	if !force && !t.Keys && before.ListAt.After(asked.Add(-pollList)) && sameVoter(before, r) {
 		return r, true
 	}
-	list, err := w.client.Members(ctx)
+	list, err := c.client.Members(ctx)
 	if err != nil || list.ClusterID != t.Cluster {
-		if time.Since(w.since) > pollMember {
-			w.disconnect() // others may answer
-			w.attempt++
+		if time.Since(c.since) > pollMember {
+			c.disconnect() // others may answer
+			c.attempt++
 		}
 		return r, false
 	}
 	r.ListAt, r.ClusterID, r.Members = asked, list.ClusterID, list.Members
 	if t.Keys {
-		r.Fenced, r.Keys = readKeys(ctx, w.client, t.Fence)
+		r.Fenced, r.Keys = readKeys(ctx, c.client, t.Fence)
 	}
 	return r, false
 }
@@ -224,34 +224,34 @@ func readKeys(ctx context.Context, c *etcd.Client, fence bool) (fenced bool, key
 }
 
 // Record publishes a list that was read elsewhere.
-func (w *Cluster) Record(list etcd.MemberList, at time.Time) {
-	r := w.Read()
+func (c *Cluster) Record(list etcd.MemberList, at time.Time) {
+	r := c.Read()
 	if !at.After(r.ListAt) {
 		return
 	}
 	r.ListAt, r.ClusterID, r.Members = at, list.ClusterID, list.Members
 	// Those are of an earlier question.
 	r.Keys, r.Fenced = bootstrap.KeysUnknown, false
-	w.publish(r)
+	c.publish(r)
 }
 
 // publish keeps the last good list and wakes the loop if something is new.
-func (w *Cluster) publish(r Reading) {
-	w.mu.Lock()
-	old := w.last
+func (c *Cluster) publish(r Reading) {
+	c.mu.Lock()
+	old := c.last
 	if r.ListAt.Before(old.ListAt) {
 		// Not read, or asked before one that was read elsewhere.
 		r.ListAt, r.ClusterID, r.Members, r.Keys, r.Fenced = old.ListAt, old.ClusterID, old.Members, old.Keys,
 			old.Fenced
 	}
-	w.last = r
-	w.mu.Unlock()
+	c.last = r
+	c.mu.Unlock()
 	if old.ListAt.IsZero() != r.ListAt.IsZero() || old.LocalAt.IsZero() != r.LocalAt.IsZero() ||
 		old.Keys != r.Keys || old.Fenced != r.Fenced || old.Local.Leader != r.Local.Leader ||
 		old.Local.Learner != r.Local.Learner ||
 		old.Local.Alarms != r.Local.Alarms || old.Local.AlarmOf != r.Local.AlarmOf ||
 		!SameMembers(old.Members, r.Members) {
-		w.Changed.Send()
+		c.Changed.Send()
 	}
 }
 
@@ -262,9 +262,9 @@ func SameMembers(a, b []etcd.Member) bool {
 }
 
 // SeatOffered has the list read at once when a new seat is offered to this board: a standby reads it seldom otherwise.
-func (w *Cluster) SeatOffered(seat string) {
-	if seat != w.offered && seat != "" {
-		w.Refresh.Send()
+func (c *Cluster) SeatOffered(seat string) {
+	if seat != c.offered && seat != "" {
+		c.Refresh.Send()
 	}
-	w.offered = seat
+	c.offered = seat
 }

@@ -11,7 +11,7 @@ import (
 
 // TestSameVoter: only a member at which nothing has happened lets the list rest.
 func TestSameVoter(t *testing.T) {
-	well := func() Reading {
+	healthy := func() Reading {
 		return Reading{LocalAt: time.Now(), Local: etcd.Status{MemberID: "m1", Leader: "m2", Term: 3}}
 	}
 	for name, c := range map[string]struct {
@@ -33,7 +33,7 @@ func TestSameVoter(t *testing.T) {
 		"an alarm":       {func(_, now *Reading) { now.Local.Errors = []string{"alarm:NOSPACE"} }, false},
 		"an alarm ended": {func(before, _ *Reading) { before.Local.Errors = []string{"alarm:NOSPACE"} }, false},
 	} {
-		before, now := well(), well()
+		before, now := healthy(), healthy()
 		if c.edit(&before, &now); sameVoter(before, now) != c.same {
 			t.Errorf("%s: %v", name, !c.same)
 		}
@@ -41,22 +41,22 @@ func TestSameVoter(t *testing.T) {
 }
 
 // TestWatchAsksFew: what changes among members that a board does not ask costs it nothing.
-func TestWatchAsksFew(t *testing.T) {
+func TestSubsetLimitsConnections(t *testing.T) {
 	all := Target{Cluster: "c", Endpoints: []string{"a", "b", "c", "d", "e"}}
 	seen := map[string]bool{}
-	for turn := range 30 {
-		few := all.subset("pi-1", turn)
-		if len(few.Endpoints) != maxConnections || !few.within(all) {
-			t.Fatalf("turn %d: %v", turn, few.Endpoints)
+	for attempt := range 30 {
+		subset := all.subset("pi-1", attempt)
+		if len(subset.Endpoints) != maxConnections || !subset.within(all) {
+			t.Fatalf("turn %d: %v", attempt, subset.Endpoints)
 		}
-		for _, url := range few.Endpoints {
+		for _, url := range subset.Endpoints {
 			seen[url] = true
 		}
 	}
 	if len(seen) != len(all.Endpoints) {
 		t.Errorf("in its turns it asks only %v", seen)
 	}
-	few := Target{Cluster: "c", Local: "d", Endpoints: []string{"d", "a"}}
+	subset := Target{Cluster: "c", Local: "d", Endpoints: []string{"d", "a"}}
 	member := all
 	member.Local = "d"
 	if got := member.subset("pi-1", 0); got.Endpoints[0] != "d" || len(got.Endpoints) != maxConnections {
@@ -66,13 +66,13 @@ func TestWatchAsksFew(t *testing.T) {
 		o    Target
 		want bool
 	}{
-		"the same":                    {few, true},
+		"the same":                    {subset, true},
 		"one more":                    {Target{Cluster: "c", Local: "d", Endpoints: []string{"a", "b", "d"}}, true},
 		"one that is asked is gone":   {Target{Cluster: "c", Local: "d", Endpoints: []string{"d"}}, false},
-		"of another cluster":          {Target{Cluster: "x", Local: "d", Endpoints: few.Endpoints}, false},
-		"something else is asked for": {Target{Cluster: "c", Local: "d", Endpoints: few.Endpoints, Keys: true}, false},
+		"of another cluster":          {Target{Cluster: "x", Local: "d", Endpoints: subset.Endpoints}, false},
+		"something else is asked for": {Target{Cluster: "c", Local: "d", Endpoints: subset.Endpoints, Keys: true}, false},
 	} {
-		if got := few.within(c.o); got != c.want {
+		if got := subset.within(c.o); got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}
@@ -80,20 +80,20 @@ func TestWatchAsksFew(t *testing.T) {
 
 // TestAlarmsWakeTheLoop: they are on the badge, and an owner waits for a word of them.
 func TestAlarmsWakeTheLoop(t *testing.T) {
-	w := NewCluster("")
-	news := func(r Reading) bool {
-		w.publish(r)
+	c := NewCluster("")
+	wakes := func(r Reading) bool {
+		c.publish(r)
 		select {
-		case <-w.Changed:
+		case <-c.Changed:
 			return true
 		default:
 			return false
 		}
 	}
-	well := Reading{LocalAt: time.Now(), Local: etcd.Status{MemberID: "m1", Leader: "m1"}}
-	alarmed := well
+	healthy := Reading{LocalAt: time.Now(), Local: etcd.Status{MemberID: "m1", Leader: "m1"}}
+	alarmed := healthy
 	alarmed.Local.Alarms = bootstrap.AlarmSpace
-	if !news(well) || news(well) || !news(alarmed) || news(alarmed) || !news(well) {
+	if !wakes(healthy) || wakes(healthy) || !wakes(alarmed) || wakes(alarmed) || !wakes(healthy) {
 		t.Error("an alarm that is raised or ends is news, and nothing else is")
 	}
 }

@@ -36,33 +36,33 @@ type Ports struct {
 	ports   map[bootstrap.Port]string // to be tried, with their URLs
 	files   etcd.TLSFiles
 	every   time.Duration
-	tried   map[bootstrap.Port]string // in the last round
+	probed  map[bootstrap.Port]string // in the last round
 	blocked []bootstrap.Port
 }
 
 // SetTargets sets what is tried, and how often.
-func (r *Ports) SetTargets(ports map[bootstrap.Port]string, files etcd.TLSFiles, every time.Duration) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.ports, r.files, r.every = ports, files, every
+func (p *Ports) SetTargets(ports map[bootstrap.Port]string, files etcd.TLSFiles, every time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.ports, p.files, p.every = ports, files, every
 }
 
 // due reports whether it is time for the next round, so long after the last one.
-func (r *Ports) due(after time.Duration) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return after >= r.every || len(r.blocked) > 0 || !maps.Equal(r.ports, r.tried)
+func (p *Ports) due(after time.Duration) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return after >= p.every || len(p.blocked) > 0 || !maps.Equal(p.ports, p.probed)
 }
 
 // Blocked gives the ports that did not answer when they were last tried.
-func (r *Ports) Blocked() []bootstrap.Port {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.blocked
+func (p *Ports) Blocked() []bootstrap.Port {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.blocked
 }
 
 // Run tries until ctx ends.
-func (r *Ports) Run(ctx context.Context) {
+func (p *Ports) Run(ctx context.Context) {
 	timer := time.NewTimer(probeEvery)
 	defer timer.Stop()
 	var last time.Time
@@ -73,8 +73,8 @@ func (r *Ports) Run(ctx context.Context) {
 		case <-timer.C:
 		}
 		pause := probeEvery
-		if r.due(time.Since(last)) {
-			if !r.probe(ctx) {
+		if p.due(time.Since(last)) {
+			if !p.probe(ctx) {
 				pause = probeRetry
 			}
 			last = time.Now()
@@ -84,18 +84,18 @@ func (r *Ports) Run(ctx context.Context) {
 }
 
 // probe tries every port once, and reports whether all answered.
-func (r *Ports) probe(ctx context.Context) bool {
-	r.mu.Lock()
-	ports, files := maps.Clone(r.ports), r.files
-	r.mu.Unlock()
+func (p *Ports) probe(ctx context.Context) bool {
+	p.mu.Lock()
+	ports, files := maps.Clone(p.ports), p.files
+	p.mu.Unlock()
 	var blocked []bootstrap.Port
 	var mu sync.Mutex
-	var tries sync.WaitGroup
-	for port, at := range ports {
-		tries.Go(func() {
+	var probes sync.WaitGroup
+	for port, url := range ports {
+		probes.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 			defer cancel()
-			err := etcd.Knock(ctx, at, files)
+			err := etcd.Knock(ctx, url, files)
 			if errors.Is(err, etcd.ErrStalled) {
 				port.Loss = bootstrap.LossLarge
 			}
@@ -106,10 +106,10 @@ func (r *Ports) probe(ctx context.Context) bool {
 			}
 		})
 	}
-	tries.Wait()
+	probes.Wait()
 	slices.SortFunc(blocked, bootstrap.Port.Compare)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.tried, r.blocked = ports, blocked
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.probed, p.blocked = ports, blocked
 	return len(blocked) == 0
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // TestReachTellsWhichPortsAreClosed: of those that are to be tried, whatever was told before.
-func TestReachTellsWhichPortsAreClosed(t *testing.T) {
+func TestProbeReportsBlockedPorts(t *testing.T) {
 	listens, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -22,16 +22,16 @@ func TestReachTellsWhichPortsAreClosed(t *testing.T) {
 		t.Fatal(err)
 	}
 	closed.Close()
-	open, shut := bootstrap.Port{Board: "a", Number: 1}, bootstrap.Port{Board: "b", Number: 2}
-	r := &Ports{}
-	r.SetTargets(map[bootstrap.Port]string{open: "http://" + listens.Addr().String(), shut: "http://" +
+	open, blocked := bootstrap.Port{Board: "a", Number: 1}, bootstrap.Port{Board: "b", Number: 2}
+	p := &Ports{}
+	p.SetTargets(map[bootstrap.Port]string{open: "http://" + listens.Addr().String(), blocked: "http://" +
 		closed.Addr().String()}, etcd.TLSFiles{}, probeEvery)
-	if well := r.probe(t.Context()); well || !slices.Equal(r.Blocked(), []bootstrap.Port{shut}) {
-		t.Errorf("all well: %v, closed %v", well, r.Blocked())
+	if ok := p.probe(t.Context()); ok || !slices.Equal(p.Blocked(), []bootstrap.Port{blocked}) {
+		t.Errorf("all well: %v, closed %v", ok, p.Blocked())
 	}
-	r.SetTargets(map[bootstrap.Port]string{open: "http://" + listens.Addr().String()}, etcd.TLSFiles{}, probeEvery)
-	if well := r.probe(t.Context()); !well || len(r.Blocked()) > 0 {
-		t.Errorf("all well: %v, closed %v", well, r.Blocked())
+	p.SetTargets(map[bootstrap.Port]string{open: "http://" + listens.Addr().String()}, etcd.TLSFiles{}, probeEvery)
+	if ok := p.probe(t.Context()); !ok || len(p.Blocked()) > 0 {
+		t.Errorf("all well: %v, closed %v", ok, p.Blocked())
 	}
 }
 
@@ -46,15 +46,15 @@ func TestStandbysOfALargeFleetTryPortsLessOften(t *testing.T) {
 		"a standby of 50": {49, false, 100 * time.Second},
 		"a member of 50":  {49, true, 20 * time.Second},
 	} {
-		r, every := &Ports{}, ProbeInterval(c.others, c.member)
-		r.SetTargets(nil, etcd.TLSFiles{}, every)
-		if r.probe(t.Context()); r.due(c.want-1) || !r.due(c.want) {
+		p, every := &Ports{}, ProbeInterval(c.others, c.member)
+		p.SetTargets(nil, etcd.TLSFiles{}, every)
+		if p.probe(t.Context()); p.due(c.want-1) || !p.due(c.want) {
 			t.Errorf("%s: the second round does not come after %v", name, c.want)
 		}
-		if r.SetTargets(map[bootstrap.Port]string{{Board: "a"}: "://"}, etcd.TLSFiles{}, every); !r.due(0) {
+		if p.SetTargets(map[bootstrap.Port]string{{Board: "a"}: "://"}, etcd.TLSFiles{}, every); !p.due(0) {
 			t.Errorf("%s: a new member has to wait", name)
 		}
-		if r.probe(t.Context()); !r.due(0) {
+		if p.probe(t.Context()); !p.due(0) {
 			t.Errorf("%s: a port that was closed has to wait", name)
 		}
 	}

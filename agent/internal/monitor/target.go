@@ -35,10 +35,10 @@ const maxConnections = 2
 
 // subset returns a target with at most watched of its members: this board's own, and others by their hash with the board
 // and a turn, so that the boards of a fleet spread over the members, and a board comes to all of them in time.
-func (t Target) subset(board string, turn int) Target {
+func (t Target) subset(board string, attempt int) Target {
 	rank := func(url string) uint32 {
 		h := fnv.New32a()
-		fmt.Fprint(h, board, turn, url)
+		fmt.Fprint(h, board, attempt, url)
 		return h.Sum32()
 	}
 	others := slices.DeleteFunc(slices.Clone(t.Endpoints), func(url string) bool { return url == t.Local })
@@ -57,9 +57,9 @@ func (t Target) within(o Target) bool {
 	return !gone && t.Equal(o)
 }
 
-func ClientURLs(of []etcd.Member) []string {
+func ClientURLs(members []etcd.Member) []string {
 	var urls []string
-	for _, m := range of {
+	for _, m := range members {
 		urls = append(urls, m.ClientURLs...)
 	}
 	slices.Sort(urls)

@@ -24,8 +24,8 @@ type keyMessage struct {
 
 // What a keyMessage may be.
 const (
-	meetAsk    = "ask"
-	meetAnswer = "answer"
+	keyAsk    = "ask"
+	keyAnswer = "answer"
 )
 
 // keyText binds a key to one life of one board, so that no former message can be played again.
@@ -58,7 +58,7 @@ func (r *Rotator) askKeys(b Board) {
 		if p.Alive && p.Epoch.Secret != "" && k.Met[p.ID].Life != p.Life &&
 			k.due(p.ID, b.State.Now, len(b.State.Peers)) {
 			asked++
-			r.sendKey(b, p.ID, meetAsk)
+			r.sendKey(b, p.ID, keyAsk)
 		}
 	}
 }
@@ -76,10 +76,10 @@ func (k *keyring) due(board string, now time.Time, others int) bool {
 	return true
 }
 
-func (r *Rotator) sendKey(b Board, to, what string) {
+func (r *Rotator) sendKey(b Board, to, kind string) {
 	k := &r.keys
 	text := keyText(r.secrets.installed.Cluster, b.ID, b.Life)
-	send(r.host, to, keyMessage{Meet: what, Key: k.Public(), Signature: k.Sign(text)}, "key")
+	send(r.host, to, keyMessage{Meet: kind, Key: k.Public(), Signature: k.Sign(text)}, "key")
 }
 
 // receiveKey takes the key that another board shows.
@@ -97,7 +97,7 @@ func (r *Rotator) receiveKey(b Board, from string, m keyMessage) {
 			return slices.ContainsFunc(b.State.Peers, func(p bootstrap.Peer) bool { return p.ID == board })
 		}), true
 	}
-	if m.Meet == meetAsk {
-		r.sendKey(b, from, meetAnswer)
+	if m.Meet == keyAsk {
+		r.sendKey(b, from, keyAnswer)
 	}
 }

@@ -32,9 +32,9 @@ func (k *keyring) open(dir *statedir.Dir, b Board) error {
 		return nil
 	}
 	k.writtenAt = b.State.Now
-	kept, err := dir.Keys(b.ID)
+	stored, err := dir.Keys(b.ID)
 	if err == nil {
-		*k = keyring{Keys: kept, askAt: map[string]time.Time{}}
+		*k = keyring{Keys: stored, askAt: map[string]time.Time{}}
 	}
 	return err
 }

@@ -32,10 +32,10 @@ func TestNobodyAsksInAnotherName(t *testing.T) {
 	other.Key = []byte("the thief's")
 	asked := func(m secretMessage) string { return m.question("lab", "b") }
 	for _, step := range []struct {
-		name      string
-		signature []byte
-		want      bool
-		strange   []string
+		name         string
+		signature    []byte
+		want         bool
+		impersonated []string
 	}{
 		{"the board", theirs.Sign(asked(m)), true, nil},
 		{"a thief with a key of his own", thief.Sign(asked(m)), false, []string{"b"}},
@@ -44,7 +44,7 @@ func TestNobodyAsksInAnotherName(t *testing.T) {
 		{"the board again", theirs.Sign(asked(m)), true, nil},
 	} {
 		if got := k.verify(zerolog.Nop(), "b", theirs.Public(), asked(m), step.signature); got != step.want ||
-			!slices.Equal(k.impersonated, step.strange) {
+			!slices.Equal(k.impersonated, step.impersonated) {
 			t.Errorf("%s: taken: %v, strange: %q", step.name, got, k.impersonated)
 		}
 	}
@@ -56,11 +56,11 @@ func TestNobodyAsksInAnotherName(t *testing.T) {
 // TestKeysStayForALife: a board keeps the key that it showed first until its disk is emptied, and that is remembered.
 func TestKeysStayForALife(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
-	s := Board{ID: "a", State: &bootstrap.State{}}
+	b := Board{ID: "a", State: &bootstrap.State{}}
 	r := &Rotator{secrets: secrets{installed: &profiles.Profile{Cluster: "lab"}}, keys: keyring{Keys: keysOf(t, "a")}}
 	first, emptied, thief := keysOf(t, "b"), keysOf(t, "b"), keysOf(t, "b")
-	says := func(k statedir.Keys, life string) keyMessage {
-		return keyMessage{Meet: meetAnswer, Key: k.Public(), Signature: k.Sign(keyText("lab", "b", life))}
+	message := func(k statedir.Keys, life string) keyMessage {
+		return keyMessage{Meet: keyAnswer, Key: k.Public(), Signature: k.Sign(keyText("lab", "b", life))}
 	}
 	for _, step := range []struct {
 		name    string
@@ -69,19 +69,19 @@ func TestKeysStayForALife(t *testing.T) {
 		want    statedir.Keys
 		changed bool
 	}{
-		{"first met", bootstrap.Peer{Life: "b1", Alive: true}, says(first, "b1"), first, false},
-		{"somebody else in the same life", bootstrap.Peer{Life: "b1", Alive: true}, says(thief, "b1"), first, false},
-		{"in another life", bootstrap.Peer{Life: "b2", Alive: true}, says(first, "b2"), first, false},
-		{"a former word", bootstrap.Peer{Life: "b3", Alive: true}, says(thief, "b1"), first, false},
+		{"first met", bootstrap.Peer{Life: "b1", Alive: true}, message(first, "b1"), first, false},
+		{"somebody else in the same life", bootstrap.Peer{Life: "b1", Alive: true}, message(thief, "b1"), first, false},
+		{"in another life", bootstrap.Peer{Life: "b2", Alive: true}, message(first, "b2"), first, false},
+		{"a former word", bootstrap.Peer{Life: "b3", Alive: true}, message(thief, "b1"), first, false},
 		{"beside the board itself", bootstrap.Peer{Life: "b3", Alive: true, Doubled: true},
-			says(thief, "b3"), first, false},
-		{"while it is off", bootstrap.Peer{Life: "b3"}, says(thief, "b3"), first, false},
-		{"with an emptied disk", bootstrap.Peer{Life: "b3", Alive: true}, says(emptied, "b3"), emptied, true},
-		{"and later", bootstrap.Peer{Life: "b4", Alive: true}, says(emptied, "b4"), emptied, true},
+			message(thief, "b3"), first, false},
+		{"while it is off", bootstrap.Peer{Life: "b3"}, message(thief, "b3"), first, false},
+		{"with an emptied disk", bootstrap.Peer{Life: "b3", Alive: true}, message(emptied, "b3"), emptied, true},
+		{"and later", bootstrap.Peer{Life: "b4", Alive: true}, message(emptied, "b4"), emptied, true},
 	} {
 		step.peer.ID = "b"
-		s.State.Now, s.State.Peers = now, []bootstrap.Peer{step.peer}
-		r.receiveKey(s, "b", step.message)
+		b.State.Now, b.State.Peers = now, []bootstrap.Peer{step.peer}
+		r.receiveKey(b, "b", step.message)
 		got := r.keys.Met["b"]
 		if !slices.Equal(got.Key, step.want.Public()) || got.Changed.IsZero() == step.changed {
 			t.Errorf("%s: another key is kept, or it changed: %v", step.name, got.Changed)
@@ -91,13 +91,13 @@ func TestKeysStayForALife(t *testing.T) {
 
 // TestExpelNeedsAllKeys: a board that has shown none could be anybody.
 func TestExpelNeedsAllKeys(t *testing.T) {
-	s, k := Board{ID: "a", State: &bootstrap.State{}}, keyring{Keys: keysOf(t, "a")}
-	s.State.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-2"}, {ID: "c", Name: "pi-3"}}
+	b, k := Board{ID: "a", State: &bootstrap.State{}}, keyring{Keys: keysOf(t, "a")}
+	b.State.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-2"}, {ID: "c", Name: "pi-3"}}
 	k.Keys = k.Meet("b", "b1", []byte("key"), time.Time{}, nil)
-	if only, why := k.keysOf(s, []string{"a", "b"}); why != "" || len(only) != 2 {
+	if only, why := k.keysOf(b, []string{"a", "b"}); why != "" || len(only) != 2 {
 		t.Errorf("%v, refused: %q", only, why)
 	}
-	if _, why := k.keysOf(s, []string{"a", "b", "c"}); why == "" {
+	if _, why := k.keysOf(b, []string{"a", "b", "c"}); why == "" {
 		t.Error("the order is taken, and pi-3 has shown no key")
 	}
 }
@@ -120,7 +120,7 @@ func TestACopiedCardDrawsItsOwnKey(t *testing.T) {
 func TestLargeFleetsSpreadTheirQuestionsForKeys(t *testing.T) {
 	for others, c := range map[int]struct{ atOnce, within int }{9: {9, 0}, 49: {0, 40}, 199: {0, 40}} {
 		k, begun := keyring{askAt: map[string]time.Time{}}, time.Now()
-		turns := func(seconds int) (n int) {
+		asked := func(seconds int) (n int) {
 			for i := range others {
 				if k.due(strconv.Itoa(i), begun.Add(time.Duration(seconds)*time.Second), others) {
 					n++
@@ -128,10 +128,10 @@ func TestLargeFleetsSpreadTheirQuestionsForKeys(t *testing.T) {
 			}
 			return n
 		}
-		if first, rest := turns(0), turns(c.within); first != c.atOnce || first+rest != others {
+		if first, rest := asked(0), asked(c.within); first != c.atOnce || first+rest != others {
 			t.Errorf("of %d boards %d are asked at once, and %d more within %d s", others, first, rest, c.within)
 		}
-		if early, due := turns(c.within+9), turns(c.within+10); early != 0 || due != others {
+		if early, due := asked(c.within+9), asked(c.within+10); early != 0 || due != others {
 			t.Errorf("of %d boards %d are asked again after 9 s, and %d after 10 s", others, early, due)
 		}
 	}

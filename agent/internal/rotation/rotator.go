@@ -46,8 +46,8 @@ type Rotator struct {
 
 // Open reads which secret is in force for the installed profile.
 func Open(dir *statedir.Dir, installed *profiles.Profile, host Host, log zerolog.Logger) (*Rotator, error) {
-	x, err := openSecrets(dir, installed, log)
-	return &Rotator{dir: dir, host: host, log: log, secrets: x}, err
+	s, err := openSecrets(dir, installed, log)
+	return &Rotator{dir: dir, host: host, log: log, secrets: s}, err
 }
 
 // Profile returns the installed profile with the secret that is in force.
@@ -81,13 +81,13 @@ func (r *Rotator) PeerKeys() map[string]statedir.Met { return r.keys.Met }
 
 // Facts describes the secrets for the decision. beacons show where the fleet went while this board was off.
 func (r *Rotator) Facts(beacons []discovery.Sighting) bootstrap.Secrets {
-	x := &r.secrets
-	s := bootstrap.Secrets{Epoch: x.Epoch, Replaced: len(x.Replaced) > 0, Strange: r.keys.impersonated}
-	if x.Only != nil {
-		s.Only = slices.Sorted(maps.Keys(x.Only))
+	s := &r.secrets
+	facts := bootstrap.Secrets{Epoch: s.Epoch, Replaced: len(s.Replaced) > 0, Strange: r.keys.impersonated}
+	if s.Only != nil {
+		facts.Only = slices.Sorted(maps.Keys(s.Only))
 	}
-	_, _, s.Late, s.Left = x.missed(beacons)
-	return s
+	_, _, facts.Late, facts.Left = s.missed(beacons)
+	return facts
 }
 
 // Sync asks other boards for their keys, and for a next secret that this board lacks.
@@ -119,22 +119,22 @@ func (r *Rotator) ExpelRefusal(b Board, expelled []string) string {
 }
 
 // Order carries out an order about the secret.
-func (r *Rotator) Order(b Board, what bootstrap.Order, expelled []string) (refusal string) {
-	x := &r.secrets
-	next, drawn, only := x.Epoch, profiles.Secret{}, x.Only
+func (r *Rotator) Order(b Board, kind bootstrap.Order, expelled []string) (refusal string) {
+	s := &r.secrets
+	next, generated, only := s.Epoch, profiles.Secret{}, s.Only
 	var err error
-	switch what {
+	switch kind {
 	case bootstrap.OrderRotate, bootstrap.OrderExpel:
-		if only = nil; what == bootstrap.OrderExpel {
+		if only = nil; kind == bootstrap.OrderExpel {
 			only, refusal = r.keys.followers(b, expelled)
 		} else {
 			refusal = bootstrap.RotateRefusal(*b.State)
 		}
 		if refusal == "" {
-			drawn, err = profiles.NewSecret(nil)
+			generated, err = profiles.NewSecret(nil)
 		}
 		if refusal == "" && err == nil {
-			next = next.Order(x.installed.With(drawn).SecretName())
+			next = next.Order(s.installed.With(generated).SecretName())
 		}
 	case bootstrap.OrderRotateFinish:
 		refusal = bootstrap.FinishRefusal(*b.State)
@@ -144,7 +144,7 @@ func (r *Rotator) Order(b Board, what bootstrap.Order, expelled []string) (refus
 		next = next.Order("")
 	}
 	if err == nil && refusal == "" {
-		err = r.enter(next, drawn, only)
+		err = r.enter(next, generated, only)
 	}
 	if err != nil {
 		return err.Error()
@@ -158,24 +158,24 @@ func (r *Rotator) Order(b Board, what bootstrap.Order, expelled []string) (refus
 //
 // only are the keys of the boards that may have the next secret; nil: all.
 func (r *Rotator) enter(e bootstrap.Epoch, found profiles.Secret, only map[string][]byte) error {
-	x := &r.secrets
-	next, err := x.Into(e, x.installed, found)
+	s := &r.secrets
+	next, err := s.Into(e, s.installed, found)
 	if err != nil {
 		return err
 	}
 	if next.Only = nil; e.Open() {
 		next.Only = only
 	}
-	coming := secrets{Secrets: next, installed: x.installed}
+	coming := secrets{Secrets: next, installed: s.installed}
 	authority, err := coming.authority()
 	if err != nil {
 		return err
 	}
-	if err := r.host.Recertify(authority, func() error { return r.dir.KeepSecrets(&x.Secrets, next) }); err != nil {
+	if err := r.host.Recertify(authority, func() error { return r.dir.KeepSecrets(&s.Secrets, next) }); err != nil {
 		return err
 	}
 	if e.Phase == bootstrap.PhaseAlone {
 		r.log.Info().Str("secret", e.Secret).Str("next", e.Coming()).Msg("the secrets of this fleet")
 	}
-	return r.host.Use(r.Profile(), x.gossip())
+	return r.host.Use(r.Profile(), s.gossip())
 }

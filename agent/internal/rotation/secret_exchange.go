@@ -55,14 +55,14 @@ func send[M secretMessage | keyMessage](host Host, to string, m M, kind string) 
 
 // askSecret asks another board for the next secret, if that one has it and this one has not.
 func (r *Rotator) askSecret(b Board) error {
-	x := &r.secrets
+	s := &r.secrets
 	board, order := bootstrap.SecretSource(*b.State)
 	if board == "" || b.State.Now.Sub(r.askedAt) < secretRetry {
 		return nil
 	}
 	r.askedAt = b.State.Now
-	if next := x.Epoch.Ordered(order); !next.Open() {
-		return r.enter(next, profiles.Secret{}, x.Only) // the one that was to come was called off
+	if next := s.Epoch.Ordered(order); !next.Open() {
+		return r.enter(next, profiles.Secret{}, s.Only) // the one that was to come was called off
 	}
 	if r.receiver == nil {
 		receiver, err := profiles.NewReceiver()
@@ -73,7 +73,7 @@ func (r *Rotator) askSecret(b Board) error {
 	}
 	m := secretMessage{Secret: secretAsk, Order: order, Key: r.receiver.Key()}
 	if r.keys.Board != "" {
-		m.Signature = r.keys.Sign(m.question(x.installed.Cluster, b.ID))
+		m.Signature = r.keys.Sign(m.question(s.installed.Cluster, b.ID))
 	}
 	send(r.host, board, m, "question for a secret")
 	return nil
@@ -81,27 +81,27 @@ func (r *Rotator) askSecret(b Board) error {
 
 // receiveSecret takes another board's question for the next secret, or its answer.
 func (r *Rotator) receiveSecret(b Board, from string, m secretMessage) error {
-	x := &r.secrets
+	s := &r.secrets
 	if m.Secret == secretAsk {
-		if m.Order != x.Epoch.Next || x.Coming.IsZero() || x.Only != nil && !r.keys.verify(r.log, from, x.Only[from],
-			m.question(x.installed.Cluster, from), m.Signature) {
+		if m.Order != s.Epoch.Next || s.Coming.IsZero() || s.Only != nil && !r.keys.verify(r.log, from, s.Only[from],
+			m.question(s.installed.Cluster, from), m.Signature) {
 			return nil // it asks who has it, or is expelled
 		}
-		sealed, err := x.Coming.SealFor(m.Key, sealedFor(x.installed.Cluster, m.Order, from, x.Only))
+		sealed, err := s.Coming.SealFor(m.Key, sealedFor(s.installed.Cluster, m.Order, from, s.Only))
 		if err != nil {
 			return err
 		}
-		send(r.host, from, secretMessage{Secret: secretAnswer, Order: m.Order, Sealed: sealed, Only: x.Only}, "secret")
+		send(r.host, from, secretMessage{Secret: secretAnswer, Order: m.Order, Sealed: sealed, Only: s.Only}, "secret")
 		return nil
 	}
 	if _, order := bootstrap.SecretSource(*b.State); order != m.Order || r.receiver == nil {
 		return nil
 	}
-	found, err := r.receiver.Open(m.Sealed, sealedFor(x.installed.Cluster, m.Order, b.ID, m.Only))
+	found, err := r.receiver.Open(m.Sealed, sealedFor(s.installed.Cluster, m.Order, b.ID, m.Only))
 	if err != nil {
 		return err
 	}
-	return r.enter(x.Epoch.Ordered(m.Order), found, m.Only)
+	return r.enter(s.Epoch.Ordered(m.Order), found, m.Only)
 }
 
 // question is what a board signs that asks.

@@ -21,73 +21,73 @@ type secrets struct {
 
 // openSecrets reads which secret is in force for the profile in place.
 func openSecrets(dir *statedir.Dir, p *profiles.Profile, log zerolog.Logger) (secrets, error) {
-	kept, err := statedir.SecretsOf(dir.Path(""), p)
+	stored, err := statedir.SecretsOf(dir.Path(""), p)
 	if errors.Is(err, wholefile.ErrDamaged) {
 		log.Error().Err(err).Msg("how far this board has followed the secrets of its fleet is not known any more; " +
 			"it begins with the one in its profile")
 		if err := dir.SetSecretsAside(); err != nil {
 			return secrets{}, err
 		}
-		kept, err = statedir.SecretsOf(dir.Path(""), p)
+		stored, err = statedir.SecretsOf(dir.Path(""), p)
 	}
-	return secrets{Secrets: kept, installed: p}, err
+	return secrets{Secrets: stored, installed: p}, err
 }
 
 // authority is the one by which this board's certificates are made, with the other that is trusted beside it.
-func (x *secrets) authority() (*profiles.Authority, error) {
-	present, err := x.InForce(x.installed).Authority()
-	next := x.Next(x.installed)
-	if err != nil || x.Epoch.Phase == bootstrap.PhaseAlone || next == nil {
+func (s *secrets) authority() (*profiles.Authority, error) {
+	present, err := s.InForce(s.installed).Authority()
+	next := s.Next(s.installed)
+	if err != nil || s.Epoch.Phase == bootstrap.PhaseAlone || next == nil {
 		return present, err
 	}
 	coming, err := next.Authority()
 	switch {
 	case err != nil:
 		return nil, err
-	case x.Epoch.Phase == bootstrap.PhaseHears:
+	case s.Epoch.Phase == bootstrap.PhaseHears:
 		return present.Beside(coming), nil
 	}
 	return coming.After(present)
 }
 
 // gossip is what gossip uses, understands, and tells boards that were off.
-func (x *secrets) gossip() discovery.Secrets {
-	present, next := x.InForce(x.installed), x.Next(x.installed)
-	s, replaced := discovery.Secrets{Used: gossipSecret(present)}, x.Replaced
-	switch x.Epoch.Phase {
+func (s *secrets) gossip() discovery.Secrets {
+	present, next := s.InForce(s.installed), s.Next(s.installed)
+	keys, replaced := discovery.Secrets{Used: gossipSecret(present)}, s.Replaced
+	switch s.Epoch.Phase {
 	case bootstrap.PhaseHears:
-		s.Also = gossipSecret(next)
+		keys.Also = gossipSecret(next)
 	case bootstrap.PhaseSpeaks:
-		s.Used, s.Also = gossipSecret(next), s.Used
-		left := statedir.Replaced{Secret: x.Epoch.Secret, Order: x.Epoch.Next}
-		if x.Only == nil {
-			left.Next = present.LeaveNext(next.Secret, x.Epoch.Next)
+		keys.Used, keys.Also = gossipSecret(next), keys.Used
+		left := statedir.Replaced{Secret: s.Epoch.Secret, Order: s.Epoch.Next}
+		if s.Only == nil {
+			left.Next = present.LeaveNext(next.Secret, s.Epoch.Next)
 		}
 		replaced = append([]statedir.Replaced{left}, replaced...)
 	}
-	for i, r := range replaced[:min(len(replaced), len(s.Replaced))] {
-		s.Replaced[i] = discovery.Replaced{Secret: r.Secret, Order: r.Order, Gone: r.Secret != x.Epoch.Secret,
+	for i, r := range replaced[:min(len(replaced), len(keys.Replaced))] {
+		keys.Replaced[i] = discovery.Replaced{Secret: r.Secret, Order: r.Order, Gone: r.Secret != s.Epoch.Secret,
 			Next: base64.RawURLEncoding.EncodeToString(r.Next)}
 	}
-	return s
+	return keys
 }
 
 // missed is where the others have gone without this board while it was off, as their beacons show, with the secret that
 // it needs to follow. Anybody can send a beacon; only who has the secret that this board uses can seal the next with
 // it. left says that a beacon leads nowhere, which anybody can make up.
-func (x *secrets) missed(beacons []discovery.Sighting) (e bootstrap.Epoch, found profiles.Secret, late, left bool) {
-	used := x.InForce(x.installed)
-	if x.Epoch.Phase == bootstrap.PhaseSpeaks {
-		used = x.Next(x.installed)
+func (s *secrets) missed(beacons []discovery.Sighting) (e bootstrap.Epoch, found profiles.Secret, late, left bool) {
+	used := s.InForce(s.installed)
+	if s.Epoch.Phase == bootstrap.PhaseSpeaks {
+		used = s.Next(s.installed)
 	}
-	for _, s := range beacons {
-		for _, r := range s.Replaced {
-			if s.Cluster != used.Cluster || r.Secret != x.Epoch.Used() {
+	for _, beacon := range beacons {
+		for _, r := range beacon.Replaced {
+			if beacon.Cluster != used.Cluster || r.Secret != s.Epoch.Used() {
 				continue
 			}
 			sealed, err := base64.RawURLEncoding.DecodeString(r.Next)
 			if err != nil || r.Next == "" {
-				left = left || r.Next == "" && (r.Gone || x.Epoch.Phase == bootstrap.PhaseAlone)
+				left = left || r.Next == "" && (r.Gone || s.Epoch.Phase == bootstrap.PhaseAlone)
 				continue
 			}
 			other, replaced := bootstrap.Epoch{Secret: r.Secret, Phase: bootstrap.PhaseSpeaks, Next: r.Order}, ""
@@ -98,7 +98,7 @@ func (x *secrets) missed(beacons []discovery.Sighting) (e bootstrap.Epoch, found
 			if err != nil || used.With(found).SecretName() != other.Coming() {
 				continue
 			}
-			if e, late := x.Epoch.Behind(other, replaced); late {
+			if e, late := s.Epoch.Behind(other, replaced); late {
 				return e, found, true, false
 			}
 		}

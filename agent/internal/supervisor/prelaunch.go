@@ -15,17 +15,17 @@ type prelaunched struct {
 	tried bool // one that failed or died is not launched again: the start does that, and reports it
 }
 
-func (s *prelaunched) launch(argv []string, log zerolog.Logger, lock *os.File) {
-	if !s.tried {
-		s.child, _ = etcd.Launch(argv, log, lock)
-		s.tried = true
+func (p *prelaunched) launch(argv []string, log zerolog.Logger, lock *os.File) {
+	if !p.tried {
+		p.child, _ = etcd.Launch(argv, log, lock)
+		p.tried = true
 	}
 }
 
 // take hands the child over. It returns nil if none is alive.
-func (s *prelaunched) take() *etcd.Child {
-	child := s.child
-	if *s = (prelaunched{}); child == nil {
+func (p *prelaunched) take() *etcd.Child {
+	child := p.child
+	if *p = (prelaunched{}); child == nil {
 		return nil
 	}
 	select {

@@ -67,131 +67,131 @@ func New(argv []string, log zerolog.Logger) *Etcd {
 }
 
 // Prelaunch keeps a child launched for as long as a start is expected soon.
-func (r *Etcd) Prelaunch(soon bool) {
-	if soon && r.proc == bootstrap.ProcStopped {
-		r.prelaunched.launch(r.argv, r.log, r.Lock)
-	} else if child := r.prelaunched.take(); child != nil {
-		r.workers.Go(child.Kill)
+func (e *Etcd) Prelaunch(soon bool) {
+	if soon && e.proc == bootstrap.ProcStopped {
+		e.prelaunched.launch(e.argv, e.log, e.Lock)
+	} else if child := e.prelaunched.take(); child != nil {
+		e.workers.Go(child.Kill)
 	}
 }
 
 // Start begins to start a child and returns. before, unless it is nil, is done first, beside the loop.
-func (r *Etcd) Start(ctx context.Context, c etcd.Config, before func(context.Context)) {
-	r.cancel()
-	ctx, r.cancel = context.WithCancel(ctx)
-	r.proc, r.config, r.ready, r.stopping = bootstrap.ProcStarting, c, false, false
-	r.reported = childState{}
-	child := r.prelaunched.take()
-	r.workers.Go(func() {
+func (e *Etcd) Start(ctx context.Context, c etcd.Config, before func(context.Context)) {
+	e.cancel()
+	ctx, e.cancel = context.WithCancel(ctx)
+	e.proc, e.config, e.ready, e.stopping = bootstrap.ProcStarting, c, false, false
+	e.reported = childState{}
+	child := e.prelaunched.take()
+	e.workers.Go(func() {
 		if before != nil {
 			before(ctx)
 		}
 		err := context.Cause(ctx)
 		switch {
 		case child == nil && err == nil:
-			child, err = etcd.Spawn(r.argv, c, r.log, r.Lock)
+			child, err = etcd.Spawn(e.argv, c, e.log, e.Lock)
 		case err == nil:
 			err = child.Configure(c)
 		case child != nil:
 			child.Kill()
 		}
 		if err != nil {
-			r.Reports <- Report{err: err}
+			e.Reports <- Report{err: err}
 			return
 		}
-		r.Reports <- Report{spawned: child}
-		for e := range child.Events() {
-			if e.Kind != etcd.EventStopped {
-				r.Reports <- Report{Event: e}
+		e.Reports <- Report{spawned: child}
+		for event := range child.Events() {
+			if event.Kind != etcd.EventStopped {
+				e.Reports <- Report{Event: event}
 			}
 		}
 		<-child.Done()
 		exit := child.Exit()
-		r.Reports <- Report{Exit: &exit}
+		e.Reports <- Report{Exit: &exit}
 	})
 }
 
 // Handle takes a report into the runner's state. started says that the IDs of a
 // child are known for the first time, ended that it is gone.
-func (r *Etcd) Handle(now time.Time, n Report) (started, ended bool) {
+func (e *Etcd) Handle(now time.Time, r Report) (started, ended bool) {
 	switch {
-	case n.spawned != nil:
-		r.child = n.spawned
-		if r.stopping {
-			r.stopChild(true)
+	case r.spawned != nil:
+		e.child = r.spawned
+		if e.stopping {
+			e.stopChild(true)
 		}
-	case r.stopping && (n.err != nil || n.Exit != nil):
-		r.child, r.proc, r.ready, r.stopping, r.endedAt = nil, bootstrap.ProcStopped, false, false, now
-		r.reported = childState{}
+	case e.stopping && (r.err != nil || r.Exit != nil):
+		e.child, e.proc, e.ready, e.stopping, e.endedAt = nil, bootstrap.ProcStopped, false, false, now
+		e.reported = childState{}
 		return false, true
-	case n.err != nil:
-		r.crashed(now, etcd.Exit{Kind: etcd.ExitStartError, Code: -1, LastWords: n.err.Error()})
+	case r.err != nil:
+		e.crashed(now, etcd.Exit{Kind: etcd.ExitStartError, Code: -1, LastWords: r.err.Error()})
 		return false, true
-	case n.Exit != nil:
-		r.child = nil
-		if n.Exit.Kind == etcd.ExitOrdered {
-			n.Exit.LastWords = "ended by a signal from outside"
+	case r.Exit != nil:
+		e.child = nil
+		if r.Exit.Kind == etcd.ExitOrdered {
+			r.Exit.LastWords = "ended by a signal from outside"
 		}
-		r.crashed(now, *n.Exit)
+		e.crashed(now, *r.Exit)
 		return false, true
-	case n.Event.Kind == etcd.EventStarted:
-		r.proc = bootstrap.ProcRunning
+	case r.Event.Kind == etcd.EventStarted:
+		e.proc = bootstrap.ProcRunning
 		return true, false
-	case n.Event.Kind == etcd.EventReady:
-		r.ready, r.readyAt, r.lastExit = true, now, etcd.Exit{}
-		r.log.Info().Str("member_id", n.Event.MemberID).Str("cluster_id", n.Event.ClusterID).Msg("etcd is ready")
-	case n.Event.Kind == etcd.EventProgress:
-		r.reported.progress = n.Event.Progress
-	case n.Event.Kind == etcd.EventMark:
-		r.reported.mark = n.Event.Mark
-	case n.Event.Kind == etcd.EventAccess:
-		r.reported.shutOut = n.Event.ShutOut
+	case r.Event.Kind == etcd.EventReady:
+		e.ready, e.readyAt, e.lastExit = true, now, etcd.Exit{}
+		e.log.Info().Str("member_id", r.Event.MemberID).Str("cluster_id", r.Event.ClusterID).Msg("etcd is ready")
+	case r.Event.Kind == etcd.EventProgress:
+		e.reported.progress = r.Event.Progress
+	case r.Event.Kind == etcd.EventMark:
+		e.reported.mark = r.Event.Mark
+	case r.Event.Kind == etcd.EventAccess:
+		e.reported.shutOut = r.Event.ShutOut
 	}
 	return false, false
 }
 
 // crashed counts an end without an order and sets when to try again.
-func (r *Etcd) crashed(now time.Time, e etcd.Exit) {
-	r.reported, r.endedAt = childState{}, now
-	if e.Fault() == bootstrap.FaultRemoved || e.Fault() == bootstrap.FaultUnverified {
+func (e *Etcd) crashed(now time.Time, exit etcd.Exit) {
+	e.reported, e.endedAt = childState{}, now
+	if exit.Fault() == bootstrap.FaultRemoved || exit.Fault() == bootstrap.FaultUnverified {
 		// No crash: the server ended on purpose. It is not started again before the
 		// others were asked.
-		r.proc, r.lastExit, r.ready, r.retryAt = bootstrap.ProcStopped, e, false, now
-		r.log.Warn().Str("last_words", e.LastWords).Msg("etcd ended by itself")
+		e.proc, e.lastExit, e.ready, e.retryAt = bootstrap.ProcStopped, exit, false, now
+		e.log.Warn().Str("last_words", exit.LastWords).Msg("etcd ended by itself")
 		return
 	}
 	served := time.Duration(0)
-	if r.ready {
-		served = now.Sub(r.readyAt)
+	if e.ready {
+		served = now.Sub(e.readyAt)
 	}
-	lasting := e.Fault() == bootstrap.FaultDiverged || e.Fault() == bootstrap.FaultConflict ||
-		e.Kind == etcd.ExitForeignIDs
+	lasting := exit.Fault() == bootstrap.FaultDiverged || exit.Fault() == bootstrap.FaultConflict ||
+		exit.Kind == etcd.ExitForeignIDs
 	var wait time.Duration
-	r.crashes, wait = bootstrap.Backoff(r.crashes, served, lasting)
+	e.crashes, wait = bootstrap.Backoff(e.crashes, served, lasting)
 	// Jitter, so that boards that crash together do not start together for ever.
 	wait += rand.N(wait / 4)
-	r.proc, r.lastExit, r.ready, r.retryAt = bootstrap.ProcBackoff, e, false, now.Add(wait)
-	r.log.Warn().Str("exit", e.Kind.String()).Str("last_words", e.LastWords).Int("crashes", r.crashes).
+	e.proc, e.lastExit, e.ready, e.retryAt = bootstrap.ProcBackoff, exit, false, now.Add(wait)
+	e.log.Warn().Str("exit", exit.Kind.String()).Str("last_words", exit.LastWords).Int("crashes", e.crashes).
 		Dur("again_in_ms", wait).Msg("etcd ended by itself")
 }
 
 // Facts are what Decide sees of the child. A back-off that is over is a child
 // that may be started.
-func (r *Etcd) Facts(now time.Time) bootstrap.Etcd {
-	f := bootstrap.Etcd{Proc: r.proc, Crashes: r.crashes, Ended: r.endedAt, RetryAt: r.retryAt}
-	if r.Alive() {
-		f.PeerURL = cmp.Or(r.config.ListenPeerURL, r.config.PeerURL)
+func (e *Etcd) Facts(now time.Time) bootstrap.Etcd {
+	f := bootstrap.Etcd{Proc: e.proc, Crashes: e.crashes, Ended: e.endedAt, RetryAt: e.retryAt}
+	if e.Alive() {
+		f.PeerURL = cmp.Or(e.config.ListenPeerURL, e.config.PeerURL)
 	}
-	if r.lastExit.Kind != etcd.ExitUnknown {
-		f.LastWords = fmt.Sprintf("%s (%s)", r.lastExit.LastWords, r.lastExit.Kind)
-		f.Fault = r.lastExit.Fault()
+	if e.lastExit.Kind != etcd.ExitUnknown {
+		f.LastWords = fmt.Sprintf("%s (%s)", e.lastExit.LastWords, e.lastExit.Kind)
+		f.Fault = e.lastExit.Fault()
 	}
-	f.Progress = r.reported.progress
-	f.ShutOut = r.reported.shutOut && r.proc == bootstrap.ProcRunning
-	if f.Proc == bootstrap.ProcBackoff && !now.Before(r.retryAt) {
+	f.Progress = e.reported.progress
+	f.ShutOut = e.reported.shutOut && e.proc == bootstrap.ProcRunning
+	if f.Proc == bootstrap.ProcBackoff && !now.Before(e.retryAt) {
 		f.Proc = bootstrap.ProcStopped
 	}
-	if f.Proc == bootstrap.ProcRunning && !r.ready {
+	if f.Proc == bootstrap.ProcRunning && !e.ready {
 		// etcd is ready only when its raft group has a leader (v3.7.3
 		// server/etcdserver/server.go publishV3).
 		f.Quorum = bootstrap.QuorumLost
@@ -200,93 +200,93 @@ func (r *Etcd) Facts(now time.Time) bootstrap.Etcd {
 }
 
 // CutRevoked has the child end the connections of revoked certificates, if their list has changed.
-func (r *Etcd) CutRevoked(list [sha256.Size]byte) {
-	if r.child != nil && r.revoked != list {
-		r.revoked = list
-		r.child.CutRevoked()
+func (e *Etcd) CutRevoked(list [sha256.Size]byte) {
+	if e.child != nil && e.revoked != list {
+		e.revoked = list
+		e.child.CutRevoked()
 	}
 }
 
 // Stop orders the child to end, beside the loop; a report tells when it has.
 // abrupt is without handing over leadership, where there is no way to anybody.
-func (r *Etcd) Stop(abrupt bool) {
-	if r.stopping || !r.Alive() {
+func (e *Etcd) Stop(abrupt bool) {
+	if e.stopping || !e.Alive() {
 		return
 	}
-	r.stopping = true
-	if r.child == nil {
+	e.stopping = true
+	if e.child == nil {
 		// Its report is on the way.
-		r.cancel()
+		e.cancel()
 		return
 	}
-	r.stopChild(abrupt)
+	e.stopChild(abrupt)
 }
 
-func (r *Etcd) stopChild(abrupt bool) {
-	child := r.child
-	r.workers.Go(func() {
+func (e *Etcd) stopChild(abrupt bool) {
+	child := e.child
+	e.workers.Go(func() {
 		if abrupt {
 			child.Kill()
 			return
 		}
-		r.Drain()
+		e.Drain()
 		ctx, cancel := context.WithTimeout(context.Background(), StopGrace)
 		defer cancel()
 		if err := child.Stop(ctx); err != nil {
-			r.log.Warn().Err(err).Msg("etcd did not end in order")
+			e.log.Warn().Err(err).Msg("etcd did not end in order")
 		}
 	})
 }
 
 // Reset lets go of what past children told: the data that it was about is gone.
-func (r *Etcd) Reset() {
-	r.proc, r.crashes, r.lastExit, r.endedAt = bootstrap.ProcStopped, 0, etcd.Exit{}, time.Time{}
+func (e *Etcd) Reset() {
+	e.proc, e.crashes, e.lastExit, e.endedAt = bootstrap.ProcStopped, 0, etcd.Exit{}, time.Time{}
 }
 
 // Shutdown ends the child in order, or kills it after childGrace, and waits for
 // everything that start began.
-func (r *Etcd) Shutdown() error {
-	r.cancel()
-	r.Prelaunch(false)
+func (e *Etcd) Shutdown() error {
+	e.cancel()
+	e.Prelaunch(false)
 	var err error
 	done := make(chan struct{})
-	go func() { r.workers.Wait(); close(done) }()
+	go func() { e.workers.Wait(); close(done) }()
 	for {
-		if r.child != nil {
-			r.Drain()
+		if e.child != nil {
+			e.Drain()
 			ctx, cancel := context.WithTimeout(context.Background(), StopGrace)
-			err = r.child.Stop(ctx)
+			err = e.child.Stop(ctx)
 			cancel()
-			r.child = nil
+			e.child = nil
 		}
 		select {
 		case <-done:
 			return err
-		case n := <-r.Reports:
-			if n.spawned != nil {
-				r.child = n.spawned
+		case r := <-e.Reports:
+			if r.spawned != nil {
+				e.child = r.spawned
 			}
 		}
 	}
 }
 
 // Alive reports whether a child is starting or running.
-func (r *Etcd) Alive() bool { return r.proc == bootstrap.ProcStarting || r.Running() }
+func (e *Etcd) Alive() bool { return e.proc == bootstrap.ProcStarting || e.Running() }
 
 // Running reports whether the child has started its server.
-func (r *Etcd) Running() bool { return r.proc == bootstrap.ProcRunning }
+func (e *Etcd) Running() bool { return e.proc == bootstrap.ProcRunning }
 
 // Ready reports whether the child has joined a quorum and accepts clients.
-func (r *Etcd) Ready() bool { return r.Running() && r.ready }
+func (e *Etcd) Ready() bool { return e.Running() && e.ready }
 
 // Stopping reports whether the child was ordered to stop and has not exited yet.
-func (r *Etcd) Stopping() bool { return r.stopping }
+func (e *Etcd) Stopping() bool { return e.stopping }
 
 // Config returns the configuration of the present or last child.
-func (r *Etcd) Config() etcd.Config { return r.config }
+func (e *Etcd) Config() etcd.Config { return e.config }
 
 // Applied returns how far the present child has applied its log.
-func (r *Etcd) Applied() bootstrap.Mark { return r.reported.mark }
+func (e *Etcd) Applied() bootstrap.Mark { return e.reported.mark }
 
 // DelayRetry extends the back-off after a crash.
-func (r *Etcd) DelayRetry(d time.Duration) { r.retryAt = r.retryAt.Add(d) }
+func (e *Etcd) DelayRetry(d time.Duration) { e.retryAt = e.retryAt.Add(d) }
