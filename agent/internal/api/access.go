@@ -7,14 +7,14 @@ import (
 	"muster/agent/internal/monitor"
 )
 
-// access prefers the local endpoint: it follows the members.
+// access tells a local client how to reach the cluster. It prefers the local endpoint, which follows membership
+// changes.
 func (v *View) access() control.Access {
 	t := v.Target
 	a := control.Access{CA: t.Files.CA, Cert: t.Files.Cert, Key: t.Files.Key, Page: v.Page.LocalURL,
 		PageToken: v.Page.Token}
 	if v.Profile == nil || v.Profile.Etcd.TLS && t.Files.CA == "" {
-		// Whoever evaluates this keeps it: no address is better than one without
-		// the certificates that it needs.
+		// Callers keep the result, so return no address rather than one without the certificates that it needs.
 		return control.Access{Endpoints: []string{}}
 	}
 	switch {
@@ -28,7 +28,7 @@ func (v *View) access() control.Access {
 	return a
 }
 
-// members are the client URLs of all members that are known, sorted.
+// members returns the client URLs of all known members, sorted.
 func (v *View) members() []string {
 	urls := append(monitor.ClientURLs(v.Reading.Members), v.Target.Endpoints...)
 	slices.Sort(urls)

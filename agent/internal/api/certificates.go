@@ -12,7 +12,7 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// issuing is the present publication of a board that can issue certificates.
+// issuerView returns the current view, or an error if this board cannot issue certificates.
 func (s *Server) issuerView() (*View, error) {
 	v, err := s.awaitView()
 	switch {
@@ -26,7 +26,7 @@ func (s *Server) issuerView() (*View, error) {
 	return v, nil
 }
 
-// administer is issuing, with a client that may change the users of etcd.
+// adminClient is like issuerView, and also dials a client that may change etcd's users. The caller closes it.
 func (s *Server) adminClient() (*View, *etcd.Client, error) {
 	v, err := s.issuerView()
 	if err != nil {
@@ -39,7 +39,7 @@ func (s *Server) adminClient() (*View, *etcd.Client, error) {
 	return v, c, err
 }
 
-// Certificates lists what was issued to applications, on any board.
+// Certificates lists the application certificates issued on any board.
 func (s *Server) Certificates(context.Context) ([]control.Certificate, error) {
 	v, err := s.awaitView()
 	if err != nil || v.Issuer == nil {
@@ -48,8 +48,8 @@ func (s *Server) Certificates(context.Context) ([]control.Certificate, error) {
 	return v.Issuer.List(), nil
 }
 
-// IssueCertificate makes the user first: a certificate without one could do nothing, and a user without one harms
-// nobody.
+// IssueCertificate issues a certificate to an application. It creates the etcd user first: a certificate without a user
+// is useless, while a user without a certificate is harmless.
 func (s *Server) IssueCertificate(ctx context.Context, app control.Application) (control.Issued, error) {
 	if err := control.CheckApplication(app.Name); err != nil {
 		return control.Issued{}, err
@@ -79,13 +79,15 @@ func (s *Server) IssueCertificate(ctx context.Context, app control.Application) 
 		return control.Issued{}, err
 	}
 	out.Controlled = on
-	// So that any board can revoke it. Those that do not hear of it now do when they next exchange their state.
+	// Send the register, so that any board can revoke the certificate. A board that misses it gets it with the next
+	// state exchange.
 	known, _ := v.Issuer.Known()
 	_, _ = s.askAll(ctx, known)
 	return out, nil
 }
 
-// RevokeCertificates has every board refuse them before it asks the quorum for anything.
+// RevokeCertificates revokes an application's certificates and removes its user. The boards are notified first, because
+// that step needs no quorum.
 func (s *Server) RevokeCertificates(ctx context.Context, name string) (control.Revoked, error) {
 	v, err := s.issuerView()
 	if err != nil {
@@ -118,8 +120,8 @@ func (s *Server) RevokeCertificates(ctx context.Context, name string) (control.R
 		Unconfirmed: append(unconfirmed(reports, known.Refused()), slices.Concat(running, older)...)}, nil
 }
 
-// unconfirmed names the boards that are on and have not said that they refuse so many certificates: those that are silent,
-// and those whose version knows of none.
+// unconfirmed names the living boards that have not confirmed at least refused revocations, including silent boards and
+// those whose version has no revocation.
 func unconfirmed(reports control.Reports, refused int) []string {
 	names := append([]string{}, slices.Concat(reports.Silent, reports.Older)...)
 	for _, r := range reports.Boards {
@@ -130,7 +132,7 @@ func unconfirmed(reports control.Reports, refused int) []string {
 	return names
 }
 
-// Users joins the users of etcd with the certificates that are out for them.
+// Users lists etcd's users, each with its valid certificates.
 func (s *Server) Users(ctx context.Context) (control.Users, error) {
 	v, c, err := s.adminClient()
 	if err != nil {
@@ -163,8 +165,8 @@ func (s *Server) Users(ctx context.Context) (control.Users, error) {
 	return out, nil
 }
 
-// SwitchAccess refuses to shut out a board whose version has no certificate of the user root. Versions that know of
-// applications have one.
+// SwitchAccess turns etcd's access control on or off. It refuses to turn it on while that could lock out a board whose
+// version has no certificate for the user root. Every version that supports application certificates has one.
 func (s *Server) SwitchAccess(ctx context.Context, on bool) (control.Switched, error) {
 	v, c, err := s.adminClient()
 	if err != nil {
@@ -184,7 +186,8 @@ func (s *Server) SwitchAccess(ctx context.Context, on bool) (control.Switched, e
 	}
 	if _, off := v.unreachedMembers(members); len(reports.Older)+len(off) > 0 {
 		return control.Switched{}, fmt.Errorf("%w: these boards have an older version of Muster that access control "+
-			"would shut out; upgrade them first: %s", control.ErrRefused, strings.Join(append(reports.Older, off...), ", "))
+			"would shut out; upgrade them first: %s", control.ErrRefused,
+			strings.Join(append(reports.Older, off...), ", "))
 	}
 	if old := unconfirmed(reports, 0); len(old) > 0 {
 		return control.Switched{}, fmt.Errorf("%w: these boards did not answer, or have an older version that access "+
@@ -216,9 +219,9 @@ func askMembers(ctx context.Context, c *etcd.Client) (clusterAnswer, error) {
 	return clusterAnswer{quorum: true, list: list, each: askEach(ctx, c, list.Members)}, nil
 }
 
-// unreachedMembers names the members that may accept a revoked certificate although gossip shows no living board
-// for them. running serve clients now: the agent is cut off, or a stock etcd has the member. older are off, and would
-// come back with the first release. Any other member that is off hears of the revocation when it returns.
+// unreachedMembers names the members that may accept a revoked certificate although gossip shows no living board for
+// them. Those in running serve clients now: their agent is cut off, or a stock etcd runs them. Those in older are off,
+// and would return with the first release. Any other member that is off learns of the revocation when it returns.
 func (v *View) unreachedMembers(answer clusterAnswer) (running, older []string) {
 	names := bootstrap.BoardNames(v.State)
 	for i, m := range answer.list.Members {

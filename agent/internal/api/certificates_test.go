@@ -9,7 +9,7 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// Access control stays off, and an order to revoke has not succeeded, while one of these boards is on.
+// While such a board is on, access control stays off and a revocation is incomplete.
 func TestBoardsThatAreBehind(t *testing.T) {
 	board := func(name string, refused *int) control.Report { return control.Report{Name: name, Refused: refused} }
 	b := []string{"b"}

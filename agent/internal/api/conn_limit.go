@@ -9,15 +9,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// connLimiter bounds the connections of each user of the board. One that opens more loses its own oldest one, so that it is
-// in nobody else's way.
+// connLimiter limits the connections of each Unix user. A user who exceeds the limit loses their own oldest connection,
+// and so cannot block other users.
 type connLimiter struct {
 	net.Listener
-	limit int                // for each user
-	user  func(net.Conn) int // whose a connection is
+	limit int                // per user
+	user  func(net.Conn) int // returns the user ID of a connection
 
 	mu   sync.Mutex
-	held map[int][]*limitedConn // the oldest first
+	held map[int][]*limitedConn // by user, oldest first
 }
 
 type limitedConn struct {
@@ -30,8 +30,9 @@ func newConnLimiter(l net.Listener, limit int, user func(net.Conn) int) *connLim
 	return &connLimiter{Listener: l, limit: limit, user: user, held: map[int][]*limitedConn{}}
 }
 
+// Accept accepts a connection, and closes the user's oldest one if the limit is exceeded.
 func (l *connLimiter) Accept() (net.Conn, error) {
-	runtime.Gosched() // a flood must not keep the only processor: see "Small boards" in agent/DESIGN.md
+	runtime.Gosched() // a flood must not monopolize a single processor; see "Small boards" in agent/DESIGN.md
 	conn, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
@@ -50,6 +51,7 @@ func (l *connLimiter) Accept() (net.Conn, error) {
 	return c, nil
 }
 
+// Close closes the connection and frees its place in the limit.
 func (c *limitedConn) Close() error {
 	c.limiter.mu.Lock()
 	left := slices.DeleteFunc(c.limiter.held[c.user], func(o *limitedConn) bool { return o == c })
@@ -60,7 +62,7 @@ func (c *limitedConn) Close() error {
 	return c.Conn.Close()
 }
 
-// userOf is the ID of the user at the other end of a Unix socket; -1 if the kernel does not tell.
+// userOf returns the user ID of a Unix socket's peer, or -1 if it is unknown.
 func userOf(conn net.Conn) int {
 	raw, err := conn.(*net.UnixConn).SyscallConn()
 	if err != nil {
@@ -71,6 +73,6 @@ func userOf(conn net.Conn) int {
 		if cred, err := unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED); err == nil {
 			user = int(cred.Uid)
 		}
-	}) // a connection that is closed by now has no user
+	}) // fails only if the connection is already closed
 	return user
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// TestReadersDoNotBlockOthers: who opens too many connections loses its own.
+// A user who opens too many connections loses only their own.
 func TestReadersDoNotBlockOthers(t *testing.T) {
 	l, err := net.Listen("unix", filepath.Join(t.TempDir(), "s"))
 	if err != nil {

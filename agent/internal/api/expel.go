@@ -12,7 +12,7 @@ import (
 	"muster/bootstrap"
 )
 
-// Expel gives the fleet another secret without some boards, and tells who gets it.
+// Expel starts a rotation of the secret that excludes some boards, and returns which boards get the new secret.
 func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Followers, refusal string, err error) {
 	v, err := s.awaitView()
 	if err != nil {
@@ -61,20 +61,22 @@ func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 	return who, refusal, err
 }
 
-// ForwardedExpulsion is an order to expel on its way from a board that it names to one that stays.
+// ForwardedExpulsion is an expel order that one of the expelled boards forwards to a board that stays.
 type ForwardedExpulsion struct {
 	Check  bool     `json:"check"`
 	Boards []string `json:"boards"` // by ID
 }
 
+// JustStarted is the refusal of a board that has not yet discovered its peers. The forwarding board recognizes the text
+// and retries, so it is part of the wire format.
 const JustStarted = "the board that would draw the new secret has only just started; give the order again"
 
-// forwardExpulsion has another board draw the next secret, which this board must never see.
+// forwardExpulsion has another board generate the next secret, which this board must never see.
 func (s *Server) forwardExpulsion(ctx context.Context, state bootstrap.State, e ForwardedExpulsion) (string, error) {
 	stays := func(p bootstrap.Peer) bool {
 		return p.Alive && !slices.Contains(e.Boards, p.ID) && (p.Role == "voter" || p.Role == "standby")
 	}
-	// Versions whose badge does not name their etcd take no expulsion from another board.
+	// Versions whose badge lacks the etcd version do not accept a forwarded expulsion.
 	i := slices.IndexFunc(state.Peers, func(p bootstrap.Peer) bool { return stays(p) && p.Etcd != 0 })
 	if older := slices.IndexFunc(state.Peers, stays); i < 0 && older >= 0 {
 		return "the boards that stay run an older version of Muster; give the order on one of them, such as " +

@@ -9,19 +9,19 @@ import (
 	"muster/bootstrap"
 )
 
-// maxStrangers is how many boards of other fleets are named.
+// maxStrangers limits how many boards of other fleets are listed.
 const maxStrangers = 3
 
-// explain tells what the present decision rests on, fact by fact.
+// explain lists the facts behind the current decision.
 func (v *View) explain() control.Explanation {
 	s, a := v.State, v.Action
 	e := control.Explanation{Board: bootstrap.BoardNames(s)[s.Self.ID], State: string(a.Row), Why: a.Why, Hint: a.Hint,
 		WaitsFor: orEmpty(a.WaitsFor), Since: v.wallClock(s.Since), Margin: v.margin(true), Next: v.next()}
-	e.Saw = append(e.Saw, describeProfile(s), describeAddress(s), describeBoards(s), describeDisk(s), describePlan(s), describeEtcd(s),
-		describeQuorum(s))
+	e.Saw = append(e.Saw, describeProfile(s), describeAddress(s), describeBoards(s), describeDisk(s),
+		describePlan(s), describeEtcd(s), describeQuorum(s))
 	for i, stranger := range s.Strangers {
 		if i == maxStrangers {
-			// Anybody can make them up.
+			// Beacons are unauthenticated, so anyone can make this list long.
 			e.Saw = append(e.Saw, fmt.Sprintf("%d more boards of other fleets are seen.", len(s.Strangers)-i))
 			break
 		}
@@ -34,7 +34,8 @@ func (v *View) explain() control.Explanation {
 func describeStranger(stranger bootstrap.Stranger, cluster string) string {
 	switch {
 	case stranger.Cluster != cluster:
-		return fmt.Sprintf("%s at %s belongs to another cluster, %q.", stranger.Name, stranger.Address, stranger.Cluster)
+		return fmt.Sprintf("%s at %s belongs to another cluster, %q.", stranger.Name, stranger.Address,
+			stranger.Cluster)
 	case stranger.Name == "":
 		return fmt.Sprintf("A board at %s uses the name of this cluster with another secret.", stranger.Address)
 	}
@@ -97,7 +98,7 @@ func describeDisk(s bootstrap.State) string {
 	return fmt.Sprintf("The data directory could not be read: %s.", s.Disk.Why)
 }
 
-// logSeen says how far the member's log is known to be, here and by what others remember.
+// describeLog gives the member's log position on disk, and the positions that other boards remember.
 func describeLog(s bootstrap.State) string {
 	text := ""
 	if at := s.Disk.Log; at != (bootstrap.Mark{}) {

@@ -7,7 +7,7 @@ import (
 	"muster/bootstrap"
 )
 
-// TestLogIsExplained says how far the log here is, and, as long as it counts, what others remember.
+// The explanation gives the local log position and, while they matter, the positions that other boards remember.
 func TestLogIsExplained(t *testing.T) {
 	s := bootstrap.State{}
 	s.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Member: "m1", Cluster: "c",

@@ -8,7 +8,8 @@ import (
 	"muster/bootstrap"
 )
 
-// FleetEvents is what a board sees of its fleet now, as it would be told.
+// FleetEvents describes the fleet's current state as events: whether the cluster takes writes, its leader, and each
+// board's standing. The caller logs those that have changed for long enough.
 func (v *View) FleetEvents() []control.Event {
 	var seen []control.Event
 	if v.cluster().Founded {

@@ -9,7 +9,7 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// TestABoardSeesItsFleet: without a cluster there are no writes, and only a voter knows the leader.
+// Without a cluster there is no event about writes, and only a voter knows the leader.
 func TestABoardSeesItsFleet(t *testing.T) {
 	v := &View{State: bootstrap.State{Observation: bootstrap.Observation{Now: time.Now(),
 		Self: bootstrap.Self{ID: "a", Name: "pi-1"}, Peers: []bootstrap.Peer{{ID: "b", Name: "pi-2"},

@@ -7,19 +7,20 @@ import (
 	"muster/agent/control"
 )
 
-// DismissLostWrites ends the report on an archive entry of any board. The entry stays.
+// DismissLostWrites closes the report on an archive entry of any board. The entry itself stays.
 func (s *Server) DismissLostWrites(_ context.Context, archive string) error {
 	v, err := s.inFleet()
 	if err != nil {
 		return err
 	}
 	if !v.Auditor.Dismiss(archive) {
-		return fmt.Errorf("no lost writes are reported for an archive entry %q; `agent status` names the entry", archive)
+		return fmt.Errorf("no lost writes are reported for an archive entry %q; `agent status` names the entry",
+			archive)
 	}
 	return nil
 }
 
-// lostWrites are the open reports, for the status.
+// lostWrites returns the open reports for the status.
 func (v *View) lostWrites() []control.LostWrites {
 	all := []control.LostWrites{}
 	for _, w := range v.State.Ledger.Open() {

@@ -12,18 +12,17 @@ import (
 )
 
 const (
-	// statusTimeout bounds all that a status asks of the cluster.
+	// statusTimeout bounds a status request's read of the member list.
 	statusTimeout = 2 * time.Second
-	// memberTimeout bounds what one member may take to tell about itself: one
-	// that has lost its power must not keep a reader waiting.
+	// memberTimeout bounds the wait for one member's status, so that a member without power does not delay the caller.
 	memberTimeout = 700 * time.Millisecond
-	// connectionKept is for how long connections wait for the next status: a little longer than Prometheus usually
-	// does.
+	// clientIdleTimeout is how long a cached client stays open: a little longer than a usual Prometheus scrape
+	// interval.
 	clientIdleTimeout = 20 * time.Second
 )
 
-// connections are those of the last status, kept for the next one. An open page asks every two seconds, and each
-// handshake costs a voter more than the answer.
+// clientCache holds the etcd client of the last status request for the next one. An open page polls every two seconds,
+// and a handshake costs a voter more than the answer.
 type clientCache struct{ last atomic.Pointer[cachedClient] }
 
 type cachedClient struct {
@@ -31,7 +30,7 @@ type cachedClient struct {
 	client *etcd.Client
 }
 
-// take returns a client of a target's members that nobody else uses meanwhile, or nil.
+// take removes and returns the cached client. It returns nil if there is none for t.
 func (c *clientCache) take(t monitor.Target) *etcd.Client {
 	last := c.last.Swap(nil)
 	switch {
@@ -44,6 +43,7 @@ func (c *clientCache) take(t monitor.Target) *etcd.Client {
 	return last.client
 }
 
+// put caches a client for clientIdleTimeout, and closes the one that it replaces.
 func (c *clientCache) put(t monitor.Target, client *etcd.Client) {
 	entry := &cachedClient{t, client}
 	if other := c.last.Swap(entry); other != nil {
@@ -56,15 +56,14 @@ func (c *clientCache) put(t monitor.Target, client *etcd.Client) {
 	})
 }
 
-// clusterAnswer is what the cluster said when it was asked: the member list by a
-// linearizable read, and each member about itself.
+// clusterAnswer holds the member list from a linearizable read, and each member's status.
 type clusterAnswer struct {
 	quorum bool
 	list   etcd.MemberList
-	each   []*etcd.Status // by the order of the list; nil where a member did not answer
+	each   []*etcd.Status // in the order of list; nil where a member did not answer
 }
 
-// status joins what the cluster said with this publication.
+// status combines the cluster's answer with the view.
 func (v *View) status(answer clusterAnswer) control.Status {
 	out := control.Status{Board: v.board(), Fleet: v.fleet(), Cluster: v.cluster(), Boards: v.boards(),
 		Backup: v.backup(), Margin: v.margin(answer.quorum), Next: v.next(), LostWrites: v.lostWrites()}
@@ -84,6 +83,7 @@ func (v *View) status(answer clusterAnswer) control.Status {
 	return out
 }
 
+// queryCluster asks the cluster through the cached client, or through a new one if that fails.
 func (v *View) queryCluster(ctx context.Context, cache *clientCache) clusterAnswer {
 	t := v.Target
 	if len(t.Endpoints) == 0 {
@@ -94,7 +94,7 @@ func (v *View) queryCluster(ctx context.Context, cache *clientCache) clusterAnsw
 			cache.put(t, c)
 			return answer
 		}
-		c.Close() // it may lead to a member that has lost its power since: others may answer
+		c.Close() // its member may have lost power; others may answer
 	}
 	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: t.Endpoints, CA: t.Files.CA, Cert: t.Files.Cert, Key: t.Files.Key,
 		RequestTimeout: statusTimeout})
@@ -110,7 +110,7 @@ func (v *View) queryCluster(ctx context.Context, cache *clientCache) clusterAnsw
 	return answer
 }
 
-// askCluster asks for the member list, for which it waits no longer than limit, and then every member.
+// askCluster reads the member list within limit, and then each member's status.
 func askCluster(ctx context.Context, c *etcd.Client, cluster string, limit time.Duration) clusterAnswer {
 	reading, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -121,7 +121,7 @@ func askCluster(ctx context.Context, c *etcd.Client, cluster string, limit time.
 	return clusterAnswer{quorum: true, list: list, each: askEach(ctx, c, list.Members)}
 }
 
-// askEach asks every member about itself, all at once.
+// askEach reads the status of all members concurrently.
 func askEach(ctx context.Context, c *etcd.Client, list []etcd.Member) []*etcd.Status {
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
@@ -141,8 +141,7 @@ func askEach(ctx context.Context, c *etcd.Client, list []etcd.Member) []*etcd.St
 	return each
 }
 
-// newest fills in term and revision, and returns the leader's ID: the answer of
-// the highest term knows the present one.
+// newest fills in the highest term and revision, and returns the leader's ID according to a member in that term.
 func (a clusterAnswer) newest(c *control.Cluster) (leader string) {
 	for _, s := range a.each {
 		if s == nil {
@@ -158,8 +157,8 @@ func (a clusterAnswer) newest(c *control.Cluster) (leader string) {
 	return leader
 }
 
-// member joins one row of the list with what the member says and with its
-// board. A member that does not answer in time is not healthy.
+// member combines an entry of the member list with the member's status and board. A member that did not answer in time
+// is unhealthy.
 func (v *View) member(m etcd.Member, status *etcd.Status, leader string) control.Member {
 	healthy := status != nil && len(status.Errors) == 0 && status.Leader != ""
 	out := control.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: orEmpty(m.ClientURLs),

@@ -7,7 +7,7 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// TestConnectionsServeOneStatusAtATime, and only the members that they were made for.
+// A cached client serves one request at a time, and only for the target that it was dialed for.
 func TestConnectionsServeOneStatusAtATime(t *testing.T) {
 	dial := func() *etcd.Client {
 		c, err := etcd.Dial(etcd.ClientConfig{Endpoints: []string{"http://127.0.0.1:1"}})

@@ -14,8 +14,8 @@ import (
 	"muster/profiles"
 )
 
-// OpenPage returns this board's page; nil if the profile wants none. In a lab many boards share a machine: each is at a
-// loopback address of its own then, and so is its page.
+// OpenPage returns the server of this board's web page, or nil if the profile turns it off. Boards that share a machine
+// each have their own loopback address, and the page then listens there.
 func (s *Server) OpenPage(p *profiles.Profile, own netip.Addr, log zerolog.Logger) *page.Server {
 	if !p.Page.IsValid() {
 		return nil
@@ -30,7 +30,7 @@ func (s *Server) OpenPage(p *profiles.Profile, own netip.Addr, log zerolog.Logge
 	return page.New(out, s)
 }
 
-// pageFiles are this board's certificates as they are now.
+// pageFiles returns this board's current certificates.
 func (s *Server) pageFiles() (page.Files, error) {
 	v, err := s.awaitView()
 	if err != nil {
@@ -39,10 +39,11 @@ func (s *Server) pageFiles() (page.Files, error) {
 	return page.Files(v.Node), nil
 }
 
-// maxLoopTime is how long the loop may take for one turn. Making a new cluster from a large database takes the longest.
+// maxLoopTime is the longest that one pass of the loop may take. The slowest step is creating a cluster from a large
+// database.
 const maxLoopTime = 5 * time.Minute
 
-// Alive returns an error if the loop has not come round for longer than it ever takes.
+// Alive returns an error if the loop has published no view for maxLoopTime.
 func (s *Server) Alive() error {
 	v, err := s.awaitView()
 	if err != nil {
@@ -54,7 +55,7 @@ func (s *Server) Alive() error {
 	return nil
 }
 
-// EtcdMetrics copies what the etcd of this board tells Prometheus.
+// EtcdMetrics copies the Prometheus metrics of this board's etcd to a writer.
 func (s *Server) EtcdMetrics(ctx context.Context, to io.Writer) error {
 	v, err := s.awaitView()
 	if err != nil {
@@ -66,7 +67,7 @@ func (s *Server) EtcdMetrics(ctx context.Context, to io.Writer) error {
 	return etcd.Metrics(ctx, v.Target.Local, v.Target.Files, to)
 }
 
-// PageToken opens the pages of a fleet; "" where they are for the boards alone.
+// PageToken returns the token for the fleet's pages, or "" if they listen only on loopback.
 func PageToken(p *profiles.Profile) string {
 	if p.Page.Addr().IsLoopback() {
 		return ""

@@ -12,10 +12,8 @@ import (
 	"muster/bootstrap"
 )
 
-// An owner gives the order to recover on any board. That board asks all others how far their logs go, and passes the
-// order on to the one with the newest data.
-
-// Recover finds the board with the newest data, and orders it to make the new cluster.
+// Recover orders the creation of a new cluster. The owner may call it on any board: that board asks all others for
+// their log positions, and forwards the order to the one with the newest data.
 func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.Heir, refusal string, err error) {
 	o := Order{Kind: bootstrap.OrderRecover, Check: r.Check, Cancel: r.Cancel,
 		Succession: bootstrap.Succession{Gone: r.Gone, From: r.From}}
@@ -59,8 +57,8 @@ func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.He
 	return by, refusal, err
 }
 
-// chooseSource completes an order with what the boards say of their logs, the one that was asked first, and returns which of
-// them makes the new cluster, and what the others have.
+// chooseSource adds the boards' log positions to an order, and picks the board that creates the new cluster. reports
+// starts with this board's. others describes the logs of the remaining boards.
 func chooseSource(o *bootstrap.Succession, reports []control.Report) (source control.Report, others []string) {
 	o.Survivors = map[string]bootstrap.Mark{}
 	for _, r := range reports {
@@ -91,7 +89,7 @@ func chooseSource(o *bootstrap.Succession, reports []control.Report) (source con
 
 var errUnanswered = errors.New("the board that the order was passed to did not answer")
 
-// forward hands an order to another board, and returns why that refused it, or "".
+// forward sends an order to another board, and returns that board's refusal, or "".
 func (s *Server) forward(ctx context.Context, q Question) (refusal string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
 	defer cancel()

@@ -18,17 +18,15 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// An owner can ask any board for all others: it passes the question on, and each answers for itself.
-
 const (
-	questionTimeout = 3 * time.Second // for all answers
-	eventsReported  = 40              // how many of its events a board tells
+	questionTimeout = 3 * time.Second // the wait for all answers
+	eventsReported  = 40              // the most events in one report
 )
 
-// Reports asks all living boards how they are.
+// Reports collects a report from every living board, so that the owner can inspect the whole fleet from any one.
 func (s *Server) Reports(ctx context.Context) (control.Reports, error) { return s.askAll(ctx, nil) }
 
-// askAll is Reports, and tells the boards of certificates before they answer.
+// askAll is like Reports, and sends certificates with the question. Each board merges them before it answers.
 func (s *Server) askAll(ctx context.Context, certificates applications.Register) (control.Reports, error) {
 	v, err := s.awaitView()
 	if err != nil {
@@ -61,12 +59,12 @@ func (s *Server) askAll(ctx context.Context, certificates applications.Register)
 	return s.view.Load().reports(reports, asked, s.Report()), nil
 }
 
-// reports puts the answers in order, and names who gave none.
+// reports sorts the answers, and names the boards that are silent or gone.
 func (v *View) reports(answers []control.Report, silent []string, own control.Report) control.Reports {
 	names := bootstrap.BoardNames(v.State)
 	slices.SortFunc(answers, func(a, b control.Report) int { return cmp.Compare(a.Name, b.Name) })
-	out := control.Reports{From: own.Name, Boards: append([]control.Report{own}, answers...), Certificates: v.externalCertificates(),
-		Older: v.olderBoards()}
+	out := control.Reports{From: own.Name, Boards: append([]control.Report{own}, answers...),
+		Certificates: v.externalCertificates(), Older: v.olderBoards()}
 	if v.Profile != nil {
 		out.Cluster = v.Profile.Cluster
 	}
@@ -75,14 +73,14 @@ func (v *View) reports(answers []control.Report, silent []string, own control.Re
 	}
 	seats := v.State.Cluster.Members
 	if len(seats) == 0 {
-		seats = v.State.Disk.Members // as of the last time that there was a quorum
+		seats = v.State.Disk.Members // the last list from a quorum
 	}
 	for _, p := range v.State.Peers {
 		if p.Alive {
 			continue
 		}
 		out.Gone = append(out.Gone, names[p.ID])
-		// What its badge said last may be over: a standby may have got its seat.
+		// The last badge may be stale: a standby may have taken the seat.
 		if slices.ContainsFunc(seats, func(m bootstrap.Member) bool { return m.ID == p.Member && !m.Learner }) {
 			out.GoneVoters = append(out.GoneVoters, names[p.ID])
 		}
@@ -90,7 +88,7 @@ func (v *View) reports(answers []control.Report, silent []string, own control.Re
 	return out
 }
 
-// externalCertificates are the certificates that applications on other machines have, which no board renews.
+// externalCertificates returns the valid certificates of applications on other machines, which no board renews.
 func (v *View) externalCertificates() []control.Certificate {
 	out := []control.Certificate{}
 	if v.Issuer == nil {
@@ -104,13 +102,13 @@ func (v *View) externalCertificates() []control.Certificate {
 	return out
 }
 
-// Report is how this board is.
+// Report describes this board. It must not be called before the first Publish.
 func (s *Server) Report() control.Report {
 	v := s.view.Load()
 	b := v.board()
 	r := control.Report{Board: b.ID, Name: b.Name, Host: v.State.Self.Name, Role: b.Role, State: b.State, Why: b.Why,
-		Hint: b.Hint, Standing: v.own(bootstrap.BoardNames(v.State)).Standing, Version: b.Version, Disk: b.Disk, Room: freeSpace(v.Dir),
-		Clock: time.Now()}
+		Hint: b.Hint, Standing: v.own(bootstrap.BoardNames(v.State)).Standing, Version: b.Version, Disk: b.Disk,
+		Room: freeSpace(v.Dir), Clock: time.Now()}
 	for _, w := range v.State.Warnings {
 		r.Warnings = append(r.Warnings, control.Warning{ID: w.Name, Text: w.Text})
 	}
@@ -129,13 +127,14 @@ func (s *Server) Report() control.Report {
 		r.Refused = new(certificates.Refused())
 	}
 	r.LastEntry, r.NotVoting, r.Certificate = v.lastEntry(), bootstrap.NotVoting(v.State), v.certificate()
-	// What it saw of others they tell themselves.
+	// Omit events about the fleet: the other boards report on themselves.
 	events := slices.DeleteFunc(s.EventLog.After(0), func(e control.Event) bool { return e.Subject() != "" })
 	r.Events = events[max(len(events)-eventsReported, 0):]
 	return r
 }
 
-// lastEntry is that of the log here, if a new cluster may be made from this data: nil if not, or if it cannot be read.
+// lastEntry returns the position of the last local log entry. It returns nil if the data is unfit for a recovery or
+// unreadable.
 func (v *View) lastEntry() *bootstrap.Mark {
 	if !bootstrap.Survives(v.State) {
 		return nil
@@ -147,7 +146,8 @@ func (v *View) lastEntry() *bootstrap.Mark {
 	return &last
 }
 
-// certificate tells how long this board's certificates are valid; nil if it has none, or that cannot be read.
+// certificate returns the validity of this board's certificates and any renewal error. It returns nil if neither is
+// known.
 func (v *View) certificate() *control.Validity {
 	out := &control.Validity{Trouble: v.CertificateError}
 	if out.Trouble == "" && v.Issuer != nil {
@@ -163,7 +163,7 @@ func (v *View) certificate() *control.Validity {
 	return out
 }
 
-// freeSpace is how much is free on the disk of a directory, in bytes; nil if the kernel does not say.
+// freeSpace returns the free bytes on a directory's file system, or nil if statfs fails.
 func freeSpace(dir string) *int64 {
 	var disk unix.Statfs_t
 	if err := unix.Statfs(dir, &disk); err != nil {

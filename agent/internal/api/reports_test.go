@@ -8,8 +8,7 @@ import (
 	"muster/bootstrap"
 )
 
-// TestReportsNameEveryBoard that answered, that did not, and that is gone. A board counts once however often it
-// answers.
+// Reports name the boards that answered, were silent, or are gone. Duplicate answers count once.
 func TestReportsNameEveryBoard(t *testing.T) {
 	s := NewServer()
 	v := &View{Dir: t.TempDir()}
@@ -18,7 +17,7 @@ func TestReportsNameEveryBoard(t *testing.T) {
 		v.State.Peers = append(v.State.Peers, bootstrap.Peer{ID: id, Name: "pi-" + string("23456"[i]), Alive: id < "e",
 			Role: "voter", Member: "member of " + id})
 	}
-	v.State.Cluster.Members = []bootstrap.Member{{ID: "member of b"}, {ID: "member of e"}} // another has the seat of f
+	v.State.Cluster.Members = []bootstrap.Member{{ID: "member of b"}, {ID: "member of e"}} // another board has f's seat
 	s.Publish(v)
 	go func() {
 		q := <-s.Questions

@@ -8,38 +8,38 @@ import (
 	"muster/bootstrap"
 )
 
-// Order is what the owner asks of the loop. The answer is "" or why not.
+// Order is a command from the owner to the loop.
 type Order struct {
 	Kind   bootstrap.Order
-	Check  bool // it is only asked whether the order would be taken
-	Cancel bool // OrderRecover: the order that was given before is called off
-	Answer chan string
+	Check  bool        // dry run: only ask whether the order would be accepted
+	Cancel bool        // OrderRecover: cancel the pending order
+	Answer chan string // receives the refusal, or "" if the order is accepted
 	bootstrap.Succession
 	Expelled []string // OrderExpel: the IDs of the boards
 }
 
-// ForwardedRecovery is an order to recover on its way to the board that carries it out.
+// ForwardedRecovery is a recover order that is forwarded to the board that carries it out.
 type ForwardedRecovery struct {
 	Check bool `json:"check"`
 	bootstrap.Succession
 }
 
-// Question is a question to all living boards.
+// Question asks the loop to collect reports from all living boards, or to forward an order to one board.
 type Question struct {
-	Number  uint64
+	Number  uint64 // matches answers to the question
 	At      time.Time
-	Asked   chan []string       // receives the boards that are asked, once
-	Answers chan control.Report // has room for one of each
+	Asked   chan []string       // receives the IDs of the asked boards, once
+	Answers chan control.Report // buffered for one answer per board
 
 	Certificates applications.Register // sent with the question
 
-	To      string             // the board that gets an order; "" for a question to all
-	Recover *ForwardedRecovery // the order, unless it is expel
+	To      string             // the recipient of a forwarded order; "" for a question to all
+	Recover *ForwardedRecovery // a forwarded order sets either Recover or Expel
 	Expel   *ForwardedExpulsion
 	refusal chan string
 }
 
-// Answer hands over what came of an order; a second answer is dropped.
+// Answer delivers the result of a forwarded order: a refusal, or "". It never blocks, and drops a duplicate.
 func (q Question) Answer(refusal string) {
 	select {
 	case q.refusal <- refusal:

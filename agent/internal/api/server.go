@@ -1,3 +1,9 @@
+// Package api serves the agent's control socket, status socket and web page. It answers queries from an immutable
+// [View] that the agent's loop publishes, and passes orders to the loop over channels. Package control defines the wire
+// format, and the loop accepts or refuses the orders.
+//
+// Requests run concurrently on their own goroutines. Only the loop may call [Server.Publish] and receive from
+// Server.Orders and Server.Questions.
 package api
 
 import (
@@ -11,37 +17,37 @@ import (
 	"muster/bootstrap"
 )
 
-// firstView is how long a reader waits for the first decision after a start.
+// firstViewTimeout is how long a request waits for the first decision after a start.
 const firstViewTimeout = 5 * time.Second
 
-// Server answers on the sockets. It is all that their goroutines and the loop share: a publication that the loop makes
-// and nobody changes, and the orders that wait for the loop.
+// Server implements control.Agent. It is the only link between request goroutines and the loop.
 type Server struct {
 	view      atomic.Pointer[View]
-	decided   chan struct{} // closed when there is a publication
+	decided   chan struct{} // closed by the first Publish
 	Orders    chan Order
 	Questions chan Question
-	Started   time.Time
-	Run       string // a random number of this run
+	Started   time.Time // when the agent started
+	Run       string    // a random ID of this run of the agent
 	EventLog  *events.Log
 	clients   clientCache
 }
 
+// NewServer returns a server without a view. Set Started, Run and EventLog before serving.
 func NewServer() *Server {
 	return &Server{decided: make(chan struct{}), Orders: make(chan Order), Questions: make(chan Question)}
 }
 
-// Publish makes a publication visible. The loop alone calls it.
+// Publish replaces the current view. Only the loop may call it.
 func (s *Server) Publish(v *View) {
 	if s.view.Swap(v) == nil {
 		close(s.decided)
 	}
 }
 
-// Current returns the last publication; nil before the first.
+// Current returns the last published view, or nil before the first.
 func (s *Server) Current() *View { return s.view.Load() }
 
-// awaitView returns the present publication.
+// awaitView returns the current view, and waits up to firstViewTimeout for the first.
 func (s *Server) awaitView() (*View, error) {
 	select {
 	case <-s.decided:
@@ -51,18 +57,18 @@ func (s *Server) awaitView() (*View, error) {
 	}
 }
 
-// Status asks the cluster now and joins what it says with the present publication.
+// Status queries the cluster and combines the answer with the current view.
 func (s *Server) Status(ctx context.Context) (control.Status, error) {
 	v, err := s.awaitView()
 	if err != nil {
 		return control.Status{}, err
 	}
 	answer := v.queryCluster(ctx, &s.clients)
-	// Asking may have taken seconds, in which this board has gone on.
+	// The query may have taken seconds, so load the view again.
 	return s.view.Load().status(answer), nil
 }
 
-// Explain tells what the present decision rests on.
+// Explain lists the facts behind the current decision.
 func (s *Server) Explain(context.Context) (control.Explanation, error) {
 	v, err := s.awaitView()
 	if err != nil {
@@ -71,7 +77,7 @@ func (s *Server) Explain(context.Context) (control.Explanation, error) {
 	return v.explain(), nil
 }
 
-// State returns the state that the present decision rests on.
+// State returns the input of the current decision.
 func (s *Server) State(context.Context) (any, error) {
 	v, err := s.awaitView()
 	if err != nil {
@@ -80,7 +86,7 @@ func (s *Server) State(context.Context) (any, error) {
 	return v.State, nil
 }
 
-// Access tells how a client on this board reaches the cluster.
+// Access returns the endpoints and certificates for a client on this board.
 func (s *Server) Access(context.Context) (control.Access, error) {
 	v, err := s.awaitView()
 	if err != nil {
@@ -93,12 +99,12 @@ func (s *Server) Access(context.Context) (control.Access, error) {
 	return access, nil
 }
 
-// Events returns what happened after an event.
+// Events returns the events with a number above after.
 func (s *Server) Events(_ context.Context, after uint64) ([]control.Event, error) {
 	return s.EventLog.After(after), nil
 }
 
-// Order hands an order to the loop and waits for its answer.
+// Order submits an order to the loop, and returns its refusal, or "".
 func (s *Server) Order(ctx context.Context, kind bootstrap.Order) (refusal string, err error) {
 	return s.submit(ctx, Order{Kind: kind})
 }

@@ -11,7 +11,7 @@ import (
 	"muster/bootstrap"
 )
 
-// Snapshots tells what this board keeps, and what the badges of the others say.
+// Snapshots lists this board's snapshots, and the newest revision on each other board's badge.
 func (s *Server) Snapshots(context.Context) (control.Snapshots, error) {
 	v, err := s.awaitView()
 	if err != nil {
@@ -20,7 +20,7 @@ func (s *Server) Snapshots(context.Context) (control.Snapshots, error) {
 	return v.snapshots(), nil
 }
 
-// inFleet returns the present view, or an error if the board has no profile.
+// inFleet returns the current view, or an error if the board has no profile.
 func (s *Server) inFleet() (*View, error) {
 	v, err := s.awaitView()
 	if err == nil && v.Backups == nil {
@@ -29,7 +29,7 @@ func (s *Server) inFleet() (*View, error) {
 	return v, err
 }
 
-// backups is what takes snapshots on this board.
+// backups returns the backup service, or an error if the board has no profile.
 func (s *Server) backups() (*backup.Service, error) {
 	v, err := s.inFleet()
 	if err != nil {
@@ -38,7 +38,7 @@ func (s *Server) backups() (*backup.Service, error) {
 	return v.Backups, nil
 }
 
-// TakeSnapshot takes one now, as fast as it goes.
+// TakeSnapshot takes a snapshot now, without a rate limit.
 func (s *Server) TakeSnapshot(ctx context.Context) (control.Snapshot, error) {
 	backups, err := s.backups()
 	if err != nil {
@@ -47,7 +47,7 @@ func (s *Server) TakeSnapshot(ctx context.Context) (control.Snapshot, error) {
 	return backups.Take(ctx, 0)
 }
 
-// VerifySnapshot reads one again.
+// VerifySnapshot reads a snapshot again and compares it with its record.
 func (s *Server) VerifySnapshot(ctx context.Context, name string) (control.Snapshot, error) {
 	backups, err := s.backups()
 	if err != nil {
@@ -56,7 +56,7 @@ func (s *Server) VerifySnapshot(ctx context.Context, name string) (control.Snaps
 	return backups.Verify(ctx, name)
 }
 
-// RehearseSnapshot starts a server from one, aside.
+// RehearseSnapshot starts a temporary server from a snapshot.
 func (s *Server) RehearseSnapshot(ctx context.Context, name string) (control.Snapshot, error) {
 	backups, err := s.backups()
 	if err != nil {
@@ -65,7 +65,7 @@ func (s *Server) RehearseSnapshot(ctx context.Context, name string) (control.Sna
 	return backups.Rehearse(ctx, name)
 }
 
-// RemoveSnapshot removes one, unless it is the last that can be relied on.
+// RemoveSnapshot deletes a snapshot, unless it is the last verified one.
 func (s *Server) RemoveSnapshot(ctx context.Context, name string) error {
 	backups, err := s.backups()
 	if err != nil {
@@ -74,7 +74,7 @@ func (s *Server) RemoveSnapshot(ctx context.Context, name string) error {
 	return backups.Remove(ctx, name)
 }
 
-// ImportSnapshot keeps a snapshot file from elsewhere.
+// ImportSnapshot adds a snapshot file from elsewhere to the store.
 func (s *Server) ImportSnapshot(ctx context.Context, file io.Reader) (control.Snapshot, error) {
 	backups, err := s.backups()
 	if err != nil {
@@ -83,7 +83,7 @@ func (s *Server) ImportSnapshot(ctx context.Context, file io.Reader) (control.Sn
 	return backups.Import(ctx, file)
 }
 
-// Restore brings keys of the cluster back.
+// Restore writes keys from a snapshot or an archive entry back into the cluster, and recounts that entry's lost writes.
 func (s *Server) Restore(ctx context.Context, how control.Restoring,
 	report func(control.Difference) error) (control.Restored, error) {
 	backups, err := s.backups()
@@ -97,7 +97,7 @@ func (s *Server) Restore(ctx context.Context, how control.Restoring,
 	return done, err
 }
 
-// Salvage compares data from outside with the cluster.
+// Salvage compares a database from outside this board with the cluster.
 func (s *Server) Salvage(ctx context.Context, what control.Outside, packed io.Reader,
 	report func(control.Difference) error) (control.Restored, error) {
 	backups, err := s.backups()
@@ -107,7 +107,7 @@ func (s *Server) Salvage(ctx context.Context, what control.Outside, packed io.Re
 	return backups.Salvage(ctx, what, packed, report)
 }
 
-// Archive lists what this board gave up.
+// Archive lists the data directories that this board has archived.
 func (s *Server) Archive(context.Context) ([]control.Aside, error) {
 	v, err := s.inFleet()
 	if err != nil {
@@ -121,9 +121,7 @@ func (s *Server) Archive(context.Context) ([]control.Aside, error) {
 	return list, err
 }
 
-// What a publication says of the snapshots in the fleet.
-
-// snapshots are those of this board, and the newest of each other living one.
+// snapshots returns this board's snapshots, and the newest revision of each other living board.
 func (v *View) snapshots() control.Snapshots {
 	all := control.Snapshots{Here: []control.Snapshot{}, Elsewhere: []control.KeptBy{}, Older: v.olderBoards()}
 	if v.Backups != nil {
@@ -138,7 +136,8 @@ func (v *View) snapshots() control.Snapshots {
 	return all
 }
 
-// backup is where verified snapshots are, by what this board has and the badges of the others say.
+// backup returns the living boards with verified snapshots and the newest revision among them, or nil if there are
+// none.
 func (v *View) backup() *control.Backup {
 	if v.Backups == nil {
 		return nil

@@ -18,16 +18,15 @@ import (
 	"muster/agent/statedir"
 )
 
-// StatusConnections is how many connections to the status socket each user of the board has at a time.
+// StatusConnections limits each Unix user's concurrent connections to the status socket.
 const StatusConnections = 16
 
-// sockets are where this agent answers: the control socket to root and the service's group, the status socket to
-// everybody on the board. That group may read the profile, and with it the secret; whoever watches a board needs
-// neither.
+// sockets holds the agent's listeners. The control socket is for root and the service's group, which can also read the
+// profile and its secret. The status socket is for all users, because monitoring needs neither privilege.
 type sockets struct{ control, status net.Listener }
 
-// Listen makes the sockets. The state directory is locked by then, so that a socket that answers belongs to an agent
-// with another state directory.
+// Listen creates the control and status sockets in runDir. The caller has locked the state directory, so a socket that
+// already answers belongs to an agent with another state directory.
 func Listen(runDir string) (sockets, error) {
 	path := control.SocketPath(runDir)
 	if err := os.MkdirAll(runDir, 0o755); err != nil {
@@ -48,7 +47,7 @@ func Listen(runDir string) (sockets, error) {
 	return sockets{all, newConnLimiter(status, StatusConnections, userOf)}, nil
 }
 
-// listenAt makes a socket under another name first and gives it its mode before anybody can open it.
+// listenAt creates a socket under a temporary name, and renames it to path once its mode is set.
 func listenAt(path string, mode fs.FileMode) (net.Listener, error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
@@ -65,7 +64,7 @@ func listenAt(path string, mode fs.FileMode) (net.Listener, error) {
 	return l, nil
 }
 
-// Serve answers on the sockets until ctx ends.
+// Serve serves both sockets until ctx ends.
 func (s sockets) Serve(ctx context.Context, a control.Agent, runDir string, log zerolog.Logger) {
 	var serving sync.WaitGroup
 	defer serving.Wait()
@@ -78,7 +77,7 @@ func serveOn(ctx context.Context, l net.Listener, handler http.Handler, path str
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 5 * time.Second, IdleTimeout: 5 * time.Second,
 		MaxHeaderBytes: 4096, BaseContext: func(net.Listener) context.Context { return ctx }}
 	closed := context.AfterFunc(ctx, func() {
-		// Before Close: that lets this agent end, and the next one make a socket.
+		// Remove first: after Close this agent may exit, and the path may belong to its successor.
 		os.Remove(path)
 		server.Close()
 	})

@@ -29,7 +29,7 @@ func (v *View) fleet() *control.Fleet {
 	return f
 }
 
-// secretStatus tells how far a change of the secret is.
+// secretStatus describes the progress of a rotation.
 func secretStatus(s bootstrap.State) control.Secret {
 	e := s.Secret.Epoch
 	out := control.Secret{Name: e.Secret, Next: e.Coming(), Phase: control.SecretSettled, WaitsFor: []string{}}
@@ -43,7 +43,7 @@ func secretStatus(s bootstrap.State) control.Secret {
 	return out
 }
 
-// raftTiming are etcd's in the whole fleet, in milliseconds.
+// raftTiming returns the fleet's heartbeat interval and election timeout in milliseconds, or nil if they are unknown.
 func raftTiming(p *profiles.Profile, timing bootstrap.Pace) (heartbeat, election *int64) {
 	h, e := timing.Heartbeat().Milliseconds(), timing.Election().Milliseconds()
 	if p.Etcd.Heartbeat != 0 {
@@ -61,8 +61,8 @@ func (v *View) board() control.Board {
 	if restart := bootstrap.PendingRestart(s); !restart.Since.IsZero() {
 		asked = new(v.wallClock(restart.Since))
 	}
-	return control.Board{ID: s.Self.ID, Name: bootstrap.BoardNames(s)[s.Self.ID], Address: orNull(s.Self.Address), Life: s.Self.Life,
-		Role:  bootstrap.Role(s),
+	return control.Board{ID: s.Self.ID, Name: bootstrap.BoardNames(s)[s.Self.ID], Address: orNull(s.Self.Address),
+		Life: s.Self.Life, Role: bootstrap.Role(s),
 		State: string(a.Row), Why: a.Why, Hint: a.Hint, WaitsFor: orEmpty(a.WaitsFor), Since: v.wallClock(s.Since),
 		Holding: a.Do == bootstrap.Hold, Warnings: WarningTexts(s.Warnings), WarningIDs: warningIDs(s.Warnings),
 		Page: orNull(v.Page.URL), Version: v.Version,
@@ -82,18 +82,18 @@ func (v *View) disk() *control.Disk {
 	return &d
 }
 
-// wallClock is a time as owners read it, by the clock of now.
+// wallClock converts a time for display, correcting for any step of the wall clock since.
 func (v *View) wallClock(t time.Time) time.Time {
 	return correctClockStep(t, v.State.Now.Sub(t), v.State.Now)
 }
 
-// clockSet is the difference from which the wall clock counts as set meanwhile.
+// minClockStep is the smallest difference between wall and monotonic time that counts as a clock step.
 const minClockStep = 2 * time.Second
 
-// byClock corrects a past time for a clock that was set since: at is what the clock showed, ago how long
-// ago it was by the monotonic clock. A board without a clock battery starts in 1970 and learns the time later.
+// correctClockStep corrects a past time for a later step of the wall clock. at is the wall time then, and ago its age
+// by the monotonic clock. A board without a clock battery boots in 1970 and learns the time later.
 func correctClockStep(at time.Time, ago time.Duration, now time.Time) time.Time {
-	// Without the monotonic clock's readings, by which the two never differ.
+	// Round(0) strips the monotonic readings, which would hide the step.
 	moved := now.Round(0).Sub(at.Round(0)) - ago
 	if at.IsZero() || moved.Abs() < minClockStep {
 		return at
@@ -101,8 +101,8 @@ func correctClockStep(at time.Time, ago time.Duration, now time.Time) time.Time 
 	return at.Round(0).Add(moved).Truncate(time.Millisecond)
 }
 
-// margin is the last one that the loop has found. While no quorum answers it is only worth something if that says the
-// same.
+// margin returns the margin from the loop's last state. If no quorum answered just now, only a margin of zero is still
+// credible.
 func (v *View) margin(quorum bool) control.Margin {
 	m := bootstrap.Forecast(v.State).Margin
 	out := control.Margin{Text: m.String(), Down: orEmpty(m.Down), Stopped: m.Halted()}
@@ -131,7 +131,7 @@ func (v *View) cluster() control.Cluster {
 	c := control.Cluster{Founded: s.Plan != nil || s.Disk.Cluster != ""}
 	if p := s.Plan; p != nil {
 		id := bootstrap.FormatID(p.ClusterID())
-		// Of a cluster that was adopted they are not known.
+		// An adopted cluster has no known token or initial cluster.
 		c.Generation, c.ID, c.Token, c.InitialCluster = &p.Generation, &id, orNull(p.Token), orNull(p.InitialCluster())
 	} else if s.Disk.Cluster != "" {
 		c.ID = &s.Disk.Cluster
@@ -139,7 +139,7 @@ func (v *View) cluster() control.Cluster {
 	return c
 }
 
-// boards are this board and all others that gossip has ever shown, by ID.
+// boards returns this board and every board that gossip has seen, sorted by ID.
 func (v *View) boards() []control.BoardSeen {
 	names := bootstrap.BoardNames(v.State)
 	out := []control.BoardSeen{v.own(names)}
@@ -150,7 +150,7 @@ func (v *View) boards() []control.BoardSeen {
 	return out
 }
 
-// own is this board as it shows itself to the others.
+// own describes this board as the other boards see it.
 func (v *View) own(names map[string]string) control.BoardSeen {
 	s := v.State
 	b := v.boardSeen(bootstrap.Peer{ID: s.Self.ID, Address: s.Self.Address, Alive: true, Since: v.Started,
@@ -163,17 +163,16 @@ func (v *View) own(names map[string]string) control.BoardSeen {
 }
 
 func (v *View) boardSeen(p bootstrap.Peer, names map[string]string) control.BoardSeen {
-	b := control.BoardSeen{ID: p.ID, Name: names[p.ID], Address: orNull(p.Address), Alive: p.Alive, Role: orNull(p.Role),
-		State: orNull(string(p.State)), ClusterID: orNull(p.Cluster), Version: orNull(p.Version),
-		Standing: string(bootstrap.StandingOf(p)), Since: new(v.wallClock(p.Since))}
+	b := control.BoardSeen{ID: p.ID, Name: names[p.ID], Address: orNull(p.Address), Alive: p.Alive,
+		Role: orNull(p.Role), State: orNull(string(p.State)), ClusterID: orNull(p.Cluster),
+		Version: orNull(p.Version), Standing: string(bootstrap.StandingOf(p)), Since: new(v.wallClock(p.Since))}
 	if p.Measures.Sync > 0 {
 		b.Disk = &p.Measures.Sync
 	}
 	return b
 }
 
-// boardOf is the board behind a member: by the member ID on its badge, else by
-// the plan.
+// boardOf returns the ID of a member's board, from the badges or else from the founding plan, or nil.
 func (v *View) boardOf(m etcd.Member) *string {
 	s := v.State
 	if s.Disk.Member == m.ID {
@@ -201,7 +200,7 @@ func orNull(s string) *string {
 	return &s
 }
 
-// WarningTexts are warnings as owners read them.
+// WarningTexts returns the human-readable texts of warnings.
 func WarningTexts(warnings []bootstrap.Warning) []string {
 	var all []string
 	for _, w := range warnings {
@@ -210,7 +209,7 @@ func WarningTexts(warnings []bootstrap.Warning) []string {
 	return all
 }
 
-// warningIDs are warnings as programs read them.
+// warningIDs returns the machine-readable IDs of warnings.
 func warningIDs(warnings []bootstrap.Warning) []string {
 	var all []string
 	for _, w := range warnings {

@@ -12,7 +12,7 @@ import (
 	"muster/profiles"
 )
 
-// A board without a clock battery begins in 1970 and learns the time later.
+// A board without a clock battery boots in 1970 and learns the time later.
 func TestCorrectClockStep(t *testing.T) {
 	now := time.Date(2026, 11, 28, 12, 0, 0, 5e6, time.UTC)
 	ago := func(d time.Duration) time.Time { return now.Add(-d) }
@@ -32,7 +32,7 @@ func TestCorrectClockStep(t *testing.T) {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}
-	// As the publication calls it: two times of this process differ by its monotonic clock.
+	// Through wallClock, with two times that have monotonic readings.
 	s := time.Now()
 	if got := (&View{State: bootstrap.State{
 		Observation: bootstrap.Observation{Now: time.Now()}}}).wallClock(s); !got.Equal(s) {
@@ -40,7 +40,7 @@ func TestCorrectClockStep(t *testing.T) {
 	}
 }
 
-// TestAccess is what a stock etcdctl gets to work with.
+// TestAccess checks the endpoints and certificates that a stock etcdctl is given.
 func TestAccess(t *testing.T) {
 	secured, plain := &profiles.Profile{}, &profiles.Profile{}
 	secured.Etcd.TLS = true
@@ -70,8 +70,7 @@ func TestAccess(t *testing.T) {
 	}
 }
 
-// TestWornIsAPartOfTheRatedLife: what the profile names as the card's endurance is what a year's writes are compared
-// with.
+// Wear is a year's writes divided by the card's endurance from the profile.
 func TestWornIsAPartOfTheRatedLife(t *testing.T) {
 	const daily = 30_000_000_000 / 365 // a thousandth of 30 TB in a year
 	for name, c := range map[string]struct {

@@ -13,35 +13,35 @@ import (
 	"muster/profiles"
 )
 
-// View is everything a reader of the control socket may see. The loop makes it, and nobody changes it.
+// View is the state that the loop publishes after each decision. It is immutable once published.
 type View struct {
 	Version          string
-	Started          time.Time
-	Run              string
+	Started          time.Time // when the agent started
+	Run              string    // see Server.Run
 	State            bootstrap.State
 	Action           bootstrap.Action
-	Profile          *profiles.Profile // nil without one
-	Peers            []bootstrap.Peer  // also those that live on under another ID
+	Profile          *profiles.Profile // nil without a profile
+	Peers            []bootstrap.Peer  // includes boards that now run under another ID
 	Target           monitor.Target
-	LocalEndpoint    string // local endpoint, "" if it is off or not listening
-	Dir              string // where the board's state is
+	LocalEndpoint    string // "" if it is off or not listening
+	Dir              string // the state directory
 	Page             PageAccess
 	Node             etcd.TLSFiles
 	Files            profiles.Files // this board's certificates
-	CertificateError string         // why they could not be renewed, or ""
+	CertificateError string         // why renewing them failed, or ""
 	Reading          monitor.Reading
 	Speed            statedir.DiskSpeed
-	WrittenPerDay    *int64 // bytes a day to this board's disk; nil: not known yet
+	WrittenPerDay    *int64 // bytes written to this board's disk per day; nil if not known yet
 	Archive          statedir.Archive
 	Backups          *backup.Service         // nil without a fleet
 	Auditor          *lostwrites.Auditor     // nil without a fleet
 	Issuer           *applications.Issuer    // nil without a fleet
-	PeerKeys         map[string]statedir.Met // the keys of other boards
+	PeerKeys         map[string]statedir.Met // the signing keys of other boards
 }
 
-// PageAccess is how the board's page is opened; zero if it is off.
+// PageAccess says how to open the board's page. It is zero if the page is off.
 type PageAccess struct {
 	URL      string
-	LocalURL string // the URL for programs on the board: it stays when the board moves
-	Token    string // opens it from elsewhere
+	LocalURL string // for programs on the board; unaffected by address changes
+	Token    string // grants access from other machines
 }

@@ -7,13 +7,15 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// upgradeTries is how often an agent tries the snapshot before an upgrade. Each try may copy the whole database.
+// maxUpgradeAttempts limits the attempts at the snapshot before an upgrade. Each may copy the whole database.
 const maxUpgradeAttempts = 3
 
-// BeforeUpgrade returns what is to be done before etcd starts from the data of a stopped member, or nil. As soon as all
-// members run a newer minor version, that may change the data so that the one before cannot read it any more. So each
-// of them keeps a snapshot of what it had. old says of which cluster, version and member that is.
-// One is enough: if each retry after a crash kept another, they would push the older snapshots out of the store.
+// BeforeUpgrade returns a function that snapshots the stopped member's data before a newer minor version of etcd starts
+// on it, or nil if no snapshot is needed. old gives the data's cluster, etcd version and member.
+//
+// Once all members run the newer version, etcd may convert the data to a form that the older one cannot read, so each
+// member saves its own. One snapshot is enough: another at every restart after a crash would push older snapshots out
+// of the store.
 func (s *Service) BeforeUpgrade(old control.Snapshot) func(context.Context) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -28,7 +30,7 @@ func (s *Service) BeforeUpgrade(old control.Snapshot) func(context.Context) {
 			s.reader)
 		s.reload()
 		if err != nil {
-			// A member that stays away for want of room would cost the cluster more.
+			// Start anyway: a member that stays down for lack of disk space would cost the cluster more.
 			log.Warn().Err(err).Msg("etcd is upgraded without a snapshot of this member's data; the other members " +
 				"keep theirs")
 			return

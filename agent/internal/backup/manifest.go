@@ -12,9 +12,7 @@ import (
 	"muster/internal/quote"
 )
 
-// What a snapshot says about its fleet, and what follows from that when a cluster is made from it.
-
-// SnapshotCluster returns the ID of the cluster that a snapshot is of; "" if it does not say.
+// SnapshotCluster returns the ID of the cluster that a snapshot was taken from, or "" if its origin names none.
 func SnapshotCluster(o *control.Origin) string {
 	if o == nil || len(o.Clusters) == 0 {
 		return ""
@@ -22,7 +20,8 @@ func SnapshotCluster(o *control.Origin) string {
 	return o.Clusters[len(o.Clusters)-1]
 }
 
-// manifest is what a snapshot that is taken now carries besides etcd's data; nil before the loop has set the duty.
+// manifest encodes the fleet's origin and certificate register for a snapshot taken now. It returns nil for the zero
+// Config.
 func (c Config) manifest() []byte {
 	if c.Issuer == nil {
 		return nil
@@ -30,7 +29,7 @@ func (c Config) manifest() []byte {
 	register, _ := c.Issuer.Known()
 	register = slices.Clone(register)
 	for i := range register {
-		// Snapshots leave the boards. etcd's own hash of the password is in the file and keeps the login working.
+		// Snapshots leave the boards, so omit passwords. The database has etcd's hash, which keeps logins working.
 		register[i].Password = ""
 	}
 	m := snapshots.Manifest{Origin: c.Origin}
@@ -40,7 +39,7 @@ func (c Config) manifest() []byte {
 	return text
 }
 
-// Manifest returns the manifest of a snapshot that is taken now.
+// Manifest returns the manifest for a snapshot taken now, or nil before the first Configure.
 func (s *Service) Manifest() []byte { return s.currentConfig().manifest() }
 
 func (s *Service) currentConfig() Config {
@@ -49,7 +48,8 @@ func (s *Service) currentConfig() Config {
 	return s.config
 }
 
-// originRefusal says why a fleet makes no cluster from a snapshot, or "". file is the snapshot's path, or "FILE".
+// originRefusal returns why the fleet must not create a cluster from a snapshot, or "". file is the snapshot's path or
+// "FILE", for the suggested command.
 func originRefusal(o *control.Origin, fleet, file string, otherFleet bool) string {
 	switch {
 	case o == nil:
@@ -63,8 +63,8 @@ func originRefusal(o *control.Origin, fleet, file string, otherFleet bool) strin
 	return ""
 }
 
-// originLacks says, a sentence each, what a cluster that is made from a snapshot does not get back. now describes this
-// fleet.
+// originLacks describes, in one sentence each, the things that a cluster created from a snapshot does not get back. now
+// describes this fleet.
 func originLacks(o *control.Origin, now control.Origin) []string {
 	const rotate = "`agent rotate` and `agent rotate --finish` end all of them"
 	in := func(names []string) bool {
@@ -89,8 +89,8 @@ func originLacks(o *control.Origin, now control.Origin) []string {
 		"another fleet of this name: certificates of that secret do not work, so issue them again"}
 }
 
-// PrepareRecovery completes an order to make a cluster from a snapshot, and the answer to it, with what that would cost.
-// It returns why the snapshot cannot be used, or "".
+// PrepareRecovery checks the snapshot that a recovery order names. It completes the order o, and describes in by the
+// data that the recovery would replace or lack. It returns why the snapshot cannot be used, or "".
 func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bootstrap.Succession,
 	by *control.Heir) (refusal string) {
 	cfg := s.currentConfig()
@@ -115,7 +115,7 @@ func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bo
 	return ""
 }
 
-// Find returns a snapshot that this board keeps.
+// Find looks up a stored snapshot by name.
 func (s *Service) Find(name string) (control.Snapshot, bool) {
 	stored := s.List()
 	if i := slices.IndexFunc(stored, func(snap control.Snapshot) bool { return snap.Name == name }); i >= 0 {

@@ -38,7 +38,7 @@ func TestWhatASnapshotLacks(t *testing.T) {
 	}
 }
 
-// TestManifestHasNoPassword: snapshots leave the boards.
+// Snapshots leave the boards, so they must not carry passwords.
 func TestManifestHasNoPassword(t *testing.T) {
 	const password = "GATEWAYPASSWORD"
 	entry := applications.Entry{Serial: "4" + strings.Repeat("1", 35), Name: "web", Password: password, Revoked: true}

@@ -12,11 +12,10 @@ import (
 	"muster/agent/snapshots"
 )
 
-// serverMemory is what an etcd takes without any data, in bytes. A database of 500 MB of small keys takes a fifth of
-// its size besides.
+// serverMemory is the memory of an empty etcd, in bytes. A database of 500 MB of small keys adds a fifth of its size.
 const serverMemory = 64 << 20
 
-// checkMemory fails if this board lacks the memory for a second etcd with so many bytes of data.
+// checkMemory fails if this board lacks the memory for a second etcd with a database of size bytes.
 func checkMemory(size int64) error {
 	if free, needs := availableMemory(), serverMemory+size/4; free > 0 && free < needs {
 		return fmt.Errorf("a second etcd needs %d MB of memory, and %d MB are free", needs/1e6, free/1e6)
@@ -24,13 +23,14 @@ func checkMemory(size int64) error {
 	return nil
 }
 
-// source is the cluster, as this board reaches it.
+// source describes the cluster for the snapshot store. rate is in bytes per second; 0 is unlimited.
 func (s *Service) source(cfg Config, rate int) snapshots.Source {
-	return snapshots.Source{Endpoints: cfg.Target.Endpoints, Files: cfg.Target.Files, Cluster: cfg.Target.Cluster, Own: cfg.Member,
-		Reader: s.reader, Pace: rate, Manifest: cfg.manifest()}
+	return snapshots.Source{Endpoints: cfg.Target.Endpoints, Files: cfg.Target.Files, Cluster: cfg.Target.Cluster,
+		Own: cfg.Member, Reader: s.reader, Pace: rate, Manifest: cfg.manifest()}
 }
 
-// Restore brings keys of the cluster back to what a snapshot, or data in the archive, has.
+// Restore writes keys from a snapshot or an archive entry back into the running cluster, and calls report for each
+// difference. With how.Check it only compares.
 func (s *Service) Restore(ctx context.Context, how control.Restoring,
 	report func(control.Difference) error) (control.Restored, error) {
 	r, size := snapshots.Restoring{Order: how, Tell: report}, s.SizeOf(how.From)
@@ -46,7 +46,7 @@ func (s *Service) Restore(ctx context.Context, how control.Restoring,
 	return s.compare(ctx, r, size)
 }
 
-// compare compares old data, whose database has that size, with the cluster, and makes the changes that r orders.
+// compare compares an old database of size bytes with the cluster, and applies the changes that r asks for.
 func (s *Service) compare(ctx context.Context, r snapshots.Restoring, size int64) (control.Restored, error) {
 	s.mu.Lock()
 	cfg := s.config
@@ -71,8 +71,8 @@ func (s *Service) compare(ctx context.Context, r snapshots.Restoring, size int64
 	return done, err
 }
 
-// availableMemory is how many bytes new processes of this board can take without swapping; 0: not known. See
-// proc_meminfo(5), MemAvailable.
+// availableMemory returns how many bytes new processes can use without swapping, or 0 if that is unknown. See
+// MemAvailable in proc_meminfo(5).
 func availableMemory() int64 {
 	text, err := os.ReadFile("/proc/meminfo")
 	if err != nil {
@@ -87,7 +87,8 @@ func availableMemory() int64 {
 	return 0
 }
 
-// Salvage compares a database from outside this board with the cluster, and changes nothing.
+// Salvage compares a database from outside this board with the cluster, and calls report for each difference. It
+// changes nothing.
 func (s *Service) Salvage(ctx context.Context, outside control.Outside, packed io.Reader,
 	report func(control.Difference) error) (control.Restored, error) {
 	return s.compare(ctx, snapshots.Restoring{
@@ -100,7 +101,7 @@ func (s *Service) Unpacked(ctx context.Context, name string, use func(file strin
 	return s.store.Unpacked(ctx, name, use)
 }
 
-// UnpackedFile is the same for a snapshot file outside the store.
+// UnpackedFile is like Unpacked for a snapshot file outside the store.
 func (s *Service) UnpackedFile(ctx context.Context, path string, use func(file string) error) error {
 	return s.store.UnpackedFile(ctx, path, use)
 }

@@ -19,41 +19,42 @@ import (
 	"muster/internal/quote"
 )
 
-// rereadAfter is when a restore file is read again if the failure was not its content's fault, such as a full disk.
+// rereadAfter is the delay before a restore file is read again after a failure that its content did not cause, such as
+// a full disk.
 const rereadAfter = 5 * time.Second
 
-// RestoreFile follows the snapshot file beside the profile. Reading a large one takes minutes, so run does that beside
-// the loop.
+// RestoreFile watches the snapshot file beside the profile, from which a new cluster can be created. Reading a large
+// file takes minutes, so Run does that in the background.
 type RestoreFile struct {
 	dir       *statedir.Dir
 	configDir string
 	changed   wake.Signal
 
 	mu    sync.Mutex
-	info  fs.FileInfo // of the file that facts is about; nil if it cannot be had
+	info  fs.FileInfo // of the file that facts describes; nil if os.Stat failed
 	facts bootstrap.RestoreFile
-	known control.Snapshot // zero until the file was found usable
+	known control.Snapshot // zero until the file has proved usable
 
-	// The loop's alone:
-	lacks   []string // what the cluster that this agent made from the file lacks
-	checked string   // the cluster for which loaded was looked up
-	loaded  bool
+	// Owned by the loop:
+	lacks   []string // from originLacks, after this agent created a cluster from the file
+	checked string   // the cluster for which loaded is cached
+	loaded  bool     // the result of loadedBefore
 }
 
-// NewRestoreFile watches the directory of the profile.
+// NewRestoreFile returns a watcher for configDir, the directory of the profile.
 func NewRestoreFile(dir *statedir.Dir, configDir string) *RestoreFile {
 	return &RestoreFile{dir: dir, configDir: configDir, changed: wake.New()}
 }
 
-// Facts returns what is known of the file, and has it read if it is new or has changed. cluster is this
-// board's; restoring is true while this board makes a cluster from the file.
+// Facts returns the known facts about the file, and wakes Run if the file is new or has changed. cluster is the ID of
+// this board's cluster; restoring is true while this board creates a cluster from the file.
 func (r *RestoreFile) Facts(s bootstrap.State, cluster string, restoring bool) bootstrap.RestoreFile {
 	path := ""
 	if p := s.Plan; p == nil || restoring ||
 		len(p.Former) == 0 && p.Adopted == "" && !r.loadedBefore(cluster) {
 		path = placing.RestoreFile(r.configDir)
 	}
-	info, _ := os.Stat(path) // run reports the error
+	info, _ := os.Stat(path) // Run reports the error
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if path != r.facts.Path || !sameVersion(info, r.info) {
@@ -73,8 +74,8 @@ func sameVersion(a, b fs.FileInfo) bool {
 	return os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime())
 }
 
-// loadedBefore reports whether an earlier version has dealt with the file for the present cluster. Those wrote the
-// file's keys into the running cluster, and noted that in loaded.json.
+// loadedBefore reports whether an earlier version of the agent has loaded the file into this cluster. Those versions
+// wrote the file's keys into the running cluster and recorded that in loaded.json.
 func (r *RestoreFile) loadedBefore(cluster string) bool {
 	if cluster != r.checked {
 		var note struct {
@@ -87,7 +88,7 @@ func (r *RestoreFile) loadedBefore(cluster string) bool {
 	return r.loaded
 }
 
-// Run reads the file whenever look has found a new one, until ctx ends. fleet is the profile's cluster name.
+// Run reads the file whenever Facts has found a change, until ctx ends. fleet is the profile's cluster name.
 func (r *RestoreFile) Run(ctx context.Context, backups *Service, fleet string) {
 	var again <-chan time.Time
 	for {
@@ -115,7 +116,7 @@ func (r *RestoreFile) Run(ctx context.Context, backups *Service, fleet string) {
 	}
 }
 
-// take keeps the result of reading the file. The caller holds mu.
+// setResult stores the result of reading the file. The caller holds mu.
 func (r *RestoreFile) setResult(known control.Snapshot, err error, fleet string) {
 	f := &r.facts
 	switch {
@@ -133,19 +134,20 @@ func (r *RestoreFile) setResult(known control.Snapshot, err error, fleet string)
 	r.known, f.Revision, f.Cluster = known, known.Revision, SnapshotCluster(known.Origin)
 }
 
-// Snapshot returns what was read in the file; zero unless it is usable.
+// Snapshot describes the file's content. It returns the zero value unless the file is usable.
 func (r *RestoreFile) Snapshot() control.Snapshot {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.known
 }
 
-// Restored notes that a cluster was made from the file. of is the file's origin, now the fleet's.
+// Restored records that a cluster was created from the file. of is the file's origin, and now is the fleet's.
 func (r *RestoreFile) Restored(of *control.Origin, now control.Origin) {
 	r.lacks = originLacks(of, now)
 }
 
-// Warnings tell of a file that was not restored, and of what a restored one lacked. Removing the file ends them.
+// Warnings warns of a file that was not restored, and of anything that a restored file lacked. Removing the file clears
+// the warnings.
 func (r *RestoreFile) Warnings(s bootstrap.State, cluster string) (all []bootstrap.Warning) {
 	if len(r.lacks) > 0 && placing.RestoreFile(r.configDir) == "" {
 		r.lacks = nil

@@ -11,8 +11,8 @@ import (
 	"muster/bootstrap/founding"
 )
 
-// TestRestoreFileCounts: the file matters until the fleet has a cluster that was restored, recovered, adopted, or
-// filled from it by an earlier version.
+// The file matters until the fleet has a cluster that was restored, recovered, adopted, or loaded from the file by an
+// earlier version.
 func TestRestoreFileCounts(t *testing.T) {
 	adopted := founding.Adoption("lab", 0xfeed)
 	founded := founding.Plan{Cluster: "lab", Generation: 1, Token: "t", Founders: []founding.Founder{{Board: "a"}}}
@@ -20,7 +20,7 @@ func TestRestoreFileCounts(t *testing.T) {
 	restored.Former = []string{"feed"}
 	for name, c := range map[string]struct {
 		plan   *founding.Plan
-		loaded string // "done" in the loaded.json of fa232c7; "": no such file
+		loaded string // "done" in an earlier version's loaded.json; "": no such file
 		counts bool
 	}{
 		"before founding":       {nil, "", true},
@@ -43,7 +43,7 @@ func TestRestoreFileCounts(t *testing.T) {
 	}
 }
 
-// TestRestoreFileBesideAJoinOnlyProfile: such a board founds nothing, so it must say why the file has no effect.
+// A join-only board never founds a cluster, so it must explain why the file has no effect.
 func TestRestoreFileBesideAJoinOnlyProfile(t *testing.T) {
 	var s bootstrap.State
 	s.RestoreFile = bootstrap.RestoreFile{Path: "/etc/muster/restore.db", Revision: 7}

@@ -13,21 +13,21 @@ import (
 )
 
 const (
-	// firstSnapshot is how long after its start an agent takes the first snapshot, unless it keeps a young one.
+	// firstSnapshotDelay is the time from the agent's start to its first snapshot, unless a recent one is stored.
 	firstSnapshotDelay = 10 * time.Minute
-	// recheckInterval is the longest time after which a board that keeps snapshots looks again whether one is due,
-	// dutyLook the time after which any other looks whether it is to keep some now.
+	// recheckInterval is the longest that a keeper waits before it checks again whether a snapshot is due.
 	recheckInterval = 10 * time.Minute
-	idleInterval    = 10 * time.Second
-	// copyRate is how fast data is copied, in bytes a second, so that the cluster's clients do not notice.
+	// idleInterval is how often any other board checks whether it has become a keeper.
+	idleInterval = 10 * time.Second
+	// copyRate limits scheduled snapshots, in bytes per second, so that the cluster's clients do not notice them.
 	copyRate = 8 << 20
 )
 
 // Run takes snapshots when they are due, until ctx ends.
 func (s *Service) Run(ctx context.Context) {
 	if err := s.store.Tidy(ctx); err != nil {
-		s.log.Warn().Err(err).Msg("what is left of an interrupted snapshot could not be removed; the next one tries " +
-			"again")
+		s.log.Warn().Err(err).Msg("the files of an interrupted snapshot could not be removed; the next snapshot " +
+			"tries again")
 	}
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -41,7 +41,7 @@ func (s *Service) Run(ctx context.Context) {
 	}
 }
 
-// takeIfDue takes a snapshot if one is due, and returns when to look again.
+// takeIfDue takes a snapshot if one is due, and returns the time until the next check.
 func (s *Service) takeIfDue(ctx context.Context) time.Duration {
 	s.mu.Lock()
 	cfg, taken := s.config, s.taken
@@ -50,10 +50,11 @@ func (s *Service) takeIfDue(ctx context.Context) time.Duration {
 	}
 	s.mu.Unlock()
 	if cfg.Slot < 0 && cfg.To != "" && (s.copied() || s.store.Medium(cfg.To) == nil) {
-		cfg.Slot = cfg.Keepers // where the medium is, it is used; where it was, its owner must hear that it is gone
+		// A board with the backup medium takes snapshots too. So does one that had it, to warn that it is gone.
+		cfg.Slot = cfg.Keepers
 	}
 	if cfg.Slot < 0 {
-		s.setWarning("") // it is another board's matter now
+		s.setWarning("") // other boards take the snapshots now
 	}
 	if cfg.Every == 0 || cfg.Slot < 0 || len(cfg.Target.Endpoints) == 0 {
 		return idleInterval
@@ -69,15 +70,15 @@ func (s *Service) takeIfDue(ctx context.Context) time.Duration {
 	s.noteResult(snap, err)
 	if err == nil && snapshots.ForLong(snap) {
 		if _, err := s.Rehearse(ctx, snap.Name); err != nil {
-			s.log.Warn().Err(err).Str("snapshot", snap.Name).Msg("could not prove that this snapshot can be restored; " +
-				"try it with `agent snapshot rehearse`")
+			s.log.Warn().Err(err).Str("snapshot", snap.Name).
+				Msg("could not prove that this snapshot can be restored; try it with `agent snapshot rehearse`")
 		}
 	}
 	return min(cfg.Every, recheckInterval)
 }
 
-// dueIn returns how long to wait until the next snapshot. The board's clock may be wrong, so after a restart the age of
-// the last one counts only if it is between 0 and d.every.
+// dueIn returns the time until the next snapshot. The board's clock may be wrong, so after a restart the age of the
+// last snapshot counts only if it is between 0 and cfg.Every.
 func dueIn(cfg Config, last control.Snapshot, started, taken, now time.Time) time.Duration {
 	if !taken.IsZero() {
 		return cfg.Every - now.Sub(taken)
@@ -85,14 +86,16 @@ func dueIn(cfg Config, last control.Snapshot, started, taken, now time.Time) tim
 	if age := now.Round(0).Sub(last.Taken); age >= 0 && age < cfg.Every {
 		return cfg.Every - age
 	}
-	// Keepers start at different times, so that the newest snapshot in the fleet is younger than one interval.
-	return min(firstSnapshotDelay, cfg.Every) + cfg.Every*time.Duration(cfg.Slot)/time.Duration(cfg.Keepers) - now.Sub(started)
+	// Stagger the keepers, so that the fleet's newest snapshot is younger than one interval.
+	return min(firstSnapshotDelay, cfg.Every) + cfg.Every*time.Duration(cfg.Slot)/time.Duration(cfg.Keepers) -
+		now.Sub(started)
 }
 
-// errCopyFailed comes with a snapshot that was taken.
+// errCopyFailed is returned together with a valid snapshot.
 var errCopyFailed = errors.New("the snapshot was taken, and its copy on another medium failed")
 
-// Take takes a snapshot now.
+// Take takes a snapshot now and copies it to the backup medium, if there is one. rate is in bytes per second; 0 is
+// unlimited.
 func (s *Service) Take(ctx context.Context, rate int) (control.Snapshot, error) {
 	s.mu.Lock()
 	cfg := s.config
@@ -100,7 +103,7 @@ func (s *Service) Take(ctx context.Context, rate int) (control.Snapshot, error) 
 	if len(cfg.Target.Endpoints) == 0 {
 		return control.Snapshot{}, errors.New("no member of the cluster answers")
 	}
-	// A member or a disk that hangs must not keep the next one from being taken.
+	// A hanging member or disk must not block later snapshots.
 	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
 	defer cancel()
 	snap, err := s.store.Take(ctx, s.source(cfg, rate))
@@ -112,15 +115,14 @@ func (s *Service) Take(ctx context.Context, rate int) (control.Snapshot, error) 
 		s.mu.Lock()
 		s.taken, s.takenOf = time.Now(), snap.Cluster
 		s.mu.Unlock()
-		s.log.Info().Str("snapshot", snap.Name).Str("from", snap.From).Int64("bytes", snap.Packed).Bool("verified",
-			snap.Verified()).
-			Msg("a snapshot of the cluster's data was taken")
+		s.log.Info().Str("snapshot", snap.Name).Str("from", snap.From).Int64("bytes", snap.Packed).
+			Bool("verified", snap.Verified()).Msg("a snapshot of the cluster's data was taken")
 	}
 	return snap, err
 }
 
-// copy copies a snapshot to the medium that the profile names. The profile is the same on boards that have no such
-// medium: nothing is wrong there, unless there was one before.
+// copy copies a snapshot to the medium in backup.to. All boards share the profile, so a missing medium is an error only
+// on a board that has had it before.
 func (s *Service) copy(ctx context.Context, cfg Config, snap control.Snapshot) (path string, err error) {
 	if cfg.To == "" {
 		return "", nil
@@ -134,7 +136,7 @@ func (s *Service) copy(ctx context.Context, cfg Config, snap control.Snapshot) (
 	return "", fmt.Errorf("%w: snapshot %s: %w", errCopyFailed, snap.Name, err)
 }
 
-// Rehearse proves that a snapshot can be restored.
+// Rehearse proves that a snapshot can be restored, by starting a temporary server from it.
 func (s *Service) Rehearse(ctx context.Context, name string) (control.Snapshot, error) {
 	s.mu.Lock()
 	cfg := s.config
@@ -146,7 +148,8 @@ func (s *Service) Rehearse(ctx context.Context, name string) (control.Snapshot, 
 	return s.store.Rehearse(ctx, name, s.reader, cfg.Server)
 }
 
-// noteResult keeps what is wrong with the snapshots that this board takes by itself. Who orders one reads it there and then.
+// noteResult sets or clears the warning after a scheduled snapshot. A requested snapshot needs no warning, because its
+// caller gets the result.
 func (s *Service) noteResult(snap control.Snapshot, err error) {
 	warning := ""
 	switch {

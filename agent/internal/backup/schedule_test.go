@@ -15,13 +15,13 @@ func TestSnapshotIsDue(t *testing.T) {
 	for name, c := range map[string]struct {
 		slot          int
 		every         time.Duration
-		last          time.Duration // age of the last one by the clock; 0: there is none
-		started, took time.Duration // ago; took 0: this agent has taken none
+		last          time.Duration // age of the last snapshot by the wall clock; 0: there is none
+		started, took time.Duration // how long ago; took 0: this agent has taken none
 		want          time.Duration
 	}{
 		"the first keeper of a new fleet":      {0, 6 * hour, 0, minute, 0, 9 * minute},
-		"the second one is half a turn later":  {1, 6 * hour, 0, minute, 0, 3*hour + 9*minute},
-		"a short turn":                         {0, 30 * time.Second, 0, 10 * time.Second, 0, 20 * time.Second},
+		"the second is half an interval later": {1, 6 * hour, 0, minute, 0, 3*hour + 9*minute},
+		"a short interval":                     {0, 30 * time.Second, 0, 10 * time.Second, 0, 20 * time.Second},
 		"this agent took one":                  {1, 6 * hour, 2 * hour, 9 * hour, 2 * hour, 4 * hour},
 		"and the clock was set since":          {0, 6 * hour, -50 * 365 * 24 * hour, 9 * hour, 2 * hour, 4 * hour},
 		"the agent before took one":            {0, 6 * hour, 2 * hour, minute, 0, 4 * hour},

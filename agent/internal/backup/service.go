@@ -1,3 +1,10 @@
+// Package backup schedules a board's snapshots and restores data from them. [Service] takes snapshots periodically, on
+// request and before an etcd upgrade, and writes old keys back into the cluster. [RestoreFile] watches for a snapshot
+// beside the profile. Package snapshots stores, verifies and prunes the files; package bootstrap chooses the keepers,
+// the boards that take periodic snapshots.
+//
+// Each Run method needs a goroutine of its own. Service is safe for concurrent use. Only the agent's loop may call
+// Facts, Restored and Warnings of RestoreFile.
 package backup
 
 import (
@@ -18,25 +25,25 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// takeTimeout bounds one snapshot, with all that is asked for it.
+// takeTimeout bounds one snapshot or restore, including all of its requests.
 const takeTimeout = 2 * time.Hour
 
-// Config is what the loop tells the keeper.
+// Config holds the settings and cluster facts that the loop passes to [Service.Configure].
 type Config struct {
-	Slot    int           // among the boards that keep snapshots; -1: this one does not
-	Every   time.Duration // backup.every; 0: no snapshot is taken without an order
+	Slot    int           // this board's index among the keepers; -1 if it is not one
+	Every   time.Duration // backup.every; 0 disables scheduled snapshots
 	Keepers int           // backup.keepers
 	To      string        // backup.to
-	Name    string        // of this board's directory there
+	Name    string        // this board's subdirectory of To
 	Target  monitor.Target
-	Member  string      // the ID of this board's member; "" none
-	Server  etcd.Config // certificates and memory of a server on this board
-	// What a snapshot's manifest is made of.
+	Member  string      // the ID of this board's member, or ""
+	Server  etcd.Config // certificates and memory limits for a temporary server
+	// The sources of a snapshot's manifest:
 	Origin control.Origin
 	Issuer *applications.Issuer
 }
 
-// Service keeps snapshots beside the loop.
+// Service takes, lists and restores the snapshots of this board.
 type Service struct {
 	store  *snapshots.Store
 	dir    *statedir.Dir
@@ -47,11 +54,11 @@ type Service struct {
 
 	mu              sync.Mutex
 	config          Config
-	taken           time.Time          // when this agent took the last one
-	takenOf         string             // of which cluster that was
-	upgradeAttempts int                // to keep one before an upgrade of etcd; upgradeTries once that is done
+	taken           time.Time          // when this agent took its last snapshot
+	takenOf         string             // the cluster of that snapshot
+	upgradeAttempts int                // see BeforeUpgrade; set to maxUpgradeAttempts on success
 	stored          []control.Snapshot // newest first
-	warning         string             // why the last one could not be taken, or what it showed; "" nothing
+	warning         string             // the problem with the last scheduled snapshot, or ""
 }
 
 // New opens the snapshot store of a state directory. reader reads stopped databases.
@@ -62,13 +69,14 @@ func New(dir *statedir.Dir, reader etcd.Apart, log zerolog.Logger) *Service {
 	return s
 }
 
+// Configure replaces the configuration. It applies from the next operation on.
 func (s *Service) Configure(cfg Config) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.config = cfg
 }
 
-// reload reads what is kept.
+// reload refreshes the cached list from the store. On an error the old list stays.
 func (s *Service) reload() {
 	list, err := s.store.List()
 	s.mu.Lock()
@@ -78,14 +86,14 @@ func (s *Service) reload() {
 	}
 }
 
-// List returns what is kept, newest first.
+// List returns the stored snapshots, newest first. Callers must not change the slice.
 func (s *Service) List() []control.Snapshot {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.stored
 }
 
-// lastOf is the newest snapshot of a cluster; the zero value if there is none.
+// lastOf returns the newest snapshot of a cluster, or the zero value.
 func (s *Service) lastOf(cluster string) control.Snapshot {
 	for _, snap := range s.List() {
 		if snap.Cluster == cluster {
@@ -95,7 +103,7 @@ func (s *Service) lastOf(cluster string) control.Snapshot {
 	return control.Snapshot{}
 }
 
-// Newest is the revision of the newest verified snapshot of a cluster; 0: there is none.
+// Newest returns the revision of a cluster's newest verified snapshot, or 0 if there is none.
 func (s *Service) Newest(cluster string) int64 {
 	for _, snap := range s.List() {
 		if snap.Cluster == cluster && snap.Verified() {
@@ -105,7 +113,7 @@ func (s *Service) Newest(cluster string) int64 {
 	return 0
 }
 
-// SizeOf is the size of a snapshot's database in bytes; 0: not known.
+// SizeOf returns the size of a snapshot's database in bytes, or 0 if it is unknown.
 func (s *Service) SizeOf(name string) int64 {
 	for _, snap := range s.List() {
 		if snap.Name == name {
@@ -115,7 +123,7 @@ func (s *Service) SizeOf(name string) int64 {
 	return 0
 }
 
-// copied reports whether this board has ever had the medium.
+// copied reports whether any stored snapshot was copied to the backup medium.
 func (s *Service) copied() bool {
 	return slices.ContainsFunc(s.List(), func(snap control.Snapshot) bool { return snap.Copied != "" })
 }
@@ -130,7 +138,7 @@ func (s *Service) Inventory() []bootstrap.KeptSnapshot {
 	return all
 }
 
-// revision asks a quorum; 0: not known.
+// revision reads the cluster's revision from a quorum. It returns 0 on failure.
 func (s *Service) revision(ctx context.Context, t monitor.Target) int64 {
 	c, err := etcd.Dial(t.Client())
 	if err != nil {
@@ -144,7 +152,7 @@ func (s *Service) revision(ctx context.Context, t monitor.Target) int64 {
 	return r
 }
 
-// setWarning keeps a trouble, or that there is none any more. Only news is logged.
+// setWarning sets the warning, or clears it with "". It logs a warning only when the text changes.
 func (s *Service) setWarning(warning string) {
 	s.mu.Lock()
 	changed := warning != "" && warning != s.warning
@@ -155,7 +163,7 @@ func (s *Service) setWarning(warning string) {
 	}
 }
 
-// Warning is what the owner should know of the snapshots; "" nothing.
+// Warning returns the problem with the last scheduled snapshot, or "".
 func (s *Service) Warning() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

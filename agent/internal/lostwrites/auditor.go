@@ -1,3 +1,9 @@
+// Package lostwrites finds writes that exist only in a board's archived data, as after a fork or a recovery, and
+// records them for the whole fleet. [Auditor] compares archive entries with the running cluster; [Ledger] stores its
+// reports. Package bootstrap decides which entries are suspect, and the agent's loop exchanges ledgers between boards.
+//
+// [Auditor.Run] needs a goroutine of its own, and only the loop may call [Auditor.Check]. After [Ledger.Open], all
+// other methods are safe for concurrent use.
 package lostwrites
 
 import (
@@ -12,34 +18,34 @@ import (
 	"muster/bootstrap"
 )
 
-// auditEvery is how often the archive is checked again while it holds lost writes: a comparison may have failed, and
-// the owner may have removed the entry.
+// auditEvery is how often the archive is audited again while it holds lost writes: a comparison may have failed, or the
+// owner may have removed the entry.
 const auditEvery = time.Minute
 
-// Auditor compares archived data with the running cluster beside the loop, and reports lost writes in the ledger.
+// Auditor compares archived data with the running cluster in the background, and reports lost writes in the ledger.
 type Auditor struct {
 	backups *backup.Service
 	ledger  *Ledger
 	states  chan bootstrap.State
 
-	// The loop's:
+	// Owned by the loop:
 	last   auditKey
 	lastAt time.Time
 }
 
-// NewAuditor returns an auditor that compares through k and reports to l.
+// NewAuditor returns an auditor that compares through backups and reports to ledger.
 func NewAuditor(backups *backup.Service, ledger *Ledger) *Auditor {
 	return &Auditor{backups: backups, ledger: ledger, states: make(chan bootstrap.State, 1)}
 }
 
-// auditKey holds all that can make another archive entry suspect.
+// auditKey holds every fact whose change can make another archive entry suspect.
 type auditKey struct {
 	life, cluster string
 	era           uint64
 	branches      int
 }
 
-// Check starts an audit if one is due.
+// Check queues an audit if one is due. It does not block.
 func (a *Auditor) Check(s bootstrap.State) {
 	h := bootstrap.Held(s)
 	if !h.Known() {
@@ -53,10 +59,11 @@ func (a *Auditor) Check(s bootstrap.State) {
 	select {
 	case a.states <- s:
 		a.last, a.lastAt = key, s.Now
-	default: // an audit is waiting already
+	default: // an audit is already queued
 	}
 }
 
+// Run performs queued audits until ctx ends.
 func (a *Auditor) Run(ctx context.Context) {
 	for {
 		select {
@@ -64,7 +71,8 @@ func (a *Auditor) Run(ctx context.Context) {
 			return
 		case s := <-a.states:
 			if err := a.audit(ctx, s); err != nil && ctx.Err() == nil {
-				a.ledger.log.Warn().Err(err).Msg("archived data could not be compared with the cluster; it will be retried")
+				a.ledger.log.Warn().Err(err).
+					Msg("archived data could not be compared with the cluster; it will be retried")
 			}
 		}
 	}
@@ -89,7 +97,7 @@ func (a *Auditor) audit(ctx context.Context, s bootstrap.State) error {
 		}
 		w.Board, w.Name, w.Archive, w.Suspicion = s.Self.ID, bootstrap.BoardNames(s)[s.Self.ID], e.Name, suspicion
 		if !reported && suspicion.Forked {
-			a.report(w) // the comparison may take minutes on a slow card
+			a.report(w) // report first: the comparison may take minutes on a slow card
 		}
 		if failed := a.compare(ctx, w); failed != nil && ctx.Err() == nil {
 			a.report(w)
@@ -116,7 +124,7 @@ func (a *Auditor) compare(ctx context.Context, w bootstrap.LostWrites) error {
 	return err
 }
 
-// Restored counts again after keys were written back from an archive entry of this board.
+// Restored recounts the lost keys after a restore from an archive entry of this board.
 func (a *Auditor) Restored(ctx context.Context, board, archive string) {
 	if w, reported := a.ledger.Read().Report(board, archive); reported && !w.Settled {
 		if err := a.compare(ctx, w); err != nil {

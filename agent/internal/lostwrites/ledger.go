@@ -14,14 +14,16 @@ import (
 type Ledger struct {
 	dir     *statedir.Dir
 	log     zerolog.Logger
-	Changed wake.Signal // wakes the loop
+	Changed wake.Signal // fires when the content has changed
 
 	mu      sync.Mutex
 	known   bootstrap.Ledger
-	unsaved bool
-	unsent  bool // this board has added something, and has not told the others
+	unsaved bool // the last write of ledger.json failed
+	unsent  bool // Add has changed the ledger since the last Outgoing
 }
 
+// Open loads ledger.json, and must be called first. An unreadable file is only logged, because other boards have
+// copies.
 func (l *Ledger) Open(dir *statedir.Dir, log zerolog.Logger) {
 	known, err := dir.Ledger()
 	if err != nil {
@@ -30,6 +32,7 @@ func (l *Ledger) Open(dir *statedir.Dir, log zerolog.Logger) {
 	l.dir, l.log, l.known, l.Changed = dir, log, known, wake.New()
 }
 
+// Read returns the current content.
 func (l *Ledger) Read() bootstrap.Ledger {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -39,7 +42,7 @@ func (l *Ledger) Read() bootstrap.Ledger {
 // Merge merges the ledger of another board.
 func (l *Ledger) Merge(o bootstrap.Ledger) { l.merge(o, false) }
 
-// Add merges what this board has found out itself.
+// Add merges this board's own findings, and marks them for sending.
 func (l *Ledger) Add(o bootstrap.Ledger) { l.merge(o, true) }
 
 func (l *Ledger) merge(o bootstrap.Ledger, own bool) {

@@ -1,3 +1,9 @@
+// Package monitor polls the cluster in the background, so that the agent's loop never waits for the network. [Cluster]
+// reads the member list and the local member's status; [Ports] probes the etcd ports of other boards. The loop chooses
+// the targets, and package bootstrap interprets the results.
+//
+// Each Run method needs a goroutine of its own. Only the loop may call [Cluster.SeatOffered]; the other methods are
+// safe for concurrent use.
 package monitor
 
 import (
@@ -12,66 +18,64 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// How often the cluster is read: quickly until it has answered once, then
-// slowly; a standby asks a member over the network and asks seldom. The list takes
-// a round of messages between all voters: one whose member tells nothing new reads
-// it half as often as it asks that member.
+// Polling intervals. A read of the member list costs a round of messages between all voters, so a voter whose status is
+// unchanged reads the list half as often as its status.
 const (
-	pollRetry   = 150 * time.Millisecond
-	pollMember  = 2 * time.Second
-	pollList    = 2 * pollMember
-	pollStandby = 5 * time.Second
+	pollRetry   = 150 * time.Millisecond // until the member list has been read
+	pollMember  = 2 * time.Second        // status of the local member
+	pollList    = 2 * pollMember         // member list, while the local status is unchanged
+	pollStandby = 5 * time.Second        // without a local member, each poll crosses the network
 )
 
-// Reading is what one round found. Zero times mean that the read failed.
+// Reading is the result of polling. A zero time means that the corresponding read has not succeeded.
 type Reading struct {
-	ListAt    time.Time
+	ListAt    time.Time // when the member list was requested
 	ClusterID string
 	Members   []etcd.Member
 	Keys      bootstrap.Keys
-	Fenced    bool // writes were refused before keys was read
-	LocalAt   time.Time
+	Fenced    bool      // the write fence was up before Keys was read
+	LocalAt   time.Time // when the local member's status was requested
 	Local     etcd.Status
 }
 
-// NoSpace reports whether this board's member tells of an alarm for lack of space: it may
-// be the fence.
+// NoSpace reports whether the local member shows a NOSPACE alarm, which may be the write fence.
 func (r Reading) NoSpace() bool {
 	return slices.ContainsFunc(r.Local.Errors, func(e string) bool { return strings.Contains(e, "NOSPACE") })
 }
 
-// Cluster reads the member list and this board's own member, beside the loop and
-// bounded, again and again. It keeps the last good list: its age is a fact.
+// Cluster polls the member list and the local member's status, with a timeout on each request. After a failed read it
+// retains the last good list, whose age the decision takes into account.
 type Cluster struct {
 	mu     sync.Mutex
 	target Target
-	dialed Target // what the connections are for; zero: there are none
+	dialed Target // the target of the open connections; zero if there are none
 	last   Reading
-	abort  context.CancelFunc // ends the round under way
+	abort  context.CancelFunc // cancels the poll in progress
 
-	Refresh wake.Signal // the target changed
-	Changed wake.Signal // something was read that differs
-	offered string      // the seat that a steward's badge shows for this board; the loop's
+	Refresh wake.Signal // send to have the member list read at once
+	Changed wake.Signal // fires when the reading has changed
+	offered string      // the last argument of SeatOffered; owned by the loop
 
-	// Owned by run:
+	// Owned by Run:
 	client  *etcd.Client
-	since   time.Time // when it was made
-	board   string    // the ID of this one
-	attempt int
+	since   time.Time // when client was dialed
+	board   string    // this board's ID
+	attempt int       // counts failovers to other members; see Target.subset
 }
 
+// NewCluster returns a monitor without a target. board is this board's ID.
 func NewCluster(board string) *Cluster {
 	return &Cluster{board: board, Refresh: wake.New(), Changed: wake.New()}
 }
 
-// SetTarget sets what is read.
+// SetTarget sets the members to poll and the facts to read.
 func (c *Cluster) SetTarget(t Target) {
 	c.mu.Lock()
-	// Members that are new, or not asked anyway, are no reason to begin again.
+	// A change among members that are not connected needs no new poll.
 	same := c.target.Equal(t) || c.dialed.within(t)
 	c.target = t
 	if !same && c.abort != nil {
-		// It may ask over a connection from an address that is gone.
+		// The poll may be using a connection from an address that is gone.
 		c.abort()
 	}
 	c.mu.Unlock()
@@ -80,24 +84,26 @@ func (c *Cluster) SetTarget(t Target) {
 	}
 }
 
+// Target returns the current target.
 func (c *Cluster) Target() Target {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.target
 }
 
+// Read returns the latest reading.
 func (c *Cluster) Read() Reading {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.last
 }
 
-// Run reads until ctx ends.
+// Run polls until ctx ends.
 func (c *Cluster) Run(ctx context.Context) {
 	defer c.disconnect()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	force := true // the list is to be read whatever this board's member says
+	force := true // read the list even if the local status is unchanged
 	for {
 		select {
 		case <-ctx.Done():
@@ -132,7 +138,7 @@ func (c *Cluster) Run(ctx context.Context) {
 	}
 }
 
-// connect makes sure that there are connections to members of a target.
+// connect ensures that the client is connected to members of t, and reports success.
 func (c *Cluster) connect(t Target) bool {
 	if c.client != nil && c.dialed.within(t) {
 		return true
@@ -159,20 +165,20 @@ func (c *Cluster) disconnect() {
 	c.client, c.dialed = nil, Target{}
 }
 
-// poll asks this board's member, and the cluster unless it may rest: then it is
-// quiet.
+// poll reads the local member's status and the member list. Unless force is set, it skips the list while the last one
+// is recent and the local status is unchanged.
 func (c *Cluster) poll(ctx context.Context, t Target, force bool) (r Reading, skipped bool) {
 	if !c.connect(t) {
 		return Reading{}, false
 	}
 	before := c.Read()
-	// The age of an answer counts from before the question.
+	// Take the time before the request, so that an answer never seems newer than it is.
 	asked := time.Now()
 	if t.Local != "" {
 		if s, err := c.client.Status(ctx, t.Local); err == nil {
 			r.LocalAt, r.Local = asked, s
 		}
-		// At once: without a quorum the list takes its whole time to fail.
+		// Publish now: without a quorum, reading the list blocks until its timeout.
 		c.publish(r)
 	}
 	asked = time.Now()
@@ -182,7 +188,7 @@ func (c *Cluster) poll(ctx context.Context, t Target, force bool) (r Reading, sk
 	list, err := c.client.Members(ctx)
 	if err != nil || list.ClusterID != t.Cluster {
 		if time.Since(c.since) > pollMember {
-			c.disconnect() // others may answer
+			c.disconnect() // fail over to other members
 			c.attempt++
 		}
 		return r, false
@@ -194,8 +200,7 @@ func (c *Cluster) poll(ctx context.Context, t Target, force bool) (r Reading, sk
 	return r, false
 }
 
-// sameVoter reports whether this board's member answers as before: it votes, follows the
-// same leader or leads, and has nothing to complain of.
+// sameVoter reports whether both readings show the same voter, with the same leader and term and without errors.
 func sameVoter(before, r Reading) bool {
 	was, is := before.Local, r.Local
 	return !before.LocalAt.IsZero() && !r.LocalAt.IsZero() && !is.Learner && is.Leader != "" && len(is.Errors) == 0 &&
@@ -203,9 +208,9 @@ func sameVoter(before, r Reading) bool {
 		len(was.Errors) == 0
 }
 
-// readKeys tells whether any key was ever written: the revision of a store that
-// nobody wrote to is 1 (etcd v3.7.3 server/storage/mvcc/kvstore.go). The fence is
-// read first, so that a later write cannot have come between.
+// readKeys finds out whether any key was ever written: an unwritten store has revision 1 (etcd v3.7.3
+// server/storage/mvcc/kvstore.go). It reads the fence first, so that no write can follow the revision of a fenced
+// cluster.
 func readKeys(ctx context.Context, c *etcd.Client, fence bool) (fenced bool, keys bootstrap.Keys) {
 	if fence {
 		var err error
@@ -223,24 +228,24 @@ func readKeys(ctx context.Context, c *etcd.Client, fence bool) (fenced bool, key
 	return fenced, bootstrap.KeysSome
 }
 
-// Record publishes a list that was read elsewhere.
+// Record publishes a member list that the caller read at the given time, unless a newer one is known.
 func (c *Cluster) Record(list etcd.MemberList, at time.Time) {
 	r := c.Read()
 	if !at.After(r.ListAt) {
 		return
 	}
 	r.ListAt, r.ClusterID, r.Members = at, list.ClusterID, list.Members
-	// Those are of an earlier question.
+	// These were read with the older list.
 	r.Keys, r.Fenced = bootstrap.KeysUnknown, false
 	c.publish(r)
 }
 
-// publish keeps the last good list and wakes the loop if something is new.
+// publish stores a reading, retaining the newest member list, and signals Changed if the reading differs.
 func (c *Cluster) publish(r Reading) {
 	c.mu.Lock()
 	old := c.last
 	if r.ListAt.Before(old.ListAt) {
-		// Not read, or asked before one that was read elsewhere.
+		// The list was not read, or Record has stored a newer one.
 		r.ListAt, r.ClusterID, r.Members, r.Keys, r.Fenced = old.ListAt, old.ClusterID, old.Members, old.Keys,
 			old.Fenced
 	}
@@ -255,13 +260,15 @@ func (c *Cluster) publish(r Reading) {
 	}
 }
 
+// SameMembers reports whether two member lists are equal, including their order and URLs.
 func SameMembers(a, b []etcd.Member) bool {
 	return slices.EqualFunc(a, b, func(x, y etcd.Member) bool {
 		return x.Member == y.Member && slices.Equal(x.PeerURLs, y.PeerURLs) && slices.Equal(x.ClientURLs, y.ClientURLs)
 	})
 }
 
-// SeatOffered has the list read at once when a new seat is offered to this board: a standby reads it seldom otherwise.
+// SeatOffered triggers a read of the member list when the leader's agent offers this board a new seat, because a
+// standby polls seldom. seat is the offered member's ID, or "".
 func (c *Cluster) SeatOffered(seat string) {
 	if seat != c.offered && seat != "" {
 		c.Refresh.Send()

@@ -9,7 +9,7 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// TestSameVoter: only a member at which nothing has happened lets the list rest.
+// The member list may be skipped only while the local status is unchanged.
 func TestSameVoter(t *testing.T) {
 	healthy := func() Reading {
 		return Reading{LocalAt: time.Now(), Local: etcd.Status{MemberID: "m1", Leader: "m2", Term: 3}}
@@ -40,21 +40,21 @@ func TestSameVoter(t *testing.T) {
 	}
 }
 
-// TestWatchAsksFew: what changes among members that a board does not ask costs it nothing.
+// A change among members that a board is not connected to must not make it reconnect.
 func TestSubsetLimitsConnections(t *testing.T) {
 	all := Target{Cluster: "c", Endpoints: []string{"a", "b", "c", "d", "e"}}
 	seen := map[string]bool{}
 	for attempt := range 30 {
 		subset := all.subset("pi-1", attempt)
 		if len(subset.Endpoints) != maxConnections || !subset.within(all) {
-			t.Fatalf("turn %d: %v", attempt, subset.Endpoints)
+			t.Fatalf("attempt %d: %v", attempt, subset.Endpoints)
 		}
 		for _, url := range subset.Endpoints {
 			seen[url] = true
 		}
 	}
 	if len(seen) != len(all.Endpoints) {
-		t.Errorf("in its turns it asks only %v", seen)
+		t.Errorf("in all attempts it asks only %v", seen)
 	}
 	subset := Target{Cluster: "c", Local: "d", Endpoints: []string{"d", "a"}}
 	member := all
@@ -66,11 +66,12 @@ func TestSubsetLimitsConnections(t *testing.T) {
 		o    Target
 		want bool
 	}{
-		"the same":                    {subset, true},
-		"one more":                    {Target{Cluster: "c", Local: "d", Endpoints: []string{"a", "b", "d"}}, true},
-		"one that is asked is gone":   {Target{Cluster: "c", Local: "d", Endpoints: []string{"d"}}, false},
-		"of another cluster":          {Target{Cluster: "x", Local: "d", Endpoints: subset.Endpoints}, false},
-		"something else is asked for": {Target{Cluster: "c", Local: "d", Endpoints: subset.Endpoints, Keys: true}, false},
+		"the same":                  {subset, true},
+		"one more":                  {Target{Cluster: "c", Local: "d", Endpoints: []string{"a", "b", "d"}}, true},
+		"one that is asked is gone": {Target{Cluster: "c", Local: "d", Endpoints: []string{"d"}}, false},
+		"of another cluster":        {Target{Cluster: "x", Local: "d", Endpoints: subset.Endpoints}, false},
+		"something else is asked for": {Target{Cluster: "c", Local: "d", Endpoints: subset.Endpoints, Keys: true},
+			false},
 	} {
 		if got := subset.within(c.o); got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
@@ -78,7 +79,7 @@ func TestSubsetLimitsConnections(t *testing.T) {
 	}
 }
 
-// TestAlarmsWakeTheLoop: they are on the badge, and an owner waits for a word of them.
+// Alarms appear on the badge, so the owner should see a change at once.
 func TestAlarmsWakeTheLoop(t *testing.T) {
 	c := NewCluster("")
 	wakes := func(r Reading) bool {

@@ -12,17 +12,15 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// Gossip may pass where etcd does not, and a cluster whose leader reaches all others works while those do not reach
-// each other: nothing else would tell before that leader fails. So every board tries the ports of the others' members
-// itself: seldom, because each attempt costs both boards a TLS handshake, and soon again where one failed.
+// Each probe costs both boards a TLS handshake, so probes are rare unless one has failed.
 const (
 	probeEvery   = 20 * time.Second
 	probeRetry   = 5 * time.Second
-	probeTimeout = 5 * time.Second // for one connection: a busy board takes seconds for a handshake
+	probeTimeout = 5 * time.Second // per connection; a busy board takes seconds for a handshake
 )
 
-// ProbeInterval is the pause between two rounds beside so many other boards, while all ports answer. All standbys try the
-// same few members: the more there are the less often each of them does, so that the members have no more to do.
+// ProbeInterval returns the time between probes while all ports answer. others is the number of other boards. All
+// standbys probe the same few members, so their interval grows with the fleet to bound the members' load.
 func ProbeInterval(others int, member bool) time.Duration {
 	if member {
 		return probeEvery
@@ -30,38 +28,40 @@ func ProbeInterval(others int, member bool) time.Duration {
 	return probeEvery * time.Duration(1+others/10)
 }
 
-// Ports tries the ports beside the loop.
+// Ports probes the etcd ports of the other boards' members. A firewall may pass gossip and block etcd, and a cluster
+// works while only its leader reaches all members; without probes, such a fault would stay hidden until the leader
+// fails. The zero value is ready to use.
 type Ports struct {
 	mu      sync.Mutex
-	ports   map[bootstrap.Port]string // to be tried, with their URLs
+	ports   map[bootstrap.Port]string // the ports to probe, with their URLs
 	files   etcd.TLSFiles
 	every   time.Duration
-	probed  map[bootstrap.Port]string // in the last round
+	probed  map[bootstrap.Port]string // the ports of the last round
 	blocked []bootstrap.Port
 }
 
-// SetTargets sets what is tried, and how often.
+// SetTargets sets the ports to probe with their URLs, the certificates to use, and the interval.
 func (p *Ports) SetTargets(ports map[bootstrap.Port]string, files etcd.TLSFiles, every time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.ports, p.files, p.every = ports, files, every
 }
 
-// due reports whether it is time for the next round, so long after the last one.
+// due reports whether another round is needed, given the time since the last one.
 func (p *Ports) due(after time.Duration) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return after >= p.every || len(p.blocked) > 0 || !maps.Equal(p.ports, p.probed)
 }
 
-// Blocked gives the ports that did not answer when they were last tried.
+// Blocked returns the ports that did not answer in the last round.
 func (p *Ports) Blocked() []bootstrap.Port {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.blocked
 }
 
-// Run tries until ctx ends.
+// Run probes until ctx ends.
 func (p *Ports) Run(ctx context.Context) {
 	timer := time.NewTimer(probeEvery)
 	defer timer.Stop()
@@ -83,7 +83,7 @@ func (p *Ports) Run(ctx context.Context) {
 	}
 }
 
-// probe tries every port once, and reports whether all answered.
+// probe connects to every port once, and reports whether all answered.
 func (p *Ports) probe(ctx context.Context) bool {
 	p.mu.Lock()
 	ports, files := maps.Clone(p.ports), p.files

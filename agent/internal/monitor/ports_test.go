@@ -10,7 +10,7 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// TestReachTellsWhichPortsAreClosed: of those that are to be tried, whatever was told before.
+// Only current targets are reported, whatever earlier rounds found.
 func TestProbeReportsBlockedPorts(t *testing.T) {
 	listens, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -35,7 +35,7 @@ func TestProbeReportsBlockedPorts(t *testing.T) {
 	}
 }
 
-// TestStandbysOfALargeFleetTryPortsLessOften: members go on as in a small one, and so does whoever found a port closed.
+// Members keep the interval of a small fleet, and so does a standby that has found a blocked port.
 func TestStandbysOfALargeFleetTryPortsLessOften(t *testing.T) {
 	for name, c := range map[string]struct {
 		others int

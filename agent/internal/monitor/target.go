@@ -9,32 +9,34 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// Target is what the watch reads: set by the loop.
+// Target says which members to poll and which facts to read.
 type Target struct {
-	Cluster   string   // ID that an answer must have
-	Local     string   // client URL of this board's ready member; "" none
-	Endpoints []string // client URLs of members, local first
-	Keys      bool     // whether it has keys is of interest too
-	Fence     bool     // and whether it is fenced: asking that goes through the log
+	Cluster   string   // the cluster ID that an answer must carry
+	Local     string   // client URL of this board's member if it is ready, else ""
+	Endpoints []string // client URLs of members, Local first
+	Keys      bool     // also read whether any key was ever written
+	Fence     bool     // with Keys, also read the write fence, which goes through the raft log
 	Files     etcd.TLSFiles
-	Trusts    string // what the files hold: a client reads the authorities once
+	Trusts    string // identifies the authorities in Files; a client reads them only when it dials
 }
 
+// Client returns the configuration of a client for the target's members.
 func (t Target) Client() etcd.ClientConfig {
 	return etcd.ClientConfig{Endpoints: t.Endpoints, CA: t.Files.CA, Cert: t.Files.Cert, Key: t.Files.Key}
 }
 
+// Equal reports whether two targets are the same.
 func (t Target) Equal(o Target) bool {
 	return t.Cluster == o.Cluster && t.Local == o.Local && t.Keys == o.Keys && t.Fence == o.Fence &&
 		t.Files == o.Files && t.Trusts == o.Trusts && slices.Equal(t.Endpoints, o.Endpoints)
 }
 
-// maxConnections is how many members a board keeps connections to. In a large fleet each that it asks besides costs the voters
-// a handshake whenever one of them is well or not well again.
+// maxConnections is how many members a board stays connected to. In a large fleet, each further connection costs the
+// voters a handshake per board whenever a voter's health changes.
 const maxConnections = 2
 
-// subset returns a target with at most watched of its members: this board's own, and others by their hash with the board
-// and a turn, so that the boards of a fleet spread over the members, and a board comes to all of them in time.
+// subset limits t to maxConnections members: the local one first, then others ranked by a hash of board, attempt and
+// URL. This spreads the fleet's boards over the members, and successive attempts reach every member.
 func (t Target) subset(board string, attempt int) Target {
 	rank := func(url string) uint32 {
 		h := fnv.New32a()
@@ -50,13 +52,14 @@ func (t Target) subset(board string, attempt int) Target {
 	return t
 }
 
-// within reports whether whoever asks t asks nobody whom o leaves out, and for the same.
+// within reports whether t's endpoints are a subset of o's and all other fields are equal.
 func (t Target) within(o Target) bool {
 	gone := slices.ContainsFunc(t.Endpoints, func(url string) bool { return !slices.Contains(o.Endpoints, url) })
 	t.Endpoints = o.Endpoints
 	return !gone && t.Equal(o)
 }
 
+// ClientURLs returns the client URLs of all members, sorted.
 func ClientURLs(members []etcd.Member) []string {
 	var urls []string
 	for _, m := range members {

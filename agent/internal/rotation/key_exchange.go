@@ -10,29 +10,30 @@ import (
 )
 
 const (
-	keyRetry    = 10 * time.Second // how long a board may take to show its key
-	keyMaxDelay = 40 * time.Second // how long a large fleet may put off the first question
-	keysPerPass = 2                // boards asked at each pass of the loop: each question takes a connection
+	keyRetry    = 10 * time.Second // how long to wait for a board's key before asking again
+	keyMaxDelay = 40 * time.Second // the longest random delay of the first request in a large fleet
+	keysPerPass = 2                // requests per pass of the loop; each needs a connection
 )
 
-// keyMessage shows the key of a board. It travels beside the messages of founding, which have no such key.
+// keyMessage carries a board's public signing key. The JSON key "meet" distinguishes it from founding messages, which
+// share the channel.
 type keyMessage struct {
-	Meet      string `json:"meet"` // meetAsk, which wants an answer, or meetAnswer
+	Meet      string `json:"meet"` // keyAsk, which requests the receiver's key, or keyAnswer
 	Key       []byte `json:"signer"`
-	Signature []byte `json:"signature"` // of keyText, with that key
+	Signature []byte `json:"signature"` // of keyText, made with Key
 }
 
-// What a keyMessage may be.
+// Values of keyMessage.Meet.
 const (
 	keyAsk    = "ask"
 	keyAnswer = "answer"
 )
 
-// keyText binds a key to one life of one board, so that no former message can be played again.
+// keyText binds a key to one life of one board, so that an old message cannot be replayed.
 func keyText(cluster, board, life string) string { return cluster + "/" + board + "/" + life }
 
-// exchangeKeys asks living boards for their keys that have not shown any in their present life. Nothing else waits for that: a
-// board without keys.json does all but follow when another one is expelled.
+// exchangeKeys requests the keys of living boards that have sent none in their current life. Errors are only logged: a
+// board needs keys.json only to follow an expulsion.
 func (r *Rotator) exchangeKeys(b Board) {
 	k := &r.keys
 	err := k.open(r.dir, b)
@@ -45,7 +46,7 @@ func (r *Rotator) exchangeKeys(b Board) {
 		k.lastError = ""
 	case err.Error() != k.lastError:
 		k.lastError = err.Error()
-		r.log.Warn().Err(err).Msg("the keys of the boards are not kept; it will be retried")
+		r.log.Warn().Err(err).Msg("keys.json could not be read or written; it will be retried")
 	}
 }
 
@@ -63,8 +64,8 @@ func (r *Rotator) askKeys(b Board) {
 	}
 }
 
-// due reports whether a board is asked now, and if so sets the time of the next question. From ten other boards
-// on, the first one comes at a random time: fifty new boards make 1,225 pairs, and have a cluster to found first.
+// due reports whether to ask a board now, and if so schedules the retry. With ten or more other boards, the first
+// request is delayed at random: fifty new boards make 1,225 pairs, and have a cluster to found first.
 func (k *keyring) due(board string, now time.Time, others int) bool {
 	if _, planned := k.askAt[board]; !planned {
 		k.askAt[board] = now.Add(rand.N(min(keyRetry*time.Duration(others/10), keyMaxDelay) + 1))
@@ -82,12 +83,12 @@ func (r *Rotator) sendKey(b Board, to, kind string) {
 	send(r.host, to, keyMessage{Meet: kind, Key: k.Public(), Signature: k.Sign(text)}, "key")
 }
 
-// receiveKey takes the key that another board shows.
+// receiveKey records another board's key, at most once per life, and answers a request with this board's key.
 func (r *Rotator) receiveKey(b Board, from string, m keyMessage) {
 	k := &r.keys
 	i := slices.IndexFunc(b.State.Peers, func(p bootstrap.Peer) bool { return p.ID == from })
 	if k.Board == "" || i < 0 || !b.State.Peers[i].Alive {
-		return // it asks again
+		return // the sender retries
 	}
 	p := b.State.Peers[i]
 	if !p.Doubled && !p.Twin && k.Met[from].Life != p.Life &&

@@ -11,19 +11,19 @@ import (
 	"muster/bootstrap"
 )
 
-// keyring tells the boards of the fleet from somebody who has its secret and speaks in their names. When a board is
-// expelled, the next secret is given to those alone that ask with the keys which the board with the order knows.
+// keyring distinguishes the fleet's boards from an impostor who knows the fleet's secret. After an expulsion, a board
+// gets the next secret only if it signs its request with the key that the board which took the order has on record.
 type keyring struct {
 	statedir.Keys
-	askAt     map[string]time.Time // when a board is asked for its key next
+	askAt     map[string]time.Time // when to ask each board for its key next
 	writtenAt time.Time
-	unwritten bool   // keys.json lacks what was learned since
-	lastError string // why the file cannot be read or written, or ""
-	// impersonated are the boards in whose names somebody has asked for the next secret with another key.
+	unwritten bool   // keys.json is out of date
+	lastError string // why keys.json cannot be read or written, or ""
+	// impersonated lists the boards in whose name the next secret was requested with a wrong key.
 	impersonated []string
 }
 
-// writeDelay is how long a key that was shown may wait to be written down.
+// writeDelay is the minimum time between writes of keys.json, and between attempts to read it.
 const writeDelay = 15 * time.Second
 
 // open reads keys.json for the ID under which this board gossips.
@@ -49,8 +49,8 @@ func (k *keyring) write(dir *statedir.Dir, b Board) error {
 	return err
 }
 
-// followers are the boards that get the next secret if some are expelled, with their keys. The refusal says why that
-// cannot be now, or is "".
+// followers returns the keys of the boards that get the next secret after an expulsion, or why the expulsion is
+// refused.
 func (k *keyring) followers(b Board, expelled []string) (only map[string][]byte, refusal string) {
 	if refusal = bootstrap.ExpelRefusal(*b.State, expelled); refusal != "" {
 		return nil, refusal
@@ -59,7 +59,7 @@ func (k *keyring) followers(b Board, expelled []string) (only map[string][]byte,
 	return k.keysOf(b, follow)
 }
 
-// keysOf are the keys of boards, by their IDs. The refusal names one that has not shown its own.
+// keysOf returns the keys of the given boards and of this one, by ID. It refuses if one of them is unknown.
 func (k *keyring) keysOf(b Board, boards []string) (keys map[string][]byte, refusal string) {
 	keys = map[string][]byte{b.ID: k.Public()}
 	for _, p := range b.State.Peers {
@@ -73,8 +73,7 @@ func (k *keyring) keysOf(b Board, boards []string) (keys map[string][]byte, refu
 	return keys, ""
 }
 
-// verify reports whether a board that may have the next secret has signed a text, and notes in whose names somebody
-// else did.
+// verify reports whether text was signed with a board's key, and updates the list of impersonated boards.
 func (k *keyring) verify(log zerolog.Logger, board string, key []byte, text string, signature []byte) bool {
 	if statedir.Signed(key, text, signature) {
 		k.impersonated = slices.DeleteFunc(slices.Clone(k.impersonated), func(b string) bool { return b == board })

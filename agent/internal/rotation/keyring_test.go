@@ -22,8 +22,8 @@ func keysOf(t *testing.T, board string) statedir.Keys {
 	return k
 }
 
-// TestNobodyAsksInAnotherName: who has the secret of a fleet can speak in any board's name. When he is expelled, he
-// gets the next secret in nobody's.
+// Anyone with the fleet's secret can send messages in any board's name. That must not get an expelled board the next
+// secret.
 func TestNobodyAsksInAnotherName(t *testing.T) {
 	k := &keyring{}
 	theirs, thief := keysOf(t, "b"), keysOf(t, "b")
@@ -45,7 +45,7 @@ func TestNobodyAsksInAnotherName(t *testing.T) {
 	} {
 		if got := k.verify(zerolog.Nop(), "b", theirs.Public(), asked(m), step.signature); got != step.want ||
 			!slices.Equal(k.impersonated, step.impersonated) {
-			t.Errorf("%s: taken: %v, strange: %q", step.name, got, k.impersonated)
+			t.Errorf("%s: taken: %v, impersonated: %q", step.name, got, k.impersonated)
 		}
 	}
 	if k.verify(zerolog.Nop(), "c", nil, asked(m), theirs.Sign(asked(m))) {
@@ -53,7 +53,7 @@ func TestNobodyAsksInAnotherName(t *testing.T) {
 	}
 }
 
-// TestKeysStayForALife: a board keeps the key that it showed first until its disk is emptied, and that is remembered.
+// A board's first key stays on record for its whole life. A new life may bring a new key, and the change is recorded.
 func TestKeysStayForALife(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	b := Board{ID: "a", State: &bootstrap.State{}}
@@ -89,7 +89,7 @@ func TestKeysStayForALife(t *testing.T) {
 	}
 }
 
-// TestExpelNeedsAllKeys: a board that has shown none could be anybody.
+// A board without a known key could be impersonated.
 func TestExpelNeedsAllKeys(t *testing.T) {
 	b, k := Board{ID: "a", State: &bootstrap.State{}}, keyring{Keys: keysOf(t, "a")}
 	b.State.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-2"}, {ID: "c", Name: "pi-3"}}
@@ -102,7 +102,7 @@ func TestExpelNeedsAllKeys(t *testing.T) {
 	}
 }
 
-// TestACopiedCardDrawsItsOwnKey: else the copy could speak for the original.
+// Otherwise the copy could impersonate the original.
 func TestACopiedCardDrawsItsOwnKey(t *testing.T) {
 	dir := keyDir(t)
 	first, err := dir.Keys("a")

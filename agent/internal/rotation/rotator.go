@@ -1,3 +1,9 @@
+// Package rotation replaces the fleet's secret without downtime. It stores the secrets, derives certificate authorities
+// and gossip keys from them, and passes the next secret between boards, encrypted to an ephemeral key. It also
+// exchanges the signing keys that keep the next secret from an expelled board. Package bootstrap decides when a board
+// enters the next phase, and the [Host] applies the result to certificates and gossip.
+//
+// Only the agent's loop may use a [Rotator]. The package starts no goroutines.
 package rotation
 
 import (
@@ -24,15 +30,14 @@ type Host interface {
 	Use(*profiles.Profile, discovery.Secrets) error
 }
 
-// Board is this board at one pass of the loop.
+// Board describes this board during one pass of the loop.
 type Board struct {
-	ID    string // under which it gossips
+	ID    string // the ID under which it gossips
 	Life  string
 	State *bootstrap.State
 }
 
-// Rotator holds the fleet's secrets, and carries out the phases of a rotation that bootstrap decides on. Only the loop
-// calls it.
+// Rotator holds the fleet's secrets, and carries out the phases of a rotation.
 type Rotator struct {
 	dir  *statedir.Dir
 	host Host
@@ -44,7 +49,7 @@ type Rotator struct {
 	askedAt  time.Time          // when a board was last asked for the next secret
 }
 
-// Open reads which secret is in force for the installed profile.
+// Open loads the stored secrets for the installed profile.
 func Open(dir *statedir.Dir, installed *profiles.Profile, host Host, log zerolog.Logger) (*Rotator, error) {
 	s, err := openSecrets(dir, installed, log)
 	return &Rotator{dir: dir, host: host, log: log, secrets: s}, err
@@ -71,7 +76,7 @@ func (r *Rotator) Replaced() []string {
 	return names
 }
 
-// SameFleet reports whether the installed profile is of a fleet, under any of its secrets.
+// SameFleet reports whether the installed profile belongs to f, under its current or a former secret.
 func (r *Rotator) SameFleet(f profiles.Fleet) bool {
 	return r.secrets.Same(f, r.secrets.installed.Fleet())
 }
@@ -79,7 +84,7 @@ func (r *Rotator) SameFleet(f profiles.Fleet) bool {
 // PeerKeys returns the public keys of other boards, by ID. Callers must not change the map.
 func (r *Rotator) PeerKeys() map[string]statedir.Met { return r.keys.Met }
 
-// Facts describes the secrets for the decision. beacons show where the fleet went while this board was off.
+// Facts describes the secrets for the decision. beacons reveal rotations that this board missed while it was off.
 func (r *Rotator) Facts(beacons []discovery.Sighting) bootstrap.Secrets {
 	s := &r.secrets
 	facts := bootstrap.Secrets{Epoch: s.Epoch, Replaced: len(s.Replaced) > 0, Strange: r.keys.impersonated}
@@ -102,7 +107,7 @@ func (r *Rotator) Advance() error {
 }
 
 // CatchUp follows a rotation that happened while this board was off. It calls stopEtcd first: no other member accepts
-// the old certificate, and etcd reads its authorities only at its start.
+// the old certificate, and etcd reads its authorities only at startup.
 func (r *Rotator) CatchUp(beacons []discovery.Sighting, stopEtcd func()) error {
 	e, found, late, _ := r.secrets.missed(beacons)
 	if !late {
@@ -112,13 +117,14 @@ func (r *Rotator) CatchUp(beacons []discovery.Sighting, stopEtcd func()) error {
 	return r.enter(e, found, r.secrets.Only)
 }
 
-// ExpelRefusal says why some boards cannot be expelled now, or "".
+// ExpelRefusal returns why the given boards cannot be expelled now, or "".
 func (r *Rotator) ExpelRefusal(b Board, expelled []string) string {
 	_, refusal := r.keys.followers(b, expelled)
 	return refusal
 }
 
-// Order carries out an order about the secret.
+// Order starts, finishes or cancels a rotation, or starts one that expels boards. It returns why the order was refused
+// or failed, or "".
 func (r *Rotator) Order(b Board, kind bootstrap.Order, expelled []string) (refusal string) {
 	s := &r.secrets
 	next, generated, only := s.Epoch, profiles.Secret{}, s.Only
@@ -152,11 +158,12 @@ func (r *Rotator) Order(b Board, kind bootstrap.Order, expelled []string) (refus
 	return refusal
 }
 
-// enter goes on in another epoch. A power cut at any moment leaves a board that is in the one or in the other: at its
-// start all follows from the file. The certificates come first, because the others go by what the badge shows: those of
-// the next epoch work in this one too.
+// enter switches to epoch e. found is the next secret if it is new to this board. only holds the keys of the boards
+// that may receive the next secret; nil means all.
 //
-// only are the keys of the boards that may have the next secret; nil: all.
+// A power cut leaves the board in either epoch, because startup derives everything from the stored file. Certificates
+// are issued before the file is written: other boards act on the epoch in the badge, and the new certificates work in
+// the old epoch too.
 func (r *Rotator) enter(e bootstrap.Epoch, found profiles.Secret, only map[string][]byte) error {
 	s := &r.secrets
 	next, err := s.Into(e, s.installed, found)

@@ -9,29 +9,29 @@ import (
 	"muster/profiles"
 )
 
-// secretMessage brings the next secret from one board to another. It travels beside the messages of founding, which
-// have no such key.
+// secretMessage requests or delivers the next secret. The JSON key "secret" distinguishes it from founding messages,
+// which share the channel.
 type secretMessage struct {
-	Secret string `json:"secret"` // secretAsk or secretAnswer
-	Order  string `json:"order"`  // by which it was drawn
-	Key    []byte `json:"key,omitempty"`
-	// Signature is that of a question, with the asker's own key.
+	Secret string `json:"secret"`        // secretAsk or secretAnswer
+	Order  string `json:"order"`         // the rotation order that generated the secret
+	Key    []byte `json:"key,omitempty"` // in a request: the ephemeral key for the answer
+	// Signature authenticates a request with the sender's signing key.
 	Signature []byte `json:"signature,omitempty"`
-	// Only has the keys of the boards that may have it, by their IDs; nil: all.
+	// Only holds the keys of the boards that may receive the secret, by ID; nil means all.
 	Only   map[string][]byte `json:"only,omitempty"`
-	Sealed []byte            `json:"sealed,omitempty"` // for the key of the question
+	Sealed []byte            `json:"sealed,omitempty"` // in an answer: the secret, encrypted to the request's Key
 }
 
-// What a secretMessage may be.
+// Values of secretMessage.Secret.
 const (
 	secretAsk    = "ask"
 	secretAnswer = "answer"
 )
 
-// secretRetry is how long a board may take to answer before the next one is asked for the secret.
+// secretRetry is how long to wait for the secret before asking again.
 const secretRetry = time.Second
 
-// Receive takes a message of another board. It returns false if the message is not about secrets or keys.
+// Receive handles a message from another board. It returns false if the message is not about secrets or keys.
 func (r *Rotator) Receive(b Board, from string, payload []byte) bool {
 	var secret secretMessage
 	if json.Unmarshal(payload, &secret) == nil && (secret.Secret == secretAsk || secret.Secret == secretAnswer) {
@@ -53,7 +53,7 @@ func send[M secretMessage | keyMessage](host Host, to string, m M, kind string) 
 	host.Send(to, payload, kind)
 }
 
-// askSecret asks another board for the next secret, if that one has it and this one has not.
+// askSecret requests the next secret from a board that has it, if this board lacks it.
 func (r *Rotator) askSecret(b Board) error {
 	s := &r.secrets
 	board, order := bootstrap.SecretSource(*b.State)
@@ -62,7 +62,7 @@ func (r *Rotator) askSecret(b Board) error {
 	}
 	r.askedAt = b.State.Now
 	if next := s.Epoch.Ordered(order); !next.Open() {
-		return r.enter(next, profiles.Secret{}, s.Only) // the one that was to come was called off
+		return r.enter(next, profiles.Secret{}, s.Only) // the rotation was canceled
 	}
 	if r.receiver == nil {
 		receiver, err := profiles.NewReceiver()
@@ -79,13 +79,13 @@ func (r *Rotator) askSecret(b Board) error {
 	return nil
 }
 
-// receiveSecret takes another board's question for the next secret, or its answer.
+// receiveSecret handles a request for the next secret, or the answer to this board's request.
 func (r *Rotator) receiveSecret(b Board, from string, m secretMessage) error {
 	s := &r.secrets
 	if m.Secret == secretAsk {
 		if m.Order != s.Epoch.Next || s.Coming.IsZero() || s.Only != nil && !r.keys.verify(r.log, from, s.Only[from],
 			m.question(s.installed.Cluster, from), m.Signature) {
-			return nil // it asks who has it, or is expelled
+			return nil // this board lacks that secret, or the sender may not have it
 		}
 		sealed, err := s.Coming.SealFor(m.Key, sealedFor(s.installed.Cluster, m.Order, from, s.Only))
 		if err != nil {
@@ -104,11 +104,12 @@ func (r *Rotator) receiveSecret(b Board, from string, m secretMessage) error {
 	return r.enter(s.Epoch.Ordered(m.Order), found, m.Only)
 }
 
-// question is what a board signs that asks.
+// question returns the text that a requesting board signs.
 func (m secretMessage) question(cluster, board string) string {
 	return fmt.Sprintf("%s/%s/%s/%x", cluster, m.Order, board, m.Key)
 }
 
+// sealedFor returns the context that binds an encrypted secret to its order, its recipient and the list of followers.
 func sealedFor(cluster, order, board string, only map[string][]byte) string {
 	return fmt.Sprintf("%s/%s/%s/%x", cluster, order, board, only) // package fmt sorts maps
 }

@@ -16,15 +16,15 @@ import (
 // secrets derives authorities and gossip keys from the stored secrets of the fleet.
 type secrets struct {
 	statedir.Secrets
-	installed *profiles.Profile // as installed, whatever secret the fleet has by now
+	installed *profiles.Profile // as installed; its secret may have been replaced since
 }
 
-// openSecrets reads which secret is in force for the profile in place.
+// openSecrets loads the stored secrets. It renames a damaged file and falls back to the profile's secret.
 func openSecrets(dir *statedir.Dir, p *profiles.Profile, log zerolog.Logger) (secrets, error) {
 	stored, err := statedir.SecretsOf(dir.Path(""), p)
 	if errors.Is(err, wholefile.ErrDamaged) {
-		log.Error().Err(err).Msg("how far this board has followed the secrets of its fleet is not known any more; " +
-			"it begins with the one in its profile")
+		log.Error().Err(err).Msg("the stored state of secret rotation is damaged; this board starts from the secret " +
+			"in its profile")
 		if err := dir.SetSecretsAside(); err != nil {
 			return secrets{}, err
 		}
@@ -33,7 +33,8 @@ func openSecrets(dir *statedir.Dir, p *profiles.Profile, log zerolog.Logger) (se
 	return secrets{Secrets: stored, installed: p}, err
 }
 
-// authority is the one by which this board's certificates are made, with the other that is trusted beside it.
+// authority returns the authority that signs this board's certificates. During a rotation it also trusts the other
+// secret's authority.
 func (s *secrets) authority() (*profiles.Authority, error) {
 	present, err := s.InForce(s.installed).Authority()
 	next := s.Next(s.installed)
@@ -50,7 +51,8 @@ func (s *secrets) authority() (*profiles.Authority, error) {
 	return coming.After(present)
 }
 
-// gossip is what gossip uses, understands, and tells boards that were off.
+// gossip returns the key that gossip uses, the key that it also accepts, and the replaced secrets that beacons announce
+// to boards that were off.
 func (s *secrets) gossip() discovery.Secrets {
 	present, next := s.InForce(s.installed), s.Next(s.installed)
 	keys, replaced := discovery.Secrets{Used: gossipSecret(present)}, s.Replaced
@@ -72,9 +74,9 @@ func (s *secrets) gossip() discovery.Secrets {
 	return keys
 }
 
-// missed is where the others have gone without this board while it was off, as their beacons show, with the secret that
-// it needs to follow. Anybody can send a beacon; only who has the secret that this board uses can seal the next with
-// it. left says that a beacon leads nowhere, which anybody can make up.
+// missed searches beacons for a rotation that this board missed while it was off. If late, e is the epoch to enter and
+// found its secret. Anyone can send a beacon, but only a holder of this board's secret can encrypt the next one with
+// it. left means that a beacon announces a replacement without the next secret; that claim is unauthenticated.
 func (s *secrets) missed(beacons []discovery.Sighting) (e bootstrap.Epoch, found profiles.Secret, late, left bool) {
 	used := s.InForce(s.installed)
 	if s.Epoch.Phase == bootstrap.PhaseSpeaks {

@@ -8,7 +8,7 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// The test binary is the etcd child as well.
+// TestMain lets the test binary act as the etcd child.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == "etcd" {
 		os.Exit(etcd.Serve(context.Background(), os.Stdin, os.Stdout, os.Stderr, os.Exit))

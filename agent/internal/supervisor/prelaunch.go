@@ -8,11 +8,11 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// prelaunched is a child that was launched ahead and waits for its configuration. Loading the program takes longer than
-// starting an empty etcd, and a founding has time for it while it waits for beacons.
+// prelaunched is a child process that was launched early and waits for its configuration. Loading the program takes
+// longer than starting an empty etcd, so a founder does it while it waits for beacons.
 type prelaunched struct {
 	child *etcd.Child
-	tried bool // one that failed or died is not launched again: the start does that, and reports it
+	tried bool // a child that failed or died is not relaunched: Start does that, and reports the error
 }
 
 func (p *prelaunched) launch(argv []string, log zerolog.Logger, lock *os.File) {
@@ -22,7 +22,7 @@ func (p *prelaunched) launch(argv []string, log zerolog.Logger, lock *os.File) {
 	}
 }
 
-// take hands the child over. It returns nil if none is alive.
+// take hands over the child. It returns nil if none is alive.
 func (p *prelaunched) take() *etcd.Child {
 	child := p.child
 	if *p = (prelaunched{}); child == nil {

@@ -9,7 +9,7 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// withSpare is a runner that expects a start, and the child that it has launched for it.
+// withPrelaunched returns a supervisor that expects a start, and the child that it has launched.
 func withPrelaunched(t *testing.T) (*Etcd, *etcd.Child) {
 	t.Helper()
 	e := testSupervisor(t)

@@ -1,3 +1,9 @@
+// Package supervisor runs the etcd child process of a board: it starts and stops the child, tracks its state, and
+// computes the back-off after a crash. Package bootstrap decides when etcd runs, and package bootstrap/etcd implements
+// the child.
+//
+// Only the agent's loop may call the methods of [Etcd]. Slow work runs in background goroutines, which send their
+// results on Etcd.Reports; the loop passes each to [Etcd.Handle].
 package supervisor
 
 import (
@@ -16,57 +22,57 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// StopGrace is how long an ordered child may take: handing over leadership takes at most 2 s.
+// StopGrace is how long a graceful stop may take before the child is killed. A leadership transfer takes at most 2 s.
 const StopGrace = 8 * time.Second
 
-// Report is news of the child, for the loop.
+// Report is one event in the life of the child, for [Etcd.Handle].
 type Report struct {
-	spawned *etcd.Child
-	Event   etcd.Event
-	Exit    *etcd.Exit
-	err     error // it could not be started at all
+	spawned *etcd.Child // the process was created
+	Event   etcd.Event  // the child sent an event
+	Exit    *etcd.Exit  // the process exited
+	err     error       // the process could not be started
 }
 
-// childState is what the present child has told of itself. It ends with that child.
+// childState is the state that the current child has reported. It is cleared when that child exits.
 type childState struct {
-	progress []bootstrap.Progress // what a leader's raft knows of the members
-	mark     bootstrap.Mark       // how far it has applied its log
-	shutOut  bool                 // access control lets the agent change nothing
+	progress []bootstrap.Progress // replication progress of the members; only a leader has it
+	mark     bootstrap.Mark       // last applied log entry
+	shutOut  bool                 // access control denies the agent all changes
 }
 
-// Etcd owns the etcd child of this board. Its fields belong to the loop;
-// what happens beside the loop comes back through reports.
+// Etcd supervises the etcd child of this board. Only the loop accesses its state.
 type Etcd struct {
 	argv    []string
 	log     zerolog.Logger
-	Reports chan Report
+	Reports chan Report // the loop must pass each to Handle
 
 	proc        bootstrap.ProcState
-	config      etcd.Config // of the present or last child
+	config      etcd.Config // of the current or last child
 	child       *etcd.Child
 	prelaunched prelaunched
 	ready       bool
 	readyAt     time.Time
-	stopping    bool // it was ordered to end
+	stopping    bool // Stop was called, and the child has not exited yet
 	reported    childState
-	revoked     [sha256.Size]byte // the list of revoked certificates that the present child was last told of
+	revoked     [sha256.Size]byte // hash of the revocation list at the last CutRevoked
 	crashes     int
-	lastExit    etcd.Exit // the last end without an order, while nothing ran well since
+	lastExit    etcd.Exit // the last unrequested exit; cleared when a child becomes ready
 	endedAt     time.Time
 	retryAt     time.Time
 
-	Lock    *os.File // inherited by the child: see statedir.Dir.Lock
-	Drain   func()   // moves this board's clients to other members, before the child ends in order
+	Lock    *os.File // inherited by the child; see statedir.Dir.Lock
+	Drain   func()   // moves this board's clients to other members before a graceful stop
 	cancel  context.CancelFunc
 	workers sync.WaitGroup
 }
 
+// New returns a supervisor without a child. argv is the command that starts one.
 func New(argv []string, log zerolog.Logger) *Etcd {
 	return &Etcd{argv: argv, log: log, Reports: make(chan Report, 8), proc: bootstrap.ProcStopped,
 		cancel: func() {}, Drain: func() {}}
 }
 
-// Prelaunch keeps a child launched for as long as a start is expected soon.
+// Prelaunch keeps an unconfigured child waiting while soon is true and etcd is stopped. Otherwise it kills that child.
 func (e *Etcd) Prelaunch(soon bool) {
 	if soon && e.proc == bootstrap.ProcStopped {
 		e.prelaunched.launch(e.argv, e.log, e.Lock)
@@ -75,7 +81,7 @@ func (e *Etcd) Prelaunch(soon bool) {
 	}
 }
 
-// Start begins to start a child and returns. before, unless it is nil, is done first, beside the loop.
+// Start starts a child in the background. If before is not nil, it runs first, also in the background.
 func (e *Etcd) Start(ctx context.Context, c etcd.Config, before func(context.Context)) {
 	e.cancel()
 	ctx, e.cancel = context.WithCancel(ctx)
@@ -111,8 +117,8 @@ func (e *Etcd) Start(ctx context.Context, c etcd.Config, before func(context.Con
 	})
 }
 
-// Handle takes a report into the runner's state. started says that the IDs of a
-// child are known for the first time, ended that it is gone.
+// Handle applies a report to the supervisor's state. started is true when the child's member and cluster IDs become
+// known, and ended when the child has exited or failed to start.
 func (e *Etcd) Handle(now time.Time, r Report) (started, ended bool) {
 	switch {
 	case r.spawned != nil:
@@ -150,12 +156,11 @@ func (e *Etcd) Handle(now time.Time, r Report) (started, ended bool) {
 	return false, false
 }
 
-// crashed counts an end without an order and sets when to try again.
+// crashed records an unrequested exit and schedules the next start.
 func (e *Etcd) crashed(now time.Time, exit etcd.Exit) {
 	e.reported, e.endedAt = childState{}, now
 	if exit.Fault() == bootstrap.FaultRemoved || exit.Fault() == bootstrap.FaultUnverified {
-		// No crash: the server ended on purpose. It is not started again before the
-		// others were asked.
+		// The server exited on purpose, so no back-off applies. It is not restarted before the other boards were asked.
 		e.proc, e.lastExit, e.ready, e.retryAt = bootstrap.ProcStopped, exit, false, now
 		e.log.Warn().Str("last_words", exit.LastWords).Msg("etcd ended by itself")
 		return
@@ -168,15 +173,14 @@ func (e *Etcd) crashed(now time.Time, exit etcd.Exit) {
 		exit.Kind == etcd.ExitForeignIDs
 	var wait time.Duration
 	e.crashes, wait = bootstrap.Backoff(e.crashes, served, lasting)
-	// Jitter, so that boards that crash together do not start together for ever.
+	// Jitter keeps boards that crash together from restarting in lockstep.
 	wait += rand.N(wait / 4)
 	e.proc, e.lastExit, e.ready, e.retryAt = bootstrap.ProcBackoff, exit, false, now.Add(wait)
 	e.log.Warn().Str("exit", exit.Kind.String()).Str("last_words", exit.LastWords).Int("crashes", e.crashes).
 		Dur("again_in_ms", wait).Msg("etcd ended by itself")
 }
 
-// Facts are what Decide sees of the child. A back-off that is over is a child
-// that may be started.
+// Facts describes the child for bootstrap.Decide. After its back-off, a crashed child counts as stopped.
 func (e *Etcd) Facts(now time.Time) bootstrap.Etcd {
 	f := bootstrap.Etcd{Proc: e.proc, Crashes: e.crashes, Ended: e.endedAt, RetryAt: e.retryAt}
 	if e.Alive() {
@@ -192,14 +196,14 @@ func (e *Etcd) Facts(now time.Time) bootstrap.Etcd {
 		f.Proc = bootstrap.ProcStopped
 	}
 	if f.Proc == bootstrap.ProcRunning && !e.ready {
-		// etcd is ready only when its raft group has a leader (v3.7.3
-		// server/etcdserver/server.go publishV3).
+		// etcd is ready only when its raft group has a leader (v3.7.3 server/etcdserver/server.go publishV3).
 		f.Quorum = bootstrap.QuorumLost
 	}
 	return f
 }
 
-// CutRevoked has the child end the connections of revoked certificates, if their list has changed.
+// CutRevoked makes the child close connections that use revoked certificates. list is the hash of the revocation list;
+// an unchanged hash does nothing.
 func (e *Etcd) CutRevoked(list [sha256.Size]byte) {
 	if e.child != nil && e.revoked != list {
 		e.revoked = list
@@ -207,15 +211,15 @@ func (e *Etcd) CutRevoked(list [sha256.Size]byte) {
 	}
 }
 
-// Stop orders the child to end, beside the loop; a report tells when it has.
-// abrupt is without handing over leadership, where there is no way to anybody.
+// Stop stops the child in the background; a report announces the exit. With abrupt, the child is killed without
+// draining clients or transferring leadership, for when no other member is reachable.
 func (e *Etcd) Stop(abrupt bool) {
 	if e.stopping || !e.Alive() {
 		return
 	}
 	e.stopping = true
 	if e.child == nil {
-		// Its report is on the way.
+		// The child is still being spawned. Handle kills it if the cancellation comes too late.
 		e.cancel()
 		return
 	}
@@ -233,18 +237,17 @@ func (e *Etcd) stopChild(abrupt bool) {
 		ctx, cancel := context.WithTimeout(context.Background(), StopGrace)
 		defer cancel()
 		if err := child.Stop(ctx); err != nil {
-			e.log.Warn().Err(err).Msg("etcd did not end in order")
+			e.log.Warn().Err(err).Msg("etcd did not stop gracefully")
 		}
 	})
 }
 
-// Reset lets go of what past children told: the data that it was about is gone.
+// Reset forgets past crashes. Call it when the data that caused them is gone.
 func (e *Etcd) Reset() {
 	e.proc, e.crashes, e.lastExit, e.endedAt = bootstrap.ProcStopped, 0, etcd.Exit{}, time.Time{}
 }
 
-// Shutdown ends the child in order, or kills it after childGrace, and waits for
-// everything that start began.
+// Shutdown stops the child gracefully, kills it after StopGrace, and waits for all background work.
 func (e *Etcd) Shutdown() error {
 	e.cancel()
 	e.Prelaunch(false)
@@ -279,13 +282,13 @@ func (e *Etcd) Running() bool { return e.proc == bootstrap.ProcRunning }
 // Ready reports whether the child has joined a quorum and accepts clients.
 func (e *Etcd) Ready() bool { return e.Running() && e.ready }
 
-// Stopping reports whether the child was ordered to stop and has not exited yet.
+// Stopping reports whether Stop was called and the child has not exited yet.
 func (e *Etcd) Stopping() bool { return e.stopping }
 
-// Config returns the configuration of the present or last child.
+// Config returns the configuration of the current or last child.
 func (e *Etcd) Config() etcd.Config { return e.config }
 
-// Applied returns how far the present child has applied its log.
+// Applied returns the last log entry that the current child has applied.
 func (e *Etcd) Applied() bootstrap.Mark { return e.reported.mark }
 
 // DelayRetry extends the back-off after a crash.

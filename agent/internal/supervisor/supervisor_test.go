@@ -18,7 +18,7 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// until waits until what the runner has heard meets the condition.
+// until handles reports until the condition holds.
 func (e *Etcd) until(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	late := time.After(60 * time.Second)
@@ -52,7 +52,7 @@ func testSupervisor(t *testing.T) *Etcd {
 	return e
 }
 
-// ended checks that a child ended by an order, which is no crash.
+// ended checks the state after a requested stop, which must not count as a crash.
 func (e *Etcd) ended(t *testing.T) {
 	t.Helper()
 	f := e.Facts(time.Now())
@@ -127,7 +127,7 @@ func TestEndWhileItRuns(t *testing.T) {
 		e.Stop(!abrupt)
 		e.until(t, "ended", e.isIn(bootstrap.ProcStopped))
 		e.ended(t)
-		// The log is there from now on.
+		// Later starts find a log and need no bootstrap flags.
 		c.InitialCluster, c.Token, c.State = "", "", ""
 	}
 }
@@ -179,7 +179,7 @@ func TestFaultStaysUntilItIsReady(t *testing.T) {
 		if fault() != want {
 			t.Errorf("%s: %v, want %v", words, fault(), want)
 		}
-		// An order that ends the next one early does not mend anything.
+		// Stopping the next child before it is ready does not clear the fault.
 		e.proc, e.stopping = bootstrap.ProcStarting, true
 		e.Handle(now, Report{Exit: &etcd.Exit{Kind: etcd.ExitOrdered}})
 		e.proc = bootstrap.ProcStarting
@@ -199,7 +199,7 @@ func TestFaultStaysUntilItIsReady(t *testing.T) {
 	}
 }
 
-// TestLastingFaultsAreSeldomRetried: they do not pass by themselves.
+// These faults do not go away by themselves.
 func TestLastingFaultsAreSeldomRetried(t *testing.T) {
 	for words, lasting := range map[string]bool{"entry 17 conflict with committed entry [committed(20)]": true,
 		"something else": false} {
@@ -212,8 +212,7 @@ func TestLastingFaultsAreSeldomRetried(t *testing.T) {
 	}
 }
 
-// TestMarkComesFromThePresentChild: how far a log was that may since be shorter is told to
-// nobody.
+// The log may have been truncated since an earlier child reported its position, so that position must be dropped.
 func TestMarkComesFromThePresentChild(t *testing.T) {
 	now, mark := time.Now(), bootstrap.Mark{Term: 3, Index: 70}
 	report := Report{Event: etcd.Event{Kind: etcd.EventMark, Mark: mark}}
@@ -332,7 +331,8 @@ func TestCrashCountEndsAfterALongRun(t *testing.T) {
 	}
 }
 
-// alone is a cluster of one without TLS, at a loopback address that no other test process uses.
+// singleMember configures a one-member cluster without TLS, at a loopback address derived from the process ID so that
+// test processes do not collide.
 func singleMember(t *testing.T) etcd.Config {
 	host := fmt.Sprintf("http://127.9.%d.%d", os.Getpid()/250%250, 1+os.Getpid()%250)
 	return etcd.Config{Name: "one", Dir: filepath.Join(t.TempDir(), "etcd"), PeerURL: host + ":2380",
