@@ -12,33 +12,6 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// issuerView returns the current view, or an error if this board cannot issue certificates.
-func (s *Server) issuerView() (*View, error) {
-	v, err := s.awaitView()
-	switch {
-	case err != nil:
-		return nil, err
-	case v.Issuer == nil:
-		return nil, errors.New("this board has no profile and belongs to no fleet")
-	case !v.Profile.Etcd.TLS:
-		return nil, fmt.Errorf("%w: the profile says etcd.tls: false, so nobody has a certificate", control.ErrRefused)
-	}
-	return v, nil
-}
-
-// adminClient is like issuerView, and also dials a client that may change etcd's users. The caller closes it.
-func (s *Server) adminClient() (*View, *etcd.Client, error) {
-	v, err := s.issuerView()
-	if err != nil {
-		return nil, nil, err
-	}
-	if len(v.Target.Endpoints) == 0 {
-		return nil, nil, errors.New("no member of the cluster answers")
-	}
-	c, err := etcd.Dial(v.Target.Client())
-	return v, c, err
-}
-
 // Certificates lists the application certificates issued on any board.
 func (s *Server) Certificates(context.Context) ([]control.Certificate, error) {
 	v, err := s.awaitView()
@@ -120,18 +93,6 @@ func (s *Server) RevokeCertificates(ctx context.Context, name string) (control.R
 		Unconfirmed: append(unconfirmed(reports, known.Refused()), slices.Concat(running, older)...)}, nil
 }
 
-// unconfirmed names the living boards that have not confirmed at least refused revocations, including silent boards and
-// those whose version has no revocation.
-func unconfirmed(reports control.Reports, refused int) []string {
-	names := append([]string{}, slices.Concat(reports.Silent, reports.Older)...)
-	for _, r := range reports.Boards {
-		if r.Refused == nil || *r.Refused < refused {
-			names = append(names, r.Name)
-		}
-	}
-	return names
-}
-
 // Users lists etcd's users, each with its valid certificates.
 func (s *Server) Users(ctx context.Context) (control.Users, error) {
 	v, c, err := s.adminClient()
@@ -195,6 +156,45 @@ func (s *Server) SwitchAccess(ctx context.Context, on bool) (control.Switched, e
 	}
 	password, err := c.EnableAccess(ctx)
 	return control.Switched{Password: password}, err
+}
+
+// issuerView returns the current view, or an error if this board cannot issue certificates.
+func (s *Server) issuerView() (*View, error) {
+	v, err := s.awaitView()
+	switch {
+	case err != nil:
+		return nil, err
+	case v.Issuer == nil:
+		return nil, errors.New("this board has no profile and belongs to no fleet")
+	case !v.Profile.Etcd.TLS:
+		return nil, fmt.Errorf("%w: the profile says etcd.tls: false, so nobody has a certificate", control.ErrRefused)
+	}
+	return v, nil
+}
+
+// adminClient is like issuerView, and also dials a client that may change etcd's users. The caller closes it.
+func (s *Server) adminClient() (*View, *etcd.Client, error) {
+	v, err := s.issuerView()
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(v.Target.Endpoints) == 0 {
+		return nil, nil, errors.New("no member of the cluster answers")
+	}
+	c, err := etcd.Dial(v.Target.Client())
+	return v, c, err
+}
+
+// unconfirmed names the living boards that have not confirmed at least refused revocations, including silent boards and
+// those whose version has no revocation.
+func unconfirmed(reports control.Reports, refused int) []string {
+	names := append([]string{}, slices.Concat(reports.Silent, reports.Older)...)
+	for _, r := range reports.Boards {
+		if r.Refused == nil || *r.Refused < refused {
+			names = append(names, r.Name)
+		}
+	}
+	return names
 }
 
 // olderBoards names the living boards that run the first release, which answers no questions.

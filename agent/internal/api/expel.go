@@ -12,6 +12,16 @@ import (
 	"muster/bootstrap"
 )
 
+// ForwardedExpulsion is an expel order that one of the expelled boards forwards to a board that stays.
+type ForwardedExpulsion struct {
+	Check  bool     `json:"check"`
+	Boards []string `json:"boards"` // by ID
+}
+
+// JustStarted is the refusal of a board that has not yet discovered its peers. The forwarding board recognizes the text
+// and retries, so it is part of the wire format.
+const JustStarted = "the board that would draw the new secret has only just started; give the order again"
+
 // Expel starts a rotation of the secret that excludes some boards, and returns which boards get the new secret.
 func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Followers, refusal string, err error) {
 	v, err := s.awaitView()
@@ -60,16 +70,6 @@ func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 	}
 	return who, refusal, err
 }
-
-// ForwardedExpulsion is an expel order that one of the expelled boards forwards to a board that stays.
-type ForwardedExpulsion struct {
-	Check  bool     `json:"check"`
-	Boards []string `json:"boards"` // by ID
-}
-
-// JustStarted is the refusal of a board that has not yet discovered its peers. The forwarding board recognizes the text
-// and retries, so it is part of the wire format.
-const JustStarted = "the board that would draw the new secret has only just started; give the order again"
 
 // forwardExpulsion has another board generate the next secret, which this board must never see.
 func (s *Server) forwardExpulsion(ctx context.Context, state bootstrap.State, e ForwardedExpulsion) (string, error) {

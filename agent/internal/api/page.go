@@ -14,6 +14,10 @@ import (
 	"muster/profiles"
 )
 
+// maxLoopTime is the longest that one pass of the loop may take. The slowest step is creating a cluster from a large
+// database.
+const maxLoopTime = 5 * time.Minute
+
 // OpenPage returns the server of this board's web page, or nil if the profile turns it off. Boards that share a machine
 // each have their own loopback address, and the page then listens there.
 func (s *Server) OpenPage(p *profiles.Profile, own netip.Addr, log zerolog.Logger) *page.Server {
@@ -29,19 +33,6 @@ func (s *Server) OpenPage(p *profiles.Profile, own netip.Addr, log zerolog.Logge
 	}
 	return page.New(out, s)
 }
-
-// pageFiles returns this board's current certificates.
-func (s *Server) pageFiles() (page.Files, error) {
-	v, err := s.awaitView()
-	if err != nil {
-		return page.Files{}, err
-	}
-	return page.Files(v.Node), nil
-}
-
-// maxLoopTime is the longest that one pass of the loop may take. The slowest step is creating a cluster from a large
-// database.
-const maxLoopTime = 5 * time.Minute
 
 // Alive returns an error if the loop has published no view for maxLoopTime.
 func (s *Server) Alive() error {
@@ -73,4 +64,13 @@ func PageToken(p *profiles.Profile) string {
 		return ""
 	}
 	return p.PageToken()
+}
+
+// pageFiles returns this board's current certificates.
+func (s *Server) pageFiles() (page.Files, error) {
+	v, err := s.awaitView()
+	if err != nil {
+		return page.Files{}, err
+	}
+	return page.Files(v.Node), nil
 }

@@ -12,6 +12,8 @@ import (
 	"muster/bootstrap"
 )
 
+var errUnanswered = errors.New("the board that the order was passed to did not answer")
+
 // Recover orders the creation of a new cluster. The owner may call it on any board: that board asks all others for
 // their log positions, and forwards the order to the one with the newest data.
 func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.Heir, refusal string, err error) {
@@ -86,8 +88,6 @@ func chooseSource(o *bootstrap.Succession, reports []control.Report) (source con
 	}
 	return source, others
 }
-
-var errUnanswered = errors.New("the board that the order was passed to did not answer")
 
 // forward sends an order to another board, and returns that board's refusal, or "".
 func (s *Server) forward(ctx context.Context, q Question) (refusal string, err error) {

@@ -26,6 +26,37 @@ const (
 // Reports collects a report from every living board, so that the owner can inspect the whole fleet from any one.
 func (s *Server) Reports(ctx context.Context) (control.Reports, error) { return s.askAll(ctx, nil) }
 
+// Report describes this board. It must not be called before the first Publish.
+func (s *Server) Report() control.Report {
+	v := s.view.Load()
+	b := v.board()
+	r := control.Report{Board: b.ID, Name: b.Name, Host: v.State.Self.Name, Role: b.Role, State: b.State, Why: b.Why,
+		Hint: b.Hint, Standing: v.own(bootstrap.BoardNames(v.State)).Standing, Version: b.Version, Disk: b.Disk,
+		Room: freeSpace(v.Dir), Clock: time.Now()}
+	for _, w := range v.State.Warnings {
+		r.Warnings = append(r.Warnings, control.Warning{ID: w.Name, Text: w.Text})
+	}
+	for _, x := range v.State.Strangers[:min(len(v.State.Strangers), maxStrangers)] {
+		if x.Cluster == v.State.Want.Cluster {
+			r.Strangers = append(r.Strangers, strings.TrimSuffix(describeStranger(x, x.Cluster), "."))
+		}
+	}
+	for port := range v.State.Shut {
+		loss := map[bootstrap.Loss]string{bootstrap.LossAll: "tcp", bootstrap.LossUDP: "udp",
+			bootstrap.LossLarge: "large"}
+		r.Blocked = append(r.Blocked, control.Blocked{Board: port.Board, Port: port.Number, Loss: loss[port.Loss]})
+	}
+	if v.Issuer != nil {
+		certificates, _ := v.Issuer.Known()
+		r.Refused = new(certificates.Refused())
+	}
+	r.LastEntry, r.NotVoting, r.Certificate = v.lastEntry(), bootstrap.NotVoting(v.State), v.certificate()
+	// Omit events about the fleet: the other boards report on themselves.
+	events := slices.DeleteFunc(s.EventLog.After(0), func(e control.Event) bool { return e.Subject() != "" })
+	r.Events = events[max(len(events)-eventsReported, 0):]
+	return r
+}
+
 // askAll is like Reports, and sends certificates with the question. Each board merges them before it answers.
 func (s *Server) askAll(ctx context.Context, certificates applications.Register) (control.Reports, error) {
 	v, err := s.awaitView()
@@ -100,37 +131,6 @@ func (v *View) externalCertificates() []control.Certificate {
 		}
 	}
 	return out
-}
-
-// Report describes this board. It must not be called before the first Publish.
-func (s *Server) Report() control.Report {
-	v := s.view.Load()
-	b := v.board()
-	r := control.Report{Board: b.ID, Name: b.Name, Host: v.State.Self.Name, Role: b.Role, State: b.State, Why: b.Why,
-		Hint: b.Hint, Standing: v.own(bootstrap.BoardNames(v.State)).Standing, Version: b.Version, Disk: b.Disk,
-		Room: freeSpace(v.Dir), Clock: time.Now()}
-	for _, w := range v.State.Warnings {
-		r.Warnings = append(r.Warnings, control.Warning{ID: w.Name, Text: w.Text})
-	}
-	for _, x := range v.State.Strangers[:min(len(v.State.Strangers), maxStrangers)] {
-		if x.Cluster == v.State.Want.Cluster {
-			r.Strangers = append(r.Strangers, strings.TrimSuffix(describeStranger(x, x.Cluster), "."))
-		}
-	}
-	for port := range v.State.Shut {
-		loss := map[bootstrap.Loss]string{bootstrap.LossAll: "tcp", bootstrap.LossUDP: "udp",
-			bootstrap.LossLarge: "large"}
-		r.Blocked = append(r.Blocked, control.Blocked{Board: port.Board, Port: port.Number, Loss: loss[port.Loss]})
-	}
-	if v.Issuer != nil {
-		certificates, _ := v.Issuer.Known()
-		r.Refused = new(certificates.Refused())
-	}
-	r.LastEntry, r.NotVoting, r.Certificate = v.lastEntry(), bootstrap.NotVoting(v.State), v.certificate()
-	// Omit events about the fleet: the other boards report on themselves.
-	events := slices.DeleteFunc(s.EventLog.After(0), func(e control.Event) bool { return e.Subject() != "" })
-	r.Events = events[max(len(events)-eventsReported, 0):]
-	return r
 }
 
 // lastEntry returns the position of the last local log entry. It returns nil if the data is unfit for a recovery or

@@ -47,16 +47,6 @@ func (s *Server) Publish(v *View) {
 // Current returns the last published view, or nil before the first.
 func (s *Server) Current() *View { return s.view.Load() }
 
-// awaitView returns the current view, and waits up to firstViewTimeout for the first.
-func (s *Server) awaitView() (*View, error) {
-	select {
-	case <-s.decided:
-		return s.view.Load(), nil
-	case <-time.After(firstViewTimeout):
-		return nil, errors.New("the agent has not decided anything yet")
-	}
-}
-
 // Status queries the cluster and combines the answer with the current view.
 func (s *Server) Status(ctx context.Context) (control.Status, error) {
 	v, err := s.awaitView()
@@ -107,6 +97,16 @@ func (s *Server) Events(_ context.Context, after uint64) ([]control.Event, error
 // Order submits an order to the loop, and returns its refusal, or "".
 func (s *Server) Order(ctx context.Context, kind bootstrap.Order) (refusal string, err error) {
 	return s.submit(ctx, Order{Kind: kind})
+}
+
+// awaitView returns the current view, and waits up to firstViewTimeout for the first.
+func (s *Server) awaitView() (*View, error) {
+	select {
+	case <-s.decided:
+		return s.view.Load(), nil
+	case <-time.After(firstViewTimeout):
+		return nil, errors.New("the agent has not decided anything yet")
+	}
 }
 
 func (s *Server) submit(ctx context.Context, o Order) (refusal string, err error) {

@@ -20,24 +20,6 @@ func (s *Server) Snapshots(context.Context) (control.Snapshots, error) {
 	return v.snapshots(), nil
 }
 
-// inFleet returns the current view, or an error if the board has no profile.
-func (s *Server) inFleet() (*View, error) {
-	v, err := s.awaitView()
-	if err == nil && v.Backups == nil {
-		err = errors.New("this board has no profile and belongs to no fleet")
-	}
-	return v, err
-}
-
-// backups returns the backup service, or an error if the board has no profile.
-func (s *Server) backups() (*backup.Service, error) {
-	v, err := s.inFleet()
-	if err != nil {
-		return nil, err
-	}
-	return v.Backups, nil
-}
-
 // TakeSnapshot takes a snapshot now, without a rate limit.
 func (s *Server) TakeSnapshot(ctx context.Context) (control.Snapshot, error) {
 	backups, err := s.backups()
@@ -119,6 +101,24 @@ func (s *Server) Archive(context.Context) ([]control.Aside, error) {
 		list[i] = control.Aside{Name: e.Name, At: e.At, Why: string(e.Cause), Cluster: e.Cluster, Size: e.Size}
 	}
 	return list, err
+}
+
+// inFleet returns the current view, or an error if the board has no profile.
+func (s *Server) inFleet() (*View, error) {
+	v, err := s.awaitView()
+	if err == nil && v.Backups == nil {
+		err = errors.New("this board has no profile and belongs to no fleet")
+	}
+	return v, err
+}
+
+// backups returns the backup service, or an error if the board has no profile.
+func (s *Server) backups() (*backup.Service, error) {
+	v, err := s.inFleet()
+	if err != nil {
+		return nil, err
+	}
+	return v.Backups, nil
 }
 
 // snapshots returns this board's snapshots, and the newest revision of each other living board.

@@ -47,6 +47,15 @@ func Listen(runDir string) (sockets, error) {
 	return sockets{all, newConnLimiter(status, StatusConnections, userOf)}, nil
 }
 
+// Serve serves both sockets until ctx ends.
+func (s sockets) Serve(ctx context.Context, a control.Agent, runDir string, log zerolog.Logger) {
+	var serving sync.WaitGroup
+	defer serving.Wait()
+	path := control.SocketPath(runDir)
+	serving.Go(func() { serveOn(ctx, s.status, control.StatusHandler(a), control.StatusSocketPath(path), log) })
+	serveOn(ctx, s.control, control.Handler(a), path, log)
+}
+
 // listenAt creates a socket under a temporary name, and renames it to path once its mode is set.
 func listenAt(path string, mode fs.FileMode) (net.Listener, error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -62,15 +71,6 @@ func listenAt(path string, mode fs.FileMode) (net.Listener, error) {
 		return nil, errors.Join(err, l.Close(), os.Remove(tmp))
 	}
 	return l, nil
-}
-
-// Serve serves both sockets until ctx ends.
-func (s sockets) Serve(ctx context.Context, a control.Agent, runDir string, log zerolog.Logger) {
-	var serving sync.WaitGroup
-	defer serving.Wait()
-	path := control.SocketPath(runDir)
-	serving.Go(func() { serveOn(ctx, s.status, control.StatusHandler(a), control.StatusSocketPath(path), log) })
-	serveOn(ctx, s.control, control.Handler(a), path, log)
 }
 
 func serveOn(ctx context.Context, l net.Listener, handler http.Handler, path string, log zerolog.Logger) {

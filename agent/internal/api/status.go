@@ -12,6 +12,9 @@ import (
 	"muster/profiles"
 )
 
+// minClockStep is the smallest difference between wall and monotonic time that counts as a clock step.
+const minClockStep = 2 * time.Second
+
 func (v *View) fleet() *control.Fleet {
 	p := v.Profile
 	if p == nil {
@@ -80,25 +83,6 @@ func (v *View) disk() *control.Disk {
 		}
 	}
 	return &d
-}
-
-// wallClock converts a time for display, correcting for any step of the wall clock since.
-func (v *View) wallClock(t time.Time) time.Time {
-	return correctClockStep(t, v.State.Now.Sub(t), v.State.Now)
-}
-
-// minClockStep is the smallest difference between wall and monotonic time that counts as a clock step.
-const minClockStep = 2 * time.Second
-
-// correctClockStep corrects a past time for a later step of the wall clock. at is the wall time then, and ago its age
-// by the monotonic clock. A board without a clock battery boots in 1970 and learns the time later.
-func correctClockStep(at time.Time, ago time.Duration, now time.Time) time.Time {
-	// Round(0) strips the monotonic readings, which would hide the step.
-	moved := now.Round(0).Sub(at.Round(0)) - ago
-	if at.IsZero() || moved.Abs() < minClockStep {
-		return at
-	}
-	return at.Round(0).Add(moved).Truncate(time.Millisecond)
 }
 
 // margin returns the margin from the loop's last state. If no quorum answered just now, only a margin of zero is still
@@ -193,13 +177,6 @@ func (v *View) boardOf(m etcd.Member) *string {
 	return nil
 }
 
-func orNull(s string) *string {
-	if s == "" {
-		return nil
-	}
-	return &s
-}
-
 // WarningTexts returns the human-readable texts of warnings.
 func WarningTexts(warnings []bootstrap.Warning) []string {
 	var all []string
@@ -216,6 +193,29 @@ func warningIDs(warnings []bootstrap.Warning) []string {
 		all = append(all, w.Name)
 	}
 	return all
+}
+
+// wallClock converts a time for display, correcting for any step of the wall clock since.
+func (v *View) wallClock(t time.Time) time.Time {
+	return correctClockStep(t, v.State.Now.Sub(t), v.State.Now)
+}
+
+// correctClockStep corrects a past time for a later step of the wall clock. at is the wall time then, and ago its age
+// by the monotonic clock. A board without a clock battery boots in 1970 and learns the time later.
+func correctClockStep(at time.Time, ago time.Duration, now time.Time) time.Time {
+	// Round(0) strips the monotonic readings, which would hide the step.
+	moved := now.Round(0).Sub(at.Round(0)) - ago
+	if at.IsZero() || moved.Abs() < minClockStep {
+		return at
+	}
+	return at.Round(0).Add(moved).Truncate(time.Millisecond)
+}
+
+func orNull(s string) *string {
+	if s == "" {
+		return nil
+	}
+	return &s
 }
 
 func orEmpty(s []string) []string {

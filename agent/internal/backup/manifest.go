@@ -20,6 +20,44 @@ func SnapshotCluster(o *control.Origin) string {
 	return o.Clusters[len(o.Clusters)-1]
 }
 
+// Manifest returns the manifest for a snapshot taken now, or nil before the first Configure.
+func (s *Service) Manifest() []byte { return s.currentConfig().manifest() }
+
+// PrepareRecovery checks the snapshot that a recovery order names. It completes the order o, and describes in by the
+// data that the recovery would replace or lack. It returns why the snapshot cannot be used, or "".
+func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bootstrap.Succession,
+	by *control.Heir) (refusal string) {
+	cfg := s.currentConfig()
+	known, found := s.Find(o.From)
+	if !found {
+		return "this board keeps no snapshot " + o.From
+	}
+	if refusal := originRefusal(known.Origin, cfg.Origin.Fleet, "FILE", r.OtherFleet); refusal != "" {
+		return refusal
+	}
+	by.Snapshot, by.Lacks, o.Replace = &known, originLacks(known.Origin, cfg.Origin), r.Replace
+	if len(cfg.Target.Endpoints) == 0 {
+		return ""
+	}
+	by.Replaces = cfg.Target.Cluster
+	switch revision := s.revision(ctx, cfg.Target); {
+	case revision == 1:
+		o.Written, by.Empty = bootstrap.KeysNone, true
+	case revision > 1:
+		o.Written = bootstrap.KeysSome
+	}
+	return ""
+}
+
+// Find looks up a stored snapshot by name.
+func (s *Service) Find(name string) (control.Snapshot, bool) {
+	stored := s.List()
+	if i := slices.IndexFunc(stored, func(snap control.Snapshot) bool { return snap.Name == name }); i >= 0 {
+		return stored[i], true
+	}
+	return control.Snapshot{}, false
+}
+
 // manifest encodes the fleet's origin and certificate register for a snapshot taken now. It returns nil for the zero
 // Config.
 func (c Config) manifest() []byte {
@@ -38,9 +76,6 @@ func (c Config) manifest() []byte {
 	text, _ := json.Marshal(m)
 	return text
 }
-
-// Manifest returns the manifest for a snapshot taken now, or nil before the first Configure.
-func (s *Service) Manifest() []byte { return s.currentConfig().manifest() }
 
 func (s *Service) currentConfig() Config {
 	s.mu.Lock()
@@ -87,39 +122,4 @@ func originLacks(o *control.Origin, now control.Origin) []string {
 	}
 	return []string{"the snapshot was taken under another secret than the profile has, before a rotation or in " +
 		"another fleet of this name: certificates of that secret do not work, so issue them again"}
-}
-
-// PrepareRecovery checks the snapshot that a recovery order names. It completes the order o, and describes in by the
-// data that the recovery would replace or lack. It returns why the snapshot cannot be used, or "".
-func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bootstrap.Succession,
-	by *control.Heir) (refusal string) {
-	cfg := s.currentConfig()
-	known, found := s.Find(o.From)
-	if !found {
-		return "this board keeps no snapshot " + o.From
-	}
-	if refusal := originRefusal(known.Origin, cfg.Origin.Fleet, "FILE", r.OtherFleet); refusal != "" {
-		return refusal
-	}
-	by.Snapshot, by.Lacks, o.Replace = &known, originLacks(known.Origin, cfg.Origin), r.Replace
-	if len(cfg.Target.Endpoints) == 0 {
-		return ""
-	}
-	by.Replaces = cfg.Target.Cluster
-	switch revision := s.revision(ctx, cfg.Target); {
-	case revision == 1:
-		o.Written, by.Empty = bootstrap.KeysNone, true
-	case revision > 1:
-		o.Written = bootstrap.KeysSome
-	}
-	return ""
-}
-
-// Find looks up a stored snapshot by name.
-func (s *Service) Find(name string) (control.Snapshot, bool) {
-	stored := s.List()
-	if i := slices.IndexFunc(stored, func(snap control.Snapshot) bool { return snap.Name == name }); i >= 0 {
-		return stored[i], true
-	}
-	return control.Snapshot{}, false
 }

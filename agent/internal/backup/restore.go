@@ -15,20 +15,6 @@ import (
 // serverMemory is the memory of an empty etcd, in bytes. A database of 500 MB of small keys adds a fifth of its size.
 const serverMemory = 64 << 20
 
-// checkMemory fails if this board lacks the memory for a second etcd with a database of size bytes.
-func checkMemory(size int64) error {
-	if free, needs := availableMemory(), serverMemory+size/4; free > 0 && free < needs {
-		return fmt.Errorf("a second etcd needs %d MB of memory, and %d MB are free", needs/1e6, free/1e6)
-	}
-	return nil
-}
-
-// source describes the cluster for the snapshot store. rate is in bytes per second; 0 is unlimited.
-func (s *Service) source(cfg Config, rate int) snapshots.Source {
-	return snapshots.Source{Endpoints: cfg.Target.Endpoints, Files: cfg.Target.Files, Cluster: cfg.Target.Cluster,
-		Own: cfg.Member, Reader: s.reader, Pace: rate, Manifest: cfg.manifest()}
-}
-
 // Restore writes keys from a snapshot or an archive entry back into the running cluster, and calls report for each
 // difference. With how.Check it only compares.
 func (s *Service) Restore(ctx context.Context, how control.Restoring,
@@ -44,6 +30,39 @@ func (s *Service) Restore(ctx context.Context, how control.Restoring,
 		}
 	}
 	return s.compare(ctx, r, size)
+}
+
+// Salvage compares a database from outside this board with the cluster, and calls report for each difference. It
+// changes nothing.
+func (s *Service) Salvage(ctx context.Context, outside control.Outside, packed io.Reader,
+	report func(control.Difference) error) (control.Restored, error) {
+	return s.compare(ctx, snapshots.Restoring{
+		Order:  control.Restoring{From: outside.Path, Prefix: outside.Prefix, Check: true},
+		Packed: packed, Size: outside.Size, Tell: report}, outside.Size)
+}
+
+// Unpacked calls use with a temporary, uncompressed copy of a snapshot in the store.
+func (s *Service) Unpacked(ctx context.Context, name string, use func(file string) error) error {
+	return s.store.Unpacked(ctx, name, use)
+}
+
+// UnpackedFile is like Unpacked for a snapshot file outside the store.
+func (s *Service) UnpackedFile(ctx context.Context, path string, use func(file string) error) error {
+	return s.store.UnpackedFile(ctx, path, use)
+}
+
+// checkMemory fails if this board lacks the memory for a second etcd with a database of size bytes.
+func checkMemory(size int64) error {
+	if free, needs := availableMemory(), serverMemory+size/4; free > 0 && free < needs {
+		return fmt.Errorf("a second etcd needs %d MB of memory, and %d MB are free", needs/1e6, free/1e6)
+	}
+	return nil
+}
+
+// source describes the cluster for the snapshot store. rate is in bytes per second; 0 is unlimited.
+func (s *Service) source(cfg Config, rate int) snapshots.Source {
+	return snapshots.Source{Endpoints: cfg.Target.Endpoints, Files: cfg.Target.Files, Cluster: cfg.Target.Cluster,
+		Own: cfg.Member, Reader: s.reader, Pace: rate, Manifest: cfg.manifest()}
 }
 
 // compare compares an old database of size bytes with the cluster, and applies the changes that r asks for.
@@ -85,23 +104,4 @@ func availableMemory() int64 {
 		}
 	}
 	return 0
-}
-
-// Salvage compares a database from outside this board with the cluster, and calls report for each difference. It
-// changes nothing.
-func (s *Service) Salvage(ctx context.Context, outside control.Outside, packed io.Reader,
-	report func(control.Difference) error) (control.Restored, error) {
-	return s.compare(ctx, snapshots.Restoring{
-		Order:  control.Restoring{From: outside.Path, Prefix: outside.Prefix, Check: true},
-		Packed: packed, Size: outside.Size, Tell: report}, outside.Size)
-}
-
-// Unpacked calls use with a temporary, uncompressed copy of a snapshot in the store.
-func (s *Service) Unpacked(ctx context.Context, name string, use func(file string) error) error {
-	return s.store.Unpacked(ctx, name, use)
-}
-
-// UnpackedFile is like Unpacked for a snapshot file outside the store.
-func (s *Service) UnpackedFile(ctx context.Context, path string, use func(file string) error) error {
-	return s.store.UnpackedFile(ctx, path, use)
 }

@@ -67,27 +67,6 @@ func (r *RestoreFile) Facts(s bootstrap.State, cluster string, restoring bool) b
 	return r.facts
 }
 
-func sameVersion(a, b fs.FileInfo) bool {
-	if a == nil || b == nil {
-		return a == nil && b == nil
-	}
-	return os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime())
-}
-
-// loadedBefore reports whether an earlier version of the agent has loaded the file into this cluster. Those versions
-// wrote the file's keys into the running cluster and recorded that in loaded.json.
-func (r *RestoreFile) loadedBefore(cluster string) bool {
-	if cluster != r.checked {
-		var note struct {
-			Cluster string `json:"cluster"`
-			Done    bool   `json:"done"`
-		}
-		err := wholefile.ReadSealed(r.dir.Path("loaded.json"), &note)
-		r.checked, r.loaded = cluster, err == nil && note.Done && note.Cluster == cluster
-	}
-	return r.loaded
-}
-
 // Run reads the file whenever Facts has found a change, until ctx ends. fleet is the profile's cluster name.
 func (r *RestoreFile) Run(ctx context.Context, backups *Service, fleet string) {
 	var again <-chan time.Time
@@ -114,24 +93,6 @@ func (r *RestoreFile) Run(ctx context.Context, backups *Service, fleet string) {
 		}
 		r.mu.Unlock()
 	}
-}
-
-// setResult stores the result of reading the file. The caller holds mu.
-func (r *RestoreFile) setResult(known control.Snapshot, err error, fleet string) {
-	f := &r.facts
-	switch {
-	case errors.Is(err, fs.ErrPermission):
-		f.Problem = fmt.Sprintf("the agent may not read it; run `chgrp _muster %[1]s; chmod g+r %[1]s`",
-			quote.Shell(f.Path))
-	case err != nil:
-		f.Problem = err.Error()
-	default:
-		f.Problem = originRefusal(known.Origin, fleet, f.Path, false)
-	}
-	if f.Problem != "" {
-		return
-	}
-	r.known, f.Revision, f.Cluster = known, known.Revision, SnapshotCluster(known.Origin)
 }
 
 // Snapshot describes the file's content. It returns the zero value unless the file is usable.
@@ -174,4 +135,43 @@ func (r *RestoreFile) Warnings(s bootstrap.State, cluster string) (all []bootstr
 				"present data is what you want, remove the file", f.Path, quote.Shell(f.Path))})
 	}
 	return all
+}
+
+func sameVersion(a, b fs.FileInfo) bool {
+	if a == nil || b == nil {
+		return a == nil && b == nil
+	}
+	return os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime())
+}
+
+// loadedBefore reports whether an earlier version of the agent has loaded the file into this cluster. Those versions
+// wrote the file's keys into the running cluster and recorded that in loaded.json.
+func (r *RestoreFile) loadedBefore(cluster string) bool {
+	if cluster != r.checked {
+		var note struct {
+			Cluster string `json:"cluster"`
+			Done    bool   `json:"done"`
+		}
+		err := wholefile.ReadSealed(r.dir.Path("loaded.json"), &note)
+		r.checked, r.loaded = cluster, err == nil && note.Done && note.Cluster == cluster
+	}
+	return r.loaded
+}
+
+// setResult stores the result of reading the file. The caller holds mu.
+func (r *RestoreFile) setResult(known control.Snapshot, err error, fleet string) {
+	f := &r.facts
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		f.Problem = fmt.Sprintf("the agent may not read it; run `chgrp _muster %[1]s; chmod g+r %[1]s`",
+			quote.Shell(f.Path))
+	case err != nil:
+		f.Problem = err.Error()
+	default:
+		f.Problem = originRefusal(known.Origin, fleet, f.Path, false)
+	}
+	if f.Problem != "" {
+		return
+	}
+	r.known, f.Revision, f.Cluster = known, known.Revision, SnapshotCluster(known.Origin)
 }

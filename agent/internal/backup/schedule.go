@@ -23,6 +23,9 @@ const (
 	copyRate = 8 << 20
 )
 
+// errCopyFailed is returned together with a valid snapshot.
+var errCopyFailed = errors.New("the snapshot was taken, and its copy on another medium failed")
+
 // Run takes snapshots when they are due, until ctx ends.
 func (s *Service) Run(ctx context.Context) {
 	if err := s.store.Tidy(ctx); err != nil {
@@ -39,6 +42,45 @@ func (s *Service) Run(ctx context.Context) {
 		}
 		timer.Reset(s.takeIfDue(ctx))
 	}
+}
+
+// Take takes a snapshot now and copies it to the backup medium, if there is one. rate is in bytes per second; 0 is
+// unlimited.
+func (s *Service) Take(ctx context.Context, rate int) (control.Snapshot, error) {
+	s.mu.Lock()
+	cfg := s.config
+	s.mu.Unlock()
+	if len(cfg.Target.Endpoints) == 0 {
+		return control.Snapshot{}, errors.New("no member of the cluster answers")
+	}
+	// A hanging member or disk must not block later snapshots.
+	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
+	defer cancel()
+	snap, err := s.store.Take(ctx, s.source(cfg, rate))
+	if err == nil {
+		snap.Copied, err = s.copy(ctx, cfg, snap)
+	}
+	s.reload()
+	if snap.Name != "" {
+		s.mu.Lock()
+		s.taken, s.takenOf = time.Now(), snap.Cluster
+		s.mu.Unlock()
+		s.log.Info().Str("snapshot", snap.Name).Str("from", snap.From).Int64("bytes", snap.Packed).
+			Bool("verified", snap.Verified()).Msg("a snapshot of the cluster's data was taken")
+	}
+	return snap, err
+}
+
+// Rehearse proves that a snapshot can be restored, by starting a temporary server from it.
+func (s *Service) Rehearse(ctx context.Context, name string) (control.Snapshot, error) {
+	s.mu.Lock()
+	cfg := s.config
+	s.mu.Unlock()
+	if err := checkMemory(s.SizeOf(name)); err != nil {
+		return control.Snapshot{}, err
+	}
+	defer s.reload()
+	return s.store.Rehearse(ctx, name, s.reader, cfg.Server)
 }
 
 // takeIfDue takes a snapshot if one is due, and returns the time until the next check.
@@ -91,36 +133,6 @@ func dueIn(cfg Config, last control.Snapshot, started, taken, now time.Time) tim
 		now.Sub(started)
 }
 
-// errCopyFailed is returned together with a valid snapshot.
-var errCopyFailed = errors.New("the snapshot was taken, and its copy on another medium failed")
-
-// Take takes a snapshot now and copies it to the backup medium, if there is one. rate is in bytes per second; 0 is
-// unlimited.
-func (s *Service) Take(ctx context.Context, rate int) (control.Snapshot, error) {
-	s.mu.Lock()
-	cfg := s.config
-	s.mu.Unlock()
-	if len(cfg.Target.Endpoints) == 0 {
-		return control.Snapshot{}, errors.New("no member of the cluster answers")
-	}
-	// A hanging member or disk must not block later snapshots.
-	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
-	defer cancel()
-	snap, err := s.store.Take(ctx, s.source(cfg, rate))
-	if err == nil {
-		snap.Copied, err = s.copy(ctx, cfg, snap)
-	}
-	s.reload()
-	if snap.Name != "" {
-		s.mu.Lock()
-		s.taken, s.takenOf = time.Now(), snap.Cluster
-		s.mu.Unlock()
-		s.log.Info().Str("snapshot", snap.Name).Str("from", snap.From).Int64("bytes", snap.Packed).
-			Bool("verified", snap.Verified()).Msg("a snapshot of the cluster's data was taken")
-	}
-	return snap, err
-}
-
 // copy copies a snapshot to the medium in backup.to. All boards share the profile, so a missing medium is an error only
 // on a board that has had it before.
 func (s *Service) copy(ctx context.Context, cfg Config, snap control.Snapshot) (path string, err error) {
@@ -134,18 +146,6 @@ func (s *Service) copy(ctx context.Context, cfg Config, snap control.Snapshot) (
 		return path, nil
 	}
 	return "", fmt.Errorf("%w: snapshot %s: %w", errCopyFailed, snap.Name, err)
-}
-
-// Rehearse proves that a snapshot can be restored, by starting a temporary server from it.
-func (s *Service) Rehearse(ctx context.Context, name string) (control.Snapshot, error) {
-	s.mu.Lock()
-	cfg := s.config
-	s.mu.Unlock()
-	if err := checkMemory(s.SizeOf(name)); err != nil {
-		return control.Snapshot{}, err
-	}
-	defer s.reload()
-	return s.store.Rehearse(ctx, name, s.reader, cfg.Server)
 }
 
 // noteResult sets or clears the warning after a scheduled snapshot. A requested snapshot needs no warning, because its

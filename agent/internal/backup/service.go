@@ -76,31 +76,11 @@ func (s *Service) Configure(cfg Config) {
 	s.config = cfg
 }
 
-// reload refreshes the cached list from the store. On an error the old list stays.
-func (s *Service) reload() {
-	list, err := s.store.List()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if err == nil {
-		s.stored = list
-	}
-}
-
 // List returns the stored snapshots, newest first. Callers must not change the slice.
 func (s *Service) List() []control.Snapshot {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.stored
-}
-
-// lastOf returns the newest snapshot of a cluster, or the zero value.
-func (s *Service) lastOf(cluster string) control.Snapshot {
-	for _, snap := range s.List() {
-		if snap.Cluster == cluster {
-			return snap
-		}
-	}
-	return control.Snapshot{}
 }
 
 // Newest returns the revision of a cluster's newest verified snapshot, or 0 if there is none.
@@ -123,11 +103,6 @@ func (s *Service) SizeOf(name string) int64 {
 	return 0
 }
 
-// copied reports whether any stored snapshot was copied to the backup medium.
-func (s *Service) copied() bool {
-	return slices.ContainsFunc(s.List(), func(snap control.Snapshot) bool { return snap.Copied != "" })
-}
-
 // Inventory describes the stored snapshots for the decision, newest first.
 func (s *Service) Inventory() []bootstrap.KeptSnapshot {
 	var all []bootstrap.KeptSnapshot
@@ -136,6 +111,55 @@ func (s *Service) Inventory() []bootstrap.KeptSnapshot {
 			Verified: snap.Verified(), Readable: snap.SHA256 != ""})
 	}
 	return all
+}
+
+// Warning returns the problem with the last scheduled snapshot, or "".
+func (s *Service) Warning() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.warning
+}
+
+// Verify reads a snapshot again and compares it with its record.
+func (s *Service) Verify(ctx context.Context, name string) (control.Snapshot, error) {
+	return s.store.Verify(ctx, name, s.reader)
+}
+
+// Remove deletes a snapshot, unless it is the last verified one.
+func (s *Service) Remove(ctx context.Context, name string) error {
+	defer s.reload()
+	return s.store.Remove(ctx, name)
+}
+
+// Import adds a snapshot file from elsewhere to the store.
+func (s *Service) Import(ctx context.Context, file io.Reader) (control.Snapshot, error) {
+	defer s.reload()
+	return s.store.Import(ctx, file, s.reader)
+}
+
+// reload refreshes the cached list from the store. On an error the old list stays.
+func (s *Service) reload() {
+	list, err := s.store.List()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err == nil {
+		s.stored = list
+	}
+}
+
+// lastOf returns the newest snapshot of a cluster, or the zero value.
+func (s *Service) lastOf(cluster string) control.Snapshot {
+	for _, snap := range s.List() {
+		if snap.Cluster == cluster {
+			return snap
+		}
+	}
+	return control.Snapshot{}
+}
+
+// copied reports whether any stored snapshot was copied to the backup medium.
+func (s *Service) copied() bool {
+	return slices.ContainsFunc(s.List(), func(snap control.Snapshot) bool { return snap.Copied != "" })
 }
 
 // revision reads the cluster's revision from a quorum. It returns 0 on failure.
@@ -161,28 +185,4 @@ func (s *Service) setWarning(warning string) {
 	if changed {
 		s.log.Warn().Msg(warning)
 	}
-}
-
-// Warning returns the problem with the last scheduled snapshot, or "".
-func (s *Service) Warning() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.warning
-}
-
-// Verify reads a snapshot again and compares it with its record.
-func (s *Service) Verify(ctx context.Context, name string) (control.Snapshot, error) {
-	return s.store.Verify(ctx, name, s.reader)
-}
-
-// Remove deletes a snapshot, unless it is the last verified one.
-func (s *Service) Remove(ctx context.Context, name string) error {
-	defer s.reload()
-	return s.store.Remove(ctx, name)
-}
-
-// Import adds a snapshot file from elsewhere to the store.
-func (s *Service) Import(ctx context.Context, file io.Reader) (control.Snapshot, error) {
-	defer s.reload()
-	return s.store.Import(ctx, file, s.reader)
 }

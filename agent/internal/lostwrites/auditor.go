@@ -33,16 +33,16 @@ type Auditor struct {
 	lastAt time.Time
 }
 
-// NewAuditor returns an auditor that compares through backups and reports to ledger.
-func NewAuditor(backups *backup.Service, ledger *Ledger) *Auditor {
-	return &Auditor{backups: backups, ledger: ledger, states: make(chan bootstrap.State, 1)}
-}
-
 // auditKey holds every fact whose change can make another archive entry suspect.
 type auditKey struct {
 	life, cluster string
 	era           uint64
 	branches      int
+}
+
+// NewAuditor returns an auditor that compares through backups and reports to ledger.
+func NewAuditor(backups *backup.Service, ledger *Ledger) *Auditor {
+	return &Auditor{backups: backups, ledger: ledger, states: make(chan bootstrap.State, 1)}
 }
 
 // Check queues an audit if one is due. It does not block.
@@ -76,6 +76,26 @@ func (a *Auditor) Run(ctx context.Context) {
 			}
 		}
 	}
+}
+
+// Restored recounts the lost keys after a restore from an archive entry of this board.
+func (a *Auditor) Restored(ctx context.Context, board, archive string) {
+	if w, reported := a.ledger.Read().Report(board, archive); reported && !w.Settled {
+		if err := a.compare(ctx, w); err != nil {
+			a.ledger.log.Warn().Err(err).Str("archive", archive).Msg("the lost writes could not be counted again")
+		}
+	}
+}
+
+// Dismiss settles the reports on an archive entry of any board. It returns false if there is none.
+func (a *Auditor) Dismiss(archive string) (found bool) {
+	for _, w := range a.ledger.Read().Lost {
+		if w.Archive == archive {
+			found = true
+			a.settle(w)
+		}
+	}
+	return found
 }
 
 func (a *Auditor) audit(ctx context.Context, s bootstrap.State) error {
@@ -124,15 +144,6 @@ func (a *Auditor) compare(ctx context.Context, w bootstrap.LostWrites) error {
 	return err
 }
 
-// Restored recounts the lost keys after a restore from an archive entry of this board.
-func (a *Auditor) Restored(ctx context.Context, board, archive string) {
-	if w, reported := a.ledger.Read().Report(board, archive); reported && !w.Settled {
-		if err := a.compare(ctx, w); err != nil {
-			a.ledger.log.Warn().Err(err).Str("archive", archive).Msg("the lost writes could not be counted again")
-		}
-	}
-}
-
 func (a *Auditor) report(w bootstrap.LostWrites) {
 	a.ledger.Add(bootstrap.Ledger{Lost: []bootstrap.LostWrites{w}})
 }
@@ -140,15 +151,4 @@ func (a *Auditor) report(w bootstrap.LostWrites) {
 func (a *Auditor) settle(w bootstrap.LostWrites) {
 	w.Settled = true
 	a.report(w)
-}
-
-// Dismiss settles the reports on an archive entry of any board. It returns false if there is none.
-func (a *Auditor) Dismiss(archive string) (found bool) {
-	for _, w := range a.ledger.Read().Lost {
-		if w.Archive == archive {
-			found = true
-			a.settle(w)
-		}
-	}
-	return found
 }

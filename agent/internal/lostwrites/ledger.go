@@ -45,6 +45,14 @@ func (l *Ledger) Merge(o bootstrap.Ledger) { l.merge(o, false) }
 // Add merges this board's own findings, and marks them for sending.
 func (l *Ledger) Add(o bootstrap.Ledger) { l.merge(o, true) }
 
+// Outgoing returns the ledger, and whether this board has added to it since the last call.
+func (l *Ledger) Outgoing() (known bootstrap.Ledger, added bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	added, l.unsent = l.unsent, false
+	return l.known, added
+}
+
 func (l *Ledger) merge(o bootstrap.Ledger, own bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -59,12 +67,4 @@ func (l *Ledger) merge(o bootstrap.Ledger, own bool) {
 		l.log.Warn().Err(err).Msg("ledger.json could not be written; it will be retried")
 	}
 	l.unsaved = err != nil
-}
-
-// Outgoing returns the ledger, and whether this board has added to it since the last call.
-func (l *Ledger) Outgoing() (known bootstrap.Ledger, added bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	added, l.unsent = l.unsent, false
-	return l.known, added
 }

@@ -38,11 +38,6 @@ type Reading struct {
 	Local     etcd.Status
 }
 
-// NoSpace reports whether the local member shows a NOSPACE alarm, which may be the write fence.
-func (r Reading) NoSpace() bool {
-	return slices.ContainsFunc(r.Local.Errors, func(e string) bool { return strings.Contains(e, "NOSPACE") })
-}
-
 // Cluster polls the member list and the local member's status, with a timeout on each request. After a failed read it
 // retains the last good list, whose age the decision takes into account.
 type Cluster struct {
@@ -61,6 +56,11 @@ type Cluster struct {
 	since   time.Time // when client was dialed
 	board   string    // this board's ID
 	attempt int       // counts failovers to other members; see Target.subset
+}
+
+// NoSpace reports whether the local member shows a NOSPACE alarm, which may be the write fence.
+func (r Reading) NoSpace() bool {
+	return slices.ContainsFunc(r.Local.Errors, func(e string) bool { return strings.Contains(e, "NOSPACE") })
 }
 
 // NewCluster returns a monitor without a target. board is this board's ID.
@@ -136,6 +136,34 @@ func (c *Cluster) Run(ctx context.Context) {
 			timer.Reset(pollStandby)
 		}
 	}
+}
+
+// Record publishes a member list that the caller read at the given time, unless a newer one is known.
+func (c *Cluster) Record(list etcd.MemberList, at time.Time) {
+	r := c.Read()
+	if !at.After(r.ListAt) {
+		return
+	}
+	r.ListAt, r.ClusterID, r.Members = at, list.ClusterID, list.Members
+	// These were read with the older list.
+	r.Keys, r.Fenced = bootstrap.KeysUnknown, false
+	c.publish(r)
+}
+
+// SameMembers reports whether two member lists are equal, including their order and URLs.
+func SameMembers(a, b []etcd.Member) bool {
+	return slices.EqualFunc(a, b, func(x, y etcd.Member) bool {
+		return x.Member == y.Member && slices.Equal(x.PeerURLs, y.PeerURLs) && slices.Equal(x.ClientURLs, y.ClientURLs)
+	})
+}
+
+// SeatOffered triggers a read of the member list when the leader's agent offers this board a new seat, because a
+// standby polls seldom. seat is the offered member's ID, or "".
+func (c *Cluster) SeatOffered(seat string) {
+	if seat != c.offered && seat != "" {
+		c.Refresh.Send()
+	}
+	c.offered = seat
 }
 
 // connect ensures that the client is connected to members of t, and reports success.
@@ -228,18 +256,6 @@ func readKeys(ctx context.Context, c *etcd.Client, fence bool) (fenced bool, key
 	return fenced, bootstrap.KeysSome
 }
 
-// Record publishes a member list that the caller read at the given time, unless a newer one is known.
-func (c *Cluster) Record(list etcd.MemberList, at time.Time) {
-	r := c.Read()
-	if !at.After(r.ListAt) {
-		return
-	}
-	r.ListAt, r.ClusterID, r.Members = at, list.ClusterID, list.Members
-	// These were read with the older list.
-	r.Keys, r.Fenced = bootstrap.KeysUnknown, false
-	c.publish(r)
-}
-
 // publish stores a reading, retaining the newest member list, and signals Changed if the reading differs.
 func (c *Cluster) publish(r Reading) {
 	c.mu.Lock()
@@ -258,20 +274,4 @@ func (c *Cluster) publish(r Reading) {
 		!SameMembers(old.Members, r.Members) {
 		c.Changed.Send()
 	}
-}
-
-// SameMembers reports whether two member lists are equal, including their order and URLs.
-func SameMembers(a, b []etcd.Member) bool {
-	return slices.EqualFunc(a, b, func(x, y etcd.Member) bool {
-		return x.Member == y.Member && slices.Equal(x.PeerURLs, y.PeerURLs) && slices.Equal(x.ClientURLs, y.ClientURLs)
-	})
-}
-
-// SeatOffered triggers a read of the member list when the leader's agent offers this board a new seat, because a
-// standby polls seldom. seat is the offered member's ID, or "".
-func (c *Cluster) SeatOffered(seat string) {
-	if seat != c.offered && seat != "" {
-		c.Refresh.Send()
-	}
-	c.offered = seat
 }

@@ -19,15 +19,6 @@ const (
 	probeTimeout = 5 * time.Second // per connection; a busy board takes seconds for a handshake
 )
 
-// ProbeInterval returns the time between probes while all ports answer. others is the number of other boards. All
-// standbys probe the same few members, so their interval grows with the fleet to bound the members' load.
-func ProbeInterval(others int, member bool) time.Duration {
-	if member {
-		return probeEvery
-	}
-	return probeEvery * time.Duration(1+others/10)
-}
-
 // Ports probes the etcd ports of the other boards' members. A firewall may pass gossip and block etcd, and a cluster
 // works while only its leader reaches all members; without probes, such a fault would stay hidden until the leader
 // fails. The zero value is ready to use.
@@ -40,18 +31,20 @@ type Ports struct {
 	blocked []bootstrap.Port
 }
 
+// ProbeInterval returns the time between probes while all ports answer. others is the number of other boards. All
+// standbys probe the same few members, so their interval grows with the fleet to bound the members' load.
+func ProbeInterval(others int, member bool) time.Duration {
+	if member {
+		return probeEvery
+	}
+	return probeEvery * time.Duration(1+others/10)
+}
+
 // SetTargets sets the ports to probe with their URLs, the certificates to use, and the interval.
 func (p *Ports) SetTargets(ports map[bootstrap.Port]string, files etcd.TLSFiles, every time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.ports, p.files, p.every = ports, files, every
-}
-
-// due reports whether another round is needed, given the time since the last one.
-func (p *Ports) due(after time.Duration) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return after >= p.every || len(p.blocked) > 0 || !maps.Equal(p.ports, p.probed)
 }
 
 // Blocked returns the ports that did not answer in the last round.
@@ -81,6 +74,13 @@ func (p *Ports) Run(ctx context.Context) {
 		}
 		timer.Reset(pause)
 	}
+}
+
+// due reports whether another round is needed, given the time since the last one.
+func (p *Ports) due(after time.Duration) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return after >= p.every || len(p.blocked) > 0 || !maps.Equal(p.ports, p.probed)
 }
 
 // probe connects to every port once, and reports whether all answered.

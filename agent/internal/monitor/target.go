@@ -20,6 +20,10 @@ type Target struct {
 	Trusts    string // identifies the authorities in Files; a client reads them only when it dials
 }
 
+// maxConnections is how many members a board stays connected to. In a large fleet, each further connection costs the
+// voters a handshake per board whenever a voter's health changes.
+const maxConnections = 2
+
 // Client returns the configuration of a client for the target's members.
 func (t Target) Client() etcd.ClientConfig {
 	return etcd.ClientConfig{Endpoints: t.Endpoints, CA: t.Files.CA, Cert: t.Files.Cert, Key: t.Files.Key}
@@ -31,9 +35,15 @@ func (t Target) Equal(o Target) bool {
 		t.Files == o.Files && t.Trusts == o.Trusts && slices.Equal(t.Endpoints, o.Endpoints)
 }
 
-// maxConnections is how many members a board stays connected to. In a large fleet, each further connection costs the
-// voters a handshake per board whenever a voter's health changes.
-const maxConnections = 2
+// ClientURLs returns the client URLs of all members, sorted.
+func ClientURLs(members []etcd.Member) []string {
+	var urls []string
+	for _, m := range members {
+		urls = append(urls, m.ClientURLs...)
+	}
+	slices.Sort(urls)
+	return urls
+}
 
 // subset limits t to maxConnections members: the local one first, then others ranked by a hash of board, attempt and
 // URL. This spreads the fleet's boards over the members, and successive attempts reach every member.
@@ -57,14 +67,4 @@ func (t Target) within(o Target) bool {
 	gone := slices.ContainsFunc(t.Endpoints, func(url string) bool { return !slices.Contains(o.Endpoints, url) })
 	t.Endpoints = o.Endpoints
 	return !gone && t.Equal(o)
-}
-
-// ClientURLs returns the client URLs of all members, sorted.
-func ClientURLs(members []etcd.Member) []string {
-	var urls []string
-	for _, m := range members {
-		urls = append(urls, m.ClientURLs...)
-	}
-	slices.Sort(urls)
-	return urls
 }

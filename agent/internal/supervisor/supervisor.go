@@ -25,21 +25,6 @@ import (
 // StopGrace is how long a graceful stop may take before the child is killed. A leadership transfer takes at most 2 s.
 const StopGrace = 8 * time.Second
 
-// Report is one event in the life of the child, for [Etcd.Handle].
-type Report struct {
-	spawned *etcd.Child // the process was created
-	Event   etcd.Event  // the child sent an event
-	Exit    *etcd.Exit  // the process exited
-	err     error       // the process could not be started
-}
-
-// childState is the state that the current child has reported. It is cleared when that child exits.
-type childState struct {
-	progress []bootstrap.Progress // replication progress of the members; only a leader has it
-	mark     bootstrap.Mark       // last applied log entry
-	shutOut  bool                 // access control denies the agent all changes
-}
-
 // Etcd supervises the etcd child of this board. Only the loop accesses its state.
 type Etcd struct {
 	argv    []string
@@ -64,6 +49,21 @@ type Etcd struct {
 	Drain   func()   // moves this board's clients to other members before a graceful stop
 	cancel  context.CancelFunc
 	workers sync.WaitGroup
+}
+
+// childState is the state that the current child has reported. It is cleared when that child exits.
+type childState struct {
+	progress []bootstrap.Progress // replication progress of the members; only a leader has it
+	mark     bootstrap.Mark       // last applied log entry
+	shutOut  bool                 // access control denies the agent all changes
+}
+
+// Report is one event in the life of the child, for [Etcd.Handle].
+type Report struct {
+	spawned *etcd.Child // the process was created
+	Event   etcd.Event  // the child sent an event
+	Exit    *etcd.Exit  // the process exited
+	err     error       // the process could not be started
 }
 
 // New returns a supervisor without a child. argv is the command that starts one.
@@ -117,6 +117,47 @@ func (e *Etcd) Start(ctx context.Context, c etcd.Config, before func(context.Con
 	})
 }
 
+// Stop stops the child in the background; a report announces the exit. With abrupt, the child is killed without
+// draining clients or transferring leadership, for when no other member is reachable.
+func (e *Etcd) Stop(abrupt bool) {
+	if e.stopping || !e.Alive() {
+		return
+	}
+	e.stopping = true
+	if e.child == nil {
+		// The child is still being spawned. Handle kills it if the cancellation comes too late.
+		e.cancel()
+		return
+	}
+	e.stopChild(abrupt)
+}
+
+// Shutdown stops the child gracefully, kills it after StopGrace, and waits for all background work.
+func (e *Etcd) Shutdown() error {
+	e.cancel()
+	e.Prelaunch(false)
+	var err error
+	done := make(chan struct{})
+	go func() { e.workers.Wait(); close(done) }()
+	for {
+		if e.child != nil {
+			e.Drain()
+			ctx, cancel := context.WithTimeout(context.Background(), StopGrace)
+			err = e.child.Stop(ctx)
+			cancel()
+			e.child = nil
+		}
+		select {
+		case <-done:
+			return err
+		case r := <-e.Reports:
+			if r.spawned != nil {
+				e.child = r.spawned
+			}
+		}
+	}
+}
+
 // Handle applies a report to the supervisor's state. started is true when the child's member and cluster IDs become
 // known, and ended when the child has exited or failed to start.
 func (e *Etcd) Handle(now time.Time, r Report) (started, ended bool) {
@@ -156,28 +197,21 @@ func (e *Etcd) Handle(now time.Time, r Report) (started, ended bool) {
 	return false, false
 }
 
-// crashed records an unrequested exit and schedules the next start.
-func (e *Etcd) crashed(now time.Time, exit etcd.Exit) {
-	e.reported, e.endedAt = childState{}, now
-	if exit.Fault() == bootstrap.FaultRemoved || exit.Fault() == bootstrap.FaultUnverified {
-		// The server exited on purpose, so no back-off applies. It is not restarted before the other boards were asked.
-		e.proc, e.lastExit, e.ready, e.retryAt = bootstrap.ProcStopped, exit, false, now
-		e.log.Warn().Str("last_words", exit.LastWords).Msg("etcd ended by itself")
-		return
+// CutRevoked makes the child close connections that use revoked certificates. list is the hash of the revocation list;
+// an unchanged hash does nothing.
+func (e *Etcd) CutRevoked(list [sha256.Size]byte) {
+	if e.child != nil && e.revoked != list {
+		e.revoked = list
+		e.child.CutRevoked()
 	}
-	served := time.Duration(0)
-	if e.ready {
-		served = now.Sub(e.readyAt)
-	}
-	lasting := exit.Fault() == bootstrap.FaultDiverged || exit.Fault() == bootstrap.FaultConflict ||
-		exit.Kind == etcd.ExitForeignIDs
-	var wait time.Duration
-	e.crashes, wait = bootstrap.Backoff(e.crashes, served, lasting)
-	// Jitter keeps boards that crash together from restarting in lockstep.
-	wait += rand.N(wait / 4)
-	e.proc, e.lastExit, e.ready, e.retryAt = bootstrap.ProcBackoff, exit, false, now.Add(wait)
-	e.log.Warn().Str("exit", exit.Kind.String()).Str("last_words", exit.LastWords).Int("crashes", e.crashes).
-		Dur("again_in_ms", wait).Msg("etcd ended by itself")
+}
+
+// DelayRetry extends the back-off after a crash.
+func (e *Etcd) DelayRetry(d time.Duration) { e.retryAt = e.retryAt.Add(d) }
+
+// Reset forgets past crashes. Call it when the data that caused them is gone.
+func (e *Etcd) Reset() {
+	e.proc, e.crashes, e.lastExit, e.endedAt = bootstrap.ProcStopped, 0, etcd.Exit{}, time.Time{}
 }
 
 // Facts describes the child for bootstrap.Decide. After its back-off, a crashed child counts as stopped.
@@ -202,77 +236,6 @@ func (e *Etcd) Facts(now time.Time) bootstrap.Etcd {
 	return f
 }
 
-// CutRevoked makes the child close connections that use revoked certificates. list is the hash of the revocation list;
-// an unchanged hash does nothing.
-func (e *Etcd) CutRevoked(list [sha256.Size]byte) {
-	if e.child != nil && e.revoked != list {
-		e.revoked = list
-		e.child.CutRevoked()
-	}
-}
-
-// Stop stops the child in the background; a report announces the exit. With abrupt, the child is killed without
-// draining clients or transferring leadership, for when no other member is reachable.
-func (e *Etcd) Stop(abrupt bool) {
-	if e.stopping || !e.Alive() {
-		return
-	}
-	e.stopping = true
-	if e.child == nil {
-		// The child is still being spawned. Handle kills it if the cancellation comes too late.
-		e.cancel()
-		return
-	}
-	e.stopChild(abrupt)
-}
-
-func (e *Etcd) stopChild(abrupt bool) {
-	child := e.child
-	e.workers.Go(func() {
-		if abrupt {
-			child.Kill()
-			return
-		}
-		e.Drain()
-		ctx, cancel := context.WithTimeout(context.Background(), StopGrace)
-		defer cancel()
-		if err := child.Stop(ctx); err != nil {
-			e.log.Warn().Err(err).Msg("etcd did not stop gracefully")
-		}
-	})
-}
-
-// Reset forgets past crashes. Call it when the data that caused them is gone.
-func (e *Etcd) Reset() {
-	e.proc, e.crashes, e.lastExit, e.endedAt = bootstrap.ProcStopped, 0, etcd.Exit{}, time.Time{}
-}
-
-// Shutdown stops the child gracefully, kills it after StopGrace, and waits for all background work.
-func (e *Etcd) Shutdown() error {
-	e.cancel()
-	e.Prelaunch(false)
-	var err error
-	done := make(chan struct{})
-	go func() { e.workers.Wait(); close(done) }()
-	for {
-		if e.child != nil {
-			e.Drain()
-			ctx, cancel := context.WithTimeout(context.Background(), StopGrace)
-			err = e.child.Stop(ctx)
-			cancel()
-			e.child = nil
-		}
-		select {
-		case <-done:
-			return err
-		case r := <-e.Reports:
-			if r.spawned != nil {
-				e.child = r.spawned
-			}
-		}
-	}
-}
-
 // Alive reports whether a child is starting or running.
 func (e *Etcd) Alive() bool { return e.proc == bootstrap.ProcStarting || e.Running() }
 
@@ -291,5 +254,42 @@ func (e *Etcd) Config() etcd.Config { return e.config }
 // Applied returns the last log entry that the current child has applied.
 func (e *Etcd) Applied() bootstrap.Mark { return e.reported.mark }
 
-// DelayRetry extends the back-off after a crash.
-func (e *Etcd) DelayRetry(d time.Duration) { e.retryAt = e.retryAt.Add(d) }
+// crashed records an unrequested exit and schedules the next start.
+func (e *Etcd) crashed(now time.Time, exit etcd.Exit) {
+	e.reported, e.endedAt = childState{}, now
+	if exit.Fault() == bootstrap.FaultRemoved || exit.Fault() == bootstrap.FaultUnverified {
+		// The server exited on purpose, so no back-off applies. It is not restarted before the other boards were asked.
+		e.proc, e.lastExit, e.ready, e.retryAt = bootstrap.ProcStopped, exit, false, now
+		e.log.Warn().Str("last_words", exit.LastWords).Msg("etcd ended by itself")
+		return
+	}
+	served := time.Duration(0)
+	if e.ready {
+		served = now.Sub(e.readyAt)
+	}
+	lasting := exit.Fault() == bootstrap.FaultDiverged || exit.Fault() == bootstrap.FaultConflict ||
+		exit.Kind == etcd.ExitForeignIDs
+	var wait time.Duration
+	e.crashes, wait = bootstrap.Backoff(e.crashes, served, lasting)
+	// Jitter keeps boards that crash together from restarting in lockstep.
+	wait += rand.N(wait / 4)
+	e.proc, e.lastExit, e.ready, e.retryAt = bootstrap.ProcBackoff, exit, false, now.Add(wait)
+	e.log.Warn().Str("exit", exit.Kind.String()).Str("last_words", exit.LastWords).Int("crashes", e.crashes).
+		Dur("again_in_ms", wait).Msg("etcd ended by itself")
+}
+
+func (e *Etcd) stopChild(abrupt bool) {
+	child := e.child
+	e.workers.Go(func() {
+		if abrupt {
+			child.Kill()
+			return
+		}
+		e.Drain()
+		ctx, cancel := context.WithTimeout(context.Background(), StopGrace)
+		defer cancel()
+		if err := child.Stop(ctx); err != nil {
+			e.log.Warn().Err(err).Msg("etcd did not stop gracefully")
+		}
+	})
+}
