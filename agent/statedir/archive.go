@@ -69,7 +69,7 @@ func (d *Dir) Archive() Archive { return Archive{d} }
 func (a Archive) SetAside(e Entry) (err error) {
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("set data directory aside as %q: %w", e.Name, err)
+			err = fmt.Errorf("archive the data directory as %q: %w", e.Name, err)
 		}
 	}()
 	if e.Name == "" || e.Name[0] == '.' || strings.Contains(e.Name, "/") {

@@ -41,7 +41,7 @@ func allocated(dir string) (sum int64, err error) {
 func (a Archive) Clear(keep int, h bootstrap.Holding, log zerolog.Logger) (warning string, err error) {
 	var disk unix.Statfs_t
 	if err := unix.Statfs(a.dir.path, &disk); err != nil {
-		return "", fmt.Errorf("clear archive: size of the disk: %w", err)
+		return "", fmt.Errorf("prune archive: size of the disk: %w", err)
 	}
 	return a.clear(keep, int64(disk.Blocks)*int64(disk.Bsize)/8, h, log)
 }

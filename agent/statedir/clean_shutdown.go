@@ -48,7 +48,7 @@ func (d *Dir) fileStamps() (string, error) {
 	var b strings.Builder
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
-		return "", fmt.Errorf("how the state lies: %w", err)
+		return "", fmt.Errorf("stat the state files: %w", err)
 	}
 	b.Write(boot)
 	for _, name := range []string{"board.json", "founding.json", "etcd"} {
@@ -65,7 +65,7 @@ func (d *Dir) fileStamps() (string, error) {
 			return nil
 		})
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return "", fmt.Errorf("how the state lies: %w", err)
+			return "", fmt.Errorf("stat the state files: %w", err)
 		}
 	}
 	return b.String(), nil

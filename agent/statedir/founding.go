@@ -41,7 +41,7 @@ func (d *Dir) HasFounding() bool { return wholefile.Exists(d.Path(foundingFile))
 func (d *Dir) SetFoundingAside() error {
 	path := d.Path(foundingFile)
 	if err := errors.Join(os.Rename(path, path+".damaged"), wholefile.SyncDir(d.path)); err != nil {
-		return fmt.Errorf("set the damaged %s aside: %w", foundingFile, err)
+		return fmt.Errorf("rename the damaged %s: %w", foundingFile, err)
 	}
 	return nil
 }

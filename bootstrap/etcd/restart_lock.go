@@ -29,7 +29,7 @@ const lockMargin = 15 * time.Second
 func markOf(member string) (clientv3.LeaseID, error) {
 	id, err := numberOf(member)
 	if err != nil {
-		return 0, fmt.Errorf("turn of %w", err)
+		return 0, fmt.Errorf("restart lock of %w", err)
 	}
 	return clientv3.LeaseID(id &^ (1 << 63)), nil
 }
@@ -70,7 +70,7 @@ func (c *Client) TakeTurn(ctx context.Context, member string, hold time.Duration
 		}
 	}
 	if err := c.grant(ctx, mark, hold); err != nil {
-		return 0, fmt.Errorf("mark the turn as that of member %s: %w", member, err)
+		return 0, fmt.Errorf("mark member %s as holder of the restart lock: %w", member, err)
 	}
 	return hold, nil
 }
@@ -122,7 +122,7 @@ func (c *Client) leaseTTLs(ctx context.Context, mark clientv3.LeaseID) (lock, le
 	}{{mark, &left}, {lockLease, &lock}} {
 		lease, err := c.c.TimeToLive(ctx, l.id)
 		if err != nil {
-			return 0, 0, fmt.Errorf("look who has the turn: %w", err)
+			return 0, 0, fmt.Errorf("read the restart lock: %w", err)
 		}
 		*l.left = time.Duration(lease.TTL) * time.Second
 	}
@@ -130,7 +130,7 @@ func (c *Client) leaseTTLs(ctx context.Context, mark clientv3.LeaseID) (lock, le
 }
 
 func (c *Client) grant(ctx context.Context, id clientv3.LeaseID, ttl time.Duration) error {
-	return lockError(c.newLease(ctx, id, ttl), "take the turn")
+	return lockError(c.newLease(ctx, id, ttl), "take the restart lock")
 }
 
 // newLease grants a lease unless one with this ID exists. It never retries, because a retry would collide with its own
@@ -152,7 +152,7 @@ func (c *Client) revoke(ctx context.Context, id clientv3.LeaseID) (was bool, err
 	if errors.Is(rpctypes.Error(err), rpctypes.ErrLeaseNotFound) {
 		return false, nil
 	}
-	return err == nil, lockError(err, "give the turn back")
+	return err == nil, lockError(err, "release the restart lock")
 }
 
 // lockError translates etcd's refusal of a lease request.

@@ -35,9 +35,9 @@ func setTCPTimeout(peerURL string, election time.Duration) error {
 		}
 		if err := unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT,
 			int(limit.Milliseconds())); err != nil {
-			return fmt.Errorf("limit silence on %s: %w", want, err)
+			return fmt.Errorf("set the TCP timeout on %s: %w", want, err)
 		}
 		return nil
 	}
-	return fmt.Errorf("limit silence on %s: nothing listens there", want)
+	return fmt.Errorf("set the TCP timeout on %s: nothing listens there", want)
 }
