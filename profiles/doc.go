@@ -1,20 +1,36 @@
-// Package profiles says what the owner of a fleet wants: the YAML profile that
-// is the same on every board, read strictly, with every default made visible;
-// the fleet's secret and the keys derived from it; and the certificates that a
-// board issues to itself.
+// Package profiles defines the YAML profile that all boards of a fleet share, the fleet's secret, the keys derived from
+// it, and the certificates that a board issues to itself. It does not know which board it runs on.
 //
-// Parse reports every mistake at once, each with the file, the line, the key
-// and what would be accepted. A typing mistake in a profile is found before a
-// board acts on it, because the board stands somewhere without a keyboard.
+// [Parse] is strict and reports all mistakes at once, each with file, line, key and the accepted values. A typo must be
+// found before a board acts on it, because the board has no keyboard.
 //
-// One secret of 256 bits is all that the boards share. HKDF-SHA256 (RFC 5869)
-// derives from it, bound to the name of the cluster and each under a label of
-// its own: the gossip key, the fingerprint shown in beacons, and the key of the
-// certificate authority. Every board therefore computes the same authority, byte
-// for byte, and nothing has to be handed out. Whoever holds the secret is the
-// authority.
+// # The secret
 //
-// No text that leaves this package holds the secret, except what
-// [Secret.Reveal] and [Profile.YAML] with reveal give on request, and the new
-// profile of [New]. This includes errors about a secret at the wrong place.
+// The boards share only one 256-bit secret. HKDF-SHA256 (RFC 5869) derives from it, bound to the cluster's name and
+// under separate labels, the gossip key (AES-256), the key of the certificate authority (ECDSA P-256), and a
+// fingerprint. Every board computes the same authority, so nothing has to be distributed; its key and subject depend
+// only on the secret and the cluster's name. Whoever holds the secret is the authority: see docs/security.md. Beacons
+// carry the cluster's name and a truncated fingerprint, so that a board with a wrong secret can report that instead of
+// being silently ignored.
+//
+// No text that leaves this package contains the secret, not even an error about a misplaced one. The exceptions are
+// [Secret.Reveal], [Profile.YAML] with reveal, and the profile from [New]. The secret never appears in a log or a
+// process list. Files that hold it have mode 0600, except that the service's group may read the installed profile.
+//
+// # Certificates
+//
+// etcd's peer and client traffic use mutual TLS by default. Each board issues its own certificate for all its current
+// addresses, because the kernel may connect from any of them, and reissues it when they change. Certificates are valid
+// from the Unix epoch to the year 9999, because a board without a clock battery starts in the past.
+//
+// The agent calls etcd with a separate certificate, as etcd's user root: with access control on, no other user may
+// change the membership. That certificate has no host names, whereas the peer port requires the name localhost. Board
+// certificates of every version have that name, so an upgrade needs no transition.
+//
+// # Secret rotation
+//
+// The authorities of all of a fleet's secrets have the same subject, because a board that knows only the current secret
+// must compute the same authority as the others. Key IDs and serial numbers distinguish them. During a rotation,
+// certificates are sent with the next authority's certificate, cross-signed by the previous one. A program that loaded
+// ca.pem once therefore works until the previous secret is retired.
 package profiles

@@ -1,5 +1,24 @@
-// Package systemd is how the agent lives on a host: the units that it runs under,
-// their installation where there is no package (through kardianos/service), what
-// systemd says about the service, and what the agent says to systemd: when it is
-// ready and what it does (sd_notify(3)).
+// Package systemd integrates the agent with systemd: the unit files, their installation on a host without the Debian
+// package, queries of the service's state, and notifications (sd_notify(3)). It knows nothing of clusters. The reasons
+// for the unit's settings are comments in muster.service.
+//
+// # Installation
+//
+// The Debian package and `agent service install` use the same unit files. kardianos/service installs, starts and stops
+// the service. It handles only services and reports only an exit status, so this package asks systemd for the outcome,
+// retries failed steps, and writes targets itself. A unit installed by someone else is refused, never changed. The only
+// foreign service that Muster touches is etcd's own: `agent adopt` stops and disables it ([Retire]), and `--undo`
+// starts it again ([Reinstate]).
+//
+// Other init systems are not supported. kardianos/service could write a script for them, but without the sandbox, the
+// watchdog or the socket that outlives the agent.
+//
+// # Readiness, restarts and the watchdog
+//
+// The agent is ready once gossip and the control socket answer, because dpkg waits for readiness and a quorum may be
+// days away. The service restarts without limit, because a board that gives up needs a visit. It restarts after 100 ms,
+// because clients wait in the local endpoint's socket; [Begin] slows down a crash loop.
+//
+// Only the decision loop feeds the watchdog, so a hung loop is restarted. Work that takes minutes calls [Notifier.Slow]
+// first. Otherwise the watchdog would kill an agent that reads a large database from a slow card, at every start.
 package systemd

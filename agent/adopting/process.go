@@ -1,6 +1,3 @@
-// Package adopting takes over a member of an etcd cluster that somebody set up by hand: it finds the server on this
-// board, judges whether the agent can go on with its data, ends it, and brings a copy of the data into the state
-// directory.
 package adopting
 
 import (

@@ -1,6 +1,3 @@
-// Package applications issues certificates to applications: clients of etcd that are no boards and may do only what
-// their owner says. It keeps the register of all that the fleet has issued, has revoked ones refused, and renews those
-// that applications on this board read.
 package applications
 
 import (

@@ -1,5 +1,3 @@
-// Package control is the contract of the agent's sockets: what status, explanation and access look like in JSON, which
-// orders there are, and with which paths and codes client and agent speak. It decides nothing and knows no daemon.
 package control
 
 import (

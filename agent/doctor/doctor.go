@@ -1,5 +1,3 @@
-// Package doctor tells what is wrong in a fleet, with the remedy, from what its boards say of themselves and of each
-// other. It folds what has one cause into one finding, and never takes unknown for broken.
 package doctor
 
 import (

@@ -1,5 +1,3 @@
-// Package endpoint is the local client endpoint: a TCP proxy on every board, whatever its role, that answers as the
-// cluster. It knows no TLS and no etcd, only which members are well.
 package endpoint
 
 import (

@@ -1,4 +1,3 @@
-// Package events keeps what a board decided, and what came of it: numbered, bounded, and still there after a power cut.
 package events
 
 import (

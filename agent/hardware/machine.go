@@ -1,5 +1,3 @@
-// Package hardware tells the machine that a board's identity was made on from any other: an SD card moves between
-// boards, and images are cloned.
 package hardware
 
 import (

@@ -1,5 +1,3 @@
-// Package page shows a board to its owner's browser, and its figures to Prometheus. It only reads: nothing can be
-// changed through it.
 package page
 
 import (

@@ -1,6 +1,3 @@
-// Package placing brings a profile to a board: from a file that its owner names, or from the boot partition of a new
-// board. It checks the whole profile first, and gives a board that belongs to a fleet no profile of another one. The
-// command line uses it while no agent runs.
 package placing
 
 import (

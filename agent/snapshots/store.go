@@ -1,5 +1,3 @@
-// Package snapshots takes copies of a cluster's data, proves them, and keeps some of them on this board. The files are
-// etcd's own snapshots behind gzip: they can be restored without the agent.
 package snapshots
 
 import (

@@ -1,6 +1,3 @@
-// Package statedir is the state directory of a board: who the board is, what it has promised, whose data it holds, and
-// the archive of the data that it gave up. It knows the names and formats of the files, and writes them in an order
-// that the next start can finish after a power cut at any moment.
 package statedir
 
 import (

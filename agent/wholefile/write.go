@@ -1,5 +1,3 @@
-// Package wholefile reads and writes the files that a board must not lose. After a power cut there is the old content
-// or the new one, and a sealed file tells when a bit of it has flipped.
 package wholefile
 
 import (

@@ -1,0 +1,21 @@
+// Package applications issues, renews and revokes the certificates of applications: clients of etcd that are not boards
+// and have only the rights that their owner grants. [Issuer.Renew] reconciles the files on this board with the register
+// and the certificate authority; call it whenever the authority or its file may have changed.
+//
+// # The register
+//
+// The register (certs.json) lists every certificate that the fleet has issued to an application. Each board holds all
+// of it, so any board can revoke a certificate even if its issuer is gone. Boards send the register to all others when
+// it changes, and in every exchange of gossip state. Merging never removes an issue or a revocation, so no reordered or
+// replayed message makes a revoked certificate valid. The register is not stored in etcd: that would need a quorum, and
+// a board that was off would serve clients before reading it.
+//
+// Serial numbers have 16 bytes for boards and 18 for applications. The register accepts only the latter, so neither a
+// mistake nor forged gossip can put a board on the revocation list.
+//
+// # Open connections
+//
+// etcd checks the revocation list only during the handshake, so its child process closes the connections of revoked
+// certificates (bootstrap/etcd/revoked_clients.go). Closing all connections would be simpler, but would cost other
+// clients their writes in flight.
+package applications

@@ -1,0 +1,49 @@
+// Package endpoint is the TCP proxy behind local_endpoint, through which programs on a board reach the cluster wherever
+// its voters are. It runs on every board, so clients are served even if the local etcd is down. It only forwards bytes,
+// so TLS stays end to end. The agent tells it which members are healthy ([Proxy.Aim]).
+//
+// # Choosing a member
+//
+// The board's own member is preferred if it is healthy. Otherwise the proxy draws two healthy members and picks the one
+// with the lower latency; always picking the best would send all standbys to the same member. Members that wait for the
+// restart lock are used only if there are no others, and members that served a moment ago are tried last. While no
+// member accepts, a client is held for up to five seconds, because gRPC backs off further after each refusal.
+//
+// An address is dropped at once when gossip shows a member of another cluster there. An old card of the same fleet has
+// a certificate that clients trust, and would accept their writes.
+//
+// A member whose access control locks the agent out counts as healthy, because its owner must get through to fix that.
+// The agent cannot ask such a member whether it has a leader, so its clients do not fail over when it loses one.
+//
+// # Failover
+//
+// A connection is closed:
+//
+//   - at once, if it uses an address that this board no longer has, or the member's board has been silent for two
+//     seconds;
+//   - when its member has been unhealthy for three election timeouts while others are healthy, so that an election
+//     alone closes nothing;
+//   - when its member is about to stop or restart;
+//   - when this board's own member has been healthy again for ten seconds.
+//
+// While no member is healthy, connections stay open: no other member would answer, and theirs may regain its leader. If
+// time permits, a connection is drained: it is closed between requests, so that the client loses no response.
+//
+// # Agent restarts
+//
+// systemd holds the listening socket in its file descriptor store ([Slot]), so clients queue in the kernel until the
+// next agent serves them. That agent reuses the socket only if it listens at the profile's address; otherwise systemd
+// closes it, as it does on `systemctl stop`. A .socket unit would work too, but would repeat the address outside the
+// profile. Without systemd, clients are refused during a restart.
+//
+// # Connection limit
+//
+// The proxy accepts at most 2,048 connections, and uses at most half of the agent's file descriptors. When it is full,
+// it evicts a connection of the user who has the most, preferring one whose handshake is unfinished.
+//
+// # Why not etcd's proxies
+//
+// etcd's gateway has a fixed member list and does not know which members have a leader. Its grpc-proxy terminates TLS,
+// so all clients would reach etcd with the board's certificate, and its cache answers serializable reads with data of
+// any age.
+package endpoint

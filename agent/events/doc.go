@@ -1,0 +1,20 @@
+// Package events stores a board's last 1,000 events for `agent events` and the page's timeline. The journal has the
+// same information, but many images keep it in memory and lose it in the very power cut that an owner wants to
+// understand. A board stores only its own events; `agent events --fleet` asks each board.
+//
+// The agent decides what becomes an event. An observation about another board must first last for some time
+// (control.Event.Lasted), or one flapping board would push everything else out of every log.
+//
+// # Storage
+//
+// The file has one line per event. To spare the card, lines are appended at most once a second, and the file is
+// rewritten when it holds twice as many as are retained. A power cut loses the last second and may leave half a line,
+// which the next start skips.
+//
+// # Order and time
+//
+// Events are numbered across restarts, so their order does not depend on the clock. A board without a clock battery
+// starts in 1970 or at the time of its shutdown, and learns the real time minutes later. Each event therefore records
+// the board's uptime too. On reading, the last clock value that a run of the agent saw corrects the times of all its
+// events. The next rewrite stores the corrected times.
+package events

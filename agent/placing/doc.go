@@ -1,0 +1,32 @@
+// Package placing installs a profile on a board, from a file that the owner names or from the boot partition. It works
+// without an agent, because a new board has none running. Only root may write the profile, so the unit muster-profile
+// runs this code before each start of the agent, and also updates the secret after `agent rotate`.
+//
+// The whole profile is validated before anything changes. A board in a fleet refuses the profile of another fleet,
+// which would end a voter's membership. The one exception is `agent join --instead` ([Instead]).
+//
+// # A bad profile does not stop a board in a fleet
+//
+// One bad edit copied to all boards would otherwise end the cluster at the next power cut. [InEffect] ignores unknown
+// keys. For any other fault it falls back to the profile that the agent last ran with, which is in the state directory.
+// A misspelt key counts as such a fault, because its setting would silently revert to the default. A board that has
+// left or was ejected forgets that copy and reads strictly again.
+//
+// # The boot partition
+//
+// Every laptop can write to a card's boot partition, and anyone who finds the card can read it. So [FromBoot] installs
+// the profile first, and then overwrites the secret in its very blocks; renaming or rewriting the file would leave it
+// on the card. In this order each step is safe to repeat after a power cut. Muster does not rely on cloud-init or a
+// first-boot script: many images lack the former, and the latter differs for each image.
+//
+//   - boot-profile.json records the digest of the installed file. On a read-only partition the file remains, and must
+//     not replace a profile that the board got later.
+//   - A hidden .txt suffix, which Windows adds, and UTF-16, which some editors write, are both accepted.
+//   - A second profile is wiped too. Otherwise its secret would stay on the card, and the next boot would install it.
+//   - A secret in another YAML or muster*.txt file is left alone and reported.
+//   - A new file name to look for also needs a condition in muster-profile.service.
+//
+// A snapshot on the boot partition (restore.db) is copied to the configuration directory before the profile is
+// installed. The copy starts as an empty file, so after a failure the fleet holds instead of founding an empty cluster.
+// The original is only renamed, because it may be the owner's last backup.
+package placing

@@ -1,0 +1,38 @@
+// Package statedir manages a board's state directory: its identity, its promises, its etcd data and the archive. The
+// package knows the files' names and formats and the order of writes. Its callers decide when to write.
+//
+// # Files
+//
+//   - lock: empty. The agent and its etcd child hold a lock on it.
+//   - board.json: the board's record, with identity, life, fleet and any open intent. It is written before the change
+//     takes effect in memory.
+//   - founding.json: promises and the founding plan, written before any message mentions them.
+//   - epoch.json: the current secret and the board's progress in a rotation, written before the board uses them. A
+//     damaged file is renamed, and the board catches up from its profile's secret.
+//   - profile.json: the profile that the agent last ran with, with the current secret. It exists while the board is in
+//     a fleet.
+//   - keys.json: the key that signs this board's requests for the next secret, and the keys of boards that it has met.
+//     A lost key is replaced.
+//   - owners.json: which board started each member, and how far its log was. If lost, it is learned again from the
+//     other boards.
+//   - ledger.json: the forks in the cluster's history and the reports of lost writes. It is learned again likewise.
+//   - disk.json: the disk's measured speed.
+//   - etcd/: etcd's data. Its owner.json names the board and life that own it, and is written before etcd starts.
+//   - adopting.json: marks an unfinished adoption and holds the command that finishes it, until the agent accepts the
+//     data.
+//   - etcd.given/, given.json: an adopted member's data until the agent accepts it; etcd.staging/ while it is copied.
+//   - archive/NAME/: an archived data directory, with the cause in reason.json. Names are numbered
+//     (0007-removed-1a2b3c4d) because dates would not sort on a board that starts in 1970.
+//
+// pki/ belongs to package profiles, peers.json to discovery, snapshots/ to snapshots, and events.jsonl to events.
+//
+// # Power cuts and damage
+//
+// Each file is replaced atomically (package wholefile). An operation of several steps first records an intent in
+// board.json, and each step can be repeated. [Archive.SetAside] writes the reason into the data directory before
+// renaming it, so no archive entry lacks one.
+//
+// Every JSON file begins with a checksum, because a flipped bit could turn one promise into another. A damaged
+// founding.json is preserved as founding.json.damaged. With a damaged board.json the agent only reports the problem. A
+// file in a newer format makes [Open] fail and the agent hold: see docs/formats.md.
+package statedir
