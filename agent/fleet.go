@@ -73,8 +73,7 @@ func (a *Agent) ensureFleet(ctx context.Context) {
 }
 
 func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, error) {
-	f := &fleet{ledger: &a.ledger, monitor: monitor.NewCluster(a.board.record.ID), peers: peers{log: a.board.log},
-		log: a.board.log}
+	f := &fleet{ledger: &a.ledger, peers: peers{log: a.board.log}, log: a.board.log}
 	secrets, err := rotation.Open(a.board.dir, p, rotationHost{f, &a.board}, a.board.log)
 	if err != nil {
 		return nil, err
@@ -106,6 +105,7 @@ func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, err
 	agree.givenUp = func(p *founding.Plan) bool { return a.board.record.GaveUp(p, agree.machine.Chosen()) }
 	ctx, cancel := context.WithCancel(ctx)
 	f.profile, f.rotator, f.certificates.authority, f.agree, f.cancel = p, secrets, authority, agree, cancel
+	f.monitor = monitor.NewCluster(a.board.record.ID) // after takeAdopted, which may change the ID
 	f.backups = backup.New(a.board.dir, a.board.offline(), a.board.log)
 	f.restoreFile = backup.NewRestoreFile(a.board.dir, a.board.config.ConfigDir)
 	f.auditor = lostwrites.NewAuditor(f.backups, f.ledger)

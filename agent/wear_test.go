@@ -26,6 +26,13 @@ func TestWearIsTheMeanOfAllHours(t *testing.T) {
 	}
 }
 
+func TestNothingWrittenIsKnown(t *testing.T) {
+	start := time.Unix(0, 0)
+	if got := (wear{since: start}).count(start.Add(time.Hour), 0).shown(); got == nil || *got != 0 {
+		t.Errorf("after an hour without writes: %v, want a known 0", got)
+	}
+}
+
 // TestWearOfAStandby: a standby gets no hourly reports from etcd, so the agent counts its own writes.
 func TestWearOfAStandby(t *testing.T) {
 	w := wear{since: time.Unix(0, 0)}

@@ -21,34 +21,34 @@ import (
 // StatusConnections limits each Unix user's concurrent connections to the status socket.
 const StatusConnections = 16
 
-// sockets holds the agent's listeners. The control socket is for root and the service's group, which can also read the
+// Sockets holds the agent's listeners. The control socket is for root and the service's group, which can also read the
 // profile and its secret. The status socket is for all users, because monitoring needs neither privilege.
-type sockets struct{ control, status net.Listener }
+type Sockets struct{ control, status net.Listener }
 
 // Listen creates the control and status sockets in runDir. The caller has locked the state directory, so a socket that
 // already answers belongs to an agent with another state directory.
-func Listen(runDir string) (sockets, error) {
+func Listen(runDir string) (Sockets, error) {
 	path := control.SocketPath(runDir)
 	if err := os.MkdirAll(runDir, 0o755); err != nil {
-		return sockets{}, fmt.Errorf("control socket: %w", err)
+		return Sockets{}, fmt.Errorf("control socket: %w", err)
 	}
 	if c, err := net.Dial("unix", path); err == nil {
 		c.Close()
-		return sockets{}, fmt.Errorf("control socket %s: %w", path, statedir.ErrInUse)
+		return Sockets{}, fmt.Errorf("control socket %s: %w", path, statedir.ErrInUse)
 	}
 	all, err := listenAt(path, 0o660)
 	if err != nil {
-		return sockets{}, fmt.Errorf("control socket: %w", err)
+		return Sockets{}, fmt.Errorf("control socket: %w", err)
 	}
 	status, err := listenAt(control.StatusSocketPath(path), 0o666)
 	if err != nil {
-		return sockets{}, errors.Join(fmt.Errorf("status socket: %w", err), all.Close(), os.Remove(path))
+		return Sockets{}, errors.Join(fmt.Errorf("status socket: %w", err), all.Close(), os.Remove(path))
 	}
-	return sockets{all, newConnLimiter(status, StatusConnections, userOf)}, nil
+	return Sockets{all, newConnLimiter(status, StatusConnections, userOf)}, nil
 }
 
 // Serve serves both sockets until ctx ends.
-func (s sockets) Serve(ctx context.Context, a control.Agent, runDir string, log zerolog.Logger) {
+func (s Sockets) Serve(ctx context.Context, a control.Agent, runDir string, log zerolog.Logger) {
 	var serving sync.WaitGroup
 	defer serving.Wait()
 	path := control.SocketPath(runDir)
