@@ -223,7 +223,8 @@ accept them, as one with the first release of Muster does.`,
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(a.stdout, "%s: %s revoked\n", quote.Text(args[0]), output.Count(out.Certificates, "certificate"))
+			fmt.Fprintf(a.stdout, "%s: %s revoked\n", quote.Text(args[0]),
+				output.Count(out.Certificates, "certificate"))
 			if len(out.Unconfirmed) > 0 {
 				f := &failure{code: exitFailed, err: errors.New("these boards have not confirmed that they refuse " +
 					"it: " + strings.Join(out.Unconfirmed, ", ")),

@@ -119,7 +119,8 @@ func (a *app) listArchive(ctx context.Context, format string) error {
 		if !e.At.IsZero() {
 			at = e.At.In(a.now().Location()).Format(time.DateTime)
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", e.Name, at, output.OrDash(e.Why), output.OrDash(e.Cluster), size(&e.Size))
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", e.Name, at, output.OrDash(e.Why), output.OrDash(e.Cluster),
+			size(&e.Size))
 	}
 	return nil
 }

@@ -84,8 +84,8 @@ func snapshotsText(list control.Snapshots, now time.Time) string {
 			if !s.Taken.IsZero() {
 				taken, revision = s.Taken.In(now.Location()).Format(time.DateTime), fmt.Sprint(s.Revision)
 			}
-			fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\n", s.Name, taken, revision, size(&s.Packed), output.OrDash(s.Cluster),
-				proofWords(s))
+			fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\n", s.Name, taken, revision, size(&s.Packed),
+				output.OrDash(s.Cluster), proofWords(s))
 		}
 		t.Flush()
 	}

@@ -97,7 +97,8 @@ func fleetWords(f *control.Fleet) string {
 		return "no profile yet"
 	}
 	text := fmt.Sprintf("%s, %d of %s here, %s wanted, founding needs %d",
-		f.Cluster, f.BoardsAlive, output.Count(f.BoardsExpected, "board"), output.Count(f.Voters, "voter"), f.FoundingQuorum)
+		f.Cluster, f.BoardsAlive, output.Count(f.BoardsExpected, "board"), output.Count(f.Voters, "voter"),
+		f.FoundingQuorum)
 	if f.Heartbeat != nil && f.Election != nil {
 		text += fmt.Sprintf(", heartbeat %d ms, election %d ms", *f.Heartbeat, *f.Election)
 	}
