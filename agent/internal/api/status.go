@@ -224,3 +224,23 @@ func orEmpty(s []string) []string {
 	}
 	return s
 }
+
+// status combines the cluster's answer with the view.
+func (v *View) status(answer clusterAnswer) control.Status {
+	out := control.Status{Board: v.board(), Fleet: v.fleet(), Cluster: v.cluster(), Boards: v.boards(),
+		Backup: v.backup(), Margin: v.margin(answer.quorum), Next: v.next(), LostWrites: v.lostWrites()}
+	out.Cluster.Quorum = &answer.quorum
+	if !answer.quorum {
+		return out
+	}
+	out.Cluster.ID, out.Cluster.Founded = &answer.list.ClusterID, true
+	leader := answer.newest(&out.Cluster)
+	out.Members = make([]control.Member, len(answer.list.Members))
+	for i, m := range answer.list.Members {
+		out.Members[i] = v.member(m, answer.each[i], leader)
+		if m.ID == leader {
+			out.Cluster.Leader = &answer.list.Members[i].Name
+		}
+	}
+	return out
+}

@@ -63,26 +63,6 @@ type clusterAnswer struct {
 	each   []*etcd.Status // in the order of list; nil where a member did not answer
 }
 
-// status combines the cluster's answer with the view.
-func (v *View) status(answer clusterAnswer) control.Status {
-	out := control.Status{Board: v.board(), Fleet: v.fleet(), Cluster: v.cluster(), Boards: v.boards(),
-		Backup: v.backup(), Margin: v.margin(answer.quorum), Next: v.next(), LostWrites: v.lostWrites()}
-	out.Cluster.Quorum = &answer.quorum
-	if !answer.quorum {
-		return out
-	}
-	out.Cluster.ID, out.Cluster.Founded = &answer.list.ClusterID, true
-	leader := answer.newest(&out.Cluster)
-	out.Members = make([]control.Member, len(answer.list.Members))
-	for i, m := range answer.list.Members {
-		out.Members[i] = v.member(m, answer.each[i], leader)
-		if m.ID == leader {
-			out.Cluster.Leader = &answer.list.Members[i].Name
-		}
-	}
-	return out
-}
-
 // queryCluster asks the cluster through the cached client, or through a new one if that fails.
 func (v *View) queryCluster(ctx context.Context, cache *clientCache) clusterAnswer {
 	t := v.Target

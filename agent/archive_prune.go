@@ -1,0 +1,61 @@
+package agent
+
+import (
+	"context"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"muster/bootstrap"
+)
+
+const (
+	// pruneEvery is the pruning interval. pruneSoon replaces it while a warning is active, which the owner may act on,
+	// or while the quorum's log position is unknown.
+	pruneEvery = time.Hour
+	pruneSoon  = time.Minute
+	// pruneAfter delays the first pruning after archiving. An earlier quorum read may have come from the very data that
+	// was archived. By then the badges also show the quorum's log position.
+	pruneAfter = 20 * time.Second
+)
+
+// pruner prunes the archive in the background, because that can take long on a slow card.
+type pruner struct {
+	task
+	checkedAt  time.Time // start of the last pruning
+	archivedAt time.Time // when data was last archived
+	crowded    string    // warning from the last pruning, or ""
+}
+
+// due reports whether it is time to prune. h is the quorum's log position.
+func (p *pruner) due(now time.Time, h bootstrap.Holding) bool {
+	every := pruneEvery
+	if p.crowded != "" || !h.Known() {
+		every = pruneSoon
+	}
+	return now.Sub(p.checkedAt) >= every && now.Sub(p.archivedAt) >= pruneAfter
+}
+
+// prune starts a pruning if one is due, the board is idle, and a quorum of its own cluster has just answered.
+func (p *pruner) prune(ctx context.Context, b *board, keep int, act bootstrap.Action) {
+	h := bootstrap.Held(b.state)
+	if act.Do != bootstrap.Wait || b.record.Aside != nil || p.busy || h.Cluster == "" || h.Cluster != b.cluster() ||
+		!p.due(b.state.Now, h) {
+		return
+	}
+	p.checkedAt = b.state.Now
+	dir, log := b.dir, b.log
+	p.begin(ctx, func(context.Context) outcome {
+		warning, err := dir.Archive().Clear(keep, h, log)
+		return outcome{action: act, err: err, warning: warning}
+	})
+}
+
+// done handles the result of a pruning.
+func (p *pruner) done(out outcome, log zerolog.Logger) {
+	p.busy = false
+	if out.err != nil {
+		log.Warn().Err(out.err).Msg("the archive could not be pruned; it will be retried later")
+	}
+	p.crowded = out.warning
+}
