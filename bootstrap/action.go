@@ -53,7 +53,7 @@ type Action struct {
 	Boards  []string          // Propose: the boards to ask
 	Plan    *founding.Plan    // Start: the plan to found from. SetAside, TakePlan: replaces the known plan
 	Clear   bool              // Start: archive an unfinished data directory first
-	Eras    Eras              // Start from existing data
+	Eras    Eras              // Start: whose histories a member with data may follow
 	Members []Member          // the member list that the decision was based on
 	Target  string            // a member ID
 	From    string            // Transfer: the present leader, if it is not this board's member

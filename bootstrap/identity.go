@@ -45,8 +45,9 @@ func (s State) looksForOriginal() time.Duration {
 	return discoveryWait
 }
 
-// Fits returns whether the identity on disk was created on this machine. found is the result of comparing fingerprints;
-// the conclusion of Fold overrides it if only weak ones match or the card is a known copy.
+// Fits returns whether the identity on disk was created on this machine. found is the result of comparing fingerprints.
+// If found is MatchLikely, or the card is a known copy, Fold has also looked for another board with this ID, and its
+// result counts.
 func Fits(s State, found Match) Match {
 	if (found == MatchLikely || s.Disk.Copy) && s.Disk.Hardware != MatchUnknown {
 		return s.Disk.Hardware

@@ -139,9 +139,9 @@ const (
 // Match is the result of comparing two identities.
 type Match int
 
-// The results. MatchUnknown means that there is nothing to compare. MatchLikely applies only to hardware: only
-// fingerprints that a copy could share match. Fold resolves it once the board has had time to look for another with the
-// same ID.
+// The results. MatchUnknown means that there is nothing to compare. MatchLikely means that the hardware agrees only
+// in weak fingerprints, which a copied card could also show. Fold resolves it once the board has had time to look for
+// another with the same ID.
 const (
 	MatchUnknown Match = iota
 	MatchSame

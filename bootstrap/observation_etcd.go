@@ -61,7 +61,8 @@ type Progress struct {
 	Active bool `json:"active,omitempty"`
 	// Learner says that the member does not vote.
 	Learner bool `json:"learner,omitempty"`
-	// InSync says that its log reached 90% of the leader's within the same period, which etcd requires for a promotion.
+	// InSync says that its log reached 90% of the leader's within about two election timeouts. etcd promotes a learner
+	// only then.
 	InSync bool `json:"in_sync,omitempty"`
 	// Snapshot says that the member lags so far that the leader is sending it the whole database.
 	Snapshot bool `json:"snapshot,omitempty"`

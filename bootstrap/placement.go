@@ -227,7 +227,7 @@ func (s State) outdoneAsLastSeen() bool {
 	})
 }
 
-// outdoneLong reports whether a voter has been outdone long enough to lose its seat.
+// outdoneLong reports whether a standby has suited a seat better than a voter for long enough to get that seat.
 func (s State) outdoneLong() bool {
 	after := betterAfter
 	if s.Outdone.ByWord {

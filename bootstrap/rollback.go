@@ -147,8 +147,9 @@ func askOthers(s State, row Row, members []Member) Action {
 	return a
 }
 
-// witnessed replaces vouched under `heal.witness: required`. Only voters count, because a standby that was off has
-// stale knowledge. A majority of voters without this one has every committed entry.
+// witnessed reports whether enough boards have answered for a start under `heal.witness: required`. Only voters count,
+// because a standby that was off has stale knowledge. A majority of voters without this one has every committed
+// entry.
 func witnessed(s State, members []Member) bool {
 	voters := voterCount(members)
 	if voters < 2 {

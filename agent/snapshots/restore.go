@@ -15,7 +15,7 @@ import (
 // Restoring is what Restore works with.
 type Restoring struct {
 	Order  control.Restoring
-	Data   string                         // a data directory that was set aside; "": Order.From is a snapshot, or
+	Data   string                         // a data directory in the archive; "": Order.From is a snapshot, or
 	Packed io.Reader                      // such a directory, as [Outside.Pack] packs it; nil: not from outside
 	Size   int64                          // of the database in Packed, as its sender says
 	Server etcd.Config                    // certificates and memory of a server on this board

@@ -18,7 +18,7 @@ type arrow struct {
 	pure   bool // nor what of it does I/O, reads a clock or runs beside
 }
 
-// arrows are the packages of docs/design.md, "The house".
+// arrows are the packages of docs/design.md, "Source layout".
 var arrows = map[string]arrow{
 	"cmd/agent": {module: []string{"agent", "agent/adopting", "agent/applications", "agent/control", "agent/doctor",
 		"agent/placing", "agent/snapshots", "agent/statedir", "agent/wholefile", "bootstrap",
@@ -119,7 +119,7 @@ func TestArrowsRunOneWay(t *testing.T) {
 		seen[dir] = true
 		rule, ok := arrows[dir]
 		if !ok {
-			t.Errorf("%s: package %s has no place in the house", path, dir)
+			t.Errorf("%s: package %s is not listed in arrows", path, dir)
 			return nil
 		}
 		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.ImportsOnly)
@@ -140,7 +140,7 @@ func TestArrowsRunOneWay(t *testing.T) {
 	}
 	for dir := range arrows {
 		if !seen[dir] {
-			t.Errorf("package %s is in the rules and not in the house", dir)
+			t.Errorf("package %s is listed in arrows and does not exist", dir)
 		}
 	}
 }

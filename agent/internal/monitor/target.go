@@ -15,7 +15,7 @@ type Target struct {
 	Local     string   // client URL of this board's member if it is ready, else ""
 	Endpoints []string // client URLs of members, Local first
 	Keys      bool     // also read whether any key was ever written
-	Fence     bool     // with Keys, also read the write fence, which goes through the raft log
+	Fence     bool     // with Keys, also read the write fence; that read costs a raft log entry
 	Files     etcd.TLSFiles
 	Trusts    string // identifies the authorities in Files; a client reads them only when it dials
 }
