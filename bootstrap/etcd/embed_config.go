@@ -17,6 +17,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.uber.org/zap"
+	"golang.org/x/sys/unix"
 )
 
 // DefaultQuota is the largest database, in bytes, if the configuration names none.
@@ -49,11 +50,15 @@ func tuneProcess(c Config) {
 	dieFirst()
 }
 
-// dieFirst makes the kernel choose etcd rather than its agent where memory runs
-// out: the agent starts it again, and nobody but systemd starts the agent. It may
-// be denied, and is no more than a preference.
+// dieFirst makes the kernel kill etcd rather than its agent when memory runs out, because the agent restarts etcd and
+// reports the cause. It is only a preference, so errors are ignored.
 func dieFirst() {
 	const file = "/proc/self/oom_score_adj"
+	// With core dumps off, the file belongs to root (proc_pid(5)). The process has not read any key yet.
+	if dumpable, err := unix.PrctlRetInt(unix.PR_GET_DUMPABLE, 0, 0, 0, 0); err == nil && dumpable == 0 {
+		_ = unix.Prctl(unix.PR_SET_DUMPABLE, 1, 0, 0, 0)
+		defer unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0)
+	}
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return

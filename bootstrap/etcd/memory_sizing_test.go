@@ -99,10 +99,6 @@ func TestOwnersMemoryLimitWins(t *testing.T) {
 
 // TestChildDiesFirst: where memory runs out the kernel takes etcd, not its agent.
 func TestChildDiesFirst(t *testing.T) {
-	if os.Getenv("MUSTER_CHILD") != "" && os.Geteuid() != 0 {
-		// The agent's binary turns off core dumps, which gives its files in /proc to root (proc_pid(5)).
-		t.Skip("only root may change the OOM score of a process without core dumps")
-	}
 	m := members(t, 1, TLSFiles{})[0]
 	m.InitialCluster = m.Name + "=" + m.PeerURL
 	ch := spawn(t, m)

@@ -207,6 +207,14 @@ func TestSurvives(t *testing.T) {
 	must(t, b, "systemctl", "daemon-reload")
 	must(t, b, "systemctl", "restart", "muster")
 	awaitPlaces(t, "with a short watchdog", 1, b)
+	t.Run("etcd is the OOM killer's first choice", func(t *testing.T) {
+		agent := shows(t.Context(), b, "MainPID")
+		child := strings.TrimSpace(must(t, b, "sh", "-c", "cat /proc/"+agent+"/task/*/children"))
+		must(t, b, "sh", "-c", "test $(cat /proc/"+child+"/oom_score_adj) -gt $(cat /proc/"+agent+"/oom_score_adj)")
+		if owner := strings.TrimSpace(must(t, b, "stat", "--format=%U", "/proc/"+child+"/environ")); owner != "root" {
+			t.Errorf("etcd may dump core with its keys: its memory belongs to %s", owner)
+		}
+	})
 	t.Run("watchdog", func(t *testing.T) {
 		before := shows(t.Context(), b, "MainPID")
 		must(t, b, "kill", "-STOP", before)
