@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -133,11 +134,15 @@ func (r *running) status(t *testing.T, what string, ok func(control.Status) bool
 	}
 }
 
-// loopback gives each test addresses of its own, on which the default ports are
-// free.
+// subnetsUsed counts the loopback subnets that were handed out.
+var subnetsUsed atomic.Uint32
+
+// loopback returns addresses on which the default ports are free. Each call gets another subnet: an agent that has
+// ended keeps its status connections for a while, and they would dial into the next test.
 func loopback(t *testing.T, n int) []netip.Addr {
 	t.Helper()
-	for third := byte(100); third < 250; third++ {
+	for range 150 {
+		third := byte(100 + subnetsUsed.Add(1)%150)
 		var out []netip.Addr
 		for i := range n {
 			a := netip.AddrFrom4([4]byte{127, 1, third, byte(10 + i)})
