@@ -67,11 +67,14 @@ const gossipCrowd = 100
 // slower is the factor on the periods of gossip: 1 up to gossipCrowd boards, 2 up to twice as many, and so on.
 func (c Config) slower() time.Duration { return time.Duration(1 + (c.Expected-1)/gossipCrowd) }
 
+// smallFleet is the number of boards below which badges are spread without a rest.
+const smallFleet = 10
+
 // badgeRest is the least time between two badges of a board. In a large fleet all boards pass each one on. In a small
 // one a rest would only make the next round of gossip carry a badge that is out of date.
 func badgeRest(boards int) time.Duration {
 	switch {
-	case boards < 10:
+	case boards < smallFleet:
 		return time.Millisecond // with 0 memberlist's UpdateNode would wait for the last repetition
 	case boards < 20:
 		return 2 * oneRound

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net/netip"
 	"slices"
 	"sync"
@@ -221,15 +222,24 @@ func (g *Gossip) halt() {
 }
 
 // spreadBadges hands fresh badges to memberlist, whose UpdateNode blocks.
+//
+// memberlist v0.7.0 reuses the IDs in its broadcast queue (queue.go, idGen), so a relayed badge can replace this
+// board's own before that is sent. A small fleet has no rest between badges and is most exposed. There the last badge
+// is sent once more, at a random moment so that the boards do not collide again.
 func (g *Gossip) spreadBadges(ctx context.Context) {
+	var repeat <-chan time.Time
 	for {
 		select {
 		case <-ctx.Done():
 			return
+		case <-repeat:
 		case <-g.spread:
-			// The only error is that the time is up. The badge is repeated all the same, until the next one comes.
-			_ = g.list.UpdateNode(badgeRest(g.list.NumMembers()))
+			if repeat = nil; g.list.NumMembers() < smallFleet {
+				repeat = time.After(time.Second + rand.N(time.Second))
+			}
 		}
+		// The only error is that the time is up. memberlist keeps sending the badge all the same.
+		_ = g.list.UpdateNode(badgeRest(g.list.NumMembers()))
 	}
 }
 
