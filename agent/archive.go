@@ -96,3 +96,23 @@ func (b *board) recordArchiveIntent(act bootstrap.Action, rec *recovery) error {
 	b.watched = in.Life
 	return nil
 }
+
+// preserve returns the work before a start: a copy of the data into the archive if act asks for one, and then next,
+// which may be nil. The member starts even if the copy fails, because the quorum may need it.
+func (b *board) preserve(act bootstrap.Action, next func(context.Context)) func(context.Context) {
+	if !act.Preserve {
+		return next
+	}
+	archive, log, reason := b.dir.Archive(), b.log, statedir.ReasonFor(b.state, act)
+	reason.Why = "the log ends with writes that were in flight, and the cluster has gone on without them"
+	return func(ctx context.Context) {
+		if name, err := archive.Preserve(reason); err != nil {
+			log.Error().Err(err).Msg(reason.Why + "; no copy could be made, and those writes are dropped")
+		} else {
+			log.Warn().Str("archive", name).Msg(reason.Why + "; a copy of the data is in the archive")
+		}
+		if next != nil {
+			next(ctx)
+		}
+	}
+}

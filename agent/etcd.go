@@ -38,8 +38,8 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 			Msg("etcd is started from its data")
 		c.Eras = a.eras(act.Eras)
 		a.board.watched = a.board.record.Life
-		a.etcd.Start(ctx, c, f.backups.BeforeUpgrade(control.Snapshot{Cluster: a.board.disk.Cluster,
-			Etcd: a.board.disk.Etcd, From: c.Name}))
+		a.etcd.Start(ctx, c, a.board.preserve(act, f.backups.BeforeUpgrade(control.Snapshot{
+			Cluster: a.board.disk.Cluster, Etcd: a.board.disk.Etcd, From: c.Name})))
 		return nil
 	}
 	id, _ := act.Plan.MemberID(a.board.record.ID)

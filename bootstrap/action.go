@@ -68,6 +68,8 @@ type Action struct {
 	Leaves  bool              // SetAside: the board takes no seat until its owner runs `agent join` again
 	Cause   Row               // SetAside: the row that archives the data; Row may be Leave instead
 
+	Preserve bool // Start: first copy the data to the archive, because the leader will truncate writes in its log
+
 	Again time.Duration // decide again after this long even without an event; 0: no timer
 }
 

@@ -53,6 +53,7 @@ type Copy struct {
 	Cluster string `json:"cluster,omitempty"` // the cluster ID in the data; "": unknown
 	Log     Mark   `json:"log,omitzero"`      // its last log entry; zero: unknown
 	Commit  Mark   `json:"commit,omitzero"`   // its last committed entry; zero: unknown
+	Unsure  Mark   `json:"unsure,omitzero"`   // its last write after Commit; zero: none
 	Order   bool   `json:"order,omitempty"`   // archived by `agent yield`
 	Doubted bool   `json:"doubted,omitempty"` // members reported diverging data while it was in use
 	Size    int64  `json:"-"`                 // bytes on disk
@@ -75,7 +76,7 @@ func CopyOf(s State, a Action) Copy {
 	ended := s.Etcd.Proc == ProcStopped || s.Etcd.Proc == ProcBackoff
 	if ended && s.Disk.State == DiskMember && s.Disk.Signature == MatchSame && s.Disk.Hardware == MatchSame {
 		// While etcd runs, these hold only its last report, not the end of the log.
-		c.Log, c.Commit = s.Disk.Log, s.Disk.History.Commit
+		c.Log, c.Commit, c.Unsure = s.Disk.Log, s.Disk.History.Commit, s.Disk.History.Unsure
 	}
 	return c
 }
@@ -146,7 +147,7 @@ func (c Copy) Redundant(h Holding) bool {
 		return false
 	}
 	// Across a fork a longer log proves nothing.
-	shared, _ := cmp.Or(h.Lineage, &Lineage{}).contains(h.Log, cmp.Or(c.Commit, c.Log))
+	shared, _ := cmp.Or(h.Lineage, &Lineage{}).contains(h.Log, cmp.Or(c.Unsure, c.Commit, c.Log))
 	return shared
 }
 

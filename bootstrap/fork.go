@@ -244,6 +244,14 @@ func erasOf(s State) Eras {
 	return e
 }
 
+// dropsUnsureWrites reports whether a start would let a leader truncate writes that may have been acknowledged. That
+// leader was elected without witnesses, so raft's proof that it has all committed entries does not hold.
+func dropsUnsureWrites(s State) bool {
+	return slices.ContainsFunc(logHolders(s), func(h logHolder) bool {
+		return h.continues(s) && h.lineage(s).drops(h.history.Last, s.Disk.History.Unsure)
+	})
+}
+
 // unwitnessed reports whether this member, if its disk was rolled back, could join a majority that lacks committed
 // entries. That is so if a voter has not reported its log, or has committed entries that a majority lacks.
 func unwitnessed(s State) bool {

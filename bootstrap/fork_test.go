@@ -128,3 +128,34 @@ func TestALongerLogAcrossAForkPrunesNothing(t *testing.T) {
 		}
 	}
 }
+
+// TestUnsureWritesArePreserved: b and c went on from entry 10 without witnesses, and a's log is longer.
+func TestUnsureWritesArePreserved(t *testing.T) {
+	for _, tt := range []struct {
+		name           string
+		commit, unsure Mark
+		leader         Mark
+		want           bool
+	}{
+		{"a write beyond the branch", in(0, 10), in(0, 11), in(5, 110), true},
+		{"no write beyond the branch", in(0, 10), Mark{}, in(5, 110), false},
+		{"the branch has the write", in(0, 9), in(0, 10), in(5, 110), false},
+		{"a leader of the same era has all that was acknowledged", in(0, 10), in(0, 11), in(0, 400), false},
+	} {
+		s := returning()
+		theyServe(&s)
+		s.Recalled[0], s.Recalled[1] = logAt("b", tt.leader), logAt("c", tt.leader)
+		s.Disk.History.Commit, s.Disk.History.Unsure = tt.commit, tt.unsure
+		s.Etcd.Proc, s.peer("b").Log = ProcStopped, tt.leader
+		if got := dropsUnsureWrites(s); got != tt.want {
+			t.Errorf("%s: preserved %v", tt.name, got)
+		}
+		c := Copy{Cause: Removed, Cluster: planID(), Log: in(0, 11), Commit: tt.commit, Unsure: tt.unsure}
+		if x, suspect := Suspect(s, c); suspect != tt.want || x.Unsure != tt.want {
+			t.Errorf("%s: suspect %v, %+v", tt.name, suspect, x)
+		}
+		if c.Redundant(Held(s)) == tt.want {
+			t.Errorf("%s: the archive entry may be pruned: %v", tt.name, tt.want)
+		}
+	}
+}

@@ -79,6 +79,9 @@ type History struct {
 	Member  string `json:"member,omitempty"`
 	Last    Mark   `json:"last,omitzero"`   // the last entry, committed or not
 	Commit  Mark   `json:"commit,omitzero"` // the last entry that is known to be committed
+	// Unsure is the last write after Commit; zero: none. etcd syncs the commit index late, so a client may have had an
+	// answer for it.
+	Unsure Mark `json:"unsure,omitzero"`
 	// Branches are the branches found in the log itself, committed or not.
 	Branches []Branch `json:"branches,omitempty"`
 }
@@ -87,6 +90,9 @@ type History struct {
 func (h History) Applied(m Mark) History {
 	if m.Newer(h.Commit) {
 		h.Commit = m
+	}
+	if !h.Unsure.Newer(m) {
+		h.Unsure = Mark{}
 	}
 	if Era(m.Term) != Era(h.Last.Term) && m.Index >= h.Last.Index || m.Newer(h.Last) {
 		h.Last = m
@@ -134,6 +140,12 @@ func (l Lineage) contains(tip, m Mark) (yes, known bool) {
 		}
 	}
 	return false, era < want
+}
+
+// drops reports whether the history that leads to tip has left the era of the entry m without that entry.
+func (l Lineage) drops(tip, m Mark) bool {
+	shared, known := l.contains(tip, m)
+	return m.known() && Era(tip.Term) > Era(m.Term) && known && !shared
 }
 
 // forked reports whether two committed entries belong to histories of which neither continues the other.

@@ -72,6 +72,9 @@ type Suspicion struct {
 	Since int64 `json:"since,omitempty"`
 	// Forked says that the entry's log has forked from the cluster's. Otherwise the entry is of an earlier generation.
 	Forked bool `json:"forked,omitempty"`
+	// Unsure says that the cluster lacks only writes that were in flight. They were acknowledged only if a voter has
+	// started from an old disk, and nothing shows whether one has.
+	Unsure bool `json:"unsure,omitempty"`
 }
 
 // Suspect reports whether an archive entry may hold committed writes that the running cluster lacks. It is false
@@ -85,8 +88,9 @@ func Suspect(s State, c Copy) (Suspicion, bool) {
 		l := lineageOf(h.Cluster, s.Ledger.Branches)
 		forked, _ := l.forked(h.Log, c.Commit)
 		// The badges lag: for some seconds after a fork they show the era before it.
-		return Suspicion{l.forkRevision(h.Log, c.Commit), true},
-			forked || c.Cause == Forked && Era(h.Log.Term) != Era(c.Commit.Term)
+		forked = forked || c.Cause == Forked && Era(h.Log.Term) != Era(c.Commit.Term)
+		unsure := !forked && l.drops(h.Log, c.Unsure)
+		return Suspicion{Since: l.forkRevision(h.Log, c.Commit), Forked: true, Unsure: unsure}, forked || unsure
 	}
 	if s.Plan == nil || !slices.Contains(s.Plan.Former, c.Cluster) {
 		return Suspicion{}, false
@@ -150,10 +154,16 @@ func lostWrites(s State) []Warning {
 		if w.Present && w.Since > 0 {
 			effect = "puts them in place of the cluster's values, which may be newer (--prefix selects keys)"
 		}
-		all = append(all, Warning{"lost-writes", "acknowledged writes are missing from the cluster", fmt.Sprintf(
-			"%s holds committed writes that the running cluster lacks: %s, in its archive entry %s; on %s, `%s` lists "+
-				"them and `%s` %s; to leave the rest as it is, run `%s`",
-			w.Name, keys, w.Archive, w.Name, list, restore, effect, dismiss)})
+		where := fmt.Sprintf("%s, in its archive entry %s; on %s, `%s` lists them and `%s` %s; to leave the rest as "+
+			"it is, run `%s`", keys, w.Archive, w.Name, list, restore, effect, dismiss)
+		if w.Unsure {
+			all = append(all, Warning{"unsure-writes", "writes that were in flight were dropped", w.Name + " holds " +
+				"writes that were in flight when the cluster stopped, and that it has gone on without: " + where +
+				"; no client had an answer for them, unless a voter came back with an old card"})
+			continue
+		}
+		all = append(all, Warning{"lost-writes", "acknowledged writes are missing from the cluster",
+			w.Name + " holds committed writes that the running cluster lacks: " + where})
 	}
 	return all
 }

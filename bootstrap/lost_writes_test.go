@@ -18,13 +18,13 @@ func TestSuspect(t *testing.T) {
 		suspect bool
 		want    Suspicion
 	}{
-		{"forked", own(Forked, in(0, 300)), nil, true, Suspicion{8, true}},
-		{"removed, beyond the branch", own(Removed, in(0, 300)), nil, true, Suspicion{8, true}},
+		{"forked", own(Forked, in(0, 300)), nil, true, Suspicion{Since: 8, Forked: true}},
+		{"removed, beyond the branch", own(Removed, in(0, 300)), nil, true, Suspicion{Since: 8, Forked: true}},
 		{"removed, before the branch", own(Removed, in(0, 10)), nil, false, Suspicion{}},
 		{"removed, and the badges lag", own(Removed, in(7, 60)), func(s *State) { s.Disk.Log = in(5, 45) }, false,
 			Suspicion{}},
 		{"forked at an unknown place", own(Forked, in(0, 300)), func(s *State) { s.Ledger = Ledger{} }, true,
-			Suspicion{0, true}},
+			Suspicion{Forked: true}},
 		{"no quorum answers", own(Forked, in(0, 300)), func(s *State) { s.Cluster = Cluster{} }, false, Suspicion{}},
 		{"it missed a recovery", former(StaleData), recorded, true, Suspicion{Since: 42}},
 		{"it missed a recovery by an older version", former(StaleData), nil, true, Suspicion{}},
@@ -49,13 +49,13 @@ func TestWhichKeysAreLost(t *testing.T) {
 		old, now int64
 		lost     bool
 	}{
-		{"written after the fork", Suspicion{8, true}, 9, 0, true},
-		{"written on both sides", Suspicion{8, true}, 9, 20, true},
-		{"deleted after the fork", Suspicion{8, true}, 0, 8, true},
-		{"deleted in the cluster since", Suspicion{8, true}, 8, 0, false},
-		{"changed in the cluster since", Suspicion{8, true}, 8, 20, false},
-		{"new in the cluster", Suspicion{8, true}, 0, 9, false},
-		{"unknown fork: any difference", Suspicion{0, true}, 3, 20, true},
+		{"written after the fork", Suspicion{Since: 8, Forked: true}, 9, 0, true},
+		{"written on both sides", Suspicion{Since: 8, Forked: true}, 9, 20, true},
+		{"deleted after the fork", Suspicion{Since: 8, Forked: true}, 0, 8, true},
+		{"deleted in the cluster since", Suspicion{Since: 8, Forked: true}, 8, 0, false},
+		{"changed in the cluster since", Suspicion{Since: 8, Forked: true}, 8, 20, false},
+		{"new in the cluster", Suspicion{Since: 8, Forked: true}, 0, 9, false},
+		{"unknown fork: any difference", Suspicion{Forked: true}, 3, 20, true},
 		{"unknown recovery: missing", Suspicion{}, 3, 0, true},
 		{"unknown recovery: changed in the cluster since", Suspicion{}, 3, 1e12, false},
 	} {

@@ -195,7 +195,7 @@ func restart(s State) Action {
 	if s.Disk.Readdressed {
 		row = MovedAll
 	}
-	return Action{Do: Start, Row: row, Why: say, Eras: erasOf(s)}
+	return Action{Do: Start, Row: row, Why: say, Eras: erasOf(s), Preserve: dropsUnsureWrites(s)}
 }
 
 // askFirst waits briefly for the quorum's member list, so that a member removed in the meantime is not started.

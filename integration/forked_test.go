@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -292,4 +293,98 @@ func TestForked_NotWhereNoDiskWasOld(t *testing.T) {
 	}
 	w.Stop()
 	f.MustKeep(0, f.Boards()...)
+}
+
+// TestForked_WritesInFlightArePreserved: the leader's log ends with a write that is not marked committed. An
+// acknowledged write of the last instant looks the same, if the follower that had it comes back with an old card.
+func TestForked_WritesInFlightArePreserved(t *testing.T) {
+	f := fleet.New(t, 4)
+	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	k := fork{Fleet: f, profile: p, holder: c.Leader, lagging: c.Leader}
+	k.put(k.holder, "shared/", 10)
+	f.SameData(k.holder)
+	before, client := f.Members(k.holder), k.client(k.holder)
+	var tried atomic.Int64
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	go func() {
+		for ctx.Err() == nil {
+			short, end := context.WithTimeout(ctx, 50*time.Millisecond)
+			_, _ = client.Put(short, "last", fmt.Sprintf("%09d", tried.Add(1))) // those that fail are the point
+			end()
+		}
+	}()
+	for _, b := range c.Followers {
+		b.PowerCut()
+	}
+	atCut := tried.Load()
+	f.Poll(10*time.Millisecond, func() bool { return tried.Load() > atCut+10 })
+	f.PowerCut()
+	stop()
+	others := fleet.Without(f.Boards(), k.holder)
+	for _, b := range others {
+		f.Start(b)
+	}
+	f.Within(fleet.Vouching+fleet.Patience).Await("they start without the holder", others, outside.HasQuorum)
+	f.Start(k.holder)
+
+	views := f.Await("every board reports the write", f.Boards(), outside.Settled(3, 1),
+		outside.Says(k.holder.Hostname+" holds writes that were in flight when the cluster stopped"), outside.Says("1 key,"))
+	if now := f.Members(k.holder); now.IDOf(k.holder) != before.IDOf(k.holder) {
+		t.Errorf("members are %v, were %v", now, before)
+	}
+	out, _, _ := c.Standbys[0].Run(t.Context(), "doctor")
+	if !regexp.MustCompile(`(?i)WEAK .*all boards: .*in flight`).MatchString(out) || strings.Contains(out, "BROKEN") {
+		t.Errorf("doctor:\n%s", out)
+	}
+	t.Log(out)
+	warning := strings.Join(views[0].Board.Warnings, "\n")
+	kept := strings.TrimSpace(f.Etcdctl(c.Followers[0], "get", "last", "--print-value-only"))
+	f.Must(k.holder, "sh", "-c", regexp.MustCompile("`(agent restore [^`]+)`").FindStringSubmatch(warning)[1]+" --yes")
+	if last := strings.TrimSpace(f.Etcdctl(c.Followers[0], "get", "last", "--print-value-only")); last <= kept {
+		t.Errorf("the key is %q after the restore, and was %q", last, kept)
+	}
+	f.Await("the report ends", f.Boards(), outside.SaysNothingOf("in flight"))
+}
+
+// TestForked_TheOldCardListsOtherVoters: the lagging voter was replaced after the image was made. So it and the old card
+// are a quorum of the old member list, while the holder and the new voter are one of the new list. Across a partition
+// both take writes. When they meet, one history must go on, and the writes of the other must be reported.
+func TestForked_TheOldCardListsOtherVoters(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 4)
+	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, ReplaceAfter: 10 * time.Second})
+	k := fork{f, p, c.Followers[0], c.Followers[1], c.Leader, c.Standbys, f.Members(c.Leader).Cluster()}
+	k.put(k.lagging, "shared/", 10)
+	k.old.PowerCut()
+	image := k.old.CopyCard()
+	f.Start(k.old)
+	f.Await("all are back", f.Boards(), outside.Settled(3, 1))
+	k.lagging.PowerCut()
+	f.Within(fleet.UntilReplaced+fleet.Patience).AwaitMembers("the standby votes", k.holder, fleet.VotersAre(3),
+		fleet.ListsOnly(f.Running()...))
+	k.old.PowerCut()
+	k.old.InsertCard(image)
+	f.Split(k.old.Index, k.lagging.Index)
+	f.Start(k.old)
+	f.Start(k.lagging)
+	f.Within(fleet.Vouching+fleet.Patience).Await("the old voters start", []*boards.Board{k.old, k.lagging},
+		outside.HasQuorum)
+	for i := range 20 {
+		f.Eventually("the old voters take a write", f.Accepts(k.lagging, fmt.Sprintf("old-voters/%04d", i), "value"))
+		f.Eventually("the new voters take a write", f.Accepts(k.holder, fmt.Sprintf("new-voters/%04d", i), "value"))
+	}
+	f.Heal()
+
+	views := f.Within(fleet.UntilReplaced+2*fleet.Patience).Await("one history goes on", f.Boards(),
+		outside.Settled(3, 1), outside.Says("holds committed writes that the running cluster lacks: 20 keys"))
+	f.SameData(k.holder)
+	for _, b := range f.Boards() {
+		report := regexp.MustCompile(b.Hostname + " holds committed writes [^\n]*?`(agent restore [^`]+)`")
+		if found := report.FindStringSubmatch(strings.Join(views[0].Board.Warnings, "\n")); found != nil {
+			f.Must(b, "sh", "-c", found[1]+" --yes")
+		}
+	}
+	f.MustHold(k.holder, "old-voters/0019", "value")
+	f.MustHold(k.holder, "new-voters/0019", "value")
 }

@@ -196,7 +196,7 @@ func warned(r control.Reports) []Finding {
 	for _, w := range said {
 		grade := Broken
 		if slices.Contains([]string{"disk/slow", "disk/errors", "disk/fixed", "archive", "snapshot", "version", "quota",
-			"restore/lacks",
+			"restore/lacks", "unsure-writes",
 			"page", "local-endpoint", "profile/open", "profile/unusable", "profile/unknown-key", "never-vote"}, w.ID) {
 			grade = Weak
 		}

@@ -107,6 +107,42 @@ func (a Archive) SetAside(e Entry) (err error) {
 	return errors.Join(wholefile.SyncDir(a.dir.Path("archive")), wholefile.SyncDir(a.dir.path))
 }
 
+// preservingDir holds a copy of the data directory until the copy is whole.
+const preservingDir = "preserving"
+
+// Preserve copies the data directory of a stopped member into the archive, and returns the entry's name. It makes no
+// second copy of the same unsure writes.
+func (a Archive) Preserve(r Reason) (name string, err error) {
+	entries, err := a.Entries()
+	if err != nil {
+		return "", err
+	}
+	for _, e := range entries {
+		if e.Cluster == r.Cluster && e.Unsure == r.Unsure {
+			return e.Name, nil
+		}
+	}
+	if name, err = a.NextName("in-flight", r.Life); err != nil {
+		return "", err
+	}
+	part := a.dir.Path(preservingDir)
+	defer os.RemoveAll(part)
+	for _, step := range []func() error{
+		func() error { return errors.Join(os.RemoveAll(part), os.MkdirAll(a.dir.Path("archive"), 0o700)) },
+		func() error { return copyPrivate(part, a.dir.Path("etcd")) },
+		func() error { return a.dir.write(filepath.Join(preservingDir, "reason.json"), r) },
+		func() error { return os.Rename(part, a.dir.Path("archive", name)) },
+		func() error {
+			return errors.Join(wholefile.SyncDir(a.dir.Path("archive")), wholefile.SyncDir(a.dir.path))
+		},
+	} {
+		if err := step(); err != nil {
+			return "", fmt.Errorf("copy the data directory into the archive: %w", err)
+		}
+	}
+	return name, nil
+}
+
 // NextName is a free name like 0007-removed-1a2b3c4d. It counts on from the
 // newest entry, because a board without a clock may begin in 1970 each time.
 func (a Archive) NextName(row, life string) (string, error) {

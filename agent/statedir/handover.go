@@ -124,7 +124,7 @@ func copyPrivate(to, from string) error {
 			return err
 		}
 		if e.IsDir() {
-			return os.Chmod(path, 0o700)
+			return errors.Join(os.Chmod(path, 0o700), wholefile.SyncDir(path))
 		}
 		f, err := os.Open(path)
 		if err != nil {

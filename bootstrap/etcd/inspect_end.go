@@ -14,6 +14,7 @@ import (
 type logEnd struct {
 	term, commit uint64         // of the last state
 	entry        bootstrap.Mark // the last one
+	lastWrite    uint64         // no later entry changes a key; 0: none does
 	snapshots    []bootstrap.Mark
 	runs         []termRun
 }
@@ -36,10 +37,37 @@ func (e *logEnd) sawEntry(record []byte) error {
 		}
 	})
 	if err == nil {
-		e.entry = entry
+		e.entry, e.lastWrite = entry, min(e.lastWrite, entry.Index-1)
+		if writesKeys(record) {
+			e.lastWrite = entry.Index
+		}
 		e.extend(entry)
 	}
 	return err
+}
+
+// writesKeys reports whether a raftpb.Entry holds a put, a delete or a transaction: fields 4 to 6 of the
+// InternalRaftRequest in its field 4.
+func writesKeys(entry []byte) bool {
+	request := bytesField(entry, 4)
+	return bytesField(request, 4) != nil || bytesField(request, 5) != nil || bytesField(request, 6) != nil
+}
+
+// bytesField returns a length-delimited field of a message without copying it, or nil.
+func bytesField(message []byte, want protowire.Number) []byte {
+	for len(message) > 0 {
+		field, kind, size := protowire.ConsumeField(message)
+		if size < 0 {
+			return nil
+		}
+		if field == want && kind == protowire.BytesType {
+			_, _, tag := protowire.ConsumeTag(message)
+			value, _ := protowire.ConsumeBytes(message[tag:])
+			return value
+		}
+		message = message[size:]
+	}
+	return nil
 }
 
 // extend adds an entry to the runs, in place of all from its index on.

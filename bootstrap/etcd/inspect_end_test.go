@@ -219,3 +219,39 @@ func endsAt(t *testing.T, dir string, want bootstrap.Mark) {
 		t.Errorf("the log ends at %+v, %v; want %+v", d.Log, err, want)
 	}
 }
+
+func TestUnsureWrites(t *testing.T) {
+	key := []byte("key")
+	put := &etcdserverpb.InternalRaftRequest{Put: &etcdserverpb.PutRequest{Key: key}}
+	remove := &etcdserverpb.InternalRaftRequest{DeleteRange: &etcdserverpb.DeleteRangeRequest{Key: key}}
+	txn := &etcdserverpb.InternalRaftRequest{Txn: &etcdserverpb.TxnRequest{}}
+	alarm := &etcdserverpb.InternalRaftRequest{Alarm: &etcdserverpb.AlarmRequest{}}
+	type log = []*etcdserverpb.InternalRaftRequest
+	for _, tt := range []struct {
+		name                  string
+		log                   log
+		commit, applied, want uint64
+	}{
+		{"all is committed", log{put, put}, 2, 0, 0},
+		{"the database knows more than the log", log{put, put}, 1, 2, 0},
+		{"a put in flight", log{put, put, alarm}, 1, 1, 2},
+		{"a delete in flight", log{put, remove}, 1, 1, 2},
+		{"a transaction in flight", log{put, put, txn}, 1, 1, 3},
+		{"no key in flight", log{put, alarm}, 1, 1, 0},
+	} {
+		dir := logged(t, func(w *wal.WAL) {
+			all := entries(2, 1, uint64(len(tt.log)))
+			for i, r := range tt.log {
+				var err error
+				if all[i].Data, err = proto.Marshal(r); err != nil {
+					t.Fatal(err)
+				}
+			}
+			save(t, w, hardState(2, tt.commit), all...)
+		})
+		read, err := readLog(datadir.ToWALDir(dir))
+		if got := read.history(tt.applied).Unsure; err != nil || got.Index != tt.want {
+			t.Errorf("%s: the last unsure write is %v, want entry %d (%v)", tt.name, got, tt.want, err)
+		}
+	}
+}

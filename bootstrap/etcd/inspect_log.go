@@ -41,6 +41,9 @@ func (l logFacts) history(applied uint64) bootstrap.History {
 	}
 	h := bootstrap.History{Cluster: l.cluster, Member: l.member, Last: l.last,
 		Commit: l.terms.at(min(max(l.terms.commit, applied), l.last.Index))}
+	if l.terms.lastWrite > h.Commit.Index {
+		h.Unsure = l.terms.at(l.terms.lastWrite)
+	}
 	for i := 1; i < len(l.terms.runs); i++ {
 		before, run := l.terms.runs[i-1], l.terms.runs[i]
 		if era := bootstrap.Era(run.term); era != bootstrap.Era(before.term) && run.first == before.last+1 {

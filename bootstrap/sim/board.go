@@ -129,6 +129,7 @@ func (b *board) kill(back time.Duration) {
 func (b *board) switchOff() {
 	b.kill(0)
 	b.power = false
+	b.forgetCommit()
 	if b.forgets {
 		w := b.w
 		w.take(b)

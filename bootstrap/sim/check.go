@@ -97,7 +97,7 @@ func (w *World) checkCard(b *board) {
 	if len(d.archive) == 0 || begun == bootstrap.IntentSetAside {
 		return
 	}
-	if x := d.archive[len(d.archive)-1].dir; x.logged && b.owns(x) {
+	if x := d.archive[len(d.archive)-1]; x.logged && b.owns(x.dir) && x.reason.Cause != preserved {
 		w.broke(fmt.Sprintf("rule 6: %s set its data aside and goes on in the same life, and nothing on its disk "+
 			"says that more was to be done", b.name()))
 	}

@@ -104,6 +104,9 @@ func (a *agent) start(act bootstrap.Action) {
 		}
 	default:
 		a.w.checkOlder(a, d.dir)
+		if act.Preserve {
+			a.preserve(act)
+		}
 		if l.trusted = act.Eras.Trusted; act.Eras.Skip {
 			a.owesSkip = d.Life
 		}

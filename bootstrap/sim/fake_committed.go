@@ -11,21 +11,22 @@ import (
 // past is what a cluster has committed and acknowledged, kept beside its members,
 // who may forget.
 type past struct {
-	cluster   string
-	list      list // after the last committed entry
-	index     int  // of that entry
-	indexTerm int  // and its term
-	mayFork   bool // an old card may start without witnesses
-	forked    bool
-	stranded  []int // acknowledged writes that the fork has left behind
-	acked     []int
-	at        int             // index of the last acknowledged write; 0 none
-	term      int             // and its term
-	taken     map[string]bool // members whose data a fault or an order took
-	leases    map[string]lease
-	led       time.Duration             // when it had a leader last
-	reach     map[string]bootstrap.Mark // how far the log of each member ever was
-	heard     map[string]time.Duration  // when each member was connected to a leader last
+	cluster    string
+	list       list // after the last committed entry
+	index      int  // of that entry
+	indexTerm  int  // and its term
+	mayFork    bool // an old card may start without witnesses
+	lateCommit bool // members that lose power meanwhile have not synced their commit index
+	forked     bool
+	stranded   []int // acknowledged writes that the fork has left behind
+	acked      []int
+	at         int             // index of the last acknowledged write; 0 none
+	term       int             // and its term
+	taken      map[string]bool // members whose data a fault or an order took
+	leases     map[string]lease
+	led        time.Duration             // when it had a leader last
+	reach      map[string]bootstrap.Mark // how far the log of each member ever was
+	heard      map[string]time.Duration  // when each member was connected to a leader last
 }
 
 // pastOf is the past of a cluster.

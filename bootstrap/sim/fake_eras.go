@@ -29,6 +29,9 @@ func (d *dir) history() bootstrap.History {
 		if e.kind == entryPut {
 			revision++
 		}
+		if e.kind == entryPut && i >= d.commit {
+			h.Unsure = d.markAt(i + 1)
+		}
 	}
 	return h
 }

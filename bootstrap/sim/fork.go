@@ -18,7 +18,7 @@ func (w *World) unwitnessed(b *board, f Fault) {
 		w.result.Skipped++
 		return
 	}
-	p.mayFork = true
+	p.mayFork, p.lateCommit = true, f.N%3 == 0
 	w.off(b, f.For, func() { w.putBack(b, f) })
 }
 
@@ -49,6 +49,31 @@ func forks(r *rand.Rand, s Scenario) []Fault {
 		faults = append(faults, fault1(r, kind, back+some(0, 260), s.Boards, s))
 	}
 	return faults
+}
+
+// forgetCommit takes the commit index of a member that loses power back to before its last puts, as if etcd had not
+// synced it yet.
+func (b *board) forgetCommit() {
+	d := b.disk.dir
+	if d == nil || !d.logged {
+		return
+	}
+	for p := b.w.fabric.pastOf(d.cluster); p.mayFork && p.lateCommit && d.commit > 1 && d.commit <= len(d.log) &&
+		d.log[d.commit-1].kind == entryPut; {
+		d.commit--
+	}
+}
+
+// preserved is the cause of an archive entry that is a copy: its member goes on.
+const preserved bootstrap.Row = "in-flight"
+
+// preserve copies the data into the archive before a start.
+func (a *agent) preserve(act bootstrap.Action) {
+	d, reason := a.b.disk, bootstrap.CopyOf(a.state, act)
+	reason.Cause = preserved
+	if !slices.ContainsFunc(d.archive, func(x stored) bool { return x.reason.Unsure == reason.Unsure }) {
+		d.archive = append(d.archive, stored{d.dir.copyOf(), reason})
+	}
 }
 
 // shareLedgers merges the ledgers of boards that see each other.
@@ -106,11 +131,12 @@ func (w *World) unreported() string {
 			continue
 		}
 		open := b.agent.state.Ledger.Open()
-		if !p.forked && len(open) > 0 {
+		if !p.forked && b.agent.state.Warns("lost-writes") {
 			return b.name() + " reports lost writes, and the history has not forked"
 		}
 		for _, n := range p.stranded {
-			if !b.agent.state.Warns("lost-writes") || !slices.ContainsFunc(open, func(r bootstrap.LostWrites) bool {
+			warns := b.agent.state.Warns("lost-writes") || p.lateCommit && b.agent.state.Warns("unsure-writes")
+			if !warns || !slices.ContainsFunc(open, func(r bootstrap.LostWrites) bool {
 				return r.Keys > 0 && w.archived(r, n)
 			}) {
 				return fmt.Sprintf("%s does not report where the acknowledged write %d is", b.name(), n)

@@ -3,6 +3,7 @@ package sim
 import (
 	"flag"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -47,6 +48,8 @@ func TestForksAreCaught(t *testing.T) {
 		after        func(*bootstrap.Action)
 	}{
 		{"no new era", "differ", func(*bootstrap.State) {}, func(a *bootstrap.Action) { a.Eras.Skip = false }},
+		{"no copy of writes in flight", "does not report", func(*bootstrap.State) {},
+			func(a *bootstrap.Action) { a.Preserve = false }},
 		{"no look at the history", "differ", func(s *bootstrap.State) { s.Disk.History = bootstrap.History{} },
 			func(*bootstrap.Action) {}},
 	} {
@@ -57,7 +60,7 @@ func TestForksAreCaught(t *testing.T) {
 			return a
 		}
 		c := runSeeds(1, 200, dealFork, plant{decide: decide}, func(r Result) bool { return r.Broken != "" })
-		if len(c.failed) == 0 || !strings.Contains(c.why[c.failed[0]], tt.breaks) {
+		if !slices.ContainsFunc(c.failed, func(seed uint64) bool { return strings.Contains(c.why[seed], tt.breaks) }) {
 			t.Errorf("%s: %v, want %q", tt.name, c.why, tt.breaks)
 		}
 	}

@@ -24,6 +24,9 @@ func (s *Server) DismissLostWrites(_ context.Context, archive string) error {
 func (v *View) lostWrites() []control.LostWrites {
 	all := []control.LostWrites{}
 	for _, w := range v.State.Ledger.Open() {
+		if w.Unsure {
+			continue // only a warning: programs alert on this list
+		}
 		out := control.LostWrites{Board: w.Board, Name: w.Name, Archive: w.Archive}
 		if out.Salvage, out.Restore, out.Dismiss = w.SalvageCommands(); w.Counted {
 			out.Keys = &w.Keys

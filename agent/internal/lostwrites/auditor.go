@@ -38,6 +38,7 @@ type auditKey struct {
 	life, cluster string
 	era           uint64
 	branches      int
+	running       bool // a start may have copied the data to the archive
 }
 
 // NewAuditor returns an auditor that compares through backups and reports to ledger.
@@ -51,7 +52,8 @@ func (a *Auditor) Check(s bootstrap.State) {
 	if !h.Known() {
 		return
 	}
-	key := auditKey{s.Self.Life, h.Cluster, bootstrap.Era(h.Log.Term), len(s.Ledger.Branches)}
+	key := auditKey{s.Self.Life, h.Cluster, bootstrap.Era(h.Log.Term), len(s.Ledger.Branches),
+		s.Etcd.Proc == bootstrap.ProcRunning}
 	open := slices.ContainsFunc(s.Ledger.Open(), func(w bootstrap.LostWrites) bool { return w.Board == s.Self.ID })
 	if key == a.last && (!open || s.Now.Sub(a.lastAt) < auditEvery) {
 		return
@@ -116,7 +118,7 @@ func (a *Auditor) audit(ctx context.Context, s bootstrap.State) error {
 			continue
 		}
 		w.Board, w.Name, w.Archive, w.Suspicion = s.Self.ID, bootstrap.BoardNames(s)[s.Self.ID], e.Name, suspicion
-		if !reported && suspicion.Forked {
+		if !reported && suspicion.Forked && !suspicion.Unsure {
 			a.report(w) // report first: the comparison may take minutes on a slow card
 		}
 		if failed := a.compare(ctx, w); failed != nil && ctx.Err() == nil {
