@@ -1,7 +1,6 @@
 package bootstrap
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 )
@@ -23,7 +22,8 @@ func warnings(s State) []Warning {
 	for _, find := range []func(State) []Warning{
 		quorumLost,
 		lostWrites,
-		alarms,
+		spaceAlarm,
+		corruptAlarm,
 		shutOut,
 		singleVoterRollback,
 		blockedPorts,
@@ -58,44 +58,6 @@ func withWarnings(s State, a Action) Action {
 	}
 	a.Why += "; but " + strings.Join(wrong, ", and ")
 	return a
-}
-
-// alarms warns of the cluster's active etcd alarms. An alarm is cluster-wide, so any member's report counts, and
-// standbys and boards whose etcd is down warn too.
-func alarms(s State) []Warning {
-	stands, of := s.Etcd.Alarms, s.Etcd.AlarmOf
-	for _, p := range s.Peers {
-		if p.Alive && p.Healthy && p.Cluster != "" && p.Cluster == ownCluster(s) {
-			stands |= p.Alarms
-			of = cmp.Or(of, p.AlarmOf)
-		}
-	}
-	var all []Warning
-	if stands&AlarmSpace != 0 {
-		member := of
-		if stands&AlarmCorrupt != 0 {
-			member = "" // AlarmOf belongs to the CORRUPT alarm
-		}
-		all = append(all, Warning{"alarm/space", "the cluster refuses all writes", "etcd raises the alarm NOSPACE" +
-			raisedFor(s, member) + ": the cluster refuses all writes, because a member's database has reached its " +
-			"quota (etcd.quota); compact and defragment: `agent etcdctl compact REVISION`, `agent etcdctl defrag " +
-			"--cluster`, then `agent etcdctl alarm disarm`"})
-	}
-	if stands&AlarmCorrupt != 0 {
-		all = append(all, Warning{"alarm/corrupt", "the cluster refuses all writes", "etcd raises the alarm CORRUPT" +
-			raisedFor(s, of) + ": members hold different data, and etcd refuses all writes; " +
-			"compare them with `agent etcdctl endpoint hashkv --cluster`; the member whose hash differs from " +
-			"all others may be the right one"})
-	}
-	return all
-}
-
-// raisedFor names the member that an alarm is about.
-func raisedFor(s State, member string) string {
-	if member == "" {
-		return ""
-	}
-	return " for member " + memberName(s, member)
 }
 
 // shutOut warns if etcd's access control keeps the agents from repairing the cluster. Any member's report counts, so

@@ -132,7 +132,7 @@ func TestAlarms(t *testing.T) {
 	} {
 		s := row.state()
 		row.edit(&s)
-		got := alarms(s)
+		got := append(spaceAlarm(s), corruptAlarm(s)...)
 		ok := len(got) == len(row.want)
 		for i := 0; ok && i < len(got); i++ {
 			ok = strings.Contains(got[i].Text, row.want[i]) && strings.Contains(got[i].Text, "agent etcdctl")

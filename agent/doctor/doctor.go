@@ -195,9 +195,7 @@ func warned(r control.Reports) []Finding {
 	var all []Finding
 	for _, w := range said {
 		grade := Broken
-		if slices.Contains([]string{"disk/slow", "disk/errors", "disk/fixed", "archive", "snapshot", "version", "quota",
-			"restore/lacks", "unsure-writes",
-			"page", "local-endpoint", "profile/open", "profile/unusable", "profile/unknown-key", "never-vote"}, w.ID) {
+		if weakWarning(w.ID) {
 			grade = Weak
 		}
 		who := join(by[w])

@@ -1,0 +1,24 @@
+package doctor
+
+import "slices"
+
+// weakWarning reports whether a warning is graded Weak. All others are Broken.
+func weakWarning(id string) bool {
+	return slices.Contains([]string{
+		"archive",
+		"disk/errors",
+		"disk/fixed",
+		"disk/slow",
+		"local-endpoint",
+		"never-vote",
+		"page",
+		"profile/open",
+		"profile/unknown-key",
+		"profile/unusable",
+		"quota",
+		"restore/lacks",
+		"snapshot",
+		"unsure-writes",
+		"version",
+	}, id)
+}
