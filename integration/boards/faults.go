@@ -94,6 +94,24 @@ func (b *Board) UnblockPorts() {
 	}
 }
 
+// LimitLink lets the board send and receive so many bits a second each, as over a poor radio; 0 lifts the limit. What
+// does not fit waits for a tenth of a second at most and is lost then. Power cuts and Heal leave the limit as it is.
+func (b *Board) LimitLink(bitsPerSecond int) {
+	b.lab.t.Helper()
+	// The bucket holds two full frames at least, and a hundredth of a second's worth, since the kernel's timer is coarse.
+	queue := fmt.Sprintf("tbf rate %dbit burst %d latency 100ms", bitsPerSecond, max(3200, bitsPerSecond/8/100))
+	ends := map[string]string{b.lab.namespace(b.Index): "eth0", b.lab.hub(): fmt.Sprintf("p%d", b.Index)}
+	for namespace, device := range ends {
+		lines := fmt.Sprintf("qdisc replace dev %s root %s\n", device, queue)
+		if bitsPerSecond == 0 { // tc refuses to delete a queue that is not there
+			lines = fmt.Sprintf("qdisc replace dev %[1]s root pfifo\nqdisc del dev %[1]s root\n", device)
+		}
+		if _, err := command(lines, "tc", "-n", namespace, "-batch", "-"); err != nil {
+			b.lab.t.Fatal(err)
+		}
+	}
+}
+
 // Unplug pulls the board's cable: eth0 loses carrier, its addresses stay.
 func (b *Board) Unplug() { b.cable("down") }
 
