@@ -96,12 +96,12 @@ func TestBadInput(t *testing.T) {
 		{"mistyped key", head + "voter: 3\n", `p.yaml:3: voter: unknown key; did you mean "voters"?; ` + topKeys},
 		{"mistyped key of a section", head + "heal:\n  replace_afer: 10m\n",
 			`p.yaml:4: heal.replace_afer: unknown key; did you mean "heal.replace_after"?; accepted: replace_after, ` +
-				`archive_keep, recover, witness`},
+				`archive_keep, recover, witness, space`},
 		{"key in the wrong section", head + "client_port: 2379\n",
 			`p.yaml:3: client_port: unknown key; did you mean "etcd.client_port"?; ` + topKeys},
 		{"key in a section instead of above it", head + "etcd:\n  boards: 3\n",
 			`p.yaml:4: etcd.boards: unknown key; did you mean "boards"?; accepted: client_port, peer_port, tls, ` +
-				`quota, heartbeat, election, local_endpoint, gateway, max_request_size, max_txn_ops`},
+				`quota, heartbeat, election, local_endpoint, gateway, max_request_size, max_txn_ops, history`},
 		{"doubled key", head + "boards: 3\nvoters: 3\nboards: 4\n",
 			"p.yaml:5: boards: is set twice, first on line 3; accepted: each key once"},
 		{"doubled key of a section", head + "etcd: {tls: true, tls: false}\n",
@@ -109,9 +109,10 @@ func TestBadInput(t *testing.T) {
 		{"list as a key", head + "? [boards]\n: 3\n", "p.yaml:3: has a list as a key; " + topKeys},
 		{"section is a value", head + "etcd: true\n",
 			"p.yaml:3: etcd: is a single value, not a section; accepted: the keys client_port, peer_port, tls, " +
-				"quota, heartbeat, election, local_endpoint, gateway, max_request_size, max_txn_ops"},
+				"quota, heartbeat, election, local_endpoint, gateway, max_request_size, max_txn_ops, history"},
 		{"section is a list", head + "heal: [10m]\n",
-			"p.yaml:3: heal: is a list, not a section; accepted: the keys replace_after, archive_keep, recover, witness"},
+			"p.yaml:3: heal: is a list, not a section; accepted: the keys replace_after, archive_keep, recover, " +
+				"witness, space"},
 		{"value is a list", head + "boards: [3]\n", "p.yaml:3: boards: is a list, not a single value; " + boardsWants},
 		{"value is a section", head + "cluster_x: 1\nfounding:\n  auto: true\n",
 			"p.yaml:3: cluster_x: unknown key; did you mean \"cluster\"?; " + topKeys +
@@ -265,6 +266,10 @@ func TestBadInput(t *testing.T) {
 			`p.yaml:4: etcd.tls: "on" is neither true nor false; accepted: true or false`},
 		{"quota without unit", head + "etcd:\n  quota: 2147483648\n",
 			`p.yaml:4: etcd.quota: "2147483648" has no unit; ` + quotaWants},
+		{"no history", head + "etcd:\n  history: 0\n", `p.yaml:4: etcd.history: "0" is out of range; accepted: 1m to 720h`},
+		{"history in days", head + "etcd:\n  history: 7d\n",
+			`p.yaml:4: etcd.history: "7d" is not a duration; accepted: 1m to 720h`},
+		{"space is off", head + "heal:\n  space: off\n", `p.yaml:4: heal.space: "off" is unknown; accepted: auto or order`},
 		{"quota in GB", head + "etcd:\n  quota: 2GB\n", `p.yaml:4: etcd.quota: "2GB" is not a size; ` + quotaWants},
 		{"quota is a fraction", head + "etcd:\n  quota: 1.5GiB\n", `p.yaml:4: etcd.quota: "1.5GiB" is not a size; ` +
 			quotaWants},

@@ -35,7 +35,7 @@ func TestDefaults(t *testing.T) {
 		Discovery: profiles.Discovery{MDNS: true, GossipPort: 7946},
 		Etcd: profiles.Etcd{ClientPort: 2379, PeerPort: 2380, TLS: true, Quota: 2 << 30,
 			LocalEndpoint: netip.MustParseAddrPort("127.0.0.1:2379"), Gateway: true,
-			MaxRequestSize: 1536 << 10, MaxTxnOps: 128},
+			MaxRequestSize: 1536 << 10, MaxTxnOps: 128, History: time.Hour},
 		Heal:   profiles.Heal{ReplaceAfter: 10 * time.Minute, ArchiveKeep: 3, Recover: profiles.RecoverByOrder},
 		Backup: profiles.Backup{Every: 6 * time.Hour, Keepers: 2},
 		Page:   netip.MustParseAddrPort("127.0.0.1:7980"),
@@ -73,10 +73,12 @@ etcd:
   gateway: false
   max_request_size: 10MiB
   max_txn_ops: 1000
+  history: 24h
 heal:
   replace_after: 90m
   archive_keep: 0
   recover: proven
+  space: order
 backup:
   every: 1h
   keepers: 200
@@ -99,8 +101,8 @@ func TestEveryKey(t *testing.T) {
 	want.Network = profiles.Network{CIDR: netip.MustParsePrefix("10.0.0.0/24")}
 	want.Etcd = profiles.Etcd{ClientPort: 65535, PeerPort: 3, Quota: 16 << 20, Heartbeat: 100 * time.Millisecond,
 		Election: time.Second, LocalEndpoint: netip.MustParseAddrPort("[::1]:65535"),
-		MaxRequestSize: 10 << 20, MaxTxnOps: 1000}
-	want.Heal = profiles.Heal{ReplaceAfter: 90 * time.Minute, Recover: profiles.RecoverProven}
+		MaxRequestSize: 10 << 20, MaxTxnOps: 1000, History: 24 * time.Hour}
+	want.Heal = profiles.Heal{ReplaceAfter: 90 * time.Minute, Recover: profiles.RecoverProven, SpaceByOrder: true}
 	want.Page = netip.MustParseAddrPort("[::1]:80")
 	if !reflect.DeepEqual(got, &want) {
 		t.Errorf("got  %+v\nwant %+v", got, &want)
@@ -147,6 +149,7 @@ func TestEdgesAreAccepted(t *testing.T) {
 		"page: {listen: off}\netcd: {tls: false, local_endpoint: off}\n", "page: {listen: '0.0.0.0:7980'}\n",
 		"page: {listen: '[::]:1'}\n",
 		"storage: {endurance: 1TB}\n", "storage: {endurance: 100000TB}\n",
+		"etcd: {history: 1m}\n", "etcd: {history: 720h}\n",
 		"discovery: {seeds: []}\n", "etcd: {tls: FALSE}\n", "etcd: {tls: False}\n",
 	} {
 		p := parse(t, head+text)
@@ -192,11 +195,13 @@ etcd:
   gateway: true
   max_request_size: 1536KiB
   max_txn_ops: 128
+  history: 1h
 heal:
   replace_after: 10m
   archive_keep: 3
   recover: order
   witness: optional
+  space: auto
 backup:
   every: 6h
   keepers: 2

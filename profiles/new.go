@@ -113,6 +113,8 @@ etcd:
   max_request_size: 1536KiB
   # The most operations in one transaction, 128 to 1000000.
   max_txn_ops: 128
+  # How long old revisions stay readable, 1m to 720h. They count against the quota.
+  history: 1h
 
 heal:
   # A voter unseen for that long loses its seat to a standby, at least 10s. 0: never.
@@ -127,6 +129,9 @@ heal:
   # At its start a voter asks the others whether its disk is out of date. With "optional" it starts after a minute
   # without their answer, and reports any writes that turn out to be lost. With "required" it waits for them.
   witness: optional
+  # When the database nears its quota, with "auto" the boards drop history, defragment one member at a time and clear
+  # the alarm NOSPACE. With "order" they only warn.
+  space: auto
 
 backup:
   # How often a copy of the cluster's data is taken while there is something new, at least 10s. 0: only by order.

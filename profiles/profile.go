@@ -86,6 +86,8 @@ type Etcd struct {
 
 	MaxRequestSize int64 // bytes in one request of a client, 1 MiB to 256 MiB
 	MaxTxnOps      int   // operations in one transaction, 128 to 1,000,000
+
+	History time.Duration // how long old revisions are kept, 1 min to 720 h
 }
 
 // Heal says how far a fleet repairs itself.
@@ -95,6 +97,8 @@ type Heal struct {
 	Recover      Recovering    // who makes a new cluster from what is left, once the quorum is lost for good
 	// WitnessRequired: a voter whose disk may be out of date waits for the other voters, however long that takes.
 	WitnessRequired bool
+	// SpaceByOrder: the boards neither compact under pressure, nor defragment, nor clear NOSPACE by themselves.
+	SpaceByOrder bool
 }
 
 // Recovering says what it takes to make a new cluster from the data that is left.
@@ -137,6 +141,7 @@ func defaults() *Profile {
 
 			MaxRequestSize: 1536 << 10,
 			MaxTxnOps:      128,
+			History:        time.Hour,
 		},
 		Heal:   Heal{ReplaceAfter: 10 * time.Minute, ArchiveKeep: 3, Recover: RecoverByOrder},
 		Backup: Backup{Every: 6 * time.Hour, Keepers: 2},

@@ -141,6 +141,11 @@ func schema() []key {
 					"answered, or a quorum runs without it. Two of three voters then do not restart after a " +
 					"power cut until the third is back.",
 				accepted: "optional or required", set: setWitness},
+			{name: "space", kind: "word",
+				help: "Who makes room when the database nears `etcd.quota`. With `auto` the boards compact the " +
+					"history early, defragment one member at a time, and clear the alarm NOSPACE once there is " +
+					"room. With `order` they only warn, and you do these with `agent etcdctl`.",
+				accepted: "auto or order", set: setSpace},
 		}},
 		{name: "backup", keys: []key{
 			{name: "every", kind: "duration",
@@ -229,6 +234,13 @@ func etcdSchema() []key {
 			help:     "The maximum number of operations in one transaction. The default is etcd's.",
 			accepted: "128 to 1000000",
 			set:      func(p *Profile, v scalar) error { return v.integer(&p.Etcd.MaxTxnOps, 128, 1_000_000) }},
+		{name: "history", kind: "duration",
+			help: "How long etcd keeps old revisions for watches and for reads of the past. History counts against " +
+				"`quota`. With `heal.space: auto` it is cut short when the database nears the quota.",
+			accepted: "1m to 720h",
+			set: func(p *Profile, v scalar) error {
+				return v.duration(&p.Etcd.History, time.Minute, 720*time.Hour)
+			}},
 	}
 }
 

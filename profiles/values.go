@@ -125,6 +125,18 @@ func (v scalar) terabytes(to *int64) error {
 	return nil
 }
 
+func (v scalar) duration(to *time.Duration, low, high time.Duration) error {
+	length, err := time.ParseDuration(v.text)
+	switch {
+	case err != nil:
+		return errDuration(v.text)
+	case length < low || length > high:
+		return fmt.Errorf("%s is out of range", shown(v.text))
+	}
+	*to = length
+	return nil
+}
+
 // tick reads "auto" (0) or a duration of whole milliseconds, etcd's unit for both
 // of its times.
 func (v scalar) tick(to *time.Duration, low, high time.Duration) error {
@@ -132,13 +144,11 @@ func (v scalar) tick(to *time.Duration, low, high time.Duration) error {
 		*to = 0
 		return nil
 	}
-	length, err := time.ParseDuration(v.text)
-	switch {
-	case err != nil:
-		return errDuration(v.text)
-	case length < low || length > high:
-		return fmt.Errorf("%s is out of range", shown(v.text))
-	case length%time.Millisecond != 0:
+	var length time.Duration
+	if err := v.duration(&length, low, high); err != nil {
+		return err
+	}
+	if length%time.Millisecond != 0 {
 		return fmt.Errorf("%s is not in whole milliseconds", shown(v.text))
 	}
 	*to = length
@@ -265,6 +275,14 @@ func setWitness(p *Profile, v scalar) error {
 		return fmt.Errorf("%s is unknown", shown(v.text))
 	}
 	p.Heal.WitnessRequired = v.text == "required"
+	return nil
+}
+
+func setSpace(p *Profile, v scalar) error {
+	if v.text != "auto" && v.text != "order" {
+		return fmt.Errorf("%s is unknown", shown(v.text))
+	}
+	p.Heal.SpaceByOrder = v.text == "order"
 	return nil
 }
 
