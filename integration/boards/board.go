@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -71,8 +72,9 @@ type Board struct {
 	disk     string        // image of the state directory's own file system, "": it has none
 	slow     time.Duration // what a synced write takes longer
 	scrapped bool
-	power    *power     // nil: off
-	running  []*Process // all that was started since power came on
+	limited  atomic.Bool // LimitMemory was called
+	power    *power      // nil: off
+	running  []*Process  // all that was started since power came on
 }
 
 // power is the process that holds the board's namespaces, and the cord by which it hangs on this process.
@@ -169,7 +171,7 @@ func (b *Board) powerOn() error {
 	if pids := children(cmd.Process.Pid); line == "on\n" && len(pids) == 1 {
 		p.init = pids[0]
 		b.power = p
-		return nil
+		return b.mountMemoryCgroup(p.init)
 	}
 	_ = cmd.Process.Kill()
 	_ = cmd.Wait()

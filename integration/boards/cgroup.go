@@ -1,20 +1,28 @@
 package boards
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 )
 
 // Where the kernel's cgroups are mounted.
 const cgroupRoot = "/sys/fs/cgroup"
 
+func onlyCgroupV2() bool {
+	_, err := os.Stat(filepath.Join(cgroupRoot, "cgroup.controllers"))
+	return err == nil
+}
+
 // cgroupTrees lists the hierarchies in which a machine inside a board needs a place of its own: the one of cgroup v2,
 // or, where the host has v1 as well, those that systemd and its limits know.
 func cgroupTrees() []string {
-	if _, err := os.Stat(filepath.Join(cgroupRoot, "cgroup.controllers")); err == nil {
+	if onlyCgroupV2() {
 		return []string{cgroupRoot}
 	}
 	var trees []string
@@ -39,6 +47,92 @@ func (b *Board) Cgroups() ([]string, error) {
 		dirs = append(dirs, dir)
 	}
 	return dirs, nil
+}
+
+// memoryController names the files of the memory controller, which differ between cgroup v1 and v2.
+type memoryController struct {
+	tree                string
+	limit, swap, events string
+	mount               string // the script that shows the tree on a board, where systemd would mount it
+}
+
+func hostMemoryController() memoryController {
+	if onlyCgroupV2() {
+		return memoryController{tree: cgroupRoot, limit: "memory.max", swap: "memory.swap.max", events: "memory.events",
+			mount: "mount -t cgroup2 cgroup2 " + cgroupRoot}
+	}
+	tree := filepath.Join(cgroupRoot, "memory")
+	return memoryController{tree: tree, limit: "memory.limit_in_bytes", swap: "memory.swappiness",
+		events: "memory.oom_control",
+		mount: fmt.Sprintf("mount -t tmpfs tmpfs %s && mkdir %[2]s && mount -t cgroup -o memory cgroup %[2]s",
+			cgroupRoot, tree)}
+}
+
+// memoryFile is the path of a file of the board's memory cgroup.
+func (b *Board) memoryFile(name string) string {
+	return filepath.Join(hostMemoryController().tree, b.lab.namespace(b.Index), name)
+}
+
+// LimitMemory puts everything that is started on the board from now on into one memory cgroup without swap, as
+// systemd's MemoryMax does. The limit outlasts power cuts; another call changes it, also for what already runs in the
+// cgroup. The test is skipped on a host without the memory controller.
+func (b *Board) LimitMemory(bytes int64) {
+	t := b.lab.t
+	t.Helper()
+	c := hostMemoryController()
+	if _, err := b.Cgroups(); err != nil {
+		t.Skipf("board %d gets no cgroup: %v", b.Index, err)
+	}
+	if _, err := os.Stat(b.memoryFile(c.limit)); err != nil {
+		t.Skipf("the host has no memory controller for board %d: %v", b.Index, err)
+	}
+	err := os.WriteFile(b.memoryFile(c.limit), strconv.AppendInt(nil, bytes, 10), 0)
+	// A kernel without swap lacks the file.
+	if _, missing := os.Stat(b.memoryFile(c.swap)); missing == nil {
+		err = errors.Join(err, os.WriteFile(b.memoryFile(c.swap), []byte("0"), 0))
+	}
+	if init := b.init(); !b.limited.Swap(true) && init != 0 {
+		err = errors.Join(err, b.mountMemoryCgroup(init))
+	}
+	if err != nil {
+		t.Fatalf("limit the memory of board %d: %v", b.Index, err)
+	}
+}
+
+// OOMKills is how many processes the kernel has killed for lack of memory since the first LimitMemory.
+func (b *Board) OOMKills() int {
+	b.lab.t.Helper()
+	events, err := os.ReadFile(b.memoryFile(hostMemoryController().events))
+	for line := range strings.Lines(string(events)) {
+		var kills int
+		if _, err := fmt.Sscanf(line, "oom_kill %d", &kills); err == nil {
+			return kills
+		}
+	}
+	b.lab.t.Errorf("board %d has no count of OOM kills; was LimitMemory called? %v", b.Index, err)
+	return 0
+}
+
+// mountMemoryCgroup lets the programs of a limited board read their limit: the board has a /sys of its own, without
+// the host's cgroups.
+func (b *Board) mountMemoryCgroup(init int) error {
+	if !b.limited.Load() {
+		return nil
+	}
+	out, err := Confined(context.Background(), "nsenter", "--target", strconv.Itoa(init), "--mount", "--pid", "--",
+		"sh", "-c", hostMemoryController().mount).CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("board %d: mount the memory cgroup: %w: %s", b.Index, err, out)
+	}
+	return nil
+}
+
+// inMemoryCgroup makes a command enter the board's memory cgroup first, if the board is limited.
+func (b *Board) inMemoryCgroup(argv []string) []string {
+	if !b.limited.Load() {
+		return argv
+	}
+	return append([]string{"sh", "-c", `echo $$ >"$0" && exec "$@"`, b.memoryFile("cgroup.procs")}, argv...)
 }
 
 // labCgroups lists the cgroups of all labs of this machine, or of one.

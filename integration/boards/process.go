@@ -91,8 +91,9 @@ func (b *Board) ExecInput(ctx context.Context, stdin, name string, args ...strin
 // command prepares a program to be run inside the board's namespaces. When ctx ends, the program itself is killed,
 // not only the nsenter in front of it, which stays outside of the board.
 func (b *Board) command(ctx context.Context, name string, args ...string) *exec.Cmd {
-	cmd := Confined(ctx, "nsenter", append([]string{"--target", strconv.Itoa(b.init()),
-		"--mount", "--uts", "--ipc", "--net", "--pid", "--", name}, args...)...)
+	argv := b.inMemoryCgroup(append([]string{"nsenter", "--target", strconv.Itoa(b.init()),
+		"--mount", "--uts", "--ipc", "--net", "--pid", "--", name}, args...))
+	cmd := Confined(ctx, argv[0], argv[1:]...)
 	cmd.Cancel = func() error {
 		for _, child := range children(cmd.Process.Pid) {
 			_ = syscall.Kill(child, syscall.SIGKILL)
