@@ -1,10 +1,15 @@
 package etcd
 
 import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"muster/bootstrap"
 )
@@ -19,15 +24,7 @@ import (
 // that all boards name the same; "" none.
 func alarmsIn(complaints []string) (alarms bootstrap.Alarms, of string) {
 	for _, c := range complaints {
-		member, kind := "", ""
-		for _, field := range strings.Fields(c) {
-			switch name, value, _ := strings.Cut(field, ":"); name {
-			case "memberID":
-				member = value
-			case "alarm":
-				kind = value
-			}
-		}
+		member, kind := parseAlarm(c)
 		switch kind {
 		case pb.AlarmType_NOSPACE.String():
 			if member != "" {
@@ -44,6 +41,56 @@ func alarmsIn(complaints []string) (alarms bootstrap.Alarms, of string) {
 		}
 	}
 	return alarms, of
+}
+
+// parseAlarm returns the decimal member ID and the kind of an alarm in a member's status; "" for what is missing.
+func parseAlarm(complaint string) (member, kind string) {
+	for _, field := range strings.Fields(complaint) {
+		switch name, value, _ := strings.Cut(field, ":"); name {
+		case "memberID":
+			member = value
+		case "alarm":
+			kind = value
+		}
+	}
+	return member, kind
+}
+
+// fullMembers returns the members, in hex and sorted, for which NOSPACE stands. The fence is not among them.
+func fullMembers(complaints []string) (members []string) {
+	for _, c := range complaints {
+		if member, kind := parseAlarm(c); kind == pb.AlarmType_NOSPACE.String() && hexOf(member) != "" {
+			members = append(members, hexOf(member))
+		}
+	}
+	slices.Sort(members)
+	return members
+}
+
+// ClearAlarm clears one kind of alarm of one member, which need not be listed any more. All other alarms stay, and it
+// refuses to lift the fence. Repeating it is no error.
+func (c *Client) ClearAlarm(ctx context.Context, member string, kind bootstrap.Alarms) error {
+	id, err := numberOf(member)
+	if err != nil {
+		return fmt.Errorf("clear the alarm of %w", err)
+	}
+	request := &pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: id}
+	switch {
+	case kind == bootstrap.AlarmCorrupt:
+		request.Alarm = pb.AlarmType_CORRUPT
+	case kind != bootstrap.AlarmSpace:
+		return fmt.Errorf("clear an alarm of member %s: %d is not one kind of alarm", member, kind)
+	case id == fenceMember:
+		return errors.New("clear NOSPACE of member 0: that alarm is the fence, which only Unfence lifts")
+	default:
+		request.Alarm = pb.AlarmType_NOSPACE
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	if _, err := pb.NewMaintenanceClient(c.c.ActiveConnection()).Alarm(ctx, request); err != nil {
+		return fmt.Errorf("clear %s of member %s: %w", request.Alarm, member, clientv3.ContextError(ctx, err))
+	}
+	return nil
 }
 
 // lower is the lower of two IDs of which either may be none.
