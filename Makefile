@@ -57,7 +57,7 @@ export GOFLAGS     := -trimpath -buildvcs=false
 .PHONY: build install demo help test test-all foreground background idle-stages lint unit race explore fuzz fuzz-short \
 	sim sim-short conformance boards boards-short upgrade adoption containers arm64 arm64-demo deb deb-test lintian \
 	repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover bench-attacks \
-	bench-owner bench-page bench-endpoint scale size clean api record-release agent-before
+	bench-owner bench-page bench-endpoint scale size sizing clean api record-release agent-before
 
 build: ## the agent for this machine: bin/agent
 	$(BUILD) -o bin/agent ./cmd/agent
@@ -241,6 +241,9 @@ scale: ## fleets of 5, 20 and 50 boards on this machine: how long they take to b
 
 size: ## stripped arm64 binary, memory of agent, etcd child and standby
 	$(GO) test -count=1 -timeout 30m -v -run '^TestSize$$' ./integration/bench -size
+
+sizing: ## the table of docs/sizing.md, under real memory limits (root)
+	$(GO) test -count=1 -timeout 60m -v -run '^TestSizing$$' ./integration -sizing
 
 clean: ## removes bin and dist
 	rm -rf bin dist

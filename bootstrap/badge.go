@@ -86,6 +86,8 @@ type Peer struct {
 	Snapshot int64 `json:"Snapshot" badge:"6"`
 	// Revision of the snapshot file beside its profile (restore_file.go).
 	Restore int64 `json:"Restore" badge:"rf"`
+	// The kernel has lately killed its etcd for lack of memory.
+	OutOfMemory bool `json:"OutOfMemory" badge:"mo"`
 	// Its rotation state, without Finish; zero: its version cannot rotate the secret.
 	Epoch Epoch `json:"Epoch"`
 	// Its etcd must restart to trust the CAs of Epoch.
@@ -166,6 +168,7 @@ func Badge(s State, o Own) Peer {
 	}
 	p.Healthy, p.Alarms, p.AlarmOf, p.ShutOut = Healthy(s), s.Etcd.Alarms, s.Etcd.AlarmOf, s.Etcd.ShutOut
 	p.Differs = s.Etcd.Fault == FaultDiverged || s.Etcd.Fault == FaultConflict
+	p.OutOfMemory = ranOutOfMemory(s)
 	if s.Cluster.ID == o.Disk.Cluster {
 		p.Keys = s.Cluster.Keys // another cluster's keys say nothing about this one
 	}

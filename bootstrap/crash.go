@@ -24,6 +24,8 @@ func etcdStatus(s State, row Row, say string) Action {
 				"restarts automatically"
 		case FaultIO:
 			a.Hint = "the card answers with errors: change it soon; etcd restarts automatically"
+		case FaultMemory:
+			a.Hint = memoryRemedy + "; etcd restarts automatically"
 		default:
 			a.Hint = "it restarts automatically; the log has its last lines"
 		}

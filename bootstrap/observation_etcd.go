@@ -51,6 +51,7 @@ const (
 	FaultConflict         // the others' log lacks entries that were committed here
 	FaultDowngrade        // the log says that the cluster has a newer minor version than this etcd
 	FaultUnverified       // etcd met a leader that is not known to have the entries committed here
+	FaultMemory           // the kernel killed etcd for lack of memory
 )
 
 // Progress is the leader's raft progress for one member, which may be the leader itself.
@@ -88,6 +89,9 @@ type Etcd struct {
 	LastWords string     `json:"LastWords"`
 	Ended     time.Time  `json:"Ended"` // when etcd last exited; zero: never
 	RetryAt   time.Time  `json:"RetryAt"`
+
+	// When the kernel last killed etcd for lack of memory; zero: not since the agent started.
+	OutOfMemory time.Time `json:"OutOfMemory"`
 }
 
 // Cluster is the member list from a linearizable read.

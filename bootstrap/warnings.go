@@ -26,6 +26,7 @@ func warnings(s State) []Warning {
 		corruptAlarm,
 		shutOut,
 		singleVoterRollback,
+		outOfMemory,
 		blockedPorts,
 		addressWarnings,
 		stateDirectory,

@@ -10,6 +10,7 @@ func weakWarning(id string) bool {
 		"disk/fixed",
 		"disk/slow",
 		"local-endpoint",
+		"memory",
 		"never-vote",
 		"page",
 		"profile/open",

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/rs/zerolog"
 
@@ -73,9 +74,11 @@ type Child struct {
 	events    chan Event
 	done      chan struct{}
 	logFilter *logFilter
+	oom       *oomWatch // used by the reader of standard output, and then by own
 
 	mu      sync.Mutex
 	ordered bool
+	killed  bool // by Kill
 	exit    Exit
 }
 
@@ -120,11 +123,12 @@ func Launch(argv []string, log zerolog.Logger, inherit ...*os.File) (*Child, err
 	if err != nil {
 		return nil, fmt.Errorf("start etcd: %w", err)
 	}
+	oom := watchOOM("/", time.Now())
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start etcd: %w", err)
 	}
 	ch := &Child{
-		cmd: cmd, stdin: stdin, logFilter: newLogFilter(log),
+		cmd: cmd, stdin: stdin, logFilter: newLogFilter(log), oom: oom,
 		events: make(chan Event, eventRoom), done: make(chan struct{}),
 	}
 	go ch.own(stdout, stderr)
@@ -160,6 +164,9 @@ func (c *Child) own(stdout, stderr io.Reader) {
 
 	c.mu.Lock()
 	c.exit = exitOf(c.cmd.ProcessState, c.ordered, crashed, words)
+	if c.exit.Signal == syscall.SIGKILL.String() && !c.ordered && !c.killed && c.oom.struck() {
+		c.exit.OutOfMemory, c.exit.LastWords = true, outOfMemoryWords
+	}
 	exit := c.exit
 	c.mu.Unlock()
 	c.push(Event{Kind: EventStopped, Why: exit.String()})
@@ -169,6 +176,7 @@ func (c *Child) own(stdout, stderr io.Reader) {
 
 // hear takes one line of the child's standard output.
 func (c *Child) hear(line []byte) {
+	c.oom.alive(time.Now())
 	var m message
 	if err := json.Unmarshal(line, &m); err != nil {
 		c.logFilter.line(line)
@@ -265,6 +273,9 @@ func (c *Child) Stop(ctx context.Context) error {
 // that: for a board whose address is gone, which reaches no one to hand over to.
 // The log on disk is safe at any moment.
 func (c *Child) Kill() {
+	c.mu.Lock()
+	c.killed = true
+	c.mu.Unlock()
 	c.logFilter.enter(ending)
 	// Its only error is that the child has ended already.
 	_ = c.cmd.Process.Kill()

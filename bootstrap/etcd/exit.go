@@ -75,6 +75,8 @@ type Exit struct {
 	// LastWords is what etcd said about its end, at most some hundred bytes of
 	// one line; empty if it said nothing, or ended by order.
 	LastWords string
+	// OutOfMemory says that the signal came from the kernel, for lack of memory on the board or in the cgroup.
+	OutOfMemory bool
 }
 
 // String is one line for logs and status.

@@ -9,6 +9,9 @@ import (
 // Fault is what an end tells of the board, by its kind and by etcd's words. It is FaultNone if there is nothing
 // particular to do about it.
 func (e Exit) Fault() bootstrap.Fault {
+	if e.OutOfMemory {
+		return bootstrap.FaultMemory
+	}
 	switch e.Kind {
 	case ExitStopped:
 		return bootstrap.FaultRemoved

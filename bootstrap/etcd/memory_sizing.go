@@ -1,5 +1,7 @@
 package etcd
 
+import "cmp"
+
 // sizing holds the settings that depend on a board's memory. They may differ between the members of a cluster.
 type sizing struct {
 	// snapshotCount is the number of entries between two raft snapshots. Older WAL files can be deleted only after a
@@ -25,4 +27,18 @@ func sizingFor(memory int64) sizing {
 	// default GOGC. Snapshots are more frequent than etcd's 10 000 entries, because WAL files stay on the card until
 	// the next one.
 	return sizing{snapshotCount: 5000, catchUpEntries: 5000, gcPercent: 100}
+}
+
+// logBudget is how many bytes of applied entries the raft log may hold in memory.
+type logBudget struct {
+	usual int64
+	// transfer holds while the database is sent to a member, which then needs all entries written meanwhile.
+	transfer int64
+}
+
+// logBudgetFor returns the budget for a board with that many bytes of memory; 0 means unknown and counts as 1 GiB.
+// The usual budget has a ceiling because a slow follower, whose board may be smaller, holds as much as its leader.
+func logBudgetFor(memory int64) logBudget {
+	memory = cmp.Or(memory, 1<<30)
+	return logBudget{usual: min(memory/16, 128<<20), transfer: memory / 6}
 }

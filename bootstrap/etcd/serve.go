@@ -108,11 +108,12 @@ func Serve(ctx context.Context, in io.Reader, out, logs io.Writer, exit func(int
 func run(ctx context.Context, c Config, clients *clientConns, r *reporter, lg *zap.Logger, exit func(int)) int {
 	eras := *cmp.Or(c.Eras, &Eras{})
 	guard := &eraGuard{trusted: eras.Trusted, refuse: func(why string) { exit(r.end(CodeUnverified, why)) }}
-	cfg, err := settings(c, guard.watch(lg))
+	bound, requests := &logBound{budget: logBudgetFor(c.BoardMemory)}, newAdmission(c.BoardMemory)
+	cfg, err := settings(c, bound.watch(guard.watch(lg)))
 	if err != nil {
 		return r.end(CodeStartError, err.Error())
 	}
-	cfg.GRPCAdditionalServerOptions = clients.options()
+	cfg.GRPCAdditionalServerOptions = append(clients.options(), requests.option())
 	tuneProcess(c)
 	// Before StartEtcd: a start with foreign IDs writes them into the data
 	// directory and speaks to other members.
@@ -172,6 +173,10 @@ func run(ctx context.Context, c Config, clients *clientConns, r *reporter, lg *z
 		}
 		e = b.e
 		started()
+	}
+	requests.server.Store(e.Server)
+	if err := bound.start(e.Server); err != nil {
+		return r.end(CodeStartError, fmt.Sprintf("bound the raft log: %v", err))
 	}
 	history := &eraWatch{guard: guard, dir: c.Dir, told: eras.Own}
 	return accompany(ctx, c, e, clients, history, seen.haveLog, r, lg)

@@ -53,17 +53,18 @@ func (b *Board) Cgroups() ([]string, error) {
 type memoryController struct {
 	tree                string
 	limit, swap, events string
+	anonymous           string // the line of memory.stat
 	mount               string // the script that shows the tree on a board, where systemd would mount it
 }
 
 func hostMemoryController() memoryController {
 	if onlyCgroupV2() {
 		return memoryController{tree: cgroupRoot, limit: "memory.max", swap: "memory.swap.max", events: "memory.events",
-			mount: "mount -t cgroup2 cgroup2 " + cgroupRoot}
+			anonymous: "anon", mount: "mount -t cgroup2 cgroup2 " + cgroupRoot}
 	}
 	tree := filepath.Join(cgroupRoot, "memory")
 	return memoryController{tree: tree, limit: "memory.limit_in_bytes", swap: "memory.swappiness",
-		events: "memory.oom_control",
+		events: "memory.oom_control", anonymous: "rss",
 		mount: fmt.Sprintf("mount -t tmpfs tmpfs %s && mkdir %[2]s && mount -t cgroup -o memory cgroup %[2]s",
 			cgroupRoot, tree)}
 }
@@ -102,14 +103,24 @@ func (b *Board) LimitMemory(bytes int64) {
 // OOMKills is how many processes the kernel has killed for lack of memory since the first LimitMemory.
 func (b *Board) OOMKills() int {
 	b.lab.t.Helper()
-	events, err := os.ReadFile(b.memoryFile(hostMemoryController().events))
-	for line := range strings.Lines(string(events)) {
-		var kills int
-		if _, err := fmt.Sscanf(line, "oom_kill %d", &kills); err == nil {
-			return kills
+	return int(b.memoryFigure(hostMemoryController().events, "oom_kill"))
+}
+
+// AnonymousMemory is how many bytes the programs of a limited board hold that the kernel cannot drop.
+func (b *Board) AnonymousMemory() int64 {
+	b.lab.t.Helper()
+	return b.memoryFigure("memory.stat", hostMemoryController().anonymous)
+}
+
+func (b *Board) memoryFigure(file, name string) (n int64) {
+	b.lab.t.Helper()
+	text, err := os.ReadFile(b.memoryFile(file))
+	for line := range strings.Lines(string(text)) {
+		if _, err := fmt.Sscanf(line, name+" %d", &n); err == nil {
+			return n
 		}
 	}
-	b.lab.t.Errorf("board %d has no count of OOM kills; was LimitMemory called? %v", b.Index, err)
+	b.lab.t.Errorf("board %d has no %s in %s; was LimitMemory called? %v", b.Index, name, file, err)
 	return 0
 }
 

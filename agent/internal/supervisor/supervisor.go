@@ -43,6 +43,7 @@ type Etcd struct {
 	crashes     int
 	lastExit    etcd.Exit // the last unrequested exit; cleared when a child becomes ready
 	endedAt     time.Time
+	outOfMemory time.Time // when the kernel last killed a child for lack of memory
 	retryAt     time.Time
 
 	Lock    *os.File // inherited by the child; see statedir.Dir.Lock
@@ -224,6 +225,7 @@ func (e *Etcd) Facts(now time.Time) bootstrap.Etcd {
 		f.LastWords = fmt.Sprintf("%s (%s)", e.lastExit.LastWords, e.lastExit.Kind)
 		f.Fault = e.lastExit.Fault()
 	}
+	f.OutOfMemory = e.outOfMemory
 	f.Progress = e.reported.progress
 	f.ShutOut = e.reported.shutOut && e.proc == bootstrap.ProcRunning
 	if f.Proc == bootstrap.ProcBackoff && !now.Before(e.retryAt) {
@@ -257,6 +259,9 @@ func (e *Etcd) Applied() bootstrap.Mark { return e.reported.mark }
 // crashed records an unrequested exit and schedules the next start.
 func (e *Etcd) crashed(now time.Time, exit etcd.Exit) {
 	e.reported, e.endedAt = childState{}, now
+	if exit.OutOfMemory {
+		e.outOfMemory = now
+	}
 	if exit.Fault() == bootstrap.FaultRemoved || exit.Fault() == bootstrap.FaultUnverified {
 		// The server exited on purpose, so no back-off applies. It is not restarted before the other boards were asked.
 		e.proc, e.lastExit, e.ready, e.retryAt = bootstrap.ProcStopped, exit, false, now
