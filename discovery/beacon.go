@@ -40,6 +40,7 @@ type sightingKey struct {
 type beacons struct {
 	config  Config
 	bridge  *logBridge
+	port    *queryPort
 	found   func(netip.AddrPort) // a board with our cluster name and fingerprint
 	changed func()
 	living  func() int // how many boards gossip shows, this one included
@@ -58,6 +59,7 @@ type beacons struct {
 
 func newBeacons(c Config, bridge *logBridge) (*beacons, error) {
 	direct, err := newResponder(c, func() ([]net.Addr, error) { return nil, nil })
+	direct.tellsSource = true
 	return &beacons{config: c, bridge: bridge, now: time.Now, secrets: c.Secrets, direct: direct,
 		again: make(chan struct{}, 1),
 		seen:  make(map[sightingKey]Sighting)}, err

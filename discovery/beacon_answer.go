@@ -20,6 +20,8 @@ type responder struct {
 	link    func() ([]net.Addr, error) // the addresses of the interface, with their prefixes
 	conns   []*net.UDPConn
 	workers sync.WaitGroup
+	// tellsSource adds where the question came from: see nat.go.
+	tellsSource bool
 }
 
 // respond answers questions on an interface until the responder is closed.
@@ -114,6 +116,9 @@ func (r *responder) answer(question []byte, from netip.Addr) []byte {
 	}
 	if len(m.Answer) == 0 {
 		return nil
+	}
+	if r.tellsSource {
+		m.Extra = []dns.RR{sourceRecord(from)}
 	}
 	answer, err := m.Pack()
 	if err != nil || len(answer) > len(question) && !r.onLink(from) {

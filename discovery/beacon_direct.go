@@ -5,9 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
-	"net"
 	"net/netip"
-	"time"
 
 	"github.com/miekg/dns"
 )
@@ -47,38 +45,24 @@ func directIn(b []byte, cluster string) []byte {
 	return rest
 }
 
-// ask asks one board for its beacon.
-func (b *beacons) ask(ctx context.Context, at netip.AddrPort) error {
+// ask asks one board for its beacon. source is the address from which that board saw the question come; zero: unknown.
+func (b *beacons) ask(ctx context.Context, at netip.AddrPort) (source netip.Addr, err error) {
 	question, err := directQuestion(b.config.Cluster)
 	if err != nil {
-		return err
+		return source, err
 	}
-	conn, err := net.ListenUDP("udp", &net.UDPAddr{IP: b.config.Address.AsSlice()})
-	if err != nil {
-		return fmt.Errorf("ask %s for its beacon: %w", at, err)
-	}
-	defer func() { _ = conn.Close() }()
-	stop := context.AfterFunc(ctx, func() { _ = conn.SetReadDeadline(time.Unix(1, 0)) })
-	defer stop()
 	b.asking()
-	if err = conn.SetReadDeadline(time.Now().Add(queryTime)); err == nil {
-		_, err = conn.WriteToUDPAddrPort(question, at)
-	}
-	buffer := make([]byte, maxAnswerSize)
-	for err == nil {
-		var n int
-		var from netip.AddrPort
-		n, from, err = conn.ReadFromUDPAddrPort(buffer)
-		m := new(dns.Msg)
-		if err != nil || from.Addr().Unmap() != at.Addr() || m.Unpack(buffer[:n]) != nil || !m.Response {
-			continue
-		}
+	err = b.port.exchange(ctx, at, [][]byte{question}, func(m *dns.Msg, _ netip.Addr) bool {
 		for _, a := range readBeacons(m, b.now()) {
 			if a.Address == at.Addr() {
 				b.keep(a.Sighting)
 			}
 		}
-		return nil
+		source = sourceIn(m)
+		return false
+	})
+	if err != nil {
+		return source, fmt.Errorf("ask %s for its beacon: %w", at, err)
 	}
-	return fmt.Errorf("ask %s for its beacon: %w", at, err)
+	return source, nil
 }

@@ -50,7 +50,7 @@ func (b *beacons) query(ctx context.Context, ifi *net.Interface, v4, v6 bool) er
 }
 
 func (b *beacons) queryVersion(ctx context.Context, ifi *net.Interface, six bool) error {
-	return askMulticast(ctx, b.config.Address, ifi, six, beaconName, []uint16{dns.TypePTR},
+	return askMulticast(ctx, b.port, ifi, six, beaconName, []uint16{dns.TypePTR},
 		func(m *dns.Msg, from netip.Addr) bool {
 			for _, a := range readBeacons(m, b.now()) {
 				// A board answers from the address that it shows. Whoever shows another one is a board
@@ -64,82 +64,45 @@ func (b *beacons) queryVersion(ctx context.Context, ifi *net.Interface, six bool
 }
 
 // askMulticast asks for records of a name on one IP version and hands over each answer that comes
-// within queryTime, until more returns false. own is this board's address.
-func askMulticast(ctx context.Context, own netip.Addr, ifi *net.Interface, six bool, name string, types []uint16,
+// within queryTime, until more returns false.
+func askMulticast(ctx context.Context, port *queryPort, ifi *net.Interface, six bool, name string, types []uint16,
 	more func(m *dns.Msg, from netip.Addr) bool) error {
-	conn, to, err := openQuery(own, ifi, six)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = conn.Close() }()
-	if err := conn.SetReadDeadline(time.Now().Add(queryTime)); err != nil {
-		return err
-	}
-	stop := context.AfterFunc(ctx, func() { _ = conn.SetReadDeadline(time.Unix(1, 0)) })
-	defer stop()
+	var queries [][]byte
 	for _, t := range types {
-		question := new(dns.Msg)
-		question.SetQuestion(name, t)
-		question.RecursionDesired = false
+		question := new(dns.Msg).SetQuestion(name, t)
+		question.Id, question.RecursionDesired = 0, false
 		out, err := question.Pack()
 		if err != nil {
 			return err
 		}
-		if _, err := conn.WriteToUDP(out, to); err != nil {
-			return err
-		}
+		queries = append(queries, out)
 	}
-	buffer := make([]byte, maxAnswerSize)
-	for range maxAnswers {
-		if ctx.Err() != nil {
-			return nil
-		}
-		n, from, err := conn.ReadFromUDPAddrPort(buffer)
-		if isTimeout(err) {
-			return nil
-		}
+	network, group := "udp4", netip.AddrFrom4([4]byte{224, 0, 0, 251})
+	if six {
+		network, group = "udp6", netip.MustParseAddr("ff02::fb").WithZone(ifi.Name)
+	}
+	if port.address().Is6() != six {
+		// Gossip has no socket of this IP version. Replies to a random port are still of use without a firewall.
+		conn, err := net.ListenUDP(network, nil)
 		if err != nil {
 			return err
 		}
-		m := new(dns.Msg)
-		if m.Unpack(buffer[:n]) == nil && m.Response && !more(m, from.Addr().Unmap()) {
-			return nil
-		}
+		port = newQueryPort(conn)
+		var receiving sync.WaitGroup
+		receiving.Go(port.receive)
+		defer receiving.Wait()
+		defer conn.Close()
 	}
-	return nil
-}
-
-func isTimeout(err error) bool {
-	var timeout net.Error
-	return errors.As(err, &timeout) && timeout.Timeout()
-}
-
-func openQuery(own netip.Addr, ifi *net.Interface, six bool) (*net.UDPConn, *net.UDPAddr, error) {
-	network, group := "udp4", "224.0.0.251"
+	var err error
 	if six {
-		network, group = "udp6", "ff02::fb"
-	}
-	from := &net.UDPAddr{}
-	if own.Is6() == six {
-		from.IP = own.AsSlice()
-	}
-	conn, err := net.ListenUDP(network, from)
-	if err != nil {
-		return nil, nil, err
-	}
-	if six {
-		err = ipv6.NewPacketConn(conn).SetMulticastInterface(ifi)
+		err = ipv6.NewPacketConn(port.conn).SetMulticastInterface(ifi)
 	} else {
-		err = ipv4.NewPacketConn(conn).SetMulticastInterface(ifi)
+		err = ipv4.NewPacketConn(port.conn).SetMulticastInterface(ifi)
 	}
 	if err != nil {
-		return nil, nil, errors.Join(err, conn.Close())
+		return err
 	}
-	to := &net.UDPAddr{IP: net.ParseIP(group), Port: 5353}
-	if six {
-		to.Zone = ifi.Name
-	}
-	return conn, to, nil
+	return port.exchange(ctx, netip.AddrPortFrom(group, 5353), queries, more)
 }
 
 // readBeacons takes the boards out of an answer; all of it is anybody's word.

@@ -114,7 +114,7 @@ func (g *Gossip) joinerConfig(self netip.AddrPort) joinerConfig {
 		known: g.known.addresses, census: g.view.census,
 		pending: func() []netip.AddrPort { return g.liveness.pending() },
 		lookup: func(ctx context.Context, host string) ([]netip.Addr, error) {
-			return lookupHost(ctx, self.Addr(), host)
+			return lookupHost(ctx, g.beacons.port, host)
 		},
 		join: func(at netip.AddrPort) error {
 			_, err := g.list.Join([]string{at.String()})
@@ -123,7 +123,7 @@ func (g *Gossip) joinerConfig(self netip.AddrPort) joinerConfig {
 			}
 			if err != nil {
 				// Perhaps because that board has another secret by now. Most are off, and say nothing.
-				if err := g.beacons.ask(g.background.running, at); err != nil {
+				if _, err := g.beacons.ask(g.background.running, at); err != nil {
 					g.log.Trace().Err(err).Msg("no beacon")
 				}
 			}

@@ -92,6 +92,7 @@ const (
 	frameQuestion = 2
 	frameAnswer   = 3
 	frameVouch    = 4
+	frameNAT      = 5
 )
 
 var errFrame = errors.New("not a message of a board")
@@ -118,7 +119,7 @@ func unframe(b []byte) (board string, at netip.AddrPort, payload []byte, err err
 	if len(b) < head || b[0] < frameMessage || !isBoardID(string(b[1:17])) || len(b) < head+int(b[17]) {
 		return "", at, nil, errFrame
 	}
-	if b[0] > frameVouch {
+	if b[0] > frameNAT {
 		return "", at, nil, fmt.Errorf("a message of kind %d from board %s was %w", b[0], b[1:17], format.ErrNewer)
 	}
 	end := head + int(b[17])

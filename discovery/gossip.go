@@ -40,6 +40,7 @@ type Gossip struct {
 	joiner     *joiner
 	beacons    *beacons
 	known      *known
+	nat        *natCheck
 
 	liveness   *liveness
 	inbox      *inbox
@@ -73,6 +74,7 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 		config: c, log: c.Log, badge: c.Badge, ring: ring,
 		view:    newView(c.Badge.Board, nodeName(c.Badge.Board, self)),
 		rtts:    newRTTs(),
+		nat:     newNATCheck(),
 		viewed:  make(chan struct{}, 1),
 		changed: make(chan struct{}, 1),
 		spread:  make(chan struct{}, 1),
@@ -96,6 +98,7 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 	if err != nil {
 		return nil, err
 	}
+	g.beacons.port = t.queries
 	g.background = newBackground(ctx)
 	g.liveness = g.newLiveness()
 	g.bridge.lost, g.bridge.suspect = g.rtts.lost, g.liveness.suspect
@@ -109,6 +112,7 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 	g.background.start(g.known.run)
 	g.background.start(g.watchView)
 	g.background.start(g.spreadBadges)
+	g.background.start(g.checkNAT)
 	if c.MDNS {
 		g.background.start(g.beacons.run)
 	}

@@ -20,6 +20,7 @@ type liveness struct {
 	view       *view
 	bridge     *logBridge
 	background *background
+	nat        *natCheck
 	badge      func() []byte // of this board; nil: it leaves
 	news       func()        // called when the view has changed
 
@@ -40,7 +41,7 @@ type liveness struct {
 func (g *Gossip) newLiveness() *liveness {
 	return &liveness{
 		board: g.config.Badge.Board, self: g.config.self(), view: g.view, bridge: g.bridge, background: g.background,
-		news: g.viewChanged, slower: g.config.slower(),
+		news: g.viewChanged, slower: g.config.slower(), nat: g.nat,
 		badge: func() []byte {
 			if g.background.running.Err() != nil {
 				return nil
@@ -94,6 +95,8 @@ func (l *liveness) hear(b []byte) bool {
 		err = l.answer(from, at, payload)
 	case b[0] == frameVouch:
 		err = l.hearVouch(payload)
+	case b[0] == frameNAT:
+		err = l.hearNAT(from, at, payload)
 	default:
 		err = l.hearAnswer(payload)
 	}

@@ -13,12 +13,12 @@ import (
 	"github.com/miekg/dns"
 )
 
-// lookupHost gives the addresses behind the name of a seed. own is this board's address.
-func lookupHost(ctx context.Context, own netip.Addr, host string) ([]netip.Addr, error) {
+// lookupHost gives the addresses behind the name of a seed.
+func lookupHost(ctx context.Context, port *queryPort, host string) ([]netip.Addr, error) {
 	var local error
 	if isLocal(host) {
 		// Go's resolver, the only one in a static binary, asks DNS servers alone.
-		found, err := lookupLocal(ctx, own, host)
+		found, err := lookupLocal(ctx, port, host)
 		if len(found) > 0 {
 			return found, nil
 		}
@@ -37,7 +37,8 @@ func isLocal(host string) bool {
 }
 
 // lookupLocal asks the network of this board's own address by multicast.
-func lookupLocal(ctx context.Context, own netip.Addr, host string) ([]netip.Addr, error) {
+func lookupLocal(ctx context.Context, port *queryPort, host string) ([]netip.Addr, error) {
+	own := port.address()
 	ifi, v4, v6, err := multicastInterface(own)
 	if err != nil {
 		return nil, fmt.Errorf("ask for %s by multicast: %w", host, err)
@@ -51,7 +52,7 @@ func lookupLocal(ctx context.Context, own netip.Addr, host string) ([]netip.Addr
 			continue
 		}
 		asking.Go(func() {
-			errs[i] = askMulticast(ctx, own, ifi, i == 1, dns.Fqdn(host), []uint16{dns.TypeA, dns.TypeAAAA},
+			errs[i] = askMulticast(ctx, port, ifi, i == 1, dns.Fqdn(host), []uint16{dns.TypeA, dns.TypeAAAA},
 				func(m *dns.Msg, _ netip.Addr) bool {
 					mu.Lock()
 					defer mu.Unlock()

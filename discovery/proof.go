@@ -126,6 +126,7 @@ func (l *liveness) ask(ctx context.Context, n unproven, crowded bool) {
 		l.pingOlder(n)
 	}
 	if n.tries++; n.waits() {
+		l.nat.suspect(n)
 		l.prove(n)
 	}
 }

@@ -31,6 +31,7 @@ type transport struct {
 	label   string
 	reject  func(from netip.Addr, why string)
 	tell    func(question []byte, from netip.Addr) []byte // answers those who ask for this board's beacon
+	queries *queryPort                                    // shares the UDP socket
 	packets chan *memberlist.Packet
 	streams chan net.Conn
 
@@ -56,7 +57,7 @@ func newTransport(at netip.AddrPort, label string, reject func(netip.Addr, strin
 	}
 	_ = udp.SetReadBuffer(receiveBuffer) // what is lost is sent again
 	t := &transport{
-		udp: udp, tcp: tcp, address: at.Addr(), label: label, reject: reject, tell: tell,
+		udp: udp, tcp: tcp, address: at.Addr(), label: label, reject: reject, tell: tell, queries: newQueryPort(udp),
 		packets: make(chan *memberlist.Packet), streams: make(chan net.Conn),
 		open: make(map[net.Conn]*stream),
 	}
@@ -91,6 +92,9 @@ func (t *transport) receive() {
 			if answer := t.tell(question, from.Addr()); answer != nil {
 				_, _ = t.udp.WriteToUDPAddrPort(answer, from) // who asked asks again
 			}
+			continue
+		}
+		if t.queries.take(b, from) {
 			continue
 		}
 		if why := judgePacket(b, t.label); why != "" {

@@ -195,8 +195,7 @@ func setTLS(e *embed.Config, c Config) {
 		return
 	}
 	// ClientCertAuth on both: without it the peer port takes raft messages from
-	// anybody. The peer port also compares the caller's address with the
-	// addresses in its certificate, so a certificate must carry all own ones.
+	// anybody.
 	info := transport.TLSInfo{CertFile: c.Cert, KeyFile: c.Key, TrustedCAFile: c.CA, ClientCertAuth: true,
 		CRLFile: c.Revoked}
 	e.PeerTLSInfo, e.ClientTLSInfo = info, info
@@ -204,5 +203,8 @@ func setTLS(e *embed.Config, c Config) {
 	// speak raft (v3.7.3 client/pkg/transport/listener_tls.go, checkCertSAN).
 	if c.PeerName != "" {
 		e.PeerTLSInfo.AllowedHostnames = []string{c.PeerName}
+		// That name alone makes a peer. etcd's comparison of the caller's address with its certificate would refuse a
+		// board behind NAT, after looking up each of the certificate's names in DNS.
+		e.PeerTLSInfo.SkipClientSANVerify = true
 	}
 }
