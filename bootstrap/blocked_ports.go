@@ -74,6 +74,9 @@ func (s State) watchPorts(prev State) State {
 			// A hung etcd also accepts connections. One that reports its leader status is not hung, though it may keep
 			// finding and losing a leader over such a path.
 			continue
+		case port.Loss == LossLarge && port.Number == clientPort(*p) && !p.Healthy:
+			// etcd accepts connections of clients from its start, and answers none until it has had a leader.
+			continue
 		}
 		if s.Shut == nil {
 			s.Shut = map[Port]time.Time{}

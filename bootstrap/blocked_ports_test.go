@@ -85,3 +85,17 @@ func TestBlockedPorts(t *testing.T) {
 		}
 	}
 }
+
+// TestClientPortWithoutLeaderIsNoLoss: doctor reads Shut, and would blame the MTU.
+func TestClientPortWithoutLeaderIsNoLoss(t *testing.T) {
+	for healthy, want := range map[bool]int{false: 0, true: 1} {
+		s := networked()
+		s.Blocked = []Port{{Board: "b", Number: 2379, Loss: LossLarge}}
+		if s.peer("b").Healthy = healthy; !healthy {
+			s.peer("b").State = LostQuorum
+		}
+		if s = Fold(State{}, s.Observation); len(s.Shut) != want {
+			t.Errorf("with a leader %t: %v", healthy, s.Shut)
+		}
+	}
+}

@@ -81,7 +81,9 @@ func (c *natCheck) note(f finding) {
 func (c *natCheck) list(now time.Time, lives func(node string) bool) (all []Translation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	maps.DeleteFunc(c.findings, func(_ string, f finding) bool { return now.Sub(f.at) > natTime || lives(f.counterpart) })
+	maps.DeleteFunc(c.findings, func(_ string, f finding) bool {
+		return now.Sub(f.at) > natTime || lives(f.counterpart)
+	})
 	for _, board := range slices.Sorted(maps.Keys(c.findings)) {
 		all = append(all, c.findings[board].Translation)
 	}
