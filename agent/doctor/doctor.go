@@ -214,8 +214,8 @@ func warned(r control.Reports) []Finding {
 
 // strangers may be boards of this fleet that have an old profile.
 func strangers(r control.Reports) []Finding {
-	const help = "if it belongs to this fleet and was not expelled:  agent join --profile FILE, there, with the " +
-		"present profile"
+	const help = "if it belongs to this fleet and was not expelled:  agent join --profile FILE --instead, there, " +
+		"with the present profile"
 	var all []Finding
 	for _, b := range r.Boards {
 		for _, text := range b.Strangers {

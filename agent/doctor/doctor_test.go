@@ -92,7 +92,8 @@ func TestExamine(t *testing.T) {
 			r.Boards[0].Strangers, r.Boards[1].Strangers = []string{"pi-9 has another secret"},
 				[]string{"pi-9 has another secret"}
 		}, Weak, []string{"pi-9 has another secret | " +
-			"if it belongs to this fleet and was not expelled:  agent join --profile FILE, there, with the present profile"}},
+			"if it belongs to this fleet and was not expelled:  agent join --profile FILE --instead, there, " +
+			"with the present profile"}},
 		{"two boards of one name", func(r *control.Reports) { r.Boards[0].Host, r.Boards[2].Host = "pi", "pi" }, Weak,
 			[]string{"pi-1 and pi-3 have one host name, pi | on one of them:  hostnamectl set-hostname NAME"}},
 		{"little room", func(r *control.Reports) { r.Boards[0].Room = new(int64(100 << 20)) }, Weak,

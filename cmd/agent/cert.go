@@ -55,7 +55,8 @@ func (a *app) certIssueVerb() *cobra.Command {
 With --out it is written once, for another machine.
 
 The files are ca.pem, cert.pem, key.pem, and env, which says where the cluster is: systemd reads it with
-EnvironmentFile=, a shell with ". env". Run again, it changes the roles of NAME to those that are named.`,
+EnvironmentFile=, a shell with ". env". Run again with --role, it replaces the roles of NAME.
+Without --role they stay as they are.`,
 		Example: `  agent cert issue web --role app/:rw --role config/:r --for www-data
   agent cert issue patroni --gateway --role /service/:rw --for postgres`,
 		Args: cobra.ExactArgs(1),

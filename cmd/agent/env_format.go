@@ -82,6 +82,8 @@ datastore-keyfile: {{quote .Key}}
 {{end}}{{if .CA}}    tls:
       cert: {{quote .Cert}}
       key: {{quote .Key}}
+      # nginx checks names, not addresses. The certificate of every board has this one.
+      sni: localhost
 apisix:
   ssl:
     ssl_trusted_certificate: {{quote .CA}}
