@@ -17,9 +17,8 @@ import (
 	"muster/profiles"
 )
 
-// certificateInterval is how often the certificate is compared with this board's addresses. etcd checks a peer's source
-// address against the peer's certificate (v3.7.3 client/pkg/transport/listener_tls.go), and the kernel may use any
-// address of the board as the source.
+// certificateInterval is how often the certificate is compared with this board's names and addresses. Older versions
+// check a peer's source address against its certificate, and the kernel may use any address of the board as the source.
 const certificateInterval = 15 * time.Second
 
 // certificates holds the TLS files that identify this board to etcd and its clients.
@@ -70,8 +69,9 @@ func (f *fleet) certify(b *board) error {
 }
 
 func (f *fleet) renew(b *board) error {
-	files, err := f.certificates.authority.Certify(b.dir.Path("pki"),
-		profiles.Request{CommonName: b.record.ID, IPs: ownAddresses(b, f.address.ip), DNS: []string{b.host}},
+	node := profiles.Request{CommonName: b.record.ID, IPs: ownAddresses(b, f.address.ip),
+		DNS: append(hostNames(b.host), b.host)}
+	files, err := f.certificates.authority.Certify(b.dir.Path("pki"), node.With(f.profile.Etcd.Names),
 		// With access control on, etcd uses the common name as the user, and only root may change the membership or
 		// transfer leadership.
 		profiles.Request{CommonName: etcd.RootUser, Client: true}, wholefile.Write)

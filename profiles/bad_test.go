@@ -23,6 +23,7 @@ func TestBadInput(t *testing.T) {
 		boardsWants   = "accepted: a whole number from 1 to 200"
 		votersWants   = "accepted: 1, 3, 5 or 7, and not more than boards"
 		portWants     = "accepted: a port from 1 to 65535"
+		namesWants    = "accepted: up to 32 DNS names or IP addresses, without ports and wildcards"
 		quotaWants    = "accepted: 16MiB to 8GiB, in B, KiB, MiB or GiB"
 		beatWants     = "accepted: auto, or 10ms to 10s in whole milliseconds"
 		electionWants = "accepted: auto, or at least 5 heartbeats and at most 50s, in whole milliseconds"
@@ -101,7 +102,7 @@ func TestBadInput(t *testing.T) {
 			`p.yaml:3: client_port: unknown key; did you mean "etcd.client_port"?; ` + topKeys},
 		{"key in a section instead of above it", head + "etcd:\n  boards: 3\n",
 			`p.yaml:4: etcd.boards: unknown key; did you mean "boards"?; accepted: client_port, peer_port, tls, ` +
-				`quota, heartbeat, election, local_endpoint, gateway, max_request_size, max_txn_ops, history`},
+				`quota, heartbeat, election, local_endpoint, gateway, max_request_size, max_txn_ops, history, names`},
 		{"doubled key", head + "boards: 3\nvoters: 3\nboards: 4\n",
 			"p.yaml:5: boards: is set twice, first on line 3; accepted: each key once"},
 		{"doubled key of a section", head + "etcd: {tls: true, tls: false}\n",
@@ -109,7 +110,7 @@ func TestBadInput(t *testing.T) {
 		{"list as a key", head + "? [boards]\n: 3\n", "p.yaml:3: has a list as a key; " + topKeys},
 		{"section is a value", head + "etcd: true\n",
 			"p.yaml:3: etcd: is a single value, not a section; accepted: the keys client_port, peer_port, tls, " +
-				"quota, heartbeat, election, local_endpoint, gateway, max_request_size, max_txn_ops, history"},
+				"quota, heartbeat, election, local_endpoint, gateway, max_request_size, max_txn_ops, history, names"},
 		{"section is a list", head + "heal: [10m]\n",
 			"p.yaml:3: heal: is a list, not a section; accepted: the keys replace_after, archive_keep, recover, " +
 				"witness, space"},
@@ -266,10 +267,20 @@ func TestBadInput(t *testing.T) {
 			`p.yaml:4: etcd.tls: "on" is neither true nor false; accepted: true or false`},
 		{"quota without unit", head + "etcd:\n  quota: 2147483648\n",
 			`p.yaml:4: etcd.quota: "2147483648" has no unit; ` + quotaWants},
-		{"no history", head + "etcd:\n  history: 0\n", `p.yaml:4: etcd.history: "0" is out of range; accepted: 1m to 720h`},
+		{"no history", head + "etcd:\n  history: 0\n",
+			`p.yaml:4: etcd.history: "0" is out of range; accepted: 1m to 720h`},
 		{"history in days", head + "etcd:\n  history: 7d\n",
 			`p.yaml:4: etcd.history: "7d" is not a duration; accepted: 1m to 720h`},
-		{"space is off", head + "heal:\n  space: off\n", `p.yaml:4: heal.space: "off" is unknown; accepted: auto or order`},
+		{"space is off", head + "heal:\n  space: off\n",
+			`p.yaml:4: heal.space: "off" is unknown; accepted: auto or order`},
+		{"name with a port", head + "etcd:\n  names: [lb:2379]\n",
+			`p.yaml:4: etcd.names[0]: "lb:2379" is neither a name nor an address; ` + namesWants},
+		{"name with a wildcard", head + "etcd:\n  names: ['*.lan']\n", `p.yaml:4: etcd.names[0]: "*.lan" has a ` +
+			"wildcard, with which each board could pass for other machines; " + namesWants},
+		{"name is no address", head + "etcd:\n  names: [0.0.0.0]\n",
+			`p.yaml:4: etcd.names[0]: "0.0.0.0" is not an address that a certificate can have; ` + namesWants},
+		{"name is the secret", head + "etcd:\n  names: [" + fixed + "]\n", "p.yaml:4: etcd.names[0]: holds a secret: " +
+			"that belongs to the key `secret` alone, and a certificate is shown to all; " + namesWants},
 		{"quota in GB", head + "etcd:\n  quota: 2GB\n", `p.yaml:4: etcd.quota: "2GB" is not a size; ` + quotaWants},
 		{"quota is a fraction", head + "etcd:\n  quota: 1.5GiB\n", `p.yaml:4: etcd.quota: "1.5GiB" is not a size; ` +
 			quotaWants},

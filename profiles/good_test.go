@@ -74,6 +74,7 @@ etcd:
   max_request_size: 10MiB
   max_txn_ops: 1000
   history: 24h
+  names: [Etcd.Example., 10.0.0.5]
 heal:
   replace_after: 90m
   archive_keep: 0
@@ -101,7 +102,8 @@ func TestEveryKey(t *testing.T) {
 	want.Network = profiles.Network{CIDR: netip.MustParsePrefix("10.0.0.0/24")}
 	want.Etcd = profiles.Etcd{ClientPort: 65535, PeerPort: 3, Quota: 16 << 20, Heartbeat: 100 * time.Millisecond,
 		Election: time.Second, LocalEndpoint: netip.MustParseAddrPort("[::1]:65535"),
-		MaxRequestSize: 10 << 20, MaxTxnOps: 1000, History: 24 * time.Hour}
+		MaxRequestSize: 10 << 20, MaxTxnOps: 1000, History: 24 * time.Hour,
+		Names: []string{"etcd.example", "10.0.0.5"}}
 	want.Heal = profiles.Heal{ReplaceAfter: 90 * time.Minute, Recover: profiles.RecoverProven, SpaceByOrder: true}
 	want.Page = netip.MustParseAddrPort("[::1]:80")
 	if !reflect.DeepEqual(got, &want) {
@@ -196,6 +198,7 @@ etcd:
   max_request_size: 1536KiB
   max_txn_ops: 128
   history: 1h
+  names: []
 heal:
   replace_after: 10m
   archive_keep: 3

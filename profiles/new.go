@@ -115,6 +115,8 @@ etcd:
   max_txn_ops: 128
   # How long old revisions stay readable, 1m to 720h. They count against the quota.
   history: 1h
+  # Further names and addresses for every board's certificate, such as those of a load balancer.
+  names: []
 
 heal:
   # A voter unseen for that long loses its seat to a standby, at least 10s. 0: never.

@@ -88,6 +88,9 @@ type Etcd struct {
 	MaxTxnOps      int   // operations in one transaction, 128 to 1,000,000
 
 	History time.Duration // how long old revisions are kept, 1 min to 720 h
+
+	// Names are further DNS names and IP addresses in the certificate of every board, in lower case.
+	Names []string
 }
 
 // Heal says how far a fleet repairs itself.

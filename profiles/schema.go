@@ -241,6 +241,11 @@ func etcdSchema() []key {
 			set: func(p *Profile, v scalar) error {
 				return v.duration(&p.Etcd.History, time.Minute, 720*time.Hour)
 			}},
+		{name: "names", kind: "list",
+			help: "Further names and addresses by which clients reach the cluster, such as those of a load balancer. " +
+				"Every board's certificate has them, beside the board's own. Do not list a single board here: " +
+				"all others could pass for it.",
+			list: true, accepted: "up to 32 DNS names or IP addresses, without ports and wildcards", set: addName},
 	}
 }
 
