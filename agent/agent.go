@@ -28,6 +28,7 @@ type Config struct {
 	Identity                    string     // replaces the hardware identity; "": read the hardware
 	Child                       []string   // command that runs etcd.Serve
 	Version                     string
+	Ignored                     []string // names of the variables that were removed from the environment
 	// Patience is how long a voter's agent waits, after its context ends, until the cluster can do without it. With 0
 	// it does not wait.
 	Patience time.Duration

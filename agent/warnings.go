@@ -37,6 +37,7 @@ func (a *Agent) localWarnings() []bootstrap.Warning {
 		add("newer-version/message", "other boards use a format that this version does not know",
 			a.fleet.peers.newer.warning(time.Now()))
 	}
+	add("environment", "etcd's variables are ignored", ignoredWarning(a.board.config.Ignored))
 	add("profile/open", "every user of this board can read the fleet's secret", openProfile(a.profile.path))
 	if a.fleet != nil {
 		add("quota", "this board's database cannot grow to the quota", quotaWarning(a.fleet.profile.Etcd.Quota,

@@ -36,8 +36,11 @@ func MakeRoom(stateDir, name, account string) (made bool, err error) {
 	if err != nil {
 		return false, fmt.Errorf("state directory of the agent: %w", err)
 	}
-	if err := os.MkdirAll(Dir(stateDir), 0o755); err != nil {
-		return false, fmt.Errorf("directory for certificates: %w", err)
+	if !wholefile.Exists(Dir(stateDir)) {
+		// Under root's umask neither the agent nor the application might get in.
+		if err := errors.Join(os.MkdirAll(Dir(stateDir), 0o755), os.Chmod(Dir(stateDir), 0o755)); err != nil {
+			return false, fmt.Errorf("directory for certificates: %w", err)
+		}
 	}
 	dir := filepath.Join(Dir(stateDir), name)
 	err = os.Mkdir(dir, 0o700)

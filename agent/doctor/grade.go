@@ -9,6 +9,7 @@ func weakWarning(id string) bool {
 		"disk/errors",
 		"disk/fixed",
 		"disk/slow",
+		"environment",
 		"local-endpoint",
 		"memory",
 		"never-vote",

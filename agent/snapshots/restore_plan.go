@@ -47,7 +47,7 @@ func (p *plan) add(w etcd.Write) error {
 // The limits of one etcd transaction: see [etcd.Client.Commit].
 const (
 	mostWrites = 128
-	mostBytes  = 1 << 20
+	mostBytes  = 1<<20 - 16<<10 // the least etcd.max_request_size, less the encoding of 128 writes
 )
 
 // batches returns the writes in groups that fit into one transaction. It ends with the first error.

@@ -16,6 +16,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/bootstrap"
+	"muster/internal/environ"
 )
 
 // EventKind is what a child reports about itself.
@@ -282,21 +283,16 @@ func (c *Child) Kill() {
 	<-c.done
 }
 
-// childEnv removes what would change the child: etcd reads ETCD_ variables,
-// its peer transport takes proxies from the environment, and the service
-// manager's channel belongs to the parent alone. It lets the child listen by plain
-// TCP: Go listens by Multipath TCP where it can (net.ListenConfig), whose sockets do
-// not take the limit on silence.
-func childEnv(environ []string) []string {
+// childEnv removes what would change the child: the variables of libraries, and the service manager's channel, which
+// belongs to the parent alone. It lets the child listen by plain TCP: Go listens by Multipath TCP where it can
+// (net.ListenConfig), whose sockets do not take the limit on silence.
+func childEnv(parent []string) []string {
 	var env []string
 	debug := "GODEBUG=multipathtcp=0"
-	for _, v := range environ {
-		name, value, _ := strings.Cut(v, "=")
-		switch upper := strings.ToUpper(name); {
-		case strings.HasPrefix(name, "ETCD_"),
-			upper == "HTTP_PROXY", upper == "HTTPS_PROXY", upper == "ALL_PROXY",
-			name == "NOTIFY_SOCKET",
-			strings.HasPrefix(name, "WATCHDOG_"), strings.HasPrefix(name, "LISTEN_"):
+	parent, _ = environ.Clean(parent)
+	for _, v := range parent {
+		switch name, value, _ := strings.Cut(v, "="); {
+		case name == "NOTIFY_SOCKET", strings.HasPrefix(name, "WATCHDOG_"), strings.HasPrefix(name, "LISTEN_"):
 		case name == "GODEBUG" && value != "":
 			debug += "," + value
 		default:

@@ -22,6 +22,9 @@ import (
 	"muster/bootstrap"
 )
 
+// mostSent lifts a client's own limit of 2 MiB on a request, so that the server's limit decides.
+const mostSent = 1 << 30
+
 // TLSFiles names PEM files. The zero value means plain http.
 type TLSFiles struct{ CA, Cert, Key string }
 
@@ -89,11 +92,10 @@ func Dial(cfg ClientConfig) (*Client, error) {
 	}
 	dialTimeout := cmp.Or(cfg.DialTimeout, 2*time.Second)
 	c, err := clientv3.New(clientv3.Config{
-		Endpoints: cfg.Endpoints,
-		TLS:       t,
-		Logger:    zap.NewNop(),
-		// The server decides how large a request may be; the client's own limit is 2 MiB.
-		MaxCallSendMsgSize: 1 << 30,
+		Endpoints:          cfg.Endpoints,
+		TLS:                t,
+		Logger:             zap.NewNop(),
+		MaxCallSendMsgSize: mostSent,
 		// A board that lost its power leaves a connection that looks alive;
 		// these bound how long a call believes in it. Keep-alives flow only while
 		// a call is open, so an idle client is silent. The server takes a ping
@@ -107,7 +109,8 @@ func Dial(cfg ClientConfig) (*Client, error) {
 		BackoffWaitBetween: 200 * time.Millisecond,
 		// gRPC tries a dead endpoint again after up to two minutes, and a call
 		// waits for that: a board that is back would not be seen in time.
-		DialOptions: []grpc.DialOption{grpc.WithConnectParams(grpc.ConnectParams{
+		// Members are on this network, whatever proxy the environment names.
+		DialOptions: []grpc.DialOption{grpc.WithNoProxy(), grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff: backoff.Config{BaseDelay: 200 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2,
 				MaxDelay: 3 * time.Second},
 			MinConnectTimeout: dialTimeout,

@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"os"
+	"strconv"
 	"strings"
 
 	"go.etcd.io/etcd/etcdctl/v3/ctlv3"
@@ -13,6 +14,9 @@ import (
 // Linking etcdctl sets the global cobra.EnablePrefixMatching, so other cobra commands in the binary accept abbreviated
 // verbs unless main resets it. etcdctl's root command is unexported and reads os.Args, which Ctl therefore replaces.
 func Ctl(args []string) {
+	if name := "ETCDCTL_MAX_REQUEST_BYTES"; !hasFlag(args, "max-request-bytes") && os.Getenv(name) == "" {
+		_ = os.Setenv(name, strconv.Itoa(mostSent)) // the name is a valid one
+	}
 	os.Args = append([]string{"etcdctl"}, args...)
 	ctlv3.MustStart()
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"os/signal"
@@ -61,10 +62,13 @@ func (a *app) run(ctx context.Context, args []string) int {
 	// To cobra nil means the arguments of the process.
 	root.SetArgs(append([]string{}, args...))
 	verb, err := root.ExecuteContextC(ctx)
+	what := strings.TrimPrefix(strings.TrimPrefix(verb.CommandPath(), root.Name()), " ")
+	if left := a.giveBackAfter(what, args); left != nil {
+		fmt.Fprintf(a.stderr, "agent: %v; the service may not start until they belong to %s\n", left, serviceUser)
+	}
 	if err == nil {
 		return exitDone
 	}
-	what := strings.TrimPrefix(strings.TrimPrefix(verb.CommandPath(), root.Name()), " ")
 	f := asFailure(what, err, a.started)
 	f.print(a.stderr)
 	return f.code

@@ -36,6 +36,9 @@ standby. Global flags of the agent go before the word etcdctl.`,
 			if err != nil {
 				return err
 			}
+			if !a.ownEndpoints(args) {
+				bypassProxy()
+			}
 			a.etcdctl(etcd.CtlEnv(strings.Join(access.Endpoints, ","), access.CA, access.Cert, access.Key, args,
 				a.environ...), args)
 			return nil

@@ -11,7 +11,12 @@ func (a *app) etcdutlVerb() *cobra.Command {
 		GroupID: groupEtcd,
 		// Every flag behind the verb is etcdutl's.
 		DisableFlagParsing: true,
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if _, inChild := a.getenv(inChildVariable); !inChild {
+				if _, _, ok := a.serviceAccount(); ok {
+					return a.etcdutlInChild(cmd.Context(), args)
+				}
+			}
 			// The stock etcdutl accepts shortened verbs too.
 			cobra.EnablePrefixMatching = true
 			return a.etcdutl(args)

@@ -127,10 +127,7 @@ func (a *app) join(ctx context.Context, o joinOptions) error {
 	if err != nil {
 		return err
 	}
-	place := a.place
-	if o.instead {
-		place = placing.Instead
-	}
+	place := a.placer(o.instead)
 	changed, err := place(a.global.configDir, a.global.stateDir, o.profile)
 	if err != nil {
 		return err
@@ -150,6 +147,14 @@ func (a *app) join(ctx context.Context, o joinOptions) error {
 	ctx, stop := untilSignal(ctx)
 	defer stop()
 	return a.joinService(ctx, o, placing.ProfileID(p), changed)
+}
+
+// placer returns the function that installs a profile, with or without --instead.
+func (a *app) placer(instead bool) func(configDir, stateDir, file string) (bool, error) {
+	if instead {
+		return placing.Instead
+	}
+	return a.place
 }
 
 // needRootToJoin refuses, before anything is touched, what would fail halfway.

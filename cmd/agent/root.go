@@ -89,7 +89,7 @@ func (a *app) addGlobalFlags(flags *pflag.FlagSet) {
 	g := &a.global
 	flags.StringVar(&g.stateDir, "state-dir", defaultStateDir, "where this board keeps its identity and its data")
 	flags.StringVar(&g.configDir, "config-dir", "/etc/muster", "where profile.yaml is kept")
-	flags.StringVar(&g.runDir, "run-dir", "/run/muster", "where the control socket is")
+	flags.StringVar(&g.runDir, "run-dir", defaultRunDir, "where the control socket is")
 	g.logLevel, g.logFormat = "info", "auto"
 	flags.Var(oneOf(&g.logLevel, "trace", "debug", "info", "warn", "error"), "log-level",
 		"trace, debug, info, warn or error")
@@ -224,4 +224,7 @@ Exit codes: 0 done, 1 failed, 2 wrong usage or bad profile, 3 no agent answers, 
 "agent VERB --help" tells more about a verb.{{end}}
 `
 
-const defaultStateDir = "/var/lib/muster"
+const (
+	defaultStateDir = "/var/lib/muster"
+	defaultRunDir   = "/run/muster"
+)

@@ -22,6 +22,16 @@ const restartedVariable = "MUSTER_STARTED_ANEW"
 
 // runDaemon runs the daemon. To restart, it exits under systemd, and otherwise re-executes the installed binary.
 func (a *app) runDaemon(ctx context.Context, config agent.Config) (failed error) {
+	if config.Ignored, failed = a.shedEnvironment(); failed != nil {
+		return failed
+	}
+	args, given := os.Args, config.Profile
+	if err := a.becomeService(&config); err != nil {
+		return err
+	}
+	if config.Profile != given {
+		args = append(slices.Clip(args), "--profile", config.Profile) // the service's account may not read the other
+	}
 	_, config.Restarted = a.getenv(restartedVariable)
 	_, supervised := a.getenv("NOTIFY_SOCKET")
 	if supervised {
@@ -45,7 +55,7 @@ func (a *app) runDaemon(ctx context.Context, config agent.Config) (failed error)
 	}
 	file, err := a.executable()
 	if err == nil {
-		err = a.exec(file, os.Args, append(slices.Clip(a.environ), restartedVariable+"=1"))
+		err = a.exec(file, args, append(slices.Clip(a.environ), restartedVariable+"=1"))
 	}
 	return fmt.Errorf("restart: %w", err)
 }

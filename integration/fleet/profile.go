@@ -23,6 +23,7 @@ type Profile struct {
 	WitnessRequired bool          // heal.witness: required
 	AutoPace        bool          // heartbeat and election: auto
 	Quota           string        // etcd.quota; "": the default
+	Etcd            []string      // further lines of the section etcd, such as "max_txn_ops: 1000"
 	NoTLS           bool          // etcd.tls: false
 	BackupEvery     time.Duration // backup.every; 0: the default
 	BackupTo        string        // backup.to
@@ -70,8 +71,11 @@ func (p Profile) YAML() []byte {
 	if p.Page != "" {
 		fmt.Fprintf(&b, "page:\n  listen: %s\n", p.Page)
 	}
-	if p.Quota != "" || !p.AutoPace || p.NoTLS {
+	if p.Quota != "" || !p.AutoPace || p.NoTLS || p.Etcd != nil {
 		b.WriteString("etcd:\n")
+	}
+	for _, line := range p.Etcd {
+		fmt.Fprintf(&b, "  %s\n", line)
 	}
 	if p.Quota != "" {
 		fmt.Fprintf(&b, "  quota: %s\n", p.Quota)
