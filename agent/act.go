@@ -74,6 +74,8 @@ func effectOf(v bootstrap.Verb) effect {
 		return effect{quorum: fence, done: "the cluster takes no writes"}
 	case bootstrap.Unfence:
 		return effect{quorum: unfence, done: "the cluster takes writes again"}
+	case bootstrap.ClearCorrupt:
+		return effect{quorum: clearCorrupt, done: "the alarm CORRUPT was cleared"}
 	case bootstrap.TakeTurn:
 		return effect{quorum: takeRestartLock, done: "this board holds the restart lock"}
 	case bootstrap.ReleaseTurn:

@@ -37,6 +37,7 @@ func (f *fleet) updateTargets(b *board, child *supervisor.Etcd) {
 	members, others := serving(b.state, t.Cluster, own)
 	t.Endpoints = append(t.Endpoints, others...)
 	f.monitor.SetTarget(t)
+	f.monitor.Hashes.SetTarget(f.hashTarget(b.state, len(others)))
 	f.ports.SetTargets(bootstrap.PortsToTry(b.state), f.certificates.node(),
 		monitor.ProbeInterval(len(b.state.Peers), t.Local != ""))
 	f.monitor.SeatOffered(offeredSeat(b))

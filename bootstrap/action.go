@@ -38,6 +38,8 @@ const (
 	Fence    Verb = "fence"    // block all writes to the cluster
 	Unfence  Verb = "unfence"  // unblock writes
 
+	ClearCorrupt Verb = "clear-corrupt" // clear the CORRUPT alarm of the member Target; "": of member 0
+
 	TakeTurn    Verb = "take-turn"    // acquire the restart lock
 	ReleaseTurn Verb = "release-turn" // release the restart lock
 )
@@ -76,7 +78,7 @@ type Action struct {
 // onDisk reports whether the effect is local, and does not go through the quorum.
 func (a Action) onDisk() bool {
 	switch a.Do {
-	case Add, Promote, Remove, Update, Transfer, Fence, Unfence, TakeTurn, ReleaseTurn:
+	case Add, Promote, Remove, Update, Transfer, Fence, Unfence, ClearCorrupt, TakeTurn, ReleaseTurn:
 		return false
 	}
 	return true

@@ -1,13 +1,158 @@
 package bootstrap
 
-// corruptAlarm warns of etcd's alarm CORRUPT.
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// corruptPatience is how long the CORRUPT alarm may stand before a board that cannot resolve it holds.
+const corruptPatience = 20 * time.Second
+
+// chooseHint is the remedy where no majority agrees. Each board that leaves lowers the number of voters, until the
+// rest is a majority.
+const chooseHint = "switch on all voters; if no majority agrees then, choose the data to keep (`agent etcdctl " +
+	"endpoint hashkv --cluster` shows the sides), remove each voter that is gone for good with `agent etcdctl " +
+	"member remove ID`, and run `agent leave` on the boards with other data, one at a time and always from " +
+	"the largest such side; their data is archived, the alarm is cleared once a majority of the rest agrees, and " +
+	"`agent join` with the profile brings them back"
+
+// corruptAlarm warns on every board of the fleet while etcd's CORRUPT alarm is active.
 func corruptAlarm(s State) []Warning {
 	active, member := activeAlarms(s)
 	if active&AlarmCorrupt == 0 {
 		return nil
 	}
 	return []Warning{{"alarm/corrupt", "the cluster refuses all writes", "etcd raises the alarm CORRUPT" +
-		raisedFor(s, member) + ": members hold different data, and etcd refuses all writes; " +
-		"compare them with `agent etcdctl endpoint hashkv --cluster`; the member whose hash differs from " +
-		"all others may be the right one"}}
+		raisedFor(s, member) + ": members hold different data, and etcd refuses all writes; a member that differs " +
+		"from a majority is replaced automatically; if the alarm lasts, " + chooseHint}}
+}
+
+func alarmed(e Etcd) bool { return e.Proc == ProcRunning && e.Alarms&AlarmCorrupt != 0 }
+
+// isOdd reports whether this board has read that a majority of the voters agrees on another hash than its member's.
+func isOdd(s State) bool {
+	return s.Comparison.recent(s.Now) && slices.Contains(s.Comparison.verdict().Odd, s.Disk.Member)
+}
+
+// odd handles data that a majority of the voters contradicts, by the agent's comparison or by etcd's after its start.
+// The member stops at once, so that it serves no wrong values and the alarm can be cleared. The leader's agent then
+// replaces it like any member whose board is back with an empty disk.
+func odd(s State) Action {
+	say := "the data here differs from that of a majority of the voters"
+	if isOdd(s) {
+		say += " (" + sideBySide(s) + ")"
+	} else {
+		say += ": " + s.Etcd.LastWords
+	}
+	if s.Etcd.Proc != ProcStopped && s.Etcd.Proc != ProcBackoff {
+		return archiveData(s, Corrupt, say)
+	}
+	if by, _ := outvoted(s); len(by) > 0 {
+		// The other side of a fork has other hashes too, and its row reports the lost writes.
+		a, _ := fork(s, Corrupt)
+		return a
+	}
+	switch {
+	case withoutMe(s):
+		return archiveData(s, Corrupt, say)
+	case s.Order != OrderYield && s.Now.Sub(s.Etcd.Ended) < corruptPatience:
+		return Action{Do: Wait, Row: Corrupt, Why: say + "; the quorum is asked whether it is still needed",
+			WaitsFor: []string{"cluster"}, Again: recheckInterval}
+	}
+	return awaitYield(s, Corrupt, say,
+		"it is kept as it is, because no quorum of others answers; switch on the other voters; "+yieldHint)
+}
+
+// underAlarm handles a running member, not known to be odd, while the CORRUPT alarm is active. No seat changes
+// meanwhile: a new member copies the leader's data, and would give the leader's side a second vote.
+func underAlarm(s State) Action {
+	const say = "etcd raises the alarm CORRUPT"
+	c := s.Comparison
+	sameMembers := slices.EqualFunc(c.Members, s.Cluster.Members,
+		func(a, b Member) bool { return a.ID == b.ID && a.Learner == b.Learner })
+	if !c.recent(s.Now) || c.AsOf.Before(s.Alarmed) || !s.Cluster.known(s.Now) || !sameMembers {
+		return Action{Do: Wait, Row: Corrupt, Why: say + "; the members' hashes are being read",
+			WaitsFor: []string{"hashes"}, Again: recheckInterval}
+	}
+	t := c.verdict()
+	if t.Agree == nil {
+		return unresolved(s, say+", and no majority of the voters agrees on a hash ("+sideBySide(s)+")", chooseHint,
+			"a majority")
+	}
+	if slices.Contains(t.Agree, s.Disk.Member) && c.contradictedOnce(s.Disk.Member, s.Etcd.LedBy) &&
+		slices.Contains(t.Agree, s.Etcd.LedBy) {
+		// The leader would raise the alarm again every minute. etcd keeps a compaction's hash only in memory.
+		return Action{Do: RestartEtcd, Row: Corrupt, Why: say + " over revisions that are compacted by now, and the " +
+			"data here equals the majority's; etcd restarts to forget the old hash"}
+	}
+	if names := stillServing(s, t); len(names) > 0 {
+		return unresolved(s, fmt.Sprintf("%s; a majority agrees (%s), and the alarm waits for %s to stop or to "+
+			"agree", say, sideBySide(s), someOf(names)),
+			"if this lasts, run `agent leave` on "+someOf(names)+", which archives the data there, and then `agent "+
+				"join` with the profile", names...)
+	}
+	if !s.Etcd.Leader {
+		return Action{Do: Wait, Row: Corrupt, Why: say + "; a majority agrees, and the leader's board clears the alarm",
+			WaitsFor: []string{"the leader"}, Again: recheckInterval}
+	}
+	return Action{Do: ClearCorrupt, Row: Corrupt, Target: s.Etcd.AlarmOf, Members: s.Cluster.Members,
+		Again: recheckInterval, Why: say + raisedFor(s, s.Etcd.AlarmOf) + "; a majority agrees (" + sideBySide(s) +
+			") and no member with other data runs, so the alarm is cleared"}
+}
+
+// stillServing names the members that keep the alarm from being cleared: they may be running, and are not known to
+// agree with the majority. A learner serves no clients, so only a contradicting one counts. A member that is off
+// compares its data when it starts.
+func stillServing(s State, t Tally) []string {
+	var names []string
+	for i, m := range s.Cluster.Members {
+		agrees := slices.Contains(t.Agree, m.ID) && !s.Comparison.contradictedOnce(m.ID, s.Etcd.LedBy)
+		if agrees || m.Learner && !slices.Contains(t.Odd, m.ID) {
+			continue
+		}
+		works, _ := voterWorks(s, m.ID)
+		if works || s.Etcd.Leader && !reported(s, m.ID) {
+			names = append(names, nameOf(s, &s.Cluster.Members[i]))
+		}
+	}
+	return names
+}
+
+// unresolved waits for corruptPatience, because a voter may only be restarting, and then holds.
+func unresolved(s State, say, hint string, waitsFor ...string) Action {
+	a := Action{Do: Wait, Row: Corrupt, Why: say, Hint: hint, WaitsFor: waitsFor, Again: recheckInterval}
+	if lasts(s.Alarmed, s.Now, corruptPatience) {
+		a.Do, a.Again = Hold, time.Second
+	}
+	return a
+}
+
+// sideBySide describes the comparison: which members have which hash, and which did not answer.
+func sideBySide(s State) string {
+	c := s.Comparison
+	hashes := c.Present
+	if len(c.verdict().Odd) > 0 && !CountHashes(c.Present, c.Members).Differ {
+		hashes = c.Past
+	}
+	var sides, silent []string
+	for i, h := range hashes {
+		if slices.ContainsFunc(hashes[:i], h.equals) {
+			continue
+		}
+		var names []string
+		for _, o := range hashes {
+			if m := listed(c.Members, o.Member); m != nil && h.equals(o) {
+				names = append(names, nameOf(s, m))
+			}
+		}
+		sides = append(sides, fmt.Sprintf("%s: hash %d at revision %d", strings.Join(names, ", "), h.Sum, h.Revision))
+	}
+	for i, m := range c.Members {
+		if !slices.ContainsFunc(hashes, func(h Hash) bool { return h.Member == m.ID }) {
+			silent = append(silent, fmt.Sprintf("%s, member %s: no answer", nameOf(s, &c.Members[i]), m.ID))
+		}
+	}
+	return strings.Join(append(sides, silent...), "; ")
 }

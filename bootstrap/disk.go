@@ -92,25 +92,12 @@ func logPositions(s State) string {
 	return strings.Join(parts, "; ")
 }
 
-// diverged handles data that differs from a peer's at the same revision. One corrupt peer makes every correct member
-// that starts beside it report this.
-func diverged(s State) Action {
-	return holdDiverged(s, "the data here differs from a peer's at the same revision, and which of them is right is "+
-		"not known: "+s.Etcd.LastWords,
-		"compare all members with `agent etcdctl endpoint hashkv --cluster`; the member whose hash differs from "+
-			"all others may be the right one")
-}
-
-// conflicting handles a log with committed entries that the other members lack.
+// conflicting holds a log with committed entries that the other members lack, until the owner has chosen a side.
 func conflicting(s State) Action {
-	return holdDiverged(s, "the log here holds entries that were acknowledged as committed and that the other members "+
-		"do not have: one side has lost writes, and this side may be the right one: "+s.Etcd.LastWords,
-		"look at what each side holds before one is given up")
-}
-
-// holdDiverged holds until the owner has chosen between this board's data and the other members'.
-func holdDiverged(s State, say, hint string) Action {
-	a := awaitYield(s, Damaged, say, fmt.Sprintf("%s; logs by term/entry: %s; %s", hint, logPositions(s), yieldHint))
+	a := awaitYield(s, Damaged, "the log here holds entries that were acknowledged as committed and that the other "+
+		"members do not have: one side has lost writes, and this side may be the right one: "+s.Etcd.LastWords,
+		fmt.Sprintf("look at what each side holds before one is given up; logs by term/entry: %s; %s",
+			logPositions(s), yieldHint))
 	a.Again = max(s.Etcd.RetryAt.Sub(s.Now), time.Millisecond)
 	return a
 }

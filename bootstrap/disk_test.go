@@ -53,10 +53,6 @@ func diskRows() []row {
 			s.Etcd = Etcd{Proc: ProcBackoff, Fault: FaultDamaged, LastWords: "tocommit(9) is out of range", Crashes: 1}
 			s.Cluster = list("a", "b", "c")
 		}, SetAside, "tocommit(9)"},
-		{"damaged diverged", stopped, func(s *State) {
-			s.Etcd, s.Cluster = Etcd{Proc: ProcBackoff, Fault: FaultDiverged, LastWords: "hash differs"},
-				list("a", "b", "c")
-		}, Hold, "which of them is right is not known: hash differs"},
 		{"damaged by a conflict", stopped, func(s *State) {
 			s.Etcd, s.Cluster = Etcd{Proc: ProcBackoff, Fault: FaultConflict,
 				LastWords: "conflict with committed entry"}, list("a", "b", "c")
@@ -204,24 +200,22 @@ func sides(f Fault) State {
 
 // TestSidesAreShown: before an owner gives up one side, he sees what each has.
 func TestSidesAreShown(t *testing.T) {
-	for _, f := range []Fault{FaultDiverged, FaultConflict} {
-		s := sides(f)
-		s.Cluster = list("a", "b", "c")
-		a := Decide(s)
-		if a.Do != Hold || a.Row != Damaged || a.Again <= 0 {
-			t.Errorf("fault %d: %+v, want hold", f, a)
+	s := sides(FaultConflict)
+	s.Cluster = list("a", "b", "c")
+	a := Decide(s)
+	if a.Do != Hold || a.Row != Damaged || a.Again <= 0 {
+		t.Errorf("%+v, want hold", a)
+	}
+	for _, want := range []string{"here 5/900; b 5/960; c 6/40", "agent yield"} {
+		if !strings.Contains(a.Hint, want) {
+			t.Errorf("hint %q lacks %q", a.Hint, want)
 		}
-		for _, want := range []string{"here 5/900; b 5/960; c 6/40", "agent yield"} {
-			if !strings.Contains(a.Hint, want) {
-				t.Errorf("fault %d: hint %q lacks %q", f, a.Hint, want)
-			}
-		}
-		if !strings.Contains(a.Why+a.Hint, "may be the right one") {
-			t.Errorf("fault %d: %q, %q", f, a.Why, a.Hint)
-		}
-		s.Order = OrderYield
-		if a := Decide(s); a.Do != SetAside {
-			t.Errorf("fault %d, by order: %+v", f, a)
-		}
+	}
+	if !strings.Contains(a.Why+a.Hint, "may be the right one") {
+		t.Errorf("%q, %q", a.Why, a.Hint)
+	}
+	s.Order = OrderYield
+	if a := Decide(s); a.Do != SetAside {
+		t.Errorf("by order: %+v", a)
 	}
 }

@@ -44,7 +44,7 @@ func StandingOf(p Peer) Standing {
 	}
 	switch p.State {
 	case NoProfile, NoAddress, NoDisk, FoundTooMany, StaleData, Clone, Twin, Damaged, DiskOlder, Forked, DiskFull,
-		DiskReadOnly, LostQuorum, TwoClusters, NewerVersion, EtcdVersion:
+		DiskReadOnly, LostQuorum, TwoClusters, NewerVersion, EtcdVersion, Corrupt:
 		return Wrong
 	case FoundAgreed, Restart, Resume, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus,
 		SeatBetter, Reflashed:

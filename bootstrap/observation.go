@@ -37,6 +37,8 @@ type Observation struct {
 	Failed  string  `json:"Failed"`
 	Etcd    Etcd    `json:"Etcd"`
 	Cluster Cluster `json:"Cluster"`
+	// The members' hashes, read under the CORRUPT alarm.
+	Comparison Comparison `json:"Comparison,omitzero"`
 	// The member list of Founding.Rival's cluster, read if this board's own cluster is deserted.
 	Other Cluster `json:"Other"`
 	Order Order   `json:"Order"`

@@ -43,7 +43,7 @@ const (
 	FaultNone       Fault = iota
 	FaultRemoved          // etcd stopped because the quorum removed its member
 	FaultDamaged          // the log or the database cannot be used
-	FaultDiverged         // the data differs from the peers'
+	FaultDiverged         // the data differs from that of a majority of the voters
 	FaultFull             // no space left on the disk
 	FaultReadOnly         // the file system cannot be written
 	FaultPort             // another process listens on etcd's port

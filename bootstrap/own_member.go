@@ -29,8 +29,8 @@ func member(s State) Action {
 				s.Disk.Member))
 	case s.Etcd.Fault == FaultDamaged && s.Etcd.Proc != ProcRunning && withoutMe(s):
 		return damaged(s, s.Etcd.LastWords)
-	case s.Etcd.Fault == FaultDiverged && s.Etcd.Proc == ProcBackoff:
-		return diverged(s)
+	case s.Etcd.Fault == FaultDiverged && s.Etcd.Proc == ProcBackoff, isOdd(s):
+		return odd(s)
 	case s.Etcd.Fault == FaultConflict && s.Etcd.Proc == ProcBackoff:
 		return conflicting(s)
 	case s.Order == OrderYield && s.Etcd.Proc != ProcRunning && rival(s) != nil:
@@ -118,6 +118,8 @@ func running(s State) Action {
 			Hint: "power on the boards of the other cluster, or run `agent yield` on each board here; if that " +
 				"cluster is gone for good, `agent etcdctl alarm disarm` unblocks writes here",
 			WaitsFor: []string{"the other cluster"}, Again: time.Second}
+	case alarmed(s.Etcd):
+		return underAlarm(s)
 	case s.Etcd.Learner:
 		return Action{Do: Wait, Row: row, Why: "etcd runs as a learner and the cluster has a quorum"}
 	case s.Etcd.Leader && s.Cluster.known(s.Now):

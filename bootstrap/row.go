@@ -32,6 +32,7 @@ const (
 	Clone          Row = "clone"
 	Twin           Row = "twin"
 	Damaged        Row = "damaged"
+	Corrupt        Row = "corrupt"
 	DiskOlder      Row = "disk/older"
 	Forked         Row = "forked"
 	DiskFull       Row = "disk/full"
@@ -54,6 +55,7 @@ func Rows() []Row {
 	return []Row{NoProfile, NoAddress, NoDisk, FoundAgreed, FoundAgreeing, FoundWaiting, FoundTooMany, FoundNever,
 		PlanKnowsMeNot, JoinStandby, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus,
 		SeatBetter, Restart, RestartAsked, Moved, MovedAll, Removed, Reflashed, StaleData, Clone, Twin, Damaged,
+		Corrupt,
 		DiskOlder, Forked, DiskFull, DiskReadOnly, LostQuorum, TwoClusters, Leave, Recover, Resume, Rotate, Late,
 		NewerVersion, EtcdVersion}
 }

@@ -44,6 +44,8 @@ type State struct {
 	Unanswered time.Time `json:"Unanswered"`
 	// How often etcd was killed as unresponsive since it last answered.
 	Wedged int `json:"Wedged"`
+	// Since when the running etcd has reported the CORRUPT alarm.
+	Alarmed time.Time `json:"Alarmed,omitzero"`
 	// Since when a twin has been alive at the present Shadow address.
 	Shadowed time.Time `json:"Shadowed"`
 	// When a twin (Shadow) last disappeared; zero: never.
@@ -194,6 +196,7 @@ func Fold(prev State, facts Observation) State {
 		next.Here = since(time.Time{}, facts.Now, facts.Self.PeerURL != "")
 	}
 	next.Inquiring = since(prev.Inquiring, facts.Now, next.mayBeOlder())
+	next.Alarmed = since(prev.Alarmed, facts.Now, alarmed(facts.Etcd))
 	next.Rivaled = since(prev.Rivaled, facts.Now, rival(next) != nil)
 	if facts.Etcd.Proc == ProcStopped {
 		next.StartedAs = ""

@@ -39,7 +39,7 @@ func TestWhyIsNeverAllWellBesideAWarning(t *testing.T) {
 		{"a standby", seatedBoard, func(s *State) {
 			s.peer("b").Seat, s.peer("b").Alarms = Seat{}, AlarmSpace
 		}, "but the cluster refuses all writes"},
-		{"two of one kind are one", voter, func(s *State) { s.Etcd.Alarms = AlarmSpace | AlarmCorrupt },
+		{"two of one kind are one", voter, func(s *State) { s.peer("b").Alarms = AlarmSpace | AlarmCorrupt },
 			"quorum; but the cluster refuses all writes"},
 		{"what is wrong with the machine", voter,
 			func(s *State) { s.Etcd.Alarms, s.Local = AlarmSpace, []Warning{slow} },

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -14,12 +13,12 @@ import (
 	"muster/integration/outside"
 )
 
-// TestAlarms_AreNamed raises etcd's two alarms, one after the other: while one stands, every board says so.
+// TestAlarms_AreNamed raises NOSPACE: while it stands, every board says so.
 func TestAlarms_AreNamed(t *testing.T) {
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, Quota: "16MiB"})
 	w := f.Write(c.Voters...)
-	client, member := localClient(f, c.Leader), f.Members(c.Leader).IDOf(c.Followers[0])
+	client := localClient(f, c.Leader)
 
 	fill(f, client)
 	f.Await("all say that there is no space", f.Boards(), outside.Says("quota", "agent etcdctl alarm disarm"))
@@ -28,18 +27,6 @@ func TestAlarms_AreNamed(t *testing.T) {
 	f.Await("none says so any more", f.Boards(), outside.Settled(3, 1), outside.SaysNothingOf("quota"))
 	more := w.Acknowledged() + 50
 	f.Eventually("writes go on", w.Reaches(more))
-
-	const corrupt = etcdserverpb.AlarmType_CORRUPT
-	raise := &etcdserverpb.AlarmRequest{Action: etcdserverpb.AlarmRequest_ACTIVATE, MemberID: member, Alarm: corrupt}
-	if _, err := etcdserverpb.NewMaintenanceClient(client.ActiveConnection()).Alarm(t.Context(), raise); err != nil {
-		t.Fatal(err)
-	}
-	f.Await("all say that members hold different data", f.Boards(), outside.Says("CORRUPT", c.Followers[0].Hostname))
-	f.Show("with data that is said to differ", f.Boards()...)
-	if _, err := client.AlarmDisarm(t.Context(), &clientv3.AlarmMember{MemberID: member, Alarm: corrupt}); err != nil {
-		t.Fatal(err)
-	}
-	f.Await("none says so any more", f.Boards(), outside.Settled(3, 1), outside.SaysNothingOf("CORRUPT"))
 	w.Stop()
 	f.MustKeep(0, f.Boards()...)
 	f.SameData(c.Leader)

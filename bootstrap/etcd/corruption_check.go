@@ -1,78 +1,121 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
+	"fmt"
+	"slices"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/pkg/v3/traceutil"
 	"go.etcd.io/etcd/server/v3/embed"
+
+	"muster/bootstrap"
 )
 
-// leaderStableTimeouts is how many election timeouts a leader must last after a comparison for the result to count. A
-// leader that has lost its quorum steps down within two.
-const leaderStableTimeouts = 3
+// A comparison is repeated while no majority could be compared: peers may lag, or compact meanwhile. After startTries
+// it is left to etcd's check of the next compaction.
+const (
+	startTries = 10
+	startPause = time.Second
+)
 
-// compare checks this member's data hash against those of the peers that answer, like the feature gate
-// InitialCorruptCheck (etcd v3.7.3 server/etcdserver/corrupt.go), but with the peer port already served; settings
-// explains why. The channel yields an error only if the hashes differ.
+// compare checks a restarted member's data against its peers', in place of the feature gate InitialCorruptCheck (etcd
+// v3.7.3 server/etcdserver/corrupt.go). That check ends a member that differs from any peer, so one corrupt member
+// would keep every good one from starting.
 //
-// The check runs at once and repeats until a quorum was present for it. If two members differ, either may notice first
-// and exit, leaving the other with no peer to compare with. If the survivor is the corrupt one, it would stay up, and
-// every good member that starts beside it would exit.
-func compare(ctx context.Context, e *embed.Etcd) <-chan error {
+// The channel yields an error only if a majority of the voters agrees on another hash. Any other difference raises the
+// CORRUPT alarm, under which the agents decide.
+func compare(ctx context.Context, c Config, e *embed.Etcd) <-chan error {
 	result := make(chan error, 1)
-	go func() { result <- compareWithQuorum(ctx, e) }()
+	go func() {
+		// A ready member has caught up: its member list is current, and its revision is not compacted elsewhere.
+		if waited(ctx, e, e.Server.ReadyNotify()) {
+			result <- compareWithPeers(ctx, c, e)
+		}
+	}()
 	return result
 }
 
-func compareWithQuorum(ctx context.Context, e *embed.Etcd) error {
-	tick := time.NewTicker(pollEvery)
-	defer tick.Stop()
-	lasts := time.Duration(leaderStableTimeouts*e.Config().ElectionMs) * time.Millisecond
-	for {
-		led := e.Server.Leader() != 0
-		if err := check(e); err != nil {
-			return err
-		}
-		for since := time.Now(); led; led = e.Server.Leader() != 0 {
-			if time.Since(since) >= lasts {
+func compareWithPeers(ctx context.Context, c Config, e *embed.Etcd) error {
+	own, differed := e.Server.MemberID().String(), false
+	for range startTries {
+		t := tallyPeers(ctx, c, e)
+		// Each finding needs a second one. While a compaction of a store without keys is in progress, etcd also hashes
+		// the revisions that it has yet to delete. And a peer that has just started may end by itself.
+		switch odd := slices.Contains(t.Odd, own); {
+		case odd && differed:
+			return fmt.Errorf("%s found data inconsistency with a majority of the voters", own)
+		case odd:
+			if differed = true; !compacted(ctx, e) {
 				return nil
 			}
-			if !waited(ctx, e, tick) {
-				return nil
-			}
+			continue
+		case t.Differ && differed && raiseCorrupt(ctx, e, t.Odd) == nil:
+			return nil
+		case !t.Differ && slices.Contains(t.Agree, own):
+			return nil
 		}
-		// Repeat without a leader too: a peer that finds the difference first exits within a fraction of a second,
-		// before any election.
-		if !waited(ctx, e, tick) {
+		if differed = t.Differ; !waited(ctx, e, time.After(startPause)) {
 			return nil
 		}
 	}
+	return nil
 }
 
-// check compares once. A server whose member was removed stops and closes the database during the check, and v3.7.3
-// then panics (server/storage/backend/batch_tx.go, unsafeForEach). The panic is recovered so that it does not hide the
-// real reason for the exit.
-func check(e *embed.Etcd) error {
-	defer func() {
-		if p := recover(); p != nil {
-			select {
-			case <-e.Server.StoppingNotify():
-			default:
-				panic(p)
-			}
+// tallyPeers compares all members at this member's revision.
+func tallyPeers(ctx context.Context, c Config, e *embed.Etcd) bootstrap.Tally {
+	var members []bootstrap.Member
+	for _, m := range listOf(e.Server) {
+		members = append(members, m.Member)
+	}
+	members = bootstrap.ListeningAt(members, e.Server.MemberID().String(), cmp.Or(c.ListenPeerURL, c.PeerURL))
+	if len(members) == 1 {
+		return bootstrap.Tally{Agree: []string{members[0].ID}}
+	}
+	h, err := newHasher(e.Server.Cluster().ID().String(), members, c.files())
+	if err != nil {
+		return bootstrap.Tally{}
+	}
+	defer h.client.CloseIdleConnections()
+	var revision, compaction int64
+	if !attached(e.Server, func() { revision, compaction = e.Server.KV().Rev(), e.Server.KV().FirstRev() }) {
+		return bootstrap.Tally{}
+	}
+	if revision == compaction {
+		revision = 0 // peers would answer with the hash of that compaction
+	}
+	return bootstrap.CountHashes(h.present(ctx, revision), members)
+}
+
+// compacted waits for the local compaction in progress, if any. A request for a revision that is compacted already
+// changes nothing, and queues behind the others (etcd v3.7.3 server/storage/mvcc/kvstore.go, updateCompactRev).
+func compacted(ctx context.Context, e *embed.Etcd) bool {
+	var done <-chan struct{}
+	return attached(e.Server, func() { done, _ = e.Server.KV().Compact(traceutil.TODO(), -1) }) && waited(ctx, e, done)
+}
+
+// raiseCorrupt raises the alarm as etcd does: for an odd member, or for member 0 if there is no majority.
+func raiseCorrupt(ctx context.Context, e *embed.Etcd, odd []string) (err error) {
+	request := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, Alarm: pb.AlarmType_CORRUPT}
+	if len(odd) > 0 {
+		if request.MemberID, err = numberOf(odd[0]); err != nil {
+			return err
 		}
-	}()
-	return e.Server.CorruptionChecker().InitialCheck()
+	}
+	_, err = e.Server.Alarm(ctx, request)
+	return err
 }
 
-// waited waits for the next tick. It returns false if ctx ends or the server stops first.
-func waited(ctx context.Context, e *embed.Etcd, tick *time.Ticker) bool {
+// waited waits for an event. It returns false if ctx ends or the server stops first.
+func waited[T any](ctx context.Context, e *embed.Etcd, event <-chan T) bool {
 	select {
 	case <-ctx.Done():
 		return false
 	case <-e.Server.StoppingNotify():
 		return false
-	case <-tick.C:
+	case <-event:
 		return true
 	}
 }

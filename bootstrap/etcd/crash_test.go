@@ -17,10 +17,8 @@ import (
 
 	"github.com/rs/zerolog"
 	bolt "go.etcd.io/bbolt"
-	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/schema"
-	"go.uber.org/zap"
 )
 
 // TestKilled: kill -9, and the data starts again under the same IDs.
@@ -127,71 +125,6 @@ func overwrite(t *testing.T, path string, at int64, b []byte) {
 	defer f.Close()
 	if _, err := f.WriteAt(b, at); err != nil {
 		t.Fatal(err)
-	}
-}
-
-// TestDiverged: one value that changed on the disk is found by the comparison
-// with the peers, which etcd itself would not make at a start.
-func TestDiverged(t *testing.T) {
-	cs := members(t, 3, TLSFiles{})
-	children, _ := spawnAll(t, cs)
-	cli, err := clientv3.New(clientv3.Config{Endpoints: []string{cs[0].ClientURL}, Logger: zap.NewNop()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer cli.Close()
-	if _, err := cli.Put(t.Context(), "key", "a value that is right"); err != nil {
-		t.Fatal(err)
-	}
-	// Its own answer shows that the third member has applied the put.
-	third := dial(t, cs[2])
-	if _, err := third.c.Get(t.Context(), "key"); err != nil {
-		t.Fatal(err)
-	}
-	if err := children[2].Stop(soon(t)); err != nil {
-		t.Fatal(err)
-	}
-	spoil(t, cs[2])
-	ch := spawn(t, restarted(cs[2]))
-	if e := ended(t, ch); e.Kind != ExitDiverged || e.Fault() != bootstrap.FaultDiverged ||
-		!strings.Contains(e.LastWords, "inconsistency") {
-		t.Errorf("ended as %v", e)
-	}
-}
-
-// TestDivergedIsFoundOnBothSides starts the member with the wrong value first: who
-// meets it may be the first to find the difference, and to end, but it must not
-// stay up while every good member that starts beside it ends.
-func TestDivergedIsFoundOnBothSides(t *testing.T) {
-	cs := members(t, 3, TLSFiles{})
-	children, _ := spawnAll(t, cs)
-	put(t, dial(t, cs[0]), "key", "a value that is right")
-	if _, err := dial(t, cs[2]).c.Get(t.Context(), "key"); err != nil {
-		t.Fatal(err)
-	}
-	for _, ch := range children {
-		if err := ch.Stop(soon(t)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	spoil(t, cs[2])
-	rotten, good := spawn(t, restarted(cs[2])), spawn(t, restarted(cs[0]))
-	limit := time.After(time.Minute)
-	for n := 1; ; {
-		select {
-		case <-rotten.Done():
-			if e := rotten.Exit(); e.Kind != ExitDiverged {
-				t.Fatalf("the member with the wrong value ended as %v", e)
-			}
-			return
-		case <-good.Done():
-			if e := good.Exit(); e.Kind != ExitDiverged {
-				t.Fatalf("the good member ended as %v", e)
-			}
-			good, n = spawn(t, restarted(cs[0])), n+1
-		case <-limit:
-			t.Fatalf("the member with the wrong value stays up; the good one ended %d times beside it", n-1)
-		}
 	}
 }
 

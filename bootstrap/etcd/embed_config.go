@@ -141,7 +141,7 @@ func setCorruptionCheck(e *embed.Config) error {
 	// peers between binding the peer port and serving it, so members that start
 	// together wait for each other until the requests time out. Three that came
 	// back from a power cut were ready after 14 s; with the same check right after
-	// the start, see attend, after half a second.
+	// the start, see compare, after half a second.
 	return gate.Set("CompactHashCheck=true")
 }
 

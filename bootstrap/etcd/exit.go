@@ -15,7 +15,7 @@ const (
 	CodeStartError = 72 // the start returned an error: port busy, log damaged, refused by peers
 	CodeStopped    = 73 // the server stopped without an order: its member was removed
 	CodeForeignIDs = 74 // member or cluster ID differ from those that were computed
-	CodeDiverged   = 75 // its data differs from its peers' at the same revision
+	CodeDiverged   = 75 // its data differs from that of a majority of the voters
 	CodeUnverified = 76 // it met a leader of an era that its configuration does not trust
 )
 

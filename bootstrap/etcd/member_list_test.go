@@ -23,12 +23,15 @@ func TestServerThatStopped(t *testing.T) {
 	defer e.Close()
 	<-e.Server.ReadyNotify()
 	commit(e.Server)
-	if err := check(e); err != nil {
+	if err := compareWithPeers(t.Context(), m, e); err != nil {
 		t.Error(err)
+	}
+	if !compacted(t.Context(), e) {
+		t.Error("no compaction is in progress, and it does not say so")
 	}
 	e.Server.Stop()
 	commit(e.Server)
-	if err := check(e); err != nil {
-		t.Error(err)
+	if compacted(t.Context(), e) {
+		t.Error("it waited for a compaction of a closed database")
 	}
 }

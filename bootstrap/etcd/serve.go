@@ -207,7 +207,7 @@ func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *clientConn
 	go pollServer(ctx, c, e, clients, history, list, saidReady, r)
 	var intact <-chan error
 	if haveLog {
-		intact = compare(ctx, e)
+		intact = compare(ctx, c, e)
 	}
 	sayReady := func() {
 		if !haveLog {

@@ -89,7 +89,7 @@ func (j *Judge) useless() bool {
 	s, d := &j.s, &j.s.Disk
 	nothing := !d.Born && (d.State == bootstrap.DiskEmpty || d.State == bootstrap.DiskUnborn)
 	broken := d.Overtaken || d.State == bootstrap.DiskDamaged || d.Born && d.State != bootstrap.DiskMember ||
-		s.Etcd.Fault == bootstrap.FaultDamaged || s.Etcd.Fault == bootstrap.FaultDiverged
+		s.Etcd.Fault == bootstrap.FaultDamaged || s.Etcd.Fault == bootstrap.FaultDiverged || j.contradicted(d.Member)
 	switch {
 	case nothing && d.Hardware == bootstrap.MatchOther, j.deserted():
 		return true

@@ -47,11 +47,14 @@ func (j *Judge) Broken(s bootstrap.State, a bootstrap.Action) []string {
 	case bootstrap.Advance:
 		j.advance()
 	case bootstrap.Add, bootstrap.Promote, bootstrap.Remove, bootstrap.Update, bootstrap.Transfer,
-		bootstrap.Fence, bootstrap.Unfence, bootstrap.TakeTurn, bootstrap.ReleaseTurn:
+		bootstrap.Fence, bootstrap.Unfence, bootstrap.ClearCorrupt, bootstrap.TakeTurn, bootstrap.ReleaseTurn:
 		j.throughTheQuorum()
 	case bootstrap.RestartAgent, bootstrap.RestartEtcd:
-		j.restartAsked()
+		if a.Row != bootstrap.Corrupt {
+			j.restartAsked()
+		}
 	}
+	j.corruption()
 	j.older()
 	j.fork()
 	return j.broken
@@ -142,7 +145,7 @@ func (j *Judge) child() {
 			"addresses are not corrected at once where a quorum answers: it may be about to find this member")
 		return
 	}
-	j.rule(j.useless() || j.wanted() || j.otherHistory(false),
+	j.rule(j.useless() || j.wanted() || j.otherHistory(false) || j.contradicted(s.Disk.Member),
 		"a child is ended only where its data is given up, or is of another history than a peer's")
 	ended := *s
 	ended.Etcd.Proc, ended.Etcd.Ended = bootstrap.ProcStopped, s.Now

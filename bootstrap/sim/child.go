@@ -148,29 +148,9 @@ func (a *agent) awaitReady(turn int) {
 	a.later(200*time.Millisecond, func() { a.awaitReady(turn) })
 }
 
-// compareSoon compares the data with the peers' right after the start, and again
-// until a leader was there for it that lasted, as the child does.
+// compareSoon compares the data with the peers' once the child is ready, as the child does.
 func (a *agent) compareSoon(turn int) {
 	a.later(50*time.Millisecond+a.w.some(300*time.Millisecond), func() { a.compare(turn) })
-}
-
-func (a *agent) compare(turn int) {
-	s := a.server
-	if a.turn != turn || s == nil {
-		return
-	}
-	if a.w.fabric.differs(s) {
-		a.dispute(s.dir.cluster)
-		a.w.fabric.die(s, faultDiverged, "found data inconsistency with peers")
-		a.w.fabric.settle()
-		return
-	}
-	led := s.leader != nil
-	a.later(3*time.Second, func() {
-		if a.server == s && (!led || s.leader == nil) {
-			a.compare(turn)
-		}
-	})
 }
 
 // dispute notes that the boards in sight hear of a difference, a few seconds from now.

@@ -25,6 +25,8 @@ func (w *World) unfinished() string {
 	switch {
 	case l.fenced:
 		return "the cluster refuses writes"
+	case w.corrupted(lead):
+		return "members differ, or the alarm CORRUPT stands: " + w.rows()
 	case w.main != "" && lead.dir.cluster != w.main:
 		return "another cluster leads"
 	}

@@ -107,25 +107,6 @@ func (w *World) obscure(b *board, f Fault) {
 	})
 }
 
-// settleData is an owner who gives data up that differs from the others', when
-// the board holds for it. Where that board runs, and the others hold instead, it is
-// switched off for as long as they need to find each other.
-func (w *World) settleData(b *board, d *dir) {
-	a, again := b.agent, 5*time.Second
-	switch {
-	case b.disk.dir != d:
-		return
-	case a == nil:
-	case a.do == bootstrap.Hold && bootstrap.YieldRefusal(a.state) == "":
-		a.orders(bootstrap.OrderYield)
-		a.wake(0)
-	case a.state.Row == bootstrap.LostQuorum:
-		again = 3 * time.Minute
-		w.off(b, 2*time.Minute, func() {})
-	}
-	w.after(again, func() { w.settleData(b, d) })
-}
-
 // settleTwin is an owner who ends that a board is the double of another, as both
 // ask: its disk is emptied, and it is itself again.
 func (w *World) settleTwin(b *board, hardware string) {

@@ -296,6 +296,8 @@ func (a *agent) callAt(s *server, act bootstrap.Action) (got answer, err error) 
 		return got, f.remove(l, act.Target)
 	case bootstrap.Update:
 		return got, f.update(s, act.Target, act.PeerURL)
+	case bootstrap.ClearCorrupt:
+		return got, a.w.clearCorrupt(s)
 	case bootstrap.TakeTurn:
 		got.turn, err = f.takeLock(s, act.Target, a.b.n)
 		return got, err

@@ -89,7 +89,7 @@ func (w *World) unproven(a *agent, x *dir) string {
 		if a.said(fleets, b.ended) == nil {
 			return "its disk is older than its member, and no quorum has answered since its etcd ended"
 		}
-	case x == nil || !own || x.damage != "" || a.fault == bootstrap.FaultDamaged:
+	case x == nil || !own || x.damage != "" || x.rotten || a.fault == bootstrap.FaultDamaged:
 		if own && a.unlisted(x) {
 			return ""
 		}

@@ -107,10 +107,3 @@ func (f *fabric) toldRemoved(s *server) bool {
 	}
 	return false
 }
-
-// differs reports whether a member's database is not the same as a peer's.
-func (f *fabric) differs(s *server) bool {
-	return slices.ContainsFunc(f.servers, func(o *server) bool {
-		return o.ready && o.dir.rotten != s.dir.rotten && f.connected(s, o)
-	})
-}

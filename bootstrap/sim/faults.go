@@ -46,7 +46,7 @@ const (
 	Claim        Kind = "claim"       // Other breaks for good, and its card goes on here by order; with N: a copy
 	Twin         Kind = "twin"        // off, and back as the double of Other for For; 0: for good; with N: empty
 	Bare         Kind = "bare"        // the board has no profile for For; with N one that cannot be used
-	Diverge      Kind = "diverge"     // off, and back with a database that differs; after For its owner gives it up
+	Diverge      Kind = "diverge"     // off, and back with a database that differs; with N it stays on
 	Unsure       Kind = "unsure"      // whether the hardware is the board's cannot be told for For; the agent restarts
 	Unowned      Kind = "unowned"     // the file that says whose the data is is away for For; the agent restarts
 	Forget       Kind = "forget"      // what the board knew of who started which member is gone; the agent restarts
@@ -172,9 +172,7 @@ func (w *World) injectBoard(b *board, f Fault) {
 	case Unwitnessed:
 		w.unwitnessed(b, f)
 	case Diverge:
-		w.off(b, 5*time.Second, func() { w.spoil(b, f) })
-		d := b.disk.dir
-		w.after(5*time.Second+f.For, func() { w.settleData(b, d) })
+		w.diverge(b, f)
 	case Twin:
 		own := b.hardware
 		w.off(b, 5*time.Second, func() { w.spoil(b, f) })

@@ -47,7 +47,7 @@ func itoa(n int) string { return strconv.Itoa(n) }
 //     double with a disk of its own can: its original may die, once both were seen
 //     for half a minute.
 //   - A database becomes different only where its member works and is still listed, so
-//     that the others compare it with theirs, and is given up by order some time later.
+//     that the others compare it with theirs. A new member never copies the difference.
 //   - Where nothing proves which board is which, a card is copied only while its board runs
 //     and the network is whole, and until the copy was recognised nothing befalls either. With stable
 //     addresses the copy may start first, if the other voters are a quorum without that card.

@@ -16,6 +16,8 @@ type watch struct {
 	leader   bool // one is known
 	learner  bool
 	reading  bool
+
+	comparison bootstrap.Comparison
 }
 
 // watchRound reads again and again.
@@ -51,6 +53,7 @@ func (a *agent) watchNow() {
 			}
 			news = was != [3]bool{a.leads, a.leader, a.learner}
 		}
+		a.readHashes()
 		l, id, err := a.readList()
 		a.later((time.Millisecond+a.w.some(20*time.Millisecond))*a.b.slow, func() {
 			a.reading = false

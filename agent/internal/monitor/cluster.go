@@ -1,6 +1,6 @@
 // Package monitor polls the cluster in the background, so that the agent's loop never waits for the network. [Cluster]
-// reads the member list and the local member's status; [Ports] probes the etcd ports of other boards. The loop chooses
-// the targets, and package bootstrap interprets the results.
+// reads the member list and the local member's status; [Ports] probes the etcd ports of other boards; [Hashes] compares
+// the members' data. The loop chooses the targets, and package bootstrap interprets the results.
 //
 // Each Run method needs a goroutine of its own. Only the loop may call [Cluster.SeatOffered]; the other methods are
 // safe for concurrent use.
@@ -49,6 +49,7 @@ type Cluster struct {
 
 	Refresh wake.Signal // send to have the member list read at once
 	Changed wake.Signal // fires when the reading has changed
+	Hashes  *Hashes     // fires Changed too
 	offered string      // the last argument of SeatOffered; owned by the loop
 
 	// Owned by Run:
@@ -65,7 +66,8 @@ func (r Reading) NoSpace() bool {
 
 // NewCluster returns a monitor without a target. board is this board's ID.
 func NewCluster(board string) *Cluster {
-	return &Cluster{board: board, Refresh: wake.New(), Changed: wake.New()}
+	changed := wake.New()
+	return &Cluster{board: board, Refresh: wake.New(), Changed: changed, Hashes: newHashes(changed)}
 }
 
 // SetTarget sets the members to poll and the facts to read.
