@@ -29,6 +29,7 @@ type board struct {
 	host     string
 	memory   int64            // bytes; 0: unknown
 	storage  statedir.Storage // of the state directory
+	health   statedir.Health  // of the state directory, as of the last observation
 	wear     wear
 	speed    statedir.DiskSpeed // of the disk that holds StateDir; zero: unknown
 
@@ -78,6 +79,9 @@ func (b *board) measure() {
 	b.memory = boardMemory()
 	if own, _ := memoryShares(b.memory); own > 0 {
 		etcd.LimitMemory(own)
+	}
+	if !b.health.Writable() {
+		return
 	}
 	var err error
 	if b.speed, err = b.dir.DiskSpeed(); err != nil {

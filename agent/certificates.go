@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"fmt"
 	"net/netip"
 	"net/url"
 	"slices"
@@ -11,7 +12,6 @@ import (
 	"muster/agent/internal/etcdconfig"
 	"muster/agent/internal/monitor"
 	"muster/agent/internal/supervisor"
-	"muster/agent/wholefile"
 	"muster/bootstrap/etcd"
 	"muster/discovery"
 	"muster/profiles"
@@ -49,7 +49,7 @@ func (c *certificates) server(memory int64) etcd.Config {
 
 // recheckCertificates calls certify once per certificateInterval.
 func (f *fleet) recheckCertificates(b *board) error {
-	if !f.address.ip.IsValid() || b.state.Now.Sub(f.certificates.comparedAt) < certificateInterval {
+	if !f.address.ip.IsValid() || b.health.Hangs || b.state.Now.Sub(f.certificates.comparedAt) < certificateInterval {
 		return nil
 	}
 	return f.certify(b)
@@ -69,12 +69,15 @@ func (f *fleet) certify(b *board) error {
 }
 
 func (f *fleet) renew(b *board) error {
+	if err := b.dir.MakeDir("pki"); err != nil {
+		return fmt.Errorf("write certificates: %w", err)
+	}
 	node := profiles.Request{CommonName: b.record.ID, IPs: ownAddresses(b, f.address.ip),
 		DNS: append(hostNames(b.host), b.host)}
 	files, err := f.certificates.authority.Certify(b.dir.Path("pki"), node.With(f.profile.Etcd.Names),
 		// With access control on, etcd uses the common name as the user, and only root may change the membership or
 		// transfer leadership.
-		profiles.Request{CommonName: etcd.RootUser, Client: true}, wholefile.Write)
+		profiles.Request{CommonName: etcd.RootUser, Client: true}, b.dir.WriteFile)
 	if err != nil {
 		return err
 	}

@@ -20,13 +20,32 @@ const slowestRead = 1 << 20
 // errReadTimeout means that reading a database exceeded its time limit.
 var errReadTimeout = errors.New("reading the database took too long; the disk hangs, or the database is damaged")
 
+// observeWrites adds whether the disk takes writes. An agent that could not write at its start restarts once it can,
+// which repeats every step that it had to leave out.
+func (a *Agent) observeWrites(now time.Time, d *bootstrap.Disk) {
+	h := a.board.dir.Health(now, a.etcd.WaitsForDisk())
+	a.board.health, d.Unwritable, d.WriteError, d.Hangs = h, h.Fault, h.Error, h.Hangs
+	if h.Mended && !a.restart.over {
+		a.board.log.Info().Msg("the disk takes writes again; the agent restarts")
+		a.restart.over = true
+	}
+}
+
+// probeAfter finds out whether the disk takes writes, if etcd ended because it did not. etcd is then started again as
+// soon as that can succeed, and not at ever longer intervals.
+func (b *board) probeAfter(exit *etcd.Exit) {
+	if exit != nil && (exit.Fault() == bootstrap.FaultFull || exit.Fault() == bootstrap.FaultReadOnly) {
+		b.dir.Probe()
+	}
+}
+
 // recheckDisk rereads the data directory if that could change the decision: etcd is stopped, and the disk is the
 // reason.
 func (b *board) recheckDisk(now time.Time, runs bool) {
 	if b.disk.Signature == bootstrap.MatchUnknown && b.disk.State == bootstrap.DiskMember {
 		b.disk.Signature = b.dir.SignatureMatch(b.record)
 	}
-	if runs {
+	if runs || b.health.Hangs {
 		return
 	}
 	held := b.state.Row == bootstrap.Clone || b.state.Row == bootstrap.Damaged ||

@@ -132,6 +132,7 @@ func (a *Agent) handleEtcdReport(n supervisor.Report) {
 	if ended {
 		a.board.wear = a.board.wear.count(time.Now(), etcd.Written())
 		begun := time.Now()
+		a.board.probeAfter(n.Exit)
 		a.board.inspect()
 		// Inspection does not count as backoff: the status must show why etcd is down for a while.
 		a.etcd.DelayRetry(time.Since(begun))

@@ -8,23 +8,22 @@ import (
 	"time"
 
 	"muster/agent/internal/supervisor"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/discovery"
 )
 
 // startGossip joins gossip, but only once the board could also run a member: a founder without a certificate would
-// block the fleet.
+// block the fleet. A board whose disk takes no writes founds nothing, and gossips so that the others name the cause.
 func (f *fleet) startGossip(ctx context.Context, b *board, child *supervisor.Etcd) {
 	p := f.profile
 	if f.peers.id == "" {
-		if err := f.rereadHardware(b); err != nil {
+		if err := f.rereadHardware(b); err != nil && b.health.Writable() {
 			f.peers.failed(err)
 			return
 		}
 	}
-	if err := f.certify(b); err != nil {
+	if err := f.certify(b); err != nil && b.health.Writable() {
 		f.peers.failed(err)
 		return
 	}
@@ -40,7 +39,7 @@ func (f *fleet) startGossip(ctx context.Context, b *board, child *supervisor.Etc
 	g, err := discovery.Start(ctx, discovery.Config{
 		Cluster: p.Cluster, Secrets: f.rotator.Gossip(), Badge: badge, Address: f.address.ip,
 		Port:  p.Discovery.GossipPort,
-		Seeds: seeds, KnownFile: b.dir.Path("peers.json"), Write: wholefile.Write, Expected: p.Boards,
+		Seeds: seeds, KnownFile: b.dir.Path("peers.json"), Write: b.dir.WriteFile, Expected: p.Boards,
 		MDNS: p.Discovery.MDNS, Log: b.log,
 	})
 	if err != nil {
@@ -87,6 +86,7 @@ func (f *fleet) closeGossip(ctx context.Context) error {
 func (f *fleet) badge(b *board, child *supervisor.Etcd) (discovery.Badge, error) {
 	disk, plan := b.disk, ""
 	disk.Memory, disk.Fixed, disk.Errors = b.storage.Memory, b.storage.Fixed, b.storage.Errors(time.Now())
+	disk.Unwritable, disk.Hangs = b.health.Fault, b.health.Hangs
 	if p := b.state.Plan; p != nil {
 		plan = p.Digest()
 	}

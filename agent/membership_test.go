@@ -365,7 +365,7 @@ func TestRefusedWords(t *testing.T) {
 func TestRefusalReachesTheObservation(t *testing.T) {
 	said := &lines{}
 	a := &Agent{changer: memberChanger{task: newTask()}, etcd: supervisor.New(nil, zerolog.Nop()),
-		board: board{log: zerolog.New(said), disk: bootstrap.Disk{State: bootstrap.DiskEmpty,
+		board: board{log: zerolog.New(said), dir: &statedir.Dir{}, disk: bootstrap.Disk{State: bootstrap.DiskEmpty,
 			Hardware: bootstrap.MatchSame}}, reports: reporter{log: zerolog.New(said)}}
 	promote := bootstrap.Action{Do: bootstrap.Promote, Target: "m2"}
 	a.handleChangeResult(outcome{action: promote, err: etcd.ErrNotInSync})

@@ -39,6 +39,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	o.Disk.Past = a.board.record.Past
 	o.Disk.Memory, o.Disk.Fixed = a.board.storage.Memory, a.board.storage.Fixed
 	o.Disk.Errors = a.board.storage.Errors(now)
+	a.observeWrites(now, &o.Disk)
 	o.Disk.Watched, o.Recalled = a.board.watched == a.board.record.Life, a.witness.Recalled
 	o.Seat, o.Order, o.Succession = a.changer.seat, a.orders.Present(now), a.orders.Succession
 	if o.Disk.Signature == bootstrap.MatchSame {

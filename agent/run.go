@@ -21,10 +21,11 @@ import (
 
 // Run runs the daemon until ctx ends, then shuts down gracefully within Patience plus a few seconds. It returns
 // ErrRestart if a restart was requested, ErrSecondAgent if the state directory is in use, ErrNoIdentity, or the error
-// of placing.FromFile if the profile cannot be installed. Other errors at startup are fatal ones, such as an unusable
-// state directory or a control socket that cannot be created.
+// of placing.FromFile if the profile cannot be installed. Other errors at startup are fatal ones, such as a state
+// directory without permissions or a control socket that cannot be created. A disk that takes no writes is none of
+// them: the agent then gossips and answers, and returns ErrRestart when the disk is mended.
 func Run(ctx context.Context, c Config) error {
-	dir, err := statedir.OpenUnchecked(c.StateDir)
+	dir, err := statedir.OpenWatched(c.StateDir)
 	if err != nil {
 		return err
 	}
@@ -93,16 +94,11 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 	var drawn bool
 	var err error
 	untouched := dir.FoundUntouched(c.RunDir)
-	if a.board.record, drawn, err = dir.Board(a.board.hardware); err != nil {
+	if a.board.record, drawn, err = dir.Board(a.board.hardware); err != nil && !(drawn && dir.Bar(err)) {
 		return a, fmt.Errorf("identity of this board: %w", err)
 	}
 	if drawn || untouched {
 		a.board.watched = a.board.record.Life
-	}
-	if a.board.record.Aside == nil {
-		if err := a.recovery.drop(a.board.dir); err != nil {
-			a.board.log.Warn().Err(err).Msg("the unfinished data of a new cluster was not removed")
-		}
 	}
 	next := a.board.record
 	next.Seq++
@@ -110,8 +106,16 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 		// The owner is rejoining the board. A plain start, as after an upgrade, must not do that.
 		next.Intent = bootstrap.Intent{}
 	}
-	if err := dir.Keep(&a.board.record, next); err != nil {
+	if err := dir.Keep(&a.board.record, next); dir.Bar(err) {
+		a.board.record.Seq = next.Seq
+	} else if err != nil {
 		return nil, fmt.Errorf("identity of this board: %w", err)
+	}
+	a.board.health = dir.Health(time.Now(), false)
+	if a.board.record.Aside == nil && a.board.health.Writable() {
+		if err := a.recovery.drop(a.board.dir); err != nil {
+			a.board.log.Warn().Err(err).Msg("the unfinished data of a new cluster was not removed")
+		}
 	}
 	a.board.patience = rand.N(time.Second)
 	a.restart.lock.Unknown = true

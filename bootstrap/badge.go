@@ -88,6 +88,8 @@ type Peer struct {
 	Restore int64 `json:"Restore" badge:"rf"`
 	// The kernel has lately killed its etcd for lack of memory.
 	OutOfMemory bool `json:"OutOfMemory" badge:"mo"`
+	// How far its member has come, while that lags.
+	CatchUp CatchUp `json:"CatchUp,omitzero" badge:"dc"`
 	// Its rotation state, without Finish; zero: its version cannot rotate the secret.
 	Epoch Epoch `json:"Epoch"`
 	// Its etcd must restart to trust the CAs of Epoch.
@@ -174,7 +176,7 @@ func Badge(s State, o Own) Peer {
 	}
 	// Publish only a running member's position. A stopped log may end in uncommitted entries, and peers would mistake
 	// their truncation for a rollback.
-	p.Log = o.Log
+	p.Log, p.CatchUp = o.Log, s.Etcd.CatchUp
 	if next := Unkept(s); next == 0 || next == o.Kept {
 		// Peers follow the published timing, so it must be on disk first.
 		p.Pace = SteeredPace(s)

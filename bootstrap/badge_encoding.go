@@ -35,8 +35,8 @@ func EncodeBadge(p Peer, most int) ([]byte, error) {
 	give = append(give, func() { p.Name = "" }, func() { p.Version = "" }, func() { p.State = "" },
 		func() { p.OutOfMemory = false },
 		func() { p.Snapshot, p.Measures.Used = 0, 0 }, func() { p.AlarmOf = "" }, func() { p.Missed = Missed{} },
-		func() { p.Was = "" }, func() { p.Mislists = "" }, func() { p.Preferences = "" },
-		func() { p.Measures.Sync = 0 }, func() { p.Failing = false },
+		func() { p.CatchUp = CatchUp{} }, func() { p.Was = "" }, func() { p.Mislists = "" },
+		func() { p.Preferences = "" }, func() { p.Measures.Sync = 0 }, func() { p.Failing = false },
 		func() { p.Changes, p.Original = 0, false }, func() { p.Etcd = 0 })
 	size := 0
 	for _, up := range give {

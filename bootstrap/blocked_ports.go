@@ -70,6 +70,9 @@ func (s State) watchPorts(prev State) State {
 		switch {
 		case p == nil || !p.Alive, port.Loss != LossUDP && !p.runs():
 			continue
+		case port.Loss == LossLarge && p.State == DiskHangs:
+			// etcd reads its certificate at each handshake.
+			continue
 		case port.Loss == LossLarge && prev.Shut[port].IsZero() && !p.Healthy && p.State != LostQuorum:
 			// A hung etcd also accepts connections. One that reports its leader status is not hung, though it may keep
 			// finding and losing a leader over such a path.

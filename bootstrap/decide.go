@@ -3,7 +3,7 @@ package bootstrap
 // Decide returns the one action that a board takes next. It is pure. The first matching case wins, and the cases are
 // ordered so that safety comes before progress.
 func Decide(s State) Action {
-	a := withRotation(s, withRestart(s, besideNewer(s, decide(s))))
+	a := withRotation(s, withRestart(s, besideNewer(s, onBadDisk(s, decide(s)))))
 	if s.Failed != "" && (a.Do != Wait && a.Do != Hold || a.Row == FoundAgreeing) {
 		a.Why += ": " + s.Failed
 		a.Hint = "it is retried automatically"

@@ -163,7 +163,7 @@ type row struct {
 func TestDecide(t *testing.T) {
 	rows := slices.Concat(foundingRows(), lifeRows(), diskRows(), clustersRows(), seatRows(), suitedRows(),
 		restartRows(), olderRows(), forkRows(), identityRows(), rotateRows(), restoreRows(), newerRows(),
-		etcdVersionRows(), corruptRows())
+		etcdVersionRows(), corruptRows(), diskWriteRows())
 	seen := map[Row]bool{}
 	for _, r := range rows {
 		want := Row(strings.Fields(r.name)[0])

@@ -255,6 +255,8 @@ func FoundingRefusal(s State) string {
 		return "its profile says founding: never"
 	case s.Want.Vote == VoteNever:
 		return "its profile names it under never_vote"
+	case !s.Disk.writable():
+		return "its disk takes no writes, so it cannot keep a promise"
 	case !Founds(s.Want, s.Disk):
 		return "its state directory does not last, so it cannot keep a promise"
 	case s.Secret.later() || s.Secret.Late || s.Secret.Left:
@@ -277,7 +279,7 @@ func FoundingRefusal(s State) string {
 // Founds reports whether the profile and the disk allow this board to take part in founding. The badge publishes the
 // result.
 func Founds(w Want, d Disk) bool {
-	return !w.JoinOnly && w.Vote != VoteNever && !inMemory(w, d) && d.Fixed == ""
+	return !w.JoinOnly && w.Vote != VoteNever && !inMemory(w, d) && d.Fixed == "" && d.writable()
 }
 
 // Founders counts the boards that may take part in founding, including this one and those that are gone.

@@ -13,7 +13,7 @@ func Role(s State) string {
 	switch {
 	case s.Row == Removed, s.Row == Clone, s.Row == StaleData, s.Disk.Intent.Do == IntentYield:
 		return "none"
-	case s.Etcd.Proc == ProcRunning && s.Etcd.Learner:
+	case s.Etcd.Proc == ProcRunning && learns(s):
 		return "learner"
 	case s.Etcd.Proc == ProcRunning:
 		return "voter"
@@ -44,7 +44,7 @@ func StandingOf(p Peer) Standing {
 	}
 	switch p.State {
 	case NoProfile, NoAddress, NoDisk, FoundTooMany, StaleData, Clone, Twin, Damaged, DiskOlder, Forked, DiskFull,
-		DiskReadOnly, LostQuorum, TwoClusters, NewerVersion, EtcdVersion, Corrupt:
+		DiskReadOnly, DiskHangs, LostQuorum, TwoClusters, NewerVersion, EtcdVersion, Corrupt:
 		return Wrong
 	case FoundAgreed, Restart, Resume, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus,
 		SeatBetter, Reflashed:
@@ -123,14 +123,14 @@ func withoutLeader(s State) bool {
 // leader's reports. Without a leader no etcd is healthy, so running is then enough.
 func voterWorks(s State, member string) (works, known bool) {
 	if member == s.Disk.Member {
-		return s.Etcd.Proc == ProcRunning, true
+		return s.Etcd.Proc == ProcRunning && !s.Disk.Hangs, true
 	}
 	if s.Etcd.Leader && reported(s, member) {
 		return progress(s, member).Active, true
 	}
 	for _, p := range s.Peers {
 		if p.Member == member && p.Cluster == ownCluster(s) {
-			return p.runs() && (p.Healthy || withoutLeader(s)), true
+			return p.runs() && p.State != DiskHangs && (p.Healthy || withoutLeader(s)), true
 		}
 	}
 	missed := s.Heard[member]
@@ -277,5 +277,6 @@ func seatCandidates(s State) string {
 
 // Healthy reports whether clients can use this board's member.
 func Healthy(s State) bool {
-	return s.Etcd.Proc == ProcRunning && s.Etcd.Quorum == QuorumHeld && !s.Etcd.Learner
+	return s.Etcd.Proc == ProcRunning && s.Etcd.Quorum == QuorumHeld && !s.Etcd.Learner && !s.Disk.Hangs &&
+		!s.copies(s.Disk.Member)
 }

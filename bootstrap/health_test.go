@@ -173,7 +173,7 @@ func TestStanding(t *testing.T) {
 func TestEveryRowHasItsStanding(t *testing.T) {
 	standings := map[Standing][]Row{
 		Wrong: {NoProfile, NoAddress, NoDisk, FoundTooMany, StaleData, Clone, Twin, Damaged, DiskOlder, Forked, DiskFull,
-			DiskReadOnly, LostQuorum, TwoClusters, NewerVersion, EtcdVersion, Corrupt},
+			DiskReadOnly, DiskHangs, LostQuorum, TwoClusters, NewerVersion, EtcdVersion, Corrupt},
 		Busy: {FoundAgreed, FoundAgreeing, FoundWaiting, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace,
 			SeatSurplus, SeatBetter, Restart, RestartAsked, Moved, MovedAll, Removed, Reflashed, Recover, Resume,
 			Rotate, Late},

@@ -49,6 +49,7 @@ func lostQuorum(s State) Action {
 	enough := fmt.Sprintf("%d of %d voters are on", e.on, e.voters)
 	_, shut := s.shut(LossAll, peerPort)
 	_, narrow := s.shut(LossLarge, peerPort)
+	faults, onBadDisks := votersOnBadDisks(s)
 	switch {
 	case e.voters < 2 && singleVoter(s):
 		a.Why = "this board is the only voter, but it cannot become leader: its log was cut short and lacks the " +
@@ -64,6 +65,10 @@ func lostQuorum(s State) Action {
 	case e.on <= e.voters/2:
 		a.Hint = "switch the other voters on; the cluster continues automatically when more than half of them are " +
 			"back; if they never come back, `agent recover` makes a new cluster from the newest data that is left"
+	case len(faults) > 0:
+		a.Why += ", though " + enough + ": " + strings.Join(faults, ", and ")
+		a.Hint = "`agent status` there says what helps"
+		a.WaitsFor = onBadDisks
 	case len(shut) > 0:
 		a.Why += ", though " + enough + ": this board does not reach the peer port of " + someOf(shut)
 		a.Hint = "let etcd's peer port through every firewall between the boards"

@@ -203,6 +203,11 @@ type Disk struct {
 	// Errors is the kernel's error count for the file system since it was created or last repaired; 0 also if the file
 	// system keeps no count.
 	Errors int `json:"Errors"`
+	// Unwritable is why the state directory refuses writes, and WriteError the error of such a write.
+	Unwritable Fault  `json:"Unwritable,omitempty"`
+	WriteError string `json:"WriteError,omitempty"`
+	// Hangs says that the agent or its etcd has waited for seconds for a disk that does nothing.
+	Hangs bool `json:"Hangs,omitempty"`
 }
 
 // Intent is an operation that was begun and not finished. It is persisted so that the next agent can resume it. The

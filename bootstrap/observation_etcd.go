@@ -92,6 +92,8 @@ type Etcd struct {
 
 	// When the kernel last killed etcd for lack of memory; zero: not since the agent started.
 	OutOfMemory time.Time `json:"OutOfMemory"`
+	// How far the member has come, while it lags.
+	CatchUp CatchUp `json:"CatchUp,omitzero"`
 }
 
 // Cluster is the member list from a linearizable read.

@@ -207,7 +207,8 @@ func (s State) watchSeats(prev State) State {
 		if !memberSeen(s, m) {
 			unseen[m.ID] = since(cmp.Or(prev.Unseen[m.ID], heard.Unseen), s.Now, true)
 		}
-		if !m.Learner && m.ID != s.Disk.Member && reported(s, m.ID) && !progress(s, m.ID).Active {
+		if !m.Learner && m.ID != s.Disk.Member && reported(s, m.ID) && !progress(s, m.ID).Active &&
+			!s.catchesUp(m.ID) {
 			silent[m.ID] = since(cmp.Or(prev.Silent[m.ID], heard.Silent), s.Now, true)
 		}
 		if m.Learner {

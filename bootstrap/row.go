@@ -37,6 +37,7 @@ const (
 	Forked         Row = "forked"
 	DiskFull       Row = "disk/full"
 	DiskReadOnly   Row = "disk/read-only"
+	DiskHangs      Row = "disk/hangs"
 	LostQuorum     Row = "lost-quorum"
 	TwoClusters    Row = "two-clusters"
 	SeatSurplus    Row = "seat/surplus"
@@ -55,7 +56,6 @@ func Rows() []Row {
 	return []Row{NoProfile, NoAddress, NoDisk, FoundAgreed, FoundAgreeing, FoundWaiting, FoundTooMany, FoundNever,
 		PlanKnowsMeNot, JoinStandby, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus,
 		SeatBetter, Restart, RestartAsked, Moved, MovedAll, Removed, Reflashed, StaleData, Clone, Twin, Damaged,
-		Corrupt,
-		DiskOlder, Forked, DiskFull, DiskReadOnly, LostQuorum, TwoClusters, Leave, Recover, Resume, Rotate, Late,
-		NewerVersion, EtcdVersion}
+		Corrupt, DiskOlder, Forked, DiskFull, DiskReadOnly, DiskHangs, LostQuorum, TwoClusters, Leave, Recover, Resume,
+		Rotate, Late, NewerVersion, EtcdVersion}
 }

@@ -18,8 +18,8 @@ type Seat struct {
 // Timeouts of a learner.
 const (
 	// A learner is removed after this long without progress, if: the board it was added for is unknown; its board is
-	// gone; its etcd does not start; its log does not grow; it is receiving a snapshot. Raft shows no progress during a
-	// snapshot (2 GiB at 100 Mbit/s take 3 min).
+	// gone; its etcd does not start; its log does not grow; it is receiving or opening a snapshot. Syncing one to a slow
+	// card shows no progress, and a learner of an older version shows none at all (2 GiB at 100 Mbit/s take 3 min).
 	stallUnclaimed = 5 * time.Second
 	stallGone      = 10 * time.Second
 	stallStart     = 30 * time.Second
@@ -79,15 +79,15 @@ func Offer(s State) Seat {
 func reconcileLearner(s State, l *Member) Action {
 	p, voters := progress(s, l.ID), s.Cluster.voters()
 	low, high := voterBounds(s)
-	wait := Action{Do: Wait, Row: SeatPromote, Why: fmt.Sprintf("learner %s catches up", nameOf(s, l)),
-		WaitsFor: []string{nameOf(s, l)}, Again: recheckInterval}
+	wait := Action{Do: Wait, Row: SeatPromote, WaitsFor: []string{nameOf(s, l)}, Again: recheckInterval,
+		Why: fmt.Sprintf("learner %s %s", nameOf(s, l), s.CatchingUp[l.ID].CatchUp)}
 	if why := stalled(s, l); why != "" {
 		if a, ok := remove(s, SeatStalled, l, fmt.Sprintf("learner %s gives up its seat: %s", nameOf(s, l), why)); ok {
 			a.Board = boardOf(s, l.ID)
 			return a
 		}
 	}
-	if !p.InSync || !p.Active {
+	if !p.InSync || !p.Active || s.copies(l.ID) {
 		return wait
 	}
 	moves := takesOver(s, l)
@@ -138,6 +138,8 @@ func stalled(s State, l *Member) string {
 	if s.Learning.Member != l.ID {
 		return ""
 	}
+	// A busy link or card makes a learner miss heartbeats now and then.
+	unheard := s.Now.Sub(later(s.Learning.Since, s.Learning.Heard))
 	host, known := hostOf(s, l.ID)
 	board := peerByID(s.Peers, host.Board)
 	claimed := board != nil && board.Alive && board.Member == l.ID
@@ -147,11 +149,13 @@ func stalled(s State, l *Member) string {
 	case known && board != nil && board.Alive && !claimed && !s.doubled(host.Board) && !p.Active &&
 		board.PeerURL != l.PeerURL:
 		return "its board is at another address by now"
+	case s.catchesUp(l.ID) && s.Learning.Copies < maxCopies:
+		return ""
 	case !known && !l.Started && !p.Active && idle >= stallUnclaimed:
 		return "nobody knows for which board it was added"
-	case !p.Active && (board == nil || !board.Alive) && idle >= stallGone:
+	case !p.Active && (board == nil || !board.Alive) && unheard >= stallGone:
 		return "its board is not there"
-	case !p.Active && idle >= stallStart:
+	case !p.Active && unheard >= stallStart:
 		return "its etcd does not start"
 	case p.Active && !p.InSync && !p.Snapshot && idle >= stallLog:
 		return "it does not catch up"
@@ -240,15 +244,6 @@ func add(s State, seats int) (Action, bool) {
 		Board: p.ID, Life: p.Life, PeerURL: p.PeerURL, Members: s.Cluster.Members, Again: recheckInterval}, true
 }
 
-// follow restarts the stall timer when the learner is a new one or its log has grown.
-func (l Learning) follow(s State, m Member) Learning {
-	p := progress(s, m.ID)
-	if l.Member != m.ID || p.Match > l.Match {
-		return Learning{Member: m.ID, Match: p.Match, Since: s.Now}
-	}
-	return l
-}
-
 // Back-off for a board that failed to take a seat: restFirst, doubling with each failure up to restMax.
 const (
 	restFirst = time.Minute
@@ -302,7 +297,7 @@ func openSeats(s State) string {
 	if !s.Etcd.Leader || !s.Cluster.known(s.Now) {
 		return ""
 	}
-	text := ""
+	text := laggingVoters(s)
 	for _, p := range s.Peers {
 		if s.shownTwice(p) {
 			text += fmt.Sprintf("; two boards show, or lately showed, the ID %s (%s), so it is not judged by gossip",

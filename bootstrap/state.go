@@ -103,6 +103,9 @@ type State struct {
 	// By member ID: the missing voters that leaders report, including this board when it led.
 	Heard map[string]Absence `json:"Heard"`
 
+	// By member ID: the reports of members that lag, including this board's.
+	CatchingUp map[string]CatchingUp `json:"CatchingUp,omitempty"`
+
 	// The fields from here to Moves serve membership changes. They start empty with each agent: a board counts as
 	// unseen only for as long as some agent has been watching.
 
@@ -128,7 +131,12 @@ type State struct {
 type Learning struct {
 	Member string    `json:"Member"`
 	Match  uint64    `json:"Match"`
-	Since  time.Time `json:"Since"` // when it last made progress
+	Since  time.Time `json:"Since"`          // when it last made progress
+	Heard  time.Time `json:"Heard,omitzero"` // when it last answered the leader
+	// Snapshot and Report are raft's view and the learner's own at the last look.
+	Snapshot bool    `json:"Snapshot,omitempty"`
+	Report   CatchUp `json:"Report,omitzero"`
+	Copies   int     `json:"Copies,omitempty"` // copies of the database that have ended, whole or not
 }
 
 // Outdone is a voter that an available standby would replace with a clear gain, and since when. The zero value means
@@ -201,6 +209,7 @@ func Fold(prev State, facts Observation) State {
 	if facts.Etcd.Proc == ProcStopped {
 		next.StartedAs = ""
 	}
+	next = next.watchCatchUp(prev)
 	next = next.watchTwins(prev).watchProfiles(prev).watchHeard(prev).watchSeats(prev).watchSuited(prev)
 	next = next.watchTiming(prev).watchStray(prev).watchPorts(prev).watchAddresses(prev)
 	next = next.watchSecrets(prev)

@@ -194,15 +194,16 @@ func TestFoldFollowsTheLearner(t *testing.T) {
 		edits []edit
 		want  Learning
 	}{
-		{"since it is listed", []edit{match(0), match(0)}, Learning{"99", 0, at(0)}},
-		{"comes further", []edit{match(5), match(9), match(9)}, Learning{"99", 9, at(1)}},
-		{"does not come further", []edit{match(9), match(9), match(9)}, Learning{"99", 9, at(0)}},
-		{"falls back", []edit{match(9), match(5)}, Learning{"99", 9, at(0)}},
-		{"another one", []edit{match(9), another}, Learning{"98", 0, at(1)}},
+		{"since it is listed", []edit{match(0), match(0)}, Learning{Member: "99", Match: 0, Since: at(0)}},
+		{"comes further", []edit{match(5), match(9), match(9)}, Learning{Member: "99", Match: 9, Since: at(1)}},
+		{"does not come further", []edit{match(9), match(9), match(9)},
+			Learning{Member: "99", Match: 9, Since: at(0)}},
+		{"falls back", []edit{match(9), match(5)}, Learning{Member: "99", Match: 9, Since: at(0)}},
+		{"another one", []edit{match(9), another}, Learning{Member: "98", Match: 0, Since: at(1)}},
 		{"none any more", []edit{match(9), func(s *State) { s.Cluster.Members = list("a", "b", "c").Members }},
 			Learning{}},
 		{"over again after leadership was lost", []edit{match(9), func(s *State) { s.Etcd.Leader = false }, match(9)},
-			Learning{"99", 9, at(2)}},
+			Learning{Member: "99", Match: 9, Since: at(2)}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			got := then(learning(), tt.edits...).Learning

@@ -30,6 +30,7 @@ func warnings(s State) []Warning {
 		blockedPorts,
 		addressWarnings,
 		stateDirectory,
+		peerDisks,
 		newerBoards,
 		profilesDiffer,
 		votesAnyway,

@@ -1,7 +1,10 @@
 package integration
 
 import (
+	"context"
+	"fmt"
 	"testing"
+	"time"
 
 	"muster/integration/boards"
 	"muster/integration/fleet"
@@ -11,14 +14,21 @@ import (
 // onDisk founds a fleet of which one follower has a disk of its own, with a writer on it.
 func onDisk(t *testing.T) (f *fleet.Fleet, b *boards.Board, before fleet.MemberList, w *fleet.Writer) {
 	t.Helper()
-	f = fleet.New(t, 3)
+	f = withDisks(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	return f, c.Followers[0], f.Members(c.Leader), f.Write(f.Boards()...)
+}
+
+// withDisks is a fleet of boards that have disks of their own.
+func withDisks(t *testing.T, n int) *fleet.Fleet {
+	t.Helper()
+	f := fleet.New(t, n)
 	for _, b := range f.Boards() {
 		b.PowerCut()
 		b.GiveDisk(diskSize)
 		b.PowerOn()
 	}
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
-	return f, c.Followers[0], f.Members(c.Leader), f.Write(f.Boards()...)
+	return f
 }
 
 // diskSize, in MiB, has room for a member and its log.
@@ -62,4 +72,86 @@ func TestDiskReadOnly(t *testing.T) {
 	f.Start(b)
 	awaitDoctor(f, "whose disk had an error", f.Boards(), b.Hostname+": the kernel found")
 	recovers(f, b, before, w)
+}
+
+// namedEverywhere waits until a board is in a row, and the status and the doctor of all boards say so in these words.
+func namedEverywhere(f *fleet.Fleet, b *boards.Board, row, words string) {
+	f.T.Helper()
+	f.Await("it names the cause", []*boards.Board{b}, outside.InState(row), outside.Says(words))
+	f.Await("the others name it", fleet.Without(f.Boards(), b), outside.Says("the disk of "+b.Hostname+" "+words))
+	awaitDoctor(f, "whose disk "+words, f.Boards(), b.Hostname+" needs help", words)
+}
+
+func TestDiskFull_AtTheStart(t *testing.T) {
+	f, b, before, w := onDisk(t)
+	b.PowerCut()
+	b.PowerOn()
+	b.FillDisk()
+	f.Start(b)
+	namedEverywhere(f, b, "disk/full", "is full")
+	b.FreeDisk()
+	recovers(f, b, before, w)
+}
+
+func TestDiskReadOnly_AtTheStart(t *testing.T) {
+	fleet.Long(t)
+	f, b, before, w := onDisk(t)
+	b.PowerCut()
+	b.PowerOn()
+	b.RemountDisk("ro")
+	f.Start(b)
+	namedEverywhere(f, b, "disk/read-only", "is read-only")
+	b.RemountDisk("rw")
+	recovers(f, b, before, w)
+}
+
+// TestDiskFull_FirstBoot starts a fleet in which three boards without any state cannot write. They take no part in
+// founding, and join once their disks are mended.
+func TestDiskFull_FirstBoot(t *testing.T) {
+	fleet.Long(t)
+	f := withDisks(t, 4)
+	full, readOnly, hung := f.Board(2), f.Board(3), f.Board(4)
+	full.FillDisk()
+	readOnly.RemountDisk("ro")
+	hung.HangDisk()
+	f.Run(fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 4, Voters: 3}.YAML(), f.Boards()...)
+	namedEverywhere(f, full, "disk/full", "is full")
+	namedEverywhere(f, readOnly, "disk/read-only", "is read-only")
+	namedEverywhere(f, hung, "disk/hangs", "hangs")
+	full.FreeDisk()
+	readOnly.RemountDisk("rw")
+	f.Await("three boards found the cluster", fleet.Without(f.Boards(), hung), outside.HasQuorum)
+	hung.ResumeDisk()
+	f.Await("the fourth stands by", f.Boards(), outside.Settled(3, 1), outside.SaysNothingOf("the disk of"))
+}
+
+// TestDiskHangs freezes the leader's disk, and then a follower's as well.
+func TestDiskHangs(t *testing.T) {
+	fleet.Long(t)
+	f := withDisks(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	before, w := f.Members(c.Leader), f.Write(c.Followers...)
+	noBlame := outside.SaysNothingOf("firewall", "port", "MTU")
+
+	c.Leader.HangDisk()
+	hung := time.Now()
+	f.Within(15*time.Second).Eventually("the others go on", w.Reaches(w.Acknowledged()+10))
+	t.Logf("writes went on %v after the leader's disk stopped", time.Since(hung))
+	namedEverywhere(f, c.Leader, "disk/hangs", "hangs")
+	t.Logf("all boards said so after %v", time.Since(hung))
+	f.Eventually("its own clients are served by the others", f.Accepts(c.Leader, "key", "value"))
+	f.Throughout("nobody blames the network", 20*time.Second, f.Boards(), noBlame, outside.Says("hangs"))
+	f.Eventually("nor does the doctor", func(ctx context.Context) error {
+		if diagnosed(c.Followers[:1], "firewall")(ctx) == nil {
+			return fmt.Errorf("the doctor of %s speaks of a firewall", c.Followers[0].Hostname)
+		}
+		return diagnosed(f.Boards(), c.Leader.Hostname+" needs help")(ctx)
+	})
+
+	c.Followers[0].HangDisk()
+	f.Await("the last voter knows why it has no quorum", c.Followers[1:], outside.InState("lost-quorum"),
+		outside.WhySays("hangs"), noBlame)
+	c.Followers[0].ResumeDisk()
+	c.Leader.ResumeDisk()
+	recovers(f, c.Leader, before, w)
 }

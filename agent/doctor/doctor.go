@@ -96,7 +96,8 @@ func missing(r control.Reports) []Finding {
 	}
 	if len(r.Silent) > 0 {
 		all = append(all, Finding{"silent", Unknown, join(r.Silent) + " did not answer " + r.From + " in time",
-			[]string{"busy, or of an older version; or a firewall closes the gossip port, TCP 7946, there"}})
+			[]string{"busy, stuck on its disk, or of an older version; or a firewall closes the gossip port, " +
+				"TCP 7946, there"}})
 	}
 	if len(r.Older) > 0 {
 		all = append(all, Finding{"older-version", Weak, join(r.Older) + is(r.Older) + "on an older version of " +
@@ -185,6 +186,9 @@ func warned(r control.Reports) []Finding {
 		for _, w := range b.Warnings {
 			if strings.HasPrefix(w.ID, "port/") {
 				continue // ports sees it from both sides
+			}
+			if w.ID == "disk/peer" && len(r.Silent) == 0 {
+				continue // needy has that board's own words
 			}
 			if by[w] == nil {
 				said = append(said, w)

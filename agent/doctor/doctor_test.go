@@ -83,8 +83,8 @@ func TestExamine(t *testing.T) {
 			"`agent status` tells whether a standby takes over", "pi-6, pi-7, pi-8 and pi-9 are gone: nothing is " +
 			"known of them"}},
 		{"one that does not answer is not broken", func(r *control.Reports) { r.Silent = []string{"pi-4"} }, Unknown,
-			[]string{"pi-4 did not answer pi-1 in time | busy, or of an older version; or a firewall closes the " +
-				"gossip port, TCP 7946, there"}},
+			[]string{"pi-4 did not answer pi-1 in time | busy, stuck on its disk, or of an older version; or a " +
+				"firewall closes the gossip port, TCP 7946, there"}},
 		{"one of an older version is named as such", func(r *control.Reports) { r.Older = []string{"pi-4"} }, Weak,
 			[]string{"pi-4 is on an older version of Muster, which cannot be examined from here and accepts revoked " +
 				"certificates | install this version there; `agent status` lists the version of each board"}},

@@ -20,8 +20,9 @@ const lockFile = "lock"
 
 // Dir is a state directory.
 type Dir struct {
-	path string
-	lock *os.File
+	path   string
+	lock   *os.File // nil: see OpenWatched
+	writes *writes  // nil unless opened by OpenWatched
 }
 
 // Open makes the directory if need be and locks it for this process and the children that inherit the lock; the kernel
@@ -40,10 +41,7 @@ func Open(dir string) (*Dir, error) {
 
 // OpenUnchecked is Open for a caller that keeps the lock while it reports the result of CheckFormats.
 func OpenUnchecked(dir string) (*Dir, error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("state directory: %w", err)
-	}
-	lock, err := os.OpenFile(filepath.Join(dir, lockFile), os.O_RDWR|os.O_CREATE, 0o600)
+	lock, err := openLock(dir)
 	if err != nil {
 		return nil, fmt.Errorf("state directory: %w", err)
 	}
@@ -61,6 +59,22 @@ func OpenUnchecked(dir string) (*Dir, error) {
 	}
 }
 
+// openLock opens the lock file. It writes only if there is none yet, so that a failing disk can still be locked.
+func openLock(dir string) (*os.File, error) {
+	path := filepath.Join(dir, lockFile)
+	lock, err := os.OpenFile(path, os.O_RDWR, 0) // NFS locks only files that are open for writing
+	if errors.Is(err, unix.EROFS) {
+		lock, err = os.Open(path)
+	}
+	if !errors.Is(err, os.ErrNotExist) {
+		return lock, err
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, err
+	}
+	return os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
+}
+
 // The etcd child holds the lock as well. After an agent was killed its child
 // sees the end of its input and is gone within about two seconds; only then may
 // another agent touch the data.
@@ -70,7 +84,12 @@ const (
 )
 
 // Close unlocks the directory.
-func (d *Dir) Close() error { return d.lock.Close() }
+func (d *Dir) Close() error {
+	if d.lock == nil {
+		return nil
+	}
+	return d.lock.Close()
+}
 
 // Lock returns the file that a child has to inherit as long as it works on the data.
 func (d *Dir) Lock() *os.File { return d.lock }
@@ -83,5 +102,9 @@ func (d *Dir) Path(name ...string) string {
 func (d *Dir) read(name string, into any) error { return wholefile.ReadSealed(d.Path(name), into) }
 
 func (d *Dir) write(name string, v any) error {
-	return wholefile.WriteSealed(wholefile.Private(), d.Path(name), v)
+	text, err := wholefile.Reseal(d.Path(name), v)
+	if err != nil {
+		return err
+	}
+	return d.WriteFile(d.Path(name), text, wholefile.Private().Mode)
 }

@@ -48,6 +48,7 @@ type mount struct {
 	point        string // where it is mounted
 	kind, source string
 	upper        string // of an overlay: the directory that takes what is written
+	readOnly     bool   // the file system itself, whatever this mount allows
 }
 
 type mounts struct {
@@ -68,6 +69,7 @@ func parseMounts(text string) []mount {
 		m := mount{id: place[0], parent: place[1], point: plain.Replace(place[4]), kind: super[0],
 			source: plain.Replace(super[1])}
 		for option := range strings.SplitSeq(super[2], ",") {
+			m.readOnly = m.readOnly || option == "ro"
 			if upper, is := strings.CutPrefix(option, "upperdir="); is {
 				m.upper = plain.Replace(upper)
 			}
@@ -101,6 +103,16 @@ func (m mounts) under(path string) mount {
 		}
 		on = next
 	}
+}
+
+// superblockReadOnly reports whether the file system that holds a path is read-only for all of its mounts.
+func superblockReadOnly(path string) (readOnly, known bool) {
+	text, err := os.ReadFile("/proc/self/mountinfo")
+	if real, err := filepath.EvalSymlinks(path); err == nil {
+		path = real
+	}
+	on := mounts{all: parseMounts(string(text))}.under(path)
+	return on.readOnly, err == nil && on.id != ""
 }
 
 // stacked is how deep overlays lie over each other at most (FILESYSTEM_MAX_STACK_DEPTH of

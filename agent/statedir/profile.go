@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 
+	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/profiles"
 )
@@ -49,7 +50,11 @@ func (d *Dir) KeepProfile(p *profiles.Profile) error {
 
 // ForgetProfile removes the remembered profile, and with it this copy of the secret.
 func (d *Dir) ForgetProfile() error {
-	if err := os.Remove(d.Path(profileFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	path := d.Path(profileFile)
+	if !wholefile.Exists(path) {
+		return nil // removing no file also waits for a disk that hangs, and fails on a read-only one
+	}
+	if err := d.guarded(func() error { return os.Remove(path) }); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove the remembered profile: %w", err)
 	}
 	return nil

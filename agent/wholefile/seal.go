@@ -33,18 +33,27 @@ func ReadSealed(path string, v any) error {
 }
 
 // WriteSealed writes the JSON form of v, with a checksum and the format version, for a reader. It keeps the keys of the
-// present file that the type of v does not know. If that file has a newer format it stays, and the error wraps ErrNewer.
+// present file that the type of v does not know. A file of a newer format stays, and the error wraps ErrNewer.
 func WriteSealed(r Reader, path string, v any) error {
+	text, err := Reseal(path, v)
+	if err != nil {
+		return err
+	}
+	return WriteFor(r, path, text)
+}
+
+// Reseal returns what WriteSealed would write.
+func Reseal(path string, v any) ([]byte, error) {
 	old, err := os.ReadFile(path)
 	// A file on a bad sector is damaged, and writing it again repairs it.
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.EIO) {
-		return fmt.Errorf("write %s: %w", path, err)
+		return nil, fmt.Errorf("write %s: %w", path, err)
 	}
 	text, err := seal(v, old)
 	if err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
+		return nil, fmt.Errorf("write %s: %w", path, err)
 	}
-	return WriteFor(r, path, text)
+	return text, nil
 }
 
 // Seal returns the JSON form of v, which must be an object, with a checksum as its first key and the format version as

@@ -25,16 +25,18 @@ type EventKind string
 // The events of a child, in this order, each at most once; only members, progress,
 // mark, history, access and disk come any number of times, members, mark and history from started on.
 const (
-	EventStarted  EventKind = "started"  // peers are served and the IDs are known; no quorum yet
-	EventMembers  EventKind = "members"  // its own member list has changed, by replay of its log or by the quorum
-	EventReady    EventKind = "ready"    // there is a leader and a quorum: clients are served
-	EventProgress EventKind = "progress" // the member leads, and what it sees of the others has changed
-	EventMark     EventKind = "mark"     // how far it has applied its log has changed
-	EventHistory  EventKind = "history"  // its log has entered another era
-	EventAccess   EventKind = "access"   // whether etcd's access control shuts the agent out has changed
-	EventDisk     EventKind = "disk"     // how much it has written, and how fast it did in the last hour
-	EventStopped  EventKind = "stopped"  // it has ended; always the last one
-	eventFound    EventKind = "found"    // the result of an offline job
+	EventStarted  EventKind = "started"   // peers are served and the IDs are known; no quorum yet
+	EventMembers  EventKind = "members"   // its own member list has changed, by replay of its log or by the quorum
+	EventReady    EventKind = "ready"     // there is a leader and a quorum: clients are served
+	EventProgress EventKind = "progress"  // the member leads, and what it sees of the others has changed
+	EventMark     EventKind = "mark"      // how far it has applied its log has changed
+	EventHistory  EventKind = "history"   // its log has entered another era
+	EventAccess   EventKind = "access"    // whether etcd's access control shuts the agent out has changed
+	EventDisk     EventKind = "disk"      // how much it has written, and how fast it did in the last hour
+	EventCatchUp  EventKind = "catch-up"  // how far it has come, while it lags
+	EventDiskWait EventKind = "disk-wait" // whether one of its threads waits for the disk has changed
+	EventStopped  EventKind = "stopped"   // it has ended; always the last one
+	eventFound    EventKind = "found"     // the result of an offline job
 )
 
 // eventRoom is how many events a child keeps for a slow reader.
@@ -63,6 +65,9 @@ type Event struct {
 	// them.
 	Used    int
 	Written int64
+	// CatchUp comes with catch-up, and Waits with disk-wait. Both come any number of times, Waits even before started.
+	CatchUp bootstrap.CatchUp
+	Waits   bool
 	// Why comes with stopped, in words; Child.Exit has it in full.
 	Why   string
 	found *jobResult
@@ -192,6 +197,8 @@ func (c *Child) hear(line []byte) {
 	case EventMembers, EventProgress, EventMark, EventAccess, EventDisk:
 		c.push(Event{Kind: m.Event, Members: m.Members, Progress: m.Progress, Mark: m.Mark, ShutOut: m.ShutOut,
 			Used: m.Used, Written: m.Written})
+	case EventCatchUp, EventDiskWait:
+		c.push(Event{Kind: m.Event, CatchUp: m.CatchUp, Waits: m.Waits})
 	case EventHistory:
 		c.push(Event{Kind: m.Event, History: m.History})
 	case eventFound:

@@ -24,6 +24,7 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 	ready <-chan struct{}, r *reporter) {
 	members, peers := lists{told}, newVitals(time.Duration(e.Config().ElectionMs)*time.Millisecond)
 	log, access, disk := applied{}, newAccess(c), newWriteStats(c.WritesEvery)
+	lagging := catchUpWatch{dir: c.Dir}
 	every := pollEvery
 	timer := time.NewTimer(every)
 	defer timer.Stop()
@@ -45,6 +46,7 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 		}
 		log.look(every, e.Server, r)
 		history.look(e.Server, r)
+		lagging.look(e.Server, r)
 		every = pollEvery
 		timer.Reset(every)
 		if members.look(e.Server, r) {

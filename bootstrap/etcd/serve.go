@@ -37,6 +37,8 @@ type message struct {
 	ShutOut  bool                 `json:"shut_out,omitempty"`
 	Used     int                  `json:"used,omitempty"`
 	Written  int64                `json:"written,omitempty"`
+	CatchUp  bootstrap.CatchUp    `json:"catch_up,omitzero"`
+	Waits    bool                 `json:"waits,omitempty"`
 	Why      string               `json:"why,omitempty"`
 	Found    *jobResult           `json:"found,omitempty"`
 }
@@ -115,6 +117,7 @@ func run(ctx context.Context, c Config, clients *clientConns, r *reporter, lg *z
 	}
 	cfg.GRPCAdditionalServerOptions = append(clients.options(), requests.option())
 	tuneProcess(c)
+	go watchDiskWaits(ctx, r)
 	// Before StartEtcd: a start with foreign IDs writes them into the data
 	// directory and speaks to other members.
 	seen := foreseen(c, lg)
@@ -139,6 +142,9 @@ func run(ctx context.Context, c Config, clients *clientConns, r *reporter, lg *z
 		if why := listedAsAnother(ctx, c, seen); why != "" {
 			began <- result{foreign: why}
 			return
+		}
+		if err := dropPartialCopies(c.Dir); err != nil {
+			lg.Warn("an unfinished copy of the database stays on the disk", zap.Error(err))
 		}
 		if eras.Skip > 0 {
 			if err := skipEras(c.Dir, eras.Skip, lg); err != nil {

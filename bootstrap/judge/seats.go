@@ -211,6 +211,10 @@ func (j *Judge) waited(m *bootstrap.Member) bool {
 	if s.Learning.Member != m.ID {
 		return false
 	}
+	if c, reports := s.CatchingUp[m.ID]; reports && s.Now.Sub(c.Since) < time.Minute && s.Learning.Copies < 5 &&
+		!j.otherLife(m.ID) {
+		return false // its board reports progress
+	}
 	if j.active(m.ID) {
 		snapshot := slices.ContainsFunc(s.Etcd.Progress,
 			func(p bootstrap.Progress) bool { return p.Member == m.ID && p.Snapshot })

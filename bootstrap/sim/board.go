@@ -40,6 +40,8 @@ type board struct {
 	asked      wish           // what it was before
 	forgets    bool           // its state lies in memory: when it is off its disk is empty
 	full       fault          // what the file system refuses writes with
+	hangs      bool           // its disk answers nothing
+	copyTakes  time.Duration  // how long a member that joins here takes to get the database
 	disk       *disk
 	agent      *agent
 	killIn     int // the agent is killed before that many more steps; 0: not

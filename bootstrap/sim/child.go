@@ -81,6 +81,9 @@ func (a *agent) launch(l launch) {
 		a.crashed(s.fault, s.words)
 		return
 	}
+	if l.state == "existing" {
+		s.copyTakes = a.b.copyTakes
+	}
 	a.server, a.heard, a.telling = s, map[string]time.Duration{}, false
 	turn := a.turn
 	a.sample, a.markTold = bootstrap.Mark{}, bootstrap.Mark{}
@@ -247,7 +250,7 @@ func (a *agent) etcd() bootstrap.Etcd {
 	if a.server == nil {
 		return e
 	}
-	e.PeerURL = a.server.url
+	e.PeerURL, e.CatchUp = a.server.url, a.catchUp()
 	switch {
 	case !a.wasReady:
 		e.Quorum = bootstrap.QuorumLost
@@ -279,7 +282,7 @@ func (a *agent) progress() []bootstrap.Progress {
 			match = len(l.dir.log)
 		}
 		out = append(out, bootstrap.Progress{Member: m.id, Active: active, InSync: a.w.fabric.inSync(l, m.id) ||
-			a.w.plant.earlyPromote && active, Match: uint64(match)})
+			a.w.plant.earlyPromote && active, Match: uint64(match), Snapshot: a.w.sendsDatabase(l, m.id)})
 	}
 	return out
 }

@@ -107,6 +107,8 @@ type server struct {
 	words   string
 	stopped bool
 	wedged  bool // it answers nobody
+
+	copyTakes time.Duration // how long it takes to get the database when it joins
 }
 
 // fabric is a network and all etcd servers on it.

@@ -118,7 +118,7 @@ func (f *fabric) lead(c *server) {
 // synced reports whether a server has had the time to get what its leader has.
 func (f *fabric) synced(l, s *server) bool {
 	since, ok := l.active[s.id]
-	return s == l || ok && f.now()-since >= s.lag
+	return s == l || ok && f.now()-since >= s.lag && (s.ready || f.now()-since >= s.copyTakes)
 }
 
 // replicate brings the leader's log to everybody it reaches and applies it.

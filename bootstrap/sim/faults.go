@@ -36,6 +36,8 @@ const (
 	Unreadable   Kind = "unreadable"  // the disk cannot be read for For; the agent restarts
 	Full         Kind = "full"        // the disk is full for For; the child dies
 	ReadOnly     Kind = "read-only"   // the disk is read-only for For; the child dies
+	Hang         Kind = "hang"        // the disk answers nothing for For
+	SlowCopy     Kind = "slow-copy"   // for For, a member that joins there takes N s to get the database
 	Clock        Kind = "clock"       // the wall clock jumps by N s
 	Slow         Kind = "slow"        // the board is N times slower for For
 	Leave        Kind = "leave"       // its owner orders the board to leave
@@ -198,6 +200,10 @@ func (w *World) injectBoard(b *board, f Fault) {
 			w.fabric.die(b.agent.server, b.full, "the file system cannot be written")
 			w.fabric.settle()
 		}
+	case Hang:
+		w.hang(b, f)
+	case SlowCopy:
+		w.slowCopy(b, f)
 	case Pace:
 		w.measured(b, f)
 	case Profile:

@@ -53,6 +53,9 @@ func Generate(seed uint64) Scenario {
 	if r := rand.New(rand.NewPCG(seed, 31)); r.IntN(8) == 0 {
 		s.Faults = append(s.Faults, recordings(r, s)...)
 	}
+	if r := rand.New(rand.NewPCG(seed, 211)); r.IntN(8) == 0 && !s.TwoClusters {
+		s.Faults = append(s.Faults, badStorage(r, s)...)
+	}
 	if r := rand.New(rand.NewPCG(seed, 47)); r.IntN(8) == 0 && !s.TwoClusters {
 		s.Faults = append(s.Faults, rotations(r, s)...)
 	}

@@ -26,7 +26,7 @@ func (a *agent) badge() bootstrap.Peer {
 	if a.server != nil {
 		log = a.markTold
 	}
-	disk := a.facts
+	disk := b.withWrites(a.facts)
 	disk.Memory, disk.Errors = a.state.Disk.Memory, b.errors
 	return bootstrap.Badge(a.state, bootstrap.Own{
 		Self: bootstrap.Self{ID: a.gossipID(), Life: b.disk.Life, Name: b.name(), Address: b.host,

@@ -134,6 +134,8 @@ func (w *World) bearable(f Fault) bool {
 		return b.asks == 0 && w.planSpread()
 	case Prefer, PreferHere:
 		return w.planSpread() && (f.N != int(bootstrap.VoteNever) || w.standing() > w.voters)
+	case Hang:
+		return b.agent != nil && !b.hangs && (b.agent.server == nil || b.agent.server.ready && !b.agent.server.wedged)
 	case Wedge:
 		return b.agent != nil && b.agent.server != nil && b.agent.server.ready && !b.agent.server.wedged
 	case Swap:

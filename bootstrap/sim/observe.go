@@ -78,7 +78,7 @@ func (a *agent) observe() bootstrap.Observation {
 		Want: a.want(),
 		Self: bootstrap.Self{ID: d.id, Life: d.Life, Name: b.name(), Address: b.host, PeerURL: b.peerURL(),
 			Patience: a.patience},
-		Disk: a.facts, Etcd: a.etcd(), Cluster: a.cluster, Comparison: a.comparison,
+		Disk: b.withWrites(a.facts), Etcd: a.etcd(), Cluster: a.cluster, Comparison: a.comparison,
 	}
 	o.Disk.Errors = b.errors
 	if b.downgraded {

@@ -55,6 +55,7 @@ var rowScenarios = map[bootstrap.Row]Scenario{
 		Fault{At: 70 * time.Second, Kind: PowerCut, Board: 0, For: 2 * time.Minute}),
 	bootstrap.DiskFull:     faulty(3, 3, Fault{At: 20 * time.Second, Kind: Full, Board: 1, For: 30 * time.Second}),
 	bootstrap.DiskReadOnly: faulty(3, 3, Fault{At: 20 * time.Second, Kind: ReadOnly, Board: 1, For: 30 * time.Second}),
+	bootstrap.DiskHangs:    faulty(4, 3, Fault{At: 20 * time.Second, Kind: Hang, Board: 1, For: 3 * time.Minute}),
 	bootstrap.LostQuorum: faulty(3, 3, Fault{At: 20 * time.Second, Kind: PowerCut, Board: 1, For: 30 * time.Second},
 		Fault{At: 20 * time.Second, Kind: PowerCut, Board: 2, For: 30 * time.Second}),
 	bootstrap.Twin: {Seed: 1, Boards: 4, Voters: 3, Expect: []bootstrap.Row{bootstrap.Twin},

@@ -71,6 +71,7 @@ type Board struct {
 	address  netip.Prefix
 	disk     string        // image of the state directory's own file system, "": it has none
 	slow     time.Duration // what a synced write takes longer
+	thaw     func() error  // ends HangDisk; nil: the disk does not hang
 	scrapped bool
 	limited  atomic.Bool // LimitMemory was called
 	power    *power      // nil: off
@@ -198,7 +199,8 @@ func (b *Board) powerCut() error {
 	// The kernel ends all other processes of a PID namespace with its init, and no one of them can do anything in
 	// between. unshare, the parent, returns when that is done.
 	err := syscall.Kill(p.init, syscall.SIGKILL)
-	_ = p.unshare.Wait() // "signal: killed", as ordered
+	thawed := b.resumeDisk() // a process that waits for a frozen disk cannot end
+	_ = p.unshare.Wait()     // "signal: killed", as ordered
 	_ = p.cord.Close()
 	for _, process := range running {
 		<-process.Done()
@@ -206,7 +208,7 @@ func (b *Board) powerCut() error {
 	if errors.Is(err, syscall.ESRCH) {
 		err = nil // it was dead already
 	}
-	return err
+	return errors.Join(err, thawed)
 }
 
 // scrap cuts the power for good.

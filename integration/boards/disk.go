@@ -111,11 +111,7 @@ func (b *Board) FailDisk() {
 	if err := b.syncDisk(); err != nil {
 		b.lab.t.Fatal(err)
 	}
-	mounts, err := os.ReadFile(fmt.Sprintf("/proc/%d/mountinfo", b.init()))
-	if err != nil {
-		b.lab.t.Fatal(err)
-	}
-	loop, err := loopAt(string(mounts), stateDir)
+	loop, err := b.loopDevice()
 	if err == nil {
 		err = os.WriteFile(filepath.Join("/sys/fs/ext4", loop, "trigger_fs_error"), []byte("1\n"), 0o200)
 	}

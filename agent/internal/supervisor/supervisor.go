@@ -56,7 +56,9 @@ type Etcd struct {
 type childState struct {
 	progress []bootstrap.Progress // replication progress of the members; only a leader has it
 	mark     bootstrap.Mark       // last applied log entry
-	shutOut  bool                 // access control denies the agent all changes
+	catchUp  bootstrap.CatchUp
+	waits    bool // a thread waits for the disk
+	shutOut  bool // access control denies the agent all changes
 }
 
 // Report is one event in the life of the child, for [Etcd.Handle].
@@ -192,6 +194,10 @@ func (e *Etcd) Handle(now time.Time, r Report) (started, ended bool) {
 		e.reported.progress = r.Event.Progress
 	case r.Event.Kind == etcd.EventMark:
 		e.reported.mark = r.Event.Mark
+	case r.Event.Kind == etcd.EventCatchUp:
+		e.reported.catchUp = r.Event.CatchUp
+	case r.Event.Kind == etcd.EventDiskWait:
+		e.reported.waits = r.Event.Waits
 	case r.Event.Kind == etcd.EventAccess:
 		e.reported.shutOut = r.Event.ShutOut
 	}
@@ -226,7 +232,7 @@ func (e *Etcd) Facts(now time.Time) bootstrap.Etcd {
 		f.Fault = e.lastExit.Fault()
 	}
 	f.OutOfMemory = e.outOfMemory
-	f.Progress = e.reported.progress
+	f.Progress, f.CatchUp = e.reported.progress, e.reported.catchUp
 	f.ShutOut = e.reported.shutOut && e.proc == bootstrap.ProcRunning
 	if f.Proc == bootstrap.ProcBackoff && !now.Before(e.retryAt) {
 		f.Proc = bootstrap.ProcStopped
@@ -246,6 +252,9 @@ func (e *Etcd) Running() bool { return e.proc == bootstrap.ProcRunning }
 
 // Ready reports whether the child has joined a quorum and accepts clients.
 func (e *Etcd) Ready() bool { return e.Running() && e.ready }
+
+// WaitsForDisk reports whether a thread of the child has been waiting for the disk for seconds.
+func (e *Etcd) WaitsForDisk() bool { return e.reported.waits }
 
 // Stopping reports whether Stop was called and the child has not exited yet.
 func (e *Etcd) Stopping() bool { return e.stopping }

@@ -1,0 +1,53 @@
+package statedir
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// A write may wait long behind others on a slow card. The disk hangs if the device completes nothing for hangAfter
+// meanwhile, or if the wait lasts hangAnyway. The latter stays well below the unit's WatchdogSec=.
+const (
+	hangAfter  = 4 * time.Second
+	hangAnyway = 30 * time.Second
+)
+
+// wait follows one wait for a disk. The zero value has not begun.
+type wait struct {
+	since, moved time.Time
+	completed    string // the device's counters at moved
+}
+
+// hangs takes one look at the device's counters, and reports whether the wait has become a hang.
+func (w *wait) hangs(now time.Time, completed string) bool {
+	if w.since.IsZero() {
+		w.since, w.moved, w.completed = now, now, completed
+	}
+	if completed != w.completed {
+		w.moved, w.completed = now, completed
+	}
+	return now.Sub(w.moved) >= hangAfter || now.Sub(w.since) >= hangAnyway
+}
+
+// deviceStat names the kernel's statistics of the block device that holds a path, or returns "".
+func deviceStat(path string) string {
+	var at unix.Stat_t
+	if unix.Stat(path, &at) != nil {
+		return ""
+	}
+	return fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(at.Dev), unix.Minor(at.Dev))
+}
+
+// completed returns how many reads and writes a device has completed (Linux, Documentation/block/stat.rst), or "" if
+// that is not known.
+func completed(stat string) string {
+	text, _ := os.ReadFile(stat)
+	if fields := strings.Fields(string(text)); len(fields) > 4 {
+		return fields[0] + " " + fields[4]
+	}
+	return ""
+}

@@ -1,0 +1,79 @@
+package bootstrap
+
+import (
+	"fmt"
+	"time"
+)
+
+// Remedies for a disk that takes no writes.
+const (
+	fullHint     = "make room on the disk; nothing is lost, and this board continues automatically"
+	readOnlyHint = "the kernel makes a failing card read-only: look at its log (`dmesg`), and mount the file system " +
+		"for writing or change the card; this board continues automatically"
+	hangHint = "look at the kernel's log (`dmesg`); this board continues automatically when the disk answers; if it " +
+		"does not, cut the board's power and change the card"
+)
+
+// writable reports whether no fault is known that keeps the state directory from being written.
+func (d Disk) writable() bool { return !d.Hangs && d.Unwritable == FaultNone }
+
+// onBadDisk replaces a decision while the disk takes no writes. A member that runs on a full disk goes on for as long
+// as its preallocated files last, and one that has to be stopped is stopped.
+func onBadDisk(s State, a Action) Action {
+	runs := s.Etcd.Proc == ProcStarting || s.Etcd.Proc == ProcRunning
+	if s.Disk.writable() || a.Do == Stop || runs && !s.Disk.Hangs {
+		return a
+	}
+	a = Action{Do: Wait, WaitsFor: []string{"disk"}, Again: time.Second}
+	switch {
+	case s.Disk.Hangs:
+		a.Row, a.Why, a.Hint = DiskHangs, "the disk hangs: reads or writes of the state directory do not return",
+			hangHint
+	case s.Disk.Unwritable == FaultFull:
+		a.Row, a.Why, a.Hint = DiskFull, "the disk is full: "+s.Disk.WriteError, fullHint
+	case s.Disk.Unwritable == FaultReadOnly:
+		a.Row, a.Why, a.Hint = DiskReadOnly, "the disk is read-only: "+s.Disk.WriteError, readOnlyHint
+	default:
+		a.Row, a.Why, a.Hint = DiskReadOnly, "the disk answers writes with errors: "+s.Disk.WriteError, readOnlyHint
+	}
+	return a
+}
+
+// badDisk says what is wrong with the disk of a living board, or "".
+func badDisk(s State, p Peer) string {
+	fault := ""
+	switch {
+	case !p.Alive:
+		return ""
+	case p.State == DiskFull:
+		fault = "is full"
+	case p.State == DiskReadOnly:
+		fault = "is read-only or failing"
+	case p.State == DiskHangs:
+		fault = "hangs"
+	default:
+		return ""
+	}
+	return fmt.Sprintf("the disk of %s %s", called(s, p), fault)
+}
+
+// peerDisks warns of other boards whose disks take no writes.
+func peerDisks(s State) []Warning {
+	var all []Warning
+	for _, p := range s.Peers {
+		if fault := badDisk(s, p); fault != "" {
+			all = append(all, Warning{"disk/peer", fault, fault + "; `agent status` there says what helps"})
+		}
+	}
+	return all
+}
+
+// votersOnBadDisks describes the disks of other voters that take no writes, and names their boards.
+func votersOnBadDisks(s State) (faults, boards []string) {
+	for _, m := range storedMembers(s) {
+		if p := memberPeer(s, m.ID); p != nil && !m.Learner && badDisk(s, *p) != "" {
+			faults, boards = append(faults, badDisk(s, *p)), append(boards, called(s, *p))
+		}
+	}
+	return faults, boards
+}
