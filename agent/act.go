@@ -129,6 +129,7 @@ func (a *Agent) reconcile(ctx context.Context) error {
 		f.agree.spreadPlan(f.peers.gossip, a.board.state.Now, f.peers.list())
 		a.witness.askRecall(a.board.state, f)
 		f.spreadLedger()
+		f.spreadBackups()
 		err = errors.Join(err, f.rotator.Sync(a.board.forRotation()))
 	}
 	a.etcd.Prelaunch(bootstrap.FoundsSoon(a.board.state))

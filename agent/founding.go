@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/applications"
+	"muster/agent/internal/backup"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
@@ -28,6 +29,7 @@ type sharedState struct {
 	*founding.Plan
 	Certificates applications.Register `json:"certificates,omitempty"`
 	Ledger       bootstrap.Ledger      `json:"ledger,omitzero"`
+	Backups      backup.Marks          `json:"backups,omitzero"`
 }
 
 // agreement drives the founding state machine: it persists the machine's record before sending its messages, and
@@ -54,6 +56,7 @@ type agreement struct {
 	sends   sync.WaitGroup
 	// Shared together with the plan.
 	ledger       bootstrap.Ledger
+	backups      backup.Marks
 	certificates applications.Register
 }
 
@@ -264,13 +267,13 @@ func (ag *agreement) post(gossip channel, to string, payload []byte, what string
 	})
 }
 
-// share offers the plan, the application certificates and the ledger in gossip's state exchange.
+// share offers the plan, the application certificates, the ledger and the backups' ages in gossip's state exchange.
 func (ag *agreement) share(gossip channel) {
 	p := ag.machine.Chosen()
 	if p == nil {
 		return
 	}
-	b, err := json.Marshal(sharedState{p, ag.certificates, ag.ledger})
+	b, err := json.Marshal(sharedState{p, ag.certificates, ag.ledger, ag.backups})
 	if err != nil {
 		ag.log.Error().Err(err).Msg("encode the founding plan")
 		return

@@ -9,6 +9,7 @@ import (
 	"muster/agent/applications"
 	"muster/agent/control"
 	"muster/agent/internal/api"
+	"muster/agent/internal/backup"
 	"muster/bootstrap"
 	"muster/discovery"
 	"muster/internal/format"
@@ -26,6 +27,7 @@ func (a *Agent) handleMessage(in discovery.Message) {
 	var m struct {
 		recallMessage
 		consultMessage
+		Backups backup.Marks `json:"backups"`
 	}
 	err := json.Unmarshal(in.Payload, &m)
 	if err == nil && len(m.Certificates) > 0 {
@@ -36,6 +38,7 @@ func (a *Agent) handleMessage(in discovery.Message) {
 	}
 	if err == nil {
 		a.ledger.Merge(m.Ledger)
+		a.fleet.backups.Hear(m.Backups)
 	}
 	if in.Shared || err != nil || m.Recall == "" && m.Consult == "" {
 		a.fleet.agree.receive(a.fleet.peers.gossip, in)

@@ -44,6 +44,8 @@ func (f *fleet) updateTargets(b *board, child *supervisor.Etcd) {
 	f.backups.Configure(backup.Config{Slot: bootstrap.KeeperPlace(b.state, f.profile.Backup.Keepers),
 		Every:   f.profile.Backup.Every,
 		Keepers: f.profile.Backup.Keepers, To: f.profile.Backup.To, Name: b.host, Target: t,
+		Board: b.record.ID, Monitor: f.monitor, RunDir: b.config.RunDir,
+		Fleet:  backup.FleetOf(b.state, b.config.Version),
 		Member: b.disk.Member, Server: f.certificates.server(b.memory), Origin: f.origin(b), Issuer: &f.issuer})
 	if f.endpoint != nil {
 		_, election := raftTiming(f.profile.Etcd, b.state.Pace, nil)

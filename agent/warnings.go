@@ -45,6 +45,7 @@ func (a *Agent) localWarnings() []bootstrap.Warning {
 	}
 	if a.fleet != nil {
 		add("snapshot", "the last snapshot failed, or a voter has other data", a.fleet.backups.Warning())
+		all = append(all, a.fleet.backups.FleetWarnings()...)
 		all = append(all, a.fleet.restoreFile.Warnings(a.board.state, a.board.cluster())...)
 	}
 	if a.fleet != nil && a.fleet.endpoint != nil {

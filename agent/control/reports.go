@@ -22,6 +22,8 @@ type Reports struct {
 	Older []string `json:"older"`
 	// Certificates are those that applications on other machines have, without serial numbers: everybody may read this.
 	Certificates []Certificate `json:"certificates"`
+	// BackupAge is as in [Status].
+	BackupAge *BackupAge `json:"backup_age"`
 }
 
 // Report is how a board is, in its own words.

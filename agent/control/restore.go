@@ -24,6 +24,8 @@ type Restoring struct {
 	Since int64 `json:"since,omitempty"`
 	// After limits the order to keys that the old data wrote or deleted after this revision; 0: all keys.
 	After int64 `json:"after,omitempty"`
+	// Revision takes the old data from the cluster's own history instead of From; 0: it does not.
+	Revision int64 `json:"revision,omitempty"`
 	// TellLeft asks for a last comparison after the changes. The keys that it finds are told with Left set.
 	TellLeft bool `json:"tell_left,omitempty"`
 }
@@ -60,6 +62,8 @@ type Restored struct {
 	Removed  int    `json:"removed"`            // keys that the old data does not have
 	Left     int    `json:"left"`               // keys of all those that somebody changed meanwhile, and that stay so
 	Revision int64  `json:"revision,omitempty"` // of the cluster, with which the old data was compared
+	// Expired counts the keys of the cluster's history that are left out because their leases have ended.
+	Expired int `json:"expired,omitempty"`
 }
 
 // Aside is an entry of the archive: data that a board gave up.

@@ -82,6 +82,12 @@ func Handler(a Agent) *http.ServeMux {
 	handleSnapshots(mux, a)
 	handleRestore(mux, a)
 	handleIssuer(mux, a)
+	if e, ok := a.(Exporter); ok {
+		handleExport(mux, e)
+	}
+	if h, ok := a.(Historian); ok {
+		handleHistory(mux, h)
+	}
 	if d, ok := a.(Dismisser); ok {
 		handleDismiss(mux, d)
 	}

@@ -18,6 +18,8 @@ type Status struct {
 	Members []Member    `json:"members"` // nil when no linearizable read succeeded
 	Boards  []BoardSeen `json:"boards"`  // this board included, sorted by ID
 	Backup  *Backup     `json:"backup"`  // nil while no living board keeps a verified snapshot
+	// BackupAge says how old the fleet's newest snapshot and newest copy off the boards are; nil without a cluster.
+	BackupAge *BackupAge `json:"backup_age"`
 	// LostWrites are the open reports of committed writes that the cluster lacks, the same on every board.
 	LostWrites []LostWrites `json:"lost_writes"`
 }

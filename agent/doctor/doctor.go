@@ -38,7 +38,7 @@ const (
 func Examine(r control.Reports) []Finding {
 	var all []Finding
 	for _, check := range []func(control.Reports) []Finding{
-		needy, missing, mute, ports, warned, strangers, namesakes, clocks, certificates, disks,
+		needy, missing, mute, ports, warned, strangers, namesakes, clocks, certificates, disks, backups,
 	} {
 		all = append(all, check(r)...)
 	}

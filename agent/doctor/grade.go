@@ -6,6 +6,7 @@ import "slices"
 func weakWarning(id string) bool {
 	return slices.Contains([]string{
 		"archive",
+		"backup/medium",
 		"disk/errors",
 		"disk/fixed",
 		"disk/slow",

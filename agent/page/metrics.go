@@ -85,6 +85,27 @@ func (f figures) Collect(to chan<- prometheus.Metric) {
 		gauge("failures_left", "How many more voters may fail before writes stop.", float64(*n))
 	}
 	f.counts(gauge)
+	f.backups(gauge)
+}
+
+// backups are the ages of the fleet's newest backups.
+func (f figures) backups(gauge func(name, help string, value float64, labels ...string)) {
+	b := f.status.BackupAge
+	if b == nil {
+		return
+	}
+	known := func(name, help string, seconds *int64) {
+		if seconds != nil {
+			gauge(name, help, float64(*seconds))
+		}
+	}
+	known("snapshot_age_seconds", "Age of the newest verified snapshot in the fleet.", b.Snapshot.Age)
+	known("snapshot_lag_seconds", "For how long changes have waited for a verified snapshot.", b.Snapshot.Lag)
+	known("snapshot_lag_limit_seconds", "The lag from which a snapshot is overdue.", b.Snapshot.Limit)
+	known("copy_revision", "Revision of the newest copy off the boards.", b.Copy.Revision)
+	known("copy_age_seconds", "Age of the newest copy off the boards.", b.Copy.Age)
+	known("copy_lag_seconds", "For how long changes have waited for a copy off the boards.", b.Copy.Lag)
+	known("copy_lag_limit_seconds", "The lag from which a copy off the boards is overdue.", b.Copy.Limit)
 }
 
 // counts are the figures of the whole fleet.

@@ -20,7 +20,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 		t.Fatal(err)
 	}
 	var exported, documented []string
-	for _, m := range regexp.MustCompile(`\bgauge\("(\w+)"`).FindAllStringSubmatch(string(source), -1) {
+	for _, m := range regexp.MustCompile(`\b(?:gauge|known)\("(\w+)"`).FindAllStringSubmatch(string(source), -1) {
 		exported = append(exported, "muster_"+m[1])
 	}
 	labels := map[string]string{}

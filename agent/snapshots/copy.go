@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 
@@ -34,34 +35,69 @@ func (s *Store) Medium(dir string) error {
 }
 
 // CopyTo copies a snapshot, whole or not at all, into the board's own directory on another medium, and thins out what
-// lies there. It returns the path of the copy. Errors wrap ErrNoMedium where that is not mounted.
+// lies there. It returns the path of the copy. Errors wrap ErrNoMedium where that is not mounted. CopyTo blocks while
+// the medium hangs; a [Courier] does not.
 func (s *Store) CopyTo(ctx context.Context, known control.Snapshot, dir, board string) (path string, err error) {
 	if err := s.Medium(dir); err != nil {
 		return "", err
 	}
+	if path, _, err = s.copyOut(ctx, known, dir, board, func() error { return nil }); err != nil {
+		return path, err
+	}
+	return path, s.NoteCopy(ctx, known.Name, path)
+}
+
+// NoteCopy records where a snapshot was copied to. The error wraps ErrNone if the snapshot is gone by now.
+func (s *Store) NoteCopy(ctx context.Context, name, path string) error {
 	if err := s.lock(ctx); err != nil {
-		return "", err
+		return err
 	}
 	defer s.unlock()
-	to, name := NewStore(filepath.Join(dir, board)), known.Name
+	known, err := s.find(name)
+	if err != nil {
+		return err
+	}
+	known.Copied = path
+	return wholefile.WriteSealed(wholefile.Private(), filepath.Join(s.dir, name+fact), known)
+}
+
+// copyOut copies a snapshot to the medium, unless it is there already. It does not lock this store, whose files never
+// change, so that a slow medium delays no snapshot.
+func (s *Store) copyOut(ctx context.Context, known control.Snapshot, dir, board string,
+	progress func() error) (path string, copied bool, err error) {
+	to, from := NewStore(filepath.Join(dir, board)), filepath.Join(s.dir, known.Name+data)
 	if err := to.begin(ctx); err != nil {
-		return "", err
+		return "", false, err
 	}
 	defer to.unlock()
+	there, err := to.List()
+	if err != nil {
+		return "", false, err
+	}
+	for _, k := range there {
+		if k.SHA256 == known.SHA256 && k.Taken.Equal(known.Taken) && k.Revision == known.Revision {
+			return filepath.Join(to.dir, k.Name+data), false, nil
+		}
+	}
+	if len(there) > 0 && number(there[0].Name) >= number(known.Name) {
+		// A re-flashed board counts from 1 again, and pruning would take its newest copy for the oldest.
+		known.Name = fmt.Sprintf("%04d-%d", number(there[0].Name)+1, known.Revision)
+	}
 	packed := filepath.Join(to.dir, "packed"+part)
-	err = copyFile(ctx, filepath.Join(s.dir, name+data), packed)
-	if err == nil {
+	if err = copyFile(ctx, from, packed, progress); err == nil {
 		err = to.keep(packed, known)
 	}
 	if err != nil {
-		return "", errors.Join(fmt.Errorf("copy snapshot: %w", err), removed(packed))
+		return "", false, errors.Join(fmt.Errorf("copy snapshot: %w", err), removed(packed))
 	}
-	known.Copied = filepath.Join(to.dir, name+data)
-	return known.Copied, errors.Join(wholefile.WriteSealed(wholefile.Private(), filepath.Join(s.dir, name+fact), known),
-		to.prune(known.Cluster))
+	return filepath.Join(to.dir, known.Name+data), true, to.prune(known.Cluster)
 }
 
-func copyFile(ctx context.Context, from, to string) error {
+// copyPiece is how much is written to the medium between two syncs. With one sync at the end, a slow medium could not
+// be told from one that hangs.
+const copyPiece = 1 << 20
+
+func copyFile(ctx context.Context, from, to string, progress func() error) (err error) {
 	in, err := os.Open(from)
 	if err != nil {
 		return err
@@ -71,5 +107,17 @@ func copyFile(ctx context.Context, from, to string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(fill(ctx, in, out), out.Sync(), out.Close())
+	defer func() { err = errors.Join(err, out.Close()) }()
+	for {
+		if err := errors.Join(ctx.Err(), Room(filepath.Dir(to), 0), progress()); err != nil {
+			return err
+		}
+		_, err := io.CopyN(out, in, copyPiece)
+		if errors.Is(err, io.EOF) {
+			return out.Sync()
+		}
+		if err = errors.Join(err, out.Sync()); err != nil {
+			return err
+		}
+	}
 }

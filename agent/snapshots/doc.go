@@ -10,8 +10,9 @@
 //
 // With backup.to, a board also copies each snapshot to a directory under its own name there, and prunes it by the same
 // policy. All boards share one profile, but only some may have the medium. So a board with the medium is always a
-// keeper, and a board without the directory does not warn. A directory on the board's own disk is refused, because a
-// copy on the same disk is not a backup.
+// keeper, and a board without it warns only if it had it before, or if no board has one. A directory on the board's own
+// disk is refused, because a copy on the same disk is not a backup. Only a child process touches the medium
+// ([Courier]).
 //
 // # Taking and verifying
 //
@@ -53,6 +54,9 @@
 // cannot change many keys atomically, or restore users and roles. A new cluster, as `agent recover --from` makes, would
 // instead stop service for seconds, break every watch and lose later writes. `agent salvage` compares archived or
 // external data in the same way and streams the differences.
+//
+// With a revision in the order, the old keys come from the cluster's own history, and no second etcd is needed. All of
+// them are read before the first write, so a compaction either stops the restore unchanged or does not affect it.
 //
 // Clients may write meanwhile. This order ensures that the undo snapshot has every value that a restore replaces:
 //

@@ -28,7 +28,7 @@ type Restoring struct {
 func (s *Store) Restore(ctx context.Context, to Source, r Restoring) (done control.Restored, err error) {
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("restore %s: %w", r.Order.From, err)
+			err = fmt.Errorf("restore %s: %w", r.Order.Source(), err)
 		}
 	}()
 	if err := s.begin(ctx); err != nil {
@@ -47,6 +47,19 @@ func (s *Store) Restore(ctx context.Context, to Source, r Restoring) (done contr
 			return done, err
 		}
 	}
+	restore := func(old *etcd.Client) error {
+		x := &restorer{Restoring: r, old: old, now: now, dir: s.dir, done: &done, living: map[int64]bool{}}
+		x.saveUndo = func() error {
+			saved, err := s.add(ctx, to)
+			done.Saved = saved.Name
+			return err
+		}
+		return x.run(ctx)
+	}
+	if r.Order.Revision > 0 {
+		err = restore(now)
+		return done, err
+	}
 	past, size, err := s.past(ctx, r)
 	if err != nil {
 		return done, err
@@ -54,14 +67,7 @@ func (s *Store) Restore(ctx context.Context, to Source, r Restoring) (done contr
 	if err := Room(s.dir, size+logs); err != nil {
 		return done, err
 	}
-	err = to.Reader.Reopen(ctx, past, to.Files, func(old *etcd.Client) error {
-		x := &restorer{Restoring: r, old: old, now: now, dir: s.dir, done: &done, saveUndo: func() error {
-			saved, err := s.add(ctx, to)
-			done.Saved = saved.Name
-			return err
-		}}
-		return x.run(ctx)
-	})
+	err = to.Reader.Reopen(ctx, past, to.Files, restore)
 	return done, err
 }
 
@@ -98,13 +104,16 @@ type restorer struct {
 	dir         string // for the plan
 	saveUndo    func() error
 	done        *control.Restored
+	living      map[int64]bool // of the leases that keys in the cluster's history had
 }
 
 // run compares all keys, then takes the undo snapshot, then writes. This order is what makes a restore safe: a key is
 // written only if it is unchanged since it was compared, so the snapshot in between has the value that is replaced.
 func (x *restorer) run(ctx context.Context) (err error) {
-	if x.oldRevision, err = x.old.Revision(ctx); err != nil {
-		return err
+	if x.oldRevision = x.Order.Revision; x.oldRevision <= 0 {
+		if x.oldRevision, err = x.old.Revision(ctx); err != nil {
+			return err
+		}
 	}
 	if x.Order.Check {
 		return x.compare(ctx, func(etcd.Write) error { return nil })
@@ -125,7 +134,28 @@ func (x *restorer) run(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	return x.tellLeft(ctx)
+	err = x.tellLeft(ctx)
+	if errors.Is(err, etcd.ErrCompacted) {
+		return nil // all writes are made; only the list of keys that clients changed meanwhile is cut short
+	}
+	return err
+}
+
+// expired reports whether a key of the cluster's history had a lease that has ended since. etcd keeps no history of
+// leases, so its time is unknown, and without a lease a lock or a registration would stay for ever.
+func (x *restorer) expired(ctx context.Context, d difference) (bool, error) {
+	if x.Order.Revision <= 0 || d.old == nil || d.old.Lease == 0 {
+		return false, nil
+	}
+	lives, asked := x.living[d.old.Lease]
+	if !asked {
+		var err error
+		if lives, err = x.now.LeaseLives(ctx, d.old.Lease); err != nil {
+			return false, err
+		}
+		x.living[d.old.Lease] = lives
+	}
+	return !lives, nil
 }
 
 // differences compares the old data with the cluster as of a revision; 0: the present one.
@@ -140,6 +170,12 @@ func (x *restorer) compare(ctx context.Context, planned func(etcd.Write) error) 
 			return err
 		}
 		if d.now != nil && x.Order.Missing || !told(d).After(x.Order.After) {
+			continue
+		}
+		if expired, err := x.expired(ctx, d); err != nil {
+			return err
+		} else if expired {
+			x.done.Expired++
 			continue
 		}
 		if x.Tell != nil {
@@ -228,6 +264,11 @@ func (x *restorer) tellLeft(ctx context.Context) error {
 		}
 		left := told(d)
 		if !left.After(x.Order.After) {
+			continue
+		}
+		if expired, err := x.expired(ctx, d); err != nil {
+			return err
+		} else if expired {
 			continue
 		}
 		left.Left = true

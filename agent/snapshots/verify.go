@@ -212,3 +212,23 @@ func fill(ctx context.Context, from io.Reader, to *os.File) error {
 		}
 	}
 }
+
+// Read writes a kept snapshot as etcd's own file. It needs neither the store's lock nor room on its disk.
+func (s *Store) Read(name string, to io.Writer) error {
+	if _, err := s.find(name); err != nil {
+		return err
+	}
+	in, err := os.Open(filepath.Join(s.dir, name+data))
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	z, err := gzip.NewReader(in)
+	if err == nil {
+		_, err = io.Copy(to, yielding{z})
+	}
+	if err != nil {
+		return fmt.Errorf("read snapshot %s: %w", name, err)
+	}
+	return nil
+}

@@ -16,6 +16,7 @@
 //   - owners.json: which board started each member, and how far its log was. If lost, it is learned again from the
 //     other boards.
 //   - ledger.json: the forks in the cluster's history and the reports of lost writes. It is learned again likewise.
+//   - backups.json: how old the fleet's newest snapshots and copies are. It is learned again likewise.
 //   - disk.json: the disk's measured speed.
 //   - etcd/: etcd's data. Its owner.json names the board and life that own it, and is written before etcd starts.
 //   - adopting.json: marks an unfinished adoption and holds the command that finishes it, until the agent accepts the

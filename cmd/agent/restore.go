@@ -19,9 +19,10 @@ import (
 func (a *app) restoreVerb() *cobra.Command {
 	var yes bool
 	var how control.Restoring
+	var ago time.Duration
 	cmd := &cobra.Command{
-		Use:   "restore SNAPSHOT|FILE",
-		Short: "Bring keys of the running cluster back to what a snapshot has",
+		Use:   "restore SNAPSHOT|FILE|--revision N|--ago TIME",
+		Short: "Bring keys of the running cluster back to a snapshot, or to an earlier revision",
 		Long: `Compares the cluster's keys with those in a snapshot, or in an entry of the archive, shows what differs,
 and writes back what the snapshot has. The cluster keeps working, and clients that watch keys see ordinary
 changes. Before it changes anything it takes a new snapshot, so that the restore can be undone.
@@ -33,14 +34,22 @@ Only keys and their leases are restored: not users, roles, access control, revok
 revision. "agent recover --from" makes a new cluster with all of them.
 
 FILE is a snapshot of any etcd from 3.4 on, also of another cluster, compressed with gzip or not; - is
-standard input.`,
+standard input.
+
+--revision and --ago need no snapshot: they read the cluster's own history, as far back as it is not
+compacted. --ago takes the last revision that this board saw at or before that time, and says which. Keys
+whose leases have ended since are left out.`,
 		Example: `  agent restore --check 0007-1234             what would change?
   agent restore --missing 0007-1234           only bring back what was deleted
   agent restore --prefix /app/ 0007-1234      only keys that begin with /app/
-  agent restore /mnt/usb/lab.db               from a file`,
+  agent restore /mnt/usb/lab.db               from a file
+  agent restore --missing --ago 10m           bring back what was deleted in the last ten minutes`,
 		GroupID: groupFleet,
-		Args:    cobra.ExactArgs(1),
+		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := checkSource(cmd, args, how.Revision, ago); err != nil {
+				return err
+			}
 			if err := checkAfter(how.After); err != nil {
 				return err
 			}
@@ -51,6 +60,9 @@ standard input.`,
 			}
 			ctx, stop := untilSignal(cmd.Context())
 			defer stop()
+			if len(args) == 0 {
+				return a.restoreHistory(ctx, how, ago, yes)
+			}
 			return a.given(ctx, args[0], func(name string) error {
 				how.From = name
 				return a.restore(ctx, how, yes, args[0])
@@ -61,6 +73,8 @@ standard input.`,
 	f.StringVar(&how.Prefix, "prefix", "", "only keys that begin with `KEY`")
 	f.BoolVar(&how.Missing, "missing", false, "only keys that the cluster does not have; overwrite and remove nothing")
 	f.Int64Var(&how.After, "after", 0, "only keys that the old data wrote or deleted after `REVISION`")
+	f.Int64Var(&how.Revision, "revision", 0, "restore the keys as they were at revision `N` of the cluster")
+	f.DurationVar(&ago, "ago", 0, "restore the keys as they were that `TIME` ago, as in 10m")
 	f.BoolVar(&how.Check, "check", false, "change nothing, and tell what would change")
 	f.BoolVarP(&yes, "yes", "y", false, "do not ask")
 	return cmd
@@ -116,7 +130,10 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, show
 	if n > shownKeys {
 		fmt.Fprintf(a.stdout, "  … and %d more\n", n-shownKeys)
 	}
-	if how.After == 0 { // a recovery is no remedy for the few writes after a fork
+	if would.Expired > 0 {
+		fmt.Fprintf(a.stdout, "left out: %s whose lease has ended since\n", output.Count(would.Expired, "key"))
+	}
+	if how.After == 0 && how.Revision == 0 { // a recovery is no remedy for the few writes after a fork, or a mistake
 		fmt.Fprintln(a.stdout, notRestoredText(shown))
 	}
 	if n == 0 {
@@ -146,7 +163,7 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, show
 		}
 	})
 	if err != nil {
-		return &failure{code: exitFailed, err: err, hint: undoHint(done) + "run the same command again to go on"}
+		return &failure{code: exitFailed, err: err, hint: undoHint(done) + again(how) + " to go on"}
 	}
 	what = cmp.Or(restoredText(done), "nothing")
 	if done.Left > 0 {
@@ -155,8 +172,8 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, show
 	fmt.Fprintf(a.stdout, "restored: %s\n", what)
 	// With --missing, a second run would not overwrite them either.
 	if left = max(left, done.Left); left > 0 && !how.Missing {
-		fmt.Fprintf(a.stdout, "%s changed meanwhile and left as it is; run the same command again if you want the "+
-			"old value\n", output.Count(left, "key"))
+		fmt.Fprintf(a.stdout, "%s changed meanwhile and left as it is; %s if you want the old value\n",
+			output.Count(left, "key"), again(how))
 	}
 	if done.Saved != "" {
 		fmt.Fprintln(a.stdout, "an undo works on this board only, and also reverts what clients write from now on")

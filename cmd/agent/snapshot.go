@@ -23,7 +23,7 @@ import (
 func (a *app) snapshotVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "snapshot",
-		Short: "Copies of the cluster's data: list, take, verify, rehearse, remove",
+		Short: "Copies of the cluster's data: list, take, export, verify, rehearse, remove",
 		Long: `Some boards, standbys first, keep snapshots of the cluster's data. They take a new one every six hours if
 anything was written ("backup" in the profile). A snapshot is verified if a majority of the voters has the
 same data and no voter has other data.
@@ -44,7 +44,7 @@ FILE" brings the whole cluster back after the loss of all cards.`,
 		SuggestionsMinimumDistance: 2,
 	}
 	cmd.AddCommand(a.snapshotListVerb(), a.snapshotSaveVerb(), a.snapshotVerifyVerb(), a.snapshotRehearseVerb(),
-		a.snapshotRemoveVerb())
+		a.snapshotRemoveVerb(), a.snapshotExportVerb(), a.snapshotCourierVerb())
 	return cmd
 }
 
@@ -307,6 +307,18 @@ func (a *app) snapshotRemoveVerb() *cobra.Command {
 				fmt.Fprintf(a.stdout, "%s is removed\n", quote.Text(name))
 			}
 			return nil
+		},
+	}
+}
+
+func (a *app) snapshotCourierVerb() *cobra.Command {
+	return &cobra.Command{
+		Use:    "courier",
+		Short:  "The process that copies a snapshot to backup.to",
+		Hidden: true,
+		Args:   noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return snapshots.ServeCourier(cmd.Context(), a.stdin, a.stdout)
 		},
 	}
 }

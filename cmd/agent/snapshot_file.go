@@ -52,30 +52,34 @@ func (a *app) saveToStdout(ctx context.Context) (control.Snapshot, error) {
 		return control.Snapshot{}, usage("redirect it to a file or a command, or name a FILE",
 			"a snapshot is binary, and standard output is a terminal")
 	}
-	// Not /tmp, which is often in memory.
-	tmp, _ := a.getenv("TMPDIR")
-	dir, err := os.MkdirTemp(cmp.Or(tmp, "/var/tmp"), "muster-snapshot-")
-	if err != nil {
-		return control.Snapshot{}, &failure{code: exitFailed, err: fmt.Errorf("temporary copy: %w", err),
-			hint: "set TMPDIR to a directory with room for twice the database"}
-	}
-	defer os.RemoveAll(dir)
-	path := filepath.Join(dir, "snapshot.db")
-	s, err := a.takeFile(ctx, path)
-	if err != nil {
-		return s, err
-	}
-	f, err := os.Open(path)
+	s, f, err := a.spool(ctx, a.takeFile)
 	if err != nil {
 		return s, err
 	}
 	defer f.Close()
-	// Removed now, so that nothing stays behind if the command is killed while it waits for its reader.
-	if err := os.RemoveAll(dir); err != nil {
-		return s, err
-	}
 	if _, err := io.Copy(contextWriter{ctx, a.stdout}, f); err != nil {
 		return s, fmt.Errorf("write the snapshot to standard output: %w", err)
 	}
 	return s, nil
+}
+
+// spool has write make a snapshot in a temporary file, and opens that. The file has no name by then, so that nothing
+// stays behind if the command is killed while it waits for its reader.
+func (a *app) spool(ctx context.Context, write func(ctx context.Context, path string) (control.Snapshot, error)) (
+	control.Snapshot, *os.File, error) {
+	// Not /tmp, which is often in memory.
+	tmp, _ := a.getenv("TMPDIR")
+	dir, err := os.MkdirTemp(cmp.Or(tmp, "/var/tmp"), "muster-snapshot-")
+	if err != nil {
+		return control.Snapshot{}, nil, &failure{code: exitFailed, err: fmt.Errorf("temporary copy: %w", err),
+			hint: "set TMPDIR to a directory with room for twice the database"}
+	}
+	defer os.RemoveAll(dir)
+	path := filepath.Join(dir, "snapshot.db")
+	s, err := write(ctx, path)
+	if err != nil {
+		return s, nil, err
+	}
+	f, err := os.Open(path)
+	return s, f, err
 }

@@ -62,7 +62,10 @@ func statusText(s control.Status, now time.Time, p output.Palette) string {
 		field("secret", s.Fleet.Secret.Words())
 	}
 	field("cluster", clusterWords(s.Cluster, p))
-	field("backup", backupWords(s.Backup))
+	field("backup", backupWords(s.Backup, s.BackupAge))
+	if s.BackupAge != nil {
+		field("off-board", s.BackupAge.CopyWords())
+	}
 	b.WriteByte('\n')
 	if s.Members != nil || s.Cluster.Founded {
 		writeMembers(&b, s)
@@ -140,12 +143,19 @@ func quorumWords(c control.Cluster, p output.Palette) string {
 	return p.Bad("NO QUORUM")
 }
 
-// backupWords says where copies of the cluster's data are; "" if nobody keeps any.
-func backupWords(b *control.Backup) string {
-	if b == nil {
+// backupWords says where snapshots of the cluster's data are, and how old the newest is; "" if nothing is known.
+func backupWords(b *control.Backup, age *control.BackupAge) string {
+	switch {
+	case b == nil && age == nil:
 		return ""
+	case b == nil:
+		return age.SnapshotWords()
 	}
-	return fmt.Sprintf("verified snapshots on %s, the newest of revision %d", strings.Join(b.Boards, ", "), b.Revision)
+	where := "verified snapshots on " + strings.Join(b.Boards, ", ") + ", the newest of "
+	if age == nil {
+		return fmt.Sprintf("%srevision %d", where, b.Revision)
+	}
+	return where + age.SnapshotWords()
 }
 
 // writeMembers writes the member list, or that it is not known.

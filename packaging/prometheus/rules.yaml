@@ -41,12 +41,27 @@ groups:
           summary: "{{ $labels.cluster }} has {{ $value }} voters, fewer than its profile asks for"
           description: "There is no standby that could take the free seat: add a board."
       - alert: MusterWarning
-        expr: muster_warning == 1
+        expr: muster_warning{warning!~"backup/(snapshot|copy)"} == 1
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.board }} warns: {{ $labels.warning }}"
           description: '"agent status" on {{ $labels.board }} says what it is about, and what helps.'
+      # By lag, not by age: an idle cluster takes no snapshots, and its old one lacks nothing.
+      - alert: MusterSnapshotOverdue
+        expr: max by (cluster) (muster_snapshot_lag_seconds > muster_snapshot_lag_limit_seconds)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }}: changes have waited {{ $value | humanizeDuration }} for a verified snapshot"
+          description: '"agent snapshot save" takes one, or says why it cannot.'
+      - alert: MusterCopyOverdue
+        expr: max by (cluster) (muster_copy_lag_seconds > muster_copy_lag_limit_seconds)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }}: changes have waited {{ $value | humanizeDuration }} for a copy off the boards"
+          description: 'Check the medium at backup.to, or the timer that runs "agent snapshot export".'
       - alert: MusterVersionsDiffer
         expr: count by (cluster) (count by (cluster, version) (muster_board_info)) > 1
         for: 1d

@@ -48,6 +48,46 @@ tests:
       - {series: 'muster_voters_wanted{cluster="one", board="a"}', values: "1x60"}
     alert_rule_test:
       - {eval_time: 59m, alertname: MusterNoMargin, exp_alerts: []}
+  - name: month-old backups of unchanged data, and changes for which no copy is expected, raise nothing
+    interval: 1m
+    input_series:
+      - {series: 'muster_snapshot_age_seconds{cluster="idle", board="a"}', values: "2592000+60x60"}
+      - {series: 'muster_snapshot_lag_seconds{cluster="idle", board="a"}', values: "0x60"}
+      - {series: 'muster_snapshot_lag_limit_seconds{cluster="idle", board="a"}', values: "45000x60"}
+      - {series: 'muster_copy_age_seconds{cluster="idle", board="a"}', values: "2592000+60x60"}
+      - {series: 'muster_copy_lag_seconds{cluster="idle", board="a"}', values: "0x60"}
+      - {series: 'muster_copy_lag_limit_seconds{cluster="idle", board="a"}', values: "45000x60"}
+      - {series: 'muster_copy_lag_seconds{cluster="busy", board="a"}', values: "2592000+60x60"}
+    promql_expr_test:
+      - {expr: 'count(ALERTS) or vector(0)', eval_time: 59m, exp_samples: [{labels: '{}', value: 0}]}
+  - name: snapshots and copies have stopped under a writer; each raises one alert for the fleet
+    interval: 1m
+    input_series:
+      - {series: 'muster_snapshot_lag_seconds{cluster="lab", board="a"}', values: "45000+60x60"}
+      - {series: 'muster_snapshot_lag_seconds{cluster="lab", board="b"}', values: "45000+60x60"}
+      - {series: 'muster_snapshot_lag_limit_seconds{cluster="lab", board="a"}', values: "45000x60"}
+      - {series: 'muster_snapshot_lag_limit_seconds{cluster="lab", board="b"}', values: "45000x60"}
+      - {series: 'muster_copy_lag_seconds{cluster="lab", board="a"}', values: "172800+60x60"}
+      - {series: 'muster_copy_lag_limit_seconds{cluster="lab", board="a"}', values: "172800x60"}
+      - {series: 'muster_warning{cluster="lab", board="a", warning="backup/snapshot"}', values: "1x60"}
+      - {series: 'muster_warning{cluster="lab", board="a", warning="backup/copy"}', values: "1x60"}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: MusterSnapshotOverdue, exp_alerts: []}
+      - {eval_time: 30m, alertname: MusterWarning, exp_alerts: []}
+      - eval_time: 30m
+        alertname: MusterSnapshotOverdue
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: lab}
+            exp_annotations:
+              summary: "lab: changes have waited 13h 0m 0s for a verified snapshot"
+              description: '"agent snapshot save" takes one, or says why it cannot.'
+      - eval_time: 30m
+        alertname: MusterCopyOverdue
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: lab}
+            exp_annotations:
+              summary: "lab: changes have waited 2d 0h 30m 0s for a copy off the boards"
+              description: 'Check the medium at backup.to, or the timer that runs "agent snapshot export".'
   - name: no quorum, as two boards say it
     interval: 1m
     input_series:

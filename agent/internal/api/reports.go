@@ -95,7 +95,7 @@ func (v *View) reports(answers []control.Report, silent []string, own control.Re
 	names := bootstrap.BoardNames(v.State)
 	slices.SortFunc(answers, func(a, b control.Report) int { return cmp.Compare(a.Name, b.Name) })
 	out := control.Reports{From: own.Name, Boards: append([]control.Report{own}, answers...),
-		Certificates: v.externalCertificates(), Older: v.olderBoards()}
+		Certificates: v.externalCertificates(), Older: v.olderBoards(), BackupAge: v.backupAge(nil)}
 	if v.Profile != nil {
 		out.Cluster = v.Profile.Cluster
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"time"
 
 	"muster/agent/control"
 	"muster/agent/internal/backup"
@@ -89,6 +90,33 @@ func (s *Server) Salvage(ctx context.Context, what control.Outside, packed io.Re
 	return backups.Salvage(ctx, what, packed, report)
 }
 
+// ReadSnapshot writes a stored snapshot as etcd's own file.
+func (s *Server) ReadSnapshot(_ context.Context, name string, to io.Writer) error {
+	backups, err := s.backups()
+	if err != nil {
+		return err
+	}
+	return backups.Read(name, to)
+}
+
+// NoteExport records an export for the whole fleet.
+func (s *Server) NoteExport(_ context.Context, e control.Export) error {
+	backups, err := s.backups()
+	if err != nil {
+		return err
+	}
+	return backups.NoteExport(e)
+}
+
+// Moment finds a revision in the cluster's history.
+func (s *Server) Moment(ctx context.Context, revision int64, ago time.Duration) (control.Moment, error) {
+	backups, err := s.backups()
+	if err != nil {
+		return control.Moment{}, err
+	}
+	return backups.Moment(ctx, revision, ago)
+}
+
 // Archive lists the data directories that this board has archived.
 func (s *Server) Archive(context.Context) ([]control.Aside, error) {
 	v, err := s.inFleet()
@@ -159,4 +187,20 @@ func (v *View) backup() *control.Backup {
 	}
 	slices.Sort(b.Boards)
 	return &b
+}
+
+// backupAge describes the fleet's newest backups, or returns nil without a cluster. revision is the cluster's, if it
+// was read just now.
+func (v *View) backupAge(revision *int64) *control.BackupAge {
+	if v.Backups == nil {
+		return nil
+	}
+	var kept, present int64
+	if b := v.backup(); b != nil {
+		kept = b.Revision
+	}
+	if revision != nil {
+		present = *revision
+	}
+	return v.Backups.Age(kept, present)
 }

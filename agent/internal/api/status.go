@@ -231,10 +231,12 @@ func (v *View) status(answer clusterAnswer) control.Status {
 		Backup: v.backup(), Margin: v.margin(answer.quorum), Next: v.next(), LostWrites: v.lostWrites()}
 	out.Cluster.Quorum = &answer.quorum
 	if !answer.quorum {
+		out.BackupAge = v.backupAge(nil)
 		return out
 	}
 	out.Cluster.ID, out.Cluster.Founded = &answer.list.ClusterID, true
 	leader := answer.newest(&out.Cluster)
+	out.BackupAge = v.backupAge(out.Cluster.Revision)
 	out.Members = make([]control.Member, len(answer.list.Members))
 	for i, m := range answer.list.Members {
 		out.Members[i] = v.member(m, answer.each[i], leader)

@@ -10,6 +10,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/snapshots"
+	"muster/bootstrap/etcd"
 )
 
 // serverMemory is the memory of an empty etcd, in bytes. A database of 500 MB of small keys adds a fifth of its size.
@@ -74,7 +75,7 @@ func (s *Service) compare(ctx context.Context, r snapshots.Restoring, size int64
 		return control.Restored{}, errors.New("no member of the cluster answers; if its data is gone, `agent recover " +
 			"--from` makes a new cluster from a snapshot")
 	}
-	if err := checkMemory(size); err != nil {
+	if err := checkMemory(size); err != nil && r.Order.Revision <= 0 { // the cluster's history needs no second etcd
 		return control.Restored{}, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
@@ -82,8 +83,14 @@ func (s *Service) compare(ctx context.Context, r snapshots.Restoring, size int64
 	defer s.reload()
 	r.Server = cfg.Server
 	done, err := s.store.Restore(ctx, s.source(cfg, 0), r)
+	if r.Order.Revision > 0 && errors.Is(err, etcd.ErrCompacted) {
+		// A compaction has overtaken the comparison.
+		if _, refusal := s.Moment(ctx, r.Order.Revision, 0); refusal != nil {
+			err = refusal
+		}
+	}
 	if !r.Order.Check {
-		s.log.Warn().Err(err).Str("from", r.Order.From).Str("saved", done.Saved).Int("returned", done.Returned).
+		s.log.Warn().Err(err).Str("from", r.Order.Source()).Str("saved", done.Saved).Int("returned", done.Returned).
 			Int("changed", done.Changed).Int("removed", done.Removed).Int("left", done.Left).
 			Msg("keys of the cluster were brought back by order")
 	}

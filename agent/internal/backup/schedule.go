@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"strings"
+	"sync"
 	"time"
 
 	"muster/agent/control"
@@ -23,11 +23,12 @@ const (
 	copyRate = 8 << 20
 )
 
-// errCopyFailed is returned together with a valid snapshot.
-var errCopyFailed = errors.New("the snapshot was taken, and its copy on another medium failed")
-
-// Run takes snapshots when they are due, until ctx ends.
+// Run takes snapshots when they are due, copies them to the medium and follows the fleet's backups, until ctx ends.
 func (s *Service) Run(ctx context.Context) {
+	var others sync.WaitGroup
+	defer others.Wait()
+	others.Go(func() { s.tendMedium(ctx) })
+	others.Go(func() { s.follow(ctx) })
 	if err := s.store.Tidy(ctx); err != nil {
 		s.log.Warn().Err(err).Msg("the files of an interrupted snapshot could not be removed; the next snapshot " +
 			"tries again")
@@ -47,9 +48,16 @@ func (s *Service) Run(ctx context.Context) {
 // Take takes a snapshot now and copies it to the backup medium, if there is one. rate is in bytes per second; 0 is
 // unlimited.
 func (s *Service) Take(ctx context.Context, rate int) (control.Snapshot, error) {
-	s.mu.Lock()
-	cfg := s.config
-	s.mu.Unlock()
+	cfg := s.currentConfig()
+	snap, err := s.take(ctx, cfg, rate)
+	if err == nil && cfg.To != "" {
+		snap.Copied, err = s.copyNow(ctx, cfg, snap)
+	}
+	return snap, err
+}
+
+// take takes a snapshot into this board's store.
+func (s *Service) take(ctx context.Context, cfg Config, rate int) (control.Snapshot, error) {
 	if len(cfg.Target.Endpoints) == 0 {
 		return control.Snapshot{}, errors.New("no member of the cluster answers")
 	}
@@ -57,8 +65,8 @@ func (s *Service) Take(ctx context.Context, rate int) (control.Snapshot, error) 
 	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
 	defer cancel()
 	snap, err := s.store.Take(ctx, s.source(cfg, rate))
-	if err == nil {
-		snap.Copied, err = s.copy(ctx, cfg, snap)
+	if snap.Verified() {
+		s.record.noteSnapshot(cfg, snap, s.clock.now())
 	}
 	s.reload()
 	if snap.Name != "" {
@@ -91,9 +99,9 @@ func (s *Service) takeIfDue(ctx context.Context) time.Duration {
 		taken = time.Time{}
 	}
 	s.mu.Unlock()
-	if cfg.Slot < 0 && cfg.To != "" && (s.copied() || s.store.Medium(cfg.To) == nil) {
-		// A board with the backup medium takes snapshots too. So does one that had it, to warn that it is gone.
-		cfg.Slot = cfg.Keepers
+	if cfg.To != "" && (s.copied() || s.medium.last().Mounted) {
+		// A board that has or had the backup medium takes snapshots too, and does not wait for the keepers' turns.
+		cfg.Slot = 0
 	}
 	if cfg.Slot < 0 {
 		s.setWarning("") // other boards take the snapshots now
@@ -108,7 +116,7 @@ func (s *Service) takeIfDue(ctx context.Context) time.Duration {
 	if last.Verified() && s.revision(ctx, cfg.Target) == last.Revision {
 		return min(cfg.Every, recheckInterval)
 	}
-	snap, err := s.Take(ctx, copyRate)
+	snap, err := s.take(ctx, cfg, copyRate)
 	s.noteResult(snap, err)
 	if err == nil && snapshots.ForLong(snap) {
 		if _, err := s.Rehearse(ctx, snap.Name); err != nil {
@@ -133,21 +141,6 @@ func dueIn(cfg Config, last control.Snapshot, started, taken, now time.Time) tim
 		now.Sub(started)
 }
 
-// copy copies a snapshot to the medium in backup.to. All boards share the profile, so a missing medium is an error only
-// on a board that has had it before.
-func (s *Service) copy(ctx context.Context, cfg Config, snap control.Snapshot) (path string, err error) {
-	if cfg.To == "" {
-		return "", nil
-	}
-	had := s.copied()
-	path, err = s.store.CopyTo(ctx, snap, cfg.To, cfg.Name)
-	switch {
-	case err == nil, errors.Is(err, fs.ErrNotExist) && !had:
-		return path, nil
-	}
-	return "", fmt.Errorf("%w: snapshot %s: %w", errCopyFailed, snap.Name, err)
-}
-
 // noteResult sets or clears the warning after a scheduled snapshot. A requested snapshot needs no warning, because its
 // caller gets the result.
 func (s *Service) noteResult(snap control.Snapshot, err error) {
@@ -155,8 +148,6 @@ func (s *Service) noteResult(snap control.Snapshot, err error) {
 	switch {
 	case errors.Is(err, context.Canceled):
 		return
-	case errors.Is(err, errCopyFailed):
-		warning = err.Error()
 	case err != nil:
 		warning = "taking a snapshot, or removing old ones, failed: " + err.Error()
 	case len(snap.Differ) > 0:

@@ -1,7 +1,8 @@
 // Package backup schedules a board's snapshots and restores data from them. [Service] takes snapshots periodically, on
 // request and before an etcd upgrade, and writes old keys back into the cluster. [RestoreFile] watches for a snapshot
-// beside the profile. Package snapshots stores, verifies and prunes the files; package bootstrap chooses the keepers,
-// the boards that take periodic snapshots.
+// beside the profile. The Service also copies snapshots to the backup medium (medium.go), and knows how old the fleet's
+// backups are (record.go) and which revision the cluster had when (timeline.go). Package snapshots stores, verifies and
+// prunes the files; package bootstrap chooses the keepers, the boards that take periodic snapshots.
 //
 // Each Run method needs a goroutine of its own. Service is safe for concurrent use. Only the agent's loop may call
 // Facts, Restored and Warnings of RestoreFile.
@@ -35,6 +36,10 @@ type Config struct {
 	Keepers int           // backup.keepers
 	To      string        // backup.to
 	Name    string        // this board's subdirectory of To
+	Board   string        // this board's ID
+	Fleet   Fleet
+	Monitor *monitor.Cluster // tells the cluster's revision
+	RunDir  string
 	Target  monitor.Target
 	Member  string      // the ID of this board's member, or ""
 	Server  etcd.Config // certificates and memory limits for a temporary server
@@ -50,10 +55,15 @@ type Service struct {
 	reader etcd.Apart
 	log    zerolog.Logger
 
-	started time.Time
+	started  time.Time
+	clock    clock
+	medium   medium
+	record   record
+	timeline timeline
 
 	mu              sync.Mutex
 	config          Config
+	joined          time.Time          // since when config names its cluster
 	taken           time.Time          // when this agent took its last snapshot
 	takenOf         string             // the cluster of that snapshot
 	upgradeAttempts int                // see BeforeUpgrade; set to maxUpgradeAttempts on success
@@ -64,7 +74,9 @@ type Service struct {
 // New opens the snapshot store of a state directory. reader reads stopped databases.
 func New(dir *statedir.Dir, reader etcd.Apart, log zerolog.Logger) *Service {
 	s := &Service{store: snapshots.NewStore(dir.Path("snapshots")), dir: dir, reader: reader, log: log,
-		started: time.Now()}
+		started: time.Now(), clock: newClock()}
+	s.medium.open(reader.Argv)
+	s.record.open(dir.Path(recordFile), log)
 	s.reload()
 	return s
 }
@@ -73,6 +85,9 @@ func New(dir *statedir.Dir, reader etcd.Apart, log zerolog.Logger) *Service {
 func (s *Service) Configure(cfg Config) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if cfg.Target.Cluster != s.config.Target.Cluster {
+		s.joined = time.Now()
+	}
 	s.config = cfg
 }
 

@@ -45,6 +45,7 @@ type Cluster struct {
 	target Target
 	dialed Target // the target of the open connections; zero if there are none
 	last   Reading
+	seen   Revision
 	abort  context.CancelFunc // cancels the poll in progress
 
 	Refresh wake.Signal // send to have the member list read at once
@@ -126,9 +127,11 @@ func (c *Cluster) Run(ctx context.Context) {
 			continue
 		}
 		r, skipped := c.poll(round, t, force)
-		abort()
 		c.publish(r)
-		force = r.ListAt.IsZero() && !skipped
+		if force = r.ListAt.IsZero() && !skipped; !force {
+			c.readRevision(round, t, r)
+		}
+		abort()
 		switch {
 		case force:
 			timer.Reset(pollRetry)

@@ -1,0 +1,71 @@
+package control
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// BackupAge says how fresh the fleet's backups are.
+type BackupAge struct {
+	Snapshot Freshness `json:"snapshot"` // of the newest verified snapshot on a living board
+	Copy     Freshness `json:"copy"`     // of the newest copy off the boards
+	Exported bool      `json:"exported"` // that copy is an export, and not one in backup.to
+	OneCard  bool      `json:"one_card"` // the fleet has one board, and no copy off it
+}
+
+// Freshness describes the newest backup of a kind. Times are in seconds.
+type Freshness struct {
+	Revision *int64  `json:"revision"`    // nil: there is none
+	Board    *string `json:"board"`       // that made it
+	Age      *int64  `json:"age_seconds"` // nil: there is none, or an older version of Muster made it
+	// Lag is for how long the cluster has had changes that the backup lacks: 0 if it lacks none, however old it is.
+	Lag   *int64 `json:"lag_seconds"`
+	Limit *int64 `json:"lag_limit_seconds"` // the lag from which the next one is overdue; nil: none is expected
+}
+
+// Overdue reports whether changes have waited too long for a backup.
+func (f Freshness) Overdue() bool { return f.Lag != nil && f.Limit != nil && *f.Lag > *f.Limit }
+
+// SnapshotWords describes the newest verified snapshot.
+func (b BackupAge) SnapshotWords() string {
+	if b.Snapshot.Revision == nil {
+		return "no verified snapshot yet"
+	}
+	return b.Snapshot.words("taken")
+}
+
+// CopyWords describes the newest copy off the boards.
+func (b BackupAge) CopyWords() string {
+	switch {
+	case b.OneCard:
+		return "no copy; this fleet has one board, so its backups lie on the card that they protect"
+	case b.Copy.Revision == nil:
+		return "no copy; all snapshots lie on the boards' own cards"
+	case b.Exported:
+		return b.Copy.words("exported on " + Known(b.Copy.Board))
+	}
+	return b.Copy.words("copied to backup.to by " + Known(b.Copy.Board))
+}
+
+func (f Freshness) words(made string) string {
+	text := fmt.Sprintf("revision %d", *f.Revision)
+	if f.Age != nil {
+		text += fmt.Sprintf(", %s %s ago", made, minutes(*f.Age))
+	}
+	switch {
+	case f.Lag == nil:
+		return text
+	case *f.Lag == 0:
+		return text + "; nothing has changed since"
+	}
+	return text + "; changes have waited " + minutes(*f.Lag)
+}
+
+// minutes formats seconds in whole minutes, so that a live view does not change every second.
+func minutes(seconds int64) string {
+	if seconds < 60 {
+		return "under a minute"
+	}
+	return strings.TrimSuffix(Span(time.Duration(seconds/60)*time.Minute), "0s")
+}

@@ -1,0 +1,78 @@
+package control
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+)
+
+// Export says that a snapshot has left the boards. The zero value says that no more exports are to be expected.
+type Export struct {
+	Cluster   string        `json:"cluster"`
+	Revision  int64         `json:"revision"`
+	WarnAfter time.Duration `json:"warn_after"` // the fleet warns if no further export follows within it; 0: never
+}
+
+// Exporter is an Agent that supports exports of snapshots.
+type Exporter interface {
+	ReadSnapshot(ctx context.Context, name string, to io.Writer) error
+	NoteExport(context.Context, Export) error
+}
+
+const (
+	exportPath = "/v1/export"
+	// failedTrailer carries the error that has cut a snapshot short.
+	failedTrailer = "Muster-Failed"
+)
+
+func handleExport(mux *http.ServeMux, e Exporter) {
+	mux.HandleFunc("GET "+snapshotsPath+"/{name}/file", func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Trailer", failedTrailer)
+		w.WriteHeader(http.StatusOK)
+		if err := e.ReadSnapshot(r.Context(), r.PathValue("name"), w); err != nil {
+			w.Header().Set(failedTrailer, err.Error())
+		}
+	})
+	mux.HandleFunc("POST "+exportPath, func(w http.ResponseWriter, r *http.Request) {
+		var done Export
+		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxOrder)).Decode(&done); err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
+		reply(w, struct{}{}, e.NoteExport(r.Context(), done))
+	})
+}
+
+// ReadSnapshot writes a snapshot of this board as etcd's own file.
+func (c *Client) ReadSnapshot(ctx context.Context, name string, to io.Writer) error {
+	resp, err := c.patient().do(ctx, http.MethodGet, snapshotsPath+"/"+url.PathEscape(name)+"/file", nil)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return fmt.Errorf("ask the agent for snapshot %s: %s", name, resp.Status)
+	}
+	if _, err := io.Copy(to, resp.Body); err != nil {
+		return fmt.Errorf("copy snapshot %s: %w", name, err)
+	}
+	if why := strings.TrimSpace(resp.Trailer.Get(failedTrailer)); why != "" {
+		return fmt.Errorf("ask the agent for a snapshot: %s", why)
+	}
+	return nil
+}
+
+// NoteExport tells the fleet of an export.
+func (c *Client) NoteExport(ctx context.Context, e Export) error {
+	body, err := json.Marshal(e)
+	if err == nil {
+		_, err = call[struct{}](ctx, c, http.MethodPost, exportPath, bytes.NewReader(body))
+	}
+	return err
+}

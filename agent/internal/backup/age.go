@@ -1,0 +1,220 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+)
+
+const (
+	// followInterval is how often the cluster's revision is taken from the monitor, which reads it less often.
+	followInterval = time.Second
+	// saveRetry is the wait after backups.json could not be written.
+	saveRetry = 10 * time.Minute
+	// settling is how long a board listens to the others before it warns of what none of them has.
+	settling = 10 * time.Second
+	// restarting is how long the snapshots of a board that is gone still count for warnings.
+	restarting = 10 * time.Minute
+)
+
+// Fleet holds the facts about the other boards that backups depend on.
+type Fleet struct {
+	Kept  int64 // revision of the newest verified snapshot that another board keeps; 0: none
+	Alone bool  // the fleet has one board
+	Mixed bool  // a living board runs another version, which may not tell of its medium
+}
+
+// FleetOf reads those facts from the badges. version is this board's.
+func FleetOf(s bootstrap.State, version string) Fleet {
+	f := Fleet{Alone: len(s.Peers) == 0 && s.Want.Boards == 1}
+	for _, p := range s.Peers {
+		if p.Alive || s.Now.Sub(p.Since) < restarting {
+			f.Kept = max(f.Kept, p.Snapshot)
+		}
+		f.Mixed = f.Mixed || p.Alive && p.Version != version
+	}
+	return f
+}
+
+// follow compares the marks with the cluster's revision and extends the timeline, until ctx ends.
+func (s *Service) follow(ctx context.Context) {
+	ticker := time.NewTicker(followInterval)
+	defer ticker.Stop()
+	defer s.timeline.save()
+	for failed := (time.Time{}); ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		}
+		cfg, now := s.currentConfig(), s.clock.now()
+		if cfg.Target.Cluster == "" {
+			continue
+		}
+		seen := cfg.Monitor.Revision()
+		if seen.Cluster == cfg.Target.Cluster {
+			// The uptime is read last, so that a sample is never dated too early.
+			ago := time.Since(seen.At)
+			s.timeline.add(cfg.RunDir, now.Boot, seen.Cluster, seen.Number, s.clock.now().Up-ago)
+		} else {
+			seen.Number = 0
+		}
+		s.record.update(cfg.Target.Cluster, now, false, func(m *Marks) {
+			s.markKept(m, cfg, now)
+			m.observe(seen.Number)
+		})
+		if time.Since(failed) < saveRetry {
+			continue
+		}
+		if err := s.record.save(now); err != nil {
+			failed = time.Now()
+			s.log.Warn().Err(err).Msg("the ages of the backups could not be stored; it will be retried")
+		}
+	}
+}
+
+// kept returns the revision of the fleet's newest verified snapshot.
+func (s *Service) kept(cfg Config) int64 { return max(cfg.Fleet.Kept, s.Newest(cfg.Target.Cluster)) }
+
+// markKept gives the fleet's newest snapshot a mark if it has none, as when an older version took it.
+func (s *Service) markKept(m *Marks, cfg Config, now instant) {
+	kept := s.kept(cfg)
+	k := m.snapshot(kept)
+	for _, snap := range s.List() {
+		if k.Board == "" && snap.Cluster == m.Cluster && snap.Revision == kept && snap.Verified() &&
+			snap.Taken.Year() >= firstYear && snap.Taken.Before(now.Wall) {
+			k.Board, k.Name, k.Age, k.Guessed = cfg.Board, cfg.Name, now.Wall.Sub(snap.Taken), true
+		}
+	}
+	m.addSnapshot(k, kept)
+}
+
+// Hear merges the marks of another board.
+func (s *Service) Hear(o Marks) { s.record.hear(o, s.kept(s.currentConfig()), s.clock.now()) }
+
+// Outgoing returns the marks for gossip if they need renewing, and whether the other boards are to get them at once.
+func (s *Service) Outgoing() (m Marks, renewed, news bool) { return s.record.offer(s.clock.now()) }
+
+// Read writes a stored snapshot as etcd's own file.
+func (s *Service) Read(name string, to io.Writer) error { return s.store.Read(name, to) }
+
+// NoteExport records an export that has succeeded on this board, or with the zero value that no more are expected.
+func (s *Service) NoteExport(e control.Export) error {
+	cfg := s.currentConfig()
+	if cfg.Target.Cluster == "" || e.Revision > 0 && e.Cluster != cfg.Target.Cluster {
+		return fmt.Errorf("this board is not in cluster %q", e.Cluster)
+	}
+	s.record.update(cfg.Target.Cluster, s.clock.now(), true, func(m *Marks) {
+		if e.Revision > 0 && e.Revision >= m.Export.Revision {
+			m.Export = cfg.made(m, e.Revision)
+		} else if m.Export.Board != "" {
+			m.Export.Serial++
+		}
+		m.Export.WarnAfter = max(e.WarnAfter, 0)
+	})
+	return nil
+}
+
+// Age describes the fleet's newest backups, or returns nil without a cluster. kept is the revision of the newest
+// snapshot, and present the cluster's, or 0 if it was not read just now.
+func (s *Service) Age(kept, present int64) *control.BackupAge {
+	cfg := s.currentConfig()
+	if cfg.Target.Cluster == "" {
+		return nil
+	}
+	if seen := cfg.Monitor.Revision(); seen.Cluster == cfg.Target.Cluster {
+		present = max(present, seen.Number)
+	}
+	return new(age(s.record.read(cfg.Target.Cluster, s.clock.now()), cfg, kept, present))
+}
+
+// lagLimit returns how long a change may wait for a snapshot, or 0 if none are scheduled. It allows for one that fails,
+// and for the keepers' delay after a start.
+func (c Config) lagLimit() time.Duration {
+	if c.Every == 0 {
+		return 0
+	}
+	return 2*c.Every + firstSnapshotDelay + 2*recheckInterval
+}
+
+func age(m Marks, cfg Config, kept, present int64) control.BackupAge {
+	newest, limit := m.Medium, m.Export.WarnAfter
+	if cfg.To != "" {
+		limit = max(limit, cfg.lagLimit())
+	}
+	exported := m.Export.Revision > m.Medium.Revision ||
+		m.Export.Revision > 0 && m.Export.Revision == m.Medium.Revision && m.Export.Age < m.Medium.Age
+	if exported {
+		newest = m.Export
+	}
+	return control.BackupAge{Snapshot: m.snapshot(kept).freshness(cfg.lagLimit(), present),
+		Copy: newest.freshness(limit, present), Exported: exported, OneCard: cfg.Fleet.Alone && newest.Revision == 0}
+}
+
+func (k Mark) freshness(limit time.Duration, present int64) (f control.Freshness) {
+	seconds := func(d time.Duration) *int64 { return new(int64(d / time.Second)) }
+	if k.Revision > 0 {
+		f.Revision = &k.Revision
+		if k.Board != "" {
+			f.Board, f.Age = &k.Name, seconds(k.Age)
+		}
+	}
+	switch {
+	case k.Behind || present > max(k.Revision, 1):
+		f.Lag = seconds(max(k.Lag, time.Second))
+	case present > 0:
+		f.Lag = seconds(0)
+	}
+	if limit > 0 {
+		f.Limit = seconds(limit)
+	}
+	return f
+}
+
+// FleetWarnings warns of backups that are overdue, and of trouble with the medium.
+func (s *Service) FleetWarnings() []bootstrap.Warning {
+	cfg := s.currentConfig()
+	if cfg.Target.Cluster == "" {
+		return nil
+	}
+	s.mu.Lock()
+	settled := cfg.Fleet.Alone || time.Since(s.joined) > settling
+	s.mu.Unlock()
+	m := s.record.read(cfg.Target.Cluster, s.clock.now())
+	var all []bootstrap.Warning
+	if settled {
+		all = overdue(m, cfg, s.kept(cfg))
+	}
+	if text := mediumWarning(s.medium.last(), m.Medium, cfg, s.copied(), settled); text != "" {
+		all = append(all, bootstrap.Warning{Name: "backup/medium", What: "snapshots do not reach backup.to",
+			Text: text})
+	}
+	return all
+}
+
+func overdue(m Marks, cfg Config, kept int64) (all []bootstrap.Warning) {
+	a := age(m, cfg, kept, 0)
+	limit := func(f control.Freshness) string { return control.Span(time.Duration(*f.Limit) * time.Second) }
+	if a.Snapshot.Overdue() {
+		all = append(all, bootstrap.Warning{Name: "backup/snapshot", What: "a snapshot is overdue",
+			Text: "changes have waited over " + limit(a.Snapshot) + " for a verified snapshot; " +
+				"`agent snapshot save` takes one, or says why it cannot"})
+	}
+	if a.Copy.Overdue() {
+		all = append(all, bootstrap.Warning{Name: "backup/copy", What: "a copy off the boards is overdue",
+			Text: "changes have waited over " + limit(a.Copy) + " for a copy off the boards; check the medium at " +
+				"backup.to, or the timer that runs `agent snapshot export`"})
+	}
+	// Also while the data is unchanged: the place that exports go to may expire them.
+	if e := m.Export; e.WarnAfter > 0 && e.Age > e.WarnAfter {
+		all = append(all, bootstrap.Warning{Name: "backup/export", What: "exports have stopped",
+			Text: fmt.Sprintf("no snapshot was exported for over %s; check the timer on %s, which made the last "+
+				"export, or run `agent snapshot export --stop` if no more are wanted", control.Span(e.WarnAfter),
+				e.Name)})
+	}
+	return all
+}

@@ -1,0 +1,169 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"muster/agent/control"
+	"muster/agent/snapshots"
+)
+
+const (
+	// mediumPatience is how long the medium may take for one step, such as spinning up or syncing a megabyte.
+	mediumPatience = 20 * time.Second
+	// mediumPoll is how often the mount table and the store are compared with those of the last visit.
+	mediumPoll = 2 * time.Second
+)
+
+// medium is this board's view of backup.to.
+type medium struct {
+	turn    chan struct{} // holds a value during a visit, and guards courier and mounts
+	courier snapshots.Courier
+	mounts  string // the mounts above backup.to at the last visit
+	visited atomic.Pointer[visit]
+}
+
+// visit is the result of the last look at the medium. The zero value says that there was none.
+type visit struct {
+	snapshots.Delivery
+	err      error
+	at       time.Time
+	snapshot string // that was to be copied
+}
+
+func (v visit) hangs() bool { return errors.Is(v.err, snapshots.ErrHangs) }
+
+// open prepares the courier. child is the command of the agent's other child processes, which begins with its program.
+func (m *medium) open(child []string) {
+	m.turn = make(chan struct{}, 1)
+	m.courier.Patience = mediumPatience
+	if len(child) > 0 {
+		m.courier.Argv = []string{child[0], "snapshot", "courier"}
+	}
+	m.visited.Store(&visit{})
+}
+
+func (m *medium) last() visit { return *m.visited.Load() }
+
+// tendMedium keeps the newest snapshot on the medium, until ctx ends. A medium that is mounted late gets its copy
+// without a new snapshot.
+func (s *Service) tendMedium(ctx context.Context) {
+	ticker := time.NewTicker(mediumPoll)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		}
+		if cfg := s.currentConfig(); cfg.To != "" && cfg.Target.Cluster != "" {
+			s.visit(ctx, cfg, s.lastTaken(cfg.Target.Cluster), false)
+		}
+	}
+}
+
+// lastTaken returns the newest snapshot that this board took of a cluster, or the zero value.
+func (s *Service) lastTaken(cluster string) control.Snapshot {
+	for _, snap := range s.List() {
+		if snap.Cluster == cluster && snap.Voters > 0 {
+			return snap
+		}
+	}
+	return control.Snapshot{}
+}
+
+// copyNow copies a requested snapshot to the medium. All boards share the profile, so a missing directory is an error
+// only on a board that has had the medium before.
+func (s *Service) copyNow(ctx context.Context, cfg Config, snap control.Snapshot) (path string, err error) {
+	v := s.visit(ctx, cfg, snap, true)
+	if v.err == nil || v.Missing && !s.copied() {
+		return v.Path, nil
+	}
+	return "", fmt.Errorf("the snapshot was taken, and its copy on another medium failed: snapshot %s: %w", snap.Name,
+		v.err)
+}
+
+// visit sends the courier to the medium if that is ordered or due, and returns the latest result.
+func (s *Service) visit(ctx context.Context, cfg Config, snap control.Snapshot, ordered bool) visit {
+	m := &s.medium
+	select {
+	case m.turn <- struct{}{}:
+		defer func() { <-m.turn }()
+	case <-ctx.Done():
+		return visit{err: ctx.Err()}
+	}
+	last, mounts := m.last(), mountsAbove(cfg.To)
+	switch {
+	case mounts != m.mounts:
+	case last.hangs():
+		// A second child would only get stuck beside the first.
+		if m.courier.Stuck() || !ordered && time.Since(last.at) < mediumPatience {
+			return last
+		}
+	case !ordered && time.Since(last.at) < recheckInterval && (snap.Name == last.snapshot || !last.Mounted):
+		return last
+	}
+	v := visit{snapshot: snap.Name}
+	v.Delivery, v.err = m.courier.Deliver(ctx, s.store, snap, cfg.To, cfg.Name)
+	if ctx.Err() != nil {
+		return v
+	}
+	if v.Path != "" && v.Path != snap.Copied {
+		// The copy is good without this note.
+		_ = s.store.NoteCopy(ctx, snap.Name, v.Path)
+		s.reload()
+	}
+	s.record.update(cfg.Target.Cluster, s.clock.now(), true, func(marks *Marks) {
+		switch known := marks.Medium; {
+		case v.Path != "" && snap.Verified() && (v.New || snap.Revision > known.Revision):
+			marks.Medium = known.merge(cfg.made(marks, snap.Revision))
+		case v.Mounted && known.Board == "":
+			marks.Medium = cfg.made(marks, 0)
+		}
+	})
+	v.at, m.mounts = time.Now(), mounts
+	m.visited.Store(&v)
+	return v
+}
+
+// mountsAbove returns the lines of the mount table whose mount points hold dir. Reading the table touches no medium.
+// A mount that is reached through a link is not found, and is noticed at the next regular visit.
+func mountsAbove(dir string) string {
+	table, _ := os.ReadFile("/proc/self/mountinfo") // without it, there are only the regular visits
+	var above strings.Builder
+	for line := range strings.Lines(string(table)) {
+		// See proc_pid_mountinfo(5).
+		if fields := strings.Fields(line); len(fields) > 4 &&
+			strings.HasPrefix(dir+"/", strings.ReplaceAll(fields[4], `\040`, " ")+"/") {
+			above.WriteString(line)
+		}
+	}
+	return above.String()
+}
+
+// mediumWarning describes why snapshots do not reach the medium, or returns "". fleet is the fleet's mark of the
+// medium, and copied says that this board has made copies. A board without a medium is well as long as another has one.
+func mediumWarning(v visit, fleet Mark, cfg Config, copied, settled bool) string {
+	const remedy = "mount a stick or a share there that the agent's user can write to, or remove backup.to " +
+		"from the profile"
+	switch {
+	case cfg.To == "" || v.err == nil:
+	case v.hangs():
+		return fmt.Sprintf("the backup medium at %s does not answer, so snapshots stay on this board; check the "+
+			"stick or the server, and mount it again", cfg.To)
+	case v.Mounted:
+		return fmt.Sprintf("copying a snapshot to %s failed: %v; make room there, or let the agent's user write there",
+			cfg.To, strings.ReplaceAll(v.err.Error(), "\n", ", "))
+	case copied || fleet.Board == cfg.Board:
+		return fmt.Sprintf("nothing is mounted at %s any more (backup.to); %s", cfg.To, remedy)
+	case settled && fleet.Board == "" && !cfg.Fleet.Mixed:
+		return fmt.Sprintf("nothing is mounted at %s (backup.to) on any board, so no snapshot leaves the cards; %s",
+			cfg.To, remedy)
+	}
+	return ""
+}

@@ -1,0 +1,124 @@
+package backup
+
+import (
+	"errors"
+	"io/fs"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"muster/agent/control"
+	"muster/agent/wholefile"
+)
+
+const (
+	recordFile = "backups.json"
+	// offerInterval is how often the ages that gossip offers are renewed.
+	offerInterval = 10 * time.Second
+)
+
+// dated are marks as of an instant. It is the content of backups.json.
+type dated struct {
+	At    instant `json:"at"`
+	Marks Marks   `json:"marks"`
+}
+
+// at returns the marks as of a later instant.
+func (d dated) at(now instant) Marks { return d.Marks.after(now.since(d.At), now.Boot != d.At.Boot) }
+
+// record is this board's copy of the fleet's marks. It is safe for concurrent use.
+type record struct {
+	path string
+
+	mu      sync.Mutex
+	known   dated
+	stored  dated
+	news    bool // this board has made a backup since the last offer
+	offered instant
+	told    []Mark // the essence of the last offer
+}
+
+// open loads the file. An unreadable one is only logged, because other boards have copies.
+func (r *record) open(path string, log zerolog.Logger) {
+	r.path = path
+	if err := wholefile.ReadSealed(path, &r.stored); err != nil {
+		r.stored = dated{}
+		if !errors.Is(err, fs.ErrNotExist) {
+			log.Warn().Err(err).Msg("backups.json cannot be read; it will be relearned from the other boards")
+		}
+	}
+	r.known = r.stored
+}
+
+// read returns the marks of a cluster.
+func (r *record) read(cluster string, now instant) Marks {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.known.at(now).of(cluster)
+}
+
+// update changes the marks of a cluster. news says that the other boards are to hear of it at once.
+func (r *record) update(cluster string, now instant, news bool, change func(*Marks)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	before := r.known.at(now)
+	m := before.after(0, false).of(cluster)
+	change(&m)
+	if m.Cluster == before.Cluster && m.Medium == before.Medium && m.Export == before.Export &&
+		slices.Equal(m.Snapshots, before.Snapshots) {
+		return // the older instant stays, so that a clock that is set late still counts the time without power
+	}
+	r.known, r.news = dated{now, m}, r.news || news
+}
+
+// made returns the mark of a backup that this board has just made.
+func (c Config) made(m *Marks, revision int64) Mark {
+	k := m.mark(revision)
+	k.Board, k.Name = c.Board, c.Name
+	return k
+}
+
+func (r *record) noteSnapshot(cfg Config, snap control.Snapshot, now instant) {
+	r.update(snap.Cluster, now, true, func(m *Marks) { m.addSnapshot(cfg.made(m, snap.Revision), cfg.Fleet.Kept) })
+}
+
+// hear merges the marks of another board, unless they are of another cluster.
+func (r *record) hear(o Marks, kept int64, now instant) {
+	r.mu.Lock()
+	own := r.known.Marks.Cluster
+	r.mu.Unlock()
+	if o.Cluster != "" && (own == "" || own == o.Cluster) {
+		r.update(o.Cluster, now, false, func(m *Marks) { m.merge(o, kept) })
+	}
+}
+
+// offer returns the marks for gossip if they need renewing, and whether they have news of this board.
+func (r *record) offer(now instant) (m Marks, renewed, news bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	m = r.known.at(now)
+	essence := m.essence()
+	if m.Cluster == "" || !r.news && slices.Equal(essence, r.told) && now.since(r.offered) < offerInterval {
+		return Marks{}, false, false
+	}
+	news, r.news, r.offered, r.told = r.news, false, now, essence
+	return m, true, news
+}
+
+// save writes the file if its essence has changed, or if the clock that dates it has turned out to be wrong. Only one
+// goroutine may call it.
+func (r *record) save(now instant) error {
+	r.mu.Lock()
+	next := dated{now, r.known.at(now)}
+	r.mu.Unlock()
+	if slices.Equal(next.Marks.essence(), r.stored.Marks.essence()) && !now.stepped(r.stored.At) {
+		return nil
+	}
+	if err := wholefile.WriteSealed(wholefile.Private(), r.path, next); err != nil {
+		return err
+	}
+	r.stored = next
+	return nil
+}

@@ -1,0 +1,138 @@
+package snapshots
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os/exec"
+	"time"
+
+	"muster/agent/control"
+)
+
+// ErrHangs says that the medium for copies has stopped answering.
+var ErrHangs = errors.New("does not answer")
+
+// Courier works on another medium through a child process, which runs [ServeCourier]. A system call on a dead share or
+// stick may never return, and no signal ends it. A process with such a thread cannot exit, and keeps its ports and
+// locks, so the agent itself never touches the medium. A Courier is not safe for concurrent use.
+type Courier struct {
+	Argv     []string
+	Patience time.Duration // how long the child may go without progress
+
+	ended chan struct{} // closed when the last child has exited
+}
+
+// Delivery is the result of a visit to the medium.
+type Delivery struct {
+	Mounted bool   `json:"mounted"`
+	Missing bool   `json:"missing"` // the directory does not exist
+	Path    string `json:"path"`    // of the snapshot's copy; "" none
+	New     bool   `json:"new"`     // that copy was not there before
+}
+
+type errand struct {
+	Store    string           `json:"store"`
+	Dir      string           `json:"dir"`
+	Board    string           `json:"board"`
+	Snapshot control.Snapshot `json:"snapshot"`
+}
+
+// courierLine is one line of the child's output. Every line counts as progress.
+type courierLine struct {
+	Delivery
+	Done   bool   `json:"done"`
+	Failed string `json:"failed"`
+}
+
+// Stuck reports whether the last child has not exited although it was killed.
+func (c *Courier) Stuck() bool {
+	select {
+	case <-c.ended:
+		return false
+	default:
+		return c.ended != nil
+	}
+}
+
+// Deliver checks that dir lies on another medium, and makes sure that the board's directory there has a snapshot of the
+// store. With the zero snapshot it only checks. The error wraps ErrHangs if the child makes no progress.
+func (c *Courier) Deliver(ctx context.Context, from *Store, known control.Snapshot,
+	dir, board string) (Delivery, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	order, err := json.Marshal(errand{from.dir, dir, board, known})
+	if err != nil {
+		return Delivery{}, err
+	}
+	cmd := exec.CommandContext(ctx, c.Argv[0], c.Argv[1:]...)
+	cmd.Stdin = bytes.NewReader(order)
+	out, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		return Delivery{}, fmt.Errorf("start the process that copies snapshots: %w", err)
+	}
+	lines, ended := make(chan courierLine), make(chan struct{})
+	var exit error
+	c.ended = ended
+	go func() {
+		defer close(ended)
+		for said := json.NewDecoder(out); ; {
+			var line courierLine
+			if said.Decode(&line) != nil {
+				exit = cmd.Wait()
+				return
+			}
+			select {
+			case lines <- line:
+			case <-ctx.Done():
+			}
+		}
+	}()
+	for last := (courierLine{}); ; {
+		select {
+		case last = <-lines:
+		case <-ctx.Done():
+			return last.Delivery, ctx.Err()
+		case <-time.After(c.Patience):
+			return last.Delivery, fmt.Errorf("%s %w", dir, ErrHangs)
+		case <-ended:
+			switch {
+			case !last.Done:
+				return last.Delivery, fmt.Errorf("the process that copies snapshots ended early: %v", exit)
+			case last.Failed != "":
+				return last.Delivery, errors.New(last.Failed)
+			}
+			return last.Delivery, nil
+		}
+	}
+}
+
+// ServeCourier is the child process of a [Courier].
+func ServeCourier(ctx context.Context, in io.Reader, out io.Writer) error {
+	var e errand
+	if err := json.NewDecoder(in).Decode(&e); err != nil {
+		return fmt.Errorf("read the agent's order: %w", err)
+	}
+	var line courierLine
+	lines, store := json.NewEncoder(out), NewStore(e.Store)
+	tell := func() error { return lines.Encode(line) }
+	err := store.Medium(e.Dir)
+	line.Mounted, line.Missing = err == nil, errors.Is(err, fs.ErrNotExist)
+	if err == nil {
+		err = tell()
+	}
+	if err == nil && e.Snapshot.Name != "" {
+		line.Path, line.New, err = store.copyOut(ctx, e.Snapshot, e.Dir, e.Board, tell)
+	}
+	if line.Done = true; err != nil {
+		line.Failed = err.Error()
+	}
+	return tell()
+}

@@ -1,0 +1,184 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/control"
+	"muster/agent/snapshots"
+	"muster/internal/quote"
+)
+
+// commandGrace is how long the command of an export has to end after SIGTERM.
+const commandGrace = 5 * time.Second
+
+func (a *app) snapshotExportVerb() *cobra.Command {
+	timeout, warnAfter, stop := time.Hour, 48*time.Hour, false
+	cmd := &cobra.Command{
+		Use:   "export -- COMMAND [ARGUMENT]...",
+		Short: "Pipe a verified snapshot into a command that takes it off the boards",
+		Long: `Takes a snapshot, verifies it, and pipes it into COMMAND, which runs as you and without a shell. If the
+cluster gives no verified snapshot now, the newest verified one that this board keeps is exported instead.
+The snapshot is etcd's own file, neither compressed nor encrypted. It is checked first, in $TMPDIR or
+/var/tmp; that needs room for twice the database.
+
+The export counts only if COMMAND reads all of it and exits with 0. Every board then shows it as the
+fleet's newest copy off the boards, and warns if no further export follows within --warn-after.
+
+COMMAND finds the cluster's ID and the revision in $MUSTER_SNAPSHOT_CLUSTER and $MUSTER_SNAPSHOT_REVISION.`,
+		Example: `  agent snapshot export -- ssh nas 'cat > lab.db'
+  agent snapshot export --warn-after 0 -- dd of=/mnt/usb/lab.db conv=fsync    once, with no warning later
+  agent snapshot export --stop                                                expect no more exports`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			const form = "write: agent snapshot export -- COMMAND [ARGUMENT]..."
+			switch {
+			case stop && len(args) > 0:
+				return usage("leave out one of them", "--stop takes no COMMAND")
+			case stop:
+				if err := a.client().NoteExport(cmd.Context(), control.Export{}); err != nil {
+					return err
+				}
+				_, err := fmt.Fprintln(a.stdout, "the fleet expects no more exports")
+				return err
+			case len(args) == 0:
+				return usage(form, "an export needs a COMMAND")
+			case cmd.ArgsLenAtDash() != 0:
+				return usage(form, "COMMAND must follow --")
+			case warnAfter < 0 || timeout <= 0:
+				return usage("give a time as in 2h",
+					"--warn-after must not be negative, and --timeout must be above zero")
+			}
+			if _, err := exec.LookPath(args[0]); err != nil {
+				return usage("COMMAND runs without a shell; for a pipeline, use: bash -o pipefail -c '…'", "%v", err)
+			}
+			ctx, end := untilSignal(cmd.Context())
+			defer end()
+			ctx, cancel := context.WithTimeout(ctx, timeout)
+			defer cancel()
+			err := a.export(ctx, args, warnAfter)
+			if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+				return &failure{code: exitTimeout, err: fmt.Errorf("not done after %v", timeout),
+					hint: "the export does not count; a large database or a slow link needs a longer --timeout"}
+			}
+			return err
+		},
+	}
+	f := cmd.Flags()
+	f.DurationVar(&timeout, "timeout", timeout, "how long it may take")
+	f.DurationVar(&warnAfter, "warn-after", warnAfter, "warn if no further export follows within this time; 0: never")
+	f.BoolVar(&stop, "stop", false, "export nothing, and end the warning that exports have stopped")
+	return cmd
+}
+
+func (a *app) export(ctx context.Context, argv []string, warnAfter time.Duration) error {
+	s, f, err := a.spool(ctx, a.newestVerified)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
+	cmd.Stdout, cmd.Stderr = a.stdout, a.stderr
+	cmd.Env = append(cmd.Environ(), "MUSTER_SNAPSHOT_CLUSTER="+s.Cluster,
+		fmt.Sprintf("MUSTER_SNAPSHOT_REVISION=%d", s.Revision))
+	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, commandGrace
+	if err := feed(cmd, f); err != nil {
+		return &failure{code: exitFailed, err: fmt.Errorf("%s: %w", quote.Text(argv[0]), err),
+			hint: "the export does not count; remove what the command may have left, and run it again"}
+	}
+	done := control.Export{Cluster: s.Cluster, Revision: s.Revision, WarnAfter: warnAfter}
+	if err := a.client().NoteExport(ctx, done); err != nil {
+		return fmt.Errorf("the snapshot was exported, but the agent has not noted that: %w", err)
+	}
+	s = printable(s)
+	_, err = fmt.Fprintf(a.stderr, "exported: revision %d of cluster %s, %s\n", s.Revision, s.Cluster, proofWords(s))
+	return err
+}
+
+// feed runs a command with a file piped into it, and fails unless it reads all of that and exits with 0. A small
+// snapshot fits into the pipe, so a completed write proves nothing: feed keeps the reading end, and looks what is left.
+func feed(cmd *exec.Cmd, file io.Reader) error {
+	r, w, err := os.Pipe()
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	defer w.Close()
+	cmd.Stdin = r
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	written := make(chan error, 1)
+	go func() {
+		_, err := io.Copy(w, file)
+		written <- errors.Join(err, w.Close())
+	}()
+	if err := cmd.Wait(); err != nil {
+		return err
+	}
+	if n, _ := r.Read(make([]byte, 1)); n > 0 {
+		return errors.New("exited before it had read the whole snapshot")
+	}
+	return <-written
+}
+
+// newestVerified writes a new verified snapshot to a file, or else the newest one that this board keeps: a cluster in
+// trouble needs its backup most.
+func (a *app) newestVerified(ctx context.Context, path string) (control.Snapshot, error) {
+	s, why := a.takeFile(ctx, path)
+	if why == nil && s.Verified() {
+		return s, nil
+	}
+	if why == nil {
+		why = errors.Join(errors.New("the new snapshot is "+proofWords(printable(s))), os.Remove(path))
+	}
+	status, serr := a.client().Status(ctx)
+	list, lerr := a.client().Snapshots(ctx)
+	if serr != nil || lerr != nil {
+		return s, why
+	}
+	// One of an earlier cluster would pass for the newest at the destination.
+	i := slices.IndexFunc(list.Here, func(k control.Snapshot) bool {
+		return k.Verified() && k.Cluster == control.Known(status.Cluster.ID)
+	})
+	if i < 0 {
+		return s, &failure{code: exitFailed, err: fmt.Errorf("%v; and this board keeps no verified snapshot", why),
+			hint: `"agent snapshot list" names the boards that keep one; run the export there`}
+	}
+	s = list.Here[i]
+	fmt.Fprintf(a.stderr, "%s; exporting this board's snapshot %s instead\n", quote.Text(why.Error()),
+		quote.Text(s.Name))
+	return s, a.fetchStored(ctx, s, path)
+}
+
+// fetchStored writes a snapshot of this board to a new file, and checks that it is still what was verified.
+func (a *app) fetchStored(ctx context.Context, s control.Snapshot, path string) error {
+	if err := snapshots.Room(filepath.Dir(path), s.Size); err != nil {
+		return err
+	}
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(a.client().ReadSnapshot(ctx, s.Name, f), f.Close()); err != nil {
+		return err
+	}
+	reader, err := a.databaseReader()
+	if err != nil {
+		return err
+	}
+	read, err := reader.ReadSnapshot(ctx, path)
+	if err == nil && read.SHA256 != s.SHA256 {
+		err = fmt.Errorf("%w: %s", snapshots.ErrChanged, s.Name)
+	}
+	return err
+}

@@ -1,0 +1,50 @@
+package main
+
+import (
+	"bytes"
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+// TestFeed: a snapshot may be smaller than the pipe's buffer, or larger.
+func TestFeed(t *testing.T) {
+	for _, size := range []int{4 << 10, 1 << 20} {
+		for command, want := range map[string]string{
+			"cat >/dev/null":         "",
+			"true":                   "before it had read",
+			"head -c 100 >/dev/null": "before it had read",
+			"exec <&-; true":         "before it had read",
+			"cat >/dev/null; exit 3": "exit status 3",
+			"kill -9 $$":             "killed",
+		} {
+			err := feed(exec.Command("sh", "-c", command), bytes.NewReader(make([]byte, size)))
+			if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
+				t.Errorf("%d bytes into %q: %v, want %q", size, command, err, want)
+			}
+		}
+	}
+}
+
+// TestBackupVerbsCheckTheirArgumentsFirst runs without an agent, so any later step would exit with another code.
+func TestBackupVerbsCheckTheirArgumentsFirst(t *testing.T) {
+	for args, want := range map[string]string{
+		"snapshot export":                         "needs a COMMAND",
+		"snapshot export cat":                     "must follow --",
+		"snapshot export -- no-such-program":      "without a shell",
+		"snapshot export --stop -- cat":           "takes no COMMAND",
+		"snapshot export --warn-after -1s -- cat": "must not be negative",
+		"restore --yes":                           "needs a SNAPSHOT",
+		"restore --yes --revision 5 0001-7":       "only one of",
+		"restore --yes --revision 5 --ago 1m":     "only one of",
+		"restore --yes --revision 0":              "begin at 1",
+		"restore --yes --ago -5m":                 "above zero",
+		"restore --yes --ago 10":                  "missing unit",
+		"restore --yes --revision 5 --after 3":    "--after",
+	} {
+		if code, _, errs := newTestApp(t).do(t, strings.Fields(args)...); code != exitUsage || !strings.Contains(errs,
+			want) {
+			t.Errorf("%s: exit %d, %s; want %q", args, code, errs, want)
+		}
+	}
+}

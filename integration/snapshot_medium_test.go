@@ -1,0 +1,82 @@
+package integration
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+)
+
+// awaitOutput runs a verb until it prints all the given texts, whatever its exit code and its line breaks.
+func awaitOutput(f *fleet.Fleet, b *boards.Board, verb string, want ...string) {
+	f.T.Helper()
+	f.Eventually(b.Hostname+": agent "+verb, func(ctx context.Context) error {
+		out, errs, _ := b.Exec(ctx, "agent", strings.Fields(verb)...)
+		for _, text := range want {
+			if !strings.Contains(strings.Join(strings.Fields(out), " "), text) {
+				return fmt.Errorf("no %q in:\n%s%s", text, out, errs)
+			}
+		}
+		return nil
+	})
+}
+
+// TestSnapshots_NoMedium: doctor reports a backup.to at which nothing is mounted. A stick that comes later gets the
+// newest snapshot although nothing was written since.
+func TestSnapshots_NoMedium(t *testing.T) {
+	f := fleet.New(t, 1)
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, BackupTo: "/mnt/stick"})
+	b := f.Board(1)
+	f.Must(b, "mount", "-t", "tmpfs", "tmpfs", "/mnt") // hides the host's
+	f.Eventually("a key is written", f.Accepts(b, "key", "value"))
+	f.Must(b, "agent", "snapshot", "save")
+	awaitOutput(f, b, "doctor", "nothing is mounted at /mnt/stick", "on the card that they protect")
+	awaitOutput(f, b, "status", "the newest of revision 2", "on the card that they protect")
+
+	f.Must(b, "mkdir", "/mnt/stick")
+	f.Must(b, "mount", "-t", "tmpfs", "tmpfs", "/mnt/stick")
+	awaitOutput(f, b, "status", "revision 2, copied to backup.to by "+b.Hostname)
+	f.Must(b, "test", "-s", "/mnt/stick/"+b.Hostname+"/0001-2.db.gz")
+	f.Eventually("the warning ends", func(ctx context.Context) error {
+		if out, _, _ := b.Exec(ctx, "agent", "doctor"); strings.Contains(out, "/mnt/stick") ||
+			strings.Contains(out, "protect") {
+			return fmt.Errorf("doctor still says:\n%s", out)
+		}
+		return nil
+	})
+}
+
+// TestSnapshots_MediumHangs: writes to a frozen file system block in the kernel, and no signal ends them.
+func TestSnapshots_MediumHangs(t *testing.T) {
+	fleet.Long(t)
+	boards.Require(t, map[string]string{"mkfs.ext4": "e2fsprogs", "fsfreeze": "util-linux"})
+	f := fleet.New(t, 1)
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, BackupTo: "/mnt", BackupEvery: 10 * time.Second})
+	b := f.Board(1)
+	f.Must(b, "mkfs.ext4", "-q", "/run/stick", "128M")
+	f.Must(b, "mount", "-o", "loop", "/run/stick", "/mnt")
+	f.Must(b, "fsfreeze", "--freeze", "/mnt")
+	thaw := sync.OnceFunc(func() { b.Exec(context.Background(), "fsfreeze", "--unfreeze", "/mnt") })
+	defer thaw()
+
+	for revision := 2; revision <= 3; revision++ {
+		f.Eventually("a key is written", f.Accepts(b, "key", "value"))
+		awaitOutput(f, b, "status", fmt.Sprintf("the newest of revision %d", revision))
+	}
+	awaitOutput(f, b, "doctor", "/mnt does not answer")
+	if _, why, code := b.Exec(t.Context(), "agent", "snapshot", "save"); code != 1 ||
+		!strings.Contains(why, "the snapshot was taken") || !strings.Contains(why, "does not answer") {
+		t.Errorf("a snapshot by order: exit code %d, %s", code, why)
+	}
+	f.StopAgent(b)
+	f.Start(b)
+	f.Await("the agent is back", f.Boards(), outside.Settled(1, 0))
+	thaw()
+	awaitOutput(f, b, "status", "revision 3, copied to backup.to")
+}
