@@ -99,7 +99,9 @@ apisix:
 {{end}}    http_sd_configs:
       - url: {{quote .Targets}}
 {{if .PageTLS}}        tls_config: *fleet
-{{end}}`},
+{{end}}    relabel_configs: # etcd's own alerts select job=~".*etcd.*"
+      - {source_labels: [service], regex: etcd, target_label: job, replacement: muster-etcd}
+`},
 }
 
 func envFormatNames() (names []string) {
