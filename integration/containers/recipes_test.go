@@ -31,6 +31,7 @@ var recipes = map[string]works{
 	"kubernetes.md": keepsObjects,
 	"coredns.md":    answersWithNewNames,
 	"prometheus.md": seesAllBoards,
+	s3Recipe:        exportsToS3,
 	"go.md":         hasOneWorker("go-worker"),
 	"python.md":     hasOneWorker("python-worker"),
 	"k3s.md":        namesTheDatastore,
@@ -65,7 +66,8 @@ func recipeOrders(t *testing.T, name string) []order {
 		t.Fatal(err)
 	}
 	title, _, _ := strings.Cut(strings.TrimPrefix(string(text), "# "), "\n")
-	return orders(string(text), title)
+	setup, _, _ := strings.Cut(string(text), "\n## "+afterLoss)
+	return orders(strings.ReplaceAll(setup, exampleEndpoint, "http://"+s3Address), title)
 }
 
 // TestRecipes types the recipes on three boards, with the programs that they are about, and takes the boards through
@@ -86,13 +88,12 @@ func TestRecipes(t *testing.T) {
 	f.PowerOn()
 	profile := regexp.MustCompile(`(?m)^#page:\n(?: *#.*\n)* *#listen:.*$`).ReplaceAll(
 		newProfile(t, all[0], "--cluster", "lab", "--boards", "3"), []byte("page:\n  listen: 0.0.0.0:7980"))
-	each(t, all, func(b *Board) error {
-		b.WriteFile("/root/lab.yaml", profile, 0o600)
-		_, err := try(t.Context(), b, "agent", "join", "--profile", "/root/lab.yaml")
-		return err
-	})
-	awaitPlaces(t, "founded", 3, all...)
+	joinAll(t, all, profile)
 	putPrograms(t, all)
+	var ageKey string
+	if recipes[s3Recipe] != nil {
+		ageKey = prepareS3(t, f)
+	}
 	for _, name := range slices.Sorted(maps.Keys(recipes)) {
 		for _, o := range recipeOrders(t, name) {
 			if o.everywhere {
@@ -123,6 +124,21 @@ func TestRecipes(t *testing.T) {
 
 	upgradeAll(t, f)
 	mustWork(t, f, "Muster is upgraded", all...)
+
+	if recipes[s3Recipe] != nil {
+		mustRecoverFromS3(t, f, profile, ageKey)
+	}
+}
+
+// joinAll founds a fleet of three voters.
+func joinAll(t *testing.T, all []*Board, profile []byte) {
+	t.Helper()
+	each(t, all, func(b *Board) error {
+		b.WriteFile("/root/lab.yaml", profile, 0o600)
+		_, err := try(t.Context(), b, "agent", "join", "--profile", "/root/lab.yaml")
+		return err
+	})
+	awaitPlaces(t, "founded", 3, all...)
 }
 
 // showPrograms prints what the programs of the recipes have to say if the test failed.
@@ -134,7 +150,8 @@ func showPrograms(t *testing.T, all []*Board) {
 	defer cancel()
 	for _, b := range all {
 		text, errs, _ := b.Exec(ctx, "journalctl", "--no-pager", "--lines=40", "--unit=patroni", "--unit=coredns",
-			"--unit=kube-apiserver", "--unit=prometheus", "--unit=*-worker")
+			"--unit=kube-apiserver", "--unit=prometheus", "--unit=*-worker",
+			"--unit=muster-export")
 		t.Logf("board %d, its programs:\n%s%s", b.Index, text, errs)
 	}
 }
