@@ -102,6 +102,7 @@ func (g *Gossip) BehindNAT() []Translation {
 
 // checkNAT asks silent nodes where this board's packets come from, until ctx ends.
 func (g *Gossip) checkNAT(ctx context.Context) {
+	var told *unproven
 	for {
 		var n unproven
 		select {
@@ -109,11 +110,16 @@ func (g *Gossip) checkNAT(ctx context.Context) {
 			return
 		case n = <-g.nat.silent:
 		}
+		if told != nil && told.waits() {
+			n = *told // by turns, each board of a large fleet would begin and end its warning again and again
+		}
+		told = nil
 		source, err := g.beacons.ask(ctx, n.at)
 		if err == nil && source.IsValid() && source != g.config.Address && n.waits() {
 			own := Translation{g.config.Badge.Board, g.config.Badge.Name, g.config.Address, source}
 			g.nat.note(finding{own, n.name, time.Now()})
 			g.signal()
+			told = &n
 			// The next check tells it again.
 			_ = g.liveness.post(n.at, n.name, true, frameOf(frameNAT, own.Board, g.config.self(),
 				[]byte(source.String()+" "+own.Name)))
