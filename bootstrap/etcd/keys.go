@@ -85,12 +85,12 @@ func (c *Client) keys(ctx context.Context, prefix string, revision int64, live b
 
 // page uses gRPC directly, because etcd's client has no limit on the size of one answer.
 func (c *Client) page(ctx context.Context, which *pb.RangeRequest) (*pb.RangeResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
-	defer cancel()
-	limit := pageLimit
+	limit, timeout := pageLimit, c.timeout
 	if which.Limit == 1 {
-		limit = math.MaxInt32 // one key is read whatever its size
+		limit, timeout = math.MaxInt32, timeout+time.Minute // one key is read whatever its size
 	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
 	r, err := clientv3.RetryKVClient(c.c).Range(ctx, which, grpc.WaitForReady(true), grpc.MaxCallRecvMsgSize(limit))
 	return r, clientv3.ContextError(ctx, err)
 }
@@ -104,10 +104,18 @@ type Write struct {
 	Seen   int64 // the revision of its last change when it was read; 0: there was no such key
 }
 
+// slowestWrite is how many bytes a second a poor link or card takes. etcd.max_request_size allows values that need
+// longer than a usual request.
+const slowestWrite = 128 << 10
+
 // Commit makes all changes in one transaction. done is false, and nothing is changed, if one of the keys is not as it
-// was seen. etcd takes 128 changes at once, and 1.5 MB (v3.7.3 server/embed/config.go).
+// was seen. By default etcd takes 128 changes at once, and 1.5 MB (v3.7.3 server/embed/config.go).
 func (c *Client) Commit(ctx context.Context, writes []Write) (done bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	size := 0
+	for _, w := range writes {
+		size += len(w.Key) + len(w.Value)
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.timeout+time.Duration(size/slowestWrite)*time.Second)
 	defer cancel()
 	asSeen, changes := make([]clientv3.Cmp, len(writes)), make([]clientv3.Op, len(writes))
 	for i, w := range writes {
