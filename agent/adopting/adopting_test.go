@@ -194,7 +194,7 @@ func TestRefusal(t *testing.T) {
 
 // TestNotes: what changes for the cluster's clients is told, and nothing else.
 func TestNotes(t *testing.T) {
-	p := &profiles.Profile{Etcd: profiles.Etcd{ClientPort: 2379, Quota: 2 << 30}}
+	p := &profiles.Profile{Etcd: profiles.Etcd{ClientPort: 2379, Quota: 2 << 30, History: 2 * time.Hour}}
 	for name, c := range map[string]struct {
 		change func(*Facts)
 		want   string
@@ -202,6 +202,7 @@ func TestNotes(t *testing.T) {
 		"nothing":            {func(*Facts) {}, ""},
 		"never compacted":    {func(f *Facts) { f.Server.Settings.History = 0 }, "compacts history"},
 		"a longer history":   {func(f *Facts) { f.Server.Settings.History = 24 * time.Hour }, "compacts history"},
+		"as long a history":  {func(f *Facts) { f.Server.Settings.History = 2 * time.Hour }, ""},
 		"a larger quota":     {func(f *Facts) { f.Server.Settings.Quota = 4 << 30 }, "falls from 4096MiB to 2048MiB"},
 		"another port":       {func(f *Facts) { f.Members[0].ClientURLs[0] = "http://a:4001" }, "port 2379 instead"},
 		"a service needs it": {func(f *Facts) { f.RequiredBy = []string{"k3s.service"} }, "required by k3s.service"},

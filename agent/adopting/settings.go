@@ -70,9 +70,9 @@ func limitRefusal(f Facts, p *profiles.Profile) (why, hint string) {
 // Notes are the changes that the owner should know of before the adoption, and that do not prevent it.
 func Notes(f Facts, p *profiles.Profile) (notes []string) {
 	s := f.Server
-	if h := s.Settings.History; s.PID != 0 && (h == 0 || h > time.Hour) {
-		notes = append(notes, "Muster compacts history that is older than an hour, and this server does not: reads and "+
-			"watches at older revisions will fail. --snapshot FILE keeps the present history")
+	if h := s.Settings.History; s.PID != 0 && (h == 0 || h > p.Etcd.History) {
+		notes = append(notes, "Muster compacts history that is older than etcd.history in the profile, and this "+
+			"server keeps more: reads and watches at older revisions will fail. --snapshot FILE keeps the present history")
 	}
 	if s.Settings.Quota > p.Etcd.Quota {
 		notes = append(notes, fmt.Sprintf("the quota falls from %s to %s; etcd.quota in the profile sets it",
