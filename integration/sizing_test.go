@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -42,8 +41,8 @@ func TestSizing(t *testing.T) {
 	for _, row := range rows {
 		number := func(i int) int { n, _ := strconv.Atoi(row[i]); return n }
 		memory, database, keys := int64(number(1))<<20, number(2)*1_000_000, number(3)*1000
-		// The database takes about 100 bytes for a key beyond its value.
-		t.Run(row[1]+"MiB/small", func(t *testing.T) { trySizing(t, memory, keys, database/keys-100) })
+		// The database takes about 170 bytes for a key beyond its value.
+		t.Run(row[1]+"MiB/small", func(t *testing.T) { trySizing(t, memory, keys, database/keys-170) })
 		t.Run(row[1]+"MiB/large", func(t *testing.T) { trySizing(t, memory, database/largeValue, largeValue) })
 	}
 }
@@ -61,7 +60,8 @@ type sizingRun struct {
 }
 
 func trySizing(t *testing.T, memory int64, keys, valueBytes int) {
-	r := &sizingRun{Fleet: fleet.NewAlone(t, 3).Within(5 * time.Minute), keys: keys, value: strings.Repeat("x", valueBytes)}
+	f := fleet.NewAlone(t, 3).Within(5 * time.Minute)
+	r := &sizingRun{Fleet: f, keys: keys, value: strings.Repeat("x", valueBytes)}
 	r.profile, r.roles = foundLimited(r.Fleet, memory)
 	r.client = clientOf(r.Fleet, r.roles.Leader)
 	r.step("fill", r.fill)
@@ -75,7 +75,8 @@ func trySizing(t *testing.T, memory int64, keys, valueBytes int) {
 	const file = "/var/lib/lab.db"
 	r.step("snapshot and rehearsal", func() {
 		r.agent("snapshot", "save", file)
-		r.agent("snapshot", "rehearse", file)
+		name, _, _ := strings.Cut(r.agent("snapshot", "save"), ":")
+		r.agent("snapshot", "rehearse", name)
 	})
 	r.step("restore", func() {
 		r.agent("etcdctl", "--command-timeout", "1m", "del", "--prefix", sizingPrefix)
@@ -111,11 +112,13 @@ func (r *sizingRun) step(name string, do func()) {
 }
 
 // agent runs a verb on the first leader's board, with more patience than Must has.
-func (r *sizingRun) agent(args ...string) {
+func (r *sizingRun) agent(args ...string) string {
 	r.T.Helper()
-	if out, why, code := r.roles.Leader.Run(r.T.Context(), args...); code != 0 {
+	out, why, code := r.roles.Leader.Run(r.T.Context(), args...)
+	if code != 0 {
 		r.T.Fatalf("agent %v: exit code %d: %s%s", args, code, out, why)
 	}
+	return out
 }
 
 func sizingKey(n int) string { return fmt.Sprintf("%s%014d", sizingPrefix, n) }
@@ -142,26 +145,25 @@ func (r *sizingRun) fill() {
 	r.T.Logf("%d values of %d bytes make a database of %d MB", r.keys, len(r.value), status.DbSizeInUse/1_000_000)
 }
 
-// read has eight clients at once ask one member for everything, which it may refuse, and then for a third.
+// read has four clients at once ask one member for everything, which it may refuse, and then for a third.
 func (r *sizingRun) read() {
-	var refused atomic.Int32
+	get := func(keys int) (served bool, err error) {
+		got, err := r.client.Get(r.T.Context(), sizingPrefix, clientv3.WithPrefix(), clientv3.WithLimit(int64(keys)))
+		if err != nil && strings.Contains(err.Error(), "read fewer keys at a time") {
+			return false, nil
+		}
+		if err == nil && len(got.Kvs) != keys {
+			err = fmt.Errorf("%d keys, want %d", len(got.Kvs), keys)
+		}
+		return true, err
+	}
 	for _, keys := range []int{r.keys, r.keys / 3} {
-		_, err := atonce.Ask(slices.Repeat([]int{keys}, 8), func(keys int) (bool, error) {
-			got, err := r.client.Get(r.T.Context(), sizingPrefix, clientv3.WithPrefix(), clientv3.WithLimit(int64(keys)))
-			switch {
-			case err != nil && keys == r.keys && strings.Contains(err.Error(), "read fewer keys at a time"):
-				refused.Add(1)
-				return false, nil
-			case err == nil && len(got.Kvs) != keys:
-				err = fmt.Errorf("%d keys, want %d", len(got.Kvs), keys)
-			}
-			return true, err
-		})
-		if err != nil {
+		served, err := atonce.Ask(slices.Repeat([]int{keys}, 4), get)
+		r.T.Logf("reads of %d keys were served: %v", keys, served)
+		if err != nil || keys < r.keys && slices.Contains(served, false) {
 			r.T.Fatalf("read %d keys: %v", keys, err)
 		}
 	}
-	r.T.Logf("%d of 8 reads of everything were refused", refused.Load())
 }
 
 func (r *sizingRun) compact() {

@@ -34,7 +34,7 @@ type admission struct {
 	queued  atomic.Int64  // bytes of the large writes that wait or are under way
 
 	measuring sync.Mutex    // held while a page of a range is read
-	reader    chan struct{} // held by the read whose turn it is
+	reader    chan struct{} // held by the first of the reads that wait for room
 	promised  atomic.Int64  // bytes that admitted reads may still allocate
 }
 
@@ -112,9 +112,12 @@ func (a *admission) admitRead(ctx context.Context, s *etcdserver.EtcdServer, ran
 	return nil
 }
 
-// reserve reports whether the heap came to have room for need more bytes below most. It goes by the real heap because
-// a response stays there, after its request has ended, until a slow client has taken it.
+// reserve waits for room for need more bytes below most, and reports whether it came. A read that fits at once passes
+// those that wait.
 func (a *admission) reserve(ctx context.Context, need, most int64) bool {
+	if a.tryReserve(need, most) {
+		return true
+	}
 	ctx, cancel := context.WithTimeout(ctx, roomWait)
 	defer cancel()
 	select {
@@ -123,12 +126,7 @@ func (a *admission) reserve(ctx context.Context, need, most int64) bool {
 	case <-ctx.Done():
 		return false
 	}
-	fits := func() bool {
-		// A few modest reads always pass, or a member whose index alone fills the heap would serve none.
-		all := a.promised.Load() + need
-		return all <= most/64 || memoryHeld()+all <= most
-	}
-	for pause := 10 * time.Millisecond; !fits(); pause = min(2*pause, time.Second) {
+	for pause := 10 * time.Millisecond; !a.tryReserve(need, most); pause = min(2*pause, 2*time.Second) {
 		select {
 		case <-time.After(pause):
 			runtime.GC() // much of the heap may be garbage
@@ -136,6 +134,15 @@ func (a *admission) reserve(ctx context.Context, need, most int64) bool {
 			return false
 		}
 	}
-	a.promised.Add(need)
 	return true
+}
+
+// tryReserve goes by the real heap, because a response stays there after its request until a slow client has taken it.
+func (a *admission) tryReserve(need, most int64) bool {
+	// A few modest reads always pass, or a member whose index alone fills the heap would serve none.
+	if all := a.promised.Add(need); all <= most/64 || memoryHeld()+all <= most {
+		return true
+	}
+	a.promised.Add(-need)
+	return false
 }
