@@ -41,8 +41,8 @@ func TestSizing(t *testing.T) {
 	for _, row := range rows {
 		number := func(i int) int { n, _ := strconv.Atoi(row[i]); return n }
 		memory, database, keys := int64(number(1))<<20, number(2)*1_000_000, number(3)*1000
-		// The database takes about 170 bytes for a key beyond its value.
-		t.Run(row[1]+"MiB/small", func(t *testing.T) { trySizing(t, memory, keys, database/keys-170) })
+		// The database takes about 140 bytes for a key beyond its value.
+		t.Run(row[1]+"MiB/small", func(t *testing.T) { trySizing(t, memory, keys, database/keys-140) })
 		t.Run(row[1]+"MiB/large", func(t *testing.T) { trySizing(t, memory, database/largeValue, largeValue) })
 	}
 }

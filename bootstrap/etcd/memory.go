@@ -30,7 +30,12 @@ func startMemory(dir string) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	most := 8 * size
+	log, err := logSize(dir)
+	return 8*size + 2*log, err
+}
+
+// logSize is how many bytes the log files of a data directory have.
+func logSize(dir string) (all int64, err error) {
 	logs, err := os.ReadDir(datadir.ToWALDir(dir))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return 0, err
@@ -40,9 +45,9 @@ func startMemory(dir string) (int64, error) {
 		if err != nil {
 			return 0, err
 		}
-		most += 2 * size
+		all += size
 	}
-	return most, nil
+	return all, nil
 }
 
 // DatabaseSize is how many bytes the database of a data directory has, 0 if there is none.

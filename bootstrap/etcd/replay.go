@@ -53,8 +53,14 @@ func fold(dir string) error {
 
 // replayFrom gives the log of a stopped member a snapshot at the entry that choose returns, as etcd does itself every
 // few thousand entries: what is before it is in the database, and is not replayed. nil changes nothing.
-func replayFrom(dir string, lg *zap.Logger,
-	choose func(entries []*raftpb.Entry, t taken) (*raftpb.Entry, error)) (err error) {
+func replayFrom(dir string, lg *zap.Logger, choose chooseEntry) error {
+	return replayAfter(dir, 0, lg, choose)
+}
+
+type chooseEntry func(entries []*raftpb.Entry, t taken) (*raftpb.Entry, error)
+
+// replayAfter is replayFrom, but does not hold the entries up to skip in memory.
+func replayAfter(dir string, skip uint64, lg *zap.Logger, choose chooseEntry) (err error) {
 	defer func() {
 		// A damaged record makes protobuf panic.
 		if p := recover(); p != nil {
@@ -72,6 +78,10 @@ func replayFrom(dir string, lg *zap.Logger,
 	from := &walpb.Snapshot{}
 	if n := len(snapshots); n > 0 {
 		from.Index, from.Term = snapshots[n-1].Index, snapshots[n-1].Term
+	}
+	if skip > from.GetIndex() {
+		// A log that is open for writing needs no snapshot there (server/storage/wal/wal.go, ReadAll).
+		from = &walpb.Snapshot{Index: &skip, Term: new(uint64(0))}
 	}
 	w, err := wal.Open(lg, datadir.ToWALDir(dir), from)
 	if err != nil {
@@ -121,6 +131,7 @@ func lastUpdate(entries []*raftpb.Entry, index uint64) (last *raftpb.Entry) {
 // taken is how far a database has taken in the log.
 type taken struct {
 	index uint64 // of the last entry; 0: none
+	term  uint64 // of that entry; 0: unknown
 	conf  *raftpb.ConfState
 }
 
@@ -143,6 +154,9 @@ func readTaken(path string) (t taken, err error) {
 			meta := tx.Bucket(schema.Meta.Name())
 			if meta == nil {
 				return nil
+			}
+			if v := meta.Get(schema.MetaTermKeyName); len(v) == 8 {
+				t.term = binary.BigEndian.Uint64(v)
 			}
 			if v := meta.Get(schema.MetaConfStateName); v != nil {
 				t.conf = &raftpb.ConfState{}

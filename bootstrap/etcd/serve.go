@@ -146,6 +146,11 @@ func run(ctx context.Context, c Config, clients *clientConns, r *reporter, lg *z
 		if err := dropPartialCopies(c.Dir); err != nil {
 			lg.Warn("an unfinished copy of the database stays on the disk", zap.Error(err))
 		}
+		if seen.haveLog {
+			if err := shortenReplay(c.Dir, bound.budget.transfer, lg); err != nil {
+				lg.Warn("the start reads a long log into memory", zap.Error(err))
+			}
+		}
 		if eras.Skip > 0 {
 			if err := skipEras(c.Dir, eras.Skip, lg); err != nil {
 				began <- result{err: err}
