@@ -21,6 +21,8 @@ type child struct {
 	turn     int            // counts starts, so that a stop ends one that is not up yet
 	heard    map[string]time.Duration
 	telling  bool // the child is about to tell its list again
+
+	outOfMemory time.Duration // when the kernel last killed etcd; 0: never
 }
 
 // spawn starts a child, after the barrier if there is one.
@@ -198,6 +200,8 @@ func (a *agent) crashed(why fault, words string) {
 		a.fault = bootstrap.FaultReadOnly
 	case faultUnverified:
 		a.fault = bootstrap.FaultUnverified
+	case faultMemory:
+		a.fault, a.outOfMemory = bootstrap.FaultMemory, a.w.now
 	case faultConflict:
 		a.fault = bootstrap.FaultConflict
 	default:
@@ -243,6 +247,9 @@ func (a *agent) etcd() bootstrap.Etcd {
 		LastWords: a.words}
 	if e.Proc == bootstrap.ProcBackoff && now >= a.retryAt {
 		e.Proc = bootstrap.ProcStopped
+	}
+	if a.outOfMemory > 0 {
+		e.OutOfMemory = epoch.Add(a.outOfMemory)
 	}
 	if a.endedAt > 0 {
 		e.Ended = epoch.Add(a.endedAt)

@@ -52,6 +52,7 @@ const (
 	faultReadOnly
 	faultConflict
 	faultUnverified
+	faultMemory
 )
 
 const (

@@ -63,6 +63,7 @@ const (
 	Prefer       Kind = "prefer"      // all profiles say N of a seat for the board: a bootstrap.Vote
 	PreferHere   Kind = "prefer-here" // the board's own profile says N of a seat for it, and no other one does
 	Wedge        Kind = "wedge"       // the board's etcd answers nobody for For, and its agent goes on
+	OutOfMemory  Kind = "oom"         // the kernel kills the board's etcd for lack of memory
 	InMemory     Kind = "in-memory"   // a new board keeps its state in memory, and gets a disk after For
 	Replay       Kind = "replay"      // ten seconds of gossip from N ms before are played again for For
 	Recover      Kind = "recover"     // all other voters lose their cards, and Board goes on; with N one finds its own
@@ -218,6 +219,8 @@ func (w *World) injectBoard(b *board, f Fault) {
 	case PreferHere:
 		b.vote, b.prefers = bootstrap.Vote(f.N), "others"
 		b.moved()
+	case OutOfMemory:
+		w.exhaustMemory(b)
 	case Wedge:
 		w.wedge(b, f)
 	case Clock:

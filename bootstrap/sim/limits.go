@@ -136,7 +136,7 @@ func (w *World) bearable(f Fault) bool {
 		return w.planSpread() && (f.N != int(bootstrap.VoteNever) || w.standing() > w.voters)
 	case Hang:
 		return b.agent != nil && !b.hangs && (b.agent.server == nil || b.agent.server.ready && !b.agent.server.wedged)
-	case Wedge:
+	case Wedge, OutOfMemory:
 		return b.agent != nil && b.agent.server != nil && b.agent.server.ready && !b.agent.server.wedged
 	case Swap:
 		return w.boards[f.Other].host != "" && b.host != "" && f.Other != f.Board
