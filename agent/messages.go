@@ -38,6 +38,8 @@ func (a *Agent) handleMessage(in discovery.Message) {
 	}
 	if err == nil {
 		a.ledger.Merge(m.Ledger)
+	}
+	if err == nil && m.Backups.Cluster != "" {
 		a.fleet.backups.Hear(m.Backups)
 	}
 	if in.Shared || err != nil || m.Recall == "" && m.Consult == "" {
