@@ -116,7 +116,7 @@ func exportsToS3(ctx context.Context, _ *Fleet, up []*Board) error {
 	return nil
 }
 
-// mustRecoverFromS3 exports data that rclone has to upload in parts, loses all cards, and types the rest of the recipe.
+// mustRecoverFromS3 exports more data than rclone would stream in one part, loses all cards, and types the rest of the recipe.
 func mustRecoverFromS3(t *testing.T, f *Fleet, profile []byte, key string) {
 	all := f.Boards()
 	first := all[0]
