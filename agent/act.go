@@ -60,6 +60,8 @@ func effectOf(v bootstrap.Verb) effect {
 		}, exclusive: true}
 	case bootstrap.Advance:
 		return effect{local: (*Agent).advance, despiteErrors: true}
+	case bootstrap.Compact, bootstrap.Defragment, bootstrap.ClearSpace:
+		return effect{local: (*Agent).startChore, despiteErrors: true}
 	case bootstrap.Add:
 		return effect{quorum: addLearner, done: "a learner was added"}
 	case bootstrap.Promote:

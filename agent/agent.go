@@ -52,6 +52,7 @@ type Agent struct {
 	etcd        *supervisor.Etcd
 	changer     memberChanger // runs changes through the quorum
 	pruner      pruner
+	janitor     janitor
 	witness     witness
 	ledger      lostwrites.Ledger
 	orders      orders

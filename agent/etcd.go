@@ -36,7 +36,7 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 	case act.Plan == nil:
 		a.board.log.Info().Str("state", string(act.Row)).Str("member_id", c.WantMember).Str("peer_url", c.PeerURL).
 			Msg("etcd is started from its data")
-		c.Eras = a.eras(act.Eras)
+		c.Eras, c.Defragment = a.eras(act.Eras), act.Defragment
 		a.board.watched = a.board.record.Life
 		a.etcd.Start(ctx, c, a.board.preserve(act, f.backups.BeforeUpgrade(control.Snapshot{
 			Cluster: a.board.disk.Cluster, Etcd: a.board.disk.Etcd, From: c.Name})))
@@ -133,6 +133,7 @@ func (a *Agent) handleEtcdReport(n supervisor.Report) {
 		a.board.wear = a.board.wear.count(time.Now(), etcd.Written())
 		begun := time.Now()
 		a.board.probeAfter(n.Exit)
+		a.janitor.reset()
 		a.board.inspect()
 		// Inspection does not count as backoff: the status must show why etcd is down for a while.
 		a.etcd.DelayRetry(time.Since(begun))
@@ -144,6 +145,9 @@ func (a *Agent) handleEtcdReport(n supervisor.Report) {
 	case n.Event.Kind == etcd.EventMembers:
 		a.board.setMembers(n.Event.Members)
 		a.fleet.refreshMembers()
+		return
+	case n.Event.Kind == etcd.EventSpace:
+		a.handleSpaceReport(n.Event)
 		return
 	case n.Event.Kind == etcd.EventMark:
 		a.board.disk.Log, a.board.disk.History = n.Event.Mark, a.board.disk.History.Applied(n.Event.Mark)

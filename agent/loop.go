@@ -38,6 +38,7 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		a.publish(action)
 		a.reports.logFleetEvents(a.server.Current())
 		a.act(ctx, action)
+		a.surveySpace(ctx)
 		if a.restart.due(now) {
 			return
 		}
@@ -93,6 +94,8 @@ func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, debounce tim
 			a.handleChangeResult(out)
 		case out := <-a.pruner.results:
 			a.pruner.done(out, a.board.log)
+		case out := <-a.janitor.results:
+			a.handleJanitorResult(out)
 		case o := <-a.server.Orders:
 			a.handleOrder(o)
 		case q := <-a.server.Questions:

@@ -46,13 +46,14 @@ type outcome struct {
 	action  bootstrap.Action
 	seat    bootstrap.Seat   // Add: the assigned seat
 	lockTTL time.Duration    // TakeTurn: lifetime of the restart lock, counted from the field from
-	idle    bool             // ReleaseTurn: the lock was not held
+	idle    bool             // ReleaseTurn: the lock was not held. Compact: the history was gone already
 	list    *etcd.MemberList // read after the change; nil if that failed
 	at      time.Time        // just before list was requested
 	from    time.Time        // just before the change
 	err     error
 
-	warning string // pruning: a warning for the owner
+	warning string           // pruning: a warning for the owner
+	survey  bootstrap.Survey // of the members' sizes
 }
 
 // startQuorumChange starts an action that goes through the quorum, in the background.

@@ -46,6 +46,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 		a.ledger.Add(o.Disk.History.Ledger())
 	}
 	o.Ledger = a.ledger.Read()
+	o.Space, o.Chores = a.etcd.Space(), a.janitor.chores
 	o.Restart, o.Turn = a.restart.wish, a.restart.lock
 	if a.fleet == nil {
 		return o

@@ -131,5 +131,5 @@ func (b *board) want(p *profiles.Profile) bootstrap.Want {
 		Voters: p.Voters, JoinOnly: p.Founding == profiles.FoundingNever, AcceptsLoss: p.AcceptDataLoss,
 		ReplaceAfter: p.Heal.ReplaceAfter, WitnessRequired: p.Heal.WitnessRequired,
 		Heartbeat: p.Etcd.Heartbeat, GossipPort: p.Discovery.GossipPort,
-		RecoverProven: p.Heal.Recover == profiles.RecoverProven}
+		SpaceByOrder: p.Heal.SpaceByOrder, RecoverProven: p.Heal.Recover == profiles.RecoverProven}
 }

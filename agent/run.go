@@ -84,6 +84,7 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 	}
 	a.server.Started, a.server.Run = time.Now(), randomHex(4)
 	a.board.wear = wear{since: a.server.Started, before: etcd.Written()}
+	a.janitor = newJanitor()
 	a.board.readHardware()
 	if a.board.hardware.BoardID() == "" {
 		return nil, ErrNoIdentity
@@ -156,6 +157,7 @@ func (a *Agent) shutdown() error {
 	// An etcd that survives SIGKILL still holds the state directory's lock, so the next agent waits for it.
 	stopped := awaitShutdown(a.board.log, "etcd", supervisor.StopGrace+shutdownTimeout, a.etcd.Shutdown)
 	pruned := awaitShutdown(a.board.log, "pruning the archive", shutdownTimeout, a.pruner.end)
+	tidied := awaitShutdown(a.board.log, "making room in the database", shutdownTimeout, a.janitor.end)
 	var closed error
 	if a.fleet != nil {
 		closed = a.fleet.close()
@@ -169,5 +171,5 @@ func (a *Agent) shutdown() error {
 	a.board.log.Info().Msg("agent ended")
 	a.reports.events.Add(control.Event{Kind: "agent", Name: "ended", Text: "agent ended in order"})
 	flushed := awaitShutdown(a.board.log, "writing events", shutdownTimeout, a.reports.events.Close)
-	return errors.Join(stopping, changed, stopped, pruned, closed, flushed)
+	return errors.Join(stopping, changed, stopped, pruned, tidied, closed, flushed)
 }

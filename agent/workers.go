@@ -30,13 +30,16 @@ const operationTimeout = 8 * time.Second
 
 // task runs slow work in the background, one operation at a time.
 type task struct {
-	busy    bool // accessed only by the loop
+	busy    bool          // accessed only by the loop
+	timeout time.Duration // of one operation
 	results chan outcome
 	cancel  context.CancelFunc // cancels the running operation
 	workers sync.WaitGroup
 }
 
-func newTask() task { return task{results: make(chan outcome, 1), cancel: func() {}} }
+func newTask() task {
+	return task{timeout: operationTimeout, results: make(chan outcome, 1), cancel: func() {}}
+}
 
 // begin starts work unless the task is busy, and reports whether it did. Nothing is queued, because Decide repeats an
 // action for as long as it is needed.
@@ -45,7 +48,7 @@ func (t *task) begin(ctx context.Context, work func(context.Context) outcome) bo
 		return false
 	}
 	t.busy = true
-	ctx, t.cancel = context.WithTimeout(ctx, operationTimeout)
+	ctx, t.cancel = context.WithTimeout(ctx, t.timeout)
 	cancel := t.cancel
 	t.workers.Go(func() {
 		defer cancel()

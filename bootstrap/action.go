@@ -42,6 +42,11 @@ const (
 
 	TakeTurn    Verb = "take-turn"    // acquire the restart lock
 	ReleaseTurn Verb = "release-turn" // release the restart lock
+
+	// Effects on the database's size. They run in the background, for minutes on a slow card.
+	Compact    Verb = "compact"     // drop the history before Revision
+	Defragment Verb = "defragment"  // rewrite the database file of the member Target
+	ClearSpace Verb = "clear-space" // clear the NOSPACE alarms of the members in Alarmed
 )
 
 // Action is exactly one effect, with its reason.
@@ -72,6 +77,10 @@ type Action struct {
 
 	Preserve bool // Start: first copy the data to the archive, because the leader will truncate writes in its log
 
+	Revision   int64    // Compact
+	Alarmed    []string // ClearSpace: member IDs
+	Defragment bool     // Start: first defragment the database
+
 	Again time.Duration // decide again after this long even without an event; 0: no timer
 }
 
@@ -79,6 +88,8 @@ type Action struct {
 func (a Action) onDisk() bool {
 	switch a.Do {
 	case Add, Promote, Remove, Update, Transfer, Fence, Unfence, ClearCorrupt, TakeTurn, ReleaseTurn:
+		return false
+	case Compact, Defragment, ClearSpace:
 		return false
 	}
 	return true

@@ -73,6 +73,8 @@ type Peer struct {
 	Alarms Alarms `json:"Alarms" badge:"z"`
 	// The member that its most severe alarm is about; "": unknown.
 	AlarmOf string `json:"AlarmOf" badge:"y"`
+	// What it has to say about the size of its database.
+	Space SpaceSigns `json:"Space,omitempty" badge:"qs"`
 	// etcd's access control denies its agent all changes.
 	ShutOut bool `json:"ShutOut" badge:"x"`
 	// Its etcd exited because its data differs from the other members'.
@@ -169,6 +171,7 @@ func Badge(s State, o Own) Peer {
 		p.Restore = o.Restore.shown()
 	}
 	p.Healthy, p.Alarms, p.AlarmOf, p.ShutOut = Healthy(s), s.Etcd.Alarms, s.Etcd.AlarmOf, s.Etcd.ShutOut
+	p.Space = spaceSigns(s)
 	p.Differs = s.Etcd.Fault == FaultDiverged || s.Etcd.Fault == FaultConflict
 	p.OutOfMemory = ranOutOfMemory(s)
 	if s.Cluster.ID == o.Disk.Cluster {

@@ -52,6 +52,14 @@ func StandingOf(p Peer) Standing {
 		if p.Role == "voter" && p.Healthy {
 			return Well
 		}
+	case SpaceTight, SpaceLoose:
+		if p.Healthy {
+			return Well
+		}
+	case SpaceFull:
+		if p.Space&SignFilled != 0 {
+			return Wrong
+		}
 	case JoinStandby, PlanKnowsMeNot, FoundNever:
 		return Well
 	case Leave:

@@ -158,6 +158,8 @@ func TestStanding(t *testing.T) {
 		{"a standby", func(p *Peer) { p.State, p.Role, p.Healthy = JoinStandby, "standby", false }, Well},
 		{"it waits for its turn", func(p *Peer) { p.State = RestartAsked }, Busy},
 		{"it has left", func(p *Peer) { p.State, p.Role = Leave, "none" }, Well},
+		{"it makes room ahead of time", func(p *Peer) { p.State = SpaceTight }, Well},
+		{"live data fills the quota", func(p *Peer) { p.State, p.Space = SpaceFull, SignFilled }, Wrong},
 		{"of a newer version", func(p *Peer) { p.State = "something/new" }, Busy},
 		{"off", func(p *Peer) { p.State, p.Alive = Restart, false }, Gone},
 	} {
@@ -176,7 +178,7 @@ func TestEveryRowHasItsStanding(t *testing.T) {
 			DiskReadOnly, DiskHangs, LostQuorum, TwoClusters, NewerVersion, EtcdVersion, Corrupt},
 		Busy: {FoundAgreed, FoundAgreeing, FoundWaiting, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace,
 			SeatSurplus, SeatBetter, Restart, RestartAsked, Moved, MovedAll, Removed, Reflashed, Recover, Resume,
-			Rotate, Late},
+			Rotate, Late, SpaceTight, SpaceLoose, SpaceFull},
 		Well: {JoinStandby, PlanKnowsMeNot, FoundNever, Leave},
 	}
 	judged := map[Row]bool{}

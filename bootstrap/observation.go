@@ -46,6 +46,9 @@ type Observation struct {
 	// RestoreFile is the snapshot beside the profile.
 	RestoreFile RestoreFile `json:"RestoreFile,omitzero"`
 
+	Space  LocalSpace `json:"Space,omitzero"`
+	Chores Chores     `json:"Chores,omitzero"`
+
 	Restart RestartWish `json:"Restart"`
 	Turn    Turn        `json:"Turn"`
 	Pacing  Pacing      `json:"Pacing"`
@@ -87,6 +90,8 @@ type Want struct {
 	GossipPort   int           `json:"GossipPort"`
 	// RecoverProven is `heal.recover: proven`: the boards recover by themselves once the quorum is lost for good.
 	RecoverProven bool `json:"RecoverProven,omitempty"`
+	// SpaceByOrder is `heal.space: order`: the boards neither compact early nor defragment.
+	SpaceByOrder bool `json:"SpaceByOrder,omitempty"`
 	// WitnessRequired is `heal.witness: required`: a disk that may be old never starts without witnesses.
 	WitnessRequired bool   `json:"WitnessRequired"`
 	Problem         string `json:"Problem"` // why an existing profile is invalid; "" if it is valid

@@ -87,6 +87,8 @@ func running(s State) Action {
 		return catchUp(s, row)
 	case lasts(s.Leaderless, s.Now, lostAfter):
 		return lostQuorum(s)
+	case s.Etcd.Quorum == QuorumUnknown && defragmenting(s):
+		return busyDefragmenting(s)
 	case s.Etcd.Quorum == QuorumUnknown:
 		return Action{Do: Wait, Row: row, Why: "etcd runs here and has not answered yet", WaitsFor: []string{"etcd"},
 			Again: time.Second}
@@ -123,9 +125,9 @@ func running(s State) Action {
 	case alarmed(s.Etcd):
 		return underAlarm(s)
 	case s.Etcd.Learner:
-		return Action{Do: Wait, Row: row, Why: "etcd runs as a learner and the cluster has a quorum"}
+		return learnersStep(s, row)
 	case s.Etcd.Leader && s.Cluster.known(s.Now):
-		if a, open := reconcileSeats(s); open {
+		if a, open := leadersStep(s); open {
 			return a
 		}
 	default:
@@ -199,7 +201,8 @@ func restart(s State) Action {
 	if s.Disk.Readdressed {
 		row = MovedAll
 	}
-	return Action{Do: Start, Row: row, Why: say, Eras: erasOf(s), Preserve: dropsUnsureWrites(s)}
+	return Action{Do: Start, Row: row, Why: say, Eras: erasOf(s), Preserve: dropsUnsureWrites(s),
+		Defragment: s.Upkeep.Owed}
 }
 
 // askFirst waits briefly for the quorum's member list, so that a member removed in the meantime is not started.

@@ -109,7 +109,10 @@ func withRestart(s State, a Action) Action {
 		}
 		return wait
 	}
-	if !s.Turn.held(s.Now) && s.Cluster.voters() > 1 {
+	if first := showing(s, SignClaim); len(first) > 0 {
+		return waitToRestart(s, say+"; "+called(s, first[0])+" restarts first", recheckInterval)
+	}
+	if !hasTurn(s) && s.Cluster.voters() > 1 {
 		if s.Now.Sub(s.Turn.Denied) < lockRetry {
 			return waitToRestart(s, say+"; "+cmp.Or(s.Turn.Why, "another board holds the restart lock"), lockRetry)
 		}
@@ -205,8 +208,8 @@ func restarting(s State) []string {
 	return names
 }
 
-// PendingRestart returns this board's pending restart; the zero value means none. New raft timing or new CA
-// certificates restart only etcd, so gossip, the local endpoint and the status stay up.
+// PendingRestart returns this board's pending restart; the zero value means none. New raft timing, new CA
+// certificates and a defragmentation restart only etcd, so gossip, the local endpoint and the status stay up.
 func PendingRestart(s State) RestartWish {
 	switch {
 	case !s.Restart.Since.IsZero() || s.Etcd.Learner:
@@ -215,6 +218,9 @@ func PendingRestart(s State) RestartWish {
 	case !s.OffTrust.IsZero():
 		return RestartWish{Since: s.OffTrust, Etcd: true,
 			Why: "the secret of the fleet is being changed, and etcd has to load its CA certificates again"}
+	case !s.Upkeep.Due.IsZero():
+		return RestartWish{Since: s.Upkeep.Due, Etcd: true,
+			Why: "much of its database file is free, and is given back by a defragmentation at the start"}
 	case s.OffPace.IsZero() || s.Cluster.voters() < 2:
 		// A single voter sends no heartbeats.
 		return s.Restart
@@ -252,6 +258,8 @@ func RestartRefusal(s State) string {
 			reasons = append(reasons, nameOf(s, &s.Cluster.Members[i])+" is still a learner")
 		case p == nil || !p.Alive || !p.Healthy:
 			reasons = append(reasons, nameOf(s, &s.Cluster.Members[i])+" is not healthy")
+		case p.Space&SignDefragmenting != 0:
+			reasons = append(reasons, nameOf(s, &s.Cluster.Members[i])+" defragments")
 		}
 	}
 	return cmp.Or(strings.Join(reasons, ", "), leaderGoesLast(s))

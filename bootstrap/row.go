@@ -38,6 +38,9 @@ const (
 	DiskFull       Row = "disk/full"
 	DiskReadOnly   Row = "disk/read-only"
 	DiskHangs      Row = "disk/hangs"
+	SpaceTight     Row = "space/tight"
+	SpaceLoose     Row = "space/loose"
+	SpaceFull      Row = "space/full"
 	LostQuorum     Row = "lost-quorum"
 	TwoClusters    Row = "two-clusters"
 	SeatSurplus    Row = "seat/surplus"
@@ -57,5 +60,5 @@ func Rows() []Row {
 		PlanKnowsMeNot, JoinStandby, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus,
 		SeatBetter, Restart, RestartAsked, Moved, MovedAll, Removed, Reflashed, StaleData, Clone, Twin, Damaged,
 		Corrupt, DiskOlder, Forked, DiskFull, DiskReadOnly, DiskHangs, LostQuorum, TwoClusters, Leave, Recover, Resume,
-		Rotate, Late, NewerVersion, EtcdVersion}
+		Rotate, Late, NewerVersion, EtcdVersion, SpaceTight, SpaceLoose, SpaceFull}
 }

@@ -1,16 +1,210 @@
 package bootstrap
 
-// spaceAlarm warns of etcd's alarm NOSPACE.
-func spaceAlarm(s State) []Warning {
-	active, member := activeAlarms(s)
-	if active&AlarmSpace == 0 {
-		return nil
+import (
+	"slices"
+	"time"
+)
+
+// Thresholds, in percent of a member's quota. etcd compares the quota with the size of the file, which only a
+// defragmentation shrinks.
+const (
+	tightPercent = 70 // of bytes in use: history is compacted early
+	lowPercent   = 80 // of the file: boards warn, and a loose file is defragmented
+	roomPercent  = 90 // of the file: below it on all members, NOSPACE is cleared
+)
+
+const (
+	// smallCopy is the most data that a member defragments while it serves clients: a few seconds on an SD card. With
+	// more it restarts, so that its clients move to another member.
+	smallCopy = 32 << 20
+	// reclaimable is how many free bytes are worth a defragmentation far below the quota.
+	reclaimable = 256 << 20
+	// diskSpare stays free beside the copy, because etcd exits if it cannot extend its log.
+	diskSpare = 32 << 20
+
+	// lowAfter keeps the warning quiet about a file that is defragmented at once.
+	lowAfter = 3 * time.Second
+	// looseAfter is how long a file must be loose before its member restarts for it.
+	looseAfter = time.Minute
+	// defragmentLimit is how long a defragmentation excuses a member's silence: 2 GiB at under 1 MB/s.
+	defragmentLimit = time.Hour
+	// agedHistory is the age at which history is compacted, whatever its size, while the boards warn. Keys that the
+	// owner deletes on that warning take room until then.
+	agedHistory = 5 * time.Minute
+)
+
+// Database is one member's database. The zero value means unknown.
+type Database struct {
+	Member string `json:"Member"`
+	Size   int64  `json:"Size"` // of the file, in bytes
+	// InUse excludes free pages. It lags a few commits behind a compaction, so under NOSPACE it may stay too high.
+	InUse    int64 `json:"InUse"`
+	Quota    int64 `json:"Quota"`
+	Revision int64 `json:"Revision"`
+}
+
+// reaches reports whether the file has reached a percentage of the quota.
+func (d Database) reaches(percent int64) bool { return d.Quota > 0 && d.Size*100 >= d.Quota*percent }
+
+// loose reports whether the file nears the quota although a quarter of it is free.
+func (d Database) loose() bool { return d.reaches(lowPercent) && d.InUse*4 <= d.Size*3 }
+
+// Sizable reports whether the file is large enough for the disk's free space and the revision to matter.
+func (d Database) Sizable() bool { return d.reaches(50) || d.Size >= reclaimable }
+
+// LocalSpace is what the etcd child reports of its own database.
+type LocalSpace struct {
+	Database
+	DiskFree      int64 `json:"DiskFree"` // bytes; 0: unknown
+	Defragmenting bool  `json:"Defragmenting"`
+}
+
+// cramped reports whether the disk has no room for the copy that a defragmentation makes.
+func (l LocalSpace) cramped() bool {
+	return l.Sizable() && l.DiskFree > 0 && l.DiskFree < l.InUse+diskSpare
+}
+
+// SpaceSigns is what a badge says about space.
+type SpaceSigns int
+
+// The signs, as bits.
+const (
+	SignLow           SpaceSigns = 1 << iota // its file has passed lowPercent
+	SignFilled                               // it leads, and found that live data fills the quota
+	SignCramped                              // its disk has no room for a defragmentation
+	SignDefragmenting                        // its member is busy with a defragmentation
+	SignClaim                                // it restarts next, while NOSPACE leaves no restart lock
+)
+
+// Upkeep is what Fold remembers about space.
+type Upkeep struct {
+	// Grown is the sum of all increases of the bytes in use. It measures history, whose size etcd does not report.
+	Grown int64 `json:"Grown"`
+	// Revisions that history may be compacted to, the oldest first.
+	Waypoints []Waypoint `json:"Waypoints"`
+
+	Low           time.Time `json:"Low"`           // since when the file has been above lowPercent
+	Loose         time.Time `json:"Loose"`         // since when the file has been worth a restart
+	Due           time.Time `json:"Due"`           // since when etcd has been waiting for that restart
+	Owed          bool      `json:"Owed"`          // etcd was stopped for it, so the next start defragments
+	Restarted     time.Time `json:"Restarted"`     // when such a start was last made
+	Defragmenting time.Time `json:"Defragmenting"` // since when the local member has been busy with it
+
+	// On the leader, by member ID: since when surveys have lacked the voter.
+	Unsurveyed map[string]time.Time `json:"Unsurveyed"`
+	// On the leader: live data was found to fill the quota, and NOSPACE has stood since.
+	Filled bool `json:"Filled"`
+}
+
+// Waypoint is a revision, with the time and the value of Upkeep.Grown at which it was current.
+type Waypoint struct {
+	Revision int64     `json:"Revision"`
+	Grown    int64     `json:"Grown"`
+	At       time.Time `json:"At"`
+}
+
+// watchSpace updates Upkeep. It runs after watchSeats, because a defragmentation stops the timers that would kill a
+// member or take its seat.
+func (s State) watchSpace(prev State) State {
+	u := &s.Upkeep
+	u.Grown, u.Waypoints = waypoints(s, prev)
+	u.Low = since(u.Low, s.Now, s.Space.reaches(lowPercent))
+	u.Defragmenting = since(u.Defragmenting, s.Now, s.Space.Defragmenting)
+	u.Loose = since(u.Loose, s.Now, worthRestart(s))
+	u.Due = since(u.Due, s.Now, lasts(u.Loose, s.Now, looseAfter) && !votersGone(s))
+	u.Unsurveyed = unsurveyed(s)
+	u.Filled = s.Etcd.Leader && s.Etcd.Alarms&AlarmSpace != 0 && (u.Filled || liveDataFills(s))
+
+	if defragmenting(s) {
+		s.Unanswered = time.Time{}
 	}
-	if active&AlarmCorrupt != 0 {
-		member = "" // it belongs to the CORRUPT alarm
+	for _, p := range showing(s, SignDefragmenting) {
+		delete(s.Silent, p.Member) // watchSeats has just made the map
+		if s.Learning.Member == p.Member && p.Member != "" {
+			s.Learning.Since = s.Now
+		}
 	}
-	return []Warning{{"alarm/space", "the cluster refuses all writes", "etcd raises the alarm NOSPACE" +
-		raisedFor(s, member) + ": the cluster refuses all writes, because a member's database has reached its " +
-		"quota (etcd.quota); compact and defragment: `agent etcdctl compact REVISION`, `agent etcdctl defrag " +
-		"--cluster`, then `agent etcdctl alarm disarm`"}}
+	return s
+}
+
+// note records a decision about to be carried out.
+func (u Upkeep) note(a Action, now time.Time) Upkeep {
+	switch {
+	case a.Do == RestartEtcd && !u.Due.IsZero():
+		u.Owed = true
+	case a.Do == Start && u.Owed:
+		// One attempt only, because a defragmentation that fails also fails the start.
+		u.Owed, u.Restarted = false, now
+	}
+	return u
+}
+
+// waypoints adds a waypoint whenever the database has grown by a 32nd of the quota, or agedHistory has passed.
+func waypoints(s, prev State) (grown int64, points []Waypoint) {
+	const most = 16
+	d := s.Space.Database
+	if d.Quota == 0 {
+		return 0, nil
+	}
+	grown, points = s.Upkeep.Grown+max(0, d.InUse-prev.Space.InUse), s.Upkeep.Waypoints
+	if n := len(points); n > 0 {
+		last := points[n-1]
+		if d.Revision <= last.Revision || grown-last.Grown < d.Quota/32 && !lasts(last.At, s.Now, agedHistory) {
+			return grown, points
+		}
+	}
+	return grown, append(slices.Clone(points[max(0, len(points)-most+1):]), Waypoint{d.Revision, grown, s.Now})
+}
+
+// worthRestart reports whether this voter should restart to defragment. Each rewrite wears the card, so it happens at
+// most once an hour near the quota, and once a day otherwise.
+func worthRestart(s State) bool {
+	d := s.Space
+	if s.Want.SpaceByOrder || !Healthy(s) || s.Etcd.Alarms != 0 || d.cramped() {
+		return false
+	}
+	rested := func(rest time.Duration) bool {
+		return s.Upkeep.Restarted.IsZero() || lasts(s.Upkeep.Restarted, s.Now, rest)
+	}
+	// A single voter's restart stops the cluster, which free disk space alone does not justify.
+	wasteful := d.Size-d.InUse >= max(d.InUse, reclaimable) && s.Cluster.voters() > 1
+	return d.loose() && rested(time.Hour) || wasteful && rested(24*time.Hour)
+}
+
+// votersGone reports whether gossip lacks the board of another voter.
+func votersGone(s State) bool {
+	return slices.ContainsFunc(s.Cluster.Members, func(m Member) bool {
+		p := memberPeer(s, m.ID)
+		return !m.Learner && m.ID != s.Disk.Member && (p == nil || !p.Alive)
+	})
+}
+
+// defragmenting reports whether a defragmentation explains why the local member does not answer.
+func defragmenting(s State) bool {
+	return !s.Upkeep.Defragmenting.IsZero() && !lasts(s.Upkeep.Defragmenting, s.Now, defragmentLimit)
+}
+
+// spaceSigns returns the signs for this board's badge.
+func spaceSigns(s State) (signs SpaceSigns) {
+	show := func(sign SpaceSigns, so bool) {
+		if so {
+			signs |= sign
+		}
+	}
+	show(SignLow, lasts(s.Upkeep.Low, s.Now, lowAfter))
+	show(SignFilled, s.Upkeep.Filled)
+	show(SignCramped, s.Space.cramped())
+	show(SignDefragmenting, defragmenting(s))
+	show(SignClaim, !s.Claimed.IsZero())
+	return signs
+}
+
+// showing returns the living boards of this cluster whose badge has a sign.
+func showing(s State, sign SpaceSigns) (boards []Peer) {
+	for _, p := range s.Peers {
+		if p.Space&sign != 0 && p.Alive && p.Cluster != "" && p.Cluster == ownCluster(s) {
+			boards = append(boards, p)
+		}
+	}
+	return boards
 }

@@ -76,6 +76,10 @@ type State struct {
 	// Since when this board has used the next secret while still accepting the old one.
 	Speaking time.Time `json:"Speaking"`
 
+	Upkeep Upkeep `json:"Upkeep,omitzero"`
+	// Since when this board has claimed the turn to restart, because NOSPACE leaves no restart lock.
+	Claimed time.Time `json:"Claimed,omitzero"`
+
 	// The row of the last decision.
 	Row Row `json:"Row"`
 	// When Row last changed.
@@ -213,6 +217,7 @@ func Fold(prev State, facts Observation) State {
 	next = next.watchTwins(prev).watchProfiles(prev).watchHeard(prev).watchSeats(prev).watchSuited(prev)
 	next = next.watchTiming(prev).watchStray(prev).watchPorts(prev).watchAddresses(prev)
 	next = next.watchSecrets(prev)
+	next = next.watchSpace(prev).watchClaim()
 	next.Warnings = warnings(next)
 	return next
 }
@@ -222,6 +227,7 @@ func (s State) Note(a Action) State {
 	if a.Row != s.Row {
 		s.Row, s.Since = a.Row, s.Now
 	}
+	s.Upkeep = s.Upkeep.note(a, s.Now)
 	switch a.Do {
 	case Propose:
 		s.Proposed = s.Now

@@ -34,7 +34,7 @@ func TestWhyIsNeverAllWellBesideAWarning(t *testing.T) {
 		say   string // its end
 	}{
 		{"nothing is wrong", voter, same, "the cluster has a quorum"},
-		{"a voter", voter, func(s *State) { s.Etcd.Alarms = AlarmSpace },
+		{"a follower", voter, func(s *State) { s.Etcd.Leader, s.Etcd.Alarms = false, AlarmSpace },
 			"the cluster has a quorum; but the cluster refuses all writes"},
 		{"a standby", seatedBoard, func(s *State) {
 			s.peer("b").Seat, s.peer("b").Alarms = Seat{}, AlarmSpace
@@ -42,7 +42,7 @@ func TestWhyIsNeverAllWellBesideAWarning(t *testing.T) {
 		{"two of one kind are one", voter, func(s *State) { s.peer("b").Alarms = AlarmSpace | AlarmCorrupt },
 			"quorum; but the cluster refuses all writes"},
 		{"what is wrong with the machine", voter,
-			func(s *State) { s.Etcd.Alarms, s.Local = AlarmSpace, []Warning{slow} },
+			func(s *State) { s.Etcd.Leader, s.Etcd.Alarms, s.Local = false, AlarmSpace, []Warning{slow} },
 			"; but the cluster refuses all writes, and this board's disk is slow"},
 		{"one that waits says for what", voter,
 			func(s *State) { s.Etcd.Quorum, s.Local = QuorumLost, []Warning{slow}; s.peer("b").Alive = false },

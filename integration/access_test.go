@@ -22,6 +22,7 @@ func TestAccessControl(t *testing.T) {
 		{"the leader leaves", TestLeave_Leader, false},
 		{"a lost quorum is recovered", TestRecover_TwoOfThreeReFlashed, true},
 		{"leadership is handed over at a restart", TestRestartAsked_AllAtOnce, true},
+		{"a full database gets room", TestSpaceFull_Bursts, true},
 	} {
 		t.Run(heals.name, func(t *testing.T) {
 			if heals.long {

@@ -144,7 +144,8 @@ func schema() []key {
 			{name: "space", kind: "word",
 				help: "Who makes room when the database nears `etcd.quota`. With `auto` the boards compact the " +
 					"history early, defragment one member at a time, and clear the alarm NOSPACE once there is " +
-					"room. With `order` they only warn, and you do these with `agent etcdctl`.",
+					"room. With `order` you compact and defragment with `agent etcdctl`; the boards only warn, and " +
+					"clear the alarm afterwards.",
 				accepted: "auto or order", set: setSpace},
 		}},
 		{name: "backup", keys: []key{

@@ -12,8 +12,8 @@ type Event struct {
 	Run    string    `json:"run"`    // tells one run of the agent from others
 	At     time.Time `json:"at"`     // by the last clock that this run of the agent has seen
 	Up     float64   `json:"up"`     // for how many seconds the board had been on, whatever its clock showed
-	Kind   string    `json:"kind"`   // agent, state, role, warning, over or failure; what it saw: see Subject
-	Name   string    `json:"name"`   // the row, the role, or the warning
+	Kind   string    `json:"kind"`   // agent, state, role, warning, over, failure or space; what it saw: see Subject
+	Name   string    `json:"name"`   // the row, the role, the warning, or what was done for space
 	Text   string    `json:"text"`
 	Hint   string    `json:"hint,omitempty"`
 }

@@ -21,6 +21,7 @@ func weakWarning(id string) bool {
 		"quota",
 		"restore/lacks",
 		"snapshot",
+		"space",
 		"unsure-writes",
 		"version",
 	}, id)

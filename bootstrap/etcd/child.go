@@ -23,7 +23,8 @@ import (
 type EventKind string
 
 // The events of a child, in this order, each at most once; only members, progress,
-// mark, history, access and disk come any number of times, members, mark and history from started on.
+// mark, history, access, disk, space and defragmenting come any number of times; members, mark and history from
+// started on.
 const (
 	EventStarted  EventKind = "started"   // peers are served and the IDs are known; no quorum yet
 	EventMembers  EventKind = "members"   // its own member list has changed, by replay of its log or by the quorum
@@ -37,6 +38,9 @@ const (
 	EventDiskWait EventKind = "disk-wait" // whether one of its threads waits for the disk has changed
 	EventStopped  EventKind = "stopped"   // it has ended; always the last one
 	eventFound    EventKind = "found"     // the result of an offline job
+
+	EventSpace         EventKind = "space"         // the size of its database or its alarms have changed
+	EventDefragmenting EventKind = "defragmenting" // it is busy with that until the next event space
 )
 
 // eventRoom is how many events a child keeps for a slow reader.
@@ -68,6 +72,9 @@ type Event struct {
 	// CatchUp comes with catch-up, and Waits with disk-wait. Both come any number of times, Waits even before started.
 	CatchUp bootstrap.CatchUp
 	Waits   bool
+	// Space and Alarmed come with space. Alarmed says that an alarm stands, or stood at the last report.
+	Space   bootstrap.LocalSpace
+	Alarmed bool
 	// Why comes with stopped, in words; Child.Exit has it in full.
 	Why   string
 	found *jobResult
@@ -199,6 +206,8 @@ func (c *Child) hear(line []byte) {
 			Used: m.Used, Written: m.Written})
 	case EventCatchUp, EventDiskWait:
 		c.push(Event{Kind: m.Event, CatchUp: m.CatchUp, Waits: m.Waits})
+	case EventSpace, EventDefragmenting:
+		c.push(Event{Kind: m.Event, Space: m.Space, Alarmed: m.Alarmed})
 	case EventHistory:
 		c.push(Event{Kind: m.Event, History: m.History})
 	case eventFound:

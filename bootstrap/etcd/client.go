@@ -76,6 +76,8 @@ type Status struct {
 	Term                uint64
 	Revision            int64
 	DBSize              int64 // bytes on disk
+	DBInUse             int64 // of those, the bytes that are not free pages
+	Quota               int64 // bytes; 0 before etcd 3.6
 	Learner             bool
 	Version             string
 	Errors              []string         // alarms and "no leader", in etcd's words
@@ -169,8 +171,8 @@ func (c *Client) Status(ctx context.Context, endpoint string) (Status, error) {
 	}
 	s := Status{
 		ClusterID: bootstrap.FormatID(r.Header.GetClusterId()), MemberID: bootstrap.FormatID(r.Header.GetMemberId()),
-		Term: r.RaftTerm, Revision: r.Header.GetRevision(), DBSize: r.DbSize,
-		Learner: r.IsLearner, Version: r.Version, Errors: r.Errors,
+		Term: r.RaftTerm, Revision: r.Header.GetRevision(), DBSize: r.DbSize, DBInUse: r.DbSizeInUse,
+		Quota: r.DbSizeQuota, Learner: r.IsLearner, Version: r.Version, Errors: r.Errors,
 	}
 	s.Alarms, s.AlarmOf = alarmsIn(r.Errors)
 	if r.Leader != 0 {

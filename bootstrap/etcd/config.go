@@ -72,6 +72,10 @@ type Config struct {
 	// QuotaBytes is the largest size of the database; 0 means [DefaultQuota]. A process
 	// of 32 bits goes by [MostQuota] where that is less.
 	QuotaBytes int64 `json:"quota_bytes,omitempty"`
+	// History is how long old revisions are kept, in nanoseconds; 0 means an hour.
+	History time.Duration `json:"history,omitempty"`
+	// Defragment rewrites the database before the server starts. If that fails, so does the start.
+	Defragment bool `json:"defragment,omitempty"`
 	// MaxRequestBytes and MaxTxnOps limit one request of a client; 0 means etcd's 1.5 MiB and 128.
 	MaxRequestBytes int64 `json:"max_request_bytes,omitempty"`
 	MaxTxnOps       int   `json:"max_txn_ops,omitempty"`

@@ -114,6 +114,12 @@ func settings(c Config, lg *zap.Logger) (*embed.Config, error) {
 	// Off by default; without it the history of a busy key fills the quota.
 	e.AutoCompactionMode = embed.CompactorModePeriodic
 	e.AutoCompactionRetention = "1h"
+	if c.History != 0 && c.History != time.Hour {
+		e.AutoCompactionRetention = c.History.String()
+	}
+	if c.Defragment {
+		e.BootstrapDefragThresholdMegabytes = 1
+	}
 	e.EnableGRPCGateway = c.Gateway
 	e.QuotaBackendBytes = quota(c.QuotaBytes, strconv.IntSize)
 	e.MaxRequestBytes = cmp.Or(uint(c.MaxRequestBytes), e.MaxRequestBytes)

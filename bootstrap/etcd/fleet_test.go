@@ -182,7 +182,7 @@ func next(t *testing.T, ch *Child, kind EventKind) Event {
 		select {
 		case e := <-ch.Events():
 			if e.Kind != kind && (e.Kind == EventProgress || e.Kind == EventMembers || e.Kind == EventMark ||
-				e.Kind == EventCatchUp || e.Kind == EventDiskWait) {
+				e.Kind == EventCatchUp || e.Kind == EventDiskWait || e.Kind == EventSpace) {
 				continue
 			}
 			if e.Kind != kind {

@@ -19,12 +19,14 @@ const (
 
 // pollServer tells of a running server what its parent has to know: the member list when it is not as told any more,
 // how far it has applied its log, and, once ready is closed, what a leader sees of its peers, whether access control
-// shuts the agent out, and how fast the disk is. One timer for all. It ends with ctx or the server.
+// shuts the agent out, how large the database is and how fast the disk. One timer for all. It ends with ctx or the
+// server.
 func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientConns, history *eraWatch, told []Member,
 	ready <-chan struct{}, r *reporter) {
 	members, peers := lists{told}, newVitals(time.Duration(e.Config().ElectionMs)*time.Millisecond)
 	log, access, disk := applied{}, newAccess(c), newWriteStats(c.WritesEvery)
 	lagging := catchUpWatch{dir: c.Dir}
+	space := newSpaceWatch(c.Dir, r)
 	every := pollEvery
 	timer := time.NewTimer(every)
 	defer timer.Stop()
@@ -59,6 +61,7 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 			continue
 		}
 		peers.look(e.Server, r)
+		space.look(e.Server, r)
 		access.look(e.Server, r)
 		disk.look(r)
 		clients.look()

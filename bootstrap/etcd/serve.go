@@ -41,6 +41,9 @@ type message struct {
 	Waits    bool                 `json:"waits,omitempty"`
 	Why      string               `json:"why,omitempty"`
 	Found    *jobResult           `json:"found,omitempty"`
+
+	Space   bootstrap.LocalSpace `json:"space,omitzero"`
+	Alarmed bool                 `json:"alarmed,omitempty"`
 }
 
 // reporter writes messages; etcd's goroutines use it too, from the fatal hooks.
@@ -212,6 +215,7 @@ func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *clientConn
 	r.say(message{Event: EventStarted, Member: member, Cluster: cluster, Members: list})
 	history.look(e.Server, r)
 	go hastenElection(ctx, c, e) // nobody waits for it, as for the polls below
+	go defragmentOnRequest(ctx, e.Server, lg)
 	saidReady := make(chan struct{})
 	// It ends with the order to stop or with the server. Nobody waits for it: the
 	// process ends at once, and must not hang because it does.

@@ -49,6 +49,8 @@ func (j *Judge) Broken(s bootstrap.State, a bootstrap.Action) []string {
 	case bootstrap.Add, bootstrap.Promote, bootstrap.Remove, bootstrap.Update, bootstrap.Transfer,
 		bootstrap.Fence, bootstrap.Unfence, bootstrap.ClearCorrupt, bootstrap.TakeTurn, bootstrap.ReleaseTurn:
 		j.throughTheQuorum()
+	case bootstrap.Compact, bootstrap.Defragment, bootstrap.ClearSpace:
+		j.makeRoom()
 	case bootstrap.RestartAgent, bootstrap.RestartEtcd:
 		if a.Row != bootstrap.Corrupt {
 			j.restartAsked()

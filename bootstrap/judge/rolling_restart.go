@@ -11,10 +11,10 @@ import (
 func (j *Judge) restartAsked() {
 	s := &j.s
 	if j.a.Do == bootstrap.RestartEtcd {
-		trusts := !s.OffTrust.IsZero()
-		j.rule((!s.OffPace.IsZero() || trusts) && s.Etcd.Proc == bootstrap.ProcRunning && !s.Etcd.Learner && j.fresh(),
-			"etcd alone restarts only as a voter, at another pace or for another secret, and while a quorum answers")
-		j.rule(len(j.voters()) > 1 || trusts, "a single voter has nobody to be in pace with")
+		own := !s.OffTrust.IsZero() || !s.Upkeep.Due.IsZero()
+		j.rule((!s.OffPace.IsZero() || own) && s.Etcd.Proc == bootstrap.ProcRunning && !s.Etcd.Learner && j.fresh(),
+			"etcd alone restarts only as a voter, for its pace, a secret or its file, and while a quorum answers")
+		j.rule(len(j.voters()) > 1 || own, "a single voter has nobody to be in pace with")
 	} else {
 		j.rule(!s.Restart.Since.IsZero(), "an agent ends only where that was asked for")
 	}
@@ -40,18 +40,22 @@ func (j *Judge) restartAsked() {
 }
 
 // wish reports whether the agent was asked to restart, or that its etcd runs at another
-// pace than the fleet's, or trusts another secret, for which a learner asks nobody.
+// pace than the fleet's, trusts another secret or has a loose file, for which a learner asks nobody.
 func (j *Judge) wish() bool {
 	s := &j.s
-	return !s.Restart.Since.IsZero() || (!s.OffPace.IsZero() || !s.OffTrust.IsZero()) && !s.Etcd.Learner
+	etcd := !s.OffPace.IsZero() || !s.OffTrust.IsZero() || !s.Upkeep.Due.IsZero()
+	return !s.Restart.Since.IsZero() || etcd && !s.Etcd.Learner
 }
 
-func (j *Judge) restartLock() bool { return j.s.Now.Before(j.s.Turn.Until) }
+func (j *Judge) restartLock() bool { return j.s.Now.Before(j.s.Turn.Until) || j.claimStands() }
 
 // goesLast reports whether this board leads, and others go before it or have not had the
 // time to say so.
 func (j *Judge) goesLast() bool {
 	wish := j.s.OffPace
+	if !j.s.Upkeep.Due.IsZero() {
+		wish = j.s.Upkeep.Due
+	}
 	if !j.s.OffTrust.IsZero() {
 		wish = j.s.OffTrust
 	}

@@ -52,6 +52,7 @@ type agent struct {
 	child
 	watch
 	witness
+	janitor
 }
 
 func (a *agent) alive() bool { return a.b.agent == a }
@@ -148,10 +149,12 @@ func (a *agent) loop() {
 	a.w.checkSays(a, act)
 	a.w.checkAlarm(a)
 	a.checkLockReleased()
+	a.checkBusyIsSpared(act)
 	a.act(act)
 	if !a.alive() {
 		return
 	}
+	a.survey()
 	a.show()
 	sleep := time.Second
 	if act.Again > 0 {

@@ -23,7 +23,7 @@ func (w *World) unfinished() string {
 	}
 	l := lead.list
 	switch {
-	case l.fenced:
+	case l.fenced, w.store.alarms() != 0:
 		return "the cluster refuses writes"
 	case w.corrupted(lead):
 		return "members differ, or the alarm CORRUPT stands: " + w.rows()

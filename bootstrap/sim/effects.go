@@ -56,6 +56,8 @@ func (a *agent) act(act bootstrap.Action) {
 	case bootstrap.TakePlan:
 		gone := bootstrap.Replaced(act.Plan, a.b.disk.founding.Chosen, false)
 		a.steps(func() { a.b.disk.Record = a.b.disk.Forgoes(gone) }, func() { a.takePlan(act.Plan) })
+	case bootstrap.Compact, bootstrap.Defragment, bootstrap.ClearSpace:
+		a.doChore(act)
 	case bootstrap.Advance:
 		a.steps(func() { a.advance(act) })
 	default:
@@ -104,6 +106,9 @@ func (a *agent) start(act bootstrap.Action) {
 		}
 	default:
 		a.w.checkOlder(a, d.dir)
+		if act.Defragment {
+			a.w.store.files[d.dir.member] = a.w.store.inUse()
+		}
 		if act.Preserve {
 			a.preserve(act)
 		}

@@ -57,6 +57,8 @@ const (
 	Boards       Kind = "boards"      // the owner writes N boards into every profile
 	Dead         Kind = "dead"        // the board is off for good
 	Alarm        Kind = "alarm"       // etcd raises alarm N for For: 1 no space, 2 different data
+	Burst        Kind = "burst"       // clients overwrite N % of the quota each second for For
+	Hoard        Kind = "hoard"       // the same with new keys, which the owner deletes after For
 	OldCard      Kind = "old-card"    // off, and back with an image of its card of N ms before
 	Unwitnessed  Kind = "unwitnessed" // the same, even where no board that is on can tell
 	Profile      Kind = "profile"     // the board's own profile asks for N voters for For
@@ -104,6 +106,8 @@ func (w *World) inject(f Fault) {
 		b.switchOff()
 	case Alarm:
 		w.raise(bootstrap.Alarms(f.N), f.For)
+	case Burst, Hoard:
+		w.burst(f)
 	case Mains:
 		for _, o := range w.boards {
 			if o.power {

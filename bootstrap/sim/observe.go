@@ -109,6 +109,7 @@ func (a *agent) observe() bootstrap.Observation {
 	}
 	slices.SortFunc(o.Peers, func(x, y bootstrap.Peer) int { return cmp.Compare(x.ID, y.ID) })
 	o.Shadow, o.ShadowSays = a.shadow()
+	a.observeSpace(&o)
 	a.learn(&o)
 	return o
 }

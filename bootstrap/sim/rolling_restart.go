@@ -36,7 +36,7 @@ func (a *agent) restartAgent() {
 // checkLock holds a voter that goes down by itself against rule 4: it has its turn.
 func (a *agent) checkLock() {
 	s := a.server
-	if s == nil || !s.ready || !a.healthy() || s.list.voters() < 2 {
+	if s == nil || !s.ready || !a.healthy() || s.list.voters() < 2 || a.claimsAlone() {
 		return
 	}
 	if p := a.w.fabric.pastOf(s.dir.cluster); p.leases[restartLock].board != a.b.n ||

@@ -42,7 +42,7 @@ func (a *agent) watchNow() {
 	asked := a.w.now
 	a.later((time.Millisecond+a.w.some(20*time.Millisecond))*a.b.slow, func() {
 		news := false
-		if s := a.server; s != nil && s.wedged {
+		if s := a.server; s != nil && (s.wedged || a.w.store.busy[s]) {
 			news, a.statusAt = a.statusAt > 0, 0
 		} else if s != nil && a.wasReady {
 			m, ok := s.list.find(s.id)

@@ -108,9 +108,10 @@ type World struct {
 	tape      []packet
 	alarm     bootstrap.Alarms // that stand in the cluster
 	alarmAt   time.Duration    // since when
-	judge     *judge.Judge     // nil: a planted fault in the decisions is left to the other rules
-	drawnKeys int              // secrets that owners had drawn
-	changing  bool             // an owner has the secret changed
+	store     store
+	judge     *judge.Judge // nil: a planted fault in the decisions is left to the other rules
+	drawnKeys int          // secrets that owners had drawn
+	changing  bool         // an owner has the secret changed
 	result    Result
 }
 
@@ -142,7 +143,7 @@ func newWorld(s Scenario, p plant) *World {
 	w.fabric.changed = w.checkChange
 	w.fabric.founded = w.founded
 	w.fabric.listed = w.serverListed
-	w.fabric.alarmed = func() bool { return w.alarm != 0 }
+	w.fabric.alarmed = func() bool { return w.alarm != 0 || w.store.alarms() != 0 }
 	w.fabric.here = func(s *server) bool { return w.boards[s.machine].host == s.host }
 	for i := range s.Boards + s.Spare {
 		b := &board{w: w, n: i, hardware: fmt.Sprintf("%016x", i+1), never: i >= s.Boards, slow: 1, sync: fastSync,
@@ -230,7 +231,7 @@ func (w *World) profileBoards() int {
 func (w *World) client() {
 	w.after(500*time.Millisecond+w.some(time.Second), w.client)
 	b := w.boards[w.random.IntN(len(w.boards))]
-	if b.agent == nil || b.agent.server == nil || w.scenario.Unwritten || w.alarm != 0 {
+	if b.agent == nil || b.agent.server == nil || w.scenario.Unwritten || w.fabric.alarmed() {
 		return
 	}
 	w.writes++

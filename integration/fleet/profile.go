@@ -21,6 +21,7 @@ type Profile struct {
 	ArchiveKeep     int           // heal.archive_keep; 0: the default
 	RecoverProven   bool          // heal.recover: proven
 	WitnessRequired bool          // heal.witness: required
+	SpaceByOrder    bool          // heal.space: order
 	AutoPace        bool          // heartbeat and election: auto
 	Quota           string        // etcd.quota; "": the default
 	Etcd            []string      // further lines of the section etcd, such as "max_txn_ops: 1000"
@@ -60,6 +61,9 @@ func (p Profile) YAML() []byte {
 	}
 	if p.WitnessRequired {
 		b.WriteString("  witness: required\n")
+	}
+	if p.SpaceByOrder {
+		b.WriteString("  space: order\n")
 	}
 	if p.RecoverProven {
 		b.WriteString("  recover: proven\n")

@@ -75,4 +75,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }}: the database has reached {{ $value | humanizePercentage }} of its quota"
-          description: "At the quota all writes fail. Delete keys and compact, or raise etcd.quota in the profile."
+          description: "At the quota all writes fail. Delete keys, or raise etcd.quota in the profile."

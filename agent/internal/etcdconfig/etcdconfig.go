@@ -14,7 +14,7 @@ func Secured(f profiles.Files) etcd.Config {
 
 // WithProfile adds what the profile says about etcd. Periods that it leaves to the fleet stay as they are.
 func WithProfile(c etcd.Config, e profiles.Etcd) etcd.Config {
-	c.Gateway, c.QuotaBytes = e.Gateway, e.Quota
+	c.Gateway, c.QuotaBytes, c.History = e.Gateway, e.Quota, e.History
 	c.MaxRequestBytes, c.MaxTxnOps = e.MaxRequestSize, e.MaxTxnOps
 	if e.Heartbeat != 0 {
 		c.Heartbeat, c.Election = e.Heartbeat, e.Election

@@ -10,6 +10,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -59,6 +60,7 @@ type childState struct {
 	catchUp  bootstrap.CatchUp
 	waits    bool // a thread waits for the disk
 	shutOut  bool // access control denies the agent all changes
+	space    bootstrap.LocalSpace
 }
 
 // Report is one event in the life of the child, for [Etcd.Handle].
@@ -200,6 +202,10 @@ func (e *Etcd) Handle(now time.Time, r Report) (started, ended bool) {
 		e.reported.waits = r.Event.Waits
 	case r.Event.Kind == etcd.EventAccess:
 		e.reported.shutOut = r.Event.ShutOut
+	case r.Event.Kind == etcd.EventSpace:
+		e.reported.space = r.Event.Space
+	case r.Event.Kind == etcd.EventDefragmenting:
+		e.reported.space.Defragmenting = true
 	}
 	return false, false
 }
@@ -211,6 +217,21 @@ func (e *Etcd) CutRevoked(list [sha256.Size]byte) {
 		e.revoked = list
 		e.child.CutRevoked()
 	}
+}
+
+// Space describes the child's database.
+func (e *Etcd) Space() bootstrap.LocalSpace {
+	s := e.reported.space
+	s.Defragmenting = s.Defragmenting || e.config.Defragment && e.proc == bootstrap.ProcStarting
+	return s
+}
+
+// Defragment has the child defragment its database, and does not wait for it.
+func (e *Etcd) Defragment() error {
+	if e.child == nil {
+		return errors.New("defragment: etcd does not run")
+	}
+	return e.child.Defragment()
 }
 
 // DelayRetry extends the back-off after a crash.

@@ -1,0 +1,196 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"muster/agent/control"
+	"muster/agent/internal/monitor"
+	"muster/bootstrap"
+	"muster/bootstrap/etcd"
+)
+
+const (
+	// choreTimeout bounds a compaction or a defragmentation, which take minutes on a slow card. A member that dies
+	// meanwhile ends the call within seconds.
+	choreTimeout = time.Hour
+	// surveyTimeout bounds a survey. A member that is busy does not answer at all.
+	surveyTimeout = time.Second
+)
+
+// janitor makes room in the database, one chore or survey at a time and beside the changes of membership.
+type janitor struct {
+	task
+	chores  bootstrap.Chores
+	changed bool   // the local database or the alarms have changed since the last survey began
+	failure string // the last error that was logged
+}
+
+func newJanitor() janitor {
+	return janitor{task: task{timeout: choreTimeout, results: make(chan outcome, 1), cancel: func() {}}}
+}
+
+// startChore begins a Compact, Defragment or ClearSpace in the background.
+func (a *Agent) startChore(ctx context.Context, act bootstrap.Action) error {
+	t, read := a.fleet.monitor.Target(), a.fleet.monitor.Read()
+	if a.board.state.Etcd.Learner {
+		a.finishChore(outcome{action: act, from: time.Now(), err: a.etcd.Defragment()})
+		return nil
+	}
+	url := memberURL(t, read, cmp.Or(act.Target, read.Local.MemberID))
+	if a.janitor.begin(ctx, func(ctx context.Context) outcome {
+		out := outcome{action: act, from: time.Now()}
+		out.idle, out.err = doChore(ctx, t, url, act)
+		return out
+	}) {
+		a.janitor.chores = a.janitor.chores.Begin(act)
+	}
+	return nil
+}
+
+// memberURL returns the client URL of a member, or "".
+func memberURL(t monitor.Target, read monitor.Reading, member string) string {
+	if member == read.Local.MemberID {
+		return t.Local
+	}
+	for _, m := range read.Members {
+		if m.ID == member && len(m.ClientURLs) > 0 {
+			return m.ClientURLs[0]
+		}
+	}
+	return ""
+}
+
+// doChore carries out an action at the member behind url. idle says that there was nothing to do.
+func doChore(ctx context.Context, t monitor.Target, url string, act bootstrap.Action) (idle bool, err error) {
+	c, _, err := reachMember(ctx, t, url, act.Target)
+	if err != nil {
+		return false, err
+	}
+	defer c.Close()
+	switch act.Do {
+	case bootstrap.Compact:
+		did, err := c.Compact(ctx, act.Revision)
+		if did && act.Row == bootstrap.SpaceTight {
+			c.RefreshSizes(ctx)
+		}
+		return !did, err
+	case bootstrap.Defragment:
+		return false, c.Defragment(ctx, url)
+	}
+	for _, member := range act.Alarmed {
+		if err := c.ClearAlarm(ctx, member, bootstrap.AlarmSpace); err != nil {
+			return false, err
+		}
+	}
+	return false, nil
+}
+
+// reachMember connects to one client URL and checks who answers, because addresses move between boards. An empty member
+// means any member of the cluster.
+func reachMember(ctx context.Context, t monitor.Target, url, member string) (*etcd.Client, etcd.Status, error) {
+	if url == "" {
+		return nil, etcd.Status{}, errors.New("the member has no client URL at present")
+	}
+	t.Endpoints = []string{url}
+	c, err := etcd.Dial(t.Client())
+	if err != nil {
+		return nil, etcd.Status{}, err
+	}
+	s, err := c.Status(ctx, url)
+	if err == nil && (s.ClusterID != t.Cluster || member != "" && s.MemberID != member) {
+		err = fmt.Errorf("member %s of cluster %s answers at %s", s.MemberID, s.ClusterID, url)
+	}
+	if err != nil {
+		c.Close()
+		return nil, etcd.Status{}, err
+	}
+	return c, s, nil
+}
+
+// surveySpace asks the voters for their sizes if that is due. Call it after act, so that a chore goes first.
+func (a *Agent) surveySpace(ctx context.Context) {
+	if a.fleet == nil || a.janitor.busy {
+		return
+	}
+	voters := bootstrap.SurveyDue(a.board.state, a.janitor.changed)
+	if len(voters) == 0 {
+		return
+	}
+	t, read := a.fleet.monitor.Target(), a.fleet.monitor.Read()
+	a.janitor.changed = false
+	a.janitor.begin(ctx, func(ctx context.Context) outcome { return outcome{survey: survey(ctx, t, read, voters)} })
+}
+
+// survey asks the voters at the same time. The alarms are those of the local member.
+func survey(ctx context.Context, t monitor.Target, read monitor.Reading, voters []string) bootstrap.Survey {
+	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
+	defer cancel()
+	v := bootstrap.Survey{AsOf: time.Now(), Databases: make([]bootstrap.Database, len(voters))}
+	var asking sync.WaitGroup
+	for i, member := range voters {
+		asking.Go(func() {
+			c, s, err := reachMember(ctx, t, memberURL(t, read, member), member)
+			if err != nil {
+				return
+			}
+			defer c.Close()
+			d, alarmed := s.Database()
+			d.Quota = cmp.Or(d.Quota, read.Local.Quota)
+			if v.Databases[i] = d; member == read.Local.MemberID {
+				v.Alarmed = alarmed
+			}
+		})
+	}
+	asking.Wait()
+	v.Databases = slices.DeleteFunc(v.Databases, func(d bootstrap.Database) bool { return d.Member == "" })
+	return v
+}
+
+// handleJanitorResult records a finished chore or survey.
+func (a *Agent) handleJanitorResult(out outcome) {
+	a.janitor.busy = false
+	if out.action.Do == "" {
+		a.janitor.chores = a.janitor.chores.Surveyed(out.survey)
+		return
+	}
+	a.finishChore(out)
+	if out.action.Do == bootstrap.ClearSpace {
+		a.fleet.refreshMembers()
+	}
+}
+
+// finishChore records a chore. Each one is an event, because it makes watchers read again or pauses a member.
+func (a *Agent) finishChore(out outcome) {
+	j, act, now := &a.janitor, out.action, time.Now()
+	j.chores = j.chores.After(act, out.from, now, out.err)
+	switch {
+	case out.err == nil && !out.idle:
+		j.failure = ""
+		a.board.log.Info().Str("state", string(act.Row)).Str("do", string(act.Do)).Dur("took_ms", now.Sub(out.from)).
+			Msg(act.Why)
+		a.reports.events.Add(control.Event{Kind: "space", Name: string(act.Do), Text: act.Why})
+	case out.err != nil && out.err.Error() != j.failure:
+		j.failure = out.err.Error()
+		a.reports.failed(act, out.err)
+	}
+}
+
+// handleSpaceReport reacts to a change of the local database.
+func (a *Agent) handleSpaceReport(e etcd.Event) {
+	a.janitor.changed = true
+	if e.Alarmed {
+		a.fleet.refreshMembers()
+	}
+}
+
+// reset forgets all chores when etcd has ended. Its next start may be in another cluster, with lower revisions.
+func (j *janitor) reset() {
+	j.cancel()
+	j.chores = bootstrap.Chores{}
+}

@@ -1,0 +1,123 @@
+package etcd
+
+import (
+	"context"
+	"math"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"go.etcd.io/etcd/server/v3/etcdserver"
+	"go.uber.org/zap"
+	"golang.org/x/sys/unix"
+
+	"muster/bootstrap"
+)
+
+const (
+	// spaceSteps is the resolution of reports: a size must move by this part of the quota to be told at once.
+	spaceSteps = 64
+	// spaceEvery is how often the revision and the free disk space of a sizable database are looked at.
+	spaceEvery = 5 * time.Second
+	// pollOverdue is how long after a poll the next one is missing.
+	pollOverdue = pollFollower + pollEvery
+)
+
+// spaceWatch reports the size of the server's database, changes of its alarms, and a defragmentation. A burst fills a
+// small quota within a second, and the agent's own polls are seconds apart.
+//
+// A defragmentation locks the database, and so stops the polls (v3.7.3 server/storage/backend/backend.go, defrag). A
+// timer that each poll puts off then searches for the copy.
+type spaceWatch struct {
+	dir     string
+	overdue *time.Timer
+	busy    atomic.Bool // a defragmentation was reported
+
+	told   bootstrap.LocalSpace
+	alarms int
+	at     time.Time
+}
+
+func newSpaceWatch(dir string, r *reporter) *spaceWatch {
+	w := &spaceWatch{dir: dir}
+	w.overdue = time.AfterFunc(math.MaxInt64, func() {
+		if !copyExists(dir) {
+			w.overdue.Reset(pollOverdue)
+			return
+		}
+		r.say(message{Event: EventDefragmenting})
+		w.busy.Store(true) // after the report, so that a later look revokes it
+	})
+	return w
+}
+
+func (w *spaceWatch) look(s *etcdserver.EtcdServer, r *reporter) {
+	w.overdue.Reset(pollOverdue)
+	attached(s, func() { w.measure(s, r) })
+}
+
+func (w *spaceWatch) measure(s *etcdserver.EtcdServer, r *reporter) {
+	file, alarms := s.Backend(), len(s.Alarms())
+	now := bootstrap.LocalSpace{Database: bootstrap.Database{Member: s.MemberID().String(), Size: file.Size(),
+		InUse: file.SizeInUse(), Quota: s.Cfg.QuotaBackendBytes}}
+	step := max(now.Quota/spaceSteps, 1)
+	news := w.busy.Swap(false) || w.at.IsZero() || alarms != w.alarms || now.Size/step != w.told.Size/step ||
+		max(now.InUse-w.told.InUse, w.told.InUse-now.InUse) >= step
+	if !news && (!now.Sizable() || time.Since(w.at) < spaceEvery) {
+		return
+	}
+	now.Revision, now.DiskFree = s.KV().Rev(), diskFree(w.dir)
+	if news || now != w.told {
+		r.say(message{Event: EventSpace, Space: now, Alarmed: alarms+w.alarms > 0})
+	}
+	w.told, w.alarms, w.at = now, alarms, time.Now()
+}
+
+// diskFree returns the free bytes, in whole MiB so that a report is not always new; at least 1, and 0 if unknown.
+func diskFree(dir string) int64 {
+	var disk unix.Statfs_t
+	if unix.Statfs(dir, &disk) != nil {
+		return 0
+	}
+	return max(int64(disk.Bavail)*int64(disk.Bsize)>>20<<20, 1)
+}
+
+// copyExists reports whether a defragmentation is writing its copy. etcd removes leftovers when it starts (v3.7.3
+// server/etcdserver/api/snap/snapshotter.go, cleanupSnapdir).
+func copyExists(dir string) bool {
+	files, _ := os.ReadDir(filepath.Dir(DatabasePath(dir))) // unreadable: no excuse for silence
+	return slices.ContainsFunc(files, func(f os.DirEntry) bool { return strings.HasPrefix(f.Name(), "db.tmp") })
+}
+
+// defragmentSignal asks a child to defragment. A learner refuses that request from clients.
+const defragmentSignal = syscall.SIGUSR1
+
+// Defragment has the child defragment its database, and does not wait for it.
+func (c *Child) Defragment() error { return c.cmd.Process.Signal(defragmentSignal) }
+
+// defragmentOnRequest serves [Child.Defragment] until ctx ends.
+func defragmentOnRequest(ctx context.Context, s *etcdserver.EtcdServer, lg *zap.Logger) {
+	asked := make(chan os.Signal, 1)
+	signal.Notify(asked, defragmentSignal)
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-asked:
+		}
+		attached(s, func() {
+			if err := s.Defragment(); err != nil {
+				lg.Warn("the database was not defragmented", zap.Error(err))
+			}
+		})
+		select {
+		case <-asked: // a request during the defragmentation is fulfilled by it
+		default:
+		}
+	}
+}

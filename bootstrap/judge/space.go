@@ -1,0 +1,54 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"muster/bootstrap"
+)
+
+// makeRoom holds compactions, defragmentations and the clearing of NOSPACE to their rules.
+func (j *Judge) makeRoom() {
+	s, a := &j.s, &j.a
+	j.rule(s.Etcd.Proc == bootstrap.ProcRunning && s.Etcd.Quorum == bootstrap.QuorumHeld,
+		"room is made only while etcd runs here and has a leader")
+	j.rule(s.Etcd.Alarms&bootstrap.AlarmCorrupt == 0, "no database is rewritten while members may hold different data")
+	j.rule(!s.Want.SpaceByOrder || a.Do == bootstrap.ClearSpace, "`heal.space: order` leaves history and files alone")
+	if s.Etcd.Learner {
+		j.rule(a.Do == bootstrap.Defragment && a.Target == s.Disk.Member, "a learner only defragments its own file")
+		return
+	}
+	j.rule(s.Etcd.Leader && j.fresh() && s.Cluster.ID == s.Disk.Cluster, "only the leader's agent makes room")
+	j.rule(s.Chores.Doing == bootstrap.Chore{}, "room is made one step at a time")
+	survey := s.Chores.Survey
+	recent := !survey.AsOf.IsZero() && s.Now.Sub(survey.AsOf) <= 5*time.Second
+	switch a.Do {
+	case bootstrap.Compact:
+		pressed := s.Space.Quota > 0 && (s.Space.InUse*10 >= s.Space.Quota*7 || s.Space.Size*10 >= s.Space.Quota*8)
+		j.rule(a.Revision > 0 && (pressed || recent && len(survey.Alarmed) > 0), "history is cut only under pressure")
+	case bootstrap.Defragment:
+		j.rule(recent && j.member(a.Target) != nil, "a member is defragmented only after it was asked for its size")
+		for _, m := range j.voters() {
+			p := j.badge(m.ID)
+			j.rule(p == nil || p.Space&bootstrap.SignDefragmenting == 0, "voters are defragmented one at a time")
+			j.rule(p == nil || m.ID != a.Target || p.Space&bootstrap.SignCramped == 0,
+				"a defragmentation needs free disk space")
+		}
+	case bootstrap.ClearSpace:
+		full := slices.ContainsFunc(survey.Databases,
+			func(d bootstrap.Database) bool { return d.Size*10 >= d.Quota*9 })
+		j.rule(recent && len(survey.Databases) > 0 && !full, "NOSPACE is cleared only once there is room")
+		j.rule(slices.Equal(a.Alarmed, survey.Alarmed) && !s.Cluster.Fenced && !slices.Contains(a.Alarmed, "0"),
+			"only the alarms of members are cleared, never the fence")
+	}
+}
+
+// claimStands reports whether this board has claimed the turn to restart under NOSPACE, for long enough and alone.
+func (j *Judge) claimStands() bool {
+	s := &j.s
+	rival := slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {
+		return p.Alive && p.Cluster == s.Disk.Cluster && p.Space&bootstrap.SignClaim != 0
+	})
+	return s.Etcd.Alarms == bootstrap.AlarmSpace && !s.Claimed.IsZero() && s.Now.Sub(s.Claimed) >= 3*time.Second &&
+		!rival
+}

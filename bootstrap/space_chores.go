@@ -1,0 +1,166 @@
+package bootstrap
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+const (
+	// maxSurveyAge is how long a survey counts as current.
+	maxSurveyAge = 5 * time.Second
+	// alarmYoung is how long surveys follow each other quickly under NOSPACE.
+	alarmYoung = 10 * time.Second
+)
+
+// Survey is what the voters said about their databases when the leader's agent last asked.
+type Survey struct {
+	AsOf      time.Time  `json:"AsOf"`      // zero: none since the last chore
+	Databases []Database `json:"Databases"` // of the voters that answered
+	Alarmed   []string   `json:"Alarmed"`   // the members for which NOSPACE stands; never the fence
+}
+
+// of returns a member's database, or the zero value if the member did not answer.
+func (v Survey) of(member string) Database {
+	if i := slices.IndexFunc(v.Databases, func(d Database) bool { return d.Member == member }); i >= 0 {
+		return v.Databases[i]
+	}
+	return Database{}
+}
+
+// surveyed reports whether a current survey includes the local member, whose answer lists the alarms.
+func surveyed(s State) bool {
+	v := s.Chores.Survey
+	return !v.AsOf.IsZero() && s.Now.Sub(v.AsOf) <= maxSurveyAge && v.of(s.Disk.Member).Quota > 0
+}
+
+// SurveyDue returns the voters to ask about their databases now, or nil. changed says that the local database or the
+// alarms have changed since the last survey. A cluster with room is never surveyed.
+func SurveyDue(s State, changed bool) (voters []string) {
+	alarmed := s.Etcd.Alarms&AlarmSpace != 0
+	if !tendsSpace(s) || !alarmed && (s.Want.SpaceByOrder || !s.Space.reaches(tightPercent)) {
+		return nil
+	}
+	every := 30 * time.Second
+	if alarmed {
+		every = 2 * time.Second
+	}
+	if s.Row == SpaceFull && s.Now.Sub(s.Since) < alarmYoung {
+		every = recheckInterval
+	}
+	if !changed && s.Now.Sub(s.Chores.Survey.AsOf) < every {
+		return nil
+	}
+	for _, m := range s.Cluster.Members {
+		// A member that is known to be down would delay each step by a timeout.
+		p := memberPeer(s, m.ID)
+		if m.ID == s.Disk.Member || !m.Learner && mayRun(s, m.ID) && (p == nil || !p.Alive || p.Healthy) {
+			voters = append(voters, m.ID)
+		}
+	}
+	return voters
+}
+
+// mayRun reports whether the leader hears a member, or does not know yet.
+func mayRun(s State, member string) bool { return !reported(s, member) || progress(s, member).Active }
+
+// unsurveyed tracks the voters that surveys lack.
+func unsurveyed(s State) (lacking map[string]time.Time) {
+	if !surveyed(s) {
+		return s.Upkeep.Unsurveyed
+	}
+	for _, m := range s.Cluster.Members {
+		if !m.Learner && s.Chores.Survey.of(m.ID).Quota == 0 {
+			if lacking == nil {
+				lacking = map[string]time.Time{}
+			}
+			lacking[m.ID] = since(s.Upkeep.Unsurveyed[m.ID], s.Now, true)
+		}
+	}
+	return lacking
+}
+
+// Chores is what this agent has done about space. None of it must survive: an agent that starts or begins to lead
+// reads the sizes and alarms, and at worst repeats a step.
+type Chores struct {
+	Doing  Chore  `json:"Doing"` // zero: nothing
+	Survey Survey `json:"Survey"`
+
+	Compacted int64 `json:"Compacted"` // the highest revision that history was compacted to
+	// When history was compacted under the present NOSPACE alarm; zero: not yet. Each member is defragmented once after
+	// that.
+	Round time.Time `json:"Round"`
+	// By member ID: its last defragmentation.
+	Defragmented map[string]Attempt `json:"Defragmented"`
+	// The last compaction or clearing of alarms.
+	Last Attempt `json:"Last"`
+}
+
+// Chore is a compaction, a defragmentation or a clearing of alarms that is in progress.
+type Chore struct {
+	Row Row    `json:"Row"`
+	Why string `json:"Why"`
+}
+
+// Attempt is a finished chore.
+type Attempt struct {
+	Ended    time.Time     `json:"Ended"`
+	Took     time.Duration `json:"Took"`
+	Failure  string        `json:"Failure"`  // "": it succeeded
+	Failures int           `json:"Failures"` // in a row
+}
+
+// rested reports whether the chore may be repeated. The rest keeps a member from being busy most of the time.
+func (a Attempt) rested(now time.Time) bool {
+	rest := max(20*a.Took, time.Second)
+	if a.Failures > 0 {
+		rest = recheckInterval << min(a.Failures, 10)
+	}
+	return a.Ended.IsZero() || now.Sub(a.Ended) >= min(rest, time.Minute)
+}
+
+// Begin returns the state while an action runs.
+func (c Chores) Begin(a Action) Chores {
+	c.Doing = Chore{a.Row, a.Why}
+	return c
+}
+
+// After returns the state once an action has ended. The survey is dropped, because the action has outdated it.
+func (c Chores) After(a Action, began, now time.Time, err error) Chores {
+	c.Doing, c.Survey = Chore{}, Survey{}
+	following := func(before Attempt) Attempt {
+		if err != nil {
+			return Attempt{now, now.Sub(began), err.Error(), before.Failures + 1}
+		}
+		return Attempt{Ended: now, Took: now.Sub(began)}
+	}
+	if a.Do == Defragment {
+		all := map[string]Attempt{}
+		maps.Copy(all, c.Defragmented)
+		all[a.Target] = following(all[a.Target])
+		c.Defragmented = all
+		return c
+	}
+	c.Last = following(c.Last)
+	switch {
+	case err != nil:
+	case a.Do == ClearSpace:
+		c.Round = time.Time{}
+	case a.Row == SpaceFull:
+		c.Compacted, c.Round = a.Revision, now
+	default:
+		c.Compacted = a.Revision
+	}
+	return c
+}
+
+// Surveyed returns the state after a survey.
+func (c Chores) Surveyed(v Survey) Chores {
+	interrupted := !c.Survey.AsOf.IsZero() && v.AsOf.Sub(c.Survey.AsOf) > maxListAge
+	if len(v.Alarmed) == 0 && len(v.Databases) > 0 || interrupted {
+		// Somebody else has ended the alarm, or may have.
+		c.Round = time.Time{}
+	}
+	c.Survey = v
+	return c
+}

@@ -1,0 +1,252 @@
+package bootstrap
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// signDelay is how long a voter that stops answering may take to show on its badge that it defragments.
+const signDelay = 5 * time.Second
+
+// tendsSpace reports whether this agent makes room for the cluster. Under CORRUPT etcd refuses to compact, and the
+// files are evidence.
+func tendsSpace(s State) bool {
+	return Healthy(s) && s.Etcd.Leader && s.Cluster.known(s.Now) && !s.Etcd.ShutOut &&
+		s.Etcd.Alarms&AlarmCorrupt == 0
+}
+
+// leadersStep returns the next action of the leader's agent, for space or for seats. Chores run in the background and
+// seats can change under NOSPACE, so neither waits for the other.
+func leadersStep(s State) (Action, bool) {
+	room, needed := makeRoom(s)
+	if needed && room.Do != Wait && room.Do != Hold {
+		return room, true
+	}
+	if seat, open := reconcileSeats(s); open && (seat.Do != Wait || !needed) {
+		return seat, true
+	}
+	return room, needed
+}
+
+// makeRoom returns the next step against a database that fills, or false if none is needed.
+func makeRoom(s State) (Action, bool) {
+	c := s.Chores
+	switch {
+	case !tendsSpace(s):
+		return Action{}, false
+	case c.Doing.Row != "":
+		return awaitChore(c.Doing.Row, c.Doing.Why), true
+	case s.Etcd.Alarms&AlarmSpace != 0:
+		return endAlarm(s), true
+	case s.Want.SpaceByOrder:
+		return Action{}, false
+	}
+	if revision := compactable(s); revision > 0 && !c.backsOff(s.Now) {
+		return Action{Do: Compact, Row: SpaceTight, Revision: revision, Again: recheckInterval,
+			Why: fmt.Sprintf("the database uses %s of a quota of %s; history before revision %d is compacted early",
+				mebibytes(s.Space.InUse), mebibytes(s.Space.Quota), revision)}, true
+	}
+	if !surveyed(s) {
+		return Action{}, false
+	}
+	d, found := nextToDefragment(s, func(d Database) bool {
+		// All members hold the same data, and the figure of one may lag.
+		d.InUse = min(d.InUse, c.Survey.of(s.Disk.Member).InUse)
+		return d.loose() && d.InUse <= smallCopy && c.Defragmented[d.Member].rested(s.Now)
+	})
+	if !found || defragmentRefusal(s, d.Member) != "" {
+		return Action{}, false
+	}
+	return defragment(s, SpaceLoose, d), true
+}
+
+// backsOff reports whether a compaction or a clearing of alarms has just failed.
+func (c Chores) backsOff(now time.Time) bool { return c.Last.Failures > 0 && !c.Last.rested(now) }
+
+func awaitChore(row Row, why string) Action {
+	return Action{Do: Wait, Row: row, Why: why, WaitsFor: []string{"etcd"}, Again: time.Second}
+}
+
+// compactable returns the revision to compact to under pressure, or 0. The history that is kept is as large as the room
+// left below roomPercent: a fifth of the quota at first, and nothing in the end. A fixed time would keep all of a burst,
+// and needlessly little of slow writes.
+func compactable(s State) (revision int64) {
+	d := s.Space
+	tight, keep := d.InUse*100 >= d.Quota*tightPercent, d.Quota*roomPercent/100-d.InUse
+	for _, w := range s.Upkeep.Waypoints {
+		aged := d.reaches(lowPercent) && lasts(w.At, s.Now, agedHistory)
+		if w.Revision > s.Chores.Compacted && (tight && s.Upkeep.Grown-w.Grown >= keep || aged) {
+			revision = w.Revision
+		}
+	}
+	return revision
+}
+
+// endAlarm returns the next step from NOSPACE back to writes: compact all history, defragment each large file once,
+// clear the alarms. It goes by the sizes of the files alone, because the bytes in use are stale while nothing is written.
+//
+// Only voters that answer count. One that returns with a full file raises the alarm again, and is defragmented then.
+func endAlarm(s State) Action {
+	c, v := s.Chores, s.Chores.Survey
+	const full = "the database has reached its quota; "
+	wait := func(why string) Action {
+		a := awaitChore(SpaceFull, full+why)
+		a.Again = recheckInterval
+		return a
+	}
+	switch {
+	case !surveyed(s) || len(v.Alarmed) == 0:
+		return wait("the members are asked for their sizes")
+	case c.backsOff(s.Now):
+		return wait("the last step is retried: " + c.Last.Failure)
+	}
+	over := overQuota(v)
+	needsRound := len(over) > 0 || slices.ContainsFunc(v.Databases, func(d Database) bool {
+		return d.reaches(tightPercent) && slices.Contains(v.Alarmed, d.Member)
+	})
+	revision := v.of(s.Disk.Member).Revision
+	compact := Action{Do: Compact, Row: SpaceFull, Revision: revision, Again: recheckInterval,
+		Why: fmt.Sprintf("%sall history before revision %d is compacted", full, revision)}
+	if !s.Want.SpaceByOrder && c.Round.IsZero() && needsRound {
+		return compact
+	}
+	// All members hold the same data, so one file that does not shrink spares the others their rewrite.
+	if d, found := nextInRound(s); found && !liveDataFills(s) {
+		if why := defragmentRefusal(s, d.Member); why != "" {
+			return wait(why)
+		}
+		return defragment(s, SpaceFull, d)
+	}
+	switch {
+	case len(over) == 0:
+		return Action{Do: ClearSpace, Row: SpaceFull, Alarmed: v.Alarmed, Again: recheckInterval,
+			Why: "every member that answers has room; the alarm NOSPACE is cleared"}
+	case s.Want.SpaceByOrder:
+		return hold(SpaceFull, full+"the profile says `heal.space: order`", spaceByHand)
+	case revision > c.Compacted:
+		if slices.ContainsFunc(over, func(d Database) bool { return !c.Defragmented[d.Member].rested(s.Now) }) {
+			return wait("keys were deleted, and their room is reclaimed within a minute")
+		}
+		return compact
+	}
+	if d, found := unshrunk(s); found {
+		return hold(SpaceFull, fmt.Sprintf("live data fills the quota: %s has %s of %s without any history",
+			memberName(s, d.Member), mebibytes(d.Size), mebibytes(d.Quota)), spaceRemedies)
+	}
+	for _, d := range over {
+		name := memberName(s, d.Member)
+		if isCramped(s, d.Member) {
+			return hold(SpaceFull, full+name+" has too little free disk to defragment", freeDisk([]string{name}))
+		}
+		if failure := c.Defragmented[d.Member].Failure; failure != "" {
+			a := wait("the defragmentation of " + name + " failed: " + failure)
+			a.Hint = "it is retried automatically; look at the disk and the log of " + name
+			return a
+		}
+	}
+	return wait("the member list has changed since the members were asked")
+}
+
+// overQuota returns the databases that leave too little room to clear NOSPACE.
+func overQuota(v Survey) []Database {
+	return slices.DeleteFunc(slices.Clone(v.Databases), func(d Database) bool { return !d.reaches(roomPercent) })
+}
+
+// unshrunk returns a file that is still too large after all history was compacted and the file was defragmented.
+func unshrunk(s State) (Database, bool) {
+	c := s.Chores
+	for _, d := range overQuota(c.Survey) {
+		if last := c.Defragmented[d.Member]; !c.Round.IsZero() && last.Ended.After(c.Round) && last.Failures == 0 {
+			return d, true
+		}
+	}
+	return Database{}, false
+}
+
+func liveDataFills(s State) bool {
+	_, found := unshrunk(s)
+	return found
+}
+
+// nextInRound returns the next file to defragment after the compaction under NOSPACE.
+func nextInRound(s State) (Database, bool) {
+	c := s.Chores
+	return nextToDefragment(s, func(d Database) bool {
+		last := c.Defragmented[d.Member]
+		return !c.Round.IsZero() && d.reaches(tightPercent) &&
+			(!last.Ended.After(c.Round) || last.Failures > 0 && last.rested(s.Now))
+	})
+}
+
+// nextToDefragment returns a surveyed voter that needs it and has room on its disk. The leader goes last: its agent
+// cannot go on while its own member is busy.
+func nextToDefragment(s State, needs func(Database) bool) (next Database, found bool) {
+	for _, d := range s.Chores.Survey.Databases {
+		m := listed(s.Cluster.Members, d.Member)
+		if m != nil && !m.Learner && needs(d) && !isCramped(s, d.Member) && (!found || next.Member == s.Disk.Member) {
+			next, found = d, true
+		}
+	}
+	return next, found
+}
+
+func isCramped(s State, member string) bool {
+	if member == s.Disk.Member {
+		return s.Space.cramped()
+	}
+	return slices.ContainsFunc(showing(s, SignCramped), func(p Peer) bool { return p.Member == member })
+}
+
+// defragmentRefusal returns why a voter may not be defragmented now, or "". Another one may be busy by order of the
+// owner or of the previous leader. A voter that is down is no obstacle, because a busy member still votes.
+func defragmentRefusal(s State, member string) string {
+	if s.Space.Defragmenting {
+		return s.Self.Name + " defragments"
+	}
+	for i, m := range s.Cluster.Members {
+		name, p := nameOf(s, &s.Cluster.Members[i]), memberPeer(s, m.ID)
+		lacking, unanswered := s.Upkeep.Unsurveyed[m.ID]
+		switch raft := progress(s, m.ID); {
+		case member == s.Disk.Member && raft.Snapshot && raft.Active:
+			// The old file cannot be closed while it is read, and the leader would answer nobody until then.
+			return "the leader first sends its database to " + name
+		case m.Learner:
+		case p != nil && p.Alive && p.Space&SignDefragmenting != 0:
+			return name + " defragments"
+		case unanswered && mayRun(s, m.ID) && !lasts(lacking, s.Now, signDelay):
+			return name + " has not answered yet"
+		}
+	}
+	return ""
+}
+
+func defragment(s State, row Row, d Database) Action {
+	return Action{Do: Defragment, Row: row, Target: d.Member, Again: recheckInterval,
+		Why: fmt.Sprintf("the database file of %s has %s of a quota of %s, and is defragmented",
+			memberName(s, d.Member), mebibytes(d.Size), mebibytes(d.Quota))}
+}
+
+// learnersStep lets a learner defragment its own file, which would otherwise raise NOSPACE for the whole cluster. etcd
+// takes no such request for a learner from outside. It has no clients and no vote, so it waits for nobody.
+func learnersStep(s State, row Row) Action {
+	d := s.Space
+	if d.loose() && !d.cramped() && !d.Defragmenting && !s.Want.SpaceByOrder && s.Etcd.Alarms&AlarmCorrupt == 0 &&
+		s.Chores.Defragmented[s.Disk.Member].rested(s.Now) {
+		d.Member = s.Disk.Member
+		return defragment(s, SpaceLoose, d.Database)
+	}
+	return Action{Do: Wait, Row: row, Why: "etcd runs as a learner and the cluster has a quorum"}
+}
+
+// busyDefragmenting explains a member that does not answer because it rewrites its file.
+func busyDefragmenting(s State) Action {
+	row := SpaceLoose
+	if s.Warns("alarm/space") {
+		row = SpaceFull
+	}
+	return awaitChore(row, "etcd defragments its database, and answers no client until it is done")
+}
+
+// mebibytes formats a size for the owner.
+func mebibytes(bytes int64) string { return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20)) }

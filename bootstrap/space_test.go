@@ -1,0 +1,311 @@
+package bootstrap
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// database is a member's with a quota of 100 MiB, so that its sizes in MiB are percentages.
+func database(board string, size, inUse int64) Database {
+	return Database{Member: memberID(board), Size: size << 20, InUse: inUse << 20, Quota: 100 << 20, Revision: 50}
+}
+
+// sized gives a, b and c files of these sizes, with so much in use. A size of 0 is a member that does not answer.
+func sized(inUse int64, sizes ...int64) func(*State) {
+	return func(s *State) {
+		s.Space.Database, s.Chores.Survey.AsOf, s.Chores.Survey.Databases = database("a", sizes[0], inUse), t0, nil
+		for i, size := range sizes {
+			if size > 0 {
+				s.Chores.Survey.Databases = append(s.Chores.Survey.Databases, database("abc"[i:i+1], size, inUse))
+			}
+		}
+	}
+}
+
+func inTurn(edits ...func(*State)) func(*State) {
+	return func(s *State) {
+		for _, edit := range edits {
+			edit(s)
+		}
+	}
+}
+
+// pressed leads, with 75 % in use. Of that, 30 % came after revision 10, 16 % after 20, and 5 % after 30.
+func pressed() State {
+	s := voter()
+	s.Space.Database = database("a", 76, 75)
+	s.Upkeep.Grown = 30 << 20
+	s.Upkeep.Waypoints = []Waypoint{{10, 0, t0}, {20, 14 << 20, t0}, {30, 25 << 20, t0}}
+	return s
+}
+
+// noSpace leads under an alarm of b, with all files at the quota.
+func noSpace() State {
+	s := voter()
+	sized(99, 100, 100, 100)(&s)
+	s.Etcd.Alarms, s.Chores.Survey.Alarmed = AlarmSpace, []string{memberID("b")}
+	return s
+}
+
+// inRound is noSpace after the compaction, and after these boards were defragmented.
+func inRound(boards ...string) func(*State) {
+	return func(s *State) {
+		s.Chores.Compacted, s.Chores.Round, s.Chores.Defragmented = 50, t0.Add(-time.Minute), map[string]Attempt{}
+		for _, b := range boards {
+			s.Chores.Defragmented[memberID(b)] = Attempt{Ended: t0.Add(-10 * time.Second)}
+		}
+	}
+}
+
+func signed(board string, sign SpaceSigns) func(*State) {
+	return func(s *State) { s.peer(board).Space |= sign }
+}
+
+func byOrder(s *State) { s.Want.SpaceByOrder = true }
+
+func spaceRows() []row {
+	loose, done := sized(20, 85, 85, 85), inRound("a", "b", "c")
+	lacks := func(board string, long time.Duration) func(*State) {
+		return func(s *State) { s.Upkeep.Unsurveyed = map[string]time.Time{memberID(board): t0.Add(-long)} }
+	}
+	failed := func(ago time.Duration) func(*State) {
+		return func(s *State) {
+			s.Chores.Defragmented[memberID("b")] = Attempt{Ended: t0.Add(-ago), Failure: "no luck", Failures: 3}
+		}
+	}
+	deleted := func(s *State) { s.Chores.Compacted = 49 }
+	learns := func(s *State) {
+		s.Etcd.Leader, s.Etcd.Learner, s.Space.Database = false, true, database("a", 95, 20)
+	}
+	return []row{
+		{"space/tight", pressed, nil, Compact, "before revision 20"},
+		{"space/tight keeps less as the pressure grows", pressed, func(s *State) { s.Space.InUse = 86 << 20 }, Compact,
+			"before revision 30"},
+		{"restart with room", pressed, func(s *State) { s.Space.InUse = 69 << 20 }, Wait, "runs as a voter"},
+		{"restart compacted already", pressed, func(s *State) { s.Chores.Compacted = 20 }, Wait, "runs as a voter"},
+		{"space/tight drops old history while the boards warn", pressed, func(s *State) {
+			s.Space.Size, s.Chores.Compacted, s.Upkeep.Waypoints[2].At = 81<<20, 20, t0.Add(-agedHistory)
+		}, Compact, "before revision 30"},
+		{"restart a follower leaves compactions to the leader", pressed, func(s *State) { s.Etcd.Leader = false }, Wait,
+			"runs as a voter"},
+		{"restart space by order", pressed, byOrder, Wait, "runs as a voter"},
+		{"space/tight one chore at a time", pressed, func(s *State) { s.Chores.Doing = Chore{SpaceTight, "at work"} },
+			Wait, "at work"},
+
+		{"space/loose", voter, loose, Defragment, "file of b"},
+		{"space/loose the leader last", voter, sized(20, 85, 20, 20), Defragment, "file of a"},
+		{"restart much data is not defragmented while it is served", voter, sized(40, 85, 85, 85), Wait, "as a voter"},
+		{"restart one defragmentation at a time", voter, inTurn(loose, signed("c", SignDefragmenting)), Wait, "as a voter"},
+		{"space/loose not on a full disk", voter, inTurn(loose, signed("b", SignCramped)), Defragment, "file of c"},
+		{"space/loose a learner", voter, learns, Defragment, "file of a"},
+		{"restart a learner by order", voter, inTurn(learns, byOrder), Wait, "as a learner"},
+		{"space/loose a busy member", voter, func(s *State) { s.Etcd.Quorum, s.Upkeep.Defragmenting = QuorumUnknown, t0 },
+			Wait, "etcd defragments"},
+		{"restart/asked to defragment", withLock, func(s *State) { s.Restart, s.Upkeep.Due = RestartWish{}, t0 },
+			RestartEtcd, "defragmentation at the start"},
+		{"restart/asked not while another defragments", withLock, signed("b", SignDefragmenting), Wait, "b defragments"},
+
+		{"space/full", noSpace, nil, Compact, "all history before revision 50"},
+		{"space/full on an old survey", noSpace, func(s *State) { s.Chores.Survey.AsOf = t0.Add(-time.Minute) }, Wait,
+			"asked for their sizes"},
+		{"space/full followers first", noSpace, inRound(), Defragment, "file of b"},
+		{"space/full the leader last", noSpace, inTurn(inRound("b", "c"), sized(99, 100, 5, 5)), Defragment, "file of a"},
+		{"space/full not while the leader's file is being sent", noSpace,
+			inTurn(inRound("b", "c"), sized(99, 100, 5, 5), func(s *State) { s.progress("b").Snapshot = true }), Wait,
+			"sends its database to b"},
+		{"space/full room", noSpace, inTurn(done, sized(99, 89, 89, 89)), ClearSpace, "has room"},
+		{"space/full a new leader goes on", noSpace, inTurn(inRound(), sized(5, 5, 5, 100)), Defragment, "file of c"},
+		{"space/full waits for the last leader's chore", noSpace, inTurn(inRound(), signed("c", SignDefragmenting)), Wait,
+			"c defragments"},
+		{"space/full a voter that may be busy", noSpace, inTurn(inRound(), sized(99, 100, 100, 0), lacks("c", 0)), Wait,
+			"c has not answered"},
+		{"space/full a voter that never answers", noSpace,
+			inTurn(inRound(), sized(99, 100, 100, 0), lacks("c", signDelay)), Defragment, "file of b"},
+		{"space/full a dead voter is not waited for", noSpace, inTurn(inRound(), sized(99, 100, 100, 0), lacks("c", 0),
+			func(s *State) { s.progress("c").Active = false }), Defragment, "file of b"},
+		{"space/full the alarm of a dead member costs no history", noSpace, sized(80, 85, 0, 85), ClearSpace, ""},
+		{"space/full a raised quota costs no history", noSpace, sized(50, 50, 50, 50), ClearSpace, ""},
+		{"space/full live data", noSpace, inRound("b"), Hold, "live data fills the quota: b has"},
+		{"space/full keys were deleted", noSpace, inTurn(done, deleted), Compact, ""},
+		{"space/full keys keep expiring", noSpace, inTurn(done, deleted, func(s *State) {
+			s.Chores.Defragmented[memberID("a")] = Attempt{Ended: t0.Add(-time.Second), Took: time.Second}
+		}), Wait, "keys were deleted"},
+		{"space/full no free disk", noSpace, inTurn(inRound("a", "c"), sized(99, 5, 100, 5), signed("b", SignCramped)),
+			Hold, "b has too little free disk"},
+		{"space/full a failure", noSpace, inTurn(done, sized(99, 5, 100, 5), failed(0)), Wait, "b failed: no luck"},
+		{"space/full a failure is retried", noSpace, inTurn(done, sized(99, 5, 100, 5), failed(5*time.Second)),
+			Defragment, "file of b"},
+		{"space/full by order", noSpace, byOrder, Hold, "heal.space: order"},
+		{"space/full by order, and the owner has made room", noSpace, inTurn(byOrder, sized(80, 80, 80, 80)), ClearSpace,
+			""},
+		{"seat/add goes on while live data fills the quota", noSpace, inTurn(done, profiled(5), func(s *State) {
+			s.Peers = append(s.Peers, with(peer("e", 5), func(p *Peer) { p.Role, p.Voters = "standby", 5 }))
+		}), Add, ""},
+	}
+}
+
+func TestNoRoomIsMadeBehindAFenceOrUnderCorrupt(t *testing.T) {
+	for name, edit := range map[string]func(*State){
+		"fence":    func(s *State) { s.Cluster.Fenced = true },
+		"CORRUPT":  func(s *State) { s.Etcd.Alarms |= AlarmCorrupt },
+		"shut out": func(s *State) { s.Etcd.ShutOut = true },
+	} {
+		for _, size := range []int64{5, 100} {
+			s := noSpace()
+			inTurn(sized(size, size, size, size), edit)(&s)
+			if a := Decide(s); slices.Contains([]Verb{Compact, Defragment, ClearSpace}, a.Do) {
+				t.Errorf("%s, at %d %%: %+v", name, size, a)
+			}
+		}
+	}
+}
+
+// later folds the same facts in again after a while.
+func (s State) later(d time.Duration, edits ...func(*State)) State {
+	next := s
+	next.Now = s.Now.Add(d)
+	next.Cluster.AsOf = next.Now
+	next.Peers = slices.Clone(s.Peers)
+	inTurn(edits...)(&next)
+	return Fold(s, next.Observation)
+}
+
+func TestDefragmentingMemberIsNeitherWedgedNorSilent(t *testing.T) {
+	own := voter()
+	own.Etcd.Quorum, own.Space.Defragmenting = QuorumUnknown, true
+	own = own.later(0).later(30 * time.Minute)
+	if a := Decide(own); a.Do != Wait || spaceSigns(own) != SignDefragmenting {
+		t.Errorf("after half an hour: %+v, signs %b", a, spaceSigns(own))
+	}
+	if a := Decide(own.later(time.Second, func(s *State) { s.Space.Defragmenting = false })); a.Do != Wait {
+		t.Errorf("just after it: %+v", a)
+	}
+	if a := Decide(own.later(defragmentLimit).later(wedgedAfter)); a.Do != Stop {
+		t.Errorf("one that never ends: %+v", a)
+	}
+
+	for sign, want := range map[SpaceSigns]Verb{SignDefragmenting: Wait, 0: Remove} {
+		leader := voter()
+		leader.progress("b").Active, leader.peer("b").Space = false, sign
+		if a := Decide(leader.later(0).later(30 * time.Minute)); a.Do != want {
+			t.Errorf("a silent voter with the signs %b: %+v", sign, a)
+		}
+	}
+}
+
+func TestLooseFileRestartsItsMemberOnce(t *testing.T) {
+	s := withLock()
+	s.Restart, s.Turn.Until, s.Space.Database = RestartWish{}, t0.Add(time.Hour), database("a", 85, 40)
+	if s = s.later(0); !PendingRestart(s).Since.IsZero() {
+		t.Error("it restarts at once")
+	}
+	for name, edit := range map[string]func(*State){"by order": byOrder,
+		"without free disk":   func(s *State) { s.Space.DiskFree = 50 << 20 },
+		"beside a dead voter": func(s *State) { s.peer("b").Alive = false },
+	} {
+		if !PendingRestart(s.later(looseAfter, edit)).Since.IsZero() {
+			t.Errorf("it restarts %s", name)
+		}
+	}
+	s = s.later(looseAfter)
+	runs := s.Etcd
+	if a := Decide(s); a.Do != RestartEtcd {
+		t.Fatalf("%+v", a)
+	}
+	s = s.Note(Decide(s)).later(time.Second, func(s *State) { s.Etcd = Etcd{Proc: ProcStopped} })
+	for _, want := range []bool{true, false} { // the first start fails
+		a := Decide(s)
+		if a.Do != Start || a.Defragment != want {
+			t.Errorf("%+v, want a start with Defragment %v", a, want)
+		}
+		s = s.Note(a)
+	}
+	s = s.later(time.Second, func(s *State) { s.Etcd = runs }).later(30 * time.Minute)
+	if !PendingRestart(s).Since.IsZero() || PendingRestart(s.later(time.Hour).later(looseAfter)).Since.IsZero() {
+		t.Error("want the next attempt after an hour")
+	}
+}
+
+func TestClaimReplacesTheLockUnderNoSpace(t *testing.T) {
+	denied := func(s *State) { s.Turn = Turn{}.After(TakeTurn, s.Now, time.Time{}, ErrNoTurns) }
+	rival := func(id string) func(*State) {
+		return func(s *State) { s.peer("b").Space, s.Self.ID = SignClaim, id }
+	}
+	start := follower()
+	start.Etcd.Alarms = AlarmSpace
+	claimed := start.later(0, denied)
+	if spaceSigns(claimed) != SignClaim || Decide(claimed).Do != Wait {
+		t.Errorf("at first: signs %b, %+v", spaceSigns(claimed), Decide(claimed))
+	}
+	if a := Decide(claimed.later(claimNotice)); a.Do != RestartAgent {
+		t.Errorf("unopposed: %+v", a)
+	}
+	for name, c := range map[string]struct {
+		state State
+		stays bool
+	}{
+		"another claimed first":      {start.later(0, denied, rival("a")).later(claimNotice), false},
+		"claims cross, a lower ID":   {claimed.later(claimNotice, rival("a")), true},
+		"claims cross, a higher ID":  {claimed.later(claimNotice, rival("z")), false},
+		"a voter is down":            {claimed.later(claimNotice, func(s *State) { s.peer("c").Healthy = false }), false},
+		"the alarm has ended":        {claimed.later(claimNotice, func(s *State) { s.Etcd.Alarms = 0 }), false},
+		"CORRUPT stands too":         {claimed.later(claimNotice, func(s *State) { s.Etcd.Alarms |= AlarmCorrupt }), false},
+		"another board has the lock": {claimed.later(claimNotice, func(s *State) { s.Turn.Why = "" }), false},
+	} {
+		if a := Decide(c.state); a.Do == RestartAgent || c.state.Claimed.IsZero() == c.stays {
+			t.Errorf("%s: claimed since %v, %+v", name, c.state.Claimed, a)
+		}
+	}
+}
+
+func TestChoresBeginANewRoundForEachAlarm(t *testing.T) {
+	compacted := Chores{}.After(Action{Do: Compact, Row: SpaceFull, Revision: 7}, t0, t0, nil)
+	alarmed := Survey{AsOf: t0, Databases: []Database{database("a", 100, 99)}, Alarmed: []string{"b"}}
+	later, over := alarmed, alarmed
+	later.AsOf, over.Alarmed = t0.Add(time.Minute), nil
+	for name, c := range map[string]struct {
+		chores Chores
+		goesOn bool
+	}{
+		"the alarm stands":      {compacted.Surveyed(alarmed), true},
+		"it was not cleared":    {compacted.After(Action{Do: ClearSpace}, t0, t0, errors.New("timeout")), true},
+		"it was cleared":        {compacted.After(Action{Do: ClearSpace}, t0, t0, nil), false},
+		"the owner cleared it":  {compacted.Surveyed(over), false},
+		"another board has led": {compacted.Surveyed(alarmed).Surveyed(later), false},
+	} {
+		if c.chores.Round.IsZero() == c.goesOn {
+			t.Errorf("%s: %+v", name, c.chores)
+		}
+	}
+}
+
+func TestSpaceWarnings(t *testing.T) {
+	alarmed := func(s *State) { s.Etcd.Alarms = AlarmSpace }
+	low := func(s *State) { s.Space.Database = database("a", 80, 80) }
+	for _, c := range []struct {
+		edit       func(*State)
+		long       time.Duration
+		name, says string
+	}{
+		{func(s *State) { s.Space.Database = database("a", 79, 79) }, time.Hour, "", ""},
+		{low, time.Second, "", ""},
+		{low, lowAfter, "space", "raise etcd.quota"},
+		{signed("b", SignLow), 0, "space", "delete keys"},
+		{inTurn(signed("b", SignLow), func(s *State) { s.peer("b").Alive = false }), 0, "", ""},
+		{signed("b", SignLow|SignCramped), 0, "space", "disk space on b"},
+		{inTurn(signed("b", SignLow), byOrder), 0, "space", "defrag --cluster"},
+		{alarmed, 0, "alarm/space", "makes room"},
+		{inTurn(alarmed, signed("b", SignLow|SignFilled)), 0, "alarm/space", "live data fills the quota: delete keys"},
+		{inTurn(alarmed, byOrder), 0, "alarm/space", "defrag --cluster"},
+	} {
+		got := spaceAlarm(voter().later(0, c.edit).later(c.long))
+		text := inWords(got)
+		if len(got) != min(len(c.name), 1) || len(got) > 0 && got[0].Name != c.name || !strings.Contains(text, c.says) ||
+			strings.Contains(text, "disarm") {
+			t.Errorf("%q, want %s with %q", got, c.name, c.says)
+		}
+	}
+}

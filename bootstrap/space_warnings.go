@@ -1,0 +1,68 @@
+package bootstrap
+
+import "fmt"
+
+// No remedy names `etcdctl alarm disarm`, which also lifts the fence and clears CORRUPT.
+const (
+	spaceRemedies = "delete keys (`agent etcdctl del KEY`), or raise etcd.quota in the profile of every board and run " +
+		"`agent service restart` there; the boards do the rest"
+	spaceByHand = "run `agent etcdctl compact REVISION` and `agent etcdctl defrag --cluster`, or raise etcd.quota; " +
+		"the boards clear the alarm NOSPACE once there is room"
+)
+
+func freeDisk(boards []string) string {
+	return fmt.Sprintf("free as much disk space on %s as the database has, plus %d MiB; the boards do the rest",
+		someOf(boards), diskSpare>>20)
+}
+
+// spaceAlarm warns of etcd's alarm NOSPACE, and of a database that nears its quota.
+func spaceAlarm(s State) []Warning {
+	active, member := activeAlarms(s)
+	if active&AlarmSpace == 0 {
+		return spaceLow(s)
+	}
+	if active&AlarmCorrupt != 0 {
+		member = "" // it belongs to the CORRUPT alarm
+	}
+	remedy := "the leader's board makes room and clears the alarm; `agent etcdctl endpoint status --cluster` shows " +
+		"the sizes"
+	switch cramped := signedBy(s, SignCramped); {
+	case len(signedBy(s, SignFilled)) > 0:
+		remedy = "live data fills the quota: " + spaceRemedies
+	case s.Want.SpaceByOrder:
+		remedy = spaceByHand
+	case len(cramped) > 0:
+		remedy = "a defragmentation needs room: " + freeDisk(cramped)
+	}
+	return []Warning{{"alarm/space", "the cluster refuses all writes", "etcd raises the alarm NOSPACE" +
+		raisedFor(s, member) + ": the cluster refuses all writes, because a member's database has reached its " +
+		"quota (etcd.quota); " + remedy}}
+}
+
+// spaceLow warns while any member's file is above lowPercent of its quota.
+func spaceLow(s State) []Warning {
+	if len(signedBy(s, SignLow)) == 0 {
+		return nil
+	}
+	remedy := "the boards drop history and defragment by themselves; if this stays, " + spaceRemedies
+	switch cramped := signedBy(s, SignCramped); {
+	case s.Want.SpaceByOrder:
+		remedy = "delete keys if you can, then run `agent etcdctl compact REVISION` and `agent etcdctl defrag " +
+			"--cluster`; or raise etcd.quota"
+	case len(cramped) > 0:
+		remedy = "a defragmentation needs room: " + freeDisk(cramped)
+	}
+	return []Warning{{"space", "the database nears its quota", fmt.Sprintf("the database has passed %d %% of its "+
+		"quota (etcd.quota), at which the cluster refuses all writes; %s", lowPercent, remedy)}}
+}
+
+// signedBy names the boards that show a sign, this one included.
+func signedBy(s State, sign SpaceSigns) (names []string) {
+	if spaceSigns(s)&sign != 0 {
+		names = append(names, s.Self.Name)
+	}
+	for _, p := range showing(s, sign) {
+		names = append(names, called(s, p))
+	}
+	return names
+}

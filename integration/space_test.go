@@ -1,0 +1,294 @@
+package integration
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+)
+
+const ballast = "ballast/"
+
+// smallQuota is a fleet that 24 large values fill.
+func smallQuota(boards, voters int) fleet.Profile {
+	return fleet.Profile{Cluster: "lab", Boards: boards, Voters: voters, Quota: "16MiB"}
+}
+
+// TestSpaceFull_Bursts overwrites one key until etcd refuses it, with all voters, with one that is off, and after that
+// one has returned with its old file. Nobody types a command.
+func TestSpaceFull_Bursts(t *testing.T) {
+	f := fleet.New(t, 3)
+	_, c := f.Found(smallQuota(3, 3))
+	w, client, off := f.Write(c.Voters...), localClient(f, c.Leader), c.Followers[0]
+	f.Etcdctl(c.Leader, "put", "kept", "1")
+	burst := func() {
+		fill(f, client, func(int) string { return ballast })
+		t.Logf("writes resume after %v", awaitWrites(f, client))
+	}
+	burst()
+	f.MustRemember(c.Leader, "space/compact", "space/defragment", "space/clear-space")
+
+	id := f.Members(c.Leader).IDOf(off)
+	off.PowerCut()
+	raiseNoSpace(f, client, id)
+	t.Logf("the alarm of a member that is off is cleared after %v", awaitWrites(f, client))
+	burst()
+	f.Start(off)
+	f.Await("all are back", f.Boards(), outside.Settled(3, 0))
+	burst()
+
+	f.Await("none speaks of it any more", f.Boards(), outside.Settled(3, 0), outside.SaysNothingOf("quota"))
+	w.Stop()
+	f.MustHold(off, "kept", "1")
+	f.MustNeverHaveHeld(f.Boards()...)
+	f.MustKeep(0, f.Boards()...)
+	f.SameData(c.Leader)
+}
+
+// TestSpaceFull_LiveData fills the quota with keys, and follows each of the two remedies.
+func TestSpaceFull_LiveData(t *testing.T) {
+	fleet.Long(t)
+	for _, voters := range []int{1, 3} {
+		t.Run(fmt.Sprint(voters, " voters"), func(t *testing.T) {
+			f := fleet.New(t, voters+1)
+			p, c := f.Found(smallQuota(voters+1, voters))
+			client := localClient(f, c.Leader)
+			filled := func() {
+				f.Eventually("the leader holds", func(ctx context.Context) error {
+					fill(f, client, distinctKey)
+					s, err := fleet.View(ctx, c.Leader)
+					return errors.Join(err, outside.HoldsIn("space/full")([]outside.Status{s}))
+				})
+				f.Await("all name both remedies", f.Boards(),
+					outside.Says("live data fills the quota", "agent etcdctl del", "raise etcd.quota"),
+					outside.SaysNothingOf("disarm"))
+			}
+			filled()
+			f.Etcdctl(c.Standbys[0], "del", "--prefix", ballast)
+			t.Logf("writes resume %v after the keys were deleted", awaitWrites(f, client))
+			chores := spaceEvents(f, c.Leader, "defragment")
+			if n := len(chores); n <= voters || !strings.Contains(chores[n-1], c.Leader.Hostname) {
+				t.Errorf("want all voters defragmented, and the leader %s last: %q", c.Leader.Hostname, chores)
+			}
+
+			filled()
+			p.Quota = "32MiB"
+			for _, b := range f.Boards() {
+				b.WriteFile(installedProfile, p.YAML(), 0o600)
+				f.Must(b, "agent", "service", "restart", "--no-wait")
+			}
+			f.Await("the raised quota ends the alarm", f.Boards(), outside.Settled(voters, 1),
+				outside.SaysNothingOf("quota", "restart requested"))
+			awaitWrites(f, client)
+			f.MustHold(c.Leader, distinctKey(0), strings.Repeat("x", largeValue))
+			mustHaveRestartedInTurn(f, c.Voters)
+			f.SameData(c.Leader)
+		})
+	}
+}
+
+// mustHaveRestartedInTurn wants each voter's etcd to have been ready again before the next agent ended.
+func mustHaveRestartedInTurn(f *fleet.Fleet, voters []*boards.Board) {
+	f.T.Helper()
+	var spans [][2]time.Time
+	for _, b := range voters {
+		var span [2]time.Time
+		for line := range strings.Lines(b.Log()) {
+			if at, _ := fleet.TimeOf(line, time.Now()); strings.Contains(line, "agent ended") {
+				span[0] = at
+			} else if strings.Contains(line, "etcd is ready") {
+				span[1] = at
+			}
+		}
+		if span[0].IsZero() || span[1].Before(span[0]) {
+			f.T.Errorf("%s has not restarted", b.Hostname)
+		}
+		spans = append(spans, span)
+	}
+	slices.SortFunc(spans, func(a, b [2]time.Time) int { return a[0].Compare(b[0]) })
+	for i := 1; i < len(spans); i++ {
+		if spans[i][0].Before(spans[i-1][1]) {
+			f.T.Errorf("two voters were down at once: %v", spans)
+		}
+	}
+}
+
+// TestSpaceFull_ByOrder leaves the work to the owner, who follows the hint. The alarm of a member that was removed long
+// ago goes with the others.
+func TestSpaceFull_ByOrder(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 3)
+	p := smallQuota(3, 3)
+	p.SpaceByOrder = true
+	_, c := f.Found(p)
+	client := localClient(f, c.Leader)
+	fill(f, client, func(int) string { return ballast })
+	raiseNoSpace(f, client, 0xdead)
+	f.Await("the leader holds", f.Pick(c.Leader.Index), outside.HoldsIn("space/full"))
+	f.Await("all name the steps", f.Boards(), outside.Says("etcdctl compact REVISION", "etcdctl defrag --cluster"))
+	first, err := client.Get(t.Context(), ballast, clientv3.WithRev(2))
+	if err != nil {
+		t.Fatalf("the history is gone: %v", err)
+	}
+	f.Etcdctl(c.Leader, "compact", fmt.Sprint(first.Header.Revision))
+	f.Etcdctl(c.Leader, "defrag", "--cluster")
+	awaitWrites(f, client)
+}
+
+// TestSpaceFull_NoFreeDisk leaves a follower's disk no room for the copy.
+func TestSpaceFull_NoFreeDisk(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 3)
+	small := f.Board(3)
+	small.GiveDisk(256)
+	f.Found(smallQuota(3, 3))
+	f.MoveLeader(f.Board(1), f.Boards()...)
+	free := strings.Fields(f.Must(small, "df", "--output=avail", "-m", fleet.StateDir))[1]
+	f.Must(small, "sh", "-c", `fallocate -l $(($1 - 58))M "$2"`, "sh", free, fleet.StateDir+"other")
+	client := localClient(f, f.Board(1))
+	f.Eventually("the leader holds", func(ctx context.Context) error {
+		fill(f, client, distinctKey)
+		s, err := fleet.View(ctx, f.Board(1))
+		return errors.Join(err, outside.HoldsIn("space/full")([]outside.Status{s}))
+	})
+	f.Etcdctl(f.Board(1), "del", "--prefix", ballast)
+	f.Await("all name the disk", f.Boards(), outside.Says("free as much disk space on "+small.Hostname))
+	f.Must(small, "rm", fleet.StateDir+"other")
+	awaitWrites(f, client)
+	if crashes := fleet.Crashes(small.Log()); len(crashes) > 0 {
+		t.Error(crashes)
+	}
+}
+
+// TestSpaceTight_PreventsTheAlarm writes five times the quota at a pace that leaves time to act.
+func TestSpaceTight_PreventsTheAlarm(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(smallQuota(3, 3))
+	w, client := f.Write(c.Voters...), localClient(f, c.Followers[0])
+	pace := time.NewTicker(60 * time.Millisecond)
+	defer pace.Stop()
+	for n := range 400 {
+		<-pace.C
+		if _, err := client.Put(t.Context(), ballast, strings.Repeat("x", 200_000)); err != nil {
+			t.Fatalf("put %d: %v", n, err)
+		}
+	}
+	w.Stop()
+	t.Logf("%d compactions, %d defragmentations", len(spaceEvents(f, c.Leader, "compact")),
+		len(spaceEvents(f, c.Leader, "defragment")))
+	f.MustHaveBeen("space/tight", c.Leader)
+	f.SameData(c.Leader)
+}
+
+// TestSpaceLoose_WarnsAndShrinks stops just below the quota: every board warns, and the file shrinks once the keys and
+// their history are gone. With much data left, each member restarts for that.
+func TestSpaceLoose_WarnsAndShrinks(t *testing.T) {
+	fleet.Long(t)
+	for _, data := range []struct {
+		name, quota string
+		bytes, kept int64
+	}{{"little data", "16MiB", 16 << 20, 0}, {"much data", "64MiB", 64 << 20, 34 << 20}} {
+		t.Run(data.name, func(t *testing.T) {
+			f := fleet.New(t, 4)
+			_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, Quota: data.quota})
+			client, value := localClient(f, c.Leader), strings.Repeat("x", 100_000)
+			for n := 0; ; n++ {
+				s, err := client.Status(t.Context(), client.Endpoints()[0])
+				if err == nil && s.DbSize > data.bytes*82/100 {
+					break
+				}
+				if _, err := client.Put(t.Context(), distinctKey(n), value); err != nil {
+					t.Fatal(err)
+				}
+				if s != nil && s.DbSize > data.bytes/2 {
+					time.Sleep(20 * time.Millisecond) // the size lags by one commit
+				}
+			}
+			f.Await("all warn", f.Boards(), outside.Says("80 % of its quota", "raise etcd.quota"))
+			awaitDoctor(f, "so too", c.Standbys, "80 % of its quota", " 0 broken")
+
+			gone, err := client.Delete(t.Context(), distinctKey(int(data.kept)/len(value)), clientv3.WithFromKey())
+			if err != nil {
+				t.Fatal(err)
+			}
+			f.Etcdctl(c.Leader, "compact", fmt.Sprint(gone.Header.Revision))
+			w := f.Write(c.Voters...)
+			f.Within(time.Minute+2*fleet.Patience).Await("none warns any more", f.Boards(), outside.Settled(3, 1),
+				outside.SaysNothingOf("quota", "has to restart"))
+			w.Stop()
+			if data.kept == 0 {
+				f.MustHaveBeen("space/loose", c.Leader)
+			} else if online := spaceEvents(f, c.Leader, "defragment"); len(online) > 0 {
+				t.Errorf("members were defragmented while they served: %q", online)
+			}
+			f.MustNeverHaveHeld(f.Boards()...)
+			f.SameData(c.Leader)
+		})
+	}
+}
+
+func distinctKey(n int) string { return fmt.Sprintf("%s%04d", ballast, n) }
+
+// fill writes large values until etcd takes no more.
+func fill(f *fleet.Fleet, client *clientv3.Client, key func(n int) string) {
+	f.T.Helper()
+	value := strings.Repeat("x", largeValue)
+	f.Eventually("the quota is used up", func(ctx context.Context) error {
+		for n := range 200 {
+			if _, err := client.Put(ctx, key(n), value); errors.Is(err, rpctypes.ErrNoSpace) {
+				return nil
+			} else if err != nil {
+				return err
+			}
+		}
+		return errors.New("140 MB were taken")
+	})
+}
+
+// awaitWrites returns how long it took until a write succeeded.
+func awaitWrites(f *fleet.Fleet, client *clientv3.Client) time.Duration {
+	f.T.Helper()
+	began := time.Now()
+	f.Eventually("writes resume", func(ctx context.Context) error {
+		_, err := client.Put(ctx, "probe", "1")
+		return err
+	})
+	return time.Since(began).Round(time.Millisecond)
+}
+
+func raiseNoSpace(f *fleet.Fleet, client *clientv3.Client, member uint64) {
+	f.T.Helper()
+	raise := &etcdserverpb.AlarmRequest{Action: etcdserverpb.AlarmRequest_ACTIVATE, MemberID: member,
+		Alarm: etcdserverpb.AlarmType_NOSPACE}
+	if _, err := etcdserverpb.NewMaintenanceClient(client.ActiveConnection()).Alarm(f.T.Context(), raise); err != nil {
+		f.T.Fatal(err)
+	}
+}
+
+// spaceEvents returns the texts of a board's events about one kind of chore.
+func spaceEvents(f *fleet.Fleet, b *boards.Board, chore string) (texts []string) {
+	f.T.Helper()
+	var events []struct{ Kind, Name, Text string }
+	if err := json.Unmarshal([]byte(f.Must(b, "agent", "events", "-o", "json")), &events); err != nil {
+		f.T.Fatal(err)
+	}
+	for _, e := range events {
+		if e.Kind == "space" && e.Name == chore {
+			texts = append(texts, e.Text)
+		}
+	}
+	return texts
+}
