@@ -89,6 +89,8 @@ type Child struct {
 	logFilter *logFilter
 	oom       *oomWatch // used by the reader of standard output, and then by own
 
+	started bool // it has said so; used like oom
+
 	mu      sync.Mutex
 	ordered bool
 	killed  bool // by Kill
@@ -177,6 +179,7 @@ func (c *Child) own(stdout, stderr io.Reader) {
 
 	c.mu.Lock()
 	c.exit = exitOf(c.cmd.ProcessState, c.ordered, crashed, words)
+	c.exit.Starting = c.exit.Kind == ExitPanic && !c.started
 	if c.exit.Signal == syscall.SIGKILL.String() && !c.ordered && !c.killed && c.oom.struck() {
 		c.exit.OutOfMemory, c.exit.LastWords = true, outOfMemoryWords
 	}
@@ -197,6 +200,7 @@ func (c *Child) hear(line []byte) {
 	}
 	switch m.Event {
 	case EventStarted, EventReady:
+		c.started = true
 		if m.Event == EventReady {
 			c.logFilter.enter(serving)
 		}

@@ -1,6 +1,8 @@
 package etcd
 
 import (
+	"bytes"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -86,5 +88,44 @@ func TestDivergedWithoutMajority(t *testing.T) {
 	odd := asked[slices.IndexFunc(asked, func(m bootstrap.Member) bool { return m.PeerURL == cs[2].PeerURL })].ID
 	if got := tally(); len(got.Agree) != 2 || slices.Contains(got.Agree, odd) {
 		t.Errorf("all three: %+v, want all but %s to agree", got, odd)
+	}
+}
+
+// TestFlippedBitInTheStructure: etcd panics at each start, in words that must be recognised as damage.
+func TestFlippedBitInTheStructure(t *testing.T) {
+	pageSize := os.Getpagesize()
+	for name, where := range map[string]func(page []byte) int{
+		// The first element follows the page's header of 16 bytes, and ends with the size of its value.
+		"the size of a value": func([]byte) int { return 31 },
+		"a revision":          func(page []byte) int { return bytes.Index(page, []byte("\x02_")) + 1 },
+	} {
+		t.Run(name, func(t *testing.T) {
+			cs := members(t, 1, TLSFiles{})
+			children, _ := spawnAll(t, cs)
+			put(t, dial(t, cs[0]), "key", "marker"+strings.Repeat(".", pageSize/2))
+			stopAll(t, children...)
+			path := DatabasePath(cs[0].Dir)
+			data, err := os.ReadFile(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for page := 0; page+pageSize <= len(data); page += pageSize {
+				if bytes.Contains(data[page:page+pageSize], []byte("marker")) {
+					at := page + where(data[page:])
+					overwrite(t, path, int64(at), []byte{data[at] ^ 0x80})
+				}
+			}
+			if e := ended(t, spawn(t, restarted(cs[0]))); e.Kind != ExitPanic || e.Fault() != bootstrap.FaultDamaged {
+				t.Errorf("ended as %v, cause %v", e, e.Fault())
+			}
+		})
+	}
+}
+
+// A server that has started runs its clients' requests, and may have a bug.
+func TestRuntimeErrorWhileServingIsNoDamage(t *testing.T) {
+	e := Exit{Kind: ExitPanic, LastWords: "panic: runtime error: slice bounds out of range [:9] with length 3"}
+	if e.Fault() != bootstrap.FaultNone {
+		t.Errorf("%v has the cause %v", e, e.Fault())
 	}
 }

@@ -77,6 +77,8 @@ type Exit struct {
 	LastWords string
 	// OutOfMemory says that the signal came from the kernel, for lack of memory on the board or in the cgroup.
 	OutOfMemory bool
+	// Starting says that the panic came before the server had started, while it read nothing but its own data.
+	Starting bool
 }
 
 // String is one line for logs and status.

@@ -20,6 +20,9 @@ func (e Exit) Fault() bootstrap.Fault {
 	case ExitUnverified:
 		return bootstrap.FaultUnverified
 	case ExitFatal, ExitPanic, ExitStartError:
+		if e.Starting && contains(boundsWords, e.LastWords) {
+			return bootstrap.FaultDamaged
+		}
 		return faultOf(e.LastWords)
 	default:
 		return bootstrap.FaultNone
@@ -66,6 +69,9 @@ const conflictWords = "conflict with committed entry"
 // downgradeWords are the panic of a member that learns of a newer cluster version from its log, before the database
 // has that version (etcd v3.7.3 server/etcdserver/version/downgrade.go).
 const downgradeWords = "invalid downgrade; server version is lower"
+
+// boundsWords are the Go runtime's, when bbolt follows a size or an offset with a flipped bit.
+var boundsWords = []string{"runtime error: slice bounds out of range", "runtime error: index out of range"}
 
 // damageWords are what etcd v3.7.3, raft v3.7.0 and bbolt v1.5.0 say when what
 // they read cannot be right. Words that a full disk, missing rights or another
@@ -114,5 +120,13 @@ var damageWords = []string{
 	// The database's content: server/storage/schema, mvcc.
 	"couldn't read members from backend",
 	"failed to unmarshal mvccpb.KeyValue",
+	"invalid separator in bucket key",
+	"invalid revision length",
+	"negative revision: main=",
+	"lease ID must be 8-byte",
+	"failed to Unmarshal lease proto item",
+	"failed to unmarshal 'authpb.",
+	"failed to parse member id from key",
+	"Cannot unmarshal confState json",
 	endlessWords,
 }
