@@ -178,3 +178,14 @@ func corruptions() Sweep {
 	return Sweep{"a member under the CORRUPT alarm", func(f func(State)) { product(comparing(), dims, f) },
 		[]Verb{Wait, Hold, Stop, SetAside, RestartEtcd, ClearCorrupt}, []Row{Corrupt}}
 }
+
+func TestNoSeatIsForetoldUnderTheAlarm(t *testing.T) {
+	s := comparing()
+	s.Unseen = map[string]time.Time{memberID("c"): t0.Add(-time.Hour)}
+	if len(Forecast(s).Next) == 0 {
+		t.Fatal("without the warning, the standby must be foretold a seat")
+	}
+	if s.Warnings = warnings(s); len(Forecast(s).Next) > 0 {
+		t.Errorf("foretold: %+v", Forecast(s).Next)
+	}
+}

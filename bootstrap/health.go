@@ -209,7 +209,7 @@ type Step struct {
 }
 
 func next(s State) []Step {
-	if !s.Cluster.known(s.Now) {
+	if !s.Cluster.known(s.Now) || s.Warns("alarm/corrupt") { // no seat changes under that alarm
 		return nil
 	}
 	steps := seatsToMove(s)
