@@ -3,6 +3,7 @@ package integration
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -36,6 +37,7 @@ func flip(f *fleet.Fleet, on ...*boards.Board) {
 	for _, b := range on {
 		f.Eventually("the member serves a flipped bit", func(context.Context) error {
 			f.FlipValueBit(b, []byte(rottingValue))
+			f.Etcdctl(b, "put", "any", "write") // until the next write, etcd serves the last ones from memory
 			if valueAt(f, b) == rottingValue {
 				return errors.New("it serves the right value")
 			}
@@ -231,6 +233,22 @@ func TestCorrupt_UnreadableValue(t *testing.T) {
 	f.Start(b)
 	healed(f, 3, b)
 	w.Stop()
+}
+
+// A board prefers its own member for a snapshot, unless that member is odd.
+func TestCorrupt_SnapshotOnTheOddBoard(t *testing.T) {
+	fleet.Long(t)
+	f, _, c := rotting(t, 3, 3)
+	b := c.Followers[0]
+	flip(f, b)
+	b.Exec(t.Context(), "agent", "snapshot", "save") // it also warns that the members differ
+	var kept struct{ Here []struct{ From string } }
+	if err := json.Unmarshal([]byte(f.Must(b, "agent", "snapshot", "list", "-o", "json")), &kept); err != nil {
+		t.Fatal(err)
+	}
+	if len(kept.Here) != 1 || kept.Here[0].From != c.Followers[1].Hostname {
+		t.Errorf("it keeps %+v, want one snapshot from %s", kept.Here, c.Followers[1].Hostname)
+	}
 }
 
 // TestCorrupt_KeepsTheLastCopy changes a value while its member is off. The value that stands alone may be the right

@@ -38,15 +38,20 @@ func (s Source) dial(endpoints []string) (*etcd.Client, error) {
 // vouch for it. If it fails nothing is left behind.
 func Take(ctx context.Context, from Source, path string) (known control.Snapshot, err error) {
 	// If a member compacts between the copy and the comparison, the hashes cannot be compared. Then try once more.
+	// If a majority contradicts the copy, try once more from another member.
+	odd := ""
 	for try := range 2 {
-		if known, err = from.take(ctx, path); err != nil {
+		if known, err = from.take(ctx, path, odd); err != nil {
 			err = fmt.Errorf("take snapshot: %w", err)
 			if errors.Is(err, os.ErrExist) {
 				return control.Snapshot{}, err // somebody else's
 			}
 			return control.Snapshot{}, errors.Join(err, removed(path))
 		}
-		if known.Verified() || len(known.Differ) > 0 || try == 1 {
+		if 2*len(known.Differ) > known.Voters {
+			odd = known.From
+		}
+		if known.Verified() || len(known.Differ) > 0 && odd == "" || try == 1 {
 			break
 		}
 		if err := removed(path); err != nil {
@@ -64,7 +69,8 @@ func removed(path string) error {
 	return os.Remove(path)
 }
 
-func (s Source) take(ctx context.Context, path string) (control.Snapshot, error) {
+// take takes a snapshot from any voter but the one named odd.
+func (s Source) take(ctx context.Context, path, odd string) (control.Snapshot, error) {
 	all, err := s.dial(s.Endpoints)
 	if err != nil {
 		return control.Snapshot{}, err
@@ -78,7 +84,8 @@ func (s Source) take(ctx context.Context, path string) (control.Snapshot, error)
 		return control.Snapshot{}, fmt.Errorf("cluster %s answered instead of %s", list.ClusterID, s.Cluster)
 	}
 	voters := askVoters(ctx, all, list.Members)
-	source, ok := choose(voters, s.Own)
+	source, ok := choose(slices.DeleteFunc(slices.Clone(voters),
+		func(v voter) bool { return odd != "" && v.Name == odd }), s.Own)
 	if !ok {
 		return control.Snapshot{}, errors.New("no voter of the cluster answers")
 	}
