@@ -62,6 +62,7 @@ func testLifecycle(t *testing.T, deb string) {
 	dpkg("-i", old)
 	expect("install", link, true)
 	expect("install", filepath.Dir(profile), true)
+	expect("install", filepath.Dir(data), true)
 	expect("install", filepath.Join(root, needrestartFile), true)
 	if !strings.Contains(read(t, filepath.Join(root, "etc/passwd")), "\n_muster:") {
 		t.Error("there is no user _muster")

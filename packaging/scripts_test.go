@@ -81,6 +81,8 @@ const (
 
 func TestMaintainerScripts(t *testing.T) {
 	need(t, "dash")
+	// Where no systemd makes the state directory, the script does.
+	inImage := strings.Replace(enabled, "deb-systemd-helper", "systemd-tmpfiles --create -\ndeb-systemd-helper", 1)
 	install, upgrade := []string{"configure", ""}, []string{"configure", "1.0"}
 	for name, c := range map[string]struct {
 		host   host
@@ -94,10 +96,10 @@ func TestMaintainerScripts(t *testing.T) {
 		"install, nothing starts": {host{running: true, state: "inactive",
 			exits: map[string]int{"deb-systemd-invoke": 1, "systemd-tmpfiles": 1}}, "postinst", install,
 			reloaded + "deb-systemd-invoke start muster.service\n", ""},
-		"install without systemd": {host{}, "postinst", install, enabled, ""},
+		"install without systemd": {host{}, "postinst", install, inImage, ""},
 		"install with DPKG_ROOT": {host{running: true, chroot: true}, "postinst", install,
 			strings.NewReplacer("sysusers", "sysusers --root=ROOT", "tmpfiles",
-				"tmpfiles --root=ROOT").Replace(enabled), ""},
+				"tmpfiles --root=ROOT").Replace(inImage), ""},
 		"upgrade of a running agent": {host{running: true, state: "active"}, "postinst", upgrade, asked, ""},
 		"upgrade, no agent answers": {host{running: true, state: "active", exits: map[string]int{"agent": 3}},
 			"postinst", upgrade,
@@ -124,8 +126,8 @@ func TestMaintainerScripts(t *testing.T) {
 			exits: map[string]int{"deb-systemd-helper": 1}}, "postinst", upgrade,
 			prepared + "deb-systemd-helper update-state muster.service\nsystemctl --system daemon-reload\nsystemctl " +
 				"is-active muster.service\ndeb-systemd-invoke start muster.service\n", ""},
-		"upgrade without systemd": {host{}, "postinst", upgrade, enabled, ""},
-		"a unit hides ours": {host{local: true}, "postinst", upgrade, enabled,
+		"upgrade without systemd": {host{}, "postinst", upgrade, inImage, ""},
+		"a unit hides ours": {host{local: true}, "postinst", upgrade, inImage,
 			"hides the unit of this package"},
 		"upgrade, the request takes too long": {host{running: true, state: "active",
 			exits: map[string]int{"agent": 124}}, "postinst", upgrade, asked, "did not confirm"},

@@ -152,6 +152,9 @@ func serviceReader() (wholefile.Reader, error) {
 
 // letRead grants r read access to an existing file.
 func letRead(r wholefile.Reader, path string) error {
+	if r.Has(path) {
+		return nil // an agent must also start on a read-only card
+	}
 	f, err := os.Open(path)
 	if err != nil {
 		return fmt.Errorf("let the service read: %w", err)

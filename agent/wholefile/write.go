@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 )
 
 // Write replaces a file so that after a power cut either the old or the new content is there, and never less: temporary
@@ -30,6 +31,13 @@ func (r Reader) Give(f *os.File) error {
 	}
 	// The mode may have been cut by the umask.
 	return errors.Join(f.Chown(0, r.GID), f.Chmod(r.Mode))
+}
+
+// Has reports whether Give would leave a file as it is.
+func (r Reader) Has(path string) bool {
+	var at syscall.Stat_t
+	return syscall.Stat(path, &at) == nil &&
+		(r.GID < 0 || at.Uid == 0 && int(at.Gid) == r.GID && fs.FileMode(at.Mode&0o7777) == r.Mode)
 }
 
 // WriteFor is Write of a file that its reader can read from the first moment on.
