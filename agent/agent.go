@@ -61,6 +61,7 @@ type Agent struct {
 	recoveredAt time.Time // when recoverByProfile last ordered a recovery
 	questions   questions
 	reports     reporter
+	watch       loopWatch
 	server      *api.Server
 	slot        *systemd.Slot // holds the local endpoint's socket while no agent runs
 }

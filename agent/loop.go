@@ -21,6 +21,9 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 	if every, err := systemd.WatchdogEvery(); err == nil && every > 0 {
 		beat = min(beat, every)
 	}
+	a.watch = loopWatch{server: a.server, after: stuckAfter, hangs: a.board.dir.Hangs,
+		alive: func() { _ = a.board.notify.Alive() }} // best effort: systemd may be absent
+	defer a.watch.stop()
 	for {
 		a.ensureFleet(ctx)
 		a.clearSlot()
@@ -35,6 +38,7 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		a.reports.decided(action, a.board.state.Warnings)
 		a.board.state = a.board.state.Note(action)
 		a.reports.roleChanged(bootstrap.Role(a.board.state))
+		a.watch.passed()
 		a.publish(action)
 		a.reports.logFleetEvents(a.server.Current())
 		a.act(ctx, action)

@@ -20,6 +20,7 @@ type peers struct {
 	retryAt    time.Time
 	badges     map[string]*badge // by board ID
 	newer      newerMessage      // the last ignored message
+	shown      discovery.Badge   // this board's own, as last published
 	badgeError string            // why the published badge is stale, or ""
 }
 
@@ -37,6 +38,7 @@ func (ps *peers) show(b discovery.Badge, err error) {
 		why = err.Error()
 	} else {
 		ps.gossip.SetBadge(b)
+		ps.shown = b
 	}
 	if ps.badgeError != why && why != "" {
 		ps.log.Error().Err(err).Msg("this board's badge is not spread; the one before stays")

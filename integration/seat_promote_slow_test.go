@@ -16,7 +16,7 @@ import (
 
 const (
 	slowLink = 1_000_000 // bits per second
-	// slowCopy is how long a board may take to copy a database of some 10 MB over slowLink. It needs about 90 s.
+	// slowCopy is how long a board may take to copy a database of some 10 MB over slowLink.
 	slowCopy = 5 * time.Minute
 )
 
@@ -107,6 +107,29 @@ func TestSeatPromote_AVoterNeedsTheWholeDatabase(t *testing.T) {
 	for _, name := range slow.List(fleet.StateDir + "etcd/member/snap") {
 		if strings.HasPrefix(name, "tmp") {
 			t.Errorf("the interrupted copy is still there: %s", name)
+		}
+	}
+}
+
+// TestSeatPromote_OntoASlowCard gives a seat to a board whose card takes 20 writes a second, while a client writes.
+func TestSeatPromote_OntoASlowCard(t *testing.T) {
+	fleet.Long(t)
+	f := withDisks(t, 4)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	outgrowLog(f, c.Leader, 60)
+	slow, gone := c.Standbys[0], c.Followers[0]
+	slow.ThrottleDisk(20)
+	w := f.Write(fleet.Without(c.Voters, gone)...)
+	f.RemoveMember(gone, true)
+	begun := time.Now()
+	f.Within(slowCopy).AwaitMembers("it votes", c.Leader, fleet.VotersAre(3))
+	t.Logf("the copy took %v", time.Since(begun))
+	w.Stop()
+	f.Await("all is well", f.Running(), outside.Settled(3, 0), outside.SaysNothingOf("database"))
+	f.MustKeep(0, slow)
+	for _, row := range []string{"disk/hangs", "lost-quorum"} {
+		if strings.Contains(slow.Log(), "state="+row) {
+			t.Errorf("a slow card was taken for %s", row)
 		}
 	}
 }

@@ -37,8 +37,8 @@ func (n *Notifier) Status(line string) error {
 	return send("STATUS=" + line)
 }
 
-// Alive feeds the watchdog. It is called by the decision loop alone, so that a
-// loop that is stuck is restarted.
+// Alive feeds the watchdog. It is called by the decision loop, so that a loop that is stuck is restarted; but for
+// one that waits for a disk that hangs.
 func (n *Notifier) Alive() error { return send(daemon.SdNotifyWatchdog) }
 
 // Slow gives the loop longer than the watchdog's usual time for what it begins now,

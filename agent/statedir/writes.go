@@ -27,12 +27,12 @@ const (
 
 // writes keeps an agent from waiting for a disk that hangs, and remembers why the disk takes no writes.
 type writes struct {
-	stat string // see deviceStat
+	stat    string // see deviceStat
+	probing sync.Mutex
 
 	mu       sync.Mutex
 	failure  error // of the last write that the disk refused; nil once a probe has passed
 	overdue  int   // writes that were given up and have not returned; no other begins meanwhile, so none overtakes
-	probing  bool
 	probedAt time.Time
 	etcd     wait // for which the etcd child reports a waiting thread
 
@@ -109,22 +109,34 @@ func (d *Dir) Health(now time.Time, etcdWaits bool) Health {
 	} else if w.etcd.hangs(now, completed(w.stat)) {
 		h.Hangs = true
 	}
-	if w.failure != nil && w.overdue == 0 && !w.probing && now.Sub(w.probedAt) >= probeEvery {
-		w.probing, w.probedAt = true, now
+	if w.failure != nil && w.overdue == 0 && now.Sub(w.probedAt) >= probeEvery {
+		w.probedAt = now
 		go d.Probe()
 	}
 	return h
 }
 
-// Probe tries a write, and leaves the result for Health.
+// Hangs probes the disk, and reports whether it hangs. That takes seconds if it does.
+func (d *Dir) Hangs() bool {
+	d.Probe()
+	return d.Health(time.Now(), false).Hangs
+}
+
+// Probe tries a write, unless another probe is under way, and leaves the result for Health.
 func (d *Dir) Probe() {
 	w := d.writes
-	if w == nil {
+	if w == nil || !w.probing.TryLock() {
 		return
 	}
+	defer w.probing.Unlock()
 	err := w.run(func() error {
 		if err := os.MkdirAll(d.path, 0o700); err != nil {
 			return err
+		}
+		// Spare a full card the attempt.
+		var disk syscall.Statfs_t
+		if syscall.Statfs(d.path, &disk) == nil && disk.Blocks > 0 && disk.Bavail*uint64(disk.Bsize) < probeBytes {
+			return &fs.PathError{Op: "write", Path: d.path, Err: syscall.ENOSPC}
 		}
 		if err := wholefile.Write(d.Path(probeFile), make([]byte, probeBytes), 0o600); err != nil {
 			return err
@@ -137,7 +149,6 @@ func (d *Dir) Probe() {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.probing = false
 	// A service has its own copy of the mount, which stays read-only when the file system is remounted for writing.
 	// Only the next start of the service sees that.
 	remounted := w.readOnly && known && !readOnly

@@ -37,7 +37,7 @@ func NewServer() *Server {
 	return &Server{decided: make(chan struct{}), Orders: make(chan Order), Questions: make(chan Question)}
 }
 
-// Publish replaces the current view. Only the loop may call it.
+// Publish replaces the current view. Only the loop may call it, or its watch while the loop is stuck.
 func (s *Server) Publish(v *View) {
 	if s.view.Swap(v) == nil {
 		close(s.decided)

@@ -1,0 +1,91 @@
+package agent
+
+import (
+	"sync"
+	"time"
+
+	"muster/agent/internal/api"
+	"muster/bootstrap"
+	"muster/discovery"
+)
+
+// stuckAfter is how long after a decision the next one is overdue.
+const stuckAfter = 2 * maxIdle
+
+// loopWatch speaks for a loop that waits for a disk that hangs. Most writes give up by themselves, but reads and
+// renames cannot, and the last view and badge would go on saying that all is well.
+type loopWatch struct {
+	server *api.Server
+	after  time.Duration
+	hangs  func() bool // tries the disk
+	alive  func()      // feeds systemd's watchdog
+
+	mu     sync.Mutex
+	timer  *time.Timer
+	passes int
+	gossip *discovery.Gossip // nil until a badge was shown
+	badge  discovery.Badge
+}
+
+// shows tells the watch which badge the loop has published.
+func (w *loopWatch) shows(gossip *discovery.Gossip, badge discovery.Badge) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.gossip, w.badge = gossip, badge
+}
+
+// passed tells the watch that the loop has come to a decision.
+func (w *loopWatch) passed() {
+	w.stop()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	pass := w.passes
+	w.timer = time.AfterFunc(w.after, func() { w.overdue(pass) })
+}
+
+func (w *loopWatch) stop() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.passes++; w.timer != nil {
+		w.timer.Stop()
+	}
+}
+
+// overdue publishes the last state with a disk that hangs, if it does, and keeps the watchdog quiet: no new agent
+// could start from that disk. A loop that is stuck for another reason is left to the watchdog.
+func (w *loopWatch) overdue(pass int) {
+	hangs := w.hangs()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if pass != w.passes {
+		return
+	}
+	w.timer.Reset(w.after)
+	last := w.server.Current()
+	if !hangs || last == nil {
+		return
+	}
+	w.alive()
+	v := *last
+	v.State.Now, v.State.Disk.Hangs = time.Now(), true
+	v.Action = bootstrap.Decide(v.State)
+	v.State = v.State.Note(v.Action)
+	w.server.Publish(&v)
+	if next, err := withRow(w.badge, v.Action.Row); err == nil && w.gossip != nil {
+		w.gossip.SetBadge(next)
+	}
+}
+
+// withRow returns a badge that shows another row, and no member that clients could use.
+func withRow(b discovery.Badge, row bootstrap.Row) (discovery.Badge, error) {
+	p, err := bootstrap.DecodeBadge(b.Text())
+	if err != nil {
+		return b, err
+	}
+	p.State, p.Healthy = row, false
+	text, err := bootstrap.EncodeBadge(p, discovery.MaxBadge)
+	if err != nil {
+		return b, err
+	}
+	return discovery.ReadBadge(text)
+}

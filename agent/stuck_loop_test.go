@@ -1,0 +1,59 @@
+package agent
+
+import (
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"muster/agent/internal/api"
+	"muster/bootstrap"
+	"muster/discovery"
+)
+
+func TestTheWatchSpeaksForALoopThatWaitsForItsDisk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var hangs atomic.Bool
+		var probes, fed atomic.Int32
+		w := loopWatch{server: api.NewServer(), after: stuckAfter, alive: func() { fed.Add(1) },
+			hangs: func() bool { probes.Add(1); return hangs.Load() }}
+		defer w.stop()
+		for range 5 {
+			w.passed()
+			w.server.Publish(&api.View{Action: bootstrap.Action{Row: bootstrap.Restart}})
+			time.Sleep(maxIdle)
+		}
+		if probes.Load() > 0 {
+			t.Error("the disk was probed while the loop was on time")
+		}
+		time.Sleep(time.Minute)
+		if row := w.server.Current().Action.Row; row != bootstrap.Restart || fed.Load() > 0 {
+			t.Errorf("stuck on a sound disk: row %s, the watchdog was fed %d times", row, fed.Load())
+		}
+		hangs.Store(true)
+		time.Sleep(time.Minute)
+		if row := w.server.Current().Action.Row; row != bootstrap.DiskHangs || fed.Load() < 5 {
+			t.Errorf("stuck on a disk that hangs: row %s, the watchdog was fed %d times", row, fed.Load())
+		}
+	})
+}
+
+func TestTheBadgeOfAStuckLoopKeepsItsFacts(t *testing.T) {
+	want := bootstrap.Peer{ID: boardID("one"), Life: boardID("life"), Member: "m1", State: bootstrap.Restart,
+		Healthy: true}
+	text, err := bootstrap.EncodeBadge(want, discovery.MaxBadge)
+	if err != nil {
+		t.Fatal(err)
+	}
+	badge, err := discovery.ReadBadge(text)
+	if err == nil {
+		badge, err = withRow(badge, bootstrap.DiskHangs)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	want.State, want.Healthy = bootstrap.DiskHangs, false
+	if got, err := bootstrap.DecodeBadge(badge.Text()); err != nil || got != want {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}

@@ -1,0 +1,40 @@
+package boards
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+)
+
+// ThrottleDisk lets the programs that run on the board, and their children, make so many writes a second to its own
+// disk. It lasts until the power is cut. The test is skipped on a host without the blkio controller of cgroup v1.
+func (b *Board) ThrottleDisk(writesPerSecond int) {
+	t := b.lab.t
+	t.Helper()
+	loop, err := b.loopDevice()
+	if err != nil {
+		t.Fatal(err)
+	}
+	group := filepath.Join(cgroupRoot, "blkio", b.lab.namespace(b.Index))
+	limit := filepath.Join(group, "blkio.throttle.write_iops_device")
+	if _, err := b.Cgroups(); err != nil || !exists(limit) {
+		t.Skipf("the host has no blkio controller for board %d: %v", b.Index, err)
+	}
+	device, err := os.ReadFile(filepath.Join("/sys/block", loop, "dev"))
+	if err == nil {
+		err = os.WriteFile(limit, fmt.Appendf(nil, "%s %d", strings.TrimSpace(string(device)), writesPerSecond), 0)
+	}
+	for pid := range b.Processes() {
+		moved := os.WriteFile(filepath.Join(group, "cgroup.procs"), []byte(strconv.Itoa(pid)), 0)
+		if !errors.Is(moved, syscall.ESRCH) {
+			err = errors.Join(err, moved)
+		}
+	}
+	if err != nil {
+		t.Fatalf("throttle the disk of board %d: %v", b.Index, err)
+	}
+}
