@@ -52,6 +52,29 @@ func TestSnapshots_NoMedium(t *testing.T) {
 	})
 }
 
+// TestSnapshots_OneMediumIsEnough: all boards warn while none has a medium, and only its board when the medium is gone.
+func TestSnapshots_OneMediumIsEnough(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 2)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 2, Voters: 1, BackupTo: "/mnt"})
+	voter, standby := c.Leader, c.Standbys[0]
+	f.Eventually("a key is written", f.Accepts(voter, "key", "value"))
+	awaitOutput(f, voter, "doctor", "all boards: nothing is mounted at /mnt (backup.to) on any board")
+	f.Must(standby, "mount", "-t", "tmpfs", "tmpfs", "/mnt")
+	f.Must(standby, "agent", "snapshot", "save")
+	awaitOutput(f, voter, "status", "revision 2, copied to backup.to by "+standby.Hostname)
+	silent := outside.Each(func(s outside.Status) error {
+		if strings.Contains(s.Board.Why, "backup.to") {
+			return fmt.Errorf("%s: %s", s.Board.Name, s.Board.Why)
+		}
+		return nil
+	})
+	f.Await("no board warns", f.Boards(), silent)
+	f.Must(standby, "umount", "--lazy", "/mnt")
+	awaitOutput(f, voter, "doctor", standby.Hostname+": nothing is mounted at /mnt any more")
+	f.Await("the other does not warn", []*boards.Board{voter}, silent)
+}
+
 // TestSnapshots_MediumHangs: writes to a frozen file system block in the kernel, and no signal ends them.
 func TestSnapshots_MediumHangs(t *testing.T) {
 	fleet.Long(t)
