@@ -76,8 +76,7 @@ func compact(f *fleet.Fleet, via *boards.Board) {
 	f.Etcdctl(via, "compact", "--physical", fmt.Sprint(now.Header.Revision))
 }
 
-// healed waits until the fleet is whole and takes writes, and the odd boards and no others have archived their data.
-func healed(f *fleet.Fleet, voters int, odd ...*boards.Board) {
+func awaitArchive(f *fleet.Fleet, odd ...*boards.Board) {
 	f.T.Helper()
 	f.Within(2*time.Minute).Eventually("the odd data is archived", func(context.Context) error {
 		for _, b := range odd {
@@ -87,6 +86,12 @@ func healed(f *fleet.Fleet, voters int, odd ...*boards.Board) {
 		}
 		return nil
 	})
+}
+
+// healed waits until the fleet is whole and takes writes, and the odd boards and no others have archived their data.
+func healed(f *fleet.Fleet, voters int, odd ...*boards.Board) {
+	f.T.Helper()
+	awaitArchive(f, odd...)
 	c := f.AwaitRoles("whole again", f.Boards(), outside.Settled(voters, len(f.Boards())-voters),
 		outside.SaysNothingOf("CORRUPT"))
 	f.Eventually("a write succeeds", f.Accepts(c.Leader, "after", "the alarm"))
@@ -235,8 +240,8 @@ func TestCorrupt_UnreadableValue(t *testing.T) {
 	w.Stop()
 }
 
-// A board prefers its own member for a snapshot, unless that member is odd.
-func TestCorrupt_SnapshotOnTheOddBoard(t *testing.T) {
+// Before any check has found the odd member, neither a snapshot nor a restore from the history trusts it.
+func TestCorrupt_BackupsOnTheOddBoard(t *testing.T) {
 	fleet.Long(t)
 	f, _, c := rotting(t, 3, 3)
 	b := c.Followers[0]
@@ -249,6 +254,23 @@ func TestCorrupt_SnapshotOnTheOddBoard(t *testing.T) {
 	if len(kept.Here) != 1 || kept.Here[0].From != c.Followers[1].Hostname {
 		t.Errorf("it keeps %+v, want one snapshot from %s", kept.Here, c.Followers[1].Hostname)
 	}
+
+	now, err := localClient(f, c.Leader).Get(t.Context(), rottingKey)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.Etcdctl(c.Leader, "del", rottingKey)
+	restore := []string{"restore", "--revision", fmt.Sprint(now.Header.Revision), "--yes"}
+	if _, stderr, code := b.Exec(t.Context(), "agent", restore...); code == 0 ||
+		!strings.Contains(stderr, "restart the agent on one of them") {
+		t.Fatalf("restore from an odd history: exit %d: %s", code, stderr)
+	}
+	f.StopAgent(b)
+	f.Start(b)
+	awaitArchive(f, b)
+	f.Await("it is a voter again", f.Boards(), outside.Settled(3, 0))
+	f.Must(b, "agent", restore...)
+	healed(f, 3, b)
 }
 
 // TestCorrupt_KeepsTheLastCopy changes a value while its member is off. The value that stands alone may be the right
@@ -283,12 +305,7 @@ func TestCorrupt_KeepsTheLastCopy(t *testing.T) {
 	b.Edit(fleet.StateDir+fleet.Database,
 		func(data []byte) []byte { return bytes.ReplaceAll(data, []byte(rotten), []byte(truth)) })
 	f.Start(b)
-	f.Eventually("its data is archived", func(context.Context) error {
-		if len(fleet.Archived(b)) == 0 {
-			return errors.New("the archive is empty")
-		}
-		return nil
-	})
+	awaitArchive(f, b)
 	f.Await("it is a voter again", on, outside.Settled(3, 0))
 	f.MustHaveSetAside(b, 0, "corrupt")
 	if t.Failed() {

@@ -57,7 +57,9 @@ func (s *Store) Restore(ctx context.Context, to Source, r Restoring) (done contr
 		return x.run(ctx)
 	}
 	if r.Order.Revision > 0 {
-		err = restore(now)
+		if err = sameHistory(ctx, now, r.Order.Revision); err == nil {
+			err = restore(now)
+		}
 		return done, err
 	}
 	past, size, err := s.past(ctx, r)

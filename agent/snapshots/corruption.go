@@ -1,0 +1,41 @@
+package snapshots
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"muster/bootstrap/etcd"
+)
+
+// sameHistory fails if two voters hold different data up to a revision. A restore reads the history from any of them,
+// and would write one member's flipped bit to all.
+func sameHistory(ctx context.Context, c *etcd.Client, revision int64) error {
+	list, err := c.Members(ctx)
+	if err != nil {
+		return err
+	}
+	type answer struct {
+		name string
+		sum  uint32
+	}
+	first := map[int64]answer{} // by compaction: only those hashes can be compared
+	for _, v := range askVoters(ctx, c, list.Members) {
+		if v.said == nil {
+			continue
+		}
+		limited, cancel := context.WithTimeout(ctx, time.Minute+time.Duration(v.said.DBSize/slowest)*time.Second)
+		h, err := c.HashAt(limited, v.ClientURLs[0], revision)
+		cancel()
+		switch other, seen := first[h.Compacted]; {
+		case err != nil:
+			// Reading the keys reports a revision that is compacted or still to come.
+		case !seen:
+			first[h.Compacted] = answer{v.Name, h.Sum}
+		case other.sum != h.Sum:
+			return fmt.Errorf("%s and %s hold different data at that revision, and nothing was changed; restart the "+
+				"agent on one of them, which has the odd member replaced, and try again", other.name, v.Name)
+		}
+	}
+	return nil
+}
