@@ -134,6 +134,26 @@ func TestCorrupt_FoundByACompaction(t *testing.T) {
 	f.MustNeverHaveHeld(f.Boards()...)
 }
 
+// The flipped bit is compacted away, and the third voter has restarted and forgotten that compaction's hash. All data
+// is equal, so none is archived; but the leader must find nothing to raise the alarm over again.
+func TestCorrupt_OnlyAnOldHashDiffers(t *testing.T) {
+	fleet.Long(t)
+	f, _, c := rotting(t, 3, 3)
+	b, third := c.Followers[0], c.Followers[1]
+	flip(f, b)
+	f.Etcdctl(c.Leader, "put", rottingKey, rottingValue)
+	compact(f, third)
+	third.PowerCut()
+	f.Start(third)
+	f.Await("it is back", f.Boards(), outside.Settled(3, 0))
+	raiseCorrupt(f, c.Leader, 0)
+	f.Eventually("writes resume", f.Accepts(third, "after", "the alarm"))
+	healed(f, 3)
+	if !strings.Contains(b.Log()+c.Leader.Log(), "to forget the old hash") {
+		t.Error("both members still hold the hashes that differ")
+	}
+}
+
 func TestCorrupt_TwoOfFive(t *testing.T) {
 	fleet.Long(t)
 	f, _, c := rotting(t, 5, 5)
