@@ -143,13 +143,14 @@ func mustRecoverFromS3(t *testing.T, f *Fleet, profile []byte, key string) {
 	// The first board stands in for the reader's own computer.
 	putAgeAndRclone(t, first)
 	first.WriteFile("/root/lab.key", []byte(key), 0o600)
-	first.WriteFile("/root/.config/rclone/rclone.conf", []byte(readerConfig), 0o600)
+	first.WriteFile("/root/rclone.conf", []byte(readerConfig), 0o600)
 	text, err := os.ReadFile(filepath.Join(recipesDir, s3Recipe))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, o := range orders(string(text), afterLoss) {
-		if err := obey(t.Context(), first, "/root", o.command); err != nil {
+		command := "export RCLONE_CONFIG=/root/rclone.conf\n" + o.command
+		if err := obey(t.Context(), first, "/root", command); err != nil {
 			t.Fatal(err)
 		}
 	}
