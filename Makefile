@@ -15,6 +15,8 @@ FUZZTIME ?= 20000x
 FUZZ     := $(GO) test -run '^$$' -fuzztime $(FUZZTIME) -fuzzminimizetime 20x -fuzz
 ROUNDS   ?= 50
 SEEDS    ?= 10000
+SOAK     ?= 1h
+SEED     ?= 1
 # The Debian release of the boards with systemd: bullseye, bookworm or trixie.
 SUITE    ?= bookworm
 # Which of docs/recipes are typed: a regular expression.
@@ -55,7 +57,7 @@ export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -buildvcs=false
 
 .PHONY: build install demo help test test-all foreground background idle-stages lint unit race explore fuzz fuzz-short \
-	sim sim-short conformance boards boards-short upgrade adoption containers arm64 arm64-demo deb deb-test lintian \
+	sim sim-short conformance boards boards-short soak upgrade adoption containers arm64 arm64-demo deb deb-test lintian \
 	repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover bench-attacks \
 	bench-owner bench-page bench-endpoint scale size sizing clean api record-release agent-before
 
@@ -144,6 +146,9 @@ boards: ## all scenarios on namespace boards (root)
 
 boards-short: ## boards without the scenarios that take minutes (root)
 	$(GOTEST) -count=1 -timeout 40m -parallel $(PARALLEL) $(BOARDS)
+
+soak: ## five small boards under writers and faults for an hour, with no command typed; SOAK=10m SEED=2 for another run (root)
+	$(GO) test -count=1 -v -timeout 0 -run '^TestSoak$$' ./integration -soak $(SOAK) -soak-seed $(SEED)
 
 api: ## the exported Go names against those of each release
 	releases/api.sh check

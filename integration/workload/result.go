@@ -17,6 +17,8 @@ const page = 5000
 // Result is what became of a writer's puts.
 type Result struct {
 	Acked, Refused, Unsure, UnsureDone int
+	// Lost are the acknowledged puts that were not read back.
+	Lost int
 	// Gap is the longest time without an acknowledgement, GapAt when it began, counted from the writer's start.
 	Gap, GapAt time.Duration
 	// Cured and Uncured are the puts that failed and were tried again, by whether they were acknowledged in time.
@@ -60,6 +62,11 @@ func (w *Writer) Check(ctx context.Context) (Result, error) {
 	for key, value := range w.unsure {
 		if found[key] == value {
 			result.UnsureDone++
+		}
+	}
+	for key, value := range w.acked {
+		if found[key] != value {
+			result.Lost++
 		}
 	}
 	return result, lost(w.acked, found)
