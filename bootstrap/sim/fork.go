@@ -10,7 +10,8 @@ import (
 )
 
 // unwitnessed puts an image back onto a card whether or not anybody can tell. The members must be the same as in the
-// image: with other members the old and the new voters could each have a quorum.
+// image: with other members the old and the new voters could each have a quorum. With f.Other 1, members that
+// lose power afterwards have not synced their commit index.
 func (w *World) unwitnessed(b *board, f Fault) {
 	image, p := w.images[f], w.fabric.pastOf(w.main)
 	if !b.power || image == nil || image.dir == nil || !image.dir.logged || image.dir.cluster != w.main ||
@@ -18,7 +19,7 @@ func (w *World) unwitnessed(b *board, f Fault) {
 		w.result.Skipped++
 		return
 	}
-	p.mayFork, p.lateCommit = true, f.N%3 == 0
+	p.mayFork, p.lateCommit = true, f.Other == 1
 	w.off(b, f.For, func() { w.putBack(b, f) })
 }
 
@@ -35,6 +36,9 @@ func forks(r *rand.Rand, s Scenario) []Fault {
 	back := lags + some(5, 120)
 	faults := []Fault{{At: back, Kind: Unwitnessed, Board: voters[0], For: some(1, 15),
 		N: int((back - lags + some(0, 30)).Milliseconds())}}
+	if faults[0].N%3 == 0 {
+		faults[0].Other = 1
+	}
 	for _, b := range voters[1 : 1+lagging] {
 		faults = append(faults, Fault{At: lags, Kind: away(), Board: b, For: back - lags + some(1, 15)})
 	}
