@@ -156,7 +156,7 @@ api: ## the exported Go names against those of each release
 upgrade: ## a fleet of each release, upgraded while a client writes, and rolled back; BEFORE=REVISION for another (root)
 	set -e; for revision in $(BEFORE); do \
 		$(MAKE) --no-print-directory agent-before BEFORE=$$revision; \
-		MUSTER_BEFORE=$(CURDIR)/bin/agent-before $(GO) test -count=1 -v -timeout 15m -run FromTheVersionBefore ./integration; \
+		MUSTER_BEFORE=$(CURDIR)/bin/agent-before $(GO) test -count=1 -v -timeout 15m -run 'FromTheVersionBefore|OlderReleaseIsFound' ./integration; \
 	done
 
 record-release: ## releases/COMMIT: the exported names and the cards of RELEASE=COMMIT, which later versions are held to (root)
