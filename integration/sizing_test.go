@@ -79,7 +79,10 @@ func trySizing(t *testing.T, memory int64, keys, valueBytes int) {
 		r.agent("snapshot", "rehearse", name)
 	})
 	r.step("restore", func() {
-		r.agent("etcdctl", "--command-timeout", "1m", "del", "--prefix", sizingPrefix)
+		r.Eventually("all keys are deleted", func(ctx context.Context) error {
+			_, err := r.client.Delete(ctx, sizingPrefix, clientv3.WithPrefix())
+			return err
+		})
 		r.compact()
 		r.agent("restore", "--yes", "--missing", file)
 		r.mustHaveAllKeys()
