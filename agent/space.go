@@ -42,10 +42,9 @@ func (a *Agent) startChore(ctx context.Context, act bootstrap.Action) error {
 		a.finishChore(outcome{action: act, from: time.Now(), err: a.etcd.Defragment()})
 		return nil
 	}
-	url := memberURL(t, read, cmp.Or(act.Target, read.Local.MemberID))
 	if a.janitor.begin(ctx, func(ctx context.Context) outcome {
 		out := outcome{action: act, from: time.Now()}
-		out.idle, out.err = doChore(ctx, t, url, act)
+		out.idle, out.err = doChore(ctx, t, read, act)
 		return out
 	}) {
 		a.janitor.chores = a.janitor.chores.Begin(act)
@@ -66,8 +65,9 @@ func memberURL(t monitor.Target, read monitor.Reading, member string) string {
 	return ""
 }
 
-// doChore carries out an action at the member behind url. idle says that there was nothing to do.
-func doChore(ctx context.Context, t monitor.Target, url string, act bootstrap.Action) (idle bool, err error) {
+// doChore carries out an action at its target, or else at the local member. idle says that there was nothing to do.
+func doChore(ctx context.Context, t monitor.Target, read monitor.Reading, act bootstrap.Action) (idle bool, err error) {
+	url := memberURL(t, read, cmp.Or(act.Target, read.Local.MemberID))
 	c, _, err := reachMember(ctx, t, url, act.Target)
 	if err != nil {
 		return false, err
@@ -76,8 +76,8 @@ func doChore(ctx context.Context, t monitor.Target, url string, act bootstrap.Ac
 	switch act.Do {
 	case bootstrap.Compact:
 		did, err := c.Compact(ctx, act.Revision)
-		if did && act.Row == bootstrap.SpaceTight {
-			c.RefreshSizes(ctx)
+		if err == nil {
+			recount(ctx, t, read, act.Recount)
 		}
 		return !did, err
 	case bootstrap.Defragment:
@@ -89,6 +89,16 @@ func doChore(ctx context.Context, t monitor.Target, url string, act bootstrap.Ac
 		}
 	}
 	return false, nil
+}
+
+// recount brings the members' bytes in use up to date. A failure only leaves a figure too high until the next writes.
+func recount(ctx context.Context, t monitor.Target, read monitor.Reading, members []string) {
+	for _, member := range members {
+		if c, _, err := reachMember(ctx, t, memberURL(t, read, member), member); err == nil {
+			_ = c.Recount(ctx)
+			c.Close()
+		}
+	}
 }
 
 // reachMember connects to one client URL and checks who answers, because addresses move between boards. An empty member

@@ -78,6 +78,7 @@ type Action struct {
 	Preserve bool // Start: first copy the data to the archive, because the leader will truncate writes in its log
 
 	Revision   int64    // Compact
+	Recount    []string // Compact: the members whose bytes in use must be current afterwards
 	Alarmed    []string // ClearSpace: member IDs
 	Defragment bool     // Start: first defragment the database
 

@@ -43,7 +43,7 @@ func makeRoom(s State) (Action, bool) {
 		return Action{}, false
 	}
 	if revision := compactable(s); revision > 0 && !c.backsOff(s.Now) {
-		return Action{Do: Compact, Row: SpaceTight, Revision: revision, Again: recheckInterval,
+		return Action{Do: Compact, Row: SpaceTight, Revision: revision, Recount: toRecount(s), Again: recheckInterval,
 			Why: fmt.Sprintf("the database uses %s of a quota of %s; history before revision %d is compacted early",
 				mebibytes(s.Space.InUse), mebibytes(s.Space.Quota), revision)}, true
 	}
@@ -59,6 +59,17 @@ func makeRoom(s State) (Action, bool) {
 		return Action{}, false
 	}
 	return defragment(s, SpaceLoose, d), true
+}
+
+// toRecount returns the members whose bytes in use decide the step after a compaction: this one, and the voters whose
+// disks seem too small for a copy.
+func toRecount(s State) (members []string) {
+	for _, m := range s.Cluster.Members {
+		if m.ID == s.Disk.Member || !m.Learner && isCramped(s, m.ID) {
+			members = append(members, m.ID)
+		}
+	}
+	return members
 }
 
 // backsOff reports whether a compaction or a clearing of alarms has just failed.
@@ -106,7 +117,7 @@ func endAlarm(s State) Action {
 		return d.reaches(tightPercent) && slices.Contains(v.Alarmed, d.Member)
 	})
 	revision := v.of(s.Disk.Member).Revision
-	compact := Action{Do: Compact, Row: SpaceFull, Revision: revision, Again: recheckInterval,
+	compact := Action{Do: Compact, Row: SpaceFull, Revision: revision, Recount: toRecount(s), Again: recheckInterval,
 		Why: fmt.Sprintf("%sall history before revision %d is compacted", full, revision)}
 	if !s.Want.SpaceByOrder && c.Round.IsZero() && needsRound {
 		return compact

@@ -40,21 +40,25 @@ func compactAt(ctx context.Context, conn *grpc.ClientConn, revision int64) error
 	return rpctypes.Error(err)
 }
 
-// RefreshSizes makes the members count the pages that a compaction has freed, which bbolt does two commits later. An
-// idle cluster would not commit again. Revoking a lease commits at once and changes no revision (v3.7.3
-// server/storage/backend/batch_tx.go, batchTxBuffered.Unlock). A failure only leaves the figures as they are.
-func (c *Client) RefreshSizes(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
-	defer cancel()
-	for range 3 {
-		lease, err := c.c.Grant(ctx, 60)
-		if err != nil {
-			return
-		}
-		if _, err := c.c.Revoke(ctx, lease.ID); err != nil {
-			return
+// awaitCompactions waits until a member has carried out all compactions, and has it commit. A compaction that is refused
+// as too old does both (v3.7.3 server/storage/mvcc/kvstore.go, updateCompactRev; server/etcdserver/v3_server.go,
+// Compact).
+func awaitCompactions(ctx context.Context, conn *grpc.ClientConn) error {
+	if err := compactAt(ctx, conn, -1); !errors.Is(err, rpctypes.ErrCompacted) {
+		return err
+	}
+	return nil
+}
+
+// Recount makes the member that was dialed count the pages that compactions have freed. bbolt does that up to two
+// commits later, and a cluster that is idle or under NOSPACE does not commit.
+func (c *Client) Recount(ctx context.Context) error {
+	for range 2 {
+		if err := awaitCompactions(ctx, c.c.ActiveConnection()); err != nil {
+			return fmt.Errorf("count the free pages: %w", err)
 		}
 	}
+	return nil
 }
 
 // Defragment rewrites the file of the voter behind a client URL, which answers no client meanwhile.
@@ -63,9 +67,8 @@ func (c *Client) Defragment(ctx context.Context, endpoint string) error {
 	if err != nil {
 		return fmt.Errorf("defragment %s: %w", endpoint, err)
 	}
-	// Each member compacts in the background, and the copy would keep what it has not reached yet. A compaction that is
-	// refused as too old still waits for those before it (v3.7.3 server/storage/mvcc/kvstore.go, updateCompactRev).
-	if err := compactAt(ctx, conn, -1); err != nil && !errors.Is(err, rpctypes.ErrCompacted) {
+	// Each member compacts in the background, and the copy would keep what it has not reached yet.
+	if err := awaitCompactions(ctx, conn); err != nil {
 		return fmt.Errorf("await the compaction at %s: %w", endpoint, err)
 	}
 	if _, err := pb.NewMaintenanceClient(conn).Defragment(ctx, &pb.DefragmentRequest{}); err != nil {

@@ -2,7 +2,6 @@ package etcd
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -74,26 +73,27 @@ func TestDefragmentShrinksAMemberThatCompactsLate(t *testing.T) {
 	}
 }
 
-func TestRefreshSizesCountsFreedPages(t *testing.T) {
+func TestRecountCountsFreedPages(t *testing.T) {
 	cs := members(t, 1, TLSFiles{})
 	spawnAll(t, cs)
 	c := dial(t, cs...)
-	var revision int64
 	const puts, each = 100, 20_000
 	for range puts {
-		r, err := c.c.Put(soon(t), "key", strings.Repeat("x", each))
-		if err != nil {
+		if _, err := c.c.Put(soon(t), "key", strings.Repeat("x", each)); err != nil {
 			t.Fatal(err)
 		}
-		revision = r.Header.Revision
 	}
-	if _, err := c.Compact(soon(t), revision); err != nil {
+	if err := c.Fence(soon(t)); err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%d bytes seem in use after the compaction", statusOf(t, c, cs[0]).DBInUse)
-	c.RefreshSizes(soon(t))
-	if s := statusOf(t, c, cs[0]); s.DBInUse > puts*each/4 || s.Revision != revision {
-		t.Errorf("%d bytes in use at revision %d, want little at %d", s.DBInUse, s.Revision, revision)
+	if _, err := c.c.Compact(soon(t), puts+1); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.Recount(soon(t)); err != nil {
+		t.Fatal(err)
+	}
+	if s := statusOf(t, c, cs[0]); s.DBInUse > puts*each/4 {
+		t.Errorf("%d bytes in use, want little", s.DBInUse)
 	}
 }
 
@@ -141,10 +141,8 @@ func TestStartDefragmentsOnRequest(t *testing.T) {
 		again := restarted(cs[0])
 		again.Defragment = defragment
 		children, _ = spawnAll(t, []Config{again})
-		if file, err := os.Stat(DatabasePath(again.Dir)); err != nil {
-			t.Fatal(err)
-		} else if s := statusOf(t, c, again); s.DBSize < 1<<20 != defragment {
-			t.Errorf("Defragment %v: the database has %d bytes, its file %d", defragment, s.DBSize, file.Size())
+		if s := statusOf(t, dial(t, again), again); (s.DBSize < 1<<20) != defragment {
+			t.Errorf("Defragment %v: the database has %d bytes", defragment, s.DBSize)
 		}
 	}
 }
