@@ -34,7 +34,7 @@ func TestSpaceFull_Bursts(t *testing.T) {
 	w, client, off := f.Write(c.Voters...), localClient(f, c.Leader), c.Followers[0]
 	f.Etcdctl(c.Leader, "put", "kept", "1")
 	burst := func() {
-		fill(f, client, func(int) string { return ballast })
+		fill(f, client)
 		t.Logf("writes resume after %v", awaitWrites(f, client))
 	}
 	burst()
@@ -66,11 +66,7 @@ func TestSpaceFull_LiveData(t *testing.T) {
 			p, c := f.Found(smallQuota(voters+1, voters))
 			client := localClient(f, c.Leader)
 			filled := func() {
-				f.Eventually("the leader holds", func(ctx context.Context) error {
-					fill(f, client, distinctKey)
-					s, err := fleet.View(ctx, c.Leader)
-					return errors.Join(err, outside.HoldsIn("space/full")([]outside.Status{s}))
-				})
+				hoard(f, client, c.Leader)
 				f.Await("all name both remedies", f.Boards(),
 					outside.Says("live data fills the quota", "agent etcdctl del", "raise etcd.quota"),
 					outside.SaysNothingOf("disarm"))
@@ -134,7 +130,7 @@ func TestSpaceFull_ByOrder(t *testing.T) {
 	p.SpaceByOrder = true
 	_, c := f.Found(p)
 	client := localClient(f, c.Leader)
-	fill(f, client, func(int) string { return ballast })
+	fill(f, client)
 	raiseNoSpace(f, client, 0xdead)
 	f.Await("the leader holds", f.Pick(c.Leader.Index), outside.HoldsIn("space/full"))
 	f.Await("all name the steps", f.Boards(), outside.Says("etcdctl compact REVISION", "etcdctl defrag --cluster"))
@@ -152,17 +148,15 @@ func TestSpaceFull_NoFreeDisk(t *testing.T) {
 	fleet.Long(t)
 	f := fleet.New(t, 3)
 	small := f.Board(3)
+	small.PowerCut()
 	small.GiveDisk(256)
+	small.PowerOn()
 	f.Found(smallQuota(3, 3))
 	f.MoveLeader(f.Board(1), f.Boards()...)
 	free := strings.Fields(f.Must(small, "df", "--output=avail", "-m", fleet.StateDir))[1]
 	f.Must(small, "sh", "-c", `fallocate -l $(($1 - 58))M "$2"`, "sh", free, fleet.StateDir+"other")
 	client := localClient(f, f.Board(1))
-	f.Eventually("the leader holds", func(ctx context.Context) error {
-		fill(f, client, distinctKey)
-		s, err := fleet.View(ctx, f.Board(1))
-		return errors.Join(err, outside.HoldsIn("space/full")([]outside.Status{s}))
-	})
+	hoard(f, client, f.Board(1))
 	f.Etcdctl(f.Board(1), "del", "--prefix", ballast)
 	f.Await("all name the disk", f.Boards(), outside.Says("free as much disk space on "+small.Hostname))
 	f.Must(small, "rm", fleet.StateDir+"other")
@@ -242,13 +236,28 @@ func TestSpaceLoose_WarnsAndShrinks(t *testing.T) {
 
 func distinctKey(n int) string { return fmt.Sprintf("%s%04d", ballast, n) }
 
-// fill writes large values until etcd takes no more.
-func fill(f *fleet.Fleet, client *clientv3.Client, key func(n int) string) {
+// hoard adds keys until the leader holds. The boards clear the alarm for as long as they find room.
+func hoard(f *fleet.Fleet, client *clientv3.Client, leader *boards.Board) {
+	f.T.Helper()
+	n, value := 0, strings.Repeat("x", largeValue)
+	f.Eventually("the leader holds", func(ctx context.Context) error {
+		for ; ; n++ {
+			if _, err := client.Put(ctx, distinctKey(n), value); err != nil {
+				break
+			}
+		}
+		s, err := fleet.View(ctx, leader)
+		return errors.Join(err, outside.HoldsIn("space/full")([]outside.Status{s}))
+	})
+}
+
+// fill overwrites one large value until etcd takes no more.
+func fill(f *fleet.Fleet, client *clientv3.Client) {
 	f.T.Helper()
 	value := strings.Repeat("x", largeValue)
 	f.Eventually("the quota is used up", func(ctx context.Context) error {
-		for n := range 200 {
-			if _, err := client.Put(ctx, key(n), value); errors.Is(err, rpctypes.ErrNoSpace) {
+		for range 200 {
+			if _, err := client.Put(ctx, ballast, value); errors.Is(err, rpctypes.ErrNoSpace) {
 				return nil
 			} else if err != nil {
 				return err
