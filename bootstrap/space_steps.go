@@ -80,8 +80,8 @@ func awaitChore(row Row, why string) Action {
 }
 
 // compactable returns the revision to compact to under pressure, or 0. The history that is kept is as large as the room
-// left below roomPercent: a fifth of the quota at first, and nothing in the end. A fixed time would keep all of a burst,
-// and needlessly little of slow writes.
+// left below roomPercent: a fifth of the quota at first, and nothing in the end. A fixed time would keep all of a
+// burst, and needlessly little of slow writes.
 func compactable(s State) (revision int64) {
 	d := s.Space
 	tight, keep := d.InUse*100 >= d.Quota*tightPercent, d.Quota*roomPercent/100-d.InUse
@@ -95,7 +95,8 @@ func compactable(s State) (revision int64) {
 }
 
 // endAlarm returns the next step from NOSPACE back to writes: compact all history, defragment each large file once,
-// clear the alarms. It goes by the sizes of the files alone, because the bytes in use are stale while nothing is written.
+// clear the alarms. It goes by the sizes of the files alone, because the bytes in use are stale while nothing is
+// written.
 //
 // Only voters that answer count. One that returns with a full file raises the alarm again, and is defragmented then.
 func endAlarm(s State) Action {
@@ -123,7 +124,7 @@ func endAlarm(s State) Action {
 		return compact
 	}
 	// All members hold the same data, so one file that does not shrink spares the others their rewrite.
-	if d, found := nextInRound(s); found && !liveDataFills(s) {
+	if d, found := nextInRound(s); found && !liveDataFills(s) && !s.Want.SpaceByOrder {
 		if why := defragmentRefusal(s, d.Member); why != "" {
 			return wait(why)
 		}

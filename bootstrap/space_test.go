@@ -98,27 +98,34 @@ func spaceRows() []row {
 		{"space/loose", voter, loose, Defragment, "file of b"},
 		{"space/loose the leader last", voter, sized(20, 85, 20, 20), Defragment, "file of a"},
 		{"restart much data is not defragmented while it is served", voter, sized(40, 85, 85, 85), Wait, "as a voter"},
-		{"restart one defragmentation at a time", voter, inTurn(loose, signed("c", SignDefragmenting)), Wait, "as a voter"},
+		{"restart one defragmentation at a time", voter, inTurn(loose, signed("c", SignDefragmenting)), Wait,
+			"as a voter"},
 		{"space/loose not on a full disk", voter, inTurn(loose, signed("b", SignCramped)), Defragment, "file of c"},
 		{"space/loose a learner", voter, learns, Defragment, "file of a"},
 		{"restart a learner by order", voter, inTurn(learns, byOrder), Wait, "as a learner"},
-		{"space/loose a busy member", voter, func(s *State) { s.Etcd.Quorum, s.Upkeep.Defragmenting = QuorumUnknown, t0 },
+		{"space/loose a busy member", voter, func(s *State) {
+			s.Etcd.Quorum, s.Upkeep.Defragmenting = QuorumUnknown,
+				t0
+		},
 			Wait, "etcd defragments"},
 		{"restart/asked to defragment", withLock, func(s *State) { s.Restart, s.Upkeep.Due = RestartWish{}, t0 },
 			RestartEtcd, "defragmentation at the start"},
-		{"restart/asked not while another defragments", withLock, signed("b", SignDefragmenting), Wait, "b defragments"},
+		{"restart/asked not while another defragments", withLock, signed("b", SignDefragmenting), Wait,
+			"b defragments"},
 
 		{"space/full", noSpace, nil, Compact, "all history before revision 50"},
 		{"space/full on an old survey", noSpace, func(s *State) { s.Chores.Survey.AsOf = t0.Add(-time.Minute) }, Wait,
 			"asked for their sizes"},
 		{"space/full followers first", noSpace, inRound(), Defragment, "file of b"},
-		{"space/full the leader last", noSpace, inTurn(inRound("b", "c"), sized(99, 100, 5, 5)), Defragment, "file of a"},
+		{"space/full the leader last", noSpace, inTurn(inRound("b", "c"), sized(99, 100, 5, 5)), Defragment,
+			"file of a"},
 		{"space/full not while the leader's file is being sent", noSpace,
 			inTurn(inRound("b", "c"), sized(99, 100, 5, 5), func(s *State) { s.progress("b").Snapshot = true }), Wait,
 			"sends its database to b"},
 		{"space/full room", noSpace, inTurn(done, sized(99, 89, 89, 89)), ClearSpace, "has room"},
 		{"space/full a new leader goes on", noSpace, inTurn(inRound(), sized(5, 5, 5, 100)), Defragment, "file of c"},
-		{"space/full waits for the last leader's chore", noSpace, inTurn(inRound(), signed("c", SignDefragmenting)), Wait,
+		{"space/full waits for the last leader's chore", noSpace, inTurn(inRound(), signed("c", SignDefragmenting)),
+			Wait,
 			"c defragments"},
 		{"space/full a voter that may be busy", noSpace, inTurn(inRound(), sized(99, 100, 100, 0), lacks("c", 0)), Wait,
 			"c has not answered"},
@@ -139,7 +146,8 @@ func spaceRows() []row {
 		{"space/full a failure is retried", noSpace, inTurn(done, sized(99, 5, 100, 5), failed(5*time.Second)),
 			Defragment, "file of b"},
 		{"space/full by order", noSpace, byOrder, Hold, "heal.space: order"},
-		{"space/full by order, and the owner has made room", noSpace, inTurn(byOrder, sized(80, 80, 80, 80)), ClearSpace,
+		{"space/full by order, and the owner has made room", noSpace, inTurn(byOrder, sized(80, 80, 80, 80)),
+			ClearSpace,
 			""},
 		{"seat/add goes on while live data fills the quota", noSpace, inTurn(done, profiled(5), func(s *State) {
 			s.Peers = append(s.Peers, with(peer("e", 5), func(p *Peer) { p.Role, p.Voters = "standby", 5 }))
@@ -247,12 +255,14 @@ func TestClaimReplacesTheLockUnderNoSpace(t *testing.T) {
 		state State
 		stays bool
 	}{
-		"another claimed first":      {start.later(0, denied, rival("a")).later(claimNotice), false},
-		"claims cross, a lower ID":   {claimed.later(claimNotice, rival("a")), true},
-		"claims cross, a higher ID":  {claimed.later(claimNotice, rival("z")), false},
-		"a voter is down":            {claimed.later(claimNotice, func(s *State) { s.peer("c").Healthy = false }), false},
-		"the alarm has ended":        {claimed.later(claimNotice, func(s *State) { s.Etcd.Alarms = 0 }), false},
-		"CORRUPT stands too":         {claimed.later(claimNotice, func(s *State) { s.Etcd.Alarms |= AlarmCorrupt }), false},
+		"another claimed first":     {start.later(0, denied, rival("a")).later(claimNotice), false},
+		"claims cross, a lower ID":  {claimed.later(claimNotice, rival("a")), true},
+		"claims cross, a higher ID": {claimed.later(claimNotice, rival("z")), false},
+		"a voter is down": {claimed.later(claimNotice, func(s *State) { s.peer("c").Healthy = false }),
+			false},
+		"the alarm has ended": {claimed.later(claimNotice, func(s *State) { s.Etcd.Alarms = 0 }), false},
+		"CORRUPT stands too": {claimed.later(claimNotice, func(s *State) { s.Etcd.Alarms |= AlarmCorrupt }),
+			false},
 		"another board has the lock": {claimed.later(claimNotice, func(s *State) { s.Turn.Why = "" }), false},
 	} {
 		if a := Decide(c.state); a.Do == RestartAgent || c.state.Claimed.IsZero() == c.stays {
@@ -303,7 +313,8 @@ func TestSpaceWarnings(t *testing.T) {
 	} {
 		got := spaceAlarm(voter().later(0, c.edit).later(c.long))
 		text := inWords(got)
-		if len(got) != min(len(c.name), 1) || len(got) > 0 && got[0].Name != c.name || !strings.Contains(text, c.says) ||
+		if len(got) != min(len(c.name), 1) || len(got) > 0 && got[0].Name != c.name || !strings.Contains(text,
+			c.says) ||
 			strings.Contains(text, "disarm") {
 			t.Errorf("%q, want %s with %q", got, c.name, c.says)
 		}

@@ -4,8 +4,8 @@ import "fmt"
 
 // No remedy names `etcdctl alarm disarm`, which also lifts the fence and clears CORRUPT.
 const (
-	spaceRemedies = "delete keys (`agent etcdctl del KEY`), or raise etcd.quota in the profile of every board and run " +
-		"`agent service restart` there; the boards do the rest"
+	spaceRemedies = "delete keys (`agent etcdctl del KEY`), or raise etcd.quota in the profile of every board and " +
+		"run `agent service restart` there; the boards do the rest"
 	spaceByHand = "run `agent etcdctl compact REVISION` and `agent etcdctl defrag --cluster`, or raise etcd.quota; " +
 		"the boards clear the alarm NOSPACE once there is room"
 )
