@@ -112,7 +112,7 @@ type Attempt struct {
 
 // rested reports whether the chore may be repeated. The rest keeps a member from being busy most of the time.
 func (a Attempt) rested(now time.Time) bool {
-	rest := max(20*a.Took, time.Second)
+	rest := max(4*a.Took, time.Second)
 	if a.Failures > 0 {
 		rest = recheckInterval << min(a.Failures, 10)
 	}

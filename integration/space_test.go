@@ -82,7 +82,7 @@ func TestSpaceFull_LiveData(t *testing.T) {
 			filled()
 			p.Quota = "32MiB"
 			for _, b := range f.Boards() {
-				b.WriteFile(installedProfile, p.YAML(), 0o600)
+				b.WriteFile(fleet.ProfilePath, p.YAML(), 0o600) // `join --foreground` installs it at each restart
 				f.Must(b, "agent", "service", "restart", "--no-wait")
 			}
 			f.Await("the raised quota ends the alarm", f.Boards(), outside.Settled(voters, 1),
