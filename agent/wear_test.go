@@ -54,7 +54,7 @@ func TestWearOfAStandby(t *testing.T) {
 // children.
 func TestWearCountsEveryProcessOnce(t *testing.T) {
 	const told, byAnEnded = 300e6, 1200e6
-	a := &Agent{board: board{dir: newDir(t)}, etcd: supervisor.New(nil, zerolog.Nop())}
+	a := &Agent{board: board{dir: newDir(t)}, etcd: supervisor.New(nil, zerolog.Nop()), janitor: newJanitor()}
 	a.board.wear = wear{since: time.Now().Add(-2 * time.Hour), before: etcd.Written()}
 	a.handleEtcdReport(supervisor.Report{Event: etcd.Event{Kind: etcd.EventDisk, Written: told}})
 	if got, known := a.board.wear.perDay(); !known || got < 12*told*0.99 || got > 12*told*1.01 {

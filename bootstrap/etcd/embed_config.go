@@ -145,9 +145,8 @@ func setCorruptionCheck(e *embed.Config) error {
 	// Cards rot. The leader compares hashes after each compaction; off by default.
 	// InitialCorruptCheck, its companion for the start, stays off: it asks the
 	// peers between binding the peer port and serving it, so members that start
-	// together wait for each other until the requests time out. Three that came
-	// back from a power cut were ready after 14 s; with the same check right after
-	// the start, see compare, after half a second.
+	// together wait for each other until the requests time out. compare makes that
+	// check right after the start instead.
 	return gate.Set("CompactHashCheck=true")
 }
 

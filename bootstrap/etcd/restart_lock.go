@@ -161,7 +161,7 @@ func lockError(err error, what string) error {
 	case errors.Is(err, rpctypes.ErrLeaseExist):
 		return bootstrap.ErrTurnTaken
 	case errors.Is(err, rpctypes.ErrNoSpace):
-		return fmt.Errorf("%w while it refuses writes for lack of space", bootstrap.ErrNoTurns)
+		return fmt.Errorf("%w while its quota is used up", bootstrap.ErrNoTurns)
 	case errors.Is(err, rpctypes.ErrCorrupt):
 		return fmt.Errorf("%w, because the data of its members differs: `agent etcdctl alarm list` names who is wrong",
 			bootstrap.ErrNoTurns)
