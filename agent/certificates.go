@@ -74,7 +74,7 @@ func (f *fleet) renew(b *board) error {
 	}
 	node := profiles.Request{CommonName: b.record.ID, IPs: ownAddresses(b, f.address.ip),
 		DNS: append(hostNames(b.host), b.host)}
-	files, err := f.certificates.authority.Certify(b.dir.Path("pki"), node.With(f.profile.Etcd.Names),
+	files, err := f.certificates.authority.Certify(b.dir.Path("pki"), node.With(f.profile.EtcdNames),
 		// With access control on, etcd uses the common name as the user, and only root may change the membership or
 		// transfer leadership.
 		profiles.Request{CommonName: etcd.RootUser, Client: true}, b.dir.WriteFile)

@@ -102,8 +102,8 @@ func TestEveryKey(t *testing.T) {
 	want.Network = profiles.Network{CIDR: netip.MustParsePrefix("10.0.0.0/24")}
 	want.Etcd = profiles.Etcd{ClientPort: 65535, PeerPort: 3, Quota: 16 << 20, Heartbeat: 100 * time.Millisecond,
 		Election: time.Second, LocalEndpoint: netip.MustParseAddrPort("[::1]:65535"),
-		MaxRequestSize: 10 << 20, MaxTxnOps: 1000, History: 24 * time.Hour,
-		Names: []string{"etcd.example", "10.0.0.5"}}
+		MaxRequestSize: 10 << 20, MaxTxnOps: 1000, History: 24 * time.Hour}
+	want.EtcdNames = []string{"etcd.example", "10.0.0.5"}
 	want.Heal = profiles.Heal{ReplaceAfter: 90 * time.Minute, Recover: profiles.RecoverProven, SpaceByOrder: true}
 	want.Page = netip.MustParseAddrPort("[::1]:80")
 	if !reflect.DeepEqual(got, &want) {

@@ -18,7 +18,7 @@ func addName(p *Profile, v scalar) error {
 	switch {
 	case strings.Contains(name, secretPrefix):
 		return errors.New("holds a secret: that belongs to the key `secret` alone, and a certificate is shown to all")
-	case len(p.Etcd.Names) == maxNames:
+	case len(p.EtcdNames) == maxNames:
 		return fmt.Errorf("has more than %d names", maxNames)
 	case strings.Contains(name, "*"):
 		return fmt.Errorf("%s has a wildcard, with which each board could pass for other machines", shown(v.text))
@@ -27,7 +27,7 @@ func addName(p *Profile, v scalar) error {
 	case err == nil && (addr.Unmap().IsUnspecified() || addr.IsMulticast() || addr.Zone() != ""):
 		return fmt.Errorf("%s is not an address that a certificate can have", shown(v.text))
 	}
-	p.Etcd.Names = append(p.Etcd.Names, name)
+	p.EtcdNames = append(p.EtcdNames, name)
 	return nil
 }
 

@@ -26,12 +26,15 @@ type Profile struct {
 	// AcceptDataLoss lets a board take part although its state directory lies in memory,
 	// where a power cut takes its data and its part in the founding agreement.
 	AcceptDataLoss bool
-	Discovery      Discovery
-	Network        Network
-	Etcd           Etcd
-	Heal           Heal
-	Backup         Backup
-	Endurance      int64 // storage.endurance: bytes that the boards' cards can take in their life; 0: not known
+	// EtcdNames is etcd.names: further DNS names and IP addresses in the certificate of every board, in lower case. It
+	// stands outside Etcd, which programs compare with ==.
+	EtcdNames []string
+	Discovery Discovery
+	Network   Network
+	Etcd      Etcd
+	Heal      Heal
+	Backup    Backup
+	Endurance int64 // storage.endurance: bytes that the boards' cards can take in their life; 0: not known
 	// Page is where each board shows its page and its metrics. Zero: nowhere.
 	Page netip.AddrPort
 }
@@ -88,9 +91,6 @@ type Etcd struct {
 	MaxTxnOps      int   // operations in one transaction, 128 to 1,000,000
 
 	History time.Duration // how long old revisions are kept, 1 min to 720 h
-
-	// Names are further DNS names and IP addresses in the certificate of every board, in lower case.
-	Names []string
 }
 
 // Heal says how far a fleet repairs itself.

@@ -55,7 +55,7 @@ func (p *Profile) YAML(reveal bool) []byte {
 	line("  max_request_size: %s", yamlSize(p.Etcd.MaxRequestSize))
 	line("  max_txn_ops: %d", p.Etcd.MaxTxnOps)
 	line("  history: %s", yamlDuration(p.Etcd.History))
-	line("  names: %s", yamlList(p.Etcd.Names))
+	line("  names: %s", yamlList(p.EtcdNames))
 	line("heal:")
 	line("  replace_after: %s", yamlDuration(p.Heal.ReplaceAfter))
 	line("  archive_keep: %d", p.Heal.ArchiveKeep)
