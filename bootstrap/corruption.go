@@ -109,7 +109,8 @@ func stillServing(s State, t Tally) []string {
 	var names []string
 	for i, m := range s.Cluster.Members {
 		agrees := slices.Contains(t.Agree, m.ID) && !s.Comparison.contradictedOnce(m.ID, s.Etcd.LedBy)
-		if agrees || m.Learner && !slices.Contains(t.Odd, m.ID) {
+		// Raft takes seconds to miss a member. A board that shows a new life has archived that member for good.
+		if agrees || m.Learner && !slices.Contains(t.Odd, m.ID) || lostMember(s, m.ID) {
 			continue
 		}
 		works, _ := voterWorks(s, m.ID)

@@ -70,6 +70,8 @@ func corruptRows() []row {
 			"for member 77"},
 		{"corrupt only the leader clears", comparing, ledByB, Wait, "the leader's board clears"},
 		{"corrupt the odd one still serves", comparing, hashed(1, 1, 2), Wait, "for c to stop"},
+		{"corrupt the odd one has archived its data before raft misses it", comparing, edits(hashed(1, 1, 2),
+			func(s *State) { s.peer("c").Life, s.peer("c").Member = "new", "" }), ClearCorrupt, "a majority agrees"},
 		{"corrupt the odd one does not stop", comparing, edits(hashed(1, 1, 2), longAlarmed), Hold, "for c to stop"},
 		{"corrupt the odd one has stopped", comparing, edits(hashed(1, 1, 2), raftHears("a", "b")), ClearCorrupt,
 			"c: hash 2"},

@@ -77,7 +77,15 @@ func (j *Judge) corruption() {
 	j.rule(j.agrees(s.Disk.Member), "the alarm is cleared only by a leader that has read a majority for its data")
 	for _, m := range s.Cluster.Members {
 		reported := slices.ContainsFunc(s.Etcd.Progress, func(p bootstrap.Progress) bool { return p.Member == m.ID })
-		j.rule(m.Learner || j.agrees(m.ID) || reported && !j.active(m.ID),
+		j.rule(m.Learner || j.agrees(m.ID) || j.archived(m.ID) || reported && !j.active(m.ID),
 			"the alarm stays while a voter may run that is not known to agree")
 	}
+}
+
+// archived reports whether the machine that ran a member shows another life or board ID, and so has given it up.
+func (j *Judge) archived(member string) bool {
+	host := j.bearer(member)
+	return host.Board != "" && slices.ContainsFunc(j.s.Peers, func(p bootstrap.Peer) bool {
+		return p.Alive && (p.Was == host.Board || p.ID == host.Board && p.Life != "" && p.Life != host.Life)
+	})
 }
