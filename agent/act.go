@@ -40,6 +40,9 @@ func effectOf(v bootstrap.Verb) effect {
 		return effect{local: (*Agent).start}
 	case bootstrap.RestartEtcd:
 		return effect{local: (*Agent).restartEtcd, despiteErrors: true}
+	case bootstrap.StepDown:
+		return effect{local: func(a *Agent, _ context.Context, _ bootstrap.Action) error { return a.etcd.StepDown() },
+			despiteErrors: true}
 	case bootstrap.Stop:
 		return effect{local: (*Agent).stop, despiteErrors: true}
 	case bootstrap.SetAside:

@@ -26,6 +26,7 @@ const (
 	Claim     Verb = "claim"     // bind the identity and the data on disk to this hardware
 	Advance   Verb = "advance"   // enter the next phase of a secret rotation
 
+	StepDown     Verb = "step-down"     // have a follower campaign, without bringing its log up to date first
 	RestartAgent Verb = "restart-agent" // stop the agent gracefully, to be restarted
 	RestartEtcd  Verb = "restart-etcd"  // stop etcd gracefully, to be restarted from its data
 

@@ -52,7 +52,7 @@ func StandingOf(p Peer) Standing {
 		if p.Role == "voter" && p.Healthy {
 			return Well
 		}
-	case SpaceTight, SpaceLoose:
+	case SpaceTight, SpaceLoose, LeaderCongested:
 		if p.Healthy {
 			return Well
 		}

@@ -178,7 +178,7 @@ func TestEveryRowHasItsStanding(t *testing.T) {
 			DiskReadOnly, DiskHangs, LostQuorum, TwoClusters, NewerVersion, EtcdVersion, Corrupt},
 		Busy: {FoundAgreed, FoundAgreeing, FoundWaiting, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace,
 			SeatSurplus, SeatBetter, Restart, RestartAsked, Moved, MovedAll, Removed, Reflashed, Recover, Resume,
-			Rotate, Late, SpaceTight, SpaceLoose, SpaceFull},
+			Rotate, Late, SpaceTight, SpaceLoose, SpaceFull, LeaderCongested},
 		Well: {JoinStandby, PlanKnowsMeNot, FoundNever, Leave},
 	}
 	judged := map[Row]bool{}

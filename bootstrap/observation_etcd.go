@@ -74,21 +74,23 @@ type Progress struct {
 
 // Etcd is the child process on this board.
 type Etcd struct {
-	Proc      ProcState  `json:"Proc"`
-	Quorum    Quorum     `json:"Quorum"`
-	Leader    bool       `json:"Leader"` // this board's member leads
-	LedBy     string     `json:"LedBy"`  // the leader's member ID; "": unknown
-	Learner   bool       `json:"Learner"`
-	PeerURL   string     `json:"PeerURL"`  // where the running etcd listens for peers
-	Progress  []Progress `json:"Progress"` // of all members, on the leader; nil: unknown
-	Alarms    Alarms     `json:"Alarms"`   // as the local member reports them
-	AlarmOf   string     `json:"AlarmOf"`  // the member that the most severe alarm is about; "": unknown
-	ShutOut   bool       `json:"ShutOut"`  // etcd's access control denies this agent all changes
-	Fault     Fault      `json:"Fault"`
-	Crashes   int        `json:"Crashes"` // unrequested exits since etcd last served for a minute
-	LastWords string     `json:"LastWords"`
-	Ended     time.Time  `json:"Ended"` // when etcd last exited; zero: never
-	RetryAt   time.Time  `json:"RetryAt"`
+	Proc     ProcState  `json:"Proc"`
+	Quorum   Quorum     `json:"Quorum"`
+	Leader   bool       `json:"Leader"` // this board's member leads
+	LedBy    string     `json:"LedBy"`  // the leader's member ID; "": unknown
+	Learner  bool       `json:"Learner"`
+	PeerURL  string     `json:"PeerURL"`  // where the running etcd listens for peers
+	Progress []Progress `json:"Progress"` // of all members, on the leader; nil: unknown
+	Alarms   Alarms     `json:"Alarms"`   // as the local member reports them
+	AlarmOf  string     `json:"AlarmOf"`  // the member that the most severe alarm is about; "": unknown
+	ShutOut  bool       `json:"ShutOut"`  // etcd's access control denies this agent all changes
+	// Congested says that this member leads, and its link cannot bring the next entry to a quorum in time.
+	Congested bool      `json:"Congested,omitempty"`
+	Fault     Fault     `json:"Fault"`
+	Crashes   int       `json:"Crashes"` // unrequested exits since etcd last served for a minute
+	LastWords string    `json:"LastWords"`
+	Ended     time.Time `json:"Ended"` // when etcd last exited; zero: never
+	RetryAt   time.Time `json:"RetryAt"`
 
 	// When the kernel last killed etcd for lack of memory; zero: not since the agent started.
 	OutOfMemory time.Time `json:"OutOfMemory"`

@@ -66,6 +66,9 @@ func running(s State) Action {
 	if a, ok := forkedRunning(s); ok {
 		return a
 	}
+	if a, ok := stepDown(s); ok {
+		return a
+	}
 	stray := elsewhere(s)
 	switch {
 	case wedged(s):

@@ -118,8 +118,10 @@ type State struct {
 	// By member ID: since when raft has not heard the voter, whatever gossip shows.
 	Silent map[string]time.Time `json:"Silent"`
 	// When this board last transferred leadership to a board that may see more of the fleet; zero: never.
-	Handed   time.Time `json:"Handed"`
-	Learning Learning  `json:"Learning"`
+	Handed time.Time `json:"Handed"`
+	// When this board last asked a follower to lead because of its slow link.
+	SteppedDown time.Time `json:"SteppedDown,omitzero"`
+	Learning    Learning  `json:"Learning"`
 	// Tracked by every voter.
 	Outdone Outdone `json:"Outdone"`
 	// By board ID: its failures to take a seat.
@@ -234,6 +236,8 @@ func (s State) Note(a Action) State {
 		s.Proposals++
 	case Start:
 		s.StartedAs = a.Row
+	case StepDown:
+		s.SteppedDown = s.Now
 	case Transfer:
 		if a.Row == SeatReplace && !s.handingOver() {
 			s.Handed = s.Now

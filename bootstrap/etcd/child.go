@@ -39,6 +39,7 @@ const (
 	EventStopped  EventKind = "stopped"   // it has ended; always the last one
 	eventFound    EventKind = "found"     // the result of an offline job
 
+	EventCongestion    EventKind = "congestion"    // whether it leads over a link that is too slow for the log has changed
 	EventSpace         EventKind = "space"         // the size of its database or its alarms have changed
 	EventDefragmenting EventKind = "defragmenting" // it is busy with that until the next event space
 )
@@ -75,6 +76,8 @@ type Event struct {
 	// Space and Alarmed come with space. Alarmed says that an alarm stands, or stood at the last report.
 	Space   bootstrap.LocalSpace
 	Alarmed bool
+	// Congested comes with congestion, any number of times.
+	Congested bool
 	// Why comes with stopped, in words; Child.Exit has it in full.
 	Why   string
 	found *jobResult
@@ -212,6 +215,8 @@ func (c *Child) hear(line []byte) {
 		c.push(Event{Kind: m.Event, CatchUp: m.CatchUp, Waits: m.Waits})
 	case EventSpace, EventDefragmenting:
 		c.push(Event{Kind: m.Event, Space: m.Space, Alarmed: m.Alarmed})
+	case EventCongestion:
+		c.push(Event{Kind: m.Event, Congested: m.Congested})
 	case EventHistory:
 		c.push(Event{Kind: m.Event, History: m.History})
 	case eventFound:

@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -27,6 +28,7 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 	log, access, disk := applied{}, newAccess(c), newWriteStats(c.WritesEvery)
 	lagging := catchUpWatch{dir: c.Dir}
 	space := newSpaceWatch(c.Dir, r)
+	link := congestionWatch{peerURL: cmp.Or(c.ListenPeerURL, c.PeerURL)}
 	every := pollEvery
 	timer := time.NewTimer(every)
 	defer timer.Stop()
@@ -61,6 +63,7 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 			continue
 		}
 		peers.look(e.Server, r)
+		link.look(e.Server, r)
 		space.look(e.Server, r)
 		access.look(e.Server, r)
 		disk.look(r)

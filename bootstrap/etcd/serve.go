@@ -27,20 +27,21 @@ const stopLimit = 2 * time.Second
 
 // message is one line of the child's standard output.
 type message struct {
-	Event    EventKind            `json:"event"`
-	Member   string               `json:"member,omitempty"`
-	Cluster  string               `json:"cluster,omitempty"`
-	Members  []Member             `json:"members,omitempty"`
-	Progress []bootstrap.Progress `json:"progress,omitempty"`
-	Mark     bootstrap.Mark       `json:"mark,omitzero"`
-	History  bootstrap.History    `json:"history,omitzero"`
-	ShutOut  bool                 `json:"shut_out,omitempty"`
-	Used     int                  `json:"used,omitempty"`
-	Written  int64                `json:"written,omitempty"`
-	CatchUp  bootstrap.CatchUp    `json:"catch_up,omitzero"`
-	Waits    bool                 `json:"waits,omitempty"`
-	Why      string               `json:"why,omitempty"`
-	Found    *jobResult           `json:"found,omitempty"`
+	Event     EventKind            `json:"event"`
+	Member    string               `json:"member,omitempty"`
+	Cluster   string               `json:"cluster,omitempty"`
+	Members   []Member             `json:"members,omitempty"`
+	Progress  []bootstrap.Progress `json:"progress,omitempty"`
+	Mark      bootstrap.Mark       `json:"mark,omitzero"`
+	History   bootstrap.History    `json:"history,omitzero"`
+	ShutOut   bool                 `json:"shut_out,omitempty"`
+	Used      int                  `json:"used,omitempty"`
+	Written   int64                `json:"written,omitempty"`
+	CatchUp   bootstrap.CatchUp    `json:"catch_up,omitzero"`
+	Waits     bool                 `json:"waits,omitempty"`
+	Why       string               `json:"why,omitempty"`
+	Congested bool                 `json:"congested,omitempty"`
+	Found     *jobResult           `json:"found,omitempty"`
 
 	Space   bootstrap.LocalSpace `json:"space,omitzero"`
 	Alarmed bool                 `json:"alarmed,omitempty"`
@@ -216,6 +217,7 @@ func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *clientConn
 	history.look(e.Server, r)
 	go hastenElection(ctx, c, e) // nobody waits for it, as for the polls below
 	go defragmentOnRequest(ctx, e.Server, lg)
+	go stepDownOnRequest(ctx, e.Server, lg)
 	saidReady := make(chan struct{})
 	// It ends with the order to stop or with the server. Nobody waits for it: the
 	// process ends at once, and must not hang because it does.

@@ -44,6 +44,8 @@ func (j *Judge) Broken(s bootstrap.State, a bootstrap.Action) []string {
 		j.promises()
 	case bootstrap.Claim:
 		j.claim()
+	case bootstrap.StepDown:
+		j.stepDown()
 	case bootstrap.Advance:
 		j.advance()
 	case bootstrap.Add, bootstrap.Promote, bootstrap.Remove, bootstrap.Update, bootstrap.Transfer,

@@ -41,6 +41,7 @@ type board struct {
 	forgets    bool           // its state lies in memory: when it is off its disk is empty
 	full       fault          // what the file system refuses writes with
 	hangs      bool           // its disk answers nothing
+	congested  bool           // its link is too slow for the log
 	copyTakes  time.Duration  // how long a member that joins here takes to get the database
 	disk       *disk
 	agent      *agent

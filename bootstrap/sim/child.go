@@ -248,6 +248,7 @@ func (a *agent) etcd() bootstrap.Etcd {
 	if e.Proc == bootstrap.ProcBackoff && now >= a.retryAt {
 		e.Proc = bootstrap.ProcStopped
 	}
+	e.Congested = a.b.congested && a.server != nil && a.server.leader == a.server
 	if a.outOfMemory > 0 {
 		e.OutOfMemory = epoch.Add(a.outOfMemory)
 	}

@@ -51,6 +51,8 @@ func (a *agent) act(act bootstrap.Action) {
 		a.steps(func() { a.intend(act.Intent) })
 	case bootstrap.RestartAgent:
 		a.restartAgent()
+	case bootstrap.StepDown:
+		a.stepDown()
 	case bootstrap.RestartEtcd:
 		a.restartEtcd()
 	case bootstrap.TakePlan:

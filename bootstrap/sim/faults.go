@@ -65,6 +65,7 @@ const (
 	Prefer       Kind = "prefer"      // all profiles say N of a seat for the board: a bootstrap.Vote
 	PreferHere   Kind = "prefer-here" // the board's own profile says N of a seat for it, and no other one does
 	Wedge        Kind = "wedge"       // the board's etcd answers nobody for For, and its agent goes on
+	Congest      Kind = "congest"     // the leader's link is too slow for the log for For
 	OutOfMemory  Kind = "oom"         // the kernel kills the board's etcd for lack of memory
 	InMemory     Kind = "in-memory"   // a new board keeps its state in memory, and gets a disk after For
 	Replay       Kind = "replay"      // ten seconds of gossip from N ms before are played again for For
@@ -223,6 +224,8 @@ func (w *World) injectBoard(b *board, f Fault) {
 	case PreferHere:
 		b.vote, b.prefers = bootstrap.Vote(f.N), "others"
 		b.moved()
+	case Congest:
+		w.congest(f)
 	case OutOfMemory:
 		w.exhaustMemory(b)
 	case Wedge:

@@ -142,7 +142,8 @@ func fault1(r *rand.Rand, kind Kind, at time.Duration, all int, s Scenario) Faul
 	long := time.Duration(1+r.IntN(40)) * time.Second
 	switch kind {
 	case Kill, KillAtStep, PartOneWay, Part, Split, Loss, Late, Mains, MoveOff, Wipe, Clone, CopyData, Damage, TailLost,
-		DataLost, OldData, OldCard, Unplug, Unreadable, Full, ReadOnly, Slow, Twin, Diverge, Unsure, Unowned, Bare:
+		DataLost, OldData, OldCard, Unplug, Unreadable, Full, ReadOnly, Slow, Twin, Diverge, Unsure, Unowned, Bare,
+		Congest:
 		f.For = long
 	case Profile, Wedge:
 		f.For = long * time.Duration(1+r.IntN(2)*5)

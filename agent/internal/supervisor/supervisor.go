@@ -55,12 +55,13 @@ type Etcd struct {
 
 // childState is the state that the current child has reported. It is cleared when that child exits.
 type childState struct {
-	progress []bootstrap.Progress // replication progress of the members; only a leader has it
-	mark     bootstrap.Mark       // last applied log entry
-	catchUp  bootstrap.CatchUp
-	waits    bool // a thread waits for the disk
-	shutOut  bool // access control denies the agent all changes
-	space    bootstrap.LocalSpace
+	progress  []bootstrap.Progress // replication progress of the members; only a leader has it
+	mark      bootstrap.Mark       // last applied log entry
+	catchUp   bootstrap.CatchUp
+	waits     bool // a thread waits for the disk
+	congested bool // it leads over a link that is too slow for the log
+	shutOut   bool // access control denies the agent all changes
+	space     bootstrap.LocalSpace
 }
 
 // Report is one event in the life of the child, for [Etcd.Handle].
@@ -202,6 +203,8 @@ func (e *Etcd) Handle(now time.Time, r Report) (started, ended bool) {
 		e.reported.waits = r.Event.Waits
 	case r.Event.Kind == etcd.EventAccess:
 		e.reported.shutOut = r.Event.ShutOut
+	case r.Event.Kind == etcd.EventCongestion:
+		e.reported.congested = r.Event.Congested
 	case r.Event.Kind == etcd.EventSpace:
 		e.reported.space = r.Event.Space
 	case r.Event.Kind == etcd.EventDefragmenting:
@@ -234,6 +237,14 @@ func (e *Etcd) Defragment() error {
 	return e.child.Defragment()
 }
 
+// StepDown has the child give up leadership, and does not wait for it.
+func (e *Etcd) StepDown() error {
+	if e.child == nil {
+		return errors.New("give up leadership: etcd does not run")
+	}
+	return e.child.StepDown()
+}
+
 // DelayRetry extends the back-off after a crash.
 func (e *Etcd) DelayRetry(d time.Duration) { e.retryAt = e.retryAt.Add(d) }
 
@@ -252,7 +263,7 @@ func (e *Etcd) Facts(now time.Time) bootstrap.Etcd {
 		f.LastWords = fmt.Sprintf("%s (%s)", e.lastExit.LastWords, e.lastExit.Kind)
 		f.Fault = e.lastExit.Fault()
 	}
-	f.OutOfMemory = e.outOfMemory
+	f.OutOfMemory, f.Congested = e.outOfMemory, e.reported.congested
 	f.Progress, f.CatchUp = e.reported.progress, e.reported.catchUp
 	f.ShutOut = e.reported.shutOut && e.proc == bootstrap.ProcRunning
 	if f.Proc == bootstrap.ProcBackoff && !now.Before(e.retryAt) {

@@ -1,0 +1,19 @@
+package bootstrap
+
+import "time"
+
+func congestionRows() []row {
+	congested := func() State {
+		s := voter()
+		raftHears("a", "b", "c")(&s)
+		s.Etcd.Congested = true
+		return s
+	}
+	steppedDown := func(ago time.Duration) edit { return func(s *State) { s.SteppedDown = t0.Add(-ago) } }
+	return []row{
+		{"leader/congested the others are a quorum", congested, nil, StepDown, "another voter is asked to lead"},
+		{"leader/congested again after a minute", congested, steppedDown(time.Minute), StepDown, "too slow"},
+		{"restart a congested leader has just tried", congested, steppedDown(time.Second), Wait, ""},
+		{"restart a congested leader is needed for the quorum", congested, raftHears("a", "b"), Wait, ""},
+	}
+}

@@ -1,0 +1,148 @@
+package etcd
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"os/signal"
+	"slices"
+	"syscall"
+	"time"
+
+	"go.etcd.io/etcd/server/v3/etcdserver"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/rafthttp"
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+	"go.uber.org/zap"
+	"golang.org/x/sys/unix"
+)
+
+// congestionWindow is how long a commit must be awaited before the rate of the leader's streams is trusted.
+const congestionWindow = 750 * time.Millisecond
+
+// sendQueues is one look at a leader that awaits a commit.
+type sendQueues struct {
+	at     time.Time
+	commit uint64
+	entry  int            // the size of the next entry to commit
+	spare  int            // how many followers a quorum can do without
+	acked  map[int]uint64 // by socket: bytes that the peer has acknowledged, where more wait to be sent
+}
+
+// congested reports whether the network keeps the next entry from a quorum for longer than a client's request may take.
+// Heartbeats travel on other connections and still arrive, so raft elects no other leader.
+func congested(before, now sendQueues, requestTimeout time.Duration) bool {
+	slow := 0
+	for socket, acked := range now.acked {
+		if earlier, waited := before.acked[socket]; waited && acked >= earlier &&
+			float64(acked-earlier)/now.at.Sub(before.at).Seconds()*requestTimeout.Seconds() < float64(now.entry) {
+			slow++
+		}
+	}
+	return slow > now.spare
+}
+
+// congestionWatch reports whether a leader's link is too slow for the log.
+type congestionWatch struct {
+	peerURL string
+	commit  uint64     // at the last poll
+	first   sendQueues // the beginning of the present window; zero: no commit is awaited
+	told    bool
+}
+
+func (w *congestionWatch) look(s *etcdserver.EtcdServer, r *reporter) {
+	is := false
+	switch now, waits := w.queues(s); {
+	case !waits:
+		w.first = sendQueues{}
+	case w.first.at.IsZero() || w.first.commit != now.commit:
+		w.first = now
+	case now.at.Sub(w.first.at) < congestionWindow:
+		is = w.told
+	default:
+		is, w.first = congested(w.first, now, s.Cfg.ReqTimeout()), now
+	}
+	if is != w.told {
+		w.told = is
+		r.say(message{Event: EventCongestion, Congested: is})
+	}
+}
+
+// queues looks at the sockets only if the server leads, has an entry to commit, and has committed none since the last
+// poll.
+func (w *congestionWatch) queues(s *etcdserver.EtcdServer) (q sendQueues, waits bool) {
+	before := w.commit
+	if w.commit = s.CommittedIndex(); s.Leader() != s.MemberID() || w.commit != before {
+		return q, false
+	}
+	log, err := raftLogOf(s)
+	if err != nil {
+		return q, false
+	}
+	next := log.between(w.commit, w.commit+1)
+	if len(next) == 0 {
+		return q, false
+	}
+	at, err := listenAddress(w.peerURL)
+	if err != nil {
+		return q, false
+	}
+	// A follower opens the connections over which it receives entries.
+	sockets, err := socketsAt(at)
+	if err != nil {
+		return q, false
+	}
+	voters := slices.DeleteFunc(listOf(s), func(m Member) bool { return m.Learner })
+	q = sendQueues{at: time.Now(), commit: w.commit, entry: len(next[0].GetData()), spare: (len(voters) - 1) / 2,
+		acked: map[int]uint64{}}
+	for fd := range sockets {
+		if info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO); err == nil && info.Notsent_bytes > 0 {
+			q.acked[fd] = info.Bytes_acked
+		}
+	}
+	return q, true
+}
+
+// stepDownSignal asks a child to give up leadership.
+const stepDownSignal = syscall.SIGUSR2
+
+// StepDown has the child give up leadership, and does not wait for it.
+func (c *Child) StepDown() error { return c.cmd.Process.Signal(stepDownSignal) }
+
+// stepDownOnRequest serves [Child.StepDown] until ctx ends.
+//
+// MoveLeader would first bring the successor's log up to date, over the link that is too slow for that. So the follower
+// is only told to campaign, as at the end of a transfer. An election is always safe: entries that it drops were never
+// committed (raft v3.7.0 raft.go, stepFollower; etcd v3.7.3 server/etcdserver/server.go, MoveLeader).
+func stepDownOnRequest(ctx context.Context, s *etcdserver.EtcdServer, lg *zap.Logger) {
+	asked := make(chan os.Signal, 1)
+	signal.Notify(asked, stepDownSignal)
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-asked:
+		}
+		transport, err := serverField[rafthttp.Transporter](s, "r", "transport")
+		if err != nil {
+			lg.Warn("leadership was not given up", zap.Error(err))
+			continue
+		}
+		status, _ := raftStatus()
+		if to := successor(status); to != 0 {
+			(*transport).Send([]*raftpb.Message{{Type: raftpb.MsgTimeoutNow.Enum(), From: &status.ID, To: &to,
+				Term: new(status.GetTerm())}})
+		}
+	}
+}
+
+// successor returns the voter with the longest log, which the others would elect. It is 0 unless the server leads.
+func successor(status raft.Status) (best uint64) {
+	for id, p := range status.Progress {
+		if id != status.ID && !p.IsLearner &&
+			(best == 0 || cmp.Or(cmp.Compare(p.Match, status.Progress[best].Match), cmp.Compare(id, best)) > 0) {
+			best = id
+		}
+	}
+	return best
+}
