@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"os"
 	"runtime/debug"
-	"syscall"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/schema"
+	"golang.org/x/sys/unix"
 )
 
 // readdressLockWait is how long to wait for a server that is just ending.
@@ -147,20 +147,25 @@ func withDatabase(path string, o *bolt.Options, f func(*bolt.DB) error) (err err
 		return errors.New("the database is empty")
 	}
 	var file *os.File
-	o.OpenFile = func(name string, flag int, mode os.FileMode) (*os.File, error) {
-		var err error
-		file, err = os.OpenFile(name, flag&^os.O_CREATE, mode)
+	lock := -1
+	o.OpenFile = func(name string, flag int, mode os.FileMode) (_ *os.File, err error) {
+		if file, err = os.OpenFile(name, flag&^os.O_CREATE, mode); err == nil {
+			lock, _ = unix.FcntlInt(file.Fd(), unix.F_DUPFD_CLOEXEC, 0) // -1 leaves the lock to bbolt
+		}
 		return file, err
 	}
+	// bbolt only closes a read-only file. Its lock would live on in a child that is being forked, and after a panic in
+	// what bbolt has mapped.
+	defer func() {
+		_ = unix.Flock(lock, unix.LOCK_UN)
+		_ = unix.Close(lock)
+	}()
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("database cannot be read: %v", p)
 			if file != nil {
-				// Closing alone does not do: what bbolt has mapped holds the lock too.
-				// Both fail if bbolt has closed it.
-				_ = syscall.Flock(int(file.Fd()), syscall.LOCK_UN)
-				_ = file.Close()
+				_ = file.Close() // fails if bbolt has closed it
 			}
 		}
 	}()
