@@ -14,7 +14,7 @@ func Sweeps() []Sweep {
 	return []Sweep{foundings(), diskless(), disks(), addresses(), places(), rivals(), seats(), doubts(), betterPlaces(),
 		leavings(), restartSweep(), olderDisks(), forks(), newerFormats(), olderBlanks(), identities(),
 		recoveries(), restorations(),
-		rotateSweep(), etcdVersions(), corruptions(), spaceSweep()}
+		rotateSweep(), etcdVersions(), corruptions(), spaceSweep(), hindrances()}
 }
 
 // edit is one small value that a board may see.
