@@ -23,7 +23,7 @@ func TestBadInput(t *testing.T) {
 		boardsWants   = "accepted: a whole number from 1 to 200"
 		votersWants   = "accepted: 1, 3, 5 or 7, and not more than boards"
 		portWants     = "accepted: a port from 1 to 65535"
-		namesWants    = "accepted: up to 32 DNS names or IP addresses, without ports and wildcards"
+		namesWants    = "accepted: a DNS name or IP address, without port or wildcard; 32 at most"
 		quotaWants    = "accepted: 16MiB to 8GiB, in B, KiB, MiB or GiB"
 		beatWants     = "accepted: auto, or 10ms to 10s in whole milliseconds"
 		electionWants = "accepted: auto, or at least 5 heartbeats and at most 50s, in whole milliseconds"
@@ -269,8 +269,12 @@ func TestBadInput(t *testing.T) {
 			`p.yaml:4: etcd.quota: "2147483648" has no unit; ` + quotaWants},
 		{"no history", head + "etcd:\n  history: 0\n",
 			`p.yaml:4: etcd.history: "0" is out of range; accepted: 1m to 720h`},
-		{"history in days", head + "etcd:\n  history: 7d\n",
-			`p.yaml:4: etcd.history: "7d" is not a duration; accepted: 1m to 720h`},
+		{"history of too many days", head + "etcd:\n  history: 31d\n",
+			`p.yaml:4: etcd.history: "31d" is out of range; accepted: 1m to 720h`},
+		{"a key as the manual names it", head + "etcd.history: 1h\n",
+			`p.yaml:3: etcd.history: unknown key; write "history:", indented, below "etcd:"; accepted: cluster, secret, ` +
+				`secret_file, boards, voters, voters_prefer, never_vote, founding, accept_data_loss, discovery, ` +
+				`network, etcd, heal, backup, storage, page`},
 		{"space is off", head + "heal:\n  space: off\n",
 			`p.yaml:4: heal.space: "off" is unknown; accepted: auto or order`},
 		{"name with a port", head + "etcd:\n  names: [lb:2379]\n",

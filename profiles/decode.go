@@ -26,7 +26,10 @@ func (d *decoder) reject(line int, key, what, accepted string) {
 func (d *decoder) unknown(line int, key, meant string, keys []key) {
 	p := Problem{File: d.file, Line: line, Key: key, What: "unknown key", Accepted: names(keys), Unknown: true,
 		Meant: meant}
-	if meant != "" {
+	if section, name, nested := strings.Cut(key, "."); nested && find(keys, section) != nil {
+		p.Meant = key
+		p.What += fmt.Sprintf("; write %q, indented, below %q", name+":", section+":")
+	} else if meant != "" {
 		p.What += fmt.Sprintf("; did you mean %q?", meant)
 	}
 	d.problems = append(d.problems, p)

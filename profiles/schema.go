@@ -246,7 +246,7 @@ func etcdSchema() []key {
 			help: "Further names and addresses by which clients reach the cluster, such as those of a load balancer. " +
 				"Every board's certificate has them, beside the board's own. Do not list a single board here: " +
 				"all others could pass for it.",
-			list: true, accepted: "up to 32 DNS names or IP addresses, without ports and wildcards", set: addName},
+			list: true, accepted: "a DNS name or IP address, without port or wildcard; 32 at most", set: addName},
 	}
 }
 

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"muster/internal/duration"
 )
 
 // scalar is one value as it stands in the profile.
@@ -126,7 +128,7 @@ func (v scalar) terabytes(to *int64) error {
 }
 
 func (v scalar) duration(to *time.Duration, low, high time.Duration) error {
-	length, err := time.ParseDuration(v.text)
+	length, err := duration.Parse(v.text)
 	switch {
 	case err != nil:
 		return errDuration(v.text)
@@ -168,7 +170,7 @@ const shortestPeriod = 10 * time.Second
 
 // period reads a duration of at least shortestPeriod, or 0.
 func (v scalar) period(to *time.Duration) error {
-	length, err := time.ParseDuration(v.text)
+	length, err := duration.Parse(v.text)
 	if err != nil {
 		return errDuration(v.text)
 	}

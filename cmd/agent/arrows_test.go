@@ -64,6 +64,7 @@ var arrows = map[string]arrow{
 	"bootstrap/founding":  {pure: true},
 	"bootstrap/judge":     {module: []string{"bootstrap", "bootstrap/founding"}, pure: true},
 	"bootstrap/sim":       {module: []string{"bootstrap", "bootstrap/founding", "bootstrap/judge"}, std: true},
+	"internal/duration":   {pure: true},
 	"internal/environ":    {pure: true},
 	"bootstrap/etcd":      {module: []string{"bootstrap", "internal/environ"}},
 	"discovery":           {module: []string{"internal/format"}},
@@ -150,7 +151,7 @@ func TestArrowsRunOneWay(t *testing.T) {
 func checkImport(t *testing.T, path, dir, imported string, rule arrow) {
 	first, _, _ := strings.Cut(imported, "/")
 	if own, ok := strings.CutPrefix(imported, "muster/"); ok {
-		forAll := own == "internal/quote" || own == "internal/regular" && !rule.pure
+		forAll := own == "internal/quote" || own == "internal/duration" || own == "internal/regular" && !rule.pure
 		if !forAll && !slices.Contains(rule.module, own) {
 			t.Errorf("%s: %s must not import %s", path, dir, own)
 		}
