@@ -30,6 +30,9 @@ type reporter struct {
 // changes of its text appear only in systemd's status line.
 func (r *reporter) decided(act bootstrap.Action, warnings []bootstrap.Warning) {
 	r.warn(warnings)
+	if (act.Row == bootstrap.SpaceTight || act.Row == bootstrap.SpaceLoose) && act.Hint == "" {
+		return // each chore is an event of its own, and frequent ones would push all others out of the log
+	}
 	holds := act.Do == bootstrap.Hold
 	if act.Do == bootstrap.TakeTurn || act.Do == bootstrap.ReleaseTurn {
 		holds = r.held // an operation on the restart lock neither begins nor ends a hold

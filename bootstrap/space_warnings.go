@@ -4,10 +4,10 @@ import "fmt"
 
 // No remedy names `etcdctl alarm disarm`, which also lifts the fence and clears CORRUPT.
 const (
-	spaceRemedies = "delete keys (`agent etcdctl del KEY`), or raise etcd.quota in the profile of every board and " +
-		"run `agent service restart` there; the boards do the rest"
-	spaceByHand = "run `agent etcdctl compact REVISION` and `agent etcdctl defrag --cluster`, or raise etcd.quota; " +
-		"the boards clear the alarm NOSPACE once there is room"
+	spaceRemedies = "delete keys (`agent etcdctl del KEY`; only a snapshot from before can undo that), or raise " +
+		"etcd.quota in the profile of every board and run `agent service restart` there; the boards do the rest"
+	spaceByHand = "run `agent etcdctl compact REVISION` with the revision in `agent status`, and `agent etcdctl " +
+		"defrag --cluster`; or raise etcd.quota and run `agent service restart`; the boards clear the alarm NOSPACE once there is room"
 )
 
 func freeDisk(boards []string) string {
@@ -53,7 +53,7 @@ func spaceLow(s State) []Warning {
 		remedy = "a defragmentation needs room: " + freeDisk(cramped)
 	}
 	return []Warning{{"space", "the database nears its quota", fmt.Sprintf("the database has passed %d %% of its "+
-		"quota (etcd.quota), at which the cluster refuses all writes; %s", lowPercent, remedy)}}
+		"quota (etcd.quota), and the cluster will refuse all writes at 100 %%; %s", lowPercent, remedy)}}
 }
 
 // signedBy names the boards that show a sign, this one included.

@@ -67,3 +67,32 @@ func TestRestore_NewFleetFromAFile(t *testing.T) {
 	})
 	f.SameData(c.Leader)
 }
+
+// TestRestore_FromHistoryBeyondTheQuota: the deleted keys and their copies do not fit together, so the boards drop the
+// history that the restore reads from.
+func TestRestore_FromHistoryBeyondTheQuota(t *testing.T) {
+	fleet.Long(t)
+	const keys = 15
+	f := fleet.New(t, 1)
+	_, c := f.Found(smallQuota(1, 1))
+	client, revision := localClient(f, c.Leader), int64(0)
+	for n := range keys {
+		r, err := client.Put(t.Context(), distinctKey(n), strings.Repeat("x", largeValue))
+		if err != nil {
+			t.Fatal(err)
+		}
+		revision = r.Header.Revision
+	}
+	restore := func(source ...string) string {
+		f.Etcdctl(c.Leader, "del", "--prefix", ballast)
+		out := f.Must(c.Leader, "agent", append([]string{"restore", "--yes", "--missing", "--revision",
+			fmt.Sprint(revision)}, source...)...)
+		if got := strings.Count(f.Etcdctl(c.Leader, "get", "--prefix", "--keys-only", ballast), ballast); got != keys {
+			t.Fatalf("%d of %d keys are back:\n%s", got, keys, out)
+		}
+		return out
+	}
+	words := strings.Fields(restore())
+	// The undo snapshot, which the last line names, has the revision that the cluster has dropped.
+	restore(words[len(words)-1])
+}

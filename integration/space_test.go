@@ -72,6 +72,10 @@ func TestSpaceFull_LiveData(t *testing.T) {
 					outside.SaysNothingOf("disarm"))
 			}
 			filled()
+			if _, said, code := c.Standbys[0].Run(t.Context(), "snapshot", "export", "--warn-after", "0", "--", "wc",
+				"-c"); code != 0 || strings.Contains(said, "instead") {
+				t.Errorf("no verified snapshot before the keys are deleted: exit code %d: %s", code, said)
+			}
 			f.Etcdctl(c.Standbys[0], "del", "--prefix", ballast)
 			t.Logf("writes resume %v after the keys were deleted", awaitWrites(f, client))
 			chores := spaceEvents(f, c.Leader, "defragment")

@@ -46,8 +46,14 @@ func (c *Client) Moment(ctx context.Context, revision int64, ago time.Duration) 
 
 // Source names the old data, for messages.
 func (r Restoring) Source() string {
-	if r.Revision > 0 {
+	switch {
+	case r.FromHistory():
 		return fmt.Sprintf("revision %d", r.Revision)
+	case r.Revision > 0:
+		return fmt.Sprintf("revision %d of %s", r.Revision, r.From)
 	}
 	return r.From
 }
+
+// FromHistory reports whether the old data is the running cluster's own history.
+func (r Restoring) FromHistory() bool { return r.Revision > 0 && r.From == "" }

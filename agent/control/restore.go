@@ -24,7 +24,7 @@ type Restoring struct {
 	Since int64 `json:"since,omitempty"`
 	// After limits the order to keys that the old data wrote or deleted after this revision; 0: all keys.
 	After int64 `json:"after,omitempty"`
-	// Revision takes the old data from the cluster's own history instead of From; 0: it does not.
+	// Revision takes the old data from the history in From or, without From, from the cluster's own; 0: it does not.
 	Revision int64 `json:"revision,omitempty"`
 	// TellLeft asks for a last comparison after the changes. The keys that it finds are told with Left set.
 	TellLeft bool `json:"tell_left,omitempty"`

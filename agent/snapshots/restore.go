@@ -7,6 +7,7 @@ import (
 	"io"
 	"iter"
 	"path/filepath"
+	"time"
 
 	"muster/agent/control"
 	"muster/bootstrap/etcd"
@@ -56,7 +57,7 @@ func (s *Store) Restore(ctx context.Context, to Source, r Restoring) (done contr
 		}
 		return x.run(ctx)
 	}
-	if r.Order.Revision > 0 {
+	if r.Order.FromHistory() {
 		if err = sameHistory(ctx, now, r.Order.Revision); err == nil {
 			err = restore(now)
 		}
@@ -106,6 +107,7 @@ type restorer struct {
 	dir         string // for the plan
 	saveUndo    func() error
 	done        *control.Restored
+	cramped     bool           // the last write failed for lack of room
 	living      map[int64]bool // of the leases that keys in the cluster's history had
 }
 
@@ -237,7 +239,7 @@ func (x *restorer) apply(ctx context.Context, p *plan) error {
 
 // commit makes those of the writes whose keys no client has changed.
 func (x *restorer) commit(ctx context.Context, writes []etcd.Write) error {
-	done, err := x.now.Commit(ctx, writes)
+	done, err := x.commitWithRoom(ctx, writes)
 	switch {
 	case done || err != nil:
 		return err
@@ -249,6 +251,26 @@ func (x *restorer) commit(ctx context.Context, writes []etcd.Write) error {
 		return err
 	}
 	return x.commit(ctx, writes[len(writes)/2:])
+}
+
+// roomWait is how long a restore waits for the boards to end the alarm NOSPACE.
+const roomWait = 5 * time.Minute
+
+// commitWithRoom retries while the quota is used up. Deleted keys and their restored copies can fill it together. The
+// boards then drop all history, and the plan on disk is all that is left of the old values.
+func (x *restorer) commitWithRoom(ctx context.Context, writes []etcd.Write) (bool, error) {
+	for end := time.Now().Add(roomWait); ; {
+		done, err := x.now.Commit(ctx, writes)
+		// A member answers nothing while it is defragmented, so any error after the first refusal is retried.
+		if x.cramped = errors.Is(err, etcd.ErrNoSpace) || x.cramped && err != nil; !x.cramped || time.Now().After(end) {
+			return done, err
+		}
+		select {
+		case <-ctx.Done():
+			return false, errors.Join(err, ctx.Err())
+		case <-time.After(time.Second):
+		}
+	}
 }
 
 // tellLeft tells the keys that still differ. The refused writes are only some of them: a client may also have changed a

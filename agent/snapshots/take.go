@@ -229,6 +229,12 @@ func compare(ctx context.Context, c *etcd.Client, voters []voter, known *control
 		}
 		return -1
 	})
+	// At a compaction's own revision, as under NOSPACE, a member answers with the hash of the history that it dropped
+	// (etcd v3.7.3 server/storage/mvcc/hash.go, HashByRev). Its present hash does as well while nothing is written.
+	at := known.Revision
+	if at == known.Compacted {
+		at = 0
+	}
 	for _, v := range voters {
 		if v.said == nil {
 			continue
@@ -236,9 +242,9 @@ func compare(ctx context.Context, c *etcd.Client, voters []voter, known *control
 		if known.Verified() {
 			return
 		}
-		h, err := hashAt(ctx, c, v.ClientURLs[0], known.Revision, v.said.DBSize)
+		h, err := hashAt(ctx, c, v.ClientURLs[0], at, v.said.DBSize)
 		switch {
-		case err != nil || h.Compacted != known.Compacted:
+		case err != nil || h.Compacted != known.Compacted || at == 0 && h.Revision != known.Revision:
 			// It says nothing of this snapshot.
 		case h.Sum == known.Hash:
 			known.Same = append(known.Same, v.Name)

@@ -13,6 +13,9 @@ import (
 // ErrCompacted reports a read at a revision that a compaction has removed.
 var ErrCompacted = rpctypes.ErrCompacted
 
+// ErrNoSpace reports a write that the alarm NOSPACE has refused.
+var ErrNoSpace = rpctypes.ErrNoSpace
+
 // History returns the oldest revision that can still be read, and the present one. etcd tells the oldest only by
 // refusing older ones, so it is found by bisection.
 func (c *Client) History(ctx context.Context) (oldest, present int64, err error) {

@@ -36,6 +36,7 @@ var ErrNotThere = errors.New("the member has not reached that revision")
 type Hash struct {
 	Sum       uint32
 	Compacted int64 // the revision up to which the member removed history; 0: never
+	Revision  int64 // up to which the member hashed; 0 before etcd 3.6
 }
 
 // HashAt asks the member behind a client URL for its hash at a revision. It reads all keys for that, as long as ctx
@@ -49,5 +50,5 @@ func (c *Client) HashAt(ctx context.Context, clientURL string, revision int64) (
 		return Hash{}, fmt.Errorf("hash of %s: %w", clientURL, err)
 	}
 	// A member that never compacted says -1 (v3.7.3 server/storage/mvcc/kvstore.go, NewStore).
-	return Hash{Sum: r.Hash, Compacted: max(r.CompactRevision, 0)}, nil
+	return Hash{Sum: r.Hash, Compacted: max(r.CompactRevision, 0), Revision: r.HashRevision}, nil
 }

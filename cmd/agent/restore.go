@@ -13,6 +13,7 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/duration"
 	"muster/internal/quote"
 )
 
@@ -38,7 +39,7 @@ standard input.
 
 --revision and --ago need no snapshot: they read the cluster's own history, as far back as it is not
 compacted. --ago takes the last revision that this board saw at or before that time, and says which. Keys
-whose leases have ended since are left out.`,
+whose leases have ended since are left out. With a SNAPSHOT or FILE, --revision reads the history in it.`,
 		Example: `  agent restore --check 0007-1234             what would change?
   agent restore --missing 0007-1234           only bring back what was deleted
   agent restore --prefix /app/ 0007-1234      only keys that begin with /app/
@@ -74,7 +75,7 @@ whose leases have ended since are left out.`,
 	f.BoolVar(&how.Missing, "missing", false, "only keys that the cluster does not have; overwrite and remove nothing")
 	f.Int64Var(&how.After, "after", 0, "only keys that the old data wrote or deleted after `REVISION`")
 	f.Int64Var(&how.Revision, "revision", 0, "restore the keys as they were at revision `N` of the cluster")
-	f.DurationVar(&ago, "ago", 0, "restore the keys as they were that `TIME` ago, as in 10m")
+	f.Var((*duration.Flag)(&ago), "ago", "restore the keys as they were that `TIME` ago, as in 10m")
 	f.BoolVar(&how.Check, "check", false, "change nothing, and tell what would change")
 	f.BoolVarP(&yes, "yes", "y", false, "do not ask")
 	return cmd
@@ -163,7 +164,7 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, show
 		}
 	})
 	if err != nil {
-		return &failure{code: exitFailed, err: err, hint: undoHint(done) + again(how) + " to go on"}
+		return &failure{code: exitFailed, err: err, hint: undoHint(done) + again(how, done.Saved) + " to go on"}
 	}
 	what = cmp.Or(restoredText(done), "nothing")
 	if done.Left > 0 {
@@ -173,7 +174,7 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, show
 	// With --missing, a second run would not overwrite them either.
 	if left = max(left, done.Left); left > 0 && !how.Missing {
 		fmt.Fprintf(a.stdout, "%s changed meanwhile and left as it is; %s if you want the old value\n",
-			output.Count(left, "key"), again(how))
+			output.Count(left, "key"), again(how, done.Saved))
 	}
 	if done.Saved != "" {
 		fmt.Fprintln(a.stdout, "an undo works on this board only, and also reverts what clients write from now on")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,8 +19,8 @@ func checkSource(cmd *cobra.Command, args []string, revision int64, ago time.Dur
 	switch history := byRevision || byTime; {
 	case !history && len(args) == 0:
 		return usage(hint, "a restore needs a SNAPSHOT, a FILE, --revision or --ago")
-	case history && len(args) > 0, byRevision && byTime:
-		return usage(hint, "a restore takes only one of SNAPSHOT, FILE, --revision and --ago")
+	case byTime && (len(args) > 0 || byRevision):
+		return usage(hint, "a restore takes only one of --ago and a SNAPSHOT, FILE or --revision")
 	case history && cmd.Flags().Changed("after"):
 		return usage("leave --after out", "--after is for snapshots and the archive, not for the cluster's history")
 	case byRevision && revision < 1:
@@ -37,7 +38,7 @@ func (a *app) restoreHistory(ctx context.Context, how control.Restoring, ago tim
 	m, err := a.client().Moment(ctx, how.Revision, ago)
 	if errors.Is(err, control.ErrRefused) {
 		return &failure{code: exitRefused, err: err,
-			hint: `nothing was changed; older states are in the snapshots of "agent snapshot list"`}
+			hint: `nothing was changed; "agent snapshot list" shows the other states that can be restored`}
 	}
 	if err != nil {
 		return err
@@ -52,10 +53,12 @@ func (a *app) restoreHistory(ctx context.Context, how control.Restoring, ago tim
 	return a.restore(ctx, how, yes, "")
 }
 
-// again says how to repeat a restore. The same --ago would mean a later state by then.
-func again(how control.Restoring) string {
-	if how.Revision > 0 {
-		return fmt.Sprintf("run the command again, with --revision %d as its source,", how.Revision)
+// again says how to repeat a restore. The same --ago would mean a later state by then, and the cluster may have
+// compacted the revision, which the undo snapshot still has.
+func again(how control.Restoring, saved string) string {
+	if how.FromHistory() {
+		return fmt.Sprintf("run the command again, with `%s` as its source,",
+			strings.TrimSpace(fmt.Sprintf("%s --revision %d", saved, how.Revision)))
 	}
 	return "run the same command again"
 }

@@ -16,6 +16,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/snapshots"
+	"muster/internal/duration"
 	"muster/internal/quote"
 )
 
@@ -75,7 +76,7 @@ COMMAND finds the cluster's ID and the revision in $MUSTER_SNAPSHOT_CLUSTER and 
 	}
 	f := cmd.Flags()
 	f.DurationVar(&timeout, "timeout", timeout, "how long it may take")
-	f.DurationVar(&warnAfter, "warn-after", warnAfter, "warn if no further export follows within this time; 0: never")
+	f.Var((*duration.Flag)(&warnAfter), "warn-after", "warn if no further export follows within this time; 0: never")
 	f.BoolVar(&stop, "stop", false, "export nothing, and end the warning that exports have stopped")
 	return cmd
 }
@@ -153,6 +154,11 @@ func (a *app) newestVerified(ctx context.Context, path string) (control.Snapshot
 	if i < 0 {
 		return s, &failure{code: exitFailed, err: fmt.Errorf("%v; and this board keeps no verified snapshot", why),
 			hint: `"agent snapshot list" names the boards that keep one; run the export there`}
+	}
+	if age := status.BackupAge; age != nil && age.Copy.Revision != nil && list.Here[i].Revision < *age.Copy.Revision {
+		// It might replace that copy at the destination.
+		return s, &failure{code: exitFailed, err: fmt.Errorf("%v; and this board's newest snapshot is older than the "+
+			"copy off the boards", why), hint: `nothing was exported; "agent doctor" says what the cluster lacks`}
 	}
 	s = list.Here[i]
 	fmt.Fprintf(a.stderr, "%s; exporting this board's snapshot %s instead\n", quote.Text(why.Error()),

@@ -35,7 +35,7 @@ func TestBackupVerbsCheckTheirArgumentsFirst(t *testing.T) {
 		"snapshot export --stop -- cat":           "takes no COMMAND",
 		"snapshot export --warn-after -1s -- cat": "must not be negative",
 		"restore --yes":                           "needs a SNAPSHOT",
-		"restore --yes --revision 5 0001-7":       "only one of",
+		"restore --yes --ago 1m 0001-7":           "only one of",
 		"restore --yes --revision 5 --ago 1m":     "only one of",
 		"restore --yes --revision 0":              "begin at 1",
 		"restore --yes --ago -5m":                 "above zero",

@@ -19,14 +19,15 @@ func (a *app) waitVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "wait",
 		Short: "Wait until the cluster works, for units and scripts",
-		Long: `Waits, and prints nothing, until the cluster can be written to (quorum), until this board has its place
+		Long: `Waits, and prints nothing, until the cluster has a quorum (quorum), until this board has its place
 in it as a voter, learner or standby (place), or until N boards of the fleet are on, including this one
 (peers=N). Ends with exit code 4 if it takes too long. It also waits for an agent that is not running yet.
+A cluster with a quorum refuses writes while an alarm stands; /readyz covers that too.
 
 A unit whose program cannot start without the cluster says instead:
   Wants=muster-quorum.target
   After=muster-quorum.target
-At boot the unit then starts once the cluster can be written to, however long that takes. The rest of
+At boot the unit then starts once the cluster has a quorum, however long that takes. The rest of
 the boot does not wait.`,
 		Example: `  agent wait && my-program
   agent wait --for peers=3 --timeout 10m`,

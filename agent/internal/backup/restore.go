@@ -75,7 +75,7 @@ func (s *Service) compare(ctx context.Context, r snapshots.Restoring, size int64
 		return control.Restored{}, errors.New("no member of the cluster answers; if its data is gone, `agent recover " +
 			"--from` makes a new cluster from a snapshot")
 	}
-	if err := checkMemory(size); err != nil && r.Order.Revision <= 0 { // the cluster's history needs no second etcd
+	if err := checkMemory(size); err != nil && !r.Order.FromHistory() { // the cluster's history needs no second etcd
 		return control.Restored{}, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
@@ -83,7 +83,7 @@ func (s *Service) compare(ctx context.Context, r snapshots.Restoring, size int64
 	defer s.reload()
 	r.Server = cfg.Server
 	done, err := s.store.Restore(ctx, s.source(cfg, 0), r)
-	if r.Order.Revision > 0 && errors.Is(err, etcd.ErrCompacted) {
+	if r.Order.FromHistory() && errors.Is(err, etcd.ErrCompacted) {
 		// A compaction has overtaken the comparison.
 		if _, refusal := s.Moment(ctx, r.Order.Revision, 0); refusal != nil {
 			err = refusal
