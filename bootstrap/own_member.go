@@ -86,7 +86,7 @@ func running(s State) Action {
 		return Action{Do: Stop, Row: MovedAll, Abrupt: true,
 			Why: fmt.Sprintf("etcd has no leader, and %s elsewhere than listed; the list is corrected",
 				count(len(stray), "member"))}
-	case s.catchesUp(s.Disk.Member) && s.Disk.Intent.Do != IntentLeave:
+	case s.catchesUp(s.Disk.Member) && (s.Disk.Intent.Do != IntentLeave || s.Etcd.Quorum != QuorumHeld):
 		return catchUp(s, row)
 	case lasts(s.Leaderless, s.Now, lostAfter):
 		return lostQuorum(s)

@@ -223,7 +223,7 @@ func (j *Judge) waited(m *bootstrap.Member) bool {
 	owned := s.Seat.Member == m.ID ||
 		slices.ContainsFunc(s.Bearers, func(o bootstrap.Bearer) bool { return o.Member == m.ID })
 	moved := slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {
-		return p.Alive && p.ID == s.Seat.Board && p.PeerURL != m.PeerURL && !j.twinned(p.ID)
+		return p.Alive && p.ID == j.bearer(m.ID).Board && p.PeerURL != m.PeerURL && !j.twinned(p.ID)
 	})
 	return j.otherLife(m.ID) || moved || idle >= 10*time.Second || !owned && !j.seen(m.ID) && !m.Started &&
 		idle >= 5*time.Second

@@ -34,7 +34,7 @@ func (w *World) unfinished() string {
 		if m.learner {
 			return "member " + m.id + " is still a learner: " + w.rows()
 		}
-		if !w.inPlace(m) && !w.lacksSpares(l) && len(w.scenario.Expect) == 0 {
+		if !w.inPlace(m) && !w.lacksSpares(l) && !w.irreplaceable(l, m) && len(w.scenario.Expect) == 0 {
 			return "member " + m.id + " does not run where it is listed: " + w.rows()
 		}
 	}
@@ -96,6 +96,12 @@ func (w *World) lacksSpares(l list) bool {
 		}
 	}
 	return lack > 0
+}
+
+// irreplaceable reports whether a dead member keeps its seat because the profiles ask for fewer voters than there are.
+func (w *World) irreplaceable(l list, m member) bool {
+	b := w.hostOf(w.main, m.id)
+	return w.voters < l.voters() && b != nil && b.dead
 }
 
 // spares reports whether a board could take a seat.

@@ -67,7 +67,8 @@ func (w *World) bearable(f Fault) bool {
 		!w.twinsSeen(Fault{Kind: Twin, Board: f.Board, Other: f.Other})) {
 		return false
 	}
-	if b.forgets || w.boards[f.Other].forgets {
+	// For some kinds Other is a number, and no board.
+	if b.forgets || f.Other < len(w.boards) && w.boards[f.Other].forgets {
 		switch f.Kind {
 		case Wipe, Clone, CopyData, Damage, TailLost, DataLost, OldData, OldCard, Twin, Diverge, Unowned:
 			return false

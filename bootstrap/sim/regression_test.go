@@ -17,6 +17,18 @@ var replays = []struct {
 			{At: 89115 * time.Millisecond, Kind: Prefer, N: 1},
 			{At: 118523 * time.Millisecond, Kind: Voters, Board: 3, N: 1},
 		}}},
+	{"a voter dies, and then the profile asks for one voter alone",
+		Scenario{Seed: 195, Boards: 4, Voters: 3, Faults: []Fault{
+			{At: 40666 * time.Millisecond, Kind: Dead, Board: 2},
+			{At: 54861 * time.Millisecond, Kind: Voters, Board: 3, N: 1},
+		}}},
+	{"a learner is ordered to leave while it receives the database",
+		Scenario{Seed: 400, Boards: 3, Voters: 3, Faults: []Fault{
+			{At: 36636 * time.Millisecond, Kind: Wedge, Board: 2, For: 48 * time.Second},
+			{At: 129583 * time.Millisecond, Kind: Leave},
+			{At: 59702 * time.Millisecond, Kind: SlowCopy, N: 78, For: 3 * time.Minute},
+			{At: 60702 * time.Millisecond, Kind: Wipe, For: 5 * time.Second},
+		}}},
 	{"a learner at another pace than the fleet's is promoted all the same",
 		Scenario{Seed: 4768, Boards: 7, Voters: 5, Faults: []Fault{
 			{At: 3000 * time.Millisecond, Kind: Mains, Board: 5, For: 29 * time.Second},
