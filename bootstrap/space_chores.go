@@ -61,8 +61,11 @@ func SurveyDue(s State, changed bool) (voters []string) {
 	return voters
 }
 
-// mayRun reports whether the leader hears a member, or does not know yet.
-func mayRun(s State, member string) bool { return !reported(s, member) || progress(s, member).Active }
+// mayRun reports whether the leader hears a member, or does not know yet. Raft takes seconds to miss a member whose
+// board has archived it.
+func mayRun(s State, member string) bool {
+	return (!reported(s, member) || progress(s, member).Active) && !lostMember(s, member)
+}
 
 // unsurveyed tracks the voters that surveys lack.
 func unsurveyed(s State) (lacking map[string]time.Time) {

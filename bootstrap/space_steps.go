@@ -196,7 +196,8 @@ func nextInRound(s State) (Database, bool) {
 func nextToDefragment(s State, needs func(Database) bool) (next Database, found bool) {
 	for _, d := range s.Chores.Survey.Databases {
 		m := listed(s.Cluster.Members, d.Member)
-		if m != nil && !m.Learner && needs(d) && !isCramped(s, d.Member) && (!found || next.Member == s.Disk.Member) {
+		if m != nil && !m.Learner && needs(d) && !isCramped(s, d.Member) && !lostMember(s, d.Member) &&
+			(!found || next.Member == s.Disk.Member) {
 			next, found = d, true
 		}
 	}

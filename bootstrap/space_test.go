@@ -131,6 +131,8 @@ func spaceRows() []row {
 			"c has not answered"},
 		{"space/full a voter that never answers", noSpace,
 			inTurn(inRound(), sized(99, 100, 100, 0), lacks("c", signDelay)), Defragment, "file of b"},
+		{"space/full an archived voter is not waited for", noSpace, inTurn(inRound(), sized(99, 100, 100, 0),
+			lacks("c", 0), func(s *State) { s.peer("c").Life, s.peer("c").Member = "new", "" }), Defragment, "file of b"},
 		{"space/full a dead voter is not waited for", noSpace, inTurn(inRound(), sized(99, 100, 100, 0), lacks("c", 0),
 			func(s *State) { s.progress("c").Active = false }), Defragment, "file of b"},
 		{"space/full the alarm of a dead member costs no history", noSpace, sized(80, 85, 0, 85), ClearSpace, ""},
