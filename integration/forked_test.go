@@ -259,9 +259,10 @@ func TestForked_NotWhereTheWitnessIsRequired(t *testing.T) {
 	k.holder.PowerCut()
 	k.Start(k.old)
 	k.Start(k.lagging)
+	both := []*boards.Board{k.old, k.lagging}
 	waits := outside.All(outside.HoldsIn("restart"), outside.WaitsFor(k.holder.Hostname))
-	k.Within(fleet.Vouching+fleet.Patience).Await("they hold after the minute", k.Running(), waits)
-	k.Throughout("and go on holding", alone, k.Running(), waits)
+	k.Within(fleet.Vouching+fleet.Patience).Await("they hold after the minute", both, waits)
+	k.Throughout("and go on holding", alone, both, waits)
 	k.Start(k.holder)
 	k.Within(fleet.UntilReplaced).Await("whole again", k.Boards(), outside.Settled(3, 0),
 		outside.SaysNothingOf("committed writes"))

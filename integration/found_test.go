@@ -70,11 +70,13 @@ func TestFoundAgreeing_ABoardThatCannotWrite(t *testing.T) {
 	f.Await("the third board waits for the others", []*boards.Board{full}, outside.InState("found/waiting"))
 	full.FillDisk()
 	f.Join(p.YAML(), f.Pick(1, 2)...)
-	f.Await("they agree, and one cannot promise", []*boards.Board{full}, outside.InState("found/agreeing"),
+	f.Await("one cannot promise", []*boards.Board{full}, outside.InState("disk/full"),
 		outside.WhySays("no space left on device"))
+	f.Await("the others name it", f.Pick(1, 2), outside.Says("the disk of "+full.Hostname+" is full"))
 	f.Throughout("nothing is founded without it", 3*time.Second, f.Boards(), outside.NothingFounded)
 	full.FreeDisk()
 	f.Await("founded once there is room", f.Boards(), outside.Settled(3, 0))
+	f.MustHaveBeen("found/agreeing", f.Boards()...)
 	f.MustNeverHaveHeld(f.Boards()...)
 }
 
