@@ -68,12 +68,21 @@ func fork(s State, row Row) (Action, bool) {
 	own := Era(s.Disk.History.Commit.Term)
 	if slices.ContainsFunc(logHolders(s), func(h logHolder) bool {
 		return h.at.After(s.Etcd.Ended) && Era(h.history.Last.Term) != own && h.continues(s)
-	}) {
+	}) || eraUnopened(s) {
 		return Action{}, false
 	}
 	return Action{Do: Wait, Row: row, WaitsFor: []string{"cluster"}, Again: recheckInterval,
 		Why: "a voter has started without witnesses; the other boards are asked whether their history has all that " +
 			"is committed here"}, true
+}
+
+// eraUnopened reports whether this member's term is of a later era than any log, by the answers of all living members
+// since its exit. The era's first election has failed then, and there is no history to wait for.
+func eraUnopened(s State) bool {
+	era, holders := Era(s.Disk.Log.Term), logHolders(s)
+	return era > Era(s.Disk.History.Last.Term) && len(holders) > 0 && !slices.ContainsFunc(holders, func(h logHolder) bool {
+		return !h.at.After(s.Etcd.Ended) || h.Healthy || Era(h.history.Last.Term) >= era
+	})
 }
 
 // deferToHolder prevents a fork when a majority lacks committed entries and a member that has them is on. The lagging
@@ -241,6 +250,9 @@ func erasOf(s State) Eras {
 	}
 	slices.Sort(e.Trusted)
 	e.Trusted = slices.Compact(e.Trusted)
+	// A member that could not lead in a foreign era needs one of its own, or every election would end the same way.
+	e.Skip = e.Skip || s.Etcd.Fault == FaultUnverified && !withoutMe(s) &&
+		!slices.Contains(e.Trusted, Era(s.Disk.Log.Term))
 	return e
 }
 

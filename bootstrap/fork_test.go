@@ -66,6 +66,10 @@ func forkRows() []row {
 			both(both(theyServe, missedNothing), refusedLeader(0)), Wait, "whether their history has all"},
 		{"restart and follows once it is verified", returning,
 			both(both(theyServe, missedNothing), refusedLeader(time.Second)), Start, ""},
+		{"restart at once if the era's first election has failed", returning, both(refusedLeader(time.Second),
+			func(s *State) {
+				s.Disk.Log, s.Recalled[0], s.Recalled[1] = in(5, 300), logAt("b", in(0, 300)), logAt("c", in(0, 300))
+			}), Start, "own data"},
 		{"restart a majority that lags lets the holder lead", returning, lagBehindB, Wait, "b has committed entries"},
 		{"restart but one of it starts", returning, both(lagBehindB, func(s *State) { s.Recalled[1] = logAt("c", in(0, 310)) }),
 			Start, ""},
@@ -97,6 +101,10 @@ func TestErasOfAStart(t *testing.T) {
 			Eras{[]uint64{0}, true}},
 		{"this agent has run the member", func(s *State) { s.Recalled, s.Disk.Watched = nil, true },
 			Eras{Trusted: []uint64{0}}},
+		{"it was elected in an era that another leader may have begun", both(refusedLeader(time.Minute),
+			func(s *State) { s.Recalled, s.Disk.Log = nil, in(5, 300) }), Eras{[]uint64{0}, true}},
+		{"it has refused to follow, and kept its term", both(refusedLeader(time.Minute),
+			func(s *State) { s.Recalled = nil }), Eras{Trusted: []uint64{0}}},
 		{"a quorum runs without it", both(theyServe, func(s *State) { s.Recalled = nil }), Eras{Trusted: []uint64{0}}},
 		{"it lags alone", func(s *State) { s.Recalled[0], s.Recalled[1] = logAt("b", in(0, 310)), logAt("c", in(0, 310)) },
 			Eras{Trusted: []uint64{0}}},

@@ -60,6 +60,9 @@ const (
 // Era is the era of a raft term.
 func Era(term uint64) uint64 { return term / eraTerms }
 
+// OpensEra reports whether term is that of an era's first election. Only its winner may write an era's first entry.
+func OpensEra(term uint64) bool { return term%eraTerms == 1 }
+
 // SkipTerm returns the first term of the era that is eras after the era of term.
 func SkipTerm(term, eras uint64) uint64 { return (Era(term) + eras) * eraTerms }
 

@@ -31,6 +31,8 @@ func TestEraGuard(t *testing.T) {
 		{"the same leader again", []uint64{0}, []string{higher("MsgHeartbeat")}, true},
 		{"a later term without a leader", []uint64{0}, []string{higher("MsgPreVoteResp")}, false},
 		{"itself", []uint64{0}, []string{elected(self, era(5))}, false},
+		{"itself, after another may have begun the era", []uint64{0}, []string{elected(self, era(5)+1)}, true},
+		{"itself, later in a trusted era", []uint64{0, 5}, []string{elected(self, era(5)+1)}, false},
 		{"it voted for a log of its own era", []uint64{0}, []string{voted(2, era(5)), elected(other, era(5))}, false},
 		{"and another one won", []uint64{0}, []string{voted(2, era(5)), elected(third, era(5))}, true},
 		{"it voted for a log of another era", []uint64{0}, []string{voted(era(5), era(6)), elected(other, era(6))}, true},
