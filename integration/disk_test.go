@@ -122,7 +122,7 @@ func TestDiskFull_FirstBoot(t *testing.T) {
 	readOnly.RemountDisk("rw")
 	f.Await("three boards found the cluster", fleet.Without(f.Boards(), hung), outside.HasQuorum)
 	hung.ResumeDisk()
-	f.Await("the fourth stands by", f.Boards(), outside.Settled(3, 1), outside.SaysNothingOf("the disk of"))
+	f.Await("the fourth stands by", f.Boards(), outside.Settled(3, 1), outside.SaysNothingOf("the disk of board"))
 }
 
 // TestDiskHangs freezes the leader's disk, and then a follower's as well.

@@ -42,9 +42,9 @@ func (r *Rotator) exchangeKeys(b Board) {
 		err = k.write(r.dir, b)
 	}
 	switch {
-	case err == nil:
+	case err == nil && !k.unwritten: // between two attempts there is no error either
 		k.lastError = ""
-	case err.Error() != k.lastError:
+	case err != nil && err.Error() != k.lastError:
 		k.lastError = err.Error()
 		r.log.Warn().Err(err).Msg("keys.json could not be read or written; it will be retried")
 	}
