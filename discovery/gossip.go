@@ -229,18 +229,21 @@ func (g *Gossip) halt() {
 //
 // memberlist v0.7.0 reuses the IDs in its broadcast queue (queue.go, idGen), so a relayed badge can replace this
 // board's own before that is sent. A small fleet has no rest between badges and is most exposed. There the last badge
-// is sent once more, at a random moment so that the boards do not collide again.
+// is repeated, at random moments so that the boards seldom collide again.
 func (g *Gossip) spreadBadges(ctx context.Context) {
+	const repeats = 3
 	var repeat <-chan time.Time
-	for {
+	for left := 0; ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-repeat:
+			left--
 		case <-g.spread:
-			if repeat = nil; g.list.NumMembers() < smallFleet {
-				repeat = time.After(time.Second + rand.N(time.Second))
-			}
+			left = repeats
+		}
+		if repeat = nil; left > 0 && g.list.NumMembers() < smallFleet {
+			repeat = time.After(time.Second + rand.N(time.Second))
 		}
 		// The only error is that the time is up. memberlist keeps sending the badge all the same.
 		_ = g.list.UpdateNode(badgeRest(g.list.NumMembers()))

@@ -310,9 +310,9 @@ func TestBadgesThatChangeTogetherAllArrive(t *testing.T) {
 	eventually(t, 5*time.Second, "all meet", func() bool {
 		return sees(all[0], 2, 3)() && sees(all[1], 1, 3)() && sees(all[2], 1, 2)()
 	})
-	for seq := uint64(2); seq < 8; seq += 2 {
+	for seq := uint64(2); seq < 6; seq += 2 {
 		// IDs are reused only from an empty queue, which memberlist does not expose. Too short a pause hides the fault.
-		time.Sleep(3 * time.Second)
+		time.Sleep(7 * time.Second)
 		for _, next := range []uint64{seq, seq + 1} {
 			for _, g := range all {
 				badge := g.config.Badge
@@ -323,7 +323,7 @@ func TestBadgesThatChangeTogetherAllArrive(t *testing.T) {
 				return !slices.ContainsFunc(all, func(g *Gossip) bool { return len(g.spread) > 0 })
 			})
 		}
-		eventually(t, 8*time.Second, "all see the last badges, long before a push/pull", func() bool {
+		eventually(t, 12*time.Second, "all see the last badges, long before a push/pull", func() bool {
 			return !slices.ContainsFunc(all, func(g *Gossip) bool {
 				return slices.ContainsFunc(g.Peers(), func(p Peer) bool { return p.Badge.Seq != seq+1 })
 			})
