@@ -47,7 +47,7 @@ func TestSnapshotHashIsTheMembers(t *testing.T) {
 		t.Helper()
 		_, s := saved(t, c)
 		h, err := c.HashAt(soon(t), cs[0].ClientURL, s.Revision)
-		if err != nil || h != (Hash{Sum: s.Hash, Compacted: s.Compacted}) {
+		if err != nil || h != (Hash{Sum: s.Hash, Compacted: s.Compacted, Revision: s.Revision}) {
 			t.Fatalf("%s: the member says %+v, %v; the file %+v", what, h, err, s)
 		}
 	}

@@ -2,7 +2,6 @@
 package duration
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
 	"time"
@@ -35,7 +34,7 @@ func (f *Flag) Type() string { return "duration" }
 func (f *Flag) Set(text string) error {
 	d, err := Parse(text)
 	if err != nil {
-		return errors.New("give a time such as 90s, 10m, 2h or 1d")
+		return fmt.Errorf("%w; give a time such as 90s, 10m, 2h or 1d", err)
 	}
 	*f = Flag(d)
 	return nil
