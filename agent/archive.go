@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"muster/agent/statedir"
@@ -97,22 +98,23 @@ func (b *board) recordArchiveIntent(act bootstrap.Action, rec *recovery) error {
 	return nil
 }
 
-// preserve returns the work before a start: a copy of the data into the archive if act asks for one, and then next,
-// which may be nil. The member starts even if the copy fails, because the quorum may need it.
-func (b *board) preserve(act bootstrap.Action, next func(context.Context)) func(context.Context) {
-	if !act.Preserve {
-		return next
-	}
+// beforeStart returns the work before a start: a copy of the data into the archive if act asks for one, and then next,
+// which may be nil. Without that copy the member must not start, because its leader would truncate the only log that
+// has those writes.
+func (b *board) beforeStart(act bootstrap.Action, next func(context.Context)) func(context.Context) error {
 	archive, log, reason := b.dir.Archive(), b.log, statedir.ReasonFor(b.state, act)
 	reason.Why = "the log ends with writes that were in flight, and the cluster has gone on without them"
-	return func(ctx context.Context) {
-		if name, err := archive.Preserve(reason); err != nil {
-			log.Error().Err(err).Msg(reason.Why + "; no copy could be made, and those writes are dropped")
-		} else {
+	return func(ctx context.Context) error {
+		if act.Preserve {
+			name, err := archive.Preserve(reason)
+			if err != nil {
+				return fmt.Errorf("%s; etcd starts once they are saved: %w", reason.Why, err)
+			}
 			log.Warn().Str("archive", name).Msg(reason.Why + "; a copy of the data is in the archive")
 		}
 		if next != nil {
 			next(ctx)
 		}
+		return nil
 	}
 }

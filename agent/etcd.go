@@ -38,7 +38,7 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 			Msg("etcd is started from its data")
 		c.Eras, c.Defragment = a.eras(act.Eras), act.Defragment
 		a.board.watched = a.board.record.Life
-		a.etcd.Start(ctx, c, a.board.preserve(act, f.backups.BeforeUpgrade(control.Snapshot{
+		a.etcd.Start(ctx, c, a.board.beforeStart(act, f.backups.BeforeUpgrade(control.Snapshot{
 			Cluster: a.board.disk.Cluster, Etcd: a.board.disk.Etcd, From: c.Name})))
 		return nil
 	}

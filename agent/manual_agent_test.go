@@ -130,7 +130,7 @@ func loadProfile(t *testing.T, path string) *profiles.Profile {
 // startingEtcd returns a supervisor whose child stays in its start until it is stopped.
 func startingEtcd(t *testing.T, c etcd.Config) *supervisor.Etcd {
 	r := supervisor.New(nil, zerolog.Nop())
-	r.Start(t.Context(), c, func(ctx context.Context) { <-ctx.Done() })
+	r.Start(t.Context(), c, func(ctx context.Context) error { <-ctx.Done(); return nil })
 	return r
 }
 

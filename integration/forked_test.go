@@ -300,6 +300,33 @@ func TestForked_NotWhereNoDiskWasOld(t *testing.T) {
 // acknowledged write of the last instant looks the same, if the follower that had it comes back with an old card.
 func TestForked_WritesInFlightArePreserved(t *testing.T) {
 	f := fleet.New(t, 4)
+	k, c, before := strandWrite(f)
+	f.Start(k.holder)
+	k.mustReportWriteInFlight(c, before)
+}
+
+// TestForked_WritesInFlightAwaitRoom: the holder's card has room for etcd, but not for a copy of its data.
+func TestForked_WritesInFlightAwaitRoom(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 4)
+	for _, b := range f.Boards() {
+		b.PowerCut()
+		b.GiveDisk(2 * diskSize) // room to count the keys of the copy, too
+		b.PowerOn()
+	}
+	k, c, before := strandWrite(f)
+	k.holder.PowerOn()
+	k.holder.FillDiskBut(8 << 20)
+	f.Start(k.holder)
+	f.Await("the holder does not start", []*boards.Board{k.holder}, outside.Says("etcd starts once they are saved"),
+		outside.Says("make room on the disk"))
+	k.holder.FreeDisk()
+	k.mustReportWriteInFlight(c, before)
+}
+
+// strandWrite leaves a write in the log of the leader alone, and starts the other boards without the leader.
+func strandWrite(f *fleet.Fleet) (fork, fleet.Roles, fleet.MemberList) {
+	t := f.T
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	k := fork{Fleet: f, profile: p, holder: c.Leader, lagging: c.Leader}
 	k.put(k.holder, "shared/", 10)
@@ -327,8 +354,12 @@ func TestForked_WritesInFlightArePreserved(t *testing.T) {
 		f.Start(b)
 	}
 	f.Within(fleet.Vouching+fleet.Patience).Await("they start without the holder", others, outside.HasQuorum)
-	f.Start(k.holder)
+	return k, c, before
+}
 
+// mustReportWriteInFlight checks the report on every board, and follows its hints.
+func (k fork) mustReportWriteInFlight(c fleet.Roles, before fleet.MemberList) {
+	f, t := k.Fleet, k.T
 	views := f.Await("every board reports the write", f.Boards(), outside.Settled(3, 1),
 		outside.Says(k.holder.Hostname+" holds writes that were in flight when the cluster stopped"), outside.Says("1 key,"))
 	if now := f.Members(k.holder); now.IDOf(k.holder) != before.IDOf(k.holder) {

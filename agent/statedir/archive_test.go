@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -294,5 +295,29 @@ func TestArchiveIsMeasuredInBlocks(t *testing.T) {
 	}
 	if got[1].Size <= 0 || got[1].Size > length/8 {
 		t.Errorf("a file of holes takes %d bytes, want a few blocks", got[1].Size)
+	}
+}
+
+// A kill during the copy leaves a partial directory outside the archive.
+func TestPreserveAfterAKill(t *testing.T) {
+	s := newDir(t)
+	put(t, s.Path("etcd", "member", "wal", "0.wal"), "the whole log")
+	put(t, s.Path(preservingDir, "member", "wal", "0.wal"), "the who")
+	put(t, s.Path(preservingDir, "member", "wal", "stray"), "of an earlier attempt")
+	reason := removedAside().Reason
+	reason.Unsure = bootstrap.Mark{Term: 2, Index: 17}
+	name, err := s.Archive().Preserve(reason)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []string{"archive/" + name + "/member/wal/0.wal", "archive/" + name + "/reason.json", "etcd/member/wal/0.wal"}
+	files := s.files(t)
+	if got := slices.Sorted(maps.Keys(files)); !slices.Equal(got, want) || files[want[0]] != "the whole log" {
+		t.Errorf("the state directory holds %q, want %q", files, want)
+	}
+
+	// A kill between the copy and the start of etcd.
+	if again, err := s.Archive().Preserve(reason); err != nil || again != name || !maps.Equal(s.files(t), files) {
+		t.Errorf("the second call returned %q, %v and left %q", again, err, s.files(t))
 	}
 }

@@ -75,6 +75,23 @@ func (b *Board) FillDisk() {
 	}
 }
 
+// FillDiskBut is FillDisk, but leaves so many bytes free.
+func (b *Board) FillDiskBut(free int64) {
+	b.lab.t.Helper()
+	b.FillDisk()
+	path, err := b.HostPath(stateDir + "/ballast")
+	var ballast os.FileInfo
+	if err == nil {
+		ballast, err = os.Stat(path)
+	}
+	if err == nil {
+		err = os.Truncate(path, ballast.Size()-free)
+	}
+	if err != nil {
+		b.lab.t.Fatal(err)
+	}
+}
+
 // FreeDisk removes what FillDisk has written, for good: also FailDisk does not bring it back.
 func (b *Board) FreeDisk() {
 	b.lab.t.Helper()

@@ -37,7 +37,7 @@ func TestPrelaunchedChildEndsWhenNoStartComes(t *testing.T) {
 		"the agent ends":              func(e *Etcd) { _ = e.Shutdown() },
 		"the start is called off": func(e *Etcd) {
 			c := singleMember(t)
-			e.Start(t.Context(), c, func(ctx context.Context) { <-ctx.Done() })
+			e.Start(t.Context(), c, func(ctx context.Context) error { <-ctx.Done(); return nil })
 			e.Stop(false)
 			e.until(t, "ended", e.isIn(bootstrap.ProcStopped))
 			if wholefile.Exists(c.Dir) {

@@ -87,18 +87,20 @@ func (e *Etcd) Prelaunch(soon bool) {
 	}
 }
 
-// Start starts a child in the background. If before is not nil, it runs first, also in the background.
-func (e *Etcd) Start(ctx context.Context, c etcd.Config, before func(context.Context)) {
+// Start starts a child in the background. If before is not nil, it runs first, also in the background. An error of
+// before counts as a failed start.
+func (e *Etcd) Start(ctx context.Context, c etcd.Config, before func(context.Context) error) {
 	e.cancel()
 	ctx, e.cancel = context.WithCancel(ctx)
 	e.proc, e.config, e.ready, e.stopping = bootstrap.ProcStarting, c, false, false
 	e.reported = childState{}
 	child := e.prelaunched.take()
 	e.workers.Go(func() {
+		var err error
 		if before != nil {
-			before(ctx)
+			err = before(ctx)
 		}
-		err := context.Cause(ctx)
+		err = cmp.Or(context.Cause(ctx), err)
 		switch {
 		case child == nil && err == nil:
 			child, err = etcd.Spawn(e.argv, c, e.log, e.Lock)

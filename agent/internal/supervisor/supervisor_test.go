@@ -69,7 +69,7 @@ func TestEndBeforeItStarts(t *testing.T) {
 	for _, abrupt := range []bool{false, true} {
 		e := testSupervisor(t)
 		c := singleMember(t)
-		e.Start(t.Context(), c, func(ctx context.Context) { <-ctx.Done() })
+		e.Start(t.Context(), c, func(ctx context.Context) error { <-ctx.Done(); return nil })
 		e.Stop(abrupt)
 		e.Stop(abrupt)
 		e.until(t, "ended", e.isIn(bootstrap.ProcStopped))
