@@ -56,7 +56,7 @@ stages = for stage in $(1); do \
 export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -buildvcs=false
 
-.PHONY: build install demo help test test-all foreground background idle-stages lint unit race explore fuzz fuzz-short \
+.PHONY: build install demo help test test-all foreground background idle-stages lint unit race explore fuzz \
 	sim sim-short conformance boards boards-short soak upgrade adoption containers arm64 arm64-demo deb deb-test lintian \
 	repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover bench-attacks \
 	bench-owner bench-page bench-endpoint scale size sizing clean api record-release agent-before
@@ -90,7 +90,7 @@ test-all: test ## test with the race detector, then the short form of each suite
 	@$(SUMMARY); $(if $(HAVE_CC),,echo "$(NO_RACE)")
 
 foreground:
-	+@$(call stages,api fuzz-short conformance deb-test boards-short)
+	+@$(call stages,api conformance deb-test boards-short)
 
 # These stages only compute and use no real clock. They take the processor time that the boards leave while they wait.
 background:
@@ -117,10 +117,8 @@ explore: ## the founding agreement in all interleavings of small worlds, every c
 	$(WORLDS) -v -timeout 30m -parallel 2 -run 'TestAgreement|TestCheckerCanFail' ./bootstrap/founding $(EXPLORE)
 	$(WORLDS) -v -timeout 30m -run TestEveryCombination ./bootstrap
 
-fuzz: fuzz-short ## what is read from outside or from a disk: profiles, gossip, beacons, founding messages, requests, state files, logs
+fuzz: ## what is read from outside or from a disk: profiles, gossip, beacons, founding messages, requests, state files, logs
 	$(FUZZ) FuzzLog ./bootstrap/etcd
-
-fuzz-short: ## fuzz without logs, for which all of etcd is compiled once more
 	$(FUZZ) FuzzParse ./profiles
 	$(FUZZ) FuzzMaskSecrets ./profiles
 	$(FUZZ) FuzzReadBadge ./discovery
