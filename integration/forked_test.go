@@ -277,7 +277,10 @@ func TestForked_NotWhereNoDiskWasOld(t *testing.T) {
 	p := threeVoters
 	p.WitnessRequired = true
 	p, c := f.Found(p)
-	before, w := f.Members(c.Leader), f.Write(c.Voters...)
+	before, early := f.Members(c.Leader), f.Write(c.Voters...)
+	// A write in flight would be in the third voter's log alone, and be archived.
+	early.Halt()
+	f.SameData(c.Leader)
 	f.PowerCut()
 	for _, b := range c.Followers {
 		f.Start(b)
@@ -286,13 +289,14 @@ func TestForked_NotWhereNoDiskWasOld(t *testing.T) {
 	p.WitnessRequired = false
 	f.Rejoin(p, c.Followers...)
 	f.Within(fleet.Vouching+fleet.Patience).Await("they start without it", c.Followers, outside.HasQuorum)
-	f.Eventually("writes go on", w.Reaches(w.Acknowledged()+fleet.Flow))
+	w := f.Write(c.Followers...)
 	f.Start(c.Leader)
 	f.Await("whole again", f.Boards(), outside.Settled(3, 0), outside.SaysNothingOf("committed writes"))
 	if now := f.Members(c.Leader); now.IDOf(c.Leader) != before.IDOf(c.Leader) {
 		t.Errorf("members are %v, were %v", now, before)
 	}
 	w.Stop()
+	early.Stop()
 	f.MustKeep(0, f.Boards()...)
 }
 

@@ -87,8 +87,9 @@ func TestSeatReplace_NotAfterAMainsCut(t *testing.T) {
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, ReplaceAfter: fleet.ReplaceAfter})
 	w := f.Write(c.Voters...)
 	before := f.Members(c.Leader)
-	f.PowerCut()
 	late := c.Followers[0]
+	late.PowerCut() // first, so that no write in flight is in its log alone; that would be archived
+	f.PowerCut()
 	early := fleet.Without(f.Boards(), late)
 	for _, b := range early {
 		f.Start(b)
