@@ -75,6 +75,9 @@ founding: auto
 # A power cut takes all data of theirs, and they found a new, empty cluster. For labs only.
 accept_data_loss: false
 
+# Public keys whose signed orders may upgrade and reboot the boards; "agent owner new" makes one.
+owner_keys: []
+
 discovery:
   # Where another board may answer: addresses or names, with or without a port.
   # One that answers is enough. They are looked up again and again.
@@ -153,4 +156,17 @@ page:
   # Where each board shows its page and its metrics; "off" for none. Beyond the board itself, as at 0.0.0.0:7980,
   # it asks for a certificate of the fleet or for the address that "agent page" prints.
   listen: 127.0.0.1:7980
+
+rollout:
+  # How long a board must stay healthy after a change before the next one begins.
+  # auto: 30s for settings, 2m for a package or a reboot.
+  healthy_for: auto
+  # A board that is not healthy this long after a change goes back, 10s to 1h.
+  timeout: 5m
+
+reboot:
+  # required: boards reboot by themselves, one at a time, when /run/reboot-required exists.
+  when: never
+  # When such a reboot may begin, by the board's clock, as in "03:00-05:00".
+  window: any
 `

@@ -71,6 +71,15 @@ func ParseKnown(file string, data []byte) (p *Profile, unknown Problems, err err
 	return d.profile, d.problems.ordered(), nil
 }
 
+// KeyLines returns the line of each key that a profile's text sets, by names such as "etcd.quota".
+func KeyLines(data []byte) map[string]int {
+	d := &decoder{profile: defaults(), lines: map[string]int{}, bad: map[string]bool{}}
+	if root := d.document(Text(data)); root != nil {
+		d.mapping(root, "", schema())
+	}
+	return d.lines
+}
+
 // document finds the one mapping that a profile consists of, or reports why
 // there is none and returns nil.
 func (d *decoder) document(data []byte) *yaml.Node {

@@ -36,7 +36,10 @@ type Profile struct {
 	Backup    Backup
 	Endurance int64 // storage.endurance: bytes that the boards' cards can take in their life; 0: not known
 	// Page is where each board shows its page and its metrics. Zero: nowhere.
-	Page netip.AddrPort
+	Page      netip.AddrPort
+	Rollout   Rollout
+	Reboot    Reboot
+	OwnerKeys []string // public keys in minisign's format
 }
 
 // Founding says whether this board may take part in founding a cluster.
@@ -149,6 +152,8 @@ func defaults() *Profile {
 		Heal:   Heal{ReplaceAfter: 10 * time.Minute, ArchiveKeep: 3, Recover: RecoverByOrder},
 		Backup: Backup{Every: 6 * time.Hour, Keepers: 2},
 		Page:   netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), 7980),
+
+		Rollout: Rollout{Timeout: 5 * time.Minute},
 	}
 }
 

@@ -31,6 +31,7 @@ func (p *Profile) YAML(reveal bool) []byte {
 	line("never_vote: %s", yamlList(p.NeverVote))
 	line("founding: %s", p.Founding)
 	line("accept_data_loss: %t", p.AcceptDataLoss)
+	line("owner_keys: %s", yamlList(p.OwnerKeys))
 	line("discovery:")
 	line("  seeds: %s", yamlSeeds(p.Discovery.Seeds))
 	line("  mdns: %t", p.Discovery.MDNS)
@@ -70,6 +71,12 @@ func (p *Profile) YAML(reveal bool) []byte {
 	line("  endurance: %s", yamlEndurance(p.Endurance))
 	line("page:")
 	line("  listen: %s", yamlListen(p.Page))
+	line("rollout:")
+	line("  healthy_for: %s", yamlTick(p.Rollout.HealthyFor))
+	line("  timeout: %s", yamlDuration(p.Rollout.Timeout))
+	line("reboot:")
+	line("  when: %s", map[bool]string{false: "never", true: "required"}[p.Reboot.WhenRequired])
+	line("  window: %q", p.Reboot.Window)
 	return b.Bytes()
 }
 

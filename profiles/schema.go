@@ -35,7 +35,7 @@ const (
 
 // schema is the whole profile in the order in which it is written.
 func schema() []key {
-	return []key{
+	return append([]key{
 		{name: "cluster", kind: "name", byDefault: "required",
 			help:     "The name of the cluster. Together with the secret it identifies the fleet.",
 			accepted: acceptedCluster, set: setCluster},
@@ -86,6 +86,10 @@ func schema() []key {
 				v scalar) error {
 				return v.boolean(&p.AcceptDataLoss)
 			}},
+		{name: "owner_keys", kind: "list",
+			help: "The public keys whose signed orders may upgrade and reboot this board. `agent owner new` makes " +
+				"one. Without a key the board follows no such order.",
+			list: true, accepted: "a public key of minisign, which begins with RW; 8 at most", set: addOwnerKey},
 		{name: "discovery", keys: []key{
 			{name: "seeds", kind: "list",
 				help: "Addresses or host names of other boards. One that answers is enough. Names are resolved " +
@@ -182,7 +186,7 @@ func schema() []key {
 				accepted: acceptedPage,
 				set:      func(p *Profile, v scalar) error { return v.listen(&p.Page) }},
 		}},
-	}
+	}, rolloutSchema()...)
 }
 
 func etcdSchema() []key {

@@ -1,0 +1,131 @@
+package profiles
+
+import (
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Rollout sets the health gate that a board must pass after a change.
+type Rollout struct {
+	HealthyFor time.Duration // 0: auto, by the kind of change
+	Timeout    time.Duration // from the agent's start until the board must be healthy
+}
+
+// Reboot says when a board reboots by itself.
+type Reboot struct {
+	WhenRequired bool // /run/reboot-required exists
+	Window       Window
+}
+
+// Window is a time of day in the board's zone, in minutes after midnight. It may span midnight. The zero value means
+// any time.
+type Window struct{ From, Until int }
+
+// Contains reports whether the window is open at t.
+func (w Window) Contains(t time.Time) bool {
+	minute := t.Hour()*60 + t.Minute()
+	if w.From < w.Until {
+		return w.From <= minute && minute < w.Until
+	}
+	return minute >= w.From || minute < w.Until
+}
+
+// String is the window as a profile has it.
+func (w Window) String() string {
+	if w == (Window{}) {
+		return "any"
+	}
+	return fmt.Sprintf("%02d:%02d-%02d:%02d", w.From/60, w.From%60, w.Until/60, w.Until%60)
+}
+
+// shortestWindow is the period of the timer that looks for a required reboot, with room for its jitter.
+const shortestWindow = 30
+
+func rolloutSchema() []key {
+	return []key{
+		{name: "rollout", keys: []key{
+			{name: "healthy_for", kind: "duration",
+				help: "How long a board must stay healthy after a change before the next board begins. `auto` is 30s " +
+					"for settings, and 2m for a package or a reboot.",
+				accepted: "auto, or 1s to 24h", set: func(p *Profile, v scalar) error {
+					if v.text == "auto" {
+						p.Rollout.HealthyFor = 0
+						return nil
+					}
+					return v.duration(&p.Rollout.HealthyFor, time.Second, 24*time.Hour)
+				}},
+			{name: "timeout", kind: "duration",
+				help: "How long a board may take to become healthy after a change. Then it goes back. A board that " +
+					"has been gone for this long during its change is reported.",
+				accepted: "10s to 1h", set: func(p *Profile, v scalar) error {
+					return v.duration(&p.Rollout.Timeout, 10*time.Second, time.Hour)
+				}},
+		}},
+		{name: "reboot", keys: []key{
+			{name: "when", kind: "word",
+				help: "With `required` a board reboots by itself when `/run/reboot-required` exists, one board at a " +
+					"time.",
+				accepted: "never or required", set: func(p *Profile, v scalar) error {
+					if v.text != "never" && v.text != "required" {
+						return fmt.Errorf("%s is unknown", shown(v.text))
+					}
+					p.Reboot.WhenRequired = v.text == "required"
+					return nil
+				}},
+			{name: "window", kind: "times",
+				help:     "When such a reboot may begin, in the board's time zone. It may span midnight.",
+				accepted: `any, or at least half an hour as in "03:00-05:00"`, set: setWindow},
+		}},
+	}
+}
+
+func setWindow(p *Profile, v scalar) error {
+	if v.text == "any" || v.text == "" {
+		p.Reboot.Window = Window{}
+		return nil
+	}
+	const clock = `([01]?[0-9]|2[0-4])(?:[:.]([0-5][0-9]))?`
+	m := regexp.MustCompile(`^` + clock + ` *(?:-|–|to) *` + clock + `$`).FindStringSubmatch(v.text)
+	if m == nil {
+		return fmt.Errorf("%s is not two times of day", shown(v.text))
+	}
+	const day = 24 * 60
+	minute := func(hours, minutes string) int {
+		h, _ := strconv.Atoi(hours)
+		m, _ := strconv.Atoi(minutes) // "" is 0
+		return h*60 + m
+	}
+	from, until := minute(m[1], m[2]), minute(m[3], m[4])
+	switch {
+	case from > day || until > day:
+		return fmt.Errorf("%s has a time after 24:00", shown(v.text))
+	case from == 0 && until == day:
+	case (until-from+day)%day < shortestWindow:
+		return fmt.Errorf("%s is too short", shown(v.text))
+	}
+	p.Reboot.Window = Window{from % day, until % day}
+	return nil
+}
+
+// addOwnerKey checks the form of a key: "Ed", eight bytes of ID and 32 of an Ed25519 key, in base64. Other text is not
+// shown, because it may be the private key.
+func addOwnerKey(p *Profile, v scalar) error {
+	const most = 8
+	text := strings.TrimSpace(v.text)
+	raw, err := base64.StdEncoding.DecodeString(text)
+	switch {
+	case err != nil || len(raw) != 42 || string(raw[:2]) != "Ed":
+		return errors.New("is not a public key; take the second line of the file that ends in .pub")
+	case len(p.OwnerKeys) == most:
+		return fmt.Errorf("has more than %d keys", most)
+	case !slices.Contains(p.OwnerKeys, text):
+		p.OwnerKeys = append(p.OwnerKeys, text)
+	}
+	return nil
+}
