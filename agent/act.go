@@ -97,8 +97,11 @@ func (a *Agent) act(ctx context.Context, act bootstrap.Action) {
 	err := errors.Join(a.board.updateFingerprints(), a.board.updateRecord(a.fleet.activeProfile()))
 	a.changer.refusal.decided(act)
 	if act.Do == bootstrap.RestartAgent {
-		a.restart.over = true
-		return
+		if !a.restart.wish.Since.IsZero() || !a.rollouts.Spare() {
+			a.restart.over = true
+			return
+		}
+		act.Do = bootstrap.Wait
 	}
 	if a.fleet == nil {
 		a.reports.failed(act, err)

@@ -11,6 +11,7 @@ import (
 
 	"muster/agent/internal/api"
 	"muster/agent/internal/lostwrites"
+	"muster/agent/internal/rollouts"
 	"muster/agent/internal/supervisor"
 	"muster/agent/statedir"
 	"muster/systemd"
@@ -57,6 +58,8 @@ type Agent struct {
 	ledger      lostwrites.Ledger
 	orders      orders
 	restart     restart
+	rollouts    *rollouts.Service
+	rollout     rollouts.View // of the last pass
 	recovery    recovery
 	recoveredAt time.Time // when recoverByProfile last ordered a recovery
 	questions   questions

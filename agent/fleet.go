@@ -14,6 +14,7 @@ import (
 	"muster/agent/internal/backup"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/monitor"
+	"muster/agent/internal/rollouts"
 	"muster/agent/internal/rotation"
 	"muster/agent/page"
 	"muster/agent/placing"
@@ -24,7 +25,9 @@ import (
 
 // fleet holds the components that run once the board has a profile. A nil fleet has no events.
 type fleet struct {
-	profile      *profiles.Profile // with the current secret
+	profile      *profiles.Profile // in force: file under the fleet's edition
+	file         *profiles.Profile // both with the current secret
+	rollouts     *rollouts.Service
 	rotator      *rotation.Rotator
 	etcdTrusts   string // the CAs that etcd was last started with; "" without TLS
 	certificates certificates
@@ -65,15 +68,16 @@ func (a *Agent) ensureFleet(ctx context.Context) {
 	if f == nil {
 		return
 	}
-	a.profile.watch(time.Now(), &a.board, f.profile)
+	a.profile.watch(time.Now(), &a.board, f.file)
 	if f.peers.gossip == nil && f.address.ip.IsValid() && time.Now().After(f.peers.retryAt) {
 		f.startGossip(ctx, &a.board, a.etcd)
 	}
 	f.address.avoidPeers(f.peers.gossip)
 }
 
-func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, error) {
-	f := &fleet{ledger: &a.ledger, peers: peers{log: a.board.log}, log: a.board.log}
+func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, error) {
+	p := a.rollouts.Profile(file)
+	f := &fleet{rollouts: a.rollouts, ledger: &a.ledger, peers: peers{log: a.board.log}, log: a.board.log}
 	secrets, err := rotation.Open(a.board.dir, p, rotationHost{f, &a.board}, a.board.log)
 	if err != nil {
 		return nil, err
@@ -82,6 +86,7 @@ func (a *Agent) openFleet(ctx context.Context, p *profiles.Profile) (*fleet, err
 		return nil, &placing.ForeignFleetError{Has: *a.board.record.Fleet, Wants: p.Fleet()}
 	}
 	p = secrets.Profile()
+	f.file = file.With(p.Secret)
 	if err := a.board.dropDamagedPlan(); err != nil {
 		return nil, err
 	}

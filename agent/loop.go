@@ -38,6 +38,7 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		a.reports.decided(action, a.board.state.Warnings)
 		a.board.state = a.board.state.Note(action)
 		a.reports.roleChanged(bootstrap.Role(a.board.state))
+		a.roll(ctx)
 		a.watch.passed()
 		a.publish(action)
 		a.reports.logFleetEvents(a.server.Current())
@@ -86,6 +87,7 @@ func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, debounce tim
 		case <-gossip:
 		case <-news.quorum:
 		case <-a.ledger.Changed:
+		case <-a.rollouts.Changed:
 		case n := <-a.etcd.Reports:
 			a.handleEtcdReport(n)
 		case n, ok := <-news.addresses:
@@ -123,9 +125,12 @@ func (a *Agent) publish(act bootstrap.Action) {
 	v := &api.View{Version: a.board.config.Version, Started: a.server.Started, Run: a.server.Run, State: a.board.state,
 		Action: act, Speed: a.board.speed, WrittenPerDay: a.board.wear.shown(), Dir: a.board.dir.Path(""),
 		Archive: a.board.dir.Archive()}
+	if a.rollout.Progress.State != "" {
+		v.Rollout = new(a.rollout.Progress)
+	}
 	if f := a.fleet; f != nil {
 		v.Profile, v.Backups, v.Issuer, v.PeerKeys = f.profile, f.backups, &f.issuer, f.rotator.PeerKeys()
-		v.Auditor, v.Peers = f.auditor, f.peers.list()
+		v.File, v.Auditor, v.Peers = f.file, f.auditor, f.peers.list()
 		v.Reading = f.monitor.Read()
 		v.Target = f.monitor.Target()
 		v.Node, v.Files, v.CertificateError = f.certificates.node(), f.certificates.files, f.certificates.trouble
@@ -144,7 +149,7 @@ func (a *Agent) publish(act bootstrap.Action) {
 func (a *Agent) isSteady(act bootstrap.Action) bool {
 	asked, _ := bootstrap.SecretSource(a.board.state)
 	return act.Do == bootstrap.Wait && (act.Row == bootstrap.Restart || act.Row == bootstrap.JoinStandby) &&
-		asked == "" && len(a.orders.early) == 0 && a.fleet != nil && !a.fleet.missing
+		asked == "" && len(a.orders.early) == 0 && a.fleet != nil && !a.fleet.missing && !a.rollout.Active
 }
 
 // idleInterval returns the longest sleep for the given number of peers.

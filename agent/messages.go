@@ -27,9 +27,14 @@ func (a *Agent) handleMessage(in discovery.Message) {
 	var m struct {
 		recallMessage
 		consultMessage
+		rolloutMessage
 		Backups backup.Marks `json:"backups"`
 	}
 	err := json.Unmarshal(in.Payload, &m)
+	if err == nil && m.Rollout != nil {
+		a.rollouts.Hear(in.From, *m.Rollout)
+		return
+	}
 	if err == nil && len(m.Certificates) > 0 {
 		if err := a.fleet.issuer.Hear(m.Certificates); err != nil {
 			a.board.log.Error().Err(err).Msg("a revoked certificate may still be accepted here; it will be retried")

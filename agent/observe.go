@@ -47,7 +47,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	}
 	o.Ledger = a.ledger.Read()
 	o.Space, o.Chores = a.etcd.Space(), a.janitor.chores
-	o.Restart, o.Turn = a.restart.wish, a.restart.lock
+	o.Restart, o.Turn = a.restartWish(), a.restart.lock
 	if a.fleet == nil {
 		return o
 	}

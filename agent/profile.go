@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"muster/agent/placing"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/internal/quote"
+	"muster/internal/settings"
 	"muster/profiles"
 )
 
@@ -110,12 +112,26 @@ func (pf *profileFile) check(active *profiles.Profile) bootstrap.Warning {
 	case pf.fellBack && !e.Profile.With(active.Secret).Equal(active):
 		w.Text = pf.path + " can be used again, and differs from the profile that this board runs with; " +
 			"`agent service restart` applies it"
+	case len(edited(e.Profile, active)) > 0:
+		w = bootstrap.Warning{Name: "profile/edited", What: "the profile file was edited and is not in force",
+			Text: pf.path + " was edited, and this board still runs without the new " +
+				strings.Join(edited(e.Profile, active), ", ") + "; `agent service restart` applies it on this board; " +
+				"`agent profile apply " + quote.Shell(pf.path) + "` applies it on all boards"}
 	case e.Warning != "":
 		w = bootstrap.Warning{Name: "profile/unknown-key", What: "the profile has an unknown key", Text: e.Warning}
 	default:
 		return bootstrap.Warning{}
 	}
 	return w
+}
+
+// edited names the keys in which the installed file differs from the one that the agent started with.
+func edited(installed, started *profiles.Profile) []string {
+	keys := settings.Of(installed).Differing(settings.Of(started))
+	for i, key := range keys {
+		keys[i] = "`" + key + "`"
+	}
+	return keys
 }
 
 // want converts the profile to the desired state for Decide, including this board's voting preference.

@@ -37,7 +37,7 @@ func (h rotationHost) Recertify(authority *profiles.Authority, save func() error
 
 func (h rotationHost) Use(p *profiles.Profile, keys discovery.Secrets) error {
 	f := h.fleet
-	f.profile = p
+	f.profile, f.file = p, f.file.With(p.Secret)
 	if f.page != nil {
 		f.page.SetToken(api.PageToken(p))
 	}

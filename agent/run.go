@@ -11,6 +11,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/events"
 	"muster/agent/internal/api"
+	"muster/agent/internal/rollouts"
 	"muster/agent/internal/supervisor"
 	"muster/agent/placing"
 	"muster/agent/statedir"
@@ -62,6 +63,9 @@ func Run(ctx context.Context, c Config) error {
 		return a.runSafeMode(down, unusable)
 	}
 	a.loop(ctx, down)
+	if !a.restart.wish.Down {
+		control.AnnounceRestart(c.RunDir)
+	}
 	err = a.shutdown()
 	if !a.restart.wish.Down {
 		if err != nil {
@@ -127,6 +131,9 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 		a.board.log.Warn().Err(err).Msg("owners.json cannot be read; it will be relearned from the other boards")
 	}
 	a.ledger.Open(dir, a.board.log)
+	a.rollouts = rollouts.Open(rollouts.Config{Dir: dir, Log: a.board.log, Version: c.Version, Run: a.server.Run,
+		Started: a.server.Started})
+	a.server.Rollouts = a.rollouts
 	a.board.storage = dir.Storage(a.board.log)
 	a.board.measure()
 	a.profile = profileFile{path: placing.ProfilePath(c.ConfigDir), state: c.StateDir}
@@ -145,6 +152,9 @@ func (a *Agent) openEventLog() {
 		return
 	}
 	a.reports.events, a.server.EventLog, a.reports.fleetEvents = log, log, resumeFleetEvents(log.After(0))
+	if a.rollouts != nil {
+		a.rollouts.Record = log.Add
+	}
 	log.Add(control.Event{Kind: "agent", Name: "started", Text: "agent " + a.board.config.Version + " started"})
 }
 
@@ -158,6 +168,7 @@ func (a *Agent) shutdown() error {
 	stopped := awaitShutdown(a.board.log, "etcd", supervisor.StopGrace+shutdownTimeout, a.etcd.Shutdown)
 	pruned := awaitShutdown(a.board.log, "pruning the archive", shutdownTimeout, a.pruner.end)
 	tidied := awaitShutdown(a.board.log, "making room in the database", shutdownTimeout, a.janitor.end)
+	rolled := awaitShutdown(a.board.log, "a request for the rollout lock", shutdownTimeout, a.rollouts.Close)
 	var closed error
 	if a.fleet != nil {
 		closed = a.fleet.close()
@@ -171,5 +182,5 @@ func (a *Agent) shutdown() error {
 	a.board.log.Info().Msg("agent ended")
 	a.reports.events.Add(control.Event{Kind: "agent", Name: "ended", Text: "agent ended in order"})
 	flushed := awaitShutdown(a.board.log, "writing events", shutdownTimeout, a.reports.events.Close)
-	return errors.Join(stopping, changed, stopped, pruned, tidied, closed, flushed)
+	return errors.Join(stopping, changed, stopped, pruned, tidied, rolled, closed, flushed)
 }

@@ -25,7 +25,10 @@ func (a *Agent) localWarnings() []bootstrap.Warning {
 	if a.profile.boot != a.profile.problem {
 		add("profile/boot", "a profile on the boot partition was not taken", a.profile.boot)
 	}
-	add(a.profile.warning.Name, a.profile.warning.What, a.profile.warning.Text)
+	if w := a.profile.warning; w.Name != "profile/edited" || a.restartWish().Since.IsZero() {
+		add(w.Name, w.What, w.Text)
+	}
+	all = append(all, a.rollout.Warnings...)
 	add("disk/slow", "this board's disk is slow", a.board.speed.Warning())
 	add("archive", "the archive takes too much of the disk", a.pruner.crowded)
 	if a.fleet != nil && a.fleet.peers.gossip != nil {

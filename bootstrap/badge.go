@@ -92,6 +92,8 @@ type Peer struct {
 	OutOfMemory bool `json:"OutOfMemory" badge:"mo"`
 	// How far its member has come, while that lags.
 	CatchUp CatchUp `json:"CatchUp,omitzero" badge:"dc"`
+	// Digests of its settings and of the fleet's rollouts, and its step in one; "": its version has no rollouts.
+	Rollout string `json:"Rollout,omitempty" badge:"ro"`
 	// Its rotation state, without Finish; zero: its version cannot rotate the secret.
 	Epoch Epoch `json:"Epoch"`
 	// Its etcd must restart to trust the CAs of Epoch.
@@ -137,6 +139,7 @@ type Own struct {
 	Snapshot int64  // revision of its newest verified snapshot of the cluster; 0: none
 	Secret   Secrets
 	Restore  RestoreFile
+	Rollout  string
 }
 
 // Badge returns the metadata that this board publishes in gossip, as other boards will see it in Peers.
@@ -149,7 +152,7 @@ func Badge(s State, o Own) Peer {
 		GossipPort: o.Want.GossipPort, Vote: o.Want.Vote, Preferences: o.Want.Preferences,
 		JoinOnly: !Founds(o.Want, o.Disk), Restarts: !PendingRestart(s).Since.IsZero(), Mislists: Mislisted(s),
 		Measures: Measures{Sync: o.Measures.Sync}, Failing: o.Disk.Errors > 0,
-		Epoch: o.Secret.Epoch, Unsettled: !o.Secret.settled()}
+		Epoch: o.Secret.Epoch, Unsettled: !o.Secret.settled(), Rollout: o.Rollout}
 	p.Epoch.Finish = false // other boards finish when they see a peer ahead of them
 	if p.ReplaceAfter == 0 {
 		p.ReplaceAfter = -1 // never

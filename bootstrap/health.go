@@ -168,6 +168,11 @@ func (m Margin) Halted() bool {
 	return known && (m.Stopped != "" || m.Spare < 0)
 }
 
+// QuorumAnswers reports whether a quorum of this board's cluster has answered a read recently.
+func QuorumAnswers(s State) bool {
+	return s.Cluster.known(s.Now) && (s.Plan == nil || s.Cluster.ID == clusterID(s.Plan))
+}
+
 // TakesWrites reports whether the cluster accepts writes now. A yes is known only if a quorum has answered recently.
 func TakesWrites(s State) (yes, known bool) {
 	stopped := margin(s).Halted()

@@ -62,6 +62,9 @@ func StatusHandler(a Agent) *http.ServeMux {
 	answer(mux, explainPath, a.Explain)
 	answer(mux, snapshotsPath, a.Snapshots)
 	answer(mux, reportsPath, a.Reports)
+	if r, ok := a.(Roller); ok {
+		answer(mux, rolloutPath, r.Rollout)
+	}
 	mux.HandleFunc("GET "+eventsPath, func(w http.ResponseWriter, r *http.Request) {
 		after, err := strconv.ParseUint(r.URL.Query().Get("after"), 10, 64)
 		if err != nil {
@@ -87,6 +90,9 @@ func Handler(a Agent) *http.ServeMux {
 	}
 	if h, ok := a.(Historian); ok {
 		handleHistory(mux, h)
+	}
+	if r, ok := a.(Roller); ok {
+		handleRollouts(mux, r)
 	}
 	if d, ok := a.(Dismisser); ok {
 		handleDismiss(mux, d)

@@ -22,6 +22,7 @@ type Status struct {
 	BackupAge *BackupAge `json:"backup_age"`
 	// LostWrites are the open reports of committed writes that the cluster lacks, the same on every board.
 	LostWrites []LostWrites `json:"lost_writes"`
+	Rollout    *Rollout     `json:"rollout"` // nil without a profile
 }
 
 // Margin says how many more voters may fail before nothing can be written.
@@ -95,7 +96,7 @@ type Fleet struct {
 	BoardsAlive    int    `json:"boards_alive"`
 	FoundingQuorum int    `json:"founding_quorum"`
 	Voters         int    `json:"voters"`
-	Profile        string `json:"profile"` // placing.ProfileID of the profile that the agent runs with
+	Profile        string `json:"profile"` // placing.ProfileID of the profile file that the agent started with
 	// Heartbeat and Election are etcd's periods in the whole fleet, in milliseconds.
 	Heartbeat *int64 `json:"heartbeat_ms"`
 	Election  *int64 `json:"election_ms"`

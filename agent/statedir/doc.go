@@ -17,6 +17,8 @@
 //     other boards.
 //   - ledger.json: the forks in the cluster's history and the reports of lost writes. It is learned again likewise.
 //   - backups.json: how old the fleet's newest snapshots and copies are. It is learned again likewise.
+//   - rollout.json: the fleet's editions of settings and its failed changes, the edition in force, and this board's change
+//     in progress. All but the last are learned again likewise.
 //   - disk.json: the disk's measured speed.
 //   - etcd/: etcd's data. Its owner.json names the board and life that own it, and is written before etcd starts.
 //   - adopting.json: marks an unfinished adoption and holds the command that finishes it, until the agent accepts the

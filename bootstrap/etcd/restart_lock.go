@@ -152,7 +152,7 @@ func (c *Client) revoke(ctx context.Context, id clientv3.LeaseID) (was bool, err
 	if errors.Is(rpctypes.Error(err), rpctypes.ErrLeaseNotFound) {
 		return false, nil
 	}
-	return err == nil, lockError(err, "release the restart lock")
+	return err == nil, lockError(err, "release a lock")
 }
 
 // lockError translates etcd's refusal of a lease request.

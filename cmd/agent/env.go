@@ -30,7 +30,7 @@ etcd. With --cert they are the files of a certificate that was issued for one pr
 		GroupID: groupEtcd,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			access, err := a.client().Access(cmd.Context())
+			access, err := a.access(cmd.Context())
 			if err != nil {
 				return err
 			}

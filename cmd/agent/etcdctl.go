@@ -1,12 +1,14 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -26,7 +28,7 @@ standby. Global flags of the agent go before the word etcdctl.`,
 		// Every flag behind the verb is etcdctl's. Ours stand before it.
 		DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			access, err := a.client().Access(cmd.Context())
+			access, err := a.access(cmd.Context())
 			if selfSufficient(args) || a.ownEndpoints(args) {
 				// Whatever the agent could add is welcome, but not needed.
 				err = nil
@@ -43,6 +45,22 @@ standby. Global flags of the agent go before the word etcdctl.`,
 				a.environ...), args)
 			return nil
 		},
+	}
+}
+
+// access asks the agent how to reach the cluster. It waits for an agent that is restarting.
+func (a *app) access(ctx context.Context) (control.Access, error) {
+	for {
+		access, err := a.client().Access(ctx)
+		if err == nil && len(access.Endpoints) > 0 || errors.Is(err, fs.ErrPermission) ||
+			!control.Restarting(a.global.runDir) {
+			return access, err
+		}
+		select {
+		case <-ctx.Done():
+			return access, err
+		case <-time.After(25 * time.Millisecond):
+		}
 	}
 }
 

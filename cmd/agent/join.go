@@ -16,6 +16,7 @@ import (
 	"muster/agent/statedir"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
+	"muster/internal/settings"
 )
 
 type joinOptions struct {
@@ -143,6 +144,11 @@ func (a *app) join(ctx context.Context, o joinOptions) error {
 	}
 	if p, err = statedir.InForce(a.global.stateDir, p); err != nil {
 		return err
+	}
+	if running, _ := a.overlay(p); !running.Equal(p) {
+		fmt.Fprintf(a.stderr, "agent: warning: the last \"agent profile apply\" overrides %s of this file; "+
+			"\"agent profile show\" prints the values in force\n",
+			strings.Join(settings.Of(running).Differing(settings.Of(p)), ", "))
 	}
 	ctx, stop := untilSignal(ctx)
 	defer stop()

@@ -3,29 +3,31 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"slices"
 
 	"github.com/spf13/cobra"
 
-	"muster/agent/placing"
 	"muster/agent/statedir"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
+	"muster/internal/settings"
 	"muster/profiles"
 )
 
 func (a *app) profileVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "profile",
-		Short:   "Make, check and show the profile of a fleet",
+		Short:   "Make, check, show and change the profile of a fleet",
 		GroupID: groupProfile,
 		Args:    a.knownVerb,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 
 		SuggestionsMinimumDistance: 2,
 	}
-	cmd.AddCommand(a.profileNewVerb(), a.profileCheckVerb(), a.profileShowVerb())
+	cmd.AddCommand(a.profileNewVerb(), a.profileCheckVerb(), a.profileShowVerb(), a.profileApplyVerb(),
+		a.profileBackVerb())
 	return cmd
 }
 
@@ -145,7 +147,8 @@ func (a *app) profileShowVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show [FILE]",
 		Short: "Show the effective profile with all defaults, the secret masked",
-		Long: `Shows the profile of this board, or of FILE, with all defaults, the secret masked.
+		Long: `Shows the profile of this board, or of FILE, with all defaults, the secret masked. A comment marks
+each value in which this board's file and the last "agent profile apply" differ.
 --join-only makes the profile for boards that are added later: they never found a cluster of their
 own. --full makes the profile to keep beside a snapshot. Both hold the fleet's present secret, so they are
 printed only to a terminal; --out writes them to a new file that only you can read.`,
@@ -163,6 +166,10 @@ printed only to a terminal; --out writes them to a new file that only you can re
 			if err != nil {
 				return err
 			}
+			var origins map[string]string
+			if len(args) == 0 {
+				p, origins = a.overlay(p)
+			}
 			if joinOnly || full {
 				// The secret may have been changed since the profile was put in place.
 				if p, err = statedir.InUse(a.global.stateDir, p); err != nil {
@@ -173,7 +180,7 @@ printed only to a terminal; --out writes them to a new file that only you can re
 				}
 				return a.showWithSecret(p, out)
 			}
-			_, err = a.stdout.Write(p.YAML(false))
+			_, err = io.WriteString(a.stdout, settings.Annotated(p, origins))
 			return err
 		},
 	}
@@ -187,21 +194,12 @@ func (a *app) profileToShow(args []string) (*profiles.Profile, error) {
 	if len(args) == 1 {
 		return loadProfile(args[0])
 	}
-	p, err := a.profileInEffect()
+	p, err := a.profileFile()
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, &failure{code: exitFailed, err: fmt.Errorf("this board has no profile: %w", err),
 			hint: `"agent join --profile FILE" puts one in place; "agent profile show FILE" shows a file`}
 	}
 	return p, err
-}
-
-// profileInEffect is the profile that this board starts with. A fault of the installed one is told on stderr.
-func (a *app) profileInEffect() (*profiles.Profile, error) {
-	e, err := placing.InEffect(placing.ProfilePath(a.global.configDir), a.global.stateDir)
-	if e.Warning != "" {
-		fmt.Fprintln(a.stderr, "agent: warning: "+oneLine(e.Warning))
-	}
-	return e.Profile, err
 }
 
 // showWithSecret hands out the secret: to a terminal, which somebody looks at,

@@ -10,6 +10,7 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/rollout"
 )
 
 // yesNo shows a fact that may be unknown.
@@ -55,6 +56,9 @@ func statusText(s control.Status, now time.Time, p output.Palette) string {
 	}
 	for _, step := range s.Next {
 		field("next", step.Words(now))
+	}
+	if r := s.Rollout; r != nil && r.State == rollout.Running {
+		field("rollout", r.Text)
 	}
 	field("disk", diskWords(s.Board.Disk))
 	field("fleet", fleetWords(s.Fleet))

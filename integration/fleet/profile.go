@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strings"
@@ -9,27 +10,28 @@ import (
 
 // Profile is what a test wants to say in a profile; everything else is left to the defaults.
 type Profile struct {
-	Cluster, Secret string
-	Boards, Voters  int
-	Seeds           []string
-	NeverVote       []string // never_vote
-	JoinOnly        bool     // founding: never
-	CIDR            string   // network.cidr
-	Interface       string   // network.interface
-	NoMDNS          bool
-	ReplaceAfter    time.Duration // heal.replace_after; 0: never, unlike the profile's default of 10m
-	ArchiveKeep     int           // heal.archive_keep; 0: the default
-	RecoverProven   bool          // heal.recover: proven
-	WitnessRequired bool          // heal.witness: required
-	SpaceByOrder    bool          // heal.space: order
-	AutoPace        bool          // heartbeat and election: auto
-	Quota           string        // etcd.quota; "": the default
-	Etcd            []string      // further lines of the section etcd, such as "max_txn_ops: 1000"
-	NoTLS           bool          // etcd.tls: false
-	BackupEvery     time.Duration // backup.every; 0: the default
-	BackupTo        string        // backup.to
-	Page            string        // page.listen; "": the default
-	NoDataLoss      bool          // accept_data_loss: false. Others accept it: a lab's disks may lie in memory
+	Cluster, Secret            string
+	Boards, Voters             int
+	Seeds                      []string
+	NeverVote                  []string // never_vote
+	JoinOnly                   bool     // founding: never
+	CIDR                       string   // network.cidr
+	Interface                  string   // network.interface
+	NoMDNS                     bool
+	ReplaceAfter               time.Duration // heal.replace_after; 0: never, unlike the profile's default of 10m
+	ArchiveKeep                int           // heal.archive_keep; 0: the default
+	RecoverProven              bool          // heal.recover: proven
+	WitnessRequired            bool          // heal.witness: required
+	SpaceByOrder               bool          // heal.space: order
+	AutoPace                   bool          // heartbeat and election: auto
+	Quota                      string        // etcd.quota; "": the default
+	Etcd                       []string      // further lines of the section etcd, such as "max_txn_ops: 1000"
+	NoTLS                      bool          // etcd.tls: false
+	BackupEvery                time.Duration // backup.every; 0: the default
+	BackupTo                   string        // backup.to
+	Page                       string        // page.listen; "": the default
+	NoDataLoss                 bool          // accept_data_loss: false. Others accept it: a lab's disks may lie in memory
+	HealthyFor, RolloutTimeout time.Duration // rollout.healthy_for and rollout.timeout; 0: the defaults
 }
 
 // YAML is the profile as it lies on a board.
@@ -71,6 +73,9 @@ func (p Profile) YAML() []byte {
 	fmt.Fprintf(&b, "backup:\n  to: %q\n", p.BackupTo)
 	if p.BackupEvery > 0 {
 		fmt.Fprintf(&b, "  every: %v\n", p.BackupEvery)
+	}
+	if p.HealthyFor > 0 {
+		fmt.Fprintf(&b, "rollout:\n  healthy_for: %v\n  timeout: %v\n", p.HealthyFor, cmp.Or(p.RolloutTimeout, 5*time.Minute))
 	}
 	if p.Page != "" {
 		fmt.Fprintf(&b, "page:\n  listen: %s\n", p.Page)

@@ -16,6 +16,7 @@ import (
 	"muster/agent/control"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/settings"
 )
 
 const (
@@ -45,6 +46,9 @@ func (s *Server) Report() control.Report {
 		loss := map[bootstrap.Loss]string{bootstrap.LossAll: "tcp", bootstrap.LossUDP: "udp",
 			bootstrap.LossLarge: "large"}
 		r.Blocked = append(r.Blocked, control.Blocked{Board: port.Board, Port: port.Number, Loss: loss[port.Loss]})
+	}
+	if v.Profile != nil {
+		r.Settings = settings.Of(v.Profile)
 	}
 	if v.Issuer != nil {
 		certificates, _ := v.Issuer.Known()

@@ -14,6 +14,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/events"
+	"muster/agent/internal/rollouts"
 	"muster/bootstrap"
 )
 
@@ -29,6 +30,7 @@ type Server struct {
 	Started   time.Time // when the agent started
 	Run       string    // a random ID of this run of the agent
 	EventLog  *events.Log
+	Rollouts  *rollouts.Service // nil in safe mode
 	clients   clientCache
 }
 

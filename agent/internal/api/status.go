@@ -21,7 +21,7 @@ func (v *View) fleet() *control.Fleet {
 		return nil
 	}
 	f := &control.Fleet{Cluster: p.Cluster, BoardsExpected: p.Boards, BoardsAlive: 1, FoundingQuorum: p.Quorum(),
-		Voters: p.Voters, Profile: placing.ProfileID(p)}
+		Voters: p.Voters, Profile: placing.ProfileID(cmp.Or(v.File, p))}
 	f.Heartbeat, f.Election = raftTiming(p, v.State.Pace)
 	f.Secret = secretStatus(v.State)
 	for _, peer := range v.Peers {
@@ -229,6 +229,9 @@ func orEmpty(s []string) []string {
 func (v *View) status(answer clusterAnswer) control.Status {
 	out := control.Status{Board: v.board(), Fleet: v.fleet(), Cluster: v.cluster(), Boards: v.boards(),
 		Backup: v.backup(), Margin: v.margin(answer.quorum), Next: v.next(), LostWrites: v.lostWrites()}
+	if v.Profile != nil {
+		out.Rollout = v.Rollout
+	}
 	out.Cluster.Quorum = &answer.quorum
 	if !answer.quorum {
 		out.BackupAge = v.backupAge(nil)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"muster/agent/applications"
+	"muster/agent/control"
 	"muster/agent/internal/backup"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/monitor"
@@ -21,6 +22,8 @@ type View struct {
 	State            bootstrap.State
 	Action           bootstrap.Action
 	Profile          *profiles.Profile // nil without a profile
+	File             *profiles.Profile // Profile without the fleet's edition
+	Rollout          *control.Rollout  // nil in safe mode
 	Peers            []bootstrap.Peer  // includes boards that now run under another ID
 	Target           monitor.Target
 	LocalEndpoint    string // "" if it is off or not listening

@@ -48,6 +48,9 @@ type Cluster struct {
 	seen   Revision
 	abort  context.CancelFunc // cancels the poll in progress
 
+	lock        RolloutLock
+	watchesLock bool
+
 	Refresh wake.Signal // send to have the member list read at once
 	Changed wake.Signal // fires when the reading has changed
 	Hashes  *Hashes     // fires Changed too
@@ -129,6 +132,7 @@ func (c *Cluster) Run(ctx context.Context) {
 		r, skipped := c.poll(round, t, force)
 		c.publish(r)
 		if force = r.ListAt.IsZero() && !skipped; !force {
+			c.readRolloutLock(round)
 			c.readRevision(round, t, r)
 		}
 		abort()

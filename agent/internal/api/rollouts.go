@@ -1,0 +1,65 @@
+package api
+
+import (
+	"context"
+	"errors"
+
+	"muster/agent/control"
+	"muster/internal/rollout"
+)
+
+// errNoRollouts is the answer of an agent in safe mode.
+var errNoRollouts = errors.New("this agent cannot use its state directory; `agent status` says why")
+
+// Rollout describes the fleet's rollout.
+func (s *Server) Rollout(context.Context) (control.Rollout, error) {
+	v, err := s.awaitView()
+	if err != nil {
+		return control.Rollout{}, err
+	}
+	if v.Rollout == nil {
+		return control.Rollout{}, errNoRollouts
+	}
+	return *v.Rollout, nil
+}
+
+// RolloutRequest passes root's request on.
+func (s *Server) RolloutRequest(ctx context.Context, r rollout.Request) (rollout.Reply, error) {
+	if _, err := s.Rollout(ctx); err != nil {
+		return rollout.Reply{}, err
+	}
+	return s.Rollouts.Request(r)
+}
+
+// Editions returns the fleet's settings.
+func (s *Server) Editions(ctx context.Context) (control.Editions, error) {
+	if _, err := s.Rollout(ctx); err != nil {
+		return control.Editions{}, err
+	}
+	return s.Rollouts.Editions(), nil
+}
+
+// Apply opens an edition, and returns its ID.
+func (s *Server) Apply(ctx context.Context, a control.EditionOrder) (string, error) {
+	if _, err := s.Rollout(ctx); err != nil {
+		return "", err
+	}
+	e, err := s.Rollouts.Apply(a)
+	return e.ID, err
+}
+
+// Resume frees the lock of a halted rollout, or cancels the change.
+func (s *Server) Resume(ctx context.Context, cancel bool) ([]string, error) {
+	if _, err := s.Rollout(ctx); err != nil {
+		return nil, err
+	}
+	return s.Rollouts.Resume(ctx, cancel)
+}
+
+// Confirm lets the last member take a new minor version of etcd.
+func (s *Server) Confirm(ctx context.Context) (control.Snapshot, error) {
+	if _, err := s.Rollout(ctx); err != nil {
+		return control.Snapshot{}, err
+	}
+	return s.Rollouts.Confirm(func() (control.Snapshot, error) { return s.TakeSnapshot(ctx) })
+}

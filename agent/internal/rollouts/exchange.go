@@ -1,0 +1,97 @@
+package rollouts
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"muster/internal/rollout"
+	"muster/internal/settings"
+)
+
+// Message is the exchange between two boards whose marks differ. Each sends its journal and its settings.
+type Message struct {
+	Answer   bool            `json:"answer"`
+	Journal  rollout.Journal `json:"journal"`
+	Settings string          `json:"settings"` // the fleet-wide values in force
+}
+
+// exchangeRetry is how long a board waits for an answer before it asks another board with the same mark.
+const exchangeRetry = 2 * time.Second
+
+// exchange asks one board for each mark that differs from this board's. So a fleet that agrees sends nothing, and
+// neither does one that has agreed to differ.
+type exchange struct {
+	own      rollout.Mark               // when answered and asked were begun
+	asked    map[rollout.Mark]time.Time // by the digests of the other board
+	answered map[rollout.Mark]bool      // likewise
+	settings map[string]settings.Values // of other boards, by their tag
+}
+
+func newExchange() exchange {
+	return exchange{asked: map[rollout.Mark]time.Time{}, answered: map[rollout.Mark]bool{},
+		settings: map[string]settings.Values{}}
+}
+
+// digests returns a mark without the board's step.
+func digests(m rollout.Mark) rollout.Mark {
+	return rollout.Mark{Settings: m.Settings, Journal: m.Journal, Orders: m.Orders}
+}
+
+// ask sends the due messages. The caller holds s.mu.
+func (e *exchange) ask(s *Service) {
+	own, now, peers := digests(s.mark()), s.facts.State.Now, s.facts.State.Peers
+	if own != e.own {
+		e.own = own
+		clear(e.asked)
+		clear(e.answered)
+	}
+	if s.fleet.Send == nil || len(peers) == 0 {
+		return
+	}
+	shown := map[string]bool{}
+	for i, first := 0, rand.N(len(peers)); i < len(peers); i++ {
+		p := peers[(first+i)%len(peers)]
+		m := digests(rollout.ParseMark(p.Rollout))
+		shown[m.Settings] = true
+		// Journals that differ must be merged even after an answer: the other board may have lost its copy.
+		settled := m == own || e.answered[m] && m.Journal == own.Journal
+		if p.Alive && p.Rollout != "" && !settled && now.Sub(e.asked[m]) >= exchangeRetry {
+			e.asked[m] = now
+			s.fleet.Send(p.ID, s.message(false))
+		}
+	}
+	for tag := range e.settings {
+		if !shown[tag] {
+			delete(e.settings, tag)
+			clear(e.answered)
+		}
+	}
+}
+
+func (s *Service) message(answer bool) Message {
+	return Message{Answer: answer, Journal: s.facts.Record.Journal, Settings: s.settings.shared.String()}
+}
+
+// Hear merges another board's message, and answers it.
+func (s *Service) Hear(from string, m Message) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.fleet.Send == nil {
+		return
+	}
+	mark := rollout.Mark{Settings: rollout.Tag(m.Settings), Journal: m.Journal.Tag(), Orders: m.Journal.OrdersTag()}
+	s.exchange.settings[mark.Settings], s.exchange.answered[mark] = settings.Parse(m.Settings), true
+	m.Journal.Orders = nil
+	s.keepJournal(s.facts.Record.Journal.Merge(m.Journal))
+	if !m.Answer {
+		s.fleet.Send(from, s.message(true))
+	}
+}
+
+// keepJournal replaces the journal, and reports whether it is on disk.
+func (s *Service) keepJournal(j rollout.Journal) bool {
+	r := s.facts.Record
+	r.Journal = j
+	s.Changed.Send()
+	return s.store(r)
+}

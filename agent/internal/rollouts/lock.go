@@ -1,0 +1,89 @@
+package rollouts
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"muster/agent/internal/monitor"
+	"muster/bootstrap/etcd"
+	"muster/internal/rollout"
+)
+
+// lockRetry is the pause after a request for the lock that failed.
+const lockRetry = time.Second
+
+// lockClient takes and releases the lock in the background, one request at a time. The monitor reads it.
+type lockClient struct {
+	busy     bool
+	failedAt time.Time
+	doubt    time.Time // see rollout.Lock
+	holders  string    // the other boards that showed a trial in the last pass
+	requests sync.WaitGroup
+}
+
+// act carries out the decision's effect on the lock. The caller holds s.mu.
+func (l *lockClient) act(ctx context.Context, s *Service) {
+	m, do := s.fleet.Monitor, s.decision.Do
+	m.WatchRolloutLock(s.facts.WatchesLock())
+	holders := ""
+	for _, p := range s.facts.State.Peers {
+		if p.Alive && rollout.ParseMark(p.Rollout).Step.Holds() {
+			holders += p.ID
+		}
+	}
+	if holders != l.holders && s.decision.Step == rollout.StepWaiting {
+		m.Refresh.Send() // a standby polls seldom, and may be next
+	}
+	l.holders = holders
+	if do != rollout.TakeLock && do != rollout.ReleaseLock || l.busy || time.Since(l.failedAt) < lockRetry {
+		return
+	}
+	token, change := rollout.TokenOf(s.facts.State.Self.ID), (*etcd.Client).ReleaseRolloutLock
+	if l.busy = true; do == rollout.TakeLock {
+		// The trial must not end on a reading from before the grant.
+		change, l.doubt = (*etcd.Client).TakeRolloutLock, time.Now()
+	}
+	l.requests.Go(func() {
+		err := changeLock(ctx, m, token, change)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		l.busy = false
+		switch {
+		case err != nil:
+			s.config.Log.Debug().Err(err).Msg("the request for the rollout lock will be retried")
+			if l.failedAt = time.Now(); do == rollout.TakeLock {
+				l.doubt = l.failedAt
+			}
+		case do == rollout.TakeLock && l.failedAt.IsZero():
+			l.doubt = time.Time{}
+		}
+		s.Changed.Send()
+	})
+}
+
+// changeLock makes one request, and tells the monitor who holds the lock afterwards.
+func changeLock(ctx context.Context, m *monitor.Cluster, token rollout.Token,
+	change func(*etcd.Client, context.Context, uint32) (uint32, error)) error {
+	t := m.Target()
+	if len(t.Endpoints) == 0 {
+		return errors.New("no member of the cluster answers")
+	}
+	c, err := etcd.Dial(t.Client())
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	holder, err := change(c, ctx, uint32(token))
+	if err == nil {
+		m.RecordRolloutLock(monitor.RolloutLock{Holder: holder, At: time.Now()})
+	}
+	return err
+}
+
+// Close waits for a request in the background, which times out within seconds.
+func (s *Service) Close() error {
+	s.lock.requests.Wait()
+	return nil
+}

@@ -1,0 +1,197 @@
+package rollouts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"muster/agent/control"
+	"muster/bootstrap/etcd"
+	"muster/internal/rollout"
+	"muster/internal/settings"
+)
+
+func refused(why string) error { return fmt.Errorf("%w: %s", control.ErrRefused, why) }
+
+// ready fails until the board has a profile and has made a pass. The caller holds s.mu.
+func (s *Service) ready() error {
+	if s.facts.State == nil || s.fleet.Profile == nil {
+		return refused("this board has no profile and belongs to no fleet")
+	}
+	return nil
+}
+
+// order stores the journal that an order has changed.
+func (s *Service) order(j rollout.Journal, text string) error {
+	before := s.facts.Record.Journal
+	if !s.keepJournal(j) {
+		s.facts.Record.Journal = before
+		return errors.New("store the order: " + s.unsaved)
+	}
+	s.log("ordered", text)
+	return nil
+}
+
+// Request takes root's request, and answers from the last pass.
+func (s *Service) Request(r rollout.Request) (rollout.Reply, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.facts.State == nil {
+		return rollout.Reply{}, errors.New("the agent has not decided anything yet")
+	}
+	if r.Attempt == "" || r.Change.ID == "" || r.Change.Kind != rollout.Package && r.Change.Kind != rollout.Reboot {
+		return rollout.Reply{}, refused("the request names no package and no reboot")
+	}
+	f := s.facts
+	if f.Request = s.request; time.Since(s.asked) > rollout.RequestTTL {
+		f.Request = rollout.Request{}
+	}
+	reply := f.Reply(r, s.decision)
+	if err := s.ready(); err != nil && r.Stage == rollout.StageWait {
+		reply.Refusal = strings.TrimPrefix(err.Error(), control.ErrRefused.Error()+": ")
+	}
+	reply.Version, reply.Run = s.config.Version, s.config.Run
+	reply.Spared = s.spared && r == s.request
+	// Another command's last words must not displace the request that counts.
+	if reply.Refusal == "" && (r.Stage == rollout.StageWait || r.Attempt == f.Record.Trial.Attempt ||
+		r.Attempt == s.request.Attempt) {
+		if r != s.request {
+			s.Changed.Send()
+		}
+		s.request, s.asked = r, time.Now()
+	}
+	return reply, nil
+}
+
+// Apply opens an edition of the fleet's settings.
+func (s *Service) Apply(a control.EditionOrder) (rollout.Edition, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := s.ready(); err != nil {
+		return rollout.Edition{}, err
+	}
+	j := s.facts.Record.Journal
+	values := settings.Values(a.Values).Only(settings.Rolling)
+	if why := s.facts.OrderRefusal(s.decision); why != "" {
+		return rollout.Edition{}, refused(why)
+	}
+	if j.Newest().ID != a.After {
+		return rollout.Edition{}, refused("the fleet's settings were changed meanwhile; run the command again")
+	}
+	if _, err := values.Over(s.fleet.File); err != nil {
+		return rollout.Edition{}, refused("with this board's profile file the values are not valid: " + err.Error())
+	}
+	j = j.WithEdition(values.String())
+	return j.Newest(), s.order(j, j.Newest().Change().String()+" was ordered")
+}
+
+// Editions returns the edition that all boards are to run, and the one before.
+func (s *Service) Editions() control.Editions {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	j := s.facts.Record.Journal
+	of := func(e rollout.Edition) control.Edition {
+		return control.Edition{Number: e.Number, Values: settings.Parse(e.Text)}
+	}
+	return control.Editions{Desired: of(j.Desired()), Previous: of(j.Previous()), Newest: j.Newest().ID}
+}
+
+// Resume frees a lock whose holder makes no progress, and forgets the failures. With cancel it first stops the open
+// edition and signed orders. It returns what it did, in sentences.
+func (s *Service) Resume(ctx context.Context, cancel bool) (done []string, err error) {
+	done, holder, err := s.resumeJournal(cancel)
+	if err != nil || holder == "" {
+		return done, err
+	}
+	s.mu.Lock()
+	m, token := s.fleet.Monitor, s.facts.Lock.Holder
+	s.mu.Unlock()
+	// The next board must not get the lock before it knows that the change is cancelled.
+	if err := s.awaitAgreement(ctx); err != nil {
+		return done, err
+	}
+	if err := changeLock(ctx, m, token, (*etcd.Client).ReleaseRolloutLock); err != nil {
+		return done, fmt.Errorf("free the lock of %s: %w", holder, err)
+	}
+	s.Changed.Send()
+	return append(done, "the lock of "+holder+" was freed"), nil
+}
+
+// resumeJournal changes the journal for Resume. holder names the board whose lock is to be freed; "": none.
+func (s *Service) resumeJournal(cancel bool) (done []string, holder string, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := s.ready(); err != nil {
+		return nil, "", err
+	}
+	f, p := s.facts, s.facts.Progress(s.decision)
+	if why := f.ResumeRefusal(s.decision, cancel); why != "" {
+		return nil, "", refused(why)
+	}
+	if p.Holder != nil && f.AtWork(s.decision) == "" {
+		holder = *p.Holder
+	}
+	if !cancel {
+		for _, failure := range p.Failures {
+			done = append(done, "cleared: "+failure)
+		}
+		return done, holder, s.order(f.Record.Journal.Resumed(), "rollouts were resumed")
+	}
+	j, stopped := f.Cancelled(s.decision)
+	for _, c := range stopped {
+		done = append(done, c.String()+" was cancelled")
+	}
+	if len(stopped) == 0 {
+		return nil, holder, nil
+	}
+	return done, holder, s.order(j, strings.Join(done, ", "))
+}
+
+// awaitAgreement waits until the members' boards have this board's journal.
+func (s *Service) awaitAgreement(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	for tick := time.Tick(100 * time.Millisecond); ; {
+		s.mu.Lock()
+		agreed := s.facts.Agreed()
+		s.mu.Unlock()
+		if agreed {
+			return nil
+		}
+		select {
+		case <-tick:
+		case <-ctx.Done():
+			return errors.New("the voters have not all heard of the order, so the lock stays; run the command again")
+		}
+	}
+}
+
+// Confirm lets the last member take a new minor version of etcd. snapshot saves the cluster's data first.
+func (s *Service) Confirm(snapshot func() (control.Snapshot, error)) (control.Snapshot, error) {
+	s.mu.Lock()
+	minor, err := 0, s.ready()
+	if err == nil {
+		minor = s.facts.AwaitsConfirmation(s.decision)
+	}
+	s.mu.Unlock()
+	if err == nil && minor == 0 {
+		err = refused("no member waits for a confirmation; only the last one does, at a new minor version of etcd")
+	}
+	if err != nil {
+		return control.Snapshot{}, err
+	}
+	saved, err := snapshot()
+	if err != nil {
+		return saved, fmt.Errorf("save a snapshot: %w", err)
+	}
+	if !saved.Verified() {
+		return saved, refused("a majority of the voters has not verified the snapshot " + saved.Name)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	j := s.facts.Record.Journal
+	j.Confirmed = rollout.Confirmation{Etcd: minor, Revision: saved.Revision}
+	return saved, s.order(j, fmt.Sprintf("etcd 3.%d was confirmed, with the snapshot %s", minor, saved.Name))
+}

@@ -1,0 +1,228 @@
+// Package rollouts carries out the decisions of package rollout on one board: it stores the record, takes and releases
+// the lock, exchanges the journal with other boards, and answers root and the owner.
+//
+// The agent's loop calls [Service.Pass] after each of its own decisions. All methods are safe for concurrent use.
+package rollouts
+
+import (
+	"context"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"muster/agent/control"
+	"muster/agent/internal/monitor"
+	"muster/agent/internal/wake"
+	"muster/agent/statedir"
+	"muster/bootstrap"
+	"muster/internal/rollout"
+	"muster/profiles"
+)
+
+// Config describes the running agent.
+type Config struct {
+	Dir     *statedir.Dir
+	Log     zerolog.Logger
+	Version string
+	Run     string // the random ID of this run of the agent
+	Started time.Time
+}
+
+// Fleet is what a pass needs of the components that run once the board has a profile. Zero: there is none.
+type Fleet struct {
+	File    *profiles.Profile // the profile file
+	Profile *profiles.Profile // in force: File under the edition
+	Monitor *monitor.Cluster
+	Send    func(board string, m Message) // nil without gossip
+}
+
+// Service is a board's part in rollouts.
+type Service struct {
+	config  Config
+	inForce rollout.Overlay // the edition that this agent started with
+	Changed wake.Signal     // fires when the loop should make a pass
+	Record  func(control.Event)
+
+	mu       sync.Mutex
+	facts    rollout.Facts // State is nil before the first pass
+	decision rollout.Decision
+	fleet    Fleet
+	settings ownSettings
+	request  rollout.Request
+	asked    time.Time // when request was last repeated
+	spared   bool
+	wished   time.Time // since when the trial has needed a restart
+	unsaved  string    // why the record could not be stored; "": it is on disk
+	conflict string    // why the edition in force does not fit the profile file
+	lock     lockClient
+	exchange exchange
+}
+
+// Open reads the record and counts this start of the agent.
+func Open(c Config) *Service {
+	s := &Service{config: c, Changed: wake.New(), Record: func(control.Event) {}, exchange: newExchange()}
+	stored, err := statedir.RolloutOf(c.Dir.Path())
+	if err != nil {
+		c.Log.Warn().Err(err).Msg("rollout.json cannot be read; the fleet's settings will be relearned from the " +
+			"other boards")
+	}
+	s.facts = rollout.Facts{Record: stored, Started: c.Started, Version: c.Version, Boot: bootID()}
+	s.store(stored.Started(c.Version, s.facts.Boot))
+	// After a start that could not be counted, a change that crashes the agent would be tried for ever.
+	if s.inForce = stored.Applied; s.unsaved == "" {
+		s.inForce = s.facts.Record.InForce()
+	} else if t := &s.facts.Record.Trial; t.Change.Kind == rollout.Settings && t.Overlay != (rollout.Overlay{}) &&
+		t.Phase != rollout.Releasing {
+		t.Phase, t.Undone, t.Why = rollout.Back, true, "the disk takes no writes"
+	}
+	return s
+}
+
+// bootID returns the kernel's random ID of this boot; "" if it cannot be read.
+func bootID() string {
+	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	return strings.TrimSpace(string(id))
+}
+
+// Pass decides and acts once. state is the loop's, after its decision. It reports whether the agent must restart at
+// once.
+func (s *Service) Pass(ctx context.Context, state bootstrap.State, f Fleet) (restart bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.fleet, s.facts.State, s.spared = f, &state, false
+	s.settings.update(f, s.facts.Record.Journal.Desired())
+	s.observe()
+	before := s.decision
+	// A stored record calls for the next decision at once. A failing disk ends the series.
+	for range 4 {
+		s.facts = s.facts.Fold()
+		if s.decision = rollout.Decide(s.facts); s.decision.Store == nil || !s.store(*s.decision.Store) {
+			break
+		}
+		s.settings.update(f, s.facts.Record.Journal.Desired())
+		s.facts.Fit = s.settings.fit
+		s.Changed.Send()
+	}
+	if why, _ := rollout.RestartWish(s.facts); why == "" {
+		s.wished = time.Time{}
+	} else if s.wished.IsZero() {
+		s.wished = state.Now
+		s.Changed.Send()
+	}
+	if before.Step != s.decision.Step {
+		s.logStep()
+	}
+	if f.Monitor != nil {
+		s.lock.act(ctx, s)
+		s.exchange.ask(s)
+	}
+	return s.decision.Do == rollout.RestartNow
+}
+
+func (s *Service) observe() {
+	f := &s.facts
+	if f.Request = s.request; f.State.Now.Sub(s.asked) > rollout.RequestTTL {
+		f.Request = rollout.Request{}
+	}
+	f.Fit = s.settings.fit
+	if p := s.fleet.Profile; p != nil {
+		f.Gate = rollout.Gate{HealthyFor: p.Rollout.HealthyFor, Timeout: p.Rollout.Timeout}
+		read := s.fleet.Monitor.RolloutLock()
+		f.Lock = rollout.Lock{Holder: rollout.Token(read.Holder), AsOf: read.At, Doubt: s.lock.doubt}
+	}
+}
+
+// store writes the record, and reports success. The journal takes effect even if the write fails, because other boards
+// have copies and wait for this one to agree. So does going back.
+func (s *Service) store(r rollout.Record) bool {
+	before := s.facts.Record
+	if r.Equal(before) && s.unsaved == "" {
+		return true
+	}
+	if err := s.config.Dir.KeepRollout(r); err != nil {
+		if s.unsaved != err.Error() {
+			s.config.Log.Error().Err(err).Msg("rollout.json could not be written; no change begins on this board")
+		}
+		s.unsaved, s.facts.Record.Journal = err.Error(), r.Journal
+		if r.Trial.Phase == rollout.Back {
+			s.facts.Record.Trial = r.Trial
+		}
+		return false
+	}
+	s.facts.Record, s.unsaved = r, ""
+	if r.Last != before.Last && r.Last.Result != rollout.ResultWithdrawn {
+		text := r.Last.Change.String() + " " + string(r.Last.Result) + " on this board"
+		if r.Last.Why != "" {
+			text += ": " + r.Last.Why
+		}
+		s.log(string(r.Last.Result), text)
+	}
+	return true
+}
+
+func (s *Service) logStep() {
+	if d, t := s.decision, s.facts.Record.Trial; d.Step.Holds() && t.Phase != rollout.Releasing {
+		s.log(string(d.Step), t.Change.String()+": "+d.Why)
+	}
+}
+
+func (s *Service) log(name, text string) {
+	s.config.Log.Info().Str("rollout", name).Msg(text)
+	s.Record(control.Event{Kind: "rollout", Name: name, Text: text})
+}
+
+// RestartWish returns the restart that the trial needs; zero if there is none.
+func (s *Service) RestartWish() bootstrap.RestartWish {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.wished.IsZero() {
+		return bootstrap.RestartWish{}
+	}
+	why, _ := rollout.RestartWish(s.facts)
+	return bootstrap.RestartWish{Since: s.wished, Why: why}
+}
+
+// Spare is called when the loop has decided to restart for RestartWish. It reports whether the agent must go on
+// instead, because root will reboot the board.
+func (s *Service) Spare() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	why, reboot := rollout.RestartWish(s.facts)
+	s.spared = reboot
+	return reboot || why == "" // the wish may have ended in this pass
+}
+
+// Mark returns the badge's field.
+func (s *Service) Mark() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.mark().String()
+}
+
+func (s *Service) mark() rollout.Mark {
+	m := rollout.MarkOf(s.facts, s.decision, s.settings.tag)
+	if s.facts.State == nil && s.facts.Record.Trial.Phase != "" {
+		// The first badge is shown before the first decision.
+		m.Step, m.Kind = rollout.StepChanging, s.facts.Record.Trial.Change.Kind
+	}
+	return m
+}
+
+// View is what the agent shows of rollouts.
+type View struct {
+	Progress rollout.Progress
+	Warnings []bootstrap.Warning
+	Active   bool // timers run, so the loop must not sleep long
+}
+
+// View describes the last pass.
+func (s *Service) View() View {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p := s.facts.Progress(s.decision)
+	return View{Progress: p, Warnings: append(s.facts.Warnings(p), s.settingsWarnings(p)...),
+		Active: s.decision.Step != rollout.StepNone}
+}

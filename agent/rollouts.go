@@ -1,0 +1,43 @@
+package agent
+
+import (
+	"context"
+
+	"muster/agent/internal/rollouts"
+	"muster/bootstrap"
+)
+
+// rolloutMessage carries the exchange of package rollouts. Older versions ignore it.
+type rolloutMessage struct {
+	Rollout *rollouts.Message `json:"rollout,omitempty"`
+}
+
+// roll makes the pass's step in the fleet's rollout. It follows the decision, and is independent of it.
+func (a *Agent) roll(ctx context.Context) {
+	var fleet rollouts.Fleet
+	if f := a.fleet; f != nil {
+		fleet = rollouts.Fleet{File: f.file, Profile: f.profile, Monitor: f.monitor}
+		if f.peers.gossip != nil {
+			fleet.Send = func(board string, m rollouts.Message) {
+				if f.peers.gossip != nil {
+					f.send(board, rolloutMessage{&m}, "rollout")
+				}
+			}
+		}
+	}
+	if a.rollouts.Pass(ctx, a.board.state, fleet) {
+		a.restart.over = true
+	}
+	if a.rollout = a.rollouts.View(); a.rollout.Progress.RollsSettings() {
+		// The profiles differ on purpose, so the time until their warning does not run.
+		a.board.state.Apart = a.board.state.Now
+	}
+}
+
+// restartWish returns the pending restart. The owner's and the system's come before a rollout's.
+func (a *Agent) restartWish() bootstrap.RestartWish {
+	if !a.restart.wish.Since.IsZero() {
+		return a.restart.wish
+	}
+	return a.rollouts.RestartWish()
+}

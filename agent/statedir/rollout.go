@@ -1,0 +1,22 @@
+package statedir
+
+import (
+	"errors"
+	"io/fs"
+
+	"muster/internal/rollout"
+)
+
+const rolloutFile = "rollout.json"
+
+// RolloutOf reads the record of rollouts in that state directory. A missing file is an empty record. It needs no lock.
+func RolloutOf(path string) (rollout.Record, error) {
+	var r rollout.Record
+	if err := (&Dir{path: path}).read(rolloutFile, &r); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return rollout.Record{}, err
+	}
+	return r, nil
+}
+
+// KeepRollout writes the record of rollouts.
+func (d *Dir) KeepRollout(r rollout.Record) error { return d.write(rolloutFile, r) }

@@ -1,0 +1,65 @@
+// Package trial is root's side of a reboot or an upgrade: it repeats one request to the agent until the reply shows the
+// expected phase. Package rollout describes the stages.
+package trial
+
+import (
+	"context"
+	"crypto/rand"
+	"sync"
+	"time"
+
+	"muster/internal/rollout"
+)
+
+const (
+	repeatEvery = 250 * time.Millisecond
+	// askTimeout keeps an agent that hangs from stopping the caller's own clock.
+	askTimeout = 5 * time.Second
+)
+
+// Agent takes root's requests. control.Client is one.
+type Agent interface {
+	RolloutRequest(context.Context, rollout.Request) (rollout.Reply, error)
+}
+
+// Attempt is one command's attempt at a change. It may be stored, and continued by another process.
+type Attempt struct {
+	ID     string         `json:"id"`
+	Change rollout.Change `json:"change"`
+}
+
+// New begins an attempt.
+func New(c rollout.Change) Attempt { return Attempt{ID: rand.Text(), Change: c} }
+
+// Until repeats a stage until done is true, and returns the last reply. done also sees errors, because the agent may be
+// restarting. The error is that of ctx.
+func (t Attempt) Until(ctx context.Context, agent Agent, stage rollout.Stage, why string,
+	done func(rollout.Reply, error) bool) (last rollout.Reply, err error) {
+	request := rollout.Request{Change: t.Change, Attempt: t.ID, Stage: stage, Why: why}
+	for tick := time.Tick(repeatEvery); ; {
+		asking, cancel := context.WithTimeout(ctx, askTimeout)
+		reply, err := agent.RolloutRequest(asking, request)
+		cancel()
+		if err == nil {
+			last = reply
+		}
+		if ctx.Err() == nil && done(reply, err) {
+			return last, nil
+		}
+		select {
+		case <-ctx.Done():
+			return last, ctx.Err()
+		case <-tick:
+		}
+	}
+}
+
+// During repeats a stage while work runs, so that the agent knows that the command is alive.
+func (t Attempt) During(ctx context.Context, agent Agent, stage rollout.Stage, work func() error) error {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	var repeating sync.WaitGroup
+	defer repeating.Wait()
+	defer cancel()
+	repeating.Go(func() { _, _ = t.Until(ctx, agent, stage, "", func(rollout.Reply, error) bool { return false }) })
+	return work()
+}

@@ -1,0 +1,195 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
+	"muster/internal/rollout"
+)
+
+func (a *app) rolloutVerb() *cobra.Command {
+	var format string
+	var watch bool
+	cmd := &cobra.Command{
+		Use:   "rollout",
+		Short: "Show how far a change of the whole fleet is",
+		Long: `Shows the progress of a change of settings, an upgrade or a reboot, board by board. On a terminal, or
+with --watch, it follows a running rollout to its end. The exit code is 1 if the rollout is halted
+or has failed.`,
+		GroupID: groupFleet,
+		Args:    a.knownVerb,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if watch && format == "json" {
+				return usage("leave one of them out", "--watch and -o json exclude each other")
+			}
+			p, err := a.client().Rollout(cmd.Context())
+			if err != nil {
+				return err
+			}
+			if format == "json" {
+				return output.WriteJSON(a.stdout, p)
+			}
+			if p.State == rollout.Running && (watch || output.IsTerminal(a.stdout)) {
+				ctx, stop := untilSignal(cmd.Context())
+				defer stop()
+				p = a.followRollout(ctx, func(p control.Rollout) bool { return p.State != rollout.Running })
+			}
+			if _, err := io.WriteString(a.stdout, printableLines(rolloutText(p))); err != nil {
+				return err
+			}
+			if p.State == rollout.Halted || p.State == rollout.Stopped {
+				return silent(exitFailed)
+			}
+			return nil
+		},
+
+		SuggestionsMinimumDistance: 2,
+	}
+	addOutputFlag(cmd, &format)
+	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "follow the rollout even if stdout is not a terminal")
+	cmd.AddCommand(a.rolloutResumeVerb(), a.rolloutCancelVerb(), a.rolloutConfirmVerb())
+	return cmd
+}
+
+// rolloutText is the progress for a person.
+func rolloutText(p control.Rollout) string {
+	var b strings.Builder
+	field := func(name, text string) {
+		if text != "" {
+			fmt.Fprintf(&b, "%-10s%s\n", name, text)
+		}
+	}
+	field("rollout", p.Text)
+	field("hint", p.Hint)
+	field("here", p.Why)
+	if p.Edition > 0 {
+		field("settings", fmt.Sprintf("edition %d", p.Edition))
+	}
+	if p.State == rollout.Idle || p.State == rollout.Stopped {
+		return b.String()
+	}
+	b.WriteByte('\n')
+	t := output.NewTable(&b)
+	fmt.Fprintln(t, "BOARD\tSTEP")
+	for _, board := range p.Boards {
+		fmt.Fprintf(t, "%s\t%s\n", board.Name, board.Step)
+	}
+	t.Flush()
+	return b.String()
+}
+
+// followRollout prints each change of the rollout until done is true or ctx ends, and returns the last progress. The
+// agent restarts meanwhile, so errors are ignored.
+func (a *app) followRollout(ctx context.Context, done func(control.Rollout) bool) (last control.Rollout) {
+	say, said, idleSince := a.progressLines(), map[string]bool{}, time.Now()
+	for tick := time.Tick(pollEvery); ; {
+		if p, err := a.client().Rollout(ctx); err == nil && p.Informed {
+			if last = p; done(p) {
+				return last
+			}
+			if p.Holder != nil {
+				idleSince = time.Now()
+			}
+			// Badges arrive in any order, and the moments between two boards are not worth a line.
+			if !said[p.Text] && p.State == rollout.Running && (p.Holder != nil || time.Since(idleSince) > 5*time.Second) {
+				say(p.Text)
+				said[p.Text] = true
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return last
+		case <-tick:
+		}
+	}
+}
+
+func (a *app) rolloutResumeVerb() *cobra.Command {
+	var yes bool
+	cmd := &cobra.Command{
+		Use:   "resume",
+		Short: "Free the lock of a halted rollout, and let the next board go",
+		Long: `Frees the rollout lock of a board that has not come back, or whose command has failed. The next board
+then takes the same change, so first make sure that the change was not the cause; "agent rollout
+cancel" stops it instead. It also clears the report of a failed change, after which the same
+version may be tried again.`,
+		Args: noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			p, err := a.client().Rollout(cmd.Context())
+			if err != nil {
+				return err
+			}
+			// Only a person at a terminal is asked: a script has made up its mind.
+			if p.State == rollout.Halted && p.Holder != nil && a.canConfirm(yes) == nil {
+				text := "If the change has broken " + *p.Holder + ", it will break the next board too."
+				if err := a.confirm(cmd.Context(), yes, text); err != nil {
+					return err
+				}
+			}
+			return a.resume(cmd.Context(), false, "no rollout was halted; boards that lack the fleet's settings try again")
+		},
+	}
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	return cmd
+}
+
+func (a *app) rolloutCancelVerb() *cobra.Command {
+	return &cobra.Command{
+		Use:   "cancel",
+		Short: "Stop the change that is rolling out",
+		Long: `Stops an edition of the settings or a signed order, and frees the lock of a board that is gone. Boards
+that have the new settings go back in their turn. Boards that have a new version keep it. An "agent
+upgrade" or "agent reboot" that waits on a board is stopped there, with Ctrl-C.`,
+		Args: noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return a.resume(cmd.Context(), true, "there is nothing to cancel")
+		},
+	}
+}
+
+func (a *app) resume(ctx context.Context, cancel bool, nothing string) error {
+	done, err := a.client().Resume(ctx, cancel)
+	if err != nil {
+		return refusedRollout(err)
+	}
+	return a.sayln(printableLines(cmp.Or(strings.Join(done, "\n"), nothing)))
+}
+
+func (a *app) rolloutConfirmVerb() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "confirm",
+		Short: "Let the last member take a new minor version of etcd",
+		Long: `etcd converts its data when the last member has a new minor version, and no board can go back from then
+on. That member waits for this command, which first saves a verified snapshot on this board.`,
+		Args: noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			saved, err := a.client().Confirm(cmd.Context())
+			if err != nil {
+				return refusedRollout(err)
+			}
+			return a.sayln(fmt.Sprintf("snapshot %s of revision %d is verified; the last member goes on", saved.Name,
+				saved.Revision))
+		},
+	}
+	cmd.Flags().BoolP("yes", "y", false, "accepted for scripts; the command asks nothing")
+	return cmd
+}
+
+// refusedRollout turns the remedy behind a refusal's first semicolon into the hint.
+func refusedRollout(err error) error {
+	if !errors.Is(err, control.ErrRefused) {
+		return err
+	}
+	why, hint, _ := strings.Cut(err.Error(), "; ")
+	return &failure{code: exitRefused, err: errors.New(why),
+		hint: cmp.Or(hint, `nothing was changed; "agent rollout" shows the state`)}
+}

@@ -1,0 +1,54 @@
+package rollout
+
+import "time"
+
+// Kind says what a change changes.
+type Kind string
+
+// The kinds of change.
+const (
+	Settings Kind = "settings"
+	Package  Kind = "package"
+	Reboot   Kind = "reboot"
+)
+
+// Change is something that one board does under the rollout lock.
+type Change struct {
+	ID   string `json:"id"` // the same on all boards that take this change
+	Kind Kind   `json:"kind"`
+	// Package: the versions before and after. Settings: To is the edition's number, or "" for the profile file alone.
+	From string `json:"from,omitempty"`
+	To   string `json:"to,omitempty"`
+	Etcd int    `json:"etcd,omitempty"` // Package: the minor version of its etcd
+}
+
+// String names the change in a sentence.
+func (c Change) String() string {
+	switch {
+	case c.Kind == Package:
+		return "version " + c.To
+	case c.Kind == Reboot:
+		return "the reboot"
+	case c.To == "":
+		return "the settings of the profile file"
+	}
+	return "settings edition " + c.To
+}
+
+// Gate is the health gate, as the profile sets it.
+type Gate struct {
+	HealthyFor time.Duration `json:"healthy_for"` // 0: by the kind of change
+	Timeout    time.Duration `json:"timeout"`     // from the agent's start
+}
+
+// of fills in the default. A new program or kernel can fail later than a new setting.
+func (g Gate) of(kind Kind) Gate {
+	switch {
+	case g.HealthyFor > 0:
+	case kind == Settings:
+		g.HealthyFor = 30 * time.Second
+	default:
+		g.HealthyFor = 2 * time.Minute
+	}
+	return g
+}

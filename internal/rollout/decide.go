@@ -1,0 +1,330 @@
+package rollout
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"muster/bootstrap"
+)
+
+// Effect is what the agent does beside storing a record.
+type Effect string
+
+// The effects.
+const (
+	Nothing     Effect = ""
+	TakeLock    Effect = "take-lock"
+	ReleaseLock Effect = "release-lock" // if this board holds it
+	RestartNow  Effect = "restart-now"  // end the agent without the restart lock
+)
+
+// Decision is this board's next step. It has either a record to store or an effect, or neither.
+type Decision struct {
+	Store *Record
+	Do    Effect
+	Step  Step
+	Kind  Kind
+	Why   string // a clause about this board
+	Hint  string
+}
+
+// claimNotice is how long a board must be next before it changes its settings without the lock. Raising the quota must
+// work on a full database, where etcd grants no lease.
+const claimNotice = 5 * time.Second
+
+// Decide returns this board's next step.
+func Decide(f Facts) Decision {
+	t := f.Record.Trial
+	var d Decision
+	switch t.Phase {
+	case "":
+		return idle(f)
+	case Asking:
+		d = asking(f)
+	case Granted:
+		d = granted(f)
+	case Changing:
+		d = changing(f)
+	case Checking, Passed:
+		d = checking(f)
+	case Back:
+		d = back(f)
+	case Releasing:
+		d = releasing(f)
+	default: // also a phase of a newer version
+		d = stuck(f)
+	}
+	d.Kind = t.Change.Kind
+	return d
+}
+
+// enter stores the next phase of the trial.
+func (f Facts) enter(p Phase, why string) Decision {
+	r := f.Record
+	r.Trial.Phase, r.Trial.Why = p, why
+	return Decision{Store: &r, Step: StepChanging}
+}
+
+// end begins to give the lock back.
+func (f Facts) end(result Result) Decision {
+	d := f.enter(Releasing, f.Record.Trial.Why)
+	d.Store.Trial.Result = result
+	return d
+}
+
+// stage returns what root asks of the present trial; "" if root is silent.
+func (f Facts) stage() Stage {
+	if f.Request.Attempt != f.Record.Trial.Attempt {
+		return ""
+	}
+	return f.Request.Stage
+}
+
+// abandoned reports whether the command behind the trial has ended. It gets time to find an agent that has restarted.
+func (f Facts) abandoned() bool { return f.stage() == "" && f.lasts(f.Started, RequestTTL) }
+
+func idle(f Facts) Decision {
+	r := f.Record
+	if desired := r.Journal.Desired(); r.behind() && f.Fit.Edition == desired.Change().ID {
+		switch {
+		case f.Fit.Problem != "":
+			r.Declined = Declined{Change: desired.Change(), Round: r.Journal.Round, Why: f.Fit.Problem}
+			return Decision{Store: &r}
+		case f.Fit.Unchanged:
+			r.Applied = Overlay{Edition: desired, Base: f.Fit.Base}
+			return Decision{Store: &r}
+		}
+	}
+	change, attempt := f.wish()
+	switch {
+	case change.ID != "":
+		d := f.wait(change)
+		if d.Kind = change.Kind; d.Why == "" {
+			r.Trial = Trial{Phase: Asking, Change: change, Attempt: attempt}
+			d.Store, d.Step = &r, StepWaiting
+		}
+		return d
+	case f.allPassed():
+		r.Journal = r.Journal.withVerdict(Done)
+		return Decision{Store: &r}
+	case f.Pending.Unable:
+		return Decision{Step: StepAside, Kind: f.Pending.Change.Kind, Why: f.Pending.Why}
+	case f.Pending.Change.ID != "":
+		return Decision{Step: StepPreparing, Kind: f.Pending.Change.Kind, Why: f.Pending.Why}
+	}
+	return Decision{}
+}
+
+// wait returns why this board may not ask for the lock now. Why is "" if it may.
+func (f Facts) wait(c Change) Decision {
+	for _, d := range []Decision{f.obstacle(c), f.queue()} {
+		if d.Why != "" {
+			return d
+		}
+	}
+	switch {
+	case !f.Lock.known(f.State.Now):
+		return waiting("the rollout lock is being read")
+	case f.Lock.Holder != 0:
+		return waiting(f.holderName() + " holds the rollout lock")
+	}
+	return Decision{}
+}
+
+// allPassed reports whether the leader's agent may close the open edition. Boards that are off or cannot begin catch
+// up later.
+func (f Facts) allPassed() bool {
+	s, e := f.State, f.Record.Journal.Newest()
+	if e.ID == "" || e.State != Open || !s.Etcd.Leader || !f.Lock.free(s.Now) || f.busy() != nil ||
+		!f.lasts(s.Settled, notice) || f.obstacle(e.Change()).Why != "" {
+		return false
+	}
+	own := f.Record.Journal.Tag()
+	for _, p := range f.peers() {
+		if p.Alive && bootstrap.StandingOf(*p.Peer) != bootstrap.Wrong &&
+			(p.Journal != own || p.Step.queued() || p.Step == StepConfirm) {
+			return false
+		}
+	}
+	return true
+}
+
+func asking(f Facts) Decision {
+	t, s := f.Record.Trial, f.State
+	if change, attempt := f.wish(); change.ID != t.Change.ID || attempt != t.Attempt {
+		return f.end(ResultWithdrawn)
+	}
+	if f.Lock.heldBy(s.Self.ID, s.Now) {
+		if f.obstacle(t.Change).Why != "" || f.busy() != nil {
+			return f.end(ResultWithdrawn)
+		}
+		return f.begin(t, false)
+	}
+	switch d := f.wait(t.Change); {
+	case d.Why != "":
+		return d
+	case !f.full():
+		return Decision{Do: TakeLock, Step: StepWaiting, Why: "it asks for the rollout lock"}
+	case f.lasts(f.Timers.Next, claimNotice):
+		return f.begin(t, true)
+	}
+	return waiting("the database is full, so the boards agree on their turns by gossip")
+}
+
+// begin starts the trial of a board whose turn it is.
+func (f Facts) begin(t Trial, claimed bool) Decision {
+	r := f.Record
+	t.Phase, t.Gate, t.Boot, t.Excused, t.Claimed = Granted, f.Gate.of(t.Change.Kind), f.Boot, f.excused(), claimed
+	if t.Change.Kind == Settings {
+		t.Phase, t.Overlay = Changing, Overlay{Edition: r.Journal.Desired(), Base: f.Fit.Base}
+	}
+	r.Trial = t
+	return Decision{Store: &r, Step: StepChanging}
+}
+
+func granted(f Facts) Decision {
+	_, failed := f.Record.Journal.Failure(f.Record.Trial.Change)
+	switch stage := f.stage(); {
+	case stage == StageBegin:
+		return f.enter(Changing, "")
+	case failed || f.abandoned() || stage != "" && stage != StageWait:
+		return f.end(ResultWithdrawn)
+	}
+	return Decision{Step: StepChanging, Why: "it holds the rollout lock"}
+}
+
+func changing(f Facts) Decision {
+	t := f.Record.Trial
+	switch stage := f.stage(); {
+	case t.Change.Kind == Settings && f.Record.Journal.Desired().ID != t.Overlay.Edition.ID, stage == StageWithdraw:
+		return f.end(ResultWithdrawn)
+	case stage == StageFail:
+		return f.fail(f.Request.Why)
+	case stage == StageHalt:
+		return f.enter(Stuck, f.Request.Why)
+	case t.Change.Kind == Reboot && f.abandoned():
+		return f.enter(Stuck, "the command ended, and the board did not reboot")
+	case f.State.Row == bootstrap.RestartAsked:
+		return Decision{Step: StepChanging, Why: f.restartWaits()}
+	}
+	return Decision{Step: StepChanging, Why: "it holds the rollout lock for " + t.Change.String()}
+}
+
+// restartWaits describes the pending restart.
+func (f Facts) restartWaits() string {
+	if why := bootstrap.RestartRefusal(*f.State); why != "" && bootstrap.Role(*f.State) == "voter" {
+		return "it waits until the cluster can spare it: " + why
+	}
+	return "it is about to restart"
+}
+
+// fail begins to go back.
+func (f Facts) fail(why string) Decision {
+	d := f.enter(Back, why)
+	t := &d.Store.Trial
+	t.Undone = t.Change.Kind == Package && f.Version != t.Change.To
+	return d
+}
+
+func checking(f Facts) Decision {
+	t, stage := f.Record.Trial, f.stage()
+	switch {
+	case stage == StageFail:
+		return f.fail(f.Request.Why)
+	case stage == StageHalt:
+		return f.enter(Stuck, f.Request.Why)
+	case t.Phase == Passed && stage == StageCommit:
+		return f.end(ResultPassed)
+	case t.Phase == Passed:
+		return Decision{Step: StepChecking, Why: "it is healthy with " + t.Change.String()}
+	case f.lasts(f.Timers.Healthy, t.Gate.HealthyFor):
+		if t.Change.Kind == Package {
+			return f.enter(Passed, "")
+		}
+		d := f.end(ResultPassed)
+		if t.Change.Kind == Settings {
+			d.Store.Applied = t.Overlay
+		}
+		return d
+	case !f.Timers.Healthy.IsZero():
+		return Decision{Step: StepChecking, Why: fmt.Sprintf("it must stay healthy for %v", t.Gate.HealthyFor)}
+	case f.overdue():
+		return f.halted("it has not been healthy since its reboot: " + f.sickness())
+	case f.lasts(f.Started, t.Gate.Timeout):
+		return f.fail(fmt.Sprintf("not healthy within %v: %s", t.Gate.Timeout, f.sickness()))
+	}
+	return Decision{Step: StepChecking, Why: "it is not healthy yet: " + f.sickness()}
+}
+
+func back(f Facts) Decision {
+	t := f.Record.Trial
+	if r := f.Record.withFailure(t.Change, f.name(f.State.Self.ID), t.Why); !r.Equal(f.Record) {
+		return Decision{Store: &r, Step: StepBack}
+	}
+	d := Decision{Step: StepBack, Why: t.Why}
+	switch {
+	case f.stage() == StageHalt:
+		return f.enter(Stuck, f.Request.Why)
+	case t.Undone && f.Agreed():
+		return f.end(ResultFailed)
+	case !t.Undone && t.Change.Kind == Settings && !f.serves():
+		d.Do = RestartNow
+	}
+	return d
+}
+
+func stuck(f Facts) Decision { return f.halted(f.Record.Trial.Why) }
+
+// halted keeps the lock until the owner frees it, or runs another command on this board.
+func (f Facts) halted(why string) Decision {
+	r, s := f.Record, f.State
+	if f.Lock.notHeldBy(s.Self.ID, s.Now) {
+		d := f.end(ResultFailed)
+		d.Store.Trial.Why = why
+		return d
+	}
+	if change, attempt := f.wish(); attempt != "" && attempt != r.Trial.Attempt {
+		if d := f.obstacle(change); d.Why != "" || !f.Lock.heldBy(s.Self.ID, s.Now) {
+			return Decision{Step: StepHalted, Why: cmp.Or(d.Why, why), Hint: d.Hint}
+		}
+		return f.begin(Trial{Change: change, Attempt: attempt}, false)
+	}
+	return Decision{Step: StepHalted, Why: why, Hint: resumeHint}
+}
+
+func releasing(f Facts) Decision {
+	r, s := f.Record, f.State
+	if t := r.Trial; f.Lock.notHeldBy(s.Self.ID, s.Now) {
+		r.Trial, r.Last = Trial{}, Outcome{Change: t.Change, Attempt: t.Attempt, Result: t.Result, Why: t.Why}
+		return Decision{Store: &r}
+	}
+	d := Decision{Step: StepChecking, Why: "it gives the rollout lock back"}
+	if f.Lock.heldBy(s.Self.ID, s.Now) {
+		d.Do = ReleaseLock
+	} else if r.Trial.Result == ResultWithdrawn {
+		d.Step = StepAside // it probably never had the lock
+	}
+	return d
+}
+
+// RestartWish returns why the trial needs bootstrap.Decide to restart the agent, or "". For a reboot the agent does
+// not follow that decision: it tells root that the board is spared.
+func RestartWish(f Facts) (why string, reboot bool) {
+	switch t := f.Record.Trial; {
+	case t.Change.Kind == Settings && t.Phase == Changing:
+		return "this board takes " + t.Change.String(), false
+	case t.Change.Kind == Settings && t.Phase == Back && !t.Undone:
+		return "this board goes back from " + t.Change.String(), false
+	case t.Change.Kind == Reboot && t.Phase == Changing && f.stage() == StageLeave:
+		return "this board is about to reboot", true
+	}
+	return "", false
+}
+
+// MarkOf returns this board's mark. settings is the Tag of its settings.
+func MarkOf(f Facts, d Decision, settings string) Mark {
+	j := f.Record.Journal
+	return Mark{Settings: settings, Journal: j.Tag(), Orders: j.OrdersTag(), Step: d.Step, Kind: d.Kind,
+		Claimed: f.Record.Trial.Claimed}
+}

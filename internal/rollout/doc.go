@@ -1,0 +1,32 @@
+// Package rollout decides when a board may change its settings, its version or its boot, and whether the change has
+// worked. It is pure: no clock, no I/O. Package agent/internal/rollouts carries out its steps.
+//
+// # Rules
+//
+//  1. A change begins only under the rollout lock, which one board holds at a time and which never expires. A change
+//     that kills its board therefore halts the rollout.
+//  2. The board must then pass the health gate: it is healthy for a while without a break.
+//  3. A board that fails the gate goes back by itself. That needs neither the lock nor a quorum.
+//  4. A board that went back keeps the lock until all members know of the failure, and a board asks for the lock only
+//     while it knows what all members know. So no second board takes a failed change.
+//
+// # Beside the decision table
+//
+// [Decide] runs in every pass of the agent's loop, after bootstrap.Decide, and has no rows in that table. A board can
+// wait for the lock for days, and must meanwhile remain a standby that can take a seat, also in the eyes of older
+// versions. The only link is [RestartWish]: a voter restarts or reboots under the restart lock, like any other time.
+//
+// # Where the state is
+//
+//   - The lock is an etcd lease: see [Lock].
+//   - The [Journal] holds the fleet's orders and failures. Every board stores a copy, and boards whose copies differ
+//     merge them. It is not in etcd's keys: a restore would undo it, and a board needs its settings before its cluster.
+//   - The [Record] on the board's disk holds the journal and the [Trial] in progress. Each phase is stored before it
+//     takes effect.
+//   - The [Mark] on the badge shows digests of settings and journal, and the board's step.
+//
+// # Root
+//
+// The agent restarts for new settings by itself. Only root installs a package or reboots, and it leads the trial with a
+// [Request] that it repeats until the [Reply] shows the expected phase. So either side may restart at any time.
+package rollout

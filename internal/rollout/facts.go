@@ -1,0 +1,145 @@
+package rollout
+
+import (
+	"slices"
+	"time"
+
+	"muster/bootstrap"
+)
+
+// Facts is everything that a decision rests on.
+type Facts struct {
+	State   *bootstrap.State // after the pass's bootstrap.Decide and State.Note
+	Record  Record
+	Lock    Lock
+	Request Request // root's, while it is younger than RequestTTL; else zero
+	// Pending is a signed order that this board has to follow and that root has not asked for yet; else zero.
+	Pending Pending
+	Started time.Time // when the agent started
+	Version string
+	Boot    string // the kernel's boot ID
+	Gate    Gate
+	Fit     Fit
+	Timers  Timers
+}
+
+// Pending is a signed order on its way to root.
+type Pending struct {
+	Change Change
+	Why    string // what it waits for
+	Unable bool   // the board cannot follow it until the owner helps
+}
+
+// Fit says what Journal.Desired would make of this board's profile.
+type Fit struct {
+	Edition   string // its ID
+	Base      string // see Overlay
+	Unchanged bool   // the board runs with those values already
+	Problem   string // why the result is no valid profile; else ""
+}
+
+// Timers say since when a condition has held without a break; zero: it does not hold.
+type Timers struct {
+	Wished   time.Time // this board has had its present change to make
+	Healthy  time.Time // this board has been healthy
+	Idle     time.Time // this board has waited while nobody held the lock
+	Next     time.Time // only the lock has kept this board from beginning
+	Held     time.Time // the present holder has had the lock
+	Orphaned time.Time // the holder has not shown a trial
+
+	wish   string
+	holder Token
+}
+
+// Fold returns the facts with their timers brought up to date.
+func (f Facts) Fold() Facts {
+	now, t := f.State.Now, &f.Timers
+	since := func(timer *time.Time, so bool) {
+		if !so {
+			*timer = time.Time{}
+		} else if timer.IsZero() {
+			*timer = now
+		}
+	}
+	change, attempt := f.wish()
+	if t.wish != change.ID+attempt {
+		t.wish, t.Wished = change.ID+attempt, time.Time{}
+	}
+	if t.holder != f.Lock.Holder {
+		t.holder, t.Held, t.Orphaned = f.Lock.Holder, time.Time{}, time.Time{}
+	}
+	since(&t.Wished, change.ID != "")
+	since(&t.Healthy, f.sickness() == "")
+	since(&t.Held, f.Lock.Holder != 0)
+	since(&t.Orphaned, f.Lock.Holder != 0 && !f.holderShowsTrial())
+	since(&t.Idle, change.ID != "" && f.Lock.free(now) && f.busy() == nil)
+	since(&t.Next, change.ID != "" && f.obstacle(change).Why == "" && f.queue().Why == "")
+	return f
+}
+
+// lasts reports whether a timer has run for d.
+func (f Facts) lasts(timer time.Time, d time.Duration) bool {
+	return !timer.IsZero() && f.State.Now.Sub(timer) >= d
+}
+
+// wish returns the change that this board has to make next; zero if there is none. Root's request comes first.
+func (f Facts) wish() (c Change, attempt string) {
+	r := f.Request
+	if _, failed := f.Record.Journal.Failure(r.Change); r.Stage == StageWait && !failed &&
+		(r.Attempt != f.Record.Last.Attempt || f.Record.Last.Result == ResultWithdrawn) {
+		return r.Change, r.Attempt
+	}
+	if f.Record.behind() {
+		return f.Record.Journal.Desired().Change(), ""
+	}
+	return Change{}, ""
+}
+
+// peer is another board that takes part in rollouts.
+type peer struct {
+	*bootstrap.Peer
+	Mark
+}
+
+// peers returns the other boards whose version knows rollouts, living or not.
+func (f Facts) peers() []peer {
+	var all []peer
+	for i := range f.State.Peers {
+		if p := &f.State.Peers[i]; p.Rollout != "" {
+			all = append(all, peer{p, ParseMark(p.Rollout)})
+		}
+	}
+	return all
+}
+
+// name returns the name under which the owner knows a board.
+func (f Facts) name(board string) string { return bootstrap.BoardNames(*f.State)[board] }
+
+// holder returns the ID of the board that holds the lock; "" if it is free, or this board has never met its holder.
+func (f Facts) holder() string {
+	if f.Lock.Holder == 0 {
+		return ""
+	}
+	if f.Lock.Holder == TokenOf(f.State.Self.ID) {
+		return f.State.Self.ID
+	}
+	i := slices.IndexFunc(f.State.Peers, func(p bootstrap.Peer) bool { return TokenOf(p.ID) == f.Lock.Holder })
+	if i < 0 {
+		return ""
+	}
+	return f.State.Peers[i].ID
+}
+
+func (f Facts) holderShowsTrial() bool {
+	holder := f.holder()
+	return holder == f.State.Self.ID && f.Record.Trial.Phase != "" ||
+		slices.ContainsFunc(f.peers(), func(p peer) bool { return p.ID == holder && p.Alive && p.Step.Holds() })
+}
+
+// WatchesLock reports whether this board should read the lock often. Otherwise once a minute is enough.
+func (f Facts) WatchesLock() bool {
+	wish, _ := f.wish()
+	return wish.ID != "" || f.Record.Trial.Phase != "" || f.Lock.Holder != 0 ||
+		f.Record.Journal.Desired().ID != "" && f.Record.Journal.Desired().State == Open ||
+		slices.ContainsFunc(f.peers(), func(p peer) bool { return p.Alive && p.Step.Holds() })
+}

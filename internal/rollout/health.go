@@ -1,0 +1,60 @@
+package rollout
+
+import (
+	"slices"
+	"strings"
+
+	"muster/bootstrap"
+)
+
+// gateWarnings are the warnings that fail the health gate, unless the board had them before the change.
+func gateWarnings() []string { return []string{"local-endpoint", "page"} }
+
+// sickness returns why this board does not pass the health gate now, or "".
+func (f Facts) sickness() string {
+	s := f.State
+	role := bootstrap.Role(*s)
+	switch {
+	case role != "voter" && role != "standby":
+		return "it is neither a voter nor a standby (state " + string(s.Row) + ")"
+	case !bootstrap.QuorumAnswers(*s):
+		return "no quorum of the cluster answers it"
+	case role == "voter" && !bootstrap.Healthy(*s):
+		return "its member has no leader"
+	case role == "voter" && s.Etcd.CatchUp != (bootstrap.CatchUp{}):
+		return "its member has not caught up"
+	case f.alone():
+		return "no other board answers it"
+	}
+	if t := f.Record.Trial; t.Phase == Checking {
+		for _, w := range s.Warnings {
+			if slices.Contains(gateWarnings(), w.Name) && !slices.Contains(strings.Fields(t.Excused), w.Name) {
+				cause, _, _ := strings.Cut(w.Text, "; ")
+				return cause
+			}
+		}
+	}
+	return ""
+}
+
+// alone reports whether gossip shows no other board, although the cluster has other members.
+func (f Facts) alone() bool {
+	s := f.State
+	return slices.ContainsFunc(s.Cluster.Members, func(m bootstrap.Member) bool { return m.ID != s.Disk.Member }) &&
+		!slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool { return p.Alive })
+}
+
+// serves reports whether this board's member is a healthy voter among boards that it can see.
+func (f Facts) serves() bool { return bootstrap.Healthy(*f.State) && !f.alone() }
+
+// excused returns Trial.Excused for a change that begins now.
+func (f Facts) excused() string {
+	return strings.Join(slices.DeleteFunc(gateWarnings(), func(name string) bool { return !f.State.Warns(name) }), " ")
+}
+
+// overdue reports whether a rebooted board has missed the gate's timeout. Nothing can undo a reboot.
+func (f Facts) overdue() bool {
+	t := f.Record.Trial
+	return t.Phase == Checking && t.Change.Kind == Reboot && f.Timers.Healthy.IsZero() &&
+		f.lasts(f.Started, t.Gate.Timeout)
+}

@@ -1,0 +1,284 @@
+package rollout
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+)
+
+// Journal is what the fleet was ordered to change, and what has failed. Merge is commutative and idempotent, so boards
+// may exchange their copies in any order.
+type Journal struct {
+	Editions []Edition `json:"editions"` // the newest first
+	Orders   []Order   `json:"orders"`   // the newest of each kind
+	// Round counts the owner's orders to resume. A later round replaces Failures and Confirmed.
+	Round     int64        `json:"round"`
+	Failures  []Failure    `json:"failures"`
+	Confirmed Confirmation `json:"confirmed"`
+}
+
+// Edition is one version of the fleet's settings. The zero value means that the profile files apply alone.
+type Edition struct {
+	ID     string  `json:"id"`
+	Number int64   `json:"number"`
+	Text   string  `json:"text"` // settings.Values
+	State  Verdict `json:"state"`
+}
+
+// Verdict is the state of an edition. In a merge the higher one wins.
+type Verdict int
+
+// The verdicts.
+const (
+	Open   Verdict = iota
+	Done           // all boards that were on have passed; a failure on a late board concerns that board alone
+	Failed         // all boards return to the edition before
+)
+
+// Change returns the change that brings a board to this edition.
+func (e Edition) Change() Change {
+	if e.ID == "" {
+		return Change{ID: "files", Kind: Settings}
+	}
+	return Change{ID: e.ID, Kind: Settings, To: strconv.FormatInt(e.Number, 10)}
+}
+
+// Order is an upgrade or a reboot of all boards, signed by the owner. Only verified orders may enter a journal.
+type Order struct {
+	ID        string `json:"id"` // Change.ID of its trials
+	Kind      Kind   `json:"kind"`
+	Serial    int64  `json:"serial"`
+	Version   string `json:"version,omitempty"` // Package: the new version
+	Text      string `json:"text"`
+	Signature string `json:"signature"`
+}
+
+// Change names the order's change. A board's own change has more fields.
+func (o Order) Change() Change { return Change{ID: o.ID, Kind: o.Kind, To: o.Version} }
+
+// Failure says that a change must not be tried again.
+type Failure struct {
+	Change
+	Board string `json:"board"` // the name of the board that went back; "": the owner cancelled the change
+	Why   string `json:"why"`
+}
+
+// String describes the failure in a sentence without its full stop.
+func (f Failure) String() string {
+	if f.Board == "" {
+		return fmt.Sprintf("%s was cancelled", f.Change)
+	}
+	return fmt.Sprintf("%s failed on %s: %s", f.Change, f.Board, f.Why)
+}
+
+// Confirmation lets the last member take a new minor version of etcd, which ends the way back.
+type Confirmation struct {
+	Etcd     int   `json:"etcd"`
+	Revision int64 `json:"revision"` // of the verified snapshot that was taken for it
+}
+
+const (
+	keptEditions = 3 // that are done: the present one, the one to go back to, and one in reserve
+	keptFailures = 16
+	// maxStep bounds the rise of a counter in one merge, so that a thief of the secret cannot use up the numbers.
+	maxStep    = 1 << 16
+	maxCounter = 1 << 52
+)
+
+// plausible reports whether a counter may follow own. A new card accepts any start.
+func plausible(own, heard int64) bool {
+	return heard >= 0 && heard < maxCounter && (own == 0 || heard <= own+maxStep)
+}
+
+// Merge returns the union of two journals.
+func (j Journal) Merge(o Journal) Journal {
+	newest := j.Newest().Number
+	heard := slices.DeleteFunc(slices.Clone(o.Editions), func(e Edition) bool {
+		return e.ID == "" || e.Number < 1 || !plausible(newest, e.Number)
+	})
+	j.Editions = mergeEditions(slices.Concat(j.Editions, heard))
+
+	j.Orders = slices.Concat(j.Orders, o.Orders)
+	slices.SortFunc(j.Orders, func(a, b Order) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(b.Serial, a.Serial), cmp.Compare(b.ID, a.ID))
+	})
+	j.Orders = slices.CompactFunc(j.Orders, func(a, b Order) bool { return a.Kind == b.Kind })
+
+	if o.Round < j.Round || !plausible(j.Round, o.Round) {
+		return j
+	}
+	if o.Round > j.Round {
+		j.Round, j.Failures, j.Confirmed = o.Round, nil, Confirmation{}
+	}
+	j.Failures = mergeFailures(slices.Concat(j.Failures, o.Failures))
+	if cmp.Or(cmp.Compare(o.Confirmed.Etcd, j.Confirmed.Etcd),
+		cmp.Compare(o.Confirmed.Revision, j.Confirmed.Revision)) > 0 {
+		j.Confirmed = o.Confirmed
+	}
+	return j
+}
+
+// mergeEditions keeps the newest edition and the last ones that are done. Of two with one number, which two boards can
+// issue at the same moment, the higher ID wins.
+func mergeEditions(all []Edition) (kept []Edition) {
+	slices.SortFunc(all, func(a, b Edition) int {
+		return cmp.Or(cmp.Compare(b.Number, a.Number), cmp.Compare(b.ID, a.ID), cmp.Compare(b.State, a.State))
+	})
+	done := 0
+	for i, e := range slices.CompactFunc(all, func(a, b Edition) bool { return a.Number == b.Number }) {
+		if e.State == Done {
+			done++
+		}
+		if i == 0 || e.State == Done && done <= keptEditions {
+			kept = append(kept, e)
+		}
+	}
+	return kept
+}
+
+// mergeFailures keeps one failure of each change. A board's failure says more than the owner's cancellation.
+func mergeFailures(all []Failure) []Failure {
+	slices.SortFunc(all, func(a, b Failure) int {
+		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(b.Board, a.Board), cmp.Compare(a.Why, b.Why))
+	})
+	return slices.CompactFunc(all, func(a, b Failure) bool { return a.ID == b.ID })
+}
+
+// Equal reports whether two journals have the same content.
+func (j Journal) Equal(o Journal) bool {
+	return slices.Equal(j.Editions, o.Editions) && slices.Equal(j.Orders, o.Orders) && j.Round == o.Round &&
+		slices.Equal(j.Failures, o.Failures) && j.Confirmed == o.Confirmed
+}
+
+// Newest returns the last edition that was ordered, whatever its state.
+func (j Journal) Newest() Edition {
+	if len(j.Editions) == 0 {
+		return Edition{}
+	}
+	return j.Editions[0]
+}
+
+// good returns the edition that all boards are to run, or with n = 1 the one before.
+func (j Journal) good(n int) Edition {
+	for _, e := range j.Editions {
+		if e.State != Failed {
+			if n == 0 {
+				return e
+			}
+			n--
+		}
+	}
+	return Edition{}
+}
+
+// Desired returns the edition that all boards are to run.
+func (j Journal) Desired() Edition { return j.good(0) }
+
+// Previous returns the edition before Desired.
+func (j Journal) Previous() Edition { return j.good(1) }
+
+// WithEdition opens the next edition. It drops the failures of earlier editions, which nobody tries again.
+func (j Journal) WithEdition(text string) Journal {
+	number := j.Newest().Number + 1
+	j = j.nextRound(func(f Failure) bool { return f.Kind != Settings })
+	return j.Merge(Journal{Editions: []Edition{{ID: fmt.Sprintf("settings-%d-%s", number, digest(text, 8)),
+		Number: number, Text: text}}})
+}
+
+// WithFailure records that a change must not be tried again.
+func (j Journal) WithFailure(f Failure) Journal {
+	if _, known := j.failureByID(f.ID); !known && len(j.Failures) >= keptFailures {
+		j = j.Resumed()
+	}
+	j = j.Merge(Journal{Round: j.Round, Failures: []Failure{f}})
+	if e := j.Newest(); e.ID == f.ID {
+		j = j.withVerdict(Failed)
+	}
+	return j
+}
+
+// withVerdict sets the state of the newest edition.
+func (j Journal) withVerdict(v Verdict) Journal {
+	e := j.Newest()
+	e.State = v
+	return j.Merge(Journal{Editions: []Edition{e}})
+}
+
+// Resumed forgets the failures, so that the owner can order the same package again. A signed order that has failed
+// stays stopped, or the boards would try it again at once.
+func (j Journal) Resumed() Journal {
+	j = j.nextRound(func(f Failure) bool {
+		return slices.ContainsFunc(j.Orders, func(o Order) bool { return o.ID == f.ID })
+	})
+	for i, f := range j.Failures {
+		j.Failures[i] = Failure{Change: Change{ID: f.ID, Kind: f.Kind}}
+	}
+	return j
+}
+
+func (j Journal) nextRound(keep func(Failure) bool) Journal {
+	j.Round++
+	j.Failures = slices.DeleteFunc(slices.Clone(j.Failures), func(f Failure) bool { return !keep(f) })
+	return j
+}
+
+// Failure returns the failure that forbids a change. A version that has failed is forbidden however it was ordered.
+func (j Journal) Failure(c Change) (Failure, bool) {
+	if f, ok := j.failureByID(c.ID); ok {
+		f.To = cmp.Or(f.To, c.To)
+		return f, true
+	}
+	for _, f := range j.Failures {
+		if c.Kind == Package && f.Kind == Package && f.To == c.To {
+			return f, true
+		}
+	}
+	return Failure{}, false
+}
+
+func (j Journal) failureByID(id string) (Failure, bool) {
+	i := slices.IndexFunc(j.Failures, func(f Failure) bool { return f.ID == id })
+	if i < 0 {
+		return Failure{}, false
+	}
+	return j.Failures[i], true
+}
+
+// Order returns the newest signed order of a kind; zero if there is none.
+func (j Journal) Order(kind Kind) Order {
+	for _, o := range j.Orders {
+		if o.Kind == kind {
+			return o
+		}
+	}
+	return Order{}
+}
+
+// Tag is a short digest of all but the signed orders; "" for an empty journal. Boards without the owner's key ignore
+// those orders, and must still agree with the others.
+func (j Journal) Tag() string {
+	if len(j.Editions) == 0 && len(j.Failures) == 0 && j.Round == 0 && j.Confirmed == (Confirmation{}) {
+		return ""
+	}
+	text := fmt.Sprint(j.Round, j.Confirmed)
+	for _, e := range j.Editions {
+		text += fmt.Sprint(" ", e.ID, " ", e.State)
+	}
+	for _, f := range j.Failures {
+		text += " " + f.ID + " " + f.Board
+	}
+	return Tag(text)
+}
+
+// OrdersTag is a short digest of the signed orders; "" without any.
+func (j Journal) OrdersTag() string {
+	if len(j.Orders) == 0 {
+		return ""
+	}
+	text := ""
+	for _, o := range j.Orders {
+		text += o.ID + " "
+	}
+	return Tag(text)
+}

@@ -1,0 +1,92 @@
+package rollout
+
+import (
+	"slices"
+	"strings"
+
+	"muster/bootstrap"
+)
+
+// OrderRefusal returns why the fleet takes no new edition or signed order now, or "".
+func (f Facts) OrderRefusal(d Decision) string {
+	var old []string
+	for _, p := range f.State.Peers {
+		if p.Alive && p.Rollout == "" {
+			old = append(old, f.name(p.ID))
+		}
+	}
+	switch p := f.Progress(d); {
+	case !bootstrap.QuorumAnswers(*f.State):
+		return "no quorum of the cluster answers; `agent join --profile FILE` still changes this board's settings"
+	case len(old) > 0:
+		return "the version on " + strings.Join(old, ", ") + " has no rollouts; upgrade it with apt first"
+	case p.State == Halted:
+		return p.Text + "; " + p.Hint
+	case p.State == Running:
+		return "another rollout is in progress (" + p.Text + "); wait for it, or stop it with `agent rollout cancel`"
+	case len(f.disagreeing()) > 0:
+		return "this board is still exchanging the list of rollouts with " + strings.Join(f.disagreeing(), ", ") +
+			"; try again"
+	}
+	return ""
+}
+
+// ResumeRefusal returns why the owner may not resume or cancel now, or "".
+func (f Facts) ResumeRefusal(d Decision, cancel bool) string {
+	switch board := f.AtWork(d); {
+	case !bootstrap.QuorumAnswers(*f.State):
+		return "no quorum of the cluster answers; `agent status` says why"
+	case cancel:
+	case board != "":
+		return board + " is still at work and gives the lock back by itself; `agent rollout cancel` stops the change"
+	case f.Lock.Holder != 0 && f.Progress(d).State != Halted:
+		return f.holderName() + " holds the lock and may only be restarting; the rollout counts as halted after " +
+			f.Gate.Timeout.String() + " without it; `agent rollout cancel` stops the change now"
+	}
+	return ""
+}
+
+// AtWork returns the name of a board that holds the lock and is making progress with it, or "". Freeing that lock
+// would let two boards change at once.
+func (f Facts) AtWork(d Decision) string {
+	for _, b := range f.boards(d) {
+		if b.step.Holds() && b.step != StepHalted && !f.lasts(f.Timers.Held, heldTooLong+f.Gate.HealthyFor) {
+			return b.Name
+		}
+	}
+	return ""
+}
+
+// Cancelled returns the journal in which no edition or signed order is open, and the changes that this stops. A signed
+// order counts as open while a board has yet to follow it.
+func (f Facts) Cancelled(d Decision) (j Journal, stopped []Change) {
+	j = f.Record.Journal
+	if e := j.Newest(); e.ID != "" && e.State == Open {
+		stopped = append(stopped, e.Change())
+	}
+	for _, o := range j.Orders {
+		_, failed := j.Failure(o.Change())
+		if !failed && (d.Kind == o.Kind || slices.ContainsFunc(f.peers(), func(p peer) bool {
+			return p.Step != StepNone && p.Kind == o.Kind || !p.Alive && p.Orders != j.OrdersTag()
+		})) {
+			stopped = append(stopped, o.Change())
+		}
+	}
+	for _, c := range stopped {
+		j = j.WithFailure(Failure{Change: c})
+	}
+	return j, stopped
+}
+
+// AwaitsConfirmation returns the minor version of etcd that the last member waits for; 0 if none waits.
+func (f Facts) AwaitsConfirmation(d Decision) int {
+	if d.Step == StepConfirm {
+		return f.Request.Change.Etcd
+	}
+	for _, p := range f.peers() {
+		if p.Alive && p.Step == StepConfirm {
+			return p.Etcd + 1 // a package that skips a version is refused
+		}
+	}
+	return 0
+}

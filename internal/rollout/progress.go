@@ -1,0 +1,250 @@
+package rollout
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"muster/bootstrap"
+)
+
+// State sums up the fleet's rollouts.
+type State string
+
+// The states.
+const (
+	Idle    State = "idle"
+	Running State = "running"
+	Halted  State = "halted" // nothing more rolls until the owner acts
+	Stopped State = "failed" // the last change failed, and the boards have gone back
+)
+
+// Progress is how far the fleet's rollout is, as one board sees it. Its JSON is part of the status.
+type Progress struct {
+	State  State   `json:"state"`
+	Text   string  `json:"text"`
+	Hint   string  `json:"hint,omitempty"`
+	Kind   *Kind   `json:"kind"`   // nil while idle
+	Holder *string `json:"holder"` // the name of the board with the lock; nil: it is free, or not known
+	// HeldFor counts from when this board first saw that holder.
+	HeldFor *int64 `json:"held_seconds"`
+	// Edition is the number of the settings that all boards are to run, and Applied the one that this board has passed.
+	// 0 means the profile file alone.
+	Edition int64 `json:"edition"`
+	Applied int64 `json:"applied"`
+	// Newest is the last edition that was ordered; nil if there is none.
+	Newest   *EditionState   `json:"newest"`
+	Boards   []BoardProgress `json:"boards"` // by name
+	Why      string          `json:"why"`    // this board's step in words; "" without one
+	Failures []string        `json:"failures"`
+	// Informed is false while this board has not heard the other boards or read the lock, as just after its start.
+	Informed bool `json:"informed"`
+}
+
+// EditionState says what has become of an edition.
+type EditionState struct {
+	ID     string `json:"id"`
+	Number int64  `json:"number"`
+	State  string `json:"state"` // open, done or failed
+}
+
+// BoardProgress is one board's part.
+type BoardProgress struct {
+	Name string `json:"name"`
+	// Step is a [Step], or "done" (nothing to do), "off", "uninformed" (it lacks an order) or "unsupported" (its
+	// version has no rollouts).
+	Step string `json:"step"`
+}
+
+const (
+	// heldTooLong is when a lock is reported even though its holder shows a trial.
+	heldTooLong = 30 * time.Minute
+	// orphanedAfter is how long a living holder may show no trial: badges lag behind the lock.
+	orphanedAfter = time.Minute
+
+	resumeHint = "`agent rollout resume` frees the lock and lets the next board go; `agent rollout cancel` frees it " +
+		"and stops the change"
+)
+
+// Progress describes the rollout. d is the present decision.
+func (f Facts) Progress(d Decision) Progress {
+	j := f.Record.Journal
+	p := Progress{State: Idle, Text: "no rollout is in progress", Edition: j.Desired().Number,
+		Applied: f.Record.Applied.Edition.Number, Why: d.Why, Failures: []string{}}
+	if p.Informed = !f.Lock.AsOf.IsZero() && !f.alone() || f.lasts(f.Started, maxLockAge); f.Lock.AsOf.IsZero() {
+		p.Text = "no rollout is known; no quorum has answered yet"
+	}
+	if e := j.Newest(); e.ID != "" {
+		p.Newest = &EditionState{e.ID, e.Number, map[Verdict]string{Open: "open", Done: "done", Failed: "failed"}[e.State]}
+	}
+	for _, failure := range f.failures() {
+		p.Failures = append(p.Failures, failure.String())
+		p.State, p.Text, p.Hint, p.Kind = Stopped, failure.String(), retryHint(failure.Change), &failure.Kind
+	}
+	if f.Lock.Holder != 0 {
+		p.Holder, p.HeldFor = new(f.holderName()), new(int64(f.State.Now.Sub(f.Timers.Held).Seconds()))
+	}
+	boards := f.boards(d)
+	var kind Kind
+	for _, b := range boards {
+		p.Boards = append(p.Boards, b.BoardProgress)
+		if b.step.Holds() || kind == "" && b.step != StepNone && b.step != StepAside {
+			kind = b.kind
+		}
+	}
+	if p.Newest != nil && j.Newest().State == Open {
+		kind = cmp.Or(kind, Settings)
+	}
+	if kind == "" && f.Lock.Holder == 0 {
+		return p
+	}
+	p.State, p.Text, p.Hint = Running, f.runningText(kind, boards, d), ""
+	if kind != "" {
+		p.Kind = &kind
+	}
+	if why, hint := f.halt(boards, d); why != "" {
+		p.State, p.Text, p.Hint = Halted, "the rollout is halted: "+why, hint
+	}
+	return p
+}
+
+// RollsSettings reports whether boards are taking an edition.
+func (p Progress) RollsSettings() bool {
+	return p.State == Running && p.Kind != nil && *p.Kind == Settings
+}
+
+// board is a BoardProgress with its facts. step is StepNone for a board that is off.
+type board struct {
+	BoardProgress
+	id   string
+	step Step
+	kind Kind
+}
+
+func (f Facts) boards(d Decision) []board {
+	s, j := f.State, f.Record.Journal
+	names, journal, orders := bootstrap.BoardNames(*s), j.Tag(), j.OrdersTag()
+	all := []board{{BoardProgress{names[s.Self.ID], cmp.Or(string(d.Step), "done")}, s.Self.ID, d.Step, d.Kind}}
+	for _, p := range s.Peers {
+		m := ParseMark(p.Rollout)
+		b := board{BoardProgress{names[p.ID], cmp.Or(string(m.Step), "done")}, p.ID, m.Step, m.Kind}
+		switch {
+		case !p.Alive:
+			b.Step, b.step = "off", StepNone
+		case p.Rollout == "":
+			b.Step = "unsupported"
+		case m.Step == StepNone && (m.Journal != journal || m.Orders != orders):
+			b.Step = "uninformed"
+		}
+		all = append(all, b)
+	}
+	slices.SortFunc(all, func(a, b board) int { return cmp.Compare(a.Name, b.Name) })
+	return all
+}
+
+func (f Facts) runningText(kind Kind, boards []board, d Decision) string {
+	what := map[Kind]string{"": "a change", Settings: f.Record.Journal.Desired().Change().String(),
+		Package: "a new version", Reboot: "a reboot"}[kind]
+	left, now := 0, ""
+	for _, b := range boards {
+		if b.step.Holds() {
+			now = b.Name + map[Step]string{StepChanging: " is changing", StepChecking: " is being checked",
+				StepBack: " goes back"}[b.step]
+		} else if b.step != StepNone && b.id != f.holder() || b.Step == "uninformed" {
+			left++
+		}
+	}
+	switch {
+	case now != "":
+	case f.Lock.Holder != 0:
+		now = f.holderName() + " is changing"
+	case bootstrap.QuorumAnswers(*f.State) && f.unspared() != "":
+		now = "it waits, because " + f.unspared()
+	case d.Step == StepAside:
+		now = d.Why
+	case left == 0:
+		return what + ": all boards that are on have passed"
+	default:
+		now = "the next board is about to begin"
+	}
+	return fmt.Sprintf("%s: %s; %d more to go", what, now, left)
+}
+
+// halt returns why nothing more rolls without the owner, or "".
+func (f Facts) halt(boards []board, d Decision) (why, hint string) {
+	name := f.holderName()
+	for _, b := range boards {
+		switch {
+		case b.step == StepConfirm:
+			return b.Name + " is the last member with the old minor version of etcd; once it is upgraded, or " +
+					"replaced by an upgraded board, no board can go back",
+				"`agent rollout confirm` saves a snapshot and lets it go on"
+		case b.step == StepHalted && b.id == f.State.Self.ID:
+			return b.Name + " holds the lock: " + d.Why, resumeHint
+		case b.step == StepHalted:
+			return b.Name + " holds the lock, and its change has failed; `agent rollout` there says why", resumeHint
+		}
+	}
+	holder := f.holder()
+	alive := slices.ContainsFunc(boards, func(b board) bool { return b.id == holder && b.Step != "off" })
+	switch {
+	case f.Lock.Holder == 0:
+	case !alive && f.lasts(f.Timers.Orphaned, f.Gate.Timeout):
+		return name + " took the lock and has not come back", "look at " + name + "; the rollout goes on by itself " +
+			"if it returns healthy; otherwise " + resumeHint
+	case alive && f.lasts(f.Timers.Orphaned, orphanedAfter):
+		return name + " holds the lock and knows of no change; its card was replaced, or the cluster was restored " +
+			"from a snapshot", resumeHint
+	case f.lasts(f.Timers.Held, heldTooLong+f.Gate.HealthyFor):
+		return name + " has held the lock for over half an hour", "`agent rollout` on " + name + " says why"
+	}
+	return "", ""
+}
+
+func (f Facts) holderName() string {
+	if holder := f.holder(); holder != "" {
+		return f.name(holder)
+	}
+	return "a board that this board has not seen"
+}
+
+// failures returns the failures that the owner has not dealt with.
+func (f Facts) failures() []Failure {
+	return slices.DeleteFunc(slices.Clone(f.Record.Journal.Failures), func(x Failure) bool {
+		superseded := x.Kind == Package && f.Version != x.From && f.Version != x.To
+		return x.Board == "" || superseded
+	})
+}
+
+func retryHint(c Change) string {
+	if c.Kind == Settings {
+		return "correct the file and run `agent profile apply` again, or clear this report with `agent rollout resume`"
+	}
+	return "install a mended version, or run `agent rollout resume`, which clears this report and allows this version " +
+		"again"
+}
+
+// Warnings returns what the owner should know of rollouts.
+func (f Facts) Warnings(p Progress) []bootstrap.Warning {
+	var all []bootstrap.Warning
+	switch {
+	case p.State == Halted && strings.Contains(p.Hint, "confirm"):
+		all = append(all, bootstrap.Warning{Name: "rollout/confirm", What: "an upgrade waits for confirmation",
+			Text: p.Text + "; " + p.Hint})
+	case p.State == Halted:
+		all = append(all, bootstrap.Warning{Name: "rollout/halted", What: "a rollout is halted",
+			Text: p.Text + "; " + p.Hint})
+	}
+	for _, failure := range f.failures() {
+		all = append(all, bootstrap.Warning{Name: "rollout/failed", What: "a change was taken back",
+			Text: failure.String() + "; no other board takes it; " + retryHint(failure.Change)})
+	}
+	if r := f.Record; r.declines() && r.Applied.Edition.ID != r.Journal.Desired().ID {
+		all = append(all, bootstrap.Warning{Name: "rollout/declined", What: "this board lacks the fleet's settings",
+			Text: fmt.Sprintf("%s failed on this board alone: %s; mend that, and `agent rollout resume` tries again",
+				r.Declined.Change, r.Declined.Why)})
+	}
+	return all
+}

@@ -1,0 +1,129 @@
+package rollout
+
+import "fmt"
+
+// Record is what a board stores about rollouts. The version that a package brings reads the record of the version
+// before, and the other way round: add fields, and change none.
+type Record struct {
+	Journal  Journal  `json:"journal"`
+	Applied  Overlay  `json:"applied"` // the edition that this board has passed
+	Declined Declined `json:"declined"`
+	Trial    Trial    `json:"trial"`
+	Last     Outcome  `json:"last"` // of the trial before
+}
+
+// Overlay is an edition as it lies over one board's profile file.
+type Overlay struct {
+	Edition Edition `json:"edition"`
+	// Base is the file's values when the board took the edition. A key that is changed in the file afterwards wins.
+	Base string `json:"base"`
+}
+
+// Declined is an edition that the fleet runs and that failed on this board alone. It is tried again in the next round.
+type Declined struct {
+	Change Change `json:"change"`
+	Round  int64  `json:"round"`
+	Why    string `json:"why"`
+}
+
+// Phase is how far a trial has come.
+type Phase string
+
+// The phases, in their order.
+const (
+	Asking    Phase = "asking"    // stored before the request for the lock, so that the board knows the lock as its own
+	Granted   Phase = "granted"   // root may begin; nothing has changed yet
+	Changing  Phase = "changing"  // until an agent starts with the change
+	Checking  Phase = "checking"  // the health gate
+	Passed    Phase = "passed"    // a package waits for root's last word
+	Back      Phase = "back"      // until the change is undone and all members know of the failure
+	Stuck     Phase = "stuck"     // the change failed and cannot be undone; the lock stays
+	Releasing Phase = "releasing" // until the lock is known to be given back
+)
+
+// Trial is a change in progress on this board. The zero value means none.
+type Trial struct {
+	Phase   Phase   `json:"phase"`
+	Change  Change  `json:"change"`
+	Attempt string  `json:"attempt"` // Request.Attempt
+	Overlay Overlay `json:"overlay"` // Settings
+	Gate    Gate    `json:"gate"`    // as it was before the change, which must not weaken its own check
+	Boot    string  `json:"boot"`    // the kernel's boot ID before the change
+	Excused string  `json:"excused"` // names of the warnings from before the change, with spaces between
+	Claimed bool    `json:"claimed"` // see Mark
+	Starts  int     `json:"starts"`  // of the agent, with the change
+	Undone  bool    `json:"undone"`  // Back: the agent runs without the change again
+	Result  Result  `json:"result"`  // Releasing
+	Why     string  `json:"why"`     // of a failure
+}
+
+// Result is how a trial ended.
+type Result string
+
+// The results.
+const (
+	ResultPassed    Result = "passed"
+	ResultFailed    Result = "failed"
+	ResultWithdrawn Result = "withdrawn" // nothing was changed
+)
+
+// Outcome is a trial that has ended.
+type Outcome struct {
+	Change  Change `json:"change"`
+	Attempt string `json:"attempt"`
+	Result  Result `json:"result"`
+	Why     string `json:"why"`
+}
+
+// maxStarts is the start of the agent that fails a trial. A change that crashes the agent never meets the timeout.
+const maxStarts = 3
+
+// Started returns the record after a start of the agent. It must be stored before the agent reads its profile.
+func (r Record) Started(version, boot string) Record {
+	t := &r.Trial
+	changed := t.Change.Kind == Settings || t.Change.Kind == Package && version == t.Change.To ||
+		t.Change.Kind == Reboot && boot != t.Boot
+	switch {
+	case changed && (t.Phase == Changing || t.Phase == Checking || t.Phase == Stuck && t.Change.Kind == Reboot):
+		t.Phase, t.Starts, t.Why = Checking, t.Starts+1, ""
+		if t.Starts >= maxStarts && t.Change.Kind != Reboot {
+			t.Phase, t.Why = Back, fmt.Sprintf("the agent started %d times before it was found healthy", t.Starts)
+		}
+	case !changed && t.Change.Kind == Package && (t.Phase == Checking || t.Phase == Passed):
+		t.Phase, t.Why = Back, "version "+version+" was installed during the check"
+	}
+	t.Undone = t.Phase == Back && (t.Change.Kind == Settings || !changed)
+	return r
+}
+
+// InForce returns the edition that an agent starts with, after Started.
+func (r Record) InForce() Overlay {
+	if r.Trial.Change.Kind == Settings && r.Trial.Phase == Checking {
+		return r.Trial.Overlay
+	}
+	return r.Applied
+}
+
+// declines reports whether the desired edition has failed on this board.
+func (r Record) declines() bool {
+	return r.Declined.Change.ID == r.Journal.Desired().Change().ID && r.Declined.Round == r.Journal.Round
+}
+
+// behind reports whether this board has yet to try the desired edition.
+func (r Record) behind() bool { return r.Applied.Edition.ID != r.Journal.Desired().ID && !r.declines() }
+
+// withFailure records that a change failed on this board. Other boards go back only from an edition that is open.
+func (r Record) withFailure(c Change, board, why string) Record {
+	if e := r.Journal.Newest(); c.Kind == Settings && (e.ID != c.ID || e.State == Done) {
+		r.Declined = Declined{Change: c, Round: r.Journal.Round, Why: why}
+	} else {
+		r.Journal = r.Journal.WithFailure(Failure{Change: c, Board: board, Why: why})
+	}
+	return r
+}
+
+// Equal reports whether two records have the same content.
+func (r Record) Equal(o Record) bool {
+	return r.Journal.Equal(o.Journal) && r.Applied == o.Applied && r.Declined == o.Declined && r.Trial == o.Trial &&
+		r.Last == o.Last
+}

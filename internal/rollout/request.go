@@ -1,0 +1,81 @@
+package rollout
+
+import (
+	"fmt"
+	"time"
+)
+
+// Request is root's part in a reboot or an upgrade. Root repeats it about twice a second. The program that guards an
+// upgrade is the old version and talks to the new one, so the JSON of Request and Reply never changes.
+type Request struct {
+	Change  Change `json:"change"`
+	Attempt string `json:"attempt"` // random; the same in all requests of one command
+	Stage   Stage  `json:"stage"`
+	Why     string `json:"why,omitempty"` // StageFail, StageHalt
+}
+
+// RequestTTL is how long a request counts. A command that was killed before it changed anything so frees the lock.
+const RequestTTL = 15 * time.Second
+
+// Stage is what root asks for.
+type Stage string
+
+// The stages, each with the reply that root waits for.
+const (
+	StageWait     Stage = "wait"     // take the lock for me: Granted
+	StageBegin    Stage = "begin"    // keep the lock whatever happens: Changing; after a package's restart, Checking
+	StageLeave    Stage = "leave"    // Reboot: take the restart lock and hand over leadership: Reply.Spared
+	StageCommit   Stage = "commit"   // Package, after Passed: the new version stays: Reply.Result
+	StageFail     Stage = "fail"     // Package: the old version comes back: Back, and then Reply.Result
+	StageHalt     Stage = "halt"     // the change failed and cannot be undone: Stuck
+	StageWithdraw Stage = "withdraw" // nothing was changed: Reply.Result
+)
+
+// Reply is the agent's answer to a request.
+type Reply struct {
+	Phase   Phase  `json:"phase"`   // of this attempt; "": it has not begun, has ended, or is unknown here
+	Result  Result `json:"result"`  // "": the attempt has not ended, or is unknown here
+	Refusal string `json:"refusal"` // StageWait: why the change will not begin; else ""
+	Why     string `json:"why"`     // what the board waits for, or why the change failed
+	Hint    string `json:"hint"`
+	Spared  bool   `json:"spared"` // StageLeave: the cluster can do without this board now
+	Gate    Gate   `json:"gate"`   // from Granted on
+	Version string `json:"version"`
+	Run     string `json:"run"`    // changes when the agent restarts
+	Serves  bool   `json:"serves"` // the board's member is a healthy voter: do not restart it by force
+}
+
+// Refusal returns why root's request to begin a change cannot be accepted, or "".
+func (f Facts) Refusal(r Request) string {
+	t := f.Record.Trial
+	if r.Stage != StageWait || r.Attempt == t.Attempt {
+		return ""
+	}
+	if failure, ok := f.Record.Journal.Failure(r.Change); ok {
+		return failure.String()
+	}
+	switch {
+	case f.Request.Stage == StageWait && f.Request.Attempt != r.Attempt:
+		return fmt.Sprintf("another command on this board waits for %s", f.Request.Change)
+	case t.Attempt != "" && t.Phase != Asking && t.Phase != Stuck && t.Phase != Releasing && !f.overdue():
+		return fmt.Sprintf("%s is in progress on this board", t.Change)
+	}
+	return ""
+}
+
+// Reply answers a request from the last decision.
+func (f Facts) Reply(r Request, d Decision) Reply {
+	out := Reply{Why: d.Why, Hint: d.Hint, Refusal: f.Refusal(r), Serves: f.serves()}
+	if failure, ok := f.Record.Journal.Failure(r.Change); ok && r.Stage == StageWait {
+		out.Refusal = failure.String()
+	}
+	switch t, last := f.Record.Trial, f.Record.Last; r.Attempt {
+	case t.Attempt:
+		out.Phase, out.Gate = t.Phase, t.Gate
+	case last.Attempt:
+		if last.Result != ResultWithdrawn || r.Stage != StageWait {
+			out.Result, out.Why, out.Hint = last.Result, last.Why, ""
+		}
+	}
+	return out
+}
