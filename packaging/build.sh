@@ -51,6 +51,8 @@ trap 'exit 1' HUP INT TERM
 
 # What the commands themselves know comes from an agent of this machine.
 build "$(go env GOHOSTARCH)" "$stage/agent"
+ETCD_VERSION=$("$stage/agent" version | sed -n 's/^etcd  *//p')
+export ETCD_VERSION
 mkdir "$stage/man"
 "$stage/agent" man "$stage/man"
 cp packaging/man/muster.yaml.5 "$stage/man"

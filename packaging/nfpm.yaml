@@ -21,6 +21,9 @@ depends:
 deb:
   # build.sh does that, with the real xz.
   compression: none
+  fields:
+    # `agent upgrade` must know it before it installs anything.
+    Etcd-Version: ${ETCD_VERSION}
 scripts:
   postinstall: packaging/postinst
   preremove: packaging/prerm
