@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+	"time"
 
 	"muster/integration/boards"
 )
@@ -94,6 +95,24 @@ func (b *Board) ShutDown() { b.t.Helper(); b.must(b.shutDown()) }
 
 // Reboot shuts the board down in order and boots it again.
 func (b *Board) Reboot() { b.t.Helper(); b.must(b.reboot()) }
+
+// Boot names one boot of a board.
+type Boot int
+
+// Boot returns the board's present boot, as of the last PowerOn, Reboot or AwaitReboot.
+func (b *Board) Boot() Boot { return Boot(b.init()) }
+
+// AwaitReboot waits until a board that reboots itself has finished a boot after the given one, for up to limit. Until
+// then Exec fails on the rebooted board. It may be called for several boards at once.
+func (b *Board) AwaitReboot(after Boot, limit time.Duration) error {
+	if err := b.awaitBoot(int(after), limit); err != nil {
+		return fmt.Errorf("board %d: %w", b.Index, err)
+	}
+	return nil
+}
+
+// AwaitPowerOff waits until a board that shuts itself down is off. PowerOn then starts it again.
+func (b *Board) AwaitPowerOff() { b.t.Helper(); b.must(b.awaitOff()) }
 
 // PowerCut ends everything on the board at once. What was written stays.
 func (b *Board) PowerCut() { b.t.Helper(); b.must(b.powerCut()) }

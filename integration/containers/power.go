@@ -64,7 +64,7 @@ func (b *Board) powerOn() error {
 	if p == nil || err != nil {
 		return err
 	}
-	return b.awaitBoot(0)
+	return b.awaitBoot(0, bootLimit)
 }
 
 // plugIn starts the container if the board is off; then it returns its power.
@@ -119,8 +119,8 @@ func (b *Board) plugIn() (*power, error) {
 }
 
 // awaitBoot waits until a container whose PID 1 is another than before has booted.
-func (b *Board) awaitBoot(before int) error {
-	deadline, tick := time.After(bootLimit), time.NewTicker(50*time.Millisecond)
+func (b *Board) awaitBoot(before int, limit time.Duration) error {
+	deadline, tick := time.After(limit), time.NewTicker(50*time.Millisecond)
 	defer tick.Stop()
 	b.mu.Lock()
 	p := b.power
@@ -128,7 +128,7 @@ func (b *Board) awaitBoot(before int) error {
 	if p == nil {
 		return errors.New("is off")
 	}
-	state := "has no PID 1"
+	state := "has no new PID 1"
 	for {
 		if pid := initBelow(p.unshare.Process.Pid); pid != 0 && pid != before {
 			b.mu.Lock()
@@ -146,21 +146,28 @@ func (b *Board) awaitBoot(before int) error {
 			return errors.Join(fmt.Errorf("does not boot (%s): %s", p.status, lastLines(string(console), 20)),
 				b.powerCut())
 		case <-deadline:
-			return fmt.Errorf("has not booted after %v: %s", bootLimit, state)
+			return fmt.Errorf("has not booted after %v: %s", limit, state)
 		case <-tick.C:
 		}
 	}
 }
 
 func (b *Board) shutDown() error {
+	if !b.isOn() {
+		return nil
+	}
+	if _, stderr, code := b.Exec(b.t.Context(), "systemctl", "poweroff"); code != 0 {
+		return fmt.Errorf("poweroff: exit %d: %s", code, stderr)
+	}
+	return b.awaitOff()
+}
+
+func (b *Board) awaitOff() error {
 	b.mu.Lock()
 	p := b.power
 	b.mu.Unlock()
 	if p == nil {
 		return nil
-	}
-	if _, stderr, code := b.Exec(b.t.Context(), "systemctl", "poweroff"); code != 0 {
-		return fmt.Errorf("poweroff: exit %d: %s", code, stderr)
 	}
 	select {
 	case <-p.off:
@@ -175,7 +182,7 @@ func (b *Board) reboot() error {
 	if _, stderr, code := b.Exec(b.t.Context(), "systemctl", "reboot"); code != 0 {
 		return fmt.Errorf("reboot: exit %d: %s", code, stderr)
 	}
-	return b.awaitBoot(before)
+	return b.awaitBoot(before, bootLimit)
 }
 
 func (b *Board) powerCut() error {
