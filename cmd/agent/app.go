@@ -34,6 +34,7 @@ type app struct {
 	etcdctl   func(presets, args []string)
 	etcdutl   func(args []string) error
 	service   hostService
+	power     hostPower
 
 	global  globals
 	started bool // flags and arguments were understood; errors from here on are not about usage
@@ -52,6 +53,7 @@ func newApp(environ []string, stdin io.Reader, stdout, stderr io.Writer) *app {
 		etcdctl:    runEtcdctl,
 		etcdutl:    etcd.Utl,
 		service:    newHostService(),
+		power:      newHostPower(),
 	}
 }
 

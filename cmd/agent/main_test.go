@@ -83,6 +83,12 @@ func newTestApp(t *testing.T) *testApp {
 		disable:      func(context.Context) (bool, error) { t.Error("the service was disabled"); return false, nil },
 		stop:         func(context.Context) error { t.Error("the service was stopped"); return nil },
 	}
+	a.power = hostPower{
+		booted:   func() bool { return true },
+		required: func() bool { return false },
+		clockSet: func() bool { return true },
+		shutdown: func(context.Context, bool) error { t.Error("the host was shut down"); return nil },
+	}
 	return &testApp{app: a, out: out, err: errs, runDir: runDir}
 }
 

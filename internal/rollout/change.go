@@ -12,6 +12,10 @@ const (
 	Reboot   Kind = "reboot"
 )
 
+// LocalReboot is the ID of every reboot that root asks for on a board. Cancelling it stops them all until the owner
+// resumes, or the timer would take the next board into a bad kernel.
+const LocalReboot = "reboot"
+
 // Change is something that one board does under the rollout lock.
 type Change struct {
 	ID   string `json:"id"` // the same on all boards that take this change

@@ -1,0 +1,97 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"muster/profiles"
+	"muster/systemd"
+)
+
+// notDueError says why "agent reboot --if-required" does nothing. That is no failure.
+type notDueError struct {
+	why  string
+	warn bool // the owner must act
+}
+
+func (e notDueError) Error() string { return e.why }
+
+// sayNotDue keeps the timer's ordinary runs out of the journal.
+func (a *app) sayNotDue(e notDueError) error {
+	switch {
+	case e.warn:
+		fmt.Fprintln(a.stderr, "agent: warning: "+e.why)
+	case !a.service.underJournal():
+		return a.sayln(e.why)
+	}
+	return nil
+}
+
+// rebootPolicy is the profile's word on automatic reboots.
+type rebootPolicy struct {
+	profiles.Reboot
+	read bool
+	run  string // of the agent, when the profile was read
+}
+
+// check returns a notDueError unless a reboot is required and allowed now. New settings restart the agent, so the
+// profile is read again when run changes.
+func (p *rebootPolicy) check(a *app, run string) error {
+	if !a.power.required() {
+		return notDueError{why: "no reboot is required: " + systemd.RebootMarker + " does not exist"}
+	}
+	if !p.read || run != "" && run != p.run {
+		profile, err := a.profileInEffect()
+		if errors.Is(err, fs.ErrNotExist) {
+			return notDueError{why: "a reboot is required, but this board has no profile that allows one"}
+		} else if err != nil {
+			return err
+		}
+		*p = rebootPolicy{Reboot: profile.Reboot, read: true, run: run}
+	}
+	switch {
+	case !p.WhenRequired:
+		return notDueError{why: `a reboot is required, but the profile has "reboot.when: never"; "agent reboot" ` +
+			`reboots anyway`}
+	case p.Window == profiles.Window{}:
+	case !a.power.clockSet():
+		return notDueError{warn: true, why: fmt.Sprintf(`a required reboot waits, because this board's clock was `+
+			`never set and reboot.window is %s; give the board a time server, or run "agent reboot"`, p.Window)}
+	case !p.Window.Contains(a.now()):
+		return notDueError{why: fmt.Sprintf("a required reboot waits for reboot.window, %s; it is %s", p.Window,
+			a.now().Format("15:04 MST"))}
+	}
+	return nil
+}
+
+func rebootRequired() bool {
+	_, err := os.Stat(systemd.RebootMarker)
+	return err == nil
+}
+
+// clockWasSet reports whether the time of day comes from a time server or a hardware clock. A board with neither goes on
+// from the time of its last shutdown.
+func clockWasSet() bool {
+	if state, err := unix.Adjtimex(&unix.Timex{}); err == nil && state != unix.TIME_ERROR { // no mode: it only reads
+		return true
+	}
+	if _, err := os.Stat("/run/systemd/timesync/synchronized"); err == nil { // earlier in this boot
+		return true
+	}
+	text, _ := os.ReadFile("/sys/class/rtc/rtc0/since_epoch")
+	return hardwareClockAgrees(string(text), time.Now())
+}
+
+// hardwareClockAgrees reports whether a hardware clock shows the system's time. One without a battery starts in 1970,
+// and systemd then advances only the system's clock.
+func hardwareClockAgrees(sinceEpoch string, now time.Time) bool {
+	seconds, err := strconv.ParseInt(strings.TrimSpace(sinceEpoch), 10, 64)
+	return err == nil && now.Sub(time.Unix(seconds, 0)).Abs() < 10*time.Minute
+}
