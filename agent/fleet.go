@@ -14,7 +14,6 @@ import (
 	"muster/agent/internal/backup"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/monitor"
-	"muster/agent/internal/rollouts"
 	"muster/agent/internal/rotation"
 	"muster/agent/page"
 	"muster/agent/placing"
@@ -27,7 +26,7 @@ import (
 type fleet struct {
 	profile      *profiles.Profile // in force: file under the fleet's edition
 	file         *profiles.Profile // both with the current secret
-	rollouts     *rollouts.Service
+	rolloutMark  string            // for the badge
 	rotator      *rotation.Rotator
 	etcdTrusts   string // the CAs that etcd was last started with; "" without TLS
 	certificates certificates
@@ -77,7 +76,7 @@ func (a *Agent) ensureFleet(ctx context.Context) {
 
 func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, error) {
 	p := a.rollouts.Profile(file)
-	f := &fleet{rollouts: a.rollouts, ledger: &a.ledger, peers: peers{log: a.board.log}, log: a.board.log}
+	f := &fleet{rolloutMark: a.rollouts.Mark(), ledger: &a.ledger, peers: peers{log: a.board.log}, log: a.board.log}
 	secrets, err := rotation.Open(a.board.dir, p, rotationHost{f, &a.board}, a.board.log)
 	if err != nil {
 		return nil, err

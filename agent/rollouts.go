@@ -28,6 +28,9 @@ func (a *Agent) roll(ctx context.Context) {
 	if a.rollouts.Pass(ctx, a.board.state, fleet) {
 		a.restart.over = true
 	}
+	if a.fleet != nil {
+		a.fleet.rolloutMark = a.rollouts.Mark()
+	}
 	if a.rollout = a.rollouts.View(); a.rollout.Progress.RollsSettings() {
 		// The profiles differ on purpose, so the time until their warning does not run.
 		a.board.state.Apart = a.board.state.Now
@@ -39,5 +42,5 @@ func (a *Agent) restartWish() bootstrap.RestartWish {
 	if !a.restart.wish.Since.IsZero() {
 		return a.restart.wish
 	}
-	return a.rollouts.RestartWish()
+	return a.rollout.Restart
 }

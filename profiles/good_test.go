@@ -39,6 +39,8 @@ func TestDefaults(t *testing.T) {
 		Heal:   profiles.Heal{ReplaceAfter: 10 * time.Minute, ArchiveKeep: 3, Recover: profiles.RecoverByOrder},
 		Backup: profiles.Backup{Every: 6 * time.Hour, Keepers: 2},
 		Page:   netip.MustParseAddrPort("127.0.0.1:7980"),
+
+		Rollout: profiles.Rollout{Timeout: 5 * time.Minute},
 	}
 	if got := parse(t, head); !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
@@ -181,6 +183,7 @@ voters_prefer: []
 never_vote: []
 founding: auto
 accept_data_loss: false
+owner_keys: []
 discovery:
   seeds: ["10.0.0.1:7946", "[::1]:7946"]
   mdns: true
@@ -213,6 +216,12 @@ storage:
   endurance: 0
 page:
   listen: "127.0.0.1:7980"
+rollout:
+  healthy_for: auto
+  timeout: 5m
+reboot:
+  when: never
+  window: "any"
 `
 	p := parse(t, head+"boards: 4\ndiscovery: {seeds: [10.0.0.1, '::1']}\n")
 	if got := string(p.YAML(false)); got != want {

@@ -174,18 +174,7 @@ func (s *Service) log(name, text string) {
 	s.Record(control.Event{Kind: "rollout", Name: name, Text: text})
 }
 
-// RestartWish returns the restart that the trial needs; zero if there is none.
-func (s *Service) RestartWish() bootstrap.RestartWish {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.wished.IsZero() {
-		return bootstrap.RestartWish{}
-	}
-	why, _ := rollout.RestartWish(s.facts)
-	return bootstrap.RestartWish{Since: s.wished, Why: why}
-}
-
-// Spare is called when the loop has decided to restart for RestartWish. It reports whether the agent must go on
+// Spare is called when the loop has decided to restart for View.Restart. It reports whether the agent must go on
 // instead, because root will reboot the board.
 func (s *Service) Spare() bool {
 	s.mu.Lock()
@@ -215,7 +204,8 @@ func (s *Service) mark() rollout.Mark {
 type View struct {
 	Progress rollout.Progress
 	Warnings []bootstrap.Warning
-	Active   bool // timers run, so the loop must not sleep long
+	Restart  bootstrap.RestartWish // that the trial needs; zero: none
+	Active   bool                  // timers run, so the loop must not sleep long
 }
 
 // View describes the last pass.
@@ -223,6 +213,8 @@ func (s *Service) View() View {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := s.facts.Progress(s.decision)
-	return View{Progress: p, Warnings: append(s.facts.Warnings(p), s.settingsWarnings(p)...),
-		Active: s.decision.Step != rollout.StepNone}
+	why, _ := rollout.RestartWish(s.facts)
+	return View{Progress: p, Restart: bootstrap.RestartWish{Since: s.wished, Why: why},
+		Warnings: append(s.facts.Warnings(p), s.settingsWarnings(p)...),
+		Active:   s.decision.Step != rollout.StepNone}
 }

@@ -1,0 +1,101 @@
+package settings
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"muster/profiles"
+)
+
+const head = "cluster: lab\nsecret: mst1-AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh_yG0Rk\n"
+
+func profile(t *testing.T, text string) *profiles.Profile {
+	t.Helper()
+	p, err := profiles.Parse("p.yaml", []byte(head+text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+// A key that Of misses would never roll, and never be compared.
+func TestOfHasEveryKeyButTheSecret(t *testing.T) {
+	var want []string
+	for _, k := range profiles.Keys() {
+		if !strings.HasPrefix(k.Name, "secret") {
+			want = append(want, strings.TrimPrefix(k.Section+"."+k.Name, "."))
+		}
+	}
+	slices.Sort(want)
+	for _, text := range []string{"", "network: {interface: eth0}\n"} {
+		v := Of(profile(t, text))
+		if !slices.Equal(v.Keys(), want) || strings.Contains(v.String(), "mst1") {
+			t.Errorf("got\n%s\nwant the keys %q", v, want)
+		}
+	}
+}
+
+func TestEditionOverAFile(t *testing.T) {
+	const applied = "etcd: {quota: 4GiB, history: 2h}\nbackup: {to: '/mnt/a: \"b\" #c'}\n"
+	for _, c := range []struct{ name, base, file, want string }{
+		{"the edition wins", "", "", applied},
+		{"a key that it leaves out gets its default", "heal: {archive_keep: 9}\n", "heal: {archive_keep: 9}\n", applied},
+		{"a later edit wins", "", "etcd: {quota: 1GiB}\n", strings.Replace(applied, "4GiB", "1GiB", 1)},
+		{"keys of one board stay", "founding: never\n", "founding: never\n", applied + "founding: never\n"},
+	} {
+		file, edition := profile(t, c.file), Parse(Of(profile(t, applied)).String()+"of.a_newer_version: 1\n")
+		got, err := Ruling(file, edition, Of(profile(t, c.base))).Over(file)
+		if err != nil || !got.Equal(profile(t, c.want)) {
+			t.Errorf("%s: got %+v, %v", c.name, got, err)
+		}
+	}
+}
+
+// An edition comes from any board that has the secret, and must not reach the keys that only root sets.
+func TestEditionReachesOnlyRollingKeys(t *testing.T) {
+	const key = "RWQf6LRCGA9i53mlYecO4IzT51TGPpvWucNSCh1CBM0QTaLn73Y7GFO3"
+	file := profile(t, "")
+	for _, text := range []string{
+		"owner_keys: [" + key + "]\n",
+		"etcd.tls: false\n",
+		"secret: x\n",
+		"voters: 3\rowner_keys: [" + key + "]\n",
+		"never_vote: []\u2028secret_file: /etc/shadow\n",
+		"discovery.mdns: true\rnetwork: {interface: eth9}\n",
+		"voters_prefer: [\"a\n",
+	} {
+		if got, err := Ruling(file, Parse(text), nil).Over(file); err == nil && !got.Equal(file) {
+			t.Errorf("%q gives %+v", text, got)
+		}
+	}
+}
+
+func TestObjections(t *testing.T) {
+	board := func(name, text string) Board {
+		return Board{ID: name, Name: name, Host: name, Values: Of(profile(t, text))}
+	}
+	older := board("c", "")
+	delete(older.Values, "etcd.history")
+	boards := []Board{board("a", "founding: never\n"), board("b", ""), older}
+	for text, want := range map[string][]string{
+		"":                                      nil,
+		"founding: never\n":                     nil,
+		"etcd: {quota: 64MiB}\n":                nil,
+		"etcd: {quota: 32MiB}\n":                {"etcd.quota"},
+		"etcd: {history: 2h}\n":                 {"etcd.history"},
+		"never_vote: [a]\n":                     {"never_vote"},
+		"never_vote: [z]\n":                     nil,
+		"accept_data_loss: true\n":              {"accept_data_loss"},
+		"network: {cidr: 10.0.0.0/8}\n":         {"network.cidr"},
+		"etcd: {tls: false, peer_port: 2390}\n": {"etcd.peer_port", "etcd.tls"},
+	} {
+		var got []string
+		for _, o := range Objections(profile(t, text), profiles.KeyLines([]byte(head+text)), boards, 40<<20) {
+			got = append(got, o.Key)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%q: objections to %q, want %q", text, got, want)
+		}
+	}
+}
