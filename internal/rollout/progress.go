@@ -58,6 +58,15 @@ type BoardProgress struct {
 	Step string `json:"step"`
 }
 
+// BoardSteps lists the values of BoardProgress.Step.
+func BoardSteps() []string {
+	all := []string{"done", "off", "uninformed", "unsupported"}
+	for _, step := range steps() {
+		all = append(all, string(step))
+	}
+	return all
+}
+
 const (
 	// heldTooLong is when a lock is reported even though its holder shows a trial.
 	heldTooLong = 30 * time.Minute
