@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"muster/bootstrap"
+	"muster/internal/rollout"
 )
 
 // Event is one thing that a board decided, that became of it, or that the board saw of its fleet.
@@ -12,10 +13,19 @@ type Event struct {
 	Run    string    `json:"run"`    // tells one run of the agent from others
 	At     time.Time `json:"at"`     // by the last clock that this run of the agent has seen
 	Up     float64   `json:"up"`     // for how many seconds the board had been on, whatever its clock showed
-	Kind   string    `json:"kind"`   // agent, state, role, warning, over, failure or space; what it saw: see Subject
-	Name   string    `json:"name"`   // the row, the role, the warning, or what was done for space
+	Kind   string    `json:"kind"`   // agent, state, role, warning, over, failure, space, rollout; or see Subject
+	Name   string    `json:"name"`   // the row, the role, the warning, what was done for space, or a rollout's step
 	Text   string    `json:"text"`
 	Hint   string    `json:"hint,omitempty"`
+}
+
+// Bad reports whether the event tells of something that went wrong.
+func (e Event) Bad() bool {
+	if e.Kind == "rollout" {
+		return e.Name == string(rollout.StepBack) || e.Name == string(rollout.StepHalted) ||
+			e.Name == string(rollout.ResultFailed)
+	}
+	return e.Kind == "warning" || e.Kind == "failure"
 }
 
 // Subject is what of the fleet the board saw change: "writes", where the event's name is yes, no or unknown; "leader",

@@ -145,8 +145,11 @@ func (a *app) printEvent(e control.Event) error {
 	e = printable(e)
 	sign, p := " ", output.Palette(a.colour(a.stdout))
 	paint := func(s string) string { return s }
-	if e.Kind == "warning" || e.Kind == "failure" {
+	if e.Bad() {
 		sign, paint = "!", p.Warn
+	}
+	if e.Kind == "rollout" {
+		e.Name = "rollout/" + e.Name // "checking" alone would read like a state
 	}
 	text := fmt.Sprintf("%s %s %-*s %s", e.At.In(a.now().Location()).Format(time.DateTime), sign, nameWidth, e.Name,
 		e.Text)

@@ -38,6 +38,25 @@ func TestEvents(t *testing.T) {
 	}
 }
 
+func TestEventsOfARollout(t *testing.T) {
+	var events []control.Event
+	for _, name := range []string{"checking", "passed", "going-back", "failed", "halted"} {
+		events = append(events, control.Event{At: testNow, Kind: "rollout", Name: name})
+	}
+	a := newTestApp(t)
+	for _, e := range events {
+		if err := a.printEvent(e); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, want := range []string{"   rollout/checking ", "   rollout/passed ", " ! rollout/going-back ",
+		" ! rollout/failed ", " ! rollout/halted "} {
+		if !strings.Contains(a.out.String(), want) {
+			t.Errorf("lacks %q:\n%s", want, a.out)
+		}
+	}
+}
+
 // TestEventsOfTheFleet are in one order, whatever the clocks of the boards say.
 func TestEventsOfTheFleet(t *testing.T) {
 	at := func(s int) time.Time { return testNow.Add(time.Duration(s) * time.Second) }
