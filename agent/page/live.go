@@ -32,6 +32,7 @@ type fleet struct {
 	Cluster string // its name
 	Problem string // why there is no status
 	Writes  string // whether the cluster takes any
+	Rolling *progress
 	Repair  []trouble
 	Steps   []string
 	Lines   []control.Line
@@ -49,7 +50,7 @@ type event struct {
 
 // look makes what the page shows of a status.
 func look(s control.Status, events []control.Event, now time.Time) fleet {
-	f := fleet{Status: s, Cluster: clusterOf(s), Lines: s.Lines(now), Writes: "?"}
+	f := fleet{Status: s, Cluster: clusterOf(s), Lines: s.Lines(now), Writes: "?", Rolling: progressOf(s.Rollout)}
 	switch q := s.Cluster.Quorum; {
 	case !s.Cluster.Founded:
 		f.Writes = "no cluster yet"
@@ -69,7 +70,9 @@ func look(s control.Status, events []control.Event, now time.Time) fleet {
 		}
 	}
 	for _, w := range s.Board.Warnings {
-		f.Repair = append(f.Repair, trouble{Sign: "!", What: w})
+		if !f.Rolling.shows(w) {
+			f.Repair = append(f.Repair, trouble{Sign: "!", What: w})
+		}
 	}
 	for _, step := range s.Next {
 		f.Steps = append(f.Steps, step.Words(now))
@@ -78,8 +81,8 @@ func look(s control.Status, events []control.Event, now time.Time) fleet {
 		f.Day = lastDay(events, now)
 	}
 	for _, e := range events[max(len(events)-recent, 0):] {
-		f.Events = append([]event{{e.At.In(now.Location()).Format(time.DateTime), e.Name, e.Text,
-			e.Kind == "warning" || e.Kind == "failure"}}, f.Events...)
+		f.Events = append([]event{{e.At.In(now.Location()).Format(time.DateTime), e.Name, e.Text, e.Bad()}},
+			f.Events...)
 	}
 	return f
 }

@@ -10,6 +10,7 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/internal/rollout"
 )
 
 // metrics answers Prometheus with what the status says, and with the figures of the agent's process.
@@ -86,6 +87,36 @@ func (f figures) Collect(to chan<- prometheus.Metric) {
 	}
 	f.counts(gauge)
 	f.backups(gauge)
+	f.rollout(gauge)
+}
+
+// rollout is the progress of a change. Its labels come from fixed lists, never from other boards.
+func (f figures) rollout(gauge func(name, help string, value float64, labels ...string)) {
+	r, quorum := f.status.Rollout, f.status.Cluster.Quorum
+	if r == nil {
+		return
+	}
+	gauge("settings_edition", "The edition of the settings that all boards are to run.", float64(r.Edition))
+	gauge("settings_edition_applied", "The edition of the settings that this board has passed.", float64(r.Applied))
+	gauge("rollout_failures", "Failed changes that the owner has not dealt with.", float64(len(r.Failures)))
+	// Without a quorum the lock cannot be read, so "idle" would be a guess.
+	if !r.Informed || r.State == rollout.Idle && (quorum == nil || !*quorum) {
+		return
+	}
+	for _, state := range []rollout.State{rollout.Idle, rollout.Running, rollout.Halted, rollout.Stopped} {
+		gauge("rollout_state", "1 for the state of the fleet's rollout, 0 for all others.", truth(state == r.State),
+			"state", string(state))
+	}
+	boards := map[string]int{}
+	for _, b := range r.Boards {
+		boards[b.Step]++
+	}
+	for _, step := range rollout.BoardSteps() {
+		gauge("rollout_boards", "Boards of the fleet by their step in the rollout.", float64(boards[step]), "step", step)
+	}
+	if r.HeldFor != nil {
+		gauge("rollout_lock_held_seconds", "For how long one board has held the rollout lock.", float64(*r.HeldFor))
+	}
 }
 
 // backups are the ages of the fleet's newest backups.

@@ -34,7 +34,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 		t.Errorf("the agent exports\n%v\ndocs/monitoring.md lists\n%v", exported, documented)
 	}
 
-	scrape := read(open(&board{status: four()}), "/metrics").Body.String()
+	scrape := read(open(&board{status: rolling()}), "/metrics").Body.String()
 	label := regexp.MustCompile(`(\w+)="`)
 	for _, sample := range regexp.MustCompile(`(?m)^(muster_\w+)(.*)`).FindAllStringSubmatch(scrape, -1) {
 		listed, found := labels[sample[1]]

@@ -41,7 +41,7 @@ groups:
           summary: "{{ $labels.cluster }} has {{ $value }} voters, fewer than its profile asks for"
           description: "There is no standby that could take the free seat: add a board."
       - alert: MusterWarning
-        expr: muster_warning{warning!~"backup/(snapshot|copy)"} == 1
+        expr: muster_warning{warning!~"backup/(snapshot|copy)|rollout/(halted|confirm|failed)"} == 1
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -62,6 +62,23 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }}: changes have waited {{ $value | humanizeDuration }} for a copy off the boards"
           description: 'Check the medium at backup.to, or the timer that runs "agent snapshot export".'
+      - alert: MusterRolloutHalted
+        expr: >
+          max by (cluster) (muster_rollout_state{state="halted"}) == 1
+          or max by (cluster) (muster_rollout_lock_held_seconds) > 1800
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }}: a rollout is halted, or one board has held its lock for half an hour"
+          description: '"agent rollout" on any board names that board, and says what helps.'
+      # By failures, not by state: the state is "running" while boards go back, or take another change.
+      - alert: MusterRolloutFailed
+        expr: max by (cluster) (muster_rollout_failures) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }}: a change failed on a board, and no other board takes it"
+          description: '"agent doctor" says why. Order a corrected change, or clear this with "agent rollout resume".'
       - alert: MusterVersionsDiffer
         expr: count by (cluster) (count by (cluster, version) (muster_board_info)) > 1
         for: 1d

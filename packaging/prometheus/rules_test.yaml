@@ -88,6 +88,54 @@ tests:
             exp_annotations:
               summary: "lab: changes have waited 2d 0h 30m 0s for a copy off the boards"
               description: 'Check the medium at backup.to, or the timer that runs "agent snapshot export".'
+  - name: a long rollout in which the lock moves on raises nothing
+    interval: 1m
+    input_series:
+      - {series: 'muster_rollout_state{cluster="lab", board="a", state="running"}', values: "1x62"}
+      - {series: 'muster_rollout_state{cluster="lab", board="a", state="halted"}', values: "0x62"}
+      - {series: 'muster_rollout_failures{cluster="lab", board="a"}', values: "0x62"}
+      - {series: 'muster_rollout_lock_held_seconds{cluster="lab", board="a"}', values: "0+60x20 0+60x20 0+60x20"}
+    promql_expr_test:
+      - {expr: 'count(count_over_time(ALERTS[1h])) or vector(0)', eval_time: 1h, exp_samples: [{labels: '{}', value: 0}]}
+  - name: a halt, a lock that is held too long and a failed change each raise one alert for their fleet
+    interval: 1m
+    input_series:
+      - {series: 'muster_rollout_state{cluster="halt", board="a", state="halted"}', values: "1x40"}
+      - {series: 'muster_rollout_state{cluster="halt", board="b", state="halted"}', values: "1x40"}
+      - {series: 'muster_rollout_lock_held_seconds{cluster="halt", board="a"}', values: "300+60x40"}
+      - {series: 'muster_warning{cluster="halt", board="a", warning="rollout/halted"}', values: "1x40"}
+      - {series: 'muster_rollout_state{cluster="slow", board="a", state="halted"}', values: "0x40"}
+      - {series: 'muster_rollout_lock_held_seconds{cluster="slow", board="a"}', values: "0+60x40"}
+      - {series: 'muster_rollout_failures{cluster="bad", board="a"}', values: "1x30 0x10"}
+      - {series: 'muster_rollout_failures{cluster="bad", board="b"}', values: "1x30 0x10"}
+      - {series: 'muster_warning{cluster="bad", board="a", warning="rollout/failed"}', values: "1x30"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: MusterRolloutHalted, exp_alerts: []}
+      - {eval_time: 30m, alertname: MusterWarning, exp_alerts: []}
+      - eval_time: 30m
+        alertname: MusterRolloutHalted
+        exp_alerts:
+          - &halted
+            exp_labels: {severity: warning, cluster: halt}
+            exp_annotations:
+              summary: "halt: a rollout is halted, or one board has held its lock for half an hour"
+              description: '"agent rollout" on any board names that board, and says what helps.'
+      - eval_time: 34m
+        alertname: MusterRolloutHalted
+        exp_alerts:
+          - *halted
+          - exp_labels: {severity: warning, cluster: slow}
+            exp_annotations:
+              summary: "slow: a rollout is halted, or one board has held its lock for half an hour"
+              description: '"agent rollout" on any board names that board, and says what helps.'
+      - eval_time: 3m
+        alertname: MusterRolloutFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: bad}
+            exp_annotations:
+              summary: "bad: a change failed on a board, and no other board takes it"
+              description: '"agent doctor" says why. Order a corrected change, or clear this with "agent rollout resume".'
+      - {eval_time: 32m, alertname: MusterRolloutFailed, exp_alerts: []}
   - name: no quorum, as two boards say it
     interval: 1m
     input_series:

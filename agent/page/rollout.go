@@ -1,0 +1,60 @@
+package page
+
+import (
+	"strings"
+
+	"muster/agent/control"
+	"muster/internal/rollout"
+)
+
+// progress is the page's section on a rollout.
+type progress struct {
+	Title, Class, Text, Hint string
+	Boards                   []boardStep // none once a failed change has been taken back
+}
+
+type boardStep struct{ Name, Step, Class string }
+
+// progressOf returns nil while there is nothing to show.
+func progressOf(r *control.Rollout) *progress {
+	if r == nil || r.State == rollout.Idle {
+		return nil
+	}
+	p := &progress{Title: "Rollout in progress", Class: "busy", Text: r.Text, Hint: r.Hint}
+	switch r.State {
+	case rollout.Stopped:
+		p.Title, p.Class = "Rollout failed", "wrong"
+		return p
+	case rollout.Halted:
+		p.Title, p.Class = "Rollout halted", "gone"
+	}
+	for _, b := range r.Boards {
+		step := boardStep{b.Name, b.Step, stepClass(b.Step)}
+		if r.Holder != nil && *r.Holder == b.Name && !rollout.Step(b.Step).Holds() {
+			// A board that restarts is off for a moment, and its badge lags behind the lock.
+			step.Step, step.Class = "holds the lock", p.Class
+			if b.Step == "off" {
+				step.Step = "off, holds the lock"
+			}
+		}
+		p.Boards = append(p.Boards, step)
+	}
+	return p
+}
+
+func stepClass(step string) string {
+	switch rollout.Step(step) {
+	case "done":
+		return "well"
+	case rollout.StepChanging, rollout.StepChecking:
+		return "busy"
+	case rollout.StepAside, rollout.StepConfirm, rollout.StepBack, "unsupported":
+		return "wrong"
+	case rollout.StepHalted, "off":
+		return "gone"
+	}
+	return "later"
+}
+
+// shows reports whether the section already says what a warning says.
+func (p *progress) shows(warning string) bool { return p != nil && strings.HasPrefix(warning, p.Text) }
