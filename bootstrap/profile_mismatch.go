@@ -89,10 +89,14 @@ type fleetwide struct {
 	own  string
 	of   func(Peer) string // "": unknown
 	goes string            // the consequence while the values differ
+	hint string
 }
 
-// sameProfileHint is the remedy for differing profiles.
-const sameProfileHint = "give all boards one and the same profile"
+// The remedies for differing profiles. A rollout cannot change the ports or TLS.
+const (
+	applyHint = "give all boards one and the same profile, with `agent profile apply FILE` on any of them"
+	joinHint  = "give all boards one and the same profile, with `agent join --profile FILE` on each"
+)
 
 func differences(s State) []string {
 	if s.Want.Cluster == "" || s.Want.Voters < 1 {
@@ -105,18 +109,20 @@ func differences(s State) []string {
 	for _, v := range []fleetwide{
 		{"voters", number(s.Want.Voters), func(p Peer) string { return number(p.Voters) },
 			fmt.Sprintf("until they agree, voters are added only up to %d and removed only down to %d", low,
-				max(high, minVoters))},
+				max(high, minVoters)), applyHint},
 		{"boards", number(s.Want.Boards), func(p Peer) string { return number(p.Boards) },
-			"such boards do not found a cluster together"},
+			"such boards do not found a cluster together", applyHint},
 		{"heal.replace_after", formatDuration(after), func(p Peer) string { return formatDuration(p.ReplaceAfter) },
-			"until they agree a dead voter keeps its seat for the longest of them"},
-		{"etcd.heartbeat", formatHeartbeat(s.Want.Heartbeat), heartbeatOf, "all members need the same raft timing"},
-		{"discovery.gossip_port", number(s.Want.GossipPort), func(p Peer) string { return number(p.GossipPort) }, own},
-		{"etcd.peer_port", portOf(s.Self.PeerURL), func(p Peer) string { return portOf(p.PeerURL) }, own},
+			"until they agree a dead voter keeps its seat for the longest of them", applyHint},
+		{"etcd.heartbeat", formatHeartbeat(s.Want.Heartbeat), heartbeatOf, "all members need the same raft timing",
+			applyHint},
+		{"discovery.gossip_port", number(s.Want.GossipPort), func(p Peer) string { return number(p.GossipPort) }, own,
+			joinHint},
+		{"etcd.peer_port", portOf(s.Self.PeerURL), func(p Peer) string { return portOf(p.PeerURL) }, own, joinHint},
 		{"etcd.client_port", portOf(s.Self.ClientURL), func(p Peer) string { return portOf(p.ClientURL) },
-			"clients look for all members at one port"},
+			"clients look for all members at one port", joinHint},
 		{"etcd.tls", tlsOf(s.Self.PeerURL), func(p Peer) string { return tlsOf(p.PeerURL) },
-			"members with and without it do not reach each other"},
+			"members with and without it do not reach each other", joinHint},
 	} {
 		if text := v.differs(s); text != "" {
 			told = append(told, text)
@@ -124,7 +130,7 @@ func differences(s State) []string {
 	}
 	if other := preferOthers(s); len(other) > 0 {
 		told = append(told, fmt.Sprintf("the profiles differ: `voters_prefer` or `never_vote` names other boards on "+
-			"%s than here; until they agree, no seat moves for that; %s", someOf(other), sameProfileHint))
+			"%s than here; until they agree, no seat moves for that; %s", someOf(other), applyHint))
 	}
 	return told
 }
@@ -170,7 +176,7 @@ func (v fleetwide) differs(s State) string {
 		others = append(others, fmt.Sprintf("%s %s `%s: %s`", someOf(boards[x]), verb, v.key, x))
 	}
 	return fmt.Sprintf("the profiles differ: %s, this board has `%s: %s`; %s; %s",
-		strings.Join(others, ", "), v.key, v.own, v.goes, sameProfileHint)
+		strings.Join(others, ", "), v.key, v.own, v.goes, v.hint)
 }
 
 func formatHeartbeat(d time.Duration) string {

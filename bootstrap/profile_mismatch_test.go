@@ -27,7 +27,8 @@ func TestDifferences(t *testing.T) {
 		{"none", same, nil},
 		{"voters", func(s *State) { s.peer("b").Voters, s.peer("d").Voters = 1, 1 },
 			[]string{"the profiles differ: b and d have `voters: 1`, this board has `voters: 3`; until they agree, " +
-				"voters are added only up to 1 and removed only down to 3; give all"}},
+				"voters are added only up to 1 and removed only down to 3; " + applyHint}},
+		{"no rollout changes a port", func(s *State) { s.peer("b").GossipPort = 7947 }, []string{joinHint}},
 		{"two values", func(s *State) { s.peer("b").Voters, s.peer("d").Voters = 1, 5 },
 			[]string{"b has `voters: 1`, d has `voters: 5`, this board has `voters: 3`"}},
 		{"a board without a profile has no say",

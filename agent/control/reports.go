@@ -24,6 +24,8 @@ type Reports struct {
 	Certificates []Certificate `json:"certificates"`
 	// BackupAge is as in [Status].
 	BackupAge *BackupAge `json:"backup_age"`
+	// Rollout is as in [Status].
+	Rollout *Rollout `json:"rollout"`
 }
 
 // Report is how a board is, in its own words.

@@ -37,8 +37,10 @@ const (
 // Examine judges what the boards of a fleet have answered. The gravest findings come first.
 func Examine(r control.Reports) []Finding {
 	var all []Finding
+	r = withoutRestart(r)
 	for _, check := range []func(control.Reports) []Finding{
-		needy, missing, mute, ports, warned, strangers, namesakes, clocks, certificates, disks, backups,
+		needy, missing, mute, ports, warned, rollouts, differences, strangers, namesakes, clocks, certificates, disks,
+		backups,
 	} {
 		all = append(all, check(r)...)
 	}
@@ -190,6 +192,9 @@ func warned(r control.Reports) []Finding {
 			if w.ID == "disk/peer" && len(r.Silent) == 0 {
 				continue // needy has that board's own words
 			}
+			if aboutRollout(w) || len(keysOf(w)) > 0 {
+				continue // rollouts and differences report these for the whole fleet
+			}
 			if by[w] == nil {
 				said = append(said, w)
 			}
@@ -198,22 +203,25 @@ func warned(r control.Reports) []Finding {
 	}
 	var all []Finding
 	for _, w := range said {
-		grade := Broken
-		if weakWarning(w.ID) {
-			grade = Weak
-		}
 		who := join(by[w])
 		if len(by[w]) == len(r.Boards) && len(by[w]) > 1 {
 			who = "all boards"
 		}
-		text, help, found := strings.Cut(w.Text, "; ")
-		f := Finding{Check: w.ID, Grade: grade, Text: who + ": " + text}
-		if found {
-			f.Help = []string{help}
-		}
+		f := findingOf(w)
+		f.Text = who + ": " + f.Text
 		all = append(all, f)
 	}
 	return all
+}
+
+// findingOf grades a warning. Its remedy follows the first semicolon.
+func findingOf(w control.Warning) Finding {
+	text, help, _ := strings.Cut(w.Text, "; ")
+	f := Finding{w.ID, Broken, text, lines(help)}
+	if weakWarning(w.ID) {
+		f.Grade = Weak
+	}
+	return f
 }
 
 // strangers may be boards of this fleet that have an old profile.

@@ -1,11 +1,13 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -37,7 +39,7 @@ Exit code 0 if nothing is broken, else 1.`,
 		GroupID: groupFleet,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			r, err := a.client().Reports(cmd.Context())
+			r, err := a.reportsAfterRestart(cmd.Context())
 			d := diagnosis{Cluster: r.Cluster, From: r.From, Boards: len(r.Boards), Findings: doctor.Examine(r)}
 			if errors.Is(err, control.ErrNoAgent) {
 				d.Findings = a.withoutAgent(err)
@@ -57,6 +59,21 @@ Exit code 0 if nothing is broken, else 1.`,
 	}
 	addOutputFlag(cmd, &format)
 	return cmd
+}
+
+// reportsAfterRestart waits for an agent that has announced its restart, as in a rollout: that board is not broken.
+func (a *app) reportsAfterRestart(ctx context.Context) (control.Reports, error) {
+	for {
+		r, err := a.client().Reports(ctx)
+		if err == nil || errors.Is(err, fs.ErrPermission) || !control.Restarting(a.global.runDir) {
+			return r, err
+		}
+		select {
+		case <-ctx.Done():
+			return r, err
+		case <-time.After(pollEvery):
+		}
+	}
 }
 
 // withoutAgent is what can be said where no agent answers.

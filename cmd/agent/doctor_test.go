@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+	"time"
 
 	"muster/agent/control"
 )
@@ -33,6 +34,22 @@ func TestDoctor(t *testing.T) {
 	var d diagnosis
 	if err := json.Unmarshal([]byte(out), &d); err != nil || code != exitDone || len(d.Findings) == 0 {
 		t.Errorf("exit %d, %v: %s", code, err, out)
+	}
+}
+
+func TestDoctorWaitsForAnAgentThatRestarts(t *testing.T) {
+	a := newTestApp(t)
+	control.AnnounceRestart(a.runDir)
+	done := make(chan int)
+	go func() { done <- a.run(t.Context(), []string{"doctor"}) }()
+	select {
+	case code := <-done:
+		t.Fatalf("exit %d before the agent is back:\n%s", code, a.out)
+	case <-time.After(300 * time.Millisecond):
+	}
+	serveFake(t, a.runDir, &fakeAgent{reports: control.Reports{From: "pi-1", Boards: []control.Report{{Name: "pi-1"}}}})
+	if code := <-done; code != exitDone {
+		t.Errorf("exit %d:\n%s", code, a.out)
 	}
 }
 

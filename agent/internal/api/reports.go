@@ -101,7 +101,7 @@ func (v *View) reports(answers []control.Report, silent []string, own control.Re
 	out := control.Reports{From: own.Name, Boards: append([]control.Report{own}, answers...),
 		Certificates: v.externalCertificates(), Older: v.olderBoards(), BackupAge: v.backupAge(nil)}
 	if v.Profile != nil {
-		out.Cluster = v.Profile.Cluster
+		out.Cluster, out.Rollout = v.Profile.Cluster, v.Rollout
 	}
 	for _, board := range silent {
 		out.Silent = append(out.Silent, names[board])

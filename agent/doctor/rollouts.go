@@ -1,0 +1,68 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+
+	"muster/agent/control"
+	"muster/internal/rollout"
+)
+
+// aboutRollout reports whether a warning concerns the fleet's rollout, and so is raised by every board.
+func aboutRollout(w control.Warning) bool {
+	return w.ID == "rollout/halted" || w.ID == "rollout/confirm" || w.ID == "rollout/failed"
+}
+
+// rollouts reports a running rollout, a halt and each failed change once for the fleet.
+func rollouts(r control.Reports) []Finding {
+	var all []Finding
+	for _, b := range r.Boards {
+		for _, w := range b.Warnings {
+			if !aboutRollout(w) {
+				continue
+			}
+			f := findingOf(w)
+			i := slices.IndexFunc(all, func(o Finding) bool {
+				return o.Check == f.Check && (f.Check != "rollout/failed" || o.Text == f.Text)
+			})
+			if i < 0 {
+				all = append(all, f)
+			} else if b.Name == holder(r) {
+				all[i] = f // only the holder knows why its change halted
+			}
+		}
+	}
+	if running(r) && !slices.ContainsFunc(all, func(f Finding) bool { return f.Check == "rollout/halted" }) {
+		all = append(all, Finding{Check: "rollout", Grade: Fine, Text: r.Rollout.Text})
+	}
+	return all
+}
+
+func running(r control.Reports) bool { return r.Rollout != nil && r.Rollout.State == rollout.Running }
+
+// holder returns the name of the board with the rollout lock, or "".
+func holder(r control.Reports) string {
+	if r.Rollout == nil || r.Rollout.Holder == nil {
+		return ""
+	}
+	return *r.Rollout.Holder
+}
+
+// withoutRestart returns the reports without the absence of the board that restarts for a rollout. If that board stays
+// away, the rollout halts, and its absence counts again.
+func withoutRestart(r control.Reports) control.Reports {
+	name := holder(r)
+	if name == "" || !running(r) {
+		return r
+	}
+	without := func(all []string, is func(string) bool) []string { return slices.DeleteFunc(slices.Clone(all), is) }
+	named := func(board string) bool { return board == name }
+	r.Gone, r.GoneVoters, r.Silent = without(r.Gone, named), without(r.GoneVoters, named), without(r.Silent, named)
+	r.Boards = slices.Clone(r.Boards)
+	for i, b := range r.Boards {
+		r.Boards[i].NotVoting = without(b.NotVoting, func(text string) bool {
+			return strings.HasPrefix(text, "voter "+name+" ")
+		})
+	}
+	return r
+}

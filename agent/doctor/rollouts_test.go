@@ -1,0 +1,109 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"muster/agent/control"
+	"muster/internal/rollout"
+)
+
+func TestExamine_RolloutsAndSettings(t *testing.T) {
+	warn := func(r *control.Reports, id string, texts ...string) {
+		for i, text := range texts {
+			r.Boards[i].Warnings = append(r.Boards[i].Warnings, control.Warning{ID: id, Text: text})
+		}
+	}
+	set := func(r *control.Reports, key string, values ...string) {
+		for i, value := range values {
+			if r.Boards[i].Settings == nil {
+				r.Boards[i].Settings = map[string]string{}
+			}
+			r.Boards[i].Settings[key] = value
+		}
+	}
+	roll := func(r *control.Reports, state rollout.State, kind rollout.Kind, holder string) {
+		r.Rollout = &control.Rollout{State: state, Kind: &kind, Holder: &holder, Text: holder + " is changing"}
+	}
+	const (
+		apply = " | `agent profile apply FILE` gives all boards the values of one file"
+		quota = "weak settings: the settings differ: `etcd.quota` is `16MiB` on pi-2, `2GiB` on pi-1 and pi-3" + apply
+		power = " gone, with a seat in the cluster | do they have power and a network? `agent status` tells whether " +
+			"a standby takes over"
+	)
+	for _, tt := range []struct {
+		name  string
+		plant func(*control.Reports)
+		want  []string // findings that are not ok, and that of a running rollout
+	}{
+		{"a halt is one finding, in the holder's words", func(r *control.Reports) {
+			roll(r, rollout.Halted, rollout.Reboot, "pi-2")
+			warn(r, "rollout/halted", "ask pi-2; resume", "pi-2: apt failed; resume", "ask pi-2; resume")
+		}, []string{"broken rollout/halted: pi-2: apt failed | resume"}},
+		{"a halt that the asking board has not noticed yet", func(r *control.Reports) {
+			roll(r, rollout.Running, rollout.Reboot, "pi-4")
+			r.Boards[2].Warnings = []control.Warning{{ID: "rollout/halted", Text: "pi-4 has not come back; resume"}}
+		}, []string{"broken rollout/halted: pi-4 has not come back | resume"}},
+		{"each failed change is one finding", func(r *control.Reports) {
+			warn(r, "rollout/failed", "edition 2 failed; correct it", "edition 2 failed; correct it")
+			warn(r, "rollout/failed", "version 3 failed; mend it", "version 3 failed; mend it", "version 3 failed; mend it")
+		}, []string{"weak rollout/failed: edition 2 failed | correct it", "weak rollout/failed: version 3 failed | mend it"}},
+		{"a voter that restarts in its turn", func(r *control.Reports) {
+			roll(r, rollout.Running, rollout.Reboot, "pi-4")
+			r.Gone, r.GoneVoters = []string{"pi-4"}, []string{"pi-4"}
+		}, []string{"ok rollout: pi-4 is changing"}},
+		{"or whose etcd is still starting", func(r *control.Reports) {
+			roll(r, rollout.Running, rollout.Package, "pi-4")
+			r.Silent, r.Boards[0].NotVoting = []string{"pi-4"}, []string{"voter pi-4 has not voted for 13s"}
+		}, []string{"ok rollout: pi-4 is changing"}},
+		{"excuses no other voter", func(r *control.Reports) {
+			roll(r, rollout.Running, rollout.Reboot, "pi-4")
+			r.Gone, r.GoneVoters = []string{"pi-4", "pi-5"}, []string{"pi-4", "pi-5"}
+		}, []string{"broken gone: pi-5 is" + power, "ok rollout: pi-4 is changing"}},
+		{"and counts as gone once the rollout halts", func(r *control.Reports) {
+			roll(r, rollout.Halted, rollout.Reboot, "pi-4")
+			r.Gone, r.GoneVoters = []string{"pi-4"}, []string{"pi-4"}
+		}, []string{"broken gone: pi-4 is" + power}},
+		{"one finding for each key", func(r *control.Reports) {
+			set(r, "etcd.quota", "2GiB", "16MiB", "2GiB")
+			set(r, "owner_keys", "[a]", "[b]", "[c]")
+			set(r, "founding", "auto", "never", "auto")
+			set(r, "voters", "3", "3", "3")
+			warn(r, "settings", "the settings differ: `etcd.quota` is `16MiB` on pi-2, and `2GiB` here; apply",
+				"the settings differ: `etcd.quota` is `2GiB` on pi-1, pi-3, and `16MiB` here; apply")
+		}, []string{quota, "weak settings: the settings differ: `owner_keys` is `[a]` on pi-1, `[b]` on pi-2, `[c]` on " +
+			"pi-3 | run `agent join --profile FILE` with one and the same file on each board"}},
+		{"a key that the cluster depends on keeps its grade and its consequence", func(r *control.Reports) {
+			set(r, "voters", "3", "3", "5")
+			warn(r, "profiles", "the profiles differ: pi-3 has `voters: 5`, this board has `voters: 3`; no seat; apply",
+				"the profiles differ: pi-3 has `voters: 5`, this board has `voters: 3`; no seat; apply",
+				"the profiles differ: pi-1 and pi-2 have `voters: 3`, this board has `voters: 5`; no seat; apply")
+		}, []string{"broken profiles: the settings differ: `voters` is `5` on pi-3, `3` on pi-1 and pi-2 | no seat; apply"}},
+		{"an older version reports no values, and still differs", func(r *control.Reports) {
+			set(r, "voters", "3", "3")
+			warn(r, "profiles", "pi-3 has `voters: 5`; apply", "pi-3 has `voters: 5`; apply", "pi-1 has `voters: 3`; join")
+		}, []string{"broken profiles: pi-1: pi-3 has `voters: 5` | apply"}},
+		{"settings that roll differ on purpose", func(r *control.Reports) {
+			roll(r, rollout.Running, rollout.Settings, "pi-2")
+			set(r, "etcd.quota", "2GiB", "16MiB", "2GiB")
+			warn(r, "profiles", "pi-3 has `voters: 5`; apply")
+		}, []string{"ok rollout: pi-2 is changing"}},
+		{"a reboot is no reason to differ", func(r *control.Reports) {
+			roll(r, rollout.Running, rollout.Reboot, "pi-2")
+			set(r, "etcd.quota", "2GiB", "16MiB", "2GiB")
+		}, []string{quota, "ok rollout: pi-2 is changing"}},
+	} {
+		r := three()
+		tt.plant(&r)
+		var got []string
+		for _, f := range Examine(r) {
+			if f.Grade != Fine || f.Check == "rollout" {
+				got = append(got, strings.Join(append([]string{string(f.Grade) + " " + f.Check + ": " + f.Text}, f.Help...), " | "))
+			}
+		}
+		if !slices.Equal(got, tt.want) {
+			t.Errorf("%s:\ngot  %q\nwant %q", tt.name, got, tt.want)
+		}
+	}
+}
