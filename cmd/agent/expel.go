@@ -33,7 +33,8 @@ with the present profile, which "agent profile show --join-only --out FILE" writ
 keep beside your snapshots too: "agent profile show --full --out FILE".
 
 Until it is done the lost board is a full member of the fleet. Switch it off, or unplug it, if you can.
-It keeps the cluster's data that it already has.`,
+It keeps the cluster's data that it already has. Settings that were ordered with the old secret stay in force:
+the command shows them, and "agent profile back" undoes them.`,
 		Example: `  agent expel pi-12             asks first, and tells who follows
   agent expel pi-12 pi-13 --yes`,
 		GroupID: groupFleet,
@@ -78,7 +79,8 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string) error {
 	if err != nil {
 		return err
 	}
-	if err := a.confirm(ctx, o.yes, text+"\n"+endingCertificates(out, issued, a.now())); err != nil {
+	edition := a.survivingEdition(ctx, before)
+	if err := a.confirm(ctx, o.yes, text+"\n"+edition+endingCertificates(out, issued, a.now())); err != nil {
 		return err
 	}
 	self := slices.Contains(out, before.Board.Name) || slices.Contains(out, before.Board.ID)
@@ -87,7 +89,7 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string) error {
 	if before.Fleet != nil {
 		first = before.Fleet.Secret.Name
 	}
-	return a.order(ctx, o, before, ordered{
+	err = a.order(ctx, o, before, ordered{
 		give: func(ctx context.Context) error {
 			_, err := client.Expel(ctx, control.Expulsion{Boards: out})
 			return err
@@ -120,6 +122,14 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string) error {
 		},
 		did: "the former secret opens nothing any more", not: "not all boards have given up the former secret",
 		late: `the boards go on with it by themselves; "agent status" shows what they wait for`})
+	if err != nil || self {
+		return err
+	}
+	// The thief could order settings until now.
+	if now := a.survivingEdition(ctx, before); now != edition && now != "" {
+		return a.sayln(printableLines(strings.TrimSuffix(now, "\n")))
+	}
+	return nil
 }
 
 // refusedByAll reports whether no member answers this board's certificate any more.

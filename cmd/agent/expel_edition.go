@@ -1,0 +1,50 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"muster/agent/control"
+	"muster/internal/settings"
+)
+
+// survivingEdition describes the fleet's settings, which outlive an expulsion although the thief may have ordered them.
+// It returns "" if there are none. Nothing here may stop an expulsion, so errors become part of the text.
+func (a *app) survivingEdition(ctx context.Context, s control.Status) string {
+	if s.Rollout == nil {
+		return "" // this agent has no editions
+	}
+	e, err := a.client().Editions(ctx)
+	if err != nil {
+		return fmt.Sprintf("The fleet's settings could not be read (%v); check them with \"agent profile show\".\n", err)
+	}
+	if len(e.Desired.Values) == 0 {
+		return ""
+	}
+	// The file is the yardstick, because only root can write it. The edition before may be the thief's too.
+	var own settings.Values
+	if file, err := a.profileFile(); err == nil {
+		own = settings.Of(file)
+	}
+	return editionText(e.Desired, own)
+}
+
+// editionText lists the values of an edition that differ from the profile file's; all of them if file is nil.
+func editionText(e control.Edition, file settings.Values) string {
+	var lines strings.Builder
+	values := settings.Values(e.Values)
+	for _, key := range values.Keys() {
+		if own, known := file[key]; !known {
+			fmt.Fprintf(&lines, "  %s\n", oneLine(key+": "+values[key]))
+		} else if own != values[key] {
+			fmt.Fprintf(&lines, "  %s: %s (this board's file has %s)\n", key, oneLine(values[key]), own)
+		}
+	}
+	if lines.Len() == 0 {
+		return fmt.Sprintf("Settings edition %d stays in force; it equals this board's profile file.\n", e.Number)
+	}
+	return fmt.Sprintf("Settings edition %d stays in force, and anybody with the old secret could have ordered it:\n%s"+
+		"If it is not yours, \"agent profile back\" afterwards shows the settings before and returns to them;\n"+
+		"if those are not yours either, run \"agent profile apply FILE\".\n", e.Number, &lines)
+}

@@ -1,0 +1,89 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"muster/agent/control"
+	"muster/agent/placing"
+	"muster/profiles"
+)
+
+// editedAgent is an agent whose editions can change between two questions.
+type editedAgent struct {
+	*fakeAgent
+	control.Roller
+	editions [2]control.Edition
+	asked    atomic.Int32
+}
+
+func (e *editedAgent) Editions(context.Context) (control.Editions, error) {
+	desired := e.editions[min(e.asked.Add(1), 2)-1]
+	if desired.Number < 0 {
+		return control.Editions{}, errors.New("busy")
+	}
+	return control.Editions{Desired: desired}, nil
+}
+
+func (*editedAgent) Rollout(context.Context) (control.Rollout, error) { return control.Rollout{}, nil }
+
+func TestExpelShowsTheEditionThatStays(t *testing.T) {
+	edition := func(number int64, quota string) control.Edition {
+		return control.Edition{Number: number, Values: map[string]string{"etcd.quota": quota, "voters": "3"}}
+	}
+	secret := func(name string) []control.Status {
+		return []control.Status{{Rollout: &control.Rollout{},
+			Fleet: &control.Fleet{Cluster: "lab", Secret: control.Secret{Name: name, Phase: control.SecretSettled}}}}
+	}
+	const done = "the former secret opens nothing any more"
+	for name, tt := range map[string]struct {
+		editions    [2]control.Edition // before and after the expulsion
+		want, never []string           // want is in order, and each appears once
+	}{
+		"none": {want: []string{done}, never: []string{"edition", "profile back"}},
+		"one": {[2]control.Edition{edition(2, "16MiB"), edition(2, "16MiB")},
+			[]string{"edition 2 stays", "etcd.quota: 16MiB (this board's file has 2GiB)", `"agent profile back"`, done},
+			[]string{"voters"}},
+		"one like the file": {[2]control.Edition{edition(2, "2GiB"), edition(2, "2GiB")},
+			[]string{"edition 2 stays in force; it equals", done}, []string{"profile back"}},
+		"one that the thief orders meanwhile": {[2]control.Edition{{}, edition(1, "1\x1b[2J")},
+			[]string{done, "edition 1 stays", `"agent profile back"`}, []string{"\x1b"}},
+		"an error stops nothing": {[2]control.Edition{{Number: -1}, {Number: -1}},
+			[]string{"could not be read", done}, nil},
+	} {
+		a := newTestApp(t)
+		file, err := profiles.New(profiles.NewOptions{Cluster: "lab", Boards: 4})
+		if err := errors.Join(err, os.MkdirAll(a.runDir+"/etc", 0o700),
+			os.WriteFile(placing.ProfilePath(a.runDir+"/etc"), file, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		l, err := net.Listen("unix", control.SocketPath(a.runDir))
+		if err != nil {
+			t.Fatal(err)
+		}
+		server := &http.Server{Handler: control.Handler(&editedAgent{editions: tt.editions,
+			fakeAgent: &fakeAgent{Issuer: &fakeIssuer{}, status: secret("former00"), after: secret("ours0000")}})}
+		go func() { _ = server.Serve(l) }()
+		code, out, errs := a.do(t, "expel", "pi-12", "--yes")
+		server.Close()
+		last := -1
+		for _, want := range tt.want {
+			at := strings.Index(out, want)
+			if code != exitDone || at <= last || strings.Count(out, want) != 1 {
+				t.Errorf("%s: exit %d; %q is missing, repeated or too early:\n%s%s", name, code, want, out, errs)
+			}
+			last = at
+		}
+		for _, unwanted := range tt.never {
+			if strings.Contains(out, unwanted) {
+				t.Errorf("%s has %q:\n%s", name, unwanted, out)
+			}
+		}
+	}
+}
