@@ -19,8 +19,9 @@ func (a *app) demoVerb() *cobra.Command {
 		Use:   "demo",
 		Short: "Run a demo fleet on this machine: watch it form a cluster, cut its power",
 		Long: `Runs a fleet of boards on loopback addresses, each an agent of its own, and shows how they find
-each other and found a cluster. Then it cuts the power of one voter and restores it. Press the keys
-to do that again. Needs no root. Ctrl-C ends all of it and cleans up.`,
+each other and found a cluster. Then it cuts the power of one voter and restores it, rolls out a
+setting, and tries a bad one, which is taken back. Press the keys to cut the power of any board.
+Needs no root. Ctrl-C ends all of it and cleans up.`,
 		Example: `  agent demo
   agent demo --boards 6 --keep /tmp/fleet      goes on from there the next time`,
 		GroupID: groupFleet,

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -16,6 +17,8 @@ import (
 	"syscall"
 
 	"muster/agent/control"
+	"muster/internal/rollout"
+	"muster/profiles"
 )
 
 // fakeVariable makes this test binary a stand-in for the agent. Its value is
@@ -33,6 +36,13 @@ func fakeMain(args []string) int {
 		return 0
 	case args[0] == "join":
 		return fakeBoard(args)
+	case slices.Contains(args, "apply"):
+		return fakeApply(args)
+	case slices.Contains(args, "resume"):
+		if os.Remove(failureFile(args)) != nil {
+			return 1
+		}
+		return 0
 	default:
 		return fakeEtcdctl(args)
 	}
@@ -97,10 +107,36 @@ func fakeStatus(args []string) control.Status {
 		_ = c.Close()
 		s.Cluster.Leader = new("board-1")
 	}
+	if why, err := os.ReadFile(failureFile(args)); err == nil {
+		s.Rollout = &control.Rollout{State: rollout.Stopped, Text: string(why)}
+	}
 	if os.Getenv("FAKE_BOARDS") == "waiting" {
 		s = founding()
 	}
 	return s
+}
+
+func failureFile(args []string) string {
+	return filepath.Join(flagValue(args, "--run-dir"), "../../failure")
+}
+
+// fakeApply fails, as the health gate does, if the last board cannot listen on the profile's page port.
+func fakeApply(args []string) int {
+	text, _ := io.ReadAll(os.Stdin)
+	p, err := profiles.Parse("-", text)
+	if err != nil {
+		return exitUsage
+	}
+	fmt.Printf("KEY NOW NEW\n   0.1s  board-4 takes %d operations\n", p.Etcd.MaxTxnOps)
+	if p.Page.Port() == 7980 {
+		return exitDone
+	}
+	last := netip.MustParseAddr(p.Discovery.Seeds[0].Host).Next().Next().Next()
+	if _, err := net.Listen("tcp", netip.AddrPortFrom(last, p.Page.Port()).String()); err == nil {
+		return exitDone
+	}
+	_ = os.WriteFile(failureFile(args), []byte("failed on board-4"), 0o600)
+	return exitFailed
 }
 
 // fakeEtcdctl keeps one value in a file of the demo's folder.

@@ -83,7 +83,9 @@ func TestDemoTourAndInterrupt(t *testing.T) {
 		"the tour: a key is written through board-2, then board-1",
 		"board-1 has no power", "board-2 leads the cluster",
 		"the key was read and written again: the other voters hold the quorum, board-2 leads them",
-		"board-1 has power again", "board-1 is a voter again", "/board-1/run status"} {
+		"board-1 has power again", "board-1 is a voter again", "s    board-4 takes 256 operations",
+		"all boards have restarted with it", "a bad change", "failed on board-4", "that board went back by itself",
+		"/board-1/run status"} {
 		i := strings.Index(text, want)
 		if i < 0 {
 			t.Fatalf("never said: %s\n%s", want, text)

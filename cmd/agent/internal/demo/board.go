@@ -40,11 +40,15 @@ func (w *workspace) board(number int, executable string, environ []string) *boar
 		b.page = fmt.Sprintf("http://%s:%d/", b.address, at.Port())
 	}
 	b.client = control.NewClient(control.SocketPath(b.runDir()))
-	b.argv = []string{executable, "join", "--foreground", "--exit-with-stdin",
+	b.argv = append([]string{executable, "join", "--foreground", "--exit-with-stdin",
 		"--profile", w.profilePath(), "--log-format", "console",
-		"--state-dir", filepath.Join(dir, "state"), "--config-dir", filepath.Join(dir, "etc"), "--run-dir", b.runDir(),
-		"--address", b.address, "--identity", "demo-" + id, "--name", b.name}
+		"--address", b.address, "--identity", "demo-" + id, "--name", b.name}, b.folderFlags()...)
 	return b
+}
+
+func (b *board) folderFlags() []string {
+	return []string{"--state-dir", filepath.Join(b.dir, "state"), "--config-dir", filepath.Join(b.dir, "etc"),
+		"--run-dir", b.runDir()}
 }
 
 func (b *board) runDir() string  { return filepath.Join(b.dir, "run") }

@@ -81,7 +81,7 @@ func Run(ctx context.Context, h Host, o Options) (err error) {
 	if err := f.powerOnAll(); err != nil {
 		return err
 	}
-	return h.play(ctx, f, o)
+	return h.play(ctx, f, w, o)
 }
 
 // boardEnviron removes the variables that were meant for the demo process alone.
@@ -100,7 +100,7 @@ func boardEnviron(environ []string) []string {
 }
 
 // play shows the fleet until the viewer quits or ctx ends, and waits for the goroutines that it started.
-func (h Host) play(ctx context.Context, f *fleet, o Options) error {
+func (h Host) play(ctx context.Context, f *fleet, w *workspace, o Options) error {
 	ctx, quit := context.WithCancel(ctx)
 	var background sync.WaitGroup
 	defer background.Wait()
@@ -135,7 +135,11 @@ func (h Host) play(ctx context.Context, f *fleet, o Options) error {
 		return err
 	}
 	f.say("%s", summary(views, founded, f.kept))
-	if err := f.tour(ctx); err != nil && ctx.Err() == nil {
+	err := f.tour(ctx)
+	if err == nil {
+		err = f.tourRollouts(ctx, w)
+	}
+	if err != nil && ctx.Err() == nil {
 		f.say("the tour ends early: %v", err)
 	}
 	if ctx.Err() == nil {

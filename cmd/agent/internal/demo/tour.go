@@ -24,7 +24,7 @@ func (f *fleet) tour(ctx context.Context) error {
 	views, _, _, _ := f.snapshot()
 	victim, witness := tourBoards(views)
 	if victim == 0 {
-		f.say("the tour is left out: it takes three voters to lose one")
+		f.say("the power cut is left out: it takes three voters to lose one")
 		return nil
 	}
 	lost, other := f.boards[victim-1], f.boards[witness-1]
@@ -67,7 +67,7 @@ func (f *fleet) tour(ctx context.Context) error {
 	if err := f.expect(ctx, lost, "without "+lost.name); err != nil {
 		return err
 	}
-	f.say("%s is a voter again after %.1f s and knows what was written without it: that was the tour", lost.name,
+	f.say("%s is a voter again after %.1f s and knows what was written without it", lost.name,
 		f.now().Sub(back).Seconds())
 	return nil
 }

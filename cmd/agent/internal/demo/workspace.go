@@ -155,6 +155,7 @@ func loopbackProfile(addresses []netip.Addr) ([]byte, error) {
 	p.Discovery.MDNS = false
 	p.AcceptDataLoss = true // the temporary directory may be a tmpfs
 	p.Etcd.LocalEndpoint = netip.AddrPort{}
+	p.Rollout = gate
 	return p.YAML(true), nil
 }
 

@@ -1,0 +1,121 @@
+package demo
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os/exec"
+	"regexp"
+	"strings"
+	"time"
+
+	"muster/internal/rollout"
+	"muster/profiles"
+)
+
+// gate is the shortest health gate that a profile accepts, so that the tour takes seconds.
+var gate = profiles.Rollout{HealthyFor: time.Second, Timeout: 10 * time.Second}
+
+// tourRollouts demonstrates a change of settings that all boards take, and one that the first board takes back.
+func (f *fleet) tourRollouts(ctx context.Context, w *workspace) error {
+	if w.profile.Rollout != gate {
+		f.say("the rollouts are left out: the profile of this fleet has a longer health gate")
+		return nil
+	}
+	from, p := f.boards[0], *w.profile
+	reports, err := from.client.Reports(ctx)
+	if err != nil {
+		return err
+	}
+	if p.Etcd.MaxTxnOps = 256; len(reports.Boards) > 0 && reports.Boards[0].Settings["etcd.max_txn_ops"] == "256" {
+		p.Etcd.MaxTxnOps = 512 // an earlier demo in this folder has set it
+	}
+	f.say(`a rollout: "agent profile apply" on %s sets etcd.max_txn_ops to %d, one board at a time`, from.name,
+		p.Etcd.MaxTxnOps)
+	begun := f.now()
+	if err := f.apply(ctx, from, &p); err != nil {
+		return err
+	}
+	f.say("all boards have restarted with it and proved healthy, in %.1f s", f.now().Sub(begun).Seconds())
+
+	port, free, err := occupy(w.addresses)
+	if err != nil {
+		return err
+	}
+	defer free()
+	p.Page = netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), port)
+	f.say("a bad change: page.listen moves to port %d, which the demo occupies; a board has %v to become healthy", port,
+		gate.Timeout)
+	failure := f.apply(ctx, from, &p)
+	if failure == nil {
+		return errors.New("the bad change was not taken back")
+	}
+	s, err := from.client.Status(ctx)
+	if err != nil || s.Rollout == nil || s.Rollout.State != rollout.Stopped {
+		return failure
+	}
+	f.say("  %s", s.Rollout.Text)
+	if out, err := from.verb(ctx, "rollout", "resume", "--yes").CombinedOutput(); err != nil {
+		return fmt.Errorf("clear the report of the failure: %w: %s", err, lastLine(string(out)))
+	}
+	f.say(`that board went back by itself, and no other tried the change; "agent rollout resume" has cleared the report`)
+	return nil
+}
+
+// progressLine is a line of a verb's progress, after its own time stamp.
+var progressLine = regexp.MustCompile(`^ *\d+\.\ds  (.*)`)
+
+// apply runs "agent profile apply" on a board, as an owner would, and passes its progress on.
+func (f *fleet) apply(ctx context.Context, b *board, p *profiles.Profile) error {
+	limit := tourTimeout * time.Duration(len(f.boards)+1)
+	cmd := b.verb(ctx, "profile", "apply", "-", "--yes", "--timeout", limit.String())
+	var stderr strings.Builder
+	cmd.Stdin, cmd.Stderr = bytes.NewReader(p.YAML(true)), &stderr
+	stdout, err := cmd.StdoutPipe()
+	if err != nil {
+		return err
+	}
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	for lines := bufio.NewScanner(stdout); lines.Scan(); {
+		if m := progressLine.FindStringSubmatch(lines.Text()); m != nil {
+			f.say("  %s", m[1])
+		}
+	}
+	if err := cmd.Wait(); err != nil {
+		cause, _, _ := strings.Cut(stderr.String(), "\n")
+		return fmt.Errorf("apply the settings on %s: %w: %s", b.name, err, cause)
+	}
+	return nil
+}
+
+// verb prepares a command of the agent on this board.
+func (b *board) verb(ctx context.Context, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, b.argv[0], append(b.folderFlags(), args...)...)
+	cmd.Env = b.environ
+	return cmd
+}
+
+// occupy listens on one free port at all addresses, because each board shows its page at its own address.
+func occupy(addresses []netip.Addr) (port uint16, free func(), err error) {
+	var all []net.Listener
+	free = func() {
+		for _, l := range all {
+			_ = l.Close()
+		}
+	}
+	for _, ip := range addresses {
+		l, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(netip.AddrPortFrom(ip, port)))
+		if err != nil {
+			free()
+			return 0, nil, fmt.Errorf("occupy a port: %w", err)
+		}
+		all, port = append(all, l), l.Addr().(*net.TCPAddr).AddrPort().Port()
+	}
+	return port, free, nil
+}
