@@ -59,7 +59,7 @@ export GOFLAGS     := -trimpath -buildvcs=false
 .PHONY: build install demo help test test-all foreground background idle-stages lint unit race explore fuzz \
 	sim sim-short conformance boards boards-short soak upgrade adoption containers arm64 arm64-demo deb deb-test lintian \
 	repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover bench-attacks \
-	bench-owner bench-page bench-endpoint scale size sizing clean api record-release agent-before
+	bench-rollout bench-owner bench-page bench-endpoint scale size sizing clean api record-release agent-before
 
 build: ## the agent for this machine: bin/agent
 	$(BUILD) -o bin/agent ./cmd/agent
@@ -212,6 +212,9 @@ bench-life: ## moves, deaths and growth, next to the same done by hand with etcd
 
 bench-outage: ## how long writes stop, by kind of fault, in a fleet of five voters: docs/performance.md (root)
 	$(GO) test -count=1 -timeout 60m -run '^$$' -bench Outage -benchtime 1x ./integration/bench
+
+bench-rollout: ## a rollout of settings on 6 and 20 boards under a writer, next to a restart of all with the new file (root)
+	$(GO) test -count=1 -timeout 30m -run '^$$' -bench Rollout -benchtime 1x ./integration/bench
 
 bench-idle: ## an idle fleet, next to three plain etcd: lines logged, bytes written, processor time; MUSTER_MINUTES=60 for longer (root)
 	$(GO) test -count=1 -timeout 3h -run '^$$' -bench Idle -benchtime 1x ./integration/bench
