@@ -99,7 +99,9 @@ func (f Facts) Progress(d Decision) Progress {
 	var kind Kind
 	for _, b := range boards {
 		p.Boards = append(p.Boards, b.BoardProgress)
-		if b.step.Holds() || kind == "" && b.step != StepNone && b.step != StepAside {
+		// The last badge of a holder that is off still says what it does.
+		holds := b.step.Holds() || b.id == f.holder() && b.kind != ""
+		if holds || kind == "" && b.step != StepNone && b.step != StepAside {
 			kind = b.kind
 		}
 	}
@@ -156,6 +158,9 @@ func (f Facts) boards(d Decision) []board {
 func (f Facts) runningText(kind Kind, boards []board, d Decision) string {
 	what := map[Kind]string{"": "a change", Settings: f.Record.Journal.Desired().Change().String(),
 		Package: "a new version", Reboot: "a reboot"}[kind]
+	if kind == Settings && f.Record.Journal.Newest().State == Failed {
+		what = "back to " + what
+	}
 	left, now := 0, ""
 	for _, b := range boards {
 		if b.step.Holds() {

@@ -164,7 +164,14 @@ func (s *Service) store(r rollout.Record) bool {
 }
 
 func (s *Service) logStep() {
-	if d, t := s.decision, s.facts.Record.Trial; d.Step.Holds() && t.Phase != rollout.Releasing {
+	switch d, t := s.decision, s.facts.Record.Trial; {
+	case !d.Step.Holds() || t.Phase == rollout.Releasing:
+	case d.Step == rollout.StepChanging:
+		s.log(string(d.Step), t.Change.String()+": this board holds the rollout lock")
+	case d.Step == rollout.StepChecking:
+		// Why would name the ordinary state of an agent that has just started as a fault.
+		s.log(string(d.Step), t.Change.String()+": this board must now prove healthy")
+	default:
 		s.log(string(d.Step), t.Change.String()+": "+d.Why)
 	}
 }
