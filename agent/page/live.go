@@ -62,7 +62,7 @@ func look(s control.Status, events []control.Event, now time.Time) fleet {
 	if s.Board.Holding || len(s.Board.WaitsFor) > 0 {
 		f.Repair = append(f.Repair, trouble{"!", s.Board.Name + ": " + s.Board.Why, s.Board.Hint})
 	}
-	f.Repair = append(f.Repair, missing(f.Lines)...)
+	f.Repair = append(f.Repair, missing(f.Lines, restarting(s.Rollout))...)
 	for _, l := range f.Lines {
 		if l.Sign == "!" && !l.This {
 			f.Repair = append(f.Repair, trouble{l.Sign, l.Name + " is in the state " + l.State,
@@ -87,11 +87,11 @@ func look(s control.Status, events []control.Event, now time.Time) fleet {
 	return f
 }
 
-// missing are the boards that are gone, as one trouble: a dead switch takes many.
-func missing(lines []control.Line) []trouble {
+// missing are the boards that are gone, as one trouble: a dead switch takes many. The excused board is expected back.
+func missing(lines []control.Line, excused string) []trouble {
 	var names []string
 	for _, l := range lines {
-		if l.Sign == "x" {
+		if l.Sign == "x" && l.Name != excused {
 			names = append(names, l.Name+strings.TrimPrefix(l.State, "gone"))
 		}
 	}

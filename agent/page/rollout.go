@@ -56,5 +56,13 @@ func stepClass(step string) string {
 	return "later"
 }
 
+// restarting returns the name of the board that a running rollout may take away for a while, or "".
+func restarting(r *control.Rollout) string {
+	if r == nil || r.State != rollout.Running || r.Holder == nil {
+		return ""
+	}
+	return *r.Holder
+}
+
 // shows reports whether the section already says what a warning says.
 func (p *progress) shows(warning string) bool { return p != nil && strings.HasPrefix(warning, p.Text) }

@@ -40,7 +40,8 @@ func failed() control.Status {
 }
 
 func TestPageShowsTheRollout(t *testing.T) {
-	idle := four()
+	idle, away := four(), rolling()
+	away.Rollout.Boards[1].Step, away.Boards[1].Standing = "off", "gone"
 	idle.Rollout = &control.Rollout{State: rollout.Idle, Text: "no rollout is in progress", Informed: true}
 	for name, tt := range map[string]struct {
 		status      control.Status
@@ -50,7 +51,8 @@ func TestPageShowsTheRollout(t *testing.T) {
 		"idle":           {idle, nil, []string{"ollout"}},
 		"running": {rolling(), []string{"Rollout in progress", "2 more to go", `"busy"><b>pi-2</b> <span>checking`,
 			`"later"><b>pi-3</b> <span>waiting`, `"well"><b>pi-4</b> <span>done`}, []string{"To repair"}},
-		"halted": {halted(), []string{"Rollout halted", "has not come back", "look at pi-2",
+		"the holder restarts": {away, []string{`"busy"><b>pi-2</b> <span>off, holds`}, []string{"To repair"}},
+		"halted": {halted(), []string{"Rollout halted", "gone: pi-2", "has not come back", "look at pi-2",
 			`"gone"><b>pi-2</b> <span>off, holds the lock`}, nil},
 		"failed": {failed(), []string{"Rollout failed", "failed on pi-4", "correct the file", "failed on pi-1"},
 			[]string{"waiting"}},
