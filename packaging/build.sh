@@ -61,7 +61,8 @@ ln -s agent "$stage/muster"
 for name in agent muster; do
 	for shell in bash zsh fish; do "$stage/$name" completion $shell >"$stage/$name.$shell"; done
 done
-for unit in muster.service muster-profile.service muster-quorum.service muster-quorum.target; do
+for unit in muster.service muster-profile.service muster-quorum.service muster-quorum.target \
+	muster-reboot.service muster-reboot.timer; do
 	"$stage/agent" service print --bin /usr/bin/agent --unit "${unit%.service}" >"$stage/$unit"
 done
 # A secret that comes with a package would be no secret.

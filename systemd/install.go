@@ -96,14 +96,14 @@ func take(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	// kardianos/service knows services alone, and would remove the unit and leave its process. A target has none, and
-	// ends with the service that it requires.
-	if !isTarget(name) {
+	// kardianos/service knows services alone, and would remove the unit and leave its process. The other units have
+	// none, and end with the service that they depend on.
+	if isService(name) {
 		if err := h.Stop(); err != nil {
 			return because(ctx, name, err)
 		}
 	}
-	if isTarget(name) || h.Uninstall() != nil {
+	if !isService(name) || h.Uninstall() != nil {
 		// It tells no more than an exit status, so its steps are made again.
 		_, disable := systemctl(ctx, "disable", fileName(name))
 		remove := drop(ownPath(name))
@@ -135,7 +135,7 @@ func put(ctx context.Context, name, bin, text string) (wrote bool, err error) {
 	path := ownPath(name)
 	old, err := os.ReadFile(path)
 	switch {
-	case errors.Is(err, fs.ErrNotExist) && isTarget(name):
+	case errors.Is(err, fs.ErrNotExist) && !isService(name):
 		if err = replace(path, text); err == nil {
 			err = enable(ctx, name)
 		}
@@ -202,7 +202,7 @@ func enable(ctx context.Context, name string) error {
 	return errors.Join(link, reload)
 }
 
-func isTarget(unit string) bool { return filepath.Ext(unit) == ".target" }
+func isService(unit string) bool { return filepath.Ext(fileName(unit)) == ".service" }
 
 // drop removes a file that may be there.
 func drop(path string) error {

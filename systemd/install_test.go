@@ -16,7 +16,9 @@ const (
 	vendorUnit  = "root/usr/lib/systemd/system/muster.service"
 	accountMade = "systemd-sysusers -\nsystemd-tmpfiles --create -\n"
 	quorumMade  = "enable muster-quorum.target\ndaemon-reload\nenable muster-quorum.service\ndaemon-reload\n"
-	unitsMade   = quorumMade + "enable muster-profile.service\ndaemon-reload\nenable muster.service\ndaemon-reload\n"
+	rebootMade  = "enable muster-reboot.service\ndaemon-reload\nenable muster-reboot.timer\ndaemon-reload\n"
+	unitsMade   = quorumMade + rebootMade +
+		"enable muster-profile.service\ndaemon-reload\nenable muster.service\ndaemon-reload\n"
 )
 
 func texts(t *testing.T) (agent, profile string) {
@@ -31,10 +33,10 @@ func texts(t *testing.T) (agent, profile string) {
 	return agent, profile
 }
 
-// withQuorum puts the units for programs that need the cluster on a host, as an installation did.
-func (h *host) withQuorum(t *testing.T) *host {
+// withOtherUnits puts all units but the agent's and the profile's on a host, as an installation did.
+func (h *host) withOtherUnits(t *testing.T) *host {
 	t.Helper()
-	for _, unit := range []string{QuorumUnit, QuorumTarget} {
+	for _, unit := range []string{QuorumUnit, QuorumTarget, RebootUnit, RebootTimer} {
 		text, err := Text(unit, testBin)
 		if err != nil {
 			t.Fatal(err)
@@ -57,7 +59,7 @@ func TestInstall(t *testing.T) {
 	if got := h.read(t, ownProfile); got != profile {
 		t.Errorf("%s is not the text:\n%s", ownProfile, got)
 	}
-	for _, unit := range []string{QuorumUnit, QuorumTarget} {
+	for _, unit := range []string{QuorumUnit, QuorumTarget, RebootUnit, RebootTimer} {
 		if want, err := Text(unit, testBin); err != nil || h.read(t, "root"+ownPath(unit)) != want {
 			t.Errorf("%s is not the text: %v", unit, err)
 		}
@@ -84,7 +86,9 @@ func TestInstall(t *testing.T) {
 		t.Errorf("uninstall: %+v", o)
 	}
 	want := "stop muster.service\ndisable muster.service\ndaemon-reload\nstop muster-profile.service\ndisable " +
-		"muster-profile.service\ndaemon-reload\nstop muster-quorum.service\ndisable muster-quorum.service\n" +
+		"muster-profile.service\ndaemon-reload\ndisable muster-reboot.timer\ndaemon-reload\n" +
+		"stop muster-reboot.service\ndisable muster-reboot.service\ndaemon-reload\n" +
+		"stop muster-quorum.service\ndisable muster-quorum.service\n" +
 		"daemon-reload\ndisable muster-quorum.target\ndaemon-reload"
 	if got := h.log(t); got != want {
 		t.Errorf("uninstall: calls\n%s\nwant\n%s", got, want)
@@ -120,7 +124,7 @@ func TestInstallDoesWhatIsMissing(t *testing.T) {
 			"enable muster.service\ndaemon-reload\nstart muster.service", "-"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := newHost(t).withQuorum(t)
+			h := newHost(t).withOtherUnits(t)
 			for path, text := range c.files {
 				h.write(t, path, text)
 			}
@@ -160,8 +164,8 @@ func TestInstallAddsNewUnits(t *testing.T) {
 	if o := h.do(t, "install", testBin); o != (outcome{Changed: true}) {
 		t.Errorf("%+v", o)
 	}
-	if got := h.log(t) + "\n"; got != accountMade+quorumMade {
-		t.Errorf("calls\n%s\nwant\n%s", got, accountMade+quorumMade)
+	if got := h.log(t) + "\n"; got != accountMade+quorumMade+rebootMade {
+		t.Errorf("calls\n%s\nwant\n%s", got, accountMade+quorumMade+rebootMade)
 	}
 }
 

@@ -13,11 +13,13 @@ const (
 	ProfileUnit  = "muster-profile"       // takes a profile from the boot partition before the agent starts
 	QuorumUnit   = "muster-quorum"        // waits until the cluster can be written to
 	QuorumTarget = "muster-quorum.target" // what programs that need the cluster are ordered after
+	RebootUnit   = "muster-reboot"        // reboots the board in its turn, if that is required and allowed
+	RebootTimer  = "muster-reboot.timer"  // starts RebootUnit; the agent's unit pulls it in
 )
 
 // Units are all of them in the order in which they are installed; they are removed the other way round. The agent's is
-// last: it pulls another one in.
-var Units = []string{QuorumTarget, QuorumUnit, ProfileUnit, Unit}
+// last: it pulls others in.
+var Units = []string{QuorumTarget, QuorumUnit, RebootUnit, RebootTimer, ProfileUnit, Unit}
 
 // binMark stands in a unit's text for the path of the binary, which is the only
 // thing in it that differs between hosts.
@@ -25,6 +27,7 @@ const binMark = "@BIN@"
 
 var (
 	//go:embed muster.service muster-profile.service muster-quorum.service muster-quorum.target
+	//go:embed muster-reboot.service muster-reboot.timer
 	unitTexts embed.FS
 	//go:embed muster.sysusers
 	sysusersText string

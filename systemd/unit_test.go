@@ -25,7 +25,7 @@ func TestTextDiffersInThePathOnly(t *testing.T) {
 			t.Errorf("%s: more than the path differs", name)
 		}
 		for _, want := range []string{"\nExecStart=/usr/bin/agent ", "\nExecPaths=/usr/bin/agent\n"} {
-			if !isTarget(name) && !strings.Contains(got, want) {
+			if isService(name) && !strings.Contains(got, want) {
 				t.Errorf("%s lacks %q", name, want)
 			}
 		}
@@ -166,8 +166,6 @@ func analyze(t *testing.T, only func(unit string) bool, edit func(string) string
 }
 
 func asItIs(text string) string { return text }
-
-func isService(unit string) bool { return !isTarget(unit) }
 
 func anyUnit(string) bool { return true }
 

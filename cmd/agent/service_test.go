@@ -207,7 +207,7 @@ func TestServiceWrongUsage(t *testing.T) {
 		"service restart --now --no-wait": `agent: service restart: --now and --no-wait exclude each other`,
 		"service print --bin agent":       `agent: service print: unit for "agent": not an absolute, clean path`,
 		"service print --bin /a%b":        `accepted in the path: letters`,
-		"service print --unit etcd":       `accepted: muster-quorum.target, muster-quorum, muster-profile, muster`,
+		"service print --unit etcd":       `accepted: muster-quorum.target, muster-quorum, muster-reboot, muster-reboot.timer, `,
 		"service status -o xml":           `accepted: table, json`,
 	} {
 		code, out, errs := newTestApp(t).do(t, strings.Fields(args)...)
