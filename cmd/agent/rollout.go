@@ -147,8 +147,9 @@ func (a *app) rolloutCancelVerb() *cobra.Command {
 		Use:   "cancel",
 		Short: "Stop the change that is rolling out",
 		Long: `Stops an edition of the settings or a signed order, and frees the lock of a board that is gone. Boards
-that have the new settings go back in their turn. Boards that have a new version keep it. An "agent
-upgrade" or "agent reboot" that waits on a board is stopped there, with Ctrl-C.`,
+that have the new settings go back in their turn. Boards that have a new version keep it. After a
+cancelled reboot, "agent reboot" is refused on all boards until "agent rollout resume". An "agent
+upgrade" that waits on a board is stopped there, with Ctrl-C.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.resume(cmd.Context(), true, "there is nothing to cancel")

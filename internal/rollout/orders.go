@@ -72,10 +72,21 @@ func (f Facts) Cancelled(d Decision) (j Journal, stopped []Change) {
 			stopped = append(stopped, o.Change())
 		}
 	}
+	local := Change{ID: LocalReboot, Kind: Reboot}
+	if _, failed := j.Failure(local); !failed && f.reboots(d) {
+		stopped = append(stopped, local)
+	}
 	for _, c := range stopped {
 		j = j.WithFailure(Failure{Change: c})
 	}
 	return j, stopped
+}
+
+// reboots reports whether a board waits for a reboot, or has taken the lock for one.
+func (f Facts) reboots(d Decision) bool {
+	return d.Kind == Reboot || slices.ContainsFunc(f.peers(), func(p peer) bool {
+		return p.Kind == Reboot && (p.Alive || p.ID == f.holder())
+	})
 }
 
 // AwaitsConfirmation returns the minor version of etcd that the last member waits for; 0 if none waits.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -45,9 +46,7 @@ func (s *Service) Request(r rollout.Request) (rollout.Reply, error) {
 		return rollout.Reply{}, refused("the request names no package and no reboot")
 	}
 	f := s.facts
-	if f.Request = s.request; time.Since(s.asked) > rollout.RequestTTL {
-		f.Request = rollout.Request{}
-	}
+	f.Request = s.liveRequest(time.Now())
 	reply := f.Reply(r, s.decision)
 	if err := s.ready(); err != nil && r.Stage == rollout.StageWait {
 		reply.Refusal = strings.TrimPrefix(err.Error(), control.ErrRefused.Error()+": ")
@@ -60,9 +59,23 @@ func (s *Service) Request(r rollout.Request) (rollout.Reply, error) {
 		if r != s.request {
 			s.Changed.Send()
 		}
+		s.leaving = reply.Spared || s.leaving && r == s.request
 		s.request, s.asked = r, time.Now()
 	}
 	return reply, nil
+}
+
+// liveRequest returns root's request while it counts; else zero. "agent reboot" ends when the shutdown begins, and
+// other services may take minutes to stop before the agent's turn comes. The caller holds s.mu.
+func (s *Service) liveRequest(now time.Time) rollout.Request {
+	ttl := rollout.RequestTTL
+	if s.leaving {
+		ttl = max(ttl, s.facts.Gate.Timeout)
+	}
+	if now.Sub(s.asked) > ttl {
+		return rollout.Request{}
+	}
+	return s.request
 }
 
 // Apply opens an edition of the fleet's settings.
@@ -143,6 +156,7 @@ func (s *Service) resumeJournal(cancel bool) (done []string, holder string, err 
 	for _, c := range stopped {
 		done = append(done, c.String()+" was cancelled")
 	}
+	done = slices.Compact(done) // a signed reboot and the boards' own have one name
 	if len(stopped) == 0 {
 		return nil, holder, nil
 	}

@@ -54,6 +54,7 @@ type Service struct {
 	request  rollout.Request
 	asked    time.Time // when request was last repeated
 	spared   bool
+	leaving  bool      // root was told that the board is spared
 	wished   time.Time // since when the trial has needed a restart
 	unsaved  string    // why the record could not be stored; "": it is on disk
 	conflict string    // why the edition in force does not fit the profile file
@@ -124,9 +125,7 @@ func (s *Service) Pass(ctx context.Context, state bootstrap.State, f Fleet) (res
 
 func (s *Service) observe() {
 	f := &s.facts
-	if f.Request = s.request; f.State.Now.Sub(s.asked) > rollout.RequestTTL {
-		f.Request = rollout.Request{}
-	}
+	f.Request = s.liveRequest(f.State.Now)
 	f.Fit = s.settings.fit
 	if p := s.fleet.Profile; p != nil {
 		f.Gate = rollout.Gate{HealthyFor: p.Rollout.HealthyFor, Timeout: p.Rollout.Timeout}
