@@ -1,0 +1,220 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"muster/agent/control"
+	"muster/internal/rollout"
+)
+
+// rebootRig is an app whose agent grants every stage at once, unless a test says otherwise.
+type rebootRig struct {
+	*testApp
+	status control.Status
+	answer func(rollout.Request, *rollout.Reply) // changes a reply; may be nil
+
+	mu    sync.Mutex
+	steps []string // the stages and effects, without repetitions
+}
+
+func (r *rebootRig) note(step string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !slices.Contains(r.steps, step) {
+		r.steps = append(r.steps, step)
+	}
+}
+
+func (r *rebootRig) noted() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return strings.Join(r.steps, " ")
+}
+
+func newRebootRig(t *testing.T) *rebootRig {
+	r := &rebootRig{testApp: newTestApp(t), status: healthy()}
+	r.status.Rollout = &control.Rollout{State: rollout.Idle}
+	r.power.shutdown = func(_ context.Context, poweroff bool) error {
+		r.note(map[bool]string{false: "REBOOT", true: "POWEROFF"}[poweroff])
+		return nil
+	}
+	return r
+}
+
+func (r *rebootRig) serve(t *testing.T) {
+	mux := http.NewServeMux()
+	mux.Handle("/", control.Handler(&fakeAgent{status: []control.Status{r.status}}))
+	mux.HandleFunc("POST /v1/rollout/request", func(w http.ResponseWriter, req *http.Request) {
+		var q rollout.Request
+		if json.NewDecoder(req.Body).Decode(&q) != nil {
+			return // the command has hung up
+		}
+		r.note(string(q.Stage))
+		reply := rollout.Reply{Spared: q.Stage == rollout.StageLeave, Phase: map[rollout.Stage]rollout.Phase{
+			rollout.StageWait: rollout.Granted, rollout.StageBegin: rollout.Changing,
+			rollout.StageLeave: rollout.Changing, rollout.StageHalt: rollout.Stuck}[q.Stage]}
+		if r.answer != nil {
+			r.answer(q, &reply)
+		}
+		_ = json.NewEncoder(w).Encode(reply)
+	})
+	l, err := net.Listen("unix", control.SocketPath(r.runDir))
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &http.Server{Handler: mux}
+	go func() { _ = server.Serve(l) }()
+	t.Cleanup(func() { server.Close() })
+}
+
+// requires makes a reboot required, under a profile with this reboot section.
+func (r *rebootRig) requires(t *testing.T, section string) {
+	r.power.required = func() bool { return true }
+	_, profile, _ := newTestApp(t).do(t, "profile", "new")
+	profile, _, _ = strings.Cut(profile, "\nreboot:")
+	dir := filepath.Join(r.runDir, "etc")
+	if err := errors.Join(os.Mkdir(dir, 0o755),
+		os.WriteFile(filepath.Join(dir, "profile.yaml"), []byte(profile+"\nreboot: "+section+"\n"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func neverItsTurn(_ rollout.Request, p *rollout.Reply) {
+	*p = rollout.Reply{Why: "the voter b is down", Hint: "switch it on"}
+}
+
+func TestReboot(t *testing.T) {
+	const whole = "wait begin leave REBOOT"
+	type setup = func(*testing.T, *rebootRig)
+	requires := func(section string) setup { return func(t *testing.T, r *rebootRig) { r.requires(t, section) } }
+	const open = `{when: required, window: "02:00-03:00"}` // at testNow
+	for name, c := range map[string]struct {
+		args        string
+		setup       setup
+		code        int
+		steps, says string
+	}{
+		"plain":           {"", nil, exitDone, whole, "rebooting"},
+		"poweroff":        {"--poweroff --yes", nil, exitDone, "wait begin leave POWEROFF", "powering off"},
+		"a command":       {"-- echo --poweroff", nil, exitDone, whole, "\n--poweroff\n"},
+		"one that fails":  {"-- false", nil, exitFailed, "wait begin halt", "false failed: exit status 1"},
+		"no such command": {"-- no-such-program", nil, exitUsage, "", `cannot run "no-such-program"`},
+		"no dashes":       {"now", nil, exitUsage, "", `put "--" before`},
+		"bad timeout":     {"--timeout -1s", nil, exitUsage, "", "must be above 0"},
+		"not root": {"", func(_ *testing.T, r *rebootRig) { r.service.isRoot = func() bool { return false } },
+			exitFailed, "", "only root"},
+		"no systemd": {"", func(_ *testing.T, r *rebootRig) { r.power.booted = func() bool { return false } },
+			exitFailed, "", "does not run systemd"},
+		"no fleet": {"", func(_ *testing.T, r *rebootRig) { r.status = noProfile() }, exitRefused, "",
+			"systemctl reboot"},
+		"an older agent": {"", func(_ *testing.T, r *rebootRig) { r.status.Rollout = nil }, exitRefused, "",
+			"agent service restart"},
+		"one voter": {"", func(_ *testing.T, r *rebootRig) { r.status.Members = r.status.Members[:1] }, exitDone, whole,
+			"the cluster stops"},
+		"never its turn": {"--timeout 1s", func(_ *testing.T, r *rebootRig) { r.answer = neverItsTurn }, exitTimeout,
+			"wait withdraw", "waiting: the voter b is down; switch it on"},
+		"refused": {"", func(_ *testing.T, r *rebootRig) {
+			r.answer = func(_ rollout.Request, p *rollout.Reply) { *p = rollout.Reply{Refusal: "it was cancelled"} }
+		}, exitRefused, "wait withdraw", "it was cancelled"},
+		"the turn is lost": {"-- echo", func(_ *testing.T, r *rebootRig) {
+			r.answer = func(q rollout.Request, p *rollout.Reply) {
+				if q.Stage == rollout.StageBegin {
+					p.Phase = ""
+				}
+			}
+		}, exitFailed, "wait begin withdraw", "lost its turn"},
+		"systemd refuses": {"", func(_ *testing.T, r *rebootRig) {
+			r.power.shutdown = func(context.Context, bool) error { return errors.New("inhibited") }
+		}, exitFailed, "wait begin leave withdraw", "inhibited"},
+
+		"not required": {"--if-required", nil, exitDone, "", "no reboot is required"},
+		"no profile": {"--if-required", func(_ *testing.T, r *rebootRig) {
+			r.power.required = func() bool { return true }
+		}, exitDone, "", "no profile"},
+		"not allowed":   {"--if-required", requires("{when: never}"), exitDone, "", "reboot.when: never"},
+		"allowed":       {"--if-required", requires("{when: required}"), exitDone, whole, "rebooting"},
+		"in the window": {"--if-required", requires(open), exitDone, whole, "rebooting"},
+		"before it": {"--if-required", requires(`{when: required, window: "03:00-05:00"}`), exitDone, "",
+			"waits for reboot.window, 03:00-05:00; it is 02:30"},
+		"the clock was never set": {"--if-required", func(t *testing.T, r *rebootRig) {
+			r.requires(t, open)
+			r.power.clockSet = func() bool { return false }
+		}, exitDone, "", "warning: a required reboot waits, because this board's clock was never set"},
+		"the window closes meanwhile": {"--if-required", func(t *testing.T, r *rebootRig) {
+			r.requires(t, open)
+			r.now = func() time.Time { return testNow.Add(time.Duration(len(r.noted())) * time.Hour) }
+		}, exitDone, "wait withdraw", "waits for reboot.window"},
+		"the timer on a halted board": {"--if-required", func(t *testing.T, r *rebootRig) {
+			r.requires(t, open)
+			r.status.Rollout.Text = "the rollout is halted"
+			r.status.Rollout.Boards = []rollout.BoardProgress{{Name: "machine-1", Step: "halted"}}
+		}, exitRefused, "", "halted"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRebootRig(t)
+			if c.setup != nil {
+				c.setup(t, r)
+			}
+			r.serve(t)
+			code, out, errs := r.do(t, strings.Fields("reboot "+c.args)...)
+			if code != c.code || r.noted() != c.steps || !strings.Contains(out+errs, c.says) {
+				t.Errorf("exit %d after %q; want %d after %q, and %q in:\n%s%s", code, r.noted(), c.code, c.steps, c.says,
+					out, errs)
+			}
+		})
+	}
+}
+
+func TestRebootWithoutAgent(t *testing.T) {
+	if code, _, errs := newTestApp(t).do(t, "reboot"); code != exitNoAgent || !strings.Contains(errs, "systemctl reboot") {
+		t.Errorf("exit %d: %s", code, errs)
+	}
+}
+
+// An interruption frees the lock only while the command has not started.
+func TestRebootInterrupted(t *testing.T) {
+	for _, c := range []struct{ args, steps string }{
+		{"reboot", "wait begin leave withdraw"},
+		{"reboot -- true", "wait begin leave halt"},
+	} {
+		r := newRebootRig(t)
+		ctx, interrupt := context.WithCancel(t.Context())
+		r.answer = func(q rollout.Request, _ *rollout.Reply) {
+			if q.Stage == rollout.StageLeave {
+				interrupt()
+			}
+		}
+		r.serve(t)
+		if code := r.run(ctx, strings.Fields(c.args)); code != exitFailed || r.noted() != c.steps {
+			t.Errorf("%s: exit %d after %q, want %q", c.args, code, r.noted(), c.steps)
+		}
+		interrupt()
+	}
+}
+
+func TestRebootCommandKeepsItsPipelines(t *testing.T) {
+	r := newRebootRig(t)
+	r.serve(t)
+	if code, _, errs := r.do(t, "reboot", "--", "sh", "-c", "yes | head -n 1"); code != exitDone || errs != "" {
+		t.Errorf("exit %d: %s", code, errs)
+	}
+}
+
+func TestHardwareClockAgrees(t *testing.T) {
+	for text, want := range map[string]bool{"1000000030\n": true, "42\n": false, "": false} {
+		if got := hardwareClockAgrees(text, time.Unix(1e9, 0)); got != want {
+			t.Errorf("%q: %v", text, got)
+		}
+	}
+}
