@@ -58,6 +58,7 @@ type Agent struct {
 	ledger      lostwrites.Ledger
 	orders      orders
 	restart     restart
+	reboots     rebootWatch
 	rollouts    *rollouts.Service
 	rollout     rollouts.View // of the last pass
 	recovery    recovery

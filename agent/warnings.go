@@ -57,6 +57,11 @@ func (a *Agent) localWarnings() []bootstrap.Warning {
 	if a.fleet != nil && a.fleet.page != nil {
 		add("page", "this board's page cannot be shown", a.fleet.page.Warning())
 	}
+	if a.fleet != nil && a.board.notify.Managed() { // a demo or a container does not answer for its host
+		a.reboots.look("/", time.Now())
+		add("reboot/automatic", "this board may reboot without waiting for its turn", a.reboots.automatic)
+		add("reboot/required", "a required reboot has waited for a week", a.reboots.overdue)
+	}
 	if w := replacedBinary(a.board.config.Version); w != "" && a.restart.wish.Since.IsZero() {
 		// The installer did not request a restart, or not in time.
 		add("version", "the agent that runs is not the one installed",

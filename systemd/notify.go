@@ -3,6 +3,7 @@ package systemd
 import (
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"time"
 
@@ -16,6 +17,9 @@ type Notifier struct {
 	status string
 	ready  bool
 }
+
+// Managed reports whether systemd has started the agent as a service.
+func (n *Notifier) Managed() bool { return os.Getenv("NOTIFY_SOCKET") != "" }
 
 // Ready says that the agent answers. Only the first call is sent.
 func (n *Notifier) Ready() error {

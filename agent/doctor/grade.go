@@ -21,6 +21,8 @@ func weakWarning(id string) bool {
 		"profile/unknown-key",
 		"profile/unusable",
 		"quota",
+		"reboot/automatic",
+		"reboot/required",
 		"restore/lacks",
 		"rollout/confirm",
 		"rollout/declined",
