@@ -1,0 +1,342 @@
+package containers
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// rebootLimit is for a board that waits for all others to reboot.
+const rebootLimit = 170 * time.Second
+
+// rebootFleet founds a fleet whose boards pass the health gate quickly. more is added to the profile.
+func rebootFleet(t *testing.T, boards, voters int, more string) *Fleet {
+	t.Helper()
+	if os.Getenv("MUSTER_ROLLOUTS") != "1" {
+		t.Skip("set MUSTER_ROLLOUTS=1, or run make rollouts")
+	}
+	f := New(t, boards, installed(t, suite))
+	f.PowerOn()
+	profile := fmt.Sprintf("cluster: lab\nsecret: mst1-%s\nboards: %d\nvoters: %d\ndiscovery: {seeds: [%s]}\n"+
+		"rollout: {healthy_for: 1s, timeout: 60s}\n%s\n", secretOf(newProfile(t, f.Board(1))), boards, voters,
+		f.Board(1).Address(), more)
+	for _, b := range f.Boards() {
+		b.WriteFile("/root/lab.yaml", []byte(profile), 0o600)
+	}
+	each(t, f.Boards(), func(b *Board) error {
+		_, err := try(t.Context(), b, "agent", "join", "--profile", "/root/lab.yaml")
+		return err
+	})
+	awaitPlaces(t, "founded", voters, f.Boards()...)
+	return f
+}
+
+// boardsInRole returns the boards that have a role.
+func boardsInRole(t *testing.T, all []*Board, role string) (found []*Board) {
+	t.Helper()
+	for i, s := range await(t, "the roles", all) {
+		if s.Board.Role == role {
+			found = append(found, all[i])
+		}
+	}
+	return found
+}
+
+// rebootCommand is an "agent reboot" that runs on a board.
+type rebootCommand struct {
+	t     *testing.T
+	board *Board
+	boot  Boot
+	log   string // of stdout and stderr, on the host
+	done  chan struct{}
+	code  int // to be read when done is closed
+}
+
+func startReboot(t *testing.T, b *Board, args ...string) *rebootCommand {
+	t.Helper()
+	c := &rebootCommand{t: t, board: b, boot: b.Boot(), log: filepath.Join(t.TempDir(), "log"), done: make(chan struct{})}
+	cmd, err := b.Command(t.Context(), "sh", append([]string{"-c", `echo $$ >/run/reboot.pid; exec agent reboot "$@"`,
+		"sh"}, args...)...)
+	b.must(err)
+	log, err := os.Create(c.log)
+	b.must(err)
+	defer log.Close()
+	cmd.Stdout, cmd.Stderr = log, log
+	b.must(cmd.Start())
+	go func() {
+		defer close(c.done)
+		_ = cmd.Wait()
+		c.code = cmd.ProcessState.ExitCode()
+	}()
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("board %d: agent reboot %s:\n%s", b.Index, strings.Join(args, " "), c.output())
+		}
+	})
+	return c
+}
+
+func (c *rebootCommand) output() string {
+	text, _ := os.ReadFile(c.log)
+	return string(text)
+}
+
+func (c *rebootCommand) awaitLine(words string) {
+	c.t.Helper()
+	eventually(c.t, fmt.Sprintf("board %d says %q", c.board.Index, words), func(context.Context) error {
+		if !strings.Contains(c.output(), words) {
+			return fmt.Errorf("it says:\n%s", c.output())
+		}
+		return nil
+	})
+}
+
+func (c *rebootCommand) signal(name string) {
+	c.t.Helper()
+	must(c.t, c.board, "sh", "-c", "kill -"+name+" $(cat /run/reboot.pid)")
+}
+
+// mustEnd wants the command to end with a code, and to have said the words.
+func (c *rebootCommand) mustEnd(code int, words ...string) {
+	c.t.Helper()
+	select {
+	case <-c.done:
+	case <-time.After(rebootLimit):
+		c.t.Fatalf("board %d: agent reboot has not ended", c.board.Index)
+	}
+	if c.code != code || slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(c.output(), w) }) {
+		c.t.Fatalf("board %d: exit %d, want %d and %q", c.board.Index, c.code, code, words)
+	}
+}
+
+func (c *rebootCommand) mustReboot() {
+	c.t.Helper()
+	c.mustEnd(0, "rebooting")
+	c.board.must(c.board.AwaitReboot(c.boot, rebootLimit))
+}
+
+func (c *rebootCommand) mustStillWait() {
+	c.t.Helper()
+	if out := c.output(); strings.Contains(out, "it is this board's turn") || strings.Contains(out, "agent: ") {
+		c.t.Fatalf("board %d does not wait", c.board.Index)
+	}
+}
+
+// awaitRolloutText waits until "agent rollout" has the words on every board.
+func awaitRolloutText(t *testing.T, on []*Board, words string) {
+	t.Helper()
+	eventually(t, "agent rollout says "+words, func(ctx context.Context) error {
+		for _, b := range on {
+			if out, errs, _ := b.Exec(ctx, "agent", "rollout"); !strings.Contains(out, words) {
+				return fmt.Errorf("board %d: %s%s", b.Index, out, errs)
+			}
+		}
+		return nil
+	})
+}
+
+const nothingRolls = "no rollout is in progress"
+
+// stopWithoutGap ends a writer that must have lost nothing, and never have waited for more than a second.
+func (w *writer) stopWithoutGap() {
+	w.t.Helper()
+	w.Halt()
+	ctx, cancel := context.WithTimeout(w.t.Context(), limit)
+	defer cancel()
+	r, err := w.Check(ctx)
+	w.t.Logf("%v; %q", r, r.Errors)
+	if err != nil || r.Acked == 0 || r.Gap > time.Second {
+		w.t.Errorf("want no loss and no gap above 1s: %v", err)
+	}
+}
+
+// turnOf returns when a board began its last reboot and when its agent was back. All boards share one clock.
+func turnOf(t *testing.T, b *Board) (began, back string) {
+	t.Helper()
+	journal := must(t, b, "journalctl", "--no-pager", "--output=short-unix", "--unit=muster")
+	last := func(words string) string {
+		found := regexp.MustCompile(`(?m)^(\d+\.\d+) .*`+words).FindAllStringSubmatch(journal, -1)
+		if found == nil {
+			t.Fatalf("board %d: no %q in the journal:\n%s", b.Index, words, journal)
+		}
+		return found[len(found)-1][1]
+	}
+	return last("the reboot: it holds the rollout lock"), last("the reboot: it (?:must stay|is not) healthy")
+}
+
+// TestRolloutRebootAll is "agent reboot" on all boards at once, as Ansible runs it.
+func TestRolloutRebootAll(t *testing.T) {
+	f := rebootFleet(t, 6, 3, "")
+	all := f.Boards()
+	founded, standbys, leader := awaitPlaces(t, "before", 3, all...), boardsInRole(t, all, "standby"), leaderOf(t, all)
+	w := f.write(boardsInRole(t, all, "voter")...)
+	begin := time.Now()
+	var commands []*rebootCommand
+	for _, b := range all {
+		commands = append(commands, startReboot(t, b))
+	}
+	for _, c := range commands {
+		c.mustReboot()
+	}
+	awaitRolloutText(t, all, nothingRolls)
+	t.Logf("six boards rebooted in %v", time.Since(begin).Round(time.Second))
+	w.stopWithoutGap()
+	mustBeSame(t, founded, awaitPlaces(t, "after", 3, all...))
+
+	began, back := map[*Board]string{}, map[*Board]string{}
+	for _, b := range all {
+		began[b], back[b] = turnOf(t, b)
+	}
+	slices.SortFunc(all, func(a, b *Board) int { return strings.Compare(began[a], began[b]) })
+	for i, b := range all {
+		t.Logf("board %d: from %s to %s", b.Index, began[b], back[b])
+		if i > 0 && began[b] < back[all[i-1]] {
+			t.Errorf("board %d began before board %d was back", b.Index, all[i-1].Index)
+		}
+	}
+	if !slices.Contains(standbys, all[0]) || all[3] != leader {
+		t.Errorf("want a standby first, and the leader, board %d, after the two followers", leader.Index)
+	}
+}
+
+// TestRolloutRebootSparesTheQuorum has five voters, of which one is dead, and two more are to be powered off.
+func TestRolloutRebootSparesTheQuorum(t *testing.T) {
+	f := rebootFleet(t, 5, 5, "")
+	all, leader := f.Boards(), leaderOf(t, f.Boards())
+	followers := slices.DeleteFunc(f.Boards(), func(b *Board) bool { return b == leader })
+	dead, other := followers[0], followers[1]
+	dead.PowerCut()
+	down := "the voter " + dead.Hostname() + " is down"
+	fails(t, other, 4, []string{"after 1s", "nothing was changed"}, "agent", "reboot", "--timeout", "1s")
+	w := f.write(append([]*Board{leader}, followers[1:]...)...)
+
+	// At once: gossip has not found the board dead yet.
+	first, second := startReboot(t, other, "--poweroff"), startReboot(t, leader, "--poweroff", "--yes")
+	first.awaitLine("the cluster cannot spare this board: " + down)
+	second.awaitLine("the cluster cannot spare this board: " + down)
+	time.Sleep(5 * time.Second)
+	first.mustStillWait()
+	second.mustStillWait()
+
+	dead.PowerOn()
+	first.mustEnd(0, "powering off")
+	other.AwaitPowerOff()
+	second.awaitLine("the voter " + other.Hostname() + " is down")
+	second.mustStillWait()
+	other.PowerOn()
+	second.mustEnd(0, "powering off")
+	leader.AwaitPowerOff()
+	leader.PowerOn()
+	awaitRolloutText(t, all, nothingRolls)
+	w.stopWithoutGap()
+}
+
+// TestRolloutRebootFails follows each hint after a command that fails, and ends "agent reboot" in two ways.
+func TestRolloutRebootFails(t *testing.T) {
+	f := rebootFleet(t, 3, 3, "reboot: {when: required}")
+	all := f.Boards()
+	one, two := all[0], all[1]
+	w := f.write(all...)
+	halt := func() (waiting *rebootCommand) {
+		startReboot(t, one, "--", "sh", "-c", "echo no kernel; exit 7").mustEnd(1, "no kernel", "exit status 7",
+			"keeps the rollout lock", "agent rollout resume", "agent rollout cancel")
+		awaitRolloutText(t, all, "halted: "+one.Hostname()+" holds the lock")
+		waiting = startReboot(t, two)
+		waiting.awaitLine(one.Hostname() + " goes first")
+		return waiting
+	}
+
+	waiting := halt()
+	must(t, one, "touch", "/run/reboot-required")
+	fails(t, one, 5, []string{"halted"}, "agent", "reboot", "--if-required") // the timer must not free the lock
+	must(t, one, "rm", "/run/reboot-required")
+	must(t, all[2], "agent", "rollout", "cancel")
+	waiting.mustEnd(5, "the reboot was cancelled", "agent rollout resume")
+	awaitRolloutText(t, all, nothingRolls)
+	fails(t, one, 5, []string{"the reboot was cancelled"}, "agent", "reboot")
+	must(t, one, "agent", "rollout", "resume")
+
+	waiting = halt()
+	must(t, all[2], "agent", "rollout", "resume")
+	waiting.mustReboot()
+	awaitRolloutText(t, all, nothingRolls)
+
+	waiting = halt()
+	again := startReboot(t, one, "--", "touch", "/root/mended")
+	again.awaitLine("it is this board's turn")
+	waiting.signal("INT")
+	waiting.mustEnd(1, "interrupted", "nothing was changed")
+	again.mustReboot()
+	must(t, one, "test", "-e", "/root/mended")
+	awaitRolloutText(t, all, nothingRolls)
+
+	// The leader holds the lock for seconds before it is spared.
+	leader := leaderOf(t, all)
+	interrupted := startReboot(t, leader)
+	interrupted.awaitLine("it is this board's turn")
+	interrupted.signal("INT")
+	interrupted.mustEnd(1, "interrupted", "nothing was changed")
+	awaitRolloutText(t, all, nothingRolls)
+
+	// The agent takes the lock for a command that it has heard lately.
+	killed := startReboot(t, two)
+	killed.awaitLine("waiting")
+	killed.signal("KILL")
+	awaitRolloutText(t, all[:1], two.Hostname()+" is changing")
+	awaitRolloutText(t, all, nothingRolls)
+	must(t, two, "test", "-e", "/run/reboot.pid") // the same boot
+	w.stopWithoutGap()
+}
+
+// TestRolloutRebootTimer lets the timer fire every two seconds, without and with the profile's leave.
+func TestRolloutRebootTimer(t *testing.T) {
+	b := rebootFleet(t, 1, 1, "").Board(1)
+	must(t, b, "systemctl", "is-active", "muster-reboot.timer")
+	b.WriteFile("/run/systemd/system/muster-reboot.timer.d/test.conf", []byte("[Timer]\nOnCalendar=*:*:0/2\n"), 0o644)
+	// It is stopped before the agent, and takes longer than a request counts.
+	b.WriteFile("/run/systemd/system/slow.service", []byte("[Unit]\nAfter=muster.service\n[Service]\nType=oneshot\n"+
+		"RemainAfterExit=yes\nExecStart=/bin/true\nExecStop=/bin/sleep 18\n"), 0o644)
+	b.WriteFile("/usr/bin/unattended-upgrade", nil, 0o755)
+	b.WriteFile("/etc/apt/apt.conf.d/53reboot", []byte(`Unattended-Upgrade::Automatic-Reboot "true";`), 0o644)
+	must(t, b, "systemctl", "daemon-reload")
+	must(t, b, "systemctl", "start", "slow")
+	must(t, b, "systemctl", "restart", "muster-reboot.timer")
+	boot := b.Boot()
+	time.Sleep(3 * time.Second)
+	must(t, b, "touch", "--date=8 days ago", "/run/reboot-required")
+	eventually(t, "the timer's command has run", func(ctx context.Context) error {
+		_, err := try(ctx, b, "sh", "-c", "systemctl show -p ExecMainCode -p ExecMainStatus muster-reboot | "+
+			"xargs | grep -x 'ExecMainCode=1 ExecMainStatus=0'")
+		return err
+	})
+	eventually(t, "both warnings", func(ctx context.Context) error {
+		out, _, _ := b.Exec(ctx, "agent", "doctor")
+		if !strings.Contains(out, "53reboot") || !strings.Contains(out, "/run/reboot-required") {
+			return fmt.Errorf("doctor says:\n%s", out)
+		}
+		return nil
+	})
+	if out := must(t, b, "agent", "reboot", "--if-required"); !strings.Contains(out, "reboot.when: never") {
+		t.Errorf("without leave: %s", out)
+	}
+	if out := must(t, b, "journalctl", "--quiet", "--unit=muster-reboot.service"); out != "" {
+		t.Errorf("idle runs have logged:\n%s", out)
+	}
+
+	must(t, b, "sh", "-c", `echo 'reboot: {when: required}' >>/root/lab.yaml`)
+	must(t, b, "agent", "join", "--profile", "/root/lab.yaml", "--no-wait")
+	b.must(b.AwaitReboot(boot, rebootLimit))
+	awaitRolloutText(t, []*Board{b}, nothingRolls)
+	journal := must(t, b, "journalctl", "--no-pager", "--unit=muster*")
+	if !strings.Contains(journal, "only voter, so the cluster stops") || !strings.Contains(journal, "reboot passed") ||
+		strings.Contains(journal, "did not reboot") {
+		t.Errorf("want a warning, and a reboot that passed without a halt:\n%s", journal)
+	}
+	must(t, b, "systemctl", "is-active", "muster-reboot.timer")
+}
