@@ -49,6 +49,7 @@ type Timers struct {
 
 	wish   string
 	holder Token
+	kind   Kind // of the change that the holder has last shown
 }
 
 // Fold returns the facts with their timers brought up to date.
@@ -66,7 +67,12 @@ func (f Facts) Fold() Facts {
 		t.wish, t.Wished = change.ID+attempt, time.Time{}
 	}
 	if t.holder != f.Lock.Holder {
-		t.holder, t.Held, t.Orphaned = f.Lock.Holder, time.Time{}, time.Time{}
+		t.holder, t.kind, t.Held, t.Orphaned = f.Lock.Holder, "", time.Time{}, time.Time{}
+	}
+	for _, p := range f.peers() {
+		if p.Step.Holds() && TokenOf(p.ID) == t.holder {
+			t.kind = p.Kind
+		}
 	}
 	since(&t.Wished, change.ID != "")
 	since(&t.Healthy, f.sickness() == "")

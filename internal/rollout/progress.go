@@ -96,12 +96,10 @@ func (f Facts) Progress(d Decision) Progress {
 		p.Holder, p.HeldFor = new(f.holderName()), new(int64(f.State.Now.Sub(f.Timers.Held).Seconds()))
 	}
 	boards := f.boards(d)
-	var kind Kind
+	kind := f.Timers.kind // the holder may be off, or its badge may be ahead of the reading of the lock
 	for _, b := range boards {
 		p.Boards = append(p.Boards, b.BoardProgress)
-		// The last badge of a holder that is off still says what it does.
-		holds := b.step.Holds() || b.id == f.holder() && b.kind != ""
-		if holds || kind == "" && b.step != StepNone && b.step != StepAside {
+		if b.step.Holds() || kind == "" && b.step != StepNone && b.step != StepAside {
 			kind = b.kind
 		}
 	}

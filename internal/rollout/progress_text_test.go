@@ -24,9 +24,26 @@ func TestProgressNamesTheChange(t *testing.T) {
 		s := &bootstrap.State{}
 		s.Peers = []bootstrap.Peer{{ID: "b", Name: "b", Alive: tt.alive, Rollout: tt.holder.String()}}
 		s.Self.ID, s.Self.Name = "a", "a"
-		f := Facts{State: s, Record: Record{Journal: tt.journal}, Lock: Lock{Holder: TokenOf("b")}}
+		f := Facts{State: s, Record: Record{Journal: tt.journal}, Lock: Lock{Holder: TokenOf("b")}}.Fold()
 		if got := f.Progress(Decision{}).Text; got != tt.want {
 			t.Errorf("got  %s\nwant %s", got, tt.want)
 		}
+	}
+}
+
+// The holder's badge can show the end of its trial before the lock is read again. `agent profile apply` must not return
+// in between: the next order would be refused, and a failure would count as cancelled.
+func TestProgressKeepsTheKindUntilTheLockIsReadAsFree(t *testing.T) {
+	s := &bootstrap.State{}
+	s.Self.ID = "a"
+	s.Peers = []bootstrap.Peer{{ID: "b", Alive: true, Rollout: Mark{Step: StepChecking, Kind: Settings}.String()}}
+	f := Facts{State: s, Lock: Lock{Holder: TokenOf("b")}}.Fold()
+	s.Peers[0].Rollout = Mark{Settings: "same"}.String()
+	if f = f.Fold(); !f.Progress(Decision{}).RollsSettings() {
+		t.Errorf("before the lock is read again: %s", f.Progress(Decision{}).Text)
+	}
+	f.Lock.Holder = 0
+	if p := f.Fold().Progress(Decision{}); p.State != Idle {
+		t.Errorf("with a free lock: %s", p.Text)
 	}
 }
