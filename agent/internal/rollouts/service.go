@@ -5,6 +5,7 @@
 package rollouts
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"strings"
@@ -82,10 +83,11 @@ func Open(c Config) *Service {
 	return s
 }
 
-// bootID returns the kernel's random ID of this boot; "" if it cannot be read.
+// bootID returns the random ID of this boot; "" if it cannot be read. systemd's word comes first: in a container, the
+// sandbox's /proc has the host's ID, which no reboot of the container changes.
 func bootID() string {
 	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	return strings.TrimSpace(string(id))
+	return cmp.Or(os.Getenv("MUSTER_BOOT_ID"), strings.ReplaceAll(strings.TrimSpace(string(id)), "-", ""))
 }
 
 // Pass decides and acts once. state is the loop's, after its decision. It reports whether the agent must restart at
