@@ -77,17 +77,80 @@ mv "dist/muster_$1_$arch.deb" "$2"
 
 // buildUpgrade makes the same with another version and a program that knows it; a second run of build.sh takes longer
 // and shows no more.
-func buildUpgrade() error {
+func buildUpgrade() error { return repack(firstVersion, secondVersion, linkAgent("")) }
+
+// repack makes the package of a version from that of another, without compression. The script first changes the
+// unpacked tree in $root; $version is the new version.
+func repack(from, version, script string) error {
 	return sh(`set -e
-root=$3.root
+version=$2 root=$3.root
 dpkg-deb --raw-extract "$1" "$root"
-sed -i "s/^Version: .*/Version: $2/" "$root/DEBIAN/control"
-CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags "-s -w -X main.version=$2" \
-	-o "$root/usr/bin/agent" muster/cmd/agent
+sed -i "s/^Version: .*/Version: $version/" "$root/DEBIAN/control"
+`+script+`
 rm -f "$root/DEBIAN/md5sums"
 dpkg-deb --root-owner-group -Znone --build "$root" "$3"
 rm -r "$root"
-`, debPath(firstVersion), secondVersion, debPath(secondVersion))
+`, debPath(from), version, debPath(version))
+}
+
+// linkAgent is a script for repack: a program that knows its version, with more flags for the linker.
+func linkAgent(flags string) string {
+	return `CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags "-s -w -X main.version=$version ` + flags + `" \
+	-o "$root/usr/bin/agent" muster/cmd/agent
+`
+}
+
+// Further versions, for furtherDeb.
+const (
+	thirdVersion   = "1.2"        // works
+	crashesVersion = "1.3"        // its agent cannot start
+	cutOffVersion  = "1.4"        // its agent starts, and reaches no other board
+	oldEtcdVersion = "0.9"        // its etcd says that it is 3.6
+	failsVersion   = "1.5"        // its postinst fails
+	foreignVersion = "2.foreign"  // another package's name
+	otherVersion   = "2.s390x"    // for an architecture that no board has
+	skipsVersion   = "2.skips"    // its etcd is far ahead
+	plainVersion   = "2.predates" // from before rollouts
+	hugeVersion    = "2.huge"     // says that it needs 2 TB
+)
+
+// editControl is a script for repack: a small package whose control file a sed script has changed.
+func editControl(script string) string {
+	return `rm -r "$root/usr"; sed -i '` + script + `' "$root/DEBIAN/control"`
+}
+
+// furtherScripts make the further versions from the second.
+var furtherScripts = map[string]string{
+	thirdVersion:   linkAgent(""),
+	crashesVersion: `printf '#!/bin/sh\nexit 3\n' >"$root/usr/bin/agent"`,
+	cutOffVersion: linkAgent("") +
+		`sed -i 's/^RestrictAddressFamilies=.*/&\nPrivateNetwork=yes/' "$root/usr/lib/systemd/system/muster.service"`,
+	oldEtcdVersion: linkAgent("-X go.etcd.io/etcd/api/v3/version.Version=3.6.99") +
+		`sed -i 's/^Etcd-Version: .*/Etcd-Version: 3.6.99/' "$root/DEBIAN/control"`,
+	failsVersion:   `printf '#!/bin/sh\nexit 1\n' >"$root/DEBIAN/postinst"`,
+	foreignVersion: editControl(`s/^Package: .*/Package: mustard/`),
+	otherVersion:   editControl(`s/^Architecture: .*/Architecture: s390x/`),
+	skipsVersion:   editControl(`s/^Etcd-Version: .*/Etcd-Version: 3.99.0/`),
+	plainVersion:   editControl(`/^Etcd-Version: /d`),
+	hugeVersion:    editControl(`s/^Installed-Size: .*/Installed-Size: 2000000000/`),
+}
+
+// furtherBuilds holds a sync.OnceValue for each further version that a test has asked for.
+var furtherBuilds sync.Map
+
+// furtherDeb returns the path of the package of any of these versions, and makes it once.
+func furtherDeb(t testing.TB, version string) string {
+	t.Helper()
+	err := buildPrograms()
+	if script, further := furtherScripts[version]; err == nil && further {
+		build, _ := furtherBuilds.LoadOrStore(version,
+			sync.OnceValue(func() error { return repack(secondVersion, version, script) }))
+		err = build.(func() error)()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return debPath(version)
 }
 
 // sh runs a shell script on the host.

@@ -1,0 +1,142 @@
+package upgrade
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"syscall"
+
+	"muster/agent/snapshots"
+	"muster/internal/debfile"
+)
+
+// Refusal says why an upgrade does not begin. Nothing has been installed.
+type Refusal struct{ Why, Hint string }
+
+func (r *Refusal) Error() string { return r.Why }
+
+func refuse(hint, format string, args ...any) error {
+	return &Refusal{Why: fmt.Sprintf(format, args...), Hint: hint}
+}
+
+func interrupted(pkg string) error {
+	return refuse("run `dpkg --configure --pending`; `dpkg --audit` says what else is needed",
+		"dpkg has not finished installing %s", pkg)
+}
+
+// Board is what a board has installed.
+type Board struct {
+	Version      string // of the package; "" without one
+	architecture string
+	unfinished   string // see database
+	masked       bool   // the agent's unit
+	unattended   string // the pattern that lets unattended-upgrades take Muster's packages; else ""
+}
+
+// ReadBoard asks dpkg and apt.
+func ReadBoard(ctx context.Context) (Board, error) {
+	busy := dpkgBusy()
+	db, err := readDatabase(ctx)
+	if err != nil {
+		return Board{}, err
+	}
+	b := Board{Version: db.version, architecture: db.architecture}
+	// While apt works, packages are half installed for a moment. The guard looks again.
+	if !busy && !dpkgBusy() {
+		b.unfinished = db.unfinished
+	}
+	target, _ := os.Readlink(unitDir + "/muster.service")
+	b.masked = target == os.DevNull
+	b.unattended, err = unattendedPattern(ctx)
+	return b, err
+}
+
+// Takes refuses a package that dpkg could not install on this board.
+func (b Board) Takes(p debfile.Package) error {
+	switch {
+	case b.Version == "":
+		return refuse("replace the binary, then run `agent service install` and `agent service restart`",
+			"Muster was not installed from a package on this board")
+	case p.Architecture != b.architecture:
+		return refuse(fmt.Sprintf("take muster_%s_%s.deb", p.Version, b.architecture),
+			"the package of version %s is for %s, and this board has %s", p.Version, p.Architecture, b.architecture)
+	case b.unfinished != "":
+		return interrupted(b.unfinished)
+	}
+	return nil
+}
+
+// Check refuses a change that could not be taken back. running is the agent's version.
+func (b Board) Check(old, new debfile.Package, running string) error {
+	if err := cmp.Or(b.Takes(new), b.Takes(old)); err != nil {
+		return err
+	}
+	switch from, to := old.EtcdMinor(), new.EtcdMinor(); {
+	case old.Version != b.Version:
+		return refuse(b.fromHint(), "the package to go back to has version %s, and this board has %s", old.Version,
+			b.Version)
+	case running != b.Version:
+		return refuse("let it restart first, with `agent service restart`",
+			"version %s is installed, and the agent still runs %s", b.Version, running)
+	case to > from+1:
+		return refuse(fmt.Sprintf("upgrade all boards to a version with etcd 3.%d first", from+1),
+			"version %s has etcd 3.%d and this board has 3.%d: etcd cannot skip a minor version", new.Version, to, from)
+	case to < from:
+		return refuse("as long as a member still has the older etcd, `apt install --allow-downgrades` goes back",
+			"version %s has etcd 3.%d and this board has 3.%d: etcd cannot read the data of a newer minor version",
+			new.Version, to, from)
+	case b.masked:
+		return refuse("run `systemctl unmask muster`", "muster.service is masked, so the agent would not start again")
+	case b.unattended != "":
+		return refuse(`remove that pattern from /etc/apt/apt.conf.d, or add the line Unattended-Upgrade::`+
+			`Package-Blacklist { "muster$"; }; there`,
+			"unattended-upgrades may install Muster's packages (%s), and would bring a failed version back", b.unattended)
+	}
+	return nil
+}
+
+func (b Board) fromHint() string {
+	return fmt.Sprintf("add --from muster_%s_%s.deb; the board keeps its package from then on", b.Version, b.architecture)
+}
+
+// Open reads a package that the owner named.
+func Open(file string) (debfile.Package, error) {
+	p, err := debfile.Open(file)
+	if hint := debfile.Hint(err); hint != "" {
+		return p, refuse(hint, "%v", err)
+	}
+	return p, err
+}
+
+// WayBack returns the package of the installed version: from, or else the one that was kept.
+func (d Dir) WayBack(b Board, from string) (file string, p debfile.Package, err error) {
+	if from != "" {
+		p, err = Open(from)
+		return from, p, err
+	}
+	file = d.Package(b.Version)
+	if p, err = debfile.Open(file); errors.Is(err, fs.ErrNotExist) {
+		return "", p, refuse(b.fromHint(), "this board has no package of version %s to go back to", b.Version)
+	} else if err != nil {
+		return "", p, refuse(b.fromHint(), "%v", err)
+	}
+	return file, p, nil
+}
+
+// Room refuses unless the disks can take copies bytes of packages, the guard, and both versions' files: an agent that
+// runs keeps its replaced program on the disk.
+func (d Dir) Room(old, new debfile.Package, copies int64) error {
+	const usr = "/usr/bin"
+	inDir, inUsr := copies+old.InstalledSize, old.InstalledSize+new.InstalledSize
+	var a, b syscall.Stat_t
+	if syscall.Stat(string(d), &a) == nil && syscall.Stat(usr, &b) == nil && a.Dev == b.Dev {
+		inDir, inUsr = inDir+inUsr, 0
+	}
+	if err := cmp.Or(snapshots.Room(string(d), inDir), snapshots.Room(usr, inUsr)); err != nil {
+		return refuse("free some space, for example with `apt clean` or `journalctl --vacuum-size=50M`", "%v", err)
+	}
+	return nil
+}

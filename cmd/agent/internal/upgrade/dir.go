@@ -1,0 +1,143 @@
+package upgrade
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+
+	"muster/agent/wholefile"
+	"muster/internal/debfile"
+	"muster/internal/regular"
+)
+
+// Dir is root's directory for upgrades. The agent can neither read nor write it.
+//
+//	muster_VERSION.deb  the package of the running version, of the one before, and of the one that is tried
+//	note.json           the Note of the upgrade in progress
+//	last.json           the Note of the upgrade before
+//	guard               the old program, during an upgrade
+//	command.lock        held by `agent upgrade`
+//	guard.lock          held by the guard, and by the command while it sets the guard up
+type Dir string
+
+// DefaultDir is the directory on a board. The package's postrm names it too.
+const DefaultDir Dir = "/var/lib/muster-upgrade"
+
+func (d Dir) path(name string) string { return filepath.Join(string(d), name) }
+
+// Package returns the path of root's copy of a version.
+func (d Dir) Package(version string) string { return d.path(debfile.Name + "_" + version + ".deb") }
+
+// Lock creates the directory, and keeps a second command out until unlock.
+func (d Dir) Lock() (unlock func(), err error) {
+	if err := os.MkdirAll(string(d), 0o700); err != nil {
+		return nil, err
+	}
+	unlock, err = d.flock("command.lock", syscall.LOCK_EX|syscall.LOCK_NB)
+	if errors.Is(err, syscall.EWOULDBLOCK) {
+		return nil, refuse("wait for that command, or stop it", "another `agent upgrade` runs on this board")
+	}
+	return unlock, err
+}
+
+func (d Dir) lockGuard() (unlock func(), err error) { return d.flock("guard.lock", syscall.LOCK_EX) }
+
+func (d Dir) flock(name string, how int) (unlock func(), err error) {
+	f, err := os.OpenFile(d.path(name), os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(f.Fd()), how); err != nil {
+		f.Close()
+		return nil, fmt.Errorf("lock %s: %w", f.Name(), err)
+	}
+	return func() { f.Close() }, nil
+}
+
+// Note returns the upgrade in progress. Without one the error wraps fs.ErrNotExist.
+func (d Dir) Note() (n Note, err error) {
+	err = wholefile.ReadSealed(d.path("note.json"), &n)
+	return n, err
+}
+
+// Outcome waits until the guard has tidied up, and returns the note that it has closed.
+func (d Dir) Outcome() (n Note, err error) {
+	unlock, err := d.lockGuard()
+	if err != nil {
+		return n, err
+	}
+	defer unlock()
+	err = wholefile.ReadSealed(d.path("last.json"), &n)
+	return n, err
+}
+
+func (d Dir) writeNote(n Note) error {
+	return wholefile.WriteSealed(wholefile.Private(), d.path("note.json"), n)
+}
+
+// closeNote removes the packages that are no longer needed, and then the note.
+func (d Dir) closeNote(n Note) error {
+	if c := n.Attempt.Change; n.Step == Passed || n.Step == Halted {
+		d.Prune(c.From, c.To)
+	} else {
+		d.Prune(c.From)
+	}
+	if err := os.Rename(d.path("note.json"), d.path("last.json")); err != nil {
+		return err
+	}
+	return wholefile.SyncDir(string(d))
+}
+
+// Prune removes the packages of all other versions. One that stays only takes room, so errors are ignored.
+func (d Dir) Prune(keep ...string) {
+	all, _ := filepath.Glob(d.Package("*"))
+	for _, path := range all {
+		if !slices.ContainsFunc(keep, func(version string) bool { return d.Package(version) == path }) {
+			_ = os.Remove(path)
+		}
+	}
+}
+
+// Keep makes root's copy of a package, and checks that copy: the owner's file may change or vanish meanwhile.
+func (d Dir) Keep(ctx context.Context, file string, want debfile.Package) error {
+	return d.copyIn(file, d.Package(want.Version), 0o600, func(copied string) error {
+		if got, err := debfile.Open(copied); err != nil || got != want {
+			return refuse("run the command again once the file is complete", "%s changed while it was copied", file)
+		}
+		if err := unpacks(ctx, copied); err != nil && ctx.Err() == nil {
+			return refuse(debfile.Hint(debfile.ErrDamaged), "%s %v: %v", file, debfile.ErrDamaged, err)
+		}
+		return ctx.Err()
+	})
+}
+
+// copyIn copies a file whole to path, if check accepts the copy.
+func (d Dir) copyIn(file, path string, mode os.FileMode, check func(copied string) error) error {
+	in, err := regular.Open(file)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	part := d.path("copy.tmp")
+	defer os.Remove(part)
+	out, err := os.OpenFile(part, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(out, in)
+	if err := errors.Join(err, out.Chmod(mode), out.Sync(), out.Close()); err != nil {
+		return fmt.Errorf("copy %s to %s: %w", file, d, err)
+	}
+	if err := check(part); err != nil {
+		return err
+	}
+	if err := os.Rename(part, path); err != nil {
+		return err
+	}
+	return wholefile.SyncDir(string(d))
+}

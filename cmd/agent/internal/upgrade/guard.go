@@ -1,0 +1,241 @@
+package upgrade
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+
+	"muster/cmd/agent/internal/trial"
+	"muster/internal/rollout"
+)
+
+// Note is the guard's task and its progress. Each step is stored before it takes effect.
+type Note struct {
+	Attempt  trial.Attempt `json:"attempt"`
+	Gate     rollout.Gate  `json:"gate"`
+	OldEtcd  int           `json:"old_etcd"` // the minor version of etcd in the old package
+	Rehearse bool          `json:"rehearse"` // the old version has restored a snapshot here, so the new one must too
+	Step     Step          `json:"step"`
+	Starts   int           `json:"starts"`  // of the guard, with the new package installed
+	Why      string        `json:"why"`     // the upgrade has failed
+	Trouble  string        `json:"trouble"` // what holds up the present step
+	Ended    bool          `json:"ended"`   // only tidying is left; Step is the outcome
+}
+
+// Step is how far an upgrade has come.
+type Step string
+
+// The steps. An upgrade ends in one of the last four.
+const (
+	Ready      Step = "ready"      // nothing has changed
+	Installing Step = "installing" // dpkg installs the new package
+	Checking   Step = "checking"   // the restart and the health gate
+	GoingBack  Step = "going-back" // dpkg installs the old package
+	Passed     Step = "passed"     // the new version stays
+	WentBack   Step = "went-back"  // the old package is installed
+	Withdrawn  Step = "withdrawn"  // nothing was installed
+	Halted     Step = "halted"     // the new version failed, and etcd has converted the data
+)
+
+// action is what the guard does beside repeating its request to the agent.
+type action string
+
+const (
+	wait         action = ""
+	lockDpkg     action = "lock-dpkg" // and see that the old package is still installed
+	installNew   action = "install-new"
+	askRestart   action = "ask-restart"
+	rehearse     action = "rehearse"
+	inspect      action = "inspect" // stop the service, and fail with errConverted if the old etcd cannot read the data
+	installOld   action = "install-old"
+	forceRestart action = "force-restart"
+)
+
+const (
+	// margin is added to the gate for the end of the old agent and the start of the new one.
+	margin = 20 * time.Second
+	// lastStart is the start of the guard that fails the upgrade: a package that crashes the board meets no timeout.
+	lastStart = 3
+	// beginPatience is how long the rollout lock is kept while apt is at work or the agent is silent.
+	beginPatience = 10 * time.Minute
+	// restartGrace is how long a restart that postinst has asked for may take before the guard helps.
+	restartGrace = 10 * time.Second
+	// retryPause is the pause after dpkg has failed to install the old package.
+	retryPause = 30 * time.Second
+)
+
+var (
+	errDpkgBusy  = errors.New("apt or dpkg is at work on this board")
+	errConverted = errors.New("etcd has converted the data, so the old version cannot come back")
+)
+
+// guard is the note, and what a guard forgets when it restarts.
+type guard struct {
+	Note
+	since     time.Time // when the clock of this step started
+	seen      time.Time // when the old agent was first seen waiting for its restart
+	oldRun    string    // Reply.Run of that agent
+	retry     time.Time // of installOld
+	restarted bool      // this step has asked for a restart, or forced one
+	inspected bool
+}
+
+// start returns the guard for a note that was found on disk.
+func start(n Note, now time.Time) guard {
+	g := guard{Note: n, since: now}
+	switch n.Step {
+	case Installing:
+		// The package may have been the cause, so this counts as its failure.
+		return g.enter(GoingBack, now, "the installation was interrupted")
+	case Checking:
+		if g.Starts++; g.Starts >= lastStart {
+			return g.enter(GoingBack, now, fmt.Sprintf("the board started %d times before it was found healthy", g.Starts))
+		}
+	}
+	return g
+}
+
+func (g guard) enter(s Step, now time.Time, why string) guard {
+	n := g.Note
+	n.Step, n.Why, n.Trouble = s, why, ""
+	return guard{Note: n, since: now}
+}
+
+// stage returns what the guard asks of the agent.
+func (g guard) stage() rollout.Stage {
+	switch g.Step {
+	case Passed:
+		return rollout.StageCommit
+	case GoingBack, WentBack:
+		return rollout.StageFail
+	case Withdrawn:
+		return rollout.StageWithdraw
+	case Halted:
+		return rollout.StageHalt
+	}
+	return rollout.StageBegin
+}
+
+// next decides on the agent's reply to stage. The reply is zero if the agent is silent.
+func (g guard) next(now time.Time, r rollout.Reply) (guard, action) {
+	answers := r.Run != ""
+	over := answers && r.Phase == "" // the agent has ended the trial, or does not know it
+	switch g.Step {
+	case Ready:
+		switch {
+		case over:
+			return g.enter(Withdrawn, now, "the board has given up the rollout lock"), wait
+		case now.Sub(g.since) >= beginPatience:
+			return g.enter(Withdrawn, now, cmp.Or(g.Trouble, "the agent does not answer")), wait
+		case r.Phase == rollout.Changing:
+			return g, lockDpkg
+		}
+	case Installing:
+		return g, installNew
+	case Checking:
+		return g.check(now, r)
+	case GoingBack:
+		switch {
+		case now.Before(g.retry):
+		case g.Attempt.Change.Etcd > g.OldEtcd && !g.inspected:
+			return g, inspect
+		default:
+			return g, installOld
+		}
+	case WentBack:
+		old := answers && r.Version != g.Attempt.Change.To
+		switch {
+		case old:
+			g.Ended = over || r.Phase == rollout.Back || r.Phase == rollout.Releasing
+		case r.Serves:
+			g.since = now // a healthy voter restarts under the restart lock
+		case !g.restarted && now.Sub(g.since) >= restartGrace:
+			return g, forceRestart
+		}
+	case Passed:
+		g.Ended = over || r.Phase == rollout.Back // Back: the owner has installed another version since
+	case Withdrawn:
+		g.Ended = over || r.Phase == rollout.Releasing
+	case Halted:
+		if !g.restarted && !answers {
+			return g, forceRestart // inspect has stopped the service
+		}
+		// The owner may have to repair an agent that never answers, and the guard must not be in the way.
+		g.Ended = over || r.Phase == rollout.Stuck || now.Sub(g.since) >= g.Gate.Timeout
+	}
+	return g, wait
+}
+
+// check follows the restart and the health gate.
+func (g guard) check(now time.Time, r rollout.Reply) (guard, action) {
+	limit := g.Gate.Timeout + g.Gate.HealthyFor + margin
+	switch {
+	case r.Phase == rollout.Passed && g.Rehearse:
+		return g, rehearse
+	case r.Phase == rollout.Passed:
+		return g.enter(Passed, now, ""), wait
+	case r.Phase == rollout.Back || r.Result != "":
+		return g.enter(GoingBack, now, cmp.Or(r.Why, "the agent has ended the health check")), wait
+	case r.Phase == rollout.Changing && g.oldRun != "" && r.Run != g.oldRun:
+		return g.enter(GoingBack, now, "after its restart the agent runs version "+r.Version), wait
+	case r.Phase == rollout.Changing:
+		// The old agent waits for the restart lock, and the new version is not to blame for that time.
+		if g.since = now; g.oldRun == "" {
+			g.oldRun, g.seen = r.Run, now
+		}
+		if !g.restarted && now.Sub(g.seen) >= restartGrace {
+			return g, askRestart // postinst does not ask under a policy-rc.d
+		}
+	case now.Sub(g.since) < limit:
+	case r.Run == "":
+		return g.enter(GoingBack, now, fmt.Sprintf("its agent did not answer within %v", limit)), wait
+	default:
+		return g.enter(GoingBack, now, fmt.Sprintf("not healthy within %v: %s", limit, r.Why)), wait
+	}
+	return g, wait
+}
+
+// after returns the guard once an action has ended with err.
+func (g guard) after(did action, now time.Time, err error) guard {
+	if errors.Is(err, errDpkgBusy) {
+		g.Trouble = err.Error()
+		return g
+	}
+	switch did {
+	case lockDpkg:
+		if err != nil {
+			return g.enter(Withdrawn, now, err.Error())
+		}
+		return g.enter(Installing, now, "")
+	case installNew:
+		if err != nil {
+			return g.enter(GoingBack, now, err.Error())
+		}
+		g.Starts = 1
+		return g.enter(Checking, now, "")
+	case rehearse:
+		if err != nil {
+			return g.enter(GoingBack, now, "it cannot restore a snapshot: "+err.Error())
+		}
+		return g.enter(Passed, now, "")
+	case inspect:
+		if errors.Is(err, errConverted) {
+			return g.enter(Halted, now, g.Why+"; "+err.Error())
+		}
+		// Going back is safe even if the data could not be read: an agent never starts etcd on data of a newer one.
+		g.inspected = true
+	case installOld:
+		if err == nil {
+			return g.enter(WentBack, now, g.Why)
+		}
+		g.Trouble, g.retry = err.Error(), now.Add(retryPause)
+	case askRestart:
+		g.restarted = err == nil
+	case forceRestart:
+		if g.restarted = true; err != nil {
+			g.Trouble = err.Error()
+		}
+	}
+	return g
+}

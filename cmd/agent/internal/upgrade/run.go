@@ -1,0 +1,154 @@
+package upgrade
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"time"
+
+	"muster/agent/control"
+	"muster/internal/rollout"
+	"muster/systemd"
+)
+
+// rehearseTimeout bounds the restore of a snapshot on a slow card.
+const rehearseTimeout = 15 * time.Minute
+
+// Runner is the guard's process.
+type Runner struct {
+	Dir   Dir
+	Agent *control.Client
+	Log   io.Writer
+	// DataEtcd returns the minor version of etcd that the stopped member's data needs; 0 without data.
+	DataEtcd func(context.Context) (int, error)
+
+	dpkg   dpkg
+	stored Note
+}
+
+// Run leads the upgrade of the note to its end, and removes the guard. Without a note it only removes the guard.
+func (r *Runner) Run(ctx context.Context) error {
+	unlock, err := r.Dir.lockGuard()
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	defer r.dpkg.unlock()
+	if r.stored, err = r.Dir.Note(); errors.Is(err, fs.ErrNotExist) {
+		return r.Dir.removeGuard(ctx)
+	} else if err != nil {
+		return err
+	}
+	g := r.store(start(r.stored, time.Now()))
+	for !g.Ended {
+		do, stage := wait, g.stage()
+		if _, err := g.Attempt.Until(ctx, r.Agent, stage, g.Why, func(reply rollout.Reply, _ error) bool {
+			g, do = g.next(time.Now(), reply)
+			return do != wait || g.Note != r.stored
+		}); err != nil {
+			return err
+		}
+		if g = r.store(g); do != wait {
+			err := r.act(ctx, g, do)
+			if ctx.Err() != nil {
+				return ctx.Err() // a shutdown is no verdict
+			}
+			g = r.store(g.after(do, time.Now(), err))
+		}
+	}
+	if err := r.Dir.closeNote(g.Note); err != nil {
+		return err
+	}
+	return r.Dir.removeGuard(ctx)
+}
+
+// store writes the note if it has changed. Only the installation depends on that: going back must work on a full disk.
+func (r *Runner) store(g guard) guard {
+	if g.Note == r.stored {
+		return g
+	}
+	if g.Step != r.stored.Step || g.Trouble != r.stored.Trouble {
+		fmt.Fprintln(r.Log, g.Note)
+	}
+	r.stored = g.Note
+	if err := r.Dir.writeNote(g.Note); err != nil {
+		if fmt.Fprintln(r.Log, err); g.Step == Installing {
+			r.dpkg.unlock()
+			return r.store(g.enter(Withdrawn, time.Now(), err.Error()))
+		}
+	}
+	return g
+}
+
+func (r *Runner) act(ctx context.Context, g guard, do action) (err error) {
+	change := g.Attempt.Change
+	switch do {
+	case lockDpkg:
+		err = r.dpkg.lockAt(ctx, change.From)
+	case installNew:
+		err = r.dpkg.install(ctx, r.Dir.Package(change.To), r.Log)
+	case installOld:
+		err = r.dpkg.install(ctx, r.Dir.Package(change.From), r.Log)
+	case askRestart:
+		asking, cancel := context.WithTimeout(ctx, restartGrace)
+		defer cancel()
+		err = r.Agent.Restart(asking)
+	case forceRestart:
+		err = systemd.Restart(ctx)
+	case rehearse:
+		_, err = Rehearse(ctx, r.Agent)
+	case inspect:
+		err = r.inspect(ctx, g.OldEtcd)
+	}
+	if errors.Is(err, errDpkgBusy) {
+		time.Sleep(time.Second)
+	} else if err != nil {
+		fmt.Fprintf(r.Log, "%s: %v\n", do, err)
+	}
+	return err
+}
+
+// inspect stops the service first: a running etcd locks its database, and could convert it after the look.
+func (r *Runner) inspect(ctx context.Context, oldEtcd int) error {
+	if err := systemd.Stop(ctx); err != nil {
+		return err
+	}
+	minor, err := r.DataEtcd(ctx)
+	if minor > oldEtcd {
+		return errConverted
+	}
+	return err
+}
+
+// Rehearse has the agent restore its newest snapshot aside. It reports false if the board keeps none.
+func Rehearse(ctx context.Context, agent *control.Client) (restored bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, rehearseTimeout)
+	defer cancel()
+	list, err := agent.Snapshots(ctx)
+	if err != nil || len(list.Here) == 0 {
+		return false, err
+	}
+	_, err = agent.RehearseSnapshot(ctx, list.Here[0].Name)
+	return err == nil, err
+}
+
+// String describes the step to the owner.
+func (n Note) String() string {
+	c := n.Attempt.Change
+	text := map[Step]string{
+		Ready:      "this board holds the rollout lock",
+		Installing: "installing version " + c.To,
+		Checking:   "version " + c.To + " is installed; the agent restarts and must prove healthy",
+		GoingBack:  "going back to version " + c.From + ": " + n.Why,
+		Passed:     "version " + c.To + " has passed",
+		WentBack:   "version " + c.From + " is installed again; waiting for its agent",
+		Withdrawn:  "nothing was installed: " + n.Why,
+		Halted:     "version " + c.To + " has failed: " + n.Why,
+	}[n.Step]
+	if n.Trouble != "" {
+		text += "; " + n.Trouble
+	}
+	return text
+}
