@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -41,7 +42,10 @@ or has failed.`,
 			if p.State == rollout.Running && (watch || output.IsTerminal(a.stdout)) {
 				ctx, stop := untilSignal(cmd.Context())
 				defer stop()
-				p = a.followRollout(ctx, func(p control.Rollout) bool { return p.State != rollout.Running })
+				ended := func(p control.Rollout) bool { return p.State != rollout.Running }
+				if last := a.followRollout(ctx, ended); last.Informed {
+					p = last
+				}
 			}
 			if _, err := io.WriteString(a.stdout, printableLines(rolloutText(p))); err != nil {
 				return err
@@ -87,22 +91,17 @@ func rolloutText(p control.Rollout) string {
 	return b.String()
 }
 
-// followRollout prints each change of the rollout until done is true or ctx ends, and returns the last progress. The
-// agent restarts meanwhile, so errors are ignored.
+// followRollout prints the rollout's news until done is true or ctx ends, and returns the last progress. The agent
+// restarts meanwhile, so errors are ignored.
 func (a *app) followRollout(ctx context.Context, done func(control.Rollout) bool) (last control.Rollout) {
-	say, said, idleSince := a.progressLines(), map[string]bool{}, time.Now()
+	say, news := a.progressLines(), rolloutNews{said: map[string]bool{}, busy: a.now()}
 	for tick := time.Tick(pollEvery); ; {
 		if p, err := a.client().Rollout(ctx); err == nil && p.Informed {
 			if last = p; done(p) {
 				return last
 			}
-			if p.Holder != nil {
-				idleSince = time.Now()
-			}
-			// Badges arrive in any order, and the moments between two boards are not worth a line.
-			if !said[p.Text] && p.State == rollout.Running && (p.Holder != nil || time.Since(idleSince) > 5*time.Second) {
-				say(p.Text)
-				said[p.Text] = true
+			for _, line := range news.of(p, a.now()) {
+				say(line)
 			}
 		}
 		select {
@@ -111,6 +110,37 @@ func (a *app) followRollout(ctx context.Context, done func(control.Rollout) bool
 		case <-tick:
 		}
 	}
+}
+
+// rolloutNews picks the lines worth printing: one per board, each failure, and a wait that lasts. Badges and readings of
+// the lock arrive in any order, so the text alone would go back and forth.
+type rolloutNews struct {
+	said map[string]bool
+	busy time.Time // when a board last held the lock
+}
+
+func (n *rolloutNews) of(p control.Rollout, now time.Time) (lines []string) {
+	const worthALine = 5 * time.Second
+	once := func(subject, line string) {
+		if !n.said[subject] {
+			n.said[subject], lines = true, append(lines, line)
+		}
+	}
+	if p.State != rollout.Running {
+		return nil
+	}
+	for _, failure := range p.Failures {
+		once(failure, failure)
+	}
+	i := slices.IndexFunc(p.Boards, func(b rollout.BoardProgress) bool { return rollout.Step(b.Step).Holds() })
+	switch {
+	case i >= 0:
+		n.busy = now
+		once(fmt.Sprint(p.Boards[i].Name, p.Edition), p.Text)
+	case now.Sub(n.busy) > worthALine:
+		once(p.Text, p.Text)
+	}
+	return lines
 }
 
 func (a *app) rolloutResumeVerb() *cobra.Command {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/internal/monitor"
 	"muster/bootstrap/etcd"
 	"muster/internal/rollout"
 	"muster/internal/settings"
@@ -114,13 +115,14 @@ func (s *Service) Editions() control.Editions {
 // Resume frees a lock whose holder makes no progress, and forgets the failures. With cancel it first stops the open
 // edition and signed orders. It returns what it did, in sentences.
 func (s *Service) Resume(ctx context.Context, cancel bool) (done []string, err error) {
-	done, holder, err := s.resumeJournal(cancel)
+	m, token, err := s.readLock(ctx)
+	if err != nil {
+		return nil, err
+	}
+	done, holder, err := s.resumeJournal(cancel, token)
 	if err != nil || holder == "" {
 		return done, err
 	}
-	s.mu.Lock()
-	m, token := s.fleet.Monitor, s.facts.Lock.Holder
-	s.mu.Unlock()
 	// The next board must not get the lock before it knows that the change is cancelled.
 	if err := s.awaitAgreement(ctx); err != nil {
 		return done, err
@@ -132,14 +134,30 @@ func (s *Service) Resume(ctx context.Context, cancel bool) (done []string, err e
 	return append(done, "the lock of "+holder+" was freed"), nil
 }
 
-// resumeJournal changes the journal for Resume. holder names the board whose lock is to be freed; "": none.
-func (s *Service) resumeJournal(cancel bool) (done []string, holder string, err error) {
+// readLock asks the cluster who holds the lock. The last poll may be seconds old.
+func (s *Service) readLock(ctx context.Context) (*monitor.Cluster, rollout.Token, error) {
+	s.mu.Lock()
+	m, err := s.fleet.Monitor, s.ready()
+	s.mu.Unlock()
+	if err != nil {
+		return nil, 0, err
+	}
+	read := func(c *etcd.Client, ctx context.Context, _ uint32) (uint32, error) { return c.RolloutHolder(ctx) }
+	if err := changeLock(ctx, m, 0, read); err != nil {
+		return nil, 0, refused("no quorum of the cluster answers; `agent status` says why")
+	}
+	return m, rollout.Token(m.RolloutLock().Holder), nil
+}
+
+// resumeJournal changes the journal for Resume, given who holds the lock now. holder names the board whose lock is to
+// be freed; "": none.
+func (s *Service) resumeJournal(cancel bool, token rollout.Token) (done []string, holder string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := s.ready(); err != nil {
-		return nil, "", err
-	}
-	f, p := s.facts, s.facts.Progress(s.decision)
+	f := s.facts
+	f.Lock.Holder = token
+	f = f.Fold()
+	p := f.Progress(s.decision)
 	if why := f.ResumeRefusal(s.decision, cancel); why != "" {
 		return nil, "", refused(why)
 	}

@@ -1,0 +1,68 @@
+package rollouts
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"muster/agent/statedir"
+	"muster/internal/rollout"
+	"muster/profiles"
+)
+
+// trying returns a state directory whose board is about to restart with a quota of 4 GiB, and its profile file.
+func trying(t *testing.T) (*statedir.Dir, *profiles.Profile) {
+	t.Helper()
+	dir, err := statedir.Open(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { dir.Close() })
+	file, err := profiles.Parse("p.yaml",
+		[]byte("cluster: lab\nsecret: mst1-AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh_yG0Rk\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	j := rollout.Journal{}.WithEdition("etcd.quota: 4GiB\n")
+	if err := dir.KeepRollout(rollout.Record{Journal: j, Trial: rollout.Trial{Phase: rollout.Changing,
+		Change: j.Desired().Change(), Overlay: rollout.Overlay{Edition: j.Desired()}}}); err != nil {
+		t.Fatal(err)
+	}
+	return dir, file
+}
+
+func start(dir *statedir.Dir) *Service {
+	return Open(Config{Dir: dir, Log: zerolog.Nop(), Version: "1", Started: time.Now()})
+}
+
+// A setting that crashes the agent before its first pass must not be tried for ever.
+func TestThirdStartGoesBack(t *testing.T) {
+	dir, file := trying(t)
+	for i, want := range []int64{4 << 30, 4 << 30, file.Etcd.Quota, file.Etcd.Quota} {
+		if got := start(dir).Profile(file).Etcd.Quota; got != want {
+			t.Errorf("start %d: the quota is %d, want %d", i+1, got, want)
+		}
+	}
+}
+
+func TestDamagedRecordLeavesTheFile(t *testing.T) {
+	dir, file := trying(t)
+	text, err := os.ReadFile(dir.Path("rollout.json"))
+	if err == nil {
+		err = os.WriteFile(dir.Path("rollout.json"), []byte(strings.Replace(string(text), "4GiB", "5GiB", 2)), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := start(dir)
+	if got := s.Profile(file); !got.Equal(file) {
+		t.Errorf("the quota is %d", got.Etcd.Quota)
+	}
+	j := rollout.Journal{}.WithEdition("etcd.quota: 3GiB\n")
+	if !s.keepJournal(j) || !start(dir).facts.Record.Journal.Equal(j) {
+		t.Errorf("the journal is not learned again: %s", s.unsaved)
+	}
+}
