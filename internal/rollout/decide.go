@@ -29,13 +29,18 @@ type Decision struct {
 	Hint  string
 }
 
-// claimNotice is how long a board must be next before it changes its settings without the lock. Raising the quota must
-// work on a full database, where etcd grants no lease.
+// claimNotice is how long a board shows its claim before it changes its settings without the lock. Raising the quota
+// must work on a full database, where etcd grants no lease.
 const claimNotice = 5 * time.Second
 
 // Decide returns this board's next step.
 func Decide(f Facts) Decision {
 	t := f.Record.Trial
+	if lost := f.lostHolder(); lost != (Holder{}) && lost != f.Record.Lost && (t.Phase == "" || t.Phase == Asking) {
+		r := f.Record
+		r.Lost = lost
+		return Decision{Store: &r}
+	}
 	var d Decision
 	switch t.Phase {
 	case "":
@@ -69,7 +74,9 @@ func (f Facts) enter(p Phase, why string) Decision {
 // end begins to give the lock back.
 func (f Facts) end(result Result) Decision {
 	d := f.enter(Releasing, f.Record.Trial.Why)
-	d.Store.Trial.Result = result
+	if d.Store.Trial.Result = result; f.Record.Trial.Phase == Asking {
+		d.Step = StepAside // if the disk refuses the record, the others need not wait
+	}
 	return d
 }
 
@@ -169,14 +176,15 @@ func asking(f Facts) Decision {
 	case f.lasts(f.Timers.Next, claimNotice):
 		return f.begin(t, true)
 	}
-	return waiting("the database is full, so the boards agree on their turns by gossip")
+	// Of two boards that show a claim at once, each waits for the other, and then the queue decides.
+	return Decision{Step: StepChanging, Why: "the database is full, so it claims its turn by gossip"}
 }
 
 // begin starts the trial of a board whose turn it is.
 func (f Facts) begin(t Trial, claimed bool) Decision {
 	r := f.Record
 	t.Phase, t.Gate, t.Boot, t.Excused, t.Claimed = Granted, f.Gate.of(t.Change.Kind), f.Boot, f.excused(), claimed
-	if t.Change.Kind == Settings {
+	if t.Company = f.hasCompany(); t.Change.Kind == Settings {
 		t.Phase, t.Overlay = Changing, Overlay{Edition: r.Journal.Desired(), Base: f.Fit.Base}
 	}
 	r.Trial = t
@@ -185,11 +193,15 @@ func (f Facts) begin(t Trial, claimed bool) Decision {
 
 func granted(f Facts) Decision {
 	_, failed := f.Record.Journal.Failure(f.Record.Trial.Change)
-	switch stage := f.stage(); {
+	switch stage, s := f.stage(), f.State; {
+	case failed || f.abandoned() || f.Lock.notHeldBy(s.Self.ID, s.Now),
+		stage != "" && stage != StageWait && stage != StageBegin:
+		return f.end(ResultWithdrawn)
+	case !f.Lock.heldBy(s.Self.ID, s.Now):
+		// The owner may have freed the lock while this board was away.
+		return Decision{Step: StepChanging, Why: "the rollout lock is being read"}
 	case stage == StageBegin:
 		return f.enter(Changing, "")
-	case failed || f.abandoned() || stage != "" && stage != StageWait:
-		return f.end(ResultWithdrawn)
 	}
 	return Decision{Step: StepChanging, Why: "it holds the rollout lock"}
 }
@@ -202,7 +214,7 @@ func changing(f Facts) Decision {
 	case stage == StageFail:
 		return f.fail(f.Request.Why)
 	case stage == StageHalt:
-		return f.enter(Stuck, f.Request.Why)
+		return f.giveUp(f.Request.Why)
 	case t.Change.Kind == Reboot && f.abandoned():
 		return f.enter(Stuck, "the command ended, and the board did not reboot")
 	case f.State.Row == bootstrap.RestartAsked:
@@ -219,8 +231,21 @@ func (f Facts) restartWaits() string {
 	return "it is about to restart"
 }
 
+// giveUp keeps the lock after a failure that cannot be undone. A package is forbidden too, because a reboot of this
+// board may take the lock over and free it.
+func (f Facts) giveUp(why string) Decision {
+	d := f.enter(Stuck, why)
+	if c := f.Record.Trial.Change; c.Kind == Package {
+		*d.Store = d.Store.withFailure(c, f.name(f.State.Self.ID), why)
+	}
+	return d
+}
+
 // fail begins to go back.
 func (f Facts) fail(why string) Decision {
+	if f.Record.Trial.Change.Kind == Reboot {
+		return f.giveUp(why)
+	}
 	d := f.enter(Back, why)
 	t := &d.Store.Trial
 	t.Undone = t.Change.Kind == Package && f.Version != t.Change.To
@@ -233,7 +258,7 @@ func checking(f Facts) Decision {
 	case stage == StageFail:
 		return f.fail(f.Request.Why)
 	case stage == StageHalt:
-		return f.enter(Stuck, f.Request.Why)
+		return f.giveUp(f.Request.Why)
 	case t.Phase == Passed && stage == StageCommit:
 		return f.end(ResultPassed)
 	case t.Phase == Passed:
@@ -265,7 +290,7 @@ func back(f Facts) Decision {
 	d := Decision{Step: StepBack, Why: t.Why}
 	switch {
 	case f.stage() == StageHalt:
-		return f.enter(Stuck, f.Request.Why)
+		return f.giveUp(f.Request.Why)
 	case t.Undone && f.Agreed():
 		return f.end(ResultFailed)
 	case !t.Undone && t.Change.Kind == Settings && !f.serves():
@@ -324,7 +349,7 @@ func RestartWish(f Facts) (why string, reboot bool) {
 
 // MarkOf returns this board's mark. settings is the Tag of its settings.
 func MarkOf(f Facts, d Decision, settings string) Mark {
-	j := f.Record.Journal
+	j, t := f.Record.Journal, f.Record.Trial
 	return Mark{Settings: settings, Journal: j.Tag(), Orders: j.OrdersTag(), Step: d.Step, Kind: d.Kind,
-		Claimed: f.Record.Trial.Claimed}
+		Claimed: t.Claimed || t.Phase == Asking && d.Step.Holds()}
 }

@@ -10,6 +10,10 @@
 //  4. A board that went back keeps the lock until all members know of the failure, and a board asks for the lock only
 //     while it knows what all members know. So no second board takes a failed change.
 //
+// etcd grants no lease while its database is full. Then only settings change, so that the quota can be raised, and a
+// claim on the badge stands in for the lock. A claim is weaker: an agent that starts after the claimant has died does
+// not learn of it.
+//
 // # Beside the decision table
 //
 // [Decide] runs in every pass of the agent's loop, after bootstrap.Decide, and has no rows in that table. A board can

@@ -88,9 +88,13 @@ func (f Facts) lasts(timer time.Time, d time.Duration) bool {
 	return !timer.IsZero() && f.State.Now.Sub(timer) >= d
 }
 
-// wish returns the change that this board has to make next; zero if there is none. Root's request comes first.
+// wish returns the change that this board has to make next; zero if there is none. Root's request comes first, except
+// on a full database, where only settings can begin and may raise the quota.
 func (f Facts) wish() (c Change, attempt string) {
 	r := f.Request
+	if f.full() && f.Record.behind() {
+		r = Request{}
+	}
 	if _, failed := f.Record.Journal.Failure(r.Change); r.Stage == StageWait && !failed &&
 		(r.Attempt != f.Record.Last.Attempt || f.Record.Last.Result == ResultWithdrawn) {
 		return r.Change, r.Attempt
@@ -134,6 +138,26 @@ func (f Facts) holder() string {
 		return ""
 	}
 	return f.State.Peers[i].ID
+}
+
+// lostHolder returns the board that has been gone with the lock for the gate's timeout; zero if there is none.
+func (f Facts) lostHolder() Holder {
+	if f.lasts(f.Timers.Orphaned, f.Gate.Timeout) {
+		for _, p := range f.State.Peers {
+			if !p.Alive && TokenOf(p.ID) == f.Lock.Holder {
+				return Holder{f.Lock.Holder, f.name(p.ID)}
+			}
+		}
+	}
+	return Holder{}
+}
+
+// absentClaimant returns a board that has claimed its turn on a full database and is not seen, or nil.
+func (f Facts) absentClaimant() *peer {
+	if p := f.busy(); p != nil && !p.Alive {
+		return p
+	}
+	return nil
 }
 
 func (f Facts) holderShowsTrial() bool {

@@ -37,11 +37,16 @@ func (f Facts) sickness() string {
 	return ""
 }
 
-// alone reports whether gossip shows no other board, although the cluster has other members.
+// alone reports whether gossip shows no other board, although the cluster has other members, or this board saw others
+// before the change that is being checked.
 func (f Facts) alone() bool {
-	s := f.State
-	return slices.ContainsFunc(s.Cluster.Members, func(m bootstrap.Member) bool { return m.ID != s.Disk.Member }) &&
-		!slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool { return p.Alive })
+	s, t := f.State, f.Record.Trial
+	return !f.hasCompany() && (t.Phase == Checking && t.Company ||
+		slices.ContainsFunc(s.Cluster.Members, func(m bootstrap.Member) bool { return m.ID != s.Disk.Member }))
+}
+
+func (f Facts) hasCompany() bool {
+	return slices.ContainsFunc(f.State.Peers, func(p bootstrap.Peer) bool { return p.Alive })
 }
 
 // serves reports whether this board's member is a healthy voter among boards that it can see.

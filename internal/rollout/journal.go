@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // Journal is what the fleet was ordered to change, and what has failed. Merge is commutative and idempotent, so boards
@@ -81,35 +82,32 @@ type Confirmation struct {
 const (
 	keptEditions = 3 // that are done: the present one, the one to go back to, and one in reserve
 	keptFailures = 16
-	// maxStep bounds the rise of a counter in one merge, so that a thief of the secret cannot use up the numbers.
-	maxStep    = 1 << 16
-	maxCounter = 1 << 52
+	// maxStep bounds the rise of Round in one merge, so that a thief of the secret cannot use up the numbers. Every
+	// edition begins a round, so Round also bounds the editions' numbers.
+	maxStep = 1 << 16
+	// A journal must fit into one message, whatever other boards send.
+	maxName = 256
+	maxWhy  = 1000
 )
 
-// plausible reports whether a counter may follow own. A new card accepts any start.
-func plausible(own, heard int64) bool {
-	return heard >= 0 && heard < maxCounter && (own == 0 || heard <= own+maxStep)
-}
+// MaxEditionText is the longest Edition.Text that a journal takes.
+const MaxEditionText = 32 << 10
 
-// Merge returns the union of two journals.
+// Merge returns the union of two journals. A round that is far ahead is reached in several merges.
 func (j Journal) Merge(o Journal) Journal {
-	newest := j.Newest().Number
+	round := max(j.Round, min(o.Round, j.Round+maxStep))
 	heard := slices.DeleteFunc(slices.Clone(o.Editions), func(e Edition) bool {
-		return e.ID == "" || e.Number < 1 || !plausible(newest, e.Number)
+		return e.ID == "" || len(e.ID) > maxName || len(e.Text) > MaxEditionText || e.Number < 1 ||
+			e.Number > max(round, j.Newest().Number)
 	})
 	j.Editions = mergeEditions(slices.Concat(j.Editions, heard))
-
-	j.Orders = slices.Concat(j.Orders, o.Orders)
-	slices.SortFunc(j.Orders, func(a, b Order) int {
-		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(b.Serial, a.Serial), cmp.Compare(b.ID, a.ID))
-	})
-	j.Orders = slices.CompactFunc(j.Orders, func(a, b Order) bool { return a.Kind == b.Kind })
-
-	if o.Round < j.Round || !plausible(j.Round, o.Round) {
+	j.Orders = mergeOrders(slices.Concat(j.Orders, o.Orders))
+	if o.Round != round {
+		j.Round = round
 		return j
 	}
-	if o.Round > j.Round {
-		j.Round, j.Failures, j.Confirmed = o.Round, nil, Confirmation{}
+	if round > j.Round {
+		j.Round, j.Failures, j.Confirmed = round, nil, Confirmation{}
 	}
 	j.Failures = mergeFailures(slices.Concat(j.Failures, o.Failures))
 	if cmp.Or(cmp.Compare(o.Confirmed.Etcd, j.Confirmed.Etcd),
@@ -123,8 +121,15 @@ func (j Journal) Merge(o Journal) Journal {
 // issue at the same moment, the higher ID wins.
 func mergeEditions(all []Edition) (kept []Edition) {
 	slices.SortFunc(all, func(a, b Edition) int {
-		return cmp.Or(cmp.Compare(b.Number, a.Number), cmp.Compare(b.ID, a.ID), cmp.Compare(b.State, a.State))
+		return cmp.Or(cmp.Compare(b.Number, a.Number), cmp.Compare(b.ID, a.ID), cmp.Compare(b.State, a.State),
+			cmp.Compare(a.Text, b.Text))
 	})
+	// Only the newest edition can still fail. Otherwise a board that was away could take a finished one from the
+	// others.
+	if len(all) > 0 {
+		newest := all[0].Number
+		all = slices.DeleteFunc(all, func(e Edition) bool { return e.Number != newest && e.State != Done })
+	}
 	done := 0
 	for i, e := range slices.CompactFunc(all, func(a, b Edition) bool { return a.Number == b.Number }) {
 		if e.State == Done {
@@ -137,13 +142,35 @@ func mergeEditions(all []Edition) (kept []Edition) {
 	return kept
 }
 
-// mergeFailures keeps one failure of each change. A board's failure says more than the owner's cancellation.
-func mergeFailures(all []Failure) []Failure {
-	slices.SortFunc(all, func(a, b Failure) int {
-		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(b.Board, a.Board), cmp.Compare(a.Why, b.Why))
+// mergeOrders keeps the newest order of each kind.
+func mergeOrders(all []Order) []Order {
+	all = slices.DeleteFunc(all, func(o Order) bool { return !slices.Contains(kinds(), o.Kind) })
+	slices.SortFunc(all, func(a, b Order) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(b.Serial, a.Serial), cmp.Compare(b.ID, a.ID),
+			cmp.Compare(a.Signature, b.Signature))
 	})
-	return slices.CompactFunc(all, func(a, b Failure) bool { return a.ID == b.ID })
+	return slices.CompactFunc(all, func(a, b Order) bool { return a.Kind == b.Kind })
 }
+
+// mergeFailures keeps one failure of each change. A board's failure says more than the owner's cancellation.
+// WithFailure stays well below the limit on their number.
+func mergeFailures(all []Failure) []Failure {
+	for i, f := range all {
+		all[i].Kind = Kind(cut(string(f.Kind), maxName))
+		all[i].Board, all[i].Why = cut(f.Board, maxName), cut(f.Why, maxWhy)
+	}
+	all = slices.DeleteFunc(all, func(f Failure) bool { return max(len(f.ID), len(f.From), len(f.To)) > maxName })
+	slices.SortFunc(all, func(a, b Failure) int {
+		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(b.Board, a.Board), cmp.Compare(a.Why, b.Why),
+			cmp.Compare(b.From, a.From), cmp.Compare(b.To, a.To), cmp.Compare(b.Etcd, a.Etcd),
+			cmp.Compare(a.Kind, b.Kind))
+	})
+	all = slices.CompactFunc(all, func(a, b Failure) bool { return a.ID == b.ID })
+	return all[:min(len(all), 2*keptFailures)]
+}
+
+// cut shortens a text to at most n bytes, and leaves no part of a character, which JSON would replace.
+func cut(text string, n int) string { return strings.ToValidUTF8(text[:min(len(text), n)], "") }
 
 // Equal reports whether two journals have the same content.
 func (j Journal) Equal(o Journal) bool {

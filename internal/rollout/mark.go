@@ -65,7 +65,7 @@ func ParseMark(text string) Mark {
 		fields[i], text, _ = strings.Cut(text, ".")
 	}
 	m := Mark{Settings: fields[0], Journal: fields[1], Orders: fields[2], Claimed: fields[4] != ""}
-	if step := fields[3]; len(step) >= 2 {
+	if step := fields[3] + "?"; len(step) >= 2 { // a kind of a newer version has no letter here
 		m.Step, m.Kind = ofLetter(steps(), step[0], StepChanging), ofLetter(kinds(), step[1], Package)
 	}
 	return m

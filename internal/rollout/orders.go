@@ -33,15 +33,19 @@ func (f Facts) OrderRefusal(d Decision) string {
 
 // ResumeRefusal returns why the owner may not resume or cancel now, or "".
 func (f Facts) ResumeRefusal(d Decision, cancel bool) string {
+	haltsAfter := "; the rollout counts as halted after " + f.Gate.Timeout.String() + " without it; `agent rollout " +
+		"cancel` stops the change now"
 	switch board := f.AtWork(d); {
 	case !bootstrap.QuorumAnswers(*f.State):
 		return "no quorum of the cluster answers; `agent status` says why"
 	case cancel:
 	case board != "":
 		return board + " is still at work and gives the lock back by itself; `agent rollout cancel` stops the change"
-	case f.Lock.Holder != 0 && f.Progress(d).State != Halted:
-		return f.holderName() + " holds the lock and may only be restarting; the rollout counts as halted after " +
-			f.Gate.Timeout.String() + " without it; `agent rollout cancel` stops the change now"
+	case f.Progress(d).State == Halted:
+	case f.absentClaimant() != nil:
+		return f.name(f.absentClaimant().ID) + " has begun its change and may only be restarting" + haltsAfter
+	case f.Lock.Holder != 0:
+		return f.holderName() + " holds the lock and may only be restarting" + haltsAfter
 	}
 	return ""
 }

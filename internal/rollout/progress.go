@@ -172,6 +172,8 @@ func (f Facts) runningText(kind Kind, boards []board, d Decision) string {
 	case now != "":
 	case f.Lock.Holder != 0:
 		now = f.holderName() + " is changing"
+	case f.absentClaimant() != nil:
+		now = f.name(f.absentClaimant().ID) + " is changing"
 	case bootstrap.QuorumAnswers(*f.State) && f.unspared() != "":
 		now = "it waits, because " + f.unspared()
 	case d.Step == StepAside:
@@ -199,6 +201,10 @@ func (f Facts) halt(boards []board, d Decision) (why, hint string) {
 			return b.Name + " holds the lock, and its change has failed; `agent rollout` there says why", resumeHint
 		}
 	}
+	if p := f.absentClaimant(); p != nil && f.lasts(p.Since, f.Gate.Timeout) {
+		return f.name(p.ID) + " began its change and has not come back", "look at " + f.name(p.ID) + "; the rollout " +
+			"goes on by itself if it returns healthy; otherwise " + resumeHint
+	}
 	holder := f.holder()
 	alive := slices.ContainsFunc(boards, func(b board) bool { return b.id == holder && b.Step != "off" })
 	switch {
@@ -218,6 +224,9 @@ func (f Facts) halt(boards []board, d Decision) (why, hint string) {
 func (f Facts) holderName() string {
 	if holder := f.holder(); holder != "" {
 		return f.name(holder)
+	}
+	if lost := f.Record.Lost; lost.Token == f.Lock.Holder {
+		return lost.Name
 	}
 	return "a board that this board has not seen"
 }

@@ -104,9 +104,13 @@ func (f Facts) disagreeing() (names []string) {
 }
 
 // Agreed reports whether this board's journal is safe with the members: none that lives lacks it, and those that have
-// it are a majority. A member that is down blocks every change until it is back or replaced.
+// it are a majority. A member that is down blocks every change until it is back or replaced. A standby in the queue
+// must have the journal too: it may find the lock free before the members' new badges reach it.
 func (f Facts) Agreed() bool {
-	s := f.State
+	s, own := f.State, f.Record.Journal.Tag()
+	if slices.ContainsFunc(f.peers(), func(p peer) bool { return p.Alive && p.Step.queued() && p.Journal != own }) {
+		return false
+	}
 	told := 0
 	for _, m := range s.Cluster.Members {
 		if m.ID == s.Disk.Member || f.boardOf(m) != nil {
@@ -174,7 +178,7 @@ func (f Facts) ahead() string {
 	places, tried := []place{own}, false
 	for _, p := range f.peers() {
 		switch {
-		case !p.Alive:
+		case !p.Alive, f.full() && p.Step.queued() && p.Kind != Settings:
 		case p.Step.queued():
 			places = append(places, place{p.Role == "standby", p.Member != "" && p.Member == s.Etcd.LedBy, p.ID})
 		case p.Step == StepNone && p.Role == "standby":

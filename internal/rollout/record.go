@@ -10,6 +10,14 @@ type Record struct {
 	Declined Declined `json:"declined"`
 	Trial    Trial    `json:"trial"`
 	Last     Outcome  `json:"last"` // of the trial before
+	// Lost is the last holder of the lock that did not come back. Gossip forgets a dead board when the agent restarts.
+	Lost Holder `json:"lost,omitzero"`
+}
+
+// Holder is a board that holds the lock.
+type Holder struct {
+	Token Token  `json:"token"`
+	Name  string `json:"name"`
 }
 
 // Overlay is an edition as it lies over one board's profile file.
@@ -50,6 +58,7 @@ type Trial struct {
 	Gate    Gate    `json:"gate"`    // as it was before the change, which must not weaken its own check
 	Boot    string  `json:"boot"`    // the kernel's boot ID before the change
 	Excused string  `json:"excused"` // names of the warnings from before the change, with spaces between
+	Company bool    `json:"company"` // gossip showed other boards before the change
 	Claimed bool    `json:"claimed"` // see Mark
 	Starts  int     `json:"starts"`  // of the agent, with the change
 	Undone  bool    `json:"undone"`  // Back: the agent runs without the change again
@@ -125,5 +134,5 @@ func (r Record) withFailure(c Change, board, why string) Record {
 // Equal reports whether two records have the same content.
 func (r Record) Equal(o Record) bool {
 	return r.Journal.Equal(o.Journal) && r.Applied == o.Applied && r.Declined == o.Declined && r.Trial == o.Trial &&
-		r.Last == o.Last
+		r.Last == o.Last && r.Lost == o.Lost
 }

@@ -97,6 +97,10 @@ func (s *Service) Apply(a control.EditionOrder) (rollout.Edition, error) {
 	if _, err := values.Over(s.fleet.File); err != nil {
 		return rollout.Edition{}, refused("with this board's profile file the values are not valid: " + err.Error())
 	}
+	if n := len(values.String()); n > rollout.MaxEditionText {
+		return rollout.Edition{}, refused(fmt.Sprintf("the settings take %d bytes, and at most %d can roll; shorten "+
+			"the lists of seeds and boards", n, rollout.MaxEditionText))
+	}
 	j = j.WithEdition(values.String())
 	return j.Newest(), s.order(j, j.Newest().Change().String()+" was ordered")
 }

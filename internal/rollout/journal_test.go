@@ -1,0 +1,154 @@
+package rollout
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// drift returns the journals of boards that gave orders, failed and met at random. Few values make many ties.
+func drift(r *rand.Rand) []Journal {
+	boards := make([]Journal, 4)
+	few := func() string { return fmt.Sprint(r.IntN(2)) }
+	for range r.IntN(60) {
+		switch j := &boards[r.IntN(len(boards))]; r.IntN(10) {
+		case 0:
+			*j = j.WithEdition(few())
+		case 1:
+			*j = j.withVerdict(Done)
+		case 2:
+			*j = j.WithFailure(Failure{Change: j.Newest().Change(), Board: few()})
+		case 3:
+			*j = j.WithFailure(Failure{Change: Change{ID: few(), Kind: Package, From: few(), To: "2"}, Board: few()})
+		case 4:
+			*j = j.Resumed()
+		case 5:
+			*j = j.Merge(Journal{Orders: []Order{{ID: few(), Kind: kinds()[1+r.IntN(2)], Serial: r.Int64N(3),
+				Signature: few()}}})
+		case 6:
+			j.Confirmed = Confirmation{Etcd: 7 + r.IntN(2), Revision: r.Int64N(3)}
+		default:
+			*j = j.Merge(boards[r.IntN(len(boards))])
+		}
+	}
+	return boards
+}
+
+func TestMergeIsCommutativeIdempotentAndConverges(t *testing.T) {
+	for seed := range uint64(1000) {
+		boards := drift(rand.New(rand.NewPCG(seed, 1)))
+		a, b := boards[0], boards[1]
+		before := fmt.Sprint(a, b)
+		ab := a.Merge(b)
+		switch {
+		case !ab.Equal(b.Merge(a)):
+			t.Fatalf("seed %d: not commutative:\n%+v\n%+v", seed, ab, b.Merge(a))
+		case !a.Merge(a).Equal(a) || !ab.Merge(b).Equal(ab) || !ab.Merge(a).Equal(ab):
+			t.Fatalf("seed %d: not idempotent:\n%+v\n%+v", seed, a, b)
+		case fmt.Sprint(a, b) != before:
+			t.Fatalf("seed %d: Merge changed its arguments", seed)
+		}
+		for i := range 3 * len(boards) {
+			to := &boards[(i+1)%len(boards)]
+			*to = to.Merge(boards[i%len(boards)])
+		}
+		if slices.ContainsFunc(boards, func(j Journal) bool { return !j.Equal(boards[0]) }) {
+			t.Fatalf("seed %d: the boards still differ after three times round the ring: %+v", seed, boards)
+		}
+	}
+}
+
+func TestMergeIsBoundedInSize(t *testing.T) {
+	long := strings.Repeat("ä", 20_000)
+	var j Journal
+	for round := range 3 {
+		heard := Journal{Round: 1000}
+		for i := range 100 {
+			id := fmt.Sprint(round, "-", i)
+			text := func(field int) string {
+				if field == i%7 {
+					return id + long
+				}
+				return id
+			}
+			heard.Editions = append(heard.Editions, Edition{text(0), int64(100*round + i), text(1), Done})
+			heard.Orders = append(heard.Orders, Order{ID: id, Kind: Kind(id)})
+			heard.Failures = append(heard.Failures, Failure{Change{ID: text(0), Kind: Kind(text(1)), From: text(2),
+				To: text(3)},
+				text(4), text(5)})
+		}
+		j = j.Merge(heard)
+	}
+	text, err := json.Marshal(j)
+	if err != nil || len(text) > 50_000 || len(j.Editions) > keptEditions+1 || len(j.Orders) > len(kinds()) ||
+		len(j.Failures) > 2*keptFailures {
+		t.Errorf("%d bytes, %d editions, %d orders, %d failures, %v", len(text), len(j.Editions), len(j.Orders),
+			len(j.Failures), err)
+	}
+	// A real failure still gets in, and its reason survives JSON.
+	j = j.WithFailure(Failure{Change: upgrade, Board: "v1", Why: "x" + long})
+	var read Journal
+	text, _ = json.Marshal(j)
+	if _, known := j.Failure(upgrade); !known || json.Unmarshal(text, &read) != nil || !read.Equal(j) {
+		t.Error("a failure with a long reason is lost")
+	}
+}
+
+func TestMergeIsBoundedInCounterSteps(t *testing.T) {
+	for _, own := range []Journal{{}, ordered} {
+		for _, n := range []int64{math.MinInt64, -1, maxStep, 3 * maxStep, 1<<52 - 1, math.MaxInt64} {
+			j := own
+			for range 3 {
+				before := j
+				j = j.Merge(Journal{Round: n, Editions: []Edition{{ID: "x", Number: n}}})
+				if j.Round < before.Round || j.Round > before.Round+maxStep || j.Newest().Number > j.Round {
+					t.Fatalf("%d takes round %d to %d, with edition %d", n, before.Round, j.Round, j.Newest().Number)
+				}
+			}
+			// The owner's next edition still wins, also on a new card.
+			j = j.WithEdition("mended")
+			var card Journal
+			for range 5 {
+				card = card.Merge(j)
+			}
+			if !card.Equal(j) || card.Desired().Text != "mended" {
+				t.Errorf("after %d a new card has %+v, and the fleet %+v", n, card, j)
+			}
+		}
+	}
+}
+
+func TestEditions(t *testing.T) {
+	var j Journal
+	for _, text := range []string{"1", "2", "3", "4"} {
+		j = j.WithEdition(text).withVerdict(Done)
+	}
+	open := j.WithEdition("5")
+	back := open.WithFailure(Failure{Change: open.Newest().Change(), Board: "s1"})
+	for _, tt := range []struct {
+		name              string
+		journal           Journal
+		desired, previous string
+		failures          int
+	}{
+		{"done", j, "4", "3", 0},
+		{"open", open, "5", "4", 0},
+		{"failed", back, "4", "3", 1},
+		{"failed wins over done", open.withVerdict(Done).Merge(back), "4", "3", 1},
+		{"a resume does not reopen it", back.Resumed().Merge(back), "4", "3", 0},
+		{"the next edition", back.WithEdition("6"), "6", "4", 0},
+		{"which keeps a package's failure", back.WithFailure(Failure{Change: upgrade}).WithEdition("6"), "6", "4", 1},
+	} {
+		if j := tt.journal; j.Desired().Text != tt.desired || j.Previous().Text != tt.previous ||
+			len(j.Failures) != tt.failures {
+			t.Errorf("%s: %+v", tt.name, j)
+		}
+	}
+	if open.Tag() == back.Tag() || back.Tag() == back.Resumed().Tag() || open.Tag() == open.withVerdict(Done).Tag() {
+		t.Error("journals that differ have one tag")
+	}
+}

@@ -1,0 +1,130 @@
+package rollout
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// lostHolder is a rollout whose first board has not come back.
+var lostHolder = all(wants(edition), heldBy("s1"), shows(StepChanging, Settings, "s1"), off("s1"))
+
+func TestProgress(t *testing.T) {
+	working := all(wants(edition), heldBy("s1"), shows(StepChecking, Settings, "s1"))
+	restarted := func(c *scene) { c.Record = *Decide(given("v1", lostHolder, after(gate.Timeout))).Store }
+	for _, tt := range []struct {
+		name          string
+		edit          edit
+		state         State
+		text, warning string
+	}{
+		{"idle", all(), Idle, "no rollout is in progress", ""},
+		{"just started", lockUnread, Idle, "no quorum has answered", ""},
+		{"a board is checked", all(working, lagging("s2")), Running, "edition 1: s1 is being checked; 2 more to go",
+			""},
+		{"a voter is down", all(wants(reboot), off("v2")), Running, "because the voter v2 is down", ""},
+		{"all have passed", all(wants(edition), applied), Running, "all boards that are on have passed", ""},
+		{"the holder restarts", lostHolder, Running, "s1 is changing", ""},
+		{"the holder is lost", all(lostHolder, after(gate.Timeout)), Halted, "s1 took the lock", "rollout/halted"},
+		{"this agent has never met it", all(lostHolder, unseen("s1"), after(gate.Timeout)), Halted, "has not seen",
+			"rollout/halted"},
+		{"but the agent before has", all(lostHolder, unseen("s1"), restarted, after(gate.Timeout)), Halted,
+			"s1 took the lock", "rollout/halted"},
+		{"a claimant restarts", all(wants(edition), claims("s1"), off("s1")), Running, "s1 is changing", ""},
+		{"a claimant is lost", all(wants(edition), claims("s1"), off("s1"), after(gate.Timeout)), Halted,
+			"s1 began its change", "rollout/halted"},
+		{"the holder's badge lags", heldBy("s1"), Running, "s1 is changing", ""},
+		{"the holder has a new card", all(heldBy("s1"), after(orphanedAfter)), Halted, "knows of no change",
+			"rollout/halted"},
+		{"the holder takes too long", all(working, after(time.Hour)), Halted, "half an hour", "rollout/halted"},
+		{"the holder is stuck", all(heldBy("s1"), shows(StepHalted, Reboot, "s1")), Halted, "s1 holds",
+			"rollout/halted"},
+		{"this board is stuck", holds(Stuck, reboot), Halted, "v1 holds", "rollout/halted"},
+		{"a member waits for the owner", shows(StepConfirm, Package, "v3"), Halted, "v3 is the last",
+			"rollout/confirm"},
+		{"failed", all(wants(edition), failed(edition, "s1")), Stopped, "edition 1 failed on s1", "rollout/failed"},
+		{"cancelled", all(wants(edition), failed(edition, "")), Idle, "", ""},
+		{"a later version runs", all(failed(upgrade, "s1"), runs("3")), Idle, "", ""},
+		{"failed on this board alone", func(c *scene) {
+			c.Record = Record{Journal: ordered.withVerdict(Done)}.withFailure(edition, "v1", "why")
+		}, Idle, "", "rollout/declined"},
+	} {
+		f := given("v1", tt.edit)
+		p, warning := f.Progress(Decide(f)), ""
+		for _, w := range f.Warnings(p) {
+			warning += w.Name
+		}
+		if p.State != tt.state || !strings.Contains(p.Text, tt.text) || warning != tt.warning ||
+			p.State == Halted && p.Hint == "" {
+			t.Errorf("%s: %s (%s; %s), warning %q", tt.name, p.State, p.Text, p.Hint, warning)
+		}
+	}
+	f := given("v1", lostHolder, lagging("s2"), older("v3"))
+	want := []BoardProgress{{"s1", "off"}, {"s2", "uninformed"}, {"v1", "waiting"}, {"v2", "done"},
+		{"v3", "unsupported"}}
+	if p := f.Progress(Decide(f)); !slices.Equal(p.Boards, want) || *p.Holder != "s1" || *p.HeldFor != 10 {
+		t.Errorf("boards %v, holder %s for %d s", p.Boards, *p.Holder, *p.HeldFor)
+	}
+}
+
+func TestOwnersOrders(t *testing.T) {
+	for _, tt := range []struct {
+		name                  string
+		edit                  edit
+		order, resume, cancel string // part of each refusal
+	}{
+		{"idle", all(), "", "", ""},
+		{"after a failure", failed(upgrade, "s1"), "", "", ""},
+		{"no quorum", noQuorum, "no quorum", "no quorum", "no quorum"},
+		{"an old version", older("s1"), "on s1 has no rollouts", "", ""},
+		{"a member has another journal", lagging("v2"), "exchanging", "", ""},
+		{"a board is at work", all(heldBy("s1"), shows(StepBack, Package, "s1")), "in progress", "s1 is still at work",
+			""},
+		{"the holder restarts", lostHolder, "in progress", "may only be restarting", ""},
+		{"the holder is lost", all(lostHolder, after(gate.Timeout)), "halted", "", ""},
+		{"a claimant restarts", all(wants(edition), claims("s1"), off("s1")), "in progress", "may only be restarting",
+			""},
+		{"a claimant is lost", all(wants(edition), claims("s1"), off("s1"), after(gate.Timeout)), "halted", "", ""},
+		{"the holder is stuck", all(heldBy("s1"), shows(StepHalted, Reboot, "s1")), "halted", "", ""},
+	} {
+		f := given("v1", tt.edit)
+		d := Decide(f)
+		for _, refusal := range [][2]string{{f.OrderRefusal(d), tt.order}, {f.ResumeRefusal(d, false), tt.resume},
+			{f.ResumeRefusal(d, true), tt.cancel}} {
+			if got, want := refusal[0], refusal[1]; (got == "") != (want == "") || !strings.Contains(got, want) {
+				t.Errorf("%s: refusal %q, want %q", tt.name, got, want)
+			}
+		}
+	}
+}
+
+func TestCancelled(t *testing.T) {
+	order := Order{ID: "signed", Kind: Package, Serial: 1, Version: "2"}
+	signed := journal(Journal{Orders: []Order{order}})
+	for _, tt := range []struct {
+		name string
+		edit edit
+		want []Change
+	}{
+		{"nothing", all(), nil},
+		{"an open edition", wants(edition), []Change{edition}},
+		{"an edition that is done", journal(ordered.withVerdict(Done)), nil},
+		{"an order that all have followed", signed, nil},
+		{"a board waits for it", all(signed, shows(StepWaiting, Package, "s1")), []Change{order.Change()}},
+		{"it has killed a board", all(signed, shows(StepChanging, Package, "s1"), off("s1")), []Change{order.Change()}},
+		{"a board that is off lacks it", all(signed, off("s1"), lagging("s1")), []Change{order.Change()}},
+	} {
+		f := given("v1", tt.edit)
+		j, stopped := f.Cancelled(Decide(f))
+		if !slices.Equal(stopped, tt.want) {
+			t.Errorf("%s: stopped %v, want %v", tt.name, stopped, tt.want)
+		}
+		for _, c := range stopped {
+			_, forbidden := j.Resumed().Failure(c)
+			if c.Kind == Settings && j.Resumed().Desired().ID == c.ID || c.Kind != Settings && !forbidden {
+				t.Errorf("%s: a resume starts %s again", tt.name, c)
+			}
+		}
+	}
+}
