@@ -156,18 +156,18 @@ func (w *writer) stopWithoutGap() {
 	}
 }
 
-// turnOf returns when a board began its last reboot and when its agent was back. All boards share one clock.
+// turnOf returns when a board began its reboot and when its agent was back. All boards share one clock.
 func turnOf(t *testing.T, b *Board) (began, back string) {
 	t.Helper()
 	journal := must(t, b, "journalctl", "--no-pager", "--output=short-unix", "--unit=muster")
-	last := func(words string) string {
-		found := regexp.MustCompile(`(?m)^(\d+\.\d+) .*`+words).FindAllStringSubmatch(journal, -1)
+	first := func(words string) string {
+		found := regexp.MustCompile(`(?m)^(\d+\.\d+) .*` + words).FindStringSubmatch(journal)
 		if found == nil {
 			t.Fatalf("board %d: no %q in the journal:\n%s", b.Index, words, journal)
 		}
-		return found[len(found)-1][1]
+		return found[1]
 	}
-	return last("the reboot: it holds the rollout lock"), last("the reboot: it (?:must stay|is not) healthy")
+	return first("rollout=changing"), first("rollout=checking")
 }
 
 // TestRolloutRebootAll is "agent reboot" on all boards at once, as Ansible runs it.
@@ -213,10 +213,17 @@ func TestRolloutRebootSparesTheQuorum(t *testing.T) {
 	dead, other := followers[0], followers[1]
 	dead.PowerCut()
 	down := "the voter " + dead.Hostname() + " is down"
-	fails(t, other, 4, []string{"after 1s", "nothing was changed"}, "agent", "reboot", "--timeout", "1s")
+	eventually(t, "the board is missed", func(ctx context.Context) error {
+		for _, b := range []*Board{other, leader} {
+			if out, _, _ := b.Exec(ctx, "agent", "rollout", "-o", "json"); !strings.Contains(out, `"off"`) {
+				return fmt.Errorf("board %d: %s", b.Index, out)
+			}
+		}
+		return nil
+	})
+	fails(t, other, 4, []string{down, "nothing was changed"}, "agent", "reboot", "--timeout", "3s")
 	w := f.write(append([]*Board{leader}, followers[1:]...)...)
 
-	// At once: gossip has not found the board dead yet.
 	first, second := startReboot(t, other, "--poweroff"), startReboot(t, leader, "--poweroff", "--yes")
 	first.awaitLine("the cluster cannot spare this board: " + down)
 	second.awaitLine("the cluster cannot spare this board: " + down)
