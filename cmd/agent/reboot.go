@@ -184,7 +184,7 @@ func (r *rebooting) announce(ctx context.Context) error {
 			voters++
 		}
 	}
-	if voters == 1 && s.Board.Role == "voter" {
+	if cmp.Or(voters, s.Fleet.Voters) == 1 && s.Board.Role != "standby" { // without a quorum no member is known
 		r.say("this board is the only voter, so the cluster stops until it is back")
 	}
 	return nil
@@ -223,6 +223,10 @@ func (r *rebooting) await(ctx context.Context, stage rollout.Stage, reached func
 		} else if err = lostTurn(stage, p); err != nil {
 			return true
 		}
+		if p.Spared {
+			p.Why, p.Hint = r.rollCall(ctx), ""
+			p.Spared = p.Why == ""
+		}
 		if !r.changed {
 			if err = r.due(p.Run); err != nil {
 				return true
@@ -245,6 +249,21 @@ func (r *rebooting) await(ctx context.Context, stage rollout.Stage, reached func
 		return &failure{code: exitFailed, err: errors.New("interrupted"), hint: "nothing was changed"}
 	}
 	return err
+}
+
+// rollCall asks every member, and returns why the board must stay up, or "". The agent goes by gossip, which needs
+// seconds to miss a board.
+func (r *rebooting) rollCall(ctx context.Context) string {
+	s, err := r.agent.Status(ctx)
+	if err != nil || s.Members == nil {
+		return "no quorum of the cluster answers this board"
+	}
+	for _, m := range s.Members {
+		if own := m.Board != nil && *m.Board == s.Board.ID; !own && (m.Healthy == nil || !*m.Healthy) {
+			return "the cluster cannot spare this board: " + cmp.Or(m.Name, m.ID) + " is not healthy"
+		}
+	}
+	return ""
 }
 
 // lostTurn returns an error if the reply shows that this attempt cannot go on.

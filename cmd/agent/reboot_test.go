@@ -124,6 +124,12 @@ func TestReboot(t *testing.T) {
 			"the cluster stops"},
 		"never its turn": {"--timeout 1s", func(_ *testing.T, r *rebootRig) { r.answer = neverItsTurn }, exitTimeout,
 			"wait withdraw", "waiting: the voter b is down; switch it on"},
+		"one voter that is starting": {"--timeout 1ms", func(_ *testing.T, r *rebootRig) {
+			r.status.Members, r.status.Fleet.Voters, r.answer = nil, 1, neverItsTurn
+		}, exitTimeout, "wait withdraw", "the cluster stops"},
+		"a voter has just died": {"--timeout 1s", func(_ *testing.T, r *rebootRig) {
+			r.status.Members[1].Healthy = new(false)
+		}, exitTimeout, "wait begin leave withdraw", "machine-2 is not healthy"},
 		"refused": {"", func(_ *testing.T, r *rebootRig) {
 			r.answer = func(_ rollout.Request, p *rollout.Reply) { *p = rollout.Reply{Refusal: "it was cancelled"} }
 		}, exitRefused, "wait withdraw", "it was cancelled"},

@@ -123,7 +123,7 @@ func (c *rebootCommand) mustReboot() {
 
 func (c *rebootCommand) mustStillWait() {
 	c.t.Helper()
-	if out := c.output(); strings.Contains(out, "it is this board's turn") || strings.Contains(out, "agent: ") {
+	if out := c.output(); strings.Contains(out, "powering off") || strings.Contains(out, "agent: ") {
 		c.t.Fatalf("board %d does not wait", c.board.Index)
 	}
 }
@@ -211,23 +211,18 @@ func TestRolloutRebootSparesTheQuorum(t *testing.T) {
 	all, leader := f.Boards(), leaderOf(t, f.Boards())
 	followers := slices.DeleteFunc(f.Boards(), func(b *Board) bool { return b == leader })
 	dead, other := followers[0], followers[1]
-	dead.PowerCut()
-	down := "the voter " + dead.Hostname() + " is down"
-	eventually(t, "the board is missed", func(ctx context.Context) error {
-		for _, b := range []*Board{other, leader} {
-			if out, _, _ := b.Exec(ctx, "agent", "rollout", "-o", "json"); !strings.Contains(out, `"off"`) {
-				return fmt.Errorf("board %d: %s", b.Index, out)
-			}
-		}
-		return nil
-	})
-	fails(t, other, 4, []string{down, "nothing was changed"}, "agent", "reboot", "--timeout", "3s")
 	w := f.write(append([]*Board{leader}, followers[1:]...)...)
+	first := startReboot(t, other, "--poweroff", "--", "sh", "-c", "until [ -e /run/go ]; do sleep 0.1; done")
+	first.awaitLine("running sh")
+	second := startReboot(t, leader, "--poweroff", "--yes")
 
-	first, second := startReboot(t, other, "--poweroff"), startReboot(t, leader, "--poweroff", "--yes")
-	first.awaitLine("the cluster cannot spare this board: " + down)
-	second.awaitLine("the cluster cannot spare this board: " + down)
-	time.Sleep(5 * time.Second)
+	// The first board goes on before gossip has missed the dead one.
+	dead.PowerCut()
+	must(t, other, "touch", "/run/go")
+	first.awaitLine(dead.Hostname() + " is not healthy")
+	down := "the cluster cannot spare this board: the voter " + dead.Hostname() + " is down"
+	second.awaitLine(down)
+	fails(t, followers[2], 4, []string{"cannot spare", "nothing was changed"}, "agent", "reboot", "--timeout", "5s")
 	first.mustStillWait()
 	second.mustStillWait()
 
@@ -332,8 +327,11 @@ func TestRolloutRebootTimer(t *testing.T) {
 	if out := must(t, b, "agent", "reboot", "--if-required"); !strings.Contains(out, "reboot.when: never") {
 		t.Errorf("without leave: %s", out)
 	}
-	if out := must(t, b, "journalctl", "--quiet", "--unit=muster-reboot.service"); out != "" {
-		t.Errorf("idle runs have logged:\n%s", out)
+	for line := range strings.Lines(must(t, b, "journalctl", "--quiet", "--unit=muster-reboot.service")) {
+		// systemd says that of every unit with PrivateNetwork= in a container that may not configure networks.
+		if !strings.Contains(line, "loopback") {
+			t.Errorf("an idle run has logged: %s", line)
+		}
 	}
 
 	must(t, b, "sh", "-c", `echo 'reboot: {when: required}' >>/root/lab.yaml`)
