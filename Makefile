@@ -57,7 +57,7 @@ export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -buildvcs=false
 
 .PHONY: build install demo help test test-all foreground background idle-stages lint unit race explore fuzz \
-	sim sim-short conformance boards boards-short soak upgrade adoption containers rollouts arm64 arm64-demo deb deb-test lintian \
+	sim sim-rollouts sim-short conformance boards boards-short soak upgrade adoption containers rollouts arm64 arm64-demo deb deb-test lintian \
 	repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover bench-attacks \
 	bench-rollout bench-owner bench-page bench-endpoint scale size sizing clean api record-release agent-before
 
@@ -132,7 +132,10 @@ fuzz: ## what is read from outside or from a disk: profiles, gossip, beacons, fo
 sim: ## a fleet in memory around the real decisions, with faults by seed; SEEDS=1000000 overnight
 	$(WORLDS) -v -timeout 24h -run '^TestSimulation$$' ./bootstrap/sim -seeds $(SEEDS)
 
-sim-short: ## 2,000 seeds, the fixed scenarios and the planted faults
+sim-rollouts: ## the simulation with rollouts that are harmless, are undone or kill their board; SEEDS=1000 takes minutes
+	$(WORLDS) -v -timeout 24h -run '^TestRollouts$$' ./bootstrap/sim -seeds $(SEEDS)
+
+sim-short: ## 2,000 seeds, some rollouts, the fixed scenarios and the planted faults
 	$(MAKE) sim SEEDS=2000
 	$(WORLDS) -timeout 30m -parallel 4 -skip '^(TestSimulation|TestEtcdConforms)$$' ./bootstrap/sim
 

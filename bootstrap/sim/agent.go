@@ -49,6 +49,8 @@ type agent struct {
 	bootedAt time.Duration
 	askedAt  time.Duration // when it last asked for the next secret
 
+	roller *roller // nil in a scenario without a rollout
+
 	child
 	watch
 	witness
@@ -150,13 +152,18 @@ func (a *agent) loop() {
 	a.w.checkAlarm(a)
 	a.checkLockReleased()
 	a.checkBusyIsSpared(act)
-	a.act(act)
+	if a.roller.pass() {
+		a.act(act)
+	}
 	if !a.alive() {
 		return
 	}
 	a.survey()
 	a.show()
 	sleep := time.Second
+	if a.roller.rests(act) {
+		sleep = 5 * time.Second
+	}
 	if act.Again > 0 {
 		sleep = min(sleep, max(act.Again, time.Millisecond))
 	}

@@ -18,6 +18,7 @@ type board struct {
 	host       string // its address; "" none
 	never      bool   // founding: never
 	power      bool
+	boots      int
 	dead       bool          // it never comes back
 	stolen     bool          // and its owner expels it
 	slow       time.Duration // factor
@@ -69,6 +70,7 @@ func (b *board) switchOn() {
 		return
 	}
 	b.power = true
+	b.boots++
 	if b.w.scenario.Weak && (b.drawn == 0 || !b.w.scenario.Stable) {
 		b.w.drawn++
 		b.drawn = b.w.drawn
@@ -97,6 +99,9 @@ func (b *board) boot() {
 	a.Bearers, a.asked, a.bootedAt = d.bearers, map[string]time.Duration{}, b.w.now
 	if drawn {
 		a.watched = d.Life
+	}
+	if !a.startRollout() {
+		return
 	}
 	b.agent = a
 	a.makeMachine()

@@ -35,6 +35,7 @@ type bed interface {
 	transfer(board int, id string) error
 	take(board int, id string) error // the turn of a member
 	release(board int, id string) (had bool, err error)
+	rolloutLock(board int, call lockCall, token uint32) (holder uint32, err error)
 	until(what string, ok func() bool)
 	never(what string, ok func() bool) // for a second
 }
@@ -63,6 +64,7 @@ var scenarios = []struct {
 	{"a fence refuses writes", fenceHolds},
 	{"one member has its turn, over an election too", oneLockHolder},
 	{"new beside a member that has started is refused", newAgain},
+	{"the rollout lock outlasts an election and a power cut", rolloutLockStays},
 }
 
 func TestFakeConforms(t *testing.T) {

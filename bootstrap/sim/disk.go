@@ -5,6 +5,7 @@ import (
 
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
+	"muster/internal/rollout"
 )
 
 // disk is a card: what survives a power cut.
@@ -21,6 +22,10 @@ type disk struct {
 	next     *dir     // of another cluster, made from dir and not in its place yet
 	archive  []stored // the newest last
 	secrets  secrets
+
+	rollout   rollout.Record
+	job       *job
+	changedIn int // the boot in which root installed the new package or kernel; 0: it is not installed
 }
 
 // stored is an entry of an archive, with the reason beside it.

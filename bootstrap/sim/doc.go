@@ -35,6 +35,29 @@
 //
 // To show that the checks can fail, planted_faults_test.go plants bugs in the decision and requires each to be found.
 //
+// # Rollouts
+//
+// Rollouts have seeds of their own (generate_rollout.go, TestRollouts). Each orders new settings, a package or a reboot
+// for up to eleven boards, with the real rollout.Decide. The change is harmless, or cuts its board off, crashes its
+// agent, or kills its board for good. The faults are power cuts, also before and after each write of the record,
+// changes of leader, partitions, and lost or late gossip. Beside all of the above, rollout_check.go requires:
+//
+//   - A harmful change costs one board: no second board ever starts with it (checkCost).
+//   - A change begins only on the board that holds the lock in etcd, or as a claim on a full database, and only while
+//     no other board is changing (checkTrial).
+//   - A harmless change reaches all boards, also those that were off or got a new card. It fails only after a fault,
+//
+// and
+//
+//	  the owner then orders it again.
+//	- After a change that was undone, all boards report the failure and the lock is free.
+//	- After a change that killed its board, the cluster heals, and all boards report the halt. Those that have met the
+//	  holder name it. Cancelling settings then frees the lock, and costs no other board (unrolled).
+//
+// TestRolloutCheckCanFail plants a lock that expires, boards that ignore it, and a release before the failure has
+// spread. Seeds with a full database have no fault but changes of leader, because a claim rests on gossip alone. Signed
+// orders and the confirmation of a new etcd are not played.
+//
 // # Fault limits
 //
 // Faults stay within what the design promises to survive. A fault that would not is skipped (limits.go):
@@ -64,14 +87,15 @@
 //
 // # Real and modelled code
 //
-// The decision, the board's record, founding, the witness, orders, the restart lock and back-off are the real code.
-// These parts of the agent are modelled, because the real ones do I/O or combine its results:
+// The decision, the board's record, founding, the witness, orders, the restart lock, back-off and package rollout are
+// the real code. These parts of the agent are modelled, because the real ones do I/O or combine its results:
 //
 //   - agent.go, observe.go, identity.go: the loop, and the observation of disk, hardware and peers;
 //   - effects.go, rolling_restart.go, recover.go, archive.go: the writes of each effect in the agent's order, because a
 //     power cut may come between any two;
 //   - gossip.go, rollback.go, rotate.go, watch.go, raft_timing.go: when peers and the quorum are asked, and which
 //     messages are lost;
+//   - rollout_agent.go, rollout_root.go: requests for the rollout lock, the exchange of journals, and root's commands;
 //   - child.go: how etcd starts and exits. It translates the fake's faults (fake.go), as the agent translates etcd's
 //     last log lines.
 //

@@ -50,7 +50,9 @@ func (a *agent) act(act bootstrap.Action) {
 	case bootstrap.Pledge:
 		a.steps(func() { a.intend(act.Intent) })
 	case bootstrap.RestartAgent:
-		a.restartAgent()
+		if !a.roller.staysUp() {
+			a.restartAgent()
+		}
 	case bootstrap.StepDown:
 		a.stepDown()
 	case bootstrap.RestartEtcd:

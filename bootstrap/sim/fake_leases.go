@@ -108,3 +108,46 @@ func (f *fabric) releaseLock(s *server, member string, board int) (had bool, err
 	}
 	return true, nil
 }
+
+// rolloutLock is the lease under which one board at a time changes. Its time to live beyond rolloutTTL names the
+// holder.
+const (
+	rolloutLock = "rollout"
+	rolloutTTL  = 4_000_000_000 * time.Second
+)
+
+func (p *past) rolloutHolder() uint32 {
+	return uint32(max(0, p.leases[rolloutLock].ttl-rolloutTTL) / time.Second)
+}
+
+// rolloutHolder asks the leader behind s who holds the rollout lock; 0: nobody.
+func (f *fabric) rolloutHolder(s *server) (uint32, error) {
+	if _, err := f.leaderOf(s); err != nil {
+		return 0, err
+	}
+	return f.pastOf(s.dir.cluster).rolloutHolder(), nil
+}
+
+// takeRolloutLock returns who holds the lock afterwards.
+func (f *fabric) takeRolloutLock(s *server, board uint32) (uint32, error) {
+	l, err := f.leaderOf(s)
+	switch {
+	case err != nil:
+		return 0, err
+	case l.list.fenced || f.alarmed():
+		return 0, errFenced
+	}
+	grant := entry{kind: entryGrant, lease: rolloutLock, ttl: rolloutTTL + time.Duration(board)*time.Second}
+	if err := f.propose(s, grant); err != nil {
+		return 0, err
+	}
+	return f.rolloutHolder(s)
+}
+
+// releaseRolloutLock frees the lock if that board holds it, and returns who holds it afterwards.
+func (f *fabric) releaseRolloutLock(s *server, board uint32) (uint32, error) {
+	if holder, err := f.rolloutHolder(s); err != nil || holder != board {
+		return holder, err
+	}
+	return 0, f.propose(s, entry{kind: entryRevoke, lease: rolloutLock})
+}

@@ -76,6 +76,18 @@ const (
 	Rotate       Kind = "rotate"      // the owner has the secret changed, and gives up the former one after For
 )
 
+// The faults of rollouts. A scenario has one order at most: its N says what harm the change does (rollout.go), and its
+// For is the health gate's timeout.
+const (
+	RollSettings Kind = "roll-settings" // the owner orders new settings
+	RollPackage  Kind = "roll-package"  // root upgrades on all boards at once
+	RollReboot   Kind = "roll-reboot"   // root installs a kernel and reboots on all boards at once
+	CutAtWrite   Kind = "cut-write"     // a power cut at the N-th moment before or after a write of a record
+	CutHolder    Kind = "cut-holder"    // the holder of the rollout lock is off for For
+	CutLeader    Kind = "cut-leader"    // the leader's board is off for For
+	Depose       Kind = "depose"        // the N-th member takes over the leadership
+)
+
 // Fault is one thing that goes wrong, or that a person does.
 type Fault struct {
 	At    time.Duration
@@ -162,6 +174,8 @@ func (w *World) inject(f Fault) {
 		w.steal(b, f.N > 0)
 	case Rotate:
 		w.orderSecret(b, f.For)
+	case RollSettings, RollPackage, RollReboot, CutAtWrite, CutHolder, CutLeader, Depose:
+		w.injectRollout(f)
 	default:
 		w.injectBoard(b, f)
 	}

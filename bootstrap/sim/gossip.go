@@ -32,7 +32,7 @@ func (a *agent) badge() bootstrap.Peer {
 		Self: bootstrap.Self{ID: a.gossipID(), Life: b.disk.Life, Name: b.name(), Address: b.host,
 			PeerURL: b.peerURL()},
 		Want: a.want(), Disk: disk, Fits: a.fits(), Measures: b.measures(), Kept: b.disk.Pace, Log: log, Plan: a.digest,
-		Secret: a.secrets(),
+		Secret: a.secrets(), Rollout: a.roller.mark(),
 	})
 }
 
@@ -112,7 +112,7 @@ func (a *agent) hear(c bootstrap.Peer, seq int) {
 	news := !was || v.Role != c.Role || v.Plan != c.Plan || v.Healthy != c.Healthy || v.Life != c.Life ||
 		v.PeerURL != c.PeerURL || v.Seat != c.Seat || v.Restarts != c.Restarts || v.Mislists != c.Mislists ||
 		v.Data != c.Data || v.Member != c.Member || v.Voters != c.Voters || v.Twin != c.Twin || v.Epoch != c.Epoch ||
-		v.Unsettled != c.Unsettled
+		v.Unsettled != c.Unsettled || v.Rollout != c.Rollout
 	v.Peer, v.seq = c, seq
 	v.Alive, v.Since = true, since
 	if !was {

@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	seeds = flag.Uint64("seeds", 300, "how many seeds TestSimulation runs")
+	seeds = flag.Uint64("seeds", 300, "how many seeds TestSimulation or TestRollouts runs")
 	from  = flag.Uint64("from", 1, "the first of them")
 	show  = flag.Bool("show", false, "print what happens in the first seed that fails")
 	all   = flag.Bool("all", false, "go on after a seed failed, and count the failures")
@@ -121,6 +121,12 @@ func TestSimulation(t *testing.T) {
 	if c.cleared == 0 && *seeds >= 2000 {
 		t.Error("nothing was ever removed from an archive")
 	}
+	c.report(t, Generate)
+}
+
+// report names the seeds that failed, and prints the first one made small.
+func (c *tally) report(t *testing.T, deal func(seed uint64) Scenario) {
+	t.Helper()
 	for i, seed := range c.failed {
 		if i == 0 || *all && i < 40 {
 			t.Errorf("seed %d: %s", seed, c.why[seed])
@@ -130,7 +136,7 @@ func TestSimulation(t *testing.T) {
 		return
 	}
 	seed := c.failed[0]
-	s := Shrink(Generate(seed), func(s Scenario) bool { return sameKind(Run(s).Broken, c.why[seed]) })
+	s := Shrink(deal(seed), func(s Scenario) bool { return sameKind(Run(s).Broken, c.why[seed]) })
 	r := play(s, plant{}, true)
 	t.Errorf("%d seeds failed; seed %d, made small: %s after %v\n%s", len(c.failed), s.Seed, r.Broken, r.At,
 		goSyntax(s))

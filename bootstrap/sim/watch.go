@@ -59,6 +59,7 @@ func (a *agent) watchNow() {
 			a.reading = false
 			if err == nil {
 				news = a.take(l, id, asked) || news
+				a.roller.readLock()
 			}
 			if news {
 				a.wake(0)

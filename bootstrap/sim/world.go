@@ -8,6 +8,7 @@ import (
 
 	"muster/bootstrap"
 	"muster/bootstrap/judge"
+	"muster/internal/rollout"
 )
 
 // epoch is the virtual time 0. Times of a world count from it.
@@ -70,6 +71,9 @@ type plant struct {
 	unworn       bool // a board that loses its seat forgets how slow its disk was in use
 	decide       func(bootstrap.State) bootstrap.Action
 	judged       bool // the judge sees what decide says; else it is silent, so that the world's own rules are heard
+
+	lockExpires bool // the rollout lock has a time to live
+	roll        func(rollout.Facts) rollout.Decision
 }
 
 // World is one run.
@@ -112,6 +116,7 @@ type World struct {
 	judge     *judge.Judge // nil: a planted fault in the decisions is left to the other rules
 	drawnKeys int          // secrets that owners had drawn
 	changing  bool         // an owner has the secret changed
+	rolling   *rolling     // nil: the scenario has no rollout
 	result    Result
 }
 
@@ -130,6 +135,7 @@ func newWorld(s Scenario, p plant) *World {
 		needed: map[bootstrap.Pace]bool{}, yielded: map[*dir]bool{}, voters: s.Voters, profile: s.Profile,
 		late: 300 * time.Millisecond, result: Result{Rows: map[bootstrap.Row]int{}}}
 	w.taping, w.skips = taped(s), rand.New(rand.NewPCG(s.Seed, 53))
+	w.rolling = newRolling(s, p)
 	if w.plant.decide == nil {
 		w.plant.decide, w.plant.judged = bootstrap.Decide, true
 	}
@@ -190,6 +196,9 @@ func (w *World) run() {
 		why := w.unfinished()
 		if why == "" && w.main != "" {
 			why = w.unreported()
+		}
+		if why == "" {
+			why = w.unrolled()
 		}
 		if why == "" {
 			w.atEnd()

@@ -72,7 +72,7 @@ var arrows = map[string]arrow{
 	"bootstrap":           {module: []string{"bootstrap/founding"}, pure: true},
 	"bootstrap/founding":  {pure: true},
 	"bootstrap/judge":     {module: []string{"bootstrap", "bootstrap/founding"}, pure: true},
-	"bootstrap/sim":       {module: []string{"bootstrap", "bootstrap/founding", "bootstrap/judge"}, std: true},
+	"bootstrap/sim":       {module: []string{"bootstrap", "bootstrap/founding", "bootstrap/judge", "internal/rollout"}, std: true},
 	"internal/debfile":    {},
 	"internal/duration":   {pure: true},
 	"internal/environ":    {pure: true},

@@ -1,0 +1,74 @@
+package sim
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"muster/bootstrap"
+)
+
+// generateRollout makes a scenario with one rollout: up to five voters, up to six standbys, which may come after the
+// order, and up to six faults. In one of eight the database is full instead.
+func generateRollout(seed uint64) Scenario {
+	r := rand.New(rand.NewPCG(seed, 331))
+	seconds := func(least, most int) time.Duration {
+		return time.Duration(least*1000+r.IntN((most-least)*1000)) * time.Millisecond
+	}
+	// A voter that is cut off for the longer timeout loses its seat meanwhile.
+	order := Fault{At: seconds(30, 35), Kind: []Kind{RollSettings, RollSettings, RollPackage, RollReboot}[r.IntN(4)],
+		N:   []int{harmless, harmless, cutsOff, crashes, kills, kills}[r.IntN(6)],
+		For: time.Duration(30+45*r.IntN(2)) * time.Second}
+	if order.Kind == RollReboot && order.N != harmless {
+		order.N = kills // nothing undoes a reboot
+	}
+	s := Scenario{Seed: seed, Voters: []int{1, 3, 3, 3, 3, 5}[r.IntN(6)], Spare: []int{0, 1, 1, 2, 2, 3, 6}[r.IntN(7)],
+		Quiet: 30 * time.Minute}
+	if order.N != harmless {
+		s.Voters = max(s.Voters, 3) // one board must not be the whole cluster
+	}
+	s.Boards = s.Voters
+	all := s.Boards + s.Spare
+	order.Board = r.IntN(all)
+	s.Faults = []Fault{order}
+	full := order.Kind == RollSettings && r.IntN(4) == 0
+	// Without a standby at the order a voter goes first.
+	late := !full && r.IntN(3) == 0
+	for i := s.Boards; i < all; i++ {
+		at := seconds(15, 20)
+		if late {
+			at = order.At + seconds(5, 90)
+		}
+		s.Faults = append(s.Faults, Fault{At: at, Kind: Plug, Board: i})
+	}
+	kinds := []Kind{CutAtWrite, CutAtWrite, CutAtWrite, CutHolder, CutHolder, CutLeader, Depose, Depose, PowerCut,
+		PowerCut,
+		Mains, Kill, KillAtStep, Part, Loss, Loss, Late}
+	if order.Kind == RollSettings && order.N == harmless {
+		kinds = append(kinds, Wipe)
+	}
+	if full {
+		// A claim lives in gossip alone, and promises nothing if that fails or an agent forgets it.
+		kinds = []Kind{Depose}
+		s.Faults = append(s.Faults, Fault{At: 25 * time.Second, Kind: Alarm, N: int(bootstrap.AlarmSpace),
+			For: seconds(20, 200)})
+	}
+	span := 60
+	if order.N == harmless {
+		span = 20 * all
+	}
+	for range r.IntN(7) {
+		f := fault1(r, kinds[r.IntN(len(kinds))], order.At+seconds(-5, span), all, s)
+		switch f.Kind {
+		case CutAtWrite:
+			f.At, f.N, f.For = order.At-time.Second, 1+r.IntN(2*all+span/3), seconds(1, 60)
+		case CutHolder, CutLeader:
+			f.For = seconds(1, 60)
+		case Depose:
+			f.N = r.IntN(s.Voters)
+		case Loss, Late:
+			f.For *= 3
+		}
+		s.Faults = append(s.Faults, f)
+	}
+	return s
+}

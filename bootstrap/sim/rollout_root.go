@@ -1,0 +1,105 @@
+package sim
+
+import (
+	"time"
+
+	"muster/bootstrap"
+	"muster/internal/rollout"
+)
+
+// job is one run of `agent reboot` or `agent upgrade`. It ends with a power cut, unless the guard's note is on the
+// disk.
+type job struct {
+	rollout.Request
+	boot      int
+	noted     bool
+	dpkg      int           // seconds that it has run
+	heard     time.Duration // when the agent answered last
+	rebooting bool
+}
+
+// dpkgTakes is in seconds. The new program is in place after the first.
+const dpkgTakes = 3
+
+// root is a second of root's work on a board. The command is run on all boards at once, and again until it succeeds.
+func (w *World) root(b *board) {
+	w.after(time.Second, func() { w.root(b) })
+	if !b.power {
+		return
+	}
+	d := b.disk
+	if j := d.job; j != nil && j.boot != b.boots {
+		if j.boot, j.heard = b.boots, w.now; !j.noted {
+			d.job = nil
+		} else if j.dpkg < dpkgTakes {
+			j.Stage, j.Why = rollout.StageFail, "the power failed during the installation"
+		}
+	}
+	if d.job == nil && d.changedIn == 0 {
+		w.seq++
+		d.job = &job{Request: rollout.Request{Change: w.rolling.change, Attempt: itoa(w.seq), Stage: rollout.StageWait},
+			boot: b.boots}
+	}
+	j := d.job
+	if j == nil || j.rebooting {
+		return
+	}
+	if j.Stage == rollout.StageFail {
+		d.changedIn = 0
+		b.boot()
+	}
+	r := b.running()
+	if r == nil {
+		if j.noted && j.Stage == rollout.StageBegin && w.now-j.heard > w.rolling.gate.Timeout {
+			j.Stage, j.Why = rollout.StageFail, "the agent does not answer"
+		}
+		return
+	}
+	j.heard = w.now
+	switch reply := r.answer(j.Request); {
+	case reply.Result != "" || reply.Refusal != "":
+		d.job = nil
+	case j.Stage == rollout.StageWait:
+		if reply.Phase == rollout.Granted {
+			j.Stage, j.noted = rollout.StageBegin, j.Change.Kind == rollout.Package
+		}
+	case j.Change.Kind == rollout.Package:
+		r.guard(j, reply)
+	case reply.Spared:
+		j.rebooting = true
+		r.later(w.some(3*time.Second), func() {
+			r.halt(false)
+			w.off(b, 5*time.Second+w.some(20*time.Second),
+				func() {})
+		})
+		w.after(4*time.Second, func() { j.rebooting = false })
+	case reply.Phase == rollout.Changing && j.Stage == rollout.StageBegin:
+		j.Stage, d.changedIn = rollout.StageLeave, b.boots // the command has installed a kernel
+	}
+}
+
+// guard installs the package, waits for the verdict, and puts the old package back after a failure.
+func (r *roller) guard(j *job, reply rollout.Reply) {
+	b := r.b
+	switch {
+	case j.Stage == rollout.StageBegin && reply.Phase == rollout.Back:
+		j.Stage = rollout.StageFail
+	case j.Stage == rollout.StageBegin && reply.Phase == rollout.Passed:
+		j.Stage = rollout.StageCommit
+	case j.Stage == rollout.StageBegin && reply.Phase != rollout.Granted && j.dpkg < dpkgTakes:
+		j.dpkg, b.disk.changedIn = j.dpkg+1, b.boots
+	case reply.Version == b.version():
+	case j.Stage == rollout.StageFail && !reply.Serves:
+		b.kill(time.Second)
+	case r.restart.Since.IsZero():
+		r.restart = bootstrap.RestartWish{Since: r.w.time(), Why: "another version is installed"}
+	}
+}
+
+// version is that of the installed package.
+func (b *board) version() string {
+	if c := b.w.rolling.change; c.Kind == rollout.Package && b.disk.changedIn > 0 {
+		return c.To
+	}
+	return "1"
+}

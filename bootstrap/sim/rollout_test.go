@@ -1,0 +1,90 @@
+package sim
+
+import (
+	"flag"
+	"strings"
+	"testing"
+	"time"
+
+	"muster/internal/rollout"
+)
+
+// TestRollouts plays the seeds of generateRollout: as many as -seeds says, or else a few seconds' worth.
+func TestRollouts(t *testing.T) {
+	count := uint64(60)
+	flag.Visit(func(f *flag.Flag) {
+		if f.Name == "seeds" {
+			count = *seeds
+		}
+	})
+	began := time.Now()
+	c := runSeeds(*from, count, generateRollout, plant{}, func(r Result) bool { return r.Broken != "" && !*all })
+	t.Logf("%d seeds from %d: %d boards, %d decisions, %d acknowledged writes, %v", c.seeds, *from, c.boards, c.steps,
+		c.writes, time.Since(began).Round(time.Millisecond))
+	c.report(t, generateRollout)
+}
+
+// TestPowerCutAtEachWriteOfARollout cuts the power before and after each write of the first board's trial.
+func TestPowerCutAtEachWriteOfARollout(t *testing.T) {
+	const points = 24
+	for _, order := range []Fault{{Kind: RollSettings, N: cutsOff}, {Kind: RollPackage, N: cutsOff}} {
+		order.At, order.For = 20*time.Second, 30*time.Second
+		deal := func(n uint64) Scenario {
+			return Scenario{Seed: n, Boards: 3, Voters: 3,
+				Faults: []Fault{order, {Kind: CutAtWrite, N: int(n), For: 5 * time.Second}}}
+		}
+		runSeeds(1, points, deal, plant{}, func(Result) bool { return false }).report(t, deal)
+	}
+}
+
+// TestRolloutCheckCanFail plants faults, each of which must cost a second board.
+func TestRolloutCheckCanFail(t *testing.T) {
+	// leaves gives the lock back as soon as the change is undone.
+	leaves := func(f rollout.Facts) rollout.Decision {
+		d := rollout.Decide(f)
+		if r := f.Record; r.Trial.Phase == rollout.Back && r.Trial.Undone && d.Store == nil {
+			r.Trial.Phase, r.Trial.Result = rollout.Releasing, rollout.ResultFailed
+			d.Store = &r
+		}
+		return d
+	}
+	// Gossip is slow, but etcd is not.
+	slowGossip := func(seed uint64) Scenario {
+		return Scenario{Seed: seed, Boards: 5, Voters: 3, Faults: []Fault{
+			{At: 20 * time.Second, Kind: RollPackage, N: crashes, For: 30 * time.Second},
+			{At: 45 * time.Second, Kind: Loss, N: 95, For: 2 * time.Minute}}}
+	}
+	deadly := func(seed uint64) Scenario {
+		return Scenario{Seed: seed, Boards: 5, Voters: 3, Faults: []Fault{
+			{At: 20 * time.Second, Kind: RollSettings, N: kills, For: 30 * time.Second}}}
+	}
+	for _, tt := range []struct {
+		name string
+		deal func(uint64) Scenario
+		plant
+	}{
+		{"a lock that expires", deadly, plant{lockExpires: true}},
+		{"boards ignore the lock", deadly, plant{roll: func(f rollout.Facts) rollout.Decision {
+			if f.Lock.Holder = 0; f.Record.Trial.Phase == rollout.Asking {
+				f.Lock.Holder = rollout.TokenOf(f.State.Self.ID)
+			}
+			return rollout.Decide(f)
+		}}},
+		{"the lock is released before the failure has spread", slowGossip, plant{roll: leaves}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			const most, cost = 200, "rollout: the change costs a second board"
+			c := runSeeds(1, most, tt.deal, tt.plant, func(r Result) bool { return strings.HasPrefix(r.Broken, cost) })
+			for _, seed := range c.failed {
+				if strings.HasPrefix(c.why[seed], cost) {
+					t.Logf("caught by seed %d: %s", seed, c.why[seed])
+					if r := Run(tt.deal(seed)); r.Broken != "" {
+						t.Errorf("without the planted fault: %s", r.Broken)
+					}
+					return
+				}
+			}
+			t.Fatalf("not caught in %d seeds", most)
+		})
+	}
+}
