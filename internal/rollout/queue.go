@@ -27,8 +27,8 @@ func (f Facts) obstacle(c Change) Decision {
 	case !bootstrap.QuorumAnswers(*s):
 		return Decision{Step: StepAside, Why: "no quorum of the cluster answers this board",
 			Hint: "`agent status` says why"}
-	case sick != "" && c.Kind != Reboot:
-		// The change would be blamed for it.
+	case sick != "" && c.Kind != Reboot && (s.Row != bootstrap.EtcdVersion || c.Etcd <= s.Self.Etcd):
+		// The change would be blamed for it. A board whose etcd is too old for the cluster needs the newer one.
 		return Decision{Step: StepAside, Why: "this board is not healthy: " + sick, Hint: "`agent status` says why"}
 	case s.Backlog:
 		return waiting("this board has not heard all boards yet")
