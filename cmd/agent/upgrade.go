@@ -154,7 +154,7 @@ func (a *app) upgradeIn(ctx context.Context, dir upgrade.Dir, o upgradeOptions) 
 		_, _ = attempt.Until(leaving, a.client(), rollout.StageWithdraw, "", func(r rollout.Reply, err error) bool {
 			return err == nil && r.Phase == ""
 		})
-		if dir.Prune(old.Version); ctx.Err() != nil {
+		if dir.Discard(attempt.Change); ctx.Err() != nil {
 			return &failure{code: exitFailed, err: errors.New("interrupted"), hint: "nothing was installed"}
 		}
 		return err
@@ -261,6 +261,7 @@ func (a *app) beginUpgrade(ctx context.Context, dir upgrade.Dir, attempt trial.A
 
 // followGuard shows the guard's steps, and returns its verdict.
 func (a *app) followGuard(ctx context.Context, dir upgrade.Dir, say func(string)) error {
+	var shown upgrade.Note
 	for tick := time.Tick(pollEvery); ; {
 		note, err := dir.Note()
 		if errors.Is(err, fs.ErrNotExist) {
@@ -271,7 +272,15 @@ func (a *app) followGuard(ctx context.Context, dir upgrade.Dir, say func(string)
 		if err != nil {
 			return err
 		}
-		say(note.String())
+		if note != shown {
+			shown = note
+			say(note.String())
+		} else if note.Step == upgrade.Checking {
+			asking, cancel := context.WithTimeout(ctx, time.Second)
+			p, _ := a.client().Rollout(asking) // the agent restarts meanwhile
+			cancel()
+			say(p.Why)
+		}
 		select {
 		case <-tick:
 		case <-ctx.Done():
@@ -294,6 +303,6 @@ func upgradeVerdict(n upgrade.Note, say func(string)) error {
 	case upgrade.Withdrawn:
 		return &upgrade.Refusal{Why: n.String(), Hint: "run the command again"}
 	}
-	return &failure{code: exitFailed, err: errors.New(n.String()), hint: logs + "; install a version that works, " +
-		"with the same etcd, by apt; then run `agent rollout resume`"}
+	return &failure{code: exitFailed, err: errors.New(n.String()), hint: logs + "; repair the cause, or install " +
+		"a corrected version with apt; then run `agent rollout resume`"}
 }

@@ -7,12 +7,12 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"syscall"
 
 	"muster/agent/wholefile"
 	"muster/internal/debfile"
 	"muster/internal/regular"
+	"muster/internal/rollout"
 )
 
 // Dir is root's directory for upgrades. The agent can neither read nor write it.
@@ -83,9 +83,9 @@ func (d Dir) writeNote(n Note) error {
 // closeNote removes the packages that are no longer needed, and then the note.
 func (d Dir) closeNote(n Note) error {
 	if c := n.Attempt.Change; n.Step == Passed || n.Step == Halted {
-		d.Prune(c.From, c.To)
+		d.prune(c)
 	} else {
-		d.Prune(c.From)
+		d.Discard(c)
 	}
 	if err := os.Rename(d.path("note.json"), d.path("last.json")); err != nil {
 		return err
@@ -93,13 +93,20 @@ func (d Dir) closeNote(n Note) error {
 	return wholefile.SyncDir(string(d))
 }
 
-// Prune removes the packages of all other versions. One that stays only takes room, so errors are ignored.
-func (d Dir) Prune(keep ...string) {
+// prune removes the packages of all other versions. One that stays only takes room, so errors are ignored.
+func (d Dir) prune(c rollout.Change) {
 	all, _ := filepath.Glob(d.Package("*"))
 	for _, path := range all {
-		if !slices.ContainsFunc(keep, func(version string) bool { return d.Package(version) == path }) {
+		if path != d.Package(c.From) && path != d.Package(c.To) {
 			_ = os.Remove(path)
 		}
+	}
+}
+
+// Discard removes the package of a change that was not made. An older one stays: it may be the owner's only copy.
+func (d Dir) Discard(c rollout.Change) {
+	if order, _ := debfile.Compare(c.To, c.From); order > 0 {
+		_ = os.Remove(d.Package(c.To))
 	}
 }
 
