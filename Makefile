@@ -154,11 +154,12 @@ soak: ## five small boards under writers and faults for an hour, with no command
 api: ## the exported Go names against those of each release
 	releases/api.sh check
 
-upgrade: ## a fleet of each release, upgraded while a client writes, and rolled back; BEFORE=REVISION for another (root)
+upgrade: ## a fleet of each release, upgraded while a client writes, and rolled back; `agent upgrade` both ways; BEFORE=REVISION for another (root)
 	set -e; for revision in $(BEFORE); do \
 		$(MAKE) --no-print-directory agent-before BEFORE=$$revision; \
 		MUSTER_BEFORE=$(CURDIR)/bin/agent-before $(GO) test -count=1 -v -timeout 15m -run 'FromTheVersionBefore|OlderReleaseIsFound' ./integration; \
 	done
+	MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GO) test -count=1 -v -timeout 15m -run TestRolloutUpgradeAll ./integration/containers
 
 record-release: ## releases/COMMIT: the exported names and the cards of RELEASE=COMMIT, which later versions are held to (root)
 	@test -n "$(RELEASE)" || { echo "name the commit: make record-release RELEASE=COMMIT"; exit 2; }
