@@ -41,6 +41,9 @@ func Decide(f Facts) Decision {
 		r.Lost = lost
 		return Decision{Store: &r}
 	}
+	if result := f.unguarded(); result != "" {
+		return f.end(result)
+	}
 	var d Decision
 	switch t.Phase {
 	case "":
@@ -90,6 +93,16 @@ func (f Facts) stage() Stage {
 
 // abandoned reports whether the command behind the trial has ended. It gets time to find an agent that has restarted.
 func (f Facts) abandoned() bool { return f.stage() == "" && f.lasts(f.Started, RequestTTL) }
+
+// unguarded returns how an upgrade ends whose guard is gone and whose lock the owner has freed; else "". It would wait
+// for root for ever, and refuse every later change on this board. Phase Back ends when another version is installed.
+func (f Facts) unguarded() Result {
+	t, s := f.Record.Trial, f.State
+	if t.Change.Kind != Package || !f.abandoned() || !f.Lock.notHeldBy(s.Self.ID, s.Now) {
+		return ""
+	}
+	return map[Phase]Result{Changing: ResultWithdrawn, Passed: ResultPassed}[t.Phase]
+}
 
 func idle(f Facts) Decision {
 	r := f.Record
