@@ -96,7 +96,7 @@ func (c *upgradeCommand) mustEnd(code int, words ...string) {
 // awaitShell waits until a script succeeds on a board.
 func awaitShell(t *testing.T, b *Board, script string) {
 	t.Helper()
-	eventually(t, script, func(ctx context.Context) error {
+	outside.Eventually(t, script, upgradeLimit, func(ctx context.Context) error {
 		_, err := try(ctx, b, "bash", "-c", script)
 		return err
 	})
@@ -160,6 +160,7 @@ func TestRolloutUpgradeAll(t *testing.T) {
 
 // TestRolloutUpgradeGoesBack offers broken packages to several boards at once.
 func TestRolloutUpgradeGoesBack(t *testing.T) {
+	t.Parallel()
 	f := upgradeFleet(t, 1, firstVersion, crashesVersion, cutOffVersion)
 	all := f.Boards()
 	w := f.write(all...)
@@ -201,38 +202,31 @@ fi
 exec /bin/systemd-sysusers "$@"
 `
 
-// TestRolloutUpgradePowerCuts cuts a voter's power at each step. Whatever holds the step up ends with that boot.
-func TestRolloutUpgradePowerCuts(t *testing.T) {
-	f := upgradeFleet(t, 0, firstVersion, secondVersion, thirdVersion, failsVersion, cutOffVersion)
+// upgradeCut is an upgrade with power cuts. Whatever holds its step up ends with that boot.
+type upgradeCut struct {
+	name, version string
+	hold          string   // a script to run before the command
+	at            []string // conditions, one for each cut
+	want, why     string   // the version afterwards, and the failure that the fleet knows
+}
+
+// cutUpgrades cuts the power of one voter in one upgrade after the other, and returns that board.
+func cutUpgrades(t *testing.T, cuts ...upgradeCut) *Board {
+	var versions []string
+	for _, c := range cuts {
+		versions = append(versions, c.version)
+	}
+	f := upgradeFleet(t, 0, firstVersion, versions...)
 	all, leader := f.Boards(), leaderOf(t, f.Boards())
 	b := slices.DeleteFunc(f.Boards(), func(b *Board) bool { return b == leader })[0]
 	b.WriteFile("/usr/local/sbin/systemd-sysusers", []byte(holdPostinst), 0o755)
 	startUpgrade(t, b, firstVersion, "").mustEnd(0, "installed already") // which keeps the package
 	w := f.write(all...)
-	const checked = "agent rollout | grep 'it is not healthy yet'"
-	for _, c := range []struct {
-		name, version string
-		hold          string   // before the command
-		cutAt         []string // conditions, one for each cut
-		want, why     string
-	}{
-		{"before the note", secondVersion, "systemd-run flock " + upgradeDir + "/guard.lock sleep infinity",
-			[]string{"agent rollout | grep 'it holds the rollout lock'"}, firstVersion, ""},
-		{"during dpkg", secondVersion, "echo " + secondVersion + " >/run/hold",
-			[]string{"test -e /run/held"}, firstVersion, "the installation was interrupted"},
-		{"while going back", failsVersion, "echo " + firstVersion + " >/run/hold",
-			[]string{"test -e /run/held"}, firstVersion, "post-installation script"},
-		{"twice during the check", cutOffVersion, "true", []string{checked, checked}, firstVersion, "started 3 times"},
-		{"during the check", secondVersion, "mkdir /run/systemd/system/muster.service.d && printf " +
-			`'[Service]\nPrivateNetwork=yes\n' >/run/systemd/system/muster.service.d/off.conf`,
-			[]string{checked}, secondVersion, ""},
-		{"after the verdict", thirdVersion, "mount --bind /dev/null " + upgradeDir + "/last.json",
-			[]string{`grep '"ended": *true' ` + upgradeDir + "/note.json"}, thirdVersion, ""},
-	} {
+	for _, c := range cuts {
 		t.Log("a power cut", c.name)
 		must(t, b, "sh", "-c", c.hold)
 		command := startUpgrade(t, b, c.version, "")
-		for _, condition := range c.cutAt {
+		for _, condition := range c.at {
 			awaitShell(t, b, condition)
 			b.PowerCut()
 			b.PowerOn()
@@ -247,6 +241,31 @@ func TestRolloutUpgradePowerCuts(t *testing.T) {
 		awaitRolloutText(t, all, nothingRolls)
 	}
 	w.stopWithoutGap()
+	return b
+}
+
+func TestRolloutUpgradeCutAroundDpkg(t *testing.T) {
+	t.Parallel()
+	cutUpgrades(t,
+		upgradeCut{"before the note", secondVersion, "systemd-run flock " + upgradeDir + "/guard.lock sleep infinity",
+			[]string{"agent rollout | grep 'it holds the rollout lock'"}, firstVersion, ""},
+		upgradeCut{"during dpkg", secondVersion, "echo " + secondVersion + " >/run/hold",
+			[]string{"test -e /run/held"}, firstVersion, "the installation was interrupted"},
+		upgradeCut{"while going back", failsVersion, "echo " + firstVersion + " >/run/hold",
+			[]string{"test -e /run/held"}, firstVersion, "post-installation script"})
+}
+
+func TestRolloutUpgradeCutAroundTheGate(t *testing.T) {
+	t.Parallel()
+	const checked = "agent rollout | grep 'it is not healthy yet'"
+	b := cutUpgrades(t,
+		upgradeCut{"twice during the check", cutOffVersion, "true", []string{checked, checked}, firstVersion,
+			"started 3 times"},
+		upgradeCut{"during the check", secondVersion, "mkdir /run/systemd/system/muster.service.d && printf " +
+			`'[Service]\nPrivateNetwork=yes\n' >/run/systemd/system/muster.service.d/off.conf`,
+			[]string{checked}, secondVersion, ""},
+		upgradeCut{"after the verdict", thirdVersion, "mount --bind /dev/null " + upgradeDir + "/last.json",
+			[]string{`grep '"ended": *true' ` + upgradeDir + "/note.json"}, thirdVersion, ""})
 	want := "muster_" + secondVersion + ".deb\nmuster_" + thirdVersion + ".deb"
 	if kept := must(t, b, "sh", "-c", "cd "+upgradeDir+" && ls *.deb"); kept != want {
 		t.Errorf("the board keeps:\n%s", kept)
@@ -255,6 +274,7 @@ func TestRolloutUpgradePowerCuts(t *testing.T) {
 
 // TestRolloutUpgradeRefuses meets each refusal and follows its hint, and then upgrades while apt is at work.
 func TestRolloutUpgradeRefuses(t *testing.T) {
+	t.Parallel()
 	f := upgradeFleet(t, 0, firstVersion)
 	b := f.Board(1)
 	for _, v := range []string{secondVersion, foreignVersion, otherVersion, skipsVersion, plainVersion, hugeVersion} {
@@ -309,6 +329,7 @@ func busyDeb(t *testing.T, b *Board) string {
 // TestRolloutUpgradeOfEtcd goes from an etcd that calls itself 3.6 to this one. The last member fails the gate after
 // etcd has converted the data, and a standby comes late.
 func TestRolloutUpgradeOfEtcd(t *testing.T) {
+	t.Parallel()
 	f := upgradeFleet(t, 1, oldEtcdVersion, secondVersion, failsVersion)
 	all := f.Boards()
 	voters, standby := boardsInRole(t, all, "voter"), boardsInRole(t, all, "standby")[0]
