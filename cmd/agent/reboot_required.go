@@ -76,8 +76,8 @@ func rebootRequired() bool {
 	return err == nil
 }
 
-// clockWasSet reports whether the time of day comes from a time server or a hardware clock. A board with neither goes on
-// from the time of its last shutdown.
+// clockWasSet reports whether the time of day comes from a time server or a hardware clock. A board with neither
+// goes on from the time of its last shutdown.
 func clockWasSet() bool {
 	if state, err := unix.Adjtimex(&unix.Timex{}); err == nil && state != unix.TIME_ERROR { // no mode: it only reads
 		return true

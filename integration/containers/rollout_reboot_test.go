@@ -329,7 +329,7 @@ func TestRolloutRebootTimer(t *testing.T) {
 	}
 	for line := range strings.Lines(must(t, b, "journalctl", "--quiet", "--unit=muster-reboot.service")) {
 		// systemd says that of every unit with PrivateNetwork= in a container that may not configure networks.
-		if !strings.Contains(line, "loopback") {
+		if !strings.Contains(line, "loopback network") && !strings.Contains(line, "PrivateNetwork=yes") {
 			t.Errorf("an idle run has logged: %s", line)
 		}
 	}
