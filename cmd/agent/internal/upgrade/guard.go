@@ -78,6 +78,7 @@ type guard struct {
 	oldRun    string    // Reply.Run of that agent
 	retry     time.Time // of installOld
 	restarted bool      // this step has asked for a restart, or forced one
+	answered  bool      // the new agent has answered
 	inspected bool
 }
 
@@ -169,7 +170,11 @@ func (g guard) next(now time.Time, r rollout.Reply) (guard, action) {
 
 // check follows the restart and the health gate.
 func (g guard) check(now time.Time, r rollout.Reply) (guard, action) {
-	limit := g.Gate.Timeout + g.Gate.HealthyFor + margin
+	// An agent that has never answered is not in the middle of proving healthy, and its board is down meanwhile.
+	limit := g.Gate.Timeout + margin
+	if g.answered = g.answered || r.Run != "" && r.Phase != rollout.Changing; g.answered {
+		limit += g.Gate.HealthyFor
+	}
 	switch {
 	case r.Phase == rollout.Passed && g.Rehearse:
 		return g, rehearse

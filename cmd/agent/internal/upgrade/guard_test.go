@@ -90,8 +90,12 @@ func TestGuard(t *testing.T) {
 			{0, oldAgent(rollout.Changing), wait, nil, Checking},
 			{10, oldAgent(rollout.Changing), askRestart, nil, Checking},
 			{5000, oldAgent(rollout.Changing), wait, nil, Checking},
-			{5099, silence, wait, nil, Checking},
-			{5100, silence, wait, nil, GoingBack}}, false, "did not answer within 1m40s"},
+			{5079, silence, wait, nil, Checking},
+			{5080, silence, wait, nil, GoingBack}}, false, "did not answer within 1m20s"},
+		"an agent that has answered gets the whole gate": {noteAt(Checking), []turn{
+			{50, newAgent(rollout.Checking), wait, nil, Checking},
+			{99, silence, wait, nil, Checking},
+			{100, silence, wait, nil, GoingBack}}, false, "did not answer within 1m40s"},
 		"the package holds the old program": {noteAt(Checking), []turn{
 			{0, oldAgent(rollout.Changing), wait, nil, Checking},
 			{1, rerun(oldAgent(rollout.Changing)), wait, nil, GoingBack}}, false, "runs version 1"},
