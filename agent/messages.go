@@ -17,6 +17,9 @@ import (
 
 // handleMessage dispatches a peer's message to the rotator, the founding agreement, the questions or the witness.
 func (a *Agent) handleMessage(in discovery.Message) {
+	if a.rollouts.Parcels.Hear(in.From, in.Payload) {
+		return
+	}
 	if err := format.CheckMessage(in.Payload); err != nil {
 		a.fleet.peers.newer = newerMessage{from: in.From, why: err, at: time.Now()}
 		return

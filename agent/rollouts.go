@@ -17,7 +17,8 @@ func (a *Agent) roll(ctx context.Context) {
 	var fleet rollouts.Fleet
 	if f := a.fleet; f != nil {
 		fleet = rollouts.Fleet{File: f.file, Profile: f.profile, Monitor: f.monitor}
-		if f.peers.gossip != nil {
+		if gossip := f.peers.gossip; gossip != nil {
+			fleet.SendParcel = gossip.Send
 			fleet.Send = func(board string, m rollouts.Message) {
 				if f.peers.gossip != nil {
 					f.send(board, rolloutMessage{&m}, "rollout")

@@ -131,8 +131,8 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 		a.board.log.Warn().Err(err).Msg("owners.json cannot be read; it will be relearned from the other boards")
 	}
 	a.ledger.Open(dir, a.board.log)
-	a.rollouts = rollouts.Open(rollouts.Config{Dir: dir, Log: a.board.log, Version: c.Version, Run: a.server.Run,
-		Started: a.server.Started})
+	a.rollouts = rollouts.Open(rollouts.Config{Dir: dir, RunDir: c.RunDir, Log: a.board.log, Version: c.Version,
+		Run: a.server.Run, Started: a.server.Started})
 	a.server.Rollouts = a.rollouts
 	a.board.storage = dir.Storage(a.board.log)
 	a.board.measure()

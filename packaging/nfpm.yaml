@@ -36,6 +36,8 @@ contents:
   - {src: "${STAGE}/muster-quorum.target", dst: /usr/lib/systemd/system/muster-quorum.target, expand: true, file_info: {mode: 0644}}
   - {src: "${STAGE}/muster-reboot.service", dst: /usr/lib/systemd/system/muster-reboot.service, expand: true, file_info: {mode: 0644}}
   - {src: "${STAGE}/muster-reboot.timer", dst: /usr/lib/systemd/system/muster-reboot.timer, expand: true, file_info: {mode: 0644}}
+  - {src: "${STAGE}/muster-upgrade.service", dst: /usr/lib/systemd/system/muster-upgrade.service, expand: true, file_info: {mode: 0644}}
+  - {src: "${STAGE}/muster-upgrade.path", dst: /usr/lib/systemd/system/muster-upgrade.path, expand: true, file_info: {mode: 0644}}
   - {src: systemd/muster.sysusers, dst: /usr/lib/sysusers.d/muster.conf, file_info: {mode: 0644}}
   # Makes /etc/muster. The profile in it is the owner's, put there by join: no conffile.
   - {src: systemd/muster.tmpfiles, dst: /usr/lib/tmpfiles.d/muster.conf, file_info: {mode: 0644}}

@@ -15,11 +15,13 @@ const (
 	QuorumTarget = "muster-quorum.target" // what programs that need the cluster are ordered after
 	RebootUnit   = "muster-reboot"        // reboots the board in its turn, if that is required and allowed
 	RebootTimer  = "muster-reboot.timer"  // starts RebootUnit; the agent's unit pulls it in
+	UpgradeUnit  = "muster-upgrade"       // root's follower of signed orders
+	UpgradePath  = "muster-upgrade.path"  // starts UpgradeUnit at the agent's request; the agent's unit pulls it in
 )
 
 // Units are all of them in the order in which they are installed; they are removed the other way round. The agent's is
 // last: it pulls others in.
-var Units = []string{QuorumTarget, QuorumUnit, RebootUnit, RebootTimer, ProfileUnit, Unit}
+var Units = []string{QuorumTarget, QuorumUnit, RebootUnit, RebootTimer, UpgradeUnit, UpgradePath, ProfileUnit, Unit}
 
 // binMark stands in a unit's text for the path of the binary, which is the only
 // thing in it that differs between hosts.
@@ -27,7 +29,7 @@ const binMark = "@BIN@"
 
 var (
 	//go:embed muster.service muster-profile.service muster-quorum.service muster-quorum.target
-	//go:embed muster-reboot.service muster-reboot.timer
+	//go:embed muster-reboot.service muster-reboot.timer muster-upgrade.service muster-upgrade.path
 	unitTexts embed.FS
 	//go:embed muster.sysusers
 	sysusersText string

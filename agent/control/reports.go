@@ -49,6 +49,8 @@ type Report struct {
 	Room      *int64   `json:"room"` // bytes free on its disk
 	// Settings are the values that it runs with, by keys such as "etcd.quota"; nil where its version does not tell.
 	Settings map[string]string `json:"settings"`
+	// Following is its part in signed orders; nil where its version has none.
+	Following *Following `json:"following,omitempty"`
 	// Refused is how many applications' certificates it knows to be revoked; nil where its version knows of none.
 	Refused *int `json:"refused"`
 	// Certificate is how long its own certificates are valid; nil where it has none, or its version does not tell.

@@ -94,6 +94,9 @@ func Handler(a Agent) *http.ServeMux {
 	if r, ok := a.(Roller); ok {
 		handleRollouts(mux, r)
 	}
+	if s, ok := a.(Starter); ok {
+		handleSignedOrders(mux, s)
+	}
 	if d, ok := a.(Dismisser); ok {
 		handleDismiss(mux, d)
 	}

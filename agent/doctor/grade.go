@@ -27,6 +27,7 @@ func weakWarning(id string) bool {
 		"rollout/confirm",
 		"rollout/declined",
 		"rollout/failed",
+		"rollout/unable",
 		"settings",
 		"snapshot",
 		"space",

@@ -60,6 +60,7 @@ or has failed.`,
 	}
 	addOutputFlag(cmd, &format)
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "follow the rollout even if stdout is not a terminal")
+	cmd.AddCommand(a.rolloutSignVerb(), a.rolloutStartVerb(), a.rolloutFollowVerb())
 	cmd.AddCommand(a.rolloutResumeVerb(), a.rolloutCancelVerb(), a.rolloutConfirmVerb())
 	return cmd
 }

@@ -80,7 +80,7 @@ it one. Make a profile once, take it to every board, join.`,
 		a.explainVerb(), a.eventsVerb(), a.pageVerb(), a.yieldVerb(), a.claimVerb(), a.recoverVerb(), a.salvageVerb(),
 		a.ejectVerb(), a.rebootVerb(), a.runVerb(),
 		a.serviceVerb(), a.versionVerb(), a.completionVerb(), a.manVerb(),
-		a.profileVerb(),
+		a.profileVerb(), a.ownerVerb(),
 		a.etcdctlVerb(), a.etcdutlVerb(), a.envVerb(), a.certVerb(), a.accessVerb(), a.etcdVerb(),
 	)
 	return root

@@ -50,6 +50,9 @@ func (s *Server) Report() control.Report {
 	if v.Profile != nil {
 		r.Settings = settings.Of(v.Profile)
 	}
+	if s.Rollouts != nil {
+		r.Following = s.Rollouts.Following()
+	}
 	if v.Issuer != nil {
 		certificates, _ := v.Issuer.Known()
 		r.Refused = new(certificates.Refused())

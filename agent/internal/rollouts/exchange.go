@@ -81,7 +81,7 @@ func (s *Service) Hear(from string, m Message) {
 	}
 	mark := rollout.Mark{Settings: rollout.Tag(m.Settings), Journal: m.Journal.Tag(), Orders: m.Journal.OrdersTag()}
 	s.exchange.settings[mark.Settings], s.exchange.answered[mark] = settings.Parse(m.Settings), true
-	m.Journal.Orders = nil
+	m.Journal.Orders = s.trusted(m.Journal.Orders)
 	s.keepJournal(s.facts.Record.Journal.Merge(m.Journal))
 	if !m.Answer {
 		s.fleet.Send(from, s.message(true))

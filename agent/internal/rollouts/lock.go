@@ -82,8 +82,9 @@ func changeLock(ctx context.Context, m *monitor.Cluster, token rollout.Token,
 	return err
 }
 
-// Close waits for a request in the background, which times out within seconds.
+// Close waits for the requests and transfers in the background, which time out within seconds.
 func (s *Service) Close() error {
+	s.Parcels.Close()
 	s.lock.requests.Wait()
 	return nil
 }

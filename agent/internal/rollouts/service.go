@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -16,16 +17,19 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/internal/monitor"
+	"muster/agent/internal/parcels"
 	"muster/agent/internal/wake"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/internal/rollout"
+	"muster/internal/signed"
 	"muster/profiles"
 )
 
 // Config describes the running agent.
 type Config struct {
 	Dir     *statedir.Dir
+	RunDir  string
 	Log     zerolog.Logger
 	Version string
 	Run     string // the random ID of this run of the agent
@@ -38,6 +42,8 @@ type Fleet struct {
 	Profile *profiles.Profile // in force: File under the edition
 	Monitor *monitor.Cluster
 	Send    func(board string, m Message) // nil without gossip
+	// SendParcel blocks, and may be called from any goroutine. It is nil without gossip.
+	SendParcel func(board string, payload []byte) error
 }
 
 // Service is a board's part in rollouts.
@@ -46,6 +52,7 @@ type Service struct {
 	inForce rollout.Overlay // the edition that this agent started with
 	Changed wake.Signal     // fires when the loop should make a pass
 	Record  func(control.Event)
+	Parcels *parcels.Store
 
 	mu       sync.Mutex
 	facts    rollout.Facts // State is nil before the first pass
@@ -61,11 +68,14 @@ type Service struct {
 	conflict string    // why the edition in force does not fit the profile file
 	lock     lockClient
 	exchange exchange
+	follower follower
 }
 
 // Open reads the record and counts this start of the agent.
 func Open(c Config) *Service {
 	s := &Service{config: c, Changed: wake.New(), Record: func(control.Event) {}, exchange: newExchange()}
+	s.Parcels = parcels.Open(c.Dir.Path(signed.PackagesDir), s.Changed.Send)
+	s.follower.readRecord(s)
 	stored, err := statedir.RolloutOf(c.Dir.Path())
 	if err != nil {
 		c.Log.Warn().Err(err).Msg("rollout.json cannot be read; the fleet's settings will be relearned from the " +
@@ -98,6 +108,7 @@ func (s *Service) Pass(ctx context.Context, state bootstrap.State, f Fleet) (res
 	s.fleet, s.facts.State, s.spared = f, &state, false
 	s.settings.update(f, s.facts.Record.Journal.Desired())
 	s.observe()
+	s.follower.follow(s)
 	before := s.decision
 	// A stored record calls for the next decision at once. A failing disk ends the series.
 	for range 4 {
@@ -223,6 +234,6 @@ func (s *Service) View() View {
 	p := s.facts.Progress(s.decision)
 	why, _ := rollout.RestartWish(s.facts)
 	return View{Progress: p, Restart: bootstrap.RestartWish{Since: s.wished, Why: why},
-		Warnings: append(s.facts.Warnings(p), s.settingsWarnings(p)...),
+		Warnings: slices.Concat(s.facts.Warnings(p), s.settingsWarnings(p), s.follower.warnings()),
 		Active:   s.decision.Step != rollout.StepNone}
 }

@@ -15,7 +15,7 @@ import (
 	"muster/internal/rollout"
 )
 
-// Dir is root's directory for upgrades. The agent can neither read nor write it.
+// Dir is root's directory for upgrades. The agent can neither list nor write it. orders/ belongs to package follower.
 //
 //	muster_VERSION.deb  the package of the running version, of the one before, and of the one that is tried
 //	note.json           the Note of the upgrade in progress

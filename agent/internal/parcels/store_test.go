@@ -1,0 +1,131 @@
+package parcels
+
+import (
+	"bytes"
+	"crypto/rand"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"muster/internal/signed"
+	"muster/internal/signed/signedtest"
+)
+
+// link connects stores. carry may change or drop a message.
+type link struct {
+	t      *testing.T
+	stores map[string]*Store
+	carry  func(from string, payload []byte) []byte
+	p      signed.Package
+	data   []byte
+}
+
+func newLink(t *testing.T, names ...string) *link {
+	l := &link{t: t, stores: map[string]*Store{}, data: make([]byte, 2*maxPiece+77),
+		carry: func(_ string, payload []byte) []byte { return payload }}
+	rand.Read(l.data)
+	l.p = signedtest.NewOwner(t).Package("1.1", l.data)
+	for _, name := range names {
+		s := Open(t.TempDir(), func() {})
+		s.pace = pace{answer: 300 * time.Millisecond, retry: time.Millisecond, longest: 10 * time.Millisecond,
+			patience: 50 * time.Millisecond}
+		t.Cleanup(s.Close)
+		l.stores[name] = s
+	}
+	return l
+}
+
+// start gives a store its plan. With sources it fetches the package.
+func (l *link) start(name string, sources ...string) *Store {
+	plan := Plan{Keep: []signed.Package{l.p}, Sources: sources, Send: func(to string, payload []byte) error {
+		if len(payload) > 500<<10 {
+			l.t.Errorf("gossip would refuse %d bytes", len(payload))
+		}
+		if payload = l.carry(name, payload); payload != nil && !l.stores[to].Hear(name, payload) {
+			l.t.Errorf("a message is not recognised: %.40s", payload)
+		}
+		return nil
+	}}
+	if len(sources) > 0 {
+		plan.Fetch = plan.Keep
+	}
+	l.stores[name].Update(plan)
+	return l.stores[name]
+}
+
+// leave puts a file of an earlier run into a store.
+func (l *link) leave(name string, data []byte) {
+	if err := os.WriteFile(l.stores[name].path(l.p), data, 0o600); err != nil {
+		l.t.Fatal(err)
+	}
+}
+
+func (l *link) await(what string, so func() bool) {
+	l.t.Helper()
+	for deadline := time.Now().Add(time.Minute); !so(); time.Sleep(5 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			l.t.Fatal("not seen: " + what)
+		}
+	}
+}
+
+func (l *link) mustArrive(s *Store) {
+	l.t.Helper()
+	l.await("the package", func() bool { return s.Has(l.p) && s.Trouble() == "" })
+	if got, err := os.ReadFile(s.path(l.p)); err != nil || !bytes.Equal(got, l.data) {
+		l.t.Fatalf("%d bytes, %v", len(got), err)
+	}
+}
+
+func TestFetchOverASlowLink(t *testing.T) {
+	l := newLink(t, "has", "lacks", "damaged", "wants")
+	l.carry = func(_ string, payload []byte) []byte {
+		if len(payload) > 100<<10 {
+			return nil
+		}
+		return payload
+	}
+	l.leave("has", l.data)
+	l.leave("damaged", l.data[1:])
+	l.leave("wants", l.data[1:])
+	for _, name := range []string{"has", "lacks", "damaged"} {
+		l.start(name)
+	}
+	l.mustArrive(l.start("wants", "lacks", "damaged", "has"))
+}
+
+func TestWrongBytesAreFetchedAgain(t *testing.T) {
+	l := newLink(t, "has", "wants")
+	var honest atomic.Bool
+	l.carry = func(from string, payload []byte) []byte {
+		if from == "has" && !honest.Load() && len(payload) > 1000 {
+			copy(payload[500:], "AAAAAAAAAAAAAAAA")
+		}
+		return payload
+	}
+	l.leave("has", l.data)
+	l.start("has")
+	s := l.start("wants", "has")
+	l.await("the trouble", func() bool { return strings.Contains(s.Trouble(), "signed hash") })
+	if _, err := os.Stat(s.path(l.p)); err == nil || s.Has(l.p) {
+		t.Error("wrong bytes were kept")
+	}
+	honest.Store(true)
+	l.mustArrive(s)
+}
+
+func TestLateSourceAndNextOrder(t *testing.T) {
+	l := newLink(t, "late", "wants")
+	l.start("late")
+	s := l.start("wants", "late")
+	l.await("the trouble", func() bool { return strings.Contains(s.Trouble(), "no board that is on") })
+	l.leave("late", l.data)
+	l.mustArrive(s)
+	s.Update(Plan{})
+	l.await("an empty store", func() bool {
+		entries, err := os.ReadDir(s.dir)
+		return err == nil && len(entries) == 0 && !s.Has(l.p)
+	})
+}

@@ -1,0 +1,234 @@
+package parcels
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"time"
+
+	"muster/internal/format"
+	"muster/internal/signed"
+)
+
+const (
+	// maxPiece fits gossip's limit of 512 KiB in base64. A stream has seconds to arrive, so on a slow link the fetcher
+	// asks for less.
+	maxPiece = 256 << 10
+	minPiece = 16 << 10
+	// servers bounds the pieces on their way out, which share the link with etcd.
+	servers   = 2
+	inboxSize = 64
+)
+
+// pace has the fetcher's times.
+type pace struct {
+	answer   time.Duration // the wait for one piece
+	retry    time.Duration // after all sources were asked in vain; it doubles
+	longest  time.Duration // of those pauses
+	patience time.Duration // without a piece, until Trouble says so
+}
+
+var usualPace = pace{answer: 8 * time.Second, retry: 250 * time.Millisecond, longest: 30 * time.Second,
+	patience: time.Minute}
+
+// message is a request for a piece, or the answer.
+type message struct {
+	Parcel piece `json:"parcel"`
+}
+
+type piece struct {
+	SHA256 string `json:"sha256"`
+	Offset int64  `json:"offset"`
+	Want   int    `json:"want,omitempty"` // bytes; 0 in an answer
+	Data   []byte `json:"data,omitempty"` // none in an answer: the board lacks the package
+
+	from string
+}
+
+type letter struct {
+	from    string
+	payload []byte
+}
+
+// prefix begins every message, so that the loop recognises one without parsing it.
+var prefix = bytes.TrimSuffix(format.Stamp([]byte(`{"parcel":{}}`)), []byte("}}"))
+
+// Hear takes another board's message, and reports whether it was for the store. A full inbox drops it.
+func (s *Store) Hear(from string, payload []byte) bool {
+	if !bytes.HasPrefix(payload, prefix) {
+		return false
+	}
+	select {
+	case s.inbox <- letter{from, payload}:
+	default:
+	}
+	return true
+}
+
+func (s *Store) current() Plan {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.plan
+}
+
+func (s *Store) send(board string, p piece) error {
+	send := s.current().Send
+	if send == nil {
+		return errors.New("gossip is not running")
+	}
+	payload, err := json.Marshal(message{p})
+	if err != nil {
+		return err
+	}
+	return send(board, format.Stamp(payload))
+}
+
+// serve answers requests, and passes answers to the fetcher.
+func (s *Store) serve() {
+	for {
+		var l letter
+		select {
+		case <-s.ctx.Done():
+			return
+		case l = <-s.inbox:
+		}
+		var m message
+		if json.Unmarshal(l.payload, &m) != nil {
+			continue
+		}
+		if p := m.Parcel; p.Want > 0 {
+			// The other board asks again if the answer is lost.
+			_ = s.send(l.from, piece{SHA256: p.SHA256, Offset: p.Offset, Data: s.read(p)})
+			continue
+		}
+		m.Parcel.from = l.from
+		select {
+		case <-s.pieces: // one that came too late
+		default:
+		}
+		select {
+		case s.pieces <- m.Parcel:
+		default:
+		}
+	}
+}
+
+// read returns the bytes that another board wants; none unless they are of the order's packages.
+func (s *Store) read(want piece) []byte {
+	keep := s.current().Keep
+	i := slices.IndexFunc(keep, func(p signed.Package) bool { return p.SHA256 == want.SHA256 })
+	if i < 0 || !s.check(keep[i]) {
+		return nil
+	}
+	f, err := os.Open(s.path(keep[i]))
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	data := make([]byte, min(want.Want, maxPiece))
+	n, _ := f.ReadAt(data, want.Offset)
+	return data[:n]
+}
+
+// fetch tries to get a package until it is here or ctx ends.
+func (s *Store) fetch(ctx context.Context, p signed.Package) {
+	// The pauses grow beyond the usual, because each attempt writes the whole file to the card.
+	for pause := s.pace.retry; ctx.Err() == nil && !s.check(p); pause = min(2*pause, 120*s.pace.longest) {
+		err := s.Put(p, &download{ctx: ctx, store: s, of: p, size: maxPiece})
+		switch {
+		case err == nil || ctx.Err() != nil:
+			continue
+		case errors.Is(err, signed.ErrMismatch):
+			s.setTrouble("what other boards sent as " + p.Name() + " does not have the signed hash; it is fetched again")
+		default:
+			s.setTrouble("the package cannot be stored (" + err.Error() + "); make room on this board's disk")
+		}
+		sleep(ctx, pause)
+	}
+	s.setTrouble("")
+}
+
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+}
+
+// download reads a package from other boards. It stays with a board while that one answers.
+type download struct {
+	ctx    context.Context
+	store  *Store
+	of     signed.Package
+	offset int64 // of the next piece
+	size   int   // of the next piece
+	unread []byte
+	source string
+}
+
+func (d *download) Read(into []byte) (int, error) {
+	if len(d.unread) == 0 && d.offset >= d.of.Size {
+		return 0, io.EOF
+	}
+	if len(d.unread) == 0 {
+		if d.unread = d.next(); len(d.unread) == 0 {
+			return 0, d.ctx.Err()
+		}
+		d.offset += int64(len(d.unread))
+	}
+	n := copy(into, d.unread)
+	d.unread = d.unread[n:]
+	return n, nil
+}
+
+// next returns the next piece; nil only if the context has ended.
+func (d *download) next() []byte {
+	s, since, overdue := d.store, time.Now(), false
+	for pause := s.pace.retry; d.ctx.Err() == nil; pause = min(2*pause, s.pace.longest) {
+		sources := slices.Clone(s.current().Sources)
+		rand.Shuffle(len(sources), func(i, j int) { sources[i], sources[j] = sources[j], sources[i] })
+		if i := slices.Index(sources, d.source); i > 0 {
+			sources[0], sources[i] = sources[i], sources[0]
+		}
+		for _, d.source = range sources {
+			if data := d.ask(); len(data) > 0 {
+				if overdue {
+					s.setTrouble("")
+				}
+				return data
+			}
+		}
+		if overdue = time.Since(since) >= s.pace.patience; overdue {
+			s.setTrouble("no board that is on sends " + d.of.Name() + "; switch on the board where the order was " +
+				"started, or sign and start it again")
+		}
+		sleep(d.ctx, pause)
+	}
+	return nil
+}
+
+// ask requests the next piece from the present source.
+func (d *download) ask() []byte {
+	s := d.store
+	if d.ctx.Err() != nil || s.send(d.source, piece{SHA256: d.of.SHA256, Offset: d.offset, Want: d.size}) != nil {
+		return nil
+	}
+	for timeout := time.After(s.pace.answer); ; {
+		select {
+		case p := <-s.pieces:
+			if p.from == d.source && p.SHA256 == d.of.SHA256 && p.Offset == d.offset {
+				return p.Data
+			}
+		case <-timeout:
+			d.size = max(d.size/2, minPiece)
+			return nil
+		case <-d.ctx.Done():
+			return nil
+		}
+	}
+}

@@ -1,0 +1,205 @@
+package rollouts
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"muster/agent/control"
+	"muster/agent/internal/parcels"
+	"muster/agent/wholefile"
+	"muster/bootstrap"
+	"muster/internal/format"
+	"muster/internal/rollout"
+	"muster/internal/signed"
+	"muster/profiles"
+)
+
+const (
+	// A request is written again until root takes it up, because systemd misses a change while root's unit runs.
+	firstRepeat = 2 * time.Second
+	lastRepeat  = 5 * time.Minute
+	// rootPatience allows for copying and unpacking two packages on a slow card.
+	rootPatience = 2 * time.Minute
+)
+
+// follower brings the journal's signed orders to root: it has the packages fetched, and then leaves a request.
+type follower struct {
+	starting sync.Mutex // held while the owner's file is read; taken before s.mu
+
+	entries  []rollout.Order // the journal's orders when orders was made
+	trusts   *profiles.Profile
+	orders   []signed.Verified
+	record   signed.Record     // root's
+	troubles map[string]string // by the order's ID
+
+	left    signed.Request // what the request's file holds; zero: there is none
+	tidy    bool           // a request of an earlier run has been removed or replaced
+	since   time.Time      // from when root has not taken left up
+	written time.Time
+}
+
+// follow sets Facts.Pending, and takes the next step towards root. The caller holds s.mu.
+func (f *follower) follow(s *Service) {
+	if s.facts.Pending = (rollout.Pending{}); s.fleet.File == nil {
+		return
+	}
+	f.verify(s)
+	if slices.ContainsFunc(f.orders, func(v signed.Verified) bool { return f.open(s, v) }) {
+		f.readRecord(s)
+	}
+	plan := parcels.Plan{Sources: s.sources(), Send: s.fleet.SendParcel}
+	troubles := map[string]string{}
+	var request signed.Request
+	var next, aside rollout.Pending
+	for _, v := range f.orders {
+		if plan.Keep = append(plan.Keep, v.Packages...); !f.open(s, v) {
+			continue
+		}
+		duty := v.DutyOf(signed.Board{Version: s.config.Version, Arch: signed.Arch(), Followed: f.record.Serial(v.Kind)})
+		plan.Fetch = append(plan.Fetch, v.Wanted(duty)...)
+		q := signed.Request{Envelope: v.Envelope, Try: fmt.Sprint(s.config.Run, "-", s.facts.Record.Journal.Round)}
+		p, due := f.step(s, v, duty, q)
+		if due && request.Text == "" && next.Change.ID == "" {
+			request = q
+		}
+		switch {
+		case p.Unable:
+			troubles[v.ID()], aside = p.Why, p
+		case duty != signed.Duty{}: // otherwise root only notes the serial number
+			next = cmp.Or(next, p)
+		}
+	}
+	f.troubles, s.facts.Pending = troubles, cmp.Or(next, aside)
+	s.Parcels.Update(plan)
+	f.leave(s, request)
+}
+
+// verify keeps orders equal to the journal's. It drops an order whose key the owner has removed from the profile.
+func (f *follower) verify(s *Service) {
+	j := s.facts.Record.Journal
+	if f.trusts == s.fleet.File && slices.Equal(f.entries, j.Orders) {
+		return
+	}
+	f.trusts, f.entries, f.orders = s.fleet.File, nil, nil
+	for _, o := range j.Orders {
+		if v, err := s.verify(envelopeOf(o)); err == nil {
+			f.entries, f.orders = append(f.entries, v.Entry()), append(f.orders, v)
+		}
+	}
+	if !slices.Equal(f.entries, j.Orders) {
+		j.Orders = slices.Clone(f.entries)
+		s.keepJournal(j)
+	}
+}
+
+// open reports whether this board has yet to follow an order that the fleet has not stopped.
+func (f *follower) open(s *Service, v signed.Verified) bool {
+	_, failed := s.facts.Record.Journal.Failure(v.Entry().Change())
+	return !failed && v.Serial > f.record.Serial(v.Kind)
+}
+
+// stands reports whether an order is still the newest of its kind.
+func (f *follower) stands(id string) bool {
+	return slices.ContainsFunc(f.entries, func(o rollout.Order) bool { return o.ID == id })
+}
+
+// readRecord reads root's record. Without one the agent asks root, which knows.
+func (f *follower) readRecord(s *Service) {
+	var r signed.Record
+	if wholefile.ReadSealed(signed.RecordPath(s.config.Dir.Path()), &r) == nil {
+		f.record = r
+	}
+}
+
+// step returns what an open order waits for, and whether its request is due.
+func (f *follower) step(s *Service, v signed.Verified, duty signed.Duty, q signed.Request) (rollout.Pending, bool) {
+	p := rollout.Pending{Change: v.Entry().Change(), Why: "it waits for root to take up the signed order"}
+	unable := func(why string) rollout.Pending { return rollout.Pending{Change: p.Change, Why: why, Unable: true} }
+	const again = "`agent rollout resume` then tries again"
+	switch {
+	case duty.Unable != "":
+		return unable(duty.Unable), false
+	case f.record.Refuses(q):
+		return unable("root did not follow it: " + bootstrap.Printable(f.record.Refused.Why) + "; " + again), false
+	case duty.Upgrade && !(s.Parcels.Has(duty.New) && s.Parcels.Has(duty.Old)):
+		if why := s.Parcels.Trouble(); why != "" {
+			return unable(why), false
+		}
+		p.Why = "it fetches the packages from the other boards"
+		return p, false
+	case f.left.Envelope == q.Envelope && s.facts.State.Now.Sub(f.since) >= rootPatience:
+		return unable("root has not taken it up; `systemctl status muster-upgrade.path muster-upgrade` says why, " +
+			"and the agent keeps asking"), true
+	}
+	return p, true
+}
+
+// sources returns the living boards that know an order, and so may have its packages.
+func (s *Service) sources() (boards []string) {
+	for _, p := range s.facts.State.Peers {
+		if p.Alive && rollout.ParseMark(p.Rollout).Orders != "" {
+			boards = append(boards, p.ID)
+		}
+	}
+	return boards
+}
+
+// leave brings the request's file up to date; a zero request removes it. Root stops waiting for an order whose request
+// has gone, so the file stays as it is during a trial.
+func (f *follower) leave(s *Service, q signed.Request) {
+	now, path := s.facts.State.Now, filepath.Join(s.config.RunDir, signed.RequestName)
+	inTrial, rootWaits := s.facts.Record.Trial.Phase != "", s.facts.Request.Stage == rollout.StageWait
+	if inTrial || rootWaits || q != f.left {
+		f.since = now
+	}
+	switch pause := min(max(firstRepeat, f.written.Sub(f.since)), lastRepeat); {
+	case inTrial:
+	case rootWaits && (!signed.IsID(s.facts.Request.Change.ID) || f.stands(s.facts.Request.Change.ID)):
+	case q.Text == "":
+		if f.left.Text != "" || !f.tidy {
+			_ = os.Remove(path) // root ignores a request for an order that it has followed
+		}
+		f.left, f.tidy = q, true
+	case q != f.left || now.Sub(f.written) >= pause:
+		text, err := format.Seal(q, nil)
+		if err == nil {
+			err = wholefile.Write(path, text, wholefile.Private().Mode)
+		}
+		if err != nil && q != f.left {
+			s.config.Log.Warn().Err(err).Msg("root was not asked to follow the signed order; it will be retried")
+		}
+		f.left, f.written = q, now
+	}
+}
+
+// warnings reports the orders that this board cannot follow.
+func (f *follower) warnings() (all []bootstrap.Warning) {
+	for _, v := range f.orders {
+		if why := f.troubles[v.ID()]; why != "" {
+			all = append(all, bootstrap.Warning{Name: "rollout/unable", What: "this board cannot follow a signed order",
+				Text: fmt.Sprintf("%s was ordered, and this board stands aside: %s", v.Entry().Change(), why)})
+		}
+	}
+	return all
+}
+
+// Following describes this board's part in signed orders.
+func (s *Service) Following() *control.Following {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f, j := &s.follower, s.facts.Record.Journal
+	out := &control.Following{Arch: signed.Arch(), Package: f.record.Package, Reboot: f.record.Reboot,
+		Failures: map[string]string{}, Troubles: maps.Clone(f.troubles)}
+	for _, o := range j.Orders {
+		if failure, failed := j.Failure(o.Change()); failed {
+			out.Failures[o.ID] = failure.String()
+		}
+	}
+	return out
+}

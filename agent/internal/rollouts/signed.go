@@ -1,0 +1,104 @@
+package rollouts
+
+import (
+	"errors"
+	"io"
+	"slices"
+
+	"muster/internal/rollout"
+	"muster/internal/signed"
+)
+
+// mostHeard bounds the signatures that one message can make this board check. A journal has one order of each kind.
+const mostHeard = 4
+
+// verify checks an order against this board's profile file, which no edition can change. The caller holds s.mu.
+func (s *Service) verify(e signed.Envelope) (signed.Verified, error) {
+	return signed.Verify(e, s.fleet.File.OwnerKeys, s.fleet.File.Cluster)
+}
+
+func envelopeOf(o rollout.Order) signed.Envelope {
+	return signed.Envelope{Text: o.Text, Signature: o.Signature}
+}
+
+// trusted returns those of another board's orders that are new here, and that the owner has signed. All their fields
+// come from the signed text. The caller holds s.mu.
+func (s *Service) trusted(heard []rollout.Order) (orders []rollout.Order) {
+	for _, o := range heard[:min(len(heard), mostHeard)] {
+		known := func(own rollout.Order) bool { return own.Text == o.Text }
+		if slices.ContainsFunc(s.facts.Record.Journal.Orders, known) {
+			continue
+		}
+		if v, err := s.verify(envelopeOf(o)); err == nil {
+			orders = append(orders, v.Entry())
+		} else {
+			s.config.Log.Debug().Err(err).Msg("another board's order is ignored")
+		}
+	}
+	return orders
+}
+
+// CheckOrder returns the order if this board would start it now.
+func (s *Service) CheckOrder(e signed.Envelope) (signed.Verified, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.checkOrder(e)
+}
+
+func (s *Service) checkOrder(e signed.Envelope) (signed.Verified, error) {
+	if err := s.ready(); err != nil {
+		return signed.Verified{}, err
+	}
+	v, err := s.verify(e)
+	if err != nil {
+		return v, refused(err.Error())
+	}
+	j := s.facts.Record.Journal
+	failure, failed := j.Failure(v.Entry().Change())
+	switch last := j.Order(v.Kind); {
+	case last.ID == v.ID():
+		return v, refused("this order was started before, and the serial number must rise; `agent rollout` shows " +
+			"how far it is, and `agent rollout sign` makes a new one")
+	case v.Serial <= last.Serial:
+		return v, refused(signed.SerialRefusal(v.Serial, last.Serial))
+	case failed:
+		return v, refused(failure.String() + "; sign a mended version, or allow this one again with " +
+			"`agent rollout resume`")
+	}
+	if why := s.facts.OrderRefusal(s.decision); why != "" {
+		return v, refused(why)
+	}
+	return v, nil
+}
+
+// StartOrder stores the packages of a signed order, and then the order, which the other boards learn with the journal.
+func (s *Service) StartOrder(r io.Reader) (err error) {
+	s.follower.starting.Lock()
+	defer s.follower.starting.Unlock()
+	bundle, err := signed.ReadBundle(r)
+	if err != nil {
+		return refused(err.Error())
+	}
+	v, err := s.CheckOrder(bundle.Envelope)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if err != nil && len(v.Packages) > 0 {
+			s.Parcels.Prune()
+		}
+	}()
+	if err := bundle.Packages(v.Order, s.Parcels.Put); errors.Is(err, signed.ErrMismatch) {
+		return refused(err.Error())
+	} else if err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, err := s.checkOrder(bundle.Envelope); err != nil {
+		return err
+	}
+	entry := v.Entry()
+	return s.order(s.facts.Record.Journal.Merge(rollout.Journal{Orders: []rollout.Order{entry}}),
+		entry.Change().String()+" was ordered for all boards")
+}

@@ -1,0 +1,143 @@
+package rollouts
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"muster/agent/statedir"
+	"muster/agent/wholefile"
+	"muster/bootstrap"
+	"muster/internal/rollout"
+	"muster/internal/signed"
+	"muster/internal/signed/signedtest"
+	"muster/profiles"
+)
+
+// trusting is a board at version 1.0 that trusts an owner.
+type trusting struct {
+	*Service
+	t     *testing.T
+	owner *signedtest.Owner
+}
+
+func newTrusting(t *testing.T) trusting {
+	dir, err := statedir.Open(filepath.Join(t.TempDir(), "state"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := trusting{Open(Config{Dir: dir, RunDir: t.TempDir(), Log: zerolog.Nop(), Version: "1.0", Run: "r"}), t,
+		signedtest.NewOwner(t)}
+	t.Cleanup(func() { b.Close(); dir.Close() })
+	file := &profiles.Profile{Cluster: "lab", OwnerKeys: []string{b.owner.Public}}
+	b.fleet = Fleet{File: file, Profile: file, Send: func(string, Message) {}}
+	b.facts.State = &bootstrap.State{}
+	b.facts.State.Now = time.Now()
+	return b
+}
+
+// hear gives the board an order whose unsigned fields lie.
+func (b trusting) hear(e signed.Envelope) {
+	b.Hear("other", Message{Journal: rollout.Journal{Orders: []rollout.Order{{ID: "x", Kind: rollout.Package,
+		Serial: 1 << 50, Version: "9", Text: e.Text, Signature: e.Signature}}}})
+}
+
+// after makes a pass some time later, and returns the request that it has written.
+func (b trusting) after(d time.Duration) (q signed.Request) {
+	path := filepath.Join(b.config.RunDir, signed.RequestName)
+	_ = os.Remove(path)
+	b.facts.State.Now = b.facts.State.Now.Add(d)
+	b.follower.follow(b.Service)
+	_ = wholefile.ReadSealed(path, &q)
+	return q
+}
+
+func (b trusting) rootRecords(r signed.Record) {
+	state := b.config.Dir.Path()
+	if err := errors.Join(os.MkdirAll(signed.RootDir(state), 0o700),
+		wholefile.WriteSealed(wholefile.Private(), signed.RecordPath(state), r)); err != nil {
+		b.t.Fatal(err)
+	}
+}
+
+func TestOnlyTheOwnersOrdersEnterTheJournal(t *testing.T) {
+	b := newTrusting(t)
+	good := b.owner.Sign(signedtest.Reboot(5))
+	b.hear(good)
+	b.hear(signedtest.NewOwner(t).Sign(signedtest.Reboot(6)))
+	b.hear(b.owner.Sign(signedtest.Reboot(4)))
+	b.hear(signed.Envelope{Text: strings.Replace(good.Text, "5", "7", 1), Signature: good.Signature})
+	want := []rollout.Order{{ID: good.ID(), Kind: rollout.Reboot, Serial: 5, Text: good.Text, Signature: good.Signature}}
+	if got := b.facts.Record.Journal.Orders; !slices.Equal(got, want) {
+		t.Fatalf("%+v", got)
+	}
+	b.fleet.File = &profiles.Profile{Cluster: "lab"}
+	if q := b.after(0); q.Text != "" || len(b.facts.Record.Journal.Orders) > 0 {
+		t.Error("an order outlives its key")
+	}
+}
+
+func TestRequestsToRoot(t *testing.T) {
+	b := newTrusting(t)
+	order := b.owner.Upgrade(5, "1.1", "1.0")
+	e := b.owner.Sign(order)
+	b.hear(e)
+	expect := func(what string, d time.Duration, asks bool, step string) signed.Request {
+		t.Helper()
+		q, p := b.after(d), b.facts.Pending
+		got := map[bool]string{false: "preparing", true: "aside"}[p.Unable]
+		if p.Change.ID == "" {
+			got = "none"
+		}
+		if (q.Envelope == e) != asks || got != step || (len(b.follower.warnings()) > 0) != p.Unable {
+			t.Fatalf("%s: request %v, %+v", what, q.Text != "", p)
+		}
+		return q
+	}
+	expect("without the packages", 0, false, "preparing")
+	for _, p := range order.Packages {
+		for !b.Parcels.Has(p) { // the first pass prunes in the background
+			_ = b.Parcels.Put(p, bytes.NewReader(b.owner.Content[p]))
+		}
+	}
+	expect("with them", 0, true, "preparing")
+	expect("a moment later", time.Second, false, "preparing")
+	expect("root has missed it", firstRepeat, true, "preparing")
+	q := expect("root is silent", rootPatience, true, "aside")
+	b.rootRecords(signed.Record{Refused: signed.Refusal{ID: e.ID(), Try: q.Try, Why: "no room"}})
+	expect("refused", time.Hour, false, "aside")
+	expect("still refused", time.Hour, false, "aside")
+	b.facts.Record.Journal = b.facts.Record.Journal.Resumed()
+	expect("resumed", 0, true, "preparing")
+	resumed := b.facts.Record.Journal
+	b.facts.Record.Journal = resumed.WithFailure(rollout.Failure{Change: rollout.Change{ID: e.ID()}}).Resumed()
+	expect("cancelled, and resumed", time.Hour, false, "none")
+	b.facts.Record.Journal = resumed
+	b.rootRecords(signed.Record{Package: 5})
+	expect("followed", time.Hour, false, "none")
+}
+
+func TestStartIsRefused(t *testing.T) {
+	b := newTrusting(t)
+	b.hear(b.owner.Sign(signedtest.Reboot(5)))
+	b.facts.Record.Journal = b.facts.Record.Journal.WithFailure(rollout.Failure{Board: "b1", Why: "it crashed",
+		Change: rollout.Change{ID: "package-1.1", Kind: rollout.Package, To: "1.1"}})
+	for want, file := range map[string][]byte{
+		"not in this board's": signedtest.NewOwner(t).Bundle(signedtest.Reboot(6)),
+		"started before":      b.owner.Bundle(signedtest.Reboot(5)),
+		"is not above 5":      b.owner.Bundle(signedtest.Reboot(4)),
+		"1.1 failed on b1":    b.owner.Bundle(b.owner.Upgrade(6, "1.1", "1.0")),
+		"no quorum":           b.owner.Bundle(b.owner.Upgrade(6, "1.2", "1.0")),
+	} {
+		if err := b.StartOrder(bytes.NewReader(file)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("want %q, got %v", want, err)
+		}
+	}
+}

@@ -1,0 +1,234 @@
+// Package follower is root's side of a signed order. It trusts its own files and the profile, and nothing that the
+// agent has written: it copies the request and the packages, verifies the copies, and writes only below its own
+// directory. Every step can be repeated after a power cut.
+package follower
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"muster/agent/placing"
+	"muster/agent/wholefile"
+	"muster/internal/format"
+	"muster/internal/signed"
+	"muster/profiles"
+)
+
+const (
+	maxRequest = 64 << 10
+	watchEvery = time.Second
+)
+
+// Follower follows the agent's request.
+type Follower struct {
+	ConfigDir, StateDir, RunDir string
+	Version                     string // that is installed
+	// Upgrade returns when the package has passed, or the board has gone back.
+	Upgrade func(ctx context.Context, id, newDeb, oldDeb string) error
+	// Reboot calls before just before the board goes down.
+	Reboot func(ctx context.Context, id string, before func() error) error
+}
+
+// Run handles the request, if there is one. A request that it does not carry out goes into the record, where the agent
+// finds the reason, and is not looked at again.
+func (f Follower) Run(ctx context.Context) error {
+	q, err := f.request()
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	path := signed.RecordPath(f.StateDir)
+	var record signed.Record
+	// Without its record, root could not tell a replay.
+	if err := wholefile.ReadSealed(path, &record); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%w; if you remove that file, the board counts as freshly flashed", err)
+	}
+	if record.Refuses(q) {
+		return nil
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go f.watch(ctx, q.ID(), cancel)
+	if err = f.follow(ctx, q, record); err == nil || ctx.Err() != nil {
+		return err
+	}
+	// A reboot can fail after its serial number was recorded.
+	_ = wholefile.ReadSealed(path, &record)
+	record.Refused = signed.Refusal{ID: q.ID(), Try: q.Try, Why: err.Error()}
+	return errors.Join(err, f.keep(record))
+}
+
+// watch ends the wait for an order that a newer one has replaced, or whose agent was stopped.
+func (f Follower) watch(ctx context.Context, id string, cancel func()) {
+	defer cancel()
+	for tick := time.Tick(watchEvery); ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick:
+		}
+		if q, err := f.request(); errors.Is(err, fs.ErrNotExist) || err == nil && q.ID() != id {
+			return
+		}
+	}
+}
+
+func (f Follower) follow(ctx context.Context, q signed.Request, record signed.Record) error {
+	p, err := f.profile()
+	if err != nil {
+		return err
+	}
+	v, err := signed.Verify(q.Envelope, p.OwnerKeys, p.Cluster)
+	if err != nil {
+		return err
+	}
+	last := record.Serial(v.Kind)
+	done := func() error { return f.keep(record.With(v.Order)) }
+	switch duty := v.DutyOf(signed.Board{Version: f.Version, Arch: signed.Arch(), Followed: last}); {
+	case v.Serial == last:
+		return nil
+	case v.Serial < last:
+		return errors.New(signed.SerialRefusal(v.Serial, last))
+	case duty.Unable != "":
+		return errors.New(duty.Unable)
+	case duty.Reboot:
+		return f.Reboot(ctx, v.ID(), done)
+	case duty.Upgrade:
+		if err := f.upgrade(ctx, v.ID(), duty); err != nil {
+			return err
+		}
+	}
+	// After a power cut before this line, the board runs the version already, and the next request ends here.
+	return done()
+}
+
+func (f Follower) upgrade(ctx context.Context, id string, duty signed.Duty) error {
+	if err := f.makeDir(); err != nil {
+		return err
+	}
+	dir := signed.RootDir(f.StateDir)
+	newDeb, oldDeb := filepath.Join(dir, "new.deb"), filepath.Join(dir, "old.deb")
+	defer os.Remove(newDeb)
+	defer os.Remove(oldDeb)
+	if err := f.copy(duty.New, newDeb); err != nil {
+		return err
+	}
+	if err := f.copy(duty.Old, oldDeb); err != nil {
+		return err
+	}
+	return f.Upgrade(ctx, id, newDeb, oldDeb)
+}
+
+// copy takes a package from the agent's store. The hash is that of the bytes written, so the agent cannot change the
+// file between the check and its use.
+func (f Follower) copy(p signed.Package, to string) error {
+	in, err := openBelow(f.StateDir, signed.PackagesDir, p.StoredName())
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(p.Copy(out, in), out.Close()); err != nil {
+		return err
+	}
+	return p.CheckFile(to)
+}
+
+func (f Follower) request() (q signed.Request, err error) {
+	in, err := openBelow(f.RunDir, signed.RequestName)
+	if err != nil {
+		return q, err
+	}
+	defer in.Close()
+	text, err := io.ReadAll(io.LimitReader(in, maxRequest))
+	if err != nil || format.Unseal(text, &q) != nil {
+		// The parser's words could quote a file that the agent may not read.
+		return q, fmt.Errorf("%s is not a request", in.Name())
+	}
+	return q, nil
+}
+
+// openBelow opens a regular file below a directory that the agent controls, and follows no link on the way.
+func openBelow(dir string, names ...string) (*os.File, error) {
+	path := dir
+	fd, err := unix.Open(dir, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	for _, name := range names {
+		if err != nil {
+			break
+		}
+		parent := fd
+		// O_NONBLOCK: a pipe must not make root wait.
+		fd, err = unix.Openat(parent, name, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
+		unix.Close(parent)
+		path = filepath.Join(path, name)
+	}
+	if err != nil {
+		return nil, &fs.PathError{Op: "open", Path: path, Err: err}
+	}
+	f := os.NewFile(uintptr(fd), path)
+	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
+		f.Close()
+		return nil, fmt.Errorf("%s is not a regular file", path)
+	}
+	return f, nil
+}
+
+// profile reads the installed profile, which nobody but root may be able to change. The agent's remembered profile and
+// the fleet's editions are not root's, and never count.
+func (f Follower) profile() (*profiles.Profile, error) {
+	path := placing.ProfilePath(f.ConfigDir)
+	target, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return nil, fmt.Errorf("%w; `agent join --profile FILE` puts the profile in place", err)
+	}
+	for _, name := range []string{f.ConfigDir, filepath.Dir(target), target} {
+		info, err := os.Stat(name)
+		if err != nil {
+			return nil, err
+		}
+		if int(info.Sys().(*syscall.Stat_t).Uid) != os.Geteuid() || info.Mode()&0o022 != 0 {
+			return nil, fmt.Errorf("others than root can change %s, so `owner_keys` does not count; run "+
+				"`chown root %[1]s` and `chmod go-w %[1]s`", name)
+		}
+	}
+	text, err := profiles.Read(target)
+	if err != nil {
+		return nil, err
+	}
+	p, _, err := profiles.ParseKnown(path, text)
+	if err != nil {
+		return nil, fmt.Errorf("%s cannot be used; `agent profile check %[1]s` says why", path)
+	}
+	return p, nil
+}
+
+// makeDir makes root's directory. The agent may pass through both levels to the record, and can list neither.
+func (f Follower) makeDir() error {
+	dir := signed.RootDir(f.StateDir)
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	parent := filepath.Dir(dir)
+	return errors.Join(os.Chmod(parent, 0o711), os.Chmod(dir, 0o711), wholefile.SyncDir(parent),
+		wholefile.SyncDir(filepath.Dir(parent)))
+}
+
+func (f Follower) keep(r signed.Record) error {
+	if err := f.makeDir(); err != nil {
+		return err
+	}
+	return wholefile.WriteSealed(wholefile.Reader{GID: -1, Mode: 0o644}, signed.RecordPath(f.StateDir), r)
+}

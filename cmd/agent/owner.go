@@ -1,0 +1,236 @@
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"aead.dev/minisign"
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"muster/cmd/agent/internal/output"
+	"muster/internal/quote"
+	"muster/internal/regular"
+)
+
+// keyOptions say where the owner's private key and its passphrase are.
+type keyOptions struct{ key, passphraseFile string }
+
+func (o *keyOptions) add(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringVar(&o.key, "key", "", "the `FILE` of the private key (default ~/.config/muster/owner.key)")
+	f.StringVar(&o.passphraseFile, "passphrase-file", "",
+		"read the key's passphrase from the first line of `FILE`, or of standard input for -")
+}
+
+func (a *app) ownerVerb() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "owner",
+		Short:   "Make the key that signs upgrades and reboots of all boards",
+		GroupID: groupProfile,
+		Args:    a.knownVerb,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+
+		SuggestionsMinimumDistance: 2,
+	}
+	cmd.AddCommand(a.ownerNewVerb())
+	return cmd
+}
+
+func (a *app) ownerNewVerb() *cobra.Command {
+	var o keyOptions
+	var plain bool
+	cmd := &cobra.Command{
+		Use:   "new",
+		Short: "Make a key pair, and print its line for the profile",
+		Long: `Makes a key pair in minisign's format, and prints the line for the boards' profile. The public key is
+written beside the private one, with the ending .pub. No file is ever overwritten.
+
+Whoever has the private key is root on all boards, so run this on your own computer. A passphrase
+takes 1 GiB of memory whenever the key is made or used.`,
+		Example: `  agent owner new
+  agent owner new --key /media/stick/spare.key`,
+		Args: noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if plain && o.passphraseFile != "" {
+				return usage("leave one of them out", "--no-passphrase and --passphrase-file exclude each other")
+			}
+			return a.newOwnerKey(cmd.Context(), o, plain)
+		},
+	}
+	o.add(cmd)
+	cmd.Flags().BoolVar(&plain, "no-passphrase", false, "store the private key unencrypted")
+	return cmd
+}
+
+// keyPath returns the private key's file.
+func (a *app) keyPath(o keyOptions) (string, error) {
+	config, _ := a.getenv("XDG_CONFIG_HOME")
+	switch home, _ := a.getenv("HOME"); {
+	case o.key != "":
+		return o.key, nil
+	case filepath.IsAbs(config):
+	case home == "":
+		return "", usage("name the key's file with --key", "HOME is not set")
+	default:
+		config = filepath.Join(home, ".config")
+	}
+	return filepath.Join(config, "muster", "owner.key"), nil
+}
+
+func (a *app) newOwnerKey(ctx context.Context, o keyOptions, plain bool) error {
+	path, err := a.keyPath(o)
+	if err != nil {
+		return err
+	}
+	publicPath := strings.TrimSuffix(path, ".key") + ".pub"
+	for _, name := range []string{path, publicPath} {
+		if _, err := os.Lstat(name); err == nil {
+			return &failure{code: exitRefused, err: fmt.Errorf("%s exists, and is not overwritten", name),
+				hint: "for a further key, name another file with --key"}
+		}
+	}
+	public, private, err := minisign.GenerateKey(rand.Reader)
+	if err != nil {
+		return err
+	}
+	secret, err := private.MarshalText()
+	if !plain {
+		var passphrase string
+		if passphrase, err = a.newPassphrase(ctx, o); err == nil {
+			secret, err = minisign.EncryptKey(passphrase, private)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	publicText, _ := public.MarshalText() // cannot fail
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+	if err := createKeyFile(path, secret, 0o600); err != nil {
+		return err
+	}
+	if err := createKeyFile(publicPath, publicText, 0o644); err != nil {
+		return errors.Join(err, os.Remove(path))
+	}
+	fmt.Fprintf(a.stderr, "The private key is in %s; keep it off the boards. Put this line into their profile:\n",
+		quote.Text(path))
+	return a.sayln(fmt.Sprintf("owner_keys: [%q]", public))
+}
+
+func createKeyFile(path string, text []byte, mode os.FileMode) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(append(text, '\n'))
+	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return errors.Join(err, os.Remove(path))
+	}
+	return nil
+}
+
+func (a *app) newPassphrase(ctx context.Context, o keyOptions) (string, error) {
+	const other = "or make a key without one: --no-passphrase"
+	passphrase, err := a.passphrase(ctx, o, "Passphrase for the new key: ", ", "+other)
+	if err != nil {
+		return "", err
+	}
+	if passphrase == "" {
+		return "", usage("give a passphrase, "+other, "the passphrase is empty")
+	}
+	if o.passphraseFile != "" {
+		return passphrase, nil
+	}
+	again, err := a.passphrase(ctx, o, "The same again: ", "")
+	if err == nil && again != passphrase {
+		err = &failure{code: exitFailed, err: errors.New("the passphrases differ"), hint: "no key was made; try again"}
+	}
+	return passphrase, err
+}
+
+// passphrase reads it from its file, or asks on the terminal. more continues the hint for scripts.
+func (a *app) passphrase(ctx context.Context, o keyOptions, prompt, more string) (string, error) {
+	var from io.Reader = contextReader{ctx, a.stdin}
+	switch terminal, _ := a.stdin.(*os.File); {
+	case o.passphraseFile == "" && !output.IsTerminal(a.stdin):
+		return "", usage("give it with --passphrase-file FILE"+more, "cannot ask for the passphrase: not a terminal")
+	case o.passphraseFile == "":
+		return a.askUnseen(ctx, int(terminal.Fd()), prompt)
+	case o.passphraseFile != "-":
+		f, err := os.Open(o.passphraseFile) // may be a pipe, as from <(pass show muster)
+		if err != nil {
+			return "", usage("name a file whose first line is the passphrase", "%w", err)
+		}
+		defer f.Close()
+		from = f
+	}
+	line, err := bufio.NewReader(io.LimitReader(from, 4096)).ReadString('\n')
+	if err != nil && err != io.EOF {
+		return "", fmt.Errorf("read the passphrase: %w", err)
+	}
+	return strings.TrimRight(line, "\r\n"), nil
+}
+
+// askUnseen reads a line without an echo, and leaves the terminal as it was even after Ctrl-C.
+func (a *app) askUnseen(ctx context.Context, fd int, prompt string) (string, error) {
+	before, err := term.MakeRaw(fd)
+	if err != nil {
+		return "", err
+	}
+	defer term.Restore(fd, before)
+	ctx, stop := untilSignal(ctx)
+	defer stop()
+	line, err := term.NewTerminal(struct {
+		io.Reader
+		io.Writer
+	}{contextReader{ctx, a.stdin}, a.stderr}, "").ReadPassword(prompt)
+	if err != nil {
+		return "", &failure{code: exitFailed, err: errors.New("no passphrase was given")}
+	}
+	return line, nil
+}
+
+// ownerKey reads the private key, and asks for its passphrase if it has one.
+func (a *app) ownerKey(ctx context.Context, o keyOptions) (key minisign.PrivateKey, err error) {
+	path, err := a.keyPath(o)
+	if err != nil {
+		return key, err
+	}
+	f, err := regular.Open(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return key, usage(`"agent owner new" makes one, and --key names another file`, "there is no key at %s", path)
+	} else if err != nil {
+		return key, err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, 4096))
+	if err != nil {
+		return key, err
+	}
+	if text = bytes.TrimSpace(text); !minisign.IsEncrypted(text) {
+		if key.UnmarshalText(text) != nil {
+			return key, usage("name the file that ends in .key", "%s is not a private key of minisign", path)
+		}
+		return key, nil
+	}
+	passphrase, err := a.passphrase(ctx, o, "Passphrase of "+quote.Text(path)+": ", "")
+	if err != nil {
+		return key, err
+	}
+	if key, err = minisign.DecryptKey(passphrase, text); err != nil {
+		return key, &failure{code: exitFailed, err: fmt.Errorf("the passphrase does not open %s", path),
+			hint: "nothing was signed; try again"}
+	}
+	return key, nil
+}

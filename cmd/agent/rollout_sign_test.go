@@ -1,0 +1,185 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"muster/agent/control"
+	"muster/internal/rollout"
+	"muster/internal/signed"
+	"muster/internal/signed/signedtest"
+)
+
+func mustWrite(t *testing.T, name string, data []byte) {
+	t.Helper()
+	if err := os.WriteFile(name, data, 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// onLaptop runs a command line with the present directory as the home.
+func onLaptop(t *testing.T, line string) (code int, stdout, stderr string) {
+	t.Helper()
+	a := newTestApp(t)
+	a.environ = append(a.environ, "HOME=.")
+	return a.do(t, strings.Fields(line)...)
+}
+
+func TestOwnerSigns(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for name, deb := range map[string][3]string{"n1": {"muster", "1.1", "arm64"}, "n2": {"muster", "1.1", "amd64"},
+		"o1": {"muster", "1.0", "arm64"}, "o2": {"muster", "1.0", "amd64"}, "foreign": {"sudo", "1.1", "arm64"}} {
+		mustWrite(t, name, signedtest.Deb(deb[0], deb[1], deb[2]))
+	}
+	mustWrite(t, "cut", signedtest.Deb("muster", "1.1", "arm64")[:200])
+	_, line, _ := onLaptop(t, "owner new --no-passphrase")
+	key := strings.Trim(strings.TrimPrefix(line, "owner_keys: "), "[\"]\n")
+	if info, err := os.Stat(".config/muster/owner.key"); err != nil || info.Mode() != 0o600 {
+		t.Fatalf("%v, %v", info, err)
+	}
+	const sign = "rollout sign --cluster lab "
+	for line, want := range map[string]string{
+		"owner new --no-passphrase":          "is not overwritten",
+		"owner new --key spare.key":          "--passphrase-file",
+		"rollout sign --reboot":              "--cluster NAME is missing",
+		sign:                                 "--new or --reboot is missing",
+		sign + "--new n1":                    "--from is missing",
+		sign + "--reboot --new n1":           "excludes",
+		sign + "n2 --new n1 --from o1":       "behind neither",
+		sign + "--new n1 o2 --from o1":       "versions 1.1 and 1.0",
+		sign + "--new n1 --from n1":          "both version 1.1",
+		sign + "--new n1 --from o1 o2":       "amd64, and no new one",
+		sign + "--new foreign --from o1":     "not a package of Muster",
+		sign + "--new cut --from o1":         "truncated",
+		sign + "--reboot --serial 0":         "not between",
+		sign + "--reboot --key missing":      "agent owner new",
+		sign + "--reboot --key n1":           "not a private key",
+		"rollout sign --reboot --cluster a/": "not the name of a cluster",
+	} {
+		if code, out, errs := onLaptop(t, line); code == 0 || out != "" || !strings.Contains(errs, want) {
+			t.Errorf("%s: exit %d, %d bytes, %s", line, code, len(out), errs)
+		}
+	}
+	_, file, errs := onLaptop(t, "rollout sign --from o1 o2 --cluster lab --new n1 n2")
+	bundle, err := signed.ReadBundle(strings.NewReader(file))
+	if err != nil {
+		t.Fatal(err, errs)
+	}
+	v, err := signed.Verify(bundle.Envelope, []string{key}, "lab")
+	if err != nil || v.Serial != testNow.Unix() || v.Version != "1.1" || len(v.Packages) != 4 {
+		t.Fatalf("%+v, %v", v.Order, err)
+	}
+	t.Run("stock minisign", func(t *testing.T) {
+		if _, err := exec.LookPath("minisign"); err != nil {
+			t.Skip("minisign is not installed")
+		}
+		mustWrite(t, "x.rollout", []byte(file))
+		if out, err := exec.Command("sh", "-ec", `tar -xf x.rollout; cmp n1 muster_1.1_arm64.deb
+			minisign -V -H -m order.json -p .config/muster/owner.pub
+			minisign -G -W -s stock.key -p stock.pub`).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		if code, _, errs := onLaptop(t, sign+"--reboot --key stock.key"); code != 0 {
+			t.Errorf("with a key of minisign: %s", errs)
+		}
+	})
+}
+
+func TestOwnerKeyWithAPassphrase(t *testing.T) {
+	t.Chdir(t.TempDir())
+	mustWrite(t, "pass", []byte("correct horse\r\n"))
+	if code, out, errs := onLaptop(t, "owner new --passphrase-file pass"); code != 0 ||
+		strings.Contains(out+errs, "horse") {
+		t.Fatalf("exit %d: %s%s", code, out, errs)
+	}
+	if code, _, errs := onLaptop(t, "rollout sign --cluster lab --reboot"); code != exitUsage {
+		t.Errorf("without the passphrase: exit %d: %s", code, errs)
+	}
+	viewer, terminal := openTerminal(t)
+	a := newTestApp(t)
+	a.stdin, a.environ = terminal, append(a.environ, "HOME=.")
+	if _, err := viewer.WriteString("correct horse\r"); err != nil {
+		t.Fatal(err)
+	}
+	if code, _, errs := a.do(t, "rollout", "sign", "--cluster", "lab", "--reboot"); code != 0 ||
+		!strings.Contains(errs, "Passphrase of") || strings.Contains(errs, "horse") {
+		t.Errorf("on a terminal: exit %d: %s", code, errs)
+	}
+}
+
+// fakeStarter is an agent whose board reports after once the order is started.
+type fakeStarter struct {
+	*fakeAgent
+	control.Roller
+	key           string
+	before, after control.Report
+	started       atomic.Bool
+}
+
+func (f *fakeStarter) Rollout(context.Context) (control.Rollout, error) {
+	return control.Rollout{State: rollout.Idle, Informed: true}, nil
+}
+
+func (f *fakeStarter) Reports(context.Context) (control.Reports, error) {
+	if f.started.Load() {
+		return control.Reports{Boards: []control.Report{f.after}}, nil
+	}
+	return control.Reports{Boards: []control.Report{f.before}}, nil
+}
+
+func (f *fakeStarter) CheckOrder(context.Context, signed.Envelope) (string, error) { return f.key, nil }
+
+func (f *fakeStarter) StartOrder(context.Context, io.Reader) error {
+	f.started.Store(true)
+	return nil
+}
+
+func TestStartOrder(t *testing.T) {
+	t.Chdir(t.TempDir())
+	owner := signedtest.NewOwner(t)
+	order, foreign := owner.Upgrade(5, "1.1", "1.0"), owner.Upgrade(5, "1.1", "1.0")
+	foreign.Packages[0] = owner.Package("1.1", signedtest.Deb("sudo", "1.1", signed.Arch()))
+	good, id, here := owner.Bundle(order), owner.Sign(order).ID(), &control.Following{Arch: signed.Arch()}
+	for want, c := range map[string]struct {
+		file          []byte
+		before, after *control.Following
+		code          int
+	}{
+		"have followed the order": {good, here, &control.Following{Package: 5}, exitDone},
+		"failed on b1": {good, here, &control.Following{Failures: map[string]string{id: "failed on b1"}},
+			exitFailed},
+		"b1: root said no": {good, here, &control.Following{Troubles: map[string]string{id: "root said no"}},
+			exitFailed},
+		"is not a signed order":     {nil, here, nil, exitRefused},
+		"is truncated":              {good[:len(good)-1500], here, nil, exitRefused},
+		"that was signed":           {bytes.Replace(good, []byte("..YZ"), []byte("!.YZ"), 1), here, nil, exitRefused},
+		"not a package of Muster":   {owner.Bundle(foreign), here, nil, exitRefused},
+		"b1: the order has no pack": {good, &control.Following{Arch: "s390x"}, nil, exitRefused},
+		"b1: the agent takes no":    {good, nil, nil, exitRefused},
+	} {
+		a := newTestApp(t)
+		f := &fakeStarter{fakeAgent: &fakeAgent{}, key: owner.Public,
+			after: control.Report{Name: "b1", Following: c.after},
+			before: control.Report{Name: "b1", Version: "1.0", Following: c.before,
+				Settings: map[string]string{"owner_keys": "[" + owner.Public + "]"}}}
+		l, err := net.Listen("unix", control.SocketPath(a.runDir))
+		if err != nil {
+			t.Fatal(err)
+		}
+		go http.Serve(l, control.Handler(f))
+		mustWrite(t, "x.rollout", c.file)
+		code, out, errs := a.do(t, "rollout", "start", "x.rollout", "--yes")
+		if l.Close(); code != c.code || !strings.Contains(out+errs, want) ||
+			f.started.Load() != (c.code != exitRefused) {
+			t.Errorf("want %q: exit %d: %s%s", want, code, out, errs)
+		}
+	}
+}

@@ -1,0 +1,271 @@
+package containers
+
+import (
+	"context"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"muster/integration/outside"
+)
+
+var signedBoards = flag.Int("signed-boards", 6, "boards in the scenarios of a signed upgrade and a signed reboot")
+
+// signedLimit is for a rollout on so many boards.
+func signedLimit(boards int) time.Duration { return limit + time.Duration(boards)*40*time.Second }
+
+// owner is a laptop without an agent: this machine, with the program of the first package and a key.
+type owner struct {
+	t    *testing.T
+	dir  string
+	keys string // the line for the profile
+}
+
+func newOwner(t *testing.T) *owner {
+	t.Helper()
+	if os.Getenv("MUSTER_ROLLOUTS") != "1" {
+		t.Skip("set MUSTER_ROLLOUTS=1, or run make rollouts")
+	}
+	installed(t, suite)
+	o := &owner{t: t, dir: t.TempDir()}
+	o.run(`dpkg-deb --extract "$1" . && usr/bin/agent owner new --no-passphrase >keys`, debPath(firstVersion))
+	o.keys = o.read("keys")
+	return o
+}
+
+func (o *owner) run(script string, args ...string) {
+	o.t.Helper()
+	script = `cd "$1" && export XDG_CONFIG_HOME="$1" && shift && ` + script
+	if err := sh(script, append([]string{o.dir}, args...)...); err != nil {
+		o.t.Fatal(err)
+	}
+}
+
+func (o *owner) read(name string) string {
+	o.t.Helper()
+	text, err := os.ReadFile(filepath.Join(o.dir, name))
+	if err != nil {
+		o.t.Fatal(err)
+	}
+	return string(text)
+}
+
+const orderFile = "/root/x.rollout"
+
+// sign signs an order and takes it to a board.
+func (o *owner) sign(to *Board, args ...string) {
+	o.t.Helper()
+	o.run(`usr/bin/agent rollout sign --cluster lab "$@" >x.rollout`, args...)
+	to.CopyFile(orderFile, filepath.Join(o.dir, "x.rollout"), 0o600)
+}
+
+func (o *owner) signUpgrade(to *Board, version string) {
+	o.t.Helper()
+	o.sign(to, "--new", furtherDeb(o.t, version), "--from", debPath(firstVersion))
+}
+
+// signedFleet founds a fleet that trusts the owner.
+func signedFleet(t *testing.T, o *owner, boards int) *Fleet {
+	t.Helper()
+	f := rebootFleet(t, boards, 3, o.keys)
+	t.Cleanup(func() {
+		for _, b := range f.Boards() {
+			if t.Failed() {
+				out, _ := try(context.Background(), b, "sh", "-c",
+					"agent rollout; journalctl --no-pager -n 30 -t muster-upgrade")
+				t.Logf("board %d:\n%s", b.Index, out)
+			}
+		}
+	})
+	return f
+}
+
+// startOrder runs "agent rollout start" to its end.
+func startOrder(t *testing.T, b *Board, boards, want int, words string, flags ...string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), signedLimit(boards))
+	defer cancel()
+	out, errs, code := b.Exec(ctx, "agent", append([]string{"rollout", "start", orderFile, "--yes"}, flags...)...)
+	if t.Log(out + errs); code != want || !strings.Contains(out+errs, words) {
+		t.Fatalf("agent rollout start: exit %d, want %d and %q", code, want, words)
+	}
+}
+
+// switchOneOff shuts a standby down, and returns it and the other boards.
+func switchOneOff(t *testing.T, all []*Board) (off *Board, on []*Board) {
+	t.Helper()
+	off = boardsInRole(t, all, "standby")[0]
+	off.ShutDown()
+	on = slices.DeleteFunc(slices.Clone(all), func(b *Board) bool { return b == off })
+	eventually(t, "the board is seen to be off", func(ctx context.Context) error {
+		out, err := try(ctx, on[0], "sh", "-c", "agent rollout -o json | tr -d ' \n'")
+		if err == nil && !strings.Contains(out, `"step":"off"`) {
+			err = fmt.Errorf("it says %s", out)
+		}
+		return err
+	})
+	return off, on
+}
+
+// installs counts how often dpkg has installed a version on a board.
+func installs(t *testing.T, b *Board, version string) int {
+	t.Helper()
+	n := 0
+	for line := range strings.Lines(must(t, b, "cat", "/var/log/dpkg.log") + "\n") {
+		if strings.Contains(line, " upgrade muster:") && strings.HasSuffix(line, " "+version+"\n") {
+			n++
+		}
+	}
+	return n
+}
+
+func TestRolloutSignedUpgrade(t *testing.T) {
+	o := newOwner(t)
+	f := signedFleet(t, o, *signedBoards)
+	all := f.Boards()
+	founded := awaitPlaces(t, "before", 3, all...)
+	off, on := switchOneOff(t, all)
+	o.signUpgrade(on[0], secondVersion)
+	w := f.write(boardsInRole(t, on, "voter")...)
+	begin := time.Now()
+	startOrder(t, on[0], len(all), 0, "still to follow: "+off.Hostname())
+	t.Logf("%d boards were upgraded in %v", len(on), time.Since(begin).Round(time.Second))
+	for _, b := range on {
+		if n := installs(t, b, secondVersion); n != 1 {
+			t.Errorf("board %d had installed the package %d times when the command ended", b.Index, n)
+		}
+	}
+	// The late board must get the packages from a board that has fetched them.
+	must(t, on[0], "rm", "-r", "/var/lib/muster/packages")
+	off.PowerOn()
+	// Its power fails while root copies them.
+	must(t, off, "sh", "-c", "until [ -e /var/lib/muster-upgrade/orders/new.deb ]; do sleep 0.1; done")
+	off.PowerCut()
+	off.PowerOn()
+	outside.Await(t, "the late board follows", signedLimit(1),
+		func(ctx context.Context) ([]outside.Status, error) { return views(ctx, all) }, runs(secondVersion))
+	awaitRolloutText(t, all, nothingRolls)
+	t.Logf("all %d after %v", len(all), time.Since(begin).Round(time.Second))
+	w.stopWithoutGap()
+	mustBeSame(t, founded, awaitPlaces(t, "after", 3, all...))
+	startOrder(t, on[0], 0, 5, "started before")
+}
+
+func TestRolloutSignedReboot(t *testing.T) {
+	o := newOwner(t)
+	f := signedFleet(t, o, *signedBoards)
+	all := f.Boards()
+	off, on := switchOneOff(t, all)
+	o.sign(on[0], "--reboot")
+	w := f.write(boardsInRole(t, on, "voter")...)
+	boots := map[*Board]Boot{}
+	for _, b := range on {
+		boots[b] = b.Boot()
+	}
+	begin := time.Now()
+	startOrder(t, on[0], 0, 0, "the order was taken", "--no-wait")
+	each(t, on, func(b *Board) error { return b.AwaitReboot(boots[b], signedLimit(len(all))) })
+	awaitRolloutText(t, on, nothingRolls)
+	t.Logf("%d boards rebooted in %v", len(on), time.Since(begin).Round(time.Second))
+	off.PowerOn()
+	off.must(off.AwaitReboot(off.Boot(), signedLimit(1)))
+	awaitRolloutText(t, all, nothingRolls)
+	t.Logf("all %d after %v", len(all), time.Since(begin).Round(time.Second))
+	w.stopWithoutGap()
+	awaitPlaces(t, "after", 3, all...)
+	// A board that meant to reboot again would show a step, and would have left a request.
+	awaitRolloutText(t, all, nothingRolls)
+	for _, b := range all {
+		must(t, b, "test", "!", "-e", "/run/muster/order.json")
+	}
+}
+
+func TestRolloutSignedBadPackage(t *testing.T) {
+	o := newOwner(t)
+	f := signedFleet(t, o, 4)
+	all := f.Boards()
+	voters := boardsInRole(t, all, "voter")
+	// The wait for an agent that cannot start is the gate's timeout.
+	must(t, voters[0], "sh", "-c", "sed 's/timeout: 60s/timeout: 20s/' /root/lab.yaml | agent profile apply - --yes")
+	o.signUpgrade(voters[0], crashesVersion)
+	w := f.write(voters...)
+	startOrder(t, voters[0], len(all), 1, "version "+crashesVersion+" failed on ")
+	awaitPlaces(t, "after", 3, all...)
+	await(t, "all run the old version", all, runs(firstVersion))
+	w.stopWithoutGap()
+	o.signUpgrade(voters[0], crashesVersion)
+	startOrder(t, voters[0], 0, 5, "sign a mended version")
+	must(t, voters[1], "agent", "rollout", "resume", "--yes")
+	awaitRolloutText(t, all, nothingRolls)
+	tried := 0
+	for _, b := range all {
+		tried += installs(t, b, crashesVersion)
+	}
+	if tried != 1 {
+		t.Errorf("the package was installed %d times", tried)
+	}
+}
+
+// A board that holds the fleet's secret trusts a key of its own, and offers the others an order by that key.
+func TestRolloutSignedNeedsTheOwnersKey(t *testing.T) {
+	o, other := newOwner(t), newOwner(t)
+	f := signedFleet(t, o, 4)
+	all := f.Boards()
+	stolen, voters := boardsInRole(t, all, "standby")[0], boardsInRole(t, all, "voter")
+	w := f.write(voters...)
+	profile := strings.Replace(must(t, stolen, "cat", placeProfile)+"\n", o.keys, other.keys, 1)
+	stolen.WriteFile("/root/lab.yaml", []byte(profile), 0o600)
+	must(t, stolen, "agent", "join", "--profile", "/root/lab.yaml")
+	awaitPlaces(t, "with its own key", 3, all...)
+	other.signUpgrade(stolen, secondVersion)
+	eventually(t, "the command refuses", func(ctx context.Context) error {
+		_, errs, code := stolen.Exec(ctx, "agent", "rollout", "start", orderFile, "--yes")
+		if code != 5 || !strings.Contains(errs, "the key that signed the order is not in `owner_keys`") {
+			return fmt.Errorf("exit %d: %s", code, errs)
+		}
+		return nil
+	})
+
+	other.run("tar -xf x.rollout")
+	envelope, _ := json.Marshal(map[string]string{"text": other.read("order.json"),
+		"signature": other.read("order.json.minisig")})
+	// place leaves the packages and a file where the agent would.
+	place := func(b *Board, text, path string) {
+		b.CopyFile(orderFile, filepath.Join(other.dir, "x.rollout"), 0o600)
+		b.WriteFile("/root/text", []byte(text), 0o600)
+		must(t, b, "sh", "-ec", `cd /root; tar -xf x.rollout; own="-o _muster -g _muster"
+			install $own -d /var/lib/muster/packages
+			for deb in muster_*.deb; do
+				install $own $deb /var/lib/muster/packages/$(sha256sum <$deb | cut -c-64).deb
+			done
+			install $own text "$1"`, "sh", path)
+	}
+	must(t, stolen, "systemctl", "stop", "muster")
+	place(stolen, `{"journal":{"orders":[`+string(envelope)+`]}}`, "/var/lib/muster/rollout.json")
+	must(t, stolen, "systemctl", "start", "muster")
+	place(voters[0], string(envelope), "/run/muster/order.json")
+	eventually(t, "root refuses the forged request", func(ctx context.Context) error {
+		_, err := try(ctx, voters[0], "grep", "not in this board's", "/var/lib/muster-upgrade/orders/followed.json")
+		return err
+	})
+	// That its own board follows shows that nothing but the key is wrong with the order.
+	outside.Await(t, "the board with the key follows", signedLimit(1),
+		func(ctx context.Context) ([]outside.Status, error) { return views(ctx, []*Board{stolen}) }, runs(secondVersion))
+	awaitRolloutText(t, all, nothingRolls)
+	w.stopWithoutGap()
+	for _, b := range voters {
+		if n := installs(t, b, secondVersion); n != 0 {
+			t.Errorf("board %d has installed the package", b.Index)
+		}
+		record, _, _ := b.Exec(t.Context(), "cat", "/var/lib/muster/rollout.json")
+		if strings.Contains(record, "muster_order") {
+			t.Errorf("board %d keeps the order", b.Index)
+		}
+	}
+}

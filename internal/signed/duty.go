@@ -1,0 +1,145 @@
+package signed
+
+import (
+	"fmt"
+	"runtime"
+	"slices"
+	"strings"
+
+	"muster/internal/debfile"
+	"muster/internal/rollout"
+)
+
+// Arch returns Debian's name for this program's architecture.
+func Arch() string {
+	if runtime.GOARCH == "arm" {
+		return "armhf"
+	}
+	return runtime.GOARCH
+}
+
+// Board is what decides whether a board follows an order.
+type Board struct {
+	Version, Arch string
+	Followed      int64 // Record.Serial of the order's kind
+}
+
+// Duty is what an order asks of one board. The zero value is nothing.
+type Duty struct {
+	Reboot   bool
+	Upgrade  bool
+	New, Old Package // Upgrade
+	Unable   string  // why the board cannot follow, and after a semicolon the remedy
+}
+
+// DutyOf returns what the order asks of a board.
+func (o Order) DutyOf(b Board) Duty {
+	next, hasNew := o.Find(o.Version, b.Arch)
+	old, hasOld := o.Find(b.Version, b.Arch)
+	switch {
+	case o.Serial <= b.Followed:
+		return Duty{}
+	case o.Kind == rollout.Reboot:
+		return Duty{Reboot: true}
+	case b.Version == o.Version:
+		return Duty{}
+	case o.olderThan(b.Version) && (!hasOld || b.Followed == 0):
+		// Without a serial number a board cannot tell the owner's way back from a replay of an old order.
+		return Duty{}
+	case !hasNew:
+		return Duty{Unable: fmt.Sprintf("the order has no package for the architecture %s; sign it again with "+
+			"that package behind --new", b.Arch)}
+	case !hasOld:
+		return Duty{Unable: fmt.Sprintf("the order has no package of the running version %s for %s to go back to; "+
+			"sign it again with that package behind --from", b.Version, b.Arch)}
+	}
+	return Duty{Upgrade: true, New: next, Old: old}
+}
+
+// olderThan also holds for a version that cannot be compared.
+func (o Order) olderThan(version string) bool {
+	order, err := debfile.Compare(o.Version, version)
+	return err != nil || order < 0
+}
+
+// Wanted returns the packages that a board fetches: its own two, and then the others of its architecture, for boards
+// that come late.
+func (o Order) Wanted(d Duty) []Package {
+	if !d.Upgrade {
+		return nil
+	}
+	return append([]Package{d.New, d.Old}, slices.DeleteFunc(slices.Clone(o.Packages), func(p Package) bool {
+		return p.Arch != d.New.Arch || p == d.New || p == d.Old
+	})...)
+}
+
+// Candidate is a living board before an order is started.
+type Candidate struct {
+	Board
+	Name   string
+	Keys   string // its owner_keys, as the profile prints them
+	Room   *int64 // free bytes; nil: unknown
+	Starts bool   // the order is started here, so it stores all packages
+}
+
+// unpackRoom covers the guard's copy of the program and dpkg's, with a margin.
+const unpackRoom = 128 << 20
+
+// room returns the free bytes that a board needs.
+func (o Order) room(c Candidate, d Duty) (bytes int64) {
+	stored := o.Wanted(d)
+	if c.Starts {
+		stored = o.Packages
+	}
+	for _, p := range stored {
+		bytes += p.Size
+	}
+	if d.Upgrade {
+		bytes += 2*(d.New.Size+d.Old.Size) + unpackRoom // root verifies one copy, and keeps another
+	}
+	return bytes
+}
+
+// Objections returns why the order must not be started, a line for each cause with its boards and its remedy. key has
+// signed the order.
+func (o Order) Objections(key string, boards []Candidate) (lines []string) {
+	var causes []string
+	names := map[string][]string{}
+	for _, c := range boards {
+		why := o.objection(key, c)
+		if why != "" && names[why] == nil {
+			causes = append(causes, why)
+		}
+		names[why] = append(names[why], c.Name)
+	}
+	for _, why := range causes {
+		lines = append(lines, strings.Join(names[why], ", ")+": "+why)
+	}
+	return lines
+}
+
+func (o Order) objection(key string, c Candidate) string {
+	d := o.DutyOf(c.Board)
+	_, named := o.Find(c.Version, c.Arch)
+	switch need := o.room(c, d); {
+	case !strings.Contains(c.Keys, key):
+		return "the key that signed the order is not in `owner_keys`; " + AddKeyHint
+	case o.Serial <= c.Followed:
+		return SerialRefusal(o.Serial, c.Followed)
+	case d.Unable != "":
+		return d.Unable
+	case named && !d.Upgrade && c.Version != o.Version:
+		return "a board that has followed no signed upgrade takes no older version; run `agent upgrade` with the " +
+			"older package there"
+	case c.Room != nil && *c.Room < need:
+		return fmt.Sprintf("too little disk space: the order needs %d MiB, and %d MiB are free; make room on that disk",
+			need>>20+1, *c.Room>>20)
+	}
+	return ""
+}
+
+// SerialRefusal describes a serial number that does not rise.
+func SerialRefusal(serial, last int64) string {
+	return fmt.Sprintf("the order's serial number %d is not above %d, that of the last order; sign a new order, "+
+		"with a --serial above %[2]d if the clock is behind", serial, last)
+}

@@ -1,0 +1,67 @@
+package signed
+
+import (
+	"path/filepath"
+
+	"muster/internal/rollout"
+)
+
+// Request asks root to follow an order. The agent writes it, so root believes nothing in it.
+type Request struct {
+	Envelope
+	// Try changes when root should look again at an order that it has refused.
+	Try string `json:"try"`
+}
+
+// RequestName is the request's file in the run directory. muster-upgrade.path watches it.
+const RequestName = "order.json"
+
+// PackagesDir is the agent's store of packages in the state directory.
+const PackagesDir = "packages"
+
+// StoredName is the package's file in PackagesDir.
+func (p Package) StoredName() string { return p.SHA256 + ".deb" }
+
+// Record is root's account of the orders. Everybody may read it.
+type Record struct {
+	// The serial numbers of the last orders that the board has followed, or that asked nothing of it.
+	Package int64   `json:"package"`
+	Reboot  int64   `json:"reboot"`
+	Refused Refusal `json:"refused"`
+}
+
+// Refusal is the last request that root did not carry out.
+type Refusal struct {
+	ID  string `json:"id"`
+	Try string `json:"try"`
+	Why string `json:"why"`
+}
+
+// RootDir is root's directory for signed orders, beside the agent's state directory.
+func RootDir(stateDir string) string {
+	return filepath.Join(filepath.Clean(stateDir)+"-upgrade", "orders")
+}
+
+// RecordPath is the file of the Record.
+func RecordPath(stateDir string) string { return filepath.Join(RootDir(stateDir), "followed.json") }
+
+// Serial returns the serial number of the last order of a kind; 0 if there was none.
+func (r Record) Serial(kind rollout.Kind) int64 {
+	if kind == rollout.Package {
+		return r.Package
+	}
+	return r.Reboot
+}
+
+// With returns the record after an order was followed.
+func (r Record) With(o Order) Record {
+	if r.Refused = (Refusal{}); o.Kind == rollout.Package {
+		r.Package = o.Serial
+	} else {
+		r.Reboot = o.Serial
+	}
+	return r
+}
+
+// Refuses reports whether root has answered this request with a refusal.
+func (r Record) Refuses(q Request) bool { return r.Refused.ID == q.ID() && r.Refused.Try == q.Try }

@@ -1,0 +1,226 @@
+// Package signed is the owner's order to upgrade or reboot all boards: its text and signature, the file that carries it
+// with its packages, and what it asks of a board.
+//
+// The fleet's secret lies on every card and must never give root, so nothing here rests on it. An order passes three
+// checks, each by [Verify]: on the board that starts it, on each board that hears of it, and by root on that board.
+// Only the last one protects the board; the others keep a forged order from displacing a true one.
+//
+// The agent and root share two files, and neither writes the other's: the agent's [Request] and root's [Record].
+package signed
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+
+	"aead.dev/minisign"
+
+	"muster/internal/rollout"
+)
+
+// Limits of an order. The text and the signature travel in gossip's messages.
+const (
+	MaxPackageSize = 128 << 20
+	MaxSerial      = 1 << 52 // exact in any reader of JSON
+	maxPackages    = 32
+	maxText        = 16 << 10
+	maxSignature   = 1 << 10
+)
+
+const (
+	orderFormat = 1
+	idPrefix    = "order-"
+)
+
+// Order is the text that the owner signs.
+type Order struct {
+	Format int `json:"format"`
+	// Kind has a key of its own, so that nothing else that the owner's key has signed can pass for an order.
+	Kind    rollout.Kind `json:"muster_order"`
+	Cluster string       `json:"cluster"`
+	Serial  int64        `json:"serial"`            // rises from one order of a kind to the next
+	Version string       `json:"version,omitempty"` // to install
+	// Packages are those of Version, and of the versions that boards may come from and go back to.
+	Packages []Package `json:"packages,omitempty"`
+}
+
+// Package identifies one .deb file.
+type Package struct {
+	Version string `json:"version"`
+	Arch    string `json:"arch"`
+	Size    int64  `json:"size"`
+	SHA256  string `json:"sha256"`
+}
+
+// Name is the package's usual file name.
+func (p Package) Name() string { return "muster_" + p.Version + "_" + p.Arch + ".deb" }
+
+// ErrMismatch reports bytes that are not those of the signed package.
+var ErrMismatch = errors.New("is truncated, or is not the package that was signed")
+
+// Copy copies the package, and fails unless r holds exactly its bytes.
+func (p Package) Copy(w io.Writer, r io.Reader) error {
+	sum := sha256.New()
+	n, err := io.Copy(io.MultiWriter(w, sum), io.LimitReader(r, p.Size+1))
+	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
+		return fmt.Errorf("copy %s: %w", p.Name(), err)
+	}
+	if n != p.Size || hex.EncodeToString(sum.Sum(nil)) != p.SHA256 {
+		return fmt.Errorf("%s %w", p.Name(), ErrMismatch)
+	}
+	return nil
+}
+
+// Find returns the order's package of a version and architecture.
+func (o Order) Find(version, arch string) (Package, bool) {
+	i := slices.IndexFunc(o.Packages, func(p Package) bool { return p.Version == version && p.Arch == arch })
+	if i < 0 {
+		return Package{}, false
+	}
+	return o.Packages[i], true
+}
+
+// These fields become parts of file names.
+var (
+	versionForm = regexp.MustCompile(`^[0-9][A-Za-z0-9.+~:-]{0,99}$`)
+	archForm    = regexp.MustCompile(`^[a-z0-9-]{1,20}$`)
+	sumForm     = regexp.MustCompile(`^[0-9a-f]{64}$`)
+	clusterForm = regexp.MustCompile(`^[A-Za-z0-9-]{1,63}$`)
+)
+
+// Check returns why the order is not well formed.
+func (o Order) Check() error {
+	switch {
+	case o.Kind != rollout.Package && o.Kind != rollout.Reboot:
+		return errors.New("the text orders neither an upgrade nor a reboot")
+	case !clusterForm.MatchString(o.Cluster):
+		return fmt.Errorf("%q is not the name of a cluster", o.Cluster)
+	case o.Serial < 1 || o.Serial > MaxSerial:
+		return fmt.Errorf("the serial number %d is not between 1 and %d", o.Serial, int64(MaxSerial))
+	case o.Kind == rollout.Reboot && (o.Version != "" || len(o.Packages) > 0):
+		return errors.New("an order to reboot has no packages")
+	case o.Kind == rollout.Package && (len(o.Packages) == 0 || len(o.Packages) > maxPackages):
+		return fmt.Errorf("an order to upgrade has 1 to %d packages, not %d", maxPackages, len(o.Packages))
+	}
+	for i, p := range o.Packages {
+		_, hasNew := o.Find(o.Version, p.Arch)
+		switch _, twice := (Order{Packages: o.Packages[:i]}).Find(p.Version, p.Arch); {
+		case !versionForm.MatchString(p.Version) || !archForm.MatchString(p.Arch) || !sumForm.MatchString(p.SHA256):
+			return fmt.Errorf("the version, architecture or hash of %q is malformed", p.Name())
+		case p.Size < 1 || p.Size > MaxPackageSize:
+			return fmt.Errorf("%s is empty, or larger than %d MiB", p.Name(), MaxPackageSize>>20)
+		case twice:
+			return fmt.Errorf("there are two packages of version %s for %s", p.Version, p.Arch)
+		case !hasNew:
+			return fmt.Errorf("there is an old package for %s, and no new one", p.Arch)
+		}
+	}
+	return nil
+}
+
+// Envelope is an order as it travels. Nothing in it may be believed before Verify.
+type Envelope struct {
+	Text      string `json:"text"`
+	Signature string `json:"signature"` // in minisign's format
+}
+
+// Sign signs an order.
+func Sign(o Order, key minisign.PrivateKey) (Envelope, error) {
+	o.Format = orderFormat
+	if err := o.Check(); err != nil {
+		return Envelope{}, err
+	}
+	text, err := json.MarshalIndent(o, "", "  ")
+	if err != nil {
+		return Envelope{}, err
+	}
+	e := Envelope{Text: string(text) + "\n"}
+	// A Reader makes the prehashed signature, which minisign prefers.
+	r := minisign.NewReader(strings.NewReader(e.Text))
+	if _, err := io.Copy(io.Discard, r); err != nil {
+		return Envelope{}, err
+	}
+	e.Signature = string(r.SignWithComments(key, fmt.Sprintf("muster: %s order %d for cluster %s", o.Kind, o.Serial,
+		o.Cluster), "signature of an order for Muster"))
+	return e, nil
+}
+
+// ID names the order in trials and failures. It depends on the text alone.
+func (e Envelope) ID() string {
+	sum := sha256.Sum256([]byte(e.Text))
+	return idPrefix + hex.EncodeToString(sum[:8])
+}
+
+// IsID reports whether a change comes from a signed order.
+func IsID(change string) bool { return strings.HasPrefix(change, idPrefix) }
+
+// Unverified reads the text without looking at the signature.
+func (e Envelope) Unverified() (Order, error) {
+	var o Order
+	err := json.Unmarshal([]byte(e.Text), &o)
+	switch {
+	case o.Format > orderFormat:
+		return Order{}, errors.New("the order has a newer format; sign it with the version that the boards run")
+	case err != nil || o.Format != orderFormat:
+		return Order{}, errors.New("the text is not an order; `agent rollout sign` makes one")
+	}
+	return o, o.Check()
+}
+
+// Verified is an order whose signature is good.
+type Verified struct {
+	Order
+	Envelope
+	Key string // the public key that signed it
+}
+
+// Entry returns the order as a journal holds it.
+func (v Verified) Entry() rollout.Order {
+	return rollout.Order{ID: v.ID(), Kind: v.Kind, Serial: v.Serial, Version: v.Version, Text: v.Text,
+		Signature: v.Signature}
+}
+
+// Verify checks that one of keys has signed the order, and that it is for this cluster. After a semicolon the error has
+// the remedy.
+func Verify(e Envelope, keys []string, cluster string) (Verified, error) {
+	if len(keys) == 0 {
+		return Verified{}, errors.New("this board has no `owner_keys` and follows no signed order; " + AddKeyHint)
+	}
+	var signature minisign.Signature
+	if len(e.Text) > maxText || len(e.Signature) > maxSignature || signature.UnmarshalText([]byte(e.Signature)) != nil {
+		return Verified{}, errors.New("the order's signature is malformed; sign the order again")
+	}
+	problem := fmt.Errorf("the order's signature is by the key with the ID %016X, which is not in this board's "+
+		"`owner_keys`; sign it with a key that is, or %s", signature.KeyID, AddKeyHint)
+	for _, text := range keys {
+		var key minisign.PublicKey
+		if key.UnmarshalText([]byte(text)) != nil || key.ID() != signature.KeyID {
+			continue
+		}
+		if !minisign.Verify(key, []byte(e.Text), []byte(e.Signature)) {
+			problem = errors.New("the signature does not fit the order, which was damaged or changed after it was " +
+				"signed; sign the order again")
+			continue
+		}
+		o, err := e.Unverified()
+		if err == nil && o.Cluster != cluster {
+			err = fmt.Errorf("the order is for cluster %s, and this board belongs to %s; sign it with --cluster %[2]s",
+				o.Cluster, cluster)
+		}
+		if err != nil {
+			return Verified{}, err
+		}
+		return Verified{o, e, text}, nil
+	}
+	return Verified{}, problem
+}
+
+// AddKeyHint says how a board comes to trust a key.
+const AddKeyHint = "add the owner's public key to `owner_keys` in the profile, and run `agent join --profile FILE` " +
+	"with it on each board"
