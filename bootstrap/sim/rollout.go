@@ -87,7 +87,8 @@ func (w *World) injectRollout(f Fault) {
 // holder is the board that really holds the rollout lock, or nil.
 func (w *World) holder() *board {
 	for _, b := range w.boards {
-		if w.main != "" && uint32(rollout.TokenOf(b.hardware)) == w.fabric.pastOf(w.main).rolloutHolder() {
+		// w.main is not known before the first write.
+		if len(w.begun) > 0 && uint32(rollout.TokenOf(b.hardware)) == w.fabric.pastOf(w.begun[0]).rolloutHolder() {
 			return b
 		}
 	}

@@ -24,6 +24,14 @@ func TestRollouts(t *testing.T) {
 	c.report(t, generateRollout)
 }
 
+func TestRolloutBeforeTheFirstWrite(t *testing.T) {
+	s := Scenario{Seed: 2326, Boards: 1, Spare: 6, Voters: 1,
+		Faults: []Fault{{At: 33390 * time.Millisecond, Kind: RollReboot, Board: 5, For: 30 * time.Second}}}
+	if r := Run(s); r.Broken != "" {
+		t.Error(r.Broken)
+	}
+}
+
 // TestPowerCutAtEachWriteOfARollout cuts the power before and after each write of the first board's trial.
 func TestPowerCutAtEachWriteOfARollout(t *testing.T) {
 	const points = 24
