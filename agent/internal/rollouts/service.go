@@ -5,11 +5,8 @@
 package rollouts
 
 import (
-	"cmp"
 	"context"
-	"os"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -33,6 +30,7 @@ type Config struct {
 	Log     zerolog.Logger
 	Version string
 	Run     string // the random ID of this run of the agent
+	Boot    string // the ID of this boot
 	Started time.Time
 }
 
@@ -81,7 +79,7 @@ func Open(c Config) *Service {
 		c.Log.Warn().Err(err).Msg("rollout.json cannot be read; the fleet's settings will be relearned from the " +
 			"other boards")
 	}
-	s.facts = rollout.Facts{Record: stored, Started: c.Started, Version: c.Version, Boot: bootID()}
+	s.facts = rollout.Facts{Record: stored, Started: c.Started, Version: c.Version, Boot: c.Boot}
 	s.store(stored.Started(c.Version, s.facts.Boot))
 	// After a start that could not be counted, a change that crashes the agent would be tried for ever.
 	if s.inForce = stored.Applied; s.unsaved == "" {
@@ -91,13 +89,6 @@ func Open(c Config) *Service {
 		t.Phase, t.Undone, t.Why = rollout.Back, true, "the disk takes no writes"
 	}
 	return s
-}
-
-// bootID returns the random ID of this boot; "" if it cannot be read. systemd's word comes first: in a container, the
-// sandbox's /proc has the host's ID, which no reboot of the container changes.
-func bootID() string {
-	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	return cmp.Or(os.Getenv("MUSTER_BOOT_ID"), strings.ReplaceAll(strings.TrimSpace(string(id)), "-", ""))
 }
 
 // Pass decides and acts once. state is the loop's, after its decision. It reports whether the agent must restart at
