@@ -160,10 +160,14 @@ const (
 	askBoardsEvery = time.Second
 	// lagPatience is how long a board may lag while nothing rolls. It covers the spread of the order.
 	lagPatience = 45 * time.Second
-	// backPatience is how long a silent holder of the lock may take to install its old package. To the other boards the
-	// rollout looks halted meanwhile.
-	backPatience = 90 * time.Second
 )
+
+// backPatience is how long a rollout may look halted while the guard of a silent board goes back. The guard waits for
+// rollout.healthy_for longer than the other boards do, and then has to install the old package.
+func backPatience(r control.Reports) time.Duration {
+	healthyFor, _ := time.ParseDuration(r.Boards[0].Settings["rollout.healthy_for"]) // 0 for the default
+	return max(healthyFor, 2*time.Minute) + 2*time.Minute
+}
 
 // awaitOrder follows the rollout until the living boards have followed the order, or no more of them will.
 func (a *app) awaitOrder(ctx context.Context, o applyOptions, order signed.Order, id string,
@@ -185,7 +189,7 @@ func (a *app) awaitOrder(ctx context.Context, o applyOptions, order signed.Order
 		}
 		if p.State == rollout.Halted {
 			silent := p.Holder != nil && slices.Contains(p.Boards, rollout.BoardProgress{Name: *p.Holder, Step: "off"})
-			return !silent || order.Kind != rollout.Package || time.Since(rolled) > backPatience
+			return !silent || order.Kind != rollout.Package || time.Since(rolled) > backPatience(before)
 		}
 		if p.State == rollout.Running || time.Since(asked) < askBoardsEvery {
 			return false
