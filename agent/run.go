@@ -132,7 +132,8 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 	}
 	a.ledger.Open(dir, a.board.log)
 	a.rollouts = rollouts.Open(rollouts.Config{Dir: dir, RunDir: c.RunDir, Log: a.board.log, Version: c.Version,
-		Run: a.server.Run, Started: a.server.Started})
+		Run:  a.server.Run,
+		Boot: systemd.BootID(), Started: a.server.Started})
 	a.server.Rollouts = a.rollouts
 	a.board.storage = dir.Storage(a.board.log)
 	a.board.measure()
