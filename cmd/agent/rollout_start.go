@@ -162,13 +162,6 @@ const (
 	lagPatience = 45 * time.Second
 )
 
-// backPatience is how long a rollout may look halted while the guard of a silent board goes back. The guard waits for
-// rollout.healthy_for longer than the other boards do, and then has to install the old package.
-func backPatience(r control.Reports) time.Duration {
-	healthyFor, _ := time.ParseDuration(r.Boards[0].Settings["rollout.healthy_for"]) // 0 for the default
-	return max(healthyFor, 2*time.Minute) + 2*time.Minute
-}
-
 // awaitOrder follows the rollout until the living boards have followed the order, or no more of them will.
 func (a *app) awaitOrder(ctx context.Context, o applyOptions, order signed.Order, id string,
 	before control.Reports) error {
@@ -188,8 +181,7 @@ func (a *app) awaitOrder(ctx context.Context, o applyOptions, order signed.Order
 			rolled = time.Now()
 		}
 		if p.State == rollout.Halted {
-			silent := p.Holder != nil && slices.Contains(p.Boards, rollout.BoardProgress{Name: *p.Holder, Step: "off"})
-			return !silent || order.Kind != rollout.Package || time.Since(rolled) > backPatience(before)
+			return true
 		}
 		if p.State == rollout.Running || time.Since(asked) < askBoardsEvery {
 			return false

@@ -55,6 +55,9 @@ type Order struct {
 	Signature string `json:"signature"`
 }
 
+// OrderPrefix begins the ID of every signed order.
+const OrderPrefix = "order-"
+
 // Change names the order's change. A board's own change has more fields.
 func (o Order) Change() Change { return Change{ID: o.ID, Kind: o.Kind, To: o.Version} }
 
@@ -236,7 +239,9 @@ func (j Journal) withVerdict(v Verdict) Journal {
 // stays stopped, or the boards would try it again at once.
 func (j Journal) Resumed() Journal {
 	j = j.nextRound(func(f Failure) bool {
-		return slices.ContainsFunc(j.Orders, func(o Order) bool { return o.ID == f.ID })
+		// A board without the owner's key cannot tell which order is the present one.
+		known := j.Order(f.Kind).ID
+		return f.ID == known || known == "" && strings.HasPrefix(f.ID, OrderPrefix)
 	})
 	for i, f := range j.Failures {
 		j.Failures[i] = Failure{Change: Change{ID: f.ID, Kind: f.Kind}}

@@ -152,3 +152,13 @@ func TestEditions(t *testing.T) {
 		t.Error("journals that differ have one tag")
 	}
 }
+
+// A board without the owner's key has no orders, and must not revive one for the boards that have.
+func TestResumeWithoutTheOrderKeepsItStopped(t *testing.T) {
+	order := Order{ID: OrderPrefix + "1", Kind: Package, Serial: 1, Version: "2"}
+	keyless := Journal{}.WithFailure(Failure{Change: order.Change(), Board: "s1"})
+	j := keyless.Merge(Journal{Round: keyless.Round, Orders: []Order{order}}).Merge(keyless.Resumed())
+	if _, stopped := j.Failure(order.Change()); !stopped {
+		t.Errorf("the order is open again: %+v", j)
+	}
+}

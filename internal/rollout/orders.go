@@ -33,7 +33,7 @@ func (f Facts) OrderRefusal(d Decision) string {
 
 // ResumeRefusal returns why the owner may not resume or cancel now, or "".
 func (f Facts) ResumeRefusal(d Decision, cancel bool) string {
-	haltsAfter := "; the rollout counts as halted after " + f.Gate.Timeout.String() + " without it; `agent rollout " +
+	haltsAfter := "; the rollout counts as halted after " + f.lostAfter().String() + " without it; `agent rollout " +
 		"cancel` stops the change now"
 	switch board := f.AtWork(d); {
 	case !bootstrap.QuorumAnswers(*f.State):

@@ -209,7 +209,7 @@ func (f Facts) halt(boards []board, d Decision) (why, hint string) {
 	alive := slices.ContainsFunc(boards, func(b board) bool { return b.id == holder && b.Step != "off" })
 	switch {
 	case f.Lock.Holder == 0:
-	case !alive && f.lasts(f.Timers.Orphaned, f.Gate.Timeout):
+	case !alive && f.lasts(f.Timers.Orphaned, f.lostAfter()):
 		return name + " took the lock and has not come back", "look at " + name + "; the rollout goes on by itself " +
 			"if it returns healthy; otherwise " + resumeHint
 	case alive && f.lasts(f.Timers.Orphaned, orphanedAfter):
@@ -219,6 +219,15 @@ func (f Facts) halt(boards []board, d Decision) (why, hint string) {
 		return name + " has held the lock for over half an hour", "`agent rollout` on " + name + " says why"
 	}
 	return "", ""
+}
+
+// lostAfter is how long the holder may be gone before the rollout counts as halted. An agent that a package has broken
+// stays silent until its guard has given up on it and installed the old package.
+func (f Facts) lostAfter() time.Duration {
+	if f.Timers.kind != Package {
+		return f.Gate.Timeout
+	}
+	return f.Gate.Timeout + f.Gate.of(Package).HealthyFor + 2*time.Minute
 }
 
 func (f Facts) holderName() string {

@@ -33,10 +33,7 @@ const (
 	maxSignature   = 1 << 10
 )
 
-const (
-	orderFormat = 1
-	idPrefix    = "order-"
-)
+const orderFormat = 1
 
 // Order is the text that the owner signs.
 type Order struct {
@@ -154,11 +151,11 @@ func Sign(o Order, key minisign.PrivateKey) (Envelope, error) {
 // ID names the order in trials and failures. It depends on the text alone.
 func (e Envelope) ID() string {
 	sum := sha256.Sum256([]byte(e.Text))
-	return idPrefix + hex.EncodeToString(sum[:8])
+	return rollout.OrderPrefix + hex.EncodeToString(sum[:8])
 }
 
 // IsID reports whether a change comes from a signed order.
-func IsID(change string) bool { return strings.HasPrefix(change, idPrefix) }
+func IsID(change string) bool { return strings.HasPrefix(change, rollout.OrderPrefix) }
 
 // Unverified reads the text without looking at the signature.
 func (e Envelope) Unverified() (Order, error) {
