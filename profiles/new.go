@@ -165,7 +165,7 @@ rollout:
   timeout: 5m
 
 reboot:
-  # required: boards reboot by themselves, one at a time, when /run/reboot-required exists.
+  # With "required" the boards reboot by themselves, one at a time, when /run/reboot-required exists.
   when: never
   # When such a reboot may begin, by the board's clock, as in "03:00-05:00".
   window: any
