@@ -15,9 +15,9 @@ import (
 	"muster/internal/format"
 )
 
-// handleMessage dispatches a peer's message to the rotator, the founding agreement, the questions or the witness.
+// handleMessage dispatches a peer's message to the part of the agent that it is for.
 func (a *Agent) handleMessage(in discovery.Message) {
-	if a.rollouts.Parcels.Hear(in.From, in.Payload) {
+	if a.rollouts != nil && a.rollouts.Parcels.Hear(in.From, in.Payload) {
 		return
 	}
 	if err := format.CheckMessage(in.Payload); err != nil {
