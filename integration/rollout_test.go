@@ -186,7 +186,8 @@ func TestRollout_SettingFails(t *testing.T) {
 		w.StopWithoutFailures()
 		r.awaitValue("local_endpoint", `"127.0.0.1:2379"`, r.Boards()...)
 		r.Await("all report it", r.Boards(), outside.Settled(3, 2), outside.Says("no other board takes it"))
-		r.run(r.Followers[0], 0, []string{"cleared"}, "rollout", "resume")
+		r.run(r.Leader, 0, []string{"taken back already"}, "profile", "back", "--yes")
+		r.apply(r.Followers[0], r.profile, 0, []string{"No value changes"}) // the hint, where the edit is undone
 		r.Await("the report ends", r.Boards(), outside.SaysNothingOf("failed", "differ"))
 	})
 	t.Run("on the leader", func(t *testing.T) {
@@ -248,6 +249,7 @@ func TestRollout_CutOff(t *testing.T) {
 	canary, w := r.canary(), r.Write(r.Voters...)
 	r.apply(r.Leader, r.with("max_txn_ops: 500"), 0, nil, "--no-wait")
 	r.awaitCheck(canary)
+	r.apply(r.Leader, r.with("max_txn_ops: 600"), 5, []string{"another rollout is in progress"}, "--check")
 	r.Split(canary.Index)
 	r.awaitValue("max_txn_ops", "128", canary)
 	r.Heal()
@@ -348,7 +350,11 @@ func TestRollout_Refusals(t *testing.T) {
 	r.apply(r.Leader, other, 5, []string{"/tmp/new.yaml:1: cluster"})
 	r.apply(r.Leader, r.with("quota: 1"), 2, []string{"etcd.quota"})
 	r.run(r.Leader, 5, []string{"nothing to go back from"}, "profile", "back", "--yes")
-	r.run(r.Leader, 2, []string{"--yes"}, "profile", "apply", "/tmp/new.yaml")
+	r.run(r.Leader, 2, []string{"no such file"}, "profile", "apply", "/tmp/none.yaml")
+	shown := r.Must(r.Leader, "agent", "profile", "show")
+	r.Leader.WriteFile("/tmp/shown.yaml", []byte(strings.Replace(shown, "history: 1h", "history: 3h", 1)), 0o600)
+	r.run(r.Leader, 2, []string{"--yes"}, "profile", "apply", "/tmp/shown.yaml")
+	r.run(r.Leader, 0, []string{"etcd.history", "3h"}, "profile", "apply", "/tmp/shown.yaml", "--check")
 	r.run(r.Leader, 5, []string{"no member waits"}, "rollout", "confirm")
 	out, stderr, code := r.Leader.ExecInput(t.Context(), string(r.with("history: 2h").YAML()), "agent", "profile",
 		"apply", "-", "--check")

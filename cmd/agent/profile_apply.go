@@ -5,6 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -60,7 +63,7 @@ func (a *app) profileBackVerb() *cobra.Command {
 		Short: "Return the whole fleet to the settings before",
 		Long: `Applies the settings that were in force before the last "agent profile apply". Before the first one, those
 are each board's own profile file. A second "back" undoes the first. While settings are still rolling
-out, it cancels them.`,
+out, it cancels them. It does nothing if the last change has failed, because that is undone already.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.profileBack(cmd.Context(), o) },
 	}
@@ -70,19 +73,32 @@ out, it cancels them.`,
 
 // readApplied reads and checks the profile to apply, from a file or from standard input.
 func (a *app) readApplied(ctx context.Context, file string) (p *profiles.Profile, text []byte, err error) {
-	if file != "-" {
-		if p, err = loadProfile(file); err != nil {
-			return nil, nil, err
-		}
-		text, err = profiles.Read(file)
-		return p, text, err
+	if file == "-" {
+		// Parse refuses a text that is too long.
+		text, err = io.ReadAll(io.LimitReader(contextReader{ctx, a.stdin}, 1<<20))
+	} else if text, err = profiles.Read(file); errors.Is(err, fs.ErrNotExist) {
+		err = usage(`"agent profile show" prints this board's settings`, "%w", err)
 	}
-	// Parse refuses a text that is too long.
-	if text, err = io.ReadAll(io.LimitReader(contextReader{ctx, a.stdin}, 1<<20)); err != nil {
-		return nil, nil, fmt.Errorf("read the profile from standard input: %w", err)
+	if err != nil {
+		return nil, nil, err
 	}
 	p, err = profiles.Parse(file, text)
+	if problems, ok := errors.AsType[profiles.Problems](err); ok &&
+		slices.ContainsFunc(problems, func(p profiles.Problem) bool { return strings.HasPrefix(p.Key, "secret") }) {
+		p, err = parseWithoutSecret(file, text)
+	}
 	return p, text, err
+}
+
+// parseWithoutSecret reads a profile whose secret is missing or masked, as "agent profile show" prints it. The result
+// has a random one.
+func parseWithoutSecret(file string, text []byte) (*profiles.Profile, error) {
+	secret, err := profiles.NewSecret(nil)
+	if err != nil {
+		return nil, err
+	}
+	text = regexp.MustCompile(`(?m)^secret(_file)?:.*`).ReplaceAll(profiles.Text(text), nil)
+	return profiles.Parse(file, fmt.Appendf(text, "\nsecret: %q\n", secret.Reveal()))
 }
 
 // fleetSettings is what the boards run with.
@@ -90,6 +106,7 @@ type fleetSettings struct {
 	editions control.Editions
 	boards   []settings.Board // this board first
 	gone     []string
+	failed   bool // the boards report that the last edition has failed
 	voters   int
 	database int64 // bytes, on the member with most
 }
@@ -105,6 +122,16 @@ func (a *app) readFleetSettings(ctx context.Context) (f fleetSettings, err error
 	if s.Members == nil {
 		return f, &failure{code: exitRefused, err: errors.New("no quorum of the cluster answers"),
 			hint: `"agent status" says why; "agent join --profile FILE" still changes this board's settings`}
+	}
+	switch r := s.Rollout; {
+	case r == nil:
+	case r.State == rollout.Halted:
+		return f, &failure{code: exitRefused, err: errors.New(r.Text), hint: r.Hint}
+	case r.State == rollout.Running:
+		return f, &failure{code: exitRefused, err: errors.New("another rollout is in progress: " + r.Text),
+			hint: `wait for it with "agent rollout --watch", or stop it with "agent rollout cancel"`}
+	default:
+		f.failed = r.State == rollout.Stopped && r.Newest != nil && r.Newest.State == "failed"
 	}
 	for _, m := range s.Members {
 		if m.DBSize != nil {
@@ -142,10 +169,10 @@ func (a *app) checkApply(o applyOptions) error {
 }
 
 func (a *app) applyProfile(ctx context.Context, file string, o applyOptions) error {
-	if err := a.checkApply(o); err != nil {
-		return err
-	}
 	p, text, err := a.readApplied(ctx, file)
+	if err == nil {
+		err = a.checkApply(o)
+	}
 	if err != nil {
 		return err
 	}
@@ -159,8 +186,9 @@ func (a *app) applyProfile(ctx context.Context, file string, o applyOptions) err
 	values := settings.Of(p).Only(settings.Rolling)
 	differences := values.Differences(fleet.boards)
 	desired := fleet.editions.Desired
-	if len(differences) == 0 && (len(fleet.gone) == 0 && desired.Number == 0 || values.String() ==
-		settings.Values(desired.Values).String()) {
+	// An edition that changes no living board still reaches those that are off, and ends the report of a failure.
+	lateToo := len(fleet.gone) == 0 && desired.Number == 0 || maps.Equal(values, settings.Values(desired.Values))
+	if len(differences) == 0 && lateToo && !fleet.failed {
 		return a.sayln("the boards run with these settings already")
 	}
 	return a.rollOut(ctx, o, fleet, values, changesText(differences, fleet))
@@ -191,8 +219,13 @@ func (a *app) profileBack(ctx context.Context, o applyOptions) error {
 	if err != nil {
 		return err
 	}
-	if e := progress.Newest; e != nil && e.State == "open" {
+	switch e := progress.Newest; {
+	case e != nil && e.State == "open":
 		return a.cancelEdition(ctx, o, *e)
+	case e != nil && e.State == "failed":
+		// One more step back would undo a good change.
+		return a.sayln(fmt.Sprintf("settings edition %d was taken back already; for earlier settings, apply their file",
+			e.Number))
 	}
 	fleet, err := a.readFleetSettings(ctx)
 	if err != nil {
@@ -325,6 +358,9 @@ func (a *app) awaitSettings(ctx context.Context, o applyOptions, id string) (con
 	ended := func(p control.Rollout) bool {
 		if begun = begun || p.Newest != nil && (p.Newest.ID == id || p.Newest.State == "open"); !begun || p.Newest == nil {
 			return false
+		}
+		if p.Newest.ID != id {
+			return true // another board's order has won
 		}
 		lags := p.Newest.State == "failed" &&
 			slices.ContainsFunc(p.Boards, func(b rollout.BoardProgress) bool { return b.Step == "uninformed" })

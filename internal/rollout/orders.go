@@ -23,7 +23,8 @@ func (f Facts) OrderRefusal(d Decision) string {
 	case p.State == Halted:
 		return p.Text + "; " + p.Hint
 	case p.State == Running:
-		return "another rollout is in progress (" + p.Text + "); wait for it, or stop it with `agent rollout cancel`"
+		return "another rollout is in progress; wait for it with `agent rollout --watch`, or stop it with `agent " +
+			"rollout cancel`"
 	case len(f.disagreeing()) > 0:
 		return "this board is still exchanging the list of rollouts with " + strings.Join(f.disagreeing(), ", ") +
 			"; try again"

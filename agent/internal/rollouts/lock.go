@@ -33,8 +33,8 @@ func (l *lockClient) act(ctx context.Context, s *Service) {
 			holders += p.ID
 		}
 	}
-	if holders != l.holders && s.decision.Step == rollout.StepWaiting {
-		m.Refresh.Send() // a standby polls seldom, and may be next
+	if holders != l.holders {
+		m.Refresh.Send() // a standby polls seldom, and may be next or get the owner's next order
 	}
 	l.holders = holders
 	if do != rollout.TakeLock && do != rollout.ReleaseLock || l.busy || time.Since(l.failedAt) < lockRetry {
