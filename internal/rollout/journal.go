@@ -250,7 +250,7 @@ func (j Journal) Resumed() Journal {
 }
 
 func (j Journal) nextRound(keep func(Failure) bool) Journal {
-	j.Round++
+	j.Round, j.Confirmed = j.Round+1, Confirmation{}
 	j.Failures = slices.DeleteFunc(slices.Clone(j.Failures), func(f Failure) bool { return !keep(f) })
 	return j
 }

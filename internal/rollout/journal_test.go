@@ -162,3 +162,11 @@ func TestResumeWithoutTheOrderKeepsItStopped(t *testing.T) {
 		t.Errorf("the order is open again: %+v", j)
 	}
 }
+
+// The snapshot behind a confirmation is old by the time that the owner tries again.
+func TestResumeEndsAConfirmation(t *testing.T) {
+	confirmed := Journal{Confirmed: Confirmation{Etcd: 8, Revision: 40}}
+	if got := confirmed.Merge(confirmed.Resumed()).Confirmed; got != (Confirmation{}) {
+		t.Errorf("still confirmed: %v", got)
+	}
+}
