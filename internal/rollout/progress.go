@@ -115,6 +115,12 @@ func (f Facts) Progress(d Decision) Progress {
 	}
 	if why, hint := f.halt(boards, d); why != "" {
 		p.State, p.Text, p.Hint = Halted, "the rollout is halted: "+why, hint
+		return p
+	}
+	for i, b := range boards {
+		if b.id == f.holder() && b.Step == "off" {
+			p.Boards[i].Step = string(StepChanging) // its restart is part of the change
+		}
 	}
 	return p
 }

@@ -65,10 +65,14 @@ func TestProgress(t *testing.T) {
 		}
 	}
 	f := given("v1", lostHolder, lagging("s2"), older("v3"))
-	want := []BoardProgress{{"s1", "off"}, {"s2", "uninformed"}, {"v1", "waiting"}, {"v2", "done"},
+	want := []BoardProgress{{"s1", "changing"}, {"s2", "uninformed"}, {"v1", "waiting"}, {"v2", "done"},
 		{"v3", "unsupported"}}
 	if p := f.Progress(Decide(f)); !slices.Equal(p.Boards, want) || *p.Holder != "s1" || *p.HeldFor != 10 {
 		t.Errorf("boards %v, holder %s for %d s", p.Boards, *p.Holder, *p.HeldFor)
+	}
+	f = given("v1", lostHolder, off("s2"), after(gate.Timeout))
+	if p := f.Progress(Decide(f)); p.Boards[0].Step != "off" || p.Boards[1].Step != "off" {
+		t.Errorf("after the halt: boards %v", p.Boards)
 	}
 }
 
