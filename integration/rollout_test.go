@@ -355,6 +355,8 @@ func TestRollout_Refusals(t *testing.T) {
 	r.Leader.WriteFile("/tmp/shown.yaml", []byte(strings.Replace(shown, "history: 1h", "history: 3h", 1)), 0o600)
 	r.run(r.Leader, 2, []string{"--yes"}, "profile", "apply", "/tmp/shown.yaml")
 	r.run(r.Leader, 0, []string{"etcd.history", "3h"}, "profile", "apply", "/tmp/shown.yaml", "--check")
+	r.Leader.WriteFile("/tmp/shown.yaml", []byte(strings.Replace(shown, "never_vote: []", "never_vote: [bord1]", 1)), 0o600)
+	r.run(r.Leader, 0, []string{`"bord1" matches no board`, "only a check"}, "profile", "apply", "/tmp/shown.yaml", "--check")
 	r.run(r.Leader, 5, []string{"no member waits"}, "rollout", "confirm")
 	out, stderr, code := r.Leader.ExecInput(t.Context(), string(r.with("history: 2h").YAML()), "agent", "profile",
 		"apply", "-", "--check")

@@ -27,6 +27,9 @@ type applyOptions struct {
 	timeout            time.Duration
 }
 
+// onlyChecked ends the output of --check.
+const onlyChecked = "This was only a check: nothing was changed."
+
 func (o *applyOptions) add(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.BoolVar(&o.check, "check", false, "only show what would change")
@@ -191,7 +194,11 @@ func (a *app) applyProfile(ctx context.Context, file string, o applyOptions) err
 	if len(differences) == 0 && lateToo && !fleet.failed {
 		return a.sayln("the boards run with these settings already")
 	}
-	return a.rollOut(ctx, o, fleet, values, changesText(differences, fleet))
+	shown := changesText(differences, fleet)
+	for _, caution := range settings.Cautions(p, fleet.boards, fleet.voters) {
+		shown += caution + ".\n"
+	}
+	return a.rollOut(ctx, o, fleet, values, shown)
 }
 
 // objectTo refuses values that cannot or should not be rolled out. lines has the line of each key in the file.
@@ -263,7 +270,7 @@ func (a *app) cancelEdition(ctx context.Context, o applyOptions, e rollout.Editi
 	text := fmt.Sprintf("Settings edition %d is still rolling out. It is cancelled, and the boards that have it go back.",
 		e.Number)
 	if o.check {
-		return a.sayln(text)
+		return a.sayln(text + "\n" + onlyChecked)
 	}
 	if err := a.confirm(ctx, o.yes, text); err != nil {
 		return err
@@ -304,8 +311,7 @@ func changesText(differences []settings.Difference, fleet fleetSettings) string 
 func (a *app) rollOut(ctx context.Context, o applyOptions, fleet fleetSettings, values settings.Values,
 	text string) error {
 	if o.check {
-		_, err := io.WriteString(a.stdout, printableLines(text))
-		return err
+		return a.sayln(printableLines(text + onlyChecked))
 	}
 	if err := a.confirm(ctx, o.yes, text+"The boards restart one at a time, and go back if one fails."); err != nil {
 		return err

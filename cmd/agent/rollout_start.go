@@ -74,7 +74,7 @@ func (a *app) startOrder(ctx context.Context, file string, o applyOptions) error
 	}
 	text := startText(order, boards, reports)
 	if o.check {
-		return a.sayln(printableLines(text))
+		return a.sayln(printableLines(text + "\n" + onlyChecked))
 	}
 	if err := a.confirm(ctx, o.yes, text); err != nil {
 		return err

@@ -111,6 +111,21 @@ func Objections(p *profiles.Profile, set map[string]int, boards []Board, databas
 	return all
 }
 
+// Cautions returns what is probably a mistake in the values that p changes. voters is how many the cluster has.
+func Cautions(p *profiles.Profile, boards []Board, voters int) (all []string) {
+	for _, d := range Of(p).Differences(boards) {
+		for _, name := range map[string][]string{"never_vote": p.NeverVote, "voters_prefer": p.VotersPrefer}[d.Key] {
+			if !slices.ContainsFunc(boards, func(b Board) bool { return profiles.Names([]string{name}, b.Host, b.ID) }) {
+				all = append(all, fmt.Sprintf("%s: %q matches no board that is on; check its spelling", d.Key, name))
+			}
+		}
+		if d.Key == "voters" && p.Voters < min(voters, 3) {
+			all = append(all, "voters: Muster removes no voter below three; for fewer, run `agent leave` on those boards")
+		}
+	}
+	return all
+}
+
 // Unproven returns why the health gate says nothing about a key, or "".
 func Unproven(key string) string {
 	switch key {

@@ -99,3 +99,31 @@ func TestObjections(t *testing.T) {
 		}
 	}
 }
+
+func TestCautions(t *testing.T) {
+	for _, tt := range []struct {
+		name, now, next, want string
+	}{
+		{"nothing changes", "never_vote: [gone]", "never_vote: [gone]", ""},
+		{"a name", "", "never_vote: [PI1, 'pi*', id2]", ""},
+		{"a misspelt name", "", "never_vote: [pi1, py2]", `never_vote: "py2" matches no board that is on`},
+		{"a misspelt pattern", "", "voters_prefer: ['py*']", `voters_prefer: "py*" matches no board that is on`},
+		{"three voters", "voters: 5", "voters: 3", ""},
+		{"one voter", "voters: 3", "voters: 1", "`agent leave`"},
+	} {
+		parse := func(text string) *profiles.Profile {
+			p, err := profiles.Parse("p.yaml", []byte("cluster: lab\n"+
+				"secret: mst1-AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh_yG0Rk\n"+text))
+			if err != nil {
+				t.Fatal(err)
+			}
+			return p
+		}
+		now := Of(parse(tt.now))
+		boards := []Board{{ID: "id1", Host: "pi1", Values: now}, {ID: "id2", Host: "pi2", Values: now}}
+		got := strings.Join(Cautions(parse(tt.next), boards, 3), "\n")
+		if (got == "") != (tt.want == "") || !strings.Contains(got, tt.want) {
+			t.Errorf("%s: %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}
