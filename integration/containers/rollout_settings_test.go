@@ -1,0 +1,108 @@
+package containers
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// applyEdited applies the fleet's profile as a sed script leaves it, and wants an exit code and words.
+func applyEdited(t *testing.T, b *Board, boards int, script string, want int, words string, flags ...string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), signedLimit(boards))
+	defer cancel()
+	out, errs, code := b.Exec(ctx, "sh", append([]string{"-c",
+		`edit=$1; shift; sed "$edit" /root/lab.yaml | agent profile apply - --yes "$@"`, "sh", script}, flags...)...)
+	if t.Log(out + errs); code != want || !strings.Contains(out+errs, words) {
+		t.Fatalf("agent profile apply: exit %d, want %d and %q", code, want, words)
+	}
+}
+
+// awaitSetting waits until "agent profile show" has the words on every board.
+func awaitSetting(t *testing.T, on []*Board, words string) {
+	t.Helper()
+	eventually(t, "the boards run with "+words, func(ctx context.Context) error {
+		for _, b := range on {
+			if out, errs, _ := b.Exec(ctx, "agent", "profile", "show"); !strings.Contains(out, words) {
+				return fmt.Errorf("board %d: %s%s", b.Index, out, errs)
+			}
+		}
+		return nil
+	})
+}
+
+// havingTried returns the boards whose agent has restarted with an edition.
+func havingTried(t *testing.T, all []*Board, edition int) []*Board {
+	t.Helper()
+	return slices.DeleteFunc(slices.Clone(all), func(b *Board) bool {
+		return !strings.Contains(must(t, b, "journalctl", "--no-pager", "--unit=muster"),
+			fmt.Sprintf("settings edition %d: this board must now prove healthy", edition))
+	})
+}
+
+const moreOperations = "$a etcd: {max_txn_ops: 500}"
+
+func TestRolloutSettings(t *testing.T) {
+	f := rebootFleet(t, *signedBoards, 3, "")
+	all := f.Boards()
+	founded := awaitPlaces(t, "before", 3, all...)
+	off, on := switchOneOff(t, all)
+	w := f.write(boardsInRole(t, on, "voter")...)
+	begin := time.Now()
+	applyEdited(t, on[0], len(all), moreOperations, 0, "still to catch up: "+off.Hostname())
+	t.Logf("%d boards took the setting in %v", len(on), time.Since(begin).Round(time.Second))
+	if tried := havingTried(t, on, 1); len(tried) != len(on) {
+		t.Errorf("%d of %d boards had the setting when the command ended", len(tried), len(on))
+	}
+	off.PowerOn()
+	awaitSetting(t, all, "max_txn_ops: 500")
+	awaitRolloutText(t, all, nothingRolls)
+	t.Logf("all %d after %v", len(all), time.Since(begin).Round(time.Second))
+	w.stopWithoutGap()
+	mustBeSame(t, founded, awaitPlaces(t, "after", 3, all...))
+}
+
+// TestRolloutSettingsGoBack has a setting that cuts a board's clients off, and then one with which the board loses its
+// network and its power.
+func TestRolloutSettingsGoBack(t *testing.T) {
+	f := rebootFleet(t, 4, 3, "")
+	all := f.Boards()
+	standby, voters := boardsInRole(t, all, "standby")[0], boardsInRole(t, all, "voter")
+	const shortTimeout, longGate = "s/timeout: 60s/timeout: 20s/\n", "s/healthy_for: 1s/healthy_for: 25s/\n"
+	applyEdited(t, voters[0], len(all), shortTimeout+longGate, 0, "edition 1")
+	w := f.write(voters...)
+	wentBack := func(edition int, before string) {
+		t.Helper()
+		awaitRolloutText(t, all, fmt.Sprintf("settings edition %d failed on %s", edition, standby.Hostname()))
+		awaitSetting(t, all, before)
+		if tried := havingTried(t, all, edition); !slices.Equal(tried, []*Board{standby}) {
+			t.Errorf("%d boards tried edition %d, want the standby alone", len(tried), edition)
+		}
+	}
+
+	// Another program has the port.
+	standby.WriteFile("/run/systemd/system/taken.socket", []byte("[Socket]\nListenStream=127.0.0.1:4001\n"), 0o644)
+	standby.WriteFile("/run/systemd/system/taken.service", []byte("[Service]\nExecStart=/bin/sleep infinity\n"), 0o644)
+	must(t, standby, "sh", "-c", "systemctl daemon-reload && systemctl start taken.socket")
+	applyEdited(t, voters[0], len(all), shortTimeout+longGate+"$a etcd: {local_endpoint: 127.0.0.1:4001}", 1,
+		"the local endpoint cannot listen")
+	wentBack(2, `local_endpoint: "127.0.0.1:2379"`)
+	must(t, standby, "agent", "etcdctl", "put", "back", "yes")
+
+	applyEdited(t, voters[0], len(all), shortTimeout+longGate+moreOperations, 0, "the order was taken", "--no-wait")
+	awaitSetting(t, []*Board{standby}, "max_txn_ops: 500")
+	standby.wired.Unplug()
+	standby.PowerCut()
+	standby.PowerOn()
+	eventually(t, "it goes back without a network", func(ctx context.Context) error {
+		_, err := try(ctx, standby, "sh", "-c", "agent profile show | grep 'max_txn_ops: 128' && "+
+			"agent rollout | grep 'goes back'")
+		return err
+	})
+	standby.wired.Plug()
+	wentBack(3, "max_txn_ops: 128")
+	w.stopWithoutGap()
+}
