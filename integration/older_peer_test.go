@@ -100,7 +100,7 @@ func TestOlderImageJoins_FromTheVersionBefore(t *testing.T) {
 	f.Await("it stands by", f.Pick(4), outside.InState("join/standby"))
 
 	f.Board(3).PowerCut()
-	f.Await("it gets the seat of a dead voter", f.Pick(1, 2, 4), outside.Whole(3, 0))
+	f.Within(fleet.UntilReplaced).Await("it gets the seat of a dead voter", f.Pick(1, 2, 4), outside.Whole(3, 0))
 	for _, b := range founders {
 		if strings.Contains(b.Log(), "two founding plans") {
 			t.Errorf("%s takes the older board's plan for a second one", b.Hostname)
