@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -43,6 +42,17 @@ func flip(f *fleet.Fleet, on ...*boards.Board) {
 			}
 			return nil
 		})
+	}
+}
+
+// fileHolds returns the condition that a file of a board's state directory contains a value.
+func fileHolds(b *boards.Board, name, value string) func(context.Context) error {
+	return func(context.Context) error {
+		data, err := b.ReadFile(fleet.StateDir + name)
+		if err == nil && !bytes.Contains(data, []byte(value)) {
+			err = fmt.Errorf("%s has %d bytes, and %q is not in it", name, len(data), value)
+		}
+		return err
 	}
 }
 
@@ -248,13 +258,16 @@ func TestCorrupt_UnreadableValue(t *testing.T) {
 	f, _, c := rotting(t, 3, 3)
 	w := f.Write(c.Voters...)
 	b := c.Followers[0]
-	f.Eventually("the length of the value is changed", func(context.Context) error {
-		if !f.FlipBitAt(b, []byte(rottingValue), -1, 0x40) {
-			return os.ErrNotExist
-		}
-		return nil
-	})
+	// A page is in the file before its transaction is committed; a later transaction proves the commit.
+	f.Eventually("the value is in the database", fileHolds(b, fleet.Database, rottingValue))
+	f.Etcdctl(c.Leader, "put", "later", "a-later-transaction")
+	f.Eventually("and is committed", fileHolds(b, fleet.Database, "a-later-transaction"))
+	// A running member could copy the page just before the flip, and keep the right value.
 	b.PowerCut()
+	b.PowerOn()
+	if !f.FlipBitAt(b, []byte(rottingValue), -1, 0x40) {
+		t.Fatal("the value is not in the database")
+	}
 	f.Start(b)
 	healed(f, 3, b)
 	w.Stop()
@@ -308,16 +321,7 @@ func TestCorrupt_KeepsTheLastCopy(t *testing.T) {
 	const rotten, truth = "what-the-others-say", "what-alone-is-right"
 	f.Etcdctl(c.Leader, "put", "written", rotten)
 	b, on := c.Followers[0], f.Boards()
-	holds := func(name, value string) func(context.Context) error {
-		return func(context.Context) error {
-			data, err := b.ReadFile(fleet.StateDir + name)
-			if err == nil && !bytes.Contains(data, []byte(value)) {
-				err = fmt.Errorf("%s has %d bytes, and %q is not in it", name, len(data), value)
-			}
-			return err
-		}
-	}
-	f.Eventually("it is in the database", holds(fleet.Database, rotten))
+	f.Eventually("it is in the database", fileHolds(b, fleet.Database, rotten))
 	w := f.Write(on...)
 
 	b.PowerCut()
@@ -336,7 +340,7 @@ func TestCorrupt_KeepsTheLastCopy(t *testing.T) {
 	told := func(views []outside.Status) error {
 		for _, w := range views[0].Board.Warnings {
 			if strings.Contains(w, "no quorum is known to have") && strings.Contains(w, entry[len("archive/"):]) {
-				return holds(entry+"/member/snap/db", truth)(t.Context())
+				return fileHolds(b, entry+"/member/snap/db", truth)(t.Context())
 			}
 		}
 		return fmt.Errorf("nothing warns of %s: %q", entry, views[0].Board.Warnings)
