@@ -183,7 +183,7 @@ adoption: ## clusters made by hand with etcd 3.4 to 3.6, taken over while a clie
 containers: ## boards with systemd, made of containers: the package's whole life, reboots, power cuts, the first boot (root); SUITE=trixie for all of them on that Debian
 	MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -timeout 25m ./integration/containers
 
-rollouts: ## upgrades, reboots and signed orders on boards with systemd and dpkg, under a writer, with power cuts (root)
+rollouts: ## settings, upgrades, reboots and signed orders on boards with systemd and dpkg, under a writer, with power cuts (root)
 	MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GO) test -count=1 -v -timeout 60m -run TestRollout ./integration/containers
 
 arm64: ## the package on arm64 machines in the emulator, with Debian's kernel (root); MUSTER_LONG=1 adds a fleet of three

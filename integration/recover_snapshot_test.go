@@ -212,6 +212,7 @@ func (l *lostFleet) foundEmpty(on ...*boards.Board) fleet.Roles {
 // TestRecover_AllCardsLost_FileOnTheLastBoard: nobody is at the keyboard, the snapshot is on the boot partition of the
 // board that starts last, and applications write from the first moment on. Later that card is flashed again.
 func TestRecover_AllCardsLost_FileOnTheLastBoard(t *testing.T) {
+	fleet.Long(t)
 	l := loseAllCards(t, 3, 3)
 	stop := l.bootApplications()
 	first, last := l.Pick(1, 2), l.Board(3)

@@ -83,6 +83,7 @@ func TestSeatReplace_StewardLosesPower(t *testing.T) {
 
 // TestSeatReplace_NotAfterAMainsCut switches all boards off and on again, one voter much later than the others.
 func TestSeatReplace_NotAfterAMainsCut(t *testing.T) {
+	fleet.Long(t)
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, ReplaceAfter: fleet.ReplaceAfter})
 	w := f.Write(c.Voters...)

@@ -57,6 +57,9 @@ type dealtFault struct {
 
 // TestSoak deals faults by seed and types no command. `make soak` runs it for an hour.
 func TestSoak(t *testing.T) {
+	if *soakFor == 0 {
+		fleet.Long(t)
+	}
 	s, r := newSoak(t), rand.New(rand.NewPCG(*soakSeed, 0))
 	begun := time.Now()
 	for i, kinds := 0, []soakFault(nil); len(s.needed) == 0; i++ {
