@@ -301,6 +301,8 @@ func TestRolloutRebootTimer(t *testing.T) {
 	b := rebootFleet(t, 1, 1, "").Board(1)
 	must(t, b, "systemctl", "is-active", "muster-reboot.timer")
 	b.WriteFile("/run/systemd/system/muster-reboot.timer.d/test.conf", []byte("[Timer]\nOnCalendar=*:*:0/2\n"), 0o644)
+	// systemd allows five starts in ten seconds.
+	b.WriteFile("/run/systemd/system/muster-reboot.service.d/test.conf", []byte("[Unit]\nStartLimitIntervalSec=0\n"), 0o644)
 	// It is stopped before the agent, and takes longer than a request counts.
 	b.WriteFile("/run/systemd/system/slow.service", []byte("[Unit]\nAfter=muster.service\n[Service]\nType=oneshot\n"+
 		"RemainAfterExit=yes\nExecStart=/bin/true\nExecStop=/bin/sleep 18\n"), 0o644)

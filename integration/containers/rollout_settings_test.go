@@ -46,7 +46,7 @@ func havingTried(t *testing.T, all []*Board, edition int) []*Board {
 const moreOperations = "$a etcd: {max_txn_ops: 500}"
 
 func TestRolloutSettings(t *testing.T) {
-	f := rebootFleet(t, *signedBoards, 3, "")
+	f := rebootFleet(t, *rolloutBoards, 3, "")
 	all := f.Boards()
 	founded := awaitPlaces(t, "before", 3, all...)
 	off, on := switchOneOff(t, all)

@@ -15,7 +15,7 @@ import (
 	"muster/integration/outside"
 )
 
-var signedBoards = flag.Int("signed-boards", 6, "boards in the scenarios of a signed upgrade and a signed reboot")
+var rolloutBoards = flag.Int("rollout-boards", 6, "boards in the scenarios of a good setting, package and reboot")
 
 // signedLimit is for a rollout on so many boards.
 func signedLimit(boards int) time.Duration { return limit + time.Duration(boards)*40*time.Second }
@@ -127,7 +127,7 @@ func installs(t *testing.T, b *Board, version string) int {
 
 func TestRolloutSignedUpgrade(t *testing.T) {
 	o := newOwner(t)
-	f := signedFleet(t, o, *signedBoards)
+	f := signedFleet(t, o, *rolloutBoards)
 	all := f.Boards()
 	founded := awaitPlaces(t, "before", 3, all...)
 	off, on := switchOneOff(t, all)
@@ -159,7 +159,7 @@ func TestRolloutSignedUpgrade(t *testing.T) {
 
 func TestRolloutSignedReboot(t *testing.T) {
 	o := newOwner(t)
-	f := signedFleet(t, o, *signedBoards)
+	f := signedFleet(t, o, *rolloutBoards)
 	all := f.Boards()
 	off, on := switchOneOff(t, all)
 	o.sign(on[0], "--reboot")
