@@ -20,6 +20,10 @@ func Known[T any](v *T) string {
 	return fmt.Sprint(*v)
 }
 
+// StateWords returns plain words for a board's state, as in "running" or "standing by". state and role are as in the
+// JSON; role may be "" if it is not known. A state of a newer version is returned as it is.
+func StateWords(state, role string) string { return bootstrap.Row(state).Words(role) }
+
 // Span formats a duration in its two largest units.
 func Span(d time.Duration) string {
 	d = d.Round(time.Second)
