@@ -107,6 +107,8 @@ type Peer struct {
 	Since time.Time `json:"Since"`
 	// Two living boards show this ID, in different lives.
 	Doubled bool `json:"Doubled"`
+	// It has left the fleet by order. For reports only: no safety rule may rest on it.
+	Left bool `json:"Left,omitempty"`
 }
 
 // FirstRelease reports whether the board is known to run the first release of Muster, which answers no queries from

@@ -35,10 +35,14 @@ const (
 	Wrong Standing = "wrong" // needs a person, or another board
 	Busy  Standing = "busy"  // in a transition that completes by itself
 	Well  Standing = "well"
+	Left  Standing = "left" // off, after it left the fleet by order
 )
 
 // StandingOf derives a board's standing from its badge. Rows that are not listed here count as busy.
 func StandingOf(p Peer) Standing {
+	if !p.Alive && p.Left {
+		return Left
+	}
 	if !p.Alive {
 		return Gone
 	}

@@ -141,7 +141,9 @@ type BoardSeen struct {
 	State     *string `json:"state"`
 	ClusterID *string `json:"cluster_id"`
 	Version   *string `json:"version"`
-	// Standing is how it is doing at a glance: well, busy, wrong or gone.
+	// Left says that it has left the fleet by order, whether it is on or off. Such a board raises no alert.
+	Left bool `json:"left"`
+	// Standing is how it is doing at a glance: well, busy, wrong or gone; left for a board that has left and is off.
 	Standing string     `json:"standing"`
 	Since    *time.Time `json:"since"`        // since when it is gone, or has been back
 	Disk     *int       `json:"fsync_p99_ms"` // 99 of 100 small writes were on its disk within that time

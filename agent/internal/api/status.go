@@ -148,7 +148,7 @@ func (v *View) own(names map[string]string) control.BoardSeen {
 
 func (v *View) boardSeen(p bootstrap.Peer, names map[string]string) control.BoardSeen {
 	b := control.BoardSeen{ID: p.ID, Name: names[p.ID], Address: orNull(p.Address), Alive: p.Alive,
-		Role: orNull(p.Role), State: orNull(string(p.State)), ClusterID: orNull(p.Cluster),
+		Left: p.Left, Role: orNull(p.Role), State: orNull(string(p.State)), ClusterID: orNull(p.Cluster),
 		Version: orNull(p.Version), Standing: string(bootstrap.StandingOf(p)), Since: new(v.wallClock(p.Since))}
 	if p.Measures.Sync > 0 {
 		b.Disk = &p.Measures.Sync
