@@ -14,6 +14,7 @@ type Status struct {
 	Fleet   *Fleet      `json:"fleet"` // nil without a profile
 	Cluster Cluster     `json:"cluster"`
 	Margin  Margin      `json:"margin"`
+	Outage  *Outage     `json:"outage"`  // nil unless writes have stopped; see Headline
 	Next    []Step      `json:"next"`    // what the fleet does by itself, the soonest first
 	Members []Member    `json:"members"` // nil when no linearizable read succeeded
 	Boards  []BoardSeen `json:"boards"`  // this board included, sorted by ID
@@ -158,6 +159,7 @@ type Explanation struct {
 	WaitsFor []string  `json:"waits_for"`
 	Since    time.Time `json:"since"`
 	Margin   Margin    `json:"margin"`
+	Outage   *Outage   `json:"outage"`
 	Next     []Step    `json:"next"`
 	Saw      []string  `json:"saw"` // one sentence per fact the decision rests on
 }

@@ -98,6 +98,15 @@ func (v *View) margin(quorum bool) control.Margin {
 	return out
 }
 
+// outage returns why the cluster takes no writes, or nil.
+func (v *View) outage() *control.Outage {
+	o := bootstrap.OutageOf(v.State, bootstrap.Forecast(v.State).Margin)
+	if o.Cause == "" {
+		return nil
+	}
+	return &control.Outage{Cause: string(o.Cause), Text: o.Text, Need: o.Need, Boards: orEmpty(o.Boards), Hint: o.Hint}
+}
+
 func (v *View) next() []control.Step {
 	steps := []control.Step{}
 	for _, step := range bootstrap.Forecast(v.State).Next {
@@ -228,7 +237,8 @@ func orEmpty(s []string) []string {
 // status combines the cluster's answer with the view.
 func (v *View) status(answer clusterAnswer) control.Status {
 	out := control.Status{Board: v.board(), Fleet: v.fleet(), Cluster: v.cluster(), Boards: v.boards(),
-		Backup: v.backup(), Margin: v.margin(answer.quorum), Next: v.next(), LostWrites: v.lostWrites()}
+		Backup: v.backup(), Margin: v.margin(answer.quorum), Outage: v.outage(), Next: v.next(),
+		LostWrites: v.lostWrites()}
 	if v.Profile != nil {
 		out.Rollout = v.Rollout
 	}
