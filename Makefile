@@ -56,7 +56,7 @@ stages = for stage in $(1); do \
 export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -buildvcs=false
 
-.PHONY: build install demo help test test-all foreground background idle-stages lint unit race explore fuzz \
+.PHONY: build install demo help test test-all foreground background idle-stages lint macos unit race explore fuzz \
 	sim sim-rollouts sim-short conformance boards boards-short soak upgrade adoption containers rollouts arm64 arm64-demo deb deb-test lintian \
 	repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover bench-attacks \
 	bench-rollout bench-owner bench-page bench-endpoint scale size sizing clean api record-release agent-before
@@ -98,12 +98,15 @@ background:
 		status=$$?; cat $(RECORDS)/background.log; exit $$status
 
 idle-stages:
-	+@$(call stages,explore sim-short, (in the background))
+	+@$(call stages,macos explore sim-short, (in the background))
 
 lint: ## gofmt, go vet, staticcheck
 	@out=$$("$$($(GO) env GOROOT)/bin/gofmt" -l .) && test -z "$$out" || { echo "gofmt would change: $$out"; exit 1; }
 	$(GO) vet ./...
 	$(GO) run $(STATICCHECK) ./...
+
+macos: ## type-checks the command and all its dependencies for macOS
+	$(GO) run ./internal/typecheck darwin/arm64 ./cmd/agent
 
 unit: build ## the tests of all packages but boards, packaging and the simulation, with -short
 	MUSTER_CHILD=$(CURDIR)/bin/agent $(if $(RACE),CGO_ENABLED=1) $(GOTEST) $(RACE) -short $(WAITING) \

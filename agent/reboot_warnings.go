@@ -9,8 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"muster/internal/linux"
 	"muster/internal/quote"
 	"muster/systemd"
 )
@@ -50,10 +49,8 @@ func firstWritten(path string) (time.Time, bool) {
 	if err != nil {
 		return time.Time{}, false
 	}
-	var s unix.Statx_t
-	if unix.Statx(unix.AT_FDCWD, path, 0, unix.STATX_BTIME, &s) == nil && s.Mask&unix.STATX_BTIME != 0 &&
-		s.Btime.Sec > 0 && s.Btime.Sec < info.ModTime().Unix() {
-		return time.Unix(s.Btime.Sec, 0), true
+	if born, known := linux.Born(path); known && born.Unix() < info.ModTime().Unix() {
+		return born, true
 	}
 	return info.ModTime(), true
 }

@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
-	"github.com/vishvananda/netlink/nl"
-	"golang.org/x/sys/unix"
 )
 
 const (
@@ -74,21 +72,14 @@ func WatchAddress(ctx context.Context, s Selector, held Choice, log zerolog.Logg
 		}()
 		return w, nil
 	}
-	socket, err := nl.Subscribe(unix.NETLINK_ROUTE, unix.RTNLGRP_LINK,
-		unix.RTNLGRP_IPV4_IFADDR, unix.RTNLGRP_IPV6_IFADDR, unix.RTNLGRP_IPV4_ROUTE, unix.RTNLGRP_IPV6_ROUTE)
+	unsubscribe, err := subscribe(ctx, w.wake)
 	if err != nil {
-		return nil, fmt.Errorf("subscribe to address changes by netlink: %w", err)
+		return nil, err
 	}
-	received := make(chan struct{})
-	go func() {
-		defer close(received)
-		receiveEvents(ctx, socket, w.wake)
-	}()
 	go func() {
 		defer close(w.News)
 		w.run(ctx)
-		socket.Close()
-		<-received
+		unsubscribe()
 	}()
 	return w, nil
 }
@@ -101,24 +92,6 @@ func (w *AddressWatch) Others(at []netip.Addr) {
 	w.mu.Unlock()
 	if !same {
 		poke(w.wake)
-	}
-}
-
-func receiveEvents(ctx context.Context, socket *nl.NetlinkSocket, events chan<- struct{}) {
-	for {
-		_, _, err := socket.Receive()
-		if ctx.Err() != nil {
-			return
-		}
-		// An overrun (ENOBUFS) means that notices were lost: all the more reason to look.
-		poke(events)
-		if err != nil {
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(quietTime):
-			}
-		}
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 
 	"github.com/coreos/go-systemd/v22/activation"
 	"golang.org/x/sys/unix"
+
+	"muster/internal/linux"
 )
 
 // Slot holds one file in systemd's file descriptor store, which outlives the processes of a service (sd_notify(3),
@@ -64,7 +66,7 @@ func (s *Slot) send(what string, files ...int) error {
 	if to == "" {
 		return nil
 	}
-	socket, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
+	socket, err := linux.DatagramSocket()
 	if err == nil {
 		defer unix.Close(socket)
 		err = unix.Sendmsg(socket, []byte(what+"\nFDNAME="+s.name), rights(files), &unix.SockaddrUnix{Name: to}, 0)

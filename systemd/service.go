@@ -9,7 +9,8 @@ import (
 	"strings"
 
 	"github.com/kardianos/service"
-	"golang.org/x/sys/unix"
+
+	"muster/internal/linux"
 )
 
 // ErrNoSystemd says that this host is not run by systemd.
@@ -61,18 +62,17 @@ func listenerOf(ctx context.Context, socket string) (pid int, err error) {
 	if err != nil {
 		return 0, fmt.Errorf("ask who listens on %s: %w", socket, err)
 	}
-	var peer *unix.Ucred
 	var failed error
 	err = raw.Control(func(fd uintptr) {
-		peer, failed = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
+		pid, _, failed = linux.Peer(int(fd))
 	})
 	if err = errors.Join(err, failed); err != nil {
 		return 0, fmt.Errorf("ask who listens on %s: %w", socket, err)
 	}
-	if peer.Pid == 0 {
+	if pid == 0 {
 		return 0, fmt.Errorf("ask who listens on %s: its process is not visible from this PID namespace", socket)
 	}
-	return int(peer.Pid), nil
+	return pid, nil
 }
 
 // EnableAndStart makes the service start at each boot, and starts it now. One

@@ -12,6 +12,7 @@ import (
 
 	"muster/agent/wholefile"
 	"muster/bootstrap/etcd"
+	"muster/internal/linux"
 )
 
 // The fence is a text file in the place of the directory "member". Every etcd fails to start on it, whoever starts it.
@@ -101,7 +102,7 @@ func (s Server) removeFence() (err error) {
 
 // swap exchanges a directory and a file at once. Where the file system cannot do that, the file is dropped.
 func swap(dir, file string) error {
-	err := unix.Renameat2(unix.AT_FDCWD, dir, unix.AT_FDCWD, file, unix.RENAME_EXCHANGE)
+	err := linux.Exchange(dir, file)
 	if errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.ENOENT) {
 		if err = os.Remove(file); err == nil || errors.Is(err, fs.ErrNotExist) {
 			err = os.Rename(dir, file)

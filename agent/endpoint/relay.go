@@ -13,6 +13,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"muster/internal/linux"
 )
 
 const (
@@ -35,7 +37,7 @@ func limitSilence(limit time.Duration) func(string, string, syscall.RawConn) err
 	return func(_, _ string, c syscall.RawConn) error {
 		var failed error
 		err := c.Control(func(fd uintptr) {
-			failed = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(limit.Milliseconds()))
+			failed = linux.SetUserTimeout(int(fd), limit)
 		})
 		return errors.Join(err, failed)
 	}

@@ -9,6 +9,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"muster/internal/linux"
 )
 
 // Slot is where the listening socket outlives this process: clients that connect while there is none wait, instead of
@@ -63,8 +65,7 @@ func listensAt(file *os.File, want netip.AddrPort) error {
 }
 
 func differsFrom(fd int, want netip.AddrPort) error {
-	if protocol, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_PROTOCOL); err != nil ||
-		protocol != unix.IPPROTO_TCP {
+	if protocol, err := linux.Protocol(fd); err != nil || protocol != unix.IPPROTO_TCP {
 		return fmt.Errorf("it is not a TCP socket: protocol %d, %v", protocol, err)
 	}
 	if listens, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_ACCEPTCONN); err != nil || listens == 0 {

@@ -3,22 +3,15 @@ package events
 import (
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"muster/agent/control"
+	"muster/internal/linux"
 )
 
 // clockSet is the difference from which a clock counts as set, and not as a little late.
 const clockSet = 2 * time.Second
 
 // uptime is for how long the board has been on, in whole milliseconds; 0 if the kernel does not say.
-func uptime() time.Duration {
-	var on unix.Timespec
-	if unix.ClockGettime(unix.CLOCK_BOOTTIME, &on) != nil {
-		return 0
-	}
-	return time.Duration(on.Nano()).Truncate(time.Millisecond)
-}
+func uptime() time.Duration { return linux.Uptime().Truncate(time.Millisecond) }
 
 // setRight corrects the times of events, the oldest first, by the last clock that their run of the agent has seen: a
 // board without a clock battery starts in 1970, or when it was last switched off, and learns the time later. run is the

@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"muster/agent/wholefile"
+	"muster/internal/linux"
 )
 
 // A starting agent asks the other boards whether its disk was rolled back, because the disk itself cannot show that. It
@@ -61,7 +62,7 @@ func (d *Dir) fileStamps() (string, error) {
 				return err
 			}
 			s := info.Sys().(*syscall.Stat_t)
-			fmt.Fprintln(&b, path, s.Ino, s.Size, s.Ctim.Sec, s.Ctim.Nsec)
+			fmt.Fprintln(&b, path, s.Ino, s.Size, linux.Changed(s).Sec, linux.Changed(s).Nsec)
 			return nil
 		})
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {

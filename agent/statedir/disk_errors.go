@@ -18,7 +18,7 @@ func errorsFile(sys, path string) string {
 	if err := unix.Stat(path, &at); err != nil {
 		return ""
 	}
-	number := fmt.Sprintf("%d:%d", unix.Major(at.Dev), unix.Minor(at.Dev))
+	number := fmt.Sprintf("%d:%d", unix.Major(uint64(at.Dev)), unix.Minor(uint64(at.Dev)))
 	disk, err := os.Readlink(filepath.Join(sys, "dev/block", number))
 	if err != nil {
 		return "" // it is not on a disk

@@ -39,7 +39,7 @@ func deviceStat(path string) string {
 	if unix.Stat(path, &at) != nil {
 		return ""
 	}
-	return fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(at.Dev), unix.Minor(at.Dev))
+	return fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(uint64(at.Dev)), unix.Minor(uint64(at.Dev)))
 }
 
 // completed returns how many reads and writes a device has completed (Linux, Documentation/block/stat.rst), or "" if

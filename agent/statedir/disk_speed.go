@@ -8,9 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"muster/bootstrap"
+	"muster/internal/linux"
 )
 
 const (
@@ -103,7 +102,7 @@ func syncTimes(path string) (took []time.Duration, err error) {
 		if _, err := f.Write(block); err != nil {
 			return nil, err
 		}
-		if err := unix.Fdatasync(int(f.Fd())); err != nil {
+		if err := linux.SyncData(f); err != nil {
 			return nil, err
 		}
 		took = append(took, time.Since(before))

@@ -14,7 +14,8 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
-	"golang.org/x/sys/unix"
+
+	"muster/internal/linux"
 )
 
 // congestionWindow is how long a commit must be awaited before the rate of the leader's streams is trusted.
@@ -96,8 +97,8 @@ func (w *congestionWatch) queues(s *etcdserver.EtcdServer) (q sendQueues, waits 
 	q = sendQueues{at: time.Now(), commit: w.commit, entry: len(next[0].GetData()), spare: (len(voters) - 1) / 2,
 		acked: map[int]uint64{}}
 	for fd := range sockets {
-		if info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO); err == nil && info.Notsent_bytes > 0 {
-			q.acked[fd] = info.Bytes_acked
+		if unsent, acked, err := linux.SendQueue(fd); err == nil && unsent > 0 {
+			q.acked[fd] = acked
 		}
 	}
 	return q, true

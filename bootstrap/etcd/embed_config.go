@@ -17,7 +17,8 @@ import (
 	"go.etcd.io/etcd/server/v3/storage"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.uber.org/zap"
-	"golang.org/x/sys/unix"
+
+	"muster/internal/linux"
 )
 
 // DefaultQuota is the largest database, in bytes, if the configuration names none.
@@ -55,9 +56,9 @@ func tuneProcess(c Config) {
 func dieFirst() {
 	const file = "/proc/self/oom_score_adj"
 	// With core dumps off, the file belongs to root (proc_pid(5)). The process has not read any key yet.
-	if dumpable, err := unix.PrctlRetInt(unix.PR_GET_DUMPABLE, 0, 0, 0, 0); err == nil && dumpable == 0 {
-		_ = unix.Prctl(unix.PR_SET_DUMPABLE, 1, 0, 0, 0)
-		defer unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0)
+	if !linux.Dumpable() {
+		_ = linux.SetDumpable(true)
+		defer linux.SetDumpable(false)
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {

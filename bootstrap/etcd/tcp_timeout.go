@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"muster/internal/linux"
 )
 
 // minTCPTimeout is the shortest time for which data to a peer may stay unacknowledged. It can be this short because a
@@ -33,8 +33,7 @@ func setTCPTimeout(peerURL string, election time.Duration) error {
 		if !listens(fd) {
 			continue
 		}
-		if err := unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT,
-			int(limit.Milliseconds())); err != nil {
+		if err := linux.SetUserTimeout(fd, limit); err != nil {
 			return fmt.Errorf("set the TCP timeout on %s: %w", want, err)
 		}
 		return nil

@@ -89,6 +89,8 @@ var arrows = map[string]arrow{
 	"internal/format":     {pure: true},
 	"internal/quote":      {pure: true},
 	"internal/regular":    {std: true},
+	"internal/linux":      {},
+	"internal/typecheck":  {std: true},
 	"internal/testreport": {std: true},
 	"profiles":            {},
 	"systemd":             {},
@@ -169,7 +171,8 @@ func TestArrowsRunOneWay(t *testing.T) {
 func checkImport(t *testing.T, path, dir, imported string, rule arrow) {
 	first, _, _ := strings.Cut(imported, "/")
 	if own, ok := strings.CutPrefix(imported, "muster/"); ok {
-		forAll := own == "internal/quote" || own == "internal/duration" || own == "internal/regular" && !rule.pure
+		forAll := own == "internal/quote" || own == "internal/duration" ||
+			(own == "internal/regular" || own == "internal/linux") && !rule.pure
 		if !forAll && !slices.Contains(rule.module, own) {
 			t.Errorf("%s: %s must not import %s", path, dir, own)
 		}

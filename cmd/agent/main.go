@@ -30,13 +30,13 @@ import (
 	"os"
 	"path/filepath"
 
-	"golang.org/x/sys/unix"
+	"muster/internal/linux"
 )
 
 func main() {
 	// A core would hold the fleet's secret. A limit on its size does not do: Linux passes over it where cores go to a
 	// program (core(5)). This cannot fail.
-	_ = unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0)
+	_ = linux.SetDumpable(false)
 	a := newApp(os.Environ(), os.Stdin, os.Stdout, os.Stderr)
 	a.calledAs = filepath.Base(os.Args[0])
 	os.Exit(a.run(context.Background(), os.Args[1:]))

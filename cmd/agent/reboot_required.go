@@ -9,8 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"muster/internal/linux"
 	"muster/profiles"
 	"muster/systemd"
 )
@@ -79,7 +78,7 @@ func rebootRequired() bool {
 // clockWasSet reports whether the time of day comes from a time server or a hardware clock. A board with neither
 // goes on from the time of its last shutdown.
 func clockWasSet() bool {
-	if state, err := unix.Adjtimex(&unix.Timex{}); err == nil && state != unix.TIME_ERROR { // no mode: it only reads
+	if linux.ClockSynchronized() {
 		return true
 	}
 	if _, err := os.Stat("/run/systemd/timesync/synchronized"); err == nil { // earlier in this boot

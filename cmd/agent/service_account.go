@@ -14,11 +14,10 @@ import (
 	"strings"
 	"syscall"
 
-	"golang.org/x/sys/unix"
-
 	"muster/agent"
 	"muster/agent/placing"
 	"muster/agent/statedir"
+	"muster/internal/linux"
 )
 
 // The service runs as serviceUser, and cannot use files that root leaves in its state directory. So a daemon that root
@@ -69,7 +68,7 @@ func (a *app) becomeService(config *agent.Config) error {
 	}
 	config.Log.Info().Str("user", serviceUser).Msg("the agent runs as the owner of the state directory")
 	// A change of user resets this: see main.
-	return unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0)
+	return linux.SetDumpable(false)
 }
 
 // giveRunDir makes the run directory as systemd would. One that exists under a name of the owner's choice may be shared,

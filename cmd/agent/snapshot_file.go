@@ -9,10 +9,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"golang.org/x/sys/unix"
-
 	"muster/agent/control"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/linux"
 	"muster/internal/regular"
 )
 
@@ -29,8 +28,7 @@ func (a *app) openSnapshot(ctx context.Context, path string) (io.ReadCloser, err
 		return io.NopCloser(contextReader{ctx, a.stdin}), nil
 	}
 	f, err := regular.Open(path)
-	if on := new(unix.Statfs_t); errors.Is(err, regular.ErrOtherKind) && unix.Statfs(path, on) == nil &&
-		on.Type == unix.PIPEFS_MAGIC {
+	if errors.Is(err, regular.ErrOtherKind) && linux.IsPipe(path) {
 		f, err = os.Open(path)
 	}
 	if errors.Is(err, regular.ErrOtherKind) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"golang.org/x/sys/unix"
+	"muster/internal/linux"
 )
 
 // connLimiter limits the connections of each Unix user. A user who exceeds the limit loses their own oldest connection,
@@ -70,8 +70,8 @@ func userOf(conn net.Conn) int {
 	}
 	user := -1
 	_ = raw.Control(func(fd uintptr) {
-		if cred, err := unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED); err == nil {
-			user = int(cred.Uid)
+		if _, uid, err := linux.Peer(int(fd)); err == nil {
+			user = uid
 		}
 	}) // fails only if the connection is already closed
 	return user

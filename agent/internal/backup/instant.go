@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"muster/internal/linux"
 )
 
 // instant is a time that can be stored on a board without a clock. Within one boot the uptime measures exactly,
@@ -31,9 +31,7 @@ func newClock() clock {
 }
 
 func (c clock) now() instant {
-	var up unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &up) // fails only for an unknown clock
-	return instant{Boot: c.boot, Up: time.Duration(up.Nano()), Wall: time.Now().Round(0)}
+	return instant{Boot: c.boot, Up: linux.Uptime(), Wall: time.Now().Round(0)}
 }
 
 // since returns the time from then to i. Across a reboot that takes a clock that was set both times; without one, the

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"muster/agent/control"
+	"muster/internal/linux"
 )
 
 // board is one agent process whose power can be cut. Its methods are not safe for concurrent use.
@@ -150,7 +151,7 @@ func (b *board) forget() {
 
 // adoptOrphans makes this process a subreaper, so that it can wait for an etcd whose agent was killed.
 func adoptOrphans() error {
-	err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+	err := linux.BecomeSubreaper()
 	// qemu-user 7.2 lacks this call; init then reaps the orphans.
 	if err != nil && !errors.Is(err, unix.EINVAL) {
 		return fmt.Errorf("become the parent of orphaned processes: %w", err)

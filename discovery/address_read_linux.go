@@ -1,13 +1,15 @@
 package discovery
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"net/netip"
-
-	"golang.org/x/sys/unix"
+	"time"
 
 	"github.com/vishvananda/netlink"
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
 )
 
 // ReadNetwork asks the kernel by netlink for links, addresses and default routes of
@@ -91,4 +93,40 @@ func defaultRoute(r netlink.Route, six bool) (Route, bool) {
 		out.Source = src.Unmap()
 	}
 	return out, true
+}
+
+// subscribe pokes events at each change of links, addresses or routes. Call unsubscribe after ctx has ended.
+func subscribe(ctx context.Context, events chan<- struct{}) (unsubscribe func(), err error) {
+	socket, err := nl.Subscribe(unix.NETLINK_ROUTE, unix.RTNLGRP_LINK,
+		unix.RTNLGRP_IPV4_IFADDR, unix.RTNLGRP_IPV6_IFADDR, unix.RTNLGRP_IPV4_ROUTE, unix.RTNLGRP_IPV6_ROUTE)
+	if err != nil {
+		return nil, fmt.Errorf("subscribe to address changes by netlink: %w", err)
+	}
+	received := make(chan struct{})
+	go func() {
+		defer close(received)
+		receiveEvents(ctx, socket, events)
+	}()
+	return func() {
+		socket.Close()
+		<-received
+	}, nil
+}
+
+func receiveEvents(ctx context.Context, socket *nl.NetlinkSocket, events chan<- struct{}) {
+	for {
+		_, _, err := socket.Receive()
+		if ctx.Err() != nil {
+			return
+		}
+		// An overrun (ENOBUFS) means that notices were lost: all the more reason to look.
+		poke(events)
+		if err != nil {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(quietTime):
+			}
+		}
+	}
 }

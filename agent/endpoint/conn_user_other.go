@@ -1,0 +1,7 @@
+//go:build !linux
+
+package endpoint
+
+import "net"
+
+func userOf(*net.TCPConn) int { return -1 }

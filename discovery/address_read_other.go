@@ -1,0 +1,13 @@
+//go:build !linux
+
+package discovery
+
+import (
+	"context"
+	"errors"
+)
+
+// ReadNetwork needs Linux.
+func ReadNetwork() (Network, error) { return Network{}, errors.ErrUnsupported }
+
+func subscribe(context.Context, chan<- struct{}) (func(), error) { return nil, errors.ErrUnsupported }

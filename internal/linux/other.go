@@ -1,0 +1,35 @@
+//go:build !linux
+
+package linux
+
+import (
+	"errors"
+	"os"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// SetDumpable forbids a core by a limit on its size, which cannot be raised again.
+func SetDumpable(on bool) error {
+	if on {
+		return errors.ErrUnsupported
+	}
+	return unix.Setrlimit(unix.RLIMIT_CORE, &unix.Rlimit{})
+}
+
+func Uptime() time.Duration                    { return 0 }
+func ClockSynchronized() bool                  { return false }
+func Dumpable() bool                           { return true }
+func BecomeSubreaper() error                   { return errors.ErrUnsupported }
+func Exchange(_, _ string) error               { return errors.ErrUnsupported }
+func SyncData(f *os.File) error                { return f.Sync() }
+func Born(string) (time.Time, bool)            { return time.Time{}, false }
+func Changed(*syscall.Stat_t) syscall.Timespec { return syscall.Timespec{} }
+func IsPipe(string) bool                       { return false }
+func DatagramSocket() (int, error)             { return -1, errors.ErrUnsupported }
+func Peer(int) (int, int, error)               { return 0, 0, errors.ErrUnsupported }
+func Protocol(int) (int, error)                { return 0, errors.ErrUnsupported }
+func SetUserTimeout(int, time.Duration) error  { return errors.ErrUnsupported }
+func SendQueue(int) (uint64, uint64, error)    { return 0, 0, errors.ErrUnsupported }
