@@ -1,31 +1,13 @@
 #!/bin/sh
-# build.sh [ARCH…]: writes dist/muster_VERSION_ARCH.deb for arm64, amd64 and
-# armhf, or for those that are named. Needs Go, xz, ar and the usual tools of
-# a Linux system, nothing of Debian's. The same sources, Go and xz give the
-# same bytes. DEB_VERSION, COMMIT and SOURCE_DATE_EPOCH override what git reports.
+# build.sh [ARCH…]: writes muster_VERSION_ARCH.deb and the folder card-ARCH for arm64, amd64 and armhf, or for those
+# that are named, to dist or to MUSTER_DIST. Needs Go, xz, ar and the usual tools of a Linux system, nothing of
+# Debian's. The same sources, Go and xz give the same bytes.
 set -eu
-umask 022
 cd "$(dirname "$0")/.."
+. packaging/common.sh
 
-export LC_ALL=C TZ=UTC
-DEB_VERSION=${DEB_VERSION:-$(packaging/version.sh)}
-COMMIT=${COMMIT:-$(packaging/version.sh commit)}
-if [ -e .git ]; then
-	SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
-else
-	# git archive gives every file the time of the commit.
-	SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(date -r cmd/agent/VERSION +%s)}
-fi
-export DEB_VERSION SOURCE_DATE_EPOCH
 MAINTAINER='Muster maintainers <maintainers@example.com>'
 export MAINTAINER
-
-# Whatever the builder's shell says, a package is built one way.
-unset GOOS GOARCH GOEXPERIMENT
-export CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false' GOAMD64=v1 GOARM64=v8.0 GOARM=6
-build() { # GOARCH FILE
-	GOARCH=$1 go build -ldflags "-s -w -buildid= -X main.version=$DEB_VERSION -X main.commit=$COMMIT" -o "$2" ./cmd/agent
-}
 
 # nfpm's own xz, written in Go, leaves a package a quarter larger.
 compress() { # DIRECTORY with plain.deb, which becomes small.deb
@@ -44,7 +26,8 @@ for tool in xz ar; do
 		exit 1
 	}
 done
-mkdir -p dist
+out=${MUSTER_DIST:-dist}
+mkdir -p dist "$out"
 stage=$(mktemp -d dist/stage.XXXXXX)
 trap 'rm -rf "$stage"' EXIT
 trap 'exit 1' HUP INT TERM
@@ -87,6 +70,7 @@ On 32-bit ARM this is experimental: etcd is not tested there by its makers."
 	ARCH=$arch STAGE=$stage NOTE=$NOTE go tool -modfile=tools/go.mod nfpm package \
 		--config packaging/nfpm.yaml --packager deb --target "$stage/$arch/plain.deb" >/dev/null
 	compress "$stage/$arch"
-	mv "$stage/$arch/small.deb" "dist/muster_${DEB_VERSION}_$arch.deb"
+	mv "$stage/$arch/small.deb" "$out/muster_${DEB_VERSION}_$arch.deb"
+	packaging/card.sh "$out/muster_${DEB_VERSION}_$arch.deb" "$out/card-$arch"
 done
-ls -l dist/muster_"$DEB_VERSION"_*.deb
+ls -l "$out"/muster_"$DEB_VERSION"_*.deb

@@ -96,6 +96,7 @@ func TestPackages(t *testing.T) {
 			t.Run("control", func(t *testing.T) { testControl(t, arch, deb) })
 			t.Run("binary", func(t *testing.T) { testBinary(t, arch, deb) })
 			t.Run("documents", func(t *testing.T) { testDocuments(t, deb) })
+			t.Run("card", func(t *testing.T) { testCardFolder(t, filepath.Join(dist, "card-"+arch), deb) })
 		})
 	}
 	t.Run("size", func(t *testing.T) {

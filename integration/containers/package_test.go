@@ -61,18 +61,16 @@ func debPath(version string) string {
 	return filepath.Join(workshop, "muster_"+version+".deb")
 }
 
-// buildDeb makes the package as `make deb` does, for this machine.
+func cardPath(version string) string { return filepath.Join(workshop, "card-"+version) }
+
+// buildDeb makes the package and its card folder as `make deb` does, for this machine.
 func buildDeb() error {
 	return sh(`set -e
-cd ../..
-# Two runs in one tree, e.g. of two Debian releases, would take each other's file.
-mkdir -p dist
-exec 9>dist/lock
-flock 9
 arch=$(dpkg --print-architecture)
-DEB_VERSION=$1 SOURCE_DATE_EPOCH=1 packaging/build.sh "$arch"
-mv "dist/muster_$1_$arch.deb" "$2"
-`, firstVersion, debPath(firstVersion))
+DEB_VERSION=$1 SOURCE_DATE_EPOCH=1 MUSTER_DIST=$3 ../../packaging/build.sh "$arch"
+mv "$3/muster_$1_$arch.deb" "$2"
+mv "$3/card-$arch" "$4"
+`, firstVersion, debPath(firstVersion), workshop, cardPath(firstVersion))
 }
 
 // buildUpgrade makes the same with another version and a program that knows it; a second run of build.sh takes longer

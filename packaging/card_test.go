@@ -1,0 +1,203 @@
+package packaging
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// cardPrograms stand in for all that would change this machine. A package is a text: its architecture and version.
+var cardPrograms = map[string]string{
+	"dpkg": `[ "$1" != --print-architecture ] || exec echo arm64
+echo dpkg >>"$root/calls"
+if [ -e "$root/locked" ]; then
+	echo "dpkg: error: dpkg frontend lock was locked by another process with pid 7" >&2; exit 2
+fi
+[ ! -e "$root/full" ] || { echo "No space left on device" >&2; exit 1; }
+echo "installed $(cut -d' ' -f2 "$4")" >"$root/state"`,
+	"dpkg-deb":    `if [ "$3" = Architecture ]; then cut -d' ' -f1 "$2"; else cut -d' ' -f2 "$2"; fi`,
+	"dpkg-query":  `cat "$root/state"`,
+	"systemctl":   `echo systemctl >>"$root/calls"; [ ! -e "$root/masked" ] || { echo "Unit is masked" >&2; exit 1; }`,
+	"systemd-run": `echo "systemd-run $*" >>"$root/calls"`,
+	"sleep":       `[ "$(cat "$root/locked")" = forever ] || rm "$root/locked"`,
+	"sync":        ``,
+	"rm":          `[ ! -e "$root/read-only" ] && exec /bin/rm "$@"`,
+	"agent": `[ -e "$root/good-profile" ] || { echo "muster.yaml:1: quorm: unknown key" >&2; exit 2; }
+mkdir -p "$root/etc/muster"; : >"$root/etc/muster/profile.yaml"`,
+}
+
+const cardPackage = "arm64 1.2~rc+3\n"
+
+// card is a board's file system with the card folder on its boot partition.
+type card struct {
+	t    *testing.T
+	root string
+}
+
+func newCard(t *testing.T) card {
+	c := card{t, t.TempDir()}
+	for name, script := range cardPrograms {
+		write(t, c.path("usr/bin/"+name), "#!/bin/sh\nroot=$MUSTER_TEST_ROOT\n"+script+"\n", 0o755)
+	}
+	c.put("good-profile", "")
+	c.copyFolder("boot/firmware", cardPackage)
+	// cloud-init runs a copy.
+	c.put("hook", read(t, c.path("boot/firmware/vendor-data")))
+	return c
+}
+
+func (c card) path(name string) string { return filepath.Join(c.root, name) }
+func (c card) put(name, text string)   { write(c.t, c.path(name), text, 0o644) }
+
+func (c card) remove(name string) {
+	if err := os.Remove(c.path(name)); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c card) copyFolder(partition, deb string) {
+	c.put("made.deb", deb)
+	run(c.t, nil, "./card.sh", c.path("made.deb"), c.path(partition))
+}
+
+// hook runs the hook, and returns the programs that it called and whether it succeeded.
+func (c card) hook(args ...string) (calls string, ok bool) {
+	c.put("calls", "")
+	cmd := exec.CommandContext(c.t.Context(), "sh", append([]string{c.path("hook")}, args...)...)
+	cmd.Env = []string{"MUSTER_TEST_ROOT=" + c.root, "PATH=" + c.path("usr/bin") + ":/usr/bin:/bin"}
+	out, err := cmd.CombinedOutput()
+	c.t.Logf("%v: %s", err, out)
+	return strings.Join(strings.Fields(read(c.t, c.path("calls"))), " "), err == nil
+}
+
+// log is muster.log, or "" if there is none.
+func (c card) log() string {
+	text, _ := os.ReadFile(c.path("boot/firmware/muster.log"))
+	return string(text)
+}
+
+func TestCardInstalls(t *testing.T) {
+	const deb, once = "boot/firmware/muster.deb", "dpkg systemctl"
+	rename := func(to string) func(card) {
+		return func(c card) { c.remove(deb); c.put(to, cardPackage) }
+	}
+	for name, tc := range map[string]struct {
+		before func(card)
+		calls  string
+	}{
+		"as copied":           {func(card) {}, once},
+		"in /boot":            {rename("boot/muster.deb"), once},
+		"in capitals":         {rename("boot/firmware/MUSTER.DEB"), once},
+		"named by a browser":  {rename("boot/firmware/muster (1).deb"), once},
+		"from the release":    {rename("boot/firmware/muster_1.2~rc+3_arm64.deb"), once},
+		"with a Mac's extras": {func(c card) { c.put("boot/firmware/._muster.deb", "\x00\x05\x16\x07") }, once},
+		"beside a bad copy":   {func(c card) { c.put("boot/firmware/muster 2.deb", "arm") }, once},
+		"after a power cut":   {func(c card) { c.put("state", "half-installed 1.2~rc+3\n") }, once},
+		"cut after dpkg":      {func(c card) { c.put("state", "installed 1.2~rc+3\n") }, once},
+		"after apt remove":    {func(c card) { c.put("state", "config-files 1.0\n") }, once},
+		"while apt runs":      {func(c card) { c.put("locked", "") }, "dpkg " + once},
+		"after a failure":     {func(c card) { c.put("boot/firmware/muster.log", "failed") }, once},
+		"by an earlier hook": {func(c card) {
+			c.copyFolder("other", "armhf 1.0\n")
+			c.put("hook", read(c.t, c.path("other/vendor-data")))
+			c.put("boot/firmware/vendor-data",
+				strings.ReplaceAll(read(c.t, c.path("boot/firmware/vendor-data")), "\n", "\r\n"))
+		}, once},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCard(t)
+			tc.before(c)
+			if calls, ok := c.hook("install"); !ok || calls != tc.calls || c.log() != "" {
+				t.Fatalf("succeeded: %v, calls %q, want %q; log %q", ok, calls, tc.calls, c.log())
+			}
+			if got := read(t, c.path("var/lib/muster-upgrade/muster_1.2~rc+3.deb")); got != cardPackage {
+				t.Errorf("the kept package is %q", got)
+			}
+			if calls, _ := c.hook("install"); calls != "" {
+				t.Errorf("the next boot calls %q", calls)
+			}
+		})
+	}
+}
+
+func TestCardFails(t *testing.T) {
+	const deb = "boot/firmware/muster.deb"
+	for name, tc := range map[string]struct {
+		before      func(card)
+		calls, says string
+	}{
+		"cut short":    {func(c card) { c.put(deb, "arm64 1.2") }, "", "muster.deb is damaged"},
+		"empty":        {func(c card) { c.put(deb, "") }, "", "muster.deb is damaged"},
+		"architecture": {func(c card) { c.copyFolder("boot/firmware", "armhf 1\n") }, "", "the folder card-arm64"},
+		"another version": {func(c card) { c.put("state", "installed 2.0\n") }, "",
+			"agent upgrade '/boot/firmware/muster.deb'"},
+		"during an upgrade": {func(c card) { c.put("state", "half-installed 2.0\n") }, "", "Muster 2.0 is on this board"},
+		"full disk":         {func(c card) { c.put("full", "") }, "dpkg", "No space left on device"},
+		"apt never ends": {func(c card) { c.put("locked", "forever") }, "dpkg" + strings.Repeat(" dpkg", 59),
+			"locked by another process"},
+		"no service": {func(c card) { c.put("masked", "") }, "dpkg systemctl", "Unit is masked"},
+		"not kept":   {func(c card) { c.put("var/lib/muster-upgrade", "") }, "dpkg systemctl", "could not be copied"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCard(t)
+			tc.before(c)
+			if calls, ok := c.hook("install"); ok || calls != tc.calls || !strings.Contains(c.log(), tc.says) {
+				t.Errorf("succeeded: %v, calls %q, want %q; log %q, want %q", ok, calls, tc.calls, c.log(), tc.says)
+			}
+			if !exists(c.path(deb)) {
+				t.Error("the next boot has no package to try")
+			}
+		})
+	}
+}
+
+func TestCardWithoutAPackage(t *testing.T) {
+	c := newCard(t)
+	c.remove("boot/firmware/muster.deb")
+	if calls, ok := c.hook("install"); !ok || calls != "" || c.log() != "" || exists(c.path("var")) {
+		t.Errorf("succeeded: %v, calls %q, log %q", ok, calls, c.log())
+	}
+}
+
+func TestCardTellsOfTheProfileUntilItIsTaken(t *testing.T) {
+	c := newCard(t)
+	c.remove("good-profile")
+	for range 2 {
+		if c.hook("install"); !strings.Contains(c.log(), "muster.yaml:1: quorm") {
+			t.Fatalf("log %q", c.log())
+		}
+	}
+	c.put("good-profile", "")
+	if calls, ok := c.hook("install"); !ok || calls != "" || c.log() != "" {
+		t.Errorf("succeeded: %v, calls %q, log %q", ok, calls, c.log())
+	}
+}
+
+// A package that cannot be removed from the card must not come back after apt has removed Muster.
+func TestCardThatCannotBeWrittenInstallsOnce(t *testing.T) {
+	c := newCard(t)
+	c.put("read-only", "")
+	if calls, ok := c.hook("install"); !ok || calls != "dpkg systemctl" {
+		t.Fatalf("succeeded: %v, calls %q", ok, calls)
+	}
+	c.remove("state")
+	if calls, ok := c.hook("install"); !ok || calls != "" {
+		t.Errorf("the next boot succeeded: %v, calls %q", ok, calls)
+	}
+}
+
+// cloud-init runs the hook before sysinit.target, so waiting for dpkg would stop the boot.
+func TestCardHookOnlyStartsAUnit(t *testing.T) {
+	c := newCard(t)
+	c.put("run/muster-card.sh", "")
+	calls, ok := c.hook()
+	if !ok || !strings.HasPrefix(calls, "systemd-run ") || !strings.Contains(calls, " --no-block ") ||
+		!strings.HasSuffix(calls, " /bin/sh "+c.path("run/muster-card.sh")+" install") {
+		t.Errorf("succeeded: %v, calls %q", ok, calls)
+	}
+	if read(t, c.path("run/muster-card.sh")) != read(t, c.path("hook")) {
+		t.Error("the unit's script is not the hook")
+	}
+}

@@ -1,0 +1,56 @@
+#!/bin/sh
+# release.sh: writes all that an owner downloads to dist/release, or to MUSTER_DIST/release: packages, card folders,
+# programs for Linux and macOS, and SHA256SUMS. LINUX and MACOS name the architectures; MACOS may be empty.
+set -eu
+cd "$(dirname "$0")/.."
+. packaging/common.sh
+
+linux=${LINUX:-arm64 amd64 armhf} macos=${MACOS-arm64 amd64}
+dist=${MUSTER_DIST:-dist}
+name=muster_$DEB_VERSION
+
+mkdir -p "$dist"
+# A build that fails leaves the release before as it was.
+work=$(mktemp -d "$dist/stage.XXXXXX")
+trap 'rm -rf "$work"' EXIT
+trap 'exit 1' HUP INT TERM
+out=$work/release
+
+archive() { # DIRECTORY FOLDER NAME: packs DIRECTORY/FOLDER as NAME.tar.gz
+	tar --create --file "$out/$3.tar" --format=ustar --sort=name --owner=0 --group=0 --numeric-owner \
+		--mtime="@$SOURCE_DATE_EPOCH" --directory "$1" "$2"
+	gzip -9n "$out/$3.tar"
+}
+
+archive_program() { # FOLDER in $work, with agent and copyright
+	cp LICENSE "$work/$1"
+	archive "$work" "$1" "$1"
+}
+
+# shellcheck disable=SC2086
+MUSTER_DIST=$out packaging/build.sh $linux >/dev/null
+for arch in $linux; do
+	archive "$out" "card-$arch" "${name}_card_$arch"
+	# The very program that the package holds.
+	folder=${name}_linux_$arch
+	mkdir "$work/$folder"
+	ar p "$out/${name}_$arch.deb" data.tar.xz |
+		tar --extract --xz --directory "$work/$folder" --transform 's,.*/,,' \
+			./usr/bin/agent ./usr/share/doc/muster/copyright
+	archive_program "$folder"
+done
+for arch in $macos; do
+	folder=${name}_macos_$arch
+	mkdir "$work/$folder"
+	(
+		export GOOS=darwin
+		build "$arch" "$work/$folder/agent"
+		GOARCH=$arch packaging/copyright.sh >"$work/$folder/copyright"
+	)
+	archive_program "$folder"
+done
+
+(cd "$out" && sha256sum card-*/* muster_* >SHA256SUMS)
+rm -rf "$dist/release"
+mv "$out" "$dist/release"
+ls -l "$dist/release"
