@@ -58,7 +58,7 @@ export GOFLAGS     := -trimpath -buildvcs=false
 
 .PHONY: build install demo help test test-all foreground background idle-stages lint macos unit race explore fuzz \
 	sim sim-rollouts sim-short conformance boards boards-short soak upgrade adoption containers rollouts arm64 arm64-demo deb deb-test lintian \
-	repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover bench-attacks \
+	cards release repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover bench-attacks \
 	bench-rollout bench-owner bench-page bench-endpoint scale size sizing clean api record-release agent-before
 
 build: ## the agent for this machine: bin/agent
@@ -186,6 +186,9 @@ adoption: ## clusters made by hand with etcd 3.4 to 3.6, taken over while a clie
 containers: ## boards with systemd, made of containers: the package's whole life, reboots, power cuts, the first boot (root); SUITE=trixie for all of them on that Debian
 	MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -timeout 25m ./integration/containers
 
+cards: ## three stock cards with Debian's cloud-init become a fleet, with power cuts during dpkg; a small release (root)
+	MUSTER_CARDS=1 $(GO) test -count=1 -v -timeout 25m -p 1 -run '^Test(Cards|Release)$$' ./integration/containers ./packaging
+
 rollouts: ## settings, upgrades, reboots and signed orders on boards with systemd and dpkg, under a writer, with power cuts (root)
 	MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GO) test -count=1 -v -timeout 60m -run TestRollout ./integration/containers
 
@@ -195,8 +198,11 @@ arm64: ## the package on arm64 machines in the emulator, with Debian's kernel (r
 arm64-demo: ## the arm64 agent's demo, its instructions emulated (root)
 	$(GOTEST) -count=1 -v -timeout 15m -run 'TestDemo|TestEmulate|TestGuestAgent' ./integration/emulated
 
-deb: ## the packages for arm64, amd64 and armhf: dist/muster_VERSION_ARCH.deb
+deb: ## the packages and card folders for arm64, amd64 and armhf: dist/muster_VERSION_ARCH.deb, dist/card-ARCH
 	packaging/build.sh
+
+release: ## all that an owner downloads, with checksums: dist/release; LINUX=arm64 MACOS= for fewer architectures
+	packaging/release.sh
 
 deb-test: ## two builds compared, contents, lintian, maintainer scripts, the package's life with dpkg, an upgrade with apt (root)
 	$(GOTEST) -count=1 -timeout 30m ./packaging
