@@ -32,6 +32,7 @@ var recipes = map[string]works{
 	"coredns.md":    answersWithNewNames,
 	"prometheus.md": seesAllBoards,
 	s3Recipe:        exportsToS3,
+	heartbeatRecipe: heartbeats.callsWhileWell,
 	"go.md":         hasOneWorker("go-worker"),
 	"python.md":     hasOneWorker("python-worker"),
 	"k3s.md":        namesTheDatastore,
@@ -67,7 +68,8 @@ func recipeOrders(t *testing.T, name string) []order {
 	}
 	title, _, _ := strings.Cut(strings.TrimPrefix(string(text), "# "), "\n")
 	setup, _, _ := strings.Cut(string(text), "\n## "+afterLoss)
-	return orders(strings.ReplaceAll(setup, exampleEndpoint, "http://"+s3Address), title)
+	setup = strings.ReplaceAll(setup, exampleEndpoint, "http://"+s3Address)
+	return orders(heartbeatSettings.Replace(setup), title)
 }
 
 // TestRecipes types the recipes on three boards, with the programs that they are about, and takes the boards through
@@ -93,6 +95,9 @@ func TestRecipes(t *testing.T) {
 	var ageKey string
 	if recipes[s3Recipe] != nil {
 		ageKey = prepareS3(t, f)
+	}
+	if recipes[heartbeatRecipe] != nil {
+		heartbeats.prepare(t, f)
 	}
 	for _, name := range slices.Sorted(maps.Keys(recipes)) {
 		for _, o := range recipeOrders(t, name) {
@@ -151,7 +156,7 @@ func showPrograms(t *testing.T, all []*Board) {
 	for _, b := range all {
 		text, errs, _ := b.Exec(ctx, "journalctl", "--no-pager", "--lines=40", "--unit=patroni", "--unit=coredns",
 			"--unit=kube-apiserver", "--unit=prometheus", "--unit=*-worker",
-			"--unit=muster-export")
+			"--unit=muster-export", "--unit="+heartbeatUnit)
 		t.Logf("board %d, its programs:\n%s%s", b.Index, text, errs)
 	}
 }
