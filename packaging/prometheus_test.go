@@ -35,7 +35,7 @@ func TestMetricsExist(t *testing.T) {
 		if strings.HasSuffix(file, ".json") && !json.Valid(text) {
 			t.Errorf("%s is no JSON", file)
 		}
-		names := regexp.MustCompile(`\bmuster_([a-z_]+)`).FindAllSubmatch(text, -1)
+		names := regexp.MustCompile(`\bmuster_([a-z0-9_]+)`).FindAllSubmatch(text, -1)
 		if len(names) < 5 {
 			t.Errorf("%s names only %d figures", file, len(names))
 		}

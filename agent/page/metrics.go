@@ -41,19 +41,25 @@ type figures struct {
 	now    time.Time
 }
 
+// sample reports one value of the metric muster_NAME. labels are pairs of name and value.
+type sample func(name, help string, value float64, labels ...string)
+
+func sampler(to chan<- prometheus.Metric, kind prometheus.ValueType) sample {
+	return func(name, help string, value float64, labels ...string) {
+		var names, values []string
+		for i := 0; i < len(labels); i += 2 {
+			names, values = append(names, labels[i]), append(values, labels[i+1])
+		}
+		to <- prometheus.MustNewConstMetric(prometheus.NewDesc("muster_"+name, help, names, nil), kind, value, values...)
+	}
+}
+
 // Describe leaves the names to Collect: which ones there are depends on what is known.
 func (figures) Describe(chan<- *prometheus.Desc) {}
 
 func (f figures) Collect(to chan<- prometheus.Metric) {
 	s := f.status
-	gauge := func(name, help string, value float64, labels ...string) {
-		var names, values []string
-		for i := 0; i < len(labels); i += 2 {
-			names, values = append(names, labels[i]), append(values, labels[i+1])
-		}
-		to <- prometheus.MustNewConstMetric(prometheus.NewDesc("muster_"+name, help, names, nil), prometheus.GaugeValue,
-			value, values...)
-	}
+	gauge, untyped := sampler(to, prometheus.GaugeValue), sampler(to, prometheus.UntypedValue)
 	gauge("board_info", "This board; always 1.", 1, "name", s.Board.Name, "id", s.Board.ID, "role", s.Board.Role,
 		"version", s.Board.Version)
 	for _, row := range bootstrap.Rows() {
@@ -68,9 +74,12 @@ func (f figures) Collect(to chan<- prometheus.Metric) {
 		gauge("warning", "1 for each warning of this board.", 1, "warning", id)
 	}
 	if d := s.Board.Disk; d != nil {
-		const help = "How long a small synced write took when the disk was measured."
-		gauge("disk_sync_seconds", help, d.P50/1000, "quantile", "0.5")
-		gauge("disk_sync_seconds", help, d.P99/1000, "quantile", "0.99")
+		gauge("disk_sync_p50_seconds", "Median time of a small synced write when the disk was measured.", d.P50/1000)
+		gauge("disk_sync_p99_seconds", "99th percentile of the same writes.", d.P99/1000)
+		// Released under this name. A gauge may not have the label, and a summary needs a sum, which is not stored.
+		const help = "Deprecated: use muster_disk_sync_p50_seconds and muster_disk_sync_p99_seconds."
+		untyped("disk_sync_seconds", help, d.P50/1000, "quantile", "0.5")
+		untyped("disk_sync_seconds", help, d.P99/1000, "quantile", "0.99")
 		if d.Written != nil {
 			gauge("disk_written_bytes_per_day", "What agent and etcd write to the disk.", float64(*d.Written))
 		}
@@ -91,7 +100,7 @@ func (f figures) Collect(to chan<- prometheus.Metric) {
 }
 
 // rollout is the progress of a change. Its labels come from fixed lists, never from other boards.
-func (f figures) rollout(gauge func(name, help string, value float64, labels ...string)) {
+func (f figures) rollout(gauge sample) {
 	r, quorum := f.status.Rollout, f.status.Cluster.Quorum
 	if r == nil {
 		return
@@ -120,7 +129,7 @@ func (f figures) rollout(gauge func(name, help string, value float64, labels ...
 }
 
 // backups are the ages of the fleet's newest backups.
-func (f figures) backups(gauge func(name, help string, value float64, labels ...string)) {
+func (f figures) backups(gauge sample) {
 	b := f.status.BackupAge
 	if b == nil {
 		return
@@ -140,7 +149,7 @@ func (f figures) backups(gauge func(name, help string, value float64, labels ...
 }
 
 // counts are the figures of the whole fleet.
-func (f figures) counts(gauge func(name, help string, value float64, labels ...string)) {
+func (f figures) counts(gauge sample) {
 	s := f.status
 	if s.Members != nil {
 		voters, healthy := 0, 0

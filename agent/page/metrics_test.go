@@ -6,6 +6,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
+
+	"muster/agent/control"
 )
 
 // TestMetricsAreDocumented holds the table in docs/monitoring.md to the metrics and their labels. It reads the source,
@@ -20,11 +24,11 @@ func TestMetricsAreDocumented(t *testing.T) {
 		t.Fatal(err)
 	}
 	var exported, documented []string
-	for _, m := range regexp.MustCompile(`\b(?:gauge|known)\("(\w+)"`).FindAllStringSubmatch(string(source), -1) {
+	for _, m := range regexp.MustCompile(`\b(?:gauge|untyped|known)\("(\w+)"`).FindAllStringSubmatch(string(source), -1) {
 		exported = append(exported, "muster_"+m[1])
 	}
 	labels := map[string]string{}
-	row := regexp.MustCompile("(?m)^\\| `(muster_\\w+)` \\| gauge \\|([^|]*)\\|")
+	row := regexp.MustCompile("(?m)^\\| `(muster_\\w+)` \\| (?:gauge|untyped) \\|([^|]*)\\|")
 	for _, m := range row.FindAllStringSubmatch(string(manual), -1) {
 		documented, labels[m[1]] = append(documented, m[1]), m[2]
 	}
@@ -45,6 +49,25 @@ func TestMetricsAreDocumented(t *testing.T) {
 			if !strings.Contains(listed, "`"+m[1]+"`") {
 				t.Errorf("docs/monitoring.md does not list the label %s of %s", m[1], sample[1])
 			}
+		}
+	}
+}
+
+// TestMetricsPassTheLinter of `promtool check metrics`, with the figures that a young fleet does not have yet.
+func TestMetricsPassTheLinter(t *testing.T) {
+	s := rolling()
+	s.Board.WarningIDs = []string{"disk/slow"}
+	s.Board.Disk = &control.Disk{P50: 2, P99: 12, Written: new(int64(5_000_000)), Worn: new(0.25)}
+	fresh := control.Freshness{Revision: new(int64(7)), Age: new(int64(1)), Lag: new(int64(1)), Limit: new(int64(1))}
+	s.Backup, s.BackupAge = &control.Backup{Revision: 7}, &control.BackupAge{Snapshot: fresh, Copy: fresh}
+	scrape := read(open(&board{status: s}), "/metrics").Body.String()
+	if problems, err := promlint.New(strings.NewReader(scrape)).Lint(); err != nil || len(problems) > 0 {
+		t.Errorf("%v, %v", problems, err)
+	}
+	for _, want := range []string{"muster_disk_sync_p50_seconds 0.002", "muster_disk_sync_p99_seconds 0.012",
+		`muster_disk_sync_seconds{quantile="0.5"} 0.002`, `muster_disk_sync_seconds{quantile="0.99"} 0.012`} {
+		if !strings.Contains(scrape, "\n"+want+"\n") {
+			t.Errorf("no %s in\n%s", want, scrape)
 		}
 	}
 }

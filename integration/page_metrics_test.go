@@ -1,0 +1,45 @@
+package integration
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+)
+
+// ownPage is where a board with the default profile shows its page.
+const ownPage = "http://127.0.0.1:7980/"
+
+// pageShows wants all of these texts at a path of a board's page, and keeps what it has read in body.
+func pageShows(b *boards.Board, path string, body *string, texts ...string) func(context.Context) error {
+	return func(ctx context.Context) error {
+		var stderr string
+		*body, stderr, _ = b.Exec(ctx, "busybox", "wget", "-qO-", ownPage+path)
+		for _, text := range texts {
+			if !strings.Contains(*body, text) {
+				return fmt.Errorf("/%s lacks %q: %s%s", path, text, *body, stderr)
+			}
+		}
+		return nil
+	}
+}
+
+// TestPage_MetricsPassPromtool, and the series that earlier releases had for the disk are still there.
+func TestPage_MetricsPassPromtool(t *testing.T) {
+	boards.Require(t, map[string]string{"promtool": "prometheus", "busybox": "busybox"})
+	f := fleet.New(t, 1)
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
+	var metrics string
+	f.Eventually("the board has measured its disk", pageShows(f.Board(1), "metrics", &metrics, "\nmuster_quorum 1",
+		"\nmuster_disk_sync_p50_seconds ", "\nmuster_disk_sync_p99_seconds ",
+		"\nmuster_disk_sync_seconds{quantile=\"0.5\"} ", "\nmuster_disk_sync_seconds{quantile=\"0.99\"} "))
+	check := exec.CommandContext(t.Context(), "promtool", "check", "metrics")
+	check.Stdin = strings.NewReader(strings.TrimSpace(metrics) + "\n")
+	if out, err := check.CombinedOutput(); err != nil {
+		t.Errorf("promtool check metrics: %v\n%s", err, out)
+	}
+}
