@@ -1,8 +1,6 @@
 package page
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -10,17 +8,17 @@ import (
 	"muster/agent/control"
 )
 
-// The timeline of the last 24 hours is built from this board's events. Periods in which its agent did not run are shown
-// as unknown.
+// The timeline is built from this board's events, and covers as much of the last 24 hours as they do. Periods in which
+// its agent did not run are shown as unknown.
 
 const (
 	day = 24 * time.Hour
-	// column is the timeline's resolution. A day has 288 columns, which fit on a phone.
-	column = 5 * time.Minute
+	// columns is the timeline's resolution, about a pixel each on a phone.
+	columns = 288
 	// unknown is the state during a period that this board did not observe.
 	unknown = "unknown"
-	// maxStrips limits the strips for boards, and maxMentions the incidents that one strip's text lists.
-	maxStrips, maxMentions = 12, 3
+	// maxStrips limits the strips for boards.
+	maxStrips = 12
 	// together is the time within which boards behind one failed switch are all detected as gone.
 	together = 2 * time.Minute
 )
@@ -30,6 +28,17 @@ type span struct {
 	From, To time.Time
 	What     string // yes or no; well, wrong or gone; unknown
 }
+
+// timeline is the page's section on the past.
+type timeline struct {
+	Title  string
+	Start  string // the labels of the time axis, which ends now
+	Middle string
+	Strips []strip // first the cluster's, then those of boards whose state changed, most recent first
+}
+
+// period is the time that a timeline covers.
+type period struct{ from, now time.Time }
 
 // strip is the timeline of the cluster, or of a group of boards with the same history.
 type strip struct {
@@ -44,18 +53,35 @@ type bar struct {
 	What     string
 }
 
-// lastDay builds the strips from a board's events: first the cluster's, then those of boards whose state changed, most
-// recent first.
-func lastDay(events []control.Event, now time.Time) []strip {
+// lastDay builds the timeline from a board's events. It returns nil if they cover no time.
+func lastDay(events []control.Event, now time.Time) *timeline {
 	runs := runsOf(events, now)
-	writes := spans(runs, "writes", now)
-	s := strip{Name: "Writes", Bars: bars(writes, now), Text: words(writes, "yes", now)}
-	changes, text := leaders(runs, now)
-	for _, at := range changes {
-		s.Marks = append(s.Marks, columnOf(at, now))
+	p := covered(runs, now)
+	if !p.from.Before(now) {
+		return nil
 	}
-	s.Text += ". " + text
-	return append([]strip{s}, boards(runs, now)...)
+	writes := p.spans(runs, "writes")
+	s := strip{Name: "Writes", Bars: p.bars(writes), Text: p.incidents(writes)}
+	changes, leader := p.leaders(runs)
+	for _, at := range changes {
+		s.Marks = append(s.Marks, min(p.column(at), columns-1))
+	}
+	s.Text += p.leaderWords(changes, leader)
+	return &timeline{Title: p.title(), Start: p.tick(p.from), Middle: p.tick(p.from.Add(now.Sub(p.from) / 2)),
+		Strips: append([]strip{s}, p.boards(runs)...)}
+}
+
+// covered begins with the first run that reaches into the last day.
+func covered(runs []run, now time.Time) period {
+	dayAgo := now.Add(-day)
+	for _, r := range runs {
+		if begun := r.events[0].At; begun.After(dayAgo) {
+			return period{begun, now}
+		} else if r.end.After(dayAgo) {
+			return period{dayAgo, now}
+		}
+	}
+	return period{now, now}
 }
 
 // run holds the events of one agent process, and the last time at which that process is known to have run.
@@ -87,10 +113,10 @@ func runsOf(events []control.Event, now time.Time) []run {
 	return runs
 }
 
-// spans returns one subject's states over the last day, without gaps.
-func spans(runs []run, subject string, now time.Time) []span {
+// spans returns one subject's states, without gaps.
+func (p period) spans(runs []run, subject string) []span {
 	var all []span
-	at := now.Add(-day)
+	at := p.from
 	add := func(to time.Time, what string) {
 		switch n := len(all); {
 		case !to.After(at):
@@ -130,38 +156,27 @@ func spans(runs []run, subject string, now time.Time) []span {
 		}
 		add(r.end, what)
 	}
-	add(now, unknown)
+	add(p.now, unknown)
 	return all
 }
 
-// leaders returns the times at which the leader changed, and a sentence that summarizes them.
-func leaders(runs []run, now time.Time) (changes []time.Time, text string) {
-	leader := ""
+// leaders returns the times at which the leader changed, and the last leader.
+func (p period) leaders(runs []run) (changes []time.Time, leader string) {
 	for _, r := range runs {
 		for _, e := range r.events {
 			if e.Kind == "leader" && leader != e.Name {
-				if leader != "" && now.Sub(e.At) < day {
-					changes = append(changes, e.At)
+				if leader != "" && e.At.After(p.from) {
+					changes = append(changes, e.At.Add(-e.Lasted()))
 				}
 				leader = e.Name
 			}
 		}
 	}
-	switch n := len(changes); {
-	case leader == "":
-		return nil, "Which board led is not known here."
-	case n == 0:
-		return nil, "No change of leader is known."
-	case n == 1:
-		return changes, fmt.Sprintf("The leader changed once, to %s at %s.", leader, clock(changes[0], now))
-	default:
-		return changes, fmt.Sprintf("The leader changed %d times, last to %s at %s.", n, leader,
-			clock(changes[n-1], now))
-	}
+	return changes, leader
 }
 
 // boards returns the strips of the boards that were seen in more than one state.
-func boards(runs []run, now time.Time) []strip {
+func (p period) boards(runs []run) []strip {
 	type fate struct {
 		names []string
 		spans []span
@@ -177,7 +192,7 @@ func boards(runs []run, now time.Time) []strip {
 	slices.Sort(subjects)
 	var fates []fate
 	for _, subject := range slices.Compact(subjects) {
-		f := fate{[]string{strings.TrimPrefix(subject, "board ")}, spans(runs, subject, now)}
+		f := fate{[]string{strings.TrimPrefix(subject, "board ")}, p.spans(runs, subject)}
 		if !changed(f.spans) {
 			continue
 		}
@@ -192,11 +207,10 @@ func boards(runs []run, now time.Time) []strip {
 	})
 	var strips []strip
 	for _, f := range fates[:min(len(fates), maxStrips)] {
-		strips = append(strips, strip{Name: list(f.names), Text: words(f.spans, "well", now), Bars: bars(f.spans, now)})
+		strips = append(strips, strip{Name: list(f.names), Text: p.incidents(f.spans), Bars: p.bars(f.spans)})
 	}
-	if n := len(fates) - maxStrips; n > 0 {
-		strips = append(strips, strip{Name: "And more", Text: fmt.Sprintf("something happened to %d others; see "+
-			"`agent events`", n)})
+	if len(fates) > maxStrips {
+		strips = append(strips, strip{Name: "Other boards", Text: "`agent events` lists what happened to them."})
 	}
 	return strips
 }
@@ -217,48 +231,17 @@ func alike(a, b []span) bool {
 	})
 }
 
-// columnOf returns the column of a time within the last day. The last column is still in progress.
-func columnOf(at, now time.Time) int {
-	last := int(day / column)
-	return min(max(last-int(now.Truncate(column).Sub(at.Truncate(column))/column), 0), last)
+// column returns the distance of a time from the left edge.
+func (p period) column(at time.Time) int {
+	return min(max(int(columns*at.Sub(p.from)/p.now.Sub(p.from)), 0), columns)
 }
 
-func bars(spans []span, now time.Time) []bar {
+// bars gives every span a column at least, so that a short outage shows.
+func (p period) bars(spans []span) []bar {
 	var all []bar
 	for _, s := range spans {
-		x := columnOf(s.From, now)
-		all = append(all, bar{x, columnOf(s.To, now) - x + 1, s.What})
+		x := min(p.column(s.From), columns-1)
+		all = append(all, bar{x, max(p.column(s.To)-x, 1), s.What})
 	}
 	return all
 }
-
-// words describes the spans whose state is not the usual one, most recent first.
-func words(spans []span, usual string, now time.Time) string {
-	called := map[string]string{unknown: "not known", "wrong": "to look at"}
-	var parts []string
-	rest := ""
-	for _, s := range slices.Backward(spans) {
-		what := cmp.Or(called[s.What], s.What)
-		switch {
-		case s.What == unknown && len(spans) == 1:
-			return what
-		case len(spans) == 1:
-			return what + " all the time"
-		case s.What == usual:
-			rest = ", else " + usual
-		case !s.To.Before(now):
-			parts = append(parts, what+" since "+clock(s.From, now))
-		case !s.From.After(now.Add(-day)):
-			parts = append(parts, what+" until "+clock(s.To, now))
-		default:
-			parts = append(parts, fmt.Sprintf("%s at %s for %s", what, clock(s.From, now),
-				control.Span(s.To.Sub(s.From))))
-		}
-	}
-	if n := len(parts) - maxMentions; n > 0 {
-		parts = append(parts[:maxMentions], fmt.Sprintf("%d more before", n))
-	}
-	return strings.Join(parts, ", ") + rest
-}
-
-func clock(at, now time.Time) string { return at.In(now.Location()).Format("15:04") }

@@ -37,12 +37,13 @@ func TestTheLastDay(t *testing.T) {
 		name, events string
 		want         []string
 	}{
-		{"nothing is kept", "", []string{"Writes: not known. Which board led is not known here."}},
+		{"nothing is kept", "", nil},
 		{"a quiet day", `
 			3/09:00 a agent started
 			3/09:00 a writes yes
 			3/09:00 a leader pi-1`,
-			[]string{"Writes: yes all the time. No change of leader is known."}},
+			[]string{"The last 24 hours, from 14:00 yesterday",
+				"Writes: No interruption seen."}},
 		{"a board goes and comes back, another leads, and writes stop meanwhile", `
 			3/09:00 a agent started
 			3/09:00 a writes yes
@@ -52,50 +53,58 @@ func TestTheLastDay(t *testing.T) {
 			5/10:02 a writes yes
 			5/10:02 a leader pi-2
 			5/11:30 a well pi-1`,
-			[]string{"Writes: no at 10:00 for 2m0s, else yes. The leader changed once, to pi-2 at 10:02.",
-				"pi-1: gone at 10:00 for 1h30m, else well"}},
+			[]string{"The last 24 hours, from 14:00 yesterday",
+				"Writes: Stopped for 2 minutes at 10:00. pi-2 became the leader at 10:02.",
+				"pi-1: Gone for 1 hour 30 minutes at 10:00."}},
 		{"a switch takes many, and they share a strip", `
 			3/09:00 a agent started
 			5/12:00 a gone pi-3
 			5/12:01 a gone pi-4
 			5/12:01 a gone pi-5
 			5/13:00 a wrong pi-6`,
-			[]string{"Writes: not known. Which board led is not known here.", "pi-6: to look at since 13:00, else well",
-				"pi-3, pi-4, pi-5: gone since 12:00, else well"}},
+			[]string{"The last 24 hours, from 14:00 yesterday",
+				"Writes: No record.",
+				"pi-6: Has needed attention since 13:00.",
+				"pi-3, pi-4, pi-5: Gone since 12:00."}},
 		{"the power was off: from the last event on nothing is known", `
 			4/09:00 a agent started
 			4/09:00 a writes yes
 			5/08:00 a warning disk/slow
 			5/12:00 b agent started
 			5/12:01 b writes yes`,
-			[]string{"Writes: not known at 08:00 for 4h1m, else yes. Which board led is not known here."}},
+			[]string{"The last 24 hours, from 14:00 yesterday",
+				"Writes: No interruption seen. No record from 08:00 to 12:01."}},
 		{"what was gone before a start is not known until it is told again", `
 			4/09:00 a agent started
 			5/08:00 a gone pi-2
 			5/09:00 a agent ended
 			5/10:00 b agent started
 			5/10:02 b gone pi-2`,
-			[]string{"Writes: not known. Which board led is not known here.",
-				"pi-2: gone since 10:02, not known at 09:00 for 1h2m, gone at 08:00 for 1h0m, else well"}},
+			[]string{"The last 24 hours, from 14:00 yesterday",
+				"Writes: No record.",
+				"pi-2: Gone since 10:02. Gone for 1 hour at 08:00. No record from 09:00 to 10:02."}},
 		{"a run whose clock was ahead has no place", `
 			5/08:00 a agent started
 			5/08:00 a writes no
 			5/13:30 a agent ended
 			5/12:00 b agent started
 			5/12:00 b writes yes`,
-			[]string{"Writes: not known until 12:00, else yes. Which board led is not known here."}},
+			[]string{"The last 2 hours, from 12:00",
+				"Writes: No interruption seen."}},
 		{"a run whose clock was never set is long ago", `
 			1/00:00 a agent started
 			1/00:00 a writes yes
 			5/12:00 b agent started
 			5/12:00 b writes yes`,
-			[]string{"Writes: not known until 12:00, else yes. Which board led is not known here."}},
+			[]string{"The last 2 hours, from 12:00",
+				"Writes: No interruption seen."}},
 		{"the oldest events are gone", `
 			5/12:00 a gone pi-2
 			5/13:00 a well pi-2
 			5/13:10 a gone pi-2`,
-			[]string{"Writes: not known. Which board led is not known here.",
-				"pi-2: gone since 13:10, gone at 12:01 for 59m0s, not known until 12:01, else well"}},
+			[]string{"The last 2 hours, from 12:01",
+				"Writes: No record.",
+				"pi-2: Gone since 13:10. Gone until 13:00."}},
 		{"it comes and goes", `
 			3/09:00 a agent started
 			5/08:00 a gone pi-2
@@ -107,13 +116,36 @@ func TestTheLastDay(t *testing.T) {
 			5/11:00 a gone pi-2
 			5/11:10 a well pi-2
 			5/12:00 a gone pi-2`,
-			[]string{"Writes: not known. Which board led is not known here.",
-				"pi-2: gone since 12:00, gone at 11:00 for 10m0s, gone at 10:00 for 10m0s, 2 more before, " +
-					"else well"}},
+			[]string{"The last 24 hours, from 14:00 yesterday",
+				"Writes: No record.",
+				"pi-2: Gone since 12:00. Gone for 10 minutes at 11:00. Gone for 10 minutes at 10:00. " +
+					"2 earlier incidents are not listed."}},
+		{"a young fleet has lost its quorum", `
+			5/13:48 a agent started
+			5/13:48 a writes yes
+			5/13:57 a writes no`,
+			[]string{"The last 12 minutes, from 13:48", "Writes: Stopped since 13:57."}},
+		{"a restart of the agent is no incident, and yesterday is named", `
+			4/18:00 a agent started
+			4/18:00 a writes yes
+			4/18:00 a leader pi-1
+			4/23:00 a writes no
+			4/23:01 a writes yes
+			4/23:01 a leader pi-2
+			5/01:49 a agent ended
+			5/01:49 b agent started
+			5/01:50 b writes yes
+			5/01:50 b leader pi-3`,
+			[]string{"The last 20 hours, from 18:00 yesterday", "Writes: Stopped for 1 minute at 23:00 yesterday. " +
+				"The leader changed 2 times, last to pi-3 at 01:50."}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var got []string
-			for _, s := range lastDay(toldAs(t, tt.events), now) {
+			var strips []strip
+			if line := lastDay(toldAs(t, tt.events), now); line != nil {
+				got, strips = []string{line.Title + ", from " + line.Start}, line.Strips
+			}
+			for _, s := range strips {
 				got = append(got, s.Name+": "+s.Text)
 				end := 0
 				for _, b := range s.Bars {
@@ -122,7 +154,7 @@ func TestTheLastDay(t *testing.T) {
 					}
 					end = b.X + b.Width
 				}
-				if end != int(day/column)+1 {
+				if end != columns {
 					t.Errorf("%s: ends at column %d", s.Name, end)
 				}
 			}
@@ -130,5 +162,20 @@ func TestTheLastDay(t *testing.T) {
 				t.Errorf("\ngot  %s\nwant %s", strings.Join(got, "\n     "), strings.Join(tt.want, "\n     "))
 			}
 		})
+	}
+}
+
+// TestTheTimelineScales: the last quarter of the record is the last quarter of the strip, however long the record is.
+func TestTheTimelineScales(t *testing.T) {
+	now := time.Date(2026, 5, 5, 14, 0, 0, 0, time.UTC)
+	for _, tt := range []struct{ started, stopped, middle string }{
+		{"5/13:56", "5/13:59", "13:58:00"}, {"5/10:00", "5/13:00", "12:00"}, {"1/00:00", "5/08:00", "02:00"},
+	} {
+		line := lastDay(toldAs(t, fmt.Sprintf("%s a agent started\n%[1]s a writes yes\n%s a writes no", tt.started,
+			tt.stopped)), now)
+		want := []bar{{0, columns * 3 / 4, "yes"}, {columns * 3 / 4, columns / 4, "no"}}
+		if got := line.Strips[0].Bars; !slices.Equal(got, want) || line.Middle != tt.middle {
+			t.Errorf("since %s: %v around %s, want %v around %s", tt.started, got, line.Middle, want, tt.middle)
+		}
 	}
 }

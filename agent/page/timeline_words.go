@@ -1,0 +1,142 @@
+package page
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	// maxMentions limits the incidents that one strip's text lists.
+	maxMentions = 3
+	// briefGap is the longest gap in the record that the text leaves to the picture: every restart makes one.
+	briefGap = 2 * time.Minute
+)
+
+// title says how much time the timeline covers.
+func (p period) title() string {
+	switch length := p.now.Sub(p.from); {
+	case length < 90*time.Second:
+		return "The last minute"
+	case length < 100*time.Minute:
+		return fmt.Sprintf("The last %.0f minutes", length.Minutes())
+	default:
+		return fmt.Sprintf("The last %.0f hours", length.Hours())
+	}
+}
+
+// incidents describes what went wrong in a strip, most recent first, and then the gaps in its record.
+func (p period) incidents(spans []span) string {
+	var said []string
+	var gaps []span
+	for _, s := range slices.Backward(spans) {
+		switch s.What {
+		case "yes", "well":
+		case unknown:
+			if len(spans) == 1 {
+				return "No record."
+			} else if s.To.Sub(s.From) > briefGap {
+				gaps = append(gaps, s)
+			}
+		default:
+			said = append(said, p.incident(s))
+		}
+	}
+	if n := len(said) - maxMentions; n > 1 {
+		said = append(said[:maxMentions], fmt.Sprintf("%d earlier incidents are not listed.", n))
+	}
+	if len(said) == 0 {
+		said = []string{"No interruption seen."}
+	}
+	switch n := len(gaps); {
+	case n > 1:
+		said = append(said, fmt.Sprintf("The record has %d gaps, the last %s.", n, p.during(gaps[0])))
+	case n == 1:
+		said = append(said, "No record "+p.during(gaps[0])+".")
+	}
+	return strings.Join(said, " ")
+}
+
+func (p period) incident(s span) string {
+	lasts, what := !s.To.Before(p.now), "Needed attention"
+	switch {
+	case s.What == "left":
+		return "Left the fleet at " + p.clock(s.From) + "."
+	case s.What == "no":
+		what = "Stopped"
+	case s.What == "gone":
+		what = "Gone"
+	case lasts:
+		what = "Has needed attention"
+	}
+	if lasts || !s.From.After(p.from) {
+		return what + " " + p.during(s) + "."
+	}
+	return fmt.Sprintf("%s for %s at %s.", what, lasting(s.To.Sub(s.From)), p.clock(s.From))
+}
+
+// during names those ends of a span that lie within the period.
+func (p period) during(s span) string {
+	switch begins, ends := s.From.After(p.from), s.To.Before(p.now); {
+	case begins && ends:
+		return "from " + p.clock(s.From) + " to " + p.clock(s.To)
+	case begins:
+		return "since " + p.clock(s.From)
+	case ends:
+		return "until " + p.clock(s.To)
+	}
+	return "the whole time"
+}
+
+// leaderWords is a sentence with a space before it, or "" if no change of leader was seen.
+func (p period) leaderWords(changes []time.Time, leader string) string {
+	switch n := len(changes); n {
+	case 0:
+		return ""
+	case 1:
+		return fmt.Sprintf(" %s became the leader at %s.", leader, p.clock(changes[0]))
+	default:
+		return fmt.Sprintf(" The leader changed %d times, last to %s at %s.", n, leader, p.clock(changes[n-1]))
+	}
+}
+
+func (p period) clock(at time.Time) string { return p.format(at, "15:04") }
+
+// tick labels the time axis, with seconds where minutes would be too coarse.
+func (p period) tick(at time.Time) string {
+	if p.now.Sub(p.from) < 10*time.Minute {
+		return p.format(at, time.TimeOnly)
+	}
+	return p.clock(at)
+}
+
+func (p period) format(at time.Time, layout string) string {
+	if at = at.In(p.now.Location()); at.YearDay() != p.now.YearDay() {
+		return at.Format(layout) + " yesterday"
+	}
+	return at.Format(layout)
+}
+
+// lasting spells a duration out: in seconds below a minute, else to the minute.
+func lasting(d time.Duration) string {
+	if d.Round(time.Second) < time.Minute {
+		return count(max(int(d.Round(time.Second).Seconds()), 1), "second")
+	}
+	all := int(d.Round(time.Minute).Minutes())
+	switch hours, minutes := all/60, all%60; {
+	case hours == 0:
+		return count(minutes, "minute")
+	case minutes == 0:
+		return count(hours, "hour")
+	default:
+		return count(hours, "hour") + " " + count(minutes, "minute")
+	}
+}
+
+func count(n int, unit string) string {
+	if n == 1 {
+		return "1 " + unit
+	}
+	return fmt.Sprintf("%d %ss", n, unit)
+}
