@@ -170,7 +170,7 @@ func TestBrowserFollowsTheFleet(t *testing.T) {
 		s.Boards[1].Standing = standing
 		b.status = s
 	}
-	const dead = "gone: pi-2"
+	const dead = "pi-2 is gone"
 	step := 0
 	browse(t, b, "follows", window{width: 1000}, func(text string) bool {
 		switch {
@@ -209,10 +209,7 @@ func TestBrowserShowsAllFleets(t *testing.T) {
 		}
 		return s
 	}
-	lost, founding := four(), four()
-	lost.Cluster.Quorum, lost.Members = new(false), nil
-	lost.Margin = control.Margin{Text: "writes have stopped: pi-2 and pi-3 must return", MayFail: new(0), Stopped: true}
-	lost.Boards[1].Standing, lost.Boards[2].Standing = "gone", "gone"
+	lost, founding := withoutQuorum(), four()
 	founding.Cluster, founding.Members, founding.Boards = control.Cluster{}, nil, founding.Boards[:1]
 	founding.Board.Why, founding.Board.WaitsFor = "1 board here, 3 are needed", []string{"two more boards"}
 	idle := control.Status{Board: control.Board{Name: "pi-1", Why: "no profile", Hint: "agent join", Holding: true}}

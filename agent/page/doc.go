@@ -22,5 +22,5 @@
 //
 // An unknown value is omitted, because a zero would raise or hide an alert. If the page is open to the network, /sd
 // lists all boards for Prometheus, whose configuration then needs one address and no change when the fleet changes. A
-// dead board stays in that list, so that it raises an alert.
+// dead board stays in that list, so that it raises an alert; a board that has left by order does not.
 package page

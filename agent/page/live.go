@@ -8,112 +8,16 @@ import (
 	"net/http"
 	"strings"
 	"time"
-
-	"muster/agent/control"
 )
 
-const (
-	// refresh is how often an open page is brought up to date.
-	refresh = 2 * time.Second
-	// recent is how many events are shown.
-	recent = 12
-	// named is how many boards one sentence names.
-	named = 6
-)
+// refresh is how often an open page is brought up to date.
+const refresh = 2 * time.Second
 
 // What the page shows is made here alone: a browser without JavaScript gets it once, the others get the same again
 // whenever it changes.
 
-var templates = template.Must(template.New("").ParseFS(static, "static/*.html"))
-
-// fleet is what the page shows.
-type fleet struct {
-	control.Status
-	Cluster string // its name
-	Problem string // why there is no status
-	Writes  string // whether the cluster takes any
-	Rolling *progress
-	Repair  []trouble
-	Steps   []string
-	Lines   []control.Line
-	Day     []strip
-	Events  []event
-}
-
-// trouble is what a person should look at.
-type trouble struct{ Sign, What, Hint string }
-
-type event struct {
-	At, Name, Text string
-	Bad            bool
-}
-
-// look makes what the page shows of a status.
-func look(s control.Status, events []control.Event, now time.Time) fleet {
-	f := fleet{Status: s, Cluster: clusterOf(s), Lines: s.Lines(now), Writes: "?", Rolling: progressOf(s.Rollout)}
-	switch q := s.Cluster.Quorum; {
-	case !s.Cluster.Founded:
-		f.Writes = "no cluster yet"
-	case q != nil && *q && !s.Margin.Stopped:
-		f.Writes = "yes"
-	case q != nil:
-		f.Writes = "no"
-	}
-	if s.Board.Holding || len(s.Board.WaitsFor) > 0 {
-		f.Repair = append(f.Repair, trouble{"!", s.Board.Name + ": " + s.Board.Why, s.Board.Hint})
-	}
-	f.Repair = append(f.Repair, missing(f.Lines, restarting(s.Rollout))...)
-	for _, l := range f.Lines {
-		if l.Sign == "!" && !l.This {
-			f.Repair = append(f.Repair, trouble{l.Sign, l.Name + " is in the state " + l.State,
-				"agent explain, on " + l.Name})
-		}
-	}
-	for _, w := range s.Board.Warnings {
-		if !f.Rolling.shows(w) {
-			f.Repair = append(f.Repair, trouble{Sign: "!", What: w})
-		}
-	}
-	for _, step := range s.Next {
-		f.Steps = append(f.Steps, step.Words(now))
-	}
-	if s.Cluster.Founded {
-		f.Day = lastDay(events, now)
-	}
-	for _, e := range events[max(len(events)-recent, 0):] {
-		f.Events = append([]event{{e.At.In(now.Location()).Format(time.DateTime), e.Name, e.Text, e.Bad()}},
-			f.Events...)
-	}
-	return f
-}
-
-// missing are the boards that are gone, as one trouble: a dead switch takes many. The excused board is expected back.
-func missing(lines []control.Line, excused string) []trouble {
-	var names []string
-	for _, l := range lines {
-		if l.Sign == "x" && l.Name != excused {
-			names = append(names, l.Name+strings.TrimPrefix(l.State, "gone"))
-		}
-	}
-	switch n := len(names); {
-	case n == 0:
-		return nil
-	case n == 1:
-		return []trouble{{"x", "gone: " + names[0], "does it have power and a network?"}}
-	default:
-		return []trouble{{"x", fmt.Sprintf("%d boards are gone: %s", n, list(names)),
-			"do they have power and a network, or one switch that has failed?"}}
-	}
-}
-
-// list names the first of many boards.
-func list(names []string) string {
-	text := strings.Join(names[:min(len(names), named)], ", ")
-	if more := len(names) - named; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
-}
+var templates = template.Must(template.New("").Funcs(template.FuncMap{"phrases": phrases}).
+	ParseFS(static, "static/*.html"))
 
 func (s *Server) look(ctx context.Context) fleet {
 	status, err := s.latest.status(ctx)

@@ -3,6 +3,7 @@ package page
 import (
 	"errors"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -68,6 +69,11 @@ func (f figures) Collect(to chan<- prometheus.Metric) {
 	}
 	if !s.Board.Since.IsZero() {
 		gauge("state_seconds", "For how long the board has been in its state.", f.now.Sub(s.Board.Since).Seconds())
+	}
+	left := slices.ContainsFunc(s.Boards, func(b control.BoardSeen) bool { return b.ID == s.Board.ID && b.Left })
+	gauge("left", "1 if this board has left the fleet by order.", truth(left))
+	if left {
+		return // its view of the fleet is no longer kept up, and would raise alerts
 	}
 	gauge("holding", "1 while the board waits for a person, or for another board.", truth(s.Board.Holding))
 	for _, id := range s.Board.WarningIDs {
@@ -169,7 +175,8 @@ func (f figures) counts(gauge sample) {
 	for _, b := range s.Boards {
 		standing[b.Standing]++
 	}
-	for _, of := range []bootstrap.Standing{bootstrap.Well, bootstrap.Busy, bootstrap.Wrong, bootstrap.Gone} {
+	for _, of := range []bootstrap.Standing{bootstrap.Well, bootstrap.Busy, bootstrap.Wrong, bootstrap.Gone,
+		bootstrap.Left} {
 		gauge("boards", "Boards of the fleet by how they are doing.", float64(standing[string(of)]), "standing",
 			string(of))
 	}

@@ -61,8 +61,6 @@ func (p period) incidents(spans []span) string {
 func (p period) incident(s span) string {
 	lasts, what := !s.To.Before(p.now), "Needed attention"
 	switch {
-	case s.What == "left":
-		return "Left the fleet at " + p.clock(s.From) + "."
 	case s.What == "no":
 		what = "Stopped"
 	case s.What == "gone":

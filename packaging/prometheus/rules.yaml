@@ -25,7 +25,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }}: {{ $value }} of the boards have been gone for an hour"
-          description: '"agent status" names them. Look at their power, network and card.'
+          description: '"agent status" names them. Check their power, network and card, or run "agent forget".'
       - alert: MusterBoardHolds
         expr: muster_holding == 1
         for: 10m
@@ -80,7 +80,10 @@ groups:
           summary: "{{ $labels.cluster }}: a change failed on a board, and no other board takes it"
           description: '"agent doctor" says why. Order a corrected change, or clear this with "agent rollout resume".'
       - alert: MusterVersionsDiffer
-        expr: count by (cluster) (count by (cluster, version) (muster_board_info)) > 1
+        expr: >
+          count by (cluster) (count by (cluster, version) (
+            muster_board_info unless on (cluster, board) muster_left == 1
+          )) > 1
         for: 1d
         labels: {severity: info}
         annotations:

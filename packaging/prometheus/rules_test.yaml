@@ -39,7 +39,7 @@ tests:
           - exp_labels: {severity: warning, cluster: lab}
             exp_annotations:
               summary: "lab: 1 of the boards have been gone for an hour"
-              description: '"agent status" names them. Look at their power, network and card.'
+              description: '"agent status" names them. Check their power, network and card, or run "agent forget".'
   - name: a fleet of one voter has no margin, and that is as its owner wants it
     interval: 1m
     input_series:
@@ -149,3 +149,18 @@ tests:
             exp_annotations:
               summary: "lab: nothing can be read or written"
               description: '"agent status" on any board names the voters that have to come back.'
+  - name: a board that has left raises nothing, not even for its version; one that stays does
+    interval: 1m
+    input_series:
+      - {series: 'muster_boards{cluster="lab", board="a", standing="gone"}', values: "0x1500"}
+      - {series: 'muster_boards{cluster="lab", board="a", standing="left"}', values: "1x1500"}
+      - {series: 'muster_board_info{cluster="lab", board="a", version="2"}', values: "1x1500"}
+      - {series: 'muster_board_info{cluster="lab", board="b", version="1"}', values: "1x1500"}
+      - {series: 'muster_left{cluster="lab", board="b"}', values: "1x1500"}
+      - {series: 'muster_board_info{cluster="mixed", board="a", version="2"}', values: "1x1500"}
+      - {series: 'muster_left{cluster="mixed", board="a"}', values: "0x1500"}
+      - {series: 'muster_board_info{cluster="mixed", board="b", version="1"}', values: "1x1500"}
+    promql_expr_test:
+      - expr: count by (cluster, alertname) (ALERTS)
+        eval_time: 25h
+        exp_samples: [{labels: '{cluster="mixed", alertname="MusterVersionsDiffer"}', value: 1}]

@@ -10,6 +10,7 @@ feed.onmessage = ({ data }) => {
   const open = Array.from(fleet.querySelectorAll("details[open]"), (board) => board.id);
   const focused = document.activeElement.closest("details")?.id;
   fleet.innerHTML = data;
+  document.title = fleet.querySelector("h1").dataset.title;
   for (const id of open) document.getElementById(id)?.setAttribute("open", "");
   if (focused) document.getElementById(focused)?.querySelector("summary").focus();
 };

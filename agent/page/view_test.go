@@ -1,0 +1,103 @@
+package page
+
+import (
+	"net/http"
+	"net/netip"
+	"strings"
+	"testing"
+
+	"muster/agent/control"
+)
+
+// withoutQuorum is the fleet of four after two voters have lost their power.
+func withoutQuorum() control.Status {
+	s := four()
+	s.Cluster.Quorum, s.Members = new(false), nil
+	s.Margin = control.Margin{Text: "writes have stopped: 1 of these must return: pi-2, pi-3", MayFail: new(0),
+		Stopped: true}
+	s.Outage = &control.Outage{Cause: control.OutageVoters, Need: 1, Boards: []string{"pi-2", "pi-3"},
+		Text: "No quorum: writes have stopped until pi-2 or pi-3 is back", Hint: "if not, run `agent recover`"}
+	s.Board.State, s.Board.Why, s.Board.WaitsFor = "lost-quorum", "etcd has had no leader", s.Outage.Boards
+	s.Boards[0].Standing, s.Boards[0].State = "wrong", &s.Board.State
+	s.Boards[1].Standing, s.Boards[2].Standing = "gone", "gone"
+	return s
+}
+
+// afterALeave is the fleet of four after its standby has left by order.
+func afterALeave() control.Status {
+	s := four()
+	b := &s.Boards[3]
+	b.Left, b.Alive, b.Standing, b.State = true, false, "left", new("leave")
+	return s
+}
+
+func TestPageSaysEachThingOnce(t *testing.T) {
+	standby, noLeader, full, unknown := withoutQuorum(), withoutQuorum(), four(), four()
+	standby.Board = control.Board{ID: "d", Name: "pi-4", State: "join/standby", WarningIDs: []string{"quorum", "disk/slow"},
+		Warnings: []string{"the cluster answers nobody", "the disk is slow"}}
+	noLeader.Outage = &control.Outage{Cause: control.OutageLeader, Text: "No quorum: the voters find no leader"}
+	full.Boards[1].Standing, full.Boards[1].State = "wrong", new("disk/full")
+	unknown.Cluster.Quorum, unknown.Boards[1].Role, unknown.Boards[1].Version = nil, nil, nil
+	for name, tt := range map[string]struct {
+		status         control.Status
+		inOrder, never []string
+	}{
+		"healthy": {four(), []string{"<title>lab<", `"well">working`, "1 more voter may fail"},
+			[]string{"outage", "To repair", "restart"}},
+		"no quorum": {withoutQuorum(), []string{"<title>Writes stopped: lab<", `class="outage"`,
+			"until pi-2 or pi-3 is back", "If not, run <code>agent recover</code>.", "To repair (1)",
+			"2 boards are gone: pi-2, pi-3", "<span>no quorum"}, []string{"must return", "no leader", "lost-quorum"}},
+		"seen by a standby": {standby, []string{`class="outage"`, "To repair (2)", "the disk is slow"},
+			[]string{"answers nobody", "needs attention:"}},
+		"the board knows more than the headline": {noLeader, []string{"find no leader", "etcd has had no leader"}, nil},
+		"a board's trouble":                      {full, []string{"pi-2 needs attention: disk full"}, []string{"disk/full"}},
+		"unknown values":                         {unknown, []string{"not known"}, []string{">?", ">-<", "outage"}},
+		"a board has left": {afterALeave(), []string{"1 left", `id="board-pi-4" class="left"`, "<span>left"},
+			[]string{"To repair", "gone"}},
+	} {
+		page := read(open(&board{status: tt.status}), "/").Body.String()
+		rest := page
+		for _, want := range tt.inOrder {
+			var found bool
+			if _, rest, found = strings.Cut(rest, want); !found {
+				t.Fatalf("%s: %q is missing or stands too early:\n%s", name, want, page)
+			}
+		}
+		for _, unwanted := range tt.never {
+			if strings.Contains(page, unwanted) {
+				t.Errorf("%s: the page has %q", name, unwanted)
+			}
+		}
+	}
+}
+
+func TestABoardThatLeftRaisesNoAlert(t *testing.T) {
+	s := afterALeave()
+	server := New(Config{Listen: netip.MustParseAddrPort("0.0.0.0:7980"), Token: "secret",
+		Files: func() (Files, error) { return Files{}, nil }}, &board{status: s})
+	targets := read(server, "/sd", func(r *http.Request) { r.Header.Set("Authorization", "Bearer secret") }).Body.String()
+	if !strings.Contains(targets, "pi-3") || strings.Contains(targets, "pi-4") {
+		t.Errorf("the targets are %s", targets)
+	}
+	others := read(open(&board{status: s}), "/metrics").Body.String()
+	for _, want := range []string{`muster_boards{standing="left"} 1`, `muster_boards{standing="gone"} 0`, "muster_left 0"} {
+		if !strings.Contains(others, "\n"+want) {
+			t.Errorf("no %s in\n%s", want, others)
+		}
+	}
+	s.Board.ID, s.Board.Holding, s.Cluster.Quorum = "d", true, new(false)
+	own := read(open(&board{status: s}), "/metrics").Body.String()
+	if !strings.Contains(own, "\nmuster_left 1") || strings.Contains(own, "muster_holding") ||
+		strings.Contains(own, "muster_quorum") {
+		t.Errorf("the board itself reports\n%s", own)
+	}
+}
+
+func TestCommandsInMessagesStayText(t *testing.T) {
+	s := four()
+	s.Board.Warnings = []string{"run `<b>this</b>` now", "a lone ` stays"}
+	page := read(open(&board{status: s}), "/").Body.String()
+	if !strings.Contains(page, "run <code>&lt;b&gt;this&lt;/b&gt;</code> now") || !strings.Contains(page, "a lone ` stays") {
+		t.Error(page)
+	}
+}
