@@ -65,7 +65,8 @@ func (s Status) Standings() string {
 	for _, of := range []struct {
 		standing bootstrap.Standing
 		words    string
-	}{{bootstrap.Well, "well"}, {bootstrap.Busy, "busy"}, {bootstrap.Wrong, "to look at"}, {bootstrap.Gone, "gone"}} {
+	}{{bootstrap.Well, "well"}, {bootstrap.Busy, "busy"}, {bootstrap.Wrong, "to look at"}, {bootstrap.Gone, "gone"},
+		{bootstrap.Left, "left"}} {
 		if n := n[string(of.standing)]; n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", n, of.words))
 		}
@@ -113,8 +114,8 @@ func (s Status) line(b BoardSeen, now time.Time) Line {
 		l.Disk = fmt.Sprintf("%d ms", *b.Disk)
 	}
 	standing := bootstrap.Standing(b.Standing)
-	l.rank = 10 * slices.Index([]bootstrap.Standing{bootstrap.Gone, bootstrap.Wrong, bootstrap.Busy, bootstrap.Well},
-		standing)
+	l.rank = 10 * slices.Index([]bootstrap.Standing{bootstrap.Gone, bootstrap.Wrong, bootstrap.Busy, bootstrap.Well,
+		bootstrap.Left}, standing)
 	l.rank += 1 + slices.Index([]string{"voter", "learner", "standby"}, l.Role)
 	switch standing {
 	case bootstrap.Gone:
@@ -128,6 +129,9 @@ func (s Status) line(b BoardSeen, now time.Time) Line {
 		l.Sign = "~"
 	case bootstrap.Well:
 		l.State = "well"
+	}
+	if b.Left {
+		l.Sign, l.Role, l.State = " ", "none", string(bootstrap.Left)
 	}
 	for _, m := range s.Members {
 		if m.Board != nil && *m.Board == b.ID && m.Leader != nil && *m.Leader {
