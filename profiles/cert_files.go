@@ -2,6 +2,7 @@ package profiles
 
 import (
 	"bytes"
+	"crypto/ecdsa"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
@@ -91,19 +92,23 @@ func (f Files) Validity() (from, until time.Time, err error) {
 	return from, until, nil
 }
 
-// KeepPair issues a certificate unless there is one for the request, and its key has that mode.
+// KeepPair issues a certificate unless there is one for the request, and its key has that mode. New addresses or names
+// keep the key, so that one write replaces the pair, and etcd never reads halves that do not match.
 func (a *Authority) KeepPair(cert, key string, req Request, mode os.FileMode, write Write) error {
-	if a.current(cert, key, req, mode) {
+	kept, current := a.inspect(cert, key, req, mode)
+	if current {
 		return nil
 	}
-	pair, err := a.Issue(req)
+	pair, err := a.issueFor(req, kept)
 	if err != nil {
 		return err
 	}
 	// A power cut in between leaves a key without its certificate, which is not
 	// current, so that the board issues again.
-	if err := write(key, pair.Key, mode); err != nil {
-		return fmt.Errorf("write certificates: %w", err)
+	if kept == nil {
+		if err := write(key, pair.Key, mode); err != nil {
+			return fmt.Errorf("write certificates: %w", err)
+		}
 	}
 	if err := write(cert, pair.Cert, mode); err != nil {
 		return fmt.Errorf("write certificates: %w", err)
@@ -111,20 +116,22 @@ func (a *Authority) KeepPair(cert, key string, req Request, mode os.FileMode, wr
 	return nil
 }
 
-// current reports whether the two files are what Issue would make of the request, and
-// the key is readable by nobody that the mode leaves out. Anything that cannot be read counts as not
-// current, which costs a new certificate and nothing else.
-func (a *Authority) current(cert, key string, req Request, mode os.FileMode) bool {
+// inspect returns the key in the files if it may stay, and whether they are what Issue would make of the request. A key
+// does not outlast its holder's name or its authority: a copied card, or whoever had the former secret, may have it
+// too. Anything that cannot be read costs a new pair and nothing else.
+func (a *Authority) inspect(cert, key string, req Request, mode os.FileMode) (kept *ecdsa.PrivateKey, current bool) {
 	info, err := os.Lstat(key)
 	if err != nil || info.Mode() != mode {
-		return false
+		return nil, false
 	}
 	pair, err := tls.LoadX509KeyPair(cert, key)
-	if err != nil || !a.covers(pair.Leaf, req) {
-		return false
+	if err != nil || pair.Leaf.CheckSignatureFrom(a.cert) != nil || pair.Leaf.Subject.CommonName != req.commonName() {
+		return nil, false
 	}
+	kept, _ = pair.PrivateKey.(*ecdsa.PrivateKey)
 	with := pair.Certificate[1:]
-	return a.cross == nil && len(with) == 0 || len(with) == 1 && bytes.Equal(with[0], a.cross)
+	return kept, a.covers(pair.Leaf, req) &&
+		(a.cross == nil && len(with) == 0 || len(with) == 1 && bytes.Equal(with[0], a.cross))
 }
 
 // keepRevoked writes a list of no certificates unless there is a list. One that names

@@ -71,14 +71,21 @@ func TestCertify(t *testing.T) {
 		"one more address": func(r *profiles.Request) { r.IPs = append(r.IPs, netip.MustParseAddr("10.0.0.212")) },
 		"no address":       func(r *profiles.Request) { r.IPs = nil },
 		"another name":     func(r *profiles.Request) { r.DNS[0] = "b" },
-		"another board":    func(r *profiles.Request) { r.CommonName = "b" },
 	} {
 		certify(a, request())
 		req := request()
 		change(&req)
 		certify(a, req)
-		mustWrite(name, "node-key.pem", "node.pem")
+		// One write, so etcd cannot start between two.
+		mustWrite(name, "node.pem")
+		if _, err := tls.LoadX509KeyPair(files.Node, files.NodeKey); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
+	clone := request()
+	clone.CommonName = "b"
+	certify(a, clone)
+	mustWrite("another board", "node-key.pem", "node.pem")
 	certify(a, request())
 
 	foreign := authority(t, strings.Replace(head, fixed, newSecret(t, 1).Reveal(), 1))
@@ -119,7 +126,7 @@ func TestCertify(t *testing.T) {
 		"two certificates": {func() error {
 			text, err := os.ReadFile(files.Node)
 			return errors.Join(err, os.WriteFile(files.Node, append(text, text...), 0o600))
-		}, node},
+		}, []string{"node.pem"}},
 	} {
 		if err := row.damage(); err != nil {
 			t.Fatal(name, err)

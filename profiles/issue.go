@@ -87,14 +87,19 @@ func (r Request) commonName() string {
 // Issue makes a fresh key and a certificate for it. A board's serves both ends of a
 // TLS connection, as peers of etcd use the same one to call and to answer.
 func (a *Authority) Issue(req Request) (Pair, error) {
-	pair, err := a.issue(req)
+	return a.issueFor(req, nil)
+}
+
+// issueFor is Issue for a key that exists; nil draws a fresh one.
+func (a *Authority) issueFor(req Request, key *ecdsa.PrivateKey) (Pair, error) {
+	pair, err := a.issue(req, key)
 	if err != nil {
 		return Pair{}, fmt.Errorf("certificate for %s: %w", shown(req.CommonName), err)
 	}
 	return pair, nil
 }
 
-func (a *Authority) issue(req Request) (Pair, error) {
+func (a *Authority) issue(req Request, key *ecdsa.PrivateKey) (Pair, error) {
 	random := req.Rand
 	if random == nil {
 		random = rand.Reader
@@ -106,10 +111,11 @@ func (a *Authority) issue(req Request) (Pair, error) {
 	if err != nil {
 		return Pair{}, err
 	}
-	// ecdsa.GenerateKey ignores the source that it is given since Go 1.26.
-	key, err := scalarKey(func(int) ([]byte, error) { return draw(random, 32) })
-	if err != nil {
-		return Pair{}, err
+	if key == nil {
+		// ecdsa.GenerateKey ignores the source that it is given since Go 1.26.
+		if key, err = scalarKey(func(int) ([]byte, error) { return draw(random, 32) }); err != nil {
+			return Pair{}, err
+		}
 	}
 	serial, err := draw(random, req.serialSize())
 	if err != nil {

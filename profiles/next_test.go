@@ -104,7 +104,7 @@ func TestCertifyFollowsTheSecret(t *testing.T) {
 		{"both are trusted", former.Beside(next), []string{"ca.pem"}},
 		{"the next is used", after, append([]string{"ca.pem"}, leaves...)},
 		{"again", after, nil},
-		{"the next alone", next, append([]string{"ca.pem"}, leaves...)},
+		{"the next alone", next, []string{"ca.pem", "node.pem", "agent.pem"}}, // the keys are of the next secret
 	} {
 		written = nil
 		if _, err := tt.Certify(dir, request(), client(), write); err != nil {

@@ -170,6 +170,7 @@ func run(ctx context.Context, c Config, clients *clientConns, r *reporter, lg *z
 		if awaitFirstFounder(ctx, c); ctx.Err() != nil {
 			return // run has seen it
 		}
+		awaitKeyPair(ctx, c.files())
 		e, err := embed.StartEtcd(cfg)
 		began <- result{e: e, err: err}
 	}()
