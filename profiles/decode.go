@@ -2,20 +2,36 @@ package profiles
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"gopkg.in/yaml.v3"
+
+	"muster/internal/spelling"
 )
 
 // decoder walks the nodes of a profile and collects all problems. It decodes by
 // hand because yaml.Unmarshal stops at the first error, loses the lines, and
-// takes `boards: "4"`, `mdns: yes` and doubled keys its own way.
+// takes `boards: 010` and doubled keys its own way.
 type decoder struct {
 	file     string
 	profile  *Profile
 	problems Problems
 	lines    map[string]int  // line of each key that is present
 	bad      map[string]bool // keys that have a problem; checks that need them are left out
+
+	text     []byte
+	secret   Secret // stands in for the profile's; zero: none
+	repaired bool   // text is not the file's own
+
+	// What Clean has to change for older versions.
+	respelt           bool // anything at all
+	edits             []edit
+	emptyDocuments    bool
+	secretStaysBehind bool // an installed copy could not rely on secret_file
 }
 
 func (d *decoder) reject(line int, key, what, accepted string) {
@@ -23,12 +39,14 @@ func (d *decoder) reject(line int, key, what, accepted string) {
 	d.bad[key] = true
 }
 
-func (d *decoder) unknown(line int, key, meant string, keys []key) {
+func (d *decoder) unknown(line int, key, typed, meant string, keys []key) {
 	p := Problem{File: d.file, Line: line, Key: key, What: "unknown key", Accepted: names(keys), Unknown: true,
 		Meant: meant}
 	if section, name, nested := strings.Cut(key, "."); nested && find(keys, section) != nil {
 		p.Meant = key
 		p.What += fmt.Sprintf("; write %q, indented, below %q", name+":", section+":")
+	} else if name, _, glued := strings.Cut(typed, ":"); glued && find(keys, name) != nil {
+		p.Meant, p.What, p.Accepted = name, noSpace, ""
 	} else if meant != "" {
 		p.What += fmt.Sprintf("; did you mean %q?", meant)
 	}
@@ -71,7 +89,7 @@ func (d *decoder) mapping(n *yaml.Node, path string, keys []key) {
 		full := join(path, name.Value)
 		k := find(keys, name.Value)
 		if k == nil {
-			d.unknown(name.Line, full, suggestion(path, name.Value, keys), keys)
+			d.unknown(name.Line, full, name.Value, suggestion(path, name.Value, keys), keys)
 			continue
 		}
 		if first, doubled := d.lines[full]; doubled {
@@ -87,44 +105,99 @@ func (d *decoder) value(line int, path string, v *yaml.Node, k *key) {
 	switch {
 	case v.Kind == yaml.AliasNode:
 		d.bad[path] = true // structure has reported it
+	case k.name == "secret" && !d.secret.IsZero():
 	case k.keys != nil:
-		// A section whose keys are all commented out is an empty one.
-		if v.Kind == yaml.ScalarNode && v.Value == "" && v.ShortTag() == "!!null" {
-			return
-		}
-		if v.Kind != yaml.MappingNode {
+		switch {
+		case isNull(v) && v.Value == "": // all keys of the section are commented out
+		case isNull(v):
+			d.replace(v, "{}")
+		case v.Kind == yaml.MappingNode:
+			d.mapping(v, path, k.keys)
+		case !d.rejectTypoIn(v, path):
 			d.reject(line, path, "is "+kindOf(v)+", not a section", "the keys "+names(k.keys))
-			return
 		}
-		d.mapping(v, path, k.keys)
 	case k.list:
-		if v.Kind != yaml.SequenceNode {
-			d.reject(line, path, "is "+kindOf(v)+", not a list", "a list of "+k.accepted+"; [] for none")
-			return
-		}
-		for i, item := range v.Content {
-			d.scalar(item.Line, fmt.Sprintf("%s[%d]", path, i), item, k)
-		}
+		d.list(line, path, v, k)
 	default:
 		d.scalar(line, path, v, k)
 	}
 }
 
+func (d *decoder) list(line int, path string, v *yaml.Node, k *key) {
+	accepted := "a list of " + k.accepted + "; [] for none"
+	switch {
+	case v.Kind == yaml.SequenceNode:
+		for i, item := range v.Content {
+			d.scalar(item.Line, fmt.Sprintf("%s[%d]", path, i), item, k)
+		}
+	case isNull(v):
+		d.replace(v, "[]")
+	case v.Kind != yaml.ScalarNode:
+		d.reject(line, path, "is "+kindOf(v)+", not a list", accepted)
+	case strings.HasPrefix(v.Value, "-"):
+		d.reject(v.Line, path, "a space is missing after the dash", accepted)
+	case spelling.None(v.Value):
+		d.reject(line, path, shown(v.Value)+" is ambiguous: it may be a name, or mean an empty list", accepted)
+	default:
+		d.replace(v, yamlList(d.respell(line, path, items(v.Value), k)))
+	}
+}
+
 func (d *decoder) scalar(line int, path string, v *yaml.Node, k *key) {
+	// Older versions take a number or a boolean in quotes for text.
+	quoted := v.Style&^yaml.FlowStyle != 0 && slices.Contains([]string{"number", "port", "boolean"}, k.kind)
 	switch {
 	case v.Kind == yaml.AliasNode:
 		d.bad[path] = true // structure has reported it
 	case v.Kind != yaml.ScalarNode:
 		d.reject(line, path, "is "+kindOf(v)+", not a single value", k.accepted)
-	case v.ShortTag() == "!!null":
+	case isNull(v):
 		d.reject(line, path, "has no value", k.accepted)
+	case d.repaired && strings.ContainsRune(v.Value, utf8.RuneError):
+		d.reject(line, path, "is not UTF-8 text", k.accepted) // behind a # that began no comment
+	case !quoted && k.set(d.profile, scalar{text: v.Value, typed: v.Value}) == nil:
 	default:
-		quoted := v.Style&^yaml.FlowStyle != 0
-		if err := k.set(d.profile, scalar{text: v.Value, quoted: quoted}); err != nil {
-			d.reject(line, path, err.Error(), k.accepted)
+		values := []string{v.Value}
+		if several := items(v.Value); k.list && len(several) > 0 {
+			values = several
 		}
+		clean := d.respell(line, path, values, k)
+		for i, text := range clean {
+			if !regexp.MustCompile(`^[0-9A-Za-z.]+$`).MatchString(text) || k.list {
+				clean[i] = strconv.Quote(text)
+			}
+		}
+		d.replace(v, strings.Join(clean, ", "))
 	}
 }
+
+// respell sets values in any usual spelling, and returns their clean ones.
+func (d *decoder) respell(line int, path string, values []string, k *key) (clean []string) {
+	for _, typed := range values {
+		text, err := k.respell(typed)
+		if err == nil {
+			err = k.set(d.profile, scalar{text: text, typed: typed})
+		}
+		if err != nil {
+			d.reject(line, path, err.Error(), k.accepted)
+			break
+		}
+		clean = append(clean, text)
+	}
+	return clean
+}
+
+// replace notes that Clean must write another text for a value.
+func (d *decoder) replace(v *yaml.Node, clean string) {
+	quote := map[yaml.Style]string{yaml.DoubleQuotedStyle: `"`, yaml.SingleQuotedStyle: "'"}[v.Style]
+	old := quote + v.Value + quote
+	if old == "" {
+		clean = " " + clean // directly behind the colon
+	}
+	d.respelt, d.edits = true, append(d.edits, edit{v.Line, v.Column, old, clean})
+}
+
+func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
 
 func kindOf(n *yaml.Node) string {
 	switch {
@@ -132,7 +205,7 @@ func kindOf(n *yaml.Node) string {
 		return "a section of keys"
 	case n.Kind == yaml.SequenceNode:
 		return "a list"
-	case n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null":
+	case isNull(n):
 		return "empty"
 	}
 	return "a single value"
@@ -176,6 +249,7 @@ func names(keys []key) string {
 // that differs by a typing mistake, or the same key in another section.
 func suggestion(path, name string, keys []key) string {
 	best, distance := "", 3
+	name = strings.ToLower(name)
 	for _, k := range keys {
 		if n := editDistance(name, k.name, distance); n < distance && n < len(k.name) {
 			best, distance = join(path, k.name), n

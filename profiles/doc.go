@@ -4,6 +4,12 @@
 // [Parse] is strict and reports all mistakes at once, each with file, line, key and the accepted values. A typo must be
 // found before a board acts on it, because the board has no keyboard.
 //
+// # Spellings
+//
+// Each key first tries the clean spelling, which the first releases demanded, and only then the other usual ones
+// ("1 day", "no", "2 GiB"). So no profile changes its meaning. Whatever a board stores or sends has the clean spelling
+// ([Clean], [Profile.YAML]), because an older version may have to read it. [Flaws] finds valid settings that cannot work.
+//
 // # The secret
 //
 // The boards share only one 256-bit secret. HKDF-SHA256 (RFC 5869) derives from it, bound to the cluster's name and

@@ -18,6 +18,7 @@ func FuzzParse(f *testing.F) {
 		"cluster: lab\nsecret_file: \"\\0\"\n", head + "etcd: {heartbeat: 20ms, election: 1m}\n", head + "%TAG ! x\n",
 		head + "network: {interface: eth0}\nheal: {replace_after: 1h0m0s}\n", "[[[[[[[[", "cluster: " + fixed +
 			"\nsecret " + fixed,
+		typedProfile, head + "never_vote: [*-wifi]\nboards:4\n", head + "etcd: {quota: '1,5 Gi', history: 1 day 2h}\n",
 		"cluster: |\n  lab\nsecret: >-\n  " + fixed + "\n", head + "discovery: {seeds: [a, 'b:1', '::1', '[::1]:1']}",
 	} {
 		f.Add([]byte(text))
@@ -43,6 +44,9 @@ func FuzzParse(f *testing.F) {
 		again, err := profiles.Parse("p.yaml", p.YAML(true))
 		if err != nil || !again.Equal(p) {
 			t.Fatalf("%q: got %+v, %v; want %+v", data, again, err, p)
+		}
+		if again, err = profiles.Parse("p.yaml", clean(t, string(data))); err != nil || !again.Equal(p) {
+			t.Fatalf("%q in the clean spelling: got %+v, %v; want %+v", data, again, err, p)
 		}
 	})
 }

@@ -21,11 +21,11 @@ func addName(p *Profile, v scalar) error {
 	case len(p.EtcdNames) == maxNames:
 		return fmt.Errorf("has more than %d names", maxNames)
 	case strings.Contains(name, "*"):
-		return fmt.Errorf("%s has a wildcard, with which each board could pass for other machines", shown(v.text))
+		return fmt.Errorf("%s has a wildcard, with which each board could pass for other machines", shown(v.typed))
 	case err != nil && !IsCertificateName(name):
-		return fmt.Errorf("%s is neither a name nor an address", shown(v.text))
+		return fmt.Errorf("%s is neither a name nor an address", shown(v.typed))
 	case err == nil && (addr.Unmap().IsUnspecified() || addr.IsMulticast() || addr.Zone() != ""):
-		return fmt.Errorf("%s is not an address that a certificate can have", shown(v.text))
+		return fmt.Errorf("%s is not an address that a certificate can have", shown(v.typed))
 	}
 	p.EtcdNames = append(p.EtcdNames, name)
 	return nil

@@ -33,6 +33,9 @@ func New(opts NewOptions) ([]byte, error) {
 	}
 	text := fmt.Appendf(nil, newText, strconv.Quote(cluster), secret.Reveal(), boards, voters,
 		strings.Join(seeds, ", "))
+	if text, err = Clean("new profile", text); err != nil {
+		return nil, err
+	}
 	p, err := Parse("new profile", text)
 	if err != nil {
 		return nil, err

@@ -56,58 +56,95 @@ func Parse(file string, data []byte) (*Profile, error) {
 // ParseKnown is Parse for a profile that may be written for a newer version. If unknown keys are its only problems,
 // it returns them beside the profile.
 func ParseKnown(file string, data []byte) (p *Profile, unknown Problems, err error) {
-	if len(data) <= profileLimit {
-		data = Text(data)
-	}
-	d := &decoder{file: file, profile: defaults(), lines: map[string]int{}, bad: map[string]bool{}}
-	if root := d.document(data); root != nil {
-		d.structure(root, "", 0)
-		d.mapping(root, "", schema())
-		d.crossCheck(root.Line)
-	}
+	d := read(file, data, Secret{})
 	if slices.ContainsFunc(d.problems, func(p Problem) bool { return !p.Unknown }) {
 		return nil, nil, d.problems.ordered()
 	}
 	return d.profile, d.problems.ordered(), nil
 }
 
-// KeyLines returns the line of each key that a profile's text sets, by names such as "etcd.quota".
-func KeyLines(data []byte) map[string]int {
-	d := &decoder{profile: defaults(), lines: map[string]int{}, bad: map[string]bool{}}
-	if root := d.document(Text(data)); root != nil {
-		d.mapping(root, "", schema())
+// ParseSettings is Parse for a profile whose secret does not matter: it may be missing, masked or out of date. The
+// result holds a placeholder, from which no key may be derived.
+func ParseSettings(file string, data []byte) (*Profile, error) {
+	d := read(file, data, placeholder())
+	if len(d.problems) > 0 {
+		return nil, d.problems.ordered()
 	}
-	return d.lines
+	return d.profile, nil
+}
+
+func placeholder() Secret { return secretOf([secretBytes]byte{}) }
+
+// KeyLines returns the line of each key that a profile's text sets, by names such as "etcd.quota".
+func KeyLines(data []byte) map[string]int { return read("", data, placeholder()).lines }
+
+// read decodes a profile. A secret that is not zero stands in for the profile's own. The text is repaired only if it
+// has problems, so a profile that an older version accepted keeps its meaning.
+func read(file string, data []byte, secret Secret) *decoder {
+	start := func(text []byte) *decoder {
+		return &decoder{file: file, text: text, secret: secret, profile: defaults(), lines: map[string]int{},
+			bad: map[string]bool{}}
+	}
+	if d := start(nil); len(data) > profileLimit {
+		d.reject(1, "", "is larger than 64 KiB: this is not a profile", "")
+		return d
+	} else if format := otherFormat(data); format != "" {
+		d.reject(1, "", "is saved as "+format, "plain text in UTF-8 or UTF-16")
+		return d
+	}
+	d := start(bytes.ReplaceAll(Text(data), []byte("\r"), []byte("\n")))
+	if d.decode(); len(d.problems) == 0 {
+		return d
+	}
+	if text := repaired(d.text); !bytes.Equal(text, d.text) {
+		d = start(text)
+		d.repaired, d.respelt = true, true
+		d.decode()
+	}
+	return d
+}
+
+func (d *decoder) decode() {
+	if root := d.document(); root != nil {
+		d.structure(root, "", 0)
+		d.mapping(root, "", schema())
+		d.crossCheck(root.Line)
+	}
 }
 
 // document finds the one mapping that a profile consists of, or reports why
-// there is none and returns nil.
-func (d *decoder) document(data []byte) *yaml.Node {
-	if len(data) > profileLimit {
-		d.reject(1, "", "is larger than 64 KiB: this is not a profile", "")
-		return nil
-	}
-	if line, what := notText(data); what != "" {
+// there is none and returns nil. Empty documents beside it are ignored.
+func (d *decoder) document() *yaml.Node {
+	if line, what := notText(d.text); what != "" {
 		d.reject(line, "", what, "UTF-8 text")
 		return nil
 	}
-	dec := yaml.NewDecoder(bytes.NewReader(data))
-	var doc, next yaml.Node
-	if err := dec.Decode(&doc); errors.Is(err, io.EOF) {
+	var root *yaml.Node
+	for dec := yaml.NewDecoder(bytes.NewReader(d.text)); ; {
+		var doc yaml.Node
+		if err := dec.Decode(&doc); errors.Is(err, io.EOF) {
+			break
+		} else if err != nil {
+			d.syntax(d.text, err)
+			return nil
+		}
+		if root != nil {
+			d.emptyDocuments, d.respelt = true, true
+		}
+		if root == nil || isNull(root) {
+			root = doc.Content[0]
+		} else if !isNull(doc.Content[0]) {
+			d.reject(max(doc.Line, 1), "", "is the beginning of a second document", "one document")
+			return nil
+		}
+	}
+	if root == nil {
 		d.reject(1, "", "is empty", "a profile; \"agent profile new\" writes one")
 		return nil
-	} else if err != nil {
-		d.syntax(data, err)
+	}
+	if d.rejectTypoIn(root, "") {
 		return nil
 	}
-	if err := dec.Decode(&next); err == nil {
-		d.reject(max(next.Line, 1), "", "is the beginning of a second document", "one document")
-		return nil
-	} else if !errors.Is(err, io.EOF) {
-		d.syntax(data, err)
-		return nil
-	}
-	root := doc.Content[0]
 	if root.Kind != yaml.MappingNode {
 		d.reject(max(root.Line, 1), "", "is "+kindOf(root)+", not keys with values", "lines of the form \"key: value\"")
 		return nil
@@ -126,7 +163,7 @@ func notText(data []byte) (line int, what string) {
 			return line, fmt.Sprintf("is not UTF-8 text: byte 0x%02x", data[i])
 		case r == '\n':
 			line++
-		case r < 0x20 && r != '\t' && r != '\r', r >= 0x7f && r < 0xa0 && r != 0x85, r == 0xfffe, r == 0xffff:
+		case !isText(r):
 			return line, fmt.Sprintf("is not text: control character %U", r)
 		}
 		i += size
@@ -144,8 +181,9 @@ func (d *decoder) syntax(data []byte, err error) {
 		`^found (duplicate %|incompatible|undefined tag)`)
 	if m := yamlAnchor.FindStringSubmatch(text); m != nil {
 		before, _, _ := bytes.Cut(data, []byte("*"+m[1]))
-		d.reject(1+bytes.Count(before, []byte("\n")), "", "anchors and aliases are not accepted here",
-			"the value itself")
+		if line := 1 + bytes.Count(before, []byte("\n")); !d.rejectTypos(line) {
+			d.reject(line, "", "anchors and aliases are not accepted here", "the value itself")
+		}
 		return
 	}
 	line := 1
@@ -158,18 +196,14 @@ func (d *decoder) syntax(data []byte, err error) {
 			line++
 		}
 	}
-	lines, what := unseen(data, line)
-	for _, at := range lines {
-		d.reject(at, "", what, "spaces")
-	}
-	if len(lines) == 0 {
+	if !d.rejectTypos(line) {
 		d.reject(line, "", "is not valid YAML: "+text, "")
 	}
 }
 
 // readSecretFile resolves secret_file. The error names no path: that may be
-// a secret that was put behind the wrong key.
-func readSecretFile(profile, path string) (Secret, error) {
+// a secret that was put behind the wrong key. clean says that older versions read the file too.
+func readSecretFile(profile, path string) (secret Secret, clean bool, err error) {
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(filepath.Dir(profile), path)
 	}
@@ -178,13 +212,20 @@ func readSecretFile(profile, path string) (Secret, error) {
 		if inner, ok := errors.AsType[*os.PathError](err); ok {
 			err = inner.Err
 		}
-		return Secret{}, fmt.Errorf("cannot be read: %w", err)
+		return Secret{}, false, fmt.Errorf("cannot be read: %w", err)
 	}
-	secret, err := ParseSecret(strings.TrimSpace(string(data)))
-	if err != nil {
-		return Secret{}, fmt.Errorf("the secret in it %w", err)
+	if secret, err := ParseSecret(strings.TrimSpace(string(data))); err == nil {
+		return secret, true, nil
 	}
-	return secret, nil
+	if format := otherFormat(data); format != "" {
+		return Secret{}, false, errors.New("is saved as " + format + ", not as plain text")
+	}
+	// People copy the whole line out of a profile, or note what the secret is for.
+	text := regexp.MustCompile(`(?m)(^|\s)#.*|^\s*secret:`).ReplaceAll(repaired(Text(data)), nil)
+	if secret, err = ParseSecret(strings.Trim(string(text), " \t\r\n\"'")); err != nil {
+		return Secret{}, false, fmt.Errorf("the secret in it %w", err)
+	}
+	return secret, false, nil
 }
 
 // readRegular reads at most limit bytes. A pipe or a device might never end, or

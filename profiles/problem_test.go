@@ -12,7 +12,7 @@ import (
 
 func TestAllProblemsAtOnceSortedByLine(t *testing.T) {
 	_, err := profiles.Parse("p.yaml", []byte("heal:\n  archive_keep: many\nvoters: 2\nboards: 0\nsecret: x\netcd:\n "+
-		" tls: 1\nhea: 3\n"))
+		" tls: 2\nhea: 3\n"))
 	problems, ok := errors.AsType[profiles.Problems](err)
 	if !ok {
 		t.Fatalf("error is %T: %v", err, err)

@@ -191,16 +191,13 @@ func (p *Profile) JoinOnly() *Profile {
 	return &joins
 }
 
-// Equal reports whether both profiles want the same. Where the secret was read
+// Equal reports whether both profiles want the same, in whatever spelling. Where the secret was read
 // from is left out, the secret itself is not.
 func (p *Profile) Equal(other *Profile) bool {
 	if p == nil || other == nil {
 		return p == other
 	}
-	a, b := *p, *other
+	a, b := p.Canonical(), other.Canonical()
 	a.SecretFile, b.SecretFile = "", ""
-	if len(a.Discovery.Seeds) == 0 && len(b.Discovery.Seeds) == 0 {
-		a.Discovery.Seeds, b.Discovery.Seeds = nil, nil
-	}
 	return reflect.DeepEqual(a, b)
 }

@@ -73,7 +73,7 @@ func rolloutSchema() []key {
 					"time.",
 				accepted: "never or required", set: func(p *Profile, v scalar) error {
 					if v.text != "never" && v.text != "required" {
-						return fmt.Errorf("%s is unknown", shown(v.text))
+						return fmt.Errorf("%s is unknown", shown(v.typed))
 					}
 					p.Reboot.WhenRequired = v.text == "required"
 					return nil
@@ -93,7 +93,7 @@ func setWindow(p *Profile, v scalar) error {
 	const clock = `([01]?[0-9]|2[0-4])(?:[:.]([0-5][0-9]))?`
 	m := regexp.MustCompile(`^` + clock + ` *(?:-|–|to) *` + clock + `$`).FindStringSubmatch(v.text)
 	if m == nil {
-		return fmt.Errorf("%s is not two times of day", shown(v.text))
+		return fmt.Errorf("%s is not two times of day", shown(v.typed))
 	}
 	const day = 24 * 60
 	minute := func(hours, minutes string) int {
@@ -104,10 +104,10 @@ func setWindow(p *Profile, v scalar) error {
 	from, until := minute(m[1], m[2]), minute(m[3], m[4])
 	switch {
 	case from > day || until > day:
-		return fmt.Errorf("%s has a time after 24:00", shown(v.text))
+		return fmt.Errorf("%s has a time after 24:00", shown(v.typed))
 	case from == 0 && until == day:
 	case (until-from+day)%day < shortestWindow:
-		return fmt.Errorf("%s is too short", shown(v.text))
+		return fmt.Errorf("%s is too short", shown(v.typed))
 	}
 	p.Reboot.Window = Window{from % day, until % day}
 	return nil

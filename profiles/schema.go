@@ -47,7 +47,9 @@ func schema() []key {
 				return err
 			}},
 		{name: "secret_file", kind: "path", byDefault: "none",
-			help:     "A file that holds the secret. A relative path starts in the profile's directory.",
+			help: "A file of up to 4 KiB that holds the secret, in the same encodings as a profile. A relative path " +
+				"starts in the profile's directory. `agent join` copies the secret into the installed profile if " +
+				"the path is relative, or if the file holds more than the secret in ASCII.",
 			accepted: "the path of a file with the secret, from the profile's folder",
 			set:      setSecretFile},
 		{name: "boards", kind: "number", byDefault: "the value of `voters`",
@@ -93,7 +95,7 @@ func schema() []key {
 		{name: "discovery", keys: []key{
 			{name: "seeds", kind: "list",
 				help: "Addresses or host names of other boards. One that answers is enough. Names are resolved " +
-					"again periodically.",
+					"again periodically. A port, if any, is the gossip port, not etcd's.",
 				list: true, set: setSeed,
 				accepted: "an address or a name, with or without a port, as in 10.0.0.211, lab.example:7946 or " +
 					"\"[fd00::1]:7946\""},
@@ -232,7 +234,7 @@ func etcdSchema() []key {
 			set:      func(p *Profile, v scalar) error { return v.boolean(&p.Etcd.Gateway) }},
 		{name: "max_request_size", kind: "size",
 			help: "The largest client request. The default is etcd's. Each member holds several copies of a " +
-				"request in memory.",
+				"request in memory. Keep it below `quota`.",
 			accepted: "1MiB to 256MiB, in B, KiB or MiB",
 			set:      func(p *Profile, v scalar) error { return v.size(&p.Etcd.MaxRequestSize, 1<<20, 256<<20) }},
 		{name: "max_txn_ops", kind: "number",
@@ -291,18 +293,20 @@ func (d *decoder) checkSecret(line int) {
 	_, inline := d.lines["secret"]
 	fileLine, file := d.lines["secret_file"]
 	switch {
+	case !d.secret.IsZero():
+		d.profile.Secret = d.secret
 	case inline && file:
 		at, key := d.later("secret", "secret_file")
 		d.reject(at, key, "secret and secret_file are both set", acceptedOneOf)
 	case !inline && !file:
 		d.reject(line, "secret", "is missing", acceptedOneOf)
 	case file && !d.bad["secret_file"]:
-		secret, err := readSecretFile(d.file, d.profile.SecretFile)
+		secret, clean, err := readSecretFile(d.file, d.profile.SecretFile)
 		if err != nil {
 			what := fmt.Sprintf("%s: %v", shown(filepath.ToSlash(d.profile.SecretFile)), err)
 			d.reject(fileLine, "secret_file", what, "a readable file with "+secretAccepted)
 		}
-		d.profile.Secret = secret
+		d.profile.Secret, d.secretStaysBehind = secret, !clean || !filepath.IsAbs(d.profile.SecretFile)
 	}
 }
 
@@ -321,20 +325,25 @@ func (d *decoder) checkSize() {
 	}
 }
 
-func (d *decoder) checkPorts() {
-	e := d.profile.Etcd
-	ports := []struct {
-		key  string
-		port int
-	}{
-		{"discovery.gossip_port", d.profile.Discovery.GossipPort},
-		{"etcd.client_port", e.ClientPort},
-		{"etcd.peer_port", e.PeerPort},
+type keyedPort struct {
+	key  string
+	port int // 0: off
+}
+
+func (p *Profile) ports() []keyedPort {
+	return []keyedPort{
+		{"discovery.gossip_port", p.Discovery.GossipPort},
+		{"etcd.client_port", p.Etcd.ClientPort},
+		{"etcd.peer_port", p.Etcd.PeerPort},
 		// On loopback, while etcd's own client port is on the board's address:
 		// these two may be equal, and are by default.
-		{"etcd.local_endpoint", int(e.LocalEndpoint.Port())},
-		{"page.listen", int(d.profile.Page.Port())},
+		{"etcd.local_endpoint", int(p.Etcd.LocalEndpoint.Port())},
+		{"page.listen", int(p.Page.Port())},
 	}
+}
+
+func (d *decoder) checkPorts() {
+	ports := d.profile.ports()
 	for i, a := range ports {
 		for _, b := range ports[i+1:] {
 			mayBeEqual := a.key == "etcd.client_port" && b.key == "etcd.local_endpoint"

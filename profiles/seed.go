@@ -29,7 +29,7 @@ func parseSeed(text string) (Seed, error) {
 			"seeds are looked up on the network")
 	}
 	if strings.Contains(text, "://") {
-		return Seed{}, fmt.Errorf("%s is a URL", shown(text))
+		return Seed{}, fmt.Errorf("%s is a URL; write only its host", shown(text))
 	}
 	host, port, err := splitSeed(text)
 	if err != nil {

@@ -3,8 +3,6 @@ package profiles
 import (
 	"bytes"
 	"encoding/binary"
-	"fmt"
-	"strings"
 	"unicode/utf16"
 )
 
@@ -36,32 +34,4 @@ func wide(raw []byte) binary.ByteOrder {
 		return binary.BigEndian
 	}
 	return nil
-}
-
-// unseen finds the lines with characters that only look like the spaces of YAML.
-// There are none if the first comes after the line at which package yaml gave up: then
-// that has another reason.
-func unseen(text []byte, line int) (lines []int, what string) {
-	all := strings.Split(string(text), "\n")
-	for _, look := range []struct {
-		what string
-		has  func(string) bool
-	}{
-		{"is indented with a tab", func(s string) bool {
-			return strings.Contains(s[:len(s)-len(strings.TrimLeft(s, " \t"))], "\t")
-		}},
-		{fmt.Sprintf("holds a no-break space (%U)", '\u00a0'),
-			func(s string) bool { return strings.Contains(s, "\u00a0") }},
-	} {
-		for i, s := range all {
-			if bare := strings.TrimSpace(s); bare != "" && bare[0] != '#' && look.has(s) {
-				lines = append(lines, i+1)
-			}
-		}
-		if len(lines) > 0 && lines[0] <= line {
-			return lines, look.what
-		}
-		lines = nil
-	}
-	return nil, ""
 }

@@ -11,19 +11,12 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"muster/internal/duration"
 )
 
-// scalar is one value as it stands in the profile.
+// scalar is one value of the profile. Its methods read only the clean spelling; [key.respell] has the others.
 type scalar struct {
-	text   string
-	quoted bool // quotes make text of a number, true or false
-}
-
-// errQuoted is what is wrong with a number or a truth value in quotes.
-func (v scalar) errQuoted() error {
-	return fmt.Errorf("%s is text, because of its quotes", shown(v.text))
+	text  string
+	typed string // as it stands in the file, for messages
 }
 
 // digits reads decimal digits only: YAML would take 010 for 8 and 1_0 for 10.
@@ -42,11 +35,8 @@ func digits(text string) (int64, error) {
 }
 
 func (v scalar) integer(to *int, low, high int64) error {
-	if v.quoted {
-		return v.errQuoted()
-	}
 	if strings.HasPrefix(v.text, "-") && strings.Trim(v.text, "-0123456789") == "" {
-		return fmt.Errorf("%s is out of range", shown(v.text))
+		return fmt.Errorf("%s is out of range", shown(v.typed))
 	}
 	n, err := digits(v.text)
 	if err != nil {
@@ -62,15 +52,10 @@ func (v scalar) integer(to *int, low, high int64) error {
 func (v scalar) port(to *int) error { return v.integer(to, 1, 65535) }
 
 func (v scalar) boolean(to *bool) error {
-	// In the three ways of YAML 1.2.2, 10.3.2; a spreadsheet writes TRUE.
-	is := slices.Contains([]string{"true", "True", "TRUE"}, v.text)
-	if !is && !slices.Contains([]string{"false", "False", "FALSE"}, v.text) {
-		return fmt.Errorf("%s is neither true nor false", shown(v.text))
+	if v.text != "true" && v.text != "false" {
+		return fmt.Errorf("%s is neither true nor false", shown(v.typed))
 	}
-	if v.quoted {
-		return v.errQuoted()
-	}
-	*to = is
+	*to = v.text == "true"
 	return nil
 }
 
@@ -96,15 +81,15 @@ func (v scalar) size(to *int64, low, high int64) error {
 		}
 		// Divided, not multiplied: the product may overflow.
 		if n > high/u.bytes || n*u.bytes < low {
-			return fmt.Errorf("%s is out of range", shown(v.text))
+			return fmt.Errorf("%s is out of range", shown(v.typed))
 		}
 		*to = n * u.bytes
 		return nil
 	}
 	if strings.Trim(v.text, "0123456789") == "" {
-		return fmt.Errorf("%s has no unit", shown(v.text))
+		return fmt.Errorf("%s has no unit", shown(v.typed))
 	}
-	return fmt.Errorf("%s is not a size", shown(v.text))
+	return fmt.Errorf("%s is not a size", shown(v.typed))
 }
 
 // terabytes reads what a disk takes in its life, or 0. Makers count in thousands.
@@ -117,23 +102,23 @@ func (v scalar) terabytes(to *int64) error {
 	n, err := digits(number)
 	switch {
 	case !found:
-		return fmt.Errorf("%s is not in TB", shown(v.text))
+		return fmt.Errorf("%s is not in TB", shown(v.typed))
 	case err != nil:
 		return err
 	case n < 1 || n > 100_000:
-		return fmt.Errorf("%s is out of range", shown(v.text))
+		return fmt.Errorf("%s is out of range", shown(v.typed))
 	}
 	*to = n * 1e12
 	return nil
 }
 
 func (v scalar) duration(to *time.Duration, low, high time.Duration) error {
-	length, err := duration.Parse(v.text)
+	length, err := time.ParseDuration(v.text)
 	switch {
 	case err != nil:
-		return errDuration(v.text)
+		return errDuration(v.typed)
 	case length < low || length > high:
-		return fmt.Errorf("%s is out of range", shown(v.text))
+		return fmt.Errorf("%s is out of range", shown(v.typed))
 	}
 	*to = length
 	return nil
@@ -151,7 +136,7 @@ func (v scalar) tick(to *time.Duration, low, high time.Duration) error {
 		return err
 	}
 	if length%time.Millisecond != 0 {
-		return fmt.Errorf("%s is not in whole milliseconds", shown(v.text))
+		return fmt.Errorf("%s is not in whole milliseconds", shown(v.typed))
 	}
 	*to = length
 	return nil
@@ -170,12 +155,12 @@ const shortestPeriod = 10 * time.Second
 
 // period reads a duration of at least shortestPeriod, or 0.
 func (v scalar) period(to *time.Duration) error {
-	length, err := duration.Parse(v.text)
+	length, err := time.ParseDuration(v.text)
 	if err != nil {
-		return errDuration(v.text)
+		return errDuration(v.typed)
 	}
 	if length != 0 && length < shortestPeriod {
-		return fmt.Errorf("%s is out of range", shown(v.text))
+		return fmt.Errorf("%s is out of range", shown(v.typed))
 	}
 	*to = length
 	return nil
@@ -189,11 +174,11 @@ func setCluster(p *Profile, v scalar) error {
 		// The name is shown everywhere.
 		return errors.New("is a secret, which belongs behind the key secret")
 	case strings.ContainsFunc(v.text, func(r rune) bool { return !isAlphanumeric(r) && r != '-' }):
-		return fmt.Errorf("%s holds a character that is not accepted", shown(v.text))
+		return fmt.Errorf("%s holds a character that is not accepted", shown(v.typed))
 	case len(v.text) > 63:
 		return fmt.Errorf("is %d characters long", len(v.text))
 	case v.text[0] == '-' || v.text[len(v.text)-1] == '-':
-		return fmt.Errorf("%s begins or ends with '-'", shown(v.text))
+		return fmt.Errorf("%s begins or ends with '-'", shown(v.typed))
 	}
 	p.Cluster = v.text
 	return nil
@@ -224,7 +209,7 @@ func (v scalar) board(to *[]string) error {
 	if v.text == "" || len(v.text) > 64 || strings.ContainsFunc(v.text, func(r rune) bool {
 		return !isAlphanumeric(r) && !strings.ContainsRune("-._*", r)
 	}) {
-		return fmt.Errorf("%s is not the name of a board", shown(v.text))
+		return fmt.Errorf("%s is not the name of a board", shown(v.typed))
 	}
 	*to = append(*to, v.text)
 	return nil
@@ -257,7 +242,7 @@ func (p *Profile) Preferences() string {
 func setFounding(p *Profile, v scalar) error {
 	founding := Founding(v.text)
 	if !slices.Contains([]Founding{FoundingAuto, FoundingNever}, founding) {
-		return fmt.Errorf("%s is unknown", shown(v.text))
+		return fmt.Errorf("%s is unknown", shown(v.typed))
 	}
 	p.Founding = founding
 	return nil
@@ -266,7 +251,7 @@ func setFounding(p *Profile, v scalar) error {
 func setRecover(p *Profile, v scalar) error {
 	how := Recovering(v.text)
 	if !slices.Contains([]Recovering{RecoverByOrder, RecoverProven}, how) {
-		return fmt.Errorf("%s is unknown", shown(v.text))
+		return fmt.Errorf("%s is unknown", shown(v.typed))
 	}
 	p.Heal.Recover = how
 	return nil
@@ -274,7 +259,7 @@ func setRecover(p *Profile, v scalar) error {
 
 func setWitness(p *Profile, v scalar) error {
 	if v.text != "optional" && v.text != "required" {
-		return fmt.Errorf("%s is unknown", shown(v.text))
+		return fmt.Errorf("%s is unknown", shown(v.typed))
 	}
 	p.Heal.WitnessRequired = v.text == "required"
 	return nil
@@ -282,7 +267,7 @@ func setWitness(p *Profile, v scalar) error {
 
 func setSpace(p *Profile, v scalar) error {
 	if v.text != "auto" && v.text != "order" {
-		return fmt.Errorf("%s is unknown", shown(v.text))
+		return fmt.Errorf("%s is unknown", shown(v.typed))
 	}
 	p.Heal.SpaceByOrder = v.text == "order"
 	return nil
@@ -290,7 +275,7 @@ func setSpace(p *Profile, v scalar) error {
 
 func setBackupTo(p *Profile, v scalar) error {
 	if v.text != "" && (!path.IsAbs(v.text) || path.Clean(v.text) == "/") {
-		return fmt.Errorf("%s is not an absolute path", shown(v.text))
+		return fmt.Errorf("%s is not an absolute path", shown(v.typed))
 	}
 	p.Backup.To = v.text
 	return nil
@@ -300,11 +285,11 @@ func setCIDR(p *Profile, v scalar) error {
 	prefix, err := netip.ParsePrefix(v.text)
 	switch {
 	case err != nil:
-		return fmt.Errorf("%s is not a network", shown(v.text))
+		return fmt.Errorf("%s is not a network", shown(v.typed))
 	case prefix.Addr().Is4In6():
-		return fmt.Errorf("%s is an IPv4 network written as IPv6", shown(v.text))
+		return fmt.Errorf("%s is an IPv4 network written as IPv6", shown(v.typed))
 	case prefix != prefix.Masked():
-		return fmt.Errorf("%s is an address within the network %s", shown(v.text), prefix.Masked())
+		return fmt.Errorf("%s is an address within the network %s", shown(v.typed), prefix.Masked())
 	}
 	p.Network.CIDR = prefix
 	return nil
@@ -315,7 +300,7 @@ func setCIDR(p *Profile, v scalar) error {
 func setInterface(p *Profile, v scalar) error {
 	odd := func(r rune) bool { return r <= ' ' || r > '~' || r == '/' || r == ':' }
 	if v.text == "" || len(v.text) > 15 || v.text == "." || v.text == ".." || strings.ContainsFunc(v.text, odd) {
-		return fmt.Errorf("%s is not the name of an interface", shown(v.text))
+		return fmt.Errorf("%s is not the name of an interface", shown(v.typed))
 	}
 	p.Network.Interface = v.text
 	return nil
@@ -330,11 +315,11 @@ func (v scalar) listen(to *netip.AddrPort) error {
 	at, err := netip.ParseAddrPort(v.text)
 	switch {
 	case err != nil:
-		return fmt.Errorf("%s is not an IP address with a port", shown(v.text))
+		return fmt.Errorf("%s is not an IP address with a port", shown(v.typed))
 	case at.Addr().Is4In6():
-		return fmt.Errorf("%s is an IPv4 address written as IPv6", shown(v.text))
+		return fmt.Errorf("%s is an IPv4 address written as IPv6", shown(v.typed))
 	case at.Port() == 0:
-		return fmt.Errorf("%s has port 0", shown(v.text))
+		return fmt.Errorf("%s has port 0", shown(v.typed))
 	}
 	*to = at
 	return nil
@@ -346,7 +331,7 @@ func setLocalEndpoint(p *Profile, v scalar) error {
 		return err
 	}
 	if at.IsValid() && !at.Addr().IsLoopback() {
-		return fmt.Errorf("%s is not a loopback address", shown(v.text))
+		return fmt.Errorf("%s is not a loopback address", shown(v.typed))
 	}
 	p.Etcd.LocalEndpoint = at
 	return nil

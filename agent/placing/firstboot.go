@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -198,15 +197,12 @@ func (t *bootTaking) takenBefore() bool {
 
 // check validates the profile, and that its secret can be removed from here.
 func (t *bootTaking) check() error {
-	p, err := profiles.Parse(t.file, t.text)
+	p, err := profiles.Parse(t.file, t.raw)
 	if err != nil {
 		return err
 	}
 	problem := func(key, what, accepted string) error {
-		line := 1
-		if at := regexp.MustCompile(`(?m)^["']?` + key + `["']?[ \t]*:`).FindIndex(t.text); at != nil {
-			line += bytes.Count(t.text[:at[0]], []byte("\n"))
-		}
+		line := profiles.KeyLines(t.raw)[key]
 		return profiles.Problems{{File: t.file, Line: line, Key: key, What: what, Accepted: accepted}}
 	}
 	beside := filepath.Dir(t.file) + string(filepath.Separator)
@@ -226,7 +222,7 @@ func (t *bootTaking) check() error {
 }
 
 func (t *bootTaking) place() (err error) {
-	t.changed, err = placeText(t.configDir, t.stateDir, t.profile, t.text)
+	t.changed, err = placeClean(t.configDir, t.stateDir, t.file, t.raw)
 	if err != nil {
 		return fmt.Errorf("%s: %w", t.file, err)
 	}

@@ -31,25 +31,29 @@ func (e *ForeignFleetError) Error() string {
 func ProfilePath(configDir string) string { return filepath.Join(configDir, "profile.yaml") }
 
 // ProfileID returns a digest that differs between profiles with different settings. It does not reveal the secret.
-func ProfileID(p *profiles.Profile) string { return digest(p.YAML(true))[:16] }
+func ProfileID(p *profiles.Profile) string { return digest(p.Canonical().YAML(true))[:16] }
 
-// FromFile validates the profile in file and installs it in configDir. changed is false if it was already installed.
-// The error is profiles.Problems for an invalid profile, and *ForeignFleetError if the board belongs to another fleet;
-// in both cases nothing was changed.
+// FromFile validates the profile in file and installs it in configDir. changed is false if the installed profile
+// had the same settings, in whatever spelling. The error is profiles.Problems for an invalid profile, and
+// *ForeignFleetError if the board belongs to another fleet; in both cases nothing was changed.
 func FromFile(configDir, stateDir, file string) (changed bool, err error) {
 	data, err := profiles.Read(file)
 	if err != nil {
+		return false, err
+	}
+	return placeClean(configDir, stateDir, file, data)
+}
+
+// placeClean installs a profile in the spelling that older versions read too: an upgrade may have to go back.
+func placeClean(configDir, stateDir, file string, data []byte) (changed bool, err error) {
+	if data, err = profiles.Clean(file, data); err != nil {
 		return false, err
 	}
 	p, err := profiles.Parse(file, data)
 	if err != nil {
 		return false, err
 	}
-	if p.SecretFile != "" && !filepath.IsAbs(p.SecretFile) {
-		// The path is relative to the file's present location.
-		data = p.Portable()
-	}
-	return placeText(configDir, stateDir, p, profiles.Text(data))
+	return placeText(configDir, stateDir, p, data)
 }
 
 // Instead is like FromFile, but accepts a different secret for a cluster of the same name. It serves a board that was
@@ -109,7 +113,8 @@ func placeText(configDir, stateDir string, p *profiles.Profile, data []byte) (ch
 	}
 	if now := secrets.InForce(p).Secret; now != p.Secret && p.SecretFile == "" {
 		// Only the secret: the owner's text around it stays.
-		data = bytes.ReplaceAll(data, []byte(p.Secret.Reveal()), []byte(now.Reveal()))
+		data = bytes.ReplaceAll(profiles.Text(data), []byte(p.Secret.Reveal()), []byte(now.Reveal()))
+		p = p.With(now)
 	}
 	target := ProfilePath(configDir)
 	service, err := serviceReader()
@@ -119,13 +124,15 @@ func placeText(configDir, stateDir string, p *profiles.Profile, data []byte) (ch
 	if old, err := os.ReadFile(target); err == nil && bytes.Equal(old, data) {
 		return false, letRead(service, target)
 	}
+	old, err := profiles.Load(target)
+	changed = err != nil || !old.Equal(p) || old.SecretFile != p.SecretFile
 	if err := makeConfigDir(configDir); err != nil {
 		return false, fmt.Errorf("place profile: %w", err)
 	}
 	if err := wholefile.WriteFor(service, target, data); err != nil {
 		return false, fmt.Errorf("place profile: %w", err)
 	}
-	return true, nil
+	return changed, nil
 }
 
 // makeConfigDir creates the directory if needed, readable by the service regardless of the caller's umask.

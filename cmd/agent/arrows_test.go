@@ -82,6 +82,7 @@ var arrows = map[string]arrow{
 	"bootstrap/judge":     {module: []string{"bootstrap", "bootstrap/founding"}, pure: true},
 	"bootstrap/sim":       {module: []string{"bootstrap", "bootstrap/founding", "bootstrap/judge", "internal/rollout"}, std: true},
 	"internal/debfile":    {},
+	"internal/spelling":   {pure: true},
 	"internal/duration":   {pure: true},
 	"internal/environ":    {pure: true},
 	"bootstrap/etcd":      {module: []string{"bootstrap", "internal/environ"}},
@@ -171,7 +172,7 @@ func TestArrowsRunOneWay(t *testing.T) {
 func checkImport(t *testing.T, path, dir, imported string, rule arrow) {
 	first, _, _ := strings.Cut(imported, "/")
 	if own, ok := strings.CutPrefix(imported, "muster/"); ok {
-		forAll := own == "internal/quote" || own == "internal/duration" ||
+		forAll := own == "internal/quote" || own == "internal/duration" || own == "internal/spelling" ||
 			(own == "internal/regular" || own == "internal/linux") && !rule.pure
 		if !forAll && !slices.Contains(rule.module, own) {
 			t.Errorf("%s: %s must not import %s", path, dir, own)

@@ -113,6 +113,7 @@ func (a *app) join(ctx context.Context, o joinOptions) error {
 	if err != nil {
 		return err
 	}
+	a.warnOfFlaws(flawsOf(o.profile, !o.foreground))
 	if o.foreground {
 		// Only the daemon can tell whether another agent runs on the state
 		// directory, whose profile must stay.

@@ -60,6 +60,9 @@ func (a *app) profileFromBoot(o joinOptions) error {
 		return a.sayln("no profile on the boot partition: looked at " + strings.Join(placing.BootPaths(o.bootRoot),
 			" and "))
 	}
+	if b.Changed {
+		a.warnOfFlaws(flawsOf(placing.ProfilePath(a.global.configDir), true))
+	}
 	text := "was put in place before"
 	switch {
 	case b.Changed:

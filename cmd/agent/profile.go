@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -90,9 +91,14 @@ func (a *app) profileCheckVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:   "check FILE",
 		Short: "Tell everything that is wrong with a profile",
-		Args:  oneFile,
+		Long: `Lists every mistake in FILE, and exits with 2 if there is one. A setting that cannot work counts as
+a mistake, such as a seed with etcd's port. One that works only in an unusual setup gets a warning.`,
+		Args: oneFile,
 		RunE: func(_ *cobra.Command, args []string) error {
 			p, err := loadProfile(args[0])
+			if err == nil {
+				err = a.refuseFlaws(args[0])
+			}
 			if problems := (profiles.Problems)(nil); errors.As(err, &problems) {
 				// The lines are all there is to say.
 				f := silent(exitUsage)
@@ -158,11 +164,11 @@ printed only to a terminal; --out writes them to a new file that only you can re
 			}
 			return nil
 		},
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			if out != "" && !joinOnly && !full {
 				return usage(helpHint("profile show"), "--out needs --join-only or --full")
 			}
-			p, err := a.profileToShow(args)
+			p, err := a.profileToShow(cmd.Context(), args)
 			if err != nil {
 				return err
 			}
@@ -190,12 +196,18 @@ printed only to a terminal; --out writes them to a new file that only you can re
 	return cmd
 }
 
-func (a *app) profileToShow(args []string) (*profiles.Profile, error) {
+func (a *app) profileToShow(ctx context.Context, args []string) (*profiles.Profile, error) {
 	if len(args) == 1 {
 		return loadProfile(args[0])
 	}
 	p, err := a.profileFile()
 	if errors.Is(err, fs.ErrNotExist) {
+		// An agent with directories of its own, of which only --run-dir was given. "join" would set up a second one.
+		if s, asked := a.client().Status(ctx); asked == nil && s.Fleet != nil {
+			return nil, &failure{code: exitFailed,
+				err:  fmt.Errorf("the agent in %s keeps its profile elsewhere: %w", quote.Text(a.global.runDir), err),
+				hint: "add the --config-dir and --state-dir that this agent runs with"}
+		}
 		return nil, &failure{code: exitFailed, err: fmt.Errorf("this board has no profile: %w", err),
 			hint: `"agent join --profile FILE" puts one in place; "agent profile show FILE" shows a file`}
 	}

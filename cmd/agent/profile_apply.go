@@ -7,7 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -85,23 +84,13 @@ func (a *app) readApplied(ctx context.Context, file string) (p *profiles.Profile
 	if err != nil {
 		return nil, nil, err
 	}
-	p, err = profiles.Parse(file, text)
-	if problems, ok := errors.AsType[profiles.Problems](err); ok &&
-		slices.ContainsFunc(problems, func(p profiles.Problem) bool { return strings.HasPrefix(p.Key, "secret") }) {
-		p, err = parseWithoutSecret(file, text)
+	if p, err = profiles.ParseSettings(file, text); err == nil {
+		// The file's secret_file is not read on any board.
+		a.warnOfFlaws(slices.DeleteFunc(profiles.Flaws(file, text), func(f profiles.Flaw) bool {
+			return f.Key == "secret_file"
+		}))
 	}
 	return p, text, err
-}
-
-// parseWithoutSecret reads a profile whose secret is missing or masked, as "agent profile show" prints it. The result
-// has a random one.
-func parseWithoutSecret(file string, text []byte) (*profiles.Profile, error) {
-	secret, err := profiles.NewSecret(nil)
-	if err != nil {
-		return nil, err
-	}
-	text = regexp.MustCompile(`(?m)^secret(_file)?:.*`).ReplaceAll(profiles.Text(text), nil)
-	return profiles.Parse(file, fmt.Appendf(text, "\nsecret: %q\n", secret.Reveal()))
 }
 
 // fleetSettings is what the boards run with.

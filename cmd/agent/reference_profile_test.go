@@ -17,14 +17,33 @@ var aboutProfiles = []string{
 	"`agent profile new` writes a profile with a fresh secret, `agent profile check FILE` lists all errors in one, " +
 		"and `agent join --profile FILE` installs it. A profile on the boot partition, `/boot/firmware/muster.yaml` " +
 		"or `/boot/muster.yaml`, is checked and installed at boot; its secret is then removed from that partition.",
-	"The file is YAML in UTF-8 or UTF-16, up to 64 KiB, without anchors, aliases or tags. Unknown keys, values of " +
-		"the wrong type and values out of range are errors. An unknown key may belong to a newer version. So that " +
+	"The file is YAML in UTF-8 or UTF-16, without anchors, aliases or tags. Its size limit is 64 KiB (65,536 " +
+		"bytes). Comments may be in any encoding. Unknown keys, values of the wrong type and values out of range " +
+		"are errors. An unknown key may belong to a newer version. So that " +
 		"older versions accept their output, `agent profile new` and `agent profile show --join-only` write " +
 		"defaults as comments.",
 	"A board that is already in a fleet ignores unknown keys, warns and keeps running. If its profile is missing, " +
 		"unreadable or invalid, has a misspelt key or is another fleet's, the board uses the last profile that " +
 		"worked. That copy is `/var/lib/muster/profile.json`, at mode 0600. It holds the secret, even with " +
 		"`secret_file`, until the board leaves its fleet.",
+}
+
+// aboutSpellings follows the example.
+var aboutSpellings = []string{
+	"Booleans: `true`, `yes`, `on` or `1`, and their opposites. Numbers: `10000`, `\"10000\"` or `10,000`. " +
+		"Durations: `24h`, `1d`, `1.5 hours`, `1h 30m` or `daily`, and `never` or `off` for `0`. Sizes: `2GiB`, " +
+		"`2 GiB`, `1.5Gi`, or the number of bytes. Units and words may be in either case. Flags take the same spellings.",
+	"Lists: `[a, b]`, a line `- a` for each item, `a, b`, or a single item. A pattern that begins with `*` needs " +
+		"quotes, as does `\"[::1]:7980\"`. An address to listen on: `127.0.0.1:7980`, `localhost`, or `:7980` for " +
+		"all interfaces. A network: `10.0.0.0/24`, `10.0.0.7/24` or `10.0.0.0/255.255.255.0`.",
+	"An ambiguous value is an error: `2GB` (powers of 1000 or 1024), `10M` (minutes or months), `1.500` (a " +
+		"fraction or thousands), `010` (octal or decimal), and a duration without a unit.",
+	"`agent join` and the first boot install each value in the spelling that `agent profile show` prints, which " +
+		"older versions read too. The same profile in another spelling restarts nothing.",
+	"`agent profile check` also finds valid settings that cannot work: `backup.to` in a home directory, a seed with " +
+		"the port of etcd or of the page, and `etcd.max_request_size` above the quota. It warns of settings that " +
+		"need an unusual setup, such as a port below 1024. `agent join` and `agent profile apply` warn of both " +
+		"kinds and go on.",
 }
 
 const exampleProfile = `cluster: lab
@@ -69,6 +88,10 @@ func profileMarkdown() string {
 		p.paragraph(text)
 	}
 	p.line("```yaml\n%s```\n", exampleProfile)
+	p.line("## Spellings\n")
+	for _, text := range aboutSpellings {
+		p.paragraph(text)
+	}
 	p.line("## All keys\n")
 	p.paragraph("A dot stands for nesting: `etcd.quota` is the key `quota` in the section `etcd`.")
 	p.line("| key | type | default |\n|---|---|---|")
@@ -107,12 +130,17 @@ muster.yaml \- profile of a fleet of boards that form one etcd cluster
 .br
 .I /boot/muster.yaml
 .SH DESCRIPTION`)
-	for i, paragraph := range aboutProfiles {
-		if i > 0 {
-			p.line(".PP")
+	paragraphs := func(all []string) {
+		for i, paragraph := range all {
+			if i > 0 {
+				p.line(".PP")
+			}
+			text(paragraph)
 		}
-		text(paragraph)
 	}
+	paragraphs(aboutProfiles)
+	p.line(".SH SPELLINGS")
+	paragraphs(aboutSpellings)
 	p.line(".SH KEYS")
 	section := ""
 	for _, k := range profiles.Keys() {

@@ -83,6 +83,7 @@ it one. Make a profile once, take it to every board, join.`,
 		a.profileVerb(), a.ownerVerb(),
 		a.etcdctlVerb(), a.etcdutlVerb(), a.envVerb(), a.certVerb(), a.accessVerb(), a.etcdVerb(),
 	)
+	acceptSpellings(root)
 	return root
 }
 

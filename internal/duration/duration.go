@@ -2,19 +2,26 @@
 package duration
 
 import (
+	"errors"
 	"fmt"
-	"regexp"
 	"time"
+
+	"muster/internal/spelling"
 )
 
-// Parse is time.ParseDuration, and also takes whole days first, as in 7d or 1d12h.
+// Parse is time.ParseDuration, and also takes the spellings of a profile, such as 7d or "10 min".
 func Parse(text string) (time.Duration, error) {
-	found := regexp.MustCompile(`^([0-9]{1,4})d([0-9].*)?$`).FindStringSubmatch(text)
-	if found == nil {
-		return time.ParseDuration(text)
+	d, strict := time.ParseDuration(text)
+	if strict == nil {
+		return d, nil
 	}
-	days, _ := time.ParseDuration(found[1] + "h") // four digits always parse
-	return time.ParseDuration(fmt.Sprint(24*days, found[2]))
+	d, err := spelling.Duration(text)
+	if errors.Is(err, spelling.ErrUnknown) {
+		return 0, strict
+	} else if err != nil {
+		return 0, fmt.Errorf("%q %w", text, err)
+	}
+	return d, nil
 }
 
 // Flag is a command-line flag that Parse reads.

@@ -39,10 +39,10 @@ func ScopeOf(key string) (scope Scope, why string) {
 	return Rolling, ""
 }
 
-// Of returns all values of a profile.
+// Of returns all values of a profile, in one spelling for each meaning.
 func Of(p *profiles.Profile) Values {
 	v := Values{"network.cidr": `""`, "network.interface": `""`}
-	for _, l := range lines(p.YAML(false)) {
+	for _, l := range lines(p.Canonical().YAML(false)) {
 		if l.key != "" {
 			v[l.key] = l.value
 		}

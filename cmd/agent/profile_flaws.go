@@ -1,0 +1,40 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+
+	"muster/profiles"
+)
+
+// flawsOf returns the flaws of a profile that was just loaded. service says that muster.service will run it.
+func flawsOf(path string, service bool) []profiles.Flaw {
+	text, err := profiles.Read(path)
+	if err != nil {
+		return nil
+	}
+	return slices.DeleteFunc(profiles.Flaws(path, text), func(f profiles.Flaw) bool { return f.Service && !service })
+}
+
+// warnOfFlaws does not refuse: boards run with such profiles, and their owners run "join" again.
+func (a *app) warnOfFlaws(flaws []profiles.Flaw) {
+	for _, f := range flaws {
+		fmt.Fprintln(a.stderr, "agent: warning: "+oneLine(f.Error()))
+	}
+}
+
+// refuseFlaws returns the flaws that are certain as profiles.Problems, and warns of the others.
+func (a *app) refuseFlaws(path string) error {
+	var certain profiles.Problems
+	for _, f := range flawsOf(path, true) {
+		if f.Certain {
+			certain = append(certain, f.Problem)
+		} else {
+			a.warnOfFlaws([]profiles.Flaw{f})
+		}
+	}
+	if len(certain) > 0 {
+		return certain
+	}
+	return nil
+}

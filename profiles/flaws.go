@@ -1,0 +1,108 @@
+package profiles
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+)
+
+// Flaw is a valid setting that does not do what its owner wants. Parse accepts it, because boards run with such
+// profiles and must start again.
+type Flaw struct {
+	Problem
+	Certain bool // otherwise an unusual setup can make it work
+	Service bool // it comes from the limits of muster.service, and not in the foreground
+}
+
+// Flaws returns the flaws of a profile, sorted by line. A profile that is not valid has none. The secret is not read.
+func Flaws(file string, data []byte) []Flaw {
+	d := read(file, data, placeholder())
+	if len(d.problems) > 0 {
+		return nil
+	}
+	all := slices.Concat(d.pathFlaws(), d.seedFlaws(), d.portFlaws())
+	p := d.profile
+	if p.Etcd.MaxRequestSize > p.Etcd.Quota {
+		all = append(all, Flaw{Certain: true, Problem: d.problem("etcd.max_request_size",
+			fmt.Sprintf("is %s, more than etcd.quota, which is %s: one such write would fill the database",
+				yamlSize(p.Etcd.MaxRequestSize), yamlSize(p.Etcd.Quota)), "a size below the quota")})
+	}
+	if slices.Contains(p.NeverVote, "*") && p.Founding == FoundingAuto {
+		all = append(all, Flaw{Problem: d.problem("never_vote",
+			`"*" names every board, so boards with this profile found no cluster`, "the names of some boards")})
+	}
+	slices.SortStableFunc(all, func(a, b Flaw) int { return cmp.Compare(a.Line, b.Line) })
+	return all
+}
+
+func (d *decoder) problem(key, what, accepted string) Problem {
+	return Problem{File: d.file, Line: d.lines[key], Key: key, What: what, Accepted: accepted}
+}
+
+func below(file string, dirs ...string) bool {
+	return slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(path.Clean(file)+"/", dir+"/") })
+}
+
+// pathFlaws follows ProtectHome, PrivateTmp and ReadWritePaths of muster.service.
+func (d *decoder) pathFlaws() (all []Flaw) {
+	const writable = "a directory below /mnt, /media or /srv"
+	homes := []string{"/home", "/root", "/run/user"}
+	switch to := d.profile.Backup.To; {
+	case to == "" || below(to, "/mnt", "/media", "/srv"):
+	case below(to, homes...):
+		all = append(all, Flaw{Certain: true, Service: true, Problem: d.problem("backup.to",
+			"the service cannot write to "+shown(to)+": home directories are hidden from it", writable)})
+	case below(to, "/tmp", "/var/tmp", "/var/lib/muster"):
+		all = append(all, Flaw{Service: true, Problem: d.problem("backup.to",
+			"copies in "+shown(to)+" are lost together with the service's own files", writable)})
+	default:
+		all = append(all, Flaw{Service: true, Problem: d.problem("backup.to",
+			"the service cannot write to "+shown(to)+" unless a drop-in adds it to ReadWritePaths", writable)})
+	}
+	if file := d.profile.SecretFile; below(file, append(homes, "/tmp", "/var/tmp")...) {
+		all = append(all, Flaw{Service: true, Problem: d.problem("secret_file",
+			"the service cannot read "+shown(file)+": home and temporary directories are hidden from it",
+			"a file in /etc/muster, or a relative path")})
+	}
+	return all
+}
+
+func (d *decoder) seedFlaws() (all []Flaw) {
+	p := d.profile
+	gossip := p.Discovery.GossipPort
+	for _, seed := range p.Discovery.Seeds {
+		if seed.Port == gossip {
+			continue
+		}
+		whose, certain := "a port that is", false // a router may forward it
+		switch seed.Port {
+		case p.Etcd.ClientPort, p.Etcd.PeerPort:
+			whose, certain = "etcd's port,", true
+		case int(p.Page.Port()):
+			whose, certain = "the page's port,", true
+		}
+		all = append(all, Flaw{Certain: certain, Problem: d.problem("discovery.seeds",
+			fmt.Sprintf("%s has %s not the gossip port %d", shown(seed.String()), whose, gossip),
+			shown(seed.Host)+" without a port")})
+	}
+	if !p.Discovery.MDNS && len(p.Discovery.Seeds) == 0 && p.Boards > 1 {
+		all = append(all, Flaw{Problem: d.problem("discovery.mdns",
+			"is false and there are no seeds, so boards with this profile cannot find each other",
+			"true, or a board's address in discovery.seeds")})
+	}
+	return all
+}
+
+// portFlaws follows the empty CapabilityBoundingSet of muster.service.
+func (d *decoder) portFlaws() (all []Flaw) {
+	for _, p := range d.profile.ports() {
+		if p.port > 0 && p.port < 1024 {
+			all = append(all, Flaw{Service: true, Problem: d.problem(p.key,
+				fmt.Sprintf("the service cannot listen on port %d unless net.ipv4.ip_unprivileged_port_start allows it",
+					p.port), "a port from 1024")})
+		}
+	}
+	return all
+}
