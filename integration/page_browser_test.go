@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -30,7 +31,7 @@ func TestPage_FromHealthyToNoQuorum(t *testing.T) {
 	leaver.PowerCut()
 	f.Eventually("the metrics count the board as left", pageShows(b, "metrics", &page,
 		`muster_boards{standing="left"} 1`, `muster_boards{standing="gone"} 0`))
-	f.Eventually("all is well", pageShows(b, "", &page, `"well">working`, "5 well", "the cluster takes writes",
+	f.Eventually("all is well", pageShows(b, "", &page, "<span>working", "5 well", "the cluster takes writes",
 		`id="board-`+leaver.Hostname+`" class="left"`))
 	if strings.Contains(page, "To repair") {
 		t.Errorf("a healthy fleet has something to repair:\n%s", page)
@@ -40,21 +41,21 @@ func TestPage_FromHealthyToNoQuorum(t *testing.T) {
 	for _, follower := range c.Followers {
 		boards.Vanish(follower)
 	}
-	first, second := c.Followers[0].Hostname, c.Followers[1].Hostname
-	headline := fmt.Sprintf("<h2>No quorum: writes have stopped until %s or %s is back", min(first, second),
-		max(first, second))
+	dead := []string{c.Followers[0].Hostname, c.Followers[1].Hostname}
+	slices.Sort(dead)
+	headline := "<h2>No quorum: writes have stopped until " + strings.Join(dead, " or ") + " is back"
 	for _, on := range []*boards.Board{c.Standbys[1], b} {
 		f.Eventually("the outage is the headline", pageShows(on, "", &page, headline, "2 boards are gone"))
 	}
 	f.Within(2*fleet.Patience).Eventually("the timeline has the outage", pageShows(b, "", &page, "Stopped since",
-		"Gone since"))
+		strings.Join(dead, ", ")+":</b> Gone since"))
 	photograph(t, b, "noquorum")
 }
 
 // photograph takes screenshots of a board's page as a phone and a computer show it.
 func photograph(t *testing.T, b *boards.Board, name string) {
 	t.Helper()
-	for width, height := range map[int]int{360: 1900, 1280: 1150} {
+	for width, height := range map[int]int{360: 2000, 1280: 1300} {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 		defer cancel()
 		cmd := exec.CommandContext(ctx, browser, "--no-sandbox", "--disable-gpu", "--hide-scrollbars",

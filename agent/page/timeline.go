@@ -34,7 +34,7 @@ type timeline struct {
 	Title  string
 	Start  string // the labels of the time axis, which ends now
 	Middle string
-	Strips []strip // first the cluster's, then those of boards whose state changed, most recent first
+	Strips []strip // first the cluster's, then those of boards that had trouble, most recent first
 }
 
 // period is the time that a timeline covers.
@@ -144,10 +144,12 @@ func (p period) spans(runs []run, subject string) []span {
 			if e.Subject() != subject {
 				continue
 			}
-			// A state that a run detects soon after its start is taken to have held from the start.
-			if since := e.At.Add(-e.Lasted()); since.Sub(begun) > e.Lasted()/2 {
-				add(since, what)
+			// A state that a run detects soon after its start may have held before.
+			since := e.At.Add(-e.Lasted())
+			if since.Sub(begun) <= e.Lasted()/2 {
+				what = unknown
 			}
+			add(since, what)
 			what = e.Kind
 			if subject == "writes" {
 				what = e.Name
@@ -175,7 +177,7 @@ func (p period) leaders(runs []run) (changes []time.Time, leader string) {
 	return changes, leader
 }
 
-// boards returns the strips of the boards that were seen in more than one state.
+// boards returns the strips of the boards of which there is news.
 func (p period) boards(runs []run) []strip {
 	type fate struct {
 		names []string
@@ -193,7 +195,7 @@ func (p period) boards(runs []run) []strip {
 	var fates []fate
 	for _, subject := range slices.Compact(subjects) {
 		f := fate{[]string{strings.TrimPrefix(subject, "board ")}, p.spans(runs, subject)}
-		if !changed(f.spans) {
+		if !p.news(f.spans) {
 			continue
 		}
 		if i := slices.IndexFunc(fates, func(o fate) bool { return alike(o.spans, f.spans) }); i >= 0 {
@@ -215,19 +217,27 @@ func (p period) boards(runs []run) []strip {
 	return strips
 }
 
-func changed(spans []span) bool {
-	known := map[string]bool{}
-	for _, s := range spans {
-		if s.What != unknown {
-			known[s.What] = true
-		}
+// news reports whether a board was in trouble, unless it has been in the same trouble for more than a day.
+func (p period) news(spans []span) bool {
+	known := slices.DeleteFunc(slices.Clone(spans), func(s span) bool { return s.What == unknown })
+	if len(known) == 0 {
+		return false
 	}
-	return len(known) > 1
+	first := known[0]
+	return first.What != "well" && first.From.After(p.now.Add(-day)) ||
+		slices.ContainsFunc(known, func(s span) bool { return s.What != first.What })
+}
+
+// troubled returns the spans in which something is known to have been wrong.
+func troubled(spans []span) []span {
+	return slices.DeleteFunc(slices.Clone(spans), func(s span) bool {
+		return s.What == unknown || s.What == "well" || s.What == "yes"
+	})
 }
 
 func alike(a, b []span) bool {
-	return slices.EqualFunc(a, b, func(x, y span) bool {
-		return x.What == y.What && x.From.Sub(y.From).Abs() < together
+	return slices.EqualFunc(troubled(a), troubled(b), func(x, y span) bool {
+		return x.What == y.What && x.From.Sub(y.From).Abs() < together && x.To.Sub(y.To).Abs() < together
 	})
 }
 

@@ -125,6 +125,16 @@ func TestTheLastDay(t *testing.T) {
 			5/13:48 a writes yes
 			5/13:57 a writes no`,
 			[]string{"The last 12 minutes, from 13:48", "Writes: Stopped since 13:57."}},
+		{"a board goes right after the start", `
+			5/13:50 a agent started
+			5/13:50 a writes yes
+			5/13:50 a gone pi-2`,
+			[]string{"The last 10 minutes, from 13:50", "Writes: No interruption seen.", "pi-2: Gone the whole time."}},
+		{"a board that went days ago is no news", `
+			1/09:00 a agent started
+			1/09:00 a writes yes
+			2/09:00 a gone pi-2`,
+			[]string{"The last 24 hours, from 14:00 yesterday", "Writes: No interruption seen."}},
 		{"a restart of the agent is no incident, and yesterday is named", `
 			4/18:00 a agent started
 			4/18:00 a writes yes

@@ -28,21 +28,16 @@ func (p period) title() string {
 
 // incidents describes what went wrong in a strip, most recent first, and then the gaps in its record.
 func (p period) incidents(spans []span) string {
-	var said []string
-	var gaps []span
-	for _, s := range slices.Backward(spans) {
-		switch s.What {
-		case "yes", "well":
-		case unknown:
-			if len(spans) == 1 {
-				return "No record."
-			} else if s.To.Sub(s.From) > briefGap {
-				gaps = append(gaps, s)
-			}
-		default:
-			said = append(said, p.incident(s))
-		}
+	if len(spans) == 1 && spans[0].What == unknown {
+		return "No record."
 	}
+	var said []string
+	for _, s := range slices.Backward(troubled(spans)) {
+		said = append(said, p.incident(s))
+	}
+	gaps := slices.DeleteFunc(slices.Clone(spans), func(s span) bool {
+		return s.What != unknown || s.To.Sub(s.From) <= briefGap
+	})
 	if n := len(said) - maxMentions; n > 1 {
 		said = append(said[:maxMentions], fmt.Sprintf("%d earlier incidents are not listed.", n))
 	}
@@ -51,7 +46,7 @@ func (p period) incidents(spans []span) string {
 	}
 	switch n := len(gaps); {
 	case n > 1:
-		said = append(said, fmt.Sprintf("The record has %d gaps, the last %s.", n, p.during(gaps[0])))
+		said = append(said, fmt.Sprintf("The record has %d gaps, the last %s.", n, p.during(gaps[n-1])))
 	case n == 1:
 		said = append(said, "No record "+p.during(gaps[0])+".")
 	}

@@ -36,6 +36,9 @@ type fleet struct {
 
 type figure struct{ Name, Text, Class string }
 
+// Clauses are the parts of the text that a narrow screen keeps together.
+func (f figure) Clauses() []string { return strings.SplitAfter(f.Text, ", ") }
+
 // trouble is what a person should look at.
 type trouble struct{ Class, What, Hint string }
 
@@ -46,10 +49,7 @@ type tile struct {
 	Summary []string // its role, and its state unless it is well
 }
 
-type event struct {
-	At, Text string
-	Bad      bool
-}
+type event struct{ At, Text, Class string }
 
 // look makes what the page shows of a status.
 func look(s control.Status, events []control.Event, now time.Time) fleet {
@@ -69,9 +69,21 @@ func look(s control.Status, events []control.Event, now time.Time) fleet {
 		f.Day = lastDay(events, now)
 	}
 	for _, e := range slices.Backward(events[max(len(events)-recent, 0):]) {
-		f.Events = append(f.Events, event{e.At.In(now.Location()).Format(time.DateTime), e.Text, e.Bad()})
+		f.Events = append(f.Events, eventOf(e, now))
 	}
 	return f
+}
+
+func eventOf(e control.Event, now time.Time) event {
+	shown := event{At: e.At.In(now.Location()).Format(time.DateTime), Text: e.Text}
+	shown.At = strings.TrimPrefix(shown.At, now.Format(time.DateOnly+" "))
+	switch {
+	case e.Kind == "writes" && e.Name == "no", e.Kind == string(bootstrap.Gone):
+		shown.Class = "gone"
+	case e.Bad(), e.Kind == string(bootstrap.Wrong):
+		shown.Class = "wrong"
+	}
+	return shown
 }
 
 // Title names the browser's tab, which is all that shows of a page in the background.

@@ -42,7 +42,7 @@ func TestPageSaysEachThingOnce(t *testing.T) {
 		status         control.Status
 		inOrder, never []string
 	}{
-		"healthy": {four(), []string{"<title>lab<", `"well">working`, "1 more voter may fail"},
+		"healthy": {four(), []string{"<title>lab<", `"well"><span>working`, "1 more voter may fail"},
 			[]string{"outage", "To repair", "restart"}},
 		"no quorum": {withoutQuorum(), []string{"<title>Writes stopped: lab<", `class="outage"`,
 			"until pi-2 or pi-3 is back", "If not, run <code>agent recover</code>.", "To repair (1)",
