@@ -11,6 +11,7 @@ import (
 	"muster/agent/events"
 	"muster/agent/internal/api"
 	"muster/bootstrap"
+	"muster/internal/plain"
 )
 
 // reporter writes the agent's state changes to the log and the event log, once per change.
@@ -28,7 +29,7 @@ type reporter struct {
 
 // decided logs a decision when its row changes, when a hold begins or ends, and at a row's first hint. More frequent
 // changes of its text appear only in systemd's status line.
-func (r *reporter) decided(act bootstrap.Action, warnings []bootstrap.Warning) {
+func (r *reporter) decided(act bootstrap.Action, role string, warnings []bootstrap.Warning) {
 	r.warn(warnings)
 	if (act.Row == bootstrap.SpaceTight || act.Row == bootstrap.SpaceLoose) && act.Hint == "" {
 		return // each chore is an event of its own, and frequent ones would push all others out of the log
@@ -53,7 +54,7 @@ func (r *reporter) decided(act bootstrap.Action, warnings []bootstrap.Warning) {
 		e = e.Strs("waits_for", act.WaitsFor)
 	}
 	e.Msg(act.Why)
-	r.events.Add(control.Event{Kind: "state", Name: string(act.Row), Text: act.Why, Hint: act.Hint})
+	r.events.Add(control.Event{Kind: "state", Name: string(act.Row), Role: role, Text: act.Why, Hint: act.Hint})
 }
 
 // roleChanged adds an event if the role differs from the last reported one.
@@ -62,7 +63,11 @@ func (r *reporter) roleChanged(role string) {
 		return
 	}
 	r.role = role
-	r.events.Add(control.Event{Kind: "role", Name: role, Text: "the role of this board is now: " + role})
+	text := "this board is a " + role + " now"
+	if role == "none" {
+		text = "this board has no role now"
+	}
+	r.events.Add(control.Event{Kind: "role", Name: role, Text: text})
 }
 
 // logFleetEvents adds events for changes in the fleet.
@@ -79,7 +84,7 @@ func (r *reporter) logFleetEvents(v *api.View) {
 func (r *reporter) failed(act bootstrap.Action, err error) {
 	text := ""
 	if err != nil {
-		text = err.Error()
+		text = plain.Error(err.Error())
 	}
 	if text != "" && text != r.failure {
 		r.log.Error().Err(err).Str("state", string(act.Row)).Str("do", string(act.Do)).
@@ -113,12 +118,12 @@ func (b *board) notifySystemd(act bootstrap.Action) {
 		b.log.Warn().Err(err).Msg("systemd does not hear that the agent is ready")
 	}
 	_ = b.notify.Alive() // best effort: systemd may be absent
-	_ = b.notify.Status(statusLine(act, api.WarningTexts(b.state.Warnings)))
+	_ = b.notify.Status(statusLine(act, bootstrap.Role(b.state), api.WarningTexts(b.state.Warnings)))
 }
 
-// statusLine formats the line for `systemctl status`: row, reason, a hint if the board is waiting, and warnings.
-func statusLine(act bootstrap.Action, warnings []string) string {
-	line := string(act.Row) + ": " + act.Why
+// statusLine formats the line for `systemctl status`: state, reason, a hint if the board is waiting, and warnings.
+func statusLine(act bootstrap.Action, role string, warnings []string) string {
+	line := act.Row.Words(role) + ": " + act.Why
 	if act.Hint != "" && len(act.WaitsFor) > 0 {
 		line += "; " + act.Hint
 	}

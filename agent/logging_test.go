@@ -34,7 +34,7 @@ func TestFirstHintOfARowIsLogged(t *testing.T) {
 		{bootstrap.Moved, "wait", true},
 	} {
 		log.Reset()
-		r.decided(bootstrap.Action{Do: bootstrap.Wait, Row: step.row, Hint: step.hint}, nil)
+		r.decided(bootstrap.Action{Do: bootstrap.Wait, Row: step.row, Hint: step.hint}, "none", nil)
 		if logged := log.Len() > 0; logged != step.logged || logged && !strings.Contains(log.String(), step.hint) {
 			t.Errorf("step %d, %+v: the log has %q", i, step, log.String())
 		}
@@ -46,14 +46,14 @@ func TestStatusLine(t *testing.T) {
 		act      bootstrap.Action
 		warnings []string
 	}{
-		"restart: etcd runs": {act: bootstrap.Action{Row: bootstrap.Restart, Why: "etcd runs", Hint: "none is needed"}},
-		"idle/no-profile: no profile; run agent join": {act: bootstrap.Action{Row: bootstrap.NoProfile,
+		"running: etcd runs": {act: bootstrap.Action{Row: bootstrap.Restart, Why: "etcd runs", Hint: "none is needed"}},
+		"needs a profile: no profile; run agent join": {act: bootstrap.Action{Row: bootstrap.NoProfile,
 			Why:  "no profile",
 			Hint: "run agent join", WaitsFor: []string{"profile"}}},
-		"restart: etcd runs; muster.yaml was not taken": {act: bootstrap.Action{Row: bootstrap.Restart,
+		"running: etcd runs; muster.yaml was not taken": {act: bootstrap.Action{Row: bootstrap.Restart,
 			Why: "etcd runs"}, warnings: []string{"muster.yaml was not taken"}},
 	} {
-		if got := statusLine(c.act, c.warnings); got != want {
+		if got := statusLine(c.act, "voter", c.warnings); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

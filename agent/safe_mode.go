@@ -26,7 +26,7 @@ func (a *Agent) runSafeMode(down <-chan struct{}, cause error) error {
 		a.board.state = bootstrap.Fold(a.board.state, bootstrap.Observation{Now: time.Now(), Self: self})
 		act := bootstrap.Decide(a.board.state)
 		a.board.notifySystemd(act)
-		a.reports.decided(act, a.board.state.Warnings)
+		a.reports.decided(act, "none", a.board.state.Warnings)
 		a.board.state = a.board.state.Note(act)
 		a.publish(act)
 		select {

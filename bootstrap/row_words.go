@@ -1,7 +1,7 @@
 package bootstrap
 
-// Words describes the row to an owner, for a board with this role. The table of states in docs/status.md lists the
-// same words. A row of a newer version has no words here, and is shown by its name.
+// Words describes the row to an owner, for a board with this role; "" is an unknown role. The table of states in
+// docs/status.md lists the same words. A row of a newer version has no words here, and is shown by its name.
 func (r Row) Words(role string) string {
 	switch r {
 	case FoundAgreed, Restart, Resume, JoinSeated:
@@ -11,6 +11,14 @@ func (r Row) Words(role string) string {
 			return "running"
 		case "learner":
 			return "catching up"
+		case "":
+			if r != Resume {
+				return "has a seat"
+			}
+		}
+	case Leave:
+		if role == "none" {
+			return "left"
 		}
 	case PlanKnowsMeNot:
 		if role == "standby" {
@@ -33,7 +41,7 @@ func rowWords() map[Row]string {
 		FoundAgreeing:   "choosing founders",
 		FoundWaiting:    "waiting to found",
 		FoundTooMany:    "too many boards",
-		FoundNever:      "waiting for a cluster",
+		FoundNever:      "sees no cluster",
 		PlanKnowsMeNot:  "waiting to join",
 		JoinStandby:     "standing by",
 		JoinSeated:      "joining the cluster",
@@ -65,7 +73,7 @@ func rowWords() map[Row]string {
 		LeaderCongested: "too slow to lead",
 		LostQuorum:      "no quorum",
 		TwoClusters:     "two clusters",
-		Leave:           "leaving or left",
+		Leave:           "leaving",
 		Recover:         "recovering",
 		Resume:          "resuming",
 		Rotate:          "changing the secret",

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"muster/internal/plain"
 )
 
 const (
@@ -133,7 +135,7 @@ func (c Chores) After(a Action, began, now time.Time, err error) Chores {
 	c.Doing, c.Survey = Chore{}, Survey{}
 	following := func(before Attempt) Attempt {
 		if err != nil {
-			return Attempt{now, now.Sub(began), err.Error(), before.Failures + 1}
+			return Attempt{now, now.Sub(began), plain.Error(err.Error()), before.Failures + 1}
 		}
 		return Attempt{Ended: now, Took: now.Sub(began)}
 	}

@@ -24,6 +24,44 @@ func Known[T any](v *T) string {
 // JSON; role may be "" if it is not known. A state of a newer version is returned as it is.
 func StateWords(state, role string) string { return bootstrap.Row(state).Words(role) }
 
+// StateWords returns the board's state in plain words.
+func (b Board) StateWords() string { return StateWords(b.State, b.Role) }
+
+// WaitWords lists what a board waits for. The JSON has bare nouns and the names of boards.
+func WaitWords(waitsFor []string) string {
+	words := slices.Clone(waitsFor)
+	for i, w := range words {
+		switch w {
+		case "cluster", "leader", "disk", "data", "hardware", "hashes":
+			words[i] = "the " + w
+		case "plan":
+			words[i] = "the founding plan"
+		case "profile":
+			words[i] = "a profile"
+		case "address":
+			words[i] = "an address"
+		case "boards":
+			words[i] = "other boards"
+		}
+	}
+	return strings.Join(words, ", ")
+}
+
+// Title names an event in a few words, for the column before its text.
+func (e Event) Title() string {
+	switch e.Kind {
+	case "state":
+		return StateWords(e.Name, e.Role)
+	case "failure":
+		return "step failed"
+	case "rollout":
+		return "rollout/" + e.Name // "checking" alone would read like a state
+	case "writes":
+		return "writes: " + e.Name
+	}
+	return e.Name
+}
+
 // Span formats a duration in its two largest units.
 func Span(d time.Duration) string {
 	d = d.Round(time.Second)
@@ -83,7 +121,7 @@ type Line struct {
 	Name    string
 	Address string
 	Role    string // also "leader"
-	State   string // the board's state, "well", or how long it has been gone
+	State   string // the board's state in words, "well", or how long it has been gone
 	Disk    string // write latency
 	Version string
 	Data    string // the ID of the cluster whose data the board holds
@@ -107,6 +145,9 @@ func (s Status) Lines(now time.Time) []Line {
 func (s Status) line(b BoardSeen, now time.Time) Line {
 	l := Line{Sign: " ", Name: cmp.Or(b.Name, "-"), Address: Known(b.Address), Role: Known(b.Role),
 		State: Known(b.State), Disk: "-", Version: Known(b.Version), Data: Known(b.ClusterID), This: b.ID == s.Board.ID}
+	if b.State != nil {
+		l.State = StateWords(*b.State, *cmp.Or(b.Role, new("")))
+	}
 	if b.ClusterID == nil && b.State != nil {
 		l.Data = "-" // the board has reported, so it holds no data
 	}

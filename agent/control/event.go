@@ -17,6 +17,7 @@ type Event struct {
 	Name   string    `json:"name"`   // the row, the role, the warning, what was done for space, or a rollout's step
 	Text   string    `json:"text"`
 	Hint   string    `json:"hint,omitempty"`
+	Role   string    `json:"role,omitempty"` // with a state: the board's role then; older versions leave it out
 }
 
 // Bad reports whether the event tells of something that went wrong.

@@ -35,6 +35,9 @@ func TestStateWords(t *testing.T) {
 		{"restart", "none", "starting etcd"},
 		{"found/plan-knows-me-not", "standby", "standing by"},
 		{"found/plan-knows-me-not", "none", "waiting to join"},
+		{"restart", "", "has a seat"},
+		{"leave", "voter", "leaving"},
+		{"leave", "none", "left"},
 		{"lost-quorum", "voter", "no quorum"},
 		{"of/a-newer-version", "voter", "of/a-newer-version"},
 	} {

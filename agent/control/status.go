@@ -153,6 +153,7 @@ type BoardSeen struct {
 // Explanation is what `agent explain` puts into sentences.
 type Explanation struct {
 	Board    string    `json:"board"`
+	Role     string    `json:"role,omitempty"` // older versions leave it out
 	State    string    `json:"state"`
 	Why      string    `json:"why"`
 	Hint     string    `json:"hint,omitempty"`

@@ -88,6 +88,7 @@ var arrows = map[string]arrow{
 	"bootstrap/etcd":      {module: []string{"bootstrap", "internal/environ"}},
 	"discovery":           {module: []string{"internal/format"}},
 	"internal/format":     {pure: true},
+	"internal/plain":      {pure: true},
 	"internal/quote":      {pure: true},
 	"internal/regular":    {std: true},
 	"internal/linux":      {},
@@ -173,7 +174,7 @@ func checkImport(t *testing.T, path, dir, imported string, rule arrow) {
 	first, _, _ := strings.Cut(imported, "/")
 	if own, ok := strings.CutPrefix(imported, "muster/"); ok {
 		forAll := own == "internal/quote" || own == "internal/duration" || own == "internal/spelling" ||
-			(own == "internal/regular" || own == "internal/linux") && !rule.pure
+			own == "internal/plain" || (own == "internal/regular" || own == "internal/linux") && !rule.pure
 		if !forAll && !slices.Contains(rule.module, own) {
 			t.Errorf("%s: %s must not import %s", path, dir, own)
 		}

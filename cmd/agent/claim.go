@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
-	"muster/cmd/agent/internal/output"
 )
 
 func (a *app) claimVerb() *cobra.Command {
@@ -46,8 +45,8 @@ func (a *app) claim(ctx context.Context, o orderOptions) error {
 	if err != nil {
 		return err
 	}
-	text := fmt.Sprintf("%s is in the state %s: %s\nThe data on it is taken for its own, and etcd starts from it.",
-		thisBoard(before), output.OrDash(before.Board.State), sentence(before.Board.Why))
+	text := fmt.Sprintf("%s is in the state %q: %s\nThe data on it is taken for its own, and etcd starts from it.",
+		thisBoard(before), before.Board.StateWords(), sentence(before.Board.Why))
 	if !slices.ContainsFunc(before.Boards, func(b control.BoardSeen) bool {
 		return b.Alive && b.ID != before.Board.ID
 	}) {

@@ -21,7 +21,7 @@ func TestClaim(t *testing.T) {
 		err    string
 	}{
 		"held": {before: copied(), fake: &fakeAgent{after: []control.Status{copied(), healthy()}}, out: []string{
-			"This board, machine-1, is in the state clone: the identity on this disk was made on other " +
+			"This board, machine-1, is in the state \"other board's disk\": the identity on this disk was made on other " +
 				"hardware.\nThe data on it is taken for its own",
 			"the data belongs to this board now"}},
 		"nobody is seen": {before: alone, fake: &fakeAgent{after: []control.Status{healthy()}},

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
-	"muster/bootstrap"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/plain"
 )
 
 func (a *app) eventsVerb() *cobra.Command {
@@ -138,8 +138,8 @@ func showAll(events []control.Event, last uint64, show func(control.Event) error
 	return last, nil
 }
 
-// nameWidth is the length of the longest state name, so that later events line up with those already printed.
-const nameWidth = len(bootstrap.PlanKnowsMeNot)
+// titleWidth is the length of the longest title, so that later events line up with those already printed.
+const titleWidth = 21
 
 func (a *app) printEvent(e control.Event) error {
 	e = printable(e)
@@ -148,15 +148,15 @@ func (a *app) printEvent(e control.Event) error {
 	if e.Bad() {
 		sign, paint = "!", p.Warn
 	}
-	if e.Kind == "rollout" {
-		e.Name = "rollout/" + e.Name // "checking" alone would read like a state
+	if e.Kind == "failure" {
+		e.Text = plain.Error(e.Text) // an older version stored it unchanged
 	}
-	text := fmt.Sprintf("%s %s %-*s %s", e.At.In(a.now().Location()).Format(time.DateTime), sign, nameWidth, e.Name,
-		e.Text)
+	text := fmt.Sprintf("%s %s %-*s %s", e.At.In(a.now().Location()).Format(time.DateTime), sign, titleWidth,
+		e.Title(), e.Text)
 	if e.Hint != "" {
 		text += "; " + e.Hint
 	}
-	return a.sayln(paint(text))
+	return output.Print(a.stdout, paint(text)+"\n", len(time.DateTime+" ! "))
 }
 
 func (a *app) printEventJSON(e control.Event) error { return json.NewEncoder(a.stdout).Encode(e) }

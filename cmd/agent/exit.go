@@ -12,6 +12,7 @@ import (
 	"muster/agent/placing"
 	"muster/agent/statedir"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/plain"
 	"muster/internal/quote"
 	"muster/profiles"
 )
@@ -64,15 +65,15 @@ func (f *failure) print(w io.Writer) {
 	if f.err == nil {
 		return
 	}
-	why := oneLine(f.err.Error())
-	if f.what == "" {
-		fmt.Fprintf(w, "agent: %s\n", why)
-	} else {
-		fmt.Fprintf(w, "agent: %s: %s\n", f.what, why)
+	text := "agent: "
+	if f.what != "" {
+		text += f.what + ": "
 	}
+	text += oneLine(plain.Error(f.err.Error())) + "\n"
 	if f.hint != "" {
-		fmt.Fprintf(w, "  hint: %s\n", oneLine(f.hint))
+		text += "  hint: " + oneLine(f.hint) + "\n"
 	}
+	_ = output.Print(w, text, len("  hint: "))
 }
 
 // oneLine keeps the promised form: errors.Join puts each error on a line. Other control characters are escaped.

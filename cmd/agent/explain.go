@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
@@ -30,8 +29,7 @@ func (a *app) explainVerb() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, err = io.WriteString(a.stdout, explainText(e, a.now()))
-			return err
+			return output.Print(a.stdout, explainText(e, a.now()), len("  - "))
 		},
 	}
 	cmd.Flags().BoolVar(&dump, "dump", false, "print all that the decision rests on as JSON, for a bug report; no "+
@@ -48,26 +46,27 @@ func (a *app) dumpState(ctx context.Context) error {
 	if err := json.Indent(&out, state, "", "  "); err != nil {
 		return fmt.Errorf("read the agent's state: %w", err)
 	}
-	return a.sayln(out.String())
+	_, err = fmt.Fprintln(a.stdout, out.String())
+	return err
 }
 
 // explainText puts an explanation into plain sentences.
 func explainText(e control.Explanation, now time.Time) string {
 	e = printable(e)
 	var b strings.Builder
-	fmt.Fprintf(&b, "This board, %s, is in the state %s, %s.\n", output.OrDash(e.Board), output.OrDash(e.State),
-		sinceWords(e.Since, now))
+	fmt.Fprintf(&b, "The state of this board, %s: %s, %s.\n", output.OrDash(e.Board),
+		output.OrDash(control.StateWords(e.State, e.Role)), sinceWords(e.Since, now))
 	if e.Why != "" {
 		fmt.Fprintf(&b, "The reason: %s\n", sentence(e.Why))
 	}
 	if len(e.WaitsFor) > 0 {
-		fmt.Fprintf(&b, "It waits for %s.\n", strings.Join(e.WaitsFor, ", "))
+		fmt.Fprintf(&b, "It waits for %s.\n", control.WaitWords(e.WaitsFor))
 	}
 	if e.Hint != "" {
 		fmt.Fprintf(&b, "What would help: %s\n", sentence(e.Hint))
 	}
 	if e.Margin.MayFail != nil {
-		fmt.Fprintf(&b, "How much more may fail: %s\n", sentence(e.Margin.Text))
+		fmt.Fprintf(&b, "Margin for failures: %s\n", sentence(e.Margin.Text))
 	}
 	for _, step := range e.Next {
 		fmt.Fprintf(&b, "What happens next: %s\n", sentence(step.Words(now)))
@@ -77,6 +76,9 @@ func explainText(e control.Explanation, now time.Time) string {
 		for _, fact := range e.Saw {
 			fmt.Fprintf(&b, "  - %s\n", sentence(fact))
 		}
+	}
+	if e.State != "" {
+		fmt.Fprintf(&b, "\nJSON, logs and docs/status.md call this state %q.\n", e.State)
 	}
 	return b.String()
 }

@@ -14,6 +14,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/placing"
 	"muster/agent/statedir"
+	"muster/bootstrap"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 	"muster/internal/settings"
@@ -287,7 +288,9 @@ func (a *app) awaitPlace(ctx context.Context, timeout time.Duration, id string, 
 	done := func(s control.Status) bool {
 		return output.Placed(s) && (s.Fleet == nil || s.Fleet.Profile == "" || s.Fleet.Profile == id)
 	}
-	last := a.follow(waiting, "", say, done)
+	placed := a.now()
+	describe := func(s control.Status) string { return joinWords(s, a.now().Sub(placed)) }
+	last := a.followWith(waiting, describe, "", say, done)
 	switch {
 	case last != nil && done(*last):
 		return nil
@@ -299,6 +302,25 @@ func (a *app) awaitPlace(ctx context.Context, timeout time.Duration, id string, 
 	}
 }
 
+// profilePickup is how long an idle agent may take to notice a new profile.
+const profilePickup = 10 * time.Second
+
+// joinWords describes a board whose profile was put in place that long ago. Until its agent has read the file, the
+// status is about the time before: no profile, or the mistakes of the former one.
+func joinWords(s control.Status, since time.Duration) string {
+	switch {
+	case s.Board.State != string(bootstrap.NoProfile):
+		return words(s)
+	case since < profilePickup:
+		return ""
+	case s.Board.Holding:
+		return s.Board.Why
+	}
+	return profileUnread
+}
+
+const profileUnread = "the agent has not read the profile yet"
+
 // stillWaiting is the failure of a join whose time is up: it says what is
 // waited for, and on whom.
 func stillWaiting(timeout time.Duration, last *control.Status) *failure {
@@ -306,6 +328,10 @@ func stillWaiting(timeout time.Duration, last *control.Status) *failure {
 		return &failure{code: exitTimeout, err: fmt.Errorf("after %v: the service was started, but its agent does "+
 			"not answer", timeout),
 			hint: `"journalctl -u muster" tells why`}
+	}
+	if last.Board.State == string(bootstrap.NoProfile) && !last.Board.Holding {
+		return &failure{code: exitTimeout, err: fmt.Errorf("after %v: %s", timeout, profileUnread),
+			hint: `if "agent status" still shows no profile, check that the service uses the same --config-dir`}
 	}
 	hint := last.Board.Hint
 	if hint == "" {
@@ -318,7 +344,7 @@ func stillWaiting(timeout time.Duration, last *control.Status) *failure {
 func waitText(s control.Status) string {
 	text := s.Board.Why
 	if len(s.Board.WaitsFor) > 0 {
-		text += " (waits for " + strings.Join(s.Board.WaitsFor, ", ") + ")"
+		text += " (waits for " + control.WaitWords(s.Board.WaitsFor) + ")"
 	}
 	return text
 }

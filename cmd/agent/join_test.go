@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"muster/agent/control"
 	"muster/agent/placing"
@@ -49,6 +50,32 @@ func TestJoinBadProfileListsAllProblems(t *testing.T) {
 		if made, _ := filepath.Glob(filepath.Join(a.runDir, "*")); len(made) > 0 {
 			t.Errorf("%s: made %q", mode, made)
 		}
+	}
+}
+
+// An idle agent looks for a profile every few seconds, and says "no profile" until then.
+func TestJoinDoesNotDenyTheProfileThatItPlaced(t *testing.T) {
+	idle := control.Status{Board: control.Board{State: "idle/no-profile", Why: "no profile: this board is idle"}}
+	for timeout, later := range map[string][]control.Status{"1m": {healthy()}, "2s": nil} {
+		a := newTestApp(t)
+		serveFake(t, a.runDir, &fakeAgent{status: append([]control.Status{idle, idle}, later...)})
+		a.global.runDir = a.runDir
+		limit, _ := time.ParseDuration(timeout)
+		err := a.awaitPlace(t.Context(), limit, "", a.progressLines())
+		if later == nil && (err == nil || !strings.Contains(err.Error(), profileUnread)) || later != nil && err != nil {
+			t.Errorf("within %s: %v", timeout, err)
+		}
+		if strings.Contains(a.out.String(), "no profile") {
+			t.Errorf("within %s:\n%s", timeout, a.out)
+		}
+	}
+	bad := idle
+	bad.Board.Holding, bad.Board.Why = true, "profile.yaml: permission denied"
+	if early, late := joinWords(bad, time.Second), joinWords(bad, time.Minute); early != "" || late != bad.Board.Why {
+		t.Errorf("a profile that stays unusable: first %q, then %q", early, late)
+	}
+	if got := joinWords(idle, time.Minute); got != profileUnread {
+		t.Errorf("a profile that stays unread: %q", got)
 	}
 }
 

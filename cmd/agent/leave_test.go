@@ -96,11 +96,11 @@ func TestLeave(t *testing.T) {
 		"timed out": {before: healthy(), fake: &fakeAgent{after: []control.Status{stuck()}},
 			args: "--timeout 300ms", service: true, steps: []string{"disable", "leave"}, code: exitTimeout,
 			err: "agent: leave: after 300ms this board has not left yet; the order still applies: this board was " +
-				"asked to leave and cannot yet: machine-2 is not healthy (waits for cluster)\n  hint: switch on the " +
-				"other voters; \"agent leave\" again"},
+				"asked to leave and cannot yet: machine-2 is not healthy (waits for the cluster)\n  hint: switch on " +
+				"the other voters; \"agent leave\" again"},
 		"never begun": {before: healthy(), fake: &fakeAgent{after: []control.Status{lapsed}},
 			args: "--timeout 300ms", service: true, steps: []string{"disable", "leave", "enable"}, code: exitTimeout,
-			err: "after 300ms the order has not been begun: etcd runs with the data of this board (waits for disk)\n " +
+			err: "after 300ms the order has not been begun: etcd runs with the data of this board (waits for the disk)\n " +
 				" hint: look at the disk; the order was not carried out and has ended"},
 		"again, while it goes on": {before: stuck(),
 			fake: &fakeAgent{status: []control.Status{stuck(), stuck(), gone()}}, service: true, disabled: true,
@@ -229,7 +229,7 @@ func TestOrdersAskOnATerminal(t *testing.T) {
 		{"leave", "n\n", gone(), nil, exitFailed},
 		{"leave", "yeah\n", gone(), nil, exitFailed},
 		{"leave", "y\x04", gone(), nil, exitFailed}, // not ended by return
-		{"yield", "y\n", emptied(), []string{"machine-1, is in the state restart: etcd runs with the data of " +
+		{"yield", "y\n", emptied(), []string{`machine-1, is in the state "running": etcd runs with the data of ` +
 			"this board.", "never deleted", "Continue? [y/N] "}, exitDone},
 		{"yield", "no\n", emptied(), nil, exitFailed},
 		{"claim", "y\n", healthy(), []string{"taken for its own, and etcd starts from it.", "Continue? [y/N] "},

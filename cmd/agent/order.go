@@ -47,10 +47,10 @@ func (a *app) canConfirm(yes bool) error {
 func (a *app) confirm(ctx context.Context, yes bool, text string) error {
 	text = printableLines(text)
 	if yes {
-		fmt.Fprintln(a.stdout, text)
+		_ = a.sayln(text)
 		return nil
 	}
-	fmt.Fprintf(a.stderr, "%s Continue? [y/N] ", text)
+	_ = output.Print(a.stderr, text+" Continue? [y/N] ", 0)
 	answer, err := bufio.NewReader(contextReader{ctx, a.stdin}).ReadString('\n')
 	switch strings.ToLower(strings.TrimSpace(answer)) {
 	case "y", "yes":
@@ -59,7 +59,7 @@ func (a *app) confirm(ctx context.Context, yes bool, text string) error {
 		}
 	}
 	return &failure{code: exitFailed, err: errors.New("not confirmed"),
-		hint: "nothing was changed; only y goes on"}
+		hint: "nothing was changed; answer y to confirm"}
 }
 
 // ordered is an order to the agent, and how to tell that it was carried out.

@@ -47,6 +47,12 @@ func words(s control.Status) string {
 // was read; nil if the agent never answered.
 func (a *app) follow(ctx context.Context, said string, say func(string),
 	done func(control.Status) bool) *control.Status {
+	return a.followWith(ctx, words, said, say, done)
+}
+
+// followWith is follow with other words for a status; "" says nothing.
+func (a *app) followWith(ctx context.Context, words func(control.Status) string, said string, say func(string),
+	done func(control.Status) bool) *control.Status {
 	client := a.client()
 	var last *control.Status
 	var asked time.Time
@@ -92,6 +98,7 @@ func sameReasons(ctx context.Context, client *control.Client, s control.Status) 
 func (a *app) progressLines() func(string) {
 	start := a.now()
 	return func(text string) {
-		fmt.Fprintf(a.stdout, "%6.1fs  %s\n", a.now().Sub(start).Seconds(), oneLine(text))
+		stamp := fmt.Sprintf("%6.1fs  ", a.now().Sub(start).Seconds())
+		_ = output.Print(a.stdout, stamp+oneLine(text)+"\n", len(stamp))
 	}
 }

@@ -115,11 +115,11 @@ func (a *app) listArchive(ctx context.Context, format string) error {
 	defer t.Flush()
 	fmt.Fprintln(t, "ARCHIVE\tARCHIVED\tSTATE\tCLUSTER\tSIZE")
 	for _, e := range printable(list) {
-		at := "?"
+		at, why := "?", output.OrDash(control.StateWords(e.Why, "none"))
 		if !e.At.IsZero() {
 			at = e.At.In(a.now().Location()).Format(time.DateTime)
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", e.Name, at, output.OrDash(e.Why), output.OrDash(e.Cluster),
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", e.Name, at, why, output.OrDash(e.Cluster),
 			size(&e.Size))
 	}
 	return nil

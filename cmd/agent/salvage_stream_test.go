@@ -83,7 +83,7 @@ func TestSalvage_Streams(t *testing.T) {
 			if end == "closed" {
 				r.Close()
 			} else {
-				want = "canceled"
+				want = "interrupted"
 				interrupt()
 			}
 			if code := wait(); code != exitFailed || !strings.Contains(a.err.String(), want) {

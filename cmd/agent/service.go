@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster/cmd/agent/internal/output"
 	"muster/systemd"
 )
 
@@ -91,8 +92,7 @@ func serviceFailure(err error) error {
 }
 
 func (a *app) sayln(text string) error {
-	_, err := fmt.Fprintln(a.stdout, text)
-	return err
+	return output.Print(a.stdout, text+"\n", 2)
 }
 
 func (a *app) serviceInstallVerb() *cobra.Command {

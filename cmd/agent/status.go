@@ -42,8 +42,8 @@ func (a *app) statusVerb() *cobra.Command {
 				defer stop()
 				return a.watchStatus(ctx, s)
 			}
-			_, err = io.WriteString(a.stdout, statusText(printable(s), a.now(), output.Palette(a.colour(a.stdout))))
-			return err
+			text := statusText(printable(s), a.now(), output.Palette(a.colour(a.stdout)))
+			return output.Print(a.stdout, text, output.LabelWidth)
 		},
 	}
 	addOutputFlag(cmd, &format)
@@ -60,8 +60,8 @@ func (a *app) watchStatus(ctx context.Context, s control.Status) error {
 	if output.IsTerminal(a.stdout) {
 		display := output.NewScreen(a.stdout, "")
 		show = func(s control.Status, err error) {
-			_, height := display.Size()
-			display.Paint(watchText(s, err, height, a.now(), colours), false)
+			text := func(height int) string { return watchText(s, err, height, a.now(), colours) }
+			display.Paint(text(display.Room(text)), false)
 		}
 	}
 	tick := time.NewTicker(time.Second)

@@ -47,7 +47,7 @@ func watchText(s control.Status, err error, height int, now time.Time, p output.
 		line("warning", p.Warn(warning))
 	}
 	if !s.Cluster.Founded || s.Board.Holding || len(s.Board.WaitsFor) > 0 {
-		line("here", s.Board.State+": "+s.Board.Why)
+		line("here", s.Board.StateWords()+": "+s.Board.Why)
 		line("hint", s.Board.Hint)
 	}
 	b.WriteByte('\n')
@@ -116,7 +116,7 @@ func folded(rows []control.Line, lines int) []control.Line {
 	var kinds []control.Line
 	of := map[control.Line][]control.Line{}
 	for _, r := range rows {
-		state, _, _ := strings.Cut(r.State, " ")
+		state, _, _ := strings.Cut(r.State, " for ")
 		kind := control.Line{Sign: r.Sign, Role: r.Role, State: state, Version: r.Version, Data: r.Data}
 		if of[kind] == nil {
 			kinds = append(kinds, kind)

@@ -36,13 +36,13 @@ func statusText(s control.Status, now time.Time, p output.Palette) string {
 	}
 	field("board", fmt.Sprintf("%s, %s, at %s, id %s", output.OrDash(s.Board.Name), roleWords(s.Board.Role),
 		control.Known(s.Board.Address), output.OrDash(s.Board.ID)))
-	state := output.OrDash(s.Board.State)
+	state := output.OrDash(s.Board.StateWords())
 	if s.Board.Holding {
-		state = p.Warn(state + ", holding: nothing more happens by itself")
+		state = p.Warn(state + ", and needs your help")
 	}
 	field("state", state+", "+sinceWords(s.Board.Since, now))
 	field("why", s.Board.Why)
-	field("waits for", strings.Join(s.Board.WaitsFor, ", "))
+	field("waits for", control.WaitWords(s.Board.WaitsFor))
 	field("hint", s.Board.Hint)
 	for _, warning := range s.Board.Warnings {
 		label := "warning"
@@ -61,7 +61,7 @@ func statusText(s control.Status, now time.Time, p output.Palette) string {
 		field("rollout", r.Text)
 	}
 	field("disk", diskWords(s.Board.Disk))
-	field("fleet", fleetWords(s.Fleet))
+	field("fleet", fleetWords(s.Fleet, s.Cluster.Founded))
 	if s.Fleet != nil {
 		field("secret", s.Fleet.Secret.Words())
 	}
@@ -99,13 +99,16 @@ func sinceWords(since, now time.Time) string {
 	return text
 }
 
-func fleetWords(f *control.Fleet) string {
+// fleetWords counts the boards. `boards` in the profile matters only for the founding, and a fleet may outgrow it.
+func fleetWords(f *control.Fleet, founded bool) string {
 	if f == nil {
 		return "no profile yet"
 	}
-	text := fmt.Sprintf("%s, %d of %s here, %s wanted, founding needs %d",
-		f.Cluster, f.BoardsAlive, output.Count(f.BoardsExpected, "board"), output.Count(f.Voters, "voter"),
-		f.FoundingQuorum)
+	text := fmt.Sprintf("%s, %s on", f.Cluster, output.Count(f.BoardsAlive, "board"))
+	if !founded {
+		text += fmt.Sprintf(", %d needed to found the cluster", f.FoundingQuorum)
+	}
+	text += ", " + output.Count(f.Voters, "voter") + " wanted"
 	if f.Heartbeat != nil && f.Election != nil {
 		text += fmt.Sprintf(", heartbeat %d ms, election %d ms", *f.Heartbeat, *f.Election)
 	}
@@ -118,7 +121,7 @@ func diskWords(d *control.Disk) string {
 	if d == nil {
 		return ""
 	}
-	words := fmt.Sprintf("a synced write takes %.1f ms, 99 of 100 at most %.1f ms", d.P50, d.P99)
+	words := fmt.Sprintf("a synced write takes %.1f ms (p99: %.1f ms)", d.P50, d.P99)
 	if d.Written != nil {
 		words += fmt.Sprintf("; %.1f MB written a day", float64(*d.Written)/1e6)
 	}
@@ -169,7 +172,16 @@ func writeMembers(w io.Writer, s control.Status) {
 		return
 	}
 	t := output.NewTable(w)
-	fmt.Fprintln(t, "MEMBER\tID\tROLE\tHEALTHY\tDB\tPEER\tBOARD")
+	// Most members are named after their boards, and without that column the table fits into 80.
+	named := !slices.ContainsFunc(s.Members,
+		func(m control.Member) bool { return boardName(m.Board, s.Boards) != m.Name })
+	row := func(cells ...string) {
+		if named {
+			cells = cells[:len(cells)-1]
+		}
+		fmt.Fprintln(t, strings.Join(cells, "\t"))
+	}
+	row("MEMBER", "ID", "ROLE", "HEALTHY", "DB", "PEER", "BOARD")
 	byName := func(x, y control.Member) int { return cmp.Or(cmp.Compare(x.Name, y.Name), cmp.Compare(x.ID, y.ID)) }
 	for _, m := range slices.SortedFunc(slices.Values(s.Members), byName) {
 		role := "voter"
@@ -183,7 +195,7 @@ func writeMembers(w io.Writer, s control.Status) {
 		if !m.Started {
 			healthy = "not started"
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", output.OrDash(m.Name), m.ID, role, healthy, size(m.DBSize),
+		row(output.OrDash(m.Name), m.ID, role, healthy, size(m.DBSize),
 			output.OrDash(strings.Join(m.PeerURLs, ",")), boardName(m.Board, s.Boards))
 	}
 	t.Flush()

@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
-	"muster/cmd/agent/internal/output"
 )
 
 func (a *app) yieldVerb() *cobra.Command {
@@ -44,9 +43,9 @@ func (a *app) yield(ctx context.Context, o orderOptions) error {
 	if err != nil {
 		return err
 	}
-	text := fmt.Sprintf("%s is in the state %s: %s\nIts data is archived, never deleted, and it goes on as an empty "+
+	text := fmt.Sprintf("%s is in the state %q: %s\nIts data is archived, never deleted, and it goes on as an empty "+
 		"board of its fleet.",
-		thisBoard(before), output.OrDash(before.Board.State), sentence(before.Board.Why))
+		thisBoard(before), before.Board.StateWords(), sentence(before.Board.Why))
 	if err := a.confirm(ctx, o.yes, text); err != nil {
 		return err
 	}

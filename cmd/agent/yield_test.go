@@ -25,7 +25,7 @@ func TestYield(t *testing.T) {
 	}{
 		"held": {before: damaged(), fake: &fakeAgent{after: []control.Status{damaged(), during, emptied()}},
 			out: []string{
-				"This board, machine-1, is in the state damaged: the data directory is damaged: a record of the log " +
+				"This board, machine-1, is in the state \"data damaged\": the data directory is damaged: a record of the log " +
 					"is torn.\nIts data is archived, never deleted",
 				"this board is a standby of cluster lab", "the data is archived; this board goes on as an empty one"}},
 		"nothing to give up": {before: healthy(), fake: &fakeAgent{refuse: nothing}, code: exitRefused,

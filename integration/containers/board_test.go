@@ -14,9 +14,9 @@ func TestIdle(t *testing.T) {
 	f := New(t, 1, installed(t, suite))
 	b := f.Board(1)
 	b.PowerOn()
-	awaitText(t, b, "idle/no-profile", "agent join --profile FILE", "muster.yaml")
+	awaitText(t, b, "needs a profile", "agent join --profile FILE", "muster.yaml")
 	if got := must(t, b, "systemctl", "status", "--no-pager", "muster"); !strings.Contains(got,
-		"Status: \"idle/no-profile") {
+		"Status: \"needs a profile") {
 		t.Errorf("systemctl status:\n%s", got)
 	}
 
@@ -24,7 +24,7 @@ func TestIdle(t *testing.T) {
 	bad := append([]byte("quorm: 3\n"), good...)
 	b.WriteFile(bootProfile, bad, 0o644)
 	b.Reboot()
-	awaitText(t, b, "idle/no-profile", bootProfile+":1: quorm")
+	awaitText(t, b, "needs a profile", bootProfile+":1: quorm")
 	if got := must(t, b, "journalctl", "--no-pager", "-u", "muster-profile"); !strings.Contains(got,
 		"muster.yaml:1: quorm") {
 		t.Errorf("no line and key of the bad profile in the journal:\n%s", got)

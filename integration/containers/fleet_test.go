@@ -123,9 +123,12 @@ func mustBeFlashed(t *testing.T, all []*Board, profile []byte, founded []outside
 		if got := must(t, b, "stat", "-c", "%a %U", "/var/lib/muster"); got != "700 _muster" {
 			t.Errorf("board %d: the state directory is %s", b.Index, got)
 		}
-		if got := must(t, b, "systemctl", "status", "--no-pager", "muster"); !strings.Contains(got,
-			founded[i].Board.State) {
-			t.Errorf("board %d: systemctl status does not say %s:\n%s", b.Index, founded[i].Board.State, got)
+		says := `Status: "running: `
+		if founded[i].Board.Role == "standby" {
+			says = `Status: "standing by: `
+		}
+		if got := must(t, b, "systemctl", "status", "--no-pager", "muster"); !strings.Contains(got, says) {
+			t.Errorf("board %d: systemctl status does not say %s:\n%s", b.Index, says, got)
 		}
 		if got, _, _ := b.Exec(t.Context(), "systemctl", "is-system-running"); got != "running\n" {
 			t.Errorf("board %d is %s: %s", b.Index, got, must(t, b, "systemctl", "--failed", "--no-legend"))

@@ -251,7 +251,7 @@ func TestHealthGate(t *testing.T) {
 	alone := off("s1", "s2", "v1", "v2", "v3")
 	decideAll(t, []row{
 		{"a standby", given("s1", checking), "checking", "stay healthy"},
-		{"a learner", given("v1", checking, func(c *scene) { c.State.Etcd.Learner = true }), "checking", "neither"},
+		{"a learner", given("v1", checking, func(c *scene) { c.State.Etcd.Learner = true }), "checking", `its state is "catching up"`},
 		{"no leader", given("v1", checking, func(c *scene) { c.State.Etcd.Quorum = bootstrap.QuorumLost }), "checking",
 			"no leader"},
 		{"gossip is cut", given("v1", checking, alone), "checking", "no other board"},

@@ -16,7 +16,7 @@ func (f Facts) sickness() string {
 	role := bootstrap.Role(*s)
 	switch {
 	case role != "voter" && role != "standby":
-		return "it is neither a voter nor a standby (state " + string(s.Row) + ")"
+		return `its state is "` + s.Row.Words(role) + `"`
 	case !bootstrap.QuorumAnswers(*s):
 		return "no quorum of the cluster answers it"
 	case role == "voter" && !bootstrap.Healthy(*s):

@@ -17,7 +17,8 @@ func (v *View) explain() control.Explanation {
 	s, a := v.State, v.Action
 	e := control.Explanation{Board: bootstrap.BoardNames(s)[s.Self.ID], State: string(a.Row), Why: a.Why, Hint: a.Hint,
 		WaitsFor: orEmpty(a.WaitsFor), Since: v.wallClock(s.Since), Margin: v.margin(true), Outage: v.outage(),
-		Next: v.next()}
+		Next: v.next(),
+		Role: bootstrap.Role(s)}
 	e.Saw = append(e.Saw, describeProfile(s), describeAddress(s), describeBoards(s), describeDisk(s),
 		describePlan(s), describeEtcd(s), describeQuorum(s))
 	for i, stranger := range s.Strangers {

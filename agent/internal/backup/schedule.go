@@ -10,6 +10,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/snapshots"
+	"muster/internal/plain"
 )
 
 const (
@@ -149,7 +150,7 @@ func (s *Service) noteResult(snap control.Snapshot, err error) {
 	case errors.Is(err, context.Canceled):
 		return
 	case err != nil:
-		warning = "taking a snapshot, or removing old ones, failed: " + err.Error()
+		warning = "taking a snapshot, or removing old ones, failed: " + plain.Error(err.Error())
 	case len(snap.Differ) > 0:
 		warning = fmt.Sprintf("snapshot %s was taken from %s; other data at its revision %d is on %s: compare the "+
 			"members with `agent etcdctl endpoint hashkv --cluster`",

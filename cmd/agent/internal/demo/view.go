@@ -69,7 +69,7 @@ func (v boardView) describe() (role, state, why string) {
 	case v.Status == nil:
 		return "-", "-", ""
 	default:
-		return output.OrDash(v.Status.Board.Role), output.OrDash(v.Status.Board.State), v.Status.Board.Why
+		return output.OrDash(v.Status.Board.Role), output.OrDash(v.Status.Board.StateWords()), v.Status.Board.Why
 	}
 }
 
@@ -98,11 +98,31 @@ func fleetTable(views []boardView, elapsed, founded time.Duration, kept bool, p 
 	return b.String()
 }
 
+// fitTable wraps the table's last column, WHY, or leaves that column out if the table would then be too high.
+func fitTable(table string, width, height int) string {
+	if wrapped := output.Fit(table, width, output.LabelWidth); output.Rows(wrapped, width) <= height ||
+		wrapped == table {
+		return wrapped
+	}
+	lines := strings.Split(table, "\n")
+	why := -1
+	for i, line := range lines {
+		if why < 0 {
+			why = strings.Index(line, "WHY")
+		}
+		if why >= 0 && len(line) > why {
+			lines[i] = strings.TrimRight(line[:why], " ")
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
 // screenText renders the table, the latest messages and the key legend. It leaves one of the height lines for the
 // prompt.
 func screenText(table string, said []string, width, height int) string {
 	keys := "\nA board's number and Enter cuts its power, or gives it back.\nq and Enter, or Ctrl-C, ends.\n"
-	room := max(height-strings.Count(table, "\n")-strings.Count(keys, "\n")-2, 3)
+	table = fitTable(table, width, height/2)
+	room := max(height-output.Rows(table, width)-strings.Count(keys, "\n")-2, 3)
 	var lines []string
 	for _, line := range said {
 		lines = append(lines, output.Wrap(line, width, "         ")...) // indent past the time stamp

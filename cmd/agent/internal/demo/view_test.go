@@ -119,7 +119,7 @@ func TestChanges(t *testing.T) {
 	}
 	after[1].Status.Board.State, after[1].Status.Board.Why = "lost-quorum", "no leader"
 	after[3] = boardView{Name: "board-4", Ended: "ended by itself: exit status 1"}
-	want := []string{"board-2: voter, lost-quorum: no leader", "board-3: off",
+	want := []string{"board-2: voter, no quorum: no leader", "board-3: off",
 		"board-4: ended by itself: exit status 1", "board-1 leads the cluster"}
 	if got := changes(before, after); !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
@@ -142,6 +142,22 @@ func TestParseKey(t *testing.T) {
 	for _, line := range []string{"0", "5", "-1", "x", "1 2"} {
 		if _, err := parseKey(line, 4); err == nil {
 			t.Errorf("%q is taken", line)
+		}
+	}
+}
+
+func TestFitTable(t *testing.T) {
+	const table = "Muster\n\nBOARD    STATE    WHY\nboard-1  running  etcd runs as a voter\n"
+	for _, c := range []struct {
+		width, height int
+		want          string
+	}{
+		{80, 2, table},
+		{30, 5, "Muster\n\nBOARD    STATE    WHY\nboard-1  running  etcd runs as\n          a voter\n"},
+		{30, 4, "Muster\n\nBOARD    STATE\nboard-1  running\n"},
+	} {
+		if got := fitTable(table, c.width, c.height); got != c.want {
+			t.Errorf("%d by %d:\n%s", c.width, c.height, got)
 		}
 	}
 }

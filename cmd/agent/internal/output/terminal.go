@@ -34,7 +34,7 @@ type Screen struct {
 	w      io.Writer
 	Size   func() (width, height int)
 	prompt string
-	drawn  int // lines on the screen; 0: nothing yet
+	drawn  int // rows on the screen; 0: nothing yet
 }
 
 // NewScreen returns a screen on w. It assumes 80 by 24 if the size is unknown.
@@ -50,47 +50,36 @@ func NewScreen(w io.Writer, prompt string) *Screen {
 	return &Screen{w: w, Size: size, prompt: prompt}
 }
 
-// Paint shows the text. afresh clears the screen first, which is needed after a key's echo has moved the cursor.
+// Paint shows the text, wrapped to the terminal's width. Lines below the last row are left out, because scrolling would
+// hide the first ones. afresh clears the screen first, which is needed after a key's echo has moved the cursor.
 func (s *Screen) Paint(text string, afresh bool) {
-	width, _ := s.Size()
-	lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
-	var b strings.Builder
-	whole := afresh || len(lines) != s.drawn
-	if whole {
-		b.WriteString("\x1b[H\x1b[J")
+	width, height := s.Size()
+	var body strings.Builder
+	rows := 0
+	for line := range strings.SplitSeq(Fit(strings.TrimRight(text, "\n"), width, LabelWidth), "\n") {
+		n := Rows(line, width)
+		if rows > 0 && rows+n >= height {
+			break
+		}
+		rows += n
+		body.WriteString(line)
+		// In a full row the cursor stays on the last character, which the erasure would take with it.
+		if used := columns(line); used == 0 || used%width != 0 {
+			body.WriteString("\x1b[K")
+		}
+		body.WriteByte('\n')
+	}
+	if afresh || rows != s.drawn {
+		io.WriteString(s.w, "\x1b[H\x1b[J"+body.String()+s.prompt)
 	} else {
-		b.WriteString("\x1b7\x1b[H")
+		io.WriteString(s.w, "\x1b7\x1b[H"+body.String()+"\x1b8")
 	}
-	for _, line := range lines {
-		b.WriteString(clip(line, width))
-		b.WriteString("\x1b[K\n")
-	}
-	if whole {
-		b.WriteString(s.prompt)
-	} else {
-		b.WriteString("\x1b8")
-	}
-	s.drawn = len(lines)
-	io.WriteString(s.w, b.String())
+	s.drawn = rows
 }
 
-// clip truncates a line to the terminal's width, because a wrapped line would shift those below. Escape sequences have
-// no width.
-func clip(line string, width int) string {
-	var b strings.Builder
-	column, escape := 0, false
-	for _, r := range line {
-		switch {
-		case r == '\x1b':
-			escape = true
-		case escape:
-			escape = r < '@' || r > '~' || r == '['
-		case column == width:
-			continue
-		default:
-			column++
-		}
-		b.WriteRune(r)
-	}
-	return b.String()
+// Room returns the height to give to a text that fills it, so that the text still fits once its lines are wrapped.
+func (s *Screen) Room(text func(height int) string) int {
+	width, height := s.Size()
+	full := text(height)
+	return height - Rows(Fit(full, width, LabelWidth), width) + strings.Count(full, "\n")
 }

@@ -5,20 +5,19 @@ import (
 	"testing"
 )
 
-func TestClip(t *testing.T) {
-	for _, c := range []struct {
-		line  string
-		width int
-		want  string
-	}{
-		{"short", 10, "short"},
-		{"too long", 3, "too"},
-		{"\x1b[1mbold\x1b[0m and more", 6, "\x1b[1mbold\x1b[0m a"},
-		{"Größe", 3, "Grö"},
-	} {
-		if got := clip(c.line, c.width); got != c.want {
-			t.Errorf("%q at %d: %q, want %q", c.line, c.width, got, c.want)
-		}
+func TestScreenWrapsAndKeepsTheTop(t *testing.T) {
+	out := new(strings.Builder)
+	s := NewScreen(out, "")
+	s.Size = func() (int, int) { return 30, 5 }
+	text := "hint      switch the others on or run `agent yield` here\nboard-1\nboard-2\nboard-3\n"
+	s.Paint(text, false)
+	want := "\x1b[H\x1b[Jhint      switch the others on\n          or run `agent yield`\n          here\x1b[K\n" +
+		"board-1\x1b[K\n"
+	if out.String() != want {
+		t.Errorf("got  %q\nwant %q", out, want)
+	}
+	if got := s.Room(func(int) string { return text }); got != 3 {
+		t.Errorf("room for %d lines, want 3", got)
 	}
 }
 

@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"text/tabwriter"
-	"unicode/utf8"
 )
 
 // Count formats a number with a regular noun: "1 board", "2 boards".
@@ -24,20 +22,6 @@ func OrDash(s string) string { return cmp.Or(s, "-") }
 
 // NewTable aligns tab-separated columns, two spaces apart. The caller must flush it.
 func NewTable(w io.Writer) *tabwriter.Writer { return tabwriter.NewWriter(w, 0, 0, 2, ' ', 0) }
-
-// Wrap breaks a line at spaces and indents the continuation lines. It never splits a word.
-func Wrap(line string, width int, indent string) []string {
-	var lines []string
-	for utf8.RuneCountInString(line) > width {
-		cut := strings.LastIndexByte(string([]rune(line)[:width+1]), ' ')
-		if cut <= len(indent) {
-			break
-		}
-		lines = append(lines, line[:cut])
-		line = indent + line[cut+1:]
-	}
-	return append(lines, line)
-}
 
 // WriteJSON writes one indented JSON document.
 func WriteJSON(w io.Writer, document any) error {
