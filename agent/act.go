@@ -139,6 +139,7 @@ func (a *Agent) reconcile(ctx context.Context) error {
 		a.witness.askRecall(a.board.state, f)
 		f.spreadLedger()
 		f.spreadBackups()
+		f.updateDepartures(&a.board)
 		err = errors.Join(err, f.rotator.Sync(a.board.forRotation()))
 	}
 	a.etcd.Prelaunch(bootstrap.FoundsSoon(a.board.state))

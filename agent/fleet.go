@@ -40,6 +40,7 @@ type fleet struct {
 	restoreFile  *backup.RestoreFile
 	auditor      *lostwrites.Auditor
 	ledger       *lostwrites.Ledger
+	departures   departures
 	issuer       applications.Issuer
 	shared       applications.Register // the register last offered in gossip's state exchange
 
@@ -113,6 +114,7 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 	f.backups = backup.New(a.board.dir, a.board.offline(), a.board.log)
 	f.restoreFile = backup.NewRestoreFile(a.board.dir, a.board.config.ConfigDir)
 	f.auditor = lostwrites.NewAuditor(f.backups, f.ledger)
+	f.openDepartures(a.board.dir)
 	f.issuer.Open(a.board.dir.Path(), a.board.log)
 	agree.shown = f.peers.showsPlan
 	selector := discovery.Selector{Fixed: a.board.config.Address, CIDR: p.Network.CIDR, Interface: p.Network.Interface}

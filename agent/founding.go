@@ -30,6 +30,7 @@ type sharedState struct {
 	Certificates applications.Register `json:"certificates,omitempty"`
 	Ledger       bootstrap.Ledger      `json:"ledger,omitzero"`
 	Backups      backup.Marks          `json:"backups,omitzero"`
+	Departures   bootstrap.Departures  `json:"departures,omitempty"`
 }
 
 // agreement drives the founding state machine: it persists the machine's record before sending its messages, and
@@ -57,6 +58,7 @@ type agreement struct {
 	// Shared together with the plan.
 	ledger       bootstrap.Ledger
 	backups      backup.Marks
+	departures   bootstrap.Departures
 	certificates applications.Register
 }
 
@@ -267,13 +269,14 @@ func (ag *agreement) post(gossip channel, to string, payload []byte, what string
 	})
 }
 
-// share offers the plan, the application certificates, the ledger and the backups' ages in gossip's state exchange.
+// share offers the plan, the application certificates, the ledger, the backups' ages and the departures in
+// gossip's state exchange.
 func (ag *agreement) share(gossip channel) {
 	p := ag.machine.Chosen()
 	if p == nil {
 		return
 	}
-	b, err := json.Marshal(sharedState{p, ag.certificates, ag.ledger, ag.backups})
+	b, err := json.Marshal(sharedState{p, ag.certificates, ag.ledger, ag.backups, ag.departures})
 	if err != nil {
 		ag.log.Error().Err(err).Msg("encode the founding plan")
 		return

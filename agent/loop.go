@@ -131,7 +131,8 @@ func (a *Agent) publish(act bootstrap.Action) {
 	}
 	if f := a.fleet; f != nil {
 		v.Profile, v.Backups, v.Issuer, v.PeerKeys = f.profile, f.backups, &f.issuer, f.rotator.PeerKeys()
-		v.File, v.Auditor, v.Peers = f.file, f.auditor, f.peers.list()
+		v.File, v.Auditor, v.Departures = f.file, f.auditor, f.departures.list
+		v.Peers = v.Departures.Listed(a.board.state, f.peers.list())
 		v.Reading = f.monitor.Read()
 		v.Target = f.monitor.Target()
 		v.Node, v.Files, v.CertificateError = f.certificates.node(), f.certificates.files, f.certificates.trouble

@@ -31,7 +31,8 @@ func (a *Agent) handleMessage(in discovery.Message) {
 		recallMessage
 		consultMessage
 		rolloutMessage
-		Backups backup.Marks `json:"backups"`
+		Backups    backup.Marks         `json:"backups"`
+		Departures bootstrap.Departures `json:"departures"`
 	}
 	err := json.Unmarshal(in.Payload, &m)
 	if err == nil && m.Rollout != nil {
@@ -46,6 +47,7 @@ func (a *Agent) handleMessage(in discovery.Message) {
 	}
 	if err == nil {
 		a.ledger.Merge(m.Ledger)
+		a.fleet.hearDepartures(m.Departures)
 	}
 	if err == nil && m.Backups.Cluster != "" {
 		a.fleet.backups.Hear(m.Backups)

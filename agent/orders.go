@@ -26,7 +26,14 @@ func (o *orders) waiting() []api.Order {
 // handleOrder accepts, refuses or defers an owner's order, based on the current state.
 func (a *Agent) handleOrder(o api.Order) {
 	why := ""
+	if o.Given.IsZero() {
+		o.Given = time.Now()
+	}
 	switch {
+	case a.fleet != nil && bootstrap.AwaitsMemberList(a.board.state, o.Kind, o.Given):
+		a.fleet.refreshMembers()
+		a.orders.early = append(a.orders.early, o)
+		return
 	case a.fleet != nil && bootstrap.OrderWaits(a.board.state, o.Kind):
 		a.orders.early = append(a.orders.early, o)
 		return
@@ -36,13 +43,25 @@ func (a *Agent) handleOrder(o api.Order) {
 		why = a.board.rejoin()
 	case a.fleet == nil:
 		why = "this board has no profile and belongs to no fleet"
+	case o.Kind == bootstrap.OrderForget:
+		o.Answer <- a.fleet.forget(&a.board, o)
+		return
+	case o.Kind == bootstrap.OrderEject:
+		a.fleet.departures.ejecting = time.Now()
+		a.fleet.updateDepartures(&a.board)
+		o.Answer <- ""
+		return
 	case o.Kind == bootstrap.OrderExpel && bootstrap.BacklogRefusal(a.board.state) != "":
 		why = bootstrap.BacklogRefusal(a.board.state)
 	case o.Kind == bootstrap.OrderExpel && o.Check:
 		why = a.fleet.rotator.ExpelRefusal(a.board.forRotation(), o.Expelled)
 	case o.Kind == bootstrap.OrderRotate, o.Kind == bootstrap.OrderRotateFinish, o.Kind == bootstrap.OrderRotateStop,
 		o.Kind == bootstrap.OrderExpel:
-		o.Answer <- a.fleet.rotator.Order(a.board.forRotation(), o.Kind, o.Expelled)
+		why = a.fleet.rotator.Order(a.board.forRotation(), o.Kind, o.Expelled)
+		if why == "" && o.Kind == bootstrap.OrderExpel {
+			a.fleet.noteExpulsion(a.board.state, o.Expelled)
+		}
+		o.Answer <- why
 		return
 	case o.Cancel:
 		o.Answer <- a.cancelRecovery()

@@ -6,6 +6,19 @@ import "time"
 // second to reach all boards, and their local endpoints as long to move the clients.
 const leaveNotice = time.Second
 
+// listPatience is how long an order waits for a fresh member list.
+const listPatience = 3 * time.Second
+
+// AwaitsMemberList reports whether an order, given at that time, must be put off until the member list is read again.
+// The list may be some seconds old, and still have a board that has just left. A new voter's badge lags likewise.
+func AwaitsMemberList(s State, o Order, given time.Time) bool {
+	if s.Now.Sub(given) >= listPatience || ownCluster(s) == "" {
+		return false
+	}
+	stale := !s.Cluster.AsOf.After(given)
+	return o == OrderForget && stale
+}
+
 // leave removes a healthy member that the cluster can do without: it transfers leadership, then gives up the seat. Row
 // removed then archives the data.
 func leave(s State) Action {

@@ -30,6 +30,10 @@ const (
 	OrderRotateStop   Order = "rotate/stop"
 	// OrderExpel is OrderRotate, except that the expelled boards do not get the new secret.
 	OrderExpel Order = "expel"
+	// OrderForget takes other boards off the lists. OrderEject announces that this agent ends and its member goes on.
+	// Both change only the Departures.
+	OrderForget Order = "forget"
+	OrderEject  Order = "eject"
 )
 
 // orderLimit is how long an order may wait to begin. Carrying it out later would surprise the owner.

@@ -100,9 +100,12 @@ func Handler(a Agent) *http.ServeMux {
 	if d, ok := a.(Dismisser); ok {
 		handleDismiss(mux, d)
 	}
+	if f, ok := a.(Forgetter); ok {
+		handleForget(mux, f)
+	}
 	for _, what := range []bootstrap.Order{bootstrap.OrderLeave, bootstrap.OrderYield, bootstrap.OrderClaim,
 		bootstrap.OrderRestart, bootstrap.OrderJoin, bootstrap.OrderRotate, bootstrap.OrderRotateFinish,
-		bootstrap.OrderRotateStop} {
+		bootstrap.OrderRotateStop, bootstrap.OrderEject} {
 		mux.HandleFunc("POST "+orderPath(what), func(w http.ResponseWriter, r *http.Request) {
 			refusal, err := a.Order(r.Context(), what)
 			taken(w, refusal, err)

@@ -16,6 +16,7 @@
 //   - owners.json: which board started each member, and how far its log was. If lost, it is learned again from the
 //     other boards.
 //   - ledger.json: the forks in the cluster's history and the reports of lost writes. It is learned again likewise.
+//   - departures.json: the boards that have left the fleet or are forgotten. It is learned again likewise.
 //   - backups.json: how old the fleet's newest snapshots and copies are. It is learned again likewise.
 //   - rollout.json: the fleet's editions of settings and its failed changes, the edition in force, and this board's change
 //     in progress. All but the last are learned again likewise.

@@ -77,6 +77,8 @@ func (a *app) eject(ctx context.Context, dir string, yes bool) error {
 		"etcd from "+dir+"."); err != nil {
 		return err
 	}
+	// Without an agent, or with an older one, nobody hears of it: the other boards then list this one as gone.
+	_ = a.client().AnnounceEject(ctx)
 	if err := a.retire(ctx, dir); err != nil {
 		return err
 	}

@@ -67,6 +67,8 @@ type Status struct {
 		ID        string  `json:"id"`
 		Name      string  `json:"name"`
 		Alive     bool    `json:"alive"`
+		Left      bool    `json:"left"`
+		Standing  string  `json:"standing"`
 		Role      string  `json:"role"` // "" where it is not known
 		ClusterID *string `json:"cluster_id"`
 	} `json:"boards"`

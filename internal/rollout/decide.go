@@ -162,7 +162,7 @@ func (f Facts) allPassed() bool {
 	}
 	own := f.Record.Journal.Tag()
 	for _, p := range f.peers() {
-		if p.Alive && bootstrap.StandingOf(*p.Peer) != bootstrap.Wrong &&
+		if p.Alive && !p.Left && bootstrap.StandingOf(*p.Peer) != bootstrap.Wrong &&
 			(p.Journal != own || p.Step.queued() || p.Step == StepConfirm) {
 			return false
 		}

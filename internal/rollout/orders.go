@@ -11,7 +11,7 @@ import (
 func (f Facts) OrderRefusal(d Decision) string {
 	var old []string
 	for _, p := range f.State.Peers {
-		if p.Alive && p.Rollout == "" {
+		if p.Alive && !p.Left && p.Rollout == "" {
 			old = append(old, f.name(p.ID))
 		}
 	}
@@ -72,7 +72,7 @@ func (f Facts) Cancelled(d Decision) (j Journal, stopped []Change) {
 	for _, o := range j.Orders {
 		_, failed := j.Failure(o.Change())
 		if !failed && (d.Kind == o.Kind || slices.ContainsFunc(f.peers(), func(p peer) bool {
-			return p.Step != StepNone && p.Kind == o.Kind || !p.Alive && p.Orders != j.OrdersTag()
+			return p.Step != StepNone && p.Kind == o.Kind || !p.Alive && !p.Left && p.Orders != j.OrdersTag()
 		})) {
 			stopped = append(stopped, o.Change())
 		}

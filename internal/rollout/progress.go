@@ -146,6 +146,8 @@ func (f Facts) boards(d Decision) []board {
 		m := ParseMark(p.Rollout)
 		b := board{BoardProgress{names[p.ID], cmp.Or(string(m.Step), "done")}, p.ID, m.Step, m.Kind}
 		switch {
+		case p.Left && !m.Step.Holds() && p.ID != f.holder():
+			continue
 		case !p.Alive:
 			b.Step, b.step = "off", StepNone
 		case p.Rollout == "":

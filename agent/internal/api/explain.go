@@ -71,7 +71,7 @@ func describeBoards(s bootstrap.State) string {
 	for _, p := range s.Peers {
 		if p.Alive {
 			alive = append(alive, names[p.ID])
-		} else {
+		} else if !p.Left {
 			gone = append(gone, fmt.Sprintf("%s (for %s)", names[p.ID], s.Now.Sub(p.Since).Round(time.Second)))
 		}
 	}

@@ -39,6 +39,8 @@ func (v *View) FleetEvents() []control.Event {
 		switch standings[id] {
 		case bootstrap.Gone:
 			e.Text = e.Name + " has been gone for a minute"
+		case bootstrap.Left:
+			e.Kind, e.Text = string(bootstrap.Well), e.Name+" is out of the fleet by order"
 		case bootstrap.Wrong:
 			e.Text = e.Name + " has needed a person, or another board, for a minute"
 		default:

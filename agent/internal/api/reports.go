@@ -81,7 +81,7 @@ func (s *Server) askAll(ctx context.Context, certificates applications.Register)
 	}
 	asked := slices.DeleteFunc(<-q.Asked, func(board string) bool {
 		return slices.ContainsFunc(v.State.Peers,
-			func(p bootstrap.Peer) bool { return p.ID == board && p.FirstRelease() })
+			func(p bootstrap.Peer) bool { return p.ID == board && (p.FirstRelease() || p.Left) })
 	})
 	reports := []control.Report{}
 	for open := true; open && len(asked) > 0; {
@@ -114,7 +114,7 @@ func (v *View) reports(answers []control.Report, silent []string, own control.Re
 		seats = v.State.Disk.Members // the last list from a quorum
 	}
 	for _, p := range v.State.Peers {
-		if p.Alive {
+		if p.Alive || p.Left {
 			continue
 		}
 		out.Gone = append(out.Gone, names[p.ID])

@@ -15,7 +15,9 @@ type Order struct {
 	Cancel bool        // OrderRecover: cancel the pending order
 	Answer chan string // receives the refusal, or "" if the order is accepted
 	bootstrap.Succession
-	Expelled []string // OrderExpel: the IDs of the boards
+	Expelled  []string             // OrderExpel: the IDs of the boards
+	Forgotten bootstrap.Departures // OrderForget: the boards
+	Given     time.Time            // when the loop first saw the order
 }
 
 // ForwardedRecovery is a recover order that is forwarded to the board that carries it out.

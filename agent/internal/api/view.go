@@ -24,7 +24,8 @@ type View struct {
 	Profile          *profiles.Profile // nil without a profile
 	File             *profiles.Profile // Profile without the fleet's edition
 	Rollout          *control.Rollout  // nil in safe mode
-	Peers            []bootstrap.Peer  // includes boards that now run under another ID
+	Peers            []bootstrap.Peer  // the boards to list: see bootstrap.Departures.Listed
+	Departures       bootstrap.Departures
 	Target           monitor.Target
 	LocalEndpoint    string // "" if it is off or not listening
 	Dir              string // the state directory

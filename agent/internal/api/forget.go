@@ -1,0 +1,68 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+)
+
+// Forget implements control.Forgetter.
+func (s *Server) Forget(ctx context.Context, order control.Forgetting) (done control.Forgotten, err error) {
+	v, err := s.awaitView()
+	if err != nil {
+		return done, err
+	}
+	o := Order{Kind: bootstrap.OrderForget}
+	for _, word := range order.Boards {
+		d, name, refusal := v.toForget(word)
+		if refusal != "" {
+			return done, fmt.Errorf("%w: %s", control.ErrRefused, refusal)
+		}
+		if !slices.Contains(o.Forgotten, d) {
+			o.Forgotten, done.Boards = append(o.Forgotten, d), append(done.Boards, name)
+		}
+	}
+	refusal, err := s.submit(ctx, o)
+	if refusal != "" {
+		err = fmt.Errorf("%w: %s", control.ErrRefused, refusal)
+	}
+	return done, err
+}
+
+// toForget finds the board that the owner means by a name or ID.
+func (v *View) toForget(word string) (d bootstrap.Departure, name, refusal string) {
+	s, names := v.State, bootstrap.BoardNames(v.State)
+	boards := append([]bootstrap.Peer{{ID: s.Self.ID, Name: s.Self.Name}}, v.Peers...)
+	for id, name := range bootstrap.SeatedBoards(s) {
+		if !slices.ContainsFunc(boards, func(p bootstrap.Peer) bool { return p.ID == id }) {
+			boards = append(boards, bootstrap.Peer{ID: id, Name: name})
+		}
+	}
+	// A board that is forgotten already counts last, so that the order can be repeated.
+	var forgotten []bootstrap.Peer
+	for _, d := range v.Departures {
+		if d.How == bootstrap.Forgotten {
+			forgotten = append(forgotten, bootstrap.Peer{ID: d.Board, Life: d.Life, Seq: d.Seq, Name: d.Name,
+				Address: d.Address})
+		}
+	}
+	shown := func(p bootstrap.Peer) string { return cmp.Or(names[p.ID], p.Name, p.ID) }
+	for _, among := range [][]bootstrap.Peer{boards, forgotten} {
+		found := slices.DeleteFunc(among, func(p bootstrap.Peer) bool {
+			return !strings.EqualFold(p.ID, word) && !strings.EqualFold(shown(p), word)
+		})
+		if len(found) > 1 {
+			return d, "", "several boards are called " + word + "; name one by its ID, from `agent status -o json`"
+		}
+		if len(found) == 1 {
+			return bootstrap.DepartureOf(found[0], bootstrap.Forgotten), shown(found[0]), ""
+		}
+	}
+	return d, "", fmt.Sprintf("this board lists no board %q; give the order on a board whose `agent status` shows it",
+		word)
+}

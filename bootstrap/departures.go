@@ -1,0 +1,226 @@
+package bootstrap
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// Gossip knows only that a board is silent, and only until the agent restarts. Departures add why it is, on all boards
+// and over restarts. They change reports and nothing else: a departed board stays in State.Peers, in the witnesses'
+// records and among the known keys, so no rule for founding, recovery, rotation or expulsion sees a difference.
+
+// Parting is how a board went out of the fleet.
+type Parting string
+
+// The partings. One of a newer version counts as Returned.
+const (
+	HasLeft   Parting = "left"
+	Ejected   Parting = "ejected" // its member goes on without an agent
+	Expelled  Parting = "expelled"
+	Forgotten Parting = "forgotten"
+	Returned  Parting = "returned" // kept, or a board that was off would bring the departure back
+)
+
+// Departure is the last word on a board that was once out of the fleet.
+type Departure struct {
+	Board string `json:"board"`
+	// Number orders the words on one board. Clocks cannot, and neither can Seq, which starts again on a new card.
+	Number uint64  `json:"number"`
+	How    Parting `json:"how"`
+	Own    bool    `json:"own,omitempty"` // the board said so itself
+	Life   string  `json:"life,omitempty"`
+	Seq    uint64  `json:"seq,omitempty"`
+	Name   string  `json:"name,omitempty"`
+	// Address is where it was last seen.
+	Address string `json:"address,omitempty"`
+}
+
+// Departures holds one entry for each board, sorted by ID. Its methods return a new list.
+type Departures []Departure
+
+const (
+	// maxDepartures bounds the file and gossip's state exchange.
+	maxDepartures = 256
+	// badgeLag is longer than gossip takes to spread a badge, or to find a board dead.
+	badgeLag = time.Minute
+)
+
+// DepartureOf describes a board as it was last seen.
+func DepartureOf(p Peer, how Parting) Departure {
+	return Departure{Board: p.ID, How: how, Life: p.Life, Seq: p.Seq, Name: p.Name, Address: p.Address}
+}
+
+// Shown reports whether the board is listed as left.
+func (d Departure) Shown() bool { return d.How == HasLeft || d.How == Ejected || d.How == Expelled }
+
+func (d Departure) out() bool { return d.Shown() || d.How == Forgotten }
+
+// Of returns the entry of a board, or the zero value.
+func (ds Departures) Of(board string) Departure {
+	if i, found := ds.find(board); found {
+		return ds[i]
+	}
+	return Departure{}
+}
+
+func (ds Departures) find(board string) (int, bool) {
+	return slices.BinarySearchFunc(ds, board, func(d Departure, id string) int { return cmp.Compare(d.Board, id) })
+}
+
+// With returns the list in which d outranks all that was said of its board.
+func (ds Departures) With(d Departure) Departures {
+	d.Number = ds.Of(d.Board).Number + 1
+	return ds.Merge(Departures{d})
+}
+
+// Merge returns the later entry of each board. The order of merges does not matter.
+func (ds Departures) Merge(other Departures) Departures {
+	next := slices.Clone(ds)
+	for _, d := range other {
+		d.Name, d.Address = cut(Printable(d.Name), maxName), cut(Printable(d.Address), maxName)
+		d.Life, d.How = cut(d.Life, maxState), Parting(cut(string(d.How), maxState))
+		switch i, found := next.find(d.Board); {
+		case d.Board == "" || d.Board != cut(Printable(d.Board), maxState):
+		case !found:
+			next = slices.Insert(next, i, d)
+		case compareDepartures(d, next[i]) > 0:
+			next[i] = d
+		}
+	}
+	if len(next) > maxDepartures {
+		// Entries that show nothing go first.
+		slices.SortStableFunc(next, func(a, b Departure) int { return trueLast(b.Shown(), a.Shown()) })
+		next = next[:maxDepartures]
+		slices.SortFunc(next, func(a, b Departure) int { return cmp.Compare(a.Board, b.Board) })
+	}
+	return next
+}
+
+// compareDepartures is a total order. Of two words that knew nothing of each other, a return wins: a needless alert
+// does less harm than a hidden one.
+func compareDepartures(a, b Departure) int {
+	return cmp.Or(cmp.Compare(a.Number, b.Number), trueLast(!a.out(), !b.out()), trueLast(!a.Shown(), !b.Shown()),
+		trueLast(a.Own, b.Own), cmp.Compare(a.Seq, b.Seq), cmp.Compare(a.How, b.How), cmp.Compare(a.Life, b.Life),
+		cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address))
+}
+
+func trueLast(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
+
+// showsLeft reports whether a badge is that of a board that has left. A board that shuts down shows another state.
+func showsLeft(p Peer) bool { return p.State == Leave && p.Role == "none" && !p.Data }
+
+// Learn corrects the list by what this board knows first-hand. own is its present state: HasLeft, Ejected or Returned.
+// changed is when the list last changed.
+func (ds Departures) Learn(s State, own Departure, changed time.Time) Departures {
+	// Twins would contradict each other for ever.
+	if d := ds.Of(own.Board); s.Shadow == "" && d.How != own.How && (d.out() || own.out()) {
+		own.Own = true
+		ds = ds.With(own)
+	}
+	// Older versions say nothing, and a board's last message may be lost; their badges tell.
+	for _, p := range s.Peers {
+		if !p.Alive || p.Doubled || p.State == "" {
+			continue
+		}
+		d, how := ds.Of(p.ID), Returned
+		if showsLeft(p) {
+			how = HasLeft
+		}
+		if how == d.How || how == Returned && !d.out() {
+			continue
+		}
+		lasted := s.Now.Sub(later(p.Since, changed)) >= badgeLag
+		if p.Seq > d.Seq || lasted && (!d.Own || d.Life != p.Life) {
+			ds = ds.With(DepartureOf(p, how))
+		}
+	}
+	return ds
+}
+
+// Mark sets Left in each of peers that has left or is forgotten. s is the last state.
+func (ds Departures) Mark(s State, peers []Peer) []Peer {
+	for i, p := range peers {
+		if p.Alive {
+			peers[i].Left = showsLeft(p)
+		} else {
+			peers[i].Left = ds.Of(p.ID).out() && !missedMember(s, p.ID)
+		}
+	}
+	return peers
+}
+
+// missedMember reports whether a board has a seat whose member may be down, as after an eject. That must raise an alert.
+func missedMember(s State, board string) bool {
+	members := s.Cluster.Members
+	if len(members) == 0 {
+		members = s.Disk.Members
+	}
+	return slices.ContainsFunc(members, func(m Member) bool {
+		missed := !s.Cluster.known(s.Now) || !s.Unseen[m.ID].IsZero() || s.Unseen == nil && !s.Heard[m.ID].Unseen.IsZero()
+		return missed && boardOf(s, m.ID) == board
+	})
+}
+
+// Listed returns the boards to show: peers without the forgotten ones, and the boards that left before this agent
+// started. Those carry their unique name, because BoardNames(s) does not know them.
+func (ds Departures) Listed(s State, peers []Peer) []Peer {
+	listed := slices.DeleteFunc(ds.Mark(s, slices.Clone(peers)), func(p Peer) bool {
+		return !p.Alive && p.Left && ds.Of(p.ID).How == Forgotten
+	})
+	var earlier []Peer
+	for _, d := range ds {
+		if d.Shown() && d.Board != s.Self.ID && peerByID(peers, d.Board) == nil {
+			earlier = append(earlier, Peer{ID: d.Board, Life: d.Life, Seq: d.Seq, Name: d.Name, Address: d.Address,
+				Role: "none", State: Leave, Left: !missedMember(s, d.Board)})
+		}
+	}
+	if len(earlier) == 0 {
+		return listed
+	}
+	s.Peers = slices.Concat(s.Peers, earlier)
+	names := BoardNames(s)
+	for _, p := range earlier {
+		p.Name = names[p.ID]
+		listed = append(listed, p)
+	}
+	return listed
+}
+
+// ForgetRefusal returns why a board must stay listed, or "". The member list must have been read after the order, which
+// was given at that time.
+func ForgetRefusal(s State, board Departure, given time.Time) string {
+	name := cmp.Or(BoardNames(s)[board.Board], board.Name, board.Board)
+	const leaveThere = "; to take it out, run `agent leave` there"
+	switch p := peerByID(s.Peers, board.Board); {
+	case board.Board == s.Self.ID:
+		return name + " is this board" + leaveThere
+	case p != nil && p.Alive && showsLeft(*p):
+		return name + " has left, but its agent still runs; end that agent, or switch the board off"
+	case p != nil && p.Alive:
+		return name + " is on" + leaveThere
+	case s.Backlog || StillLooks(s):
+		return "this board has not heard all others yet, so " + name + " may be on; try again in a minute"
+	case !QuorumAnswers(s) || !s.Cluster.AsOf.After(given):
+		return "no quorum answers, so whether " + name + " holds a seat is not known; `agent status` says why"
+	}
+	for i, m := range s.Cluster.Members {
+		switch cmp.Or(boardOf(s, m.ID), seatedIn(s, m.ID)) {
+		case board.Board:
+			return name + " holds a seat; wait until a standby has taken it (`agent status` says when); if its " +
+				"member is down for good, `agent etcdctl member remove " + m.ID + "` frees the seat"
+		case "":
+			return "the board of member " + nameOf(s, &s.Cluster.Members[i]) + " is not known here, so " + name +
+				" may hold that seat; give the order on another board"
+		}
+	}
+	return ""
+}

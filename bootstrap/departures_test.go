@@ -1,0 +1,174 @@
+package bootstrap
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// departureScene is board "a", a voter beside "b", which sees the given board "x" as well.
+func departureScene(x ...Peer) State {
+	var s State
+	s.Now, s.Self = time.Unix(10_000, 0), Self{ID: "a", Name: "pi-a"}
+	s.Disk = Disk{State: DiskMember, Cluster: "c1", Member: "1"}
+	s.Cluster = Cluster{AsOf: s.Now, ID: "c1", Members: []Member{{ID: "1"}, {ID: "2"}}}
+	s.Peers = []Peer{{ID: "b", Life: "lb", Name: "pi-b", Cluster: "c1", Member: "2", Alive: true, State: Restart}}
+	for _, p := range x {
+		p.ID, p.Name = "x", "pi-x"
+		s.Peers = append(s.Peers, p)
+	}
+	return s
+}
+
+func TestDeparturesLearnFromBadges(t *testing.T) {
+	left := Departure{Board: "x", Number: 1, How: HasLeft, Own: true, Life: "l2", Seq: 6}
+	forgotten := Departure{Board: "x", Number: 1, How: Forgotten, Life: "l2", Seq: 6}
+	back := Departure{Board: "x", Number: 2, How: Returned, Own: true, Life: "l2", Seq: 6}
+	hasLeft := Peer{Alive: true, State: Leave, Role: "none", Life: "l2", Seq: 6}
+	standby := func(life string, seq uint64) Peer {
+		return Peer{Alive: true, State: JoinStandby, Role: "standby", Life: life, Seq: seq}
+	}
+	for name, c := range map[string]struct {
+		known Departure
+		badge Peer
+		age   time.Duration
+		want  Parting
+	}{
+		"an older version leaves":     {badge: hasLeft, want: HasLeft},
+		"a voter is still leaving":    {badge: Peer{Alive: true, State: Leave, Role: "voter", Data: true, Seq: 5}},
+		"a board shuts down":          {badge: Peer{State: RestartAsked, Role: "none", Seq: 5}},
+		"a standby":                   {badge: standby("l1", 5), age: time.Hour},
+		"the badge lags":              {left, standby("l1", 5), time.Second, HasLeft},
+		"the badge lags after a join": {back, hasLeft, time.Second, Returned},
+		"it starts and has not said":  {left, Peer{Alive: true, Life: "l2", Seq: 7}, time.Second, HasLeft},
+		"it has joined again":         {left, standby("l2", 7), time.Second, Returned},
+		"it has a new card":           {left, standby("l9", 1), badgeLag, Returned},
+		"its own word outranks":       {left, standby("l2", 6), time.Hour, HasLeft},
+		"forgotten and off":           {forgotten, Peer{State: JoinStandby, Life: "l2", Seq: 9}, time.Hour, Forgotten},
+		"forgotten and restarted":     {forgotten, standby("l2", 7), time.Second, Returned},
+		"forgotten and only cut off":  {forgotten, standby("l2", 6), badgeLag, Returned},
+	} {
+		s := departureScene(c.badge)
+		own := Departure{Board: "a", How: Returned}
+		got := Departures{}.Merge(Departures{c.known}).Learn(s, own, s.Now.Add(-c.age))
+		if got.Of("x").How != c.want || len(got) > 1 {
+			t.Errorf("%s: %+v, want %q", name, got, c.want)
+		}
+		if again := got.Learn(s, own, s.Now.Add(-c.age)); !slices.Equal(again, got) {
+			t.Errorf("%s: never at rest: %+v", name, again)
+		}
+	}
+}
+
+func TestBoardSpeaksForItselfUnlessItHasATwin(t *testing.T) {
+	s, list := departureScene(), Departures{{Board: "a", Number: 7, How: Forgotten}}
+	if got := list.Learn(s, Departure{Board: "a", How: Returned}, s.Now).Of("a"); got.How != Returned || got.Number != 8 {
+		t.Errorf("forgotten: %+v", got)
+	}
+	s.Shadow = "10.0.0.9"
+	if got := list.Learn(s, Departure{Board: "a", How: Returned}, s.Now); !slices.Equal(got, list) {
+		t.Errorf("beside a twin: %+v", got)
+	}
+}
+
+func TestDeparturesMergeInAnyOrder(t *testing.T) {
+	words := Departures{{Board: "x", Number: 1, How: HasLeft}, {Board: "x", Number: 2, How: Forgotten, Seq: 9},
+		{Board: "x", Number: 2, How: Returned}, {Board: "w", Number: 1, How: Expelled, Name: "pi\x1b[2J"}, {}}
+	want := Departures{{Board: "w", Number: 1, How: Expelled, Name: "pi[2J"}, words[2]}
+	for i := range words {
+		turned := slices.Concat(words[i:], words[:i])
+		for range 2 {
+			if got := (Departures{}).Merge(turned); !slices.Equal(got, want) {
+				t.Errorf("%+v", got)
+			}
+			slices.Reverse(turned)
+		}
+	}
+	var many Departures
+	for i := range 2 * maxDepartures {
+		many = append(many, Departure{Board: fmt.Sprintf("%04d", i), Number: 1, How: Forgotten})
+	}
+	full := want.Merge(many)
+	if len(full) != maxDepartures || full.Of("w") != want[0] || !slices.Equal(full.Merge(many), full) {
+		t.Errorf("%d entries, and %+v", len(full), full.Of("w"))
+	}
+}
+
+func TestListedBoards(t *testing.T) {
+	seated := func(s *State) {
+		s.Cluster.Members = append(s.Cluster.Members, Member{ID: "3"})
+		s.Bearers = []Bearer{{Member: "3", Board: "x"}}
+	}
+	off, on := []Peer{{State: JoinStandby}}, []Peer{{State: JoinStandby, Alive: true}}
+	for name, c := range map[string]struct {
+		how  Parting
+		seen []Peer
+		edit func(*State)
+		want string
+	}{
+		"shut down":            {"", off, nil, "pi-x gone"},
+		"left":                 {HasLeft, off, nil, "pi-x left"},
+		"left before my start": {HasLeft, nil, nil, "pi-x left"},
+		"its name is reused":   {HasLeft, nil, func(s *State) { s.Peers[0].Name = "pi-x" }, "pi-x-x left"},
+		"returned and off":     {Returned, off, nil, "pi-x gone"},
+		"of a newer version":   {"sold", off, nil, "pi-x gone"},
+		"forgotten":            {Forgotten, off, nil, ""},
+		"forgotten and on":     {Forgotten, on, nil, "pi-x well"},
+		"ejected":              {Ejected, off, seated, "pi-x left"},
+		"ejected and down": {Ejected, off,
+			func(s *State) { seated(s); s.Unseen = map[string]time.Time{"3": s.Now} }, "pi-x gone"},
+		"ejected, no quorum": {Ejected, nil, func(s *State) { seated(s); s.Cluster.AsOf = time.Time{} }, "pi-x gone"},
+	} {
+		s := departureScene(c.seen...)
+		if c.edit != nil {
+			c.edit(&s)
+		}
+		got, before := "", slices.Clone(s.Peers)
+		if p := peerByID(Departures{{Board: "x", How: c.how, Name: "pi-x"}}.Listed(s, s.Peers), "x"); p != nil {
+			got = p.Name + " " + string(StandingOf(*p))
+		}
+		if got != c.want || !slices.Equal(s.Peers, before) {
+			t.Errorf("%s: %q, want %q; peers %+v", name, got, c.want, s.Peers)
+		}
+	}
+}
+
+// A forgotten board may have promised in a founding, or hold data.
+func TestForgottenBoardStillCountsInDecisions(t *testing.T) {
+	s := departureScene(Peer{Data: true})
+	s.Peers = Departures{{Board: "x", How: Forgotten}}.Mark(s, s.Peers)
+	if _, behind := Followers(s, nil); !s.Peers[1].Left || Founders(s.Observation) != 3 || len(behind) != 1 {
+		t.Errorf("%+v", s.Peers)
+	}
+}
+
+func TestForgetRefusal(t *testing.T) {
+	third := func(s *State) { s.Cluster.Members = append(s.Cluster.Members, Member{ID: "3", Learner: true}) }
+	for name, c := range map[string]struct {
+		board string
+		edit  func(*State)
+		want  string
+	}{
+		"gone":        {"x", func(*State) {}, ""},
+		"this board":  {"a", func(*State) {}, "is this board"},
+		"on":          {"b", func(*State) {}, "pi-b is on"},
+		"a backlog":   {"x", func(s *State) { s.Backlog = true }, "may be on"},
+		"just booted": {"x", func(s *State) { s.Self.PeerURL, s.Here = "https://a", s.Now }, "may be on"},
+		"no quorum":   {"x", func(s *State) { s.Cluster = Cluster{} }, "is not known"},
+		"an old list": {"x", func(s *State) { s.Cluster.AsOf = s.Now.Add(-2 * time.Second) }, "is not known"},
+		"a seat": {"x", func(s *State) { third(s); s.Bearers = []Bearer{{Member: "3", Board: "x"}} },
+			"member remove 3"},
+		"an offered seat": {"x", func(s *State) { third(s); s.Peers[0].Seat = Seat{Member: "3", Life: "lx"} },
+			"holds a seat"},
+		"somebody's seat": {"x", third, "may hold that seat"},
+	} {
+		s := departureScene(Peer{Life: "lx"})
+		c.edit(&s)
+		got := ForgetRefusal(s, Departure{Board: c.board}, s.Now.Add(-time.Second))
+		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}

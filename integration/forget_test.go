@@ -1,0 +1,118 @@
+package integration
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"regexp"
+	"strings"
+	"testing"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+)
+
+// listsAsOff wants each board to list exactly these boards as off, by name with their standing.
+func listsAsOff(want map[string]string) outside.Condition {
+	return outside.Each(func(s outside.Status) error {
+		got := map[string]string{}
+		for _, b := range s.Boards {
+			if !b.Alive {
+				got[b.Name] = b.Standing
+			}
+			if b.Left != (want[b.Name] == "left") {
+				return fmt.Errorf("%s: left is %v", b.Name, b.Left)
+			}
+		}
+		if !maps.Equal(got, want) {
+			return fmt.Errorf("off are %v, want %v", got, want)
+		}
+		return nil
+	})
+}
+
+func boardNameOf(f *fleet.Fleet, b *boards.Board) string {
+	return f.Await("it answers", []*boards.Board{b})[0].Board.Name
+}
+
+func TestLeave_ListedAsLeftUntilForgotten(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 5)
+	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3})
+	leaver, sleeper := c.Standbys[0], c.Standbys[1]
+	left, slept := boardNameOf(f, leaver), boardNameOf(f, sleeper)
+	mustRefuse(f, c.Leader, 5, "agent", "forget", left)
+	mustRefuse(f, c.Leader, 5, "agent", "forget", "no-such-board")
+
+	f.StopAgent(sleeper)
+	f.Must(leaver, "agent", "leave", "--yes")
+	f.StopAgent(leaver)
+	f.Await("one has left, one has shut down", c.Voters, listsAsOff(map[string]string{left: "left", slept: "gone"}))
+	if said, _, _ := c.Leader.Run(t.Context(), "doctor"); strings.Contains(said, left) || !strings.Contains(said, slept) {
+		t.Errorf("doctor:\n%s", said)
+	}
+	f.Start(sleeper)
+	on := fleet.Without(f.Boards(), leaver)
+	f.Await("the board that was off knows it too", on, listsAsOff(map[string]string{left: "left"}))
+
+	for _, b := range on {
+		b.PowerCut()
+	}
+	f.Return(c.Leader)
+	f.Await("it is on the disk", []*boards.Board{c.Leader}, listsAsOff(map[string]string{left: "left"}))
+	mustRefuse(f, c.Leader, 5, "agent", "forget", left) // no quorum
+	f.Return(fleet.Without(c.Voters, c.Leader)...)
+	f.Await("a quorum", c.Voters, outside.Whole(3, 0))
+	f.Eventually("it is forgotten", forgets(c.Followers[0], left))
+	f.Must(c.Leader, "agent", "forget", left) // once more
+	f.Return(sleeper)
+	f.Await("nobody lists it", on, outside.Whole(3, 1), listsAsOff(nil))
+
+	f.Join(p.YAML(), leaver)
+	f.Await("it is listed again", f.Boards(), outside.Whole(3, 2), listsAsOff(nil))
+	f.StopAgent(leaver)
+	f.Await("and is missed again", on, listsAsOff(map[string]string{left: "gone"}))
+	f.Must(sleeper, "agent", "expel", left, "--yes")
+	f.Await("an expelled board has left", on, listsAsOff(map[string]string{left: "left"}))
+}
+
+func forgets(via *boards.Board, name string) func(context.Context) error {
+	return func(ctx context.Context) error {
+		if _, stderr, code := via.Run(ctx, "forget", name); code != 0 {
+			return fmt.Errorf("exit %d: %s", code, stderr)
+		}
+		return nil
+	}
+}
+
+func TestLeave_ForgottenVoterReturnsAndTwoLeaveInARow(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	dead := c.Followers[0]
+	name, on := boardNameOf(f, dead), fleet.Without(f.Boards(), dead)
+	dead.PowerCut()
+	f.Await("it is gone", on, listsAsOff(map[string]string{name: "gone"}))
+	_, stderr, code := c.Followers[1].Run(t.Context(), "forget", name)
+	hint := regexp.MustCompile("`agent (etcdctl member remove [0-9a-f]+)`").FindStringSubmatch(stderr)
+	if code != 5 || hint == nil {
+		t.Fatalf("forget a voter: exit %d, %s", code, stderr)
+	}
+	f.Eventually("the hint works", func(ctx context.Context) error {
+		if _, stderr, code := c.Followers[1].Run(ctx, strings.Fields(hint[1])...); code != 0 {
+			return fmt.Errorf("exit %d: %s", code, stderr)
+		}
+		return nil
+	})
+	f.Must(c.Followers[1], "agent", "forget", name)
+	f.Await("nobody lists it", on, listsAsOff(nil))
+	f.Return(dead)
+	c = f.AwaitRoles("it votes again", f.Boards(), outside.Settled(3, 0), listsAsOff(nil))
+	f.MustHaveSetAside(dead, 0, "removed")
+
+	for _, b := range c.Followers {
+		f.Must(b, "agent", "leave", "--yes")
+	}
+	f.AwaitMembers("one is left", c.Leader, fleet.ListsOnly(c.Leader))
+}
