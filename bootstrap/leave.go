@@ -16,7 +16,7 @@ func AwaitsMemberList(s State, o Order, given time.Time) bool {
 		return false
 	}
 	stale := !s.Cluster.AsOf.After(given)
-	return o == OrderForget && stale
+	return o == OrderForget && stale || o == OrderLeave && LeaveRefusal(s) != "" && (stale || len(unwell(s)) > 0)
 }
 
 // leave removes a healthy member that the cluster can do without: it transfers leadership, then gives up the seat. Row
