@@ -196,7 +196,11 @@ func (d *decoder) syntax(data []byte, err error) {
 			line++
 		}
 	}
-	if !d.rejectTypos(line) {
+	gaveUp := line
+	if strings.Contains(text, "tab character") {
+		gaveUp = len(data) // package yaml names the line of the value before the tab
+	}
+	if !d.rejectTypos(gaveUp) {
 		d.reject(line, "", "is not valid YAML: "+text, "")
 	}
 }

@@ -26,7 +26,8 @@ func uncommented(line string) (code, comment string) {
 // look like a space or like nothing, and a code fence. Lines keep their numbers.
 func repaired(text []byte) []byte {
 	singles := regexp.MustCompile(`(^|[\s\[,])[‘’]([^‘’]*)[‘’]`)
-	lookalikes := strings.NewReplacer("“", `"`, "”", `"`, "„", `"`, "\u200b", "", "\u200e", "", "\u2060", "", "\ufeff", "")
+	lookalikes := strings.NewReplacer("“", `"`, "”", `"`, "„", `"`,
+		"\u200b", "", "\u200e", "", "\u2060", "", "\ufeff", "")
 	var out bytes.Buffer
 	for line := range strings.Lines(string(text)) {
 		if strings.HasPrefix(line, "```") {
