@@ -188,6 +188,7 @@ var threeVoters = fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3}
 // TestForked_TheHolderReturnsLate: the new history is shorter than the lost one when the holder returns, and then
 // grows past it.
 func TestForked_TheHolderReturnsLate(t *testing.T) {
+	fleet.Long(t)
 	k := newFork(t, threeVoters)
 	k.holder.PowerCut()
 	k.startWithoutHolder(100)

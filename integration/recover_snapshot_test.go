@@ -246,6 +246,7 @@ func TestRecover_AllCardsLost_FileOnTheLastBoard(t *testing.T) {
 // TestRecover_AllCardsLost_OverAnEmptyCluster: the blank boards have founded a cluster, and the order is given on the
 // standby.
 func TestRecover_AllCardsLost_OverAnEmptyCluster(t *testing.T) {
+	fleet.Long(t)
 	l := loseAllCards(t, 4, 3)
 	c := l.foundEmpty(l.Boards()...)
 	l.mustRecoverFromFile(c.Standbys[0])

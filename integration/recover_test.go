@@ -84,6 +84,7 @@ func TestRecover_TheNewestOfTwo(t *testing.T) {
 
 // TestRecover_ByItself: where the profile says so, nobody has to come once it is proven that the quorum is gone.
 func TestRecover_ByItself(t *testing.T) {
+	fleet.Long(t)
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, ReplaceAfter: fleet.ReplaceAfter,
 		RecoverProven: true})
@@ -268,6 +269,7 @@ func declaredGone(t *testing.T) (f *fleet.Fleet, left *boards.Board, off []*boar
 // TestRecover_PowerCut cuts the power of the last board with data while it makes the new cluster. The next start
 // finishes that, or the owner gives the order again.
 func TestRecover_PowerCut(t *testing.T) {
+	fleet.Long(t)
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
 	after := []time.Duration{400 * time.Millisecond}

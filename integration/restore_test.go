@@ -44,6 +44,7 @@ func TestRestore_WhileClientsWrite(t *testing.T) {
 // TestRestore_NewFleetFromAFile: all boards are new, and their image has a snapshot beside the profile. The new cluster
 // has its keys, with nobody at the keyboard.
 func TestRestore_NewFleetFromAFile(t *testing.T) {
+	fleet.Long(t)
 	f := fleet.New(t, 3)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
 	f.Eventually("a key is written", f.Accepts(c.Leader, "key", "of before"))
