@@ -56,7 +56,7 @@ stages = for stage in $(1); do \
 export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -buildvcs=false
 
-.PHONY: build install demo help test test-all foreground background idle-stages lint macos unit race explore fuzz \
+.PHONY: build install demo help test test-all foreground background idle-stages lint armhf macos unit race explore fuzz \
 	sim sim-rollouts sim-short conformance boards boards-short soak upgrade adoption containers rollouts arm64 arm64-demo deb deb-test lintian \
 	cards release repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover bench-attacks \
 	bench-rollout bench-owner bench-page bench-endpoint scale size sizing clean api record-release agent-before
@@ -98,12 +98,15 @@ background:
 		status=$$?; cat $(RECORDS)/background.log; exit $$status
 
 idle-stages:
-	+@$(call stages,macos explore sim-short, (in the background))
+	+@$(call stages,armhf macos explore sim-short, (in the background))
 
 lint: ## gofmt, go vet, staticcheck
 	@out=$$("$$($(GO) env GOROOT)/bin/gofmt" -l .) && test -z "$$out" || { echo "gofmt would change: $$out"; exit 1; }
 	$(GO) vet ./...
 	$(GO) run $(STATICCHECK) ./...
+
+armhf: ## type-checks the command for 32-bit ARM, whose package only `make deb-test MUSTER_LONG=1` builds
+	$(GO) run ./internal/typecheck linux/arm ./cmd/agent
 
 macos: ## type-checks the command and all its dependencies for macOS
 	$(GO) run ./internal/typecheck darwin/arm64 ./cmd/agent

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"muster/integration/boards"
+	"muster/integration/fleet"
 )
 
 const (
@@ -20,7 +21,13 @@ const (
 	testEpoch   = "1772323200" // 2026-03-01T00:00:00Z
 )
 
-func arches() []string { return []string{"arm64", "amd64", "armhf"} }
+// arches leaves armhf to the long run, because it takes minutes to compile etcd once more.
+func arches() []string {
+	if fleet.LongRun() {
+		return []string{"arm64", "amd64", "armhf"}
+	}
+	return []string{"arm64", "amd64"}
+}
 
 // need skips a test on a machine that lacks a program, unless the machine is one
 // that must have it all.
@@ -85,7 +92,7 @@ func TestPackages(t *testing.T) {
 		t.Skip("builds all packages, which takes minutes; runs without -short")
 	}
 	need(t, "dpkg-deb", "gzip", "awk", "xz", "ar")
-	dist := build(t, time.Unix(1e9, 0), "umask 022")
+	dist := build(t, time.Unix(1e9, 0), "umask 022; set -- "+strings.Join(arches(), " "))
 	debs := map[string]string{}
 	for _, arch := range arches() {
 		debs[arch] = filepath.Join(dist, "muster_"+testVersion+"_"+arch+".deb")
