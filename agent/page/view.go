@@ -120,7 +120,6 @@ func tileOf(l control.Line) tile {
 	if l.State == string(bootstrap.Left) {
 		t.Class = "left"
 	}
-	t.State = control.StateWords(l.State, l.Role)
 	if l.Role != "?" && l.Role != "none" {
 		t.Summary = append(t.Summary, l.Role)
 	}
@@ -140,12 +139,14 @@ func (f fleet) troubles() []trouble {
 	var all []trouble
 	own, lost := f.Board, string(bootstrap.LostQuorum)
 	explained := f.Outage != nil && f.Outage.Cause == control.OutageVoters
-	if (own.Holding || len(own.WaitsFor) > 0) && !(explained && own.State == lost) {
+	stuck := own.Holding || len(own.WaitsFor) > 0
+	if stuck && !(explained && own.State == lost) {
 		all = append(all, trouble{"wrong", own.Name + ": " + own.Why, own.Hint})
 	}
 	all = append(all, missing(f.Tiles, restarting(f.Rollout))...)
 	for _, t := range f.Tiles {
-		if t.Class == "wrong" && !t.This && (f.Outage == nil || t.State != control.StateWords(lost, "")) {
+		told := t.This && (stuck || len(own.Warnings) > 0) || f.Outage != nil && t.State == control.StateWords(lost, "")
+		if t.Class == "wrong" && !told {
 			all = append(all, trouble{"wrong", t.Name + " needs attention: " + t.State,
 				"`agent doctor` says why, and what helps."})
 		}

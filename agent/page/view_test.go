@@ -37,6 +37,8 @@ func TestPageSaysEachThingOnce(t *testing.T) {
 		Warnings: []string{"the cluster answers nobody", "the disk is slow"}}
 	noLeader.Outage = &control.Outage{Cause: control.OutageLeader, Text: "No quorum: the voters find no leader"}
 	full.Boards[1].Standing, full.Boards[1].State = "wrong", new("disk/full")
+	own := four()
+	own.Boards[0].Standing, own.Boards[0].State = "wrong", new("disk/hangs")
 	unknown.Cluster.Quorum, unknown.Boards[1].Role, unknown.Boards[1].Version = nil, nil, nil
 	for name, tt := range map[string]struct {
 		status         control.Status
@@ -51,6 +53,7 @@ func TestPageSaysEachThingOnce(t *testing.T) {
 			[]string{"answers nobody", "needs attention:"}},
 		"the board knows more than the headline": {noLeader, []string{"find no leader", "etcd has had no leader"}, nil},
 		"a board's trouble":                      {full, []string{"pi-2 needs attention: disk full"}, []string{"disk/full"}},
+		"this board's trouble":                   {own, []string{"To repair (1)", "pi-1 needs attention: disk hangs"}, nil},
 		"unknown values":                         {unknown, []string{"not known"}, []string{">?", ">-<", "outage"}},
 		"a board has left": {afterALeave(), []string{"1 left", `id="board-pi-4" class="left"`, "<span>left"},
 			[]string{"To repair", "gone"}},
