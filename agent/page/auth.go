@@ -12,6 +12,9 @@ import (
 // cookie carries the token after the first visit, so that it does not stay in the address.
 const cookie = "muster-page"
 
+// fromBoard is the context key that marks a plain request over the loopback.
+type fromBoard struct{}
+
 // authorize restricts access to the page. On loopback any local user may read it. On other addresses a request needs
 // the token or a certificate of the fleet.
 func (s *Server) authorize(next http.Handler) http.Handler {
@@ -22,11 +25,12 @@ func (s *Server) authorize(next http.Handler) http.Handler {
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Cache-Control", "no-store")
+		local := s.Token() == "" || r.Context().Value(fromBoard{}) == true
 		switch {
-		case s.Token() == "" && !byAddress(r.Host):
+		case local && !byAddress(r.Host):
 			// A web site could point its own name at 127.0.0.1 and read the page (DNS rebinding).
 			http.Error(w, "open this page by its IP address, or as localhost", http.StatusMisdirectedRequest)
-		case s.Token() == "", r.TLS != nil && len(r.TLS.VerifiedChains) > 0, s.holdsToken(r):
+		case local, r.TLS != nil && len(r.TLS.VerifiedChains) > 0, s.holdsToken(r):
 			next.ServeHTTP(w, r)
 		case s.isToken(r.URL.Query().Get("token")):
 			http.SetCookie(w, &http.Cookie{Name: cookie, Value: s.Token(), Path: "/", HttpOnly: true, Secure: true,

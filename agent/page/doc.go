@@ -12,6 +12,7 @@
 // By default the server listens on loopback only, and a request must name the host by IP address or as localhost, which
 // defeats DNS rebinding. On other addresses it uses TLS and requires the token that `agent page` prints, or a
 // certificate of the fleet. The token moves into a cookie at the first visit, so that copied URLs do not contain it.
+// Plain HTTP over the loopback works as before then, also on a port that it shares with TLS.
 //
 // # Load
 //

@@ -26,6 +26,7 @@ import (
 
 const (
 	listenAgain = 5 * time.Second // between attempts to listen
+	headerTime  = 5 * time.Second // for a request to begin
 	// readers is how many connections there are at a time. A browser takes one, or two while the page loads.
 	readers = 64
 )
@@ -46,6 +47,8 @@ var ErrNoEtcd = errors.New("no etcd runs on this board")
 // Config is what New needs.
 type Config struct {
 	Listen netip.AddrPort
+	// Local is a loopback address at which the page stays plain HTTP while Listen is for other computers; zero: none.
+	Local netip.AddrPort
 	// Token and Files are for a page that other computers can reach; both are zero on a loopback address. A reader
 	// needs the token, or a certificate of the authority in Files.CA.
 	Token string
@@ -80,18 +83,45 @@ func New(c Config, b Board) *Server {
 
 // Run listens until ctx ends, and again if the address is taken.
 func (s *Server) Run(ctx context.Context) {
+	var serving sync.WaitGroup
+	defer serving.Wait()
+	at, local := s.config.Listen, s.config.Local
+	if local.IsValid() && (!at.Addr().IsUnspecified() || at.Port() != local.Port()) {
+		serving.Go(func() {
+			// No warning if it is taken: that may be why the owner chose another port.
+			if l := listen(ctx, local, func(error) {}); l != nil {
+				s.serve(ctx, l, true)
+			}
+		})
+	}
+	l := listen(ctx, at, s.listens)
+	if l == nil {
+		return
+	}
+	if s.config.Files == nil {
+		s.serve(ctx, l, true)
+		return
+	}
+	plain, secure := plainOrTLS(l)
+	serving.Go(func() { s.serve(ctx, plain, true) })
+	s.serve(ctx, tls.NewListener(secure, &tls.Config{MinVersion: tls.VersionTLS13,
+		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return s.tls() }}), false)
+}
+
+// listen tries until it listens, and reports each outcome. It returns nil if ctx ends first.
+func listen(ctx context.Context, at netip.AddrPort, report func(error)) net.Listener {
 	for ctx.Err() == nil {
-		l, err := new(net.ListenConfig).Listen(ctx, "tcp", s.config.Listen.String())
-		s.listens(err)
+		l, err := new(net.ListenConfig).Listen(ctx, "tcp", at.String())
+		report(err)
 		if err == nil {
-			s.serve(ctx, l)
-			return
+			return netutil.LimitListener(l, readers)
 		}
 		select {
 		case <-ctx.Done():
 		case <-time.After(listenAgain):
 		}
 	}
+	return nil
 }
 
 func (s *Server) listens(fault error) {
@@ -139,19 +169,16 @@ func (s *Server) SetToken(token string) {
 	s.token = token
 }
 
-func (s *Server) serve(ctx context.Context, l net.Listener) {
-	l = netutil.LimitListener(l, readers)
-	if s.config.Files != nil {
-		l = tls.NewListener(l, &tls.Config{MinVersion: tls.VersionTLS13,
-			GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return s.tls() }})
-	}
-	server := &http.Server{Handler: s.handler(), ReadHeaderTimeout: 5 * time.Second, IdleTimeout: time.Minute,
+// serve answers until ctx ends. local says that all connections of l come from this board.
+func (s *Server) serve(ctx context.Context, l net.Listener, local bool) {
+	ctx = context.WithValue(ctx, fromBoard{}, local)
+	server := &http.Server{Handler: s.handler(), ReadHeaderTimeout: headerTime, IdleTimeout: time.Minute,
 		MaxHeaderBytes: 16 << 10, BaseContext: func(net.Listener) context.Context { return ctx },
 		// Whoever connects and says nothing of use would fill the log.
 		ErrorLog: log.New(io.Discard, "", 0)}
 	stop := context.AfterFunc(ctx, func() { server.Close() })
 	defer stop()
-	if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
+	if err := server.Serve(l); ctx.Err() == nil {
 		s.config.Log.Error().Err(err).Msg("the board's page ended")
 	}
 }

@@ -30,6 +30,9 @@ func (s *Server) OpenPage(p *profiles.Profile, own netip.Addr, log zerolog.Logge
 	}
 	if !p.Page.Addr().IsLoopback() {
 		out.Token, out.Files = PageToken(p), s.pageFiles
+		if out.Local = page.DefaultListen; own.IsLoopback() {
+			out.Local = netip.AddrPortFrom(own, out.Local.Port())
+		}
 	}
 	return page.New(out, s)
 }
