@@ -35,6 +35,7 @@ type fleet struct {
 	endpoint     *endpoint.Proxy // nil: etcd.local_endpoint is off
 	missing      bool            // a member with connected endpoint clients may be down
 	page         *page.Server    // nil: page.listen is off
+	visit        discovery.Visit // serves machines that are no boards
 	ports        monitor.Ports
 	backups      *backup.Service
 	restoreFile  *backup.RestoreFile
@@ -110,6 +111,7 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 	agree.givenUp = func(p *founding.Plan) bool { return a.board.record.GaveUp(p, agree.machine.Chosen()) }
 	ctx, cancel := context.WithCancel(ctx)
 	f.profile, f.rotator, f.certificates.authority, f.agree, f.cancel = p, secrets, authority, agree, cancel
+	f.visit = a.server.Visitors()
 	f.monitor = monitor.NewCluster(a.board.record.ID) // after takeAdopted, which may change the ID
 	f.backups = backup.New(a.board.dir, a.board.offline(), a.board.log)
 	f.restoreFile = backup.NewRestoreFile(a.board.dir, a.board.config.ConfigDir)

@@ -40,7 +40,7 @@ func (f *fleet) startGossip(ctx context.Context, b *board, child *supervisor.Etc
 		Cluster: p.Cluster, Secrets: f.rotator.Gossip(), Badge: badge, Address: f.address.ip,
 		Port:  p.Discovery.GossipPort,
 		Seeds: seeds, KnownFile: b.dir.Path("peers.json"), Write: b.dir.WriteFile, Expected: p.Boards,
-		MDNS: p.Discovery.MDNS, Log: b.log,
+		MDNS: p.Discovery.MDNS, Visit: f.visit, Log: b.log,
 	})
 	if err != nil {
 		f.peers.failed(err)

@@ -81,8 +81,8 @@ func askMulticast(ctx context.Context, port *queryPort, ifi *net.Interface, six 
 	if six {
 		network, group = "udp6", netip.MustParseAddr("ff02::fb").WithZone(ifi.Name)
 	}
-	if port.address().Is6() != six {
-		// Gossip has no socket of this IP version. Replies to a random port are still of use without a firewall.
+	if port == nil || port.address().Is6() != six {
+		// There is no gossip socket of this IP version. Replies to a random port are still of use without a firewall.
 		conn, err := net.ListenUDP(network, nil)
 		if err != nil {
 			return err

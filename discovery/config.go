@@ -35,6 +35,7 @@ type Config struct {
 	Write     Write  // replaces KnownFile; needed with it
 	Expected  int    // keep joining until that many boards, this one included, are seen alive
 	MDNS      bool
+	Visit     Visit // takes TLS connections to the gossip port; nil: they are refused
 	Log       zerolog.Logger
 }
 

@@ -94,7 +94,7 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 		return boards
 	}
 
-	t, err := newTransport(self, c.Cluster, g.rejections.add, g.beacons.direct.answer)
+	t, err := newTransport(self, c.Cluster, g.rejections.add, g.beacons.direct.answer, c.Visit)
 	if err != nil {
 		return nil, err
 	}

@@ -28,7 +28,7 @@ var errRefused = errors.New("refused")
 type stream struct {
 	from  netip.Addr // zero: this board opened it
 	began time.Time
-	heard bool // its header is that of our gossip
+	heard bool // its header is that of our gossip, or it is a visitor that is trusted
 }
 
 // guard wraps a connection so that its first Read judges the header. That happens
@@ -87,13 +87,16 @@ type guardedConn struct {
 	transport *transport
 	inbound   bool
 	reader    *bufio.Reader
+	judged    bool
 	err       error
 }
 
 func (c *guardedConn) Read(p []byte) (int, error) {
 	if c.reader == nil {
 		c.reader = bufio.NewReader(c.Conn)
-		c.err = c.judge()
+	}
+	if !c.judged {
+		c.judged, c.err = true, c.judge()
 	}
 	if c.err != nil {
 		return 0, c.err

@@ -32,6 +32,7 @@ type transport struct {
 	reject  func(from netip.Addr, why string)
 	tell    func(question []byte, from netip.Addr) []byte // answers those who ask for this board's beacon
 	queries *queryPort                                    // shares the UDP socket
+	visit   Visit                                         // nil: TLS is refused
 	packets chan *memberlist.Packet
 	streams chan net.Conn
 
@@ -46,7 +47,7 @@ type transport struct {
 var _ memberlist.NodeAwareTransport = (*transport)(nil)
 
 func newTransport(at netip.AddrPort, label string, reject func(netip.Addr, string),
-	tell func([]byte, netip.Addr) []byte) (*transport, error) {
+	tell func([]byte, netip.Addr) []byte, visit Visit) (*transport, error) {
 	tcp, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(at))
 	if err != nil {
 		return nil, fmt.Errorf("gossip on address %s port %d: %w", at.Addr(), at.Port(), err)
@@ -59,7 +60,7 @@ func newTransport(at netip.AddrPort, label string, reject func(netip.Addr, strin
 	t := &transport{
 		udp: udp, tcp: tcp, address: at.Addr(), label: label, reject: reject, tell: tell, queries: newQueryPort(udp),
 		packets: make(chan *memberlist.Packet), streams: make(chan net.Conn),
-		open: make(map[net.Conn]*stream),
+		visit: visit, open: make(map[net.Conn]*stream),
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.loops.Go(t.receive)
@@ -129,10 +130,10 @@ func (t *transport) accept() {
 		if err != nil {
 			continue
 		}
-		select {
-		case t.streams <- guarded:
-		case <-t.ctx.Done():
-			_ = guarded.Close()
+		if t.visit == nil {
+			t.toMemberlist(guarded)
+		} else {
+			t.loops.Go(func() { t.route(guarded.(*guardedConn)) })
 		}
 	}
 }

@@ -172,7 +172,7 @@ func (f from) Close() error {
 func TestStrangersDoNotKeepBoardsOut(t *testing.T) {
 	at := netip.AddrPortFrom(freshAddress(), testPort)
 	why := map[string]int{}
-	tr, err := newTransport(at, "lab", func(_ netip.Addr, w string) { why[w]++ }, nil)
+	tr, err := newTransport(at, "lab", func(_ netip.Addr, w string) { why[w]++ }, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

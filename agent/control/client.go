@@ -19,9 +19,18 @@ import (
 // not run on this board, or the caller may not open the socket.
 var ErrNoAgent = errors.New("no agent answers on this board")
 
+// deniedError is the ErrNoAgent of a caller who may not open the socket. The agent itself may be well.
+type deniedError struct{ socket string }
+
+func (e deniedError) Error() string {
+	return fmt.Sprintf("you may not ask the agent for this (%s: permission denied)", e.socket)
+}
+
+func (deniedError) Unwrap() []error { return []error{ErrNoAgent, fs.ErrPermission} }
+
 // Client talks to the agent of this board over its control socket.
 type Client struct {
-	socket string
+	socket string // "": the agent is on another machine
 	http   *http.Client
 }
 
@@ -144,8 +153,14 @@ func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*
 	}
 	resp, err := c.http.Do(req)
 	if err != nil {
+		if c.socket == "" {
+			return nil, errors.Unwrap(err) // see NewRemoteClient
+		}
 		var op *net.OpError
 		if errors.As(err, &op) && op.Op == "dial" {
+			if errors.Is(err, fs.ErrPermission) {
+				return nil, deniedError{c.socket}
+			}
 			return nil, fmt.Errorf("%w (%s: %w)", ErrNoAgent, c.socket, op.Err)
 		}
 		return nil, fmt.Errorf("ask the agent for %s: %w", path, err)

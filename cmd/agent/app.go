@@ -2,10 +2,12 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/signal"
+	"runtime"
 	"strings"
 	"syscall"
 	"time"
@@ -27,6 +29,8 @@ type app struct {
 	executable     func() (string, error) // this binary, for the processes it starts
 	exec           func(file string, args, environ []string) error
 	now            func() time.Time
+	system         string // as runtime.GOOS
+	cacheDir       func() (string, error)
 
 	place     func(configDir, stateDir, file string) (bool, error)
 	daemon    func(context.Context, agent.Config) error
@@ -37,6 +41,7 @@ type app struct {
 	power     hostPower
 
 	global  globals
+	laptop  laptop
 	started bool // flags and arguments were understood; errors from here on are not about usage
 }
 
@@ -47,6 +52,8 @@ func newApp(environ []string, stdin io.Reader, stdout, stderr io.Writer) *app {
 		executable: os.Executable,
 		exec:       syscall.Exec,
 		now:        time.Now,
+		system:     runtime.GOOS,
+		cacheDir:   os.UserCacheDir,
 		place:      placing.FromFile,
 		daemon:     onOneProcessor,
 		serveEtcd:  etcd.Serve,
@@ -61,6 +68,7 @@ func newApp(environ []string, stdin io.Reader, stdout, stderr io.Writer) *app {
 // the exit code. It does not end the process; only etcdctl does, by itself.
 func (a *app) run(ctx context.Context, args []string) int {
 	root := a.newRoot()
+	defer a.laptop.close()
 	// To cobra nil means the arguments of the process.
 	root.SetArgs(append([]string{}, args...))
 	verb, err := root.ExecuteContextC(ctx)
@@ -70,6 +78,9 @@ func (a *app) run(ctx context.Context, args []string) int {
 	}
 	if err == nil {
 		return exitDone
+	}
+	if a.system != "linux" && a.laptop.fleet == nil && errors.Is(err, control.ErrNoAgent) {
+		err = errNoBoard(what)
 	}
 	f := asFailure(what, err, a.started)
 	f.print(a.stderr)
@@ -101,6 +112,9 @@ func untilSignal(ctx context.Context) (context.Context, context.CancelFunc) {
 }
 
 func (a *app) client() *control.Client {
+	if a.laptop.fleet != nil {
+		return control.NewRemoteClient(a.laptop.fleet)
+	}
 	return control.NewClient(control.SocketPath(a.global.runDir))
 }
 

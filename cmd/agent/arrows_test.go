@@ -20,7 +20,7 @@ type arrow struct {
 
 // arrows are the packages of docs/design.md, "Source layout".
 var arrows = map[string]arrow{
-	"cmd/agent": {module: []string{"cmd/agent/internal/follower", "internal/signed",
+	"cmd/agent": {module: []string{"cmd/agent/internal/follower", "internal/signed", "internal/remote",
 		"agent", "agent/adopting", "agent/applications", "agent/control", "agent/doctor",
 		"agent/placing", "agent/snapshots", "agent/statedir", "agent/wholefile", "bootstrap",
 		"bootstrap/etcd", "cmd/agent/internal/demo", "cmd/agent/internal/output", "internal/environ",
@@ -37,7 +37,7 @@ var arrows = map[string]arrow{
 		"agent/page", "agent/placing", "agent/snapshots",
 		"agent/statedir", "agent/wholefile", "bootstrap", "bootstrap/etcd", "bootstrap/founding", "discovery",
 		"agent/internal/rollouts", "internal/format", "internal/settings", "profiles", "systemd"}},
-	"agent/internal/api": {module: []string{"internal/signed",
+	"agent/internal/api": {module: []string{"internal/signed", "internal/remote",
 		"agent/applications", "agent/control", "agent/events",
 		"agent/internal/backup", "agent/internal/lostwrites", "agent/internal/monitor", "agent/page", "agent/placing",
 		"agent/internal/rollouts", "agent/statedir", "bootstrap", "bootstrap/etcd", "internal/rollout",
@@ -93,6 +93,7 @@ var arrows = map[string]arrow{
 	"internal/regular":    {std: true},
 	"internal/linux":      {},
 	"internal/typecheck":  {std: true},
+	"internal/remote":     {module: []string{"agent/control", "agent/wholefile", "discovery", "profiles"}},
 	"internal/testreport": {std: true},
 	"profiles":            {},
 	"systemd":             {},

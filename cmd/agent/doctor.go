@@ -41,7 +41,9 @@ Exit code 0 if nothing is broken, else 1.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r, err := a.reportsAfterRestart(cmd.Context())
 			d := diagnosis{Cluster: r.Cluster, From: r.From, Boards: len(r.Boards), Findings: doctor.Examine(r)}
-			if errors.Is(err, control.ErrNoAgent) {
+			if hint := remoteHint(err); hint != "" {
+				d.Findings = []doctor.Finding{{Check: "agent", Grade: doctor.Broken, Text: err.Error(), Help: []string{hint}}}
+			} else if errors.Is(err, control.ErrNoAgent) {
 				d.Findings = a.withoutAgent(err)
 			} else if err != nil {
 				return err

@@ -21,13 +21,16 @@ func (a *app) etcdctlVerb() *cobra.Command {
 		Use:   "etcdctl …",
 		Short: "The real etcdctl, with endpoints and certificates filled in",
 		Long: `Runs etcd's own client with all of its verbs, flags and exit codes. It works on every board, also on a
-standby. Global flags of the agent go before the word etcdctl.`,
+standby, and with --profile on other machines. Global flags of the agent go before the word etcdctl.`,
 		Example: `  agent etcdctl put greeting hello
   agent etcdctl endpoint status --cluster -w table`,
 		GroupID: groupEtcd,
 		// Every flag behind the verb is etcdctl's. Ours stand before it.
 		DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if a.laptop.fleet != nil {
+				return a.remoteEtcdctl(cmd.Context(), args)
+			}
 			access, err := a.access(cmd.Context())
 			if selfSufficient(args) || a.ownEndpoints(args) {
 				// Whatever the agent could add is welcome, but not needed.
@@ -48,8 +51,34 @@ standby. Global flags of the agent go before the word etcdctl.`,
 	}
 }
 
+// remoteEtcdctl runs etcdctl for the fleet of --profile. Variables such as ETCDCTL_ENDPOINTS give way to it: left over
+// from "agent env", they would lead to another cluster.
+func (a *app) remoteEtcdctl(ctx context.Context, args []string) error {
+	args, err := a.laptop.takeFlags(args)
+	var access control.Access
+	switch {
+	case err != nil, selfSufficient(args):
+	case namesEndpoints(args):
+		access, err = a.withCertificates(access)
+	default:
+		bypassProxy()
+		access, err = a.remoteAccess(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if i := slices.Index(args, "snapshot"); i >= 0 && slices.Index(args, "save") == i+1 && len(access.Endpoints) > 1 {
+		access.Endpoints = access.Endpoints[:1] // etcdctl refuses several
+	}
+	a.etcdctl(etcd.CtlEnv(strings.Join(access.Endpoints, ","), access.CA, access.Cert, access.Key, args), args)
+	return nil
+}
+
 // access asks the agent how to reach the cluster. It waits for an agent that is restarting.
 func (a *app) access(ctx context.Context) (control.Access, error) {
+	if a.laptop.fleet != nil {
+		return a.remoteAccess(ctx)
+	}
 	for {
 		access, err := a.client().Access(ctx)
 		if err == nil && len(access.Endpoints) > 0 || errors.Is(err, fs.ErrPermission) ||
@@ -86,6 +115,11 @@ func selfSufficient(args []string) bool {
 
 // ownEndpoints tells whether the user says himself where the cluster is.
 func (a *app) ownEndpoints(args []string) bool {
+	value, _ := a.getenv("ETCDCTL_ENDPOINTS")
+	return value != "" || namesEndpoints(args)
+}
+
+func namesEndpoints(args []string) bool {
 	for _, arg := range args {
 		if arg == "--" {
 			break
@@ -94,8 +128,7 @@ func (a *app) ownEndpoints(args []string) bool {
 			return true
 		}
 	}
-	value, _ := a.getenv("ETCDCTL_ENDPOINTS")
-	return value != ""
+	return false
 }
 
 // usable tells in words of ours why a cluster can't be reached, where etcdctl
@@ -110,7 +143,7 @@ func usable(access control.Access) error {
 	f, err := os.Open(access.Key)
 	if errors.Is(err, fs.ErrPermission) {
 		return &failure{code: exitFailed, err: fmt.Errorf("you may not read this board's key: %w", err),
-			hint: "run it as root"}
+			hint: "run it as root: put sudo before the command"}
 	}
 	if err == nil {
 		_ = f.Close()

@@ -112,18 +112,29 @@ func (a *app) followEvents(cmd *cobra.Command, last uint64, show func(control.Ev
 	defer stop()
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
+	// Each board numbers its own events, and over the network another one may take over.
+	board := a.laptop.source()
+	shown := map[string]uint64{board: last}
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-tick.C:
 		}
+		last, followed := shown[board]
 		events, err := a.client().Events(ctx, last)
-		if err != nil && !errors.Is(err, control.ErrNoAgent) && ctx.Err() == nil {
+		switch {
+		case err != nil && !errors.Is(err, control.ErrNoAgent) && ctx.Err() == nil:
 			return err
-		}
-		if last, err = showAll(events, last, show); err != nil {
-			return err
+		case err != nil:
+		case a.laptop.source() != board:
+			board = a.laptop.source()
+		case !followed: // its past is no news
+			shown[board], _ = showAll(events, 0, func(control.Event) error { return nil })
+		default:
+			if shown[board], err = showAll(events, last, show); err != nil {
+				return err
+			}
 		}
 	}
 }

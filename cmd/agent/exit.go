@@ -144,11 +144,15 @@ func (f *failure) classify(err error) {
 	case errors.Is(err, agent.ErrNoIdentity):
 		f.hint = "give the board a name of its own with --identity; for the service, write MUSTER_IDENTITY=NAME into " +
 			"/etc/default/muster"
+	case remoteHint(err) != "":
+		if f.hint = remoteHint(err); errors.Is(err, control.ErrNoAgent) {
+			f.code = exitNoAgent
+		}
 	case errors.Is(err, control.ErrNoAgent):
 		f.code = exitNoAgent
 		f.hint = `is it running? "systemctl status muster" tells; "agent join --profile FILE" starts it`
 		if errors.Is(err, fs.ErrPermission) {
-			f.hint = "run it as root, or as a member of the group _muster"
+			f.hint = "run it as root, or as a member of the group _muster; for root, put sudo before the command"
 		}
 	case errors.Is(err, fs.ErrPermission):
 		f.hint = "run it as root"

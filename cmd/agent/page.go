@@ -15,7 +15,7 @@ func (a *app) pageVerb() *cobra.Command {
 page is for browsers on the board itself; from elsewhere
 "ssh -L 7980:127.0.0.1:7980 BOARD" leads there. With "page: {listen: 0.0.0.0:7980}" in
 the profile other computers can open it: the address then holds a token that opens the
-pages of all boards, and nothing else.`,
+pages of all boards, and nothing else. http://127.0.0.1:7980/ keeps working on the board.`,
 		GroupID: groupBoard,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -44,12 +44,12 @@ it one. Make a profile once, take it to every board, join.`,
 			}
 			return cmd.Help()
 		},
-		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
+		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
 			if err := a.applyEnvironment(cmd.Root().PersistentFlags()); err != nil {
 				return err
 			}
 			a.started = true
-			return nil
+			return a.chooseFleet(cmd, args)
 		},
 		SilenceErrors: true,
 		SilenceUsage:  true,
@@ -84,6 +84,7 @@ it one. Make a profile once, take it to every board, join.`,
 		a.profileVerb(), a.ownerVerb(),
 		a.etcdctlVerb(), a.etcdutlVerb(), a.envVerb(), a.certVerb(), a.accessVerb(), a.etcdVerb(),
 	)
+	a.addLaptopFlags(root)
 	acceptSpellings(root)
 	return root
 }

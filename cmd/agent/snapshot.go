@@ -181,19 +181,38 @@ func (a *app) saveTo(ctx context.Context, path string) (control.Snapshot, error)
 
 // takeFile copies the cluster's data to a new file and checks it.
 func (a *app) takeFile(ctx context.Context, path string) (control.Snapshot, error) {
-	access, err := a.client().Access(ctx)
+	access, err := a.access(ctx)
+	if err == nil {
+		err = usable(access)
+	}
 	if err != nil {
 		return control.Snapshot{}, err
-	}
-	if len(access.Endpoints) == 0 {
-		return control.Snapshot{}, errNoCluster()
 	}
 	reader, err := a.databaseReader()
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	return snapshots.Take(ctx, snapshots.Source{Endpoints: access.Endpoints, Reader: reader,
+	s, err := snapshots.Take(ctx, snapshots.Source{Endpoints: access.Endpoints, Reader: reader,
 		Files: etcd.TLSFiles{CA: access.CA, Cert: access.Cert, Key: access.Key}, Manifest: access.Manifest}, path)
+	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+		err = a.whyNoSnapshot(ctx, err)
+	}
+	return s, err
+}
+
+// whyNoSnapshot explains members that did not answer in time.
+func (a *app) whyNoSnapshot(ctx context.Context, err error) error {
+	s, unknown := a.client().Status(ctx)
+	switch {
+	case unknown != nil || s.Cluster.Quorum == nil:
+		return err
+	case !*s.Cluster.Quorum:
+		return &failure{code: exitFailed, err: errors.New("the cluster has no quorum, so no snapshot is known to be current"),
+			hint: `"agent etcdctl snapshot save FILE" copies what one member has, unverified; it takes --profile too`}
+	case a.laptop.fleet != nil:
+		return &failure{code: exitFailed, err: err, hint: "firewalls must let this machine reach the members' client port"}
+	}
+	return err
 }
 
 // databaseReader reads databases in a process of its own.

@@ -30,6 +30,7 @@ type View struct {
 	LocalEndpoint    string // "" if it is off or not listening
 	Dir              string // the state directory
 	Page             PageAccess
+	Authority        *profiles.Authority // in force, also with tls: false; nil without a fleet
 	Node             etcd.TLSFiles
 	Files            profiles.Files // this board's certificates
 	CertificateError string         // why renewing them failed, or ""

@@ -1,0 +1,77 @@
+package main
+
+import (
+	"crypto/rand"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"muster/profiles"
+)
+
+// laptopProfile writes a profile that leads nowhere: it has neither seeds nor mDNS.
+func laptopProfile(t *testing.T, a *testApp) string {
+	secret, err := profiles.NewSecret(rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(t.TempDir(), "lab.yaml")
+	text := "cluster: lab\nsecret: " + secret.Reveal() + "\ndiscovery: {mdns: false}\n"
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	a.cacheDir = func() (string, error) { return filepath.Dir(path), nil }
+	return path
+}
+
+func TestLaptopCommandLines(t *testing.T) {
+	const nowhere = "no board of cluster lab answers"
+	for _, c := range []struct {
+		system, args string
+		code         int
+		want         string
+	}{
+		{"linux", "status --profile P", exitNoAgent, nowhere},
+		{"linux", "--profile P members", exitNoAgent, nowhere},
+		{"linux", "doctor --profile P", exitFailed, nowhere},
+		{"linux", "etcdctl get a --profile=P", exitNoAgent, nowhere},
+		{"linux", "etcdctl put -- --profile P", exitNoAgent, "no agent answers on this board"},
+		{"linux", "etcdctl get a --profile", exitUsage, "--profile needs a value"},
+		{"linux", "status --board 10.0.0.1", exitUsage, "add --profile"},
+		{"linux", "status --profile=", exitUsage, "is empty"},
+		{"linux", "status --profile P --board 10.0.0.256", exitUsage, "neither an address nor a name"},
+		{"linux", "events --profile P.missing", exitUsage, "no such file"},
+		{"linux", "--profile P leave --yes", exitUsage, "ssh BOARD sudo agent leave"},
+		{"linux", "snapshot save --profile P", exitUsage, "name a FILE"},
+		{"darwin", "snapshot save - --profile P", exitNoAgent, nowhere},
+		{"darwin", "status", exitUsage, "add --profile"},
+		{"darwin", "etcdctl get a", exitUsage, "add --profile"},
+		{"darwin", "join --profile P", exitUsage, "needs a board"},
+		{"darwin", "run", exitUsage, "needs a board"},
+		{"darwin", "rollout resume", exitUsage, "ssh BOARD sudo agent rollout resume"},
+		{"darwin", "profile new", exitDone, "secret:"},
+		{"darwin", "profile check P", exitDone, "lab"},
+		{"darwin", "version", exitDone, "etcd"},
+	} {
+		t.Run(c.system+" "+c.args, func(t *testing.T) {
+			a := newTestApp(t)
+			a.system = c.system
+			code, out, errs := a.do(t, strings.Fields(strings.ReplaceAll(c.args, "P", laptopProfile(t, a)))...)
+			if code != c.code || !strings.Contains(out+errs, c.want) {
+				t.Errorf("exit %d, want %d and %q:\n%s%s", code, c.code, c.want, out, errs)
+			}
+		})
+	}
+}
+
+func TestLaptopVerbsExist(t *testing.T) {
+	root := newTestApp(t).newRoot()
+	root.InitDefaultHelpCmd()
+	for _, verb := range slices.Concat(remoteVerbs, portableVerbs) {
+		if _, rest, err := root.Find(strings.Fields(verb)); (err != nil || len(rest) > 0) && verb != "__complete" {
+			t.Errorf("%q is no verb: %v", verb, err)
+		}
+	}
+}
