@@ -13,11 +13,6 @@ const (
 	silentFactor = 2
 	// reportSilenceAfter is how long a voter may be silent before that is reported. It may only be restarting.
 	reportSilenceAfter = 10 * time.Second
-	// absenceTTL is how long a leader's report of a missing voter stays valid without being repeated. It spans the few
-	// elections of a failover.
-	absenceTTL = 3 * time.Minute
-	// maxMissed bounds the minutes that are accepted from a badge.
-	maxMissed = 1 << 20
 	// A leader that may be cut off from gossip hands over at most once per handOverInterval. It retries for
 	// handOverWindow, because the chosen voter may be unable to lead.
 	handOverInterval = 10 * time.Minute
@@ -42,63 +37,6 @@ func LongestMissing(s State) Missed {
 		}
 	}
 	return longest
-}
-
-// watchHeard remembers the missing voters that this cluster's leaders report, including this board, until a badge shows
-// that the voter is back.
-func (s State) watchHeard(prev State) State {
-	heard := map[string]Absence{}
-	for id, a := range prev.Heard {
-		if s.Now.Sub(a.Said) < absenceTTL {
-			heard[id] = a
-		}
-	}
-	if prev.Unseen != nil {
-		heard = map[string]Absence{}
-		for id, at := range prev.Unseen {
-			heard[id] = Absence{Unseen: at, Said: prev.Now}
-		}
-		for id, at := range prev.Silent {
-			heard[id] = Absence{heard[id].Unseen, at, prev.Now}
-		}
-	}
-	for _, p := range s.Peers {
-		m := p.Missed
-		ours := p.Alive && p.Healthy && p.Cluster != "" && p.Cluster == ownCluster(s)
-		if !ours || m.Member == "" || m.Minutes < 0 || m.Minutes > maxMissed {
-			continue
-		}
-		a, at := heard[m.Member], s.Now.Add(-time.Duration(m.Minutes)*time.Minute)
-		if m.Silent {
-			a.Silent = mergeAbsence(a.Silent, at)
-		} else {
-			a.Unseen = mergeAbsence(a.Unseen, at)
-		}
-		a.Said = s.Now
-		heard[m.Member] = a
-	}
-	for _, p := range s.Peers {
-		if a, ok := heard[p.Member]; ok && p.Alive {
-			if a.Unseen = (time.Time{}); p.Healthy {
-				// Its etcd has a leader, so it is no longer silent.
-				a.Silent = time.Time{}
-			}
-			heard[p.Member] = a
-		}
-	}
-	if s.Heard = heard; len(heard) == 0 {
-		s.Heard = nil
-	}
-	return s
-}
-
-// mergeAbsence merges the known start of an absence with the one from a badge, which is rounded to minutes and some
-// seconds old. A much later start is a new absence.
-func mergeAbsence(known, told time.Time) time.Time {
-	if known.IsZero() || told.Before(known) || told.Sub(known) > 2*time.Minute {
-		return told
-	}
-	return known
 }
 
 // overdueVoter returns a voter that is due for replacement, or nil.

@@ -6,14 +6,6 @@ import (
 	"time"
 )
 
-// Absence is a leader's report of a missing voter. Unseen and Silent are as in State; zero: not reported. Said is the
-// time of the last report.
-type Absence struct {
-	Unseen time.Time `json:"Unseen"`
-	Silent time.Time `json:"Silent"`
-	Said   time.Time `json:"Said"`
-}
-
 // Stray is a member whose badge shows another peer URL than the local member list. The zero value means none. Lists can
 // differ between members: a rewritten database keeps its URLs until the next member update, and even a linearizable
 // read returns the answering member's own list (etcd v3.7.3 server/etcdserver/api/v3rpc/member.go).
