@@ -138,6 +138,7 @@ func (a *Agent) reconcile(ctx context.Context) error {
 		f.agree.spreadPlan(f.peers.gossip, a.board.state.Now, f.peers.list())
 		a.witness.askRecall(a.board.state, f)
 		f.spreadLedger()
+		f.complain(a.board.state)
 		f.spreadBackups()
 		f.updateDepartures(&a.board)
 		err = errors.Join(err, f.rotator.Sync(a.board.forRotation()))

@@ -37,6 +37,7 @@ type fleet struct {
 	page         *page.Server    // nil: page.listen is off
 	visit        discovery.Visit // serves machines that are no boards
 	ports        monitor.Ports
+	complaints   complaints
 	backups      *backup.Service
 	restoreFile  *backup.RestoreFile
 	auditor      *lostwrites.Auditor

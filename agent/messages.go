@@ -33,6 +33,7 @@ func (a *Agent) handleMessage(in discovery.Message) {
 		rolloutMessage
 		Backups    backup.Marks         `json:"backups"`
 		Departures bootstrap.Departures `json:"departures"`
+		Unreached  []bootstrap.Port     `json:"unreached"`
 	}
 	err := json.Unmarshal(in.Payload, &m)
 	if err == nil && m.Rollout != nil {
@@ -57,6 +58,8 @@ func (a *Agent) handleMessage(in discovery.Message) {
 		return
 	}
 	switch {
+	case m.Consult == consultUnreached:
+		a.fleet.complaints.hear(time.Now(), in.From, m.Unreached)
 	case m.Consult != "":
 		var c consultMessage
 		if json.Unmarshal(readable(in.Payload), &c) == nil {

@@ -70,6 +70,7 @@ func (f *fleet) observe(o *bootstrap.Observation, b *board, child *supervisor.Et
 		o.Failed = f.agree.failure
 	}
 	o.Secret, o.Blocked = f.secretFacts(child), slices.Clone(f.ports.Blocked())
+	o.Unreached = f.complaints.standing(o.Now)
 	if f.peers.gossip != nil {
 		f.peers.observe(o, f.profile.Cluster, f.rotator.Gossip())
 	}

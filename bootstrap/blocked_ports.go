@@ -35,8 +35,8 @@ func (p Port) Compare(o Port) int {
 	return cmp.Or(cmp.Compare(p.Number, o.Number), cmp.Compare(p.Board, o.Board))
 }
 
-// PortsToTry returns the ports to probe, with their URLs: those of the running members of this board's cluster. Peer
-// ports are included only while the local etcd runs.
+// PortsToTry returns the ports to probe, with their URLs: those of the running members of this board's cluster.
+// Standbys probe peer ports too, so that their verdicts agree with the voters'.
 func PortsToTry(s State) map[Port]string {
 	ports := map[Port]string{}
 	for _, p := range s.Peers {
@@ -44,9 +44,7 @@ func PortsToTry(s State) map[Port]string {
 			continue
 		}
 		ports[Port{Board: p.ID, Number: numberOf(p.ClientURL)}] = p.ClientURL
-		if s.Etcd.Proc == ProcRunning {
-			ports[Port{Board: p.ID, Number: numberOf(p.PeerURL)}] = p.PeerURL
-		}
+		ports[Port{Board: p.ID, Number: numberOf(p.PeerURL)}] = p.PeerURL
 	}
 	delete(ports, Port{})
 	return ports

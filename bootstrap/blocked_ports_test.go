@@ -26,7 +26,8 @@ func TestPortsToTry(t *testing.T) {
 		want []Port
 	}{
 		{"a member needs both", same, append(slices.Clone(clients), peers...)},
-		{"a standby needs those of clients", func(s *State) { s.Etcd = Etcd{Proc: ProcStopped} }, clients},
+		{"a standby judges both", func(s *State) { s.Etcd = Etcd{Proc: ProcStopped} },
+			append(slices.Clone(clients), peers...)},
 		{"without a leader too", func(s *State) { s.peer("b").Healthy, s.peer("c").Healthy = false, false },
 			append(slices.Clone(clients), peers...)},
 		{"not where etcd does not run", func(s *State) { s.peer("b").Role, s.peer("c").Alive = "none", false }, nil},

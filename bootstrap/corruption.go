@@ -113,12 +113,29 @@ func stillServing(s State, t Tally) []string {
 		if agrees || m.Learner && !slices.Contains(t.Odd, m.ID) || lostMember(s, m.ID) {
 			continue
 		}
-		works, _ := voterWorks(s, m.ID)
-		if works || s.Etcd.Leader && !reported(s, m.ID) {
+		if memberRuns(s, m.ID) || s.Etcd.Leader && !reported(s, m.ID) {
 			names = append(names, nameOf(s, &s.Cluster.Members[i]))
 		}
 	}
 	return names
+}
+
+// memberRuns reports whether a member is known to run and be reachable. The leader asks raft; other boards use badges.
+// Without a leader no etcd is healthy, so running is then enough.
+func memberRuns(s State, member string) bool {
+	if member == s.Disk.Member {
+		return s.Etcd.Proc == ProcRunning && !s.Disk.Hangs
+	}
+	if s.Etcd.Leader && reported(s, member) {
+		return progress(s, member).Active
+	}
+	leaderless := s.Etcd.Proc == ProcRunning && s.Etcd.Quorum == QuorumLost || s.Warns("quorum")
+	for _, p := range s.Peers {
+		if p.Member == member && p.Cluster == ownCluster(s) {
+			return p.runs() && p.State != DiskHangs && (p.Healthy || leaderless)
+		}
+	}
+	return false
 }
 
 // unresolved waits for corruptPatience, because a voter may only be restarting, and then holds.

@@ -82,78 +82,23 @@ type Outlook struct {
 }
 
 // Forecast returns the fault tolerance and the next steps as this board sees them.
-func Forecast(s State) Outlook { return Outlook{margin(s), next(s)} }
+func Forecast(s State) Outlook { return Outlook{Assess(s, RollCall{}).Margin, next(s)} }
 
 // Margin is the cluster's remaining fault tolerance. The zero value means unknown.
 type Margin struct {
 	Voters  int      // the number of voters; 0: no member list is known
 	Spare   int      // how many voters may still fail; below 0: how many a quorum lacks
 	Down    []string // names of the voters that are down
+	Wiped   []string // those of Down whose boards are on without their data
 	Unsure  []string // names of the voters whose state is unknown; Spare counts them as down
 	Stopped string   // why writes fail for a reason other than too few voters; else ""
 }
 
-func margin(s State) Margin {
-	members := clusterMembers(s)
-	if s.Cluster.known(s.Now) {
-		members = s.Cluster.Members
-	}
-	m := Margin{Voters: voterCount(members)}
-	if m.Voters == 0 {
-		return Margin{}
-	}
-	works := 0
-	for i, v := range members {
-		if v.Learner {
-			continue
-		}
-		switch on, known := voterWorks(s, v.ID); {
-		case !known:
-			m.Unsure = append(m.Unsure, nameOf(s, &members[i]))
-		case on:
-			works++
-		default:
-			m.Down = append(m.Down, nameOf(s, &members[i]))
-		}
-	}
-	m.Spare = works - m.Voters/2 - 1
-	switch {
-	case s.Warns("alarm/space") || s.Warns("alarm/corrupt"):
-		m.Stopped = "the cluster refuses all writes"
-	case m.Spare >= 0 && withoutLeader(s):
-		m.Stopped = "the voters that are on have no leader"
-	}
-	return m
-}
-
-// withoutLeader reports whether this board knows that its cluster has no leader now.
-func withoutLeader(s State) bool {
-	return s.Etcd.Proc == ProcRunning && s.Etcd.Quorum == QuorumLost || s.Warns("quorum")
-}
-
-// voterWorks reports whether a voter runs and is reachable. The leader asks raft; other boards use badges and the
-// leader's reports. Without a leader no etcd is healthy, so running is then enough.
-func voterWorks(s State, member string) (works, known bool) {
-	if member == s.Disk.Member {
-		return s.Etcd.Proc == ProcRunning && !s.Disk.Hangs, true
-	}
-	if s.Etcd.Leader && reported(s, member) {
-		return progress(s, member).Active, true
-	}
-	for _, p := range s.Peers {
-		if p.Member == member && p.Cluster == ownCluster(s) {
-			return p.runs() && p.State != DiskHangs && (p.Healthy || withoutLeader(s)), true
-		}
-	}
-	missed := s.Heard[member]
-	return false, !missed.Unseen.IsZero() || !missed.Silent.IsZero() || lostMember(s, member)
-}
-
-// lostMember reports whether a member's host is alive without the member's data.
-func lostMember(s State, member string) bool {
-	host, known := hostOf(s, member)
-	return known && lostDisk(s, host)
-}
+// The values of Margin.Stopped.
+const (
+	stoppedAlarm      = "the cluster refuses all writes"
+	stoppedLeaderless = "the voters that are on have no leader"
+)
 
 // MayFail returns how many more voters may fail before writes stop.
 func (m Margin) MayFail() (n int, known bool) {
@@ -179,7 +124,7 @@ func QuorumAnswers(s State) bool {
 
 // TakesWrites reports whether the cluster accepts writes now. A yes is known only if a quorum has answered recently.
 func TakesWrites(s State) (yes, known bool) {
-	stopped := margin(s).Halted()
+	stopped := Assess(s, RollCall{}).Margin.Halted()
 	return !stopped, stopped || s.Cluster.known(s.Now)
 }
 
@@ -204,11 +149,22 @@ func (m Margin) String() string {
 
 // needs says how many of which voters must return.
 func (m Margin) needs() string {
-	off := slices.Concat(m.Down, m.Unsure)
-	if len(off) == -m.Spare {
+	off := m.mayReturn()
+	switch {
+	case len(off) < -m.Spare:
+		return "the data is gone on " + someOf(m.Wiped)
+	case len(off) == -m.Spare:
 		return someOf(off) + " must return"
 	}
 	return fmt.Sprintf("%d of these must return: %s", -m.Spare, strings.Join(off, ", "))
+}
+
+// mayReturn names the voters that do not work now and still have their data.
+func (m Margin) mayReturn() []string {
+	off := slices.DeleteFunc(slices.Concat(m.Down, m.Unsure),
+		func(name string) bool { return slices.Contains(m.Wiped, name) })
+	slices.Sort(off)
+	return off
 }
 
 // Step is a change that the fleet will make by itself.

@@ -23,8 +23,14 @@ func absent(boards ...string) edit {
 // followed makes another board the leader.
 func followed(s *State) { s.Etcd.Leader, s.Etcd.Progress = false, nil }
 
+// leaderless takes the leader from all members.
+func leaderless(s *State) {
+	followed(s)
+	s.Etcd.Quorum, s.Cluster = QuorumLost, Cluster{}
+	s.peer("b").Healthy, s.peer("c").Healthy = false, false
+}
+
 func TestMargin(t *testing.T) {
-	leaderless := func(s *State) { followed(s); s.Etcd.Quorum, s.Cluster = QuorumLost, Cluster{} }
 	for _, tt := range []struct {
 		name string
 		edit edit
@@ -67,8 +73,7 @@ func TestTakesWritesIsKnownWhileAQuorumAnswers(t *testing.T) {
 		yes, known bool
 	}{
 		{"all is well", same, true, true},
-		{"no leader is found", func(s *State) { followed(s); s.Etcd.Quorum, s.Cluster = QuorumLost, Cluster{} }, false,
-			true},
+		{"no leader is found", leaderless, false, true},
 		{"the quota is reached", func(s *State) { s.Etcd.Alarms = AlarmSpace }, false, true},
 		{"no quorum has answered lately", func(s *State) { s.Cluster.AsOf = t0.Add(-time.Minute) }, true, false},
 	} {

@@ -60,6 +60,8 @@ type Observation struct {
 	Refused string `json:"Refused"`
 	// Ports of other boards that failed the last probe.
 	Blocked []Port `json:"Blocked"`
+	// Ports of this board that other boards cannot reach. Board is the one that said so.
+	Unreached []Port `json:"Unreached,omitempty"`
 	// Warnings that the agent found on this machine.
 	Local []Warning `json:"Local"`
 }

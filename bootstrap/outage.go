@@ -2,7 +2,6 @@ package bootstrap
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 )
 
@@ -27,34 +26,46 @@ type Outage struct {
 	Hint   string
 }
 
-// OutageOf explains a margin that is used up.
-func OutageOf(s State, m Margin) Outage {
+// outageOf explains why writes fail, or returns the zero value.
+func outageOf(s State, m Margin, c consensus) Outage {
 	const stopped = "No quorum: writes have stopped"
-	wiped := wipedVoters(s)
+	off := m.mayReturn()
 	switch {
-	case !m.Halted():
-		return Outage{}
-	case m.Spare < 0 && len(wiped) > 0 && m.Voters-len(wiped) <= m.Voters/2:
-		return Outage{Cause: CauseData, Text: stopped + " for good, because the data is gone on " + someOf(wiped),
-			Hint: "put the former disks back, or run `agent recover` on a board that still has its data"}
-	case m.Spare < 0:
-		// A voter without its data cannot vote again.
-		boards := slices.DeleteFunc(slices.Concat(m.Down, m.Unsure),
-			func(name string) bool { return slices.Contains(wiped, name) })
-		slices.Sort(boards)
-		return Outage{Cause: CauseVoters, Need: -m.Spare, Boards: boards,
-			Text: stopped + " until " + areBack(-m.Spare, boards),
-			Hint: "check their power, network and agent; writes resume automatically. If they are gone for good, " +
-				"run `agent recover`"}
-	case withoutLeader(s):
+	case m.Stopped == stoppedAlarm && c.answers:
+		return Outage{Cause: CauseAlarm, Text: "Writes have stopped: " + refusal(s),
+			Hint: "`agent doctor` says what helps"}
+	case m.Stopped == stoppedLeaderless:
 		return Outage{Cause: CauseLeader, Text: stopped + ", because the voters that are on find no leader",
 			Hint: "if this lasts, `agent doctor` names the cause"}
-	case s.Warns("alarm/corrupt"):
-		return Outage{Cause: CauseAlarm, Text: "Writes have stopped: members hold different data (alarm CORRUPT)",
-			Hint: "the warning in `agent status` says what helps"}
+	case m.Halted() && m.Spare < 0 && len(off) < -m.Spare:
+		return Outage{Cause: CauseData, Text: stopped + " for good, because the data is gone on " + someOf(m.Wiped),
+			Hint: "put the former disks back, or run `agent recover` on a board that still has its data"}
+	case m.Halted() && m.Spare < 0:
+		o := Outage{Cause: CauseVoters, Need: -m.Spare, Boards: off, Text: stopped + " until " + areBack(-m.Spare, off),
+			Hint: "check their power, network and agent; if they are gone for good, run `agent recover`"}
+		if len(s.Peers) > 1 && len(living(s.Peers)) == 0 {
+			o.Hint = "this board sees no other one, so check its own network first; then " + o.Hint
+		}
+		return o
+	case !c.answers && (!s.Cluster.AsOf.IsZero() || lasts(s.Here, s.Now, maxListAge)):
+		// A board that has just started has not had the time to ask.
+		return Outage{Cause: CauseUnanswered, Text: "No quorum answers this board",
+			Hint: "check that the voters are on; if they are, `agent doctor` names the cause"}
 	}
-	return Outage{Cause: CauseAlarm, Text: "Writes have stopped: the database has reached its quota (alarm NOSPACE)",
-		Hint: "the warning in `agent status` says what helps"}
+	return Outage{}
+}
+
+// refusal returns why a cluster with a quorum refuses writes, or "".
+func refusal(s State) string {
+	switch {
+	case s.Warns("alarm/corrupt"):
+		return "members hold different data (alarm CORRUPT)"
+	case s.Warns("alarm/space"):
+		return "the database has reached its quota (alarm NOSPACE)"
+	case s.Cluster.Fenced && s.Cluster.known(s.Now):
+		return "this cluster is about to give way to another one"
+	}
+	return ""
 }
 
 // areBack says that need of the boards are back. It names all of them: a cluster has at most seven voters.
@@ -64,13 +75,11 @@ func areBack(need int, boards []string) string {
 		return strings.Join(boards[:last], ", ") + " " + conjunction + " " + boards[last]
 	}
 	switch {
-	case len(boards) == 0:
-		return "more voters are back"
 	case len(boards) == 1:
 		return boards[0] + " is back"
 	case need == 1:
 		return list("or") + " is back"
-	case need >= len(boards):
+	case need == len(boards):
 		return list("and") + " are back"
 	}
 	return fmt.Sprintf("%d of %s are back", need, list("and"))

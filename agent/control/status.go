@@ -146,6 +146,7 @@ type BoardSeen struct {
 	Left bool `json:"left"`
 	// Standing is how it is doing at a glance: well, busy, wrong or gone; left for a board that has left and is off.
 	Standing string     `json:"standing"`
+	Trouble  *string    `json:"trouble"`      // why it is not well though State does not show it
 	Since    *time.Time `json:"since"`        // since when it is gone, or has been back
 	Disk     *int       `json:"fsync_p99_ms"` // 99 of 100 small writes were on its disk within that time
 }

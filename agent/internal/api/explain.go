@@ -15,9 +15,10 @@ const maxStrangers = 3
 // explain lists the facts behind the current decision.
 func (v *View) explain() control.Explanation {
 	s, a := v.State, v.Action
+	health := bootstrap.Assess(s, bootstrap.RollCall{})
 	e := control.Explanation{Board: bootstrap.BoardNames(s)[s.Self.ID], State: string(a.Row), Why: a.Why, Hint: a.Hint,
-		WaitsFor: orEmpty(a.WaitsFor), Since: v.wallClock(s.Since), Margin: v.margin(true), Outage: v.outage(),
-		Next: v.next(),
+		WaitsFor: orEmpty(a.WaitsFor), Since: v.wallClock(s.Since), Outage: outageOf(health.Outage),
+		Margin: marginOf(health.Margin, health.Outage.Cause != bootstrap.CauseUnanswered), Next: v.next(),
 		Role: bootstrap.Role(s)}
 	e.Saw = append(e.Saw, describeProfile(s), describeAddress(s), describeBoards(s), describeDisk(s),
 		describePlan(s), describeEtcd(s), describeQuorum(s))

@@ -34,7 +34,9 @@ func (v *View) FleetEvents() []control.Event {
 	for _, p := range v.State.Peers {
 		standings[p.ID] = bootstrap.StandingOf(p)
 	}
+	health := bootstrap.Assess(v.State, bootstrap.RollCall{})
 	for _, id := range slices.Sorted(maps.Keys(standings)) {
+		standings[id] = health.Verdict(id, standings[id]).Standing
 		e := control.Event{Kind: string(standings[id]), Name: names[id]}
 		switch standings[id] {
 		case bootstrap.Gone:

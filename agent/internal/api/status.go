@@ -85,12 +85,10 @@ func (v *View) disk() *control.Disk {
 	return &d
 }
 
-// margin returns the margin from the loop's last state. If no quorum answered just now, only a margin of zero is still
-// credible.
-func (v *View) margin(quorum bool) control.Margin {
-	m := bootstrap.Forecast(v.State).Margin
+// marginOf converts the margin. If no quorum answered just now, only stopped writes are still credible.
+func marginOf(m bootstrap.Margin, quorum bool) control.Margin {
 	out := control.Margin{Text: m.String(), Down: orEmpty(m.Down), Stopped: m.Halted()}
-	if n, known := m.MayFail(); known && (quorum || n == 0) {
+	if n, known := m.MayFail(); known && (quorum || out.Stopped) {
 		out.MayFail = &n
 	} else if known {
 		out.Text = "not known: no quorum has answered"
@@ -98,9 +96,7 @@ func (v *View) margin(quorum bool) control.Margin {
 	return out
 }
 
-// outage returns why the cluster takes no writes, or nil.
-func (v *View) outage() *control.Outage {
-	o := bootstrap.OutageOf(v.State, bootstrap.Forecast(v.State).Margin)
+func outageOf(o bootstrap.Outage) *control.Outage {
 	if o.Cause == "" {
 		return nil
 	}
@@ -133,11 +129,15 @@ func (v *View) cluster() control.Cluster {
 }
 
 // boards returns this board and every board that gossip has seen, sorted by ID.
-func (v *View) boards() []control.BoardSeen {
+func (v *View) boards(health bootstrap.Assessment) []control.BoardSeen {
 	names := bootstrap.BoardNames(v.State)
 	out := []control.BoardSeen{v.own(names)}
 	for _, p := range v.Peers {
 		out = append(out, v.boardSeen(p, names))
+	}
+	for i, b := range out {
+		verdict := health.Verdict(b.ID, bootstrap.Standing(b.Standing))
+		out[i].Standing, out[i].Trouble = string(verdict.Standing), orNull(verdict.Trouble)
 	}
 	slices.SortFunc(out, func(a, b control.BoardSeen) int { return cmp.Compare(a.ID, b.ID) })
 	return out
@@ -240,9 +240,10 @@ func orEmpty(s []string) []string {
 
 // status combines the cluster's answer with the view.
 func (v *View) status(answer clusterAnswer) control.Status {
-	out := control.Status{Board: v.board(), Fleet: v.fleet(), Cluster: v.cluster(), Boards: v.boards(),
-		Backup: v.backup(), Margin: v.margin(answer.quorum), Outage: v.outage(), Next: v.next(),
-		LostWrites: v.lostWrites()}
+	health := bootstrap.Assess(v.State, v.rollCall(answer))
+	out := control.Status{Board: v.board(), Fleet: v.fleet(), Cluster: v.cluster(), Boards: v.boards(health),
+		Backup: v.backup(), Margin: marginOf(health.Margin, answer.quorum), Outage: outageOf(health.Outage),
+		Next: v.next(), LostWrites: v.lostWrites()}
 	if v.Profile != nil {
 		out.Rollout = v.Rollout
 	}
@@ -256,7 +257,7 @@ func (v *View) status(answer clusterAnswer) control.Status {
 	out.BackupAge = v.backupAge(out.Cluster.Revision)
 	out.Members = make([]control.Member, len(answer.list.Members))
 	for i, m := range answer.list.Members {
-		out.Members[i] = v.member(m, answer.each[i], leader)
+		out.Members[i] = v.member(m, answer.each[i], leader, health.Healthy(m.ID))
 		if m.ID == leader {
 			out.Cluster.Leader = &answer.list.Members[i].Name
 		}

@@ -8,6 +8,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/internal/monitor"
+	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
 
@@ -137,10 +138,29 @@ func (a clusterAnswer) newest(c *control.Cluster) (leader string) {
 	return leader
 }
 
-// member combines an entry of the member list with the member's status and board. A member that did not answer in time
-// is unhealthy.
-func (v *View) member(m etcd.Member, status *etcd.Status, leader string) control.Member {
-	healthy := status != nil && len(status.Errors) == 0 && status.Leader != ""
+// rollCall converts the members' answers for bootstrap.Assess.
+func (v *View) rollCall(answer clusterAnswer) bootstrap.RollCall {
+	call := bootstrap.RollCall{Asked: true}
+	for i, m := range answer.list.Members {
+		r := bootstrap.Reply{Member: m.Member, Answer: bootstrap.AnswersWell}
+		if board := v.boardOf(m); board != nil {
+			r.Board = *board
+		}
+		switch status := answer.each[i]; {
+		case status == nil:
+			r.Answer = bootstrap.NoAnswer
+		case status.Leader == "":
+			r.Answer = bootstrap.AnswersNoLeader
+		case len(status.Errors) > 0:
+			r.Answer = bootstrap.AnswersAlarm
+		}
+		call.Members = append(call.Members, r)
+	}
+	return call
+}
+
+// member combines an entry of the member list with the member's status and board.
+func (v *View) member(m etcd.Member, status *etcd.Status, leader string, healthy bool) control.Member {
 	out := control.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: orEmpty(m.ClientURLs),
 		Learner: m.Learner,
 		Started: m.Started, Healthy: &healthy, Board: v.boardOf(m)}

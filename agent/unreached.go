@@ -1,0 +1,88 @@
+package agent
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"muster/bootstrap"
+)
+
+const (
+	// consultUnreached is the kind of an unreachedMessage. Older versions take it for an answer to no question.
+	consultUnreached = "unreached"
+	// A complaint is repeated while the fault lasts, and expires if its retraction gets lost.
+	complainEvery = 20 * time.Second
+	complaintTTL  = 50 * time.Second
+	// mostPorts bounds a complaint: a board has two etcd ports.
+	mostPorts = 2
+)
+
+// unreachedMessage tells a board which of its ports the sender cannot reach; none retracts an earlier message.
+type unreachedMessage struct {
+	Consult string           `json:"consult"`
+	Ports   []bootstrap.Port `json:"unreached"`
+}
+
+// complaint is the content of an unreachedMessage, and when it was sent or received.
+type complaint struct {
+	ports []bootstrap.Port
+	at    time.Time
+}
+
+// complaints lets a board learn of a firewall in front of its own ports. Both maps are by the other board's ID.
+type complaints struct{ sent, heard map[string]complaint }
+
+// due returns the messages to send now, by board ID, given the ports that are unreachable.
+func (c *complaints) due(now time.Time, unreachable map[string][]bootstrap.Port) map[string]unreachedMessage {
+	messages := map[string]unreachedMessage{}
+	for board := range c.sent {
+		if unreachable[board] == nil {
+			messages[board] = unreachedMessage{Consult: consultUnreached}
+			delete(c.sent, board)
+		}
+	}
+	for board, ports := range unreachable {
+		if last := c.sent[board]; slices.Equal(last.ports, ports) && now.Sub(last.at) < complainEvery {
+			continue
+		}
+		if c.sent == nil {
+			c.sent = map[string]complaint{}
+		}
+		c.sent[board], messages[board] = complaint{ports, now}, unreachedMessage{consultUnreached, ports}
+	}
+	return messages
+}
+
+// hear records another board's message.
+func (c *complaints) hear(now time.Time, from string, ports []bootstrap.Port) {
+	if c.heard == nil {
+		c.heard = map[string]complaint{}
+	}
+	c.heard[from] = complaint{ports[:min(len(ports), mostPorts)], now}
+}
+
+// standing returns this board's ports that others cannot reach, each with the complaining board's ID.
+func (c *complaints) standing(now time.Time) []bootstrap.Port {
+	maps.DeleteFunc(c.heard, func(_ string, x complaint) bool { return now.Sub(x.at) >= complaintTTL })
+	var all []bootstrap.Port
+	for from, x := range c.heard {
+		for _, port := range x.ports {
+			port.Board = from
+			all = append(all, port)
+		}
+	}
+	slices.SortFunc(all, bootstrap.Port.Compare)
+	return all
+}
+
+// complain tells other members which of their ports this board cannot reach.
+func (f *fleet) complain(s bootstrap.State) {
+	for board, m := range f.complaints.due(s.Now, bootstrap.Unreachable(s)) {
+		if slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {
+			return p.ID == board && p.Alive && !p.FirstRelease()
+		}) {
+			f.send(board, m, "unreached ports")
+		}
+	}
+}

@@ -1,0 +1,305 @@
+package bootstrap
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Answer is a member's reply to a request for its status.
+type Answer int
+
+// The answers. The zero value means that the member was not asked.
+const (
+	NotAsked Answer = iota
+	NoAnswer
+	AnswersNoLeader
+	AnswersAlarm // it has a leader, and an alarm refuses writes
+	AnswersWell
+)
+
+// RollCall holds what the cluster answered just now, which is fresher than badges. The zero value means that it was not
+// asked.
+type RollCall struct {
+	Asked   bool
+	Members []Reply // nil: no quorum answered
+}
+
+// Reply is one member of a RollCall.
+type Reply struct {
+	Member
+	Board  string // ID; "": unknown
+	Answer Answer
+}
+
+// Verdict is a board's health.
+type Verdict struct {
+	Standing Standing
+	Trouble  string // what is amiss though the board's state does not show it, in a few words; else ""
+}
+
+// Assessment is the health of the cluster, its members and its boards as one board sees it. Every output takes its
+// verdicts from here, so that they agree.
+type Assessment struct {
+	Margin Margin
+	Outage Outage
+
+	healthy  map[string]bool    // by member ID
+	troubles map[string]Verdict // by board ID
+}
+
+// Healthy reports whether clients and the other members can use a member.
+func (a Assessment) Healthy(member string) bool { return a.healthy[member] }
+
+// Verdict returns the health of a board whose state alone gives it that standing. The board of an unhealthy member is
+// never well.
+func (a Assessment) Verdict(board string, byState Standing) Verdict {
+	found, troubled := a.troubles[board]
+	if troubled && (byState == Well || byState == Busy && found.Standing == Wrong) {
+		return found
+	}
+	return Verdict{Standing: byState}
+}
+
+// note records a board's trouble, unless a graver or equal one is known.
+func (a Assessment) note(board string, v Verdict) {
+	if old, known := a.troubles[board]; v.Trouble != "" && (!known || old.Standing == Busy && v.Standing == Wrong) {
+		a.troubles[board] = v
+	}
+}
+
+// Assess combines badges, raft, port probes and a roll call. It serves display only: no decision rests on it.
+func Assess(s State, call RollCall) Assessment {
+	a := Assessment{healthy: map[string]bool{}, troubles: map[string]Verdict{}}
+	c := consensusOf(s, call)
+	unreachable := map[string]bool{}
+	for _, f := range portFaults(s) {
+		a.note(f.board, Verdict{Wrong, f.trouble})
+		unreachable[f.board] = unreachable[f.board] || f.member
+	}
+	members, current := rollOf(s, call)
+	var m Margin
+	for _, r := range members {
+		works, known, trouble := memberWorks(s, r, c)
+		works, known = works && !unreachable[r.Board], known || unreachable[r.Board]
+		a.healthy[r.ID] = works && trouble.Trouble == ""
+		a.note(r.Board, trouble)
+		if r.Learner {
+			continue
+		}
+		m.Voters++
+		switch name := nameOf(s, &r.Member); {
+		case works:
+			m.Spare++
+		case lostMember(s, r.ID):
+			m.Down, m.Wiped = append(m.Down, name), append(m.Wiped, name)
+		case known, current && c.leaderless && seesMember(s):
+			// Where members find no leader, a voter that has never shown up is one of those that they lack.
+			m.Down = append(m.Down, name)
+		default:
+			m.Unsure = append(m.Unsure, name)
+		}
+	}
+	// While the first election is due, or without the right to ask etcd, a missing leader means nothing.
+	if m.Voters == 0 || !c.led && (beingFounded(s) || s.Warns("access") || outOfFleet(s)) {
+		return a
+	}
+	m.Spare -= m.Voters/2 + 1
+	if c.led && m.Spare+len(m.Unsure) < 0 {
+		m.Spare = 0 // a leader has a quorum, whomever this board fails to reach
+	}
+	switch {
+	case c.leaderless && (m.Spare >= 0 || len(m.Unsure) > 0 && seesMember(s)):
+		m.Stopped = stoppedLeaderless
+	case refusal(s) != "":
+		m.Stopped = stoppedAlarm
+	}
+	a.Margin, a.Outage = m, outageOf(s, m, c)
+	return a
+}
+
+// consensus is what a board knows of its cluster's leader. If neither led nor leaderless holds, that is unknown.
+type consensus struct {
+	answers    bool // a quorum answers this board
+	led        bool // some member has a leader
+	leaderless bool
+}
+
+func consensusOf(s State, call RollCall) consensus {
+	c := consensus{answers: call.Members != nil}
+	if !call.Asked {
+		c.answers = QuorumAnswers(s) && s.Cluster.AsOf.After(s.Leaderless) && !s.Warns("quorum")
+	}
+	runs := s.Etcd.Proc == ProcRunning
+	c.led = c.answers || runs && s.Etcd.Quorum == QuorumHeld ||
+		slices.ContainsFunc(s.Peers, func(p Peer) bool { return s.fellow(p) && p.Healthy })
+	c.leaderless = !c.led && !(runs && s.Etcd.Quorum == QuorumUnknown)
+	return c
+}
+
+// fellow reports whether a board runs a member of this board's cluster.
+func (s State) fellow(p Peer) bool { return p.runs() && p.Cluster == ownCluster(s) }
+
+// seesMember reports whether a member runs on this board or on a peer.
+func seesMember(s State) bool {
+	return s.Etcd.Proc == ProcRunning || slices.ContainsFunc(s.Peers, s.fellow)
+}
+
+// rollOf returns the best member list at hand. It is not current if it comes from the founding plan, since seats may
+// have moved.
+func rollOf(s State, call RollCall) (members []Reply, current bool) {
+	if call.Members != nil {
+		return call.Members, true
+	}
+	list, current := clusterMembers(s), s.Disk.State == DiskMember
+	if s.Cluster.known(s.Now) || len(s.Cluster.Members) > 0 && s.Cluster.ID == ownCluster(s) {
+		list, current = s.Cluster.Members, true
+	}
+	for _, m := range list {
+		members = append(members, Reply{Member: m, Board: boardOf(s, m.ID)})
+	}
+	return members, current
+}
+
+// memberWorks reports whether a member takes part in raft, and its trouble. Without a leader no etcd is healthy, so
+// running is then enough.
+func memberWorks(s State, r Reply, c consensus) (works, known bool, trouble Verdict) {
+	switch silence, unheard := unheardFor(s, r.ID); {
+	case unheard && silence >= time.Minute:
+		return false, true, Verdict{Wrong, "not heard by the leader"}
+	case r.Answer == NoAnswer:
+		return false, true, Verdict{Busy, "etcd does not answer"}
+	case r.Answer == AnswersNoLeader:
+		return false, true, Verdict{Busy, "has no leader"}
+	case s.Etcd.Leader && r.ID != s.Disk.Member && reported(s, r.ID) && !progress(s, r.ID).Active:
+		return false, true, Verdict{Busy, "not heard by the leader"}
+	case r.Answer == AnswersAlarm, r.Answer == NotAsked && refusal(s) != "":
+		trouble = Verdict{Busy, "refuses writes"}
+	}
+	if r.Answer != NotAsked {
+		return true, true, trouble
+	}
+	if r.ID == s.Disk.Member {
+		cutOff := c.led && s.Etcd.Quorum == QuorumLost
+		return s.Etcd.Proc == ProcRunning && !s.Disk.Hangs && !cutOff, true, trouble
+	}
+	if s.Etcd.Leader && reported(s, r.ID) {
+		return true, true, trouble
+	}
+	for _, p := range s.Peers {
+		if p.Member == r.ID && p.Cluster == ownCluster(s) {
+			return p.runs() && p.State != DiskHangs && (p.Healthy || !c.led), true, trouble
+		}
+	}
+	_, missed := s.Heard[r.ID]
+	return false, missed, trouble
+}
+
+// unheardFor returns for how long the leader has not heard a voter whose board is on. Its badge may still say healthy:
+// a member keeps its leader while only its replies get lost.
+func unheardFor(s State, member string) (time.Duration, bool) {
+	if at := s.Silent[member]; !at.IsZero() {
+		return s.Now.Sub(at), true
+	}
+	for _, m := range missedByLeaders(s) {
+		if m.Member == member && m.Silent && !s.Etcd.Leader {
+			return m.duration(), true
+		}
+	}
+	return 0, false
+}
+
+// lostMember reports whether a member's host is alive without the member's data.
+func lostMember(s State, member string) bool {
+	host, known := hostOf(s, member)
+	return known && lostDisk(s, host)
+}
+
+// beingFounded reports whether the cluster is new and has not had the time to elect its first leader.
+func beingFounded(s State) bool {
+	founds := func(r Row) bool { return r == FoundWaiting || r == FoundAgreeing || r == FoundAgreed }
+	return s.Cluster.AsOf.IsZero() && s.Row != LostQuorum && !s.Warns("quorum") &&
+		(founds(s.Row) || slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Alive && founds(p.State) }))
+}
+
+// outOfFleet reports whether this board has left or was expelled, and so cannot judge the cluster.
+func outOfFleet(s State) bool { return s.Disk.Intent.Do == IntentLeft || s.Secret.Left }
+
+// portFault is a lasting network fault, attributed to a board.
+type portFault struct {
+	board   string
+	trouble string
+	member  bool // it affects the board's member, and not only its gossip or its clients
+}
+
+// portFaults attributes the ports that stay unreachable. A board that reaches nobody has the fault itself.
+func portFaults(s State) []portFault {
+	var all []portFault
+	for _, path := range []struct {
+		loss   Loss
+		number func(Peer) int
+		raft   bool
+	}{{LossLarge, peerPort, true}, {LossLarge, clientPort, false}, {LossAll, peerPort, true},
+		{LossAll, clientPort, false}, {LossUDP, gossipPort, false}} {
+		var lasting []Port
+		tried, failed := 0, 0
+		for _, p := range s.Peers {
+			if !p.Alive || path.loss != LossUDP && !s.fellow(p) {
+				continue
+			}
+			port := Port{p.ID, path.number(p), path.loss}
+			if tried++; slices.Contains(s.Blocked, port) {
+				failed++
+			}
+			if lasts(s.Shut[port], s.Now, blockedFor) {
+				lasting = append(lasting, port)
+			}
+		}
+		// Gossip probes one board at a time, so its failures add up slowly.
+		if len(lasting) > 0 && failed > 1 && (failed == tried || path.loss == LossUDP && 2*failed > tried) {
+			trouble := lasting[0].trouble()
+			if path.loss == LossAll {
+				trouble = fmt.Sprintf("cannot reach TCP %d", lasting[0].Number)
+			}
+			all = append(all, portFault{s.Self.ID, trouble, path.raft})
+			continue
+		}
+		for _, port := range lasting {
+			all = append(all, portFault{port.Board, port.trouble(), port.Loss != LossUDP})
+		}
+	}
+	for _, port := range s.Unreached {
+		if p := peerByID(s.Peers, port.Board); p != nil && p.Alive && s.Etcd.Proc == ProcRunning {
+			all = append(all, portFault{s.Self.ID, port.trouble(), true})
+		}
+	}
+	return all
+}
+
+func (p Port) trouble() string {
+	switch p.Loss {
+	case LossUDP:
+		return fmt.Sprintf("UDP %d blocked", p.Number)
+	case LossLarge:
+		return "large packets lost"
+	}
+	return fmt.Sprintf("TCP %d blocked", p.Number)
+}
+
+// Unreachable returns, by board ID, the etcd ports that this board blames on other members. It tells them, because a
+// board cannot notice that its own firewall drops connections. Standbys stay quiet: there may be hundreds.
+func Unreachable(s State) map[string][]Port {
+	if s.Etcd.Proc != ProcRunning || len(s.Shut) == 0 {
+		return nil
+	}
+	faults, all := portFaults(s), map[string][]Port{}
+	for port, at := range s.Shut {
+		if lasts(at, s.Now, blockedFor) && slices.Contains(faults, portFault{port.Board, port.trouble(), true}) {
+			all[port.Board] = append(all[port.Board], port)
+		}
+	}
+	for _, ports := range all {
+		slices.SortFunc(ports, Port.Compare)
+	}
+	return all
+}
