@@ -94,6 +94,9 @@ func (ps *peers) observe(o *bootstrap.Observation, cluster string, own discovery
 	o.Peers = bootstrap.Present(ps.list())
 	o.Backlog = ps.gossip.Backlog()
 	o.Strangers = strangers(ps.gossip, cluster, own, o.Now)
+	for _, s := range ps.gossip.FailedSeeds() {
+		o.FailedSeeds = append(o.FailedSeeds, bootstrap.FailedSeed(s))
+	}
 	for _, b := range ps.gossip.Sightings() {
 		o.Beacons = append(o.Beacons, bootstrap.Beacon{Board: b.Board, Name: b.Name, Address: b.Address.String(),
 			Seen: b.Seen})

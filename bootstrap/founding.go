@@ -33,15 +33,17 @@ func found(s State) Action {
 				"the two boards an identity of its own",
 			WaitsFor: []string{s.Shadow}}
 	case s.Secret.later():
-		return Action{Do: Wait, Row: Late,
+		return withSeeds(s, Action{Do: Wait, Row: Late,
 			Why:  "the secret of this fleet was changed, so it has a cluster; this board waits for that",
-			Hint: "switch on the boards that hold the data", WaitsFor: []string{"cluster"}}
+			Hint: "switch on the boards that hold the data", WaitsFor: []string{"cluster"}})
 	case s.Want.JoinOnly:
-		return Action{Do: Wait, Row: FoundNever, Why: "the profile says `founding: never`, and no cluster is seen",
-			Hint: "connect this board to its fleet", WaitsFor: []string{"cluster"}}
+		return withSeeds(s, Action{Do: Wait, Row: FoundNever,
+			Why:  "the profile says `founding: never`, and no cluster is seen",
+			Hint: "connect this board to its fleet", WaitsFor: []string{"cluster"}})
 	case s.Want.Vote == VoteNever:
-		return Action{Do: Wait, Row: FoundNever, Why: "the profile names this board under `never_vote`, and no " +
-			"cluster is seen", Hint: "switch on enough other boards of the fleet", WaitsFor: []string{"cluster"}}
+		return withSeeds(s, Action{Do: Wait, Row: FoundNever,
+			Why:  "the profile names this board under `never_vote`, and no cluster is seen",
+			Hint: "switch on enough other boards of the fleet", WaitsFor: []string{"cluster"}})
 	case Founders(s.Observation) > limit:
 		return hold(FoundTooMany, fmt.Sprintf("%d boards were seen, and the profile says `boards: %d`",
 			Founders(s.Observation), s.Want.Boards),
@@ -49,7 +51,7 @@ func found(s State) Action {
 				"FILE\" with it on every board; if some boards were added later, give those `founding: never`",
 				Founders(s.Observation)))
 	case len(able)+1 < q:
-		return tooFew(s, able, q)
+		return withSeeds(s, tooFew(s, able, q))
 	case len(able)+1 < s.Want.Boards && s.Now.Sub(s.Settled) < settleTime:
 		return Action{Do: Wait, Row: FoundWaiting,
 			Why: fmt.Sprintf("%d of %d boards here, enough to found; the others get a moment to show up", len(able)+1,

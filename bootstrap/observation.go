@@ -29,6 +29,8 @@ type Observation struct {
 	// Many boards in gossip have not answered yet; they may be on, but are not in Peers.
 	Backlog   bool       `json:"Backlog"`
 	Strangers []Stranger `json:"Strangers"`
+	// The profile's seeds that cannot be looked up or reached.
+	FailedSeeds []FailedSeed `json:"FailedSeeds,omitempty"`
 	// Recent answers to a multicast query, except this board's own from its present address.
 	Beacons []Beacon `json:"Beacons"`
 	// Boards that gossip shows at an address where another board answers, and those other boards.

@@ -76,8 +76,10 @@ type joiner struct {
 
 	mu       sync.Mutex
 	offers   []netip.AddrPort
-	underWay map[string]bool   // addresses being joined, hosts being looked up
-	failures map[string]string // last failure of each host's lookup
+	underWay map[string]bool // addresses being joined, hosts being looked up
+	attempts map[Seed]seedAttempt
+	// joinFailures says why the last join at a seed's address failed; "" if it worked.
+	joinFailures map[netip.AddrPort]string
 }
 
 func newJoiner(c joinerConfig) *joiner {
@@ -87,7 +89,8 @@ func newJoiner(c joinerConfig) *joiner {
 		changed:      make(chan struct{}, 1),
 		fresh:        make(chan struct{}, 1),
 		underWay:     make(map[string]bool),
-		failures:     make(map[string]string),
+		attempts:     make(map[Seed]seedAttempt),
+		joinFailures: make(map[netip.AddrPort]string),
 	}
 }
 
@@ -183,10 +186,12 @@ func (j *joiner) round(ctx context.Context, attempt int) {
 			port = j.self.Port()
 		}
 		if a, err := netip.ParseAddr(s.Host); err == nil {
-			j.try(ctx, netip.AddrPortFrom(a.Unmap(), port), met, j.atOnce)
+			at := netip.AddrPortFrom(a.Unmap(), port)
+			j.noteSeed(s, []netip.AddrPort{at}, nil)
+			j.try(ctx, at, met, j.atOnce)
 			continue
 		}
-		j.start("host "+s.Host, func() { j.lookupAndTry(ctx, s.Host, port) })
+		j.start("host "+s.text(), func() { j.lookupAndTry(ctx, s, port) })
 	}
 	j.mu.Lock()
 	offers := slices.Clone(j.offers)
@@ -221,7 +226,9 @@ func (j *joiner) try(ctx context.Context, at netip.AddrPort, met []netip.AddrPor
 
 // atOnce is the join for seeds. They never wait: blank boards must hear of a cluster before they found one.
 func (j *joiner) atOnce(_ context.Context, at netip.AddrPort) {
-	if err := j.join(at); err != nil {
+	err := j.join(at)
+	j.noteJoin(at, err)
+	if err != nil {
 		// Most candidates are boards that are off; the owner's question "who is
 		// missing" is answered by the view, not by a line per attempt.
 		j.log.Trace().Err(err).Stringer("address", at).Msg("join failed")
@@ -268,34 +275,20 @@ func (j *joiner) start(name string, task func()) {
 	})
 }
 
-func (j *joiner) lookupAndTry(ctx context.Context, host string, port uint16) {
+func (j *joiner) lookupAndTry(ctx context.Context, s Seed, port uint16) {
 	looking, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	addresses, err := j.lookup(looking, host)
+	found, err := j.lookup(looking, s.Host)
 	if ctx.Err() != nil {
 		return
 	}
-	j.noteLookup(host, err)
+	var addresses []netip.AddrPort
+	for _, a := range found {
+		addresses = append(addresses, netip.AddrPortFrom(a.Unmap(), port))
+	}
+	j.noteSeed(s, addresses, err)
 	met := j.met()
-	for _, a := range addresses {
-		j.try(ctx, netip.AddrPortFrom(a.Unmap(), port), met, j.atOnce)
-	}
-}
-
-// noteLookup writes a line when a lookup begins to fail, and one when it works again.
-func (j *joiner) noteLookup(host string, err error) {
-	why := ""
-	if err != nil {
-		why = err.Error()
-	}
-	j.mu.Lock()
-	old := j.failures[host]
-	j.failures[host] = why
-	j.mu.Unlock()
-	switch {
-	case why != "" && old == "":
-		j.log.Warn().Str("seed", host).Err(err).Msg("seed cannot be looked up, trying again")
-	case why == "" && old != "":
-		j.log.Info().Str("seed", host).Msg("seed can be looked up again")
+	for _, at := range addresses {
+		j.try(ctx, at, met, j.atOnce)
 	}
 }

@@ -102,6 +102,23 @@ type Fleet struct {
 	Heartbeat *int64 `json:"heartbeat_ms"`
 	Election  *int64 `json:"election_ms"`
 	Secret    Secret `json:"secret"`
+	// FailedSeeds are the profile's seeds that this board cannot look up or reach.
+	FailedSeeds []FailedSeed `json:"failed_seeds"`
+}
+
+// FailedSeed is a seed that led to no board at the last attempt.
+type FailedSeed struct {
+	Seed string `json:"seed"`
+	Why  string `json:"why"`
+}
+
+// SeedWords describes the failed seeds, or returns "".
+func (f Fleet) SeedWords() string {
+	var failed []bootstrap.FailedSeed
+	for _, s := range f.FailedSeeds {
+		failed = append(failed, bootstrap.FailedSeed(s))
+	}
+	return bootstrap.SeedWords(failed)
 }
 
 // Cluster is the etcd cluster as this board knows it. IDs are hex.

@@ -23,7 +23,10 @@ func (v *View) fleet() *control.Fleet {
 	f := &control.Fleet{Cluster: p.Cluster, BoardsExpected: p.Boards, BoardsAlive: 1, FoundingQuorum: p.Quorum(),
 		Voters: p.Voters, Profile: placing.ProfileID(cmp.Or(v.File, p))}
 	f.Heartbeat, f.Election = raftTiming(p, v.State.Pace)
-	f.Secret = secretStatus(v.State)
+	f.Secret, f.FailedSeeds = secretStatus(v.State), []control.FailedSeed{}
+	for _, s := range v.State.FailedSeeds {
+		f.FailedSeeds = append(f.FailedSeeds, control.FailedSeed(s))
+	}
 	for _, peer := range v.Peers {
 		if peer.Alive {
 			f.BoardsAlive++

@@ -1,0 +1,122 @@
+package discovery
+
+import (
+	"errors"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// FailedSeed is a seed that led to no board at the last attempt.
+type FailedSeed struct {
+	Seed string // as in the profile
+	// Why can follow the seed in a sentence. It is one of a few phrases, so that it stays the same from attempt to
+	// attempt.
+	Why string
+}
+
+// seedAttempt is the outcome of the last attempt at a seed.
+type seedAttempt struct {
+	lookup    string // why the name was not resolved, or ""
+	addresses []netip.AddrPort
+}
+
+// FailedSeeds returns the seeds that cannot be looked up or reached, in the order of the configuration.
+func (g *Gossip) FailedSeeds() []FailedSeed { return g.joiner.failedSeeds() }
+
+func (j *joiner) failedSeeds() []FailedSeed {
+	if len(j.seeds) == 0 {
+		return nil
+	}
+	met := j.met()
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	var all []FailedSeed
+	for _, s := range j.seeds {
+		last := j.attempts[s]
+		why := last.lookup
+		for _, at := range last.addresses {
+			// Debian resolves a board's own name to 127.0.1.1.
+			own := at == j.self || at.Addr().IsLoopback() && !j.self.Addr().IsLoopback()
+			if own || slices.Contains(met, at) {
+				delete(j.joinFailures, at)
+			}
+			if why = j.joinFailures[at]; why == "" {
+				break // one address is enough
+			}
+		}
+		if why != "" {
+			all = append(all, FailedSeed{s.text(), why})
+		}
+	}
+	return all
+}
+
+func (s Seed) text() string {
+	if s.Port == 0 {
+		return s.Host
+	}
+	return net.JoinHostPort(s.Host, strconv.Itoa(s.Port))
+}
+
+// noteSeed records a seed's addresses, or the error of its lookup. It logs when lookups begin to fail, and when they
+// work again.
+func (j *joiner) noteSeed(s Seed, addresses []netip.AddrPort, err error) {
+	j.mu.Lock()
+	old := j.attempts[s]
+	j.attempts[s] = seedAttempt{lookupFailure(err), addresses}
+	for _, at := range old.addresses {
+		if !slices.Contains(addresses, at) {
+			delete(j.joinFailures, at)
+		}
+	}
+	j.mu.Unlock()
+	switch {
+	case err != nil && old.lookup == "":
+		j.log.Warn().Str("seed", s.Host).Err(err).Msg("seed cannot be looked up, trying again")
+	case err == nil && old.lookup != "":
+		j.log.Info().Str("seed", s.Host).Msg("seed can be looked up again")
+	}
+}
+
+// noteJoin records the outcome of a join, if the address is a seed's.
+func (j *joiner) noteJoin(at netip.AddrPort, err error) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, last := range j.attempts {
+		if slices.Contains(last.addresses, at) {
+			j.joinFailures[at] = joinFailure(at, err)
+		}
+	}
+}
+
+func lookupFailure(err error) string {
+	if err == nil {
+		return ""
+	}
+	if dns, ok := errors.AsType[*net.DNSError](err); ok && !dns.IsNotFound {
+		return "cannot be looked up (the DNS server fails or does not answer)"
+	}
+	return "cannot be looked up (no such name)"
+}
+
+// joinFailure goes by the error's text, because memberlist v0.7.0 wraps no cause (memberlist.go, Join).
+func joinFailure(at netip.AddrPort, err error) string {
+	if err == nil {
+		return ""
+	}
+	port := strconv.Itoa(int(at.Port()))
+	switch text := err.Error(); {
+	case refusal(text) == AnotherSecret:
+		return "has another secret"
+	case strings.Contains(text, "connection refused"):
+		return "refuses TCP port " + port + " (no agent with a profile listens there)"
+	case strings.Contains(text, "network is unreachable"):
+		return "is in a network to which this board has no route"
+	case strings.Contains(text, "dial "):
+		return "does not answer on TCP port " + port
+	}
+	return "does not answer as a board of this fleet on TCP port " + port
+}
