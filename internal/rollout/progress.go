@@ -136,15 +136,18 @@ type board struct {
 	id   string
 	step Step
 	kind Kind
+	lags bool // its journal differs from this board's
 }
 
 func (f Facts) boards(d Decision) []board {
 	s, j := f.State, f.Record.Journal
 	names, journal, orders := bootstrap.BoardNames(*s), j.Tag(), j.OrdersTag()
-	all := []board{{BoardProgress{names[s.Self.ID], cmp.Or(string(d.Step), "done")}, s.Self.ID, d.Step, d.Kind}}
+	all := []board{{BoardProgress{names[s.Self.ID], cmp.Or(string(d.Step), "done")}, s.Self.ID, d.Step, d.Kind,
+		false}}
 	for _, p := range s.Peers {
 		m := ParseMark(p.Rollout)
-		b := board{BoardProgress{names[p.ID], cmp.Or(string(m.Step), "done")}, p.ID, m.Step, m.Kind}
+		b := board{BoardProgress{names[p.ID], cmp.Or(string(m.Step), "done")}, p.ID, m.Step, m.Kind,
+			m.Journal != journal}
 		switch {
 		case p.Left && !m.Step.Holds() && p.ID != f.holder():
 			continue
@@ -172,7 +175,7 @@ func (f Facts) runningText(kind Kind, boards []board, d Decision) string {
 		if b.step.Holds() {
 			now = b.Name + map[Step]string{StepChanging: " is changing", StepChecking: " is being checked",
 				StepBack: " goes back"}[b.step]
-		} else if b.step != StepNone && b.id != f.holder() || b.Step == "uninformed" {
+		} else if b.id != f.holder() && f.stillToGo(b, kind) {
 			left++
 		}
 	}
@@ -192,6 +195,18 @@ func (f Facts) runningText(kind Kind, boards []board, d Decision) string {
 		now = "the next board is about to begin"
 	}
 	return fmt.Sprintf("%s: %s; %d more to go", what, now, left)
+}
+
+// stillToGo reports whether a board that does not hold the lock has a change of that kind ahead of it. One that has not
+// heard of a failure yet still queues for the failed change, and will drop it.
+func (f Facts) stillToGo(b board, kind Kind) bool {
+	j := f.Record.Journal
+	failed := kind == Settings && j.Newest().State == Failed || kind != Settings &&
+		slices.ContainsFunc(f.failures(), func(x Failure) bool { return x.Kind == kind })
+	if failed && b.lags {
+		return false
+	}
+	return b.step != StepNone || b.Step == "uninformed"
 }
 
 // halt returns why nothing more rolls without the owner, or "".

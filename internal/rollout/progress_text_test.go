@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"strings"
 	"testing"
 
 	"muster/bootstrap"
@@ -27,6 +28,30 @@ func TestProgressNamesTheChange(t *testing.T) {
 		f := Facts{State: s, Record: Record{Journal: tt.journal}, Lock: Lock{Holder: TokenOf("b")}}.Fold()
 		if got := f.Progress(Decision{}).Text; got != tt.want {
 			t.Errorf("got  %s\nwant %s", got, tt.want)
+		}
+	}
+}
+
+func TestBoardsThatLackTheNewsOfAFailureAreNotCounted(t *testing.T) {
+	open := Journal{}.WithEdition("voters: 5\n")
+	failed := open.WithFailure(Failure{Change: open.Newest().Change(), Board: "b", Why: "no quorum"})
+	for name, tt := range map[string]struct {
+		own  Journal
+		peer Mark
+		want string
+	}{
+		"it still queues":         {failed, Mark{Journal: open.Tag(), Step: StepWaiting, Kind: Settings}, "; 0 more"},
+		"it has heard nothing":    {failed, Mark{Settings: "same"}, "; 0 more"},
+		"it queues to go back":    {failed, Mark{Journal: failed.Tag(), Step: StepWaiting, Kind: Settings}, "; 1 more"},
+		"it lacks an open change": {open, Mark{Settings: "same"}, "; 1 more"},
+	} {
+		s := &bootstrap.State{}
+		s.Self.ID = "a"
+		s.Peers = []bootstrap.Peer{{ID: "b", Alive: true, Rollout: Mark{Step: StepBack, Kind: Settings}.String()},
+			{ID: "c", Alive: true, Rollout: tt.peer.String()}}
+		f := Facts{State: s, Record: Record{Journal: tt.own}, Lock: Lock{Holder: TokenOf("b")}}.Fold()
+		if got := f.Progress(Decision{}).Text; !strings.Contains(got, tt.want) {
+			t.Errorf("%s: %s", name, got)
 		}
 	}
 }
