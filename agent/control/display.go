@@ -148,6 +148,9 @@ func (s Status) line(b BoardSeen, now time.Time) Line {
 	if b.State != nil {
 		l.State = StateWords(*b.State, *cmp.Or(b.Role, new("")))
 	}
+	if b.Trouble != nil {
+		l.State = *b.Trouble
+	}
 	if b.ClusterID == nil && b.State != nil {
 		l.Data = "-" // the board has reported, so it holds no data
 	}

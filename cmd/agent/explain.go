@@ -54,6 +54,9 @@ func (a *app) dumpState(ctx context.Context) error {
 func explainText(e control.Explanation, now time.Time) string {
 	e = printable(e)
 	var b strings.Builder
+	if headline := e.Headline(); headline != "" {
+		fmt.Fprintf(&b, "%s\n\n", sentence(headline))
+	}
 	fmt.Fprintf(&b, "The state of this board, %s: %s, %s.\n", output.OrDash(e.Board),
 		output.OrDash(control.StateWords(e.State, e.Role)), sinceWords(e.Since, now))
 	if e.Why != "" {

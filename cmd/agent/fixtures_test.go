@@ -76,7 +76,22 @@ func quorumLost() control.Status {
 		b.Alive, b.Standing, b.Since = false, "gone", new(testNow.Add(-51*time.Second))
 	}
 	s.Margin = control.Margin{Text: "writes have stopped: 1 of these must return: machine-2, machine-3",
-		MayFail: new(0), Down: []string{"machine-2", "machine-3"}}
+		MayFail: new(0), Down: []string{"machine-2", "machine-3"}, Stopped: true}
+	s.Outage = &control.Outage{Cause: control.OutageVoters, Need: 1, Boards: s.Margin.Down,
+		Text: "No quorum: writes have stopped until machine-2 or machine-3 is back", Hint: "check their power"}
+	return s
+}
+
+// quotaReached has a quorum that refuses writes, and a seed that is off.
+func quotaReached() control.Status {
+	s := healthy()
+	s.Margin = control.Margin{Text: "writes have stopped: the cluster refuses all writes", MayFail: new(0), Stopped: true}
+	s.Outage = &control.Outage{Cause: control.OutageAlarm, Hint: "`agent doctor` says what helps",
+		Text: "Writes have stopped: the database has reached its quota (alarm NOSPACE)"}
+	for i := range s.Members {
+		s.Members[i].Healthy, s.Boards[i].Standing, s.Boards[i].Trouble = new(false), "busy", new("refuses writes")
+	}
+	s.Fleet.FailedSeeds = []control.FailedSeed{{Seed: "pi-9.lan", Why: "cannot be looked up (no such name)"}}
 	return s
 }
 

@@ -333,7 +333,7 @@ func stillWaiting(timeout time.Duration, last *control.Status) *failure {
 		return &failure{code: exitTimeout, err: fmt.Errorf("after %v: %s", timeout, profileUnread),
 			hint: `if "agent status" still shows no profile, check that the service uses the same --config-dir`}
 	}
-	hint := last.Board.Hint
+	hint := nextHint(*last)
 	if hint == "" {
 		hint = `the service goes on; "agent status --watch" shows its progress`
 	}
@@ -342,7 +342,7 @@ func stillWaiting(timeout time.Duration, last *control.Status) *failure {
 
 // waitText says why this board is as it is, and what it waits for.
 func waitText(s control.Status) string {
-	text := s.Board.Why
+	text := whyWithOutage(s)
 	if len(s.Board.WaitsFor) > 0 {
 		text += " (waits for " + control.WaitWords(s.Board.WaitsFor) + ")"
 	}

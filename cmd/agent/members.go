@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -27,6 +28,9 @@ func (a *app) membersVerb() *cobra.Command {
 					return err
 				}
 			}
+			if s.Members == nil && s.Outage != nil {
+				return &failure{code: exitFailed, err: errors.New(outageClause(printable(s))), hint: s.Outage.Hint}
+			}
 			if s.Members == nil {
 				return &failure{code: exitFailed, err: fmt.Errorf("not known, no quorum has answered: %s", s.Board.Why),
 					hint: `"agent status" shows more`}
@@ -35,6 +39,7 @@ func (a *app) membersVerb() *cobra.Command {
 				return nil
 			}
 			var b strings.Builder
+			b.WriteString(outageText(printable(s), output.Palette(a.colour(a.stdout))))
 			writeMembers(&b, printable(s))
 			_, err = io.WriteString(a.stdout, b.String())
 			return err

@@ -22,7 +22,7 @@ const (
 // words tells an owner how this board is doing, in one sentence.
 func words(s control.Status) string {
 	if !output.Placed(s) {
-		return s.Board.Why
+		return whyWithOutage(s)
 	}
 	text := "this board is a " + s.Board.Role
 	if s.Fleet != nil {
@@ -35,6 +35,9 @@ func words(s control.Status) string {
 		text += ", " + seats
 	}
 	text += "; quorum held"
+	if clause := outageClause(s); clause != "" {
+		text += ", but " + clause
+	}
 	if s.Fleet != nil && s.Fleet.Secret.Words() != "" {
 		text += "; " + s.Fleet.Secret.Words()
 	}

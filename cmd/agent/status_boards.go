@@ -30,6 +30,7 @@ func watchText(s control.Status, err error, height int, now time.Time, p output.
 			fmt.Fprintf(&b, "%s%s\n", p.Title(fmt.Sprintf("%-10s", name)), text)
 		}
 	}
+	b.WriteString(outageText(s, p))
 	name := "no profile"
 	if s.Fleet != nil {
 		name = s.Fleet.Cluster
@@ -61,6 +62,8 @@ func marginWords(m control.Margin, p output.Palette) string {
 	switch {
 	case m.MayFail == nil:
 		return m.Text
+	case m.Stopped:
+		return p.Bad(m.Text)
 	case *m.MayFail == 0:
 		return p.Warn(m.Text)
 	}

@@ -12,7 +12,7 @@ import (
 
 func situations() map[string]control.Status {
 	return map[string]control.Status{"no-profile": noProfile(), "founding": founding(), "healthy": healthy(),
-		"voter-gone": voterGone(), "quorum-lost": quorumLost(), "unknowns": unknowns()}
+		"voter-gone": voterGone(), "quorum-lost": quorumLost(), "unknowns": unknowns(), "quota": quotaReached()}
 }
 
 func TestStatusTable(t *testing.T) {
@@ -83,8 +83,11 @@ func TestMembersJSON(t *testing.T) {
 		a := newTestApp(t)
 		serveFake(t, a.runDir, &fakeAgent{status: []control.Status{s}})
 		code, out, errs := a.do(t, "members", "-o", "json")
-		if code != exitFailed || out != "null\n" ||
-			!strings.HasPrefix(errs, "agent: members: not known, no quorum has answered: ") {
+		want := "agent: members: not known, no quorum has answered: "
+		if s.Outage != nil {
+			want = "agent: members: no quorum: writes have stopped until machine-2 or machine-3 is back\n"
+		}
+		if code != exitFailed || out != "null\n" || !strings.HasPrefix(errs, want) {
 			t.Errorf("%s: exit %d, stdout %q, stderr %q", name, code, out, errs)
 		}
 	}
@@ -98,7 +101,8 @@ func TestExplain(t *testing.T) {
 			Saw: []string{"the disk is empty", "machine-2 at 10.0.0.212 is alive"}},
 		"settled": {Board: "machine-1", State: "restart", Why: "etcd runs", Since: testNow.Add(time.Hour),
 			Margin: voterGone().Margin, Next: voterGone().Next},
-		"empty": {},
+		"no-quorum": {Board: "machine-4", State: "join/standby", Margin: quorumLost().Margin, Outage: quorumLost().Outage},
+		"empty":     {},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := newTestApp(t)

@@ -34,6 +34,7 @@ func statusText(s control.Status, now time.Time, p output.Palette) string {
 			fmt.Fprintf(&b, "%s%s\n", p.Title(fmt.Sprintf("%-10s", name)), text)
 		}
 	}
+	b.WriteString(outageText(s, p))
 	field("board", fmt.Sprintf("%s, %s, at %s, id %s", output.OrDash(s.Board.Name), roleWords(s.Board.Role),
 		control.Known(s.Board.Address), output.OrDash(s.Board.ID)))
 	state := output.OrDash(s.Board.StateWords())
@@ -64,6 +65,7 @@ func statusText(s control.Status, now time.Time, p output.Palette) string {
 	field("fleet", fleetWords(s.Fleet, s.Cluster.Founded))
 	if s.Fleet != nil {
 		field("secret", s.Fleet.Secret.Words())
+		field("seeds", seedWords(s))
 	}
 	field("cluster", clusterWords(s.Cluster, p))
 	field("backup", backupWords(s.Backup, s.BackupAge))
@@ -113,6 +115,15 @@ func fleetWords(f *control.Fleet, founded bool) string {
 		text += fmt.Sprintf(", heartbeat %d ms, election %d ms", *f.Heartbeat, *f.Election)
 	}
 	return text
+}
+
+// seedWords describes the failed seeds, unless the board's reason does.
+func seedWords(s control.Status) string {
+	words := s.Fleet.SeedWords()
+	if strings.Contains(strings.ToLower(s.Board.Why), strings.ToLower(words)) {
+		return ""
+	}
+	return words
 }
 
 // diskWords says how fast the board's disk was when it was measured; "" if it was

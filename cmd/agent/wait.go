@@ -19,17 +19,19 @@ func (a *app) waitVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "wait",
 		Short: "Wait until the cluster works, for units and scripts",
-		Long: `Waits, and prints nothing, until the cluster has a quorum (quorum), until this board has its place
-in it as a voter, learner or standby (place), or until N boards of the fleet are on, including this one
-(peers=N). Ends with exit code 4 if it takes too long. It also waits for an agent that is not running yet.
-A cluster with a quorum refuses writes while an alarm stands; /readyz covers that too.
+		Long: `Waits until the cluster has a quorum (quorum), until it also takes writes (writes), until this board
+has its place in it as a voter, learner or standby (place), or until N boards of the fleet are on, including
+this one (peers=N). Ends with exit code 4 if it takes too long. It also waits for an agent that is not running yet.
+
+A cluster with a quorum refuses writes while an alarm stands. "quorum" and "place" then succeed with a
+warning, because reads and deletions may be what a program needs to end the alarm. Otherwise nothing is printed.
 
 A unit whose program cannot start without the cluster says instead:
   Wants=muster-quorum.target
   After=muster-quorum.target
 At boot the unit then starts once the cluster has a quorum, however long that takes. The rest of
 the boot does not wait.`,
-		Example: `  agent wait && my-program
+		Example: `  agent wait --for writes && my-program
   agent wait --for peers=3 --timeout 10m`,
 		GroupID: groupBoard,
 		Args:    noArgs,
@@ -44,7 +46,7 @@ the boot does not wait.`,
 			return a.wait(cmd.Context(), what, time.Duration(timeout), done)
 		},
 	}
-	cmd.Flags().StringVar(&what, "for", what, "`WHAT`: quorum, place or peers=N")
+	cmd.Flags().StringVar(&what, "for", what, "`WHAT`: quorum, writes, place or peers=N")
 	cmd.Flags().Var(&timeout, "timeout", "how long to wait, or infinity")
 	return cmd
 }
@@ -79,14 +81,19 @@ func awaited(what string) (func(control.Status) bool, error) {
 	n, err := strconv.Atoi(peers)
 	switch {
 	case what == "quorum":
-		return func(s control.Status) bool { return s.Cluster.Quorum != nil && *s.Cluster.Quorum }, nil
+		return hasQuorum, nil
+	case what == "writes":
+		return func(s control.Status) bool { return hasQuorum(s) && s.Headline() == "" }, nil
 	case what == "place":
 		return output.Placed, nil
 	case counts && err == nil && n > 0:
 		return func(s control.Status) bool { return s.Fleet != nil && s.Fleet.BoardsAlive >= n }, nil
 	}
-	return nil, usage("accepted: quorum, place, or peers= with a number from 1, such as peers=3", "--for %s", what)
+	return nil, usage("accepted: quorum, writes, place, or peers= with a number from 1, such as peers=3",
+		"--for %s", what)
 }
+
+func hasQuorum(s control.Status) bool { return s.Cluster.Quorum != nil && *s.Cluster.Quorum }
 
 func (a *app) wait(ctx context.Context, what string, timeout time.Duration, done func(control.Status) bool) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -94,11 +101,15 @@ func (a *app) wait(ctx context.Context, what string, timeout time.Duration, done
 	last := a.follow(ctx, "", func(string) {}, done)
 	switch {
 	case last != nil && done(*last):
+		if clause := outageClause(*last); clause != "" && hasQuorum(*last) {
+			fmt.Fprintf(a.stderr, "agent: wait: warning: %s\n  hint: \"agent wait --for writes\" waits for them\n",
+				oneLine(clause))
+		}
 		return nil
 	case last == nil:
 		return &failure{code: exitTimeout, err: fmt.Errorf("no agent answered for %v", timeout),
 			hint: `"agent service status" tells whether it runs`}
 	}
-	return &failure{code: exitTimeout, err: fmt.Errorf("no %s after %v: %s", what, timeout, waitText(*last)),
-		hint: last.Board.Hint}
+	why := strings.TrimPrefix(waitText(*last), "no "+what+": ") // the headline may begin with the same words
+	return &failure{code: exitTimeout, err: fmt.Errorf("no %s after %v: %s", what, timeout, why), hint: nextHint(*last)}
 }

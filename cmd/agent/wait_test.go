@@ -16,12 +16,16 @@ func TestWait(t *testing.T) {
 		err   string
 	}{
 		{"quorum", []control.Status{damaged(), healthy()}, exitDone, ""},
-		{"quorum", []control.Status{damaged()}, exitTimeout, "agent: wait: no quorum after 300ms: the data directory"},
+		{"quorum", []control.Status{damaged()}, exitTimeout, "agent: wait: no quorum after 300ms: writes have " +
+			"stopped until machine-2 or machine-3 is back; on this board: the data directory"},
+		{"quorum", []control.Status{quotaReached()}, exitDone, "warning: writes have stopped: the database has reached"},
+		{"writes", []control.Status{quotaReached()}, exitTimeout, "no writes after 300ms: writes have stopped: the database"},
+		{"writes 1m", []control.Status{damaged(), quotaReached(), healthy()}, exitDone, ""},
 		{"place", []control.Status{healthy()}, exitDone, ""},
 		{"place", []control.Status{damaged()}, exitTimeout, "no place after 300ms"},
 		{"peers=1", []control.Status{healthy()}, exitDone, ""},
 		{"peers=99", []control.Status{healthy()}, exitTimeout, "no peers=99 after 300ms"},
-		{"peers=0", nil, exitUsage, "accepted: quorum, place, or peers="},
+		{"peers=0", nil, exitUsage, "accepted: quorum, writes, place, or peers="},
 		{"leader", nil, exitUsage, "--for leader"},
 		{"quorum", nil, exitTimeout, "no agent answered for 300ms"},
 		{"quorum infinity", []control.Status{damaged(), healthy()}, exitDone, ""},

@@ -58,6 +58,9 @@ type Status struct {
 		MayFail *int     `json:"may_fail"`
 		Down    []string `json:"down"`
 	} `json:"margin"`
+	Outage *struct {
+		Text string `json:"text"`
+	} `json:"outage"`
 	Next []struct {
 		What string     `json:"what"`
 		At   *time.Time `json:"at"`

@@ -1,0 +1,71 @@
+package integration
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"muster/integration/fleet"
+	"muster/integration/outside"
+)
+
+// onlyUnwell wants every board to show that board, and no other, as wrong and its member as unhealthy; "" for none.
+func onlyUnwell(name string) outside.Condition {
+	return outside.Each(func(s outside.Status) error {
+		for _, b := range s.Boards {
+			if want := map[bool]string{true: "wrong", false: "well"}[b.Name == name]; b.Standing != want {
+				return fmt.Errorf("%s is %s, want %s: %v", b.Name, b.Standing, want, s)
+			}
+		}
+		for _, m := range s.Members {
+			if m.Healthy == nil || *m.Healthy == (m.Name == name) {
+				return fmt.Errorf("the health of member %s disagrees with its board's: %v", m.Name, s)
+			}
+		}
+		return nil
+	})
+}
+
+// headline wants every board to show that outage; "" for none.
+func headline(want string) outside.Condition {
+	return outside.Each(func(s outside.Status) error {
+		got := ""
+		if s.Outage != nil {
+			got = s.Outage.Text
+		}
+		if got != want {
+			return fmt.Errorf("headline %q, want %q: %v", got, want, s)
+		}
+		return nil
+	})
+}
+
+// TestVerdicts_AllBoardsAgree asks voters and standbys about a failed seed, a blocked peer port and a lost quorum.
+func TestVerdicts_AllBoardsAgree(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 4)
+	all, seed := f.Boards(), f.Board(2)
+	p := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 4, Voters: 3, Seeds: []string{seed.Address()}}
+	f.Join(p.YAML(), f.Board(1))
+	f.Await("a lone board names its seed", f.Pick(1), outside.WhySays("Seed "+seed.Address()+" refuses TCP port 7946"))
+	f.Join(p.YAML(), f.Pick(2, 3, 4)...)
+	c := f.AwaitRoles("founded", all, outside.Settled(3, 1), onlyUnwell(""), headline(""), outside.SaysNothingOf("eed "))
+
+	one, other := c.Followers[0], c.Followers[1]
+	one.BlockPorts("tcp", 2380)
+	f.Within(untilTold).Await("all name the blocked board, even itself", all, onlyUnwell(one.Hostname),
+		outside.MayFail(0, one.Hostname), headline(""))
+	f.Show("with TCP 2380 dropped", fleet.Without(all, c.Leader, other)...)
+	one.UnblockPorts()
+	f.Within(untilTold).Await("all is well again", all, onlyUnwell(""), outside.MayFail(1))
+
+	one.PowerCut()
+	other.PowerCut()
+	off, on := []string{one.Hostname, other.Hostname}, fleet.Without(all, one, other)
+	slices.Sort(off)
+	f.Within(untilTold).Await("the voter and the standby name the same boards", on,
+		headline("No quorum: writes have stopped until "+off[0]+" or "+off[1]+" is back"))
+	f.Show("without a quorum", on...)
+	f.Return(one)
+	f.Within(untilTold).Await("one of them is enough", append(on, one), outside.HasQuorum, headline(""))
+}
