@@ -11,6 +11,7 @@ import (
 
 	"muster/agent/internal/api"
 	"muster/agent/internal/lostwrites"
+	"muster/agent/internal/probe"
 	"muster/agent/internal/rollouts"
 	"muster/agent/internal/supervisor"
 	"muster/agent/statedir"
@@ -64,6 +65,7 @@ type Agent struct {
 	recovery    recovery
 	recoveredAt time.Time // when recoverByProfile last ordered a recovery
 	questions   questions
+	surveys     probe.Runner
 	reports     reporter
 	watch       loopWatch
 	server      *api.Server

@@ -106,7 +106,7 @@ func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, debounce tim
 		case o := <-a.server.Orders:
 			a.handleOrder(o)
 		case q := <-a.server.Questions:
-			a.questions.ask(a.fleet, q)
+			a.consult(q)
 		case m := <-news.messages:
 			a.handleMessage(m)
 			for range len(news.messages) {

@@ -96,12 +96,14 @@ func (f *fleet) spreadLedger() {
 // consultMessage is a question, a forwarded order, or the answer to one. Its "consult" key distinguishes it from
 // founding messages.
 type consultMessage struct {
-	Consult string                  `json:"consult"` // consultAsk or consultAnswer
+	Consult string                  `json:"consult"` // consultAsk, consultProbe or consultAnswer
 	Number  uint64                  `json:"number"`  // random ID of the question
 	Report  *control.Report         `json:"report,omitempty"`
 	Recover *api.ForwardedRecovery  `json:"recover,omitempty"` // consultAsk: an order instead of a question
 	Expel   *api.ForwardedExpulsion `json:"expel,omitempty"`   // likewise
 	Refusal *string                 `json:"refusal,omitempty"` // consultAnswer: why the order was refused, or ""
+	Probe   bool                    `json:"probe,omitempty"`   // consultAsk: send a survey after the report
+	Survey  *control.Survey         `json:"survey,omitempty"`
 	// Certificates accompany questions and state exchanges. The receiver applies them before it answers.
 	Certificates applications.Register `json:"certificates,omitempty"`
 }
@@ -109,6 +111,7 @@ type consultMessage struct {
 // Values of consultMessage.Consult.
 const (
 	consultAsk    = "ask"
+	consultProbe  = "probe" // a datagram that asks for a survey alone
 	consultAnswer = "answer"
 )
 
@@ -126,7 +129,7 @@ func (qs *questions) ask(f *fleet, q api.Question) {
 			if p.Alive && (q.To == p.Board || q.To == "" && len(boards) < cap(q.Answers)) {
 				boards = append(boards, p.Board)
 				f.send(p.Board, consultMessage{Consult: consultAsk, Number: q.Number, Recover: q.Recover,
-					Expel:        q.Expel,
+					Expel: q.Expel, Probe: q.Surveys != nil,
 					Certificates: q.Certificates}, "question")
 			}
 		}
@@ -140,6 +143,10 @@ func (qs questions) answered(from string, m consultMessage) {
 	for _, q := range qs {
 		if q.Number == m.Number && m.Refusal != nil && q.To == from {
 			q.Answer(*m.Refusal)
+		}
+		if q.Number == m.Number && m.Survey != nil {
+			m.Survey.Board = from
+			q.Surveyed(*m.Survey)
 		}
 		if q.Number != m.Number || m.Report == nil || q.To != "" {
 			continue
@@ -170,6 +177,9 @@ func (a *Agent) handleQuestion(from string, m consultMessage) {
 		a.fleet.send(from, consultMessage{Consult: consultAnswer, Number: m.Number, Refusal: &refusal},
 			"answer to an order")
 		return
+	}
+	if m.Probe || m.Consult == consultProbe {
+		a.answerWithSurvey(from, m)
 	}
 	if m.Consult == consultAsk {
 		r := a.server.Report()

@@ -31,7 +31,7 @@ func (d delegate) NodeMeta(int) []byte {
 }
 
 func (d delegate) NotifyMsg(b []byte) {
-	if !d.g.liveness.hear(b) {
+	if !d.g.hearEcho(b) && !d.g.liveness.hear(b) {
 		d.g.inbox.receive(b, false)
 	}
 }
@@ -93,6 +93,7 @@ const (
 	frameAnswer   = 3
 	frameVouch    = 4
 	frameNAT      = 5
+	frameEcho     = 6
 )
 
 var errFrame = errors.New("not a message of a board")
@@ -119,7 +120,7 @@ func unframe(b []byte) (board string, at netip.AddrPort, payload []byte, err err
 	if len(b) < head || b[0] < frameMessage || !isBoardID(string(b[1:17])) || len(b) < head+int(b[17]) {
 		return "", at, nil, errFrame
 	}
-	if b[0] > frameNAT {
+	if b[0] > frameEcho {
 		return "", at, nil, fmt.Errorf("a message of kind %d from board %s was %w", b[0], b[1:17], format.ErrNewer)
 	}
 	end := head + int(b[17])

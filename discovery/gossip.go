@@ -41,6 +41,7 @@ type Gossip struct {
 	beacons    *beacons
 	known      *known
 	nat        *natCheck
+	echoes     echoes
 
 	liveness   *liveness
 	inbox      *inbox
@@ -75,6 +76,7 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 		view:    newView(c.Badge.Board, nodeName(c.Badge.Board, self)),
 		rtts:    newRTTs(),
 		nat:     newNATCheck(),
+		echoes:  echoes{waiting: map[string]chan struct{}{}, heard: map[string]time.Time{}},
 		viewed:  make(chan struct{}, 1),
 		changed: make(chan struct{}, 1),
 		spread:  make(chan struct{}, 1),

@@ -13,6 +13,16 @@ import (
 // kernel took it. It is ErrNotAlive if the board is neither known to be alive nor
 // has sent a message itself, and takes no longer than about 3 s.
 func (g *Gossip) Send(board string, payload []byte) error {
+	return g.send(board, payload, (*memberlist.Memberlist).SendReliable)
+}
+
+// SendDatagram is Send in one UDP packet, for a short message to a board that streams do not reach. It may be lost.
+func (g *Gossip) SendDatagram(board string, payload []byte) error {
+	return g.send(board, payload, (*memberlist.Memberlist).SendBestEffort)
+}
+
+func (g *Gossip) send(board string, payload []byte,
+	by func(*memberlist.Memberlist, *memberlist.Node, []byte) error) error {
 	node, ok := g.view.at(board)
 	if !ok {
 		node, ok = g.inbox.heard(board)
@@ -20,7 +30,7 @@ func (g *Gossip) Send(board string, payload []byte) error {
 	if !ok {
 		return fmt.Errorf("send to board %s: %w", board, ErrNotAlive)
 	}
-	if err := g.list.SendReliable(node, frame(g.config.Badge.Board, g.config.self(), payload)); err != nil {
+	if err := by(g.list, node, frame(g.config.Badge.Board, g.config.self(), payload)); err != nil {
 		return fmt.Errorf("send to board %s: %w", board, err)
 	}
 	return nil

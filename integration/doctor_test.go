@@ -49,7 +49,7 @@ func TestDoctor_FromEveryBoard(t *testing.T) {
 	shut := c.Followers[0]
 	shut.BlockPorts("tcp", 2380)
 	awaitDoctor(f, "which port is closed", f.Boards(), "TCP port 2380 of "+shut.Hostname,
-		"on "+shut.Hostname+": ufw allow proto tcp to any port 2380")
+		"on "+shut.Hostname+": nft insert rule inet filter input ip saddr 10.77.0.0/24 tcp dport 2380 accept")
 	shut.UnblockPorts()
 	awaitDoctor(f, "that it is open again", f.Boards(), " 0 broken")
 	boards.Vanish(shut)
@@ -116,7 +116,7 @@ func TestDoctor_TwoFaultsAtOnce(t *testing.T) {
 		for _, pid := range fleet.Etcds(c.Followers[0]) {
 			fleet.Signal(f.T, pid, syscall.SIGSTOP)
 		}
-		return []string{"voter " + c.Followers[0].Hostname + " has not voted"}, nil
+		return []string{"etcd hangs on " + c.Followers[0].Hostname}, nil
 	}
 	for name, pair := range map[string][2]plant{
 		"a closed port, and a dead standby":         {shut("tcp", 2380, 0), dead(standby)},

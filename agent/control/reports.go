@@ -26,6 +26,12 @@ type Reports struct {
 	BackupAge *BackupAge `json:"backup_age"`
 	// Rollout is as in [Status].
 	Rollout *Rollout `json:"rollout"`
+
+	// The rest is set only by [Client.Survey].
+
+	Listed  []Listed `json:"listed,omitempty"`  // all boards, by name
+	Voters  int      `json:"voters,omitempty"`  // the seats of the cluster; 0: not known
+	Surveys []Survey `json:"surveys,omitempty"` // also of boards whose report did not arrive
 }
 
 // Report is how a board is, in its own words.
@@ -47,6 +53,12 @@ type Report struct {
 	Strangers []string `json:"strangers"`
 	Disk      *Disk    `json:"disk"`
 	Room      *int64   `json:"room"` // bytes free on its disk
+	// ReadOnly says that its disk is mounted read-only, which its state shows only after the next write.
+	ReadOnly bool `json:"read_only,omitempty"`
+	// StrangersAt are the addresses of Strangers, in the same order; nil where its version does not tell.
+	StrangersAt []string `json:"strangers_at,omitempty"`
+	// Probes says that its version answers with a [Survey] too, if asked for one.
+	Probes bool `json:"probes,omitempty"`
 	// Settings are the values that it runs with, by keys such as "etcd.quota"; nil where its version does not tell.
 	Settings map[string]string `json:"settings"`
 	// Following is its part in signed orders; nil where its version has none.

@@ -61,7 +61,7 @@ func StatusHandler(a Agent) *http.ServeMux {
 	answer(mux, statusPath, a.Status)
 	answer(mux, explainPath, a.Explain)
 	answer(mux, snapshotsPath, a.Snapshots)
-	answer(mux, reportsPath, a.Reports)
+	handleReports(mux, a)
 	if r, ok := a.(Roller); ok {
 		answer(mux, rolloutPath, r.Rollout)
 	}

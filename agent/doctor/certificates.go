@@ -56,24 +56,29 @@ func present(r control.Reports) time.Time {
 
 // ofBoard is what is wrong with a board's own certificates. Its agent renews them.
 func ofBoard(b control.Report, now time.Time) []Finding {
-	c, f := b.Certificate, Finding{Check: "certificates", Grade: Broken}
-	ended := func(at time.Time) bool { return c.Until != nil && !c.Until.After(at) }
+	c, f := b.Certificate, Finding{Check: "certificates", Grade: Broken, Boards: []string{b.Name}}
 	switch {
 	case c.Trouble != "":
 		f.Text = b.Name + " cannot renew its certificates: " + c.Trouble
 		f.Help = []string{"does its disk take writes, and has it room? The agent there retries automatically"}
-	case ended(now):
+	case c.Until != nil && !c.Until.After(now):
 		f.Text = fmt.Sprintf("the certificate of %s ended on %s: other boards refuse it", b.Name,
 			c.Until.Format(time.DateOnly))
 		f.Help = []string{"on " + b.Name + ":  agent service restart --now"}
-	case c.From.After(b.Clock) || ended(b.Clock):
+	case outsideCertificate(b):
 		f.Text = fmt.Sprintf("the clock of %s is wrong: it shows %s, when its certificate is not valid", b.Name,
 			b.Clock.Format(time.DateOnly))
-		f.Help = []string{"on " + b.Name + ":  timedatectl set-ntp true"}
+		f.Help = []string{on(f.Boards, setClock)}
 	default:
 		return nil
 	}
 	return []Finding{f}
+}
+
+// outsideCertificate reports whether a board's clock shows a time at which its own certificate is not valid.
+func outsideCertificate(b control.Report) bool {
+	c := b.Certificate
+	return c != nil && (c.From.After(b.Clock) || c.Until != nil && !c.Until.After(b.Clock))
 }
 
 // ofApplication tells of a certificate that ends soon, or has ended, with the order for the next one. That needs no
@@ -91,9 +96,9 @@ func ofApplication(c control.Certificate, now time.Time) []Finding {
 	if c.Gateway {
 		order += " --gateway"
 	}
-	return []Finding{{"certificates", Weak, fmt.Sprintf("the certificate of the application %s %s on %s, and no board "+
-		"renews it", c.Name, verb, c.Until.Format(time.DateOnly)),
-		[]string{order, "then copy the new files to where " + c.Name + " runs"}}}
+	return []Finding{finding("certificates", Weak, nil, fmt.Sprintf("the certificate of the application %s %s on %s, "+
+		"and no board renews it", c.Name, verb, c.Until.Format(time.DateOnly)),
+		order, "then copy the new files to where "+c.Name+" runs")}
 }
 
 // replaced reports whether the application got another certificate later, which lasts longer.

@@ -1,10 +1,10 @@
 // Package doctor lists the problems in a fleet that need a person, each with its remedy. It is pure: it judges the
-// boards' own reports ([control.Reports]), and neither asks nor repairs. `agent status` shows what the fleet repairs by
-// itself, and `agent explain` one board's decision.
+// boards' own reports and probes ([control.Reports]), and neither asks nor repairs. `agent status` shows what the fleet
+// repairs by itself, and `agent explain` one board's decision.
 //
-// Findings are grouped by cause, because one dead switch can take ten boards offline and make every other board report
-// the same closed port. If several boards cannot reach a port, the port's board is suspected. If only one cannot,
-// either end may be at fault.
+// There is one finding for each cause, at the board that has it, because one closed port makes every board complain.
+// A cause lists the boards that it takes out of the vote and those whose answers it hides. A lost quorum, a voter that
+// does not vote and a silent board are findings only if no cause accounts for them.
 //
 // Unknown is not broken. A board that does not answer in time is listed as silent, and a field that an older version
 // omits is no fault. Clocks are compared with the median, because the asking board may be the one that is wrong.

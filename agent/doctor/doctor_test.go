@@ -39,17 +39,17 @@ func TestExamine(t *testing.T) {
 			blocked(r, 1, control.Blocked{Board: "2", Port: 2380, Loss: "tcp"})
 			blocked(r, 3, control.Blocked{Board: "2", Port: 2380, Loss: "tcp"})
 			warns(r, "port/peer", "this board does not reach TCP port 2380 of pi-2", 1, 3)
-		}, Broken, []string{"pi-1 and pi-3 do not reach TCP port 2380 of pi-2 | on pi-2:  ufw allow proto tcp to any " +
-			"port 2380 | or:  nft insert rule inet filter input tcp dport 2380 accept"}},
+		}, Broken, []string{"a firewall blocks incoming traffic to TCP port 2380 of pi-2 | " + firewallHelp +
+			" | on pi-2:  nft insert rule inet filter input tcp dport 2380 accept"}},
 		{"one that others reach may be closed on either side", func(r *control.Reports) {
 			blocked(r, 3, control.Blocked{Board: "1", Port: 7946, Loss: "udp"})
-		}, Broken, []string{"pi-3 does not reach UDP port 7946 of pi-1, and other boards do | " +
-			"on pi-1, or on pi-3:  ufw allow proto udp to any port 7946 | or:  nft insert rule inet filter input udp " +
-			"dport 7946 accept"}},
+		}, Broken, []string{"pi-3 does not reach UDP port 7946 of pi-1 | look for a firewall on either board or " +
+			"between them; with nftables, this works until the next boot | on pi-1:  nft insert rule inet filter " +
+			"input udp dport 7946 accept"}},
 		{"packets that are too large", func(r *control.Reports) {
 			blocked(r, 1, control.Blocked{Board: "2", Port: 2380, Loss: "large"})
-		}, Broken, []string{"large packets get lost between pi-1 and pi-2 | one MTU on all boards and switches; " +
-			"`ping -M do -s 1472 pi-2` shows where it is smaller"}},
+		}, Broken, []string{"large packets get lost between pi-1 and pi-2: a link between them has a smaller MTU | " +
+			"set one MTU on all boards, switches and tunnels"}},
 		{"what all say is said once", func(r *control.Reports) {
 			warns(r, "profiles", "the profiles differ; join again", 1, 2, 3)
 		}, Broken, []string{"all boards: the profiles differ | join again"}},
@@ -66,25 +66,24 @@ func TestExamine(t *testing.T) {
 		}, Broken, []string{"pi-3 needs help: its disk was in another board | agent claim"}},
 		{"a voter whose etcd hangs", func(r *control.Reports) {
 			r.Boards[1].NotVoting = []string{"voter pi-3 has not voted for 13s though its board is on"}
-		}, Broken, []string{"voter pi-3 has not voted for 13s though its board is on | `agent status` on pi-2 says " +
-			"when a standby gets the seat; `agent explain` on the silent board says more"}},
+		}, Broken, []string{"voter pi-3 has not voted for 13s though its board is on | on pi-3:  agent explain"}},
 		{"boards that say the same", func(r *control.Reports) {
 			for i := range r.Boards {
 				b := &r.Boards[i]
 				b.Standing, b.State, b.Why, b.Hint = "wrong", "lost-quorum", "two voters are off", "switch them on"
 			}
-		}, Broken, []string{"pi-1, pi-2 and pi-3 need help: two voters are off | switch them on"}},
-		{"a dead standby", func(r *control.Reports) { r.Gone = []string{"pi-4"} }, Unknown,
-			[]string{"pi-4 is gone: nothing is known of it"}},
+		}, Broken, []string{"writes have stopped: the cluster has no quorum. pi-1 says: two voters are off | " +
+			"switch them on"}},
+		{"a dead standby", func(r *control.Reports) { r.Gone = []string{"pi-4"} }, Weak,
+			[]string{"pi-4 is gone | check its power and its cable"}},
 		{"a dead switch is one finding", func(r *control.Reports) {
 			r.Gone = []string{"pi-4", "pi-5", "pi-6", "pi-7", "pi-8", "pi-9"}
 			r.GoneVoters = r.Gone[:2]
-		}, Broken, []string{"pi-4 and pi-5 are gone, with a seat in the cluster | do they have power and a network? " +
-			"`agent status` tells whether a standby takes over", "pi-6, pi-7, pi-8 and pi-9 are gone: nothing is " +
-			"known of them"}},
+		}, Broken, []string{"pi-4, pi-5, pi-6, pi-7 and 2 more are gone, and pi-4 and pi-5 have seats in the cluster | " +
+			"check what they share: a switch, its uplink, a power supply"}},
 		{"one that does not answer is not broken", func(r *control.Reports) { r.Silent = []string{"pi-4"} }, Unknown,
-			[]string{"pi-4 did not answer pi-1 in time | busy, stuck on its disk, or of an older version; or a " +
-				"firewall closes the gossip port, TCP 7946, there"}},
+			[]string{"pi-4 did not answer pi-1 in time | a busy board or a hanging disk does that | " +
+				"on pi-4:  agent status"}},
 		{"one of an older version is named as such", func(r *control.Reports) { r.Older = []string{"pi-4"} }, Weak,
 			[]string{"pi-4 is on an older version of Muster, which cannot be examined from here and accepts revoked " +
 				"certificates | install this version there; `agent status` lists the version of each board"}},
@@ -92,8 +91,8 @@ func TestExamine(t *testing.T) {
 			r.Boards[0].Strangers, r.Boards[1].Strangers = []string{"pi-9 has another secret"},
 				[]string{"pi-9 has another secret"}
 		}, Weak, []string{"pi-9 has another secret | " +
-			"if it belongs to this fleet and was not expelled:  agent join --profile FILE --instead, there, " +
-			"with the present profile"}},
+			"unless it was expelled on purpose, copy the fleet's present profile there as FILE | " +
+			"on that board:  agent join --profile FILE --instead"}},
 		{"two boards of one name", func(r *control.Reports) { r.Boards[0].Host, r.Boards[2].Host = "pi", "pi" }, Weak,
 			[]string{"pi-1 and pi-3 have one host name, pi | on one of them:  hostnamectl set-hostname NAME"}},
 		{"little room", func(r *control.Reports) { r.Boards[0].Room = new(int64(100 << 20)) }, Weak,

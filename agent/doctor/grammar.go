@@ -24,19 +24,14 @@ func join(names []string) string {
 	return strings.Join(names, "")
 }
 
-func is(names []string) string {
-	if len(names) == 1 {
-		return " is "
-	}
-	return " are "
-}
+func is(names []string) string { return agree(names, " is ", " are ") }
 
-// es returns the verb ending that agrees with the number of names.
-func es(names []string) string {
+// agree returns the words that agree with the number of names.
+func agree(names []string, one, several string) string {
 	if len(names) == 1 {
-		return "es"
+		return one
 	}
-	return ""
+	return several
 }
 
 func lines(text string) []string {
@@ -44,11 +39,4 @@ func lines(text string) []string {
 		return nil
 	}
 	return []string{text}
-}
-
-func them(names []string) string {
-	if len(names) == 1 {
-		return "it"
-	}
-	return "them"
 }

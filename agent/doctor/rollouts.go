@@ -48,20 +48,16 @@ func holder(r control.Reports) string {
 	return *r.Rollout.Holder
 }
 
-// withoutRestart returns the reports without the absence of the board that restarts for a rollout. If that board stays
-// away, the rollout halts, and its absence counts again.
+// withoutRestart returns the reports without the missed votes of the board that restarts for a rollout. If that board
+// stays away, the rollout halts, and they count again.
 func withoutRestart(r control.Reports) control.Reports {
-	name := holder(r)
-	if name == "" || !running(r) {
+	if !running(r) {
 		return r
 	}
-	without := func(all []string, is func(string) bool) []string { return slices.DeleteFunc(slices.Clone(all), is) }
-	named := func(board string) bool { return board == name }
-	r.Gone, r.GoneVoters, r.Silent = without(r.Gone, named), without(r.GoneVoters, named), without(r.Silent, named)
 	r.Boards = slices.Clone(r.Boards)
 	for i, b := range r.Boards {
-		r.Boards[i].NotVoting = without(b.NotVoting, func(text string) bool {
-			return strings.HasPrefix(text, "voter "+name+" ")
+		r.Boards[i].NotVoting = slices.DeleteFunc(slices.Clone(b.NotVoting), func(text string) bool {
+			return strings.HasPrefix(text, "voter "+holder(r)+" ")
 		})
 	}
 	return r

@@ -29,8 +29,7 @@ func TestExamine_RolloutsAndSettings(t *testing.T) {
 	const (
 		apply = " | `agent profile apply FILE` gives all boards the values of one file"
 		quota = "weak settings: the settings differ: `etcd.quota` is `16MiB` on pi-2, `2GiB` on pi-1 and pi-3" + apply
-		power = " gone, with a seat in the cluster | do they have power and a network? `agent status` tells whether " +
-			"a standby takes over"
+		power = " gone, with a seat in the cluster | check its power and its cable"
 	)
 	for _, tt := range []struct {
 		name  string

@@ -12,7 +12,10 @@ import (
 	"muster/internal/settings"
 )
 
-// differences reports each key in which boards differ once. The boards' own warnings are worded from their own side.
+const differ = "the settings differ: "
+
+// differences has one finding for the boards that share an odd profile, with every key in which they differ. The
+// boards' own warnings are worded from their own side.
 func differences(r control.Reports) []Finding {
 	if p := r.Rollout; p != nil && p.Kind != nil && *p.Kind == rollout.Settings &&
 		(p.State == rollout.Running || p.State == rollout.Halted) {
@@ -32,11 +35,11 @@ func differences(r control.Reports) []Finding {
 				f, found := byKey[key]
 				if listed = listed || found; found && f.Check != w.ID && w.ID == "profiles" {
 					// This warning is graver, and says what the difference does to the cluster.
-					own.Text = f.Text
+					own.Text, own.Boards = f.Text, f.Boards
 					byKey[key] = own
 				}
 			}
-			if len(keys) > 0 && !listed {
+			if len(keys) > 0 && !listed && settings.Compared(keys[0]) {
 				// The other board is silent, or its version does not report its values.
 				own.Text = b.Name + ": " + own.Text
 				byKey[keys[0]] = own
@@ -45,7 +48,19 @@ func differences(r control.Reports) []Finding {
 	}
 	var all []Finding
 	for _, key := range slices.Sorted(maps.Keys(byKey)) {
-		all = append(all, byKey[key])
+		f := byKey[key]
+		i := slices.IndexFunc(all, func(o Finding) bool { return len(f.Boards) > 0 && slices.Equal(o.Boards, f.Boards) })
+		if i < 0 {
+			all = append(all, f)
+			continue
+		}
+		all[i].Text += "; " + strings.TrimPrefix(f.Text, differ)
+		if rank(f.Grade) < rank(all[i].Grade) {
+			all[i].Check, all[i].Grade = f.Check, f.Grade
+		}
+		if len(f.Help) > 0 && !slices.Contains(all[i].Help, f.Help[0]) {
+			all[i].Help = append(all[i].Help, f.Help[0])
+		}
 	}
 	return all
 }
@@ -55,6 +70,9 @@ func valuesOf(r control.Reports) map[string]map[string][]string {
 	all := map[string]map[string][]string{}
 	for _, b := range r.Boards {
 		for key, value := range settings.Values(b.Settings).Only(settings.Rolling, settings.Fixed) {
+			if !settings.Compared(key) {
+				continue
+			}
 			if all[key] == nil {
 				all[key] = map[string][]string{}
 			}
@@ -76,8 +94,12 @@ func difference(key string, byValue map[string][]string) Finding {
 	if scope, _ := settings.ScopeOf(key); scope != settings.Rolling {
 		help = "run `agent join --profile FILE` with one and the same file on each board"
 	}
-	return Finding{"settings", Weak, fmt.Sprintf("the settings differ: `%s` is %s", key, strings.Join(parts, ", ")),
-		[]string{help}}
+	var odd []string
+	for _, value := range values[:len(values)-1] {
+		odd = append(odd, byValue[value]...)
+	}
+	slices.Sort(odd)
+	return finding("settings", Weak, odd, fmt.Sprintf("%s`%s` is %s", differ, key, strings.Join(parts, ", ")), help)
 }
 
 var quotedKey = regexp.MustCompile("`([a-z_.]+)[:`]")

@@ -31,16 +31,17 @@ func (a *app) doctorVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "What is wrong in the fleet, and what helps",
-		Long: `Asks all boards of the fleet how they are, and which ports of the others they reach, and
-says what is wrong, on which board, and what to do. Takes up to three seconds. Where no
-agent answers it tells what keeps this board from taking part.
+		Long: `Has all boards of the fleet probe each other now, and lists each cause once, with the
+board that has it and what to do. Takes up to seven seconds. Where no agent answers, it
+tells what keeps this board from taking part.
 
 Exit code 0 if nothing is broken, else 1.`,
 		GroupID: groupFleet,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r, err := a.reportsAfterRestart(cmd.Context())
-			d := diagnosis{Cluster: r.Cluster, From: r.From, Boards: len(r.Boards), Findings: doctor.Examine(r)}
+			d := diagnosis{Cluster: r.Cluster, From: r.From, Boards: doctor.Answered(r),
+				Findings: doctor.Examine(r)}
 			if hint := remoteHint(err); hint != "" {
 				d.Findings = []doctor.Finding{{Check: "agent", Grade: doctor.Broken, Text: err.Error(), Help: []string{hint}}}
 			} else if errors.Is(err, control.ErrNoAgent) {
@@ -66,7 +67,7 @@ Exit code 0 if nothing is broken, else 1.`,
 // reportsAfterRestart waits for an agent that has announced its restart, as in a rollout: that board is not broken.
 func (a *app) reportsAfterRestart(ctx context.Context) (control.Reports, error) {
 	for {
-		r, err := a.client().Reports(ctx)
+		r, err := a.client().Survey(ctx)
 		if err == nil || errors.Is(err, fs.ErrPermission) || !control.Restarting(a.global.runDir) {
 			return r, err
 		}
@@ -81,7 +82,7 @@ func (a *app) reportsAfterRestart(ctx context.Context) (control.Reports, error) 
 // withoutAgent is what can be said where no agent answers.
 func (a *app) withoutAgent(err error) []doctor.Finding {
 	found := []doctor.Finding{{Check: "agent", Grade: doctor.Broken, Text: "no agent answers on this board",
-		Help: []string{"agent service status", "agent join --profile FILE, if it was never joined"}}}
+		Help: []string{"`agent service status` says why; if the board was never joined, run `agent join --profile FILE`"}}}
 	if errors.Is(err, fs.ErrPermission) {
 		found[0].Text, found[0].Help = "you may not ask the agent of this board", []string{"sudo agent doctor"}
 	}
@@ -104,7 +105,7 @@ func (a *app) withoutAgent(err error) []doctor.Finding {
 }
 
 // doctorWidth is how wide its lines are, on any terminal.
-const doctorWidth = 100
+const doctorWidth = 80
 
 // diagnosisText is the diagnosis for people.
 func diagnosisText(d diagnosis, p output.Palette) string {
@@ -117,7 +118,13 @@ func diagnosisText(d diagnosis, p output.Palette) string {
 	if d.Boards > 0 {
 		fmt.Fprintf(&b, "%s: %s answered %s; ", output.OrDash(d.Cluster), output.Count(d.Boards, "board"), d.From)
 	}
-	fmt.Fprintf(&b, "%d broken, %d weak\n\n", n[doctor.Broken], n[doctor.Weak])
+	fmt.Fprintf(&b, "%d broken, %d weak", n[doctor.Broken], n[doctor.Weak])
+	if n[doctor.Unknown] > 0 {
+		fmt.Fprintf(&b, ", %d unknown", n[doctor.Unknown])
+	}
+	summary := strings.Join(output.Wrap(b.String(), doctorWidth, "  "), "\n")
+	b.Reset()
+	b.WriteString(summary + "\n\n")
 	plain := func(s string) string { return s }
 	for _, f := range d.Findings {
 		head, paint := "ok", p.Good
@@ -132,8 +139,23 @@ func diagnosisText(d diagnosis, p output.Palette) string {
 		text := strings.Join(output.Wrap(fmt.Sprintf("%-6s  %s", head, f.Text), doctorWidth, "        "), "\n")
 		b.WriteString(paint(text[:len("BROKEN")]) + text[len("BROKEN"):] + "\n")
 		for _, help := range f.Help {
-			b.WriteString(strings.Join(output.Wrap("          "+help, doctorWidth, "          "), "\n") + "\n")
+			b.WriteString(strings.Join(helpLines(help), "\n") + "\n")
 		}
 	}
 	return b.String()
+}
+
+// helpLines lays out a line of help. A command is never broken: if it does not fit behind its board, it gets a line of
+// its own, with as much of the indent as there is room for.
+func helpLines(help string) []string {
+	const indent = "          "
+	where, command, found := strings.Cut(help, ":  ")
+	if !found || !strings.HasPrefix(where, "on ") {
+		return output.Wrap(indent+help, doctorWidth, indent)
+	}
+	if len(indent+help) <= doctorWidth {
+		return []string{indent + help}
+	}
+	margin := min(len(indent)+2, max(doctorWidth-len(command), 0))
+	return append(output.Wrap(indent+where+":", doctorWidth, indent), strings.Repeat(" ", margin)+command)
 }

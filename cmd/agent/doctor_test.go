@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/doctor"
 )
 
 func ailing() control.Reports {
@@ -60,5 +61,26 @@ func TestDoctorWithoutAnAgent(t *testing.T) {
 	if code != exitFailed || !strings.Contains(out, "no agent answers") ||
 		!strings.Contains(out, "there is no profile") {
 		t.Errorf("exit %d\n%s", code, out)
+	}
+}
+
+// No line passes 80 columns unless it is one command, and no command is split.
+func TestDoctorKeepsCommandsWhole(t *testing.T) {
+	const fits = "nft insert rule inet filter input ip saddr 10.77.0.0/24 tcp dport 2380 accept"
+	const long = "nft insert rule inet filter output ip6 daddr fd77:1234:5678:9abc::/64 tcp dport 2380 accept"
+	text := diagnosisText(diagnosis{Cluster: strings.Repeat("lab", 18), From: "raspberrypi-kitchen", Boards: 6,
+		Findings: []doctor.Finding{{Grade: doctor.Unknown, Text: strings.Repeat("word ", 30) + "end", Help: []string{
+			"on pi-2:  " + fits, "on pi-2:  " + long, "on pi-2:  agent explain",
+			strings.Repeat("word ", 12) + "`agent recover --check` shows it"}}}}, false)
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSuffix(line, "\n"); len(line) > 80 && line != long {
+			t.Errorf("%d columns: %s", len(line), line)
+		}
+	}
+	for _, want := range []string{" " + fits + "\n", "\n" + long + "\n", "on pi-2:  agent explain\n",
+		"`agent recover --check`", "1 unknown"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("no %q in\n%s", want, text)
+		}
 	}
 }

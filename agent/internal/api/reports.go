@@ -33,13 +33,15 @@ func (s *Server) Report() control.Report {
 	b := v.board()
 	r := control.Report{Board: b.ID, Name: b.Name, Host: v.State.Self.Name, Role: b.Role, State: b.State, Why: b.Why,
 		Hint: b.Hint, Standing: v.own(bootstrap.BoardNames(v.State)).Standing, Version: b.Version, Disk: b.Disk,
-		Room: freeSpace(v.Dir), Clock: time.Now()}
+		Clock: time.Now(), Probes: true}
+	r.Room, r.ReadOnly = fileSystem(v.Dir)
 	for _, w := range v.State.Warnings {
 		r.Warnings = append(r.Warnings, control.Warning{ID: w.Name, Text: w.Text})
 	}
 	for _, x := range v.State.Strangers[:min(len(v.State.Strangers), maxStrangers)] {
 		if x.Cluster == v.State.Want.Cluster {
 			r.Strangers = append(r.Strangers, strings.TrimSuffix(describeStranger(x, x.Cluster), "."))
+			r.StrangersAt = append(r.StrangersAt, x.Address)
 		}
 	}
 	for port := range v.State.Shut {
@@ -66,23 +68,12 @@ func (s *Server) Report() control.Report {
 
 // askAll is like Reports, and sends certificates with the question. Each board merges them before it answers.
 func (s *Server) askAll(ctx context.Context, certificates applications.Register) (control.Reports, error) {
-	v, err := s.awaitView()
+	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
+	defer cancel()
+	q, asked, err := s.ask(ctx, Question{Certificates: certificates}, false)
 	if err != nil {
 		return control.Reports{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
-	defer cancel()
-	q := Question{Number: rand.Uint64(), At: time.Now(), Asked: make(chan []string, 1),
-		Answers: make(chan control.Report, len(v.Peers)+1), Certificates: certificates}
-	select {
-	case s.Questions <- q:
-	case <-ctx.Done():
-		return control.Reports{}, errors.New("the agent is busy; try again")
-	}
-	asked := slices.DeleteFunc(<-q.Asked, func(board string) bool {
-		return slices.ContainsFunc(v.State.Peers,
-			func(p bootstrap.Peer) bool { return p.ID == board && (p.FirstRelease() || p.Left) })
-	})
 	reports := []control.Report{}
 	for open := true; open && len(asked) > 0; {
 		select {
@@ -97,6 +88,39 @@ func (s *Server) askAll(ctx context.Context, certificates applications.Register)
 	return s.view.Load().reports(reports, asked, s.Report()), nil
 }
 
+// ask sends a question to all living boards. It returns the question with its channels, and the IDs of the boards whose
+// version can answer.
+func (s *Server) ask(ctx context.Context, q Question, probe bool) (Question, []string, error) {
+	v, err := s.awaitView()
+	if err != nil {
+		return q, nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
+	defer cancel()
+	q.Number, q.At, q.Asked = rand.Uint64(), time.Now(), make(chan []string, 1)
+	q.Answers = make(chan control.Report, len(v.Peers)+1)
+	if probe {
+		q.Surveys = make(chan control.Survey, 2*len(v.Peers)+1) // a board may answer by stream and by datagram
+	}
+	select {
+	case s.Questions <- q:
+	case <-ctx.Done():
+		return q, nil, errors.New("the agent is busy; try again")
+	}
+	return q, slices.DeleteFunc(<-q.Asked, func(board string) bool {
+		return slices.ContainsFunc(v.State.Peers,
+			func(p bootstrap.Peer) bool { return p.ID == board && (p.FirstRelease() || p.Left) })
+	}), nil
+}
+
+// seats returns the members of the cluster, or else the last list from a quorum.
+func (v *View) seats() []bootstrap.Member {
+	if len(v.State.Cluster.Members) > 0 {
+		return v.State.Cluster.Members
+	}
+	return v.State.Disk.Members
+}
+
 // reports sorts the answers, and names the boards that are silent or gone.
 func (v *View) reports(answers []control.Report, silent []string, own control.Report) control.Reports {
 	names := bootstrap.BoardNames(v.State)
@@ -109,10 +133,7 @@ func (v *View) reports(answers []control.Report, silent []string, own control.Re
 	for _, board := range silent {
 		out.Silent = append(out.Silent, names[board])
 	}
-	seats := v.State.Cluster.Members
-	if len(seats) == 0 {
-		seats = v.State.Disk.Members // the last list from a quorum
-	}
+	seats := v.seats()
 	for _, p := range v.State.Peers {
 		if p.Alive || p.Left {
 			continue
@@ -170,11 +191,11 @@ func (v *View) certificate() *control.Validity {
 	return out
 }
 
-// freeSpace returns the free bytes on a directory's file system, or nil if statfs fails.
-func freeSpace(dir string) *int64 {
+// fileSystem returns the free bytes on a directory's file system, or nil if statfs fails, and whether it is read-only.
+func fileSystem(dir string) (free *int64, readOnly bool) {
 	var disk unix.Statfs_t
 	if err := unix.Statfs(dir, &disk); err != nil {
-		return nil
+		return nil, false
 	}
-	return new(int64(disk.Bavail) * int64(disk.Bsize))
+	return new(int64(disk.Bavail) * int64(disk.Bsize)), errors.Is(unix.Access(dir, unix.W_OK), unix.EROFS)
 }

@@ -35,10 +35,21 @@ type Question struct {
 
 	Certificates applications.Register // sent with the question
 
+	Surveys chan control.Survey // nil: the boards need not probe
+	Again   []string            // instead of a new question: repeat question Number to these boards, by datagram
+
 	To      string             // the recipient of a forwarded order; "" for a question to all
 	Recover *ForwardedRecovery // a forwarded order sets either Recover or Expel
 	Expel   *ForwardedExpulsion
 	refusal chan string
+}
+
+// Surveyed delivers a board's survey. It never blocks.
+func (q Question) Surveyed(s control.Survey) {
+	select {
+	case q.Surveys <- s:
+	default:
+	}
 }
 
 // Answer delivers the result of a forwarded order: a refusal, or "". It never blocks, and drops a duplicate.

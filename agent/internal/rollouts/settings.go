@@ -82,7 +82,7 @@ func (s *Service) settingsWarnings(p rollout.Progress) (all []bootstrap.Warning)
 		}
 		values := s.exchange.settings[tag]
 		for _, key := range s.settings.shared.Differing(values) {
-			if slices.Contains(onBadge(), key) {
+			if slices.Contains(onBadge(), key) || !settings.Compared(key) {
 				continue
 			}
 			if others[key] == nil {

@@ -1,0 +1,100 @@
+package control
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+)
+
+// Survey is what a board found when it probed its fleet on request. It fits one small datagram, so that it arrives
+// where streams or large packets do not.
+type Survey struct {
+	Board string `json:"board"` // its ID
+	// Paths are by the ID of the probed board. A member also probes its own peer port.
+	Paths map[string]Path `json:"paths"`
+	// Quorum says whether a linearizable read through its own member succeeded; nil: it has no voter, or cannot tell.
+	Quorum *bool `json:"quorum,omitempty"`
+	// NoAddress says that the board has lost the address at which the others know it.
+	NoAddress bool `json:"no_address,omitempty"`
+}
+
+// Outcome is the result of one probe.
+type Outcome byte
+
+// The outcomes. Their order is the wire format.
+const (
+	NotProbed Outcome = iota
+	Passed
+	Dropped  // no answer
+	Rejected // the machine answers that nothing listens
+	Stalled  // the connection opens, and nothing answers on it
+)
+
+// Path is what one board reaches of another.
+type Path struct {
+	Gossip Outcome // the gossip port over TCP
+	UDP    Outcome // a small datagram and its echo
+	Large  Outcome // a full-sized datagram and its small echo
+	Back   Outcome // the other board's datagrams to this one
+	Client Outcome
+	Peer   Outcome
+}
+
+func (p *Path) outcomes() []*Outcome {
+	return []*Outcome{&p.Gossip, &p.UDP, &p.Large, &p.Back, &p.Client, &p.Peer}
+}
+
+// MarshalText writes a digit for each outcome.
+func (p Path) MarshalText() (text []byte, _ error) {
+	for _, o := range p.outcomes() {
+		text = append(text, '0'+byte(*o))
+	}
+	return text, nil
+}
+
+// UnmarshalText is the inverse of MarshalText. It ignores further digits, which a later version may add.
+func (p *Path) UnmarshalText(text []byte) error {
+	outcomes := p.outcomes()
+	if len(text) < len(outcomes) {
+		return fmt.Errorf("path %q has fewer than %d outcomes", text, len(outcomes))
+	}
+	for i, o := range outcomes {
+		*o = Outcome(text[i] - '0')
+	}
+	return nil
+}
+
+// Listed is a board as the one that asked knows it, whether it answered or not.
+type Listed struct {
+	Board      string `json:"board"` // its ID
+	Name       string `json:"name"`
+	Address    string `json:"address"`
+	Alive      bool   `json:"alive"` // by gossip, which takes seconds to miss a board
+	Voter      bool   `json:"voter"` // it has a seat, whether its etcd runs or not
+	GossipPort int    `json:"gossip_port"`
+	ClientPort int    `json:"client_port"`
+	PeerPort   int    `json:"peer_port"`
+}
+
+// Surveyor is an agent that can have its fleet probed.
+type Surveyor interface {
+	// Survey is Agent.Reports with Reports.Surveys.
+	Survey(context.Context) (Reports, error)
+}
+
+func handleReports(mux *http.ServeMux, a Agent) {
+	mux.HandleFunc("GET "+reportsPath, func(w http.ResponseWriter, r *http.Request) {
+		ask := a.Reports
+		if s, ok := a.(Surveyor); ok && r.URL.Query().Has("probe") {
+			ask = s.Survey
+		}
+		said, err := ask(r.Context())
+		reply(w, said, err)
+	})
+}
+
+// Survey is Reports, and has every board probe its paths to others now. It takes up to seven seconds. An older agent
+// answers without surveys.
+func (c *Client) Survey(ctx context.Context) (r Reports, err error) {
+	return r, c.get(context.WithValue(ctx, mayRead{}, true), reportsPath+"?probe", &r)
+}

@@ -1,0 +1,105 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+)
+
+// cause is a finding with the symptoms that it accounts for.
+type cause struct {
+	Finding
+	out    []*board // boards that cannot vote because of it
+	splits bool     // it keeps running members from each other
+	hides  []*board // boards whose answers it may have kept away
+}
+
+type causes []cause
+
+func (all causes) takeOut(b *board) bool {
+	return slices.ContainsFunc(all, func(c cause) bool { return slices.Contains(c.out, b) })
+}
+
+func (all causes) hide(b *board) bool {
+	return slices.ContainsFunc(all, func(c cause) bool { return slices.Contains(c.hides, b) })
+}
+
+func (all causes) split() bool {
+	return slices.ContainsFunc(all, func(c cause) bool { return c.splits })
+}
+
+// diagnose finds what keeps boards from working, and then the symptoms that none of it accounts for.
+func diagnose(f fleet) []Finding {
+	all := slices.Concat(needy(f), unwritable(f))
+	all = append(all, isolated(f, all)...)
+	all = append(all, stoppedEtcds(f, all)...)
+	all = append(all, blockedPaths(f)...)
+	all = append(all, absent(f, all)...)
+	all = append(all, mute(f, all)...)
+	var found []Finding
+	for _, c := range withQuorum(f, all) {
+		found = append(found, c.Finding)
+	}
+	return slices.Concat(found, silent(f, all), strangers(f, all))
+}
+
+// needy are boards that get no further by themselves. Those that say the same have one cause.
+func needy(f fleet) causes {
+	alarmed := len(f.where(func(b *board) bool { return b.warns("alarm/space") })) > 0
+	return ownWords(f.where(func(b *board) bool {
+		// withQuorum has lost quorums, and the alarm's warning has the remedy for a full database.
+		return b.report != nil && b.report.NeedsHelp() && !b.in("lost-quorum") && !(alarmed && b.in("space/full"))
+	}))
+}
+
+// ownWords quotes boards that need help. Some states concern the whole cluster, and each board words them differently.
+func ownWords(boards []*board) (all causes) {
+	for _, group := range groups(boards, func(b *board) string {
+		if b.in("lost-quorum", "two-clusters", "corrupt", "space/full") {
+			return b.report.State
+		}
+		return b.report.State + b.report.Why + b.report.Hint
+	}) {
+		r, names := group[0].report, namesOf(group)
+		all = append(all, cause{out: group, Finding: finding(r.State, Broken, names,
+			join(names)+agree(names, " needs help: ", " need help: ")+r.Why, lines(r.Hint)...)})
+	}
+	return all
+}
+
+// noRoom is the free space below which a disk counts as full: etcd needs 64 MB for its next log file alone.
+const noRoom = 1 << 20
+
+// unwritable are disks that take no writes, on boards that have not tried one since.
+func unwritable(f fleet) (all causes) {
+	for _, b := range f.where(func(b *board) bool { return b.report != nil }) {
+		switch r, name := b.report, []string{b.Name}; {
+		case b.in("disk/full", "disk/read-only", "disk/hangs"):
+		case r.ReadOnly:
+			all = append(all, cause{out: []*board{b}, Finding: finding("disk/read-only", Broken, name,
+				b.Name+" needs help: its disk is read-only",
+				"a failing card does that: read the kernel's log, then mount it for writing or change the card")})
+		case r.Room != nil && *r.Room < noRoom:
+			all = append(all, cause{out: []*board{b}, Finding: finding("disk/full", Broken, name,
+				b.Name+" needs help: its disk is full", "make room there; the board continues by itself")})
+		}
+	}
+	return all
+}
+
+// mute are voters that the leader does not hear, for no reason that is known.
+func mute(f fleet, known causes) (all causes) {
+	for _, leader := range f.where(func(b *board) bool { return b.report != nil && !known.takeOut(b) }) {
+		for _, text := range leader.report.NotVoting {
+			voter := f.where(func(b *board) bool { return strings.HasPrefix(text, "voter "+b.Name+" ") })
+			c := cause{out: voter, Finding: finding("seat/replace", Broken, namesOf(voter), text)}
+			if len(voter) == 1 {
+				if known.takeOut(voter[0]) {
+					continue
+				}
+				c.Help = []string{on(c.Boards, "agent explain")}
+			}
+			all = append(all, c)
+		}
+	}
+	return all
+}

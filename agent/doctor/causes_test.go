@@ -1,0 +1,305 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"muster/agent/control"
+)
+
+// world is a fleet in which pi-1 to pi-3 vote. It holds what each board would find if all were well.
+type world struct{ control.Reports }
+
+func id(i int) string { return fmt.Sprintf("%016x", i) }
+
+func healthy(n int) *world {
+	w := &world{control.Reports{From: "pi-1", Voters: 3}}
+	for i := 1; i <= n; i++ {
+		name, role := fmt.Sprintf("pi-%d", i), "standby"
+		s := control.Survey{Board: id(i), Paths: map[string]control.Path{}}
+		if i <= 3 {
+			role, s.Quorum = "voter", new(true)
+		}
+		for j := 1; j <= n; j++ {
+			var p control.Path
+			if d := (j - i + n) % n; d != 0 && min(d, n-d) <= 4 {
+				p.Gossip, p.UDP, p.Large, p.Back = control.Passed, control.Passed, control.Passed, control.Passed
+			}
+			if j <= 3 && j != i {
+				p.Client = control.Passed
+			}
+			if j <= 3 && i <= 3 {
+				p.Peer = control.Passed
+			}
+			if p != (control.Path{}) {
+				s.Paths[id(j)] = p
+			}
+		}
+		w.Surveys = append(w.Surveys, s)
+		w.Boards = append(w.Boards, control.Report{Board: id(i), Name: name, Role: role, Standing: "well"})
+		w.Listed = append(w.Listed, control.Listed{Board: id(i), Name: name, Address: fmt.Sprintf("10.0.0.%d", i),
+			Alive: true, Voter: i <= 3, GossipPort: 7946, ClientPort: 2379, PeerPort: 2380})
+	}
+	return w
+}
+
+// change alters the paths from one board to another; 0 stands for all other boards.
+func (w *world) change(from, to int, do func(*control.Path)) {
+	for _, s := range w.Surveys {
+		for target, p := range s.Paths {
+			if (from == 0 || s.Board == id(from)) && (to == 0 || target == id(to)) && (target != s.Board || from == to) {
+				do(&p)
+				s.Paths[target] = p
+			}
+		}
+	}
+}
+
+func fail(as control.Outcome, all ...*control.Outcome) {
+	for _, o := range all {
+		if *o != control.NotProbed {
+			*o = as
+		}
+	}
+}
+
+func peer(p *control.Path)   { fail(control.Dropped, &p.Peer) }
+func client(p *control.Path) { fail(control.Dropped, &p.Client) }
+func stream(p *control.Path) { fail(control.Dropped, &p.Gossip) }
+func large(p *control.Path)  { fail(control.Dropped, &p.Large) }
+
+func (w *world) dropUDP(from, to int) {
+	w.change(from, to, func(p *control.Path) { fail(control.Dropped, &p.UDP, &p.Large) })
+	w.change(to, from, func(p *control.Path) { fail(control.Dropped, &p.UDP, &p.Large, &p.Back) })
+}
+
+func (w *world) report(i int) *control.Report {
+	return &w.Boards[slices.IndexFunc(w.Boards, func(r control.Report) bool { return r.Board == id(i) })]
+}
+
+func (w *world) loseReports(boards ...int) {
+	for _, i := range boards {
+		w.Boards = slices.DeleteFunc(w.Boards, func(r control.Report) bool { return r.Board == id(i) })
+		w.Silent = append(w.Silent, fmt.Sprintf("pi-%d", i))
+	}
+}
+
+func (w *world) loseSurvey(i int) {
+	w.Surveys = slices.DeleteFunc(w.Surveys, func(s control.Survey) bool { return s.Board == id(i) })
+}
+
+// stop ends the agents of boards, whose TCP ports then answer in this way.
+func (w *world) stop(as control.Outcome, boards ...int) {
+	w.loseReports(boards...)
+	for _, i := range boards {
+		w.loseSurvey(i)
+		w.change(0, i, func(p *control.Path) {
+			fail(as, &p.Gossip, &p.Client, &p.Peer)
+			fail(control.Dropped, &p.UDP, &p.Large, &p.Back)
+		})
+	}
+}
+
+func (w *world) needs(i int, state string) {
+	r := w.report(i)
+	r.Standing, r.State, r.Why, r.Hint = "wrong", state, fmt.Sprintf("%s on board %d", state, i), "mend it"
+}
+
+func (w *world) warn(name, text string, boards ...int) {
+	for _, i := range boards {
+		w.report(i).Warnings = append(w.report(i).Warnings, control.Warning{ID: name, Text: text})
+	}
+}
+
+func (w *world) noQuorum() {
+	for i, s := range w.Surveys {
+		if s.Quorum != nil {
+			w.Surveys[i].Quorum = new(false)
+		}
+	}
+}
+
+func (w *world) mute(i int) {
+	w.report(1).NotVoting = append(w.report(1).NotVoting, fmt.Sprintf("voter pi-%d has not voted for 13s", i))
+}
+
+func TestOneEntryForEachCause(t *testing.T) {
+	const stopped = ". Writes have stopped: the cluster has no quorum"
+	for _, tt := range []struct {
+		name  string
+		plant func(*world)
+		want  []string // grade, check, boards and text of what is not ok
+		help  string   // a line of the first entry
+	}{
+		{"healthy", func(*world) {}, nil, ""},
+		{"a stale background probe", func(w *world) {
+			w.report(1).Blocked = []control.Blocked{{Board: id(2), Port: 2380, Loss: "tcp"}}
+			w.warn("port/peer", "this board does not reach pi-2", 1)
+		}, nil, ""},
+		{"the peer port, with a voter that has lost its leader", func(w *world) {
+			w.change(0, 2, peer)
+			w.mute(2)
+			w.needs(2, "lost-quorum")
+		}, []string{"broken port [pi-2] a firewall blocks incoming traffic to TCP port 2380 of pi-2"},
+			"on pi-2:  nft insert rule inet filter input ip saddr 10.0.0.0/24 tcp dport 2380 accept"},
+		{"a standby's outgoing client port", func(w *world) { w.change(5, 0, client) },
+			[]string{"broken port [pi-5] a firewall blocks outgoing traffic from pi-5 to TCP port 2379"},
+			"on pi-5:  nft insert rule inet filter output ip daddr 10.0.0.0/24 tcp dport 2379 accept"},
+		{"UDP in", func(w *world) { w.dropUDP(0, 4) },
+			[]string{"broken port [pi-4] a firewall blocks incoming traffic to UDP port 7946 of pi-4"}, ""},
+		{"UDP out", func(w *world) { w.dropUDP(4, 0) },
+			[]string{"broken port [pi-4] a firewall blocks outgoing traffic from pi-4 to UDP port 7946"}, ""},
+		{"the asker's gossip port hides all reports", func(w *world) {
+			w.change(0, 1, stream)
+			w.loseReports(2, 3, 4, 5, 6)
+		}, []string{"broken port [pi-1] a firewall blocks incoming traffic to TCP port 7946 of pi-1"}, ""},
+		{"one firewall with two ports", func(w *world) { w.change(0, 2, peer); w.change(0, 2, client) },
+			[]string{"broken port [pi-2] a firewall blocks incoming traffic to TCP port 2379 and TCP port 2380 of pi-2"}, ""},
+		{"one rule on all voters stops writes", func(w *world) {
+			for i := 1; i <= 3; i++ {
+				w.change(0, i, peer)
+			}
+			w.noQuorum()
+		}, []string{"broken port [pi-1 pi-2 pi-3] a firewall blocks incoming traffic to TCP port 2380 of pi-1, pi-2 " +
+			"and pi-3" + stopped}, ""},
+		{"two firewalls", func(w *world) { w.change(0, 2, peer); w.dropUDP(0, 5) }, []string{
+			"broken port [pi-2] a firewall blocks incoming traffic to TCP port 2380 of pi-2",
+			"broken port [pi-5] a firewall blocks incoming traffic to UDP port 7946 of pi-5"}, ""},
+		{"one pair", func(w *world) { w.change(3, 2, peer) },
+			[]string{"broken port [pi-2 pi-3] pi-3 does not reach TCP port 2380 of pi-2"}, ""},
+		{"MTU", func(w *world) { w.change(0, 2, large); w.change(2, 0, large); w.loseReports(2); w.mute(2) },
+			[]string{"broken port/large [pi-2] large packets get lost between pi-2 and the other boards: its switch " +
+				"port has a smaller MTU"}, "on pi-1:  ping -c 3 -M do -s 1472 10.0.0.2"},
+		{"MTU between two", func(w *world) { w.change(1, 2, large); w.change(2, 1, large) },
+			[]string{"broken port/large [pi-1 pi-2] large packets get lost between pi-1 and pi-2: a link between them " +
+				"has a smaller MTU"}, ""},
+		{"a stopped agent", func(w *world) { w.stop(control.Rejected, 2); w.mute(2) },
+			[]string{"broken agent [pi-2] the agent is not running on pi-2"}, "on pi-2:  agent service start"},
+		{"a hung etcd", func(w *world) {
+			w.change(2, 2, func(p *control.Path) { p.Peer = control.Stalled })
+			w.Surveys[1].Quorum = new(false)
+			w.mute(2)
+		}, []string{"broken etcd [pi-2] etcd hangs on pi-2"}, ""},
+		{"a stopped etcd is no firewall", func(w *world) {
+			w.change(0, 2, func(p *control.Path) { fail(control.Rejected, &p.Peer, &p.Client) })
+			w.change(2, 2, func(p *control.Path) { p.Peer = control.Rejected })
+			w.Surveys[1].Quorum = nil
+		}, []string{"broken etcd [pi-2] etcd is not running on pi-2"}, ""},
+		{"a dead standby", func(w *world) { w.stop(control.Dropped, 6) }, []string{"weak gone [pi-6] pi-6 is gone"},
+			"on pi-1:  ping -c 3 10.0.0.6"},
+		{"a dead switch", func(w *world) {
+			w.stop(control.Dropped, 2, 3, 6)
+			w.noQuorum()
+			w.needs(1, "lost-quorum")
+			w.warn("quorum", "the cluster has no quorum", 4, 5)
+		}, []string{"broken gone [pi-2 pi-3 pi-6] pi-2, pi-3 and pi-6 are gone, and pi-2 and pi-3 have seats in the " +
+			"cluster" + stopped}, recoverHelp},
+		{"all voters are off", func(w *world) {
+			w.stop(control.Dropped, 1, 2, 3)
+			w.needs(5, "clone")
+		}, []string{"broken gone [pi-1 pi-2 pi-3] pi-1, pi-2 and pi-3 are gone, with a seat in the cluster" + stopped,
+			"broken clone [pi-5] pi-5 needs help: clone on board 5"}, ""},
+		{"one dead voter does not explain a lost quorum", func(w *world) { w.stop(control.Dropped, 3); w.noQuorum() },
+			[]string{"broken lost-quorum [] writes have stopped: the cluster has no quorum",
+				"broken gone [pi-3] pi-3 is gone, with a seat in the cluster"}, ""},
+		{"the asker is unplugged", func(w *world) { w.stop(control.Dropped, 2, 3, 4, 5, 6); w.noQuorum() },
+			[]string{"broken cut-off [pi-1] pi-1 reaches no other board. Writes have stopped on this board, and the " +
+				"others may be at work"}, ""},
+		{"the asker was expelled", func(w *world) {
+			w.stop(control.Passed, 2, 3, 4, 5, 6)
+			w.needs(1, "late")
+			w.noQuorum()
+			w.report(1).Strangers, w.report(1).StrangersAt = []string{"pi-2 has another secret"}, []string{"10.0.0.2"}
+		}, []string{"broken late [pi-1] pi-1 needs help: late on board 1"}, ""},
+		{"and does not know it yet", func(w *world) {
+			w.stop(control.Passed, 2, 3, 4, 5, 6)
+			for i := 1; i < 6; i++ {
+				w.Listed[i].Alive = false
+			}
+		}, []string{"broken secret [pi-1] pi-1 has another secret than the other boards, so they ignore it"}, ""},
+		{"another key", func(w *world) {
+			w.stop(control.Passed, 2)
+			w.report(1).Strangers, w.report(1).StrangersAt = []string{"a board has another secret"}, []string{"10.0.0.2"}
+			w.report(3).Strangers = []string{"pi-2 (10.0.0.2) has another secret"}
+		}, []string{"broken secret [pi-2] pi-2 (10.0.0.2) has another secret than the fleet"}, ""},
+		{"an address twice", func(w *world) {
+			w.stop(control.Passed, 2)
+			w.Listed[4].Address = "10.0.0.2"
+			w.warn("address/shared", "two boards have one address", 1, 5)
+		}, []string{"broken address/shared [pi-5 pi-2] pi-2 does not answer, and pi-5 has the same address, 10.0.0.2"}, ""},
+		{"a full disk before the next write", func(w *world) { w.report(4).Room = new(int64(0)) },
+			[]string{"broken disk/full [pi-4] pi-4 needs help: its disk is full"}, ""},
+		{"and after it", func(w *world) {
+			w.report(2).Room = new(int64(0))
+			w.needs(2, "disk/full")
+			w.warn("disk/peer", "the disk of pi-2 is full; look there", 1, 3)
+			w.change(2, 2, func(p *control.Path) { p.Peer = control.Rejected })
+			w.mute(2)
+		}, []string{"broken disk/full [pi-2] pi-2 needs help: disk/full on board 2"}, ""},
+		{"a full database", func(w *world) {
+			w.needs(1, "space/full")
+			w.warn("alarm/space", "NOSPACE for this board; delete keys", 1)
+			w.warn("alarm/space", "NOSPACE for pi-1; delete keys", 2, 3, 4, 5, 6)
+		}, []string{"broken alarm/space [] all boards: NOSPACE for this board"}, "delete keys"},
+		{"one odd profile", func(w *world) {
+			for i := 1; i <= 6; i++ {
+				w.report(i).Settings = map[string]string{"etcd.quota": "2GiB", "etcd.history": "1h", "backup.to": `""`}
+			}
+			w.report(2).Settings["backup.to"] = "/mnt/stick"
+			w.warn("settings", "the settings differ: `backup.to` is `/mnt/stick` on pi-2; apply", 1)
+			w.report(6).Settings = map[string]string{"etcd.quota": "1GiB", "etcd.history": "2h", "backup.to": `""`}
+		}, []string{"weak settings [pi-6] the settings differ: `etcd.history` is `2h` on pi-6, `1h` on pi-1, pi-2, " +
+			"pi-3, pi-4 and 1 more; `etcd.quota` is `1GiB` on pi-6, `2GiB` on pi-1, pi-2, pi-3, pi-4 and 1 more"}, ""},
+		{"an older version echoes nothing", func(w *world) { w.loseSurvey(2); w.dropUDP(0, 2) }, nil, ""},
+		{"and its firewall is known from the background probes", func(w *world) {
+			w.loseSurvey(2)
+			w.dropUDP(0, 2)
+			for _, i := range []int{1, 3, 4, 5, 6} {
+				w.report(i).Blocked = []control.Blocked{{Board: id(2), Port: 7946, Loss: "udp"}}
+				w.report(2).Blocked = append(w.report(2).Blocked, control.Blocked{Board: id(i), Port: 7946, Loss: "udp"})
+			}
+		}, []string{"broken port [pi-2] a firewall blocks incoming traffic to UDP port 7946 of pi-2"}, ""},
+		{"older voters may have a quorum", func(w *world) { w.loseSurvey(2); w.loseSurvey(3); w.noQuorum() }, nil, ""},
+		{"a busy agent is not broken", func(w *world) { w.loseReports(4); w.loseSurvey(4) },
+			[]string{"unknown silent [pi-4] pi-4 did not answer pi-1 in time"}, ""},
+	} {
+		w := healthy(6)
+		tt.plant(w)
+		all := Examine(w.Reports)
+		var got []string
+		for _, f := range all {
+			if f.Grade != Fine {
+				got = append(got, fmt.Sprintf("%s %s %v %s", f.Grade, f.Check, f.Boards, f.Text))
+			}
+			if strings.Contains(f.Text+strings.Join(f.Help, " "), "00000000") {
+				t.Errorf("%s: a board ID in %+v", tt.name, f)
+			}
+			if f.Grade == Fine && tt.want != nil && f.Check == "port" && strings.HasPrefix(all[0].Check, "port") {
+				t.Errorf("%s: an all-clear for the ports", tt.name)
+			}
+		}
+		if !slices.Equal(got, tt.want) || tt.help != "" && !slices.Contains(all[0].Help, tt.help) {
+			t.Errorf("%s:\ngot  %q, help %q\nwant %q", tt.name, got, all[0].Help, tt.want)
+		}
+	}
+}
+
+func TestTwoHundredBoards(t *testing.T) {
+	for name, plant := range map[string]func(*world){
+		"[pi-77]": func(w *world) { w.dropUDP(0, 77) },
+		"[pi-78]": func(w *world) { w.change(0, 78, large); w.change(78, 0, large) },
+		"[pi-2]":  func(w *world) { w.change(0, 2, client) },
+	} {
+		w := healthy(200)
+		plant(w)
+		began := time.Now()
+		all := Examine(w.Reports)
+		t.Log(name, time.Since(began))
+		if fmt.Sprint(all[0].Boards) != name || all[0].Grade != Broken || all[1].Grade != Fine {
+			t.Errorf("%s: %+v", name, all[:2])
+		}
+	}
+}

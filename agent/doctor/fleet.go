@@ -1,0 +1,114 @@
+package doctor
+
+import (
+	"slices"
+
+	"muster/agent/control"
+)
+
+// board joins all that is known of one board.
+type board struct {
+	control.Listed
+	report *control.Report // nil: none arrived
+	survey *control.Survey // likewise
+	// excused is a board whose silence is no news: it restarts for a rollout, or its version cannot answer.
+	excused bool
+}
+
+func (b *board) answered() bool { return b.report != nil || b.survey != nil }
+
+// path returns what b found on the way to another board; the zero value if it did not probe.
+func (b *board) path(to *board) control.Path {
+	if b.survey == nil {
+		return control.Path{}
+	}
+	return b.survey.Paths[to.Board]
+}
+
+// warns reports whether the board has one of these warnings.
+func (b *board) warns(ids ...string) bool {
+	return b.report != nil &&
+		slices.ContainsFunc(b.report.Warnings, func(w control.Warning) bool { return slices.Contains(ids, w.ID) })
+}
+
+// in reports whether the board says that it is in one of these states.
+func (b *board) in(states ...string) bool {
+	return b.report != nil && slices.Contains(states, b.report.State)
+}
+
+// fleet is the reports, by board.
+type fleet struct {
+	boards []*board
+	asker  *board // nil if the reports are empty
+	voters int
+}
+
+// fleetOf joins the reports. An older agent lists no boards, and then only their names are known.
+func fleetOf(r control.Reports) fleet {
+	f := fleet{voters: r.Voters}
+	for _, l := range r.Listed {
+		f.boards = append(f.boards, &board{Listed: l})
+	}
+	find := func(is func(*board) bool, otherwise control.Listed) *board {
+		if i := slices.IndexFunc(f.boards, is); i >= 0 {
+			return f.boards[i]
+		}
+		f.boards = append(f.boards, &board{Listed: otherwise})
+		return f.boards[len(f.boards)-1]
+	}
+	for i, report := range r.Boards {
+		b := find(func(b *board) bool { return b.Board == report.Board },
+			control.Listed{Board: report.Board, Name: report.Name, Alive: true, Voter: report.Role == "voter"})
+		if b.report = &r.Boards[i]; i == 0 {
+			f.asker = b
+		}
+	}
+	for _, name := range slices.Concat(r.Gone, r.Silent) {
+		find(func(b *board) bool { return b.Name == name }, control.Listed{Board: name, Name: name,
+			Alive: slices.Contains(r.Silent, name), Voter: slices.Contains(r.GoneVoters, name)})
+	}
+	for _, b := range f.boards {
+		if i := slices.IndexFunc(r.Surveys, func(s control.Survey) bool { return s.Board == b.Board }); i >= 0 {
+			b.survey = &r.Surveys[i]
+		}
+		b.excused = slices.Contains(r.Older, b.Name) || running(r) && b.Name == holder(r)
+	}
+	f.voters = max(f.voters, len(f.where(func(b *board) bool { return b.Voter })))
+	return f
+}
+
+func (f fleet) where(is func(*board) bool) []*board {
+	return slices.DeleteFunc(slices.Clone(f.boards), func(b *board) bool { return !is(b) })
+}
+
+// found reports whether any board found this on its way to b.
+func (f fleet) found(b *board, is func(control.Path) bool) bool {
+	return slices.ContainsFunc(f.boards, func(from *board) bool { return from != b && is(from.path(b)) })
+}
+
+// Answered counts the boards of which a report or a survey arrived.
+func Answered(r control.Reports) int { return len(fleetOf(r).where((*board).answered)) }
+
+func namesOf(boards []*board) (names []string) {
+	for _, b := range boards {
+		names = append(names, b.Name)
+	}
+	return names
+}
+
+func anyVoter(boards []*board) bool {
+	return slices.ContainsFunc(boards, func(b *board) bool { return b.Voter })
+}
+
+// groups sorts things by a key, in the order in which the keys first appear.
+func groups[T any, K comparable](all []T, key func(T) K) (grouped [][]T) {
+	index := map[K]int{}
+	for _, x := range all {
+		i, seen := index[key(x)]
+		if !seen {
+			i, index[key(x)], grouped = len(grouped), len(grouped), append(grouped, nil)
+		}
+		grouped[i] = append(grouped[i], x)
+	}
+	return grouped
+}

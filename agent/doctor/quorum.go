@@ -1,0 +1,81 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+)
+
+const (
+	writesStopped = ". Writes have stopped: the cluster has no quorum"
+	recoverHelp   = "if they never come back, `agent recover --check` shows how to go on without them"
+)
+
+// withQuorum puts a lost quorum first: as part of the cause that explains it, or else as an entry of its own.
+func withQuorum(f fleet, all causes) causes {
+	leaderless := f.where(func(b *board) bool { return b.in("lost-quorum") })
+	if !f.lostQuorum(all) {
+		// The others have a leader, so these members are cut off from it.
+		return append(all, ownWords(slices.DeleteFunc(leaderless, all.takeOut))...)
+	}
+	if f.tooFew(all) || all.split() {
+		i := slices.IndexFunc(all, func(c cause) bool { return c.splits || anyVoter(c.out) })
+		first := all[i]
+		first.Grade = Broken
+		if first.Check == "cut-off" {
+			first.Text += ". Writes have stopped on this board, and the others may be at work"
+		} else {
+			first.Text += writesStopped
+		}
+		if first.Check == "gone" {
+			first.Help = append(slices.Clone(first.Help), recoverHelp)
+		}
+		return slices.Concat(causes{first}, all[:i], all[i+1:])
+	}
+	own := finding("lost-quorum", Broken, namesOf(leaderless), "writes have stopped: the cluster has no quorum",
+		"an election takes seconds; if this lasts, `agent status` on a voter says why")
+	if len(leaderless) > 0 {
+		r := leaderless[0].report
+		own.Text, own.Help = fmt.Sprintf("%s. %s says: %s", own.Text, leaderless[0].Name, r.Why), lines(r.Hint)
+	}
+	return append(causes{{Finding: own}}, all...)
+}
+
+// tooFew reports whether the causes leave no majority of the voters.
+func (f fleet) tooFew(all causes) bool {
+	out := len(f.where(func(b *board) bool { return b.Voter && all.takeOut(b) }))
+	return out > 0 && f.voters-out <= f.voters/2
+}
+
+// lostQuorum reports whether the cluster is known to have no quorum. A read that was just made outranks any state.
+func (f fleet) lostQuorum(all causes) bool {
+	if len(f.where((*board).answered)) == 1 && all.hide(f.asker) &&
+		!slices.ContainsFunc(all, func(c cause) bool { return c.Check == "cut-off" }) {
+		return false // a board without the secret or an address knows nothing of the quorum
+	}
+	var failed, said bool
+	untested := 0 // voters that may work, and made no read
+	for _, b := range f.boards {
+		switch {
+		case b.survey != nil && b.survey.Quorum != nil:
+			if *b.survey.Quorum {
+				return false
+			}
+			failed = true
+		case b.Voter && !all.takeOut(b) && !b.in("lost-quorum"):
+			untested++
+		}
+		said = said || b.in("lost-quorum") || b.warns("quorum")
+	}
+	if failed || said {
+		return untested <= f.voters/2
+	}
+	// No voter has answered. An older agent does not say who else has a seat.
+	return f.tooFew(all) && f.asker.survey != nil && !f.anyMemberUntested(all)
+}
+
+// anyMemberUntested reports whether a voter that counts as out may still vote: it answered, and its etcd runs.
+func (f fleet) anyMemberUntested(all causes) bool {
+	return slices.ContainsFunc(f.boards, func(b *board) bool {
+		return all.takeOut(b) && b.report != nil && b.report.Role == "voter"
+	})
+}

@@ -1,0 +1,187 @@
+// Package probe tests a board's paths to the rest of its fleet when an owner asks. It only measures: package doctor
+// compares the surveys of all boards, and finds the board at fault.
+package probe
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"muster/agent/control"
+	"muster/agent/internal/monitor"
+	"muster/bootstrap"
+	"muster/bootstrap/etcd"
+	"muster/discovery"
+)
+
+const (
+	// pathTimeout leaves room for TCP to repeat a lost SYN.
+	pathTimeout = 2500 * time.Millisecond
+	// ownTimeout bounds the probes of the board's own member. It outlasts an election at the usual raft timing.
+	ownTimeout = 4500 * time.Millisecond
+	// readTimeout bounds one read: a read that went to a dead leader is not repeated by etcd for seconds.
+	readTimeout = 1500 * time.Millisecond
+	// maxWaiting bounds the questions that wait for a survey, and maxRemembered those that cannot start another.
+	maxWaiting, maxRemembered = 16, 256
+)
+
+// Board is what a survey needs of its board.
+type Board struct {
+	State  bootstrap.State
+	Gossip *discovery.Gossip // nil without an address
+	Node   etcd.TLSFiles
+	Target monitor.Target
+}
+
+// Runner runs one survey at a time, however many boards ask. The zero value is ready to use.
+type Runner struct {
+	mu      sync.Mutex
+	running bool
+	waiting []func(control.Survey)
+	last    control.Survey
+	asked   []uint64
+}
+
+// Ask calls answer with a survey, in the background. A question that was repeated or replayed starts no new one.
+func (r *Runner) Ask(question uint64, b Board, answer func(control.Survey)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	repeated := slices.Contains(r.asked, question)
+	if !repeated {
+		r.asked = append(r.asked[max(len(r.asked)+1-maxRemembered, 0):], question)
+	}
+	if repeated && !r.running {
+		go answer(r.last)
+		return
+	}
+	if len(r.waiting) < maxWaiting {
+		r.waiting = append(r.waiting, answer)
+	}
+	if !r.running {
+		r.running = true
+		go func() { r.finish(take(b)) }()
+	}
+}
+
+func (r *Runner) finish(s control.Survey) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, answer := range r.waiting {
+		go answer(s)
+	}
+	r.running, r.waiting, r.last = false, nil, s
+}
+
+// take runs all probes at once. It ends within ownTimeout, and at once if all pass.
+func take(b Board) control.Survey {
+	own, cancel := context.WithTimeout(context.Background(), ownTimeout)
+	defer cancel()
+	ctx, cancel := context.WithTimeout(own, pathTimeout)
+	defer cancel()
+	s := b.State
+	out := control.Survey{Board: s.Self.ID, Paths: map[string]control.Path{},
+		NoAddress: b.Gossip != nil && !b.Gossip.HasAddress()}
+	var mu sync.Mutex
+	var probes sync.WaitGroup
+	note := func(board string, set func(*control.Path)) {
+		mu.Lock()
+		defer mu.Unlock()
+		p := out.Paths[board]
+		set(&p)
+		out.Paths[board] = p
+	}
+	knockPeer := func(ctx context.Context, board, url string) {
+		o := knock(ctx, url, b.Node)
+		note(board, func(p *control.Path) { p.Peer = o })
+	}
+	for _, peer := range neighbours(s) {
+		address, err := netip.ParseAddr(peer.Address)
+		if err != nil || b.Gossip == nil {
+			continue
+		}
+		probes.Go(func() {
+			r := b.Gossip.Probe(ctx, peer.ID, netip.AddrPortFrom(address, uint16(peer.GossipPort)))
+			note(peer.ID, func(p *control.Path) {
+				p.Gossip, p.UDP, p.Large, p.Back = outcome(r.Stream), passed(r.Small), passed(r.Large), passed(r.Heard)
+			})
+		})
+	}
+	for _, peer := range members(s) {
+		probes.Go(func() {
+			o := knock(ctx, peer.ClientURL, b.Node)
+			note(peer.ID, func(p *control.Path) { p.Client = o })
+		})
+		if s.Etcd.Proc == bootstrap.ProcRunning {
+			probes.Go(func() { knockPeer(ctx, peer.ID, peer.PeerURL) })
+		}
+	}
+	if s.Disk.Member != "" && s.Self.PeerURL != "" {
+		probes.Go(func() { knockPeer(own, s.Self.ID, s.Self.PeerURL) })
+	}
+	if bootstrap.Role(s) == "voter" && !s.Etcd.ShutOut && b.Target.Local != "" {
+		probes.Go(func() { out.Quorum = readsThroughQuorum(own, b.Target) })
+	}
+	probes.Wait()
+	return out
+}
+
+// knock probes a member's URL. Without TLS there is no handshake, so a request shows whether etcd answers.
+func knock(ctx context.Context, url string, files etcd.TLSFiles) control.Outcome {
+	if o := outcome(etcd.Knock(ctx, url, files)); o != control.Passed || !strings.HasPrefix(url, "http://") {
+		return o
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/version", nil)
+	if err != nil {
+		return control.NotProbed
+	}
+	if response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request); err == nil {
+		_ = response.Body.Close()
+	} else if ctx.Err() != nil {
+		return control.Stalled
+	}
+	return control.Passed
+}
+
+func outcome(err error) control.Outcome {
+	switch {
+	case errors.Is(err, etcd.ErrStalled):
+		return control.Stalled
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return control.Rejected
+	}
+	return passed(err == nil)
+}
+
+func passed(ok bool) control.Outcome {
+	if ok {
+		return control.Passed
+	}
+	return control.Dropped
+}
+
+// readsThroughQuorum repeats a linearizable read through the board's own member until one succeeds or ctx ends. It
+// returns nil if no client can be made.
+func readsThroughQuorum(ctx context.Context, t monitor.Target) *bool {
+	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: []string{t.Local}, CA: t.Files.CA, Cert: t.Files.Cert,
+		Key: t.Files.Key, RequestTimeout: readTimeout})
+	if err != nil {
+		return nil
+	}
+	defer c.Close()
+	for {
+		if _, err := c.Members(ctx); err == nil {
+			return new(true)
+		}
+		select {
+		case <-ctx.Done():
+			return new(false)
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+}

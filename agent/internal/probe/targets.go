@@ -1,0 +1,63 @@
+package probe
+
+import (
+	"cmp"
+	"slices"
+
+	"muster/bootstrap"
+)
+
+const (
+	// span is how many neighbours a board probes on each side in the ring of board IDs. Up to nine boards all probe
+	// each other. In larger fleets each still has eight witnesses, and the work grows only with the number of boards.
+	span = 4
+	// membersPerStandby bounds the members' TLS handshakes in larger fleets. Two tell a standby's own firewall from a
+	// member's.
+	membersPerStandby = 2
+)
+
+// neighbours returns the boards whose gossip ports this board probes: its living neighbours, and the boards that are
+// gone from its part of the ring. A board of the first release is left out, because it would log each probe.
+func neighbours(s bootstrap.State) []bootstrap.Peer {
+	all := slices.DeleteFunc(slices.Clone(s.Peers), func(p bootstrap.Peer) bool { return p.Left || p.FirstRelease() })
+	slices.SortFunc(all, func(a, b bootstrap.Peer) int { return cmp.Compare(a.ID, b.ID) })
+	gone := slices.DeleteFunc(around(s.Self.ID, all), func(p bootstrap.Peer) bool { return p.Alive })
+	living := slices.DeleteFunc(all, func(p bootstrap.Peer) bool { return !p.Alive })
+	return append(around(s.Self.ID, living), gone...)
+}
+
+// around returns the span boards before and after an ID, in a ring that is sorted by ID.
+func around(id string, ring []bootstrap.Peer) (near []bootstrap.Peer) {
+	if len(ring) <= 2*span {
+		return slices.Clone(ring)
+	}
+	at := place(id, ring)
+	for i := at - span; i < at+span; i++ {
+		near = append(near, ring[(i+len(ring))%len(ring)])
+	}
+	return near
+}
+
+// place counts the boards with a lower ID.
+func place(id string, boards []bootstrap.Peer) (n int) {
+	for _, p := range boards {
+		if p.ID < id {
+			n++
+		}
+	}
+	return n
+}
+
+// members returns the boards whose etcd ports this board probes.
+func members(s bootstrap.State) []bootstrap.Peer {
+	running := map[string]bool{}
+	for port := range bootstrap.PortsToTry(s) {
+		running[port.Board] = true
+	}
+	all := slices.DeleteFunc(slices.Clone(s.Peers), func(p bootstrap.Peer) bool { return !running[p.ID] })
+	if s.Etcd.Proc == bootstrap.ProcRunning || len(s.Peers) <= 2*span || len(all) <= membersPerStandby {
+		return all
+	}
+	first := place(s.Self.ID, s.Peers) % len(all)
+	return slices.Concat(all[first:], all[:first])[:membersPerStandby]
+}

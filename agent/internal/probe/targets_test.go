@@ -1,0 +1,88 @@
+package probe
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"testing"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+)
+
+// seenBy is a fleet of n boards as board self sees it. The first seven vote.
+func seenBy(self, n int, alive func(int) bool) (s bootstrap.State) {
+	s.Self.ID, s.Disk.Cluster = fmt.Sprintf("%016x", self), "c"
+	if self < 7 {
+		s.Etcd.Proc = bootstrap.ProcRunning
+	}
+	for i := range n {
+		p := bootstrap.Peer{ID: fmt.Sprintf("%016x", i), Alive: alive(i), Answers: true}
+		if i < 7 {
+			p.Role, p.Cluster, p.ClientURL, p.PeerURL = "voter", "c", "https://a:2379", "https://a:2380"
+		}
+		if i != self {
+			s.Peers = append(s.Peers, p)
+		}
+	}
+	return s
+}
+
+func TestProbingIsBounded(t *testing.T) {
+	for name, alive := range map[string]func(int) bool{
+		"all on":           func(int) bool { return true },
+		"every second off": func(i int) bool { return i < 7 || i%2 == 0 },
+		"a third is on":    func(i int) bool { return i < 7 || i%3 == 0 },
+	} {
+		for _, n := range []int{2, 6, 9, 10, 200} {
+			probes, handshakes := map[[2]string]bool{}, map[string]int{}
+			for self := range n {
+				if !alive(self) {
+					continue
+				}
+				s := seenBy(self, n, alive)
+				survey := control.Survey{Board: s.Self.ID, Paths: map[string]control.Path{s.Self.ID: {}},
+					Quorum: new(false), NoAddress: true}
+				for _, p := range neighbours(s) {
+					probes[[2]string{s.Self.ID, p.ID}], survey.Paths[p.ID] = p.Alive, control.Path{}
+				}
+				for _, p := range members(s) {
+					handshakes[p.ID]++
+					survey.Paths[p.ID] = control.Path{}
+				}
+				// With its envelope, a survey has to pass an MTU of 1200.
+				if text, _ := json.Marshal(survey); len(text) > 850 {
+					t.Fatalf("%s, %d boards: a survey of %d bytes", name, n, len(text))
+				}
+				if want := min(n-1, 2*span); len(neighbours(s)) < want || len(neighbours(s)) > 2*want {
+					t.Fatalf("%s, %d boards: board %d probes %d", name, n, self, len(neighbours(s)))
+				}
+			}
+			for pair, living := range probes {
+				if living && !probes[[2]string{pair[1], pair[0]}] {
+					t.Fatalf("%s, %d boards: %q is probed one way, which cannot show a direction", name, n, pair)
+				}
+			}
+			for member, count := range handshakes {
+				if count > 10+n/3 {
+					t.Errorf("%s, %d boards: %d boards probe member %s", name, n, count, member)
+				}
+			}
+		}
+	}
+}
+
+func TestARepeatedQuestionStartsNoSurvey(t *testing.T) {
+	var r Runner
+	var got []string
+	for i, question := range []uint64{7, 7, 8} {
+		var b Board
+		b.State.Self.ID = fmt.Sprint(i)
+		answers := make(chan control.Survey)
+		r.Ask(question, b, func(s control.Survey) { answers <- s })
+		got = append(got, (<-answers).Board)
+	}
+	if !slices.Equal(got, []string{"0", "0", "2"}) {
+		t.Errorf("surveys %q", got)
+	}
+}

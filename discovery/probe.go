@@ -1,0 +1,128 @@
+package discovery
+
+import (
+	"context"
+	"encoding/json"
+	"math/rand/v2"
+	"net/netip"
+	"strconv"
+	"sync"
+	"time"
+)
+
+// A probe tests the path to another board's gossip port now. Datagrams are echoed without the agent's loop, so a busy
+// agent does not look like a firewall. Older versions drop the frame, and so show only that their TCP port is open.
+
+const (
+	// probeRepeat is the pause between the datagrams of one probe: one lost packet is no fault.
+	probeRepeat = 250 * time.Millisecond
+	// ethernetMTU is the size of the large probe's IP packet. The kernel fragments it on a link that is known to carry
+	// less, so it is lost only where a smaller MTU is not reported.
+	ethernetMTU = 1500
+)
+
+// echo is the payload of frameEcho. Spaces follow it in a large probe.
+type echo struct {
+	Ask    string `json:"ask,omitempty"`
+	Answer string `json:"answer,omitempty"`
+}
+
+// Reach is the result of a probe.
+type Reach struct {
+	Stream error // why no TCP connection took a message
+	Small  bool  // a small datagram was echoed
+	Large  bool  // a full-sized datagram was echoed
+	Heard  bool  // a datagram of the other board's own probe arrived meanwhile
+}
+
+// echoes are the probes that wait for an answer, and those that other boards have sent.
+type echoes struct {
+	mu      sync.Mutex
+	waiting map[string]chan struct{} // by echo.Ask
+	heard   map[string]time.Time     // by board ID
+}
+
+// Probe tests the path to a board's gossip port, until all of it has worked or ctx ends. The stream takes up to 2.5 s.
+func (g *Gossip) Probe(ctx context.Context, board string, at netip.AddrPort) (r Reach) {
+	began, name := time.Now(), nodeName(board, at)
+	var probes sync.WaitGroup
+	probes.Go(func() { r.Stream = g.liveness.post(at, name, true, g.echoFrame(echo{}, 0)) })
+	probes.Go(func() { r.Small = g.echoed(ctx, name, at, 0) })
+	probes.Go(func() { r.Large = g.echoed(ctx, name, at, fullFrame(at.Addr(), g.config.Cluster)) })
+	probes.Wait()
+	g.echoes.mu.Lock()
+	defer g.echoes.mu.Unlock()
+	r.Heard = g.echoes.heard[board].After(began)
+	return r
+}
+
+// fullFrame returns the size of a frame that fills an Ethernet packet.
+func fullFrame(to netip.Addr, label string) int {
+	const udp, labelHeader = 8, 2
+	ip := 40
+	if to.Is4() {
+		ip = 20
+	}
+	return ethernetMTU - ip - udp - labelHeader - len(label) - minCiphertext // which counts the message's type
+}
+
+func (g *Gossip) echoFrame(e echo, size int) []byte {
+	payload, _ := json.Marshal(e) // strings cannot fail
+	b := frameOf(frameEcho, g.config.Badge.Board, g.config.self(), payload)
+	for len(b) < size {
+		b = append(b, ' ')
+	}
+	return b
+}
+
+// echoed repeats a datagram of at least size bytes until it is echoed or ctx ends.
+func (g *Gossip) echoed(ctx context.Context, name string, at netip.AddrPort, size int) bool {
+	id, answered := strconv.FormatUint(rand.Uint64(), 36), make(chan struct{}, 1)
+	g.echoes.mu.Lock()
+	g.echoes.waiting[id] = answered
+	g.echoes.mu.Unlock()
+	defer func() {
+		g.echoes.mu.Lock()
+		defer g.echoes.mu.Unlock()
+		delete(g.echoes.waiting, id)
+	}()
+	for {
+		_ = g.liveness.post(at, name, false, g.echoFrame(echo{Ask: id}, size)) // a local firewall fails the write
+		select {
+		case <-answered:
+			return true
+		case <-ctx.Done():
+			return false
+		case <-time.After(probeRepeat):
+		}
+	}
+}
+
+// hearEcho answers a probe, or takes in the answer to one. It reports whether b was either.
+func (g *Gossip) hearEcho(b []byte) bool {
+	if len(b) == 0 || b[0] != frameEcho {
+		return false
+	}
+	var e echo
+	from, at, payload, err := unframe(b)
+	if err != nil || json.Unmarshal(payload, &e) != nil {
+		return true
+	}
+	g.echoes.mu.Lock()
+	if _, known := g.echoes.heard[from]; e.Ask != "" && (known || len(g.echoes.heard) < maxEntries) {
+		g.echoes.heard[from] = time.Now()
+	}
+	poke(g.echoes.waiting[e.Answer])
+	g.echoes.mu.Unlock()
+	select {
+	case <-g.liveness.ready:
+		if e.Ask != "" {
+			_ = g.liveness.post(at, nodeName(from, at), false, g.echoFrame(echo{Answer: e.Ask}, 0)) // it asks again
+		}
+	default:
+	}
+	return true
+}
+
+// HasAddress reports whether this machine still has the address that it gossips from.
+func (g *Gossip) HasAddress() bool { return canSendFrom(g.config.Address) }
