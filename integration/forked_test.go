@@ -371,7 +371,8 @@ func (k fork) mustReportWriteInFlight(c fleet.Roles, before fleet.MemberList) {
 		t.Errorf("members are %v, were %v", now, before)
 	}
 	out, _, _ := c.Standbys[0].Run(t.Context(), "doctor")
-	if !regexp.MustCompile(`(?i)WEAK .*all boards: .*in flight`).MatchString(out) || strings.Contains(out, "BROKEN") {
+	if !regexp.MustCompile(`(?i)WEAK .*all boards: .*in flight`).MatchString(unwrapped(out)) ||
+		strings.Contains(out, "BROKEN") {
 		t.Errorf("doctor:\n%s", out)
 	}
 	t.Log(out)

@@ -209,7 +209,7 @@ func TestStatusSocketAnswersNoMore(t *testing.T) {
 			answered = append(answered, client.Type().Method(i).Name)
 		}
 	}
-	want := []string{"Events", "Explain", "Reports", "Snapshots", "Status", "StatusToOrder"}
+	want := []string{"Events", "Explain", "Reports", "Snapshots", "Status", "StatusToOrder", "Survey"}
 	if !slices.Equal(answered, want) || a.asked != nil {
 		t.Errorf("answered are %v, want %v; the agent heard %q", answered, want, a.asked)
 	}

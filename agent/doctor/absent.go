@@ -68,6 +68,7 @@ func isolated(f fleet, known causes) causes {
 	c, name := cause{out: f.boards, hides: f.boards}, []string{b.Name}
 	switch foreign := len(b.report.Strangers); {
 	case b.in("late", "idle/no-address") && known.takeOut(b):
+		// The board has named the cause itself, and that entry accounts for the others' silence.
 		i := slices.IndexFunc(known, func(k cause) bool { return slices.Contains(k.out, b) })
 		known[i].out, known[i].hides = f.boards, f.boards
 		return nil
@@ -218,9 +219,8 @@ func etcdDown(b *board) bool {
 // stoppedEtcds are voters whose agent runs and whose etcd does not answer even there.
 func stoppedEtcds(f fleet, known causes) (all causes) {
 	down := f.where(func(b *board) bool {
-		back := b.survey != nil && b.survey.Quorum != nil && *b.survey.Quorum
 		meant := b.excused || b.in("restart/asked", "moved", "moved/all", "leave", "removed", "recover", "space/loose")
-		return b.Voter && etcdDown(b) && !back && !meant && !known.takeOut(b)
+		return b.Voter && etcdDown(b) && !b.hasQuorum() && !meant && !known.takeOut(b)
 	})
 	for _, group := range groups(down, func(b *board) control.Outcome { return b.path(b).Peer }) {
 		names := namesOf(group)

@@ -139,10 +139,12 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.report(1).Blocked = []control.Blocked{{Board: id(2), Port: 2380, Loss: "tcp"}}
 			w.warn("port/peer", "this board does not reach pi-2", 1)
 		}, nil, ""},
+		{"a quorum that has just returned", func(w *world) { w.needs(2, "lost-quorum") }, nil, ""},
 		{"the peer port, with a voter that has lost its leader", func(w *world) {
 			w.change(0, 2, peer)
 			w.mute(2)
 			w.needs(2, "lost-quorum")
+			w.Surveys[1].Quorum = new(false)
 		}, []string{"broken port [pi-2] a firewall blocks incoming traffic to TCP port 2380 of pi-2"},
 			"on pi-2:  nft insert rule inet filter input ip saddr 10.0.0.0/24 tcp dport 2380 accept"},
 		{"a standby's outgoing client port", func(w *world) { w.change(5, 0, client) },

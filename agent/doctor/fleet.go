@@ -25,6 +25,11 @@ func (b *board) path(to *board) control.Path {
 	return b.survey.Paths[to.Board]
 }
 
+// hasQuorum reports whether a read through the board's member has just succeeded.
+func (b *board) hasQuorum() bool {
+	return b.survey != nil && b.survey.Quorum != nil && *b.survey.Quorum
+}
+
 // warns reports whether the board has one of these warnings.
 func (b *board) warns(ids ...string) bool {
 	return b.report != nil &&

@@ -12,7 +12,7 @@ const (
 
 // withQuorum puts a lost quorum first: as part of the cause that explains it, or else as an entry of its own.
 func withQuorum(f fleet, all causes) causes {
-	leaderless := f.where(func(b *board) bool { return b.in("lost-quorum") })
+	leaderless := f.where(func(b *board) bool { return b.in("lost-quorum") && !b.hasQuorum() })
 	if !f.lostQuorum(all) {
 		// The others have a leader, so these members are cut off from it.
 		return append(all, ownWords(slices.DeleteFunc(leaderless, all.takeOut))...)

@@ -1,0 +1,47 @@
+package api
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+)
+
+// A board that streams do not reach is asked again by datagram. Nobody waits for the survey of an older version, or
+// for a board that has left.
+func TestSurveyAsksSilentBoardsAgain(t *testing.T) {
+	s := NewServer()
+	v := &View{Dir: t.TempDir()}
+	v.State.Self.ID, v.State.Self.Name = "a", "a"
+	for _, id := range []string{"left", "older", "walled"} {
+		v.State.Peers = append(v.State.Peers, bootstrap.Peer{ID: id, Name: id, Alive: true, Left: id == "left"})
+	}
+	s.Publish(v)
+	go func() {
+		q := <-s.Questions
+		q.Asked <- []string{"left", "older", "walled"}
+		q.Answers <- control.Report{Board: "older", Name: "older"}
+		q.Surveyed(control.Survey{Board: "a"})
+		for {
+			select {
+			case again := <-s.Questions:
+				if again.Number == q.Number && slices.Equal(again.Again, []string{"walled"}) {
+					q.Surveyed(control.Survey{Board: "walled"})
+				}
+			case <-t.Context().Done():
+				return
+			}
+		}
+	}()
+	began := time.Now()
+	r, err := s.Survey(t.Context())
+	if took := time.Since(began); err != nil || took >= surveyTimeout {
+		t.Fatalf("after %v: %v", took, err)
+	}
+	if len(r.Surveys) != 2 || r.Surveys[1].Board != "walled" || len(r.Listed) != 3 ||
+		!slices.Equal(r.Silent, []string{"walled"}) {
+		t.Errorf("surveys %+v, listed %+v, silent %q", r.Surveys, r.Listed, r.Silent)
+	}
+}
