@@ -3,6 +3,7 @@ package agent
 import (
 	"crypto/rand"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"net/netip"
 	"time"
@@ -35,6 +36,8 @@ type Config struct {
 	// it does not wait.
 	Patience time.Duration
 	Log      zerolog.Logger
+	// RecentLog returns the last lines of Log for a bug report; nil: none are kept.
+	RecentLog func() []json.RawMessage
 }
 
 // ErrNoIdentity means that the hardware has no serial number, MAC address or machine-id to derive a board ID from.

@@ -137,6 +137,9 @@ func (a *Agent) publish(act bootstrap.Action) {
 		v.Reading = f.monitor.Read()
 		v.Target = f.monitor.Target()
 		v.Node, v.Files, v.CertificateError = f.certificates.node(), f.certificates.files, f.certificates.trouble
+		if f.peers.gossip != nil {
+			v.Send = f.peers.gossip.Send
+		}
 		if f.page != nil {
 			v.Page = api.PageAccess{URL: f.page.URL(a.board.state.Self.Address), LocalURL: f.page.URL("127.0.0.1"),
 				Token: f.page.Token()}

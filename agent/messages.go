@@ -34,10 +34,15 @@ func (a *Agent) handleMessage(in discovery.Message) {
 		Backups    backup.Marks         `json:"backups"`
 		Departures bootstrap.Departures `json:"departures"`
 		Unreached  []bootstrap.Port     `json:"unreached"`
+		Dossier    *api.DossierMessage  `json:"dossier"`
 	}
 	err := json.Unmarshal(in.Payload, &m)
 	if err == nil && m.Rollout != nil {
 		a.rollouts.Hear(in.From, *m.Rollout)
+		return
+	}
+	if err == nil && m.Dossier != nil {
+		a.server.HearDossier(in.From, *m.Dossier)
 		return
 	}
 	if err == nil && len(m.Certificates) > 0 {

@@ -86,7 +86,7 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 	if _, err := a.board.readHost(); err != nil {
 		return nil, err
 	}
-	a.server.Started, a.server.Run = time.Now(), randomHex(4)
+	a.server.Started, a.server.Run, a.server.RecentLog = time.Now(), randomHex(4), c.RecentLog
 	a.board.wear = wear{since: a.server.Started, before: etcd.Written()}
 	a.janitor = newJanitor()
 	a.board.readHardware()

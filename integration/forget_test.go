@@ -116,3 +116,19 @@ func TestLeave_ForgottenVoterReturnsAndTwoLeaveInARow(t *testing.T) {
 	}
 	f.AwaitMembers("one is left", c.Leader, fleet.ListsOnly(c.Leader))
 }
+
+func TestEject_ListedAsLeftWhileItsMemberWorks(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 3)
+	if err := fleet.Build("etcd", "go.etcd.io/etcd/server/v3"); err != nil {
+		t.Fatal(err)
+	}
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	b := c.Followers[0]
+	name, on := boardNameOf(f, b), fleet.Without(f.Boards(), b)
+	b.Run(t.Context(), "eject", "--yes") // tells the fleet, and asks to end an agent that is no service
+	eject(f, b)
+	f.Await("it has left", on, outside.Each(healthyMembers(3)), listsAsOff(map[string]string{name: "left"}))
+	b.PowerCut()
+	f.Await("its member is missed", []*boards.Board{c.Leader}, listsAsOff(map[string]string{name: "gone"}))
+}

@@ -61,6 +61,8 @@ type Report struct {
 	Probes bool `json:"probes,omitempty"`
 	// Settings are the values that it runs with, by keys such as "etcd.quota"; nil where its version does not tell.
 	Settings map[string]string `json:"settings"`
+	// HasDossier says that its version can take part in a bug report.
+	HasDossier bool `json:"has_dossier"`
 	// Following is its part in signed orders; nil where its version has none.
 	Following *Following `json:"following,omitempty"`
 	// Refused is how many applications' certificates it knows to be revoked; nil where its version knows of none.

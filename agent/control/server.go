@@ -100,6 +100,9 @@ func Handler(a Agent) *http.ServeMux {
 	if d, ok := a.(Dismisser); ok {
 		handleDismiss(mux, d)
 	}
+	if c, ok := a.(Collector); ok {
+		handleDossier(mux, c)
+	}
 	if f, ok := a.(Forgetter); ok {
 		handleForget(mux, f)
 	}

@@ -20,7 +20,7 @@ type arrow struct {
 
 // arrows are the packages of docs/design.md, "Source layout".
 var arrows = map[string]arrow{
-	"cmd/agent": {module: []string{"cmd/agent/internal/follower", "internal/signed", "internal/remote",
+	"cmd/agent": {module: []string{"internal/bugreport", "cmd/agent/internal/follower", "internal/signed", "internal/remote",
 		"agent", "agent/adopting", "agent/applications", "agent/control", "agent/doctor",
 		"agent/placing", "agent/snapshots", "agent/statedir", "agent/wholefile", "bootstrap",
 		"bootstrap/etcd", "cmd/agent/internal/demo", "cmd/agent/internal/output", "internal/environ",
@@ -37,7 +37,7 @@ var arrows = map[string]arrow{
 		"agent/internal/probe", "agent/page", "agent/placing", "agent/snapshots",
 		"agent/statedir", "agent/wholefile", "bootstrap", "bootstrap/etcd", "bootstrap/founding", "discovery",
 		"agent/internal/rollouts", "internal/format", "internal/settings", "profiles", "systemd"}},
-	"agent/internal/api": {module: []string{"internal/signed", "internal/remote",
+	"agent/internal/api": {module: []string{"internal/bugreport", "internal/format", "internal/signed", "internal/remote",
 		"agent/applications", "agent/control", "agent/events",
 		"agent/internal/backup", "agent/internal/lostwrites", "agent/internal/monitor", "agent/page", "agent/placing",
 		"agent/internal/rollouts", "agent/statedir", "bootstrap", "bootstrap/etcd", "internal/rollout",
@@ -83,6 +83,7 @@ var arrows = map[string]arrow{
 	"bootstrap/founding":  {pure: true},
 	"bootstrap/judge":     {module: []string{"bootstrap", "bootstrap/founding"}, pure: true},
 	"bootstrap/sim":       {module: []string{"bootstrap", "bootstrap/founding", "bootstrap/judge", "internal/rollout"}, std: true},
+	"internal/bugreport":  {std: true},
 	"internal/debfile":    {},
 	"internal/spelling":   {pure: true},
 	"internal/duration":   {pure: true},

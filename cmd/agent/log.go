@@ -12,21 +12,22 @@ import (
 )
 
 // newLog returns the logger of the daemon, which writes to stderr in the form
-// that --log-format asks for.
-func (a *app) newLog() zerolog.Logger {
+// that --log-format asks for. copies get each line as JSON.
+func (a *app) newLog(copies ...io.Writer) zerolog.Logger {
+	to := func(w io.Writer) io.Writer { return zerolog.MultiLevelWriter(append([]io.Writer{w}, copies...)...) }
 	level, err := zerolog.ParseLevel(a.global.logLevel)
 	if err != nil {
 		level = zerolog.InfoLevel // the flag accepts nothing that zerolog does not know
 	}
 	switch {
 	case a.global.logFormat == "json":
-		return zerolog.New(a.stderr).Level(level).Hook(stamp{})
+		return zerolog.New(to(a.stderr)).Level(level).Hook(stamp{})
 	case a.global.logFormat == "auto" && a.service.underJournal():
-		return zerolog.New(newJournalWriter(a.stderr)).Level(level)
+		return zerolog.New(to(newJournalWriter(a.stderr))).Level(level)
 	default:
 		w := zerolog.ConsoleWriter{Out: a.stderr, NoColor: !a.colour(a.stderr), TimeFormat: "15:04:05.000",
 			FormatPrepare: escapeMessage}
-		return zerolog.New(w).Level(level).Hook(stamp{})
+		return zerolog.New(to(w)).Level(level).Hook(stamp{})
 	}
 }
 

@@ -76,7 +76,7 @@ it one. Make a profile once, take it to every board, join.`,
 	root.AddCommand(
 		a.joinVerb(), a.adoptVerb(), a.statusVerb(), a.doctorVerb(), a.membersVerb(), a.waitVerb(),
 		a.rolloutVerb(), a.upgradeVerb(),
-		a.leaveVerb(), a.rotateVerb(), a.expelVerb(), a.forgetVerb(),
+		a.leaveVerb(), a.rotateVerb(), a.expelVerb(), a.forgetVerb(), a.reportVerb(),
 		a.snapshotVerb(), a.restoreVerb(), a.demoVerb(),
 		a.explainVerb(), a.eventsVerb(), a.pageVerb(), a.yieldVerb(), a.claimVerb(), a.recoverVerb(), a.salvageVerb(),
 		a.ejectVerb(), a.rebootVerb(), a.runVerb(),

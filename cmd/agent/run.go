@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"muster/agent"
+	"muster/internal/bugreport"
 )
 
 // boardFlags say what this board is instead of letting the agent find out.
@@ -111,12 +112,13 @@ func (a *app) daemonConfig(board boardFlags) (agent.Config, error) {
 	if err != nil {
 		return agent.Config{}, err
 	}
+	recent := new(bugreport.Log)
 	return agent.Config{
 		StateDir: a.global.stateDir, ConfigDir: a.global.configDir, RunDir: a.global.runDir,
 		Name: board.name, Address: address, Interface: board.iface, Identity: board.identity,
 		Child:   []string{self, "etcd"},
 		Version: buildVersion(),
-		Log:     a.newLog(),
+		Log:     a.newLog(recent), RecentLog: recent.Lines,
 	}, nil
 }
 

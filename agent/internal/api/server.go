@@ -8,6 +8,7 @@ package api
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"sync/atomic"
 	"time"
@@ -30,8 +31,10 @@ type Server struct {
 	Started   time.Time // when the agent started
 	Run       string    // a random ID of this run of the agent
 	EventLog  *events.Log
-	Rollouts  *rollouts.Service // nil in safe mode
+	Rollouts  *rollouts.Service        // nil in safe mode
+	RecentLog func() []json.RawMessage // may be nil
 	clients   clientCache
+	dossiers  dossiers
 }
 
 // NewServer returns a server without a view. Set Started, Run and EventLog before serving.

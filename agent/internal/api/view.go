@@ -42,6 +42,8 @@ type View struct {
 	Auditor          *lostwrites.Auditor     // nil without a fleet
 	Issuer           *applications.Issuer    // nil without a fleet
 	PeerKeys         map[string]statedir.Met // the signing keys of other boards
+	// Send delivers a message to another board, and may take seconds; nil without gossip.
+	Send func(board string, payload []byte) error
 }
 
 // PageAccess says how to open the board's page. It is zero if the page is off.

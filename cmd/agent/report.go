@@ -1,0 +1,181 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/control"
+	"muster/agent/doctor"
+	"muster/cmd/agent/internal/output"
+)
+
+// boardsAtOnce bounds the dossiers that the agent and this command hold in memory.
+const boardsAtOnce = 8
+
+func (a *app) reportVerb() *cobra.Command {
+	return &cobra.Command{
+		Use:   "report [FILE]",
+		Short: "One archive for a bug report, from all boards, without secrets or user data",
+		Long: `Writes a .tar.gz with the status and doctor's findings, and from every board that is on its own status,
+events, versions, settings in force, and the recent log of its agent and etcd. README.txt in the archive names
+the boards that are off, did not answer, or run a version that keeps no log.
+
+The archive holds no secret, token, private key or password, and no key, value or user name from etcd. It does
+hold the names and addresses of the boards, and paths on them.
+
+FILE is muster-report-TIME.tar.gz unless given; - is standard output. An existing file is never overwritten.`,
+		Example: `  sudo agent report
+  ssh pi-1 sudo agent report - > report.tar.gz`,
+		GroupID: groupFleet,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 1 || slices.Contains(args, "") {
+				return errors.New("takes one FILE, or none")
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, stop := untilSignal(cmd.Context())
+			defer stop()
+			path := "muster-report-" + a.now().UTC().Format("20060102-150405") + ".tar.gz"
+			if len(args) == 1 {
+				path = args[0]
+			}
+			if path == standardStream {
+				return a.reportToStdout(ctx)
+			}
+			return a.reportToFile(ctx, path)
+		},
+	}
+}
+
+func (a *app) reportToStdout(ctx context.Context) error {
+	if output.IsTerminal(a.stdout) {
+		return usage("redirect it to a file, or name a FILE", "the archive is binary, and standard output is a terminal")
+	}
+	summary, err := a.writeReport(ctx, contextWriter{ctx, a.stdout})
+	if err == nil {
+		fmt.Fprintln(a.stderr, summary)
+	}
+	return err
+}
+
+func (a *app) reportToFile(ctx context.Context, path string) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if errors.Is(err, fs.ErrExist) {
+		return &failure{code: exitFailed, err: fmt.Errorf("%s exists already", path), hint: "name another FILE"}
+	} else if err != nil {
+		return &failure{code: exitFailed, err: err, hint: "name a FILE in a directory that you may write to"}
+	}
+	summary, err := a.writeReport(ctx, f)
+	if err = errors.Join(err, f.Close()); err != nil {
+		_ = os.Remove(path) // half an archive is of no use, and would be in the way of the next one
+		return err
+	}
+	return a.sayln(printableLines("wrote "+path+": ") + summary)
+}
+
+// writeReport writes the archive, and returns which boards it covers.
+func (a *app) writeReport(ctx context.Context, to io.Writer) (summary string, err error) {
+	status, err := a.client().StatusToOrder(ctx)
+	if errors.Is(err, control.ErrNoAgent) && !errors.Is(err, fs.ErrPermission) {
+		return "", &failure{code: exitNoAgent, err: err,
+			hint: `run it on another board; "journalctl -u muster" here says why this agent ended`}
+	} else if err != nil {
+		return "", err
+	}
+	archive := newReportArchive(to, a.now())
+	archive.json("status.json", status)
+	archive.text("status.txt", statusText(status, a.now(), output.Palette(false)))
+	archive.json("version.json", readVersions())
+	var gaps []string
+	// An agent that cannot ask the others is itself worth a report.
+	reports, err := a.reportsAfterRestart(ctx)
+	if err != nil {
+		gaps = append(gaps, "doctor: "+err.Error())
+	} else {
+		d := diagnosis{Cluster: reports.Cluster, From: reports.From, Boards: doctor.Answered(reports),
+			Findings: doctor.Examine(reports)}
+		archive.json("doctor.json", d)
+		archive.text("doctor.txt", diagnosisText(d, output.Palette(false)))
+	}
+	whole := 0
+	for boards := range slices.Chunk(status.Boards, boardsAtOnce) {
+		parts := make([]boardPart, len(boards))
+		var fetching sync.WaitGroup
+		for i, b := range boards {
+			fetching.Go(func() { parts[i] = a.fetchPart(ctx, b, reports) })
+		}
+		fetching.Wait()
+		for i, part := range parts {
+			archive.board(boards[i], part.Dossier)
+			if part.gap == "" {
+				whole++
+			} else {
+				gaps = append(gaps, boards[i].Name+": "+part.gap)
+			}
+		}
+	}
+	if ctx.Err() != nil {
+		return "", errors.New("interrupted")
+	}
+	summary = fmt.Sprintf("complete for %d of %s", whole, output.Count(len(status.Boards), "board"))
+	summary = printableLines(strings.Join(append([]string{summary}, gaps...), "\n  "))
+	archive.text("README.txt", fmt.Sprintf(reportReadme, printableLines(status.Board.Name), summary))
+	return summary, archive.close()
+}
+
+// boardPart is what a board has contributed, and why that is not all.
+type boardPart struct {
+	control.Dossier
+	gap string
+}
+
+// fetchPart fetches a board's dossier. Failing that, it keeps what the board has told doctor.
+func (a *app) fetchPart(ctx context.Context, b control.BoardSeen, reports control.Reports) (part boardPart) {
+	older := "runs an older version of Muster (" + control.Known(b.Version) + "), which "
+	i := slices.IndexFunc(reports.Boards, func(r control.Report) bool { return r.Board == b.ID })
+	switch {
+	case !b.Alive && b.Left:
+		return boardPart{gap: "has left, and is off"}
+	case !b.Alive:
+		return boardPart{gap: "is gone"}
+	case slices.Contains(reports.Older, b.Name):
+		return boardPart{gap: older + "answers no questions"}
+	case i >= 0 && !reports.Boards[i].HasDossier:
+		part.gap = older + "keeps no log"
+	default:
+		d, err := a.client().Dossier(ctx, b.ID)
+		if err == nil {
+			return boardPart{Dossier: d}
+		}
+		part.gap = "did not answer: " + err.Error()
+	}
+	if i >= 0 {
+		r := reports.Boards[i]
+		part.Settings, part.Versions = r.Settings, map[string]string{"agent": r.Version}
+		part.Events, _ = json.Marshal(r.Events) // they came as JSON
+	}
+	return part
+}
+
+const reportReadme = `A bug report of Muster, made by "agent report" on %s.
+It is %s
+
+status.*, doctor.*   the fleet as that board sees it
+version.json         the command that made this archive
+boards/NAME-ID/      each board in its own words: status.json, events.json, versions.json,
+                     settings.txt, state.json (as "agent explain --dump"), and log.jsonl
+                     (agent and etcd, since the agent started)
+
+"(omitted)" stands for text that may hold a secret or user data.
+`

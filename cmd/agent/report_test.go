@@ -1,0 +1,64 @@
+package main
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"muster/agent/control"
+)
+
+func TestReportLeavesFilesAlone(t *testing.T) {
+	dir := t.TempDir()
+	kept, link, fresh := filepath.Join(dir, "kept"), filepath.Join(dir, "link"), filepath.Join(dir, "fresh")
+	if err := os.WriteFile(kept, []byte("mine"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Symlink(fresh, link); err != nil {
+		t.Fatal(err)
+	}
+	for path, want := range map[string]int{kept: exitFailed, link: exitFailed, dir: exitFailed, fresh: exitNoAgent,
+		filepath.Join(dir, "no", "such"): exitFailed, "": exitUsage, "-": exitNoAgent} {
+		if code, out, errs := newTestApp(t).do(t, "report", path); code != want || out != "" {
+			t.Errorf("%q: exit %d, want %d: %s%s", path, code, want, out, errs)
+		}
+	}
+	text, _ := os.ReadFile(kept)
+	if _, err := os.Stat(fresh); string(text) != "mine" || err == nil {
+		t.Errorf("kept holds %q, and fresh: %v", text, err)
+	}
+}
+
+func TestReportNamesOlderBoardsAndKeepsWhatTheyTold(t *testing.T) {
+	a := newTestApp(t)
+	reports := control.Reports{Older: []string{"first"}, Boards: []control.Report{{Board: "2", Version: "0.0.9",
+		Events: []control.Event{{Text: "copy to smb://me:MARKED@nas failed"}}}}}
+	first := a.fetchPart(t.Context(), control.BoardSeen{ID: "1", Name: "first", Alive: true}, reports)
+	board := control.BoardSeen{ID: "2", Name: "../second", Alive: true, Version: new("0.0.9")}
+	second := a.fetchPart(t.Context(), board, reports)
+	if !strings.Contains(first.gap, "older version") || !strings.Contains(second.gap, "older version of Muster (0.0.9)") {
+		t.Errorf("%q, %q", first.gap, second.gap)
+	}
+	var packed, events bytes.Buffer
+	archive := newReportArchive(&packed, time.Now())
+	archive.board(board, second.Dossier)
+	if err := archive.close(); err != nil {
+		t.Fatal(err)
+	}
+	zip, err := gzip.NewReader(&packed)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := tar.NewReader(zip)
+	if h, err := r.Next(); err != nil || h.Name != "muster-report/boards/___second-2/events.json" {
+		t.Fatalf("%+v, %v", h, err)
+	}
+	if _, err := events.ReadFrom(r); err != nil || !strings.Contains(events.String(), "smb://(omitted)@nas failed") {
+		t.Errorf("%s, %v", &events, err)
+	}
+}

@@ -1,0 +1,91 @@
+package bugreport
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	maxLog   = 128 << 10 // bytes of all lines
+	maxField = 2 << 10
+)
+
+// Log keeps the newest lines of the agent's JSON log. The zero value is ready; any goroutine may use it.
+type Log struct {
+	mu    sync.Mutex
+	lines []json.RawMessage
+	size  int
+}
+
+// Write takes one line. It never fails, so that the real log goes on; a line that is no JSON object is dropped.
+func (l *Log) Write(p []byte) (int, error) {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(p, &fields) != nil || fields == nil {
+		return len(p), nil
+	}
+	// Not by fields: etcd has a "from" of its own, which comes later in the line.
+	etcd := bytes.Contains(p, []byte(`"from":"etcd"`))
+	for name, value := range fields {
+		if etcd {
+			value = withoutUserData(name, value)
+		}
+		if len(value) > maxField {
+			value = jsonString(omitted) // a part of it could hold a part of a secret, which no mask finds
+		}
+		fields[name] = value
+	}
+	if etcd {
+		fields["from"] = jsonString("etcd")
+	}
+	fields["time"] = jsonString(time.Now().Format("2006-01-02T15:04:05.000Z07:00"))
+	if line, err := json.Marshal(fields); err == nil {
+		l.add(line)
+	}
+	return len(p), nil
+}
+
+func (l *Log) add(line json.RawMessage) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.lines, l.size = append(l.lines, line), l.size+len(line)
+	for l.size > maxLog {
+		l.size -= len(l.lines[0])
+		l.lines[0], l.lines = nil, l.lines[1:]
+	}
+}
+
+// Lines returns the lines, the oldest first. They have no user data, and are yet to be scrubbed.
+func (l *Log) Lines() []json.RawMessage {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Clone(l.lines)
+}
+
+// withoutUserData returns what may be kept of a field of etcd: numbers, booleans, and the fields that describe members.
+func withoutUserData(name string, value json.RawMessage) json.RawMessage {
+	var text string
+	switch {
+	case !bytes.ContainsRune(value, '"') && value[0] != '[', describesServer(name):
+		return value
+	case !slices.Contains([]string{"message", "error", "last_words"}, name), json.Unmarshal(value, &text) != nil:
+		return jsonString(omitted)
+	}
+	return jsonString(quotedText.ReplaceAllStringFunc(text, func(q string) string {
+		if strings.HasPrefix(q, `"http://`) || strings.HasPrefix(q, `"https://`) {
+			if !strings.Contains(text, ":"+q) { // a member's URL in an error of net/http, not a field of a request
+				return q
+			}
+		}
+		return omitted
+	}))
+}
+
+func describesServer(field string) bool {
+	return slices.Contains([]string{"level", "logger", "exit", "took", "path", "remote-addr", "address", "alarm"}, field) ||
+		slices.ContainsFunc([]string{"-id", "_id", "-url", "-urls", "-duration", "-interval", "-timeout", "-version",
+			"-size", "-dir"}, func(suffix string) bool { return strings.HasSuffix(field, suffix) })
+}

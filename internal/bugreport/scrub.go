@@ -1,0 +1,63 @@
+// Package bugreport prepares what `agent report` hands to strangers: it keeps the recent log without user data, and
+// removes secrets from documents.
+//
+// The service cannot read the journal, so the log is kept in memory. etcd's lines quote keys, values and user names in
+// fields that change between its releases, so only fields that are known to be harmless keep their text.
+package bugreport
+
+import (
+	"encoding/json"
+	"regexp"
+	"strings"
+)
+
+// omitted stands for what was removed.
+const omitted = "(omitted)"
+
+// quoted matches a string in JSON, Go or protobuf's text format.
+const quoted = `"(?:[^"\\]|\\.)*"`
+
+var (
+	quotedText = regexp.MustCompile(quoted)
+	// Each mask keeps its first group and its second.
+	masks = []*regexp.Regexp{
+		regexp.MustCompile(`(mst1-)[A-Za-z0-9_-]{8,}()`),
+		regexp.MustCompile(`(?s)()-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*-----|$)()`),
+		regexp.MustCompile(`(://)[^\s"]*(@)`),          // a URL's user and password, which may hold a raw / or @
+		regexp.MustCompile(`(://[^\s"?]*\?)[^\s"]+()`), // a URL's query, as with the page's token
+		regexp.MustCompile(`(?i)((?:password|passwd|secret|token|access_key)=)[^\s"&]+()`),
+		regexp.MustCompile(`\b((?:key|value|range_end|password):) ?` + quoted + `()`), // a request of etcd
+	}
+)
+
+// Scrub removes from a text the given secrets, and all that looks like a secret, a credential or a request to etcd.
+func Scrub(text string, secrets ...string) string {
+	for _, secret := range secrets {
+		if secret != "" {
+			text = strings.ReplaceAll(text, secret, omitted)
+		}
+	}
+	for _, mask := range masks {
+		text = mask.ReplaceAllString(text, "${1}"+omitted+"${2}")
+	}
+	return text
+}
+
+// ScrubJSON applies Scrub to every string of a valid JSON document.
+func ScrubJSON(document []byte, secrets ...string) []byte {
+	return quotedText.ReplaceAllFunc(document, func(literal []byte) []byte {
+		var text string
+		if json.Unmarshal(literal, &text) != nil {
+			return jsonString(omitted)
+		}
+		if clean := Scrub(text, secrets...); clean != text {
+			return jsonString(clean)
+		}
+		return literal
+	})
+}
+
+func jsonString(text string) json.RawMessage {
+	literal, _ := json.Marshal(text) // a string always has an encoding
+	return literal
+}
