@@ -46,13 +46,18 @@ func TestLeave_ListedAsLeftUntilForgotten(t *testing.T) {
 	mustRefuse(f, c.Leader, 5, "agent", "forget", "no-such-board")
 
 	f.StopAgent(sleeper)
+	boards.Vanish(sleeper)
 	f.Must(leaver, "agent", "leave", "--yes")
 	f.StopAgent(leaver)
 	f.Await("one has left, one has shut down", c.Voters, listsAsOff(map[string]string{left: "left", slept: "gone"}))
-	if said, _, _ := c.Leader.Run(t.Context(), "doctor"); strings.Contains(said, left) || !strings.Contains(said, slept) {
-		t.Errorf("doctor:\n%s", said)
+	said, _, _ := c.Leader.Run(t.Context(), "doctor", "-o", "json")
+	hint := regexp.MustCompile("`(agent forget [^`]*)`").FindStringSubmatch(said)
+	if strings.Contains(said, left) || hint == nil {
+		t.Fatalf("doctor:\n%s", said)
 	}
-	f.Start(sleeper)
+	f.Must(c.Leader, "sh", "-c", hint[1])
+	f.Await("doctor's hint works", c.Voters, listsAsOff(map[string]string{left: "left"}))
+	f.Return(sleeper)
 	on := fleet.Without(f.Boards(), leaver)
 	f.Await("the board that was off knows it too", on, listsAsOff(map[string]string{left: "left"}))
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"muster/agent/control"
+	"muster/internal/quote"
 )
 
 // absence is why a board has not answered.
@@ -160,6 +161,13 @@ func gone(f fleet, group []*board) (text string, help []string) {
 	}
 	help = append([]string{agree(names, "check its power and its cable",
 		"check what they share: a switch, its uplink, a power supply")}, pings(f.asker, group)...)
+	if len(voters) == 0 {
+		forget := "agent forget"
+		for _, name := range names {
+			forget += " " + quote.Shell(name)
+		}
+		help = append(help, "if "+agree(names, "it is", "they are")+" gone for good: `"+forget+"`")
+	}
 	return text, help
 }
 

@@ -75,7 +75,7 @@ func TestExamine(t *testing.T) {
 		}, Broken, []string{"writes have stopped: the cluster has no quorum. pi-1 says: two voters are off | " +
 			"switch them on"}},
 		{"a dead standby", func(r *control.Reports) { r.Gone = []string{"pi-4"} }, Weak,
-			[]string{"pi-4 is gone | check its power and its cable"}},
+			[]string{"pi-4 is gone | check its power and its cable | if it is gone for good: `agent forget pi-4`"}},
 		{"a dead switch is one finding", func(r *control.Reports) {
 			r.Gone = []string{"pi-4", "pi-5", "pi-6", "pi-7", "pi-8", "pi-9"}
 			r.GoneVoters = r.Gone[:2]
