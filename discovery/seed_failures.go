@@ -48,14 +48,15 @@ func (j *joiner) failedSeeds() []FailedSeed {
 			}
 		}
 		if why != "" {
-			all = append(all, FailedSeed{s.text(), why})
+			all = append(all, FailedSeed{j.seedText(s), why})
 		}
 	}
 	return all
 }
 
-func (s Seed) text() string {
-	if s.Port == 0 {
+// seedText leaves out the usual port, which the profile's reader fills in.
+func (j *joiner) seedText(s Seed) string {
+	if s.Port == 0 || s.Port == int(j.self.Port()) {
 		return s.Host
 	}
 	return net.JoinHostPort(s.Host, strconv.Itoa(s.Port))

@@ -22,7 +22,7 @@ func TestFailedSeedsAreNamedUntilTheyWork(t *testing.T) {
 	w := &joinWorld{up: []netip.AddrPort{at("10.0.0.5:7946")}, names: map[string][]netip.Addr{
 		"own": names("127.0.1.1"), "all": names("10.0.0.4", "10.0.0.5"), "off": names("10.0.0.6")}}
 	seeds := []Seed{{Host: "10.0.0.1"}, {Host: "own"}, {Host: "typo"}, {Host: "10.0.0.2", Port: 7000}, {Host: "all"},
-		{Host: "off"}}
+		{Host: "off", Port: 7946}}
 	inWorld(t, 9, seeds, w, func(j *joiner) {
 		time.Sleep(time.Second)
 		want := []FailedSeed{{"typo", "cannot be looked up (no such name)"},

@@ -191,7 +191,7 @@ func (j *joiner) round(ctx context.Context, attempt int) {
 			j.try(ctx, at, met, j.atOnce)
 			continue
 		}
-		j.start("host "+s.text(), func() { j.lookupAndTry(ctx, s, port) })
+		j.start("host "+j.seedText(s), func() { j.lookupAndTry(ctx, s, port) })
 	}
 	j.mu.Lock()
 	offers := slices.Clone(j.offers)
