@@ -74,7 +74,7 @@ func TestPeriodsAreComparedAsTheyTravel(t *testing.T) {
 
 // TestEveryFactHasItsKey: a fact that two keys share, or that has none, would be lost or mixed up on its way.
 func TestEveryFactHasItsKey(t *testing.T) {
-	notWorn := []string{"Address", "GossipPort", "Alive", "Since", "Doubled", "Board", "Finish"}
+	notWorn := []string{"Address", "GossipPort", "Alive", "Since", "Doubled", "Left", "Board", "Finish"}
 	seen := map[string]string{}
 	var visit func(of reflect.Type)
 	visit = func(of reflect.Type) {
