@@ -50,6 +50,16 @@ func TestStatusJSONIsOneDocumentWithNulls(t *testing.T) {
 	}
 }
 
+func TestStatusPointsABlockedBoardToDoctor(t *testing.T) {
+	for blocked, want := range []bool{true, false} {
+		s := healthy()
+		s.Boards[blocked].Standing, s.Boards[blocked].Trouble = "wrong", new("TCP 2380 blocked")
+		if text := statusText(s, testNow, false); strings.Contains(text, "TCP 2380 blocked; `agent doctor`") != want {
+			t.Errorf("board %d is blocked:\n%s", blocked, text)
+		}
+	}
+}
+
 func TestMembers(t *testing.T) {
 	for name, s := range situations() {
 		t.Run(name, func(t *testing.T) {

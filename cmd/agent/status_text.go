@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/bootstrap"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/rollout"
 )
@@ -45,6 +46,7 @@ func statusText(s control.Status, now time.Time, p output.Palette) string {
 	field("why", s.Board.Why)
 	field("waits for", control.WaitWords(s.Board.WaitsFor))
 	field("hint", s.Board.Hint)
+	field("trouble", ownTrouble(s, p))
 	for _, warning := range s.Board.Warnings {
 		label := "warning"
 		if slices.ContainsFunc(s.LostWrites, func(w control.LostWrites) bool { return strings.Contains(warning, w.Dismiss) }) {
@@ -115,6 +117,16 @@ func fleetWords(f *control.Fleet, founded bool) string {
 		text += fmt.Sprintf(", heartbeat %d ms, election %d ms", *f.Heartbeat, *f.Election)
 	}
 	return text
+}
+
+// ownTrouble describes a lasting fault of this board that its state does not show, or returns "".
+func ownTrouble(s control.Status, p output.Palette) string {
+	for _, b := range s.Boards {
+		if b.ID == s.Board.ID && b.Trouble != nil && b.Standing == string(bootstrap.Wrong) {
+			return p.Warn(*b.Trouble + "; `agent doctor` says what helps")
+		}
+	}
+	return ""
 }
 
 // seedWords describes the failed seeds, unless the board's reason does.
