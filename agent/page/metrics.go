@@ -51,7 +51,8 @@ func sampler(to chan<- prometheus.Metric, kind prometheus.ValueType) sample {
 		for i := 0; i < len(labels); i += 2 {
 			names, values = append(names, labels[i]), append(values, labels[i+1])
 		}
-		to <- prometheus.MustNewConstMetric(prometheus.NewDesc("muster_"+name, help, names, nil), kind, value, values...)
+		desc := prometheus.NewDesc("muster_"+name, help, names, nil)
+		to <- prometheus.MustNewConstMetric(desc, kind, value, values...)
 	}
 }
 

@@ -24,7 +24,8 @@ func TestMetricsAreDocumented(t *testing.T) {
 		t.Fatal(err)
 	}
 	var exported, documented []string
-	for _, m := range regexp.MustCompile(`\b(?:gauge|untyped|known)\("(\w+)"`).FindAllStringSubmatch(string(source), -1) {
+	call := regexp.MustCompile(`\b(?:gauge|untyped|known)\("(\w+)"`)
+	for _, m := range call.FindAllStringSubmatch(string(source), -1) {
 		exported = append(exported, "muster_"+m[1])
 	}
 	labels := map[string]string{}

@@ -33,8 +33,9 @@ func afterALeave() control.Status {
 
 func TestPageSaysEachThingOnce(t *testing.T) {
 	standby, noLeader, full, unknown := withoutQuorum(), withoutQuorum(), four(), four()
-	standby.Board = control.Board{ID: "d", Name: "pi-4", State: "join/standby", WarningIDs: []string{"quorum", "disk/slow"},
-		Warnings: []string{"the cluster answers nobody", "the disk is slow"}}
+	standby.Board = control.Board{ID: "d", Name: "pi-4", State: "join/standby",
+		WarningIDs: []string{"quorum", "disk/slow"},
+		Warnings:   []string{"the cluster answers nobody", "the disk is slow"}}
 	noLeader.Outage = &control.Outage{Cause: control.OutageLeader, Text: "No quorum: the voters find no leader"}
 	full.Boards[1].Standing, full.Boards[1].State = "wrong", new("disk/full")
 	own := four()
@@ -51,10 +52,13 @@ func TestPageSaysEachThingOnce(t *testing.T) {
 			"2 boards are gone: pi-2, pi-3", "<span>no quorum"}, []string{"must return", "no leader", "lost-quorum"}},
 		"seen by a standby": {standby, []string{`class="outage"`, "To repair (2)", "the disk is slow"},
 			[]string{"answers nobody", "needs attention:"}},
-		"the board knows more than the headline": {noLeader, []string{"find no leader", "etcd has had no leader"}, nil},
-		"a board's trouble":                      {full, []string{"pi-2 needs attention: disk full"}, []string{"disk/full"}},
-		"this board's trouble":                   {own, []string{"To repair (1)", "pi-1 needs attention: disk hangs"}, nil},
-		"unknown values":                         {unknown, []string{"not known"}, []string{">?", ">-<", "outage"}},
+		"the board knows more than the headline": {noLeader,
+			[]string{"find no leader", "etcd has had no leader"}, nil},
+		"a board's trouble": {full, []string{"pi-2 needs attention: disk full"},
+			[]string{"disk/full"}},
+		"this board's trouble": {own,
+			[]string{"To repair (1)", "pi-1 needs attention: disk hangs"}, nil},
+		"unknown values": {unknown, []string{"not known"}, []string{">?", ">-<", "outage"}},
 		"a board has left": {afterALeave(), []string{"1 left", `id="board-pi-4" class="left"`, "<span>left"},
 			[]string{"To repair", "gone"}},
 	} {
@@ -78,12 +82,14 @@ func TestABoardThatLeftRaisesNoAlert(t *testing.T) {
 	s := afterALeave()
 	server := New(Config{Listen: netip.MustParseAddrPort("0.0.0.0:7980"), Token: "secret",
 		Files: func() (Files, error) { return Files{}, nil }}, &board{status: s})
-	targets := read(server, "/sd", func(r *http.Request) { r.Header.Set("Authorization", "Bearer secret") }).Body.String()
+	withToken := func(r *http.Request) { r.Header.Set("Authorization", "Bearer secret") }
+	targets := read(server, "/sd", withToken).Body.String()
 	if !strings.Contains(targets, "pi-3") || strings.Contains(targets, "pi-4") {
 		t.Errorf("the targets are %s", targets)
 	}
 	others := read(open(&board{status: s}), "/metrics").Body.String()
-	for _, want := range []string{`muster_boards{standing="left"} 1`, `muster_boards{standing="gone"} 0`, "muster_left 0"} {
+	for _, want := range []string{`muster_boards{standing="left"} 1`, `muster_boards{standing="gone"} 0`,
+		"muster_left 0"} {
 		if !strings.Contains(others, "\n"+want) {
 			t.Errorf("no %s in\n%s", want, others)
 		}
@@ -100,7 +106,8 @@ func TestCommandsInMessagesStayText(t *testing.T) {
 	s := four()
 	s.Board.Warnings = []string{"run `<b>this</b>` now", "a lone ` stays"}
 	page := read(open(&board{status: s}), "/").Body.String()
-	if !strings.Contains(page, "run <code>&lt;b&gt;this&lt;/b&gt;</code> now") || !strings.Contains(page, "a lone ` stays") {
+	if !strings.Contains(page, "run <code>&lt;b&gt;this&lt;/b&gt;</code> now") ||
+		!strings.Contains(page, "a lone ` stays") {
 		t.Error(page)
 	}
 }
