@@ -55,7 +55,7 @@ func TestPage_FromHealthyToNoQuorum(t *testing.T) {
 // photograph takes screenshots of a board's page as a phone and a computer show it.
 func photograph(t *testing.T, b *boards.Board, name string) {
 	t.Helper()
-	for width, height := range map[int]int{360: 2000, 1280: 1300} {
+	for width, height := range map[int]int{360: 2100, 1280: 1300} {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 		defer cancel()
 		cmd := exec.CommandContext(ctx, browser, "--no-sandbox", "--disable-gpu", "--hide-scrollbars",

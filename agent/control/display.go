@@ -104,7 +104,7 @@ func (s Status) Standings() string {
 		standing bootstrap.Standing
 		words    string
 	}{{bootstrap.Well, "well"}, {bootstrap.Busy, "busy"}, {bootstrap.Wrong, "to look at"}, {bootstrap.Gone, "gone"},
-		{bootstrap.Left, "left"}} {
+		{bootstrap.Left, "left by order"}} {
 		if n := n[string(of.standing)]; n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", n, of.words))
 		}

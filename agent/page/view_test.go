@@ -59,7 +59,7 @@ func TestPageSaysEachThingOnce(t *testing.T) {
 		"this board's trouble": {own,
 			[]string{"To repair (1)", "pi-1 needs attention: disk hangs"}, nil},
 		"unknown values": {unknown, []string{"not known"}, []string{">?", ">-<", "outage"}},
-		"a board has left": {afterALeave(), []string{"1 left", `id="board-pi-4" class="left"`, "<span>left"},
+		"a board has left": {afterALeave(), []string{"1 left by order", `id="board-pi-4" class="left"`, "<span>left"},
 			[]string{"To repair", "gone"}},
 	} {
 		page := read(open(&board{status: tt.status}), "/").Body.String()

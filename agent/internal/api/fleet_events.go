@@ -19,7 +19,7 @@ func (v *View) FleetEvents() []control.Event {
 		case known && yes:
 			writes.Name, writes.Text = "yes", "the cluster takes writes"
 		case known:
-			writes.Name, writes.Text = "no", bootstrap.Forecast(v.State).Margin.String()
+			writes.Name, writes.Text = "no", bootstrap.Assess(v.State, bootstrap.RollCall{}).Outage.Text
 		}
 		seen = append(seen, writes)
 	}
