@@ -66,7 +66,8 @@ func clockOffset() time.Duration {
 	return dir + "/agent"
 }
 
-// examine runs the doctor once, and returns the entries that are not ok. A small disk is no news.
+// examine runs the doctor once, and returns the entries that are not ok. A small or slow disk is no news, nor is an
+// agent that runs after another was installed.
 func (c *clinic) examine(ctx context.Context, on *boards.Board) (found []entry, err error) {
 	out, stderr, code := on.Run(ctx, "doctor", "-o", "json")
 	var d struct{ Findings []entry }
@@ -74,7 +75,7 @@ func (c *clinic) examine(ctx context.Context, on *boards.Board) (found []entry, 
 		return nil, fmt.Errorf("doctor on %s: exit %d: %s%s", on.Hostname, code, out, stderr)
 	}
 	return slices.DeleteFunc(d.Findings, func(e entry) bool {
-		return e.Grade == "ok" || e.Check == "disk/slow" || e.Check == "disk" ||
+		return e.Grade == "ok" || e.Check == "disk/slow" || e.Check == "disk" || e.Check == "version" ||
 			e.Check == "room" && !strings.Contains(e.Text, " 0 MiB")
 	}), nil
 }

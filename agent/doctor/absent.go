@@ -196,7 +196,8 @@ func strangers(f fleet, known causes) (all []Finding) {
 		return nil // to an isolated board, the whole fleet is foreign
 	}
 	seen := map[string]bool{}
-	for _, b := range f.where(func(b *board) bool { return f.absenceOf(b) == otherSecret }) {
+	// A board that answers has the fleet's secret by now, though others remember its packets for minutes.
+	for _, b := range f.where(func(b *board) bool { return b.answered() || f.absenceOf(b) == otherSecret }) {
 		seen[b.Address] = true
 	}
 	for _, b := range f.where(func(b *board) bool { return b.report != nil }) {

@@ -227,6 +227,9 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.report(1).Strangers, w.report(1).StrangersAt = []string{"a board has another secret"}, []string{"10.0.0.2"}
 			w.report(3).Strangers = []string{"pi-2 (10.0.0.2) has another secret"}
 		}, []string{"broken secret [pi-2] pi-2 (10.0.0.2) has another secret than the fleet"}, ""},
+		{"and the fleet's key again", func(w *world) {
+			w.report(1).Strangers, w.report(1).StrangersAt = []string{"a board has another secret"}, []string{"10.0.0.2"}
+		}, nil, ""},
 		{"an address twice", func(w *world) {
 			w.stop(control.Passed, 2)
 			w.Listed[4].Address = "10.0.0.2"
