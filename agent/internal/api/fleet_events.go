@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -12,6 +13,7 @@ import (
 // board's standing. The caller logs those that have changed for long enough.
 func (v *View) FleetEvents() []control.Event {
 	var seen []control.Event
+	health := bootstrap.Assess(v.State, bootstrap.RollCall{})
 	if v.cluster().Founded {
 		writes := control.Event{Kind: "writes", Name: "unknown",
 			Text: "this board does not know whether the cluster takes writes"}
@@ -19,7 +21,7 @@ func (v *View) FleetEvents() []control.Event {
 		case known && yes:
 			writes.Name, writes.Text = "yes", "the cluster takes writes"
 		case known:
-			writes.Name, writes.Text = "no", bootstrap.Assess(v.State, bootstrap.RollCall{}).Outage.Text
+			writes.Name, writes.Text = "no", cmp.Or(health.Outage.Text, health.Margin.String())
 		}
 		seen = append(seen, writes)
 	}
@@ -34,7 +36,6 @@ func (v *View) FleetEvents() []control.Event {
 	for _, p := range v.State.Peers {
 		standings[p.ID] = bootstrap.StandingOf(p)
 	}
-	health := bootstrap.Assess(v.State, bootstrap.RollCall{})
 	for _, id := range slices.Sorted(maps.Keys(standings)) {
 		standings[id] = health.Verdict(id, standings[id]).Standing
 		e := control.Event{Kind: string(standings[id]), Name: names[id]}
