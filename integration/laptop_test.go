@@ -69,6 +69,7 @@ func TestLaptop(t *testing.T) {
 	l.says("agent etcdctl "+at+" user list", 0, "root")
 	l.says("agent etcdctl "+at+" get", 128, "needs one argument")
 	l.says("agent snapshot save - "+at+" >s.db && agent snapshot verify ./s.db", 0, "verified", "sound")
+	l.says("agent etcdctl "+at+" watch k & until ls own | grep key; do sleep 0.1; done; kill -KILL $!", 0, "muster-key-")
 	l.says("echo left: $(ls /tmp/own).", 0, "left: .")
 
 	// Without mDNS only the remembered addresses lead to the board.
@@ -111,7 +112,8 @@ func TestLaptop(t *testing.T) {
 	l.says("agent etcdctl "+at+" get greeting --consistency=s", 0, "hello")
 	l.says("agent etcdctl "+at+" snapshot save last.db", 0, "saved")
 	l.says("agent snapshot save - "+at+" >s.db", 1, "has no quorum", "agent etcdctl snapshot save FILE")
-	l.says("cat events", 0, "does not answer; asking")
+	// Another board has taken over, and shows only its new events.
+	l.says(`sed '1,/asking/d' events >news; cat news; test -s news && ! grep 'agent .* started' news`, 0, " ")
 }
 
 func TestLaptop_WithoutTLS(t *testing.T) {
