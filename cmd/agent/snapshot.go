@@ -207,8 +207,13 @@ func (a *app) whyNoSnapshot(ctx context.Context, err error) error {
 	case unknown != nil || s.Cluster.Quorum == nil:
 		return err
 	case !*s.Cluster.Quorum:
-		return &failure{code: exitFailed, err: errors.New("the cluster has no quorum, so no snapshot is known to be current"),
-			hint: `"agent etcdctl snapshot save FILE" copies what one member has, unverified; it takes --profile too`}
+		// On a board etcdctl uses the local endpoint, which serves nothing without a leader.
+		hint := `"agent status" tells what is missing; "agent snapshot list" shows the snapshots that boards keep`
+		if a.laptop.fleet != nil {
+			hint = `"agent etcdctl snapshot save FILE", with the same --profile, copies what one member has, unverified`
+		}
+		return &failure{code: exitFailed, hint: hint,
+			err: errors.New("the cluster has no quorum, so no snapshot is known to be current")}
 	case a.laptop.fleet != nil:
 		return &failure{code: exitFailed, err: err, hint: "firewalls must let this machine reach the members' client port"}
 	}
