@@ -69,7 +69,8 @@ func TestLaptop(t *testing.T) {
 	l.says("agent etcdctl "+at+" user list", 0, "root")
 	l.says("agent etcdctl "+at+" get", 128, "needs one argument")
 	l.says("agent snapshot save - "+at+" >s.db && agent snapshot verify ./s.db", 0, "verified", "sound")
-	l.says("agent etcdctl "+at+" watch k & until ls own | grep key; do sleep 0.1; done; kill -KILL $!", 0, "muster-key-")
+	l.says("agent etcdctl "+at+" watch k & until ls own | grep key; do sleep 0.1; done; kill -KILL $!", 0,
+		"muster-key-")
 	l.says("echo left: $(ls /tmp/own).", 0, "left: .")
 
 	// Without mDNS only the remembered addresses lead to the board.
@@ -125,7 +126,8 @@ func TestLaptop_WithoutTLS(t *testing.T) {
 	l.says("agent etcdctl --profile lab.yaml put greeting hello", 0, "OK")
 	l.says("agent snapshot save - --profile lab.yaml >s.db", 0, "verified")
 	for _, verb := range []string{"etcdctl get a", "env", "snapshot save s.db", "leave --yes"} {
-		laptop{b, f}.says("setpriv --reuid 65534 --regid 65534 --clear-groups agent "+verb, 3, "you may not ask", "sudo")
+		laptop{b, f}.says("setpriv --reuid 65534 --regid 65534 --clear-groups agent "+verb, 3,
+			"you may not ask", "sudo")
 	}
 	p.Secret = f.NewSecret()
 	newLaptop(f, l.Board, p).says("agent status --profile lab.yaml", 1, "another secret")

@@ -32,8 +32,9 @@ func TestThePageStaysPlainOnTheLoopback(t *testing.T) {
 			req, _ := http.NewRequest(http.MethodGet, "http://"+at.String()+"/metrics", nil)
 			req.Host = host
 			resp, err := client.Do(req)
-			for end := time.Now().Add(20 * time.Second); err != nil && time.Now().Before(end); resp, err = client.Do(req) {
+			for end := time.Now().Add(20 * time.Second); err != nil && time.Now().Before(end); {
 				time.Sleep(10 * time.Millisecond)
+				resp, err = client.Do(req)
 			}
 			if err != nil {
 				t.Fatal(err)

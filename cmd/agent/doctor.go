@@ -43,7 +43,8 @@ Exit code 0 if nothing is broken, else 1.`,
 			d := diagnosis{Cluster: r.Cluster, From: r.From, Boards: doctor.Answered(r),
 				Findings: doctor.Examine(r)}
 			if hint := remoteHint(err); hint != "" {
-				d.Findings = []doctor.Finding{{Check: "agent", Grade: doctor.Broken, Text: err.Error(), Help: []string{hint}}}
+				d.Findings = []doctor.Finding{{Check: "agent", Grade: doctor.Broken, Text: err.Error(),
+					Help: []string{hint}}}
 			} else if errors.Is(err, control.ErrNoAgent) {
 				d.Findings = a.withoutAgent(err)
 			} else if err != nil {

@@ -55,7 +55,8 @@ func (a *app) addLaptopFlags(root *cobra.Command) {
 	for _, verb := range append([]string{""}, remoteVerbs...) {
 		cmd, _, _ := root.Find(strings.Fields(verb))
 		flags := cmd.Flags()
-		flags.Var(&a.laptop.profile, "profile", "on a machine that is no board: read the fleet that has this profile `FILE`")
+		flags.Var(&a.laptop.profile, "profile",
+			"on a machine that is no board: read the fleet that has this profile `FILE`")
 		flags.Var(&a.laptop.board, "board", "with --profile: the `ADDRESS` or name of the board to ask; default: any")
 		flags.Lookup("profile").Hidden, flags.Lookup("board").Hidden = cmd == root, cmd == root
 	}
@@ -76,12 +77,13 @@ func (a *app) chooseFleet(cmd *cobra.Command, args []string) error {
 		}
 		return nil
 	case !slices.Contains(remoteVerbs, verb):
-		return usage(fmt.Sprintf(`other verbs run on a board: "ssh BOARD sudo agent %s"; their flags follow the verb`, verb),
-			"only %s read a fleet from another machine", strings.Join(remoteVerbs, ", "))
+		hint := fmt.Sprintf(`other verbs run on a board: "ssh BOARD sudo agent %s"; their flags follow the verb`, verb)
+		return usage(hint, "only %s read a fleet from another machine", strings.Join(remoteVerbs, ", "))
 	case !l.profile.given:
 		return usage("add --profile FILE, with the profile that the boards have", "--board needs the fleet's secret")
 	case verb == "snapshot save" && len(args) == 0:
-		return usage("name a FILE, or - for standard output", "a board takes no order to keep a snapshot from another machine")
+		return usage("name a FILE, or - for standard output",
+			"a board takes no order to keep a snapshot from another machine")
 	}
 	p, err := loadProfile(l.profile.text)
 	if err != nil {
@@ -194,7 +196,7 @@ func remoteHint(err error) string {
 	case errors.Is(err, remote.ErrOlder):
 		return `upgrade that board, name another with --board, or use "ssh BOARD agent status"`
 	case errors.As(err, new(*remote.NotFoundError)):
-		return "name a board that is on with --board ADDRESS; firewalls must let this machine reach its gossip port by TCP"
+		return "name a board that is on with --board ADDRESS; firewalls must let TCP reach its gossip port"
 	}
 	return ""
 }

@@ -215,7 +215,8 @@ func (a *app) whyNoSnapshot(ctx context.Context, err error) error {
 		return &failure{code: exitFailed, hint: hint,
 			err: errors.New("the cluster has no quorum, so no snapshot is known to be current")}
 	case a.laptop.fleet != nil:
-		return &failure{code: exitFailed, err: err, hint: "firewalls must let this machine reach the members' client port"}
+		return &failure{code: exitFailed, err: err,
+			hint: "firewalls must let this machine reach the members' client port"}
 	}
 	return err
 }

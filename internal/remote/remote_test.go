@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"context"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
@@ -199,7 +198,8 @@ func TestOnlyTheSecretOpensABoard(t *testing.T) {
 		t.Errorf("after the rotation: %v", err)
 	}
 	l.authority.Store(must((&profiles.Profile{Cluster: "shop", Secret: l.profile.Secret}).Authority()))
-	if _, err := watch.Directory(t.Context()); err == nil || !strings.Contains(err.Error(), `belongs to cluster "shop"`) {
+	if _, err := watch.Directory(t.Context()); err == nil ||
+		!strings.Contains(err.Error(), `belongs to cluster "shop"`) {
 		t.Errorf("another cluster: %v", err)
 	}
 }
@@ -215,7 +215,7 @@ func TestWhatIsNoBoardIsNamed(t *testing.T) {
 				c.Close()
 			}
 		}()
-		_, err := newLab(t).command("").probe(context.Background(), netip.MustParseAddrPort(listener.Addr().String()), "")
+		_, err := newLab(t).command("").probe(t.Context(), netip.MustParseAddrPort(listener.Addr().String()), "")
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", answer, err)
 		}
