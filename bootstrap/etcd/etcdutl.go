@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"go.etcd.io/etcd/etcdutl/v3/etcdutl"
 
+	"muster/internal/linux"
 	"muster/internal/regular"
 )
 
@@ -41,7 +42,7 @@ func onCopy(verb *cobra.Command) *cobra.Command {
 			return err
 		}
 		defer f.Close()
-		run(cmd, []string{fmt.Sprintf("/proc/self/fd/%d", f.Fd())})
+		run(cmd, []string{fmt.Sprintf("%s/%d", linux.OpenFiles, f.Fd())})
 		return nil
 	}
 	return verb

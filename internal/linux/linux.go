@@ -10,6 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// OpenFiles is the directory that names this process's file descriptors.
+const OpenFiles = "/proc/self/fd"
+
 // Uptime returns how long the machine has been on, or 0 if the kernel does not say.
 func Uptime() time.Duration {
 	var up unix.Timespec

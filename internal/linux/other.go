@@ -11,6 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+const OpenFiles = "/dev/fd"
+
 // SetDumpable forbids a core by a limit on its size, which cannot be raised again.
 func SetDumpable(on bool) error {
 	if on {
