@@ -87,7 +87,7 @@ func effectOf(v bootstrap.Verb) effect {
 		return effect{quorum: releaseRestartLock, done: "this board released the restart lock"}
 	}
 	return effect{local: func(*Agent, context.Context, bootstrap.Action) error {
-		return fmt.Errorf("nothing is known to do for %q", v)
+		return fmt.Errorf("this version does not know the action %q", v)
 	}}
 }
 

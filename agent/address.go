@@ -79,7 +79,7 @@ func (f *fleet) handleAddress(ctx context.Context, b *board, child *supervisor.E
 			next.Seq++
 		}
 		if err := b.dir.Keep(&b.record, next); err != nil {
-			b.log.Error().Err(err).Msg("this board's address is not on disk")
+			b.log.Error().Err(err).Msg("this board's address could not be saved")
 			// Peers must learn the new address even if the disk fails.
 			b.record = next
 		}
@@ -102,7 +102,7 @@ func (f *fleet) move(ctx context.Context, b *board, child *supervisor.Etcd, at n
 		f.endpoint.Moved()
 	}
 	if err := f.closeGossip(ctx); err != nil {
-		b.log.Warn().Err(err).Msg("gossip at the old address did not end in order")
+		b.log.Warn().Err(err).Msg("gossip at the old address did not stop cleanly")
 	}
 	f.agree.setSelf(f.founder(b))
 	f.startGossip(ctx, b, child)

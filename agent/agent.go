@@ -41,7 +41,7 @@ type Config struct {
 }
 
 // ErrNoIdentity means that the hardware has no serial number, MAC address or machine-id to derive a board ID from.
-var ErrNoIdentity = errors.New("this hardware has nothing to be told apart by")
+var ErrNoIdentity = errors.New("this hardware has no serial number, MAC address or machine ID to identify it")
 
 // ErrSecondAgent means that another agent uses the same state directory or socket.
 var ErrSecondAgent = statedir.ErrInUse

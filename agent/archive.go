@@ -48,7 +48,8 @@ func (a *Agent) archiveData(ctx context.Context, act bootstrap.Action) error {
 			Str("cluster_id", bootstrap.FormatID(in.Plan.ClusterID())).Msg("this board now holds the data of the " +
 			"new cluster")
 	} else if blank {
-		a.board.log.Info().Str("state", in.Reason.Row).Str("life", next.Life).Msg("this board begins a new life")
+		a.board.log.Info().Str("state", in.Reason.Row).Str("life", next.Life).Msg("this board starts afresh, as with " +
+			"an empty disk")
 	} else {
 		a.board.log.Warn().Str("state", in.Reason.Row).Str("archive", in.Name).Str("life", next.Life).
 			Msg("data was archived; the board continues as an empty one")

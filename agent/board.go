@@ -85,7 +85,7 @@ func (b *board) measure() {
 	}
 	var err error
 	if b.speed, err = b.dir.DiskSpeed(); err != nil {
-		b.log.Warn().Err(err).Msg("how fast this board's disk is could not be measured and kept")
+		b.log.Warn().Err(err).Msg("the speed of this board's disk could not be measured or saved")
 	}
 }
 

@@ -161,7 +161,7 @@ func (a *Agent) handleEtcdReport(n supervisor.Report) {
 			return
 		}
 		if err := a.board.dir.KeepUsed(&a.board.speed, n.Event.Used); err != nil {
-			a.board.log.Warn().Err(err).Msg("how fast this board's disk is could not be written down")
+			a.board.log.Warn().Err(err).Msg("the speed of this board's disk could not be saved")
 		}
 		return
 	case !started:
@@ -174,6 +174,6 @@ func (a *Agent) handleEtcdReport(n supervisor.Report) {
 		Signature: a.board.dir.SignatureMatch(a.board.record)}
 	a.board.setMembers(n.Event.Members)
 	if err := a.board.updateRecord(a.fleet.activeProfile()); err != nil {
-		a.board.log.Error().Err(err).Msg("that a member was started is not on disk yet; it will be retried")
+		a.board.log.Error().Err(err).Msg("the start of the member could not be recorded; it will be retried")
 	}
 }

@@ -128,7 +128,7 @@ func (ag *agreement) receive(gossip channel, in discovery.Message) {
 	if in.Shared {
 		var p founding.Plan
 		if err := json.Unmarshal(in.Payload, &p); err != nil {
-			ag.log.Debug().Err(err).Msg("a plan that came by gossip cannot be read")
+			ag.log.Debug().Err(err).Msg("a founding plan from another board cannot be read")
 			return
 		}
 		msg = ag.chosen(&p, "gossip", ag.config.Self.Board)

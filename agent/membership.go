@@ -189,7 +189,7 @@ func removeAtLeader(ctx context.Context, c *etcd.Client, t monitor.Target, list 
 	}
 	i := slices.IndexFunc(list.Members, func(m etcd.Member) bool { return m.ID == leads && len(m.ClientURLs) > 0 })
 	if i < 0 {
-		return fmt.Errorf("remove member %s: %w: nobody that answers says who leads", id, etcd.ErrNotLeader)
+		return fmt.Errorf("remove member %s: %w: no member that answers knows the leader", id, etcd.ErrNotLeader)
 	}
 	t.Endpoints = list.Members[i].ClientURLs
 	leader, err := etcd.Dial(t.Client())
@@ -279,7 +279,7 @@ func refusalText(err error) string {
 	case errors.Is(err, etcd.ErrPeerURLTaken):
 		return "another member is listed at that address"
 	case errors.Is(err, etcd.ErrNotLeader):
-		return "leadership is another member's by now"
+		return "another member leads now"
 	}
 	return ""
 }

@@ -41,7 +41,7 @@ func (ps *peers) show(b discovery.Badge, err error) {
 		ps.shown = b
 	}
 	if ps.badgeError != why && why != "" {
-		ps.log.Error().Err(err).Msg("this board's badge is not spread; the one before stays")
+		ps.log.Error().Err(err).Msg("this board's state could not be sent to the others; they keep the previous one")
 	}
 	ps.badgeError = why
 }
@@ -64,7 +64,7 @@ func (ps *peers) read(seen []discovery.Peer) []bootstrap.Peer {
 		if b.shown != p.Badge {
 			b.shown = p.Badge
 			if says, err := bootstrap.DecodeBadge(p.Text()); err != nil {
-				ps.log.Warn().Err(err).Str("board", p.Board).Msg("what this board says about itself cannot be read")
+				ps.log.Warn().Err(err).Str("board", p.Board).Msg("this board's own gossip record cannot be read")
 			} else {
 				b.says, b.known = says, true
 			}

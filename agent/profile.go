@@ -45,7 +45,7 @@ func (pf *profileFile) load(now time.Time) bool {
 	}
 	note, noteErr := placing.ReadBootNote(filepath.Dir(pf.path))
 	if pf.boot = note.Warning(); noteErr != nil {
-		pf.boot = "what came of the profile on the boot partition is not known: " + noteErr.Error()
+		pf.boot = "it is not known whether the profile on the boot partition was installed: " + noteErr.Error()
 	}
 	e, err := placing.InEffect(pf.path, pf.state)
 	if errors.Is(err, fs.ErrNotExist) && !wholefile.Exists(pf.path) {

@@ -70,7 +70,7 @@ func Run(ctx context.Context, c Config) error {
 	if !a.restart.wish.Down {
 		if err != nil {
 			// An unclean shutdown must not prevent the restart.
-			a.board.log.Error().Err(err).Msg("not all ended in order")
+			a.board.log.Error().Err(err).Msg("the agent did not stop cleanly")
 		}
 		err = ErrRestart
 	}
@@ -181,7 +181,7 @@ func (a *Agent) shutdown() error {
 		}
 	}
 	a.board.log.Info().Msg("agent ended")
-	a.reports.events.Add(control.Event{Kind: "agent", Name: "ended", Text: "agent ended in order"})
+	a.reports.events.Add(control.Event{Kind: "agent", Name: "ended", Text: "agent stopped cleanly"})
 	flushed := awaitShutdown(a.board.log, "writing events", shutdownTimeout, a.reports.events.Close)
 	return errors.Join(stopping, changed, stopped, pruned, tidied, rolled, closed, flushed)
 }

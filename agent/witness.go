@@ -37,8 +37,7 @@ func (w *witness) learn(o *bootstrap.Observation, b *board) {
 	}
 	err := b.dir.KeepBearers(w.Bearers)
 	if w.Wrote(err == nil); err != nil && o.Failed == "" {
-		b.log.Warn().Err(err).Msg("who started which member, and how far its log was, could not be written; it is " +
-			"learned again")
+		b.log.Warn().Err(err).Msg("the record of the members' log positions could not be saved; it will be relearned")
 	}
 }
 

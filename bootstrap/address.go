@@ -72,7 +72,8 @@ func updatePeerURL(s State) Action {
 		row = MovedAll
 	}
 	if !s.Cluster.known(s.Now) {
-		return Action{Do: Wait, Row: row, Why: "this board moved; the member list is read before it is corrected",
+		return Action{Do: Wait, Row: row, Why: "this board has a new address; it reads the member list first, and " +
+			"then corrects its entry",
 			WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	}
 	for i, m := range s.Cluster.Members {
@@ -80,8 +81,8 @@ func updatePeerURL(s State) Action {
 			if vacated(s, m.ID) {
 				return Action{Do: Update, Row: row, Target: m.ID, PeerURL: atPort(s.Self.PeerURL, vacatedPort),
 					Members: s.Cluster.Members, Again: recheckInterval,
-					Why: fmt.Sprintf("this board moved to %s; member %s is still listed there and its board is away, "+
-						"so that entry is changed",
+					Why: fmt.Sprintf("this board moved to %s; member %s, whose board is off, is still listed at that "+
+						"address, so its entry is changed first",
 						s.Self.PeerURL, nameOf(s, &s.Cluster.Members[i]))}
 			}
 			// etcd requires unique peer URLs, so boards that swapped addresses block each other. Each parks its entry
@@ -94,7 +95,8 @@ func updatePeerURL(s State) Action {
 		}
 	}
 	return Action{Do: Update, Row: row,
-		Why:    fmt.Sprintf("this board moved; the quorum is told that its member is at %s", s.Self.PeerURL),
+		Why: fmt.Sprintf("this board has a new address, and changes its entry in the member list to %s",
+			s.Self.PeerURL),
 		Target: s.Disk.Member, PeerURL: s.Self.PeerURL, Members: s.Cluster.Members, Again: recheckInterval}
 }
 
@@ -187,7 +189,7 @@ func reannounce(s State) (Action, bool) {
 	for _, p := range s.Peers {
 		if p.Alive && p.Healthy && p.Cluster == s.Disk.Cluster && p.Mislists == s.Disk.Member {
 			return Action{Do: Update, Row: Moved,
-				Why: fmt.Sprintf("%s lists this board elsewhere; the quorum is told again that its member is at %s",
+				Why: fmt.Sprintf("%s lists this board at another address, so this board changes its entry to %s again",
 					p.Name, s.Self.PeerURL),
 				Target: s.Disk.Member, PeerURL: s.Self.PeerURL, Members: s.Cluster.Members, Again: time.Second}, true
 		}

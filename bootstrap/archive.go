@@ -33,7 +33,7 @@ func archiveIf(s State, row Row, confirmed bool, say, hint string) Action {
 		return archiveData(s, row, say)
 	}
 	if s.Order != OrderYield && !s.Here.IsZero() && s.Now.Sub(s.Here) < quorumReadWait {
-		return Action{Do: Wait, Row: row, Why: say + "; the quorum is asked whether it is still needed",
+		return Action{Do: Wait, Row: row, Why: say + "; this board asks the cluster whether its data is still needed",
 			WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	}
 	return awaitYield(s, row, say, hint)

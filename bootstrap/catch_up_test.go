@@ -63,7 +63,7 @@ func TestALearnerKeepsItsSeatWhileItMakesProgress(t *testing.T) {
 		"its board dies in the middle": {func(s *State, at time.Duration) {
 			copies(s, true, receiving(1))
 			s.progress("d").Active, s.peer("d").Alive = at <= time.Minute, at <= time.Minute
-		}, Remove, time.Minute + stallGone, "its board is not there"},
+		}, Remove, time.Minute + stallGone, "its board is gone"},
 		"its disk hangs in the middle": {func(s *State, at time.Duration) {
 			copies(s, false, CatchUp{Stage: StageOpening})
 			s.progress("d").Active, s.peer("d").State = false, DiskHangs

@@ -58,11 +58,12 @@ func odd(s State) Action {
 	case withoutMe(s):
 		return archiveData(s, Corrupt, say)
 	case s.Order != OrderYield && s.Now.Sub(s.Etcd.Ended) < corruptPatience:
-		return Action{Do: Wait, Row: Corrupt, Why: say + "; the quorum is asked whether it is still needed",
+		return Action{Do: Wait, Row: Corrupt, Why: say + "; this board asks the cluster whether its data is still " +
+			"needed",
 			WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	}
 	return awaitYield(s, Corrupt, say,
-		"it is kept as it is, because no quorum of others answers; switch on the other voters; "+yieldHint)
+		"the data stays untouched, because too few other voters answer; switch on the other voters; "+yieldHint)
 }
 
 // underAlarm handles a running member, not known to be odd, while the CORRUPT alarm is active. No seat changes
@@ -73,7 +74,7 @@ func underAlarm(s State) Action {
 	sameMembers := slices.EqualFunc(c.Members, s.Cluster.Members,
 		func(a, b Member) bool { return a.ID == b.ID && a.Learner == b.Learner })
 	if !c.recent(s.Now) || c.AsOf.Before(s.Alarmed) || !s.Cluster.known(s.Now) || !sameMembers {
-		return Action{Do: Wait, Row: Corrupt, Why: say + "; the members' hashes are being read",
+		return Action{Do: Wait, Row: Corrupt, Why: say + "; this board compares the members' data",
 			WaitsFor: []string{"hashes"}, Again: recheckInterval}
 	}
 	t := c.verdict()
@@ -84,8 +85,8 @@ func underAlarm(s State) Action {
 	if slices.Contains(t.Agree, s.Disk.Member) && c.contradictedOnce(s.Disk.Member, s.Etcd.LedBy) &&
 		slices.Contains(t.Agree, s.Etcd.LedBy) {
 		// The leader would raise the alarm again every minute. etcd keeps a compaction's hash only in memory.
-		return Action{Do: RestartEtcd, Row: Corrupt, Why: say + " over revisions that are compacted by now, and the " +
-			"data here equals the majority's; etcd restarts to forget the old hash"}
+		return Action{Do: RestartEtcd, Row: Corrupt, Why: say + " for history that has since been compacted; the " +
+			"data here matches the majority's, so etcd restarts to drop the old hash"}
 	}
 	if names := stillServing(s, t); len(names) > 0 {
 		return unresolved(s, fmt.Sprintf("%s; a majority agrees (%s), and the alarm waits for %s to stop or to "+

@@ -27,7 +27,7 @@ func etcdStatus(s State, row Row, say string) Action {
 		case FaultMemory:
 			a.Hint = memoryRemedy + "; etcd restarts automatically"
 		default:
-			a.Hint = "it restarts automatically; the log has its last lines"
+			a.Hint = "etcd restarts automatically; `journalctl -u muster` shows its last lines"
 		}
 		a.Why = fmt.Sprintf("etcd ended by itself %s: %s", times(s.Etcd.Crashes), orUnknown(s.Etcd.LastWords))
 		a.WaitsFor = []string{"etcd"}

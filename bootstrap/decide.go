@@ -5,7 +5,7 @@ package bootstrap
 func Decide(s State) Action {
 	a := withRotation(s, withRestart(s, besideNewer(s, onBadDisk(s, decide(s)))))
 	if s.Failed != "" && (a.Do != Wait && a.Do != Hold || a.Row == FoundAgreeing) {
-		a.Why += ": " + s.Failed
+		a.Why += "; the last attempt failed: " + s.Failed
 		a.Hint = "it is retried automatically"
 		switch {
 		case a.Do == SetAside && s.Disk.Fixed != "":
@@ -29,7 +29,7 @@ func decide(s State) Action {
 	case s.Self.Newer != "":
 		return newerFile(s)
 	case s.Self.Damage != "":
-		return hold(Damaged, "this board does not know who it is: "+s.Self.Damage,
+		return hold(Damaged, "this board cannot read its own identity: "+s.Self.Damage,
 			"nothing is started, and its data is kept; put a copy of that file back if there is one; else, while the "+
 				"other voters hold the quorum, stop the agent, move the whole state directory away and start it "+
 				"again: the board comes back as an empty one")
@@ -91,8 +91,8 @@ func decide(s State) Action {
 	case s.Disk.Fixed != "":
 		return fixed(s)
 	case s.Disk.State == DiskUnborn:
-		return awaitYield(s, Damaged, "the data directory holds files but no write-ahead log, and no start was "+
-			"begun here",
+		return awaitYield(s, Damaged, "the data directory holds files but no write-ahead log, and this board has "+
+			"never started etcd",
 			"look at what it holds; "+yieldHint)
 	case s.Self.PeerURL == "":
 		return noAddress(s)
@@ -107,8 +107,8 @@ func decide(s State) Action {
 func noProfile(s State) Action {
 	if s.Want.Problem != "" {
 		return Action{Do: Hold, Row: NoProfile, Why: s.Want.Problem,
-			Hint: "correct it; an installed profile is read again every few seconds, one on the boot partition at " +
-				"the next boot", WaitsFor: []string{"profile"}}
+			Hint: "correct the profile; the agent reads an installed one again within seconds, and one on the boot " +
+				"partition at the next boot", WaitsFor: []string{"profile"}}
 	}
 	return Action{Do: Wait, Row: NoProfile, Why: "no profile: this board does not know which fleet it belongs to",
 		Hint:     "run `agent join --profile FILE`, or put muster.yaml on the boot partition and boot",

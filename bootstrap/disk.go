@@ -12,7 +12,7 @@ func noDisk(s State) Action {
 	say := fmt.Sprintf("the state directory lies in memory (%s), and a power cut would empty it: this board takes no "+
 		"part in founding and holds no seat", s.Disk.Memory)
 	if s.Disk.State == DiskMember {
-		say += "; its data is not started"
+		say += "; etcd does not start from its data"
 	}
 	return hold(NoDisk, say, "put the state directory on a disk: keep it out of the overlay or the tmpfs, or mount a "+
 		"file system there, and restart the agent; for a lab that may lose everything, set `accept_data_loss: true` "+
@@ -58,11 +58,11 @@ func inMemory(w Want, d Disk) bool { return d.Memory != "" && !w.AcceptsLoss }
 
 // damaged handles data that etcd cannot use. The data is archived only if the other voters hold the quorum.
 func damaged(s State, why string) Action {
-	hint := "it is kept as it is, because no quorum of others answers; switch on the other voters; " + yieldHint
+	hint := "the data stays untouched, because too few other voters answer; switch on the other voters; " + yieldHint
 	if voterCount(storedMembers(s)) == 1 && singleVoter(s) {
-		hint = "it is kept as it is, because this board is the only voter; put a copy of the state directory back if " +
-			"there is one; if `agent snapshot list` shows a snapshot, run `agent yield` and then `agent recover " +
-			"--from SNAPSHOT`; else " + startOverHint
+		hint = "the data stays untouched, because this board is the only voter; put a copy of the state directory " +
+			"back if there is one; if `agent snapshot list` shows a snapshot, run `agent yield` and then `agent " +
+			"recover --from SNAPSHOT`; else " + startOverHint
 	}
 	return archiveIf(s, Damaged, withoutMe(s), "the data directory is damaged: "+orUnknown(why), hint)
 }
@@ -70,8 +70,9 @@ func damaged(s State, why string) Action {
 // lost handles a board whose member has run before and whose data is gone.
 func lost(s State) Action {
 	return archiveIf(s, Damaged, withoutMe(s),
-		"a member of this board was started before, and its data directory is gone",
-		"it is not started again with an empty log; is its file system mounted? switch on the other voters; "+yieldHint)
+		"etcd has run on this board before, but its data directory is gone",
+		"etcd does not start without its data; check that the file system is mounted, or switch on the other "+
+			"voters; "+yieldHint)
 }
 
 // startOverHint is the remedy when there is neither usable data nor a snapshot. The keys cannot be read from a member:
@@ -96,7 +97,7 @@ func logPositions(s State) string {
 func conflicting(s State) Action {
 	a := awaitYield(s, Damaged, "the log here holds entries that were acknowledged as committed and that the other "+
 		"members do not have: one side has lost writes, and this side may be the right one: "+s.Etcd.LastWords,
-		fmt.Sprintf("look at what each side holds before one is given up; logs by term/entry: %s; %s",
+		fmt.Sprintf("compare what both sides hold before you give one up; the last log entries, as term/entry: %s; %s",
 			logPositions(s), yieldHint))
 	a.Again = max(s.Etcd.RetryAt.Sub(s.Now), time.Millisecond)
 	return a

@@ -27,10 +27,11 @@ func diskRows() []row {
 			"copied or moved"},
 		{"clone of a blank image", empty, func(s *State) { s.Disk.Hardware = MatchOther }, SetAside,
 			"an identity of its own"},
-		{"clone of the data", stopped, func(s *State) { s.Disk.Signature = MatchOther }, Hold, "made by another board"},
+		{"clone of the data", stopped, func(s *State) { s.Disk.Signature = MatchOther }, Hold, "comes from another " +
+			"board"},
 		{"clone of the data by the quorum's word", stopped,
 			func(s *State) { s.Disk.Signature, s.Cluster = MatchOther, list("a", "b", "c") }, SetAside,
-			"made by another board"},
+			"comes from another board"},
 		{"clone or not cannot be told yet", empty, func(s *State) { s.Disk.Hardware = MatchUnknown }, Wait,
 			"cannot tell yet"},
 		{"clone of nobody knows whom", voter, func(s *State) { s.Disk.Signature = MatchUnknown }, Hold, "whose it is"},
@@ -43,9 +44,9 @@ func diskRows() []row {
 		{"damaged", stopped, func(s *State) { s.Disk.State, s.Disk.Why = DiskDamaged, "crc mismatch" }, Hold,
 			"crc mismatch"},
 		{"damaged who this board is", voter, func(s *State) { s.Self.Damage = "board.json: damaged" }, Hold,
-			"does not know who it is"},
+			"cannot read its own identity"},
 		{"damaged the quorum is asked first", stopped, func(s *State) { s.Disk.State, s.Here = DiskDamaged, t0 }, Wait,
-			"the quorum is asked"},
+			"this board asks the cluster"},
 		{"damaged and a quorum of others", stopped, func(s *State) {
 			s.Disk.State, s.Disk.Why, s.Cluster = DiskDamaged, "crc mismatch", list("a", "b", "c")
 		}, SetAside, "crc mismatch"},
@@ -82,38 +83,38 @@ func diskRows() []row {
 		{"damaged gone, and a quorum of others", empty,
 			func(s *State) { s.Plan, s.Disk.Born, s.Cluster = plan(), true, list("a", "b", "c") }, SetAside, "is gone"},
 		{"damaged listed as started", empty, func(s *State) { s.Plan, s.Cluster = plan(), list("a", "b", "c") },
-			SetAside, "lists this board's member as started"},
+			SetAside, "says that etcd has run on this board"},
 		{"resume sets aside to the end", stopped, func(s *State) { s.Disk.Intent.Do = IntentSetAside }, SetAside,
-			"was begun before"},
+			"was interrupted"},
 		{"resume into the seat", seatedBoard,
 			func(s *State) { s.Disk.Intent, s.peer("b").Seat = Intent{Do: IntentJoin, Member: "99"}, Seat{} }, Start,
-			"added for its present life"},
+			"was given a seat"},
 		{"resume the seat is gone", seatedBoard,
 			func(s *State) { s.Disk.Intent = Intent{Do: IntentJoin, Member: "98"} }, SetAside, "the seat is gone"},
 		{"resume the seat is not known", seatedBoard,
 			func(s *State) { s.Disk.Intent, s.Cluster = Intent{Do: IntentJoin, Member: "99"}, Cluster{} }, Wait,
 			"whether the seat is still there"},
-		{"resume", empty, func(s *State) { s.Plan, s.Disk.Intent = plan(), begun() }, Start, "made again"},
+		{"resume", empty, func(s *State) { s.Plan, s.Disk.Intent = plan(), begun() }, Start, "is repeated"},
 		{"resume clears what is unborn", empty, func(s *State) {
 			s.Plan, s.Disk.Intent, s.Disk.State = plan(), begun(), DiskUnborn
-		}, Start, "made again"},
+		}, Start, "is repeated"},
 		{"resume clears a database cut off", empty, func(s *State) {
 			s.Plan, s.Disk = plan(), Disk{State: DiskDamaged, Unlogged: true, Hardware: MatchSame, Watched: true,
 				Past: Past{Intent: begun()}}
-		}, Start, "made again"},
+		}, Start, "is repeated"},
 		{"damaged without our intent", empty, func(s *State) {
 			s.Plan, s.Disk = plan(), Disk{State: DiskDamaged, Unlogged: true, Hardware: MatchSame, Watched: true}
 		}, Hold, "damaged"},
 		{"damaged and begun, listed as started", empty, func(s *State) {
 			s.Plan, s.Disk.Intent, s.Cluster = plan(), begun(), list("a", "b", "c")
-		}, SetAside, "lists this board's member as started"},
+		}, SetAside, "says that etcd has run on this board"},
 		{"resume without the plan", empty, func(s *State) { s.Disk.Intent = Intent{Do: IntentFound, Plan: "x"} }, Hold,
-			"not known here any more"},
+			"no longer on this board"},
 		{"resume unknown", empty, func(s *State) { s.Disk.Intent = Intent{Do: "dance"} }, Hold,
 			"this version does not know"},
 		{"restart after the intent is done", voter, func(s *State) {
 			s.Etcd.Proc, s.Disk.Intent = ProcStopped, begun()
-		}, Start, "own data is on its disk"},
+		}, Start, "has its data from the last run"},
 	}
 }
 

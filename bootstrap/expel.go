@@ -57,7 +57,7 @@ func Followers(s State, expelled []string) (follow, behind []string) {
 // ExpelRefusal returns why this board cannot expel the given boards now, or "".
 func ExpelRefusal(s State, expelled []string) string {
 	if slices.Contains(expelled, s.Self.ID) {
-		return "a board does not expel itself; give the order on another one"
+		return "a board cannot expel itself; run `agent expel` on another board"
 	}
 	for _, p := range s.Peers {
 		if p.Alive && s.shownTwice(p) {
@@ -70,7 +70,7 @@ func ExpelRefusal(s State, expelled []string) string {
 	switch {
 	case voters == 1 && s.Cluster.voters() == 0:
 		return "that board is the only voter, and the cluster's data would go with it; set `voters: 3` in all " +
-			"profiles, wait until other boards vote, and give the order again"
+			"profiles, wait until other boards vote, and run the command again"
 	case voters > 1 && s.Cluster.voters() == 0:
 		return "no voter would be left, and the cluster's data would go with them; expel fewer boards at a time"
 	}

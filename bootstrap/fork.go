@@ -56,8 +56,8 @@ func forkWhy(s State, by []logHolder) string {
 func fork(s State, row Row) (Action, bool) {
 	if by, serving := outvoted(s); len(by) > 0 {
 		return archiveIf(s, Forked, serving && withoutMe(s), forkWhy(s, by),
-			"this data is kept and not started; switch on the other voters: the side that has a quorum goes on, and "+
-				"the other one reports its lost writes; "+yieldHint), true
+			"the data is kept, and etcd stays off; switch on the other voters: the side that has a quorum goes on, "+
+				"and the other one reports its lost writes; "+yieldHint), true
 	}
 	if a, ok := deferToHolder(s, row); ok {
 		return a, true
@@ -72,8 +72,8 @@ func fork(s State, row Row) (Action, bool) {
 		return Action{}, false
 	}
 	return Action{Do: Wait, Row: row, WaitsFor: []string{"cluster"}, Again: recheckInterval,
-		Why: "a voter has started without witnesses; the other boards are asked whether their history has all that " +
-			"is committed here"}, true
+		Why: "a voter has started alone, perhaps from an old disk; this board checks that the others have all the " +
+			"writes that it has"}, true
 }
 
 // eraUnopened reports whether this member's term is of a later era than any log, by the answers of all living members

@@ -46,7 +46,7 @@ func forkRows() []row {
 		{"forked the other side has a quorum", returning, theyServe, SetAside, "not in the history on b"},
 		{"forked nobody has a quorum", returning, nil, Hold, "up to 2/300"},
 		{"forked one against one", returning, func(s *State) { s.peer("c").Alive = false }, Hold, "history on b"},
-		{"restart by order forked data goes", returning, func(s *State) { s.Order = OrderYield }, SetAside, "the owner"},
+		{"restart by order forked data goes", returning, func(s *State) { s.Order = OrderYield }, SetAside, "as ordered"},
 		{"forked its etcd runs without a leader", returning, leaderless, Stop, "up to 2/300"},
 		{"forked an older version shows it on its badge", returning, both(theyServe, func(s *State) {
 			s.Recalled, s.peer("b").Log = nil, in(5, 110)
@@ -55,21 +55,21 @@ func forkRows() []row {
 			both(both(theyServe, refusedLeader(unverifiedFor)), func(s *State) { s.Ledger = Ledger{} }), SetAside, ""},
 		{"restart the majority side of a fork starts", returning, func(s *State) {
 			s.Recalled[1] = logAt("c", in(0, 290))
-		}, Start, "own data"},
+		}, Start, "has its data"},
 		{"restart uncommitted entries beyond the branch are no fork", returning, both(theyServe, missedNothing), Start, ""},
 		{"restart what is remembered from before a fork does not count", returning, func(s *State) {
 			s.Disk.Log, s.Disk.History = in(5, 110), History{Last: in(5, 110), Commit: in(5, 110)}
 			s.Recalled[0].Bearers[0].Log = in(0, 300)
 			s.Recalled[1].Bearers[0].Log = in(9, 310)
-		}, Start, "own data"},
+		}, Start, "has its data"},
 		{"restart after an unverified leader it asks again", returning,
-			both(both(theyServe, missedNothing), refusedLeader(0)), Wait, "whether their history has all"},
+			both(both(theyServe, missedNothing), refusedLeader(0)), Wait, "checks that the others have all"},
 		{"restart and follows once it is verified", returning,
 			both(both(theyServe, missedNothing), refusedLeader(time.Second)), Start, ""},
 		{"restart at once if the era's first election has failed", returning, both(refusedLeader(time.Second),
 			func(s *State) {
 				s.Disk.Log, s.Recalled[0], s.Recalled[1] = in(5, 300), logAt("b", in(0, 300)), logAt("c", in(0, 300))
-			}), Start, "own data"},
+			}), Start, "has its data"},
 		{"restart a majority that lags lets the holder lead", returning, lagBehindB, Wait, "b has committed entries"},
 		{"restart but one of it starts", returning, both(lagBehindB, func(s *State) { s.Recalled[1] = logAt("c", in(0, 310)) }),
 			Start, ""},

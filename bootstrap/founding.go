@@ -17,9 +17,10 @@ func found(s State) Action {
 			return standby(s)
 		}
 		return Action{Do: Wait, Row: PlanKnowsMeNot,
-			Why: fmt.Sprintf("%s holds data of cluster %s; this board waits to hear of its plan", p.Name,
+			Why: fmt.Sprintf("%s holds data of cluster %s; this board waits to learn that cluster's founding plan",
+				p.Name,
 				p.Cluster),
-			Hint:     "switch that board on; if it is gone for good, start the agents of this fleet again",
+			Hint:     "switch that board on; if it is gone for good, restart the agents on all boards",
 			WaitsFor: []string{p.Name}}
 	}
 	switch {
@@ -27,14 +28,14 @@ func found(s State) Action {
 		return noAddress(s)
 	case s.Shadow != "":
 		// Two boards with one ID would count as one acceptor and promise as two.
-		return Action{Do: Wait, Row: FoundWaiting, Why: "another living board at " + s.Shadow +
-			" has the same board ID; nothing is founded with it",
+		return Action{Do: Wait, Row: FoundWaiting, Why: "another running board at " + s.Shadow +
+			" has the same board ID, so this board founds no cluster",
 			Hint: "if this board has just changed its address, this clears up by itself; otherwise give one of " +
 				"the two boards an identity of its own",
 			WaitsFor: []string{s.Shadow}}
 	case s.Secret.later():
 		return withSeeds(s, Action{Do: Wait, Row: Late,
-			Why:  "the secret of this fleet was changed, so it has a cluster; this board waits for that",
+			Why:  "this fleet has changed its secret, so it already has a cluster; this board waits for that cluster",
 			Hint: "switch on the boards that hold the data", WaitsFor: []string{"cluster"}})
 	case s.Want.JoinOnly:
 		return withSeeds(s, Action{Do: Wait, Row: FoundNever,
@@ -45,7 +46,7 @@ func found(s State) Action {
 			Why:  "the profile names this board under `never_vote`, and no cluster is seen",
 			Hint: "switch on enough other boards of the fleet", WaitsFor: []string{"cluster"}})
 	case Founders(s.Observation) > limit:
-		return hold(FoundTooMany, fmt.Sprintf("%d boards were seen, and the profile says `boards: %d`",
+		return hold(FoundTooMany, fmt.Sprintf("%d boards were seen, but the profile says `boards: %d`",
 			Founders(s.Observation), s.Want.Boards),
 			fmt.Sprintf("if there is no cluster yet, set `boards: %d` in the profile and run \"agent join --profile "+
 				"FILE\" with it on every board; if some boards were added later, give those `founding: never`",
@@ -54,7 +55,7 @@ func found(s State) Action {
 		return withSeeds(s, tooFew(s, able, q))
 	case len(able)+1 < s.Want.Boards && s.Now.Sub(s.Settled) < settleTime:
 		return Action{Do: Wait, Row: FoundWaiting,
-			Why: fmt.Sprintf("%d of %d boards here, enough to found; the others get a moment to show up", len(able)+1,
+			Why: fmt.Sprintf("%d of %d boards here, enough to found; waiting a moment for the others", len(able)+1,
 				s.Want.Boards),
 			WaitsFor: missing(s), Again: settleTime - s.Now.Sub(s.Settled)}
 	}
@@ -86,9 +87,10 @@ func agree(s State, able []Peer) Action {
 		slot = later(slot, s.Bound.Add(again))
 	}
 	a := Action{Do: Wait, Row: FoundAgreeing, Why: count(len(able)+1, "board") +
-		" here, enough to found; the plan is agreed on", WaitsFor: []string{"plan"}}
+		" here, enough to found; they are choosing the founders", WaitsFor: []string{"plan"}}
 	if s.Founding.Proposing {
-		a.Why = fmt.Sprintf("%d boards here; %d promised and %d accepted this board's plan, %d are needed", len(able)+1,
+		a.Why = fmt.Sprintf("%d boards here, choosing the founders; %d answered and %d accepted this board's "+
+			"proposal, %d are needed", len(able)+1,
 			s.Founding.Promises, s.Founding.Accepts, s.Want.terms().Quorum())
 	}
 	if s.Founding.Rejected != "" {
@@ -223,16 +225,17 @@ func start(s State, row Row, say string) Action {
 		return a
 	case other != nil:
 		return awaitYield(s, TwoClusters,
-			fmt.Sprintf("the plan here makes cluster %s, and %s holds data of cluster %s", clusterID(s.Plan),
+			fmt.Sprintf("this board was to found cluster %s, but %s already holds data of cluster %s",
+				clusterID(s.Plan),
 				other.Name, other.Cluster), "if that card is an old one, switch its board off or empty it; else run "+
-				"`agent yield` here and the board takes no part in this plan")
+				"`agent yield` here, so that this board does not found a second cluster")
 	case s.Cluster.known(s.Now) && !s.Cluster.lists(FormatID(id)):
-		return archiveData(s, Removed, fmt.Sprintf("the quorum of cluster %s does not list the member that the plan "+
-			"names for this board", s.Cluster.ID))
+		return archiveData(s, Removed, fmt.Sprintf("this board was chosen as a founder, but cluster %s does not list "+
+			"it as a member", s.Cluster.ID))
 	case startedInList(s, FormatID(id)):
 		return archiveIf(s, Damaged, withoutMe(s),
-			"the cluster lists this board's member as started, and its data is not here",
-			"it is not started again with an empty log; "+yieldHint)
+			"the cluster says that etcd has run on this board, but its data is not here",
+			"etcd does not start without its data; "+yieldHint)
 	case s.Etcd.Proc == ProcStopped && s.Shadow != "":
 		return besideShadow(s, row)
 	case s.Etcd.Proc == ProcStopped:
@@ -247,7 +250,7 @@ func start(s State, row Row, say string) Action {
 	return etcdStatus(s, row, say)
 }
 
-const agreedWhy = "a plan was chosen that names this board"
+const agreedWhy = "this board was chosen as a founder"
 
 // FoundingRefusal returns why this board takes no part in founding, or "".
 func FoundingRefusal(s State) string {
@@ -258,19 +261,19 @@ func FoundingRefusal(s State) string {
 	case s.Want.Vote == VoteNever:
 		return "its profile names it under never_vote"
 	case !s.Disk.writable():
-		return "its disk takes no writes, so it cannot keep a promise"
+		return "its disk takes no writes, so it cannot store its vote"
 	case !Founds(s.Want, s.Disk):
-		return "its state directory does not last, so it cannot keep a promise"
+		return "its state directory is not on permanent storage, so it cannot store its vote"
 	case s.Secret.later() || s.Secret.Late || s.Secret.Left:
 		return "the secret of this fleet was changed, so it has a cluster"
 	case s.Disk.State != DiskEmpty:
 		return "its data directory is not empty"
 	case s.Disk.Born || s.Disk.Intent.Do != "":
-		return "a member of it was started before"
+		return "etcd has run on it before"
 	case s.Disk.Hardware != MatchSame:
 		return "its identity may have been made on other hardware"
 	case s.Shadow != "":
-		return "another living board has its board ID"
+		return "another running board has its board ID"
 	case Founders(s.Observation) > limit:
 		return fmt.Sprintf("it sees %d boards, and `boards: %d` allows %d at founding", Founders(s.Observation),
 			s.Want.Boards, limit)

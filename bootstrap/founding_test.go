@@ -33,7 +33,7 @@ func foundingRows() []row {
 		{"idle/no-disk named by a plan", empty, func(s *State) { s.Plan, s.Disk.Memory = plan(), "tmpfs at /var/lib" },
 			Hold, "no part in founding"},
 		{"idle/no-disk with data", stopped, func(s *State) { s.Disk.Memory = "tmpfs at /var/lib" }, Hold,
-			"its data is not started"},
+			"etcd does not start from its data"},
 		{"idle/no-disk a data directory that cannot be renamed", empty,
 			func(s *State) { enough(s); s.Disk.Fixed = "/var/lib/muster/etcd is a mount point" }, Hold,
 			"etcd is a mount point"},
@@ -72,7 +72,7 @@ func foundingRows() []row {
 			s.Settled = t0.Add(-settleTime)
 		}, Propose, "3 boards here"},
 		{"found/agreeing not the lowest", empty, func(s *State) { enough(s); s.Self.ID = "z" }, Wait,
-			"4 boards here, enough to found; the plan is agreed on"},
+			"4 boards here, enough to found; they are choosing the founders"},
 		{"found/agreeing two are lower", empty,
 			func(s *State) { enough(s); s.Self.ID = "cc"; s.Settled = t0.Add(-2*proposerStagger + 1) }, Wait, ""},
 		{"found/agreeing its turn", empty, func(s *State) {
@@ -108,7 +108,7 @@ func foundingRows() []row {
 			for i, id := range []string{"b", "c", "d", "e", "f"} {
 				s.Peers = append(s.Peers, peer(id, byte(i+2)))
 			}
-		}, Hold, "6 boards were seen, and the profile says `boards: 4`"},
+		}, Hold, "6 boards were seen, but the profile says `boards: 4`"},
 		{"found/too-many the dead count", empty, func(s *State) {
 			for i, id := range []string{"b", "c", "d", "e", "f"} {
 				s.Peers = append(s.Peers, with(peer(id, byte(i+2)), func(p *Peer) { p.Alive = i < 3 }))
@@ -118,18 +118,18 @@ func foundingRows() []row {
 		{"found/plan-knows-me-not", empty, func(s *State) { s.Self.ID, s.Self.Life, s.Plan = "d", "d1", plan() }, Wait,
 			"without this board"},
 		{"found/plan-knows-me-not earlier life", empty, func(s *State) { s.Self.Life, s.Plan = "a2", plan() }, Wait,
-			"an earlier life"},
+			"was a founder, but its disk is empty"},
 		{"found/plan-knows-me-not data without a plan", empty, func(s *State) {
 			s.Peers = []Peer{with(peer("b", 2), func(p *Peer) { p.Data, p.Cluster = true, "77" }), peer("c", 3)}
 		}, Wait, "b holds data of cluster 77"},
-		{"found/agreed", empty, func(s *State) { s.Plan = plan() }, Start, "names this board"},
+		{"found/agreed", empty, func(s *State) { s.Plan = plan() }, Start, "chosen as a founder"},
 		{"found/agreed late, the others run", empty, func(s *State) {
 			s.Plan, s.Cluster = plan(), list("a", "b", "c")
 			s.member("a").Started = false
 			s.Peers = []Peer{with(peer("b", 2), holding(planID())), with(peer("c", 3), holding(planID()))}
-		}, Start, "names this board"},
+		}, Start, "chosen as a founder"},
 		{"found/agreed an empty directory is nobody's, whoever signed it", empty,
-			func(s *State) { s.Plan, s.Disk.Signature = plan(), MatchOther }, Start, "names this board"},
+			func(s *State) { s.Plan, s.Disk.Signature = plan(), MatchOther }, Start, "chosen as a founder"},
 		{"found/agreed and the disk is full", empty,
 			func(s *State) { s.Plan, s.Failed = plan(), "no space left on device" }, Start, "no space left on device"},
 		{"found/agreed not beside its own ID", empty, func(s *State) { s.Plan, s.Shadow = plan(), "10.0.0.7" }, Wait,

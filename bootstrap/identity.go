@@ -64,11 +64,11 @@ func recognising(s State) Action {
 		return noAddress(s)
 	}
 	a := Action{Do: Wait, Row: Clone, WaitsFor: []string{"boards"}, Again: recheckInterval,
-		Why: "there is no serial number or MAC address that would tell this board from a copy; it looks for another " +
-			"living board with the same ID",
+		Why: "there is no serial number or MAC address that would tell this board from a copy; it checks that no " +
+			"other running board has the same ID",
 		Hint: "this clears up on its own"}
 	if s.Shadow != "" {
-		a.Why, a.WaitsFor = "another living board at "+s.Shadow+" has the same ID, and there is no serial number or "+
+		a.Why, a.WaitsFor = "another running board at "+s.Shadow+" has the same ID, and there is no serial number or "+
 			"MAC address to tell whose it is", []string{s.Shadow}
 	}
 	return a
@@ -129,16 +129,18 @@ func copied(s State) Action {
 	// etcd runs here only on a copy that took itself for the original. It is stopped first.
 	runs := s.Disk.Copy && (s.Etcd.Proc == ProcStarting || s.Etcd.Proc == ProcRunning) && s.Cluster.known(s.Now)
 	a := archiveIf(s, Clone, withoutMe(s) || runs, say,
-		"this board does not start the data by itself, and no cluster that has it answers; put the card back, or "+
-			"switch on the boards of its cluster; "+eitherOrder(s))
+		"etcd does not start from this data, and its cluster does not answer; put the card back, or switch on the "+
+			"boards of its cluster; "+eitherOrder(s))
 	a.Copied = a.Do == SetAside
 	return a
 }
 
 // foreign handles data created by another board, or by another life of this board.
 func foreign(s State) Action {
-	return archiveIf(s, Clone, withoutMe(s), "the data directory was made by another board or another life of this one",
-		"it is never started here; put it back on its own board, or switch on the boards of its cluster; "+yieldHint)
+	return archiveIf(s, Clone, withoutMe(s), "the data directory comes from another board, or from an earlier "+
+		"installation on this one",
+		"etcd does not start from it here; put it back on its own board, or switch on the boards of its "+
+			"cluster; "+yieldHint)
 }
 
 // unmarked handles data without an ownership mark. If this board never started a member, a person put the data there.
@@ -146,10 +148,11 @@ func foreign(s State) Action {
 func unmarked(s State) Action {
 	const say = "the data directory does not say whose it is: its owner.json is missing or cannot be read"
 	if s.Disk.Born || s.Plan != nil && clusterID(s.Plan) == s.Disk.Cluster {
-		return awaitYield(s, Clone, say, "it is never started on a guess; put the file back; "+eitherOrder(s))
+		return awaitYield(s, Clone, say, "etcd does not start from data of unknown origin; put the file "+
+			"back; "+eitherOrder(s))
 	}
-	return awaitYield(s, Clone, "the data directory holds a member that no agent made, probably of a cluster that "+
-		"was set up by hand: it has no owner.json",
+	return awaitYield(s, Clone, "the data directory holds a member that Muster did not create, probably of a cluster "+
+		"that was set up by hand: it has no owner.json",
 		"nothing here is touched; move the directory back to where its own etcd finds it, start that, and let "+
 			"`agent adopt` take the member over")
 }
@@ -170,11 +173,11 @@ const anotherIdentity = "give one of the two another identity: write MUSTER_IDEN
 func besideTwin(s State) Action {
 	if besideCopy(s) || besideOriginal(s) {
 		which := map[bool]string{true: "that one", false: "this one"}[besideCopy(s)]
-		return hold(Twin, "another living board at "+s.Shadow+" has the same board ID; "+which+" is the copy, and "+
+		return hold(Twin, "another running board at "+s.Shadow+" has the same board ID; "+which+" is the copy, and "+
 			"may hold the newest data", copyGivesWay+": switch them on; if there are no other voters, keep the copy "+
 			"and switch the original off")
 	}
-	return hold(Twin, "another living board at "+s.Shadow+" has the same board ID",
+	return hold(Twin, "another running board at "+s.Shadow+" has the same board ID",
 		anotherIdentity+"; or, where one is a copy, stop its agent, remove its state directory, and start it")
 }
 
@@ -207,7 +210,7 @@ func IsTwin(s State) bool { return s.doubled(s.Self.ID) }
 
 // besideShadow waits until it is clear whether this board's ID at another address is a stale gossip entry or a twin.
 func besideShadow(s State, row Row) Action {
-	return Action{Do: Wait, Row: row, Why: "a living board at " + s.Shadow +
+	return Action{Do: Wait, Row: row, Why: "a running board at " + s.Shadow +
 		" has the same board ID, so etcd is not started here",
 		Hint:     "if this board has just changed its address, this clears up by itself",
 		WaitsFor: []string{s.Shadow}, Again: time.Second}
@@ -240,19 +243,19 @@ func otherHost(s State) *Peer {
 // there is none.
 func livesElsewhere(s State) string {
 	if s.Shadow != "" {
-		return "another living board at " + s.Shadow + " has the board ID of this data"
+		return "another running board at " + s.Shadow + " has the board ID of this data"
 	}
 	if s.twinMayBeHidden() {
 		return "another board was just seen with the board ID of this data, and may only use another secret by now"
 	}
 	if p := namesake(s); p != nil {
-		return fmt.Sprintf("%s at %s lives, and has the board ID of this data", p.Name, p.Address)
+		return fmt.Sprintf("%s at %s is running with the board ID that this data belongs to", p.Name, p.Address)
 	}
 	if p := otherHost(s); p != nil {
-		return fmt.Sprintf("%s at %s lives, and has the member of this data", p.Name, p.Address)
+		return fmt.Sprintf("%s at %s is running the member that this data belongs to", p.Name, p.Address)
 	}
 	if s.Cluster.known(s.Now) && s.Cluster.ID == s.Disk.Cluster && !s.Cluster.lists(s.Disk.Member) {
-		return "the quorum does not list the member of this data any more"
+		return "the member that this data belongs to is no longer in the cluster"
 	}
 	return ""
 }
@@ -344,10 +347,11 @@ func dispensable(s State) bool {
 func overtaken(s State) Action {
 	if s.Shadow != "" {
 		return Action{Do: Wait, Row: Twin, WaitsFor: []string{s.Shadow}, Again: recheckInterval, Hint: copyGivesWay,
-			Why: "a copy of this board's card at " + s.Shadow + " has its member, so etcd is not started here"}
+			Why: "a copy of this board's card at " + s.Shadow + " runs this board's member, so etcd is not started " +
+				"here"}
 	}
 	return archiveIf(s, Twin, withoutMe(s) && s.Cluster.AsOf.After(s.Parted),
-		"a copy of this board's card has had its member, so the data here may lack acknowledged writes",
+		"a copy of this board's card has run this board's member, so the data here may lack acknowledged writes",
 		"switch on the other voters: a quorum of them replaces it; or switch the copy on again; "+eitherOrder(s))
 }
 

@@ -12,7 +12,8 @@ func planned(s State) Action {
 		a, ok := switchPlan(s)
 		if !ok {
 			a = Action{Do: Wait, Row: TwoClusters,
-				Why: "the plan names this board, and most others of it are gone for good", Again: time.Second}
+				Why:   "this board was chosen as a founder, but most other founders are gone for good",
+				Again: time.Second}
 		}
 		return a
 	case namesMe(s):
@@ -21,21 +22,20 @@ func planned(s State) Action {
 		// Begin a new life, or an old image of this card could take the seat in which a newer one has started a member.
 		// No witness is needed, because no seat was ever offered to a new life.
 		return Action{Do: SetAside, Row: PlanKnowsMeNot, Cause: PlanKnowsMeNot,
-			Why: "a plan was chosen without this board; it prepares to join that cluster"}
+			Why: "the cluster was founded without this board, which prepares to join it"}
 	case unfitSpare(s):
 		return noSpare(s)
 	case seat(s) != nil:
 		return join(s, seat(s), JoinSeated)
 	case clusterSeen(s) && formerMemberListed(s) && s.doubled(s.Self.ID):
 		return Action{Do: Wait, Row: Reflashed, WaitsFor: []string{"the other board"},
-			Why: "the cluster lists this board's ID under another life; the old member stays for now, because " +
-				"another board recently showed the same ID",
+			Why: "the cluster still lists a member from another installation of this board; that member stays for " +
+				"now, because another board recently showed the same ID",
 			Hint: fmt.Sprintf("%s; an earlier member of this board is removed %s after the other was last seen",
 				anotherIdentity, twinWindow)}
 	case clusterSeen(s) && formerMemberListed(s):
 		return Action{Do: Wait, Row: Reflashed,
-			Why: "the cluster lists this board under an earlier life, whose disk is gone; its old member is " +
-				"removed first",
+			Why:      "this board came back with an empty disk; the cluster has to remove its old member first",
 			WaitsFor: []string{"leader"}, Hint: "the leader's board does it, once all other voters answer and a " +
 				"replacement may be added; `agent status` there says what is missing"}
 	case clusterSeen(s):
@@ -47,14 +47,15 @@ func planned(s State) Action {
 	if a, ok := allDataLost(s); ok {
 		return a
 	}
-	a := Action{Do: Wait, Row: PlanKnowsMeNot, Why: "a plan was chosen without this board; it waits for the cluster",
+	a := Action{Do: Wait, Row: PlanKnowsMeNot, Why: "the cluster was founded without this board, which waits for it " +
+		"to answer",
 		Hint:     "switch on the boards that hold the data; the boards never found a second cluster on their own",
 		WaitsFor: absentHosts(s)}
 	if wasFounder(s) {
-		a.Why = "the plan names an earlier life of this board, whose disk is gone; it waits for the cluster"
+		a.Why = "this board was a founder, but its disk is empty now; it waits for the cluster"
 	}
 	if len(a.WaitsFor) == 0 {
-		a.Hint = "the boards of the plan are here; their cluster has not answered yet"
+		a.Hint = "the founders are on, but their cluster has not answered yet"
 		if gone := wipedVoters(s); quorumGone(planMembers(s.Plan), len(gone)) {
 			a.Hint = quorumGoneHint(gone)
 		}
@@ -100,4 +101,4 @@ func join(s State, m *Member, row Row) Action {
 	return etcdStatus(s, startedAs(s, row), seatedWhy)
 }
 
-const seatedWhy = "the quorum lists this board as a learner, added for its present life"
+const seatedWhy = "this board was given a seat, and joins as a learner"

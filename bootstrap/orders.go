@@ -126,16 +126,16 @@ func snapshotRefusal(s State, kept []KeptSnapshot) string {
 func ClaimRefusal(s State) string {
 	switch d := s.Disk; {
 	case d.State == DiskUnknown:
-		return "the data directory cannot be read, so nobody knows whose data it is"
+		return "the data directory cannot be read, so it is not known whose data it holds"
 	case d.Intent.Do == IntentSetAside:
 		return "this data is being archived"
 	case d.State != DiskMember && d.State != DiskDamaged && d.Hardware != MatchUnknown:
 		return "there is no data on this board to claim"
 	case d.Signature == MatchOther:
-		return "the data directory was made by another board or another life of this one; " +
-			"put the whole state directory of that board here, not the data directory alone"
+		return "the data directory comes from another board, or from an earlier installation on this one; put the " +
+			"whole state directory of that board here, not the data directory alone"
 	case d.Hardware == MatchSame && d.Signature == MatchSame && !d.Overtaken:
-		return "the data on this board is its own already"
+		return "the data on this board already belongs to it"
 	case s.Self.PeerURL == "":
 		return "this board has no address, and cannot see whether another one uses this data"
 	}
@@ -149,14 +149,14 @@ func LeaveRefusal(s State) string {
 	case s.Disk.State == DiskEmpty && s.Plan == nil && s.Founding.Promised != "":
 		return "it takes part in a founding, and does not know yet whether it is a founder"
 	case s.Disk.State == DiskEmpty && s.Plan != nil && namesMe(s) && !s.Cluster.known(s.Now):
-		return "the plan names it as a founder, and no quorum answers that could do without it"
+		return "it was chosen as a founder, and no quorum has formed without it"
 	case s.Disk.State == DiskEmpty:
 		return ""
 	}
 	m := listed(s.Cluster.Members, s.Disk.Member)
 	switch {
 	case !s.Cluster.known(s.Now):
-		return "no quorum answers: whether the cluster can do without this board is not known"
+		return "no quorum answers, so it is not known whether the cluster can do without this board"
 	case m == nil || m.Learner:
 		return ""
 	case s.Cluster.voters() == 1:

@@ -89,7 +89,7 @@ func TestLeaveRefusal(t *testing.T) {
 		{"damaged, and nobody answers", stopped, func(s *State) { s.Disk.State = DiskDamaged }, "no quorum answers"},
 		{"it has promised and knows no plan", empty, func(s *State) { s.Founding.Promised = "1@b" },
 			"takes part in a founding"},
-		{"a founder that never ran", empty, func(s *State) { s.Plan = plan() }, "names it as a founder"},
+		{"a founder that never ran", empty, func(s *State) { s.Plan = plan() }, "chosen as a founder"},
 		{"a founder that never ran, and a quorum answers", empty,
 			func(s *State) { s.Plan, s.Cluster = plan(), list("a", "b", "c") }, ""},
 		{"another life than the plan names", empty, func(s *State) { s.Plan, s.Self.Life = plan(), "a2" }, ""},

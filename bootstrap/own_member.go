@@ -20,9 +20,9 @@ func member(s State) Action {
 	case s.Plan == nil && otherCluster(s, s.Disk.Cluster) != nil && s.Etcd.Proc != ProcRunning:
 		p := otherCluster(s, s.Disk.Cluster)
 		return awaitYield(s, TwoClusters,
-			fmt.Sprintf("the data here belongs to cluster %s, %s holds cluster %s, and no "+
-				"plan says which is the fleet's", s.Disk.Cluster, p.Name, p.Cluster),
-			"switch on a board that knows the plan, or decide which cluster stays; "+yieldHint)
+			fmt.Sprintf("the data here belongs to cluster %s, %s holds cluster %s, and it is not known which of them "+
+				"is the fleet's", s.Disk.Cluster, p.Name, p.Cluster),
+			"switch on a board that has been in the fleet's cluster, or decide which cluster stays; "+yieldHint)
 	case s.Cluster.known(s.Now) && !s.Cluster.lists(s.Disk.Member):
 		return archiveData(s, Removed,
 			fmt.Sprintf("the quorum of cluster %s does not list this board's member %s any more", s.Cluster.ID,
@@ -34,9 +34,9 @@ func member(s State) Action {
 	case s.Etcd.Fault == FaultConflict && s.Etcd.Proc == ProcBackoff:
 		return conflicting(s)
 	case s.Order == OrderYield && s.Etcd.Proc != ProcRunning && rival(s) != nil:
-		return yield(s, "the owner gives this board's cluster up for the other one")
+		return yield(s, "as ordered, this board gives up its cluster for the other one")
 	case s.Order == OrderYield && s.Etcd.Proc != ProcRunning:
-		return archiveData(s, startedAs(s, Restart), "the owner gives this board's data up")
+		return archiveData(s, startedAs(s, Restart), "as ordered, this board gives up its data")
 	case s.Self.PeerURL == "":
 		return noAddress(s)
 	}
@@ -54,7 +54,7 @@ func member(s State) Action {
 			return running(s)
 		}
 	}
-	return etcdStatus(s, startedAs(s, Restart), "the data of this board and this life is here")
+	return etcdStatus(s, startedAs(s, Restart), "this board has its data from the last run")
 }
 
 // running handles a running member. On the leader it also reconciles the fleet's seats.
@@ -84,7 +84,8 @@ func running(s State) Action {
 		// quorum's member list can reconnect the member. The database may be right while the log holds older updates;
 		// etcd reports the addresses that it replays at a start.
 		return Action{Do: Stop, Row: MovedAll, Abrupt: true,
-			Why: fmt.Sprintf("etcd has no leader, and %s elsewhere than listed; the list is corrected",
+			Why: fmt.Sprintf("etcd has no leader, and the member list has an old address for %s; this board corrects "+
+				"the list",
 				count(len(stray), "member"))}
 	case s.catchesUp(s.Disk.Member) && (s.Disk.Intent.Do != IntentLeave || s.Etcd.Quorum != QuorumHeld):
 		return catchUp(s, row)
@@ -111,7 +112,7 @@ func running(s State) Action {
 		return besideRival(s)
 	case s.Cluster.Fenced && s.Cluster.known(s.Now):
 		if s.Order == OrderYield {
-			return yield(s, "the owner gives this board's cluster up")
+			return yield(s, "as ordered, this board gives up its cluster")
 		}
 		if a, ok := unfence(s); ok {
 			return a
@@ -159,7 +160,7 @@ const (
 
 // restart starts etcd from existing data, once the data is known to be valid and the stored peer addresses are current.
 func restart(s State) Action {
-	row, say := Restart, "this board's own data is on its disk"
+	row, say := Restart, "this board has its data from the last run"
 	if listedURL(s) != "" && listedURL(s) != s.Self.PeerURL {
 		row, say = Moved, fmt.Sprintf("the member is listed at %s, this board is at %s now", listedURL(s),
 			s.Self.PeerURL)
@@ -168,8 +169,8 @@ func restart(s State) Action {
 		return besideShadow(s, row)
 	}
 	if p := otherHost(s); p != nil {
-		return awaitYield(s, Twin, fmt.Sprintf("%s at %s has the member of the data here too: its data directory "+
-			"was copied", p.Name, p.Address),
+		return awaitYield(s, Twin, fmt.Sprintf("%s at %s runs the same member as this board: its data directory was "+
+			"copied", p.Name, p.Address),
 			"a member never runs on two boards; switch the other one off if this is the right one, else "+yieldHint)
 	}
 	if a, ok := fork(s, row); ok {
@@ -184,7 +185,8 @@ func restart(s State) Action {
 			row = MovedAll
 		}
 		return Action{Do: Readdress, Row: row,
-			Why: fmt.Sprintf("%s elsewhere than listed; the list is corrected before etcd starts",
+			Why: fmt.Sprintf("the member list has an old address for %s; this board corrects the list before etcd "+
+				"starts",
 				count(len(urls), "member")), URLs: urls}
 	}
 	if a, ask := askFirst(s, row); ask {
@@ -197,8 +199,9 @@ func restart(s State) Action {
 			return updatePeerURL(s)
 		}
 		if waited := s.Now.Sub(later(s.Here, s.Etcd.Ended)); waited < readdressAfter {
-			return Action{Do: Wait, Row: Moved, Why: say + "; the others are told first", WaitsFor: []string{"cluster"},
-				Again: recheckInterval}
+			return Action{Do: Wait, Row: Moved, Why: say + "; this board tells the others first",
+				WaitsFor: []string{"cluster"},
+				Again:    recheckInterval}
 		}
 	}
 	if s.Disk.Readdressed {
@@ -224,16 +227,16 @@ func askFirst(s State, row Row) (Action, bool) {
 	wait := Action{Do: Wait, Row: row, WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	switch {
 	case s.Etcd.Fault == FaultRemoved && !s.Cluster.AsOf.After(s.Etcd.Ended) && s.Now.Sub(s.Etcd.Ended) < removalWait:
-		wait.Why = "etcd says that its member was removed; the quorum is asked"
+		wait.Why = "etcd says that its member was removed; this board asks the cluster to confirm that"
 		return wait, true
 	case s.Cluster.known(s.Now), others == 0 && len(storedMembers(s)) > 0:
 		return Action{}, false
 	case healthySeen(s):
-		wait.Why = "the quorum is asked whether it still lists this board's member"
+		wait.Why = "this board asks the cluster whether it is still a member"
 		return wait, waited < quorumReadWait
 	case others == here && others > 0:
 		return Action{}, false
 	}
-	wait.Why = "this board's own data is on its disk; the other members get a moment to be seen"
+	wait.Why = "this board has its data from the last run; it looks for the other members before it starts etcd"
 	return wait, waited < discoveryWait
 }

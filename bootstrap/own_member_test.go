@@ -16,7 +16,7 @@ func lifeRows() []row {
 			s.Self.ID, s.Self.Life, s.Plan = "d", "d1", plan()
 			s.Peers = []Peer{with(peer("b", 2), holding(planID()))}
 		}, Wait, "stands by"},
-		{"join/seated", seatedBoard, nil, Start, "added for its present life"},
+		{"join/seated", seatedBoard, nil, Start, "was given a seat"},
 		{"join/standby a seat for another life is not its own", seatedBoard,
 			func(s *State) { s.peer("b").Seat.Life = "d0" }, Wait, "stands by"},
 		{"join/standby a seat that nobody vouches for", seatedBoard, func(s *State) { s.peer("b").Seat = Seat{} }, Wait,
@@ -28,23 +28,23 @@ func lifeRows() []row {
 		{"join/standby a seat of an old list", seatedBoard, func(s *State) { s.Cluster.AsOf = t0.Add(-time.Minute) },
 			Wait, "stands by"},
 
-		{"restart", stopped, nil, Start, "own data is on its disk"},
-		{"restart asks the quorum first", stopped, func(s *State) { s.Here = t0 }, Wait, "the quorum is asked"},
+		{"restart", stopped, nil, Start, "has its data from the last run"},
+		{"restart asks the quorum first", stopped, func(s *State) { s.Here = t0 }, Wait, "this board asks the cluster"},
 		{"restart looks for the others first", stopped, func(s *State) {
 			s.Here = t0
 			for i := range s.Peers {
 				s.Peers[i].Alive = false
 			}
-		}, Wait, "a moment to be seen"},
+		}, Wait, "looks for the other members"},
 		{"restart all are here and none works", stopped, func(s *State) {
 			s.Here, s.peer("b").Healthy, s.peer("c").Healthy = t0, false, false
-		}, Start, "own data is on its disk"},
+		}, Start, "has its data from the last run"},
 		{"restart alone", stopped, func(s *State) { s.Here, s.Disk.Members = t0, list("a").Members }, Start,
-			"own data is on its disk"},
+			"has its data from the last run"},
 		{"restart not on the word of a server that was removed", stopped, func(s *State) {
 			s.Cluster, s.Etcd.Fault, s.Etcd.Ended = list("a", "b", "c"), FaultRemoved, t0.Add(time.Second)
 			s.Now = t0.Add(2 * time.Second)
-		}, Wait, "its member was removed; the quorum is asked"},
+		}, Wait, "its member was removed; this board asks the cluster"},
 		{"restart running", voter, nil, Wait, "runs as a voter and the cluster has a quorum"},
 		{"restart waits for a leader", voter,
 			func(s *State) { s.Etcd.Quorum, s.Cluster, s.peer("b").Alive = QuorumLost, Cluster{}, false }, Wait,
@@ -60,57 +60,57 @@ func lifeRows() []row {
 		}, Start, "listed at https://10.0.0.1:2380"},
 		{"moved tells the quorum", voter, func(s *State) {
 			s.Self.PeerURL, s.Etcd.PeerURL = "https://10.0.0.9:2380", "https://10.0.0.9:2380"
-		}, Update, "the quorum is told that its member is at https://10.0.0.9:2380"},
+		}, Update, "changes its entry in the member list to https://10.0.0.9:2380"},
 		{"moved to where another member is listed, whose board will say where it went", voter, func(s *State) {
 			takesPlaceOf(s, "b")
 		}, Update, "at another port for a moment"},
 		{"moved to where a member is listed whose board is away", voter, func(s *State) {
 			takesPlaceOf(s, "b")
 			s.peer("b").Alive, s.peer("b").Since = false, t0.Add(-lostAfter)
-		}, Update, "so that entry is changed"},
+		}, Update, "so its entry is changed first"},
 		{"moved to where a member is listed whose board was there a moment ago", voter, func(s *State) {
 			takesPlaceOf(s, "b")
 			s.peer("b").Alive, s.peer("b").Since = false, t0
 		}, Update, "at another port for a moment"},
 		{"moved says it again where a peer lists it elsewhere", voter,
-			func(s *State) { s.peer("b").Mislists = memberID("a") }, Update, "b lists this board elsewhere"},
+			func(s *State) { s.peer("b").Mislists = memberID("a") }, Update, "b lists this board at another address"},
 		{"restart a peer misses another member", voter, func(s *State) { s.peer("b").Mislists = memberID("c") }, Wait,
 			"has a quorum"},
 		{"restart a peer that is gone misses it", voter,
 			func(s *State) { s.peer("b").Mislists, s.peer("b").Alive = memberID("a"), false }, Wait, "has a quorum"},
 		{"moved/all while the list is not known", voter, func(s *State) {
 			s.Disk.Readdressed, s.Cluster, s.StartedAs = true, Cluster{}, MovedAll
-		}, Wait, "the member list is read"},
+		}, Wait, "it reads the member list first"},
 		{"moved one of the others too, a quorum is in place", stopped,
 			func(s *State) { s.peer("b").PeerURL = "https://10.0.0.8:2380" }, Readdress,
-			"1 member elsewhere than listed"},
+			"an old address for 1 member"},
 		{"moved/all", stopped, func(s *State) {
 			s.Self.PeerURL, s.peer("b").PeerURL = "https://10.0.0.9:2380", "https://10.0.0.8:2380"
-		}, Readdress, "2 members elsewhere than listed"},
+		}, Readdress, "an old address for 2 members"},
 		{"moved/all starts after the rewriting", stopped, func(s *State) { s.Disk.Readdressed = true }, Start,
-			"own data is on its disk"},
+			"has its data from the last run"},
 		{"moved/all tells the quorum", voter, func(s *State) { s.Disk.Readdressed = true }, Update,
-			"the quorum is told"},
+			"changes its entry in the member list"},
 		{"moved/all stranded", voter, func(s *State) {
 			s.Etcd.Quorum, s.Leaderless, s.Cluster = QuorumLost, t0.Add(-readdressAfter), Cluster{}
 			s.peer("b").PeerURL = "https://10.0.0.8:2380"
-		}, Stop, "1 member elsewhere than listed"},
+		}, Stop, "an old address for 1 member"},
 		{"moved/all undone by what the log replayed", voter, func(s *State) {
 			s.Disk.Readdressed, s.StartedAs, s.Cluster.AsOf, s.Etcd.Ended = true, MovedAll, t0.Add(-5*time.Second),
 				t0.Add(-4*time.Second)
 			s.Etcd.Quorum, s.Leaderless, s.peer("b").PeerURL = QuorumLost, t0.Add(-readdressAfter), "https://10.0.0.8:2380"
-		}, Stop, "1 member elsewhere than listed"},
+		}, Stop, "an old address for 1 member"},
 		{"moved/all rewritten once more", stopped, func(s *State) {
 			s.Disk.Readdressed = true
 			s.Self.PeerURL, s.peer("b").PeerURL = "https://10.0.0.9:2380", "https://10.0.0.8:2380"
-		}, Readdress, "2 members elsewhere than listed"},
+		}, Readdress, "an old address for 2 members"},
 		{"restart on its way through the log while a quorum answers", voter, func(s *State) {
 			s.Etcd.Quorum, s.Leaderless, s.peer("b").PeerURL = QuorumLost, t0.Add(-readdressAfter), "https://10.0.0.8:2380"
 		}, Wait, "waits for a leader"},
 		{"restart another moved, and the quorum knows", voter,
 			func(s *State) { s.peer("b").PeerURL = "https://10.0.0.8:2380" }, Wait, "runs as a voter"},
 		{"removed before it ever ran", empty, func(s *State) { s.Plan, s.Cluster = plan(), list("b", "c") }, SetAside,
-			"does not list the member"},
+			"does not list it as a member"},
 		{"restart etcd does not answer", voter, func(s *State) { s.Etcd.Quorum = QuorumUnknown }, Wait,
 			"has not answered yet"},
 		{"removed", voter, func(s *State) { s.Cluster = list("b", "c") }, Stop, "does not list this board's member"},
@@ -130,7 +130,7 @@ func lifeRows() []row {
 			s.progress("b").Active, s.progress("c").Active = false, false
 		}, Wait, "runs as a voter"},
 		{"re-flashed", empty, func(s *State) { s.Self.Life, s.Plan, s.Cluster = "a2", plan(), list("a", "b", "c") },
-			Wait, "under an earlier life"},
+			Wait, "came back with an empty disk"},
 		{"leave", voter, func(s *State) { s.Order = OrderLeave }, Pledge, "asked to leave"},
 		{"leave hands over leadership", leaving, nil, Transfer, "leadership goes to b"},
 		{"leave tells the others first", leaving, func(s *State) { s.Etcd.Leader = false }, Wait, "its clients change"},

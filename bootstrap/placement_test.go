@@ -80,7 +80,7 @@ func suitedRows() []row {
 			"learner d is in sync"},
 		{"seat/promote a learner that is in sync before its badge shows it keeps its seat", learning,
 			func(s *State) { takes(s); since(true, churnWindow)(s); s.peer("d").Member = "" }, Wait,
-			"gossip does not show it as a member"},
+			"its board has not confirmed that"},
 		{"seat/promote and while gossip misses the voter that it outdoes", learning,
 			func(s *State) { takes(s); since(true, churnWindow)(s); s.peer("b").Alive = false }, Wait,
 			"learner d is in sync"},

@@ -104,7 +104,7 @@ func differences(s State) []string {
 	}
 	low, high := voterBounds(s)
 	after := cmp.Or(s.Want.ReplaceAfter.Truncate(time.Second), -1)
-	const own = "a board that starts alone looks for the others at its own"
+	const own = "a board that starts alone looks for the others at its own port"
 	var told []string
 	for _, v := range []fleetwide{
 		{"voters", number(s.Want.Voters), func(p Peer) string { return number(p.Voters) },

@@ -20,7 +20,7 @@ func RecoverRefusal(s State) string {
 	off, here := awaited(s)
 	switch {
 	case s.Disk.State != DiskMember || s.Disk.Cluster == "":
-		return "this board has no data of the cluster; give the order on a board that has" + orNothing(" (%s)",
+		return "this board has no data of the cluster; run the command on a board that has" + orNothing(" (%s)",
 			dataHolders(s))
 	case superseded(s):
 		return "the data here belongs to an earlier generation of the cluster; switch on the boards that hold the " +
@@ -34,7 +34,7 @@ func RecoverRefusal(s State) string {
 	case s.Etcd.Quorum == QuorumHeld, healthySeen(s):
 		return "the cluster has a quorum"
 	case s.Cluster.known(s.Now):
-		return fmt.Sprintf("a quorum of the cluster answered %s ago; wait a moment, then give the order again",
+		return fmt.Sprintf("a quorum of the cluster answered %s ago; wait a moment, then run the command again",
 			s.Now.Sub(s.Cluster.AsOf).Round(time.Second))
 	case !lasts(s.Leaderless, s.Now, lostAfter):
 		return "the cluster may still find a leader; wait a moment"
@@ -44,7 +44,7 @@ func RecoverRefusal(s State) string {
 			e.on, e.voters)
 	case len(here) > 0:
 		return "named with --gone, but on now or a moment ago: " + someOf(here) +
-			"; switch it off or stop its agent, wait a minute, then give the order again"
+			"; switch it off or stop its agent, wait a minute, then run the command again"
 	case len(off) > 0:
 		return mayHaveNewer(off)
 	}
@@ -88,11 +88,11 @@ func newerDataRefusal(s State) string {
 		last, told := s.Survivors[p.ID]
 		switch {
 		case p.FirstRelease():
-			return called(s, p) + " has data too, and runs an older version of Muster that cannot tell how far that " +
-				"goes; upgrade it, run `agent service restart --now` there, and give the order again"
+			return called(s, p) + " has data too, and runs an older version of Muster that cannot tell how new that " +
+				"data is; upgrade it, run `agent service restart --now` there, and run the command again"
 		case !known || !told:
-			return called(s, p) + " has data too, and how far that goes is not known; run `agent recover` again, or " +
-				"stop the agent there, wait a minute, and name it with --gone"
+			return called(s, p) + " has data too, and it is not known how new that data is; run `agent recover` " +
+				"again, or stop the agent there, wait a minute, and name it with --gone"
 		case last.Newer(own):
 			return fmt.Sprintf("%s has newer data: its log ends with entry %s, the one here with %s", called(s, p),
 				last, own)
@@ -202,9 +202,9 @@ func otherRecoverer(s State) string {
 
 func recoverWhy(snapshot string) string {
 	if snapshot != "" {
-		return "by order, this board makes a new cluster from snapshot " + snapshot
+		return "as ordered, this board makes a new cluster from snapshot " + snapshot
 	}
-	return "by order, this board makes a new cluster from its data"
+	return "as ordered, this board makes a new cluster from its data"
 }
 
 // NextPlan returns the plan of the cluster that a recovery creates. Former names the present cluster, so that the other

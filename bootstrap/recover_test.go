@@ -46,10 +46,10 @@ func TestRecoverRefusal(t *testing.T) {
 			s.Etcd.Proc = ProcBackoff
 		}}, "etcd does not run"},
 		"no data here": {[]edit{func(s *State) { s.Disk = Disk{State: DiskEmpty} }},
-			"no data of the cluster; give the order on a board that has (b, c)"},
+			"no data of the cluster; run the command on a board that has (b, c)"},
 		"a learner has the data too": {[]edit{replaced("b"), replaced("c"), func(s *State) {
 			s.peer("c").Data, s.peer("c").Cluster = true, planID()
-		}}, "how far that goes is not known"},
+		}}, "it is not known how new that data is"},
 		"and what it has is older": {[]edit{replaced("b"), survives("c", Mark{2, 90})}, ""},
 		"and the same":             {[]edit{replaced("b"), survives("c", Mark{3, 70})}, ""},
 		"and it is newer": {[]edit{replaced("b"), survives("c", Mark{3, 71})},

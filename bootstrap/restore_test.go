@@ -38,7 +38,7 @@ func agreedOn(life string) func() State {
 
 func hasFile(s *State) { s.RestoreFile = RestoreFile{Path: restorePath, Revision: 162, Cluster: "01d"} }
 func damagedFile(s *State) {
-	s.RestoreFile = RestoreFile{Path: restorePath, Problem: "its checksum does not fit"}
+	s.RestoreFile = RestoreFile{Path: restorePath, Problem: "its checksum does not match"}
 }
 
 func fence(s *State) { s.Cluster.Fenced = true }
@@ -117,7 +117,7 @@ func restoreRows() []row {
 		{"stale-data displaced", voter, edits(restoredByD(true), newQuorumAnswers), Stop, "was replaced"},
 		{"two-clusters before the new plan arrives", voter, edits(restoredByD(true), func(s *State) {
 			s.peer("d").Plan, s.Founding.Rival, s.Rivaled = s.Founding.Rival.Digest(), nil, t0
-		}), Wait, "waits for that cluster's plan"},
+		}), Wait, "waits to learn"},
 		{"two-clusters not displaced", voter, edits(restoredByD(false), newQuorumAnswers), Hold, "holds cluster"},
 	}
 }

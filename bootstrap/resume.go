@@ -12,9 +12,9 @@ func resume(s State) Action {
 	case IntentRecover:
 		return recovering(s)
 	case IntentSetAside:
-		return archiveData(s, Resume, "archiving the data was begun before and is finished")
+		return archiveData(s, Resume, "archiving the data was interrupted, and is finished now")
 	}
-	return hold(Resume, fmt.Sprintf("%q was begun before, which this version does not know", s.Disk.Intent.Do),
+	return hold(Resume, fmt.Sprintf("the step %q was interrupted, and this version does not know it", s.Disk.Intent.Do),
 		"a newer version of the agent can finish it")
 }
 
@@ -25,14 +25,16 @@ func resumeFound(s State) Action {
 	}
 	switch {
 	case s.Plan == nil || s.Plan.Digest() != s.Disk.Intent.Plan:
-		return awaitYield(s, Resume, "the first start from a plan was begun, and that plan is not known here any more",
+		return awaitYield(s, Resume, "etcd's first start was interrupted, and the founding plan is no longer on this "+
+			"board",
 			"do not delete anything; bring founding.json back to the state directory, and start the agent again; "+
 				yieldHint)
 	case !namesMe(s):
 		return archiveIf(s, Resume, withoutMe(s),
-			"the first start from a plan was begun that does not name this board and life", yieldHint)
+			"etcd's first start was interrupted, and the founding plan does not name this installation of the board",
+			yieldHint)
 	}
-	a := start(s, Resume, "etcd's first start was interrupted, and is made again")
+	a := start(s, Resume, "etcd's first start was interrupted, and is repeated")
 	a.Clear = a.Do == Start && s.Disk.State != DiskEmpty
 	return a
 }
@@ -56,7 +58,7 @@ func resumeJoin(s State) Action {
 	}
 	m := listed(s.Cluster.Members, s.Disk.Intent.Member)
 	if m == nil || m.Started || m.PeerURL != s.Self.PeerURL {
-		return archiveData(s, Resume, "the start into a seat was begun, and the seat is gone")
+		return archiveData(s, Resume, "this board was interrupted while it took a seat, and the seat is gone now")
 	}
 	a := join(s, m, Resume)
 	a.Clear = a.Do == Start && s.Disk.State != DiskEmpty

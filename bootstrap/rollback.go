@@ -61,8 +61,8 @@ func checkRollback(s State, row Row) (Action, bool) {
 			return awaitTwinGone(s, behindMember(s, o, by)), true
 		}
 		return archiveIf(s, DiskOlder, withoutMe(s), behindMember(s, o, by),
-			"it is never started, because acknowledged writes would be lost; "+
-				"switch on the other voters: a quorum of them replaces it; "+yieldHint), true
+			"etcd does not start from this disk, because acknowledged writes would be lost; switch on the other "+
+				"voters: a quorum of them replaces it; "+yieldHint), true
 	}
 	if s.Want.WitnessRequired && !witnessed(s, members) {
 		return awaitWitness(s, row, members), true
@@ -251,11 +251,11 @@ func blankRollback(s State) (Action, bool) {
 	say := ""
 	switch o, by := earlierMember(s); {
 	case o.Member != "":
-		say = fmt.Sprintf("this disk is older than its member: %s has seen this board run member %s in its "+
-			"present life, and there is no trace of it here", by, o.Member)
+		say = fmt.Sprintf("this disk is older than its member: %s has seen this board run member %s, and the disk "+
+			"has no trace of that", by, o.Member)
 	case s.Founding.Forgot && s.Disk.State == DiskEmpty:
-		say = "this disk is older than the founding plan: the plan rests on a promise of this board, which is not " +
-			"on its disk"
+		say = "this disk is older than the founding plan: this board took part in the founding, and its disk has no " +
+			"record of that"
 	default:
 		return Action{}, false
 	}
@@ -297,6 +297,6 @@ func askFounders(s State, row Row) (Action, bool) {
 	if s.Want.WitnessRequired {
 		a = awaitWitness(s, row, members)
 	}
-	a.Why = agreedWhy + "; the other founders are asked whether they have seen it start before"
+	a.Why = agreedWhy + "; it first asks the other founders whether its etcd has run before"
 	return a, true
 }

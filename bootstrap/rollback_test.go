@@ -60,7 +60,7 @@ func olderRows() []row {
 		{"disk/older a quorum without it lets it go", doubting, both(short, answers), SetAside,
 			"older than its member"},
 		{"disk/older the quorum is given time to answer", doubting, func(s *State) { short(s); s.Here = t0 }, Wait,
-			"the quorum is asked"},
+			"this board asks the cluster"},
 		{"restart by order an older disk goes", doubting, both(short, func(s *State) { s.Order = OrderYield }),
 			SetAside, ""},
 		{"disk/older most of what is remembered counts", doubting, recalled(remembers("c", same, memberID("a")),
@@ -115,25 +115,25 @@ func olderRows() []row {
 		{"disk/older nor with data", doubting, both(both(short, answers), lately), Wait,
 			"may be the one that is meant"},
 		{"disk/older a promise is not on the disk", blank, func(s *State) { s.Founding.Forgot = true }, SetAside,
-			"a promise of this board"},
+			"took part in the founding"},
 		{"found/plan-knows-me-not a life that this agent has not drawn gets no seat", blank, func(s *State) {
 			s.Plan.Founders = s.Plan.Founders[1:]
-		}, SetAside, "prepares to join that cluster"},
+		}, SetAside, "prepares to join it"},
 		{"found/plan-knows-me-not a life that this agent has drawn goes on", blank, func(s *State) {
 			s.Plan.Founders, s.Disk.Watched = s.Plan.Founders[1:], true
 			s.Recalled = []Recall{{Board: "b", Bearers: []Bearer{{Member: "77", Board: "a", Life: "a0"}}}}
-		}, Wait, "waits for the cluster"},
+		}, Wait, "waits for it to answer"},
 		{"re-flashed not while another board lately showed the same ID", blank, func(s *State) {
 			s.Cluster, s.Twins = list("a", "b", "c"), map[string]time.Time{"a": t0}
 			s.Plan = plan()
 			s.Self.Life, s.Disk.Watched = "a2", true
-		}, Wait, "the old member stays for now"},
-		{"found/agreed after a restart the founders are asked", blank, nil, Wait, "the other founders are asked"},
+		}, Wait, "that member stays for now"},
+		{"found/agreed after a restart the founders are asked", blank, nil, Wait, "asks the other founders"},
 		{"found/agreed when they have not seen it", blank, recalled(Recall{Board: "b"}, Recall{Board: "c"}), Start, ""},
-		{"found/agreed one of two has not answered", blank, recalled(Recall{Board: "b"}), Wait, "are asked"},
+		{"found/agreed one of two has not answered", blank, recalled(Recall{Board: "b"}), Wait, "asks the other founders"},
 		{"found/agreed a minute without an answer", blank, func(s *State) { s.Inquiring = t0.Add(-time.Minute) }, Start,
 			""},
-		{"found/agreed a quorum may not have listed it as started yet", blank, unstarted, Wait, "are asked"},
+		{"found/agreed a quorum may not have listed it as started yet", blank, unstarted, Wait, "asks the other founders"},
 		{"found/agreed a quorum answers, and all who live", blank, both(unstarted,
 			recalled(Recall{Board: "b"}, Recall{Board: "c"})), Start, ""},
 		{"found/agreed in the life that this agent has drawn", blank, func(s *State) { s.Disk.Watched = true }, Start,

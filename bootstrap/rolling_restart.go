@@ -220,7 +220,7 @@ func PendingRestart(s State) RestartWish {
 			Why: "the secret of the fleet is being changed, and etcd has to load its CA certificates again"}
 	case !s.Upkeep.Due.IsZero():
 		return RestartWish{Since: s.Upkeep.Due, Etcd: true,
-			Why: "much of its database file is free, and is given back by a defragmentation at the start"}
+			Why: "much of its database file is unused, and is defragmented at the next start"}
 	case s.OffPace.IsZero() || s.Cluster.voters() < 2:
 		// A single voter sends no heartbeats.
 		return s.Restart
@@ -242,7 +242,7 @@ const restartNotice = 3 * time.Second
 func RestartRefusal(s State) string {
 	switch {
 	case s.Etcd.Quorum != QuorumHeld || !s.Cluster.known(s.Now):
-		return "no quorum answers: whether the cluster can do without this board is not known"
+		return "no quorum answers, so it is not known whether the cluster can do without this board"
 	case !s.Cluster.lists(s.Disk.Member):
 		return "the quorum does not list this board's member"
 	}

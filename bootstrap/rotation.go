@@ -37,11 +37,11 @@ func withRotation(s State, a Action) Action {
 	}
 	if s.Secret.Late {
 		return Action{Do: Advance, Row: Late, Why: "the secret of this fleet was changed while this board was off; " +
-			"it follows", Again: recheckInterval}
+			"it fetches the new one", Again: recheckInterval}
 	}
 	if s.Secret.Left && !s.Cluster.known(s.Now) && (a.Do == Wait || a.Do == Hold || a.Do == Propose) {
-		return hold(Late, "this board has a secret that its fleet gave up without it: it was expelled, or it was "+
-			"off while another board was expelled",
+		return hold(Late, "this board's secret no longer works in its fleet: it was expelled, or it was off while "+
+			"another board was expelled",
 			"if it belongs to the fleet, run `agent join --profile FILE --instead` here with the present profile, "+
 				"which `agent profile show --join-only --out FILE` writes on the other boards")
 	}
@@ -50,9 +50,9 @@ func withRotation(s State, a Action) Action {
 		return a
 	}
 	say := map[Phase]string{
-		PhaseAlone:  "this board understands the next one too from now on",
-		PhaseHears:  "this board uses the next one from now on, and still understands the former",
-		PhaseSpeaks: "this board gives up the former one",
+		PhaseAlone:  "this board now accepts the new secret too",
+		PhaseHears:  "this board now uses the new secret, and still accepts the old one",
+		PhaseSpeaks: "this board gives up the old secret",
 	}
 	return Action{Do: Advance, Row: Rotate, Why: "the secret is being changed: " + say[e.Phase], Again: recheckInterval}
 }
@@ -211,8 +211,8 @@ func FinishRefusal(s State) string {
 // view could overestimate its phase.
 func StopRefusal(s State) string {
 	if s.Secret.Epoch.Phase != PhaseAlone || s.Secret.Epoch.Open() && peerIsAhead(s) {
-		return "boards understand both secrets already, and nothing stops working while they do; " +
-			"`agent rotate --finish` gives up the former one"
+		return "the boards already accept both secrets, which does no harm; `agent rotate --finish` gives up the " +
+			"former one"
 	}
 	return FinishRefusal(s)
 }
@@ -225,8 +225,8 @@ func secretWaits(s State) []Warning {
 		return []Warning{{"secret", what, fmt.Sprintf("the change of the secret waits for %s; until then the former "+
 			"secret works as well", someOf(Laggards(s)))}}
 	case lasts(s.Speaking, s.Now, remindAfter) && !dropsOldSecret(s):
-		return []Warning{{"secret", what, "all boards use the next secret, and still understand the former one; once " +
-			"no application needs the old certificates, `agent rotate --finish` gives it up"}}
+		return []Warning{{"secret", what, "all boards use the new secret, and still accept the old one; once no " +
+			"application needs the old certificates, `agent rotate --finish` gives it up"}}
 	}
 	return nil
 }

@@ -41,11 +41,11 @@ func rotateRows() []row {
 	without := Epoch{Secret: formerSecret}
 	finish := func(s *State) { s.Secret.Epoch.Finish = true }
 	return []row{
-		{"rotate all have the next secret", alone, nil, Advance, "understands the next one too"},
-		{"rotate all understand it", hears, nil, Advance, "uses the next one from now on"},
-		{"rotate the owner has ended it", speaks, finish, Advance, "gives up the former one"},
+		{"rotate all have the next secret", alone, nil, Advance, "accepts the new secret too"},
+		{"rotate all understand it", hears, nil, Advance, "now uses the new secret"},
+		{"rotate the owner has ended it", speaks, finish, Advance, "gives up the old secret"},
 		{"rotate another board has given it up", speaks, inPhase("d", Epoch{Secret: comingSecret}), Advance,
-			"gives up the former one"},
+			"gives up the old secret"},
 		{"restart the former secret works until the owner ends it", speaks, nil, Wait, "runs as a voter"},
 		{"restart a board lacks the next secret", alone, inPhase("d", without), Wait, "runs as a voter"},
 		{"restart a board has another next secret", alone,
@@ -85,7 +85,7 @@ func rotateRows() []row {
 			s := empty()
 			s.Peers = []Peer{peer("b", 2), peer("c", 3), peer("d", 4)}
 			return s
-		}, func(s *State) { s.Secret.Looks = true }, Wait, "the plan is agreed on"},
+		}, func(s *State) { s.Secret.Looks = true }, Wait, "choosing the founders"},
 		{"rotate an expelled board is not waited for", hears, both(inPhase("d", without), expelling("d")), Advance, ""},
 		{"seat/surplus an expelled board loses its seat first", hears,
 			both(inPhase("b", without), expelling("b")), Remove, "b is expelled"},
@@ -108,9 +108,9 @@ func rotateRows() []row {
 			s.Secret.Strange = []string{s.peer("d").ID}
 		}), Wait, ""},
 		{"rotate nobody waits for programs where a board is expelled", speaks, expelling("d"), Advance,
-			"gives up the former one"},
+			"gives up the old secret"},
 		{"late nothing leads to the next secret", empty, func(s *State) { s.Secret.Left = true }, Hold,
-			"gave up without it"},
+			"no longer works in its fleet"},
 		{"late it founds nothing then", func() State {
 			s := empty()
 			s.Peers = []Peer{peer("b", 2), peer("c", 3), peer("d", 4)}
@@ -121,7 +121,7 @@ func rotateRows() []row {
 		{"late it never founds another cluster", empty, func(s *State) {
 			s.Secret = Secrets{Epoch: without, Replaced: true}
 			s.Peers = []Peer{peer("b", 2), peer("c", 3), peer("d", 4)}
-		}, Wait, "so it has a cluster"},
+		}, Wait, "already has a cluster"},
 		{"late before it founds anything", func() State {
 			s := empty()
 			s.Peers = []Peer{peer("b", 2), peer("c", 3), peer("d", 4)}
@@ -252,7 +252,7 @@ func TestSecretRefusals(t *testing.T) {
 		{"change while a standby is off", RotateRefusal, both(quiet, off("d", time.Hour)), ""},
 		{"change without a quorum", RotateRefusal, both(quiet, func(s *State) { s.Cluster = Cluster{} }), "no quorum"},
 		{"expel one that is on", expelRefusal("d"), quiet, ""},
-		{"expel this board", expelRefusal("a"), quiet, "does not expel itself"},
+		{"expel this board", expelRefusal("a"), quiet, "cannot expel itself"},
 		{"expel one of two with one ID", expelRefusal("d"), both(quiet, func(s *State) { s.peer("c").Twin = true }),
 			"may be the thief's"},
 		{"expel a member that is off", expelRefusal("b"), both(quiet, off("b", time.Hour)), ""},
@@ -269,8 +269,9 @@ func TestSecretRefusals(t *testing.T) {
 		{"finish nothing", FinishRefusal, quiet, "not being changed"},
 		{"stop", StopRefusal, same, ""},
 		{"stop nothing", StopRefusal, quiet, "not being changed"},
-		{"stop too late", StopRefusal, func(s *State) { s.Secret.Epoch.Phase = PhaseHears }, "both secrets already"},
-		{"stop too late for others", StopRefusal, began, "both secrets already"},
+		{"stop too late", StopRefusal, func(s *State) { s.Secret.Epoch.Phase = PhaseHears }, "already accept both " +
+			"secrets"},
+		{"stop too late for others", StopRefusal, began, "already accept both secrets"},
 	} {
 		s := changing(PhaseAlone)()
 		tt.edit(&s)

@@ -93,7 +93,7 @@ func reconcileLearner(s State, l *Member) Action {
 	moves := takesOver(s, l)
 	if memberPeer(s, l.ID) == nil && s.outdoneLong() && seated(s) && len(silent(s, "")) == 0 {
 		// Raft can be faster than gossip, and only the badge shows whether this learner takes over a seat.
-		wait.Why = fmt.Sprintf("learner %s is in sync; gossip does not show it as a member yet", nameOf(s, l))
+		wait.Why = fmt.Sprintf("learner %s is in sync; its board has not confirmed that yet", nameOf(s, l))
 		return wait
 	}
 	if voters >= high && targetStable(s) && !moves {
@@ -145,16 +145,16 @@ func stalled(s State, l *Member) string {
 	claimed := board != nil && board.Alive && board.Member == l.ID
 	switch {
 	case known && board != nil && board.Alive && !claimed && !s.doubled(host.Board) && board.Life != host.Life:
-		return "its board has another disk by now"
+		return "its board has another disk now"
 	case known && board != nil && board.Alive && !claimed && !s.doubled(host.Board) && !p.Active &&
 		board.PeerURL != l.PeerURL:
-		return "its board is at another address by now"
+		return "its board has another address now"
 	case s.catchesUp(l.ID) && s.Learning.Copies < maxCopies:
 		return ""
 	case !known && !l.Started && !p.Active && idle >= stallUnclaimed:
-		return "nobody knows for which board it was added"
+		return "it is not known for which board it was added"
 	case !p.Active && (board == nil || !board.Alive) && unheard >= stallGone:
-		return "its board is not there"
+		return "its board is gone"
 	case !p.Active && unheard >= stallStart:
 		return "its etcd does not start"
 	case p.Active && !p.InSync && !p.Snapshot && idle >= stallLog:
@@ -300,7 +300,7 @@ func openSeats(s State) string {
 	text := laggingVoters(s)
 	for _, p := range s.Peers {
 		if s.shownTwice(p) {
-			text += fmt.Sprintf("; two boards show, or lately showed, the ID %s (%s), so it is not judged by gossip",
+			text += fmt.Sprintf("; two boards show, or lately showed, the ID %s (%s), so their reports are ignored",
 				p.ID, p.Name)
 		}
 	}
@@ -339,7 +339,7 @@ func freeSeats(s State) string {
 		return fmt.Sprintf("; the profile asks for `voters: %d`: to get there, run `agent leave` on the boards that "+
 			"should give up their seats", high)
 	case voters > seats && !targetStable(s):
-		return fmt.Sprintf("; %d of %d seats are taken, and one is given up once all profiles have asked for no more "+
+		return fmt.Sprintf("; %d of %d seats are taken, and one is given up once all profiles have agreed on that "+
 			"for a minute", voters, seats)
 	}
 	return ""

@@ -69,7 +69,7 @@ func seatRows() []row {
 		{"seat/stalled", learning, idle(stallLog), Remove, "it does not catch up"},
 		{"seat/stalled its board is gone", learning,
 			func(s *State) { idle(stallGone)(s); s.peer("d").Alive, s.progress("d").Active = false, false }, Remove,
-			"its board is not there"},
+			"its board is gone"},
 		{"seat/stalled never started", learning, func(s *State) {
 			idle(stallStart)(s)
 			*s.peer("d"), s.Seat = standbyPeer("d", 4), Seat{"99", "d", "d1"}
@@ -77,15 +77,15 @@ func seatRows() []row {
 		}, Remove, "its etcd does not start"},
 		{"seat/stalled its board lost the disk", learning, func(s *State) {
 			*s.peer("d"), s.Seat = standbyPeer("d", 4), Seat{"99", "d", "d0"}
-		}, Remove, "another disk by now"},
+		}, Remove, "another disk now"},
 		{"seat/stalled its board moved before it started", learning, func(s *State) {
 			*s.peer("d"), s.Seat = standbyPeer("d", 7), Seat{"99", "d", "d1"}
 			s.progress("d").Active = false
-		}, Remove, "another address by now"},
+		}, Remove, "another address now"},
 		{"seat/stalled nobody knows whose", learning, func(s *State) {
 			idle(stallUnclaimed)(s)
 			*s.peer("d"), s.progress("d").Active, s.member("d").Started = standbyPeer("d", 4), false, false
-		}, Remove, "nobody knows for which board"},
+		}, Remove, "not known for which board"},
 		{"seat/promote a snapshot takes its time", learning,
 			func(s *State) { idle(stallLog)(s); s.progress("d").Snapshot = true }, Wait, "catches up"},
 
@@ -210,7 +210,7 @@ func seatRows() []row {
 		{"restart not before a minute", five, func(s *State) {
 			profiled(3)(s)
 			s.Asks.Since = t0.Add(-59 * time.Second)
-		}, Wait, "one is given up once all profiles have asked for no more for a minute"},
+		}, Wait, "one is given up once all profiles have agreed on that for a minute"},
 		{"restart the profile of a voter that answers is not seen", five,
 			func(s *State) { profiled(3)(s); s.peer("e").Alive = false }, Wait,
 			"5 of 3 seats are taken, and one is given up once"},

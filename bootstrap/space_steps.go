@@ -109,7 +109,7 @@ func endAlarm(s State) Action {
 	}
 	switch {
 	case !surveyed(s) || len(v.Alarmed) == 0:
-		return wait("the members are asked for their sizes")
+		return wait("this board reads the sizes of the members' databases")
 	case c.backsOff(s.Now):
 		return wait("the last step is retried: " + c.Last.Failure)
 	}
@@ -157,7 +157,7 @@ func endAlarm(s State) Action {
 			return a
 		}
 	}
-	return wait("the member list has changed since the members were asked")
+	return wait("the member list has just changed")
 }
 
 // overQuota returns the databases that leave too little room to clear NOSPACE.

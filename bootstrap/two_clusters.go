@@ -57,7 +57,8 @@ func besideRival(s State) Action {
 		}
 		if s.Founding.Rival == nil && p.Plan != "" && s.Now.Sub(s.Rivaled) < rivalAfter {
 			// The badge arrives before the plan, which may say that this cluster was replaced.
-			return Action{Do: Wait, Row: TwoClusters, Why: say + "; this board waits for that cluster's plan",
+			return Action{Do: Wait, Row: TwoClusters, Why: say + "; this board waits to learn how that cluster was " +
+				"founded",
 				WaitsFor: []string{"plan"}, Again: recheckInterval}
 		}
 		return hold(TwoClusters, say,
@@ -177,13 +178,13 @@ func finishYield(s State) Action {
 		return awaitYield(s, TwoClusters, say+", and other data is here", yieldHint)
 	}
 	if s.Founding.Rival == nil && s.Plan != nil && clusterID(s.Plan) == s.Disk.Intent.Cluster {
-		return Action{Do: Wait, Row: TwoClusters, Why: say + "; this board waits for that cluster's plan",
+		return Action{Do: Wait, Row: TwoClusters, Why: say + "; this board waits to learn how that cluster was founded",
 			WaitsFor: []string{"plan"}, Again: time.Second}
 	}
 	for _, p := range s.Peers {
 		if p.Alive && p.Role == "voter" && p.Cluster == s.Disk.Intent.Cluster && s.Row == TwoClusters &&
 			s.Now.Sub(s.Since) < yieldGrace+rivalAfter {
-			return Action{Do: Wait, Row: TwoClusters, Why: say + "; its other boards get a moment to follow",
+			return Action{Do: Wait, Row: TwoClusters, Why: say + "; waiting a moment for its other boards to follow",
 				WaitsFor: []string{p.Name}, Again: time.Second}
 		}
 	}
@@ -209,7 +210,7 @@ func stale(s State, fleets string) Action {
 	confirmed := s.Cluster.known(s.Now) && s.Cluster.ID != s.Disk.Cluster
 	return archiveIf(s, StaleData, confirmed, fmt.Sprintf("the data here belongs to cluster %s, this fleet's is %s",
 		s.Disk.Cluster, fleets),
-		"the data is kept and not started until a quorum of this fleet answers; switch on the boards that hold it; "+
+		"the data is kept, and etcd stays off until this fleet's cluster answers; switch on its voters; "+
 			yieldHint)
 }
 

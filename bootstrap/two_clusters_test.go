@@ -14,7 +14,7 @@ func clustersRows() []row {
 		}, Wait, "no leader for 12s"},
 		{"two-clusters founding beside data", empty, func(s *State) {
 			s.Plan, s.Peers = plan(), []Peer{with(peer("b", 2), func(p *Peer) { p.Data, p.Cluster = true, "77" })}
-		}, Hold, "b holds data of cluster 77"},
+		}, Hold, "b already holds data of cluster 77"},
 		{"two-clusters two plans", empty, func(s *State) { s.Plan, s.Founding.Rival = plan(), rivalPlan() }, Hold,
 			"two founding plans were chosen"},
 		{"two-clusters and no plan", voter, func(s *State) {
@@ -23,13 +23,13 @@ func clustersRows() []row {
 		{"restart beside another cluster", voter, func(s *State) {
 			s.Etcd, s.Cluster, s.Here = Etcd{Proc: ProcStopped}, Cluster{}, t0.Add(-time.Minute)
 			holding("77")(s.peer("d"))
-		}, Start, "own data is on its disk"},
+		}, Start, "has its data from the last run"},
 		{"two-clusters while it runs", voter, func(s *State) { holding("77")(s.peer("d")) }, Hold,
 			"etcd runs here in cluster"},
 		{"restart beside an old card", voter, func(s *State) {
 			s.Etcd, s.Cluster, s.Here = Etcd{Proc: ProcStopped}, Cluster{}, t0.Add(-time.Minute)
 			s.peer("d").Data, s.peer("d").Cluster = true, "77"
-		}, Start, "own data is on its disk"},
+		}, Start, "has its data from the last run"},
 		{"restart not beside its own ID", voter,
 			func(s *State) { s.Etcd, s.Shadow = Etcd{Proc: ProcStopped}, "10.0.0.7" }, Wait, "has the same board ID"},
 		{"two-clusters", unwritten, nil, Fence, "this one is empty"},
@@ -50,7 +50,8 @@ func clustersRows() []row {
 		{"two-clusters pledged and stopped", unwritten,
 			func(s *State) { s.Disk.Intent, s.Etcd.Proc = pledge(), ProcStopped }, SetAside, "gives way"},
 		{"two-clusters pledged, the others follow", unwritten,
-			func(s *State) { s.Disk.Intent, s.Row, s.Since = pledge(), TwoClusters, t0 }, Wait, "a moment to follow"},
+			func(s *State) { s.Disk.Intent, s.Row, s.Since = pledge(), TwoClusters, t0 }, Wait, "for its other " +
+				"boards to follow"},
 		{"two-clusters by order", unwritten, func(s *State) { s.Order, s.Cluster.Keys = OrderYield, KeysSome }, Stop,
 			"etcd runs here in cluster"},
 		{"two-clusters nothing here, and the founders have other disks", desertedBoard,
@@ -71,7 +72,7 @@ func clustersRows() []row {
 			s.peer("b").Keys = KeysNone
 		}, Hold, "gone for good"},
 		{"restart beside a cluster at work, the others are only off", desertedBoard,
-			func(s *State) { s.peer("c").Alive = false }, Start, "own data is on its disk"},
+			func(s *State) { s.peer("c").Alive = false }, Start, "has its data from the last run"},
 	}
 }
 

@@ -54,7 +54,7 @@ func newerBadges(s State) string {
 	if len(boards) == 0 {
 		return ""
 	}
-	return "the badge of " + strings.Join(boards, ", ") + " was written by a newer version"
+	return "the state of " + strings.Join(boards, ", ") + " comes in the format of a newer version"
 }
 
 // etcd moves one minor version at a time, and never back. A cluster takes the lowest version among its members
@@ -164,9 +164,10 @@ func noSpare(s State) Action {
 	const install = "install the version of Muster that the voters have"
 	own, cluster := s.Self.Etcd, clusterEtcd(s, nil).lowest
 	if own < cluster {
-		return hold(EtcdVersion, fmt.Sprintf("this board is no spare: its etcd 3.%d is too old to join a cluster of "+
-			"etcd 3.%d", own, cluster), install)
+		return hold(EtcdVersion, fmt.Sprintf("this board cannot be a standby: its etcd 3.%d is too old to join a "+
+			"cluster of etcd 3.%d", own, cluster), install)
 	}
-	return hold(EtcdVersion, fmt.Sprintf("this board is no spare: its etcd 3.%d is more than one minor version ahead "+
-		"of the cluster's etcd 3.%d", own, cluster), install+", or upgrade them one minor version at a time")
+	return hold(EtcdVersion, fmt.Sprintf("this board cannot be a standby: its etcd 3.%d is more than one minor "+
+		"version ahead of the cluster's etcd 3.%d",
+		own, cluster), install+", or upgrade them one minor version at a time")
 }

@@ -52,10 +52,10 @@ func etcdVersionRows() []row {
 		{"leave with newer data, once the seat is gone", stopped, wrote("3.8.0", 7, unlisted, func(s *State) {
 			s.Disk.Intent.Do = IntentLeave
 		}), SetAside, "it has left"},
-		{"restart one minor version up", stopped, wrote("3.7.0", 8), Start, "own data"},
-		{"restart before the founders agreed on a version", stopped, wrote("3.0.0", 7), Start, "own data"},
+		{"restart one minor version up", stopped, wrote("3.7.0", 8), Start, "has its data"},
+		{"restart before the founders agreed on a version", stopped, wrote("3.0.0", 7), Start, "has its data"},
 		{"restart from a snapshot of etcd 3.4", stopped, wrote("3.4.0", 7, func(s *State) { s.Plan.Generation = 2 }),
-			Start, "own data"},
+			Start, "has its data"},
 		{"etcd-version too old for a seat", emptyBeside, beside(7, 8, 8), Hold, "3.7 is too old to join"},
 		{"etcd-version too new for a seat", emptyBeside, beside(9, 7, 8), Hold, "more than one minor version ahead"},
 		{"join/standby while one voter is as old", emptyBeside, beside(7, 7, 8), Wait, "stands by"},
@@ -90,7 +90,7 @@ func TestStandbyWhoseEtcdCannotJoinIsNoSpare(t *testing.T) {
 
 func newerRows() []row {
 	newer := func(s *State) { s.peer("c").Format, s.peer("c").Version = badgeFormat+1, "9.0" }
-	const say = "the badge of c (9.0) was written by a newer version"
+	const say = "the state of c (9.0) comes in the format of a newer version"
 	return []row{
 		{"newer-version a file", stopped, func(s *State) { s.Self.Newer = "board.json: written by a newer version" },
 			Hold, "board.json: written by a newer version"},
@@ -100,7 +100,7 @@ func newerRows() []row {
 			newer(s)
 		}, Hold, say},
 		{"restart beside a newer badge", stopped, func(s *State) { s.Cluster = list("a", "b", "c"); newer(s) }, Start,
-			"own data"},
+			"has its data"},
 		{"restart/asked for the upgrade beside a newer badge", voter, func(s *State) {
 			s.Cluster.Members, s.Restart = s.Cluster.Members[:1], RestartWish{Since: t0, Why: "upgraded"}
 			newer(s)

@@ -209,7 +209,7 @@ func TestClone_Claimed(t *testing.T) {
 		return nil
 	}
 	f.Eventually("claim is refused while the ID lives elsewhere",
-		func(ctx context.Context) error { return refused(ctx, "has the board ID of this data") })
+		func(ctx context.Context) error { return refused(ctx, "is running with the board ID that this data") })
 
 	boards.Vanish(original)
 	f.Await("its hint names the order that keeps the data", []*boards.Board{moved}, func(views []outside.Status) error {
@@ -233,7 +233,7 @@ func TestClone_Claimed(t *testing.T) {
 	f.MustHold(moved, "written", "before")
 	f.AwaitMembers("the same members", moved, fleet.SameIDs(before))
 	f.MustKeep(0, on...)
-	if err := refused(t.Context(), "its own already"); err != nil {
+	if err := refused(t.Context(), "already belongs to it"); err != nil {
 		t.Error(err)
 	}
 }

@@ -159,7 +159,7 @@ func TestCorrupt_OnlyAnOldHashDiffers(t *testing.T) {
 	raiseCorrupt(f, c.Leader, 0)
 	f.Eventually("writes resume", f.Accepts(third, "after", "the alarm"))
 	healed(f, 3)
-	if !strings.Contains(b.Log()+c.Leader.Log(), "to forget the old hash") {
+	if !strings.Contains(b.Log()+c.Leader.Log(), "to drop the old hash") {
 		t.Error("both members still hold the hashes that differ")
 	}
 }

@@ -81,7 +81,7 @@ func TestEtcdVersion_OlderStandbyIsNoSpare(t *testing.T) {
 	old.WriteFile(installedProfile, p.YAML(), 0o600)
 	old.StartCommand("/tmp/old/agent", "run")
 	f.Await("it says why", f.Pick(4), outside.HoldsIn("etcd-version"), outside.WhySays("etcd 3.6 is too old"))
-	awaitDoctor(f, "the same on the others", f.Pick(c.Leader.Index), old.Hostname+" needs help", "no spare")
+	awaitDoctor(f, "the same on the others", f.Pick(c.Leader.Index), old.Hostname+" needs help", "cannot be a standby")
 
 	c.Followers[0].PowerCut()
 	f.Await("the dead voter is due", f.Pick(c.Leader.Index), outside.Says("no standby could take its seat"))

@@ -32,9 +32,9 @@ const (
 // Words says in a few words how far the change is; "" while there is none.
 func (s Secret) Words() string {
 	text := map[string]string{
-		SecretComing: "all boards get the next secret",
-		SecretBoth:   "all boards learn to understand the next secret",
-		SecretNext:   "the next secret is used, and the former one still understood",
+		SecretComing: "all boards get the new secret",
+		SecretBoth:   "all boards begin to accept the new secret",
+		SecretNext:   "the new secret is in use, and the old one is still accepted",
 	}[s.Phase]
 	switch {
 	case len(s.WaitsFor) == 0:

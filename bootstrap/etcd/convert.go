@@ -127,7 +127,7 @@ func (l *stockLog) cut(taken, commit uint64, listed bool) (begin bootstrap.Mark,
 		}
 	}
 	if begin.Index < taken {
-		return begin, nil, fmt.Errorf("the log ends at entry %d, and the database has taken in entry %d",
+		return begin, nil, fmt.Errorf("the log ends at entry %d, but the database has applied entry %d",
 			l.end().Index, taken)
 	}
 	return begin, tail, nil
@@ -149,7 +149,7 @@ func (l *stockLog) write(dir string, begin *walpb.Snapshot, tail []*raftpb.Entry
 func storeTaken(tx *bolt.Tx, at bootstrap.Mark) error {
 	meta := tx.Bucket(schema.Meta.Name())
 	if meta == nil {
-		return errors.New("it holds no keyspace of etcd")
+		return errors.New("it is not an etcd database")
 	}
 	err := meta.Put(schema.MetaConsistentIndexKeyName, binary.BigEndian.AppendUint64(nil, at.Index))
 	if err == nil && meta.Get(schema.MetaTermKeyName) != nil { // etcd 3.4 has no such key

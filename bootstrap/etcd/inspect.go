@@ -122,8 +122,8 @@ func judge(log logFacts, db dbFacts) (bootstrap.DiskState, string) {
 	case db.taken > log.end.Index && log.end.Index > 0:
 		// etcd starts all the same, and passes over new entries until it is as far again (v3.7.3 server/etcdserver/
 		// server.go, applyEntryNormal): they would be acknowledged and lost.
-		return bootstrap.DiskDamaged, fmt.Sprintf("the log was cut short: it ends at entry %d, and the database has "+
-			"taken in entry %d", log.end.Index, db.taken)
+		return bootstrap.DiskDamaged, fmt.Sprintf("the log was cut short: it ends at entry %d, but the database has "+
+			"applied entry %d", log.end.Index, db.taken)
 	case db.inUse:
 		return bootstrap.DiskMember, "the database is in use"
 	default:

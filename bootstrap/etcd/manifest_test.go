@@ -52,7 +52,7 @@ func TestManifest(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := apart().WriteManifest(soon(t), path, []byte("third")); err == nil ||
-		!strings.Contains(err.Error(), "checksum does not fit") {
+		!strings.Contains(err.Error(), "checksum does not match") {
 		t.Errorf("a damaged file: %v", err)
 	}
 }

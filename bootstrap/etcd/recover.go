@@ -159,7 +159,7 @@ func readTail(dir string, taken uint64) ([][]byte, error) {
 		first = entries[0].GetIndex()
 	}
 	if first > taken+1 {
-		return nil, fmt.Errorf("the database has taken in entry %d, and the log begins at entry %d", taken, first)
+		return nil, fmt.Errorf("the database has applied entry %d, but the log begins at entry %d", taken, first)
 	}
 	var tail [][]byte
 	for _, e := range entries {
@@ -241,7 +241,7 @@ func raise(dir string, generation uint64, least int64) (made Remade, err error) 
 			keys, meta, alarms := tx.Bucket(schema.Key.Name()), tx.Bucket(schema.Meta.Name()),
 				tx.Bucket(schema.Alarm.Name())
 			if keys == nil || meta == nil || alarms == nil {
-				return errors.New("it holds no keyspace of etcd")
+				return errors.New("it is not an etcd database")
 			}
 			// The data may be of a later generation than the fleet remembers, after the loss of all cards.
 			newest := newestRevision(keys, meta)

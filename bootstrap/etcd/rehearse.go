@@ -28,7 +28,7 @@ func (r Rehearsal) server() Config {
 }
 
 // ErrRehearsal reports that restored data differs from what it was made from.
-var ErrRehearsal = errors.New("the restored data is not what it was made from")
+var ErrRehearsal = errors.New("the restored data differs from the snapshot")
 
 // Rehearse restores a snapshot, starts a server from it on a loopback address, and compares its hash of all keys with
 // the snapshot's. It returns how long it took until the server was ready. The scratch directory stays behind.
@@ -99,7 +99,7 @@ func hashAt(c Config) (s Snapshot, err error) {
 		return s, err
 	}
 	if log, err := readLog(datadir.ToWALDir(c.Dir)); err != nil || log.end.Index > done.index {
-		return s, errors.Join(fmt.Errorf("the server did not end in order: its database has entry %d of %d", done.index,
+		return s, errors.Join(fmt.Errorf("the server did not stop cleanly: its database has entry %d of %d", done.index,
 			log.end.Index), err)
 	}
 	err = withDatabase(path, &bolt.Options{ReadOnly: true, Timeout: lockWait}, func(b *bolt.DB) error {

@@ -44,7 +44,7 @@ func fold(dir string) error {
 			case e.GetIndex() > t.index && e.GetType() == raftpb.EntryNormal &&
 				proto.Unmarshal(e.GetData(), &known) != nil:
 				return nil, fmt.Errorf("the database lacks entry %d of the log, which only an older etcd can read; "+
-					"start that one once more, and end it in order", e.GetIndex())
+					"start that one once more, and stop it cleanly", e.GetIndex())
 			}
 		}
 		return last, nil
@@ -167,7 +167,7 @@ func readTaken(path string) (t taken, err error) {
 		})
 	})
 	if err != nil {
-		return taken{}, fmt.Errorf("look how far the database is: %w", err)
+		return taken{}, fmt.Errorf("read the database's last applied entry: %w", err)
 	}
 	return t, nil
 }

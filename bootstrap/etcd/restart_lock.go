@@ -163,7 +163,7 @@ func lockError(err error, what string) error {
 	case errors.Is(err, rpctypes.ErrNoSpace):
 		return fmt.Errorf("%w while its quota is used up", bootstrap.ErrNoTurns)
 	case errors.Is(err, rpctypes.ErrCorrupt):
-		return fmt.Errorf("%w, because the data of its members differs: `agent etcdctl alarm list` names who is wrong",
+		return fmt.Errorf("%w, because the data of its members differs: `agent etcdctl alarm list` names the member",
 			bootstrap.ErrNoTurns)
 	case err != nil:
 		return fmt.Errorf("%s: %w", what, err)

@@ -253,7 +253,7 @@ func attend(ctx context.Context, e *embed.Etcd, r *reporter, lg *zap.Logger, int
 			sayReady()
 		case <-ctx.Done():
 			if !within(stopLimit, stop) {
-				lg.Warn("ordered stop took too long, left without it", zap.Duration("limit", stopLimit))
+				lg.Warn("etcd took too long to stop, and exits without finishing", zap.Duration("limit", stopLimit))
 			}
 			return r.end(CodeOrdered, "")
 		case err := <-intact:

@@ -91,7 +91,7 @@ func (s *Snapshot) checkSum(path string) error {
 		return err
 	}
 	if !bytes.Equal(h.Sum(nil), want) {
-		return fmt.Errorf("%w: its checksum does not fit, so it was damaged or changed since", ErrUnsound)
+		return fmt.Errorf("%w: its checksum does not match, so it was damaged or changed since", ErrUnsound)
 	}
 	s.SHA256 = hex.EncodeToString(want)
 	return nil
@@ -101,7 +101,7 @@ func (s *Snapshot) checkSum(path string) error {
 func (s *Snapshot) readKeys(tx *bolt.Tx, at int64) error {
 	meta, keys := tx.Bucket(schema.Meta.Name()), tx.Bucket(schema.Key.Name())
 	if meta == nil || keys == nil {
-		return errors.New("it holds no keyspace of etcd")
+		return errors.New("it is not an etcd database")
 	}
 	s.Compacted, s.Revision = revisionIn(meta, schema.FinishedCompactKeyName), newestRevision(keys, meta)
 	if at == 0 {

@@ -45,7 +45,8 @@ func (a *app) claim(ctx context.Context, o orderOptions) error {
 	if err != nil {
 		return err
 	}
-	text := fmt.Sprintf("%s is in the state %q: %s\nThe data on it is taken for its own, and etcd starts from it.",
+	text := fmt.Sprintf("%s is in the state %q: %s\nThe data on its disk becomes this board's own, and etcd starts "+
+		"from it.",
 		thisBoard(before), before.Board.StateWords(), sentence(before.Board.Why))
 	if !slices.ContainsFunc(before.Boards, func(b control.BoardSeen) bool {
 		return b.Alive && b.ID != before.Board.ID

@@ -12,7 +12,7 @@ func TestClaim(t *testing.T) {
 	alone := copied()
 	alone.Boards = alone.Boards[:1]
 	alone.Boards[0].ID = alone.Board.ID
-	const lives = "machine-2 at 10.0.0.2 lives, and has the board ID of this data"
+	const lives = "machine-2 at 10.0.0.2 is running with the board ID that this data belongs to"
 	for name, c := range map[string]struct {
 		before control.Status
 		fake   *fakeAgent
@@ -21,17 +21,18 @@ func TestClaim(t *testing.T) {
 		err    string
 	}{
 		"held": {before: copied(), fake: &fakeAgent{after: []control.Status{copied(), healthy()}}, out: []string{
-			"This board, machine-1, is in the state \"other board's disk\": the identity on this disk was made on other " +
-				"hardware.\nThe data on it is taken for its own",
+			`This board, machine-1, is in the state "other board's disk": the identity on this disk was made on ` +
+				"other hardware.\nThe data on its disk becomes this board's own",
 			"the data belongs to this board now"}},
 		"nobody is seen": {before: alone, fake: &fakeAgent{after: []control.Status{healthy()}},
 			out: []string{"whether one of them uses this data is not known: only you can tell"}},
 		"lives elsewhere": {before: copied(), fake: &fakeAgent{refuse: lives}, code: exitRefused,
 			err: "agent: claim: refused: " + lives + "\n  hint: "},
 		"not known": {before: copied(), fake: &fakeAgent{fails: true}, code: exitFailed,
-			err: "hint: whether the order was taken is not known"},
+			err: "hint: it is not known whether the agent got the order"},
 		"timed out": {before: copied(), fake: &fakeAgent{after: []control.Status{copied()}}, code: exitTimeout,
-			err: "agent: claim: after 300ms the data has not been claimed: the identity"},
+			err: "agent: claim: after 300ms the data has not been claimed: no quorum: writes have stopped until " +
+				"machine-2 or machine-3 is back; on this board: the identity"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, did := newTestApp(t), new(steps)

@@ -198,7 +198,7 @@ func plainWord(s string) (string, error) {
 		return s, nil
 	}
 	return "", &failure{code: exitFailed, err: fmt.Errorf("%q cannot be written in this format", s),
-		hint: "--format json can say it, and sh"}
+		hint: "use --format json or --format sh"}
 }
 
 // jsonText quotes a string for JSON, and so for YAML 1.2, of which JSON is a part.

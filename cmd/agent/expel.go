@@ -116,11 +116,11 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string) error {
 				return nil
 			}
 			return &failure{code: exitFailed,
-				err: errors.New("the fleet has another secret, but not the one that was drawn for this"),
-				hint: "somebody else has changed it too, perhaps the thief; unplug what is not yours, and give the " +
-					"order again"}
+				err: errors.New("the fleet has another secret, but not the one that this command created"),
+				hint: "somebody else has changed it too, perhaps the thief; unplug what is not yours, and run the " +
+					"command again"}
 		},
-		did: "the former secret opens nothing any more", not: "not all boards have given up the former secret",
+		did: "the former secret no longer works", not: "not all boards have given up the former secret",
 		late: `the boards go on with it by themselves; "agent status" shows what they wait for`})
 	if err != nil || self {
 		return err

@@ -41,7 +41,7 @@ func TestExpelShowsTheEditionThatStays(t *testing.T) {
 		return []control.Status{{Rollout: &control.Rollout{},
 			Fleet: &control.Fleet{Cluster: "lab", Secret: control.Secret{Name: name, Phase: control.SecretSettled}}}}
 	}
-	const done = "the former secret opens nothing any more"
+	const done = "the former secret no longer works"
 	for name, tt := range map[string]struct {
 		editions    [2]control.Edition // before and after the expulsion
 		want, never []string           // want is in order, and each appears once

@@ -18,8 +18,8 @@ func TestExpelSaysWhoseSecretItIs(t *testing.T) {
 		code int
 		text string
 	}{
-		"ours0000": {0, "the former secret opens nothing any more"},
-		"another0": {exitFailed, "not the one that was drawn"},
+		"ours0000": {0, "the former secret no longer works"},
+		"another0": {exitFailed, "not the one that this command created"},
 	} {
 		a := newTestApp(t)
 		serveFake(t, a.runDir, &fakeAgent{Issuer: &fakeIssuer{},

@@ -97,7 +97,7 @@ func (o *joinOptions) check(cmd *cobra.Command) error {
 	}
 	for _, name := range boardFlagNames {
 		if !o.foreground && cmd.Flags().Changed(name) {
-			return usage("the service finds out on its own; or run it here with --foreground",
+			return usage("leave the flag out, as the service finds the value itself; or add --foreground",
 				"--%s needs --foreground", name)
 		}
 	}
@@ -256,7 +256,7 @@ func (a *app) joinService(ctx context.Context, o joinOptions, id string, changed
 	case changed:
 		say("the profile is in place and the service runs")
 	case again:
-		say("this board had left; it takes part again")
+		say("this board had left the fleet, and now joins it again")
 	case behind:
 		say("the profile was already in place; the service was still using an older one and has been restarted")
 	default:

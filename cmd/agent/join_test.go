@@ -292,7 +292,7 @@ func TestJoinBringsABoardBack(t *testing.T) {
 	a.service.installed = func(context.Context) (bool, error) { return true, nil }
 	a.service.enableStart = func(context.Context, bool) error { return nil }
 	code, out, errs := a.do(t, "join", "--profile", path, "--timeout", "20s")
-	if code != exitDone || !strings.Contains(out, "this board had left; it takes part again") ||
+	if code != exitDone || !strings.Contains(out, "this board had left the fleet, and now joins it again") ||
 		!slices.Equal(did.list(), []string{"join"}) {
 		t.Errorf("exit %d\nstdout: %s\nstderr: %s", code, out, errs)
 	}

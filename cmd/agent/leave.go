@@ -140,7 +140,7 @@ func (a *app) orderLeave(ctx context.Context, before control.Status, timeout tim
 		"after %v this board has not left yet; the order still applies: %s", timeout, waitText(*last)), hint: again}
 	if !begun {
 		f.err = fmt.Errorf("after %v the order has not been begun: %s", timeout, waitText(*last))
-		f.hint = `the order was not carried out and has ended; give it again later`
+		f.hint = "the agent has dropped the order without carrying it out; run the command again later"
 	}
 	if last.Board.Hint != "" {
 		f.hint = last.Board.Hint + "; " + f.hint

@@ -92,7 +92,7 @@ func TestLeave(t *testing.T) {
 			code: exitRefused, err: "belongs to no fleet", out: "machine-1, leaves its fleet and stays out"},
 		"not known": {before: healthy(), fake: &fakeAgent{fails: true}, service: true,
 			steps: []string{"disable", "leave", "enable"}, code: exitFailed,
-			err: "hint: whether the order was taken is not known"},
+			err: "hint: it is not known whether the agent got the order"},
 		"timed out": {before: healthy(), fake: &fakeAgent{after: []control.Status{stuck()}},
 			args: "--timeout 300ms", service: true, steps: []string{"disable", "leave"}, code: exitTimeout,
 			err: "agent: leave: after 300ms this board has not left yet; the order still applies: this board was " +
@@ -100,8 +100,8 @@ func TestLeave(t *testing.T) {
 				"the other voters; \"agent leave\" again"},
 		"never begun": {before: healthy(), fake: &fakeAgent{after: []control.Status{lapsed}},
 			args: "--timeout 300ms", service: true, steps: []string{"disable", "leave", "enable"}, code: exitTimeout,
-			err: "after 300ms the order has not been begun: etcd runs with the data of this board (waits for the disk)\n " +
-				" hint: look at the disk; the order was not carried out and has ended"},
+			err: "after 300ms the order has not been begun: etcd runs with the data of this board (waits for the " +
+				"disk)\n  hint: look at the disk; the agent has dropped the order without carrying it out"},
 		"again, while it goes on": {before: stuck(),
 			fake: &fakeAgent{status: []control.Status{stuck(), stuck(), gone()}}, service: true, disabled: true,
 			steps: []string{"stop"}, out: "this board has left the cluster"},
@@ -232,7 +232,7 @@ func TestOrdersAskOnATerminal(t *testing.T) {
 		{"yield", "y\n", emptied(), []string{`machine-1, is in the state "running": etcd runs with the data of ` +
 			"this board.", "never deleted", "Continue? [y/N] "}, exitDone},
 		{"yield", "no\n", emptied(), nil, exitFailed},
-		{"claim", "y\n", healthy(), []string{"taken for its own, and etcd starts from it.", "Continue? [y/N] "},
+		{"claim", "y\n", healthy(), []string{"becomes this board's own, and etcd starts from it.", "Continue? [y/N] "},
 			exitDone},
 		{"claim", "no\n", healthy(), nil, exitFailed},
 	} {

@@ -97,7 +97,7 @@ func (a *app) order(ctx context.Context, o orderOptions, before control.Status, 
 	case last == nil:
 		last = &before
 	}
-	hint := cmp.Or(what.late, `the order was not carried out and has ended; give it again later`)
+	hint := cmp.Or(what.late, "the agent has dropped the order without carrying it out; run the command again later")
 	if last.Board.Hint != "" {
 		hint = last.Board.Hint + "; " + hint
 	}
@@ -118,7 +118,7 @@ func thisBoard(s control.Status) string {
 func notTaken(err error) *failure {
 	f := asFailure("", err, true)
 	if f.code == exitFailed && f.hint == "" {
-		f.hint = `whether the order was taken is not known; "agent status" shows it`
+		f.hint = `it is not known whether the agent got the order; "agent status" shows it`
 	}
 	return f
 }

@@ -353,6 +353,6 @@ func (r *rebooting) giveUp(ctx context.Context, cause error) error {
 		return cause
 	}
 	return &failure{code: exitFailed, err: fmt.Errorf("%w; the board did not reboot, and keeps the rollout lock", cause),
-		hint: `mend the cause and run "agent reboot" here again; or "agent rollout resume" lets the next board go, ` +
+		hint: `fix the cause and run "agent reboot" here again; or "agent rollout resume" lets the next board go, ` +
 			`and "agent rollout cancel" stops the boards that wait`}
 }

@@ -65,7 +65,7 @@ that the boards run now, which they go back to after a failure.`,
 				*owner.files, args = append(*owner.files, args[owner.from:]...), args[:owner.from]
 			}
 			if len(args) > 0 {
-				return usage(helpHint("rollout sign"), "%q stands behind neither --new nor --from", args[0])
+				return usage(helpHint("rollout sign"), "%q follows neither --new nor --from", args[0])
 			}
 			if !cmd.Flags().Changed("serial") {
 				o.serial = a.now().Unix()

@@ -53,7 +53,7 @@ func TestOwnerSigns(t *testing.T) {
 		sign:                                 "--new or --reboot is missing",
 		sign + "--new n1":                    "--from is missing",
 		sign + "--reboot --new n1":           "excludes",
-		sign + "n2 --new n1 --from o1":       "behind neither",
+		sign + "n2 --new n1 --from o1":       "follows neither",
 		sign + "--new n1 o2 --from o1":       "versions 1.1 and 1.0",
 		sign + "--new n1 --from n1":          "both version 1.1",
 		sign + "--new n1 --from o1 o2":       "amd64, and no new one",

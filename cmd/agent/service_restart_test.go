@@ -44,7 +44,7 @@ func TestServiceRestartInTurn(t *testing.T) {
 		"refused": {"", &fakeAgent{refuse: "this board is leaving"}, []string{"restart"}, exitRefused,
 			"", "this board is leaving"},
 		"not known": {"--no-wait", &fakeAgent{fails: true}, []string{"restart"}, exitFailed, "",
-			"whether the order was taken is not known"},
+			"it is not known whether the agent got the order"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, did := newTestApp(t), new(steps)

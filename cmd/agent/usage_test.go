@@ -188,8 +188,9 @@ func TestErrorsAreOneLine(t *testing.T) {
 		"agent: run: a; b\n  hint: do e; f\n": &failure{code: exitFailed, err: errors.New("a\nb"), hint: "do e\nf"},
 		"one\ntwo\nagent: run: both: a; b\n": &failure{code: exitFailed, lines: []string{"one", "two"},
 			err: errors.New("both: a\nb")},
-		"agent: run: this hardware has nothing to be told apart by\n  hint: give the board a name of its own with " +
-			"--identity; for the service, write MUSTER_IDENTITY=NAME into /etc/default/muster\n": fmt.Errorf("%w",
+		"agent: run: this hardware has no serial number, MAC address or machine ID to identify it\n  hint: give the " +
+			"board a name of its own with --identity; for the service, write MUSTER_IDENTITY=NAME into " +
+			"/etc/default/muster\n": fmt.Errorf("%w",
 			agent.ErrNoIdentity),
 	} {
 		a := newTestApp(t)

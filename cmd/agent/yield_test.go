@@ -31,13 +31,14 @@ func TestYield(t *testing.T) {
 		"nothing to give up": {before: healthy(), fake: &fakeAgent{refuse: nothing}, code: exitRefused,
 			err: "agent: yield: refused: " + nothing + "\n  hint: this order changed nothing"},
 		"not known": {before: damaged(), fake: &fakeAgent{fails: true}, code: exitFailed,
-			err: "hint: whether the order was taken is not known"},
+			err: "hint: it is not known whether the agent got the order"},
 		"timed out": {before: damaged(), fake: &fakeAgent{after: []control.Status{damaged()}}, code: exitTimeout,
-			err: "agent: yield: after 300ms the data has not been archived: the data directory is damaged: a record " +
-				"of the log is torn (waits for machine-2, machine-3)\n  hint: switch them on; the order"},
+			err: "agent: yield: after 300ms the data has not been archived: no quorum: writes have stopped until " +
+				"machine-2 or machine-3 is back; on this board: the data directory is damaged: a record of the log " +
+				"is torn (waits for machine-2, machine-3)\n  hint: switch them on; the agent has"},
 		"works again": {before: damaged(), fake: &fakeAgent{after: []control.Status{well}}, code: exitTimeout,
 			err: "after 300ms the data has not been archived: etcd runs with the data of this board\n" +
-				"  hint: the order was not carried out"},
+				"  hint: the agent has dropped the order"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, did := newTestApp(t), new(steps)

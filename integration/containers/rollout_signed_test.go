@@ -200,7 +200,7 @@ func TestRolloutSignedBadPackage(t *testing.T) {
 	await(t, "all run the old version", all, runs(firstVersion))
 	w.stopWithoutGap()
 	o.signUpgrade(voters[0], crashesVersion)
-	startOrder(t, voters[0], 0, 5, "sign a mended version")
+	startOrder(t, voters[0], 0, 5, "sign a corrected version")
 	must(t, voters[1], "agent", "rollout", "resume", "--yes")
 	awaitRolloutText(t, all, nothingRolls)
 	tried := 0

@@ -64,7 +64,7 @@ func Unseal(text []byte, v any) error {
 	}
 	// Format 1 has no checksum.
 	if bytes.HasPrefix(compact.Bytes(), []byte(sumPrefix)) && !sumFits(compact.Bytes()) {
-		return fmt.Errorf("%w: its checksum does not fit", ErrDamaged)
+		return fmt.Errorf("%w: its checksum does not match", ErrDamaged)
 	}
 	if err := json.Unmarshal(text, v); err != nil {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)

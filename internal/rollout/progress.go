@@ -275,8 +275,8 @@ func retryHint(c Change) string {
 	if c.Kind == Settings {
 		return "correct the file and run `agent profile apply` again, or clear this report with `agent rollout resume`"
 	}
-	return "install a mended version, or run `agent rollout resume`, which clears this report and allows this version " +
-		"again"
+	return "install a corrected version, or run `agent rollout resume`, which clears this report and allows this " +
+		"version again"
 }
 
 // Warnings returns what the owner should know of rollouts.
@@ -296,7 +296,7 @@ func (f Facts) Warnings(p Progress) []bootstrap.Warning {
 	}
 	if r := f.Record; r.declines() && r.Applied.Edition.ID != r.Journal.Desired().ID {
 		all = append(all, bootstrap.Warning{Name: "rollout/declined", What: "this board lacks the fleet's settings",
-			Text: fmt.Sprintf("%s failed on this board alone: %s; mend that, and `agent rollout resume` tries again",
+			Text: fmt.Sprintf("%s failed on this board alone: %s; fix that, and `agent rollout resume` tries again",
 				r.Declined.Change, r.Declined.Why)})
 	}
 	return all

@@ -31,7 +31,7 @@ func (f Facts) obstacle(c Change) Decision {
 		// The change would be blamed for it. A board whose etcd is too old for the cluster needs the newer one.
 		return Decision{Step: StepAside, Why: "this board is not healthy: " + sick, Hint: "`agent status` says why"}
 	case s.Backlog:
-		return waiting("this board has not heard all boards yet")
+		return waiting("this board has not heard from all boards yet")
 	case bootstrap.Rotates(*s):
 		return waiting("the fleet's secret is being changed")
 	}

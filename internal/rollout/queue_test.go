@@ -47,7 +47,7 @@ func TestObstacles(t *testing.T) {
 		{"no quorum", at(noQuorum), "aside", "no quorum"},
 		{"not healthy", at(catchingUp), "aside", "not healthy"},
 		{"a reboot may cure that", at(catchingUp, wants(reboot)), "store asking", ""},
-		{"gossip's backlog", at(func(c *scene) { c.State.Backlog = true }), "waiting", "not heard all"},
+		{"gossip's backlog", at(func(c *scene) { c.State.Backlog = true }), "waiting", "not heard from all"},
 		{"a rotation", at(onPeers(func(p *bootstrap.Peer) { p.Unsettled = true }, "s1")), "waiting", "secret"},
 		{"a voter is down", at(off("v2")), "waiting", "v2 is down"},
 		{"a standby waits for that too", given("s1", wants(upgrade), off("v2")), "waiting", "v2 is down"},

@@ -20,7 +20,7 @@ type ForwardedExpulsion struct {
 
 // JustStarted is the refusal of a board that has not yet discovered its peers. The forwarding board recognizes the text
 // and retries, so it is part of the wire format.
-const JustStarted = "the board that would draw the new secret has only just started; give the order again"
+const JustStarted = "the board that would create the new secret has only just started; run the command again"
 
 // Expel starts a rotation of the secret that excludes some boards, and returns which boards get the new secret.
 func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Followers, refusal string, err error) {
@@ -79,11 +79,11 @@ func (s *Server) forwardExpulsion(ctx context.Context, state bootstrap.State, e 
 	// Versions whose badge lacks the etcd version do not accept a forwarded expulsion.
 	i := slices.IndexFunc(state.Peers, func(p bootstrap.Peer) bool { return stays(p) && p.Etcd != 0 })
 	if older := slices.IndexFunc(state.Peers, stays); i < 0 && older >= 0 {
-		return "the boards that stay run an older version of Muster; give the order on one of them, such as " +
+		return "the boards that stay run an older version of Muster; run the command on one of them, such as " +
 			bootstrap.BoardNames(state)[state.Peers[older].ID], nil
 	}
 	if i < 0 {
-		return "no board that stays in the fleet is on; switch one on, and give the order there", nil
+		return "no board that stays in the fleet is on; switch one on, and run the command there", nil
 	}
 	name := bootstrap.BoardNames(state)[state.Peers[i].ID]
 	q := Question{To: state.Peers[i].ID, Expel: &e}
@@ -97,7 +97,7 @@ func (s *Server) forwardExpulsion(ctx context.Context, state bootstrap.State, e 
 		refusal, err = s.forward(ctx, q)
 	}
 	if errors.Is(err, errUnanswered) {
-		err = fmt.Errorf("%s was asked to draw the new secret and did not answer; give the order there", name)
+		err = fmt.Errorf("%s was asked to create the new secret and did not answer; run the command there", name)
 	}
 	return refusal, err
 }

@@ -45,7 +45,7 @@ func (v *View) FleetEvents() []control.Event {
 		case bootstrap.Left:
 			e.Kind, e.Text = string(bootstrap.Well), e.Name+" is out of the fleet by order"
 		case bootstrap.Wrong:
-			e.Text = e.Name + " has needed a person, or another board, for a minute"
+			e.Text = e.Name + " has needed attention for a minute"
 		default:
 			e.Kind, e.Text = string(bootstrap.Well), e.Name+" has been all right again for a minute"
 		}

@@ -29,7 +29,7 @@ func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.He
 	}
 	if slices.Contains(reports.Older, r.From) {
 		return control.Heir{}, r.From + " runs an older version of Muster, which cannot make a new cluster; upgrade " +
-			"it, run `agent service restart --now` there, and give the order again", nil
+			"it, run `agent service restart --now` there, and run the command again", nil
 	}
 	source, others := chooseSource(&o.Succession, reports.Boards)
 	by = control.Heir{Name: source.Name, Here: source.Board == reports.Boards[0].Board, Why: source.Why, Others: others}

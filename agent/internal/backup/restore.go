@@ -92,7 +92,7 @@ func (s *Service) compare(ctx context.Context, r snapshots.Restoring, size int64
 	if !r.Order.Check {
 		s.log.Warn().Err(err).Str("from", r.Order.Source()).Str("saved", done.Saved).Int("returned", done.Returned).
 			Int("changed", done.Changed).Int("removed", done.Removed).Int("left", done.Left).
-			Msg("keys of the cluster were brought back by order")
+			Msg("keys of the cluster were restored")
 	}
 	return done, err
 }

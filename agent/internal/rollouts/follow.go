@@ -119,14 +119,16 @@ func (f *follower) readRecord(s *Service) {
 
 // step returns what an open order waits for, and whether its request is due.
 func (f *follower) step(s *Service, v signed.Verified, duty signed.Duty, q signed.Request) (rollout.Pending, bool) {
-	p := rollout.Pending{Change: v.Entry().Change(), Why: "it waits for root to take up the signed order"}
+	p := rollout.Pending{Change: v.Entry().Change(), Why: "it waits for muster-upgrade.service to begin the signed " +
+		"order"}
 	unable := func(why string) rollout.Pending { return rollout.Pending{Change: p.Change, Why: why, Unable: true} }
 	const again = "`agent rollout resume` then tries again"
 	switch {
 	case duty.Unable != "":
 		return unable(duty.Unable), false
 	case f.record.Refuses(q):
-		return unable("root did not follow it: " + bootstrap.Printable(f.record.Refused.Why) + "; " + again), false
+		return unable("muster-upgrade.service did not carry it " +
+			"out: " + bootstrap.Printable(f.record.Refused.Why) + "; " + again), false
 	case duty.Upgrade && !(s.Parcels.Has(duty.New) && s.Parcels.Has(duty.Old)):
 		if why := s.Parcels.Trouble(); why != "" {
 			return unable(why), false
@@ -134,8 +136,8 @@ func (f *follower) step(s *Service, v signed.Verified, duty signed.Duty, q signe
 		p.Why = "it fetches the packages from the other boards"
 		return p, false
 	case f.left.Envelope == q.Envelope && s.facts.State.Now.Sub(f.since) >= rootPatience:
-		return unable("root has not taken it up; `systemctl status muster-upgrade.path muster-upgrade` says why, " +
-			"and the agent keeps asking"), true
+		return unable("muster-upgrade.service has not begun it; `systemctl status muster-upgrade.path " +
+			"muster-upgrade` says why, and the agent keeps asking"), true
 	}
 	return p, true
 }
@@ -183,7 +185,7 @@ func (f *follower) warnings() (all []bootstrap.Warning) {
 	for _, v := range f.orders {
 		if why := f.troubles[v.ID()]; why != "" {
 			all = append(all, bootstrap.Warning{Name: "rollout/unable", What: "this board cannot follow a signed order",
-				Text: fmt.Sprintf("%s was ordered, and this board stands aside: %s", v.Entry().Change(), why)})
+				Text: fmt.Sprintf("%s was ordered, but this board cannot follow: %s", v.Entry().Change(), why)})
 		}
 	}
 	return all

@@ -41,7 +41,7 @@ func (s *Service) Request(r rollout.Request) (rollout.Reply, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.facts.State == nil {
-		return rollout.Reply{}, errors.New("the agent has not decided anything yet")
+		return rollout.Reply{}, errors.New("the agent is still starting; try again in a moment")
 	}
 	if r.Attempt == "" || r.Change.ID == "" || r.Change.Kind != rollout.Package && r.Change.Kind != rollout.Reboot {
 		return rollout.Reply{}, refused("the request names no package and no reboot")

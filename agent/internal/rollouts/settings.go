@@ -51,7 +51,7 @@ func (o *ownSettings) update(f Fleet, desired rollout.Edition) {
 	o.fit = rollout.Fit{Edition: desired.Change().ID, Base: settings.Of(f.File).Only(settings.Rolling).String()}
 	next, err := overlaid(f.File, rollout.Overlay{Edition: desired, Base: o.fit.Base})
 	if err != nil {
-		o.fit.Problem = "with this board's profile file it is no valid profile: " + err.Error()
+		o.fit.Problem = "the settings are not valid together with this board's profile file: " + err.Error()
 		return
 	}
 	o.fit.Unchanged = len(settings.Of(next).Differing(o.shared)) == 0

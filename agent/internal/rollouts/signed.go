@@ -62,8 +62,8 @@ func (s *Service) checkOrder(e signed.Envelope) (signed.Verified, error) {
 	case v.Serial <= last.Serial:
 		return v, refused(signed.SerialRefusal(v.Serial, last.Serial))
 	case failed:
-		return v, refused(failure.String() + "; sign a mended version, or allow this one again with " +
-			"`agent rollout resume`")
+		return v, refused(failure.String() + "; sign a corrected version, or allow this one again with `agent " +
+			"rollout resume`")
 	}
 	if why := s.facts.OrderRefusal(s.decision); why != "" {
 		return v, refused(why)

@@ -67,7 +67,7 @@ func (k *keyring) keysOf(b Board, boards []string) (keys map[string][]byte, refu
 			continue
 		}
 		if keys[p.ID] = k.Met[p.ID].Key; keys[p.ID] == nil {
-			return nil, fmt.Sprintf("%s has not shown its key yet; give the order again in a minute", p.Name)
+			return nil, fmt.Sprintf("%s has not shown its key yet; run the command again in a minute", p.Name)
 		}
 	}
 	return keys, ""

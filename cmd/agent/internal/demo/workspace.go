@@ -103,7 +103,7 @@ func (w *workspace) create(boards int) error {
 		w.profile, err = profiles.Load(w.profilePath())
 		return err
 	}
-	return errors.New("no free addresses on 127.0.0.0/8: other demos run?")
+	return errors.New("no free addresses on 127.0.0.0/8; are other demos running?")
 }
 
 // resume continues the fleet of an earlier demo at the same addresses.
@@ -122,7 +122,7 @@ func (w *workspace) resume(boards int) error {
 	w.addresses = boardAddresses(first, w.profile.Boards)
 	if err := busy(w.addresses, w.profile.Discovery.GossipPort, w.profile.Etcd.ClientPort,
 		w.profile.Etcd.PeerPort, int(w.profile.Page.Port())); err != nil {
-		return &Error{Err: err, Hint: "a demo in this folder runs already?"}
+		return &Error{Err: err, Hint: "is a demo already running in this folder?"}
 	}
 	return nil
 }
