@@ -81,6 +81,7 @@ func TestFleet(t *testing.T) {
 			upgradeAll(t, f)
 			mustBeSame(t, founded, awaitPlaces(t, "after the upgrade", 3, all...))
 		}},
+		{"doctor's hints", func(t *testing.T) { followDoctor(t, all) }},
 		{"power cut", func(t *testing.T) {
 			f.Board(3).PowerCut()
 			f.Board(3).PowerOn()
