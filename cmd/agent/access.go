@@ -35,7 +35,7 @@ func (a *app) accessOnVerb() *cobra.Command {
 		Short: "Switch access control on, if no board would be shut out",
 		Long: `Makes the user root, unless there is one, and shows its password this once: it is for etcdctl on machines
 that have no certificate of a board. Then switches access control on, and off again if the agent could not
-do its work. Refused (exit code 5) while a living board does not answer or has too old a version.`,
+do its work. Refused (exit code 5) while a board that is on does not answer or has too old a version.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			out, err := a.client().SwitchAccess(cmd.Context(), true)

@@ -20,7 +20,7 @@ must never run on two boards. Run this if the data does belong to this board: yo
 here, or changed its hardware. The board keeps its ID, its member and its data, and etcd starts from
 them. "agent yield" is the opposite.
 
-Refused (exit code 5) while another living board has the same ID or the same member, and where the
+Refused (exit code 5) while another running board has the same ID or the same member, or if the
 data is this board's own already. This check does not see boards that are off: make sure that the
 board from which the card came stays off, or gets another card.`,
 		Example: `  agent explain               what is held, and why

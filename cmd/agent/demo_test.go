@@ -65,7 +65,7 @@ func (d *demoProcess) end(t *testing.T, code int) {
 
 func TestDemoExitAfterReady(t *testing.T) {
 	d := startDemo(t, "", "--exit-after-ready")
-	text, err := untilLine(d.out, "found after ")
+	text, err := untilLine(d.out, "founded after ")
 	if err != nil || !strings.Contains(text, "cluster 4886a0bd2ae03355, 3 voters, 1 standby, led by board-1") {
 		t.Errorf("%v:\n%s", err, text)
 	}
@@ -79,7 +79,7 @@ func TestDemoTourAndInterrupt(t *testing.T) {
 		t.Fatalf("%v:\n%s%s", err, text, d.errs)
 	}
 	at := 0
-	for _, want := range []string{"board-1: starting", "board-1 leads the cluster", "found after",
+	for _, want := range []string{"board-1: starting", "board-1 leads the cluster", "founded after",
 		"the tour: a key is written through board-2, then board-1",
 		"board-1 has no power", "board-2 leads the cluster",
 		"the key was read and written again: the other voters hold the quorum, board-2 leads them",
@@ -114,7 +114,7 @@ func TestDemoBuriesOrphans(t *testing.T) {
 
 func TestDemoBoardsEndWithAKilledDemo(t *testing.T) {
 	d := startDemo(t, "")
-	if text, err := untilLine(d.out, "found after "); err != nil {
+	if text, err := untilLine(d.out, "founded after "); err != nil {
 		t.Fatalf("%v:\n%s", err, text)
 	}
 	if err := d.cmd.Process.Kill(); err != nil {

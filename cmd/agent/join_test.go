@@ -325,7 +325,8 @@ func TestWords(t *testing.T) {
 		"this board is a standby of cluster lab (id 4886a0bd2ae03355); quorum held": standby,
 		"this board is a learner of cluster lab (id 4886a0bd2ae03355), 2 voters, 1 learner, 1 standby; " +
 			"quorum held": learner,
-		"no leader for 40 s: machine-2 and machine-3 do not answer": quorumLost(),
+		"no quorum: writes have stopped until machine-2 or machine-3 is back; on this board: no leader for 40 s: " +
+			"machine-2 and machine-3 do not answer": quorumLost(),
 	} {
 		if got := words(s); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)

@@ -142,7 +142,10 @@ func changes(before, after []boardView) []string {
 		}
 		switch v.power() {
 		case "on":
-			lines = append(lines, fmt.Sprintf("%s: %s, %s: %s", v.Name, role, state, why))
+			if role != "none" && role != state {
+				state = role + ", " + state
+			}
+			lines = append(lines, fmt.Sprintf("%s: %s: %s", v.Name, state, why))
 		case "ended":
 			lines = append(lines, fmt.Sprintf("%s: %s", v.Name, why))
 		default:
@@ -177,7 +180,7 @@ func foundOrBack(kept bool) string {
 	if kept {
 		return "back"
 	}
-	return "found"
+	return "founded"
 }
 
 // key is one command of the viewer.

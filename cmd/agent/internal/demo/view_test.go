@@ -127,7 +127,7 @@ func TestChanges(t *testing.T) {
 }
 
 func TestSummary(t *testing.T) {
-	want := "found after 1.34 s: cluster 4886a0bd2ae03355, 3 voters, 1 standby, led by board-3"
+	want := "founded after 1.34 s: cluster 4886a0bd2ae03355, 3 voters, 1 standby, led by board-3"
 	if got := summary(fleetViews(), 1340*time.Millisecond, false); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
