@@ -105,8 +105,8 @@ func (r *reporter) warn(now []bootstrap.Warning) {
 	for i, w := range r.warned {
 		kind := func(o bootstrap.Warning) bool { return o.Name == w.Name }
 		if !slices.ContainsFunc(now, kind) && !slices.ContainsFunc(r.warned[:i], kind) {
-			r.log.Info().Str("warning", w.Name).Msg("resolved: " + w.What)
-			r.events.Add(control.Event{Kind: "over", Name: w.Name, Text: "resolved: " + w.What})
+			r.log.Info().Str("warning", w.Name).Msg("no longer true: " + w.What)
+			r.events.Add(control.Event{Kind: "over", Name: w.Name, Text: "no longer true: " + w.What})
 		}
 	}
 	r.warned = now

@@ -61,7 +61,7 @@ func TestOwnerIsToldOfTheArchiveOnce(t *testing.T) {
 	}
 	a.pruner.done(outcome{}, zerolog.Nop())
 	a.reports.warn(a.localWarnings())
-	if len(a.reports.warned) > 0 || !strings.Contains(said.String(), "resolved: the archive takes too much") {
+	if len(a.reports.warned) > 0 || !strings.Contains(said.String(), "no longer true: the archive takes too much") {
 		t.Errorf("afterwards: %q, said %s", a.reports.warned, said)
 	}
 }

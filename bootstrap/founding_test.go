@@ -116,7 +116,7 @@ func foundingRows() []row {
 		}, Hold, "6 boards were seen"},
 		{"found/never", empty, func(s *State) { enough(s); s.Want.JoinOnly = true }, Wait, "founding: never"},
 		{"found/plan-knows-me-not", empty, func(s *State) { s.Self.ID, s.Self.Life, s.Plan = "d", "d1", plan() }, Wait,
-			"without this board"},
+			"holds no data, and waits for the cluster"},
 		{"found/plan-knows-me-not earlier life", empty, func(s *State) { s.Self.Life, s.Plan = "a2", plan() }, Wait,
 			"was a founder, but its disk is empty"},
 		{"found/plan-knows-me-not data without a plan", empty, func(s *State) {

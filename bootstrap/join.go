@@ -47,9 +47,8 @@ func planned(s State) Action {
 	if a, ok := allDataLost(s); ok {
 		return a
 	}
-	a := Action{Do: Wait, Row: PlanKnowsMeNot, Why: "the cluster was founded without this board, which waits for it " +
-		"to answer",
-		Hint:     "switch on the boards that hold the data; the boards never found a second cluster on their own",
+	a := Action{Do: Wait, Row: PlanKnowsMeNot, Why: "this board holds no data, and waits for the cluster to answer",
+		Hint:     "switch on the boards that hold the data; no board starts a second cluster by itself",
 		WaitsFor: absentHosts(s)}
 	if wasFounder(s) {
 		a.Why = "this board was a founder, but its disk is empty now; it waits for the cluster"

@@ -122,7 +122,7 @@ func olderRows() []row {
 		{"found/plan-knows-me-not a life that this agent has drawn goes on", blank, func(s *State) {
 			s.Plan.Founders, s.Disk.Watched = s.Plan.Founders[1:], true
 			s.Recalled = []Recall{{Board: "b", Bearers: []Bearer{{Member: "77", Board: "a", Life: "a0"}}}}
-		}, Wait, "waits for it to answer"},
+		}, Wait, "waits for the cluster to answer"},
 		{"re-flashed not while another board lately showed the same ID", blank, func(s *State) {
 			s.Cluster, s.Twins = list("a", "b", "c"), map[string]time.Time{"a": t0}
 			s.Plan = plan()

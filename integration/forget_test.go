@@ -36,7 +36,7 @@ func boardNameOf(f *fleet.Fleet, b *boards.Board) string {
 	return f.Await("it answers", []*boards.Board{b})[0].Board.Name
 }
 
-func TestLeave_ListedAsLeftUntilForgotten(t *testing.T) {
+func TestForget_ListedAsLeftUntilForgotten(t *testing.T) {
 	fleet.Long(t)
 	f := fleet.New(t, 5)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3})
@@ -91,7 +91,7 @@ func forgets(via *boards.Board, name string) func(context.Context) error {
 	}
 }
 
-func TestLeave_ForgottenVoterReturnsAndTwoLeaveInARow(t *testing.T) {
+func TestForget_ForgottenVoterReturnsAndTwoLeaveInARow(t *testing.T) {
 	fleet.Long(t)
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})

@@ -180,7 +180,7 @@ func (d *decoder) respell(line int, path string, values []string, k *key) (clean
 		}
 		if err != nil {
 			d.reject(line, path, err.Error(), k.accepted)
-			break
+			continue
 		}
 		clean = append(clean, text)
 	}

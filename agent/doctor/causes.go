@@ -39,7 +39,21 @@ func diagnose(f fleet) []Finding {
 	for _, c := range withQuorum(f, all) {
 		found = append(found, c.Finding)
 	}
-	return slices.Concat(found, silent(f, all), strangers(f, all))
+	if found = slices.Concat(found, silent(f, all), strangers(f, all)); len(found) > 0 {
+		return found
+	}
+	return unfounded(f)
+}
+
+// unfounded reports a fleet in which every board waits for others, so that no cluster exists.
+func unfounded(f fleet) []Finding {
+	waiting := f.where(func(b *board) bool { return b.in("found/waiting", "found/never") })
+	if len(waiting) == 0 || len(waiting) < len(f.boards) {
+		return nil
+	}
+	r := waiting[0].report
+	return []Finding{finding(r.State, Broken, namesOf(waiting), "there is no cluster yet. "+r.Name+" says: "+r.Why,
+		lines(r.Hint)...)}
 }
 
 // needy are boards that get no further by themselves. Those that say the same have one cause.

@@ -139,6 +139,14 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.report(1).Blocked = []control.Blocked{{Board: id(2), Port: 2380, Loss: "tcp"}}
 			w.warn("port/peer", "this board does not reach pi-2", 1)
 		}, nil, ""},
+		{"too few boards to found", func(w *world) {
+			w.Boards, w.Listed, w.Surveys, w.Voters = w.Boards[:1], w.Listed[:1], nil, 0
+			r := w.report(1)
+			w.Listed[0].Voter, r.Role, r.State, r.Hint = false, "none", "found/waiting", "check the seed"
+			r.Why = "1 board here, 3 are needed. Seed nas cannot be looked up"
+		}, []string{"broken found/waiting [pi-1] there is no cluster yet. pi-1 says: 1 board here, 3 are needed. " +
+			"Seed nas cannot be looked up"}, "check the seed"},
+		{"a new board that has not heard of the cluster", func(w *world) { w.report(6).State = "found/waiting" }, nil, ""},
 		{"a quorum that has just returned", func(w *world) { w.needs(2, "lost-quorum") }, nil, ""},
 		{"the peer port, with a voter that has lost its leader", func(w *world) {
 			w.change(0, 2, peer)

@@ -77,8 +77,7 @@ func (a *app) chooseFleet(cmd *cobra.Command, args []string) error {
 		}
 		return nil
 	case !slices.Contains(remoteVerbs, verb):
-		hint := fmt.Sprintf(`other verbs run on a board: "ssh BOARD sudo agent %s"; their flags follow the verb`, verb)
-		return usage(hint, "only %s read a fleet from another machine", strings.Join(remoteVerbs, ", "))
+		return errNotRemote(verb)
 	case !l.profile.given:
 		return usage("add --profile FILE, with the profile that the boards have", "--board needs the fleet's secret")
 	case verb == "snapshot save" && len(args) == 0:
@@ -199,4 +198,9 @@ func remoteHint(err error) string {
 		return "name a board that is on with --board ADDRESS; firewalls must let TCP reach its gossip port"
 	}
 	return ""
+}
+
+func errNotRemote(verb string) error {
+	hint := fmt.Sprintf(`other verbs run on a board: "ssh BOARD sudo agent %s"; their flags follow the verb`, verb)
+	return usage(hint, "only %s read a fleet from another machine", strings.Join(remoteVerbs, ", "))
 }

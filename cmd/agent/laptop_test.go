@@ -44,6 +44,8 @@ func TestLaptopCommandLines(t *testing.T) {
 		{"linux", "status --profile P --board 10.0.0.256", exitUsage, "neither an address nor a name"},
 		{"linux", "events --profile P.missing", exitUsage, "no such file"},
 		{"linux", "--profile P leave --yes", exitUsage, "ssh BOARD sudo agent leave"},
+		{"linux", "explain --profile P --board 10.0.0.1", exitUsage, "ssh BOARD sudo agent explain"},
+		{"linux", "report --board=10.0.0.1", exitUsage, "ssh BOARD sudo agent report"},
 		{"linux", "snapshot save --profile P", exitUsage, "name a FILE"},
 		{"darwin", "snapshot save - --profile P", exitNoAgent, nowhere},
 		{"darwin", "status", exitUsage, "add --profile"},

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -169,7 +170,13 @@ func (a *app) helpVerb() *cobra.Command {
 }
 
 func flagError(cmd *cobra.Command, err error) error {
-	return usage(helpHint(strings.TrimPrefix(strings.TrimPrefix(cmd.CommandPath(), "agent"), " ")), "%w", err)
+	verb := strings.TrimPrefix(strings.TrimPrefix(cmd.CommandPath(), "agent"), " ")
+	var unknown *pflag.NotExistError
+	if errors.As(err, &unknown) && !slices.Contains(portableVerbs, verb) &&
+		slices.Contains([]string{"profile", "board"}, unknown.GetSpecifiedName()) {
+		return errNotRemote(verb)
+	}
+	return usage(helpHint(verb), "%w", err)
 }
 
 // noArgs refuses arguments behind a verb that takes none.

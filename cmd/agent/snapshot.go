@@ -108,7 +108,7 @@ func proofWords(s control.Snapshot) string {
 	case len(s.Differ) > 0:
 		return "differs from the data on " + strings.Join(s.Differ, ", ")
 	case s.Verified():
-		text := fmt.Sprintf("verified, the same on %d of %s", len(s.Same), output.Count(s.Voters, "voter"))
+		text := fmt.Sprintf("verified against %d of %s", len(s.Same), output.Count(s.Voters, "voter"))
 		if s.Rehearsed != nil {
 			text += fmt.Sprintf("; restored in %.1f s", *s.Rehearsed)
 		}

@@ -36,7 +36,7 @@ func statusText(s control.Status, now time.Time, p output.Palette) string {
 		}
 	}
 	b.WriteString(outageText(s, p))
-	field("board", fmt.Sprintf("%s, %s, at %s, id %s", output.OrDash(s.Board.Name), roleWords(s.Board.Role),
+	field("board", fmt.Sprintf("%s, %s, at %s, id %s", output.OrDash(s.Board.Name), roleWords(s.Board),
 		control.Known(s.Board.Address), output.OrDash(s.Board.ID)))
 	state := output.OrDash(s.Board.StateWords())
 	if s.Board.Holding {
@@ -83,11 +83,14 @@ func statusText(s control.Status, now time.Time, p output.Palette) string {
 	return strings.TrimRight(b.String(), "\n") + "\n"
 }
 
-func roleWords(role string) string {
-	if role == "" || role == "none" {
-		return "no role yet"
+func roleWords(b control.Board) string {
+	switch {
+	case b.Role != "" && b.Role != "none":
+		return b.Role
+	case b.State == string(bootstrap.Leave):
+		return "no role"
 	}
-	return role
+	return "no role yet"
 }
 
 // sinceWords says since when, and for how long. The clock of a board without a

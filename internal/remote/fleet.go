@@ -150,6 +150,8 @@ func (f *Fleet) announce(found contact, failed []error) {
 	case before.ID == "" && (f.named.Host == "" || len(failed) == 0):
 	case before.ID == "" && board.ID == f.home && f.gossipPort(f.named.Host) == nil:
 		// The owner named this very board, by a name that only the fleet knows.
+	case before.ID == "" && f.home != "" && f.gossipPort(f.named.Host) == nil:
+		f.notify(fmt.Sprintf("%s does not answer; %s", f.named.Host, asking))
 	case len(failed) > 0:
 		f.notify(fmt.Sprintf("%v; %s", failed[0], asking))
 	default:

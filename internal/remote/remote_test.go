@@ -237,3 +237,13 @@ func TestEtcdFilesArePrivateAndRemoved(t *testing.T) {
 		t.Error("the key is still there")
 	}
 }
+
+// The board is called localhost, so that no name server is asked.
+func TestBoardThatIsOffIsNotBlamedOnItsName(t *testing.T) {
+	l := newLab(t)
+	l.start("one", "127.0.34.1")
+	l.start("localhost", "127.0.34.2")
+	l.mustReach(l.command("127.0.34.1"), "one", "")
+	l.stop("localhost")
+	l.mustReach(l.command("localhost"), "one", "localhost does not answer; asking one at 127.0.34.1")
+}

@@ -94,3 +94,16 @@ func TestWornIsAPartOfTheRatedLife(t *testing.T) {
 		}
 	}
 }
+
+func TestNoStepIsPromisedWithoutAQuorum(t *testing.T) {
+	v := &View{}
+	v.State.Now = time.Now()
+	v.State.Cluster = bootstrap.Cluster{AsOf: v.State.Now, ID: "c1",
+		Members: []bootstrap.Member{{ID: "m1", Name: "pi-1"}, {ID: "m2", Name: "pi-2", Learner: true}}}
+	if next := v.status(clusterAnswer{quorum: true}).Next; len(next) != 1 {
+		t.Errorf("with a quorum: %v, want the learner's promotion", next)
+	}
+	if next := v.status(clusterAnswer{}).Next; next == nil || len(next) > 0 {
+		t.Errorf("without a quorum: %v, want an empty list", next)
+	}
+}
