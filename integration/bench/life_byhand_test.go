@@ -27,9 +27,9 @@ type byHand struct {
 	ids     map[*boards.Board]string // of the members, for the script
 }
 
-func newByHand(t testing.TB) *lifeLab {
+func byHandOn(l *lifeLab) *lifeLab {
+	t := l.T
 	t.Helper()
-	l := newLifeLab(t)
 	if err := fleet.Build("etcd", stockEtcd); err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ const (
 
 func (l *lifeLab) moves(choose part) figures {
 	l.T.Helper()
-	c := l.found(3, l.Pick(1, 2, 3))
+	c := l.startWaiters(l.found(3, l.Boards()), choose)
 	b := choose(c)
 	w := l.pulse(fleet.Without(c.Voters, b)...)
 	event := time.Now()
@@ -64,7 +64,7 @@ func (l *lifeLab) allMove() figures {
 
 func (l *lifeLab) restarts(choose part) figures {
 	l.T.Helper()
-	c := l.found(3, l.Pick(1, 2, 3))
+	c := l.startWaiters(l.found(3, l.Boards()), choose)
 	b := choose(c)
 	w := l.pulse(fleet.Without(c.Voters, b)...)
 	event := time.Now()
@@ -78,7 +78,7 @@ func (l *lifeLab) restarts(choose part) figures {
 
 func (l *lifeLab) losesPower(choose part) figures {
 	l.T.Helper()
-	c := l.found(3, l.Pick(1, 2, 3))
+	c := l.startWaiters(l.found(3, l.Boards()), choose)
 	b := choose(c)
 	w := l.pulse(fleet.Without(c.Voters, b)...)
 	event := time.Now()

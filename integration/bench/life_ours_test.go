@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"testing"
 	"time"
 
 	"muster/integration/boards"
@@ -22,9 +21,8 @@ type ours struct {
 	calm    time.Time // when the last board came a minute ago: the steward replaces nobody before
 }
 
-func newOurs(t testing.TB) *lifeLab {
-	t.Helper()
-	l := newLifeLab(t)
+func oursOn(l *lifeLab) *lifeLab {
+	l.T.Helper()
 	l.way = &ours{lifeLab: l, profile: fleet.Profile{Cluster: "lab", Secret: l.NewSecret(),
 		Seeds: []string{l.Board(1).Address(), l.Board(2).Address()}}}
 	return l
