@@ -283,7 +283,8 @@ func (x *restorer) tellLeft(ctx context.Context) error {
 	if !x.Order.TellLeft || x.Tell == nil {
 		return nil
 	}
-	// If all revisions since the comparison are this restore's, no client has written.
+	// If all revisions since the comparison are this restore's, no client has written. A transaction makes one revision
+	// (etcd v3.7.3 server/storage/mvcc/kvstore_txn.go, End).
 	if revision, err := x.now.Revision(ctx); err == nil && revision == x.done.Revision+x.commits {
 		return nil
 	}
