@@ -162,6 +162,8 @@ func (h *byHand) back(on ...*boards.Board) {
 	}
 }
 
+func (h *byHand) settling() time.Duration { return connectedFor }
+
 func (h *byHand) due(context.Context, fleet.Roles, *boards.Board) (time.Time, error) {
 	return time.Now(), nil
 }

@@ -30,6 +30,8 @@ type way interface {
 	restart(ctx context.Context, b *boards.Board) error
 	// back starts again what was on boards that lost their power.
 	back(on ...*boards.Board)
+	// settling is how long a cluster must have been whole before a voter dies that is to be replaced without delay.
+	settling() time.Duration
 	// due waits until the seat of a voter that is dead may be taken, and returns since when.
 	due(ctx context.Context, c fleet.Roles, dead *boards.Board) (time.Time, error)
 	// replace gives the dead voter's seat to the standby.
