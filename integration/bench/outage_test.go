@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -86,6 +87,7 @@ func (o outage) play(l *lifeLab) figures {
 		choose = leader
 	}
 	c := l.startWaiters(l.found(outageVoters, l.Boards()), choose)
+	defer thaw(c.Leader)
 	var struck []*boards.Board
 	if o.leader {
 		struck = append(struck, c.Leader)
@@ -124,6 +126,20 @@ func hang(_ *lifeLab, c fleet.Roles, _ []*boards.Board) error {
 		return syscall.Kill(pid, syscall.SIGSTOP)
 	}
 	return fmt.Errorf("no etcd runs on board %d", c.Leader.Index)
+}
+
+// thaw continues a board's programs and their parents. The nsenter above a stopped program stops itself, and a power
+// cut would wait for it for ever.
+func thaw(b *boards.Board) {
+	for pid := range b.Processes() {
+		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)) // the program may have ended
+		_, rest, _ := strings.Cut(string(status), "\nPPid:")
+		var parent int
+		if _, err := fmt.Sscan(rest, &parent); err == nil && parent > 1 {
+			_ = syscall.Kill(pid, syscall.SIGCONT)
+			_ = syscall.Kill(parent, syscall.SIGCONT)
+		}
+	}
 }
 
 func restartInOrder(l *lifeLab, c fleet.Roles, _ []*boards.Board) error {
