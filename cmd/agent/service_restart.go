@@ -64,11 +64,7 @@ func (a *app) restartWithLock(ctx context.Context, o restartOptions) error {
 	if err != nil {
 		return err
 	}
-	ask := a.client().RestartAwaited
-	if o.noWait {
-		ask = a.client().Restart
-	}
-	if err := ask(ctx); err != nil {
+	if err := a.client().Restart(ctx); err != nil {
 		return notTaken(err)
 	}
 	if o.noWait {
