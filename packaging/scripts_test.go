@@ -1,6 +1,7 @@
 package packaging
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -172,6 +173,45 @@ func TestMaintainerScripts(t *testing.T) {
 			}
 			if (said == "") != (c.said == "") || !strings.Contains(said, c.said) {
 				t.Errorf("says %q, want %q", said, c.said)
+			}
+		})
+	}
+}
+
+// TestPostinstAfterAPowerCut uses the real deb-systemd-helper. The cut keeps its record and loses the link.
+func TestPostinstAfterAPowerCut(t *testing.T) {
+	need(t, "dash", "deb-systemd-helper")
+	helper, _ := exec.LookPath("deb-systemd-helper")
+	for name, cut := range map[string]bool{"power cut": true, "disabled by the owner": false} {
+		t.Run(name, func(t *testing.T) {
+			root := t.TempDir()
+			link := filepath.Join(root, "etc/systemd/system/multi-user.target.wants/muster.service")
+			write(t, filepath.Join(root, "usr/lib/systemd/system/muster.service"), read(t, "../systemd/muster.service"),
+				0o644)
+			write(t, filepath.Join(root, "var/lib/dpkg/status"), "", 0o644)
+			for _, p := range []string{"systemd-sysusers", "systemd-tmpfiles"} {
+				write(t, filepath.Join(root, "tools", p), "#!/bin/sh\n", 0o755)
+			}
+			configure := func() error {
+				cmd := exec.CommandContext(t.Context(), "dash", "postinst", "configure", "")
+				cmd.Env = []string{"PATH=" + root + "/tools:/usr/bin:/bin", "DPKG_ROOT=" + root,
+					"DPKG_MAINTSCRIPT_PACKAGE=muster"}
+				return cmd.Run()
+			}
+			cutter := filepath.Join(root, "tools/deb-systemd-helper")
+			write(t, cutter, fmt.Sprintf("#!/bin/sh\n%s \"$@\" || exit\n[ \"$1 %t\" != 'enable true' ] || kill -9 $PPID\n",
+				helper, cut), 0o755)
+			if err := configure(); (err != nil) != cut {
+				t.Fatalf("the first run: %v", err)
+			}
+			if err := errors.Join(os.Remove(link), os.Remove(cutter), configure()); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := os.Lstat(link); (err == nil) != cut {
+				t.Errorf("enabled: %t, want %t", err == nil, cut)
+			}
+			if exists(filepath.Join(root, "var/lib/muster.enabling")) {
+				t.Error("the marker is left, so the next upgrade would enable a disabled service")
 			}
 		})
 	}
