@@ -91,14 +91,14 @@ func TestBadInput(t *testing.T) {
 
 		// Keys.
 		{"unknown key", head + "colour: red\n", "p.yaml:3: colour: unknown key; " + topKeys},
-		{"mistyped key", head + "voter: 3\n", `p.yaml:3: voter: unknown key; did you mean "voters"?; ` + topKeys},
+		{"mistyped key", head + "voter: 3\n", `p.yaml:3: voter: unknown key (did you mean "voters"?); ` + topKeys},
 		{"mistyped key of a section", head + "heal:\n  replace_afer: 10m\n",
-			`p.yaml:4: heal.replace_afer: unknown key; did you mean "heal.replace_after"?; accepted: replace_after, ` +
+			`p.yaml:4: heal.replace_afer: unknown key (did you mean "heal.replace_after"?); accepted: replace_after, ` +
 				`archive_keep, recover, witness, space`},
 		{"key in the wrong section", head + "client_port: 2379\n",
-			`p.yaml:3: client_port: unknown key; did you mean "etcd.client_port"?; ` + topKeys},
+			`p.yaml:3: client_port: unknown key (did you mean "etcd.client_port"?); ` + topKeys},
 		{"key in a section instead of above it", head + "etcd:\n  boards: 3\n",
-			`p.yaml:4: etcd.boards: unknown key; did you mean "boards"?; accepted: client_port, peer_port, tls, ` +
+			`p.yaml:4: etcd.boards: unknown key (did you mean "boards"?); accepted: client_port, peer_port, tls, ` +
 				`quota, heartbeat, election, local_endpoint, gateway, max_request_size, max_txn_ops, history, names`},
 		{"doubled key", head + "boards: 3\nvoters: 3\nboards: 4\n",
 			"p.yaml:5: boards: is set twice, first on line 3; accepted: each key once"},
@@ -113,7 +113,7 @@ func TestBadInput(t *testing.T) {
 				"witness, space"},
 		{"value is a list", head + "boards: [3]\n", "p.yaml:3: boards: is a list, not a single value; " + boardsWants},
 		{"value is a section", head + "cluster_x: 1\nfounding:\n  auto: true\n",
-			"p.yaml:3: cluster_x: unknown key; did you mean \"cluster\"?; " + topKeys +
+			"p.yaml:3: cluster_x: unknown key (did you mean \"cluster\"?); " + topKeys +
 				"\np.yaml:4: founding: is a section of keys, not a single value; accepted: auto or never"},
 		{"no value", head + "boards:\n", "p.yaml:3: boards: has no value; " + boardsWants},
 

@@ -48,7 +48,7 @@ func (d *decoder) unknown(line int, key, typed, meant string, keys []key) {
 	} else if name, _, glued := strings.Cut(typed, ":"); glued && find(keys, name) != nil {
 		p.Meant, p.What, p.Accepted = name, noSpace, ""
 	} else if meant != "" {
-		p.What += fmt.Sprintf("; did you mean %q?", meant)
+		p.What += fmt.Sprintf(" (did you mean %q?)", meant)
 	}
 	d.problems = append(d.problems, p)
 }
@@ -251,7 +251,7 @@ func suggestion(path, name string, keys []key) string {
 	best, distance := "", 3
 	name = strings.ToLower(name)
 	for _, k := range keys {
-		if n := editDistance(name, k.name, distance); n < distance && n < len(k.name) {
+		if n := spelling.Distance(name, k.name, distance); n < distance && n < len(k.name) {
 			best, distance = join(path, k.name), n
 		}
 	}
@@ -264,27 +264,4 @@ func suggestion(path, name string, keys []key) string {
 		}
 	}
 	return best
-}
-
-// editDistance is the Levenshtein distance, or limit if it is not below.
-func editDistance(a, b string, limit int) int {
-	if len(a)-len(b) >= limit || len(b)-len(a) >= limit {
-		return limit
-	}
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			cost := 1
-			if a[i] == b[j] {
-				cost = 0
-			}
-			diagonal, row[j+1] = row[j+1], min(diagonal+cost, row[j]+1, row[j+1]+1)
-		}
-	}
-	return min(row[len(b)], limit)
 }

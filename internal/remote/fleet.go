@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/internal/spelling"
 	"muster/profiles"
 )
 
@@ -152,6 +153,12 @@ func (f *Fleet) announce(found contact, failed []error) {
 		// The owner named this very board, by a name that only the fleet knows.
 	case before.ID == "" && f.home != "" && f.gossipPort(f.named.Host) == nil:
 		f.notify(fmt.Sprintf("%s does not answer; %s", f.named.Host, asking))
+	case before.ID == "" && f.home == "" && len(failed) > 0:
+		var names []string
+		for _, b := range found.Boards {
+			names = append(names, b.Name)
+		}
+		f.notify(fmt.Sprintf("%v%s; %s", failed[0], spelling.Suggest(f.named.Host, names), asking))
 	case len(failed) > 0:
 		f.notify(fmt.Sprintf("%v; %s", failed[0], asking))
 	default:

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/internal/spelling"
 )
 
 // Forget implements control.Forgetter.
@@ -63,6 +65,16 @@ func (v *View) toForget(word string) (d bootstrap.Departure, name, refusal strin
 			return bootstrap.DepartureOf(found[0], bootstrap.Forgotten), shown(found[0]), ""
 		}
 	}
-	return d, "", fmt.Sprintf("this board lists no board %q; give the order on a board whose `agent status` shows it",
-		word)
+	return d, "", fmt.Sprintf("this board lists no board %q%s; run the command on a board whose `agent status` shows it",
+		word, v.suggestBoard(word))
+}
+
+// suggestBoard is spelling.Suggest for the names of the boards that status lists.
+func (v *View) suggestBoard(word string) string {
+	names := bootstrap.SeatedBoards(v.State)
+	maps.Copy(names, bootstrap.BoardNames(v.State))
+	for _, p := range v.Peers {
+		names[p.ID] = cmp.Or(names[p.ID], p.Name)
+	}
+	return spelling.Suggest(word, slices.Collect(maps.Values(names)))
 }

@@ -23,6 +23,11 @@ func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.He
 		refusal, err = s.submit(ctx, o)
 		return control.Heir{Here: true}, refusal, err
 	}
+	defer func() {
+		if refusal != "" {
+			refusal += s.view.Load().mistypedBoards(r)
+		}
+	}()
 	reports, err := s.Reports(ctx)
 	if err != nil {
 		return control.Heir{}, "", err
@@ -57,6 +62,16 @@ func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.He
 		refusal = source.Name + " refuses: " + refusal
 	}
 	return by, refusal, err
+}
+
+// mistypedBoards returns a clause for each name in a refused order that is nearly a board's name.
+func (v *View) mistypedBoards(r control.Recovery) (clauses string) {
+	for _, word := range append([]string{r.From}, r.Gone...) {
+		if meant := v.suggestBoard(word); word != "" && meant != "" {
+			clauses += fmt.Sprintf("; no board is called %q%s", word, meant)
+		}
+	}
+	return clauses
 }
 
 // chooseSource adds the boards' log positions to an order, and picks the board that creates the new cluster. reports

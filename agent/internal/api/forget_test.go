@@ -1,0 +1,29 @@
+package api
+
+import (
+	"strings"
+	"testing"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+)
+
+func TestAMistypedBoardGetsASuggestion(t *testing.T) {
+	s, v := NewServer(), &View{}
+	v.State.Self.ID, v.State.Self.Name = "a", "pi-1"
+	v.State.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-4"}}
+	v.Peers = append(v.State.Peers, bootstrap.Peer{ID: "c", Name: "attic", Left: true})
+	s.Publish(v)
+	_, _, forget := v.toForget("pi4")
+	_, expel, _ := s.Expel(t.Context(), control.Expulsion{Boards: []string{"pi4"}})
+	for verb, refusal := range map[string]string{"forget": forget, "expel": expel,
+		"recover --from": v.mistypedBoards(control.Recovery{From: "pi4"}),
+		"recover --gone": v.mistypedBoards(control.Recovery{Gone: []string{"pi-1", "pi4"}})} {
+		if strings.Count(refusal, "did you mean") != 1 || !strings.Contains(refusal, `(did you mean "pi-4"?)`) {
+			t.Errorf("%s: %q", verb, refusal)
+		}
+	}
+	if _, _, refusal := v.toForget("atic"); !strings.Contains(refusal, `(did you mean "attic"?)`) {
+		t.Errorf("a board that left before this agent started: %q", refusal)
+	}
+}
