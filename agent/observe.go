@@ -72,7 +72,7 @@ func (f *fleet) observe(o *bootstrap.Observation, b *board, child *supervisor.Et
 	o.Secret, o.Blocked = f.secretFacts(child), slices.Clone(f.ports.Blocked())
 	o.Unreached = f.complaints.standing(o.Now)
 	if f.peers.gossip != nil {
-		f.peers.observe(o, f.profile.Cluster, f.rotator.Gossip())
+		f.peers.observe(o, f.profile, f.rotator.Gossip())
 	}
 	o.Peers = f.departures.list.Mark(b.state, o.Peers)
 	o.Pacing = f.timingFacts(b, child, o.Peers)

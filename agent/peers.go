@@ -2,13 +2,16 @@ package agent
 
 import (
 	"cmp"
+	"net"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"muster/bootstrap"
 	"muster/discovery"
+	"muster/profiles"
 )
 
 // peers wraps gossip: it publishes this board's badge and decodes those of other boards.
@@ -89,13 +92,22 @@ func (ps *peers) sightings() []discovery.Sighting {
 	return ps.gossip.Sightings()
 }
 
+// failedSeed names a wrong port in the profile as the cause, rather than the failed connection that follows from it.
+func failedSeed(s discovery.FailedSeed, p *profiles.Profile) bootstrap.FailedSeed {
+	if _, text, err := net.SplitHostPort(s.Seed); err == nil {
+		port, _ := strconv.Atoi(text)
+		s.Why = cmp.Or(p.WrongSeedPort(port), s.Why)
+	}
+	return bootstrap.FailedSeed(s)
+}
+
 // observe adds the facts from gossip and beacons.
-func (ps *peers) observe(o *bootstrap.Observation, cluster string, own discovery.Secrets) {
+func (ps *peers) observe(o *bootstrap.Observation, p *profiles.Profile, own discovery.Secrets) {
 	o.Peers = bootstrap.Present(ps.list())
 	o.Backlog = ps.gossip.Backlog()
-	o.Strangers = strangers(ps.gossip, cluster, own, o.Now)
+	o.Strangers = strangers(ps.gossip, p.Cluster, own, o.Now)
 	for _, s := range ps.gossip.FailedSeeds() {
-		o.FailedSeeds = append(o.FailedSeeds, bootstrap.FailedSeed(s))
+		o.FailedSeeds = append(o.FailedSeeds, failedSeed(s, p))
 	}
 	for _, b := range ps.gossip.Sightings() {
 		o.Beacons = append(o.Beacons, bootstrap.Beacon{Board: b.Board, Name: b.Name, Address: b.Address.String(),

@@ -69,6 +69,19 @@ func (d *decoder) pathFlaws() (all []Flaw) {
 	return all
 }
 
+// WrongSeedPort says, in words that can follow the seed, that its port belongs to another service of the boards.
+// Otherwise it returns "".
+func (p *Profile) WrongSeedPort(port int) string {
+	switch gossip := p.Discovery.GossipPort; port {
+	case 0, gossip:
+	case p.Etcd.ClientPort, p.Etcd.PeerPort:
+		return fmt.Sprintf("has etcd's port, not the gossip port %d", gossip)
+	case int(p.Page.Port()):
+		return fmt.Sprintf("has the page's port, not the gossip port %d", gossip)
+	}
+	return ""
+}
+
 func (d *decoder) seedFlaws() (all []Flaw) {
 	p := d.profile
 	gossip := p.Discovery.GossipPort
@@ -76,16 +89,10 @@ func (d *decoder) seedFlaws() (all []Flaw) {
 		if seed.Port == gossip {
 			continue
 		}
-		whose, certain := "a port that is", false // a router may forward it
-		switch seed.Port {
-		case p.Etcd.ClientPort, p.Etcd.PeerPort:
-			whose, certain = "etcd's port,", true
-		case int(p.Page.Port()):
-			whose, certain = "the page's port,", true
-		}
-		all = append(all, Flaw{Certain: certain, Problem: d.problem("discovery.seeds",
-			fmt.Sprintf("%s has %s not the gossip port %d", shown(seed.String()), whose, gossip),
-			shown(seed.Host)+" without a port")})
+		wrong := p.WrongSeedPort(seed.Port)
+		what := cmp.Or(wrong, fmt.Sprintf("has a port that is not the gossip port %d", gossip)) // a router may forward it
+		all = append(all, Flaw{Certain: wrong != "", Problem: d.problem("discovery.seeds",
+			shown(seed.String())+" "+what, shown(seed.Host)+" without a port")})
 	}
 	if !p.Discovery.MDNS && len(p.Discovery.Seeds) == 0 && p.Boards > 1 {
 		all = append(all, Flaw{Problem: d.problem("discovery.mdns",

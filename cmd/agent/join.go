@@ -114,7 +114,6 @@ func (a *app) join(ctx context.Context, o joinOptions) error {
 	if err != nil {
 		return err
 	}
-	a.warnOfFlaws(flawsOf(o.profile, !o.foreground))
 	if o.foreground {
 		// Only the daemon can tell whether another agent runs on the state
 		// directory, whose profile must stay.
@@ -123,6 +122,7 @@ func (a *app) join(ctx context.Context, o joinOptions) error {
 		defer stop()
 		return a.joinHere(ctx, config, o.exitWithStdin)
 	}
+	a.warnOfFlaws(flawsOf(o.profile, true))
 	if err := a.needRootToJoin("--profile " + quote.Shell(o.profile)); err != nil {
 		return err
 	}

@@ -215,3 +215,29 @@ func TestSameReasons(t *testing.T) {
 		t.Error("an agent that does not answer has the same reasons")
 	}
 }
+
+// An environment with a proxy makes the command replace itself, so only the second process may warn.
+func TestJoinForegroundWarnsOnce(t *testing.T) {
+	path := writeProfile(t, "lab")
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	head, _, _ := strings.Cut(string(text), "discovery:")
+	if err := os.WriteFile(path, []byte(head+"discovery: {seeds: ['127.0.0.2:2379']}\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	first, second := newTestApp(t), newTestApp(t)
+	first.environ = append(first.environ, "HTTP_PROXY=http://127.0.0.1:1")
+	first.executable = func() (string, error) { return "/usr/bin/agent", nil }
+	first.exec = func(_ string, _, environ []string) error {
+		second.environ = environ
+		return errors.New("replaced")
+	}
+	second.daemon = func(context.Context, agent.Config) error { return nil }
+	_, _, before := first.do(t, "join", "--profile", path, "--foreground")
+	_, _, after := second.do(t, "join", "--profile", path, "--foreground")
+	if !strings.Contains(before, "replaced") || strings.Count(before+after, "has etcd's port") != 1 {
+		t.Errorf("%s%s", before, after)
+	}
+}

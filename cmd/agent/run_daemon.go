@@ -25,6 +25,10 @@ func (a *app) runDaemon(ctx context.Context, config agent.Config) (failed error)
 	if config.Ignored, failed = a.shedEnvironment(); failed != nil {
 		return failed
 	}
+	if config.Profile != "" {
+		// Not earlier: shedEnvironment may run the whole command again.
+		a.warnOfFlaws(flawsOf(config.Profile, false))
+	}
 	args, given := os.Args, config.Profile
 	if err := a.becomeService(&config); err != nil {
 		return err
