@@ -53,10 +53,7 @@ func (a *app) claim(ctx context.Context, o orderOptions) error {
 	}) {
 		text += "\nNo other board is seen now, so whether one of them uses this data is not known: only you can tell."
 	}
-	if err := a.confirm(ctx, o.yes, text); err != nil {
-		return err
-	}
-	return a.order(ctx, o, before, ordered{give: client.Claim, done: claimed,
+	return a.confirmAndOrder(ctx, o, before, text, ordered{give: client.Claim, done: claimed,
 		did: "the data belongs to this board now", not: "the data has not been claimed"})
 }
 

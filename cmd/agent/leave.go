@@ -70,7 +70,8 @@ func (a *app) leave(ctx context.Context, o orderOptions) error {
 		say("this board has left already")
 		return a.stayOut(ctx, service, say)
 	}
-	if err := a.confirm(ctx, o.yes, leaveText(before)); err != nil {
+	announce, err := a.confirmOrder(ctx, o.yes, leaveText(before))
+	if err != nil {
 		return err
 	}
 	ctx, stop := untilSignal(ctx)
@@ -84,7 +85,7 @@ func (a *app) leave(ctx context.Context, o orderOptions) error {
 		}
 	}
 	say := a.progressLines()
-	if begun, failed := a.orderLeave(ctx, before, o.timeout, say); failed != nil {
+	if begun, failed := a.orderLeave(ctx, before, o.timeout, announce, say); failed != nil {
 		return a.enableAgain(ctx, disabled && !begun, failed)
 	}
 	return a.stayOut(ctx, service, say)
@@ -111,14 +112,15 @@ func leaveText(s control.Status) string {
 // orderLeave gives the order, unless an earlier one is being carried out, and
 // follows it to its end. begun tells whether the board was seen to carry it out:
 // such an order stands.
-func (a *app) orderLeave(ctx context.Context, before control.Status, timeout time.Duration, say func(string)) (
-	begun bool, failed *failure) {
+func (a *app) orderLeave(ctx context.Context, before control.Status, timeout time.Duration, announce func(),
+	say func(string)) (begun bool, failed *failure) {
 	begun = before.Board.State == output.StateLeave
 	if !begun {
 		if err := a.client().Leave(ctx); err != nil {
 			return false, notTaken(err)
 		}
 	}
+	announce()
 	waiting, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	last := a.follow(waiting, words(before), say, func(s control.Status) bool {

@@ -89,7 +89,7 @@ func TestLeave(t *testing.T) {
 			disabled: true, steps: []string{"leave"}, code: exitRefused, err: "refused: "},
 		"no profile": {before: noProfile(),
 			fake: &fakeAgent{refuse: "this board has no profile and belongs to no fleet"}, steps: []string{"leave"},
-			code: exitRefused, err: "belongs to no fleet", out: "machine-1, leaves its fleet and stays out"},
+			code: exitRefused, err: "belongs to no fleet"},
 		"not known": {before: healthy(), fake: &fakeAgent{fails: true}, service: true,
 			steps: []string{"disable", "leave", "enable"}, code: exitFailed,
 			err: "hint: it is not known whether the agent got the order"},
@@ -129,6 +129,16 @@ func TestLeave(t *testing.T) {
 				t.Errorf("did %q, want %q", did.list(), c.steps)
 			}
 		})
+	}
+}
+
+func TestARefusedOrderPrintsNoPlan(t *testing.T) {
+	for _, verb := range []string{"leave", "yield", "claim", "rotate", "rotate --finish", "rotate --stop"} {
+		a := newTestApp(t)
+		serveFake(t, a.runDir, &fakeAgent{status: []control.Status{healthy()}, refuse: onlyVoter})
+		if code, out, errs := a.do(t, append(strings.Fields(verb), "--yes")...); code != exitRefused || out != "" {
+			t.Errorf("%s: exit %d\nstdout: %s\nstderr: %s", verb, code, out, errs)
+		}
 	}
 }
 

@@ -62,6 +62,33 @@ func (a *app) confirm(ctx context.Context, yes bool, text string) error {
 		hint: "nothing was changed; answer y to confirm"}
 }
 
+// confirmOrder is confirm for an order that the agent may still refuse. With yes it prints nothing yet: the caller
+// calls announce once the order is accepted.
+func (a *app) confirmOrder(ctx context.Context, yes bool, text string) (announce func(), err error) {
+	if yes {
+		return func() { _ = a.sayln(printableLines(text)) }, nil
+	}
+	return func() {}, a.confirm(ctx, false, text)
+}
+
+// confirmAndOrder is confirmOrder and order, for an order that has no dry run.
+func (a *app) confirmAndOrder(ctx context.Context, o orderOptions, before control.Status, text string,
+	what ordered) error {
+	announce, err := a.confirmOrder(ctx, o.yes, text)
+	if err != nil {
+		return err
+	}
+	give := what.give
+	what.give = func(ctx context.Context) error {
+		err := give(ctx)
+		if err == nil {
+			announce()
+		}
+		return err
+	}
+	return a.order(ctx, o, before, what)
+}
+
 // ordered is an order to the agent, and how to tell that it was carried out.
 type ordered struct {
 	give     func(context.Context) error

@@ -98,8 +98,5 @@ func (a *app) rotate(ctx context.Context, o orderOptions, order secretOrder) err
 	if err != nil {
 		return err
 	}
-	if err := a.confirm(ctx, o.yes, order.text(before)); err != nil {
-		return err
-	}
-	return a.order(ctx, o, before, order.ordered)
+	return a.confirmAndOrder(ctx, o, before, order.text(before), order.ordered)
 }

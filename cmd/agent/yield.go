@@ -46,10 +46,7 @@ func (a *app) yield(ctx context.Context, o orderOptions) error {
 	text := fmt.Sprintf("%s is in the state %q: %s\nIts data is archived, never deleted, and it goes on as an empty "+
 		"board of its fleet.",
 		thisBoard(before), before.Board.StateWords(), sentence(before.Board.Why))
-	if err := a.confirm(ctx, o.yes, text); err != nil {
-		return err
-	}
-	return a.order(ctx, o, before, ordered{give: client.Yield,
+	return a.confirmAndOrder(ctx, o, before, text, ordered{give: client.Yield,
 		done: func(s control.Status) bool { return gaveUp(before, s) },
 		did:  "the data is archived; this board goes on as an empty one", not: "the data has not been archived"})
 }
