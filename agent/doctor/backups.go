@@ -10,12 +10,19 @@ func backups(r control.Reports) []Finding {
 		return nil
 	}
 	var all []Finding
-	if !b.Snapshot.Overdue() {
-		text := b.SnapshotWords()
-		if b.Snapshot.Revision != nil {
-			text = "the newest verified snapshot: " + text
+	switch s := b.Snapshot; {
+	case s.Overdue():
+	case s.Revision != nil:
+		all = append(all, finding("backup/snapshot", Fine, nil, "the newest verified snapshot: "+b.SnapshotWords()))
+	case s.Lag == nil: // without a quorum it is not known whether anything was written
+	case *s.Lag == 0:
+		all = append(all, finding("backup/snapshot", Fine, nil, "no snapshot is needed yet: nothing has been written"))
+	default:
+		help := "the fleet takes one by itself; `agent snapshot save` takes one now"
+		if s.Limit == nil {
+			help = "`backup.every` is 0, so the fleet takes none by itself; `agent snapshot save` takes one now"
 		}
-		all = append(all, Finding{Check: "backup/snapshot", Grade: Fine, Text: text})
+		all = append(all, finding("backup/snapshot", Weak, nil, b.SnapshotWords()+", though the cluster has data", help))
 	}
 	if !b.Copy.Overdue() {
 		f := Finding{Check: "backup/copy", Grade: Fine, Text: "off the boards: " + b.CopyWords()}

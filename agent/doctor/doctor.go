@@ -53,10 +53,21 @@ func Examine(r control.Reports) []Finding {
 		namesakes(r), certificates(r), disks(r), backups(r))
 	// "None needs help" would contradict a broken finding.
 	if atWork && !slices.ContainsFunc(all, func(f Finding) bool { return f.Grade == Broken }) {
-		all = slices.Insert(all, 0, finding("boards", Fine, nil, boards(len(r.Boards))+" at work: none needs help"))
+		all = slices.Insert(all, 0, finding("boards", Fine, nil, working(r)))
 	}
 	slices.SortStableFunc(all, func(a, b Finding) int { return rank(a.Grade) - rank(b.Grade) })
 	return all
+}
+
+// working counts the boards at work. A board that has left answers only if doctor runs on it.
+func working(r control.Reports) string {
+	n, left := len(r.Boards), ""
+	for _, b := range r.Boards {
+		if b.State == "leave" && b.Role == "none" {
+			n, left = n-1, left+"; "+b.Name+" has left the fleet"
+		}
+	}
+	return boards(n) + " at work: none needs help" + left
 }
 
 func rank(g Grade) int { return slices.Index([]Grade{Broken, Weak, Unknown, Fine}, g) }

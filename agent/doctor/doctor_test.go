@@ -130,3 +130,11 @@ func TestExamine_NoAllClearBesideBroken(t *testing.T) {
 		t.Error("a fleet with lost writes gets an all-clear")
 	}
 }
+
+func TestABoardThatLeftIsNotAtWork(t *testing.T) {
+	r := three()
+	r.Boards[0].State, r.Boards[0].Role = "leave", "none"
+	if got := Examine(r)[0].Text; got != "2 boards at work: none needs help; pi-1 has left the fleet" {
+		t.Error(got)
+	}
+}

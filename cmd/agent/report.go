@@ -108,7 +108,7 @@ func (a *app) writeReport(ctx context.Context, to io.Writer) (summary string, er
 		archive.json("doctor.json", d)
 		archive.text("doctor.txt", diagnosisText(d, output.Palette(false)))
 	}
-	whole := 0
+	whole, expected := 0, len(status.Boards)
 	for boards := range slices.Chunk(status.Boards, boardsAtOnce) {
 		parts := make([]boardPart, len(boards))
 		var fetching sync.WaitGroup
@@ -118,9 +118,13 @@ func (a *app) writeReport(ctx context.Context, to io.Writer) (summary string, er
 		fetching.Wait()
 		for i, part := range parts {
 			archive.board(boards[i], part.Dossier)
-			if part.gap == "" {
+			switch {
+			case boards[i].Left:
+				expected--
+				gaps = append(gaps, boards[i].Name+": has left the fleet, and is not counted")
+			case part.gap == "":
 				whole++
-			} else {
+			default:
 				gaps = append(gaps, boards[i].Name+": "+part.gap)
 			}
 		}
@@ -128,7 +132,7 @@ func (a *app) writeReport(ctx context.Context, to io.Writer) (summary string, er
 	if ctx.Err() != nil {
 		return "", errors.New("interrupted")
 	}
-	summary = fmt.Sprintf("complete for %d of %s", whole, output.Count(len(status.Boards), "board"))
+	summary = fmt.Sprintf("complete for %d of %s", whole, output.Count(expected, "board"))
 	summary = printableLines(strings.Join(append([]string{summary}, gaps...), "\n  "))
 	archive.text("README.txt", fmt.Sprintf(reportReadme, printableLines(status.Board.Name), summary))
 	return summary, archive.close()
@@ -145,8 +149,6 @@ func (a *app) fetchPart(ctx context.Context, b control.BoardSeen, reports contro
 	older := "runs an older version of Muster (" + control.Known(b.Version) + "), which "
 	i := slices.IndexFunc(reports.Boards, func(r control.Report) bool { return r.Board == b.ID })
 	switch {
-	case !b.Alive && b.Left:
-		return boardPart{gap: "has left, and is off"}
 	case !b.Alive:
 		return boardPart{gap: "is gone"}
 	case slices.Contains(reports.Older, b.Name):

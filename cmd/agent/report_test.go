@@ -62,3 +62,15 @@ func TestReportNamesOlderBoardsAndKeepsWhatTheyTold(t *testing.T) {
 		t.Errorf("%s, %v", &events, err)
 	}
 }
+
+func TestReportDoesNotCountBoardsThatLeft(t *testing.T) {
+	a, s := newTestApp(t), healthy()
+	s.Boards = []control.BoardSeen{{ID: "1", Name: "gone"}, {ID: "2", Name: "off", Left: true},
+		{ID: "3", Name: "idle", Left: true, Alive: true}}
+	serveFake(t, a.runDir, &fakeAgent{status: []control.Status{s}})
+	code, _, errs := a.do(t, "report", "-")
+	if want := "complete for 0 of 1 board\n  gone: is gone\n  off: has left the fleet, and is not counted\n" +
+		"  idle: has left the fleet, and is not counted\n"; code != exitDone || errs != want {
+		t.Errorf("exit %d: %s", code, errs)
+	}
+}
