@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -145,8 +146,9 @@ func (f *fleet) noteExpulsion(s bootstrap.State, boards []string) {
 }
 
 // forget carries out an order to forget boards, all or none. It returns why it is refused, or "".
-func (f *fleet) forget(b *board, o api.Order) (refusal string) {
-	next := f.departures.list
+func (f *fleet) forget(b *board, o api.Order, r *reporter) (refusal string) {
+	before := f.departures.list
+	next := before
 	for _, d := range o.Forgotten {
 		if why := bootstrap.ForgetRefusal(b.state, d, o.Given); why != "" {
 			return why
@@ -157,11 +159,13 @@ func (f *fleet) forget(b *board, o api.Order) (refusal string) {
 		}
 	}
 	f.announceDepartures(next, b.state.Peers)
+	for _, d := range o.Forgotten {
+		if before.Of(d.Board).How != bootstrap.Forgotten {
+			r.ordered(o.Kind, cmp.Or(d.Name, d.Board)+" was forgotten by order, and is no longer listed")
+		}
+	}
 	if err := f.saveDepartures(b.dir); err != nil {
 		return "the other boards were told, but this one cannot store it: " + err.Error()
-	}
-	for _, d := range o.Forgotten {
-		b.log.Info().Str("board", d.Board).Str("name", d.Name).Msg("a board was forgotten")
 	}
 	return ""
 }

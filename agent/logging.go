@@ -41,6 +41,8 @@ func (r *reporter) decided(act bootstrap.Action, role string, warnings []bootstr
 	if act.Row == r.row && holds == r.held && (r.hinted || act.Hint == "") {
 		return
 	}
+	// Boards that propose at the same time refuse each other. That hint is worth a log line, but no second event.
+	repeated := act.Row == bootstrap.FoundAgreeing && act.Row == r.row && holds == r.held
 	r.row, r.held, r.hinted = act.Row, holds, act.Hint != ""
 	level := zerolog.InfoLevel
 	if act.Do == bootstrap.Hold {
@@ -54,7 +56,9 @@ func (r *reporter) decided(act bootstrap.Action, role string, warnings []bootstr
 		e = e.Strs("waits_for", act.WaitsFor)
 	}
 	e.Msg(act.Why)
-	r.events.Add(control.Event{Kind: "state", Name: string(act.Row), Role: role, Text: act.Why, Hint: act.Hint})
+	if !repeated {
+		r.events.Add(control.Event{Kind: "state", Name: string(act.Row), Role: role, Text: act.Why, Hint: act.Hint})
+	}
 }
 
 // roleChanged adds an event if the role differs from the last reported one.
@@ -68,6 +72,12 @@ func (r *reporter) roleChanged(role string) {
 		text = "this board has no role now"
 	}
 	r.events.Add(control.Event{Kind: "role", Name: role, Text: text})
+}
+
+// ordered logs an order about another board, which changes no state of this one.
+func (r *reporter) ordered(order bootstrap.Order, text string) {
+	r.log.Info().Str("order", string(order)).Msg(text)
+	r.events.Add(control.Event{Kind: "order", Name: string(order), Text: text})
 }
 
 // logFleetEvents adds events for changes in the fleet.

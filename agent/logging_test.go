@@ -3,6 +3,7 @@ package agent
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/control"
+	"muster/agent/events"
 	"muster/bootstrap"
 )
 
@@ -38,6 +40,22 @@ func TestFirstHintOfARowIsLogged(t *testing.T) {
 		if logged := log.Len() > 0; logged != step.logged || logged && !strings.Contains(log.String(), step.hint) {
 			t.Errorf("step %d, %+v: the log has %q", i, step, log.String())
 		}
+	}
+}
+
+func TestAFoundingIsOneEventPerStep(t *testing.T) {
+	log, err := events.Open(filepath.Join(t.TempDir(), "events.jsonl"), "run")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
+	r := reporter{log: zerolog.Nop(), events: log}
+	for _, act := range []bootstrap.Action{{Row: bootstrap.FoundAgreeing},
+		{Row: bootstrap.FoundAgreeing, Hint: "last refusal: promised to another ballot"}, {Row: bootstrap.FoundAgreed}} {
+		r.decided(act, "none", nil)
+	}
+	if got := log.After(0); len(got) != 2 || got[0].Name != "found/agreeing" || got[1].Name != "found/agreed" {
+		t.Errorf("%+v", got)
 	}
 }
 

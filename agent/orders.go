@@ -44,7 +44,7 @@ func (a *Agent) handleOrder(o api.Order) {
 	case a.fleet == nil:
 		why = "this board has no profile and belongs to no fleet"
 	case o.Kind == bootstrap.OrderForget:
-		o.Answer <- a.fleet.forget(&a.board, o)
+		o.Answer <- a.fleet.forget(&a.board, o, &a.reports)
 		return
 	case o.Kind == bootstrap.OrderEject:
 		a.fleet.departures.ejecting = time.Now()
@@ -60,6 +60,9 @@ func (a *Agent) handleOrder(o api.Order) {
 		why = a.fleet.rotator.Order(a.board.forRotation(), o.Kind, o.Expelled)
 		if why == "" && o.Kind == bootstrap.OrderExpel {
 			a.fleet.noteExpulsion(a.board.state, o.Expelled)
+			for _, d := range a.fleet.departures.expelling {
+				a.reports.ordered(o.Kind, d.Name+" is being expelled by order: all other boards get a new secret")
+			}
 		}
 		o.Answer <- why
 		return

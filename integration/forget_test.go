@@ -70,6 +70,9 @@ func TestForget_ListedAsLeftUntilForgotten(t *testing.T) {
 	f.Return(fleet.Without(c.Voters, c.Leader)...)
 	f.Await("a quorum", c.Voters, outside.Whole(3, 0))
 	f.Eventually("it is forgotten", forgets(c.Followers[0], left))
+	if out, _, _ := c.Followers[0].Run(t.Context(), "events"); strings.Count(out, left+" was forgotten") != 1 {
+		t.Errorf("the order is not one event:\n%s", out)
+	}
 	f.Must(c.Leader, "agent", "forget", left) // once more
 	f.Return(sleeper)
 	f.Await("nobody lists it", on, outside.Whole(3, 1), listsAsOff(nil))

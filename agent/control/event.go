@@ -13,8 +13,8 @@ type Event struct {
 	Run    string    `json:"run"`    // tells one run of the agent from others
 	At     time.Time `json:"at"`     // by the last clock that this run of the agent has seen
 	Up     float64   `json:"up"`     // for how many seconds the board had been on, whatever its clock showed
-	Kind   string    `json:"kind"`   // agent, state, role, warning, over, failure, space, rollout; or see Subject
-	Name   string    `json:"name"`   // the row, the role, the warning, what was done for space, or a rollout's step
+	Kind   string    `json:"kind"`   // agent, state, role, warning, over, failure, space, rollout, order; see Subject
+	Name   string    `json:"name"`   // the row, role, warning or order, what was done for space, or a rollout's step
 	Text   string    `json:"text"`
 	Hint   string    `json:"hint,omitempty"`
 	Role   string    `json:"role,omitempty"` // with a state: the board's role then; older versions leave it out
