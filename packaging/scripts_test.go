@@ -199,8 +199,8 @@ func TestPostinstAfterAPowerCut(t *testing.T) {
 				return cmd.Run()
 			}
 			cutter := filepath.Join(root, "tools/deb-systemd-helper")
-			write(t, cutter, fmt.Sprintf("#!/bin/sh\n%s \"$@\" || exit\n[ \"$1 %t\" != 'enable true' ] || kill -9 $PPID\n",
-				helper, cut), 0o755)
+			write(t, cutter, fmt.Sprintf("#!/bin/sh\n%s \"$@\" || exit\n"+
+				"[ \"$1 %t\" != 'enable true' ] || kill -9 $PPID\n", helper, cut), 0o755)
 			if err := configure(); (err != nil) != cut {
 				t.Fatalf("the first run: %v", err)
 			}

@@ -90,7 +90,8 @@ func (d *decoder) seedFlaws() (all []Flaw) {
 			continue
 		}
 		wrong := p.WrongSeedPort(seed.Port)
-		what := cmp.Or(wrong, fmt.Sprintf("has a port that is not the gossip port %d", gossip)) // a router may forward it
+		// Any other port may work, because a router may forward it.
+		what := cmp.Or(wrong, fmt.Sprintf("has a port that is not the gossip port %d", gossip))
 		all = append(all, Flaw{Certain: wrong != "", Problem: d.problem("discovery.seeds",
 			shown(seed.String())+" "+what, shown(seed.Host)+" without a port")})
 	}
