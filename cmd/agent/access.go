@@ -16,9 +16,10 @@ func (a *app) accessVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "access",
 		Short: "Turn etcd's access control on or off, and list who may do what",
-		Long: `Without access control every certificate of the fleet may read and write all keys. With it, etcd uses the
-name in a certificate as the user name, and a user may do what its roles say. The agents are the user root
-and go on repairing the fleet.`,
+		Long: `Without access control every certificate of the fleet may read and write all
+keys. With it, etcd uses the name in a certificate as the user name, and each
+user is limited to its roles. The agents connect as root, so they can still
+repair the cluster.`,
 		GroupID: groupEtcd,
 		Args:    a.knownVerb,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
@@ -32,10 +33,11 @@ and go on repairing the fleet.`,
 func (a *app) accessOnVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:   "on",
-		Short: "Switch access control on, if no board would be shut out",
-		Long: `Makes the user root, unless there is one, and shows its password this once: it is for etcdctl on machines
-that have no certificate of a board. Then switches access control on, and off again if the agent could not
-do its work. Refused (exit code 5) while a board that is on does not answer or has too old a version.`,
+		Short: "Turn access control on, unless that would lock a board out",
+		Long: `Creates the etcd user root if there is none, and prints its password only this
+once; the password is for etcdctl on machines without a board's certificate.
+Then turns access control on, and off again if that locks the agent out. Refused
+(exit code 5) while a board that is on does not answer or has too old a version.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			out, err := a.client().SwitchAccess(cmd.Context(), true)
@@ -54,7 +56,7 @@ do its work. Refused (exit code 5) while a board that is on does not answer or h
 func (a *app) accessOffVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:   "off",
-		Short: "Switch access control off; users and roles stay",
+		Short: "Turn access control off; users and roles are kept",
 		Args:  noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if _, err := a.client().SwitchAccess(cmd.Context(), false); err != nil {
@@ -70,7 +72,7 @@ func (a *app) accessListVerb() *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "The users of etcd, what they may do, and which certificates are out for them",
+		Short: "List etcd's users with their permissions and certificates",
 		Args:  noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			users, err := a.client().Users(cmd.Context())

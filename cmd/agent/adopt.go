@@ -39,19 +39,23 @@ func (a *app) adoptVerb() *cobra.Command {
 	var o adoptOptions
 	cmd := &cobra.Command{
 		Use:   "adopt {--profile FILE | --undo}",
-		Short: "Take over the etcd member that runs on this board and was set up by hand",
-		Long: `Takes over a running etcd cluster that was set up by hand, without moving any data over the network.
-Keys, revisions, leases, users and all IDs stay as they are. Run it on the board of every member.
+		Short: "Take over this board's member of a manually set up etcd cluster",
+		Long: `Takes over a running etcd cluster that was set up by hand, without moving any
+data over the network. Keys, revisions, leases, users and all IDs stay as they
+are. Run it on the board of every member.
 
-From etcd 3.6.11 on, adopt one board after the other; the cluster keeps working. Older members must all
-change at the same time: start this command on every board, and it waits until all are ready. Writes then pause
-while each board copies its database.
+From etcd 3.6.11 on, adopt one board after the other; the cluster keeps working.
+Older members must all change at the same time: start this command on every
+board, and it waits until all are ready. Writes then pause while each board
+copies its database.
 
-It ends the etcd server on this board, keeps it from starting again, copies its data to /var/lib/muster and
-starts the agent. The members must speak http, so the profile needs "tls: false" at first.
+The command stops the etcd server on this board, keeps it from starting again,
+copies its data to /var/lib/muster and starts the agent. The members must speak
+http, so the profile needs "tls: false" at first.
 
-After a failure or a power cut, the same command finishes the adoption. --undo goes back to the old server
-instead, unless the adopted cluster has gone on.`,
+After a failure or a power cut, the same command finishes the adoption. --undo
+goes back to the old server instead, unless the adopted cluster has made
+progress since.`,
 		Example: `  agent adopt --profile lab.yaml --check      can this cluster be adopted?
   agent adopt --profile lab.yaml              on every board
   agent adopt --profile lab.yaml --data-dir /home/pi/data.etcd      a member that is stopped
@@ -79,10 +83,10 @@ instead, unless the adopted cluster has gone on.`,
 	f.StringVar(&o.join.profile, "profile", "", "the fleet's profile, the same `FILE` on every board")
 	f.StringVar(&o.data, "data-dir", "", "the data `DIR` of the member, if it is stopped or if several run here")
 	f.StringVar(&o.snapshot, "snapshot", "", "first save a snapshot of the running cluster as `FILE`")
-	f.BoolVar(&o.check, "check", false, "change nothing, and tell whether it is possible")
+	f.BoolVar(&o.check, "check", false, "only check whether the member can be adopted")
 	f.BoolVar(&o.undo, "undo", false, "go back to the old server after an adoption that did not finish")
-	f.BoolVarP(&o.yes, "yes", "y", false, "do not ask")
-	f.DurationVar(&o.join.timeout, "timeout", 5*time.Minute, "how long to wait for the board's place afterwards")
+	f.BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
+	f.DurationVar(&o.join.timeout, "timeout", 5*time.Minute, "how long to wait for a role after the adoption")
 	f.BoolVar(&o.noStart, "no-start", false, "take the data over and start nothing")
 	_ = f.MarkHidden("no-start")
 	return cmd

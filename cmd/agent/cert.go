@@ -21,10 +21,11 @@ import (
 func (a *app) certVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cert",
-		Short: "Certificates for applications: issue, list, revoke",
-		Long: `An application gets a certificate of its own, and a user of etcd with the same name. "agent access on"
-makes etcd hold each user to its role; until then every certificate may read and write everything. No such
-certificate opens the port on which members talk to each other.`,
+		Short: "Issue, list and revoke client certificates for applications",
+		Long: `Each application gets its own certificate, and an etcd user with the same name.
+"agent access on" makes etcd enforce each user's role; until then every
+certificate may read and write everything. These certificates give no access to
+etcd's peer port.`,
 		Example: `  agent cert issue web --role app/:rw --role config/:r --for www-data
   agent cert issue laptop --role app/:r --out laptop --days 90
   agent cert revoke laptop`,
@@ -49,14 +50,15 @@ func (a *app) certIssueVerb() *cobra.Command {
 	var o certificateOrder
 	cmd := &cobra.Command{
 		Use:   "issue NAME",
-		Short: "Issue a certificate, and give its user in etcd a role",
-		Long: `With --for the certificate is for an application on this board that runs as that user. It lies in
-/var/lib/muster-certs/NAME, where the user's group can read it, and the agent renews it. Needs root.
-With --out it is written once, for another machine.
+		Short: "Issue a certificate, and give its etcd user a role",
+		Long: `With --for the certificate is for an application on this board that runs as that
+user. The files are in /var/lib/muster-certs/NAME, readable by the user's group,
+and the agent renews them. Needs root. With --out the files are written once,
+for another machine.
 
-The files are ca.pem, cert.pem, key.pem, and env, which says where the cluster is: systemd reads it with
-EnvironmentFile=, a shell with ". env". Run again with --role, it replaces the roles of NAME.
-Without --role they stay as they are.`,
+The files are ca.pem, cert.pem, key.pem, and env, which holds the cluster's
+endpoints: systemd reads env with EnvironmentFile=, a shell with ". env". A
+second run with --role replaces the roles of NAME; without --role they are kept.`,
 		Example: `  agent cert issue web --role app/:rw --role config/:r --for www-data
   agent cert issue patroni --gateway --role /service/:rw --for postgres`,
 		Args: cobra.ExactArgs(1),
@@ -70,10 +72,10 @@ Without --role they stay as they are.`,
 	}
 	flags := cmd.Flags()
 	flags.StringArrayVar(&o.roles, "role", nil,
-		"`PREFIX:rw`, :r or :w: read or write the keys that begin so (app/* means app/); may be repeated")
-	flags.StringVar(&o.account, "for", "", "`USER` as whom the application runs on this board")
+		"`PREFIX:rw`, :r or :w: access to the keys with this prefix (app/* means app/); may be repeated")
+	flags.StringVar(&o.account, "for", "", "the `USER` that runs the application on this board")
 	flags.StringVar(&o.Dir, "out", "", "`DIR` that the files are written to, for another machine")
-	flags.IntVar(&o.Days, "days", 0, "with --out: how long it is valid (default: without end)")
+	flags.IntVar(&o.Days, "days", 0, "with --out: days until the certificate expires (default: never)")
 	flags.BoolVar(&o.Gateway, "gateway", false, "for clients that speak JSON over HTTP, such as Patroni and APISIX")
 	return cmd
 }
@@ -165,7 +167,7 @@ func (a *app) certListVerb() *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "The certificates that the fleet has issued to applications",
+		Short: "List the certificates issued to applications",
 		Args:  noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			list, err := a.client().Certificates(cmd.Context())
@@ -213,11 +215,12 @@ func certificateWords(c control.Certificate, now time.Time) string {
 func (a *app) certRevokeVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:   "revoke NAME",
-		Short: "Have all boards refuse the certificates of NAME, and remove its user from etcd",
-		Long: `Every member refuses the certificates from now on and ends the connections that were made with them.
-Others notice nothing, but for clients that speak JSON over HTTP, which have to connect again. A board that
-is off refuses the certificates as soon as it meets another one. The command fails if a board may still
-accept them, as one with the first release of Muster does.`,
+		Short: "Revoke the certificates of NAME on all boards, and remove its etcd user",
+		Long: `Every member refuses the certificates from now on and ends the connections that
+were made with them. Other clients are not affected, except that those using
+JSON over HTTP must reconnect. A board that is off refuses the certificates as
+soon as it is back and reaches another board. The command fails if a board may
+still accept them, for example one that runs Muster's first release.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			out, err := a.client().RevokeCertificates(cmd.Context(), args[0])

@@ -14,16 +14,18 @@ func (a *app) claimVerb() *cobra.Command {
 	var o orderOptions
 	cmd := &cobra.Command{
 		Use:   "claim",
-		Short: "Keep the data although this board's hardware does not match it",
-		Long: `A board does not start data that was made on other hardware: the card may be a copy, and one member
-must never run on two boards. Run this if the data does belong to this board: you moved its card
-here, or changed its hardware. The board keeps its ID, its member and its data, and etcd starts from
+		Short: "Accept data that was created on other hardware as this board's own",
+		Long: `The agent does not start etcd from data that was created on other hardware: the
+card may be a copy, and one member must never run on two boards. Run this if the
+data does belong to this board: you moved its card here, or changed its
+hardware. The board keeps its ID, its member and its data, and etcd starts from
 them. "agent yield" is the opposite.
 
-Refused (exit code 5) while another running board has the same ID or the same member, or if the
-data is this board's own already. This check does not see boards that are off: make sure that the
-board from which the card came stays off, or gets another card.`,
-		Example: `  agent explain               what is held, and why
+Refused (exit code 5) while another running board has the same ID or the same
+member, or if the data is this board's own already. This check does not see
+boards that are off: make sure that the board from which the card came stays
+off, or gets another card.`,
+		Example: `  agent explain               why the board is on hold
   agent claim                 asks first
   agent claim --yes           from a script`,
 		GroupID: groupBoard,

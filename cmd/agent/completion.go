@@ -12,7 +12,7 @@ const secondName = "muster"
 func (a *app) completionVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:   "completion bash|zsh|fish",
-		Short: "Completions for a shell",
+		Short: "Print a shell completion script",
 		Long:  `Prints a completion script. "muster completion" prints one for the command's second name, muster.`,
 		Example: `  source <(agent completion bash)
   agent completion fish > ~/.config/fish/completions/agent.fish`,

@@ -17,13 +17,14 @@ func (a *app) demoVerb() *cobra.Command {
 	var o demo.Options
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "Run a demo fleet on this machine: watch it form a cluster, cut its power",
-		Long: `Runs a fleet of boards on loopback addresses, each an agent of its own, and shows how they find
-each other and found a cluster. Then it cuts the power of one voter and restores it, rolls out a
-setting, and tries a bad one, which is taken back. Press the keys to cut the power of any board.
-Needs no root. Ctrl-C ends all of it and cleans up.`,
+		Short: "Run a demo fleet on this machine, with simulated power cuts",
+		Long: `Runs a fleet of boards on loopback addresses, each with its own agent, and shows
+how they find each other and form a cluster. The demo then cuts and restores the
+power of one voter, rolls out a setting, and tries a bad setting, which is
+rolled back. The keys shown on the screen cut the power of any board. Needs no
+root. Ctrl-C stops the demo and cleans up.`,
 		Example: `  agent demo
-  agent demo --boards 6 --keep /tmp/fleet      goes on from there the next time`,
+  agent demo --boards 6 --keep /tmp/fleet      the next run resumes this fleet`,
 		GroupID: groupFleet,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -39,9 +40,9 @@ Needs no root. Ctrl-C ends all of it and cleans up.`,
 		},
 	}
 	cmd.Flags().IntVar(&o.Boards, "boards", 0, "how many boards (default: 4)")
-	cmd.Flags().StringVar(&o.Keep, "keep", "", "keep everything in `DIR`, and go on from it if it holds a fleet")
-	cmd.Flags().BoolVar(&o.ExitAfterReady, "exit-after-ready", false, "end as soon as every board has its place")
-	cmd.Flags().DurationVar(&o.Timeout, "timeout", time.Minute, "how long that may take on a small or busy machine")
+	cmd.Flags().StringVar(&o.Keep, "keep", "", "keep everything in `DIR`, and resume a fleet that is stored there")
+	cmd.Flags().BoolVar(&o.ExitAfterReady, "exit-after-ready", false, "exit as soon as every board has a role")
+	cmd.Flags().DurationVar(&o.Timeout, "timeout", time.Minute, "how long the fleet may take to get ready")
 	return cmd
 }
 

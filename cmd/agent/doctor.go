@@ -30,10 +30,10 @@ func (a *app) doctorVerb() *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:   "doctor",
-		Short: "What is wrong in the fleet, and what helps",
-		Long: `Has all boards of the fleet probe each other now, and lists each cause once, with the
-board that has it and what to do. Takes up to seven seconds. Where no agent answers, it
-tells what keeps this board from taking part.
+		Short: "Diagnose the fleet, and suggest a fix for each problem",
+		Long: `Makes all boards probe each other, and lists each problem once, with the
+affected board and the fix. Takes up to seven seconds. If this board's agent
+does not answer, doctor checks the local setup instead.
 
 Exit code 0 if nothing is broken, else 1.`,
 		GroupID: groupFleet,

@@ -26,14 +26,16 @@ func (a *app) ejectVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "eject",
 		Short: "Hand this board's member over to a plain etcd without the agent",
-		Long: `Stops the agent on this board for good and prepares its member for a stock etcd 3.7 or later: the data,
-its certificates, etcd.env and a unit for systemd. The member keeps its ID, its data and its settings, and the
-cluster keeps working. A standby has no member, and is refused (exit code 5).
+		Long: `Stops the agent on this board for good and prepares its member for a stock etcd
+3.7 or later: the data, its certificates, etcd.env and a unit for systemd. The
+member keeps its ID, its data and its settings, and the cluster keeps working. A
+standby has no member, and is refused (exit code 5).
 
-Certificates that are revoked now stay refused; later revocations do not reach this member.
-Nothing repairs that member afterwards: you update its address, and you replace it when it dies. While other boards
-still have an agent, they give the seat to a standby if the member stays silent for as long as "heal.replace_after"
-in the profile says. So start it soon, and eject one board after the other.`,
+Certificates that are revoked now stay refused; later revocations do not reach
+this member. Nothing repairs the member afterwards: you must update its address
+and replace it yourself. While other boards still have an agent, they replace
+the member with a standby once it has been down for "heal.replace_after". So
+start etcd soon, and eject one board after the other.`,
 		Example: `  agent eject                              into /var/lib/etcd
   agent eject --out /mnt/data/etcd --yes`,
 		GroupID: groupBoard,
@@ -51,8 +53,8 @@ in the profile says. So start it soon, and eject one board after the other.`,
 			return a.eject(ctx, dir, yes)
 		},
 	}
-	cmd.Flags().StringVar(&out, "out", "/var/lib/etcd", "the `DIR` for the data and all else that etcd needs")
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.Flags().StringVar(&out, "out", "/var/lib/etcd", "the `DIR` for etcd's data, certificates and configuration")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
 }
 

@@ -19,8 +19,9 @@ func (a *app) envVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "env",
 		Short: "Print the cluster's address and certificates in the format that a program expects",
-		Long: `Prints the address of the cluster and the certificate files to use: as variables for a stock
-etcdctl, or as the configuration of a program that keeps its data in etcd.
+		Long: `Prints the address of the cluster and the certificate files to use: as variables
+for a stock etcdctl, or as the configuration of a program that keeps its data in
+etcd.
 
 ` + envFormatHelp() + `
 By default these are this board's own files. Only root can read them, and they allow everything in
@@ -52,7 +53,7 @@ etcd. With --cert they are the files of a certificate that was issued for one pr
 			return err
 		},
 	}
-	cmd.Flags().Var(oneOf(&format, envFormatNames()...), "format", "for which program, see above")
+	cmd.Flags().Var(oneOf(&format, envFormatNames()...), "format", "output format, from the list above")
 	cmd.Flags().StringVar(&cert, "cert", "", "`NAME` of a certificate that was issued on this board")
 	return cmd
 }

@@ -19,9 +19,10 @@ import (
 func (a *app) etcdctlVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:   "etcdctl …",
-		Short: "The real etcdctl, with endpoints and certificates filled in",
-		Long: `Runs etcd's own client with all of its verbs, flags and exit codes. It works on every board, also on a
-standby, and with --profile on other machines. Global flags of the agent go before the word etcdctl.`,
+		Short: "Run etcdctl with this cluster's endpoints and certificates",
+		Long: `Runs etcd's own client with all of its verbs, flags and exit codes. It works on
+every board, also on a standby, and with --profile on other machines. Global
+flags of the agent go before the word etcdctl.`,
 		Example: `  agent etcdctl put greeting hello
   agent etcdctl endpoint status --cluster -w table`,
 		GroupID: groupEtcd,

@@ -7,7 +7,7 @@ import (
 func (a *app) etcdutlVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:     "etcdutl …",
-		Short:   "The real etcdutl, for snapshots and stopped databases",
+		Short:   "Run etcdutl, etcd's tool for snapshots and offline databases",
 		GroupID: groupEtcd,
 		// Every flag behind the verb is etcdutl's.
 		DisableFlagParsing: true,

@@ -21,15 +21,15 @@ func (a *app) eventsVerb() *cobra.Command {
 	var follow, fleet bool
 	cmd := &cobra.Command{
 		Use:   "events",
-		Short: "What this board decided, and what came of it",
-		Long: `Shows what this board decided, and what came of it, the newest last. It also tells what the
-board saw of its fleet: whether the cluster takes writes, which board leads, and boards that
-are gone or need a person. Events are kept over restarts and power cuts, the last 1000 of
-them. They are listed in the order in which they happened, even if the board's clock was
-wrong.
+		Short: "Show this board's event log",
+		Long: `Shows this board's decisions and their results, the newest last. The log also
+has changes in the fleet: a new leader, or writes that stop or resume, after 5
+seconds; a board that is gone or needs attention, after one minute. The last
+1000 events survive restarts and power cuts. They are listed in the order in
+which they happened, even if the board's clock was wrong.
 
-With --fleet it asks all boards for the last events of their own and puts them in one order,
-by time; differences between the clocks are taken into account.`,
+--fleet merges the recent events of all boards by time, corrected for the
+differences between their clocks.`,
 		GroupID: groupBoard,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -58,8 +58,8 @@ by time; differences between the clocks are taken into account.`,
 		},
 	}
 	addOutputFlag(cmd, &format)
-	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "go on with what happens next; as JSON each event has a line")
-	cmd.Flags().BoolVar(&fleet, "fleet", false, "the last events of all boards")
+	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "keep printing new events; with -o json, one per line")
+	cmd.Flags().BoolVar(&fleet, "fleet", false, "show the recent events of all boards")
 	return cmd
 }
 

@@ -21,21 +21,26 @@ func (a *app) expelVerb() *cobra.Command {
 	var o orderOptions
 	cmd := &cobra.Command{
 		Use:   "expel BOARD…",
-		Short: "Put boards out of the fleet for good: all others get a new secret",
-		Long: `For a board, or its card, that was lost or stolen. Run it on any board, also on that one.
-Its seat in the cluster is given to a standby; the only voter of a cluster is refused (exit code 5).
-Then all other boards get a new secret, which takes about as long as two restarts of etcd on each board.
-After that the old secret no longer gives access to gossip or etcd, and open connections are closed.
+		Short: "Lock lost or stolen boards out by giving all others a new secret",
+		Long: `Use this command when a board or its card was lost or stolen. Run it on any
+board, including the one to expel. A standby replaces the expelled member; the
+only voter of a cluster cannot be expelled (exit code 5). Then all other boards
+get a new secret, which takes about as long as two restarts of etcd on each
+board. After that the old secret no longer gives access to gossip or etcd, and
+open connections are closed.
 
-All certificates that were made with the old secret are refused. The command lists them before it asks.
-Boards that are off now stay behind too. To bring one back, run "agent join --profile FILE --instead" there
-with the present profile, which "agent profile show --join-only --out FILE" writes. Replace the profile that you
-keep beside your snapshots too: "agent profile show --full --out FILE".
+All certificates that were made with the old secret are refused. The command
+lists them before it asks for confirmation. Boards that are off now are locked
+out too. To bring one back, run "agent join --profile FILE --instead" there with
+the present profile, which "agent profile show --join-only --out FILE" writes.
+Replace the profile that you keep beside your snapshots too: "agent profile show
+--full --out FILE".
 
-Until it is done the lost board is a full member of the fleet. Switch it off, or unplug it, if you can.
-It keeps the cluster's data that it already has. Settings that were ordered with the old secret stay in force:
+Until the expulsion is complete, the lost board is a full member of the fleet.
+Switch it off, or unplug it, if you can. The board keeps its copy of the
+cluster's data. Settings that were applied with the old secret stay in force:
 the command shows them, and "agent profile back" undoes them.`,
-		Example: `  agent expel pi-12             asks first, and tells who follows
+		Example: `  agent expel pi-12             lists the boards that get the new secret, and asks
   agent expel pi-12 pi-13 --yes`,
 		GroupID: groupFleet,
 		Args: func(_ *cobra.Command, args []string) error {

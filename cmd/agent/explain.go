@@ -18,7 +18,7 @@ func (a *app) explainVerb() *cobra.Command {
 	dump := false
 	cmd := &cobra.Command{
 		Use:     "explain",
-		Short:   "Say in plain sentences what this board sees, what it waits for, and what would help",
+		Short:   "Explain this board's state, and what the board is waiting for",
 		GroupID: groupBoard,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -32,8 +32,8 @@ func (a *app) explainVerb() *cobra.Command {
 			return output.Print(a.stdout, explainText(e, a.now()), len("  - "))
 		},
 	}
-	cmd.Flags().BoolVar(&dump, "dump", false, "print all that the decision rests on as JSON, for a bug report; no "+
-		"secret is in it")
+	cmd.Flags().BoolVar(&dump, "dump", false,
+		"print the agent's decision inputs as JSON, without secrets, for a bug report")
 	return cmd
 }
 

@@ -14,12 +14,15 @@ func (a *app) forgetVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "forget BOARD…",
 		Short: "Stop listing boards that are gone for good",
-		Long: `Takes boards that are gone, or have left, off the lists of all boards: status, doctor, the page and the
-metrics. Run it on any board that lists them. Boards that are off hear of it when they return.
+		Long: `Removes boards that are gone or have left from status, doctor, the web page and
+the metrics, on all boards. Run the command on any board that lists them. Boards
+that are off are updated when they return.
 
-It is refused (exit code 5) for a board that is on or holds a seat, and while no quorum answers; then none of
-the named boards is forgotten. It changes no data and no secret, so it does not ask. A forgotten board that
-comes back is listed again, and joins. For a board that was lost or stolen, use "agent expel".`,
+Refused (exit code 5) for a board that is running or is still an etcd member,
+and while the cluster has no quorum; then none of the named boards is forgotten.
+The command changes no data and no secret, so it asks for no confirmation. A
+forgotten board that comes back is listed again, and joins. For a board that was
+lost or stolen, use "agent expel".`,
 		Example: `  agent forget pi-12
   agent forget pi-12 8f3a5c0e9b7d1f24     by name or ID`,
 		GroupID: groupFleet,
@@ -38,6 +41,6 @@ comes back is listed again, and joins. For a board that was lost or stolen, use 
 				". A board that comes back is listed again."))
 		},
 	}
-	cmd.Flags().BoolP("yes", "y", false, "accepted as by other orders; this one never asks")
+	cmd.Flags().BoolP("yes", "y", false, "accepted for scripts; the command asks nothing")
 	return cmd
 }

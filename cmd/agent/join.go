@@ -36,24 +36,27 @@ func (a *app) joinVerb() *cobra.Command {
 	var o joinOptions
 	cmd := &cobra.Command{
 		Use:   "join {--profile FILE | --from-boot}",
-		Short: "Put this board into the fleet of a profile and watch it find its place",
-		Long: `Checks the profile, puts it in place, starts the service and shows how the board finds its
-place, as a voter, a learner or a standby, in a cluster that has quorum. Run it again with the
-same profile and nothing changes. A board that belongs to a fleet does not join another one.
+		Short: "Join this board to a fleet, and wait until it has a role",
+		Long: `Checks and installs the profile, starts the service, and shows progress until
+this board is a voter, learner or standby of a cluster that has quorum. A second
+run with the same profile changes nothing. A board that belongs to a fleet does
+not join another one.
 
---instead is for a board that was off when its fleet got a new secret by "agent expel": the profile
-with that secret replaces the one it has, and its data stays. If a thief may be on the network, use
-it to change the secret by hand, board by board. Writes stop for a moment when half of the voters
+--instead is for a board that was off when its fleet got a new secret by "agent
+expel": the profile with the new secret replaces the board's profile, and its
+data is kept. If an attacker may be on the network, use --instead to change the
+secret by hand, board by board. Writes stop for a moment when half of the voters
 have the new secret.
 
---from-boot puts a profile in place that was left on the boot partition, /boot/firmware/muster.yaml
-or /boot/muster.yaml, removes the secret from there, and starts nothing. It also copies a snapshot
-called restore.db from there, which a blank fleet then starts from. muster-profile.service runs it
-before each start of the agent.`,
-		Example: `  (umask 077; agent profile new > lab.yaml)          once; it holds the secret of the fleet
+--from-boot installs a profile from the boot partition,
+/boot/firmware/muster.yaml or /boot/muster.yaml, removes the secret from there,
+and starts nothing. It also copies a snapshot called restore.db from there, from
+which a new fleet restores its data. muster-profile.service runs this before
+each start of the agent.`,
+		Example: `  (umask 077; agent profile new > lab.yaml)          once; the file holds the fleet's secret
   agent join --profile lab.yaml                      on every board, in any order
   agent join --profile lab.yaml --timeout 30m        when the other boards come later
-  agent join --profile lab.yaml --foreground         no service: the agent runs here (containers)`,
+  agent join --profile lab.yaml --foreground         without the service, as in a container`,
 		GroupID: groupFleet,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -69,12 +72,12 @@ before each start of the agent.`,
 	f := cmd.Flags()
 	f.StringVar(&o.profile, "profile", "", "the fleet's profile, the same `FILE` on every board")
 	f.DurationVar(&o.timeout, "timeout", 5*time.Minute,
-		"how long to wait for the board's place (not with --foreground)")
+		"how long to wait for a role (not with --foreground)")
 	f.BoolVar(&o.noWait, "no-wait", false, "start the service and return at once")
-	f.BoolVar(&o.foreground, "foreground", false, "no service: the agent runs here until a signal ends it")
-	f.BoolVar(&o.instead, "instead", false, "take the profile's secret in place of the one that this board has")
+	f.BoolVar(&o.foreground, "foreground", false, "run the agent in the foreground, without the service")
+	f.BoolVar(&o.instead, "instead", false, "replace this board's secret with the one in the profile")
 	f.BoolVar(&o.exitWithStdin, "exit-with-stdin", false, "with --foreground: end when the standard input ends")
-	f.BoolVar(&o.fromBoot, "from-boot", false, "take the profile from the boot partition, and start nothing")
+	f.BoolVar(&o.fromBoot, "from-boot", false, "install the profile from the boot partition, and start nothing")
 	f.StringVar(&o.bootRoot, "boot-root", "/", "with --from-boot: the folder that holds boot")
 	_ = f.MarkHidden("exit-with-stdin")
 	_ = f.MarkHidden("boot-root")

@@ -56,7 +56,7 @@ func (a *app) addLaptopFlags(root *cobra.Command) {
 		cmd, _, _ := root.Find(strings.Fields(verb))
 		flags := cmd.Flags()
 		flags.Var(&a.laptop.profile, "profile",
-			"on a machine that is no board: read the fleet that has this profile `FILE`")
+			"from another computer: connect to the fleet of this profile `FILE`")
 		flags.Var(&a.laptop.board, "board", "with --profile: the `ADDRESS` or name of the board to ask; default: any")
 		flags.Lookup("profile").Hidden, flags.Lookup("board").Hidden = cmd == root, cmd == root
 	}

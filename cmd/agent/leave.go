@@ -18,18 +18,18 @@ func (a *app) leaveVerb() *cobra.Command {
 	var o orderOptions
 	cmd := &cobra.Command{
 		Use:   "leave",
-		Short: "Take this board out of its cluster cleanly, and keep it out",
-		Long: `Takes this board out of the cluster cleanly: it hands over leadership, removes its member while a
-quorum allows it, moves its data to the archive, and stops and disables the service. A standby takes
-the seat by itself if there is one. The command refuses (exit code 5) if the cluster would lose its
-quorum, or its only data.
+		Short: "Remove this board from the cluster, and disable its service",
+		Long: `Removes this board from the cluster: hands over leadership, removes the etcd
+member, archives its data, and stops and disables the service. A standby, if
+there is one, replaces the member automatically. The command refuses (exit code
+5) if the cluster would lose its quorum, or the only copy of its data.
 
-The service is disabled before anything else, so that a power cut in the middle does not bring the
-board back; if the order is refused it is enabled again. Once begun, leaving goes on even if this
-command times out (exit code 4) or is interrupted. Run it again to wait for the end and stop the
-service. An agent that runs without the service
-(join --foreground) stays idle once its board has left, until it is ended. "agent join" brings a
-board back, as a new one.`,
+The service is disabled first, so that a power cut does not bring the board
+back; after a refusal the service is enabled again. Once begun, the removal
+continues even if this command times out (exit code 4) or is interrupted. Run
+the command again to wait for the end and stop the service. An agent that runs
+without the service (join --foreground) stays idle once its board has left,
+until you stop it. "agent join" adds the board again, with no data.`,
 		Example: `  agent leave                 asks first
   agent leave --yes           from a script`,
 		GroupID: groupFleet,

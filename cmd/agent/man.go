@@ -18,8 +18,8 @@ func (a *app) manVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:   "man DIR",
 		Short: "Write the manual pages of all verbs into a folder",
-		Long: `Writes agent.8, agent-join.8 and so on into DIR, which must exist. Their date is the one of
-SOURCE_DATE_EPOCH (seconds since 1970) where that is set, or today.`,
+		Long: `Writes agent.8, agent-join.8 and so on into DIR, which must exist. Their date is
+the one of SOURCE_DATE_EPOCH (seconds since 1970) where that is set, or today.`,
 		Example: `  agent man /usr/local/share/man/man8`,
 		Hidden:  true, // packages and tar installs need it, owners of boards do not
 		Args: func(_ *cobra.Command, args []string) error {

@@ -15,7 +15,7 @@ func (a *app) membersVerb() *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:     "members",
-		Short:   "The cluster's member list, joined with the boards",
+		Short:   "List the etcd members and the boards that run them",
 		GroupID: groupFleet,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

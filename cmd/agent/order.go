@@ -22,8 +22,8 @@ type orderOptions struct {
 }
 
 func (o *orderOptions) add(flags *pflag.FlagSet) {
-	flags.BoolVarP(&o.yes, "yes", "y", false, "do not ask")
-	flags.DurationVar(&o.timeout, "timeout", 2*time.Minute, "how long to wait until it is done")
+	flags.BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
+	flags.DurationVar(&o.timeout, "timeout", 2*time.Minute, "how long to wait for completion")
 }
 
 // checkOrder refuses what could never be confirmed before the agent is asked for

@@ -27,7 +27,7 @@ type keyOptions struct{ key, passphraseFile string }
 
 func (o *keyOptions) add(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&o.key, "key", "", "the `FILE` of the private key (default ~/.config/muster/owner.key)")
+	f.StringVar(&o.key, "key", "", "the `FILE` of the private key (default: \"~/.config/muster/owner.key\")")
 	f.StringVar(&o.passphraseFile, "passphrase-file", "",
 		"read the key's passphrase from the first line of `FILE`, or of standard input for -")
 }
@@ -35,7 +35,7 @@ func (o *keyOptions) add(cmd *cobra.Command) {
 func (a *app) ownerVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "owner",
-		Short:   "Make the key that signs upgrades and reboots of all boards",
+		Short:   "Create the key that signs fleet-wide upgrades and reboots",
 		GroupID: groupProfile,
 		Args:    a.knownVerb,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
@@ -51,12 +51,13 @@ func (a *app) ownerNewVerb() *cobra.Command {
 	var plain bool
 	cmd := &cobra.Command{
 		Use:   "new",
-		Short: "Make a key pair, and print its line for the profile",
-		Long: `Makes a key pair in minisign's format, and prints the line for the boards' profile. The public key is
-written beside the private one, with the ending .pub. No file is ever overwritten.
+		Short: "Create a key pair, and print its line for the profile",
+		Long: `Makes a key pair in minisign's format, and prints the line for the boards'
+profile. The public key is written beside the private one, with the ending .pub.
+No file is ever overwritten.
 
-Whoever has the private key is root on all boards, so run this on your own computer. A passphrase
-takes 1 GiB of memory whenever the key is made or used.`,
+Whoever has the private key is root on all boards, so run this on your own
+computer. A passphrase takes 1 GiB of memory whenever the key is made or used.`,
 		Example: `  agent owner new
   agent owner new --key /media/stick/spare.key`,
 		Args: noArgs,

@@ -10,12 +10,13 @@ import (
 func (a *app) pageVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:   "page",
-		Short: "The address of this board's page, for a browser",
-		Long: `Prints the address at which a browser shows this board and its fleet. By default the
-page is for browsers on the board itself; from elsewhere
-"ssh -L 7980:127.0.0.1:7980 BOARD" leads there. With "page: {listen: 0.0.0.0:7980}" in
-the profile other computers can open it: the address then holds a token that opens the
-pages of all boards, and nothing else. http://127.0.0.1:7980/ keeps working on the board.`,
+		Short: "Print the URL of this board's status page",
+		Long: `Prints the URL of the web page that shows this board and its fleet. By default
+only the board itself can open the page; from another computer, use a tunnel:
+"ssh -L 7980:127.0.0.1:7980 BOARD". With "page: {listen: 0.0.0.0:7980}" in the
+profile other computers can open the page directly. The URL then holds a token
+that opens the pages of all boards, and nothing else. "http://127.0.0.1:7980/"
+keeps working on the board.`,
 		GroupID: groupBoard,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

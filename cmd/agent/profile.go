@@ -20,7 +20,7 @@ import (
 func (a *app) profileVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "profile",
-		Short:   "Make, check, show and change the profile of a fleet",
+		Short:   "Create, check, show and change a fleet's profile",
 		GroupID: groupProfile,
 		Args:    a.knownVerb,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
@@ -37,8 +37,9 @@ func (a *app) profileNewVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "new",
 		Short: "Write a commented profile with a fresh secret to stdout",
-		Long: `Writes a commented profile with a fresh secret to stdout. Whoever can read the profile can join
-the fleet: the umask in the examples keeps it to you.`,
+		Long: `Writes a commented profile with a fresh secret to stdout. Whoever can read the
+profile can join the fleet: the umask in the examples makes the file readable
+only by you.`,
 		Example: `  (umask 077; agent profile new --boards 4 --seed 10.0.0.211 > lab.yaml)
   (umask 077; agent profile new --cluster barn --boards 5 --voters 5 --seed barn.example > barn.yaml)`,
 		Args: noArgs,
@@ -64,7 +65,7 @@ the fleet: the umask in the examples keeps it to you.`,
 	f.StringVar(&o.Cluster, "cluster", "lab", "name of the cluster")
 	f.IntVar(&o.Boards, "boards", 0, "how many boards you have (default: voters)")
 	f.IntVar(&o.Voters, "voters", 0, "how many of them vote: 1, 3, 5 or 7 (default: 3, or 1 for one or two boards)")
-	f.StringArrayVar(&o.Seeds, "seed", nil, "`HOST` or HOST:PORT where another board may answer; may be given again")
+	f.StringArrayVar(&o.Seeds, "seed", nil, "`HOST` or HOST:PORT where another board may answer; may be repeated")
 	return cmd
 }
 
@@ -90,9 +91,10 @@ func optionProblems(problems profiles.Problems) error {
 func (a *app) profileCheckVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:   "check FILE",
-		Short: "Tell everything that is wrong with a profile",
-		Long: `Lists every mistake in FILE, and exits with 2 if there is one. A setting that cannot work counts as
-a mistake, such as a seed with etcd's port. One that works only in an unusual setup gets a warning.`,
+		Short: "Validate a profile, and list all its errors",
+		Long: `Lists every mistake in FILE, and exits with 2 if there is one. A setting that
+cannot work counts as a mistake, such as a seed with etcd's port. A setting that
+works only in an unusual setup gets a warning.`,
 		Args: oneFile,
 		RunE: func(_ *cobra.Command, args []string) error {
 			p, err := loadProfile(args[0])
@@ -153,11 +155,13 @@ func (a *app) profileShowVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show [FILE]",
 		Short: "Show the effective profile with all defaults, the secret masked",
-		Long: `Shows the profile of this board, or of FILE, with all defaults, the secret masked. A comment marks
-each value in which this board's file and the last "agent profile apply" differ.
---join-only makes the profile for boards that are added later: they never found a cluster of their
-own. --full makes the profile to keep beside a snapshot. Both hold the fleet's present secret, so they are
-printed only to a terminal; --out writes them to a new file that only you can read.`,
+		Long: `Shows the profile of this board, or of FILE, with all defaults, the secret
+masked. A comment marks each value in which this board's file and the last
+"agent profile apply" differ. --join-only prints the profile for boards that are
+added later: such boards never create a cluster of their own. --full prints the
+complete profile, to store with a snapshot. Both hold the fleet's present
+secret, so they are printed only to a terminal; --out writes them to a new file
+that only you can read.`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
 				return fmt.Errorf("takes at most one FILE, got %d", len(args))
@@ -191,8 +195,8 @@ printed only to a terminal; --out writes them to a new file that only you can re
 		},
 	}
 	cmd.Flags().BoolVar(&joinOnly, "join-only", false, "the profile for boards that are added later, with the secret")
-	cmd.Flags().BoolVar(&full, "full", false, "the profile as it is, with the fleet's present secret")
-	cmd.Flags().StringVar(&out, "out", "", "with --join-only or --full: write it to this new `FILE`, mode 0600")
+	cmd.Flags().BoolVar(&full, "full", false, "the complete profile, with the fleet's current secret")
+	cmd.Flags().StringVar(&out, "out", "", "with --join-only or --full: write to this new `FILE`, mode 0600")
 	return cmd
 }
 

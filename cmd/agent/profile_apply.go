@@ -32,9 +32,9 @@ const onlyChecked = "This was only a check: nothing was changed."
 func (o *applyOptions) add(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.BoolVar(&o.check, "check", false, "only show what would change")
-	f.BoolVarP(&o.yes, "yes", "y", false, "do not ask")
-	f.BoolVar(&o.noWait, "no-wait", false, "give the order and return")
-	f.DurationVar(&o.timeout, "timeout", 0, "how long to wait until it is done (default: as long as it takes)")
+	f.BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
+	f.BoolVar(&o.noWait, "no-wait", false, "start the rollout and return at once")
+	f.DurationVar(&o.timeout, "timeout", 0, "how long to wait for completion (default: as long as it takes)")
 }
 
 func (a *app) profileApplyVerb() *cobra.Command {
@@ -42,13 +42,14 @@ func (a *app) profileApplyVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "apply FILE|-",
 		Short: "Change the settings of the whole fleet, one board at a time",
-		Long: `Shows how FILE differs from the settings that the boards run with, asks, and gives its values to all
-boards. One board at a time restarts with them and must prove healthy. If one does not, all go back
-and the exit code is 1. Boards that are off catch up when they return.
+		Long: `Shows how FILE differs from the settings that the boards run with, asks for
+confirmation, and rolls the new values out. One board at a time restarts with
+them and must pass a health check. If one fails, all boards roll back and the
+exit code is 1. Boards that are off catch up when they return.
 
-No board's profile file is changed. A key that FILE leaves out gets its default. The secret in FILE
-is ignored. The cluster's name, the ports, etcd.tls, owner_keys and the keys that describe one board
-cannot be changed this way.`,
+No board's profile file is changed. A key that FILE leaves out gets its default.
+The secret in FILE is ignored. The cluster's name, the ports, etcd.tls,
+owner_keys and the keys that describe one board cannot be changed this way.`,
 		Example: `  agent profile apply lab.yaml
   ssh board1 sudo agent profile apply - --yes < lab.yaml`,
 		Args: oneFile,
@@ -62,10 +63,11 @@ func (a *app) profileBackVerb() *cobra.Command {
 	var o applyOptions
 	cmd := &cobra.Command{
 		Use:   "back",
-		Short: "Return the whole fleet to the settings before",
-		Long: `Applies the settings that were in force before the last "agent profile apply". Before the first one, those
-are each board's own profile file. A second "back" undoes the first. While settings are still rolling
-out, it cancels them. It does nothing if the last change has failed, because that is undone already.`,
+		Short: "Roll the whole fleet back to its previous settings",
+		Long: `Applies the settings that were in force before the last "agent profile apply".
+Undoing the first apply returns each board to its own profile file. A second
+"back" undoes the first. During a rollout of settings, the command cancels that
+rollout. It does nothing after a failed change, which was already rolled back.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.profileBack(cmd.Context(), o) },
 	}

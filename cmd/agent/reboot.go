@@ -46,15 +46,16 @@ func (a *app) rebootVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "reboot [flags] [-- COMMAND]",
 		Short: "Reboot this board when the cluster can spare it",
-		Long: `Waits for this board's turn, hands leadership over, and reboots. It is safe to run on all boards at
-once: the next board goes when this one is back and healthy. It asks nothing, and needs root.
+		Long: `Waits for this board's turn, hands over leadership, and reboots. The command is
+safe to run on all boards at once: the next board reboots when this one is back
+and healthy. It needs root, and asks for no confirmation.
 
-COMMAND runs in the board's turn, before the reboot. If it fails, the board does not reboot, no other
-board follows, and the exit code is 1.
+COMMAND runs in the board's turn, before the reboot. If it fails, the board does
+not reboot, no other board follows, and the exit code is 1.
 
-With --if-required it acts only if /run/reboot-required exists, the profile has "reboot.when:
-required", and reboot.window is open. Otherwise the exit code is 0. muster-reboot.timer runs that
-every quarter of an hour.`,
+With --if-required the board reboots only if /run/reboot-required exists, the
+profile has "reboot.when: required", and reboot.window is open. Otherwise the
+exit code is 0. muster-reboot.timer runs that every quarter of an hour.`,
 		Example: `  sudo agent reboot
   sudo agent reboot -- apt-get -y full-upgrade
   sudo agent reboot --poweroff`,

@@ -20,24 +20,27 @@ func (a *app) recoverVerb() *cobra.Command {
 	var how control.Recovery
 	cmd := &cobra.Command{
 		Use:   "recover",
-		Short: "Make a new cluster from the data that is left, or from a snapshot",
-		Long: `A cluster works only while more than half of its voters have their data. If too many of them are lost for
-good, this order makes a new cluster from the data that is left. Give it on any board: the one with the
-newest data carries it out. All keys, leases and users in that data are kept. Writes that only the lost
-boards had are gone.
+		Short: "Rebuild a cluster that lost its quorum, from surviving data or a snapshot",
+		Long: `A cluster works only while more than half of its voters have their data. If too
+many of them are lost for good, this command creates a new cluster from the
+surviving data. Run it on any board: the board with the newest data does the
+recovery. All keys, leases and users in that data are kept. Writes that only the
+lost boards had are gone.
 
-The other boards join the new cluster by themselves, and some become voters. The old data goes to the
-archive. The order is refused (exit code 5) while the cluster works or still can, and while a board that may
-have newer data is off. Switch that board on, or name it with --gone if it never comes back.
+The other boards join the new cluster by themselves, and some become voters. The
+old data goes to the archive. Refused (exit code 5) while the cluster has a
+quorum or can still regain one, and while a board that may have newer data is
+off. Switch that board on, or name it with --gone if it never comes back.
 
-After the loss of all cards, --from FILE makes the cluster from a snapshot: keys, leases, users, roles,
-access control and revoked certificates come back, and the revision starts above the old one. That works on
-any board, before the boards have founded a cluster or after. If that cluster has taken writes, the order
-is refused unless you add --replace.`,
-		Example: `  agent recover --check                would it be refused, and why?
+After the loss of all cards, --from FILE makes the cluster from a snapshot:
+keys, leases, users, roles, access control and revoked certificates come back,
+and the revision starts above the old one. That works on any board, before the
+boards have founded a cluster or after. If that cluster has accepted writes, the
+recovery is refused unless you add --replace.`,
+		Example: `  agent recover --check                is a recovery possible?
   agent recover                        asks first
   agent recover --gone board4 --yes    board4 is broken
-  agent recover --from board2          from the data there, though another board has newer data
+  agent recover --from board2          from its data, even if another board has newer data
   agent recover --from 0007-1234       no board has data any more: from a snapshot ("agent snapshot list")
   agent recover --from /mnt/lab.db     all cards were lost: from a file ("agent snapshot save FILE")
   agent recover --cancel               the old boards came back after all`,
@@ -69,14 +72,14 @@ is refused unless you add --replace.`,
 	}
 	f := cmd.Flags()
 	o.add(f)
-	f.StringArrayVar(&how.Gone, "gone", nil, "a `BOARD` that never comes back, by name or ID; may be given again")
-	f.StringVar(&how.From, "from", "", "make the new cluster from the data of a board, or from a snapshot or file on "+
-		"the board where you run this: `BOARD|SNAPSHOT`")
+	f.StringArrayVar(&how.Gone, "gone", nil, "a `BOARD` that is lost for good, by name or ID; may be repeated")
+	f.StringVar(&how.From, "from", "",
+		"recover from `BOARD|SNAPSHOT`: a board's data, or a snapshot or file on this board")
 	f.BoolVar(&how.Replace, "replace", false, "let the snapshot replace a cluster that works and has taken writes; "+
 		"its data goes to the archives")
 	f.BoolVar(&how.OtherFleet, "other-fleet", false, "accept a snapshot of a fleet with another name")
-	f.BoolVar(&how.Check, "check", false, "change nothing, and tell whether it would be refused")
-	f.BoolVar(&how.Cancel, "cancel", false, "call off the order as long as the old data is in place")
+	f.BoolVar(&how.Check, "check", false, "only check whether a recovery is possible")
+	f.BoolVar(&how.Cancel, "cancel", false, "cancel the recovery, as long as the old data is not archived")
 	return cmd
 }
 

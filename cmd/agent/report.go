@@ -25,15 +25,18 @@ const boardsAtOnce = 8
 func (a *app) reportVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:   "report [FILE]",
-		Short: "One archive for a bug report, from all boards, without secrets or user data",
-		Long: `Writes a .tar.gz with the status and doctor's findings, and from every board that is on its own status,
-events, versions, settings in force, and the recent log of its agent and etcd. README.txt in the archive names
-the boards that are off, did not answer, or run a version that keeps no log.
+		Short: "Collect a bug report from all boards, without secrets or user data",
+		Long: `Writes a .tar.gz with the fleet's status and doctor's findings. Every running
+board adds its own status, events, versions, effective settings, and the recent
+log of its agent and etcd. README.txt in the archive names the boards that are
+off, did not answer, or run a version that keeps no log.
 
-The archive holds no secret, token, private key or password, and no key, value or user name from etcd. It does
-hold the names and addresses of the boards, and paths on them.
+The archive holds no secret, token, private key or password, and no key, value
+or user name from etcd. It does hold the names and addresses of the boards, and
+paths on them.
 
-FILE is muster-report-TIME.tar.gz unless given; - is standard output. An existing file is never overwritten.`,
+FILE is muster-report-TIME.tar.gz unless given; - is standard output. An
+existing file is never overwritten.`,
 		Example: `  sudo agent report
   ssh pi-1 sudo agent report - > report.tar.gz`,
 		GroupID: groupFleet,

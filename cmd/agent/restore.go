@@ -23,28 +23,34 @@ func (a *app) restoreVerb() *cobra.Command {
 	var ago time.Duration
 	cmd := &cobra.Command{
 		Use:   "restore SNAPSHOT|FILE|--revision N|--ago TIME",
-		Short: "Bring keys of the running cluster back to a snapshot, or to an earlier revision",
-		Long: `Compares the cluster's keys with those in a snapshot, or in an entry of the archive, shows what differs,
-and writes back what the snapshot has. The cluster keeps working, and clients that watch keys see ordinary
-changes. Before it changes anything it takes a new snapshot, so that the restore can be undone.
+		Short: "Restore keys in the running cluster from a snapshot or an earlier revision",
+		Long: `Compares the cluster's keys with those in a snapshot, or in an entry of the
+archive, shows the differences, and writes the snapshot's keys back. The cluster
+keeps working, and clients that watch keys see ordinary changes. The command
+takes a new snapshot before it changes anything, so that the restore can be
+undone.
 
-With --missing it only returns keys that were deleted since. Keys that a client writes or deletes after the
-comparison stay as the client left them, and are listed. Large restores take several transactions.
+--missing restores only keys that were deleted since. Keys that a client writes
+or deletes after the comparison stay as the client left them, and are listed.
+Large restores take several transactions.
 
-Only keys and their leases are restored: not users, roles, access control, revoked certificates or the
-revision. "agent recover --from" makes a new cluster with all of them.
+Only keys and their leases are restored: not users, roles, access control,
+revoked certificates or the revision. "agent recover --from" makes a new cluster
+with all of them.
 
-FILE is a snapshot of any etcd from 3.4 on, also of another cluster, compressed with gzip or not; - is
-standard input.
+FILE is a snapshot of any etcd from 3.4 on, also of another cluster, compressed
+with gzip or not; - is standard input.
 
---revision and --ago need no snapshot: they read the cluster's own history, as far back as it is not
-compacted. --ago takes the last revision that this board saw at or before that time, and says which. Keys
-whose leases have ended since are left out. With a SNAPSHOT or FILE, --revision reads the history in it.`,
+--revision and --ago need no snapshot: they read the cluster's own history, as
+far back as it is not compacted. --ago takes the last revision that this board
+saw at or before that time, and prints that revision. Keys whose leases have
+ended since are left out. With a SNAPSHOT or FILE, --revision reads the history
+in it.`,
 		Example: `  agent restore --check 0007-1234             what would change?
-  agent restore --missing 0007-1234           only bring back what was deleted
+  agent restore --missing 0007-1234           restore only deleted keys
   agent restore --prefix /app/ 0007-1234      only keys that begin with /app/
   agent restore /mnt/usb/lab.db               from a file
-  agent restore --missing --ago 10m           bring back what was deleted in the last ten minutes`,
+  agent restore --missing --ago 10m           restore keys deleted in the last ten minutes`,
 		GroupID: groupFleet,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -73,11 +79,11 @@ whose leases have ended since are left out. With a SNAPSHOT or FILE, --revision 
 	f := cmd.Flags()
 	f.StringVar(&how.Prefix, "prefix", "", "only keys that begin with `KEY`")
 	f.BoolVar(&how.Missing, "missing", false, "only keys that the cluster does not have; overwrite and remove nothing")
-	f.Int64Var(&how.After, "after", 0, "only keys that the old data wrote or deleted after `REVISION`")
+	f.Int64Var(&how.After, "after", 0, "only keys that were written or deleted in the old data after `REVISION`")
 	f.Int64Var(&how.Revision, "revision", 0, "restore the keys as they were at revision `N` of the cluster")
 	f.Var((*duration.Flag)(&ago), "ago", "restore the keys as they were that `TIME` ago, as in 10m")
-	f.BoolVar(&how.Check, "check", false, "change nothing, and tell what would change")
-	f.BoolVarP(&yes, "yes", "y", false, "do not ask")
+	f.BoolVar(&how.Check, "check", false, "only show what would change")
+	f.BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
 }
 

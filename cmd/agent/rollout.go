@@ -22,10 +22,10 @@ func (a *app) rolloutVerb() *cobra.Command {
 	var watch bool
 	cmd := &cobra.Command{
 		Use:   "rollout",
-		Short: "Show how far a change of the whole fleet is",
-		Long: `Shows the progress of a change of settings, an upgrade or a reboot, board by board. On a terminal, or
-with --watch, it follows a running rollout to its end. The exit code is 1 if the rollout is halted
-or has failed.`,
+		Short: "Show the progress of a fleet-wide change",
+		Long: `Shows the progress of a change of settings, an upgrade or a reboot, board by
+board. On a terminal, or with --watch, it follows a running rollout to its end.
+The exit code is 1 if the rollout is halted or has failed.`,
 		GroupID: groupFleet,
 		Args:    a.knownVerb,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -148,11 +148,12 @@ func (a *app) rolloutResumeVerb() *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "resume",
-		Short: "Free the lock of a halted rollout, and let the next board go",
-		Long: `Frees the rollout lock of a board that has not come back, or whose command has failed. The next board
-then takes the same change, so first make sure that the change was not the cause; "agent rollout
-cancel" stops it instead. It also clears the report of a failed change, after which the same
-version may be tried again.`,
+		Short: "Resume a halted rollout with the next board",
+		Long: `Releases the rollout lock of a board that has not come back, or whose command
+has failed. The next board then takes the same change, so first make sure that
+the change was not the cause; "agent rollout cancel" stops the rollout instead.
+Resuming also clears the report of a failed change, after which the same version
+may be tried again.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			p, err := a.client().Rollout(cmd.Context())
@@ -169,18 +170,19 @@ version may be tried again.`,
 			return a.resume(cmd.Context(), false, "no rollout was halted; boards that lack the fleet's settings try again")
 		},
 	}
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
 }
 
 func (a *app) rolloutCancelVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:   "cancel",
-		Short: "Stop the change that is rolling out",
-		Long: `Stops an edition of the settings or a signed order, and frees the lock of a board that is gone. Boards
-that have the new settings go back in their turn. Boards that have a new version keep it. After a
-cancelled reboot, "agent reboot" is refused on all boards until "agent rollout resume". An "agent
-upgrade" that waits on a board is stopped there, with Ctrl-C.`,
+		Short: "Cancel the running rollout",
+		Long: `Cancels a settings change or a signed order, and releases the lock of a board
+that is gone. Boards that have the new settings roll back, one at a time. Boards
+that have a new version keep it. After a cancelled reboot, "agent reboot" is
+refused on all boards until "agent rollout resume". To stop a waiting "agent
+upgrade", press Ctrl-C on that board.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.resume(cmd.Context(), true, "there is nothing to cancel")
@@ -199,9 +201,10 @@ func (a *app) resume(ctx context.Context, cancel bool, nothing string) error {
 func (a *app) rolloutConfirmVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "confirm",
-		Short: "Let the last member take a new minor version of etcd",
-		Long: `etcd converts its data when the last member has a new minor version, and no board can go back from then
-on. That member waits for this command, which first saves a verified snapshot on this board.`,
+		Short: "Allow the last member to upgrade to a new minor version of etcd",
+		Long: `etcd converts its data when the last member has a new minor version, and after
+that no board can downgrade. That member waits for this command, which first
+saves a verified snapshot on this board.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			saved, err := a.client().Confirm(cmd.Context())

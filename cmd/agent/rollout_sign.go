@@ -53,11 +53,12 @@ func (a *app) rolloutSignVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sign",
 		Short: "Sign an upgrade or a reboot of all boards",
-		Long: `Writes an order with its packages to standard output, signed with the key of "agent owner new". It needs
+		Long: `Writes a rollout file, which holds the order and its packages, to standard
+output. The order is signed with the key from "agent owner new". Signing needs
 no agent and no root. "agent rollout start" takes the file on any one board.
 
---new takes the new version's package for each architecture of the fleet. --from takes the packages
-that the boards run now, which they go back to after a failure.`,
+--new takes the new version's package for each architecture of the fleet. --from
+takes the packages that the boards run now, for a rollback after a failure.`,
 		Example: `  agent rollout sign --cluster lab --new NEW/*.deb --from OLD/*.deb > 1.4.rollout
   agent rollout sign --cluster lab --reboot > reboot.rollout`,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -23,13 +23,15 @@ func (a *app) rolloutStartVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "start FILE",
 		Short: "Upgrade or reboot all boards by a signed order",
-		Long: `Checks the file of "agent rollout sign" against all boards that are on, asks, and gives the order to the
-fleet. The boards fetch the packages from each other, and follow one at a time. Boards that are off
-follow when they return.
+		Long: `Checks the file from "agent rollout sign" against all running boards, asks for
+confirmation, and starts the rollout. The boards fetch the packages from each
+other, and carry out the order one at a time. Boards that are off do so when
+they return.
 
-The command ends when all boards that are on have followed. The exit code is 1 if the change has
-failed, is halted, or a board cannot follow, and 5 if the order was refused and nothing has changed.
-The rollout goes on without the command, which a reboot of this board ends.`,
+The command returns when all running boards are done. The exit code is 1 if the
+rollout has failed or is halted, or a board cannot carry out the order, and 5 if
+the order was refused and nothing has changed. A reboot of this board ends the
+command, but the rollout continues.`,
 		Example: `  sudo agent rollout start 1.4.rollout`,
 		Args:    oneFile,
 		RunE:    func(cmd *cobra.Command, args []string) error { return a.startOrder(cmd.Context(), args[0], o) },

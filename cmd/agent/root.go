@@ -32,9 +32,13 @@ func (a *app) newRoot() *cobra.Command {
 	var showVersion bool
 	root := &cobra.Command{
 		Use:   "agent",
-		Short: "One etcd cluster out of many boards, with nobody at the keyboard",
-		Long: `The agent turns boards that carry the same profile into one etcd cluster and keeps
-it one. Make a profile once, take it to every board, join.`,
+		Short: "Run one self-healing etcd cluster on a fleet of boards",
+		Long: `The agent turns all boards that have the same profile into one etcd cluster, and
+repairs that cluster when boards fail. Create a profile once, copy it to every
+board, and run "agent join" there.
+
+A voter is a voting member of etcd. A learner is a member that is still catching
+up. A standby runs no etcd, and replaces a voter that fails.`,
 		Example: `  (umask 077; agent profile new --boards 4 --seed 10.0.0.211 > lab.yaml)
   agent join --profile lab.yaml        on every board
   agent status`,
@@ -92,9 +96,9 @@ it one. Make a profile once, take it to every board, join.`,
 
 func (a *app) addGlobalFlags(flags *pflag.FlagSet) {
 	g := &a.global
-	flags.StringVar(&g.stateDir, "state-dir", defaultStateDir, "where this board keeps its identity and its data")
-	flags.StringVar(&g.configDir, "config-dir", "/etc/muster", "where profile.yaml is kept")
-	flags.StringVar(&g.runDir, "run-dir", defaultRunDir, "where the control socket is")
+	flags.StringVar(&g.stateDir, "state-dir", defaultStateDir, "directory for this board's identity and data")
+	flags.StringVar(&g.configDir, "config-dir", "/etc/muster", "directory of profile.yaml")
+	flags.StringVar(&g.runDir, "run-dir", defaultRunDir, "directory of the control socket")
 	g.logLevel, g.logFormat = "info", "auto"
 	flags.Var(oneOf(&g.logLevel, "trace", "debug", "info", "warn", "error"), "log-level",
 		"trace, debug, info, warn or error")

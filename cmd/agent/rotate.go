@@ -15,22 +15,26 @@ func (a *app) rotateVerb() *cobra.Command {
 	var finish, stop bool
 	cmd := &cobra.Command{
 		Use:   "rotate",
-		Short: "Give the whole fleet a new secret, while it works",
-		Long: `Creates a new secret and sends it to all boards. Run it on any of them. Each etcd restarts once, one
-after the other, and no data changes. Then all boards use the new secret, and still understand the old
-one: applications keep working with the certificates that they have.
+		Short: "Rotate the fleet's secret without downtime",
+		Long: `Creates a new secret and sends it to all boards. Run the command on any board.
+Each etcd restarts once, one after the other, and no data changes. Then all
+boards use the new secret, and still accept the old one: applications keep
+working with the certificates that they have.
 
-Once every application has new certificates, --finish gives up the old secret. Each etcd restarts once
-more, and refuses certificates that were made with the old secret. A board that was off meanwhile gets
-the new secret by itself when it is back, because it has the old one. A thief who has the old secret and
-reaches the network can do the same, so this command does not keep a thief out.
+Once every application has new certificates, --finish retires the old secret.
+Each etcd restarts once more, and refuses certificates that were made with the
+old secret. A board that was off meanwhile gets the new secret by itself when it
+is back, because it has the old one. An attacker who has the old secret and
+reaches the network can do the same, so a rotation does not lock an attacker
+out.
 
-It is refused (exit code 5) while a board that has a seat is off, or runs a version that cannot
-follow. --stop cancels the change as long as no board understands the new secret. After that the change
-can only go on; everything keeps working while it waits.`,
+Refused (exit code 5) while the board of an etcd member is off, or runs a
+version that cannot rotate. --stop cancels the rotation as long as no board
+accepts the new secret. After that the rotation can only be completed; the
+cluster keeps working in the meantime.`,
 		Example: `  agent rotate                asks first
   agent rotate --finish       when the applications have new certificates
-  agent rotate --stop         a board does not come back, and the change waits for it`,
+  agent rotate --stop         the rotation waits for a board that will not return`,
 		GroupID: groupFleet,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -45,8 +49,8 @@ can only go on; everything keeps working while it waits.`,
 	}
 	f := cmd.Flags()
 	o.add(f)
-	f.BoolVar(&finish, "finish", false, "give up the former secret")
-	f.BoolVar(&stop, "stop", false, "call off the new secret before any board understands it")
+	f.BoolVar(&finish, "finish", false, "retire the old secret")
+	f.BoolVar(&stop, "stop", false, "cancel the rotation before any board accepts the new secret")
 	return cmd
 }
 

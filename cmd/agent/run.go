@@ -24,9 +24,10 @@ var boardFlagNames = [...]string{"name", "address", "interface", "identity"}
 
 func (b *boardFlags) add(flags *pflag.FlagSet) {
 	flags.Var((*nameFlag)(&b.name), "name", "name of this board (default: the host name)")
-	flags.StringVar(&b.address, "address", "", "advertise exactly this `IP`, don't look for one")
+	flags.StringVar(&b.address, "address", "", "advertise this `IP` instead of detecting the address")
 	flags.StringVar(&b.iface, "interface", "", "advertise an address of this interface")
-	flags.StringVar(&b.identity, "identity", "", "stands in for the hardware; for labs and containers")
+	flags.StringVar(&b.identity, "identity", "",
+		"identify the board by this text, not by its hardware (for containers)")
 }
 
 // nameFlag takes the name of a board. A founder's name goes into
@@ -68,8 +69,8 @@ func (a *app) runVerb() *cobra.Command {
 	var board boardFlags
 	cmd := &cobra.Command{
 		Use:   "run",
-		Short: "The daemon, as the service starts it",
-		Long: "Runs the agent here until a signal ends it. It reads the profile from the config " +
+		Short: "Run the agent daemon (the service runs this)",
+		Long: "Runs the agent in the foreground until a signal ends it. The agent reads the profile from the config " +
 			"directory.\nIf there is none yet, the agent waits for it.\n\n" +
 			"The service takes these flags from /etc/default/muster, as in MUSTER_IDENTITY=attic.",
 		GroupID: groupBoard,

@@ -27,21 +27,26 @@ func (a *app) salvageVerb() *cobra.Command {
 	var dismiss bool
 	cmd := &cobra.Command{
 		Use:   "salvage [ARCHIVE|DIR]",
-		Short: "List the keys in old data that the cluster lacks",
-		Long: `When a board gives its data up, for example after a recovery or when two clusters met, the data goes to
-the archive of that board. Without an argument this verb lists the archive. With the name of an entry it lists the
-keys in it that the cluster does not have, or that have another value there. It changes nothing.
+		Short: "List keys in archived data that the cluster lacks",
+		Long: `When a board gives up its data, for example after a recovery or when two
+clusters met, the data goes to the archive of that board. Without an argument,
+the command lists the archive. With the name of an entry, it lists that entry's
+keys that are missing in the cluster or have another value there. Nothing is
+changed.
 
-DIR is the data directory of any etcd from 3.4 on that does not run, or the member directory in it, such as
-/mnt/var/lib/muster/etcd on an old SD card. The agent gets a copy, and removes it afterwards. For that it
-needs free disk space for twice the database and its log, plus 130 MB.
+DIR is the data directory of a stopped etcd 3.4 or later, or the member
+directory in it, such as /mnt/var/lib/muster/etcd on an old SD card. The agent
+works on a temporary copy, which needs free disk space for twice the database
+and its log, plus 130 MB.
 
-A key can be missing in the cluster because its last write was lost, or because a client deleted it later:
-only you can tell. "agent restore --missing ARCHIVE" writes missing keys back.
+A key can be missing in the cluster because its last write was lost, or because
+a client deleted it later: only you can tell. "agent restore --missing ARCHIVE"
+writes missing keys back.
 
-If an entry holds committed writes that the cluster lacks, every board reports it, with the revision after which
-they were lost: --after leaves all older keys out. The report ends when the keys are restored, or with --dismiss
-on any board.`,
+If an entry holds committed writes that the cluster lacks, every board warns of
+them and names the revision after which they were lost; --after leaves out all
+older keys. The warning ends when the keys are restored, or with --dismiss on
+any board.`,
 		Example: `  agent salvage
   agent salvage 0003-recover-1a2b3c4d
   agent salvage 0003-recover-1a2b3c4d -o json     with the values, in base64
@@ -75,8 +80,8 @@ on any board.`,
 	}
 	addOutputFlag(cmd, &format)
 	cmd.Flags().StringVar(&prefix, "prefix", "", "only keys that begin with `KEY`")
-	cmd.Flags().Int64Var(&after, "after", 0, "only keys that the old data wrote or deleted after `REVISION`")
-	cmd.Flags().BoolVar(&dismiss, "dismiss", false, "end the report of lost writes in ARCHIVE; the data stays")
+	cmd.Flags().Int64Var(&after, "after", 0, "only keys that were written or deleted in the old data after `REVISION`")
+	cmd.Flags().BoolVar(&dismiss, "dismiss", false, "dismiss the warning of lost writes in ARCHIVE; the data is kept")
 	return cmd
 }
 

@@ -43,10 +43,11 @@ func newHostService() hostService {
 func (a *app) serviceVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "service",
-		Short: "Install, start, stop and look at the service of this board",
-		Long: `The agent as a service of systemd. On a board with the package it is there already, and apt
-installs and removes it. Elsewhere put the program where it is to stay and let it install itself:
-the same units, the account _muster, started now and at each boot.`,
+		Short: "Manage this board's systemd service",
+		Long: `Manages the agent's systemd service. With the Debian package, apt installs and
+removes the service. Without the package, copy the binary to its final path and
+run "agent service install": that creates the same units and the account
+_muster, and starts the service now and at each boot.`,
 		Example: `  sudo install -m 0755 agent /usr/local/bin/agent
   sudo /usr/local/bin/agent service install
   agent service status`,
@@ -60,8 +61,8 @@ the same units, the account _muster, started now and at each boot.`,
 		a.serviceInstallVerb(), a.serviceUninstallVerb(),
 		a.servicePlainVerb("start", "Start the service, and return when its agent is ready", "the service runs",
 			a.service.start),
-		a.servicePlainVerb("stop", "Stop the service until it is started, upgraded or the board boots; the board "+
-			"keeps its seat", "the service is stopped", a.service.stop),
+		a.servicePlainVerb("stop", "Stop the service until the next start, upgrade or boot; the board remains a member",
+			"the service is stopped", a.service.stop),
 		a.serviceRestartVerb(), a.serviceStatusVerb(), a.servicePrintVerb(),
 	)
 	return cmd
@@ -98,12 +99,13 @@ func (a *app) sayln(text string) error {
 func (a *app) serviceInstallVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:   "install",
-		Short: "Make this program the service of this board, where there is no package",
-		Long: `Makes the account _muster and the units in /etc/systemd/system for this program, starts the
-service and makes it start at each boot. The units start the file that you run now; if you call it
-through a link, they name the link's target. What is there already stays. After the program was
-replaced by a newer one, install brings the units up to date and "agent service restart" lets the
-new one run. Refused (exit code 5) where a package has installed the service.`,
+		Short: "Install this binary as the service, on a board without the package",
+		Long: `Creates the account _muster and the units in /etc/systemd/system, and starts and
+enables the service. The units start the file that you run now; if you call it
+through a link, they name the link's target. Anything that is already set up is
+kept. After you replace the binary, run install again to update the units, and
+"agent service restart" to start the new version. Refused (exit code 5) where a
+package has installed the service.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := a.needRoot("install"); err != nil {
@@ -129,10 +131,11 @@ new one run. Refused (exit code 5) where a package has installed the service.`,
 func (a *app) serviceUninstallVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:   "uninstall",
-		Short: "Stop the service and remove what install wrote; all data stays",
-		Long: `Stops the service and removes the units that "agent service install" wrote. The account, the
-profile and all data stay, and the board keeps its seat in the cluster: "agent leave" is what gives
-it up. Refused (exit code 5) for the units of a package.`,
+		Short: "Stop the service and remove its units; all data is kept",
+		Long: `Stops the service and removes the units that "agent service install" wrote. The
+account, the profile and all data stay, and the board remains a member of the
+cluster; "agent leave" removes the member. Refused (exit code 5) for the units
+of a package.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := a.needRoot("uninstall"); err != nil {
@@ -171,7 +174,7 @@ func (a *app) servicePrintVerb() *cobra.Command {
 	bin, unit := "", systemd.Unit
 	cmd := &cobra.Command{
 		Use:     "print",
-		Short:   "Write a unit to stdout, as the package has it",
+		Short:   "Print one of the package's systemd units",
 		Example: "  agent service print --bin /usr/bin/agent > muster.service",
 		Args:    noArgs,
 		RunE: func(*cobra.Command, []string) error {
@@ -189,7 +192,7 @@ func (a *app) servicePrintVerb() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&bin, "bin", "", "`PATH` of the program (default: this one)")
+	cmd.Flags().StringVar(&bin, "bin", "", "`PATH` of the binary (default: this binary)")
 	cmd.Flags().Var(oneOf(&unit, systemd.Units...), "unit", "muster; muster-profile, which takes a profile from the "+
 		"boot partition; muster-quorum and muster-quorum.target, after which programs that need the cluster start; "+
 		"muster-reboot and muster-reboot.timer, for automatic reboots; muster-upgrade and muster-upgrade.path, for "+

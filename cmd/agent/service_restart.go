@@ -22,10 +22,11 @@ func (a *app) serviceRestartVerb() *cobra.Command {
 	var o restartOptions
 	cmd := &cobra.Command{
 		Use:   "restart",
-		Short: "Let the agent restart when the cluster can do without this board for a moment",
-		Long: `Asks the agent to shut down cleanly and restart, as after an upgrade. Run on several boards, this is a
-rolling restart: a voter waits for the restart lock, so voters restart one at a time, only while all
-of them answer, and the leader last. --now restarts the service at once, without the lock.`,
+		Short: "Restart the agent when the cluster can spare this board",
+		Long: `Asks the agent to shut down cleanly and restart, as after an upgrade. Run on
+several boards, this is a rolling restart: a voter waits for the restart lock,
+so voters restart one at a time, only while all of them answer, and the leader
+last. --now restarts the service at once, without the lock.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch {
@@ -42,9 +43,9 @@ of them answer, and the leader last. --now restarts the service at once, without
 		},
 	}
 	f := cmd.Flags()
-	f.BoolVar(&o.now, "now", false, "at once, whatever that costs the cluster")
-	f.BoolVar(&o.noWait, "no-wait", false, "leave the request with the agent and return")
-	f.DurationVar(&o.timeout, "timeout", 10*time.Minute, "how long to wait until it is done")
+	f.BoolVar(&o.now, "now", false, "restart at once, even if the cluster loses its quorum")
+	f.BoolVar(&o.noWait, "no-wait", false, "request the restart and return at once")
+	f.DurationVar(&o.timeout, "timeout", 10*time.Minute, "how long to wait for completion")
 	return cmd
 }
 

@@ -48,7 +48,7 @@ func (a *app) serviceStatusVerb() *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "What systemd says about the service; exit code 0 if it runs, 3 if not",
+		Short: "Show the service's state; exit code 0 if it runs, 3 if not",
 		Args:  noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			s, err := a.service.state(cmd.Context())

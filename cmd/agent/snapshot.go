@@ -23,19 +23,22 @@ import (
 func (a *app) snapshotVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "snapshot",
-		Short: "Copies of the cluster's data: list, take, export, verify, rehearse, remove",
-		Long: `Some boards, standbys first, keep snapshots of the cluster's data. They take a new one every six hours if
-anything was written ("backup" in the profile). A snapshot is verified if a majority of the voters has the
-same data and no voter has other data.
+		Short: "Manage snapshots of the cluster's data",
+		Long: `Some boards, standbys first, keep snapshots of the cluster's data. They take a
+new one every six hours if anything was written ("backup" in the profile). A
+snapshot is verified if a majority of the voters has the same data and no voter
+has other data.
 
-Snapshots are in /var/lib/muster/snapshots. They are etcd's own snapshot files, compressed with gzip. To
-restore one without the agent, run "gunzip" and then "etcdutl snapshot restore".
+Snapshots are in /var/lib/muster/snapshots. They are etcd's own snapshot files,
+compressed with gzip. To restore one without the agent, run "gunzip" and then
+"etcdutl snapshot restore".
 
-A snapshot also lists the revoked certificates. With a snapshot file and the profile, "agent recover --from
-FILE" brings the whole cluster back after the loss of all cards.`,
-		Example: `  agent snapshot list                   what this board keeps, and what others do
+A snapshot also lists the revoked certificates. With a snapshot file and the
+profile, "agent recover --from FILE" brings the whole cluster back after the
+loss of all cards.`,
+		Example: `  agent snapshot list                   snapshots on this board and on the others
   agent snapshot save                   take one now, on this board
-  agent snapshot save /mnt/usb/lab.db   write one to a file, for a safe place
+  agent snapshot save /mnt/usb/lab.db   write one to a file
   agent snapshot save - | gzip > lab.gz write one to standard output`,
 		GroupID: groupFleet,
 		Args:    a.knownVerb,
@@ -52,7 +55,7 @@ func (a *app) snapshotListVerb() *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "The snapshots of this board, and the newest of the others",
+		Short: "List this board's snapshots, and the newest of each other board",
 		Args:  noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			list, err := a.client().Snapshots(cmd.Context())
@@ -128,8 +131,9 @@ func (a *app) snapshotSaveVerb() *cobra.Command {
 		Short: "Take a snapshot now, and keep it on this board or write it to FILE",
 		Long: `Takes a snapshot now, and keeps it on this board or writes it to a new FILE.
 
-With - the snapshot goes to standard output, which must not be a terminal, and the summary goes to standard
-error. The snapshot is checked first, in $TMPDIR or /var/tmp; that needs room for twice the database.`,
+With - the snapshot goes to standard output, which must not be a terminal, and
+the summary goes to standard error. The snapshot is checked first, in $TMPDIR or
+/var/tmp; that needs room for twice the database.`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := untilSignal(cmd.Context())
@@ -162,7 +166,7 @@ error. The snapshot is checked first, in $TMPDIR or /var/tmp; that needs room fo
 			return err
 		},
 	}
-	cmd.Flags().DurationVar(&timeout, "timeout", timeout, "how long it may take")
+	cmd.Flags().DurationVar(&timeout, "timeout", timeout, "time limit for the command")
 	return cmd
 }
 
@@ -233,10 +237,10 @@ func (a *app) databaseReader() (etcd.Apart, error) {
 func (a *app) snapshotVerifyVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:   "verify [SNAPSHOT|FILE]...",
-		Short: "Read snapshots again: those you name, or all on this board",
-		Long: `Reads all of a snapshot again: its checksum, every page, every key. A snapshot that this board keeps is
-also compared with the record made when it was taken. A file may be compressed with gzip. Nothing is
-changed.`,
+		Short: "Verify the named snapshots, or all on this board",
+		Long: `Checks a snapshot's checksum, and reads every page and every key. A snapshot
+that this board keeps is also compared with the record made when it was taken. A
+file may be compressed with gzip. Nothing is changed.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := untilSignal(cmd.Context())
 			defer stop()
@@ -288,10 +292,11 @@ func (a *app) verify(ctx context.Context, name string) error {
 func (a *app) snapshotRehearseVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:   "rehearse [SNAPSHOT]",
-		Short: "Prove that a snapshot works: restore a copy and start etcd from it",
-		Long: `Restores a snapshot of this board (the newest, if you name none) to a temporary directory, starts etcd
-from it on a loopback address, compares all keys, and deletes the copy. The cluster is not touched. It
-needs free disk space for twice the database plus 340 MB, and memory for a second etcd.`,
+		Short: "Test a snapshot by starting a temporary etcd from it",
+		Long: `Restores a snapshot of this board (the newest, if you name none) to a temporary
+directory, starts etcd from it on a loopback address, compares all keys, and
+deletes the copy. The cluster is not touched. The test needs free disk space for
+twice the database plus 340 MB, and memory for a second etcd.`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := untilSignal(cmd.Context())
@@ -322,7 +327,7 @@ needs free disk space for twice the database plus 340 MB, and memory for a secon
 func (a *app) snapshotRemoveVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:   "rm SNAPSHOT...",
-		Short: "Remove snapshots of this board; the last verified one stays",
+		Short: "Delete snapshots from this board, except the last verified one",
 		Args:  cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, name := range args {

@@ -27,16 +27,19 @@ func (a *app) snapshotExportVerb() *cobra.Command {
 	timeout, warnAfter, stop := time.Hour, 48*time.Hour, false
 	cmd := &cobra.Command{
 		Use:   "export -- COMMAND [ARGUMENT]...",
-		Short: "Pipe a verified snapshot into a command that takes it off the boards",
-		Long: `Takes a snapshot, verifies it, and pipes it into COMMAND, which runs as you and without a shell. If the
-cluster gives no verified snapshot now, the newest verified one that this board keeps is exported instead.
-The snapshot is etcd's own file, neither compressed nor encrypted. It is checked first, in $TMPDIR or
+		Short: "Pipe a verified snapshot into a command, for an external backup",
+		Long: `Takes a snapshot, verifies it, and pipes it into COMMAND, which runs as you and
+without a shell. If the cluster gives no verified snapshot now, the newest
+verified one that this board keeps is exported instead. The snapshot is etcd's
+own file, neither compressed nor encrypted. It is checked first, in $TMPDIR or
 /var/tmp; that needs room for twice the database.
 
-The export counts only if COMMAND reads all of it and exits with 0. Every board then shows it as the
-fleet's newest copy off the boards, and warns if no further export follows within --warn-after.
+The export counts only if COMMAND reads all of it and exits with 0. Every board
+then shows the export as the fleet's newest off-board copy, and warns if no
+further export follows within --warn-after.
 
-COMMAND finds the cluster's ID and the revision in $MUSTER_SNAPSHOT_CLUSTER and $MUSTER_SNAPSHOT_REVISION.`,
+COMMAND finds the cluster's ID and the revision in $MUSTER_SNAPSHOT_CLUSTER and
+$MUSTER_SNAPSHOT_REVISION.`,
 		Example: `  agent snapshot export -- ssh nas 'cat > lab.db'
   agent snapshot export --warn-after 0 -- dd of=/mnt/usb/lab.db conv=fsync    once, with no warning later
   agent snapshot export --stop                                                expect no more exports`,
@@ -75,9 +78,9 @@ COMMAND finds the cluster's ID and the revision in $MUSTER_SNAPSHOT_CLUSTER and 
 		},
 	}
 	f := cmd.Flags()
-	f.DurationVar(&timeout, "timeout", timeout, "how long it may take")
+	f.DurationVar(&timeout, "timeout", timeout, "time limit for the command")
 	f.Var((*duration.Flag)(&warnAfter), "warn-after", "warn if no further export follows within this time; 0: never")
-	f.BoolVar(&stop, "stop", false, "export nothing, and end the warning that exports have stopped")
+	f.BoolVar(&stop, "stop", false, "export nothing, and stop warning about overdue exports")
 	return cmd
 }
 

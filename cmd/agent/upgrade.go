@@ -31,13 +31,15 @@ func (a *app) upgradeVerb() *cobra.Command {
 	var guard bool
 	cmd := &cobra.Command{
 		Use:   "upgrade NEW.deb",
-		Short: "Install a package in this board's turn, and go back if the board is not healthy with it",
-		Long: `Waits for the rollout lock, installs the package, and returns when the board has passed the health
-gate. It is safe to run on all boards at once. If the board fails, it installs the package of the
-running version again and the exit code is 1; on the boards that still wait it is 5.
+		Short: "Upgrade this board, and roll back if its health check fails",
+		Long: `Waits for the rollout lock, installs the package, and returns when the board has
+passed its health check. The command is safe to run on all boards at once. If
+the check fails, the previous package is reinstalled and the exit code is 1;
+boards that are still waiting exit with 5.
 
-The first upgrade needs that package as --from. Later ones use the copy that the board keeps. Once the
-installation has begun, it is finished or undone even if the command ends or the power fails.`,
+The first upgrade needs the package of the running version as --from. Later
+upgrades use the copy that the board keeps. Once the installation has begun, it
+is finished or undone even if the command ends or the power fails.`,
 		Example: `  sudo agent upgrade muster_0.2.0_arm64.deb --from muster_0.1.0_arm64.deb
   sudo agent upgrade muster_0.3.0_arm64.deb --yes`,
 		GroupID: groupFleet,
@@ -58,8 +60,8 @@ installation has begun, it is finished or undone even if the command ends or the
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.oldDeb, "from", "", "the package `OLD.deb` of the running version, to go back to")
-	f.BoolVarP(&o.yes, "yes", "y", false, "do not ask")
+	f.StringVar(&o.oldDeb, "from", "", "the package `OLD.deb` of the running version, for a rollback")
+	f.BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
 	f.BoolVar(&guard, "guard", false, "be the guard of the upgrade in progress, as its unit does")
 	f.Lookup("guard").Hidden = true
 	return cmd

@@ -75,7 +75,7 @@ func (a *app) versionVerb() *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:     "version",
-		Short:   "Versions of the agent and of the etcd in it",
+		Short:   "Print the versions of the agent and its embedded etcd",
 		GroupID: groupBoard,
 		Args:    noArgs,
 		RunE: func(*cobra.Command, []string) error {

@@ -19,18 +19,23 @@ func (a *app) waitVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "wait",
 		Short: "Wait until the cluster works, for units and scripts",
-		Long: `Waits until the cluster has a quorum (quorum), until it also takes writes (writes), until this board
-has its place in it as a voter, learner or standby (place), or until N boards of the fleet are on, including
-this one (peers=N). Ends with exit code 4 if it takes too long. It also waits for an agent that is not running yet.
+		Long: `Waits for the condition that --for names:
+  quorum    the cluster has a quorum
+  writes    the cluster also accepts writes
+  place     this board is a voter, learner or standby of a cluster with quorum
+  peers=N   N boards of the fleet are running, including this one
+The command also waits for an agent that has not started yet. The exit code is 4
+after a timeout.
 
-A cluster with a quorum refuses writes while an alarm stands. "quorum" and "place" then succeed with a
-warning, because reads and deletions may be what a program needs to end the alarm. Otherwise nothing is printed.
+A cluster with a quorum refuses writes while an etcd alarm is active. "quorum"
+and "place" then succeed with a warning, because a program may need reads and
+deletions to clear the alarm. Otherwise nothing is printed.
 
-A unit whose program cannot start without the cluster says instead:
+A systemd unit that needs the cluster can use these lines instead:
   Wants=muster-quorum.target
   After=muster-quorum.target
-At boot the unit then starts once the cluster has a quorum, however long that takes. The rest of
-the boot does not wait.`,
+At boot the unit then starts once the cluster has a quorum, however long that
+takes. The rest of the boot does not wait.`,
 		Example: `  agent wait --for writes && my-program
   agent wait --for peers=3 --timeout 10m`,
 		GroupID: groupBoard,
@@ -46,7 +51,7 @@ the boot does not wait.`,
 			return a.wait(cmd.Context(), what, time.Duration(timeout), done)
 		},
 	}
-	cmd.Flags().StringVar(&what, "for", what, "`WHAT`: quorum, writes, place or peers=N")
+	cmd.Flags().StringVar(&what, "for", what, "the `CONDITION`: quorum, writes, place or peers=N")
 	cmd.Flags().Var(&timeout, "timeout", "how long to wait, or infinity")
 	return cmd
 }

@@ -13,15 +13,19 @@ func (a *app) yieldVerb() *cobra.Command {
 	var o orderOptions
 	cmd := &cobra.Command{
 		Use:   "yield",
-		Short: "Archive the data that keeps this board on hold",
-		Long: `A board holds if it cannot know whether its data is still needed: it starts nothing and gives up
-nothing until a quorum or its owner decides. This command says that you do not need the data of this
-board. The data moves to the archive and is not deleted. The board stays in the fleet, empty.
+		Short: "Archive this board's data so that a blocked board can continue",
+		Long: `A board is on hold when the agent cannot tell whether its data is still needed:
+the agent neither starts etcd nor discards the data until a quorum or the owner
+decides. This command declares that you do not need this board's data. The data
+moves to the archive and is not deleted. The board stays in the fleet, with no
+data.
 
-It shows which data it is, and why the board holds, before it asks. Refused (exit code 5) if there is
-nothing to give up, or if the board works in a cluster that has a quorum: use "agent leave" there. The
-exception is a fleet with two clusters: run it on every board of the cluster that you give up.`,
-		Example: `  agent explain               what is held, why, and what else would help
+The command describes the data and the reason for the hold before it asks for
+confirmation. Refused (exit code 5) if there is no data to archive, or if the
+board works in a cluster that has a quorum: use "agent leave" there. The
+exception is a fleet with two clusters: run the command on every board of the
+cluster that you give up.`,
+		Example: `  agent explain               why the board is on hold, and other fixes
   agent yield                 asks first
   agent yield --yes           from a script`,
 		GroupID: groupBoard,
