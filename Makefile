@@ -160,10 +160,13 @@ soak: ## five small boards under writers and faults for an hour, with no command
 api: ## the exported Go names against those of each release
 	releases/api.sh check
 
+# The first release has no doctor.
 upgrade: ## a fleet of each release, upgraded while a client writes, and rolled back; `agent upgrade` both ways; BEFORE=REVISION for another (root)
 	set -e; for revision in $(BEFORE); do \
 		$(MAKE) --no-print-directory agent-before BEFORE=$$revision; \
 		MUSTER_BEFORE=$(CURDIR)/bin/agent-before $(GO) test -count=1 -v -timeout 15m -run 'FromTheVersionBefore|OlderReleaseIsFound' ./integration; \
+		[ $$revision = c8966a9 ] || MUSTER_LONG=1 MUSTER_BEFORE=$(CURDIR)/bin/agent-before \
+			$(GO) test -count=1 -v -timeout 15m -run TestDoctor_MixedVersions ./integration; \
 	done
 	MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GO) test -count=1 -v -timeout 15m -run TestRolloutUpgradeAll ./integration/containers
 

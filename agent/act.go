@@ -143,6 +143,7 @@ func (a *Agent) reconcile(ctx context.Context) error {
 		f.updateDepartures(&a.board)
 		err = errors.Join(err, f.rotator.Sync(a.board.forRotation()))
 	}
+	f.callInDistress(ctx, &a.board)
 	a.etcd.Prelaunch(bootstrap.FoundsSoon(a.board.state))
 	f.updateTargets(&a.board, a.etcd)
 	f.auditor.Check(a.board.state)

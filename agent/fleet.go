@@ -12,6 +12,7 @@ import (
 	"muster/agent/applications"
 	"muster/agent/endpoint"
 	"muster/agent/internal/backup"
+	"muster/agent/internal/distress"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/monitor"
 	"muster/agent/internal/rotation"
@@ -37,7 +38,9 @@ type fleet struct {
 	page         *page.Server    // nil: page.listen is off
 	visit        discovery.Visit // serves machines that are no boards
 	ports        monitor.Ports
-	complaints   complaints
+	complaints   complaints // of other boards' ports
+	admissions   complaints // of this board's own paths
+	distress     distress.Caller
 	backups      *backup.Service
 	restoreFile  *backup.RestoreFile
 	auditor      *lostwrites.Auditor
@@ -181,6 +184,7 @@ func (f *fleet) close() error {
 	defer cancel()
 	err := awaitShutdown(f.log, "gossip", leaveTimeout+shutdownTimeout, func() error { return f.closeGossip(ctx) })
 	f.cancel()
+	f.distress.Stop()
 	if f.address.watched != nil {
 		f.workers.begin("the watch of addresses", func() {
 			for range f.address.watched.News {

@@ -133,7 +133,7 @@ func (a *Agent) publish(act bootstrap.Action) {
 		v.Profile, v.Backups, v.Issuer, v.PeerKeys = f.profile, f.backups, &f.issuer, f.rotator.PeerKeys()
 		v.File, v.Auditor, v.Departures = f.file, f.auditor, f.departures.list
 		v.Peers = v.Departures.Listed(a.board.state, f.peers.list())
-		v.Authority = f.certificates.authority
+		v.Authority, v.Distress = f.certificates.authority, f.distressChannel(&a.board)
 		v.Reading = f.monitor.Read()
 		v.Target = f.monitor.Target()
 		v.Node, v.Files, v.CertificateError = f.certificates.node(), f.certificates.files, f.certificates.trouble

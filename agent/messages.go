@@ -65,6 +65,8 @@ func (a *Agent) handleMessage(in discovery.Message) {
 	switch {
 	case m.Consult == consultUnreached:
 		a.fleet.complaints.hear(time.Now(), in.From, m.Unreached)
+	case m.Consult == consultAdmitted:
+		a.fleet.admissions.hear(time.Now(), in.From, m.Unreached)
 	case m.Consult != "":
 		var c consultMessage
 		if json.Unmarshal(readable(in.Payload), &c) == nil {

@@ -70,7 +70,7 @@ func (f *fleet) observe(o *bootstrap.Observation, b *board, child *supervisor.Et
 		o.Failed = f.agree.failure
 	}
 	o.Secret, o.Blocked = f.secretFacts(child), slices.Clone(f.ports.Blocked())
-	o.Unreached = f.complaints.standing(o.Now)
+	o.Unreached, o.Admitted = f.complaints.standing(o.Now), f.admissions.standing(o.Now)
 	if f.peers.gossip != nil {
 		f.peers.observe(o, f.profile, f.rotator.Gossip())
 	}

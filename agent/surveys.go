@@ -47,8 +47,9 @@ func (a *Agent) surveyed() (b probe.Board) {
 	return b
 }
 
-// sendBy sends a message and ignores a failure: a broken path is what the surveys are about to show.
-func sendBy(g *discovery.Gossip, send func(*discovery.Gossip, string, []byte) error, to string, m consultMessage) {
+// sendBy sends a message and ignores a failure: a broken path is the subject of these messages.
+func sendBy[M consultMessage | unreachedMessage](g *discovery.Gossip,
+	send func(*discovery.Gossip, string, []byte) error, to string, m M) {
 	if payload, err := json.Marshal(m); err == nil && g != nil {
 		_ = send(g, to, payload)
 	}

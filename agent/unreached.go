@@ -6,16 +6,19 @@ import (
 	"time"
 
 	"muster/bootstrap"
+	"muster/discovery"
 )
 
 const (
 	// consultUnreached is the kind of an unreachedMessage. Older versions take it for an answer to no question.
 	consultUnreached = "unreached"
+	// consultAdmitted is the kind of one whose sender reaches these ports on no board, and so has the fault itself.
+	consultAdmitted = "admitted"
 	// A complaint is repeated while the fault lasts, and expires if its retraction gets lost.
 	complainEvery = 20 * time.Second
 	complaintTTL  = 50 * time.Second
-	// mostPorts bounds a complaint: a board has two etcd ports.
-	mostPorts = 2
+	// mostPorts bounds a complaint: a board has two etcd ports, each with two kinds of loss.
+	mostPorts = 4
 )
 
 // unreachedMessage tells a board which of its ports the sender cannot reach; none retracts an earlier message.
@@ -76,8 +79,13 @@ func (c *complaints) standing(now time.Time) []bootstrap.Port {
 	return all
 }
 
-// complain tells other members which of their ports this board cannot reach.
+// complain tells other members which of their ports this board cannot reach. If it reaches nobody's, it tells all
+// boards, since their own probes of this board pass. That goes by datagram, which also fits a link with a small MTU.
 func (f *fleet) complain(s bootstrap.State) {
+	for board, m := range f.admissions.due(s.Now, bootstrap.Admissions(s)) {
+		m.Consult = consultAdmitted
+		sendBy(f.peers.gossip, (*discovery.Gossip).SendDatagram, board, m)
+	}
 	for board, m := range f.complaints.due(s.Now, bootstrap.Unreachable(s)) {
 		if slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {
 			return p.ID == board && p.Alive && !p.FirstRelease()

@@ -64,6 +64,8 @@ type Observation struct {
 	Blocked []Port `json:"Blocked"`
 	// Ports of this board that other boards cannot reach. Board is the one that said so.
 	Unreached []Port `json:"Unreached,omitempty"`
+	// Ports that another board reaches on no member. Board is the one that said so.
+	Admitted []Port `json:"Admitted,omitempty"`
 	// Warnings that the agent found on this machine.
 	Local []Warning `json:"Local"`
 }

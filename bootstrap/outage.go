@@ -26,22 +26,33 @@ type Outage struct {
 	Hint   string
 }
 
+const writesStopped = "No quorum: writes have stopped"
+
+// NoQuorum returns the headline of a cluster whose writes resume when need of these boards are back; need is 0 if that
+// is not known.
+func NoQuorum(need int, boards []string) string {
+	if need == 0 {
+		return writesStopped
+	}
+	return writesStopped + " until " + areBack(need, boards)
+}
+
 // outageOf explains why writes fail, or returns the zero value.
 func outageOf(s State, m Margin, c consensus) Outage {
-	const stopped = "No quorum: writes have stopped"
 	off := m.mayReturn()
 	switch {
 	case m.Stopped == stoppedAlarm && c.answers:
 		return Outage{Cause: CauseAlarm, Text: "Writes have stopped: " + refusal(s),
 			Hint: "`agent doctor` says what helps"}
 	case m.Stopped == stoppedLeaderless:
-		return Outage{Cause: CauseLeader, Text: stopped + ", because the voters that are on find no leader",
+		return Outage{Cause: CauseLeader, Text: writesStopped + ", because the voters that are on find no leader",
 			Hint: "if this lasts, `agent doctor` names the cause"}
 	case m.Halted() && m.Spare < 0 && len(off) < -m.Spare:
-		return Outage{Cause: CauseData, Text: stopped + " for good, because the data is gone on " + someOf(m.Wiped),
+		return Outage{Cause: CauseData,
+			Text: writesStopped + " for good, because the data is gone on " + someOf(m.Wiped),
 			Hint: "put the former disks back, or run `agent recover` on a board that still has its data"}
 	case m.Halted() && m.Spare < 0:
-		o := Outage{Cause: CauseVoters, Need: -m.Spare, Boards: off, Text: stopped + " until " + areBack(-m.Spare, off),
+		o := Outage{Cause: CauseVoters, Need: -m.Spare, Boards: off, Text: NoQuorum(-m.Spare, off),
 			Hint: "check their power, network and agent; if they are gone for good, run `agent recover`"}
 		if len(s.Peers) > 1 && len(living(s.Peers)) == 0 {
 			o.Hint = "this board sees no other one, so check its own network first; then " + o.Hint

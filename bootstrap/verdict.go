@@ -1,7 +1,6 @@
 package bootstrap
 
 import (
-	"fmt"
 	"slices"
 	"time"
 )
@@ -224,82 +223,3 @@ func beingFounded(s State) bool {
 
 // outOfFleet reports whether this board has left or was expelled, and so cannot judge the cluster.
 func outOfFleet(s State) bool { return s.Disk.Intent.Do == IntentLeft || s.Secret.Left }
-
-// portFault is a lasting network fault, attributed to a board.
-type portFault struct {
-	board   string
-	trouble string
-	member  bool // it affects the board's member, and not only its gossip or its clients
-}
-
-// portFaults attributes the ports that stay unreachable. A board that reaches nobody has the fault itself.
-func portFaults(s State) []portFault {
-	var all []portFault
-	for _, path := range []struct {
-		loss   Loss
-		number func(Peer) int
-		raft   bool
-	}{{LossLarge, peerPort, true}, {LossLarge, clientPort, false}, {LossAll, peerPort, true},
-		{LossAll, clientPort, false}, {LossUDP, gossipPort, false}} {
-		var lasting []Port
-		tried, failed := 0, 0
-		for _, p := range s.Peers {
-			if !p.Alive || path.loss != LossUDP && !s.fellow(p) {
-				continue
-			}
-			port := Port{p.ID, path.number(p), path.loss}
-			if tried++; slices.Contains(s.Blocked, port) {
-				failed++
-			}
-			if lasts(s.Shut[port], s.Now, blockedFor) {
-				lasting = append(lasting, port)
-			}
-		}
-		// Gossip probes one board at a time, so its failures add up slowly.
-		if len(lasting) > 0 && failed > 1 && (failed == tried || path.loss == LossUDP && 2*failed > tried) {
-			trouble := lasting[0].trouble()
-			if path.loss == LossAll {
-				trouble = fmt.Sprintf("cannot reach TCP %d", lasting[0].Number)
-			}
-			all = append(all, portFault{s.Self.ID, trouble, path.raft})
-			continue
-		}
-		for _, port := range lasting {
-			all = append(all, portFault{port.Board, port.trouble(), port.Loss != LossUDP})
-		}
-	}
-	for _, port := range s.Unreached {
-		if p := peerByID(s.Peers, port.Board); p != nil && p.Alive && s.Etcd.Proc == ProcRunning {
-			all = append(all, portFault{s.Self.ID, port.trouble(), true})
-		}
-	}
-	return all
-}
-
-func (p Port) trouble() string {
-	switch p.Loss {
-	case LossUDP:
-		return fmt.Sprintf("UDP %d blocked", p.Number)
-	case LossLarge:
-		return "large packets lost"
-	}
-	return fmt.Sprintf("TCP %d blocked", p.Number)
-}
-
-// Unreachable returns, by board ID, the etcd ports that this board blames on other members. It tells them, because a
-// board cannot notice that its own firewall drops connections. Standbys stay quiet: there may be hundreds.
-func Unreachable(s State) map[string][]Port {
-	if s.Etcd.Proc != ProcRunning || len(s.Shut) == 0 {
-		return nil
-	}
-	faults, all := portFaults(s), map[string][]Port{}
-	for port, at := range s.Shut {
-		if lasts(at, s.Now, blockedFor) && slices.Contains(faults, portFault{port.Board, port.trouble(), true}) {
-			all[port.Board] = append(all[port.Board], port)
-		}
-	}
-	for _, ports := range all {
-		slices.SortFunc(ports, Port.Compare)
-	}
-	return all
-}

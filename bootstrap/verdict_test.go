@@ -151,6 +151,38 @@ func TestABoardFindsItsOwnNetworkFault(t *testing.T) {
 	}
 }
 
+func TestOthersLearnOfAFaultOnTheOutgoingSide(t *testing.T) {
+	for _, tt := range []struct {
+		name, faulty, other string
+		edit                edit
+		boards              string
+		mayFail             int
+	}{
+		{"a voter's peer port", "a", "e", blocking(2380, LossAll, "b", "c"), "a wrong cannot reach TCP 2380", 0},
+		{"a voter's client port", "a", "e", blocking(2379, LossAll, "b", "c"), "a wrong cannot reach TCP 2379", 1},
+		{"a standby's MTU", "e", "a", blocking(2380, LossLarge, "a", "b", "c"), "e wrong large packets lost", 1},
+	} {
+		faulty, other := seenFrom(tt.faulty), seenFrom(tt.other)
+		tt.edit(&faulty)
+		if early := Admissions(Fold(faulty, faulty.Observation)); len(early) > 0 {
+			t.Errorf("%s: at once: %v", tt.name, early)
+		}
+		faulty = held(faulty)
+		other.Admitted = Admissions(faulty)[tt.other]
+		for _, s := range []State{faulty, held(other)} {
+			a := Assess(s, RollCall{})
+			if n, _ := a.Margin.MayFail(); notWell(s, a) != tt.boards || n != tt.mayFail {
+				t.Errorf("%s, from %s: %q, %+v", tt.name, s.Self.ID, notWell(s, a), a.Margin)
+			}
+		}
+	}
+	s := seenFrom("a")
+	blocking(2380, LossAll, "b")(&s)
+	if got := Admissions(held(s)); len(got) > 0 {
+		t.Errorf("another board's firewall is admitted: %v", got)
+	}
+}
+
 func TestUnreachableNamesOnlyTheBoardAtFault(t *testing.T) {
 	for _, tt := range []struct {
 		name, from string

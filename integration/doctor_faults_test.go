@@ -259,16 +259,32 @@ func TestDoctor_NamesEachFault(t *testing.T) {
 			b := c.Standbys[0]
 			defer b.SetAddress(network(b.Address() + "/16"))
 			b.RemoveAddresses()
+			c.names(c.Leader, "address/gone", "lost its address", b)
 			c.follow(c.names(b, "address/gone", "lost its address", b), 0, nil)
+			b.PowerCut()
+			b.PowerOn()
+			b.RemoveAddresses()
+			c.Start(b)
+			c.Await("its agent runs", c.Pick(b.Index))
+			c.names(c.Standbys[1], "address/gone", "lost its address", b)
 		}},
 		{"shared address", func() {
 			b, taken := c.Standbys[0], c.Standbys[1]
 			defer b.SetAddress(network(b.Address() + "/16"))
 			b.SetAddress(network(taken.Address() + "/16"))
+			c.names(c.Leader, "address/shared", taken.Address(), b, taken)
 			e := c.names(b, "address/gone", "lost its address", b)
 			if !strings.Contains(strings.Join(e.Help, " "), "another living board") {
 				c.T.Errorf("the help does not say that the address is taken: %q", e.Help)
 			}
+			c.Await("it gives up waiting, and uses the address", c.Pick(b.Index), outside.Each(func(s outside.Status) error {
+				if s.Address() != taken.Address() {
+					return fmt.Errorf("its address is %s", s.Address())
+				}
+				return nil
+			}))
+			c.names(c.Leader, "address/shared", taken.Address(), b, taken)
+			c.names(c.Followers[0], "address/shared", taken.Address(), b, taken)
 		}},
 		{"profile", func() {
 			b, odd := c.Standbys[0], c.profile

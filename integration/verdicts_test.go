@@ -3,6 +3,7 @@ package integration
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"muster/integration/fleet"
@@ -40,7 +41,7 @@ func headline(want string) outside.Condition {
 	})
 }
 
-// TestVerdicts_AllBoardsAgree asks voters and standbys about a failed seed, a blocked peer port and a lost quorum.
+// TestVerdicts_AllBoardsAgree asks voters and standbys about a failed seed, blocked ports and a lost quorum.
 func TestVerdicts_AllBoardsAgree(t *testing.T) {
 	fleet.Long(t)
 	f := fleet.New(t, 4)
@@ -59,12 +60,28 @@ func TestVerdicts_AllBoardsAgree(t *testing.T) {
 	one.UnblockPorts()
 	f.Within(untilTold).Await("all is well again", all, onlyUnwell(""), outside.MayFail(1))
 
+	standby := c.Standbys[0]
+	f.Must(standby, "nft", "add table inet filter; add chain inet filter output { type filter hook output priority 0; }; "+
+		"add rule inet filter output oifname eth0 tcp dport 2380 drop")
+	f.Within(untilTold).Await("all name a board whose outgoing traffic is blocked", all, onlyUnwell(standby.Hostname))
+	standby.UnblockPorts()
+	f.Within(untilTold).Await("all is well again", all, onlyUnwell(""))
+
 	one.PowerCut()
 	other.PowerCut()
 	off, on := []string{one.Hostname, other.Hostname}, fleet.Without(all, one, other)
 	slices.Sort(off)
-	f.Within(untilTold).Await("the voter and the standby name the same boards", on,
-		headline("No quorum: writes have stopped until "+off[0]+" or "+off[1]+" is back"))
+	stopped := "No quorum: writes have stopped until " + off[0] + " or " + off[1] + " is back"
+	doctorsAgree := func() {
+		for _, b := range on {
+			if out, _, _ := b.Run(t.Context(), "doctor"); !strings.HasPrefix(out, stopped+".\n") {
+				t.Errorf("doctor on %s does not open with the headline:\n%s", b.Hostname, out)
+			}
+		}
+	}
+	doctorsAgree()
+	f.Within(untilTold).Await("the voter and the standby name the same boards", on, headline(stopped))
+	doctorsAgree()
 	f.Show("without a quorum", on...)
 	f.Return(one)
 	f.Within(untilTold).Await("one of them is enough", append(on, one), outside.HasQuorum, headline(""))

@@ -32,6 +32,10 @@ type Reports struct {
 	Listed  []Listed `json:"listed,omitempty"`  // all boards, by name
 	Voters  int      `json:"voters,omitempty"`  // the seats of the cluster; 0: not known
 	Surveys []Survey `json:"surveys,omitempty"` // also of boards whose report did not arrive
+	// Distress are the calls that were heard meanwhile.
+	Distress []Distress `json:"distress,omitempty"`
+	// Outage is as in [Status].
+	Outage *Outage `json:"outage,omitempty"`
 }
 
 // Report is how a board is, in its own words.

@@ -76,6 +76,14 @@ type Listed struct {
 	PeerPort   int    `json:"peer_port"`
 }
 
+// Distress is the call of a board that has no usable address.
+type Distress struct {
+	Board     string   `json:"board"` // its ID
+	Why       string   `json:"why"`   // why it lacks an address; "": it has one, which another board uses too
+	Help      string   `json:"help"`
+	Addresses []string `json:"addresses"` // all that the machine has now
+}
+
 // Surveyor is an agent that can have its fleet probed.
 type Surveyor interface {
 	// Survey is Agent.Reports with Reports.Surveys.

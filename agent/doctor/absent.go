@@ -64,7 +64,7 @@ func isolated(f fleet, known causes) causes {
 	}
 	others := f.where(func(o *board) bool { return o != b })
 	count := func(kinds ...absence) int {
-		return len(f.where(func(o *board) bool { return slices.Contains(kinds, f.absenceOf(o)) }))
+		return len(f.where(func(o *board) bool { return slices.Contains(kinds, f.absenceOf(o)) && !known.hide(o) }))
 	}
 	c, name := cause{out: f.boards, hides: f.boards}, []string{b.Name}
 	switch foreign := len(b.report.Strangers); {

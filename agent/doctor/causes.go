@@ -27,14 +27,19 @@ func (all causes) split() bool {
 	return slices.ContainsFunc(all, func(c cause) bool { return c.splits })
 }
 
-// diagnose finds what keeps boards from working, and then the symptoms that none of it accounts for.
-func diagnose(f fleet) []Finding {
-	all := slices.Concat(needy(f), unwritable(f))
+// causesOf finds what keeps boards from working.
+func causesOf(f fleet) causes {
+	all := slices.Concat(needy(f), unwritable(f), distressed(f))
 	all = append(all, isolated(f, all)...)
 	all = append(all, stoppedEtcds(f, all)...)
-	all = append(all, blockedPaths(f)...)
+	all = append(all, blockedPaths(f, all)...)
 	all = append(all, absent(f, all)...)
-	all = append(all, mute(f, all)...)
+	return append(all, mute(f, all)...)
+}
+
+// diagnose returns the causes, and then the symptoms that none of them accounts for.
+func diagnose(f fleet) []Finding {
+	all := causesOf(f)
 	var found []Finding
 	for _, c := range withQuorum(f, all) {
 		found = append(found, c.Finding)

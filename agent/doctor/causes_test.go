@@ -126,6 +126,45 @@ func (w *world) mute(i int) {
 	w.report(1).NotVoting = append(w.report(1).NotVoting, fmt.Sprintf("voter pi-%d has not voted for 13s", i))
 }
 
+func (w *world) calls(i int, why string, addresses ...string) {
+	w.Distress = append(w.Distress, control.Distress{Board: id(i), Why: why, Help: "check DHCP", Addresses: addresses})
+}
+
+func TestHeadline(t *testing.T) {
+	const stopped = "No quorum: writes have stopped"
+	status := func(cause, text string) func(*world) {
+		return func(w *world) { w.Outage = &control.Outage{Cause: cause, Text: text} }
+	}
+	off := func(boards ...int) func(*world) {
+		return func(w *world) { w.stop(control.Dropped, boards...); w.noQuorum() }
+	}
+	for _, tt := range []struct {
+		name  string
+		plant []func(*world)
+		want  string
+	}{
+		{"healthy", nil, ""},
+		{"one voter is off", []func(*world){func(w *world) { w.stop(control.Dropped, 3) }}, ""},
+		{"before gossip misses two voters", []func(*world){off(2, 3, 6)}, stopped + " until pi-2 or pi-3 is back"},
+		{"while the status knows only that nobody leads", []func(*world){off(2, 3), status(control.OutageLeader, "x")},
+			stopped + " until pi-2 or pi-3 is back"},
+		{"all voters", []func(*world){off(1, 2, 3)}, stopped + " until 2 of pi-1, pi-2 and pi-3 are back"},
+		{"the asker is cut off", []func(*world){off(2, 3, 4, 5, 6)}, stopped + " until pi-2 or pi-3 is back"},
+		{"no cause is known", []func(*world){off()}, stopped},
+		{"lost data", []func(*world){off(2, 3), status(control.OutageData, "for good")}, "for good"},
+		{"an alarm", []func(*world){status(control.OutageAlarm, "NOSPACE")}, "NOSPACE"},
+		{"a quorum that has just returned", []func(*world){status(control.OutageVoters, "stale")}, ""},
+	} {
+		w := healthy(6)
+		for _, plant := range tt.plant {
+			plant(w)
+		}
+		if got := Headline(w.Reports); got != tt.want {
+			t.Errorf("%s: %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}
+
 func TestOneEntryForEachCause(t *testing.T) {
 	const stopped = ". Writes have stopped: the cluster has no quorum"
 	for _, tt := range []struct {
@@ -243,6 +282,33 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.Listed[4].Address = "10.0.0.2"
 			w.warn("address/shared", "two boards have one address", 1, 5)
 		}, []string{"broken address/shared [pi-5 pi-2] pi-2 does not answer, and pi-5 has the same address, 10.0.0.2"}, ""},
+		{"a board calls without an address", func(w *world) { w.stop(control.Dropped, 2); w.mute(2); w.calls(2, "no lease") },
+			[]string{"broken address/gone [pi-2] pi-2 is on, but has lost its address: no lease"}, "check DHCP"},
+		{"all others call", func(w *world) {
+			w.stop(control.Dropped, 2, 3, 4, 5, 6)
+			w.noQuorum()
+			for i := 2; i <= 6; i++ {
+				w.calls(i, "no lease")
+			}
+		}, []string{"broken address/gone [pi-2 pi-3 pi-4 pi-5 pi-6] pi-2, pi-3, pi-4, pi-5 and 1 more are on, but have " +
+			"lost their addresses: no lease" + stopped}, ""},
+		{"a board that answers has its address back", func(w *world) { w.calls(2, "no lease") }, nil, ""},
+		{"a taken address is no stopped agent", func(w *world) {
+			w.stop(control.Dropped, 4)
+			w.stop(control.Rejected, 5)
+			w.calls(4, "another board is there", "10.0.0.5")
+		}, []string{"broken address/shared [pi-4 pi-5] pi-4 has the address of pi-5, 10.0.0.5"}, ownAddressHelp},
+		{"and no firewall", func(w *world) {
+			w.stop(control.Dropped, 4)
+			w.change(1, 5, stream)
+			w.calls(4, "another board is there", "10.0.0.5")
+		}, []string{"broken address/shared [pi-4 pi-5] pi-4 has the address of pi-5, 10.0.0.5"}, ""},
+		{"both call", func(w *world) {
+			w.stop(control.Dropped, 4, 5)
+			w.Listed[3].Address = "10.0.0.5"
+			w.calls(4, "", "10.0.0.5")
+			w.calls(5, "", "10.0.0.5")
+		}, []string{"broken address/shared [pi-4 pi-5] pi-4 has the address of pi-5, 10.0.0.5"}, ""},
 		{"a full disk before the next write", func(w *world) { w.report(4).Room = new(int64(0)) },
 			[]string{"broken disk/full [pi-4] pi-4 needs help: its disk is full"}, ""},
 		{"and after it", func(w *world) {

@@ -9,8 +9,9 @@ import (
 // board joins all that is known of one board.
 type board struct {
 	control.Listed
-	report *control.Report // nil: none arrived
-	survey *control.Survey // likewise
+	report *control.Report   // nil: none arrived
+	survey *control.Survey   // likewise
+	call   *control.Distress // likewise
 	// excused is a board whose silence is no news: it restarts for a rollout, or its version cannot answer.
 	excused bool
 }
@@ -75,6 +76,9 @@ func fleetOf(r control.Reports) fleet {
 	for _, b := range f.boards {
 		if i := slices.IndexFunc(r.Surveys, func(s control.Survey) bool { return s.Board == b.Board }); i >= 0 {
 			b.survey = &r.Surveys[i]
+		}
+		if i := slices.IndexFunc(r.Distress, func(d control.Distress) bool { return d.Board == b.Board }); i >= 0 {
+			b.call = &r.Distress[i]
 		}
 		b.excused = slices.Contains(r.Older, b.Name) || running(r) && b.Name == holder(r)
 	}

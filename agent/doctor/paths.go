@@ -158,10 +158,17 @@ func locate(links []link) (faults []fault, rest []link) {
 
 // blockedPaths gives one entry for each firewall, however many ports it closes, and one for each narrow link. Boards
 // with the same rules share an entry.
-func blockedPaths(f fleet) (all causes) {
+func blockedPaths(f fleet, known causes) (all causes) {
 	var walls []fault
 	var between causes
-	for _, links := range groups(f.links(), func(l link) [2]int { return [2]int{int(l.kind), l.port} }) {
+	// Packets for a board whose address another has taken reach either of them.
+	astray := func(b *board) bool {
+		return slices.ContainsFunc(known, func(c cause) bool {
+			return c.Check == "address/shared" && slices.Contains(c.hides, b)
+		})
+	}
+	telling := slices.DeleteFunc(f.links(), func(l link) bool { return astray(l.from) || astray(l.to) })
+	for _, links := range groups(telling, func(l link) [2]int { return [2]int{int(l.kind), l.port} }) {
 		faults, rest := locate(links)
 		if links[0].kind != largePackets {
 			walls = append(walls, faults...)

@@ -1,14 +1,40 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+
+	"muster/agent/control"
+	"muster/bootstrap"
 )
 
 const (
 	writesStopped = ". Writes have stopped: the cluster has no quorum"
 	recoverHelp   = "if they never come back, `agent recover --check` shows how to go on without them"
 )
+
+// Headline returns the sentence with which status opens while the cluster takes no writes; else "". Probes are fresher
+// than gossip, so they decide whether there is a quorum, and name the voters that the status does not miss yet.
+func Headline(r control.Reports) string {
+	f := fleetOf(withoutRestart(r))
+	all, known := causesOf(f), cmp.Or(r.Outage, &control.Outage{})
+	switch {
+	case known.Cause == control.OutageAlarm:
+		return known.Text
+	case !f.lostQuorum(all):
+		return ""
+	case known.Cause == control.OutageData || known.Cause == control.OutageVoters:
+		return known.Text
+	case !f.tooFew(all):
+		return cmp.Or(known.Text, bootstrap.NoQuorum(0, nil))
+	}
+	// A board that is cut off blames all, but its own member runs.
+	out := namesOf(f.where(func(b *board) bool {
+		return b.Voter && all.takeOut(b) && (b != f.asker || len(f.where((*board).answered)) > 1)
+	}))
+	return bootstrap.NoQuorum(max(f.voters/2+1-(f.voters-len(out)), 0), out)
+}
 
 // withQuorum puts a lost quorum first: as part of the cause that explains it, or else as an entry of its own.
 func withQuorum(f fleet, all causes) causes {

@@ -22,7 +22,8 @@ import (
 type diagnosis struct {
 	Cluster  string           `json:"cluster"`
 	From     string           `json:"from"`
-	Boards   int              `json:"boards"` // that answered
+	Boards   int              `json:"boards"`             // that answered
+	Headline string           `json:"headline,omitempty"` // while the cluster takes no writes
 	Findings []doctor.Finding `json:"findings"`
 }
 
@@ -41,7 +42,7 @@ Exit code 0 if nothing is broken, else 1.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r, err := a.reportsAfterRestart(cmd.Context())
 			d := diagnosis{Cluster: r.Cluster, From: r.From, Boards: doctor.Answered(r),
-				Findings: doctor.Examine(r)}
+				Headline: doctor.Headline(r), Findings: doctor.Examine(r)}
 			if hint := remoteHint(err); hint != "" {
 				d.Findings = []doctor.Finding{{Check: "agent", Grade: doctor.Broken, Text: err.Error(),
 					Help: []string{hint}}}
@@ -125,6 +126,9 @@ func diagnosisText(d diagnosis, p output.Palette) string {
 	}
 	summary := strings.Join(output.Wrap(b.String(), doctorWidth, "  "), "\n")
 	b.Reset()
+	if d.Headline != "" {
+		b.WriteString(p.Bad(strings.Join(output.Wrap(sentence(d.Headline), doctorWidth, ""), "\n")) + "\n\n")
+	}
 	b.WriteString(summary + "\n\n")
 	plain := func(s string) string { return s }
 	for _, f := range d.Findings {

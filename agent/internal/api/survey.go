@@ -29,6 +29,8 @@ func (s *Server) Survey(ctx context.Context) (control.Reports, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
+	calls := make(chan []control.Distress, 1)
+	go func() { calls <- s.view.Load().Distress.Listen(ctx) }()
 	again, reportsDue := time.NewTicker(askAgainAfter), time.After(questionTimeout)
 	defer again.Stop()
 	reports, silent, surveys := []control.Report{}, slices.Clone(asked), map[string]control.Survey{}
@@ -56,8 +58,10 @@ func (s *Server) Survey(ctx context.Context) (control.Reports, error) {
 		case <-ctx.Done():
 		}
 	}
+	cancel()
 	v := s.view.Load()
 	out := v.reports(reports, silent, s.Report())
+	out.Distress, out.Outage = <-calls, outageOf(bootstrap.Assess(v.State, bootstrap.RollCall{}).Outage)
 	out.Listed, out.Voters = v.listed(out.Gone)
 	for _, board := range slices.Sorted(maps.Keys(surveys)) {
 		out.Surveys = append(out.Surveys, surveys[board])

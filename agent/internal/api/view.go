@@ -6,6 +6,7 @@ import (
 	"muster/agent/applications"
 	"muster/agent/control"
 	"muster/agent/internal/backup"
+	"muster/agent/internal/distress"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/monitor"
 	"muster/agent/statedir"
@@ -44,6 +45,8 @@ type View struct {
 	PeerKeys         map[string]statedir.Met // the signing keys of other boards
 	// Send delivers a message to another board, and may take seconds; nil without gossip.
 	Send func(board string, payload []byte) error
+	// Distress is where boards without an address call; the zero value without a fleet.
+	Distress distress.Channel
 }
 
 // PageAccess says how to open the board's page. It is zero if the page is off.

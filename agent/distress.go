@@ -1,0 +1,29 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+
+	"muster/agent/control"
+	"muster/agent/internal/distress"
+)
+
+// distressChannel is where this fleet's boards call while they have no usable address. It is zero for a board that has
+// never had an address on a network, since no fleet misses that board.
+func (f *fleet) distressChannel(b *board) distress.Channel {
+	if last := cmp.Or(f.address.ip, b.record.Address.Address); !last.IsValid() || last.IsLoopback() {
+		return distress.Channel{}
+	}
+	secrets := f.rotator.Gossip()
+	return distress.Channel{Port: f.profile.Discovery.GossipPort, Keys: [][]byte{secrets.Used.Key, secrets.Also.Key}}
+}
+
+// callInDistress broadcasts while this board lacks its address, or shares it with another board.
+func (f *fleet) callInDistress(ctx context.Context, b *board) {
+	self := b.state.Self
+	if _, shared := b.state.Clashes[self.Address]; !shared && self.Lacks == "" {
+		f.distress.Stop()
+		return
+	}
+	f.distress.Call(ctx, f.distressChannel(b), control.Distress{Board: self.ID, Why: self.Lacks, Help: self.Remedy})
+}

@@ -1,0 +1,42 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+)
+
+const ownAddressHelp = "give each board an address of its own: look for a static one inside the DHCP server's range, " +
+	"or one that was set twice"
+
+// rivals returns the boards that run and gossip at an address which the distress call of b shows as its own.
+func (f fleet) rivals(b *board) []*board {
+	return f.where(func(o *board) bool {
+		return o != b && (o.Alive || o.call != nil) && slices.Contains(b.call.Addresses, o.Address)
+	})
+}
+
+// distressed are the boards that have not answered, and whose calls give an address as the reason. The boards whose
+// address one of them has taken share its entry, because their packets go astray too.
+func distressed(f fleet) (all causes) {
+	var lacking []*board
+	for _, b := range f.where(func(b *board) bool { return b.call != nil && !b.answered() }) {
+		switch rivals := f.rivals(b); {
+		case all.hide(b):
+		case len(rivals) > 0:
+			both := append([]*board{b}, rivals...)
+			c := cause{hides: both, out: slices.DeleteFunc(slices.Clone(both), (*board).answered)}
+			c.Finding = finding("address/shared", Broken, namesOf(both), fmt.Sprintf("%s has the address of %s, %s",
+				b.Name, rivals[0].Name, rivals[0].Address), ownAddressHelp)
+			all = append(all, c)
+		case b.call.Why != "":
+			lacking = append(lacking, b)
+		}
+	}
+	for _, group := range groups(lacking, func(b *board) string { return b.call.Why }) {
+		names, call := namesOf(group), group[0].call
+		all = append(all, cause{out: group, hides: group, Finding: finding("address/gone", Broken, names,
+			join(names)+agree(names, " is on, but has lost its address: ", " are on, but have lost their addresses: ")+
+				call.Why, lines(call.Help)...)})
+	}
+	return all
+}
