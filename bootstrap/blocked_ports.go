@@ -109,7 +109,7 @@ func blockedPorts(s State) []Warning {
 		all = append(all, Warning{"port/large", "large packets get lost between members", fmt.Sprintf(
 			"TCP port %d of %s accepts connections, but large packets between there and this board seem to get lost: "+
 				"a tunnel, a switch or a board may have a smaller MTU than the others, and etcd cannot work then; "+
-				"`ping -M do -s 1472 ADDRESS` shows where it is; set the same MTU everywhere", port,
+				"`ping -c 3 -M do -s 1472 ADDRESS` shows where it is; set the same MTU everywhere", port,
 			someOf(boards))})
 	}
 	if port, boards := s.shut(LossAll, peerPort); len(boards) > 0 {

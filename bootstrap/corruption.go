@@ -16,7 +16,7 @@ const chooseHint = "switch on all voters; if no majority agrees then, choose the
 	"endpoint hashkv --cluster` shows the sides), remove each voter that is gone for good with `agent etcdctl " +
 	"member remove ID`, and run `agent leave` on the boards with other data, one at a time and always from " +
 	"the largest such side; their data is archived, the alarm is cleared once a majority of the rest agrees, and " +
-	"`agent join` with the profile brings them back"
+	"`agent join --profile FILE` brings them back"
 
 // corruptAlarm warns on every board of the fleet while etcd's CORRUPT alarm is active.
 func corruptAlarm(s State) []Warning {
@@ -92,7 +92,7 @@ func underAlarm(s State) Action {
 		return unresolved(s, fmt.Sprintf("%s; a majority agrees (%s), and the alarm waits for %s to stop or to "+
 			"agree", say, sideBySide(s), someOf(names)),
 			"if this lasts, run `agent leave` on "+someOf(names)+", which archives the data there, and then `agent "+
-				"join` with the profile", names...)
+				"join --profile FILE`", names...)
 	}
 	if !s.Etcd.Leader {
 		return Action{Do: Wait, Row: Corrupt, Why: say + "; a majority agrees, and the leader's board clears the alarm",

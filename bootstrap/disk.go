@@ -79,7 +79,7 @@ func lost(s State) Action {
 // after a start, etcd v3.7.3 serves no client until it has seen a leader (server/embed/serve.go).
 const startOverHint = "stop the agents of all boards, move their state directories away and start the agents: they " +
 	"found a new cluster; to get back all but the newest keys, run `agent etcdutl snapshot restore " +
-	"--skip-hash-check` on etcd/member/snap/db in the directory of this board"
+	"--skip-hash-check FILE`, where FILE is etcd/member/snap/db in the directory of this board"
 
 // logPositions lists the log position of each living member as term/entry. When members differ, only the owner can pick
 // a side, and the positions show how much each choice would lose.

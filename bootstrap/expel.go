@@ -57,7 +57,7 @@ func Followers(s State, expelled []string) (follow, behind []string) {
 // ExpelRefusal returns why this board cannot expel the given boards now, or "".
 func ExpelRefusal(s State, expelled []string) string {
 	if slices.Contains(expelled, s.Self.ID) {
-		return "a board cannot expel itself; run `agent expel` on another board"
+		return "a board cannot expel itself; run `agent expel BOARD` on another board"
 	}
 	for _, p := range s.Peers {
 		if p.Alive && s.shownTwice(p) {

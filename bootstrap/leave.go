@@ -46,5 +46,5 @@ func leave(s State) Action {
 // --foreground every start counts as such a run.
 func left(State) Action {
 	return Action{Do: Wait, Row: Leave, Why: "this board has left the cluster as it was asked to, and takes no seat",
-		Hint: "to have it back, run `agent join` with the profile", WaitsFor: []string{"agent join"}}
+		Hint: "to have it back, run `agent join --profile FILE`", WaitsFor: []string{"agent join"}}
 }

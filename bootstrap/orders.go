@@ -112,7 +112,7 @@ func snapshotRefusal(s State, kept []KeptSnapshot) string {
 		}
 		for _, p := range s.Peers {
 			if p.Alive && p.Snapshot > k.Revision {
-				return fmt.Sprintf("%s keeps a newer one, of revision %d: run `agent recover --from` there",
+				return fmt.Sprintf("%s keeps a newer one, of revision %d: run `agent recover --from SNAPSHOT` there",
 					BoardNames(s)[p.ID], p.Snapshot)
 			}
 		}

@@ -51,7 +51,7 @@ func replaceRefusal(s State) string {
 		return "the cluster has a quorum, and did not say whether it has taken writes; try again in a moment"
 	}
 	return "the cluster has a quorum and has taken writes; add --replace to move its data to the boards' archives " +
-		"and start from the snapshot, or use `agent restore` to write only the snapshot's keys into it"
+		"and start from the snapshot, or use `agent restore SNAPSHOT` to write only the snapshot's keys into it"
 }
 
 // mayHoldData names the boards that are off, may have data of the fleet's cluster, and were not declared gone.

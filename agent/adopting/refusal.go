@@ -10,8 +10,8 @@ import (
 	"muster/profiles"
 )
 
-const hintMigrate = "take a snapshot with etcdctl, found a new cluster with `agent join`, and load the snapshot with " +
-	"`agent restore FILE`"
+const hintMigrate = "take a snapshot with etcdctl, found a new cluster with `agent join --profile FILE`, and " +
+	"load the snapshot with `agent restore FILE`"
 
 // Refusal says why the agent cannot go on with a cluster, and what helps; "" if it can.
 func Refusal(f Facts, p *profiles.Profile) (why, hint string) {
@@ -39,7 +39,8 @@ func Refusal(f Facts, p *profiles.Profile) (why, hint string) {
 	switch {
 	case f.Old:
 		return "the cluster has keys of etcd 2, which this version of etcd cannot read any more",
-			"copy them to the present API first (`etcdctl migrate` of etcd 3.4 or older), then switch off --enable-v2"
+			"copy them to the present API first (`etcdctl migrate --data-dir DIR` of etcd 3.4 or older, on each " +
+				"stopped member), then switch off --enable-v2"
 	case p.Etcd.TLS && !f.Server.ejected():
 		return "the members speak http, and the profile asks for https", "write `tls: false` under `etcd:` in the " +
 			"profile; once all boards are adopted, change it to true"
@@ -65,7 +66,8 @@ func memberRefusal(f Facts) (why, hint string) {
 				"do not have", name), hintMigrate
 		case !answers:
 			return fmt.Sprintf("member %s does not answer", name), "start it, or remove it from the cluster with " +
-				"`etcdctl member remove`; if `agent adopt` was interrupted on its board, run it there first"
+				"`etcdctl member remove " + m.ID + "`; if `agent adopt` was interrupted on its board, run it " +
+				"there first"
 		case m.Learner:
 			return fmt.Sprintf("member %s is a learner", name), "promote it or remove it first"
 		case len(said.Errors) > 0:

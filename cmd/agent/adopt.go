@@ -251,7 +251,7 @@ func chosenServer(running []adopting.Server, data string) (adopting.Server, erro
 	case len(running) == 0:
 		return adopting.Server{}, &failure{code: exitFailed, err: errors.New("no etcd server runs on this board"),
 			hint: "start it, or name its data directory with --data-dir; a board without a member joins with " +
-				"\"agent join\""}
+				"\"agent join --profile FILE\""}
 	case len(running) == 1:
 		return running[0], nil
 	}

@@ -80,7 +80,8 @@ func (a *app) canUndo(ctx context.Context, journal *adopting.Journal, o adoptOpt
 			"` on the boards that are not adopted yet"}
 	}
 	return &failure{code: exitRefused, err: err, hint: "run `" + resume + "`; if this member's data is beyond repair, " +
-		"run `agent etcdctl member remove " + journal.Own + "` on another board, then --undo and `agent join` here"}
+		"run `agent etcdctl member remove " + journal.Own + "` on another board, then --undo and " +
+		"`agent join --profile FILE` here"}
 }
 
 func (a *app) goBack(ctx context.Context, journal *adopting.Journal, o adoptOptions) error {

@@ -153,8 +153,8 @@ func (a *app) orderLeave(ctx context.Context, before control.Status, timeout tim
 // stayOut makes sure that a board that has left stays out.
 func (a *app) stayOut(ctx context.Context, service bool, say func(string)) error {
 	if !service {
-		say("its agent does not run as the service: it stays idle until it is ended; \"agent join\" lets this board " +
-			"take part again")
+		say("its agent does not run as the service: it stays idle until it is ended; \"agent join --profile FILE\" " +
+			"lets this board take part again")
 		return nil
 	}
 	_, err := a.service.disable(ctx)

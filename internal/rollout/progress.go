@@ -273,7 +273,8 @@ func (f Facts) failures() []Failure {
 
 func retryHint(c Change) string {
 	if c.Kind == Settings {
-		return "correct the file and run `agent profile apply` again, or clear this report with `agent rollout resume`"
+		return "correct the file and run `agent profile apply FILE` again, or clear this report with " +
+			"`agent rollout resume`"
 	}
 	return "install a corrected version, or run `agent rollout resume`, which clears this report and allows this " +
 		"version again"

@@ -129,8 +129,8 @@ func (o Order) objection(key string, c Candidate) string {
 	case d.Unable != "":
 		return d.Unable
 	case named && !d.Upgrade && c.Version != o.Version:
-		return "a board that has followed no signed upgrade takes no older version; run `agent upgrade` with the " +
-			"older package there"
+		return "a board that has followed no signed upgrade takes no older version; run `agent upgrade FILE.deb` " +
+			"with the older package there"
 	case c.Room != nil && *c.Room < need:
 		return fmt.Sprintf("too little disk space: the order needs %d MiB, and %d MiB are free; make room on that disk",
 			need>>20+1, *c.Room>>20)

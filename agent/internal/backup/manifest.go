@@ -118,7 +118,7 @@ func originLacks(o *control.Origin, now control.Origin) []string {
 	case in(o.Replaced):
 		return []string{"the profile has a secret that the fleet had replaced before the snapshot: certificates " +
 			"issued since then do not work, and those of the old secret, expelled boards included, work again; " +
-			"`agent rotate` and `agent rotate --finish` end the old certificates, `agent expel` a board"}
+			"`agent rotate` and `agent rotate --finish` end the old certificates, `agent expel BOARD` a board"}
 	}
 	return []string{"the snapshot was taken under another secret than the profile has, before a rotation or in " +
 		"another fleet of this name: certificates of that secret do not work, so issue them again"}

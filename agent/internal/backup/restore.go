@@ -73,7 +73,7 @@ func (s *Service) compare(ctx context.Context, r snapshots.Restoring, size int64
 	s.mu.Unlock()
 	if len(cfg.Target.Endpoints) == 0 {
 		return control.Restored{}, errors.New("no member of the cluster answers; if its data is gone, `agent recover " +
-			"--from` makes a new cluster from a snapshot")
+			"--from FILE` makes a new cluster from a snapshot")
 	}
 	if err := checkMemory(size); err != nil && !r.Order.FromHistory() { // the cluster's history needs no second etcd
 		return control.Restored{}, err

@@ -21,7 +21,8 @@ func (s *Service) Profile(file *profiles.Profile) *profiles.Profile {
 	p, err := overlaid(file, s.inForce)
 	if s.conflict = ""; err != nil {
 		p, s.conflict = file, fmt.Sprintf("the profile file and %s do not fit together (%v), so this board uses "+
-			"the file alone; correct the file, or run `agent profile apply` with all values", s.inForce.Edition.Change(), err)
+			"the file alone; correct the file, or run `agent profile apply FILE` with all values",
+			s.inForce.Edition.Change(), err)
 	}
 	s.settings.update(Fleet{File: file, Profile: p}, s.facts.Record.Journal.Desired())
 	return p

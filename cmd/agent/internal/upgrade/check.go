@@ -85,7 +85,8 @@ func (b Board) Check(old, new debfile.Package, running string) error {
 		return refuse(fmt.Sprintf("upgrade all boards to a version with etcd 3.%d first", from+1),
 			"version %s has etcd 3.%d and this board has 3.%d: etcd cannot skip a minor version", new.Version, to, from)
 	case to < from:
-		return refuse("as long as a member still has the older etcd, `apt install --allow-downgrades` goes back",
+		return refuse("as long as a member still has the older etcd, `apt install --allow-downgrades ./FILE.deb` "+
+			"goes back",
 			"version %s has etcd 3.%d and this board has 3.%d: etcd cannot read the data of a newer minor version",
 			new.Version, to, from)
 	case b.masked:
