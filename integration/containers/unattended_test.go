@@ -22,9 +22,11 @@ const (
 	documentedURL = "https://packages.example/muster"
 )
 
-// upgrading is a Debian that upgrades itself. Its Python serves as web server.
+// upgrading is a Debian that upgrades itself. Its Python serves as web server. It also has the programs that hints
+// name, because a further root file system would take half a minute to make.
 func upgrading() Image {
-	return Image{over: debian{suite: suite, with: "unattended", more: []string{"unattended-upgrades", "curl"}}}
+	return Image{over: debian{suite: suite, with: "upkeep", more: []string{"unattended-upgrades", "curl",
+		"systemd-timesyncd", "iputils-ping"}}}
 }
 
 // TestUnattendedUpgrade is two boards that were installed from a repository as the text says. When it holds a newer
