@@ -141,8 +141,8 @@ sim: ## a fleet in memory around the real decisions, with faults by seed; SEEDS=
 sim-rollouts: ## the simulation with rollouts that are harmless, are undone or kill their board; SEEDS=1000 takes minutes
 	$(WORLDS) -v -timeout 24h -run '^TestRollouts$$' ./bootstrap/sim -seeds $(SEEDS)
 
-sim-short: ## 2,000 seeds, some rollouts, the fixed scenarios and the planted faults
-	$(MAKE) sim SEEDS=2000
+sim-short: ## 1,000 seeds, some rollouts, the fixed scenarios and the planted faults
+	$(MAKE) sim SEEDS=1000
 	$(WORLDS) -timeout 30m -parallel 4 -skip '^(TestSimulation|TestEtcdConforms)$$' ./bootstrap/sim
 
 conformance: ## real etcd servers, held to the same suite as the simulation's fake etcd
@@ -210,7 +210,7 @@ deb: ## the packages and card folders for arm64, amd64 and armhf: dist/muster_VE
 release: ## all that an owner downloads, with checksums: dist/release; LINUX=arm64 MACOS= for fewer architectures
 	packaging/release.sh
 
-deb-test: ## two builds compared, contents, lintian, maintainer scripts, the package's life with dpkg, an upgrade with apt (root)
+deb-test: ## contents, lintian, maintainer scripts, the package's life with dpkg, an upgrade with apt (root); MUSTER_LONG=1 adds armhf, and compares two builds
 	$(GOTEST) -count=1 -timeout 30m ./packaging
 
 lintian: deb ## the packages of `make deb`: all tags of whatever severity

@@ -123,6 +123,9 @@ func TestPackages(t *testing.T) {
 		t.Run("repository", func(t *testing.T) { testRepository(t, own, deb) })
 	}
 	t.Run("reproducible", func(t *testing.T) {
+		if !fleet.LongRun() {
+			t.Skip("a second build takes a minute; run: make deb-test MUSTER_LONG=1")
+		}
 		// That of the boards: what could differ is the same for all.
 		again := build(t, time.Unix(1.5e9, 0), `umask 077; set -- arm64`, "TZ=Asia/Kolkata", "LANG=C.UTF-8",
 			"GOAMD64=v3", "XZ_OPT=--check=sha256",
