@@ -59,7 +59,8 @@ export GOFLAGS     := -trimpath -buildvcs=false
 .PHONY: build install demo help test test-all foreground background idle-stages lint armhf macos unit race explore fuzz \
 	sim sim-rollouts sim-short conformance boards boards-short soak upgrade adoption containers rollouts arm64 arm64-demo deb deb-test lintian \
 	cards release repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover bench-attacks \
-	bench-rollout bench-owner bench-page bench-endpoint scale size sizing clean api record-release agent-before
+	bench-rollout bench-owner bench-page bench-restore bench-standby bench-endpoint bench-throughput bench-kubernetes \
+	scale size sizing clean api record-release agent-before
 
 build: ## the agent for this machine: bin/agent
 	$(BUILD) -o bin/agent ./cmd/agent
@@ -232,8 +233,14 @@ bench-found: ## founding, next to three plain etcd servers with a static list (r
 bench-life: ## moves, deaths and growth, next to the same done by hand with etcdctl (root)
 	$(GO) test -count=1 -timeout 60m -run '^$$' -bench Life -benchtime 1x ./integration/bench
 
-bench-outage: ## how long writes stop, by kind of fault, in a fleet of five voters: docs/performance.md (root)
+bench-outage: ## how long writes stop, by kind of fault, with five voters, next to plain etcd (root)
 	$(GO) test -count=1 -timeout 60m -run '^$$' -bench Outage -benchtime 1x ./integration/bench
+
+bench-kubernetes: ## how long a real kube-apiserver stalls when the leader loses power, next to plain etcd (root)
+	$(GO) test -count=1 -timeout 30m -run '^$$' -bench Kubernetes -benchtime 1x ./integration/bench
+
+bench-throughput: ## puts and gets a second and their p99 without faults, next to plain etcd (root)
+	$(GO) test -count=1 -timeout 30m -run '^$$' -bench Throughput -benchtime 1x ./integration/bench
 
 bench-rollout: ## a rollout of settings on 6 and 20 boards under a writer, next to a restart of all with the new file (root)
 	$(GO) test -count=1 -timeout 30m -run '^$$' -bench Rollout -benchtime 1x ./integration/bench
@@ -246,6 +253,12 @@ bench-busy: ## what is written to disks under a hundred puts a second, next to t
 
 bench-recover: ## what a snapshot costs a client that writes, and how long a recovery takes, beside etcdutl (root)
 	$(GO) test -count=1 -timeout 60m -run '^$$' -bench Recover -benchtime 1x ./integration/bench
+
+bench-restore: ## agent restore of 100,000 keys, beside etcdutl and a plain client; MUSTER_KEYS=20000 for fewer (root)
+	$(GO) test -count=1 -v -timeout 30m -run '^$$' -bench 'Restore$$' -benchtime 1x ./integration/bench
+
+bench-standby: ## what an idle standby holds, and how much of it another program can take (root)
+	$(GO) test -count=1 -v -timeout 30m -run '^$$' -bench StandbyMemory -benchtime 1x ./integration/bench
 
 bench-attacks: ## a fleet in peace and under attack by a stranger: memory, time to found, what is still served (root)
 	$(GO) test -count=1 -timeout 3h -run '^$$' -bench Attacks -benchtime 1x ./integration/bench

@@ -131,6 +131,7 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 		cancel()
 		return nil, err
 	}
+	f.address.watched.KnockAt(uint16(p.Discovery.GossipPort))
 	f.workers.begin("reading the member list", func() { f.monitor.Run(ctx) })
 	f.workers.begin("reaching the members' ports", func() { f.ports.Run(ctx) })
 	f.workers.begin("comparing the members' hashes", func() { f.monitor.Hashes.Run(ctx) })

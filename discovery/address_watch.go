@@ -53,6 +53,7 @@ type AddressWatch struct {
 
 	mu     sync.Mutex
 	others []netip.Addr
+	knock  func(netip.Addr) bool // whether a machine answers at an address; nil: that is never asked
 }
 
 func newAddressWatch(s Selector, held Choice, read func() (Network, error), log zerolog.Logger) *AddressWatch {
@@ -132,7 +133,7 @@ func (w *AddressWatch) look() time.Duration {
 		return rereadGap
 	}
 	w.mu.Lock()
-	others := w.others
+	others, knock := w.others, w.knock
 	w.mu.Unlock()
 	held := w.current
 	if _, back := v.linkOf(w.home.Address); back {
@@ -148,8 +149,16 @@ func (w *AddressWatch) look() time.Duration {
 	}
 	if left := patience - time.Since(w.goneAt); !there && w.current.Address.IsValid() && len(others) > 0 {
 		// A board without its address hears nothing of the others: two that swap theirs would wait for each other.
-		if again = left; left <= 0 {
-			others, again = nil, rereadGap
+		switch {
+		case left <= 0:
+			others = nil
+		case knock == nil || !v.mayHaveSwapped(w.current.Address, others):
+			again = left
+		case knock(w.current.Address):
+			w.log.Info().Stringer("last", w.current.Address).Msg("another machine has this board's last address")
+			others = nil
+		default:
+			again = min(left, knockEvery)
 		}
 	}
 	choice, err := w.selector.Pick(v, held, others)

@@ -28,6 +28,8 @@ type Restoring struct {
 	Revision int64 `json:"revision,omitempty"`
 	// TellLeft asks for a last comparison after the changes. The keys that it finds are told with Left set.
 	TellLeft bool `json:"tell_left,omitempty"`
+	// KeysOnly asks for differences whose values are empty, or null as usual. An older agent sends the values.
+	KeysOnly bool `json:"keys_only,omitempty"`
 }
 
 // Outside is what goes before data of etcd that no board keeps, such as that on an old card.

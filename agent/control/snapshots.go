@@ -60,6 +60,11 @@ type Keeper interface {
 	Archive(context.Context) ([]Aside, error)
 }
 
+// Borrower is a Keeper that spends less work on a file that is removed after one use.
+type Borrower interface {
+	BorrowSnapshot(ctx context.Context, file io.Reader) (Snapshot, error)
+}
+
 const snapshotsPath = "/v1/snapshots"
 
 // handleSnapshots serves the requests that only users who may give orders may send.
@@ -69,7 +74,11 @@ func handleSnapshots(mux *http.ServeMux, k Keeper) {
 		reply(w, s, err)
 	})
 	mux.HandleFunc("PUT "+snapshotsPath, func(w http.ResponseWriter, r *http.Request) {
-		s, err := k.ImportSnapshot(r.Context(), r.Body)
+		add := k.ImportSnapshot
+		if b, ok := k.(Borrower); ok && r.URL.Query().Has("lent") {
+			add = b.BorrowSnapshot
+		}
+		s, err := add(r.Context(), r.Body)
 		reply(w, s, err)
 	})
 	for what, do := range map[string]func(context.Context, string) (Snapshot, error){
@@ -98,6 +107,11 @@ func (c *Client) TakeSnapshot(ctx context.Context) (Snapshot, error) {
 // ImportSnapshot gives this board a snapshot file to keep, compressed with gzip or not.
 func (c *Client) ImportSnapshot(ctx context.Context, file io.Reader) (Snapshot, error) {
 	return c.ofSnapshot(ctx, http.MethodPut, snapshotsPath, file)
+}
+
+// LendSnapshot is ImportSnapshot for a file that the caller removes after one use. An older agent imports it.
+func (c *Client) LendSnapshot(ctx context.Context, file io.Reader) (Snapshot, error) {
+	return c.ofSnapshot(ctx, http.MethodPut, snapshotsPath+"?lent", file)
 }
 
 // VerifySnapshot has this board read a snapshot again, and waits for it as long as ctx allows.

@@ -26,6 +26,8 @@
 //   - when its member is about to stop or restart;
 //   - when this board's own member has been healthy again for ten seconds.
 //
+// A member whose board has been silent is tried last for ten seconds, because gossip shows it healthy for a while.
+//
 // While no member is healthy, connections stay open: no other member would answer, and theirs may regain its leader. If
 // time permits, a connection is drained: it is closed between requests, so that the client loses no response.
 //

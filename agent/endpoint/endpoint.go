@@ -40,6 +40,7 @@ type Proxy struct {
 	homeSince time.Time            // when own became what it is, or clients were last moved to it
 	served    map[string]time.Time // since when each of them is well no more; zero: it is
 	latencies map[string]latency   // the last one of each member
+	silent    map[string]time.Time // when a member's board last left a connection unanswered
 	open      map[*relay]struct{}
 	users     users
 	full      bool // clients were refused, and it is still more than half full
@@ -51,7 +52,7 @@ type Proxy struct {
 func New(address netip.AddrPort, slot Slot, log zerolog.Logger) *Proxy {
 	e := &Proxy{Address: address, slot: slot, log: log, limit: connectionLimit(descriptors()), user: userOf,
 		aimed: make(chan struct{}), served: map[string]time.Time{}, latencies: map[string]latency{},
-		open: map[*relay]struct{}{}, users: users{}}
+		silent: map[string]time.Time{}, open: map[*relay]struct{}{}, users: users{}}
 	e.buffers.New = func() any { b := make([]byte, relayBuffer); return &b }
 	return e
 }
@@ -168,7 +169,8 @@ func (e *Proxy) serve(ctx context.Context, l net.Listener) {
 				continue
 			}
 		}
-		r := &relay{client: client.(*net.TCPConn), buffers: &e.buffers, recordLatency: e.recordLatency}
+		r := &relay{client: client.(*net.TCPConn), buffers: &e.buffers, recordLatency: e.recordLatency,
+			recordSilence: e.recordSilence}
 		_ = r.client.SetKeepAliveConfig(probes) // it fails only where the client has gone already
 		r.user = e.user(r.client)
 		if !e.admit(ctx, r) {

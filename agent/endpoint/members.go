@@ -45,6 +45,7 @@ func (e *Proxy) Aim(to Members, patience time.Duration) (missing bool) {
 	defer e.mu.Unlock()
 	now := time.Now()
 	maps.DeleteFunc(e.latencies, func(_ string, g latency) bool { return now.Sub(g.at) >= latencyMaxAge })
+	maps.DeleteFunc(e.silent, func(_ string, at time.Time) bool { return now.Sub(at) >= silenceMaxAge })
 	if len(to.Others) == 0 {
 		to.Others, to.Leaving = to.Leaving, nil
 	}
@@ -120,7 +121,7 @@ func (e *Proxy) reach(ctx context.Context) (*net.TCPConn, string) {
 
 // dial tries the members in their order.
 func (e *Proxy) dial(ctx context.Context) (*net.TCPConn, string) {
-	d := net.Dialer{Timeout: endpointDial, KeepAliveConfig: probes, Control: limitSilence(memberSilence)}
+	d := net.Dialer{Timeout: endpointDial, KeepAliveConfig: memberProbes, Control: limitSilence(memberSilence)}
 	for _, b := range e.backends() {
 		if c, err := d.DialContext(ctx, "tcp", b); err == nil {
 			return c.(*net.TCPConn), b
@@ -130,8 +131,8 @@ func (e *Proxy) dial(ctx context.Context) (*net.TCPConn, string) {
 }
 
 // backends are the members in the order in which they are tried: this board's own first, then the better one of two
-// drawn from the others. Those that served until a moment ago come last: during an election the only member that still
-// seems well may be the leader that died.
+// drawn from the others. Those that served until a moment ago follow: during an election the only member that still
+// seems well may be the leader that died. Those whose boards have just been silent come last.
 func (e *Proxy) backends() []string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -149,5 +150,5 @@ func (e *Proxy) backends() []string {
 			all = append(all, b)
 		}
 	}
-	return all
+	return e.silentLast(all)
 }

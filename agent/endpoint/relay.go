@@ -31,6 +31,10 @@ const (
 // decides when to give up, and not the count (Linux, net/ipv4/tcp_timer.c, tcp_keepalive_timer).
 var probes = net.KeepAliveConfig{Enable: true, Idle: memberSilence, Interval: time.Second, Count: 3}
 
+// memberProbes begin earlier, because the kernel gives up only when a second probe is due. A client whose request the
+// member's board had acknowledged would otherwise wait a second longer than memberSilence.
+var memberProbes = net.KeepAliveConfig{Enable: true, Idle: memberSilence / 2, Interval: memberSilence / 2, Count: 3}
+
 // limitSilence has the kernel give up a connection whose other end takes nothing for so long (tcp(7),
 // TCP_USER_TIMEOUT).
 func limitSilence(limit time.Duration) func(string, string, syscall.RawConn) error {
@@ -58,6 +62,7 @@ type relay struct {
 	carried       atomic.Int64 // bytes, both ways
 	spokeAt       time.Time    // when the client's first words went to its member
 	recordLatency func(backend string, after time.Duration)
+	recordSilence func(backend string)
 
 	// Under the endpoint's lock:
 	member   *net.TCPConn // nil until the client has spoken
@@ -121,9 +126,13 @@ func (r *relay) carry() {
 func (r *relay) pipe(to, from *net.TCPConn) {
 	raw, err := from.SyscallConn()
 	for data := (arrival{buffers: r.buffers}); err == nil; {
+		failed := from
 		if err = data.await(raw); err == nil {
 			r.heard(from, data.n)
-			err = send(to, (*data.buffer)[:data.n])
+			failed, err = to, send(to, (*data.buffer)[:data.n])
+		}
+		if err != nil && failed != r.client && unanswered(err) {
+			r.recordSilence(r.backend)
 		}
 		data.release()
 	}

@@ -2,6 +2,7 @@ package snapshots
 
 import (
 	"bufio"
+	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,17 @@ import (
 // Import adds an external snapshot file, plain or gzipped, to the store. The snapshot belongs to no cluster, so it is
 // never pruned.
 func (s *Store) Import(ctx context.Context, from io.Reader, reader etcd.Apart) (control.Snapshot, error) {
+	return s.importFile(ctx, from, reader, false)
+}
+
+// Borrow is Import for a file that the caller removes after one use. If the disk has ample room, the file is not
+// compressed, because it would be unpacked again at once.
+func (s *Store) Borrow(ctx context.Context, from io.Reader, reader etcd.Apart) (control.Snapshot, error) {
+	return s.importFile(ctx, from, reader, true)
+}
+
+func (s *Store) importFile(ctx context.Context, from io.Reader, reader etcd.Apart,
+	borrowed bool) (control.Snapshot, error) {
 	if err := s.begin(ctx); err != nil {
 		return control.Snapshot{}, err
 	}
@@ -28,8 +40,15 @@ func (s *Store) Import(ctx context.Context, from io.Reader, reader etcd.Apart) (
 	if err != nil {
 		return control.Snapshot{}, errors.Join(fmt.Errorf("import snapshot: %w", err), s.clean())
 	}
-	return s.keepPlain(path, read)
+	if borrowed && Room(s.dir, ample*read.Size+logs) == nil {
+		return s.keepPlain(path, read, gzip.NoCompression)
+	}
+	return s.keepPlain(path, read, quickly)
 }
+
+// ample is how many times a borrowed snapshot must fit on the disk to be kept without compression. A restore holds it
+// packed, unpacked, restored and as a plan, beside two copies of the undo snapshot and a member that grows.
+const ample = 16
 
 // receive writes a snapshot to a new file, decompressing it if necessary.
 func receive(ctx context.Context, from io.Reader, path string) error {

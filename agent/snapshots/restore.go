@@ -108,6 +108,7 @@ type restorer struct {
 	saveUndo    func() error
 	done        *control.Restored
 	cramped     bool           // the last write failed for lack of room
+	commits     int64          // transactions that were applied; each has raised the cluster's revision by one
 	living      map[int64]bool // of the leases that keys in the cluster's history had
 }
 
@@ -183,7 +184,7 @@ func (x *restorer) compare(ctx context.Context, planned func(etcd.Write) error) 
 			continue
 		}
 		if x.Tell != nil {
-			if err := x.Tell(told(d)); err != nil {
+			if err := x.tell(told(d)); err != nil {
 				return err
 			}
 		}
@@ -241,8 +242,11 @@ func (x *restorer) apply(ctx context.Context, p *plan) error {
 func (x *restorer) commit(ctx context.Context, writes []etcd.Write) error {
 	done, err := x.commitWithRoom(ctx, writes)
 	switch {
-	case done || err != nil:
+	case err != nil:
 		return err
+	case done:
+		x.commits++
+		return nil
 	case len(writes) == 1:
 		x.done.Left++
 		return nil
@@ -279,6 +283,11 @@ func (x *restorer) tellLeft(ctx context.Context) error {
 	if !x.Order.TellLeft || x.Tell == nil {
 		return nil
 	}
+	// If all revisions since the comparison are this restore's, no client has written. A transaction makes one revision
+	// (etcd v3.7.3 server/storage/mvcc/kvstore_txn.go, End).
+	if revision, err := x.now.Revision(ctx); err == nil && revision == x.done.Revision+x.commits {
+		return nil
+	}
 	for d, err := range x.differences(ctx, 0) {
 		if err != nil {
 			return err
@@ -296,11 +305,19 @@ func (x *restorer) tellLeft(ctx context.Context) error {
 			continue
 		}
 		left.Left = true
-		if err := x.Tell(left); err != nil {
+		if err := x.tell(left); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// tell reports a difference, without its values if the order asks for that.
+func (x *restorer) tell(d control.Difference) error {
+	if x.Order.KeysOnly {
+		d.Old, d.Now = d.Old[:0], d.Now[:0] // nil stays nil
+	}
+	return x.Tell(d)
 }
 
 func told(d difference) control.Difference {

@@ -27,7 +27,7 @@ func newPlan(dir string) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	buffer := bufio.NewWriter(f)
+	buffer := bufio.NewWriterSize(f, fileBuffer)
 	return &plan{file: f, buffer: buffer, encoder: gob.NewEncoder(buffer)}, nil
 }
 
@@ -62,7 +62,7 @@ func (p *plan) batches() iter.Seq2[[]etcd.Write, error] {
 			return
 		}
 		var batch []etcd.Write
-		decoder, size := gob.NewDecoder(p.file), 0
+		decoder, size := gob.NewDecoder(bufio.NewReaderSize(p.file, fileBuffer)), 0
 		for range p.writes {
 			var w etcd.Write
 			if err := decoder.Decode(&w); err != nil {

@@ -232,7 +232,7 @@ func TestImport(t *testing.T) {
 	if _, err := Take(t.Context(), from, path); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := pack(path, path+".gz"); err != nil {
+	if _, err := pack(path, path+".gz", quickly); err != nil {
 		t.Fatal(err)
 	}
 	for i, path := range []string{path, path + ".gz"} {

@@ -44,7 +44,7 @@ func (s *Store) TakeStoppedWith(ctx context.Context, database string, manifest [
 			return old, removed(path)
 		}
 	}
-	if known, err = s.keepPlain(path, known); err != nil {
+	if known, err = s.keepPlain(path, known, quickly); err != nil {
 		return control.Snapshot{}, err
 	}
 	return known, s.prune(known.Cluster)

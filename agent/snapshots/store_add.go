@@ -1,11 +1,11 @@
 package snapshots
 
 import (
+	"bufio"
 	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"time"
@@ -35,11 +35,11 @@ func (s *Store) add(ctx context.Context, from Source) (control.Snapshot, error) 
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	return s.keepPlain(path, known)
+	return s.keepPlain(path, known, quickly)
 }
 
 // keepPlain compresses a snapshot file into the store under the next name, and removes the original.
-func (s *Store) keepPlain(path string, known control.Snapshot) (control.Snapshot, error) {
+func (s *Store) keepPlain(path string, known control.Snapshot, level int) (control.Snapshot, error) {
 	packed, last := filepath.Join(s.dir, "packed"+part), uint64(0)
 	list, err := s.List()
 	if len(list) > 0 {
@@ -47,7 +47,7 @@ func (s *Store) keepPlain(path string, known control.Snapshot) (control.Snapshot
 	}
 	known.Name = fmt.Sprintf("%04d-%d", last+1, known.Revision)
 	if err == nil {
-		known.Packed, err = pack(path, packed)
+		known.Packed, err = pack(path, packed, level)
 	}
 	if err == nil {
 		err = s.keep(packed, known)
@@ -67,8 +67,15 @@ func holds(known control.Snapshot, read etcd.Snapshot) control.Snapshot {
 	return known
 }
 
+const (
+	// quickly is the level of compression. Quick rather than small: some boards have one slow core.
+	quickly = gzip.BestSpeed
+	// fileBuffer is the size of one read or write of a large file. gzip by itself writes 240 bytes at a time.
+	fileBuffer = 64 << 10
+)
+
 // pack compresses a file into a new one, syncs it, and returns its size.
-func pack(from, to string) (size int64, err error) {
+func pack(from, to string, level int) (size int64, err error) {
 	in, err := os.Open(from)
 	if err != nil {
 		return 0, err
@@ -78,11 +85,11 @@ func pack(from, to string) (size int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	// Quick rather than small: some boards have one slow core.
-	z, err := gzip.NewWriterLevel(out, gzip.BestSpeed)
+	buffer := bufio.NewWriterSize(out, fileBuffer)
+	z, err := gzip.NewWriterLevel(buffer, level)
 	if err == nil {
-		_, err = io.Copy(z, yielding{in})
-		err = errors.Join(err, z.Close(), out.Sync())
+		_, err = copyYielding(z, in)
+		err = errors.Join(err, z.Close(), buffer.Flush(), out.Sync())
 	}
 	info, serr := out.Stat()
 	if err = errors.Join(err, serr, out.Close()); err != nil {

@@ -228,7 +228,7 @@ func TestReadFile(t *testing.T) {
 	if _, err := Take(t.Context(), from, plain); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := pack(plain, packed); err != nil {
+	if _, err := pack(plain, packed, quickly); err != nil {
 		t.Fatal(err)
 	}
 	for _, path := range []string{plain, packed} {

@@ -131,7 +131,7 @@ func plain(ctx context.Context, path, scratch string) (string, error) {
 		return "", fmt.Errorf("read snapshot: %w", err)
 	}
 	defer in.Close()
-	from := bufio.NewReader(in)
+	from := bufio.NewReaderSize(in, fileBuffer)
 	if !isPacked(from) {
 		return path, nil
 	}
@@ -185,29 +185,13 @@ func unpack(ctx context.Context, from io.Reader, to *os.File) error {
 	return err
 }
 
-// breath is how long compression rests before each piece of some 32 KiB, which takes it several times as long.
-const breath = 100 * time.Microsecond
-
-// yielding lets others run before each piece. The agent uses one processor, and clients of the local endpoint would
-// wait for the compression.
-type yielding struct{ io.Reader }
-
-func (y yielding) Read(b []byte) (int, error) {
-	// Not runtime.Gosched: whoever yields is run again before Go asks which sockets are ready (findRunnable in
-	// runtime/proc.go).
-	time.Sleep(breath)
-	return y.Reader.Read(b)
-}
-
 // fill writes all that from has. It stops before the disk is full: a few packed bytes can be very many.
 func fill(ctx context.Context, from io.Reader, to *os.File) error {
 	for {
 		if err := errors.Join(ctx.Err(), Room(filepath.Dir(to.Name()), 0)); err != nil {
 			return err
 		}
-		if _, err := io.CopyN(to, yielding{from}, spare/2); errors.Is(err, io.EOF) {
-			return nil
-		} else if err != nil {
+		if n, err := copyYielding(to, io.LimitReader(from, spare/2)); err != nil || n < spare/2 {
 			return err
 		}
 	}
@@ -225,7 +209,7 @@ func (s *Store) Read(name string, to io.Writer) error {
 	defer in.Close()
 	z, err := gzip.NewReader(in)
 	if err == nil {
-		_, err = io.Copy(to, yielding{z})
+		_, err = copyYielding(to, z)
 	}
 	if err != nil {
 		return fmt.Errorf("read snapshot %s: %w", name, err)

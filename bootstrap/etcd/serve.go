@@ -119,7 +119,9 @@ func run(ctx context.Context, c Config, clients *clientConns, r *reporter, lg *z
 	if err != nil {
 		return r.end(CodeStartError, err.Error())
 	}
-	cfg.GRPCAdditionalServerOptions = append(clients.options(), requests.option())
+	// The failover comes last: a call that waits for admission has not turned to the leader yet.
+	calls := newFailover()
+	cfg.GRPCAdditionalServerOptions = append(append(clients.options(), requests.option()), calls.options()...)
 	tuneProcess(c)
 	go watchDiskWaits(ctx, r)
 	// Before StartEtcd: a start with foreign IDs writes them into the data
@@ -191,6 +193,7 @@ func run(ctx context.Context, c Config, clients *clientConns, r *reporter, lg *z
 		started()
 	}
 	requests.server.Store(e.Server)
+	go calls.run(ctx, failoverMemberOf(e.Server))
 	if err := bound.start(e.Server); err != nil {
 		return r.end(CodeStartError, fmt.Sprintf("bound the raft log: %v", err))
 	}

@@ -105,7 +105,7 @@ func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery)
 	client, shown, given := a.client(), how.From, false
 	if isFile(how.From) {
 		importing, stop := untilSignal(ctx)
-		s, err := a.importFile(importing, how.From)
+		s, err := a.importFile(importing, how.From, client.ImportSnapshot)
 		stop()
 		if err != nil {
 			return err

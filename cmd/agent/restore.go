@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 	"time"
@@ -93,7 +94,7 @@ func (a *app) given(ctx context.Context, name string, use func(name string) erro
 	if !isFile(name) {
 		return use(name)
 	}
-	s, err := a.importFile(ctx, name)
+	s, err := a.importFile(ctx, name, a.client().LendSnapshot)
 	if err != nil {
 		return err
 	}
@@ -105,13 +106,15 @@ func (a *app) given(ctx context.Context, name string, use func(name string) erro
 	return errors.Join(err, a.client().RemoveSnapshot(removing, s.Name))
 }
 
-func (a *app) importFile(ctx context.Context, path string) (control.Snapshot, error) {
+// importFile hands a snapshot file to the agent by send.
+func (a *app) importFile(ctx context.Context, path string,
+	send func(context.Context, io.Reader) (control.Snapshot, error)) (control.Snapshot, error) {
 	f, err := a.openSnapshot(ctx, path)
 	if err != nil {
 		return control.Snapshot{}, err
 	}
 	defer f.Close()
-	return a.client().ImportSnapshot(ctx, f)
+	return send(ctx, f)
 }
 
 // isFile takes what looks like a path, or is one, for a file. Snapshots of a board have other names.
@@ -124,6 +127,7 @@ func isFile(name string) bool {
 const shownKeys = 10
 
 func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, shown string) error {
+	how.KeysOnly = true
 	ask, n := how, 0
 	ask.Check = true
 	would, err := a.client().Restore(ctx, ask, func(d control.Difference) {

@@ -30,7 +30,7 @@ func TestRestore_NamesTheKeysThatItLeftAlone(t *testing.T) {
 	a := newTestApp(t)
 	serveFake(t, a.runDir, &fakeAgent{Keeper: fakeRestore{
 		order: func(how control.Restoring, tell func(control.Difference) error) (control.Restored, error) {
-			if how.Since != 42 || !how.TellLeft {
+			if how.Since != 42 || !how.TellLeft || !how.KeysOnly {
 				t.Errorf("ordered %+v, want the revision of the check", how)
 			}
 			return control.Restored{Saved: "0002-50", Changed: 2, Left: 1, Revision: 42}, errors.Join(

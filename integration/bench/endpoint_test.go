@@ -28,41 +28,50 @@ func BenchmarkEndpoint(b *testing.B) {
 	rounds := setting(b, roundsEnv, defaultRounds)
 	f := fleet.NewAlone(b, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
-	puts, gets := map[string]call{}, map[string]call{}
-	for name, url := range map[string]string{"endpoint": f.EnvOf(c.Leader, "ENDPOINTS"),
-		"direct": fleet.ClientURLs([]*boards.Board{c.Leader})[0]} {
+	var puts, gets pair
+	for i, url := range []string{f.EnvOf(c.Leader, "ENDPOINTS"), fleet.ClientURLs([]*boards.Board{c.Leader})[0]} {
 		client, err := workload.Client(b.Context(), c.Leader.Dial, f.TLSOf(c.Leader), callLimit, []string{url})
 		if err != nil {
 			b.Fatal(err)
 		}
 		b.Cleanup(func() { _ = client.Close() })
-		puts[name] = func(ctx context.Context) error { _, err := client.Put(ctx, "bench", "value"); return err }
-		gets[name] = func(ctx context.Context) error { _, err := client.Get(ctx, "bench"); return err }
+		puts[i] = func(ctx context.Context) error { _, err := client.Put(ctx, "bench", "value"); return err }
+		gets[i] = func(ctx context.Context) error { _, err := client.Get(ctx, "bench"); return err }
 	}
-	rows := [][]string{{"", "puts/s", "p50 µs", "p99 µs", "gets/s", "p50 µs", "p99 µs"}, {"endpoint"}, {"direct"},
+	b.Logf("%d requests at a time through the local endpoint of a member, and to the member itself, %d rounds each\n%s",
+		callers, rounds, compare(b, rounds, [2]string{"endpoint", "direct"}, puts, gets))
+}
+
+// pair is a request, and the same request to the baseline.
+type pair [2]call
+
+// compare makes the requests of each pair in turns, reports the ratios and returns a table.
+func compare(b *testing.B, rounds int, names [2]string, puts, gets pair) string {
+	b.Helper()
+	rows := [][]string{{"", "puts/s", "p50 µs", "p99 µs", "gets/s", "p50 µs", "p99 µs"}, {names[0]}, {names[1]},
 		{"ratio"}}
-	for what, calls := range []map[string]call{puts, gets} {
-		took := map[string][]time.Duration{}
-		for range rounds {
-			for name, one := range calls {
-				took[name] = append(took[name], again(b, one)...)
+	for what, calls := range []pair{puts, gets} {
+		var took [2][]time.Duration
+		for round := range rounds {
+			for turn := range calls {
+				i := (round + turn) % 2 // neither is always the first
+				took[i] = append(took[i], again(b, calls[i])...)
 			}
 		}
-		ours, direct := spreadOf(took["endpoint"]), spreadOf(took["direct"])
+		ours, baseline := spreadOf(took[0]), spreadOf(took[1])
 		perSecond := func(s spread) float64 { return float64(len(s)) / (time.Duration(rounds) * callsFor).Seconds() }
-		for i, s := range []spread{ours, direct} {
+		for i, s := range []spread{ours, baseline} {
 			rows[i+1] = append(rows[i+1], fmt.Sprintf("%.0f", perSecond(s)), fmt.Sprint(s.at(0.5).Microseconds()),
 				fmt.Sprint(s.at(0.99).Microseconds()))
 		}
-		rows[3] = append(rows[3], ratioCell(perSecond(ours), perSecond(direct)),
-			ratioCell(ours.at(0.5), direct.at(0.5)), ratioCell(ours.at(0.99), direct.at(0.99)))
+		rows[3] = append(rows[3], ratioCell(perSecond(ours), perSecond(baseline)),
+			ratioCell(ours.at(0.5), baseline.at(0.5)), ratioCell(ours.at(0.99), baseline.at(0.99)))
 		name := []string{"puts", "gets"}[what]
-		b.ReportMetric(perSecond(ours)/perSecond(direct), name+"-ratio")
-		b.ReportMetric(ratio(ours.at(0.99), direct.at(0.99)), name+"-p99-ratio")
+		b.ReportMetric(perSecond(ours)/perSecond(baseline), name+"-ratio")
+		b.ReportMetric(ratio(ours.at(0.99), baseline.at(0.99)), name+"-p99-ratio")
 	}
 	b.ReportMetric(0, "ns/op")
-	b.Logf("%d requests at a time through the local endpoint of a member, and to the member itself, %d rounds each\n%s",
-		callers, rounds, table(rows...))
+	return table(rows...)
 }
 
 // again makes one request after the other, and tells how long each took.

@@ -27,9 +27,9 @@ type byHand struct {
 	ids     map[*boards.Board]string // of the members, for the script
 }
 
-func newByHand(t testing.TB) *lifeLab {
+func byHandOn(l *lifeLab) *lifeLab {
+	t := l.T
 	t.Helper()
-	l := newLifeLab(t)
 	if err := fleet.Build("etcd", stockEtcd); err != nil {
 		t.Fatal(err)
 	}
@@ -161,6 +161,8 @@ func (h *byHand) back(on ...*boards.Board) {
 		h.serve(b, "existing", b.Hostname+"="+fleet.PeerURL(b))
 	}
 }
+
+func (h *byHand) settling() time.Duration { return connectedFor }
 
 func (h *byHand) due(context.Context, fleet.Roles, *boards.Board) (time.Time, error) {
 	return time.Now(), nil

@@ -28,7 +28,7 @@ const (
 
 func (l *lifeLab) moves(choose part) figures {
 	l.T.Helper()
-	c := l.found(3, l.Pick(1, 2, 3))
+	c := l.startWaiters(l.found(3, l.Boards()), choose)
 	b := choose(c)
 	w := l.pulse(fleet.Without(c.Voters, b)...)
 	event := time.Now()
@@ -64,7 +64,7 @@ func (l *lifeLab) allMove() figures {
 
 func (l *lifeLab) restarts(choose part) figures {
 	l.T.Helper()
-	c := l.found(3, l.Pick(1, 2, 3))
+	c := l.startWaiters(l.found(3, l.Boards()), choose)
 	b := choose(c)
 	w := l.pulse(fleet.Without(c.Voters, b)...)
 	event := time.Now()
@@ -78,7 +78,7 @@ func (l *lifeLab) restarts(choose part) figures {
 
 func (l *lifeLab) losesPower(choose part) figures {
 	l.T.Helper()
-	c := l.found(3, l.Pick(1, 2, 3))
+	c := l.startWaiters(l.found(3, l.Boards()), choose)
 	b := choose(c)
 	w := l.pulse(fleet.Without(c.Voters, b)...)
 	event := time.Now()
@@ -107,8 +107,8 @@ func (l *lifeLab) replaced() figures {
 	l.T.Helper()
 	c := l.found(3, l.Boards())
 	dead := follower(c)
+	l.wholeFor(l.way.settling())
 	w := l.pulse(fleet.Without(c.Voters, dead)...)
-	l.connected()
 	boards.Vanish(dead)
 	ctx, cancel := context.WithTimeout(l.T.Context(), fleet.UntilReplaced)
 	defer cancel()
@@ -144,7 +144,7 @@ func (l *lifeLab) newcomer(bytes int) figures {
 	boards.Vanish(gone)
 	l.unseat(gone, c)
 	l.fill(bytes, c)
-	l.connected()
+	l.wholeFor(connectedFor)
 	w := l.pulse(c.Voters...)
 	event := time.Now()
 	whole := l.mend(append(c.Voters, late), func(ctx context.Context) error {
@@ -153,11 +153,11 @@ func (l *lifeLab) newcomer(bytes int) figures {
 	return l.finish(w, event, whole)
 }
 
-// connected waits until etcd would not refuse another member because those that are there have just been started.
-func (l *lifeLab) connected() {
+// wholeFor waits until the cluster was founded so long ago.
+func (l *lifeLab) wholeFor(d time.Duration) {
 	l.T.Helper()
 	select {
-	case <-time.After(time.Until(l.whole.Add(connectedFor))):
+	case <-time.After(time.Until(l.whole.Add(d))):
 	case <-l.T.Context().Done():
 		l.T.Fatal(l.T.Context().Err())
 	}

@@ -30,6 +30,8 @@ type way interface {
 	restart(ctx context.Context, b *boards.Board) error
 	// back starts again what was on boards that lost their power.
 	back(on ...*boards.Board)
+	// settling is how long a cluster must have been whole before a voter dies that is to be replaced without delay.
+	settling() time.Duration
 	// due waits until the seat of a voter that is dead may be taken, and returns since when.
 	due(ctx context.Context, c fleet.Roles, dead *boards.Board) (time.Time, error)
 	// replace gives the dead voter's seat to the standby.
@@ -40,7 +42,7 @@ type way interface {
 	seat(ctx context.Context, voters, add []*boards.Board) error
 }
 
-// lifeLab is four boards on which a cluster is kept in one of the two ways, for one round after the other.
+// lifeLab is the boards on which a cluster is kept in one of the two ways, for one round after the other.
 type lifeLab struct {
 	*fleet.Fleet
 	way      way
@@ -48,11 +50,12 @@ type lifeLab struct {
 	never    bool      // it does not come back from the event
 	whole    time.Time // since when the cluster of this round has been whole
 	watching sync.WaitGroup
+	waiters  waiters // of this round, if its event has any
 }
 
-func newLifeLab(t testing.TB) *lifeLab {
+func newLifeLabOf(t testing.TB, boards int) *lifeLab {
 	t.Helper()
-	l := &lifeLab{Fleet: fleet.NewAlone(t, 4)}
+	l := &lifeLab{Fleet: fleet.NewAlone(t, boards)}
 	t.Cleanup(l.watching.Wait)
 	return l
 }
@@ -109,10 +112,10 @@ func (l *lifeLab) finish(w *fleet.Writer, event, whole time.Time) figures {
 	}
 	end := time.Now() // what comes later is the end of the writer
 	w.Halt()
+	f := figures{gap: w.GapBetween(event, end), stalls: l.endWaiters(event, from)}
 	if _, err := w.Verify(); err != nil {
 		l.T.Errorf("%s: %v", l.way.name(), err)
 	}
-	f := figures{gap: w.GapBetween(event, end)}
 	if !whole.IsZero() {
 		f.whole = whole.Sub(event)
 	}

@@ -5,8 +5,8 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
-	"testing"
 	"time"
 
 	"muster/integration/boards"
@@ -19,12 +19,10 @@ const profileInPlace = "/etc/muster/profile.yaml"
 type ours struct {
 	*lifeLab
 	profile fleet.Profile
-	calm    time.Time // when the last board came a minute ago: the steward replaces nobody before
 }
 
-func newOurs(t testing.TB) *lifeLab {
-	t.Helper()
-	l := newLifeLab(t)
+func oursOn(l *lifeLab) *lifeLab {
+	l.T.Helper()
 	l.way = &ours{lifeLab: l, profile: fleet.Profile{Cluster: "lab", Secret: l.NewSecret(),
 		Seeds: []string{l.Board(1).Address(), l.Board(2).Address()}}}
 	return l
@@ -44,9 +42,12 @@ func (o *ours) run(on ...*boards.Board) {
 	o.T.Helper()
 	for _, b := range on {
 		b.WriteFile(profileInPlace, o.profile.YAML(), 0o600)
-		b.Start("run")
+		if os.Getenv(logsEnv) != "" {
+			b.Start("run", "--log-level", "debug")
+		} else {
+			b.Start("run")
+		}
 	}
-	o.calm = time.Now().Add(time.Minute + 5*time.Second)
 }
 
 func (o *ours) founded(context.Context, fleet.Roles) error { return nil }
@@ -75,6 +76,9 @@ func (o *ours) back(on ...*boards.Board) {
 	o.run(on...)
 }
 
+// settling lets the minute in which boards have come, and the leader replaces nobody, end before a seat can be due.
+func (o *ours) settling() time.Duration { return time.Minute - fleet.ReplaceAfter }
+
 // due takes the steward's word for it that the voter is unseen, and counts from before the question to which that was
 // the first such answer: the error makes what is measured longer, by no more than one question takes.
 func (o *ours) due(ctx context.Context, c fleet.Roles, dead *boards.Board) (time.Time, error) {
@@ -93,9 +97,6 @@ func (o *ours) due(ctx context.Context, c fleet.Roles, dead *boards.Board) (time
 		return time.Time{}, err
 	}
 	at := asked.Add(fleet.ReplaceAfter)
-	if o.calm.After(at) {
-		at = o.calm
-	}
 	select {
 	case <-time.After(time.Until(at)):
 		return at, nil

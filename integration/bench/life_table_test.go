@@ -10,6 +10,7 @@ import (
 // figures are what one event has cost. whole is zero where the cluster is not whole again, or that is not asked.
 type figures struct {
 	gap, whole time.Duration
+	stalls     stalls
 	never      bool
 }
 

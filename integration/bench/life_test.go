@@ -25,6 +25,8 @@ const defaultLifeRounds = 3
 // replace_after for the one, at once for the script. A restart is the one that the owner asks for: the agent waits for
 // its turn, the script does not.
 //
+// Where one board moves, restarts or loses power, clients that send one put at a time run too; see startWaiters.
+//
 // The ratios are printed and not judged: on a busy machine they say nothing. An acknowledged write that is missing at
 // the end of a round fails the benchmark.
 func BenchmarkLife(b *testing.B) {
@@ -38,7 +40,7 @@ func BenchmarkLife(b *testing.B) {
 		})
 	}
 	// Not b.Log: package testing cuts that to ten lines.
-	fmt.Println(lifeTable(rows))
+	fmt.Printf("%s\n\n%s\n", stallTable(rows), lifeTable(rows))
 }
 
 // lifeEvent is something that happens to a cluster.
@@ -66,7 +68,7 @@ var lifeEvents = [...]lifeEvent{
 }
 
 func (e lifeEvent) measure(b *testing.B, rounds int, row *lifeRow) {
-	ours, byHand := newOurs(b), newByHand(b)
+	ours, byHand := oursOn(newLifeLabOf(b, 4)), byHandOn(newLifeLabOf(b, 4))
 	byHand.never = e.never
 	for n := range rounds {
 		row.ours = append(row.ours, ours.play(e, n))

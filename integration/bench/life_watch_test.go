@@ -29,6 +29,11 @@ func (l *lifeLab) client(on ...*boards.Board) *clientv3.Client {
 
 // dialer is client for other goroutines than the benchmark's own. It dials again every putPoll, like a prober's.
 func (l *lifeLab) dialer(on ...*boards.Board) (*clientv3.Client, error) {
+	return l.dialFrom(l.Dial, fleet.ClientURLs(on)...)
+}
+
+// dialFrom is dialer for a client in any network of the lab.
+func (l *lifeLab) dialFrom(dial workload.Dial, urls ...string) (*clientv3.Client, error) {
 	config := l.way.identity()
 	if config == nil {
 		return nil, errors.New("no certificate for the client yet")
@@ -38,9 +43,9 @@ func (l *lifeLab) dialer(on ...*boards.Board) (*clientv3.Client, error) {
 		MinConnectTimeout: fleet.PutLimit,
 	}
 	return clientv3.New(clientv3.Config{
-		Endpoints: fleet.ClientURLs(on), TLS: config, Context: l.T.Context(), Logger: zap.NewNop(),
+		Endpoints: urls, TLS: config, Context: l.T.Context(), Logger: zap.NewNop(),
 		DialOptions: []grpc.DialOption{
-			workload.Dial(l.Dial).Option(), grpc.WithConnectParams(steady),
+			dial.Option(), grpc.WithConnectParams(steady),
 		},
 	})
 }

@@ -78,7 +78,7 @@ func TestSize(t *testing.T) {
 		processes.row(t, "agent on a voter", 3),
 		processes.row(t, "etcd child on a voter", 3),
 		"  (both together: aim 50 MB; they share the pages of the program)",
-		processes.row(t, "agent on a standby", 1) + "   (aim 25 MB)",
+		processes.row(t, "agent on a standby", 1) + "   (the kernel can drop all but the anonymous part)",
 		processes.row(t, "stock etcd", 3) + "   (three members by hand)",
 	}, "\n"))
 }

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
+
+	"muster/integration/boards"
 )
 
 // putPrograms puts on the boards what the recipes leave to their reader: the programs in the texts, those that Debian
@@ -19,10 +21,7 @@ func putPrograms(t *testing.T, all []*Board) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	apiserver, err := built("kube-apiserver", "v1.37.2", kubeAPIServer)
-	if err != nil {
-		t.Fatal(err)
-	}
+	apiserver := boards.KubeAPIServer(t)
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		t.Fatal(err)
@@ -62,7 +61,7 @@ func program(t *testing.T, name, language string) []byte {
 	return found[1]
 }
 
-// built is a program that Debian does not have, from its Go module. It is kept: Kubernetes takes minutes.
+// built is a program that Debian does not have, from its Go module. It is kept for later runs.
 func built(name, version, script string) (string, error) {
 	kept := filepath.Join(cacheDir, name+"-"+version)
 	if _, err := os.Stat(kept); err == nil {
@@ -99,21 +98,3 @@ func main() {
 }
 END
 go get "github.com/coredns/coredns@$2"`
-
-// kubeAPIServer replaces what Kubernetes keeps in its own repository: there those modules have version 0.0.0, and they
-// are published as v0.37.2 for v1.37.2.
-const kubeAPIServer = `cat >main.go <<'END'
-package main
-
-import (
-	"os"
-
-	"k8s.io/component-base/cli"
-	"k8s.io/kubernetes/cmd/kube-apiserver/app"
-)
-
-func main() { os.Exit(cli.Run(app.NewAPIServerCommand())) }
-END
-its=$(go mod download -json "k8s.io/kubernetes@$2" | sed -n 's/.*"GoMod": "\(.*\)",/\1/p')
-go mod edit -require="k8s.io/kubernetes@$2" \
-	$(sed -n "s|^\t\(k8s.io/[^ ]*\) v0.0.0\$|-replace=\1=\1@v0.${2#v1.}|p" "$its")`

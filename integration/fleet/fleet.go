@@ -133,6 +133,7 @@ func (f *Fleet) KillAgent(b *boards.Board) {
 func (f *Fleet) signalAgent(b *boards.Board, s syscall.Signal) {
 	f.T.Helper()
 	for pid, line := range b.Processes() {
+		line = strings.TrimSuffix(line, " --log-level debug")
 		if !strings.Contains(line, "agent join ") && !strings.HasSuffix(line, "agent run") ||
 			strings.Contains(line, "nsenter") {
 			continue

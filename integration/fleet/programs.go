@@ -58,9 +58,16 @@ func build() error {
 	if given == "" {
 		return errors.Join(etcdctl, Build("agent", "muster/cmd/agent"))
 	}
-	// A copy: where the original lies, e.g. in /tmp, may not be visible from a board.
-	data, err := os.ReadFile(given)
-	return errors.Join(etcdctl, err, os.WriteFile(filepath.Join(programs, "agent"), data, 0o755))
+	return errors.Join(etcdctl, Give("agent", given))
+}
+
+// Give gives all boards a copy of a program: the original may lie where no board sees it, such as in /tmp.
+func Give(name, path string) error {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(programs, name), data, 0o755)
 }
 
 // Build gives all boards one more program, unless they have it.

@@ -66,6 +66,17 @@ func (s *Server) ImportSnapshot(ctx context.Context, file io.Reader) (control.Sn
 	return backups.Import(ctx, file)
 }
 
+var _ control.Borrower = (*Server)(nil)
+
+// BorrowSnapshot is ImportSnapshot for a file that the caller removes after one use.
+func (s *Server) BorrowSnapshot(ctx context.Context, file io.Reader) (control.Snapshot, error) {
+	backups, err := s.backups()
+	if err != nil {
+		return control.Snapshot{}, err
+	}
+	return backups.Borrow(ctx, file)
+}
+
 // Restore writes keys from a snapshot or an archive entry back into the cluster, and recounts that entry's lost writes.
 func (s *Server) Restore(ctx context.Context, how control.Restoring,
 	report func(control.Difference) error) (control.Restored, error) {

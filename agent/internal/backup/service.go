@@ -152,6 +152,12 @@ func (s *Service) Import(ctx context.Context, file io.Reader) (control.Snapshot,
 	return s.store.Import(ctx, file, s.reader)
 }
 
+// Borrow is Import for a file that the caller removes after one use.
+func (s *Service) Borrow(ctx context.Context, file io.Reader) (control.Snapshot, error) {
+	defer s.reload()
+	return s.store.Borrow(ctx, file, s.reader)
+}
+
 // reload refreshes the cached list from the store. On an error the old list stays.
 func (s *Service) reload() {
 	list, err := s.store.List()

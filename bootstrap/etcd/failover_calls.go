@@ -1,0 +1,136 @@
+package etcd
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc"
+)
+
+// mostRepeats is how often a read or a renewal of a lease is repeated. The attempt after that is left to etcd.
+const mostRepeats = 3
+
+// options intercepts the server's calls. The JSON gateway is a gRPC client of the same server (etcd v3.7.3
+// server/embed/serve.go, registerGateway), so its calls pass here too.
+func (f *failover) options() []grpc.ServerOption {
+	return []grpc.ServerOption{grpc.ChainUnaryInterceptor(f.unary), grpc.ChainStreamInterceptor(f.stream)}
+}
+
+func (f *failover) unary(ctx context.Context, request any, info *grpc.UnaryServerInfo,
+	next grpc.UnaryHandler) (any, error) {
+	switch kind, key := kindOf(info.FullMethod, request); kind {
+	case localCall:
+	case readCall:
+		for range mostRepeats {
+			if response, err := next(ctx, request); !errors.Is(err, rpctypes.ErrGRPCLeaderChanged) {
+				return response, err
+			}
+		}
+	case leaseCall:
+		for range mostRepeats {
+			c := &waitingCall{kind: kind}
+			if response, err := f.attempt(ctx, c, request, next); err == nil || c.ended == nil {
+				return response, err
+			}
+		}
+	default:
+		return f.attempt(ctx, &waitingCall{kind: kind, key: key}, request, next)
+	}
+	return next(ctx, request)
+}
+
+// attempt runs a call once, until it returns or a sweep ends it. An answer that came in the meantime counts.
+func (f *failover) attempt(ctx context.Context, c *waitingCall, request any, next grpc.UnaryHandler) (any, error) {
+	ctx, c.cancel = context.WithCancel(ctx)
+	defer c.cancel()
+	if c.kind == passwordCall {
+		ctx = proposalContext{ctx, f, c}
+	} else {
+		f.add(ctx, c)
+	}
+	response, err := next(ctx, request)
+	if ended := f.remove(c); ended != nil && err != nil {
+		return nil, ended
+	}
+	return response, err
+}
+
+// proposalContext adds its call when etcd derives a timeout from it, which etcd does right before it proposes (etcd
+// v3.7.3 server/etcdserver/v3_server.go, processInternalRaftRequestOnce).
+type proposalContext struct {
+	context.Context
+	failover *failover
+	call     *waitingCall
+}
+
+func (p proposalContext) Deadline() (time.Time, bool) {
+	p.failover.add(p.Context, p.call)
+	return p.Context.Deadline()
+}
+
+// stream keeps a stream of lease renewals open across a failover: it abandons the handler that waits for the former
+// leader, and gives the unanswered renewal to a new handler.
+func (f *failover) stream(server any, s grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {
+	if info.FullMethod != pb.Lease_LeaseKeepAlive_FullMethodName {
+		return next(server, s)
+	}
+	for last := (renewal{}); ; {
+		r := &renewals{ServerStream: s, failover: f, call: waitingCall{kind: leaseCall}, open: last}
+		r.ctx, r.call.cancel = context.WithCancel(s.Context())
+		err := next(server, r)
+		r.call.cancel()
+		ended := f.remove(&r.call)
+		if err != nil && s.Context().Err() != nil {
+			return s.Context().Err() // only this context says "no leader" to a client that requires one
+		}
+		if ended == nil {
+			return err
+		}
+		last = renewal{lease: r.open.lease, repeats: r.open.repeats + 1}
+	}
+}
+
+// renewal is a request to keep a lease alive.
+type renewal struct {
+	lease   int64
+	repeats int
+}
+
+// renewals is the stream as one handler sees it. The handler receives and answers in turn (etcd v3.7.3
+// server/etcdserver/api/v3rpc/lease.go), so after a sweep has ended its call, it never touches the real stream again.
+type renewals struct {
+	grpc.ServerStream
+	ctx      context.Context
+	failover *failover
+	call     waitingCall
+	open     renewal // received and not answered yet
+}
+
+func (r *renewals) Context() context.Context { return r.ctx }
+
+func (r *renewals) RecvMsg(m any) error {
+	request, ok := m.(*pb.LeaseKeepAliveRequest)
+	if !ok {
+		return r.ServerStream.RecvMsg(m)
+	}
+	if r.open.repeats > 0 {
+		request.ID = r.open.lease
+	} else if err := r.ServerStream.RecvMsg(m); err != nil {
+		return err
+	}
+	if r.open.lease = request.ID; r.open.repeats < mostRepeats {
+		r.failover.add(r.ctx, &r.call)
+	}
+	return nil
+}
+
+func (r *renewals) SendMsg(m any) error {
+	if ended := r.failover.remove(&r.call); ended != nil {
+		return ended
+	}
+	r.open = renewal{}
+	return r.ServerStream.SendMsg(m)
+}

@@ -1,0 +1,202 @@
+package etcd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/v3election/v3electionpb"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/v3lock/v3lockpb"
+)
+
+// TestCallsEndWhenTheLeaderFallsSilent needs no clock. etcd by itself names the leader's failure only on the member that
+// has won the election, and lets a call about a lease time out; here both survivors must do better.
+func TestCallsEndWhenTheLeaderFallsSilent(t *testing.T) {
+	t.Parallel()
+	cs := members(t, 3, TLSFiles{})
+	for i := range cs {
+		// All calls must begin before the survivors miss their leader, also on a busy machine.
+		cs[i].Gateway, cs[i].Election = true, 2*time.Second
+	}
+	children, _ := spawnAll(t, cs)
+	ctx, all := soon(t), dial(t, cs...)
+	var leader int
+	eventually(t, "a member leads", func() bool {
+		leader = slices.IndexFunc(cs, func(c Config) bool {
+			s, err := all.Status(ctx, c.ClientURL)
+			return err == nil && s.Leader == s.MemberID
+		})
+		return leader >= 0
+	})
+	grant := func() int64 {
+		lease, err := all.c.Grant(ctx, 600)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return int64(lease.ID)
+	}
+	holder, waiter := grant(), grant()
+	var survivors []*Client
+	for _, c := range slices.Delete(slices.Clone(cs), leader, leader+1) {
+		survivors = append(survivors, dial(t, c))
+		if _, err := survivors[len(survivors)-1].Revision(ctx); err != nil {
+			t.Fatal(err)
+		}
+	}
+	locks := v3lockpb.NewLockClient(survivors[0].c.ActiveConnection())
+	held, err := locks.Lock(ctx, &v3lockpb.LockRequest{Name: []byte("held"), Lease: holder})
+	if err != nil {
+		t.Fatal(err)
+	}
+	locked := make(chan error, 1)
+	go func() { locked <- failure(locks.Lock(ctx, &v3lockpb.LockRequest{Name: []byte("held"), Lease: waiter})) }()
+	eventually(t, "the second client queues for the lock", func() bool {
+		r, err := survivors[0].c.Get(ctx, "held/", clientv3.WithPrefix())
+		return err == nil && r.Count == 2
+	})
+	// The waiting call makes one more read before it watches.
+	if _, err := survivors[0].c.Put(ctx, "before", "the failure"); err != nil {
+		t.Fatal(err)
+	}
+
+	if err := syscall.Kill(children[leader].PID(), syscall.SIGSTOP); err != nil {
+		t.Fatal(err)
+	}
+	defer kill(t, children[leader])
+	eventually(t, "the leader is frozen", func() bool { return frozen(children[leader].PID()) })
+	var calls sync.WaitGroup
+	for i, c := range survivors {
+		for name, call := range lostWrites(ctx, c.c, holder) {
+			calls.Go(func() {
+				if err := rpctypes.Error(call()); !errors.Is(err, rpctypes.ErrTimeoutDueToLeaderFail) {
+					t.Errorf("%s on survivor %d: %v, want %v", name, i, err, rpctypes.ErrTimeoutDueToLeaderFail)
+				}
+			})
+		}
+		for name, call := range repeatedReads(ctx, c.c, holder) {
+			calls.Go(func() {
+				if err := call(); err != nil {
+					t.Errorf("%s on survivor %d: %v", name, i, err)
+				}
+			})
+		}
+	}
+	calls.Wait()
+
+	if r, err := survivors[0].c.Get(ctx, "lost", clientv3.WithPrefix()); err != nil || r.Count != 0 {
+		t.Errorf("a write was repeated: %v, %v", r, err)
+	}
+	if _, err := locks.Unlock(ctx, &v3lockpb.UnlockRequest{Key: held.Key}); err != nil {
+		t.Fatal(err)
+	}
+	if err := <-locked; err != nil {
+		t.Errorf("the client that waited for a lock lost its place: %v", err)
+	}
+}
+
+func failure[T any](_ T, err error) error { return err }
+
+// frozen reports whether all threads of a process have stopped.
+func frozen(pid int) bool {
+	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid))
+	return !slices.ContainsFunc(files, func(file string) bool {
+		stat, err := os.ReadFile(file)
+		return err == nil && !strings.Contains(string(stat), ") T ")
+	})
+}
+
+// lostWrites are calls that pass through the log. Those of the stock client show that it does not repeat them.
+func lostWrites(ctx context.Context, c *clientv3.Client, lease int64) map[string]func() error {
+	conn, lost := c.ActiveConnection(), []byte("lost")
+	leases, locks := pb.NewLeaseClient(conn), v3lockpb.NewLockClient(conn)
+	return map[string]func() error{
+		"put":       func() error { return failure(c.Put(ctx, "lost", "")) },
+		"large put": func() error { return failure(c.Put(ctx, "lost", strings.Repeat("x", largeRequest))) },
+		"delete":    func() error { return failure(c.Delete(ctx, "before")) },
+		"txn":       func() error { return failure(c.Txn(ctx).Then(clientv3.OpPut("lost", "")).Commit()) },
+		"compact":   func() error { return failure(c.Compact(ctx, 2)) },
+		"grant":     func() error { return failure(leases.LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: 60})) },
+		"revoke":    func() error { return failure(leases.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: lease})) },
+		"add role":  func() error { return failure(c.RoleAdd(ctx, "lost")) },
+		"add user":  func() error { return failure(c.UserAdd(ctx, "lost", "password")) },
+		"alarms":    func() error { return failure(pb.NewMaintenanceClient(conn).Alarm(ctx, &pb.AlarmRequest{})) },
+		"member":    func() error { return failure(c.MemberUpdate(ctx, 1, []string{"http://127.0.0.1:1"})) },
+		"lock":      func() error { return failure(locks.Lock(ctx, &v3lockpb.LockRequest{Name: lost, Lease: lease})) },
+		"unlock":    func() error { return failure(locks.Unlock(ctx, &v3lockpb.UnlockRequest{Key: lost})) },
+		"campaign": func() error {
+			return failure(v3electionpb.NewElectionClient(conn).Campaign(ctx,
+				&v3electionpb.CampaignRequest{Name: lost, Lease: lease}))
+		},
+		"JSON put": func() error { return postJSON(ctx, c.Endpoints()[0]+"/v3/kv/put", `{"key":"bG9zdA=="}`) },
+	}
+}
+
+// repeatedReads bypass the stock client, which would repeat some of them itself.
+func repeatedReads(ctx context.Context, c *clientv3.Client, lease int64) map[string]func() error {
+	conn := c.ActiveConnection()
+	leases := pb.NewLeaseClient(conn)
+	return map[string]func() error{
+		"range": func() error { return failure(pb.NewKVClient(conn).Range(ctx, &pb.RangeRequest{Key: []byte("k")})) },
+		"txn":   func() error { return failure(c.Txn(ctx).Then(clientv3.OpGet("k")).Commit()) },
+		"members": func() error {
+			return failure(pb.NewClusterClient(conn).MemberList(ctx, &pb.MemberListRequest{Linearizable: true}))
+		},
+		"time to live": func() error {
+			return failure(leases.LeaseTimeToLive(ctx, &pb.LeaseTimeToLiveRequest{ID: lease}))
+		},
+		"JSON range": func() error { return postJSON(ctx, c.Endpoints()[0]+"/v3/kv/range", `{"key":"aw=="}`) },
+		"keep alive": func() error {
+			stream, err := leases.LeaseKeepAlive(ctx)
+			if err != nil {
+				return err
+			}
+			// The second lease does not exist. Each renewal gets one answer, in order.
+			ids := []int64{lease, 1, lease}
+			for _, id := range ids {
+				if err := stream.Send(&pb.LeaseKeepAliveRequest{ID: id}); err != nil {
+					return err
+				}
+			}
+			for _, id := range ids {
+				if r, err := stream.Recv(); err != nil || r.ID != id || (r.TTL > 0) != (id == lease) {
+					return fmt.Errorf("renewal of %x: %v, %v", id, r, err)
+				}
+			}
+			return stream.CloseSend()
+		},
+	}
+}
+
+func postJSON(ctx context.Context, url, body string) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, strings.NewReader(body))
+	if err != nil {
+		return err
+	}
+	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	switch {
+	case err != nil || response.StatusCode == http.StatusOK:
+		return err
+	case response.StatusCode == http.StatusServiceUnavailable &&
+		strings.Contains(string(text), rpctypes.ErrTimeoutDueToLeaderFail.Error()):
+		return rpctypes.ErrGRPCTimeoutDueToLeaderFail
+	}
+	return fmt.Errorf("%s: %s", response.Status, text)
+}
