@@ -55,6 +55,9 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		if action.Again > 0 {
 			sleep = min(sleep, action.Again)
 		}
+		if due := bootstrap.UntilSeatDue(a.board.state); due > 0 {
+			sleep = min(sleep, due)
+		}
 		if a.board.state.Plan == nil && a.fleet != nil && a.fleet.agree.machine.Chosen() != nil {
 			sleep = 0 // the action chose the plan: a fleet of one waits for no peer
 		}

@@ -39,6 +39,7 @@ func (a *Agent) handleOrder(o api.Order) {
 		return
 	case o.Kind == bootstrap.OrderRestart:
 		a.restart.ask(time.Now(), reasonToRestart(a.board.config.Version))
+		a.restart.wish.Awaited = o.Awaited
 	case o.Kind == bootstrap.OrderJoin:
 		why = a.board.rejoin()
 	case a.fleet == nil:

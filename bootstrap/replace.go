@@ -49,6 +49,32 @@ func overdueVoter(s State) *Member {
 	return nil
 }
 
+// UntilSeatDue returns how long it is until time alone may let the leader replace a missing voter; 0: no such moment is
+// ahead.
+func UntilSeatDue(s State) (next time.Duration) {
+	if len(s.Unseen) == 0 && len(s.Silent) == 0 {
+		return 0
+	}
+	after := replaceAfter(s)
+	ends := func(from time.Time, d time.Duration) {
+		if left := from.Add(d).Sub(s.Now); after > 0 && left > 0 && (next == 0 || left < next) {
+			next = left
+		}
+	}
+	for _, from := range s.Unseen {
+		ends(from, after)
+	}
+	for _, from := range s.Silent {
+		ends(from, silentFactor*after)
+	}
+	if overdueVoter(s) != nil {
+		for _, m := range s.Moves {
+			ends(m.At, churnWindow)
+		}
+	}
+	return next
+}
+
 // missedVoter describes how long a voter has been missing, or returns "". after is the absence at which it loses its
 // seat.
 func missedVoter(s State, m *Member) (text string, after time.Duration) {

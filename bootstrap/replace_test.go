@@ -176,3 +176,29 @@ func TestFoldRemembersTwins(t *testing.T) {
 		}
 	}
 }
+
+func TestUntilSeatDue(t *testing.T) {
+	const after = 10 * time.Minute
+	ago := func(d time.Duration) map[string]time.Time { return map[string]time.Time{memberID("b"): t0.Add(-d)} }
+	for _, tt := range []struct {
+		name   string
+		change edit
+		want   time.Duration
+	}{
+		{"nobody is missing", func(s *State) { s.Moves = []Move{{"c", t0}} }, 0},
+		{"unseen", func(s *State) { s.Unseen, s.Silent = ago(after-time.Second), ago(after) }, time.Second},
+		{"silent", func(s *State) { s.Silent = ago(after) }, after},
+		{"overdue", func(s *State) { s.Unseen = ago(after) }, 0},
+		{"overdue while boards come and go", func(s *State) {
+			s.Unseen, s.Moves = ago(after), []Move{{"c", t0}, {"d", t0.Add(time.Second - churnWindow)}}
+		}, time.Second},
+		{"never replaced", func(s *State) { s.Silent, s.Want.ReplaceAfter = ago(-time.Second), 0 }, 0},
+	} {
+		s := voter()
+		s.Want.ReplaceAfter = after
+		tt.change(&s)
+		if got := UntilSeatDue(s); got != tt.want {
+			t.Errorf("%s: %v, want %v", tt.name, got, tt.want)
+		}
+	}
+}

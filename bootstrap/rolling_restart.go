@@ -14,6 +14,8 @@ type RestartWish struct {
 	Why   string    `json:"Why"`  // the reason, as part of a sentence
 	Down  bool      `json:"Down"` // the board shuts down within seconds in any case
 	Etcd  bool      `json:"Etcd"` // restart only etcd; such a request can wait for ever
+	// Awaited says that the caller waits for this restart, and so asks no other board meanwhile.
+	Awaited bool `json:"Awaited,omitempty"`
 }
 
 // Turn is this board's view of the restart lock, which lets one voter at a time go down in a rolling restart. The lock
@@ -237,6 +239,10 @@ const backSoon = 30 * time.Second
 // the same second. A learner waits as long for the leader to hear of its own.
 const restartNotice = 3 * time.Second
 
+// awaitedNotice replaces the leader's restartNotice for an awaited restart: two rounds of gossip, for callers that ask
+// all boards in parallel. A leader that goes too early costs one more hand-over; the lock keeps the quorum.
+const awaitedNotice = 400 * time.Millisecond
+
 // RestartRefusal returns why a running voter may not restart now, or "". Every other member must be healthy, because
 // two members down at once can lose the quorum.
 func RestartRefusal(s State) string {
@@ -276,10 +282,14 @@ func leaderGoesLast(s State) string {
 			before = append(before, p.Name)
 		}
 	}
+	notice := restartNotice
+	if s.Restart.Awaited {
+		notice = awaitedNotice
+	}
 	switch {
 	case len(before) > 0:
 		return fmt.Sprintf("it leads, and goes after %s", someOf(before))
-	case s.Cluster.voters() > 1 && s.Now.Sub(s.Restart.Since) < restartNotice:
+	case s.Cluster.voters() > 1 && s.Now.Sub(s.Restart.Since) < notice:
 		return "it leads, and lets the others go first"
 	}
 	return ""

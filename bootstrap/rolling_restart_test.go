@@ -72,6 +72,18 @@ func restartRows() []row {
 		}, Wait, "because b is not healthy"},
 		{"restart/asked the leader listens first", follower,
 			func(s *State) { s.Etcd.Leader, s.Restart.Since = true, t0 }, Wait, "lets the others go first"},
+		{"restart/asked the leader still listens after a second", follower,
+			func(s *State) { s.Etcd.Leader, s.Restart.Since = true, t0.Add(-time.Second) }, Wait,
+			"lets the others go first"},
+		{"restart/asked an awaited leader listens too", follower,
+			func(s *State) { s.Etcd.Leader, s.Restart.Since, s.Restart.Awaited = true, t0, true }, Wait,
+			"lets the others go first"},
+		{"restart/asked an awaited leader listens briefly", follower, func(s *State) {
+			s.Etcd.Leader, s.Restart.Since, s.Restart.Awaited = true, t0.Add(-time.Second), true
+		}, TakeTurn, ""},
+		{"restart/asked an awaited leader goes last", follower, func(s *State) {
+			s.Etcd.Leader, s.Restart.Awaited, s.peer("c").Restarts = true, true, true
+		}, Wait, "it leads, and goes after c"},
 		{"restart/asked a follower does not wait for others", follower, func(s *State) { s.peer("c").Restarts = true },
 			TakeTurn, ""},
 		{"restart/asked the leader hands over", withLock, func(s *State) { s.Etcd.Leader = true }, Transfer,

@@ -107,13 +107,14 @@ func Handler(a Agent) *http.ServeMux {
 		handleForget(mux, f)
 	}
 	for _, what := range []bootstrap.Order{bootstrap.OrderLeave, bootstrap.OrderYield, bootstrap.OrderClaim,
-		bootstrap.OrderRestart, bootstrap.OrderJoin, bootstrap.OrderRotate, bootstrap.OrderRotateFinish,
+		bootstrap.OrderJoin, bootstrap.OrderRotate, bootstrap.OrderRotateFinish,
 		bootstrap.OrderRotateStop, bootstrap.OrderEject} {
 		mux.HandleFunc("POST "+orderPath(what), func(w http.ResponseWriter, r *http.Request) {
 			refusal, err := a.Order(r.Context(), what)
 			taken(w, refusal, err)
 		})
 	}
+	handleRestart(mux, a)
 	handleRecover(mux, a)
 	handleExpel(mux, a)
 	return mux

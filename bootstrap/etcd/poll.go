@@ -14,6 +14,8 @@ import (
 const (
 	pollEvery    = 250 * time.Millisecond
 	pollFollower = time.Second
+	// pollLearner is how often a leader looks at raft alone while a promotion waits for a learner to catch up.
+	pollLearner = 25 * time.Millisecond
 	// peaceAfter is how long a follower must be ready, and its list as it is.
 	peaceAfter = 10 * time.Second
 )
@@ -35,7 +37,14 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 	unrest := time.Now()
 	changed := e.Server.LeaderChangedNotify()
 	for {
+		var glance <-chan time.Time
+		if peers.awaitsLearner() {
+			glance = time.After(pollLearner)
+		}
 		select {
+		case <-glance:
+			peers.glance(e.Server, r)
+			continue
 		case <-ctx.Done():
 			return
 		case <-e.Server.StoppingNotify():

@@ -75,6 +75,18 @@ func (v *vitals) look(s *etcdserver.EtcdServer, r *reporter) {
 	}
 }
 
+// awaitsLearner reports whether the last report showed a learner that is not in sync.
+func (v *vitals) awaitsLearner() bool {
+	return slices.ContainsFunc(v.told, func(p bootstrap.Progress) bool { return p.Learner && !p.InSync })
+}
+
+// glance is a look between two polls. It does not count as one, so the windows keep their length.
+func (v *vitals) glance(s *etcdserver.EtcdServer, r *reporter) {
+	if report, due := v.seeAgain(leaderView(s)); due {
+		r.say(message{Event: EventProgress, Progress: report})
+	}
+}
+
 func newVitals(election time.Duration) *vitals {
 	window := max(2*election, shortestWindow)
 	return &vitals{window: int((window + pollEvery - 1) / pollEvery), seen: map[uint64]lastSeen{}}
@@ -82,12 +94,17 @@ func newVitals(election time.Duration) *vitals {
 
 // see takes one poll, and says what is to be told, if anything is.
 func (v *vitals) see(leader uint64, peers map[uint64]tracker.Progress) (report []bootstrap.Progress, due bool) {
+	v.polls++
+	return v.seeAgain(leader, peers)
+}
+
+// seeAgain is see without counting a poll.
+func (v *vitals) seeAgain(leader uint64, peers map[uint64]tracker.Progress) (report []bootstrap.Progress, due bool) {
 	if peers == nil {
 		due = v.told != nil
 		*v = vitals{window: v.window, seen: map[uint64]lastSeen{}}
 		return nil, due
 	}
-	v.polls++
 	report = v.fold(peers[leader].Match, peers)
 	if !v.news(report) {
 		return nil, false

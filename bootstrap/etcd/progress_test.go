@@ -253,3 +253,23 @@ func silent(t *testing.T, ch *Child, f func(until time.Time)) {
 		}
 	}
 }
+
+// TestGlancesAtALearner: between two polls a learner's progress is told at once, and nobody's silence grows.
+func TestGlancesAtALearner(t *testing.T) {
+	v := newVitals(time.Second)
+	if v.see(1, poll{"aa", []uint64{10, 10}}.peers()); v.awaitsLearner() {
+		t.Error("a leader without a learner glances")
+	}
+	if v.see(1, poll{"aal", []uint64{10, 10, 0}}.peers()); !v.awaitsLearner() {
+		t.Error("the learner is not awaited")
+	}
+	for range 10 * v.window {
+		if report, due := v.seeAgain(1, poll{"a-l", []uint64{10, 10, 0}}.peers()); due {
+			t.Fatalf("a glance tells %q", told(report))
+		}
+	}
+	report, _ := v.seeAgain(1, poll{"a-l", []uint64{10, 10, 10}}.peers())
+	if told(report) != "a a al" || v.awaitsLearner() {
+		t.Errorf("told %q, still awaited: %v", told(report), v.awaitsLearner())
+	}
+}

@@ -121,7 +121,8 @@ func run(ctx context.Context, c Config, clients *clientConns, r *reporter, lg *z
 	}
 	// The failover comes last: a call that waits for admission has not turned to the leader yet.
 	calls := newFailover()
-	cfg.GRPCAdditionalServerOptions = append(append(clients.options(), requests.option()), calls.options()...)
+	cfg.GRPCAdditionalServerOptions = append(append(clients.options(), requests.option(), nextLearner(&requests.server)),
+		calls.options()...)
 	tuneProcess(c)
 	go watchDiskWaits(ctx, r)
 	// Before StartEtcd: a start with foreign IDs writes them into the data
@@ -220,6 +221,7 @@ func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *clientConn
 	r.say(message{Event: EventStarted, Member: member, Cluster: cluster, Members: list})
 	history.look(e.Server, r)
 	go hastenElection(ctx, c, e) // nobody waits for it, as for the polls below
+	go repeatPublish(ctx, e.Server, lg)
 	go defragmentOnRequest(ctx, e.Server, lg)
 	go stepDownOnRequest(ctx, e.Server, lg)
 	saidReady := make(chan struct{})

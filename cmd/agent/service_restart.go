@@ -65,7 +65,11 @@ func (a *app) restartWithLock(ctx context.Context, o restartOptions) error {
 	if err != nil {
 		return err
 	}
-	if err := a.client().Restart(ctx); err != nil {
+	ask := a.client().RestartAwaited
+	if o.noWait {
+		ask = a.client().Restart
+	}
+	if err := ask(ctx); err != nil {
 		return notTaken(err)
 	}
 	if o.noWait {

@@ -17,6 +17,7 @@ type Order struct {
 	bootstrap.Succession
 	Expelled  []string             // OrderExpel: the IDs of the boards
 	Forgotten bootstrap.Departures // OrderForget: the boards
+	Awaited   bool                 // OrderRestart: the caller waits for it
 	Given     time.Time            // when the loop first saw the order
 }
 

@@ -104,6 +104,11 @@ func (s *Server) Order(ctx context.Context, kind bootstrap.Order) (refusal strin
 	return s.submit(ctx, Order{Kind: kind})
 }
 
+// RestartAwaited implements [control.Restarter].
+func (s *Server) RestartAwaited(ctx context.Context) (refusal string, err error) {
+	return s.submit(ctx, Order{Kind: bootstrap.OrderRestart, Awaited: true})
+}
+
 // awaitView returns the current view, and waits up to firstViewTimeout for the first.
 func (s *Server) awaitView() (*View, error) {
 	select {

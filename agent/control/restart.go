@@ -1,0 +1,38 @@
+package control
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"strings"
+
+	"muster/bootstrap"
+)
+
+// Restarter is an [Agent] that tells an awaited restart from one that was only requested.
+type Restarter interface {
+	// RestartAwaited is Order for bootstrap.OrderRestart, from a caller that waits for the restart.
+	RestartAwaited(context.Context) (refusal string, err error)
+}
+
+// RestartAwaited is Restart for a caller that waits until the restart is over. A leader then listens only briefly for
+// the restarts of other boards. Earlier versions take it for Restart.
+func (c *Client) RestartAwaited(ctx context.Context) error {
+	return c.post(ctx, bootstrap.OrderRestart, strings.NewReader(`{"awaited":true}`), nil)
+}
+
+func handleRestart(mux *http.ServeMux, a Agent) {
+	mux.HandleFunc("POST "+orderPath(bootstrap.OrderRestart), func(w http.ResponseWriter, r *http.Request) {
+		var order struct {
+			Awaited bool `json:"awaited"`
+		}
+		_ = json.NewDecoder(http.MaxBytesReader(w, r.Body, maxOrder)).Decode(&order) // the body is optional
+		if restarter, ok := a.(Restarter); ok && order.Awaited {
+			refusal, err := restarter.RestartAwaited(r.Context())
+			taken(w, refusal, err)
+			return
+		}
+		refusal, err := a.Order(r.Context(), bootstrap.OrderRestart)
+		taken(w, refusal, err)
+	})
+}
