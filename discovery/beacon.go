@@ -25,7 +25,7 @@ const (
 	querySlow      = 60 * time.Second
 	querySlowest   = 5 * time.Minute
 	sightingTime   = 2 * time.Minute
-	maxSightings   = 256
+	maxSightings   = 512
 	maxBeaconField = 63 // of a name
 	maxBeaconValue = 120
 )

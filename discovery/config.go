@@ -97,8 +97,8 @@ func (g *Gossip) memberlistConfig(self netip.AddrPort, t *transport) *memberlist
 	// With memberlist's default of 4, one board in 250 missed an objection when a third of all datagrams was lost.
 	m.RetransmitMult = 8
 	m.GossipInterval *= g.config.slower()
-	// Probes keep their pace up to 200 boards, the most that a profile allows: the decision counts on how soon a dead
-	// board is noticed (cloneAfter in bootstrap/periods.go).
+	// Probes keep their pace up to 200 boards, the most that versions without the challenge allow. Beside those the
+	// decision counts on how soon a dead board is noticed (cloneAfter in bootstrap/periods.go).
 	probes := max(1, g.config.slower()-1)
 	m.ProbeInterval, m.ProbeTimeout = probes*m.ProbeInterval, probes*m.ProbeTimeout
 	m.Transport = t

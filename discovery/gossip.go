@@ -18,8 +18,9 @@ import (
 var ErrNotAlive = errors.New("board is not known to be alive")
 
 const (
-	// maxMessages bounds the queue of messages that nobody has fetched yet.
-	maxMessages = 256
+	// maxMessages bounds the queue of messages that nobody has fetched yet. All boards of the largest fleet may answer
+	// a proposer at once.
+	maxMessages = 512
 	// oneRound is a round of gossip in a small fleet, with some to spare. memberlist's Leave and UpdateNode would wait
 	// for the last repetition of their news, which takes four rounds or more (RetransmitMult in config.go). By then
 	// the first boards have long passed it on.
@@ -100,7 +101,7 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 	if err != nil {
 		return nil, err
 	}
-	g.beacons.port = t.queries
+	g.beacons.port, g.view.most = t.queries, mostNodes(c.Expected)
 	g.background = newBackground(ctx)
 	g.liveness = g.newLiveness()
 	g.bridge.lost, g.bridge.suspect = g.rtts.lost, g.liveness.suspect

@@ -115,7 +115,7 @@ func buried(all []*Gossip, since time.Time) (n int) {
 			}
 		}
 	}
-	return n + missing(all) // a large view forgets the dead at once
+	return n + missing(all)
 }
 
 // dropDatagrams loses three of ten, and all packets from and to the boards that are stalled.

@@ -11,13 +11,17 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// maxEntries bounds what is remembered of boards that are gone. A fleet has 200 boards at most; only somebody who holds
-// the key could make more.
-const maxEntries = 256
+const (
+	// leastNodes is how many nodes a view has room for, however few boards the profile expects.
+	leastNodes = 256
+	// maxEntries bounds the small tables with an entry for each node: mostNodes of the largest fleet. Only somebody who
+	// holds the key could make more.
+	maxEntries = 4 * 500
+)
 
 // mostNodes is how many living nodes are taken of a fleet whose profile expects so many boards. Boards may be added
 // without changing the profile, and one that moves is shown twice for some seconds.
-func mostNodes(expected int) int { return max(maxEntries, 4*expected) }
+func mostNodes(expected int) int { return max(leastNodes, 4*expected) }
 
 // nodeName is the name of a board in memberlist. It carries the address, because
 // memberlist v0.7.0 (state.go, aliveNode) refuses a known name at a new address
@@ -35,6 +39,7 @@ type view struct {
 	proves  map[string]bool // by board ID: it has answered one
 	graves  map[string]bool // the living nodes that memberlist takes for dead
 	crowded time.Time       // when there was last no room for a node
+	most    int             // entries beyond which the dead are forgotten
 	now     func() time.Time
 }
 
@@ -57,7 +62,7 @@ var errUnproven = errors.New("not proven to be alive")
 
 func newView(board, name string) *view {
 	return &view{board: board, name: name, entries: make(map[string]Peer), shown: make(map[string]*shown),
-		proves: make(map[string]bool), graves: make(map[string]bool), now: time.Now}
+		proves: make(map[string]bool), graves: make(map[string]bool), most: leastNodes, now: time.Now}
 }
 
 // put records that a node is alive, or has a new badge. It reports whether that is news. What a recorded packet could
@@ -279,7 +284,7 @@ func (v *view) tidy() {
 			delete(v.entries, name)
 		}
 	}
-	for len(v.entries) > maxEntries {
+	for len(v.entries) > v.most {
 		oldest := ""
 		for name, p := range v.entries {
 			if !p.Alive && (oldest == "" || p.Since.Before(v.entries[oldest].Since)) {

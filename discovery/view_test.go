@@ -121,14 +121,14 @@ func TestViewRefusesAForeignBadge(t *testing.T) {
 
 func TestViewIsBounded(t *testing.T) {
 	v := newView(boardID(1), "me")
-	for i := range 2 * maxEntries {
+	for i := range 2 * leastNodes {
 		n := node(t, 10+i, 1, "10.0.0.1:7946")
 		if _, err := v.put(n); err != nil {
 			t.Fatal(err)
 		}
 		v.gone(n.Name)
 	}
-	if len(v.entries) > maxEntries {
+	if len(v.entries) > leastNodes {
 		t.Errorf("%d entries", len(v.entries))
 	}
 }

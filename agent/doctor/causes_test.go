@@ -366,13 +366,13 @@ func TestOneEntryForEachCause(t *testing.T) {
 	}
 }
 
-func TestTwoHundredBoards(t *testing.T) {
+func TestFiveHundredBoards(t *testing.T) {
 	for name, plant := range map[string]func(*world){
 		"[pi-77]": func(w *world) { w.dropUDP(0, 77) },
 		"[pi-78]": func(w *world) { w.change(0, 78, large); w.change(78, 0, large) },
 		"[pi-2]":  func(w *world) { w.change(0, 2, client) },
 	} {
-		w := healthy(200)
+		w := healthy(500)
 		plant(w)
 		began := time.Now()
 		all := Examine(w.Reports)

@@ -12,7 +12,7 @@ import (
 )
 
 // maxRemembered is more than the largest fleet.
-const maxRemembered = 256
+const maxRemembered = 512
 
 // memory is where the boards of one fleet were last seen. It is only a cache, and TLS decides whom to believe.
 type memory struct {
