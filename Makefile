@@ -60,7 +60,7 @@ export GOFLAGS     := -trimpath -buildvcs=false
 	sim sim-rollouts sim-short conformance boards boards-short soak upgrade adoption containers rollouts arm64 arm64-demo deb deb-test lintian \
 	cards release repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover bench-attacks \
 	bench-rollout bench-owner bench-page bench-restore bench-standby bench-endpoint bench-throughput bench-kubernetes \
-	scale size sizing clean api record-release agent-before
+	scale crowd size sizing clean api record-release agent-before
 
 build: ## the agent for this machine: bin/agent
 	$(BUILD) -o bin/agent ./cmd/agent
@@ -140,7 +140,7 @@ sim: ## a fleet in memory around the real decisions, with faults by seed; SEEDS=
 	$(WORLDS) -v -timeout 24h -run '^TestSimulation$$' ./bootstrap/sim -seeds $(SEEDS)
 
 sim-rollouts: ## the simulation with rollouts that are harmless, are undone or kill their board; SEEDS=1000 takes minutes
-	$(WORLDS) -v -timeout 24h -run '^TestRollouts$$' ./bootstrap/sim -seeds $(SEEDS)
+	$(WORLDS) -v -timeout 24h -run '^Test(Large)?Rollouts$$' ./bootstrap/sim -seeds $(SEEDS)
 
 sim-short: ## 1,000 seeds, some rollouts, the fixed scenarios and the planted faults
 	$(MAKE) sim SEEDS=1000
@@ -279,6 +279,10 @@ scale: ## fleets of 5, 20 and 50 boards on this machine: how long they take to b
 	$(GO) test -count=1 -timeout 20m -run '^$$' -bench ManyBoards -benchtime 1x ./discovery
 	MUSTER_BOARDS=200 MUSTER_SECONDS=600 $(GO) test -count=1 -v -timeout 20m -run '^TestManyBoards$$' ./discovery
 	MUSTER_BOARDS=500 MUSTER_SECONDS=600 $(GO) test -count=1 -v -timeout 20m -run '^TestManyBoards$$' ./discovery
+
+# The cards lie in memory, or all boards would wait for the journal of one disk.
+crowd: ## 150 agents, two started a second: founding, a power cut of all, a rollout, idle cost; MUSTER_BOARDS=30 for fewer (root)
+	TMPDIR=/dev/shm $(GO) test -count=1 -timeout 30m -run '^$$' -bench Crowd -benchtime 1x ./integration/bench
 
 size: ## stripped arm64 binary, memory of agent, etcd child and standby
 	$(GO) test -count=1 -timeout 30m -v -run '^TestSize$$' ./integration/bench -size

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
 	"strconv"
@@ -94,7 +95,9 @@ func scaleRow(b *testing.B, n int) (row []string, idle []float64) {
 	}, append(whole, restartedSince(before))...)
 	row = append(row, fmt.Sprintf("%.1f", w.Stop().Gap.Seconds()))
 	f.UntilSilent(b.Context())
-	return row, idleStandbys(f, c.Standbys)
+	idled := watchIdle(f, c.Standbys)
+	time.Sleep(scaleIdle) // the measurement itself
+	return row, idled()
 }
 
 func scaleProfile(f *fleet.Fleet) []byte {
@@ -156,35 +159,39 @@ func seesAll(n int) outside.Condition {
 	}
 }
 
-// idleStandbys is what a standby costs while nothing happens, on average: processor time, memory, bytes and packets.
-func idleStandbys(f *fleet.Fleet, on []*boards.Board) []float64 {
-	before, bytes, packets := usageNow(f, on), traffic(f, on, "bytes"), traffic(f, on, "packets")
-	time.Sleep(scaleIdle) // the measurement itself
-	used, resident := usageNow(f, on).since(f.T, before), int64(0)
-	bytes, packets = traffic(f, on, "bytes")-bytes, traffic(f, on, "packets")-packets
-	for _, board := range on {
-		for pid := range board.Processes() {
-			resident += memoryOf(f.T, pid).resident
+// watchIdle begins to measure what a standby costs on average. The function that it returns ends that: per cent of a
+// core, MB resident, KiB/s and packets/s.
+func watchIdle(f *fleet.Fleet, on []*boards.Board) func() []float64 {
+	before, begun := usageNow(f, on), time.Now()
+	bytesBefore, packetsBefore := traffic(f, on)
+	return func() []float64 {
+		used, seconds, resident := usageNow(f, on).since(f.T, before), time.Since(begun).Seconds(), int64(0)
+		bytes, packets := traffic(f, on)
+		for _, board := range on {
+			for pid := range board.Processes() {
+				resident += memoryOf(f.T, pid).resident
+			}
 		}
+		each := float64(len(on))
+		return []float64{100 * used.cpu.Seconds() / seconds / each, float64(resident) / 1e6 / each,
+			float64(bytes-bytesBefore) / 1024 / seconds / each, float64(packets-packetsBefore) / seconds / each}
 	}
-	each, seconds := float64(len(on)), scaleIdle.Seconds()
-	return []float64{100 * used.cpu.Seconds() / seconds / each, float64(resident) / 1e6 / each,
-		float64(bytes) / 1024 / seconds / each, float64(packets) / seconds / each}
 }
 
-// traffic is how many bytes, or packets, these boards have received and sent.
-func traffic(f *fleet.Fleet, on []*boards.Board, unit string) (sum int64) {
+// traffic is how much these boards have received and sent.
+func traffic(f *fleet.Fleet, on []*boards.Board) (bytes, packets int64) {
 	f.T.Helper()
-	for _, board := range on {
-		const counts = "/sys/class/net/eth0/statistics/"
-		text := f.Must(board, "cat", counts+"rx_"+unit, counts+"tx_"+unit)
-		for _, field := range strings.Fields(text) {
-			n, err := strconv.ParseInt(field, 10, 64)
-			if err != nil {
-				f.T.Fatal(err)
-			}
-			sum += n
+	count := func(board *boards.Board, name string) int64 {
+		text, err := board.ReadFile("/sys/class/net/eth0/statistics/" + name)
+		n, err2 := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
+		if err := errors.Join(err, err2); err != nil {
+			f.T.Fatal(err)
 		}
+		return n
 	}
-	return sum
+	for _, board := range on {
+		bytes += count(board, "rx_bytes") + count(board, "tx_bytes")
+		packets += count(board, "rx_packets") + count(board, "tx_packets")
+	}
+	return bytes, packets
 }

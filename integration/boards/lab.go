@@ -50,7 +50,7 @@ func Most() int {
 		}
 	}
 	n := 1
-	for n < 200 && (n+1)*n < limit/5*4 {
+	for n < mostAddresses && (n+1)*n < limit/5*4 {
 		n++
 	}
 	return n
@@ -79,6 +79,7 @@ type settings struct {
 	machineID string
 	serials   bool
 	unpowered bool
+	static    bool
 }
 
 // Option changes what the boards of a lab are like.
@@ -106,15 +107,18 @@ func Unpowered() Option { return func(s *settings) { s.unpowered = true } }
 func New(t testing.TB, n int, options ...Option) *Lab {
 	t.Helper()
 	Require(t, Needed())
-	if most := Most(); n < 1 || n > most {
-		t.Fatalf("a lab of %d boards: this machine has room for 1 to %d; gc_thresh3 in arp(7) is the limit", n, most)
-	}
-	Reap()
-
 	var s settings
 	for _, option := range options {
 		option(&s)
 	}
+	if n < 1 || n > mostAddresses {
+		t.Fatalf("a lab of %d boards: its addresses are enough for 1 to %d", n, mostAddresses)
+	}
+	if most := Most(); n > most && !s.static {
+		t.Fatalf("a lab of %d boards: this machine has room for 1 to %d; gc_thresh3 in arp(7) is the limit", n, most)
+	}
+	Reap()
+
 	dir, err := Scratch("lab")
 	if err != nil {
 		t.Fatal(err)
@@ -135,6 +139,11 @@ func New(t testing.TB, n int, options ...Option) *Lab {
 			Refuse(t, "this root may not make network namespaces (a container without CAP_SYS_ADMIN?)")
 		}
 		t.Fatalf("lab: %v", err)
+	}
+	if s.static {
+		if err := l.pinNeighbours(); err != nil {
+			t.Fatalf("lab: %v", err)
+		}
 	}
 	if s.unpowered {
 		return l
