@@ -46,17 +46,19 @@
 //   - A change begins only on the board that holds the lock in etcd, or as a claim on a full database, and only while
 //     no other board is changing (checkTrial).
 //   - A harmless change reaches all boards, also those that were off or got a new card. It fails only after a fault,
+//     and the owner then orders it again.
+//   - After a change that was undone, all boards report the failure and the lock is free.
+//   - After a change that killed its board, the cluster heals, and all boards report the halt. Those that have met the
+//     holder name it. Cancelling settings then frees the lock, and costs no other board (unrolled).
 //
-// and
-//
-//	  the owner then orders it again.
-//	- After a change that was undone, all boards report the failure and the lock is free.
-//	- After a change that killed its board, the cluster heals, and all boards report the halt. Those that have met the
-//	  holder name it. Cancelling settings then frees the lock, and costs no other board (unrolled).
+// TestLargeRollouts plays the same faults on fleets with 20 standbys and more, some of a version without batches. A
+// change may then harm only some standbys, and must cost at most one batch. A guest begins only while its host holds the
+// lock and has stored its ID, after the voters, and in a batch within the limits (checkGuest).
 //
 // TestRolloutCheckCanFail plants a lock that expires, boards that ignore it, and a release before the failure has
-// spread. Seeds with a full database have no fault but changes of leader, because a claim rests on gossip alone. Signed
-// orders and the confirmation of a new etcd are not played.
+// spread. TestBatchCheckCanFail plants a host that gives up on silent guests, and one that takes all that wait. Seeds
+// with a full database have no fault but changes of leader, because a claim rests on gossip alone. Signatures, the
+// transfer of packages and the confirmation of a new etcd are not played.
 //
 // # Fault limits
 //

@@ -7,6 +7,43 @@ import (
 	"muster/bootstrap"
 )
 
+// generateLargeRollout makes a scenario with enough standbys for batches, and up to four faults while they change. In
+// one of four, some boards have a version without batches.
+func generateLargeRollout(seed uint64) Scenario {
+	r := rand.New(rand.NewPCG(seed, 337))
+	order := Fault{At: 45 * time.Second, Kind: []Kind{RollSettings, RollSettings, RollPackage, RollReboot}[r.IntN(4)],
+		N:   []int{harmless, harmless, crashesSome, crashesSome, killsSome, killsSome, kills}[r.IntN(7)],
+		For: 30 * time.Second, Other: []int{0, 0, 0, 3}[r.IntN(4)]}
+	if order.Kind == RollReboot && order.N == crashesSome {
+		order.N = killsSome // nothing undoes a reboot
+	}
+	s := largeRollout(seed, largeFleet+r.IntN(4), order)
+	kinds := []Kind{CutAtWrite, CutHolder, CutHolder, CutLeader, Depose, PowerCut, PowerCut, Mains, Kill, Part, Loss, Late}
+	for range r.IntN(5) {
+		at := order.At + time.Duration(60+r.IntN(120))*time.Second
+		f := fault1(r, kinds[r.IntN(len(kinds))], at, s.Boards+s.Spare, s)
+		switch f.Kind {
+		case CutAtWrite:
+			f.N, f.For = 1+r.IntN(100), time.Duration(1+r.IntN(60))*time.Second
+		case CutHolder, CutLeader:
+			f.For = time.Duration(1+r.IntN(60)) * time.Second
+		case Depose:
+			f.N = r.IntN(s.Voters)
+		}
+		s.Faults = append(s.Faults, f)
+	}
+	return s
+}
+
+// largeRollout is three voters and so many standbys that get an order, without a fault.
+func largeRollout(seed uint64, standbys int, order Fault) Scenario {
+	s := Scenario{Seed: seed, Boards: 3, Voters: 3, Spare: standbys, Quiet: 30 * time.Minute, Faults: []Fault{order}}
+	for i := range standbys {
+		s.Faults = append(s.Faults, Fault{At: 30 * time.Second, Kind: Plug, Board: s.Boards + i})
+	}
+	return s
+}
+
 // generateRollout makes a scenario with one rollout: up to five voters, up to six standbys, which may come after the
 // order, and up to six faults. In one of eight the database is full instead.
 func generateRollout(seed uint64) Scenario {

@@ -32,7 +32,7 @@ func (a *agent) badge() bootstrap.Peer {
 		Self: bootstrap.Self{ID: a.gossipID(), Life: b.disk.Life, Name: b.name(), Address: b.host,
 			PeerURL: b.peerURL()},
 		Want: a.want(), Disk: disk, Fits: a.fits(), Measures: b.measures(), Kept: b.disk.Pace, Log: log, Plan: a.digest,
-		Secret: a.secrets(), Rollout: a.roller.mark(),
+		Secret: a.secrets(), Rollout: a.roller.mark(), Version: a.roller.version(),
 	})
 }
 

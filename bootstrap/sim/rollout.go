@@ -13,7 +13,12 @@ const (
 	cutsOff  // no packets pass until the board runs without the change
 	crashes  // the agent ends at once; that of a package cannot even count its start
 	kills    // the board is off for good
+	// These harm only the boards from frailFrom on, which are standbys that come late in the queue.
+	crashesSome
+	killsSome
 )
+
+const frailFrom = 9
 
 // rolling is the rollout of a scenario.
 type rolling struct {
@@ -27,7 +32,31 @@ type rolling struct {
 	isolated *board
 	haltedAt time.Duration // since when all boards report the halt; 0: they do not
 	freed    bool          // the owner has cancelled after that
+
+	standbys int    // of the scenario
+	older    int    // every so many-th board has a version without batches; 0: none has
+	struck   string // the batch of the first victim; "": it changed alone
+	largest  int    // the most guests that changed together
 }
+
+// partial reports whether the change harms only some standbys.
+func (r *rolling) partial() bool { return r.harm == crashesSome || r.harm == killsSome }
+
+// harmTo returns what the change does to a board.
+func (r *rolling) harmTo(b *board) int {
+	switch {
+	case !r.partial():
+		return r.harm
+	case b.n < frailFrom:
+		return harmless
+	case r.harm == crashesSome:
+		return crashes
+	}
+	return kills
+}
+
+// knowsBatches reports whether a board's version has batches.
+func (r *rolling) knowsBatches(b *board) bool { return r.older == 0 || (b.n+1)%r.older != 0 }
 
 // newRolling returns nil for a scenario without a rollout.
 func newRolling(s Scenario, p plant) *rolling {
@@ -47,6 +76,10 @@ func newRolling(s Scenario, p plant) *rolling {
 			return f != order && f.Kind != Depose &&
 				f.Kind != Plug
 		})}
+	r.standbys, r.older = s.Boards+s.Spare-s.Voters, order.Other
+	if r.standbys >= largeFleet && order.Kind == RollReboot {
+		r.change.ID = rollout.OrderPrefix + "1" // other reboots take no batches
+	}
 	if p.roll != nil {
 		r.decide = p.roll
 	}
@@ -125,8 +158,8 @@ func (a *agent) startRollout() bool {
 	changed := record.InForce().Edition.ID != "" ||
 		d.changedIn > 0 && (r.change.Kind == rollout.Package || b.boots > d.changedIn)
 	harm := harmless
-	if changed && r.harm != harmless {
-		harm = r.harm
+	if changed && r.harmTo(b) != harmless {
+		harm = r.harmTo(b)
 		w.checkCost(b)
 	}
 	w.isolate(b, harm == cutsOff)
@@ -143,7 +176,10 @@ func (a *agent) startRollout() bool {
 	d.rollout = record
 	a.roller = &roller{agent: a, changed: changed, sent: map[string]time.Duration{},
 		facts: rollout.Facts{Record: record, Started: w.time(), Version: b.version(), Boot: itoa(b.boots),
-			Gate: r.gate}}
+			Gate: r.gate, Settings: "same"}}
+	if changed && r.change.Kind == rollout.Settings {
+		a.roller.facts.Settings = "new"
+	}
 	return true
 }
 

@@ -22,6 +22,7 @@ type roller struct {
 	calling  bool
 	failedAt time.Duration            // of the last request for the lock that failed; 0: none has
 	sent     map[string]time.Duration // by the tag of another board's journal
+	notes    rollout.Notes            // that were sent
 }
 
 // pass decides and acts once, and reports whether the agent goes on with its own action.
@@ -50,6 +51,7 @@ func (r *roller) pass() bool {
 		r.wake(0)
 	}
 	r.exchange()
+	r.notes = f.Post(r.notes, r.sendNote)
 	switch do := r.decision.Do; do {
 	case rollout.TakeLock, rollout.ReleaseLock:
 		r.changeLock(do, rollout.TokenOf(r.b.disk.id))
@@ -78,6 +80,7 @@ func (r *roller) store(next rollout.Record) bool {
 	if r.w.cutsAtWrite(r.b) {
 		return false
 	}
+	next.Trial.Hosts = next.Trial.Hosts && r.w.rolling.knowsBatches(r.b)
 	r.w.checkTrial(r, next.Trial)
 	r.b.disk.rollout, r.facts.Record = next, next
 	r.w.say("%s: rollout %s %s %s; journal %s", r.b.name(), next.Trial.Phase, next.Trial.Result, next.Trial.Why,
@@ -97,7 +100,7 @@ func (r *roller) mark() string {
 	if r == nil {
 		return ""
 	}
-	m := rollout.MarkOf(r.facts, r.decision, "same")
+	m := rollout.MarkOf(r.facts, r.decision, r.facts.Settings)
 	if t := r.facts.Record.Trial; r.facts.State == nil && t.Phase != "" {
 		m.Step, m.Kind = rollout.StepChanging, t.Change.Kind
 	}
@@ -150,6 +153,31 @@ func (r *roller) sendJournal(to *board, wantsAnswer bool) {
 			o.sendJournal(r.b, false)
 		}
 	})
+}
+
+// sendNote sends a note about a batch, with the journal.
+func (r *roller) sendNote(board string, n rollout.Note) {
+	w, j, to := r.w, r.facts.Record.Journal, r.w.boardOf(board)
+	if w.random.Float64() < w.lossy {
+		return
+	}
+	w.after(5*time.Millisecond+w.some(w.late), func() {
+		if !w.visible(r.b, to) {
+			return
+		}
+		if o := to.agent.roller; o.storeJournal(o.facts.Record.Journal.Merge(j)) && w.rolling.knowsBatches(to) {
+			o.facts.Heard = o.facts.Heard.With(r.b.hardware, n, w.time())
+			o.wake(0)
+		}
+	})
+}
+
+// version is the badge's field. Only rollouts read it.
+func (r *roller) version() string {
+	if r == nil {
+		return ""
+	}
+	return r.facts.Version
 }
 
 func (w *World) boardOf(id string) *board {

@@ -5,17 +5,25 @@ import (
 	"slices"
 	"strings"
 
+	"muster/bootstrap"
 	"muster/internal/rollout"
 )
 
-// checkCost notes that a board starts with a harmful change. Only one board ever may.
+// checkCost notes that a board starts with a harmful change. Only one board ever may, or one batch if the change harms
+// only some standbys.
 func (w *World) checkCost(b *board) {
 	r := w.rolling
 	w.say("%s: runs with the harmful change", b.name())
-	if !slices.Contains(r.victims, b) {
-		r.victims = append(r.victims, b)
+	if slices.Contains(r.victims, b) {
+		return
 	}
-	if len(r.victims) > 1 {
+	batch := ""
+	if b.disk.rollout.Trial.Host != "" {
+		batch = b.disk.rollout.Batch
+	}
+	if r.victims = append(r.victims, b); len(r.victims) == 1 {
+		r.struck = batch
+	} else if !r.partial() || batch == "" || batch != r.struck {
 		w.broke(fmt.Sprintf("rollout: the change costs a second board: %s after %s", b.name(), r.victims[0].name()))
 	}
 }
@@ -32,16 +40,60 @@ func (w *World) checkTrial(r *roller, next rollout.Trial) {
 	if w.rolling.harm == harmless && w.rolling.calm && (next.Phase == rollout.Back || next.Phase == rollout.Stuck) {
 		w.broke(fmt.Sprintf("rollout: a harmless change fails on %s: %s", b.name(), next.Why))
 	}
-	if !underWay(next) || underWay(b.disk.rollout.Trial) || w.plant.lockExpires || w.plant.roll != nil {
+	if !underWay(next) || underWay(b.disk.rollout.Trial) {
 		return
 	}
-	if w.holder() != b && !(next.Claimed && r.state.Warns("alarm/space")) {
+	patron := b
+	if next.Host != "" {
+		patron = w.boardOf(next.Host)
+		w.checkGuest(r, patron)
+	}
+	if w.plant.lockExpires || w.plant.roll != nil {
+		return
+	}
+	if w.holder() != patron && !(next.Claimed && r.state.Warns("alarm/space")) {
 		w.broke(fmt.Sprintf("rollout: %s begins without the lock", b.name()))
 	}
 	for _, o := range w.boards {
-		if underWay(o.disk.rollout.Trial) && !(o.dead && w.rolling.freed) {
+		t := o.disk.rollout.Trial
+		together := next.Host != "" && (o == patron || t.Host == next.Host)
+		if underWay(t) && !together && !(o.dead && w.rolling.freed) {
 			w.broke(fmt.Sprintf("rollout: %s begins while %s changes", b.name(), o.name()))
 		}
+	}
+}
+
+// largeFleet is the number of standbys from which a rollout may take batches.
+const largeFleet = 20
+
+// checkGuest holds a board that begins under the lock of a host against the rules for batches.
+func (w *World) checkGuest(r *roller, host *board) {
+	roll, t := w.rolling, host.disk.rollout.Trial
+	// A board that is off may have passed too.
+	forward := r.facts.Record.Journal.Desired().ID != "" || roll.change.Kind != rollout.Settings
+	guests, passed := 1, 0
+	for _, o := range w.boards {
+		record := o.disk.rollout
+		has := (record.Applied.Edition.ID != "" || o.disk.changedIn > 0) == forward
+		switch voter := o.agent != nil && bootstrap.Role(o.agent.state) == "voter"; {
+		case record.Trial.Host == host.hardware && underWay(record.Trial):
+			guests++
+		case voter && !has && roll.calm:
+			w.broke(fmt.Sprintf("rollout: a batch begins before the voter %s has passed", o.name()))
+		case !voter && has:
+			passed++
+		}
+	}
+	roll.largest = max(roll.largest, guests)
+	switch {
+	case roll.standbys < largeFleet:
+		w.broke("rollout: a small fleet takes a batch")
+	case t.Phase != rollout.Hosting || !slices.Contains(strings.Fields(t.Guests), r.b.hardware):
+		w.broke(fmt.Sprintf("rollout: %s begins, and its host %s does not wait for it", r.b.name(), host.name()))
+	case bootstrap.Role(r.state) != "standby":
+		w.broke(fmt.Sprintf("rollout: %s changes in a batch, and is no standby", r.b.name()))
+	case guests > roll.standbys/4 || guests > passed && roll.calm:
+		w.broke(fmt.Sprintf("rollout: a batch is too large: %d of %d standbys, after %d", guests, roll.standbys, passed))
 	}
 }
 
@@ -65,6 +117,9 @@ func (w *World) unrolled() string {
 			}
 		}
 	}
+	if r.calm && r.harm == harmless && r.standbys >= largeFleet && r.largest < 2 {
+		return "rollout: a large fleet took no batch"
+	}
 	if want != rollout.Halted {
 		if b := w.holder(); b != nil {
 			return "rollout: " + b.name() + " keeps the lock"
@@ -86,11 +141,19 @@ func (b *board) unrolled(want rollout.State) string {
 	if r == nil {
 		return "has no agent"
 	}
+	// Boards that passed a change before it harmed others go back only from settings, and not during a halt.
+	roll := b.w.rolling
+	mayKeep := roll.partial() && (roll.change.Kind != rollout.Settings || want == rollout.Halted)
 	switch p := r.progress(); {
 	case p.State != want:
 		return fmt.Sprintf("reports %q (%s; %s), want %q", p.State, p.Text, p.Why, want)
-	case r.changed != (b.w.rolling.harm == harmless):
+	case r.changed != (roll.harm == harmless) && !mayKeep:
 		return fmt.Sprintf("runs with the change: %v", r.changed)
+	case want == rollout.Halted && roll.struck != "":
+		names := func(o *board) bool { return strings.Contains(p.Text, o.name()) }
+		if b == b.w.holder() && r.peers[roll.victims[0].hardware] != nil && !slices.ContainsFunc(roll.victims, names) {
+			return "names no board that its batch has lost: " + p.Text
+		}
 	case want == rollout.Halted:
 		// An agent cannot name a board that died before it started.
 		if victim := b.w.rolling.victims[0]; r.peers[victim.hardware] != nil &&

@@ -41,11 +41,12 @@ func (a *app) profileApplyVerb() *cobra.Command {
 	var o applyOptions
 	cmd := &cobra.Command{
 		Use:   "apply FILE|-",
-		Short: "Change the settings of the whole fleet, one board at a time",
+		Short: "Change the settings of the whole fleet, with rollback",
 		Long: `Shows how FILE differs from the settings that the boards run with, asks for
 confirmation, and rolls the new values out. One board at a time restarts with
 them and must pass a health check. If one fails, all boards roll back and the
-exit code is 1. Boards that are off catch up when they return.
+exit code is 1. A large fleet takes its later standbys in batches. Boards that
+are off catch up when they return.
 
 No board's profile file is changed. A key that FILE leaves out gets its default.
 The secret in FILE is ignored. The cluster's name, the ports, etcd.tls,
@@ -298,13 +299,22 @@ func changesText(differences []settings.Difference, fleet fleetSettings) string 
 	return b.String() + strings.Join(append(notes, ""), "\n")
 }
 
+// batchNote tells the owner of a fleet with so many standbys that not all go one at a time; else it is "".
+func batchNote(standbys int) string {
+	if standbys < rollout.BatchesFrom {
+		return ""
+	}
+	return "\nOnce the voters have passed, the standbys follow in growing batches."
+}
+
 // rollOut shows text, asks, orders the edition and follows it.
 func (a *app) rollOut(ctx context.Context, o applyOptions, fleet fleetSettings, values settings.Values,
 	text string) error {
 	if o.check {
 		return a.sayln(printableLines(text + onlyChecked))
 	}
-	if err := a.confirm(ctx, o.yes, text+"The boards restart one at a time, and go back if one fails."); err != nil {
+	text += "The boards restart one at a time, and go back if one fails." + batchNote(len(fleet.boards)-fleet.voters)
+	if err := a.confirm(ctx, o.yes, text); err != nil {
 		return err
 	}
 	id, err := a.client().Apply(ctx, control.EditionOrder{Values: values, After: fleet.editions.Newest})

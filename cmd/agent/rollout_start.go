@@ -25,8 +25,8 @@ func (a *app) rolloutStartVerb() *cobra.Command {
 		Short: "Upgrade or reboot all boards by a signed order",
 		Long: `Checks the file from "agent rollout sign" against all running boards, asks for
 confirmation, and starts the rollout. The boards fetch the packages from each
-other, and carry out the order one at a time. Boards that are off do so when
-they return.
+other, and carry out the order one at a time. A large fleet takes its later
+standbys in batches. Boards that are off follow when they return.
 
 The command returns when all running boards are done. The exit code is 1 if the
 rollout has failed or is halted, or a board cannot carry out the order, and 5 if
@@ -155,7 +155,7 @@ func startText(order signed.Order, boards []signed.Candidate, reports control.Re
 	if order.Kind == rollout.Reboot {
 		last = "The boards reboot one at a time. This board's reboot ends the command, but not the rollout."
 	}
-	return strings.Join(append(lines, last), "\n")
+	return strings.Join(append(lines, last), "\n") + batchNote(len(reports.Boards)-len(voters))
 }
 
 const (

@@ -44,7 +44,10 @@ func Decide(f Facts) Decision {
 	if result := f.unguarded(); result != "" {
 		return f.end(result)
 	}
-	var d Decision
+	d, called := f.follow()
+	if called {
+		return d
+	}
 	switch t.Phase {
 	case "":
 		return idle(f)
@@ -58,6 +61,8 @@ func Decide(f Facts) Decision {
 		d = checking(f)
 	case Back:
 		d = back(f)
+	case Hosting:
+		d = hosting(f)
 	case Releasing:
 		d = releasing(f)
 	default: // also a phase of a newer version
@@ -98,7 +103,7 @@ func (f Facts) abandoned() bool { return f.stage() == "" && f.lasts(f.Started, R
 // for root for ever, and refuse every later change on this board. Phase Back ends when another version is installed.
 func (f Facts) unguarded() Result {
 	t, s := f.Record.Trial, f.State
-	if t.Change.Kind != Package || !f.abandoned() || !f.Lock.notHeldBy(s.Self.ID, s.Now) {
+	if t.Change.Kind != Package || !f.abandoned() || !f.Lock.notHeldBy(f.patron(), s.Now) {
 		return ""
 	}
 	return map[Phase]Result{Changing: ResultWithdrawn, Passed: ResultPassed}[t.Phase]
@@ -197,6 +202,7 @@ func asking(f Facts) Decision {
 func (f Facts) begin(t Trial, claimed bool) Decision {
 	r := f.Record
 	t.Phase, t.Gate, t.Boot, t.Excused, t.Claimed = Granted, f.Gate.of(t.Change.Kind), f.Boot, f.excused(), claimed
+	t.Hosts = !claimed && t.Host == "" && f.mayHost()
 	if t.Company = f.hasCompany(); t.Change.Kind == Settings {
 		t.Phase, t.Overlay = Changing, Overlay{Edition: r.Journal.Desired(), Base: f.Fit.Base}
 	}
@@ -207,16 +213,16 @@ func (f Facts) begin(t Trial, claimed bool) Decision {
 func granted(f Facts) Decision {
 	_, failed := f.Record.Journal.Failure(f.Record.Trial.Change)
 	switch stage, s := f.stage(), f.State; {
-	case failed || f.abandoned() || f.Lock.notHeldBy(s.Self.ID, s.Now),
+	case failed || f.abandoned() || f.Lock.notHeldBy(f.patron(), s.Now),
 		stage != "" && stage != StageWait && stage != StageBegin:
 		return f.end(ResultWithdrawn)
-	case !f.Lock.heldBy(s.Self.ID, s.Now):
+	case !f.Lock.heldBy(f.patron(), s.Now):
 		// The owner may have freed the lock while this board was away.
 		return Decision{Step: StepChanging, Why: "the rollout lock is being read"}
 	case stage == StageBegin:
 		return f.enter(Changing, "")
 	}
-	return Decision{Step: StepChanging, Why: "it holds the rollout lock"}
+	return Decision{Step: StepChanging, Why: f.turn()}
 }
 
 func changing(f Facts) Decision {
@@ -233,7 +239,15 @@ func changing(f Facts) Decision {
 	case f.State.Row == bootstrap.RestartAsked:
 		return Decision{Step: StepChanging, Why: f.restartWaits()}
 	}
-	return Decision{Step: StepChanging, Why: "it holds the rollout lock for " + t.Change.String()}
+	return Decision{Step: StepChanging, Why: f.turn() + " for " + t.Change.String()}
+}
+
+// turn says by what right this board changes.
+func (f Facts) turn() string {
+	if host := f.Record.Trial.Host; host != "" {
+		return "it shares the rollout lock of " + f.names([]string{host})
+	}
+	return "it holds the rollout lock"
 }
 
 // restartWaits describes the pending restart.
@@ -273,14 +287,14 @@ func checking(f Facts) Decision {
 	case stage == StageHalt:
 		return f.giveUp(f.Request.Why)
 	case t.Phase == Passed && stage == StageCommit:
-		return f.end(ResultPassed)
+		return f.pass()
 	case t.Phase == Passed:
 		return Decision{Step: StepChecking, Why: "it is healthy with " + t.Change.String()}
 	case f.lasts(f.Timers.Healthy, t.Gate.HealthyFor):
 		if t.Change.Kind == Package {
 			return f.enter(Passed, "")
 		}
-		d := f.end(ResultPassed)
+		d := f.pass()
 		if t.Change.Kind == Settings {
 			d.Store.Applied = t.Overlay
 		}
@@ -317,16 +331,16 @@ func stuck(f Facts) Decision { return f.halted(f.Record.Trial.Why) }
 // halted keeps the lock until the owner frees it, or runs another command on this board.
 func (f Facts) halted(why string) Decision {
 	r, s := f.Record, f.State
-	if f.Lock.notHeldBy(s.Self.ID, s.Now) {
+	if f.Lock.notHeldBy(f.patron(), s.Now) {
 		d := f.end(ResultFailed)
 		d.Store.Trial.Why = why
 		return d
 	}
 	if change, attempt := f.wish(); attempt != "" && attempt != r.Trial.Attempt {
-		if d := f.obstacle(change); d.Why != "" || !f.Lock.heldBy(s.Self.ID, s.Now) {
+		if d := f.obstacle(change); d.Why != "" || !f.Lock.heldBy(f.patron(), s.Now) {
 			return Decision{Step: StepHalted, Why: cmp.Or(d.Why, why), Hint: d.Hint}
 		}
-		return f.begin(Trial{Change: change, Attempt: attempt}, false)
+		return f.begin(Trial{Change: change, Attempt: attempt, Host: r.Trial.Host}, false)
 	}
 	return Decision{Step: StepHalted, Why: why, Hint: resumeHint}
 }
@@ -334,7 +348,9 @@ func (f Facts) halted(why string) Decision {
 func releasing(f Facts) Decision {
 	r, s := f.Record, f.State
 	if t := r.Trial; f.Lock.notHeldBy(s.Self.ID, s.Now) {
-		r.Trial, r.Last = Trial{}, Outcome{Change: t.Change, Attempt: t.Attempt, Result: t.Result, Why: t.Why}
+		if r.Trial = (Trial{}); t.Batch == "" { // a host has stored its outcome before
+			r.Last = Outcome{Change: t.Change, Attempt: t.Attempt, Result: t.Result, Why: t.Why}
+		}
 		return Decision{Store: &r}
 	}
 	d := Decision{Step: StepChecking, Why: "it gives the rollout lock back"}

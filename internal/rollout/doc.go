@@ -10,6 +10,9 @@
 //  4. A board that went back keeps the lock until all members know of the failure, and a board asks for the lock only
 //     while it knows what all members know. So no second board takes a failed change.
 //
+// In a large fleet, a standby that has passed after all voters keeps the lock for a batch of other standbys (batch.go).
+// The rules hold for each of them under that lock. A change that harms only some standbys can then cost one batch.
+//
 // etcd grants no lease while its database is full. Then only settings change, so that the quota can be raised, and a
 // claim on the badge stands in for the lock. A claim is weaker: an agent that starts after the claimant has died does
 // not learn of it.

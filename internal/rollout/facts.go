@@ -21,6 +21,9 @@ type Facts struct {
 	Gate    Gate
 	Fit     Fit
 	Timers  Timers
+
+	Settings string // Tag of the fleet-wide settings in force
+	Heard    Notes
 }
 
 // Pending is a signed order on its way to root.
@@ -46,6 +49,8 @@ type Timers struct {
 	Next     time.Time // only the lock has kept this board from beginning
 	Held     time.Time // the present holder has had the lock
 	Orphaned time.Time // the holder has not shown a trial
+	Hosting  time.Time // this board has hosted a batch
+	Stalled  time.Time // none of its guests has been at work
 
 	wish   string
 	holder Token
@@ -74,6 +79,12 @@ func (f Facts) Fold() Facts {
 			t.kind = p.Kind
 		}
 	}
+	hosting := f.Record.Trial.Phase == Hosting
+	if hosting {
+		t.kind = f.Record.Trial.Change.Kind
+	}
+	since(&t.Hosting, hosting)
+	since(&t.Stalled, hosting && f.stalled())
 	since(&t.Wished, change.ID != "")
 	since(&t.Healthy, f.sickness() == "")
 	since(&t.Held, f.Lock.Holder != 0)

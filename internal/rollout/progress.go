@@ -170,9 +170,12 @@ func (f Facts) runningText(kind Kind, boards []board, d Decision) string {
 	if kind == Settings && f.Record.Journal.Newest().State == Failed {
 		what = "back to " + what
 	}
-	left, now := 0, ""
+	left, now, batch := 0, "", 0
 	for _, b := range boards {
 		if b.step.Holds() {
+			if b.id != f.holder() {
+				batch++
+			}
 			now = b.Name + map[Step]string{StepChanging: " is changing", StepChecking: " is being checked",
 				StepBack: " goes back"}[b.step]
 		} else if b.id != f.holder() && f.stillToGo(b, kind) {
@@ -180,6 +183,8 @@ func (f Facts) runningText(kind Kind, boards []board, d Decision) string {
 		}
 	}
 	switch {
+	case batch > 1 && f.Lock.Holder != 0:
+		now = fmt.Sprintf("%d standbys are changing together, under the lock of %s", batch, f.holderName())
 	case now != "":
 	case f.Lock.Holder != 0:
 		now = f.holderName() + " is changing"
@@ -220,6 +225,8 @@ func (f Facts) halt(boards []board, d Decision) (why, hint string) {
 				"`agent rollout confirm` saves a snapshot and lets it go on"
 		case b.step == StepHalted && b.id == f.State.Self.ID:
 			return b.Name + " holds the lock: " + d.Why, resumeHint
+		case b.step == StepHalted && len(f.lostGuests()) > 0:
+			return b.Name + " holds the lock: its batch has not finished on " + f.names(f.lostGuests()), resumeHint
 		case b.step == StepHalted:
 			return b.Name + " holds the lock, and its change has failed; `agent rollout` there says why", resumeHint
 		}
@@ -242,6 +249,20 @@ func (f Facts) halt(boards []board, d Decision) (why, hint string) {
 		return name + " has held the lock for over half an hour", "`agent rollout` on " + name + " says why"
 	}
 	return "", ""
+}
+
+// lostGuests returns the boards that were last seen changing under another board's lock, in the present rollout.
+func (f Facts) lostGuests() (ids []string) {
+	own := f.Record.Journal.Tag()
+	for _, p := range f.peers() {
+		if !p.Alive && p.Step.Holds() && p.Journal == own && TokenOf(p.ID) != f.Lock.Holder && p.Role == "standby" {
+			ids = append(ids, p.ID)
+		}
+	}
+	if len(f.State.Peers)+1 < BatchesFrom {
+		return nil
+	}
+	return ids
 }
 
 // lostAfter is how long the holder may be gone before the rollout counts as halted. An agent that a package has broken

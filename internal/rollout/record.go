@@ -12,6 +12,8 @@ type Record struct {
 	Last     Outcome  `json:"last"` // of the trial before
 	// Lost is the last holder of the lock that did not come back. Gossip forgets a dead board when the agent restarts.
 	Lost Holder `json:"lost,omitzero"`
+	// Batch is the last batch that this board has joined or declined.
+	Batch string `json:"batch,omitempty"`
 }
 
 // Holder is a board that holds the lock.
@@ -46,6 +48,7 @@ const (
 	Passed    Phase = "passed"    // a package waits for root's last word
 	Back      Phase = "back"      // until the change is undone and all members know of the failure
 	Stuck     Phase = "stuck"     // the change failed and cannot be undone; the lock stays
+	Hosting   Phase = "hosting"   // this board has passed, and keeps the lock for a batch
 	Releasing Phase = "releasing" // until the lock is known to be given back
 )
 
@@ -64,6 +67,11 @@ type Trial struct {
 	Undone  bool    `json:"undone"`  // Back: the agent runs without the change again
 	Result  Result  `json:"result"`  // Releasing
 	Why     string  `json:"why"`     // of a failure
+
+	Host   string `json:"host,omitempty"`   // a guest's: the ID of the board that holds the lock for it
+	Hosts  bool   `json:"hosts,omitempty"`  // the board is to host a batch once it has passed
+	Batch  string `json:"batch,omitempty"`  // Hosting and after: the batch's ID
+	Guests string `json:"guests,omitempty"` // Hosting: IDs of the boards whose trial is not over, with spaces between
 }
 
 // Result is how a trial ended.
@@ -134,5 +142,5 @@ func (r Record) withFailure(c Change, board, why string) Record {
 // Equal reports whether two records have the same content.
 func (r Record) Equal(o Record) bool {
 	return r.Journal.Equal(o.Journal) && r.Applied == o.Applied && r.Declined == o.Declined && r.Trial == o.Trial &&
-		r.Last == o.Last && r.Lost == o.Lost
+		r.Last == o.Last && r.Lost == o.Lost && r.Batch == o.Batch
 }

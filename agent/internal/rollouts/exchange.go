@@ -13,6 +13,7 @@ type Message struct {
 	Answer   bool            `json:"answer"`
 	Journal  rollout.Journal `json:"journal"`
 	Settings string          `json:"settings"` // the fleet-wide values in force
+	Note     *rollout.Note   `json:"note,omitempty"`
 }
 
 // exchangeRetry is how long a board waits for an answer before it asks another board with the same mark.
@@ -25,6 +26,7 @@ type exchange struct {
 	asked    map[rollout.Mark]time.Time // by the digests of the other board
 	answered map[rollout.Mark]bool      // likewise
 	settings map[string]settings.Values // of other boards, by their tag
+	notes    rollout.Notes              // that were sent
 }
 
 func newExchange() exchange {
@@ -48,6 +50,11 @@ func (e *exchange) ask(s *Service) {
 	if s.fleet.Send == nil || len(peers) == 0 {
 		return
 	}
+	e.notes = s.facts.Post(e.notes, func(board string, n rollout.Note) {
+		m := s.message(true) // with the journal, so that a host learns of a failure before it frees the lock
+		m.Note = &n
+		s.fleet.Send(board, m)
+	})
 	shown := map[string]bool{}
 	for i, first := 0, rand.N(len(peers)); i < len(peers); i++ {
 		p := peers[(first+i)%len(peers)]
@@ -83,6 +90,9 @@ func (s *Service) Hear(from string, m Message) {
 	s.exchange.settings[mark.Settings], s.exchange.answered[mark] = settings.Parse(m.Settings), true
 	m.Journal.Orders = s.trusted(m.Journal.Orders)
 	s.keepJournal(s.facts.Record.Journal.Merge(m.Journal))
+	if m.Note != nil {
+		s.facts.Heard = s.facts.Heard.With(from, *m.Note, time.Now())
+	}
 	if !m.Answer {
 		s.fleet.Send(from, s.message(true))
 	}

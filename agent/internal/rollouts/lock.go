@@ -19,7 +19,7 @@ type lockClient struct {
 	busy     bool
 	failedAt time.Time
 	doubt    time.Time // see rollout.Lock
-	holders  string    // the other boards that showed a trial in the last pass
+	holders  string    // the other board that showed a trial in the last pass
 	requests sync.WaitGroup
 }
 
@@ -30,7 +30,11 @@ func (l *lockClient) act(ctx context.Context, s *Service) {
 	holders := ""
 	for _, p := range s.facts.State.Peers {
 		if p.Alive && rollout.ParseMark(p.Rollout).Step.Holds() {
-			holders += p.ID
+			if holders != "" {
+				holders = "a batch" // its boards come and go while the lock stays
+				break
+			}
+			holders = p.ID
 		}
 	}
 	if holders != l.holders {

@@ -130,7 +130,7 @@ func (s *Service) Pass(ctx context.Context, state bootstrap.State, f Fleet) (res
 func (s *Service) observe() {
 	f := &s.facts
 	f.Request = s.liveRequest(f.State.Now)
-	f.Fit = s.settings.fit
+	f.Fit, f.Settings = s.settings.fit, s.settings.tag
 	if p := s.fleet.Profile; p != nil {
 		f.Gate = rollout.Gate{HealthyFor: p.Rollout.HealthyFor, Timeout: p.Rollout.Timeout}
 		read := s.fleet.Monitor.RolloutLock()
@@ -169,9 +169,11 @@ func (s *Service) store(r rollout.Record) bool {
 func (s *Service) logStep() {
 	switch d, t := s.decision, s.facts.Record.Trial; {
 	case !d.Step.Holds() || t.Phase == rollout.Releasing:
+	case d.Step == rollout.StepChanging && t.Host != "":
+		s.log(string(d.Step), t.Change.String()+": this board changes in a batch of standbys")
 	case d.Step == rollout.StepChanging:
 		s.log(string(d.Step), t.Change.String()+": this board holds the rollout lock")
-	case d.Step == rollout.StepChecking:
+	case d.Step == rollout.StepChecking && t.Phase != rollout.Hosting:
 		// Why would name the ordinary state of an agent that has just started as a fault.
 		s.log(string(d.Step), t.Change.String()+": this board must now prove healthy")
 	default:
@@ -224,7 +226,9 @@ func (s *Service) View() View {
 	defer s.mu.Unlock()
 	p := s.facts.Progress(s.decision)
 	why, _ := rollout.RestartWish(s.facts)
+	// A board that waits for another's lock is woken by that board's badge.
+	rests := s.decision.Step == rollout.StepWaiting && s.facts.Lock.Holder != 0
 	return View{Progress: p, Restart: bootstrap.RestartWish{Since: s.wished, Why: why},
 		Warnings: slices.Concat(s.facts.Warnings(p), s.settingsWarnings(p), s.follower.warnings()),
-		Active:   s.decision.Step != rollout.StepNone}
+		Active:   s.decision.Step != rollout.StepNone && !rests}
 }
