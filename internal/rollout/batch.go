@@ -17,9 +17,12 @@ import (
 const (
 	// BatchesFrom is how many living standbys a fleet needs for batches.
 	BatchesFrom = 20
-	maxBatch    = 32
+	// maxBatch bounds the harm of one batch, and its load: all other boards must verify each board that restarts.
+	maxBatch = 10
 	// gatherFor is how long a host waits for the boards that it has asked. A version without batches never answers.
 	gatherFor = 5 * time.Second
+	// crowdGatherFor is the same in a crowd, whose standbys take seconds to learn who holds the lock.
+	crowdGatherFor = 20 * time.Second
 )
 
 // batchSize returns how many standbys may change together: as many as have passed, and at most a quarter of all.
@@ -123,8 +126,12 @@ func (f Facts) gather() Decision {
 	r := f.Record
 	asked := f.candidates(r.Trial.Change)
 	ready := slices.DeleteFunc(slices.Clone(asked), func(id string) bool { return !f.says(id, WordReady) })
+	patience := gatherFor
+	if f.State.Want.Boards > bootstrap.Crowd {
+		patience = crowdGatherFor
+	}
 	switch {
-	case (len(ready) < len(asked) || f.State.Backlog) && !f.lasts(f.Timers.Hosting, gatherFor):
+	case (len(ready) < len(asked) || f.State.Backlog) && !f.lasts(f.Timers.Hosting, patience):
 		return Decision{Step: StepChecking, Why: "it has passed, and asks other standbys to follow together"}
 	case len(ready) == 0:
 		return f.end(ResultPassed)

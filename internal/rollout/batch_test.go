@@ -12,7 +12,7 @@ import (
 
 func TestBatchSize(t *testing.T) {
 	for _, c := range []struct{ standbys, passed, want int }{
-		{2, 1, 0}, {19, 18, 0}, {20, 2, 2}, {20, 11, 5}, {197, 2, 2}, {197, 23, 23}, {197, 47, 32}, {497, 400, 32},
+		{2, 1, 0}, {19, 18, 0}, {20, 2, 2}, {20, 11, 5}, {197, 2, 2}, {197, 9, 9}, {197, 47, 10}, {497, 400, 10},
 	} {
 		if got := batchSize(c.standbys, c.passed); got != c.want {
 			t.Errorf("%d of %d standbys have passed: %d, want %d", c.passed, c.standbys, got, c.want)
@@ -117,6 +117,8 @@ func TestHost(t *testing.T) {
 		{"it asks", at("", soon, hears(WordReady, edition, "t01")), "checking", "asks other standbys"},
 		{"all are ready", at("", soon, hears(WordReady, edition, "t01", "t02")), "store hosting", ""},
 		{"nobody answers", at(""), "store releasing passed", ""},
+		{"a crowd gets longer", at("", inCrowd, after(2*gatherFor)), "checking", "asks other standbys"},
+		{"but not for ever", at("", inCrowd, after(crowdGatherFor)), "store releasing passed", ""},
 		{"the canary has no batch", at("", soon, shows(StepWaiting, Settings, "v1")), "store releasing passed", ""},
 		{"guests are at work", at(both, shows(StepChecking, Settings, "t01"), after(time.Hour)), "checking", "t01, t02"},
 		{"a badge ends no trial", at(both, shows(StepNone, "", "t01", "t02")), "checking", "t01, t02"},

@@ -24,6 +24,9 @@ func waiting(why string) Decision { return Decision{Step: StepWaiting, Why: why}
 func (f Facts) obstacle(c Change) Decision {
 	s := f.State
 	switch sick := f.sickness(); {
+	case !bootstrap.QuorumAnswers(*s) && s.Want.Boards > bootstrap.Crowd && s.Now.Sub(s.Cluster.AsOf) < queuePatience:
+		// All boards would step aside and back at once, and that much news prolongs the outage.
+		return waiting("no quorum of the cluster answers this board")
 	case !bootstrap.QuorumAnswers(*s):
 		return Decision{Step: StepAside, Why: "no quorum of the cluster answers this board",
 			Hint: "`agent status` says why"}

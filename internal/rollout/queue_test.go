@@ -63,6 +63,16 @@ func TestObstacles(t *testing.T) {
 	})
 }
 
+func TestACrowdKeepsItsQueueThroughAnOutage(t *testing.T) {
+	for lasted, want := range map[time.Duration]Step{time.Minute: StepWaiting, queuePatience: StepAside} {
+		f := given("s1", wants(upgrade), inCrowd)
+		f.State.Cluster.AsOf = f.State.Now.Add(-lasted)
+		if d := Decide(f); d.Step != want || d.Why != "no quorum of the cluster answers this board" {
+			t.Errorf("after %v without a quorum: %+v", lasted, d)
+		}
+	}
+}
+
 func TestNewMinorVersionOfEtcd(t *testing.T) {
 	minor := upgrade
 	minor.Etcd = 8

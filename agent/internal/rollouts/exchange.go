@@ -89,8 +89,12 @@ func (s *Service) Hear(from string, m Message) {
 	mark := rollout.Mark{Settings: rollout.Tag(m.Settings), Journal: m.Journal.Tag(), Orders: m.Journal.OrdersTag()}
 	s.exchange.settings[mark.Settings], s.exchange.answered[mark] = settings.Parse(m.Settings), true
 	m.Journal.Orders = s.trusted(m.Journal.Orders)
-	s.keepJournal(s.facts.Record.Journal.Merge(m.Journal))
+	merged := s.facts.Record
+	if merged.Journal = merged.Journal.Merge(m.Journal); !merged.Equal(s.facts.Record) {
+		s.keepJournal(merged.Journal)
+	}
 	if m.Note != nil {
+		s.Changed.Send()
 		s.facts.Heard = s.facts.Heard.With(from, *m.Note, time.Now())
 	}
 	if !m.Answer {

@@ -218,6 +218,7 @@ type View struct {
 	Warnings []bootstrap.Warning
 	Restart  bootstrap.RestartWish // that the trial needs; zero: none
 	Active   bool                  // timers run, so the loop must not sleep long
+	InTrial  bool                  // the other boards wait for this one
 }
 
 // View describes the last pass.
@@ -230,5 +231,5 @@ func (s *Service) View() View {
 	rests := s.decision.Step == rollout.StepWaiting && s.facts.Lock.Holder != 0
 	return View{Progress: p, Restart: bootstrap.RestartWish{Since: s.wished, Why: why},
 		Warnings: slices.Concat(s.facts.Warnings(p), s.settingsWarnings(p), s.follower.warnings()),
-		Active:   s.decision.Step != rollout.StepNone && !rests}
+		Active:   s.decision.Step != rollout.StepNone && !rests, InTrial: s.facts.Record.Trial.Phase != ""}
 }
