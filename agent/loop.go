@@ -48,20 +48,8 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		if a.restart.due(now) {
 			return
 		}
-		sleep := min(beat, idle)
-		if down != nil && a.isSteady(action) {
-			sleep = min(beat, idleInterval(len(a.board.state.Peers)))
-		}
-		if action.Again > 0 {
-			sleep = min(sleep, action.Again)
-		}
-		if due := bootstrap.UntilSeatDue(a.board.state); due > 0 {
-			sleep = min(sleep, due)
-		}
-		if a.board.state.Plan == nil && a.fleet != nil && a.fleet.agree.machine.Chosen() != nil {
-			sleep = 0 // the action chose the plan: a fleet of one waits for no peer
-		}
-		if a.sleep(ctx, down, sleep, debounceTime(time.Since(now), len(a.board.state.Peers))) {
+		sleep, rest := a.pause(action, min(beat, maxIdle), down == nil)
+		if a.sleep(ctx, down, sleep, max(rest, debounceTime(time.Since(now), len(a.board.state.Peers))), rest > 0) {
 			if a.restart.beginShutdown(time.Now(), a.board.config.Patience) {
 				return
 			}
@@ -71,25 +59,30 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 }
 
 // sleep waits up to d for an event, and reports whether down was closed. Gossip changes count only after debounce.
+// While a board rests, so do messages and readings of the cluster. A message is still answered at once.
 //
 // Some events are handled here, without passing Decide: an address change writes board.json and restarts gossip; a
 // peer's message can make a founding promise or revoke a certificate; an owner's order can start a rotation of the
 // secret or cancel a recovery. Reports of the child and results of background tasks are also recorded here.
-func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, debounce time.Duration) bool {
+func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, debounce time.Duration, rests bool) bool {
 	timer, debounced := time.NewTimer(d), time.NewTimer(debounce)
 	defer timer.Stop()
 	defer debounced.Stop()
 	news, gossip := a.fleet.news(), (<-chan struct{})(nil)
-	for {
+	for heard := false; ; {
 		select {
 		case <-debounced.C:
-			gossip = news.gossip
-			continue
+			if gossip = news.gossip; !heard {
+				continue
+			}
 		case <-down:
 			return true
 		case <-timer.C:
 		case <-gossip:
 		case <-news.quorum:
+			if heard = true; rests && gossip == nil {
+				continue
+			}
 		case <-a.ledger.Changed:
 		case <-a.rollouts.Changed:
 		case n := <-a.etcd.Reports:
@@ -118,6 +111,9 @@ func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, debounce tim
 					a.handleMessage(m)
 				default: // gossip drops the oldest messages when the queue is full
 				}
+			}
+			if heard = true; rests && gossip == nil {
+				continue
 			}
 		}
 		return false
@@ -152,23 +148,4 @@ func (a *Agent) publish(act bootstrap.Action) {
 		}
 	}
 	a.server.Publish(v)
-}
-
-// isSteady reports whether no pending work depends on the next iteration.
-func (a *Agent) isSteady(act bootstrap.Action) bool {
-	asked, _ := bootstrap.SecretSource(a.board.state)
-	return act.Do == bootstrap.Wait && (act.Row == bootstrap.Restart || act.Row == bootstrap.JoinStandby) &&
-		asked == "" && len(a.orders.early) == 0 && a.fleet != nil && !a.fleet.missing && !a.rollout.Active
-}
-
-// idleInterval returns the longest sleep for the given number of peers.
-func idleInterval(others int) time.Duration {
-	return min(max(idle, idle*time.Duration(others)/10), maxIdle)
-}
-
-// debounceTime returns how long to ignore gossip changes after an iteration of the given duration. A starting fleet of
-// 50 produces a thousand changes a second, and iterations cost more with each peer. Without debouncing they would
-// starve the boards' real work.
-func debounceTime(took time.Duration, others int) time.Duration {
-	return min(took*time.Duration(others/10), time.Second)
 }

@@ -36,10 +36,15 @@ func (f *fleet) updateTargets(b *board, child *supervisor.Etcd) {
 	}
 	members, others := serving(b.state, t.Cluster, own)
 	t.Endpoints = append(t.Endpoints, others...)
+	t.Sparing = b.state.Want.Boards > bootstrap.Crowd && b.disk.State == bootstrap.DiskEmpty && offeredSeat(b) == ""
+	if t.Sparing {
+		t.Endpoints = votersURLs(b.state, t.Cluster)
+	}
 	f.monitor.SetTarget(t)
 	f.monitor.Hashes.SetTarget(f.hashTarget(b.state, len(others)))
 	f.ports.SetTargets(bootstrap.PortsToTry(b.state), f.certificates.node(),
 		monitor.ProbeInterval(len(b.state.Peers), t.Local != ""))
+	f.ports.SetSparing(t.Sparing)
 	f.monitor.SeatOffered(offeredSeat(b))
 	f.backups.Configure(backup.Config{Slot: bootstrap.KeeperPlace(b.state, f.profile.Backup.Keepers),
 		Every:   f.profile.Backup.Every,
@@ -83,6 +88,17 @@ func serving(s bootstrap.State, cluster, own string) (m endpoint.Members, others
 		}
 	}
 	return m, others
+}
+
+// votersURLs returns the client URLs of the peers that run a voter, healthy or not, so that an election makes no board
+// reconnect.
+func votersURLs(s bootstrap.State, cluster string) (urls []string) {
+	for _, p := range s.Peers {
+		if p.Alive && p.Role == "voter" && p.ClientURL != "" && p.Cluster == cluster && cluster != "" {
+			urls = append(urls, p.ClientURL)
+		}
+	}
+	return urls
 }
 
 // host returns the host:port of a client URL, or "" if the URL is invalid.

@@ -165,3 +165,17 @@ func TestSocketOfAnEndpointThatIsOffNowIsClosed(t *testing.T) {
 		return errors.Is(err, syscall.ECONNREFUSED)
 	})
 }
+
+func TestAnElectionLeavesTheVotersOfACrowdAsTheyAre(t *testing.T) {
+	s := bootstrap.State{}
+	s.Peers = []bootstrap.Peer{
+		{Alive: true, Role: "voter", Cluster: "c1", ClientURL: "https://a:2379", Healthy: true},
+		{Alive: true, Role: "voter", Cluster: "c1", ClientURL: "https://leaderless:2379"},
+		{Role: "voter", Cluster: "c1", ClientURL: "https://gone:2379"},
+		{Alive: true, Role: "learner", Cluster: "c1", ClientURL: "https://learner:2379"},
+		{Alive: true, Role: "voter", Cluster: "c2", ClientURL: "https://foreign:2379", Healthy: true},
+	}
+	if got := votersURLs(s, "c1"); !slices.Equal(got, []string{"https://a:2379", "https://leaderless:2379"}) {
+		t.Errorf("%q", got)
+	}
+}

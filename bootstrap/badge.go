@@ -163,6 +163,9 @@ func Badge(s State, o Own) Peer {
 		// The data on a copied card belongs to another board.
 		return p
 	}
+	if o.Want.Boards > Crowd {
+		p.State = crowdRow(p)
+	}
 	p.Twin, p.Missed, p.Seat, p.Measures, p.Snapshot = IsTwin(s), LongestMissing(s), Offer(s), o.Measures, o.Snapshot
 	if s.Shadow != "" {
 		p.Changes, p.Original = s.Disk.Changes, showsOriginal(s)

@@ -73,9 +73,11 @@ func agree(s State, able []Peer) Action {
 	if len(able)+1 < s.Want.Boards {
 		slot = slot.Add(settleTime)
 	}
+	// The boards of a crowd also notice at different times that the fleet is complete.
+	stagger := proposerStagger * crowd * time.Duration(1+len(able)/50)
 	for _, p := range able {
 		if p.ID < s.Self.ID {
-			slot = slot.Add(proposerStagger * crowd)
+			slot = slot.Add(stagger)
 		}
 	}
 	again := min(proposeAgain*crowd<<min(max(s.Proposals-1, 0), 10), proposeMax) + s.Self.Patience

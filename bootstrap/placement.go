@@ -185,10 +185,11 @@ func (s State) watchSuited(prev State) State {
 	if moving := learner(s) != nil || s.Cluster.voters() > max(high, minVoters); votes && moving && s.outdoneLong() {
 		return s // keep the choice while the seat moves
 	}
-	m, _, byWord := outdone(s)
-	switch {
-	case !votes || s.Cluster.voters() < minVoters:
+	if !votes || s.Cluster.voters() < minVoters {
 		s.Outdone = Outdone{}
+		return s
+	}
+	switch m, _, byWord := outdone(s); {
 	case m == nil:
 		if !s.outdoneAsLastSeen() {
 			s.Outdone = Outdone{}

@@ -88,10 +88,12 @@ func WatchAddress(ctx context.Context, s Selector, held Choice, log zerolog.Logg
 // Others sets the addresses at which other living boards of the fleet are.
 func (w *AddressWatch) Others(at []netip.Addr) {
 	w.mu.Lock()
-	same := slices.Equal(w.others, at)
+	// A board that comes frees no address, and so changes no choice.
+	freed := !slices.Equal(w.others, at) &&
+		slices.ContainsFunc(w.others, func(a netip.Addr) bool { return !slices.Contains(at, a) })
 	w.others = at
 	w.mu.Unlock()
-	if !same {
+	if freed {
 		poke(w.wake)
 	}
 }

@@ -28,6 +28,9 @@ func (l *liveness) pace(n unproven, crowded bool) (way byte, wait time.Duration)
 	if n.tries == 0 || crowded && n.tries < 3 {
 		return byDatagram, patience * proofFirst << n.tries
 	}
+	if crowded && !l.budget.spendStream() {
+		return byDatagram, patience * proofAgain
+	}
 	return byStream, patience * proofAgain
 }
 

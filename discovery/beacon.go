@@ -16,14 +16,15 @@ import (
 )
 
 const (
-	beaconService  = "_muster._udp"
-	beaconVersion  = "1"
-	queryTime      = 700 * time.Millisecond // for the answers to one query
-	queryFast      = 1500 * time.Millisecond
-	queryFailed    = 5 * time.Second
-	fastQueries    = 400 // about a quarter of an hour
-	querySlow      = 60 * time.Second
-	querySlowest   = 5 * time.Minute
+	beaconService = "_muster._udp"
+	beaconVersion = "1"
+	queryTime     = 700 * time.Millisecond // for the answers to one query
+	queryFast     = 1500 * time.Millisecond
+	queryFailed   = 5 * time.Second
+	fastQueries   = 400 // about a quarter of an hour
+	querySlow     = 60 * time.Second
+	// A board that sees manyBoards is found by the queries of the others, and slows down without waiting for all.
+	manyBoards     = 30
 	sightingTime   = 2 * time.Minute
 	maxSightings   = 512
 	maxBeaconField = 63 // of a name
@@ -79,16 +80,19 @@ func (b *beacons) list() []Sighting {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	out := make([]Sighting, 0, len(b.seen))
+	now := b.now()
 	for key, s := range b.seen {
-		if b.now().Sub(s.Seen) > max(sightingTime, 2*b.pause) {
+		if now.Sub(s.Seen) > max(sightingTime, 2*b.pause) {
 			delete(b.seen, key)
 			continue
 		}
 		out = append(out, s)
 	}
 	slices.SortFunc(out, func(a, b Sighting) int {
-		return cmp.Or(strings.Compare(a.Board, b.Board), a.Address.Compare(b.Address),
-			strings.Compare(a.Fingerprint, b.Fingerprint))
+		if a.Board != b.Board {
+			return strings.Compare(a.Board, b.Board)
+		}
+		return cmp.Or(a.Address.Compare(b.Address), strings.Compare(a.Fingerprint, b.Fingerprint))
 	})
 	return out
 }
@@ -146,7 +150,8 @@ func (b *beacons) run(ctx context.Context) {
 			told = true
 			b.config.Log.Info().Err(err).Str("interface", ifi.Name).Msg("beacons cannot be looked for, trying again")
 		}
-		settled = settled || b.living() >= b.config.Expected || round >= fastQueries
+		settled = settled || b.living() >= b.config.Expected || b.living()+b.backlog() >= manyBoards ||
+			round >= fastQueries
 		wait := jitter(queryFast * time.Duration(b.crowd()))
 		switch {
 		case settled:
@@ -169,7 +174,7 @@ func (b *beacons) crowd() int { return 1 + (b.living()+b.backlog())/10 }
 
 // slowDown returns how long a board of a settled fleet waits until it asks again. Answers are kept twice as long.
 func (b *beacons) slowDown() time.Duration {
-	pause := min(querySlow*time.Duration(b.crowd()), querySlowest)
+	pause := querySlow * time.Duration(b.crowd())
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.pause = pause; pause == querySlow {

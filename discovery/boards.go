@@ -42,18 +42,28 @@ func presentBefore(a, b Peer) bool {
 	return a.Since.After(b.Since)
 }
 
-func (v *view) peers() []Peer {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	best := v.best()
-	out := make([]Peer, 0, len(best))
-	for _, board := range slices.Sorted(maps.Keys(best)) {
-		if board != v.board {
-			out = append(out, *best[board])
+// present returns v.boards, which the caller must not change. The view is read far more often than it changes.
+func (v *view) present() []Peer {
+	if v.boards == nil {
+		best := v.best()
+		v.boards = make([]Peer, 0, len(best))
+		for _, board := range slices.Sorted(maps.Keys(best)) {
+			if board != v.board {
+				v.boards = append(v.boards, *best[board])
+			}
 		}
 	}
-	return out
+	return v.boards
 }
+
+// read is present for a caller without the lock.
+func (v *view) read() []Peer {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.present()
+}
+
+func (v *view) peers() []Peer { return slices.Clone(v.read()) }
 
 func (v *view) shadows() []Peer {
 	v.mu.Lock()
@@ -87,12 +97,12 @@ func (v *view) contested() []Peer {
 
 // at gives the memberlist node of a board, if that is alive.
 func (v *view) at(board string) (*memberlist.Node, bool) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	p, ok := v.best()[board]
-	if !ok || !p.Alive || board == v.board {
+	all := v.read()
+	i, ok := slices.BinarySearchFunc(all, board, func(p Peer, id string) int { return strings.Compare(p.Board, id) })
+	if !ok || !all[i].Alive {
 		return nil, false
 	}
+	p := all[i]
 	at := netip.AddrPortFrom(p.Address, uint16(p.Port))
 	return &memberlist.Node{Name: nodeName(board, at), Addr: p.Address.AsSlice(), Port: uint16(p.Port)}, true
 }
@@ -100,13 +110,8 @@ func (v *view) at(board string) (*memberlist.Node, bool) {
 // census says how many boards live, this one included, and at which addresses the
 // others live and were last seen alive.
 func (v *view) census() (boards int, alive, absent []netip.AddrPort) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
 	boards = 1
-	for board, p := range v.best() {
-		if board == v.board {
-			continue
-		}
+	for _, p := range v.read() {
 		at := netip.AddrPortFrom(p.Address, uint16(p.Port))
 		if p.Alive {
 			boards++

@@ -62,11 +62,19 @@ func validate(c Config) error {
 }
 
 // gossipCrowd is the largest fleet that gossips at memberlist's pace. With much news it sends 2 MB a second in all.
-// Larger ones gossip less often, so that they send no more.
+// Larger ones have much news for minutes after a start. They gossip less often, so that they send half of that.
 const gossipCrowd = 100
 
-// slower is the factor on the periods of gossip: 1 up to gossipCrowd boards, 2 up to twice as many, and so on.
-func (c Config) slower() time.Duration { return time.Duration(1 + (c.Expected-1)/gossipCrowd) }
+// slower is the factor on the periods of gossip: 1 up to gossipCrowd boards, and beyond that 1 for each 50.
+func (c Config) slower() time.Duration {
+	if c.Expected <= gossipCrowd {
+		return 1
+	}
+	return time.Duration(1 + (c.Expected-1)/50)
+}
+
+// slowestProbes bounds the factor on the probes, and so the time until a dead board is noticed.
+const slowestProbes = 4
 
 // smallFleet is the number of boards below which badges are spread without a rest.
 const smallFleet = 10
@@ -90,16 +98,20 @@ func (g *Gossip) memberlistConfig(self netip.AddrPort, t *transport) *memberlist
 	m.AdvertiseAddr, m.AdvertisePort = m.BindAddr, m.BindPort
 	m.Label = g.config.Cluster
 	m.Keyring = g.ring
-	m.TCPTimeout = streamTimeout
+	m.TCPTimeout = streamTimeout * min(g.config.slower(), slowestProbes) // an exchange of all badges grows too
 	// For each message, a ping too, a table of 64 kB would be made, to shorten what
 	// fits a packet. Those who compress are understood all the same.
 	m.EnableCompression = false
 	// With memberlist's default of 4, one board in 250 missed an objection when a third of all datagrams was lost.
-	m.RetransmitMult = 8
+	// memberlist multiplies it by the number of digits of the fleet's size, so a crowd needs less.
+	if m.RetransmitMult = 8; g.config.Expected > gossipCrowd {
+		m.RetransmitMult = 6
+	}
 	m.GossipInterval *= g.config.slower()
-	// Probes keep their pace up to 200 boards, the most that versions without the challenge allow. Beside those the
-	// decision counts on how soon a dead board is noticed (cloneAfter in bootstrap/periods.go).
-	probes := max(1, g.config.slower()-1)
+	// memberlist stretches this interval only with the logarithm of the fleet's size, and each exchange has all badges.
+	m.PushPullInterval *= g.config.slower()
+	// A suspect's refutation travels at the pace of gossip, and its time is counted in probes.
+	probes := min(g.config.slower(), slowestProbes)
 	m.ProbeInterval, m.ProbeTimeout = probes*m.ProbeInterval, probes*m.ProbeTimeout
 	m.Transport = t
 	m.Logger = g.bridge.logger()
@@ -114,11 +126,12 @@ func (g *Gossip) joinerConfig(self netip.AddrPort) joinerConfig {
 		self: self, seeds: g.config.Seeds, expected: g.config.Expected, log: g.config.Log,
 		known: g.known.addresses, census: g.view.census,
 		pending: func() []netip.AddrPort { return g.liveness.pending() },
+		spent:   func() bool { return !g.liveness.budget.mayJoin() },
 		lookup: func(ctx context.Context, host string) ([]netip.Addr, error) {
 			return lookupHost(ctx, g.beacons.port, host)
 		},
 		join: func(at netip.AddrPort) error {
-			_, err := g.list.Join([]string{at.String()})
+			err := g.liveness.join(at)
 			if err != nil && refusal(err.Error()) != "" {
 				g.rejections.add(at.Addr(), AnotherSecret)
 			}

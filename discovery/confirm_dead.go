@@ -30,11 +30,13 @@ func (l *liveness) confirmDead(ctx context.Context, name string) {
 	at, err := netip.ParseAddrPort(where)
 	for err == nil && l.view.asks(name) && l.answers(ctx, name, at) {
 		// A join exchanges state, so the node learns that it was declared dead and refutes it.
-		_, _ = l.list.Join([]string{where})
+		if l.budget.mayJoin() {
+			_ = l.join(at)
+		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(confirmInterval):
+		case <-time.After(confirmInterval * l.slower):
 		}
 	}
 	if ctx.Err() == nil && l.view.buried(name) && l.view.gone(name) {

@@ -131,7 +131,7 @@ func (g *Gossip) Peers() []Peer { return g.view.peers() }
 // that was late tells of a busy moment.
 func (g *Gossip) Trips() map[string]time.Duration {
 	all := map[string]time.Duration{}
-	for _, p := range g.view.peers() {
+	for _, p := range g.view.read() {
 		name := nodeName(p.Board, netip.AddrPortFrom(p.Address, uint16(p.Port)))
 		if d, ok := g.rtts.of(name); ok && p.Alive {
 			all[p.Board] = d
@@ -141,10 +141,13 @@ func (g *Gossip) Trips() map[string]time.Duration {
 }
 
 // WithoutDatagrams gives the living boards that answer by TCP alone: something drops UDP between them and this board.
-func (g *Gossip) WithoutDatagrams() []Peer {
-	return slices.DeleteFunc(g.view.peers(), func(p Peer) bool {
-		return !p.Alive || !g.rtts.isLost(nodeName(p.Board, netip.AddrPortFrom(p.Address, uint16(p.Port))))
-	})
+func (g *Gossip) WithoutDatagrams() (lost []Peer) {
+	for _, p := range g.view.read() {
+		if p.Alive && g.rtts.isLost(nodeName(p.Board, netip.AddrPortFrom(p.Address, uint16(p.Port)))) {
+			lost = append(lost, p)
+		}
+	}
+	return lost
 }
 
 // Crowded tells how many boards are taken at the most, if gossip showed more within the last minute; else 0.
@@ -177,7 +180,7 @@ func (g *Gossip) SetBadge(b Badge) {
 }
 
 // SetShared sets what every board is handed at push/pull: when either joins, and
-// about every 30 s. nil: nothing.
+// about every 30 s, in a large fleet less often. nil: nothing.
 func (g *Gossip) SetShared(b []byte) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -194,7 +197,7 @@ func (g *Gossip) Looks() bool {
 	return !g.beacons.asks.IsZero() && time.Since(g.beacons.asks) < answersWithin
 }
 
-// Sightings gives the beacons of the last two minutes, or of up to ten in a large fleet; those of other fleets as well.
+// Sightings gives the beacons of the last two minutes, or for longer in a large fleet; those of other fleets as well.
 func (g *Gossip) Sightings() []Sighting { return g.beacons.list() }
 
 // Rejected gives the senders that were refused since the start, the latest 64.
@@ -281,7 +284,7 @@ func (g *Gossip) watchView(ctx context.Context) {
 			return
 		case <-g.viewed:
 		}
-		peers := g.view.peers()
+		peers := g.view.read()
 		g.known.update(peers)
 		g.joiner.viewChanged()
 		if !slices.ContainsFunc(peers, func(p Peer) bool { return p.Alive }) {

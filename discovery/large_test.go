@@ -10,14 +10,14 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// TestLargeFleetsGossipLessOften: every fleet that a profile allows still probes once a second.
+// TestLargeFleetsGossipLessOften: every fleet still probes at least every four seconds.
 func TestLargeFleetsGossipLessOften(t *testing.T) {
 	for boards, want := range map[int]struct{ gossip, probe time.Duration }{
 		0:   {200 * time.Millisecond, time.Second},
 		100: {200 * time.Millisecond, time.Second},
-		101: {400 * time.Millisecond, time.Second},
-		200: {400 * time.Millisecond, time.Second},
-		500: {time.Second, 4 * time.Second},
+		101: {600 * time.Millisecond, 3 * time.Second},
+		200: {800 * time.Millisecond, 4 * time.Second},
+		500: {2 * time.Second, 4 * time.Second},
 	} {
 		g := &Gossip{config: Config{Expected: boards}, view: &view{}, bridge: newLogBridge(zerolog.Nop(), nil)}
 		m := g.memberlistConfig(netip.AddrPort{}, nil)
@@ -30,7 +30,7 @@ func TestLargeFleetsGossipLessOften(t *testing.T) {
 // TestSightingsLastUntilTheNextQuestion: a warning of a stranger would come and go otherwise.
 func TestSightingsLastUntilTheNextQuestion(t *testing.T) {
 	for boards, about := range map[int]time.Duration{1: time.Minute, 9: time.Minute, 20: 3 * time.Minute,
-		200: 5 * time.Minute} {
+		200: 21 * time.Minute} {
 		now := time.Now()
 		b := &beacons{living: func() int { return boards }, backlog: func() int { return 0 },
 			now: func() time.Time { return now }, seen: map[sightingKey]Sighting{{}: {Seen: now}}}
@@ -81,10 +81,10 @@ func TestLargeFleetTriesADeadSeedAsOftenAsASmallOne(t *testing.T) {
 func TestLostBoardDoesNotSendAllToTheSeed(t *testing.T) {
 	seed := at("10.0.0.2:7946")
 	w := &joinWorld{up: []netip.AddrPort{seed}, absent: []netip.AddrPort{at("10.0.0.3:7946")}}
-	for i := range 198 {
+	for i := range gossipCrowd - 2 {
 		w.alive = append(w.alive, netip.AddrPortFrom(manyAddress(i), testPort))
 	}
-	inWorld(t, 200, []Seed{{"10.0.0.2", 7946}}, w, func(*joiner) {
+	inWorld(t, gossipCrowd, []Seed{{"10.0.0.2", 7946}}, w, func(*joiner) {
 		time.Sleep(15 * time.Second)
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -143,5 +143,25 @@ func slowly(joins *atomic.Int32) func(netip.AddrPort) error {
 		joins.Add(1)
 		time.Sleep(time.Second)
 		return nil
+	}
+}
+
+// A board that restarts would be joined by all the others at once, and answer none of them in time.
+func TestFewOfACrowdLookForALostBoard(t *testing.T) {
+	const boards = 200
+	lost, attempts := at("10.0.0.3:7946"), 0
+	for range boards {
+		w := &joinWorld{absent: []netip.AddrPort{lost}}
+		for i := range boards - 2 {
+			w.alive = append(w.alive, netip.AddrPortFrom(manyAddress(i), testPort))
+		}
+		inWorld(t, boards, nil, w, func(*joiner) {
+			time.Sleep(30 * time.Second)
+			attempts += len(w.attempts(lost))
+		})
+	}
+	// Eleven rounds, with five boards in each.
+	if attempts < 15 || attempts > 150 {
+		t.Errorf("%d boards made %d attempts in half a minute, want about 55", boards, attempts)
 	}
 }

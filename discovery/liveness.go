@@ -17,6 +17,7 @@ type liveness struct {
 	board      string // this one
 	self       netip.AddrPort
 	slower     time.Duration // see Config.slower
+	budget     budget
 	view       *view
 	bridge     *logBridge
 	background *background
@@ -41,7 +42,7 @@ type liveness struct {
 func (g *Gossip) newLiveness() *liveness {
 	return &liveness{
 		board: g.config.Badge.Board, self: g.config.self(), view: g.view, bridge: g.bridge, background: g.background,
-		news: g.viewChanged, slower: g.config.slower(), nat: g.nat,
+		news: g.viewChanged, slower: g.config.slower(), nat: g.nat, budget: newBudget(g.config),
 		badge: func() []byte {
 			if g.background.running.Err() != nil {
 				return nil

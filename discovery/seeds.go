@@ -61,6 +61,7 @@ type joinerConfig struct {
 	pending  func() []netip.AddrPort // boards that gossip shows, and whose answer is worth waiting for
 	lookup   func(ctx context.Context, host string) ([]netip.Addr, error)
 	join     func(netip.AddrPort) error
+	spent    func() bool // the budget has no join left; may be nil
 }
 
 // joiner contacts seeds, known peers and boards seen by beacon until the fleet is complete.
@@ -193,6 +194,9 @@ func (j *joiner) round(ctx context.Context, attempt int) {
 		}
 		j.start("host "+j.seedText(s), func() { j.lookupAndTry(ctx, s, port) })
 	}
+	if !j.mayJoin() || j.leavesToOthers(attempt, len(alive), len(absent)) {
+		return
+	}
 	j.mu.Lock()
 	offers := slices.Clone(j.offers)
 	j.mu.Unlock()
@@ -240,16 +244,28 @@ func (j *joiner) atOnce(_ context.Context, at netip.AddrPort) {
 
 // inTurn is the join for other candidates. Behind eagerJoins others it waits, and joins only if that is still needed.
 func (j *joiner) inTurn(ctx context.Context, at netip.AddrPort) {
-	place := j.inLine.Add(1)
+	place, eager, stagger := j.inLine.Add(1), int32(eagerJoins), joinStagger
 	defer j.inLine.Add(-1)
+	if j.expected > gossipCrowd {
+		eager, stagger = 1, 10*joinStagger // joins that overlap make each other time out
+	}
 	select {
 	case <-ctx.Done():
-	case <-time.After(time.Duration(place-eagerJoins) * joinStagger):
-		if place <= eagerJoins || !slices.Contains(j.met(), at) {
+	case <-time.After(time.Duration(place-eager) * stagger):
+		if place <= eager || j.mayJoin() && !slices.Contains(j.met(), at) {
 			j.atOnce(ctx, at)
 		}
 	}
 }
+
+// leavesToOthers reports whether this board skips a round, because it has met a crowd of which only a few need to look
+// for the missing boards. A board that restarts would otherwise be joined by all the others at once.
+func (j *joiner) leavesToOthers(attempt, alive, absent int) bool {
+	return j.expected > gossipCrowd && absent > 0 && 1+alive+absent >= j.expected && attempt <= fastLater &&
+		rand.N(max(alive/slowJoiners, 1)) > 0
+}
+
+func (j *joiner) mayJoin() bool { return j.spent == nil || !j.spent() }
 
 // met gives the addresses that need no join.
 func (j *joiner) met() []netip.AddrPort {

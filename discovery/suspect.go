@@ -2,6 +2,7 @@ package discovery
 
 import (
 	"context"
+	"net/netip"
 	"strings"
 	"time"
 )
@@ -40,14 +41,15 @@ func (l *liveness) tellSuspect(ctx context.Context, node string) {
 	if !l.started(ctx) {
 		return
 	}
-	_, at, _ := strings.Cut(node, "@")
-	for tries, told := 0, 0; tries < tellTries && told < tellTimes && l.view.lives(node); tries++ {
+	_, where, _ := strings.Cut(node, "@")
+	at, err := netip.ParseAddrPort(where)
+	for tries, told := 0, 0; err == nil && tries < tellTries && told < tellTimes && l.view.lives(node); tries++ {
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(tellEvery):
 		}
-		if _, err := l.list.Join([]string{at}); err == nil {
+		if l.budget.mayJoin() && l.join(at) == nil {
 			told++
 		}
 	}

@@ -35,6 +35,7 @@ type view struct {
 	board   string // ours
 	name    string // our name in memberlist
 	entries map[string]Peer
+	boards  []Peer // the present entries of the others, by board ID; nil: entries has changed
 	shown   map[string]*shown
 	proves  map[string]bool // by board ID: it has answered one
 	graves  map[string]bool // the living nodes that memberlist takes for dead
@@ -225,7 +226,7 @@ func (v *view) keep(name string, badge Badge, address netip.Addr, port int) bool
 	if !known || !old.Alive {
 		p.Since = v.now()
 	}
-	v.entries[name] = p
+	v.entries[name], v.boards = p, nil
 	return !known || old != p
 }
 
@@ -269,7 +270,7 @@ func (v *view) gone(name string) bool {
 		return false
 	}
 	p.Alive, p.Since = false, v.now()
-	v.entries[name] = p
+	v.entries[name], v.boards = p, nil
 	v.tidy()
 	return true
 }

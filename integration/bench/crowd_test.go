@@ -1,9 +1,11 @@
 package bench
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,6 +21,8 @@ const (
 	defaultCrowd = 150
 	// crowdRate is how many agents start in a second. A start costs the fleet about 0.2 s of processor time.
 	crowdRate = 2
+	// crowdLimit is how long one step may take; the rollout takes longest.
+	crowdLimit = 15 * time.Minute
 	// idleAim is the most that an idle standby may cost, as a ratio to one among five boards.
 	idleAim = 1.3
 )
@@ -59,6 +63,8 @@ func BenchmarkCrowd(b *testing.B) {
 		b.Fatalf("the write from before the power cut is lost: %q", got)
 	}
 
+	c.awaitKeys()
+	c.say("all boards have each other's keys")
 	roles = c.roll(roles, same)
 
 	// The baseline's agents have restarted too, and their first seconds are over.
@@ -106,17 +112,48 @@ func (c *crowd) whole(want ...outside.Condition) fleet.Roles {
 		return seesAll(n)(views)
 	})
 	var roles fleet.Roles
-	c.follow(func(ctx context.Context) error {
-		views, err := fleet.Views(ctx, c.Boards())
-		if err != nil {
-			return err
-		}
+	c.follow(func(context.Context) error {
+		views := c.views()
 		if roles = fleet.RolesOf(c.Boards(), views); roles.Leader == nil {
 			return errors.New("no board leads")
 		}
 		return outside.All(append(want, outside.Settled(3, n-3))...)(views)
 	})
 	return roles
+}
+
+// views asks one board after the other, each until it shows a quorum and healthy members. A status makes a board connect
+// to all members, and those of all boards at once would time out.
+func (c *crowd) views() (all []outside.Status) {
+	for _, b := range c.Boards() {
+		c.follow(func(ctx context.Context) error {
+			s, err := fleet.View(ctx, b)
+			if err != nil {
+				return err
+			}
+			if !s.Quorum() || slices.ContainsFunc(s.Members, func(m outside.Member) bool {
+				return m.Healthy == nil || !*m.Healthy
+			}) {
+				return fmt.Errorf("not all members answer: %v", s)
+			}
+			all = append(all, s)
+			return nil
+		})
+	}
+	return all
+}
+
+// awaitKeys waits until all boards have exchanged their keys, the last work of a new fleet.
+func (c *crowd) awaitKeys() {
+	c.follow(func(context.Context) error {
+		for _, b := range c.Boards() {
+			text, err := b.ReadFile("/var/lib/muster/keys.json")
+			if n := bytes.Count(text, []byte(`"life"`)); err != nil || n < len(c.Boards())-1 {
+				return errors.Join(fmt.Errorf("%s has the keys of %d boards", b.Hostname, n), err)
+			}
+		}
+		return nil
+	})
 }
 
 // follow looks until probe returns nil, and prints its error every five seconds. It rests longer after a slow look,
@@ -128,8 +165,8 @@ func (c *crowd) follow(probe func(context.Context) error) {
 		switch {
 		case err == nil:
 			return
-		case time.Since(begun) > scaleLimit:
-			c.T.Fatalf("after %v: %v", scaleLimit, err)
+		case time.Since(begun) > crowdLimit:
+			c.T.Fatalf("after %v: %v", crowdLimit, err)
 		case time.Since(said) >= 5*time.Second:
 			c.say("%.200v", err)
 			said = time.Now()
@@ -144,7 +181,7 @@ func (c *crowd) roll(roles fleet.Roles, same outside.Condition) fleet.Roles {
 	c.profile.Etcd = []string{value}
 	from := roles.Leader
 	from.WriteFile("/tmp/new.yaml", c.profile.YAML(), 0o600)
-	before, w, begun := c.Await("before the change", c.Boards()), c.Write(roles.Voters...), time.Now()
+	before, w, begun := c.views(), c.Write(roles.Voters...), time.Now()
 	c.Must(from, "agent", "profile", "apply", "/tmp/new.yaml", "--yes", "--no-wait")
 	c.follow(func(ctx context.Context) error {
 		s, err := fleet.View(ctx, from)

@@ -138,7 +138,8 @@ func (c *Cluster) Run(ctx context.Context) {
 		abort()
 		switch {
 		case force:
-			timer.Reset(pollRetry)
+			pause, _ := t.retries()
+			timer.Reset(pause)
 		case t.Local != "":
 			timer.Reset(pollMember)
 		default:
@@ -224,7 +225,7 @@ func (c *Cluster) poll(ctx context.Context, t Target, force bool) (r Reading, sk
 	}
 	list, err := c.client.Members(ctx)
 	if err != nil || list.ClusterID != t.Cluster {
-		if time.Since(c.since) > pollMember {
+		if _, patience := t.retries(); time.Since(c.since) > patience {
 			c.disconnect() // fail over to other members
 			c.attempt++
 		}

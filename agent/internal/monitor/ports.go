@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -29,6 +30,8 @@ type Ports struct {
 	every   time.Duration
 	probed  map[bootstrap.Port]string // the ports of the last round
 	blocked []bootstrap.Port
+	failed  int  // rounds in a row that found a blocked port
+	sparing bool // as in Target
 }
 
 // ProbeInterval returns the time between probes while all ports answer. others is the number of other boards. All
@@ -45,6 +48,13 @@ func (p *Ports) SetTargets(ports map[bootstrap.Port]string, files etcd.TLSFiles,
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.ports, p.files, p.every = ports, files, every
+}
+
+// SetSparing keeps a board to its interval although the members change, and to fewer retries; see Target.Sparing.
+func (p *Ports) SetSparing(sparing bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.sparing = sparing
 }
 
 // Blocked returns the ports that did not answer in the last round.
@@ -80,6 +90,12 @@ func (p *Ports) Run(ctx context.Context) {
 func (p *Ports) due(after time.Duration) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	switch {
+	case p.sparing && len(p.probed) == 0:
+		return rand.N(p.every) < probeEvery // boards that start together spread over the interval
+	case p.sparing:
+		return after >= p.every || p.failed == 1 || p.failed > 1 && after >= time.Minute
+	}
 	return after >= p.every || len(p.blocked) > 0 || !maps.Equal(p.ports, p.probed)
 }
 
@@ -111,5 +127,8 @@ func (p *Ports) probe(ctx context.Context) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.probed, p.blocked = ports, blocked
+	if p.failed++; len(blocked) == 0 {
+		p.failed = 0
+	}
 	return len(blocked) == 0
 }

@@ -59,3 +59,20 @@ func TestStandbysOfALargeFleetTryPortsLessOften(t *testing.T) {
 		}
 	}
 }
+
+func TestASparingBoardKeepsToItsInterval(t *testing.T) {
+	p, every := &Ports{}, ProbeInterval(149, false)
+	p.SetSparing(true)
+	p.SetTargets(map[bootstrap.Port]string{{Board: "a"}: "://"}, etcd.TLSFiles{}, every)
+	if p.probe(t.Context()); !p.due(probeRetry) {
+		t.Error("a first failure is not confirmed at once")
+	}
+	if p.probe(t.Context()); p.due(time.Minute-1) || !p.due(time.Minute) {
+		t.Error("a port that stays blocked is not tried once a minute")
+	}
+	p.blocked, p.failed = nil, 0
+	if p.SetTargets(map[bootstrap.Port]string{{Board: "b"}: "://"}, etcd.TLSFiles{}, every); p.due(every-1) ||
+		!p.due(every) {
+		t.Error("a new member is not probed at the usual interval")
+	}
+}

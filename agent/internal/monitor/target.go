@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"hash/fnv"
+	"math/rand/v2"
 	"slices"
+	"time"
 
 	"muster/bootstrap/etcd"
 )
@@ -18,6 +20,9 @@ type Target struct {
 	Fence     bool     // with Keys, also read the write fence; that read costs a raft log entry
 	Files     etcd.TLSFiles
 	Trusts    string // identifies the authorities in Files; a client reads them only when it dials
+	// Sparing is for one of very many boards without a member. It gives the members much more time to answer, because
+	// the retries of all boards together would keep them too busy to do so.
+	Sparing bool
 }
 
 // maxConnections is how many members a board stays connected to. In a large fleet, each further connection costs the
@@ -26,13 +31,28 @@ const maxConnections = 2
 
 // Client returns the configuration of a client for the target's members.
 func (t Target) Client() etcd.ClientConfig {
-	return etcd.ClientConfig{Endpoints: t.Endpoints, CA: t.Files.CA, Cert: t.Files.Cert, Key: t.Files.Key}
+	c := etcd.ClientConfig{Endpoints: t.Endpoints, CA: t.Files.CA, Cert: t.Files.Cert, Key: t.Files.Key}
+	if t.Sparing {
+		c.DialTimeout = sparingPatience
+	}
+	return c
+}
+
+// sparingPatience is how long a sparing board waits for a connection, and tries it before it dials other members.
+const sparingPatience = 30 * time.Second
+
+// retries returns the pause after a failed poll, and how old a failing connection must be to be given up.
+func (t Target) retries() (pause, patience time.Duration) {
+	if t.Sparing {
+		return pollStandby, sparingPatience + rand.N(sparingPatience)
+	}
+	return pollRetry, pollMember
 }
 
 // Equal reports whether two targets are the same.
 func (t Target) Equal(o Target) bool {
 	return t.Cluster == o.Cluster && t.Local == o.Local && t.Keys == o.Keys && t.Fence == o.Fence &&
-		t.Files == o.Files && t.Trusts == o.Trusts && slices.Equal(t.Endpoints, o.Endpoints)
+		t.Sparing == o.Sparing && t.Files == o.Files && t.Trusts == o.Trusts && slices.Equal(t.Endpoints, o.Endpoints)
 }
 
 // ClientURLs returns the client URLs of all members, sorted.

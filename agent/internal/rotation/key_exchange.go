@@ -52,6 +52,10 @@ func (r *Rotator) exchangeKeys(b Board) {
 
 func (r *Rotator) askKeys(b Board) {
 	k, asked := &r.keys, 0
+	if s := b.State; s.Want.Boards > bootstrap.Crowd &&
+		(s.Backlog || s.Now.Sub(s.Settled) < keyRetry || !bootstrap.QuorumAnswers(*s)) {
+		return // 150 boards make 11,175 pairs, so they first let the fleet settle
+	}
 	for _, p := range b.State.Peers {
 		if k.Board == "" || asked == keysPerPass {
 			return

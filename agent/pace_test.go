@@ -5,10 +5,11 @@ import (
 	"time"
 
 	"muster/agent/internal/api"
+	"muster/agent/internal/supervisor"
 	"muster/bootstrap"
 )
 
-// TestRestGrowsWithTheFleet: small fleets react to gossip at once, and no fleet waits for more than a second.
+// TestRestGrowsWithTheFleet: small fleets react to gossip at once, and no member waits for more than a second.
 func TestRestGrowsWithTheFleet(t *testing.T) {
 	for _, c := range []struct {
 		others     int
@@ -19,6 +20,37 @@ func TestRestGrowsWithTheFleet(t *testing.T) {
 	} {
 		if got := debounceTime(c.took, c.others); got != c.want {
 			t.Errorf("%d other boards, after a look of %v: %v, want %v", c.others, c.took, got, c.want)
+		}
+	}
+}
+
+func TestOnlyBoardsWithoutAMemberRestInACrowd(t *testing.T) {
+	waits := bootstrap.Action{Do: bootstrap.Wait, Row: bootstrap.FoundWaiting}
+	const rest = 3570 * time.Millisecond
+	for _, c := range []struct {
+		name        string
+		others      int
+		act         bootstrap.Action
+		edit        func(*bootstrap.State)
+		sleep, rest time.Duration
+	}{
+		{"a small fleet", 30, waits, nil, idle, 0},
+		{"a crowd", 149, waits, nil, rest, rest},
+		{"the largest", 499, waits, nil, maxIdle, maxIdle},
+		{"few have answered yet", 3, waits, func(s *bootstrap.State) { s.Backlog = true }, rest, rest},
+		{"a member", 149, waits, func(s *bootstrap.State) { s.Disk.State = bootstrap.DiskMember }, idle, 0},
+		{"a proposer", 149, bootstrap.Action{Do: bootstrap.Propose}, nil, idle, 0},
+		{"a timer of the decision", 149, bootstrap.Action{Do: bootstrap.Wait, Again: time.Millisecond}, nil,
+			time.Millisecond, rest},
+	} {
+		a := &Agent{etcd: &supervisor.Etcd{}}
+		s := &a.board.state
+		s.Want.Boards, s.Peers, s.Disk.State = 150, make([]bootstrap.Peer, c.others), bootstrap.DiskEmpty
+		if c.edit != nil {
+			c.edit(s)
+		}
+		if sleep, rest := a.pause(c.act, maxIdle, false); sleep != c.sleep || rest != c.rest {
+			t.Errorf("%s: sleeps %v and rests %v, want %v and %v", c.name, sleep, rest, c.sleep, c.rest)
 		}
 	}
 }
