@@ -44,11 +44,6 @@ type Status struct {
 			WaitsFor []string `json:"waits_for"`
 		} `json:"secret"`
 	} `json:"fleet"`
-	Rollout struct {
-		State   string `json:"state"`
-		Text    string `json:"text"`
-		Applied int64  `json:"applied"`
-	} `json:"rollout"`
 	Cluster struct {
 		Founded        bool    `json:"founded"`
 		Generation     *uint64 `json:"generation"`
@@ -84,6 +79,11 @@ type Status struct {
 		Revision int64    `json:"revision"`
 		Boards   []string `json:"boards"`
 	} `json:"backup"`
+	Rollout struct {
+		State   string `json:"state"`
+		Text    string `json:"text"`
+		Applied int64  `json:"applied"`
+	} `json:"rollout"`
 }
 
 type Member struct {

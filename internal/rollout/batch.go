@@ -171,10 +171,16 @@ func (f Facts) mayJoin(n Note) bool {
 		n.Journal == f.Record.Journal.Tag() && bootstrap.Role(*f.State) == "standby" && f.obstacle(change).Why == ""
 }
 
-// follow answers a host's word to begin, once for each batch: it begins, or stores that it never will. A board that
-// declines takes the change later.
+// follow answers a host, once for each batch and word. To the word to begin, it begins, or stores that it never will. A
+// board that declines takes the change later.
 func (f Facts) follow() (d Decision, called bool) {
 	host, n := f.call()
+	if r := f.Record; n.Word == WordAsk && n.Batch != r.Offered && f.mayJoin(n) {
+		change, _ := f.wish()
+		r.Offered = n.Batch
+		// If the card refuses the record, the host need not wait.
+		return Decision{Store: &r, Step: StepAside, Kind: change.Kind}, true
+	}
 	if n.Word != WordBegin || n.Batch == f.Record.Batch {
 		return Decision{}, false
 	}

@@ -161,9 +161,11 @@ func TestGuest(t *testing.T) {
 		return given(self, wants(edition), heldBy("s2"), hears(w, edition, "s2"), all(edits...))
 	}
 	declined := func(c *scene) { c.Record.Batch = "b" }
+	offered := func(c *scene) { c.Record.Offered = "b" }
 	granted := all(in(Granted, upgrade), asks(upgrade, StageBegin), guest)
 	decideAll(t, []row{
-		{"it is only asked", told("s1", WordAsk), "waiting", "s2 holds"},
+		{"it is asked", told("s1", WordAsk), "store", ""},
+		{"it has stored the question", told("s1", WordAsk, offered), "waiting", "s2 holds"},
 		{"it begins", told("s1", WordBegin), "store changing", ""},
 		{"the sender has lost the lock", told("s1", WordBegin, heldBy("v1")), "waiting", "v1 holds"},
 		{"the word is old", told("s1", WordBegin, after(time.Minute)), "waiting", "s2 holds"},
@@ -182,8 +184,9 @@ func TestGuest(t *testing.T) {
 		facts Facts
 		want  string
 	}{
-		{"it could begin", told("s1", WordAsk), "ready s2"},
-		{"it could not", told("s1", WordAsk, off("v2")), ""},
+		{"it could begin", told("s1", WordAsk, offered), "ready s2"},
+		{"it could not", told("s1", WordAsk, offered, off("v2")), ""},
+		{"its card takes no writes", told("s1", WordAsk), ""},
 		{"it has stored nothing yet", told("s1", WordBegin), ""},
 		{"it is being checked", told("s1", WordBegin, in(Checking, edition), guest), ""},
 		{"it goes back", told("s1", WordBegin, in(Back, edition), guest), ""},
@@ -201,6 +204,8 @@ func TestProgressOfABatch(t *testing.T) {
 		"2 standbys are changing together, under the lock of s2; 18 more to go": given("v1", batch),
 		"s2 holds the lock: its batch has not finished on t02": given("v1", batch, shows(StepNone, "", "t01"),
 			off("t02"), shows(StepHalted, Settings, "s2")),
+		"t01 shares the lock of s2, and its change has failed; `agent rollout` there says why": given("v1", batch,
+			shows(StepHalted, Settings, "s2", "t01")),
 	} {
 		if p := f.Progress(Decide(f)); !strings.HasSuffix(p.Text, want) {
 			t.Errorf("%q, want %q", p.Text, want)

@@ -82,7 +82,7 @@ func (f Facts) outbox() map[string]Note {
 	switch host, n := f.call(); {
 	case n.Word == WordBegin && n.Batch == r.Batch && r.Trial.Host != host:
 		out[host] = Note{Batch: n.Batch, Word: WordOver}
-	case n.Word == WordAsk && n.Batch != r.Batch && f.mayJoin(n):
+	case n.Word == WordAsk && n.Batch == r.Offered && n.Batch != r.Batch && f.mayJoin(n):
 		out[host] = Note{Batch: n.Batch, Word: WordReady}
 	}
 	return out

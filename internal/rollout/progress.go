@@ -73,6 +73,8 @@ const (
 	// orphanedAfter is how long a living holder may show no trial: badges lag behind the lock.
 	orphanedAfter = time.Minute
 
+	failedThere = ", and its change has failed; `agent rollout` there says why"
+
 	resumeHint = "`agent rollout resume` frees the lock and lets the next board go; `agent rollout cancel` frees it " +
 		"and stops the change"
 )
@@ -218,6 +220,14 @@ func (f Facts) stillToGo(b board, kind Kind) bool {
 func (f Facts) halt(boards []board, d Decision) (why, hint string) {
 	name := f.holderName()
 	for _, b := range boards {
+		if guest := f.holder() != "" && b.id != f.holder() && len(boards) >= BatchesFrom; guest && b.step == StepHalted {
+			if b.id == f.State.Self.ID {
+				return b.Name + " shares the lock of " + name + ": " + d.Why, resumeHint
+			}
+			return b.Name + " shares the lock of " + name + failedThere, resumeHint
+		}
+	}
+	for _, b := range boards {
 		switch {
 		case b.step == StepConfirm:
 			return b.Name + " is the last member with the old minor version of etcd; once it is upgraded, or " +
@@ -228,7 +238,7 @@ func (f Facts) halt(boards []board, d Decision) (why, hint string) {
 		case b.step == StepHalted && len(f.lostGuests()) > 0:
 			return b.Name + " holds the lock: its batch has not finished on " + f.names(f.lostGuests()), resumeHint
 		case b.step == StepHalted:
-			return b.Name + " holds the lock, and its change has failed; `agent rollout` there says why", resumeHint
+			return b.Name + " holds the lock" + failedThere, resumeHint
 		}
 	}
 	if p := f.absentClaimant(); p != nil && f.lasts(p.Since, f.Gate.Timeout) {

@@ -14,6 +14,8 @@ type Record struct {
 	Lost Holder `json:"lost,omitzero"`
 	// Batch is the last batch that this board has joined or declined.
 	Batch string `json:"batch,omitempty"`
+	// Offered is the last batch that this board was ready for. Storing it proves that the card takes writes.
+	Offered string `json:"offered,omitempty"`
 }
 
 // Holder is a board that holds the lock.
@@ -142,5 +144,5 @@ func (r Record) withFailure(c Change, board, why string) Record {
 // Equal reports whether two records have the same content.
 func (r Record) Equal(o Record) bool {
 	return r.Journal.Equal(o.Journal) && r.Applied == o.Applied && r.Declined == o.Declined && r.Trial == o.Trial &&
-		r.Last == o.Last && r.Lost == o.Lost && r.Batch == o.Batch
+		r.Last == o.Last && r.Lost == o.Lost && r.Batch == o.Batch && r.Offered == o.Offered
 }
