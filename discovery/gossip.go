@@ -102,6 +102,7 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 		return nil, err
 	}
 	g.beacons.port, g.view.most = t.queries, mostNodes(c.Expected)
+	g.joiner.reached = t.reached.Load
 	g.background = newBackground(ctx)
 	g.liveness = g.newLiveness()
 	g.bridge.lost, g.bridge.suspect = g.rtts.lost, g.liveness.suspect

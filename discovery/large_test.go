@@ -1,6 +1,7 @@
 package discovery
 
 import (
+	"context"
 	"net/netip"
 	"sync/atomic"
 	"testing"
@@ -163,5 +164,52 @@ func TestFewOfACrowdLookForALostBoard(t *testing.T) {
 	// Eleven rounds, with five boards in each.
 	if attempts < 15 || attempts > 150 {
 		t.Errorf("%d boards made %d attempts in half a minute, want about 55", boards, attempts)
+	}
+}
+
+// A board looks for its twin for two seconds, and may have to try many dead addresses in that time.
+func TestACrowdsBoardSlowsItsJoinsOnlyOnceItHasReachedAnother(t *testing.T) {
+	for reached, want := range map[bool]int{false: 20, true: 2} {
+		synctest.Test(t, func(t *testing.T) {
+			var joins atomic.Int32
+			w := &joinWorld{}
+			j := newJoiner(joinerConfig{expected: gossipCrowd + 1, census: w.census, pending: w.waiting,
+				known: addresses(gossipCrowd), join: slowly(&joins), reached: func() bool { return reached }})
+			j.round(t.Context(), 0)
+			if time.Sleep(2*time.Second - time.Millisecond); int(joins.Load()) != want {
+				t.Errorf("a board was reached: %v; %d joins in two seconds, want %d", reached, joins.Load(), want)
+			}
+			j.tasks.Wait()
+		})
+	}
+}
+
+// After a move of the whole fleet, all known addresses are dead.
+func TestDeadAddressesLeaveRoomForNamesAndBeacons(t *testing.T) {
+	named, offered := at("10.0.0.2:7946"), at("10.0.0.3:7946")
+	synctest.Test(t, func(t *testing.T) {
+		w := &joinWorld{tried: map[netip.AddrPort][]time.Duration{}}
+		j := newJoiner(joinerConfig{seeds: []Seed{{"seed", 7946}}, census: w.census, pending: w.waiting,
+			known: addresses(2 * maxJoins),
+			lookup: func(context.Context, string) ([]netip.Addr, error) {
+				time.Sleep(time.Millisecond)
+				return []netip.Addr{named.Addr()}, nil
+			},
+			join: func(a netip.AddrPort) error { time.Sleep(streamTimeout); return w.join(a) }})
+		j.offer(offered)
+		j.round(t.Context(), 0)
+		if j.tasks.Wait(); len(w.attempts(named)) != 1 || len(w.attempts(offered)) != 1 {
+			t.Errorf("joins at the named seed: %v; at the beacon's address: %v", w.attempts(named), w.attempts(offered))
+		}
+	})
+}
+
+// addresses is a list of n known boards.
+func addresses(n int) func() []netip.AddrPort {
+	return func() (all []netip.AddrPort) {
+		for i := range n {
+			all = append(all, netip.AddrPortFrom(manyAddress(i), testPort))
+		}
+		return all
 	}
 }

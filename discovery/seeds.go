@@ -19,12 +19,14 @@ const (
 	slowJoiners = 5
 	// rarestTurn is after how many slow rounds a board makes one at the latest: a seed may be in its profile alone.
 	rarestTurn = 10
-	// maxJoins bounds the joins that are under way at a time.
+	// maxJoins bounds the joins that are under way at a time, for each source of candidates.
 	maxJoins = 32
 	// Beside the seeds, eagerJoins start at once, and each further one joinStagger later, as in RFC 8305, section 5.
 	// One join that works usually brings all the other candidates.
 	eagerJoins  = 8
 	joinStagger = 100 * time.Millisecond
+	// crowdStagger replaces joinStagger in a crowd, where joins that overlap make each other time out.
+	crowdStagger = time.Second
 	// maxOffers bounds the candidates that beacons brought: anybody can send beacons.
 	maxOffers = 64
 	// resyncAfter is the number of vain rounds after which a board that sees fewer
@@ -51,6 +53,15 @@ const (
 	fastLater   = 16
 )
 
+// source says where a candidate comes from. Each source has its own places, so that none can crowd out another.
+type source int
+
+const (
+	fromSeeds source = iota
+	fromMemory
+	fromBeacons
+)
+
 type joinerConfig struct {
 	self     netip.AddrPort
 	seeds    []Seed
@@ -62,6 +73,7 @@ type joinerConfig struct {
 	lookup   func(ctx context.Context, host string) ([]netip.Addr, error)
 	join     func(netip.AddrPort) error
 	spent    func() bool // the budget has no join left; may be nil
+	reached  func() bool // a connection to another board has been made; may be nil up to gossipCrowd
 }
 
 // joiner contacts seeds, known peers and boards seen by beacon until the fleet is complete.
@@ -78,6 +90,7 @@ type joiner struct {
 	mu       sync.Mutex
 	offers   []netip.AddrPort
 	underWay map[string]bool // addresses being joined, hosts being looked up
+	taken    [fromBeacons + 1]int
 	attempts map[Seed]seedAttempt
 	// joinFailures says why the last join at a seed's address failed; "" if it worked.
 	joinFailures map[netip.AddrPort]string
@@ -189,10 +202,10 @@ func (j *joiner) round(ctx context.Context, attempt int) {
 		if a, err := netip.ParseAddr(s.Host); err == nil {
 			at := netip.AddrPortFrom(a.Unmap(), port)
 			j.noteSeed(s, []netip.AddrPort{at}, nil)
-			j.try(ctx, at, met, j.atOnce)
+			j.try(ctx, fromSeeds, at, met)
 			continue
 		}
-		j.start("host "+j.seedText(s), func() { j.lookupAndTry(ctx, s, port) })
+		j.start(fromSeeds, "host "+j.seedText(s), func() { j.lookupAndTry(ctx, s, port) })
 	}
 	if !j.mayJoin() || j.leavesToOthers(attempt, len(alive), len(absent)) {
 		return
@@ -202,8 +215,11 @@ func (j *joiner) round(ctx context.Context, attempt int) {
 	j.mu.Unlock()
 	// Beacons are anybody's word: known boards come first, and no order of offers can be counted on to hide one.
 	rand.Shuffle(len(offers), func(a, b int) { offers[a], offers[b] = offers[b], offers[a] })
-	for _, at := range slices.Concat(j.known(), absent, offers) {
-		j.try(ctx, at, met, j.inTurn)
+	for _, at := range slices.Concat(j.known(), absent) {
+		j.try(ctx, fromMemory, at, met)
+	}
+	for _, at := range offers {
+		j.try(ctx, fromBeacons, at, met)
 	}
 	if attempt >= resyncAfter && len(alive) > 0 && len(pending) == 0 {
 		j.resync(alive, attempt%2 == 0 || attempt < burstRounds && len(absent) == 0)
@@ -217,19 +233,22 @@ func (j *joiner) resync(alive []netip.AddrPort, withFirst bool) {
 	if first := j.first.Load(); withFirst && first != nil && slices.Contains(alive, *first) {
 		at = *first
 	}
-	j.start("resync", func() { _ = j.join(at) })
+	j.start(fromMemory, "resync", func() { _ = j.join(at) })
 }
 
-// try joins an address by way of join, unless it needs none or one is under way.
-func (j *joiner) try(ctx context.Context, at netip.AddrPort, met []netip.AddrPort,
-	join func(context.Context, netip.AddrPort)) {
-	if at != j.self && ctx.Err() == nil && !slices.Contains(met, at) {
-		j.start(at.String(), func() { join(ctx, at) })
+// try joins an address, unless it needs no join or one is under way.
+func (j *joiner) try(ctx context.Context, from source, at netip.AddrPort, met []netip.AddrPort) {
+	switch {
+	case at == j.self || ctx.Err() != nil || slices.Contains(met, at):
+	case from == fromSeeds:
+		j.start(from, at.String(), func() { j.atOnce(at) })
+	default:
+		j.start(from, at.String(), func() { j.inTurn(ctx, at) })
 	}
 }
 
 // atOnce is the join for seeds. They never wait: blank boards must hear of a cluster before they found one.
-func (j *joiner) atOnce(_ context.Context, at netip.AddrPort) {
+func (j *joiner) atOnce(at netip.AddrPort) {
 	err := j.join(at)
 	j.noteJoin(at, err)
 	if err != nil {
@@ -244,17 +263,29 @@ func (j *joiner) atOnce(_ context.Context, at netip.AddrPort) {
 
 // inTurn is the join for other candidates. Behind eagerJoins others it waits, and joins only if that is still needed.
 func (j *joiner) inTurn(ctx context.Context, at netip.AddrPort) {
-	place, eager, stagger := j.inLine.Add(1), int32(eagerJoins), joinStagger
-	defer j.inLine.Add(-1)
-	if j.expected > gossipCrowd {
-		eager, stagger = 1, 10*joinStagger // joins that overlap make each other time out
+	crowd, eager := j.expected > gossipCrowd, int32(eagerJoins)
+	if crowd {
+		eager = 1
 	}
+	behind := time.Duration(j.inLine.Add(1) - eager)
+	defer j.inLine.Add(-1)
+	if behind > 0 {
+		// Dead addresses cost nothing, and must not delay the look for a twin.
+		if !sleep(ctx, behind*joinStagger) || crowd && j.reached() && !sleep(ctx, behind*(crowdStagger-joinStagger)) ||
+			!j.mayJoin() || slices.Contains(j.met(), at) {
+			return
+		}
+	}
+	j.atOnce(at)
+}
+
+// sleep reports whether d has passed before ctx ended.
+func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
-	case <-time.After(time.Duration(place-eager) * stagger):
-		if place <= eager || j.mayJoin() && !slices.Contains(j.met(), at) {
-			j.atOnce(ctx, at)
-		}
+		return false
+	case <-time.After(d):
+		return true
 	}
 }
 
@@ -273,18 +304,20 @@ func (j *joiner) met() []netip.AddrPort {
 	return slices.Concat(alive, j.pending())
 }
 
-// start runs a task unless one of the same name is under way.
-func (j *joiner) start(name string, task func()) {
+// start runs a task unless one of the same name is under way, or its source has no place left.
+func (j *joiner) start(from source, name string, task func()) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.underWay[name] || len(j.underWay) >= maxJoins {
+	if j.underWay[name] || j.taken[from] >= maxJoins {
 		return
 	}
 	j.underWay[name] = true
+	j.taken[from]++
 	j.tasks.Go(func() {
 		defer func() {
 			j.mu.Lock()
 			delete(j.underWay, name)
+			j.taken[from]--
 			j.mu.Unlock()
 		}()
 		task()
@@ -305,6 +338,6 @@ func (j *joiner) lookupAndTry(ctx context.Context, s Seed, port uint16) {
 	j.noteSeed(s, addresses, err)
 	met := j.met()
 	for _, at := range addresses {
-		j.try(ctx, at, met, j.atOnce)
+		j.try(ctx, fromSeeds, at, met)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -42,6 +43,8 @@ type transport struct {
 	mu     sync.Mutex
 	open   map[net.Conn]*stream
 	closed bool
+
+	reached atomic.Bool // a dial has succeeded
 }
 
 var _ memberlist.NodeAwareTransport = (*transport)(nil)
@@ -175,6 +178,7 @@ func (t *transport) DialAddressTimeout(addr memberlist.Address, timeout time.Dur
 	if err != nil {
 		return nil, err
 	}
+	t.reached.Store(true)
 	// memberlist v0.7.0 writes user messages and its state without a deadline; a
 	// peer that stops reading would hold the sender for as long as TCP tries.
 	if err := c.SetDeadline(time.Now().Add(streamTimeout)); err != nil {
