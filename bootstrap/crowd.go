@@ -1,5 +1,7 @@
 package bootstrap
 
+import "time"
+
 // Crowd is the number of expected boards above which a fleet saves messages at the cost of time.
 const Crowd = 100
 
@@ -13,4 +15,15 @@ func crowdRow(p Peer) Row {
 		return JoinStandby
 	}
 	return p.State
+}
+
+// crowdProbes is the most by which a crowd's gossip is slower to notice a dead board.
+const crowdProbes = 4
+
+// gossipTime stretches a wait that must outlast gossip's failure detection.
+func (s State) gossipTime(d time.Duration) time.Duration {
+	if s.Want.Boards > Crowd {
+		return d * crowdProbes
+	}
+	return d
 }

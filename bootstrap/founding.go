@@ -73,7 +73,7 @@ func agree(s State, able []Peer) Action {
 	if len(able)+1 < s.Want.Boards {
 		slot = slot.Add(settleTime)
 	}
-	// The boards of a crowd also notice at different times that the fleet is complete.
+	// The boards of a large fleet also notice at different times that the fleet is complete.
 	stagger := proposerStagger * crowd * time.Duration(1+len(able)/50)
 	for _, p := range able {
 		if p.ID < s.Self.ID {

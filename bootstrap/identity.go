@@ -20,7 +20,7 @@ func (s State) recognise(prev State) State {
 		s.Copied = false
 		return s
 	}
-	s.Copied = prev.Copied || lasts(s.Shadowed, s.Now, cloneAfter) || namesake(s) != nil
+	s.Copied = prev.Copied || lasts(s.Shadowed, s.Now, s.gossipTime(cloneAfter)) || namesake(s) != nil
 	switch {
 	case s.Copied:
 		s.Disk.Hardware = MatchOther
@@ -163,7 +163,7 @@ func unmarked(s State) Action {
 const twinAfter = 20 * time.Second
 
 // twinConfirmed reports whether another living board has shown this board's ID for twinAfter.
-func (s State) twinConfirmed() bool { return lasts(s.Shadowed, s.Now, twinAfter) }
+func (s State) twinConfirmed() bool { return lasts(s.Shadowed, s.Now, s.gossipTime(twinAfter)) }
 
 // anotherIdentity is the remedy for two boards with one ID.
 const anotherIdentity = "give one of the two another identity: write MUSTER_IDENTITY=NAME, with any name, into its " +
@@ -263,7 +263,7 @@ func livesElsewhere(s State) string {
 // twinMayBeHidden reports whether a twin that has just disappeared may still be on: during a rotation it may already
 // use a secret that this board lacks.
 func (s State) twinMayBeHidden() bool {
-	return s.Secret.Epoch.Open() && !s.Parted.IsZero() && s.Now.Sub(s.Parted) < cloneAfter
+	return s.Secret.Epoch.Open() && !s.Parted.IsZero() && s.Now.Sub(s.Parted) < s.gossipTime(cloneAfter)
 }
 
 // doubled reports whether two boards show or recently showed an ID, or one of them reports a twin. The badge seen for

@@ -12,6 +12,7 @@ import (
 const (
 	keyRetry    = 10 * time.Second // how long to wait for a board's key before asking again
 	keyMaxDelay = 40 * time.Second // the longest random delay of the first request in a large fleet
+	crowdDelay  = 10 * time.Minute // the longest that a crowd's board waits for the fleet to settle
 	keysPerPass = 2                // requests per pass of the loop; each needs a connection
 )
 
@@ -52,9 +53,8 @@ func (r *Rotator) exchangeKeys(b Board) {
 
 func (r *Rotator) askKeys(b Board) {
 	k, asked := &r.keys, 0
-	if s := b.State; s.Want.Boards > bootstrap.Crowd &&
-		(s.Backlog || s.Now.Sub(s.Settled) < keyRetry || !bootstrap.QuorumAnswers(*s)) {
-		return // 150 boards make 11,175 pairs, so they first let the fleet settle
+	if crowdSettles(*b.State) {
+		return
 	}
 	for _, p := range b.State.Peers {
 		if k.Board == "" || asked == keysPerPass {
@@ -66,6 +66,12 @@ func (r *Rotator) askKeys(b Board) {
 			r.sendKey(b, p.ID, keyAsk)
 		}
 	}
+}
+
+// crowdSettles reports whether a crowd that has just started is still too busy: 150 boards make 11,175 pairs.
+func crowdSettles(s bootstrap.State) bool {
+	return s.Want.Boards > bootstrap.Crowd && s.Now.Sub(s.Here) < crowdDelay &&
+		(s.Backlog || s.Now.Sub(s.Settled) < keyRetry || !bootstrap.QuorumAnswers(s))
 }
 
 // due reports whether to ask a board now, and if so schedules the retry. With ten or more other boards, the first

@@ -137,6 +137,22 @@ func TestLargeFleetsSpreadTheirQuestionsForKeys(t *testing.T) {
 	}
 }
 
+// Expulsions need the keys, so a fleet that never settles must exchange them too.
+func TestACrowdPutsOffItsKeyExchangeForMinutesOnly(t *testing.T) {
+	now := time.Now()
+	for _, c := range []struct {
+		boards int
+		up     time.Duration
+		want   bool
+	}{{bootstrap.Crowd, 0, false}, {bootstrap.Crowd + 1, time.Minute, true}, {bootstrap.Crowd + 1, time.Hour, false}} {
+		s := bootstrap.State{Here: now.Add(-c.up), Settled: now}
+		s.Now, s.Want.Boards, s.Backlog = now, c.boards, true
+		if got := crowdSettles(s); got != c.want {
+			t.Errorf("one of %d boards, up for %v, waits: %v", c.boards, c.up, got)
+		}
+	}
+}
+
 func keyDir(t *testing.T) *statedir.Dir {
 	t.Helper()
 	d, err := statedir.Open(t.TempDir())
