@@ -2,6 +2,7 @@ package discovery
 
 import (
 	"net/netip"
+	"strings"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -11,8 +12,8 @@ import (
 // would keep it overloaded. So each board of a fleet above gossipCrowd has a budget for both.
 
 const (
-	// joinBurst successful joins are free. Then a board earns one in joinRest for each expected board, so that the
-	// whole fleet makes twenty a second at most. A failed join costs little, and does not count.
+	// joinBurst joins are free. Then a board earns one in joinRest for each expected board, so that the
+	// whole fleet makes twenty a second at most. A join at a dead address costs little, and does not count.
 	joinBurst = 4
 	joinRest  = 50 * time.Millisecond
 	// streamRest is the pause between two challenges over TCP once maxAsking of them are spent.
@@ -35,10 +36,12 @@ func (b budget) mayJoin() bool { return b.joins == nil || b.joins.Tokens() >= 1 
 // spendStream reports whether a challenge may go over TCP, and counts it.
 func (b budget) spendStream() bool { return b.streams == nil || b.streams.Allow() }
 
-// join exchanges all badges with the board at an address, and counts a success against the budget.
+// join exchanges all badges with the board at an address, and counts that against the budget. A join that times out
+// counts too: the other board is overloaded, and will still do its part.
 func (l *liveness) join(at netip.AddrPort) error {
 	_, err := l.list.Join([]string{at.String()})
-	if err == nil && l.budget.joins != nil {
+	// memberlist returns only the text of the error.
+	if l.budget.joins != nil && (err == nil || !strings.Contains(err.Error(), "dial tcp")) {
 		l.budget.joins.Reserve()
 	}
 	return err

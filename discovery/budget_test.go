@@ -1,6 +1,7 @@
 package discovery
 
 import (
+	"net"
 	"net/netip"
 	"testing"
 	"testing/synctest"
@@ -25,7 +26,7 @@ func TestOnlyACrowdLimitsItsRepairs(t *testing.T) {
 }
 
 // A board that returns must be able to try all the addresses that it knows, however many of them are dead.
-func TestOnlyJoinsThatWorkCount(t *testing.T) {
+func TestJoinsAtDeadAddressesAreFree(t *testing.T) {
 	configure := func(i int) Config {
 		c := manyConfig(i, 150)
 		c.Seeds = nil
@@ -44,5 +45,41 @@ func TestOnlyJoinsThatWorkCount(t *testing.T) {
 	}
 	if g.liveness.budget.mayJoin() {
 		t.Errorf("the budget is not spent after %d joins", 2*joinBurst)
+	}
+}
+
+// An overloaded board accepts connections and answers too late. Free retries would keep it overloaded.
+func TestJoinsThatFailHalfwayCount(t *testing.T) {
+	g, busy := start(t, manyConfig(0, 150)), netip.AddrPortFrom(manyAddress(303), testPort)
+	listener, err := net.Listen("tcp", busy.String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	go func() {
+		for c, err := listener.Accept(); err == nil; c, err = listener.Accept() {
+			c.Close()
+		}
+	}()
+	for range 2 * joinBurst {
+		if g.liveness.join(busy) == nil {
+			t.Fatal("a join worked without an answer")
+		}
+	}
+	if g.liveness.budget.mayJoin() {
+		t.Errorf("the budget is not spent after %d joins", 2*joinBurst)
+	}
+}
+
+func TestACrowdWaitsForABoardThatRestartsBeforeItProbes(t *testing.T) {
+	all := []*Gossip{start(t, manyConfig(0, 150)), start(t, manyConfig(1, 150))}
+	eventually(t, time.Minute, "both see each other", func() bool { return missing(all) == 0 })
+	left := time.Now()
+	if err := all[1].Close(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, time.Minute, "the board is gone", func() bool { return all[0].view.living() == 0 })
+	if took := time.Since(left); took < crowdConfirm*3/4 {
+		t.Errorf("the board was probed and given up after %v", took)
 	}
 }

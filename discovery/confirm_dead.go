@@ -2,6 +2,7 @@ package discovery
 
 import (
 	"context"
+	"math/rand/v2"
 	"net/netip"
 	"strings"
 	"time"
@@ -10,8 +11,13 @@ import (
 // memberlist declares a node dead when datagrams go missing, so such a node gets one last probe over TCP. A node that
 // answers stays alive in the view, and is told of the claim until memberlist sees it again.
 
-// confirmInterval is the pause between two probes of a node that answers.
-const confirmInterval = 500 * time.Millisecond
+const (
+	// confirmInterval is the pause between two probes of a node that answers.
+	confirmInterval = 500 * time.Millisecond
+	// crowdConfirm replaces it in a crowd, and precedes the first probe too. A board that restarts is back before its
+	// good-bye has spread, and all the others would probe and join it although its new badge is on the way.
+	crowdConfirm = 6 * time.Second
+)
 
 // bury handles a node that memberlist has declared dead, or that has left.
 func (l *liveness) bury(name string) {
@@ -23,20 +29,22 @@ func (l *liveness) bury(name string) {
 }
 
 func (l *liveness) confirmDead(ctx context.Context, name string) {
-	if !l.started(ctx) {
+	crowd, pause := l.expected > gossipCrowd, confirmInterval
+	if crowd {
+		pause = jitter(crowdConfirm)
+	}
+	if !l.started(ctx) || crowd && !sleep(ctx, pause) {
 		return
 	}
 	_, where, _ := strings.Cut(name, "@")
 	at, err := netip.ParseAddrPort(where)
 	for err == nil && l.view.asks(name) && l.answers(ctx, name, at) {
-		// A join exchanges state, so the node learns that it was declared dead and refutes it.
-		if l.budget.mayJoin() {
+		// A join exchanges state, so the node learns that it was declared dead and refutes it. A few joins are enough.
+		if l.budget.mayJoin() && (!crowd || rand.N(l.expected/slowJoiners) == 0) {
 			_ = l.join(at)
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep(ctx, pause) {
 			return
-		case <-time.After(confirmInterval * l.slower):
 		}
 	}
 	if ctx.Err() == nil && l.view.buried(name) && l.view.gone(name) {

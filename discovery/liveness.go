@@ -17,6 +17,7 @@ type liveness struct {
 	board      string // this one
 	self       netip.AddrPort
 	slower     time.Duration // see Config.slower
+	expected   int
 	budget     budget
 	view       *view
 	bridge     *logBridge
@@ -43,6 +44,7 @@ func (g *Gossip) newLiveness() *liveness {
 	return &liveness{
 		board: g.config.Badge.Board, self: g.config.self(), view: g.view, bridge: g.bridge, background: g.background,
 		news: g.viewChanged, slower: g.config.slower(), nat: g.nat, budget: newBudget(g.config),
+		expected: g.config.Expected,
 		badge: func() []byte {
 			if g.background.running.Err() != nil {
 				return nil
