@@ -159,7 +159,7 @@ func (a *Agent) reopen() error {
 	if f == nil {
 		return nil
 	}
-	if err := f.close(); err != nil {
+	if err := f.close(leaveTimeout); err != nil {
 		return fmt.Errorf("take the new identity: %w", err)
 	}
 	return nil
@@ -176,12 +176,16 @@ func (a *Agent) clearSlot() {
 	}
 }
 
-// leaveTimeout bounds a graceful leave from gossip.
-const leaveTimeout = 5 * time.Second
+const (
+	// leaveTimeout bounds a graceful leave from gossip.
+	leaveTimeout = 5 * time.Second
+	// briefLeave is one round of gossip. An agent that restarts is back before another board could suspect it.
+	briefLeave = 210 * time.Millisecond
+)
 
-// close stops the fleet's components and waits for them.
-func (f *fleet) close() error {
-	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)
+// close leaves gossip within the given time, stops the fleet's components and waits for them.
+func (f *fleet) close(leave time.Duration) error {
+	ctx, cancel := context.WithTimeout(context.Background(), leave)
 	defer cancel()
 	err := awaitShutdown(f.log, "gossip", leaveTimeout+shutdownTimeout, func() error { return f.closeGossip(ctx) })
 	f.cancel()

@@ -172,7 +172,11 @@ func (a *Agent) shutdown() error {
 	rolled := awaitShutdown(a.board.log, "a request for the rollout lock", shutdownTimeout, a.rollouts.Close)
 	var closed error
 	if a.fleet != nil {
-		closed = a.fleet.close()
+		leave := briefLeave
+		if a.restart.wish.Down {
+			leave = leaveTimeout
+		}
+		closed = a.fleet.close(leave)
 	}
 	if a.board.watched == a.board.record.Life && a.board.pendingSkip != a.board.record.Life {
 		if err := a.board.dir.LeaveUntouched(a.board.config.RunDir); err != nil {
