@@ -281,7 +281,7 @@ scale: ## fleets of 5, 20 and 50 boards on this machine: how long they take to b
 	MUSTER_BOARDS=500 MUSTER_SECONDS=600 $(GO) test -count=1 -v -timeout 20m -run '^TestManyBoards$$' ./discovery
 
 # The cards lie in memory, or all boards would wait for the journal of one disk.
-crowd: ## 150 agents, two started a second: founding, a power cut of all, a rollout, idle cost; MUSTER_BOARDS=30 for fewer (root)
+crowd: ## 150 agents, two started a second: founding, a power cut of all, idle cost, a rollout; MUSTER_BOARDS=30 for fewer (root)
 	TMPDIR=/dev/shm $(GO) test -count=1 -timeout 30m -run '^$$' -bench Crowd -benchtime 1x ./integration/bench
 
 size: ## stripped arm64 binary, memory of agent, etcd child and standby

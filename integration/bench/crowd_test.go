@@ -21,6 +21,8 @@ const (
 	defaultCrowd = 150
 	// crowdRate is how many agents start in a second. A start costs the fleet about 0.2 s of processor time.
 	crowdRate = 2
+	// crowdGate is the rollout's health gate. The two cores use it to work off the news of a batch.
+	crowdGate = 5 * time.Second
 	// crowdLimit is how long one step may take; the rollout takes longest.
 	crowdLimit = 15 * time.Minute
 	// idleAim is the most that an idle standby may cost, as a ratio to one among five boards.
@@ -37,11 +39,11 @@ type crowd struct {
 func newCrowd(b *testing.B, n int) *crowd {
 	f := fleet.NewAlone(b, n, boards.WithStaticNeighbours()).Within(scaleLimit)
 	return &crowd{Fleet: f, begun: time.Now(), profile: fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: n,
-		Voters: 3, HealthyFor: rolloutGate,
+		Voters: 3, HealthyFor: crowdGate,
 		Seeds: []string{f.Board(1).Address(), f.Board(2).Address(), f.Board(3).Address()}}}
 }
 
-// BenchmarkCrowd takes 150 agents through a founding, a power cut of all, a rollout of settings and an idle minute. A
+// BenchmarkCrowd takes 150 agents through a founding, a power cut of all, an idle minute and a rollout of settings. A
 // fleet of five idles beside them as the baseline. It fails if the fleet does not become whole, founds a second
 // cluster, loses a write or leaves a board without the setting.
 func BenchmarkCrowd(b *testing.B) {
@@ -65,7 +67,6 @@ func BenchmarkCrowd(b *testing.B) {
 
 	c.awaitKeys()
 	c.say("all boards have each other's keys")
-	roles = c.roll(roles, same)
 
 	// The baseline's agents have restarted too, and their first seconds are over.
 	few := newCrowd(b, 5)
@@ -78,6 +79,9 @@ func BenchmarkCrowd(b *testing.B) {
 	small, large := watchIdle(few.Fleet, baseline), watchIdle(c.Fleet, roles.Standbys)
 	time.Sleep(scaleIdle) // the measurement itself
 	fmt.Println(idleRatios(len(c.Boards()), small(), large()))
+	few.PowerCut()
+
+	c.roll(roles, same)
 	b.ReportMetric(0, "ns/op")
 }
 
@@ -176,7 +180,7 @@ func (c *crowd) follow(probe func(context.Context) error) {
 }
 
 // roll changes one setting on all boards while a client writes.
-func (c *crowd) roll(roles fleet.Roles, same outside.Condition) fleet.Roles {
+func (c *crowd) roll(roles fleet.Roles, same outside.Condition) {
 	const value = "max_txn_ops: 512"
 	c.profile.Etcd = []string{value}
 	from := roles.Leader
@@ -197,7 +201,7 @@ func (c *crowd) roll(roles fleet.Roles, same outside.Condition) fleet.Roles {
 	})
 	took, result := time.Since(begun), w.Stop()
 	c.say("a setting was rolled out in %.1f s, with a gate of %v; writes paused for at most %v, and %d failed",
-		took.Seconds(), rolloutGate, result.Gap.Round(time.Millisecond), result.Failed())
+		took.Seconds(), crowdGate, result.Gap.Round(time.Millisecond), result.Failed())
 	roles = c.whole(same, restartedSince(before), func(views []outside.Status) error {
 		for _, s := range views {
 			if s.Rollout.Applied != 1 {
@@ -209,7 +213,6 @@ func (c *crowd) roll(roles fleet.Roles, same outside.Condition) fleet.Roles {
 	if shown := c.Must(roles.Standbys[0], "agent", "profile", "show"); !strings.Contains(shown, value) {
 		c.T.Errorf("%s lacks %s", roles.Standbys[0].Hostname, value)
 	}
-	return roles
 }
 
 func idleRatios(n int, small, large []float64) string {
