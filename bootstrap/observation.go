@@ -85,7 +85,7 @@ type Succession struct {
 // Want is the desired state, from the profile. The zero value means that there is no profile.
 type Want struct {
 	Cluster      string        `json:"Cluster"`
-	Boards       int           `json:"Boards"`       // the expected number of boards at founding, 1 to 200
+	Boards       int           `json:"Boards"`       // the expected number of boards at founding, 1 to 500
 	Voters       int           `json:"Voters"`       // 1, 3, 5 or 7
 	JoinOnly     bool          `json:"JoinOnly"`     // founding: never
 	Vote         Vote          `json:"Vote"`         // the profile's preference for this board as a voter

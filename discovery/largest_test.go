@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// largestFleet is the most boards that the bounds are made for.
+// largestFleet is the most boards that a profile accepts.
 const largestFleet = 500
 
 // A board that is forgotten when it dies would be neither reported nor looked for.

@@ -20,7 +20,7 @@ func TestBadInput(t *testing.T) {
 	const (
 		clusterWants  = "accepted: letters, digits and '-', 1 to 63 of them, '-' neither first nor last"
 		secretWants   = `accepted: a secret as "agent profile new" writes it: mst1- and 48 characters`
-		boardsWants   = "accepted: a whole number from 1 to 200"
+		boardsWants   = "accepted: a whole number from 1 to 500"
 		votersWants   = "accepted: 1, 3, 5 or 7, and not more than boards"
 		portWants     = "accepted: a port from 1 to 65535"
 		namesWants    = "accepted: a DNS name or IP address, without port or wildcard; 32 at most"
@@ -175,7 +175,7 @@ func TestBadInput(t *testing.T) {
 			boardsWants},
 		{"no boards", head + "boards: 0\n", "p.yaml:3: boards: 0 is out of range; " + boardsWants},
 		{"boards negative", head + "boards: -3\n", `p.yaml:3: boards: "-3" is out of range; ` + boardsWants},
-		{"too many boards", head + "boards: 201\n", "p.yaml:3: boards: 201 is out of range; " + boardsWants},
+		{"too many boards", head + "boards: 501\n", "p.yaml:3: boards: 501 is out of range; " + boardsWants},
 		{"far too many boards", head + "boards: 99999999999999999999\n",
 			`p.yaml:3: boards: "99999999999999999999" is out of range; ` + boardsWants},
 		{"voters even", head + "boards: 4\nvoters: 4\n",

@@ -125,6 +125,7 @@ func TestFleetSize(t *testing.T) {
 		{"boards: 4\n", 4, 3, 3},
 		{"boards: 6\n", 6, 3, 4},
 		{"boards: 200\n", 200, 3, 101},
+		{"boards: 500\n", 500, 3, 251},
 		{"voters: 1\n", 1, 1, 1},
 		{"voters: 7\n", 7, 7, 7},
 		{"boards: 5\nvoters: 5\n", 5, 5, 5},
@@ -337,7 +338,7 @@ func TestNew(t *testing.T) {
 	}
 	for name, bad := range map[string]profiles.NewOptions{
 		"cluster":     {Cluster: "a\nboards: 3"},
-		"boards":      {Boards: 201},
+		"boards":      {Boards: 501},
 		"negative":    {Boards: -1},
 		"voters":      {Boards: 3, Voters: 5},
 		"seed":        {Seeds: []string{"http://x"}},

@@ -57,7 +57,7 @@ cluster: %s
 # secret_file: muster.secret
 secret: %q
 
-# How many boards you have when the cluster starts, 1 to 200. Default: voters.
+# How many boards you have when the cluster starts, 1 to 500. Default: voters.
 boards: %d
 
 # How many of them vote, 1, 3, 5 or 7; the others stand by.

@@ -18,7 +18,7 @@ type Profile struct {
 	// SecretFile is the path as the profile gives it, "" for a secret inside the
 	// profile. Where the secret is kept makes no difference to Equal.
 	SecretFile string
-	Boards     int // how many boards the fleet may hold at founding, 1 to 200
+	Boards     int // how many boards the fleet may hold at founding, 1 to 500
 	Voters     int // 1, 3, 5 or 7, and at most Boards
 	// VotersPrefer and NeverVote name boards that should rather than others, or never, have a seat: see Names.
 	VotersPrefer, NeverVote []string

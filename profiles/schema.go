@@ -55,8 +55,8 @@ func schema() []key {
 		{name: "boards", kind: "number", byDefault: "the value of `voters`",
 			help: "How many boards the fleet has when the cluster is founded. Founding needs a majority of them, " +
 				"and at least `voters` boards.",
-			accepted: "a whole number from 1 to 200", set: func(p *Profile, v scalar) error {
-				return v.integer(&p.Boards, 1, 200)
+			accepted: "a whole number from 1 to 500", set: func(p *Profile, v scalar) error {
+				return v.integer(&p.Boards, 1, 500)
 			}},
 		{name: "voters", kind: "number", byDefault: "3, or 1 if `boards` is 1 or 2",
 			help:     "How many boards run a voting etcd member. The others are standbys.",

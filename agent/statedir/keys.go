@@ -30,7 +30,7 @@ type Met struct {
 	Changed time.Time `json:"changed,omitzero"`
 }
 
-// metMost bounds what is remembered: anybody with the secret can make boards up. It is twice a fleet of 500.
+// metMost bounds what is remembered: anybody with the secret can make boards up. A fleet has 500 at most.
 const metMost = 1000
 
 const keysFile = "keys.json"
