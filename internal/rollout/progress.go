@@ -119,8 +119,9 @@ func (f Facts) Progress(d Decision) Progress {
 		p.State, p.Text, p.Hint = Halted, "the rollout is halted: "+why, hint
 		return p
 	}
+	holder := f.holder()
 	for i, b := range boards {
-		if b.id == f.holder() && b.Step == "off" {
+		if b.id == holder && b.Step == "off" {
 			p.Boards[i].Step = string(StepChanging) // its restart is part of the change
 		}
 	}
@@ -143,7 +144,7 @@ type board struct {
 
 func (f Facts) boards(d Decision) []board {
 	s, j := f.State, f.Record.Journal
-	names, journal, orders := bootstrap.BoardNames(*s), j.Tag(), j.OrdersTag()
+	names, journal, orders, holder := bootstrap.BoardNames(*s), j.Tag(), j.OrdersTag(), f.holder()
 	all := []board{{BoardProgress{names[s.Self.ID], cmp.Or(string(d.Step), "done")}, s.Self.ID, d.Step, d.Kind,
 		false}}
 	for _, p := range s.Peers {
@@ -151,7 +152,7 @@ func (f Facts) boards(d Decision) []board {
 		b := board{BoardProgress{names[p.ID], cmp.Or(string(m.Step), "done")}, p.ID, m.Step, m.Kind,
 			m.Journal != journal}
 		switch {
-		case p.Left && !m.Step.Holds() && p.ID != f.holder():
+		case p.Left && !m.Step.Holds() && p.ID != holder:
 			continue
 		case !p.Alive:
 			b.Step, b.step = "off", StepNone
@@ -172,15 +173,15 @@ func (f Facts) runningText(kind Kind, boards []board, d Decision) string {
 	if kind == Settings && f.Record.Journal.Newest().State == Failed {
 		what = "back to " + what
 	}
-	left, now, batch := 0, "", 0
+	left, now, batch, holder := 0, "", 0, f.holder()
 	for _, b := range boards {
 		if b.step.Holds() {
-			if b.id != f.holder() {
+			if b.id != holder {
 				batch++
 			}
 			now = b.Name + map[Step]string{StepChanging: " is changing", StepChecking: " is being checked",
 				StepBack: " goes back"}[b.step]
-		} else if b.id != f.holder() && f.stillToGo(b, kind) {
+		} else if b.id != holder && f.stillToGo(b, kind) {
 			left++
 		}
 	}
@@ -218,9 +219,9 @@ func (f Facts) stillToGo(b board, kind Kind) bool {
 
 // halt returns why nothing more rolls without the owner, or "".
 func (f Facts) halt(boards []board, d Decision) (why, hint string) {
-	name := f.holderName()
+	name, holder := f.holderName(), f.holder()
 	for _, b := range boards {
-		if guest := f.holder() != "" && b.id != f.holder() && len(boards) >= BatchesFrom; guest && b.step == StepHalted {
+		if guest := holder != "" && b.id != holder && len(boards) >= BatchesFrom; guest && b.step == StepHalted {
 			if b.id == f.State.Self.ID {
 				return b.Name + " shares the lock of " + name + ": " + d.Why, resumeHint
 			}
@@ -245,7 +246,6 @@ func (f Facts) halt(boards []board, d Decision) (why, hint string) {
 		return f.name(p.ID) + " began its change and has not come back", "look at " + f.name(p.ID) + "; the rollout " +
 			"goes on by itself if it returns healthy; otherwise " + resumeHint
 	}
-	holder := f.holder()
 	alive := slices.ContainsFunc(boards, func(b board) bool { return b.id == holder && b.Step != "off" })
 	switch {
 	case f.Lock.Holder == 0:
