@@ -79,24 +79,22 @@ func (o *ours) back(on ...*boards.Board) {
 // settling lets the minute in which boards have come, and the leader replaces nobody, end before a seat can be due.
 func (o *ours) settling() time.Duration { return time.Minute - fleet.ReplaceAfter }
 
-// due takes the steward's word for it that the voter is unseen, and counts from before the question to which that was
-// the first such answer: the error makes what is measured longer, by no more than one question takes.
+// due waits for the moment at which the leader's status says that the seat will move.
 func (o *ours) due(ctx context.Context, c fleet.Roles, dead *boards.Board) (time.Time, error) {
-	var asked time.Time
+	var at time.Time
 	if err := retryUntil(ctx, fleet.CallLimit, func(ctx context.Context) error {
-		begin := time.Now()
 		s, err := fleet.View(ctx, c.Leader)
-		if err == nil && !strings.Contains(s.Board.Why, "has been unseen for") {
-			err = errors.New("board " + c.Leader.Hostname + " says: " + s.Board.Why)
+		if err != nil {
+			return err
 		}
-		if err != nil || asked.IsZero() {
-			asked = begin
+		if !strings.Contains(s.Board.Why, dead.Hostname+" has been unseen for") || len(s.Next) == 0 || s.Next[0].At == nil {
+			return errors.New("board " + c.Leader.Hostname + " says: " + s.Board.Why)
 		}
-		return err
+		at = *s.Next[0].At
+		return nil
 	}); err != nil {
-		return time.Time{}, err
+		return at, err
 	}
-	at := asked.Add(fleet.ReplaceAfter)
 	select {
 	case <-time.After(time.Until(at)):
 		return at, nil
