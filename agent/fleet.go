@@ -179,7 +179,7 @@ func (a *Agent) clearSlot() {
 const (
 	// leaveTimeout bounds a graceful leave from gossip.
 	leaveTimeout = 5 * time.Second
-	// briefLeave is one round of gossip. An agent that restarts is back before another board could suspect it.
+	// briefLeave is one round of gossip in a small fleet. An agent that restarts is back before it could be suspected.
 	briefLeave = 210 * time.Millisecond
 )
 

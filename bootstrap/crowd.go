@@ -17,13 +17,13 @@ func crowdRow(p Peer) Row {
 	return p.State
 }
 
-// crowdProbes is the most by which a crowd's gossip is slower to notice a dead board.
-const crowdProbes = 4
+// crowdSlowness is the factor on waits for news in a crowd.
+const crowdSlowness = 4
 
-// gossipTime stretches a wait that must outlast gossip's failure detection.
+// gossipTime stretches a wait for news that gossip brings.
 func (s State) gossipTime(d time.Duration) time.Duration {
 	if s.Want.Boards > Crowd {
-		return d * crowdProbes
+		return d * crowdSlowness
 	}
 	return d
 }

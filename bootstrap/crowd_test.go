@@ -25,24 +25,18 @@ func TestACrowdsBadgesOutlastAnElection(t *testing.T) {
 	}
 }
 
-// A crowd probes less often, so a board's own past address stays alive in gossip for longer.
-func TestACrowdsBoardWaitsLongerBeforeItCountsAsACopy(t *testing.T) {
+// A twin that uses a secret which this board lacks disappears. A crowd's gossip is slower to bring that secret.
+func TestACrowdWaitsLongerForAHiddenTwin(t *testing.T) {
 	for _, c := range []struct {
-		boards     int
-		seen       time.Duration
-		copy, twin bool
-	}{
-		{Crowd, 15 * time.Second, true, false},
-		{Crowd, 20 * time.Second, true, true},
-		{Crowd + 1, 59 * time.Second, false, false},
-		{Crowd + 1, time.Minute, true, false},
-		{Crowd + 1, 80 * time.Second, true, true},
-	} {
+		boards int
+		gone   time.Duration
+		want   bool
+	}{{Crowd, 14 * time.Second, true}, {Crowd, 15 * time.Second, false}, {Crowd + 1, 59 * time.Second, true},
+		{Crowd + 1, time.Minute, false}} {
 		s := seenFrom("e")
-		s.Want.Boards, s.Disk.Hardware, s.Shadow, s.Shadowed = c.boards, MatchLikely, "10.0.0.7", s.Now.Add(-c.seen)
-		if s = s.recognise(State{}); s.Copied != c.copy || s.twinConfirmed() != c.twin {
-			t.Errorf("one of %d boards sees its ID for %v: a copy: %v; a twin: %v", c.boards, c.seen, s.Copied,
-				s.twinConfirmed())
+		s.Want.Boards, s.Parted, s.Secret.Epoch = c.boards, s.Now.Add(-c.gone), Epoch{Secret: formerSecret, Next: order1}
+		if got := s.twinMayBeHidden(); got != c.want {
+			t.Errorf("one of %d boards, %v after its twin disappeared: %v", c.boards, c.gone, got)
 		}
 	}
 }

@@ -20,7 +20,7 @@ func (s State) recognise(prev State) State {
 		s.Copied = false
 		return s
 	}
-	s.Copied = prev.Copied || lasts(s.Shadowed, s.Now, s.gossipTime(cloneAfter)) || namesake(s) != nil
+	s.Copied = prev.Copied || lasts(s.Shadowed, s.Now, cloneAfter) || namesake(s) != nil
 	switch {
 	case s.Copied:
 		s.Disk.Hardware = MatchOther
@@ -163,7 +163,7 @@ func unmarked(s State) Action {
 const twinAfter = 20 * time.Second
 
 // twinConfirmed reports whether another living board has shown this board's ID for twinAfter.
-func (s State) twinConfirmed() bool { return lasts(s.Shadowed, s.Now, s.gossipTime(twinAfter)) }
+func (s State) twinConfirmed() bool { return lasts(s.Shadowed, s.Now, twinAfter) }
 
 // anotherIdentity is the remedy for two boards with one ID.
 const anotherIdentity = "give one of the two another identity: write MUSTER_IDENTITY=NAME, with any name, into its " +

@@ -42,7 +42,7 @@ func (l *liveness) join(at netip.AddrPort) error {
 	_, err := l.list.Join([]string{at.String()})
 	// memberlist returns only the text of the error.
 	if l.budget.joins != nil && (err == nil || !strings.Contains(err.Error(), "dial tcp")) {
-		l.budget.joins.Reserve()
+		l.budget.joins.Allow()
 	}
 	return err
 }

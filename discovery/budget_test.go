@@ -83,3 +83,16 @@ func TestACrowdWaitsForABoardThatRestartsBeforeItProbes(t *testing.T) {
 		t.Errorf("the board was probed and given up after %v", took)
 	}
 }
+
+// Seeds are joined without a look at the budget, and one that never counts as met is joined in every round.
+func TestTheBudgetRunsUpNoDebt(t *testing.T) {
+	g, other := start(t, manyConfig(0, 500)), start(t, manyConfig(1, 500))
+	for range 4 * joinBurst {
+		if err := g.liveness.join(other.config.self()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if tokens := g.liveness.budget.joins.Tokens(); tokens < 0 {
+		t.Errorf("%.1f joins are left", tokens)
+	}
+}

@@ -110,8 +110,7 @@ func (g *Gossip) memberlistConfig(self netip.AddrPort, t *transport) *memberlist
 	m.GossipInterval *= g.config.slower()
 	// memberlist stretches this interval only with the logarithm of the fleet's size, and each exchange has all badges.
 	m.PushPullInterval *= g.config.slower()
-	// A suspect's refutation travels at the pace of gossip, and its time is counted in probes. The decision counts on
-	// how soon a dead board is noticed (crowdProbes in bootstrap/crowd.go).
+	// A suspect's refutation travels at the pace of gossip, and its time is counted in probes.
 	probes := min(g.config.slower(), slowestProbes)
 	m.ProbeInterval, m.ProbeTimeout = probes*m.ProbeInterval, probes*m.ProbeTimeout
 	m.Transport = t

@@ -157,7 +157,7 @@ func TestViewSince(t *testing.T) {
 // TestGhostsAreBounded: each node costs memory and probes, whoever made it up.
 func TestGhostsAreBounded(t *testing.T) {
 	if mostNodes(3) < 200 || mostNodes(200) < 400 {
-		t.Errorf("most nodes: %d and %d; a fleet has 200 boards, and may be moving", mostNodes(3), mostNodes(200))
+		t.Errorf("most nodes: %d and %d; a fleet may be larger than expected, and moving", mostNodes(3), mostNodes(200))
 	}
 	v := newView(boardID(1), "self")
 	name := func(i int) string { return nodeName(boardID(i), netip.MustParseAddrPort("10.0.0.2:7946")) }

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// silenceMaxAge is how long a member is tried last after its board was silent. By then gossip knows of a dead board.
+// silenceMaxAge is how long a member is tried last after its board was silent. By then gossip knows of a dead board,
+// in fleets of up to 100.
 const silenceMaxAge = 10 * time.Second
 
 // unanswered reports whether the kernel has given a connection up. It then names the last error that the network

@@ -187,7 +187,7 @@ func (f Facts) follow() (d Decision, called bool) {
 	if r := f.Record; f.mayJoin(n) {
 		change, attempt := f.wish()
 		d = f.begin(Trial{Change: change, Attempt: attempt, Host: host}, false)
-		d.Kind = change.Kind
+		d.Step, d.Kind = StepAside, change.Kind // shown only if the card refuses the record
 	} else {
 		d.Store = &r
 	}

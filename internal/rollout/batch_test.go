@@ -179,6 +179,12 @@ func TestGuest(t *testing.T) {
 		{"it is stuck", given("s1", in(Stuck, reboot), guest, heldBy("s2")), "halted", ""},
 		{"it leaves the lock to the host", given("s1", in(Releasing, edition), guest, heldBy("s2")), "store", ""},
 	})
+	// A decision whose record the card refuses stays on the badge, where the host must not take it for work.
+	for _, w := range []Word{WordAsk, WordBegin} {
+		if d := Decide(told("s1", w)); d.Step != StepAside {
+			t.Errorf("its card refuses the answer to %q, and it shows %q", w, d.Step)
+		}
+	}
 	for _, c := range []struct {
 		name  string
 		facts Facts
