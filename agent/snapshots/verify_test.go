@@ -41,7 +41,8 @@ func TestPackingLetsClientsThrough(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	c := &client{most: 200}
+	// The kernel may suspend the thread that is waking the client's goroutine. A hundred pieces pass in that time.
+	c := &client{most: 20_000}
 	if c.Conn, err = net.Dial("tcp", l.Addr().String()); err != nil {
 		t.Fatal(err)
 	}
@@ -58,7 +59,7 @@ func TestPackingLetsClientsThrough(t *testing.T) {
 			}
 		}
 	}()
-	if _, err := copyYielding(io.Discard, c); err != nil || c.late > c.most/4 {
+if _, err := copyYielding(io.Discard, c); err != nil || c.late > c.most/4 {
 		t.Errorf("%d of %d clients waited for more than one piece (%v)", c.late, c.most, err)
 	}
 }
