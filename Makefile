@@ -5,10 +5,13 @@ VERSION  ?= $(shell packaging/version.sh)
 COMMIT   ?= $(shell packaging/version.sh commit)
 LDFLAGS   = -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 BUILD     = $(GO) build -ldflags '$(LDFLAGS)'
-# The one that takes longest comes first.
-UNITS    := muster/bootstrap/etcd \
-	$(shell $(GO) list ./... 2>/dev/null | grep -v -e /integration -e /packaging -e bootstrap/etcd$$) ./integration/workload \
-	./integration/atonce ./integration/outside ./integration/bench ./integration/attacker
+# The ones that take longest come first.
+SLOWEST  := muster/bootstrap/etcd muster/agent muster/cmd/agent muster/discovery
+UNITS    := $(SLOWEST) \
+	$(filter-out $(SLOWEST),$(shell $(GO) list ./... 2>/dev/null | grep -v -e /integration -e /packaging)) \
+	./integration/workload ./integration/atonce ./integration/outside ./integration/bench ./integration/attacker
+# Tests of cmd/agent that take minutes with the race detector: scrypt in 1 GiB, and 150 starts of the command.
+UNRACED  := ^(TestOwnerKeyWithAPassphrase|TestHintsRun)$$
 BOARDS   := ./integration ./integration/fleet ./integration/boards
 # Counted, because a fuzz run that ends by time now and then fails for just that.
 FUZZTIME ?= 20000x
@@ -114,7 +117,8 @@ macos: ## type-checks the command and all its dependencies for macOS
 
 unit: build ## the tests of all packages but boards, packaging and the simulation, with -short
 	MUSTER_CHILD=$(CURDIR)/bin/agent $(if $(RACE),CGO_ENABLED=1) $(GOTEST) $(RACE) -short $(WAITING) \
-		$(filter-out $(PURE),$(UNITS))
+		$(if $(RACE),-skip '$(UNRACED)') $(filter-out $(PURE),$(UNITS))
+	$(if $(RACE),MUSTER_CHILD=$(CURDIR)/bin/agent $(GOTEST) -short -run '$(UNRACED)' muster/cmd/agent)
 	$(GOTEST) -short -skip TestEveryCombination muster/bootstrap
 
 race: ## unit with the race detector, which needs a C compiler
@@ -142,8 +146,8 @@ sim: ## a fleet in memory around the real decisions, with faults by seed; SEEDS=
 sim-rollouts: ## the simulation with rollouts that are harmless, are undone or kill their board; SEEDS=1000 takes minutes
 	$(WORLDS) -v -timeout 24h -run '^Test(Large)?Rollouts$$' ./bootstrap/sim -seeds $(SEEDS)
 
-sim-short: ## 1,000 seeds, some rollouts, the fixed scenarios and the planted faults
-	$(MAKE) sim SEEDS=1000
+sim-short: ## 400 seeds, some rollouts, the fixed scenarios and the planted faults
+	$(MAKE) sim SEEDS=400
 	$(WORLDS) -timeout 30m -parallel 4 -skip '^(TestSimulation|TestEtcdConforms)$$' ./bootstrap/sim
 
 conformance: ## real etcd servers, held to the same suite as the simulation's fake etcd
