@@ -60,6 +60,38 @@ func TestWatchFollowsASwap(t *testing.T) {
 	}
 }
 
+// The look that finds an address may be the last one before that address is gone.
+func TestWatchWaitsForAnAddressThatItHasSeenOnce(t *testing.T) {
+	own, other := netip.MustParseAddr("10.0.0.5"), netip.MustParseAddr("10.0.0.9")
+	for name, test := range map[string]struct {
+		before []string
+		others []netip.Addr
+	}{
+		"another board has the next one": {[]string{"eth0 10.0.0.5/24"}, []netip.Addr{other}},
+		"the next one was beside it":     {[]string{"eth0 10.0.0.5/24", "eth0 10.0.0.9/24"}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				v := board(t, append(test.before, "default eth0 1")...)
+				w := newAddressWatch(Selector{}, Choice{}, func() (Network, error) { return v, nil }, zerolog.Nop())
+				if w.look(); w.current.Address != own {
+					t.Fatalf("began at %v", w.current.Address)
+				}
+				w.Others(test.others)
+				time.Sleep(patience + time.Second)
+				v = board(t, "eth0 10.0.0.9/24", "default eth0 1")
+				if w.look(); w.current.Address != own {
+					t.Errorf("moved to %v at once", w.current.Address)
+				}
+				time.Sleep(patience)
+				if w.look(); w.current.Address != other {
+					t.Errorf("still at %v after %v", w.current.Address, patience)
+				}
+			})
+		})
+	}
+}
+
 func TestAnswers(t *testing.T) {
 	inNamespaces(t, 1, func(t *testing.T, _ int) {
 		ip(t, "link", "set", "lo", "up")

@@ -191,6 +191,9 @@ func (w *AddressWatch) look() time.Duration {
 			if !there {
 				w.home = w.current
 			}
+			// The next look may find the new address gone already.
+			link, _ = v.linkOf(choice.Address)
+			w.beside, w.goneAt = v.on(link), time.Time{}
 		}
 		w.log.Debug().Stringer("address", choice.Address).Msg("address found")
 		w.tell(AddressNews{Choice: choice})
