@@ -106,7 +106,7 @@ func mustHaveRestartedInTurn(f *fleet.Fleet, voters []*boards.Board) {
 	for _, b := range voters {
 		var span [2]time.Time
 		for line := range strings.Lines(b.Log()) {
-			if at, _ := fleet.TimeOf(line, time.Now()); strings.Contains(line, "agent stopped cleanly") {
+			if at, _ := fleet.TimeOf(line, time.Now()); strings.Contains(line, "agent ended") {
 				span[0] = at
 			} else if strings.Contains(line, "etcd is ready") {
 				span[1] = at
