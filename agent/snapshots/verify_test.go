@@ -59,7 +59,7 @@ func TestPackingLetsClientsThrough(t *testing.T) {
 			}
 		}
 	}()
-if _, err := copyYielding(io.Discard, c); err != nil || c.late > c.most/4 {
+	if _, err := copyYielding(io.Discard, c); err != nil || c.late > c.most/4 {
 		t.Errorf("%d of %d clients waited for more than one piece (%v)", c.late, c.most, err)
 	}
 }
