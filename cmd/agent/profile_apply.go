@@ -351,6 +351,9 @@ func (a *app) rollOut(ctx context.Context, o applyOptions, fleet fleetSettings, 
 	return a.sayln(printableLines(text))
 }
 
+// verdictSpreads bounds the wait until all boards know that an edition is done. The next order is refused before that.
+const verdictSpreads = 5 * time.Second
+
 // awaitSettings follows an edition until it has a verdict and no board changes any more.
 func (a *app) awaitSettings(ctx context.Context, o applyOptions, id string) (control.Rollout, error) {
 	ctx, stop := untilSignal(ctx)
@@ -362,6 +365,7 @@ func (a *app) awaitSettings(ctx context.Context, o applyOptions, id string) (con
 		defer cancel()
 	}
 	var begun bool // the agent's next pass shows the edition
+	rolled := time.Now()
 	ended := func(p control.Rollout) bool {
 		if begun = begun || p.Newest != nil && (p.Newest.ID == id || p.Newest.State == "open"); !begun || p.Newest == nil {
 			return false
@@ -369,7 +373,10 @@ func (a *app) awaitSettings(ctx context.Context, o applyOptions, id string) (con
 		if p.Newest.ID != id {
 			return true // another board's order has won
 		}
-		lags := p.Newest.State == "failed" &&
+		if p.Newest.State == "open" || p.RollsSettings() {
+			rolled = time.Now()
+		}
+		lags := (p.Newest.State == "failed" || time.Since(rolled) < verdictSpreads) &&
 			slices.ContainsFunc(p.Boards, func(b rollout.BoardProgress) bool { return b.Step == "uninformed" })
 		return p.State == rollout.Halted || p.Newest.State != "open" && !p.RollsSettings() && !lags
 	}
