@@ -48,6 +48,9 @@ func Decide(f Facts) Decision {
 	if called {
 		return d
 	}
+	if d, settled := f.settleEdition(); settled {
+		return d
+	}
 	switch t.Phase {
 	case "":
 		return idle(f)
@@ -111,16 +114,6 @@ func (f Facts) unguarded() Result {
 
 func idle(f Facts) Decision {
 	r := f.Record
-	if desired := r.Journal.Desired(); r.behind() && f.Fit.Edition == desired.Change().ID {
-		switch {
-		case f.Fit.Problem != "":
-			r.Declined = Declined{Change: desired.Change(), Round: r.Journal.Round, Why: f.Fit.Problem}
-			return Decision{Store: &r}
-		case f.Fit.Unchanged:
-			r.Applied = Overlay{Edition: desired, Base: f.Fit.Base}
-			return Decision{Store: &r}
-		}
-	}
 	change, attempt := f.wish()
 	switch {
 	case change.ID != "":
@@ -204,7 +197,7 @@ func (f Facts) begin(t Trial, claimed bool) Decision {
 	t.Phase, t.Gate, t.Boot, t.Excused, t.Claimed = Granted, f.Gate.of(t.Change.Kind), f.Boot, f.excused(), claimed
 	t.Hosts = !claimed && t.Host == "" && f.mayHost()
 	if t.Company = f.hasCompany(); t.Change.Kind == Settings {
-		t.Phase, t.Overlay = Changing, Overlay{Edition: r.Journal.Desired(), Base: f.Fit.Base}
+		t.Phase, t.Overlay = Changing, f.desiredOverlay()
 	}
 	r.Trial = t
 	return Decision{Store: &r, Step: StepChanging}
@@ -296,7 +289,7 @@ func checking(f Facts) Decision {
 		}
 		d := f.pass()
 		if t.Change.Kind == Settings {
-			d.Store.Applied = t.Overlay
+			*d.Store = d.Store.withApplied(t.Overlay)
 		}
 		return d
 	case !f.Timers.Healthy.IsZero():

@@ -33,14 +33,6 @@ type Pending struct {
 	Unable bool   // the board cannot follow it until the owner helps
 }
 
-// Fit says what Journal.Desired would make of this board's profile.
-type Fit struct {
-	Edition   string // its ID
-	Base      string // see Overlay
-	Unchanged bool   // the board runs with those values already
-	Problem   string // why the result is no valid profile; else ""
-}
-
 // Timers say since when a condition has held without a break; zero: it does not hold.
 type Timers struct {
 	Wished   time.Time // this board has had its present change to make

@@ -24,20 +24,6 @@ type Holder struct {
 	Name  string `json:"name"`
 }
 
-// Overlay is an edition as it lies over one board's profile file.
-type Overlay struct {
-	Edition Edition `json:"edition"`
-	// Base is the file's values when the board took the edition. A key that is changed in the file afterwards wins.
-	Base string `json:"base"`
-}
-
-// Declined is an edition that the fleet runs and that failed on this board alone. It is tried again in the next round.
-type Declined struct {
-	Change Change `json:"change"`
-	Round  int64  `json:"round"`
-	Why    string `json:"why"`
-}
-
 // Phase is how far a trial has come.
 type Phase string
 
@@ -114,22 +100,6 @@ func (r Record) Started(version, boot string) Record {
 	t.Undone = t.Phase == Back && (t.Change.Kind == Settings || !changed)
 	return r
 }
-
-// InForce returns the edition that an agent starts with, after Started.
-func (r Record) InForce() Overlay {
-	if r.Trial.Change.Kind == Settings && r.Trial.Phase == Checking {
-		return r.Trial.Overlay
-	}
-	return r.Applied
-}
-
-// declines reports whether the desired edition has failed on this board.
-func (r Record) declines() bool {
-	return r.Declined.Change.ID == r.Journal.Desired().Change().ID && r.Declined.Round == r.Journal.Round
-}
-
-// behind reports whether this board has yet to try the desired edition.
-func (r Record) behind() bool { return r.Applied.Edition.ID != r.Journal.Desired().ID && !r.declines() }
 
 // withFailure records that a change failed on this board. Other boards go back only from an edition that is open.
 func (r Record) withFailure(c Change, board, why string) Record {

@@ -12,7 +12,6 @@ import (
 	"muster/agent/internal/monitor"
 	"muster/bootstrap/etcd"
 	"muster/internal/rollout"
-	"muster/internal/settings"
 )
 
 func refused(why string) error { return fmt.Errorf("%w: %s", control.ErrRefused, why) }
@@ -77,43 +76,6 @@ func (s *Service) liveRequest(now time.Time) rollout.Request {
 		return rollout.Request{}
 	}
 	return s.request
-}
-
-// Apply opens an edition of the fleet's settings.
-func (s *Service) Apply(a control.EditionOrder) (rollout.Edition, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if err := s.ready(); err != nil {
-		return rollout.Edition{}, err
-	}
-	j := s.facts.Record.Journal
-	values := settings.Values(a.Values).Only(settings.Rolling)
-	if why := s.facts.OrderRefusal(s.decision); why != "" {
-		return rollout.Edition{}, refused(why)
-	}
-	if j.Newest().ID != a.After {
-		return rollout.Edition{}, refused("the fleet's settings were changed meanwhile; run the command again")
-	}
-	if _, err := values.Over(s.fleet.File); err != nil {
-		return rollout.Edition{}, refused("with this board's profile file the values are not valid: " + err.Error())
-	}
-	if n := len(values.String()); n > rollout.MaxEditionText {
-		return rollout.Edition{}, refused(fmt.Sprintf("the settings take %d bytes, and at most %d can roll; shorten "+
-			"the lists of seeds and boards", n, rollout.MaxEditionText))
-	}
-	j = j.WithEdition(values.String())
-	return j.Newest(), s.order(j, j.Newest().Change().String()+" was ordered")
-}
-
-// Editions returns the edition that all boards are to run, and the one before.
-func (s *Service) Editions() control.Editions {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	j := s.facts.Record.Journal
-	of := func(e rollout.Edition) control.Edition {
-		return control.Edition{Number: e.Number, Values: settings.Parse(e.Text)}
-	}
-	return control.Editions{Desired: of(j.Desired()), Previous: of(j.Previous()), Newest: j.Newest().ID}
 }
 
 // Resume frees a lock whose holder makes no progress, and forgets the failures. With cancel it first stops the open

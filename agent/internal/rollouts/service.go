@@ -97,7 +97,7 @@ func (s *Service) Pass(ctx context.Context, state bootstrap.State, f Fleet) (res
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.fleet, s.facts.State, s.spared = f, &state, false
-	s.settings.update(f, s.facts.Record.Journal.Desired())
+	s.settings.update(f, s.facts.Record)
 	s.observe()
 	s.follower.follow(s)
 	before := s.decision
@@ -107,7 +107,7 @@ func (s *Service) Pass(ctx context.Context, state bootstrap.State, f Fleet) (res
 		if s.decision = rollout.Decide(s.facts); s.decision.Store == nil || !s.store(*s.decision.Store) {
 			break
 		}
-		s.settings.update(f, s.facts.Record.Journal.Desired())
+		s.settings.update(f, s.facts.Record)
 		s.facts.Fit = s.settings.fit
 		s.Changed.Send()
 	}

@@ -24,7 +24,7 @@ func (s *Service) Profile(file *profiles.Profile) *profiles.Profile {
 			"the file alone; correct the file, or run `agent profile apply FILE` with all values",
 			s.inForce.Edition.Change(), err)
 	}
-	s.settings.update(Fleet{File: file, Profile: p}, s.facts.Record.Journal.Desired())
+	s.settings.update(Fleet{File: file, Profile: p}, s.facts.Record)
 	return p
 }
 
@@ -43,7 +43,8 @@ type ownSettings struct {
 	differsSince time.Time
 }
 
-func (o *ownSettings) update(f Fleet, desired rollout.Edition) {
+func (o *ownSettings) update(f Fleet, r rollout.Record) {
+	desired := r.Journal.Desired()
 	if f.Profile == nil || f.Profile == o.profile && desired.Change().ID == o.fit.Edition {
 		return
 	}
