@@ -86,7 +86,7 @@ func Objections(p *profiles.Profile, set map[string]int, boards []Board, databas
 				remedy += "; to change it, run `agent join --profile FILE` on each board"
 			}
 			all = append(all, Objection{key, "cannot be changed for the whole fleet: " + why, remedy})
-		case inFile && len(lacking) > 0:
+		case inFile && len(lacking) > 0 && wanted[key] != defaults()[key]:
 			all = append(all, Objection{key, "the version on " + some(lacking) + " does not know this key",
 				"upgrade all boards first, or leave the key out"})
 		}
@@ -107,6 +107,22 @@ func Objections(p *profiles.Profile, set map[string]int, boards []Board, databas
 		all = append(all, Objection{"never_vote",
 			fmt.Sprintf("leaves %d of the boards that are on for %d seats", able, p.Voters),
 			"name fewer boards, or lower `voters`"})
+	}
+	return slices.Concat(all, newFlaws(p, boards), timingObjections(p, boards))
+}
+
+// newFlaws objects to what cannot work on any board. A flaw that this board has already must not block other changes.
+func newFlaws(p *profiles.Profile, boards []Board) (all []Objection) {
+	var present []profiles.Flaw
+	if len(boards) > 0 {
+		if now, err := Ruling(p, boards[0].Values, nil).Over(p); err == nil {
+			present = profiles.Flaws("", now.YAML(false))
+		}
+	}
+	for _, f := range profiles.Flaws("", p.YAML(false)) {
+		if f.Certain && !f.Service && !slices.ContainsFunc(present, func(o profiles.Flaw) bool { return o.What == f.What }) {
+			all = append(all, Objection{f.Key, f.What, "choose " + f.Accepted})
+		}
 	}
 	return all
 }

@@ -50,6 +50,15 @@ func Of(p *profiles.Profile) Values {
 	return v
 }
 
+// defaults returns the values of a profile that sets nothing.
+func defaults() Values {
+	p, err := profiles.ParseSettings("", []byte("cluster: any\n"))
+	if err != nil {
+		return nil
+	}
+	return Of(p)
+}
+
 // line is a line of a printed profile. key is "" for a section's head and for the secret.
 type line struct{ text, key, value string }
 
@@ -120,6 +129,9 @@ func Ruling(file *profiles.Profile, edition, base Values) Values {
 	maps.DeleteFunc(ruling, func(key, _ string) bool {
 		now, known := own[key]
 		then, had := base[key]
+		if !had && known && len(base) > 0 {
+			then, had = defaults()[key] // the board took the edition with a version that lacked the key
+		}
 		return !known || had && now != then
 	})
 	return ruling

@@ -84,6 +84,8 @@ func TestObjections(t *testing.T) {
 		"etcd: {quota: 64MiB}\n":                nil,
 		"etcd: {quota: 32MiB}\n":                {"etcd.quota"},
 		"etcd: {history: 2h}\n":                 {"etcd.history"},
+		"etcd: {history: 1h}\n":                 nil,
+		"discovery: {seeds: ['a:2379']}\n":      {"discovery.seeds"},
 		"never_vote: [a]\n":                     {"never_vote"},
 		"never_vote: [z]\n":                     nil,
 		"accept_data_loss: true\n":              {"accept_data_loss"},
@@ -124,6 +126,23 @@ func TestCautions(t *testing.T) {
 		got := strings.Join(Cautions(parse(tt.next), boards, 3), "\n")
 		if (got == "") != (tt.want == "") || !strings.Contains(got, tt.want) {
 			t.Errorf("%s: %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestAFlawInForceBlocksNothing(t *testing.T) {
+	const flawed = "discovery: {seeds: ['a:2379']}\n"
+	if all := Objections(profile(t, flawed+"voters: 5\n"), nil, []Board{{Values: Of(profile(t, flawed))}}, 0); len(all) > 0 {
+		t.Error(all)
+	}
+}
+
+func TestEditOfAKeyThatIsNewerThanTheBase(t *testing.T) {
+	base := Of(profile(t, ""))
+	delete(base, "etcd.history")
+	for file, want := range map[string]string{"": "2h", "etcd: {history: 3h}\n": ""} {
+		if got := Ruling(profile(t, file), Values{"etcd.history": "2h"}, base)["etcd.history"]; got != want {
+			t.Errorf("over %q the edition gives %q, want %q", file, got, want)
 		}
 	}
 }
