@@ -156,6 +156,9 @@ func Badge(s State, o Own) Peer {
 		Measures: Measures{Sync: o.Measures.Sync}, Failing: o.Disk.Errors > 0,
 		Epoch: o.Secret.Epoch, Unsettled: !o.Secret.settled(), Rollout: o.Rollout}
 	p.Epoch.Finish = false // other boards finish when they see a peer ahead of them
+	if s.Unready.Declines {
+		p.Vote = VoteNever
+	}
 	if p.ReplaceAfter == 0 {
 		p.ReplaceAfter = -1 // never
 	}

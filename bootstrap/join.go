@@ -5,6 +5,13 @@ import (
 	"time"
 )
 
+// Unready says that a board without data does not run the fleet's settings, and so may not take a seat yet.
+type Unready struct {
+	Why string `json:"Why"` // a clause about this board; "": it is ready
+	// Declines asks the leader to offer no seat. The badge then shows VoteNever, which older leaders understand too.
+	Declines bool `json:"Declines"`
+}
+
 // planned handles an empty board that knows the chosen plan: it founds, joins or stands by.
 func planned(s State) Action {
 	switch {
@@ -25,6 +32,9 @@ func planned(s State) Action {
 			Why: "the cluster was founded without this board, which prepares to join it"}
 	case unfitSpare(s):
 		return noSpare(s)
+	case seat(s) != nil && s.Unready.Why != "":
+		return Action{Do: Wait, Row: JoinSeated, Why: "this board was given a seat, but " + s.Unready.Why,
+			Hint: "it continues automatically; if not, `agent rollout` says why", Again: recheckInterval}
 	case seat(s) != nil:
 		return join(s, seat(s), JoinSeated)
 	case clusterSeen(s) && formerMemberListed(s) && s.doubled(s.Self.ID):
@@ -66,6 +76,9 @@ func standby(s State) Action {
 	a := Action{Do: Wait, Row: JoinStandby, Why: "the cluster runs without this board; it stands by"}
 	if s.Cluster.known(s.Now) {
 		a.Why = fmt.Sprintf("the cluster has %s; this board stands by", count(s.Cluster.voters(), "voter"))
+	}
+	if s.Unready.Declines {
+		a.Why += "; it takes no seat for now, because " + s.Unready.Why
 	}
 	return a
 }

@@ -51,6 +51,7 @@ type Observation struct {
 	Space  LocalSpace `json:"Space,omitzero"`
 	Chores Chores     `json:"Chores,omitzero"`
 
+	Unready Unready     `json:"Unready,omitzero"`
 	Restart RestartWish `json:"Restart"`
 	Turn    Turn        `json:"Turn"`
 	Pacing  Pacing      `json:"Pacing"`

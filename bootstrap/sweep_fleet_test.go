@@ -118,6 +118,7 @@ func places() Sweep {
 			func(s *State) { s.Self.Life = "" }),
 		procs(),
 		orders("", OrderYield),
+		vary(same, func(s *State) { s.Unready.Why = "it lacks an edition" }),
 	}
 	return Sweep{"a board that is given a seat", func(f func(State)) { product(base, dims, f) },
 		[]Verb{Wait, Hold, Start, Stop, SetAside}, []Row{JoinSeated, JoinStandby, Resume, Damaged, Clone,

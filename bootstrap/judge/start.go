@@ -61,6 +61,7 @@ func (j *Judge) join() {
 		"a seat is taken only as the quorum lists it now, not yet started")
 	j.rule(m == nil || m.PeerURL == s.Self.PeerURL, "a seat is taken only where it is listed")
 	begun := s.Disk.Intent.Do == bootstrap.IntentJoin
+	j.rule(begun || s.Unready.Why == "", "a seat is taken only with the fleet's settings")
 	given := slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {
 		return p.Alive && p.Seat.Member == a.Target && p.Seat.Life == s.Self.Life && p.Seat.Life != ""
 	})
