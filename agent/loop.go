@@ -45,6 +45,7 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		a.reports.logFleetEvents(a.server.Current())
 		a.act(ctx, action)
 		a.surveySpace(ctx)
+		a.seekByFile()
 		if a.restart.due(now) {
 			return
 		}

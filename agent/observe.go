@@ -54,6 +54,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	o.Want = a.board.want(a.fleet.profile)
 	a.fleet.observe(&o, &a.board, a.etcd)
 	a.witness.learn(&o, &a.board)
+	o.Unready = a.rollouts.Unready(o)
 	return o
 }
 

@@ -30,6 +30,7 @@ type profileFile struct {
 	// the result is read together with the profile.
 	boot    string
 	retryAt time.Time
+	seeking bool // `agent join --foreground` started this agent, which has met no board yet
 
 	warning   bootstrap.Warning // about the installed profile while running; zero: none
 	checkAt   time.Time

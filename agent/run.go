@@ -62,6 +62,7 @@ func Run(ctx context.Context, c Config) error {
 	if unusable != nil {
 		return a.runSafeMode(down, unusable)
 	}
+	a.joinHere()
 	a.loop(ctx, down)
 	if !a.restart.wish.Down {
 		control.AnnounceRestart(c.RunDir)

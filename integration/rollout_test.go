@@ -337,8 +337,13 @@ func TestRollout_Differences(t *testing.T) {
 	r.run(odd, 0, []string{"quota: 2GiB # from edition 1; the file has 64MiB"}, "profile", "show")
 
 	other.Quota = "128MiB"
-	r.Rejoin(other, odd)
+	r.StopAgent(odd)
+	r.Run(other.YAML(), odd)
 	r.Await("a later edit wins", r.Boards(), outside.Says("128MiB"), outside.SaysNothingOf("`backup.every`"))
+
+	other.Quota = "256MiB"
+	r.Rejoin(other, odd)
+	r.Await("a join puts the whole file in force", r.Boards(), outside.Says("256MiB", "`backup.every`"))
 }
 
 // TestRollout_Refusals: nothing changes, and the cause is named with its line.

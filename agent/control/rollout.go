@@ -23,12 +23,16 @@ type Editions struct {
 	Desired  Edition `json:"desired"`
 	Previous Edition `json:"previous"`
 	Newest   string  `json:"newest"` // the ID of the last edition that was ordered, even if it failed
+	// Restored is what this board would run with after going back: Previous, and the edits of its file that won over it.
+	Restored map[string]string `json:"restored,omitempty"`
 }
 
 // EditionOrder orders the next edition.
 type EditionOrder struct {
 	Values map[string]string `json:"values"` // none: the profile files apply alone again
 	After  string            `json:"after"`  // Editions.Newest as the owner saw it
+	// Back returns each board to what it ran with under Editions.Previous. Older agents take Values instead.
+	Back bool `json:"back,omitempty"`
 }
 
 // Roller is an Agent that supports rollouts. A refusal is an error that wraps ErrRefused.
@@ -114,4 +118,14 @@ func (c *Client) Resume(ctx context.Context, cancel bool) ([]string, error) {
 // Confirm saves a snapshot, and lets the last member take a new minor version of etcd.
 func (c *Client) Confirm(ctx context.Context) (Snapshot, error) {
 	return submit[Snapshot](ctx, c, confirmPath, struct{}{})
+}
+
+// LargestDatabase returns the bytes of the largest database that a member has reported; 0 if none has.
+func (s Status) LargestDatabase() (size int64) {
+	for _, m := range s.Members {
+		if m.DBSize != nil {
+			size = max(size, *m.DBSize)
+		}
+	}
+	return size
 }

@@ -20,6 +20,7 @@
 //   - backups.json: how old the fleet's newest snapshots and copies are. It is learned again likewise.
 //   - rollout.json: the fleet's editions of settings and its failed changes, the edition in force, and this board's change
 //     in progress. All but the last are learned again likewise.
+//   - join.json: the keys in which `agent join` lets the profile file win, until rollout.json says so.
 //   - disk.json: the disk's measured speed.
 //   - etcd/: etcd's data. Its owner.json names the board and life that own it, and is written before etcd starts.
 //   - adopting.json: marks an unfinished adoption and holds the command that finishes it, until the agent accepts the

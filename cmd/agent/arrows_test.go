@@ -75,7 +75,7 @@ var arrows = map[string]arrow{
 	"agent/hardware":            {module: []string{"bootstrap"}},
 	"agent/internal/etcdconfig": {module: []string{"bootstrap/etcd", "profiles"}},
 	"agent/page":                {module: []string{"agent/control", "bootstrap", "internal/rollout"}},
-	"agent/placing":             {module: []string{"agent/statedir", "agent/wholefile", "profiles"}},
+	"agent/placing":             {module: []string{"agent/statedir", "agent/wholefile", "internal/settings", "profiles"}},
 	"agent/snapshots":           {module: []string{"agent/control", "agent/wholefile", "bootstrap/etcd"}},
 	"agent/statedir": {module: []string{"agent/hardware", "agent/wholefile", "bootstrap", "bootstrap/founding",
 		"discovery", "internal/format", "internal/rollout", "profiles"}},

@@ -17,7 +17,7 @@ import (
 	"muster/bootstrap"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
-	"muster/internal/settings"
+	"muster/profiles"
 )
 
 type joinOptions struct {
@@ -41,6 +41,10 @@ func (a *app) joinVerb() *cobra.Command {
 this board is a voter, learner or standby of a cluster that has quorum. A second
 run with the same profile changes nothing. A board that belongs to a fleet does
 not join another one.
+
+On this board the file's values replace those of the last "agent profile apply",
+also without a quorum. --foreground is also how a container starts, so there an
+unchanged file replaces only seeds and mdns, and only if no board is found.
 
 --instead is for a board that was off when its fleet got a new secret by "agent
 expel": the profile with the new secret replaces the board's profile, and its
@@ -150,14 +154,30 @@ func (a *app) join(ctx context.Context, o joinOptions) error {
 	if p, err = statedir.InForce(a.global.stateDir, p); err != nil {
 		return err
 	}
-	if running, _ := a.overlay(p); !running.Equal(p) {
-		fmt.Fprintf(a.stderr, "agent: warning: the last \"agent profile apply\" overrides %s of this file; "+
-			"\"agent profile show\" prints the values in force\n",
-			strings.Join(settings.Of(running).Differing(settings.Of(p)), ", "))
-	}
 	ctx, stop := untilSignal(ctx)
 	defer stop()
-	return a.joinService(ctx, o, placing.ProfileID(p), changed)
+	prevails, err := a.prevail(ctx, p)
+	if err != nil {
+		return err
+	}
+	return a.joinService(ctx, o, placing.ProfileID(p), changed || prevails)
+}
+
+// prevail puts the file's values in force where an edition overrides them, and reports whether that needs a restart.
+func (a *app) prevail(ctx context.Context, file *profiles.Profile) (bool, error) {
+	if running, _ := a.overlay(file); running.Equal(file) {
+		return false, nil
+	}
+	s, _ := a.client().Status(ctx) // without an answer the database's size is unknown
+	keys, warning, err := placing.Prevail(a.global.stateDir, file, "", s.LargestDatabase())
+	if warning != "" {
+		fmt.Fprintln(a.stderr, "agent: warning: "+oneLine(warning))
+	}
+	if len(keys) > 0 {
+		fmt.Fprintf(a.stderr, "agent: warning: on this board the file now overrides the last \"agent profile apply\" in %s\n",
+			strings.Join(keys, ", "))
+	}
+	return len(keys) > 0, err
 }
 
 // placer returns the function that installs a profile, with or without --instead.
@@ -289,7 +309,9 @@ func (a *app) awaitPlace(ctx context.Context, timeout time.Duration, id string, 
 	waiting, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	done := func(s control.Status) bool {
-		return output.Placed(s) && (s.Fleet == nil || s.Fleet.Profile == "" || s.Fleet.Profile == id)
+		// The ID is the same before and after a restart that puts an unchanged file in force.
+		pending, _ := statedir.JoinOf(a.global.stateDir)
+		return len(pending.Keys) == 0 && output.Placed(s) && (s.Fleet == nil || s.Fleet.Profile == "" || s.Fleet.Profile == id)
 	}
 	placed := a.now()
 	describe := func(s control.Status) string { return joinWords(s, a.now().Sub(placed)) }

@@ -128,10 +128,8 @@ func (a *app) readFleetSettings(ctx context.Context) (f fleetSettings, err error
 	default:
 		f.failed = r.State == rollout.Stopped && r.Newest != nil && r.Newest.State == "failed"
 	}
+	f.database = s.LargestDatabase()
 	for _, m := range s.Members {
-		if m.DBSize != nil {
-			f.database = max(f.database, *m.DBSize)
-		}
 		if !m.Learner {
 			f.voters++
 		}
@@ -190,7 +188,7 @@ func (a *app) applyProfile(ctx context.Context, file string, o applyOptions) err
 	for _, caution := range settings.Cautions(p, fleet.boards, fleet.voters) {
 		shown += caution + ".\n"
 	}
-	return a.rollOut(ctx, o, fleet, values, shown)
+	return a.rollOut(ctx, o, fleet, control.EditionOrder{Values: values}, shown)
 }
 
 // objectTo refuses values that cannot or should not be rolled out. lines has the line of each key in the file.
@@ -239,7 +237,11 @@ func (a *app) profileBack(ctx context.Context, o applyOptions) error {
 	if err != nil {
 		return err
 	}
-	p, err := settings.Ruling(file, values, nil).Over(file)
+	restored := settings.Values(fleet.editions.Restored)
+	if restored == nil {
+		restored = values // an older agent
+	}
+	p, err := settings.Ruling(file, restored, nil).Over(file)
 	if err != nil {
 		return fmt.Errorf("the settings before do not fit this board's profile file: %w", err)
 	}
@@ -247,6 +249,8 @@ func (a *app) profileBack(ctx context.Context, o applyOptions) error {
 	boards := fleet.boards
 	if len(values) == 0 {
 		before, boards = "each board's profile file", boards[:1] // the other files are not known here
+	} else if len(restored.Differing(values)) > 0 {
+		before, boards = before+" with the edits of each board's file", boards[:1]
 	}
 	if err := objectTo(p, before, nil, fleet); err != nil {
 		return err
@@ -254,7 +258,7 @@ func (a *app) profileBack(ctx context.Context, o applyOptions) error {
 	shown := fleet
 	shown.boards = boards
 	text := changesText(settings.Of(p).Only(settings.Rolling).Differences(boards), shown)
-	return a.rollOut(ctx, o, fleet, values, "Back to "+before+".\n"+text)
+	return a.rollOut(ctx, o, fleet, control.EditionOrder{Values: values, Back: true}, "Back to "+before+".\n"+text)
 }
 
 // cancelEdition takes back an edition that is still rolling out.
@@ -308,7 +312,7 @@ func batchNote(standbys int) string {
 }
 
 // rollOut shows text, asks, orders the edition and follows it.
-func (a *app) rollOut(ctx context.Context, o applyOptions, fleet fleetSettings, values settings.Values,
+func (a *app) rollOut(ctx context.Context, o applyOptions, fleet fleetSettings, order control.EditionOrder,
 	text string) error {
 	if o.check {
 		return a.sayln(printableLines(text + onlyChecked))
@@ -317,7 +321,8 @@ func (a *app) rollOut(ctx context.Context, o applyOptions, fleet fleetSettings, 
 	if err := a.confirm(ctx, o.yes, text); err != nil {
 		return err
 	}
-	id, err := a.client().Apply(ctx, control.EditionOrder{Values: values, After: fleet.editions.Newest})
+	order.After = fleet.editions.Newest
+	id, err := a.client().Apply(ctx, order)
 	if err != nil {
 		return refusedRollout(err)
 	}

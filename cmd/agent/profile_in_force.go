@@ -45,7 +45,9 @@ func (a *app) overlay(file *profiles.Profile) (p *profiles.Profile, origins map[
 	own := settings.Of(file)
 	origins = map[string]string{}
 	for _, key := range own.Differing(edition) {
-		if _, rules := ruling[key]; rules {
+		if _, rules := ruling[key]; rules && o.Edition.Number == 0 {
+			origins[key] = "as before the edition that was taken back; the file has " + own[key]
+		} else if rules {
 			origins[key] = fmt.Sprintf("from edition %d; the file has %s", o.Edition.Number, own[key])
 		} else {
 			origins[key] = fmt.Sprintf("from the file, changed after edition %d, which has %s", o.Edition.Number,

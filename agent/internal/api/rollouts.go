@@ -6,6 +6,7 @@ import (
 
 	"muster/agent/control"
 	"muster/internal/rollout"
+	"muster/internal/settings"
 )
 
 // errNoRollouts is the answer of an agent in safe mode.
@@ -44,7 +45,19 @@ func (s *Server) Apply(ctx context.Context, a control.EditionOrder) (string, err
 	if _, err := s.Rollout(ctx); err != nil {
 		return "", err
 	}
-	e, err := s.Rollouts.Apply(a)
+	status, err := s.Status(ctx)
+	if err != nil {
+		return "", err
+	}
+	reports, err := s.Reports(ctx)
+	if err != nil {
+		return "", err
+	}
+	var boards []settings.Board
+	for _, r := range reports.Boards {
+		boards = append(boards, settings.Board{ID: r.Board, Name: r.Name, Host: r.Host, Values: r.Settings})
+	}
+	e, err := s.Rollouts.Apply(a, boards, status.LargestDatabase())
 	return e.ID, err
 }
 

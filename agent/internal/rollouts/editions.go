@@ -6,25 +6,26 @@ import (
 	"muster/agent/control"
 	"muster/internal/rollout"
 	"muster/internal/settings"
+	"muster/profiles"
 )
 
-// Apply opens an edition of the fleet's settings.
-func (s *Service) Apply(a control.EditionOrder) (rollout.Edition, error) {
+// Apply opens an edition of the fleet's settings. boards and database are as for settings.Objections.
+func (s *Service) Apply(a control.EditionOrder, boards []settings.Board, database int64) (rollout.Edition, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.ready(); err != nil {
 		return rollout.Edition{}, err
 	}
 	j := s.facts.Record.Journal
-	values := settings.Values(a.Values).Only(settings.Rolling)
 	if why := s.facts.OrderRefusal(s.decision); why != "" {
 		return rollout.Edition{}, refused(why)
 	}
 	if j.Newest().ID != a.After {
 		return rollout.Edition{}, refused("the fleet's settings were changed meanwhile; run the command again")
 	}
-	if _, err := values.Over(s.fleet.File); err != nil {
-		return rollout.Edition{}, refused("with this board's profile file the values are not valid: " + err.Error())
+	values, err := s.checked(a, boards, database)
+	if err != nil {
+		return rollout.Edition{}, err
 	}
 	if n := len(values.String()); n > rollout.MaxEditionText {
 		return rollout.Edition{}, refused(fmt.Sprintf("the settings take %d bytes, and at most %d can roll; shorten "+
@@ -34,13 +35,51 @@ func (s *Service) Apply(a control.EditionOrder) (rollout.Edition, error) {
 	return j.Newest(), s.order(j, j.Newest().Change().String()+" was ordered")
 }
 
+// checked returns the values of an ordered edition, unless they cannot work. The command checks too, but it may be of
+// another version, and the database grows while it asks the owner.
+func (s *Service) checked(a control.EditionOrder, boards []settings.Board, database int64) (settings.Values, error) {
+	values, set := settings.Values(a.Values).Only(settings.Rolling), map[string]int{}
+	delete(values, rollout.BackKey)
+	for key := range values {
+		set[key] = 0
+	}
+	p, err := values.Over(s.fleet.File)
+	if before := s.facts.Record.Journal.Previous(); a.Back {
+		values, set = settings.Parse(before.Text), nil
+		values[rollout.BackKey] = before.Change().ID
+		p, err = s.restored()
+	}
+	if err != nil {
+		return nil, refused("with this board's profile file the values are not valid: " + err.Error())
+	}
+	if all := settings.Objections(p, set, boards, database); len(all) > 0 {
+		return nil, refused(all[0].Key + ": " + all[0].Why + "; " + all[0].Remedy)
+	}
+	return values, nil
+}
+
+// restored returns the profile that this board would run with after `agent profile back`.
+func (s *Service) restored() (*profiles.Profile, error) {
+	if err := s.ready(); err != nil {
+		return nil, err
+	}
+	r := s.facts.Record
+	return overlaid(s.fleet.File, r.OverlayOf(r.Journal.Previous(), s.settings.fit.Base))
+}
+
 // Editions returns the edition that all boards are to run, and the one before.
 func (s *Service) Editions() control.Editions {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	j := s.facts.Record.Journal
 	of := func(e rollout.Edition) control.Edition {
-		return control.Edition{Number: e.Number, Values: settings.Parse(e.Text)}
+		values := settings.Parse(e.Text)
+		delete(values, rollout.BackKey)
+		return control.Edition{Number: e.Number, Values: values}
 	}
-	return control.Editions{Desired: of(j.Desired()), Previous: of(j.Previous()), Newest: j.Newest().ID}
+	all := control.Editions{Desired: of(j.Desired()), Previous: of(j.Previous()), Newest: j.Newest().ID}
+	if p, err := s.restored(); err == nil {
+		all.Restored = settings.Of(p).Only(settings.Rolling)
+	}
+	return all
 }

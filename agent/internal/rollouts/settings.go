@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/internal/rollout"
 	"muster/internal/settings"
@@ -18,6 +19,8 @@ import (
 func (s *Service) Profile(file *profiles.Profile) *profiles.Profile {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.keepWayBack(file)
+	s.takeJoin()
 	p, err := overlaid(file, s.inForce)
 	if s.conflict = ""; err != nil {
 		p, s.conflict = file, fmt.Sprintf("the profile file and %s do not fit together (%v), so this board uses "+
@@ -26,6 +29,65 @@ func (s *Service) Profile(file *profiles.Profile) *profiles.Profile {
 	}
 	s.settings.update(Fleet{File: file, Profile: p}, s.facts.Record)
 	return p
+}
+
+// keepWayBack serves an owner who has edited the installed file and applied it. The trial's restart reads that edit
+// for the first time, and it would stay in force when the board goes back.
+func (s *Service) keepWayBack(file *profiles.Profile) {
+	r := s.facts.Record
+	tried := &r.Trial.Overlay
+	if r.Trial.Phase != rollout.Checking || r.Trial.Starts > 1 || !r.Journal.Desired().Fresh() {
+		return
+	}
+	was, is, edition := settings.Parse(tried.Base), settings.Of(file), settings.Parse(tried.Edition.Text)
+	keys := slices.DeleteFunc(was.Differing(is), func(key string) bool { return is[key] != edition[key] })
+	if len(keys) == 0 {
+		return
+	}
+	text, base := settings.Pinned(settings.Parse(r.Applied.Edition.Text), settings.Parse(r.Applied.Base), was, is, keys)
+	for _, key := range keys {
+		was[key] = is[key]
+	}
+	r.Applied.Edition.Text, r.Applied.Base, tried.Base = text.String(), base.String(), was.String()
+	s.store(r)
+}
+
+// takeJoin lets the file win where `agent join` has asked for that.
+func (s *Service) takeJoin() {
+	join, err := statedir.JoinOf(s.config.Dir.Path())
+	if err != nil {
+		s.config.Log.Warn().Err(err).Msg("the last join is ignored; run `agent join --profile FILE` again")
+	}
+	if len(join.Keys) == 0 {
+		return
+	}
+	yield := func(e rollout.Edition, base *string) {
+		if e.Text != "" && e.Number <= join.Edition {
+			*base = settings.Yielded(settings.Parse(*base), join.Keys).String()
+		}
+	}
+	r := s.facts.Record
+	for _, o := range []*rollout.Overlay{&s.inForce, &r.Applied, &r.Trial.Overlay} {
+		yield(o.Edition, &o.Base)
+		yield(o.Before.Edition, &o.Before.Base)
+	}
+	s.log("joined", "a join has put the profile file in force for "+strings.Join(join.Keys, ", "))
+	if !s.store(r) {
+		s.facts.Record = r // the note stays for the next start
+	} else if err := s.config.Dir.ForgetJoin(); err != nil {
+		s.config.Log.Warn().Err(err).Msg("the next start takes the last join again")
+	}
+}
+
+// Unready says what this board lacks for a seat. It is asked before the loop decides, and so cannot rest on the last
+// pass: the offer of a seat may arrive together with the first news of an edition.
+func (s *Service) Unready(o bootstrap.Observation) bootstrap.Unready {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.settings.update(s.fleet, s.facts.Record)
+	f := s.facts
+	f.State, f.Fit, f.Settings = &bootstrap.State{Observation: o}, s.settings.fit, s.settings.tag
+	return f.Unready()
 }
 
 // overlaid returns a profile file under an edition.
@@ -39,24 +101,37 @@ type ownSettings struct {
 	shared  settings.Values // those that all boards should have alike
 	tag     string
 	fit     rollout.Fit
+	inForce rollout.Overlay // of the record that fit was made for
 
 	differsSince time.Time
 }
 
 func (o *ownSettings) update(f Fleet, r rollout.Record) {
-	desired := r.Journal.Desired()
-	if f.Profile == nil || f.Profile == o.profile && desired.Change().ID == o.fit.Edition {
+	desired, finished := r.Journal.Desired(), r.Journal.Finished()
+	if f.Profile == nil || f.Profile == o.profile && desired.Change().ID == o.fit.Edition &&
+		finished.Change().ID == o.fit.Finished && r.InForce() == o.inForce {
 		return
 	}
 	o.profile, o.shared = f.Profile, settings.Of(f.Profile).Only(settings.Rolling, settings.Fixed)
-	o.tag = rollout.Tag(o.shared.String())
-	o.fit = rollout.Fit{Edition: desired.Change().ID, Base: settings.Of(f.File).Only(settings.Rolling).String()}
-	next, err := overlaid(f.File, rollout.Overlay{Edition: desired, Base: o.fit.Base})
+	o.tag, o.inForce = rollout.Tag(o.shared.String()), r.InForce()
+	o.fit = rollout.Fit{Edition: desired.Change().ID, Finished: finished.Change().ID,
+		Base: settings.Of(f.File).Only(settings.Rolling).String()}
+	runs := func(p *profiles.Profile) bool { return len(settings.Of(p).Differing(o.shared)) == 0 }
+	const invalid = "the settings are not valid together with this board's profile file: "
+	if p, err := overlaid(f.File, o.inForce); err == nil {
+		o.fit.Stale = !runs(p)
+	}
+	if _, err := overlaid(f.File, r.OverlayOf(finished, o.fit.Base)); err != nil {
+		o.fit.FinishedProblem = invalid + err.Error()
+	}
+	next, err := overlaid(f.File, r.OverlayOf(desired, o.fit.Base))
 	if err != nil {
-		o.fit.Problem = "the settings are not valid together with this board's profile file: " + err.Error()
+		o.fit.Problem = invalid + err.Error()
 		return
 	}
-	o.fit.Unchanged = len(settings.Of(next).Differing(o.shared)) == 0
+	if o.fit.Unchanged = runs(next); next.Etcd.Quota < f.Profile.Etcd.Quota {
+		o.fit.Quota = next.Etcd.Quota
+	}
 }
 
 // reportDifferenceAfter is how long settings must differ before a warning: `agent join` reaches the boards one by one.

@@ -1,0 +1,73 @@
+package rollouts
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"muster/agent/control"
+	"muster/agent/statedir"
+	"muster/agent/wholefile"
+	"muster/bootstrap"
+	"muster/internal/rollout"
+	"muster/internal/settings"
+)
+
+func TestJoinLetsTheFileWin(t *testing.T) {
+	for edition, want := range map[int64]int64{1: 2 << 30, 0: 4 << 30} {
+		dir, file := trying(t)
+		join := statedir.Join{Edition: edition, Keys: []string{"etcd.quota"}}
+		if err := statedir.BringJoin(dir.Path(), join, wholefile.Private()); err != nil {
+			t.Fatal(err)
+		}
+		for i := range 2 {
+			got := start(dir).Profile(file).Etcd.Quota
+			if left, err := statedir.JoinOf(dir.Path()); got != want || len(left.Keys) > 0 || err != nil {
+				t.Errorf("joined under edition %d, start %d: the quota is %d; the note: %v, %v", edition, i+1, got, left, err)
+			}
+		}
+	}
+}
+
+func TestGoingBackUndoesTheAppliedEdit(t *testing.T) {
+	dir, before := trying(t)
+	r, err := statedir.RolloutOf(dir.Path())
+	r.Trial.Overlay.Base = settings.Of(before).String()
+	file, invalid := settings.Values{"etcd.quota": "4GiB", "etcd.history": "3h"}.Over(before)
+	if err := errors.Join(err, invalid, dir.KeepRollout(r)); err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range []string{"4GiB", "4GiB", "2GiB", "2GiB"} {
+		if got := settings.Of(start(dir).Profile(file)); got["etcd.quota"] != want || got["etcd.history"] != "3h" {
+			t.Errorf("start %d: want the quota %s and the other edit, got\n%s", i+1, want, got)
+		}
+	}
+}
+
+func TestAgentRefusesWhatCannotWork(t *testing.T) {
+	for text, want := range map[string]string{
+		"etcd.quota: 5GiB":                  "",
+		"etcd.quota: 1GiB":                  "refuse writes",
+		"back":                              "refuse writes",
+		"etcd.quota: 5GiB\nnever_vote: [a]": "never_vote",
+		"etcd.quota: 5GiB\ndiscovery.seeds: [\"a:2379\"]":          "etcd's port",
+		"etcd.quota: 5GiB\netcd.heartbeat: 5s\netcd.election: 50s": "etcd.heartbeat",
+	} {
+		dir, file := trying(t)
+		s := start(dir)
+		s.fleet = Fleet{File: file, Profile: s.Profile(file)}
+		j := s.facts.Record.Journal
+		j.Editions[0].State = rollout.Done
+		s.facts.Record = rollout.Record{Journal: j, Applied: rollout.Overlay{Edition: j.Desired()}}
+		s.facts.State = &bootstrap.State{Observation: bootstrap.Observation{Now: time.Now(),
+			Cluster: bootstrap.Cluster{ID: "c", AsOf: time.Now().Add(-time.Millisecond), Members: []bootstrap.Member{{}}}}}
+		b := settings.Board{Host: "a", Values: settings.Of(s.fleet.Profile)}
+		order := control.EditionOrder{Values: settings.Parse(text), After: j.Newest().ID, Back: text == "back"}
+		_, err := s.Apply(order, []settings.Board{b, b, b}, 3<<30)
+		if opened := s.Editions().Desired.Number == 2; opened != (want == "") ||
+			!opened && !(errors.Is(err, control.ErrRefused) && strings.Contains(err.Error(), want)) {
+			t.Errorf("%q: %v, want %q", text, err, want)
+		}
+	}
+}

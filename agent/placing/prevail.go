@@ -1,0 +1,53 @@
+package placing
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"muster/agent/statedir"
+	"muster/internal/settings"
+	"muster/profiles"
+)
+
+// Prevail lets a profile file win over the fleet's edition from the agent's next start, in the keys that begin with
+// prefix. It returns the keys that this changes.
+//
+// One member whose quota is too small stops the writes of all. So the quota is lowered only if the data is known to
+// fit, and otherwise there is a warning. database is its size on other members; 0: unknown.
+func Prevail(stateDir string, file *profiles.Profile, prefix string, database int64) (keys []string, warning string,
+	err error) {
+	record, err := statedir.RolloutOf(stateDir)
+	if err != nil {
+		return nil, "the fleet's settings are left out: " + err.Error(), nil // as the agent does
+	}
+	o := record.InForce()
+	edition, base := settings.Parse(o.Edition.Text), settings.Parse(o.Base)
+	keys = slices.DeleteFunc(settings.Overridden(file, edition, base), func(key string) bool {
+		return !strings.HasPrefix(key, prefix)
+	})
+	if own, err := os.Stat(filepath.Join(stateDir, "etcd", "member", "snap", "db")); err == nil {
+		database = max(database, own.Size())
+	}
+	const quota = "etcd.quota"
+	if i := slices.Index(keys, quota); i >= 0 && (database == 0 || file.Etcd.Quota <= database) {
+		if now, err := settings.Ruling(file, edition, base).Over(file); err == nil && now.Etcd.Quota > file.Etcd.Quota {
+			keys = slices.Delete(keys, i, i+1)
+			warning = fmt.Sprintf("%s stays at the fleet's %s, because the database may not fit into the file's %s; "+
+				"set it in the file too", quota, edition[quota], settings.Of(file)[quota])
+		}
+	}
+	if len(keys) == 0 {
+		return nil, warning, nil
+	}
+	service, err := serviceReader()
+	if err == nil {
+		err = statedir.BringJoin(stateDir, statedir.Join{Edition: o.Edition.Number, Keys: keys}, service)
+	}
+	if err != nil {
+		return nil, "", fmt.Errorf("put the file's values in force: %w", err)
+	}
+	return keys, warning, nil
+}

@@ -1,0 +1,65 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"muster/agent/control"
+	"muster/agent/placing"
+	"muster/agent/statedir"
+	"muster/internal/rollout"
+)
+
+func TestJoinPutsAnUnchangedFileInForce(t *testing.T) {
+	for _, tt := range []struct {
+		name, edition, base string
+		database            int64 // 0: no quorum answers
+		keys, warning       string
+	}{
+		{name: "the same values", edition: "discovery.mdns: true"},
+		{name: "other values", edition: "discovery.mdns: false", keys: "discovery.mdns", warning: "now overrides"},
+		{name: "joined before", edition: "discovery.mdns: false", base: "discovery.mdns: (joined)"},
+		{name: "a larger quota", edition: "etcd.quota: 1GiB", keys: "etcd.quota"},
+		{name: "the data fits", edition: "etcd.quota: 4GiB", database: 1 << 30, keys: "etcd.quota"},
+		{name: "it does not", edition: "etcd.quota: 4GiB", database: 3 << 30, warning: "stays at the fleet's 4GiB"},
+		{name: "its size is unknown", edition: "etcd.quota: 4GiB", warning: "stays at the fleet's 4GiB"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			a, path := newTestApp(t), writeProfile(t, "lab")
+			dir, err := statedir.Open(filepath.Join(a.runDir, "state"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer dir.Close()
+			_, err = placing.FromFile(filepath.Join(a.runDir, "etc"), dir.Path(), path)
+			applied := rollout.Overlay{Edition: rollout.Edition{ID: "e", Number: 1, Text: tt.edition}, Base: tt.base}
+			if err := errors.Join(err, dir.KeepRollout(rollout.Record{Applied: applied})); err != nil {
+				t.Fatal(err)
+			}
+			s := runsWith(t, path)
+			if s.Board.Role, s.Board.State = "standby", "join/standby"; tt.database > 0 {
+				s.Members[0].DBSize = &tt.database
+			} else {
+				s.Members = nil
+			}
+			serveFake(t, a.runDir, &fakeAgent{status: []control.Status{s}})
+			restarted := false
+			a.service.installed = func(context.Context) (bool, error) { return true, nil }
+			a.service.enableStart = func(_ context.Context, restart bool) error { restarted = restart; return nil }
+			// No agent takes the note here, so a join that has left one must not report success.
+			timeout, want := "1m", exitDone
+			if tt.keys != "" {
+				timeout, want = "300ms", exitTimeout
+			}
+			code, _, errs := a.do(t, "join", "--profile", path, "--timeout", timeout)
+			note, _ := statedir.JoinOf(dir.Path())
+			if code != want || strings.Join(note.Keys, " ") != tt.keys || restarted != (tt.keys != "") ||
+				!strings.Contains(errs, tt.warning) {
+				t.Errorf("exit %d, keys %q, restarted: %v\n%s", code, note.Keys, restarted, errs)
+			}
+		})
+	}
+}

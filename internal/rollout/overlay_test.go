@@ -1,0 +1,50 @@
+package rollout
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// The file is another one at each step, so a base tells at which step the overlay was made.
+func TestGoingBackRestoresTheOverlay(t *testing.T) {
+	for steps, want := range map[string]string{
+		"apply apply":                      "2",
+		"apply open fail":                  "1",
+		"apply apply back":                 "1",
+		"apply apply back back":            "2",
+		"apply apply back back back":       "1",
+		"apply open fail apply back":       "1",
+		"apply apply back open fail":       "1",
+		"apply missed-apply back":          "1",
+		"apply open missed-fail open fail": "1",
+		"missed-apply apply back":          "3",
+	} {
+		var r Record
+		for i, step := range strings.Fields(steps) {
+			step, missed := strings.CutPrefix(step, "missed-")
+			j := r.Journal
+			r.Journal = map[string]Journal{
+				"open":  j.WithEdition("a: 1\n"),
+				"apply": j.WithEdition("a: 1\n").withVerdict(Done),
+				"fail":  j.withVerdict(Failed),
+				"back":  j.WithEdition("a: 1\n" + BackKey + ": " + j.Previous().Change().ID + "\n").withVerdict(Done),
+			}[step]
+			if !missed {
+				r = r.withApplied(r.OverlayOf(r.Journal.Desired(), strconv.Itoa(i+1)))
+			}
+		}
+		if r.Applied.Base != want || r.behind() {
+			t.Errorf("%s: %+v, want the base %s", steps, r.Applied, want)
+		}
+	}
+}
+
+func TestBoardDeclinesAQuotaBelowItsData(t *testing.T) {
+	for size, want := range map[int64]bool{0: false, 15 << 20: false, 16 << 20: true} {
+		d := Decide(given("v1", wants(edition), func(c *scene) { c.Fit.Quota, c.State.Space.Size = 16<<20, size }))
+		if got := d.Store != nil && d.Store.declines(); got != want {
+			t.Errorf("with %d bytes it declines: %v", size, got)
+		}
+	}
+}
