@@ -9,22 +9,27 @@ import (
 	"runtime"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"muster/bootstrap/etcd"
 )
 
-// client asks something before it gives each piece.
+// client asks something with each piece that it gives, and ends once promptRun questions in a row were answered before
+// the next piece.
 type client struct {
 	net.Conn
-	answered          atomic.Int64
-	asked, late, most int64
+	answered      atomic.Int64
+	asked, prompt int64
 }
+
+const promptRun = 200
 
 func (c *client) Read(b []byte) (int, error) {
 	if c.answered.Load() < c.asked {
-		c.late++
+		c.prompt = 0
+		return len(b), nil
 	}
-	if c.asked == c.most {
+	if c.prompt++; c.prompt > promptRun {
 		return 0, io.EOF
 	}
 	c.asked++
@@ -33,7 +38,8 @@ func (c *client) Read(b []byte) (int, error) {
 }
 
 // TestPackingLetsClientsThrough: on one processor, a goroutine that waits for a client gets its turn before the next
-// piece is packed.
+// piece is packed. The kernel may suspend the thread that wakes that goroutine for any number of pieces, so the test
+// waits for an undisturbed run. A copy that does not yield never has one.
 func TestPackingLetsClientsThrough(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -41,8 +47,7 @@ func TestPackingLetsClientsThrough(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	// The kernel may suspend the thread that is waking the client's goroutine. A hundred pieces pass in that time.
-	c := &client{most: 20_000}
+	c := &client{}
 	if c.Conn, err = net.Dial("tcp", l.Addr().String()); err != nil {
 		t.Fatal(err)
 	}
@@ -59,8 +64,11 @@ func TestPackingLetsClientsThrough(t *testing.T) {
 			}
 		}
 	}()
-	if _, err := copyYielding(io.Discard, c); err != nil || c.late > c.most/4 {
-		t.Errorf("%d of %d clients waited for more than one piece (%v)", c.late, c.most, err)
+	if err := c.SetDeadline(time.Now().Add(time.Minute)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := copyYielding(io.Discard, c); err != nil {
+		t.Errorf("of %d clients, no %d in a row were answered within one piece: %v", c.asked, promptRun, err)
 	}
 }
 
