@@ -33,7 +33,8 @@ type storedFleet struct {
 	Members                        []string
 	Keys                           []storedKey
 	Boards                         []storedBoard
-	Extras                         *storedExtras // nil for the first release, which had none of them
+	Extras                         *storedExtras    // nil for the first release, which had none of them
+	Rollouts                       []storedRollouts `json:",omitempty"` // by board; from 263c44d on
 }
 
 type storedKey struct {
@@ -118,6 +119,9 @@ func TestReleasedDataOpens(t *testing.T) {
 				b.Start("run")
 			}
 			got := readStored(f, want.Extras != nil)
+			if want.Rollouts != nil {
+				got.Rollouts = readRollouts(f)
+			}
 			if x := got.Extras; x != nil {
 				// Today's agent adds events, and may add snapshots.
 				x.Events = x.Events[:min(len(x.Events), len(want.Extras.Events))]
@@ -149,13 +153,26 @@ func mustHaveReadAll(f *fleet.Fleet, b *boards.Board) {
 
 // TestRecordRelease lets the agent of a release build a fleet with a past, and saves its cards. See `make record-release`.
 func TestRecordRelease(t *testing.T) {
-	release, agent := os.Getenv("MUSTER_RECORD"), os.Getenv(fleet.Before)
+	release := os.Getenv("MUSTER_RECORD")
 	if release == "" {
 		t.Skip("run by make record-release")
 	}
-	f, _ := fleet.NewFrom(t, agent, 3)
+	program, err := os.ReadFile(os.Getenv(fleet.Before))
+	if err != nil {
+		t.Fatal(err)
+	}
+	agent, path := releasedAgent{release, program}, filepath.Join(t.TempDir(), "agent")
+	agent.write(t, path, 1)
+	f, _, reinstall := fleet.NewBetween(t, path, 3)
 	first := f.Board(1)
-	f.Join(f.NewProfile("--cluster", "lab", "--boards", "3"), f.Boards()...)
+	verbs, profile := f.Must(first, "agent", "--help"), f.NewProfile("--cluster", "lab", "--boards", "3")
+	extras, rolls := strings.Contains(verbs, "rotate"), strings.Contains(verbs, "rollout")
+	if rolls {
+		f.Must(first, "agent", "owner", "new", "--key", "/tmp/owner.key", "--no-passphrase")
+		profile = fmt.Appendf(regexp.MustCompile(`(?m)^rollout:$`).ReplaceAll(profile, nil),
+			"rollout: {healthy_for: 1s}\nowner_keys:\n- %s\n", f.Must(first, "sh", "-c", "tail -n 1 /tmp/owner*.pub"))
+	}
+	f.Join(profile, f.Boards()...)
 	f.Await("founded", f.Boards(), outside.Settled(3, 0))
 	for _, key := range []string{"app/a", "app/b", "app/a", "gone", "other/ü"} {
 		f.Etcdctl(first, "put", key, "value of "+key)
@@ -168,7 +185,12 @@ func TestRecordRelease(t *testing.T) {
 	f.Await("its old data is in the archive", f.Boards(), outside.Settled(3, 0))
 	f.MustHaveSetAside(f.Board(3), 0, "removed")
 
-	extras := strings.Contains(f.Must(first, "agent", "--help"), "rotate")
+	if rolls {
+		recordRollouts(f, agent, func(n int) {
+			agent.write(t, path, n)
+			reinstall()
+		})
+	}
 	if extras {
 		orderSecret(f, first, "rotate", "--yes")
 		orderSecret(f, first, "rotate", "--finish", "--yes")
@@ -181,6 +203,9 @@ func TestRecordRelease(t *testing.T) {
 		f.Must(first, "agent", "snapshot", "save")
 	}
 	stored := readStored(f, extras)
+	if rolls {
+		stored.Rollouts = readRollouts(f)
+	}
 	if extras {
 		f.Eventually("the events are on the disk", func(context.Context) error {
 			text, err := first.ReadFile(fleet.StateDir + "events.jsonl")
@@ -202,7 +227,7 @@ func TestRecordRelease(t *testing.T) {
 		b.PowerOn()
 		// etcd fills its logs with 64 MB of zeros in advance.
 		write(b.Hostname+".tar.gz", f.Must(b, "sh", "-c",
-			"cd / && tar -cz --sparse --hole-detection=raw etc/machine-id etc/muster var/lib/*"))
+			"cd / && tar -cz --sparse --hole-detection=raw --exclude=var/lib/dpkg etc/machine-id etc/muster var/lib/*"))
 	}
 	write("fleet.json", stored.String())
 }
