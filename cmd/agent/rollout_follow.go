@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/cmd/agent/internal/follower"
+	"muster/systemd"
 )
 
 // rolloutFollowVerb is the process of muster-upgrade.service.
@@ -25,7 +26,7 @@ func (a *app) rolloutFollowVerb() *cobra.Command {
 			ctx, stop := untilSignal(cmd.Context())
 			defer stop()
 			err := follower.Follower{ConfigDir: a.global.configDir, StateDir: a.global.stateDir,
-				RunDir: a.global.runDir, Version: buildVersion(),
+				RunDir: a.global.runDir, Version: buildVersion(), Boot: systemd.BootID(),
 				Upgrade: func(ctx context.Context, id, newDeb, oldDeb string) error {
 					return withHint(a.upgrade(ctx, upgradeOptions{newDeb: newDeb, oldDeb: oldDeb, id: id, yes: true}))
 				},

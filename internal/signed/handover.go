@@ -25,9 +25,18 @@ func (p Package) StoredName() string { return p.SHA256 + ".deb" }
 // Record is root's account of the orders. Everybody may read it.
 type Record struct {
 	// The serial numbers of the last orders that the board has followed, or that asked nothing of it.
-	Package int64   `json:"package"`
-	Reboot  int64   `json:"reboot"`
-	Refused Refusal `json:"refused"`
+	Package   int64     `json:"package"`
+	Reboot    int64     `json:"reboot"`
+	Refused   Refusal   `json:"refused"`
+	Rebooting Rebooting `json:"rebooting,omitzero"`
+}
+
+// Rebooting is a reboot that root has asked systemd for. Record.Reboot has its serial number already: a version that
+// does not know this key would otherwise reboot once more.
+type Rebooting struct {
+	Serial int64  `json:"serial"`
+	Before int64  `json:"before"` // Record.Reboot until then
+	Boot   string `json:"boot"`   // the ID of the boot that is to end
 }
 
 // Refusal is the last request that root did not carry out.
@@ -60,6 +69,21 @@ func (r Record) With(o Order) Record {
 	} else {
 		r.Reboot = o.Serial
 	}
+	return r
+}
+
+// WithReboot returns the record just before a boot ends by an order.
+func (r Record) WithReboot(o Order, boot string) Record {
+	r.Rebooting = Rebooting{Serial: o.Serial, Before: r.Proven(boot).Reboot, Boot: boot}
+	return r.With(o)
+}
+
+// Proven returns the record as it holds in a boot: only another boot ID proves a reboot. "" is unknown.
+func (r Record) Proven(boot string) Record {
+	if b := r.Rebooting; b.Serial == r.Reboot && (boot == "" || boot == b.Boot) {
+		r.Reboot = b.Before
+	}
+	r.Rebooting = Rebooting{}
 	return r
 }
 

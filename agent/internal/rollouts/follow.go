@@ -113,7 +113,7 @@ func (f *follower) stands(id string) bool {
 func (f *follower) readRecord(s *Service) {
 	var r signed.Record
 	if wholefile.ReadSealed(signed.RecordPath(s.config.Dir.Path()), &r) == nil {
-		f.record = r
+		f.record = r.Proven(s.config.Boot)
 	}
 }
 

@@ -32,6 +32,7 @@ const (
 type Follower struct {
 	ConfigDir, StateDir, RunDir string
 	Version                     string // that is installed
+	Boot                        string // the ID of this boot
 	// Upgrade returns when the package has passed, or the board has gone back.
 	Upgrade func(ctx context.Context, id, newDeb, oldDeb string) error
 	// Reboot calls before just before the board goes down.
@@ -62,8 +63,7 @@ func (f Follower) Run(ctx context.Context) error {
 	if err = f.follow(ctx, q, record); err == nil || ctx.Err() != nil {
 		return err
 	}
-	// A reboot can fail after its serial number was recorded.
-	_ = wholefile.ReadSealed(path, &record)
+	// This is the record from before, so it takes back the serial number of a reboot that systemd has refused.
 	record.Refused = signed.Refusal{ID: q.ID(), Try: q.Try, Why: err.Error()}
 	return errors.Join(err, f.keep(record))
 }
@@ -92,24 +92,27 @@ func (f Follower) follow(ctx context.Context, q signed.Request, record signed.Re
 	if err != nil {
 		return err
 	}
-	last := record.Serial(v.Kind)
-	done := func() error { return f.keep(record.With(v.Order)) }
+	last := record.Proven(f.Boot).Serial(v.Kind)
 	switch duty := v.DutyOf(signed.Board{Version: f.Version, Arch: signed.Arch(), Followed: last}); {
+	case v.Serial == last && v.Serial == record.Rebooting.Serial:
+		return f.keep(record.Proven(f.Boot)) // for an agent that cannot read the boot ID
 	case v.Serial == last:
 		return nil
 	case v.Serial < last:
 		return errors.New(signed.SerialRefusal(v.Serial, last))
 	case duty.Unable != "":
 		return errors.New(duty.Unable)
+	case duty.Reboot && f.Boot == "":
+		return errors.New("the boot ID cannot be read, so nothing would prove the reboot; mount /proc")
 	case duty.Reboot:
-		return f.Reboot(ctx, v.ID(), done)
+		return f.Reboot(ctx, v.ID(), func() error { return f.keep(record.WithReboot(v.Order, f.Boot)) })
 	case duty.Upgrade:
 		if err := f.upgrade(ctx, v.ID(), duty); err != nil {
 			return err
 		}
 	}
 	// After a power cut before this line, the board runs the version already, and the next request ends here.
-	return done()
+	return f.keep(record.With(v.Order))
 }
 
 func (f Follower) upgrade(ctx context.Context, id string, duty signed.Duty) error {

@@ -31,6 +31,7 @@ func newBoard(t *testing.T) *board {
 	dir := t.TempDir()
 	b := &board{t: t, Owner: signedtest.NewOwner(t)}
 	b.Follower = Follower{ConfigDir: dir + "/etc", StateDir: dir + "/state", RunDir: dir + "/run", Version: "1.0",
+		Boot: "1",
 		Upgrade: func(_ context.Context, _, newDeb, oldDeb string) error {
 			for i, file := range []string{newDeb, oldDeb} {
 				if got, _ := os.ReadFile(file); !bytes.Equal(got, b.Content[b.order.Packages[i]]) ||
@@ -91,6 +92,7 @@ func TestEachOrderIsFollowedOnce(t *testing.T) {
 		b.Owner.Upgrade(6, "1.0", "0.9")} {
 		b.offer(o)
 		b.must(b.Run(t.Context()))
+		b.Boot += "1"
 	}
 	if !slices.Equal(b.did, []string{"upgrade", "reboot"}) || b.record() != (signed.Record{Package: 6, Reboot: 3}) {
 		t.Errorf("%q, %+v", b.did, b.record())
@@ -162,5 +164,36 @@ func TestANewerOrderEndsTheWait(t *testing.T) {
 	}
 	if err := b.Run(t.Context()); !errors.Is(err, context.Canceled) || wholefile.Exists(signed.RecordPath(b.StateDir)) {
 		t.Errorf("%v, or something was recorded", err)
+	}
+}
+
+func TestOnlyANewBootProvesAReboot(t *testing.T) {
+	for name, c := range map[string]struct {
+		systemd error
+		boot    string // at the second request
+		stored  int64  // after the first: all that a version without boot IDs reads
+		reboots int
+	}{
+		"rebooted":                 {nil, "2", 3, 1},
+		"refused":                  {errors.New("inhibited"), "1", 2, 2},
+		"accepted, and never done": {nil, "1", 3, 2},
+		"the boot is unknown":      {nil, "", 3, 1},
+	} {
+		b, reboots := newBoard(t), 0
+		b.must(b.keep(signed.Record{Reboot: 2}))
+		b.Reboot = func(_ context.Context, _ string, before func() error) error {
+			reboots++
+			return errors.Join(before(), c.systemd)
+		}
+		b.offer(signedtest.Reboot(3))
+		err := b.Run(t.Context())
+		if r := b.record(); !errors.Is(err, c.systemd) || r.Reboot != c.stored || (r.Refused.Why != "") != (err != nil) {
+			t.Errorf("%s: %v, %+v", name, err, r)
+		}
+		b.Boot, c.systemd = c.boot, nil
+		b.ask(b.Sign(b.order), "resumed")
+		if err := b.Run(t.Context()); (err != nil) != (c.boot == "") || reboots != c.reboots {
+			t.Errorf("%s: %d reboots, want %d: %v", name, reboots, c.reboots, err)
+		}
 	}
 }
