@@ -36,10 +36,13 @@ func (w *rebootWatch) look(root string, now time.Time) {
 			"boards that reboot together stop the cluster; set Automatic-Reboot to \"false\" there, and `reboot.when: "+
 			"required` in the profile", quote.Text(file))
 	}
-	if since, ok := firstWritten(filepath.Join(root, systemd.RebootMarker)); ok && now.Sub(since) >= rebootPatience {
-		w.overdue = fmt.Sprintf("%s has asked for a reboot since %s; `agent reboot` does it when the cluster can "+
-			"spare this board, and `agent reboot --if-required` says why the timer has not", systemd.RebootMarker,
-			since.Format(time.DateOnly))
+	for _, marker := range systemd.RebootMarkers() {
+		if since, ok := firstWritten(filepath.Join(root, marker)); ok && now.Sub(since) >= rebootPatience {
+			w.overdue = fmt.Sprintf("%s has asked for a reboot since %s; `agent reboot` does it when the cluster can "+
+				"spare this board, and `agent reboot --if-required` says why the timer has not", marker,
+				since.Format(time.DateOnly))
+			return
+		}
 	}
 }
 

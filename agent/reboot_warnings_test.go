@@ -69,6 +69,14 @@ func TestAutomaticRebootWarning(t *testing.T) {
 	}
 }
 
+func TestArmbianRebootWarning(t *testing.T) {
+	var w rebootWatch
+	w.look(hostWithFiles(t, map[string]string{"run/.reboot_required": ""}), time.Now().Add(2*rebootPatience))
+	if !strings.HasPrefix(w.overdue, "/run/.reboot_required has asked") {
+		t.Errorf("%q", w.overdue)
+	}
+}
+
 func TestRequiredRebootWarning(t *testing.T) {
 	root, now := hostWithFiles(t, map[string]string{"run/reboot-required": ""}), time.Now()
 	var w rebootWatch

@@ -10,6 +10,10 @@ import (
 // RebootMarker is the file by which Debian's packages ask for a reboot.
 const RebootMarker = "/run/reboot-required"
 
+// RebootMarkers returns RebootMarker, and the file that Armbian's board package writes instead (armbian/build,
+// lib/functions/bsp/armbian-bsp-cli-deb.sh).
+func RebootMarkers() []string { return []string{RebootMarker, "/run/.reboot_required"} }
+
 // Shutdown asks systemd to reboot the host, or to power it off, and returns when that has begun. After an error the
 // host stays up.
 func Shutdown(ctx context.Context, poweroff bool) error {

@@ -26,6 +26,7 @@ type hostPower struct {
 	booted   func() bool // by systemd
 	required func() bool
 	clockSet func() bool
+	root     string // of the file system with dpkg's locks; "" is /
 	shutdown func(ctx context.Context, poweroff bool) error
 }
 
@@ -48,14 +49,16 @@ func (a *app) rebootVerb() *cobra.Command {
 		Short: "Reboot this board when the cluster can spare it",
 		Long: `Waits for this board's turn, hands over leadership, and reboots. The command is
 safe to run on all boards at once: the next board reboots when this one is back
-and healthy. It needs root, and asks for no confirmation.
+and healthy. It needs root, and asks for no confirmation. It also waits while
+apt or dpkg is at work on this board.
 
 COMMAND runs in the board's turn, before the reboot. If it fails, the board does
 not reboot, no other board follows, and the exit code is 1.
 
-With --if-required the board reboots only if /run/reboot-required exists, the
-profile has "reboot.when: required", and reboot.window is open. Otherwise the
-exit code is 0. muster-reboot.timer runs that every quarter of an hour.`,
+With --if-required the board reboots only if /run/reboot-required or Armbian's
+/run/.reboot_required exists, the profile has "reboot.when: required", and
+reboot.window is open. Otherwise the exit code is 0. muster-reboot.timer runs
+that every quarter of an hour.`,
 		Example: `  sudo agent reboot
   sudo agent reboot -- apt-get -y full-upgrade
   sudo agent reboot --poweroff`,
@@ -87,6 +90,7 @@ func (a *app) reboot(ctx context.Context, o rebootOptions) error {
 		return err
 	}
 	r := rebooting{app: a, rebootOptions: o, agent: a.client(), say: a.progressLines(),
+		dpkg:    dpkgLocks{root: a.power.root},
 		attempt: trial.New(rollout.Change{ID: cmp.Or(o.id, rollout.LocalReboot), Kind: rollout.Reboot})}
 	err := r.run(ctx)
 	var notDue notDueError
@@ -124,6 +128,7 @@ type rebooting struct {
 	agent   *control.Client
 	attempt trial.Attempt
 	say     func(string)
+	dpkg    dpkgLocks
 
 	policy   rebootPolicy // ifRequired
 	deadline time.Time    // zero: none
@@ -143,10 +148,59 @@ func (r *rebooting) run(ctx context.Context) error {
 	if r.timeout > 0 {
 		r.deadline = time.Now().Add(r.timeout)
 	}
+	if err := r.awaitDpkg(ctx); err != nil {
+		return err
+	}
+	defer r.dpkg.release()
 	if err := r.lead(ctx); err != nil {
 		return r.giveUp(context.WithoutCancel(ctx), err)
 	}
+	if r.unattended() && r.service.underJournal() {
+		// Nobody at the board expects this reboot, so the unit keeps dpkg out until systemd stops it.
+		select {
+		case <-ctx.Done():
+		case <-time.After(shutdownPatience):
+		}
+	}
 	return nil
+}
+
+// shutdownPatience covers the 30 s for which unattended-upgrades may delay a shutdown.
+const shutdownPatience = time.Minute
+
+// unattended reports whether the timer or a signed order asks for the reboot.
+func (o rebootOptions) unattended() bool { return o.ifRequired || o.id != "" }
+
+// awaitDpkg waits before the board asks for its turn, so that a long run of apt holds up no other board.
+func (r *rebooting) awaitDpkg(ctx context.Context) error {
+	for tick := time.Tick(pollEvery); ; {
+		why := r.dpkg.busy(false)
+		if why == "" {
+			return nil
+		}
+		r.showWait(rollout.Reply{Why: why})
+		if err := cmp.Or(r.due(""), r.timedOut()); err != nil {
+			return err
+		}
+		select {
+		case <-tick:
+		case <-ctx.Done():
+			return rebootInterrupted()
+		}
+	}
+}
+
+func rebootInterrupted() error {
+	return &failure{code: exitFailed, err: errors.New("interrupted"), hint: "nothing was changed"}
+}
+
+// timedOut returns an error once --timeout has passed with nothing changed.
+func (r *rebooting) timedOut() error {
+	if r.changed || r.deadline.IsZero() || time.Now().Before(r.deadline) {
+		return nil
+	}
+	return &failure{code: exitTimeout, hint: `nothing was changed; "agent rollout" shows the state`,
+		err: fmt.Errorf("after %v: %s", r.timeout, cmp.Or(r.waitsFor, "it is not this board's turn yet"))}
 }
 
 // due returns a notDueError if the reboot is conditional and must not happen now. run is Reply.Run.
@@ -174,7 +228,7 @@ func (r *rebooting) announce(ctx context.Context) error {
 	case s.Rollout == nil:
 		return &failure{code: exitRefused, err: errors.New("the agent that runs cannot take part in rollouts"),
 			hint: `"agent status" says why; after an upgrade, "agent service restart" starts the new version`}
-	case (r.ifRequired || r.id != "") && slices.Contains(s.Rollout.Boards,
+	case r.unattended() && slices.Contains(s.Rollout.Boards,
 		rollout.BoardProgress{Name: s.Board.Name, Step: string(rollout.StepHalted)}):
 		// A reboot takes the lock over and frees it. Only a person on this board may decide that.
 		return &failure{code: exitRefused, err: errors.New(s.Rollout.Text), hint: s.Rollout.Hint}
@@ -215,7 +269,7 @@ func (r *rebooting) lead(ctx context.Context) error {
 	return r.attempt.During(ctx, r.agent, rollout.StageLeave, func() error { return r.goDown(ctx) })
 }
 
-// await repeats a stage until reached is true, and shows what the board waits for.
+// await repeats a stage until reached is true and dpkg is idle, and shows what the board waits for.
 func (r *rebooting) await(ctx context.Context, stage rollout.Stage, reached func(rollout.Reply) bool) (err error) {
 	first := true // the first reply is older than the request
 	_, interrupted := r.attempt.Until(ctx, r.agent, stage, "", func(p rollout.Reply, silent error) bool {
@@ -234,20 +288,21 @@ func (r *rebooting) await(ctx context.Context, stage rollout.Stage, reached func
 			}
 		}
 		if silent == nil && reached(p) {
-			return true
-		}
-		if !first && (silent != nil || stage != rollout.StageBegin) {
+			// apt may have started since the last look. From the last stage on, it cannot.
+			why := r.dpkg.busy(stage == rollout.StageLeave)
+			if why == "" {
+				return true
+			}
+			r.showWait(rollout.Reply{Why: why})
+		} else if !first && (silent != nil || stage != rollout.StageBegin) {
 			r.showWait(p)
 		}
 		first = false
-		if !r.changed && !r.deadline.IsZero() && time.Now().After(r.deadline) {
-			err = &failure{code: exitTimeout, hint: `nothing was changed; "agent rollout" shows the state`,
-				err: fmt.Errorf("after %v: %s", r.timeout, cmp.Or(r.waitsFor, "it is not this board's turn yet"))}
-		}
+		err = r.timedOut()
 		return err != nil
 	})
 	if interrupted != nil {
-		return &failure{code: exitFailed, err: errors.New("interrupted"), hint: "nothing was changed"}
+		return rebootInterrupted()
 	}
 	return err
 }
@@ -333,7 +388,10 @@ func (r *rebooting) goDown(ctx context.Context) error {
 		r.say("rebooting; the next board goes when this one is back and healthy")
 	}
 	// The shutdown sends this process a SIGTERM.
-	return r.power.shutdown(context.WithoutCancel(ctx), r.poweroff)
+	if err := r.power.shutdown(context.WithoutCancel(ctx), r.poweroff); err != nil {
+		return &failure{code: exitFailed, err: err, hint: "the board stays up; if a program inhibits the shutdown, let it end"}
+	}
+	return nil
 }
 
 // lastWords bounds the wait for the agent after a failure. An agent that misses them notices that the command is gone.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -44,7 +45,8 @@ type rebootPolicy struct {
 // profile is read again when run changes.
 func (p *rebootPolicy) check(a *app, run string) error {
 	if !a.power.required() {
-		return notDueError{why: "no reboot is required: " + systemd.RebootMarker + " does not exist"}
+		return notDueError{why: "no reboot is required: neither " + strings.Join(systemd.RebootMarkers(), " nor ") +
+			" exists"}
 	}
 	if !p.read || run != "" && run != p.run {
 		profile, err := a.profileInEffect()
@@ -71,8 +73,10 @@ func (p *rebootPolicy) check(a *app, run string) error {
 }
 
 func rebootRequired() bool {
-	_, err := os.Stat(systemd.RebootMarker)
-	return err == nil
+	return slices.ContainsFunc(systemd.RebootMarkers(), func(path string) bool {
+		_, err := os.Stat(path)
+		return err == nil
+	})
 }
 
 // clockWasSet reports whether the time of day comes from a time server or a hardware clock. A board with neither

@@ -45,6 +45,7 @@ func (r *rebootRig) noted() string {
 func newRebootRig(t *testing.T) *rebootRig {
 	r := &rebootRig{testApp: newTestApp(t), status: healthy()}
 	r.status.Rollout = &control.Rollout{State: rollout.Idle}
+	r.power.root = t.TempDir()
 	r.power.shutdown = func(_ context.Context, poweroff bool) error {
 		r.note(map[bool]string{false: "REBOOT", true: "POWEROFF"}[poweroff])
 		return nil

@@ -347,3 +347,54 @@ func TestRolloutRebootTimer(t *testing.T) {
 	}
 	must(t, b, "systemctl", "is-active", "muster-reboot.timer")
 }
+
+// startDpkg begins an installation that lasts until finish is called, and that writes Armbian's marker.
+func startDpkg(t *testing.T, b *Board) (finish func()) {
+	t.Helper()
+	b.WriteFile("/root/slow/DEBIAN/control", []byte("Package: slow\nVersion: 1\nArchitecture: all\n"), 0o644)
+	b.WriteFile("/root/slow/DEBIAN/postinst", []byte("#!/bin/sh\ntouch /var/run/.reboot_required\n"+
+		"until [ -e /run/finish ]; do sleep 0.1; done\n"), 0o755)
+	must(t, b, "sh", "-ec", `dpkg-deb --build /root/slow
+		systemd-run dpkg --install /root/slow.deb
+		until [ -e /run/.reboot_required ]; do sleep 0.1; done`)
+	return func() { must(t, b, "touch", "/run/finish") }
+}
+
+// TestRolloutRebootUnattended: both units wait for dpkg, and a signed reboot that systemd refuses stays open.
+func TestRolloutRebootUnattended(t *testing.T) {
+	o := newOwner(t)
+	b := rebootFleet(t, 1, 1, o.keys+"\nreboot: {when: required}").Board(1)
+	says := func(command, words string) {
+		t.Helper()
+		eventually(t, command+" says "+words, func(ctx context.Context) error {
+			if out, errs, _ := b.Exec(ctx, "sh", "-c", command); !strings.Contains(out, words) {
+				return fmt.Errorf("%s%s", out, errs)
+			}
+			return nil
+		})
+	}
+	boot, finish := b.Boot(), startDpkg(t, b)
+	must(t, b, "systemctl", "start", "muster-reboot.service")
+	says("journalctl --unit=muster-reboot", "apt or dpkg is at work")
+	finish()
+	b.must(b.AwaitReboot(boot, rebootLimit))
+	says("dpkg --status slow", "install ok installed")
+	awaitRolloutText(t, []*Board{b}, nothingRolls)
+
+	must(t, b, "systemctl", "stop", "muster-reboot.timer")
+	boot, finish = b.Boot(), startDpkg(t, b)
+	// Only systemd 257 and later refuse root.
+	const refusing = "/usr/local/bin/systemctl"
+	b.WriteFile(refusing, []byte("#!/bin/sh\n[ \"$1\" = reboot ] || exec /bin/systemctl \"$@\"\n"+
+		"echo Operation inhibited >&2; exit 1\n"), 0o755)
+	o.sign(b, "--reboot")
+	startOrder(t, b, 0, 0, "the order was taken", "--no-wait")
+	says("journalctl --unit=muster-upgrade", "apt or dpkg is at work")
+	finish()
+	says("agent doctor", "Operation inhibited")
+	must(t, b, "rm", refusing)
+	must(t, b, "agent", "rollout", "resume")
+	b.must(b.AwaitReboot(boot, rebootLimit))
+	awaitRolloutText(t, []*Board{b}, nothingRolls)
+	must(t, b, "test", "!", "-e", "/run/muster/order.json")
+}
