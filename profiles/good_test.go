@@ -40,7 +40,7 @@ func TestDefaults(t *testing.T) {
 		Backup: profiles.Backup{Every: 6 * time.Hour, Keepers: 2},
 		Page:   netip.MustParseAddrPort("127.0.0.1:7980"),
 
-		Rollout: profiles.Rollout{Timeout: 5 * time.Minute},
+		Rollout: profiles.Rollout{Timeout: 5 * time.Minute, Probation: 24 * time.Hour},
 	}
 	if got := parse(t, head); !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
@@ -220,6 +220,8 @@ page:
 rollout:
   healthy_for: auto
   timeout: 5m
+  probation: 24h
+  checks: []
 reboot:
   when: never
   window: "any"

@@ -166,6 +166,11 @@ rollout:
   healthy_for: auto
   # A board that is not healthy this long after a change goes back, 10s to 1h.
   timeout: 5m
+  # How long after that a board still takes a new version back by itself, up to 168h. 0: never.
+  probation: 24h
+  # URLs on the board itself, as in ["http://127.0.0.1:8008/readiness"]. One that answered
+  # before a change must answer again.
+  checks: []
 
 reboot:
   # With "required" the boards reboot by themselves, one at a time, when /run/reboot-required exists.

@@ -40,6 +40,8 @@ type Profile struct {
 	Rollout   Rollout
 	Reboot    Reboot
 	OwnerKeys []string // public keys in minisign's format
+	// RolloutChecks is rollout.checks. A list in Rollout would make that type incomparable.
+	RolloutChecks []string
 }
 
 // Founding says whether this board may take part in founding a cluster.
@@ -153,7 +155,7 @@ func defaults() *Profile {
 		Backup: Backup{Every: 6 * time.Hour, Keepers: 2},
 		Page:   netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), 7980),
 
-		Rollout: Rollout{Timeout: 5 * time.Minute},
+		Rollout: Rollout{Timeout: 5 * time.Minute, Probation: 24 * time.Hour},
 	}
 }
 

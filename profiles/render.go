@@ -74,6 +74,8 @@ func (p *Profile) YAML(reveal bool) []byte {
 	line("rollout:")
 	line("  healthy_for: %s", yamlTick(p.Rollout.HealthyFor))
 	line("  timeout: %s", yamlDuration(p.Rollout.Timeout))
+	line("  probation: %s", yamlDuration(p.Rollout.Probation))
+	line("  checks: %s", yamlList(p.RolloutChecks))
 	line("reboot:")
 	line("  when: %s", map[bool]string{false: "never", true: "required"}[p.Reboot.WhenRequired])
 	line("  window: %q", p.Reboot.Window)

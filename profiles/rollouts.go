@@ -1,20 +1,25 @@
 package profiles
 
 import (
+	"cmp"
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"net/netip"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // Rollout sets the health gate that a board must pass after a change.
 type Rollout struct {
 	HealthyFor time.Duration // 0: auto, by the kind of change
 	Timeout    time.Duration // from the agent's start until the board must be healthy
+	Probation  time.Duration // how long a package can still be taken back after its gate; 0: not at all
 }
 
 // Reboot says when a board reboots by itself.
@@ -66,6 +71,17 @@ func rolloutSchema() []key {
 				accepted: "10s to 1h", set: func(p *Profile, v scalar) error {
 					return v.duration(&p.Rollout.Timeout, 10*time.Second, time.Hour)
 				}},
+			{name: "probation", kind: "duration",
+				help: "How long after its health gate a board still takes a new version back by itself. Only the " +
+					"time in which the board is on counts.",
+				accepted: "up to 168h, or 0 for none", set: func(p *Profile, v scalar) error {
+					return v.duration(&p.Rollout.Probation, 0, 7*24*time.Hour)
+				}},
+			{name: "checks", kind: "list",
+				help: "URLs of applications on the board itself. One that answered a GET with 2xx before a change " +
+					"must do so again for the health gate to pass.",
+				list: true, accepted: "an http or https URL on localhost, 127.0.0.1 or [::1]; 16 at most",
+				set: addCheck},
 		}},
 		{name: "reboot", keys: []key{
 			{name: "when", kind: "word",
@@ -126,6 +142,38 @@ func addOwnerKey(p *Profile, v scalar) error {
 		return fmt.Errorf("has more than %d keys", most)
 	case !slices.Contains(p.OwnerKeys, text):
 		p.OwnerKeys = append(p.OwnerKeys, text)
+	}
+	return nil
+}
+
+// addCheck takes a URL on the loopback. Errors do not repeat it, because it may hold a password.
+func addCheck(p *Profile, v scalar) error {
+	const most, longest = 16, 200
+	text := strings.TrimSpace(v.text)
+	if !strings.Contains(text, "://") {
+		text = "http://" + text
+	}
+	u, err := url.Parse(text)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || strings.ContainsFunc(text, unicode.IsSpace) {
+		return errors.New("is not an http or https URL")
+	}
+	u.Host = strings.ToLower(u.Host)
+	address, _ := netip.ParseAddr(u.Hostname())
+	port, err := strconv.ParseUint(cmp.Or(u.Port(), "80"), 10, 16)
+	switch text = u.String(); {
+	case u.User != nil || strings.Contains(text, "mst1-"):
+		return errors.New("holds a login or a secret, which every board would show")
+	case u.Hostname() != "localhost" && !address.IsLoopback():
+		return errors.New("is not on the board's own loopback address")
+	case err != nil || port == 0:
+		return errors.New("has a port that is not 1 to 65535")
+	case len(text) > longest:
+		return fmt.Errorf("has a URL of more than %d characters", longest)
+	case slices.Contains(p.RolloutChecks, text):
+	case len(p.RolloutChecks) == most:
+		return fmt.Errorf("has more than %d URLs", most)
+	default:
+		p.RolloutChecks = append(p.RolloutChecks, text)
 	}
 	return nil
 }

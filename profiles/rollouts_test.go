@@ -43,10 +43,29 @@ func TestBadRolloutKeys(t *testing.T) {
 		"rollout: {timeout: 1s}":        "10s to 1h",
 		"rollout: {healthy_for: 0}":     "auto, or 1s to 24h",
 		"owner_keys: [" + private + "]": "not a public key",
+		"rollout: {probation: 8d}":      "up to 168h",
+
+		"rollout: {checks: ['http://board.example/']}":                     "loopback",
+		"rollout: {checks: ['http://127.0.0.1.example/']}":                 "loopback",
+		"rollout: {checks: ['http://0.0.0.0/']}":                           "loopback",
+		"rollout: {checks: ['file:///etc/hosts']}":                         "not an http",
+		"rollout: {checks: ['http://localhost/?a b']}":                     "not an http",
+		"rollout: {checks: ['http://localhost:70000']}":                    "port",
+		"rollout: {checks: ['http://me:" + private[:16] + "@localhost/']}": "login",
 	} {
 		_, err := profiles.Parse("p.yaml", []byte(head+text+"\n"))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), private[:16]) {
 			t.Errorf("%s: %v; want %q", text, err, want)
 		}
+	}
+}
+
+func TestChecksAsPeopleTypeThem(t *testing.T) {
+	p := parse(t, head+"rollout: {probation: off, checks: ['localhost:8008/a?lag=1', 'HTTP://LocalHost:8008/a?lag=1', "+
+		"'https://[::1]']}\n")
+	p = parse(t, string(p.YAML(true)))
+	if got := strings.Join(p.RolloutChecks, " "); got != "http://localhost:8008/a?lag=1 https://[::1]" ||
+		p.Rollout.Probation != 0 {
+		t.Errorf("checks %s, probation %v", got, p.Rollout.Probation)
 	}
 }
