@@ -143,8 +143,8 @@ fuzz: ## what is read from outside or from a disk: profiles, gossip, beacons, fo
 sim: ## a fleet in memory around the real decisions, with faults by seed; SEEDS=1000000 overnight
 	$(WORLDS) -v -timeout 24h -run '^TestSimulation$$' ./bootstrap/sim -seeds $(SEEDS)
 
-sim-rollouts: ## the simulation with rollouts that are harmless, are undone or kill their board; SEEDS=1000 takes minutes
-	$(WORLDS) -v -timeout 24h -run '^Test(Large)?Rollouts$$' ./bootstrap/sim -seeds $(SEEDS)
+sim-rollouts: ## the simulation with rollouts that are harmless, fail at once or late, or kill their board; SEEDS=1000 takes minutes
+	$(WORLDS) -v -timeout 24h -run '^Test.*Rollouts$$' ./bootstrap/sim -seeds $(SEEDS)
 
 sim-short: ## 400 seeds, some rollouts, the fixed scenarios and the planted faults
 	$(MAKE) sim SEEDS=400

@@ -128,6 +128,9 @@ func (a *Agent) restartEtcd(_ context.Context, act bootstrap.Action) error {
 
 // handleEtcdReport passes a report of the child to the supervisor, and updates the disk facts from it.
 func (a *Agent) handleEtcdReport(n supervisor.Report) {
+	if n.Exit != nil && !a.etcd.Stopping() {
+		a.rollouts.EtcdEnded(*n.Exit)
+	}
 	started, ended := a.etcd.Handle(time.Now(), n)
 	if ended {
 		a.board.wear = a.board.wear.count(time.Now(), etcd.Written())

@@ -17,8 +17,14 @@ func AnnounceRestart(runDir string) {
 	_ = os.WriteFile(restartNote(runDir), nil, 0o600)
 }
 
-// Restarting reports whether the agent has just announced a restart.
-func Restarting(runDir string) bool {
+// RestartAnnounced returns when an agent last announced a restart; zero if none has since the service was started.
+func RestartAnnounced(runDir string) time.Time {
 	note, err := os.Stat(restartNote(runDir))
-	return err == nil && time.Since(note.ModTime()).Abs() < restartTakes
+	if err != nil {
+		return time.Time{}
+	}
+	return note.ModTime()
 }
+
+// Restarting reports whether the agent has just announced a restart.
+func Restarting(runDir string) bool { return time.Since(RestartAnnounced(runDir)).Abs() < restartTakes }

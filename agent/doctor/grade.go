@@ -27,6 +27,7 @@ func weakWarning(id string) bool {
 		"rollout/confirm",
 		"rollout/declined",
 		"rollout/failed",
+		"rollout/kept",
 		"rollout/unable",
 		"settings",
 		"snapshot",

@@ -3,7 +3,9 @@ package statedir
 import (
 	"errors"
 	"io/fs"
+	"path/filepath"
 
+	"muster/agent/wholefile"
 	"muster/internal/rollout"
 )
 
@@ -20,3 +22,8 @@ func RolloutOf(path string) (rollout.Record, error) {
 
 // KeepRollout writes the record of rollouts.
 func (d *Dir) KeepRollout(r rollout.Record) error { return d.write(rolloutFile, r) }
+
+// KeepRolloutIn writes the record of rollouts in the state directory of an agent that is stopped.
+func KeepRolloutIn(path string, r rollout.Record) error {
+	return wholefile.WriteSealed(wholefile.Private(), filepath.Join(path, rolloutFile), r)
+}

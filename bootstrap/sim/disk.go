@@ -26,6 +26,7 @@ type disk struct {
 	rollout   rollout.Record
 	job       *job
 	changedIn int // the boot in which root installed the new package or kernel; 0: it is not installed
+	installed installed
 }
 
 // stored is an entry of an archive, with the reason beside it.

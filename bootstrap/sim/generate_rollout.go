@@ -109,3 +109,46 @@ func generateRollout(seed uint64) Scenario {
 	}
 	return s
 }
+
+// simProbation stands for a day. A trigger's delay leaves ten minutes of it for the rollout and the way back.
+const simProbation = 20 * time.Minute
+
+// lateFailure is a fleet that takes a package which fails in a role, in a way and after a delay.
+func lateFailure(seed uint64, voters, standbys, role, way int, delay time.Duration) Scenario {
+	const at = 30 * time.Second
+	return Scenario{Seed: seed, Boards: voters + standbys, Voters: voters, Quiet: simProbation, Faults: []Fault{
+		{At: at, Kind: RollPackage, N: failsLate, For: 75 * time.Second},
+		{At: at, Kind: Trigger, N: role, Other: way, For: delay}}}
+}
+
+// generateLateFailure deals each role, way and delay, in half of the scenarios with power cuts.
+func generateLateFailure(seed uint64) Scenario {
+	r := rand.New(rand.NewPCG(seed, 347))
+	role, way, standbys := int(seed%4), int(seed/4%3), r.IntN(3)
+	if role == asStandby {
+		way, standbys = way%etcdCrashes, max(standbys, 1)
+	}
+	delay := []time.Duration{0, 0, time.Minute, 2 * time.Minute, simProbation / 2}[r.IntN(5)]
+	delay = time.Duration(r.Int64N(int64(delay) + 1)).Round(time.Second)
+	s := lateFailure(seed, []int{1, 3, 3, 3, 5}[r.IntN(5)], standbys, role, way, delay)
+	for range r.IntN(2) * (1 + r.IntN(4)) {
+		s.Faults = append(s.Faults, Fault{Kind: []Kind{PowerCut, Mains, CutHolder, CutLeader}[r.IntN(4)],
+			At:    time.Duration(r.IntN(2))*delay + time.Duration(30+r.IntN(120))*time.Second,
+			Board: r.IntN(s.Boards), For: time.Duration(1+r.IntN(60)) * time.Second})
+	}
+	return s
+}
+
+// generateUnrelatedFaults deals faults that the old version would have too, while a harmless package is on probation.
+func generateUnrelatedFaults(seed uint64) Scenario {
+	r := rand.New(rand.NewPCG(seed, 349))
+	s := Scenario{Seed: seed, Boards: 3 + r.IntN(2), Voters: 3,
+		Faults: []Fault{{At: 30 * time.Second, Kind: RollPackage, For: 75 * time.Second}}}
+	kinds := []Kind{PowerCut, Mains, Part, Split, Unplug, Full, ReadOnly, Hang, OutOfMemory, Move, Restart, Loss}
+	for range 1 + r.IntN(8) {
+		f := fault1(r, kinds[r.IntN(len(kinds))], time.Duration(180+r.IntN(120))*time.Second, s.Boards, s)
+		f.For *= 3
+		s.Faults = append(s.Faults, f)
+	}
+	return s
+}

@@ -16,6 +16,7 @@ const (
 	// These harm only the boards from frailFrom on, which are standbys that come late in the queue.
 	crashesSome
 	killsSome
+	failsLate // a package, as its Trigger says
 )
 
 const frailFrom = 9
@@ -33,6 +34,10 @@ type rolling struct {
 	haltedAt time.Duration // since when all boards report the halt; 0: they do not
 	freed    bool          // the owner has cancelled after that
 
+	trigger    Fault
+	see        func(rollout.Watch, time.Time, rollout.Sight) (rollout.Watch, string)
+	leaderless time.Duration
+
 	standbys int    // of the scenario
 	older    int    // every so many-th board has a version without batches; 0: none has
 	struck   string // the batch of the first victim; "": it changed alone
@@ -45,6 +50,8 @@ func (r *rolling) partial() bool { return r.harm == crashesSome || r.harm == kil
 // harmTo returns what the change does to a board.
 func (r *rolling) harmTo(b *board) int {
 	switch {
+	case r.harm == failsLate:
+		return harmless // at its start
 	case !r.partial():
 		return r.harm
 	case b.n < frailFrom:
@@ -73,12 +80,17 @@ func newRolling(s Scenario, p plant) *rolling {
 	r := &rolling{change: changes[order.Kind], harm: order.N, decide: rollout.Decide,
 		gate: rollout.Gate{HealthyFor: 10 * time.Second, Timeout: order.For},
 		calm: !slices.ContainsFunc(s.Faults, func(f Fault) bool {
-			return f != order && f.Kind != Depose &&
-				f.Kind != Plug
+			return f != order && f.Kind != Depose && f.Kind != Plug && f.Kind != Trigger
 		})}
 	r.standbys, r.older = s.Boards+s.Spare-s.Voters, order.Other
 	if r.standbys >= largeFleet && order.Kind == RollReboot {
 		r.change.ID = rollout.OrderPrefix + "1" // other reboots take no batches
+	}
+	if i := slices.IndexFunc(s.Faults, func(f Fault) bool { return f.Kind == Trigger }); i >= 0 {
+		r.trigger, r.gate.Probation = s.Faults[i], simProbation
+	}
+	if r.see = p.see; r.see == nil {
+		r.see = rollout.Watch.See
 	}
 	if p.roll != nil {
 		r.decide = p.roll
@@ -98,6 +110,8 @@ func (w *World) injectRollout(f Fault) {
 			w.after(w.some(2*time.Second), func() { w.root(b) })
 		}
 		w.owner(f.Board)
+	case Trigger:
+		w.checkOutage()
 	case RollSettings:
 		w.owner(f.Board)
 	case CutAtWrite:
@@ -168,7 +182,7 @@ func (a *agent) startRollout() bool {
 		b.dead = true
 		b.switchOff()
 		return false
-	case harm == crashes && r.change.Kind == rollout.Package:
+	case harm == crashes && r.change.Kind == rollout.Package, changed && d.installed.diedAt > 0:
 		return false
 	case harm == crashes:
 		a.later(w.some(2*time.Second), func() { b.kill(2 * time.Second) })
@@ -220,7 +234,8 @@ func (w *World) owner(turn int) {
 	newCard := p.State == rollout.Halted && holder != nil && holder.disk.rollout.Trial.Phase == ""
 	blamed := p.State == rollout.Stopped || p.State == rollout.Idle && p.Applied != p.Edition
 	switch {
-	case r.harm == harmless && (blamed || newCard):
+	case r.harm == harmless && (blamed || newCard),
+		r.harm == failsLate && blamed && onlyInterrupted(j):
 		at.resume(false)
 	case r.change.Kind != rollout.Settings:
 	case !ordered && at.facts.OrderRefusal(at.decision) == "":
@@ -229,6 +244,11 @@ func (w *World) owner(turn int) {
 		r.freed = true
 		at.resume(true)
 	}
+}
+
+// onlyInterrupted reports whether no more is known against a package than a power cut during its installation.
+func onlyInterrupted(j rollout.Journal) bool {
+	return !slices.ContainsFunc(j.Failures, func(f rollout.Failure) bool { return f.Why != rollout.WhyInterrupted })
 }
 
 // resume is `agent rollout resume` or `cancel`.

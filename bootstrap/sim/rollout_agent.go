@@ -18,6 +18,8 @@ type roller struct {
 
 	request   rollout.Request
 	requested time.Duration
+	watched   time.Duration // when root last sent facts.Watch
+	leadAsked time.Duration
 
 	calling  bool
 	failedAt time.Duration            // of the last request for the lock that failed; 0: none has
@@ -32,6 +34,9 @@ func (r *roller) pass() bool {
 	}
 	f := &r.facts
 	f.State, f.Request, r.spared = &r.state, r.liveRequest(), false
+	if r.w.now-r.watched > rollout.RequestTTL {
+		f.Watch = rollout.Request{}
+	}
 	for range 4 {
 		desired := f.Record.Journal.Desired()
 		// All editions have the same values.
@@ -55,6 +60,11 @@ func (r *roller) pass() bool {
 	switch do := r.decision.Do; do {
 	case rollout.TakeLock, rollout.ReleaseLock:
 		r.changeLock(do, rollout.TokenOf(r.b.disk.id))
+	case rollout.TakeLead:
+		if r.server != nil && r.w.now-r.leadAsked >= 5*time.Second {
+			r.leadAsked = r.w.now
+			_ = r.w.fabric.transfer(r.server, r.server.id) // it is asked for again
+		}
 	case rollout.RestartNow:
 		r.steps(func() { r.halt(false) }, func() { r.b.kill(time.Second) })
 		return false
@@ -249,10 +259,17 @@ func (r *roller) liveRequest() rollout.Request {
 
 // answer takes root's request, and answers from the last pass.
 func (r *roller) answer(q rollout.Request) rollout.Reply {
+	if !r.storeJournal(r.facts.Reported(q)) {
+		return rollout.Reply{}
+	}
 	f := r.facts
 	f.Request = r.liveRequest()
 	reply := f.Reply(q, r.decision)
 	reply.Version, reply.Spared = f.Version, r.spared && q == r.request
+	if reply.Run = r.bootedAt.String(); q.Stage == rollout.StageWatch {
+		r.facts.Watch, r.watched = q, r.w.now
+		return reply
+	}
 	if reply.Refusal == "" && (q.Stage == rollout.StageWait || q.Attempt == f.Record.Trial.Attempt ||
 		q.Attempt == r.request.Attempt) {
 		if q != r.request {

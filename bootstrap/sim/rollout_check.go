@@ -43,6 +43,9 @@ func (w *World) checkTrial(r *roller, next rollout.Trial) {
 	if !underWay(next) || underWay(b.disk.rollout.Trial) {
 		return
 	}
+	if next.Phase == rollout.Granted {
+		w.checkHalt(b)
+	}
 	patron := b
 	if next.Host != "" {
 		patron = w.boardOf(next.Host)
@@ -141,9 +144,10 @@ func (b *board) unrolled(want rollout.State) string {
 	if r == nil {
 		return "has no agent"
 	}
-	// Boards that passed a change before it harmed others go back only from settings, and not during a halt.
+	// Boards that passed a change before it harmed others do not go back during a halt, nor from a reboot.
 	roll := b.w.rolling
-	mayKeep := roll.partial() && (roll.change.Kind != rollout.Settings || want == rollout.Halted)
+	mayKeep := roll.partial() && (roll.change.Kind == rollout.Reboot || want == rollout.Halted ||
+		roll.change.Kind == rollout.Package && onlyInterrupted(r.facts.Record.Journal))
 	switch p := r.progress(); {
 	case p.State != want:
 		return fmt.Sprintf("reports %q (%s; %s), want %q", p.State, p.Text, p.Why, want)

@@ -32,9 +32,11 @@ func (w *World) root(b *board) {
 		if j.boot, j.heard = b.boots, w.now; !j.noted {
 			d.job = nil
 		} else if j.dpkg < dpkgTakes {
-			j.Stage, j.Why = rollout.StageFail, "the power failed during the installation"
+			j.Stage, j.Why = rollout.StageFail, rollout.WhyInterrupted
 		}
 	}
+	w.strike(b)
+	w.watchProbation(b)
 	if d.job == nil && d.changedIn == 0 {
 		w.seq++
 		d.job = &job{Request: rollout.Request{Change: w.rolling.change, Attempt: itoa(w.seq), Stage: rollout.StageWait},
@@ -45,7 +47,7 @@ func (w *World) root(b *board) {
 		return
 	}
 	if j.Stage == rollout.StageFail {
-		d.changedIn = 0
+		d.changedIn, d.installed = 0, installed{}
 		b.boot()
 	}
 	r := b.running()
@@ -57,7 +59,9 @@ func (w *World) root(b *board) {
 	}
 	j.heard = w.now
 	switch reply := r.answer(j.Request); {
-	case reply.Result != "" || reply.Refusal != "":
+	case !b.power:
+	case j.Stage == rollout.StageFail && reply.Phase == "" && reply.Version == b.version(),
+		j.Stage != rollout.StageFail && reply.Result != "" || reply.Refusal != "":
 		d.job = nil
 	case j.Stage == rollout.StageWait:
 		if reply.Phase == rollout.Granted {
@@ -83,11 +87,14 @@ func (r *roller) guard(j *job, reply rollout.Reply) {
 	b := r.b
 	switch {
 	case j.Stage == rollout.StageBegin && reply.Phase == rollout.Back:
-		j.Stage = rollout.StageFail
+		j.Stage, j.Why = rollout.StageFail, reply.Why
 	case j.Stage == rollout.StageBegin && reply.Phase == rollout.Passed:
 		j.Stage = rollout.StageCommit
 	case j.Stage == rollout.StageBegin && reply.Phase != rollout.Granted && j.dpkg < dpkgTakes:
-		j.dpkg, b.disk.changedIn = j.dpkg+1, b.boots
+		if j.dpkg, b.disk.changedIn = j.dpkg+1, b.boots; j.dpkg == dpkgTakes {
+			b.disk.installed.watch.Probation = rollout.Probation{Change: j.Change, Attempt: j.Attempt,
+				OldEtcd: r.state.Self.Etcd, Left: reply.Gate.ProbationLength()}
+		}
 	case reply.Version == b.version():
 	case j.Stage == rollout.StageFail && !reply.Serves:
 		b.kill(time.Second)

@@ -9,19 +9,20 @@ import (
 	"muster/internal/rollout"
 )
 
-// TestRollouts plays the seeds of generateRollout: as many as -seeds says, or else a few seconds' worth.
-func TestRollouts(t *testing.T) {
-	count := uint64(60)
+func TestRollouts(t *testing.T) { playRollouts(t, 60, generateRollout) }
+
+// playRollouts plays as many seeds as -seeds says, or else count.
+func playRollouts(t *testing.T, count uint64, deal func(uint64) Scenario) {
 	flag.Visit(func(f *flag.Flag) {
 		if f.Name == "seeds" {
 			count = *seeds
 		}
 	})
 	began := time.Now()
-	c := runSeeds(*from, count, generateRollout, plant{}, func(r Result) bool { return r.Broken != "" && !*all })
+	c := runSeeds(*from, count, deal, plant{}, func(r Result) bool { return r.Broken != "" && !*all })
 	t.Logf("%d seeds from %d: %d boards, %d decisions, %d acknowledged writes, %v", c.seeds, *from, c.boards, c.steps,
 		c.writes, time.Since(began).Round(time.Millisecond))
-	c.report(t, generateRollout)
+	c.report(t, deal)
 }
 
 func TestRolloutBeforeTheFirstWrite(t *testing.T) {
@@ -81,18 +82,24 @@ func TestRolloutCheckCanFail(t *testing.T) {
 		{"the lock is released before the failure has spread", slowGossip, plant{roll: leaves}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			const most, cost = 200, "rollout: the change costs a second board"
-			c := runSeeds(1, most, tt.deal, tt.plant, func(r Result) bool { return strings.HasPrefix(r.Broken, cost) })
-			for _, seed := range c.failed {
-				if strings.HasPrefix(c.why[seed], cost) {
-					t.Logf("caught by seed %d: %s", seed, c.why[seed])
-					if r := Run(tt.deal(seed)); r.Broken != "" {
-						t.Errorf("without the planted fault: %s", r.Broken)
-					}
-					return
-				}
-			}
-			t.Fatalf("not caught in %d seeds", most)
+			mustCatch(t, tt.deal, tt.plant, "rollout: the change costs a second board")
 		})
 	}
+}
+
+// mustCatch wants a seed that breaks a rule with the planted fault, and none without.
+func mustCatch(t *testing.T, deal func(uint64) Scenario, p plant, rule string) {
+	t.Helper()
+	const most = 200
+	c := runSeeds(1, most, deal, p, func(r Result) bool { return strings.Contains(r.Broken, rule) })
+	for _, seed := range c.failed {
+		if strings.Contains(c.why[seed], rule) {
+			t.Logf("caught by seed %d: %s", seed, c.why[seed])
+			if r := Run(deal(seed)); r.Broken != "" {
+				t.Errorf("without the planted fault: %s", r.Broken)
+			}
+			return
+		}
+	}
+	t.Fatalf("not caught in %d seeds", most)
 }

@@ -74,6 +74,7 @@ type plant struct {
 
 	lockExpires bool // the rollout lock has a time to live
 	roll        func(rollout.Facts) rollout.Decision
+	see         func(rollout.Watch, time.Time, rollout.Sight) (rollout.Watch, string)
 }
 
 // World is one run.

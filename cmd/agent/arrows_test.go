@@ -29,7 +29,7 @@ var arrows = map[string]arrow{
 	"cmd/agent/internal/demo":   {module: []string{"agent/control", "cmd/agent/internal/output", "internal/rollout", "profiles"}},
 	"cmd/agent/internal/trial":  {module: []string{"internal/rollout"}, std: true},
 	"cmd/agent/internal/output": {module: []string{"agent/control"}},
-	"cmd/agent/internal/upgrade": {module: []string{"agent/control", "agent/snapshots", "agent/wholefile",
+	"cmd/agent/internal/upgrade": {module: []string{"agent/control", "agent/snapshots", "agent/statedir", "agent/wholefile",
 		"cmd/agent/internal/trial", "internal/debfile", "internal/rollout", "systemd"}, std: true},
 	"agent": {module: []string{"agent/applications", "agent/control", "agent/endpoint", "agent/events",
 		"agent/hardware", "agent/internal/api", "agent/internal/backup", "agent/internal/etcdconfig",

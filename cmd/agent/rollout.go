@@ -76,6 +76,9 @@ func rolloutText(p control.Rollout) string {
 	field("rollout", p.Text)
 	field("hint", p.Hint)
 	field("here", p.Why)
+	if p.Probation != nil {
+		field("probation", p.Probation.String())
+	}
 	if p.Edition > 0 {
 		field("settings", fmt.Sprintf("edition %d", p.Edition))
 	}
@@ -178,11 +181,11 @@ func (a *app) rolloutCancelVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:   "cancel",
 		Short: "Cancel the running rollout",
-		Long: `Cancels a settings change or a signed order, and releases the lock of a board
-that is gone. Boards that have the new settings roll back, one at a time. Boards
-that have a new version keep it. After a cancelled reboot, "agent reboot" is
-refused on all boards until "agent rollout resume". To stop a waiting "agent
-upgrade", press Ctrl-C on that board.`,
+		Long: `Cancels a change of settings, an upgrade or a reboot, and releases the lock of a
+board that is gone. Boards that have the new settings roll back, one at a time.
+Boards that have a new version keep it. A waiting "agent upgrade" or "agent
+reboot" exits with 5, and the same change is refused on all boards until "agent
+rollout resume".`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.resume(cmd.Context(), true, "there is nothing to cancel")

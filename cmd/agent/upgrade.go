@@ -6,13 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
-	"muster/bootstrap/etcd"
 	"muster/cmd/agent/internal/trial"
 	"muster/cmd/agent/internal/upgrade"
 	"muster/internal/debfile"
@@ -28,30 +26,32 @@ type upgradeOptions struct {
 
 func (a *app) upgradeVerb() *cobra.Command {
 	var o upgradeOptions
-	var guard bool
+	var unit upgradeUnit
 	cmd := &cobra.Command{
 		Use:   "upgrade NEW.deb",
 		Short: "Upgrade this board, and roll back if its health check fails",
 		Long: `Waits for the rollout lock, installs the package, and returns when the board has
 passed its health check. The command is safe to run on all boards at once. If
 the check fails, the previous package is reinstalled and the exit code is 1;
-boards that are still waiting exit with 5.
+boards that are still waiting exit with 5. A newer version then stays on
+probation: if it dies or keeps crashing, the boards go back by themselves.
 
 The first upgrade needs the package of the running version as --from. Later
 upgrades use the copy that the board keeps. Once the installation has begun, it
-is finished or undone even if the command ends or the power fails.`,
+is finished or undone even if the command ends or the power fails. If the agent
+is dead, an earlier version is installed at once, without the lock.`,
 		Example: `  sudo agent upgrade muster_0.2.0_arm64.deb --from muster_0.1.0_arm64.deb
   sudo agent upgrade muster_0.3.0_arm64.deb --yes`,
 		GroupID: groupFleet,
 		Args: func(_ *cobra.Command, args []string) error {
-			if !guard && len(args) != 1 {
+			if unit == (upgradeUnit{}) && len(args) != 1 {
 				return fmt.Errorf("takes one package file, got %d", len(args))
 			}
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if guard {
-				return a.guardUpgrade(cmd.Context())
+			if unit != (upgradeUnit{}) {
+				return a.runUpgradeUnit(cmd.Context(), unit)
 			}
 			ctx, stop := untilSignal(cmd.Context())
 			defer stop()
@@ -62,28 +62,8 @@ is finished or undone even if the command ends or the power fails.`,
 	f := cmd.Flags()
 	f.StringVar(&o.oldDeb, "from", "", "the package `OLD.deb` of the running version, for a rollback")
 	f.BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
-	f.BoolVar(&guard, "guard", false, "be the guard of the upgrade in progress, as its unit does")
-	f.Lookup("guard").Hidden = true
+	unit.addFlags(cmd)
 	return cmd
-}
-
-// guardUpgrade is the process of the guard's unit.
-func (a *app) guardUpgrade(ctx context.Context) error {
-	if !a.service.isRoot() {
-		return errUpgradeNeedsRoot()
-	}
-	ctx, stop := untilSignal(ctx)
-	defer stop()
-	guard := upgrade.Runner{Dir: upgrade.DefaultDir, Agent: a.client(), Log: a.stdout,
-		DataEtcd: func(ctx context.Context) (int, error) {
-			reader := etcd.Apart{Argv: []string{self, "etcd"}, Log: a.newLog()}
-			data, err := reader.Inspect(ctx, filepath.Join(a.global.stateDir, "etcd"))
-			return etcd.Minor(data.Version), err
-		}}
-	if err := guard.Run(ctx); ctx.Err() == nil {
-		return err
-	}
-	return nil
 }
 
 func errUpgradeNeedsRoot() error {
@@ -119,6 +99,9 @@ func (a *app) upgradeIn(ctx context.Context, dir upgrade.Dir, o upgradeOptions) 
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
 		return err
+	case note.Attempt.Change.From == next.Version && o.id == "" && (note.Step == upgrade.Checking ||
+		note.Step == upgrade.Passed) && a.agentIsDead(ctx):
+		return a.takeBack(ctx, dir, note, next, o, say)
 	case note.Attempt.Change.To != next.Version:
 		return &upgrade.Refusal{Why: "the upgrade to " + note.Attempt.Change.String() + " is in progress on this board",
 			Hint: "wait for its end; `journalctl -u " + upgrade.Unit + "` shows how far it is"}
@@ -126,7 +109,7 @@ func (a *app) upgradeIn(ctx context.Context, dir upgrade.Dir, o upgradeOptions) 
 		if err := upgrade.Resume(ctx); err != nil && !note.Ended {
 			return err
 		}
-		return a.followGuard(ctx, dir, say)
+		return a.followGuard(ctx, dir, next.Version, say)
 	}
 	board, err := upgrade.ReadBoard(ctx)
 	if err == nil {
@@ -142,6 +125,10 @@ func (a *app) upgradeIn(ctx context.Context, dir upgrade.Dir, o upgradeOptions) 
 			}
 		}
 		return a.sayln("version " + next.Version + " is installed already")
+	}
+	// Only root's own command may skip the lock, never a signed order.
+	if order, _ := debfile.Compare(next.Version, board.Version); order < 0 && o.id == "" && a.agentIsDead(ctx) {
+		return a.takeBack(ctx, dir, dir.NoteOfInstalled(board, next), next, o, say)
 	}
 	old, err := a.prepareUpgrade(ctx, dir, board, next, o)
 	if err != nil {
@@ -161,7 +148,7 @@ func (a *app) upgradeIn(ctx context.Context, dir upgrade.Dir, o upgradeOptions) 
 		}
 		return err
 	}
-	return a.followGuard(ctx, dir, say)
+	return a.followGuard(ctx, dir, next.Version, say)
 }
 
 // changedLines drops empty lines and repetitions.
@@ -262,13 +249,13 @@ func (a *app) beginUpgrade(ctx context.Context, dir upgrade.Dir, attempt trial.A
 }
 
 // followGuard shows the guard's steps, and returns its verdict.
-func (a *app) followGuard(ctx context.Context, dir upgrade.Dir, say func(string)) error {
+func (a *app) followGuard(ctx context.Context, dir upgrade.Dir, wanted string, say func(string)) error {
 	var shown upgrade.Note
 	for tick := time.Tick(pollEvery); ; {
 		note, err := dir.Note()
 		if errors.Is(err, fs.ErrNotExist) {
 			if note, err = dir.Outcome(); err == nil {
-				return upgradeVerdict(note, say)
+				return upgradeVerdict(note, wanted, say)
 			}
 		}
 		if err != nil {
@@ -292,13 +279,20 @@ func (a *app) followGuard(ctx context.Context, dir upgrade.Dir, say func(string)
 	}
 }
 
-func upgradeVerdict(n upgrade.Note, say func(string)) error {
+func upgradeVerdict(n upgrade.Note, wanted string, say func(string)) error {
 	const logs = "`journalctl -u muster -u " + upgrade.Unit + "` shows what happened"
 	switch c := n.Attempt.Change; n.Step {
 	case upgrade.Passed:
-		say(n.String())
+		if say(n.String()); n.ProbationLength() > 0 {
+			say(fmt.Sprintf("it is on probation for %v; if it fails, this board goes back by itself",
+				n.ProbationLength()))
+		}
 		return nil
 	case upgrade.WentBack:
+		if c.From == wanted {
+			say("version " + wanted + " runs again")
+			return nil
+		}
 		return &failure{code: exitFailed,
 			err:  fmt.Errorf("%s failed, and this board went back to %s: %s", c, c.From, n.Why),
 			hint: logs + "; no board takes that version until `agent rollout resume`"}

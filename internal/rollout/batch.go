@@ -56,7 +56,7 @@ func (f Facts) hasPassed(p peer, c Change) bool {
 	case c.Kind == Settings:
 		return p.Settings == f.Settings
 	case c.Kind == Package:
-		return p.Version == c.To
+		return p.runs(c.To)
 	}
 	return strings.HasPrefix(c.ID, OrderPrefix) && p.Orders == j.OrdersTag()
 }
@@ -164,7 +164,10 @@ func (f Facts) names(ids []string) string {
 
 // mayJoin reports whether this board can begin the change of a host's note now.
 func (f Facts) mayJoin(n Note) bool {
-	change, _ := f.wish()
+	change, attempt := f.wish()
+	if isRecall(attempt) {
+		return false
+	}
 	fits := change.Kind != Settings || f.Fit.Edition == change.ID && f.Fit.Problem == "" && !f.Fit.Unchanged
 	phase := f.Record.Trial.Phase
 	return (phase == "" || phase == Asking) && change.ID != "" && change.ID == n.Change && fits && !f.full() &&

@@ -29,6 +29,8 @@ type Change struct {
 // String names the change in a sentence.
 func (c Change) String() string {
 	switch {
+	case c.Kind == Package && c.To == "":
+		return "the upgrade"
 	case c.Kind == Package:
 		return "version " + c.To
 	case c.Kind == Reboot:
@@ -43,6 +45,8 @@ func (c Change) String() string {
 type Gate struct {
 	HealthyFor time.Duration `json:"healthy_for"` // 0: by the kind of change
 	Timeout    time.Duration `json:"timeout"`     // from the agent's start
+	// Probation follows the gate of a package. It is below 0 for none, and 0 from a version that knows no probation.
+	Probation time.Duration `json:"probation,omitempty"`
 }
 
 // of fills in the default. A new program or kernel can fail later than a new setting.

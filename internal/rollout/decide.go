@@ -17,6 +17,7 @@ const (
 	TakeLock    Effect = "take-lock"
 	ReleaseLock Effect = "release-lock" // if this board holds it
 	RestartNow  Effect = "restart-now"  // end the agent without the restart lock
+	TakeLead    Effect = "take-lead"    // ask the leader to hand over to this board's member
 )
 
 // Decision is this board's next step. It has either a record to store or an effect, or neither.
@@ -109,6 +110,9 @@ func (f Facts) unguarded() Result {
 	if t.Change.Kind != Package || !f.abandoned() || !f.Lock.notHeldBy(f.patron(), s.Now) {
 		return ""
 	}
+	if t.Phase == Back && !t.Undone && isRecall(t.Attempt) {
+		return ResultWithdrawn
+	}
 	return map[Phase]Result{Changing: ResultWithdrawn, Passed: ResultPassed}[t.Phase]
 }
 
@@ -195,9 +199,13 @@ func asking(f Facts) Decision {
 func (f Facts) begin(t Trial, claimed bool) Decision {
 	r := f.Record
 	t.Phase, t.Gate, t.Boot, t.Excused, t.Claimed = Granted, f.Gate.of(t.Change.Kind), f.Boot, f.excused(), claimed
+	t.Checks = f.checksBefore(t)
 	t.Hosts = !claimed && t.Host == "" && f.mayHost()
 	if t.Company = f.hasCompany(); t.Change.Kind == Settings {
 		t.Phase, t.Overlay = Changing, f.desiredOverlay()
+	}
+	if isRecall(t.Attempt) {
+		t.Phase, t.Why = Back, r.Journal.recallOf(t.Change.To)
 	}
 	r.Trial = t
 	return Decision{Store: &r, Step: StepChanging}
@@ -283,7 +291,9 @@ func checking(f Facts) Decision {
 		return f.pass()
 	case t.Phase == Passed:
 		return Decision{Step: StepChecking, Why: "it is healthy with " + t.Change.String()}
-	case f.lasts(f.Timers.Healthy, t.Gate.HealthyFor):
+	case t.Change.Kind == Package && f.Record.Journal.recallOf(t.Change.To) != "":
+		return f.fail(f.Record.Journal.recallOf(t.Change.To))
+	case f.lasts(f.Timers.Healthy, t.Gate.HealthyFor) && (!f.mustLead() || f.Timers.led >= t.Gate.HealthyFor):
 		if t.Change.Kind == Package {
 			return f.enter(Passed, "")
 		}
@@ -292,6 +302,9 @@ func checking(f Facts) Decision {
 			*d.Store = d.Store.withApplied(t.Overlay)
 		}
 		return d
+	case !f.Timers.Healthy.IsZero() && f.mustLead() && !f.State.Etcd.Leader:
+		// The guard's deadline ends a trial in which that never works.
+		return Decision{Do: TakeLead, Step: StepChecking, Why: "it is the first voter with this version, and must lead"}
 	case !f.Timers.Healthy.IsZero():
 		return Decision{Step: StepChecking, Why: fmt.Sprintf("it must stay healthy for %v", t.Gate.HealthyFor)}
 	case f.overdue():
@@ -329,7 +342,7 @@ func (f Facts) halted(why string) Decision {
 		d.Store.Trial.Why = why
 		return d
 	}
-	if change, attempt := f.wish(); attempt != "" && attempt != r.Trial.Attempt {
+	if change, attempt := f.wish(); attempt != "" && attempt != r.Trial.Attempt && !isRecall(attempt) {
 		if d := f.obstacle(change); d.Why != "" || !f.Lock.heldBy(f.patron(), s.Now) {
 			return Decision{Step: StepHalted, Why: cmp.Or(d.Why, why), Hint: d.Hint}
 		}
@@ -373,5 +386,5 @@ func RestartWish(f Facts) (why string, reboot bool) {
 func MarkOf(f Facts, d Decision, settings string) Mark {
 	j, t := f.Record.Journal, f.Record.Trial
 	return Mark{Settings: settings, Journal: j.Tag(), Orders: j.OrdersTag(), Step: d.Step, Kind: d.Kind,
-		Claimed: t.Claimed || t.Phase == Asking && d.Step.Holds()}
+		Claimed: t.Claimed || t.Phase == Asking && d.Step.Holds(), Package: versionTag(f.packageAtHand())}
 }

@@ -178,10 +178,10 @@ func TestTrialsLedByRoot(t *testing.T) {
 	decideAll(t, []row{
 		{"a silent guard keeps the lock", given("v1", holds(Changing, upgrade), after(time.Hour)), "changing", ""},
 		{"dpkg failed", given("v1", holds(Changing, upgrade), asks(upgrade, StageFail)), "store back", "root's reason"},
-		{"the package passes", given("v1", holds(Checking, upgrade), after(gate.HealthyFor)), "store passed", ""},
+		{"the package passes", given("v1", upgraded("v2"), holds(Checking, upgrade), after(gate.HealthyFor)), "store passed", ""},
 		{"root has the last word", given("v1", holds(Passed, upgrade), after(time.Hour)), "checking", "healthy with"},
 		{"root commits", given("v1", holds(Passed, upgrade), asks(upgrade, StageCommit)), "store releasing passed", ""},
-		{"no commit before the gate", given("v1", holds(Checking, upgrade), asks(upgrade, StageCommit)), "checking",
+		{"no commit before the gate", given("v1", upgraded("v2"), holds(Checking, upgrade), asks(upgrade, StageCommit)), "checking",
 			""},
 		{"root objects", given("v1", holds(Passed, upgrade), asks(upgrade, StageFail)), "store back", ""},
 		{"the package times out", given("v1", holds(Checking, upgrade), catchingUp, after(gate.Timeout)), "store back",

@@ -9,6 +9,9 @@
 //  3. A board that fails the gate goes back by itself. That needs neither the lock nor a quorum.
 //  4. A board that went back keeps the lock until all members know of the failure, and a board asks for the lock only
 //     while it knows what all members know. So no second board takes a failed change.
+//  5. The first voter with a package leads during its gate.
+//  6. A package stays on probation. Root takes it back if it dies or keeps crashing (probation.go), the others wait
+//     for a board that is lost meanwhile, and they go back too once it has failed (recall.go).
 //
 // In a large fleet, a standby that has passed after all voters keeps the lock for a batch of other standbys (batch.go).
 // The rules hold for each of them under that lock. A change that harms only some standbys can then cost one batch.

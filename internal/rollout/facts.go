@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -13,6 +14,7 @@ type Facts struct {
 	Record  Record
 	Lock    Lock
 	Request Request // root's, while it is younger than RequestTTL; else zero
+	Watch   Request // likewise, of StageWatch
 	// Pending is a signed order that this board has to follow and that root has not asked for yet; else zero.
 	Pending Pending
 	Started time.Time // when the agent started
@@ -24,6 +26,10 @@ type Facts struct {
 
 	Settings string // Tag of the fleet-wide settings in force
 	Heard    Notes
+
+	CheckURLs   []string          // rollout.checks
+	Answers     map[string]Answer // by URL
+	EtcdCrashes int               // see Vitals
 }
 
 // Pending is a signed order on its way to root.
@@ -44,9 +50,11 @@ type Timers struct {
 	Hosting  time.Time // this board has hosted a batch
 	Stalled  time.Time // none of its guests has been at work
 
-	wish   string
-	holder Token
-	kind   Kind // of the change that the holder has last shown
+	led     time.Duration // for how long in all this agent's member has led and been healthy
+	leading time.Time     // of the last pass, if it did then
+	wish    string
+	holder  Token
+	kind    Kind // of the change that the holder has last shown
 }
 
 // Fold returns the facts with their timers brought up to date.
@@ -79,6 +87,11 @@ func (f Facts) Fold() Facts {
 	since(&t.Stalled, hosting && f.stalled())
 	since(&t.Wished, change.ID != "")
 	since(&t.Healthy, f.sickness() == "")
+	if !f.State.Etcd.Leader || t.Healthy.IsZero() {
+		t.leading = time.Time{}
+	} else {
+		t.led, t.leading = t.led+now.Sub(cmp.Or(t.leading, now)), now
+	}
 	since(&t.Held, f.Lock.Holder != 0)
 	since(&t.Orphaned, f.Lock.Holder != 0 && !f.holderShowsTrial())
 	since(&t.Idle, change.ID != "" && f.Lock.free(now) && f.busy() == nil)
@@ -96,11 +109,14 @@ func (f Facts) lasts(timer time.Time, d time.Duration) bool {
 func (f Facts) wish() (c Change, attempt string) {
 	r := f.Request
 	if f.full() && f.Record.behind() {
-		r = Request{}
+		return f.Record.Journal.Desired().Change(), ""
 	}
 	if _, failed := f.Record.Journal.Failure(r.Change); r.Stage == StageWait && !failed &&
 		(r.Attempt != f.Record.Last.Attempt || f.Record.Last.Result == ResultWithdrawn) {
 		return r.Change, r.Attempt
+	}
+	if f.recalled() {
+		return f.Watch.Change, f.Watch.Attempt
 	}
 	if f.Record.behind() {
 		return f.Record.Journal.Desired().Change(), ""
@@ -112,6 +128,12 @@ func (f Facts) wish() (c Change, attempt string) {
 type peer struct {
 	*bootstrap.Peer
 	Mark
+}
+
+// runs reports whether the board's badge shows a version. A badge has only the start of a long one.
+func (p peer) runs(version string) bool {
+	const onBadge = 32
+	return p.Version == cut(version, onBadge)
 }
 
 // peers returns the other boards whose version knows rollouts, living or not.

@@ -33,8 +33,20 @@ func (f Facts) sickness() string {
 				return cause
 			}
 		}
+		return f.failedCheck()
 	}
 	return ""
+}
+
+// mustLead reports whether this board is the first voter to be checked with a package. It leads during its gate, so
+// that a fault of leaders shows while the old version has a majority. A link that is too slow to lead excuses it.
+func (f Facts) mustLead() bool {
+	s, t := f.State, f.Record.Trial
+	return t.Phase == Checking && t.Change.Kind == Package && bootstrap.Role(*s) == "voter" && s.SteppedDown.IsZero() &&
+		!slices.ContainsFunc(s.Cluster.Members, func(m bootstrap.Member) bool {
+			p := f.boardOf(m)
+			return p != nil && !m.Learner && peer{Peer: p}.runs(t.Change.To)
+		})
 }
 
 // alone reports whether gossip shows no other board, although the cluster has other members, or this board saw others

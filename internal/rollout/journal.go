@@ -262,11 +262,22 @@ func (j Journal) Failure(c Change) (Failure, bool) {
 		return f, true
 	}
 	for _, f := range j.Failures {
-		if c.Kind == Package && f.Kind == Package && f.To == c.To {
+		if c.Kind == Package && f.Kind == Package && (f.To == c.To || f.ID == taggedPrefix+Tag(c.To)) {
+			f.To = c.To
 			return f, true
 		}
 	}
 	return Failure{}, false
+}
+
+// taggedPrefix and a tag make the ID under which a board cancels a version that it knows only from badges.
+const taggedPrefix = "package#"
+
+// forbids reports whether the version of a tag has failed or was cancelled.
+func (j Journal) forbids(tag string) bool {
+	return slices.ContainsFunc(j.Failures, func(f Failure) bool {
+		return f.Kind == Package && (versionTag(f.To) == tag || f.ID == taggedPrefix+tag)
+	})
 }
 
 func (j Journal) failureByID(id string) (Failure, bool) {

@@ -37,7 +37,8 @@ type Mark struct {
 	Orders   string // Journal.OrdersTag
 	Step     Step
 	Kind     Kind
-	Claimed  bool // the board changes without the lock, because etcd's database is full
+	Claimed  bool   // the board changes without the lock, because etcd's database is full
+	Package  string // tag of the version that the board waits for, tries or has on probation
 }
 
 // The letter of a step or kind on the badge is "a" plus its place in these lists. Append only.
@@ -55,16 +56,16 @@ func (m Mark) String() string {
 	if m.Claimed {
 		claimed = "c"
 	}
-	return strings.TrimRight(strings.Join([]string{m.Settings, m.Journal, m.Orders, step, claimed}, "."), ".")
+	return strings.TrimRight(strings.Join([]string{m.Settings, m.Journal, m.Orders, step, claimed, m.Package}, "."), ".")
 }
 
 // ParseMark decodes a mark. A step of a newer version counts as one that holds the lock.
 func ParseMark(text string) Mark {
-	var fields [5]string
+	var fields [6]string
 	for i := range fields {
 		fields[i], text, _ = strings.Cut(text, ".")
 	}
-	m := Mark{Settings: fields[0], Journal: fields[1], Orders: fields[2], Claimed: fields[4] != ""}
+	m := Mark{Settings: fields[0], Journal: fields[1], Orders: fields[2], Claimed: fields[4] != "", Package: fields[5]}
 	if step := fields[3] + "?"; len(step) >= 2 { // a kind of a newer version has no letter here
 		m.Step, m.Kind = ofLetter(steps(), step[0], StepChanging), ofLetter(kinds(), step[1], Package)
 	}
@@ -89,6 +90,14 @@ func ofLetter[T any](list []T, letter byte, unknown T) T {
 
 // Tag returns a digest of 24 bits, for a badge.
 func Tag(text string) string { return digest(text, 4) }
+
+// versionTag is Tag, and "" for no version.
+func versionTag(version string) string {
+	if version == "" {
+		return ""
+	}
+	return Tag(version)
+}
 
 func digest(text string, length int) string {
 	sum := sha256.Sum256([]byte(text))

@@ -62,7 +62,7 @@ func (f Facts) AtWork(d Decision) string {
 	return ""
 }
 
-// Cancelled returns the journal in which no edition or signed order is open, and the changes that this stops. A signed
+// Cancelled returns the journal in which no change of any kind is open, and the changes that this stops. A signed
 // order counts as open while a board has yet to follow it.
 func (f Facts) Cancelled(d Decision) (j Journal, stopped []Change) {
 	j = f.Record.Journal
@@ -83,6 +83,17 @@ func (f Facts) Cancelled(d Decision) (j Journal, stopped []Change) {
 	}
 	for _, c := range stopped {
 		j = j.WithFailure(Failure{Change: c})
+	}
+	for _, tag := range f.upgradesUnderWay(d) {
+		c := Change{ID: taggedPrefix + tag, Kind: Package}
+		for _, version := range []string{f.Version, f.packageAtHand()} {
+			if versionTag(version) == tag {
+				c.To = version // an older version goes by this alone
+			}
+		}
+		if !j.forbids(tag) {
+			j, stopped = j.WithFailure(Failure{Change: c}), append(stopped, c)
+		}
 	}
 	return j, stopped
 }

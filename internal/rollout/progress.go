@@ -41,6 +41,8 @@ type Progress struct {
 	Failures []string        `json:"failures"`
 	// Informed is false while this board has not heard the other boards or read the lock, as just after its start.
 	Informed bool `json:"informed"`
+	// Probation is missing unless this board's version is on probation.
+	Probation *ProbationState `json:"probation,omitempty"`
 }
 
 // EditionState says what has become of an edition.
@@ -83,7 +85,7 @@ const (
 func (f Facts) Progress(d Decision) Progress {
 	j := f.Record.Journal
 	p := Progress{State: Idle, Text: "no rollout is in progress", Edition: j.Desired().Number,
-		Applied: f.Record.Applied.Edition.Number, Why: d.Why, Failures: []string{}}
+		Applied: f.Record.Applied.Edition.Number, Why: d.Why, Failures: []string{}, Probation: f.probationState()}
 	if p.Informed = !f.Lock.AsOf.IsZero() && !f.alone() || f.lasts(f.Started, maxLockAge); f.Lock.AsOf.IsZero() {
 		p.Text = "no rollout is known; no quorum has answered yet"
 	}
@@ -173,6 +175,11 @@ func (f Facts) runningText(kind Kind, boards []board, d Decision) string {
 	if kind == Settings && f.Record.Journal.Newest().State == Failed {
 		what = "back to " + what
 	}
+	for _, x := range f.failures() {
+		if kind == Package && x.Kind == Package && len(f.upgradesUnderWay(d)) == 0 {
+			what = "back from " + x.Change.String()
+		}
+	}
 	left, now, batch, holder := 0, "", 0, f.holder()
 	for _, b := range boards {
 		if b.step.Holds() {
@@ -195,6 +202,10 @@ func (f Facts) runningText(kind Kind, boards []board, d Decision) string {
 		now = f.name(f.absentClaimant().ID) + " is changing"
 	case bootstrap.QuorumAnswers(*f.State) && f.unspared() != "":
 		now = "it waits, because " + f.unspared()
+	case f.holdsUpUpgrade(d) != nil:
+		now = "it waits, because " + f.lostText(f.holdsUpUpgrade(d))
+	case f.rotates():
+		now = "it waits, because " + whyRotates
 	case d.Step == StepAside:
 		now = d.Why
 	case left == 0:
@@ -245,6 +256,10 @@ func (f Facts) halt(boards []board, d Decision) (why, hint string) {
 	if p := f.absentClaimant(); p != nil && f.lasts(p.Since, f.Gate.Timeout) {
 		return f.name(p.ID) + " began its change and has not come back", "look at " + f.name(p.ID) + "; the rollout " +
 			"goes on by itself if it returns healthy; otherwise " + resumeHint
+	}
+	if p := f.holdsUpUpgrade(d); p != nil && f.lasts(p.Since, backWithin) {
+		return f.lostText(p), "look at " + f.name(p.ID) + "; the rollout goes on by itself if it returns healthy; " +
+			"otherwise `agent rollout resume` lets the next board go, and `agent rollout cancel` stops the change"
 	}
 	alive := slices.ContainsFunc(boards, func(b board) bool { return b.id == holder && b.Step != "off" })
 	switch {
@@ -331,5 +346,5 @@ func (f Facts) Warnings(p Progress) []bootstrap.Warning {
 			Text: fmt.Sprintf("%s failed on this board alone: %s; fix that, and `agent rollout resume` tries again",
 				r.Declined.Change, r.Declined.Why)})
 	}
-	return all
+	return append(all, f.keptWarning()...)
 }

@@ -35,8 +35,15 @@ func (f Facts) obstacle(c Change) Decision {
 		return Decision{Step: StepAside, Why: "this board is not healthy: " + sick, Hint: "`agent status` says why"}
 	case s.Backlog:
 		return waiting("this board has not heard from all boards yet")
-	case bootstrap.Rotates(*s):
-		return waiting("the fleet's secret is being changed")
+	case f.rotates():
+		return waiting(whyRotates)
+	case !f.checksKnown():
+		return waiting("the URLs of rollout.checks are being asked")
+	}
+	if c.Kind == Package && c.To != f.Version {
+		if p := f.lostOnProbation(versionTag(c.To)); p != nil {
+			return waiting(f.lostText(p))
+		}
 	}
 	if why := f.unspared(); why != "" {
 		return Decision{Step: StepWaiting, Why: "the cluster cannot spare this board: " + why,
@@ -56,6 +63,20 @@ func (f Facts) obstacle(c Change) Decision {
 			Hint: "`agent status` names the remedies"}
 	}
 	return Decision{}
+}
+
+const whyRotates = "the fleet's secret is being changed"
+
+// rotates reports whether a rotation may restart members. Once all boards use the new secret, it rests until the owner
+// finishes it, which may take weeks.
+func (f Facts) rotates() bool {
+	s := f.State
+	e := s.Secret.Epoch
+	rests := e.Phase == bootstrap.PhaseSpeaks && !e.Finish && s.Secret.Only == nil && s.OffTrust.IsZero() &&
+		!slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {
+			return p.Alive && (p.Epoch.Phase != e.Phase || p.Unsettled)
+		})
+	return bootstrap.Rotates(*s) && !rests
 }
 
 // unspared returns why the cluster cannot do without this board for a while, or "". A standby waits too, because it

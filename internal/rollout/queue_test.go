@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -123,5 +124,25 @@ func TestClaimOnAFullDatabase(t *testing.T) {
 	d := Decide(f)
 	if m := MarkOf(f, d, "same"); d.Store != nil || !m.Claimed || !m.Step.Holds() {
 		t.Errorf("the claim is not shown before the change: %+v, %+v", d, m)
+	}
+}
+
+func TestRollingWhileARotationRests(t *testing.T) {
+	rests := func(c *scene) {
+		c.State.Secret.Epoch = bootstrap.Epoch{Secret: "old", Next: "00000001new", Phase: bootstrap.PhaseSpeaks}
+		for i := range c.State.Peers {
+			c.State.Peers[i].Epoch = c.State.Secret.Epoch
+		}
+	}
+	decideAll(t, []row{{"it rests", given("v1", wants(edition), rests), "store asking", ""}})
+	for name, moves := range map[string]edit{
+		"it is being finished": func(c *scene) { c.State.Secret.Epoch.Finish = true },
+		"a board is behind":    onPeers(func(p *bootstrap.Peer) { p.Epoch.Phase = bootstrap.PhaseHears }, "s1"),
+		"a member restarts":    onPeers(func(p *bootstrap.Peer) { p.Unsettled = true }, "v2"),
+	} {
+		f := given("v1", wants(edition), rests, moves)
+		if d := Decide(f); d.Why != whyRotates || !strings.Contains(f.Progress(d).Text, whyRotates) {
+			t.Errorf("%s: %s; %s", name, d.Why, f.Progress(d).Text)
+		}
 	}
 }

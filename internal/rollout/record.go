@@ -55,6 +55,7 @@ type Trial struct {
 	Undone  bool    `json:"undone"`  // Back: the agent runs without the change again
 	Result  Result  `json:"result"`  // Releasing
 	Why     string  `json:"why"`     // of a failure
+	Checks  Checks  `json:"checks,omitzero"`
 
 	Host   string `json:"host,omitempty"`   // a guest's: the ID of the board that holds the lock for it
 	Hosts  bool   `json:"hosts,omitempty"`  // the board is to host a batch once it has passed
@@ -105,6 +106,8 @@ func (r Record) Started(version, boot string) Record {
 func (r Record) withFailure(c Change, board, why string) Record {
 	if e := r.Journal.Newest(); c.Kind == Settings && (e.ID != c.ID || e.State == Done) {
 		r.Declined = Declined{Change: c, Round: r.Journal.Round, Why: why}
+	} else if c.Kind == Package {
+		r.Journal = r.Journal.WithBadPackage(c, board, why)
 	} else {
 		r.Journal = r.Journal.WithFailure(Failure{Change: c, Board: board, Why: why})
 	}

@@ -122,7 +122,7 @@ func TestMarkRoundTrip(t *testing.T) {
 		}
 	}
 	// Other versions read these letters.
-	if got := (Mark{"abcd", "efgh", "", StepBack, Reboot, true}).String(); got != "abcd.efgh..gc.c" {
+	if got := (Mark{"abcd", "efgh", "", StepBack, Reboot, true, ""}).String(); got != "abcd.efgh..gc.c" {
 		t.Errorf("encoded as %q", got)
 	}
 	for _, text := range []string{"abcd...zz", "abcd...!!..more", Mark{Step: StepHalted, Kind: "novel"}.String()} {

@@ -6,12 +6,15 @@ import (
 )
 
 // Request is root's part in a reboot or an upgrade. Root repeats it about twice a second. The program that guards an
-// upgrade is the old version and talks to the new one, so the JSON of Request and Reply never changes.
+// upgrade is the old version and talks to the new one, so the JSON of Request and Reply only gains keys.
 type Request struct {
 	Change  Change `json:"change"`
 	Attempt string `json:"attempt"` // random; the same in all requests of one command
 	Stage   Stage  `json:"stage"`
 	Why     string `json:"why,omitempty"` // StageFail, StageHalt
+	// StageWatch: see Probation.
+	Left    time.Duration `json:"left,omitempty"`
+	OldEtcd int           `json:"old_etcd,omitempty"`
 }
 
 // RequestTTL is how long a request counts. A command that was killed before it changed anything so frees the lock.
@@ -29,6 +32,7 @@ const (
 	StageFail     Stage = "fail"     // Package: the old version comes back: Back, and then Reply.Result
 	StageHalt     Stage = "halt"     // the change failed and cannot be undone: Stuck
 	StageWithdraw Stage = "withdraw" // nothing was changed: Reply.Result
+	StageWatch    Stage = "watch"    // Package, beside any other request: it is on probation: Back, if ever
 )
 
 // Reply is the agent's answer to a request.
@@ -43,6 +47,9 @@ type Reply struct {
 	Version string `json:"version"`
 	Run     string `json:"run"`    // changes when the agent restarts
 	Serves  bool   `json:"serves"` // the board's member is a healthy voter: do not restart it by force
+	// Stopped says, from StageBegin on, that the change has failed or was cancelled; else "".
+	Stopped string `json:"stopped,omitempty"`
+	Vitals  Vitals `json:"vitals,omitzero"` // StageWatch
 }
 
 // Refusal returns why root's request to begin a change cannot be accepted, or "".
@@ -68,6 +75,11 @@ func (f Facts) Reply(r Request, d Decision) Reply {
 	out := Reply{Why: d.Why, Hint: d.Hint, Refusal: f.Refusal(r), Serves: f.serves()}
 	if failure, ok := f.Record.Journal.Failure(r.Change); ok && r.Stage == StageWait {
 		out.Refusal = failure.String()
+	} else if ok {
+		out.Stopped = failure.String()
+	}
+	if r.Stage == StageWatch {
+		out.Vitals = f.vitals(r)
 	}
 	switch t, last := f.Record.Trial, f.Record.Last; r.Attempt {
 	case t.Attempt:

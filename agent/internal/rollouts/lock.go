@@ -3,7 +3,6 @@ package rollouts
 import (
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	"muster/agent/internal/monitor"
@@ -20,7 +19,6 @@ type lockClient struct {
 	failedAt time.Time
 	doubt    time.Time // see rollout.Lock
 	holders  string    // the other board that showed a trial in the last pass
-	requests sync.WaitGroup
 }
 
 // act carries out the decision's effect on the lock. The caller holds s.mu.
@@ -49,7 +47,7 @@ func (l *lockClient) act(ctx context.Context, s *Service) {
 		// The trial must not end on a reading from before the grant.
 		change, l.doubt = (*etcd.Client).TakeRolloutLock, time.Now()
 	}
-	l.requests.Go(func() {
+	s.background.Go(func() {
 		err := changeLock(ctx, m, token, change)
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -89,6 +87,6 @@ func changeLock(ctx context.Context, m *monitor.Cluster, token rollout.Token,
 // Close waits for the requests and transfers in the background, which time out within seconds.
 func (s *Service) Close() error {
 	s.Parcels.Close()
-	s.lock.requests.Wait()
+	s.background.Wait()
 	return nil
 }

@@ -45,6 +45,9 @@ func (s *Service) Request(r rollout.Request) (rollout.Reply, error) {
 	if r.Attempt == "" || r.Change.ID == "" || r.Change.Kind != rollout.Package && r.Change.Kind != rollout.Reboot {
 		return rollout.Reply{}, refused("the request names no package and no reboot")
 	}
+	if j := s.facts.Reported(r); !j.Equal(s.facts.Record.Journal) {
+		s.keepJournal(j)
+	}
 	f := s.facts
 	f.Request = s.liveRequest(time.Now())
 	reply := f.Reply(r, s.decision)
@@ -52,6 +55,10 @@ func (s *Service) Request(r rollout.Request) (rollout.Reply, error) {
 		reply.Refusal = strings.TrimPrefix(err.Error(), control.ErrRefused.Error()+": ")
 	}
 	reply.Version, reply.Run = s.config.Version, s.config.Run
+	if r.Stage == rollout.StageWatch {
+		s.watch, s.watched = r, time.Now()
+		return reply, nil
+	}
 	reply.Spared = s.spared && r == s.request
 	// Another command's last words must not displace the request that counts.
 	if reply.Refusal == "" && (r.Stage == rollout.StageWait || r.Attempt == f.Record.Trial.Attempt ||
@@ -78,8 +85,8 @@ func (s *Service) liveRequest(now time.Time) rollout.Request {
 	return s.request
 }
 
-// Resume frees a lock whose holder makes no progress, and forgets the failures. With cancel it first stops the open
-// edition and signed orders. It returns what it did, in sentences.
+// Resume frees a lock whose holder makes no progress, and forgets the failures. With cancel it first stops every open
+// change. It returns what it did, in sentences.
 func (s *Service) Resume(ctx context.Context, cancel bool) (done []string, err error) {
 	m, token, err := s.readLock(ctx)
 	if err != nil {

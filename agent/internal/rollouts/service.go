@@ -5,6 +5,7 @@
 package rollouts
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -18,6 +19,7 @@ import (
 	"muster/agent/internal/wake"
 	"muster/agent/statedir"
 	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 	"muster/internal/rollout"
 	"muster/internal/signed"
 	"muster/profiles"
@@ -67,6 +69,12 @@ type Service struct {
 	lock     lockClient
 	exchange exchange
 	follower follower
+	checker  checker
+
+	watch      rollout.Request // root's last of StageWatch
+	watched    time.Time
+	leadAsked  time.Time
+	background sync.WaitGroup
 }
 
 // Open reads the record and counts this start of the agent.
@@ -122,6 +130,8 @@ func (s *Service) Pass(ctx context.Context, state bootstrap.State, f Fleet) (res
 	}
 	if f.Monitor != nil {
 		s.lock.act(ctx, s)
+		s.takeLead(ctx)
+		s.checker.ask(ctx, s)
 		s.exchange.ask(s)
 	}
 	return s.decision.Do == rollout.RestartNow
@@ -130,9 +140,14 @@ func (s *Service) Pass(ctx context.Context, state bootstrap.State, f Fleet) (res
 func (s *Service) observe() {
 	f := &s.facts
 	f.Request = s.liveRequest(f.State.Now)
+	if f.Watch = s.watch; f.State.Now.Sub(s.watched) > rollout.RequestTTL {
+		f.Watch = rollout.Request{}
+	}
 	f.Fit, f.Settings = s.settings.fit, s.settings.tag
 	if p := s.fleet.Profile; p != nil {
-		f.Gate = rollout.Gate{HealthyFor: p.Rollout.HealthyFor, Timeout: p.Rollout.Timeout}
+		f.Gate = rollout.Gate{HealthyFor: p.Rollout.HealthyFor, Timeout: p.Rollout.Timeout,
+			Probation: cmp.Or(p.Rollout.Probation, -1)}
+		f.CheckURLs = p.RolloutChecks
 		read := s.fleet.Monitor.RolloutLock()
 		f.Lock = rollout.Lock{Holder: rollout.Token(read.Holder), AsOf: read.At, Doubt: s.lock.doubt}
 	}
@@ -194,6 +209,17 @@ func (s *Service) Spare() bool {
 	why, reboot := rollout.RestartWish(s.facts)
 	s.spared = reboot
 	return reboot || why == "" // the wish may have ended in this pass
+}
+
+// EtcdEnded notes an exit of etcd that the agent did not ask for. A crash counts against a version on probation, unless
+// its cause is known, such as the disk or the memory. An error at the start is no crash: it mostly means the network.
+func (s *Service) EtcdEnded(exit etcd.Exit) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	crashes := []etcd.ExitKind{etcd.ExitPanic, etcd.ExitFatal, etcd.ExitKilled, etcd.ExitOther}
+	if slices.Contains(crashes, exit.Kind) && exit.Fault() == bootstrap.FaultNone {
+		s.facts.EtcdCrashes++
+	}
 }
 
 // Mark returns the badge's field.

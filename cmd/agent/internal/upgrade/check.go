@@ -10,7 +10,9 @@ import (
 	"syscall"
 
 	"muster/agent/snapshots"
+	"muster/cmd/agent/internal/trial"
 	"muster/internal/debfile"
+	"muster/internal/rollout"
 )
 
 // Refusal says why an upgrade does not begin. Nothing has been installed.
@@ -140,4 +142,15 @@ func (d Dir) Room(old, new debfile.Package, copies int64) error {
 		return refuse("free some space, for example with `apt clean` or `journalctl --vacuum-size=50M`", "%v", err)
 	}
 	return nil
+}
+
+// NoteOfInstalled returns a note as if the installed version had come from old, so that a guard can go back.
+func (d Dir) NoteOfInstalled(b Board, old debfile.Package) Note {
+	// Without the installed package its etcd counts as newer, so the guard looks at the data first.
+	c := rollout.Change{ID: "package-" + b.Version, Kind: rollout.Package, From: old.Version, To: b.Version,
+		Etcd: old.EtcdMinor() + 1}
+	if _, installed, err := d.WayBack(b, ""); err == nil {
+		c.Etcd = installed.EtcdMinor()
+	}
+	return Note{Attempt: trial.New(c), OldEtcd: old.EtcdMinor()}
 }

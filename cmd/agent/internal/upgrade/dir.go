@@ -21,6 +21,8 @@ import (
 //	note.json           the Note of the upgrade in progress
 //	last.json           the Note of the upgrade before
 //	guard               the old program, during an upgrade
+//	probation           the same, until the end of the probation
+//	probation.json      the rollout.Probation of the last version that has passed
 //	command.lock        held by `agent upgrade`
 //	guard.lock          held by the guard, and by the command while it sets the guard up
 type Dir string
@@ -72,6 +74,10 @@ func (d Dir) Outcome() (n Note, err error) {
 		return n, err
 	}
 	defer unlock()
+	return d.last()
+}
+
+func (d Dir) last() (n Note, err error) {
 	err = wholefile.ReadSealed(d.path("last.json"), &n)
 	return n, err
 }

@@ -6,4 +6,6 @@
 //
 // guard.go decides the guard's steps and is pure. run.go carries them out, with dpkg.go and unit.go. dir.go describes
 // root's directory.
+//
+// A second unit runs the [Watcher] until the probation is over. rollout.Watch decides for it, on what sight.go sees.
 package upgrade

@@ -21,6 +21,9 @@ type Note struct {
 	Why      string        `json:"why"`     // the upgrade has failed
 	Trouble  string        `json:"trouble"` // what holds up the present step
 	Ended    bool          `json:"ended"`   // only tidying is left; Step is the outcome
+	// Unreported says that the agent may have no trial in which to note the failure. Board is its name, if known.
+	Unreported bool   `json:"unreported,omitempty"`
+	Board      string `json:"board,omitempty"`
 }
 
 // Step is how far an upgrade has come.
@@ -48,6 +51,7 @@ const (
 	askRestart   action = "ask-restart"
 	rehearse     action = "rehearse"
 	inspect      action = "inspect" // stop the service, and fail with errConverted if the old etcd cannot read the data
+	report       action = "report"  // stop the service, and write the failure into its journal
 	installOld   action = "install-old"
 	forceRestart action = "force-restart"
 )
@@ -88,7 +92,7 @@ func start(n Note, now time.Time) guard {
 	switch n.Step {
 	case Installing:
 		// The package may have been the cause, so this counts as its failure.
-		return g.enter(GoingBack, now, "the installation was interrupted")
+		return g.enter(GoingBack, now, rollout.WhyInterrupted)
 	case Checking:
 		if g.Starts++; g.Starts >= lastStart {
 			return g.enter(GoingBack, now, fmt.Sprintf("the board started %d times before it was found healthy", g.Starts))
@@ -127,6 +131,8 @@ func (g guard) next(now time.Time, r rollout.Reply) (guard, action) {
 		switch {
 		case over:
 			return g.enter(Withdrawn, now, "the board has given up the rollout lock"), wait
+		case r.Stopped != "":
+			return g.enter(Withdrawn, now, r.Stopped), wait
 		case now.Sub(g.since) >= beginPatience:
 			return g.enter(Withdrawn, now, cmp.Or(g.Trouble, "the agent does not answer")), wait
 		case r.Phase == rollout.Changing:
@@ -139,6 +145,10 @@ func (g guard) next(now time.Time, r rollout.Reply) (guard, action) {
 	case GoingBack:
 		switch {
 		case now.Before(g.retry):
+		case g.Unreported && answers:
+			g.Unreported = false
+		case g.Unreported:
+			return g, report
 		case g.Attempt.Change.Etcd > g.OldEtcd && !g.inspected:
 			return g, inspect
 		default:
@@ -163,7 +173,7 @@ func (g guard) next(now time.Time, r rollout.Reply) (guard, action) {
 			return g, forceRestart // inspect has stopped the service
 		}
 		// The owner may have to repair an agent that never answers, and the guard must not be in the way.
-		g.Ended = over || r.Phase == rollout.Stuck || now.Sub(g.since) >= g.Gate.Timeout
+		g.Ended = over || r.Phase == rollout.Stuck || now.Sub(g.since) >= cmp.Or(g.Gate.Timeout, time.Minute)
 	}
 	return g, wait
 }
@@ -230,6 +240,8 @@ func (g guard) after(did action, now time.Time, err error) guard {
 		}
 		// Going back is safe even if the data could not be read: an agent never starts etcd on data of a newer one.
 		g.inspected = true
+	case report:
+		g.Unreported = false // going back matters more, and the old agent is told again
 	case installOld:
 		if err == nil {
 			return g.enter(WentBack, now, g.Why)

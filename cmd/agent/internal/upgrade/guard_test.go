@@ -46,6 +46,7 @@ type turn struct {
 
 func TestGuard(t *testing.T) {
 	rehearsing := changed(noteAt(Checking), func(n *Note) { n.Rehearse = true })
+	late := changed(noteAt(GoingBack), func(n *Note) { n.Unreported = true })
 	newEtcd := changed(noteAt(GoingBack), func(n *Note) { n.OldEtcd = 6 })
 	for name, c := range map[string]struct {
 		found Note
@@ -110,6 +111,16 @@ func TestGuard(t *testing.T) {
 			{510, newAgent(rollout.Back), forceRestart, nil, WentBack},
 			{600, silence, wait, nil, WentBack},
 			{601, oldAgent(rollout.Changing), wait, nil, WentBack}}, false, "the agent's reason"},
+		"cancelled while apt was at work": {noteAt(Ready), []turn{
+			{0, rollout.Reply{Phase: rollout.Changing, Run: "a", Stopped: "cancelled"}, wait, nil, Withdrawn}},
+			false, "cancelled"},
+		"a late failure with a dead agent": {late, []turn{
+			{0, silence, report, errFailed, GoingBack},
+			{1, silence, installOld, nil, WentBack},
+			{2, oldAgent(""), wait, nil, WentBack}}, true, ""},
+		"a late failure with a living agent": {late, []turn{
+			{0, serving(newAgent("")), wait, nil, GoingBack},
+			{1, serving(newAgent("")), installOld, nil, WentBack}}, false, ""},
 		"the rehearsal works": {rehearsing, []turn{{0, newAgent(rollout.Passed), rehearse, nil, Passed}}, false, ""},
 		"the rehearsal fails": {rehearsing, []turn{
 			{0, newAgent(rollout.Passed), rehearse, errFailed, GoingBack}}, false, "cannot restore a snapshot"},

@@ -18,9 +18,10 @@ const rehearseTimeout = 15 * time.Minute
 
 // Runner is the guard's process.
 type Runner struct {
-	Dir   Dir
-	Agent *control.Client
-	Log   io.Writer
+	Dir      Dir
+	StateDir string
+	Agent    *control.Client
+	Log      io.Writer
 	// DataEtcd returns the minor version of etcd that the stopped member's data needs; 0 without data.
 	DataEtcd func(context.Context) (int, error)
 
@@ -37,7 +38,7 @@ func (r *Runner) Run(ctx context.Context) error {
 	defer unlock()
 	defer r.dpkg.unlock()
 	if r.stored, err = r.Dir.Note(); errors.Is(err, fs.ErrNotExist) {
-		return r.Dir.removeGuard(ctx)
+		return r.Dir.uninstall(ctx, guardHelper)
 	} else if err != nil {
 		return err
 	}
@@ -61,7 +62,7 @@ func (r *Runner) Run(ctx context.Context) error {
 	if err := r.Dir.closeNote(g.Note); err != nil {
 		return err
 	}
-	return r.Dir.removeGuard(ctx)
+	return r.Dir.uninstall(ctx, guardHelper)
 }
 
 // store writes the note if it has changed. Only the installation depends on that: going back must work on a full disk.
@@ -99,6 +100,8 @@ func (r *Runner) act(ctx context.Context, g guard, do action) (err error) {
 		err = systemd.Restart(ctx)
 	case rehearse:
 		_, err = Rehearse(ctx, r.Agent)
+	case report:
+		err = r.report(ctx, g.Note)
 	case inspect:
 		err = r.inspect(ctx, g.OldEtcd)
 	}

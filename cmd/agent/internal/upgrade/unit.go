@@ -11,35 +11,47 @@ import (
 	"muster/agent/wholefile"
 )
 
-// Unit is the guard's unit. It exists only during an upgrade, and belongs to no package.
-const Unit = "muster-upgrade-guard.service"
+// helper is a copy of the program with a unit of its own. It belongs to no package, and removes itself.
+type helper string
+
+// The helpers. The package's postrm names them too.
+const (
+	guardHelper     helper = "guard"
+	probationHelper helper = "probation"
+)
+
+// Unit is the guard's unit.
+const Unit = "muster-upgrade-" + string(guardHelper) + ".service"
 
 const (
-	unitDir  = "/etc/systemd/system"
-	unitFile = unitDir + "/" + Unit
-	unitLink = unitDir + "/multi-user.target.wants/" + Unit
+	unitDir = "/etc/systemd/system"
 	// self is the running program, also after its file was replaced.
 	self = "/proc/self/exe"
 )
 
-// unitText takes the directory. The unit is not ordered after the agent, which may never start.
-const unitText = `# Written by "agent upgrade", and removed when the upgrade has passed or gone back.
+func (h helper) unit() string { return "muster-upgrade-" + string(h) + ".service" }
+func (h helper) file() string { return filepath.Join(unitDir, h.unit()) }
+func (h helper) link() string { return filepath.Join(unitDir, "multi-user.target.wants", h.unit()) }
+
+// unitText takes the directory, the helper and its flag's value. The unit is not ordered after the agent, which may
+// never start.
+const unitText = `# Written by "agent upgrade". It removes itself when its work is done.
 [Unit]
-Description=Guard of an upgrade of Muster
+Description=Upgrade of Muster: %[2]s
 Documentation=man:agent-upgrade(8)
 RequiresMountsFor=%[1]s
 StartLimitIntervalSec=0
 
 [Service]
 Type=exec
-ExecStart=%[1]s/guard upgrade --guard
+ExecStart=%[1]s/%[2]s upgrade --%[2]s=%[3]s
 EnvironmentFile=-/etc/default/muster
 Restart=on-failure
 RestartSec=5s
 SyslogIdentifier=muster-upgrade
 PrivateNetwork=yes
 LimitCORE=0
-# A new version that exhausts the memory must not take the guard along.
+# A new version that exhausts the memory must not take this unit along.
 OOMScoreAdjust=-600
 
 [Install]
@@ -54,16 +66,54 @@ func (d Dir) Hand(ctx context.Context, n Note) error {
 	}
 	// The new guard waits for the lock, so a start that fails can still be taken back.
 	defer unlock()
-	if err = d.installGuard(ctx); err == nil {
-		err = d.writeNote(n)
-	}
-	if err == nil {
-		_, err = output(ctx, "systemctl", "restart", Unit)
-	}
-	if err != nil {
-		return errors.Join(err, remove(d.path("note.json")), d.removeGuard(context.WithoutCancel(ctx)))
+	if err = d.hand(ctx, n); err != nil {
+		return errors.Join(err, remove(d.path("note.json")), d.uninstall(context.WithoutCancel(ctx), guardHelper))
 	}
 	return nil
+}
+
+func (d Dir) hand(ctx context.Context, n Note) error {
+	if err := d.install(ctx, guardHelper, self, "true"); err != nil {
+		return err
+	}
+	units := []string{Unit}
+	if n.Step == Ready && n.probation().Left > 0 {
+		if err := d.install(ctx, probationHelper, d.path(string(guardHelper)), n.Attempt.ID); err != nil {
+			return err
+		}
+		units = append(units, probationHelper.unit())
+	}
+	if err := d.writeNote(n); err != nil {
+		return err
+	}
+	_, err := output(ctx, "systemctl", append([]string{"restart"}, units...)...)
+	return err
+}
+
+// TakeBack has the guard go back, in place of whatever it does.
+func (d Dir) TakeBack(ctx context.Context, n Note) error {
+	_, _ = output(ctx, "systemctl", "stop", Unit) // mostly there is no such unit
+	unlock, err := d.lockGuard()
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	n.Step, n.Unreported = GoingBack, true
+	return d.hand(ctx, n)
+}
+
+// AddProbation puts the package that is being installed on probation, if the guard is of a version that does not. The
+// new program then has to watch itself.
+func (d Dir) AddProbation(ctx context.Context) error {
+	n, err := d.Note()
+	if err != nil || n.Step != Installing || n.Gate.Probation != 0 || n.probation().Left == 0 {
+		return err
+	}
+	if err := d.install(ctx, probationHelper, self, n.Attempt.ID); err != nil {
+		return err
+	}
+	_, err = output(ctx, "systemctl", "restart", probationHelper.unit())
+	return err
 }
 
 // Resume starts the guard of an upgrade in progress, in case somebody has stopped it.
@@ -72,27 +122,39 @@ func Resume(ctx context.Context) error {
 	return err
 }
 
-func (d Dir) installGuard(ctx context.Context) error {
-	if err := d.copyIn(self, d.path("guard"), 0o700, func(copied string) error {
+func (d Dir) install(ctx context.Context, h helper, program, value string) error {
+	if err := d.placeProgram(ctx, program, d.path(string(h))); err != nil {
+		return err
+	}
+	if err := wholefile.Write(h.file(), fmt.Appendf(nil, unitText, d, h, value), 0o644); err != nil {
+		return err
+	}
+	if _, err := output(ctx, "systemctl", "enable", h.unit()); err != nil {
+		return err
+	}
+	return wholefile.SyncDir(filepath.Dir(h.link()))
+}
+
+// placeProgram links the program of another helper, which takes no room and no time, and copies any other.
+func (d Dir) placeProgram(ctx context.Context, program, to string) error {
+	if file, err := filepath.EvalSymlinks(program); err == nil && filepath.Dir(file) == string(d) {
+		part := d.path("link.tmp")
+		defer os.Remove(part) // a rename leaves it if both names are one file
+		if remove(part) == nil && os.Link(file, part) == nil && os.Rename(part, to) == nil {
+			return wholefile.SyncDir(string(d))
+		}
+	}
+	return d.copyIn(program, to, 0o700, func(copied string) error {
 		if _, err := output(ctx, copied, "version"); err != nil {
 			return refuse("mount it without noexec, or upgrade with apt", "no program can run in %s: %v", d, err)
 		}
 		return nil
-	}); err != nil {
-		return err
-	}
-	if err := wholefile.Write(unitFile, fmt.Appendf(nil, unitText, d), 0o644); err != nil {
-		return err
-	}
-	if _, err := output(ctx, "systemctl", "enable", Unit); err != nil {
-		return err
-	}
-	return wholefile.SyncDir(filepath.Dir(unitLink))
+	})
 }
 
-// removeGuard removes the link first, so that no boot starts half a guard.
-func (d Dir) removeGuard(ctx context.Context) error {
-	err := errors.Join(remove(unitLink), remove(unitFile), remove(d.path("guard")))
+// uninstall removes the link first, so that no boot starts half a helper.
+func (d Dir) uninstall(ctx context.Context, h helper) error {
+	err := errors.Join(remove(h.link()), remove(h.file()), remove(d.path(string(h))))
 	_, reloaded := output(ctx, "systemctl", "daemon-reload")
 	return errors.Join(err, reloaded)
 }

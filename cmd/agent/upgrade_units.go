@@ -1,0 +1,53 @@
+package main
+
+import (
+	"context"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"muster/bootstrap/etcd"
+	"muster/cmd/agent/internal/upgrade"
+)
+
+// upgradeUnit holds the hidden flags with which root's units and the package's postinst call `agent upgrade`.
+type upgradeUnit struct {
+	guard, addProbation bool
+	probation           string
+}
+
+func (u *upgradeUnit) addFlags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.BoolVar(&u.guard, "guard", false, "be the guard of the upgrade in progress")
+	f.StringVar(&u.probation, "probation", "", "watch the version that this `ATTEMPT` installs")
+	f.BoolVar(&u.addProbation, "add-probation", false, "set the probation up, unless the guard has")
+	for _, name := range []string{"guard", "probation", "add-probation"} {
+		f.Lookup(name).Hidden = true
+	}
+}
+
+func (a *app) runUpgradeUnit(ctx context.Context, u upgradeUnit) error {
+	if !a.service.isRoot() {
+		return errUpgradeNeedsRoot()
+	}
+	ctx, stop := untilSignal(ctx)
+	defer stop()
+	run := upgrade.DefaultDir.AddProbation
+	if u.guard {
+		run = (&upgrade.Runner{Dir: upgrade.DefaultDir, StateDir: a.global.stateDir, Agent: a.client(), Log: a.stdout,
+			DataEtcd: a.dataEtcd}).Run
+	} else if u.probation != "" {
+		run = (&upgrade.Watcher{Dir: upgrade.DefaultDir, Attempt: u.probation, Agent: a.client(),
+			StateDir: a.global.stateDir, RunDir: a.global.runDir, Log: a.stdout}).Run
+	}
+	if err := run(ctx); ctx.Err() == nil {
+		return err
+	}
+	return nil
+}
+
+func (a *app) dataEtcd(ctx context.Context) (int, error) {
+	reader := etcd.Apart{Argv: []string{self, "etcd"}, Log: a.newLog()}
+	data, err := reader.Inspect(ctx, filepath.Join(a.global.stateDir, "etcd"))
+	return etcd.Minor(data.Version), err
+}

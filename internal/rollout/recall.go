@@ -1,0 +1,195 @@
+package rollout
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"muster/bootstrap"
+)
+
+// When a version has failed on one board, the others that have it on probation are recalled. Each takes the lock, and
+// its trial begins in phase Back. Root then installs the old package, and that version's agent frees the lock.
+
+// The reasons of a failure that says nothing about a version that runs. Released guards write them too.
+const (
+	WhyInterrupted = "the installation was interrupted"
+	whyDpkg        = "dpkg "
+)
+
+const (
+	whyRecalled = "it had failed on "
+	// recallNeeds is how much probation must be left for a recall to begin: root must still be there at its turn.
+	recallNeeds = 2 * RequestTTL
+	// backWithin is how long a board needs at most to notice that its agent is dead, and to go back.
+	backWithin = 3 * time.Minute
+)
+
+// recallOf returns why boards must not keep a version, or "". The text names the first board, because an agent of an
+// older version reports the recall as its own failure.
+func (j Journal) recallOf(version string) string {
+	for _, f := range j.Failures {
+		switch {
+		case f.Kind != Package || f.To != version || f.Board == "":
+		case f.Why == WhyInterrupted || strings.HasPrefix(f.Why, whyDpkg):
+		case strings.HasPrefix(f.Why, whyRecalled):
+			return f.Why
+		default:
+			return whyRecalled + f.Board + ": " + f.Why
+		}
+	}
+	return ""
+}
+
+// WithBadPackage records that a board goes back from a package. It leaves the report that has recalled that version.
+func (j Journal) WithBadPackage(c Change, board, why string) Journal {
+	if j.recallOf(c.To) != "" {
+		return j
+	}
+	if known, _ := j.failureByID(c.ID); known.Board != "" && known.Why != why {
+		c.ID += probationSuffix // a merge keeps one failure of each ID, and could prefer that of dpkg
+	}
+	return j.WithFailure(Failure{Change: c, Board: board, Why: why})
+}
+
+// Reported returns the journal after a request in which root says that it goes back, with or without a trial.
+func (f Facts) Reported(r Request) Journal {
+	if r.Stage != StageFail || r.Change.Kind != Package {
+		return f.Record.Journal
+	}
+	return f.Record.Journal.WithBadPackage(r.Change, f.name(f.State.Self.ID), r.Why)
+}
+
+// onProbation reports whether root watches the running version.
+func (f Facts) onProbation() bool { return f.Watch.Left > 0 && f.Watch.Change.To == f.Version }
+
+// recalled reports whether this board is to ask for its turn to go back.
+func (f Facts) recalled() bool {
+	return f.onProbation() && f.Watch.Left >= recallNeeds && f.Record.Journal.recallOf(f.Version) != "" &&
+		!f.converted(f.Watch.OldEtcd)
+}
+
+// converted reports whether every member is known to have a newer minor version of etcd than old.
+func (f Facts) converted(old int) bool {
+	s := f.State
+	return s.Self.Etcd > old && len(s.Cluster.Members) > 0 &&
+		!slices.ContainsFunc(s.Cluster.Members, func(m bootstrap.Member) bool {
+			p := f.boardOf(m)
+			return m.ID != s.Disk.Member && (p == nil || p.Etcd <= old)
+		})
+}
+
+func (f Facts) vitals(watch Request) Vitals {
+	s, t := f.State, f.Record.Trial
+	return Vitals{Board: f.name(s.Self.ID), Healthy: f.sickness() == "", Crashes: f.EtcdCrashes + s.Wedged,
+		Excused: s.Disk.Unwritable != bootstrap.FaultNone || s.Disk.Hangs ||
+			t.Change.Kind == Settings && t.Phase != Asking,
+		Recall: f.Record.Journal.recallOf(watch.Change.To), Converted: f.converted(watch.OldEtcd)}
+}
+
+// packageAtHand returns the version that this board waits for, tries or has on probation; else "".
+func (f Facts) packageAtHand() string {
+	last := f.Record.Last
+	for _, c := range []Change{f.Record.Trial.Change, f.waitsFor(), f.Pending.Change} {
+		if c.Kind == Package {
+			return c.To
+		}
+	}
+	// An agent may die again before root has told it of the probation.
+	if f.onProbation() || last.Change.Kind == Package && last.Change.To == f.Version && last.Result == ResultPassed &&
+		(f.State == nil || !f.lasts(f.Started, RequestTTL)) {
+		return f.Version
+	}
+	return ""
+}
+
+// waitsFor returns the change for which root asks for the lock; zero if there is none.
+func (f Facts) waitsFor() Change {
+	if f.Request.Stage != StageWait {
+		return Change{}
+	}
+	return f.Request.Change
+}
+
+// lostOnProbation returns a board that has passed with the version of that tag and is gone, or nil. It counts until the
+// journal changes, by its report of a failure or by the owner's order.
+func (f Facts) lostOnProbation(tag string) *peer {
+	for _, p := range f.peers() {
+		passed := p.Kind != Package || p.Step == StepChecking
+		if !p.Alive && !p.Left && tag != "" && p.Package == tag && passed && TokenOf(p.ID) != f.Lock.Holder &&
+			p.Journal == f.Record.Journal.Tag() {
+			return &p
+		}
+	}
+	return nil
+}
+
+// holdsUpUpgrade returns a board that is lost on probation while others wait for its version, or nil.
+func (f Facts) holdsUpUpgrade(d Decision) *peer {
+	for _, tag := range f.upgradesUnderWay(d) {
+		if p := f.lostOnProbation(tag); p != nil {
+			return p
+		}
+	}
+	return nil
+}
+
+// upgradesUnderWay returns the tags of the versions that boards wait for or try, unless they have failed.
+func (f Facts) upgradesUnderWay(d Decision) (tags []string) {
+	if d.Kind == Package {
+		tags = append(tags, versionTag(f.packageAtHand()))
+	}
+	for _, p := range f.peers() {
+		switch {
+		case p.Kind != Package || !p.Alive && TokenOf(p.ID) != f.Lock.Holder:
+		case p.Package != "":
+			tags = append(tags, p.Package)
+		case p.Version != "" && !p.runs(f.Version):
+			tags = append(tags, versionTag(f.Version)) // an older version shows no tag, and is on its way to this one
+		}
+	}
+	slices.Sort(tags)
+	return slices.DeleteFunc(slices.Compact(tags), func(tag string) bool {
+		return tag == "" || f.Record.Journal.forbids(tag)
+	})
+}
+
+func (f Facts) lostText(p *peer) string {
+	return f.name(p.ID) + " has passed with the new version and is gone"
+}
+
+// ProbationState describes the probation of the running version.
+type ProbationState struct {
+	Version string `json:"version"`
+	Before  string `json:"before"` // the version that the board would go back to
+	Left    int64  `json:"seconds_left"`
+}
+
+// String is a line of `agent rollout`.
+func (p ProbationState) String() string {
+	left := strings.TrimSuffix((time.Duration((p.Left+59)/60) * time.Minute).String(), "0s")
+	return fmt.Sprintf("version %s, for %s more; if it fails, this board goes back to %s", p.Version, left, p.Before)
+}
+
+func (f Facts) probationState() *ProbationState {
+	if !f.onProbation() {
+		return nil
+	}
+	return &ProbationState{Version: f.Version, Before: f.Watch.Change.From, Left: int64(f.Watch.Left.Seconds())}
+}
+
+// keptWarning reports a board that stays on a version that has failed elsewhere.
+func (f Facts) keptWarning() []bootstrap.Warning {
+	if f.Record.Journal.recallOf(f.Version) == "" || f.onProbation() || f.Record.Trial.Phase != "" ||
+		!f.lasts(f.Started, RequestTTL) || f.Request.Stage != "" {
+		return nil
+	}
+	before := "VERSION"
+	if c := f.Record.Last.Change; c.Kind == Package && c.To == f.Version {
+		before = c.From
+	}
+	return []bootstrap.Warning{{Name: "rollout/kept", What: "this board runs a version that has failed",
+		Text: fmt.Sprintf("version %s has failed, and this board keeps it, because it is not on probation here; "+
+			"`agent upgrade /var/lib/muster-upgrade/muster_%s.deb` goes back", f.Version, before)}}
+}

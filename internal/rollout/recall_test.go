@@ -1,0 +1,112 @@
+package rollout
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"muster/bootstrap"
+)
+
+func upgraded(ids ...string) edit {
+	return onPeers(func(p *bootstrap.Peer) { p.Version = "2" }, ids...)
+}
+
+func watched(left time.Duration) edit {
+	return func(c *scene) {
+		c.Version, c.Watch = "2", Probation{Change: upgrade, Attempt: "first", OldEtcd: 7, Left: left}.Request()
+	}
+}
+
+func failedBecause(why string) edit {
+	return func(c *scene) { c.Record.Journal = c.Record.Journal.WithBadPackage(upgrade, "s2", why) }
+}
+
+func showsPackage(step Step, id string) edit {
+	return func(c *scene) { c.marks[id] = Mark{Step: step, Kind: Package, Package: Tag("2")} }
+}
+
+func TestRecall(t *testing.T) {
+	died := failedBecause("it died")
+	due := all(watched(time.Hour), died)
+	asking := func(c *scene) { c.Record.Trial = Trial{Phase: Asking, Change: upgrade, Attempt: c.Watch.Attempt} }
+	decideAll(t, []row{
+		{"no failure", given("v1", watched(time.Hour)), "", ""},
+		{"a failure", given("v1", due), "store asking", ""},
+		{"one at a time", given("v1", due, heldBy("s1")), "waiting", "s1 holds"},
+		{"not while a voter is down", given("v1", due, off("v2")), "waiting", "cannot spare"},
+		{"its turn", given("v1", due, asking, holding), "store back", "it had failed on s2: it died"},
+		{"no probation", given("v1", runs("2"), died), "", ""},
+		{"the probation ends", given("v1", watched(time.Second), died), "", ""},
+		{"cancelled", given("v1", watched(time.Hour), failed(upgrade, "")), "", ""},
+		{"a power cut during dpkg", given("v1", watched(time.Hour), failedBecause(WhyInterrupted)), "", ""},
+		{"dpkg on a full card", given("v1", watched(time.Hour), failedBecause("dpkg failed: no space")), "", ""},
+		{"a death after that", given("v1", failedBecause("dpkg failed: no space"), due), "store asking", ""},
+		{"converted data", given("s1", due, func(c *scene) { c.Watch.OldEtcd = 6 }), "", ""},
+		{"during the gate", given("v1", holds(Checking, upgrade), due), "store back", "it had failed on s2"},
+		{"a halted reboot keeps its lock", given("v1", holds(Stuck, reboot), due), "halted", ""},
+	})
+}
+
+func TestABoardThatKeepsAFailedVersionSaysSo(t *testing.T) {
+	for want, probation := range map[int]edit{1: runs("2"), 0: watched(time.Hour)} {
+		if got := given("s1", probation, failedBecause("it died"), after(time.Minute)).keptWarning(); len(got) != want {
+			t.Errorf("%v, want %d warnings", got, want)
+		}
+	}
+}
+
+func TestABoardLostOnProbationHaltsTheUpgrade(t *testing.T) {
+	lost := all(showsPackage(StepNone, "s1"), off("s1"))
+	decideAll(t, []row{
+		{"it is gone", given("v1", wants(upgrade), lost), "waiting", "s1 has passed with the new version and is gone"},
+		{"it is back", given("v1", wants(upgrade), showsPackage(StepNone, "s1")), "store asking", ""},
+		{"it had not begun", given("v1", wants(upgrade), showsPackage(StepWaiting, "s1"), off("s1")), "store asking", ""},
+		{"the owner has resumed", given("v1", wants(upgrade), lost, lagging("s1")), "store asking", ""},
+		{"another change", given("v1", wants(reboot), lost), "store asking", ""},
+	})
+	for gone, want := range map[time.Duration]State{time.Minute: Running, backWithin: Halted} {
+		f := given("v2", showsPackage(StepWaiting, "v1"), lost, after(gone))
+		if p := f.Progress(Decide(f)); p.State != want || !strings.Contains(p.Text, "s1 has passed") ||
+			f.ResumeRefusal(Decide(f), false) != "" {
+			t.Errorf("after %v: %s, %s", gone, p.State, p.Text)
+		}
+	}
+}
+
+func TestTheFirstVoterLeads(t *testing.T) {
+	checked := all(holds(Checking, upgrade), runs("2"), after(time.Minute))
+	decideAll(t, []row{
+		{"it asks", given("v1", checked, upgraded("s1")), "take-lead", ""},
+		{"not before it is healthy", given("v1", checked, catchingUp), "checking", "caught up"},
+		{"it has led", given("v3", checked), "store passed", ""},
+		{"the second", given("v1", checked, upgraded("v2")), "store passed", ""},
+		{"a standby", given("s1", checked), "store passed", ""},
+		{"a slow link", given("v1", checked, func(c *scene) { c.State.SteppedDown = t0 }), "store passed", ""},
+	})
+}
+
+func TestCancelStopsWaitingUpgrades(t *testing.T) {
+	released := all(shows(StepWaiting, Package, "v2"), onPeers(func(p *bootstrap.Peer) { p.Version = "1" }, "v2"))
+	for name, c := range map[string]struct {
+		edit
+		stopped string
+	}{
+		"here":                {wants(upgrade), "version 2"},
+		"on another board":    {showsPackage(StepWaiting, "v2"), "the upgrade"},
+		"on a dead holder":    {all(showsPackage(StepChanging, "s1"), off("s1"), heldBy("s1")), "the upgrade"},
+		"on an older version": {all(runs("2"), released), "version 2"},
+	} {
+		f := given("v1", c.edit)
+		j, stopped := f.Cancelled(Decide(f))
+		refusal := func(j Journal, c Change) string {
+			return given("v3", journal(j)).Refusal(Request{Change: c, Attempt: "x", Stage: StageWait})
+		}
+		if len(stopped) != 1 || stopped[0].String() != c.stopped || refusal(j, upgrade) != "version 2 was cancelled" {
+			t.Errorf("%s: stopped %v; refusal %q", name, stopped, refusal(j, upgrade))
+		}
+		if why := refusal(j.Resumed(), upgrade) + refusal(j, Change{ID: "package-3", Kind: Package, To: "3"}); why != "" {
+			t.Errorf("%s: after a resume, or for a corrected version: %s", name, why)
+		}
+	}
+}
