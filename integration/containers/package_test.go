@@ -110,7 +110,40 @@ const (
 	skipsVersion   = "2.skips"    // its etcd is far ahead
 	plainVersion   = "2.predates" // from before rollouts
 	hugeVersion    = "2.huge"     // says that it needs 2 TB
+
+	leaderBugVersion = "3.leader" // dies once it leads
+	voterBugVersion  = "3.voter"  // dies once it has a seat
+	lateBugVersion   = "3.late"   // dies 60 s after its start
+	cueBugVersion    = "3.cue"    // dies once /run/cue exists
+	releasedVersion  = "0.1.0"    // the last release, built from the history
 )
+
+const lastRelease = "263c44d"
+
+// withBug is a script for repack: a unit stands in for a bug. Once the shell condition holds, the agent dies, and this
+// version never starts again on that board.
+func withBug(condition string) string {
+	return linkAgent("") + `units=$root/usr/lib/systemd/system
+sed -i "s|^Wants=.*|& muster-bug.service|; s|^ExecStart=|ExecStartPre=+/usr/bin/test ! -e /var/lib/bug-$version\n&|" \
+	"$units/muster.service"
+printf '[Unit]\nPartOf=muster.service\nAfter=muster.service\n[Service]\nExecStart=/bin/sh /usr/lib/muster-bug %s\n' \
+	"$version" >"$units/muster-bug.service"
+cat >"$root/usr/lib/muster-bug" <<'END'
+until ` + condition + `; do sleep 1; done
+test -e /usr/lib/muster-bug && touch "/var/lib/bug-$1" && systemctl kill --signal=KILL muster
+END
+`
+}
+
+// fromHistory is a script for repack: the package of a commit, as that commit builds it.
+func fromHistory(commit string) string {
+	return `rm -r "$root"; mkdir "$root.src"
+git -C ../.. archive ` + commit + ` | tar -x -C "$root.src"
+DEB_VERSION=$version "$root.src/packaging/build.sh" "$(dpkg --print-architecture)"
+dpkg-deb --raw-extract "$root.src"/dist/*.deb "$root"
+rm -r "$root.src"
+`
+}
 
 // editControl is a script for repack: a small package whose control file a sed script has changed.
 func editControl(script string) string {
@@ -131,6 +164,12 @@ var furtherScripts = map[string]string{
 	skipsVersion:   editControl(`s/^Etcd-Version: .*/Etcd-Version: 3.99.0/`),
 	plainVersion:   editControl(`/^Etcd-Version: /d`),
 	hugeVersion:    editControl(`s/^Installed-Size: .*/Installed-Size: 2000000000/`),
+
+	leaderBugVersion: withBug(`agent status -o json | grep -q "\"leader\": \"$(hostname)\""`),
+	voterBugVersion:  withBug(`test -d /var/lib/muster/etcd/member`),
+	lateBugVersion:   withBug(`sleep 60`),
+	cueBugVersion:    withBug(`test -e /run/cue`),
+	releasedVersion:  fromHistory(lastRelease),
 }
 
 // furtherBuilds holds a sync.OnceValue for each further version that a test has asked for.

@@ -29,9 +29,7 @@ type owner struct {
 
 func newOwner(t *testing.T) *owner {
 	t.Helper()
-	if os.Getenv("MUSTER_ROLLOUTS") != "1" {
-		t.Skip("set MUSTER_ROLLOUTS=1, or run make rollouts")
-	}
+	needRollouts(t)
 	installed(t, suite)
 	o := &owner{t: t, dir: t.TempDir()}
 	o.run(`dpkg-deb --extract "$1" . && usr/bin/agent owner new --no-passphrase >keys`, debPath(firstVersion))
@@ -74,6 +72,11 @@ func (o *owner) signUpgrade(to *Board, version string) {
 func signedFleet(t *testing.T, o *owner, boards int) *Fleet {
 	t.Helper()
 	f := rebootFleet(t, boards, 3, o.keys)
+	logRolloutsOnFailure(t, f)
+	return f
+}
+
+func logRolloutsOnFailure(t *testing.T, f *Fleet) {
 	t.Cleanup(func() {
 		for _, b := range f.Boards() {
 			if t.Failed() {
@@ -83,7 +86,6 @@ func signedFleet(t *testing.T, o *owner, boards int) *Fleet {
 			}
 		}
 	})
-	return f
 }
 
 // startOrder runs "agent rollout start" to its end.

@@ -23,14 +23,25 @@ const (
 // others are on every board, as onBoard names them.
 func upgradeFleet(t *testing.T, standbys int, version string, others ...string) *Fleet {
 	t.Helper()
+	needRollouts(t)
+	return gatedFleet(t, standbys, "rollout: {healthy_for: 1s, timeout: 20s}", version, others...)
+}
+
+func needRollouts(t *testing.T) {
+	t.Helper()
 	if os.Getenv("MUSTER_ROLLOUTS") != "1" {
 		t.Skip("set MUSTER_ROLLOUTS=1, or run make rollouts")
 	}
+}
+
+// gatedFleet is upgradeFleet with other lines at the end of the profile.
+func gatedFleet(t *testing.T, standbys int, lines, version string, others ...string) *Fleet {
+	t.Helper()
 	f := New(t, 3+standbys, installed(t, suite))
 	f.PowerOn()
-	profile := fmt.Sprintf("cluster: lab\nsecret: mst1-%s\nboards: %d\ndiscovery: {seeds: [%s]}\n"+
-		"rollout: {healthy_for: 1s, timeout: 20s}\n", secretOf(newProfile(t, f.Board(1))), 3+standbys,
-		f.Board(1).Address())
+	profile := fmt.Sprintf("cluster: lab\nsecret: mst1-%s\nboards: %d\ndiscovery: {seeds: [%s]}\n%s\n",
+		secretOf(newProfile(t, f.Board(1))), 3+standbys, f.Board(1).Address(), lines)
+	logRolloutsOnFailure(t, f)
 	for _, b := range f.Boards() {
 		b.WriteFile("/root/lab.yaml", []byte(profile), 0o600)
 		for _, v := range append(others, version) {

@@ -1,0 +1,260 @@
+package containers
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"muster/integration/outside"
+)
+
+const (
+	probationUnit = "muster-upgrade-probation.service"
+	// electionsOnly is the longest stop of writes that elections explain. A board needs over 20 s to go back.
+	electionsOnly = 10 * time.Second
+	// allGoBack is the longest stop of writes when all boards die.
+	allGoBack = 2 * time.Minute
+)
+
+// awaitTakenBack waits until the fleet is whole on the old version, and all boards report the failure.
+func awaitTakenBack(t *testing.T, all []*Board, failed, old string) {
+	t.Helper()
+	for _, b := range all {
+		awaitShell(t, b, "agent rollout | grep '^rollout  *version "+failed+" failed on'")
+	}
+	outside.Await(t, "all run version "+old, upgradeLimit,
+		func(ctx context.Context) ([]outside.Status, error) { return views(ctx, all) }, runs(old))
+	awaitUpgraded(t, old, all...)
+	awaitNoProbation(t, all...)
+	awaitPlaces(t, "whole again", 3, all...)
+	t.Log(must(t, all[0], "sh", "-c", "! agent rollout"))
+}
+
+func awaitNoProbation(t *testing.T, on ...*Board) {
+	t.Helper()
+	for _, b := range on {
+		awaitShell(t, b, "! ls -d "+upgradeDir+"/probation /etc/systemd/system/{,*/}"+probationUnit+" | grep .")
+	}
+}
+
+// stopWithin ends a writer that must have lost nothing, and prints how long writes stopped.
+func (w *writer) stopWithin(gap time.Duration) {
+	w.t.Helper()
+	w.Halt()
+	ctx, cancel := context.WithTimeout(w.t.Context(), limit)
+	defer cancel()
+	r, err := w.Check(ctx)
+	w.t.Logf("writes stopped for %v at most: %v", r.Gap.Round(time.Millisecond), r)
+	if err != nil || r.Acked == 0 || r.Gap > gap {
+		w.t.Errorf("want no loss and no gap above %v: %v", gap, err)
+	}
+}
+
+// offerBug runs "agent upgrade" on all boards under a writer, types nothing more, and returns how many boards have
+// installed the package.
+func offerBug(t *testing.T, standbys int, gate, version string, gap time.Duration) (tried int) {
+	t.Helper()
+	f := gatedFleet(t, standbys, "rollout: {healthy_for: "+gate+"}", firstVersion, version)
+	all := f.Boards()
+	w := f.write(all...)
+	commands := startUpgrades(t, all, version, firstVersion)
+	awaitTakenBack(t, all, version, firstVersion)
+	w.stopWithin(gap)
+	for _, c := range commands {
+		n := installs(t, c.board, version)
+		if tried += n; n == 0 {
+			c.mustEnd(5, "version "+version+" failed on")
+		}
+	}
+	return tried
+}
+
+func TestRolloutDiesAsLeader(t *testing.T) {
+	needRollouts(t)
+	t.Parallel()
+	if n := offerBug(t, 0, "20s", leaderBugVersion, electionsOnly); n != 1 {
+		t.Errorf("%d boards have installed the package, want one", n)
+	}
+}
+
+// This one runs in every CI: a board goes back without an agent, and the standby that has passed follows.
+func TestRolloutDiesAsVoter(t *testing.T) {
+	t.Parallel()
+	if n := offerBug(t, 1, "3s", voterBugVersion, electionsOnly); n != 2 {
+		t.Errorf("%d boards have installed the package, want the standby and one voter", n)
+	}
+}
+
+func TestRolloutDiesLate(t *testing.T) {
+	needRollouts(t)
+	t.Parallel()
+	t.Logf("%d boards have installed the package", offerBug(t, 1, "20s", lateBugVersion, allGoBack))
+}
+
+// The guard of the last release knows no probation, and its agent takes no report of a late failure.
+func TestRolloutFromTheLastRelease(t *testing.T) {
+	o := newOwner(t)
+	f := gatedFleet(t, 1, "rollout: {healthy_for: 1s}\n"+o.keys, releasedVersion)
+	all := f.Boards()
+	order := func(version, from string) {
+		o.sign(all[0], "--new", furtherDeb(t, version), "--from", furtherDeb(t, from))
+		startOrder(t, all[0], len(all), 0, "all boards that are on have followed")
+		awaitUpgraded(t, version, all...)
+		awaitPlaces(t, "on version "+version, 3, all...)
+		awaitRolloutText(t, all, nothingRolls)
+	}
+	furtherDeb(t, cueBugVersion)
+	w := f.write(all...)
+	order(secondVersion, releasedVersion)
+	order(releasedVersion, secondVersion)
+	awaitNoProbation(t, all...)
+	w.stopWithoutGap()
+
+	t.Log("the standby dies, and the voters follow it back")
+	order(cueBugVersion, releasedVersion)
+	w, standby := f.write(all...), boardsInRole(t, all, "standby")[0]
+	must(t, standby, "touch", "/run/cue")
+	awaitTakenBack(t, all, cueBugVersion, releasedVersion)
+	w.stopWithoutGap()
+
+	t.Log("all boards die at once, after a power cut")
+	must(t, standby, "rm", "/run/cue", "/var/lib/bug-"+cueBugVersion)
+	must(t, all[0], "agent", "rollout", "resume")
+	awaitRolloutText(t, all, nothingRolls)
+	order(cueBugVersion, releasedVersion)
+	for _, b := range all {
+		b.PowerCut()
+	}
+	f.PowerOn()
+	awaitPlaces(t, "after the power cut", 3, all...)
+	w = f.write(all...)
+	for _, b := range all {
+		must(t, b, "touch", "/run/cue")
+	}
+	awaitTakenBack(t, all, cueBugVersion, releasedVersion)
+	w.stopWithin(allGoBack)
+}
+
+func passOnAll(t *testing.T, on []*Board, version string) {
+	t.Helper()
+	for _, c := range startUpgrades(t, on, version, firstVersion) {
+		c.mustEnd(0, "has passed")
+	}
+}
+
+// Each fault lasts until the probation is over. Then no board goes back by itself, and the owner still can.
+func TestRolloutProbationEnds(t *testing.T) {
+	needRollouts(t)
+	t.Parallel()
+	f := gatedFleet(t, 1, "rollout: {healthy_for: 1s, probation: 150s}", firstVersion, cueBugVersion)
+	all := f.Boards()
+	passOnAll(t, all, cueBugVersion)
+	awaitRolloutText(t, all, "probation version "+cueBugVersion)
+	voters, standby := boardsInRole(t, all, "voter"), boardsInRole(t, all, "standby")[0]
+	for range 3 {
+		must(t, standby, "agent", "service", "restart")
+	}
+	for range 3 {
+		must(t, standby, "sh", "-c", "systemctl restart muster && agent wait")
+	}
+	must(t, voters[0], "ip", "link", "set", "eth0", "down")
+	must(t, voters[1], "systemctl", "stop", "muster")
+	awaitNoProbation(t, all...)
+	must(t, voters[0], "ip", "link", "set", "eth0", "up")
+	must(t, voters[1], "systemctl", "start", "muster")
+	awaitPlaces(t, "after the faults", 3, all...)
+	awaitUpgraded(t, cueBugVersion, all...)
+	awaitRolloutText(t, all, nothingRolls)
+
+	for _, b := range voters {
+		must(t, b, "touch", "/run/cue")
+		awaitShell(t, b, "! agent status")
+	}
+	each(t, voters, func(b *Board) error {
+		out, err := try(t.Context(), b, "agent", "upgrade", "--yes", upgradeDir+"/muster_"+firstVersion+".deb")
+		t.Log(out)
+		return err
+	})
+	awaitPlaces(t, "taken back by hand", 3, all...)
+	awaitUpgraded(t, firstVersion, voters...)
+
+	// The standby's probation is over, so no report of a failure downgrades it. Its hint does.
+	hint := "agent upgrade " + upgradeDir + "/muster_" + firstVersion + ".deb"
+	awaitShell(t, standby, "agent status | tr -s ' \\n' ' ' | grep -F '"+hint+"'")
+	awaitUpgraded(t, cueBugVersion, standby)
+	must(t, standby, "sh", "-c", hint+" --yes")
+	awaitUpgraded(t, firstVersion, standby)
+}
+
+// The agent lives and etcd crashes, after a later upgrade has failed on that board.
+func TestRolloutEtcdCrashesOnProbation(t *testing.T) {
+	t.Parallel()
+	f := upgradeFleet(t, 0, firstVersion, secondVersion, failsVersion)
+	all := f.Boards()
+	passOnAll(t, all, secondVersion)
+	b := leaderOf(t, all)
+	startUpgrade(t, b, failsVersion, "").mustEnd(1, "went back to "+secondVersion)
+	awaitUpgraded(t, secondVersion, all...)
+	awaitShell(t, b, "! agent status | grep -i 'different version' && agent rollout resume")
+	w := f.write(all...)
+	for range 3 {
+		awaitPlaces(t, "etcd runs", 3, all...)
+		must(t, b, "sh", "-c", `kill -SEGV $(cat /proc/$(systemctl show --value -p MainPID muster)/task/*/children)`)
+	}
+	awaitTakenBack(t, all, secondVersion, firstVersion)
+	awaitRolloutText(t, all, "failed on "+b.Hostname()+": it crashed 3 times")
+	w.stopWithin(electionsOnly)
+}
+
+// The package has killed the first board for good, and the others wait in "agent upgrade".
+func TestRolloutCancelStopsUpgrades(t *testing.T) {
+	needRollouts(t)
+	t.Parallel()
+	f := gatedFleet(t, 1, "rollout: {healthy_for: 60s}", firstVersion, secondVersion)
+	voters, standby := boardsInRole(t, f.Boards(), "voter"), boardsInRole(t, f.Boards(), "standby")[0]
+	startUpgrade(t, standby, secondVersion, firstVersion)
+	awaitRolloutText(t, []*Board{standby}, "it must stay healthy")
+	standby.PowerCut()
+	// The owner's board runs no command, and so does not know the version.
+	commands := startUpgrades(t, voters[1:], secondVersion, firstVersion)
+	awaitRolloutText(t, voters, standby.Hostname()+" is changing; 2 more to go")
+	awaitShell(t, voters[0], "agent rollout cancel | grep 'was freed'")
+	for _, c := range commands {
+		c.mustEnd(5, "version "+secondVersion+" was cancelled", "agent rollout resume")
+	}
+	if slices.ContainsFunc(voters, func(b *Board) bool { return installs(t, b, secondVersion) > 0 }) {
+		t.Error("a board has installed the package")
+	}
+}
+
+// application answers on port 8008 while its socket unit runs, which no boot starts.
+const application = `cd /etc/systemd/system
+printf '[Socket]\nListenStream=127.0.0.1:8008\nAccept=yes\n' >app.socket
+printf '[Service]\nStandardInput=socket\nExecStart=-/bin/sh /root/app\n' >app@.service
+cat >/root/app <<'END'
+sed -n '/^\r$/q'
+printf 'HTTP/1.0 200 OK\r\n\r\n'
+END
+systemctl start app.socket`
+
+func TestRolloutChecksAfterAReboot(t *testing.T) {
+	needRollouts(t)
+	t.Parallel()
+	const url = "http://127.0.0.1:8008/readiness"
+	f := gatedFleet(t, 0, `rollout: {healthy_for: 1s, timeout: 15s, checks: ["`+url+`"]}`, firstVersion)
+	all, with, without := f.Boards(), f.Board(1), f.Board(2)
+	must(t, with, "sh", "-ec", application)
+	for _, b := range []*Board{without, with} {
+		boot := b.Boot()
+		must(t, b, "systemd-run", "agent", "reboot")
+		b.must(b.AwaitReboot(boot, limit))
+	}
+	awaitRolloutText(t, all, "the rollout is halted")
+	if out, _, _ := with.Exec(t.Context(), "agent", "rollout"); !strings.Contains(out, "the check "+url+" ") {
+		t.Errorf("the verdict names no check: %s", out)
+	}
+	must(t, with, "systemctl", "start", "app.socket")
+	awaitRolloutText(t, all, nothingRolls)
+}
