@@ -69,7 +69,7 @@ func removed(path string) error {
 	return os.Remove(path)
 }
 
-// take takes a snapshot from any voter but the one named odd.
+// take takes a snapshot from any voter but the one named odd, unless that is the only one.
 func (s Source) take(ctx context.Context, path, odd string) (control.Snapshot, error) {
 	all, err := s.dial(s.Endpoints)
 	if err != nil {
@@ -84,6 +84,9 @@ func (s Source) take(ctx context.Context, path, odd string) (control.Snapshot, e
 		return control.Snapshot{}, fmt.Errorf("cluster %s answered instead of %s", list.ClusterID, s.Cluster)
 	}
 	voters := askVoters(ctx, all, list.Members)
+	if len(voters) == 1 {
+		odd = "" // it contradicts its own copy if that was made in the middle of a compaction
+	}
 	source, ok := choose(slices.DeleteFunc(slices.Clone(voters),
 		func(v voter) bool { return odd != "" && v.Name == odd }), s.Own)
 	if !ok {
