@@ -137,7 +137,9 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 	f.workers.begin("comparing the members' hashes", func() { f.monitor.Hashes.Run(ctx) })
 	f.workers.begin("auditing the archive", func() { f.auditor.Run(ctx) })
 	f.workers.begin("keeping snapshots", func() { f.backups.Run(ctx) })
-	f.workers.begin("reading the snapshot beside the profile", func() { f.restoreFile.Run(ctx, f.backups, p.Cluster) })
+	f.workers.begin("reading the snapshot beside the profile", func() {
+		f.restoreFile.Run(ctx, f.backups, p.Cluster, p.Etcd.Quota)
+	})
 	if at := p.Etcd.LocalEndpoint; at.IsValid() && at != netip.AddrPortFrom(a.board.config.Address,
 		uint16(p.Etcd.ClientPort)) {
 		// In a lab the board's own client address may equal the local endpoint; its member then serves that port.

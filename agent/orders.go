@@ -82,6 +82,9 @@ func (a *Agent) handleOrder(o api.Order) {
 		s := a.board.state
 		s.Succession = o.Succession
 		why = bootstrap.OrderRefusal(s, o.Kind, a.fleet.backups.Inventory())
+		if why == "" && o.Kind == bootstrap.OrderRecover {
+			why = a.fleet.quotaRefusal(s, a.board.dir)
+		}
 	}
 	if why == "" && !o.Check && o.Kind != bootstrap.OrderRestart && o.Kind != bootstrap.OrderJoin {
 		a.orders.Ordered = bootstrap.Ordered{Order: o.Kind, At: time.Now(), Succession: o.Succession}

@@ -173,6 +173,24 @@ func revisionsUntil(now time.Time) int64 {
 	return min(max(now.Sub(time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)).Milliseconds(), 0), etcd.Leap*9/10)
 }
 
+// quotaRefusal returns why the cluster of an ordered recovery would refuse writes, or "".
+func (f *fleet) quotaRefusal(s bootstrap.State, dir *statedir.Dir) string {
+	size := s.Space.InUse
+	switch {
+	case s.From != "":
+		size = f.backups.SizeOf(s.From)
+	case bootstrap.RecoversByProfile(s):
+		return "" // nobody is there to follow a hint, and a full cluster still serves reads
+	case size == 0: // a server tells its size only once it has had a quorum
+		var err error
+		if size, err = etcd.UsedSize(dir.Path("etcd")); err != nil {
+			return err.Error() + "; recover from another board or a snapshot with --from"
+		}
+	}
+	return cmp.Or(snapshots.QuotaRefusal(size, f.profile.Etcd.Quota, s.Self.Name),
+		snapshots.QuotaRefusal(size, s.LeastQuota, s.LeastQuotaOn))
+}
+
 // cancelRecovery cancels an ordered recovery, and returns why it cannot, or "".
 func (a *Agent) cancelRecovery() string {
 	switch {

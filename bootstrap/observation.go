@@ -81,6 +81,9 @@ type Succession struct {
 	// With From and a working cluster: whether that cluster has taken writes, and whether the owner gives them up.
 	Written Keys `json:"written,omitempty"`
 	Replace bool `json:"replace,omitempty"`
+	// LeastQuota is the smallest etcd.quota that a living board has reported, and LeastQuotaOn that board; 0: unknown.
+	LeastQuota   int64  `json:"least_quota,omitempty"`
+	LeastQuotaOn string `json:"least_quota_on,omitempty"`
 }
 
 // Want is the desired state, from the profile. The zero value means that there is no profile.

@@ -66,6 +66,8 @@ type Restored struct {
 	Revision int64  `json:"revision,omitempty"` // of the cluster, with which the old data was compared
 	// Expired counts the keys of the cluster's history that are left out because their leases have ended.
 	Expired int `json:"expired,omitempty"`
+	// Refusal says why the keys cannot be restored, and what helps; "" if they can.
+	Refusal string `json:"refusal,omitempty"`
 }
 
 // Aside is an entry of the archive: data that a board gave up.

@@ -49,7 +49,8 @@ func (s *Store) Restore(ctx context.Context, to Source, r Restoring) (done contr
 		}
 	}
 	restore := func(old *etcd.Client) error {
-		x := &restorer{Restoring: r, old: old, now: now, dir: s.dir, done: &done, living: map[int64]bool{}}
+		x := &restorer{Restoring: r, old: old, now: now, dir: s.dir, done: &done, living: map[int64]bool{},
+			endpoints: to.Endpoints}
 		x.saveUndo = func() error {
 			saved, err := s.add(ctx, to)
 			done.Saved = saved.Name
@@ -103,8 +104,10 @@ func (s *Store) past(ctx context.Context, r Restoring) (past etcd.Rehearsal, siz
 type restorer struct {
 	Restoring
 	old, now    *etcd.Client
-	oldRevision int64  // leases run out in the old data too, so it is read as of one revision
-	dir         string // for the plan
+	oldRevision int64    // leases run out in the old data too, so it is read as of one revision
+	dir         string   // for the plan
+	endpoints   []string // of now
+	growth      int64    // bytes by which the plan makes the keys larger
 	saveUndo    func() error
 	done        *control.Restored
 	cramped     bool           // the last write failed for lack of room
@@ -130,6 +133,9 @@ func (x *restorer) run(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, p.close()) }()
 	if err := x.compare(ctx, p.add); err != nil {
 		return err
+	}
+	if x.done.Refusal != "" {
+		return fmt.Errorf("%w: %s", control.ErrRefused, x.done.Refusal)
 	}
 	if p.writes > 0 {
 		if err := x.saveUndo(); err != nil {
@@ -200,9 +206,11 @@ func (x *restorer) compare(ctx context.Context, planned func(etcd.Write) error) 
 			x.done.Left++ // a compaction has moved the comparison to a later revision
 		} else if err := planned(d.write()); err != nil {
 			return err
+		} else {
+			x.growth += keySize(d.old) - keySize(d.now)
 		}
 	}
-	return nil
+	return x.checkQuota(ctx)
 }
 
 // write turns the cluster's key into the old one.

@@ -141,6 +141,9 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, show
 	if n > shownKeys {
 		fmt.Fprintf(a.stdout, "  … and %d more\n", n-shownKeys)
 	}
+	if would.Refusal != "" {
+		return fmt.Errorf("%w: %s", control.ErrRefused, would.Refusal)
+	}
 	if would.Expired > 0 {
 		fmt.Fprintf(a.stdout, "left out: %s whose lease has ended since\n", output.Count(would.Expired, "key"))
 	}

@@ -10,6 +10,7 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/internal/spelling"
 )
 
 var errUnanswered = errors.New("the board that the order was passed to did not answer")
@@ -36,6 +37,7 @@ func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.He
 		return control.Heir{}, r.From + " runs an older version of Muster, which cannot make a new cluster; upgrade " +
 			"it, run `agent service restart --now` there, and run the command again", nil
 	}
+	o.LeastQuota, o.LeastQuotaOn = leastQuota(reports.Boards)
 	source, others := chooseSource(&o.Succession, reports.Boards)
 	by = control.Heir{Name: source.Name, Here: source.Board == reports.Boards[0].Board, Why: source.Why, Others: others}
 	if source.LastEntry != nil {
@@ -62,6 +64,17 @@ func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.He
 		refusal = source.Name + " refuses: " + refusal
 	}
 	return by, refusal, err
+}
+
+// leastQuota returns the smallest quota that a board tells, or 0. Any board may get a seat, and one full member stops
+// all writes.
+func leastQuota(reports []control.Report) (least int64, board string) {
+	for _, r := range reports {
+		if quota, err := spelling.Size(r.Settings["etcd.quota"]); err == nil && (least == 0 || quota < least) {
+			least, board = quota, r.Name
+		}
+	}
+	return least, board
 }
 
 // mistypedBoards returns a clause for each name in a refused order that is nearly a board's name.

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/internal/wake"
 	"muster/agent/placing"
+	"muster/agent/snapshots"
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
@@ -67,8 +69,8 @@ func (r *RestoreFile) Facts(s bootstrap.State, cluster string, restoring bool) b
 	return r.facts
 }
 
-// Run reads the file whenever Facts has found a change, until ctx ends. fleet is the profile's cluster name.
-func (r *RestoreFile) Run(ctx context.Context, backups *Service, fleet string) {
+// Run reads the file whenever Facts has found a change, until ctx ends. fleet and quota are the profile's.
+func (r *RestoreFile) Run(ctx context.Context, backups *Service, fleet string, quota int64) {
 	var again <-chan time.Time
 	for {
 		select {
@@ -89,7 +91,7 @@ func (r *RestoreFile) Run(ctx context.Context, backups *Service, fleet string) {
 		}
 		r.mu.Lock()
 		if path == r.facts.Path && sameVersion(info, r.info) && ctx.Err() == nil {
-			r.setResult(known, err, fleet)
+			r.setResult(known, err, fleet, quota)
 		}
 		r.mu.Unlock()
 	}
@@ -159,7 +161,7 @@ func (r *RestoreFile) loadedBefore(cluster string) bool {
 }
 
 // setResult stores the result of reading the file. The caller holds mu.
-func (r *RestoreFile) setResult(known control.Snapshot, err error, fleet string) {
+func (r *RestoreFile) setResult(known control.Snapshot, err error, fleet string, quota int64) {
 	f := &r.facts
 	switch {
 	case errors.Is(err, fs.ErrPermission):
@@ -168,7 +170,8 @@ func (r *RestoreFile) setResult(known control.Snapshot, err error, fleet string)
 	case err != nil:
 		f.Problem = err.Error()
 	default:
-		f.Problem = originRefusal(known.Origin, fleet, f.Path, false)
+		f.Problem = cmp.Or(originRefusal(known.Origin, fleet, f.Path, false),
+			snapshots.QuotaRefusal(known.Size, quota, "this board"))
 	}
 	if f.Problem != "" {
 		return
