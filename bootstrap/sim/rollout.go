@@ -2,6 +2,7 @@ package sim
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"muster/internal/rollout"
@@ -235,7 +236,7 @@ func (w *World) owner(turn int) {
 	blamed := p.State == rollout.Stopped || p.State == rollout.Idle && p.Applied != p.Edition
 	switch {
 	case r.harm == harmless && (blamed || newCard),
-		r.harm == failsLate && blamed && onlyInterrupted(j):
+		r.harm == failsLate && blamed && unproven(j):
 		at.resume(false)
 	case r.change.Kind != rollout.Settings:
 	case !ordered && at.facts.OrderRefusal(at.decision) == "":
@@ -246,9 +247,12 @@ func (w *World) owner(turn int) {
 	}
 }
 
-// onlyInterrupted reports whether no more is known against a package than a power cut during its installation.
-func onlyInterrupted(j rollout.Journal) bool {
-	return !slices.ContainsFunc(j.Failures, func(f rollout.Failure) bool { return f.Why != rollout.WhyInterrupted })
+// unproven reports whether a package has failed only in ways that a fault of the board explains too.
+func unproven(j rollout.Journal) bool {
+	return !slices.ContainsFunc(j.Failures, func(f rollout.Failure) bool {
+		return strings.Contains(f.Why, "crashed") || strings.Contains(f.Why, "not answer") ||
+			strings.Contains(f.Why, "the agent started")
+	})
 }
 
 // resume is `agent rollout resume` or `cancel`.
@@ -258,7 +262,7 @@ func (r *roller) resume(cancel bool) {
 		return
 	}
 	r.w.say("%s: the owner resumes; cancel: %v", r.b.name(), cancel)
-	j := f.Record.Journal.Resumed()
+	j := f.Resumed()
 	if cancel {
 		j, _ = f.Cancelled(r.decision)
 	}

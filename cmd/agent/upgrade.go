@@ -289,6 +289,10 @@ func upgradeVerdict(n upgrade.Note, wanted string, say func(string)) error {
 		}
 		return nil
 	case upgrade.WentBack:
+		if n.Trouble != "" {
+			return &failure{code: exitFailed, err: fmt.Errorf("version %s was installed, but %s", c.From, n.Trouble),
+				hint: logs}
+		}
 		if c.From == wanted {
 			say("version " + wanted + " runs again")
 			return nil

@@ -205,7 +205,7 @@ func (f Facts) begin(t Trial, claimed bool) Decision {
 		t.Phase, t.Overlay = Changing, f.desiredOverlay()
 	}
 	if isRecall(t.Attempt) {
-		t.Phase, t.Why = Back, r.Journal.recallOf(t.Change.To)
+		t.Phase, t.Why = Back, f.recallOf(t.Change.To)
 	}
 	r.Trial = t
 	return Decision{Store: &r, Step: StepChanging}
@@ -291,8 +291,8 @@ func checking(f Facts) Decision {
 		return f.pass()
 	case t.Phase == Passed:
 		return Decision{Step: StepChecking, Why: "it is healthy with " + t.Change.String()}
-	case t.Change.Kind == Package && f.Record.Journal.recallOf(t.Change.To) != "":
-		return f.fail(f.Record.Journal.recallOf(t.Change.To))
+	case t.Change.Kind == Package && f.recallOf(t.Change.To) != "":
+		return f.fail(f.recallOf(t.Change.To))
 	case f.lasts(f.Timers.Healthy, t.Gate.HealthyFor) && (!f.mustLead() || f.Timers.led >= t.Gate.HealthyFor):
 		if t.Change.Kind == Package {
 			return f.enter(Passed, "")

@@ -10,21 +10,30 @@ import (
 // gateWarnings are the warnings that fail the health gate, unless the board had them before the change.
 func gateWarnings() []string { return []string{"local-endpoint", "page"} }
 
+// Causes of sickness that may lie outside the board. Failures in journals hold these words, so they never change.
+const (
+	sickNoQuorum = "no quorum of the cluster answers it"
+	sickNoLeader = "its member has no leader"
+	sickBehind   = "its member has not caught up"
+	sickAlone    = "no other board answers it"
+	sickState    = `its state is "`
+)
+
 // sickness returns why this board does not pass the health gate now, or "".
 func (f Facts) sickness() string {
 	s := f.State
 	role := bootstrap.Role(*s)
 	switch {
 	case role != "voter" && role != "standby":
-		return `its state is "` + s.Row.Words(role) + `"`
+		return sickState + s.Row.Words(role) + `"`
 	case !bootstrap.QuorumAnswers(*s):
-		return "no quorum of the cluster answers it"
+		return sickNoQuorum
 	case role == "voter" && !bootstrap.Healthy(*s):
-		return "its member has no leader"
+		return sickNoLeader
 	case role == "voter" && s.Etcd.CatchUp != (bootstrap.CatchUp{}):
-		return "its member has not caught up"
+		return sickBehind
 	case f.alone():
-		return "no other board answers it"
+		return sickAlone
 	}
 	if t := f.Record.Trial; t.Phase == Checking {
 		for _, w := range s.Warnings {

@@ -28,6 +28,8 @@ const (
 	deadAfter = 20 * time.Second
 	// hungAfter is how long any agent may be silent. The unit's watchdog gets its chance first.
 	hungAfter = 75 * time.Second
+	// excusedFor gives an agent that tries new settings the three starts after which it drops them.
+	excusedFor = 5 * time.Minute
 	// sickAfter is how long a board that is not healthy keeps a version that has failed elsewhere. It gets no turn.
 	sickAfter = 30 * time.Second
 	// longestStep bounds the time that one look can add: root itself may have stalled.
@@ -127,6 +129,7 @@ func (w Watch) silence(step time.Duration, s Sight) (Watch, string) {
 	}
 	w.silent += step
 	switch dead := s.GaveUp || s.Restarts-w.last.Restarts >= maxCrashes; {
+	case w.last.Reply.Vitals.Excused && w.silent < excusedFor:
 	case dead && w.silent >= deadAfter:
 		return w, fmt.Sprintf("its agent did not answer for %v, and systemd could not start it", deadAfter)
 	case w.silent >= hungAfter:

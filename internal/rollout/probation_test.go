@@ -44,6 +44,8 @@ func TestWatch(t *testing.T) {
 		"slow":                         {[]span{{9, well}, {74, Sight{}}}, ""},
 		"hung":                         {[]span{{9, well}, {75, Sight{}}}, "did not answer for 1m15s"},
 		"dead on a full card":          {[]span{{500, Sight{Restarts: 5, Excused: true}}, {30, dead}}, ""},
+		"dead with new settings":       {[]span{{1, answer("a", 0, Vitals{Excused: true})}, {200, dead}}, ""},
+		"dead without them too":        {[]span{{1, answer("a", 0, Vitals{Excused: true})}, {300, dead}}, "not answer"},
 		"no quorum":                    {[]span{{900, answer("a", 0, Vitals{})}}, ""},
 		"three crashes":                {restarted(func(int, *Sight) {}), "crashed 3 times"},
 		"two crashes":                  {restarted(func(int, *Sight) {})[:3], ""},

@@ -12,9 +12,10 @@ import (
 // When a version has failed on one board, the others that have it on probation are recalled. Each takes the lock, and
 // its trial begins in phase Back. Root then installs the old package, and that version's agent frees the lock.
 
-// The reasons of a failure that says nothing about a version that runs. Released guards write them too.
+// Reasons of failures that say little or nothing about a version. Released guards write them too.
 const (
 	WhyInterrupted = "the installation was interrupted"
+	WhyRebooted    = "the board started"
 	whyDpkg        = "dpkg "
 )
 
@@ -26,29 +27,76 @@ const (
 	backWithin = 3 * time.Minute
 )
 
-// recallOf returns why boards must not keep a version, or "". The text names the first board, because an agent of an
-// older version reports the recall as its own failure.
-func (j Journal) recallOf(version string) string {
-	for _, f := range j.Failures {
-		switch {
-		case f.Kind != Package || f.To != version || f.Board == "":
-		case f.Why == WhyInterrupted || strings.HasPrefix(f.Why, whyDpkg):
-		case strings.HasPrefix(f.Why, whyRecalled):
-			return f.Why
+// evidence is what a failure says against a version.
+type evidence int
+
+const (
+	noEvidence evidence = iota // it was cancelled, or never ran
+	doubtful                   // a lost cable or power cuts fail the gate in the same way
+	conclusive
+)
+
+// against goes by the text, which is all that released versions store and pass on.
+func (f Failure) against(version string) evidence {
+	switch {
+	case f.Kind != Package || f.To != version || f.Board == "", f.Why == WhyInterrupted, strings.HasPrefix(f.Why, whyDpkg):
+		return noEvidence
+	case slices.ContainsFunc([]string{WhyRebooted, sickState, sickNoQuorum, sickNoLeader, sickBehind, sickAlone},
+		func(words string) bool { return strings.Contains(f.Why, words) }):
+		return doubtful
+	}
+	return conclusive
+}
+
+// recallOf returns why this board must not keep a version, or "". A doubtful failure counts only if no voter can run
+// the version. The text names the first board, because an older agent reports the recall as its own failure.
+func (f Facts) recallOf(version string) string {
+	for _, x := range f.Record.Journal.Failures {
+		switch e := x.against(version); {
+		case e == noEvidence, e == doubtful && !f.noMemberRuns(version):
+		case strings.HasPrefix(x.Why, whyRecalled):
+			return x.Why
 		default:
-			return whyRecalled + f.Board + ": " + f.Why
+			return whyRecalled + x.Board + ": " + x.Why
 		}
 	}
 	return ""
 }
 
-// WithBadPackage records that a board goes back from a package. It leaves the report that has recalled that version.
+// noMemberRuns reports whether all members are on other boards, which are known to run other versions.
+func (f Facts) noMemberRuns(version string) bool {
+	members := f.State.Cluster.Members
+	return len(members) > 0 && !slices.ContainsFunc(members, func(m bootstrap.Member) bool {
+		p := f.boardOf(m)
+		return p == nil || p.Version == "" || peer{Peer: p}.runs(version)
+	})
+}
+
+// Resumed returns the journal after the owner's order to resume. If that frees the lock in the middle of a recall, the
+// failure stays, so that the next board goes back.
+func (f Facts) Resumed() Journal {
+	j := f.Record.Journal.Resumed()
+	for _, x := range f.Record.Journal.Failures {
+		if f.Lock.Holder != 0 && x.against(x.To) != noEvidence && (f.recalled() && f.Version == x.To ||
+			slices.ContainsFunc(f.peers(), func(p peer) bool {
+				return p.Alive && p.runs(x.To) && p.Kind == Package && p.Step.queued()
+			})) {
+			j = j.WithFailure(x)
+		}
+	}
+	return j
+}
+
+// WithBadPackage records that a board goes back from a package, unless as much is known against that version already.
 func (j Journal) WithBadPackage(c Change, board, why string) Journal {
-	if j.recallOf(c.To) != "" {
+	news := Failure{Change: c, Board: board, Why: why}.against(c.To)
+	if slices.ContainsFunc(j.Failures, func(f Failure) bool {
+		return f.Kind == Package && f.To == c.To && f.Board != "" && f.against(c.To) >= news
+	}) {
 		return j
 	}
-	if known, _ := j.failureByID(c.ID); known.Board != "" && known.Why != why {
-		c.ID += probationSuffix // a merge keeps one failure of each ID, and could prefer that of dpkg
+	if known, _ := j.failureByID(c.ID); known.Board != "" {
+		c.ID = fmt.Sprint(c.ID, "+", news) // a merge keeps one failure of each ID, and could prefer the weaker
 	}
 	return j.WithFailure(Failure{Change: c, Board: board, Why: why})
 }
@@ -66,7 +114,7 @@ func (f Facts) onProbation() bool { return f.Watch.Left > 0 && f.Watch.Change.To
 
 // recalled reports whether this board is to ask for its turn to go back.
 func (f Facts) recalled() bool {
-	return f.onProbation() && f.Watch.Left >= recallNeeds && f.Record.Journal.recallOf(f.Version) != "" &&
+	return f.onProbation() && f.Watch.Left >= recallNeeds && f.recallOf(f.Version) != "" &&
 		!f.converted(f.Watch.OldEtcd)
 }
 
@@ -84,8 +132,8 @@ func (f Facts) vitals(watch Request) Vitals {
 	s, t := f.State, f.Record.Trial
 	return Vitals{Board: f.name(s.Self.ID), Healthy: f.sickness() == "", Crashes: f.EtcdCrashes + s.Wedged,
 		Excused: s.Disk.Unwritable != bootstrap.FaultNone || s.Disk.Hangs ||
-			t.Change.Kind == Settings && t.Phase != Asking,
-		Recall: f.Record.Journal.recallOf(watch.Change.To), Converted: f.converted(watch.OldEtcd)}
+			t.Change.Kind == Settings && (t.Phase == Changing || t.Phase == Checking || t.Phase == Back && !t.Undone),
+		Recall: f.recallOf(watch.Change.To), Converted: f.converted(watch.OldEtcd)}
 }
 
 // packageAtHand returns the version that this board waits for, tries or has on probation; else "".
@@ -181,7 +229,7 @@ func (f Facts) probationState() *ProbationState {
 
 // keptWarning reports a board that stays on a version that has failed elsewhere.
 func (f Facts) keptWarning() []bootstrap.Warning {
-	if f.Record.Journal.recallOf(f.Version) == "" || f.onProbation() || f.Record.Trial.Phase != "" ||
+	if f.recallOf(f.Version) == "" || f.onProbation() || f.Record.Trial.Phase != "" ||
 		!f.lasts(f.Started, RequestTTL) || f.Request.Stage != "" {
 		return nil
 	}

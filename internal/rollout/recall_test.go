@@ -28,6 +28,11 @@ func showsPackage(step Step, id string) edit {
 
 func TestRecall(t *testing.T) {
 	died := failedBecause("it died")
+	cutOff := failedBecause(Decide(given("s2", holds(Checking, upgrade), noQuorum, after(time.Hour))).Store.Trial.Why)
+	thirdStart := func(boot string) string {
+		return given("s2", in(Changing, upgrade)).Record.Started("2", boot).Started("2", boot).Started("2", boot).Trial.Why
+	}
+	votersRun := func(v string) edit { return onPeers(func(p *bootstrap.Peer) { p.Version = v }, "v1", "v2", "v3") }
 	due := all(watched(time.Hour), died)
 	asking := func(c *scene) { c.Record.Trial = Trial{Phase: Asking, Change: upgrade, Attempt: c.Watch.Attempt} }
 	decideAll(t, []row{
@@ -42,6 +47,12 @@ func TestRecall(t *testing.T) {
 		{"a power cut during dpkg", given("v1", watched(time.Hour), failedBecause(WhyInterrupted)), "", ""},
 		{"dpkg on a full card", given("v1", watched(time.Hour), failedBecause("dpkg failed: no space")), "", ""},
 		{"a death after that", given("v1", failedBecause("dpkg failed: no space"), due), "store asking", ""},
+		{"a lost cable, after a voter has passed", given("v1", watched(time.Hour), cutOff), "", ""},
+		{"the same, for a standby", given("s1", watched(time.Hour), cutOff, votersRun("2")), "", ""},
+		{"no voter could run it", given("s1", watched(time.Hour), cutOff, votersRun("1")), "store asking", ""},
+		{"power cuts in a gate", given("v1", watched(time.Hour), failedBecause(thirdStart("next"))), "", ""},
+		{"crashes in a gate", given("v1", watched(time.Hour), failedBecause(thirdStart("first"))), "store asking", ""},
+		{"a death after a lost cable", given("v1", cutOff, due), "store asking", ""},
 		{"converted data", given("s1", due, func(c *scene) { c.Watch.OldEtcd = 6 }), "", ""},
 		{"during the gate", given("v1", holds(Checking, upgrade), due), "store back", "it had failed on s2"},
 		{"a halted reboot keeps its lock", given("v1", holds(Stuck, reboot), due), "halted", ""},
@@ -107,6 +118,23 @@ func TestCancelStopsWaitingUpgrades(t *testing.T) {
 		}
 		if why := refusal(j.Resumed(), upgrade) + refusal(j, Change{ID: "package-3", Kind: Package, To: "3"}); why != "" {
 			t.Errorf("%s: after a resume, or for a corrected version: %s", name, why)
+		}
+	}
+}
+
+func TestOnlySettingsInForceExcuseACrash(t *testing.T) {
+	for want, trial := range map[bool]edit{true: in(Checking, edition), false: all(in(Back, edition), undone)} {
+		if f := given("v1", watched(time.Hour), trial); f.vitals(f.Watch).Excused != want {
+			t.Errorf("in phase %s: excused is not %v", f.Record.Trial.Phase, want)
+		}
+	}
+}
+
+func TestFreeingTheLockKeepsARecall(t *testing.T) {
+	for kept, lock := range map[bool]edit{true: heldBy("s1"), false: all()} {
+		f := given("v1", failedBecause("it died"), upgraded("v2"), showsPackage(StepWaiting, "v2"), off("s1"), lock)
+		if _, failed := f.Resumed().Failure(upgrade); failed != kept {
+			t.Errorf("with the holder %q, the failure is kept: %v", f.holder(), failed)
 		}
 	}
 }

@@ -93,7 +93,11 @@ func (r Record) Started(version, boot string) Record {
 	case changed && (t.Phase == Changing || t.Phase == Checking || t.Phase == Stuck && t.Change.Kind == Reboot):
 		t.Phase, t.Starts, t.Why = Checking, t.Starts+1, ""
 		if t.Starts >= maxStarts && t.Change.Kind != Reboot {
-			t.Phase, t.Why = Back, fmt.Sprintf("the agent started %d times before it was found healthy", t.Starts)
+			who := "the agent started"
+			if boot != t.Boot && t.Change.Kind == Package {
+				who = WhyRebooted
+			}
+			t.Phase, t.Why = Back, fmt.Sprintf("%s %d times before it was found healthy", who, t.Starts)
 		}
 	case !changed && t.Change.Kind == Package && (t.Phase == Checking || t.Phase == Passed):
 		t.Phase, t.Why = Back, "version "+version+" was installed during the check"

@@ -138,10 +138,13 @@ func (s *Service) resumeJournal(cancel bool, token rollout.Token) (done []string
 		holder = *p.Holder
 	}
 	if !cancel {
+		j := f.Resumed()
 		for _, failure := range p.Failures {
-			done = append(done, "cleared: "+failure)
+			if !slices.ContainsFunc(j.Failures, func(kept rollout.Failure) bool { return kept.String() == failure }) {
+				done = append(done, "cleared: "+failure)
+			}
 		}
-		return done, holder, s.order(f.Record.Journal.Resumed(), "rollouts were resumed")
+		return done, holder, s.order(j, "rollouts were resumed")
 	}
 	j, stopped := f.Cancelled(s.decision)
 	for _, c := range stopped {

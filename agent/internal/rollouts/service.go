@@ -19,7 +19,6 @@ import (
 	"muster/agent/internal/wake"
 	"muster/agent/statedir"
 	"muster/bootstrap"
-	"muster/bootstrap/etcd"
 	"muster/internal/rollout"
 	"muster/internal/signed"
 	"muster/profiles"
@@ -209,17 +208,6 @@ func (s *Service) Spare() bool {
 	why, reboot := rollout.RestartWish(s.facts)
 	s.spared = reboot
 	return reboot || why == "" // the wish may have ended in this pass
-}
-
-// EtcdEnded notes an exit of etcd that the agent did not ask for. A crash counts against a version on probation, unless
-// its cause is known, such as the disk or the memory. An error at the start is no crash: it mostly means the network.
-func (s *Service) EtcdEnded(exit etcd.Exit) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	crashes := []etcd.ExitKind{etcd.ExitPanic, etcd.ExitFatal, etcd.ExitKilled, etcd.ExitOther}
-	if slices.Contains(crashes, exit.Kind) && exit.Fault() == bootstrap.FaultNone {
-		s.facts.EtcdCrashes++
-	}
 }
 
 // Mark returns the badge's field.

@@ -78,10 +78,11 @@ var (
 type guard struct {
 	Note
 	since     time.Time // when the clock of this step started
-	seen      time.Time // when the old agent was first seen waiting for its restart
+	seen      time.Time // since when the agent of the replaced package has waited for its restart
 	oldRun    string    // Reply.Run of that agent
 	retry     time.Time // of installOld
-	restarted bool      // this step has asked for a restart, or forced one
+	restarted bool      // this step has forced a restart
+	asked     bool      // or asked for one
 	answered  bool      // the new agent has answered
 	inspected bool
 }
@@ -95,7 +96,8 @@ func start(n Note, now time.Time) guard {
 		return g.enter(GoingBack, now, rollout.WhyInterrupted)
 	case Checking:
 		if g.Starts++; g.Starts >= lastStart {
-			return g.enter(GoingBack, now, fmt.Sprintf("the board started %d times before it was found healthy", g.Starts))
+			return g.enter(GoingBack, now,
+				fmt.Sprintf(rollout.WhyRebooted+" %d times before it was found healthy", g.Starts))
 		}
 	}
 	return g
@@ -155,15 +157,7 @@ func (g guard) next(now time.Time, r rollout.Reply) (guard, action) {
 			return g, installOld
 		}
 	case WentBack:
-		old := answers && r.Version != g.Attempt.Change.To
-		switch {
-		case old:
-			g.Ended = over || r.Phase == rollout.Back || r.Phase == rollout.Releasing
-		case r.Serves:
-			g.since = now // a healthy voter restarts under the restart lock
-		case !g.restarted && now.Sub(g.since) >= restartGrace:
-			return g, forceRestart
-		}
+		return g.awaitOld(now, r)
 	case Passed:
 		g.Ended = over || r.Phase == rollout.Back // Back: the owner has installed another version since
 	case Withdrawn:
@@ -174,6 +168,27 @@ func (g guard) next(now time.Time, r rollout.Reply) (guard, action) {
 		}
 		// The owner may have to repair an agent that never answers, and the guard must not be in the way.
 		g.Ended = over || r.Phase == rollout.Stuck || now.Sub(g.since) >= cmp.Or(g.Gate.Timeout, time.Minute)
+	}
+	return g, wait
+}
+
+// awaitOld sees to it that the old agent runs again. It gives up rather than stand in the way of the owner's repair.
+func (g guard) awaitOld(now time.Time, r rollout.Reply) (guard, action) {
+	g.oldRun, g.seen = cmp.Or(g.oldRun, r.Run), cmp.Or(g.seen, g.since)
+	switch {
+	case r.Run != "" && r.Version != g.Attempt.Change.To:
+		g.Ended, g.Trouble = r.Phase == "" || r.Phase == rollout.Back || r.Phase == rollout.Releasing, ""
+	case r.Run != "" && r.Run != g.oldRun:
+		g.Ended, g.Trouble = true, "version "+r.Version+" was installed again"
+	case r.Serves:
+		// A healthy voter restarts under the restart lock.
+		if g.since = now; !g.asked && now.Sub(g.seen) >= restartGrace {
+			return g, askRestart
+		}
+	case !g.restarted && now.Sub(g.since) >= restartGrace:
+		return g, forceRestart
+	case now.Sub(g.since) >= beginPatience:
+		g.Ended, g.Trouble = true, "its agent does not answer either"
 	}
 	return g, wait
 }
@@ -199,7 +214,7 @@ func (g guard) check(now time.Time, r rollout.Reply) (guard, action) {
 		if g.since = now; g.oldRun == "" {
 			g.oldRun, g.seen = r.Run, now
 		}
-		if !g.restarted && now.Sub(g.seen) >= restartGrace {
+		if !g.asked && now.Sub(g.seen) >= restartGrace {
 			return g, askRestart // postinst does not ask under a policy-rc.d
 		}
 	case now.Sub(g.since) < limit:
@@ -248,7 +263,7 @@ func (g guard) after(did action, now time.Time, err error) guard {
 		}
 		g.Trouble, g.retry = err.Error(), now.Add(retryPause)
 	case askRestart:
-		g.restarted = err == nil
+		g.asked = err == nil
 	case forceRestart:
 		if g.restarted = true; err != nil {
 			g.Trouble = err.Error()

@@ -106,6 +106,7 @@ func TestGuard(t *testing.T) {
 		"a voter that serves is not forced": {noteAt(Checking), []turn{
 			{0, serving(newAgent(rollout.Back)), wait, nil, GoingBack},
 			{0, serving(newAgent(rollout.Back)), installOld, nil, WentBack},
+			{10, serving(newAgent(rollout.Back)), askRestart, nil, WentBack},
 			{500, serving(newAgent(rollout.Back)), wait, nil, WentBack},
 			{509, newAgent(rollout.Back), wait, nil, WentBack},
 			{510, newAgent(rollout.Back), forceRestart, nil, WentBack},
@@ -121,6 +122,12 @@ func TestGuard(t *testing.T) {
 		"a late failure with a living agent": {late, []turn{
 			{0, serving(newAgent("")), wait, nil, GoingBack},
 			{1, serving(newAgent("")), installOld, nil, WentBack}}, false, ""},
+		"the old agent never answers": {noteAt(WentBack), []turn{
+			{10, silence, forceRestart, nil, WentBack},
+			{600, silence, wait, nil, WentBack}}, true, ""},
+		"the owner installs the new version again": {noteAt(WentBack), []turn{
+			{0, serving(newAgent("")), wait, nil, WentBack},
+			{5, rerun(serving(newAgent(""))), wait, nil, WentBack}}, true, ""},
 		"the rehearsal works": {rehearsing, []turn{{0, newAgent(rollout.Passed), rehearse, nil, Passed}}, false, ""},
 		"the rehearsal fails": {rehearsing, []turn{
 			{0, newAgent(rollout.Passed), rehearse, errFailed, GoingBack}}, false, "cannot restore a snapshot"},

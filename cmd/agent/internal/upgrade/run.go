@@ -101,9 +101,14 @@ func (r *Runner) act(ctx context.Context, g guard, do action) (err error) {
 	case rehearse:
 		_, err = Rehearse(ctx, r.Agent)
 	case report:
-		err = r.report(ctx, g.Note)
+		// The service must not be stopped for as long as apt works.
+		if err = r.dpkg.lock(); !errors.Is(err, errDpkgBusy) {
+			err = r.report(ctx, g.Note)
+		}
 	case inspect:
-		err = r.inspect(ctx, g.OldEtcd)
+		if err = r.dpkg.lock(); !errors.Is(err, errDpkgBusy) {
+			err = r.inspect(ctx, g.OldEtcd)
+		}
 	}
 	if errors.Is(err, errDpkgBusy) {
 		time.Sleep(time.Second)
@@ -120,6 +125,7 @@ func (r *Runner) inspect(ctx context.Context, oldEtcd int) error {
 	}
 	minor, err := r.DataEtcd(ctx)
 	if minor > oldEtcd {
+		r.dpkg.unlock()
 		return errConverted
 	}
 	return err

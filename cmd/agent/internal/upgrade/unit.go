@@ -99,7 +99,10 @@ func (d Dir) TakeBack(ctx context.Context, n Note) error {
 	}
 	defer unlock()
 	n.Step, n.Unreported = GoingBack, true
-	return d.hand(ctx, n)
+	if err = d.hand(ctx, n); err != nil {
+		_ = Resume(context.WithoutCancel(ctx)) // whichever note is on the disk needs its guard
+	}
+	return err
 }
 
 // AddProbation puts the package that is being installed on probation, if the guard is of a version that does not. The
