@@ -45,6 +45,7 @@ var runElsewhere = map[string]struct{ file, words string }{
 	"dmesg":                            {"integration/emulated/memory_test.go", `Must("dmesg`},
 	"make deb":                         {"integration/containers/package_test.go", "packaging/build.sh"},
 
+	"agent upgrade /var/lib/muster-upgrade/muster_%s.deb": {"integration/containers/rollout_probation_test.go", `hint+" --yes"`},
 	"nft insert rule inet filter %s %s%s dport %s accept": {"integration/doctor_faults_test.go", "nft|ping"},
 	"ping -c 3 %s":             {"integration/doctor_faults_test.go", "nft|ping"},
 	"ping -c 3 -M do -s %s %s": {"integration/doctor_faults_test.go", "nft|ping"},

@@ -16,7 +16,7 @@ import (
 const (
 	WhyInterrupted = "the installation was interrupted"
 	WhyRebooted    = "the board started"
-	whyDpkg        = "dpkg "
+	whyDpkg        = "dpkg"
 )
 
 const (
