@@ -88,7 +88,7 @@ const maxStarts = 3
 func (r Record) Started(version, boot string) Record {
 	t := &r.Trial
 	changed := t.Change.Kind == Settings || t.Change.Kind == Package && version == t.Change.To ||
-		t.Change.Kind == Reboot && boot != t.Boot
+		t.Change.Kind == Reboot && boot != t.Boot && boot != ""
 	switch {
 	case changed && (t.Phase == Changing || t.Phase == Checking || t.Phase == Stuck && t.Change.Kind == Reboot):
 		t.Phase, t.Starts, t.Why = Checking, t.Starts+1, ""

@@ -131,3 +131,9 @@ func TestMarkRoundTrip(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUnknownBootIsNoReboot(t *testing.T) {
+	if phase := given("v1", in(Changing, reboot)).Record.Started("1", "").Trial.Phase; phase != Changing {
+		t.Errorf("the trial is in phase %s", phase)
+	}
+}
