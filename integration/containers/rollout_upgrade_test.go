@@ -221,7 +221,7 @@ type upgradeCut struct {
 	want, why     string   // the version afterwards, and the failure that the fleet knows
 }
 
-// cutUpgrades cuts the power of one voter in one upgrade after the other, and returns that board.
+// cutUpgrades cuts the power of one follower in one upgrade after the other, and returns that board.
 func cutUpgrades(t *testing.T, cuts ...upgradeCut) *Board {
 	var versions []string
 	for _, c := range cuts {
@@ -229,7 +229,8 @@ func cutUpgrades(t *testing.T, cuts ...upgradeCut) *Board {
 	}
 	f := upgradeFleet(t, 0, firstVersion, versions...)
 	all, leader := f.Boards(), leaderOf(t, f.Boards())
-	b := slices.DeleteFunc(f.Boards(), func(b *Board) bool { return b == leader })[0]
+	followers := slices.DeleteFunc(f.Boards(), func(b *Board) bool { return b == leader })
+	b, third := followers[0], followers[1]
 	b.WriteFile("/usr/local/sbin/systemd-sysusers", []byte(holdPostinst), 0o755)
 	startUpgrade(t, b, firstVersion, "").mustEnd(0, "installed already") // which keeps the package
 	w := f.write(all...)
@@ -239,6 +240,11 @@ func cutUpgrades(t *testing.T, cuts ...upgradeCut) *Board {
 		command := startUpgrade(t, b, c.version, "")
 		for _, condition := range c.at {
 			awaitShell(t, b, condition)
+			// The board leads once it has passed, and the leader's power cut would cost an election.
+			if leaderOf(t, []*Board{leader, b, third}) == b {
+				must(t, b, "sh", "-c", `agent etcdctl --endpoints "https://$1:2379" move-leader \
+					$(agent etcdctl member list | grep ", $2," | cut -d, -f1)`, "sh", b.Address(), leader.Hostname())
+			}
 			b.PowerCut()
 			b.PowerOn()
 		}
