@@ -6,6 +6,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/internal/rollouts"
 	"muster/agent/internal/supervisor"
 	"muster/bootstrap/etcd"
 )
@@ -54,7 +55,8 @@ func TestWearOfAStandby(t *testing.T) {
 // children.
 func TestWearCountsEveryProcessOnce(t *testing.T) {
 	const told, byAnEnded = 300e6, 1200e6
-	a := &Agent{board: board{dir: newDir(t)}, etcd: supervisor.New(nil, zerolog.Nop()), janitor: newJanitor()}
+	a := &Agent{board: board{dir: newDir(t)}, etcd: supervisor.New(nil, zerolog.Nop()), janitor: newJanitor(),
+		rollouts: new(rollouts.Service)}
 	a.board.wear = wear{since: time.Now().Add(-2 * time.Hour), before: etcd.Written()}
 	a.handleEtcdReport(supervisor.Report{Event: etcd.Event{Kind: etcd.EventDisk, Written: told}})
 	if got, known := a.board.wear.perDay(); !known || got < 12*told*0.99 || got > 12*told*1.01 {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -18,7 +19,12 @@ import (
 type aptLock struct{ *os.File }
 
 func (l aptLock) set(kind int16) error {
-	return unix.FcntlFlock(l.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: kind})
+	raw, err := l.SyscallConn() // unlike Fd, it may run beside Close
+	if err != nil {
+		return err
+	}
+	closed := raw.Control(func(fd uintptr) { err = unix.FcntlFlock(fd, unix.F_OFD_SETLK, &unix.Flock_t{Type: kind}) })
+	return cmp.Or(closed, err)
 }
 
 func forEachDpkgLock(t *testing.T, name string, test func(*testing.T, *rebootRig, aptLock)) {
