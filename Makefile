@@ -12,6 +12,8 @@ UNITS    := $(SLOWEST) \
 	./integration/workload ./integration/atonce ./integration/outside ./integration/bench ./integration/attacker
 # Tests of cmd/agent that take minutes with the race detector: scrypt in 1 GiB, and 150 starts of the command.
 UNRACED  := ^(TestOwnerKeyWithAPassphrase|TestHintsRun)$$
+# With the race detector its 40 boards need most of a core, and fall behind for good beside other packages.
+ALONE    := ^TestManyBoards$$
 BOARDS   := ./integration ./integration/fleet ./integration/boards
 # Counted, because a fuzz run that ends by time now and then fails for just that.
 FUZZTIME ?= 20000x
@@ -117,8 +119,9 @@ macos: ## type-checks the command and all its dependencies for macOS
 
 unit: build ## the tests of all packages but boards, packaging and the simulation, with -short
 	MUSTER_CHILD=$(CURDIR)/bin/agent $(if $(RACE),CGO_ENABLED=1) $(GOTEST) $(RACE) -short $(WAITING) \
-		$(if $(RACE),-skip '$(UNRACED)') $(filter-out $(PURE),$(UNITS))
+		$(if $(RACE),-skip '$(UNRACED)|$(ALONE)') $(filter-out $(PURE),$(UNITS))
 	$(if $(RACE),MUSTER_CHILD=$(CURDIR)/bin/agent $(GOTEST) -short -run '$(UNRACED)' muster/cmd/agent)
+	$(if $(RACE),CGO_ENABLED=1 $(GOTEST) $(RACE) -short -run '$(ALONE)' muster/discovery)
 	$(GOTEST) -short -skip TestEveryCombination muster/bootstrap
 
 race: ## unit with the race detector, which needs a C compiler
