@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -52,7 +51,7 @@ func (h *heartbeatServer) from(b *Board) int {
 	return h.calls[b.Address()]
 }
 
-// prepare starts the server and installs curl, for the boards have no way to an archive.
+// prepare starts the server.
 func (h *heartbeatServer) prepare(t *testing.T, f *Fleet) {
 	t.Helper()
 	server := &httptest.Server{Config: &http.Server{Handler: h}}
@@ -64,12 +63,6 @@ func (h *heartbeatServer) prepare(t *testing.T, f *Fleet) {
 	}
 	server.Start()
 	t.Cleanup(server.Close)
-	dir := fetched(t, "curl-1", `mkdir -p "$1"; cd "$1"; `+
-		`apt-get download curl libcurl4 libbrotli1 libnghttp2-14 libpsl5 librtmp1 libssh2-1; tar cf debs.tar *.deb`)
-	each(t, f.Boards(), func(b *Board) error {
-		b.CopyFile("/root/debs.tar", filepath.Join(dir, "debs.tar"), 0o644)
-		return obey(t.Context(), b, "/root", "mkdir curl && tar xf debs.tar -C curl && dpkg -i curl/*.deb")
-	})
 }
 
 // callsWhileWell wants calls and no line in the journal from each board while all voters are on, and no call while one

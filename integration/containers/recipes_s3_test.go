@@ -38,19 +38,6 @@ func fetched(t *testing.T, name, script string) string {
 	return dir
 }
 
-// putAgeAndRclone installs Debian's packages, for the boards have no way to an archive.
-func putAgeAndRclone(t *testing.T, on ...*Board) {
-	t.Helper()
-	dir := fetched(t, "age-rclone-1", `mkdir -p "$1"; cd "$1"; apt-get download age rclone; `+
-		`mv age_*.deb age.deb; mv rclone_*.deb rclone.deb`)
-	each(t, on, func(b *Board) error {
-		for _, name := range []string{"age.deb", "rclone.deb"} {
-			b.CopyFile("/root/"+name, filepath.Join(dir, name), 0o644)
-		}
-		return obey(t.Context(), b, "/root", "dpkg -i age.deb rclone.deb")
-	})
-}
-
 // prepareS3 does what the recipe leaves to its reader: a server with a bucket, an access key with the recipe's policy,
 // and a key for age, which it returns.
 func prepareS3(t *testing.T, f *Fleet) (key string) {
@@ -90,7 +77,6 @@ func prepareS3(t *testing.T, f *Fleet) (key string) {
 		})
 	}
 	all := f.Boards()
-	putAgeAndRclone(t, all...)
 	key = must(t, all[0], "age-keygen") + "\n"
 	_, public, _ := strings.Cut(key, "# public key: ")
 	for _, b := range all {
@@ -141,7 +127,6 @@ func mustRecoverFromS3(t *testing.T, f *Fleet, profile []byte, key string) {
 	f.PowerOn()
 	joinAll(t, all, profile)
 	// The first board stands in for the reader's own computer.
-	putAgeAndRclone(t, first)
 	first.WriteFile("/root/lab.key", []byte(key), 0o600)
 	first.WriteFile("/root/rclone.conf", []byte(readerConfig), 0o600)
 	text, err := os.ReadFile(filepath.Join(recipesDir, s3Recipe))

@@ -2,6 +2,8 @@ package containers
 
 import (
 	"context"
+	"fmt"
+	"hash/crc32"
 	"maps"
 	"net/netip"
 	"os"
@@ -73,7 +75,7 @@ func recipeOrders(t *testing.T, name string) []order {
 }
 
 // TestRecipes types the recipes on three boards, with the programs that they are about, and takes the boards through
-// what happens to boards.
+// what happens to boards. It does so on Debian 12 and 13.
 func TestRecipes(t *testing.T) {
 	wanted := os.Getenv("MUSTER_RECIPES")
 	if wanted == "" {
@@ -83,8 +85,29 @@ func TestRecipes(t *testing.T) {
 	if len(recipes) == 0 {
 		t.Fatalf("no recipe is called %q", wanted)
 	}
-	f := New(t, 3, packaged(t, debian{suite: bookworm, with: "recipes", more: []string{"patroni", "postgresql",
-		"python3-idna", "avahi-daemon", "libnss-mdns", "prometheus", "python3-etcd3"}}))
+	for _, s := range []Suite{bookworm, newest} {
+		t.Run(string(s), func(t *testing.T) { tryRecipes(t, s) })
+	}
+}
+
+// withPackagesOf is a Debian with the packages that the named recipes install, for the boards cannot reach an archive.
+func withPackagesOf(t *testing.T, s Suite, names ...string) debian {
+	t.Helper()
+	var packages []string
+	for _, name := range names {
+		for _, o := range recipeOrders(t, name) {
+			if list, ok := strings.CutPrefix(o.command, "apt install "); ok {
+				packages = append(packages, strings.Fields(list)...)
+			}
+		}
+	}
+	slices.Sort(packages)
+	sum := crc32.ChecksumIEEE([]byte(strings.Join(packages, " ")))
+	return debian{suite: s, with: fmt.Sprintf("recipes-%08x", sum), more: packages}
+}
+
+func tryRecipes(t *testing.T, s Suite) {
+	f := New(t, 3, packaged(t, withPackagesOf(t, s, slices.Collect(maps.Keys(recipes))...)))
 	all := f.Boards()
 	t.Cleanup(func() { showPrograms(t, all) })
 	f.PowerOn()
