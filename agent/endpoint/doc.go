@@ -19,8 +19,7 @@
 //
 // A connection is closed:
 //
-//   - at once, if it uses an address that this board no longer has, or the member's board has been silent for two
-//     seconds;
+//   - at once, if it uses an address that this board no longer has, or the member's board is dead;
 //   - when its member has been unhealthy for three election timeouts while others are healthy, so that an election
 //     alone closes nothing;
 //   - when its member is about to stop or restart;
@@ -30,6 +29,15 @@
 //
 // While no member is healthy, connections stay open: no other member would answer, and theirs may regain its leader. If
 // time permits, a connection is drained: it is closed between requests, so that the client loses no response.
+//
+// # Dead boards
+//
+// A short TCP timeout cannot tell a dead board from a poor link, because it rests on one or two packets. The proxy
+// reads the kernel's state of its connections instead. If a board is quiet while an acknowledgement or a response is
+// due, the proxy probes it with ten TCP handshakes over one election timeout: one to two seconds, and at least four
+// round trips. The board counts as dead if it answers nothing meanwhile, while another member's board does.
+//
+// Otherwise a connection ends after three unanswered retransmissions, or after eight seconds of silence.
 //
 // # Agent restarts
 //

@@ -33,6 +33,8 @@ type Proxy struct {
 	user    func(*net.TCPConn) int
 	buffers sync.Pool // of *[]byte, for relays that have something to carry
 
+	connected chan struct{} // wakes watchBoards
+
 	mu        sync.Mutex
 	own       string               // host:port of this board's own member, "" if it has none that is healthy
 	others    []string             // of the other healthy members
@@ -41,6 +43,7 @@ type Proxy struct {
 	served    map[string]time.Time // since when each of them is well no more; zero: it is
 	latencies map[string]latency   // the last one of each member
 	silent    map[string]time.Time // when a member's board last left a connection unanswered
+	election  time.Duration        // raft's election timeout
 	open      map[*relay]struct{}
 	users     users
 	full      bool // clients were refused, and it is still more than half full
@@ -52,7 +55,8 @@ type Proxy struct {
 func New(address netip.AddrPort, slot Slot, log zerolog.Logger) *Proxy {
 	e := &Proxy{Address: address, slot: slot, log: log, limit: connectionLimit(descriptors()), user: userOf,
 		aimed: make(chan struct{}), served: map[string]time.Time{}, latencies: map[string]latency{},
-		silent: map[string]time.Time{}, open: map[*relay]struct{}{}, users: users{}}
+		silent: map[string]time.Time{}, open: map[*relay]struct{}{}, users: users{},
+		connected: make(chan struct{}, 1)}
 	e.buffers.New = func() any { b := make([]byte, relayBuffer); return &b }
 	return e
 }
@@ -153,6 +157,7 @@ func (e *Proxy) serve(ctx context.Context, l net.Listener) {
 	})
 	defer relays.Wait()
 	defer stop()
+	relays.Go(func() { e.watchBoards(ctx) })
 	for {
 		runtime.Gosched() // a flood must not keep the only processor: see "Small boards" in agent/DESIGN.md
 		client, err := l.Accept()
@@ -246,6 +251,10 @@ func (e *Proxy) connect(r *relay, member *net.TCPConn, backend string) bool {
 		return false
 	}
 	r.member, r.backend = member, backend
+	select {
+	case e.connected <- struct{}{}:
+	default:
+	}
 	return true
 }
 

@@ -15,7 +15,12 @@ import (
 // accept gives each connection to answer, and closes it afterwards.
 func accept(t testing.TB, answer func(net.Conn)) (address string, stop func()) {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	return acceptAt(t, "127.0.0.1:0", answer)
+}
+
+func acceptAt(t testing.TB, at string, answer func(net.Conn)) (address string, stop func()) {
+	t.Helper()
+	l, err := net.Listen("tcp", at)
 	if err != nil {
 		t.Fatal(err)
 	}

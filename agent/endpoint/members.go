@@ -19,6 +19,8 @@ const (
 	// homeAfter is how long this board's own member must be well before clients that have another one are moved to it,
 	// and how long those stay that could not be moved then.
 	homeAfter = 10 * time.Second
+	// patienceElections is how many election timeouts the patience of Aim stands for.
+	patienceElections = 3
 )
 
 // Members are those that are well, and those to keep away from, as host:port of their client ports.
@@ -38,12 +40,13 @@ func (m Members) foreign(backend string) bool {
 // Aim sets the members to which new connections go. This board's own gets the clients of the others too, once it has
 // been well for homeAfter. Connections to a member are closed when it has been missing among them for the time of
 // patience, from the first call without it on: a client behind a member without a leader would wait for its own
-// timeout. Every election makes members leaderless for a moment, so patience must be longer than one. Aim reports
+// timeout. Every election makes members leaderless for a moment, so patience is three election timeouts. Aim reports
 // whether a member is missing: then it is to be called again by the end of that time.
 func (e *Proxy) Aim(to Members, patience time.Duration) (missing bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	now := time.Now()
+	e.election = patience / patienceElections
 	maps.DeleteFunc(e.latencies, func(_ string, g latency) bool { return now.Sub(g.at) >= latencyMaxAge })
 	maps.DeleteFunc(e.silent, func(_ string, at time.Time) bool { return now.Sub(at) >= silenceMaxAge })
 	if len(to.Others) == 0 {

@@ -20,20 +20,19 @@ import (
 const (
 	// relayBuffer is how much is carried at a time, in bytes.
 	relayBuffer = 32 << 10
-	// memberSilence is how long a member's board may leave data and probes unanswered. A board's kernel answers even
-	// while its programs wait for a slow card.
-	memberSilence = 2 * time.Second
+	// memberSilence is when the kernel gives up on a member. It is long, or one lost keepalive probe or a member that
+	// reads late would end a connection. watchBoards finds a dead board sooner.
+	memberSilence = 8 * time.Second
 	// clientSilence is the same for clients. It is longer because it also ends a client that has stopped reading.
 	clientSilence = 30 * time.Second
 )
 
 // probes ask a connection on which nothing is said whether the other end still lives. With TCP_USER_TIMEOUT set, that
 // decides when to give up, and not the count (Linux, net/ipv4/tcp_timer.c, tcp_keepalive_timer).
-var probes = net.KeepAliveConfig{Enable: true, Idle: memberSilence, Interval: time.Second, Count: 3}
+var probes = net.KeepAliveConfig{Enable: true, Idle: 2 * time.Second, Interval: time.Second, Count: 3}
 
-// memberProbes begin earlier, because the kernel gives up only when a second probe is due. A client whose request the
-// member's board had acknowledged would otherwise wait a second longer than memberSilence.
-var memberProbes = net.KeepAliveConfig{Enable: true, Idle: memberSilence / 2, Interval: memberSilence / 2, Count: 3}
+// memberProbes are as frequent as the kernel allows: on an idle connection, only they show that a board has died.
+var memberProbes = net.KeepAliveConfig{Enable: true, Idle: time.Second, Interval: time.Second, Count: 3}
 
 // limitSilence has the kernel give up a connection whose other end takes nothing for so long (tcp(7),
 // TCP_USER_TIMEOUT).

@@ -97,3 +97,19 @@ func SendQueue(fd int) (unsent, acked uint64, err error) {
 	}
 	return uint64(info.Notsent_bytes), info.Bytes_acked, nil
 }
+
+// TCPStateOf returns the state of a connected TCP socket.
+func TCPStateOf(fd int) (TCPState, error) {
+	info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
+	if err != nil {
+		return TCPState{}, err
+	}
+	return TCPState{
+		SinceHeard:  time.Duration(min(info.Last_ack_recv, info.Last_data_recv)) * time.Millisecond,
+		SinceSent:   time.Duration(info.Last_data_sent) * time.Millisecond,
+		RTT:         time.Duration(info.Rtt) * time.Microsecond,
+		RTO:         time.Duration(info.Rto) * time.Microsecond,
+		Unacked:     info.Unacked > 0 || info.Probes > 0,
+		Retransmits: int(info.Retransmits),
+	}, nil
+}

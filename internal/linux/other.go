@@ -35,3 +35,4 @@ func Peer(int) (int, int, error)               { return 0, 0, errors.ErrUnsuppor
 func Protocol(int) (int, error)                { return 0, errors.ErrUnsupported }
 func SetUserTimeout(int, time.Duration) error  { return errors.ErrUnsupported }
 func SendQueue(int) (uint64, uint64, error)    { return 0, 0, errors.ErrUnsupported }
+func TCPStateOf(int) (TCPState, error)         { return TCPState{}, errors.ErrUnsupported }
