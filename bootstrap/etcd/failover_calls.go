@@ -2,15 +2,13 @@ package etcd
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
 )
 
-// mostRepeats is how often a read or a renewal of a lease is repeated. The attempt after that is left to etcd.
+// mostRepeats is how often a read, a login or a renewal of a lease is repeated at a failover.
 const mostRepeats = 3
 
 // options intercepts the server's calls. The JSON gateway is a gRPC client of the same server (etcd v3.7.3
@@ -21,32 +19,43 @@ func (f *failover) options() []grpc.ServerOption {
 
 func (f *failover) unary(ctx context.Context, request any, info *grpc.UnaryServerInfo,
 	next grpc.UnaryHandler) (any, error) {
-	switch kind, key := kindOf(info.FullMethod, request); kind {
-	case localCall:
-	case readCall:
-		for range mostRepeats {
-			if response, err := next(ctx, request); !errors.Is(err, rpctypes.ErrGRPCLeaderChanged) {
-				return response, err
-			}
+	kind, key := kindOf(info.FullMethod, request)
+	if login, ok := request.(*pb.AuthenticateRequest); ok {
+		// The handler erases the password, so each attempt gets a copy.
+		password, handler := login.Password, next
+		login.Password = ""
+		next = func(ctx context.Context, _ any) (any, error) {
+			return handler(ctx, &pb.AuthenticateRequest{Name: login.Name, Password: password})
 		}
-	case leaseCall:
-		for range mostRepeats {
-			c := &waitingCall{kind: kind}
-			if response, err := f.attempt(ctx, c, request, next); err == nil || c.ended == nil {
-				return response, err
-			}
-		}
-	default:
-		return f.attempt(ctx, &waitingCall{kind: kind, key: key}, request, next)
 	}
-	return next(ctx, request)
+	for repeats := 0; ; {
+		var response any
+		var err, ended error
+		// The last question about a lease is left to etcd, because the leader may only be slow.
+		if kind == localCall || kind == readCall || kind == leaseCall && repeats == mostRepeats {
+			response, err = next(ctx, request)
+		} else {
+			c := &waitingCall{kind: kind, key: key}
+			response, err = f.attempt(ctx, c, request, next)
+			ended = c.ended
+		}
+		switch {
+		case err == nil || ctx.Err() != nil:
+			return response, err
+		case usersChanged(err):
+		case kind.repeatable() && repeats < mostRepeats && (ended != nil || leaderChanged(err)):
+			repeats++
+		default:
+			return response, err
+		}
+	}
 }
 
 // attempt runs a call once, until it returns or a sweep ends it. An answer that came in the meantime counts.
 func (f *failover) attempt(ctx context.Context, c *waitingCall, request any, next grpc.UnaryHandler) (any, error) {
 	ctx, c.cancel = context.WithCancel(ctx)
 	defer c.cancel()
-	if c.kind == passwordCall {
+	if c.kind == passwordCall || c.kind == loginCall {
 		ctx = proposalContext{ctx, f, c}
 	} else {
 		f.add(ctx, c)
@@ -71,12 +80,19 @@ func (p proposalContext) Deadline() (time.Time, bool) {
 	return p.Context.Deadline()
 }
 
-// stream keeps a stream of lease renewals open across a failover: it abandons the handler that waits for the former
-// leader, and gives the unanswered renewal to a new handler.
 func (f *failover) stream(server any, s grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {
-	if info.FullMethod != pb.Lease_LeaseKeepAlive_FullMethodName {
-		return next(server, s)
+	switch info.FullMethod {
+	case pb.Lease_LeaseKeepAlive_FullMethodName:
+		return f.repeatRenewals(server, s, next)
+	case pb.KV_RangeStream_FullMethodName:
+		return repeatRangeStream(server, s, next)
 	}
+	return next(server, s)
+}
+
+// repeatRenewals keeps a stream of lease renewals open across a failover: it abandons the handler that waits for the
+// former leader, and gives the unanswered renewal to a new handler.
+func (f *failover) repeatRenewals(server any, s grpc.ServerStream, next grpc.StreamHandler) error {
 	for last := (renewal{}); ; {
 		r := &renewals{ServerStream: s, failover: f, call: waitingCall{kind: leaseCall}, open: last}
 		r.ctx, r.call.cancel = context.WithCancel(s.Context())
@@ -86,7 +102,7 @@ func (f *failover) stream(server any, s grpc.ServerStream, info *grpc.StreamServ
 		if err != nil && s.Context().Err() != nil {
 			return s.Context().Err() // only this context says "no leader" to a client that requires one
 		}
-		if ended == nil {
+		if ended == nil && !usersChanged(err) {
 			return err
 		}
 		last = renewal{lease: r.open.lease, repeats: r.open.repeats + 1}

@@ -157,7 +157,8 @@ func repeatedReads(ctx context.Context, c *clientv3.Client, lease int64) map[str
 		"time to live": func() error {
 			return failure(leases.LeaseTimeToLive(ctx, &pb.LeaseTimeToLiveRequest{ID: lease}))
 		},
-		"JSON range": func() error { return postJSON(ctx, c.Endpoints()[0]+"/v3/kv/range", `{"key":"aw=="}`) },
+		"streamed range": func() error { return readStream(ctx, conn, []byte("k")) },
+		"JSON range":     func() error { return postJSON(ctx, c.Endpoints()[0]+"/v3/kv/range", `{"key":"aw=="}`) },
 		"keep alive": func() error {
 			stream, err := leases.LeaseKeepAlive(ctx)
 			if err != nil {

@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -26,11 +27,24 @@ const (
 	writeCall
 	// passwordCall hashes a password, which takes long on a small board, and then proposes one entry.
 	passwordCall
+	// loginCall is a passwordCall that may be repeated.
+	loginCall
 	// promoteCall asks the leader over HTTP until the leader agrees, so it may take long without any fault.
 	promoteCall
 	// queueCall proposes a key, and then waits for the holders of older keys for as long as they like.
 	queueCall
 )
+
+// repeatable reports whether a call may be sent again although its outcome is unknown.
+func (k callKind) repeatable() bool { return k == readCall || k == leaseCall || k == loginCall }
+
+func leaderChanged(err error) bool {
+	return errors.Is(err, rpctypes.ErrGRPCLeaderChanged) || errors.Is(err, rpctypes.ErrGRPCTimeoutDueToLeaderFail)
+}
+
+// usersChanged reports whether etcd has refused a call because some user or role changed while the call was under way.
+// Such a call has had no effect, so even a write may be repeated, as etcd's Go client does.
+func usersChanged(err error) bool { return errors.Is(rpctypes.Error(err), rpctypes.ErrAuthOldRevision) }
 
 // kindOf classifies a unary call. For a queueCall it also returns the key that the call writes (etcd v3.7.3
 // client/v3/concurrency, mutex.go and election.go).
@@ -49,7 +63,9 @@ func kindOf(method string, request any) (kind callKind, key string) {
 		return writeCall, ""
 	case *pb.LeaseTimeToLiveRequest:
 		return leaseCall, ""
-	case *pb.AuthenticateRequest, *pb.AuthUserAddRequest, *pb.AuthUserChangePasswordRequest:
+	case *pb.AuthenticateRequest:
+		return loginCall, ""
+	case *pb.AuthUserAddRequest, *pb.AuthUserChangePasswordRequest:
 		return passwordCall, ""
 	case *pb.MemberPromoteRequest:
 		return promoteCall, ""

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os/signal"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
 
 	"muster/bootstrap"
 )
@@ -121,8 +123,9 @@ func run(ctx context.Context, c Config, clients *clientConns, r *reporter, lg *z
 	}
 	// The failover comes last: a call that waits for admission has not turned to the leader yet.
 	calls := newFailover()
-	cfg.GRPCAdditionalServerOptions = append(append(clients.options(), requests.option(), nextLearner(&requests.server)),
-		calls.options()...)
+	users := newLogins(calls)
+	cfg.GRPCAdditionalServerOptions = slices.Concat(clients.options(), users.options(),
+		[]grpc.ServerOption{requests.option(), nextLearner(&requests.server)}, calls.options())
 	tuneProcess(c)
 	go watchDiskWaits(ctx, r)
 	// Before StartEtcd: a start with foreign IDs writes them into the data
@@ -194,6 +197,7 @@ func run(ctx context.Context, c Config, clients *clientConns, r *reporter, lg *z
 		started()
 	}
 	requests.server.Store(e.Server)
+	go users.run(ctx, e.Server)
 	go calls.run(ctx, failoverMemberOf(e.Server))
 	if err := bound.start(e.Server); err != nil {
 		return r.end(CodeStartError, fmt.Sprintf("bound the raft log: %v", err))

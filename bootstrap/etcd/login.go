@@ -1,0 +1,202 @@
+package etcd
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"go.etcd.io/etcd/server/v3/etcdserver"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/v3rpc"
+	servererrors "go.etcd.io/etcd/server/v3/etcdserver/errors"
+	"go.etcd.io/etcd/server/v3/storage/schema"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/status"
+)
+
+// touchEvery is well below the five minutes after which etcd forgets an unused token.
+const touchEvery = time.Minute
+
+// logins makes a login outlive its member. etcd keeps its tokens in each member's memory, and loses them at a restart.
+// So clients get a [ticket] instead, with which any member can log in again for them. etcd still checks the password
+// and the roles.
+type logins struct {
+	calls   *failover
+	started chan struct{} // closed once server is set
+	server  *etcdserver.EtcdServer
+
+	mu       sync.Mutex
+	sessions map[ticket]*session
+}
+
+// session is this member's login for all holders of one ticket.
+type session struct {
+	done  chan struct{} // closed once token or err is set
+	token string        // etcd's own; "" if the ticket has ended
+	err   error         // why the member cannot tell
+	// opened is the revision of users and roles at which the ticket was last opened.
+	opened atomic.Uint64
+}
+
+func newLogins(calls *failover) *logins {
+	return &logins{calls: calls, started: make(chan struct{}), sessions: map[ticket]*session{}}
+}
+
+// run keeps etcd from forgetting the sessions' tokens, which a call that waits for a lock needs at its end, and prunes
+// the sessions that have ended.
+func (l *logins) run(ctx context.Context, server *etcdserver.EtcdServer) {
+	l.server = server
+	close(l.started)
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(touchEvery):
+		}
+		l.mu.Lock()
+		sessions := maps.Clone(l.sessions)
+		l.mu.Unlock()
+		for t, s := range sessions {
+			if <-s.done; !l.valid(t, s) {
+				l.drop(t, s)
+			}
+		}
+	}
+}
+
+// issue returns the ticket for a login that etcd has just answered with token.
+func (l *logins) issue(user, password, token string) (ticket, error) {
+	hash, err := l.hashOf(user)
+	if err != nil {
+		return "", err
+	}
+	if len(hash) == 0 {
+		return "", rpctypes.ErrGRPCAuthFailed // deleted meanwhile
+	}
+	t := sealTicket(user, password, hash)
+	l.session(t, func() (string, error) { return token, nil })
+	return t, nil
+}
+
+// token exchanges a ticket for a token of etcd. A ticket that has ended is returned as it is, for etcd to refuse.
+func (l *logins) token(ctx context.Context, t ticket) (string, error) {
+	for <-l.started; l.server.AuthStore().IsAuthEnabled(); {
+		s := l.session(t, func() (string, error) { return l.logIn(t) })
+		select {
+		case <-s.done:
+		case <-ctx.Done():
+			if _, ok := status.FromError(ctx.Err()); ok {
+				return "", ctx.Err() // "no leader", for a stream that requires one
+			}
+			return "", status.FromContextError(ctx.Err()).Err()
+		}
+		if s.token == "" {
+			return string(t), s.err
+		}
+		if l.valid(t, s) {
+			return s.token, nil
+		}
+		l.drop(t, s)
+	}
+	return string(t), nil
+}
+
+// session returns the ticket's session, and starts one if there is none. The login does not end with the call that
+// started it, so it also succeeds for clients with short deadlines.
+func (l *logins) session(t ticket, logIn func() (string, error)) *session {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if s := l.sessions[t]; s != nil {
+		return s
+	}
+	s := &session{done: make(chan struct{})}
+	l.sessions[t] = s
+	go func() {
+		defer close(s.done)
+		if s.token, s.err = logIn(); s.token == "" {
+			l.drop(t, s)
+		}
+	}()
+	return s
+}
+
+func (l *logins) drop(t ticket, s *session) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.sessions[t] == s {
+		delete(l.sessions, t)
+	}
+}
+
+// valid reports whether a session may still be used. The ticket is opened again after each change of users, because a
+// member that learns of a new password from a raft snapshot keeps the old tokens (etcd v3.7.3 server/auth/store.go,
+// Recover).
+func (l *logins) valid(t ticket, s *session) bool {
+	if s.token == "" {
+		return false
+	}
+	if revision := l.server.AuthStore().Revision(); s.opened.Load() != revision {
+		if request, _ := l.open(t); request == nil {
+			return false
+		}
+		s.opened.Store(revision)
+	}
+	user, err := l.server.AuthStore().AuthInfoFromCtx(withToken(context.Background(), s.token))
+	return user != nil && err == nil
+}
+
+// logIn returns a new token of etcd, or "" if the ticket has ended.
+func (l *logins) logIn(t ticket) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*l.server.Cfg.ReqTimeout())
+	defer cancel()
+	// This member may lag behind the one that sealed the ticket.
+	err := l.server.LinearizableReadNotify(ctx)
+	for errors.Is(err, servererrors.ErrLeaderChanged) {
+		err = l.server.LinearizableReadNotify(ctx)
+	}
+	if err != nil {
+		return "", rpctypes.ErrGRPCTimeout
+	}
+	request, err := l.open(t)
+	if request == nil {
+		return "", err
+	}
+	response, err := l.calls.unary(ctx, request, &grpc.UnaryServerInfo{}, func(ctx context.Context, r any) (any, error) {
+		return v3rpc.NewAuthServer(l.server).Authenticate(ctx, r.(*pb.AuthenticateRequest))
+	})
+	switch {
+	case err == nil:
+		return response.(*pb.AuthenticateResponse).Token, nil
+	case errors.Is(err, rpctypes.ErrGRPCAuthFailed), errors.Is(err, rpctypes.ErrGRPCAuthNotEnabled):
+		return "", nil
+	}
+	return "", rpctypes.ErrGRPCTimeout
+}
+
+// open returns the login that a ticket stands for, or nil if the ticket has ended.
+func (l *logins) open(t ticket) (request *pb.AuthenticateRequest, err error) {
+	user, password, ok := t.open(func(user string) (hash []byte) {
+		hash, err = l.hashOf(user)
+		return hash
+	})
+	if !ok {
+		return nil, err
+	}
+	return &pb.AuthenticateRequest{Name: user, Password: password}, nil
+}
+
+// hashOf returns the hash of a user's password, or nil if there is none.
+func (l *logins) hashOf(user string) ([]byte, error) {
+	<-l.started
+	var hash []byte
+	if !attached(l.server, func() {
+		hash = schema.NewAuthBackend(l.server.Logger(), l.server.Backend()).GetUser(user).GetPassword()
+	}) {
+		return nil, rpctypes.ErrGRPCStopped
+	}
+	return hash, nil
+}
