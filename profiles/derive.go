@@ -2,7 +2,9 @@ package profiles
 
 import (
 	"crypto/hkdf"
+	"crypto/hmac"
 	"crypto/sha256"
+	"encoding/base32"
 	"encoding/base64"
 	"encoding/hex"
 	"strconv"
@@ -15,11 +17,13 @@ const (
 	labelFingerprint = "fingerprint"
 	labelAuthority   = "ca/p256"
 	labelPage        = "page"
+	labelPassword    = "password"
 	labelNext        = "next"
 )
 
 const (
 	gossipKeyBytes   = 32 // AES-256
+	passwordBytes    = 16
 	fingerprintBytes = 8
 	pageTokenBytes   = 18 // a multiple of 3, for base64 without padding
 )
@@ -55,4 +59,12 @@ func (p *Profile) PageToken() string {
 // is no scalar of P-256, and the next one is taken.
 func (p *Profile) authorityScalar(i int) []byte {
 	return p.derive(labelAuthority+"/"+strconv.Itoa(i), 32)
+}
+
+// Password is the n-th password of an application: 26 capitals and digits, the same on every board.
+func (a *Authority) Password(application string, n int) string {
+	key, _ := a.key.Bytes() // fails only for other curves
+	mac := hmac.New(sha256.New, key)
+	mac.Write([]byte("muster/v1/" + labelPassword + "/" + strconv.Itoa(n) + "/" + application))
+	return base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(mac.Sum(nil)[:passwordBytes])
 }

@@ -19,7 +19,8 @@ import (
 // ErrNone says that no certificate was ever issued to an application.
 var ErrNone = errors.New("no certificate was issued to it")
 
-// Password returns the one that an application has on any board, or a new one.
+// Password returns the one that an application has on any board, or a new one. A new one derives from the fleet's
+// secret, so that boards which issue at the same moment agree.
 func (i *Issuer) Password(name string) string {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -29,7 +30,15 @@ func (i *Issuer) Password(name string) string {
 			before = cmp.Or(before, k.Password)
 		}
 	}
-	return cmp.Or(before, rand.Text())
+	if before != "" || i.ground.Authority == nil {
+		return cmp.Or(before, rand.Text())
+	}
+	for n := 0; ; n++ {
+		password := i.ground.Authority.Password(name, n)
+		if !slices.ContainsFunc(i.record.Issued, func(e Entry) bool { return e.Password == password }) {
+			return password
+		}
+	}
 }
 
 // Issue issues a certificate. Without app.Dir it is written into the directory that root has made for it, and renewed

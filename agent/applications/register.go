@@ -51,7 +51,8 @@ func (e Entry) sound() bool {
 		!strings.ContainsFunc(e.Board, odd) && drawn(e.Password) && len(e.Authority) <= authorityDigits
 }
 
-// drawn reports whether a password is one of rand.Text, or "". Shells read it, and it may come from another board.
+// drawn reports whether a password has only the characters of rand.Text, or none. Shells read it, and it
+// may come from another board.
 func drawn(password string) bool {
 	return len(password) <= 64 && !strings.ContainsFunc(password,
 		func(r rune) bool { return (r < 'A' || r > 'Z') && (r < '2' || r > '7') })
@@ -80,9 +81,16 @@ const endedFor = 24 * time.Hour
 
 // lasting is the register without what has ended. A board whose clock is ahead may forget a revocation too early, but
 // by that clock it does not take the certificate any more either.
+// One entry stays for each revoked password, which must never be given again.
 func (r Register) lasting(now time.Time) Register {
-	return slices.DeleteFunc(slices.Clone(r),
-		func(e Entry) bool { return e.Until != 0 && now.Sub(time.Unix(e.Until, 0)) > endedFor })
+	kept := map[string]bool{}
+	return slices.DeleteFunc(slices.Clone(r), func(e Entry) bool {
+		if e.Revoked && e.Password != "" && !kept[e.Password] {
+			kept[e.Password] = true
+			return false
+		}
+		return e.Until != 0 && now.Sub(time.Unix(e.Until, 0)) > endedFor
+	})
 }
 
 // password is the one by which an application logs in at the JSON gateway; "" if it has none, or all was revoked.

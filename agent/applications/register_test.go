@@ -91,3 +91,23 @@ func TestRegisterIsBounded(t *testing.T) {
 		t.Error("a full register takes no revocation")
 	}
 }
+
+// Boards that issue at the same moment have not heard of each other.
+func TestBoardsAgreeOnAPasswordWithoutTalking(t *testing.T) {
+	first, second := newBoard(t, "lab"), newBoard(t, "lab")
+	used := []string{first.Password("web"), newBoard(t, "other").Password("patroni")}
+	for round := range 3 {
+		password := first.Password("patroni")
+		if other := second.Password("patroni"); other != password || slices.Contains(used, password) || !drawn(password) {
+			t.Fatalf("after %d revocations the boards give %q and %q; used before: %q", round, password, other, used)
+		}
+		used = append(used, password)
+		// Long expired, which must not bring the password back.
+		revoked := Register{{Serial: serial(round + 1), Name: "patroni", Password: password, Revoked: true, Until: 1}}
+		for _, b := range []*board{first, second} {
+			if err := b.Hear(revoked); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}

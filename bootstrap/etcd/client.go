@@ -45,6 +45,7 @@ type ClientConfig struct {
 // Client asks the cluster about itself. It is safe for concurrent use.
 type Client struct {
 	c        *clientv3.Client
+	files    TLSFiles
 	timeout  time.Duration
 	connPool connPool
 }
@@ -88,7 +89,8 @@ type Status struct {
 // Dial makes a client. It does not wait for a connection; its errors are bad
 // arguments and unreadable certificate files.
 func Dial(cfg ClientConfig) (*Client, error) {
-	t, err := clientTLS(TLSFiles{cfg.CA, cfg.Cert, cfg.Key})
+	files := TLSFiles{cfg.CA, cfg.Cert, cfg.Key}
+	t, err := clientTLS(files)
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +123,7 @@ func Dial(cfg ClientConfig) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("etcd client: %w", err)
 	}
-	return &Client{c: c, timeout: cmp.Or(cfg.RequestTimeout, 3*time.Second),
+	return &Client{c: c, files: files, timeout: cmp.Or(cfg.RequestTimeout, 3*time.Second),
 		connPool: connPool{open: map[string]*grpc.ClientConn{}}}, nil
 }
 

@@ -3,6 +3,7 @@ package etcd
 import (
 	"context"
 	"crypto/rand"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,7 +11,6 @@ import (
 	"go.etcd.io/etcd/api/v3/authpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"google.golang.org/grpc/metadata"
 )
 
 // Grant lets a user read or write a range of keys.
@@ -33,15 +33,22 @@ const accessCalls = 5
 
 // SetUser makes sure that there is a user of that name who may do what grants say and no more, by a role of the same
 // name. Without grants its roles stay as they are. Unless password is "" the user can also log in with that.
+// It changes only what differs, so the user's logins last.
 // Several boards may set the same user at once: one that finds a step done by another starts over.
 func (c *Client) SetUser(ctx context.Context, name, password string, grants []Grant) error {
 	ctx, cancel := context.WithTimeout(ctx, accessCalls*c.timeout)
 	defer cancel()
+	var roles []string // of all attempts: a user that is replaced has none for a moment
 	for {
-		if err := c.setUser(ctx, name, password, grants); !overtaken(err) {
+		if err := c.setUser(ctx, name, password, grants, &roles); !overtaken(err) && !interrupted(err) {
 			return err
 		}
 	}
+}
+
+// interrupted reports whether a change of the leader has ended a call.
+func interrupted(err error) bool {
+	return errors.Is(err, rpctypes.ErrTimeoutDueToLeaderFail) || errors.Is(err, rpctypes.ErrTimeout)
 }
 
 // overtaken reports whether somebody else changed a user or a role between reading and changing it.
@@ -50,37 +57,39 @@ func overtaken(err error) bool {
 		errors.Is(err, rpctypes.ErrPermissionNotGranted)
 }
 
-func (c *Client) setUser(ctx context.Context, name, password string, grants []Grant) error {
-	roles := []string{}
-	there, err := c.c.UserGet(ctx, name)
+func (c *Client) setUser(ctx context.Context, name, password string, grants []Grant, roles *[]string) error {
+	has, match, err := c.readUser(ctx, name, password)
+	*roles = append(*roles, has...)
 	switch {
-	case err == nil:
-		roles = there.Roles
-	case !errors.Is(err, rpctypes.ErrUserNotFound):
-		return fmt.Errorf("user %s of etcd: %w", name, err)
-	}
-	if err == nil && password != "" {
+	case errors.Is(err, rpctypes.ErrUserNotFound):
+		_, err = c.c.UserAddWithOptions(ctx, name, password, &clientv3.UserAddOptions{NoPassword: password == ""})
+	case err != nil || password == "" || match == passwordSame:
+	case match == passwordOther:
+		_, err = c.c.UserChangePassword(ctx, name, password)
+	default:
 		// One that was made without a password never gets any (v3.7.3 server/auth/store.go, UserChangePassword).
-		if _, err := c.c.UserDelete(ctx, name); err != nil {
-			return fmt.Errorf("replace user %s of etcd: %w", name, err)
+		has = nil
+		if _, err = c.c.UserDelete(ctx, name); err == nil {
+			_, err = c.c.UserAdd(ctx, name, password)
 		}
 	}
-	if err != nil || password != "" {
-		if _, err := c.c.UserAddWithOptions(ctx, name, password,
-			&clientv3.UserAddOptions{NoPassword: password == ""}); err != nil {
-			return fmt.Errorf("add user %s to etcd: %w", name, err)
-		}
+	if err != nil {
+		return fmt.Errorf("set user %s of etcd: %w", name, err)
 	}
 	if len(grants) > 0 {
 		if err := c.setRole(ctx, name, grants); err != nil {
 			return fmt.Errorf("role %s of etcd: %w", name, err)
 		}
-		roles = append(roles, name)
+		*roles = append(*roles, name)
 	}
-	for _, role := range roles {
+	for _, role := range *roles {
+		if slices.Contains(has, role) {
+			continue
+		}
 		if _, err := c.c.UserGrantRole(ctx, name, role); err != nil {
 			return fmt.Errorf("give user %s of etcd the role %s: %w", name, role, err)
 		}
+		has = append(has, role)
 	}
 	return nil
 }
@@ -93,8 +102,13 @@ func (c *Client) setRole(ctx context.Context, name string, grants []Grant) error
 	if err != nil {
 		return err
 	}
-	for _, g := range grants {
+	for i, g := range grants {
 		from, end := g.keys()
+		// etcd keeps one permission for each range, so the last grant counts.
+		replaced := slices.ContainsFunc(grants[i+1:], func(o Grant) bool { return o.Prefix == g.Prefix && o.End == g.End })
+		if replaced || slices.ContainsFunc(has.Perm, func(p *authpb.Permission) bool { return grantOf(p) == g }) {
+			continue
+		}
 		if _, err := c.c.RoleGrantPermission(ctx, name, from, end, g.permission()); err != nil {
 			return err
 		}
@@ -212,53 +226,63 @@ func (c *Client) Users(ctx context.Context) (users []User, err error) {
 // adminRole may do everything; etcd makes it by itself.
 const adminRole = "root"
 
-// EnableAccess switches etcd's access control on, and off again if this client may then not change users. It returns
-// the password of the user root, or "" if there was such a user before.
+// EnableAccess switches etcd's access control on, unless that would shut this client out. It returns the password of the
+// user root, or "" if somebody else made that user. Several boards may call it at once, so a failure undoes nothing.
 func (c *Client) EnableAccess(ctx context.Context) (password string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, accessCalls*c.timeout)
 	defer cancel()
-	if _, err := c.c.UserGet(ctx, RootUser); errors.Is(err, rpctypes.ErrUserNotFound) {
-		password = rand.Text()
-		_, err := c.c.UserAdd(ctx, RootUser, password)
-		if err != nil {
-			return "", fmt.Errorf("add user %s to etcd: %w", RootUser, err)
+	if err := c.checkAdmin(ctx); err != nil {
+		return "", fmt.Errorf("switch access control on: %w", err)
+	}
+	password = rand.Text()
+	for {
+		made, err := c.enableAccess(ctx, password)
+		switch {
+		case overtaken(err) || interrupted(err):
+		case err != nil && made:
+			return "", fmt.Errorf("switch access control on: %w; try again, and then give the user root a password "+
+				"with `agent etcdctl user passwd root` if you need one", err)
+		case err != nil:
+			return "", fmt.Errorf("switch access control on: %w; try again", err)
+		case made:
+			return password, nil
+		default:
+			return "", nil
 		}
-	} else if err != nil {
-		return "", fmt.Errorf("user %s of etcd: %w", RootUser, err)
 	}
-	if _, err := c.c.UserGrantRole(ctx, RootUser, adminRole); err != nil {
-		return "", fmt.Errorf("make %s the administrator of etcd: %w", RootUser, err)
-	}
-	_, err = c.c.AuthEnable(ctx)
-	if err == nil {
-		_, err = c.c.UserList(ctx)
-	}
-	if err != nil {
-		return "", errors.Join(fmt.Errorf("switch access control on: %w", err), c.undoAccess(ctx, password))
-	}
-	return password, nil
 }
 
-// undoAccess switches access control off, with the password if the certificate of this client does not do. The password
-// was shown to nobody, so its user goes too.
-func (c *Client) undoAccess(ctx context.Context, password string) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), accessCalls*c.timeout)
-	defer cancel()
-	err := c.DisableAccess(ctx)
-	if password == "" {
+// enableAccess also reports whether the user root was made with this password.
+func (c *Client) enableAccess(ctx context.Context, password string) (made bool, err error) {
+	roles, match, err := c.readUser(ctx, RootUser, password)
+	if errors.Is(err, rpctypes.ErrUserNotFound) {
+		match = passwordSame
+		_, err = c.c.UserAdd(ctx, RootUser, password)
+	}
+	if err == nil && !slices.Contains(roles, adminRole) {
+		_, err = c.c.UserGrantRole(ctx, RootUser, adminRole)
+	}
+	if err == nil {
+		_, err = c.c.AuthEnable(ctx)
+	}
+	return match == passwordSame, err
+}
+
+// checkAdmin returns an error unless this client's certificate names an administrator.
+func (c *Client) checkAdmin(ctx context.Context) error {
+	if c.files.CA == "" {
+		return errors.New("a client without a certificate would be shut out; switch TLS on first")
+	}
+	pair, err := tls.LoadX509KeyPair(c.files.Cert, c.files.Key)
+	if err != nil || pair.Leaf.Subject.CommonName == RootUser {
 		return err
 	}
-	if err != nil {
-		login, err := c.c.Authenticate(ctx, RootUser, password)
-		if err != nil {
-			return fmt.Errorf("log in as %s: %w", RootUser, err)
-		}
-		if err := c.DisableAccess(metadata.AppendToOutgoingContext(ctx, rpctypes.TokenFieldNameGRPC,
-			login.Token)); err != nil {
-			return err
-		}
+	name := pair.Leaf.Subject.CommonName
+	roles, _, err := c.readUser(ctx, name, "")
+	if err != nil && !errors.Is(err, rpctypes.ErrUserNotFound) || slices.Contains(roles, adminRole) {
+		return err
 	}
-	return c.RemoveUser(ctx, RootUser)
+	return fmt.Errorf("the user %q would be shut out; use a certificate of the user %s", name, RootUser)
 }
 
 // DisableAccess switches etcd's access control off. Users and roles stay.

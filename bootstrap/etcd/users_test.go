@@ -1,10 +1,12 @@
 package etcd
 
 import (
+	"context"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"sync"
 	"testing"
 
@@ -76,8 +78,8 @@ func TestUsers(t *testing.T) {
 	put(t, app, "b", "1")
 }
 
-// A client that is not the administrator would be shut out: access control does not stay on.
-func TestEnableAccessIsUndone(t *testing.T) {
+// A client that is not the administrator would be shut out: nothing is changed.
+func TestEnableAccessShutsNobodyOut(t *testing.T) {
 	cs := members(t, 1, TLSFiles{})
 	spawnAll(t, cs)
 	c := dial(t, cs...)
@@ -128,5 +130,78 @@ func TestSeveralBoardsSetOneUserAtOnce(t *testing.T) {
 	}
 	if users, err := c.Users(t.Context()); err != nil || !reflect.DeepEqual(users, want) {
 		t.Errorf("%+v, %v, want %+v", users, err, want)
+	}
+}
+
+// Identical cards run the same commands at once, and again at each boot.
+func TestRepeatedSetupChangesNothing(t *testing.T) {
+	t.Parallel()
+	g := newOpenCluster(t, 3)
+	setUp := func() (rootPasswords []string, revision uint64) {
+		var boards sync.WaitGroup
+		rootPasswords = make([]string, 3)
+		for i := range rootPasswords {
+			boards.Go(func() {
+				err := g.admin.SetUser(soon(t), "web", "secret", webGrants)
+				if err == nil {
+					rootPasswords[i], err = g.admin.EnableAccess(soon(t))
+				}
+				if err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		boards.Wait()
+		status, err := g.admin.c.AuthStatus(soon(t))
+		if err != nil || !status.Enabled {
+			t.Fatalf("access control: %v, %v", status, err)
+		}
+		return slices.DeleteFunc(rootPasswords, func(p string) bool { return p == "" }), status.AuthRevision
+	}
+	shown, before := setUp()
+	if len(shown) != 1 {
+		t.Fatalf("%d boards show a password of root, want one", len(shown))
+	}
+	g.must(failure(g.admin.c.Authenticate(soon(t), RootUser, shown[0])))
+	ctx := g.with(g.logIn(0, "secret"))
+	if shown, after := setUp(); len(shown) > 0 || after != before {
+		t.Errorf("the second time showed %d passwords and made %d changes", len(shown), after-before)
+	}
+	g.must(g.work(ctx, 0))
+}
+
+func TestUserGetsAPasswordAndKeepsItsRoles(t *testing.T) {
+	t.Parallel()
+	g := newOpenCluster(t, 1)
+	g.must(g.admin.SetUser(soon(t), "web", "", webGrants))
+	var boards sync.WaitGroup
+	for range 3 {
+		boards.Go(func() {
+			if err := g.admin.SetUser(soon(t), "web", "secret", nil); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	boards.Wait()
+	g.must(failure(g.admin.EnableAccess(soon(t))))
+	g.must(g.work(g.with(g.logIn(0, "secret")), 0))
+}
+
+// interruptedAuth loses the answer to AuthEnable.
+type interruptedAuth struct{ clientv3.Auth }
+
+func (interruptedAuth) AuthEnable(context.Context) (*clientv3.AuthEnableResponse, error) {
+	return nil, context.DeadlineExceeded
+}
+
+func TestFailedEnableAccessSwitchesNothingOff(t *testing.T) {
+	t.Parallel()
+	g := newGuardedCluster(t, 1)
+	g.admin.c.Auth = interruptedAuth{g.admin.c.Auth}
+	if _, err := g.admin.EnableAccess(soon(t)); err == nil {
+		t.Error("no error")
+	}
+	if on, err := g.admin.AccessOn(soon(t)); !on || err != nil {
+		t.Errorf("access control is on: %t, %v", on, err)
 	}
 }

@@ -36,8 +36,9 @@ func (a *app) accessOnVerb() *cobra.Command {
 		Short: "Turn access control on, unless that would lock a board out",
 		Long: `Creates the etcd user root if there is none, and prints its password only this
 once; the password is for etcdctl on machines without a board's certificate.
-Then turns access control on, and off again if that locks the agent out. Refused
-(exit code 5) while a board that is on does not answer or has too old a version.`,
+Then turns access control on. It is safe to repeat, and to run on all boards at
+once; one of them prints the password. Refused (exit code 5) while a board that
+is on does not answer or has too old a version.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			out, err := a.client().SwitchAccess(cmd.Context(), true)
