@@ -1,8 +1,12 @@
 package integration
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
+	"muster/integration/atonce"
+	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
 )
@@ -46,4 +50,31 @@ func TestAccessControl_WithoutTLS(t *testing.T) {
 	f.Show("while etcd refuses", f.Boards()...)
 	f.Etcdctl(c.Leader, "--user", "root:secret", "auth", "disable")
 	f.Await("all are well", f.Boards(), outside.Settled(3, 1), outside.SaysNothingOf("access control"))
+}
+
+// Identical cards run the same two commands at once, and again at each boot.
+func TestAccessControl_OnAllBoardsAtOnce(t *testing.T) {
+	f := fleet.New(t, 4)
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	const setUp = "agent cert issue db --gateway --role db/:rw --for nobody && agent access on"
+	var revisions []string
+	for _, passwords := range []int{1, 0} {
+		said, err := atonce.Ask(f.Boards(), func(b *boards.Board) (string, error) {
+			out, why, code := b.Exec(t.Context(), "sh", "-c", setUp)
+			if code != 0 {
+				return "", fmt.Errorf("board %d: exit %d: %s", b.Index, code, why)
+			}
+			return out, nil
+		})
+		if shown := strings.Count(strings.Join(said, ""), "shown this once"); err != nil || shown != passwords {
+			t.Fatalf("%d passwords of root were shown, want %d: %v", shown, passwords, err)
+		}
+		for _, b := range f.Boards() {
+			f.Must(b, "sh", "-ac", ". /var/lib/muster-certs/db/env && agent etcdctl put db/a 1 && ! agent etcdctl put b 1")
+		}
+		revisions = append(revisions, f.Must(f.Boards()[0], "agent", "etcdctl", "auth", "status"))
+	}
+	if revisions[0] != revisions[1] {
+		t.Errorf("the second run changed users or roles: %q", revisions)
+	}
 }
