@@ -30,6 +30,10 @@ const (
 	defaultElection  = time.Second
 )
 
+// watchProgress is how often a quiet watch that asks for progress learns the revision, as Kubernetes expects. With
+// etcd's ten minutes it would resume at a revision that an early compaction has dropped.
+const watchProgress = 5 * time.Second
+
 // segmentBytes is the size of one file of the write-ahead log. etcd allocates
 // the next one ahead: with its own 64 MB an empty member takes 128 MB of a small
 // card, with 8 MB it takes 16.
@@ -118,6 +122,7 @@ func settings(c Config, lg *zap.Logger) (*embed.Config, error) {
 	if c.History != 0 && c.History != time.Hour {
 		e.AutoCompactionRetention = c.History.String()
 	}
+	e.WatchProgressNotifyInterval = watchProgress
 	if c.Defragment {
 		e.BootstrapDefragThresholdMegabytes = 1
 	}
