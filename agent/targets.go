@@ -69,6 +69,7 @@ func serving(s bootstrap.State, cluster, own string) (m endpoint.Members, others
 	if m.Own != "" && s.Row == bootstrap.Leave {
 		m.Own, m.Leaving = "", []string{m.Own}
 	}
+	var busy []string
 	for _, p := range s.Peers {
 		if !p.Alive || p.ClientURL == "" || p.Cluster == "" || cluster == "" {
 			continue
@@ -81,11 +82,21 @@ func serving(s bootstrap.State, cluster, own string) (m endpoint.Members, others
 			continue
 		}
 		others = append(others, p.ClientURL)
-		if p.Restarts || p.State == bootstrap.Leave {
+		switch {
+		case p.Space&bootstrap.SignDefragmenting != 0:
+			busy = append(busy, host(p.ClientURL))
+		case p.Restarts || p.State == bootstrap.Leave:
 			m.Leaving = append(m.Leaving, host(p.ClientURL))
-		} else {
+		default:
 			m.Others = append(m.Others, host(p.ClientURL))
 		}
+	}
+	// A member that defragments answers nobody, so its clients wait for it only if there is no other.
+	switch alone := len(m.Others)+len(m.Leaving) == 0; {
+	case alone && m.Own == "":
+		m.Others = busy
+	case !alone && s.Space.Defragmenting:
+		m.Own = ""
 	}
 	return m, others
 }

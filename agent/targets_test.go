@@ -65,6 +65,34 @@ func TestClientsOfABoardThatLeavesMoveToo(t *testing.T) {
 	}
 }
 
+func TestClientsAvoidAMemberThatDefragments(t *testing.T) {
+	const own, b, c = "10.0.0.1:2379", "10.0.0.2:2379", "10.0.0.3:2379"
+	for name, test := range map[string]struct {
+		own, busy string
+		peers     []string
+		want      endpoint.Members
+	}{
+		"its own":                  {own, own, []string{b}, endpoint.Members{Others: []string{b}}},
+		"another":                  {own, b, []string{b}, endpoint.Members{Own: own}},
+		"on a standby":             {"", b, []string{b, c}, endpoint.Members{Others: []string{c}}},
+		"a single voter":           {own, own, nil, endpoint.Members{Own: own}},
+		"a single voter's standby": {"", b, []string{b}, endpoint.Members{Others: []string{b}}},
+	} {
+		var s bootstrap.State
+		s.Etcd.ShutOut, s.Space.Defragmenting = true, test.busy == own
+		for _, at := range test.peers {
+			p := bootstrap.Peer{Alive: true, Healthy: true, Cluster: "lab", ClientURL: "https://" + at}
+			if at == test.busy {
+				p.Space = bootstrap.SignDefragmenting
+			}
+			s.Peers = append(s.Peers, p)
+		}
+		if got, _ := serving(s, "lab", "https://"+test.own); !reflect.DeepEqual(got, test.want) {
+			t.Errorf("%s: %+v, want %+v", name, got, test.want)
+		}
+	}
+}
+
 // In a lab a board's address may equal its local endpoint. Both would bind one port, and etcd would crash-loop.
 func TestBoardAtItsLocalEndpoint(t *testing.T) {
 	at := loopback(t, 1)[0]

@@ -14,9 +14,11 @@ const (
 )
 
 const (
-	// smallCopy is the most data that a member defragments while it serves clients: a few seconds on an SD card. With
-	// more it restarts, so that its clients move to another member.
+	// smallCopy is data that an SD card copies within seconds. A voter that the cluster cannot spare defragments that
+	// much while it runs.
 	smallCopy = 32 << 20
+	// tinyCopy is data that is copied in about the time that a change of leader costs.
+	tinyCopy = 4 << 20
 	// reclaimable is how many free bytes are worth a defragmentation far below the quota.
 	reclaimable = 256 << 20
 	// diskSpare stays free beside the copy, because etcd exits if it cannot extend its log.
@@ -24,8 +26,15 @@ const (
 
 	// lowAfter keeps the warning quiet about a file that is defragmented at once.
 	lowAfter = 3 * time.Second
-	// looseAfter is how long a file must be loose before its member restarts for it.
+	// recentHistory is the history that a quiet watch needs to resume after a reconnection. It learns the revision from
+	// progress notifications, and one can take two intervals of 5 s.
+	recentHistory = 15 * time.Second
+	// burstWindow is the time within which writes must use up the remaining room to count as a burst.
+	burstWindow = 3 * time.Second
+	// looseAfter is how long a file with much data must be loose before its member restarts for it.
 	looseAfter = time.Minute
+	// handOverLimit is how long a leader tries to hand over before it defragments all the same.
+	handOverLimit = 3 * time.Second
 	// defragmentLimit is how long a defragmentation excuses a member's silence: 2 GiB at under 1 MB/s.
 	defragmentLimit = time.Hour
 	// agedHistory is the age at which history is compacted, whatever its size, while the boards warn. Keys that the
@@ -94,6 +103,8 @@ type Upkeep struct {
 	Unsurveyed map[string]time.Time `json:"Unsurveyed"`
 	// On the leader: live data was found to fill the quota, and NOSPACE has stood since.
 	Filled bool `json:"Filled"`
+	// On the leader: since when it has tried to hand over before its own defragmentation.
+	HandOver time.Time `json:"HandOver,omitzero"`
 }
 
 // Waypoint is a revision, with the time and the value of Upkeep.Grown at which it was current.
@@ -110,10 +121,14 @@ func (s State) watchSpace(prev State) State {
 	u.Grown, u.Waypoints = waypoints(s, prev)
 	u.Low = since(u.Low, s.Now, s.Space.reaches(lowPercent))
 	u.Defragmenting = since(u.Defragmenting, s.Now, s.Space.Defragmenting)
-	u.Loose = since(u.Loose, s.Now, worthRestart(s))
-	u.Due = since(u.Due, s.Now, lasts(u.Loose, s.Now, looseAfter) && !votersGone(s))
+	delay, rest := restartPeriods(s)
+	u.Loose = since(u.Loose, s.Now, worthRestart(s, rest))
+	u.Due = since(u.Due, s.Now, lasts(u.Loose, s.Now, delay) && !votersGone(s))
 	u.Unsurveyed = unsurveyed(s)
 	u.Filled = s.Etcd.Leader && s.Etcd.Alarms&AlarmSpace != 0 && (u.Filled || liveDataFills(s))
+	if !s.Etcd.Leader || !s.Space.reaches(tightPercent) {
+		u.HandOver = time.Time{}
+	}
 
 	if defragmenting(s) {
 		s.Unanswered = time.Time{}
@@ -135,13 +150,15 @@ func (u Upkeep) note(a Action, now time.Time) Upkeep {
 	case a.Do == Start && u.Owed:
 		// One attempt only, because a defragmentation that fails also fails the start.
 		u.Owed, u.Restarted = false, now
+	case a.Do == Transfer && (a.Row == SpaceLoose || a.Row == SpaceFull):
+		u.HandOver = since(u.HandOver, now, true)
 	}
 	return u
 }
 
 // waypoints adds a waypoint whenever the database has grown by a 32nd of the quota, or agedHistory has passed.
 func waypoints(s, prev State) (grown int64, points []Waypoint) {
-	const most = 16
+	const most = 32 // a whole quota of history
 	d := s.Space.Database
 	if d.Quota == 0 {
 		return 0, nil
@@ -156,9 +173,19 @@ func waypoints(s, prev State) (grown int64, points []Waypoint) {
 	return grown, append(slices.Clone(points[max(0, len(points)-most+1):]), Waypoint{d.Revision, grown, s.Now})
 }
 
-// worthRestart reports whether this voter should restart to defragment. Each rewrite wears the card, so it happens at
-// most once an hour near the quota, and once a day otherwise.
-func worthRestart(s State) bool {
+// restartPeriods returns how long a file must be loose before its member restarts, and the least time between two such
+// restarts near the quota. Little data wears the card little. Its restart only waits until the watches have passed the
+// compaction that made the file loose.
+func restartPeriods(s State) (delay, rest time.Duration) {
+	if s.Space.InUse <= smallCopy && s.Cluster.voters() >= minVoters {
+		return recentHistory, 5 * time.Minute
+	}
+	return looseAfter, time.Hour
+}
+
+// worthRestart reports whether this voter should restart to defragment, which moves its clients and leadership first.
+// Each rewrite wears the card, so far below the quota it happens at most once a day.
+func worthRestart(s State, rest time.Duration) bool {
 	d := s.Space
 	if s.Want.SpaceByOrder || !Healthy(s) || s.Etcd.Alarms != 0 || d.cramped() {
 		return false
@@ -168,7 +195,7 @@ func worthRestart(s State) bool {
 	}
 	// A single voter's restart stops the cluster, which free disk space alone does not justify.
 	wasteful := d.Size-d.InUse >= max(d.InUse, reclaimable) && s.Cluster.voters() > 1
-	return d.loose() && rested(time.Hour) || wasteful && rested(24*time.Hour)
+	return d.loose() && rested(rest) || wasteful && rested(24*time.Hour)
 }
 
 // votersGone reports whether gossip lacks the board of another voter.

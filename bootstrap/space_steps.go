@@ -53,12 +53,19 @@ func makeRoom(s State) (Action, bool) {
 	d, found := nextToDefragment(s, func(d Database) bool {
 		// All members hold the same data, and the figure of one may lag.
 		d.InUse = min(d.InUse, c.Survey.of(s.Disk.Member).InUse)
-		return d.loose() && d.InUse <= smallCopy && c.Defragmented[d.Member].rested(s.Now)
+		return d.loose() && cannotAwaitRestart(s, d) && c.Defragmented[d.Member].rested(s.Now)
 	})
 	if !found || defragmentRefusal(s, d.Member) != "" {
 		return Action{}, false
 	}
-	return defragment(s, SpaceLoose, d), true
+	return defragmentVoter(s, SpaceLoose, d), true
+}
+
+// cannotAwaitRestart reports whether a loose file is defragmented while its member runs. That pauses the member's
+// clients but keeps its vote, so it is for clusters that a restart would stop. A voter that is gone may return, and is
+// waited for until the file is nearly full.
+func cannotAwaitRestart(s State, d Database) bool {
+	return d.InUse <= smallCopy && (s.Cluster.voters() < minVoters || votersGone(s) && d.reaches(roomPercent))
 }
 
 // toRecount returns the members whose bytes in use decide the step after a compaction: this one, and the voters whose
@@ -82,16 +89,30 @@ func awaitChore(row Row, why string) Action {
 // compactable returns the revision to compact to under pressure, or 0. The history that is kept is as large as the room
 // left below roomPercent: a fifth of the quota at first, and nothing in the end. A fixed time would keep all of a
 // burst, and needlessly little of slow writes.
+//
+// Recent history is spared, except in a burst: that would end in NOSPACE, which costs all history and the writes too.
 func compactable(s State) (revision int64) {
 	d := s.Space
 	tight, keep := d.InUse*100 >= d.Quota*tightPercent, d.Quota*roomPercent/100-d.InUse
+	burst := grownWithin(s, burstWindow) >= keep
 	for _, w := range s.Upkeep.Waypoints {
+		surplus := tight && s.Upkeep.Grown-w.Grown >= keep && (burst || lasts(w.At, s.Now, recentHistory))
 		aged := d.reaches(lowPercent) && lasts(w.At, s.Now, agedHistory)
-		if w.Revision > s.Chores.Compacted && (tight && s.Upkeep.Grown-w.Grown >= keep || aged) {
+		if w.Revision > s.Chores.Compacted && (surplus || aged) {
 			revision = w.Revision
 		}
 	}
 	return revision
+}
+
+// grownWithin returns an upper bound of the bytes that the database has gained in the last period.
+func grownWithin(s State, period time.Duration) int64 {
+	for _, w := range slices.Backward(s.Upkeep.Waypoints) {
+		if lasts(w.At, s.Now, period) {
+			return s.Upkeep.Grown - w.Grown
+		}
+	}
+	return s.Upkeep.Grown
 }
 
 // endAlarm returns the next step from NOSPACE back to writes: compact all history, defragment each large file once,
@@ -128,7 +149,7 @@ func endAlarm(s State) Action {
 		if why := defragmentRefusal(s, d.Member); why != "" {
 			return wait(why)
 		}
-		return defragment(s, SpaceFull, d)
+		return defragmentVoter(s, SpaceFull, d)
 	}
 	switch {
 	case len(over) == 0:
@@ -232,6 +253,23 @@ func defragmentRefusal(s State, member string) string {
 		}
 	}
 	return ""
+}
+
+// defragmentVoter returns the next step for a running voter's file. The leader hands over first, and leaves its file to
+// the next one: while it is busy, leases run out that their holders cannot renew.
+func defragmentVoter(s State, row Row, d Database) Action {
+	if d.Member != s.Disk.Member || lasts(s.Upkeep.HandOver, s.Now, handOverLimit) {
+		return defragment(s, row, d)
+	}
+	for _, m := range s.Cluster.Members {
+		// The followers went first, so their files show how much there is to copy. One that is still tight would be
+		// defragmented again by its own agent, which would hand leadership back.
+		if file := s.Chores.Survey.of(m.ID); canLead(s, m) && file.Size > tinyCopy && !file.reaches(tightPercent) {
+			return Action{Do: Transfer, Row: row, Target: m.ID, Members: s.Cluster.Members, Again: recheckInterval,
+				Why: "this board's database file is defragmented next; leadership goes to " + nameOf(s, &m)}
+		}
+	}
+	return defragment(s, row, d)
 }
 
 func defragment(s State, row Row, d Database) Action {

@@ -67,7 +67,18 @@ func signed(board string, sign SpaceSigns) func(*State) {
 func byOrder(s *State) { s.Want.SpaceByOrder = true }
 
 func spaceRows() []row {
-	loose, done := sized(20, 85, 85, 85), inRound("a", "b", "c")
+	gone := func(s *State) { s.peer("c").Alive = false }
+	loose, done := inTurn(sized(20, 95, 95, 0), gone), inRound("a", "b", "c")
+	only := func(voters int) func(*State) {
+		return func(s *State) { s.Cluster.Members = s.Cluster.Members[:voters] }
+	}
+	aged := func(seconds ...time.Duration) func(*State) {
+		return func(s *State) {
+			for i, age := range seconds {
+				s.Upkeep.Waypoints[i].At = t0.Add(-age * time.Second)
+			}
+		}
+	}
 	lacks := func(board string, long time.Duration) func(*State) {
 		return func(s *State) { s.Upkeep.Unsurveyed = map[string]time.Time{memberID(board): t0.Add(-long)} }
 	}
@@ -84,6 +95,12 @@ func spaceRows() []row {
 		{"space/tight", pressed, nil, Compact, "before revision 20"},
 		{"space/tight keeps less as the pressure grows", pressed, func(s *State) { s.Space.InUse = 86 << 20 }, Compact,
 			"before revision 30"},
+		{"space/tight slow writes", pressed, aged(30, 15, 5), Compact, "before revision 20"},
+		{"space/tight spares recent history", pressed, aged(30, 14, 5), Compact, "before revision 10"},
+		{"restart all history is recent", pressed, aged(14, 9, 4), Wait, "runs as a voter"},
+		{"space/tight a burst after a quiet time", pressed, aged(90, 2, 1), Compact, "before revision 20"},
+		{"space/tight no room for recent history", pressed,
+			inTurn(aged(14, 9, 4), func(s *State) { s.Space.InUse = 86 << 20 }), Compact, "before revision 30"},
 		{"restart with room", pressed, func(s *State) { s.Space.InUse = 69 << 20 }, Wait, "runs as a voter"},
 		{"restart compacted already", pressed, func(s *State) { s.Chores.Compacted = 20 }, Wait, "runs as a voter"},
 		{"space/tight drops old history while the boards warn", pressed, func(s *State) {
@@ -96,11 +113,14 @@ func spaceRows() []row {
 			Wait, "at work"},
 
 		{"space/loose", voter, loose, Defragment, "file of b"},
-		{"space/loose the leader last", voter, sized(20, 85, 20, 20), Defragment, "file of a"},
-		{"restart much data is not defragmented while it is served", voter, sized(40, 85, 85, 85), Wait, "as a voter"},
-		{"restart one defragmentation at a time", voter, inTurn(loose, signed("c", SignDefragmenting)), Wait,
-			"as a voter"},
-		{"space/loose not on a full disk", voter, inTurn(loose, signed("b", SignCramped)), Defragment, "file of c"},
+		{"restart voters that can restart are not paused", voter, sized(20, 95, 95, 95), Wait, "as a voter"},
+		{"space/loose a single voter", voter, inTurn(sized(20, 85), only(1)), Defragment, "file of a"},
+		{"space/loose two voters", voter, inTurn(sized(20, 85, 85), only(2)), Defragment, "file of b"},
+		{"restart a voter that is gone is waited for", voter, inTurn(loose, sized(20, 89, 89, 0)), Wait, ""},
+		{"space/loose the leader hands over", voter, inTurn(loose, sized(20, 95, 20, 0)), Transfer, "goes to b"},
+		{"restart much data is not defragmented while it is served", voter, inTurn(loose, sized(40, 95, 95, 0)), Wait, ""},
+		{"restart one defragmentation at a time", voter, inTurn(loose, signed("b", SignDefragmenting)), Wait, ""},
+		{"space/loose not on a full disk", voter, inTurn(loose, signed("b", SignCramped)), Defragment, "file of a"},
 		{"space/loose a learner", voter, learns, Defragment, "file of a"},
 		{"restart a learner by order", voter, inTurn(learns, byOrder), Wait, "as a learner"},
 		{"space/loose a busy member", voter, func(s *State) {
@@ -117,8 +137,12 @@ func spaceRows() []row {
 		{"space/full on an old survey", noSpace, func(s *State) { s.Chores.Survey.AsOf = t0.Add(-time.Minute) }, Wait,
 			"reads the sizes of the members' databases"},
 		{"space/full followers first", noSpace, inRound(), Defragment, "file of b"},
-		{"space/full the leader last", noSpace, inTurn(inRound("b", "c"), sized(99, 100, 5, 5)), Defragment,
-			"file of a"},
+		{"space/full the leader hands over", noSpace, inTurn(inRound("b", "c"), sized(99, 100, 70, 69)), Transfer,
+			"goes to c"},
+		{"space/full no hand-over that would come back", noSpace, inTurn(inRound("b", "c"), sized(99, 100, 70, 70)),
+			Defragment, "file of a"},
+		{"space/full no hand-over for a tiny copy", noSpace, inTurn(inRound("b", "c"), sized(99, 100, 4, 4)),
+			Defragment, "file of a"},
 		{"space/full not while the leader's file is being sent", noSpace,
 			inTurn(inRound("b", "c"), sized(99, 100, 5, 5), func(s *State) { s.progress("b").Snapshot = true }), Wait,
 			"sends its database to b"},
@@ -236,6 +260,36 @@ func TestLooseFileRestartsItsMemberOnce(t *testing.T) {
 	s = s.later(time.Second, func(s *State) { s.Etcd = runs }).later(30 * time.Minute)
 	if !PendingRestart(s).Since.IsZero() || PendingRestart(s.later(time.Hour).later(looseAfter)).Since.IsZero() {
 		t.Error("want the next attempt after an hour")
+	}
+}
+
+func TestSmallFileRestartsItsMemberSooner(t *testing.T) {
+	s := voter()
+	s.Space.Database, s.Upkeep.Restarted = database("a", 85, 20), t0
+	due := func(after, looseFor time.Duration) bool {
+		return !PendingRestart(s.later(after).later(looseFor)).Since.IsZero()
+	}
+	if due(4*time.Minute, recentHistory) || due(time.Hour, 11*time.Second) || !due(5*time.Minute, recentHistory) {
+		t.Error("want a restart after a rest of five minutes, once the watches have passed the compaction")
+	}
+	if s.Cluster.Members = s.Cluster.Members[:1]; due(time.Hour, recentHistory) {
+		t.Error("a single voter restarts as soon")
+	}
+}
+
+func TestFailedHandOverDoesNotProlongNoSpace(t *testing.T) {
+	left := inTurn(inRound("b", "c"), sized(99, 100, 20, 20), func(s *State) { s.Chores.Survey.AsOf = s.Now })
+	s := noSpace()
+	for range 2 { // the next alarm has its own attempts
+		for _, want := range []Verb{Transfer, Transfer, Defragment} {
+			s = s.later(handOverLimit/2, left)
+			a := Decide(s)
+			if a.Do != want {
+				t.Fatalf("%+v, want %s", a, want)
+			}
+			s = s.Note(a)
+		}
+		s = s.later(time.Second, sized(20, 20, 20, 20))
 	}
 }
 

@@ -57,6 +57,25 @@ func TestSpaceFull_Bursts(t *testing.T) {
 	f.SameData(c.Leader)
 }
 
+// TestSpaceFull_LeaderHandsOver fills the quota beside keys that take a while to copy. No member leads while it is
+// defragmented.
+func TestSpaceFull_LeaderHandsOver(t *testing.T) {
+	f := fleet.New(t, 3)
+	_, c := f.Found(smallQuota(3, 3))
+	client := localClient(f, c.Leader)
+	hoard(f, client, c.Leader)
+	f.Etcdctl(c.Leader, "del", distinctKey(10), distinctKey(9999))
+	t.Logf("writes resume after %v", awaitWrites(f, client))
+	var byOthers []string
+	for _, b := range c.Followers {
+		byOthers = append(byOthers, spaceEvents(f, b, "defragment")...)
+	}
+	if len(byOthers) != 1 || !strings.Contains(byOthers[0], c.Leader.Hostname) {
+		t.Errorf("want the next leader to defragment only %s: %q", c.Leader.Hostname, byOthers)
+	}
+	f.SameData(c.Leader)
+}
+
 // TestSpaceFull_LiveData fills the quota with keys, and follows each of the two remedies.
 func TestSpaceFull_LiveData(t *testing.T) {
 	fleet.Long(t)
@@ -192,16 +211,21 @@ func TestSpaceTight_PreventsTheAlarm(t *testing.T) {
 }
 
 // TestSpaceLoose_WarnsAndShrinks stops just below the quota: every board warns, and the file shrinks once the keys and
-// their history are gone. With much data left, each member restarts for that.
+// their history are gone. Each member restarts for that, unless it is the only voter.
 func TestSpaceLoose_WarnsAndShrinks(t *testing.T) {
 	fleet.Long(t)
 	for _, data := range []struct {
 		name, quota string
 		bytes, kept int64
-	}{{"little data", "16MiB", 16 << 20, 0}, {"much data", "64MiB", 64 << 20, 34 << 20}} {
+		voters      int
+	}{
+		{"little data", "16MiB", 16 << 20, 0, 3},
+		{"much data", "64MiB", 64 << 20, 34 << 20, 3},
+		{"one voter", "16MiB", 16 << 20, 0, 1},
+	} {
 		t.Run(data.name, func(t *testing.T) {
-			f := fleet.New(t, 4)
-			_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, Quota: data.quota})
+			f := fleet.New(t, data.voters+1)
+			_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: data.voters + 1, Voters: data.voters, Quota: data.quota})
 			client, value := localClient(f, c.Leader), strings.Repeat("x", 100_000)
 			for n := 0; ; n++ {
 				s, err := client.Status(t.Context(), client.Endpoints()[0])
@@ -224,13 +248,15 @@ func TestSpaceLoose_WarnsAndShrinks(t *testing.T) {
 			}
 			f.Etcdctl(c.Leader, "compact", fmt.Sprint(gone.Header.Revision))
 			w := f.Write(c.Voters...)
-			f.Within(time.Minute+2*fleet.Patience).Await("none warns any more", f.Boards(), outside.Settled(3, 1),
-				outside.SaysNothingOf("quota", "has to restart"))
+			f.Within(time.Minute+2*fleet.Patience).Await("none warns any more", f.Boards(),
+				outside.Settled(data.voters, 1), outside.SaysNothingOf("quota", "has to restart"))
 			w.Stop()
-			if data.kept == 0 {
-				f.MustHaveBeen("space/loose", c.Leader)
-			} else if online := spaceEvents(f, c.Leader, "defragment"); len(online) > 0 {
-				t.Errorf("members were defragmented while they served: %q", online)
+			for _, b := range c.Voters {
+				if data.voters == 1 {
+					f.MustHaveBeen("space/loose", b)
+				} else if online := spaceEvents(f, b, "defragment"); len(online) > 0 {
+					t.Errorf("members were defragmented while they served: %q", online)
+				}
 			}
 			f.MustNeverHaveHeld(f.Boards()...)
 			f.SameData(c.Leader)

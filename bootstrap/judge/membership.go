@@ -60,8 +60,8 @@ func (j *Judge) throughTheQuorum() {
 				"a leader gives leadership away for a better seat only where its own seat is to move")
 			return
 		}
-		j.rule((leaves || j.restartLock()) && s.Etcd.Leader && a.Target != s.Disk.Member,
-			"only a leader that leaves, or goes down in its turn, hands over")
+		j.rule((leaves || j.restartLock() || j.defragmentsNext()) && s.Etcd.Leader && a.Target != s.Disk.Member,
+			"only a leader that leaves, goes down in its turn or is defragmented next hands over")
 		j.rule(m != nil && !m.Learner && p != nil && p.Healthy, "leadership goes to a voter that works")
 	case bootstrap.TakeTurn:
 		j.rule(j.wish() && !j.restartLock() && j.othersWork() && a.Target == s.Disk.Member,

@@ -28,12 +28,15 @@ func (j *Judge) makeRoom() {
 		j.rule(a.Revision > 0 && (pressed || recent && len(survey.Alarmed) > 0), "history is cut only under pressure")
 	case bootstrap.Defragment:
 		j.rule(recent && j.member(a.Target) != nil, "a member is defragmented only after it was asked for its size")
+		spare := len(j.voters()) >= 3
 		for _, m := range j.voters() {
 			p := j.badge(m.ID)
+			spare = spare && (m.ID == s.Disk.Member || p != nil && p.Alive)
 			j.rule(p == nil || p.Space&bootstrap.SignDefragmenting == 0, "voters are defragmented one at a time")
 			j.rule(p == nil || m.ID != a.Target || p.Space&bootstrap.SignCramped == 0,
 				"a defragmentation needs free disk space")
 		}
+		j.rule(!spare || len(survey.Alarmed) > 0, "a voter that can restart is not paused, except under NOSPACE")
 	case bootstrap.ClearSpace:
 		full := slices.ContainsFunc(survey.Databases,
 			func(d bootstrap.Database) bool { return d.Size*10 >= d.Quota*9 })
@@ -41,6 +44,17 @@ func (j *Judge) makeRoom() {
 		j.rule(slices.Equal(a.Alarmed, survey.Alarmed) && !s.Cluster.Fenced && !slices.Contains(a.Alarmed, "0"),
 			"only the alarms of members are cleared, never the fence")
 	}
+}
+
+// defragmentsNext reports whether this leader hands over because of its large file, to a voter with a small one.
+func (j *Judge) defragmentsNext() bool {
+	file := func(member string, large bool) bool {
+		return slices.ContainsFunc(j.s.Chores.Survey.Databases, func(d bootstrap.Database) bool {
+			return d.Member == member && (d.Size*10 >= d.Quota*7) == large
+		})
+	}
+	return (j.a.Row == bootstrap.SpaceLoose || j.a.Row == bootstrap.SpaceFull) && !j.s.Want.SpaceByOrder &&
+		file(j.s.Disk.Member, true) && file(j.a.Target, false)
 }
 
 // claimStands reports whether this board has claimed the turn to restart under NOSPACE, for long enough and alone.

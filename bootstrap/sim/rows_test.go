@@ -58,7 +58,7 @@ var rowScenarios = map[bootstrap.Row]Scenario{
 	bootstrap.DiskHangs:       faulty(4, 3, Fault{At: 20 * time.Second, Kind: Hang, Board: 1, For: 3 * time.Minute}),
 	bootstrap.LeaderCongested: faulty(3, 3, Fault{At: 20 * time.Second, Kind: Congest, For: 10 * time.Second}),
 	bootstrap.SpaceTight:      faulty(3, 3, Fault{At: 20 * time.Second, Kind: Burst, N: 2, Other: 1, For: time.Minute}),
-	bootstrap.SpaceLoose: faulty(3, 3, Fault{At: 20 * time.Second, Kind: Hoard, N: 2, Other: 1, For: 42 * time.Second},
+	bootstrap.SpaceLoose: faulty(2, 1, Fault{At: 20 * time.Second, Kind: Hoard, N: 2, Other: 1, For: 42 * time.Second},
 		Fault{At: 70 * time.Second, Kind: Burst, N: 2, Other: 1, For: time.Minute}),
 	bootstrap.SpaceFull: faulty(4, 3, Fault{At: 20 * time.Second, Kind: Hoard, N: 100, For: 30 * time.Second},
 		Fault{At: 25 * time.Second, Kind: PowerCut, Board: 1, For: 10 * time.Second}),

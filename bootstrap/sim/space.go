@@ -24,6 +24,10 @@ type store struct {
 	alarmed  map[string]bool
 	busy     map[*server]bool // that defragment
 	slow     map[int]bool     // the boards on which that takes minutes
+
+	outages int // how often NOSPACE stopped the writes
+	pauses  int // defragmentations of a running voter
+	stalls  int // those of them on the leader
 }
 
 func (st *store) inUse() int64 {
@@ -62,6 +66,9 @@ func (w *World) burst(f Fault) {
 	for at := time.Duration(0); at < f.For; at += time.Second / pieces {
 		w.after(at, func() { w.grow(quota/100*int64(f.N)/pieces, f.Kind == Hoard) })
 	}
+	if f.Kind != Hoard {
+		return
+	}
 	w.after(f.For, func() {
 		st.history, st.live = append(st.history, st.live), 0
 		st.revision++
@@ -83,6 +90,9 @@ func (w *World) grow(bytes int64, live bool) {
 		if st.files[s.id] = max(st.files[s.id], st.stale); st.files[s.id] >= quota {
 			st.alarmed[s.id] = true
 		}
+	}
+	if len(st.alarmed) > 0 {
+		st.outages++
 	}
 }
 
@@ -183,6 +193,12 @@ func (w *World) defragment(s *server) time.Duration {
 		}
 	}
 	st.busy[s] = true
+	if s.list.votes(s.id) {
+		st.pauses++
+	}
+	if s.leader == s {
+		st.stalls++
+	}
 	takes := time.Second
 	if st.slow[s.machine] {
 		takes = 130 * time.Second
