@@ -26,7 +26,7 @@ func (i *Issuer) Password(name string) string {
 	defer i.mu.Unlock()
 	before := i.record.Issued.password(name)
 	for _, k := range i.record.Kept { // it may have been issued before the register had passwords
-		if k.Name == name {
+		if k.Name == name && !i.record.Issued.hasPassword(k.Password) {
 			before = cmp.Or(before, k.Password)
 		}
 	}
@@ -35,7 +35,7 @@ func (i *Issuer) Password(name string) string {
 	}
 	for n := 0; ; n++ {
 		password := i.ground.Authority.Password(name, n)
-		if !slices.ContainsFunc(i.record.Issued, func(e Entry) bool { return e.Password == password }) {
+		if !i.record.Issued.hasPassword(password) {
 			return password
 		}
 	}

@@ -81,16 +81,24 @@ const endedFor = 24 * time.Hour
 
 // lasting is the register without what has ended. A board whose clock is ahead may forget a revocation too early, but
 // by that clock it does not take the certificate any more either.
-// One entry stays for each revoked password, which must never be given again.
+// One entry stays for each password, which outlasts its certificates until it is revoked, and is never given again.
 func (r Register) lasting(now time.Time) Register {
-	kept := map[string]bool{}
+	kept := map[Entry]bool{}
 	return slices.DeleteFunc(slices.Clone(r), func(e Entry) bool {
-		if e.Revoked && e.Password != "" && !kept[e.Password] {
-			kept[e.Password] = true
+		if p := (Entry{Password: e.Password, Revoked: e.Revoked}); p.Password != "" && !kept[p] {
+			kept[p] = true
 			return false
 		}
-		return e.Until != 0 && now.Sub(time.Unix(e.Until, 0)) > endedFor
+		return e.ended(now)
 	})
+}
+
+func (e Entry) ended(now time.Time) bool {
+	return e.Until != 0 && now.Sub(time.Unix(e.Until, 0)) > endedFor
+}
+
+func (r Register) hasPassword(password string) bool {
+	return slices.ContainsFunc(r, func(e Entry) bool { return e.Password == password })
 }
 
 // password is the one by which an application logs in at the JSON gateway; "" if it has none, or all was revoked.
@@ -130,8 +138,15 @@ func (r Register) revoked() []*big.Int {
 	return numbers
 }
 
-// Refused is how many certificates this board knows to be revoked.
-func (r Register) Refused() int { return len(r.revoked()) }
+// Refused is how many certificates this board knows to be revoked, without those that have long expired.
+func (r Register) Refused() (n int) {
+	for _, e := range r {
+		if e.Revoked && !e.ended(time.Now()) {
+			n++
+		}
+	}
+	return n
+}
 
 // refuses reports whether a certificate on the disk is known to be revoked.
 func (r Register) refuses(cert, key string) bool {

@@ -1,6 +1,8 @@
 package applications
 
 import (
+	"errors"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -109,5 +111,35 @@ func TestBoardsAgreeOnAPasswordWithoutTalking(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+	}
+}
+
+func TestRevocationAlwaysEndsThePassword(t *testing.T) {
+	for name, issue := range map[string]func(b *board, password string) error{
+		"the certificate has expired": func(b *board, password string) error {
+			return b.Hear(Register{{Serial: serial(1), Name: "db", Password: password, Until: 1}})
+		},
+		"its directory was removed": func(b *board, password string) error {
+			dir := b.room(t, "db")
+			_, err := b.Issue(control.Application{Name: "db"}, password, nil)
+			return errors.Join(err, os.RemoveAll(dir))
+		},
+	} {
+		b := newBoard(t, "lab")
+		password := b.Password("db")
+		if err := issue(b, password); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := b.Revoke("db"); err != nil || b.Password("db") == password {
+			t.Errorf("%s: the password is given again; the revocation said %v", name, err)
+		}
+	}
+}
+
+// Boards of 0.1.0 forget expired entries, and confirm a revocation by this count.
+func TestExpiredRevocationsAreNotCounted(t *testing.T) {
+	r := Register{{Serial: serial(1), Password: "A", Revoked: true, Until: 1}, {Serial: serial(2), Revoked: true}}
+	if got := r.Refused(); got != 1 {
+		t.Errorf("%d, want 1", got)
 	}
 }

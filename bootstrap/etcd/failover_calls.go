@@ -42,7 +42,7 @@ func (f *failover) unary(ctx context.Context, request any, info *grpc.UnaryServe
 		switch {
 		case err == nil || ctx.Err() != nil:
 			return response, err
-		case usersChanged(err):
+		case usersChanged(err) && kind != localCall: // a lock without a lease would queue a second key
 		case kind.repeatable() && repeats < mostRepeats && (ended != nil || leaderChanged(err)):
 			repeats++
 		default:

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/authpb"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/server/v3/etcdserver"
@@ -70,14 +71,14 @@ func (l *logins) run(ctx context.Context, server *etcdserver.EtcdServer) {
 
 // issue returns the ticket for a login that etcd has just answered with token.
 func (l *logins) issue(user, password, token string) (ticket, error) {
-	hash, err := l.hashOf(user)
+	record, err := l.user(user)
 	if err != nil {
 		return "", err
 	}
-	if len(hash) == 0 {
+	if len(record.GetPassword()) == 0 {
 		return "", rpctypes.ErrGRPCAuthFailed // deleted meanwhile
 	}
-	t := sealTicket(user, password, hash)
+	t := sealTicket(user, password, record.Password)
 	l.session(t, func() (string, error) { return token, nil })
 	return t, nil
 }
@@ -179,9 +180,10 @@ func (l *logins) logIn(t ticket) (string, error) {
 
 // open returns the login that a ticket stands for, or nil if the ticket has ended.
 func (l *logins) open(t ticket) (request *pb.AuthenticateRequest, err error) {
-	user, password, ok := t.open(func(user string) (hash []byte) {
-		hash, err = l.hashOf(user)
-		return hash
+	user, password, ok := t.open(func(user string) []byte {
+		var record *authpb.User
+		record, err = l.user(user)
+		return record.GetPassword()
 	})
 	if !ok {
 		return nil, err
@@ -189,14 +191,12 @@ func (l *logins) open(t ticket) (request *pb.AuthenticateRequest, err error) {
 	return &pb.AuthenticateRequest{Name: user, Password: password}, nil
 }
 
-// hashOf returns the hash of a user's password, or nil if there is none.
-func (l *logins) hashOf(user string) ([]byte, error) {
+// user returns etcd's record of a user, whose field Password is the hash, or nil if there is none.
+func (l *logins) user(name string) (*authpb.User, error) {
 	<-l.started
-	var hash []byte
-	if !attached(l.server, func() {
-		hash = schema.NewAuthBackend(l.server.Logger(), l.server.Backend()).GetUser(user).GetPassword()
-	}) {
+	var user *authpb.User
+	if !attached(l.server, func() { user = schema.NewAuthBackend(l.server.Logger(), l.server.Backend()).GetUser(name) }) {
 		return nil, rpctypes.ErrGRPCStopped
 	}
-	return hash, nil
+	return user, nil
 }

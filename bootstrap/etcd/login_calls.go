@@ -29,7 +29,7 @@ func (l *logins) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo
 	}
 	response, err := next(ctx, request)
 	if r, ok := request.(*pb.AuthUserGetRequest); ok && err == nil {
-		err = answerPasswordQuestion(ctx, r.Name, l.hashOf)
+		err = l.answerPasswordQuestion(ctx, r.Name)
 	}
 	return response, err
 }

@@ -235,9 +235,9 @@ func (c *Client) EnableAccess(ctx context.Context) (password string, err error) 
 		return "", fmt.Errorf("switch access control on: %w", err)
 	}
 	password = rand.Text()
-	for {
-		made, err := c.enableAccess(ctx, password)
-		switch {
+	for made := false; ; {
+		ours, err := c.enableAccess(ctx, password)
+		switch made = made || ours; {
 		case overtaken(err) || interrupted(err):
 		case err != nil && made:
 			return "", fmt.Errorf("switch access control on: %w; try again, and then give the user root a password "+
@@ -256,8 +256,8 @@ func (c *Client) EnableAccess(ctx context.Context) (password string, err error) 
 func (c *Client) enableAccess(ctx context.Context, password string) (made bool, err error) {
 	roles, match, err := c.readUser(ctx, RootUser, password)
 	if errors.Is(err, rpctypes.ErrUserNotFound) {
-		match = passwordSame
 		_, err = c.c.UserAdd(ctx, RootUser, password)
+		made = err == nil
 	}
 	if err == nil && !slices.Contains(roles, adminRole) {
 		_, err = c.c.UserGrantRole(ctx, RootUser, adminRole)
@@ -265,7 +265,7 @@ func (c *Client) enableAccess(ctx context.Context, password string) (made bool, 
 	if err == nil {
 		_, err = c.c.AuthEnable(ctx)
 	}
-	return match == passwordSame, err
+	return made || match == passwordSame, err
 }
 
 // checkAdmin returns an error unless this client's certificate names an administrator.

@@ -29,19 +29,21 @@ const (
 )
 
 // answerPasswordQuestion is the member's side. etcd has already let the caller read the user.
-func answerPasswordQuestion(ctx context.Context, user string, hashOf func(user string) ([]byte, error)) error {
+func (l *logins) answerPasswordQuestion(ctx context.Context, name string) error {
 	asked := metadata.ValueFromIncomingContext(ctx, passwordQuestion)
 	if len(asked) == 0 {
 		return nil
 	}
-	hash, err := hashOf(user)
+	user, err := l.user(name)
 	match := passwordOther
 	switch {
 	case err != nil:
 		return err
-	case len(hash) == 0:
+	case user == nil:
+		return rpctypes.ErrGRPCUserNotFound
+	case len(user.Password) == 0:
 		match = passwordNone
-	case bcrypt.CompareHashAndPassword(hash, []byte(asked[0])) == nil:
+	case bcrypt.CompareHashAndPassword(user.Password, []byte(asked[0])) == nil:
 		match = passwordSame
 	}
 	return grpc.SetTrailer(ctx, metadata.Pairs(passwordAnswer, string(match)))
