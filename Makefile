@@ -26,6 +26,8 @@ SEED     ?= 1
 SUITE    ?= bookworm
 # Which of docs/recipes are typed: a regular expression.
 RECIPE   ?= .
+# Which steps `make applications` takes: a regular expression.
+STEPS    ?= .
 # The revisions from which boards are upgraded: all releases.
 BEFORE   ?= $(patsubst releases/%/,%,$(wildcard releases/*/))
 # Pure code, in which the race detector has nothing to find. sim-short and conformance run the second package.
@@ -65,7 +67,7 @@ export GOFLAGS     := -trimpath -buildvcs=false
 	sim sim-rollouts sim-short conformance boards boards-short soak upgrade adoption containers rollouts arm64 arm64-demo deb deb-test lintian \
 	cards release repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover bench-attacks \
 	bench-rollout bench-owner bench-page bench-restore bench-standby bench-endpoint bench-throughput bench-kubernetes \
-	scale crowd size sizing clean api record-release agent-before
+	scale crowd size sizing clean api record-release agent-before applications
 
 build: ## the agent for this machine: bin/agent
 	$(BUILD) -o bin/agent ./cmd/agent
@@ -229,6 +231,10 @@ repo: deb ## a signed apt repository of all packages in dist: dist/repo
 
 recipes: ## docs/recipes, typed on three boards with the real programs, which it fetches; then power cuts, a move, an upgrade; RECIPE=go.md for one (root)
 	MUSTER_RECIPES=$(RECIPE) $(GO) test -count=1 -v -timeout 40m -run TestRecipes ./integration/containers
+
+applications: ## PostgreSQL, Kubernetes, locks, logins and watches through all of Muster's routine work; STEPS='restart|seat' for some steps, RELEASED=1 for the last release (root)
+	MUSTER_ROLLOUTS=1 MUSTER_SUITE=trixie $(GO) test -count=1 -v -timeout 40m -run '^TestApplications$$' \
+		./integration/containers -steps '$(STEPS)' $(if $(RELEASED),-released)
 
 chaos: ## many foundings disturbed at random moments (root), and recoveries from a server killed under load; ROUNDS=1000 overnight
 	MUSTER_ROUNDS=$(ROUNDS) $(GO) test -count=1 -v -timeout 12h -run FoundingDisturbed ./integration

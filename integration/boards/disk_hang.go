@@ -86,8 +86,10 @@ func (b *Board) RemountDisk(mode string) {
 }
 
 // loopDevice names the board's own disk. It fails if the state directory lies on the host's.
-func (b *Board) loopDevice() (string, error) {
-	mounts, err := os.ReadFile(fmt.Sprintf("/proc/%d/mountinfo", b.init()))
+func (b *Board) loopDevice() (string, error) { return loopDeviceOf(b.init()) }
+
+func loopDeviceOf(pid int) (string, error) {
+	mounts, err := os.ReadFile(fmt.Sprintf("/proc/%d/mountinfo", pid))
 	if err != nil {
 		return "", err
 	}

@@ -54,7 +54,7 @@ func (b *Board) Wipe() { b.t.Helper(); b.Flash(b.image) }
 // empty takes all off the disk that was written since it was flashed, and makes it this board's.
 func (b *Board) empty() error {
 	var errs []error
-	for _, name := range []string{"upper", "work"} {
+	for _, name := range []string{"upper", "work", "disk"} {
 		errs = append(errs, os.RemoveAll(filepath.Join(b.dir, name)))
 	}
 	for _, name := range []string{"upper", "upper/etc", "work", "root"} {

@@ -59,15 +59,28 @@ func (b *Board) Command(ctx context.Context, name string, args ...string) (*exec
 	return cmd, nil
 }
 
+// openRoot opens the board's files. A link among them that begins with "/" would lead to the host; a Root refuses it.
+func (b *Board) openRoot() (*os.Root, error) {
+	if init := b.init(); init != 0 {
+		return os.OpenRoot(fmt.Sprintf("/proc/%d/root", init))
+	}
+	return os.OpenRoot(b.upper(""))
+}
+
+// ReadFile reads a file of a board that is on.
+func (b *Board) ReadFile(name string) ([]byte, error) {
+	root, err := b.openRoot()
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	return root.ReadFile(strings.TrimPrefix(name, "/"))
+}
+
 // WriteFile writes a file on the board, and the directories above it, whether it is on or off.
 func (b *Board) WriteFile(name string, data []byte, mode os.FileMode) {
 	b.t.Helper()
-	top := b.upper("")
-	if init := b.init(); init != 0 {
-		top = fmt.Sprintf("/proc/%d/root", init)
-	}
-	// A link on the board that begins with "/" would lead to the host; this refuses it.
-	root, err := os.OpenRoot(top)
+	root, err := b.openRoot()
 	b.must(err)
 	defer root.Close()
 	name = strings.TrimPrefix(name, "/")

@@ -31,6 +31,7 @@ dir=$1 base=$2 network=$3 name=$4
 shift 4
 for group; do echo 0 >"$group/cgroup.procs"; done
 mount -t overlay overlay -o lowerdir="$base",upperdir="$dir/upper",workdir="$dir/work" "$dir/root"
+[ ! -e "$dir/disk" ] || mount -o loop,X-mount.mkdir "$dir/disk" "$dir/root/var/lib/muster"
 mount --bind "$network" "$dir/network"
 mount -t tmpfs -o mode=755 tmpfs /run
 export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 SYSTEMD_NSPAWN_LOCK=0

@@ -21,12 +21,7 @@ func putPrograms(t *testing.T, all []*Board) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	apiserver := boards.KubeAPIServer(t)
-	key, err := rsa.GenerateKey(rand.Reader, 2048)
-	if err != nil {
-		t.Fatal(err)
-	}
-	serviceAccounts := pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)})
+	putKubernetes(t, all...)
 	python := program(t, "python.md", "python")
 	worker, source := filepath.Join(t.TempDir(), "go-worker"), filepath.Join(t.TempDir(), "main.go")
 	if err := os.WriteFile(source, program(t, "go.md", "go"), 0o644); err != nil {
@@ -38,12 +33,24 @@ func putPrograms(t *testing.T, all []*Board) {
 	}
 	for _, b := range all {
 		b.CopyFile("/usr/local/bin/coredns", coredns, 0o755)
+		b.CopyFile("/usr/local/bin/go-worker", worker, 0o755)
+		b.WriteFile("/usr/local/bin/python-worker", python, 0o755)
+	}
+}
+
+func putKubernetes(t *testing.T, on ...*Board) {
+	t.Helper()
+	apiserver := boards.KubeAPIServer(t)
+	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	if err != nil {
+		t.Fatal(err)
+	}
+	serviceAccounts := pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)})
+	for _, b := range on {
 		b.CopyFile("/usr/local/bin/kube-apiserver", apiserver, 0o755)
 		b.WriteFile("/etc/kubernetes/service-accounts.key", serviceAccounts, 0o600)
 		b.WriteFile("/etc/kubernetes/tokens", []byte(kubeToken+",root,0,system:masters\n"), 0o644)
 		b.WriteFile("/etc/kubernetes/clients.flags", []byte("--token-auth-file=/etc/kubernetes/tokens\n"), 0o644)
-		b.CopyFile("/usr/local/bin/go-worker", worker, 0o755)
-		b.WriteFile("/usr/local/bin/python-worker", python, 0o755)
 	}
 }
 

@@ -38,9 +38,16 @@ func needRollouts(t *testing.T) {
 func gatedFleet(t *testing.T, standbys int, lines, version string, others ...string) *Fleet {
 	t.Helper()
 	f := New(t, 3+standbys, installed(t, suite))
+	foundOn(t, f, lines, version, others...)
+	return f
+}
+
+// foundOn is gatedFleet for boards that the caller has made.
+func foundOn(t *testing.T, f *Fleet, lines, version string, others ...string) {
+	t.Helper()
 	f.PowerOn()
 	profile := fmt.Sprintf("cluster: lab\nsecret: mst1-%s\nboards: %d\ndiscovery: {seeds: [%s]}\n%s\n",
-		secretOf(newProfile(t, f.Board(1))), 3+standbys, f.Board(1).Address(), lines)
+		secretOf(newProfile(t, f.Board(1))), len(f.Boards()), f.Board(1).Address(), lines)
 	logRolloutsOnFailure(t, f)
 	for _, b := range f.Boards() {
 		b.WriteFile("/root/lab.yaml", []byte(profile), 0o600)
@@ -57,7 +64,6 @@ func gatedFleet(t *testing.T, standbys int, lines, version string, others ...str
 		return err
 	})
 	awaitPlaces(t, "founded", 3, f.Boards()...)
-	return f
 }
 
 func onBoard(version string) string { return "/root/" + version + ".deb" }

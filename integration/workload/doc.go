@@ -1,3 +1,4 @@
-// Package workload is a client that writes all the time and remembers what became of every put, so that a test can say
-// what an event in a cluster's life costs those who use it. What may fail and for how long is for the test to judge.
+// Package workload has clients that work all the time and remember what became of their requests, so that a test can
+// say what an event in a cluster's life costs those who use it. A Writer puts keys. The clients of a Ledger hold what
+// applications hold: logins, leases, locks and watches.
 package workload
