@@ -190,7 +190,13 @@ func TestRolloutUpgradeGoesBack(t *testing.T) {
 	} {
 		begin := time.Now()
 		var tried []*Board
-		for _, command := range startUpgrades(t, c.on, c.version, firstVersion) {
+		// The queue orders only the boards that have asked, and on a busy machine the commands check their package for
+		// seconds longer than each other.
+		early := boardsInRole(t, c.on, c.role)
+		commands := startUpgrades(t, early, c.version, firstVersion)
+		awaitShell(t, early[0], "agent rollout | grep -F 'version "+c.version+"'")
+		late := slices.DeleteFunc(slices.Clone(c.on), func(b *Board) bool { return slices.Contains(early, b) })
+		for _, command := range append(commands, startUpgrades(t, late, c.version, firstVersion)...) {
 			if <-command.done; command.code == 5 {
 				command.mustEnd(5, "version "+c.version+" failed on", c.why, "agent rollout resume")
 				must(t, command.board, "sh", "-c", "! grep -F ' "+c.version+"' /var/log/dpkg.log")
