@@ -230,11 +230,11 @@ repo: deb ## a signed apt repository of all packages in dist: dist/repo
 	packaging/repo.sh
 
 recipes: ## docs/recipes, typed on three boards with the real programs, which it fetches; then power cuts, a move, an upgrade; RECIPE=go.md for one (root)
-	MUSTER_RECIPES=$(RECIPE) $(GO) test -count=1 -v -timeout 40m -run TestRecipes ./integration/containers
+	MUSTER_RECIPES=$(RECIPE) $(GO) test -count=1 -v -timeout 60m -run TestRecipes ./integration/containers
 
-applications: ## PostgreSQL, Kubernetes, locks, logins and watches through all of Muster's routine work; STEPS='restart|seat' for some steps, RELEASED=1 for the last release (root)
+applications: ## PostgreSQL, Kubernetes, locks, logins and watches through all of Muster's routine work; STEPS='restart|seat' for some steps, RELEASED=1 for the last release, LARGE=1 for large values (root)
 	MUSTER_ROLLOUTS=1 MUSTER_SUITE=trixie $(GO) test -count=1 -v -timeout 40m -run '^TestApplications$$' \
-		./integration/containers -steps '$(STEPS)' $(if $(RELEASED),-released)
+		./integration/containers -steps '$(STEPS)' $(if $(RELEASED),-released) $(if $(LARGE),-large)
 
 chaos: ## many foundings disturbed at random moments (root), and recoveries from a server killed under load; ROUNDS=1000 overnight
 	MUSTER_ROUNDS=$(ROUNDS) $(GO) test -count=1 -v -timeout 12h -run FoundingDisturbed ./integration

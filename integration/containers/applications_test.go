@@ -17,6 +17,7 @@ import (
 var (
 	routineSteps    = flag.String("steps", "", "a regular expression for the steps of TestApplications")
 	routineReleased = flag.Bool("released", false, "TestApplications runs the last release until the step upgrade")
+	routineLarge    = flag.Bool("large", false, "TestApplications compacts among large values, which misses the aims")
 )
 
 const (
@@ -102,7 +103,7 @@ func newRoutine(t *testing.T) *routine {
 		r.ledger.Application(hostOf(b))
 	}
 	r.ballast = workload.Ballast{Client: hostOf(r.all[0]).Client(t, must(t, r.all[0], "agent", "env")),
-		Quota: routineQuota}
+		Quota: routineQuota, Large: *routineLarge}
 	return r
 }
 
@@ -165,10 +166,8 @@ func (r *routine) defragment() {
 			b.LimitDisk(bytesPerSecond)
 		}
 	}
-	// The cards slow down only after the compactions. What those can cost on slow cards is a limit that
-	// docs/applications.md names.
-	r.within(r.ballast.Loosen)
 	limitCards(slowCard)
+	r.within(r.ballast.Loosen)
 	outside.Eventually(r.t, "all files have shrunk", routineLimit, func(ctx context.Context) error {
 		out, err := try(ctx, r.all[0], "agent", "etcdctl", "endpoint", "status", "--cluster", "-w", "json")
 		if err != nil {

@@ -16,18 +16,22 @@ import (
 type Ballast struct {
 	Client *clientv3.Client // of the administrator
 	Quota  int64
+	// Large makes each piece one value. A compaction then copies it whenever it drops a neighbour.
+	Large bool
 }
 
 // pieces is how many writes of ballast make the quota.
 const pieces = 400
 
-// put writes one piece, and returns the status of the member after it. A piece is many small values, because a
-// compaction copies the neighbours of each revision that it drops.
+// put writes one piece, and returns the status of the member after it.
 func (b Ballast) put(ctx context.Context, key string) (*clientv3.StatusResponse, error) {
-	const size = 3900 // fills a page
+	size := int64(3900) // fills a page
+	if b.Large {
+		size = b.Quota / pieces
+	}
 	var puts []clientv3.Op
 	for n := range b.Quota / pieces / size {
-		puts = append(puts, clientv3.OpPut(fmt.Sprint(key, "/", n), strings.Repeat("x", size)))
+		puts = append(puts, clientv3.OpPut(fmt.Sprint(key, "/", n), strings.Repeat("x", int(size))))
 	}
 	if _, err := b.Client.Txn(ctx).Then(puts...).Commit(); err != nil {
 		return nil, fmt.Errorf("put %s: %w", key, err)
