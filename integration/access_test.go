@@ -77,4 +77,9 @@ func TestAccessControl_OnAllBoardsAtOnce(t *testing.T) {
 	if revisions[0] != revisions[1] {
 		t.Errorf("the second run changed users or roles: %q", revisions)
 	}
+	// The hint for a password of root that nobody has seen. It must leave the agents their access.
+	b := f.Boards()[0]
+	f.Must(b, "sh", "-c", `printf 'word\nword\n' | agent etcdctl user passwd root`)
+	f.Must(b, "agent", "etcdctl", "--user", "root:word", "user", "list")
+	f.Must(b, "agent", "access", "list")
 }

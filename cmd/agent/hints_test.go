@@ -40,6 +40,7 @@ var (
 var runElsewhere = map[string]struct{ file, words string }{
 	"agent adopt --profile FILE --yes": {"integration/containers/adopt_started_test.go", "--profile lab.yaml --yes"},
 	"agent adopt --undo --yes":         {"integration/containers/adopt_started_test.go", "agent adopt --undo --yes"},
+	"agent etcdctl user passwd root":   {"integration/access_test.go", "agent etcdctl user passwd root"},
 	"agent reboot":                     {"integration/containers/rollout_reboot_test.go", `"agent", "reboot")`},
 	"systemctl reboot":                 {"integration/containers/power.go", `"systemctl", "reboot")`},
 	"dmesg":                            {"integration/emulated/memory_test.go", `Must("dmesg`},
@@ -198,7 +199,7 @@ func (b *hintBoard) fill(command string) string {
 }
 
 func (b *hintBoard) follow(t *testing.T, command string) error {
-	if !runsHere.MatchString(command) && !strings.HasPrefix(command, "agent %s") {
+	if _, listed := runElsewhere[command]; listed || !runsHere.MatchString(command) && !strings.HasPrefix(command, "agent %s") {
 		return runByAnother(t, command)
 	}
 	line := b.fill(command)
