@@ -37,6 +37,9 @@ func TestAccessControl(t *testing.T) {
 	}
 }
 
+// slowLogin replaces etcdctl's 2 s for connecting, which include the login. etcd hashes passwords slowly on purpose.
+const slowLogin = "--dial-timeout=30s"
+
 // TestAccessControl_WithoutTLS has nothing by which an agent could prove who it is: every board says so, until the
 // owner switches access control off.
 func TestAccessControl_WithoutTLS(t *testing.T) {
@@ -48,7 +51,7 @@ func TestAccessControl_WithoutTLS(t *testing.T) {
 	f.Await("every board warns", f.Boards(), outside.Says("access control is on and shuts the agents out",
 		"`agent etcdctl --user root auth disable`"))
 	f.Show("while etcd refuses", f.Boards()...)
-	f.Etcdctl(c.Leader, "--user", "root:secret", "auth", "disable")
+	f.Etcdctl(c.Leader, slowLogin, "--user", "root:secret", "auth", "disable")
 	f.Await("all are well", f.Boards(), outside.Settled(3, 1), outside.SaysNothingOf("access control"))
 }
 
@@ -70,7 +73,11 @@ func TestAccessControl_OnAllBoardsAtOnce(t *testing.T) {
 			t.Fatalf("%d passwords of root were shown, want %d: %v", shown, passwords, err)
 		}
 		for _, b := range f.Boards() {
-			f.Must(b, "sh", "-ac", ". /var/lib/muster-certs/db/env && agent etcdctl put db/a 1 && ! agent etcdctl put b 1")
+			const put = ". /var/lib/muster-certs/db/env && agent etcdctl " + slowLogin + " put "
+			f.Must(b, "sh", "-ac", put+"db/a 1")
+			if _, why, _ := b.Exec(t.Context(), "sh", "-ac", put+"b 1"); !strings.Contains(why, "permission denied") {
+				t.Errorf("board %d, a key outside the role: %q", b.Index, why)
+			}
 		}
 		revisions = append(revisions, f.Must(f.Boards()[0], "agent", "etcdctl", "auth", "status"))
 	}
@@ -80,6 +87,6 @@ func TestAccessControl_OnAllBoardsAtOnce(t *testing.T) {
 	// The hint for a password of root that nobody has seen. It must leave the agents their access.
 	b := f.Boards()[0]
 	f.Must(b, "sh", "-c", `printf 'word\nword\n' | agent etcdctl user passwd root`)
-	f.Must(b, "agent", "etcdctl", "--user", "root:word", "user", "list")
+	f.Must(b, "agent", "etcdctl", slowLogin, "--user", "root:word", "user", "list")
 	f.Must(b, "agent", "access", "list")
 }

@@ -517,7 +517,7 @@ func TestSnapshots_StockEtcdRestoresThem(t *testing.T) {
 			"--listen-peer-urls %s >/run/%s.log 2>&1 &", dir, client, peer, name))
 		l.Eventually("stock etcd has the keys", func(ctx context.Context) error {
 			out, why, _ := b.Exec(ctx, "etcdctl", "--endpoints", client, "--user", "reader:for-the-test", "get", "",
-				"--prefix", "--keys-only")
+				"--prefix", "--keys-only", slowLogin)
 			if !slices.Equal(strings.Fields(out), []string{"app/old", "leased"}) {
 				return fmt.Errorf("keys %q, %s", out, why)
 			}

@@ -28,15 +28,23 @@ type User struct {
 	Grants []Grant
 }
 
-// accessCalls is how many requests a change of users may take the time of. etcd hashes passwords slowly on purpose.
-const accessCalls = 5
+const (
+	// accessCalls is how many requests a change of users may take the time of.
+	accessCalls = 5
+	// passwordCalls replaces it where a password is set. etcd hashes slowly on purpose, and all boards may ask at once.
+	passwordCalls = 20
+)
 
 // SetUser makes sure that there is a user of that name who may do what grants say and no more, by a role of the same
 // name. Without grants its roles stay as they are. Unless password is "" the user can also log in with that.
 // It changes only what differs, so the user's logins last.
 // Several boards may set the same user at once: one that finds a step done by another starts over.
 func (c *Client) SetUser(ctx context.Context, name, password string, grants []Grant) error {
-	ctx, cancel := context.WithTimeout(ctx, accessCalls*c.timeout)
+	limit := accessCalls * c.timeout
+	if password != "" {
+		limit = passwordCalls * c.timeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var roles []string // of all attempts: a user that is replaced has none for a moment
 	for {
@@ -229,7 +237,7 @@ const adminRole = "root"
 // EnableAccess switches etcd's access control on, unless that would shut this client out. It returns the password of the
 // user root, or "" if somebody else made that user. Several boards may call it at once, so a failure undoes nothing.
 func (c *Client) EnableAccess(ctx context.Context) (password string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, accessCalls*c.timeout)
+	ctx, cancel := context.WithTimeout(ctx, passwordCalls*c.timeout)
 	defer cancel()
 	if err := c.checkAdmin(ctx); err != nil {
 		return "", fmt.Errorf("switch access control on: %w", err)
