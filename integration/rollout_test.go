@@ -301,7 +301,7 @@ func TestRollout_QuotaOfAFullDatabase(t *testing.T) {
 	fleet.Long(t)
 	r := newRollouts(t, 4, func(p *fleet.Profile) { p.Quota = "16MiB" })
 	client := localClient(r.Fleet, r.Leader)
-	hoard(r.Fleet, client, r.Leader)
+	hoard(r.Fleet, client)
 	r.Await("the database is full", r.Boards(), outside.Says("live data fills the quota"))
 	larger := r.profile
 	larger.Quota = "64MiB"

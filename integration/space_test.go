@@ -63,12 +63,16 @@ func TestSpaceFull_LeaderHandsOver(t *testing.T) {
 	f := fleet.New(t, 3)
 	_, c := f.Found(smallQuota(3, 3))
 	client := localClient(f, c.Leader)
-	hoard(f, client, c.Leader)
+	c = hoard(f, client)
+	earlier := map[*boards.Board]int{}
+	for _, b := range c.Followers {
+		earlier[b] = len(spaceEvents(f, b, "defragment"))
+	}
 	f.Etcdctl(c.Leader, "del", distinctKey(10), distinctKey(9999))
 	t.Logf("writes resume after %v", awaitWrites(f, client))
 	var byOthers []string
 	for _, b := range c.Followers {
-		byOthers = append(byOthers, spaceEvents(f, b, "defragment")...)
+		byOthers = append(byOthers, spaceEvents(f, b, "defragment")[earlier[b]:]...)
 	}
 	if len(byOthers) != 1 || !strings.Contains(byOthers[0], c.Leader.Hostname) {
 		t.Errorf("want the next leader to defragment only %s: %q", c.Leader.Hostname, byOthers)
@@ -85,7 +89,7 @@ func TestSpaceFull_LiveData(t *testing.T) {
 			p, c := f.Found(smallQuota(voters+1, voters))
 			client := localClient(f, c.Leader)
 			filled := func() {
-				hoard(f, client, c.Leader)
+				c = hoard(f, client)
 				f.Await("all name both remedies", f.Boards(),
 					outside.Says("live data fills the quota", "agent etcdctl del", "raise etcd.quota"),
 					outside.SaysNothingOf("disarm"))
@@ -179,7 +183,7 @@ func TestSpaceFull_NoFreeDisk(t *testing.T) {
 	free := strings.Fields(f.Must(small, "df", "--output=avail", "-m", fleet.StateDir))[1]
 	f.Must(small, "sh", "-c", `fallocate -l $(($1 - 58))M "$2"`, "sh", free, fleet.StateDir+"other")
 	client := localClient(f, f.Board(1))
-	hoard(f, client, f.Board(1))
+	hoard(f, client)
 	f.Etcdctl(f.Board(1), "del", "--prefix", ballast)
 	f.Await("all name the disk", f.Boards(), outside.Says("free as much disk space on "+small.Hostname))
 	f.Must(small, "rm", fleet.StateDir+"other")
@@ -266,8 +270,9 @@ func TestSpaceLoose_WarnsAndShrinks(t *testing.T) {
 
 func distinctKey(n int) string { return fmt.Sprintf("%s%04d", ballast, n) }
 
-// hoard adds keys until the leader holds. The boards clear the alarm for as long as they find room.
-func hoard(f *fleet.Fleet, client *clientv3.Client, leader *boards.Board) {
+// hoard adds keys until the leader holds, and returns the roles at that time. The boards clear the alarm for as long as
+// they find room, and leadership may move in each such round.
+func hoard(f *fleet.Fleet, client *clientv3.Client) (roles fleet.Roles) {
 	f.T.Helper()
 	n, value := 0, strings.Repeat("x", largeValue)
 	f.Eventually("the leader holds", func(ctx context.Context) error {
@@ -276,9 +281,16 @@ func hoard(f *fleet.Fleet, client *clientv3.Client, leader *boards.Board) {
 				break
 			}
 		}
-		s, err := fleet.View(ctx, leader)
-		return errors.Join(err, outside.HoldsIn("space/full")([]outside.Status{s}))
+		views, err := fleet.Views(ctx, f.Boards())
+		if err != nil {
+			return err
+		}
+		if roles = fleet.RolesOf(f.Boards(), views); roles.Leader == nil {
+			return errors.New("no board leads")
+		}
+		return outside.HoldsIn("space/full")([]outside.Status{views[slices.Index(f.Boards(), roles.Leader)]})
 	})
+	return roles
 }
 
 // fill overwrites one large value until etcd takes no more.
