@@ -267,6 +267,7 @@ func RestartRefusal(s State) string {
 		case s.Restart.Down && (m.Learner || p != nil && !p.Alive && s.Now.Sub(p.Since) > backSoon):
 		case m.Learner:
 			reasons = append(reasons, nameOf(s, &s.Cluster.Members[i])+" is still a learner")
+		case (p == nil || !p.Alive) && restartsDespiteAbsence(s):
 		case p == nil || !p.Alive || !p.Healthy:
 			reasons = append(reasons, nameOf(s, &s.Cluster.Members[i])+" is not healthy")
 		case p.Space&SignDefragmenting != 0:
@@ -283,7 +284,7 @@ func leaderGoesLast(s State) string {
 	}
 	var before []string
 	for _, m := range s.Cluster.Members {
-		if p := memberPeer(s, m.ID); m.ID != s.Disk.Member && p != nil && p.Restarts {
+		if p := memberPeer(s, m.ID); m.ID != s.Disk.Member && p != nil && p.Alive && p.Restarts {
 			before = append(before, p.Name)
 		}
 	}

@@ -123,7 +123,7 @@ func (s State) watchSpace(prev State) State {
 	u.Defragmenting = since(u.Defragmenting, s.Now, s.Space.Defragmenting)
 	delay, rest := restartPeriods(s)
 	u.Loose = since(u.Loose, s.Now, worthRestart(s, rest))
-	u.Due = since(u.Due, s.Now, lasts(u.Loose, s.Now, delay) && !votersGone(s))
+	u.Due = since(u.Due, s.Now, lasts(u.Loose, s.Now, delay) && !tooFewVotersLeft(s))
 	u.Unsurveyed = unsurveyed(s)
 	u.Filled = s.Etcd.Leader && s.Etcd.Alarms&AlarmSpace != 0 && (u.Filled || liveDataFills(s))
 	if !s.Etcd.Leader || !s.Space.reaches(tightPercent) {
@@ -198,12 +198,22 @@ func worthRestart(s State, rest time.Duration) bool {
 	return d.loose() && rested(rest) || wasteful && rested(24*time.Hour)
 }
 
-// votersGone reports whether gossip lacks the board of another voter.
-func votersGone(s State) bool {
-	return slices.ContainsFunc(s.Cluster.Members, func(m Member) bool {
-		p := memberPeer(s, m.ID)
-		return !m.Learner && m.ID != s.Disk.Member && (p == nil || !p.Alive)
-	})
+// tooFewVotersLeft reports whether gossip lacks the boards of so many voters that one more would cost the quorum.
+func tooFewVotersLeft(s State) bool {
+	gone := 0
+	for _, m := range s.Cluster.Members {
+		if p := memberPeer(s, m.ID); !m.Learner && m.ID != s.Disk.Member && (p == nil || !p.Alive) {
+			gone++
+		}
+	}
+	voters := s.Cluster.voters()
+	return gone > 0 && voters-gone-1 <= voters/2
+}
+
+// restartsDespiteAbsence reports whether a pending restart goes ahead while a voter is off. Only a defragmentation
+// does, because its file would meanwhile reach the quota.
+func restartsDespiteAbsence(s State) bool {
+	return s.Restart.Etcd && s.OffTrust.IsZero() && !s.Upkeep.Due.IsZero() && !tooFewVotersLeft(s)
 }
 
 // defragmenting reports whether a defragmentation explains why the local member does not answer.

@@ -65,7 +65,7 @@ func makeRoom(s State) (Action, bool) {
 // clients but keeps its vote, so it is for clusters that a restart would stop. A voter that is gone may return, and is
 // waited for until the file is nearly full.
 func cannotAwaitRestart(s State, d Database) bool {
-	return d.InUse <= smallCopy && (s.Cluster.voters() < minVoters || votersGone(s) && d.reaches(roomPercent))
+	return d.InUse <= smallCopy && (s.Cluster.voters() < minVoters || tooFewVotersLeft(s) && d.reaches(roomPercent))
 }
 
 // toRecount returns the members whose bytes in use decide the step after a compaction: this one, and the voters whose

@@ -376,3 +376,27 @@ func TestSpaceWarnings(t *testing.T) {
 		}
 	}
 }
+
+func TestLooseFileRestartsItsMemberBesideAnAbsentVoterOfFive(t *testing.T) {
+	off := func(board string) func(*State) {
+		return func(s *State) { s.peer(board).Alive, s.peer(board).Restarts = false, true }
+	}
+	follows := func(s *State) { s.Etcd.Leader, s.Etcd.Progress = false, nil }
+	for name, c := range map[string]struct {
+		edit func(*State)
+		want Verb
+	}{
+		"a follower":         {follows, RestartEtcd},
+		"the leader":         {inTurn(), Transfer},
+		"two are off":        {inTurn(follows, off("d")), ReleaseTurn},
+		"another is unwell":  {inTurn(follows, func(s *State) { s.peer("d").Healthy = false }), Wait},
+		"for another reason": {inTurn(follows, func(s *State) { s.Restart = follower().Restart }), Wait},
+	} {
+		s := five()
+		s.Turn.Until, s.Space.Database = t0.Add(time.Hour), database("a", 85, 20)
+		inTurn(off("e"), c.edit)(&s)
+		if a := Decide(s.later(0).later(recentHistory).later(restartNotice)); a.Do != c.want {
+			t.Errorf("%s: %+v, want %s", name, a, c.want)
+		}
+	}
+}

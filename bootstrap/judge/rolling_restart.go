@@ -67,17 +67,30 @@ func (j *Judge) goesLast() bool {
 }
 
 // othersWork reports whether every other voter is known to, but for one that a board
-// which goes down anyway need not wait for.
+// which goes down anyway need not wait for, and those that a defragmentation can do without.
 func (j *Judge) othersWork() bool {
+	onlyDefragments := !j.s.Upkeep.Due.IsZero() && j.s.Restart.Since.IsZero() && j.s.OffTrust.IsZero()
 	for _, m := range j.s.Cluster.Members {
 		p := j.badge(m.ID)
 		switch {
 		case m.ID == j.s.Disk.Member:
 		case p != nil && p.Alive && p.Healthy && !m.Learner:
 		case j.s.Restart.Down && (m.Learner || p != nil && !p.Alive && j.s.Now.Sub(p.Since) > 30*time.Second):
+		case onlyDefragments && !m.Learner && (p == nil || !p.Alive) && j.othersAreMajority():
 		default:
 			return false
 		}
 	}
 	return true
+}
+
+// othersAreMajority reports whether the other voters whose boards are alive make a quorum.
+func (j *Judge) othersAreMajority() bool {
+	alive := 0
+	for _, m := range j.voters() {
+		if p := j.badge(m.ID); m.ID != j.s.Disk.Member && p != nil && p.Alive {
+			alive++
+		}
+	}
+	return alive*2 > len(j.voters())
 }

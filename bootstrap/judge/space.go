@@ -28,15 +28,14 @@ func (j *Judge) makeRoom() {
 		j.rule(a.Revision > 0 && (pressed || recent && len(survey.Alarmed) > 0), "history is cut only under pressure")
 	case bootstrap.Defragment:
 		j.rule(recent && j.member(a.Target) != nil, "a member is defragmented only after it was asked for its size")
-		spare := len(j.voters()) >= 3
 		for _, m := range j.voters() {
 			p := j.badge(m.ID)
-			spare = spare && (m.ID == s.Disk.Member || p != nil && p.Alive)
 			j.rule(p == nil || p.Space&bootstrap.SignDefragmenting == 0, "voters are defragmented one at a time")
 			j.rule(p == nil || m.ID != a.Target || p.Space&bootstrap.SignCramped == 0,
 				"a defragmentation needs free disk space")
 		}
-		j.rule(!spare || len(survey.Alarmed) > 0, "a voter that can restart is not paused, except under NOSPACE")
+		j.rule(!j.othersAreMajority() || len(survey.Alarmed) > 0,
+			"a voter that can restart is not paused, except under NOSPACE")
 	case bootstrap.ClearSpace:
 		full := slices.ContainsFunc(survey.Databases,
 			func(d bootstrap.Database) bool { return d.Size*10 >= d.Quota*9 })
