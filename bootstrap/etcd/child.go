@@ -42,6 +42,7 @@ const (
 	EventCongestion    EventKind = "congestion"    // whether it leads over a link that is too slow for the log has changed
 	EventSpace         EventKind = "space"         // the size of its database or its alarms have changed
 	EventDefragmenting EventKind = "defragmenting" // it is busy with that until the next event space
+	EventLoad          EventKind = "load"          // its keys or its clients have changed by a part of their limit
 )
 
 // eventRoom is how many events a child keeps for a slow reader.
@@ -78,6 +79,8 @@ type Event struct {
 	Alarmed bool
 	// Congested comes with congestion, any number of times.
 	Congested bool
+	// Load comes with load, any number of times.
+	Load bootstrap.Load
 	// Why comes with stopped, in words; Child.Exit has it in full.
 	Why   string
 	found *jobResult
@@ -217,6 +220,8 @@ func (c *Child) hear(line []byte) {
 		c.push(Event{Kind: m.Event, Space: m.Space, Alarmed: m.Alarmed})
 	case EventCongestion:
 		c.push(Event{Kind: m.Event, Congested: m.Congested})
+	case EventLoad:
+		c.push(Event{Kind: m.Event, Load: m.Load})
 	case EventHistory:
 		c.push(Event{Kind: m.Event, History: m.History})
 	case eventFound:
@@ -263,6 +268,12 @@ func (c *Child) Exit() Exit {
 func (c *Child) CutRevoked() {
 	// It fails if the child has ended, and its connections with it.
 	_, _ = c.stdin.Write([]byte("\n"))
+}
+
+// SetWeakest tells the child what the other members can apply. Until then it goes by its own board.
+func (c *Child) SetWeakest(w bootstrap.WeakestMember) {
+	// It fails only if the child has ended.
+	_ = json.NewEncoder(c.stdin).Encode(w)
 }
 
 // Stop orders the child to hand over its leadership and to end, which takes

@@ -47,6 +47,7 @@ type message struct {
 
 	Space   bootstrap.LocalSpace `json:"space,omitzero"`
 	Alarmed bool                 `json:"alarmed,omitempty"`
+	Load    bootstrap.Load       `json:"load,omitzero"`
 }
 
 // reporter writes messages; etcd's goroutines use it too, from the fatal hooks.
