@@ -252,7 +252,7 @@ bench-outage: ## how long writes stop, by kind of fault, with five voters, next 
 bench-kubernetes: ## how long a real kube-apiserver stalls when the leader loses power, next to plain etcd (root)
 	$(GO) test -count=1 -timeout 30m -run '^$$' -bench Kubernetes -benchtime 1x ./integration/bench
 
-bench-throughput: ## puts and gets a second and their p99 without faults, next to plain etcd (root)
+bench-throughput: ## lists, gets and puts on a saturated member with 1 GiB and 20,000 keys, next to plain etcd; MUSTER_AGENT=FILE for another build (root)
 	$(GO) test -count=1 -timeout 30m -run '^$$' -bench Throughput -benchtime 1x ./integration/bench
 
 bench-rollout: ## a rollout of settings on 6 and 20 boards under a writer, next to a restart of all with the new file (root)

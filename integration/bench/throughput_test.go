@@ -2,24 +2,189 @@ package bench
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/encoding"
+	"google.golang.org/grpc/mem"
+	"google.golang.org/protobuf/proto"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/workload"
 )
 
-// BenchmarkThroughput measures puts and linearizable gets at a follower while nothing fails, beside plain etcd. Both
-// clusters run all the time and are asked in turns, so that a slower or busier moment of the machine falls on both.
-// With MUSTER_AGENT it gives the ratios of another build.
-func BenchmarkThroughput(b *testing.B) {
-	rounds := setting(b, roundsEnv, defaultRounds)
-	var puts, gets pair
-	for i, l := range []*lifeLab{oursOn(newLifeLabOf(b, 3)), byHandOn(newLifeLabOf(b, 3))} {
-		client := l.client(follower(l.found(3, l.Boards())))
-		b.Cleanup(func() { _ = client.Close() })
-		puts[i] = func(ctx context.Context) error { _, err := client.Put(ctx, "bench", "value"); return err }
-		gets[i] = func(ctx context.Context) error { _, err := client.Get(ctx, "bench"); return err }
+const (
+	loadedMemory = 1 << 30
+	loadedKeys   = 20_000
+	// A turn is long enough for several garbage collections, and short enough for both sides to meet the same machine.
+	loadTurn   = 600 * time.Millisecond
+	loadRounds = 16
+)
+
+// load is one kind of request, sent by several clients that each wait for their answer.
+type load struct {
+	name    string
+	clients int
+	method  string
+	request func(n int) proto.Message
+	least   int // bytes of a complete answer
+}
+
+func loads() []load {
+	key := func(n int) []byte { return fmt.Appendf(nil, "key/%06d", n*7919%loadedKeys) }
+	list := func(limit int64, names bool) func(int) proto.Message {
+		return func(int) proto.Message {
+			return &pb.RangeRequest{Key: []byte("key/"), RangeEnd: []byte("key0"), Limit: limit, KeysOnly: names}
+		}
 	}
-	time.Sleep(connectedFor) // the work of a founding is over by then
-	fmt.Printf("%d requests at a time at a follower, %d rounds each\n%s\n", callers, rounds,
-		compare(b, rounds, [2]string{"ours", "plain etcd"}, puts, gets))
+	const read, write = pb.KV_Range_FullMethodName, pb.KV_Put_FullMethodName
+	value := []byte(strings.Repeat("v", restoredValue))
+	return []load{
+		{"all keys", 4, read, list(0, false), loadedKeys * restoredValue},
+		{"all names", 4, read, list(0, true), loadedKeys * len(key(0))},
+		{"a page of 500 keys", 8, read, list(500, false), 500 * restoredValue},
+		{"get", 32, read, func(n int) proto.Message { return &pb.RangeRequest{Key: key(n)} }, restoredValue},
+		// Last, because it adds history.
+		{"put", 32, write, func(n int) proto.Message { return &pb.PutRequest{Key: key(n), Value: value} }, 1},
+	}
+}
+
+// BenchmarkThroughput saturates one member that has data and a memory limit, beside a stock member. Both run all the
+// time and are loaded in turns. A ratio is the median of the rounds' ratios, so a busy moment of the machine does not
+// move it. Muster's processor time includes the agent. With MUSTER_AGENT it measures another build.
+func BenchmarkThroughput(b *testing.B) {
+	rounds := setting(b, roundsEnv, loadRounds)
+	sides := [2]loaded{loadedOurs(b), loadedPlain(b)}
+	rows := [][]string{{"load", "clients", "requests/s", "plain etcd", "ratio", "processor µs", "plain etcd", "ratio",
+		"busy cores"}}
+	for _, l := range loads() {
+		b.Run(l.name, func(b *testing.B) {
+			var rates, costs [2][]float64
+			for round := -1; round < rounds; round++ { // the first one lets the heaps settle
+				for turn := range sides {
+					i := (round + turn) & 1 // neither is always the first
+					if rate, cost := sides[i].turn(b, l); round >= 0 {
+						rates[i], costs[i] = append(rates[i], rate), append(costs[i], cost)
+					}
+				}
+			}
+			rows = append(rows, slices.Concat([]string{l.name, fmt.Sprint(l.clients)}, pairedCells(rates),
+				pairedCells(costs), []string{fmt.Sprintf("%.1f", middle(rates[0])*middle(costs[0])/1e6)}))
+			b.ReportMetric(0, "ns/op")
+		})
+	}
+	fmt.Printf("one member with %d MiB and %d keys of %d bytes; medians of %d rounds\n%s\n", loadedMemory>>20,
+		loadedKeys, restoredValue, rounds, table(rows...))
+}
+
+// loaded is a cluster of one member with its keys.
+type loaded struct {
+	*fleet.Fleet
+	client *clientv3.Client
+}
+
+func loadedOurs(b *testing.B) loaded {
+	f := fleet.NewAlone(b, 1)
+	f.Board(1).LimitMemory(loadedMemory)
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, Quota: "2GiB", AutoPace: true})
+	return filled(b, f, f.TLSOf(f.Board(1)))
+}
+
+func loadedPlain(b *testing.B) loaded {
+	if err := fleet.Build("etcd", stockEtcd); err != nil {
+		b.Fatal(err)
+	}
+	p := newPlain(fleet.NewAlone(b, 4))
+	p.members = p.members[:1]
+	p.Board(1).LimitMemory(loadedMemory)
+	p.start(p.Board(1))
+	return filled(b, p.Fleet, p.identity())
+}
+
+func filled(b *testing.B, f *fleet.Fleet, identity *tls.Config) loaded {
+	client, err := workload.Client(b.Context(), f.Dial, identity, time.Minute,
+		fleet.ClientURLs([]*boards.Board{f.Board(1)}))
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.Cleanup(func() { _ = client.Close() })
+	f.Eventually("the member answers", func(ctx context.Context) error {
+		_, err := client.Get(ctx, "key/")
+		return err
+	})
+	writeKeys(b, client, loadedKeys, 1)
+	return loaded{f, client}
+}
+
+// turn returns the requests a second, and the board's processor time for each in microseconds.
+func (s loaded) turn(b *testing.B, l load) (rate, cost float64) {
+	var sent atomic.Int64
+	var clients sync.WaitGroup
+	// Not a deadline, which gRPC would pass on to the server.
+	ctx, cancel := context.WithCancel(b.Context())
+	defer cancel()
+	defer time.AfterFunc(time.Minute, cancel).Stop()
+	options := []grpc.CallOption{grpc.ForceCodecV2(sizeOnly{encoding.GetCodecV2("proto")}),
+		grpc.MaxCallRecvMsgSize(loadedMemory)}
+	before, begun := usageNow(s.Fleet, s.Pick(1)), time.Now()
+	for range l.clients {
+		clients.Go(func() {
+			for more := true; more; more = time.Since(begun) < loadTurn {
+				var size int
+				err := s.client.ActiveConnection().Invoke(ctx, l.method, l.request(int(sent.Add(1))), &size, options...)
+				if err != nil || size < l.least {
+					b.Errorf("an answer of %d bytes, want %d or more: %v", size, l.least, err)
+					return
+				}
+			}
+		})
+	}
+	if clients.Wait(); b.Failed() {
+		b.FailNow()
+	}
+	took, n := time.Since(begun), float64(sent.Load())
+	// What the requests have left to do belongs to this turn: etcd commits its database every 100 ms.
+	time.Sleep(120 * time.Millisecond)
+	return n / took.Seconds(), float64((usageNow(s.Fleet, s.Pick(1)).cpu - before.cpu).Microseconds()) / n
+}
+
+// sizeOnly leaves answers undecoded. Otherwise the client would need more processor time than the server.
+type sizeOnly struct{ encoding.CodecV2 }
+
+func (sizeOnly) Unmarshal(answer mem.BufferSlice, size any) error {
+	*size.(*int) = answer.Len()
+	return nil
+}
+
+// pairedCells returns the medians of both sides, and the median of their ratios round by round.
+func pairedCells(runs [2][]float64) []string {
+	var ratios []float64
+	for i, ours := range runs[0] {
+		ratios = append(ratios, ours/runs[1][i])
+	}
+	return []string{fmt.Sprintf("%.0f", middle(runs[0])), fmt.Sprintf("%.0f", middle(runs[1])),
+		fmt.Sprintf("%.2f", middle(ratios))}
+}
+
+func middle(runs []float64) float64 {
+	sorted := slices.Sorted(slices.Values(runs))
+	return (sorted[(len(runs)-1)/2] + sorted[len(runs)/2]) / 2
+}
+
+func TestPairedCells(t *testing.T) {
+	// The machine slows down in the middle of the second round.
+	got := pairedCells([2][]float64{{90, 90, 45}, {100, 50, 50}})
+	if want := []string{"90", "50", "0.90"}; !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
+	}
 }

@@ -3,11 +3,11 @@ package bench
 import (
 	"errors"
 	"fmt"
-	"os"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"muster/integration/boards"
 	"muster/integration/fleet"
@@ -61,33 +61,10 @@ func (u usage) since(t testing.TB, before usage) usage {
 // usageOf reads what a process has written to disks, and its processor time.
 func usageOf(pid int) (written int64, cpu time.Duration, err error) {
 	written, err = fleet.WrittenBy(pid)
-	stat, err2 := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err := errors.Join(err, err2); err != nil {
-		return 0, 0, err
+	// The clock that clock_getcpuclockid(3) returns counts nanoseconds; /proc rounds to 10 ms.
+	var used unix.Timespec
+	if err := errors.Join(err, unix.ClockGettime(int32(^pid<<3|2), &used)); err != nil {
+		return 0, 0, fmt.Errorf("process %d: %w", pid, err)
 	}
-	if cpu, err = parseCPU(string(stat)); err != nil {
-		err = fmt.Errorf("process %d: %w", pid, err)
-	}
-	return written, cpu, err
-}
-
-// parseCPU reads user and system time, the 14th and 15th field.
-func parseCPU(stat string) (time.Duration, error) {
-	fields := strings.Fields(stat[strings.LastIndex(stat, ")")+1:])
-	if len(fields) < 13 {
-		return 0, fmt.Errorf("%q is no stat line", stat)
-	}
-	user, err := strconv.ParseInt(fields[11], 10, 64)
-	system, err2 := strconv.ParseInt(fields[12], 10, 64)
-	return time.Duration(user+system) * time.Second / ticksPerSecond, errors.Join(err, err2)
-}
-
-func TestParseCPU(t *testing.T) {
-	cpu, err := parseCPU("12 (a (b) c) S 1 12 12 0 -1 4194560 100 0 0 0 250 50 0 0 20 0 9 0 100 0 0\n")
-	if err != nil || cpu != 3*time.Second {
-		t.Errorf("processor time %v, %v", cpu, err)
-	}
-	if _, err := parseCPU("12 (a) S 1"); err == nil {
-		t.Error("half a line is taken")
-	}
+	return written, time.Duration(used.Nano()), nil
 }
