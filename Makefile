@@ -300,8 +300,8 @@ crowd: ## 150 agents, two started a second: founding, a power cut of all, idle c
 size: ## stripped arm64 binary, memory of agent, etcd child and standby
 	$(GO) test -count=1 -timeout 30m -v -run '^TestSize$$' ./integration/bench -size
 
-sizing: ## the table of docs/sizing.md, under real memory limits (root)
-	$(GO) test -count=1 -timeout 60m -v -run '^TestSizing$$' ./integration -sizing
+sizing: ## the tables of docs/sizing.md under real memory limits: the data, each greedy client, and a mix of all; MIX=1m for a shorter mix (root)
+	$(GO) test -count=1 -timeout 60m -v -run '^TestSizing' ./integration -sizing $(if $(MIX),-mix $(MIX))
 
 clean: ## removes bin and dist
 	rm -rf bin dist

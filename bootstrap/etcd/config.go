@@ -89,7 +89,7 @@ type Config struct {
 	Election  time.Duration `json:"-"`
 
 	// MemoryLimit is the soft limit in bytes of the child's Go heap, see
-	// [LimitMemory]; 0 means none.
+	// [LimitMemory]; 0 means none. A server raises it to 70 % of BoardMemory, because it steers its collector itself.
 	MemoryLimit int64 `json:"memory_limit,omitempty"`
 	// BoardMemory is how many bytes of memory the board, or the control group, has;
 	// 0 means that it is not known.

@@ -47,7 +47,8 @@ func tuneProcess(c Config) {
 	wal.SegmentSizeBytes = segmentBytes
 	debug.SetGCPercent(sizingFor(c.BoardMemory).gcPercent)
 	if c.MemoryLimit > 0 {
-		LimitMemory(c.MemoryLimit)
+		// Admitted responses may fill half of the board. A limit below the live heap keeps the collector running.
+		LimitMemory(max(c.MemoryLimit, c.BoardMemory*7/10))
 	}
 	if c.RefuseOlderPeers {
 		refuseOlderPeers()

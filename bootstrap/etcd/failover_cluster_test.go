@@ -124,7 +124,7 @@ func lostWrites(ctx context.Context, c *clientv3.Client, lease int64) map[string
 	leases, locks := pb.NewLeaseClient(conn), v3lockpb.NewLockClient(conn)
 	return map[string]func() error{
 		"put":       func() error { return failure(c.Put(ctx, "lost", "")) },
-		"large put": func() error { return failure(c.Put(ctx, "lost", strings.Repeat("x", largeRequest))) },
+		"large put": func() error { return failure(c.Put(ctx, "lost", strings.Repeat("x", 64<<10))) },
 		"delete":    func() error { return failure(c.Delete(ctx, "before")) },
 		"txn":       func() error { return failure(c.Txn(ctx).Then(clientv3.OpPut("lost", "")).Commit()) },
 		"compact":   func() error { return failure(c.Compact(ctx, 2)) },

@@ -182,7 +182,7 @@ func next(t *testing.T, ch *Child, kind EventKind) Event {
 		select {
 		case e := <-ch.Events():
 			if e.Kind != kind && (e.Kind == EventProgress || e.Kind == EventMembers || e.Kind == EventMark ||
-				e.Kind == EventCatchUp || e.Kind == EventDiskWait || e.Kind == EventSpace) {
+				e.Kind == EventCatchUp || e.Kind == EventDiskWait || e.Kind == EventSpace || e.Kind == EventLoad) {
 				continue
 			}
 			if e.Kind != kind {
@@ -252,7 +252,7 @@ func members(t *testing.T, n int, files TLSFiles) []Config {
 			Name: fmt.Sprintf("board-%d", i+1), Dir: filepath.Join(t.TempDir(), "etcd"),
 			PeerURL:   fmt.Sprintf("%s://%s:%d", scheme, ip, peer),
 			ClientURL: fmt.Sprintf("%s://%s:%d", scheme, ip, client),
-			Token:     "token-of-the-plan", State: "new", QuotaBytes: 64 << 20,
+			Token:     "token-of-the-plan", State: "new", QuotaBytes: 64 << 20, BoardMemory: 1 << 30,
 			CA: files.CA, Cert: files.Cert, Key: files.Key,
 		}
 		list = append(list, c)

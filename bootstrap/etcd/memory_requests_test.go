@@ -1,24 +1,60 @@
 package etcd
 
 import (
-	"context"
 	"errors"
 	"fmt"
+	"io"
+	"slices"
 	"strings"
-	"sync"
 	"testing"
-	"testing/synctest"
 
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/v3lock/v3lockpb"
+	"google.golang.org/protobuf/proto"
+
+	"muster/bootstrap"
 )
+
+// memberWith starts a single member on a board with that much memory. With 0 it answers as a stock etcd does.
+func memberWith(t *testing.T, memory int64) (*Child, Config, *clientv3.Client) {
+	t.Helper()
+	cs := members(t, 1, TLSFiles{})
+	cs[0].BoardMemory = memory
+	children, _ := spawnAll(t, cs)
+	return children[0], cs[0], dial(t, cs...).c
+}
+
+// putKeys writes n keys under a prefix, a hundred or a megabyte at a time.
+func putKeys(t *testing.T, client *clientv3.Client, prefix string, n, bytes int, options ...clientv3.OpOption) error {
+	var puts []clientv3.Op
+	for i := range n {
+		puts = append(puts, clientv3.OpPut(fmt.Sprintf("%s%06d", prefix, i), strings.Repeat("x", bytes), options...))
+	}
+	for some := range slices.Chunk(puts, min(100, 1<<20/bytes)) {
+		if _, err := client.Txn(soon(t)).Then(some...).Commit(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func mustDo(t *testing.T, client *clientv3.Client, ops ...clientv3.Op) {
+	t.Helper()
+	for _, op := range ops {
+		if _, err := client.Do(soon(t), op); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func advises(err error, advice string) bool {
+	return err != nil && strings.Contains(err.Error(), advice)
+}
 
 // TestReadsBeyondMemoryAreRefused: on a board of 64 MiB, 20 MB of values cannot be held twice in half of it.
 func TestReadsBeyondMemoryAreRefused(t *testing.T) {
-	cs := members(t, 1, TLSFiles{})
-	cs[0].BoardMemory = 64 << 20
-	spawnAll(t, cs)
-	client := dial(t, cs...).c
+	_, _, client := memberWith(t, 64<<20)
 	const keys = 100
 	for n := range keys {
 		if _, err := client.Put(soon(t), fmt.Sprintf("k%03d", n), strings.Repeat("x", 200_000)); err != nil {
@@ -38,6 +74,8 @@ func TestReadsBeyondMemoryAreRefused(t *testing.T) {
 		{"in a nested transaction", in(in(all)), true},
 		{"sorted", clientv3.OpGet("k", prefix, two, clientv3.WithSort(clientv3.SortByValue, clientv3.SortAscend)), true},
 		{"deleted and returned", clientv3.OpDelete("k", prefix, clientv3.WithPrevKV()), true},
+		{"compared", clientv3.OpTxn([]clientv3.Cmp{clientv3.Compare(clientv3.Version("k"), ">", 0).WithPrefix()}, nil, nil),
+			true},
 		{"one key", clientv3.OpGet("k001"), false},
 		{"a page", clientv3.OpGet("k", prefix, two), false},
 		{"names", clientv3.OpGet("k", prefix, clientv3.WithKeysOnly()), false},
@@ -53,39 +91,137 @@ func TestReadsBeyondMemoryAreRefused(t *testing.T) {
 	}
 }
 
-func TestLargeWritesTakeTurns(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a := newAdmission(512 << 20)
-		client, giveUp := context.WithCancel(t.Context())
-		running, finish := make(chan context.Context, 100), make(chan struct{})
-		write := func(ctx context.Context) error {
-			_, err := a.write(ctx, 1<<20, func(ctx context.Context) (any, error) {
-				running <- ctx
-				<-finish
-				return nil, nil
-			})
-			return err
+func TestWritesGoByTheWeakestMember(t *testing.T) {
+	child, _, client := memberWith(t, 1<<30)
+	if err := putKeys(t, client, "k/", 4000, 1000); err != nil {
+		t.Fatal(err)
+	}
+	prefix := clientv3.WithPrefix()
+	// A branch that is not taken counts too, so these can be repeated.
+	refused := func(op clientv3.Op, advice string) func() bool {
+		return func() bool {
+			_, err := client.Txn(soon(t)).Else(op, clientv3.OpPut("other", "")).Commit()
+			return advises(err, advice)
 		}
-		var writers sync.WaitGroup
-		for range 64 {
-			writers.Go(func() { _ = write(client) })
-		}
-		synctest.Wait()
-		if len(running) != 4 {
-			t.Errorf("%d writes run at once, want 4", len(running))
-		}
-		if err := write(client); !errors.Is(err, rpctypes.ErrGRPCRequestTooManyRequests) {
-			t.Errorf("a write beyond an eighth of the memory: %v", err)
-		}
-		giveUp()
-		synctest.Wait()
-		if err := (<-running).Err(); err != nil || a.queued.Load() != 4<<20 {
-			t.Errorf("after the clients gave up, %d bytes count, and a proposed write sees %v", a.queued.Load(), err)
-		}
-		close(finish)
-		writers.Wait()
-		if err := write(t.Context()); err != nil || a.queued.Load() != 0 {
-			t.Errorf("a later write: %v, with %d bytes left over", err, a.queued.Load())
-		}
+	}
+	deletion := refused(clientv3.OpDelete("k/", prefix), "`agent delete PREFIX`")
+	child.SetWeakest(bootstrap.WeakestMember{Memory: 8 << 20})
+	eventually(t, "a deletion is refused for a small board", deletion)
+	eventually(t, "so is a read within a write", refused(clientv3.OpGet("k/", prefix), "fewer keys"))
+	if _, err := client.Delete(soon(t), "k/", prefix); !advises(err, "4000 keys") {
+		t.Errorf("a plain deletion: %v", err)
+	}
+	_, err := v3lockpb.NewLockClient(client.ActiveConnection()).Lock(soon(t), &v3lockpb.LockRequest{Name: []byte("k")})
+	if !advises(err, "choose a name") {
+		t.Errorf("a lock above the data: %v", err)
+	}
+	mustDo(t, client, clientv3.OpGet("k/", prefix), clientv3.OpDelete("k/003", prefix))
+
+	child.SetWeakest(bootstrap.WeakestMember{})
+	eventually(t, "this board alone can delete all", func() bool { return !deletion() })
+	child.SetWeakest(bootstrap.WeakestMember{FanOut: 1 << 20})
+	eventually(t, "not for the watches of another member", deletion)
+	mustDo(t, client, clientv3.OpDelete("k/0000", prefix))
+}
+
+func TestKeysStopGrowingAtTheLimit(t *testing.T) {
+	child, _, client := memberWith(t, 1<<30)
+	const memory = 2 << 20
+	limit := int(bootstrap.LoadLimit(memory).Keys)
+	if err := putKeys(t, client, "k/", limit*4/3, 1); err != nil {
+		t.Fatal(err)
+	}
+	for next(t, child, EventLoad).Load.Keys < int64(limit) {
+	}
+	child.SetWeakest(bootstrap.WeakestMember{Memory: memory})
+	eventually(t, "new keys are refused", func() bool {
+		_, err := client.Txn(soon(t)).Else(clientv3.OpPut("new", "")).Commit()
+		return advises(err, "`agent delete --compact PREFIX`")
 	})
+	mustDo(t, client, clientv3.OpPut("k/000001", "an old key is still written"))
+	for n := range 20 {
+		mustDo(t, client, clientv3.OpDelete(fmt.Sprintf("k/%04d", n), clientv3.WithPrefix()))
+	}
+	compactAll(t, client)
+	eventually(t, "new keys are taken again", func() bool { return putKeys(t, client, "new/", 100, 1) == nil })
+}
+
+func compactAll(t *testing.T, client *clientv3.Client) int64 {
+	t.Helper()
+	now, err := client.Get(soon(t), "any")
+	if err == nil {
+		_, err = client.Compact(soon(t), now.Header.Revision, clientv3.WithCompactPhysical())
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return now.Header.Revision
+}
+
+func TestLeaseTakesNoMoreKeysThanCanBeDeleted(t *testing.T) {
+	child, _, client := memberWith(t, 1<<30)
+	var busy, full clientv3.OpOption
+	for _, with := range []*clientv3.OpOption{&busy, &full} {
+		lease, err := client.Grant(soon(t), 3600)
+		if err != nil {
+			t.Fatal(err)
+		}
+		*with = clientv3.WithLease(lease.ID)
+	}
+	for n := range 10 {
+		if err := errors.Join(putKeys(t, client, "busy/", 100, 1, busy),
+			putKeys(t, client, fmt.Sprint("full/", n), 100, 1, full)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	child.SetWeakest(bootstrap.WeakestMember{Memory: 4 << 20}) // 800 keys
+	eventually(t, "the full lease takes no new key", func() bool {
+		_, err := client.Txn(soon(t)).Else(clientv3.OpPut("new", "", full)).Commit()
+		return advises(err, "use a new lease")
+	})
+	mustDo(t, client, clientv3.OpPut("full/0000001", "", full), clientv3.OpPut("new", "", busy))
+}
+
+// TestStreamedReadsEqualEtcds also wants small chunks where small values are followed by large ones.
+func TestStreamedReadsEqualEtcds(t *testing.T) {
+	_, _, ours := memberWith(t, 512<<20)
+	_, _, stock := memberWith(t, 0)
+	for _, client := range []*clientv3.Client{ours, stock} {
+		mustDo(t, client, clientv3.OpPut("0", ""), clientv3.OpPut("0", ""))
+		compactAll(t, client)
+		if err := errors.Join(putKeys(t, client, "a", 1100, 1), putKeys(t, client, "b", 20, 150_000)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	read := func(client *clientv3.Client, r *pb.RangeRequest) (whole *pb.RangeResponse, largest int, err error) {
+		whole = &pb.RangeResponse{}
+		stream, err := pb.NewKVClient(client.ActiveConnection()).RangeStream(soon(t), r)
+		for err == nil {
+			var chunk *pb.RangeStreamResponse
+			if chunk, err = stream.Recv(); err == nil {
+				proto.Merge(whole, chunk.RangeResponse)
+				largest = max(largest, proto.Size(chunk))
+			}
+		}
+		whole.Header = &pb.ResponseHeader{Revision: whole.Header.GetRevision()}
+		return whole, largest, err
+	}
+	a, end := []byte("a"), []byte{0}
+	for _, r := range []*pb.RangeRequest{
+		{Key: a, RangeEnd: end}, {Key: a, RangeEnd: []byte("b")}, {Key: a}, {Key: []byte("b000003")}, {},
+		{Key: a, RangeEnd: end, Limit: 1}, {Key: a, RangeEnd: end, Limit: 1110}, {Key: a, RangeEnd: end, Limit: 1120},
+		{Key: a, RangeEnd: end, KeysOnly: true}, {Key: a, RangeEnd: end, CountOnly: true, Limit: 1},
+		{Key: a, RangeEnd: end, Revision: 6}, {Key: a, RangeEnd: end, Revision: 2}, {Key: a, RangeEnd: end, Revision: 999},
+		{Key: a, RangeEnd: end, SortOrder: pb.RangeRequest_DESCEND}, {Key: a, RangeEnd: end, MinModRevision: 5},
+	} {
+		got, largest, err := read(ours, r)
+		want, _, wantErr := read(stock, r)
+		if !proto.Equal(got, want) || err.Error() != wantErr.Error() || largest > 1<<20 {
+			t.Errorf("%v: %d of %d keys in chunks of up to %d bytes, %v; want %d of %d, %v", r, len(got.Kvs), got.Count, largest,
+				err, len(want.Kvs), want.Count, wantErr)
+		}
+	}
+	if all, largest, err := read(stock, &pb.RangeRequest{Key: a, RangeEnd: end}); err != io.EOF || largest < 2<<20 {
+		t.Errorf("etcd itself sends %d keys in chunks of up to %d bytes: %v", len(all.Kvs), largest, err)
+	}
 }

@@ -24,8 +24,8 @@ const (
 // how far it has applied its log, and, once ready is closed, what a leader sees of its peers, whether access control
 // shuts the agent out, how large the database is and how fast the disk. One timer for all. It ends with ctx or the
 // server.
-func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientConns, history *eraWatch, told []Member,
-	ready <-chan struct{}, r *reporter) {
+func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientConns, load *loadWatch, history *eraWatch,
+	told []Member, ready <-chan struct{}, r *reporter) {
 	members, peers := lists{told}, newVitals(time.Duration(e.Config().ElectionMs)*time.Millisecond)
 	log, access, disk := applied{}, newAccess(c), newWriteStats(c.WritesEvery)
 	lagging := catchUpWatch{dir: c.Dir}
@@ -77,6 +77,7 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 		access.look(e.Server, r)
 		disk.look(r)
 		clients.look()
+		load.look(r)
 		changed = e.Server.LeaderChangedNotify() // before the look at who leads
 		leader := e.Server.Leader()
 		if leader != 0 && leader != e.Server.MemberID() && time.Since(unrest) > peaceAfter {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/x509"
 	"fmt"
-	"io"
 	"os"
 	"sync"
 
@@ -93,8 +92,8 @@ func (c *clientConns) look() {
 	c.known = here
 }
 
-// connections calls do with each connection to the client port, its inode, and its caller if that is known.
-func (c *clientConns) connections(do func(fd int, socket uint64, k *caller)) error {
+// sockets calls do with each connection to the client port.
+func (c *clientConns) sockets(do func(fd int)) error {
 	at, err := listenAddress(c.url)
 	if err != nil {
 		return err
@@ -104,9 +103,16 @@ func (c *clientConns) connections(do func(fd int, socket uint64, k *caller)) err
 		return err
 	}
 	for fd := range sockets {
-		if listens(fd) {
-			continue
+		if !listens(fd) {
+			do(fd)
 		}
+	}
+	return nil
+}
+
+// connections calls do with each connection to the client port, its inode, and its caller if that is known.
+func (c *clientConns) connections(do func(fd int, socket uint64, k *caller)) error {
+	return c.sockets(func(fd int) {
 		k, socket := c.known[callerOf(fd)], inode(fd)
 		if k != nil && k.socket == 0 {
 			k.socket = socket
@@ -115,8 +121,7 @@ func (c *clientConns) connections(do func(fd int, socket uint64, k *caller)) err
 			k = nil
 		}
 		do(fd, socket, k)
-	}
-	return nil
+	})
 }
 
 // inode returns the inode of an open file, or 0 if it is closed.
@@ -128,22 +133,15 @@ func inode(fd int) uint64 {
 	return uint64(file.Ino)
 }
 
-// cutOnRequest calls cut whenever the parent writes to in, until in is closed.
-func (c *clientConns) cutOnRequest(in io.Reader, lg *zap.Logger) {
-	order := make([]byte, 64)
-	for {
-		n, err := in.Read(order)
-		if n > 0 && c.revoked != "" {
-			ended, failed := c.cut()
-			if failed != nil {
-				lg.Error("connections of revoked certificates may stay open", zap.Error(failed))
-			} else if ended > 0 {
-				lg.Info("connections were ended because certificates were revoked", zap.Int("connections", ended))
-			}
-		}
-		if err != nil {
-			return
-		}
+// cutRevoked serves [Child.CutRevoked].
+func (c *clientConns) cutRevoked(lg *zap.Logger) {
+	if c.revoked == "" {
+		return
+	}
+	if ended, err := c.cut(); err != nil {
+		lg.Error("connections of revoked certificates may stay open", zap.Error(err))
+	} else if ended > 0 {
+		lg.Info("connections were ended because certificates were revoked", zap.Int("connections", ended))
 	}
 }
 

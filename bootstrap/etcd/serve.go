@@ -10,15 +10,18 @@ import (
 	"os/signal"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/server/v3/embed"
+	"go.etcd.io/etcd/server/v3/etcdserver"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 
 	"muster/bootstrap"
+	"muster/bootstrap/etcd/internal/admission"
 )
 
 // stopLimit is how long an ordered stop may take before the child leaves all
@@ -72,8 +75,8 @@ func (r *reporter) end(code int, why string) int {
 // Serve is the child: it reads a [Config] from in, runs etcd and returns the
 // exit code, one of the Code constants, which its caller must pass to os.Exit at
 // once: goroutines of etcd are still alive. Events go to out and log lines to
-// logs. Each byte that follows on in says that the list of revoked certificates has
-// changed. The end of in, SIGTERM and the end of ctx are orders to stop. exit is
+// logs. Each line that follows on in comes from [Child.SetWeakest] or
+// [Child.CutRevoked]. The end of in, SIGTERM and the end of ctx are orders to stop. exit is
 // os.Exit; it is called from etcd's goroutines after an error at level fatal or
 // panic, which cannot be survived, and must not return.
 //
@@ -104,20 +107,27 @@ func Serve(ctx context.Context, in io.Reader, out, logs io.Writer, exit func(int
 		level = zerolog.InfoLevel
 	}
 	lg := newZap(logs, level, lastLine{r, exit, CodeFatal}, lastLine{r, exit, CodePanic})
-	clients := newClientConns(c)
+	clients, gate := newClientConns(c), admission.New(c.BoardMemory)
 	go func() {
 		// This goroutine ends with the pipe or with the process.
-		clients.cutOnRequest(in, lg)
+		lines(io.MultiReader(dec.Buffered(), in), func(line []byte) {
+			if weakest := (bootstrap.WeakestMember{}); json.Unmarshal(line, &weakest) == nil {
+				gate.SetWeakest(weakest)
+			} else if len(line) > 0 {
+				clients.cutRevoked(lg)
+			}
+		})
 		cancel()
 	}()
-	return run(ctx, c, clients, r, lg, exit)
+	return run(ctx, c, clients, gate, r, lg, exit)
 }
 
 // run starts etcd and stays with it to its end.
-func run(ctx context.Context, c Config, clients *clientConns, r *reporter, lg *zap.Logger, exit func(int)) int {
+func run(ctx context.Context, c Config, clients *clientConns, gate *admission.Gate, r *reporter, lg *zap.Logger,
+	exit func(int)) int {
 	eras := *cmp.Or(c.Eras, &Eras{})
 	guard := &eraGuard{trusted: eras.Trusted, refuse: func(why string) { exit(r.end(CodeUnverified, why)) }}
-	bound, requests := &logBound{budget: logBudgetFor(c.BoardMemory)}, newAdmission(c.BoardMemory)
+	bound := &logBound{budget: logBudgetFor(c.BoardMemory)}
 	cfg, err := settings(c, bound.watch(guard.watch(lg)))
 	if err != nil {
 		return r.end(CodeStartError, err.Error())
@@ -125,9 +135,14 @@ func run(ctx context.Context, c Config, clients *clientConns, r *reporter, lg *z
 	// The failover comes last: a call that waits for admission has not turned to the leader yet.
 	calls := newFailover()
 	users := newLogins(calls)
-	cfg.GRPCAdditionalServerOptions = slices.Concat(clients.options(), users.options(),
-		[]grpc.ServerOption{requests.option(), nextLearner(&requests.server)}, calls.options())
+	var server atomic.Pointer[etcdserver.EtcdServer]
+	cfg.GRPCAdditionalServerOptions = slices.Concat(clients.options(), users.options(), gate.Options(),
+		[]grpc.ServerOption{nextLearner(&server)}, calls.options())
 	tuneProcess(c)
+	load := &loadWatch{gate: gate, shedder: &shedder{memory: c.BoardMemory, clients: clients, lg: lg}}
+	if c.BoardMemory > 0 {
+		go steerCollector(c.BoardMemory, load.shedder.look)
+	}
 	go watchDiskWaits(ctx, r)
 	// Before StartEtcd: a start with foreign IDs writes them into the data
 	// directory and speaks to other members.
@@ -197,19 +212,20 @@ func run(ctx context.Context, c Config, clients *clientConns, r *reporter, lg *z
 		e = b.e
 		started()
 	}
-	requests.server.Store(e.Server)
+	server.Store(e.Server)
+	gate.Start(e.Server)
 	go users.run(ctx, e.Server)
 	go calls.run(ctx, failoverMemberOf(e.Server))
 	if err := bound.start(e.Server); err != nil {
 		return r.end(CodeStartError, fmt.Sprintf("bound the raft log: %v", err))
 	}
 	history := &eraWatch{guard: guard, dir: c.Dir, told: eras.Own}
-	return accompany(ctx, c, e, clients, history, seen.haveLog, r, lg)
+	return accompany(ctx, c, e, clients, load, history, seen.haveLog, r, lg)
 }
 
 // accompany says what has started and stays with it.
-func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *clientConns, history *eraWatch, haveLog bool,
-	r *reporter, lg *zap.Logger) int {
+func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *clientConns, load *loadWatch, history *eraWatch,
+	haveLog bool, r *reporter, lg *zap.Logger) int {
 	member, cluster := e.Server.MemberID().String(), e.Server.Cluster().ID().String()
 	if why := foreign(c, member, cluster); why != "" {
 		return r.end(CodeForeignIDs, why)
@@ -232,7 +248,7 @@ func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *clientConn
 	saidReady := make(chan struct{})
 	// It ends with the order to stop or with the server. Nobody waits for it: the
 	// process ends at once, and must not hang because it does.
-	go pollServer(ctx, c, e, clients, history, list, saidReady, r)
+	go pollServer(ctx, c, e, clients, load, history, list, saidReady, r)
 	var intact <-chan error
 	if haveLog {
 		intact = compare(ctx, c, e)

@@ -111,5 +111,7 @@ func TCPStateOf(fd int) (TCPState, error) {
 		RTO:         time.Duration(info.Rto) * time.Microsecond,
 		Unacked:     info.Unacked > 0 || info.Probes > 0,
 		Retransmits: int(info.Retransmits),
+		Received:    info.Bytes_received,
+		Unsent:      uint64(info.Notsent_bytes),
 	}, nil
 }

@@ -1,0 +1,202 @@
+package admission
+
+import (
+	"context"
+	"errors"
+	"math"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/server/v3/lease"
+	"go.etcd.io/etcd/server/v3/storage/backend"
+	"go.etcd.io/etcd/server/v3/storage/mvcc"
+	"go.etcd.io/etcd/server/v3/storage/schema"
+)
+
+// leaseRecheck is the least time between two counts of the keys of leases that seem full.
+const leaseRecheck = 5 * time.Second
+
+// censusTaker keeps the census up to date. It reads each new record once, and all records after a compaction.
+type censusTaker struct {
+	store      *store
+	leaseLimit func() int64
+	wake       chan struct{}
+
+	mu     sync.Mutex
+	census *census // nil until the first count has ended
+
+	latest atomic.Pointer[appliedSizes]
+	stock  atomic.Pointer[stock]
+}
+
+// appliedSizes includes all entries of the raft log up to an index.
+type appliedSizes struct {
+	sizes
+	applied uint64
+}
+
+// stock is what the data takes of every member's memory. It lags by a second or two.
+type stock struct {
+	keys, revisions, leases int64
+	fullLeases              map[int64]bool
+
+	applied       uint64
+	settled       bool // nothing changes until the next entry is applied
+	leasesChecked time.Time
+}
+
+func startCensus(s *store, leaseLimit func() int64) *censusTaker {
+	t := &censusTaker{store: s, leaseLimit: leaseLimit, wake: make(chan struct{}, 1)}
+	go func() {
+		for {
+			select {
+			case <-t.wake:
+				_ = t.update() // the server stops, or etcd will meet the same damaged record
+			case <-s.server.StoppingNotify():
+				return
+			}
+		}
+	}()
+	return t
+}
+
+// refresh has the census and the stock updated in the background.
+func (t *censusTaker) refresh() {
+	if s := t.stock.Load(); s != nil && s.settled && s.applied == t.store.server.AppliedIndex() {
+		return
+	}
+	select {
+	case t.wake <- struct{}{}:
+	default:
+	}
+}
+
+// sizes returns the present sizes, or nil if the census is far behind.
+func (t *censusTaker) sizes() *sizes {
+	applied := t.store.server.AppliedIndex()
+	for pages := 0; ; pages++ {
+		switch s := t.latest.Load(); {
+		case s != nil && s.applied >= applied:
+			return &s.sizes
+		case s == nil || pages == 8:
+			t.refresh()
+			return nil
+		}
+		if _, err := t.advance(); err != nil {
+			return nil
+		}
+	}
+}
+
+// advance adds a page to the census, and publishes its sizes if no more follow.
+func (t *censusTaker) advance() (more bool, err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	applied := t.store.server.AppliedIndex()
+	if more, err = t.countPage(t.census); !more && err == nil {
+		t.latest.Store(&appliedSizes{t.census.sizes, applied})
+	}
+	return more, err
+}
+
+func (t *censusTaker) countPage(c *census) (more bool, err error) {
+	c.next, more, err = t.store.records(c.next, math.MaxInt64-1, func(r record) bool {
+		c.add(r)
+		return true
+	})
+	return more, err
+}
+
+func (t *censusTaker) update() error {
+	var now stock
+	if before := t.stock.Load(); before != nil {
+		now = *before
+	}
+	now.applied, now.leases = t.store.server.AppliedIndex(), 0
+	var finished int64
+	err := t.store.view(func(tx backend.UnsafeReader) error {
+		finished, _ = mvcc.UnsafeReadFinishedCompact(tx)
+		return tx.UnsafeForEach(schema.Lease, func(_, _ []byte) error { now.leases++; return nil })
+	})
+	// The old census remains an upper bound while a compaction runs.
+	compacted := max(t.store.compacted(), 0)
+	if now.settled = finished >= compacted; err == nil && (t.census == nil || finished > t.census.finished) {
+		err = t.recount(compacted, finished)
+	}
+	for more := true; more && err == nil; {
+		more, err = t.advance()
+	}
+	if err != nil {
+		return err
+	}
+	var suspects []int64
+	limit := t.leaseLimit()
+	t.mu.Lock()
+	now.keys, now.revisions = t.census.index/indexEntry, t.census.revisions
+	for id, puts := range t.census.leased {
+		if puts >= limit {
+			suspects = append(suspects, id)
+		}
+	}
+	t.mu.Unlock()
+	switch {
+	case len(suspects) == 0:
+		now.fullLeases = nil
+	case time.Since(now.leasesChecked) >= leaseRecheck:
+		now.fullLeases, now.leasesChecked = t.fullLeases(suspects, limit), time.Now()
+	default:
+		now.settled = false
+	}
+	t.stock.Store(&now)
+	return nil
+}
+
+func (t *censusTaker) recount(compacted, finished int64) (err error) {
+	c := newCensus(compacted, finished)
+	for more := true; more; {
+		if more, err = t.countPage(c); err != nil {
+			return err
+		}
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.census = c
+	return nil
+}
+
+// fullLeases asks etcd for the real number of keys of some leases, and corrects the census.
+func (t *censusTaker) fullLeases(suspects []int64, limit int64) map[int64]bool {
+	s, full := t.store.server, map[int64]bool{}
+	ctx, cancel := context.WithTimeout(context.Background(), leaseRecheck)
+	defer cancel()
+	ctx = s.AuthStore().WithRoot(ctx)
+	for _, id := range suspects {
+		counted := t.leasedKeys(id)
+		var found *pb.LeaseTimeToLiveResponse
+		err := t.store.whileOpen(func() (err error) {
+			found, err = s.LeaseTimeToLive(ctx, &pb.LeaseTimeToLiveRequest{ID: id, Keys: true})
+			return err
+		})
+		if err != nil && !errors.Is(err, lease.ErrLeaseNotFound) {
+			continue // a lease whose one key is rewritten all day must not be refused on suspicion
+		}
+		keys := int64(len(found.GetKeys()))
+		full[id] = keys >= limit
+		t.mu.Lock()
+		t.census.leased[id] += keys - counted
+		t.mu.Unlock()
+	}
+	return full
+}
+
+// leasedKeys returns about the most keys that a lease has.
+func (t *censusTaker) leasedKeys(id int64) int64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.census == nil {
+		return 0
+	}
+	return t.census.leased[id]
+}

@@ -1,0 +1,138 @@
+package admission
+
+import (
+	"math"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/v3election/v3electionpb"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/v3lock/v3lockpb"
+	"go.etcd.io/etcd/server/v3/etcdserver/txn"
+	"google.golang.org/protobuf/proto"
+)
+
+// demand is what a unary call asks of the member's memory. Both branches of a transaction count.
+type demand struct {
+	reads   []*pb.RangeRequest // loaded at once, for the response or for a comparison
+	deletes []*pb.RangeRequest
+	puts    []*pb.PutRequest
+	bytes   int64 // of the raft entry, if that can be large
+
+	lock   *pb.RangeRequest // the keys of a lock or an election
+	queues bool             // the call waits for other clients
+
+	grant     *pb.LeaseGrantRequest
+	leaseKeys int64 // the lease whose keys are listed
+	pass      pass
+}
+
+// pass is a call that goes through all data.
+type pass int
+
+const (
+	noPass pass = iota
+	listLeases
+	hashKeys
+	defragment
+)
+
+func demandOf(request any) (d demand) {
+	switch r := request.(type) {
+	case *pb.RangeRequest:
+		d.addRead(r)
+	case *pb.PutRequest:
+		d.addPut(r)
+		d.bytes = int64(len(r.Key) + len(r.Value))
+	case *pb.DeleteRangeRequest:
+		d.addDelete(r)
+		d.bytes = int64(len(r.Key) + len(r.RangeEnd))
+	case *pb.TxnRequest:
+		if d.addTxn(r); d.writes() {
+			d.bytes = int64(proto.Size(r))
+		}
+	case *pb.LeaseGrantRequest:
+		d.grant = r
+	case *pb.LeaseTimeToLiveRequest:
+		if r.Keys {
+			d.leaseKeys = r.ID
+		}
+	case *pb.LeaseLeasesRequest:
+		d.pass = listLeases
+	case *pb.HashKVRequest:
+		d.pass = hashKeys
+	case *pb.DefragmentRequest:
+		d.pass = defragment
+	case *v3lockpb.LockRequest:
+		d.lock, d.queues = lockRange(r.Name), true
+	case *v3electionpb.CampaignRequest:
+		d.lock, d.queues = lockRange(r.Name), true
+	case *v3electionpb.LeaderRequest:
+		d.lock = lockRange(r.Name)
+	case *v3electionpb.ProclaimRequest:
+		d.bytes = int64(len(r.Value))
+	}
+	return d
+}
+
+func (d *demand) writes() bool { return len(d.puts)+len(d.deletes) > 0 }
+
+func (d *demand) addRead(r *pb.RangeRequest) {
+	if !r.CountOnly {
+		d.reads = append(d.reads, r)
+	}
+}
+
+func (d *demand) addPut(r *pb.PutRequest) {
+	if d.puts = append(d.puts, r); r.PrevKv || r.IgnoreValue {
+		d.addRead(&pb.RangeRequest{Key: r.Key})
+	}
+}
+
+func (d *demand) addDelete(r *pb.DeleteRangeRequest) {
+	keys := &pb.RangeRequest{Key: r.Key, RangeEnd: r.RangeEnd}
+	if d.deletes = append(d.deletes, keys); r.PrevKv {
+		d.addRead(keys)
+	}
+}
+
+func (d *demand) addTxn(r *pb.TxnRequest) {
+	for _, c := range r.Compare {
+		// Single keys are compared one after the other.
+		if len(c.GetRangeEnd()) > 0 {
+			d.addRead(&pb.RangeRequest{Key: c.Key, RangeEnd: c.RangeEnd})
+		}
+	}
+	for _, branch := range [][]*pb.RequestOp{r.Success, r.Failure} {
+		for _, op := range branch {
+			switch {
+			case op.GetRequestRange() != nil:
+				d.addRead(op.GetRequestRange())
+			case op.GetRequestPut() != nil:
+				d.addPut(op.GetRequestPut())
+			case op.GetRequestDeleteRange() != nil:
+				d.addDelete(op.GetRequestDeleteRange())
+			case op.GetRequestTxn() != nil:
+				d.addTxn(op.GetRequestTxn())
+			}
+		}
+	}
+}
+
+// lockRange returns the keys that etcd sorts to find the holder of a lock or the leader of an election.
+func lockRange(name []byte) *pb.RangeRequest {
+	return &pb.RangeRequest{Key: []byte(string(name) + "/"), RangeEnd: []byte(string(name) + "0")}
+}
+
+// loadedKeys returns the most keys that etcd loads for a read. It loads one beyond the limit, and the whole range to
+// sort or filter it (etcd v3.7.3 server/etcdserver/txn/range.go).
+func loadedKeys(r *pb.RangeRequest) int64 {
+	switch {
+	case len(r.RangeEnd) == 0:
+		return 1
+	case r.Limit <= 0 || !txn.IsDefaultOrdering(r.SortTarget, r.SortOrder) || txn.HasRevisionFilters(r):
+		return math.MaxInt64
+	}
+	return min(r.Limit, math.MaxInt64-1) + 1
+}
+
+// namesOnly reports whether etcd answers a read from its index.
+func namesOnly(r *pb.RangeRequest) bool { return r.KeysOnly && r.SortTarget != pb.RangeRequest_VALUE }

@@ -1,0 +1,189 @@
+package admission
+
+import (
+	"cmp"
+	"context"
+	"sync/atomic"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"go.etcd.io/etcd/server/v3/etcdserver"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/v3election/v3electionpb"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
+	"google.golang.org/grpc/status"
+
+	"muster/bootstrap"
+)
+
+// Gate admits, delays or refuses the calls to one member.
+type Gate struct {
+	memory int64 // of the board, in bytes
+	others atomic.Pointer[bootstrap.WeakestMember]
+
+	started chan struct{} // closed once store and census are set
+	store   *store
+	census  *censusTaker
+
+	calls, streams *quota
+	backlog        *quota // bytes of events that wait for their clients
+	watches        *watchSet
+	room           *room
+	writes         *writeQueue
+	growth         growth
+}
+
+// New returns the gate for a board with that many bytes of memory. If that is unknown, 0, all is admitted.
+func New(memory int64) *Gate {
+	limit := bootstrap.LoadLimit(memory)
+	g := &Gate{memory: memory, started: make(chan struct{}), room: newRoom(memory), writes: newWriteQueue(memory),
+		calls:   &quota{limit: limit.Streams, modest: 8, assured: 2},
+		streams: &quota{limit: limit.Streams, modest: 8},
+		backlog: &quota{limit: memory / 32, modest: 256 << 10},
+		watches: &watchSet{quota: quota{limit: limit.Watches, modest: 32}},
+	}
+	g.SetWeakest(bootstrap.WeakestMember{})
+	return g
+}
+
+// Start lets calls through to s.
+func (g *Gate) Start(s *etcdserver.EtcdServer) {
+	g.store = openStore(s)
+	g.census = startCensus(g.store, func() int64 { return keysPerLease(g.weakestMemory()) })
+	close(g.started)
+}
+
+// SetWeakest tells the gate what the other members can apply.
+func (g *Gate) SetWeakest(w bootstrap.WeakestMember) { g.others.Store(&w) }
+
+func (g *Gate) weakestMemory() int64 { return min(g.memory, cmp.Or(g.others.Load().Memory, g.memory)) }
+
+// Load returns the member's load, without its connections. It also has the census updated in the background, so it must
+// be called about once a second. known is false until the first census has ended.
+func (g *Gate) Load() (load bootstrap.Load, known bool) {
+	if g.memory == 0 {
+		return load, false
+	}
+	g.census.refresh()
+	stock := g.census.stock.Load()
+	if stock == nil {
+		return load, false
+	}
+	return bootstrap.Load{Keys: stock.keys, Revisions: stock.revisions, Leases: stock.leases,
+		Streams: g.streams.inUse(), Watches: g.watches.quota.inUse(), FanOut: g.watches.fanOut()}, true
+}
+
+// Options returns the server's interceptors.
+func (g *Gate) Options() []grpc.ServerOption {
+	if g.memory == 0 {
+		return nil
+	}
+	return []grpc.ServerOption{grpc.ChainUnaryInterceptor(g.unary), grpc.ChainStreamInterceptor(g.stream)}
+}
+
+func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
+	<-g.started
+	c, d := clientOf(ctx), demandOf(request)
+	switch {
+	case d.queues && g.streams.take(c, 1):
+		defer g.streams.give(c, 1)
+	case d.queues:
+		return nil, g.tooManyStreams()
+	case g.calls.take(c, 1):
+		defer g.calls.give(c, 1)
+	default:
+		return nil, rpctypes.ErrGRPCRequestTooManyRequests
+	}
+	if err := g.admit(ctx, c, &d); err != nil {
+		return nil, err
+	}
+	if d.bytes < mediumWrite {
+		return next(ctx, request)
+	}
+	done, err := g.writes.await(ctx, c, d.bytes)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	// The entry stays in memory when its client gives up, so it keeps its turn. etcd's own timeout ends the wait.
+	return next(context.WithoutCancel(ctx), request)
+}
+
+// admit checks what a call costs every member, and then waits for the memory that it takes on this one.
+func (g *Gate) admit(ctx context.Context, c client, d *demand) error {
+	if err := g.admitGrowth(ctx, c, d); err != nil {
+		return err
+	}
+	if err := g.admitApply(ctx, d); err != nil {
+		return err
+	}
+	if d.lock != nil {
+		return g.admitLock(ctx, d.lock)
+	}
+	held, err := g.reserve(ctx, c, d)
+	if held != nil {
+		// The response is encoded and sent after the handler has returned.
+		context.AfterFunc(ctx, held.release)
+	}
+	return err
+}
+
+func (g *Gate) stream(server any, s grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {
+	<-g.started
+	c := clientOf(s.Context())
+	// The agent takes its snapshots by a stream, and needs the assured calls for that.
+	count := g.streams
+	if info.FullMethod == pb.Maintenance_Snapshot_FullMethodName || info.FullMethod == pb.KV_RangeStream_FullMethodName {
+		count = g.calls
+	}
+	if !count.take(c, 1) {
+		return g.tooManyStreams()
+	}
+	defer count.give(c, 1)
+	handle := func(s grpc.ServerStream) error { return next(server, s) }
+	switch info.FullMethod {
+	case pb.Watch_Watch_FullMethodName:
+		return g.serveWatches(s, c, handle)
+	case pb.KV_RangeStream_FullMethodName:
+		return g.serveRange(s, c, handle)
+	case v3electionpb.Election_Observe_FullMethodName:
+		return handle(observeStream{s, g})
+	}
+	return handle(s)
+}
+
+func (g *Gate) tooManyStreams() error {
+	return refusal("this member's board of %d MiB holds no more than %d streams and waiting locks; close some, let "+
+		"watches share a stream, or use another member", g.memory>>20, g.streams.limit)
+}
+
+// refusal returns the error for a call that there is no memory for.
+func refusal(format string, args ...any) error {
+	return status.Errorf(codes.ResourceExhausted, "muster: "+format, args...)
+}
+
+// client is a connection. Behind the JSON gateway, which has one connection for all, it is a host.
+type client struct {
+	address string
+	json    bool
+}
+
+func clientOf(ctx context.Context) client {
+	if hosts := metadata.ValueFromIncomingContext(ctx, "x-forwarded-for"); len(hosts) > 0 {
+		return client{hosts[0], true}
+	}
+	if from, ok := peer.FromContext(ctx); ok {
+		return client{address: from.Addr.String()}
+	}
+	return client{}
+}
+
+// costs returns the memory that a response takes for this client. The gateway decodes it, and encodes it again as text.
+func (c client) costs(bytes int64) int64 {
+	if c.json {
+		return 4 * bytes
+	}
+	return bytes
+}

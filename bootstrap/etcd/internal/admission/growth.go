@@ -1,0 +1,88 @@
+package admission
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/server/v3/storage/mvcc"
+
+	"muster/bootstrap"
+)
+
+// modestRate is how many keys, revisions and leases a client may add each second once their limit is reached.
+const modestRate = 32
+
+// keysPerLease is half of what one deletion may take, because the end of a lease cannot be refused.
+func keysPerLease(memory int64) int64 { return applyLimit(memory) / changeMemory(2, 2*shortName, 0) }
+
+// growth slows the clients down once the data has reached a limit, and stops them at a third more.
+type growth struct {
+	mu    sync.Mutex
+	since time.Time
+	added map[client]int64
+}
+
+// allows reports whether a client may add n to a stock.
+func (g *growth) allows(c client, n, stock, limit int64) bool {
+	if n == 0 || stock < limit {
+		return true
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if time.Since(g.since) >= time.Second {
+		g.since, g.added = time.Now(), map[client]int64{}
+	}
+	if stock >= limit+limit/3 || g.added[c]+n > modestRate {
+		return false
+	}
+	g.added[c] += n
+	return true
+}
+
+// admitGrowth refuses writes that add to what every member keeps in memory: the index and the leases.
+func (g *Gate) admitGrowth(ctx context.Context, c client, d *demand) error {
+	stock := g.census.stock.Load()
+	if stock == nil || len(d.puts) == 0 && d.grant == nil {
+		return nil
+	}
+	memory := g.weakestMemory()
+	limit := bootstrap.LoadLimit(memory)
+	const full = "the cluster has %d %s, the most that a member's board of %d MiB holds; "
+	if d.grant != nil {
+		leases := stock.leases
+		if d.grant.ID != 0 {
+			leases = min(leases, limit.Leases) // the agents' locks have fixed IDs, and must not be stopped
+		}
+		if !g.growth.allows(c, 1, leases, limit.Leases) {
+			return refusal(full+"let keys share a lease, and revoke unused leases", stock.leases, "leases", memory>>20)
+		}
+	}
+	var created int64
+	for _, put := range d.puts {
+		if stock.fullLeases[put.Lease] && !g.hasLease(ctx, put) {
+			return refusal("the lease has more keys than a member's board of %d MiB can delete at once; use a new lease",
+				memory>>20)
+		}
+		if stock.keys >= limit.Keys && g.store.count(ctx, &pb.RangeRequest{Key: put.Key}) == 0 {
+			created++
+		}
+	}
+	if !g.growth.allows(c, created, stock.keys, limit.Keys) {
+		return refusal(full+"delete keys and their history with `agent delete --compact PREFIX`", stock.keys, "keys",
+			memory>>20)
+	}
+	// Revisions go by themselves with the next compaction, so modest clients are never stopped.
+	if !g.growth.allows(c, int64(len(d.puts)), min(stock.revisions, limit.Revisions), limit.Revisions) {
+		return refusal(full+"write more slowly, compact the history, or shorten etcd.history", stock.revisions,
+			"revisions", memory>>20)
+	}
+	return nil
+}
+
+// hasLease reports whether the key of a put has that put's lease already.
+func (g *Gate) hasLease(ctx context.Context, put *pb.PutRequest) bool {
+	found, err := g.store.get(ctx, put.Key, nil, mvcc.RangeOptions{})
+	return err == nil && len(found.KVs) == 1 && found.KVs[0].Lease == put.Lease
+}

@@ -1,0 +1,172 @@
+package admission
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/v3election/v3electionpb"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/status"
+)
+
+const (
+	// smallResponse is the memory of a response that needs no claim. The limit on calls bounds their sum.
+	smallResponse = 32 << 10
+	// roomWait is how long a call waits for others to free memory before it is refused.
+	roomWait = 20 * time.Second
+
+	readLess = "read fewer keys at a time, with a limit and in the order of keys, or as a stream"
+)
+
+// reserve claims the memory that a call takes on this member. A small call gets no grant.
+func (g *Gate) reserve(ctx context.Context, c client, d *demand) (*grant, error) {
+	if len(d.reads) > 0 {
+		return g.reserveReads(ctx, c, d.reads)
+	}
+	if d.pass == noPass && d.leaseKeys == 0 {
+		return nil, nil
+	}
+	s, stock := g.census.latest.Load(), g.census.stock.Load()
+	if stock == nil {
+		return nil, nil // the first census takes a moment, in which few calls arrive
+	}
+	switch d.pass {
+	case listLeases:
+		return g.await(ctx, c, c.costs(stock.leases*100), "try again later")
+	case hashKeys:
+		// etcd lists the newest revision of each key.
+		return g.await(ctx, c, s.keys*80, "try again later")
+	case defragment:
+		// etcd commits its copy every 10,000 records (etcd v3.7.3 server/storage/backend/backend.go, defragLimit). The
+		// census may not have seen the last compaction yet.
+		need := min(s.records.most(10_000), g.store.server.Backend().SizeInUse())
+		return g.await(ctx, c, need, "try again later, or first delete large values and compact the history")
+	}
+	_, need := s.span(g.census.leasedKeys(d.leaseKeys), true)
+	return g.await(ctx, c, c.costs(need), "ask without the lease's keys")
+}
+
+// reserveReads tries the cheapest estimate first: the census alone, then a count from the index, and only then the keys
+// themselves.
+func (g *Gate) reserveReads(ctx context.Context, c client, reads []*pb.RangeRequest) (*grant, error) {
+	guess := func(most int64) (*grant, bool) {
+		if most = c.costs(most); most <= smallResponse || most > g.memory/16 {
+			return nil, most <= smallResponse
+		}
+		held := g.room.try(claim{client: c, bytes: most, guessed: true})
+		return held, held != nil
+	}
+	s := g.census.sizes()
+	if s != nil {
+		_, most := spanOf(s, reads, loadedKeys)
+		if held, ok := guess(most); ok {
+			return held, nil
+		}
+	}
+	reads = g.permitted(ctx, reads)
+	if s != nil {
+		least, most := spanOf(s, reads, func(r *pb.RangeRequest) int64 { return min(loadedKeys(r), g.store.count(ctx, r)) })
+		if most <= least*3/2 && c.costs(most) <= g.memory/8 {
+			return g.await(ctx, c, c.costs(most), readLess)
+		}
+		if held, ok := guess(most); ok {
+			return held, nil
+		}
+	}
+	return g.await(ctx, c, c.costs(g.measure(ctx, reads, g.memory/2)), readLess)
+}
+
+// await waits for room, or refuses with some advice.
+func (g *Gate) await(ctx context.Context, c client, need int64, advice string) (*grant, error) {
+	if need <= smallResponse {
+		return nil, nil
+	}
+	waiting, cancel := context.WithTimeout(ctx, roomWait)
+	defer cancel()
+	if held := g.room.await(waiting, claim{client: c, bytes: need}); held != nil {
+		return held, nil
+	}
+	if ctx.Err() != nil {
+		return nil, endOf(ctx)
+	}
+	return nil, refusal("the response needs at least %d MiB of memory, which this member's board of %d MiB cannot spare; %s",
+		need>>20+1, g.memory>>20, advice)
+}
+
+// endOf returns the error for a call whose context has ended.
+func endOf(ctx context.Context) error {
+	if _, ok := status.FromError(ctx.Err()); ok {
+		return ctx.Err() // "no leader", for a stream that requires one
+	}
+	return status.FromContextError(ctx.Err()).Err()
+}
+
+func spanOf(s *sizes, reads []*pb.RangeRequest, keys func(*pb.RangeRequest) int64) (least, most int64) {
+	for _, r := range reads {
+		l, m := s.span(keys(r), namesOnly(r))
+		least, most = least+l, most+m
+	}
+	return least, most
+}
+
+// permitted leaves out the reads that etcd will refuse.
+func (g *Gate) permitted(ctx context.Context, reads []*pb.RangeRequest) []*pb.RangeRequest {
+	return slices.DeleteFunc(slices.Clone(reads), func(r *pb.RangeRequest) bool { return !g.store.permits(ctx, r) })
+}
+
+// measure reads the ranges, and returns the memory for their response or a number above limit.
+func (g *Gate) measure(ctx context.Context, reads []*pb.RangeRequest, limit int64) (need int64) {
+	s := g.census.sizes()
+	for _, r := range reads {
+		left := loadedKeys(r)
+		for kv, err := range g.store.keys(ctx, r, s.step(smallResponse, namesOnly(r))) {
+			need += memoryOf(kv)
+			if left--; err != nil || left == 0 || need > limit {
+				break // etcd will report the error
+			}
+		}
+	}
+	return need
+}
+
+func memoryOf(kv *mvccpb.KeyValue) int64 {
+	if kv == nil {
+		return 0
+	}
+	return responseMemory(1, int64(len(kv.Key)+len(kv.Value)))
+}
+
+// fit reports whether a response to the reads takes no more memory than limit.
+func (g *Gate) fit(ctx context.Context, reads []*pb.RangeRequest, limit int64) bool {
+	if s := g.census.sizes(); s != nil {
+		if _, most := spanOf(s, reads, loadedKeys); most <= limit {
+			return true
+		}
+	}
+	return g.measure(ctx, g.permitted(ctx, reads), limit) <= limit
+}
+
+// admitLock refuses a lock or an election whose name is the prefix of much data. etcd loads all of that again and
+// again, through a client within the server, which no interceptor sees.
+func (g *Gate) admitLock(ctx context.Context, keys *pb.RangeRequest) error {
+	if g.fit(ctx, []*pb.RangeRequest{keys}, g.weakestMemory()/256) {
+		return nil
+	}
+	return refusal("too much data lies under the name of this lock or election; choose a name that no other keys begin with")
+}
+
+// observeStream admits the election that a client asks to observe.
+type observeStream struct {
+	grpc.ServerStream
+	gate *Gate
+}
+
+func (s observeStream) RecvMsg(m any) error {
+	if err := s.ServerStream.RecvMsg(m); err != nil {
+		return err
+	}
+	return s.gate.admitLock(s.Context(), lockRange(m.(*v3electionpb.LeaderRequest).Name))
+}

@@ -1,0 +1,194 @@
+package admission
+
+import (
+	"context"
+	"runtime"
+	"runtime/metrics"
+	"slices"
+	"sync"
+	"time"
+)
+
+// claim asks for memory for one response.
+type claim struct {
+	client client
+	bytes  int64
+	// guessed: the response may be far smaller, so the claim must not take room that others need.
+	guessed bool
+	// lingers: the response may stay in the heap long after the claim is released, if its client does not read.
+	lingers bool
+}
+
+// lane is the part of the memory that a claim is granted from.
+type lane int
+
+const (
+	noLane      lane = iota
+	generalLane      // what the heap leaves of half of the memory
+	reserveLane      // a sixteenth beyond that, for clients that hold little
+)
+
+// occupancy is the state of the room, in bytes.
+type occupancy struct {
+	memory, live     int64 // live includes the granted responses that exist already
+	general, reserve int64 // granted
+	own              int64 // granted to the client that asks
+}
+
+// modestBytes is the most that a client holds with the help of the reserve.
+func modestBytes(memory int64) int64 { return memory / 64 }
+
+func (o occupancy) laneFor(c claim) lane {
+	ceiling, reserveCeiling := o.memory/2, Critical(o.memory)
+	if o.own > 0 || c.guessed {
+		ceiling = o.memory * 3 / 8
+	}
+	if c.lingers {
+		reserveCeiling = o.memory / 2
+	}
+	switch {
+	case o.live+o.general+c.bytes <= ceiling:
+		return generalLane
+	case !c.guessed && o.own+c.bytes <= modestBytes(o.memory) && o.reserve+c.bytes <= o.memory/16 &&
+		o.live <= reserveCeiling:
+		return reserveLane
+	}
+	return noLane
+}
+
+// Critical returns the live heap from which a member on a board with that much memory is in danger.
+func Critical(memory int64) int64 { return memory * 3 / 5 }
+
+// Live returns the bytes of the stacks, and of the heap that the last garbage collection kept.
+func Live() int64 {
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
+	metrics.Read(live)
+	return int64(live[0].Value.Uint64() + live[1].Value.Uint64())
+}
+
+// room grants claims. It goes by the real heap, which also holds the index, the raft log and unread responses.
+type room struct {
+	memory  int64
+	live    func() int64
+	collect func()
+
+	mu         sync.Mutex
+	granted    [reserveLane + 1]int64
+	held       map[client]int64
+	waiting    []*grant
+	served     int // how many have stopped waiting
+	collecting bool
+}
+
+// grant is a claim that waits or was granted.
+type grant struct {
+	claim
+	room  *room
+	lane  lane
+	ready chan struct{}
+}
+
+func newRoom(memory int64) *room {
+	return &room{memory: memory, live: Live, collect: runtime.GC, held: map[client]int64{}}
+}
+
+// try grants a claim at once, or returns nil.
+func (r *room) try(c claim) *grant {
+	g, live := &grant{claim: c, room: r}, r.live()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.place(g, live) {
+		return nil
+	}
+	return g
+}
+
+// await waits for room. It returns nil if ctx ends first, or if the claim can never fit. A claim that fits passes those
+// that wait.
+func (r *room) await(ctx context.Context, c claim) *grant {
+	if g := r.try(c); g != nil || c.bytes > r.memory/2 {
+		return g
+	}
+	g := &grant{claim: c, room: r, ready: make(chan struct{})}
+	r.mu.Lock()
+	r.waiting = append(r.waiting, g)
+	if !r.collecting {
+		r.collecting = true
+		go r.collectWhileStuck(r.served)
+	}
+	r.mu.Unlock()
+	select {
+	case <-g.ready:
+		return g
+	case <-ctx.Done():
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if g.lane != noLane {
+		return g
+	}
+	r.waiting = slices.DeleteFunc(r.waiting, func(other *grant) bool { return other == g })
+	return nil
+}
+
+func (r *room) place(g *grant, live int64) bool {
+	g.lane = occupancy{r.memory, live, r.granted[generalLane], r.granted[reserveLane], r.held[g.client]}.laneFor(g.claim)
+	if g.lane != noLane {
+		r.granted[g.lane] += g.bytes
+		r.held[g.client] += g.bytes
+	}
+	return g.lane != noLane
+}
+
+// release gives the memory back. A nil grant has none.
+func (g *grant) release() {
+	if g == nil {
+		return
+	}
+	r := g.room
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.granted[g.lane] -= g.bytes
+	if r.held[g.client] -= g.bytes; r.held[g.client] == 0 {
+		delete(r.held, g.client)
+	}
+	r.serve()
+}
+
+// serve grants the waiting claims that fit, the oldest first.
+func (r *room) serve() {
+	if len(r.waiting) == 0 {
+		return
+	}
+	live := r.live()
+	r.waiting = slices.DeleteFunc(r.waiting, func(g *grant) bool {
+		if r.place(g, live) {
+			r.served++
+			close(g.ready)
+		}
+		return g.lane != noLane
+	})
+}
+
+// collectWhileStuck collects garbage while claims wait and none is served: only a collection shows that earlier
+// responses are gone.
+func (r *room) collectWhileStuck(served int) {
+	const shortest, longest = 100 * time.Millisecond, 2 * time.Second
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for pause := shortest; len(r.waiting) > 0; served = r.served {
+		r.mu.Unlock()
+		time.Sleep(pause)
+		r.mu.Lock()
+		if r.serve(); r.served == served {
+			r.mu.Unlock()
+			r.collect()
+			r.mu.Lock()
+			r.serve()
+		}
+		if pause = min(2*pause, longest); r.served != served {
+			pause = shortest
+		}
+	}
+	r.collecting = false
+}

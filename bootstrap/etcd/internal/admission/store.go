@@ -1,0 +1,211 @@
+package admission
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"sync"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"go.etcd.io/etcd/server/v3/auth"
+	"go.etcd.io/etcd/server/v3/etcdserver"
+	"go.etcd.io/etcd/server/v3/storage/backend"
+	"go.etcd.io/etcd/server/v3/storage/mvcc"
+	"go.etcd.io/etcd/server/v3/storage/schema"
+	"google.golang.org/protobuf/encoding/protowire"
+)
+
+// store reads the member's database in short transactions. None is opened within another, because a defragmentation
+// blocks new ones while it waits for the open ones.
+type store struct {
+	server *etcdserver.EtcdServer
+
+	mu     sync.RWMutex
+	closed bool
+}
+
+func openStore(server *etcdserver.EtcdServer) *store {
+	s := &store{server: server}
+	// The server closes its database only after the attached goroutines have ended.
+	server.GoAttach(func() {
+		<-server.StoppingNotify()
+		s.close()
+	})
+	select {
+	case <-server.StoppingNotify(): // too late to attach
+		s.close()
+	default:
+	}
+	return s
+}
+
+func (s *store) close() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.closed = true
+}
+
+// whileOpen runs read unless the server stops.
+func (s *store) whileOpen(read func() error) error {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if s.closed {
+		return rpctypes.ErrGRPCStopped
+	}
+	return read()
+}
+
+func (s *store) view(read func(backend.UnsafeReader) error) error {
+	return s.whileOpen(func() error {
+		tx := s.server.Backend().ConcurrentReadTx()
+		tx.RLock()
+		defer tx.RUnlock()
+		return read(tx)
+	})
+}
+
+// revision returns the newest revision, and compacted the oldest that can be read.
+func (s *store) revision() int64  { return s.server.KV().Rev() }
+func (s *store) compacted() int64 { return s.server.KV().FirstRev() }
+
+// permits reports whether the caller may read a range. The size of any other is none of its business.
+func (s *store) permits(ctx context.Context, r *pb.RangeRequest) bool {
+	user, err := s.server.AuthInfoFromCtx(ctx)
+	return err == nil && allowed(s.server.AuthStore().IsRangePermitted, user, r)
+}
+
+// permitsDeletion is like permits.
+func (s *store) permitsDeletion(ctx context.Context, r *pb.RangeRequest) bool {
+	user, err := s.server.AuthInfoFromCtx(ctx)
+	return err == nil && allowed(s.server.AuthStore().IsDeleteRangePermitted, user, r)
+}
+
+func allowed(check func(*auth.AuthInfo, []byte, []byte) error, user *auth.AuthInfo, r *pb.RangeRequest) bool {
+	if user == nil {
+		user = &auth.AuthInfo{}
+	}
+	// A call is repeated if users have changed meanwhile.
+	err := check(user, r.Key, r.RangeEnd)
+	return err == nil || errors.Is(err, auth.ErrAuthOldRevision)
+}
+
+// get reads a range as a request spells it.
+func (s *store) get(ctx context.Context, key, end []byte, o mvcc.RangeOptions) (found *mvcc.RangeResult, err error) {
+	if len(end) == 0 {
+		end = nil
+	} else if string(end) == openEnd {
+		end = []byte{}
+	}
+	err = s.whileOpen(func() error {
+		found, err = s.server.KV().Range(ctx, key, end, o)
+		return err
+	})
+	return found, err
+}
+
+// openEnd as the end of a range means all keys that follow.
+const openEnd = "\x00"
+
+// count returns the number of keys in a range, from the index. A range that etcd cannot read has none.
+func (s *store) count(ctx context.Context, r *pb.RangeRequest) int64 {
+	found, err := s.get(ctx, r.Key, r.RangeEnd, mvcc.RangeOptions{Rev: r.Revision, CountOnly: true})
+	if err != nil {
+		return 0
+	}
+	return int64(found.Count)
+}
+
+// keys yields a range in the order of keys, and holds step of them at a time.
+func (s *store) keys(ctx context.Context, r *pb.RangeRequest, step int64) iter.Seq2[*mvccpb.KeyValue, error] {
+	return func(yield func(*mvccpb.KeyValue, error) bool) {
+		page := mvcc.RangeOptions{Limit: min(step, loadedKeys(r)), Rev: r.Revision, FastKeysOnly: namesOnly(r)}
+		for from := r.Key; ; {
+			found, err := s.get(ctx, from, r.RangeEnd, page)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			for _, kv := range found.KVs {
+				if !yield(kv, nil) {
+					return
+				}
+			}
+			if len(r.RangeEnd) == 0 || int64(len(found.KVs)) < page.Limit {
+				return
+			}
+			from = slices.Concat(found.KVs[len(found.KVs)-1].Key, []byte{0})
+		}
+	}
+}
+
+// record is one revision of a key, as the database stores it. Its bytes are valid only within their transaction.
+type record struct {
+	at             mvcc.Revision
+	deleted        bool
+	encoded, key   []byte
+	version, lease int64
+}
+
+// recordsPerPage is how many records one transaction reads.
+const recordsPerPage = 256
+
+// records visits one page of the history, from a position up to a revision, while visit returns true. It returns the
+// next position, and whether more may follow.
+func (s *store) records(from mvcc.Revision, upTo int64, visit func(record) bool) (next mvcc.Revision, more bool,
+	err error) {
+	next = from
+	begin := mvcc.RevToBytes(from, mvcc.NewRevBytes())
+	end := mvcc.RevToBytes(mvcc.Revision{Main: upTo + 1}, mvcc.NewRevBytes())
+	err = s.view(func(tx backend.UnsafeReader) error {
+		// A limited read prefers the newest records, which are still in the write buffer, to those in the file (etcd
+		// v3.7.3 server/storage/backend/read_tx.go). So all before the first record that it offers is read first.
+		first, _ := tx.UnsafeRange(schema.Key, begin, end, 1)
+		if len(first) == 0 {
+			return nil
+		}
+		positions, values := tx.UnsafeRange(schema.Key, begin, first[0], recordsPerPage)
+		if more = len(positions) > 0; !more {
+			positions, values = tx.UnsafeRange(schema.Key, begin, end, recordsPerPage)
+			more = len(positions) == recordsPerPage
+		}
+		for i, position := range positions {
+			r, err := parseRecord(position, values[i])
+			if err != nil {
+				return err
+			}
+			if next = (mvcc.Revision{Main: r.at.Main, Sub: r.at.Sub + 1}); !visit(r) {
+				more = true
+				break
+			}
+		}
+		return nil
+	})
+	return next, more, err
+}
+
+// parseRecord reads the fields of a [mvccpb.KeyValue] without copying its value.
+func parseRecord(position, encoded []byte) (record, error) {
+	const keyField, versionField, leaseField = 1, 4, 6
+	r := record{at: mvcc.BytesToRev(position), deleted: mvcc.IsTombstone(position), encoded: encoded}
+	for rest := encoded; len(rest) > 0; {
+		field, _, length := protowire.ConsumeField(rest)
+		if length < 0 {
+			return r, fmt.Errorf("revision %d of the database: %w", r.at.Main, protowire.ParseError(length))
+		}
+		value := rest[protowire.SizeTag(field):length]
+		switch number, _ := protowire.ConsumeVarint(value); field {
+		case keyField:
+			r.key, _ = protowire.ConsumeBytes(value)
+		case versionField:
+			r.version = int64(number)
+		case leaseField:
+			r.lease = int64(number)
+		}
+		rest = rest[length:]
+	}
+	return r, nil
+}

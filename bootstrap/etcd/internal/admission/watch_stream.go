@@ -1,0 +1,107 @@
+package admission
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/v3rpc"
+	"google.golang.org/grpc"
+)
+
+// watchStream stands between etcd and a client's watches. For a watch that starts in the past or falls behind, etcd
+// loads all missed events at once, and stops all writes meanwhile (etcd v3.7.3 server/storage/mvcc/watchable_store.go,
+// syncWatchers). So etcd only sees watches that start now and never lag, and missed events are sent from here in
+// batches. etcd still checks permissions, assigns IDs and matches new events.
+type watchStream struct {
+	grpc.ServerStream
+	gate   *Gate
+	client client
+	ctx    context.Context
+	fail   context.CancelCauseFunc
+	sender sync.WaitGroup
+
+	mu      sync.Mutex
+	queue   watchQueue
+	sending bool
+}
+
+func (g *Gate) serveWatches(stream grpc.ServerStream, c client, handle func(grpc.ServerStream) error) error {
+	s := &watchStream{ServerStream: stream, gate: g, client: c,
+		queue: watchQueue{client: c, backlog: g.backlog, all: g.watches, watches: map[int64]*watch{}}}
+	s.ctx, s.fail = context.WithCancelCause(stream.Context())
+	err := handle(s)
+	if ended := stream.Context().Err(); ended == nil && s.ctx.Err() != nil {
+		err = context.Cause(s.ctx)
+	} else if ended != nil && ended != context.Canceled {
+		err = ended // only this context says "no leader" to a client that requires one
+	}
+	s.fail(nil)
+	s.sender.Wait()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.queue.close()
+	return err
+}
+
+func (s *watchStream) Context() context.Context { return s.ctx }
+
+func (s *watchStream) RecvMsg(m any) error {
+	if err := s.ServerStream.RecvMsg(m); err != nil {
+		return err
+	}
+	r := m.(*pb.WatchRequest).GetCreateRequest()
+	if r == nil {
+		return nil
+	}
+	// Previous values can be far larger than their events, so they too are loaded here.
+	w := &watch{keys: keyRange{cmp.Or(string(r.Key), "\x00"), string(r.RangeEnd)}, filters: v3rpc.FiltersFromRequest(r),
+		prevKV: r.PrevKv, fragment: r.Fragment}
+	r.PrevKv, r.Fragment = false, false
+	if db := s.gate.store; r.StartRevision > 0 && r.StartRevision <= db.revision() && r.StartRevision >= db.compacted() {
+		w.history, r.StartRevision = r.StartRevision, 0
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	// etcd's handler does not wait for the goroutine that receives.
+	if err := s.ctx.Err(); err != nil {
+		return err
+	}
+	if !s.gate.watches.add(s.client, w.keys) {
+		w.refusal = fmt.Sprintf("muster: this member's board of %d MiB holds no more than %d watches; cancel some, watch a "+
+			"prefix instead of its keys, or use another member", s.gate.memory>>20, s.gate.watches.quota.limit)
+		r.StartRevision = -1 // etcd refuses that, in the order of the requests
+	}
+	s.queue.asked = append(s.queue.asked, w)
+	return nil
+}
+
+// SendMsg never waits for the client.
+func (s *watchStream) SendMsg(m any) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.queue.add(m.(*pb.WatchResponse)); !s.sending {
+		s.sending = true
+		s.sender.Go(s.send)
+	}
+	return nil
+}
+
+// send works the queue off.
+func (s *watchStream) send() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for len(s.queue.deliveries) > 0 && s.ctx.Err() == nil {
+		d := *s.queue.deliveries[0] // a replay may be extended meanwhile
+		s.mu.Unlock()
+		reached, err := s.deliver(d)
+		if err != nil {
+			s.fail(err)
+		}
+		s.mu.Lock()
+		s.queue.done(reached)
+	}
+	s.sending = false
+}

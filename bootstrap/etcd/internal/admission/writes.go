@@ -1,0 +1,110 @@
+package admission
+
+import (
+	"context"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+)
+
+const (
+	// Writes of these sizes wait for their turn. Smaller ones, such as the agent's, never queue behind larger ones.
+	mediumWrite, largeWrite = 4 << 10, 64 << 10
+
+	// changeOverhead is what a member holds for each key that a write changes, beside copies of the name: the record in
+	// three buffers, the entry in the index, and the event. eventOverhead comes on top for each watch of the key.
+	changeOverhead, eventOverhead = 560, 96
+	// assuredChanges is how many keys a write may always change: etcd's default for one transaction.
+	assuredChanges = 128
+)
+
+// applyLimit is how much of a board's memory one write may take while it is applied. Members apply one at a time.
+func applyLimit(memory int64) int64 { return memory / 4 }
+
+// changeMemory returns what a member holds while it changes so many keys, whose names have so many bytes.
+func changeMemory(keys, names, fanOut int64) int64 {
+	return keys*(changeOverhead+fanOut*eventOverhead) + 3*names
+}
+
+// admitApply refuses a write that the weakest member could not apply. Once in the raft log, it would kill that member
+// again at every start.
+func (g *Gate) admitApply(ctx context.Context, d *demand) error {
+	if !d.writes() {
+		return nil
+	}
+	memory := g.weakestMemory()
+	left := applyLimit(memory)
+	keys, err := g.changedKeys(ctx, d)
+	if err != nil {
+		return err
+	}
+	if keys > assuredChanges {
+		names := keys * shortName
+		if s := g.census.latest.Load(); s != nil {
+			names = s.names.most(keys)
+		}
+		if left -= changeMemory(keys, names, max(g.watches.fanOut(), g.others.Load().FanOut)); left < 0 {
+			return refusal("changing %d keys at once, with the events for their watches, needs more memory than a member's "+
+				"board of %d MiB can spare; change fewer keys at a time, or delete them with `agent delete PREFIX`",
+				keys, memory>>20)
+		}
+	}
+	// Only this member encodes the response, so the others take half.
+	if len(d.reads) > 0 && !g.fit(ctx, d.reads, 2*left) {
+		return refusal("this write loads more keys than a member's board of %d MiB can spare; compare, return or read "+
+			"fewer keys at a time", memory>>20)
+	}
+	return nil
+}
+
+func (g *Gate) changedKeys(ctx context.Context, d *demand) (int64, error) {
+	keys := int64(len(d.puts))
+	for _, r := range d.deletes {
+		if len(r.RangeEnd) == 0 {
+			keys++
+			continue
+		}
+		select {
+		case <-g.store.server.ApplyWaitCommit(): // a member that lags would count too few
+		case <-ctx.Done():
+			return 0, endOf(ctx)
+		}
+		if g.store.permitsDeletion(ctx, r) {
+			keys += g.store.count(ctx, r)
+		}
+	}
+	return keys, nil
+}
+
+// writeQueue limits the bytes of the writes under way. Each is held several times on each member.
+type writeQueue struct {
+	bytes         quota
+	medium, large chan struct{} // one element for each write under way
+}
+
+func newWriteQueue(memory int64) *writeQueue {
+	turns := max(memory>>27, 4)
+	return &writeQueue{bytes: quota{limit: memory / 8, modest: 2 << 20}, medium: make(chan struct{}, 32*turns),
+		large: make(chan struct{}, turns)}
+}
+
+// await waits for a write's turn. If too many wait, it returns the error that etcd gives when it is overloaded.
+func (q *writeQueue) await(ctx context.Context, c client, bytes int64) (done func(), err error) {
+	turns := q.medium
+	if bytes >= largeWrite {
+		turns = q.large
+	}
+	// A write of any size passes if it is alone.
+	if bytes = min(c.costs(bytes), q.bytes.limit); !q.bytes.take(c, bytes) {
+		return nil, rpctypes.ErrGRPCRequestTooManyRequests
+	}
+	select {
+	case turns <- struct{}{}:
+		return func() {
+			<-turns
+			q.bytes.give(c, bytes)
+		}, nil
+	case <-ctx.Done():
+		q.bytes.give(c, bytes)
+		return nil, endOf(ctx)
+	}
+}

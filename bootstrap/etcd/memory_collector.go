@@ -1,0 +1,45 @@
+package etcd
+
+import (
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+	"time"
+)
+
+// garbageLimit is the most that a busy member's heap grows for the sake of speed. More saves next to nothing.
+const garbageLimit = 128 << 20
+
+// gcPercent returns GOGC for a live heap that allocates so many bytes a second. An idle member keeps its heap small. A
+// busy one aims at a collection a second, with garbage of at most an eighth of the board's memory.
+func gcPercent(memory, live, rate int64) int {
+	live = max(live, 4<<20) // Go scales its smallest heap by GOGC too
+	garbage := max(live*int64(sizingFor(memory).gcPercent)/100, min(rate, garbageLimit))
+	return int(max(min(garbage, memory/8)*100/live, 10))
+}
+
+// steerCollector sets GOGC after each garbage collection, and then calls collected.
+func steerCollector(memory int64, collected func()) {
+	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
+	began := time.Now()
+	last, allocated, rate := began, uint64(0), 0.0
+	for {
+		awaitCollection()
+		metrics.Read(heap)
+		// A mean over a second leaves out the burst of the start.
+		if elapsed := time.Since(last); elapsed >= time.Second {
+			if last != began {
+				rate = float64(heap[2].Value.Uint64()-allocated) / elapsed.Seconds()
+			}
+			last, allocated = time.Now(), heap[2].Value.Uint64()
+		}
+		debug.SetGCPercent(gcPercent(memory, int64(heap[0].Value.Uint64()+heap[1].Value.Uint64()), int64(rate)))
+		collected()
+	}
+}
+
+func awaitCollection() {
+	done := make(chan struct{})
+	runtime.AddCleanup(new(*byte), func(done chan struct{}) { close(done) }, done)
+	<-done
+}

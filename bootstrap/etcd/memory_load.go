@@ -1,0 +1,32 @@
+package etcd
+
+import (
+	"muster/bootstrap"
+	"muster/bootstrap/etcd/internal/admission"
+)
+
+// loadWatch reports the member's load.
+type loadWatch struct {
+	gate    *admission.Gate
+	shedder *shedder
+	told    bootstrap.Load
+}
+
+func (w *loadWatch) look(r *reporter) {
+	now, known := w.gate.Load()
+	if !known {
+		return
+	}
+	if now.Connections = w.shedder.connections(); loadChanged(w.told, now) {
+		w.told = now
+		r.say(message{Event: EventLoad, Load: now})
+	}
+}
+
+// loadChanged reports whether a figure has moved by a 32nd, and by more than a few. Each report wakes the agent.
+func loadChanged(a, b bootstrap.Load) bool {
+	moved := func(a, b, few int64) bool { return max(a-b, b-a) > max(a/32, few) }
+	return a.FanOut != b.FanOut || moved(a.Keys, b.Keys, 100) || moved(a.Revisions, b.Revisions, 1000) ||
+		moved(a.Leases, b.Leases, 100) || moved(a.Connections, b.Connections, 10) || moved(a.Streams, b.Streams, 10) ||
+		moved(a.Watches, b.Watches, 10)
+}

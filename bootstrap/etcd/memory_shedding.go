@@ -1,0 +1,126 @@
+package etcd
+
+import (
+	"cmp"
+	"net"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+
+	"muster/bootstrap"
+	"muster/bootstrap/etcd/internal/admission"
+	"muster/internal/linux"
+)
+
+const (
+	// heavyTraffic is the least that a connection has sent or left unread before it is closed for lack of memory.
+	heavyTraffic = 128 << 10
+	// recountEvery is how often many connections are counted.
+	recountEvery = 5 * time.Second
+)
+
+// shedder closes connections to the client port. It is the only bound for the memory that no interceptor sees: the
+// connections themselves, requests that are still arriving, and the JSON that a client does not read.
+type shedder struct {
+	memory  int64
+	clients *clientConns
+	lg      *zap.Logger
+
+	mu       sync.Mutex
+	received map[uint64]uint64 // by socket, at the last look
+	at       time.Time
+}
+
+// connection is a client's connection at one look.
+type connection struct {
+	fd     int
+	socket uint64 // the inode, which is higher for a newer one
+	host   string
+	// traffic is what the client has sent since the last look, and what it has not read yet.
+	traffic uint64
+}
+
+// connections returns the number of connections, or 0 while they are far from their limit.
+func (s *shedder) connections() int64 {
+	s.mu.Lock()
+	n, stale := len(s.received), time.Since(s.at) >= recountEvery
+	s.mu.Unlock()
+	if stale && (n > 0 || s.maybeCrowded()) {
+		s.look()
+	}
+	return int64(n)
+}
+
+// maybeCrowded spares an idle member the search through its files: each connection has at least one goroutine.
+func (s *shedder) maybeCrowded() bool {
+	return int64(runtime.NumGoroutine()) > bootstrap.LoadLimit(s.memory).Connections/2
+}
+
+// look runs after each garbage collection, because only those show the live heap.
+func (s *shedder) look() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	live, before := admission.Live(), s.received
+	if s.received, s.at = nil, time.Now(); live < s.memory/4 && !s.maybeCrowded() {
+		return
+	}
+	s.received = map[uint64]uint64{}
+	var all []connection
+	_ = s.clients.sockets(func(fd int) { // without a list there is nothing to close
+		state, err := linux.TCPStateOf(fd)
+		if host, _, bad := net.SplitHostPort(callerOf(fd)); err == nil && bad == nil {
+			socket := inode(fd)
+			all = append(all, connection{fd, socket, host, state.Received - before[socket] + state.Unsent})
+			s.received[socket] = state.Received
+		}
+	})
+	s.close(surplus(all, int(bootstrap.LoadLimit(s.memory).Connections)),
+		"connections were closed because this board's memory holds no more; let each program keep a single one")
+	if live > admission.Critical(s.memory) {
+		s.close(heaviest(all), "connections were closed because memory is about to run out; their clients must send "+
+			"fewer large requests at once, and read their responses")
+	}
+}
+
+func (s *shedder) close(victims []connection, why string) {
+	for _, c := range victims {
+		end(c.fd, c.socket)
+	}
+	if len(victims) > 0 {
+		s.lg.Warn(why, zap.Int("connections", len(victims)), zap.String("client", victims[0].host))
+	}
+}
+
+// surplus returns the connections beyond a limit: the newest of the hosts that have the most.
+func surplus(all []connection, limit int) []connection {
+	if len(all) <= limit {
+		return nil
+	}
+	slices.SortFunc(all, func(a, b connection) int { return cmp.Compare(a.socket, b.socket) })
+	perHost, rank := map[string]int{}, map[uint64]int{}
+	for _, c := range all {
+		perHost[c.host]++
+		rank[c.socket] = perHost[c.host]
+	}
+	slices.SortStableFunc(all, func(a, b connection) int { return cmp.Compare(rank[a.socket], rank[b.socket]) })
+	return all[limit:]
+}
+
+// heaviest returns the heavy connections that make up three quarters of the traffic.
+func heaviest(all []connection) []connection {
+	slices.SortFunc(all, func(a, b connection) int { return cmp.Compare(b.traffic, a.traffic) })
+	var total, taken uint64
+	for _, c := range all {
+		total += c.traffic
+	}
+	for i, c := range all {
+		if c.traffic < heavyTraffic || taken >= total*3/4 {
+			return all[:i]
+		}
+		taken += c.traffic
+	}
+	return all
+}
