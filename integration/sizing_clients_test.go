@@ -152,7 +152,7 @@ func (s *siege) row(name string, load func(*siege, context.Context) error) {
 		var modest sync.WaitGroup
 		defer modest.Wait()
 		defer stop()
-		client := localClient(s.Fleet, s.target)
+		client := clientOf(s.Fleet, s.target)
 		s.Eventually("the modest client writes", func(ctx context.Context) error { return errorOf(client.Put(ctx, "modest", "")) })
 		modest.Go(func() { putModestly(ctx, t, client) })
 		s.step(name, func() {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3lock/v3lockpb"
 	"google.golang.org/protobuf/proto"
@@ -76,6 +77,8 @@ func TestReadsBeyondMemoryAreRefused(t *testing.T) {
 		{"deleted and returned", clientv3.OpDelete("k", prefix, clientv3.WithPrevKV()), true},
 		{"compared", clientv3.OpTxn([]clientv3.Cmp{clientv3.Compare(clientv3.Version("k"), ">", 0).WithPrefix()}, nil, nil),
 			true},
+		{"written and read again and again", clientv3.OpTxn(nil, append([]clientv3.Op{clientv3.OpPut("new",
+			strings.Repeat("x", 1<<20))}, slices.Repeat([]clientv3.Op{clientv3.OpGet("new")}, 100)...), nil), true},
 		{"one key", clientv3.OpGet("k001"), false},
 		{"a page", clientv3.OpGet("k", prefix, two), false},
 		{"names", clientv3.OpGet("k", prefix, clientv3.WithKeysOnly()), false},
@@ -108,6 +111,10 @@ func TestWritesGoByTheWeakestMember(t *testing.T) {
 	child.SetWeakest(bootstrap.WeakestMember{Memory: 8 << 20})
 	eventually(t, "a deletion is refused for a small board", deletion)
 	eventually(t, "so is a read within a write", refused(clientv3.OpGet("k/", prefix), "fewer keys"))
+	exist := []clientv3.Cmp{clientv3.Compare(clientv3.Version("k/"), ">", 0).WithPrefix()}
+	if _, err := client.Txn(soon(t)).Then(clientv3.OpTxn(exist, nil, nil)).Commit(); !advises(err, "fewer keys") {
+		t.Errorf("a nested comparison, which passes through the log: %v", err)
+	}
 	if _, err := client.Delete(soon(t), "k/", prefix); !advises(err, "4000 keys") {
 		t.Errorf("a plain deletion: %v", err)
 	}
@@ -223,5 +230,19 @@ func TestStreamedReadsEqualEtcds(t *testing.T) {
 	}
 	if all, largest, err := read(stock, &pb.RangeRequest{Key: a, RangeEnd: end}); err != io.EOF || largest < 2<<20 {
 		t.Errorf("etcd itself sends %d keys in chunks of up to %d bytes: %v", len(all.Kvs), largest, err)
+	}
+}
+
+// TestRangesNeedAQuorum: a member that is cut off knows neither the size of a range nor its keys.
+func TestRangesNeedAQuorum(t *testing.T) {
+	cs := members(t, 2, TLSFiles{})
+	children, _ := spawnAll(t, cs)
+	client := dial(t, cs[0]).c
+	mustDo(t, client, clientv3.OpPut("k", "old"))
+	children[1].Kill()
+	mustDo(t, client, clientv3.OpGet("k", clientv3.WithPrefix(), clientv3.WithSerializable()))
+	_, err := pb.NewKVClient(client.ActiveConnection()).Range(soon(t), &pb.RangeRequest{Key: []byte("k"), RangeEnd: []byte("l")})
+	if !errors.Is(err, rpctypes.ErrGRPCTimeout) {
+		t.Errorf("a linearizable read: %v", err)
 	}
 }

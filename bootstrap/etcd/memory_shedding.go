@@ -27,6 +27,7 @@ const (
 type shedder struct {
 	memory  int64
 	clients *clientConns
+	gate    *admission.Gate
 	lg      *zap.Logger
 
 	mu       sync.Mutex
@@ -69,13 +70,9 @@ func (s *shedder) look() {
 	}
 	s.received = map[uint64]uint64{}
 	var all []connection
-	_ = s.clients.sockets(func(fd int) { // without a list there is nothing to close
-		state, err := linux.TCPStateOf(fd)
-		if host, _, bad := net.SplitHostPort(callerOf(fd)); err == nil && bad == nil {
-			socket := inode(fd)
-			all = append(all, connection{fd, socket, host, state.Received - before[socket] + state.Unsent})
-			s.received[socket] = state.Received
-		}
+	s.each(func(c connection, state linux.TCPState) {
+		c.traffic, s.received[c.socket] = state.Received-before[c.socket]+state.Unsent, state.Received
+		all = append(all, c)
 	})
 	s.close(surplus(all, int(bootstrap.LoadLimit(s.memory).Connections)),
 		"connections were closed because this board's memory holds no more; let each program keep a single one")
@@ -83,6 +80,28 @@ func (s *shedder) look() {
 		s.close(heaviest(all), "connections were closed because memory is about to run out; their clients must send "+
 			"fewer large requests at once, and read their responses")
 	}
+}
+
+// each visits the connections, except the one that all clients of the JSON gateway depend on.
+func (s *shedder) each(visit func(connection, linux.TCPState)) {
+	_ = s.clients.sockets(func(fd int) { // without a list there is nothing to close
+		address := callerOf(fd)
+		state, err := linux.TCPStateOf(fd)
+		if host, _, bad := net.SplitHostPort(address); err == nil && bad == nil && !s.gate.IsGateway(address) {
+			visit(connection{fd: fd, socket: inode(fd), host: host}, state)
+		}
+	})
+}
+
+// closeStalled closes the connections from some addresses. Of a whole host, it closes those with unread data.
+func (s *shedder) closeStalled(addresses map[string]bool) {
+	var stalled []connection
+	s.each(func(c connection, state linux.TCPState) {
+		if addresses[callerOf(c.fd)] || addresses[c.host] && state.Unsent > 0 {
+			stalled = append(stalled, c)
+		}
+	})
+	s.close(stalled, "connections were closed because their clients read no responses, while others wait for that memory")
 }
 
 func (s *shedder) close(victims []connection, why string) {

@@ -179,3 +179,21 @@ func TestGreedyWatcherIsRefusedAlone(t *testing.T) {
 	for cancel(); next(t, child, EventLoad).Load.FanOut != 0; {
 	}
 }
+
+// TestReplayAfterACommitRepeatsNothing: etcd caches its write buffer at a read, and keeps that copy after the commit.
+func TestReplayAfterACommitRepeatsNothing(t *testing.T) {
+	_, _, client := memberWith(t, 128<<20)
+	for range 5 {
+		put, err := client.Put(soon(t), "k", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		mustDo(t, client, clientv3.OpGet("k"))
+		if _, err := pb.NewMaintenanceClient(client.ActiveConnection()).Hash(soon(t), &pb.HashRequest{}); err != nil { // commits
+			t.Fatal(err)
+		}
+		if r := <-client.Watch(soon(t), "k", clientv3.WithRev(put.Header.Revision)); len(r.Events) != 1 {
+			t.Fatalf("%v, %v", r.Events, r.Err())
+		}
+	}
+}

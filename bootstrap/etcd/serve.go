@@ -139,7 +139,7 @@ func run(ctx context.Context, c Config, clients *clientConns, gate *admission.Ga
 	cfg.GRPCAdditionalServerOptions = slices.Concat(clients.options(), users.options(), gate.Options(),
 		[]grpc.ServerOption{nextLearner(&server)}, calls.options())
 	tuneProcess(c)
-	load := &loadWatch{gate: gate, shedder: &shedder{memory: c.BoardMemory, clients: clients, lg: lg}}
+	load := &loadWatch{gate: gate, shedder: &shedder{memory: c.BoardMemory, clients: clients, gate: gate, lg: lg}}
 	if c.BoardMemory > 0 {
 		go steerCollector(c.BoardMemory, load.shedder.look)
 	}
@@ -213,7 +213,7 @@ func run(ctx context.Context, c Config, clients *clientConns, gate *admission.Ga
 		started()
 	}
 	server.Store(e.Server)
-	gate.Start(e.Server)
+	gate.Start(e.Server, load.shedder.closeStalled)
 	go users.run(ctx, e.Server)
 	go calls.run(ctx, failoverMemberOf(e.Server))
 	if err := bound.start(e.Server); err != nil {

@@ -100,6 +100,9 @@ func (c *census) add(r record) {
 	if c.revisions++; r.version == 1 || r.at.Main <= c.compacted {
 		c.keys++
 		c.names.add(len(r.key))
+	}
+	// An unfinished compaction has left more records than keys. Too many are safe for sizes, but not for refusing writes.
+	if r.version == 1 || r.at.Main <= c.finished {
 		c.index += indexEntry + int64(max(0, len(r.key)-shortName))
 	}
 	if r.lease == 0 {

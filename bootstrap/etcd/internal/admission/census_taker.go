@@ -20,12 +20,13 @@ const leaseRecheck = 5 * time.Second
 
 // censusTaker keeps the census up to date. It reads each new record once, and all records after a compaction.
 type censusTaker struct {
-	store      *store
-	leaseLimit func() int64
-	wake       chan struct{}
+	store   *store
+	weakest func() int64 // the memory of the weakest member
+	wake    chan struct{}
 
 	mu     sync.Mutex
-	census *census // nil until the first count has ended
+	census *census         // nil until the first count has ended
+	file   backend.Backend // that the census has counted
 
 	latest atomic.Pointer[appliedSizes]
 	stock  atomic.Pointer[stock]
@@ -34,7 +35,7 @@ type censusTaker struct {
 // appliedSizes includes all entries of the raft log up to an index.
 type appliedSizes struct {
 	sizes
-	applied uint64
+	position
 }
 
 // stock is what the data takes of every member's memory. It lags by a second or two.
@@ -42,13 +43,13 @@ type stock struct {
 	keys, revisions, leases int64
 	fullLeases              map[int64]bool
 
-	applied       uint64
+	at            position
 	settled       bool // nothing changes until the next entry is applied
 	leasesChecked time.Time
 }
 
-func startCensus(s *store, leaseLimit func() int64) *censusTaker {
-	t := &censusTaker{store: s, leaseLimit: leaseLimit, wake: make(chan struct{}, 1)}
+func startCensus(s *store, weakest func() int64) *censusTaker {
+	t := &censusTaker{store: s, weakest: weakest, wake: make(chan struct{}, 1)}
 	go func() {
 		for {
 			select {
@@ -64,7 +65,7 @@ func startCensus(s *store, leaseLimit func() int64) *censusTaker {
 
 // refresh has the census and the stock updated in the background.
 func (t *censusTaker) refresh() {
-	if s := t.stock.Load(); s != nil && s.settled && s.applied == t.store.server.AppliedIndex() {
+	if s := t.stock.Load(); s != nil && s.settled && s.at == t.store.position() {
 		return
 	}
 	select {
@@ -75,12 +76,12 @@ func (t *censusTaker) refresh() {
 
 // sizes returns the present sizes, or nil if the census is far behind.
 func (t *censusTaker) sizes() *sizes {
-	applied := t.store.server.AppliedIndex()
+	now := t.store.position()
 	for pages := 0; ; pages++ {
 		switch s := t.latest.Load(); {
-		case s != nil && s.applied >= applied:
+		case s != nil && s.file == now.file && s.applied >= now.applied:
 			return &s.sizes
-		case s == nil || pages == 8:
+		case s == nil || s.file != now.file || pages == 8:
 			t.refresh()
 			return nil
 		}
@@ -94,9 +95,9 @@ func (t *censusTaker) sizes() *sizes {
 func (t *censusTaker) advance() (more bool, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	applied := t.store.server.AppliedIndex()
-	if more, err = t.countPage(t.census); !more && err == nil {
-		t.latest.Store(&appliedSizes{t.census.sizes, applied})
+	now := t.store.position()
+	if more, err = t.countPage(t.census); !more && err == nil && now.file == t.file {
+		t.latest.Store(&appliedSizes{t.census.sizes, now})
 	}
 	return more, err
 }
@@ -114,7 +115,7 @@ func (t *censusTaker) update() error {
 	if before := t.stock.Load(); before != nil {
 		now = *before
 	}
-	now.applied, now.leases = t.store.server.AppliedIndex(), 0
+	now.at, now.leases = t.store.position(), 0
 	var finished int64
 	err := t.store.view(func(tx backend.UnsafeReader) error {
 		finished, _ = mvcc.UnsafeReadFinishedCompact(tx)
@@ -122,8 +123,8 @@ func (t *censusTaker) update() error {
 	})
 	// The old census remains an upper bound while a compaction runs.
 	compacted := max(t.store.compacted(), 0)
-	if now.settled = finished >= compacted; err == nil && (t.census == nil || finished > t.census.finished) {
-		err = t.recount(compacted, finished)
+	if now.settled = finished >= compacted; err == nil && (t.file != now.at.file || finished > t.census.finished) {
+		err = t.recount(newCensus(compacted, finished), now.at.file)
 	}
 	for more := true; more && err == nil; {
 		more, err = t.advance()
@@ -132,8 +133,8 @@ func (t *censusTaker) update() error {
 		return err
 	}
 	var suspects []int64
-	limit := t.leaseLimit()
 	t.mu.Lock()
+	limit := keysPerLease(t.weakest(), &t.census.names)
 	now.keys, now.revisions = t.census.index/indexEntry, t.census.revisions
 	for id, puts := range t.census.leased {
 		if puts >= limit {
@@ -153,8 +154,7 @@ func (t *censusTaker) update() error {
 	return nil
 }
 
-func (t *censusTaker) recount(compacted, finished int64) (err error) {
-	c := newCensus(compacted, finished)
+func (t *censusTaker) recount(c *census, file backend.Backend) (err error) {
 	for more := true; more; {
 		if more, err = t.countPage(c); err != nil {
 			return err
@@ -162,7 +162,7 @@ func (t *censusTaker) recount(compacted, finished int64) (err error) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.census = c
+	t.census, t.file = c, file
 	return nil
 }
 

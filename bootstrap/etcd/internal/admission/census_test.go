@@ -52,3 +52,13 @@ func TestCensusKeepsTheLargeLeases(t *testing.T) {
 		t.Errorf("%d leases are followed, the large one with %d puts", len(c.leased), c.leased[1])
 	}
 }
+
+func TestUnfinishedCompactionAddsNoKeysToTheIndex(t *testing.T) {
+	c := newCensus(100, 0)
+	for n := range int64(100) {
+		c.add(record{at: mvcc.Revision{Main: n + 1}, version: n + 1})
+	}
+	if c.index != indexEntry {
+		t.Errorf("one key counts as %d", c.index/indexEntry)
+	}
+}

@@ -2,6 +2,7 @@ package admission
 
 import (
 	"math"
+	"slices"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3election/v3electionpb"
@@ -16,6 +17,9 @@ type demand struct {
 	deletes []*pb.RangeRequest
 	puts    []*pb.PutRequest
 	bytes   int64 // of the raft entry, if that can be large
+
+	writes bool // every member applies the call
+	latest bool // the call sees all earlier writes
 
 	lock   *pb.RangeRequest // the keys of a lock or an election
 	queues bool             // the call waits for other clients
@@ -39,15 +43,18 @@ func demandOf(request any) (d demand) {
 	switch r := request.(type) {
 	case *pb.RangeRequest:
 		d.addRead(r)
+		d.latest = !r.Serializable
 	case *pb.PutRequest:
 		d.addPut(r)
-		d.bytes = int64(len(r.Key) + len(r.Value))
+		d.write(len(r.Key) + len(r.Value))
 	case *pb.DeleteRangeRequest:
 		d.addDelete(r)
-		d.bytes = int64(len(r.Key) + len(r.RangeEnd))
+		d.write(len(r.Key) + len(r.RangeEnd))
 	case *pb.TxnRequest:
-		if d.addTxn(r); d.writes() {
-			d.bytes = int64(proto.Size(r))
+		if d.addTxn(r); txn.IsTxnReadonly(r) {
+			d.latest = !txn.IsTxnSerializable(r)
+		} else {
+			d.write(proto.Size(r))
 		}
 	case *pb.LeaseGrantRequest:
 		d.grant = r
@@ -68,12 +75,30 @@ func demandOf(request any) (d demand) {
 	case *v3electionpb.LeaderRequest:
 		d.lock = lockRange(r.Name)
 	case *v3electionpb.ProclaimRequest:
-		d.bytes = int64(len(r.Value))
+		d.write(len(r.Value))
 	}
 	return d
 }
 
-func (d *demand) writes() bool { return len(d.puts)+len(d.deletes) > 0 }
+func (d *demand) write(bytes int) { d.writes, d.latest, d.bytes = true, true, int64(bytes) }
+
+func (d *demand) hasRange() bool {
+	isRange := func(r *pb.RangeRequest) bool { return len(r.RangeEnd) > 0 }
+	return slices.ContainsFunc(d.reads, isRange) || slices.ContainsFunc(d.deletes, isRange)
+}
+
+// echoed returns the bytes that a transaction writes and then reads, which no census has seen.
+func (d *demand) echoed() (bytes int64) {
+	for _, r := range d.reads {
+		keys := keyRange{string(r.Key), string(r.RangeEnd)}
+		for _, put := range d.puts {
+			if keys.contains(put.Key) {
+				bytes += int64(len(put.Value))
+			}
+		}
+	}
+	return bytes
+}
 
 func (d *demand) addRead(r *pb.RangeRequest) {
 	if !r.CountOnly {
@@ -82,7 +107,10 @@ func (d *demand) addRead(r *pb.RangeRequest) {
 }
 
 func (d *demand) addPut(r *pb.PutRequest) {
-	if d.puts = append(d.puts, r); r.PrevKv || r.IgnoreValue {
+	if d.puts = append(d.puts, r); r.IgnoreValue {
+		// The value is read, encoded as a new record, and copied to its pages.
+		d.reads = append(d.reads, slices.Repeat([]*pb.RangeRequest{{Key: r.Key}}, 3)...)
+	} else if r.PrevKv {
 		d.addRead(&pb.RangeRequest{Key: r.Key})
 	}
 }

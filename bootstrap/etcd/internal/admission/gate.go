@@ -32,7 +32,10 @@ type Gate struct {
 	watches        *watchSet
 	room           *room
 	writes         *writeQueue
-	growth         growth
+
+	keys, revisions, leases growth
+
+	gateway atomic.Pointer[string] // the address of the JSON gateway's own connection
 }
 
 // New returns the gate for a board with that many bytes of memory. If that is unknown, 0, all is admitted.
@@ -48,10 +51,12 @@ func New(memory int64) *Gate {
 	return g
 }
 
-// Start lets calls through to s.
-func (g *Gate) Start(s *etcdserver.EtcdServer) {
+// Start lets calls through to s. disconnect closes the connections of clients that keep memory from others because they
+// do not read. It gets their addresses, without a port for clients of the JSON gateway.
+func (g *Gate) Start(s *etcdserver.EtcdServer, disconnect func(addresses map[string]bool)) {
+	g.room.disconnect = disconnect
 	g.store = openStore(s)
-	g.census = startCensus(g.store, func() int64 { return keysPerLease(g.weakestMemory()) })
+	g.census = startCensus(g.store, g.weakestMemory)
 	close(g.started)
 }
 
@@ -75,6 +80,12 @@ func (g *Gate) Load() (load bootstrap.Load, known bool) {
 		Streams: g.streams.inUse(), Watches: g.watches.quota.inUse(), FanOut: g.watches.fanOut()}, true
 }
 
+// IsGateway reports whether the connection from an address carries the calls of the JSON gateway.
+func (g *Gate) IsGateway(address string) bool {
+	known := g.gateway.Load()
+	return known != nil && *known == address
+}
+
 // Options returns the server's interceptors.
 func (g *Gate) Options() []grpc.ServerOption {
 	if g.memory == 0 {
@@ -85,7 +96,7 @@ func (g *Gate) Options() []grpc.ServerOption {
 
 func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 	<-g.started
-	c, d := clientOf(ctx), demandOf(request)
+	c, d := g.clientOf(ctx), demandOf(request)
 	switch {
 	case d.queues && g.streams.take(c, 1):
 		defer g.streams.give(c, 1)
@@ -96,8 +107,23 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 	default:
 		return nil, rpctypes.ErrGRPCRequestTooManyRequests
 	}
-	if err := g.admit(ctx, c, &d); err != nil {
+	if d.latest && d.hasRange() {
+		// A member that lags would size the range by old data.
+		if err := g.store.catchUp(ctx); err != nil {
+			return nil, err
+		}
+		if r, ok := request.(*pb.RangeRequest); ok {
+			r.Serializable = true // etcd need not wait for the same again
+		}
+	}
+	held, err := g.admit(ctx, c, &d)
+	if err != nil {
 		return nil, err
+	}
+	if held != nil {
+		// The response is encoded and sent after the handler has returned.
+		defer context.AfterFunc(ctx, held.release)
+		defer held.sending()
 	}
 	if d.bytes < mediumWrite {
 		return next(ctx, request)
@@ -107,32 +133,30 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 		return nil, err
 	}
 	defer done()
-	// The entry stays in memory when its client gives up, so it keeps its turn. etcd's own timeout ends the wait.
-	return next(context.WithoutCancel(ctx), request)
+	if d.bytes >= largeWrite {
+		// The entry stays in memory when its client gives up, so it keeps its turn. etcd's own timeout ends the wait.
+		ctx = context.WithoutCancel(ctx)
+	}
+	return next(ctx, request)
 }
 
 // admit checks what a call costs every member, and then waits for the memory that it takes on this one.
-func (g *Gate) admit(ctx context.Context, c client, d *demand) error {
+func (g *Gate) admit(ctx context.Context, c client, d *demand) (*grant, error) {
 	if err := g.admitGrowth(ctx, c, d); err != nil {
-		return err
+		return nil, err
 	}
 	if err := g.admitApply(ctx, d); err != nil {
-		return err
+		return nil, err
 	}
 	if d.lock != nil {
-		return g.admitLock(ctx, d.lock)
+		return nil, g.admitLock(ctx, d.lock)
 	}
-	held, err := g.reserve(ctx, c, d)
-	if held != nil {
-		// The response is encoded and sent after the handler has returned.
-		context.AfterFunc(ctx, held.release)
-	}
-	return err
+	return g.reserve(ctx, c, d)
 }
 
 func (g *Gate) stream(server any, s grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {
 	<-g.started
-	c := clientOf(s.Context())
+	c := g.clientOf(s.Context())
 	// The agent takes its snapshots by a stream, and needs the assured calls for that.
 	count := g.streams
 	if info.FullMethod == pb.Maintenance_Snapshot_FullMethodName || info.FullMethod == pb.KV_RangeStream_FullMethodName {
@@ -154,9 +178,11 @@ func (g *Gate) stream(server any, s grpc.ServerStream, info *grpc.StreamServerIn
 	return handle(s)
 }
 
+// tooManyStreams has the code at which etcd's clients try again, also at another member. Any other code would end the
+// watches of a client that only reconnects.
 func (g *Gate) tooManyStreams() error {
-	return refusal("this member's board of %d MiB holds no more than %d streams and waiting locks; close some, let "+
-		"watches share a stream, or use another member", g.memory>>20, g.streams.limit)
+	return status.Errorf(codes.Unavailable, "muster: this member's board of %d MiB holds no more than %d streams and "+
+		"waiting locks; close some, let watches share a stream, or use another member", g.memory>>20, g.streams.limit)
 }
 
 // refusal returns the error for a call that there is no memory for.
@@ -170,14 +196,15 @@ type client struct {
 	json    bool
 }
 
-func clientOf(ctx context.Context) client {
+func (g *Gate) clientOf(ctx context.Context) (c client) {
+	if from, ok := peer.FromContext(ctx); ok {
+		c.address = from.Addr.String()
+	}
 	if hosts := metadata.ValueFromIncomingContext(ctx, "x-forwarded-for"); len(hosts) > 0 {
+		g.gateway.Store(new(c.address))
 		return client{hosts[0], true}
 	}
-	if from, ok := peer.FromContext(ctx); ok {
-		return client{address: from.Addr.String()}
-	}
-	return client{}
+	return c
 }
 
 // costs returns the memory that a response takes for this client. The gateway decodes it, and encodes it again as text.

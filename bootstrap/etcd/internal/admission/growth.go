@@ -11,11 +11,15 @@ import (
 	"muster/bootstrap"
 )
 
-// modestRate is how many keys, revisions and leases a client may add each second once their limit is reached.
+// modestRate is how many keys, revisions and leases a client may add each second once their limit is reached. The
+// last transaction may exceed it.
 const modestRate = 32
 
 // keysPerLease is half of what one deletion may take, because the end of a lease cannot be refused.
-func keysPerLease(memory int64) int64 { return applyLimit(memory) / changeMemory(2, 2*shortName, 0) }
+func keysPerLease(memory int64, names *histogram) int64 {
+	usual := max(applyLimit(memory)/2/changeMemory(1, shortName, 0), 1)
+	return min(usual, applyLimit(memory)/2/changeMemory(1, names.most(usual)/usual, 0))
+}
 
 // growth slows the clients down once the data has reached a limit, and stops them at a third more.
 type growth struct {
@@ -34,7 +38,7 @@ func (g *growth) allows(c client, n, stock, limit int64) bool {
 	if time.Since(g.since) >= time.Second {
 		g.since, g.added = time.Now(), map[client]int64{}
 	}
-	if stock >= limit+limit/3 || g.added[c]+n > modestRate {
+	if stock >= limit+limit/3 || g.added[c] >= modestRate {
 		return false
 	}
 	g.added[c] += n
@@ -55,7 +59,7 @@ func (g *Gate) admitGrowth(ctx context.Context, c client, d *demand) error {
 		if d.grant.ID != 0 {
 			leases = min(leases, limit.Leases) // the agents' locks have fixed IDs, and must not be stopped
 		}
-		if !g.growth.allows(c, 1, leases, limit.Leases) {
+		if !g.leases.allows(c, 1, leases, limit.Leases) {
 			return refusal(full+"let keys share a lease, and revoke unused leases", stock.leases, "leases", memory>>20)
 		}
 	}
@@ -69,12 +73,12 @@ func (g *Gate) admitGrowth(ctx context.Context, c client, d *demand) error {
 			created++
 		}
 	}
-	if !g.growth.allows(c, created, stock.keys, limit.Keys) {
+	if !g.keys.allows(c, created, stock.keys, limit.Keys) {
 		return refusal(full+"delete keys and their history with `agent delete --compact PREFIX`", stock.keys, "keys",
 			memory>>20)
 	}
 	// Revisions go by themselves with the next compaction, so modest clients are never stopped.
-	if !g.growth.allows(c, int64(len(d.puts)), min(stock.revisions, limit.Revisions), limit.Revisions) {
+	if !g.revisions.allows(c, int64(len(d.puts)), min(stock.revisions, limit.Revisions), limit.Revisions) {
 		return refusal(full+"write more slowly, compact the history, or shorten etcd.history", stock.revisions,
 			"revisions", memory>>20)
 	}

@@ -40,7 +40,7 @@ func TestGrowthSlowsAndStops(t *testing.T) {
 		}{
 			{0, greedy, 1000, 299, true}, {0, greedy, modestRate, 300, true}, {0, greedy, 1, 300, false},
 			{0, modest, 1, 399, true}, {0, modest, 1, 400, false}, {0, modest, 0, 400, true},
-			{time.Second, greedy, 1, 300, true},
+			{time.Second, greedy, assuredChanges, 300, true},
 		} {
 			if time.Sleep(step.after); g.allows(step.client, step.n, step.stock, 300) != step.want {
 				t.Errorf("step %d: want %+v", i, step)

@@ -35,6 +35,7 @@ func (g *Gate) serveRange(s grpc.ServerStream, c client, handle func(grpc.Server
 			return err
 		}
 		defer held.release()
+		s = grantedStream{s, held}
 		if last.Kvs, err = g.sendChunks(s, r, left); err != nil {
 			return err
 		}
@@ -100,4 +101,15 @@ func (s *countStream) RecvMsg(m any) error {
 func (s *countStream) SendMsg(m any) error {
 	s.response = m.(*pb.RangeStreamResponse).RangeResponse
 	return nil
+}
+
+// grantedStream tells a grant of each message.
+type grantedStream struct {
+	grpc.ServerStream
+	held *grant
+}
+
+func (s grantedStream) SendMsg(m any) error {
+	s.held.sending()
+	return s.ServerStream.SendMsg(m)
 }

@@ -30,7 +30,7 @@ func (g *Gate) reserve(ctx context.Context, c client, d *demand) (*grant, error)
 		return nil, nil
 	}
 	s, stock := g.census.latest.Load(), g.census.stock.Load()
-	if stock == nil {
+	if s == nil || stock == nil {
 		return nil, nil // the first census takes a moment, in which few calls arrive
 	}
 	switch d.pass {
@@ -38,7 +38,7 @@ func (g *Gate) reserve(ctx context.Context, c client, d *demand) (*grant, error)
 		return g.await(ctx, c, c.costs(stock.leases*100), "try again later")
 	case hashKeys:
 		// etcd lists the newest revision of each key.
-		return g.await(ctx, c, s.keys*80, "try again later")
+		return g.await(ctx, c, s.keys*50, "try again later")
 	case defragment:
 		// etcd commits its copy every 10,000 records (etcd v3.7.3 server/storage/backend/backend.go, defragLimit). The
 		// census may not have seen the last compaction yet.

@@ -68,13 +68,15 @@ func Live() int64 {
 
 // room grants claims. It goes by the real heap, which also holds the index, the raft log and unread responses.
 type room struct {
-	memory  int64
-	live    func() int64
-	collect func()
+	memory     int64
+	live       func() int64
+	collect    func()
+	disconnect func(addresses map[string]bool)
 
 	mu         sync.Mutex
 	granted    [reserveLane + 1]int64
 	held       map[client]int64
+	sent       map[*grant]time.Time // when each began to send its latest message
 	waiting    []*grant
 	served     int // how many have stopped waiting
 	collecting bool
@@ -89,7 +91,8 @@ type grant struct {
 }
 
 func newRoom(memory int64) *room {
-	return &room{memory: memory, live: Live, collect: runtime.GC, held: map[client]int64{}}
+	return &room{memory: memory, live: Live, collect: runtime.GC, held: map[client]int64{},
+		sent: map[*grant]time.Time{}}
 }
 
 // try grants a claim at once, or returns nil.
@@ -140,6 +143,26 @@ func (r *room) place(g *grant, live int64) bool {
 	return g.lane != noLane
 }
 
+// sending notes that the grant now waits for its client to read.
+func (g *grant) sending() {
+	if g != nil {
+		g.room.mu.Lock()
+		defer g.room.mu.Unlock()
+		g.room.sent[g] = time.Now()
+	}
+}
+
+// stalled returns the clients that have had 10 s to read a message, and a second more for each MiB of its claim.
+func (r *room) stalled() map[string]bool {
+	addresses := map[string]bool{}
+	for g, since := range r.sent {
+		if time.Since(since) > time.Duration(10+g.bytes>>20)*time.Second {
+			addresses[g.client.address] = true
+		}
+	}
+	return addresses
+}
+
 // release gives the memory back. A nil grant has none.
 func (g *grant) release() {
 	if g == nil {
@@ -148,6 +171,7 @@ func (g *grant) release() {
 	r := g.room
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	delete(r.sent, g)
 	r.granted[g.lane] -= g.bytes
 	if r.held[g.client] -= g.bytes; r.held[g.client] == 0 {
 		delete(r.held, g.client)
@@ -171,7 +195,7 @@ func (r *room) serve() {
 }
 
 // collectWhileStuck collects garbage while claims wait and none is served: only a collection shows that earlier
-// responses are gone.
+// responses are gone. If that does not help, the clients that do not read must go.
 func (r *room) collectWhileStuck(served int) {
 	const shortest, longest = 100 * time.Millisecond, 2 * time.Second
 	r.mu.Lock()
@@ -181,7 +205,11 @@ func (r *room) collectWhileStuck(served int) {
 		time.Sleep(pause)
 		r.mu.Lock()
 		if r.serve(); r.served == served {
+			stalled := r.stalled()
 			r.mu.Unlock()
+			if len(stalled) > 0 && pause == longest {
+				r.disconnect(stalled)
+			}
 			r.collect()
 			r.mu.Lock()
 			r.serve()

@@ -69,3 +69,26 @@ func TestClaimWaitsForRoom(t *testing.T) {
 		}
 	})
 }
+
+func TestStalledClientGoesOnlyForOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRoom(512)
+		r.live, r.collect = func() int64 { return 0 }, func() {}
+		r.try(claim{client: client{address: "still at work"}, bytes: 100})
+		stalled := r.try(claim{client: greedy, bytes: 100})
+		var closed map[string]bool
+		r.disconnect = func(addresses map[string]bool) {
+			closed = addresses
+			stalled.release()
+		}
+		stalled.sending()
+		if time.Sleep(time.Hour); closed != nil {
+			t.Errorf("%v was closed while nobody waited", closed)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), roomWait)
+		defer cancel()
+		if r.await(ctx, claim{client: modest, bytes: 100}) == nil || len(closed) != 1 || !closed[greedy.address] {
+			t.Errorf("closed: %v, %v", closed, ctx.Err())
+		}
+	})
+}

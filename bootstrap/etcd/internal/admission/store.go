@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/server/v3/auth"
 	"go.etcd.io/etcd/server/v3/etcdserver"
+	servererrors "go.etcd.io/etcd/server/v3/etcdserver/errors"
 	"go.etcd.io/etcd/server/v3/storage/backend"
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 	"go.etcd.io/etcd/server/v3/storage/schema"
@@ -67,6 +68,30 @@ func (s *store) view(read func(backend.UnsafeReader) error) error {
 		return read(tx)
 	})
 }
+
+// catchUp waits until the member has all writes that were acknowledged so far, as etcd does before a read.
+func (s *store) catchUp(ctx context.Context) error {
+	for {
+		switch err := s.server.LinearizableReadNotify(ctx); {
+		case err == nil:
+			return nil
+		case ctx.Err() != nil:
+			return endOf(ctx)
+		case errors.Is(err, servererrors.ErrStopped):
+			return rpctypes.ErrGRPCStopped
+		case !errors.Is(err, servererrors.ErrLeaderChanged):
+			return rpctypes.ErrGRPCTimeout
+		}
+	}
+}
+
+// position changes whenever the data may have. A received database does not change the applied index.
+type position struct {
+	file    backend.Backend
+	applied uint64
+}
+
+func (s *store) position() position { return position{s.server.Backend(), s.server.AppliedIndex()} }
 
 // revision returns the newest revision, and compacted the oldest that can be read.
 func (s *store) revision() int64  { return s.server.KV().Rev() }
@@ -176,6 +201,11 @@ func (s *store) records(from mvcc.Revision, upTo int64, visit func(record) bool)
 			r, err := parseRecord(position, values[i])
 			if err != nil {
 				return err
+			}
+			// After a commit, a cached copy of the buffer repeats records of the file.
+			if next.GreaterThan(r.at) {
+				more = true
+				break
 			}
 			if next = (mvcc.Revision{Main: r.at.Main, Sub: r.at.Sub + 1}); !visit(r) {
 				more = true

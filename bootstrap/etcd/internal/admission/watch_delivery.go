@@ -12,8 +12,12 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// revisionWait is how long a watch waits for the memory for a revision that is more than modest.
-const revisionWait = time.Minute
+const (
+	// revisionWait is how long a watch waits for the memory for a revision that is more than modest.
+	revisionWait = time.Minute
+	// revisionsPerTurn is how much history a watch searches before the other watches of its stream are served.
+	revisionsPerTurn = 4096
+)
 
 // deliver sends a response of etcd, or the next batch of a replay, whose last revision it returns.
 func (s *watchStream) deliver(d delivery) (reached int64, err error) {
@@ -24,7 +28,8 @@ func (s *watchStream) deliver(d delivery) (reached int64, err error) {
 	case w != nil && w.ended:
 		return 0, nil
 	case d.from > 0:
-		return s.sendBatch(d, s.history(w, d.from, d.to), d.to, chunkMemory)
+		to := min(d.to, d.from+revisionsPerTurn)
+		return s.sendBatch(d, s.history(w, d.from, to), to, chunkMemory)
 	case len(r.Events) > 0 && (w.prevKV || s.client.costs(d.backlog) > smallResponse):
 		for err == nil && reached < r.Header.Revision && !w.ended {
 			reached, err = s.sendBatch(d, eventsAfter(reached, r.Events), r.Header.Revision, min(d.backlog, chunkMemory))
@@ -44,7 +49,7 @@ func (s *watchStream) sendBatch(d delivery, all events, last, wished int64) (rea
 	var held *grant
 	defer func() { held.release() }()
 	if wished > memory {
-		if held = s.gate.room.try(s.claim(wished)); held != nil {
+		if held = s.gate.room.try(claim{client: s.client, bytes: s.client.costs(wished), guessed: true}); held != nil {
 			memory = wished
 		}
 	}
@@ -67,22 +72,20 @@ func (s *watchStream) sendBatch(d delivery, all events, last, wished int64) (rea
 			n = fragmentLength(b.events, int(s.gate.store.server.Cfg.MaxRequestBytes))
 		}
 		r.Events, r.Fragment, b.events = b.events[:n], n < len(b.events), b.events[n:]
+		held.sending()
 		err = s.ServerStream.SendMsg(r)
 	}
 	return b.reached, err
 }
 
-func (s *watchStream) claim(memory int64) claim {
-	return claim{client: s.client, bytes: s.client.costs(memory), lingers: true}
-}
-
 func (s *watchStream) awaitRoom(memory int64) *grant {
+	c := claim{client: s.client, bytes: s.client.costs(memory), lingers: true}
 	if memory <= modestBytes(s.gate.memory) {
-		return s.gate.room.await(s.ctx, s.claim(memory))
+		return s.gate.room.await(s.ctx, c)
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, revisionWait)
 	defer cancel()
-	return s.gate.room.await(ctx, s.claim(memory))
+	return s.gate.room.await(ctx, c)
 }
 
 // cancel ends a watch whose events before a revision cannot be sent.

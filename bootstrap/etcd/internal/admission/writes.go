@@ -28,16 +28,12 @@ func changeMemory(keys, names, fanOut int64) int64 {
 // admitApply refuses a write that the weakest member could not apply. Once in the raft log, it would kill that member
 // again at every start.
 func (g *Gate) admitApply(ctx context.Context, d *demand) error {
-	if !d.writes() {
+	if !d.writes {
 		return nil
 	}
 	memory := g.weakestMemory()
 	left := applyLimit(memory)
-	keys, err := g.changedKeys(ctx, d)
-	if err != nil {
-		return err
-	}
-	if keys > assuredChanges {
+	if keys := g.changedKeys(ctx, d); keys > assuredChanges {
 		names := keys * shortName
 		if s := g.census.latest.Load(); s != nil {
 			names = s.names.most(keys)
@@ -49,30 +45,23 @@ func (g *Gate) admitApply(ctx context.Context, d *demand) error {
 		}
 	}
 	// Only this member encodes the response, so the others take half.
-	if len(d.reads) > 0 && !g.fit(ctx, d.reads, 2*left) {
+	if len(d.reads) > 0 && (d.echoed() > max(4*d.bytes, chunkMemory) || !g.fit(ctx, d.reads, 2*left)) {
 		return refusal("this write loads more keys than a member's board of %d MiB can spare; compare, return or read "+
 			"fewer keys at a time", memory>>20)
 	}
 	return nil
 }
 
-func (g *Gate) changedKeys(ctx context.Context, d *demand) (int64, error) {
+func (g *Gate) changedKeys(ctx context.Context, d *demand) int64 {
 	keys := int64(len(d.puts))
 	for _, r := range d.deletes {
 		if len(r.RangeEnd) == 0 {
 			keys++
-			continue
-		}
-		select {
-		case <-g.store.server.ApplyWaitCommit(): // a member that lags would count too few
-		case <-ctx.Done():
-			return 0, endOf(ctx)
-		}
-		if g.store.permitsDeletion(ctx, r) {
+		} else if g.store.permitsDeletion(ctx, r) {
 			keys += g.store.count(ctx, r)
 		}
 	}
-	return keys, nil
+	return keys
 }
 
 // writeQueue limits the bytes of the writes under way. Each is held several times on each member.
