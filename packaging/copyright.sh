@@ -35,6 +35,10 @@ licences() {
 		if [ -n "$common" ]; then
 			grep -E '^ *Copyright (\([cC]\) |©? ?)[0-9]{4}' "$file" || true
 			echo "License: $common, see /usr/share/common-licenses/$common"
+			# Some files hold further licences beside Apache's.
+			if [ $common = Apache-2.0 ] && grep -q 'Redistribution and use in source' "$file"; then
+				tr -d '\r' <"$file" | sed '/^ *Apache License$/,/limitations under the License/d'
+			fi
 		else
 			tr -d '\r' <"$file"
 		fi

@@ -30,6 +30,9 @@ type Restoring struct {
 	TellLeft bool `json:"tell_left,omitempty"`
 	// KeysOnly asks for differences whose values are empty, or null as usual. An older agent sends the values.
 	KeysOnly bool `json:"keys_only,omitempty"`
+	// Reuse lets the agent keep the comparison of a check for the same order with Since set to the check's Revision.
+	// That order may then tell only the keys with Left set. An older agent compares again.
+	Reuse bool `json:"reuse,omitempty"`
 }
 
 // Outside is what goes before data of etcd that no board keeps, such as that on an old card.

@@ -49,11 +49,14 @@
 //
 // # Restoring
 //
-// `agent restore` serves the snapshot from a second etcd on loopback, compares the keys of both in order, and writes
-// the differences as ordinary transactions. Clients see ordinary changes, and a restore can be limited to some keys. It
-// cannot change many keys atomically, or restore users and roles. A new cluster, as `agent recover --from` makes, would
-// instead stop service for seconds, break every watch and lose later writes. `agent salvage` compares archived or
-// external data in the same way and streams the differences.
+// `agent restore` has a child process sort the snapshot's keys into a temporary file, compares them with the cluster's
+// in order, and writes the differences as ordinary transactions. Clients see ordinary changes, and a restore can be
+// limited to some keys. It cannot change many keys atomically, or restore users and roles. A new cluster, as `agent
+// recover --from` makes, would instead stop service for seconds, break every watch and lose later writes. The
+// comparison that the owner is shown is kept for the restore itself (restore_preview.go).
+//
+// Archived or external data has a log to apply, so a second etcd on loopback serves it, anew for each comparison.
+// `agent salvage` streams the differences.
 //
 // With a revision in the order, the old keys come from the cluster's own history, and no second etcd is needed. All of
 // them are read before the first write, so a compaction either stops the restore unchanged or does not affect it.

@@ -2,13 +2,14 @@ package snapshots
 
 import (
 	"bufio"
-	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+
+	"github.com/klauspost/compress/gzip"
 
 	"muster/agent/control"
 	"muster/bootstrap/etcd"

@@ -36,13 +36,13 @@ func ReadManifest(path string) (*Manifest, error) {
 
 // describe adds a manifest, unless that is nil, to a new snapshot file, and reads the result.
 func describe(ctx context.Context, path string, manifest []byte, known control.Snapshot,
-	reader etcd.Apart) (control.Snapshot, error) {
+	reader etcd.Apart) (_ control.Snapshot, err error) {
+	var read etcd.Snapshot
 	if manifest != nil {
-		if err := reader.WriteManifest(ctx, path, manifest); err != nil {
-			return control.Snapshot{}, err
-		}
+		read, err = reader.SealSnapshot(ctx, path, manifest)
+	} else {
+		read, err = reader.ReadSnapshot(ctx, path)
 	}
-	read, err := reader.ReadSnapshot(ctx, path)
 	if err != nil {
 		return control.Snapshot{}, err
 	}

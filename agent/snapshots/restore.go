@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -32,82 +33,121 @@ func (s *Store) Restore(ctx context.Context, to Source, r Restoring) (done contr
 			err = fmt.Errorf("restore %s: %w", r.Order.Source(), err)
 		}
 	}()
-	if err := s.begin(ctx); err != nil {
+	if err := s.lock(ctx); err != nil {
 		return done, err
 	}
 	defer s.unlock()
-	defer func() { err = errors.Join(err, s.clean()) }()
-	now, err := to.dial(to.Endpoints)
-	if err != nil {
-		return done, err
+	x := s.takePreview(r.Order, to.Cluster)
+	if x == nil {
+		x = &restorer{dir: s.dir, done: &control.Restored{Revision: r.Order.Since}, living: map[int64]bool{}}
 	}
-	defer now.Close()
-	// Before the old data is opened, which can take minutes.
-	if done.Revision = r.Order.Since; done.Revision <= 0 {
-		if done.Revision, err = now.Revision(ctx); err != nil {
-			return done, err
-		}
+	x.Restoring, x.endpoints = r, to.Endpoints
+	x.saveUndo = func() error {
+		saved, err := s.add(ctx, to)
+		x.done.Saved = saved.Name
+		return err
 	}
-	restore := func(old *etcd.Client) error {
-		x := &restorer{Restoring: r, old: old, now: now, dir: s.dir, done: &done, living: map[int64]bool{},
-			endpoints: to.Endpoints}
-		x.saveUndo = func() error {
-			saved, err := s.add(ctx, to)
-			done.Saved = saved.Name
-			return err
-		}
-		return x.run(ctx)
+	err = errors.Join(s.restore(ctx, to, x), s.clean())
+	if err == nil && x.reusable() {
+		s.keepPreview(x, to.Cluster)
+	} else {
+		x.close()
 	}
-	if r.Order.FromHistory() {
-		if err = sameHistory(ctx, now, r.Order.Revision); err == nil {
-			err = restore(now)
-		}
-		return done, err
-	}
-	past, size, err := s.past(ctx, r)
-	if err != nil {
-		return done, err
-	}
-	if err := Room(s.dir, size+logs); err != nil {
-		return done, err
-	}
-	err = to.Reader.Reopen(ctx, past, to.Files, restore)
-	return done, err
+	return *x.done, err
 }
 
-// past is where the old data lies, and the size of its database.
-func (s *Store) past(ctx context.Context, r Restoring) (past etcd.Rehearsal, size int64, err error) {
+// restore gives x the cluster and the old data, and runs it.
+func (s *Store) restore(ctx context.Context, to Source, x *restorer) (err error) {
+	if err := s.prepare(); err != nil {
+		return err
+	}
+	if x.now, err = to.dial(to.Endpoints); err != nil {
+		return err
+	}
+	defer x.now.Close()
+	// Before the old data is opened, which can take minutes.
+	if x.done.Revision <= 0 {
+		if x.done.Revision, err = x.now.Revision(ctx); err != nil {
+			return err
+		}
+	}
+	switch {
+	case x.plan != nil: // of a preview; the cluster may have grown since
+		if err := x.checkQuota(ctx); err != nil {
+			return err
+		}
+		return x.write(ctx)
+	case x.Order.FromHistory():
+		x.old, err = x.now, sameHistory(ctx, x.now, x.Order.Revision)
+	case x.Data == "" && x.Packed == nil:
+		x.snapshot, err = s.extract(ctx, to.Reader, x.Order)
+	default: // only a server can apply a member's log
+		past, err := s.past(ctx, x.Restoring)
+		if err != nil {
+			return err
+		}
+		return to.Reader.Reopen(ctx, past, to.Files, func(old *etcd.Client) error {
+			x.old = old
+			return x.run(ctx)
+		})
+	}
+	if err != nil {
+		return err
+	}
+	return x.run(ctx)
+}
+
+// extract reads the keys that an order asks for from a snapshot of the store.
+func (s *Store) extract(ctx context.Context, reader etcd.Apart, order control.Restoring) (*etcd.KeyFile, error) {
+	known, err := s.find(order.From)
+	if err != nil {
+		return nil, err
+	}
+	stored := filepath.Join(s.dir, known.Name+data)
+	path, err := plain(ctx, stored, s.dir)
+	if err != nil {
+		return nil, err
+	}
+	if path != stored {
+		defer os.Remove(path)
+	}
+	if err := Room(s.dir, known.Size); err != nil {
+		return nil, err
+	}
+	return reader.ExtractKeys(ctx, path, order.Prefix, order.Revision, s.dir)
+}
+
+// past says where a member's old data lies, if there is room to serve a copy of it.
+func (s *Store) past(ctx context.Context, r Restoring) (past etcd.Rehearsal, err error) {
 	past = etcd.Rehearsal{Data: r.Data, Scratch: filepath.Join(s.dir, "scratch"+part), Server: r.Server}
 	if r.Packed != nil {
 		past.Data = filepath.Join(s.dir, "outside"+part)
 		// It is unpacked, and copied once more. Better to hear now that there is no room than after a slow card was
 		// read.
 		if err := Room(s.dir, 2*r.Size+logs); err != nil {
-			return past, 0, err
+			return past, err
 		}
 		if err := unpackData(ctx, r.Packed, past.Data); err != nil {
-			return past, 0, err
+			return past, err
 		}
 	}
-	if past.Data != "" {
-		size, err = etcd.DatabaseSize(past.Data)
-		return past, size, err
+	size, err := etcd.DatabaseSize(past.Data)
+	if err != nil {
+		return past, err
 	}
-	known, err := s.find(r.Order.From)
-	if err == nil {
-		past.Snapshot, err = plain(ctx, filepath.Join(s.dir, known.Name+data), s.dir)
-	}
-	return past, known.Size, err
+	return past, Room(s.dir, size+logs)
 }
 
 // restorer carries out one restore, as of the cluster's revision in done.
 type restorer struct {
 	Restoring
 	old, now    *etcd.Client
-	oldRevision int64    // leases run out in the old data too, so it is read as of one revision
-	dir         string   // for the plan
-	endpoints   []string // of now
-	growth      int64    // bytes by which the plan makes the keys larger
+	snapshot    *etcd.KeyFile // the old data if old is nil
+	plan        *plan         // nil: a check that keeps nothing
+	oldRevision int64         // leases run out in the old data too, so it is read as of one revision
+	dir         string        // for the plan
+	endpoints   []string      // of now
+	growth      int64         // bytes by which the plan makes the keys larger
 	saveUndo    func() error
 	done        *control.Restored
 	cramped     bool           // the last write failed for lack of room
@@ -118,34 +158,53 @@ type restorer struct {
 // run compares all keys, then takes the undo snapshot, then writes. This order is what makes a restore safe: a key is
 // written only if it is unchanged since it was compared, so the snapshot in between has the value that is replaced.
 func (x *restorer) run(ctx context.Context) (err error) {
-	if x.oldRevision = x.Order.Revision; x.oldRevision <= 0 {
+	if x.oldRevision = x.Order.Revision; x.oldRevision <= 0 && x.old != nil {
 		if x.oldRevision, err = x.old.Revision(ctx); err != nil {
 			return err
 		}
 	}
-	if x.Order.Check {
+	if x.Order.Check && (!x.Order.Reuse || x.snapshot == nil) {
 		return x.compare(ctx, func(etcd.Write) error { return nil })
 	}
-	p, err := newPlan(x.dir)
-	if err != nil {
+	if x.plan, err = newPlan(x.dir); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, p.close()) }()
-	if err := x.compare(ctx, p.add); err != nil {
+	if err := x.compare(ctx, x.plan.add); err != nil || x.Order.Check {
 		return err
 	}
+	return x.write(ctx)
+}
+
+// reusable reports whether a check has left a plan that a restore can follow. A plan that relies on a lease being alive
+// is outdated at any time.
+func (x *restorer) reusable() bool {
+	return x.Order.Check && x.plan != nil && x.plan.writes > 0 && x.done.Refusal == "" && len(x.living) == 0
+}
+
+// close frees the temporary files. Nobody reads them again, so errors do not matter.
+func (x *restorer) close() {
+	if x.plan != nil {
+		_ = x.plan.close()
+	}
+	if x.snapshot != nil {
+		_ = x.snapshot.Close()
+	}
+}
+
+// write takes the undo snapshot and follows the plan.
+func (x *restorer) write(ctx context.Context) error {
 	if x.done.Refusal != "" {
 		return fmt.Errorf("%w: %s", control.ErrRefused, x.done.Refusal)
 	}
-	if p.writes > 0 {
+	if x.plan.writes > 0 {
 		if err := x.saveUndo(); err != nil {
 			return err
 		}
-		if err := x.apply(ctx, p); err != nil {
+		if err := x.apply(ctx); err != nil {
 			return err
 		}
 	}
-	err = x.tellLeft(ctx)
+	err := x.tellLeft(ctx)
 	if errors.Is(err, etcd.ErrCompacted) {
 		return nil // all writes are made; only the list of keys that clients changed meanwhile is cut short
 	}
@@ -171,7 +230,11 @@ func (x *restorer) expired(ctx context.Context, d difference) (bool, error) {
 
 // differences compares the old data with the cluster as of a revision; 0: the present one.
 func (x *restorer) differences(ctx context.Context, revision int64) iter.Seq2[difference, error] {
-	return differences(x.old.Keys(ctx, x.Order.Prefix, x.oldRevision), x.now.LiveKeys(ctx, x.Order.Prefix, revision))
+	now := x.now.LiveKeys(ctx, x.Order.Prefix, revision)
+	if x.snapshot != nil {
+		return differences(x.snapshot.Keys(ctx), now)
+	}
+	return differences(x.old.Keys(ctx, x.Order.Prefix, x.oldRevision), now)
 }
 
 // compare tells and counts every difference, and passes the write that would remove it to planned.
@@ -225,15 +288,15 @@ func (d difference) write() etcd.Write {
 	return w
 }
 
-func (x *restorer) apply(ctx context.Context, p *plan) error {
+func (x *restorer) apply(ctx context.Context) error {
 	leases := map[int64]bool{} // that the cluster has by now
-	for batch, err := range p.batches() {
+	for batch, err := range x.plan.batches() {
 		if err != nil {
 			return err
 		}
 		for _, w := range batch {
 			if w.Lease != 0 && !leases[w.Lease] {
-				if err := x.now.CopyLease(ctx, x.old, w.Lease); err != nil {
+				if err := x.copyLease(ctx, w.Lease); err != nil {
 					return err
 				}
 				leases[w.Lease] = true
@@ -244,6 +307,13 @@ func (x *restorer) apply(ctx context.Context, p *plan) error {
 		}
 	}
 	return nil
+}
+
+func (x *restorer) copyLease(ctx context.Context, id int64) error {
+	if x.snapshot != nil {
+		return x.now.EnsureLease(ctx, id, x.snapshot.LeaseTime(id))
+	}
+	return x.now.CopyLease(ctx, x.old, id)
 }
 
 // commit makes those of the writes whose keys no client has changed.

@@ -21,7 +21,8 @@ type plan struct {
 	room    int // bytes that may be added before the free space is checked again
 }
 
-// newPlan makes an empty plan in a store's directory. Store.clean removes the file.
+// newPlan makes an empty plan in a store's directory. Store.clean removes the file's name; the plan works until it
+// is closed.
 func newPlan(dir string) (*plan, error) {
 	f, err := os.CreateTemp(dir, "plan-*"+part)
 	if err != nil {

@@ -29,6 +29,8 @@ const (
 type Store struct {
 	dir  string
 	busy chan struct{} // holds one value while anything is taken, read or removed
+
+	preview *preview // guarded by busy; nil: none
 }
 
 // NewStore returns the store in a directory, which need not exist.
@@ -52,8 +54,14 @@ func (s *Store) begin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err = errors.Join(os.MkdirAll(s.dir, 0o700), s.clean()); err != nil {
+	if err = s.prepare(); err != nil {
 		s.unlock()
+	}
+	return err
+}
+
+func (s *Store) prepare() error {
+	if err := errors.Join(os.MkdirAll(s.dir, 0o700), s.clean()); err != nil {
 		return fmt.Errorf("snapshots: %w", err)
 	}
 	return nil
@@ -130,6 +138,7 @@ func (s *Store) Remove(ctx context.Context, name string) error {
 				control.ErrRefused, name, k.Cluster)
 		}
 	}
+	s.dropPreview()
 	return s.remove(name)
 }
 
@@ -159,8 +168,9 @@ func (s *Store) Tidy(ctx context.Context) error {
 	return s.clean()
 }
 
-// clean removes what an attempt that was cut off has left.
+// clean removes what an attempt that was cut off has left, and a preview.
 func (s *Store) clean() error {
+	s.dropPreview()
 	left, err := filepath.Glob(filepath.Join(s.dir, "*"+part))
 	for _, path := range left {
 		err = errors.Join(err, os.RemoveAll(path))

@@ -2,13 +2,14 @@ package snapshots
 
 import (
 	"bufio"
-	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/klauspost/compress/gzip"
 
 	"muster/agent/control"
 	"muster/agent/wholefile"

@@ -1,16 +1,15 @@
 package etcd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"iter"
 	"math"
-	"slices"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
@@ -26,14 +25,9 @@ type Key struct {
 	Lease       int64 // with which it ends; 0: none
 }
 
-// A page of keys is about pageBytes large, and has no more than pageKeys of them. etcd limits a page only by the number
-// of keys, so that number follows the size of the last page. A page above pageLimit is dropped unread.
-const (
-	pageBytes = 1 << 20
-	pageLimit = 4 << 20
-	pageKeys  = 1000
-	pageStep  = 8 // keys on the first page, and the factor by which that number grows or shrinks at most
-)
+func keyOf(kv *mvccpb.KeyValue) Key {
+	return Key{Name: kv.Key, Value: kv.Value, Created: kv.CreateRevision, Changed: kv.ModRevision, Lease: kv.Lease}
+}
 
 // Keys reads all keys that begin with a prefix, in the order of their bytes, as of a revision. 0 stands for the present
 // one, which a quorum tells. It ends with the first error, such as a compaction of that revision.
@@ -49,9 +43,8 @@ func (c *Client) LiveKeys(ctx context.Context, prefix string, revision int64) it
 
 func (c *Client) keys(ctx context.Context, prefix string, revision int64, live bool) iter.Seq2[Key, error] {
 	return func(yield func(Key, error) bool) {
-		next := &pb.RangeRequest{Key: []byte(cmp.Or(prefix, "\x00")),
-			RangeEnd: []byte(clientv3.GetPrefixRangeEnd(prefix)), Limit: pageStep, Revision: revision}
-		for {
+		for pages := newPager(prefix, revision); ; {
+			next := pages.next
 			r, err := c.page(ctx, next)
 			switch {
 			case live && next.Revision != 0 && errors.Is(err, rpctypes.ErrCompacted):
@@ -64,21 +57,14 @@ func (c *Client) keys(ctx context.Context, prefix string, revision int64, live b
 				yield(Key{}, fmt.Errorf("read keys: %w", err))
 				return
 			}
-			size := int64(1)
 			for _, kv := range r.Kvs {
-				size += int64(len(kv.Key) + len(kv.Value))
-				if !yield(Key{Name: kv.Key, Value: kv.Value, Created: kv.CreateRevision, Changed: kv.ModRevision,
-					Lease: kv.Lease}, nil) {
+				if !yield(keyOf(kv), nil) {
 					return
 				}
 			}
-			if !r.More {
+			if !pages.advance(r) {
 				return
 			}
-			// A header has the store's present revision, not the one that was asked for.
-			next.Revision = cmp.Or(next.Revision, r.Header.GetRevision())
-			next.Key = slices.Concat(r.Kvs[len(r.Kvs)-1].Key, []byte{0})
-			next.Limit = min(max(next.Limit*pageBytes/size, 1), next.Limit*pageStep, pageKeys)
 		}
 	}
 }
@@ -137,14 +123,21 @@ func (c *Client) Commit(ctx context.Context, writes []Write) (done bool, err err
 func (c *Client) CopyLease(ctx context.Context, from *Client, id int64) error {
 	short, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
-	lease := clientv3.LeaseID(id)
-	there, err := from.c.TimeToLive(short, lease)
+	there, err := from.c.TimeToLive(short, clientv3.LeaseID(id))
 	if err != nil {
 		return fmt.Errorf("look at lease %x: %w", id, err)
 	}
+	return c.EnsureLease(ctx, id, time.Duration(there.GrantedTTL)*time.Second)
+}
+
+// EnsureLease grants a lease with this ID, unless the cluster has it.
+func (c *Client) EnsureLease(ctx context.Context, id int64, ttl time.Duration) error {
+	short, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	lease := clientv3.LeaseID(id)
 	here, err := c.c.TimeToLive(short, lease)
 	if err == nil && here.TTL <= 0 {
-		err = c.newLease(ctx, lease, time.Duration(there.GrantedTTL)*time.Second)
+		err = c.newLease(ctx, lease, ttl)
 	}
 	if err != nil {
 		return fmt.Errorf("renew lease %x: %w", id, err)

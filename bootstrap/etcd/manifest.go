@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -22,17 +23,21 @@ const (
 // WriteManifest stores a manifest in a snapshot file, in place of an earlier one, and renews the file's checksum. A
 // file whose checksum does not fit is left alone. After any other error the file must be removed.
 func (a Apart) WriteManifest(ctx context.Context, path string, manifest []byte) error {
-	if _, err := a.runJob(ctx, Config{}, job{Snapshot: path, Manifest: manifest}); err != nil {
-		return fmt.Errorf("add the fleet's records to snapshot %s: %w", path, err)
-	}
-	return nil
+	_, err := a.SealSnapshot(ctx, path, manifest)
+	return err
 }
 
-func writeManifest(path string, manifest []byte) error {
-	var s Snapshot
-	if err := s.checkSum(path); err != nil {
-		return err
+// SealSnapshot is WriteManifest followed by ReadSnapshot, without verifying the checksum that it has just computed.
+func (a Apart) SealSnapshot(ctx context.Context, path string, manifest []byte) (Snapshot, error) {
+	s, err := a.snapshotJob(ctx, job{Snapshot: path, Manifest: manifest})
+	if err != nil {
+		return Snapshot{}, fmt.Errorf("add the fleet's records to snapshot %s: %w", path, err)
 	}
+	return s, nil
+}
+
+// writeManifest changes a file that checkSum has passed.
+func (s *Snapshot) writeManifest(path string, manifest []byte) error {
 	if err := os.Truncate(path, s.Size-sha256.Size); err != nil {
 		return err
 	}
@@ -55,11 +60,11 @@ func writeManifest(path string, manifest []byte) error {
 	if err != nil {
 		return err
 	}
-	return appendSum(path, used)
+	return s.appendSum(path, used)
 }
 
 // appendSum cuts a database file to the pages in use, and writes their SHA-256 behind them, as etcd does.
-func appendSum(path string, size int64) error {
+func (s *Snapshot) appendSum(path string, size int64) error {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return err
@@ -71,6 +76,7 @@ func appendSum(path string, size int64) error {
 	if err == nil {
 		_, err = f.Write(sum.Sum(nil))
 	}
+	s.Size, s.SHA256 = size+sha256.Size, hex.EncodeToString(sum.Sum(nil))
 	return errors.Join(err, f.Close())
 }
 

@@ -22,11 +22,12 @@ func TestManifest(t *testing.T) {
 	}
 	// The second one is larger than a pipe's buffer, as the manifest of a full register is.
 	for _, manifest := range [][]byte{[]byte("first"), bytes.Repeat([]byte("x"), 150<<10)} {
-		if err := apart().WriteManifest(soon(t), path, manifest); err != nil {
+		sealed, err := apart().SealSnapshot(soon(t), path, manifest)
+		if err != nil {
 			t.Fatal(err)
 		}
 		after, err := apart().ReadSnapshot(soon(t), path)
-		if err != nil || after.Hash != before.Hash || after.Revision != before.Revision ||
+		if err != nil || after != sealed || after.Hash != before.Hash || after.Revision != before.Revision ||
 			after.Size > before.Size+int64(len(manifest))+64<<10 {
 			t.Fatalf("%+v, %v; before the manifest: %+v", after, err, before)
 		}

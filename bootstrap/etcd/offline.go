@@ -31,6 +31,7 @@ type job struct {
 	Raise     uint64            `json:"raise,omitempty"`     // the generation for the revisions in the Dir
 	Least     int64             `json:"least,omitempty"`     // with Raise: see [Remaking]
 	Manifest  []byte            `json:"manifest,omitempty"`  // with Snapshot: written into that file
+	Extract   *extraction       `json:"extract,omitempty"`   // with Snapshot: [Apart.ExtractKeys]
 	Fold      bool              `json:"fold,omitempty"`      // the log in the configuration's Dir: [Apart.Fold]
 	Convert   *Stock            `json:"convert,omitempty"`   // into the configuration's Dir: [Apart.Convert]
 	Readdress map[string]string `json:"readdress,omitempty"` // of the configuration's Dir, see [Readdress]
@@ -81,7 +82,15 @@ func diedOfDamage(e Exit) bool {
 // ReadSnapshot reads all of a snapshot file and does not change it. Errors wrap [ErrUnsound], or say why the file could
 // not be read.
 func (a Apart) ReadSnapshot(ctx context.Context, path string) (Snapshot, error) {
-	f, exit, err := a.run(ctx, Config{Errand: &job{Snapshot: path}})
+	s, err := a.snapshotJob(ctx, job{Snapshot: path})
+	if err != nil {
+		return Snapshot{}, fmt.Errorf("read snapshot %s: %w", path, err)
+	}
+	return s, nil
+}
+
+func (a Apart) snapshotJob(ctx context.Context, j job) (Snapshot, error) {
+	f, exit, err := a.run(ctx, Config{Errand: &j})
 	switch {
 	case err != nil:
 	case diedOfDamage(exit):
@@ -95,7 +104,7 @@ func (a Apart) ReadSnapshot(ctx context.Context, path string) (Snapshot, error) 
 	default:
 		return f.Snapshot, nil
 	}
-	return Snapshot{}, fmt.Errorf("read snapshot %s: %w", path, err)
+	return Snapshot{}, err
 }
 
 // Readdress runs [Readdress] in a child. If ctx ends first, the child is killed and has changed all URLs or none.
@@ -178,10 +187,10 @@ func serveJob(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 		db, err := readDatabase(path)
 		f = jobResult{Size: db.size, Members: db.members, InUse: db.inUse, Taken: db.taken, Version: db.version,
 			Why: db.why, Err: errorText(err)}
-	case c.Errand.Manifest != nil:
-		f.Err = errorText(writeManifest(path, c.Errand.Manifest))
+	case c.Errand.Extract != nil:
+		f.Err = errorText(c.Errand.Extract.run(path))
 	case c.Errand.Snapshot != "":
-		s, err := readSnapshot(path)
+		s, err := readSnapshot(path, c.Errand.Manifest)
 		if f.Snapshot = s; errors.Is(err, ErrUnsound) {
 			f.Why = strings.TrimPrefix(err.Error(), ErrUnsound.Error()+": ")
 		} else {

@@ -32,11 +32,17 @@ type Snapshot struct {
 	Hash      uint32 `json:"hash"`      // what members say at Revision, if Compacted is theirs too: [Hash]
 }
 
-// readSnapshot reads a snapshot file without changing it: its checksum, all pages, the history of all keys. Errors wrap
-// ErrUnsound, or are the disk's. It may panic on damaged pages: [Apart] is for files that nobody vouches for.
-func readSnapshot(path string) (s Snapshot, err error) {
+// readSnapshot reads a snapshot file: its checksum, all pages, the history of all keys. It changes the file only to add
+// a manifest that is not nil. Errors wrap ErrUnsound, or are the disk's. It may panic on damaged pages: [Apart] is for
+// files that nobody vouches for.
+func readSnapshot(path string, manifest []byte) (s Snapshot, err error) {
 	if err := s.checkSum(path); err != nil {
 		return Snapshot{}, err
+	}
+	if manifest != nil {
+		if err := s.writeManifest(path, manifest); err != nil {
+			return Snapshot{}, err
+		}
 	}
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	b, err := bolt.Open(path, 0o400, &bolt.Options{ReadOnly: true, Timeout: lockWait})

@@ -127,7 +127,7 @@ func isFile(name string) bool {
 const shownKeys = 10
 
 func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, shown string) error {
-	how.KeysOnly = true
+	how.KeysOnly, how.Reuse = true, !how.Check
 	ask, n := how, 0
 	ask.Check = true
 	would, err := a.client().Restore(ctx, ask, func(d control.Difference) {

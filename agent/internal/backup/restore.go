@@ -52,7 +52,8 @@ func (s *Service) UnpackedFile(ctx context.Context, path string, use func(file s
 	return s.store.UnpackedFile(ctx, path, use)
 }
 
-// checkMemory fails if this board lacks the memory for a second etcd with a database of size bytes.
+// checkMemory fails if this board lacks the memory for a second etcd with a database of size bytes. Sorting a
+// snapshot's keys takes less.
 func checkMemory(size int64) error {
 	if free, needs := availableMemory(), serverMemory+size/4; free > 0 && free < needs {
 		return fmt.Errorf("a second etcd needs %d MB of memory, and %d MB are free", needs/1e6, free/1e6)

@@ -1,0 +1,182 @@
+package etcd
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/gob"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"maps"
+	"math"
+	"os"
+	"slices"
+	"time"
+
+	bolt "go.etcd.io/bbolt"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"go.etcd.io/etcd/server/v3/lease/leasepb"
+	"go.etcd.io/etcd/server/v3/storage/mvcc"
+	"go.etcd.io/etcd/server/v3/storage/schema"
+	"google.golang.org/protobuf/proto"
+)
+
+// KeyFile is a temporary file with the sorted keys of a snapshot. It replaces a server for those who only read them.
+type KeyFile struct {
+	file *os.File
+	head keyFileHead
+}
+
+// keyFileHead is the first gob value of the file. The keys follow.
+type keyFileHead struct {
+	Keys   int
+	Leases map[int64]time.Duration
+}
+
+// extraction is the job that writes a KeyFile.
+type extraction struct {
+	To       string `json:"to"`
+	Prefix   []byte `json:"prefix"`
+	Revision int64  `json:"revision"`
+}
+
+const keyFileBuffer = 256 << 10
+
+// ExtractKeys reads the keys with a prefix from a snapshot file, as of a revision; 0: its newest. The result lies in
+// the directory scratch, has no name, and takes room until it is closed.
+func (a Apart) ExtractKeys(ctx context.Context, snapshot, prefix string, revision int64, scratch string) (*KeyFile,
+	error) {
+	file, err := os.CreateTemp(scratch, "keys-*.part")
+	if err != nil {
+		return nil, err
+	}
+	f := &KeyFile{file: file}
+	_, err = a.runJob(ctx, Config{}, job{Snapshot: snapshot,
+		Extract: &extraction{To: file.Name(), Prefix: []byte(prefix), Revision: revision}})
+	if err = errors.Join(err, os.Remove(file.Name())); err == nil {
+		err = f.decoder().Decode(&f.head)
+	}
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("read the snapshot's keys: %w", err), f.Close())
+	}
+	return f, nil
+}
+
+// Close frees the file's room.
+func (f *KeyFile) Close() error { return f.file.Close() }
+
+// LeaseTime returns the time for which a lease was granted; 0 if the snapshot does not have it.
+func (f *KeyFile) LeaseTime(id int64) time.Duration { return f.head.Leases[id] }
+
+// Keys reads the keys in the order of their bytes. It ends with the first error.
+func (f *KeyFile) Keys(ctx context.Context) iter.Seq2[Key, error] {
+	return func(yield func(Key, error) bool) {
+		d := f.decoder()
+		err := d.Decode(new(keyFileHead))
+		for n := 0; err == nil && n < f.head.Keys; n++ {
+			var k Key
+			if err = cmp.Or(ctx.Err(), d.Decode(&k)); err == nil && !yield(k, nil) {
+				return
+			}
+		}
+		if err != nil {
+			yield(Key{}, fmt.Errorf("read the snapshot's keys: %w", err))
+		}
+	}
+}
+
+func (f *KeyFile) decoder() *gob.Decoder {
+	return gob.NewDecoder(bufio.NewReaderSize(io.NewSectionReader(f.file, 0, math.MaxInt64), keyFileBuffer))
+}
+
+// run is the child's part. It holds the names of the keys in memory, and no values.
+func (e extraction) run(snapshot string) error {
+	out, err := os.OpenFile(e.To, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	sound := make(chan error, 1)
+	go func() { sound <- new(Snapshot).checkSum(snapshot) }()
+	buffer := bufio.NewWriterSize(out, keyFileBuffer)
+	err = withDatabase(snapshot, &bolt.Options{ReadOnly: true, Timeout: lockWait}, func(b *bolt.DB) error {
+		return b.View(func(tx *bolt.Tx) error { return e.write(tx, gob.NewEncoder(buffer)) })
+	})
+	return cmp.Or(<-sound, err, buffer.Flush(), out.Close())
+}
+
+func (e extraction) write(tx *bolt.Tx, to *gob.Encoder) error {
+	records, err := e.records(tx)
+	if err != nil {
+		return err
+	}
+	leases, err := leaseTimes(tx)
+	if err != nil {
+		return err
+	}
+	if err := to.Encode(keyFileHead{Keys: len(records), Leases: leases}); err != nil {
+		return err
+	}
+	var kv mvccpb.KeyValue
+	for _, name := range slices.Sorted(maps.Keys(records)) {
+		if err := proto.Unmarshal(records[name], &kv); err != nil {
+			return err
+		}
+		if err := to.Encode(keyOf(&kv)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// records replays the history as a starting server does, and returns the last record of each key that exists. Such a
+// server also finishes a scheduled compaction (v3.7.3 server/storage/mvcc/kvstore.go, restore).
+func (e extraction) records(tx *bolt.Tx) (map[string][]byte, error) {
+	meta, keys := tx.Bucket(schema.Meta.Name()), tx.Bucket(schema.Key.Name())
+	if meta == nil || keys == nil {
+		return nil, errors.New("it is not an etcd database")
+	}
+	newest := newestRevision(keys, meta)
+	oldest := max(1, revisionIn(meta, schema.FinishedCompactKeyName), revisionIn(meta, schema.ScheduledCompactKeyName))
+	at := cmp.Or(max(e.Revision, 0), newest)
+	if at < oldest || at > newest {
+		why := rpctypes.ErrFutureRev
+		if at < oldest {
+			why = ErrCompacted
+		}
+		return nil, fmt.Errorf("%w; the snapshot has revisions %d to %d", why, oldest, newest)
+	}
+	records := map[string][]byte{} // the values point into the mapped file
+	var kv mvccpb.KeyValue
+	c := keys.Cursor()
+	for k, v := c.First(); k != nil && mvcc.BytesToRev(k).Main <= at; k, v = c.Next() {
+		switch err := proto.Unmarshal(v, &kv); {
+		case err != nil:
+			return nil, fmt.Errorf("a key cannot be read: %w", err)
+		case len(kv.Key) == 0 || !bytes.HasPrefix(kv.Key, e.Prefix): // a raised revision leaves an empty record
+		case mvcc.IsTombstone(k):
+			delete(records, string(kv.Key))
+		default:
+			records[string(kv.Key)] = v
+		}
+	}
+	return records, nil
+}
+
+func leaseTimes(tx *bolt.Tx) (map[int64]time.Duration, error) {
+	times, leases := map[int64]time.Duration{}, tx.Bucket(schema.Lease.Name())
+	if leases == nil {
+		return times, nil
+	}
+	return times, leases.ForEach(func(_, v []byte) error {
+		var l leasepb.Lease
+		if err := proto.Unmarshal(v, &l); err != nil {
+			return fmt.Errorf("a lease cannot be read: %w", err)
+		}
+		times[l.ID] = time.Duration(l.TTL) * time.Second
+		return nil
+	})
+}
