@@ -1,9 +1,11 @@
 package agent
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -19,6 +21,10 @@ import (
 // profileRetry is how often an unusable profile is retried. The fault may be in the file, in a file that it names, or
 // in the disk.
 const profileRetry = 3 * time.Second
+
+// profileReparse is how often a faultless profile is parsed although its files are unchanged. Whether it belongs to this
+// board's fleet also depends on other state.
+const profileReparse = time.Minute
 
 // profileFile polls the profile on disk until it is usable, and then monitors it for faults.
 type profileFile struct {
@@ -37,6 +43,9 @@ type profileFile struct {
 	fellBack  bool              // the board was started with the remembered profile
 	kept      *profiles.Profile // the profile that was last remembered
 	saveError string            // why saving it failed; logged once
+	parsed    [sha256.Size]byte // the digest of the files at the last check; zero: unknown
+	parsedAt  time.Time
+	namesFile bool // the installed profile has a secret_file, which the digest does not cover
 }
 
 // load reads the profile and reports whether a usable one has appeared. A missing file is checked at every call.
@@ -82,6 +91,10 @@ func (pf *profileFile) watch(now time.Time, b *board, active *profiles.Profile) 
 		}
 		return
 	}
+	if pf.kept != active {
+		pf.parsed = [sha256.Size]byte{}
+	}
+	due = due && pf.needsParsing(now, b)
 	if due || pf.kept != active {
 		pf.kept = active
 		pf.logSaveError(b, b.dir.KeepProfile(active))
@@ -89,6 +102,20 @@ func (pf *profileFile) watch(now time.Time, b *board, active *profiles.Profile) 
 	if due {
 		pf.warning = pf.check(active)
 	}
+}
+
+// needsParsing is false while the installed and the remembered profile are byte for byte those that had no fault.
+// Parsing both would be a tenth of an idle agent's work.
+func (pf *profileFile) needsParsing(now time.Time, b *board) bool {
+	installed, err := profiles.Read(pf.path)
+	remembered, err2 := os.ReadFile(b.dir.LastProfilePath())
+	digest := sha256.Sum256(append(installed, remembered...))
+	if err == nil && err2 == nil && digest == pf.parsed && now.Sub(pf.parsedAt) < profileReparse &&
+		pf.warning.Name == "" && pf.saveError == "" && !pf.namesFile {
+		return false
+	}
+	pf.parsed, pf.parsedAt = digest, now
+	return true
 }
 
 func (pf *profileFile) logSaveError(b *board, err error) {
@@ -104,7 +131,9 @@ func (pf *profileFile) logSaveError(b *board, err error) {
 // check returns a warning about the installed profile of a board that runs with the active one.
 func (pf *profileFile) check(active *profiles.Profile) bootstrap.Warning {
 	w := bootstrap.Warning{Name: "profile/unusable", What: "this board does not use its installed profile"}
-	switch e, err := placing.InEffect(pf.path, pf.state); {
+	e, err := placing.InEffect(pf.path, pf.state)
+	pf.namesFile = err == nil && e.Profile.SecretFile != ""
+	switch {
 	case err != nil:
 		w.Text = "the profile cannot be used, and this board will not start again without one; " +
 			"`agent profile check " + quote.Shell(pf.path) + "` tells why"

@@ -10,6 +10,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/placing"
+	"muster/agent/statedir"
 	"muster/profiles"
 )
 
@@ -68,5 +69,47 @@ func TestNoteOfTheBootPartitionIsShown(t *testing.T) {
 	})
 	if len(s.Board.Warnings) != 1 || !strings.Contains(s.Board.Warnings[0], "muster.yaml:3: boards: ") {
 		t.Errorf("warnings %q", s.Board.Warnings)
+	}
+}
+
+// TestUnchangedProfileIsNotParsedAgain: a change of either file is still noticed at the next check.
+func TestUnchangedProfileIsNotParsedAgain(t *testing.T) {
+	dir, err := statedir.Open(filepath.Join(t.TempDir(), "state"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer dir.Close()
+	f := profileFile{path: writeProfile(t, profiles.NewOptions{Cluster: "lab"}), state: dir.Path("")}
+	active, b, now := loadProfile(t, f.path), &board{dir: dir}, time.Now()
+	b.record.Fleet = new(active.Fleet())
+	parses := func(after time.Duration) bool {
+		now = now.Add(after)
+		f.watch(now, b, active)
+		return f.parsedAt.Equal(now)
+	}
+	settle := func() {
+		t.Helper()
+		if parses(profileRetry); parses(profileRetry) || f.warning.Name != "" {
+			t.Fatalf("unchanged files were parsed; warning %q", f.warning.Name)
+		}
+	}
+	parses(0)
+	settle()
+	if !parses(profileReparse) {
+		t.Error("the profile is never parsed again")
+	}
+	if err := os.WriteFile(dir.LastProfilePath(), []byte("damaged"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	parses(profileRetry)
+	if _, err := statedir.LastProfile(f.state); err != nil {
+		t.Errorf("the remembered profile was not repaired: %v", err)
+	}
+	settle()
+	if err := os.WriteFile(f.path, []byte("boards: many\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if parses(profileRetry); f.warning.Name != "profile/unusable" {
+		t.Errorf("warning %q about a bad file", f.warning.Name)
 	}
 }

@@ -90,7 +90,7 @@ func TestNoTimerOutlivesItsEvidence(t *testing.T) {
 		s := voter()
 		view(&s)
 		timers := reflect.ValueOf(&s).Elem()
-		for i := 1; i < timers.NumField(); i++ { // field 0 is the Observation
+		for i := 2; i < timers.NumField(); i++ { // the first two are the Observation and a cache
 			if timers.Type().Field(i).Name != "Upkeep" { // it also schedules chores; see the tests of space
 				setTimes(timers.Field(i), t0)
 			}
@@ -100,7 +100,7 @@ func TestNoTimerOutlivesItsEvidence(t *testing.T) {
 			o.Now, o.Cluster.AsOf = t0.Add(passed), t0.Add(passed)
 			s = Fold(s, o)
 		}
-		for i := 1; i < timers.NumField(); i++ {
+		for i := 2; i < timers.NumField(); i++ {
 			field := timers.Type().Field(i).Name
 			text, err := json.Marshal(timers.Field(i).Interface())
 			if err != nil {

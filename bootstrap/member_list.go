@@ -73,10 +73,20 @@ func clusterSeen(s State) bool {
 
 // ownCluster returns the ID of this board's cluster, or "" if it knows none.
 func ownCluster(s State) string {
-	if s.Plan != nil {
-		return clusterID(s.Plan)
+	switch s.Plan {
+	case nil:
+		return s.Disk.Cluster
+	case s.hashed.plan:
+		return s.hashed.cluster
 	}
-	return s.Disk.Cluster
+	return clusterID(s.Plan)
+}
+
+// hashedPlan caches a plan's cluster ID from one Fold to the next. It takes several hashes, and a pass asks for it for
+// each pair of boards.
+type hashedPlan struct {
+	plan    *founding.Plan
+	cluster string
 }
 
 // withoutMe reports whether a quorum has answered without this board's vote: the local etcd had stopped before the

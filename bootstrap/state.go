@@ -25,6 +25,7 @@ type Asks struct {
 // field is zero while its condition is false.
 type State struct {
 	Observation
+	hashed hashedPlan
 
 	// Since when this board has gossiped at its present address, under its present ID and with its present secret.
 	Here time.Time `json:"Here"`
@@ -169,6 +170,9 @@ type Clash struct {
 func Fold(prev State, facts Observation) State {
 	next := prev
 	next.Observation = facts
+	if facts.Plan != nil {
+		next.hashed = hashedPlan{facts.Plan, clusterID(facts.Plan)}
+	}
 	if prev.Settled.IsZero() || !slices.Equal(living(prev.Peers), living(facts.Peers)) {
 		next.Settled, next.Proposals = facts.Now, 0
 	}

@@ -40,6 +40,9 @@ func LastProfile(path string) (*profiles.Profile, error) {
 	return p, err
 }
 
+// LastProfilePath names the file that KeepProfile writes.
+func (d *Dir) LastProfilePath() string { return d.Path(profileFile) }
+
 // KeepProfile remembers the profile that the agent runs with. It writes only if that has changed.
 func (d *Dir) KeepProfile(p *profiles.Profile) error {
 	if last, err := LastProfile(d.path); err == nil && last.Equal(p) {

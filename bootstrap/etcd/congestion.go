@@ -46,6 +46,7 @@ func congested(before, now sendQueues, requestTimeout time.Duration) bool {
 // congestionWatch reports whether a leader's link is too slow for the log.
 type congestionWatch struct {
 	peerURL string
+	log     raftLog    // zero until it is first needed
 	commit  uint64     // at the last poll
 	first   sendQueues // the beginning of the present window; zero: no commit is awaited
 	told    bool
@@ -76,11 +77,13 @@ func (w *congestionWatch) queues(s *etcdserver.EtcdServer) (q sendQueues, waits 
 	if w.commit = s.CommittedIndex(); s.Leader() != s.MemberID() || w.commit != before {
 		return q, false
 	}
-	log, err := raftLogOf(s)
-	if err != nil {
-		return q, false
+	if w.log.storage == nil {
+		var err error
+		if w.log, err = raftLogOf(s); err != nil {
+			return q, false
+		}
 	}
-	next := log.between(w.commit, w.commit+1)
+	next := w.log.between(w.commit, w.commit+1)
 	if len(next) == 0 {
 		return q, false
 	}

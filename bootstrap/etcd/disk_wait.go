@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // diskWaitEvery is how often the child looks for threads that wait for the disk.
@@ -39,6 +41,9 @@ func waitingThreads(tasks string) map[string]string {
 	threads, _ := os.ReadDir(tasks)
 	waiting := map[string]string{}
 	for _, t := range threads {
+		if !uninterruptible(filepath.Join(tasks, t.Name(), "stat")) {
+			continue
+		}
 		status, _ := os.ReadFile(filepath.Join(tasks, t.Name(), "status"))
 		_, sleeps, counted := bytes.Cut(status, []byte("\nvoluntary_ctxt_switches:"))
 		if counted && bytes.Contains(status, []byte("\nState:\tD")) {
@@ -47,6 +52,19 @@ func waitingThreads(tasks string) map[string]string {
 		}
 	}
 	return waiting
+}
+
+// uninterruptible reads a thread's state from its stat file, with three system calls. os.ReadFile makes ten, and the
+// status file is five times as long.
+func uninterruptible(stat string) bool {
+	fd, err := unix.Open(stat, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return false
+	}
+	defer unix.Close(fd)
+	var head [64]byte // "ID (name) state …"
+	n, err := unix.Read(fd, head[:])
+	return err == nil && bytes.Contains(head[:n], []byte(") D "))
 }
 
 func stillWaiting(before, now map[string]string) bool {
