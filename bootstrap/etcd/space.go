@@ -52,9 +52,11 @@ func awaitCompactions(ctx context.Context, conn *grpc.ClientConn) error {
 
 // Recount makes the member that was dialed count the pages that compactions have freed. bbolt does that up to two
 // commits later, and a cluster that is idle or under NOSPACE does not commit.
-func (c *Client) Recount(ctx context.Context) error {
+func (c *Client) Recount(ctx context.Context) error { return recount(ctx, c.c.ActiveConnection()) }
+
+func recount(ctx context.Context, conn *grpc.ClientConn) error {
 	for range 2 {
-		if err := awaitCompactions(ctx, c.c.ActiveConnection()); err != nil {
+		if err := awaitCompactions(ctx, conn); err != nil {
 			return fmt.Errorf("count the free pages: %w", err)
 		}
 	}

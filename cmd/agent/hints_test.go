@@ -27,7 +27,7 @@ const containerHints = "integration/containers/doctor_test.go"
 
 var (
 	// runsHere matches the commands that touch only the board's directories. All others need a container.
-	runsHere = regexp.MustCompile(`--help$|^etcdctl (?:[^m]|member)|^agent (access|cert|claim|doctor|env|etcdctl|` +
+	runsHere = regexp.MustCompile(`--help$|^etcdctl (?:[^m]|member)|^agent (access|cert|claim|delete|doctor|env|etcdctl|` +
 		`etcdutl|events|expel|explain|forget|leave|members|page|profile|recover|restore|rollout|rotate|salvage|` +
 		`snapshot|status|version|wait|yield)\b`)
 	// asksNothing matches the commands that change the fleet without a question, as their help says.
@@ -183,8 +183,10 @@ func (b *hintBoard) fill(command string) string {
 		{`(--out|save)` + hole, "$1 " + b.dir + "/out" + strconv.Itoa(rand.Int())},
 		{`--prefix` + hole, "--prefix kept"},
 		{`(--from|restore|kept|--skip-hash-check) (%s|FILE|SNAPSHOT)`, "$1 " + b.dir + "/lab.db"},
+		{`(delete|delete --\w+) PREFIX`, "$1 kept"},
 		{`(issue|revoke)` + hole, "$1 web"},
 		{`(--days|compact|remove)` + hole, "$1 1"},
+		{`--revision (%[sd]|N)`, "--revision 2"},
 		{`--for` + hole, "--for " + b.user},
 		{`--user (ADMIN|root)`, "--user admin:word"},
 		{`--dismiss` + hole, "--dismiss ARCHIVE"},

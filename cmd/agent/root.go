@@ -87,7 +87,7 @@ up. A standby runs no etcd, and replaces a voter that fails.`,
 		a.ejectVerb(), a.rebootVerb(), a.runVerb(),
 		a.serviceVerb(), a.versionVerb(), a.completionVerb(), a.manVerb(),
 		a.profileVerb(), a.ownerVerb(),
-		a.etcdctlVerb(), a.etcdutlVerb(), a.envVerb(), a.certVerb(), a.accessVerb(), a.etcdVerb(),
+		a.etcdctlVerb(), a.etcdutlVerb(), a.deleteVerb(), a.envVerb(), a.certVerb(), a.accessVerb(), a.etcdVerb(),
 	)
 	a.addLaptopFlags(root)
 	acceptSpellings(root)

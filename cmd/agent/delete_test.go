@@ -1,0 +1,56 @@
+package main
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+// TestDelete runs the verb against a real board. Each step starts from what the one before has left.
+func TestDelete(t *testing.T) {
+	b := startHintBoard(t)
+	for _, key := range []string{"logs/1", "logs/2", "logs0"} {
+		if _, err := b.etcd.Put(t.Context(), key, "v"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := b.runVerb(t, []string{"delete", "logs/"}); err != nil { // answers no
+		t.Fatal(err)
+	}
+	const undo = "restore --missing --prefix logs/ --revision 6"
+	for _, step := range []struct {
+		line string
+		code int
+		says string
+		keys int64
+	}{
+		{"delete --yes", exitUsage, "--all", 4},
+		{"delete --yes ", exitUsage, "not empty", 4},
+		{"delete --yes --all logs/", exitUsage, "either", 4},
+		{"delete logs/", exitUsage, "--yes", 4},
+		{"delete --yes --timeout 1ns logs/", exitTimeout, "nothing was changed", 4},
+		{"delete --check --compact logs/", exitDone, `found 2 keys with the prefix "logs/"`, 4},
+		{"delete --yes logs/*", exitDone, "no wildcards", 4},
+		{"access on", exitDone, "is on", 4},
+		{"delete --yes logs/", exitDone, undo, 2},
+		{undo + " --yes", exitDone, "2 keys brought back", 4},
+		{"delete --yes -o json logs/", exitDone, `"deleted": 2`, 2},
+		{"delete --yes --compact logs/", exitDone, "the history is compacted", 2},
+		{"delete --yes --all", exitDone, "deleted 2 keys in the whole cluster", 0},
+	} {
+		a := newTestApp(t)
+		a.environ, a.now = b.environ, time.Now
+		code, out, errs := a.do(t, strings.Split(step.line, " ")...)
+		left, err := b.etcd.Get(t.Context(), "", clientv3.WithPrefix())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if code != step.code || !strings.Contains(out+errs, step.says) || left.Count != step.keys ||
+			strings.Contains(step.line, "json") && !json.Valid([]byte(out)) {
+			t.Fatalf("%s: exit %d, and %d keys are left:\n%s%s", step.line, code, left.Count, out, errs)
+		}
+	}
+}
