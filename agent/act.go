@@ -148,5 +148,6 @@ func (a *Agent) reconcile(ctx context.Context) error {
 	f.updateTargets(&a.board, a.etcd)
 	f.auditor.Check(a.board.state)
 	f.applyRevocations(a.etcd)
+	a.etcd.SetWeakest(bootstrap.CapacityOf(a.board.state).WeakestMember)
 	return errors.Join(err, f.recheckCertificates(&a.board))
 }

@@ -92,7 +92,7 @@ func (f *fleet) badge(b *board, child *supervisor.Etcd) (discovery.Badge, error)
 	}
 	text, err := bootstrap.EncodeBadge(bootstrap.Badge(b.state, bootstrap.Own{
 		Self: bootstrap.Self{ID: b.gossipID(), Life: b.record.Life, Name: b.host, PeerURL: f.peerURL(),
-			ClientURL: f.clientURL()},
+			ClientURL: f.clientURL(), Memory: b.memory},
 		Seq: b.record.Seq, Version: b.config.Version, Etcd: etcd.Minor(etcd.Version()),
 		Want: b.want(f.profile), Disk: disk, Fits: b.fits(), Measures: measures(b.speed, b.state.Pacing.Own.Trip),
 		Kept: b.record.Pace, Log: child.Applied(), Plan: plan, Was: formerID(b.was, b.state.Plan),

@@ -19,8 +19,8 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	o := bootstrap.Observation{
 		Now: now,
 		Self: bootstrap.Self{ID: a.board.record.ID, Life: a.board.record.Life, Name: a.board.host,
-			Patience: a.board.patience,
-			Was:      a.board.was, Etcd: etcd.Minor(etcd.Version())},
+			Patience: a.board.patience, Memory: a.board.memory,
+			Was: a.board.was, Etcd: etcd.Minor(etcd.Version())},
 		Want: bootstrap.Want{Problem: a.profile.problem},
 		Etcd: a.etcd.Facts(now),
 	}
@@ -88,7 +88,7 @@ func (f *fleet) observe(o *bootstrap.Observation, b *board, child *supervisor.Et
 			o.Etcd.Quorum = bootstrap.QuorumHeld
 		}
 		o.Etcd.Leader, o.Etcd.LedBy = read.Local.Leader == read.Local.MemberID, read.Local.Leader
-		o.Etcd.Learner = read.Local.Learner
+		o.Etcd.Learner, o.Etcd.InUse = read.Local.Learner, read.Local.DBInUse
 		o.Etcd.Alarms, o.Etcd.AlarmOf = read.Local.Alarms, read.Local.AlarmOf
 	}
 }

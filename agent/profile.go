@@ -7,12 +7,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
 	"muster/agent/placing"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 	"muster/internal/quote"
 	"muster/internal/settings"
 	"muster/profiles"
@@ -177,5 +179,6 @@ func (b *board) want(p *profiles.Profile) bootstrap.Want {
 		Voters: p.Voters, JoinOnly: p.Founding == profiles.FoundingNever, AcceptsLoss: p.AcceptDataLoss,
 		ReplaceAfter: p.Heal.ReplaceAfter, WitnessRequired: p.Heal.WitnessRequired,
 		Heartbeat: p.Etcd.Heartbeat, GossipPort: p.Discovery.GossipPort,
+		Quota: min(p.Etcd.Quota, etcd.MostQuota(strconv.IntSize)), QuotaChosen: p.Etcd.Quota != profiles.DefaultQuota,
 		SpaceByOrder: p.Heal.SpaceByOrder, RecoverProven: p.Heal.Recover == profiles.RecoverProven}
 }

@@ -90,6 +90,13 @@ type Peer struct {
 	Restore int64 `json:"Restore" badge:"rf"`
 	// The kernel has lately killed its etcd for lack of memory.
 	OutOfMemory bool `json:"OutOfMemory" badge:"mo"`
+	// Its etcd has not served since such a kill.
+	Starved bool `json:"Starved,omitempty" badge:"mk"`
+	// The memory for its agent and etcd; 0: unknown, as with older agents.
+	MemoryMiB int64 `json:"MemoryMiB,omitempty" badge:"mb"`
+	// Its member's Strain.
+	Load   LoadSigns `json:"Load,omitempty" badge:"ml"`
+	FanOut int64     `json:"FanOut,omitempty" badge:"mf"`
 	// How far its member has come, while that lags.
 	CatchUp CatchUp `json:"CatchUp,omitzero" badge:"dc"`
 	// Digests of its settings and of the fleet's rollouts, and its step in one; "": its version has no rollouts.
@@ -154,7 +161,7 @@ func Badge(s State, o Own) Peer {
 		GossipPort: o.Want.GossipPort, Vote: o.Want.Vote, Preferences: o.Want.Preferences,
 		JoinOnly: !Founds(o.Want, o.Disk), Restarts: !PendingRestart(s).Since.IsZero(), Mislists: Mislisted(s),
 		Measures: Measures{Sync: o.Measures.Sync}, Failing: o.Disk.Errors > 0,
-		Epoch: o.Secret.Epoch, Unsettled: !o.Secret.settled(), Rollout: o.Rollout}
+		Epoch: o.Secret.Epoch, Unsettled: !o.Secret.settled(), Rollout: o.Rollout, MemoryMiB: o.Self.Memory >> 20}
 	p.Epoch.Finish = false // other boards finish when they see a peer ahead of them
 	if s.Unready.Declines {
 		p.Vote = VoteNever
@@ -184,7 +191,8 @@ func Badge(s State, o Own) Peer {
 	p.Healthy, p.Alarms, p.AlarmOf, p.ShutOut = Healthy(s), s.Etcd.Alarms, s.Etcd.AlarmOf, s.Etcd.ShutOut
 	p.Space = spaceSigns(s)
 	p.Differs = s.Etcd.Fault == FaultDiverged || s.Etcd.Fault == FaultConflict
-	p.OutOfMemory = ranOutOfMemory(s)
+	p.OutOfMemory, p.Starved = ranOutOfMemory(s), s.Starvation.Lasts
+	p.Load, p.FanOut = s.Strain.Signs, s.Strain.FanOut
 	if s.Cluster.ID == o.Disk.Cluster {
 		p.Keys = s.Cluster.Keys // another cluster's keys say nothing about this one
 	}

@@ -26,6 +26,9 @@ func etcdStatus(s State, row Row, say string) Action {
 			a.Hint = "the card answers with errors: change it soon; etcd restarts automatically"
 		case FaultMemory:
 			a.Hint = memoryRemedy + "; etcd restarts automatically"
+			if len(starvedQuorum(s)) > 0 {
+				a.Hint = starvedRemedy
+			}
 		default:
 			a.Hint = "etcd restarts automatically; `journalctl -u muster` shows its last lines"
 		}

@@ -50,7 +50,11 @@ func lostQuorum(s State) Action {
 	_, shut := s.shut(LossAll, peerPort)
 	_, narrow := s.shut(LossLarge, peerPort)
 	faults, onBadDisks := votersOnBadDisks(s)
+	starved := starvedQuorum(s)
 	switch {
+	case len(starved) > 0:
+		a.Why += ": memory runs out on " + someOf(starved) + ", and the kernel kills etcd"
+		a.Hint, a.WaitsFor = starvedRemedy, starved
 	case e.voters < 2 && singleVoter(s):
 		a.Why = "this board is the only voter, but it cannot become leader: its log was cut short and lacks the " +
 			"entry that made it a voter"

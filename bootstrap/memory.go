@@ -11,7 +11,7 @@ import (
 const outOfMemoryFor = 24 * time.Hour
 
 const memoryRemedy = "end other programs on the board, raise the service's MemoryMax if it has one, or keep less " +
-	"data; a board with too little memory belongs under `never_vote` in the profile"
+	"data (`agent delete --compact PREFIX`); a board with too little memory belongs under `never_vote` in the profile"
 
 // ranOutOfMemory reports whether the kernel has lately killed this board's etcd for lack of memory.
 func ranOutOfMemory(s State) bool {

@@ -100,6 +100,9 @@ type Want struct {
 	GossipPort   int           `json:"GossipPort"`
 	// RecoverProven is `heal.recover: proven`: the boards recover by themselves once the quorum is lost for good.
 	RecoverProven bool `json:"RecoverProven,omitempty"`
+	// Quota is etcd.quota in bytes, as far as this system can map it. QuotaChosen says that it is not the default.
+	Quota       int64 `json:"Quota,omitempty"`
+	QuotaChosen bool  `json:"QuotaChosen,omitempty"`
 	// SpaceByOrder is `heal.space: order`: the boards neither compact early nor defragment.
 	SpaceByOrder bool `json:"SpaceByOrder,omitempty"`
 	// WitnessRequired is `heal.witness: required`: a disk that may be old never starts without witnesses.
@@ -138,6 +141,8 @@ type Self struct {
 	Etcd int `json:"Etcd"`
 	// Former board IDs of this machine.
 	Was []string `json:"Was"`
+	// Bytes of memory for its agent and etcd; 0: unknown.
+	Memory int64 `json:"Memory,omitempty"`
 }
 
 // DiskState is the result of inspecting the data directory.

@@ -96,6 +96,10 @@ type Etcd struct {
 	OutOfMemory time.Time `json:"OutOfMemory"`
 	// How far the member has come, while it lags.
 	CatchUp CatchUp `json:"CatchUp,omitzero"`
+	// What the running member holds; zero: unknown.
+	Load Load `json:"Load,omitzero"`
+	// The database's bytes in use at the last poll. LocalSpace moves in steps of the quota, too coarse for the memory.
+	InUse int64 `json:"InUse,omitempty"`
 }
 
 // Cluster is the member list from a linearizable read.

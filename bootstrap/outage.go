@@ -13,6 +13,7 @@ const (
 	CauseVoters     Cause = "voters"     // too few voters work
 	CauseData       Cause = "data"       // too many voters have lost their data
 	CauseLeader     Cause = "leader"     // enough voters are on, but they find no leader
+	CauseMemory     Cause = "memory"     // the kernel kills the etcd of too many voters
 	CauseUnanswered Cause = "unanswered" // no quorum answers this board, which does not know why
 	CauseAlarm      Cause = "alarm"      // an etcd alarm refuses writes
 )
@@ -39,8 +40,11 @@ func NoQuorum(need int, boards []string) string {
 
 // outageOf explains why writes fail, or returns the zero value.
 func outageOf(s State, m Margin, c consensus) Outage {
-	off := m.mayReturn()
+	off, starved := m.mayReturn(), starvedQuorum(s)
 	switch {
+	case len(starved) > 0 && (!c.answers || m.Halted() && m.Stopped != stoppedAlarm):
+		return Outage{Cause: CauseMemory, Boards: starved, Hint: starvedRemedy,
+			Text: writesStopped + ", because memory runs out on " + someOf(starved)}
 	case m.Stopped == stoppedAlarm && c.answers:
 		return Outage{Cause: CauseAlarm, Text: "Writes have stopped: " + refusal(s),
 			Hint: "`agent doctor` says what helps"}

@@ -156,7 +156,7 @@ func endAlarm(s State) Action {
 		return Action{Do: ClearSpace, Row: SpaceFull, Alarmed: v.Alarmed, Again: recheckInterval,
 			Why: "every member that answers has room; the alarm NOSPACE is cleared"}
 	case s.Want.SpaceByOrder:
-		return hold(SpaceFull, full+"the profile says `heal.space: order`", spaceByHand)
+		return hold(SpaceFull, full+"the profile says `heal.space: order`", spaceByHand(s))
 	case revision > c.Compacted:
 		if slices.ContainsFunc(over, func(d Database) bool { return !c.Defragmented[d.Member].rested(s.Now) }) {
 			return wait("keys were deleted, and their room is reclaimed within a minute")
@@ -165,7 +165,7 @@ func endAlarm(s State) Action {
 	}
 	if d, found := unshrunk(s); found {
 		return hold(SpaceFull, fmt.Sprintf("live data fills the quota: %s has %s of %s without any history",
-			memberName(s, d.Member), mebibytes(d.Size), mebibytes(d.Quota)), spaceRemedies)
+			memberName(s, d.Member), mebibytes(d.Size), mebibytes(d.Quota)), spaceRemedies(s))
 	}
 	for _, d := range over {
 		name := memberName(s, d.Member)

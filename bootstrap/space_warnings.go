@@ -2,13 +2,18 @@ package bootstrap
 
 import "fmt"
 
-// No remedy names `etcdctl alarm disarm`, which also lifts the fence and clears CORRUPT.
-const (
-	spaceRemedies = "delete keys (`agent etcdctl del KEY`; only a snapshot from before can undo that), or raise " +
-		"etcd.quota in the profile of every board and run `agent service restart` there; the boards do the rest"
-	spaceByHand = "run `agent etcdctl compact REVISION` with the revision in `agent status`, and `agent etcdctl " +
-		"defrag --cluster`; or raise etcd.quota and run `agent service restart`; the boards clear the alarm NOSPACE once there is room"
-)
+// spaceRemedies are for live data that fills the quota. No remedy names `etcdctl alarm disarm`, which also lifts the
+// fence and clears CORRUPT.
+func spaceRemedies(s State) string {
+	return "delete keys (`agent delete PREFIX`; only a snapshot from before can undo that), or " + raiseQuota(s) +
+		" in the profile of every board and run `agent service restart` there; the boards do the rest"
+}
+
+func spaceByHand(s State) string {
+	return "run `agent etcdctl compact REVISION` with the revision in `agent status`, and `agent etcdctl defrag " +
+		"--cluster`; or " + raiseQuota(s) + " and run `agent service restart`; the boards clear the alarm NOSPACE " +
+		"once there is room"
+}
 
 func freeDisk(boards []string) string {
 	return fmt.Sprintf("free as much disk space on %s as the database has, plus %d MiB; the boards do the rest",
@@ -28,9 +33,9 @@ func spaceAlarm(s State) []Warning {
 		"the sizes"
 	switch cramped := signedBy(s, SignCramped); {
 	case len(signedBy(s, SignFilled)) > 0:
-		remedy = "live data fills the quota: " + spaceRemedies
+		remedy = "live data fills the quota: " + spaceRemedies(s)
 	case s.Want.SpaceByOrder:
-		remedy = spaceByHand
+		remedy = spaceByHand(s)
 	case len(cramped) > 0:
 		remedy = "a defragmentation needs room: " + freeDisk(cramped)
 	}
@@ -44,11 +49,11 @@ func spaceLow(s State) []Warning {
 	if len(signedBy(s, SignLow)) == 0 {
 		return nil
 	}
-	remedy := "the boards drop history and defragment by themselves; if this stays, " + spaceRemedies
+	remedy := "the boards drop history and defragment by themselves; if this stays, " + spaceRemedies(s)
 	switch cramped := signedBy(s, SignCramped); {
 	case s.Want.SpaceByOrder:
-		remedy = "delete keys if you can, then run `agent etcdctl compact REVISION` and `agent etcdctl defrag " +
-			"--cluster`; or raise etcd.quota"
+		remedy = "delete keys if you can (`agent delete PREFIX`), then run `agent etcdctl compact REVISION` and " +
+			"`agent etcdctl defrag --cluster`; or " + raiseQuota(s)
 	case len(cramped) > 0:
 		remedy = "a defragmentation needs room: " + freeDisk(cramped)
 	}

@@ -69,6 +69,9 @@ type State struct {
 	// Since when this board has used the next secret while still accepting the old one.
 	Speaking time.Time `json:"Speaking"`
 
+	Strain     Strain     `json:"Strain,omitzero"`
+	Starvation Starvation `json:"Starvation,omitzero"`
+
 	Upkeep Upkeep `json:"Upkeep,omitzero"`
 	// Since when this board has claimed the turn to restart, because NOSPACE leaves no restart lock.
 	Claimed time.Time `json:"Claimed,omitzero"`
@@ -216,6 +219,7 @@ func Fold(prev State, facts Observation) State {
 	next = next.watchTiming(prev).watchStray(prev).watchPorts(prev).watchAddresses(prev)
 	next = next.watchSecrets(prev)
 	next = next.watchSpace(prev).watchClaim()
+	next = next.watchStrain().watchStarvation(prev)
 	next.Warnings = warnings(next)
 	return next
 }

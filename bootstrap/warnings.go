@@ -27,6 +27,8 @@ func warnings(s State) []Warning {
 		shutOut,
 		singleVoterRollback,
 		outOfMemory,
+		nearCapacity,
+		manyClients,
 		blockedPorts,
 		addressWarnings,
 		stateDirectory,

@@ -16,6 +16,8 @@ type Bearer struct {
 	Life    string `json:"Life"`
 	Log     Mark   `json:"Log,omitzero"`
 	Removed bool   `json:"Removed,omitempty"` // the quorum no longer lists the member
+	// MemoryMiB is what the board's badge last showed; 0: unknown.
+	MemoryMiB int64 `json:"MemoryMiB,omitempty"`
 }
 
 // Recall is a witness's answer: what another board remembers of the members that this board started.
@@ -59,7 +61,8 @@ func (w *Witness) Learn(o *Observation, cluster string) (due bool) {
 			hosts, news = kept, true
 		}
 	}
-	w.Bearers, w.unwritten = hosts, w.unwritten || news || grown
+	hosts, resized := learnMemory(hosts, o.Peers)
+	w.Bearers, w.unwritten = hosts, w.unwritten || news || grown || resized
 	for _, m := range runningMembers(o.Peers) {
 		if !slices.Contains(w.Seen, m) {
 			w.Seen = append(w.Seen, m)
@@ -131,7 +134,7 @@ func learnHosts(hosts []Bearer, peers []Peer) (next []Bearer, news, grown bool) 
 			continue
 		}
 		was := next[i]
-		o.Log, o.Removed = was.Log.Max(o.Log), was.Removed
+		o.Log, o.Removed, o.MemoryMiB = was.Log.Max(o.Log), was.Removed, was.MemoryMiB
 		if p.Healthy && p.Log.known() && Era(p.Log.Term) != Era(was.Log.Term) {
 			o.Log = p.Log // after a fork the index may be lower than the one remembered
 		}

@@ -91,7 +91,7 @@ func TestSpaceFull_LiveData(t *testing.T) {
 			filled := func() {
 				c = hoard(f, client)
 				f.Await("all name both remedies", f.Boards(),
-					outside.Says("live data fills the quota", "agent etcdctl del", "raise etcd.quota"),
+					outside.Says("live data fills the quota", "agent delete PREFIX", "raise etcd.quota"),
 					outside.SaysNothingOf("disarm"))
 			}
 			filled()
@@ -99,7 +99,7 @@ func TestSpaceFull_LiveData(t *testing.T) {
 				"-c"); code != 0 || strings.Contains(said, "instead") {
 				t.Errorf("no verified snapshot before the keys are deleted: exit code %d: %s", code, said)
 			}
-			f.Etcdctl(c.Standbys[0], "del", "--prefix", ballast)
+			f.Must(c.Standbys[0], "agent", "delete", "--yes", ballast)
 			t.Logf("writes resume %v after the keys were deleted", awaitWrites(f, client))
 			chores := spaceEvents(f, c.Leader, "defragment")
 			if n := len(chores); n <= voters || !strings.Contains(chores[n-1], c.Leader.Hostname) {

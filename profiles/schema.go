@@ -207,7 +207,8 @@ func etcdSchema() []key {
 			set:      func(p *Profile, v scalar) error { return v.boolean(&p.Etcd.TLS) }},
 		{name: "quota", kind: "size",
 			help: "The maximum size of the database. A 32-bit system caps it at 448MiB. The cluster refuses " +
-				"writes as soon as one member is full, so one 32-bit member limits all.",
+				"writes as soon as one member is full, so one 32-bit member limits all. `agent status` says how " +
+				"much data the memory of the smallest voter holds.",
 			accepted: "16MiB to 8GiB, in B, KiB, MiB or GiB", set: func(p *Profile, v scalar) error {
 				return v.size(&p.Etcd.Quota, 16<<20, 8<<30)
 			}},

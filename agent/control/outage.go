@@ -7,6 +7,7 @@ const (
 	OutageVoters     = "voters"     // too few voters work
 	OutageData       = "data"       // too many voters have lost their data; only a recovery helps
 	OutageLeader     = "leader"     // enough voters are on, but they find no leader
+	OutageMemory     = "memory"     // the kernel kills the etcd of too many voters
 	OutageUnanswered = "unanswered" // no quorum answers this board, which does not know why
 	OutageAlarm      = "alarm"      // the cluster has a quorum, and an etcd alarm refuses writes
 )
@@ -15,7 +16,8 @@ const (
 type Outage struct {
 	Cause string `json:"cause"`
 	Text  string `json:"text"` // the headline: one sentence without its full stop
-	// Writes resume when Need of Boards, given by name, work again. Both are empty unless the cause is OutageVoters.
+	// Writes resume when Need of Boards, given by name, work again. Both are empty unless the cause is OutageVoters;
+	// with OutageMemory, Boards are those that lack it.
 	Need   int      `json:"need"`
 	Boards []string `json:"boards"`
 	Hint   string   `json:"hint"`

@@ -26,6 +26,8 @@ type Reports struct {
 	BackupAge *BackupAge `json:"backup_age"`
 	// Rollout is as in [Status].
 	Rollout *Rollout `json:"rollout"`
+	// Capacity is as in [Status].
+	Capacity *Capacity `json:"capacity"`
 
 	// The rest is set only by [Client.Survey].
 

@@ -23,7 +23,8 @@ type Status struct {
 	BackupAge *BackupAge `json:"backup_age"`
 	// LostWrites are the open reports of committed writes that the cluster lacks, the same on every board.
 	LostWrites []LostWrites `json:"lost_writes"`
-	Rollout    *Rollout     `json:"rollout"` // nil without a profile
+	Rollout    *Rollout     `json:"rollout"`  // nil without a profile
+	Capacity   *Capacity    `json:"capacity"` // nil while the memory of no member is known
 }
 
 // Margin says how many more voters may fail before nothing can be written.

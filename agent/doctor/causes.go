@@ -29,7 +29,7 @@ func (all causes) split() bool {
 
 // causesOf finds what keeps boards from working.
 func causesOf(f fleet) causes {
-	all := slices.Concat(needy(f), unwritable(f), distressed(f))
+	all := slices.Concat(starved(f), needy(f), unwritable(f), distressed(f))
 	all = append(all, isolated(f, all)...)
 	all = append(all, stoppedEtcds(f, all)...)
 	all = append(all, blockedPaths(f, all)...)

@@ -186,6 +186,16 @@ func TestOneEntryForEachCause(t *testing.T) {
 		}, []string{"broken found/waiting [pi-1] there is no cluster yet. pi-1 says: 1 board here, 3 are needed. " +
 			"Seed nas cannot be looked up"}, "check the seed"},
 		{"a new board that has not heard of the cluster", func(w *world) { w.report(6).State = "found/waiting" }, nil, ""},
+		{"voters that are between two kills for lack of memory", func(w *world) {
+			w.Outage = &control.Outage{Cause: control.OutageMemory, Boards: []string{"pi-1", "pi-2"}, Hint: "add swap"}
+			w.Surveys[0].Quorum, w.Surveys[1].Quorum, w.Surveys[2].Quorum = nil, nil, nil
+			w.needs(3, "lost-quorum")
+			w.warn("memory", "memory ran out", 1, 2, 3)
+		}, []string{"broken memory [pi-1 pi-2] memory runs out on pi-1 and pi-2, and the kernel kills etcd" +
+			writesStopped}, "add swap"},
+		{"and have just got through", func(w *world) {
+			w.Outage = &control.Outage{Cause: control.OutageMemory, Boards: []string{"pi-1", "pi-2"}}
+		}, nil, ""},
 		{"a quorum that has just returned", func(w *world) { w.needs(2, "lost-quorum") }, nil, ""},
 		{"the peer port, with a voter that has lost its leader", func(w *world) {
 			w.change(0, 2, peer)

@@ -51,6 +51,7 @@ func Examine(r control.Reports) []Finding {
 	atWork := len(all) == 0
 	all = slices.Concat(all, older(r), differences(r), clocks(r), warned(f, all), rollouts(r), openPaths(f),
 		namesakes(r), certificates(r), disks(r), backups(r))
+	all = append(all, capacity(r, all)...)
 	// "None needs help" would contradict a broken finding.
 	if atWork && !slices.ContainsFunc(all, func(f Finding) bool { return f.Grade == Broken }) {
 		all = slices.Insert(all, 0, finding("boards", Fine, nil, working(r)))

@@ -47,11 +47,12 @@ type fleet struct {
 	boards []*board
 	asker  *board // nil if the reports are empty
 	voters int
+	outage *control.Outage // as the asker sees it
 }
 
 // fleetOf joins the reports. An older agent lists no boards, and then only their names are known.
 func fleetOf(r control.Reports) fleet {
-	f := fleet{voters: r.Voters}
+	f := fleet{voters: r.Voters, outage: r.Outage}
 	for _, l := range r.Listed {
 		f.boards = append(f.boards, &board{Listed: l})
 	}

@@ -24,7 +24,7 @@ func Headline(r control.Reports) string {
 		return known.Text
 	case !f.lostQuorum(all):
 		return ""
-	case known.Cause == control.OutageData || known.Cause == control.OutageVoters:
+	case known.Cause == control.OutageData, known.Cause == control.OutageVoters, known.Cause == control.OutageMemory:
 		return known.Text
 	case !f.tooFew(all):
 		return cmp.Or(known.Text, bootstrap.NoQuorum(0, nil))
@@ -74,6 +74,9 @@ func (f fleet) tooFew(all causes) bool {
 
 // lostQuorum reports whether the cluster is known to have no quorum. A read that was just made outranks any state.
 func (f fleet) lostQuorum(all causes) bool {
+	if len(starved(f)) > 0 {
+		return true // a member that is about to be killed again makes no read
+	}
 	if len(f.where((*board).answered)) == 1 && all.hide(f.asker) &&
 		!slices.ContainsFunc(all, func(c cause) bool { return c.Check == "cut-off" }) {
 		return false // a board without the secret or an address knows nothing of the quorum

@@ -47,7 +47,8 @@ func warned(f fleet, found []Finding) (all []Finding) {
 }
 
 func ofTheCluster(id string) bool {
-	return slices.Contains([]string{"alarm/space", "alarm/corrupt", "space", "access", "secret"}, id)
+	return slices.Contains([]string{"alarm/space", "alarm/corrupt", "space", "access", "secret"}, id) ||
+		strings.HasPrefix(id, "memory/")
 }
 
 // repeats reports whether another check has the cause of a warning.
@@ -64,6 +65,8 @@ func repeats(f fleet, w said, found []Finding) bool {
 		return slices.ContainsFunc(f.boards, func(b *board) bool {
 			return b.report != nil && strings.HasPrefix(w.Text, "the disk of "+b.Name+" ")
 		})
+	case "memory":
+		return has(w.ID, "")
 	case "disk/errors":
 		return has("disk/read-only", w.by.Name)
 	case "alarm/corrupt":

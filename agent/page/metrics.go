@@ -104,6 +104,23 @@ func (f figures) Collect(to chan<- prometheus.Metric) {
 	f.counts(gauge)
 	f.backups(gauge)
 	f.rollout(gauge)
+	f.capacity(gauge)
+}
+
+// capacity is what the smallest member holds, and the load of this board's member.
+func (f figures) capacity(gauge sample) {
+	c := f.status.Capacity
+	if c == nil {
+		return
+	}
+	gauge("capacity_memory_bytes", "Memory of the smallest voter or learner.", float64(c.Memory))
+	gauge("capacity_keys", "How many keys that member holds.", float64(c.Keys))
+	gauge("capacity_database_bytes", "How large a database that member holds.", float64(c.Database))
+	gauge("quota_bytes", "The quota of the database on this board.", float64(c.Quota))
+	for _, l := range c.Load {
+		gauge("load", "What takes the memory of this board's member.", float64(l.Count), "kind", l.Kind)
+		gauge("load_limit", "The load from which this board's member refuses more.", float64(l.Limit), "kind", l.Kind)
+	}
 }
 
 // rollout is the progress of a change. Its labels come from fixed lists, never from other boards.

@@ -14,7 +14,9 @@ func outageText(s control.Status, p output.Palette) string {
 		return ""
 	}
 	text := p.Bad(sentence(headline)) + "\n"
-	if s.Outage != nil && s.Outage.Hint != "" && s.Board.Hint == "" {
+	// A standby's own hint knows nothing of the voters' memory.
+	if o := s.Outage; o != nil && o.Hint != "" &&
+		(s.Board.Hint == "" || o.Cause == control.OutageMemory && s.Board.Hint != o.Hint) {
 		text += sentence(strings.ToUpper(s.Outage.Hint[:1])+s.Outage.Hint[1:]) + "\n"
 	}
 	return text + "\n"

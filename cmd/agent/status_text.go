@@ -70,6 +70,7 @@ func statusText(s control.Status, now time.Time, p output.Palette) string {
 		field("seeds", seedWords(s))
 	}
 	field("cluster", clusterWords(s.Cluster, p))
+	field("capacity", s.Capacity.Words())
 	field("backup", backupWords(s.Backup, s.BackupAge))
 	if s.BackupAge != nil {
 		field("off-board", s.BackupAge.CopyWords())

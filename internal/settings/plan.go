@@ -95,7 +95,7 @@ func Objections(p *profiles.Profile, set map[string]int, boards []Board, databas
 	if changed("etcd.quota") && p.Etcd.Quota <= database {
 		all = append(all, Objection{"etcd.quota",
 			fmt.Sprintf("is not above the %d MiB of the database, so the cluster would refuse writes", (database+1<<20-1)>>20),
-			"choose a larger quota, or delete keys first"})
+			"choose a larger quota, or delete keys first with `agent delete --compact PREFIX`"})
 	}
 	able := 0
 	for _, b := range boards {

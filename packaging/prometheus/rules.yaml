@@ -41,12 +41,19 @@ groups:
           summary: "{{ $labels.cluster }} has {{ $value }} voters, fewer than its profile asks for"
           description: "There is no standby that could take the free seat: add a board."
       - alert: MusterWarning
-        expr: muster_warning{warning!~"backup/(snapshot|copy)|rollout/(halted|confirm|failed)"} == 1
+        expr: muster_warning{warning!~"backup/(snapshot|copy)|rollout/(halted|confirm|failed)|memory/.+"} == 1
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.board }} warns: {{ $labels.warning }}"
           description: '"agent status" on {{ $labels.board }} says what it is about, and what helps.'
+      - alert: MusterNearCapacity
+        expr: max by (cluster, warning) (muster_warning{warning=~"memory/.+"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }} may outgrow the memory of a voter: {{ $labels.warning }}"
+          description: '"agent doctor" names the board, and says what helps.'
       # By lag, not by age: an idle cluster takes no snapshots, and its old one lacks nothing.
       - alert: MusterSnapshotOverdue
         expr: max by (cluster) (muster_snapshot_lag_seconds > muster_snapshot_lag_limit_seconds)
@@ -95,4 +102,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }}: the database has reached {{ $value | humanizePercentage }} of its quota"
-          description: "At the quota all writes fail. Delete keys, or raise etcd.quota in the profile."
+          description: 'At the quota all writes fail. Run "agent delete PREFIX"; "agent status" says how large a quota fits.'

@@ -40,6 +40,20 @@ tests:
             exp_annotations:
               summary: "lab: 1 of the boards have been gone for an hour"
               description: '"agent status" names them. Check their power, network and card, or run "agent forget".'
+  - name: all boards warn of the keys, which raises one alert
+    interval: 1m
+    input_series:
+      - {series: 'muster_warning{cluster="lab", board="a", warning="memory/keys"}', values: "1x60"}
+      - {series: 'muster_warning{cluster="lab", board="b", warning="memory/keys"}', values: "1x60"}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: MusterWarning, exp_alerts: []}
+      - eval_time: 6m
+        alertname: MusterNearCapacity
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: lab, warning: memory/keys}
+            exp_annotations:
+              summary: "lab may outgrow the memory of a voter: memory/keys"
+              description: '"agent doctor" names the board, and says what helps.'
   - name: a fleet of one voter has no margin, and that is as its owner wants it
     interval: 1m
     input_series:

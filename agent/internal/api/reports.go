@@ -126,7 +126,8 @@ func (v *View) reports(answers []control.Report, silent []string, own control.Re
 	names := bootstrap.BoardNames(v.State)
 	slices.SortFunc(answers, func(a, b control.Report) int { return cmp.Compare(a.Name, b.Name) })
 	out := control.Reports{From: own.Name, Boards: append([]control.Report{own}, answers...),
-		Certificates: v.externalCertificates(), Older: v.olderBoards(), BackupAge: v.backupAge(nil)}
+		Certificates: v.externalCertificates(), Older: v.olderBoards(), BackupAge: v.backupAge(nil),
+		Capacity: v.capacity()}
 	if v.Profile != nil {
 		out.Cluster, out.Rollout = v.Profile.Cluster, v.Rollout
 	}

@@ -246,7 +246,7 @@ func (v *View) status(answer clusterAnswer) control.Status {
 	health := bootstrap.Assess(v.State, v.rollCall(answer))
 	out := control.Status{Board: v.board(), Fleet: v.fleet(), Cluster: v.cluster(), Boards: v.boards(health),
 		Backup: v.backup(), Margin: marginOf(health.Margin, answer.quorum), Outage: outageOf(health.Outage),
-		Next: v.next(), LostWrites: v.lostWrites()}
+		Next: v.next(), LostWrites: v.lostWrites(), Capacity: v.capacity()}
 	if v.Profile != nil {
 		out.Rollout = v.Rollout
 	}

@@ -41,6 +41,7 @@ type Etcd struct {
 	stopping    bool // Stop was called, and the child has not exited yet
 	reported    childState
 	revoked     [sha256.Size]byte // hash of the revocation list at the last CutRevoked
+	weakest     bootstrap.WeakestMember
 	crashes     int
 	lastExit    etcd.Exit // the last unrequested exit; cleared when a child becomes ready
 	endedAt     time.Time
@@ -62,6 +63,7 @@ type childState struct {
 	congested bool // it leads over a link that is too slow for the log
 	shutOut   bool // access control denies the agent all changes
 	space     bootstrap.LocalSpace
+	load      bootstrap.Load
 }
 
 // Report is one event in the life of the child, for [Etcd.Handle].
@@ -174,6 +176,8 @@ func (e *Etcd) Handle(now time.Time, r Report) (started, ended bool) {
 		e.child = r.spawned
 		if e.stopping {
 			e.stopChild(true)
+		} else {
+			e.child.SetWeakest(e.weakest)
 		}
 	case e.stopping && (r.err != nil || r.Exit != nil):
 		e.child, e.proc, e.ready, e.stopping, e.endedAt = nil, bootstrap.ProcStopped, false, false, now
@@ -209,6 +213,8 @@ func (e *Etcd) Handle(now time.Time, r Report) (started, ended bool) {
 		e.reported.congested = r.Event.Congested
 	case r.Event.Kind == etcd.EventSpace:
 		e.reported.space = r.Event.Space
+	case r.Event.Kind == etcd.EventLoad:
+		e.reported.load = r.Event.Load
 	case r.Event.Kind == etcd.EventDefragmenting:
 		e.reported.space.Defragmenting = true
 	}
@@ -222,6 +228,14 @@ func (e *Etcd) CutRevoked(list [sha256.Size]byte) {
 		e.revoked = list
 		e.child.CutRevoked()
 	}
+}
+
+// SetWeakest tells the child, and each later one, what the other members can apply.
+func (e *Etcd) SetWeakest(w bootstrap.WeakestMember) {
+	if e.child != nil && e.weakest != w {
+		e.child.SetWeakest(w)
+	}
+	e.weakest = w
 }
 
 // Space describes the child's database.
@@ -266,7 +280,7 @@ func (e *Etcd) Facts(now time.Time) bootstrap.Etcd {
 		f.Fault = e.lastExit.Fault()
 	}
 	f.OutOfMemory, f.Congested = e.outOfMemory, e.reported.congested
-	f.Progress, f.CatchUp = e.reported.progress, e.reported.catchUp
+	f.Progress, f.CatchUp, f.Load = e.reported.progress, e.reported.catchUp, e.reported.load
 	f.ShutOut = e.reported.shutOut && e.proc == bootstrap.ProcRunning
 	if f.Proc == bootstrap.ProcBackoff && !now.Before(e.retryAt) {
 		f.Proc = bootstrap.ProcStopped

@@ -1,0 +1,28 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+
+	"muster/agent/control"
+)
+
+// capacity says what the smallest voter holds, unless a warning about memory would contradict an "ok".
+func capacity(r control.Reports, found []Finding) []Finding {
+	if r.Capacity == nil ||
+		slices.ContainsFunc(found, func(f Finding) bool { return strings.HasPrefix(f.Check, "memory") }) {
+		return nil
+	}
+	return []Finding{finding("capacity", Fine, nil, r.Capacity.Words())}
+}
+
+// starved are the voters whose lack of memory costs the quorum. Their etcd comes and goes, so probes would blame ports.
+func starved(f fleet) causes {
+	if f.outage == nil || f.outage.Cause != control.OutageMemory || len(f.where((*board).hasQuorum)) > 0 {
+		return nil
+	}
+	names := f.outage.Boards
+	return causes{{out: f.where(func(b *board) bool { return slices.Contains(names, b.Name) }),
+		Finding: finding("memory", Broken, names, "memory runs out on "+join(names)+", and the kernel kills etcd",
+			f.outage.Hint)}}
+}

@@ -1,0 +1,82 @@
+package bootstrap
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	// nearPercent is the part of a capacity or a limit from which boards warn.
+	nearPercent = 80
+	// strainHold is how long a badge keeps a load that has fallen. Each change of a badge wakes all boards.
+	strainHold = 30 * time.Second
+)
+
+// LoadSigns is what a badge says about its member's load.
+type LoadSigns int
+
+// The signs, as bits. Those named Near have passed nearPercent.
+const (
+	NearKeys LoadSigns = 1 << iota
+	NearData
+	NearRevisions
+	NearLeases
+	NearConnections
+	NearStreams
+	NearWatches
+	HalfData // the data has passed half of the capacity, so that the quota begins to matter
+)
+
+// Strain is a member's load as its badge shows it: it rises at once, and falls after strainHold.
+type Strain struct {
+	Signs  LoadSigns `json:"Signs"`
+	FanOut int64     `json:"FanOut"`
+	Eased  time.Time `json:"Eased"` // since when the load has been lower
+}
+
+func (s State) watchStrain() State {
+	now, old := Strain{Signs: loadSigns(s), FanOut: s.Etcd.Load.FanOut}, s.Strain
+	held := Strain{Signs: now.Signs | old.Signs, FanOut: max(now.FanOut, old.FanOut)}
+	held.Eased = since(old.Eased, s.Now, held != now)
+	if s.Strain = held; lasts(held.Eased, s.Now, strainHold) {
+		s.Strain = now
+	}
+	return s
+}
+
+func loadSigns(s State) (signs LoadSigns) {
+	load := s.Etcd.Load
+	if load == (Load{}) && s.Etcd.InUse == 0 {
+		return 0
+	}
+	show := func(sign LoadSigns, have, percent, of int64) {
+		if of > 0 && have*100 >= of*percent {
+			signs |= sign
+		}
+	}
+	c := CapacityOf(s)
+	limit := c.Limit(s.Self.Memory)
+	show(NearKeys, load.Keys, nearPercent, c.Keys())
+	show(NearData, s.Etcd.InUse, nearPercent, c.Database())
+	show(HalfData, s.Etcd.InUse, 50, c.Database())
+	show(NearRevisions, load.Revisions, nearPercent, limit.Revisions)
+	show(NearLeases, load.Leases, nearPercent, limit.Leases)
+	show(NearConnections, load.Connections, nearPercent, limit.Connections)
+	show(NearStreams, load.Streams, nearPercent, limit.Streams)
+	show(NearWatches, load.Watches, nearPercent, limit.Watches)
+	return signs
+}
+
+// strained names the boards of this cluster that show any of the signs, and returns all that they show.
+func strained(s State, signs LoadSigns) (names []string, shown LoadSigns) {
+	if s.Strain.Signs&signs != 0 {
+		names, shown = append(names, s.Self.Name), s.Strain.Signs
+	}
+	for _, p := range s.Peers {
+		if p.Load&signs != 0 && p.Alive && p.Cluster != "" && p.Cluster == ownCluster(s) {
+			names, shown = append(names, called(s, p)), shown|p.Load
+		}
+	}
+	slices.Sort(names)
+	return names, shown
+}
