@@ -2,6 +2,7 @@ package containers
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -60,6 +61,7 @@ func offerBug(t *testing.T, standbys int, gate, version string, gap time.Duratio
 	all := f.Boards()
 	w := f.write(all...)
 	commands := startUpgrades(t, all, version, firstVersion)
+	awaitShell(t, all[0], "agent rollout | grep 'failed on'") // the way back then has its own time
 	awaitTakenBack(t, all, version, firstVersion)
 	w.stopWithin(gap)
 	for _, c := range commands {
@@ -173,9 +175,12 @@ func TestRolloutProbationEnds(t *testing.T) {
 		awaitShell(t, b, "! agent status")
 	}
 	each(t, voters, func(b *Board) error {
-		out, err := try(t.Context(), b, "agent", "upgrade", "--yes", upgradeDir+"/muster_"+firstVersion+".deb")
-		t.Log(out)
-		return err
+		ctx, cancel := context.WithTimeout(t.Context(), upgradeLimit)
+		defer cancel()
+		if out, why, code := b.Exec(ctx, "agent", "upgrade", "--yes", upgradeDir+"/muster_"+firstVersion+".deb"); code != 0 {
+			return fmt.Errorf("board %d: exit %d: %s%s", b.Index, code, out, why)
+		}
+		return nil
 	})
 	awaitPlaces(t, "taken back by hand", 3, all...)
 	awaitUpgraded(t, firstVersion, voters...)
