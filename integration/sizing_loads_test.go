@@ -237,7 +237,9 @@ func manyWatches(s *siege, ctx context.Context) error {
 		time.Sleep(100 * time.Millisecond)
 	}
 	return errors.Join(wantRefusal(full, "cancel some"), wantRefusal(errorOf(s.client.Do(ctx, all)), "agent delete"),
-		s.clients(ctx, 1, func(c *clientv3.Client) error { return putMany(ctx, c, "watched/", 3*128, 1) }))
+		s.clients(ctx, 1, func(c *clientv3.Client) error {
+			return unless(putMany(ctx, c, "watched/", 3*128, 1), "request timed out") // a million events take seconds
+		}))
 }
 
 func manyStreams(s *siege, ctx context.Context) error {

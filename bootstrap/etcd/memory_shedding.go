@@ -76,6 +76,12 @@ func (s *shedder) look() {
 	})
 	s.close(surplus(all, int(bootstrap.LoadLimit(s.memory).Connections)),
 		"connections were closed because this board's memory holds no more; let each program keep a single one")
+	for _, c := range all {
+		// The buffer of a JSON request doubles, so the next collection would come too late.
+		if before != nil && int64(c.traffic) >= s.memory/20 {
+			live += 2 * int64(c.traffic)
+		}
+	}
 	if live > admission.Critical(s.memory) {
 		s.close(heaviest(all), "connections were closed because memory is about to run out; their clients must send "+
 			"fewer large requests at once, and read their responses")
