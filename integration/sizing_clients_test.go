@@ -117,13 +117,22 @@ func TestSizingGrowth(t *testing.T) {
 	s.step("the largest deletion, and a start that replays it", func() {
 		late := s.roles.Followers[1]
 		late.PowerCut()
-		if _, err := s.client.Delete(t.Context(), "/small/", clientv3.WithRange("/small/0220000")); err != nil {
+		most := clientv3.WithRange("/small/0220000")
+		if err := unless(errorOf(s.client.Delete(t.Context(), "/small/", most)), "request timed out"); err != nil {
 			t.Fatal(err)
 		}
 		for _, b := range s.Running() {
 			b.PowerCut()
 		}
 		s.Return(s.Boards()...)
+		client := clientOf(s.Fleet, late)
+		s.Eventually("the late member has deleted them too", func(ctx context.Context) error {
+			left, err := client.Get(ctx, "/small/", most, clientv3.WithCountOnly())
+			if err == nil && left.Count > 0 {
+				return fmt.Errorf("%d keys are left", left.Count)
+			}
+			return err
+		})
 		s.Await("all are back", s.Boards(), outside.Settled(3, 0))
 	})
 	s.row("deleting in pieces", func(s *siege, ctx context.Context) error {
