@@ -7,15 +7,17 @@ import (
 	"time"
 )
 
-// garbageLimit is the most that a busy member's heap grows for the sake of speed. More saves next to nothing.
+// garbageLimit is the most that a small heap grows for the sake of speed. More saves next to nothing.
 const garbageLimit = 128 << 20
 
 // gcPercent returns GOGC for a live heap that allocates so many bytes a second. An idle member keeps its heap small. A
-// busy one aims at a collection a second, with garbage of at most an eighth of the board's memory.
+// busy one aims at a collection a second, with garbage of at most an eighth of the board's memory. Below half of the
+// memory it may also double its heap, as plain etcd does.
 func gcPercent(memory, live, rate int64) int {
 	live = max(live, 4<<20) // Go scales its smallest heap by GOGC too
-	garbage := max(live*int64(sizingFor(memory).gcPercent)/100, min(rate, garbageLimit))
-	return int(max(min(garbage, memory/8)*100/live, 10))
+	idle := min(live*int64(sizingFor(memory).gcPercent)/100, memory/8)
+	busy := max(min(garbageLimit, memory/8), min(live, memory/2-live))
+	return int(max(max(idle, min(rate, busy))*100/live, 10))
 }
 
 // steerCollector sets GOGC after each garbage collection, and then calls collected.

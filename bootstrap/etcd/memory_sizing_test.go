@@ -131,6 +131,7 @@ func TestGCPercent(t *testing.T) {
 		{"busy", 512, 16, 32, 200},
 		{"saturated", 512, 16, 900, 400},
 		{"saturated on a large board", 8192, 16, 900, 800},
+		{"large responses", 1024, 200, 900, 100},
 		{"a large heap", 512, 256, 900, 25},
 	} {
 		if got := gcPercent(tt.memory<<20, tt.live<<20, tt.rate<<20); got != tt.want {
