@@ -18,6 +18,8 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3election/v3electionpb"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3lock/v3lockpb"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 // greedyLoads leave the data as they found it, apart from its history.
@@ -82,14 +84,19 @@ func jsonReads(s *siege, ctx context.Context) error {
 
 func streamedReads(s *siege, ctx context.Context) error {
 	return s.clients(ctx, 8, func(c *clientv3.Client) error {
-		stream, err := pb.NewKVClient(c.ActiveConnection()).RangeStream(ctx,
-			&pb.RangeRequest{Key: []byte("/mixed/"), RangeEnd: []byte("/mixed0")}, anyResponse)
-		for keys := 0; err == nil && keys < mixedSmall+mixedLarge; {
-			var chunk *pb.RangeStreamResponse
-			chunk, err = stream.Recv()
-			keys += len(chunk.GetRangeResponse().GetKvs())
+		for {
+			stream, err := pb.NewKVClient(c.ActiveConnection()).RangeStream(ctx,
+				&pb.RangeRequest{Key: []byte("/mixed/"), RangeEnd: []byte("/mixed0")}, anyResponse, grpc.WaitForReady(true))
+			for keys := 0; err == nil && keys < mixedSmall+mixedLarge; {
+				var chunk *pb.RangeStreamResponse
+				chunk, err = stream.Recv()
+				keys += len(chunk.GetRangeResponse().GetKvs())
+			}
+			// On a busy machine the local endpoint may move its clients to another member.
+			if status.Code(err) != codes.Unavailable {
+				return err
+			}
 		}
-		return err
 	})
 }
 

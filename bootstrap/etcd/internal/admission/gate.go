@@ -122,8 +122,10 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 	}
 	if held != nil {
 		// The response is encoded and sent after the handler has returned.
-		defer context.AfterFunc(ctx, held.release)
-		defer held.sending()
+		defer func() {
+			held.sending()
+			context.AfterFunc(ctx, held.release)
+		}()
 	}
 	if d.bytes < mediumWrite {
 		return next(ctx, request)
