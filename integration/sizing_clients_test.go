@@ -116,6 +116,7 @@ func TestSizingGrowth(t *testing.T) {
 	})
 	s.step("the largest deletion, and a start that replays it", func() {
 		late := s.roles.Followers[1]
+		client := clientOf(s.Fleet, late)
 		late.PowerCut()
 		most := clientv3.WithRange("/small/0220000")
 		if err := unless(errorOf(s.client.Delete(t.Context(), "/small/", most)), "request timed out"); err != nil {
@@ -125,7 +126,6 @@ func TestSizingGrowth(t *testing.T) {
 			b.PowerCut()
 		}
 		s.Return(s.Boards()...)
-		client := clientOf(s.Fleet, late)
 		s.Eventually("the late member has deleted them too", func(ctx context.Context) error {
 			left, err := client.Get(ctx, "/small/", most, clientv3.WithCountOnly())
 			if err == nil && left.Count > 0 {
