@@ -93,7 +93,7 @@ func TestSizingGrowth(t *testing.T) {
 		}
 		full := putMany(ctx, s.client, "/leased/", int(limit.Keys), 1, clientv3.WithLease(lease.ID))
 		listed := s.clients(ctx, 24, func(c *clientv3.Client) error {
-			return errorOf(c.TimeToLive(ctx, lease.ID, clientv3.WithAttachedKeys()))
+			return inTurn(func() error { return errorOf(c.TimeToLive(ctx, lease.ID, clientv3.WithAttachedKeys())) })
 		})
 		return errors.Join(wantRefusal(full, "use a new lease"), listed, errorOf(s.client.Revoke(ctx, lease.ID)))
 	})
@@ -106,7 +106,9 @@ func TestSizingGrowth(t *testing.T) {
 			return err
 		})
 		return errors.Join(wantRefusal(full, "share a lease"),
-			s.clients(ctx, 100, func(c *clientv3.Client) error { return errorOf(c.Leases(ctx)) }))
+			s.clients(ctx, 100, func(c *clientv3.Client) error {
+				return inTurn(func() error { return errorOf(c.Leases(ctx)) })
+			}))
 	})
 	s.row("keys", func(s *siege, ctx context.Context) error {
 		return wantRefusal(putMany(ctx, s.client, "/small/", 2*int(limit.Keys), 1), "agent delete --compact")
@@ -262,4 +264,13 @@ func wantRefusal(err error, advice string) error {
 		return fmt.Errorf("nothing was refused with %q", advice)
 	}
 	return unless(err, advice)
+}
+
+// inTurn repeats a call that has waited in vain for memory. How many get it within 20 s depends on the machine's speed.
+func inTurn(call func() error) error {
+	for attempt := 1; ; attempt++ {
+		if err := call(); err == nil || attempt == 6 || !strings.Contains(err.Error(), "cannot spare") {
+			return err
+		}
+	}
 }

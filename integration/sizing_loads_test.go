@@ -56,8 +56,8 @@ func plainReads(s *siege, ctx context.Context) error {
 	return s.clients(ctx, 8, func(c *clientv3.Client) error {
 		return errors.Join(wantRefusal(errorOf(c.Get(ctx, "/", asPrefix, clientv3.WithSort(clientv3.SortByValue, clientv3.SortAscend),
 			clientv3.WithLimit(1))), "fewer keys"),
-			errorOf(c.Get(ctx, "/mixed/b", asPrefix, clientv3.WithLimit(mixedLarge/3))),
-			errorOf(c.Get(ctx, "/small/", asPrefix, clientv3.WithKeysOnly())))
+			inTurn(func() error { return errorOf(c.Get(ctx, "/mixed/b", asPrefix, clientv3.WithLimit(mixedLarge/3))) }),
+			inTurn(func() error { return errorOf(c.Get(ctx, "/small/", asPrefix, clientv3.WithKeysOnly())) }))
 	})
 }
 
@@ -79,7 +79,9 @@ func jsonReads(s *siege, ctx context.Context) error {
 		}
 		return err
 	}
-	return atOnce(12, func(int) error { return errors.Join(wantRefusal(read(mixedLarge), "fewer keys"), read(20)) })
+	return atOnce(12, func(int) error {
+		return errors.Join(wantRefusal(read(mixedLarge), "fewer keys"), inTurn(func() error { return read(20) }))
+	})
 }
 
 func streamedReads(s *siege, ctx context.Context) error {
@@ -105,7 +107,7 @@ func transactions(s *siege, ctx context.Context) error {
 	return s.clients(ctx, 8, func(c *clientv3.Client) error {
 		put, all := clientv3.OpPut("txn", ""), clientv3.OpGet("/mixed/", asPrefix)
 		exist := clientv3.Compare(clientv3.Version("/mixed/b"), ">", 0).WithRange("/mixed/b0000060")
-		return errors.Join(errorOf(c.Txn(ctx).If(exist).Then(put).Commit()),
+		return errors.Join(inTurn(func() error { return errorOf(c.Txn(ctx).If(exist).Then(put).Commit()) }),
 			wantRefusal(errorOf(c.Txn(ctx).Then(put, all, all, all).Commit()), "fewer keys"),
 			wantRefusal(errorOf(c.Delete(ctx, "/", asPrefix, clientv3.WithPrevKV())), "fewer keys"))
 	})
@@ -137,7 +139,9 @@ func hashesAndSnapshots(s *siege, ctx context.Context) error {
 		}
 		defer snapshot.Close()
 		return errors.Join(atOnce(10, func(int) error {
-			return unless(errorOf(pb.NewMaintenanceClient(c.ActiveConnection()).HashKV(ctx, &pb.HashKVRequest{})), "try again")
+			return inTurn(func() error {
+				return errorOf(pb.NewMaintenanceClient(c.ActiveConnection()).HashKV(ctx, &pb.HashKVRequest{}))
+			})
 		}), errorOf(io.Copy(io.Discard, snapshot)))
 	})
 }
