@@ -10,12 +10,13 @@ MAINTAINER='Muster maintainers <maintainers@example.com>'
 export MAINTAINER
 
 # nfpm's own xz, written in Go, leaves a package a quarter larger.
+# lp=2 suits instructions of four bytes, and needs no filter that an older dpkg would lack.
 compress() { # DIRECTORY with plain.deb, which becomes small.deb
 	(
 		cd "$1"
 		ar x plain.deb
 		# More than one thread and a fixed size of blocks: the bytes do not depend on this machine's processors.
-		XZ_DEFAULTS='' XZ_OPT='' xz -6 --threads=2 --block-size=18MiB data.tar
+		XZ_DEFAULTS='' XZ_OPT='' xz --lzma2=preset=6,lc=2,lp=2,dict=16MiB,nice=273 --threads=2 --block-size=64MiB data.tar
 		ar rcD small.deb debian-binary control.tar.gz data.tar.xz
 	)
 }
