@@ -123,10 +123,6 @@ func settings(c Config, lg *zap.Logger) (*embed.Config, error) {
 	if c.History != 0 && c.History != time.Hour {
 		e.AutoCompactionRetention = c.History.String()
 	}
-	// Each batch copies the neighbours of the revisions that it drops, and holds up all writes meanwhile. Among large
-	// values, etcd's 1000 revisions take a slow card several seconds, and their copies can fill a small quota.
-	// Smaller batches need more commits, which prolongs NOSPACE among many small keys.
-	e.CompactionBatchLimit, e.CompactionSleepInterval = 250, 3*time.Millisecond
 	e.WatchProgressNotifyInterval = watchProgress
 	if c.Defragment {
 		e.BootstrapDefragThresholdMegabytes = 1
