@@ -275,7 +275,8 @@ func distinctKey(n int) string { return fmt.Sprintf("%s%04d", ballast, n) }
 func hoard(f *fleet.Fleet, client *clientv3.Client) (roles fleet.Roles) {
 	f.T.Helper()
 	n, value := 0, strings.Repeat("x", largeValue)
-	f.Eventually("the leader holds", func(ctx context.Context) error {
+	const rounds = 5 // each compacts, rewrites all files, and makes room for a value or two
+	f.Within(rounds*fleet.Patience).Eventually("the leader holds", func(ctx context.Context) error {
 		for ; ; n++ {
 			if _, err := client.Put(ctx, distinctKey(n), value); err != nil {
 				break
