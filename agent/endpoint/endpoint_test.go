@@ -4,10 +4,11 @@ import (
 	"bufio"
 	"io"
 	"net"
-	"net/netip"
 	"os"
 	"testing"
 	"time"
+
+	"muster/internal/testport"
 
 	"github.com/rs/zerolog"
 )
@@ -62,12 +63,7 @@ func startEndpoint(t testing.TB) *Proxy {
 // startEndpointUntil runs an endpoint for so many connections. stop waits until it has ended.
 func startEndpointUntil(t testing.TB, limit int, edit ...func(*Proxy)) (e *Proxy, stop func()) {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	l.Close()
-	e = New(netip.MustParseAddrPort(l.Addr().String()), &shelf{}, zerolog.Nop())
+	e = New(testport.Next(), &shelf{}, zerolog.Nop())
 	e.limit = limit
 	for _, change := range edit {
 		change(e)

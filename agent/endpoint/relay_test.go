@@ -10,6 +10,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"muster/internal/testport"
 )
 
 // mute stands in for a member that hangs: its kernel accepts connections, and nobody reads from them or closes them.
@@ -175,13 +177,7 @@ func TestNoUserKeepsAnotherOut(t *testing.T) {
 	m, _ := member(t, "a")
 	e.Aim(Members{Others: []string{m}}, 0)
 	busy := func() (string, net.Conn) {
-		var d net.Dialer
-		l, err := net.Listen("tcp", "127.0.0.1:0") // a port of its own, so that it is known before the endpoint asks
-		if err != nil {
-			t.Fatal(err)
-		}
-		d.LocalAddr = l.Addr()
-		l.Close()
+		d := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(testport.Next())} // known before the endpoint asks
 		mu.Lock()
 		greedy[d.LocalAddr.String()] = true
 		mu.Unlock()

@@ -2,25 +2,17 @@ package page
 
 import (
 	"context"
-	"net"
 	"net/http"
 	"net/netip"
 	"testing"
 	"time"
-)
 
-func freePort(t *testing.T, host string) netip.AddrPort {
-	l, err := net.Listen("tcp", host+":0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return netip.MustParseAddrPort(l.Addr().String())
-}
+	"muster/internal/testport"
+)
 
 // TestThePageStaysPlainOnTheLoopback when it opens to other computers. TestLaptop asks from another machine.
 func TestThePageStaysPlainOnTheLoopback(t *testing.T) {
-	c := Config{Listen: freePort(t, "127.0.0.2"), Local: freePort(t, "127.0.0.1"), Token: "secret",
+	c := Config{Listen: testport.Next(), Local: testport.Next(), Token: "secret",
 		Files: func() (Files, error) { return Files{}, nil }}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})

@@ -5,12 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rs/zerolog"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -18,6 +18,7 @@ import (
 	"muster/agent/control"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/testport"
 )
 
 // TestMain runs this binary as the child that the tests start.
@@ -51,14 +52,7 @@ func cluster(t *testing.T) (Source, *clientv3.Client) {
 // member is cluster with its data directory and a way to kill it.
 func member(t *testing.T) (from Source, client *clientv3.Client, dir string, kill func()) {
 	t.Helper()
-	at := func() string {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		return "http://" + l.Addr().String()
-	}
+	at := func() string { return "http://" + testport.Next().String() }
 	c := etcd.Config{Name: "one", Dir: filepath.Join(t.TempDir(), "etcd"), PeerURL: at(), ClientURL: at(), Token: "t",
 		State: "new"}
 	c.InitialCluster = c.Name + "=" + c.PeerURL
@@ -68,11 +62,13 @@ func member(t *testing.T) (from Source, client *clientv3.Client, dir string, kil
 	}
 	t.Cleanup(func() {
 		ch.Kill()
-		<-ch.Done()
+		if <-ch.Done(); t.Failed() {
+			t.Logf("the member: %v", ch.Exit())
+		}
 	})
-	for e := range ch.Events() {
-		if e.Kind == etcd.EventReady {
-			break
+	for e := (etcd.Event{}); e.Kind != etcd.EventReady; e = <-ch.Events() {
+		if e.Kind == etcd.EventStopped {
+			t.Fatalf("the member did not start: %s", e.Why)
 		}
 	}
 	client, err = clientv3.New(clientv3.Config{Endpoints: []string{c.ClientURL}})
@@ -87,7 +83,9 @@ func member(t *testing.T) (from Source, client *clientv3.Client, dir string, kil
 func put(t *testing.T, c *clientv3.Client, n int) {
 	t.Helper()
 	for i := range n {
-		if _, err := c.Put(t.Context(), fmt.Sprintf("key%d", i), "value"); err != nil {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		_, err := c.Put(ctx, fmt.Sprintf("key%d", i), "value")
+		if cancel(); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"muster/internal/testport"
 )
 
 // TestKnock tells a port that is closed from one that accepts and never answers, as where large packets are lost.
@@ -15,11 +17,7 @@ func TestKnock(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer mute.Close()
-	closed, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	closed.Close()
+	closed := testport.Next()
 	knock := func(url string, files TLSFiles) error {
 		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 		defer cancel()
@@ -32,7 +30,7 @@ func TestKnock(t *testing.T) {
 	if err := knock("http://"+mute.Addr().String(), TLSFiles{}); err != nil {
 		t.Errorf("a connection without TLS: %v", err)
 	}
-	if err := knock("https://"+closed.Addr().String(), files); err == nil || errors.Is(err, ErrStalled) {
+	if err := knock("https://"+closed.String(), files); err == nil || errors.Is(err, ErrStalled) {
 		t.Errorf("a closed port: %v", err)
 	}
 }

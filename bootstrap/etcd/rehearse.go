@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
+	"syscall"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -154,7 +156,9 @@ func (a Apart) serveOnce(ctx context.Context, c Config, use func(clientURL strin
 		}
 	}
 	if !ready {
-		<-child.Done()
+		if <-child.Done(); ctx.Err() == nil && strings.Contains(child.Exit().LastWords, syscall.EADDRINUSE.Error()) {
+			return a.serveOnce(ctx, c, use) // another program took a port since it was chosen
+		}
 		return errors.Join(context.Cause(ctx), fmt.Errorf("the server ended: %s", child.Exit()))
 	}
 	return errors.Join(use(c.ClientURL), child.Stop(ctx))

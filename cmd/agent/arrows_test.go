@@ -101,6 +101,7 @@ var arrows = map[string]arrow{
 	"internal/linux":      {},
 	"internal/typecheck":  {std: true},
 	"internal/remote":     {module: []string{"agent/control", "agent/wholefile", "discovery", "profiles"}},
+	"internal/testport":   {std: true},
 	"internal/testreport": {std: true},
 	"profiles":            {},
 	"systemd":             {},

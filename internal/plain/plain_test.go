@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net"
 	"testing"
+
+	"muster/internal/testport"
 )
 
 func TestError(t *testing.T) {
@@ -30,13 +32,8 @@ func TestError(t *testing.T) {
 }
 
 func TestErrorOfAClosedPort(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := l.Addr().String()
-	l.Close()
-	_, err = net.Dial("tcp", address)
+	address := testport.Next().String()
+	_, err := net.Dial("tcp", address)
 	if got, want := Error(fmt.Sprint(err)), address+" refuses the connection"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/testport"
 )
 
 // Only current targets are reported, whatever earlier rounds found.
@@ -17,15 +18,11 @@ func TestProbeReportsBlockedPorts(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer listens.Close()
-	closed, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	closed.Close()
+	closed := testport.Next()
 	open, blocked := bootstrap.Port{Board: "a", Number: 1}, bootstrap.Port{Board: "b", Number: 2}
 	p := &Ports{}
 	p.SetTargets(map[bootstrap.Port]string{open: "http://" + listens.Addr().String(), blocked: "http://" +
-		closed.Addr().String()}, etcd.TLSFiles{}, probeEvery)
+		closed.String()}, etcd.TLSFiles{}, probeEvery)
 	if ok := p.probe(t.Context()); ok || !slices.Equal(p.Blocked(), []bootstrap.Port{blocked}) {
 		t.Errorf("all well: %v, closed %v", ok, p.Blocked())
 	}
