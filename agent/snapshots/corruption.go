@@ -2,6 +2,7 @@ package snapshots
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -28,8 +29,10 @@ func sameHistory(ctx context.Context, c *etcd.Client, revision int64) error {
 		h, err := c.HashAt(limited, v.ClientURLs[0], revision)
 		cancel()
 		switch other, seen := first[h.Compacted]; {
-		case err != nil:
+		case errors.Is(err, etcd.ErrCompacted), errors.Is(err, etcd.ErrNotThere):
 			// Reading the keys reports a revision that is compacted or still to come.
+		case err != nil:
+			return fmt.Errorf("the data of %s could not be compared, and nothing was changed; try again: %w", v.Name, err)
 		case !seen:
 			first[h.Compacted] = answer{v.Name, h.Sum}
 		case other.sum != h.Sum:
