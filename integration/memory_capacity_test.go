@@ -22,7 +22,8 @@ func TestMemory_WarnsFirst(t *testing.T) {
 	small, standby := f.Board(1), f.Board(4)
 	small.LimitMemory(256 << 20)
 	standby.LimitMemory(128 << 20)
-	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, AutoPace: true}, f.Pick(1, 2, 3)...)
+	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, AutoPace: true, HealthyFor: 2 * time.Second},
+		f.Pick(1, 2, 3)...)
 	f.Join(p.YAML(), standby)
 	quiet := func() {
 		t.Helper()
@@ -40,6 +41,10 @@ func TestMemory_WarnsFirst(t *testing.T) {
 		})
 	}
 	f.Await("all warn of data and quota", f.Boards(), outside.Says("80 % of the 50 MiB that board1", "etcd.quota to 50MiB"))
+	p.Quota = "50MiB"
+	standby.WriteFile("/tmp/new.yaml", p.YAML(), 0o600)
+	f.Must(standby, "agent", "profile", "apply", "/tmp/new.yaml", "--yes")
+	f.Await("the quota fits", f.Boards(), outside.Settled(3, 1), outside.SaysNothingOf("etcd.quota to 50MiB"))
 	f.Must(standby, "agent", "delete", "--yes", "--compact", "large/")
 	quiet()
 

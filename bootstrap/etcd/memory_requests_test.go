@@ -246,3 +246,37 @@ func TestRangesNeedAQuorum(t *testing.T) {
 		t.Errorf("a linearizable read: %v", err)
 	}
 }
+
+func TestRevisionsSlowOnlyTheGreedy(t *testing.T) {
+	child, config, greedy := memberWith(t, 1<<30)
+	child.SetWeakest(bootstrap.WeakestMember{Memory: 1 << 20}) // 3,900 revisions
+	rewrite := func(times int) (err error) {
+		for ; times > 0 && err == nil; times-- {
+			err = putKeys(t, greedy, "k/", 100, 1)
+		}
+		return err
+	}
+	eventually(t, "rewrites are refused", func() bool { return advises(rewrite(10), "compact the history") })
+	mustDo(t, dial(t, config).c, clientv3.OpPut("modest", ""))
+	eventually(t, "a compaction helps", func() bool {
+		mustDo(t, dial(t, config).c, clientv3.OpPut("modest", ""))
+		compactAll(t, greedy)
+		return rewrite(10) == nil
+	})
+}
+
+// TestFirstCallAfterAStartIsSized, although the member has not counted its data yet.
+func TestFirstCallAfterAStartIsSized(t *testing.T) {
+	child, config, client := memberWith(t, 1<<30)
+	if err := putKeys(t, client, "k", 200, 200_000); err != nil {
+		t.Fatal(err)
+	}
+	if err := child.Stop(soon(t)); err != nil {
+		t.Fatal(err)
+	}
+	config.BoardMemory = 64 << 20
+	next(t, spawn(t, restarted(config)), EventStarted)
+	if _, err := dial(t, config).c.Defragment(soon(t), config.ClientURL); !advises(err, "first delete large values") {
+		t.Errorf("defragmenting 40 MB in 64 MiB: %v", err)
+	}
+}

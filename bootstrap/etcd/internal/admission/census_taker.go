@@ -23,6 +23,7 @@ type censusTaker struct {
 	store   *store
 	weakest func() int64 // the memory of the weakest member
 	wake    chan struct{}
+	tried   chan struct{} // closed when the first count has ended or failed
 
 	mu     sync.Mutex
 	census *census         // nil until the first count has ended
@@ -49,8 +50,10 @@ type stock struct {
 }
 
 func startCensus(s *store, weakest func() int64) *censusTaker {
-	t := &censusTaker{store: s, weakest: weakest, wake: make(chan struct{}, 1)}
+	t := &censusTaker{store: s, weakest: weakest, wake: make(chan struct{}, 1), tried: make(chan struct{})}
 	go func() {
+		_ = t.update()
+		close(t.tried)
 		for {
 			select {
 			case <-t.wake:

@@ -71,7 +71,8 @@ func demandOf(request any) (d demand) {
 	case *v3lockpb.LockRequest:
 		d.lock, d.queues = lockRange(r.Name), true
 	case *v3electionpb.CampaignRequest:
-		d.lock, d.queues = lockRange(r.Name), true
+		// A candidate holds its value as a request, as text, and in its transaction.
+		d.lock, d.queues, d.bytes = lockRange(r.Name), true, 4*int64(len(r.Value))
 	case *v3electionpb.LeaderRequest:
 		d.lock = lockRange(r.Name)
 	case *v3electionpb.ProclaimRequest:

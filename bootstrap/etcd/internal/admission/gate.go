@@ -130,12 +130,12 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 	if d.bytes < mediumWrite {
 		return next(ctx, request)
 	}
-	done, err := g.writes.await(ctx, c, d.bytes)
+	done, err := g.writes.await(ctx, c, &d)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	if d.bytes >= largeWrite {
+	if d.bytes >= largeWrite && !d.queues {
 		// The entry stays in memory when its client gives up, so it keeps its turn. etcd's own timeout ends the wait.
 		ctx = context.WithoutCancel(ctx)
 	}

@@ -45,7 +45,8 @@ func (g *growth) allows(c client, n, stock, limit int64) bool {
 	return true
 }
 
-// admitGrowth refuses writes that add to what every member keeps in memory: the index and the leases.
+// admitGrowth refuses writes that add to what every member keeps in memory: the index and the leases. Writes do not
+// wait for the first census after a start: they add far less meanwhile than the limits leave free.
 func (g *Gate) admitGrowth(ctx context.Context, c client, d *demand) error {
 	stock := g.census.stock.Load()
 	if stock == nil || len(d.puts) == 0 && d.grant == nil {

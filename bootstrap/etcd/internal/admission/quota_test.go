@@ -55,7 +55,7 @@ func TestLargeWritesTakeTurns(t *testing.T) {
 		ctx, giveUp := context.WithCancel(t.Context())
 		running := make(chan func(), 100)
 		write := func(ctx context.Context, c client) {
-			if done, err := q.await(ctx, c, 1<<20); err == nil {
+			if done, err := q.await(ctx, c, &demand{bytes: 1 << 20}); err == nil {
 				running <- done
 			}
 		}
@@ -65,7 +65,7 @@ func TestLargeWritesTakeTurns(t *testing.T) {
 		if synctest.Wait(); len(running) != 4 {
 			t.Errorf("%d writes run at once, want 4", len(running))
 		}
-		if _, err := q.await(ctx, greedy, 1<<20); !errors.Is(err, rpctypes.ErrGRPCRequestTooManyRequests) {
+		if _, err := q.await(ctx, greedy, &demand{bytes: 1 << 20}); !errors.Is(err, rpctypes.ErrGRPCRequestTooManyRequests) {
 			t.Errorf("a write beyond an eighth of the memory: %v", err)
 		}
 		go write(t.Context(), modest)

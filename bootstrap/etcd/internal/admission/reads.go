@@ -29,9 +29,14 @@ func (g *Gate) reserve(ctx context.Context, c client, d *demand) (*grant, error)
 	if d.pass == noPass && d.leaseKeys == 0 {
 		return nil, nil
 	}
+	select {
+	case <-g.census.tried:
+	case <-ctx.Done():
+		return nil, endOf(ctx)
+	}
 	s, stock := g.census.latest.Load(), g.census.stock.Load()
 	if s == nil || stock == nil {
-		return nil, nil // the first census takes a moment, in which few calls arrive
+		return nil, nil // a record is damaged, and a comparison of hashes must be able to show that
 	}
 	switch d.pass {
 	case listLeases:

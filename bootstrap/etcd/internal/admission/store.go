@@ -135,7 +135,7 @@ func (s *store) get(ctx context.Context, key, end []byte, o mvcc.RangeOptions) (
 // openEnd as the end of a range means all keys that follow.
 const openEnd = "\x00"
 
-// count returns the number of keys in a range, from the index. A range that etcd cannot read has none.
+// count returns the number of keys in a range, from the index. If that fails, so does the call itself.
 func (s *store) count(ctx context.Context, r *pb.RangeRequest) int64 {
 	found, err := s.get(ctx, r.Key, r.RangeEnd, mvcc.RangeOptions{Rev: r.Revision, CountOnly: true})
 	if err != nil {

@@ -11,17 +11,21 @@ import (
 	"google.golang.org/grpc"
 )
 
+// unansweredWatches is how many new watches may wait for their client to read the answer, as in etcd's own buffer.
+const unansweredWatches = 128
+
 // watchStream stands between etcd and a client's watches. For a watch that starts in the past or falls behind, etcd
 // loads all missed events at once, and stops all writes meanwhile (etcd v3.7.3 server/storage/mvcc/watchable_store.go,
 // syncWatchers). So etcd only sees watches that start now and never lag, and missed events are sent from here in
 // batches. etcd still checks permissions, assigns IDs and matches new events.
 type watchStream struct {
 	grpc.ServerStream
-	gate   *Gate
-	client client
-	ctx    context.Context
-	fail   context.CancelCauseFunc
-	sender sync.WaitGroup
+	gate       *Gate
+	client     client
+	ctx        context.Context
+	fail       context.CancelCauseFunc
+	sender     sync.WaitGroup
+	unanswered chan struct{} // one element for each such watch
 
 	mu      sync.Mutex
 	queue   watchQueue
@@ -29,7 +33,7 @@ type watchStream struct {
 }
 
 func (g *Gate) serveWatches(stream grpc.ServerStream, c client, handle func(grpc.ServerStream) error) error {
-	s := &watchStream{ServerStream: stream, gate: g, client: c,
+	s := &watchStream{ServerStream: stream, gate: g, client: c, unanswered: make(chan struct{}, unansweredWatches),
 		queue: watchQueue{client: c, backlog: g.backlog, all: g.watches, watches: map[int64]*watch{}}}
 	s.ctx, s.fail = context.WithCancelCause(stream.Context())
 	err := handle(s)
@@ -55,6 +59,11 @@ func (s *watchStream) RecvMsg(m any) error {
 	r := m.(*pb.WatchRequest).GetCreateRequest()
 	if r == nil {
 		return nil
+	}
+	select {
+	case s.unanswered <- struct{}{}:
+	case <-s.ctx.Done():
+		return s.ctx.Err()
 	}
 	// Previous values can be far larger than their events, so they too are loaded here.
 	w := &watch{keys: keyRange{cmp.Or(string(r.Key), "\x00"), string(r.RangeEnd)}, filters: v3rpc.FiltersFromRequest(r),
@@ -99,6 +108,9 @@ func (s *watchStream) send() {
 		reached, err := s.deliver(d)
 		if err != nil {
 			s.fail(err)
+		}
+		if d.response.Created {
+			<-s.unanswered
 		}
 		s.mu.Lock()
 		s.queue.done(reached)

@@ -77,14 +77,18 @@ func newWriteQueue(memory int64) *writeQueue {
 }
 
 // await waits for a write's turn. If too many wait, it returns the error that etcd gives when it is overloaded.
-func (q *writeQueue) await(ctx context.Context, c client, bytes int64) (done func(), err error) {
+func (q *writeQueue) await(ctx context.Context, c client, d *demand) (done func(), err error) {
 	turns := q.medium
-	if bytes >= largeWrite {
+	if d.bytes >= largeWrite {
 		turns = q.large
 	}
 	// A write of any size passes if it is alone.
-	if bytes = min(c.costs(bytes), q.bytes.limit); !q.bytes.take(c, bytes) {
+	bytes := min(c.costs(d.bytes), q.bytes.limit)
+	if !q.bytes.take(c, bytes) {
 		return nil, rpctypes.ErrGRPCRequestTooManyRequests
+	}
+	if d.queues { // it may wait for hours, so it takes no turn
+		return func() { q.bytes.give(c, bytes) }, nil
 	}
 	select {
 	case turns <- struct{}{}:
