@@ -11,13 +11,13 @@ import (
 const garbageLimit = 128 << 20
 
 // gcPercent returns GOGC for a live heap that allocates so many bytes a second. An idle member keeps its heap small. A
-// busy one aims at a collection a second, with garbage of at most an eighth of the board's memory. Below half of the
+// busy one aims at a collection in 4 s, with garbage of at most an eighth of the board's memory. Below half of the
 // memory it may also double its heap, as plain etcd does.
 func gcPercent(memory, live, rate int64) int {
 	live = max(live, 4<<20) // Go scales its smallest heap by GOGC too
 	idle := min(live*int64(sizingFor(memory).gcPercent)/100, memory/8)
 	busy := max(min(garbageLimit, memory/8), min(live, memory/2-live))
-	return int(max(max(idle, min(rate, busy))*100/live, 10))
+	return int(max(max(idle, min(4*rate, busy))*100/live, 10))
 }
 
 // steerCollector sets GOGC after each garbage collection, and then calls collected.

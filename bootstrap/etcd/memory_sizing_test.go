@@ -128,7 +128,7 @@ func TestGCPercent(t *testing.T) {
 	}{
 		{"idle", 512, 16, 0, 50},
 		{"idle on a large board", 8192, 16, 0, 100},
-		{"busy", 512, 16, 32, 200},
+		{"busy", 512, 16, 8, 200},
 		{"saturated", 512, 16, 900, 400},
 		{"saturated on a large board", 8192, 16, 900, 800},
 		{"large responses", 1024, 200, 900, 100},

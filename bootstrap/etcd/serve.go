@@ -30,10 +30,6 @@ import (
 // is safe at any moment, so there is nothing to lose but an election.
 const stopLimit = 2 * time.Second
 
-// callWorkers is how many goroutines are reused for calls. A new one would copy its stack several times as it grows
-// through the interceptors. Further calls get new goroutines, so none waits.
-const callWorkers = 64
-
 // message is one line of the child's standard output.
 type message struct {
 	Event     EventKind            `json:"event"`
@@ -141,7 +137,7 @@ func run(ctx context.Context, c Config, clients *clientConns, gate *admission.Ga
 	users := newLogins(calls)
 	var server atomic.Pointer[etcdserver.EtcdServer]
 	cfg.GRPCAdditionalServerOptions = slices.Concat(clients.options(), users.options(), gate.Options(),
-		[]grpc.ServerOption{nextLearner(&server), grpc.NumStreamWorkers(callWorkers)}, calls.options())
+		[]grpc.ServerOption{nextLearner(&server)}, calls.options())
 	tuneProcess(c)
 	load := &loadWatch{gate: gate, shedder: &shedder{memory: c.BoardMemory, clients: clients, gate: gate, lg: lg}}
 	if c.BoardMemory > 0 {

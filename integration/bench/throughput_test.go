@@ -29,6 +29,8 @@ const (
 	// A turn is long enough for several garbage collections, and short enough for both sides to meet the same machine.
 	loadTurn   = 600 * time.Millisecond
 	loadRounds = 16
+	// With fewer requests, a turn would mostly measure how it begins and ends.
+	turnRequests = 12
 )
 
 // load is one kind of request, sent by several clients that each wait for their answer.
@@ -139,7 +141,7 @@ func (s loaded) turn(b *testing.B, l load) (rate, cost float64) {
 	before, begun := usageNow(s.Fleet, s.Pick(1)), time.Now()
 	for range l.clients {
 		clients.Go(func() {
-			for more := true; more; more = time.Since(begun) < loadTurn {
+			for more := true; more; more = time.Since(begun) < loadTurn || sent.Load() < turnRequests {
 				var size int
 				err := s.client.ActiveConnection().Invoke(ctx, l.method, l.request(int(sent.Add(1))), &size, options...)
 				if err != nil || size < l.least {

@@ -35,13 +35,16 @@ type occupancy struct {
 	own              int64 // granted to the client that asks
 }
 
+// firstClaims is the most memory that is kept for clients that hold none yet.
+const firstClaims = 64 << 20
+
 // modestBytes is the most that a client holds with the help of the reserve.
 func modestBytes(memory int64) int64 { return memory / 64 }
 
 func (o occupancy) laneFor(c claim) lane {
 	ceiling, reserveCeiling := o.memory/2, Critical(o.memory)
 	if o.own > 0 || c.guessed {
-		ceiling = o.memory * 3 / 8
+		ceiling -= min(o.memory/8, firstClaims)
 	}
 	if c.lingers {
 		reserveCeiling = o.memory / 2
