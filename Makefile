@@ -1,4 +1,4 @@
-# `make help` lists the targets. build, demo and test need only Go; docs/testing.md says what the others need.
+# `make help` lists the targets. build, demo and test need only Go; docs/dev/testing.md says what the others need.
 GO       ?= go
 PREFIX   ?= /usr/local
 VERSION  ?= $(shell packaging/version.sh)
@@ -300,7 +300,7 @@ crowd: ## 150 agents, two started a second: founding, a power cut of all, idle c
 size: ## stripped arm64 binary, memory of agent, etcd child and standby
 	$(GO) test -count=1 -timeout 30m -v -run '^TestSize$$' ./integration/bench -size
 
-sizing: ## the tables of docs/sizing.md under real memory limits: the data, each greedy client, and a mix of all; MIX=1m for a shorter mix (root)
+sizing: ## the tables of docs/start/sizing.md under real memory limits: the data, each greedy client, and a mix of all; MIX=1m for a shorter mix (root)
 	$(GO) test -count=1 -timeout 60m -v -run '^TestSizing' ./integration -sizing $(if $(MIX),-mix $(MIX))
 
 clean: ## removes bin and dist

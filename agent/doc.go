@@ -10,7 +10,7 @@
 // agent/internal.
 //
 // Most events only wake the loop. An address change, a peer's message and an owner's order are handled between two
-// passes; docs/design.md lists what they may change without Decide.
+// passes; docs/dev/design.md lists what they may change without Decide.
 //
 // Slow work runs beside the loop and comes back as a fact, so that status and watchdog wait for no disk or network. The
 // exception is the database of a stopped etcd. The loop itself reads, rewrites and copies that, which may take minutes,

@@ -200,16 +200,16 @@ func TestResumeClearsOnlyTheUnfinished(t *testing.T) {
 	}
 }
 
-// TestDesignTableListsEveryRow keeps docs/design.md and the code together: the
+// TestDesignTableListsEveryRow keeps docs/dev/design.md and the code together: the
 // table there has exactly the rows that Decide can give.
 func TestDesignTableListsEveryRow(t *testing.T) {
-	text, err := os.ReadFile("../docs/design.md")
+	text, err := os.ReadFile("../docs/dev/design.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, table, found := strings.Cut(string(text), "| row | what is seen | action |\n|---|---|---|\n")
 	if !found {
-		t.Fatal("docs/design.md has no table of rows")
+		t.Fatal("docs/dev/design.md has no table of rows")
 	}
 	var documented []Row
 	for line := range strings.Lines(table) {
@@ -221,12 +221,12 @@ func TestDesignTableListsEveryRow(t *testing.T) {
 	}
 	for _, r := range Rows() {
 		if !slices.Contains(documented, r) {
-			t.Errorf("row %s is not in docs/design.md", r)
+			t.Errorf("row %s is not in docs/dev/design.md", r)
 		}
 	}
 	for _, r := range documented {
 		if !slices.Contains(Rows(), r) {
-			t.Errorf("docs/design.md has a row %s that the code does not know", r)
+			t.Errorf("docs/dev/design.md has a row %s that the code does not know", r)
 		}
 	}
 }

@@ -17,7 +17,7 @@ const (
 const starvedRemedy = "etcd must apply its whole log, so give those boards more memory for one start: end other " +
 	"programs, raise the service's MemoryMax, or add swap and lift its MemorySwapMax; etcd restarts automatically; " +
 	"then shrink the data with `agent delete --compact PREFIX`. Without more memory, go back to a snapshot as " +
-	"docs/troubleshooting.md describes"
+	"docs/operate/troubleshooting.md describes"
 
 // Starvation tracks a member from a kill for lack of memory until it serves again.
 type Starvation struct {

@@ -1,6 +1,6 @@
 package bootstrap
 
-// Row names a row of the decision table in docs/design.md: the situation that a board is in. Operators see it as the
+// Row names a row of the decision table in docs/dev/design.md: the situation that a board is in. Operators see it as the
 // board's state.
 type Row string
 

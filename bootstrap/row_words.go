@@ -1,7 +1,7 @@
 package bootstrap
 
 // Words describes the row to an owner, for a board with this role; "" is an unknown role. The table of states in
-// docs/status.md lists the same words. A row of a newer version has no words here, and is shown by its name.
+// docs/reference/status.md lists the same words. A row of a newer version has no words here, and is shown by its name.
 func (r Row) Words(role string) string {
 	switch r {
 	case FoundAgreed, Restart, Resume, JoinSeated:

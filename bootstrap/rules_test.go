@@ -11,7 +11,7 @@ import (
 )
 
 // TestEveryCombinationKeepsTheRules holds the decision against the rules of
-// docs/design.md, over every combination of what matters to them.
+// docs/dev/design.md, over every combination of what matters to them.
 func TestEveryCombinationKeepsTheRules(t *testing.T) {
 	var mu sync.Mutex
 	rows, ran, sweeps := map[bootstrap.Row]bool{}, 0, bootstrap.Sweeps()

@@ -7,7 +7,7 @@ import (
 )
 
 // badgeFormat is the badge format that this version writes and fully understands. A badge without a format has format
-// 1. docs/formats.md says when to raise it.
+// 1. docs/dev/formats.md says when to raise it.
 const badgeFormat = 1
 
 // newerFile holds a board whose state directory has a file that only a newer version may use.

@@ -10,10 +10,10 @@ import (
 	"muster/integration/outside"
 )
 
-// documentedPorts are the rules that docs/install.md gives for nftables, without the one for connection tracking.
+// documentedPorts are the rules that docs/start/install.md gives for nftables, without the one for connection tracking.
 func documentedPorts(t *testing.T) []string {
 	t.Helper()
-	text, err := os.ReadFile("../docs/install.md")
+	text, err := os.ReadFile("../docs/start/install.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +25,7 @@ func documentedPorts(t *testing.T) []string {
 		}
 	}
 	if len(rules) == 0 {
-		t.Fatal("docs/install.md has no rules for nftables")
+		t.Fatal("docs/start/install.md has no rules for nftables")
 	}
 	return rules
 }

@@ -25,7 +25,7 @@ const etcdNoLeader = `groups:
 func TestPage_StockAlertsOfEtcd(t *testing.T) {
 	fleet.Long(t)
 	boards.Require(t, map[string]string{"prometheus": "prometheus", "promtool": "prometheus"})
-	manual, err := os.ReadFile("../docs/monitoring.md")
+	manual, err := os.ReadFile("../docs/operate/monitoring.md")
 	if err != nil {
 		t.Fatal(err)
 	}

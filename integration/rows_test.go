@@ -21,7 +21,7 @@ func TestEveryRowHasAScenario(t *testing.T) {
 	tests := scenarios(t)
 	rows := designRows(t)
 	if len(rows) < 30 {
-		t.Fatalf("only %d rows found in docs/design.md", len(rows))
+		t.Fatalf("only %d rows found in docs/dev/design.md", len(rows))
 	}
 	for _, row := range rows {
 		name, places := "Test"+camel(row), []string{}
@@ -78,7 +78,7 @@ func TestReadmeShowsARealScenario(t *testing.T) {
 // designRows are the names in the first column of the design table.
 func designRows(t *testing.T) []string {
 	t.Helper()
-	text, err := os.ReadFile("../docs/design.md")
+	text, err := os.ReadFile("../docs/dev/design.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ import (
 	"muster/integration/outside"
 )
 
-var checkSizing = flag.Bool("sizing", false, "check the table of docs/sizing.md, which takes minutes")
+var checkSizing = flag.Bool("sizing", false, "check the table of docs/start/sizing.md, which takes minutes")
 
 // sizingRow is a row of the table: memory in MiB, database in MB, thousands of keys.
 var sizingRow = regexp.MustCompile(`(?m)^\| (\d+) MiB \| (\d+) MB \| (\d+) 000 \|`)
@@ -30,10 +30,10 @@ var sizingRow = regexp.MustCompile(`(?m)^\| (\d+) MiB \| (\d+) MB \| (\d+) 000 \
 // TestSizing gives a fleet the memory and the data of each row of the table, once as small and once as large values,
 // and does all that the page promises.
 func TestSizing(t *testing.T) {
-	page, err := os.ReadFile("../docs/sizing.md")
+	page, err := os.ReadFile("../docs/start/sizing.md")
 	rows := sizingRow.FindAllStringSubmatch(string(page), -1)
 	if len(rows) == 0 {
-		t.Fatalf("docs/sizing.md has no table: %v", err)
+		t.Fatalf("docs/start/sizing.md has no table: %v", err)
 	}
 	if !*checkSizing {
 		t.Skip("`make sizing` runs it")

@@ -2,7 +2,7 @@ package profiles
 
 import "strings"
 
-// Key describes one key of the profile. docs/profile.md and muster.yaml(5) are generated from these.
+// Key describes one key of the profile. docs/reference/profile.md and muster.yaml(5) are generated from these.
 type Key struct {
 	Section  string // "" at the top level
 	Name     string

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Holds the exported Go names to those of the releases, with apidiff. See docs/formats.md.
+# Holds the exported Go names to those of the releases, with apidiff. See docs/dev/formats.md.
 #   api.sh check          fails unless the incompatible changes are exactly those in each release's api-exceptions.txt
 #   api.sh record COMMIT  writes COMMIT/api.tar.xz from the git history
 set -euo pipefail

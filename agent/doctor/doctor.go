@@ -22,7 +22,7 @@ const (
 
 // Finding is the result of one check.
 type Finding struct {
-	Check string   `json:"check"` // the same word as in the status, in metrics and in docs/status.md
+	Check string   `json:"check"` // the same word as in the status, in metrics and in docs/reference/status.md
 	Grade Grade    `json:"grade"`
 	Text  string   `json:"text"`
 	Help  []string `json:"help,omitempty"` // what to do, a line each; a command reads "on BOARD:  COMMAND"

@@ -12,14 +12,14 @@ import (
 	"muster/agent/control"
 )
 
-// TestMetricsAreDocumented holds the table in docs/monitoring.md to the metrics and their labels. It reads the source,
+// TestMetricsAreDocumented holds the table in docs/operate/monitoring.md to the metrics and their labels. It reads the source,
 // because a scrape omits every metric whose value is unknown.
 func TestMetricsAreDocumented(t *testing.T) {
 	source, err := os.ReadFile("metrics.go")
 	if err != nil {
 		t.Fatal(err)
 	}
-	manual, err := os.ReadFile("../../docs/monitoring.md")
+	manual, err := os.ReadFile("../../docs/operate/monitoring.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +36,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 	slices.Sort(exported)
 	slices.Sort(documented)
 	if exported = slices.Compact(exported); len(exported) == 0 || !slices.Equal(exported, documented) {
-		t.Errorf("the agent exports\n%v\ndocs/monitoring.md lists\n%v", exported, documented)
+		t.Errorf("the agent exports\n%v\ndocs/operate/monitoring.md lists\n%v", exported, documented)
 	}
 
 	scrape := read(open(&board{status: rolling()}), "/metrics").Body.String()
@@ -44,11 +44,11 @@ func TestMetricsAreDocumented(t *testing.T) {
 	for _, sample := range regexp.MustCompile(`(?m)^(muster_\w+)(.*)`).FindAllStringSubmatch(scrape, -1) {
 		listed, found := labels[sample[1]]
 		if !found {
-			t.Errorf("docs/monitoring.md does not list %s", sample[1])
+			t.Errorf("docs/operate/monitoring.md does not list %s", sample[1])
 		}
 		for _, m := range label.FindAllStringSubmatch(sample[2], -1) {
 			if !strings.Contains(listed, "`"+m[1]+"`") {
-				t.Errorf("docs/monitoring.md does not list the label %s of %s", m[1], sample[1])
+				t.Errorf("docs/operate/monitoring.md does not list the label %s of %s", m[1], sample[1])
 			}
 		}
 	}

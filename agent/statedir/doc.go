@@ -40,5 +40,5 @@
 //
 // Every JSON file begins with a checksum, because a flipped bit could turn one promise into another. A damaged
 // founding.json is preserved as founding.json.damaged. With a damaged board.json the agent only reports the problem. A
-// file in a newer format makes [Open] fail and the agent hold: see docs/formats.md.
+// file in a newer format makes [Open] fail and the agent hold: see docs/dev/formats.md.
 package statedir

@@ -10,7 +10,7 @@
 // # Invariants
 //
 // Package judge checks each decision against what its board knew (checkDecision). After every event the simulation,
-// which sees everything, checks the rules of docs/design.md, numbered here as there:
+// which sees everything, checks the rules of docs/dev/design.md, numbered here as there:
 //
 //  1. Every acknowledged write is in the leader's log, and in at least one log of every quorum that can still form. No
 //     two clusters are founded, and only one takes writes.

@@ -18,7 +18,7 @@ type arrow struct {
 	pure   bool // nor what of it does I/O, reads a clock or runs beside
 }
 
-// arrows are the packages of docs/design.md, "Source layout".
+// arrows are the packages of docs/dev/design.md, "Source layout".
 var arrows = map[string]arrow{
 	"cmd/agent": {module: []string{"internal/bugreport", "cmd/agent/internal/follower", "internal/signed", "internal/remote",
 		"agent", "agent/adopting", "agent/applications", "agent/control", "agent/doctor",

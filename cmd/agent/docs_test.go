@@ -56,7 +56,7 @@ func TestDocumentsNameTestsThatExist(t *testing.T) {
 			}
 		}
 	})
-	for _, name := range []string{"docs/security.md", "docs/upgrading-etcd.md", "bootstrap/DESIGN.md"} {
+	for _, name := range []string{"docs/operate/security.md", "docs/dev/upgrading-etcd.md", "bootstrap/DESIGN.md"} {
 		named := regexp.MustCompile("`(Test[A-Za-z_]+)`").FindAllStringSubmatch(document(t, name), -1)
 		if len(named) < 5 {
 			t.Errorf("%s names only %d tests", name, len(named))
@@ -69,9 +69,9 @@ func TestDocumentsNameTestsThatExist(t *testing.T) {
 	}
 }
 
-// TestUpgradingEtcd fails when the version of etcd changes: docs/upgrading-etcd.md tells what to look at then.
+// TestUpgradingEtcd fails when the version of etcd changes: docs/dev/upgrading-etcd.md tells what to look at then.
 func TestUpgradingEtcd(t *testing.T) {
-	const list = "docs/upgrading-etcd.md"
+	const list = "docs/dev/upgrading-etcd.md"
 	modules, listed := document(t, "go.mod"), document(t, list)
 	for name, module := range map[string]string{"etcd": "go.etcd.io/etcd/server/v3", "raft": "go.etcd.io/raft/v3",
 		"bbolt": "go.etcd.io/bbolt"} {
@@ -98,20 +98,20 @@ func TestOwnersFindEveryRow(t *testing.T) {
 		t.Fatalf("only %d rows were found", len(rows))
 	}
 	var table []string
-	for _, m := range regexp.MustCompile(`(?m)^\| ([a-z/, -]+) \|`).FindAllStringSubmatch(document(t, "docs/status.md"),
+	for _, m := range regexp.MustCompile(`(?m)^\| ([a-z/, -]+) \|`).FindAllStringSubmatch(document(t, "docs/reference/status.md"),
 		-1) {
 		table = append(table, strings.Split(m[1], ", ")...)
 	}
 	for _, m := range rows {
 		if !slices.Contains(table, m[1]) {
-			t.Errorf("docs/status.md does not say what to do in row %s", m[1])
+			t.Errorf("docs/reference/status.md does not say what to do in row %s", m[1])
 		}
 	}
 }
 
 // TestOwnersFindEveryWarning: its word stands in metrics and JSON, so it must be explained somewhere.
 func TestOwnersFindEveryWarning(t *testing.T) {
-	listed, n := document(t, "docs/status.md"), 0
+	listed, n := document(t, "docs/reference/status.md"), 0
 	made := regexp.MustCompile(`(?:Warning\{+|add\()"([a-z/-]+)"`)
 	sources(t, func(path, text string) {
 		if strings.HasSuffix(path, "_test.go") || !strings.HasPrefix(path, "bootstrap/") && path != "agent/warnings.go" {
@@ -120,7 +120,7 @@ func TestOwnersFindEveryWarning(t *testing.T) {
 		for _, m := range made.FindAllStringSubmatch(text, -1) {
 			n++
 			if !regexp.MustCompile(`(?m)^\|[^|]*\b` + m[1] + `\b[^|]*\|`).MatchString(listed) {
-				t.Errorf("docs/status.md does not explain the warning %s of %s", m[1], path)
+				t.Errorf("docs/reference/status.md does not explain the warning %s of %s", m[1], path)
 			}
 		}
 	})
@@ -129,12 +129,12 @@ func TestOwnersFindEveryWarning(t *testing.T) {
 	}
 }
 
-// TestOwnersFindEveryKey holds docs/status.md to what `agent status -o json` prints.
+// TestOwnersFindEveryKey holds docs/reference/status.md to what `agent status -o json` prints.
 func TestOwnersFindEveryKey(t *testing.T) {
-	listed := document(t, "docs/status.md")
+	listed := document(t, "docs/reference/status.md")
 	for _, key := range keysOf(reflect.TypeFor[control.Status]()) {
 		if !strings.Contains(listed, "`"+key+"`") {
-			t.Errorf("docs/status.md does not name the key %s", key)
+			t.Errorf("docs/reference/status.md does not name the key %s", key)
 		}
 	}
 }
@@ -154,20 +154,20 @@ func keysOf(t reflect.Type) (keys []string) {
 	return keys
 }
 
-// TestOwnersFindEveryVerb holds docs/commands.md to the command line.
+// TestOwnersFindEveryVerb holds docs/reference/commands.md to the command line.
 func TestOwnersFindEveryVerb(t *testing.T) {
-	listed := document(t, "docs/commands.md")
+	listed := document(t, "docs/reference/commands.md")
 	for _, verb := range (&app{}).newRoot().Commands() {
 		if verb.IsAvailableCommand() && !strings.Contains(listed, "\n## agent "+verb.Name()+"\n") {
-			t.Errorf("docs/commands.md does not name the verb %s", verb.Name())
+			t.Errorf("docs/reference/commands.md does not name the verb %s", verb.Name())
 		}
 	}
 }
 
-// TestWhatEtcdLogsIsQuotedRightly: the words that docs/troubleshooting.md has from etcd's log are in this program,
+// TestWhatEtcdLogsIsQuotedRightly: the words that docs/operate/troubleshooting.md has from etcd's log are in this program,
 // which etcd is a part of.
 func TestWhatEtcdLogsIsQuotedRightly(t *testing.T) {
-	_, table, _ := strings.Cut(document(t, "docs/troubleshooting.md"), "| etcd says |")
+	_, table, _ := strings.Cut(document(t, "docs/operate/troubleshooting.md"), "| etcd says |")
 	table, _, _ = strings.Cut(table, "\n\n")
 	program, err := os.ReadFile("/proc/self/exe")
 	if err != nil {
@@ -187,14 +187,14 @@ func TestWhatEtcdLogsIsQuotedRightly(t *testing.T) {
 	}
 }
 
-// TestOwnersFindWhatEtcdTellsThem holds docs/troubleshooting.md to the errors that etcd gives its clients.
+// TestOwnersFindWhatEtcdTellsThem holds docs/operate/troubleshooting.md to the errors that etcd gives its clients.
 func TestOwnersFindWhatEtcdTellsThem(t *testing.T) {
-	listed := document(t, "docs/troubleshooting.md")
+	listed := document(t, "docs/operate/troubleshooting.md")
 	for _, err := range []error{rpctypes.ErrTimeout, rpctypes.ErrNoLeader, rpctypes.ErrUserEmpty,
 		rpctypes.ErrPermissionDenied, rpctypes.ErrNoSpace, rpctypes.ErrCompacted, rpctypes.ErrRequestTooLarge,
 		rpctypes.ErrTooManyRequests} {
 		if text := rpctypes.ErrorDesc(err); !strings.Contains(listed, "`"+text+"`") {
-			t.Errorf("docs/troubleshooting.md does not explain %q", text)
+			t.Errorf("docs/operate/troubleshooting.md does not explain %q", text)
 		}
 	}
 }

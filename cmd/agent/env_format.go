@@ -157,7 +157,7 @@ func (r reach) Targets() (string, error) {
 	if r.PageTLS() && r.CA == "" {
 		return "", &failure{code: exitFailed, err: errors.New("the page asks for a certificate or its token, and " +
 			"this fleet's etcd uses no certificates"),
-			hint: `"agent page" prints the token; docs/monitoring.md has a configuration with it`}
+			hint: `"agent page" prints the token; docs/operate/monitoring.md has a configuration with it`}
 	}
 	return url.JoinPath(r.page, "sd")
 }

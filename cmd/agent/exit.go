@@ -27,7 +27,7 @@ const (
 	exitRefused = 5
 )
 
-// exitMeanings explains the exit codes in agent(8) and docs/commands.md.
+// exitMeanings explains the exit codes in agent(8) and docs/reference/commands.md.
 var exitMeanings = [...]string{
 	exitDone:    "done",
 	exitFailed:  "failed",

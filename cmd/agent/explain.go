@@ -81,7 +81,7 @@ func explainText(e control.Explanation, now time.Time) string {
 		}
 	}
 	if e.State != "" {
-		fmt.Fprintf(&b, "\nJSON, logs and docs/status.md call this state %q.\n", e.State)
+		fmt.Fprintf(&b, "\nJSON, logs and docs/reference/status.md call this state %q.\n", e.State)
 	}
 	return b.String()
 }

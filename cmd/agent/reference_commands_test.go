@@ -15,7 +15,7 @@ import (
 )
 
 func TestReferenceOfTheCommands(t *testing.T) {
-	generated(t, "../../docs/commands.md", commandsMarkdown(newTestApp(t).newRoot()))
+	generated(t, "../../docs/reference/commands.md", commandsMarkdown(newTestApp(t).newRoot()))
 }
 
 // page is a generated document.

@@ -60,7 +60,7 @@ func TestReferenceOfTheProfile(t *testing.T) {
 			t.Errorf("profiles/schema.go describes a key only in part: %+v", k)
 		}
 	}
-	generated(t, "../../docs/profile.md", profileMarkdown())
+	generated(t, "../../docs/reference/profile.md", profileMarkdown())
 	generated(t, "../../packaging/man/muster.yaml.5", profileManual())
 }
 

@@ -14,7 +14,7 @@ import (
 func TestOwnersFindTheWordsOfEveryState(t *testing.T) {
 	shown := map[string][]string{}
 	line := regexp.MustCompile(`(?m)^\| ([a-z/, -]+) \| ([^|]+) \|[^|]+\|[^|]+\|$`)
-	for _, m := range line.FindAllStringSubmatch(document(t, "docs/status.md"), -1) {
+	for _, m := range line.FindAllStringSubmatch(document(t, "docs/reference/status.md"), -1) {
 		for name := range strings.SplitSeq(m[1], ", ") {
 			shown[name] = strings.Split(m[2], "; ")
 		}
@@ -23,7 +23,7 @@ func TestOwnersFindTheWordsOfEveryState(t *testing.T) {
 		for _, role := range []string{"voter", "standby", "none"} {
 			words := control.StateWords(string(row), role)
 			if !slices.Contains(shown[string(row)], words) {
-				t.Errorf("docs/status.md does not show %s as %q", row, words)
+				t.Errorf("docs/reference/status.md does not show %s as %q", row, words)
 			}
 			if len(words) > titleWidth {
 				t.Errorf("%q does not fit the column of agent events", words)

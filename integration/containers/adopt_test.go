@@ -48,10 +48,10 @@ func runByHand(t *testing.T, on []*Board) {
 	})
 }
 
-// TestDocumentedAdoption does what docs/migrating.md says, on the boards that it says it of.
+// TestDocumentedAdoption does what docs/start/migrating.md says, on the boards that it says it of.
 func TestDocumentedAdoption(t *testing.T) {
 	t.Parallel()
-	markdown, err := os.ReadFile("../../docs/migrating.md")
+	markdown, err := os.ReadFile("../../docs/start/migrating.md")
 	if err != nil {
 		t.Fatal(err)
 	}

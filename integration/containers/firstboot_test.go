@@ -13,7 +13,7 @@ import (
 )
 
 // firstBootDoc is what an owner reads about the ways in which a profile comes to a board.
-const firstBootDoc = "../../docs/first-boot.md"
+const firstBootDoc = "../../docs/start/install.md"
 
 // indentedBlock extracts the first indented block below a heading of a text in Markdown, without its indentation.
 func indentedBlock(markdown, heading string) string {

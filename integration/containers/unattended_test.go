@@ -14,7 +14,7 @@ import (
 
 const (
 	// packagingDoc is what an owner reads about the package, and repositorySection its part on a repository.
-	packagingDoc      = "../../docs/packaging.md"
+	packagingDoc      = "../../docs/dev/releasing.md"
 	repositorySection = "A repository"
 	// repositoryDir is where board 1, which is the fleet's web server too, keeps the repository.
 	repositoryDir = "/srv/muster"

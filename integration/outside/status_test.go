@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestStatusIsTheDocumentedOne wants docs/status.md to name every key that the tests read of the first three parts.
+// TestStatusIsTheDocumentedOne wants docs/reference/status.md to name every key that the tests read of the first three parts.
 func TestStatusIsTheDocumentedOne(t *testing.T) {
-	text, err := os.ReadFile("../../docs/status.md")
+	text, err := os.ReadFile("../../docs/reference/status.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,7 +22,7 @@ func TestStatusIsTheDocumentedOne(t *testing.T) {
 		}
 		for n := range keys.NumField() {
 			if key := keys.Field(n).Tag.Get("json"); !strings.Contains(row, "`"+key+"`") {
-				t.Errorf("%s has no key %q in docs/status.md", part, key)
+				t.Errorf("%s has no key %q in docs/reference/status.md", part, key)
 			}
 		}
 	}

@@ -1,5 +1,5 @@
 // Package format gives files and messages their format version, and lets one version of the agent rewrite a file
-// without losing what a newer version put there. docs/formats.md lists the formats and the rules for changing them.
+// without losing what a newer version put there. docs/dev/formats.md lists the formats and the rules for changing them.
 package format
 
 import (

@@ -1,4 +1,4 @@
-# Alerts for a fleet. docs/monitoring.md says how Prometheus finds it, and what each alert means.
+# Alerts for a fleet. docs/operate/monitoring.md says how Prometheus finds it, and what each alert means.
 groups:
   - name: muster
     rules:

@@ -8,5 +8,5 @@
 //   - The census knows the sizes of the database's records, so most requests are sized without reading them.
 //
 // Quota and room keep a reserve for clients that hold little, so a greedy client is refused first. A write is refused
-// only before it enters the raft log. docs/sizing.md lists the bounds call by call.
+// only before it enters the raft log. docs/start/sizing.md lists the bounds call by call.
 package admission
