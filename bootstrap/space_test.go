@@ -358,7 +358,7 @@ func TestSpaceWarnings(t *testing.T) {
 	}{
 		{func(s *State) { s.Space.Database = database("a", 79, 79) }, time.Hour, "", ""},
 		{low, time.Second, "", ""},
-		{low, lowAfter, "space", "raise etcd.quota"},
+		{low, lowAfter, "space", "raise etcd.quota in the profile and run `agent profile apply FILE`"},
 		{signed("b", SignLow), 0, "space", "delete keys"},
 		{inTurn(signed("b", SignLow), func(s *State) { s.peer("b").Alive = false }), 0, "", ""},
 		{signed("b", SignLow|SignCramped), 0, "space", "disk space on b"},

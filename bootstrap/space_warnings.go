@@ -6,12 +6,12 @@ import "fmt"
 // fence and clears CORRUPT.
 func spaceRemedies(s State) string {
 	return "delete keys (`agent delete PREFIX`; only a snapshot from before can undo that), or " + raiseQuota(s) +
-		" in the profile of every board and run `agent service restart` there; the boards do the rest"
+		" in the profile and run `agent profile apply FILE`; the boards do the rest"
 }
 
 func spaceByHand(s State) string {
 	return "run `agent etcdctl compact REVISION` with the revision in `agent status`, and `agent etcdctl defrag " +
-		"--cluster`; or " + raiseQuota(s) + " and run `agent service restart`; the boards clear the alarm NOSPACE " +
+		"--cluster`; or " + raiseQuota(s) + " and run `agent profile apply FILE`; the boards clear the alarm NOSPACE " +
 		"once there is room"
 }
 
