@@ -20,7 +20,7 @@ func (a *app) accessVerb() *cobra.Command {
 keys. With it, etcd uses the name in a certificate as the user name, and each
 user is limited to its roles. The agents connect as root, so they can still
 repair the cluster.`,
-		GroupID: groupEtcd,
+		GroupID: groupSecrets,
 		Args:    a.knownVerb,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 

@@ -60,7 +60,7 @@ progress since.`,
   agent adopt --profile lab.yaml              on every board
   agent adopt --profile lab.yaml --data-dir /home/pi/data.etcd      a member that is stopped
   agent adopt --undo                          back to the old server, after a failure`,
-		GroupID: groupFleet,
+		GroupID: groupStart,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := o.validate(cmd); err != nil {

@@ -29,7 +29,7 @@ etcd's peer port.`,
 		Example: `  agent cert issue web --role app/:rw --role config/:r --for www-data
   agent cert issue laptop --role app/:r --out laptop --days 90
   agent cert revoke laptop`,
-		GroupID: groupEtcd,
+		GroupID: groupSecrets,
 		Args:    a.knownVerb,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 

@@ -28,7 +28,7 @@ off, or gets another card.`,
 		Example: `  agent explain               why the board is on hold
   agent claim                 asks first
   agent claim --yes           from a script`,
-		GroupID: groupBoard,
+		GroupID: groupMembers,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := a.checkOrder(o); err != nil {

@@ -16,7 +16,7 @@ func (a *app) completionVerb() *cobra.Command {
 		Long:  `Prints a completion script. "muster completion" prints one for the command's second name, muster.`,
 		Example: `  source <(agent completion bash)
   agent completion fish > ~/.config/fish/completions/agent.fish`,
-		GroupID:   groupBoard,
+		GroupID:   groupService,
 		ValidArgs: []string{"bash", "zsh", "fish"},
 		Args: func(cmd *cobra.Command, args []string) error {
 			if err := cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs)(cmd, args); err != nil {

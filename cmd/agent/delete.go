@@ -53,7 +53,7 @@ their keys again, and only a snapshot can undo the deletion.`,
 		Example: `  agent delete --check logs/       only count the keys
   agent delete logs/
   agent delete --compact logs/     and free their memory now`,
-		GroupID: groupEtcd,
+		GroupID: groupClients,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {

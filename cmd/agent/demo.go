@@ -25,7 +25,7 @@ rolled back. The keys shown on the screen cut the power of any board. Needs no
 root. Ctrl-C stops the demo and cleans up.`,
 		Example: `  agent demo
   agent demo --boards 6 --keep /tmp/fleet      the next run resumes this fleet`,
-		GroupID: groupFleet,
+		GroupID: groupStart,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("boards") && (o.Boards < 1 || o.Boards > demo.MaxBoards) {

@@ -37,7 +37,7 @@ affected board and the fix. Takes up to seven seconds. If this board's agent
 does not answer, doctor checks the local setup instead.
 
 Exit code 0 if nothing is broken, else 1.`,
-		GroupID: groupFleet,
+		GroupID: groupInspect,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r, err := a.reportsAfterRestart(cmd.Context())

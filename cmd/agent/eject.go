@@ -38,7 +38,7 @@ the member with a standby once it has been down for "heal.replace_after". So
 start etcd soon, and eject one board after the other.`,
 		Example: `  agent eject                              into /var/lib/etcd
   agent eject --out /mnt/data/etcd --yes`,
-		GroupID: groupBoard,
+		GroupID: groupMembers,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := a.canConfirm(yes); err != nil {

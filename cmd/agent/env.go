@@ -28,7 +28,7 @@ By default these are this board's own files. Only root can read them, and they a
 etcd. With --cert they are the files of a certificate that was issued for one program.`,
 		Example: `  eval "$(agent env)"; etcdctl member list
   agent env --format k3s > /etc/rancher/k3s/config.yaml.d/muster.yaml`,
-		GroupID: groupEtcd,
+		GroupID: groupClients,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			access, err := a.access(cmd.Context())

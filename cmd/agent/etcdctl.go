@@ -25,7 +25,7 @@ every board, also on a standby, and with --profile on other machines. Global
 flags of the agent go before the word etcdctl.`,
 		Example: `  agent etcdctl put greeting hello
   agent etcdctl endpoint status --cluster -w table`,
-		GroupID: groupEtcd,
+		GroupID: groupClients,
 		// Every flag behind the verb is etcdctl's. Ours stand before it.
 		DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -8,7 +8,7 @@ func (a *app) etcdutlVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:     "etcdutl …",
 		Short:   "Run etcdutl, etcd's tool for snapshots and offline databases",
-		GroupID: groupEtcd,
+		GroupID: groupBackup,
 		// Every flag behind the verb is etcdutl's.
 		DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -30,7 +30,7 @@ which they happened, even if the board's clock was wrong.
 
 --fleet merges the recent events of all boards by time, corrected for the
 differences between their clocks.`,
-		GroupID: groupBoard,
+		GroupID: groupInspect,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if fleet && follow {

@@ -42,7 +42,7 @@ cluster's data. Settings that were applied with the old secret stay in force:
 the command shows them, and "agent profile back" undoes them.`,
 		Example: `  agent expel pi-12             lists the boards that get the new secret, and asks
   agent expel pi-12 pi-13 --yes`,
-		GroupID: groupFleet,
+		GroupID: groupSecrets,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return fmt.Errorf("needs the BOARD to expel, by name or ID")

@@ -19,7 +19,7 @@ func (a *app) explainVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "explain",
 		Short:   "Explain this board's state, and what the board is waiting for",
-		GroupID: groupBoard,
+		GroupID: groupInspect,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if dump {

@@ -25,7 +25,7 @@ forgotten board that comes back is listed again, and joins. For a board that was
 lost or stolen, use "agent expel".`,
 		Example: `  agent forget pi-12
   agent forget pi-12 8f3a5c0e9b7d1f24     by name or ID`,
-		GroupID: groupFleet,
+		GroupID: groupMembers,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 || slices.Contains(args, "") {
 				return errors.New("needs the BOARD to forget, by name or ID")

@@ -61,7 +61,7 @@ each start of the agent.`,
   agent join --profile lab.yaml                      on every board, in any order
   agent join --profile lab.yaml --timeout 30m        when the other boards come later
   agent join --profile lab.yaml --foreground         without the service, as in a container`,
-		GroupID: groupFleet,
+		GroupID: groupStart,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := o.check(cmd); err != nil {

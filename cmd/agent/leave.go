@@ -32,7 +32,7 @@ without the service (join --foreground) stays idle once its board has left,
 until you stop it. "agent join" adds the board again, with no data.`,
 		Example: `  agent leave                 asks first
   agent leave --yes           from a script`,
-		GroupID: groupFleet,
+		GroupID: groupMembers,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := a.checkOrder(o); err != nil {

@@ -16,7 +16,7 @@ func (a *app) membersVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "members",
 		Short:   "List the etcd members and the boards that run them",
-		GroupID: groupFleet,
+		GroupID: groupInspect,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			s, err := a.client().Status(cmd.Context())

@@ -36,7 +36,7 @@ func (a *app) ownerVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "owner",
 		Short:   "Create the key that signs fleet-wide upgrades and reboots",
-		GroupID: groupProfile,
+		GroupID: groupChange,
 		Args:    a.knownVerb,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 

@@ -17,7 +17,7 @@ only the board itself can open the page; from another computer, use a tunnel:
 profile other computers can open the page directly. The URL then holds a token
 that opens the pages of all boards, and nothing else. "http://127.0.0.1:7980/"
 keeps working on the board.`,
-		GroupID: groupBoard,
+		GroupID: groupInspect,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			s, err := a.client().Status(cmd.Context())

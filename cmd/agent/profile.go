@@ -21,7 +21,7 @@ func (a *app) profileVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "profile",
 		Short:   "Create, check, show and change a fleet's profile",
-		GroupID: groupProfile,
+		GroupID: groupChange,
 		Args:    a.knownVerb,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 

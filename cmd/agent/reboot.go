@@ -62,7 +62,7 @@ that every quarter of an hour.`,
 		Example: `  sudo agent reboot
   sudo agent reboot -- apt-get -y full-upgrade
   sudo agent reboot --poweroff`,
-		GroupID: groupBoard,
+		GroupID: groupChange,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 && cmd.ArgsLenAtDash() != 0 {
 				return usage(`put "--" before a command, as in "agent reboot -- apt-get -y full-upgrade"`,

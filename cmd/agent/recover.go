@@ -44,7 +44,7 @@ recovery is refused unless you add --replace.`,
   agent recover --from 0007-1234       no board has data any more: from a snapshot ("agent snapshot list")
   agent recover --from /mnt/lab.db     all cards were lost: from a file ("agent snapshot save FILE")
   agent recover --cancel               the old boards came back after all`,
-		GroupID: groupBoard,
+		GroupID: groupBackup,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch {

@@ -64,7 +64,7 @@ func commandsMarkdown(root *cobra.Command) string {
 	for _, group := range root.Groups() {
 		p.line("| %s | |\n|---|---|", strings.TrimSuffix(group.Title, ":"))
 		for _, verb := range documented(root) {
-			if cmp.Or(verb.GroupID, groupBoard) == group.ID {
+			if cmp.Or(verb.GroupID, groupService) == group.ID {
 				p.line("| [`%s`](#agent-%[1]s) | %s |", verb.Name(), markdown(verb.Short))
 				verbs = append(verbs, verb)
 			}

@@ -39,7 +39,7 @@ FILE is muster-report-TIME.tar.gz unless given; - is standard output. An
 existing file is never overwritten.`,
 		Example: `  sudo agent report
   ssh pi-1 sudo agent report - > report.tar.gz`,
-		GroupID: groupFleet,
+		GroupID: groupInspect,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 || slices.Contains(args, "") {
 				return errors.New("takes one FILE, or none")

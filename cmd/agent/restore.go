@@ -52,7 +52,7 @@ in it.`,
   agent restore --prefix /app/ 0007-1234      only keys that begin with /app/
   agent restore /mnt/usb/lab.db               from a file
   agent restore --missing --ago 10m           restore keys deleted in the last ten minutes`,
-		GroupID: groupFleet,
+		GroupID: groupBackup,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := checkSource(cmd, args, how.Revision, ago); err != nil {

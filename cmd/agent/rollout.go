@@ -26,7 +26,7 @@ func (a *app) rolloutVerb() *cobra.Command {
 		Long: `Shows the progress of a change of settings, an upgrade or a reboot, board by
 board. On a terminal, or with --watch, it follows a running rollout to its end.
 The exit code is 1 if the rollout is halted or has failed.`,
-		GroupID: groupFleet,
+		GroupID: groupChange,
 		Args:    a.knownVerb,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if watch && format == "json" {

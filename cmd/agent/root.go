@@ -17,10 +17,14 @@ type globals struct {
 }
 
 const (
-	groupFleet   = "fleet"
-	groupBoard   = "board"
-	groupProfile = "profile"
-	groupEtcd    = "etcd"
+	groupStart   = "start"
+	groupInspect = "inspect"
+	groupChange  = "change"
+	groupBackup  = "backup"
+	groupMembers = "members"
+	groupClients = "clients"
+	groupSecrets = "secrets"
+	groupService = "service"
 )
 
 func (a *app) newRoot() *cobra.Command {
@@ -72,22 +76,25 @@ up. A standby runs no etcd, and replaces a voter that fails.`,
 	a.addGlobalFlags(root.PersistentFlags())
 	root.Flags().BoolVar(&showVersion, "version", false, `the same as "agent version"`)
 	root.AddGroup(
-		&cobra.Group{ID: groupFleet, Title: "Fleet:"},
-		&cobra.Group{ID: groupBoard, Title: "This board:"},
-		&cobra.Group{ID: groupProfile, Title: "Profile:"},
-		&cobra.Group{ID: groupEtcd, Title: "etcd:"},
+		&cobra.Group{ID: groupStart, Title: "Get started:"},
+		&cobra.Group{ID: groupInspect, Title: "Inspect:"},
+		&cobra.Group{ID: groupChange, Title: "Settings, upgrades and reboots:"},
+		&cobra.Group{ID: groupBackup, Title: "Backup and recovery:"},
+		&cobra.Group{ID: groupMembers, Title: "Membership:"},
+		&cobra.Group{ID: groupClients, Title: "Applications and data:"},
+		&cobra.Group{ID: groupSecrets, Title: "Access and secrets:"},
+		&cobra.Group{ID: groupService, Title: "Service and program:"},
 	)
 	root.SetHelpCommand(a.helpVerb())
 	root.AddCommand(
-		a.joinVerb(), a.adoptVerb(), a.statusVerb(), a.doctorVerb(), a.membersVerb(), a.waitVerb(),
-		a.rolloutVerb(), a.upgradeVerb(),
-		a.leaveVerb(), a.rotateVerb(), a.expelVerb(), a.forgetVerb(), a.reportVerb(),
-		a.snapshotVerb(), a.restoreVerb(), a.demoVerb(),
-		a.explainVerb(), a.eventsVerb(), a.pageVerb(), a.yieldVerb(), a.claimVerb(), a.recoverVerb(), a.salvageVerb(),
-		a.ejectVerb(), a.rebootVerb(), a.runVerb(),
-		a.serviceVerb(), a.versionVerb(), a.completionVerb(), a.manVerb(),
-		a.profileVerb(), a.ownerVerb(),
-		a.etcdctlVerb(), a.etcdutlVerb(), a.deleteVerb(), a.envVerb(), a.certVerb(), a.accessVerb(), a.etcdVerb(),
+		a.demoVerb(), a.joinVerb(), a.adoptVerb(),
+		a.statusVerb(), a.doctorVerb(), a.membersVerb(), a.explainVerb(), a.eventsVerb(), a.pageVerb(), a.reportVerb(),
+		a.profileVerb(), a.upgradeVerb(), a.rebootVerb(), a.rolloutVerb(), a.ownerVerb(),
+		a.snapshotVerb(), a.restoreVerb(), a.recoverVerb(), a.salvageVerb(), a.etcdutlVerb(),
+		a.leaveVerb(), a.forgetVerb(), a.yieldVerb(), a.claimVerb(), a.ejectVerb(),
+		a.envVerb(), a.waitVerb(), a.etcdctlVerb(), a.deleteVerb(),
+		a.certVerb(), a.accessVerb(), a.rotateVerb(), a.expelVerb(),
+		a.serviceVerb(), a.runVerb(), a.versionVerb(), a.completionVerb(), a.manVerb(), a.etcdVerb(),
 	)
 	a.addLaptopFlags(root)
 	acceptSpellings(root)
@@ -158,7 +165,7 @@ func (a *app) helpVerb() *cobra.Command {
 	return &cobra.Command{
 		Use:     "help [VERB]",
 		Short:   "Help about a verb",
-		GroupID: groupBoard,
+		GroupID: groupService,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			verb, rest, err := cmd.Root().Find(args)
 			if err != nil {

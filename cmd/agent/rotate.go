@@ -35,7 +35,7 @@ cluster keeps working in the meantime.`,
 		Example: `  agent rotate                asks first
   agent rotate --finish       when the applications have new certificates
   agent rotate --stop         the rotation waits for a board that will not return`,
-		GroupID: groupFleet,
+		GroupID: groupSecrets,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if finish && stop {

@@ -73,7 +73,7 @@ func (a *app) runVerb() *cobra.Command {
 		Long: "Runs the agent in the foreground until a signal ends it. The agent reads the profile from the config " +
 			"directory.\nIf there is none yet, the agent waits for it.\n\n" +
 			"The service takes these flags from /etc/default/muster, as in MUSTER_IDENTITY=attic.",
-		GroupID: groupBoard,
+		GroupID: groupService,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			for _, name := range boardFlagNames {

@@ -51,7 +51,7 @@ any board.`,
   agent salvage 0003-recover-1a2b3c4d
   agent salvage 0003-recover-1a2b3c4d -o json     with the values, in base64
   agent salvage /mnt/var/lib/muster/etcd          an old SD card that is mounted at /mnt`,
-		GroupID: groupBoard,
+		GroupID: groupBackup,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := untilSignal(cmd.Context())

@@ -51,7 +51,7 @@ _muster, and starts the service now and at each boot.`,
 		Example: `  sudo install -m 0755 agent /usr/local/bin/agent
   sudo /usr/local/bin/agent service install
   agent service status`,
-		GroupID: groupBoard,
+		GroupID: groupService,
 		Args:    a.knownVerb,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 

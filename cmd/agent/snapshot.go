@@ -40,7 +40,7 @@ loss of all cards.`,
   agent snapshot save                   take one now, on this board
   agent snapshot save /mnt/usb/lab.db   write one to a file
   agent snapshot save - | gzip > lab.gz write one to standard output`,
-		GroupID: groupFleet,
+		GroupID: groupBackup,
 		Args:    a.knownVerb,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 

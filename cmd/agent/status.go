@@ -25,7 +25,7 @@ func (a *app) statusVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "status",
 		Short:   "Show this board, its fleet and the cluster, and the reason for their state",
-		GroupID: groupFleet,
+		GroupID: groupInspect,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if watch && format == "json" {

@@ -42,7 +42,7 @@ is finished or undone even if the command ends or the power fails. If the agent
 is dead, an earlier version is installed at once, without the lock.`,
 		Example: `  sudo agent upgrade muster_0.2.0_arm64.deb --from muster_0.1.0_arm64.deb
   sudo agent upgrade muster_0.3.0_arm64.deb --yes`,
-		GroupID: groupFleet,
+		GroupID: groupChange,
 		Args: func(_ *cobra.Command, args []string) error {
 			if unit == (upgradeUnit{}) && len(args) != 1 {
 				return fmt.Errorf("takes one package file, got %d", len(args))

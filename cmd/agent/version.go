@@ -76,7 +76,7 @@ func (a *app) versionVerb() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "version",
 		Short:   "Print the versions of the agent and its embedded etcd",
-		GroupID: groupBoard,
+		GroupID: groupService,
 		Args:    noArgs,
 		RunE: func(*cobra.Command, []string) error {
 			if format == "json" {

@@ -38,7 +38,7 @@ At boot the unit then starts once the cluster has a quorum, however long that
 takes. The rest of the boot does not wait.`,
 		Example: `  agent wait --for writes && my-program
   agent wait --for peers=3 --timeout 10m`,
-		GroupID: groupBoard,
+		GroupID: groupClients,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			done, err := awaited(what)

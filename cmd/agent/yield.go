@@ -28,7 +28,7 @@ cluster that you give up.`,
 		Example: `  agent explain               why the board is on hold, and other fixes
   agent yield                 asks first
   agent yield --yes           from a script`,
-		GroupID: groupBoard,
+		GroupID: groupMembers,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := a.checkOrder(o); err != nil {
