@@ -183,6 +183,7 @@ upgrade: ## a fleet of each release, upgraded while a client writes, and rolled 
 record-release: ## releases/COMMIT: the exported names and the cards of RELEASE=COMMIT, which later versions are held to (root)
 	@test -n "$(RELEASE)" || { echo "name the commit: make record-release RELEASE=COMMIT"; exit 2; }
 	releases/api.sh record $(RELEASE)
+	git grep -h '^### `' $(RELEASE) -- 'docs/*profile.md' | cut -d'`' -f2 >releases/$(RELEASE)/profile-keys.txt
 	$(MAKE) --no-print-directory agent-before BEFORE=$(RELEASE)
 	MUSTER_REQUIRE_BOARDS=1 MUSTER_RECORD=$(RELEASE) MUSTER_BEFORE=$(CURDIR)/bin/agent-before \
 		$(GO) test -count=1 -run TestRecordRelease ./integration

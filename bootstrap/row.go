@@ -1,7 +1,7 @@
 package bootstrap
 
-// Row names a row of the decision table in docs/dev/design.md: the situation that a board is in. Operators see it as the
-// board's state.
+// Row names a row of the decision table in docs/dev/design.md: the situation that a board is in. Operators see it as
+// the board's state.
 type Row string
 
 // The rows. Each has a case in the table test, a scenario in the simulation and a test on namespace boards, all under

@@ -15,9 +15,9 @@
 // The boards share only one 256-bit secret. HKDF-SHA256 (RFC 5869) derives from it, bound to the cluster's name and
 // under separate labels, the gossip key (AES-256), the key of the certificate authority (ECDSA P-256), and a
 // fingerprint. Every board computes the same authority, so nothing has to be distributed; its key and subject depend
-// only on the secret and the cluster's name. Whoever holds the secret is the authority: see docs/operate/security.md. Beacons
-// carry the cluster's name and a truncated fingerprint, so that a board with a wrong secret can report that instead of
-// being silently ignored.
+// only on the secret and the cluster's name. Whoever holds the secret is the authority: see docs/operate/security.md.
+// Beacons carry the cluster's name and a truncated fingerprint, so that a board with a wrong secret can report that
+// instead of being silently ignored.
 //
 // No text that leaves this package contains the secret, not even an error about a misplaced one. The exceptions are
 // [Secret.Reveal], [Profile.YAML] with reveal, and the profile from [New]. The secret never appears in a log or a

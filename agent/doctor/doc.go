@@ -9,6 +9,6 @@
 // Unknown is not broken. A board that does not answer in time is listed as silent, and a field that an older version
 // omits is no fault. Clocks are compared with the median, because the asking board may be the one that is wrong.
 //
-// docs/reference/status.md explains every [Finding.Check]. A check for a state or a warning has the same name as in the status
-// and the metrics, so that an owner can search for it.
+// docs/reference/status.md explains every [Finding.Check]. A check for a state or a warning has the same name as in the
+// status and the metrics, so that an owner can search for it.
 package doctor

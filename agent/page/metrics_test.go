@@ -12,8 +12,8 @@ import (
 	"muster/agent/control"
 )
 
-// TestMetricsAreDocumented holds the table in docs/operate/monitoring.md to the metrics and their labels. It reads the source,
-// because a scrape omits every metric whose value is unknown.
+// TestMetricsAreDocumented holds the table in docs/operate/monitoring.md to the metrics and their labels. It reads the
+// source, because a scrape omits every metric whose value is unknown.
 func TestMetricsAreDocumented(t *testing.T) {
 	source, err := os.ReadFile("metrics.go")
 	if err != nil {

@@ -18,6 +18,6 @@
 // # Versions
 //
 // The second key is the format version. WriteSealed reads the file that it replaces, preserves keys that the caller's
-// type lacks, and refuses to replace a newer format. A new file or field therefore needs no extra code. docs/dev/formats.md
-// has the rules.
+// type lacks, and refuses to replace a newer format. A new file or field therefore needs no extra code.
+// docs/dev/formats.md has the rules.
 package wholefile

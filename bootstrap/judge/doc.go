@@ -1,4 +1,5 @@
-// Package judge checks one decision of a board against the rules of docs/dev/design.md, using only what that board knew.
+// Package judge checks one decision of a board against the rules of docs/dev/design.md, using only what that board
+// knew.
 //
 // The rules are written here a second time, because a test that calls the code under test shares its faults. Decide
 // follows the order in which a board examines its situation; the judge checks rule by rule, from the facts alone. It

@@ -44,11 +44,42 @@ func TestDocumentsLinkToWhatExists(t *testing.T) {
 	}
 }
 
-// manualPages lists the README and the pages under docs, by their paths from the root.
+// TestSourcesNamePagesThatExist covers hints, comments, and the tests that read a page but need root.
+func TestSourcesNamePagesThatExist(t *testing.T) {
+	pages, named := manualPages(t), regexp.MustCompile(`\bdocs/[\w/-]+\.md`)
+	check := func(file, text string) {
+		for _, page := range named.FindAllString(text, -1) {
+			if !slices.Contains(pages, page) {
+				t.Errorf("%s names %s, which does not exist", file, page)
+			}
+		}
+	}
+	sources(t, func(file, text string) {
+		if !strings.HasPrefix(file, "bin/") { // `make upgrade` unpacks a release there
+			check(file, text)
+		}
+	})
+	for _, file := range append([]string{"Makefile", "packaging/prometheus/rules.yaml", "releases/api.sh"}, pages...) {
+		check(file, document(t, file))
+	}
+}
+
+func TestIndexListsEveryPage(t *testing.T) {
+	index := document(t, "docs/README.md")
+	for _, page := range manualPages(t) {
+		name, ok := strings.CutPrefix(page, "docs/")
+		if ok && name != "README.md" && path.Dir(name) != "recipes" && !strings.Contains(index, "]("+name+")") {
+			t.Errorf("the index does not list %s", page)
+		}
+	}
+}
+
+// manualPages lists the pages under docs and those beside the source, by their paths from the root.
 func manualPages(t *testing.T) []string {
 	t.Helper()
-	pages := []string{"README.md"}
-	for _, pattern := range []string{"docs/*.md", "docs/*/*.md"} {
+	var pages []string
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "*/DESIGN.md", "*/*/DESIGN.md",
+		"integration/README.md", "packaging/README.md"} {
 		found, err := fs.Glob(os.DirFS(root), pattern)
 		if err != nil {
 			t.Fatal(err)

@@ -56,7 +56,7 @@ func TestDocumentsNameTestsThatExist(t *testing.T) {
 			}
 		}
 	})
-	for _, name := range []string{"docs/operate/security.md", "docs/dev/upgrading-etcd.md", "bootstrap/DESIGN.md"} {
+	for _, name := range []string{"docs/dev/testing.md", "docs/dev/upgrading-etcd.md", "bootstrap/DESIGN.md"} {
 		named := regexp.MustCompile("`(Test[A-Za-z_]+)`").FindAllStringSubmatch(document(t, name), -1)
 		if len(named) < 5 {
 			t.Errorf("%s names only %d tests", name, len(named))
@@ -98,8 +98,8 @@ func TestOwnersFindEveryRow(t *testing.T) {
 		t.Fatalf("only %d rows were found", len(rows))
 	}
 	var table []string
-	for _, m := range regexp.MustCompile(`(?m)^\| ([a-z/, -]+) \|`).FindAllStringSubmatch(document(t, "docs/reference/status.md"),
-		-1) {
+	firstCell := regexp.MustCompile(`(?m)^\| ([a-z/, -]+) \|`)
+	for _, m := range firstCell.FindAllStringSubmatch(document(t, "docs/reference/status.md"), -1) {
 		table = append(table, strings.Split(m[1], ", ")...)
 	}
 	for _, m := range rows {
@@ -164,8 +164,8 @@ func TestOwnersFindEveryVerb(t *testing.T) {
 	}
 }
 
-// TestWhatEtcdLogsIsQuotedRightly: the words that docs/operate/troubleshooting.md has from etcd's log are in this program,
-// which etcd is a part of.
+// TestWhatEtcdLogsIsQuotedRightly: the words that docs/operate/troubleshooting.md has from etcd's log are in this
+// program, which etcd is a part of.
 func TestWhatEtcdLogsIsQuotedRightly(t *testing.T) {
 	_, table, _ := strings.Cut(document(t, "docs/operate/troubleshooting.md"), "| etcd says |")
 	table, _, _ = strings.Cut(table, "\n\n")

@@ -7,8 +7,8 @@
 // # Layout
 //
 // A verb is declared in the file of its name and registered in root.go. Its help, completions, manual page and entry in
-// docs/reference/commands.md are generated from that declaration. The demo is in internal/demo, and formatting code that it
-// shares with the verbs in internal/output. VERSION names the release.
+// docs/reference/commands.md are generated from that declaration. The demo is in internal/demo, and formatting code
+// that it shares with the verbs in internal/output. VERSION names the release.
 //
 // # Conventions
 //
@@ -22,7 +22,8 @@
 //
 // The type app holds the environment, the clock, systemd and the daemon. Tests replace them and call a verb with
 // arguments, so none needs a service. testdata holds the expected output of status and other reports, and a few help
-// texts. "go test ./cmd/agent -update" rewrites those files, docs/reference/commands.md, docs/reference/profile.md and muster.yaml(5).
+// texts. "go test ./cmd/agent -update" rewrites those files, docs/reference/commands.md, docs/reference/profile.md and
+// muster.yaml(5).
 package main
 
 import (

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestStatusIsTheDocumentedOne wants docs/reference/status.md to name every key that the tests read of the first three parts.
+// TestStatusIsTheDocumentedOne wants docs/reference/status.md to name every key that the tests read of the first three
+// parts.
 func TestStatusIsTheDocumentedOne(t *testing.T) {
 	text, err := os.ReadFile("../../docs/reference/status.md")
 	if err != nil {

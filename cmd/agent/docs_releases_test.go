@@ -1,0 +1,56 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"muster/profiles"
+)
+
+// TestGoingBackNamesEveryNewKey: a release refuses a profile with a key that it does not know.
+func TestGoingBackNamesEveryNewKey(t *testing.T) {
+	const page, noWayBack = "docs/operate/upgrading.md", "c8966a9"
+	text := document(t, page)
+	releases, err := os.ReadDir(filepath.Join(root, "releases"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, release := range releases {
+		commit := release.Name()
+		if !release.IsDir() || commit == noWayBack {
+			continue
+		}
+		version := regexp.MustCompile("\\| (\\S+) \\| `" + commit + "` \\|").FindStringSubmatch(text)
+		if version == nil {
+			t.Fatalf("%s gives the release %s no name", page, commit)
+		}
+		known := strings.Fields(document(t, "releases/"+commit+"/profile-keys.txt"))
+		if row := "| " + version[1] + " | " + keysBeyond(known) + " |"; !strings.Contains(text, row) {
+			t.Errorf("%s needs this row under \"Go back\":\n%s", page, row)
+		}
+	}
+}
+
+// keysBeyond lists the schema's keys that are not known. A section that is new as a whole stands for its keys.
+func keysBeyond(known []string) string {
+	var added []string
+	for _, key := range profiles.Keys() {
+		name := strings.TrimPrefix(key.Section+"."+key.Name, ".")
+		if slices.Contains(known, name) {
+			continue
+		}
+		inSection := func(k string) bool { return strings.HasPrefix(k, key.Section+".") }
+		if key.Section != "" && !slices.ContainsFunc(known, inSection) {
+			name = key.Section
+		}
+		added = append(added, "`"+name+"`")
+	}
+	if added == nil {
+		return "nothing"
+	}
+	return strings.Join(slices.Compact(added), ", ")
+}
