@@ -67,7 +67,7 @@ export GOFLAGS     := -trimpath -buildvcs=false
 	sim sim-rollouts sim-short conformance boards boards-short soak upgrade adoption containers rollouts arm64 arm64-demo deb deb-test lintian \
 	cards release repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover bench-attacks \
 	bench-rollout bench-owner bench-page bench-restore bench-standby bench-endpoint bench-throughput bench-kubernetes \
-	scale crowd size sizing clean api record-release agent-before applications
+	scale crowd size sizing clean api record-release agent-before applications picture
 
 build: ## the agent for this machine: bin/agent
 	$(BUILD) -o bin/agent ./cmd/agent
@@ -81,6 +81,9 @@ install: ## agent, and muster as a link to it, in PREFIX/bin; DESTDIR=DIR for a 
 
 demo: build ## a fleet on loopback addresses, live
 	bin/agent demo
+
+picture: build ## docs/demo.svg for the README, from a run of the demo
+	tools/picture.sh bin/agent docs/demo.svg
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' Makefile
