@@ -60,7 +60,16 @@ func offerBug(t *testing.T, standbys int, gate, version string, gap time.Duratio
 	f := gatedFleet(t, standbys, "rollout: {healthy_for: "+gate+"}", firstVersion, version)
 	all := f.Boards()
 	w := f.write(all...)
-	commands := startUpgrades(t, all, version, firstVersion)
+	voters := boardsInRole(t, all, "voter")
+	var commands []*upgradeCommand
+	for _, b := range all {
+		if !slices.Contains(voters, b) {
+			// A standby goes first only if it has asked by then, and each command checks its package before it asks.
+			commands = append(commands, startUpgrade(t, b, version, firstVersion))
+			awaitShell(t, b, "grep ' upgrade muster:.* "+version+"$' /var/log/dpkg.log")
+		}
+	}
+	commands = append(commands, startUpgrades(t, voters, version, firstVersion)...)
 	awaitShell(t, all[0], "agent rollout | grep 'failed on'") // the way back then has its own time
 	awaitTakenBack(t, all, version, firstVersion)
 	w.stopWithin(gap)
