@@ -134,10 +134,10 @@ func (a *Agent) reconcile(ctx context.Context) error {
 	if f.peers.gossip != nil {
 		f.peers.show(f.badge(&a.board, a.etcd))
 		a.watch.shows(f.peers.gossip, f.peers.shown)
-		f.agree.acceptConfirmedPlans(f.peers.gossip)
-		f.agree.spreadPlan(f.peers.gossip, a.board.state.Now, f.peers.list())
+		f.agree.acceptConfirmedPlans()
+		f.agree.spreadPlan(a.board.state.Now, f.peers.list())
 		a.witness.askRecall(a.board.state, f)
-		f.spreadLedger()
+		f.ledger.Spread(a.board.state.Peers)
 		f.complain(a.board.state)
 		f.spreadBackups()
 		f.updateDepartures(&a.board)

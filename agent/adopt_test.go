@@ -126,12 +126,12 @@ func TestPlanThatWasAdopted(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		g.receive(shareNowhere{}, discovery.Message{From: "b", Payload: b, Shared: true})
+		deliver(g, discovery.Message{From: "b", Payload: b, Shared: true})
 		told, err := json.Marshal(g.chosen(p, "b", "a"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		g.receive(shareNowhere{}, discovery.Message{From: "b", Payload: told})
+		deliver(g, discovery.Message{From: "b", Payload: told})
 	}
 	promised := founding.Ballot{Counter: 9, Board: "b", Life: "b1"}
 	accepted := founding.Accepted{Ballot: founding.Ballot{Counter: 8, Board: "a", Life: "a1"}, Plan: *ours}
@@ -189,12 +189,12 @@ func TestPlanThatWasGivenUpIsNotLearned(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g.receive(shareNowhere{}, discovery.Message{From: "b", Payload: b, Shared: true})
+	deliver(g, discovery.Message{From: "b", Payload: b, Shared: true})
 	if g.machine.Chosen() != nil || wholefile.Exists(s.Path("founding.json")) {
 		t.Errorf("taken: %v", g.machine.Chosen())
 	}
 	a.board.record.Yielded = nil
-	g.receive(shareNowhere{}, discovery.Message{From: "b", Payload: b, Shared: true})
+	deliver(g, discovery.Message{From: "b", Payload: b, Shared: true})
 	if g.machine.Chosen() == nil {
 		t.Error("a plan of a cluster that was not given up is not taken either: the test shows nothing")
 	}

@@ -12,7 +12,7 @@ import (
 
 	"muster/agent/internal/api"
 	"muster/agent/internal/lostwrites"
-	"muster/agent/internal/probe"
+	"muster/agent/internal/peer"
 	"muster/agent/internal/rollouts"
 	"muster/agent/internal/supervisor"
 	"muster/agent/statedir"
@@ -49,7 +49,7 @@ var ErrSecondAgent = statedir.ErrInUse
 // ErrRestart means that the agent ended because it was asked to restart.
 var ErrRestart = errors.New("the agent has to be restarted")
 
-// Agent is the daemon of one board. Only the loop accesses its fields, except for server, which serves the sockets.
+// Agent is the daemon of one board. Only the loop accesses its fields, except for server and router.
 type Agent struct {
 	board       board
 	profile     profileFile
@@ -67,8 +67,7 @@ type Agent struct {
 	rollout     rollouts.View // of the last pass
 	recovery    recovery
 	recoveredAt time.Time // when recoverByProfile last ordered a recovery
-	questions   questions
-	surveys     probe.Runner
+	router      peer.Router
 	reports     reporter
 	watch       loopWatch
 	server      *api.Server

@@ -66,9 +66,7 @@ func (a *Agent) archiveData(ctx context.Context, act bootstrap.Action) error {
 	if err := a.fleet.agree.setLife(a.fleet.founder(&a.board)); err != nil {
 		return err
 	}
-	if a.fleet.peers.gossip != nil {
-		a.fleet.agree.share(a.fleet.peers.gossip)
-	}
+	a.fleet.agree.share()
 	return nil
 }
 

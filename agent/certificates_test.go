@@ -11,6 +11,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/internal/api"
 	"muster/agent/internal/monitor"
+	"muster/agent/internal/peer"
 	"muster/agent/statedir"
 	"muster/profiles"
 )
@@ -34,10 +35,10 @@ func TestReportTellsOfTheCertificates(t *testing.T) {
 	f.issuer.Open(s.dir.Path(), s.log)
 	// tell returns the board's answer to doctor.
 	tell := func() control.Reports {
-		server := api.NewServer()
+		server := api.NewServer(&peer.Router{})
 		server.Publish(&api.View{Files: f.certificates.files, CertificateError: f.certificates.trouble,
 			Issuer: &f.issuer})
-		go func() { (<-server.Questions).Asked <- nil }()
+		go func() { (<-server.RollCalls) <- nil }()
 		r, err := server.Reports(t.Context())
 		if err != nil {
 			t.Fatal(err)

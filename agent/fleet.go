@@ -15,6 +15,7 @@ import (
 	"muster/agent/internal/distress"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/monitor"
+	"muster/agent/internal/peer"
 	"muster/agent/internal/rotation"
 	"muster/agent/page"
 	"muster/agent/placing"
@@ -31,6 +32,7 @@ type fleet struct {
 	rotator      *rotation.Rotator
 	etcdTrusts   string // the CAs that etcd was last started with; "" without TLS
 	certificates certificates
+	router       *peer.Router
 	agree        *agreement
 	monitor      *monitor.Cluster
 	endpoint     *endpoint.Proxy // nil: etcd.local_endpoint is off
@@ -47,7 +49,6 @@ type fleet struct {
 	ledger       *lostwrites.Ledger
 	departures   departures
 	issuer       applications.Issuer
-	shared       applications.Register // the register last offered in gossip's state exchange
 
 	address address
 	peers   peers
@@ -82,8 +83,9 @@ func (a *Agent) ensureFleet(ctx context.Context) {
 
 func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, error) {
 	p := a.rollouts.Profile(file)
-	f := &fleet{rolloutMark: a.rollouts.Mark(), ledger: &a.ledger, peers: peers{log: a.board.log}, log: a.board.log}
-	secrets, err := rotation.Open(a.board.dir, p, rotationHost{f, &a.board}, a.board.log)
+	f := &fleet{rolloutMark: a.rollouts.Mark(), router: &a.router, ledger: &a.ledger,
+		peers: peers{log: a.board.log}, log: a.board.log}
+	secrets, err := rotation.Open(a.board.dir, p, f.router, rotationHost{f, &a.board}, a.board.log)
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +105,7 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 		return nil, err
 	}
 	terms := founding.Terms{Cluster: p.Cluster, Generation: 1, Boards: p.Boards, Voters: p.Voters}
-	agree, err := openAgreement(a.board.dir, terms,
+	agree, err := openAgreement(a.board.dir, f.router, terms,
 		founding.Founder{Board: a.board.record.ID, Life: a.board.record.Life},
 		func() error { return a.board.bindFleet(p) }, a.board.log)
 	if err != nil {
@@ -119,7 +121,7 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 	f.monitor = monitor.NewCluster(a.board.record.ID) // after takeAdopted, which may change the ID
 	f.backups = backup.New(a.board.dir, a.board.offline(), a.board.log)
 	f.restoreFile = backup.NewRestoreFile(a.board.dir, a.board.config.ConfigDir)
-	f.auditor = lostwrites.NewAuditor(f.backups, f.ledger)
+	f.auditor = lostwrites.NewAuditor(f.backups, f.ledger, a.board.dir, a.board.log)
 	f.openDepartures(a.board.dir)
 	f.issuer.Open(a.board.dir.Path(), a.board.log)
 	agree.shown = f.peers.showsPlan

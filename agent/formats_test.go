@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/agent/internal/peer/peertest"
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
 	"muster/discovery"
@@ -104,21 +105,16 @@ func TestBoardThatStandsStillRestartsByOrder(t *testing.T) {
 	}
 }
 
-// outbox captures the messages sent to peers.
-type outbox chan []byte
-
-func (o outbox) Send(_ string, payload []byte) error { o <- payload; return nil }
-func (o outbox) SetShared(payload []byte)            { o <- payload }
-
 func TestMessagesHaveAFormatAndNewerOnesAreIgnored(t *testing.T) {
 	at := loopback(t, 1)[0]
 	p := openManual(t, t.TempDir(), "one", at, loopbackProfile(t, 3, 3, at))
 	p.pass()
 	agree, other := p.fleet.agree, boardID("two")
-	sent := make(outbox, 1)
-	agree.send(sent, founding.Message{Type: founding.TypePrepare, From: other, To: p.board.record.ID,
+	router, sent := peertest.Capture()
+	agree.router = router
+	agree.send(founding.Message{Type: founding.TypePrepare, From: other, To: p.board.record.ID,
 		Terms: agree.machine.Terms(), Ballot: founding.Ballot{Counter: 7, Board: other, Life: "b1"}})
-	prepare := string(<-sent)
+	prepare := <-sent
 	if !strings.HasPrefix(prepare, `{"format":1,`) || !json.Valid([]byte(prepare)) {
 		t.Fatalf("sent %s", prepare)
 	}

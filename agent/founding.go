@@ -1,37 +1,27 @@
 package agent
 
 import (
-	"encoding/json"
 	"math/rand/v2"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"muster/agent/applications"
-	"muster/agent/internal/backup"
+	"muster/agent/internal/peer"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
-	"muster/discovery"
-	"muster/internal/format"
 )
 
-// channel is the part of gossip that the agreement needs.
-type channel interface {
-	Send(board string, payload []byte) error
-	SetShared([]byte)
+// foundingMessage is a step of the agreement. A chosen plan comes with the certificates, because a board must know the
+// revoked ones before it gets a seat. After a restore only one board knows them.
+type foundingMessage struct {
+	founding.Message
+	Certificates applications.Register `json:"certificates,omitempty"`
 }
 
-// sharedState is the payload of gossip's state exchange, which runs on first contact and periodically.
-type sharedState struct {
-	*founding.Plan
-	Certificates applications.Register `json:"certificates,omitempty"`
-	Ledger       bootstrap.Ledger      `json:"ledger,omitzero"`
-	Backups      backup.Marks          `json:"backups,omitzero"`
-	Departures   bootstrap.Departures  `json:"departures,omitempty"`
-}
+var foundingMessages = peer.Kind[foundingMessage]{Key: "type"}
 
 // agreement drives the founding state machine: it persists the machine's record before sending its messages, and
 // spreads the chosen plan. Only the loop calls its methods; sends finish in the background.
@@ -54,19 +44,16 @@ type agreement struct {
 	machine *founding.Machine
 	log     zerolog.Logger
 	spread  bootstrap.Spread
-	sends   sync.WaitGroup
-	// Shared together with the plan.
-	ledger       bootstrap.Ledger
-	backups      backup.Marks
-	departures   bootstrap.Departures
+	router  *peer.Router
+
 	certificates applications.Register
 }
 
 // openAgreement reads founding.json. A damaged file is an error, because its promises may be all that prevents a second
 // plan from being chosen.
-func openAgreement(d *statedir.Dir, terms founding.Terms, self founding.Founder, bind func() error,
+func openAgreement(d *statedir.Dir, router *peer.Router, terms founding.Terms, self founding.Founder, bind func() error,
 	log zerolog.Logger) (*agreement, error) {
-	g := &agreement{dir: d, log: log, bind: bind,
+	g := &agreement{dir: d, router: router, log: log, bind: bind,
 		shown:  func(string) bool { return false },
 		config: founding.Config{Terms: terms, Self: self, Token: func() string { return randomHex(16) }}}
 	r, err := d.Founding()
@@ -118,36 +105,33 @@ func (ag *agreement) status() bootstrap.Founding {
 	return bootstrap.FoundingOf(ag.machine.Status(), ag.rival, ag.config.Self.Board)
 }
 
-func (ag *agreement) propose(gossip channel, boards []string) {
-	ag.processReady(gossip, ag.machine.Propose(boards))
+func (ag *agreement) propose(boards []string) {
+	ag.processReady(ag.machine.Propose(boards))
 }
 
-// receive handles a founding message, or a plan from gossip's state exchange.
-func (ag *agreement) receive(gossip channel, in discovery.Message) {
-	var msg founding.Message
-	if in.Shared {
-		var p founding.Plan
-		if err := json.Unmarshal(in.Payload, &p); err != nil {
-			ag.log.Debug().Err(err).Msg("a founding plan from another board cannot be read")
-			return
-		}
-		msg = ag.chosen(&p, "gossip", ag.config.Self.Board)
-	} else if err := json.Unmarshal(in.Payload, &msg); err != nil || msg.From != in.From {
-		ag.log.Debug().Err(err).Str("from", in.From).Msg("a founding message cannot be read")
+// receivePlan handles a plan from gossip's state exchange.
+func (ag *agreement) receivePlan(p founding.Plan) {
+	ag.receive("gossip", ag.chosen(&p, "gossip", ag.config.Self.Board))
+}
+
+// receive handles a founding message.
+func (ag *agreement) receive(from string, msg founding.Message) {
+	if msg.From != from {
+		ag.log.Debug().Str("from", from).Msg("a founding message names another sender")
 		return
 	}
 	if msg.Plan != nil && ag.givenUp != nil && ag.givenUp(msg.Plan) {
 		return
 	}
 	if ag.hearsay.Hear(msg, ag.durable, ag.shown) {
-		ag.processReady(gossip, ag.machine.Step(msg))
+		ag.processReady(ag.machine.Step(msg))
 	}
 }
 
 // acceptConfirmedPlans delivers the deferred plans that a live peer's badge now confirms.
-func (ag *agreement) acceptConfirmedPlans(gossip channel) {
+func (ag *agreement) acceptConfirmedPlans() {
 	for _, msg := range ag.hearsay.Due(ag.durable, ag.shown) {
-		ag.processReady(gossip, ag.machine.Step(msg))
+		ag.processReady(ag.machine.Step(msg))
 	}
 }
 
@@ -167,33 +151,33 @@ func (ag *agreement) chosen(p *founding.Plan, from, to string) founding.Message 
 }
 
 // processReady executes a Ready in order. Messages to this board itself are also delivered only after the write.
-func (ag *agreement) processReady(gossip channel, r founding.Ready) {
+func (ag *agreement) processReady(r founding.Ready) {
 	for queue := []founding.Ready{r}; len(queue) > 0; {
 		r, queue = queue[0], queue[1:]
 		if r.Record != nil && !ag.persist(*r.Record) {
 			return
 		}
 		if r.Conflict != nil {
-			ag.conflict(gossip, r.Conflict)
+			ag.conflict(r.Conflict)
 		}
 		if r.Chosen != nil {
 			ag.log.Info().Str("cluster_id", bootstrap.FormatID(r.Chosen.ClusterID())).Str("token", r.Chosen.Token).
 				Str("initial_cluster", r.Chosen.InitialCluster()).Msg("a founding plan was chosen")
-			ag.share(gossip)
+			ag.share()
 		}
 		for _, m := range r.Messages {
 			if m.To == ag.config.Self.Board {
 				queue = append(queue, ag.machine.Step(m))
 				continue
 			}
-			ag.send(gossip, m)
+			ag.send(m)
 		}
 	}
 }
 
 // conflict handles a chosen plan that differs from this board's. It is a rival only if its cluster ID differs: an
 // adopted member may belong to a cluster that the fleet founded, and the founding plan is then the more complete one.
-func (ag *agreement) conflict(gossip channel, other *founding.Plan) {
+func (ag *agreement) conflict(other *founding.Plan) {
 	switch own := ag.machine.Chosen(); {
 	case own.ClusterID() != other.ClusterID():
 		if ag.rival == nil || !ag.rival.Equal(*other) {
@@ -205,7 +189,7 @@ func (ag *agreement) conflict(gossip channel, other *founding.Plan) {
 			ag.log.Warn().Err(err).Msg("the fleet's founding plan could not be saved; it will be retried")
 			return
 		}
-		ag.share(gossip)
+		ag.share()
 	}
 }
 
@@ -242,50 +226,23 @@ func (ag *agreement) persist(r founding.Record) bool {
 	return false
 }
 
-// send does not block, because a send to a board that just died takes seconds to fail.
-func (ag *agreement) send(gossip channel, m founding.Message) {
-	out := struct {
-		founding.Message
-		Certificates applications.Register `json:"certificates,omitempty"`
-	}{Message: m}
+func (ag *agreement) send(m founding.Message) {
+	out := foundingMessage{Message: m}
 	if m.Type == founding.TypeChosen {
-		// A board must know the revoked certificates before it gets a seat. After a restore only one board knows them.
 		out.Certificates = ag.certificates
 	}
-	b, err := json.Marshal(out)
-	if err != nil {
-		ag.log.Error().Err(err).Msg("encode a founding message")
-		return
-	}
-	ag.post(gossip, m.To, b, string(m.Type))
+	peer.Post(ag.router, m.To, foundingMessages, out)
 }
 
-// post sends a message in the background. Callers resend lost messages as needed.
-func (ag *agreement) post(gossip channel, to string, payload []byte, what string) {
-	ag.sends.Go(func() {
-		if err := gossip.Send(to, format.Stamp(payload)); err != nil {
-			ag.log.Debug().Err(err).Str("to", to).Str("type", what).Msg("a message to another board was lost")
-		}
-	})
-}
-
-// share offers the plan, the application certificates, the ledger, the backups' ages and the departures in
-// gossip's state exchange.
-func (ag *agreement) share(gossip channel) {
-	p := ag.machine.Chosen()
-	if p == nil {
-		return
+// share offers the plan in gossip's state exchange.
+func (ag *agreement) share() {
+	if p := ag.machine.Chosen(); p != nil {
+		peer.SharePlan(ag.router, *p)
 	}
-	b, err := json.Marshal(sharedState{p, ag.certificates, ag.ledger, ag.backups, ag.departures})
-	if err != nil {
-		ag.log.Error().Err(err).Msg("encode the founding plan")
-		return
-	}
-	gossip.SetShared(format.Stamp(b))
 }
 
 // spreadPlan sends the plan to live peers whose badge does not show it.
-func (ag *agreement) spreadPlan(gossip channel, now time.Time, peers []bootstrap.Peer) {
+func (ag *agreement) spreadPlan(now time.Time, peers []bootstrap.Peer) {
 	p := ag.machine.Chosen()
 	if p == nil {
 		return
@@ -298,7 +255,7 @@ func (ag *agreement) spreadPlan(gossip channel, now time.Time, peers []bootstrap
 		}
 	}
 	for _, board := range ag.spread.Next(now, self, lacking) {
-		ag.send(gossip, ag.chosen(p, self, board))
+		ag.send(ag.chosen(p, self, board))
 	}
 }
 
@@ -308,7 +265,7 @@ func (f *fleet) propose(b *board, boards []string) {
 		f.agree.machine.SetHeartbeat(int(bootstrap.FoundingPace(b.state)))
 		f.agree.machine.SetOrder(bootstrap.Suited(b.state))
 		f.agree.machine.SetRestorer(bootstrap.Restorer(b.state))
-		f.agree.propose(f.peers.gossip, boards)
+		f.agree.propose(boards)
 		b.patience = rand.N(time.Second)
 	}
 }
@@ -327,6 +284,6 @@ func (f *fleet) takePlan(b *board, plan founding.Plan) error {
 	}
 	b.log.Warn().Str("cluster_id_before", gone).Str("cluster_id", bootstrap.FormatID(plan.ClusterID())).
 		Msg("this board goes to the other cluster of its fleet")
-	f.agree.share(f.peers.gossip)
+	f.agree.share()
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/control"
+	"muster/agent/internal/peer"
 	"muster/agent/snapshots"
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
@@ -111,18 +112,19 @@ func TestSnapshotBeforeAnUpgradeIsRetriedUntilOneIsKept(t *testing.T) {
 	}
 }
 
-// shareNowhere is a fleet without other boards.
-type shareNowhere struct{}
-
-func (shareNowhere) Send(string, []byte) error { return nil }
-func (shareNowhere) SetShared([]byte)          {}
+// deliver gives a message to an agent that has nothing but an agreement.
+func deliver(g *agreement, in discovery.Message) {
+	a := &Agent{fleet: &fleet{agree: g}}
+	a.route()
+	a.handleMessage(in)
+}
 
 func unbound() error { return nil }
 
 // openTestAgreement opens an agreement whose peers confirm every plan.
 func openTestAgreement(t *testing.T, dir *statedir.Dir) *agreement {
 	t.Helper()
-	g, err := openAgreement(dir, founding.Terms{Cluster: "lab", Generation: 1, Boards: 1, Voters: 1},
+	g, err := openAgreement(dir, &peer.Router{}, founding.Terms{Cluster: "lab", Generation: 1, Boards: 1, Voters: 1},
 		founding.Founder{Board: "a", Life: "a1", Name: "a", PeerURL: "https://10.0.0.1:2380"}, unbound, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
@@ -144,7 +146,7 @@ func TestPromiseThatCannotBeWrittenIsNotGiven(t *testing.T) {
 	if r.Record == nil {
 		t.Fatal("a proposal without a record proves nothing")
 	}
-	g.processReady(shareNowhere{}, r)
+	g.processReady(r)
 	if got := g.machine.Record(); got.Promised != (founding.Ballot{}) || got.Chosen != nil {
 		t.Errorf("the machine is ahead of its disk: %+v", got)
 	}
@@ -157,7 +159,7 @@ func TestPromiseThatCannotBeWrittenIsNotGiven(t *testing.T) {
 	}
 	// A fleet of one needs nobody else: the messages to itself go through the
 	// same writes.
-	g.processReady(shareNowhere{}, g.machine.Propose([]string{"a"}))
+	g.processReady(g.machine.Propose([]string{"a"}))
 	if g.machine.Chosen() == nil {
 		t.Fatal("with the disk back nothing was chosen")
 	}
@@ -188,7 +190,7 @@ func TestDamagedFoundingRecordIsNotOverwritten(t *testing.T) {
 				t.Fatal(err)
 			}
 			terms := founding.Terms{Cluster: "lab", Generation: 1, Boards: 1, Voters: 1}
-			if _, err := openAgreement(s, terms, founding.Founder{Board: "a", Life: "a1"}, unbound,
+			if _, err := openAgreement(s, &peer.Router{}, terms, founding.Founder{Board: "a", Life: "a1"}, unbound,
 				zerolog.Nop()); err == nil {
 				t.Error("a record that cannot be read is taken for none: promises in it would be forgotten")
 			}
@@ -216,7 +218,7 @@ func TestRecordOnDiskKeepsItsGeneration(t *testing.T) {
 func TestNoPromiseBeforeTheFleetIsWrittenDown(t *testing.T) {
 	g := openTestAgreement(t, newDir(t))
 	g.bind = func() error { return errors.New("disk full") }
-	g.processReady(shareNowhere{}, g.machine.Propose([]string{"a"}))
+	g.processReady(g.machine.Propose([]string{"a"}))
 	if g.machine.Chosen() != nil || g.machine.Record().Promised != (founding.Ballot{}) {
 		t.Errorf("promised without it: %+v", g.machine.Record())
 	}
@@ -236,12 +238,12 @@ func TestToldPlanWaitsForALivingBoard(t *testing.T) {
 	g := openTestAgreement(t, newDir(t))
 	living := false
 	g.shown = func(digest string) bool { return living && digest == told.Digest() }
-	g.receive(shareNowhere{}, discovery.Message{From: "b", Payload: text, Shared: true})
-	if g.acceptConfirmedPlans(shareNowhere{}); g.machine.Chosen() != nil {
+	deliver(g, discovery.Message{From: "b", Payload: text, Shared: true})
+	if g.acceptConfirmedPlans(); g.machine.Chosen() != nil {
 		t.Fatal("a plan that nobody shows is taken")
 	}
 	living = true
-	if g.acceptConfirmedPlans(shareNowhere{}); g.machine.Chosen() == nil {
+	if g.acceptConfirmedPlans(); g.machine.Chosen() == nil {
 		t.Error("a living board shows it, and it is not taken")
 	}
 }
@@ -257,7 +259,7 @@ func TestAPlanOfTheSameClusterIsNoRival(t *testing.T) {
 		if err := g.takePlan(plans[0]); err != nil {
 			t.Fatal(err)
 		}
-		g.processReady(shareNowhere{}, g.machine.Step(g.chosen(&plans[1], "b", "a")))
+		g.processReady(g.machine.Step(g.chosen(&plans[1], "b", "a")))
 		if g.rival != nil || !g.machine.Chosen().Equal(founded) {
 			t.Errorf("with %+v first: plan %+v, rival %+v", plans[0], g.machine.Chosen(), g.rival)
 		}

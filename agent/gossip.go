@@ -2,7 +2,6 @@ package agent
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -48,7 +47,8 @@ func (f *fleet) startGossip(ctx context.Context, b *board, child *supervisor.Etc
 	}
 	b.noteFormerID(f.peers.id)
 	f.peers.gossip, f.peers.id, f.peers.trouble = g, b.gossipID(), ""
-	f.agree.share(g)
+	f.router.Connect(g)
+	f.agree.share()
 }
 
 // rereadHardware refreshes the identity before the board first gossips, because the network interface may appear after
@@ -78,7 +78,7 @@ func (f *fleet) closeGossip(ctx context.Context) error {
 	g := f.peers.gossip
 	f.peers.gossip = nil
 	err := g.Close(ctx)
-	f.agree.sends.Wait()
+	f.router.Disconnect()
 	return err
 }
 
@@ -103,14 +103,4 @@ func (f *fleet) badge(b *board, child *supervisor.Etcd) (discovery.Badge, error)
 		return discovery.Badge{}, err
 	}
 	return discovery.ReadBadge(text)
-}
-
-// send encodes a message and sends it to a peer in the background.
-func (f *fleet) send(board string, message any, what string) {
-	b, err := json.Marshal(message)
-	if err != nil {
-		f.log.Error().Err(err).Str("type", what).Msg("encode a message to another board")
-		return
-	}
-	f.agree.post(f.peers.gossip, board, b, what)
 }

@@ -11,6 +11,7 @@ import (
 
 	"muster/agent/hardware"
 	"muster/agent/internal/api"
+	"muster/agent/internal/peer"
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
@@ -133,7 +134,7 @@ func TestNewAddressAtEachBootIsTheSameBoard(t *testing.T) {
 // TestClaimWaitsUntilOthersWereLookedFor gives the order to an agent that has just started: silence is no proof yet.
 func TestClaimWaitsUntilOthersWereLookedFor(t *testing.T) {
 	now := time.Now()
-	a := &Agent{server: api.NewServer(), board: board{log: zerolog.Nop()}, fleet: idleFleet(t)}
+	a := &Agent{server: api.NewServer(&peer.Router{}), board: board{log: zerolog.Nop()}, fleet: idleFleet(t)}
 	a.board.state.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Hardware: bootstrap.MatchOther,
 		Signature: bootstrap.MatchSame, Member: "m"}
 	a.board.state.Self, a.board.state.Now, a.board.state.Here = bootstrap.Self{ID: "a",

@@ -102,8 +102,8 @@ func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, debounce tim
 			a.handleJanitorResult(out)
 		case o := <-a.server.Orders:
 			a.handleOrder(o)
-		case q := <-a.server.Questions:
-			a.consult(q)
+		case boards := <-a.server.RollCalls:
+			boards <- a.fleet.livingBoards()
 		case m := <-news.messages:
 			a.handleMessage(m)
 			for range len(news.messages) {
@@ -131,15 +131,13 @@ func (a *Agent) publish(act bootstrap.Action) {
 	}
 	if f := a.fleet; f != nil {
 		v.Profile, v.Backups, v.Issuer, v.PeerKeys = f.profile, f.backups, &f.issuer, f.rotator.PeerKeys()
-		v.File, v.Auditor, v.Departures = f.file, f.auditor, f.departures.list
+		v.File, v.Auditor, v.Departures = f.file, f.auditor, f.departures.Read()
 		v.Peers = v.Departures.Listed(a.board.state, f.peers.list())
 		v.Authority, v.Distress = f.certificates.authority, f.distressChannel(&a.board)
 		v.Reading = f.monitor.Read()
 		v.Target = f.monitor.Target()
 		v.Node, v.Files, v.CertificateError = f.certificates.node(), f.certificates.files, f.certificates.trouble
-		if f.peers.gossip != nil {
-			v.Send = f.peers.gossip.Send
-		}
+		v.Gossip = f.peers.gossip
 		if f.page != nil {
 			v.Page = api.PageAccess{URL: f.page.URL(a.board.state.Self.Address), LocalURL: f.page.URL("127.0.0.1"),
 				Token: f.page.Token()}

@@ -154,9 +154,9 @@ func idleFleet(t *testing.T) *fleet {
 	f := &fleet{profile: loadProfile(t, loopbackProfile(t, 3, 3, loopback(t, 1)[0])), monitor: monitor.NewCluster(""),
 		ledger: &lostwrites.Ledger{}, backups: backup.New(s.dir, s.offline(), s.log),
 		restoreFile: backup.NewRestoreFile(s.dir, s.config.ConfigDir)}
-	f.auditor = lostwrites.NewAuditor(f.backups, f.ledger)
+	f.auditor = lostwrites.NewAuditor(f.backups, f.ledger, s.dir, s.log)
 	var err error
-	if f.rotator, err = rotation.Open(s.dir, f.profile, rotationHost{f, s}, s.log); err != nil {
+	if f.rotator, err = rotation.Open(s.dir, f.profile, f.router, rotationHost{f, s}, s.log); err != nil {
 		t.Fatal(err)
 	}
 	return f

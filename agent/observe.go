@@ -75,7 +75,7 @@ func (f *fleet) observe(o *bootstrap.Observation, b *board, child *supervisor.Et
 	if f.peers.gossip != nil {
 		f.peers.observe(o, f.profile, f.rotator.Gossip())
 	}
-	o.Peers = f.departures.list.Mark(b.state, o.Peers)
+	o.Peers = f.departures.Read().Mark(b.state, o.Peers)
 	o.Pacing = f.timingFacts(b, child, o.Peers)
 	read := f.monitor.Read()
 	o.Cluster = bootstrap.Cluster{AsOf: read.ListAt, ID: read.ClusterID, Members: members(read.Members),

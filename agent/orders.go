@@ -3,7 +3,6 @@ package agent
 import (
 	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"muster/agent/internal/api"
@@ -91,20 +90,6 @@ func (a *Agent) handleOrder(o api.Order) {
 		a.board.log.Warn().Str("order", string(o.Kind)).Msg("an order was taken")
 	}
 	o.Answer <- why
-}
-
-// handleExpulsion handles an expulsion forwarded by a peer, and returns why it is refused, or "".
-func (a *Agent) handleExpulsion(from string, e api.ForwardedExpulsion) string {
-	switch {
-	case !slices.Contains(e.Boards, from):
-		return "only a board that is itself expelled passes the order on"
-	case bootstrap.StillLooks(a.board.state):
-		// handleOrder would defer the order, and the loop would deadlock waiting for its own answer.
-		return api.JustStarted
-	}
-	answer := make(chan string, 1)
-	a.handleOrder(api.Order{Kind: bootstrap.OrderExpel, Check: e.Check, Expelled: e.Boards, Answer: answer})
-	return <-answer
 }
 
 // recordIntent persists the action's intent.

@@ -12,6 +12,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/hardware"
 	"muster/agent/internal/api"
+	"muster/agent/internal/peer"
 	"muster/agent/placing"
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
@@ -106,7 +107,7 @@ func TestOnlyItsOwnerBringsALeftBoardBack(t *testing.T) {
 }
 
 func TestOrderIsJudgedByTheLoop(t *testing.T) {
-	a := &Agent{server: api.NewServer(), board: board{log: zerolog.Nop()}, fleet: idleFleet(t)}
+	a := &Agent{server: api.NewServer(&peer.Router{}), board: board{log: zerolog.Nop()}, fleet: idleFleet(t)}
 	a.board.state.Disk.State = bootstrap.DiskEmpty
 	taken := make(chan struct{})
 	go func() { a.handleOrder(<-a.server.Orders); close(taken) }()

@@ -7,24 +7,11 @@ import (
 	"muster/bootstrap"
 )
 
-// rolloutMessage carries the exchange of package rollouts. Older versions ignore it.
-type rolloutMessage struct {
-	Rollout *rollouts.Message `json:"rollout,omitempty"`
-}
-
 // roll makes the pass's step in the fleet's rollout. It follows the decision, and is independent of it.
 func (a *Agent) roll(ctx context.Context) {
 	var fleet rollouts.Fleet
 	if f := a.fleet; f != nil {
-		fleet = rollouts.Fleet{File: f.file, Profile: f.profile, Monitor: f.monitor}
-		if gossip := f.peers.gossip; gossip != nil {
-			fleet.SendParcel = gossip.Send
-			fleet.Send = func(board string, m rollouts.Message) {
-				if f.peers.gossip != nil {
-					f.send(board, rolloutMessage{&m}, "rollout")
-				}
-			}
-		}
+		fleet = rollouts.Fleet{File: f.file, Profile: f.profile, Monitor: f.monitor, Gossips: f.peers.gossip != nil}
 	}
 	if a.rollouts.Pass(ctx, a.board.state, fleet) {
 		a.restart.over = true

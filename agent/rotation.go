@@ -17,10 +17,6 @@ type rotationHost struct {
 	board *board
 }
 
-func (h rotationHost) Send(board string, payload []byte, kind string) {
-	h.fleet.agree.post(h.fleet.peers.gossip, board, payload, kind)
-}
-
 func (h rotationHost) Recertify(authority *profiles.Authority, save func() error) error {
 	c := &h.fleet.certificates
 	before := c.authority

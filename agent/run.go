@@ -11,6 +11,8 @@ import (
 	"muster/agent/control"
 	"muster/agent/events"
 	"muster/agent/internal/api"
+	"muster/agent/internal/lostwrites"
+	"muster/agent/internal/peer"
 	"muster/agent/internal/rollouts"
 	"muster/agent/internal/supervisor"
 	"muster/agent/placing"
@@ -81,12 +83,13 @@ func Run(ctx context.Context, c Config) error {
 // newAgent loads the board's identity and local state. If needsSafeMode is true of the error, the returned agent is
 // usable only for runSafeMode.
 func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
-	a := &Agent{board: board{config: c, log: c.Log, dir: dir, host: c.Name}, server: api.NewServer(),
+	a := &Agent{board: board{config: c, log: c.Log, dir: dir, host: c.Name}, router: peer.Router{Log: c.Log},
 		reports: reporter{log: c.Log}, changer: memberChanger{task: newTask()}, pruner: pruner{task: newTask()},
 		witness: witness{asked: map[string]time.Time{}}, slot: systemd.OpenSlot("local_endpoint")}
 	if _, err := a.board.readHost(); err != nil {
 		return nil, err
 	}
+	a.server = api.NewServer(&a.router)
 	a.server.Started, a.server.Run, a.server.RecentLog = time.Now(), randomHex(4), c.RecentLog
 	a.board.wear = wear{since: a.server.Started, before: etcd.Written()}
 	a.janitor = newJanitor()
@@ -131,11 +134,11 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 		// Not fatal: live peers supply the same facts.
 		a.board.log.Warn().Err(err).Msg("owners.json cannot be read; it will be relearned from the other boards")
 	}
-	a.ledger.Open(dir, a.board.log)
+	a.ledger.Open(&a.router, lostwrites.Record, dir.Ledger, dir.KeepLedger)
 	a.rollouts = rollouts.Open(rollouts.Config{Dir: dir, RunDir: c.RunDir, Log: a.board.log, Version: c.Version,
-		Run:  a.server.Run,
-		Boot: systemd.BootID(), Started: a.server.Started})
+		Router: &a.router, Run: a.server.Run, Boot: systemd.BootID(), Started: a.server.Started})
 	a.server.Rollouts = a.rollouts
+	a.route()
 	a.board.storage = dir.Storage(a.board.log)
 	a.board.measure()
 	a.profile = profileFile{path: placing.ProfilePath(c.ConfigDir), state: c.StateDir}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/agent/internal/api"
+	"muster/agent/internal/peer"
 	"muster/bootstrap"
 	"muster/discovery"
 )
@@ -15,7 +16,7 @@ func TestTheWatchSpeaksForALoopThatWaitsForItsDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var hangs atomic.Bool
 		var probes, fed atomic.Int32
-		w := loopWatch{server: api.NewServer(), after: stuckAfter, alive: func() { fed.Add(1) },
+		w := loopWatch{server: api.NewServer(&peer.Router{}), after: stuckAfter, alive: func() { fed.Add(1) },
 			hangs: func() bool { probes.Add(1); return hangs.Load() }}
 		defer w.stop()
 		for range 5 {

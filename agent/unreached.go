@@ -5,15 +5,11 @@ import (
 	"slices"
 	"time"
 
+	"muster/agent/internal/peer"
 	"muster/bootstrap"
-	"muster/discovery"
 )
 
 const (
-	// consultUnreached is the kind of an unreachedMessage. Older versions take it for an answer to no question.
-	consultUnreached = "unreached"
-	// consultAdmitted is the kind of one whose sender reaches these ports on no board, and so has the fault itself.
-	consultAdmitted = "admitted"
 	// A complaint is repeated while the fault lasts, and expires if its retraction gets lost.
 	complainEvery = 20 * time.Second
 	complaintTTL  = 50 * time.Second
@@ -21,13 +17,14 @@ const (
 	mostPorts = 4
 )
 
-// unreachedMessage tells a board which of its ports the sender cannot reach; none retracts an earlier message.
-type unreachedMessage struct {
-	Consult string           `json:"consult"`
-	Ports   []bootstrap.Port `json:"unreached"`
-}
+var (
+	// unreachedPorts tells a board which of its ports the sender cannot reach; none retracts an earlier message.
+	unreachedPorts = peer.Kind[[]bootstrap.Port]{Key: "consult", Value: "unreached", Field: "unreached"}
+	// admittedPorts says that the sender reaches these ports on no board, and so has the fault itself.
+	admittedPorts = peer.Kind[[]bootstrap.Port]{Key: "consult", Value: "admitted", Field: "unreached"}.ByDatagram()
+)
 
-// complaint is the content of an unreachedMessage, and when it was sent or received.
+// complaint is such a message, and when it was sent or received.
 type complaint struct {
 	ports []bootstrap.Port
 	at    time.Time
@@ -37,11 +34,11 @@ type complaint struct {
 type complaints struct{ sent, heard map[string]complaint }
 
 // due returns the messages to send now, by board ID, given the ports that are unreachable.
-func (c *complaints) due(now time.Time, unreachable map[string][]bootstrap.Port) map[string]unreachedMessage {
-	messages := map[string]unreachedMessage{}
+func (c *complaints) due(now time.Time, unreachable map[string][]bootstrap.Port) map[string][]bootstrap.Port {
+	messages := map[string][]bootstrap.Port{}
 	for board := range c.sent {
 		if unreachable[board] == nil {
-			messages[board] = unreachedMessage{Consult: consultUnreached}
+			messages[board] = nil
 			delete(c.sent, board)
 		}
 	}
@@ -52,7 +49,7 @@ func (c *complaints) due(now time.Time, unreachable map[string][]bootstrap.Port)
 		if c.sent == nil {
 			c.sent = map[string]complaint{}
 		}
-		c.sent[board], messages[board] = complaint{ports, now}, unreachedMessage{consultUnreached, ports}
+		c.sent[board], messages[board] = complaint{ports, now}, ports
 	}
 	return messages
 }
@@ -83,14 +80,13 @@ func (c *complaints) standing(now time.Time) []bootstrap.Port {
 // boards, since their own probes of this board pass. That goes by datagram, which also fits a link with a small MTU.
 func (f *fleet) complain(s bootstrap.State) {
 	for board, m := range f.admissions.due(s.Now, bootstrap.Admissions(s)) {
-		m.Consult = consultAdmitted
-		sendBy(f.peers.gossip, (*discovery.Gossip).SendDatagram, board, m)
+		peer.Post(f.router, board, admittedPorts, m)
 	}
 	for board, m := range f.complaints.due(s.Now, bootstrap.Unreachable(s)) {
 		if slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {
 			return p.ID == board && p.Alive && !p.FirstRelease()
 		}) {
-			f.send(board, m, "unreached ports")
+			peer.Post(f.router, board, unreachedPorts, m)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"encoding/json"
 	"slices"
 	"testing"
 	"time"
@@ -35,12 +34,7 @@ func TestComplaintsLastAsLongAsTheFault(t *testing.T) {
 		now := time.Unix(int64(step.second), 0)
 		messages := a.due(now, step.fault)
 		if m, sent := messages["b"]; sent && !step.lost {
-			var got unreachedMessage
-			text, err := json.Marshal(m)
-			if err != nil || json.Unmarshal(text, &got) != nil {
-				t.Fatalf("%s: %s, %v", step.name, text, err)
-			}
-			b.hear(now, "a", got.Ports)
+			b.hear(now, "a", m)
 		}
 		if got := b.standing(now); len(messages) != step.sent || !slices.Equal(got, step.want) {
 			t.Errorf("%s: %d messages, and b knows %v", step.name, len(messages), got)

@@ -3,22 +3,19 @@ package agent
 import (
 	"time"
 
+	"muster/agent/internal/peer"
 	"muster/bootstrap"
 )
 
-// recallMessage asks or answers what a peer remembers of the members that a board started. Its "recall" key
-// distinguishes it from founding messages.
-type recallMessage struct {
-	Recall string           `json:"recall"` // recallAsk, recallAnswer or recallLedger
+// recallAnswer is what a peer remembers of the members that a board started.
+type recallAnswer struct {
 	Answer bootstrap.Recall `json:"answer,omitzero"`
 	Ledger bootstrap.Ledger `json:"ledger,omitzero"`
 }
 
-// Values of recallMessage.Recall.
-const (
-	recallAsk    = "ask"
-	recallAnswer = "answer"
-	recallLedger = "ledger" // older versions ignore it
+var (
+	recallQuestions = peer.Kind[struct{}]{Key: "recall", Value: "ask"}
+	recallAnswers   = peer.Kind[recallAnswer]{Key: "recall", Value: "answer"}
 )
 
 // recallRetry is how long to wait for an answer before asking a peer again.
@@ -48,6 +45,18 @@ func (w *witness) askRecall(s bootstrap.State, f *fleet) {
 			continue
 		}
 		w.asked[board] = s.Now
-		f.send(board, recallMessage{Recall: recallAsk}, "recall ask")
+		peer.Post(f.router, board, recallQuestions, struct{}{})
 	}
+}
+
+func (a *Agent) answerRecall(to string, _ struct{}) {
+	answer := bootstrap.Remember(a.witness.Bearers, a.witness.Seen, to)
+	answer.History = bootstrap.OwnHistory(a.board.disk)
+	peer.Post(&a.router, to, recallAnswers, recallAnswer{answer, a.ledger.Read()})
+}
+
+func (a *Agent) hearRecall(from string, m recallAnswer) {
+	a.ledger.Merge(m.Ledger)
+	m.Answer.Board, m.Answer.At = from, time.Now()
+	a.witness.Hear(m.Answer)
 }

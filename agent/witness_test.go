@@ -2,6 +2,7 @@ package agent
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -18,18 +19,18 @@ import (
 
 func answerOf(t *testing.T, from string, o ...bootstrap.Bearer) discovery.Message {
 	t.Helper()
-	b, err := json.Marshal(recallMessage{Recall: recallAnswer, Answer: bootstrap.Recall{Board: "a liar", Bearers: o,
-		Saw: []string{"m"}}})
+	b, err := json.Marshal(bootstrap.Recall{Board: "a liar", Bearers: o, Saw: []string{"m"}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return discovery.Message{From: from, Payload: b}
+	return discovery.Message{From: from, Payload: fmt.Appendf(nil, `{"recall":"answer","answer":%s}`, b)}
 }
 
 // TestAnswersAreKept keeps the last answer of each board, under the name of the board
 // that sent it.
 func TestAnswersAreKept(t *testing.T) {
 	a := &Agent{fleet: &fleet{agree: openTestAgreement(t, newDir(t))}}
+	a.route()
 	first := bootstrap.Bearer{Member: "m", Board: "a", Life: "a1", Log: bootstrap.Mark{Term: 2, Index: 7}}
 	later := first
 	later.Log.Index = 9

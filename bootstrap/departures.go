@@ -97,6 +97,9 @@ func (ds Departures) Merge(other Departures) Departures {
 	return next
 }
 
+// Equal reports whether two merged lists have the same entries.
+func (ds Departures) Equal(other Departures) bool { return slices.Equal(ds, other) }
+
 // compareDepartures is a total order. Of two words that knew nothing of each other, a return wins: a needless alert
 // does less harm than a hidden one.
 func compareDepartures(a, b Departure) int {

@@ -25,6 +25,9 @@ const (
 	maxCiphertext = 512 << 10
 )
 
+// MaxMessage is the largest payload that another board takes. The rest of a stream is framing and encryption.
+const MaxMessage = maxCiphertext - 1<<10
+
 const (
 	whyNoLabel   = "no cluster name: not the gossip of a fleet"
 	whyPlain     = "not encrypted"

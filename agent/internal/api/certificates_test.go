@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/agent/internal/peer"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
@@ -31,10 +32,10 @@ func TestBoardsThatAreBehind(t *testing.T) {
 }
 
 func TestOlderBoardIsNeitherSilentNorWaitedFor(t *testing.T) {
-	s, v := NewServer(), &View{Dir: t.TempDir()}
+	s, v := NewServer(&peer.Router{}), &View{Dir: t.TempDir()}
 	v.State.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-2", Version: "0.1", Alive: true}}
 	s.Publish(v)
-	go func() { (<-s.Questions).Asked <- []string{"b"} }()
+	go func() { (<-s.RollCalls) <- []string{"b"} }()
 	r, err := s.Reports(t.Context())
 	if err != nil || !slices.Equal(r.Older, []string{"pi-2"}) || len(r.Silent)+len(r.Gone) > 0 {
 		t.Errorf("%+v, %v", r, err)

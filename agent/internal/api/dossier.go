@@ -1,49 +1,48 @@
 package api
 
 import (
+	"bytes"
+	"compress/gzip"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"runtime"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"muster/agent/control"
+	"muster/agent/internal/peer"
+	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/discovery"
 	"muster/internal/bugreport"
-	"muster/internal/format"
 	"muster/internal/settings"
 )
 
 const (
 	// dossierTimeout covers a status without a quorum, and a send in each direction.
 	dossierTimeout = 10 * time.Second
-	// maxCompiling bounds the dossiers that a board compiles for others at a time.
-	maxCompiling = 4
+	// A dossier grows with the fleet. Beyond maxPlain it is compressed, which 0.1.0 cannot read.
+	maxPlain, maxDossier = discovery.MaxMessage - 1<<10, 16 << 20
 )
 
-// DossierMessage asks a board for its dossier, or brings it. A dossier is bounded by the log and the events, far below
-// the 20 MiB that memberlist takes in a stream.
-type DossierMessage struct {
+// dossierMessage asks a board for its dossier. The answer has one of the other fields.
+type dossierMessage struct {
 	Number  uint64          `json:"number"`
-	Dossier json.RawMessage `json:"dossier,omitempty"` // missing in a question
+	Dossier json.RawMessage `json:"dossier,omitempty"`
+	Gzip    []byte          `json:"gzip,omitempty"`
+	Failure string          `json:"failure,omitempty"`
 }
 
-// dossiers holds the open questions, apart from those of the loop: a report asks many boards one by one.
-type dossiers struct {
-	open      sync.Map // dossierQuestion to chan json.RawMessage
-	compiling atomic.Int32
-}
+var dossiers = peer.Kind[dossierMessage]{Key: "recall", Value: "dossier", Field: "dossier", Workers: 4}
 
-type dossierQuestion struct {
-	board  string
-	number uint64
+func (m dossierMessage) Call() (id string, isAnswer bool) {
+	return fmt.Sprint(m.Number), m.Dossier != nil || m.Gzip != nil || m.Failure != ""
 }
 
 // Dossier implements control.Collector.
@@ -58,7 +57,7 @@ func (s *Server) Dossier(ctx context.Context, board string) (d control.Dossier, 
 	if board == v.State.Self.ID {
 		document, err = s.ownDossier(ctx)
 	} else {
-		document, err = s.fetchDossier(ctx, v, board)
+		document, err = s.fetchDossier(ctx, board)
 	}
 	if err != nil {
 		return d, err
@@ -66,57 +65,42 @@ func (s *Server) Dossier(ctx context.Context, board string) (d control.Dossier, 
 	return d, json.Unmarshal(document, &d)
 }
 
-func (s *Server) fetchDossier(ctx context.Context, v *View, board string) (json.RawMessage, error) {
-	q, answer := dossierQuestion{board, rand.Uint64()}, make(chan json.RawMessage, 1)
-	s.dossiers.open.Store(q, answer)
-	defer s.dossiers.open.Delete(q)
-	if err := v.sendDossier(board, DossierMessage{Number: q.number}); err != nil {
+func (s *Server) fetchDossier(ctx context.Context, board string) (json.RawMessage, error) {
+	m, err := peer.Call(ctx, s.router, board, dossiers, dossierMessage{Number: rand.Uint64()})
+	if m.Failure != "" {
+		return nil, errors.New(bootstrap.Printable(m.Failure))
+	}
+	if m.Gzip == nil {
+		return m.Dossier, err
+	}
+	r, err := gzip.NewReader(bytes.NewReader(m.Gzip))
+	if err != nil {
 		return nil, err
 	}
-	select {
-	case document := <-answer:
-		return document, nil
-	case <-ctx.Done():
-		return nil, fmt.Errorf("no answer within %v", dossierTimeout)
-	}
+	return io.ReadAll(io.LimitReader(r, maxDossier))
 }
 
-// HearDossier takes another board's question or answer. It does not block.
-func (s *Server) HearDossier(from string, m DossierMessage) {
-	if m.Dossier != nil {
-		if answer, open := s.dossiers.open.LoadAndDelete(dossierQuestion{from, m.Number}); open {
-			answer.(chan json.RawMessage) <- m.Dossier
-		}
-		return
+func (s *Server) serveDossier(to string, m dossierMessage) {
+	ctx, cancel := context.WithTimeout(context.Background(), dossierTimeout)
+	defer cancel()
+	var err error
+	if m.Dossier, err = s.ownDossier(ctx); len(m.Dossier) > maxPlain {
+		m.Dossier, m.Gzip = nil, compress(m.Dossier)
 	}
-	if s.dossiers.compiling.Add(1) > maxCompiling {
-		s.dossiers.compiling.Add(-1)
-		return
+	if err == nil {
+		err = peer.Send(s.router, to, dossiers, m)
 	}
-	go func() {
-		defer s.dossiers.compiling.Add(-1)
-		ctx, cancel := context.WithTimeout(context.Background(), dossierTimeout)
-		defer cancel()
-		// If either step fails, the board that asked names this one as silent.
-		if document, err := s.ownDossier(ctx); err == nil {
-			_ = s.view.Load().sendDossier(from, DossierMessage{Number: m.Number, Dossier: document})
-		}
-	}()
-}
-
-func (v *View) sendDossier(board string, m DossierMessage) error {
-	if v.Send == nil {
-		return errors.New("this board does not take part in gossip")
-	}
-	// Older versions ignore a recall message of a kind that they do not know.
-	payload, err := json.Marshal(struct {
-		Recall  string         `json:"recall"`
-		Dossier DossierMessage `json:"dossier"`
-	}{"dossier", m})
 	if err != nil {
-		return err
+		peer.Post(s.router, to, dossiers, dossierMessage{Number: m.Number, Failure: err.Error()})
 	}
-	return v.Send(board, format.Stamp(payload))
+}
+
+func compress(document []byte) []byte {
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, _ = w.Write(document) // a buffer takes everything
+	_ = w.Close()
+	return packed.Bytes()
 }
 
 // ownDossier returns this board's dossier as JSON. It is scrubbed here, where the secrets are known.

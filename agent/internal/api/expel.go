@@ -86,15 +86,15 @@ func (s *Server) forwardExpulsion(ctx context.Context, state bootstrap.State, e 
 		return "no board that stays in the fleet is on; switch one on, and run the command there", nil
 	}
 	name := bootstrap.BoardNames(state)[state.Peers[i].ID]
-	q := Question{To: state.Peers[i].ID, Expel: &e}
-	refusal, err := s.forward(ctx, q)
+	to, q := state.Peers[i].ID, Consultation{Expel: &e}
+	refusal, err := s.forward(ctx, to, q)
 	for tries := 0; refusal == JustStarted && tries < 10; tries++ {
 		select {
 		case <-ctx.Done():
 			return "", ctx.Err()
 		case <-time.After(time.Second):
 		}
-		refusal, err = s.forward(ctx, q)
+		refusal, err = s.forward(ctx, to, q)
 	}
 	if errors.Is(err, errUnanswered) {
 		err = fmt.Errorf("%s was asked to create the new secret and did not answer; run the command there", name)

@@ -5,11 +5,12 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/agent/internal/peer"
 	"muster/bootstrap"
 )
 
 func TestAMistypedBoardGetsASuggestion(t *testing.T) {
-	s, v := NewServer(), &View{}
+	s, v := NewServer(&peer.Router{}), &View{}
 	v.State.Self.ID, v.State.Self.Name = "a", "pi-1"
 	v.State.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-4"}}
 	v.Peers = append(v.State.Peers, bootstrap.Peer{ID: "c", Name: "attic", Left: true})

@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
-	"time"
 
 	"muster/agent/control"
 	"muster/bootstrap"
@@ -56,7 +54,7 @@ func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.He
 		refusal, err = s.submit(ctx, o)
 		return by, refusal, err
 	}
-	refusal, err = s.forward(ctx, Question{To: source.Board, Recover: &ForwardedRecovery{r.Check, o.Succession}})
+	refusal, err = s.forward(ctx, source.Board, Consultation{Recover: &ForwardedRecovery{r.Check, o.Succession}})
 	switch {
 	case errors.Is(err, errUnanswered):
 		err = fmt.Errorf("%s has the newest data and did not answer; run `agent recover` again", source.Name)
@@ -115,22 +113,4 @@ func chooseSource(o *bootstrap.Succession, reports []control.Report) (source con
 		}
 	}
 	return source, others
-}
-
-// forward sends an order to another board, and returns that board's refusal, or "".
-func (s *Server) forward(ctx context.Context, q Question) (refusal string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
-	defer cancel()
-	q.Number, q.At, q.Asked, q.refusal = rand.Uint64(), time.Now(), make(chan []string, 1), make(chan string, 1)
-	select {
-	case s.Questions <- q:
-	case <-ctx.Done():
-		return "", errors.New("the agent is busy; try again")
-	}
-	select {
-	case refusal = <-q.refusal:
-		return refusal, nil
-	case <-ctx.Done():
-		return "", errUnanswered
-	}
 }

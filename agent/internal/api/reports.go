@@ -68,49 +68,17 @@ func (s *Server) Report() control.Report {
 
 // askAll is like Reports, and sends certificates with the question. Each board merges them before it answers.
 func (s *Server) askAll(ctx context.Context, certificates applications.Register) (control.Reports, error) {
+	if _, err := s.awaitView(); err != nil {
+		return control.Reports{}, err
+	}
 	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
 	defer cancel()
-	q, asked, err := s.ask(ctx, Question{Certificates: certificates}, false)
+	q := Consultation{Consult: consultAsk, Number: rand.Uint64(), Certificates: certificates}
+	reports, silent, err := s.consultAll(ctx, q, s.askReport)
 	if err != nil {
 		return control.Reports{}, err
 	}
-	reports := []control.Report{}
-	for open := true; open && len(asked) > 0; {
-		select {
-		case r := <-q.Answers:
-			if i := slices.Index(asked, r.Board); i >= 0 {
-				asked, reports = slices.Delete(asked, i, i+1), append(reports, r)
-			}
-		case <-ctx.Done():
-			open = false
-		}
-	}
-	return s.view.Load().reports(reports, asked, s.Report()), nil
-}
-
-// ask sends a question to all living boards. It returns the question with its channels, and the IDs of the boards whose
-// version can answer.
-func (s *Server) ask(ctx context.Context, q Question, probe bool) (Question, []string, error) {
-	v, err := s.awaitView()
-	if err != nil {
-		return q, nil, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
-	defer cancel()
-	q.Number, q.At, q.Asked = rand.Uint64(), time.Now(), make(chan []string, 1)
-	q.Answers = make(chan control.Report, len(v.Peers)+1)
-	if probe {
-		q.Surveys = make(chan control.Survey, 2*len(v.Peers)+1) // a board may answer by stream and by datagram
-	}
-	select {
-	case s.Questions <- q:
-	case <-ctx.Done():
-		return q, nil, errors.New("the agent is busy; try again")
-	}
-	return q, slices.DeleteFunc(<-q.Asked, func(board string) bool {
-		return slices.ContainsFunc(v.State.Peers,
-			func(p bootstrap.Peer) bool { return p.ID == board && (p.FirstRelease() || p.Left) })
-	}), nil
+	return s.view.Load().reports(reports, silent, s.Report()), nil
 }
 
 // seats returns the members of the cluster, or else the last list from a quorum.

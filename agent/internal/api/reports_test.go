@@ -5,12 +5,13 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/agent/internal/peer"
 	"muster/bootstrap"
 )
 
 // Reports name the boards that answered, were silent, or are gone. Duplicate answers count once.
 func TestReportsNameEveryBoard(t *testing.T) {
-	s := NewServer()
+	s := NewServer(&peer.Router{})
 	v := &View{Dir: t.TempDir()}
 	v.State.Self.ID, v.State.Self.Name = "a", "pi-1"
 	for i, id := range []string{"b", "c", "d", "e", "f"} {
@@ -19,14 +20,11 @@ func TestReportsNameEveryBoard(t *testing.T) {
 	}
 	v.State.Cluster.Members = []bootstrap.Member{{ID: "member of b"}, {ID: "member of e"}} // another board has f's seat
 	s.Publish(v)
-	go func() {
-		q := <-s.Questions
-		answers := q.Answers
-		q.Asked <- []string{"b", "c", "d"}
-		for _, board := range []string{"c", "c", "stranger", "b"} {
-			answers <- control.Report{Board: board, Name: "of " + board}
+	amid(s, []string{"b", "c", "d"}, func(to string, _ bool, answer func(string, Consultation)) {
+		for _, board := range map[string][]string{"b": {"b"}, "c": {"c", "c"}, "d": {"stranger"}}[to] {
+			answer(board, Consultation{Report: &control.Report{Name: "of " + board}})
 		}
-	}()
+	})
 	r, err := s.Reports(t.Context())
 	if err != nil {
 		t.Fatal(err)

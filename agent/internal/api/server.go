@@ -3,7 +3,7 @@
 // format, and the loop accepts or refuses the orders.
 //
 // Requests run concurrently on their own goroutines. Only the loop may call [Server.Publish] and receive from
-// Server.Orders and Server.Questions.
+// Server.Orders and Server.RollCalls.
 package api
 
 import (
@@ -15,6 +15,8 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/events"
+	"muster/agent/internal/peer"
+	"muster/agent/internal/probe"
 	"muster/agent/internal/rollouts"
 	"muster/bootstrap"
 )
@@ -27,19 +29,22 @@ type Server struct {
 	view      atomic.Pointer[View]
 	decided   chan struct{} // closed by the first Publish
 	Orders    chan Order
-	Questions chan Question
-	Started   time.Time // when the agent started
-	Run       string    // a random ID of this run of the agent
+	RollCalls chan chan<- []string // the loop answers each with the IDs of the living boards
+	Started   time.Time            // when the agent started
+	Run       string               // a random ID of this run of the agent
 	EventLog  *events.Log
 	Rollouts  *rollouts.Service        // nil in safe mode
 	RecentLog func() []json.RawMessage // may be nil
 	clients   clientCache
-	dossiers  dossiers
+	router    *peer.Router
+	surveys   probe.Runner
 }
 
 // NewServer returns a server without a view. Set Started, Run and EventLog before serving.
-func NewServer() *Server {
-	return &Server{decided: make(chan struct{}), Orders: make(chan Order), Questions: make(chan Question)}
+func NewServer(router *peer.Router) *Server {
+	s := &Server{router: router, decided: make(chan struct{}), Orders: make(chan Order), RollCalls: make(chan chan<- []string)}
+	peer.Serve(router, dossiers, s.serveDossier)
+	return s
 }
 
 // Publish replaces the current view. Only the loop may call it, or its watch while the loop is stuck.

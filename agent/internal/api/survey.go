@@ -4,12 +4,16 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"math/rand/v2"
 	"net/url"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/internal/peer"
+	"muster/agent/internal/probe"
 	"muster/bootstrap"
 )
 
@@ -23,40 +27,38 @@ const (
 
 // Survey is Reports, and has every living board probe its paths to others now.
 func (s *Server) Survey(ctx context.Context) (control.Reports, error) {
-	q, asked, err := s.ask(ctx, Question{}, true)
-	if err != nil {
+	if _, err := s.awaitView(); err != nil {
 		return control.Reports{}, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
 	calls := make(chan []control.Distress, 1)
 	go func() { calls <- s.view.Load().Distress.Listen(ctx) }()
-	again, reportsDue := time.NewTicker(askAgainAfter), time.After(questionTimeout)
-	defer again.Stop()
-	reports, silent, surveys := []control.Report{}, slices.Clone(asked), map[string]control.Survey{}
-	unsurveyed := append(asked, s.view.Load().State.Self.ID)
-	for ctx.Err() == nil && (len(unsurveyed) > 0 || len(silent) > 0 && reportsDue != nil) {
-		select {
-		case r := <-q.Answers:
-			if slices.Contains(silent, r.Board) {
-				silent, reports = withoutBoard(silent, r.Board), append(reports, r)
-			}
-			if !r.Probes {
-				unsurveyed = withoutBoard(unsurveyed, r.Board)
-			}
-		case survey := <-q.Surveys:
-			surveys[survey.Board], unsurveyed = survey, withoutBoard(unsurveyed, survey.Board)
-		case <-again.C:
-			if len(silent) > 0 {
-				select {
-				case s.Questions <- Question{Number: q.Number, Again: slices.Clone(silent)}:
-				case <-ctx.Done():
-				}
-			}
-		case <-reportsDue:
-			reportsDue = nil
-		case <-ctx.Done():
+	q, own := Consultation{Consult: consultAsk, Number: rand.Uint64(), Probe: true}, make(chan control.Survey, 1)
+	s.probe(q.Number, func(survey control.Survey) { own <- survey })
+	var mu sync.Mutex
+	surveys := map[string]control.Survey{}
+	reports, silent, err := s.consultAll(ctx, q, func(ctx context.Context, board string, q Consultation) *control.Report {
+		report, survey := s.askSurvey(ctx, board, q)
+		if survey != nil {
+			mu.Lock()
+			defer mu.Unlock()
+			survey.Board = board
+			surveys[board] = *survey
 		}
+		return report
+	})
+	if err != nil {
+		return control.Reports{}, err
+	}
+	late := ctx.Done()
+	if len(own) > 0 {
+		late = nil
+	}
+	select {
+	case survey := <-own:
+		surveys[survey.Board] = survey
+	case <-late:
 	}
 	cancel()
 	v := s.view.Load()
@@ -69,8 +71,37 @@ func (s *Server) Survey(ctx context.Context) (control.Reports, error) {
 	return out, nil
 }
 
-func withoutBoard(boards []string, board string) []string {
-	return slices.DeleteFunc(boards, func(b string) bool { return b == board })
+// askSurvey returns what a board answers in time. While streams bring nothing, it asks for the survey by datagram.
+func (s *Server) askSurvey(ctx context.Context, board string, q Consultation) (r *control.Report, survey *control.Survey) {
+	again := Consultation{Consult: consultProbe, Number: q.Number}
+	surveyed, forget := peer.Expect(s.router, board, Consultations, again)
+	defer forget()
+	reported := make(chan *control.Report, 1)
+	go func() { reported <- s.askReport(ctx, board, q) }()
+	tick, reportDue := time.Tick(askAgainAfter), time.After(questionTimeout)
+	for reportDue != nil || survey == nil && (r == nil || r.Probes) {
+		select {
+		case r = <-reported:
+			reportDue = nil
+		case <-reportDue:
+			reportDue = nil
+		case a := <-surveyed:
+			survey = a.Survey
+		case <-tick:
+			if r == nil {
+				peer.Post(s.router, board, Consultations.ByDatagram(), again)
+			}
+		case <-ctx.Done():
+			return r, survey
+		}
+	}
+	return r, survey
+}
+
+// probe takes this board's survey in the background.
+func (s *Server) probe(question uint64, done func(control.Survey)) {
+	v := s.view.Load()
+	s.surveys.Ask(question, probe.Board{State: v.State, Node: v.Node, Target: v.Target, Gossip: v.Gossip}, done)
 }
 
 // listed returns this board, the living ones and those named as gone, and the number of voters; 0: not known.

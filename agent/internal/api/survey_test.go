@@ -6,35 +6,27 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/internal/peer"
 	"muster/bootstrap"
 )
 
 // A board that streams do not reach is asked again by datagram. Nobody waits for the survey of an older version, or
 // for a board that has left.
 func TestSurveyAsksSilentBoardsAgain(t *testing.T) {
-	s := NewServer()
+	s := NewServer(&peer.Router{})
 	v := &View{Dir: t.TempDir()}
 	v.State.Self.ID, v.State.Self.Name = "a", "a"
 	for _, id := range []string{"left", "older", "walled"} {
 		v.State.Peers = append(v.State.Peers, bootstrap.Peer{ID: id, Name: id, Alive: true, Left: id == "left"})
 	}
 	s.Publish(v)
-	go func() {
-		q := <-s.Questions
-		q.Asked <- []string{"left", "older", "walled"}
-		q.Answers <- control.Report{Board: "older", Name: "older"}
-		q.Surveyed(control.Survey{Board: "a"})
-		for {
-			select {
-			case again := <-s.Questions:
-				if again.Number == q.Number && slices.Equal(again.Again, []string{"walled"}) {
-					q.Surveyed(control.Survey{Board: "walled"})
-				}
-			case <-t.Context().Done():
-				return
-			}
+	amid(s, []string{"left", "older", "walled"}, func(to string, datagram bool, answer func(string, Consultation)) {
+		if to == "older" && !datagram {
+			answer(to, Consultation{Report: &control.Report{Name: to}})
+		} else if to == "walled" && datagram {
+			answer(to, Consultation{Survey: &control.Survey{}})
 		}
-	}()
+	})
 	began := time.Now()
 	r, err := s.Survey(t.Context())
 	if took := time.Since(began); err != nil || took >= surveyTimeout {

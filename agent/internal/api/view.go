@@ -12,6 +12,7 @@ import (
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/discovery"
 	"muster/profiles"
 )
 
@@ -43,8 +44,7 @@ type View struct {
 	Auditor          *lostwrites.Auditor     // nil without a fleet
 	Issuer           *applications.Issuer    // nil without a fleet
 	PeerKeys         map[string]statedir.Met // the signing keys of other boards
-	// Send delivers a message to another board, and may take seconds; nil without gossip.
-	Send func(board string, payload []byte) error
+	Gossip           *discovery.Gossip       // nil while it does not run
 	// Distress is where boards without an address call; the zero value without a fleet.
 	Distress distress.Channel
 }

@@ -89,7 +89,7 @@ func (r *record) hear(o Marks, kept int64, now instant) {
 	r.mu.Lock()
 	own := r.known.Marks.Cluster
 	r.mu.Unlock()
-	if own == "" || own == o.Cluster {
+	if o.Cluster != "" && (own == "" || own == o.Cluster) {
 		r.update(o.Cluster, now, false, func(m *Marks) { m.merge(o, kept) })
 	}
 }

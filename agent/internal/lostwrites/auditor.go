@@ -2,7 +2,7 @@
 // records them for the whole fleet. [Auditor] compares archive entries with the running cluster; [Ledger] stores its
 // reports. Package bootstrap decides which entries are suspect, and the agent's loop exchanges ledgers between boards.
 //
-// [Auditor.Run] needs a goroutine of its own, and only the loop may call [Auditor.Check]. After [Ledger.Open], all
+// [Auditor.Run] needs a goroutine of its own, and only the loop may call [Auditor.Check]. Once the ledger is open, all
 // other methods are safe for concurrent use.
 package lostwrites
 
@@ -11,6 +11,8 @@ import (
 	"errors"
 	"slices"
 	"time"
+
+	"github.com/rs/zerolog"
 
 	"muster/agent/control"
 	"muster/agent/internal/backup"
@@ -26,6 +28,8 @@ const auditEvery = time.Minute
 type Auditor struct {
 	backups *backup.Service
 	ledger  *Ledger
+	dir     *statedir.Dir
+	log     zerolog.Logger
 	states  chan bootstrap.State
 
 	// Owned by the loop:
@@ -42,8 +46,8 @@ type auditKey struct {
 }
 
 // NewAuditor returns an auditor that compares through backups and reports to ledger.
-func NewAuditor(backups *backup.Service, ledger *Ledger) *Auditor {
-	return &Auditor{backups: backups, ledger: ledger, states: make(chan bootstrap.State, 1)}
+func NewAuditor(backups *backup.Service, ledger *Ledger, dir *statedir.Dir, log zerolog.Logger) *Auditor {
+	return &Auditor{backups: backups, ledger: ledger, dir: dir, log: log, states: make(chan bootstrap.State, 1)}
 }
 
 // Check queues an audit if one is due. It does not block.
@@ -73,7 +77,7 @@ func (a *Auditor) Run(ctx context.Context) {
 			return
 		case s := <-a.states:
 			if err := a.audit(ctx, s); err != nil && ctx.Err() == nil {
-				a.ledger.log.Warn().Err(err).
+				a.log.Warn().Err(err).
 					Msg("archived data could not be compared with the cluster; it will be retried")
 			}
 		}
@@ -84,7 +88,7 @@ func (a *Auditor) Run(ctx context.Context) {
 func (a *Auditor) Restored(ctx context.Context, board, archive string) {
 	if w, reported := a.ledger.Read().Report(board, archive); reported && !w.Settled {
 		if err := a.compare(ctx, w); err != nil {
-			a.ledger.log.Warn().Err(err).Str("archive", archive).Msg("the lost writes could not be counted again")
+			a.log.Warn().Err(err).Str("archive", archive).Msg("the lost writes could not be counted again")
 		}
 	}
 }
@@ -101,7 +105,7 @@ func (a *Auditor) Dismiss(archive string) (found bool) {
 }
 
 func (a *Auditor) audit(ctx context.Context, s bootstrap.State) error {
-	entries, err := a.ledger.dir.Archive().Entries()
+	entries, err := a.dir.Archive().Entries()
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/internal/peer"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 )
@@ -21,25 +22,8 @@ func openLedger(t *testing.T) (*Ledger, *statedir.Dir) {
 	}
 	t.Cleanup(func() { dir.Close() })
 	l := &Ledger{}
-	l.Open(dir, zerolog.Nop())
+	l.Open(&peer.Router{}, Record, dir.Ledger, dir.KeepLedger)
 	return l, dir
-}
-
-// If boards sent on what they heard, one report would cost a message for each pair of boards.
-func TestOnlyOwnFindingsAreSentOnce(t *testing.T) {
-	l, _ := openLedger(t)
-	l.Merge(report("0001"))
-	if _, added := l.Outgoing(); added {
-		t.Error("another board's report is sent on")
-	}
-	l.Add(report("0002"))
-	if known, added := l.Outgoing(); !added || len(known.Lost) != 2 {
-		t.Errorf("after an own report: %+v, added %v", known, added)
-	}
-	l.Add(report("0002"))
-	if _, added := l.Outgoing(); added {
-		t.Error("the same report is sent twice")
-	}
 }
 
 func TestReportStaysOverRestartsUntilItIsDismissed(t *testing.T) {
@@ -47,10 +31,10 @@ func TestReportStaysOverRestartsUntilItIsDismissed(t *testing.T) {
 	l.Add(report("0001"))
 	afterRestart := func() int {
 		var next Ledger
-		next.Open(dir, zerolog.Nop())
+		next.Open(&peer.Router{}, Record, dir.Ledger, dir.KeepLedger)
 		return len(next.Read().Open())
 	}
-	auditor := NewAuditor(nil, l)
+	auditor := NewAuditor(nil, l, dir, zerolog.Nop())
 	if auditor.Dismiss("0002") || afterRestart() != 1 {
 		t.Errorf("after dismissing another entry, %d reports are open", afterRestart())
 	}

@@ -1,7 +1,7 @@
 // Package parcels keeps the packages of the newest signed order, fetches those that the board lacks from other boards,
 // and serves them in pieces over gossip's reliable channel. Only a file with the signed hash gets its final name.
 //
-// The agent's loop calls Update, Has, Trouble and Hear, which never wait for the disk or the network.
+// The agent's loop calls Update, Has and Trouble, which never wait for the disk or the network.
 package parcels
 
 import (
@@ -13,6 +13,7 @@ import (
 	"slices"
 	"sync"
 
+	"muster/agent/internal/peer"
 	"muster/agent/wholefile"
 	"muster/internal/signed"
 )
@@ -22,20 +23,18 @@ type Plan struct {
 	Keep    []signed.Package // all of the order; other files are removed
 	Fetch   []signed.Package // those to get, the most urgent first
 	Sources []string         // IDs of living boards that may have them
-	Send    func(board string, payload []byte) error
 }
 
 // Store is a board's packages. Its methods are safe for concurrent use.
 type Store struct {
 	dir     string
+	router  *peer.Router
 	changed func() // a package has arrived, or Trouble has changed
 	pace    pace
 
 	ctx     context.Context
 	close   context.CancelFunc
 	workers sync.WaitGroup
-	inbox   chan letter
-	pieces  chan piece // for the fetcher
 	busy    sync.Mutex // held by the fetcher, so that its successor waits
 
 	mu      sync.Mutex
@@ -46,13 +45,10 @@ type Store struct {
 }
 
 // Open returns the store in a directory, which is made with the first package.
-func Open(dir string, changed func()) *Store {
-	s := &Store{dir: dir, changed: changed, pace: usualPace, inbox: make(chan letter, inboxSize),
-		pieces: make(chan piece, 1), good: map[string]bool{}}
+func Open(dir string, router *peer.Router, changed func()) *Store {
+	s := &Store{dir: dir, router: router, changed: changed, pace: usualPace, good: map[string]bool{}}
 	s.ctx, s.close = context.WithCancel(context.Background())
-	for range servers {
-		s.workers.Go(s.serve)
-	}
+	peer.Serve(router, pieces, s.serve)
 	return s
 }
 

@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"muster/agent/internal/peer"
+	"muster/agent/internal/peer/peertest"
+	"muster/discovery"
 	"muster/internal/signed"
 	"muster/internal/signed/signedtest"
 )
@@ -28,7 +31,7 @@ func newLink(t *testing.T, names ...string) *link {
 	rand.Read(l.data)
 	l.p = signedtest.NewOwner(t).Package("1.1", l.data)
 	for _, name := range names {
-		s := Open(t.TempDir(), func() {})
+		s := Open(t.TempDir(), &peer.Router{}, func() {})
 		s.pace = pace{answer: 300 * time.Millisecond, retry: time.Millisecond, longest: 10 * time.Millisecond,
 			patience: 50 * time.Millisecond}
 		t.Cleanup(s.Close)
@@ -39,15 +42,10 @@ func newLink(t *testing.T, names ...string) *link {
 
 // start gives a store its plan. With sources it fetches the package.
 func (l *link) start(name string, sources ...string) *Store {
-	plan := Plan{Keep: []signed.Package{l.p}, Sources: sources, Send: func(to string, payload []byte) error {
-		if len(payload) > 500<<10 {
-			l.t.Errorf("gossip would refuse %d bytes", len(payload))
-		}
-		if payload = l.carry(name, payload); payload != nil && !l.stores[to].Hear(name, payload) {
-			l.t.Errorf("a message is not recognised: %.40s", payload)
-		}
-		return nil
-	}}
+	plan := Plan{Keep: []signed.Package{l.p}, Sources: sources}
+	l.stores[name].router.Connect(peertest.Link(func(to string, payload []byte, _ bool) error {
+		return l.stores[to].router.Receive(discovery.Message{From: name, Payload: l.carry(name, payload)})
+	}))
 	if len(sources) > 0 {
 		plan.Fetch = plan.Keep
 	}
@@ -128,4 +126,13 @@ func TestLateSourceAndNextOrder(t *testing.T) {
 		entries, err := os.ReadDir(s.dir)
 		return err == nil && len(entries) == 0 && !s.Has(l.p)
 	})
+}
+
+func TestPiecesKeepTheirBytes(t *testing.T) {
+	peertest.RoundTrip(t, pieces, `{"format":1,"parcel":{"sha256":"ab","offset":0,"want":16}}`,
+		`{"format":1,"parcel":{"sha256":"ab","offset":16,"data":"AQ=="}}`)
+	r, _ := peertest.Capture()
+	if err := peer.Send(r, "b", pieces, piece{Data: make([]byte, maxPiece)}); err != nil {
+		t.Errorf("the largest piece: %v", err)
+	}
 }

@@ -1,17 +1,16 @@
 package parcels
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"math/rand/v2"
 	"os"
 	"slices"
 	"time"
 
-	"muster/internal/format"
+	"muster/agent/internal/peer"
 	"muster/internal/signed"
 )
 
@@ -20,9 +19,6 @@ const (
 	// asks for less.
 	maxPiece = 256 << 10
 	minPiece = 16 << 10
-	// servers bounds the pieces on their way out, which share the link with etcd.
-	servers   = 2
-	inboxSize = 64
 )
 
 // pace has the fetcher's times.
@@ -36,38 +32,19 @@ type pace struct {
 var usualPace = pace{answer: 8 * time.Second, retry: 250 * time.Millisecond, longest: 30 * time.Second,
 	patience: time.Minute}
 
-// message is a request for a piece, or the answer.
-type message struct {
-	Parcel piece `json:"parcel"`
-}
+// pieces has few workers, because the pieces on their way out share the link with etcd.
+var pieces = peer.Kind[piece]{Key: "parcel", Field: "parcel", Workers: 2}
 
+// piece is a request for a part of a package, or the answer.
 type piece struct {
 	SHA256 string `json:"sha256"`
 	Offset int64  `json:"offset"`
 	Want   int    `json:"want,omitempty"` // bytes; 0 in an answer
 	Data   []byte `json:"data,omitempty"` // none in an answer: the board lacks the package
-
-	from string
 }
 
-type letter struct {
-	from    string
-	payload []byte
-}
-
-// prefix begins every message, so that the loop recognises one without parsing it.
-var prefix = bytes.TrimSuffix(format.Stamp([]byte(`{"parcel":{}}`)), []byte("}}"))
-
-// Hear takes another board's message, and reports whether it was for the store. A full inbox drops it.
-func (s *Store) Hear(from string, payload []byte) bool {
-	if !bytes.HasPrefix(payload, prefix) {
-		return false
-	}
-	select {
-	case s.inbox <- letter{from, payload}:
-	default:
-	}
-	return true
+func (p piece) Call() (id string, isAnswer bool) {
+	return fmt.Sprint(p.SHA256, "/", p.Offset), p.Want <= 0
 }
 
 func (s *Store) current() Plan {
@@ -76,46 +53,9 @@ func (s *Store) current() Plan {
 	return s.plan
 }
 
-func (s *Store) send(board string, p piece) error {
-	send := s.current().Send
-	if send == nil {
-		return errors.New("gossip is not running")
-	}
-	payload, err := json.Marshal(message{p})
-	if err != nil {
-		return err
-	}
-	return send(board, format.Stamp(payload))
-}
-
-// serve answers requests, and passes answers to the fetcher.
-func (s *Store) serve() {
-	for {
-		var l letter
-		select {
-		case <-s.ctx.Done():
-			return
-		case l = <-s.inbox:
-		}
-		var m message
-		if json.Unmarshal(l.payload, &m) != nil {
-			continue
-		}
-		if p := m.Parcel; p.Want > 0 {
-			// The other board asks again if the answer is lost.
-			_ = s.send(l.from, piece{SHA256: p.SHA256, Offset: p.Offset, Data: s.read(p)})
-			continue
-		}
-		m.Parcel.from = l.from
-		select {
-		case <-s.pieces: // one that came too late
-		default:
-		}
-		select {
-		case s.pieces <- m.Parcel:
-		default:
-		}
-	}
+// serve answers a request. The other board asks again if the answer is lost.
+func (s *Store) serve(to string, p piece) {
+	_ = peer.Send(s.router, to, pieces, piece{SHA256: p.SHA256, Offset: p.Offset, Data: s.read(p)})
 }
 
 // read returns the bytes that another board wants; none unless they are of the order's packages.
@@ -214,21 +154,14 @@ func (d *download) next() []byte {
 
 // ask requests the next piece from the present source.
 func (d *download) ask() []byte {
-	s := d.store
-	if d.ctx.Err() != nil || s.send(d.source, piece{SHA256: d.of.SHA256, Offset: d.offset, Want: d.size}) != nil {
+	if d.ctx.Err() != nil {
 		return nil
 	}
-	for timeout := time.After(s.pace.answer); ; {
-		select {
-		case p := <-s.pieces:
-			if p.from == d.source && p.SHA256 == d.of.SHA256 && p.Offset == d.offset {
-				return p.Data
-			}
-		case <-timeout:
-			d.size = max(d.size/2, minPiece)
-			return nil
-		case <-d.ctx.Done():
-			return nil
-		}
+	ctx, cancel := context.WithTimeout(d.ctx, d.store.pace.answer)
+	defer cancel()
+	p, err := peer.Call(ctx, d.store.router, d.source, pieces, piece{SHA256: d.of.SHA256, Offset: d.offset, Want: d.size})
+	if errors.Is(err, peer.ErrUnanswered) {
+		d.size = max(d.size/2, minPiece)
 	}
+	return p.Data
 }

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"muster/agent/internal/peer"
 	"muster/internal/rollout"
 	"muster/internal/settings"
 )
@@ -15,6 +16,9 @@ type Message struct {
 	Settings string          `json:"settings"` // the fleet-wide values in force
 	Note     *rollout.Note   `json:"note,omitempty"`
 }
+
+// Messages is their kind.
+var Messages = peer.Kind[Message]{Key: "rollout", Field: "rollout"}
 
 // exchangeRetry is how long a board waits for an answer before it asks another board with the same mark.
 const exchangeRetry = 2 * time.Second
@@ -47,13 +51,13 @@ func (e *exchange) ask(s *Service) {
 		clear(e.asked)
 		clear(e.answered)
 	}
-	if s.fleet.Send == nil || len(peers) == 0 {
+	if !s.fleet.Gossips || len(peers) == 0 {
 		return
 	}
 	e.notes = s.facts.Post(e.notes, func(board string, n rollout.Note) {
 		m := s.message(true) // with the journal, so that a host learns of a failure before it frees the lock
 		m.Note = &n
-		s.fleet.Send(board, m)
+		peer.Post(s.config.Router, board, Messages, m)
 	})
 	shown := map[string]bool{}
 	for i, first := 0, rand.N(len(peers)); i < len(peers); i++ {
@@ -64,7 +68,7 @@ func (e *exchange) ask(s *Service) {
 		settled := m == own || e.answered[m] && m.Journal == own.Journal
 		if p.Alive && p.Rollout != "" && !settled && now.Sub(e.asked[m]) >= exchangeRetry {
 			e.asked[m] = now
-			s.fleet.Send(p.ID, s.message(false))
+			peer.Post(s.config.Router, p.ID, Messages, s.message(false))
 		}
 	}
 	for tag := range e.settings {
@@ -83,7 +87,7 @@ func (s *Service) message(answer bool) Message {
 func (s *Service) Hear(from string, m Message) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.fleet.Send == nil {
+	if !s.fleet.Gossips {
 		return
 	}
 	mark := rollout.Mark{Settings: rollout.Tag(m.Settings), Journal: m.Journal.Tag(), Orders: m.Journal.OrdersTag()}
@@ -98,7 +102,7 @@ func (s *Service) Hear(from string, m Message) {
 		s.facts.Heard = s.facts.Heard.With(from, *m.Note, time.Now())
 	}
 	if !m.Answer {
-		s.fleet.Send(from, s.message(true))
+		peer.Post(s.config.Router, from, Messages, s.message(true))
 	}
 }
 

@@ -53,7 +53,7 @@ func (f *follower) follow(s *Service) {
 	if slices.ContainsFunc(f.orders, func(v signed.Verified) bool { return f.open(s, v) }) {
 		f.readRecord(s)
 	}
-	plan := parcels.Plan{Sources: s.sources(), Send: s.fleet.SendParcel}
+	plan := parcels.Plan{Sources: s.sources()}
 	troubles := map[string]string{}
 	var request signed.Request
 	var next, aside rollout.Pending

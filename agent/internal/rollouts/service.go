@@ -16,6 +16,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/internal/monitor"
 	"muster/agent/internal/parcels"
+	"muster/agent/internal/peer"
 	"muster/agent/internal/wake"
 	"muster/agent/statedir"
 	"muster/bootstrap"
@@ -28,6 +29,7 @@ import (
 type Config struct {
 	Dir     *statedir.Dir
 	RunDir  string
+	Router  *peer.Router
 	Log     zerolog.Logger
 	Version string
 	Run     string // the random ID of this run of the agent
@@ -40,9 +42,7 @@ type Fleet struct {
 	File    *profiles.Profile // the profile file
 	Profile *profiles.Profile // in force: File under the edition
 	Monitor *monitor.Cluster
-	Send    func(board string, m Message) // nil without gossip
-	// SendParcel blocks, and may be called from any goroutine. It is nil without gossip.
-	SendParcel func(board string, payload []byte) error
+	Gossips bool
 }
 
 // Service is a board's part in rollouts.
@@ -79,7 +79,7 @@ type Service struct {
 // Open reads the record and counts this start of the agent.
 func Open(c Config) *Service {
 	s := &Service{config: c, Changed: wake.New(), Record: func(control.Event) {}, exchange: newExchange()}
-	s.Parcels = parcels.Open(c.Dir.Path(signed.PackagesDir), s.Changed.Send)
+	s.Parcels = parcels.Open(c.Dir.Path(signed.PackagesDir), c.Router, s.Changed.Send)
 	s.follower.readRecord(s)
 	stored, err := statedir.RolloutOf(c.Dir.Path())
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/internal/peer"
 	"muster/agent/statedir"
 	"muster/internal/rollout"
 	"muster/profiles"
@@ -35,7 +36,7 @@ func trying(t *testing.T) (*statedir.Dir, *profiles.Profile) {
 }
 
 func start(dir *statedir.Dir) *Service {
-	return Open(Config{Dir: dir, Log: zerolog.Nop(), Version: "1", Started: time.Now()})
+	return Open(Config{Router: &peer.Router{}, Dir: dir, Log: zerolog.Nop(), Version: "1", Started: time.Now()})
 }
 
 // A setting that crashes the agent before its first pass must not be tried for ever.

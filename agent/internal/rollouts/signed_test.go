@@ -12,6 +12,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/internal/peer"
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
@@ -33,11 +34,11 @@ func newTrusting(t *testing.T) trusting {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := trusting{Open(Config{Dir: dir, RunDir: t.TempDir(), Log: zerolog.Nop(), Version: "1.0", Run: "r"}), t,
+	b := trusting{Open(Config{Router: &peer.Router{}, Dir: dir, RunDir: t.TempDir(), Log: zerolog.Nop(), Version: "1.0", Run: "r"}), t,
 		signedtest.NewOwner(t)}
 	t.Cleanup(func() { b.Close(); dir.Close() })
 	file := &profiles.Profile{Cluster: "lab", OwnerKeys: []string{b.owner.Public}}
-	b.fleet = Fleet{File: file, Profile: file, Send: func(string, Message) {}}
+	b.fleet = Fleet{File: file, Profile: file, Gossips: true}
 	b.facts.State = &bootstrap.State{}
 	b.facts.State.Now = time.Now()
 	return b

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"muster/agent/internal/peer"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 )
@@ -16,13 +17,14 @@ const (
 	keysPerPass = 2                // requests per pass of the loop; each needs a connection
 )
 
-// keyMessage carries a board's public signing key. The JSON key "meet" distinguishes it from founding messages, which
-// share the channel.
+// keyMessage carries a board's public signing key.
 type keyMessage struct {
 	Meet      string `json:"meet"` // keyAsk, which requests the receiver's key, or keyAnswer
 	Key       []byte `json:"signer"`
 	Signature []byte `json:"signature"` // of keyText, made with Key
 }
+
+var keyMessages = peer.Kind[keyMessage]{Key: "meet"}
 
 // Values of keyMessage.Meet.
 const (
@@ -90,7 +92,7 @@ func (k *keyring) due(board string, now time.Time, others int) bool {
 func (r *Rotator) sendKey(b Board, to, kind string) {
 	k := &r.keys
 	text := keyText(r.secrets.installed.Cluster, b.ID, b.Life)
-	send(r.host, to, keyMessage{Meet: kind, Key: k.Public(), Signature: k.Sign(text)}, "key")
+	peer.Post(r.router, to, keyMessages, keyMessage{Meet: kind, Key: k.Public(), Signature: k.Sign(text)})
 }
 
 // receiveKey records another board's key, at most once per life, and answers a request with this board's key.

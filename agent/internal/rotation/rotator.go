@@ -13,6 +13,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/internal/peer"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/discovery"
@@ -21,8 +22,6 @@ import (
 
 // Host is the part of the agent that a rotation drives.
 type Host interface {
-	// Send delivers a message to another board, best effort. kind is for the log.
-	Send(board string, payload []byte, kind string)
 	// Recertify issues this board's certificates under an authority, and then calls save. If either fails, the former
 	// authority stays in use.
 	Recertify(authority *profiles.Authority, save func() error) error
@@ -39,9 +38,10 @@ type Board struct {
 
 // Rotator holds the fleet's secrets, and carries out the phases of a rotation.
 type Rotator struct {
-	dir  *statedir.Dir
-	host Host
-	log  zerolog.Logger
+	dir    *statedir.Dir
+	router *peer.Router
+	host   Host
+	log    zerolog.Logger
 
 	secrets  secrets
 	keys     keyring
@@ -50,9 +50,10 @@ type Rotator struct {
 }
 
 // Open loads the stored secrets for the installed profile.
-func Open(dir *statedir.Dir, installed *profiles.Profile, host Host, log zerolog.Logger) (*Rotator, error) {
+func Open(dir *statedir.Dir, installed *profiles.Profile, router *peer.Router, host Host,
+	log zerolog.Logger) (*Rotator, error) {
 	s, err := openSecrets(dir, installed, log)
-	return &Rotator{dir: dir, host: host, log: log, secrets: s}, err
+	return &Rotator{dir: dir, router: router, host: host, log: log, secrets: s}, err
 }
 
 // Profile returns the installed profile with the secret that is in force.

@@ -1,16 +1,15 @@
 package rotation
 
 import (
-	"encoding/json"
 	"fmt"
 	"time"
 
+	"muster/agent/internal/peer"
 	"muster/bootstrap"
 	"muster/profiles"
 )
 
-// secretMessage requests or delivers the next secret. The JSON key "secret" distinguishes it from founding messages,
-// which share the channel.
+// secretMessage requests or delivers the next secret.
 type secretMessage struct {
 	Secret string `json:"secret"`        // secretAsk or secretAnswer
 	Order  string `json:"order"`         // the rotation order that generated the secret
@@ -31,26 +30,20 @@ const (
 // secretRetry is how long to wait for the secret before asking again.
 const secretRetry = time.Second
 
-// Receive handles a message from another board. It returns false if the message is not about secrets or keys.
-func (r *Rotator) Receive(b Board, from string, payload []byte) bool {
-	var secret secretMessage
-	if json.Unmarshal(payload, &secret) == nil && (secret.Secret == secretAsk || secret.Secret == secretAnswer) {
-		if err := r.receiveSecret(b, from, secret); err != nil {
+var secretMessages = peer.Kind[secretMessage]{Key: "secret"}
+
+// Route registers the messages about secrets and keys. current returns their receiver.
+func Route(router *peer.Router, current func() (*Rotator, Board)) {
+	peer.Handle(router, secretMessages, func(from string, m secretMessage) {
+		r, b := current()
+		if err := r.receiveSecret(b, from, m); err != nil {
 			r.log.Warn().Err(err).Str("from", from).Msg("the next secret was not passed on")
 		}
-		return true
-	}
-	var key keyMessage
-	if json.Unmarshal(payload, &key) != nil || key.Meet == "" {
-		return false
-	}
-	r.receiveKey(b, from, key)
-	return true
-}
-
-func send[M secretMessage | keyMessage](host Host, to string, m M, kind string) {
-	payload, _ := json.Marshal(m) // strings and bytes cannot fail
-	host.Send(to, payload, kind)
+	})
+	peer.Handle(router, keyMessages, func(from string, m keyMessage) {
+		r, b := current()
+		r.receiveKey(b, from, m)
+	})
 }
 
 // askSecret requests the next secret from a board that has it, if this board lacks it.
@@ -75,7 +68,7 @@ func (r *Rotator) askSecret(b Board) error {
 	if r.keys.Board != "" {
 		m.Signature = r.keys.Sign(m.question(s.installed.Cluster, b.ID))
 	}
-	send(r.host, board, m, "question for a secret")
+	peer.Post(r.router, board, secretMessages, m)
 	return nil
 }
 
@@ -91,10 +84,10 @@ func (r *Rotator) receiveSecret(b Board, from string, m secretMessage) error {
 		if err != nil {
 			return err
 		}
-		send(r.host, from, secretMessage{Secret: secretAnswer, Order: m.Order, Sealed: sealed, Only: s.Only}, "secret")
+		peer.Post(r.router, from, secretMessages, secretMessage{Secret: secretAnswer, Order: m.Order, Sealed: sealed, Only: s.Only})
 		return nil
 	}
-	if _, order := bootstrap.SecretSource(*b.State); order != m.Order || r.receiver == nil {
+	if _, order := bootstrap.SecretSource(*b.State); m.Secret != secretAnswer || order != m.Order || r.receiver == nil {
 		return nil
 	}
 	found, err := r.receiver.Open(m.Sealed, sealedFor(s.installed.Cluster, m.Order, b.ID, m.Only))

@@ -1,0 +1,138 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"muster/agent/applications"
+	"muster/agent/control"
+	"muster/agent/internal/peer"
+	"muster/bootstrap"
+)
+
+// Consultation is an owner's question to another board, a forwarded order, or the answer to one.
+type Consultation struct {
+	Consult string              `json:"consult"` // consultAsk, consultProbe or consultAnswer
+	Number  uint64              `json:"number"`  // random ID of the question
+	Report  *control.Report     `json:"report,omitempty"`
+	Recover *ForwardedRecovery  `json:"recover,omitempty"` // consultAsk: an order instead of a question
+	Expel   *ForwardedExpulsion `json:"expel,omitempty"`   // likewise
+	Refusal *string             `json:"refusal,omitempty"` // consultAnswer: why the order was refused, or ""
+	Probe   bool                `json:"probe,omitempty"`   // consultAsk: send a survey after the report
+	Survey  *control.Survey     `json:"survey,omitempty"`
+	// The receiver applies the certificates before it answers.
+	Certificates applications.Register `json:"certificates,omitempty"`
+}
+
+// Consultations is their kind.
+var Consultations = peer.Kind[Consultation]{Key: "consult", Printable: true}
+
+const (
+	consultAsk    = "ask"
+	consultProbe  = "probe" // a datagram that asks for a survey alone
+	consultAnswer = "answer"
+)
+
+// Call implements peer.Exchange. A survey is a call of its own, with the number of its report.
+func (c Consultation) Call() (id string, isAnswer bool) {
+	return fmt.Sprint(c.Number, c.Consult == consultProbe || c.Survey != nil), c.Consult == consultAnswer
+}
+
+// Answer answers another board. The loop calls it, so it does not wait.
+func (s *Server) Answer(to string, q Consultation) {
+	reply := func(a Consultation) {
+		kind := Consultations
+		if q.Consult == consultProbe {
+			kind = kind.ByDatagram()
+		}
+		a.Consult, a.Number = consultAnswer, q.Number
+		peer.Post(s.router, to, kind, a)
+	}
+	order := func(o Order) {
+		ctx, cancel := context.WithTimeout(context.Background(), questionTimeout)
+		defer cancel()
+		if refusal, err := s.submit(ctx, o); err == nil { // otherwise the other board has given up too
+			reply(Consultation{Refusal: &refusal})
+		}
+	}
+	if q.Probe || q.Consult == consultProbe {
+		s.probe(q.Number, func(survey control.Survey) { reply(Consultation{Survey: &survey}) })
+	}
+	switch {
+	case q.Consult != consultAsk:
+	case q.Recover != nil:
+		go order(Order{Kind: bootstrap.OrderRecover, Check: q.Recover.Check, Succession: q.Recover.Succession})
+	case q.Expel == nil:
+		reply(Consultation{Report: new(s.Report())})
+	case !slices.Contains(q.Expel.Boards, to):
+		reply(Consultation{Refusal: new("only a board that is itself expelled passes the order on")})
+	case bootstrap.StillLooks(s.view.Load().State):
+		// The loop would put the order off for longer than the other board waits.
+		reply(Consultation{Refusal: new(JustStarted)})
+	default:
+		go order(Order{Kind: bootstrap.OrderExpel, Check: q.Expel.Check, Expelled: q.Expel.Boards})
+	}
+}
+
+// forward sends an order to another board, and returns that board's refusal, or "".
+func (s *Server) forward(ctx context.Context, to string, q Consultation) (refusal string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
+	defer cancel()
+	q.Consult, q.Number = consultAsk, rand.Uint64()
+	a, err := peer.Call(ctx, s.router, to, Consultations, q)
+	if a.Refusal == nil {
+		return "", errors.Join(errUnanswered, err)
+	}
+	return *a.Refusal, nil
+}
+
+// consultAll runs ask for all living boards at once. It returns their reports, and the IDs of those for which ask has
+// none. Boards that have left or run the first release only get the question.
+func (s *Server) consultAll(ctx context.Context, q Consultation,
+	ask func(ctx context.Context, board string, q Consultation) *control.Report) (reports []control.Report,
+	silent []string, err error) {
+	living := make(chan []string, 1)
+	select {
+	case s.RollCalls <- living:
+	case <-time.After(questionTimeout):
+		return nil, nil, errors.New("the agent is busy; try again") // the loop would not take the answers either
+	}
+	boards, peers := <-living, s.view.Load().State.Peers
+	var mu sync.Mutex
+	var asking sync.WaitGroup
+	for _, board := range slices.Compact(slices.Sorted(slices.Values(boards))) {
+		if slices.ContainsFunc(peers, func(p bootstrap.Peer) bool { return p.ID == board && (p.FirstRelease() || p.Left) }) {
+			peer.Post(s.router, board, Consultations, q)
+			continue
+		}
+		asking.Go(func() {
+			r := ask(ctx, board, q)
+			mu.Lock()
+			defer mu.Unlock()
+			if r == nil {
+				silent = append(silent, board)
+			} else {
+				reports = append(reports, *r)
+			}
+		})
+	}
+	asking.Wait()
+	slices.Sort(silent)
+	return reports, silent, nil
+}
+
+// askReport returns a board's report, or nil.
+func (s *Server) askReport(ctx context.Context, board string, q Consultation) *control.Report {
+	asked := time.Now()
+	a, _ := peer.Call(ctx, s.router, board, Consultations, q) // the board is listed as silent
+	if r := a.Report; r != nil {
+		// Assume that the board read its clock halfway through the round trip.
+		r.Board, r.Ahead = board, r.Clock.Sub(asked.Add(time.Since(asked)/2)).Round(100*time.Millisecond).Seconds()
+	}
+	return a.Report
+}

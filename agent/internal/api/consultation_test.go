@@ -1,0 +1,45 @@
+package api
+
+import (
+	"encoding/json"
+	"testing"
+	"testing/synctest"
+
+	"muster/agent/internal/peer"
+	"muster/agent/internal/peer/peertest"
+	"muster/discovery"
+)
+
+// amid gives a server living boards. others gets each question to one of them, and may answer in any board's name.
+func amid(s *Server, living []string, others func(to string, datagram bool, answer func(string, Consultation))) {
+	go func() { <-s.RollCalls <- living }()
+	peer.Serve(s.router, Consultations, s.Answer)
+	s.router.Connect(peertest.Link(func(to string, payload []byte, datagram bool) error {
+		var q Consultation
+		err := json.Unmarshal(payload, &q)
+		others(to, datagram, func(from string, a Consultation) {
+			a.Consult, a.Number = consultAnswer, q.Number
+			text, _ := json.Marshal(a)
+			_ = s.router.Receive(discovery.Message{From: from, Payload: text})
+		})
+		return err
+	}))
+}
+
+// The test is the loop: it takes the order only after Answer has returned.
+func TestForwardedOrderDoesNotHoldTheLoop(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		router, sent := peertest.Capture()
+		s := NewServer(router)
+		s.Answer("b", Consultation{Consult: consultAsk, Number: 7, Recover: &ForwardedRecovery{}})
+		(<-s.Orders).Answer <- "no"
+		if got := <-sent; got != `{"format":1,"consult":"answer","number":7,"refusal":"no"}` {
+			t.Error(got)
+		}
+	})
+}
+
+func TestDossiersKeepTheirBytes(t *testing.T) {
+	peertest.RoundTrip(t, dossiers, `{"format":1,"recall":"dossier","dossier":{"number":7}}`,
+		`{"format":1,"recall":"dossier","dossier":{"number":7,"dossier":{"log":[]}}}`)
+}

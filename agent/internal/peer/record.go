@@ -1,0 +1,102 @@
+package peer
+
+import (
+	"encoding/json"
+	"slices"
+
+	"muster/bootstrap"
+	"muster/bootstrap/founding"
+	"muster/discovery"
+)
+
+// Record names data that every board merges from all others. It travels in gossip's state exchange, which runs at first
+// contact and about every 30 s, and so also reaches the boards that are off now.
+type Record[T any] string
+
+// sharedState is the payload of the state exchange: the keys of the founding plan, and one more for each record.
+type sharedState struct {
+	plan    []byte
+	offered map[string][]byte
+
+	names    []string // of the records, in their order
+	merge    []handler
+	hearPlan handler
+}
+
+// receive merges the records before the plan, because a board must know the revoked certificates before it gets a seat.
+func (s *sharedState) receive(in discovery.Message) {
+	var fields map[string]json.RawMessage
+	_ = json.Unmarshal(in.Payload, &fields) // logged with the plan
+	for i, name := range s.names {
+		if value := fields[name]; value != nil {
+			s.merge[i](in.From, value)
+		}
+	}
+	s.hearPlan(in.From, in.Payload)
+}
+
+// FollowPlan registers the handler for the plans that other boards share.
+func FollowPlan(r *Router, hear func(founding.Plan)) {
+	r.shared.hearPlan = decoding(r, Kind[founding.Plan]{Key: "plan"}, func(_ string, p founding.Plan) { hear(p) })
+}
+
+// Follow registers the function that merges other boards' copies of a record.
+func Follow[T any](r *Router, name Record[T], merge func(T)) {
+	hear, s := func(_ string, heard T) { merge(heard) }, &r.shared
+	Handle(r, Named[T](string(name)), hear)
+	s.names, s.merge = append(s.names, string(name)), append(s.merge, decoding(r, Kind[T]{Key: string(name)}, hear))
+}
+
+// SharePlan offers the plan, and with it the records.
+func SharePlan(r *Router, p founding.Plan) {
+	share(r, p, func(s *sharedState, text []byte) { s.plan = fieldsOf(text) })
+}
+
+// Offer sets this board's copy of a record in the state exchange.
+func Offer[T any](r *Router, name Record[T], value T) {
+	share(r, value, func(s *sharedState, text []byte) {
+		if s.offered == nil {
+			s.offered = map[string][]byte{}
+		}
+		s.offered[string(name)] = text
+	})
+}
+
+func share[T any](r *Router, value T, set func(*sharedState, []byte)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	text, err := json.Marshal(value)
+	if err == nil {
+		set(&r.shared, text)
+		err = r.shared.publish(r.transport)
+	}
+	if err != nil {
+		r.Log.Error().Err(err).Msg("other boards get an older copy of the fleet's records from this one")
+	}
+}
+
+func (s *sharedState) publish(t Transport) error {
+	if t == nil || s.plan == nil {
+		return nil
+	}
+	fields := [][]byte{s.plan}
+	for _, name := range s.names {
+		if value := s.offered[name]; !slices.Contains([]string{"", "null", "[]", "{}"}, string(value)) {
+			fields = append(fields, field(name, value))
+		}
+	}
+	payload, err := message(fields...)
+	if err == nil {
+		t.SetShared(payload)
+	}
+	return err
+}
+
+// Announce sends this board's own news of a record to the living boards at once.
+func Announce[T any](r *Router, name Record[T], news T, to []bootstrap.Peer) {
+	for _, p := range to {
+		if p.Alive && !p.FirstRelease() {
+			Post(r, p.ID, Named[T](string(name)), news)
+		}
+	}
+}

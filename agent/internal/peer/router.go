@@ -1,0 +1,144 @@
+// Package peer is how boards talk to each other over gossip. A message is a [Kind] and a call of [Handle]; a question
+// is a Kind, [Serve] and [Call]; data that all boards share is a [Record], and a [Replica] if it is stored as it is.
+//
+// The agent's loop registers all kinds at its start, and calls [Router.Receive]. It must not use [Send] or [Call], which
+// wait. Any goroutine may use the rest.
+package peer
+
+import (
+	"errors"
+	"sync"
+
+	"github.com/rs/zerolog"
+
+	"muster/discovery"
+)
+
+// Transport is the part of [discovery.Gossip] that carries messages.
+type Transport interface {
+	Send(board string, payload []byte) error
+	SendDatagram(board string, payload []byte) error
+	SetShared([]byte)
+}
+
+var errOffline = errors.New("this board does not take part in gossip")
+
+// backlog is how many messages of one kind may wait for its workers.
+const backlog = 64
+
+// handler decodes and handles a message.
+type handler func(from string, payload []byte)
+
+// Router passes messages between a transport and their handlers. Its zero value is not connected.
+type Router struct {
+	Log zerolog.Logger
+
+	handlers map[tag]handler
+	calls    sync.Map // from call to a channel of its kind's type
+	posts    sync.WaitGroup
+
+	mu        sync.Mutex
+	transport Transport
+	shared    sharedState
+}
+
+// Connect sets the transport. Nothing is shared over it until [SharePlan].
+func (r *Router) Connect(t Transport) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.transport, r.shared.plan = t, nil
+}
+
+// Disconnect drops the transport, and waits for the posted messages.
+func (r *Router) Disconnect() {
+	r.Connect(nil)
+	r.posts.Wait()
+}
+
+// Receive passes a message to the handler of its kind. It returns an error only if the format is too new.
+func (r *Router) Receive(in discovery.Message) error {
+	t, err := tagOf(in.Payload)
+	switch exact, byKey := r.handlers[t], r.handlers[tag{key: t.key}]; {
+	case err != nil:
+	case in.Shared:
+		r.shared.receive(in)
+	case exact != nil:
+		exact(in.From, in.Payload)
+	case byKey != nil:
+		byKey(in.From, in.Payload)
+	default:
+		r.Log.Debug().Str("from", in.From).Msg("a message of an unknown kind is ignored")
+	}
+	return err
+}
+
+// Handle registers the handler of a kind.
+func Handle[M any](r *Router, k Kind[M], handle func(from string, m M)) {
+	if r.handlers == nil {
+		r.handlers = map[tag]handler{}
+	}
+	h := decoding(r, k, handle)
+	if k.Workers > 0 {
+		h = r.onWorkers(k.tag(), k.Workers, h)
+	}
+	r.handlers[k.tag()] = h
+}
+
+func decoding[M any](r *Router, k Kind[M], handle func(from string, m M)) handler {
+	return func(from string, payload []byte) {
+		m, err := k.decode(payload)
+		if err != nil {
+			r.Log.Debug().Err(err).Str("from", from).Stringer("type", k.tag()).Msg("a message cannot be read")
+			return
+		}
+		handle(from, m)
+	}
+}
+
+func (r *Router) onWorkers(t tag, n int, h handler) handler {
+	accepted, working := make(chan struct{}, n+backlog), make(chan struct{}, n)
+	return func(from string, payload []byte) {
+		select {
+		case accepted <- struct{}{}:
+			go func() {
+				working <- struct{}{}
+				h(from, payload)
+				<-working
+				<-accepted
+			}()
+		default:
+			r.Log.Debug().Str("from", from).Stringer("type", t).Msg("a message is dropped, because too many wait")
+		}
+	}
+}
+
+// Send returns when the board's kernel has taken the message. A failure may take seconds, and is also logged.
+func Send[M any](r *Router, to string, k Kind[M], m M) error { return <-post(r, to, k, m) }
+
+// Post is Send in the background. The caller repeats a message that matters.
+func Post[M any](r *Router, to string, k Kind[M], m M) { post(r, to, k, m) }
+
+func post[M any](r *Router, to string, k Kind[M], m M) <-chan error {
+	result := make(chan error, 1)
+	done := func(level zerolog.Level, err error) {
+		if err != nil {
+			r.Log.WithLevel(level).Err(err).Str("to", to).Stringer("type", k.tag()).Msg("a message to another board was lost")
+		}
+		result <- err
+	}
+	payload, err := k.encode(m)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	// Boards that are off are routine. A message that can never be sent is a bug.
+	switch t := r.transport; {
+	case err != nil:
+		done(zerolog.ErrorLevel, err)
+	case t == nil:
+		done(zerolog.DebugLevel, errOffline)
+	case k.datagram:
+		r.posts.Go(func() { done(zerolog.DebugLevel, t.SendDatagram(to, payload)) })
+	default:
+		r.posts.Go(func() { done(zerolog.DebugLevel, t.Send(to, payload)) })
+	}
+	return result
+}
