@@ -31,7 +31,7 @@ STEPS    ?= .
 # The revisions from which boards are upgraded: all releases.
 BEFORE   ?= $(patsubst releases/%/,%,$(wildcard releases/*/))
 # Pure code, in which the race detector has nothing to find. sim-short and conformance run the second package.
-PURE     := muster/bootstrap muster/bootstrap/sim
+PURE     := muster/bootstrap muster/agent/internal/sim
 # Boards wait more than they work, and so do tests that start etcd.
 PARALLEL ?= 7
 WAITING  := -p 4 -parallel 6
@@ -44,7 +44,7 @@ NO_RACE  := no C compiler: the race detector was left out
 GOTEST   := $(GO) test
 # The stages of test and test-all record their durations and their tests' results here.
 RECORDS  := bin/test
-REPORT   := $(GO) run ./internal/testreport
+REPORT   := $(GO) run ./tools/testreport
 SUMMARY  := echo; $(REPORT) skipped $(RECORDS)/results; echo; cat $(RECORDS)/durations
 ALL      := $(filter test-all,$(MAKECMDGOALS))
 # At idle priority a process gets only the processor time that others leave unused.
@@ -117,10 +117,10 @@ lint: ## gofmt, go vet, staticcheck
 	$(GO) run $(STATICCHECK) ./...
 
 armhf: ## type-checks the command for 32-bit ARM, whose package only `make deb-test MUSTER_LONG=1` builds
-	$(GO) run ./internal/typecheck linux/arm ./cmd/agent
+	$(GO) run ./tools/typecheck linux/arm ./cmd/agent
 
 macos: ## type-checks the command and all its dependencies for macOS
-	$(GO) run ./internal/typecheck darwin/arm64 ./cmd/agent
+	$(GO) run ./tools/typecheck darwin/arm64 ./cmd/agent
 
 unit: build ## the tests of all packages but boards, packaging and the simulation, with -short
 	MUSTER_CHILD=$(CURDIR)/bin/agent $(if $(RACE),CGO_ENABLED=1) $(GOTEST) $(RACE) -short $(WAITING) \
@@ -149,17 +149,17 @@ fuzz: ## what is read from outside or from a disk: profiles, gossip, beacons, fo
 	$(FUZZ) FuzzStateFile ./agent/statedir
 
 sim: ## a fleet in memory around the real decisions, with faults by seed; SEEDS=1000000 overnight
-	$(WORLDS) -v -timeout 24h -run '^TestSimulation$$' ./bootstrap/sim -seeds $(SEEDS)
+	$(WORLDS) -v -timeout 24h -run '^TestSimulation$$' ./agent/internal/sim -seeds $(SEEDS)
 
 sim-rollouts: ## the simulation with rollouts that are harmless, fail at once or late, or kill their board; SEEDS=1000 takes minutes
-	$(WORLDS) -v -timeout 24h -run '^Test.*Rollouts$$' ./bootstrap/sim -seeds $(SEEDS)
+	$(WORLDS) -v -timeout 24h -run '^Test.*Rollouts$$' ./agent/internal/sim -seeds $(SEEDS)
 
 sim-short: ## 400 seeds, some rollouts, the fixed scenarios and the planted faults
 	$(MAKE) sim SEEDS=400
-	$(WORLDS) -timeout 30m -parallel 4 -skip '^(TestSimulation|TestEtcdConforms)$$' ./bootstrap/sim
+	$(WORLDS) -timeout 30m -parallel 4 -skip '^(TestSimulation|TestEtcdConforms)$$' ./agent/internal/sim
 
 conformance: ## real etcd servers, held to the same suite as the simulation's fake etcd
-	$(GOTEST) -count=1 -parallel 4 -run '^TestEtcdConforms$$' ./bootstrap/sim
+	$(GOTEST) -count=1 -parallel 4 -run '^TestEtcdConforms$$' ./agent/internal/sim
 
 boards: ## all scenarios on namespace boards (root)
 	MUSTER_LONG=1 $(GO) test -count=1 -timeout 90m -parallel $(PARALLEL) $(BOARDS)

@@ -16,7 +16,6 @@ import (
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/internal/quote"
-	"muster/internal/settings"
 	"muster/profiles"
 )
 
@@ -159,7 +158,7 @@ func (pf *profileFile) check(active *profiles.Profile) bootstrap.Warning {
 
 // edited names the keys in which the installed file differs from the one that the agent started with.
 func edited(installed, started *profiles.Profile) []string {
-	keys := settings.Of(installed).Differing(settings.Of(started))
+	keys := installed.Settings().Differing(started.Settings())
 	for i, key := range keys {
 		keys[i] = "`" + key + "`"
 	}

@@ -25,7 +25,7 @@ func Prevail(stateDir string, file *profiles.Profile, prefix string, database in
 	}
 	o := record.InForce()
 	edition, base := settings.Parse(o.Edition.Text), settings.Parse(o.Base)
-	keys = slices.DeleteFunc(settings.Overridden(file, edition, base), func(key string) bool {
+	keys = slices.DeleteFunc(file.Overridden(edition, base), func(key string) bool {
 		return !strings.HasPrefix(key, prefix)
 	})
 	if own, err := os.Stat(filepath.Join(stateDir, "etcd", "member", "snap", "db")); err == nil {
@@ -33,10 +33,10 @@ func Prevail(stateDir string, file *profiles.Profile, prefix string, database in
 	}
 	const quota = "etcd.quota"
 	if i := slices.Index(keys, quota); i >= 0 && (database == 0 || file.Etcd.Quota <= database) {
-		if now, err := settings.Ruling(file, edition, base).Over(file); err == nil && now.Etcd.Quota > file.Etcd.Quota {
+		if now, err := file.Overlaid(file.Ruling(edition, base)); err == nil && now.Etcd.Quota > file.Etcd.Quota {
 			keys = slices.Delete(keys, i, i+1)
 			warning = fmt.Sprintf("%s stays at the fleet's %s, because the database may not fit into the file's %s; "+
-				"set it in the file too", quota, edition[quota], settings.Of(file)[quota])
+				"set it in the file too", quota, edition[quota], file.Settings()[quota])
 		}
 	}
 	if len(keys) == 0 {

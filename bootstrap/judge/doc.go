@@ -6,7 +6,7 @@
 // calls Decide only to learn what would come next. The price is that every new rule is written twice.
 //
 // Only tests import it. TestEveryCombinationKeepsTheRules in bootstrap passes it every combination of small values,
-// most of which no board will ever see. The simulation (bootstrap/sim) passes it every decision of every board.
+// most of which no board will ever see. The simulation (agent/internal/sim) passes it every decision of every board.
 //
 // The simulation checks what the judge cannot: facts of the whole fleet, such as a lost write, and progress. A board
 // that waits for ever breaks no rule, so the simulation requires every fleet to converge.

@@ -20,7 +20,7 @@ type arrow struct {
 
 // arrows are the packages of docs/dev/design.md, "Source layout".
 var arrows = map[string]arrow{
-	"cmd/agent": {module: []string{"internal/bugreport", "cmd/agent/internal/follower", "internal/signed", "internal/remote",
+	"cmd/agent": {module: []string{"internal/bugreport", "cmd/agent/internal/follower", "internal/signed", "cmd/agent/internal/remote",
 		"agent", "agent/adopting", "agent/applications", "agent/control", "agent/doctor",
 		"agent/placing", "agent/snapshots", "agent/statedir", "agent/wholefile", "bootstrap",
 		"bootstrap/etcd", "cmd/agent/internal/demo", "cmd/agent/internal/output", "internal/environ",
@@ -37,7 +37,7 @@ var arrows = map[string]arrow{
 		"agent/internal/probe", "agent/internal/distress", "agent/page", "agent/placing", "agent/snapshots",
 		"agent/statedir", "agent/wholefile", "bootstrap", "bootstrap/etcd", "bootstrap/founding", "discovery",
 		"agent/internal/rollouts", "internal/format", "internal/settings", "profiles", "systemd", "agent/internal/peer"}},
-	"agent/internal/api": {module: []string{"internal/bugreport", "internal/format", "internal/signed", "internal/remote",
+	"agent/internal/api": {module: []string{"internal/bugreport", "internal/format", "internal/signed",
 		"agent/applications", "agent/control", "agent/events", "agent/internal/distress",
 		"agent/internal/backup", "agent/internal/lostwrites", "agent/internal/monitor", "agent/page", "agent/placing",
 		"agent/internal/rollouts", "agent/statedir", "bootstrap", "bootstrap/etcd", "internal/rollout",
@@ -54,12 +54,16 @@ var arrows = map[string]arrow{
 	"internal/signed":            {module: []string{"internal/debfile", "internal/rollout"}},
 	"internal/signed/signedtest": {module: []string{"internal/rollout", "internal/signed"}},
 	"agent/internal/parcels":     {module: []string{"agent/internal/peer", "agent/wholefile", "internal/signed"}, std: true},
-	"agent/internal/rollouts": {module: []string{"agent/internal/parcels", "agent/wholefile", "internal/format",
+	"agent/internal/rollouts": {module: []string{"agent/internal/rollouts/decision",
+		"agent/internal/parcels", "agent/wholefile", "internal/format",
 		"internal/signed", "agent/control", "agent/internal/monitor", "agent/internal/wake",
 		"agent/statedir", "bootstrap", "bootstrap/etcd", "internal/rollout", "internal/settings", "profiles",
 		"agent/internal/peer"}},
-	"internal/rollout":          {module: []string{"bootstrap"}, pure: true},
-	"internal/settings":         {module: []string{"profiles"}, pure: true},
+	"internal/rollout": {pure: true},
+
+	"agent/internal/rollouts/decision": {module: []string{"bootstrap", "internal/rollout"}, pure: true},
+
+	"internal/settings":         {pure: true},
 	"agent/internal/monitor":    {module: []string{"agent/internal/wake", "bootstrap", "bootstrap/etcd"}},
 	"agent/internal/supervisor": {module: []string{"bootstrap", "bootstrap/etcd"}},
 	"agent/internal/probe": {module: []string{"agent/control", "agent/internal/monitor", "bootstrap",
@@ -69,7 +73,7 @@ var arrows = map[string]arrow{
 	"agent/adopting": {module: []string{"agent/internal/etcdconfig", "agent/statedir", "agent/wholefile",
 		"bootstrap", "bootstrap/etcd", "profiles", "systemd"}},
 	"agent/applications":        {module: []string{"agent/control", "agent/wholefile", "profiles"}},
-	"agent/control":             {module: []string{"bootstrap", "internal/rollout", "internal/signed"}},
+	"agent/control":             {module: []string{"profiles", "bootstrap", "internal/rollout", "internal/signed"}},
 	"agent/doctor":              {module: []string{"agent/control", "bootstrap", "internal/rollout", "internal/settings"}, std: true},
 	"agent/endpoint":            {},
 	"agent/events":              {module: []string{"agent/control", "agent/wholefile", "internal/format"}},
@@ -84,7 +88,8 @@ var arrows = map[string]arrow{
 	"bootstrap":          {module: []string{"bootstrap/founding"}, pure: true},
 	"bootstrap/founding": {pure: true},
 	"bootstrap/judge":    {module: []string{"bootstrap", "bootstrap/founding"}, pure: true},
-	"bootstrap/sim":      {module: []string{"bootstrap", "bootstrap/founding", "bootstrap/judge", "internal/rollout"}, std: true},
+	"agent/internal/sim": {module: []string{"agent/internal/rollouts/decision",
+		"bootstrap", "bootstrap/founding", "bootstrap/judge", "internal/rollout"}, std: true},
 	"internal/bugreport": {std: true},
 	"internal/debfile":   {},
 	"internal/spelling":  {pure: true},
@@ -97,20 +102,20 @@ var arrows = map[string]arrow{
 	"agent/internal/peer/peertest":      {module: []string{"agent/internal/peer", "discovery"}},
 	"bootstrap/etcd/internal/admission": {module: []string{"bootstrap"}},
 
-	"discovery":           {module: []string{"internal/format"}},
-	"internal/format":     {pure: true},
-	"internal/plain":      {pure: true},
-	"internal/quote":      {pure: true},
-	"internal/regular":    {std: true},
-	"internal/linux":      {},
-	"internal/typecheck":  {std: true},
-	"internal/remote":     {module: []string{"agent/control", "agent/wholefile", "discovery", "profiles"}},
-	"internal/testport":   {std: true},
-	"internal/testreport": {std: true},
-	"profiles":            {},
-	"systemd":             {},
-	"integration":         {module: []string{"integration/boards", "integration/fleet", "integration/outside"}},
-	"integration/bench":   {module: []string{"integration/boards", "integration/fleet", "integration/outside"}},
+	"discovery":                 {module: []string{"internal/format"}},
+	"internal/format":           {pure: true},
+	"internal/plain":            {pure: true},
+	"internal/quote":            {pure: true},
+	"internal/regular":          {std: true},
+	"internal/linux":            {},
+	"tools/typecheck":           {std: true},
+	"cmd/agent/internal/remote": {module: []string{"agent/control", "agent/wholefile", "discovery", "profiles"}},
+	"internal/testport":         {std: true},
+	"tools/testreport":          {std: true},
+	"profiles":                  {module: []string{"internal/settings"}},
+	"systemd":                   {},
+	"integration":               {module: []string{"integration/boards", "integration/fleet", "integration/outside"}},
+	"integration/bench":         {module: []string{"integration/boards", "integration/fleet", "integration/outside"}},
 	"integration/fleet": {module: []string{"integration/atonce", "integration/boards", "integration/outside",
 		"integration/workload"}},
 	"integration/atonce":   {std: true},
@@ -121,6 +126,14 @@ var arrows = map[string]arrow{
 	"integration/containers": {module: []string{"integration/atonce", "integration/boards", "integration/outside",
 		"integration/workload"}},
 	"integration/emulated": {module: []string{"integration/atonce", "integration/boards", "integration/outside"}},
+}
+
+// folders are the product's top-level folders. Each imports only those after it.
+var folders = []string{"cmd", "agent", "bootstrap", "discovery", "profiles", "systemd", "internal"}
+
+func folderRank(pkg string) int {
+	folder, _, _ := strings.Cut(pkg, "/")
+	return slices.Index(folders, folder)
 }
 
 // onlyIn names modules that a single package wraps for all others.
@@ -188,7 +201,7 @@ func checkImport(t *testing.T, path, dir, imported string, rule arrow) {
 	if own, ok := strings.CutPrefix(imported, "muster/"); ok {
 		forAll := own == "internal/quote" || own == "internal/duration" || own == "internal/spelling" ||
 			own == "internal/plain" || (own == "internal/regular" || own == "internal/linux") && !rule.pure
-		if !forAll && !slices.Contains(rule.module, own) {
+		if folderRank(own) < folderRank(dir) || !forAll && !slices.Contains(rule.module, own) {
 			t.Errorf("%s: %s must not import %s", path, dir, own)
 		}
 		return

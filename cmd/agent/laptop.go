@@ -14,7 +14,7 @@ import (
 	"muster/agent/control"
 	"muster/bootstrap/etcd"
 	"muster/cmd/agent/internal/output"
-	"muster/internal/remote"
+	"muster/cmd/agent/internal/remote"
 )
 
 // remoteVerbs read a fleet from a machine that is no board, when they are given --profile.

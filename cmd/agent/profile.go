@@ -13,7 +13,6 @@ import (
 	"muster/agent/statedir"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
-	"muster/internal/settings"
 	"muster/profiles"
 )
 
@@ -190,7 +189,7 @@ that only you can read.`,
 				}
 				return a.showWithSecret(p, out)
 			}
-			_, err = io.WriteString(a.stdout, settings.Annotated(p, origins))
+			_, err = io.WriteString(a.stdout, p.Annotated(origins))
 			return err
 		},
 	}

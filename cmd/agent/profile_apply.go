@@ -176,7 +176,7 @@ func (a *app) applyProfile(ctx context.Context, file string, o applyOptions) err
 	if err := objectTo(p, file, profiles.KeyLines(text), fleet); err != nil {
 		return err
 	}
-	values := settings.Of(p).Only(settings.Rolling)
+	values := p.Settings().Only(settings.Rolling)
 	differences := values.Differences(fleet.boards)
 	desired := fleet.editions.Desired
 	// An edition that changes no living board still reaches those that are off, and ends the report of a failure.
@@ -185,7 +185,7 @@ func (a *app) applyProfile(ctx context.Context, file string, o applyOptions) err
 		return a.sayln("the boards run with these settings already")
 	}
 	shown := changesText(differences, fleet)
-	for _, caution := range settings.Cautions(p, fleet.boards, fleet.voters) {
+	for _, caution := range p.Cautions(fleet.boards, fleet.voters) {
 		shown += caution + ".\n"
 	}
 	return a.rollOut(ctx, o, fleet, control.EditionOrder{Values: values}, shown)
@@ -193,7 +193,7 @@ func (a *app) applyProfile(ctx context.Context, file string, o applyOptions) err
 
 // objectTo refuses values that cannot or should not be rolled out. lines has the line of each key in the file.
 func objectTo(p *profiles.Profile, file string, lines map[string]int, fleet fleetSettings) error {
-	objections := settings.Objections(p, lines, fleet.boards, fleet.database)
+	objections := p.Objections(lines, fleet.boards, fleet.database)
 	if len(objections) == 0 {
 		return nil
 	}
@@ -241,7 +241,7 @@ func (a *app) profileBack(ctx context.Context, o applyOptions) error {
 	if restored == nil {
 		restored = values // an older agent
 	}
-	p, err := settings.Ruling(file, restored, nil).Over(file)
+	p, err := file.Overlaid(file.Ruling(restored, nil))
 	if err != nil {
 		return fmt.Errorf("the settings before do not fit this board's profile file: %w", err)
 	}
@@ -257,7 +257,7 @@ func (a *app) profileBack(ctx context.Context, o applyOptions) error {
 	}
 	shown := fleet
 	shown.boards = boards
-	text := changesText(settings.Of(p).Only(settings.Rolling).Differences(boards), shown)
+	text := changesText(p.Settings().Only(settings.Rolling).Differences(boards), shown)
 	return a.rollOut(ctx, o, fleet, control.EditionOrder{Values: values, Back: true}, "Back to "+before+".\n"+text)
 }
 

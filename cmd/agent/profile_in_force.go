@@ -34,15 +34,15 @@ func (a *app) overlay(file *profiles.Profile) (p *profiles.Profile, origins map[
 	record, err := statedir.RolloutOf(a.global.stateDir)
 	o := record.InForce()
 	edition := settings.Parse(o.Edition.Text)
-	ruling := settings.Ruling(file, edition, settings.Parse(o.Base))
+	ruling := file.Ruling(edition, settings.Parse(o.Base))
 	if err == nil {
-		p, err = ruling.Over(file)
+		p, err = file.Overlaid(ruling)
 	}
 	if err != nil {
 		fmt.Fprintln(a.stderr, "agent: warning: "+oneLine("the fleet's settings are left out: "+err.Error()))
 		return file, nil
 	}
-	own := settings.Of(file)
+	own := file.Settings()
 	origins = map[string]string{}
 	for _, key := range own.Differing(edition) {
 		if _, rules := ruling[key]; rules && o.Edition.Number == 0 {

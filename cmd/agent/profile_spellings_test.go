@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"muster/agent/control"
-	"muster/internal/settings"
 	"muster/profiles"
 )
 
@@ -48,7 +47,7 @@ func TestProfileApplySendsCleanSpellings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := settings.Of(p)
+	v := p.Settings()
 	if v["backup.every"] != "24h" || v["discovery.mdns"] != "false" || v["discovery.seeds"] != `["a:2379", "b:7946"]` {
 		t.Errorf("the edition is\n%s", v)
 	}

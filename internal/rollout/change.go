@@ -49,8 +49,8 @@ type Gate struct {
 	Probation time.Duration `json:"probation,omitempty"`
 }
 
-// of fills in the default. A new program or kernel can fail later than a new setting.
-func (g Gate) of(kind Kind) Gate {
+// Of fills in the default. A new program or kernel can fail later than a new setting.
+func (g Gate) Of(kind Kind) Gate {
 	switch {
 	case g.HealthyFor > 0:
 	case kind == Settings:
@@ -60,3 +60,6 @@ func (g Gate) of(kind Kind) Gate {
 	}
 	return g
 }
+
+// BatchesFrom is how many living standbys a fleet needs for them to change in batches.
+const BatchesFrom = 20

@@ -1,34 +1,9 @@
-// Package rollout decides when a board may change its settings, its version or its boot, and whether the change has
-// worked. It is pure: no clock, no I/O. Package agent/internal/rollouts carries out its steps.
-//
-// # Rules
-//
-//  1. A change begins only under the rollout lock, which one board holds at a time and which never expires. A change
-//     that kills its board therefore halts the rollout.
-//  2. The board must then pass the health gate: it is healthy for a while without a break.
-//  3. A board that fails the gate goes back by itself. That needs neither the lock nor a quorum.
-//  4. A board that went back keeps the lock until all members know of the failure, and a board asks for the lock only
-//     while it knows what all members know. So no second board takes a failed change.
-//  5. The first voter with a package leads during its gate.
-//  6. A package stays on probation. Root takes it back if it dies or keeps crashing (probation.go), the others wait
-//     for a board that is lost meanwhile, and they go back too once it has failed (recall.go).
-//
-// In a large fleet, a standby that has passed after all voters keeps the lock for a batch of other standbys (batch.go).
-// The rules hold for each of them under that lock. A change that harms only some standbys can then cost one batch.
-//
-// etcd grants no lease while its database is full. Then only settings change, so that the quota can be raised, and a
-// claim on the badge stands in for the lock. A claim is weaker: an agent that starts after the claimant has died does
-// not learn of it.
-//
-// # Beside the decision table
-//
-// [Decide] runs in every pass of the agent's loop, after bootstrap.Decide, and has no rows in that table. A board can
-// wait for the lock for days, and must meanwhile remain a standby that can take a seat, also in the eyes of older
-// versions. The only link is [RestartWish]: a voter restarts or reboots under the restart lock, like any other time.
+// Package rollout has the records and messages of a rollout, which the agent and root's commands share. It is pure.
+// The rules are in agent/internal/rollouts/decision, and root's side is in cmd/agent/internal/rollouts.
 //
 // # Where the state is
 //
-//   - The lock is an etcd lease: see [Lock].
+//   - The lock is an etcd lease, which names its holder by a [Token].
 //   - The [Journal] holds the fleet's orders and failures. Every board stores a copy, and boards whose copies differ
 //     merge them. It is not in etcd's keys: a restore would undo it, and a board needs its settings before its cluster.
 //   - The [Record] on the board's disk holds the journal and the [Trial] in progress. Each phase is stored before it

@@ -159,8 +159,8 @@ func mergeOrders(all []Order) []Order {
 // WithFailure stays well below the limit on their number.
 func mergeFailures(all []Failure) []Failure {
 	for i, f := range all {
-		all[i].Kind = Kind(cut(string(f.Kind), maxName))
-		all[i].Board, all[i].Why = cut(f.Board, maxName), cut(f.Why, maxWhy)
+		all[i].Kind = Kind(Cut(string(f.Kind), maxName))
+		all[i].Board, all[i].Why = Cut(f.Board, maxName), Cut(f.Why, maxWhy)
 	}
 	all = slices.DeleteFunc(all, func(f Failure) bool { return max(len(f.ID), len(f.From), len(f.To)) > maxName })
 	slices.SortFunc(all, func(a, b Failure) int {
@@ -172,8 +172,8 @@ func mergeFailures(all []Failure) []Failure {
 	return all[:min(len(all), 2*keptFailures)]
 }
 
-// cut shortens a text to at most n bytes, and leaves no part of a character, which JSON would replace.
-func cut(text string, n int) string { return strings.ToValidUTF8(text[:min(len(text), n)], "") }
+// Cut shortens a text to at most n bytes, and leaves no part of a character, which JSON would replace.
+func Cut(text string, n int) string { return strings.ToValidUTF8(text[:min(len(text), n)], "") }
 
 // Equal reports whether two journals have the same content.
 func (j Journal) Equal(o Journal) bool {
@@ -208,6 +208,14 @@ func (j Journal) Desired() Edition { return j.good(0) }
 // Previous returns the edition before Desired.
 func (j Journal) Previous() Edition { return j.good(1) }
 
+// Finished returns the newest edition that is done.
+func (j Journal) Finished() Edition {
+	if e := j.Desired(); e.State == Done {
+		return e
+	}
+	return j.Previous()
+}
+
 // WithEdition opens the next edition. It drops the failures of earlier editions, which nobody tries again.
 func (j Journal) WithEdition(text string) Journal {
 	number := j.Newest().Number + 1
@@ -223,13 +231,13 @@ func (j Journal) WithFailure(f Failure) Journal {
 	}
 	j = j.Merge(Journal{Round: j.Round, Failures: []Failure{f}})
 	if e := j.Newest(); e.ID == f.ID {
-		j = j.withVerdict(Failed)
+		j = j.WithVerdict(Failed)
 	}
 	return j
 }
 
-// withVerdict sets the state of the newest edition.
-func (j Journal) withVerdict(v Verdict) Journal {
+// WithVerdict sets the state of the newest edition.
+func (j Journal) WithVerdict(v Verdict) Journal {
 	e := j.Newest()
 	e.State = v
 	return j.Merge(Journal{Editions: []Edition{e}})
@@ -262,7 +270,7 @@ func (j Journal) Failure(c Change) (Failure, bool) {
 		return f, true
 	}
 	for _, f := range j.Failures {
-		if c.Kind == Package && f.Kind == Package && (f.To == c.To || f.ID == taggedPrefix+Tag(c.To)) {
+		if c.Kind == Package && f.Kind == Package && (f.To == c.To || f.ID == TaggedPrefix+Tag(c.To)) {
 			f.To = c.To
 			return f, true
 		}
@@ -270,13 +278,13 @@ func (j Journal) Failure(c Change) (Failure, bool) {
 	return Failure{}, false
 }
 
-// taggedPrefix and a tag make the ID under which a board cancels a version that it knows only from badges.
-const taggedPrefix = "package#"
+// TaggedPrefix and a tag make the ID under which a board cancels a version that it knows only from badges.
+const TaggedPrefix = "package#"
 
-// forbids reports whether the version of a tag has failed or was cancelled.
-func (j Journal) forbids(tag string) bool {
+// Forbids reports whether the version of a tag has failed or was cancelled.
+func (j Journal) Forbids(tag string) bool {
 	return slices.ContainsFunc(j.Failures, func(f Failure) bool {
-		return f.Kind == Package && (versionTag(f.To) == tag || f.ID == taggedPrefix+tag)
+		return f.Kind == Package && (VersionTag(f.To) == tag || f.ID == TaggedPrefix+tag)
 	})
 }
 

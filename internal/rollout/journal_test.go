@@ -8,6 +8,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
+)
+
+var (
+	t0      = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	ordered = Journal{}.WithEdition("a: 1")
+	upgrade = Change{ID: "package-2", Kind: Package, From: "1", To: "2", Etcd: 7}
 )
 
 // drift returns the journals of boards that gave orders, failed and met at random. Few values make many ties.
@@ -19,7 +26,7 @@ func drift(r *rand.Rand) []Journal {
 		case 0:
 			*j = j.WithEdition(few())
 		case 1:
-			*j = j.withVerdict(Done)
+			*j = j.WithVerdict(Done)
 		case 2:
 			*j = j.WithFailure(Failure{Change: j.Newest().Change(), Board: few()})
 		case 3:
@@ -125,7 +132,7 @@ func TestMergeIsBoundedInCounterSteps(t *testing.T) {
 func TestEditions(t *testing.T) {
 	var j Journal
 	for _, text := range []string{"1", "2", "3", "4"} {
-		j = j.WithEdition(text).withVerdict(Done)
+		j = j.WithEdition(text).WithVerdict(Done)
 	}
 	open := j.WithEdition("5")
 	back := open.WithFailure(Failure{Change: open.Newest().Change(), Board: "s1"})
@@ -138,7 +145,7 @@ func TestEditions(t *testing.T) {
 		{"done", j, "4", "3", 0},
 		{"open", open, "5", "4", 0},
 		{"failed", back, "4", "3", 1},
-		{"failed wins over done", open.withVerdict(Done).Merge(back), "4", "3", 1},
+		{"failed wins over done", open.WithVerdict(Done).Merge(back), "4", "3", 1},
 		{"a resume does not reopen it", back.Resumed().Merge(back), "4", "3", 0},
 		{"the next edition", back.WithEdition("6"), "6", "4", 0},
 		{"which keeps a package's failure", back.WithFailure(Failure{Change: upgrade}).WithEdition("6"), "6", "4", 1},
@@ -148,7 +155,7 @@ func TestEditions(t *testing.T) {
 			t.Errorf("%s: %+v", tt.name, j)
 		}
 	}
-	if open.Tag() == back.Tag() || back.Tag() == back.Resumed().Tag() || open.Tag() == open.withVerdict(Done).Tag() {
+	if open.Tag() == back.Tag() || back.Tag() == back.Resumed().Tag() || open.Tag() == open.WithVerdict(Done).Tag() {
 		t.Error("journals that differ have one tag")
 	}
 }

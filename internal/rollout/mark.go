@@ -27,8 +27,8 @@ func (s Step) Holds() bool {
 	return s == StepChanging || s == StepChecking || s == StepBack || s == StepHalted
 }
 
-// queued reports whether a board in this step is about to ask for the lock.
-func (s Step) queued() bool { return s == StepPreparing || s == StepWaiting }
+// Queued reports whether a board in this step is about to ask for the lock.
+func (s Step) Queued() bool { return s == StepPreparing || s == StepWaiting }
 
 // Mark is the part of a badge that concerns rollouts. The zero value is that of a version without rollouts.
 type Mark struct {
@@ -91,8 +91,8 @@ func ofLetter[T any](list []T, letter byte, unknown T) T {
 // Tag returns a digest of 24 bits, for a badge.
 func Tag(text string) string { return digest(text, 4) }
 
-// versionTag is Tag, and "" for no version.
-func versionTag(version string) string {
+// VersionTag is Tag, and "" for no version.
+func VersionTag(version string) string {
 	if version == "" {
 		return ""
 	}

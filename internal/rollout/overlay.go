@@ -1,7 +1,6 @@
 package rollout
 
 import (
-	"fmt"
 	"strings"
 )
 
@@ -55,19 +54,6 @@ type Declined struct {
 	Why    string `json:"why"`
 }
 
-// Fit says what Journal.Desired would make of this board's profile.
-type Fit struct {
-	Edition   string // its ID
-	Base      string // the file's values
-	Unchanged bool   // the board runs with those values already
-	Problem   string // why the result is no valid profile; else ""
-	Quota     int64  // its quota, if that is lower than the present one; else 0
-
-	Finished        string // Change.ID of Journal.Finished
-	FinishedProblem string // as Problem
-	Stale           bool   // the agent runs with other values than those of Record.InForce
-}
-
 // InForce returns the edition that an agent starts with, after Started.
 func (r Record) InForce() Overlay {
 	if r.Trial.Change.Kind == Settings && r.Trial.Phase == Checking {
@@ -76,16 +62,16 @@ func (r Record) InForce() Overlay {
 	return r.Applied
 }
 
-// declines reports whether the desired edition has failed on this board.
-func (r Record) declines() bool {
+// Declines reports whether the desired edition has failed on this board.
+func (r Record) Declines() bool {
 	return r.Declined.Change.ID == r.Journal.Desired().Change().ID && r.Declined.Round == r.Journal.Round
 }
 
-// behind reports whether this board has yet to try the desired edition.
-func (r Record) behind() bool { return r.Applied.Edition.ID != r.Journal.Desired().ID && !r.declines() }
+// Behind reports whether this board has yet to try the desired edition.
+func (r Record) Behind() bool { return r.Applied.Edition.ID != r.Journal.Desired().ID && !r.Declines() }
 
-// withApplied returns the record of a board that has passed an edition.
-func (r Record) withApplied(o Overlay) Record {
+// WithApplied returns the record of a board that has passed an edition.
+func (r Record) WithApplied(o Overlay) Record {
 	// The way back leads to the edition before in the journal. One that has failed since is not that.
 	if o.Before = r.Applied.Before; o.Edition.ID != r.Applied.Edition.ID && r.Journal.stands(r.Applied.Edition) {
 		o.Before = r.Applied.layer()
@@ -96,31 +82,3 @@ func (r Record) withApplied(o Overlay) Record {
 
 // stands reports whether the fleet runs an edition or can go back to it.
 func (j Journal) stands(e Edition) bool { return e.ID == j.Desired().ID || e.ID == j.Previous().ID }
-
-// desiredOverlay returns the desired edition as it would lie over this board's file.
-func (f Facts) desiredOverlay() Overlay {
-	return f.Record.OverlayOf(f.Record.Journal.Desired(), f.Fit.Base)
-}
-
-// settleEdition takes or declines the desired edition where that needs no trial.
-func (f Facts) settleEdition() (d Decision, settled bool) {
-	if d, settled := f.prepareForSeat(); settled {
-		return d, true
-	}
-	r, desired := f.Record, f.Record.Journal.Desired()
-	switch {
-	case r.Trial.Phase != "" || !r.behind() || f.Fit.Edition != desired.Change().ID:
-		return Decision{}, false
-	case f.Fit.Problem != "":
-		r.Declined = Declined{Change: desired.Change(), Round: r.Journal.Round, Why: f.Fit.Problem}
-	case f.Fit.Quota > 0 && f.Fit.Quota <= f.State.Space.Size && r.Journal.Newest().State != Failed:
-		// The board that took the order did not know this board's file. And the gate passes without a write.
-		r.Declined = Declined{Change: desired.Change(), Round: r.Journal.Round, Why: fmt.Sprintf(
-			"`etcd.quota` would be %d MiB here, which is not above the size of the database", f.Fit.Quota>>20)}
-	case f.Fit.Unchanged:
-		r = r.withApplied(f.desiredOverlay())
-	default:
-		return Decision{}, false
-	}
-	return Decision{Store: &r}, true
-}

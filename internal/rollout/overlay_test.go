@@ -26,25 +26,16 @@ func TestGoingBackRestoresTheOverlay(t *testing.T) {
 			j := r.Journal
 			r.Journal = map[string]Journal{
 				"open":  j.WithEdition("a: 1\n"),
-				"apply": j.WithEdition("a: 1\n").withVerdict(Done),
-				"fail":  j.withVerdict(Failed),
-				"back":  j.WithEdition("a: 1\n" + BackKey + ": " + j.Previous().Change().ID + "\n").withVerdict(Done),
+				"apply": j.WithEdition("a: 1\n").WithVerdict(Done),
+				"fail":  j.WithVerdict(Failed),
+				"back":  j.WithEdition("a: 1\n" + BackKey + ": " + j.Previous().Change().ID + "\n").WithVerdict(Done),
 			}[step]
 			if !missed {
-				r = r.withApplied(r.OverlayOf(r.Journal.Desired(), strconv.Itoa(i+1)))
+				r = r.WithApplied(r.OverlayOf(r.Journal.Desired(), strconv.Itoa(i+1)))
 			}
 		}
-		if r.Applied.Base != want || r.behind() {
+		if r.Applied.Base != want || r.Behind() {
 			t.Errorf("%s: %+v, want the base %s", steps, r.Applied, want)
-		}
-	}
-}
-
-func TestBoardDeclinesAQuotaBelowItsData(t *testing.T) {
-	for size, want := range map[int64]bool{0: false, 15 << 20: false, 16 << 20: true} {
-		d := Decide(given("v1", wants(edition), func(c *scene) { c.Fit.Quota, c.State.Space.Size = 16<<20, size }))
-		if got := d.Store != nil && d.Store.declines(); got != want {
-			t.Errorf("with %d bytes it declines: %v", size, got)
 		}
 	}
 }

@@ -49,8 +49,8 @@ func (p Probation) Request() Request {
 		OldEtcd: p.OldEtcd}
 }
 
-// isRecall reports whether an attempt is that of a probation. Its only trial is the turn to go back.
-func isRecall(attempt string) bool { return strings.HasSuffix(attempt, probationSuffix) }
+// IsRecall reports whether an attempt is that of a probation. Its only trial is the turn to go back.
+func IsRecall(attempt string) bool { return strings.HasSuffix(attempt, probationSuffix) }
 
 // Vitals is what the agent tells root about a version on probation.
 type Vitals struct {

@@ -1,13 +1,9 @@
 package rollout
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
-
-	"muster/bootstrap"
 )
 
 // State sums up the fleet's rollouts.
@@ -69,282 +65,20 @@ func BoardSteps() []string {
 	return all
 }
 
-const (
-	// heldTooLong is when a lock is reported even though its holder shows a trial.
-	heldTooLong = 30 * time.Minute
-	// orphanedAfter is how long a living holder may show no trial: badges lag behind the lock.
-	orphanedAfter = time.Minute
-
-	failedThere = ", and its change has failed; `agent rollout` there says why"
-
-	resumeHint = "`agent rollout resume` frees the lock and lets the next board go; `agent rollout cancel` frees it " +
-		"and stops the change"
-)
-
-// Progress describes the rollout. d is the present decision.
-func (f Facts) Progress(d Decision) Progress {
-	j := f.Record.Journal
-	p := Progress{State: Idle, Text: "no rollout is in progress", Edition: j.Desired().Number,
-		Applied: f.Record.Applied.Edition.Number, Why: d.Why, Failures: []string{}, Probation: f.probationState()}
-	if p.Informed = !f.Lock.AsOf.IsZero() && !f.alone() || f.lasts(f.Started, maxLockAge); f.Lock.AsOf.IsZero() {
-		p.Text = "no rollout is known; no quorum has answered yet"
-	}
-	if e := j.Newest(); e.ID != "" {
-		p.Newest = &EditionState{e.ID, e.Number, map[Verdict]string{Open: "open", Done: "done", Failed: "failed"}[e.State]}
-	}
-	for _, failure := range f.failures() {
-		p.Failures = append(p.Failures, failure.String())
-		p.State, p.Text, p.Hint, p.Kind = Stopped, failure.String(), retryHint(failure.Change), &failure.Kind
-	}
-	if f.Lock.Holder != 0 {
-		p.Holder, p.HeldFor = new(f.holderName()), new(int64(f.State.Now.Sub(f.Timers.Held).Seconds()))
-	}
-	boards := f.boards(d)
-	kind := f.Timers.kind // the holder may be off, or its badge may be ahead of the reading of the lock
-	for _, b := range boards {
-		p.Boards = append(p.Boards, b.BoardProgress)
-		if b.step.Holds() || kind == "" && b.step != StepNone && b.step != StepAside {
-			kind = b.kind
-		}
-	}
-	if p.Newest != nil && j.Newest().State == Open {
-		kind = cmp.Or(kind, Settings)
-	}
-	if kind == "" && f.Lock.Holder == 0 {
-		return p
-	}
-	p.State, p.Text, p.Hint = Running, f.runningText(kind, boards, d), ""
-	if kind != "" {
-		p.Kind = &kind
-	}
-	if why, hint := f.halt(boards, d); why != "" {
-		p.State, p.Text, p.Hint = Halted, "the rollout is halted: "+why, hint
-		return p
-	}
-	holder := f.holder()
-	for i, b := range boards {
-		if b.id == holder && b.Step == "off" {
-			p.Boards[i].Step = string(StepChanging) // its restart is part of the change
-		}
-	}
-	return p
-}
-
 // RollsSettings reports whether boards are taking an edition.
 func (p Progress) RollsSettings() bool {
 	return p.State == Running && p.Kind != nil && *p.Kind == Settings
 }
 
-// board is a BoardProgress with its facts. step is StepNone for a board that is off.
-type board struct {
-	BoardProgress
-	id   string
-	step Step
-	kind Kind
-	lags bool // its journal differs from this board's
+// ProbationState describes the probation of the running version.
+type ProbationState struct {
+	Version string `json:"version"`
+	Before  string `json:"before"` // the version that the board would go back to
+	Left    int64  `json:"seconds_left"`
 }
 
-func (f Facts) boards(d Decision) []board {
-	s, j := f.State, f.Record.Journal
-	names, journal, orders, holder := bootstrap.BoardNames(*s), j.Tag(), j.OrdersTag(), f.holder()
-	all := []board{{BoardProgress{names[s.Self.ID], cmp.Or(string(d.Step), "done")}, s.Self.ID, d.Step, d.Kind,
-		false}}
-	for _, p := range s.Peers {
-		m := ParseMark(p.Rollout)
-		b := board{BoardProgress{names[p.ID], cmp.Or(string(m.Step), "done")}, p.ID, m.Step, m.Kind,
-			m.Journal != journal}
-		switch {
-		case p.Left && !m.Step.Holds() && p.ID != holder:
-			continue
-		case !p.Alive:
-			b.Step, b.step = "off", StepNone
-		case p.Rollout == "":
-			b.Step = "unsupported"
-		case m.Step == StepNone && (m.Journal != journal || m.Orders != orders):
-			b.Step = "uninformed"
-		}
-		all = append(all, b)
-	}
-	slices.SortFunc(all, func(a, b board) int { return cmp.Compare(a.Name, b.Name) })
-	return all
-}
-
-func (f Facts) runningText(kind Kind, boards []board, d Decision) string {
-	what := map[Kind]string{"": "a change", Settings: f.Record.Journal.Desired().Change().String(),
-		Package: "a new version", Reboot: "a reboot"}[kind]
-	if kind == Settings && f.Record.Journal.Newest().State == Failed {
-		what = "back to " + what
-	}
-	for _, x := range f.failures() {
-		if kind == Package && x.Kind == Package && len(f.upgradesUnderWay(d)) == 0 {
-			what = "back from " + x.Change.String()
-		}
-	}
-	left, now, batch, holder := 0, "", 0, f.holder()
-	for _, b := range boards {
-		if b.step.Holds() {
-			if b.id != holder {
-				batch++
-			}
-			now = b.Name + map[Step]string{StepChanging: " is changing", StepChecking: " is being checked",
-				StepBack: " goes back"}[b.step]
-		} else if b.id != holder && f.stillToGo(b, kind) {
-			left++
-		}
-	}
-	switch {
-	case batch > 1 && f.Lock.Holder != 0:
-		now = fmt.Sprintf("%d standbys are changing together, under the lock of %s", batch, f.holderName())
-	case now != "":
-	case f.Lock.Holder != 0:
-		now = f.holderName() + " is changing"
-	case f.absentClaimant() != nil:
-		now = f.name(f.absentClaimant().ID) + " is changing"
-	case bootstrap.QuorumAnswers(*f.State) && f.unspared() != "":
-		now = "it waits, because " + f.unspared()
-	case f.holdsUpUpgrade(d) != nil:
-		now = "it waits, because " + f.lostText(f.holdsUpUpgrade(d))
-	case f.rotates():
-		now = "it waits, because " + whyRotates
-	case d.Step == StepAside:
-		now = d.Why
-	case left == 0:
-		return what + ": all boards that are on have passed"
-	default:
-		now = "the next board is about to begin"
-	}
-	return fmt.Sprintf("%s: %s; %d more to go", what, now, left)
-}
-
-// stillToGo reports whether a board that does not hold the lock has a change of that kind ahead of it. One that has not
-// heard of a failure yet still queues for the failed change, and will drop it.
-func (f Facts) stillToGo(b board, kind Kind) bool {
-	j := f.Record.Journal
-	failed := kind == Settings && j.Newest().State == Failed || kind != Settings &&
-		slices.ContainsFunc(f.failures(), func(x Failure) bool { return x.Kind == kind })
-	if failed && b.lags {
-		return false
-	}
-	return b.step != StepNone || b.Step == "uninformed"
-}
-
-// halt returns why nothing more rolls without the owner, or "".
-func (f Facts) halt(boards []board, d Decision) (why, hint string) {
-	name, holder := f.holderName(), f.holder()
-	for _, b := range boards {
-		if guest := holder != "" && b.id != holder && len(boards) >= BatchesFrom; guest && b.step == StepHalted {
-			if b.id == f.State.Self.ID {
-				return b.Name + " shares the lock of " + name + ": " + d.Why, resumeHint
-			}
-			return b.Name + " shares the lock of " + name + failedThere, resumeHint
-		}
-	}
-	for _, b := range boards {
-		switch {
-		case b.step == StepConfirm:
-			return b.Name + " is the last member with the old minor version of etcd; once it is upgraded, or " +
-					"replaced by an upgraded board, no board can go back",
-				"`agent rollout confirm` saves a snapshot and lets it go on"
-		case b.step == StepHalted && b.id == f.State.Self.ID:
-			return b.Name + " holds the lock: " + d.Why, resumeHint
-		case b.step == StepHalted && len(f.lostGuests()) > 0:
-			return b.Name + " holds the lock: its batch has not finished on " + f.names(f.lostGuests()), resumeHint
-		case b.step == StepHalted:
-			return b.Name + " holds the lock" + failedThere, resumeHint
-		}
-	}
-	if p := f.absentClaimant(); p != nil && f.lasts(p.Since, f.Gate.Timeout) {
-		return f.name(p.ID) + " began its change and has not come back", "look at " + f.name(p.ID) + "; the rollout " +
-			"goes on by itself if it returns healthy; otherwise " + resumeHint
-	}
-	if p := f.holdsUpUpgrade(d); p != nil && f.lasts(p.Since, backWithin) {
-		return f.lostText(p), "look at " + f.name(p.ID) + "; the rollout goes on by itself if it returns healthy; " +
-			"otherwise `agent rollout resume` lets the next board go, and `agent rollout cancel` stops the change"
-	}
-	alive := slices.ContainsFunc(boards, func(b board) bool { return b.id == holder && b.Step != "off" })
-	switch {
-	case f.Lock.Holder == 0:
-	case !alive && f.lasts(f.Timers.Orphaned, f.lostAfter()):
-		return name + " took the lock and has not come back", "look at " + name + "; the rollout goes on by itself " +
-			"if it returns healthy; otherwise " + resumeHint
-	case alive && f.lasts(f.Timers.Orphaned, orphanedAfter):
-		return name + " holds the lock and knows of no change; its card was replaced, or the cluster was restored " +
-			"from a snapshot", resumeHint
-	case f.lasts(f.Timers.Held, heldTooLong+f.Gate.HealthyFor):
-		return name + " has held the lock for over half an hour", "`agent rollout` on " + name + " says why"
-	}
-	return "", ""
-}
-
-// lostGuests returns the boards that were last seen changing under another board's lock, in the present rollout.
-func (f Facts) lostGuests() (ids []string) {
-	own := f.Record.Journal.Tag()
-	for _, p := range f.peers() {
-		if !p.Alive && p.Step.Holds() && p.Journal == own && TokenOf(p.ID) != f.Lock.Holder && p.Role == "standby" {
-			ids = append(ids, p.ID)
-		}
-	}
-	if len(f.State.Peers)+1 < BatchesFrom {
-		return nil
-	}
-	return ids
-}
-
-// lostAfter is how long the holder may be gone before the rollout counts as halted. An agent that a package has broken
-// stays silent until its guard has given up on it and installed the old package.
-func (f Facts) lostAfter() time.Duration {
-	if f.Timers.kind != Package {
-		return f.Gate.Timeout
-	}
-	return f.Gate.Timeout + f.Gate.of(Package).HealthyFor + 2*time.Minute
-}
-
-func (f Facts) holderName() string {
-	if holder := f.holder(); holder != "" {
-		return f.name(holder)
-	}
-	if lost := f.Record.Lost; lost.Token == f.Lock.Holder {
-		return lost.Name
-	}
-	return "a board that this board has not seen"
-}
-
-// failures returns the failures that the owner has not dealt with.
-func (f Facts) failures() []Failure {
-	return slices.DeleteFunc(slices.Clone(f.Record.Journal.Failures), func(x Failure) bool {
-		superseded := x.Kind == Package && f.Version != x.From && f.Version != x.To
-		return x.Board == "" || superseded
-	})
-}
-
-func retryHint(c Change) string {
-	if c.Kind == Settings {
-		return "correct the file and run `agent profile apply FILE` again, or clear this report with " +
-			"`agent rollout resume`"
-	}
-	return "install a corrected version, or run `agent rollout resume`, which clears this report and allows this " +
-		"version again"
-}
-
-// Warnings returns what the owner should know of rollouts.
-func (f Facts) Warnings(p Progress) []bootstrap.Warning {
-	var all []bootstrap.Warning
-	switch {
-	case p.State == Halted && strings.Contains(p.Hint, "confirm"):
-		all = append(all, bootstrap.Warning{Name: "rollout/confirm", What: "an upgrade waits for confirmation",
-			Text: p.Text + "; " + p.Hint})
-	case p.State == Halted:
-		all = append(all, bootstrap.Warning{Name: "rollout/halted", What: "a rollout is halted",
-			Text: p.Text + "; " + p.Hint})
-	}
-	for _, failure := range f.failures() {
-		all = append(all, bootstrap.Warning{Name: "rollout/failed", What: "a change was taken back",
-			Text: failure.String() + "; no other board takes it; " + retryHint(failure.Change)})
-	}
-	if r := f.Record; r.declines() && r.Applied.Edition.ID != r.Journal.Desired().ID {
-		all = append(all, bootstrap.Warning{Name: "rollout/declined", What: "this board lacks the fleet's settings",
-			Text: fmt.Sprintf("%s failed on this board alone: %s; fix that, and `agent rollout resume` tries again",
-				r.Declined.Change, r.Declined.Why)})
-	}
-	return append(all, f.keptWarning()...)
+// String is a line of `agent rollout`.
+func (p ProbationState) String() string {
+	left := strings.TrimSuffix((time.Duration((p.Left+59)/60) * time.Minute).String(), "0s")
+	return fmt.Sprintf("version %s, for %s more; if it fails, this board goes back to %s", p.Version, left, p.Before)
 }

@@ -1,6 +1,11 @@
 package rollout
 
-import "fmt"
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"strings"
+)
 
 // Record is what a board stores about rollouts. The version that a package brings reads the record of the version
 // before, and the other way round: add fields, and change none.
@@ -106,8 +111,8 @@ func (r Record) Started(version, boot string) Record {
 	return r
 }
 
-// withFailure records that a change failed on this board. Other boards go back only from an edition that is open.
-func (r Record) withFailure(c Change, board, why string) Record {
+// WithFailure records that a change failed on this board. Other boards go back only from an edition that is open.
+func (r Record) WithFailure(c Change, board, why string) Record {
 	if e := r.Journal.Newest(); c.Kind == Settings && (e.ID != c.ID || e.State == Done) {
 		r.Declined = Declined{Change: c, Round: r.Journal.Round, Why: why}
 	} else if c.Kind == Package {
@@ -122,4 +127,28 @@ func (r Record) withFailure(c Change, board, why string) Record {
 func (r Record) Equal(o Record) bool {
 	return r.Journal.Equal(o.Journal) && r.Applied == o.Applied && r.Declined == o.Declined && r.Trial == o.Trial &&
 		r.Last == o.Last && r.Lost == o.Lost && r.Batch == o.Batch && r.Offered == o.Offered
+}
+
+// Checks are the URLs that answered before a change.
+type Checks struct {
+	// Of names the trial. An older agent keeps these keys while it goes on to other trials.
+	Of   string `json:"of"`
+	URLs string `json:"urls"` // with spaces between
+}
+
+// Required returns the URLs that must answer for the trial to pass.
+func (t Trial) Required() []string {
+	if t.Checks.Of != t.Change.ID+t.Attempt {
+		return nil
+	}
+	return strings.Fields(t.Checks.URLs)
+}
+
+// Token names the holder of the lock: a hash of its board ID. 0 means nobody.
+type Token uint32
+
+// TokenOf returns a board's token.
+func TokenOf(board string) Token {
+	sum := sha256.Sum256([]byte(board))
+	return max(Token(binary.BigEndian.Uint32(sum[:])), 1)
 }

@@ -1,7 +1,6 @@
 package rollout
 
 import (
-	"fmt"
 	"time"
 )
 
@@ -50,44 +49,4 @@ type Reply struct {
 	// Stopped says, from StageBegin on, that the change has failed or was cancelled; else "".
 	Stopped string `json:"stopped,omitempty"`
 	Vitals  Vitals `json:"vitals,omitzero"` // StageWatch
-}
-
-// Refusal returns why root's request to begin a change cannot be accepted, or "".
-func (f Facts) Refusal(r Request) string {
-	t := f.Record.Trial
-	if r.Stage != StageWait || r.Attempt == t.Attempt {
-		return ""
-	}
-	if failure, ok := f.Record.Journal.Failure(r.Change); ok {
-		return failure.String()
-	}
-	switch {
-	case f.Request.Stage == StageWait && f.Request.Attempt != r.Attempt:
-		return fmt.Sprintf("another command on this board waits for %s", f.Request.Change)
-	case t.Attempt != "" && t.Phase != Asking && t.Phase != Stuck && t.Phase != Releasing && !f.overdue():
-		return fmt.Sprintf("%s is in progress on this board", t.Change)
-	}
-	return ""
-}
-
-// Reply answers a request from the last decision.
-func (f Facts) Reply(r Request, d Decision) Reply {
-	out := Reply{Why: d.Why, Hint: d.Hint, Refusal: f.Refusal(r), Serves: f.serves()}
-	if failure, ok := f.Record.Journal.Failure(r.Change); ok && r.Stage == StageWait {
-		out.Refusal = failure.String()
-	} else if ok {
-		out.Stopped = failure.String()
-	}
-	if r.Stage == StageWatch {
-		out.Vitals = f.vitals(r)
-	}
-	switch t, last := f.Record.Trial, f.Record.Last; r.Attempt {
-	case t.Attempt:
-		out.Phase, out.Gate = t.Phase, t.Gate
-	case last.Attempt:
-		if last.Result != ResultWithdrawn || r.Stage != StageWait {
-			out.Result, out.Why, out.Hint = last.Result, last.Why, ""
-		}
-	}
-	return out
 }

@@ -2,14 +2,7 @@ package settings
 
 import (
 	"maps"
-
-	"muster/profiles"
 )
-
-// Overridden returns the keys in which an edition keeps a file's value out of force.
-func Overridden(file *profiles.Profile, edition, base Values) []string {
-	return Ruling(file, edition, base).Differing(Of(file))
-}
 
 // Yielded returns a base with which the file wins in these keys, whatever its values. Older versions read it alike.
 func Yielded(base Values, keys []string) Values {

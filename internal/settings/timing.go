@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"muster/profiles"
 )
 
 // timing is a board's raft timing.
@@ -33,10 +31,10 @@ func (t timing) toward(goal timing) timing {
 	return timing{max((t.heartbeat / 5).Truncate(time.Millisecond), goal.heartbeat), 2 * t.heartbeat}
 }
 
-// timingObjections refuses a step after which members with the old and the new timing could not follow each other. The
+// TimingObjections refuses a step after which members with the old and the new timing could not follow each other. The
 // leader changes last, so a step to a much slower timing would pass, and only the way back would fail.
-func timingObjections(p *profiles.Profile, boards []Board) []Objection {
-	goal := timingOf(Of(p))
+func TimingObjections(wanted Values, boards []Board) []Objection {
+	goal := timingOf(wanted)
 	// A board with a timing of its own may be brought into line. A single voter follows nobody.
 	if len(boards) < 2 || slices.ContainsFunc(boards, func(b Board) bool { return timingOf(b.Values) == goal }) {
 		return nil

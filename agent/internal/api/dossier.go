@@ -21,7 +21,6 @@ import (
 	"muster/bootstrap/etcd"
 	"muster/discovery"
 	"muster/internal/bugreport"
-	"muster/internal/settings"
 )
 
 const (
@@ -121,7 +120,7 @@ func (s *Server) ownDossier(ctx context.Context) (json.RawMessage, error) {
 	var secrets []string
 	if p := v.Profile; p != nil {
 		_, secret, _ := strings.Cut(p.Secret.Reveal(), "-")
-		d.Settings, secrets = settings.Of(p), []string{secret, p.PageToken()}
+		d.Settings, secrets = p.Settings(), []string{secret, p.PageToken()}
 	}
 	var failed [4]error
 	var document []byte

@@ -6,13 +6,12 @@ import (
 	"slices"
 
 	"muster/agent/control"
-	"muster/internal/remote"
 	"muster/profiles"
 )
 
 // Visitors returns what serves machines that are no boards, on the connections that gossip hands over.
 func (s *Server) Visitors() func(net.Conn, func()) {
-	return remote.NewServer(control.RemoteHandler(s, s.directory), func() (string, *profiles.Authority) {
+	return control.NewRemoteServer(control.RemoteHandler(s, s.directory), func() (string, *profiles.Authority) {
 		v, err := s.awaitView()
 		if err != nil {
 			return "", nil

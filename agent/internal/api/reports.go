@@ -16,7 +16,6 @@ import (
 	"muster/agent/control"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
-	"muster/internal/settings"
 )
 
 const (
@@ -50,7 +49,7 @@ func (s *Server) Report() control.Report {
 		r.Blocked = append(r.Blocked, control.Blocked{Board: port.Board, Port: port.Number, Loss: loss[port.Loss]})
 	}
 	if v.Profile != nil {
-		r.Settings = settings.Of(v.Profile)
+		r.Settings = v.Profile.Settings()
 	}
 	if s.Rollouts != nil {
 		r.Following = s.Rollouts.Following()

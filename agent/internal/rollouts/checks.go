@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"muster/internal/rollout"
+	"muster/agent/internal/rollouts/decision"
 )
 
 const (
@@ -42,7 +42,7 @@ func (c *checker) ask(ctx context.Context, s *Service) {
 		all.Wait()
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		answers := map[string]rollout.Answer{}
+		answers := map[string]decision.Answer{}
 		for i, url := range urls {
 			a := s.facts.Answers[url]
 			if a.At, a.Fault = time.Now(), faults[i]; a.Fault == "" {

@@ -9,7 +9,7 @@ import (
 	"muster/profiles"
 )
 
-// Apply opens an edition of the fleet's settings. boards and database are as for settings.Objections.
+// Apply opens an edition of the fleet's settings. boards and database are as for Profile.Objections.
 func (s *Service) Apply(a control.EditionOrder, boards []settings.Board, database int64) (rollout.Edition, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -43,7 +43,7 @@ func (s *Service) checked(a control.EditionOrder, boards []settings.Board, datab
 	for key := range values {
 		set[key] = 0
 	}
-	p, err := values.Over(s.fleet.File)
+	p, err := s.fleet.File.Overlaid(values)
 	if before := s.facts.Record.Journal.Previous(); a.Back {
 		values, set = settings.Parse(before.Text), nil
 		values[rollout.BackKey] = before.Change().ID
@@ -52,7 +52,7 @@ func (s *Service) checked(a control.EditionOrder, boards []settings.Board, datab
 	if err != nil {
 		return nil, refused("with this board's profile file the values are not valid: " + err.Error())
 	}
-	if all := settings.Objections(p, set, boards, database); len(all) > 0 {
+	if all := p.Objections(set, boards, database); len(all) > 0 {
 		return nil, refused(all[0].Key + ": " + all[0].Why + "; " + all[0].Remedy)
 	}
 	return values, nil
@@ -79,7 +79,7 @@ func (s *Service) Editions() control.Editions {
 	}
 	all := control.Editions{Desired: of(j.Desired()), Previous: of(j.Previous()), Newest: j.Newest().ID}
 	if p, err := s.restored(); err == nil {
-		all.Restored = settings.Of(p).Only(settings.Rolling)
+		all.Restored = p.Settings().Only(settings.Rolling)
 	}
 	return all
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster/agent/internal/peer"
+	"muster/agent/internal/rollouts/decision"
 	"muster/internal/rollout"
 	"muster/internal/settings"
 )
@@ -14,7 +15,7 @@ type Message struct {
 	Answer   bool            `json:"answer"`
 	Journal  rollout.Journal `json:"journal"`
 	Settings string          `json:"settings"` // the fleet-wide values in force
-	Note     *rollout.Note   `json:"note,omitempty"`
+	Note     *decision.Note  `json:"note,omitempty"`
 }
 
 // Messages is their kind.
@@ -30,7 +31,7 @@ type exchange struct {
 	asked    map[rollout.Mark]time.Time // by the digests of the other board
 	answered map[rollout.Mark]bool      // likewise
 	settings map[string]settings.Values // of other boards, by their tag
-	notes    rollout.Notes              // that were sent
+	notes    decision.Notes             // that were sent
 }
 
 func newExchange() exchange {
@@ -54,7 +55,7 @@ func (e *exchange) ask(s *Service) {
 	if !s.fleet.Gossips || len(peers) == 0 {
 		return
 	}
-	e.notes = s.facts.Post(e.notes, func(board string, n rollout.Note) {
+	e.notes = s.facts.Post(e.notes, func(board string, n decision.Note) {
 		m := s.message(true) // with the journal, so that a host learns of a failure before it frees the lock
 		m.Note = &n
 		peer.Post(s.config.Router, board, Messages, m)

@@ -12,6 +12,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/internal/parcels"
+	"muster/agent/internal/rollouts/decision"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/internal/format"
@@ -46,7 +47,7 @@ type follower struct {
 
 // follow sets Facts.Pending, and takes the next step towards root. The caller holds s.mu.
 func (f *follower) follow(s *Service) {
-	if s.facts.Pending = (rollout.Pending{}); s.fleet.File == nil {
+	if s.facts.Pending = (decision.Pending{}); s.fleet.File == nil {
 		return
 	}
 	f.verify(s)
@@ -56,7 +57,7 @@ func (f *follower) follow(s *Service) {
 	plan := parcels.Plan{Sources: s.sources()}
 	troubles := map[string]string{}
 	var request signed.Request
-	var next, aside rollout.Pending
+	var next, aside decision.Pending
 	for _, v := range f.orders {
 		if plan.Keep = append(plan.Keep, v.Packages...); !f.open(s, v) {
 			continue
@@ -118,10 +119,10 @@ func (f *follower) readRecord(s *Service) {
 }
 
 // step returns what an open order waits for, and whether its request is due.
-func (f *follower) step(s *Service, v signed.Verified, duty signed.Duty, q signed.Request) (rollout.Pending, bool) {
-	p := rollout.Pending{Change: v.Entry().Change(), Why: "it waits for muster-upgrade.service to begin the signed " +
+func (f *follower) step(s *Service, v signed.Verified, duty signed.Duty, q signed.Request) (decision.Pending, bool) {
+	p := decision.Pending{Change: v.Entry().Change(), Why: "it waits for muster-upgrade.service to begin the signed " +
 		"order"}
-	unable := func(why string) rollout.Pending { return rollout.Pending{Change: p.Change, Why: why, Unable: true} }
+	unable := func(why string) decision.Pending { return decision.Pending{Change: p.Change, Why: why, Unable: true} }
 	const again = "`agent rollout resume` then tries again"
 	switch {
 	case duty.Unable != "":

@@ -6,16 +6,16 @@ import (
 	"time"
 
 	"muster/agent/internal/monitor"
+	"muster/agent/internal/rollouts/decision"
 	"muster/bootstrap/etcd"
-	"muster/internal/rollout"
 )
 
 // leadRetry leaves another board that has just been made leader the time for its purpose, such as moving a seat.
 const leadRetry = 5 * time.Second
 
-// takeLead carries out rollout.TakeLead in the background. The caller holds s.mu.
+// takeLead carries out decision.TakeLead in the background. The caller holds s.mu.
 func (s *Service) takeLead(ctx context.Context) {
-	if s.decision.Do != rollout.TakeLead || time.Since(s.leadAsked) < leadRetry {
+	if s.decision.Do != decision.TakeLead || time.Since(s.leadAsked) < leadRetry {
 		return
 	}
 	s.leadAsked = time.Now()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"muster/agent/internal/monitor"
+	"muster/agent/internal/rollouts/decision"
 	"muster/bootstrap/etcd"
 	"muster/internal/rollout"
 )
@@ -17,7 +18,7 @@ const lockRetry = time.Second
 type lockClient struct {
 	busy     bool
 	failedAt time.Time
-	doubt    time.Time // see rollout.Lock
+	doubt    time.Time // see decision.Lock
 	holders  string    // the other board that showed a trial in the last pass
 }
 
@@ -39,11 +40,11 @@ func (l *lockClient) act(ctx context.Context, s *Service) {
 		m.Refresh.Send() // a standby polls seldom, and may be next or get the owner's next order
 	}
 	l.holders = holders
-	if do != rollout.TakeLock && do != rollout.ReleaseLock || l.busy || time.Since(l.failedAt) < lockRetry {
+	if do != decision.TakeLock && do != decision.ReleaseLock || l.busy || time.Since(l.failedAt) < lockRetry {
 		return
 	}
 	token, change := rollout.TokenOf(s.facts.State.Self.ID), (*etcd.Client).ReleaseRolloutLock
-	if l.busy = true; do == rollout.TakeLock {
+	if l.busy = true; do == decision.TakeLock {
 		// The trial must not end on a reading from before the grant.
 		change, l.doubt = (*etcd.Client).TakeRolloutLock, time.Now()
 	}
@@ -55,10 +56,10 @@ func (l *lockClient) act(ctx context.Context, s *Service) {
 		switch {
 		case err != nil:
 			s.config.Log.Debug().Err(err).Msg("the request for the rollout lock will be retried")
-			if l.failedAt = time.Now(); do == rollout.TakeLock {
+			if l.failedAt = time.Now(); do == decision.TakeLock {
 				l.doubt = l.failedAt
 			}
-		case do == rollout.TakeLock && l.failedAt.IsZero():
+		case do == decision.TakeLock && l.failedAt.IsZero():
 			l.doubt = time.Time{}
 		}
 		s.Changed.Send()

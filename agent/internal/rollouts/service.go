@@ -17,6 +17,7 @@ import (
 	"muster/agent/internal/monitor"
 	"muster/agent/internal/parcels"
 	"muster/agent/internal/peer"
+	"muster/agent/internal/rollouts/decision"
 	"muster/agent/internal/wake"
 	"muster/agent/statedir"
 	"muster/bootstrap"
@@ -54,8 +55,8 @@ type Service struct {
 	Parcels *parcels.Store
 
 	mu       sync.Mutex
-	facts    rollout.Facts // State is nil before the first pass
-	decision rollout.Decision
+	facts    decision.Facts // State is nil before the first pass
+	decision decision.Decision
 	fleet    Fleet
 	settings ownSettings
 	request  rollout.Request
@@ -86,7 +87,7 @@ func Open(c Config) *Service {
 		c.Log.Warn().Err(err).Msg("rollout.json cannot be read; the fleet's settings will be relearned from the " +
 			"other boards")
 	}
-	s.facts = rollout.Facts{Record: stored, Started: c.Started, Version: c.Version, Boot: c.Boot}
+	s.facts = decision.Facts{Record: stored, Started: c.Started, Version: c.Version, Boot: c.Boot}
 	s.store(stored.Started(c.Version, s.facts.Boot))
 	// After a start that could not be counted, a change that crashes the agent would be tried for ever.
 	if s.inForce = stored.Applied; s.unsaved == "" {
@@ -111,14 +112,14 @@ func (s *Service) Pass(ctx context.Context, state bootstrap.State, f Fleet) (res
 	// A stored record calls for the next decision at once. A failing disk ends the series.
 	for range 4 {
 		s.facts = s.facts.Fold()
-		if s.decision = rollout.Decide(s.facts); s.decision.Store == nil || !s.store(*s.decision.Store) {
+		if s.decision = decision.Decide(s.facts); s.decision.Store == nil || !s.store(*s.decision.Store) {
 			break
 		}
 		s.settings.update(f, s.facts.Record)
 		s.facts.Fit = s.settings.fit
 		s.Changed.Send()
 	}
-	if why, _ := rollout.RestartWish(s.facts); why == "" {
+	if why, _ := decision.RestartWish(s.facts); why == "" {
 		s.wished = time.Time{}
 	} else if s.wished.IsZero() {
 		s.wished = state.Now
@@ -133,7 +134,7 @@ func (s *Service) Pass(ctx context.Context, state bootstrap.State, f Fleet) (res
 		s.checker.ask(ctx, s)
 		s.exchange.ask(s)
 	}
-	return s.decision.Do == rollout.RestartNow
+	return s.decision.Do == decision.RestartNow
 }
 
 func (s *Service) observe() {
@@ -148,7 +149,7 @@ func (s *Service) observe() {
 			Probation: cmp.Or(p.Rollout.Probation, -1)}
 		f.CheckURLs = p.RolloutChecks
 		read := s.fleet.Monitor.RolloutLock()
-		f.Lock = rollout.Lock{Holder: rollout.Token(read.Holder), AsOf: read.At, Doubt: s.lock.doubt}
+		f.Lock = decision.Lock{Holder: rollout.Token(read.Holder), AsOf: read.At, Doubt: s.lock.doubt}
 	}
 }
 
@@ -205,7 +206,7 @@ func (s *Service) log(name, text string) {
 func (s *Service) Spare() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	why, reboot := rollout.RestartWish(s.facts)
+	why, reboot := decision.RestartWish(s.facts)
 	s.spared = reboot
 	return reboot || why == "" // the wish may have ended in this pass
 }
@@ -218,7 +219,7 @@ func (s *Service) Mark() string {
 }
 
 func (s *Service) mark() rollout.Mark {
-	m := rollout.MarkOf(s.facts, s.decision, s.settings.tag)
+	m := decision.MarkOf(s.facts, s.decision, s.settings.tag)
 	if s.facts.State == nil && s.facts.Record.Trial.Phase != "" {
 		// The first badge is shown before the first decision.
 		m.Step, m.Kind = rollout.StepChanging, s.facts.Record.Trial.Change.Kind
@@ -240,7 +241,7 @@ func (s *Service) View() View {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := s.facts.Progress(s.decision)
-	why, _ := rollout.RestartWish(s.facts)
+	why, _ := decision.RestartWish(s.facts)
 	// A board that waits for another's lock is woken by that board's badge.
 	rests := s.decision.Step == rollout.StepWaiting && s.facts.Lock.Holder != 0
 	return View{Progress: p, Restart: bootstrap.RestartWish{Since: s.wished, Why: why},

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/agent/internal/rollouts/decision"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/internal/rollout"
@@ -39,7 +40,7 @@ func (s *Service) keepWayBack(file *profiles.Profile) {
 	if r.Trial.Phase != rollout.Checking || r.Trial.Starts > 1 || !r.Journal.Desired().Fresh() {
 		return
 	}
-	was, is, edition := settings.Parse(tried.Base), settings.Of(file), settings.Parse(tried.Edition.Text)
+	was, is, edition := settings.Parse(tried.Base), file.Settings(), settings.Parse(tried.Edition.Text)
 	keys := slices.DeleteFunc(was.Differing(is), func(key string) bool { return is[key] != edition[key] })
 	if len(keys) == 0 {
 		return
@@ -92,7 +93,7 @@ func (s *Service) Unready(o bootstrap.Observation) bootstrap.Unready {
 
 // overlaid returns a profile file under an edition.
 func overlaid(file *profiles.Profile, o rollout.Overlay) (*profiles.Profile, error) {
-	return settings.Ruling(file, settings.Parse(o.Edition.Text), settings.Parse(o.Base)).Over(file)
+	return file.Overlaid(file.Ruling(settings.Parse(o.Edition.Text), settings.Parse(o.Base)))
 }
 
 // ownSettings caches what follows from this board's profile and the desired edition.
@@ -100,7 +101,7 @@ type ownSettings struct {
 	profile *profiles.Profile
 	shared  settings.Values // those that all boards should have alike
 	tag     string
-	fit     rollout.Fit
+	fit     decision.Fit
 	inForce rollout.Overlay // of the record that fit was made for
 
 	differsSince time.Time
@@ -112,11 +113,11 @@ func (o *ownSettings) update(f Fleet, r rollout.Record) {
 		finished.Change().ID == o.fit.Finished && r.InForce() == o.inForce {
 		return
 	}
-	o.profile, o.shared = f.Profile, settings.Of(f.Profile).Only(settings.Rolling, settings.Fixed)
+	o.profile, o.shared = f.Profile, f.Profile.Settings().Only(settings.Rolling, settings.Fixed)
 	o.tag, o.inForce = rollout.Tag(o.shared.String()), r.InForce()
-	o.fit = rollout.Fit{Edition: desired.Change().ID, Finished: finished.Change().ID,
-		Base: settings.Of(f.File).Only(settings.Rolling).String()}
-	runs := func(p *profiles.Profile) bool { return len(settings.Of(p).Differing(o.shared)) == 0 }
+	o.fit = decision.Fit{Edition: desired.Change().ID, Finished: finished.Change().ID,
+		Base: f.File.Settings().Only(settings.Rolling).String()}
+	runs := func(p *profiles.Profile) bool { return len(p.Settings().Differing(o.shared)) == 0 }
 	const invalid = "the settings are not valid together with this board's profile file: "
 	if p, err := overlaid(f.File, o.inForce); err == nil {
 		o.fit.Stale = !runs(p)

@@ -33,13 +33,13 @@ func TestJoinLetsTheFileWin(t *testing.T) {
 func TestGoingBackUndoesTheAppliedEdit(t *testing.T) {
 	dir, before := trying(t)
 	r, err := statedir.RolloutOf(dir.Path())
-	r.Trial.Overlay.Base = settings.Of(before).String()
-	file, invalid := settings.Values{"etcd.quota": "4GiB", "etcd.history": "3h"}.Over(before)
+	r.Trial.Overlay.Base = before.Settings().String()
+	file, invalid := before.Overlaid(settings.Values{"etcd.quota": "4GiB", "etcd.history": "3h"})
 	if err := errors.Join(err, invalid, dir.KeepRollout(r)); err != nil {
 		t.Fatal(err)
 	}
 	for i, want := range []string{"4GiB", "4GiB", "2GiB", "2GiB"} {
-		if got := settings.Of(start(dir).Profile(file)); got["etcd.quota"] != want || got["etcd.history"] != "3h" {
+		if got := start(dir).Profile(file).Settings(); got["etcd.quota"] != want || got["etcd.history"] != "3h" {
 			t.Errorf("start %d: want the quota %s and the other edit, got\n%s", i+1, want, got)
 		}
 	}
@@ -62,7 +62,7 @@ func TestAgentRefusesWhatCannotWork(t *testing.T) {
 		s.facts.Record = rollout.Record{Journal: j, Applied: rollout.Overlay{Edition: j.Desired()}}
 		s.facts.State = &bootstrap.State{Observation: bootstrap.Observation{Now: time.Now(),
 			Cluster: bootstrap.Cluster{ID: "c", AsOf: time.Now().Add(-time.Millisecond), Members: []bootstrap.Member{{}}}}}
-		b := settings.Board{Host: "a", Values: settings.Of(s.fleet.Profile)}
+		b := settings.Board{Host: "a", Values: s.fleet.Profile.Settings()}
 		order := control.EditionOrder{Values: settings.Parse(text), After: j.Newest().ID, Back: text == "back"}
 		_, err := s.Apply(order, []settings.Board{b, b, b}, 3<<30)
 		if opened := s.Editions().Desired.Number == 2; opened != (want == "") ||

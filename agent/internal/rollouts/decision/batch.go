@@ -1,0 +1,202 @@
+package decision
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"muster/bootstrap"
+	"muster/internal/rollout"
+)
+
+// In a large fleet, a standby that has passed keeps the lock and hosts a batch: other standbys, its guests, change
+// together under that lock. The host stores their IDs before it lets them begin, and keeps the lock until each has said
+// that its trial is over. So a guest that dies halts the rollout, and a version without batches sees one long trial.
+
+const (
+	// maxBatch bounds the harm of one batch, and its load: all other boards must verify each board that restarts.
+	maxBatch = 10
+	// gatherFor is how long a host waits for the boards that it has asked. A version without batches never answers.
+	gatherFor = 5 * time.Second
+	// crowdGatherFor is the same in a crowd, whose standbys take seconds to learn who holds the lock.
+	crowdGatherFor = 20 * time.Second
+)
+
+// batchSize returns how many standbys may change together: as many as have passed, and at most a quarter of all.
+func batchSize(standbys, passed int) int {
+	if standbys < rollout.BatchesFrom {
+		return 0
+	}
+	return min(passed, standbys/4, maxBatch)
+}
+
+// standbys returns the other living standbys, by ID.
+func (f Facts) standbys() []peer {
+	all := slices.DeleteFunc(f.peers(), func(p peer) bool { return !p.Alive || p.Role != "standby" })
+	slices.SortFunc(all, func(a, b peer) int { return cmp.Compare(a.ID, b.ID) })
+	return all
+}
+
+// mayHost reports whether this board is to look for guests once it has passed. It is asked before the change, because
+// an agent that has just started does not see the whole fleet.
+func (f Facts) mayHost() bool {
+	return bootstrap.Role(*f.State) == "standby" && len(f.standbys())+1 >= rollout.BatchesFrom
+}
+
+// hasPassed reports whether a board's badge shows that it runs with a change that this board has passed. No badge shows
+// that of a reboot without a signed order.
+func (f Facts) hasPassed(p peer, c rollout.Change) bool {
+	j := f.Record.Journal
+	switch {
+	case p.Step != rollout.StepNone || p.Journal != j.Tag():
+		return false
+	case c.Kind == rollout.Settings:
+		return p.Settings == f.Settings
+	case c.Kind == rollout.Package:
+		return p.runs(c.To)
+	}
+	return strings.HasPrefix(c.ID, rollout.OrderPrefix) && p.Orders == j.OrdersTag()
+}
+
+// candidates returns the IDs of the standbys that may take a change together now; none before all voters have passed.
+func (f Facts) candidates(c rollout.Change) (ids []string) {
+	if _, failed := f.Record.Journal.Failure(c); failed || bootstrap.Role(*f.State) != "standby" || f.full() ||
+		f.obstacle(c).Why != "" || c.Kind == rollout.Settings && c.ID != f.Record.Journal.Desired().Change().ID {
+		return nil
+	}
+	for _, m := range f.State.Cluster.Members {
+		if p := f.boardOf(m); p == nil || p.Rollout == "" || !f.hasPassed(peer{p, rollout.ParseMark(p.Rollout)}, c) {
+			return nil
+		}
+	}
+	standbys, passed, spare := f.standbys(), 1, f.State.Want.Vote != bootstrap.VoteNever
+	for _, p := range standbys {
+		if f.hasPassed(p, c) {
+			passed, spare = passed+1, spare || p.Vote != bootstrap.VoteNever
+		}
+	}
+	size := batchSize(len(standbys)+1, passed)
+	for _, p := range standbys {
+		switch {
+		case p.Step != rollout.StepWaiting || p.Kind != c.Kind:
+		case !spare && p.Vote != bootstrap.VoteNever:
+			spare = true // it stays as it is, in case a voter fails
+		case len(ids) < size:
+			ids = append(ids, p.ID)
+		}
+	}
+	return ids
+}
+
+// pass ends a trial that has passed. A host tells root the result at once, and keeps the lock. It cannot decide that
+// later: a release that was sent may still take effect.
+func (f Facts) pass() Decision {
+	d, t, s := f.end(rollout.ResultPassed), f.Record.Trial, f.State
+	if t.Hosts && f.Lock.heldBy(s.Self.ID, s.Now) {
+		d.Store.Last = rollout.Outcome{Change: t.Change, Attempt: t.Attempt, Result: rollout.ResultPassed}
+		d.Store.Trial = rollout.Trial{Phase: rollout.Hosting, Change: t.Change, Hosts: true,
+			Batch: fmt.Sprint(s.Self.ID, "/", t.Change.ID, "/", f.Record.Journal.Round)}
+	}
+	return d
+}
+
+func hosting(f Facts) Decision {
+	r, s := f.Record, f.State
+	guests := strings.Fields(r.Trial.Guests)
+	left := slices.DeleteFunc(slices.Clone(guests), func(id string) bool { return f.says(id, WordOver) })
+	switch {
+	case f.Lock.notHeldBy(s.Self.ID, s.Now), len(guests) > 0 && len(left) == 0:
+		return f.end(rollout.ResultPassed)
+	case len(guests) == 0:
+		return f.gather()
+	case len(left) < len(guests):
+		r.Trial.Guests = strings.Join(left, " ")
+		return Decision{Store: &r, Step: rollout.StepChecking}
+	case f.lasts(f.Timers.Stalled, f.lostAfter()):
+		return Decision{Step: rollout.StepHalted, Why: "its batch has not finished on " + f.names(left),
+			Hint: resumeHint}
+	}
+	return Decision{Step: rollout.StepChecking, Why: "it has passed, and holds the rollout lock for " + f.names(left)}
+}
+
+// gather stores the candidates that are ready as the guests.
+func (f Facts) gather() Decision {
+	r := f.Record
+	asked := f.candidates(r.Trial.Change)
+	ready := slices.DeleteFunc(slices.Clone(asked), func(id string) bool { return !f.says(id, WordReady) })
+	patience := gatherFor
+	if f.State.Want.Boards > bootstrap.Crowd {
+		patience = crowdGatherFor
+	}
+	switch {
+	case (len(ready) < len(asked) || f.State.Backlog) && !f.lasts(f.Timers.Hosting, patience):
+		return Decision{Step: rollout.StepChecking, Why: "it has passed, and asks other standbys to follow together"}
+	case len(ready) == 0:
+		return f.end(rollout.ResultPassed)
+	}
+	r.Trial.Guests = strings.Join(ready, " ")
+	return Decision{Store: &r, Step: rollout.StepChecking}
+}
+
+// stalled reports whether this board waits for guests of which none is at work.
+func (f Facts) stalled() bool {
+	guests := strings.Fields(f.Record.Trial.Guests)
+	return len(guests) > 0 && !slices.ContainsFunc(f.peers(), func(p peer) bool {
+		return p.Alive && p.Step.Holds() && p.Step != rollout.StepHalted && slices.Contains(guests, p.ID)
+	})
+}
+
+// names lists a few boards. One that this agent has not seen goes by its ID.
+func (f Facts) names(ids []string) string {
+	const most = 3
+	known := bootstrap.BoardNames(*f.State)
+	var some []string
+	for _, id := range ids[:min(len(ids), most)] {
+		some = append(some, cmp.Or(known[id], id))
+	}
+	if len(ids) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(some, ", "), len(ids)-most)
+	}
+	return strings.Join(some, ", ")
+}
+
+// mayJoin reports whether this board can begin the change of a host's note now.
+func (f Facts) mayJoin(n Note) bool {
+	change, attempt := f.wish()
+	if rollout.IsRecall(attempt) {
+		return false
+	}
+	fits := change.Kind != rollout.Settings || f.Fit.Edition == change.ID && f.Fit.Problem == "" && !f.Fit.Unchanged
+	phase := f.Record.Trial.Phase
+	return (phase == "" || phase == rollout.Asking) && change.ID != "" && change.ID == n.Change && fits && !f.full() &&
+		n.Journal == f.Record.Journal.Tag() && bootstrap.Role(*f.State) == "standby" && f.obstacle(change).Why == ""
+}
+
+// follow answers a host, once for each batch and word. To the word to begin, it begins, or stores that it never will. A
+// board that declines takes the change later.
+func (f Facts) follow() (d Decision, called bool) {
+	host, n := f.call()
+	if r := f.Record; n.Word == WordAsk && n.Batch != r.Offered && f.mayJoin(n) {
+		change, _ := f.wish()
+		r.Offered = n.Batch
+		// If the card refuses the record, the host need not wait.
+		return Decision{Store: &r, Step: rollout.StepAside, Kind: change.Kind}, true
+	}
+	if n.Word != WordBegin || n.Batch == f.Record.Batch {
+		return Decision{}, false
+	}
+	if r := f.Record; f.mayJoin(n) {
+		change, attempt := f.wish()
+		d = f.begin(rollout.Trial{Change: change, Attempt: attempt, Host: host}, false)
+		d.Step, d.Kind = rollout.StepAside, change.Kind // shown only if the card refuses the record
+	} else {
+		d.Store = &r
+	}
+	d.Store.Batch = n.Batch
+	return d, true
+}
+
+// patron returns the ID of the board whose lock covers this board's trial.
+func (f Facts) patron() string { return cmp.Or(f.Record.Trial.Host, f.State.Self.ID) }

@@ -1,0 +1,60 @@
+package decision
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"muster/internal/rollout"
+)
+
+const readiness = "http://localhost/ready"
+
+// application last answered with 2xx so long ago, or never if that is 0, and now has a fault or none. It must follow
+// the edit after.
+func application(good time.Duration, fault string) edit {
+	return func(c *scene) {
+		a := Answer{At: t0.Add(c.waited), Fault: fault}
+		if good > 0 {
+			a.Good = a.At.Add(-good)
+		}
+		c.CheckURLs, c.Answers = []string{readiness}, map[string]Answer{readiness: a}
+	}
+}
+
+func TestChecks(t *testing.T) {
+	up, down := application(time.Second, ""), application(0, "answers with status 503")
+	for _, change := range changes {
+		begun := func(before edit) edit {
+			checks := Decide(given("s1", holds(rollout.Asking, change), wants(change), before)).Store.Trial.Checks
+			return all(holds(rollout.Checking, change), after(time.Minute),
+				func(c *scene) { c.Record.Trial.Checks = checks })
+		}
+		passed, verdict := "store releasing passed", "store back"
+		if change.Kind == rollout.Package {
+			passed = "store passed"
+		} else if change.Kind == rollout.Reboot {
+			verdict = "halted"
+		}
+		decideAll(t, []row{
+			{"not asked yet", given("s1", wants(change), func(c *scene) { c.CheckURLs = []string{readiness} }),
+				"waiting", "rollout.checks"},
+			{"up again", given("s1", begun(up), up), passed, ""},
+			{"still down", given("s1", begun(up), down), "checking", readiness},
+			{"the change has removed the check", given("s1", begun(up)), "checking", "has not answered yet"},
+			{"down for good", given("s1", begun(up), after(time.Hour), down), verdict,
+				"the check " + readiness + " answers with status 503"},
+			{"the board does not run it", given("s1", begun(down), down), passed, ""},
+			{"disturbed just before", given("s1", begun(application(9*time.Second, "x")), down), "checking", readiness},
+			{"stopped long before", given("s1", begun(application(time.Hour, "x")), down), passed, ""},
+			{"left by an older agent", given("s1", begun(up), down, func(c *scene) { c.Record.Trial.Attempt = "next" }),
+				passed, ""},
+		})
+		if due := given("s1", begun(up)).ChecksDue(); !slices.Equal(due, []string{readiness}) {
+			t.Errorf("%s: the gate asks %v", change, due)
+		}
+	}
+	if due := given("s1", up).ChecksDue(); len(due) > 0 {
+		t.Errorf("an idle board asks %v", due)
+	}
+}

@@ -1,0 +1,397 @@
+package decision
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"muster/bootstrap"
+	"muster/internal/rollout"
+)
+
+// Effect is what the agent does beside storing a record.
+type Effect string
+
+// The effects.
+const (
+	Nothing     Effect = ""
+	TakeLock    Effect = "take-lock"
+	ReleaseLock Effect = "release-lock" // if this board holds it
+	RestartNow  Effect = "restart-now"  // end the agent without the restart lock
+	TakeLead    Effect = "take-lead"    // ask the leader to hand over to this board's member
+)
+
+// Decision is this board's next step. It has either a record to store or an effect, or neither.
+type Decision struct {
+	Store *rollout.Record
+	Do    Effect
+	Step  rollout.Step
+	Kind  rollout.Kind
+	Why   string // a clause about this board
+	Hint  string
+}
+
+// claimNotice is how long a board shows its claim before it changes its settings without the lock. Raising the quota
+// must work on a full database, where etcd grants no lease.
+const claimNotice = 5 * time.Second
+
+// Decide returns this board's next step.
+func Decide(f Facts) Decision {
+	t := f.Record.Trial
+	if lost := f.lostHolder(); lost != (rollout.Holder{}) && lost != f.Record.Lost &&
+		(t.Phase == "" || t.Phase == rollout.Asking) {
+		r := f.Record
+		r.Lost = lost
+		return Decision{Store: &r}
+	}
+	if result := f.unguarded(); result != "" {
+		return f.end(result)
+	}
+	d, called := f.follow()
+	if called {
+		return d
+	}
+	if d, settled := f.settleEdition(); settled {
+		return d
+	}
+	switch t.Phase {
+	case "":
+		return idle(f)
+	case rollout.Asking:
+		d = asking(f)
+	case rollout.Granted:
+		d = granted(f)
+	case rollout.Changing:
+		d = changing(f)
+	case rollout.Checking, rollout.Passed:
+		d = checking(f)
+	case rollout.Back:
+		d = back(f)
+	case rollout.Hosting:
+		d = hosting(f)
+	case rollout.Releasing:
+		d = releasing(f)
+	default: // also a phase of a newer version
+		d = stuck(f)
+	}
+	d.Kind = t.Change.Kind
+	return d
+}
+
+// enter stores the next phase of the trial.
+func (f Facts) enter(p rollout.Phase, why string) Decision {
+	r := f.Record
+	r.Trial.Phase, r.Trial.Why = p, why
+	return Decision{Store: &r, Step: rollout.StepChanging}
+}
+
+// end begins to give the lock back.
+func (f Facts) end(result rollout.Result) Decision {
+	d := f.enter(rollout.Releasing, f.Record.Trial.Why)
+	if d.Store.Trial.Result = result; f.Record.Trial.Phase == rollout.Asking {
+		d.Step = rollout.StepAside // if the disk refuses the record, the others need not wait
+	}
+	return d
+}
+
+// stage returns what root asks of the present trial; "" if root is silent.
+func (f Facts) stage() rollout.Stage {
+	if f.Request.Attempt != f.Record.Trial.Attempt {
+		return ""
+	}
+	return f.Request.Stage
+}
+
+// abandoned reports whether the command behind the trial has ended. It gets time to find an agent that has restarted.
+func (f Facts) abandoned() bool { return f.stage() == "" && f.lasts(f.Started, rollout.RequestTTL) }
+
+// unguarded returns how an upgrade ends whose guard is gone and whose lock the owner has freed; else "". It would wait
+// for root for ever, and refuse every later change on this board. Phase Back ends when another version is installed.
+func (f Facts) unguarded() rollout.Result {
+	t, s := f.Record.Trial, f.State
+	if t.Change.Kind != rollout.Package || !f.abandoned() || !f.Lock.notHeldBy(f.patron(), s.Now) {
+		return ""
+	}
+	if t.Phase == rollout.Back && !t.Undone && rollout.IsRecall(t.Attempt) {
+		return rollout.ResultWithdrawn
+	}
+	return map[rollout.Phase]rollout.Result{rollout.Changing: rollout.ResultWithdrawn,
+		rollout.Passed: rollout.ResultPassed}[t.Phase]
+}
+
+func idle(f Facts) Decision {
+	r := f.Record
+	change, attempt := f.wish()
+	switch {
+	case change.ID != "":
+		d := f.wait(change)
+		if d.Kind = change.Kind; d.Why == "" {
+			r.Trial = rollout.Trial{Phase: rollout.Asking, Change: change, Attempt: attempt}
+			d.Store, d.Step = &r, rollout.StepWaiting
+		}
+		return d
+	case f.allPassed():
+		r.Journal = r.Journal.WithVerdict(rollout.Done)
+		return Decision{Store: &r}
+	case f.Pending.Unable:
+		return Decision{Step: rollout.StepAside, Kind: f.Pending.Change.Kind, Why: f.Pending.Why}
+	case f.Pending.Change.ID != "":
+		return Decision{Step: rollout.StepPreparing, Kind: f.Pending.Change.Kind, Why: f.Pending.Why}
+	}
+	return Decision{}
+}
+
+// wait returns why this board may not ask for the lock now. Why is "" if it may.
+func (f Facts) wait(c rollout.Change) Decision {
+	for _, d := range []Decision{f.obstacle(c), f.queue()} {
+		if d.Why != "" {
+			return d
+		}
+	}
+	switch {
+	case !f.Lock.known(f.State.Now):
+		return waiting("the rollout lock is being read")
+	case f.Lock.Holder != 0:
+		return waiting(f.holderName() + " holds the rollout lock")
+	}
+	return Decision{}
+}
+
+// allPassed reports whether the leader's agent may close the open edition. Boards that are off or cannot begin catch
+// up later.
+func (f Facts) allPassed() bool {
+	s, e := f.State, f.Record.Journal.Newest()
+	if e.ID == "" || e.State != rollout.Open || !s.Etcd.Leader || !f.Lock.free(s.Now) || f.busy() != nil ||
+		!f.lasts(s.Settled, notice) || f.obstacle(e.Change()).Why != "" {
+		return false
+	}
+	own := f.Record.Journal.Tag()
+	for _, p := range f.peers() {
+		if p.Alive && !p.Left && bootstrap.StandingOf(*p.Peer) != bootstrap.Wrong &&
+			(p.Journal != own || p.Step.Queued() || p.Step == rollout.StepConfirm) {
+			return false
+		}
+	}
+	return true
+}
+
+func asking(f Facts) Decision {
+	t, s := f.Record.Trial, f.State
+	if change, attempt := f.wish(); change.ID != t.Change.ID || attempt != t.Attempt {
+		return f.end(rollout.ResultWithdrawn)
+	}
+	if f.Lock.heldBy(s.Self.ID, s.Now) {
+		if f.obstacle(t.Change).Why != "" || f.busy() != nil {
+			return f.end(rollout.ResultWithdrawn)
+		}
+		return f.begin(t, false)
+	}
+	switch d := f.wait(t.Change); {
+	case d.Why != "":
+		return d
+	case !f.full():
+		return Decision{Do: TakeLock, Step: rollout.StepWaiting, Why: "it asks for the rollout lock"}
+	case f.lasts(f.Timers.Next, claimNotice):
+		return f.begin(t, true)
+	}
+	// Of two boards that show a claim at once, each waits for the other, and then the queue decides.
+	return Decision{Step: rollout.StepChanging, Why: "the database is full, so it claims its turn by gossip"}
+}
+
+// begin starts the trial of a board whose turn it is.
+func (f Facts) begin(t rollout.Trial, claimed bool) Decision {
+	r := f.Record
+	t.Phase, t.Gate, t.Boot, t.Excused, t.Claimed = rollout.Granted, f.Gate.Of(t.Change.Kind), f.Boot, f.excused(),
+		claimed
+	t.Checks = f.checksBefore(t)
+	t.Hosts = !claimed && t.Host == "" && f.mayHost()
+	if t.Company = f.hasCompany(); t.Change.Kind == rollout.Settings {
+		t.Phase, t.Overlay = rollout.Changing, f.desiredOverlay()
+	}
+	if rollout.IsRecall(t.Attempt) {
+		t.Phase, t.Why = rollout.Back, f.recallOf(t.Change.To)
+	}
+	r.Trial = t
+	return Decision{Store: &r, Step: rollout.StepChanging}
+}
+
+func granted(f Facts) Decision {
+	_, failed := f.Record.Journal.Failure(f.Record.Trial.Change)
+	switch stage, s := f.stage(), f.State; {
+	case failed || f.abandoned() || f.Lock.notHeldBy(f.patron(), s.Now),
+		stage != "" && stage != rollout.StageWait && stage != rollout.StageBegin:
+		return f.end(rollout.ResultWithdrawn)
+	case !f.Lock.heldBy(f.patron(), s.Now):
+		// The owner may have freed the lock while this board was away.
+		return Decision{Step: rollout.StepChanging, Why: "the rollout lock is being read"}
+	case stage == rollout.StageBegin:
+		return f.enter(rollout.Changing, "")
+	}
+	return Decision{Step: rollout.StepChanging, Why: f.turn()}
+}
+
+func changing(f Facts) Decision {
+	t := f.Record.Trial
+	switch stage := f.stage(); {
+	case t.Change.Kind == rollout.Settings && f.Record.Journal.Desired().ID != t.Overlay.Edition.ID,
+		stage == rollout.StageWithdraw:
+		return f.end(rollout.ResultWithdrawn)
+	case stage == rollout.StageFail:
+		return f.fail(f.Request.Why)
+	case stage == rollout.StageHalt:
+		return f.giveUp(f.Request.Why)
+	case t.Change.Kind == rollout.Reboot && f.abandoned():
+		return f.enter(rollout.Stuck, "the command ended, and the board did not reboot")
+	case f.State.Row == bootstrap.RestartAsked:
+		return Decision{Step: rollout.StepChanging, Why: f.restartWaits()}
+	}
+	return Decision{Step: rollout.StepChanging, Why: f.turn() + " for " + t.Change.String()}
+}
+
+// turn says by what right this board changes.
+func (f Facts) turn() string {
+	if host := f.Record.Trial.Host; host != "" {
+		return "it shares the rollout lock of " + f.names([]string{host})
+	}
+	return "it holds the rollout lock"
+}
+
+// restartWaits describes the pending restart.
+func (f Facts) restartWaits() string {
+	if why := bootstrap.RestartRefusal(*f.State); why != "" && bootstrap.Role(*f.State) == "voter" {
+		return "it waits until the cluster can spare it: " + why
+	}
+	return "it is about to restart"
+}
+
+// giveUp keeps the lock after a failure that cannot be undone. A package is forbidden too, because a reboot of this
+// board may take the lock over and free it.
+func (f Facts) giveUp(why string) Decision {
+	d := f.enter(rollout.Stuck, why)
+	if c := f.Record.Trial.Change; c.Kind == rollout.Package {
+		*d.Store = d.Store.WithFailure(c, f.name(f.State.Self.ID), why)
+	}
+	return d
+}
+
+// fail begins to go back.
+func (f Facts) fail(why string) Decision {
+	if f.Record.Trial.Change.Kind == rollout.Reboot {
+		return f.giveUp(why)
+	}
+	d := f.enter(rollout.Back, why)
+	t := &d.Store.Trial
+	t.Undone = t.Change.Kind == rollout.Package && f.Version != t.Change.To
+	return d
+}
+
+func checking(f Facts) Decision {
+	t, stage := f.Record.Trial, f.stage()
+	switch {
+	case stage == rollout.StageFail:
+		return f.fail(f.Request.Why)
+	case stage == rollout.StageHalt:
+		return f.giveUp(f.Request.Why)
+	case t.Phase == rollout.Passed && stage == rollout.StageCommit:
+		return f.pass()
+	case t.Phase == rollout.Passed:
+		return Decision{Step: rollout.StepChecking, Why: "it is healthy with " + t.Change.String()}
+	case t.Change.Kind == rollout.Package && f.recallOf(t.Change.To) != "":
+		return f.fail(f.recallOf(t.Change.To))
+	case f.lasts(f.Timers.Healthy, t.Gate.HealthyFor) && (!f.mustLead() || f.Timers.led >= t.Gate.HealthyFor):
+		if t.Change.Kind == rollout.Package {
+			return f.enter(rollout.Passed, "")
+		}
+		d := f.pass()
+		if t.Change.Kind == rollout.Settings {
+			*d.Store = d.Store.WithApplied(t.Overlay)
+		}
+		return d
+	case !f.Timers.Healthy.IsZero() && f.mustLead() && !f.State.Etcd.Leader:
+		// The guard's deadline ends a trial in which that never works.
+		return Decision{Do: TakeLead, Step: rollout.StepChecking,
+			Why: "it is the first voter with this version, and must lead"}
+	case !f.Timers.Healthy.IsZero():
+		return Decision{Step: rollout.StepChecking, Why: fmt.Sprintf("it must stay healthy for %v", t.Gate.HealthyFor)}
+	case f.overdue():
+		return f.halted("it has not been healthy since its reboot: " + f.sickness())
+	case f.lasts(f.Started, t.Gate.Timeout):
+		return f.fail(fmt.Sprintf("not healthy within %v: %s", t.Gate.Timeout, f.sickness()))
+	}
+	return Decision{Step: rollout.StepChecking, Why: "it is not healthy yet: " + f.sickness()}
+}
+
+func back(f Facts) Decision {
+	t := f.Record.Trial
+	if r := f.Record.WithFailure(t.Change, f.name(f.State.Self.ID), t.Why); !r.Equal(f.Record) {
+		return Decision{Store: &r, Step: rollout.StepBack}
+	}
+	d := Decision{Step: rollout.StepBack, Why: t.Why}
+	switch {
+	case f.stage() == rollout.StageHalt:
+		return f.giveUp(f.Request.Why)
+	case t.Undone && f.Agreed():
+		return f.end(rollout.ResultFailed)
+	case !t.Undone && t.Change.Kind == rollout.Settings && !f.serves():
+		d.Do = RestartNow
+	}
+	return d
+}
+
+func stuck(f Facts) Decision { return f.halted(f.Record.Trial.Why) }
+
+// halted keeps the lock until the owner frees it, or runs another command on this board.
+func (f Facts) halted(why string) Decision {
+	r, s := f.Record, f.State
+	if f.Lock.notHeldBy(f.patron(), s.Now) {
+		d := f.end(rollout.ResultFailed)
+		d.Store.Trial.Why = why
+		return d
+	}
+	if change, attempt := f.wish(); attempt != "" && attempt != r.Trial.Attempt && !rollout.IsRecall(attempt) {
+		if d := f.obstacle(change); d.Why != "" || !f.Lock.heldBy(f.patron(), s.Now) {
+			return Decision{Step: rollout.StepHalted, Why: cmp.Or(d.Why, why), Hint: d.Hint}
+		}
+		return f.begin(rollout.Trial{Change: change, Attempt: attempt, Host: r.Trial.Host}, false)
+	}
+	return Decision{Step: rollout.StepHalted, Why: why, Hint: resumeHint}
+}
+
+func releasing(f Facts) Decision {
+	r, s := f.Record, f.State
+	if t := r.Trial; f.Lock.notHeldBy(s.Self.ID, s.Now) {
+		if r.Trial = (rollout.Trial{}); t.Batch == "" { // a host has stored its outcome before
+			r.Last = rollout.Outcome{Change: t.Change, Attempt: t.Attempt, Result: t.Result, Why: t.Why}
+		}
+		return Decision{Store: &r}
+	}
+	d := Decision{Step: rollout.StepChecking, Why: "it gives the rollout lock back"}
+	if f.Lock.heldBy(s.Self.ID, s.Now) {
+		d.Do = ReleaseLock
+	} else if r.Trial.Result == rollout.ResultWithdrawn {
+		d.Step = rollout.StepAside // it probably never had the lock
+	}
+	return d
+}
+
+// RestartWish returns why the trial needs bootstrap.Decide to restart the agent, or "". For a reboot the agent does
+// not follow that decision: it tells root that the board is spared.
+func RestartWish(f Facts) (why string, reboot bool) {
+	switch t := f.Record.Trial; {
+	case t.Change.Kind == rollout.Settings && t.Phase == rollout.Changing:
+		return "this board takes " + t.Change.String(), false
+	case t.Change.Kind == rollout.Settings && t.Phase == rollout.Back && !t.Undone:
+		return "this board goes back from " + t.Change.String(), false
+	case t.Change.Kind == rollout.Reboot && t.Phase == rollout.Changing && f.stage() == rollout.StageLeave:
+		return "this board is about to reboot", true
+	}
+	return "", false
+}
+
+// MarkOf returns this board's mark. settings is the Tag of its settings.
+func MarkOf(f Facts, d Decision, settings string) rollout.Mark {
+	j, t := f.Record.Journal, f.Record.Trial
+	return rollout.Mark{Settings: settings, Journal: j.Tag(), Orders: j.OrdersTag(), Step: d.Step, Kind: d.Kind,
+		Claimed: t.Claimed || t.Phase == rollout.Asking && d.Step.Holds(),
+		Package: rollout.VersionTag(f.packageAtHand())}
+}

@@ -1,0 +1,79 @@
+package decision
+
+import (
+	"slices"
+	"strings"
+
+	"muster/bootstrap"
+	"muster/internal/rollout"
+)
+
+// gateWarnings are the warnings that fail the health gate, unless the board had them before the change.
+func gateWarnings() []string { return []string{"local-endpoint", "page"} }
+
+// sickness returns why this board does not pass the health gate now, or "".
+func (f Facts) sickness() string {
+	s := f.State
+	role := bootstrap.Role(*s)
+	switch {
+	case role != "voter" && role != "standby":
+		return rollout.SickState + s.Row.Words(role) + `"`
+	case !bootstrap.QuorumAnswers(*s):
+		return rollout.SickNoQuorum
+	case role == "voter" && !bootstrap.Healthy(*s):
+		return rollout.SickNoLeader
+	case role == "voter" && s.Etcd.CatchUp != (bootstrap.CatchUp{}):
+		return rollout.SickBehind
+	case f.alone():
+		return rollout.SickAlone
+	}
+	if t := f.Record.Trial; t.Phase == rollout.Checking {
+		for _, w := range s.Warnings {
+			if slices.Contains(gateWarnings(), w.Name) && !slices.Contains(strings.Fields(t.Excused), w.Name) {
+				cause, _, _ := strings.Cut(w.Text, "; ")
+				return cause
+			}
+		}
+		return f.failedCheck()
+	}
+	return ""
+}
+
+// mustLead reports whether this board is the first voter to be checked with a package. It leads during its gate, so
+// that a fault of leaders shows while the old version has a majority. A link that is too slow to lead excuses it.
+func (f Facts) mustLead() bool {
+	s, t := f.State, f.Record.Trial
+	return t.Phase == rollout.Checking && t.Change.Kind == rollout.Package && bootstrap.Role(*s) == "voter" &&
+		s.SteppedDown.IsZero() &&
+		!slices.ContainsFunc(s.Cluster.Members, func(m bootstrap.Member) bool {
+			p := f.boardOf(m)
+			return p != nil && !m.Learner && peer{Peer: p}.runs(t.Change.To)
+		})
+}
+
+// alone reports whether gossip shows no other board, although the cluster has other members, or this board saw others
+// before the change that is being checked.
+func (f Facts) alone() bool {
+	s, t := f.State, f.Record.Trial
+	return !f.hasCompany() && (t.Phase == rollout.Checking && t.Company ||
+		slices.ContainsFunc(s.Cluster.Members, func(m bootstrap.Member) bool { return m.ID != s.Disk.Member }))
+}
+
+func (f Facts) hasCompany() bool {
+	return slices.ContainsFunc(f.State.Peers, func(p bootstrap.Peer) bool { return p.Alive })
+}
+
+// serves reports whether this board's member is a healthy voter among boards that it can see.
+func (f Facts) serves() bool { return bootstrap.Healthy(*f.State) && !f.alone() }
+
+// excused returns Trial.Excused for a change that begins now.
+func (f Facts) excused() string {
+	return strings.Join(slices.DeleteFunc(gateWarnings(), func(name string) bool { return !f.State.Warns(name) }), " ")
+}
+
+// overdue reports whether a rebooted board has missed the gate's timeout. Nothing can undo a reboot.
+func (f Facts) overdue() bool {
+	t := f.Record.Trial
+	return t.Phase == rollout.Checking && t.Change.Kind == rollout.Reboot && f.Timers.Healthy.IsZero() &&
+		f.lasts(f.Started, t.Gate.Timeout)
+}

@@ -1,0 +1,120 @@
+package decision
+
+import (
+	"slices"
+	"strings"
+
+	"muster/bootstrap"
+	"muster/internal/rollout"
+)
+
+// OrderRefusal returns why the fleet takes no new edition or signed order now, or "".
+func (f Facts) OrderRefusal(d Decision) string {
+	var old []string
+	for _, p := range f.State.Peers {
+		if p.Alive && !p.Left && p.Rollout == "" {
+			old = append(old, f.name(p.ID))
+		}
+	}
+	switch p := f.Progress(d); {
+	case !bootstrap.QuorumAnswers(*f.State):
+		return "no quorum of the cluster answers; `agent join --profile FILE` still changes this board's settings"
+	case len(old) > 0:
+		return "the version on " + strings.Join(old, ", ") + " has no rollouts; upgrade it with apt first"
+	case p.State == rollout.Halted:
+		return p.Text + "; " + p.Hint
+	case p.State == rollout.Running:
+		return "another rollout is in progress; wait for it with `agent rollout --watch`, or stop it with `agent " +
+			"rollout cancel`"
+	case len(f.disagreeing()) > 0:
+		return "this board is still exchanging the list of rollouts with " + strings.Join(f.disagreeing(), ", ") +
+			"; try again"
+	}
+	return ""
+}
+
+// ResumeRefusal returns why the owner may not resume or cancel now, or "".
+func (f Facts) ResumeRefusal(d Decision, cancel bool) string {
+	haltsAfter := "; the rollout counts as halted after " + f.lostAfter().String() + " without it; `agent rollout " +
+		"cancel` stops the change now"
+	switch board := f.AtWork(d); {
+	case !bootstrap.QuorumAnswers(*f.State):
+		return "no quorum of the cluster answers; `agent status` says why"
+	case cancel:
+	case board != "":
+		return board + " is still at work and gives the lock back by itself; `agent rollout cancel` stops the change"
+	case f.Progress(d).State == rollout.Halted:
+	case f.absentClaimant() != nil:
+		return f.name(f.absentClaimant().ID) + " has begun its change and may only be restarting" + haltsAfter
+	case f.Lock.Holder != 0:
+		return f.holderName() + " holds the lock and may only be restarting" + haltsAfter
+	}
+	return ""
+}
+
+// AtWork returns the name of a board that holds the lock and is making progress with it, or "". Freeing that lock
+// would let two boards change at once.
+func (f Facts) AtWork(d Decision) string {
+	for _, b := range f.boards(d) {
+		if b.step.Holds() && b.step != rollout.StepHalted && !f.lasts(f.Timers.Held, heldTooLong+f.Gate.HealthyFor) {
+			return b.Name
+		}
+	}
+	return ""
+}
+
+// Cancelled returns the journal in which no change of any kind is open, and the changes that this stops. A signed
+// order counts as open while a board has yet to follow it.
+func (f Facts) Cancelled(d Decision) (j rollout.Journal, stopped []rollout.Change) {
+	j = f.Record.Journal
+	if e := j.Newest(); e.ID != "" && e.State == rollout.Open {
+		stopped = append(stopped, e.Change())
+	}
+	for _, o := range j.Orders {
+		_, failed := j.Failure(o.Change())
+		if !failed && (d.Kind == o.Kind || slices.ContainsFunc(f.peers(), func(p peer) bool {
+			return p.Step != rollout.StepNone && p.Kind == o.Kind || !p.Alive && !p.Left && p.Orders != j.OrdersTag()
+		})) {
+			stopped = append(stopped, o.Change())
+		}
+	}
+	local := rollout.Change{ID: rollout.LocalReboot, Kind: rollout.Reboot}
+	if _, failed := j.Failure(local); !failed && f.reboots(d) {
+		stopped = append(stopped, local)
+	}
+	for _, c := range stopped {
+		j = j.WithFailure(rollout.Failure{Change: c})
+	}
+	for _, tag := range f.upgradesUnderWay(d) {
+		c := rollout.Change{ID: rollout.TaggedPrefix + tag, Kind: rollout.Package}
+		for _, version := range []string{f.Version, f.packageAtHand()} {
+			if rollout.VersionTag(version) == tag {
+				c.To = version // an older version goes by this alone
+			}
+		}
+		if !j.Forbids(tag) {
+			j, stopped = j.WithFailure(rollout.Failure{Change: c}), append(stopped, c)
+		}
+	}
+	return j, stopped
+}
+
+// reboots reports whether a board waits for a reboot, or has taken the lock for one.
+func (f Facts) reboots(d Decision) bool {
+	return d.Kind == rollout.Reboot || slices.ContainsFunc(f.peers(), func(p peer) bool {
+		return p.Kind == rollout.Reboot && (p.Alive || p.ID == f.holder())
+	})
+}
+
+// AwaitsConfirmation returns the minor version of etcd that the last member waits for; 0 if none waits.
+func (f Facts) AwaitsConfirmation(d Decision) int {
+	if d.Step == rollout.StepConfirm {
+		return f.Request.Change.Etcd
+	}
+	for _, p := range f.peers() {
+		if p.Alive && p.Step == rollout.StepConfirm {
+			return p.Etcd + 1 // a package that skips a version is refused
+		}
+	}
+	return 0
+}

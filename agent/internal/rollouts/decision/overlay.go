@@ -1,0 +1,48 @@
+package decision
+
+import (
+	"fmt"
+
+	"muster/internal/rollout"
+)
+
+// Fit says what Journal.Desired would make of this board's profile.
+type Fit struct {
+	Edition   string // its ID
+	Base      string // the file's values
+	Unchanged bool   // the board runs with those values already
+	Problem   string // why the result is no valid profile; else ""
+	Quota     int64  // its quota, if that is lower than the present one; else 0
+
+	Finished        string // Change.ID of Journal.Finished
+	FinishedProblem string // as Problem
+	Stale           bool   // the agent runs with other values than those of Record.InForce
+}
+
+// desiredOverlay returns the desired edition as it would lie over this board's file.
+func (f Facts) desiredOverlay() rollout.Overlay {
+	return f.Record.OverlayOf(f.Record.Journal.Desired(), f.Fit.Base)
+}
+
+// settleEdition takes or declines the desired edition where that needs no trial.
+func (f Facts) settleEdition() (d Decision, settled bool) {
+	if d, settled := f.prepareForSeat(); settled {
+		return d, true
+	}
+	r, desired := f.Record, f.Record.Journal.Desired()
+	switch {
+	case r.Trial.Phase != "" || !r.Behind() || f.Fit.Edition != desired.Change().ID:
+		return Decision{}, false
+	case f.Fit.Problem != "":
+		r.Declined = rollout.Declined{Change: desired.Change(), Round: r.Journal.Round, Why: f.Fit.Problem}
+	case f.Fit.Quota > 0 && f.Fit.Quota <= f.State.Space.Size && r.Journal.Newest().State != rollout.Failed:
+		// The board that took the order did not know this board's file. And the gate passes without a write.
+		r.Declined = rollout.Declined{Change: desired.Change(), Round: r.Journal.Round, Why: fmt.Sprintf(
+			"`etcd.quota` would be %d MiB here, which is not above the size of the database", f.Fit.Quota>>20)}
+	case f.Fit.Unchanged:
+		r = r.WithApplied(f.desiredOverlay())
+	default:
+		return Decision{}, false
+	}
+	return Decision{Store: &r}, true
+}

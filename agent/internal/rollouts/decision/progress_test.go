@@ -1,0 +1,152 @@
+package decision
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"muster/internal/rollout"
+)
+
+// lostHolder is a rollout whose first board has not come back.
+var lostHolder = all(wants(edition), heldBy("s1"), shows(rollout.StepChanging, rollout.Settings, "s1"), off("s1"))
+
+func TestProgress(t *testing.T) {
+	working := all(wants(edition), heldBy("s1"), shows(rollout.StepChecking, rollout.Settings, "s1"))
+	restarted := func(c *scene) { c.Record = *Decide(given("v1", lostHolder, after(gate.Timeout))).Store }
+	for _, tt := range []struct {
+		name          string
+		edit          edit
+		state         rollout.State
+		text, warning string
+	}{
+		{"idle", all(), rollout.Idle, "no rollout is in progress", ""},
+		{"just started", lockUnread, rollout.Idle, "no quorum has answered", ""},
+		{"a board is checked", all(working, lagging("s2")), rollout.Running,
+			"edition 1: s1 is being checked; 2 more to go",
+			""},
+		{"a voter is down", all(wants(reboot), off("v2")), rollout.Running, "because the voter v2 is down", ""},
+		{"all have passed", all(wants(edition), applied), rollout.Running, "all boards that are on have passed", ""},
+		{"the holder restarts", lostHolder, rollout.Running, "s1 is changing", ""},
+		{"the holder is lost", all(lostHolder, after(gate.Timeout)), rollout.Halted, "s1 took the lock",
+			"rollout/halted"},
+		{"a guard may still bring it back", all(heldBy("s1"), shows(rollout.StepChanging, rollout.Package, "s1"),
+			off("s1"),
+			after(gate.Timeout+time.Minute)), rollout.Running, "s1 is changing", ""},
+		{"the guard has not", all(heldBy("s1"), shows(rollout.StepChanging, rollout.Package, "s1"), off("s1"),
+			after(gate.Timeout+5*time.Minute)), rollout.Halted, "s1 took the lock", "rollout/halted"},
+		{"this agent has never met it", all(lostHolder, unseen("s1"), after(gate.Timeout)), rollout.Halted,
+			"has not seen",
+			"rollout/halted"},
+		{"but the agent before has", all(lostHolder, unseen("s1"), restarted, after(gate.Timeout)), rollout.Halted,
+			"s1 took the lock", "rollout/halted"},
+		{"a claimant restarts", all(wants(edition), claims("s1"), off("s1")), rollout.Running, "s1 is changing", ""},
+		{"a claimant is lost", all(wants(edition), claims("s1"), off("s1"), after(gate.Timeout)), rollout.Halted,
+			"s1 began its change", "rollout/halted"},
+		{"the holder's badge lags", heldBy("s1"), rollout.Running, "s1 is changing", ""},
+		{"the holder has a new card", all(heldBy("s1"), after(orphanedAfter)), rollout.Halted, "knows of no change",
+			"rollout/halted"},
+		{"the holder takes too long", all(working, after(time.Hour)), rollout.Halted, "half an hour", "rollout/halted"},
+		{"the holder is stuck", all(heldBy("s1"), shows(rollout.StepHalted, rollout.Reboot, "s1")), rollout.Halted,
+			"s1 holds",
+			"rollout/halted"},
+		{"this board is stuck", holds(rollout.Stuck, reboot), rollout.Halted, "v1 holds", "rollout/halted"},
+		{"a member waits for the owner", shows(rollout.StepConfirm, rollout.Package, "v3"), rollout.Halted,
+			"v3 is the last",
+			"rollout/confirm"},
+		{"failed", all(wants(edition), failed(edition, "s1")), rollout.Stopped, "edition 1 failed on s1",
+			"rollout/failed"},
+		{"cancelled", all(wants(edition), failed(edition, "")), rollout.Idle, "", ""},
+		{"a later version runs", all(failed(upgrade, "s1"), runs("3")), rollout.Idle, "", ""},
+		{"failed on this board alone", func(c *scene) {
+			c.Record = rollout.Record{Journal: ordered.WithVerdict(rollout.Done)}.WithFailure(edition, "v1", "why")
+		}, rollout.Idle, "", "rollout/declined"},
+	} {
+		f := given("v1", tt.edit)
+		p, warning := f.Progress(Decide(f)), ""
+		for _, w := range f.Warnings(p) {
+			warning += w.Name
+		}
+		if p.State != tt.state || !strings.Contains(p.Text, tt.text) || warning != tt.warning ||
+			p.State == rollout.Halted && p.Hint == "" {
+			t.Errorf("%s: %s (%s; %s), warning %q", tt.name, p.State, p.Text, p.Hint, warning)
+		}
+	}
+	f := given("v1", lostHolder, lagging("s2"), older("v3"))
+	want := []rollout.BoardProgress{{Name: "s1", Step: "changing"}, {Name: "s2", Step: "uninformed"},
+		{Name: "v1", Step: "waiting"}, {Name: "v2", Step: "done"},
+		{Name: "v3", Step: "unsupported"}}
+	if p := f.Progress(Decide(f)); !slices.Equal(p.Boards, want) || *p.Holder != "s1" || *p.HeldFor != 10 {
+		t.Errorf("boards %v, holder %s for %d s", p.Boards, *p.Holder, *p.HeldFor)
+	}
+	f = given("v1", lostHolder, off("s2"), after(gate.Timeout))
+	if p := f.Progress(Decide(f)); p.Boards[0].Step != "off" || p.Boards[1].Step != "off" {
+		t.Errorf("after the halt: boards %v", p.Boards)
+	}
+}
+
+func TestOwnersOrders(t *testing.T) {
+	for _, tt := range []struct {
+		name                  string
+		edit                  edit
+		order, resume, cancel string // part of each refusal
+	}{
+		{"idle", all(), "", "", ""},
+		{"after a failure", failed(upgrade, "s1"), "", "", ""},
+		{"no quorum", noQuorum, "no quorum", "no quorum", "no quorum"},
+		{"an old version", older("s1"), "on s1 has no rollouts", "", ""},
+		{"a member has another journal", lagging("v2"), "exchanging", "", ""},
+		{"a board is at work", all(heldBy("s1"), shows(rollout.StepBack, rollout.Package, "s1")), "in progress",
+			"s1 is still at work",
+			""},
+		{"the holder restarts", lostHolder, "in progress", "may only be restarting", ""},
+		{"the holder is lost", all(lostHolder, after(gate.Timeout)), "halted", "", ""},
+		{"a claimant restarts", all(wants(edition), claims("s1"), off("s1")), "in progress", "may only be restarting",
+			""},
+		{"a claimant is lost", all(wants(edition), claims("s1"), off("s1"), after(gate.Timeout)), "halted", "", ""},
+		{"the holder is stuck", all(heldBy("s1"), shows(rollout.StepHalted, rollout.Reboot, "s1")), "halted", "", ""},
+	} {
+		f := given("v1", tt.edit)
+		d := Decide(f)
+		for _, refusal := range [][2]string{{f.OrderRefusal(d), tt.order}, {f.ResumeRefusal(d, false), tt.resume},
+			{f.ResumeRefusal(d, true), tt.cancel}} {
+			if got, want := refusal[0], refusal[1]; (got == "") != (want == "") || !strings.Contains(got, want) {
+				t.Errorf("%s: refusal %q, want %q", tt.name, got, want)
+			}
+		}
+	}
+}
+
+func TestCancelled(t *testing.T) {
+	order := rollout.Order{ID: "signed", Kind: rollout.Package, Serial: 1, Version: "2"}
+	signed := journal(rollout.Journal{Orders: []rollout.Order{order}})
+	for _, tt := range []struct {
+		name string
+		edit edit
+		want []rollout.Change
+	}{
+		{"nothing", all(), nil},
+		{"an open edition", wants(edition), []rollout.Change{edition}},
+		{"an edition that is done", journal(ordered.WithVerdict(rollout.Done)), nil},
+		{"an order that all have followed", signed, nil},
+		{"a board waits for it", all(signed, shows(rollout.StepWaiting, rollout.Package, "s1")),
+			[]rollout.Change{order.Change()}},
+		{"it has killed a board", all(signed, shows(rollout.StepChanging, rollout.Package, "s1"), off("s1")),
+			[]rollout.Change{order.Change()}},
+		{"a board that is off lacks it", all(signed, off("s1"), lagging("s1")), []rollout.Change{order.Change()}},
+	} {
+		f := given("v1", tt.edit)
+		j, stopped := f.Cancelled(Decide(f))
+		if !slices.Equal(stopped, tt.want) {
+			t.Errorf("%s: stopped %v, want %v", tt.name, stopped, tt.want)
+		}
+		for _, c := range stopped {
+			_, forbidden := j.Resumed().Failure(c)
+			if c.Kind == rollout.Settings && j.Resumed().Desired().ID == c.ID || c.Kind != rollout.Settings &&
+				!forbidden {
+				t.Errorf("%s: a resume starts %s again", tt.name, c)
+			}
+		}
+	}
+}

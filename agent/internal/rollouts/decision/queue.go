@@ -1,0 +1,232 @@
+package decision
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"muster/bootstrap"
+	"muster/internal/rollout"
+)
+
+const (
+	// notice is how long a board waits to hear of other boards with a change: one command may reach all at once.
+	notice = 3 * time.Second
+	// queuePatience is how long the lock may stay free for a board that is ahead. The order is only a preference.
+	queuePatience = 2 * time.Minute
+)
+
+func waiting(why string) Decision { return Decision{Step: rollout.StepWaiting, Why: why} }
+
+// obstacle returns what keeps a change from beginning on this board, apart from the queue and the lock. Why is "" if
+// nothing does.
+func (f Facts) obstacle(c rollout.Change) Decision {
+	s := f.State
+	switch sick := f.sickness(); {
+	case !bootstrap.QuorumAnswers(*s) && s.Want.Boards > bootstrap.Crowd && s.Now.Sub(s.Cluster.AsOf) < queuePatience:
+		// All boards would step aside and back at once, and that much news prolongs the outage.
+		return waiting("no quorum of the cluster answers this board")
+	case !bootstrap.QuorumAnswers(*s):
+		return Decision{Step: rollout.StepAside, Why: "no quorum of the cluster answers this board",
+			Hint: "`agent status` says why"}
+	case sick != "" && c.Kind != rollout.Reboot && (s.Row != bootstrap.EtcdVersion || c.Etcd <= s.Self.Etcd):
+		// The change would be blamed for it. A board whose etcd is too old for the cluster needs the newer one.
+		return Decision{Step: rollout.StepAside, Why: "this board is not healthy: " + sick,
+			Hint: "`agent status` says why"}
+	case s.Backlog:
+		return waiting("this board has not heard from all boards yet")
+	case f.rotates():
+		return waiting(whyRotates)
+	case !f.checksKnown():
+		return waiting("the URLs of rollout.checks are being asked")
+	}
+	if c.Kind == rollout.Package && c.To != f.Version {
+		if p := f.lostOnProbation(rollout.VersionTag(c.To)); p != nil {
+			return waiting(f.lostText(p))
+		}
+	}
+	if why := f.unspared(); why != "" {
+		return Decision{Step: rollout.StepWaiting, Why: "the cluster cannot spare this board: " + why,
+			Hint: "it continues when all voters are healthy again"}
+	}
+	if names := f.disagreeing(); len(names) > 0 {
+		return waiting("the list of rollouts is being exchanged with " + strings.Join(names, ", "))
+	}
+	if f.endsWayBack(c) && !f.confirmed(c) {
+		return Decision{Step: rollout.StepConfirm,
+			Why: fmt.Sprintf("this is the last member without etcd 3.%d; once it has that version, or is replaced "+
+				"by a board that has, etcd converts the data and no board can go back", c.Etcd),
+			Hint: "`agent rollout confirm` saves a snapshot and lets it go on"}
+	}
+	if f.full() && c.Kind != rollout.Settings {
+		return Decision{Step: rollout.StepWaiting, Why: "etcd grants no lock while its database is full",
+			Hint: "`agent status` names the remedies"}
+	}
+	return Decision{}
+}
+
+const whyRotates = "the fleet's secret is being changed"
+
+// rotates reports whether a rotation may restart members. Once all boards use the new secret, it rests until the owner
+// finishes it, which may take weeks.
+func (f Facts) rotates() bool {
+	s := f.State
+	e := s.Secret.Epoch
+	rests := e.Phase == bootstrap.PhaseSpeaks && !e.Finish && s.Secret.Only == nil && s.OffTrust.IsZero() &&
+		!slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {
+			return p.Alive && (p.Epoch.Phase != e.Phase || p.Unsettled)
+		})
+	return bootstrap.Rotates(*s) && !rests
+}
+
+// unspared returns why the cluster cannot do without this board for a while, or "". A standby waits too, because it
+// may be needed for a seat.
+func (f Facts) unspared() string {
+	s := f.State
+	var reasons []string
+	voters := 0
+	for _, m := range s.Cluster.Members {
+		name := cmp.Or(m.Name, m.ID)
+		if !m.Learner {
+			voters++
+		}
+		switch p := f.boardOf(m); {
+		case m.Learner:
+			reasons = append(reasons, name+" is still a learner")
+		case m.ID == s.Disk.Member:
+		case p == nil:
+			reasons = append(reasons, "the voter "+name+" is down")
+		case !p.Healthy:
+			reasons = append(reasons, "the voter "+name+" is not healthy")
+		}
+	}
+	if voters == 2 && bootstrap.Role(*s) == "voter" {
+		reasons = append(reasons, "there are two voters, and a quorum needs both")
+	}
+	return strings.Join(reasons, ", ")
+}
+
+// boardOf returns the living board of another member, or nil.
+func (f Facts) boardOf(m bootstrap.Member) *bootstrap.Peer {
+	for i, p := range f.State.Peers {
+		if p.Alive && p.Member == m.ID && p.Cluster == f.State.Cluster.ID {
+			return &f.State.Peers[i]
+		}
+	}
+	return nil
+}
+
+// disagreeing names the living members' boards whose journal differs from this board's.
+func (f Facts) disagreeing() (names []string) {
+	own := f.Record.Journal.Tag()
+	for _, m := range f.State.Cluster.Members {
+		if p := f.boardOf(m); p != nil && p.Rollout != "" && rollout.ParseMark(p.Rollout).Journal != own {
+			names = append(names, f.name(p.ID))
+		}
+	}
+	return names
+}
+
+// Agreed reports whether this board's journal is safe with the members: none that lives lacks it, and those that have
+// it are a majority. A member that is down blocks every change until it is back or replaced. A standby in the queue
+// must have the journal too: it may find the lock free before the members' new badges reach it.
+func (f Facts) Agreed() bool {
+	s, own := f.State, f.Record.Journal.Tag()
+	if slices.ContainsFunc(f.peers(), func(p peer) bool { return p.Alive && p.Step.Queued() && p.Journal != own }) {
+		return false
+	}
+	told := 0
+	for _, m := range s.Cluster.Members {
+		if m.ID == s.Disk.Member || f.boardOf(m) != nil {
+			told++
+		}
+	}
+	return bootstrap.QuorumAnswers(*s) && len(f.disagreeing()) == 0 && told > len(s.Cluster.Members)/2
+}
+
+// endsWayBack reports whether a package makes this member the last to get a new minor version of etcd.
+func (f Facts) endsWayBack(c rollout.Change) bool {
+	s := f.State
+	if c.Kind != rollout.Package || c.Etcd <= s.Self.Etcd || bootstrap.Role(*s) != "voter" {
+		return false
+	}
+	return !slices.ContainsFunc(s.Cluster.Members, func(m bootstrap.Member) bool {
+		p := f.boardOf(m)
+		return p != nil && p.Etcd != 0 && p.Etcd < c.Etcd
+	})
+}
+
+func (f Facts) confirmed(c rollout.Change) bool {
+	return f.Record.Journal.Confirmed.Etcd >= c.Etcd && f.Record.Journal.Confirmed.Revision > 0
+}
+
+// full reports whether etcd refuses leases for lack of space.
+func (f Facts) full() bool { return f.State.Warns("alarm/space") }
+
+// busy returns another board that shows a trial, or nil. A board that is gone counts only if it has no lock to speak
+// for it, and only until the owner resumes, which changes the journal.
+func (f Facts) busy() *peer {
+	own := f.Record.Journal.Tag()
+	for _, p := range f.peers() {
+		if p.Step.Holds() && (p.Alive || p.Claimed && p.Journal == own) {
+			return &p
+		}
+	}
+	return nil
+}
+
+// queue returns whom this board waits for. Why is "" if it is next.
+func (f Facts) queue() Decision {
+	if p := f.busy(); p != nil {
+		return waiting(f.name(p.ID) + " goes first")
+	}
+	if !f.lasts(f.Timers.Wished, notice) {
+		return waiting("other boards may go first")
+	}
+	if first := f.ahead(); first != "" && !f.lasts(f.Timers.Idle, queuePatience) {
+		return waiting(f.name(first) + " goes first")
+	}
+	return Decision{}
+}
+
+// ahead returns the ID of the first board in the queue, or "" if that is this board. One standby goes first, where a
+// failure costs least. The followers and the leader come next, and the other standbys last, so that the spares stay as
+// they were until etcd has passed.
+func (f Facts) ahead() string {
+	s := f.State
+	type place struct {
+		standby, leader bool
+		id              string
+	}
+	own := place{bootstrap.Role(*s) == "standby", s.Etcd.Leader, s.Self.ID}
+	places, tried := []place{own}, false
+	for _, p := range f.peers() {
+		switch {
+		case !p.Alive, f.full() && p.Step.Queued() && p.Kind != rollout.Settings:
+		case p.Step.Queued():
+			places = append(places, place{p.Role == "standby", p.Member != "" && p.Member == s.Etcd.LedBy, p.ID})
+		case p.Step == rollout.StepNone && p.Role == "standby":
+			tried = true
+		}
+	}
+	rank := func(p place) int {
+		switch {
+		case p.standby && !tried:
+			return 0
+		case p.standby:
+			return 3
+		case p.leader:
+			return 2
+		}
+		return 1
+	}
+	first := slices.MinFunc(places, func(a, b place) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.id, b.id))
+	})
+	if first == own {
+		return ""
+	}
+	return first.id
+}

@@ -1,0 +1,191 @@
+package decision
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"muster/bootstrap"
+	"muster/internal/rollout"
+)
+
+// When a version has failed on one board, the others that have it on probation are recalled. Each takes the lock, and
+// its trial begins in phase Back. Root then installs the old package, and that version's agent frees the lock.
+
+const (
+	whyRecalled = "it had failed on "
+	// recallNeeds is how much probation must be left for a recall to begin: root must still be there at its turn.
+	recallNeeds = 2 * rollout.RequestTTL
+	// backWithin is how long a board needs at most to notice that its agent is dead, and to go back.
+	backWithin = 3 * time.Minute
+)
+
+// recallOf returns why this board must not keep a version, or "". A doubtful failure counts only if no voter can run
+// the version. The text names the first board, because an older agent reports the recall as its own failure.
+func (f Facts) recallOf(version string) string {
+	for _, x := range f.Record.Journal.Failures {
+		switch e := x.Against(version); {
+		case e == rollout.NoEvidence, e == rollout.Doubtful && !f.noMemberRuns(version):
+		case strings.HasPrefix(x.Why, whyRecalled):
+			return x.Why
+		default:
+			return whyRecalled + x.Board + ": " + x.Why
+		}
+	}
+	return ""
+}
+
+// noMemberRuns reports whether all members are on other boards, which are known to run other versions.
+func (f Facts) noMemberRuns(version string) bool {
+	members := f.State.Cluster.Members
+	return len(members) > 0 && !slices.ContainsFunc(members, func(m bootstrap.Member) bool {
+		p := f.boardOf(m)
+		return p == nil || p.Version == "" || peer{Peer: p}.runs(version)
+	})
+}
+
+// Resumed returns the journal after the owner's order to resume. If that frees the lock in the middle of a recall, the
+// failure stays, so that the next board goes back.
+func (f Facts) Resumed() rollout.Journal {
+	j := f.Record.Journal.Resumed()
+	for _, x := range f.Record.Journal.Failures {
+		if f.Lock.Holder != 0 && x.Against(x.To) != rollout.NoEvidence && (f.recalled() && f.Version == x.To ||
+			slices.ContainsFunc(f.peers(), func(p peer) bool {
+				return p.Alive && p.runs(x.To) && p.Kind == rollout.Package && p.Step.Queued()
+			})) {
+			j = j.WithFailure(x)
+		}
+	}
+	return j
+}
+
+// Reported returns the journal after a request in which root says that it goes back, with or without a trial.
+func (f Facts) Reported(r rollout.Request) rollout.Journal {
+	if r.Stage != rollout.StageFail || r.Change.Kind != rollout.Package {
+		return f.Record.Journal
+	}
+	return f.Record.Journal.WithBadPackage(r.Change, f.name(f.State.Self.ID), r.Why)
+}
+
+// onProbation reports whether root watches the running version.
+func (f Facts) onProbation() bool { return f.Watch.Left > 0 && f.Watch.Change.To == f.Version }
+
+// recalled reports whether this board is to ask for its turn to go back.
+func (f Facts) recalled() bool {
+	return f.onProbation() && f.Watch.Left >= recallNeeds && f.recallOf(f.Version) != "" &&
+		!f.converted(f.Watch.OldEtcd)
+}
+
+// converted reports whether every member is known to have a newer minor version of etcd than old.
+func (f Facts) converted(old int) bool {
+	s := f.State
+	return s.Self.Etcd > old && len(s.Cluster.Members) > 0 &&
+		!slices.ContainsFunc(s.Cluster.Members, func(m bootstrap.Member) bool {
+			p := f.boardOf(m)
+			return m.ID != s.Disk.Member && (p == nil || p.Etcd <= old)
+		})
+}
+
+func (f Facts) vitals(watch rollout.Request) rollout.Vitals {
+	s, t := f.State, f.Record.Trial
+	return rollout.Vitals{Board: f.name(s.Self.ID), Healthy: f.sickness() == "", Crashes: f.EtcdCrashes + s.Wedged,
+		Excused: s.Disk.Unwritable != bootstrap.FaultNone || s.Disk.Hangs ||
+			t.Change.Kind == rollout.Settings && (t.Phase == rollout.Changing || t.Phase == rollout.Checking ||
+				t.Phase == rollout.Back && !t.Undone),
+		Recall: f.recallOf(watch.Change.To), Converted: f.converted(watch.OldEtcd)}
+}
+
+// packageAtHand returns the version that this board waits for, tries or has on probation; else "".
+func (f Facts) packageAtHand() string {
+	last := f.Record.Last
+	for _, c := range []rollout.Change{f.Record.Trial.Change, f.waitsFor(), f.Pending.Change} {
+		if c.Kind == rollout.Package {
+			return c.To
+		}
+	}
+	// An agent may die again before root has told it of the probation.
+	if f.onProbation() || last.Change.Kind == rollout.Package && last.Change.To == f.Version &&
+		last.Result == rollout.ResultPassed &&
+		(f.State == nil || !f.lasts(f.Started, rollout.RequestTTL)) {
+		return f.Version
+	}
+	return ""
+}
+
+// waitsFor returns the change for which root asks for the lock; zero if there is none.
+func (f Facts) waitsFor() rollout.Change {
+	if f.Request.Stage != rollout.StageWait {
+		return rollout.Change{}
+	}
+	return f.Request.Change
+}
+
+// lostOnProbation returns a board that has passed with the version of that tag and is gone, or nil. It counts until the
+// journal changes, by its report of a failure or by the owner's order.
+func (f Facts) lostOnProbation(tag string) *peer {
+	for _, p := range f.peers() {
+		passed := p.Kind != rollout.Package || p.Step == rollout.StepChecking
+		if !p.Alive && !p.Left && tag != "" && p.Package == tag && passed && rollout.TokenOf(p.ID) != f.Lock.Holder &&
+			p.Journal == f.Record.Journal.Tag() {
+			return &p
+		}
+	}
+	return nil
+}
+
+// holdsUpUpgrade returns a board that is lost on probation while others wait for its version, or nil.
+func (f Facts) holdsUpUpgrade(d Decision) *peer {
+	for _, tag := range f.upgradesUnderWay(d) {
+		if p := f.lostOnProbation(tag); p != nil {
+			return p
+		}
+	}
+	return nil
+}
+
+// upgradesUnderWay returns the tags of the versions that boards wait for or try, unless they have failed.
+func (f Facts) upgradesUnderWay(d Decision) (tags []string) {
+	if d.Kind == rollout.Package {
+		tags = append(tags, rollout.VersionTag(f.packageAtHand()))
+	}
+	for _, p := range f.peers() {
+		switch {
+		case p.Kind != rollout.Package || !p.Alive && rollout.TokenOf(p.ID) != f.Lock.Holder:
+		case p.Package != "":
+			tags = append(tags, p.Package)
+		case p.Version != "" && !p.runs(f.Version):
+			tags = append(tags, rollout.VersionTag(f.Version)) // an older version shows no tag, and is on its way to this one
+		}
+	}
+	slices.Sort(tags)
+	return slices.DeleteFunc(slices.Compact(tags), func(tag string) bool {
+		return tag == "" || f.Record.Journal.Forbids(tag)
+	})
+}
+
+func (f Facts) lostText(p *peer) string {
+	return f.name(p.ID) + " has passed with the new version and is gone"
+}
+
+func (f Facts) probationState() *rollout.ProbationState {
+	if !f.onProbation() {
+		return nil
+	}
+	return &rollout.ProbationState{Version: f.Version, Before: f.Watch.Change.From, Left: int64(f.Watch.Left.Seconds())}
+}
+
+// keptWarning reports a board that stays on a version that has failed elsewhere.
+func (f Facts) keptWarning() []bootstrap.Warning {
+	if f.recallOf(f.Version) == "" || f.onProbation() || f.Record.Trial.Phase != "" ||
+		!f.lasts(f.Started, rollout.RequestTTL) || f.Request.Stage != "" {
+		return nil
+	}
+	before := "VERSION"
+	if c := f.Record.Last.Change; c.Kind == rollout.Package && c.To == f.Version {
+		before = c.From
+	}
+	return []bootstrap.Warning{{Name: "rollout/kept", What: "this board runs a version that has failed",
+		Text: fmt.Sprintf("version %s has failed, and this board keeps it, because it is not on probation here; "+
+			"`agent upgrade /var/lib/muster-upgrade/muster_%s.deb` goes back", f.Version, before)}}
+}

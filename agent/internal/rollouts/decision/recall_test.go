@@ -1,0 +1,152 @@
+package decision
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"muster/bootstrap"
+	"muster/internal/rollout"
+)
+
+func upgraded(ids ...string) edit {
+	return onPeers(func(p *bootstrap.Peer) { p.Version = "2" }, ids...)
+}
+
+func watched(left time.Duration) edit {
+	return func(c *scene) {
+		c.Version, c.Watch = "2", rollout.Probation{Change: upgrade, Attempt: "first", OldEtcd: 7, Left: left}.Request()
+	}
+}
+
+func failedBecause(why string) edit {
+	return func(c *scene) { c.Record.Journal = c.Record.Journal.WithBadPackage(upgrade, "s2", why) }
+}
+
+func showsPackage(step rollout.Step, id string) edit {
+	return func(c *scene) {
+		c.marks[id] = rollout.Mark{Step: step, Kind: rollout.Package, Package: rollout.Tag("2")}
+	}
+}
+
+func TestRecall(t *testing.T) {
+	died := failedBecause("it died")
+	cutOff := failedBecause(Decide(given("s2", holds(rollout.Checking, upgrade), noQuorum,
+		after(time.Hour))).Store.Trial.Why)
+	thirdStart := func(boot string) string {
+		return given("s2", in(rollout.Changing, upgrade)).Record.Started("2", boot).Started("2", boot).Started("2",
+			boot).Trial.Why
+	}
+	votersRun := func(v string) edit { return onPeers(func(p *bootstrap.Peer) { p.Version = v }, "v1", "v2", "v3") }
+	due := all(watched(time.Hour), died)
+	asking := func(c *scene) {
+		c.Record.Trial = rollout.Trial{Phase: rollout.Asking, Change: upgrade, Attempt: c.Watch.Attempt}
+	}
+	decideAll(t, []row{
+		{"no failure", given("v1", watched(time.Hour)), "", ""},
+		{"a failure", given("v1", due), "store asking", ""},
+		{"one at a time", given("v1", due, heldBy("s1")), "waiting", "s1 holds"},
+		{"not while a voter is down", given("v1", due, off("v2")), "waiting", "cannot spare"},
+		{"its turn", given("v1", due, asking, holding), "store back", "it had failed on s2: it died"},
+		{"no probation", given("v1", runs("2"), died), "", ""},
+		{"the probation ends", given("v1", watched(time.Second), died), "", ""},
+		{"cancelled", given("v1", watched(time.Hour), failed(upgrade, "")), "", ""},
+		{"a power cut during dpkg", given("v1", watched(time.Hour), failedBecause(rollout.WhyInterrupted)), "", ""},
+		{"dpkg on a full card", given("v1", watched(time.Hour), failedBecause("dpkg failed: no space")), "", ""},
+		{"a death after that", given("v1", failedBecause("dpkg failed: no space"), due), "store asking", ""},
+		{"a lost cable, after a voter has passed", given("v1", watched(time.Hour), cutOff), "", ""},
+		{"the same, for a standby", given("s1", watched(time.Hour), cutOff, votersRun("2")), "", ""},
+		{"no voter could run it", given("s1", watched(time.Hour), cutOff, votersRun("1")), "store asking", ""},
+		{"power cuts in a gate", given("v1", watched(time.Hour), failedBecause(thirdStart("next"))), "", ""},
+		{"crashes in a gate", given("v1", watched(time.Hour), failedBecause(thirdStart("first"))), "store asking", ""},
+		{"a death after a lost cable", given("v1", cutOff, due), "store asking", ""},
+		{"converted data", given("s1", due, func(c *scene) { c.Watch.OldEtcd = 6 }), "", ""},
+		{"during the gate", given("v1", holds(rollout.Checking, upgrade), due), "store back", "it had failed on s2"},
+		{"a halted reboot keeps its lock", given("v1", holds(rollout.Stuck, reboot), due), "halted", ""},
+	})
+}
+
+func TestABoardThatKeepsAFailedVersionSaysSo(t *testing.T) {
+	for want, probation := range map[int]edit{1: runs("2"), 0: watched(time.Hour)} {
+		if got := given("s1", probation, failedBecause("it died"), after(time.Minute)).keptWarning(); len(got) != want {
+			t.Errorf("%v, want %d warnings", got, want)
+		}
+	}
+}
+
+func TestABoardLostOnProbationHaltsTheUpgrade(t *testing.T) {
+	lost := all(showsPackage(rollout.StepNone, "s1"), off("s1"))
+	decideAll(t, []row{
+		{"it is gone", given("v1", wants(upgrade), lost), "waiting", "s1 has passed with the new version and is gone"},
+		{"it is back", given("v1", wants(upgrade), showsPackage(rollout.StepNone, "s1")), "store asking", ""},
+		{"it had not begun", given("v1", wants(upgrade), showsPackage(rollout.StepWaiting, "s1"), off("s1")),
+			"store asking", ""},
+		{"the owner has resumed", given("v1", wants(upgrade), lost, lagging("s1")), "store asking", ""},
+		{"another change", given("v1", wants(reboot), lost), "store asking", ""},
+	})
+	for gone, want := range map[time.Duration]rollout.State{time.Minute: rollout.Running, backWithin: rollout.Halted} {
+		f := given("v2", showsPackage(rollout.StepWaiting, "v1"), lost, after(gone))
+		if p := f.Progress(Decide(f)); p.State != want || !strings.Contains(p.Text, "s1 has passed") ||
+			f.ResumeRefusal(Decide(f), false) != "" {
+			t.Errorf("after %v: %s, %s", gone, p.State, p.Text)
+		}
+	}
+}
+
+func TestTheFirstVoterLeads(t *testing.T) {
+	checked := all(holds(rollout.Checking, upgrade), runs("2"), after(time.Minute))
+	decideAll(t, []row{
+		{"it asks", given("v1", checked, upgraded("s1")), "take-lead", ""},
+		{"not before it is healthy", given("v1", checked, catchingUp), "checking", "caught up"},
+		{"it has led", given("v3", checked), "store passed", ""},
+		{"the second", given("v1", checked, upgraded("v2")), "store passed", ""},
+		{"a standby", given("s1", checked), "store passed", ""},
+		{"a slow link", given("v1", checked, func(c *scene) { c.State.SteppedDown = t0 }), "store passed", ""},
+	})
+}
+
+func TestCancelStopsWaitingUpgrades(t *testing.T) {
+	released := all(shows(rollout.StepWaiting, rollout.Package, "v2"),
+		onPeers(func(p *bootstrap.Peer) { p.Version = "1" }, "v2"))
+	for name, c := range map[string]struct {
+		edit
+		stopped string
+	}{
+		"here":                {wants(upgrade), "version 2"},
+		"on another board":    {showsPackage(rollout.StepWaiting, "v2"), "the upgrade"},
+		"on a dead holder":    {all(showsPackage(rollout.StepChanging, "s1"), off("s1"), heldBy("s1")), "the upgrade"},
+		"on an older version": {all(runs("2"), released), "version 2"},
+	} {
+		f := given("v1", c.edit)
+		j, stopped := f.Cancelled(Decide(f))
+		refusal := func(j rollout.Journal, c rollout.Change) string {
+			return given("v3", journal(j)).Refusal(rollout.Request{Change: c, Attempt: "x", Stage: rollout.StageWait})
+		}
+		if len(stopped) != 1 || stopped[0].String() != c.stopped || refusal(j, upgrade) != "version 2 was cancelled" {
+			t.Errorf("%s: stopped %v; refusal %q", name, stopped, refusal(j, upgrade))
+		}
+		if why := refusal(j.Resumed(), upgrade) + refusal(j,
+			rollout.Change{ID: "package-3", Kind: rollout.Package, To: "3"}); why != "" {
+			t.Errorf("%s: after a resume, or for a corrected version: %s", name, why)
+		}
+	}
+}
+
+func TestOnlySettingsInForceExcuseACrash(t *testing.T) {
+	for want, trial := range map[bool]edit{true: in(rollout.Checking, edition),
+		false: all(in(rollout.Back, edition), undone)} {
+		if f := given("v1", watched(time.Hour), trial); f.vitals(f.Watch).Excused != want {
+			t.Errorf("in phase %s: excused is not %v", f.Record.Trial.Phase, want)
+		}
+	}
+}
+
+func TestFreeingTheLockKeepsARecall(t *testing.T) {
+	for kept, lock := range map[bool]edit{true: heldBy("s1"), false: all()} {
+		f := given("v1", failedBecause("it died"), upgraded("v2"), showsPackage(rollout.StepWaiting, "v2"), off("s1"),
+			lock)
+		if _, failed := f.Resumed().Failure(upgrade); failed != kept {
+			t.Errorf("with the holder %q, the failure is kept: %v", f.holder(), failed)
+		}
+	}
+}

@@ -1,0 +1,92 @@
+package decision
+
+import (
+	"slices"
+
+	"muster/bootstrap"
+	"muster/internal/rollout"
+)
+
+// A member with outdated settings can harm the whole cluster: too small a quota stops all writes. And a trial waits for
+// the lock and for all voters, so it cannot run while a seat is vacant. A board without data therefore takes the
+// settings that the members have passed without a trial, once the cluster needs it.
+
+// unseated reports whether this board has no member and is not starting one.
+func (f Facts) unseated() bool {
+	return f.State.Disk.State == bootstrap.DiskEmpty && f.State.Etcd.Proc == bootstrap.ProcStopped
+}
+
+// members returns the boards whose member serves.
+func (f Facts) members() []peer {
+	return slices.DeleteFunc(f.peers(), func(p peer) bool { return !p.Alive || !p.Healthy })
+}
+
+// owed returns the edition that this board lacks for a seat, and why it cannot run it, or "".
+func (f Facts) owed() (e rollout.Edition, problem string, lacks bool) {
+	r, j := f.Record, f.Record.Journal
+	if r.Applied.Edition.ID == j.Desired().ID {
+		return rollout.Edition{}, "", false
+	}
+	// Data may outgrow the old quota as soon as the members have passed, long before the last standby has.
+	members, own := f.members(), j.Tag()
+	if len(members) > 0 && !slices.ContainsFunc(members, func(p peer) bool {
+		return p.Journal != own || p.Step != rollout.StepNone && p.Kind == rollout.Settings
+	}) {
+		return j.Desired(), f.Fit.Problem, true
+	}
+	return j.Finished(), f.Fit.FinishedProblem, r.Applied.Edition.ID != j.Finished().ID
+}
+
+// missed reports whether the fleet has finished an edition that this board has not even tried.
+func (f Facts) missed() bool {
+	r, e := f.Record, f.Record.Journal.Finished()
+	return r.Applied.Edition.Number < e.Number && r.Declined.Change.ID != e.ID
+}
+
+// vacancy reports whether the cluster lacks a voter. This board's own `voters` may be outdated.
+func (f Facts) vacancy() bool {
+	s := f.State
+	return bootstrap.QuorumAnswers(*s) && (f.unspared() != "" ||
+		slices.ContainsFunc(f.members(), func(p peer) bool { return p.Voters > len(s.Cluster.Members) }))
+}
+
+// Unready says what this board lacks for a seat; zero if nothing.
+func (f Facts) Unready() bootstrap.Unready {
+	if !f.unseated() {
+		return bootstrap.Unready{}
+	}
+	own := f.Record.Journal.Tag()
+	switch e, problem, lacks := f.owed(); {
+	case slices.ContainsFunc(f.members(), func(p peer) bool {
+		return p.Journal != "" && p.Journal != own && p.Settings != f.Settings
+	}):
+		return bootstrap.Unready{Why: "it has yet to learn the fleet's settings", Declines: true}
+	case lacks && problem != "":
+		return bootstrap.Unready{Why: problem, Declines: true}
+	case lacks:
+		// An edition that is open, or has failed here, is forced on this board only when the leader has chosen it.
+		return bootstrap.Unready{Why: "it has yet to take " + e.Change().String(), Declines: f.missed()}
+	case f.Fit.Stale:
+		return bootstrap.Unready{Why: "it has to restart with the fleet's settings", Declines: true}
+	}
+	return bootstrap.Unready{}
+}
+
+// prepareForSeat stores the edition that a seat calls for, and then restarts the agent with it.
+func (f Facts) prepareForSeat() (d Decision, settled bool) {
+	r, j := f.Record, f.Record.Journal
+	if !f.unseated() || f.Fit.Finished != j.Finished().Change().ID || f.Fit.Edition != j.Desired().Change().ID {
+		return Decision{}, false
+	}
+	switch e, problem, lacks := f.owed(); {
+	case lacks && problem == "" && f.State.Row == bootstrap.JoinSeated:
+		r = r.WithApplied(r.OverlayOf(e, f.Fit.Base))
+	case f.missed() && f.Fit.FinishedProblem == "" && f.vacancy():
+		r = r.WithApplied(r.OverlayOf(j.Finished(), f.Fit.Base))
+	case f.Fit.Stale && (r.Trial.Phase != rollout.Back || r.Trial.Change.Kind != rollout.Settings): // that phase restarts by itself
+		return Decision{Do: RestartNow, Why: "it restarts with the fleet's settings, to take a seat"}, true
+	default:
+		return Decision{}, false
+	}
+	return Decision{Store: &r}, true
+}

@@ -1,0 +1,90 @@
+package profiles
+
+import (
+	"fmt"
+	"slices"
+
+	"muster/internal/settings"
+)
+
+// Objections checks a profile that is to become an edition. set has the keys that its file sets, and database is the
+// size of the largest member's database.
+func (p *Profile) Objections(set map[string]int, boards []settings.Board, database int64) (all []settings.Objection) {
+	wanted := p.Settings()
+	for _, key := range wanted.Keys() {
+		var lacking []string
+		changes, somewhere := false, false
+		for _, b := range boards {
+			now, known := b.Values[key]
+			if !known {
+				lacking = append(lacking, b.Name)
+			}
+			changes, somewhere = changes || known && now != wanted[key], somewhere || now == wanted[key]
+		}
+		_, inFile := set[key]
+		switch scope, why := settings.ScopeOf(key); {
+		case scope != settings.Rolling && changes && !somewhere:
+			// A value that some board has is no attempt to change the fleet: boards added later have another `founding`.
+			remedy := "set it to " + boards[0].Values[key] + " as on this board"
+			if key != "cluster" {
+				remedy += "; to change it, run `agent join --profile FILE` on each board"
+			}
+			all = append(all, settings.Objection{Key: key, Why: "cannot be changed for the whole fleet: " + why,
+				Remedy: remedy})
+		case inFile && len(lacking) > 0 && wanted[key] != defaultSettings()[key]:
+			all = append(all, settings.Objection{Key: key,
+				Why:    "the version on " + settings.Some(lacking) + " does not know this key",
+				Remedy: "upgrade all boards first, or leave the key out"})
+		}
+	}
+	changed := func(key string) bool { return len(settings.Values{key: wanted[key]}.Differences(boards)) > 0 }
+	if changed("etcd.quota") && p.Etcd.Quota <= database {
+		all = append(all, settings.Objection{Key: "etcd.quota",
+			Why: fmt.Sprintf("is not above the %d MiB of the database, so the cluster would refuse writes",
+				(database+1<<20-1)>>20),
+			Remedy: "choose a larger quota, or delete keys first with `agent delete --compact PREFIX`"})
+	}
+	able := 0
+	for _, b := range boards {
+		if !Names(p.NeverVote, b.Host, b.ID) {
+			able++
+		}
+	}
+	if (changed("never_vote") || changed("voters")) && able < p.Voters && able < len(boards) {
+		all = append(all, settings.Objection{Key: "never_vote",
+			Why:    fmt.Sprintf("leaves %d of the boards that are on for %d seats", able, p.Voters),
+			Remedy: "name fewer boards, or lower `voters`"})
+	}
+	return slices.Concat(all, newFlaws(p, boards), settings.TimingObjections(wanted, boards))
+}
+
+// newFlaws objects to what cannot work on any board. A flaw that this board has already must not block other changes.
+func newFlaws(p *Profile, boards []settings.Board) (all []settings.Objection) {
+	var present []Flaw
+	if len(boards) > 0 {
+		if now, err := p.Overlaid(p.Ruling(boards[0].Values, nil)); err == nil {
+			present = Flaws("", now.YAML(false))
+		}
+	}
+	for _, f := range Flaws("", p.YAML(false)) {
+		if f.Certain && !f.Service && !slices.ContainsFunc(present, func(o Flaw) bool { return o.What == f.What }) {
+			all = append(all, settings.Objection{Key: f.Key, Why: f.What, Remedy: "choose " + f.Accepted})
+		}
+	}
+	return all
+}
+
+// Cautions returns what is probably a mistake in the values that p changes. voters is how many the cluster has.
+func (p *Profile) Cautions(boards []settings.Board, voters int) (all []string) {
+	for _, d := range p.Settings().Differences(boards) {
+		for _, name := range map[string][]string{"never_vote": p.NeverVote, "voters_prefer": p.VotersPrefer}[d.Key] {
+			if !slices.ContainsFunc(boards, func(b settings.Board) bool { return Names([]string{name}, b.Host, b.ID) }) {
+				all = append(all, fmt.Sprintf("%s: %q matches no board that is on; check its spelling", d.Key, name))
+			}
+		}
+		if d.Key == "voters" && p.Voters < min(voters, 3) {
+			all = append(all, "voters: Muster removes no voter below three; for fewer, run `agent leave` on those boards")
+		}
+	}
+	return all
+}
