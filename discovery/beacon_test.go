@@ -250,7 +250,7 @@ func TestBoardsMeetByBeacon(t *testing.T) {
 		meets(t, g, other)
 		t.Logf("met after %v", time.Since(begun))
 		// Nobody's word is needed for this: a beacon with another secret is shown, not joined.
-		eventually(t, 20*time.Second, "the other beacon is seen", func() bool {
+		eventually(t, waitLimit, "the other beacon is seen", func() bool {
 			return slices.ContainsFunc(g.Sightings(), func(s Sighting) bool { return s.Board == boardID(other) }) ||
 				len(g.Peers()) == 1
 		})

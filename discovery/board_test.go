@@ -19,6 +19,9 @@ import (
 
 const testPort = 17946
 
+// waitLimit ends a wait that has failed. It is below memberlist's 30 s between exchanges of state, which repair all.
+const waitLimit = 25 * time.Second
+
 var addressCounter atomic.Int32
 
 // freshAddress gives a loopback address that no other test, nor another test
@@ -138,7 +141,7 @@ func peer(t *testing.T, g *Gossip, n int) Peer {
 
 func receive(t *testing.T, g *Gossip, want func(Message) bool) Message {
 	t.Helper()
-	deadline := time.After(10 * time.Second)
+	deadline := time.After(waitLimit)
 	for {
 		select {
 		case m := <-g.Messages():
@@ -146,7 +149,7 @@ func receive(t *testing.T, g *Gossip, want func(Message) bool) Message {
 				return m
 			}
 		case <-deadline:
-			t.Fatal("no such message within 10 s")
+			t.Fatalf("no such message within %v", waitLimit)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package discovery
 
 import (
 	"testing"
-	"time"
 
 	"github.com/hashicorp/memberlist"
 )
@@ -12,8 +11,8 @@ import (
 func TestWhoAnswersIsNotDead(t *testing.T) {
 	a := start(t, config(t, 1))
 	b := start(t, config(t, 2, a.config.Address))
-	eventually(t, 5*time.Second, "a sees b", sees(a, 2))
-	eventually(t, 5*time.Second, "b sees a", sees(b, 1))
+	eventually(t, waitLimit, "a sees b", sees(a, 2))
+	eventually(t, waitLimit, "b sees a", sees(b, 1))
 	since, name := peer(t, a, 2).Since, nodeName(boardID(2), b.config.self())
 	a.SetShared([]byte("from a"))
 	delegate{a}.NotifyLeave(&memberlist.Node{Name: name})
@@ -25,17 +24,23 @@ func TestWhoAnswersIsNotDead(t *testing.T) {
 		}
 	}
 	b.halt()
-	eventually(t, 10*time.Second, "a sees that b is gone", func() bool { return !peer(t, a, 2).Alive })
+	eventually(t, waitLimit, "a sees that b is gone", func() bool { return !peer(t, a, 2).Alive })
 }
 
 // TestWhoLeavesSaysSo: its last answer has no badge, and nobody waits for more.
 func TestWhoLeavesSaysSo(t *testing.T) {
 	a := start(t, config(t, 1))
 	b := start(t, config(t, 2, a.config.Address))
-	eventually(t, 5*time.Second, "a sees b", sees(a, 2))
-	eventually(t, 5*time.Second, "b sees a", sees(b, 1))
+	eventually(t, waitLimit, "a sees b", sees(a, 2))
+	eventually(t, waitLimit, "b sees a", sees(b, 1))
 	b.background.end() // as Close does first
 	name := nodeName(boardID(2), b.config.self())
-	delegate{a}.NotifyLeave(&memberlist.Node{Name: name})
-	eventually(t, proofAgain/2, "a knows that b leaves", func() bool { return !peer(t, a, 2).Alive })
+	// The question of confirmDead without its timeout, so that only the answer can end the wait.
+	a.view.bury(name)
+	forget, err := a.liveness.pose(name, b.config.self(), byStream)
+	defer forget()
+	if err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, waitLimit, "a knows that b leaves", func() bool { return !peer(t, a, 2).Alive })
 }

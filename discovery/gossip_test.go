@@ -7,19 +7,22 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/memberlist"
 )
 
 func TestThreeBoardsMeetThroughOneSeed(t *testing.T) {
 	a := start(t, config(t, 1))
 	b := start(t, config(t, 2, a.config.Address))
 	c := start(t, config(t, 3, a.config.Address))
-	eventually(t, 5*time.Second, "a sees b and c", sees(a, 2, 3))
-	eventually(t, 5*time.Second, "b sees a and c", sees(b, 1, 3))
-	eventually(t, 5*time.Second, "c sees a and b", sees(c, 1, 2))
+	eventually(t, waitLimit, "a sees b and c", sees(a, 2, 3))
+	eventually(t, waitLimit, "b sees a and c", sees(b, 1, 3))
+	eventually(t, waitLimit, "c sees a and b", sees(c, 1, 2))
 	p := peer(t, a, 2)
 	if p.Address != b.config.Address || p.Port != testPort || p.Since.IsZero() || p.Name != "raspberrypi" {
 		t.Errorf("peer is %+v", p)
@@ -38,8 +41,8 @@ func TestSeedThatStartsLaterIsFound(t *testing.T) {
 	late := config(t, 1)
 	b := start(t, config(t, 2, freshAddress(), late.Address))
 	a := start(t, late)
-	eventually(t, 8*time.Second, "a sees b", sees(a, 2))
-	eventually(t, 8*time.Second, "b sees a", sees(b, 1))
+	eventually(t, waitLimit, "a sees b", sees(a, 2))
+	eventually(t, waitLimit, "b sees a", sees(b, 1))
 }
 
 func TestOtherKeyAndOtherClusterStayOut(t *testing.T) {
@@ -57,10 +60,10 @@ func TestOtherKeyAndOtherClusterStayOut(t *testing.T) {
 			})
 		}
 	}
-	eventually(t, 5*time.Second, "a rejects the other key", rejected(a, k.config.Address, "another secret"))
-	eventually(t, 5*time.Second, "a rejects the other cluster", rejected(a, n.config.Address,
+	eventually(t, waitLimit, "a rejects the other key", rejected(a, k.config.Address, "another secret"))
+	eventually(t, waitLimit, "a rejects the other cluster", rejected(a, n.config.Address,
 		`another cluster name: "home"`))
-	eventually(t, 5*time.Second, "the board with the other key learns it too", rejected(k, a.config.Address,
+	eventually(t, waitLimit, "the board with the other key learns it too", rejected(k, a.config.Address,
 		"another secret"))
 	for _, g := range []*Gossip{a, k, n} {
 		if p := g.Peers(); len(p) != 0 {
@@ -72,7 +75,7 @@ func TestOtherKeyAndOtherClusterStayOut(t *testing.T) {
 func TestCardChangeIsSeen(t *testing.T) {
 	a := start(t, config(t, 1))
 	b := start(t, config(t, 2, a.config.Address))
-	eventually(t, 5*time.Second, "a sees b", sees(a, 2))
+	eventually(t, waitLimit, "a sees b", sees(a, 2))
 	badge := b.config.Badge
 	badge.Seq = 2
 	badge = worn(badge, `"r":"voter"`)
@@ -92,7 +95,7 @@ func TestMovedBoardIsSeenAtItsNewPlace(t *testing.T) {
 	a := start(t, config(t, 1))
 	old := config(t, 2, a.config.Address)
 	b := start(t, old)
-	eventually(t, 5*time.Second, "a sees b", sees(a, 2))
+	eventually(t, waitLimit, "a sees b", sees(a, 2))
 	b.halt()
 	moved := old
 	moved.Address = freshAddress()
@@ -105,7 +108,7 @@ func TestMovedBoardIsSeenAtItsNewPlace(t *testing.T) {
 		return p.Alive && p.Address == moved.Address
 	})
 	t.Logf("seen at the new address after %v", time.Since(begun))
-	eventually(t, 5*time.Second, "b sees a from there", sees(b2, 1))
+	eventually(t, waitLimit, "b sees a from there", sees(b2, 1))
 	if s := b2.Shadows(); len(s) != 0 {
 		t.Errorf("its own past is taken for a twin: %+v", s)
 	}
@@ -117,8 +120,8 @@ func TestMovedBoardIsSeenAtItsNewPlace(t *testing.T) {
 func TestCloseSaysGoodBye(t *testing.T) {
 	a := start(t, config(t, 1))
 	b := start(t, config(t, 2, a.config.Address))
-	eventually(t, 5*time.Second, "a sees b", sees(a, 2))
-	eventually(t, 5*time.Second, "b sees a", sees(b, 1))
+	eventually(t, waitLimit, "a sees b", sees(a, 2))
+	eventually(t, waitLimit, "b sees a", sees(b, 1))
 	begun := time.Now()
 	if err := b.Close(t.Context()); err != nil {
 		t.Fatal(err)
@@ -131,14 +134,14 @@ func TestCloseSaysGoodBye(t *testing.T) {
 		t.Errorf("send to a board that left: %v", err)
 	}
 	again := start(t, b.config)
-	eventually(t, 5*time.Second, "a sees b back", sees(a, 2))
-	eventually(t, 5*time.Second, "b sees a again", sees(again, 1))
+	eventually(t, waitLimit, "a sees b back", sees(a, 2))
+	eventually(t, waitLimit, "b sees a again", sees(again, 1))
 }
 
 func TestMessages(t *testing.T) {
 	a := start(t, config(t, 1))
 	b := start(t, config(t, 2, a.config.Address))
-	eventually(t, 5*time.Second, "a sees b", sees(a, 2))
+	eventually(t, waitLimit, "a sees b", sees(a, 2))
 	for _, payload := range [][]byte{[]byte("prepare"), {}, bytes.Repeat([]byte("plan"), 50_000)} {
 		if err := a.Send(boardID(2), payload); err != nil {
 			t.Fatal(err)
@@ -220,14 +223,14 @@ func TestKnownPeersReplaceSeeds(t *testing.T) {
 	c := config(t, 2, a.config.Address)
 	c.KnownFile, c.Write = file, os.WriteFile
 	b := start(t, c)
-	eventually(t, 5*time.Second, "b sees a", sees(b, 1))
+	eventually(t, waitLimit, "b sees a", sees(b, 1))
 	if err := b.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	c.Seeds, c.Badge.Seq = nil, 2
 	c.Badge = worn(c.Badge)
 	b = start(t, c)
-	eventually(t, 5*time.Second, "b finds a without a seed", sees(b, 1))
+	eventually(t, waitLimit, "b finds a without a seed", sees(b, 1))
 }
 
 func TestStartRefuses(t *testing.T) {
@@ -265,7 +268,7 @@ func TestTwinIsAShadow(t *testing.T) {
 	one := start(t, config(t, 2, a.config.Address))
 	two := start(t, config(t, 2, a.config.Address))
 	for _, pair := range [][2]*Gossip{{one, two}, {two, one}} {
-		eventually(t, 5*time.Second, "a twin sees the other", func() bool {
+		eventually(t, waitLimit, "a twin sees the other", func() bool {
 			s := pair[0].Shadows()
 			return len(s) == 1 && s[0].Address == pair[1].config.Address
 		})
@@ -280,7 +283,7 @@ func TestCloseLeavesNoGoroutine(t *testing.T) {
 	c := config(t, 2, a.config.Address, freshAddress())
 	c.MDNS, c.KnownFile, c.Write = true, filepath.Join(t.TempDir(), "peers.json"), os.WriteFile
 	b := start(t, c)
-	eventually(t, 5*time.Second, "b sees a", sees(b, 1))
+	eventually(t, waitLimit, "b sees a", sees(b, 1))
 	for _, g := range []*Gossip{b, a} {
 		if err := g.Close(t.Context()); err != nil {
 			t.Fatal(err)
@@ -300,6 +303,12 @@ func TestCloseLeavesNoGoroutine(t *testing.T) {
 	}
 }
 
+// broadcasts is memberlist's queue, which it does not export.
+func broadcasts(g *Gossip) *memberlist.TransmitLimitedQueue {
+	field := reflect.ValueOf(g.list).Elem().FieldByName("broadcasts")
+	return reflect.NewAt(field.Type().Elem(), field.UnsafePointer()).Interface().(*memberlist.TransmitLimitedQueue)
+}
+
 // TestBadgesThatChangeTogetherAllArrive provokes memberlist's reuse of broadcast IDs: see spreadBadges.
 func TestBadgesThatChangeTogetherAllArrive(t *testing.T) {
 	t.Parallel()
@@ -307,19 +316,21 @@ func TestBadgesThatChangeTogetherAllArrive(t *testing.T) {
 	for n := 2; n <= 3; n++ {
 		all = append(all, start(t, config(t, n, all[0].config.Address)))
 	}
-	eventually(t, 5*time.Second, "all meet", func() bool {
+	eventually(t, waitLimit, "all meet", func() bool {
 		return sees(all[0], 2, 3)() && sees(all[1], 1, 3)() && sees(all[2], 1, 2)()
 	})
 	for seq := uint64(2); seq < 6; seq += 2 {
-		// IDs are reused only from an empty queue, which memberlist does not expose. Too short a pause hides the fault.
-		time.Sleep(7 * time.Second)
+		// IDs are reused only from an empty queue.
+		eventually(t, time.Minute, "nothing is left to broadcast", func() bool {
+			return !slices.ContainsFunc(all, func(g *Gossip) bool { return broadcasts(g).NumQueued() > 0 })
+		})
 		for _, next := range []uint64{seq, seq + 1} {
 			for _, g := range all {
 				badge := g.config.Badge
 				badge.Seq = next
 				g.SetBadge(worn(badge))
 			}
-			eventually(t, time.Second, "memberlist has the badges", func() bool {
+			eventually(t, waitLimit, "memberlist has the badges", func() bool {
 				return !slices.ContainsFunc(all, func(g *Gossip) bool { return len(g.spread) > 0 })
 			})
 		}

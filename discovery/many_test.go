@@ -31,31 +31,45 @@ func setting(t *testing.T, variable string, otherwise int) int {
 	return n
 }
 
-// TestManyBoards starts the gossip of many boards at once, in one process: real memberlist, three seeds. Then a third
+// meetMany starts the gossip of many boards at once, in one process, and waits until all see each other.
+func meetMany(t *testing.T, count int) []*Gossip {
+	ip(t, "link", "set", "lo", "up")
+	begun, all := time.Now(), make([]*Gossip, count)
+	var starting sync.WaitGroup
+	for i := range all {
+		starting.Go(func() { all[i] = start(t, manyConfig(i, count)) })
+	}
+	starting.Wait()
+	if t.Failed() {
+		t.FailNow()
+	}
+	t.Logf("%d boards started after %v", count, time.Since(begun))
+	for missing(all) > 0 {
+		if time.Since(begun) > 2*time.Minute {
+			t.Fatalf("after %v boards are not seen %d times", time.Since(begun), missing(all))
+		}
+		time.Sleep(time.Duration(count) * time.Millisecond) // to look more often would cost more than the gossip
+	}
+	t.Logf("they all see each other after %v", time.Since(begun))
+	return all
+}
+
+// More boards appear at once than a board asks at a time.
+func TestManyBoardsMeet(t *testing.T) {
+	inNamespaces(t, 1, func(t *testing.T, _ int) { meetMany(t, 2*maxAsking) })
+}
+
+// TestManyBoards measures the failure detector in real time, where a board without processor time is dead. A third
 // of all datagrams is lost, and each second another board hears and says nothing for two seconds. Nobody is taken for
 // dead, not even for a moment. `make scale` has ten minutes of that, with 200 and with 500 boards.
 func TestManyBoards(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it needs a processor of its own; run: make gossip")
+	}
 	count, span := setting(t, "MUSTER_BOARDS", 40), time.Duration(setting(t, "MUSTER_SECONDS", 20))*time.Second
 	boards.Require(t, map[string]string{"nft": "nftables"})
 	inNamespaces(t, 1, func(t *testing.T, _ int) {
-		ip(t, "link", "set", "lo", "up")
-		begun, all := time.Now(), make([]*Gossip, count)
-		var starting sync.WaitGroup
-		for i := range all {
-			starting.Go(func() { all[i] = start(t, manyConfig(i, count)) })
-		}
-		starting.Wait()
-		if t.Failed() {
-			return
-		}
-		t.Logf("%d boards started after %v", count, time.Since(begun))
-		for missing(all) > 0 {
-			if time.Since(begun) > 2*time.Minute {
-				t.Fatalf("after %v boards are not seen %d times", time.Since(begun), missing(all))
-			}
-			time.Sleep(time.Duration(count) * time.Millisecond) // to look more often would cost more than the gossip
-		}
-		t.Logf("they all see each other after %v", time.Since(begun))
+		all := meetMany(t, count)
 		whole := time.Now()
 		dropDatagrams(t)
 		for begun := time.Now(); time.Since(begun) < span; time.Sleep(time.Second) {

@@ -29,7 +29,7 @@ func inNamespaces(t *testing.T, n int, body func(t *testing.T, board int)) {
 		boards.Refuse(t, "network namespaces need root")
 	}
 	if _, err := exec.LookPath("ip"); err != nil {
-		boards.Refuse(t, "ip is missing (package iproute2)")
+		boards.Refuse(t, "ip is missing; run: apt-get install iproute2")
 	}
 	var names []string
 	for i := range n {

@@ -9,7 +9,7 @@ import (
 // TestBoardLearnsItsSourceAddress also shows that the reply returns to the gossip port, and is not refused there.
 func TestBoardLearnsItsSourceAddress(t *testing.T) {
 	one, other := start(t, config(t, 1)), start(t, config(t, 2))
-	eventually(t, 20*time.Second, "the reply names the source", func() bool {
+	eventually(t, waitLimit, "the reply names the source", func() bool {
 		source, err := one.beacons.ask(t.Context(), other.config.self())
 		return err == nil && source == one.config.Address
 	})

@@ -14,10 +14,10 @@ import (
 // it has answered.
 func meets(t *testing.T, g *Gossip, other int) {
 	t.Helper()
-	eventually(t, 20*time.Second, "the other board is seen", sees(g, other))
+	eventually(t, waitLimit, "the other board is seen", sees(g, other))
 	badge := worn(g.config.Badge, `"s":"met"`)
 	g.SetBadge(badge)
-	eventually(t, 20*time.Second, "the other board has seen this one", func() bool {
+	eventually(t, waitLimit, "the other board has seen this one", func() bool {
 		p := peer(t, g, other)
 		return strings.Contains(p.text, "met") || !p.Alive
 	})
@@ -35,7 +35,7 @@ func replay(t *testing.T, g *Gossip, c Badge, at netip.AddrPort) {
 func TestReplayedGossipIsIgnored(t *testing.T) {
 	a := start(t, config(t, 1))
 	b := start(t, config(t, 2, a.config.Address))
-	eventually(t, 5*time.Second, "a sees b", sees(a, 2))
+	eventually(t, waitLimit, "a sees b", sees(a, 2))
 	present := peer(t, a, 2)
 	nobody := netip.AddrPortFrom(freshAddress(), testPort)
 
@@ -50,7 +50,7 @@ func TestReplayedGossipIsIgnored(t *testing.T) {
 	replay(t, a, former, netip.AddrPortFrom(b.config.Address, testPort))
 
 	// The question about b's former life is answered, with its present badge.
-	eventually(t, 5*time.Second, "b has answered", func() bool {
+	eventually(t, waitLimit, "b has answered", func() bool {
 		return !a.view.waits(nodeName(boardID(2), netip.AddrPortFrom(b.config.Address, testPort)))
 	})
 	if p := a.Peers(); len(p) != 1 || p[0].Life != present.Life || !p[0].Alive {
@@ -103,11 +103,11 @@ func TestBoardThatWentBackToAnOlderVersionIsSeen(t *testing.T) {
 	a := start(t, config(t, 1))
 	c := config(t, 2, a.config.Address)
 	b := start(t, c)
-	eventually(t, 20*time.Second, "a sees b", sees(a, 2))
+	eventually(t, waitLimit, "a sees b", sees(a, 2))
 	if err := b.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 20*time.Second, "b has left", func() bool { return !peer(t, a, 2).Alive })
+	eventually(t, waitLimit, "b has left", func() bool { return !peer(t, a, 2).Alive })
 
 	old := memberlist.DefaultLANConfig()
 	old.Name, old.BindAddr, old.BindPort = nodeName(boardID(2), c.self()), c.Address.String(), testPort

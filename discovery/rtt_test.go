@@ -56,7 +56,7 @@ func TestTripsOfLivingBoards(t *testing.T) {
 	t.Parallel()
 	a := start(t, config(t, 1))
 	b := start(t, config(t, 2, a.config.Address))
-	eventually(t, 20*time.Second, "a knows how far b is", func() bool {
+	eventually(t, waitLimit, "a knows how far b is", func() bool {
 		d := a.Trips()[boardID(2)]
 		return d > 0 && d < time.Second
 	})

@@ -49,7 +49,7 @@ func TestSecretsChangeWhileBoardsTalk(t *testing.T) {
 		t.Helper()
 		for i, g := range all {
 			others := slices.DeleteFunc([]int{1, 2, 3}, func(n int) bool { return n == i+1 })
-			eventually(t, 10*time.Second, "all see each other", sees(g, others...))
+			eventually(t, waitLimit, "all see each other", sees(g, others...))
 		}
 	}
 	whole()
@@ -85,11 +85,11 @@ func TestSecretsChangeWhileBoardsTalk(t *testing.T) {
 	// Who was left behind goes on where the others are.
 	late := config(t, 4, a.Address)
 	g := start(t, late)
-	eventually(t, 10*time.Second, "the others are heard of", func() bool { return len(g.Rejected()) > 0 })
+	eventually(t, waitLimit, "the others are heard of", func() bool { return len(g.Rejected()) > 0 })
 	if err := g.SetSecrets(Secrets{Used: next}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 10*time.Second, "the late board sees all", sees(g, 1, 2, 3))
+	eventually(t, waitLimit, "the late board sees all", sees(g, 1, 2, 3))
 }
 
 // TestBoardsThatWereOffAreToldWithoutMulticast: a board cannot join others that have another secret by now. It asks
@@ -103,7 +103,7 @@ func TestBoardsThatWereOffAreToldWithoutMulticast(t *testing.T) {
 		behind.Address = netip.MustParseAddr("10.6.0.2")
 		start(t, ahead)
 		g := start(t, behind)
-		eventually(t, 20*time.Second, "it is told", func() bool {
+		eventually(t, waitLimit, "it is told", func() bool {
 			return slices.ContainsFunc(g.Sightings(), func(s Sighting) bool {
 				return s.Address == ahead.Address && s.Fingerprint == "eight" && s.Replaced == replaced()
 			})

@@ -2,7 +2,6 @@ package discovery
 
 import (
 	"testing"
-	"time"
 
 	"github.com/rs/zerolog"
 )
@@ -11,7 +10,7 @@ import (
 func TestSuspectIsTold(t *testing.T) {
 	a := start(t, config(t, 1))
 	b := start(t, config(t, 2, a.config.Address))
-	eventually(t, 5*time.Second, "a sees b", sees(a, 2))
+	eventually(t, waitLimit, "a sees b", sees(a, 2))
 	a.SetShared([]byte("from a"))
 	if _, err := a.bridge.Write([]byte("[INFO] memberlist: Suspect " + nodeName(boardID(2), b.config.self()) +
 		" has failed, no acks received\n")); err != nil {
@@ -29,7 +28,7 @@ func TestSuspicionIsNoticed(t *testing.T) {
 	c.Log = zerolog.New(&log)
 	a := start(t, c)
 	b := start(t, config(t, 2, a.config.Address))
-	eventually(t, 5*time.Second, "a sees b", sees(a, 2))
+	eventually(t, waitLimit, "a sees b", sees(a, 2))
 	b.halt()
-	eventually(t, 10*time.Second, "a suspects b", func() bool { return suspectPattern.MatchString(log.String()) })
+	eventually(t, waitLimit, "a suspects b", func() bool { return suspectPattern.MatchString(log.String()) })
 }

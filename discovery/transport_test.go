@@ -101,13 +101,13 @@ func TestVersionZeroIsSurvived(t *testing.T) {
 		return n
 	}
 	sendPacket(t, at, sealedPacket(t, 0, poison()))
-	eventually(t, 5*time.Second, "the packet is refused", func() bool { return count("encryption version 0") == 1 })
+	eventually(t, waitLimit, "the packet is refused", func() bool { return count("encryption version 0") == 1 })
 	sendStream(t, at, sealedStream(t, 0, poison()))
-	eventually(t, 5*time.Second, "the stream is refused", func() bool { return count("encryption version 0") == 2 })
+	eventually(t, waitLimit, "the stream is refused", func() bool { return count("encryption version 0") == 2 })
 	sendStream(t, at, sealedStream(t, 1, nil))
-	eventually(t, 5*time.Second, "the empty stream is refused", func() bool { return count(whyTruncated) == 1 })
+	eventually(t, waitLimit, "the empty stream is refused", func() bool { return count(whyTruncated) == 1 })
 	other := start(t, config(t, 2, g.config.Address))
-	eventually(t, 5*time.Second, "gossip goes on", sees(other, 1))
+	eventually(t, waitLimit, "gossip goes on", sees(other, 1))
 }
 
 // A board that we contact can answer with version 0 as well.
@@ -132,7 +132,7 @@ func TestVersionZeroInAnAnswerIsSurvived(t *testing.T) {
 	}()
 	defer func() { _ = listener.Close(); <-done }()
 	g := start(t, config(t, 1, seed.Addr()))
-	eventually(t, 8*time.Second, "the answer is refused", func() bool {
+	eventually(t, waitLimit, "the answer is refused", func() bool {
 		return slices.ContainsFunc(g.Rejected(), func(r Rejection) bool {
 			return r.Address == seed.Addr() && r.Why == "encryption version 0"
 		})

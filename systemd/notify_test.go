@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -18,10 +19,15 @@ func listen(t *testing.T) func() string {
 	}
 	t.Cleanup(func() { conn.Close() })
 	t.Setenv("NOTIFY_SOCKET", path)
+	socket, err := conn.File()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { socket.Close() })
 	return func() string {
 		buf := make([]byte, 512)
-		conn.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
-		n, err := conn.Read(buf)
+		// A datagram is queued by the time its send returns.
+		n, _, err := syscall.Recvfrom(int(socket.Fd()), buf, syscall.MSG_DONTWAIT)
 		if err != nil {
 			return ""
 		}

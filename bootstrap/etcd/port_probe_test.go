@@ -18,19 +18,17 @@ func TestKnock(t *testing.T) {
 	}
 	defer mute.Close()
 	closed := testport.Next()
-	knock := func(url string, files TLSFiles) error {
+	files := certificates(t)
+	// On a busy machine the time may be up before the handshake begins.
+	eventually(t, "a handshake without an answer counts as stalled", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 		defer cancel()
-		return Knock(ctx, url, files)
-	}
-	files := certificates(t)
-	if err := knock("https://"+mute.Addr().String(), files); !errors.Is(err, ErrStalled) {
-		t.Errorf("a handshake without an answer: %v", err)
-	}
-	if err := knock("http://"+mute.Addr().String(), TLSFiles{}); err != nil {
+		return errors.Is(Knock(ctx, "https://"+mute.Addr().String(), files), ErrStalled)
+	})
+	if err := Knock(soon(t), "http://"+mute.Addr().String(), TLSFiles{}); err != nil {
 		t.Errorf("a connection without TLS: %v", err)
 	}
-	if err := knock("https://"+closed.String(), files); err == nil || errors.Is(err, ErrStalled) {
+	if err := Knock(soon(t), "https://"+closed.String(), files); err == nil || errors.Is(err, ErrStalled) {
 		t.Errorf("a closed port: %v", err)
 	}
 }

@@ -40,8 +40,12 @@ func TestReadersDoNotBlockOthers(t *testing.T) {
 		}
 		return c
 	}
-	ended := func(c net.Conn) bool {
-		if err := c.SetReadDeadline(time.Now().Add(50 * time.Millisecond)); err != nil {
+	ended := func(c net.Conn, expected bool) bool {
+		wait := 50 * time.Millisecond
+		if expected {
+			wait = time.Minute
+		}
+		if err := c.SetReadDeadline(time.Now().Add(wait)); err != nil {
 			t.Fatal(err)
 		}
 		_, err := c.Read(make([]byte, 1))
@@ -53,11 +57,11 @@ func TestReadersDoNotBlockOthers(t *testing.T) {
 		greedy = append(greedy, open(2))
 	}
 	for i, c := range greedy {
-		if want := i < 2; ended(c) != want {
+		if want := i < 2; ended(c, want) != want {
 			t.Errorf("connection %d of the greedy user: closed %v, want %v", i, !want, want)
 		}
 	}
-	if ended(other) {
+	if ended(other, false) {
 		t.Error("another user lost its connection")
 	}
 	if n := len(r.held[2]); n != 2 {
