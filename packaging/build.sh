@@ -68,7 +68,7 @@ On 32-bit ARM this is experimental: etcd is not tested there by its makers."
 	mkdir "$stage/$arch"
 	build $goarch "$stage/$arch/agent"
 	GOARCH=$goarch packaging/copyright.sh >"$stage/$arch/copyright"
-	ARCH=$arch STAGE=$stage NOTE=$NOTE go tool -modfile=tools/go.mod nfpm package \
+	ARCH=$arch STAGE=$stage NOTE=$NOTE go tool -modfile=tools/nfpm.mod nfpm package \
 		--config packaging/nfpm.yaml --packager deb --target "$stage/$arch/plain.deb" >/dev/null
 	compress "$stage/$arch"
 	mv "$stage/$arch/small.deb" "$out/muster_${DEB_VERSION}_$arch.deb"
