@@ -4,16 +4,19 @@ import (
 	"bytes"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"text/scanner"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"muster/agent/control"
+	"muster/bootstrap/etcd"
 )
 
 var root = filepath.Join("..", "..")
@@ -164,20 +167,47 @@ func TestOwnersFindEveryVerb(t *testing.T) {
 	}
 }
 
-// TestWhatEtcdLogsIsQuotedRightly: the words that docs/operate/troubleshooting.md has from etcd's log are in this
-// program, which etcd is a part of.
+// etcdStrings returns the string literals of etcd's server, one in a line. This program would not do as their source:
+// it also holds Muster's own copies of etcd's messages.
+func etcdStrings(t *testing.T) string {
+	t.Helper()
+	dir, err := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", "{{.Dir}}", "go.etcd.io/etcd/server/v3").Output()
+	if err != nil {
+		t.Fatalf("find the source of etcd: %v", err)
+	}
+	var literals strings.Builder
+	err = filepath.WalkDir(strings.TrimSpace(string(dir)), func(path string, _ fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		s := new(scanner.Scanner).Init(bytes.NewReader(text))
+		for token := s.Scan(); token != scanner.EOF; token = s.Scan() {
+			if token == scanner.String {
+				literals.WriteString(s.TokenText() + "\n")
+			}
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return literals.String()
+}
+
+// TestWhatEtcdLogsIsQuotedRightly holds docs/operate/troubleshooting.md to the source of etcd.
 func TestWhatEtcdLogsIsQuotedRightly(t *testing.T) {
 	_, table, _ := strings.Cut(document(t, "docs/operate/troubleshooting.md"), "| etcd says |")
 	table, _, _ = strings.Cut(table, "\n\n")
-	program, err := os.ReadFile("/proc/self/exe")
-	if err != nil {
-		t.Fatal(err)
+	said := etcdStrings(t)
+	if own := etcd.ErrStalled.Error(); strings.Contains(said, own) {
+		t.Fatalf("Muster's own message %q counts as etcd's", own)
 	}
 	n := 0
 	for _, row := range strings.Split(table, "\n") {
 		cell, _, _ := strings.Cut(strings.TrimPrefix(row, "| "), " |")
 		for _, quoted := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(cell, -1) {
-			if n++; !bytes.Contains(program, []byte(quoted[1])) {
+			if n++; !strings.Contains(said, quoted[1]) {
 				t.Errorf("etcd does not say %q", quoted[1])
 			}
 		}
