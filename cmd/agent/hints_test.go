@@ -233,6 +233,14 @@ func runByAnother(t *testing.T, command string) error {
 	return nil
 }
 
+// interrupter stands for a user who presses Ctrl-C at the first output.
+type interrupter context.CancelFunc
+
+func (cancel interrupter) Write(p []byte) (int, error) {
+	cancel()
+	return len(p), nil
+}
+
 // runVerb runs a verb at a terminal, in an app that cannot reach the host's systemd.
 func (b *hintBoard) runVerb(t *testing.T, args []string) error {
 	viewer, terminal := openTerminal(t)
@@ -240,12 +248,11 @@ func (b *hintBoard) runVerb(t *testing.T, args []string) error {
 	fmt.Fprintln(viewer, "n")
 	a := newTestApp(t)
 	a.environ, a.now, a.executable, a.stdin, a.stderr = b.environ, time.Now, os.Executable, terminal, terminal
-	limit := time.Minute
-	if slices.Contains(args, "--watch") {
-		limit = 200 * time.Millisecond
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
+	if slices.Contains(args, "--watch") {
+		a.stdout = interrupter(cancel)
+	}
 	code := a.run(ctx, args)
 	const end = "<end>"
 	fmt.Fprintln(terminal, end)
