@@ -12,12 +12,10 @@ UNITS    := $(SLOWEST) \
 	./integration/workload ./integration/atonce ./integration/outside ./integration/bench ./integration/attacker
 # Tests of cmd/agent that take minutes with the race detector: scrypt in 1 GiB, and 150 starts of the command.
 UNRACED  := ^(TestOwnerKeyWithAPassphrase|TestHintsRun)$$
-# With the race detector its 40 boards need most of a core, and fall behind for good beside other packages.
-ALONE    := ^TestManyBoards$$
 BOARDS   := ./integration ./integration/fleet ./integration/boards
 # Counted, because a fuzz run that ends by time now and then fails for just that.
-FUZZTIME ?= 20000x
-FUZZ     := $(GO) test -run '^$$' -fuzztime $(FUZZTIME) -fuzzminimizetime 20x -fuzz
+FUZZTIME ?= $(if $(filter fuzz,$(MAKECMDGOALS)),20000x,2000x)
+FUZZ      = $(GOTEST) -run '^$$' -fuzztime $(FUZZTIME) -fuzzminimizetime 20x -fuzz
 ROUNDS   ?= 50
 SEEDS    ?= 10000
 SOAK     ?= 1h
@@ -30,6 +28,8 @@ RECIPE   ?= .
 STEPS    ?= .
 # The revisions from which boards are upgraded: all releases.
 BEFORE   ?= $(patsubst releases/%/,%,$(wildcard releases/*/))
+# The last release. integration/containers/package_test.go names it too.
+LAST     := 263c44d
 # Pure code, in which the race detector has nothing to find. sim-short and conformance run the second package.
 PURE     := muster/bootstrap muster/agent/internal/sim
 # Boards wait more than they work, and so do tests that start etcd.
@@ -38,22 +38,25 @@ WAITING  := -p 4 -parallel 6
 # The worlds of simulation and exploration are garbage soon. To collect it less often takes a third less time.
 WORLDS    = GOGC=400 $(GOTEST) -count=1
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
-# The race detector needs a C compiler.
-HAVE_CC  := $(shell command -v cc)
-NO_RACE  := no C compiler: the race detector was left out
-GOTEST   := $(GO) test
 # The stages of test and test-all record their durations and their tests' results here.
 RECORDS  := bin/test
 REPORT   := $(GO) run ./tools/testreport
+RESULTS  := -
+# Both fail if no test ran. A unit test may skip for lack of root or a program; in any other suite it fails.
+UNITTEST := $(REPORT) run $(RESULTS) $(GO) test
+GOTEST   := MUSTER_REQUIRE_BOARDS=1 $(UNITTEST)
 SUMMARY  := echo; $(REPORT) skipped $(RECORDS)/results; echo; cat $(RECORDS)/durations
 ALL      := $(filter test-all,$(MAKECMDGOALS))
 # At idle priority a process gets only the processor time that others leave unused.
 IDLE     := $(if $(shell command -v chrt),chrt --idle 0,nice -n 19)
 
+# $(call need,PROGRAM,PACKAGES) fails without the program.
+need = command -v $(1) >/dev/null || { echo "make $@ needs $(1); run: apt-get install $(2)" >&2; exit 1; }
+
 # $(call stages,TARGETS[,NOTE]) makes the targets in order, records each, and stops at the first that fails.
 stages = for stage in $(1); do \
 		from=$$(date +%s); \
-		$(MAKE) --no-print-directory $$stage GOTEST='$(REPORT) run $(RECORDS)/results $(GO) test'; status=$$?; \
+		$(MAKE) --no-print-directory $$stage RESULTS=$(RECORDS)/results; status=$$?; \
 		printf '%6d s  %s\n' $$(($$(date +%s) - from)) "$$stage$(2)" >>$(RECORDS)/durations; \
 		[ $$status = 0 ] || { cat $(RECORDS)/durations; echo "FAIL: make $$stage"; exit 1; }; \
 	done
@@ -67,7 +70,8 @@ export GOFLAGS     := -trimpath -buildvcs=false
 	sim sim-rollouts sim-short conformance boards boards-short soak upgrade adoption containers rollouts arm64 arm64-demo deb deb-test lintian \
 	cards release repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover bench-attacks \
 	bench-rollout bench-owner bench-page bench-restore bench-standby bench-endpoint bench-throughput bench-kubernetes \
-	scale crowd size sizing clean api record-release agent-before applications picture
+	scale crowd size sizing clean api record-release agent-before applications picture \
+	fuzz-short gossip upgrade-short
 
 build: ## the agent for this machine: bin/agent
 	$(BUILD) -o bin/agent ./cmd/agent
@@ -89,19 +93,20 @@ help: ## this list
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' Makefile
 
 # Before test-all the same tests run with the race detector, so that no package runs twice.
-test: ## lint and unit: needs only Go, and no root
+test: ## the unit tests: needs only Go, and no root
 	@rm -rf $(RECORDS); mkdir -p $(RECORDS)
-	+@$(call stages,lint $(if $(ALL),race,unit))
+	+@$(if $(ALL),export MUSTER_REQUIRE_BOARDS=1;) $(call stages,$(if $(ALL),race,unit))
 	@$(if $(ALL),,$(SUMMARY))
 
 # Containers have cgroups of their own, in which idle priority gives them no precedence, so they wait for background.
 test-all: test ## test with the race detector, then the short form of each suite; lists the skipped tests (root)
 	@$(MAKE) --no-print-directory -j2 foreground background
-	+@$(call stages,containers arm64-demo)
-	@$(SUMMARY); $(if $(HAVE_CC),,echo "$(NO_RACE)")
+	+@$(call stages,gossip containers arm64-demo)
+	@$(SUMMARY)
 
+# Fuzzing takes an input that waits 10 s for a deadlock, so it cannot run at idle priority.
 foreground:
-	+@$(call stages,api conformance deb-test boards-short)
+	+@$(call stages,api conformance deb-test upgrade-short boards-short fuzz-short)
 
 # These stages only compute and use no real clock. They take the processor time that the boards leave while they wait.
 background:
@@ -123,21 +128,26 @@ macos: ## type-checks the command and all its dependencies for macOS
 	$(GO) run ./tools/typecheck darwin/arm64 ./cmd/agent
 
 unit: build ## the tests of all packages but boards, packaging and the simulation, with -short
-	MUSTER_CHILD=$(CURDIR)/bin/agent $(if $(RACE),CGO_ENABLED=1) $(GOTEST) $(RACE) -short $(WAITING) \
-		$(if $(RACE),-skip '$(UNRACED)|$(ALONE)') $(filter-out $(PURE),$(UNITS))
-	$(if $(RACE),MUSTER_CHILD=$(CURDIR)/bin/agent $(GOTEST) -short -run '$(UNRACED)' muster/cmd/agent)
-	$(if $(RACE),CGO_ENABLED=1 $(GOTEST) $(RACE) -short -run '$(ALONE)' muster/discovery)
-	$(GOTEST) -short -skip TestEveryCombination muster/bootstrap
+	MUSTER_CHILD=$(CURDIR)/bin/agent $(if $(RACE),CGO_ENABLED=1) $(UNITTEST) $(RACE) -short $(WAITING) \
+		$(if $(RACE),-skip '$(UNRACED)') $(filter-out $(PURE),$(UNITS))
+	$(if $(RACE),MUSTER_CHILD=$(CURDIR)/bin/agent $(UNITTEST) -short -run '$(UNRACED)' muster/cmd/agent)
+	$(UNITTEST) -short -skip TestEveryCombination muster/bootstrap
 
 race: ## unit with the race detector, which needs a C compiler
-	@$(MAKE) --no-print-directory unit $(if $(HAVE_CC),RACE=-race,&& echo "$(NO_RACE)")
+	@$(call need,cc,gcc libc6-dev)
+	@$(MAKE) --no-print-directory unit RACE=-race
+
+gossip: ## 40 boards gossip with losses, and none is taken for dead; needs an idle processor (root)
+	$(GOTEST) -count=1 -run '^TestManyBoards$$' ./discovery
 
 explore: ## the founding agreement in all interleavings of small worlds, every combination of facts; EXPLORE=-full for the largest
 	$(WORLDS) -v -timeout 30m -parallel 2 -run 'TestAgreement|TestCheckerCanFail' ./bootstrap/founding $(EXPLORE)
 	$(WORLDS) -v -timeout 30m -run TestEveryCombination ./bootstrap
 
-fuzz: ## what is read from outside or from a disk: profiles, gossip, beacons, founding messages, requests, state files, logs
+fuzz: fuzz-short ## what is read from outside or from a disk: profiles, gossip, beacons, founding messages, requests, state files, logs
 	$(FUZZ) FuzzLog ./bootstrap/etcd
+
+fuzz-short: ## fuzz with a tenth of the inputs, and without etcd's log, for which all of etcd is compiled again
 	$(FUZZ) FuzzParse ./profiles
 	$(FUZZ) FuzzMaskSecrets ./profiles
 	$(FUZZ) FuzzReadBadge ./discovery
@@ -162,36 +172,45 @@ conformance: ## real etcd servers, held to the same suite as the simulation's fa
 	$(GOTEST) -count=1 -parallel 4 -run '^TestEtcdConforms$$' ./agent/internal/sim
 
 boards: ## all scenarios on namespace boards (root)
-	MUSTER_LONG=1 $(GO) test -count=1 -timeout 90m -parallel $(PARALLEL) $(BOARDS)
+	MUSTER_LONG=1 $(GOTEST) -count=1 -timeout 90m -parallel $(PARALLEL) $(BOARDS)
 
 boards-short: ## boards without the scenarios that take minutes (root)
 	$(GOTEST) -count=1 -timeout 40m -parallel $(PARALLEL) $(BOARDS)
 
 soak: ## five small boards under writers and faults for an hour, with no command typed; SOAK=10m SEED=2 for another run (root)
-	$(GO) test -count=1 -v -timeout 0 -run '^TestSoak$$' ./integration -soak $(SOAK) -soak-seed $(SEED)
+	$(GOTEST) -count=1 -v -timeout 0 -run '^TestSoak$$' ./integration -soak $(SOAK) -soak-seed $(SEED)
 
 api: ## the exported Go names against those of each release
+	@$(call need,xz,xz-utils)
 	releases/api.sh check
 
 # The first release has no doctor.
 upgrade: ## a fleet of each release, upgraded while a client writes, and rolled back; `agent upgrade` both ways; BEFORE=REVISION for another (root)
 	set -e; for revision in $(BEFORE); do \
 		$(MAKE) --no-print-directory agent-before BEFORE=$$revision; \
-		MUSTER_BEFORE=$(CURDIR)/bin/agent-before $(GO) test -count=1 -v -timeout 15m -run 'FromTheVersionBefore|OlderReleaseIsFound' ./integration; \
+		MUSTER_BEFORE=$(CURDIR)/bin/agent-before $(GOTEST) -count=1 -v -timeout 15m -run 'FromTheVersionBefore|OlderReleaseIsFound' ./integration; \
 		[ $$revision = c8966a9 ] || MUSTER_LONG=1 MUSTER_BEFORE=$(CURDIR)/bin/agent-before \
-			$(GO) test -count=1 -v -timeout 15m -run TestDoctor_MixedVersions ./integration; \
+			$(GOTEST) -count=1 -v -timeout 15m -run TestDoctor_MixedVersions ./integration; \
 	done
-	MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GO) test -count=1 -v -timeout 15m -run TestRolloutUpgradeAll ./integration/containers
+	MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -v -timeout 15m -run TestRolloutUpgradeAll ./integration/containers
+
+upgrade-short: ## a fleet of the last release, upgraded while a client writes, and rolled back (root)
+	@$(call need,git,git)
+	$(MAKE) --no-print-directory agent-before BEFORE=$(LAST)
+	MUSTER_BEFORE=$(CURDIR)/bin/agent-before $(GOTEST) -count=1 -run '^TestRestartAsked_FromTheVersionBefore$$' ./integration
 
 record-release: ## releases/COMMIT: the exported names and the cards of RELEASE=COMMIT, which later versions are held to (root)
 	@test -n "$(RELEASE)" || { echo "name the commit: make record-release RELEASE=COMMIT"; exit 2; }
 	releases/api.sh record $(RELEASE)
 	git grep -h '^### `' $(RELEASE) -- 'docs/*profile.md' | cut -d'`' -f2 >releases/$(RELEASE)/profile-keys.txt
 	$(MAKE) --no-print-directory agent-before BEFORE=$(RELEASE)
-	MUSTER_REQUIRE_BOARDS=1 MUSTER_RECORD=$(RELEASE) MUSTER_BEFORE=$(CURDIR)/bin/agent-before \
-		$(GO) test -count=1 -run TestRecordRelease ./integration
+	MUSTER_RECORD=$(RELEASE) MUSTER_BEFORE=$(CURDIR)/bin/agent-before \
+		$(GOTEST) -count=1 -run TestRecordRelease ./integration
 
 agent-before: ## bin/agent-before: the agent of the one revision in BEFORE
+	@$(call need,git,git)
+	@git cat-file -e '$(BEFORE)^{commit}' || \
+		{ echo "this checkout lacks $(BEFORE); use a full clone, or run: git fetch --unshallow" >&2; exit 1; }
 	rm -rf bin/before bin/agent-before
 	mkdir -p bin/before
 	git archive $(BEFORE) | tar -x -C bin/before
@@ -200,20 +219,20 @@ agent-before: ## bin/agent-before: the agent of the one revision in BEFORE
 
 adoption: ## clusters made by hand with etcd 3.4 to 3.6, taken over while a client writes, with failures and power cuts (root)
 	integration/stock.sh bin/stock
-	MUSTER_STOCK=$(CURDIR)/bin/stock $(GO) test -count=1 -v -timeout 15m -parallel $(PARALLEL) -run Adopt ./integration
-	MUSTER_STOCK=$(CURDIR)/bin/stock $(GO) test -count=1 -v -timeout 15m -run 'AdoptAsOwnersStartIt|KeysOfEtcd2' ./integration/containers
+	MUSTER_STOCK=$(CURDIR)/bin/stock $(GOTEST) -count=1 -v -timeout 15m -parallel $(PARALLEL) -run Adopt ./integration
+	MUSTER_STOCK=$(CURDIR)/bin/stock $(GOTEST) -count=1 -v -timeout 15m -run 'AdoptAsOwnersStartIt|KeysOfEtcd2' ./integration/containers
 
 containers: ## boards with systemd, made of containers: the package's whole life, reboots, power cuts, the first boot (root); SUITE=trixie for all of them on that Debian
 	MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -timeout 25m ./integration/containers
 
 cards: ## three stock cards with Debian's cloud-init become a fleet, with power cuts during dpkg; a small release (root)
-	MUSTER_CARDS=1 $(GO) test -count=1 -v -timeout 25m -p 1 -run '^Test(Cards|Release)$$' ./integration/containers ./packaging
+	MUSTER_CARDS=1 $(GOTEST) -count=1 -v -timeout 25m -p 1 -run '^Test(Cards|Release)$$' ./integration/containers ./packaging
 
 rollouts: ## settings, upgrades, reboots and signed orders on boards with systemd and dpkg, under a writer, with power cuts (root)
-	MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GO) test -count=1 -v -timeout 60m -run TestRollout ./integration/containers
+	MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -v -timeout 60m -run TestRollout ./integration/containers
 
 arm64: ## the package on arm64 machines in the emulator, with Debian's kernel (root); MUSTER_LONG=1 adds a fleet of three
-	$(GO) test -count=1 -v -timeout 120m -run 'TestBoard|TestFleet' ./integration/emulated -machines
+	$(GOTEST) -count=1 -v -timeout 120m -run 'TestBoard|TestFleet' ./integration/emulated -machines
 
 arm64-demo: ## the arm64 agent's demo, its instructions emulated (root)
 	$(GOTEST) -count=1 -v -timeout 15m -run 'TestDemo|TestEmulate|TestGuestAgent' ./integration/emulated
@@ -224,88 +243,89 @@ deb: ## the packages and card folders for arm64, amd64 and armhf: dist/muster_VE
 release: ## all that an owner downloads, with checksums: dist/release; LINUX=arm64 MACOS= for fewer architectures
 	packaging/release.sh
 
-deb-test: ## contents, lintian, maintainer scripts, the package's life with dpkg, an upgrade with apt (root); MUSTER_LONG=1 adds armhf, and compares two builds
+deb-test: ## contents, lintian, maintainer scripts, the package's life with dpkg, an upgrade with apt, two builds compared (root); MUSTER_LONG=1 adds armhf, and an empty build cache
 	$(GOTEST) -count=1 -timeout 30m ./packaging
 
 lintian: deb ## the packages of `make deb`: all tags of whatever severity
+	@$(call need,lintian,lintian)
 	packaging/lintian.sh
 
 repo: deb ## a signed apt repository of all packages in dist: dist/repo
 	packaging/repo.sh
 
 recipes: ## docs/recipes, typed on three boards with the real programs, which it fetches; then power cuts, a move, an upgrade; RECIPE=go.md for one (root)
-	MUSTER_RECIPES=$(RECIPE) $(GO) test -count=1 -v -timeout 60m -run TestRecipes ./integration/containers
+	MUSTER_RECIPES=$(RECIPE) $(GOTEST) -count=1 -v -timeout 60m -run TestRecipes ./integration/containers
 
 applications: ## PostgreSQL, Kubernetes, locks, logins and watches through all of Muster's routine work; STEPS='restart|seat' for some steps, RELEASED=1 for the last release, LARGE=1 for large values (root)
-	MUSTER_ROLLOUTS=1 MUSTER_SUITE=trixie $(GO) test -count=1 -v -timeout 40m -run '^TestApplications$$' \
+	MUSTER_ROLLOUTS=1 MUSTER_SUITE=trixie $(GOTEST) -count=1 -v -timeout 40m -run '^TestApplications$$' \
 		./integration/containers -steps '$(STEPS)' $(if $(RELEASED),-released) $(if $(LARGE),-large)
 
 chaos: ## many foundings disturbed at random moments (root), and recoveries from a server killed under load; ROUNDS=1000 overnight
-	MUSTER_ROUNDS=$(ROUNDS) $(GO) test -count=1 -v -timeout 12h -run FoundingDisturbed ./integration
-	MUSTER_ROUNDS=$(ROUNDS) $(GO) test -count=1 -v -timeout 12h -run TestRemakeLosesNothing ./bootstrap/etcd
+	MUSTER_ROUNDS=$(ROUNDS) $(GOTEST) -count=1 -v -timeout 12h -run FoundingDisturbed ./integration
+	MUSTER_ROUNDS=$(ROUNDS) $(GOTEST) -count=1 -v -timeout 12h -run TestRemakeLosesNothing ./bootstrap/etcd
 
 bench-found: ## founding, next to three plain etcd servers with a static list (root)
-	$(GO) test -count=1 -timeout 30m -run '^$$' -bench Found -benchtime 1x ./integration/bench
+	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Found -benchtime 1x ./integration/bench
 
 bench-life: ## moves, deaths and growth, next to the same done by hand with etcdctl (root)
-	$(GO) test -count=1 -timeout 60m -run '^$$' -bench Life -benchtime 1x ./integration/bench
+	$(GOTEST) -count=1 -timeout 60m -run '^$$' -bench Life -benchtime 1x ./integration/bench
 
 bench-outage: ## how long writes stop, by kind of fault, with five voters, next to plain etcd (root)
-	$(GO) test -count=1 -timeout 60m -run '^$$' -bench Outage -benchtime 1x ./integration/bench
+	$(GOTEST) -count=1 -timeout 60m -run '^$$' -bench Outage -benchtime 1x ./integration/bench
 
 bench-kubernetes: ## how long a real kube-apiserver stalls when the leader loses power, next to plain etcd (root)
-	$(GO) test -count=1 -timeout 30m -run '^$$' -bench Kubernetes -benchtime 1x ./integration/bench
+	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Kubernetes -benchtime 1x ./integration/bench
 
 bench-throughput: ## lists, gets and puts on a saturated member with 1 GiB and 20,000 keys, next to plain etcd; MUSTER_AGENT=FILE for another build (root)
-	$(GO) test -count=1 -timeout 30m -run '^$$' -bench Throughput -benchtime 1x ./integration/bench
+	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Throughput -benchtime 1x ./integration/bench
 
 bench-rollout: ## a rollout of settings on 6 and 20 boards under a writer, next to a restart of all with the new file (root)
-	$(GO) test -count=1 -timeout 30m -run '^$$' -bench Rollout -benchtime 1x ./integration/bench
+	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Rollout -benchtime 1x ./integration/bench
 
 bench-idle: ## an idle fleet, next to three plain etcd: lines logged, bytes written, processor time; MUSTER_MINUTES=60 for longer (root)
-	$(GO) test -count=1 -timeout 3h -run '^$$' -bench Idle -benchtime 1x ./integration/bench
+	$(GOTEST) -count=1 -timeout 3h -run '^$$' -bench Idle -benchtime 1x ./integration/bench
 
 bench-busy: ## what is written to disks under a hundred puts a second, next to three plain etcd; MUSTER_MINUTES=60 for longer (root)
-	$(GO) test -count=1 -timeout 3h -run '^$$' -bench Busy -benchtime 1x ./integration/bench
+	$(GOTEST) -count=1 -timeout 3h -run '^$$' -bench Busy -benchtime 1x ./integration/bench
 
 bench-recover: ## what a snapshot costs a client that writes, and how long a recovery takes, beside etcdutl (root)
-	$(GO) test -count=1 -timeout 60m -run '^$$' -bench Recover -benchtime 1x ./integration/bench
+	$(GOTEST) -count=1 -timeout 60m -run '^$$' -bench Recover -benchtime 1x ./integration/bench
 
 bench-restore: ## agent restore of 100,000 keys, beside etcdutl and a plain client; MUSTER_KEYS=20000 for fewer (root)
-	$(GO) test -count=1 -v -timeout 30m -run '^$$' -bench 'Restore$$' -benchtime 1x ./integration/bench
+	$(GOTEST) -count=1 -v -timeout 30m -run '^$$' -bench 'Restore$$' -benchtime 1x ./integration/bench
 
 bench-standby: ## what an idle standby holds, and how much of it another program can take (root)
-	$(GO) test -count=1 -v -timeout 30m -run '^$$' -bench StandbyMemory -benchtime 1x ./integration/bench
+	$(GOTEST) -count=1 -v -timeout 30m -run '^$$' -bench StandbyMemory -benchtime 1x ./integration/bench
 
 bench-attacks: ## a fleet in peace and under attack by a stranger: memory, time to found, what is still served (root)
-	$(GO) test -count=1 -timeout 3h -run '^$$' -bench Attacks -benchtime 1x ./integration/bench
+	$(GOTEST) -count=1 -timeout 3h -run '^$$' -bench Attacks -benchtime 1x ./integration/bench
 
 bench-owner: ## how long status, doctor and events take, in small and large fleets, with half of the boards dark (root)
-	$(GO) test -count=1 -timeout 30m -run '^$$' -bench Owner -benchtime 1x ./integration/bench
+	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Owner -benchtime 1x ./integration/bench
 
 bench-page: ## what it costs an idle board that Prometheus and a browser watch it, next to a fleet without pages (root)
-	$(GO) test -count=1 -timeout 3h -run '^$$' -bench Page -benchtime 1x ./integration/bench
+	$(GOTEST) -count=1 -timeout 3h -run '^$$' -bench Page -benchtime 1x ./integration/bench
 
 bench-endpoint: ## what the local endpoint costs its clients, beside the same requests to the member itself (root)
-	$(GO) test -count=1 -timeout 30m -run '^$$' -bench Endpoint -benchtime 1x ./integration/bench
+	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Endpoint -benchtime 1x ./integration/bench
 
 scale: ## fleets of 5, 20 and 50 boards on this machine: how long they take to be whole, and what an idle board costs; 50 on one processor; a decision with up to 5,000 boards; 200 and 500 boards that gossip for ten minutes with losses (root)
-	$(GO) test -count=1 -timeout 60m -run '^$$' -bench Scale -benchtime 1x ./integration/bench
-	$(GO) test -count=1 -timeout 20m -run '^$$' -bench Overload -benchtime 1x -exec 'taskset -c 0' ./integration/bench
-	$(GO) test -count=1 -run '^$$' -bench Decide ./bootstrap
-	$(GO) test -count=1 -timeout 20m -run '^$$' -bench ManyBoards -benchtime 1x ./discovery
-	MUSTER_BOARDS=200 MUSTER_SECONDS=600 $(GO) test -count=1 -v -timeout 20m -run '^TestManyBoards$$' ./discovery
-	MUSTER_BOARDS=500 MUSTER_SECONDS=600 $(GO) test -count=1 -v -timeout 20m -run '^TestManyBoards$$' ./discovery
+	$(GOTEST) -count=1 -timeout 60m -run '^$$' -bench Scale -benchtime 1x ./integration/bench
+	$(GOTEST) -count=1 -timeout 20m -run '^$$' -bench Overload -benchtime 1x -exec 'taskset -c 0' ./integration/bench
+	$(GOTEST) -count=1 -run '^$$' -bench Decide ./bootstrap
+	$(GOTEST) -count=1 -timeout 20m -run '^$$' -bench ManyBoards -benchtime 1x ./discovery
+	MUSTER_BOARDS=200 MUSTER_SECONDS=600 $(GOTEST) -count=1 -v -timeout 20m -run '^TestManyBoards$$' ./discovery
+	MUSTER_BOARDS=500 MUSTER_SECONDS=600 $(GOTEST) -count=1 -v -timeout 20m -run '^TestManyBoards$$' ./discovery
 
 # The cards lie in memory, or all boards would wait for the journal of one disk.
 crowd: ## 150 agents, two started a second: founding, a power cut of all, idle cost, a rollout; MUSTER_BOARDS=30 for fewer (root)
-	TMPDIR=/dev/shm $(GO) test -count=1 -timeout 30m -run '^$$' -bench Crowd -benchtime 1x ./integration/bench
+	TMPDIR=/dev/shm $(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Crowd -benchtime 1x ./integration/bench
 
 size: ## stripped arm64 binary, memory of agent, etcd child and standby
-	$(GO) test -count=1 -timeout 30m -v -run '^TestSize$$' ./integration/bench -size
+	$(GOTEST) -count=1 -timeout 30m -v -run '^TestSize$$' ./integration/bench -size
 
 sizing: ## the tables of docs/start/sizing.md under real memory limits: the data, each greedy client, and a mix of all; MIX=1m for a shorter mix (root)
-	$(GO) test -count=1 -timeout 60m -v -run '^TestSizing' ./integration -sizing $(if $(MIX),-mix $(MIX))
+	$(GOTEST) -count=1 -timeout 60m -v -run '^TestSizing' ./integration -sizing $(if $(MIX),-mix $(MIX))
 
 clean: ## removes bin and dist
 	rm -rf bin dist

@@ -36,7 +36,7 @@ func stockProgram(t *testing.T, name string) []byte {
 	}
 	program, err := os.ReadFile(filepath.Join(dir, name))
 	if os.IsNotExist(err) && strings.HasSuffix(name, "-3.4") {
-		t.Skipf("%s has no %s, which comes from Debian 12", dir, name)
+		boards.Refuse(t, dir+" has no "+name+"; add Debian 12 (bookworm) to apt's sources, and run: apt-get update")
 	} else if err != nil {
 		t.Fatal(err)
 	}

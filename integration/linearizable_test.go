@@ -63,6 +63,8 @@ type registerClients struct {
 	retry     bool // the planted fault: a write with an unknown outcome is sent again
 	begun     time.Time
 	succeeded atomic.Int64
+	ended     atomic.Int64 // by a leader's failure
+	lost      atomic.Int64 // answers to writes that were stored
 	mu        sync.Mutex
 	calls     []registerCall
 }
@@ -82,6 +84,9 @@ func (r *registerClients) run(ctx context.Context, client *clientv3.Client, name
 		// A power cut loses the answer to a stored write only now and then. The planted faults need one in every run.
 		if c.err == nil && n%50 == 0 {
 			c.err = errAnswerLost
+			if c.put != "" && c.ifVersion < 0 {
+				r.lost.Add(1)
+			}
 		}
 		for r.retry && c.err != nil && ctx.Err() == nil {
 			c.saw, c.err = r.call(client, c)
@@ -90,6 +95,8 @@ func (r *registerClients) run(ctx context.Context, client *clientv3.Client, name
 		if c.to = int64(time.Since(r.begun)); c.err == nil {
 			version = c.saw.version
 			r.succeeded.Add(1)
+		} else if errors.Is(c.err, rpctypes.ErrTimeoutDueToLeaderFail) {
+			r.ended.Add(1)
 		}
 		r.mu.Lock()
 		r.calls = append(r.calls, c)
@@ -161,7 +168,6 @@ func (r *registerClients) resolved(f *fleet.Fleet, client *clientv3.Client) (cal
 // TestLinearizable_WhileLeadersDie has clients on every local endpoint and on every member's port read and write one
 // key while leaders lose power or hand over. Two faulty clients show that the check can fail.
 func TestLinearizable_WhileLeadersDie(t *testing.T) {
-	fleet.Long(t)
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	clients := localClients(f, f.Boards())
@@ -192,7 +198,13 @@ func TestLinearizable_WhileLeadersDie(t *testing.T) {
 			return nil
 		})
 	}
-	for range 4 {
+	rounds := 1
+	if fleet.LongRun() {
+		rounds = 4
+	}
+	// The check needs a write that a failover ended, and the planted faults need lost answers.
+	enough := func() bool { return honest.ended.Load() > 0 && min(honest.lost.Load(), retrying.lost.Load()) >= 2 }
+	for n := 0; n < rounds || n < 8 && !enough(); n++ {
 		flow()
 		boards.Vanish(c.Leader)
 		flow()
@@ -205,12 +217,7 @@ func TestLinearizable_WhileLeadersDie(t *testing.T) {
 	stop()
 	running.Wait()
 
-	reader, ended := localClient(f, c.Leader), 0
-	for _, c := range honest.calls {
-		if errors.Is(c.err, rpctypes.ErrTimeoutDueToLeaderFail) {
-			ended++
-		}
-	}
+	reader, ended := localClient(f, c.Leader), honest.ended.Load()
 	t.Logf("%d calls, %d succeeded, %d ended by a leader's failure", len(honest.calls), honest.succeeded.Load(), ended)
 	if ended == 0 {
 		t.Error("no write ended by a leader's failure, so the scenario shows nothing")

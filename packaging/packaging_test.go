@@ -2,6 +2,7 @@
 package packaging
 
 import (
+	"cmp"
 	"maps"
 	"os"
 	"os/exec"
@@ -33,11 +34,18 @@ func arches() []string {
 // that must have it all.
 func need(t *testing.T, programs ...string) {
 	t.Helper()
+	packages := map[string]string{}
 	for _, p := range programs {
-		if _, err := exec.LookPath(p); err != nil {
-			boards.Refuse(t, p+" is not installed")
-		}
+		packages[p] = cmp.Or(packageOf[p], p)
 	}
+	boards.RequirePrograms(t, packages)
+}
+
+// packageOf names the Debian package of each program that has another name.
+var packageOf = map[string]string{
+	"apt-config": "apt", "apt-ftparchive": "apt-utils", "apt-get": "apt", "ar": "binutils", "awk": "mawk",
+	"deb-systemd-helper": "init-system-helpers", "dpkg-deb": "dpkg", "find": "findutils", "promtool": "prometheus",
+	"sha256sum": "coreutils", "systemd-sysusers": "systemd", "systemd-tmpfiles": "systemd", "xz": "xz-utils",
 }
 
 func needRoot(t *testing.T) {
@@ -123,13 +131,14 @@ func TestPackages(t *testing.T) {
 		t.Run("repository", func(t *testing.T) { testRepository(t, own, deb) })
 	}
 	t.Run("reproducible", func(t *testing.T) {
-		if !fleet.LongRun() {
-			t.Skip("a second build takes a minute; run: make deb-test MUSTER_LONG=1")
+		environ := []string{"TZ=Asia/Kolkata", "LANG=C.UTF-8", "GOAMD64=v3", "XZ_OPT=--check=sha256",
+			"GOFLAGS=-ldflags=-X=main.version=other"}
+		if fleet.LongRun() {
+			// The short form trusts Go's cache, whose keys cover all that the compiler reads, and saves minutes.
+			environ = append(environ, "GOCACHE="+t.TempDir())
 		}
 		// That of the boards: what could differ is the same for all.
-		again := build(t, time.Unix(1.5e9, 0), `umask 077; set -- arm64`, "TZ=Asia/Kolkata", "LANG=C.UTF-8",
-			"GOAMD64=v3", "XZ_OPT=--check=sha256",
-			"GOFLAGS=-ldflags=-X=main.version=other")
+		again := build(t, time.Unix(1.5e9, 0), `umask 077; set -- arm64`, environ...)
 		if deb := debs["arm64"]; read(t, deb) != read(t, filepath.Join(again, filepath.Base(deb))) {
 			t.Error("two builds differ")
 		}

@@ -141,9 +141,7 @@ func TestNothingWaitsThatDoesNotAsk(t *testing.T) {
 func analyze(t *testing.T, only func(unit string) bool, edit func(string) string, args ...string) (output string,
 	failed bool) {
 	t.Helper()
-	if _, err := exec.LookPath("systemd-analyze"); err != nil {
-		boards.Refuse(t, "systemd-analyze is not on this machine")
-	}
+	boards.RequirePrograms(t, map[string]string{"systemd-analyze": "systemd"})
 	dir := t.TempDir()
 	for _, name := range Units {
 		text, err := Text(name, "/bin/sh") // verify wants a program that is there

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/vishvananda/netlink"
+
+	"muster/integration/boards"
 )
 
 // inOwnNetwork reports whether the test has a network namespace of its own. If not, it runs the test again in one.
@@ -26,7 +28,7 @@ func inOwnNetwork(t *testing.T) bool {
 	t.Parallel()
 	tun, err := os.OpenFile("/dev/net/tun", os.O_RDWR, 0)
 	if err != nil {
-		t.Skipf("no TUN device: %v", err)
+		boards.Refuse(t, "no TUN device; run as root, after modprobe tun: "+err.Error())
 	}
 	tun.Close()
 	var out bytes.Buffer
@@ -34,7 +36,7 @@ func inOwnNetwork(t *testing.T) bool {
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), inside+"=1"), &out, &out
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
 	if err := cmd.Start(); err != nil {
-		t.Skipf("a network namespace needs root: %v", err)
+		boards.Refuse(t, "a network namespace needs root: "+err.Error())
 	}
 	if err := cmd.Wait(); err != nil {
 		t.Fail()

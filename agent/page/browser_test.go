@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/integration/boards"
 )
 
 // What a browser shows is tried in a real one. `go test -run Browser -artifacts ./agent/page` keeps the screenshots.
@@ -151,12 +152,7 @@ func photograph(t *testing.T, url, name string, win window) {
 
 func needBrowser(t *testing.T) {
 	t.Helper()
-	if _, err := exec.LookPath(browser); err != nil {
-		if os.Getenv("MUSTER_REQUIRE_BOARDS") != "" {
-			t.Fatal(err)
-		}
-		t.Skipf("a real browser shows the page; run: apt-get install %s", browser)
-	}
+	boards.RequirePrograms(t, map[string]string{browser: browser})
 }
 
 // TestBrowserFollowsTheFleet: an open page tells that a board dies, and that it is back, without being loaded again.

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/integration/boards"
 	"muster/internal/rollout"
 	"muster/internal/signed"
 	"muster/internal/signed/signedtest"
@@ -78,9 +79,7 @@ func TestOwnerSigns(t *testing.T) {
 		t.Fatalf("%+v, %v", v.Order, err)
 	}
 	t.Run("stock minisign", func(t *testing.T) {
-		if _, err := exec.LookPath("minisign"); err != nil {
-			t.Skip("minisign is not installed")
-		}
+		boards.RequirePrograms(t, map[string]string{"minisign": "minisign"})
 		mustWrite(t, "x.rollout", []byte(file))
 		if out, err := exec.Command("sh", "-ec", `tar -xf x.rollout; cmp n1 muster_1.1_arm64.deb
 			minisign -V -H -m order.json -p .config/muster/owner.pub

@@ -76,16 +76,16 @@ func (b *Board) memoryFile(name string) string {
 
 // LimitMemory puts everything that is started on the board from now on into one memory cgroup without swap, as
 // systemd's MemoryMax does. The limit outlasts power cuts; another call changes it, also for what already runs in the
-// cgroup. The test is skipped on a host without the memory controller.
+// cgroup. The test is refused on a host without the memory controller.
 func (b *Board) LimitMemory(bytes int64) {
 	t := b.lab.t
 	t.Helper()
 	c := hostMemoryController()
 	if _, err := b.Cgroups(); err != nil {
-		t.Skipf("board %d gets no cgroup: %v", b.Index, err)
+		Refuse(t, "a memory limit needs a writable /sys/fs/cgroup: "+err.Error())
 	}
 	if _, err := os.Stat(b.memoryFile(c.limit)); err != nil {
-		t.Skipf("the host has no memory controller for board %d: %v", b.Index, err)
+		Refuse(t, "the host has no memory controller; boot it with cgroup_enable=memory: "+err.Error())
 	}
 	err := os.WriteFile(b.memoryFile(c.limit), strconv.AppendInt(nil, bytes, 10), 0)
 	// A kernel without swap lacks the file.

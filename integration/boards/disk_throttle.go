@@ -34,6 +34,7 @@ func (b *Board) throttle(init int, setting string, rate int) {
 	group := filepath.Join(cgroupRoot, "blkio", b.lab.namespace(b.Index))
 	limit := filepath.Join(group, setting)
 	if _, err := b.Cgroups(); err != nil || !exists(limit) {
+		// Not Refuse: nothing that can be installed brings cgroup v1 to a host without it.
 		t.Skipf("the host has no blkio controller for board %d: %v", b.Index, err)
 	}
 	device, err := os.ReadFile(filepath.Join("/sys/block", loop, "dev"))

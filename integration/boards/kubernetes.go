@@ -17,7 +17,7 @@ func KubeAPIServer(t testing.TB) string {
 	if _, err := os.Stat(kept); err == nil {
 		return kept
 	}
-	Require(t, map[string]string{"micromamba": "micromamba"})
+	RequireMicromamba(t)
 	const fetch = `set -e
 micromamba create -q -y -p "$1" -c conda-forge --no-deps "kubernetes-server=$2"
 install -D "$1/bin/kube-apiserver" "$3.$$"

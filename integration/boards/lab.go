@@ -35,8 +35,8 @@ func Needed() map[string]string {
 	}
 }
 
-// RequireEnv names the environment variable which turns a skipped lab into a failed one. CI sets it, so that a
-// machine on which no lab can be made is not mistaken for one on which all is well.
+// RequireEnv names the environment variable which turns a skipped lab into a failed one. Every suite of the
+// Makefile but the unit tests sets it.
 const RequireEnv = "MUSTER_REQUIRE_BOARDS"
 
 // Most is how many boards a lab on this machine can have. Each board keeps an entry for each other one in the kernel's
@@ -163,10 +163,26 @@ func Require(t testing.TB, packages map[string]string) {
 	}
 }
 
+// RequirePrograms is Require for a test that needs no root.
+func RequirePrograms(t testing.TB, packages map[string]string) {
+	t.Helper()
+	if why := missing(0, exec.LookPath, packages); why != "" {
+		Refuse(t, why)
+	}
+}
+
+// RequireMicromamba is RequirePrograms for the installer of conda-forge, of which Debian 12 has no package.
+func RequireMicromamba(t testing.TB) {
+	t.Helper()
+	if _, err := exec.LookPath("micromamba"); err != nil {
+		Refuse(t, "these tests need micromamba; install it from conda-forge")
+	}
+}
+
 // missing says in one sentence why no lab can be made here, "" if it can.
 func missing(euid int, look func(string) (string, error), packages map[string]string) string {
 	if euid != 0 {
-		return "boards are made of network namespaces, which needs root; run: sudo -E go test ./integration/..."
+		return "boards are made of network namespaces, which needs root; run the command with sudo -E"
 	}
 	var programs, bring []string
 	for _, program := range sortedKeys(packages) {
@@ -178,7 +194,7 @@ func missing(euid int, look func(string) (string, error), packages map[string]st
 		return ""
 	}
 	slices.Sort(bring)
-	return fmt.Sprintf("boards need %s; run: apt-get install %s", strings.Join(programs, ", "),
+	return fmt.Sprintf("these tests need %s; run: apt-get install %s", strings.Join(programs, ", "),
 		strings.Join(slices.Compact(bring), " "))
 }
 

@@ -42,7 +42,7 @@ func fetched(t *testing.T, name, script string) string {
 // and a key for age, which it returns.
 func prepareS3(t *testing.T, f *Fleet) (key string) {
 	t.Helper()
-	boards.Require(t, map[string]string{"micromamba": "micromamba"})
+	boards.RequireMicromamba(t)
 	bin := filepath.Join(fetched(t, "minio-1",
 		`micromamba create -q -y -p "$1" -c conda-forge minio-server minio-client`),
 		"bin")

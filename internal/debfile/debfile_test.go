@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"muster/integration/boards"
 )
 
 const control = "Package: muster\nVersion: 1.2.3+5.gabc\nArchitecture: arm64\nInstalled-Size: 35000\n" +
@@ -81,9 +83,7 @@ func TestOpen(t *testing.T) {
 }
 
 func TestOpenReadsWhatDpkgBuilds(t *testing.T) {
-	if _, err := exec.LookPath("dpkg-deb"); err != nil {
-		t.Skip("dpkg-deb is not installed")
-	}
+	boards.RequirePrograms(t, map[string]string{"dpkg-deb": "dpkg"})
 	dir := t.TempDir()
 	tree, file := filepath.Join(dir, "tree"), filepath.Join(dir, "a.deb")
 	if err := errors.Join(os.MkdirAll(tree+"/DEBIAN", 0o755),

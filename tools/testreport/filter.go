@@ -36,11 +36,15 @@ type printer struct {
 	results *json.Encoder
 	verbose bool
 	tests   []*running // in the order of their start
+	// ran has the tests and benchmarks that began, were not skipped and have no subtests, by package and name.
+	ran map[[2]string]bool
 }
 
-// filter prints the events as text and writes a result for each test that ends.
+var errNothingRan = errors.New("no test ran: all were skipped, or none matches the pattern")
+
+// filter prints the events as text and writes a result for each test that ends. It fails if none ran.
 func filter(events io.Reader, out, results io.Writer, verbose bool) error {
-	p := printer{out: out, results: json.NewEncoder(results), verbose: verbose}
+	p := printer{out: out, results: json.NewEncoder(results), verbose: verbose, ran: map[[2]string]bool{}}
 	// If go test is killed, no package reports its end.
 	defer p.flush(func(*running) bool { return true })
 	lines := bufio.NewReader(events)
@@ -54,6 +58,9 @@ func filter(events io.Reader, out, results io.Writer, verbose bool) error {
 			return err
 		}
 		if errors.Is(readErr, io.EOF) {
+			if len(p.ran) == 0 {
+				return errNothingRan
+			}
 			return nil
 		} else if readErr != nil {
 			return readErr
@@ -61,7 +68,22 @@ func filter(events io.Reader, out, results io.Writer, verbose bool) error {
 	}
 }
 
+// count goes by the start of a test, because a benchmark that passes reports no end.
+func (p *printer) count(e event) {
+	switch e.Action {
+	case "run":
+		for name := e.Test; strings.Contains(name, "/"); {
+			name = name[:strings.LastIndex(name, "/")]
+			delete(p.ran, [2]string{e.Package, name})
+		}
+		p.ran[[2]string{e.Package, e.Test}] = true
+	case "skip":
+		delete(p.ran, [2]string{e.Package, e.Test})
+	}
+}
+
 func (p *printer) handle(e event) error {
+	p.count(e)
 	if p.verbose {
 		fmt.Fprint(p.out, e.Output)
 	}

@@ -4,11 +4,12 @@
 //	testreport run FILE go test ARGUMENT...   runs go test and appends each test's result to FILE
 //	testreport skipped FILE                   lists the skipped tests in FILE, grouped by reason
 //
-// The run verb prints one line per package and the output of failed tests, or all output if -v is among the arguments.
-// It fails when go test fails.
+// The run verb prints one line per package and the output of failed tests, or all output with -v or -bench. With "-" as
+// FILE it lists the skipped tests at once. It fails when go test fails, and also when no test ran.
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -37,13 +38,25 @@ func main() {
 	}
 }
 
-// run runs a go test command with -json and appends the results to the file.
+// run runs a go test command and appends the results to the file.
 func run(file string, command []string, stdout, stderr io.Writer) error {
+	if file == "-" {
+		var results bytes.Buffer
+		err := goTest(command, &results, stdout, stderr)
+		if results.Len() == 0 {
+			return err
+		}
+		return errors.Join(err, listSkipped(&results, stdout))
+	}
 	results, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {
 		return err
 	}
 	defer results.Close()
+	return goTest(command, results, stdout, stderr)
+}
+
+func goTest(command []string, results, stdout, stderr io.Writer) error {
 	cmd := exec.Command(command[0], slices.Insert(slices.Clone(command[1:]), 1, "-json")...)
 	cmd.Stderr = stderr
 	events, err := cmd.StdoutPipe()
@@ -53,10 +66,13 @@ func run(file string, command []string, stdout, stderr io.Writer) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	err = filter(events, stdout, results, slices.Contains(command, "-v"))
+	err = filter(events, stdout, results, slices.Contains(command, "-v") || slices.Contains(command, "-bench"))
 	// After an error nobody reads the pipe any more, and go test would block on it.
 	events.Close()
 	if failed := cmd.Wait(); failed != nil {
+		if errors.Is(err, errNothingRan) {
+			err = nil // go test has said why
+		}
 		return errors.Join(err, fmt.Errorf("go test: %w", failed))
 	}
 	return err

@@ -17,12 +17,17 @@ func TestRun(t *testing.T) {
 	}{
 		{name: "a pass is quiet", body: `t.Log("chatter")`,
 			want: []string{"ok  \tsample", "1 ran, 0 skipped"}, not: []string{"chatter", "RUN", "PASS"}},
-		{name: "-v prints all", body: `t.Log("chatter"); t.Skip("no root")`, flag: "-v",
+		{name: "-v prints all", body: `t.Log("chatter"); t.Skip("no root")`, flag: "-v", fails: true,
 			want: []string{"chatter", "--- SKIP", "1 skipped: no root\n    sample TestIt\n"}},
-		{name: "the reason is the last message", body: `t.Log("chatter"); t.Skip("no\nroot")`,
+		{name: "the reason is the last message", body: `t.Log("chatter"); t.Skip("no\nroot")`, fails: true,
 			want: []string{"1 skipped: no root\n"}, not: []string{"chatter"}},
 		{name: "a subtest is skipped", body: `t.Run("sub", func(t *testing.T) { t.Parallel(); t.Skip("no root") })`,
-			want: []string{"1 skipped: no root\n    sample TestIt/sub\n"}},
+			fails: true, want: []string{"1 skipped: no root\n    sample TestIt/sub\n"}},
+		{name: "one subtest of two runs",
+			body: `t.Run("a", func(t *testing.T) {}); t.Run("b", func(t *testing.T) { t.Skip() })`},
+		{name: "no test matches", flag: "-run=Other", fails: true},
+		{name: "a benchmark", flag: "-run=Other -benchtime=1x -bench Runs", want: []string{"ns/op"}},
+		{name: "a benchmark is skipped", flag: "-run=Other -bench Skips", fails: true, want: []string{"no root"}},
 		{name: "a failure prints its own output", fails: true,
 			body: `t.Run("good", func(t *testing.T) { t.Log("chatter") })
 				t.Run("bad", func(t *testing.T) { t.Log("before"); t.Error("wrong") })`,
@@ -38,6 +43,7 @@ func TestRun(t *testing.T) {
 			for name, text := range map[string]string{
 				"go.mod": "module sample\n",
 				"it_test.go": "package sample\nimport (\"syscall\"; \"testing\")\nvar _ = syscall.Exit\n" +
+					"func BenchmarkRuns(*testing.B) {}\nfunc BenchmarkSkips(b *testing.B) { b.Skip(`no root`) }\n" +
 					"func TestIt(t *testing.T) {\n" + tt.body + "\n}\n",
 			} {
 				if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
@@ -68,7 +74,8 @@ func TestRun(t *testing.T) {
 }
 
 func TestFilterPrintsTheOutputOfAKilledRun(t *testing.T) {
-	events := "no JSON\n" + `{"Action":"output","Package":"p","Test":"TestA","Output":"last words\n"}`
+	events := "no JSON\n" + `{"Action":"run","Package":"p","Test":"TestA"}` + "\n" +
+		`{"Action":"output","Package":"p","Test":"TestA","Output":"last words\n"}`
 	var out, results strings.Builder
 	err := filter(strings.NewReader(events), &out, &results, false)
 	if want := "no JSON\n=== p TestA\nlast words\n"; err != nil || out.String() != want || results.Len() > 0 {
