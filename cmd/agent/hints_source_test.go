@@ -23,7 +23,7 @@ const programs = `agent|sudo|apt|apt-get|chmod|chown|df|dmesg|dpkg|etcdctl|hostn
 
 var (
 	product      = regexp.MustCompile(`^(agent|bootstrap|cmd|discovery|internal|profiles|systemd)/`)
-	notProduct   = regexp.MustCompile(`_test\.go$|^bootstrap/(judge|sim)/`)
+	notProduct   = regexp.MustCompile(`_test\.go$|^(bootstrap/judge|agent/internal/sim)/`)
 	formatVerb   = regexp.MustCompile(`%(\[\d\])?[.\d]*[sdfqv]`)
 	quotedSpan   = regexp.MustCompile("`([^`]+)`|\"([^\"\n]+)\"")
 	quotedForm   = regexp.MustCompile(`^(` + programs + `)$|^[a-z][a-z0-9-]* `)
