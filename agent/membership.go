@@ -41,14 +41,6 @@ func (c *memberChanger) tooSoon(act bootstrap.Action, now time.Time) bool {
 	return now.Sub(c.lastAt) < settleTime && sameChange(act, c.last)
 }
 
-// justPromoted returns the voter whose recent promotion need not delay the action, or "".
-func (c *memberChanger) justPromoted(act bootstrap.Action, now time.Time) string {
-	if act.Do != bootstrap.Add || c.last.Do != bootstrap.Promote || now.Sub(c.lastAt) >= etcd.HealthInterval {
-		return ""
-	}
-	return c.last.Target
-}
-
 // outcome is the result of a task.
 type outcome struct {
 	action  bootstrap.Action
@@ -70,9 +62,6 @@ func (a *Agent) startQuorumChange(ctx context.Context, act bootstrap.Action) {
 		return
 	}
 	t := a.fleet.monitor.Target()
-	if voter := a.changer.justPromoted(act, a.board.state.Now); voter != "" && t.Local != "" {
-		ctx, t.Endpoints = etcd.AfterPromotion(ctx, voter), []string{t.Local}
-	}
 	begun := a.changer.begin(ctx, func(ctx context.Context) outcome { return changeMembership(ctx, t, act) })
 	if begun && act.Do == bootstrap.ReleaseTurn {
 		// A restart lock that is being released must not permit a restart.

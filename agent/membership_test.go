@@ -398,22 +398,3 @@ func TestSteppingAsideDoesNotConfirmAnAddress(t *testing.T) {
 		t.Error("the quorum lists it at port 1, and its address counts as confirmed")
 	}
 }
-
-func TestOnlyAFreshPromotionExcusesAYoungVoter(t *testing.T) {
-	now := time.Now()
-	for _, tt := range []struct {
-		last, next bootstrap.Verb
-		ago        time.Duration
-		want       string
-	}{
-		{bootstrap.Promote, bootstrap.Add, time.Second, "m"},
-		{bootstrap.Promote, bootstrap.Add, etcd.HealthInterval, ""},
-		{bootstrap.Promote, bootstrap.Remove, time.Second, ""},
-		{bootstrap.Remove, bootstrap.Add, time.Second, ""},
-	} {
-		c := memberChanger{last: bootstrap.Action{Do: tt.last, Target: "m"}, lastAt: now.Add(-tt.ago)}
-		if got := c.justPromoted(bootstrap.Action{Do: tt.next}, now); got != tt.want {
-			t.Errorf("%s %v after %s: %q, want %q", tt.next, tt.ago, tt.last, got, tt.want)
-		}
-	}
-}

@@ -1,8 +1,12 @@
 package etcd
 
-import "muster/bootstrap"
+import (
+	"context"
 
-// Names of the first release.
+	"muster/bootstrap"
+)
+
+// Names of earlier releases.
 
 // Deprecated: Use [bootstrap.DiskState].
 type DataState = bootstrap.DiskState
@@ -30,3 +34,9 @@ var (
 //
 // Deprecated: End the child with [Child.Stop], not with a signal.
 func (c *Child) PID() int { return c.cmd.Process.Pid }
+
+// AfterPromotion returns ctx.
+//
+// Deprecated: Repeat [Client.AddLearner] while it returns [ErrUnhealthy], as it does for up to [HealthInterval] after a
+// promotion.
+func AfterPromotion(ctx context.Context, member string) context.Context { return ctx }

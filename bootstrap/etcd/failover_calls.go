@@ -2,7 +2,6 @@ package etcd
 
 import (
 	"context"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
@@ -55,29 +54,12 @@ func (f *failover) unary(ctx context.Context, request any, info *grpc.UnaryServe
 func (f *failover) attempt(ctx context.Context, c *waitingCall, request any, next grpc.UnaryHandler) (any, error) {
 	ctx, c.cancel = context.WithCancel(ctx)
 	defer c.cancel()
-	if c.kind == passwordCall || c.kind == loginCall {
-		ctx = proposalContext{ctx, f, c}
-	} else {
-		f.add(ctx, c)
-	}
+	f.add(ctx, c)
 	response, err := next(ctx, request)
 	if ended := f.remove(c); ended != nil && err != nil {
 		return nil, ended
 	}
 	return response, err
-}
-
-// proposalContext adds its call when etcd derives a timeout from it, which etcd does right before it proposes (etcd
-// v3.7.3 server/etcdserver/v3_server.go, processInternalRaftRequestOnce).
-type proposalContext struct {
-	context.Context
-	failover *failover
-	call     *waitingCall
-}
-
-func (p proposalContext) Deadline() (time.Time, bool) {
-	p.failover.add(p.Context, p.call)
-	return p.Context.Deadline()
 }
 
 func (f *failover) stream(server any, s grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {

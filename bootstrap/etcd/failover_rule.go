@@ -25,12 +25,11 @@ const (
 	leaseCall
 	// writeCall proposes one entry at once.
 	writeCall
-	// passwordCall hashes a password, which takes long on a small board, and then proposes one entry.
-	passwordCall
-	// loginCall is a passwordCall that may be repeated.
+	// slowCall may take long without any fault: it hashes a password before it proposes, or asks the leader for a
+	// promotion until the leader agrees.
+	slowCall
+	// loginCall is a slowCall that may be repeated.
 	loginCall
-	// promoteCall asks the leader over HTTP until the leader agrees, so it may take long without any fault.
-	promoteCall
 	// queueCall proposes a key, and then waits for the holders of older keys for as long as they like.
 	queueCall
 )
@@ -65,10 +64,8 @@ func kindOf(method string, request any) (kind callKind, key string) {
 		return leaseCall, ""
 	case *pb.AuthenticateRequest:
 		return loginCall, ""
-	case *pb.AuthUserAddRequest, *pb.AuthUserChangePasswordRequest:
-		return passwordCall, ""
-	case *pb.MemberPromoteRequest:
-		return promoteCall, ""
+	case *pb.AuthUserAddRequest, *pb.AuthUserChangePasswordRequest, *pb.MemberPromoteRequest:
+		return slowCall, ""
 	case *v3lockpb.LockRequest:
 		return queued(r.Name, r.Lease)
 	case *v3electionpb.CampaignRequest:
@@ -102,7 +99,7 @@ func (s sweep) doubt(kind callKind, sent time.Time) error {
 		return nil // it may be behind the barriers
 	case !sent.After(s.elected):
 		return rpctypes.ErrGRPCTimeoutDueToLeaderFail
-	case kind != promoteCall && s.begun.Sub(sent) >= s.patience:
+	case kind != slowCall && kind != loginCall && s.begun.Sub(sent) >= s.patience:
 		return rpctypes.ErrGRPCTimeout // a leader drops proposals during a hand-over, also one that fails
 	}
 	return nil

@@ -31,8 +31,8 @@ func TestDoubt(t *testing.T) {
 		{"slow under one leader", writeCall, 2000, 0, 2999, nil},
 		{"overdue under one leader", writeCall, 2000, 0, 3000, timedOut},
 		{"a lease is overdue", leaseCall, 2000, 0, 3000, timedOut},
-		{"a promotion takes its time", promoteCall, 2000, 0, 8000, nil},
-		{"a promotion by the former leader", promoteCall, 0, 1200, 1200, leaderFailed},
+		{"a promotion takes its time", slowCall, 2000, 0, 8000, nil},
+		{"a promotion by the former leader", slowCall, 0, 1200, 1200, leaderFailed},
 	} {
 		s := sweep{begun: at(c.begun), elected: at(c.elected), patience: time.Second}
 		if got := s.doubt(c.kind, at(c.sent)); !errors.Is(got, c.want) {
@@ -54,7 +54,7 @@ func TestKindOf(t *testing.T) {
 		{"a transaction that writes if it fails", "", &pb.TxnRequest{Failure: put}, writeCall, ""},
 		{"a write in a nested transaction", "", &pb.TxnRequest{Success: nested}, writeCall, ""},
 		{"a login", pb.Auth_Authenticate_FullMethodName, &pb.AuthenticateRequest{}, loginCall, ""},
-		{"a new user", pb.Auth_UserAdd_FullMethodName, &pb.AuthUserAddRequest{}, passwordCall, ""},
+		{"a new user", pb.Auth_UserAdd_FullMethodName, &pb.AuthUserAddRequest{}, slowCall, ""},
 		{"a list of users", pb.Auth_UserList_FullMethodName, &pb.AuthUserListRequest{}, writeCall, ""},
 		{"a lock", "", &v3lockpb.LockRequest{Name: []byte("l"), Lease: 255}, queueCall, "l/ff"},
 		{"a lock without a lease", "", &v3lockpb.LockRequest{Name: []byte("l")}, localCall, ""},
@@ -92,7 +92,9 @@ func TestSweeps(t *testing.T) {
 		{name: "dropped in a hand-over that failed", request: put, answer: never, sameLeader: true, commit: 5 * ms,
 			want: rpctypes.ErrGRPCTimeout, after: 1110 * ms, barriers: 2},
 		{name: "still hashing", request: &pb.AuthenticateRequest{}, hashing: 3000 * ms, answer: 5 * ms,
-			election: 10 * ms, after: 3005 * ms},
+			sameLeader: true, after: 3005 * ms},
+		{name: "a login that hashes during an election is repeated", request: &pb.AuthenticateRequest{},
+			hashing: 3000 * ms, answer: 5 * ms, election: 10 * ms, after: 6005 * ms, barriers: 2},
 		{name: "queued for a lock", request: lock, answer: never, election: 10 * ms, keyIsStored: true, after: never},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -133,8 +135,6 @@ func TestSweeps(t *testing.T) {
 				_, err := f.unary(t.Context(), c.request, &grpc.UnaryServerInfo{},
 					func(ctx context.Context, _ any) (any, error) {
 						time.Sleep(c.hashing)
-						ctx, cancel := context.WithTimeout(ctx, 2*never)
-						defer cancel()
 						return nil, wait(ctx, c.answer)
 					})
 				took := time.Since(begun)

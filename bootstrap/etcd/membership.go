@@ -9,9 +9,13 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/server/v3/etcdserver"
 
 	"muster/bootstrap"
 )
+
+// HealthInterval is how long etcd wants voters to have been connected before it adds a member.
+const HealthInterval = etcdserver.HealthInterval
 
 // Refusals of a cluster: nothing was changed. After any other error of a call
 // that changes something it is not known whether it did; Members tells.

@@ -10,15 +10,12 @@ import (
 	"os/signal"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/server/v3/embed"
-	"go.etcd.io/etcd/server/v3/etcdserver"
 	"go.uber.org/zap"
-	"google.golang.org/grpc"
 
 	"muster/bootstrap"
 	"muster/bootstrap/etcd/internal/admission"
@@ -135,9 +132,7 @@ func run(ctx context.Context, c Config, clients *clientConns, gate *admission.Ga
 	// The failover comes last: a call that waits for admission has not turned to the leader yet.
 	calls := newFailover()
 	users := newLogins(calls)
-	var server atomic.Pointer[etcdserver.EtcdServer]
-	cfg.GRPCAdditionalServerOptions = slices.Concat(clients.options(), users.options(), gate.Options(),
-		[]grpc.ServerOption{nextLearner(&server)}, calls.options())
+	cfg.GRPCAdditionalServerOptions = slices.Concat(clients.options(), users.options(), gate.Options(), calls.options())
 	tuneProcess(c)
 	load := &loadWatch{gate: gate, shedder: &shedder{memory: c.BoardMemory, clients: clients, gate: gate, lg: lg}}
 	if c.BoardMemory > 0 {
@@ -212,7 +207,6 @@ func run(ctx context.Context, c Config, clients *clientConns, gate *admission.Ga
 		e = b.e
 		started()
 	}
-	server.Store(e.Server)
 	gate.Start(e.Server, load.shedder.closeStalled)
 	go users.run(ctx, e.Server)
 	go calls.run(ctx, failoverMemberOf(e.Server))
@@ -242,7 +236,6 @@ func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *clientConn
 	r.say(message{Event: EventStarted, Member: member, Cluster: cluster, Members: list})
 	history.look(e.Server, r)
 	go hastenElection(ctx, c, e) // nobody waits for it, as for the polls below
-	go repeatPublish(ctx, e.Server, lg)
 	go defragmentOnRequest(ctx, e.Server, lg)
 	go stepDownOnRequest(ctx, e.Server, lg)
 	saidReady := make(chan struct{})
