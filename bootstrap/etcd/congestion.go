@@ -13,7 +13,6 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver/api/rafthttp"
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
-	"go.uber.org/zap"
 
 	"muster/internal/linux"
 )
@@ -46,7 +45,7 @@ func congested(before, now sendQueues, requestTimeout time.Duration) bool {
 // congestionWatch reports whether a leader's link is too slow for the log.
 type congestionWatch struct {
 	peerURL string
-	log     raftLog    // zero until it is first needed
+	log     raftLog
 	commit  uint64     // at the last poll
 	first   sendQueues // the beginning of the present window; zero: no commit is awaited
 	told    bool
@@ -76,12 +75,6 @@ func (w *congestionWatch) queues(s *etcdserver.EtcdServer) (q sendQueues, waits 
 	before := w.commit
 	if w.commit = s.CommittedIndex(); s.Leader() != s.MemberID() || w.commit != before {
 		return q, false
-	}
-	if w.log.storage == nil {
-		var err error
-		if w.log, err = raftLogOf(s); err != nil {
-			return q, false
-		}
 	}
 	next := w.log.between(w.commit, w.commit+1)
 	if len(next) == 0 {
@@ -118,7 +111,7 @@ func (c *Child) StepDown() error { return c.cmd.Process.Signal(stepDownSignal) }
 // MoveLeader would first bring the successor's log up to date, over the link that is too slow for that. So the follower
 // is only told to campaign, as at the end of a transfer. An election is always safe: entries that it drops were never
 // committed (raft v3.7.0 raft.go, stepFollower; etcd v3.7.3 server/etcdserver/server.go, MoveLeader).
-func stepDownOnRequest(ctx context.Context, s *etcdserver.EtcdServer, lg *zap.Logger) {
+func stepDownOnRequest(ctx context.Context, transport rafthttp.Transporter) {
 	asked := make(chan os.Signal, 1)
 	signal.Notify(asked, stepDownSignal)
 	for {
@@ -127,14 +120,9 @@ func stepDownOnRequest(ctx context.Context, s *etcdserver.EtcdServer, lg *zap.Lo
 			return
 		case <-asked:
 		}
-		transport, err := serverField[rafthttp.Transporter](s, "r", "transport")
-		if err != nil {
-			lg.Warn("leadership was not given up", zap.Error(err))
-			continue
-		}
 		status, _ := raftStatus()
 		if to := successor(status); to != 0 {
-			(*transport).Send([]*raftpb.Message{{Type: raftpb.MsgTimeoutNow.Enum(), From: &status.ID, To: &to,
+			transport.Send([]*raftpb.Message{{Type: raftpb.MsgTimeoutNow.Enum(), From: &status.ID, To: &to,
 				Term: new(status.GetTerm())}})
 		}
 	}

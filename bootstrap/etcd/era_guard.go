@@ -26,7 +26,8 @@ type Eras struct {
 // this member's committed entries as its own, or replace its database with a snapshot.
 //
 // embed offers no hook into raft. But raft logs each vote and each new leader from its own goroutine, before it hands
-// out anything to store or send (raft v3.7.0 node.go, run). So the guard is a log core.
+// out anything to store or send (raft v3.7.0 node.go, run). So the guard is a log core. era_guard_check.go makes
+// sure that it still understands those lines.
 type eraGuard struct {
 	refuse func(why string) // must not return
 

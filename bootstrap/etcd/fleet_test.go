@@ -25,6 +25,8 @@ func TestMain(m *testing.M) {
 		switch os.Args[1] {
 		case "as-child":
 			os.Exit(Serve(context.Background(), os.Stdin, os.Stdout, os.Stderr, os.Exit))
+		case "as-reworded-child":
+			os.Exit(serveWith(context.Background(), startReworded(os.Args[2]), os.Stdin, os.Stdout, os.Stderr, os.Exit))
 		case "as-agent":
 			os.Exit(asAgent(os.Args[2:]))
 		case "as-etcdctl":
@@ -157,8 +159,13 @@ func (l *logs) String() string {
 // spawn starts a child that the test's end kills.
 func spawn(t *testing.T, c Config) *Child {
 	t.Helper()
+	return spawnCommand(t, childArgs(), c)
+}
+
+func spawnCommand(t *testing.T, args []string, c Config) *Child {
+	t.Helper()
 	l := &logs{}
-	ch, err := Spawn(childArgs(), c, zerolog.New(l).Level(zerolog.InfoLevel))
+	ch, err := Spawn(args, c, zerolog.New(l).Level(zerolog.InfoLevel))
 	if err != nil {
 		t.Fatal(err)
 	}

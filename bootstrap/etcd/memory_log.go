@@ -1,13 +1,10 @@
 package etcd
 
 import (
-	"errors"
 	"fmt"
 	"math"
-	"reflect"
 	"sync/atomic"
 
-	"go.etcd.io/etcd/pkg/v3/wait"
 	"go.etcd.io/etcd/server/v3/etcdserver"
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -25,6 +22,7 @@ type logBound struct {
 	budget logBudget
 	// wanted is the server that is to take a raft snapshot; nil: none is due.
 	wanted atomic.Pointer[etcdserver.EtcdServer]
+	heard  atomic.Bool // applyingLine was logged
 }
 
 // applyingLine is logged at level debug by the goroutine that applies entries.
@@ -41,9 +39,9 @@ type snapshotCore struct {
 	bound *logBound
 }
 
-// Enabled admits debug lines only while a snapshot is due, because etcd formats more for them.
+// Enabled admits debug lines only while applyingLine is awaited, because etcd formats more for them.
 func (c snapshotCore) Enabled(l zapcore.Level) bool {
-	return c.bound.wanted.Load() != nil || c.Core.Enabled(l)
+	return c.bound.wanted.Load() != nil || !c.bound.heard.Load() || c.Core.Enabled(l)
 }
 
 func (c snapshotCore) With(fields []zapcore.Field) zapcore.Core {
@@ -52,6 +50,7 @@ func (c snapshotCore) With(fields []zapcore.Field) zapcore.Core {
 
 func (c snapshotCore) Check(e zapcore.Entry, ce *zapcore.CheckedEntry) *zapcore.CheckedEntry {
 	if e.Message == applyingLine {
+		c.bound.heard.Store(true)
 		if s := c.bound.wanted.Swap(nil); s != nil {
 			s.ForceSnapshot()
 		}
@@ -59,15 +58,15 @@ func (c snapshotCore) Check(e zapcore.Entry, ce *zapcore.CheckedEntry) *zapcore.
 	return c.Core.Check(e, ce)
 }
 
-// start bounds the log of s until s stops.
-func (b *logBound) start(s *etcdserver.EtcdServer) error {
-	log, err := raftLogOf(s)
-	if err == nil {
-		go b.run(s, log)
+// verify returns an error if s has applied an entry without applyingLine. A ready server has applied at least one.
+func (b *logBound) verify(s *etcdserver.EtcdServer) error {
+	if closed(s.ReadyNotify()) && !b.heard.Load() {
+		return fmt.Errorf("etcd does not log %q, so its raft log could fill the memory", applyingLine)
 	}
-	return err
+	return nil
 }
 
+// run bounds the log of s until s stops.
 func (b *logBound) run(s *etcdserver.EtcdServer, log raftLog) {
 	var counted, awaited uint64
 	var fresh int64 // bytes applied since the last request for a snapshot
@@ -79,51 +78,23 @@ func (b *logBound) run(s *etcdserver.EtcdServer, log raftLog) {
 		if fresh >= b.budget.usual/4 {
 			fresh = 0
 			b.wanted.Store(s)
-			log.trim(b.budget)
+			log.trim(s, b.budget)
 		}
 		// After a start or a received snapshot, the server's applied index lags behind the start of the log.
 		first, _ := log.storage.FirstIndex()
 		awaited = max(awaited+1, counted+1, first)
 		select {
-		case <-log.applied.Wait(awaited):
+		case <-s.ApplyWait(awaited):
 		case <-s.StoppingNotify():
 			return
 		}
 	}
 }
 
-// raftLog holds the parts of a server that it does not export. Each is set before the server starts, and is safe for
-// concurrent use.
+// raftLog is a server's log in memory.
 type raftLog struct {
 	storage   *raft.MemoryStorage
-	node      raft.Node
-	applied   wait.WaitTime
 	transfers *atomic.Int64 // of the database, under way or ended within 30 s
-}
-
-func raftLogOf(s *etcdserver.EtcdServer) (raftLog, error) {
-	storage, errStorage := serverField[*raft.MemoryStorage](s, "r", "raftStorage")
-	node, errNode := serverField[raft.Node](s, "r", "Node")
-	applied, errApplied := serverField[wait.WaitTime](s, "applyWait")
-	transfers, errTransfers := serverField[atomic.Int64](s, "inflightSnapshots")
-	if err := errors.Join(errStorage, errNode, errApplied, errTransfers); err != nil {
-		return raftLog{}, err
-	}
-	return raftLog{*storage, *node, *applied, transfers}, nil
-}
-
-// serverField returns the address of an unexported field of s, after checking its type.
-func serverField[T any](s *etcdserver.EtcdServer, path ...string) (*T, error) {
-	v := reflect.ValueOf(s).Elem()
-	for _, name := range path {
-		if v.Kind() == reflect.Struct {
-			v = v.FieldByName(name)
-		}
-	}
-	if want := reflect.TypeFor[T](); !v.IsValid() || v.Type() != want {
-		return nil, fmt.Errorf("etcd's server has no field %v of type %v", path, want)
-	}
-	return (*T)(v.Addr().UnsafePointer()), nil
 }
 
 // between returns the stored entries after one index, up to another that must be committed.
@@ -140,12 +111,12 @@ func (l raftLog) between(after, upTo uint64) []*raftpb.Entry {
 }
 
 // trim drops the oldest entries that exceed the budget.
-func (l raftLog) trim(budget logBudget) {
+func (l raftLog) trim(s *etcdserver.EtcdServer, budget logBudget) {
 	keep := budget.usual
 	if l.transfers.Load() > 0 {
 		keep = budget.transfer
 	}
-	status := l.node.Status()
+	status, _ := raftStatus() // the fork guard ends a server that has none
 	snapshot, err := l.storage.Snapshot()
 	if err != nil {
 		return
@@ -159,7 +130,7 @@ func (l raftLog) trim(budget logBudget) {
 	// The report makes raft stop sending, and send the database instead.
 	for id, follower := range status.Progress {
 		if id != status.ID && follower.State == tracker.StateReplicate && follower.Match < cut {
-			l.node.ReportUnreachable(id)
+			s.ReportUnreachable(id)
 		}
 	}
 }

@@ -24,19 +24,20 @@ const (
 // how far it has applied its log, and, once ready is closed, what a leader sees of its peers, whether access control
 // shuts the agent out, how large the database is and how fast the disk. One timer for all. It ends with ctx or the
 // server.
-func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientConns, load *loadWatch, history *eraWatch,
+func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientConns, load *loadWatch, h hooks,
 	told []Member, ready <-chan struct{}, r *reporter) {
 	members, peers := lists{told}, newVitals(time.Duration(e.Config().ElectionMs)*time.Millisecond)
 	log, access, disk := applied{}, newAccess(c), newWriteStats(c.WritesEvery)
 	lagging := catchUpWatch{dir: c.Dir}
 	space := newSpaceWatch(c.Dir, r)
-	link := congestionWatch{peerURL: cmp.Or(c.ListenPeerURL, c.PeerURL)}
+	link := congestionWatch{peerURL: cmp.Or(c.ListenPeerURL, c.PeerURL), log: h.log}
 	every := pollEvery
 	timer := time.NewTimer(every)
 	defer timer.Stop()
 	unrest := time.Now()
 	changed := e.Server.LeaderChangedNotify()
 	for {
+		h.verify()
 		var glance <-chan time.Time
 		if peers.awaitsLearner() {
 			glance = time.After(pollLearner)
@@ -58,7 +59,7 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 		case <-timer.C:
 		}
 		log.look(every, e.Server, r)
-		history.look(e.Server, r)
+		h.history.look(e.Server, r)
 		lagging.look(e.Server, r)
 		every = pollEvery
 		timer.Reset(every)

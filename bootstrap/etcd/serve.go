@@ -80,6 +80,13 @@ func (r *reporter) end(code int, why string) int {
 // Serve owns its process: it changes signal handling, the garbage collector's
 // settings and variables of etcd.
 func Serve(ctx context.Context, in io.Reader, out, logs io.Writer, exit func(int)) int {
+	return serveWith(ctx, embed.StartEtcd, in, out, logs, exit)
+}
+
+// starter is [embed.StartEtcd]. Tests wrap it to get a server that logs other lines.
+type starter func(*embed.Config) (*embed.Etcd, error)
+
+func serveWith(ctx context.Context, start starter, in io.Reader, out, logs io.Writer, exit func(int)) int {
 	// Ctrl-C in a terminal reaches every process of the foreground; the parent
 	// alone decides. A dead parent's pipes must not kill us in the middle of the
 	// ordered stop that its death begins, which SIGPIPE would do on the first
@@ -116,12 +123,15 @@ func Serve(ctx context.Context, in io.Reader, out, logs io.Writer, exit func(int
 		})
 		cancel()
 	}()
-	return run(ctx, c, clients, gate, r, lg, exit)
+	if err := checkRaftLines(); err != nil {
+		return r.end(CodeStartError, unsupportedEtcd(err))
+	}
+	return run(ctx, start, c, clients, gate, r, lg, exit)
 }
 
 // run starts etcd and stays with it to its end.
-func run(ctx context.Context, c Config, clients *clientConns, gate *admission.Gate, r *reporter, lg *zap.Logger,
-	exit func(int)) int {
+func run(ctx context.Context, start starter, c Config, clients *clientConns, gate *admission.Gate, r *reporter,
+	lg *zap.Logger, exit func(int)) int {
 	eras := *cmp.Or(c.Eras, &Eras{})
 	guard := &eraGuard{trusted: eras.Trusted, refuse: func(why string) { exit(r.end(CodeUnverified, why)) }}
 	bound := &logBound{budget: logBudgetFor(c.BoardMemory)}
@@ -188,7 +198,7 @@ func run(ctx context.Context, c Config, clients *clientConns, gate *admission.Ga
 			return // run has seen it
 		}
 		awaitKeyPair(ctx, c.files())
-		e, err := embed.StartEtcd(cfg)
+		e, err := start(cfg)
 		began <- result{e: e, err: err}
 	}()
 	var e *embed.Etcd
@@ -210,15 +220,33 @@ func run(ctx context.Context, c Config, clients *clientConns, gate *admission.Ga
 	gate.Start(e.Server, load.shedder.closeStalled)
 	go users.run(ctx, e.Server)
 	go calls.run(ctx, failoverMemberOf(e.Server))
-	if err := bound.start(e.Server); err != nil {
-		return r.end(CodeStartError, fmt.Sprintf("bound the raft log: %v", err))
+	private, err := privateFieldsOf(e.Server)
+	if err != nil {
+		return r.end(CodeStartError, unsupportedEtcd(err))
 	}
-	history := &eraWatch{guard: guard, dir: c.Dir, told: eras.Own}
-	return accompany(ctx, c, e, clients, load, history, seen.haveLog, r, lg)
+	go bound.run(e.Server, private.log)
+	h := hooks{privateFields: private, history: &eraWatch{guard: guard, dir: c.Dir, told: eras.Own}, verify: func() {
+		if err := cmp.Or(guard.verify(), bound.verify(e.Server)); err != nil {
+			exit(r.end(CodeFatal, unsupportedEtcd(err)))
+		}
+	}}
+	return accompany(ctx, c, e, clients, load, h, seen.haveLog, r, lg)
+}
+
+// hooks are a running server's private fields, and the readers of its log lines.
+type hooks struct {
+	privateFields
+	history *eraWatch
+	verify  func() // ends the process if a reader has missed a line
+}
+
+// unsupportedEtcd returns the last words for a hook that does not work.
+func unsupportedEtcd(err error) string {
+	return fmt.Sprintf("%v: this build has an etcd that Muster does not support; install a released package", err)
 }
 
 // accompany says what has started and stays with it.
-func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *clientConns, load *loadWatch, history *eraWatch,
+func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *clientConns, load *loadWatch, h hooks,
 	haveLog bool, r *reporter, lg *zap.Logger) int {
 	member, cluster := e.Server.MemberID().String(), e.Server.Cluster().ID().String()
 	if why := foreign(c, member, cluster); why != "" {
@@ -234,14 +262,14 @@ func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *clientConn
 		commit(e.Server)
 	}
 	r.say(message{Event: EventStarted, Member: member, Cluster: cluster, Members: list})
-	history.look(e.Server, r)
+	h.history.look(e.Server, r)
 	go hastenElection(ctx, c, e) // nobody waits for it, as for the polls below
 	go defragmentOnRequest(ctx, e.Server, lg)
-	go stepDownOnRequest(ctx, e.Server, lg)
+	go stepDownOnRequest(ctx, h.transport)
 	saidReady := make(chan struct{})
 	// It ends with the order to stop or with the server. Nobody waits for it: the
 	// process ends at once, and must not hang because it does.
-	go pollServer(ctx, c, e, clients, load, history, list, saidReady, r)
+	go pollServer(ctx, c, e, clients, load, h, list, saidReady, r)
 	var intact <-chan error
 	if haveLog {
 		intact = compare(ctx, c, e)
