@@ -115,28 +115,6 @@ func startedInList(s State, id string) bool {
 
 func clusterID(p *founding.Plan) string { return FormatID(p.ClusterID()) }
 
-// unwell names the other voters that are not known to be healthy, if the healthy ones are no quorum without this board.
-func unwell(s State) []string {
-	var names []string
-	voters, well := 0, 0
-	for i, m := range s.Cluster.Members {
-		if m.Learner || m.ID == s.Disk.Member {
-			continue
-		}
-		voters++
-		p := memberPeer(s, m.ID)
-		if p != nil && p.Alive && p.Healthy {
-			well++
-		} else {
-			names = append(names, nameOf(s, &s.Cluster.Members[i])+" is not healthy")
-		}
-	}
-	if well > voters/2 {
-		return nil
-	}
-	return names
-}
-
 // singleVoter reports whether no other board holds this board's data, so that delaying its start would help nobody. The
 // stored list may date from a time with one voter, so the witnesses' answers count too.
 func singleVoter(s State) bool {

@@ -257,24 +257,7 @@ func RestartRefusal(s State) string {
 	case !s.Cluster.lists(s.Disk.Member):
 		return "the quorum does not list this board's member"
 	}
-	var reasons []string
-	for i, m := range s.Cluster.Members {
-		if m.ID == s.Disk.Member {
-			continue
-		}
-		p := memberPeer(s, m.ID)
-		switch {
-		case s.Restart.Down && (m.Learner || p != nil && !p.Alive && s.Now.Sub(p.Since) > backSoon):
-		case m.Learner:
-			reasons = append(reasons, nameOf(s, &s.Cluster.Members[i])+" is still a learner")
-		case (p == nil || !p.Alive) && restartsDespiteAbsence(s):
-		case p == nil || !p.Alive || !p.Healthy:
-			reasons = append(reasons, nameOf(s, &s.Cluster.Members[i])+" is not healthy")
-		case p.Space&SignDefragmenting != 0:
-			reasons = append(reasons, nameOf(s, &s.Cluster.Members[i])+" defragments")
-		}
-	}
-	return cmp.Or(strings.Join(reasons, ", "), leaderGoesLast(s))
+	return cmp.Or(strings.Join(restartBlockers(s), ", "), leaderGoesLast(s))
 }
 
 // leaderGoesLast returns why the leader, which restarts last, still waits; or "".

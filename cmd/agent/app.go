@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +17,10 @@ import (
 	"muster/agent/control"
 	"muster/agent/placing"
 	"muster/bootstrap/etcd"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/rollouts/reboot"
+	"muster/profiles"
 )
 
 // app is everything a verb may touch: what the shell handed over, the clock,
@@ -38,7 +42,7 @@ type app struct {
 	etcdctl   func(presets, args []string)
 	etcdutl   func(args []string) error
 	service   hostService
-	power     hostPower
+	power     reboot.Host
 
 	global  globals
 	laptop  laptop
@@ -60,7 +64,7 @@ func newApp(environ []string, stdin io.Reader, stdout, stderr io.Writer) *app {
 		etcdctl:    runEtcdctl,
 		etcdutl:    etcd.Utl,
 		service:    newHostService(),
-		power:      newHostPower(),
+		power:      reboot.ThisHost(),
 	}
 }
 
@@ -77,14 +81,36 @@ func (a *app) run(ctx context.Context, args []string) int {
 		fmt.Fprintf(a.stderr, "agent: %v; the service may not start until they belong to %s\n", left, serviceUser)
 	}
 	if err == nil {
-		return exitDone
+		return exit.Done
 	}
 	if a.system != "linux" && a.laptop.fleet == nil && errors.Is(err, control.ErrNoAgent) {
 		err = errNoBoard(what)
 	}
 	f := asFailure(what, err, a.started)
-	f.print(a.stderr)
-	return f.code
+	f.Print(a.stderr)
+	return f.Code
+}
+
+// asFailure is the failure of a verb. started tells its own errors from those of the command line.
+func asFailure(what string, err error, started bool) *exit.Failure {
+	f := exit.Of(err)
+	switch problems, _ := errors.AsType[profiles.Problems](err); {
+	case errors.Is(err, f): // the verb has chosen the code and the hint
+	case !started:
+		f = exit.Usage(helpHint(what), "%w", err)
+	case newerKeyHint(problems) != "":
+		f.Hint += "; " + newerKeyHint(problems)
+	}
+	f.What = cmp.Or(f.What, what)
+	return f
+}
+
+// helpHint names the help text of a verb; "" is the program itself.
+func helpHint(what string) string {
+	if what == "" {
+		return `"agent --help" lists the verbs`
+	}
+	return fmt.Sprintf(`"agent %s --help" shows how it is used`, what)
 }
 
 // getenv looks a variable up in the environment that the shell handed over.

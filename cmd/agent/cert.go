@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 
 	"muster/agent/applications"
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 )
@@ -83,14 +83,14 @@ second run with --role replaces the roles of NAME; without --role they are kept.
 // check reads the roles and says what is wrong, before anything is touched.
 func (o *certificateOrder) check() error {
 	if err := control.CheckApplication(o.Name); err != nil {
-		return usage(`choose the application's own name, such as "web"`, "%w", err)
+		return exit.Usage(`choose the application's own name, such as "web"`, "%w", err)
 	}
 	switch {
 	case (o.account == "") == (o.Dir == ""):
-		return usage("--for USER is for an application on this board, --out DIR for another machine",
+		return exit.Usage("--for USER is for an application on this board, --out DIR for another machine",
 			"give either --for or --out")
 	case o.Days < 0 || o.Days > 0 && o.Dir == "":
-		return usage("leave it out: the agent renews what it keeps, and \"agent cert revoke\" ends it",
+		return exit.Usage("leave it out: the agent renews what it keeps, and \"agent cert revoke\" ends it",
 			"--days %d: must be above 0, and goes with --out", o.Days)
 	}
 	o.Grants = nil
@@ -122,7 +122,7 @@ func parseGrant(role string) (control.Grant, error) {
 			return g, nil
 		}
 	}
-	return control.Grant{}, usage("such as app/:rw; \":r\" alone is for all keys",
+	return control.Grant{}, exit.Usage("such as app/:rw; \":r\" alone is for all keys",
 		"--role %q: accepted: the beginning of the keys in UTF-8, then :r, :w or :rw", role)
 }
 
@@ -134,7 +134,7 @@ func (a *app) issue(ctx context.Context, o certificateOrder) error {
 			return err
 		}
 		if err := applications.CheckOut(o.Dir); err != nil {
-			return usage("choose another directory, or remove that file", "%w", err)
+			return exit.Usage("choose another directory, or remove that file", "%w", err)
 		}
 	} else if made, err = applications.MakeRoom(a.global.stateDir, o.Name, o.account); err != nil {
 		return err
@@ -230,11 +230,11 @@ still accept them, for example one that runs Muster's first release.`,
 			fmt.Fprintf(a.stdout, "%s: %s revoked\n", quote.Text(args[0]),
 				output.Count(out.Certificates, "certificate"))
 			if len(out.Unconfirmed) > 0 {
-				f := &failure{code: exitFailed, err: errors.New("these boards have not confirmed that they refuse " +
-					"it: " + strings.Join(out.Unconfirmed, ", ")),
-					hint: `run it again; "agent doctor" tells what is wrong with them`}
+				f := exit.Fail("these boards have not confirmed that they refuse "+
+					"it: "+strings.Join(out.Unconfirmed, ", "),
+					`run it again; "agent doctor" tells what is wrong with them`)
 				if len(out.Older) > 0 {
-					f.hint = "an older version of Muster, which still accepts the certificate, is on " +
+					f.Hint = "an older version of Muster, which still accepts the certificate, is on " +
 						strings.Join(out.Older, ", ") + "; upgrade there, then run this again"
 				}
 				return f

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 )
 
 // fakeIssuer issues anything, writes down what it was asked for, and refuses with a reason.
@@ -105,10 +106,10 @@ func TestCert(t *testing.T) {
 			if strings.Join(f.asked, ",") != c.asked {
 				t.Errorf("%s: the agent heard %q, want %q", args, f.asked, c.asked)
 			}
-			if refuse == "" && (code != exitDone || !strings.Contains(out, c.says)) {
+			if refuse == "" && (code != exit.Done || !strings.Contains(out, c.says)) {
 				t.Errorf("%s: exit %d: %s%s", args, code, out, errs)
 			}
-			if refuse != "" && (code != exitRefused || !strings.Contains(errs, refuse)) {
+			if refuse != "" && (code != exit.Refused || !strings.Contains(errs, refuse)) {
 				t.Errorf("%s, refused: exit %d: %s%s", args, code, out, errs)
 			}
 			left, err := filepath.Glob(filepath.Join(a.runDir, "state-certs", "*"))
@@ -124,7 +125,7 @@ func TestCertOut(t *testing.T) {
 	a, f := newTestApp(t), &fakeIssuer{on: true}
 	serveFake(t, a.runDir, &fakeAgent{Issuer: f})
 	dir := filepath.Join(a.runDir, "out")
-	for i, want := range []int{exitDone, exitUsage} {
+	for i, want := range []int{exit.Done, exit.BadUsage} {
 		if code, out, errs := a.do(t, "cert", "issue", "laptop", "--out", dir); code != want || len(f.asked) != 1 {
 			t.Errorf("time %d: exit %d: %s%s; the agent heard %q", i+1, code, out, errs, f.asked)
 		}
@@ -149,7 +150,7 @@ func TestCertUsage(t *testing.T) {
 		"cert issue web --out b --role app/:r --xy": "unknown flag",
 	} {
 		a := newTestApp(t)
-		if code, out, errs := a.do(t, strings.Fields(args)...); code != exitUsage || out != "" ||
+		if code, out, errs := a.do(t, strings.Fields(args)...); code != exit.BadUsage || out != "" ||
 			!strings.Contains(errs, want) || !strings.Contains(errs, "\n  hint: ") {
 			t.Errorf("%s: exit %d: %s%s", args, code, out, errs)
 		}
@@ -160,7 +161,7 @@ func TestCertUsage(t *testing.T) {
 func TestCertRevokeNamesWhoDidNotConfirm(t *testing.T) {
 	a := newTestApp(t)
 	serveFake(t, a.runDir, &fakeAgent{Issuer: &fakeIssuer{unconfirmed: []string{"pi-3"}}})
-	if code, out, errs := a.do(t, "cert", "revoke", "web"); code != exitFailed || !strings.Contains(errs, "pi-3") {
+	if code, out, errs := a.do(t, "cert", "revoke", "web"); code != exit.Failed || !strings.Contains(errs, "pi-3") {
 		t.Errorf("exit %d: %s%s", code, out, errs)
 	}
 }
@@ -170,7 +171,7 @@ func TestCertLists(t *testing.T) {
 		a := newTestApp(t)
 		serveFake(t, a.runDir, &fakeAgent{Issuer: &fakeIssuer{on: true}})
 		code, out, errs := a.do(t, list, "list")
-		if code != exitDone || errs != "" {
+		if code != exit.Done || errs != "" {
 			t.Errorf("%s list: exit %d: %s", list, code, errs)
 		}
 		golden(t, list+"-list.txt", out)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 )
 
 func TestClaim(t *testing.T) {
@@ -26,11 +27,11 @@ func TestClaim(t *testing.T) {
 			"the data belongs to this board now"}},
 		"nobody is seen": {before: alone, fake: &fakeAgent{after: []control.Status{healthy()}},
 			out: []string{"whether one of them uses this data is not known: only you can tell"}},
-		"lives elsewhere": {before: copied(), fake: &fakeAgent{refuse: lives}, code: exitRefused,
+		"lives elsewhere": {before: copied(), fake: &fakeAgent{refuse: lives}, code: exit.Refused,
 			err: "agent: claim: refused: " + lives + "\n  hint: "},
-		"not known": {before: copied(), fake: &fakeAgent{fails: true}, code: exitFailed,
+		"not known": {before: copied(), fake: &fakeAgent{fails: true}, code: exit.Failed,
 			err: "hint: it is not known whether the agent got the order"},
-		"timed out": {before: copied(), fake: &fakeAgent{after: []control.Status{copied()}}, code: exitTimeout,
+		"timed out": {before: copied(), fake: &fakeAgent{after: []control.Status{copied()}}, code: exit.Timeout,
 			err: "agent: claim: after 300ms the data has not been claimed: no quorum: writes have stopped until " +
 				"machine-2 or machine-3 is back; on this board: the identity"},
 	} {
@@ -39,11 +40,11 @@ func TestClaim(t *testing.T) {
 			c.fake.status, c.fake.ordered = []control.Status{c.before}, did.note
 			serveFake(t, a.runDir, c.fake)
 			args := []string{"claim", "--yes"}
-			if c.code == exitTimeout {
+			if c.code == exit.Timeout {
 				args = append(args, "--timeout", "300ms")
 			}
 			code, out, errs := a.do(t, args...)
-			if code != c.code || !strings.Contains(errs, c.err) || code == exitDone && errs != "" {
+			if code != c.code || !strings.Contains(errs, c.err) || code == exit.Done && errs != "" {
 				t.Errorf("exit %d, want %d: %s", code, c.code, errs)
 			}
 			for _, want := range c.out {

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/bootstrap/etcd"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 )
@@ -60,7 +61,7 @@ their keys again, and only a snapshot can undo the deletion.`,
 				o.prefix = args[0]
 			}
 			if o.all == (o.prefix != "") {
-				return usage(helpHint("delete"), "needs either a PREFIX that is not empty, or --all for every key")
+				return exit.Usage(helpHint("delete"), "needs either a PREFIX that is not empty, or --all for every key")
 			}
 			if err := a.checkOrder(orderOptions{o.yes || o.check, o.timeout}); err != nil {
 				return err
@@ -74,7 +75,7 @@ their keys again, and only a snapshot can undo the deletion.`,
 			case o.format == "json":
 				return output.WriteJSON(a.stdout, r)
 			}
-			_, err = fmt.Fprintln(a.stdout, printableLines(o.outcome(r)))
+			_, err = fmt.Fprintln(a.stdout, output.Printable(o.outcome(r)))
 			return err
 		},
 	}
@@ -139,12 +140,12 @@ func (a *app) deleteKeys(ctx context.Context, o deleteOptions) (r deleteResult, 
 	return r, nil
 }
 
-func deleteFailure(err error, hint string) *failure {
-	f := &failure{code: exitFailed, err: err, hint: hint}
+func deleteFailure(err error, hint string) *exit.Failure {
+	f := exit.New(exit.Failed, err, hint)
 	if errors.Is(err, etcd.ErrNoProgress) {
-		f.code = exitTimeout
+		f.Code = exit.Timeout
 	} else if errors.Is(err, context.Canceled) {
-		f.err = errors.New("interrupted")
+		f.Err = errors.New("interrupted")
 	}
 	return f
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"muster/cmd/agent/internal/exit"
 )
 
 // TestDelete runs the verb against a real board. Each step starts from what the one before has left.
@@ -27,19 +29,19 @@ func TestDelete(t *testing.T) {
 		says string
 		keys int64
 	}{
-		{"delete --yes", exitUsage, "--all", 4},
-		{"delete --yes ", exitUsage, "not empty", 4},
-		{"delete --yes --all logs/", exitUsage, "either", 4},
-		{"delete logs/", exitUsage, "--yes", 4},
-		{"delete --yes --timeout 1ns logs/", exitTimeout, "nothing was changed", 4},
-		{"delete --check --compact logs/", exitDone, `found 2 keys with the prefix "logs/"`, 4},
-		{"delete --yes logs/*", exitDone, "no wildcards", 4},
-		{"access on", exitDone, "is on", 4},
-		{"delete --yes logs/", exitDone, undo, 2},
-		{undo + " --yes", exitDone, "2 keys brought back", 4},
-		{"delete --yes -o json logs/", exitDone, `"deleted": 2`, 2},
-		{"delete --yes --compact logs/", exitDone, "the history is compacted", 2},
-		{"delete --yes --all", exitDone, "deleted 2 keys in the whole cluster", 0},
+		{"delete --yes", exit.BadUsage, "--all", 4},
+		{"delete --yes ", exit.BadUsage, "not empty", 4},
+		{"delete --yes --all logs/", exit.BadUsage, "either", 4},
+		{"delete logs/", exit.BadUsage, "--yes", 4},
+		{"delete --yes --timeout 1ns logs/", exit.Timeout, "nothing was changed", 4},
+		{"delete --check --compact logs/", exit.Done, `found 2 keys with the prefix "logs/"`, 4},
+		{"delete --yes logs/*", exit.Done, "no wildcards", 4},
+		{"access on", exit.Done, "is on", 4},
+		{"delete --yes logs/", exit.Done, undo, 2},
+		{undo + " --yes", exit.Done, "2 keys brought back", 4},
+		{"delete --yes -o json logs/", exit.Done, `"deleted": 2`, 2},
+		{"delete --yes --compact logs/", exit.Done, "the history is compacted", 2},
+		{"delete --yes --all", exit.Done, "deleted 2 keys in the whole cluster", 0},
 	} {
 		a := newTestApp(t)
 		a.environ, a.now = b.environ, time.Now

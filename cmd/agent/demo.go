@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/cmd/agent/internal/demo"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 )
 
@@ -29,10 +30,10 @@ root. Ctrl-C stops the demo and cleans up.`,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("boards") && (o.Boards < 1 || o.Boards > demo.MaxBoards) {
-				return usage(helpHint("demo"), "--boards %d: accepted: 1 to %d", o.Boards, demo.MaxBoards)
+				return exit.Usage(helpHint("demo"), "--boards %d: accepted: 1 to %d", o.Boards, demo.MaxBoards)
 			}
 			if o.Timeout <= 0 {
-				return usage("give a duration such as 90s or 5m", "--timeout %v: must be above 0", o.Timeout)
+				return badTimeout(o.Timeout)
 			}
 			ctx, stop := untilSignal(cmd.Context())
 			defer stop()
@@ -62,12 +63,12 @@ func (a *app) runDemo(ctx context.Context, o demo.Options) error {
 	if !errors.As(err, &e) {
 		return err
 	}
-	f := &failure{code: exitFailed, err: e.Err, hint: e.Hint, lines: e.Logs}
+	f := &exit.Failure{Code: exit.Failed, Err: e.Err, Hint: e.Hint, Lines: e.Logs}
 	switch {
 	case e.Usage:
-		f.code = exitUsage
+		f.Code = exit.BadUsage
 	case e.Timeout:
-		f.code = exitTimeout
+		f.Code = exit.Timeout
 	}
 	return f
 }

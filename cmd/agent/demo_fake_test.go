@@ -17,6 +17,7 @@ import (
 	"syscall"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/internal/rollout"
 	"muster/profiles"
 )
@@ -125,18 +126,18 @@ func fakeApply(args []string) int {
 	text, _ := io.ReadAll(os.Stdin)
 	p, err := profiles.Parse("-", text)
 	if err != nil {
-		return exitUsage
+		return exit.BadUsage
 	}
 	fmt.Printf("KEY NOW NEW\n   0.1s  board-4 takes %d operations\n", p.Etcd.MaxTxnOps)
 	if p.Page.Port() == 7980 {
-		return exitDone
+		return exit.Done
 	}
 	last := netip.MustParseAddr(p.Discovery.Seeds[0].Host).Next().Next().Next()
 	if _, err := net.Listen("tcp", netip.AddrPortFrom(last, p.Page.Port()).String()); err == nil {
-		return exitDone
+		return exit.Done
 	}
 	_ = os.WriteFile(failureFile(args), []byte("failed on board-4"), 0o600)
-	return exitFailed
+	return exit.Failed
 }
 
 // fakeEtcdctl keeps one value in a file of the demo's folder.

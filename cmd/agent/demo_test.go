@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"muster/cmd/agent/internal/demo"
+	"muster/cmd/agent/internal/exit"
 )
 
 // demoProcess runs "agent demo" with stand-ins for boards.
@@ -69,7 +70,7 @@ func TestDemoExitAfterReady(t *testing.T) {
 	if err != nil || !strings.Contains(text, "cluster 4886a0bd2ae03355, 3 voters, 1 standby, led by board-1") {
 		t.Errorf("%v:\n%s", err, text)
 	}
-	d.end(t, exitDone)
+	d.end(t, exit.Done)
 }
 
 func TestDemoTourAndInterrupt(t *testing.T) {
@@ -104,12 +105,12 @@ func TestDemoTourAndInterrupt(t *testing.T) {
 	if err := d.cmd.Process.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)
 	}
-	d.end(t, exitDone)
+	d.end(t, exit.Done)
 }
 
 func TestDemoBuriesOrphans(t *testing.T) {
 	d := startDemo(t, "orphans", "--exit-after-ready")
-	d.end(t, exitDone)
+	d.end(t, exit.Done)
 }
 
 func TestDemoBoardsEndWithAKilledDemo(t *testing.T) {
@@ -136,10 +137,10 @@ func TestDemoNotReadyShowsTheLogs(t *testing.T) {
 		a.now = time.Now
 		o := demo.Options{Boards: 3, ExitAfterReady: true, Timeout: patience}
 		f := asFailure("demo", a.runDemo(t.Context(), o), true)
-		if f.code != exitTimeout {
-			t.Fatalf("code %d", f.code)
+		if f.Code != exit.Timeout {
+			t.Fatalf("code %d", f.Code)
 		}
-		if f.print(a.err); strings.Contains(a.err.String(), "board-2: ended") {
+		if f.Print(a.err); strings.Contains(a.err.String(), "board-2: ended") {
 			break
 		}
 	}

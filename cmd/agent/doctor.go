@@ -7,14 +7,15 @@ import (
 	"io"
 	"io/fs"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
 	"muster/agent/doctor"
 	"muster/agent/placing"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/poll"
 	"muster/internal/quote"
 )
 
@@ -43,7 +44,7 @@ Exit code 0 if nothing is broken, else 1.`,
 			r, err := a.reportsAfterRestart(cmd.Context())
 			d := diagnosis{Cluster: r.Cluster, From: r.From, Boards: doctor.Answered(r),
 				Headline: doctor.Headline(r), Findings: doctor.Examine(r)}
-			if hint := remoteHint(err); hint != "" {
+			if hint := exit.RemoteHint(err); hint != "" {
 				d.Findings = []doctor.Finding{{Check: "agent", Grade: doctor.Broken, Text: err.Error(),
 					Help: []string{hint}}}
 			} else if errors.Is(err, control.ErrNoAgent) {
@@ -57,7 +58,7 @@ Exit code 0 if nothing is broken, else 1.`,
 				_, err = io.WriteString(a.stdout, diagnosisText(d, output.Palette(a.colour(a.stdout))))
 			}
 			if err == nil && d.Findings[0].Grade == doctor.Broken {
-				err = silent(exitFailed)
+				err = exit.Silent(exit.Failed)
 			}
 			return err
 		},
@@ -67,18 +68,14 @@ Exit code 0 if nothing is broken, else 1.`,
 }
 
 // reportsAfterRestart waits for an agent that has announced its restart, as in a rollout: that board is not broken.
-func (a *app) reportsAfterRestart(ctx context.Context) (control.Reports, error) {
-	for {
-		r, err := a.client().Survey(ctx)
+func (a *app) reportsAfterRestart(ctx context.Context) (r control.Reports, err error) {
+	for range poll.Every(ctx, poll.Often) {
+		r, err = a.client().Survey(ctx)
 		if err == nil || errors.Is(err, fs.ErrPermission) || !control.Restarting(a.global.runDir) {
 			return r, err
 		}
-		select {
-		case <-ctx.Done():
-			return r, err
-		case <-time.After(pollEvery):
-		}
 	}
+	return r, err
 }
 
 // withoutAgent is what can be said where no agent answers.

@@ -8,6 +8,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/doctor"
+	"muster/cmd/agent/internal/exit"
 )
 
 func ailing() control.Reports {
@@ -24,7 +25,7 @@ func TestDoctor(t *testing.T) {
 	a := newTestApp(t)
 	serveFake(t, a.runDir, &fakeAgent{reports: ailing()})
 	code, out, errs := a.do(t, "doctor")
-	if code != exitFailed || errs != "" {
+	if code != exit.Failed || errs != "" {
 		t.Errorf("exit %d, stderr %q", code, errs)
 	}
 	golden(t, "doctor.txt", out)
@@ -33,7 +34,7 @@ func TestDoctor(t *testing.T) {
 	serveFake(t, a.runDir, &fakeAgent{reports: control.Reports{From: "pi-1", Boards: []control.Report{{Name: "pi-1"}}}})
 	code, out, _ = a.do(t, "doctor", "-o", "json")
 	var d diagnosis
-	if err := json.Unmarshal([]byte(out), &d); err != nil || code != exitDone || len(d.Findings) == 0 {
+	if err := json.Unmarshal([]byte(out), &d); err != nil || code != exit.Done || len(d.Findings) == 0 {
 		t.Errorf("exit %d, %v: %s", code, err, out)
 	}
 }
@@ -49,7 +50,7 @@ func TestDoctorWaitsForAnAgentThatRestarts(t *testing.T) {
 	case <-time.After(300 * time.Millisecond):
 	}
 	serveFake(t, a.runDir, &fakeAgent{reports: control.Reports{From: "pi-1", Boards: []control.Report{{Name: "pi-1"}}}})
-	if code := <-done; code != exitDone {
+	if code := <-done; code != exit.Done {
 		t.Errorf("exit %d:\n%s", code, a.out)
 	}
 }
@@ -58,7 +59,7 @@ func TestDoctorWaitsForAnAgentThatRestarts(t *testing.T) {
 func TestDoctorWithoutAnAgent(t *testing.T) {
 	a := newTestApp(t)
 	code, out, _ := a.do(t, "doctor")
-	if code != exitFailed || !strings.Contains(out, "no agent answers") ||
+	if code != exit.Failed || !strings.Contains(out, "no agent answers") ||
 		!strings.Contains(out, "there is no profile") {
 		t.Errorf("exit %d\n%s", code, out)
 	}

@@ -9,15 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"muster/agent"
 	"muster/agent/adopting"
-	"muster/agent/control"
 	"muster/agent/placing"
-	"muster/agent/statedir"
-	"muster/bootstrap"
-	"muster/bootstrap/etcd"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/handover"
 	"muster/internal/quote"
-	"muster/profiles"
 )
 
 func (a *app) ejectVerb() *cobra.Command {
@@ -60,19 +56,19 @@ start etcd soon, and eject one board after the other.`,
 
 func (a *app) eject(ctx context.Context, dir string, yes bool) error {
 	if !a.service.isRoot() {
-		return &failure{code: exitFailed, err: errors.New("only root may do that"), hint: "sudo agent eject"}
+		return exit.Fail("only root may do that", "sudo agent eject")
 	}
 	if err := adopting.CheckDir(dir); err != nil {
-		return usage("choose another directory", "--out: %w", err)
+		return exit.Usage("choose another directory", "--out: %w", err)
 	}
 	if _, err := os.Lstat(filepath.Join(dir, adopting.DataName)); err == nil {
-		return usage("choose another one with --out", "%s has data already", dir)
+		return exit.Usage("choose another one with --out", "%s has data already", dir)
 	}
 	p, err := a.profileInEffect()
 	if err != nil {
 		return err
 	}
-	if err := a.checkEjectable(ctx); err != nil {
+	if err := handover.CheckEjectable(ctx, a.client()); err != nil {
 		return err
 	}
 	if err := a.confirm(ctx, yes, "The agent on this board ends for good, and its member goes on with a stock "+
@@ -84,16 +80,11 @@ func (a *app) eject(ctx context.Context, dir string, yes bool) error {
 	if err := a.retire(ctx, dir); err != nil {
 		return err
 	}
-	d, err := statedir.Open(a.global.stateDir)
-	if errors.Is(err, statedir.ErrInUse) {
-		return &failure{code: exitFailed, err: errors.New("an agent runs on this board, and not as the service"),
-			hint: "end it, then run the same command again"}
-	}
+	reader, err := a.databaseReader()
 	if err != nil {
 		return err
 	}
-	defer d.Close()
-	if err := a.writeEjected(ctx, d, p, dir); err != nil {
+	if err := handover.Eject(ctx, a.global.stateDir, dir, p, reader); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(a.stdout,
@@ -116,43 +107,16 @@ func (a *app) disableStopped(ctx context.Context) error {
 		return nil // no systemd, or no service
 	}
 	if _, err := a.service.disable(ctx); err != nil {
-		return &failure{code: exitFailed, err: fmt.Errorf("disable the service: %w", err),
-			hint: `the member is ejected; run "systemctl disable muster"`}
-	}
-	return nil
-}
-
-// checkEjectable asks a running agent whether there is a member to hand over, before its service is touched. Without an
-// agent the data directory tells, later.
-func (a *app) checkEjectable(ctx context.Context) error {
-	s, err := a.client().Status(ctx)
-	if errors.Is(err, control.ErrNoAgent) {
-		return nil
-	}
-	refused := func(why, hint string) error {
-		return &failure{code: exitRefused, err: errors.New(why), hint: "nothing was changed; " + hint}
-	}
-	switch {
-	case err != nil:
-		return err
-	case s.Board.Role == "standby":
-		return refused("this board is a standby, and has no member that could go on",
-			`"agent leave" takes it out of the fleet`)
-	case s.Board.Role != "voter":
-		return refused("no voter runs on this board: "+s.Board.Why,
-			`wait until "agent status" shows it as a voter; to eject the data as it is, stop the agent first`)
-	case s.Fleet != nil && s.Fleet.Secret.Next != "":
-		return refused("the fleet's secret is being changed, and the member's certificates would end with it",
-			`run "agent rotate --finish" first`)
+		return exit.New(exit.Failed, fmt.Errorf("disable the service: %w", err),
+			`the member is ejected; run "systemctl disable muster"`)
 	}
 	return nil
 }
 
 // retire stops the service under the restart lock, as a shutdown does, after checking that dir can be created.
 func (a *app) retire(ctx context.Context, dir string) error {
-	service, err := a.service.serves(ctx, control.SocketPath(a.global.runDir))
-	if err != nil || !service {
-		return nil // nothing answers, or an agent that is no service: the lock tells
+	if !a.agentIsService(ctx) {
+		return nil
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -161,40 +125,4 @@ func (a *app) retire(ctx context.Context, dir string) error {
 		return fmt.Errorf("disable the service: %w", err)
 	}
 	return a.service.stop(ctx)
-}
-
-// writeEjected takes the member out of the state directory, and writes beside it what a stock etcd needs.
-func (a *app) writeEjected(ctx context.Context, d *statedir.Dir, p *profiles.Profile, dir string) error {
-	board, err := d.Identity()
-	if err != nil {
-		return err
-	}
-	reader, err := a.databaseReader()
-	if err != nil {
-		return err
-	}
-	data, err := reader.Inspect(ctx, d.Path("etcd"), statedir.BesideData()...)
-	if err != nil {
-		return err
-	}
-	var own *etcd.Member
-	for i := range data.Members {
-		if data.Members[i].ID == data.MemberID {
-			own = &data.Members[i]
-		}
-	}
-	if data.State != bootstrap.DiskMember || own == nil || d.SignatureMatch(board) != bootstrap.MatchSame {
-		return &failure{code: exitRefused, err: errors.New("this board has no member that could go on"),
-			hint: `its data was not touched; "agent join --profile FILE" starts the agent again`}
-	}
-	e := adopting.Ejected{Dir: dir, Member: *own, Profile: p, Pace: board.Pace}
-	if kept, err := d.Founding(); err == nil && e.Pace == 0 {
-		e.Pace = bootstrap.StartPace(kept.Record.Chosen, 0)
-	}
-	e.BoardMemory, e.MemoryLimit = agent.MemberMemory()
-	files, err := e.Files()
-	if err != nil {
-		return err
-	}
-	return d.Eject(&board, dir, adopting.DataName, files)
 }

@@ -8,6 +8,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/placing"
+	"muster/cmd/agent/internal/exit"
 )
 
 // TestEjectRefusesBeforeItTouchesAnything runs eject beside the service, in states that have nothing to hand over.
@@ -18,11 +19,11 @@ func TestEjectRefusesBeforeItTouchesAnything(t *testing.T) {
 		code int
 		says string
 	}{
-		"standby":    {func(s *control.Status) { s.Board.Role = "standby" }, "etcd", exitRefused, "is a standby"},
-		"learner":    {func(s *control.Status) { s.Board.Role = "learner" }, "etcd", exitRefused, "no voter runs"},
-		"rotation":   {func(s *control.Status) { s.Fleet.Secret.Next = "0a" }, "etcd", exitRefused, "rotate --finish"},
-		"line break": {func(*control.Status) {}, "a\nExecStart=x", exitUsage, "cannot hold"},
-		"pattern":    {func(*control.Status) {}, "etcd*", exitUsage, "cannot hold"},
+		"standby":    {func(s *control.Status) { s.Board.Role = "standby" }, "etcd", exit.Refused, "is a standby"},
+		"learner":    {func(s *control.Status) { s.Board.Role = "learner" }, "etcd", exit.Refused, "no voter runs"},
+		"rotation":   {func(s *control.Status) { s.Fleet.Secret.Next = "0a" }, "etcd", exit.Refused, "rotate --finish"},
+		"line break": {func(*control.Status) {}, "a\nExecStart=x", exit.BadUsage, "cannot hold"},
+		"pattern":    {func(*control.Status) {}, "etcd*", exit.BadUsage, "cannot hold"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, did, status := newTestApp(t), new(steps), healthy()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster/cmd/agent/internal/exit"
 	"muster/internal/quote"
 	"muster/internal/regular"
 )
@@ -59,23 +60,21 @@ etcd. With --cert they are the files of a certificate that was issued for one pr
 }
 
 func errNoCluster() error {
-	return &failure{code: exitFailed, err: errors.New("this board knows of no cluster yet"),
-		hint: `"agent explain" tells what it waits for`}
+	return exit.Fail("this board knows of no cluster yet", `"agent explain" tells what it waits for`)
 }
 
 // withCertificate puts a certificate that was issued for a program in the place of this board's own.
 func (a *app) withCertificate(r *reach, name string) error {
 	if r.CA == "" {
-		return &failure{code: exitFailed, err: errors.New("this fleet uses no certificates"),
-			hint: "leave --cert out, or set etcd.tls in the profile"}
+		return exit.Fail("this fleet uses no certificates", "leave --cert out, or set etcd.tls in the profile")
 	}
 	if name != filepath.Base(name) {
-		return usage("give the name alone", "--cert %s: is a path", name)
+		return exit.Usage("give the name alone", "--cert %s: is a path", name)
 	}
 	file, err := regular.Open(filepath.Join(a.global.stateDir+"-certs", name, "env"))
 	if errors.Is(err, fs.ErrNotExist) {
-		return &failure{code: exitFailed, err: fmt.Errorf("no certificate %s was issued on this board", name),
-			hint: fmt.Sprintf("\"agent cert issue %s --for USER\" issues it", quote.Shell(name))}
+		return exit.New(exit.Failed, fmt.Errorf("no certificate %s was issued on this board", name),
+			fmt.Sprintf("\"agent cert issue %s --for USER\" issues it", quote.Shell(name)))
 	}
 	var text []byte
 	if err == nil {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/netip"
 	"net/url"
@@ -10,6 +9,7 @@ import (
 	"text/template"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/internal/quote"
 )
 
@@ -155,9 +155,9 @@ func (r reach) Targets() (string, error) {
 		return "", errNoPage()
 	}
 	if r.PageTLS() && r.CA == "" {
-		return "", &failure{code: exitFailed, err: errors.New("the page asks for a certificate or its token, and " +
-			"this fleet's etcd uses no certificates"),
-			hint: `"agent page" prints the token; docs/operate/monitoring.md has a configuration with it`}
+		return "", exit.Fail("the page asks for a certificate or its token, and "+
+			"this fleet's etcd uses no certificates",
+			`"agent page" prints the token; docs/operate/monitoring.md has a configuration with it`)
 	}
 	return url.JoinPath(r.page, "sd")
 }
@@ -197,8 +197,8 @@ func plainWord(s string) (string, error) {
 	if quote.Bare(s) {
 		return s, nil
 	}
-	return "", &failure{code: exitFailed, err: fmt.Errorf("%q cannot be written in this format", s),
-		hint: "use --format json or --format sh"}
+	return "", exit.New(exit.Failed, fmt.Errorf("%q cannot be written in this format", s),
+		"use --format json or --format sh")
 }
 
 // jsonText quotes a string for JSON, and so for YAML 1.2, of which JSON is a part.

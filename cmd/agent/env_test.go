@@ -13,6 +13,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/internal/quote"
 )
 
@@ -36,7 +37,7 @@ func TestEnv(t *testing.T) {
 			a := newTestApp(t)
 			serveFake(t, a.runDir, &fakeAgent{access: c.access})
 			code, out, errs := a.do(t, "env")
-			if code != exitDone || errs != "" || out != c.want {
+			if code != exit.Done || errs != "" || out != c.want {
 				t.Errorf("exit %d, stderr %q, stdout:\n%swant:\n%s", code, errs, out, c.want)
 			}
 		})
@@ -74,7 +75,7 @@ func TestEnvFormats(t *testing.T) {
 			a := newTestApp(t)
 			serveFake(t, a.runDir, &fakeAgent{access: c.access})
 			code, out, errs := a.do(t, "env", "--format", format)
-			if code != exitDone || errs != "" {
+			if code != exit.Done || errs != "" {
 				t.Errorf("%s, %s: exit %d, stderr %q", c.name, format, code, errs)
 			}
 			fmt.Fprintf(&all, "==> %s\n%s", format, out)
@@ -164,18 +165,18 @@ func TestEnvWithCertificate(t *testing.T) {
 		code   int
 		want   string // on stdout or stderr
 	}{
-		"issued": {secured, "--cert web", exitDone, "export ETCDCTL_ENDPOINTS=https://127.0.0.1:2379\n" +
+		"issued": {secured, "--cert web", exit.Done, "export ETCDCTL_ENDPOINTS=https://127.0.0.1:2379\n" +
 			"export ETCDCTL_CACERT=/c/ca.pem\nexport ETCDCTL_CERT=/c/cert.pem\nexport ETCDCTL_KEY=/c/key.pem\n"},
-		"for the gateway": {secured, "--cert db --format patroni", exitDone,
+		"for the gateway": {secured, "--cert db --format patroni", exit.Done,
 			"  key: \"/c/key.pem\"\n  username: \"db\"\n  password: \"pa=ss\"\n"},
-		"for the other gateway": {secured, "--cert db --format apisix", exitDone,
+		"for the other gateway": {secured, "--cert db --format apisix", exit.Done,
 			"    user: \"db\"\n    password: \"pa=ss\"\n    tls:\n"},
-		"not issued": {secured, "--cert app", exitFailed, `hint: "agent cert issue app --for USER" issues it`},
-		"a path":     {secured, "--cert ../web", exitUsage, "hint: give the name alone"},
-		"no TLS":     {envAccesses[2].access, "--cert web", exitFailed, "this fleet uses no certificates"},
-		"no page": {control.Access{Endpoints: secured.Endpoints}, "--format prometheus", exitFailed,
+		"not issued": {secured, "--cert app", exit.Failed, `hint: "agent cert issue app --for USER" issues it`},
+		"a path":     {secured, "--cert ../web", exit.BadUsage, "hint: give the name alone"},
+		"no TLS":     {envAccesses[2].access, "--cert web", exit.Failed, "this fleet uses no certificates"},
+		"no page": {control.Access{Endpoints: secured.Endpoints}, "--format prometheus", exit.Failed,
 			"this board shows no page"},
-		"unknown": {secured, "--format toml", exitUsage, "accepted: sh, dotenv, json"},
+		"unknown": {secured, "--format toml", exit.BadUsage, "accepted: sh, dotenv, json"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := newTestApp(t)

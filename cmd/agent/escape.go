@@ -2,7 +2,6 @@ package main
 
 import (
 	"reflect"
-	"strings"
 
 	"muster/internal/quote"
 )
@@ -36,13 +35,4 @@ func escapeStrings(v reflect.Value) {
 			escapeStrings(v.Index(i))
 		}
 	}
-}
-
-// printableLines escapes control characters in a text of several lines.
-func printableLines(text string) string {
-	lines := strings.Split(text, "\n")
-	for i, line := range lines {
-		lines[i] = quote.Text(line)
-	}
-	return strings.Join(lines, "\n")
 }

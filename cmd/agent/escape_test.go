@@ -12,6 +12,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/internal/quote"
 )
 
@@ -165,7 +166,7 @@ func TestEnv_ReadsAQuotedFile(t *testing.T) {
 func TestCertOut_RefusesAPathThatTheEnvFileCannotHold(t *testing.T) {
 	a, f := newTestApp(t), &fakeIssuer{}
 	serveFake(t, a.runDir, &fakeAgent{Issuer: f})
-	if code, _, errs := a.do(t, "cert", "issue", "web", "--out", a.runDir+"/a\nB=c"); code != exitUsage || f.asked != nil {
+	if code, _, errs := a.do(t, "cert", "issue", "web", "--out", a.runDir+"/a\nB=c"); code != exit.BadUsage || f.asked != nil {
 		t.Errorf("exit %d: %s; the agent heard %q", code, errs, f.asked)
 	}
 }

@@ -14,6 +14,8 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap/etcd"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/poll"
 )
 
 func (a *app) etcdctlVerb() *cobra.Command {
@@ -76,22 +78,18 @@ func (a *app) remoteEtcdctl(ctx context.Context, args []string) error {
 }
 
 // access asks the agent how to reach the cluster. It waits for an agent that is restarting.
-func (a *app) access(ctx context.Context) (control.Access, error) {
+func (a *app) access(ctx context.Context) (access control.Access, err error) {
 	if a.laptop.fleet != nil {
 		return a.remoteAccess(ctx)
 	}
-	for {
-		access, err := a.client().Access(ctx)
+	for range poll.Every(ctx, 25*time.Millisecond) {
+		access, err = a.client().Access(ctx)
 		if err == nil && len(access.Endpoints) > 0 || errors.Is(err, fs.ErrPermission) ||
 			!control.Restarting(a.global.runDir) {
 			return access, err
 		}
-		select {
-		case <-ctx.Done():
-			return access, err
-		case <-time.After(25 * time.Millisecond):
-		}
 	}
+	return access, err
 }
 
 // runEtcdctl becomes etcdctl. A verb of it that fails ends the process.
@@ -143,8 +141,8 @@ func usable(access control.Access) error {
 	}
 	f, err := os.Open(access.Key)
 	if errors.Is(err, fs.ErrPermission) {
-		return &failure{code: exitFailed, err: fmt.Errorf("you may not read this board's key: %w", err),
-			hint: "run it as root: put sudo before the command"}
+		return exit.New(exit.Failed, fmt.Errorf("you may not read this board's key: %w", err),
+			"run it as root: put sudo before the command")
 	}
 	if err == nil {
 		_ = f.Close()

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 )
 
 func TestEtcdctlPresets(t *testing.T) {
@@ -36,11 +37,11 @@ func TestEtcdctlPresets(t *testing.T) {
 			presets: all[:3]},
 		"no TLS": {access: &control.Access{Endpoints: []string{"http://127.0.0.1:2379"}},
 			args: []string{"get", "a"}, presets: []string{"ETCDCTL_ENDPOINTS=http://127.0.0.1:2379"}},
-		"no cluster":              {access: &control.Access{}, args: []string{"get", "a"}, code: exitFailed},
-		"no agent":                {args: []string{"get", "a"}, code: exitNoAgent},
+		"no cluster":              {access: &control.Access{}, args: []string{"get", "a"}, code: exit.Failed},
+		"no agent":                {args: []string{"get", "a"}, code: exit.NoAgent},
 		"no agent, own endpoints": {args: []string{"get", "a", "--endpoints", "x:1"}},
 		"no agent, own variable":  {environ: "ETCDCTL_ENDPOINTS=x:1", args: []string{"get", "a"}},
-		"endpoints as a value":    {args: []string{"put", "--", "--endpoints", "x"}, code: exitNoAgent},
+		"endpoints as a value":    {args: []string{"put", "--", "--endpoints", "x"}, code: exit.NoAgent},
 		"no agent, version":       {args: []string{"version"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -59,7 +60,7 @@ func TestEtcdctlPresets(t *testing.T) {
 			}
 			// Global flags work before the verb; behind it all flags are etcdctl's.
 			code, _, errs := a.do(t, append([]string{"--run-dir", a.runDir, "etcdctl"}, c.args...)...)
-			if code != c.code || ran != (c.code == exitDone) {
+			if code != c.code || ran != (c.code == exit.Done) {
 				t.Errorf("exit %d, want %d, ran %v: %s", code, c.code, ran, errs)
 			}
 		})

@@ -12,7 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/poll"
 	"muster/internal/plain"
 )
 
@@ -34,7 +36,7 @@ differences between their clocks.`,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if fleet && follow {
-				return usage("leave one of them out", "--fleet and --follow exclude each other")
+				return exit.Usage("leave one of them out", "--fleet and --follow exclude each other")
 			}
 			if fleet {
 				return a.fleetEvents(cmd.Context(), format)
@@ -110,17 +112,10 @@ func (a *app) fleetEvents(ctx context.Context, format string) error {
 func (a *app) followEvents(cmd *cobra.Command, last uint64, show func(control.Event) error) error {
 	ctx, stop := untilSignal(cmd.Context())
 	defer stop()
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
 	// Each board numbers its own events, and over the network another one may take over.
 	board := a.laptop.source()
 	shown := map[string]uint64{board: last}
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		}
+	for range poll.Every(ctx, time.Second) {
 		last, followed := shown[board]
 		events, err := a.client().Events(ctx, last)
 		switch {
@@ -137,6 +132,7 @@ func (a *app) followEvents(cmd *cobra.Command, last uint64, show func(control.Ev
 			}
 		}
 	}
+	return nil
 }
 
 func showAll(events []control.Event, last uint64, show func(control.Event) error) (uint64, error) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 )
 
 func someEvents() []control.Event {
@@ -24,7 +25,7 @@ func TestEvents(t *testing.T) {
 	a := newTestApp(t)
 	serveFake(t, a.runDir, &fakeAgent{events: someEvents()})
 	code, out, errs := a.do(t, "events")
-	if code != exitDone || errs != "" {
+	if code != exit.Done || errs != "" {
 		t.Errorf("exit %d, stderr %q", code, errs)
 	}
 	golden(t, "events.txt", out)
@@ -33,7 +34,7 @@ func TestEvents(t *testing.T) {
 	serveFake(t, a.runDir, &fakeAgent{events: someEvents()})
 	code, out, _ = a.do(t, "events", "-o", "json")
 	var events []control.Event
-	if err := json.Unmarshal([]byte(out), &events); err != nil || code != exitDone || len(events) != 3 {
+	if err := json.Unmarshal([]byte(out), &events); err != nil || code != exit.Done || len(events) != 3 {
 		t.Errorf("exit %d, %v, %d events", code, err, len(events))
 	}
 }
@@ -69,7 +70,7 @@ func TestEventsOfTheFleet(t *testing.T) {
 	code, out, _ := a.do(t, "events", "--fleet")
 	golden(t, "events-fleet.txt", out)
 	first, second, third := strings.Index(out, "first"), strings.Index(out, "second"), strings.Index(out, "third")
-	if code != exitDone || first < 0 || second < first || third < second || !strings.Contains(out, "pi-3") {
+	if code != exit.Done || first < 0 || second < first || third < second || !strings.Contains(out, "pi-3") {
 		t.Errorf("exit %d\n%s", code, out)
 	}
 }
@@ -88,7 +89,7 @@ func TestEventsFollow(t *testing.T) {
 	f.mu.Unlock()
 	eventually(t, "what happens next", func() bool { return strings.Contains(a.out.String(), "the profiles differ") })
 	cancel()
-	if code := <-done; code != exitDone || strings.Count(a.out.String(), "\n") != 3 {
+	if code := <-done; code != exit.Done || strings.Count(a.out.String(), "\n") != 3 {
 		t.Errorf("exit %d\n%s", code, a.out)
 	}
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,6 +14,8 @@ import (
 	"muster/agent/control"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
 )
 
 func (a *app) expelVerb() *cobra.Command {
@@ -120,10 +121,9 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string) error {
 			if drawn == "" || settled == drawn {
 				return nil
 			}
-			return &failure{code: exitFailed,
-				err: errors.New("the fleet has another secret, but not the one that this command created"),
-				hint: "somebody else has changed it too, perhaps the thief; unplug what is not yours, and run the " +
-					"command again"}
+			return exit.Fail("the fleet has another secret, but not the one that this command created",
+				"somebody else has changed it too, perhaps the thief; unplug what is not yours, and run the "+
+					"command again")
 		},
 		did: "the former secret no longer works", not: "not all boards have given up the former secret",
 		late: `the boards go on with it by themselves; "agent status" shows what they wait for`})
@@ -132,7 +132,7 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string) error {
 	}
 	// The thief could order settings until now.
 	if now := a.survivingEdition(ctx, before); now != edition && now != "" {
-		return a.sayln(printableLines(strings.TrimSuffix(now, "\n")))
+		return a.sayln(output.Printable(strings.TrimSuffix(now, "\n")))
 	}
 	return nil
 }

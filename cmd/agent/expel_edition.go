@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 	"muster/internal/settings"
 )
 
@@ -36,9 +37,9 @@ func editionText(e control.Edition, file settings.Values) string {
 	values := settings.Values(e.Values)
 	for _, key := range values.Keys() {
 		if own, known := file[key]; !known {
-			fmt.Fprintf(&lines, "  %s\n", oneLine(key+": "+values[key]))
+			fmt.Fprintf(&lines, "  %s\n", output.OneLine(key+": "+values[key]))
 		} else if own != values[key] {
-			fmt.Fprintf(&lines, "  %s: %s (this board's file has %s)\n", key, oneLine(values[key]), own)
+			fmt.Fprintf(&lines, "  %s: %s (this board's file has %s)\n", key, output.OneLine(values[key]), own)
 		}
 	}
 	if lines.Len() == 0 {

@@ -12,6 +12,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/placing"
+	"muster/cmd/agent/internal/exit"
 	"muster/profiles"
 )
 
@@ -75,7 +76,7 @@ func TestExpelShowsTheEditionThatStays(t *testing.T) {
 		last := -1
 		for _, want := range tt.want {
 			at := strings.Index(out, want)
-			if code != exitDone || at <= last || strings.Count(out, want) != 1 {
+			if code != exit.Done || at <= last || strings.Count(out, want) != 1 {
 				t.Errorf("%s: exit %d; %q is missing, repeated or too early:\n%s%s", name, code, want, out, errs)
 			}
 			last = at

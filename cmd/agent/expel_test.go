@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 )
 
 // TestExpelSaysWhoseSecretItIs: a thief who still is in the fleet can have the secret changed too. Then the order has
@@ -19,7 +20,7 @@ func TestExpelSaysWhoseSecretItIs(t *testing.T) {
 		text string
 	}{
 		"ours0000": {0, "the former secret no longer works"},
-		"another0": {exitFailed, "not the one that this command created"},
+		"another0": {exit.Failed, "not the one that this command created"},
 	} {
 		a := newTestApp(t)
 		serveFake(t, a.runDir, &fakeAgent{Issuer: &fakeIssuer{},

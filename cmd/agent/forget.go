@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 )
 
 func (a *app) forgetVerb() *cobra.Command {
@@ -37,7 +38,7 @@ lost or stolen, use "agent expel".`,
 			if err != nil {
 				return err
 			}
-			return a.sayln(printableLines("Forgotten on all boards: " + strings.Join(done.Boards, ", ") +
+			return a.sayln(output.Printable("Forgotten on all boards: " + strings.Join(done.Boards, ", ") +
 				". A board that comes back is listed again."))
 		},
 	}

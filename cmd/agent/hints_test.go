@@ -20,6 +20,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/profiles"
 )
 
@@ -258,7 +259,7 @@ func (b *hintBoard) runVerb(t *testing.T, args []string) error {
 	fmt.Fprintln(terminal, end)
 	eventually(t, "the verb's last line", func() bool { return strings.Contains(seen.String(), end) })
 	t.Logf("%s: exit %d", args, code)
-	if code == exitUsage || code == exitNoAgent || code == exitTimeout {
+	if code == exit.BadUsage || code == exit.NoAgent || code == exit.Timeout {
 		return fmt.Errorf("exit %d: %s", code, seen)
 	}
 	return nil
@@ -292,7 +293,7 @@ func (b *hintBoard) state(t *testing.T) string {
 	a := newTestApp(t)
 	a.environ = b.environ
 	for _, line := range []string{"profile show", "cert list", "access list"} {
-		if code, _, errs := a.do(t, strings.Fields(line)...); code != exitDone {
+		if code, _, errs := a.do(t, strings.Fields(line)...); code != exit.Done {
 			t.Fatalf("%s: exit %d: %s", line, code, errs)
 		}
 	}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -15,6 +14,7 @@ import (
 	"muster/agent/placing"
 	"muster/agent/statedir"
 	"muster/bootstrap"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 	"muster/profiles"
@@ -94,17 +94,17 @@ func (o *joinOptions) check(cmd *cobra.Command) error {
 	case o.fromBoot:
 		return o.checkFromBoot(cmd)
 	case o.profile == "":
-		return usage(`"agent profile new" writes one`, "--profile FILE is missing")
+		return exit.Usage(`"agent profile new" writes one`, "--profile FILE is missing")
 	case o.timeout <= 0:
-		return usage("give a duration such as 90s or 5m", "--timeout %v: must be above 0", o.timeout)
+		return badTimeout(o.timeout)
 	case o.foreground && o.noWait:
-		return usage("leave one of them out", "--foreground and --no-wait exclude each other")
+		return exit.Usage("leave one of them out", "--foreground and --no-wait exclude each other")
 	case o.exitWithStdin && !o.foreground:
-		return usage(helpHint("join"), "--exit-with-stdin needs --foreground")
+		return exit.Usage(helpHint("join"), "--exit-with-stdin needs --foreground")
 	}
 	for _, name := range boardFlagNames {
 		if !o.foreground && cmd.Flags().Changed(name) {
-			return usage("leave the flag out, as the service finds the value itself; or add --foreground",
+			return exit.Usage("leave the flag out, as the service finds the value itself; or add --foreground",
 				"--%s needs --foreground", name)
 		}
 	}
@@ -171,7 +171,7 @@ func (a *app) prevail(ctx context.Context, file *profiles.Profile) (bool, error)
 	s, _ := a.client().Status(ctx) // without an answer the database's size is unknown
 	keys, warning, err := placing.Prevail(a.global.stateDir, file, "", s.LargestDatabase())
 	if warning != "" {
-		fmt.Fprintln(a.stderr, "agent: warning: "+oneLine(warning))
+		fmt.Fprintln(a.stderr, "agent: warning: "+output.OneLine(warning))
 	}
 	if len(keys) > 0 {
 		fmt.Fprintf(a.stderr, "agent: warning: on this board the file now overrides the last \"agent profile apply\" in %s\n",
@@ -193,8 +193,7 @@ func (a *app) needRootToJoin(flags string) error {
 	if a.service.isRoot() {
 		return nil
 	}
-	return &failure{code: exitFailed, err: errors.New("only root may put a profile in place"),
-		hint: "sudo agent join " + flags}
+	return exit.Fail("only root may put a profile in place", "sudo agent join "+flags)
 }
 
 // joinHere runs the daemon in this process and tells on stdout how it fares.
@@ -258,8 +257,7 @@ func (a *app) joinService(ctx context.Context, o joinOptions, id string, changed
 	looking := err == nil && s.Fleet == nil
 	if err := a.service.enableStart(ctx, (changed || behind) && !inTurn && !looking); err != nil {
 		if ctx.Err() != nil {
-			return &failure{code: exitFailed, err: errors.New("interrupted while the service was started"),
-				hint: "run the same command again"}
+			return exit.Fail("interrupted while the service was started", "run the same command again")
 		}
 		return fmt.Errorf("start the service: %w", err)
 	}
@@ -320,8 +318,7 @@ func (a *app) awaitPlace(ctx context.Context, timeout time.Duration, id string, 
 	case last != nil && done(*last):
 		return nil
 	case ctx.Err() != nil:
-		return &failure{code: exitFailed, err: errors.New("interrupted"),
-			hint: `the service goes on; "agent status" shows its progress`}
+		return exit.Fail("interrupted", `the service goes on; "agent status" shows its progress`)
 	default:
 		return stillWaiting(timeout, last)
 	}
@@ -348,21 +345,20 @@ const profileUnread = "the agent has not read the profile yet"
 
 // stillWaiting is the failure of a join whose time is up: it says what is
 // waited for, and on whom.
-func stillWaiting(timeout time.Duration, last *control.Status) *failure {
+func stillWaiting(timeout time.Duration, last *control.Status) *exit.Failure {
 	if last == nil {
-		return &failure{code: exitTimeout, err: fmt.Errorf("after %v: the service was started, but its agent does "+
-			"not answer", timeout),
-			hint: `"journalctl -u muster" tells why`}
+		return exit.New(exit.Timeout, fmt.Errorf("after %v: the service was started, but its agent does "+
+			"not answer", timeout), `"journalctl -u muster" tells why`)
 	}
 	if last.Board.State == string(bootstrap.NoProfile) && !last.Board.Holding {
-		return &failure{code: exitTimeout, err: fmt.Errorf("after %v: %s", timeout, profileUnread),
-			hint: `if "agent status" still shows no profile, check that the service uses the same --config-dir`}
+		return exit.New(exit.Timeout, fmt.Errorf("after %v: %s", timeout, profileUnread),
+			`if "agent status" still shows no profile, check that the service uses the same --config-dir`)
 	}
 	hint := nextHint(*last)
 	if hint == "" {
 		hint = `the service goes on; "agent status --watch" shows its progress`
 	}
-	return &failure{code: exitTimeout, err: fmt.Errorf("after %v: %s", timeout, waitText(*last)), hint: hint}
+	return exit.New(exit.Timeout, fmt.Errorf("after %v: %s", timeout, waitText(*last)), hint)
 }
 
 // waitText says why this board is as it is, and what it waits for.

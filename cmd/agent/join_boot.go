@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/placing"
+	"muster/cmd/agent/internal/exit"
 )
 
 // checkFromBoot refuses flags that mean nothing to --from-boot.
@@ -15,7 +16,7 @@ func (o *joinOptions) checkFromBoot(cmd *cobra.Command) error {
 	for _, name := range append([]string{"profile", "timeout", "no-wait", "foreground", "instead", "exit-with-stdin"},
 		boardFlagNames[:]...) {
 		if cmd.Flags().Changed(name) {
-			return usage(helpHint("join"), "--from-boot and --%s exclude each other", name)
+			return exit.Usage(helpHint("join"), "--from-boot and --%s exclude each other", name)
 		}
 	}
 	return nil
@@ -40,21 +41,21 @@ func (a *app) joinFromBoot(o joinOptions) error {
 func (a *app) profileFromBoot(o joinOptions) error {
 	b, err := placing.FromBoot(a.global.configDir, a.global.stateDir, o.bootRoot)
 	if e := placing.Renew(a.global.configDir, a.global.stateDir); e != nil {
-		f := &failure{what: "join", err: fmt.Errorf("the profile in place still has the fleet's old secret: %w", e),
-			hint: "the agent uses the present one anyway"}
-		f.print(a.stderr)
+		f := &exit.Failure{What: "join", Err: fmt.Errorf("the profile in place still has the fleet's old secret: %w", e),
+			Hint: "the agent uses the present one anyway"}
+		f.Print(a.stderr)
 	}
 	var foreign *placing.ForeignFleetError
 	switch {
 	case errors.As(err, &foreign):
-		return &failure{code: exitRefused, err: err,
-			hint: "remove the file if this board stays where it is; else give the board an empty state directory"}
+		return exit.New(exit.Refused, err,
+			"remove the file if this board stays where it is; else give the board an empty state directory")
 	case err != nil:
 		return err
 	}
 	if b.Stray != "" {
-		f := &failure{what: "join", err: errors.New(b.Stray)}
-		f.print(a.stderr)
+		f := &exit.Failure{What: "join", Err: errors.New(b.Stray)}
+		f.Print(a.stderr)
 	}
 	if b.File == "" {
 		return a.sayln("no profile on the boot partition: looked at " + strings.Join(placing.BootPaths(o.bootRoot),
@@ -73,9 +74,9 @@ func (a *app) profileFromBoot(o joinOptions) error {
 	if b.Left == nil {
 		text += "; its secret was removed there, and the file is called .imported now"
 	} else {
-		f := &failure{what: "join", err: b.Left,
-			hint: "make the boot partition writable, or remove the file with the card in another machine"}
-		f.print(a.stderr)
+		f := &exit.Failure{What: "join", Err: b.Left,
+			Hint: "make the boot partition writable, or remove the file with the card in another machine"}
+		f.Print(a.stderr)
 	}
 	return a.sayln(b.File + ": " + text)
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"muster/agent/placing"
+	"muster/cmd/agent/internal/exit"
 	"muster/profiles"
 )
 
@@ -41,7 +42,7 @@ func TestJoinFromBoot(t *testing.T) {
 		a := newTestApp(t)
 		code, out, errs := a.do(t, "join", "--from-boot", "--boot-root", root, "--config-dir",
 			filepath.Join(root, "etc/muster"))
-		if code != exitDone || out != want || errs != "" {
+		if code != exit.Done || out != want || errs != "" {
 			t.Errorf("exit %d\nstdout: %s\nwant:   %s\nstderr: %s", code, out, want, errs)
 		}
 	}
@@ -63,7 +64,7 @@ func TestJoinFromBootNamesAStraySecret(t *testing.T) {
 	a := newTestApp(t)
 	code, out, errs := a.do(t, "join", "--from-boot", "--boot-root", root, "--config-dir",
 		filepath.Join(root, "etc/muster"))
-	if code != exitDone || !strings.HasPrefix(out, "no profile on the boot partition") ||
+	if code != exit.Done || !strings.HasPrefix(out, "no profile on the boot partition") ||
 		!strings.HasPrefix(errs, "agent: join: "+stray+": holds the secret") {
 		t.Errorf("exit %d\nstdout: %s\nstderr: %s", code, out, errs)
 	}
@@ -73,7 +74,7 @@ func TestJoinFromBootRefused(t *testing.T) {
 	root, file := bootPartition(t, "cluster: lab\nboards: three\n")
 	a := newTestApp(t)
 	code, out, errs := a.do(t, "join", "--from-boot", "--boot-root", root)
-	if code != exitUsage || out != "" || !strings.Contains(errs, file+":2: boards: ") ||
+	if code != exit.BadUsage || out != "" || !strings.Contains(errs, file+":2: boards: ") ||
 		!strings.Contains(errs, "agent: join: the profile is not valid: 2 problems\n  hint: ") {
 		t.Errorf("bad: exit %d, stdout %q\n%s", code, out, errs)
 	}
@@ -94,7 +95,7 @@ func TestJoinFromBootRefused(t *testing.T) {
 	a = newTestApp(t)
 	code, _, errs = a.do(t, "join", "--from-boot", "--boot-root", root, "--state-dir", state)
 	if want := "agent: join: " + file + `: this board belongs to cluster "home", the profile is for cluster "lab"` +
-		"\n  hint: remove the file"; code != exitRefused || !strings.HasPrefix(errs, want) {
+		"\n  hint: remove the file"; code != exit.Refused || !strings.HasPrefix(errs, want) {
 		t.Errorf("another fleet: exit %d\n%s", code, errs)
 	}
 }
@@ -109,7 +110,7 @@ func TestJoinNeedsRoot(t *testing.T) {
 			return true, nil
 		}
 		code, out, errs := a.do(t, append([]string{"join"}, args...)...)
-		if code != exitFailed || out != "" || !strings.HasPrefix(errs,
+		if code != exit.Failed || out != "" || !strings.HasPrefix(errs,
 			"agent: join: only root may put a profile in place\n  hint: sudo agent join "+args[0]) {
 			t.Errorf("%q: exit %d, stdout %q\n%s", args, code, out, errs)
 		}

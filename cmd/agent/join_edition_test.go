@@ -10,6 +10,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/placing"
 	"muster/agent/statedir"
+	"muster/cmd/agent/internal/exit"
 	"muster/internal/rollout"
 )
 
@@ -50,9 +51,9 @@ func TestJoinPutsAnUnchangedFileInForce(t *testing.T) {
 			a.service.installed = func(context.Context) (bool, error) { return true, nil }
 			a.service.enableStart = func(_ context.Context, restart bool) error { restarted = restart; return nil }
 			// No agent takes the note here, so a join that has left one must not report success.
-			timeout, want := "1m", exitDone
+			timeout, want := "1m", exit.Done
 			if tt.keys != "" {
-				timeout, want = "300ms", exitTimeout
+				timeout, want = "300ms", exit.Timeout
 			}
 			code, _, errs := a.do(t, "join", "--profile", path, "--timeout", timeout)
 			note, _ := statedir.JoinOf(dir.Path())

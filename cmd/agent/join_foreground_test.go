@@ -19,6 +19,7 @@ import (
 	"muster/agent"
 	"muster/agent/control"
 	"muster/agent/placing"
+	"muster/cmd/agent/internal/exit"
 	"muster/profiles"
 )
 
@@ -40,7 +41,7 @@ func TestJoinForegroundTellsHowItGoes(t *testing.T) {
 	}()
 	eventually(t, "the board's place", func() bool { return strings.Contains(a.out.String(), "quorum held") })
 	cancel()
-	if code := <-done; code != exitDone || a.err.String() != "" {
+	if code := <-done; code != exit.Done || a.err.String() != "" {
 		t.Fatalf("exit %d: %s", code, a.err)
 	}
 	want := "   0.0s  2 boards here, 3 are needed; switch on one more\n" +
@@ -64,14 +65,14 @@ func TestJoinForegroundLeavesTheProfileToTheDaemon(t *testing.T) {
 		code int
 		want string
 	}{
-		{nil, exitDone, ""},
-		{fmt.Errorf("control socket: %w", &fs.PathError{Op: "open", Path: "/run/x", Err: fs.ErrNotExist}), exitFailed,
+		{nil, exit.Done, ""},
+		{fmt.Errorf("control socket: %w", &fs.PathError{Op: "open", Path: "/run/x", Err: fs.ErrNotExist}), exit.Failed,
 			"control socket"},
-		{profiles.Problems{{File: "f", Line: 1, What: "is wrong"}, {File: "f", Line: 2, What: "is odd"}}, exitUsage,
+		{profiles.Problems{{File: "f", Line: 1, What: "is wrong"}, {File: "f", Line: 2, What: "is odd"}}, exit.BadUsage,
 			"f:1: is wrong\nf:2: is odd\nagent: join: the profile is not valid: 2 problems\n"},
 		{&placing.ForeignFleetError{Has: profiles.Fleet{Cluster: "barn"}, Wants: profiles.Fleet{Cluster: "lab"}},
-			exitRefused, "agent: join: this board belongs to cluster \"barn\""},
-		{fmt.Errorf("%w: /s", agent.ErrSecondAgent), exitRefused,
+			exit.Refused, "agent: join: this board belongs to cluster \"barn\""},
+		{fmt.Errorf("%w: /s", agent.ErrSecondAgent), exit.Refused,
 			"agent: join: another agent runs on this state directory: /s\n"},
 	} {
 		a := newTestApp(t)
@@ -90,7 +91,7 @@ func TestJoinForegroundLeavesTheProfileToTheDaemon(t *testing.T) {
 		}
 		return nil
 	}
-	if code, _, errs := a.do(t, "run"); code != exitDone {
+	if code, _, errs := a.do(t, "run"); code != exit.Done {
 		t.Errorf("exit %d: %s", code, errs)
 	}
 }
@@ -107,11 +108,11 @@ func TestJoinForegroundRefusedTouchesNothing(t *testing.T) {
 		code          int
 		want          string
 	}{
-		{"second agent", writeProfile(t, "lab"), true, exitRefused, "another agent runs on this state directory"},
-		{"bad profile", bad, false, exitUsage, "secret: is missing"},
-		{"no profile", filepath.Join(t.TempDir(), "none.yaml"), false, exitUsage,
+		{"second agent", writeProfile(t, "lab"), true, exit.Refused, "another agent runs on this state directory"},
+		{"bad profile", bad, false, exit.BadUsage, "secret: is missing"},
+		{"no profile", filepath.Join(t.TempDir(), "none.yaml"), false, exit.BadUsage,
 			"none.yaml: no such file or directory\n  hint: \"agent profile new\" writes one"},
-		{"foreign fleet", writeProfile(t, "barn"), false, exitRefused, "this board belongs to cluster \"lab\""},
+		{"foreign fleet", writeProfile(t, "barn"), false, exit.Refused, "this board belongs to cluster \"lab\""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			a := newTestApp(t)
@@ -187,7 +188,7 @@ func TestJoinForegroundEndsWithStdin(t *testing.T) {
 	}()
 	<-started
 	w.Close()
-	if code := <-done; code != exitDone {
+	if code := <-done; code != exit.Done {
 		t.Errorf("exit %d: %s", code, a.err)
 	}
 }

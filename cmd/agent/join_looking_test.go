@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 )
 
 // An agent that runs without a profile takes it as soon as it is there. One that does
@@ -33,7 +34,7 @@ func TestJoinLeavesAnAgentThatLooksForAProfile(t *testing.T) {
 				restarts = append(restarts, restart)
 				return nil
 			}
-			if code, _, errs := a.do(t, "join", "--no-wait", "--profile", path); code != exitDone {
+			if code, _, errs := a.do(t, "join", "--no-wait", "--profile", path); code != exit.Done {
 				t.Fatalf("exit %d: %s", code, errs)
 			}
 			if !slices.Equal(restarts, []bool{c.restarts}) {

@@ -13,6 +13,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/placing"
+	"muster/cmd/agent/internal/exit"
 	"muster/profiles"
 	"muster/systemd"
 )
@@ -38,7 +39,7 @@ func TestJoinBadProfileListsAllProblems(t *testing.T) {
 	for _, mode := range []string{"--foreground", "--no-wait"} {
 		a := newTestApp(t)
 		code, out, errs := a.do(t, "join", mode, "--profile", path)
-		if code != exitUsage || out != "" {
+		if code != exit.BadUsage || out != "" {
 			t.Errorf("%s: exit %d, stdout %q", mode, code, out)
 		}
 		for _, want := range []string{path + ":2: boards: ", path + ":3: voters: ", "secret: is missing",
@@ -93,26 +94,26 @@ func TestJoinService(t *testing.T) {
 		startErr  error
 		out, err  string
 	}{
-		"no systemd": {noSystemd: true, code: exitFailed,
+		"no systemd": {noSystemd: true, code: exit.Failed,
 			err: "this host does not run systemd\n  hint: \"agent join --profile FILE --foreground\""},
-		"no service": {args: "--no-wait", code: exitDone, installs: true,
+		"no service": {args: "--no-wait", code: exit.Done, installs: true,
 			out: "the profile is in place and the service runs"},
-		"hidden program": {hidden: true, code: exitRefused,
+		"hidden program": {hidden: true, code: exit.Refused,
 			err: "the service does not see what is in /root\n  hint: move it"},
-		"start fails": {installed: true, startErr: errors.New("unit is masked"), code: exitFailed,
+		"start fails": {installed: true, startErr: errors.New("unit is masked"), code: exit.Failed,
 			err: "agent: join: start the service: unit is masked"},
-		"no wait": {installed: true, args: "--no-wait", code: exitDone,
+		"no wait": {installed: true, args: "--no-wait", code: exit.Done,
 			out: "the profile is in place and the service runs"},
-		"place found": {installed: true, status: []control.Status{founding(), healthy()}, code: exitDone,
+		"place found": {installed: true, status: []control.Status{founding(), healthy()}, code: exit.Done,
 			out: "this board is a voter of cluster lab"},
 		"timed out": {installed: true, args: "--timeout 300ms", status: []control.Status{founding()},
-			code: exitTimeout, err: "agent: join: after 300ms: 2 boards here, 3 are needed; switch on one more " +
+			code: exit.Timeout, err: "agent: join: after 300ms: 2 boards here, 3 are needed; switch on one more " +
 				"(waits for one more board)\n  hint: switch on another board"},
-		"without a hint": {installed: true, args: "--timeout 300ms", status: []control.Status{late}, code: exitTimeout,
+		"without a hint": {installed: true, args: "--timeout 300ms", status: []control.Status{late}, code: exit.Timeout,
 			err: "  hint: the service goes on"},
 		"quorum lost": {installed: true, args: "--timeout 300ms", status: []control.Status{quorumLost()},
-			code: exitTimeout, err: "waits for machine-2, machine-3"},
-		"agent is silent": {installed: true, args: "--timeout 300ms", code: exitTimeout,
+			code: exit.Timeout, err: "waits for machine-2, machine-3"},
+		"agent is silent": {installed: true, args: "--timeout 300ms", code: exit.Timeout,
 			err: "its agent does not answer\n  hint: \"journalctl -u muster\""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -161,7 +162,7 @@ func TestJoinService(t *testing.T) {
 			if _, err := os.Stat(placing.ProfilePath(a.global.configDir)); (err == nil) == refused {
 				t.Errorf("profile placed: %v, refused: %v", err == nil, refused)
 			}
-			if code == exitDone && errs != "" {
+			if code == exit.Done && errs != "" {
 				t.Errorf("stderr: %s", errs)
 			}
 		})
@@ -180,7 +181,7 @@ func TestJoinAgainChangesNothing(t *testing.T) {
 		return nil
 	}
 	for range 2 {
-		if code, _, errs := a.do(t, "join", "--profile", path); code != exitDone {
+		if code, _, errs := a.do(t, "join", "--profile", path); code != exit.Done {
 			t.Fatalf("exit %d: %s", code, errs)
 		}
 	}
@@ -217,7 +218,7 @@ func TestJoinFinishesACutOffOne(t *testing.T) {
 	a.service.installed = func(context.Context) (bool, error) { return true, nil }
 	ctx, cancel := context.WithCancel(t.Context())
 	a.service.enableStart = func(ctx context.Context, _ bool) error { cancel(); return ctx.Err() }
-	if code := a.run(ctx, []string{"join", "--profile", path}); code != exitFailed ||
+	if code := a.run(ctx, []string{"join", "--profile", path}); code != exit.Failed ||
 		!strings.Contains(a.err.String(), "interrupted while the service was started\n  hint: run the same "+
 			"command again") {
 		t.Errorf("exit %d: %s", code, a.err)
@@ -228,7 +229,7 @@ func TestJoinFinishesACutOffOne(t *testing.T) {
 		f.says(after)
 		return nil
 	}
-	if code, out, errs := a.do(t, "join", "--profile", path); code != exitDone || !restarted ||
+	if code, out, errs := a.do(t, "join", "--profile", path); code != exit.Done || !restarted ||
 		!strings.Contains(out, "was still using an older one and has been restarted") {
 		t.Errorf("exit %d, restarted: %v\n%s%s", code, restarted, out, errs)
 	}
@@ -244,7 +245,7 @@ func TestJoinWritesPlainLines(t *testing.T) {
 		serveFake(t, a.runDir, &fakeAgent{status: []control.Status{founding(), healthy()}})
 		a.service.installed = func(context.Context) (bool, error) { return true, nil }
 		a.service.enableStart = func(context.Context, bool) error { return nil }
-		if code := a.run(t.Context(), []string{"join", "--profile", writeProfile(t, "lab")}); code != exitDone {
+		if code := a.run(t.Context(), []string{"join", "--profile", writeProfile(t, "lab")}); code != exit.Done {
 			t.Fatalf("%s: exit %d: %s", name, code, a.err)
 		}
 		text := func() string { return seen.String() }
@@ -273,7 +274,7 @@ func TestJoinOfAVoterWaitsForItsTurn(t *testing.T) {
 		return nil
 	}
 	code, out, errs := a.do(t, "join", "--profile", path, "--timeout", "20s")
-	if code != exitDone || !strings.Contains(out, "when the cluster can spare this board") || !slices.Equal(did.list(),
+	if code != exit.Done || !strings.Contains(out, "when the cluster can spare this board") || !slices.Equal(did.list(),
 		[]string{"restart"}) {
 		t.Errorf("exit %d, orders %v\n%s%s", code, did.list(), out, errs)
 	}
@@ -292,7 +293,7 @@ func TestJoinBringsABoardBack(t *testing.T) {
 	a.service.installed = func(context.Context) (bool, error) { return true, nil }
 	a.service.enableStart = func(context.Context, bool) error { return nil }
 	code, out, errs := a.do(t, "join", "--profile", path, "--timeout", "20s")
-	if code != exitDone || !strings.Contains(out, "this board had left the fleet, and now joins it again") ||
+	if code != exit.Done || !strings.Contains(out, "this board had left the fleet, and now joins it again") ||
 		!slices.Equal(did.list(), []string{"join"}) {
 		t.Errorf("exit %d\nstdout: %s\nstderr: %s", code, out, errs)
 	}
@@ -309,7 +310,7 @@ func TestJoinInterrupted(t *testing.T) {
 	go func() { done <- a.run(ctx, []string{"join", "--profile", writeProfile(t, "lab")}) }()
 	eventually(t, "progress", func() bool { return strings.Contains(a.out.String(), "2 boards here") })
 	cancel()
-	if code := <-done; code != exitFailed || !strings.Contains(a.err.String(),
+	if code := <-done; code != exit.Failed || !strings.Contains(a.err.String(),
 		"agent: join: interrupted\n  hint: the service goes on") {
 		t.Errorf("exit %d: %s", code, a.err)
 	}

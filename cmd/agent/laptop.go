@@ -13,6 +13,7 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap/etcd"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/remote"
 )
@@ -79,9 +80,9 @@ func (a *app) chooseFleet(cmd *cobra.Command, args []string) error {
 	case !slices.Contains(remoteVerbs, verb):
 		return errNotRemote(verb)
 	case !l.profile.given:
-		return usage("add --profile FILE, with the profile that the boards have", "--board needs the fleet's secret")
+		return exit.Usage("add --profile FILE, with the profile that the boards have", "--board needs the fleet's secret")
 	case verb == "snapshot save" && len(args) == 0:
-		return usage("name a FILE, or - for standard output",
+		return exit.Usage("name a FILE, or - for standard output",
 			"a board takes no order to keep a snapshot from another machine")
 	}
 	p, err := loadProfile(l.profile.text)
@@ -93,10 +94,10 @@ func (a *app) chooseFleet(cmd *cobra.Command, args []string) error {
 	if watch, _ := cmd.Flags().GetBool("watch"); watch && output.IsTerminal(a.stdout) {
 		notes = io.Discard
 	}
-	c := remote.Config{Profile: p, Notify: func(text string) { fmt.Fprintf(notes, "agent: %s\n", oneLine(text)) }}
+	c := remote.Config{Profile: p, Notify: func(text string) { fmt.Fprintf(notes, "agent: %s\n", output.OneLine(text)) }}
 	if l.board.given {
 		if c.Board, err = p.BoardAddress(l.board.text); err != nil {
-			return usage("give a host, host:port or [IPv6]:port, or leave --board out", "--board %w", err)
+			return exit.Usage("give a host, host:port or [IPv6]:port, or leave --board out", "--board %w", err)
 		}
 	}
 	if dir, err := a.cacheDir(); err == nil {
@@ -124,7 +125,7 @@ func (l *laptop) takeFlags(args []string) (rest []string, err error) {
 			value = args[i]
 		}
 		if flag.Set(value) != nil {
-			return nil, usage(`for example: "agent etcdctl --profile lab.yaml --board 10.0.0.5 get KEY"`,
+			return nil, exit.Usage(`for example: "agent etcdctl --profile lab.yaml --board 10.0.0.5 get KEY"`,
 				"%s needs a value", name)
 		}
 	}
@@ -138,9 +139,8 @@ func (a *app) remoteAccess(ctx context.Context) (control.Access, error) {
 		return control.Access{}, err
 	}
 	if len(d.Endpoints) == 0 {
-		return control.Access{}, &failure{code: exitFailed,
-			err:  fmt.Errorf("%s knows of no member that runs", d.Boards[0].Name),
-			hint: `"agent status" with the same --profile tells why`}
+		return control.Access{}, exit.New(exit.Failed, fmt.Errorf("%s knows of no member that runs", d.Boards[0].Name),
+			`"agent status" with the same --profile tells why`)
 	}
 	return a.withCertificates(control.Access{Endpoints: d.Endpoints, Manifest: d.Manifest})
 }
@@ -155,7 +155,7 @@ func (a *app) withCertificates(access control.Access) (control.Access, error) {
 	tmp, _ := a.getenv("TMPDIR")
 	files, remove, err := a.laptop.fleet.EtcdFiles(tmp, etcd.RootUser)
 	if err != nil {
-		return access, &failure{code: exitFailed, err: err, hint: "set TMPDIR to a directory that you may write to"}
+		return access, exit.New(exit.Failed, err, "set TMPDIR to a directory that you may write to")
 	}
 	access.CA, access.Cert, access.Key, a.laptop.removeKey = files.CA, files.Client, files.ClientKey, remove
 	return access, nil
@@ -183,24 +183,10 @@ func errNoBoard(verb string) error {
 	} else if verb == "demo" {
 		hint = "run it on Linux, in a virtual machine for example"
 	}
-	return usage(hint, "needs a board, and this machine is none: boards run Linux")
-}
-
-// remoteHint says what to do when no board can be read; "" if err is another one.
-func remoteHint(err error) string {
-	switch {
-	case errors.Is(err, remote.ErrSecret):
-		return `use this fleet's profile; after "agent rotate" or "agent expel", ` +
-			`"sudo agent profile show --join-only --out FILE" on a board writes one with the new secret`
-	case errors.Is(err, remote.ErrOlder):
-		return `upgrade that board, name another with --board, or use "ssh BOARD agent status"`
-	case errors.As(err, new(*remote.NotFoundError)):
-		return "name a board that is on with --board ADDRESS; firewalls must let TCP reach its gossip port"
-	}
-	return ""
+	return exit.Usage(hint, "needs a board, and this machine is none: boards run Linux")
 }
 
 func errNotRemote(verb string) error {
 	hint := fmt.Sprintf(`other verbs run on a board: "ssh BOARD sudo agent %s"; their flags follow the verb`, verb)
-	return usage(hint, "only %s read a fleet from another machine", strings.Join(remoteVerbs, ", "))
+	return exit.Usage(hint, "only %s read a fleet from another machine", strings.Join(remoteVerbs, ", "))
 }

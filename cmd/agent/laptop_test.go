@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"muster/cmd/agent/internal/exit"
 	"muster/profiles"
 )
 
@@ -33,29 +34,29 @@ func TestLaptopCommandLines(t *testing.T) {
 		code         int
 		want         string
 	}{
-		{"linux", "status --profile P", exitNoAgent, nowhere},
-		{"linux", "--profile P members", exitNoAgent, nowhere},
-		{"linux", "doctor --profile P", exitFailed, nowhere},
-		{"linux", "etcdctl get a --profile=P", exitNoAgent, nowhere},
-		{"linux", "etcdctl put -- --profile P", exitNoAgent, "no agent answers on this board"},
-		{"linux", "etcdctl get a --profile", exitUsage, "--profile needs a value"},
-		{"linux", "status --board 10.0.0.1", exitUsage, "add --profile"},
-		{"linux", "status --profile=", exitUsage, "is empty"},
-		{"linux", "status --profile P --board 10.0.0.256", exitUsage, "neither an address nor a name"},
-		{"linux", "events --profile P.missing", exitUsage, "no such file"},
-		{"linux", "--profile P leave --yes", exitUsage, "ssh BOARD sudo agent leave"},
-		{"linux", "explain --profile P --board 10.0.0.1", exitUsage, "ssh BOARD sudo agent explain"},
-		{"linux", "report --board=10.0.0.1", exitUsage, "ssh BOARD sudo agent report"},
-		{"linux", "snapshot save --profile P", exitUsage, "name a FILE"},
-		{"darwin", "snapshot save - --profile P", exitNoAgent, nowhere},
-		{"darwin", "status", exitUsage, "add --profile"},
-		{"darwin", "etcdctl get a", exitUsage, "add --profile"},
-		{"darwin", "join --profile P", exitUsage, "needs a board"},
-		{"darwin", "run", exitUsage, "needs a board"},
-		{"darwin", "rollout resume", exitUsage, "ssh BOARD sudo agent rollout resume"},
-		{"darwin", "profile new", exitDone, "secret:"},
-		{"darwin", "profile check P", exitDone, "lab"},
-		{"darwin", "version", exitDone, "etcd"},
+		{"linux", "status --profile P", exit.NoAgent, nowhere},
+		{"linux", "--profile P members", exit.NoAgent, nowhere},
+		{"linux", "doctor --profile P", exit.Failed, nowhere},
+		{"linux", "etcdctl get a --profile=P", exit.NoAgent, nowhere},
+		{"linux", "etcdctl put -- --profile P", exit.NoAgent, "no agent answers on this board"},
+		{"linux", "etcdctl get a --profile", exit.BadUsage, "--profile needs a value"},
+		{"linux", "status --board 10.0.0.1", exit.BadUsage, "add --profile"},
+		{"linux", "status --profile=", exit.BadUsage, "is empty"},
+		{"linux", "status --profile P --board 10.0.0.256", exit.BadUsage, "neither an address nor a name"},
+		{"linux", "events --profile P.missing", exit.BadUsage, "no such file"},
+		{"linux", "--profile P leave --yes", exit.BadUsage, "ssh BOARD sudo agent leave"},
+		{"linux", "explain --profile P --board 10.0.0.1", exit.BadUsage, "ssh BOARD sudo agent explain"},
+		{"linux", "report --board=10.0.0.1", exit.BadUsage, "ssh BOARD sudo agent report"},
+		{"linux", "snapshot save --profile P", exit.BadUsage, "name a FILE"},
+		{"darwin", "snapshot save - --profile P", exit.NoAgent, nowhere},
+		{"darwin", "status", exit.BadUsage, "add --profile"},
+		{"darwin", "etcdctl get a", exit.BadUsage, "add --profile"},
+		{"darwin", "join --profile P", exit.BadUsage, "needs a board"},
+		{"darwin", "run", exit.BadUsage, "needs a board"},
+		{"darwin", "rollout resume", exit.BadUsage, "ssh BOARD sudo agent rollout resume"},
+		{"darwin", "profile new", exit.Done, "secret:"},
+		{"darwin", "profile check P", exit.Done, "lab"},
+		{"darwin", "version", exit.Done, "etcd"},
 	} {
 		t.Run(c.system+" "+c.args, func(t *testing.T) {
 			a := newTestApp(t)

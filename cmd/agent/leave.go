@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 )
 
@@ -55,8 +56,8 @@ func hasLeft(s control.Status) bool {
 func (a *app) leave(ctx context.Context, o orderOptions) error {
 	before, err := a.client().StatusToOrder(ctx)
 	if errors.Is(err, control.ErrNoAgent) && !errors.Is(err, fs.ErrPermission) {
-		return &failure{code: exitNoAgent, err: err,
-			hint: `a board that has left has no agent running; otherwise start it: "systemctl start muster"`}
+		return exit.New(exit.NoAgent, err,
+			`a board that has left has no agent running; otherwise start it: "systemctl start muster"`)
 	}
 	if err != nil {
 		return err
@@ -79,8 +80,8 @@ func (a *app) leave(ctx context.Context, o orderOptions) error {
 	disabled := false
 	if service {
 		if disabled, err = a.service.disable(ctx); err != nil {
-			f := &failure{code: exitFailed, err: fmt.Errorf("disable the service: %w", err),
-				hint: "nothing was ordered; run it as root"}
+			f := exit.New(exit.Failed, fmt.Errorf("disable the service: %w", err),
+				"nothing was ordered; run it as root")
 			return a.enableAgain(ctx, disabled && ctx.Err() != nil, f)
 		}
 	}
@@ -113,7 +114,7 @@ func leaveText(s control.Status) string {
 // follows it to its end. begun tells whether the board was seen to carry it out:
 // such an order stands.
 func (a *app) orderLeave(ctx context.Context, before control.Status, timeout time.Duration, announce func(),
-	say func(string)) (begun bool, failed *failure) {
+	say func(string)) (begun bool, failed *exit.Failure) {
 	begun = before.Board.State == output.StateLeave
 	if !begun {
 		if err := a.client().Leave(ctx); err != nil {
@@ -121,31 +122,25 @@ func (a *app) orderLeave(ctx context.Context, before control.Status, timeout tim
 		}
 	}
 	announce()
-	waiting, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	last := a.follow(waiting, words(before), say, func(s control.Status) bool {
+	last, done := a.followOrder(ctx, timeout, before, say, func(s control.Status) bool {
 		begun = begun || s.Board.State == output.StateLeave
 		return hasLeft(s)
 	})
-	switch {
-	case last != nil && hasLeft(*last):
+	if done {
 		return begun, nil
-	case last == nil:
-		last = &before
 	}
 	again := `"agent leave" again waits for the end and stops the service`
 	if ctx.Err() != nil {
-		return begun, &failure{code: exitFailed, err: errors.New("interrupted"),
-			hint: "the order still applies; " + again}
+		return begun, exit.Fail("interrupted", "the order still applies; "+again)
 	}
-	f := &failure{code: exitTimeout, err: fmt.Errorf(
-		"after %v this board has not left yet; the order still applies: %s", timeout, waitText(*last)), hint: again}
+	f := exit.New(exit.Timeout, fmt.Errorf(
+		"after %v this board has not left yet; the order still applies: %s", timeout, waitText(last)), again)
 	if !begun {
-		f.err = fmt.Errorf("after %v the order has not been begun: %s", timeout, waitText(*last))
-		f.hint = "the agent has dropped the order without carrying it out; run the command again later"
+		f.Err = fmt.Errorf("after %v the order has not been begun: %s", timeout, waitText(last))
+		f.Hint = "the agent has dropped the order without carrying it out; run the command again later"
 	}
 	if last.Board.Hint != "" {
-		f.hint = last.Board.Hint + "; " + f.hint
+		f.Hint = last.Board.Hint + "; " + f.Hint
 	}
 	return begun, f
 }
@@ -162,8 +157,8 @@ func (a *app) stayOut(ctx context.Context, service bool, say func(string)) error
 		err = a.service.stop(ctx)
 	}
 	if err != nil {
-		return &failure{code: exitFailed, err: fmt.Errorf("stop the service: %w", err),
-			hint: `this board has left; as root, "systemctl disable --now muster" keeps it out`}
+		return exit.New(exit.Failed, fmt.Errorf("stop the service: %w", err),
+			`this board has left; as root, "systemctl disable --now muster" keeps it out`)
 	}
 	say(`the service is stopped and disabled; "agent join --profile FILE" brings this board back`)
 	return nil
@@ -174,15 +169,15 @@ const enableLimit = 10 * time.Second
 
 // enableAgain undoes the disabling of a board that goes on: after the next power
 // cut its seat must not stay empty.
-func (a *app) enableAgain(ctx context.Context, disabled bool, f *failure) error {
+func (a *app) enableAgain(ctx context.Context, disabled bool, f *exit.Failure) error {
 	if !disabled {
 		return f
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), enableLimit)
 	defer cancel()
 	if err := a.service.enable(ctx); err != nil {
-		f.err = fmt.Errorf("%w; and the service stays disabled: %w", f.err, err)
-		f.hint = `this board goes on and would not come back after a power cut: as root, "systemctl enable muster"`
+		f.Err = fmt.Errorf("%w; and the service stays disabled: %w", f.Err, err)
+		f.Hint = `this board goes on and would not come back after a power cut: as root, "systemctl enable muster"`
 	}
 	return f
 }

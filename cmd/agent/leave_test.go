@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 )
 
 // steps are the effects of a verb in the order in which they happened.
@@ -83,23 +84,23 @@ func TestLeave(t *testing.T) {
 			out: "this board has left already"},
 		"left in the foreground": {before: gone(), out: "this board has left already"},
 		"refused": {before: healthy(), fake: &fakeAgent{refuse: onlyVoter}, service: true,
-			steps: []string{"disable", "leave", "enable"}, code: exitRefused, err: "agent: leave: refused: " +
+			steps: []string{"disable", "leave", "enable"}, code: exit.Refused, err: "agent: leave: refused: " +
 				onlyVoter + "\n  hint: this order changed nothing"},
 		"refused, disabled before": {before: healthy(), fake: &fakeAgent{refuse: onlyVoter}, service: true,
-			disabled: true, steps: []string{"leave"}, code: exitRefused, err: "refused: "},
+			disabled: true, steps: []string{"leave"}, code: exit.Refused, err: "refused: "},
 		"no profile": {before: noProfile(),
 			fake: &fakeAgent{refuse: "this board has no profile and belongs to no fleet"}, steps: []string{"leave"},
-			code: exitRefused, err: "belongs to no fleet"},
+			code: exit.Refused, err: "belongs to no fleet"},
 		"not known": {before: healthy(), fake: &fakeAgent{fails: true}, service: true,
-			steps: []string{"disable", "leave", "enable"}, code: exitFailed,
+			steps: []string{"disable", "leave", "enable"}, code: exit.Failed,
 			err: "hint: it is not known whether the agent got the order"},
 		"timed out": {before: healthy(), fake: &fakeAgent{after: []control.Status{stuck()}},
-			args: "--timeout 300ms", service: true, steps: []string{"disable", "leave"}, code: exitTimeout,
+			args: "--timeout 300ms", service: true, steps: []string{"disable", "leave"}, code: exit.Timeout,
 			err: "agent: leave: after 300ms this board has not left yet; the order still applies: this board was " +
 				"asked to leave and cannot yet: machine-2 is not healthy (waits for the cluster)\n  hint: switch on " +
 				"the other voters; \"agent leave\" again"},
 		"never begun": {before: healthy(), fake: &fakeAgent{after: []control.Status{lapsed}},
-			args: "--timeout 300ms", service: true, steps: []string{"disable", "leave", "enable"}, code: exitTimeout,
+			args: "--timeout 300ms", service: true, steps: []string{"disable", "leave", "enable"}, code: exit.Timeout,
 			err: "after 300ms the order has not been begun: etcd runs with the data of this board (waits for the " +
 				"disk)\n  hint: look at the disk; the agent has dropped the order without carrying it out"},
 		"again, while it goes on": {before: stuck(),
@@ -121,7 +122,7 @@ func TestLeave(t *testing.T) {
 			}
 			serveFake(t, a.runDir, f)
 			code, out, errs := a.do(t, append([]string{"leave", "--yes"}, strings.Fields(c.args)...)...)
-			if code != c.code || !strings.Contains(out, c.out) || !strings.Contains(errs, c.err) || code == exitDone &&
+			if code != c.code || !strings.Contains(out, c.out) || !strings.Contains(errs, c.err) || code == exit.Done &&
 				errs != "" {
 				t.Errorf("exit %d, want %d\nstdout: %s\nstderr: %s", code, c.code, out, errs)
 			}
@@ -136,7 +137,7 @@ func TestARefusedOrderPrintsNoPlan(t *testing.T) {
 	for _, verb := range []string{"leave", "yield", "claim", "rotate", "rotate --finish", "rotate --stop"} {
 		a := newTestApp(t)
 		serveFake(t, a.runDir, &fakeAgent{status: []control.Status{healthy()}, refuse: onlyVoter})
-		if code, out, errs := a.do(t, append(strings.Fields(verb), "--yes")...); code != exitRefused || out != "" {
+		if code, out, errs := a.do(t, append(strings.Fields(verb), "--yes")...); code != exit.Refused || out != "" {
 			t.Errorf("%s: exit %d\nstdout: %s\nstderr: %s", verb, code, out, errs)
 		}
 	}
@@ -151,13 +152,13 @@ func TestLeaveWithoutPowerOverTheService(t *testing.T) {
 		steps                         []string
 		err                           string
 	}{
-		"unknown": {serves: errors.New("no answer"), code: exitFailed,
+		"unknown": {serves: errors.New("no answer"), code: exit.Failed,
 			err: "agent: leave: look for the service: no answer\n"},
-		"not disabled": {disable: errors.New("access denied"), code: exitFailed,
+		"not disabled": {disable: errors.New("access denied"), code: exit.Failed,
 			err: "agent: leave: disable the service: access denied\n  hint: nothing was ordered; run it as root"},
-		"not stopped": {stop: errors.New("time is up"), code: exitFailed, steps: []string{"leave"},
+		"not stopped": {stop: errors.New("time is up"), code: exit.Failed, steps: []string{"leave"},
 			err: "agent: leave: stop the service: time is up\n  hint: this board has left; as root"},
-		"not put back": {enable: errors.New("access denied"), refuse: onlyVoter, code: exitRefused,
+		"not put back": {enable: errors.New("access denied"), refuse: onlyVoter, code: exit.Refused,
 			steps: []string{"leave"}, err: "if it left, the data would be gone; and the service stays disabled: " +
 				"access denied\n  hint: this board goes on and would not come back"},
 	} {
@@ -196,7 +197,7 @@ func TestLeaveInterrupted(t *testing.T) {
 			go func() { done <- a.run(ctx, []string{"leave", "--yes"}) }()
 			eventually(t, "progress", func() bool { return strings.Contains(a.out.String(), c.after.Board.Why) })
 			cancel()
-			if code := <-done; code != exitFailed || !strings.Contains(a.err.String(),
+			if code := <-done; code != exit.Failed || !strings.Contains(a.err.String(),
 				"agent: leave: interrupted\n  hint: ") {
 				t.Errorf("exit %d: %s", code, a.err)
 			}
@@ -213,14 +214,14 @@ func TestLeaveAsksWhoAnswers(t *testing.T) {
 	serveFake(t, a.runDir, &fakeAgent{status: []control.Status{gone()}})
 	asked := ""
 	a.service.serves = func(_ context.Context, socket string) (bool, error) { asked = socket; return false, nil }
-	if code, _, errs := a.do(t, "leave", "--yes"); code != exitDone || asked != control.SocketPath(a.runDir) {
+	if code, _, errs := a.do(t, "leave", "--yes"); code != exit.Done || asked != control.SocketPath(a.runDir) {
 		t.Errorf("exit %d, asked %q: %s", code, asked, errs)
 	}
 }
 
 func TestLeaveWithoutAnAgent(t *testing.T) {
 	code, _, errs := newTestApp(t).do(t, "leave", "--yes")
-	if code != exitNoAgent || !strings.Contains(errs, "a board that has left has no agent running") {
+	if code != exit.NoAgent || !strings.Contains(errs, "a board that has left has no agent running") {
 		t.Errorf("exit %d: %s", code, errs)
 	}
 }
@@ -233,18 +234,18 @@ func TestOrdersAskOnATerminal(t *testing.T) {
 		code         int
 	}{
 		{"leave", "y\n", gone(), []string{"machine-1, gives up its seat in cluster lab (3 voters, 1 standby) and " +
-			"stays out. Continue? [y/N] "}, exitDone},
-		{"leave", "Yes\n", gone(), nil, exitDone},
-		{"leave", "\n", gone(), nil, exitFailed},
-		{"leave", "n\n", gone(), nil, exitFailed},
-		{"leave", "yeah\n", gone(), nil, exitFailed},
-		{"leave", "y\x04", gone(), nil, exitFailed}, // not ended by return
+			"stays out. Continue? [y/N] "}, exit.Done},
+		{"leave", "Yes\n", gone(), nil, exit.Done},
+		{"leave", "\n", gone(), nil, exit.Failed},
+		{"leave", "n\n", gone(), nil, exit.Failed},
+		{"leave", "yeah\n", gone(), nil, exit.Failed},
+		{"leave", "y\x04", gone(), nil, exit.Failed}, // not ended by return
 		{"yield", "y\n", emptied(), []string{`machine-1, is in the state "running": etcd runs with the data of ` +
-			"this board.", "never deleted", "Continue? [y/N] "}, exitDone},
-		{"yield", "no\n", emptied(), nil, exitFailed},
+			"this board.", "never deleted", "Continue? [y/N] "}, exit.Done},
+		{"yield", "no\n", emptied(), nil, exit.Failed},
 		{"claim", "y\n", healthy(), []string{"becomes this board's own, and etcd starts from it.", "Continue? [y/N] "},
-			exitDone},
-		{"claim", "no\n", healthy(), nil, exitFailed},
+			exit.Done},
+		{"claim", "no\n", healthy(), nil, exit.Failed},
 	} {
 		t.Run(fmt.Sprintf("%s %q", c.verb, c.answer), func(t *testing.T) {
 			viewer, terminal := openTerminal(t)
@@ -271,10 +272,10 @@ func TestOrdersAskOnATerminal(t *testing.T) {
 			if code := <-done; code != c.code {
 				t.Errorf("exit %d, want %d: %s", code, c.code, seen)
 			}
-			if got := did.list(); (len(got) == 1) != (c.code == exitDone) {
+			if got := did.list(); (len(got) == 1) != (c.code == exit.Done) {
 				t.Errorf("ordered %q", got)
 			}
-			if c.code == exitFailed {
+			if c.code == exit.Failed {
 				eventually(t, "the reason", func() bool { return strings.Contains(seen.String(), "not confirmed") })
 			}
 		})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 )
 
@@ -34,7 +35,7 @@ func (a *app) newLog(copies ...io.Writer) zerolog.Logger {
 // escapeMessage keeps control characters from the terminal. zerolog escapes them only in the other fields.
 func escapeMessage(fields map[string]any) error {
 	if message, ok := fields[zerolog.MessageFieldName].(string); ok {
-		fields[zerolog.MessageFieldName] = printableLines(strings.ReplaceAll(message, "\t", "    "))
+		fields[zerolog.MessageFieldName] = output.Printable(strings.ReplaceAll(message, "\t", "    "))
 	}
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 	"muster/agent"
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/cmd/agent/internal/rollouts/reboot"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files and the generated references")
@@ -83,11 +84,11 @@ func newTestApp(t *testing.T) *testApp {
 		disable:      func(context.Context) (bool, error) { t.Error("the service was disabled"); return false, nil },
 		stop:         func(context.Context) error { t.Error("the service was stopped"); return nil },
 	}
-	a.power = hostPower{
-		booted:   func() bool { return true },
-		required: func() bool { return false },
-		clockSet: func() bool { return true },
-		shutdown: func(context.Context, bool) error { t.Error("the host was shut down"); return nil },
+	a.power = reboot.Host{
+		Booted:   func() bool { return true },
+		Required: func() bool { return false },
+		ClockSet: func() bool { return true },
+		Shutdown: func(context.Context, bool) error { t.Error("the host was shut down"); return nil },
 	}
 	return &testApp{app: a, out: out, err: errs, runDir: runDir}
 }

@@ -12,6 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/cobra/doc"
+
+	"muster/cmd/agent/internal/exit"
 )
 
 func (a *app) manVerb() *cobra.Command {
@@ -47,7 +49,7 @@ func (a *app) sourceDate() (time.Time, error) {
 	}
 	seconds, err := strconv.ParseInt(value, 10, 64)
 	if err != nil {
-		return time.Time{}, usage("set it to seconds since 1970, or unset it",
+		return time.Time{}, exit.Usage("set it to seconds since 1970, or unset it",
 			"environment variable SOURCE_DATE_EPOCH=%q: not a number", value)
 	}
 	return time.Unix(seconds, 0).UTC(), nil
@@ -89,7 +91,7 @@ func manualPage(verb *cobra.Command, date time.Time) ([]byte, error) {
 		return nil, fmt.Errorf("manual page of %s: it has no section SEE ALSO", verb.CommandPath())
 	}
 	var codes strings.Builder
-	for code, meaning := range exitMeanings {
+	for code, meaning := range exit.Meanings {
 		fmt.Fprintf(&codes, ".TP\n%d\n%s\n", code, meaning)
 	}
 	return slices.Insert(page.Bytes(), at, fmt.Appendf(nil, manualOfProgram, &codes)...), nil

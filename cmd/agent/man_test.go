@@ -8,13 +8,15 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"muster/cmd/agent/internal/exit"
 )
 
 func TestManualHasEveryVerb(t *testing.T) {
 	dir := t.TempDir()
 	a := newTestApp(t)
 	a.environ = append(a.environ, "SOURCE_DATE_EPOCH=1772323200")
-	if code, out, errs := a.do(t, "man", dir); code != exitDone || out != "" || errs != "" {
+	if code, out, errs := a.do(t, "man", dir); code != exit.Done || out != "" || errs != "" {
 		t.Fatalf("exit %d, stdout %q, stderr %q", code, out, errs)
 	}
 	want := map[string]bool{}
@@ -73,10 +75,10 @@ func TestManualRefuses(t *testing.T) {
 		code    int
 		want    string
 	}{
-		{nil, "", exitUsage, "agent: man: takes one DIR, got 0 arguments"},
-		{[]string{t.TempDir()}, "SOURCE_DATE_EPOCH=today", exitUsage,
+		{nil, "", exit.BadUsage, "agent: man: takes one DIR, got 0 arguments"},
+		{[]string{t.TempDir()}, "SOURCE_DATE_EPOCH=today", exit.BadUsage,
 			`agent: man: environment variable SOURCE_DATE_EPOCH="today": not a number`},
-		{[]string{"/does/not/exist"}, "", exitFailed, "agent: man: write manual page: open /does/not/exist/agent-"},
+		{[]string{"/does/not/exist"}, "", exit.Failed, "agent: man: write manual page: open /does/not/exist/agent-"},
 	} {
 		a := newTestApp(t)
 		a.environ = append(a.environ, c.environ)

@@ -1,13 +1,13 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 )
 
@@ -29,11 +29,11 @@ func (a *app) membersVerb() *cobra.Command {
 				}
 			}
 			if s.Members == nil && s.Outage != nil {
-				return &failure{code: exitFailed, err: errors.New(outageClause(printable(s))), hint: s.Outage.Hint}
+				return exit.Fail(outageClause(printable(s)), s.Outage.Hint)
 			}
 			if s.Members == nil {
-				return &failure{code: exitFailed, err: fmt.Errorf("not known, no quorum has answered: %s", s.Board.Why),
-					hint: `"agent status" shows more`}
+				return exit.New(exit.Failed, fmt.Errorf("not known, no quorum has answered: %s", s.Board.Why),
+					`"agent status" shows more`)
 			}
 			if format == "json" {
 				return nil

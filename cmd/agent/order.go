@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 )
 
@@ -30,14 +30,14 @@ func (o *orderOptions) add(flags *pflag.FlagSet) {
 // anything.
 func (a *app) checkOrder(o orderOptions) error {
 	if o.timeout <= 0 {
-		return usage("give a duration such as 90s or 5m", "--timeout %v: must be above 0", o.timeout)
+		return badTimeout(o.timeout)
 	}
 	return a.canConfirm(o.yes)
 }
 
 func (a *app) canConfirm(yes bool) error {
 	if !yes && !(output.IsTerminal(a.stdin) && output.IsTerminal(a.stderr)) {
-		return usage("add --yes to order it without being asked", "cannot ask for confirmation: not a terminal")
+		return exit.Usage("add --yes to order it without being asked", "cannot ask for confirmation: not a terminal")
 	}
 	return nil
 }
@@ -45,7 +45,7 @@ func (a *app) canConfirm(yes bool) error {
 // confirm says what is about to happen, and asks unless yes is set. The question
 // goes to stderr, so that it is seen while the output goes to a file.
 func (a *app) confirm(ctx context.Context, yes bool, text string) error {
-	text = printableLines(text)
+	text = output.Printable(text)
 	if yes {
 		_ = a.sayln(text)
 		return nil
@@ -58,15 +58,14 @@ func (a *app) confirm(ctx context.Context, yes bool, text string) error {
 			return nil
 		}
 	}
-	return &failure{code: exitFailed, err: errors.New("not confirmed"),
-		hint: "nothing was changed; answer y to confirm"}
+	return exit.Fail("not confirmed", "nothing was changed; answer y to confirm")
 }
 
 // confirmOrder is confirm for an order that the agent may still refuse. With yes it prints nothing yet: the caller
 // calls announce once the order is accepted.
 func (a *app) confirmOrder(ctx context.Context, yes bool, text string) (announce func(), err error) {
 	if yes {
-		return func() { _ = a.sayln(printableLines(text)) }, nil
+		return func() { _ = a.sayln(output.Printable(text)) }, nil
 	}
 	return func() {}, a.confirm(ctx, false, text)
 }
@@ -106,11 +105,9 @@ func (a *app) order(ctx context.Context, o orderOptions, before control.Status, 
 		return notTaken(err)
 	}
 	say := a.progressLines()
-	waiting, cancel := context.WithTimeout(ctx, o.timeout)
-	defer cancel()
-	last := a.follow(waiting, words(before), say, what.done)
+	last, done := a.followOrder(ctx, o.timeout, before, say, what.done)
 	switch {
-	case last != nil && what.done(*last):
+	case done:
 		if what.spoilt != nil {
 			if err := what.spoilt(); err != nil {
 				return err
@@ -119,17 +116,13 @@ func (a *app) order(ctx context.Context, o orderOptions, before control.Status, 
 		say(what.did)
 		return nil
 	case ctx.Err() != nil:
-		return &failure{code: exitFailed, err: errors.New("interrupted"),
-			hint: `the order was taken; "agent status" shows what comes of it`}
-	case last == nil:
-		last = &before
+		return exit.Fail("interrupted", `the order was taken; "agent status" shows what comes of it`)
 	}
 	hint := cmp.Or(what.late, "the agent has dropped the order without carrying it out; run the command again later")
 	if last.Board.Hint != "" {
 		hint = last.Board.Hint + "; " + hint
 	}
-	return &failure{code: exitTimeout, err: fmt.Errorf("after %v %s: %s", o.timeout, what.not, waitText(*last)),
-		hint: hint}
+	return exit.New(exit.Timeout, fmt.Errorf("after %v %s: %s", o.timeout, what.not, waitText(last)), hint)
 }
 
 // thisBoard names the board for an owner.
@@ -142,10 +135,14 @@ func thisBoard(s control.Status) string {
 
 // notTaken is the failure of an order that the agent did not take, or may not
 // have taken.
-func notTaken(err error) *failure {
-	f := asFailure("", err, true)
-	if f.code == exitFailed && f.hint == "" {
-		f.hint = `it is not known whether the agent got the order; "agent status" shows it`
+func notTaken(err error) *exit.Failure {
+	f := exit.Of(err)
+	if f.Code == exit.Failed && f.Hint == "" {
+		f.Hint = `it is not known whether the agent got the order; "agent status" shows it`
 	}
 	return f
+}
+
+func badTimeout(d time.Duration) error {
+	return exit.Usage("give a duration such as 90s or 5m", "--timeout %v: must be above 0", d)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 	"muster/internal/regular"
@@ -63,7 +64,7 @@ computer. A passphrase takes 1 GiB of memory whenever the key is made or used.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if plain && o.passphraseFile != "" {
-				return usage("leave one of them out", "--no-passphrase and --passphrase-file exclude each other")
+				return exit.Usage("leave one of them out", "--no-passphrase and --passphrase-file exclude each other")
 			}
 			return a.newOwnerKey(cmd.Context(), o, plain)
 		},
@@ -81,7 +82,7 @@ func (a *app) keyPath(o keyOptions) (string, error) {
 		return o.key, nil
 	case filepath.IsAbs(config):
 	case home == "":
-		return "", usage("name the key's file with --key", "HOME is not set")
+		return "", exit.Usage("name the key's file with --key", "HOME is not set")
 	default:
 		config = filepath.Join(home, ".config")
 	}
@@ -96,8 +97,8 @@ func (a *app) newOwnerKey(ctx context.Context, o keyOptions, plain bool) error {
 	publicPath := strings.TrimSuffix(path, ".key") + ".pub"
 	for _, name := range []string{path, publicPath} {
 		if _, err := os.Lstat(name); err == nil {
-			return &failure{code: exitRefused, err: fmt.Errorf("%s exists, and is not overwritten", name),
-				hint: "for a further key, name another file with --key"}
+			return exit.New(exit.Refused, fmt.Errorf("%s exists, and is not overwritten", name),
+				"for a further key, name another file with --key")
 		}
 	}
 	public, private, err := minisign.GenerateKey(rand.Reader)
@@ -148,14 +149,14 @@ func (a *app) newPassphrase(ctx context.Context, o keyOptions) (string, error) {
 		return "", err
 	}
 	if passphrase == "" {
-		return "", usage("give a passphrase, "+other, "the passphrase is empty")
+		return "", exit.Usage("give a passphrase, "+other, "the passphrase is empty")
 	}
 	if o.passphraseFile != "" {
 		return passphrase, nil
 	}
 	again, err := a.passphrase(ctx, o, "The same again: ", "")
 	if err == nil && again != passphrase {
-		err = &failure{code: exitFailed, err: errors.New("the passphrases differ"), hint: "no key was made; try again"}
+		err = exit.Fail("the passphrases differ", "no key was made; try again")
 	}
 	return passphrase, err
 }
@@ -165,13 +166,13 @@ func (a *app) passphrase(ctx context.Context, o keyOptions, prompt, more string)
 	var from io.Reader = contextReader{ctx, a.stdin}
 	switch terminal, _ := a.stdin.(*os.File); {
 	case o.passphraseFile == "" && !output.IsTerminal(a.stdin):
-		return "", usage("give it with --passphrase-file FILE"+more, "cannot ask for the passphrase: not a terminal")
+		return "", exit.Usage("give it with --passphrase-file FILE"+more, "cannot ask for the passphrase: not a terminal")
 	case o.passphraseFile == "":
 		return a.askUnseen(ctx, int(terminal.Fd()), prompt)
 	case o.passphraseFile != "-":
 		f, err := os.Open(o.passphraseFile) // may be a pipe, as from <(pass show muster)
 		if err != nil {
-			return "", usage("name a file whose first line is the passphrase", "%w", err)
+			return "", exit.Usage("name a file whose first line is the passphrase", "%w", err)
 		}
 		defer f.Close()
 		from = f
@@ -197,7 +198,7 @@ func (a *app) askUnseen(ctx context.Context, fd int, prompt string) (string, err
 		io.Writer
 	}{contextReader{ctx, a.stdin}, a.stderr}, "").ReadPassword(prompt)
 	if err != nil {
-		return "", &failure{code: exitFailed, err: errors.New("no passphrase was given")}
+		return "", &exit.Failure{Code: exit.Failed, Err: errors.New("no passphrase was given")}
 	}
 	return line, nil
 }
@@ -210,7 +211,7 @@ func (a *app) ownerKey(ctx context.Context, o keyOptions) (key minisign.PrivateK
 	}
 	f, err := regular.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return key, usage(`"agent owner new" makes one, and --key names another file`, "there is no key at %s", path)
+		return key, exit.Usage(`"agent owner new" makes one, and --key names another file`, "there is no key at %s", path)
 	} else if err != nil {
 		return key, err
 	}
@@ -221,7 +222,7 @@ func (a *app) ownerKey(ctx context.Context, o keyOptions) (key minisign.PrivateK
 	}
 	if text = bytes.TrimSpace(text); !minisign.IsEncrypted(text) {
 		if key.UnmarshalText(text) != nil {
-			return key, usage("name the file that ends in .key", "%s is not a private key of minisign", path)
+			return key, exit.Usage("name the file that ends in .key", "%s is not a private key of minisign", path)
 		}
 		return key, nil
 	}
@@ -230,8 +231,8 @@ func (a *app) ownerKey(ctx context.Context, o keyOptions) (key minisign.PrivateK
 		return key, err
 	}
 	if key, err = minisign.DecryptKey(passphrase, text); err != nil {
-		return key, &failure{code: exitFailed, err: fmt.Errorf("the passphrase does not open %s", path),
-			hint: "nothing was signed; try again"}
+		return key, exit.New(exit.Failed, fmt.Errorf("the passphrase does not open %s", path),
+			"nothing was signed; try again")
 	}
 	return key, nil
 }

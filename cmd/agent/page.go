@@ -1,10 +1,11 @@
 package main
 
 import (
-	"errors"
 	"net/url"
 
 	"github.com/spf13/cobra"
+
+	"muster/cmd/agent/internal/exit"
 )
 
 func (a *app) pageVerb() *cobra.Command {
@@ -44,6 +45,6 @@ keeps working on the board.`,
 }
 
 func errNoPage() error {
-	return &failure{code: exitFailed, err: errors.New("this board shows no page"),
-		hint: `"agent explain" tells whether it has a profile; page.listen in the profile may be off`}
+	return exit.Fail("this board shows no page",
+		`"agent explain" tells whether it has a profile; page.listen in the profile may be off`)
 }

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"slices"
 
 	"github.com/spf13/cobra"
 
 	"muster/agent/statedir"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 	"muster/profiles"
@@ -46,7 +46,7 @@ only by you.`,
 			for _, name := range []string{"boards", "voters"} {
 				// To package profiles 0 is "as in a profile that leaves it out".
 				if f := cmd.Flags().Lookup(name); f.Changed && f.Value.String() == "0" {
-					return usage(helpHint("profile new"), "--%s 0: must be above 0", name)
+					return exit.Usage(helpHint("profile new"), "--%s 0: must be above 0", name)
 				}
 			}
 			text, err := profiles.New(o)
@@ -71,9 +71,8 @@ only by you.`,
 // optionProblems tells what is wrong with the flags of "profile new". The file
 // and line of a problem mean nothing here: there is no file yet.
 func optionProblems(problems profiles.Problems) error {
-	f := &failure{code: exitUsage, err: fmt.Errorf("no profile can be made of this: %s",
-		output.Count(len(problems), "problem")),
-		hint: helpHint("profile new")}
+	f := exit.New(exit.BadUsage, fmt.Errorf("no profile can be made of this: %s",
+		output.Count(len(problems), "problem")), helpHint("profile new"))
 	for _, p := range problems {
 		line := p.What
 		if p.Key != "" {
@@ -82,7 +81,7 @@ func optionProblems(problems profiles.Problems) error {
 		if p.Accepted != "" {
 			line += "; accepted: " + p.Accepted
 		}
-		f.lines = append(f.lines, line)
+		f.Lines = append(f.Lines, line)
 	}
 	return f
 }
@@ -102,12 +101,12 @@ works only in an unusual setup gets a warning.`,
 			}
 			if problems := (profiles.Problems)(nil); errors.As(err, &problems) {
 				// The lines are all there is to say.
-				f := silent(exitUsage)
+				f := exit.Silent(exit.BadUsage)
 				for _, problem := range problems {
-					f.lines = append(f.lines, problem.Error())
+					f.Lines = append(f.Lines, problem.Error())
 				}
 				if newer := newerKeyHint(problems); newer != "" {
-					f.lines = append(f.lines, "  hint: "+newer)
+					f.Lines = append(f.Lines, "  hint: "+newer)
 				}
 				return f
 			}
@@ -122,21 +121,12 @@ works only in an unusual setup gets a warning.`,
 	}
 }
 
-// newerKeyHint is for an unknown key that does not look like a typing mistake; "" if there is none.
-func newerKeyHint(problems profiles.Problems) string {
-	if !slices.ContainsFunc(problems, func(p profiles.Problem) bool { return p.Unknown && p.Meant == "" }) {
-		return ""
-	}
-	return "an unknown key may belong to a newer version of Muster than this one (" + buildVersion() +
-		"): upgrade, or put a # before the key"
-}
-
 // loadProfile reads a profile that the user named; that it is not there is the
 // user's mistake.
 func loadProfile(path string) (*profiles.Profile, error) {
 	p, err := profiles.Load(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, usage(`"agent profile new" writes one`, "%w", err)
+		return nil, exit.Usage(`"agent profile new" writes one`, "%w", err)
 	}
 	return p, err
 }
@@ -169,7 +159,7 @@ that only you can read.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out != "" && !joinOnly && !full {
-				return usage(helpHint("profile show"), "--out needs --join-only or --full")
+				return exit.Usage(helpHint("profile show"), "--out needs --join-only or --full")
 			}
 			p, err := a.profileToShow(cmd.Context(), args)
 			if err != nil {
@@ -207,12 +197,12 @@ func (a *app) profileToShow(ctx context.Context, args []string) (*profiles.Profi
 	if errors.Is(err, fs.ErrNotExist) {
 		// An agent with directories of its own, of which only --run-dir was given. "join" would set up a second one.
 		if s, asked := a.client().Status(ctx); asked == nil && s.Fleet != nil {
-			return nil, &failure{code: exitFailed,
-				err:  fmt.Errorf("the agent in %s keeps its profile elsewhere: %w", quote.Text(a.global.runDir), err),
-				hint: "add the --config-dir and --state-dir that this agent runs with"}
+			return nil, exit.New(exit.Failed,
+				fmt.Errorf("the agent in %s keeps its profile elsewhere: %w", quote.Text(a.global.runDir), err),
+				"add the --config-dir and --state-dir that this agent runs with")
 		}
-		return nil, &failure{code: exitFailed, err: fmt.Errorf("this board has no profile: %w", err),
-			hint: `"agent join --profile FILE" puts one in place; "agent profile show FILE" shows a file`}
+		return nil, exit.New(exit.Failed, fmt.Errorf("this board has no profile: %w", err),
+			`"agent join --profile FILE" puts one in place; "agent profile show FILE" shows a file`)
 	}
 	return p, err
 }
@@ -223,7 +213,7 @@ func (a *app) showWithSecret(p *profiles.Profile, out string) error {
 	text := p.Portable()
 	if out == "" {
 		if !output.IsTerminal(a.stdout) {
-			return usage("add --out FILE, which only you can read",
+			return exit.Usage("add --out FILE, which only you can read",
 				"the profile holds the secret and stdout is not a terminal")
 		}
 		_, err := a.stdout.Write(text)
@@ -231,8 +221,7 @@ func (a *app) showWithSecret(p *profiles.Profile, out string) error {
 	}
 	if err := output.WriteNewFile(out, text); err != nil {
 		if errors.Is(err, fs.ErrExist) {
-			return &failure{code: exitFailed, err: err,
-				hint: "nothing is overwritten: name another file, or remove that one"}
+			return exit.New(exit.Failed, err, "nothing is overwritten: name another file, or remove that one")
 		}
 		return err
 	}

@@ -14,8 +14,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
-	"muster/internal/quote"
+	"muster/cmd/agent/internal/rollouts/orders"
 	"muster/internal/rollout"
 	"muster/internal/settings"
 	"muster/profiles"
@@ -82,7 +83,7 @@ func (a *app) readApplied(ctx context.Context, file string) (p *profiles.Profile
 		// Parse refuses a text that is too long.
 		text, err = io.ReadAll(io.LimitReader(contextReader{ctx, a.stdin}, 1<<20))
 	} else if text, err = profiles.Read(file); errors.Is(err, fs.ErrNotExist) {
-		err = usage(`"agent profile show" prints this board's settings`, "%w", err)
+		err = exit.Usage(`"agent profile show" prints this board's settings`, "%w", err)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -96,67 +97,9 @@ func (a *app) readApplied(ctx context.Context, file string) (p *profiles.Profile
 	return p, text, err
 }
 
-// fleetSettings is what the boards run with.
-type fleetSettings struct {
-	editions control.Editions
-	boards   []settings.Board // this board first
-	gone     []string
-	failed   bool // the boards report that the last edition has failed
-	voters   int
-	database int64 // bytes, on the member with most
-}
-
-func (a *app) readFleetSettings(ctx context.Context) (f fleetSettings, err error) {
-	if f.editions, err = a.client().Editions(ctx); err != nil {
-		return f, err
-	}
-	s, err := a.client().Status(ctx)
-	if err != nil {
-		return f, err
-	}
-	if s.Members == nil {
-		return f, &failure{code: exitRefused, err: errors.New("no quorum of the cluster answers"),
-			hint: `"agent status" says why; "agent join --profile FILE" still changes this board's settings`}
-	}
-	switch r := s.Rollout; {
-	case r == nil:
-	case r.State == rollout.Halted:
-		return f, &failure{code: exitRefused, err: errors.New(r.Text), hint: r.Hint}
-	case r.State == rollout.Running:
-		return f, &failure{code: exitRefused, err: errors.New("another rollout is in progress: " + r.Text),
-			hint: `wait for it with "agent rollout --watch", or stop it with "agent rollout cancel"`}
-	default:
-		f.failed = r.State == rollout.Stopped && r.Newest != nil && r.Newest.State == "failed"
-	}
-	f.database = s.LargestDatabase()
-	for _, m := range s.Members {
-		if !m.Learner {
-			f.voters++
-		}
-	}
-	reports, err := a.client().Reports(ctx)
-	if err != nil {
-		return f, err
-	}
-	f.gone = slices.Concat(reports.Gone, reports.Silent)
-	old := reports.Older
-	for _, r := range reports.Boards {
-		if r.Settings == nil {
-			old = append(old, r.Name)
-		}
-		f.boards = append(f.boards, settings.Board{ID: r.Board, Name: r.Name, Host: r.Host, Values: r.Settings})
-	}
-	if len(old) > 0 {
-		return f, &failure{code: exitRefused,
-			err:  fmt.Errorf("the version on %s has no rollouts", strings.Join(old, ", ")),
-			hint: `upgrade it with apt first, or run "agent join --profile FILE" on each board`}
-	}
-	return f, nil
-}
-
 func (a *app) checkApply(o applyOptions) error {
 	if o.timeout < 0 {
-		return usage("give a duration such as 90s or 5m", "--timeout %v: must be above 0", o.timeout)
+		return badTimeout(o.timeout)
 	}
 	return a.canConfirm(o.yes || o.check)
 }
@@ -169,43 +112,26 @@ func (a *app) applyProfile(ctx context.Context, file string, o applyOptions) err
 	if err != nil {
 		return err
 	}
-	fleet, err := a.readFleetSettings(ctx)
+	fleet, err := orders.ReadFleet(ctx, a.client())
 	if err != nil {
 		return err
 	}
-	if err := objectTo(p, file, profiles.KeyLines(text), fleet); err != nil {
+	if err := orders.AdmitSettings(p, file, profiles.KeyLines(text), fleet); err != nil {
 		return err
 	}
 	values := p.Settings().Only(settings.Rolling)
-	differences := values.Differences(fleet.boards)
-	desired := fleet.editions.Desired
+	differences := values.Differences(fleet.Boards)
+	desired := fleet.Editions.Desired
 	// An edition that changes no living board still reaches those that are off, and ends the report of a failure.
-	lateToo := len(fleet.gone) == 0 && desired.Number == 0 || maps.Equal(values, settings.Values(desired.Values))
-	if len(differences) == 0 && lateToo && !fleet.failed {
+	lateToo := len(fleet.Gone) == 0 && desired.Number == 0 || maps.Equal(values, settings.Values(desired.Values))
+	if len(differences) == 0 && lateToo && !fleet.Failed {
 		return a.sayln("the boards run with these settings already")
 	}
 	shown := changesText(differences, fleet)
-	for _, caution := range p.Cautions(fleet.boards, fleet.voters) {
+	for _, caution := range p.Cautions(fleet.Boards, fleet.Voters) {
 		shown += caution + ".\n"
 	}
 	return a.rollOut(ctx, o, fleet, control.EditionOrder{Values: values}, shown)
-}
-
-// objectTo refuses values that cannot or should not be rolled out. lines has the line of each key in the file.
-func objectTo(p *profiles.Profile, file string, lines map[string]int, fleet fleetSettings) error {
-	objections := p.Objections(lines, fleet.boards, fleet.database)
-	if len(objections) == 0 {
-		return nil
-	}
-	f := &failure{code: exitRefused, err: errors.New("these settings cannot be rolled out"), hint: "no board was changed"}
-	for _, o := range objections {
-		where := quote.Text(file)
-		if line, set := lines[o.Key]; set {
-			where += fmt.Sprint(":", line)
-		}
-		f.lines = append(f.lines, fmt.Sprintf("%s: %s: %s; %s", where, o.Key, o.Why, o.Remedy))
-	}
-	return f
 }
 
 func (a *app) profileBack(ctx context.Context, o applyOptions) error {
@@ -224,20 +150,20 @@ func (a *app) profileBack(ctx context.Context, o applyOptions) error {
 		return a.sayln(fmt.Sprintf("settings edition %d was taken back already; for earlier settings, apply their file",
 			e.Number))
 	}
-	fleet, err := a.readFleetSettings(ctx)
+	fleet, err := orders.ReadFleet(ctx, a.client())
 	if err != nil {
 		return err
 	}
-	if fleet.editions.Desired.Number == 0 {
-		return &failure{code: exitRefused, err: errors.New("there is nothing to go back from"),
-			hint: `the boards run with their profile files; "agent profile apply FILE" changes that`}
+	if fleet.Editions.Desired.Number == 0 {
+		return exit.Refuse("there is nothing to go back from",
+			`the boards run with their profile files; "agent profile apply FILE" changes that`)
 	}
-	values := settings.Values(fleet.editions.Previous.Values)
+	values := settings.Values(fleet.Editions.Previous.Values)
 	file, err := a.profileFile()
 	if err != nil {
 		return err
 	}
-	restored := settings.Values(fleet.editions.Restored)
+	restored := settings.Values(fleet.Editions.Restored)
 	if restored == nil {
 		restored = values // an older agent
 	}
@@ -245,18 +171,18 @@ func (a *app) profileBack(ctx context.Context, o applyOptions) error {
 	if err != nil {
 		return fmt.Errorf("the settings before do not fit this board's profile file: %w", err)
 	}
-	before := fmt.Sprint("edition ", fleet.editions.Previous.Number)
-	boards := fleet.boards
+	before := fmt.Sprint("edition ", fleet.Editions.Previous.Number)
+	boards := fleet.Boards
 	if len(values) == 0 {
 		before, boards = "each board's profile file", boards[:1] // the other files are not known here
 	} else if len(restored.Differing(values)) > 0 {
 		before, boards = before+" with the edits of each board's file", boards[:1]
 	}
-	if err := objectTo(p, before, nil, fleet); err != nil {
+	if err := orders.AdmitSettings(p, before, nil, fleet); err != nil {
 		return err
 	}
 	shown := fleet
-	shown.boards = boards
+	shown.Boards = boards
 	text := changesText(p.Settings().Only(settings.Rolling).Differences(boards), shown)
 	return a.rollOut(ctx, o, fleet, control.EditionOrder{Values: values, Back: true}, "Back to "+before+".\n"+text)
 }
@@ -279,13 +205,13 @@ func (a *app) cancelEdition(ctx context.Context, o applyOptions, e rollout.Editi
 }
 
 // changesText shows what will change, and what the owner should know of it.
-func changesText(differences []settings.Difference, fleet fleetSettings) string {
+func changesText(differences []settings.Difference, fleet orders.Fleet) string {
 	var b strings.Builder
 	t := output.NewTable(&b)
 	fmt.Fprintln(t, "KEY\tNOW\tNEW")
 	var notes []string
 	for _, d := range differences {
-		fmt.Fprintf(t, "%s\t%s\t%s\n", d.Key, d.Before(len(fleet.boards)), d.To)
+		fmt.Fprintf(t, "%s\t%s\t%s\n", d.Key, d.Before(len(fleet.Boards)), d.To)
 		if why := settings.Unproven(d.Key); why != "" {
 			notes = append(notes, "The health check cannot prove "+d.Key+": "+why+".")
 		}
@@ -294,11 +220,11 @@ func changesText(differences []settings.Difference, fleet fleetSettings) string 
 	if len(differences) == 0 {
 		b.Reset()
 		notes = append(notes, "No value changes on the boards that are on.")
-	} else if fleet.voters == 1 {
+	} else if fleet.Voters == 1 {
 		notes = append(notes, "There is one voter, so the cluster stops while that board restarts.")
 	}
-	if len(fleet.gone) > 0 {
-		notes = append(notes, "Boards that are off catch up later: "+strings.Join(fleet.gone, ", ")+".")
+	if len(fleet.Gone) > 0 {
+		notes = append(notes, "Boards that are off catch up later: "+strings.Join(fleet.Gone, ", ")+".")
 	}
 	return b.String() + strings.Join(append(notes, ""), "\n")
 }
@@ -312,16 +238,16 @@ func batchNote(standbys int) string {
 }
 
 // rollOut shows text, asks, orders the edition and follows it.
-func (a *app) rollOut(ctx context.Context, o applyOptions, fleet fleetSettings, order control.EditionOrder,
+func (a *app) rollOut(ctx context.Context, o applyOptions, fleet orders.Fleet, order control.EditionOrder,
 	text string) error {
 	if o.check {
-		return a.sayln(printableLines(text + onlyChecked))
+		return a.sayln(output.Printable(text + onlyChecked))
 	}
-	text += "The boards restart one at a time, and go back if one fails." + batchNote(len(fleet.boards)-fleet.voters)
+	text += "The boards restart one at a time, and go back if one fails." + batchNote(len(fleet.Boards)-fleet.Voters)
 	if err := a.confirm(ctx, o.yes, text); err != nil {
 		return err
 	}
-	order.After = fleet.editions.Newest
+	order.After = fleet.Editions.Newest
 	id, err := a.client().Apply(ctx, order)
 	if err != nil {
 		return refusedRollout(err)
@@ -330,70 +256,20 @@ func (a *app) rollOut(ctx context.Context, o applyOptions, fleet fleetSettings, 
 		return a.sayln(`the order was taken; "agent rollout" shows its progress`)
 	}
 	p, err := a.awaitSettings(ctx, o, id)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case p.Newest.ID != id:
-		return &failure{code: exitFailed, err: errors.New("other settings were ordered at the same time, and won"),
-			hint: `"agent profile show" prints them`}
-	case p.Newest.State == "failed" && p.State == rollout.Stopped:
-		return &failure{code: exitFailed, err: errors.New(p.Text), hint: "all boards are back at the settings before; " + p.Hint}
-	case p.Newest.State == "failed":
-		return &failure{code: exitFailed, err: errors.New("the change was cancelled"),
-			hint: "all boards are back at the settings before"}
+	}
+	late, err := fleet.Outcome(id, p)
+	if err != nil {
+		return err
 	}
 	text = fmt.Sprintf("the boards run settings edition %d", p.Newest.Number)
-	late := fleet.gone // this board may have restarted since, and forgotten them
-	for _, b := range p.Boards {
-		late = slices.DeleteFunc(late, func(name string) bool { return name == b.Name })
-		if b.Step == "off" || b.Step == string(rollout.StepAside) {
-			late = append(late, b.Name)
-		}
-	}
 	if len(late) > 0 {
 		text += "; still to catch up: " + strings.Join(late, ", ")
 	}
-	return a.sayln(printableLines(text))
+	return a.sayln(output.Printable(text))
 }
 
-// verdictSpreads bounds the wait until all boards know that an edition is done. The next order is refused before that.
-const verdictSpreads = 5 * time.Second
-
-// awaitSettings follows an edition until it has a verdict and no board changes any more.
 func (a *app) awaitSettings(ctx context.Context, o applyOptions, id string) (control.Rollout, error) {
-	ctx, stop := untilSignal(ctx)
-	defer stop()
-	waiting := ctx
-	if o.timeout > 0 {
-		var cancel context.CancelFunc
-		waiting, cancel = context.WithTimeout(ctx, o.timeout)
-		defer cancel()
-	}
-	var begun bool // the agent's next pass shows the edition
-	rolled := time.Now()
-	ended := func(p control.Rollout) bool {
-		if begun = begun || p.Newest != nil && (p.Newest.ID == id || p.Newest.State == "open"); !begun || p.Newest == nil {
-			return false
-		}
-		if p.Newest.ID != id {
-			return true // another board's order has won
-		}
-		if p.Newest.State == "open" || p.RollsSettings() {
-			rolled = time.Now()
-		}
-		lags := (p.Newest.State == "failed" || time.Since(rolled) < verdictSpreads) &&
-			slices.ContainsFunc(p.Boards, func(b rollout.BoardProgress) bool { return b.Step == "uninformed" })
-		return p.State == rollout.Halted || p.Newest.State != "open" && !p.RollsSettings() && !lags
-	}
-	const goesOn = `the rollout goes on; "agent rollout" shows it, and "agent rollout cancel" takes it back`
-	switch p := a.followRollout(waiting, ended); {
-	case ctx.Err() != nil:
-		return p, &failure{code: exitFailed, err: errors.New("interrupted"), hint: goesOn}
-	case waiting.Err() != nil:
-		return p, &failure{code: exitTimeout, err: fmt.Errorf("after %v: %s", o.timeout, p.Text), hint: goesOn}
-	case p.State == rollout.Halted:
-		return p, &failure{code: exitFailed, err: errors.New(p.Text), hint: p.Hint}
-	default:
-		return p, nil
-	}
+	return a.awaitRollout(ctx, o.timeout, "takes it back", orders.WatchEdition(id))
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"muster/cmd/agent/internal/output"
 	"muster/profiles"
 )
 
@@ -19,7 +20,7 @@ func flawsOf(path string, service bool) []profiles.Flaw {
 // warnOfFlaws does not refuse: boards run with such profiles, and their owners run "join" again.
 func (a *app) warnOfFlaws(flaws []profiles.Flaw) {
 	for _, f := range flaws {
-		fmt.Fprintln(a.stderr, "agent: warning: "+oneLine(f.Error()))
+		fmt.Fprintln(a.stderr, "agent: warning: "+output.OneLine(f.Error()))
 	}
 }
 
@@ -37,4 +38,13 @@ func (a *app) refuseFlaws(path string) error {
 		return certain
 	}
 	return nil
+}
+
+// newerKeyHint is for an unknown key that does not look like a typing mistake; "" if there is none.
+func newerKeyHint(problems profiles.Problems) string {
+	if !slices.ContainsFunc(problems, func(p profiles.Problem) bool { return p.Unknown && p.Meant == "" }) {
+		return ""
+	}
+	return "an unknown key may belong to a newer version of Muster than this one (" + buildVersion() +
+		"): upgrade, or put a # before the key"
 }

@@ -5,6 +5,7 @@ import (
 
 	"muster/agent/placing"
 	"muster/agent/statedir"
+	"muster/cmd/agent/internal/output"
 	"muster/internal/settings"
 	"muster/profiles"
 )
@@ -13,7 +14,7 @@ import (
 func (a *app) profileFile() (*profiles.Profile, error) {
 	e, err := placing.InEffect(placing.ProfilePath(a.global.configDir), a.global.stateDir)
 	if e.Warning != "" {
-		fmt.Fprintln(a.stderr, "agent: warning: "+oneLine(e.Warning))
+		fmt.Fprintln(a.stderr, "agent: warning: "+output.OneLine(e.Warning))
 	}
 	return e.Profile, err
 }
@@ -39,7 +40,7 @@ func (a *app) overlay(file *profiles.Profile) (p *profiles.Profile, origins map[
 		p, err = file.Overlaid(ruling)
 	}
 	if err != nil {
-		fmt.Fprintln(a.stderr, "agent: warning: "+oneLine("the fleet's settings are left out: "+err.Error()))
+		fmt.Fprintln(a.stderr, "agent: warning: "+output.OneLine("the fleet's settings are left out: "+err.Error()))
 		return file, nil
 	}
 	own := file.Settings()
@@ -51,7 +52,7 @@ func (a *app) overlay(file *profiles.Profile) (p *profiles.Profile, origins map[
 			origins[key] = fmt.Sprintf("from edition %d; the file has %s", o.Edition.Number, own[key])
 		} else {
 			origins[key] = fmt.Sprintf("from the file, changed after edition %d, which has %s", o.Edition.Number,
-				oneLine(edition[key]))
+				output.OneLine(edition[key]))
 		}
 	}
 	return p, origins

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/profiles"
 )
 
@@ -25,15 +26,15 @@ func typedProfile(t *testing.T, more string) string {
 
 func TestProfileCheckReportsWhatCannotWork(t *testing.T) {
 	path := typedProfile(t, "backup: {to: /home/pi}\n")
-	if code, out, errs := newTestApp(t).do(t, "profile", "check", path); code != exitUsage || out != "" ||
+	if code, out, errs := newTestApp(t).do(t, "profile", "check", path); code != exit.BadUsage || out != "" ||
 		!strings.HasPrefix(errs, path+":3: backup.to: the service cannot write") {
 		t.Errorf("exit %d, stdout %q, stderr %q", code, out, errs)
 	}
-	if code, _, errs := newTestApp(t).do(t, "profile", "show", path); code != exitDone {
+	if code, _, errs := newTestApp(t).do(t, "profile", "show", path); code != exit.Done {
 		t.Errorf("the profile cannot be used any more: %s", errs)
 	}
 	path = typedProfile(t, "backup: {to: /backup}\n")
-	if code, out, errs := newTestApp(t).do(t, "profile", "check", path); code != exitDone ||
+	if code, out, errs := newTestApp(t).do(t, "profile", "check", path); code != exit.Done ||
 		!strings.Contains(out, ": ok: ") || !strings.HasPrefix(errs, "agent: warning: "+path+":3: backup.to: ") {
 		t.Errorf("exit %d, stdout %q, stderr %q", code, out, errs)
 	}
@@ -90,7 +91,7 @@ func TestFlagsTakeTheSpellingsOfAProfile(t *testing.T) {
 func TestProfileShowWithOnlyTheRunDirOfAnAgent(t *testing.T) {
 	a := newTestApp(t)
 	serveFake(t, a.runDir, &fakeAgent{status: []control.Status{healthy()}})
-	if code, _, errs := a.do(t, "profile", "show"); code != exitFailed ||
+	if code, _, errs := a.do(t, "profile", "show"); code != exit.Failed ||
 		!strings.Contains(errs, "hint: add the --config-dir and --state-dir") {
 		t.Errorf("exit %d: %s", code, errs)
 	}

@@ -6,13 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	"muster/cmd/agent/internal/exit"
 	"muster/profiles"
 )
 
 func TestProfileNew(t *testing.T) {
 	code, out, errs := newTestApp(t).do(t, "profile", "new", "--cluster", "barn", "--boards", "5", "--voters", "5",
 		"--seed", "10.0.0.211", "--seed", "barn.example:7000")
-	if code != exitDone || errs != "" {
+	if code != exit.Done || errs != "" {
 		t.Fatalf("exit %d: %s", code, errs)
 	}
 	p, err := profiles.Parse("new", []byte(out))
@@ -31,7 +32,7 @@ func TestProfileNew(t *testing.T) {
 
 func TestProfileNewRefusesWhatNoProfileTakes(t *testing.T) {
 	code, out, errs := newTestApp(t).do(t, "profile", "new", "--cluster", "-x", "--boards", "2", "--voters", "3")
-	if code != exitUsage || out != "" {
+	if code != exit.BadUsage || out != "" {
 		t.Errorf("exit %d, stdout %q", code, out)
 	}
 	for _, want := range []string{`cluster: "-x" begins or ends`, "voters: ",
@@ -45,7 +46,7 @@ func TestProfileNewRefusesWhatNoProfileTakes(t *testing.T) {
 func TestProfileCheck(t *testing.T) {
 	path := writeProfile(t, "lab")
 	code, out, errs := newTestApp(t).do(t, "profile", "check", path)
-	if code != exitDone || errs != "" || !strings.HasPrefix(out,
+	if code != exit.Done || errs != "" || !strings.HasPrefix(out,
 		path+": ok: cluster lab, 4 boards, 3 voters, founding auto, fingerprint ") {
 		t.Errorf("exit %d, stdout %q, stderr %q", code, out, errs)
 	}
@@ -56,7 +57,7 @@ func TestProfileCheck(t *testing.T) {
 	}
 	code, out, errs = newTestApp(t).do(t, "profile", "check", bad)
 	lines := strings.Split(strings.TrimSuffix(errs, "\n"), "\n")
-	if code != exitUsage || out != "" || len(lines) != 4 {
+	if code != exit.BadUsage || out != "" || len(lines) != 4 {
 		t.Errorf("exit %d, stdout %q, stderr:\n%s", code, out, errs)
 	}
 	for _, line := range lines {
@@ -77,7 +78,7 @@ func TestUnknownKeyIsRefusedWithAWordOnVersions(t *testing.T) {
 	}
 	for _, args := range [][]string{{"profile", "check", path}, {"join", "--profile", path}} {
 		code, _, errs := newTestApp(t).do(t, args...)
-		if code != exitUsage || !strings.Contains(errs, "future_key: unknown key") ||
+		if code != exit.BadUsage || !strings.Contains(errs, "future_key: unknown key") ||
 			!strings.Contains(errs, "newer version of Muster than this one ("+buildVersion()+")") {
 			t.Errorf("%q: exit %d: %s", args, code, errs)
 		}
@@ -91,7 +92,7 @@ func TestProfileShow(t *testing.T) {
 		t.Fatal(err)
 	}
 	a := newTestApp(t)
-	if code, _, errs := a.do(t, "profile", "show"); code != exitFailed || !strings.Contains(errs,
+	if code, _, errs := a.do(t, "profile", "show"); code != exit.Failed || !strings.Contains(errs,
 		"this board has no profile") {
 		t.Errorf("exit %d: %s", code, errs)
 	}
@@ -100,7 +101,7 @@ func TestProfileShow(t *testing.T) {
 	}
 	for _, args := range [][]string{{"profile", "show"}, {"profile", "show", path}} {
 		code, out, _ := a.do(t, args...)
-		if code != exitDone || !strings.Contains(out, "gossip_port: 7946") || strings.Contains(out, p.Secret.Reveal()) {
+		if code != exit.Done || !strings.Contains(out, "gossip_port: 7946") || strings.Contains(out, p.Secret.Reveal()) {
 			t.Errorf("%q: exit %d:\n%s", args, code, out)
 		}
 	}
@@ -110,10 +111,10 @@ func TestProfileShow(t *testing.T) {
 func TestProfileFullCanFoundAgain(t *testing.T) {
 	path, out := writeProfile(t, "lab"), filepath.Join(t.TempDir(), "kept.yaml")
 	a := newTestApp(t)
-	if code, text, _ := a.do(t, "profile", "show", "--full", path); code != exitUsage || text != "" {
+	if code, text, _ := a.do(t, "profile", "show", "--full", path); code != exit.BadUsage || text != "" {
 		t.Errorf("into a pipe: exit %d: %s", code, text)
 	}
-	if code, _, errs := a.do(t, "profile", "show", "--full", "--out", out, path); code != exitDone {
+	if code, _, errs := a.do(t, "profile", "show", "--full", "--out", out, path); code != exit.Done {
 		t.Fatalf("exit %d: %s", code, errs)
 	}
 	want, err := profiles.Load(path)
@@ -132,13 +133,13 @@ func TestProfileJoinOnlyKeepsTheSecretClose(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, out, errs := newTestApp(t).do(t, "profile", "show", path, "--join-only")
-	if code != exitUsage || out != "" || !strings.Contains(errs, "stdout is not a terminal\n  hint: add --out FILE") {
+	if code != exit.BadUsage || out != "" || !strings.Contains(errs, "stdout is not a terminal\n  hint: add --out FILE") {
 		t.Errorf("exit %d, stdout %q, stderr %q", code, out, errs)
 	}
 
 	file := filepath.Join(t.TempDir(), "join.yaml")
 	code, out, errs = newTestApp(t).do(t, "profile", "show", path, "--join-only", "--out", file)
-	if code != exitDone || errs != "" || strings.Contains(out, p.Secret.Reveal()) {
+	if code != exit.Done || errs != "" || strings.Contains(out, p.Secret.Reveal()) {
 		t.Errorf("exit %d, stdout %q, stderr %q", code, out, errs)
 	}
 	joins, err := profiles.Load(file)
@@ -153,7 +154,7 @@ func TestProfileJoinOnlyKeepsTheSecretClose(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, _, errs = newTestApp(t).do(t, "profile", "show", path, "--join-only", "--out", file)
-	if kept, _ := os.ReadFile(file); code != exitFailed || string(kept) != "mine" ||
+	if kept, _ := os.ReadFile(file); code != exit.Failed || string(kept) != "mine" ||
 		!strings.Contains(errs, "nothing is overwritten") {
 		t.Errorf("exit %d, file %q, stderr %q", code, kept, errs)
 	}

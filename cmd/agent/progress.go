@@ -7,14 +7,12 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/poll"
 )
 
-// pollEvery is how often a verb that waits asks the agent, and pollPlaced how
-// often one that only looks on asks once the board has its place. It then asks for
-// the agent's own reasons, and for the status, which costs each member a new
-// connection, when they are others or pollMembers have gone by.
+// pollPlaced is how often a verb that only looks on asks for the agent's reasons once the board has its place. It asks
+// for the status, which costs each member a new connection, when they have changed or pollMembers has passed.
 const (
-	pollEvery   = 200 * time.Millisecond
 	pollPlaced  = 5 * time.Second
 	pollMembers = time.Minute
 )
@@ -53,6 +51,17 @@ func (a *app) follow(ctx context.Context, said string, say func(string),
 	return a.followWith(ctx, words, said, say, done)
 }
 
+// followOrder is follow for an order that was given at the status before. It returns the last status that is known.
+func (a *app) followOrder(ctx context.Context, timeout time.Duration, before control.Status, say func(string),
+	done func(control.Status) bool) (last control.Status, carriedOut bool) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	if s := a.follow(ctx, words(before), say, done); s != nil {
+		return *s, done(*s)
+	}
+	return before, false
+}
+
 // followWith is follow with other words for a status; "" says nothing.
 func (a *app) followWith(ctx context.Context, words func(control.Status) string, said string, say func(string),
 	done func(control.Status) bool) *control.Status {
@@ -62,7 +71,7 @@ func (a *app) followWith(ctx context.Context, words func(control.Status) string,
 	begun := time.Now()
 	for {
 		// Whoever has waited for hours need not hear of it within the second, and each question costs the members work.
-		pause := min(max(pollEvery, time.Since(begun)/50), pollPlaced)
+		pause := min(max(poll.Often, time.Since(begun)/50), pollPlaced)
 		if done == nil && last != nil && output.Placed(*last) && time.Since(asked) < pollMembers &&
 			sameReasons(ctx, client, *last) {
 			pause = pollPlaced
@@ -102,6 +111,6 @@ func (a *app) progressLines() func(string) {
 	start := a.now()
 	return func(text string) {
 		stamp := fmt.Sprintf("%6.1fs  ", a.now().Sub(start).Seconds())
-		_ = output.Print(a.stdout, stamp+oneLine(text)+"\n", len(stamp))
+		_ = output.Print(a.stdout, stamp+output.OneLine(text)+"\n", len(stamp))
 	}
 }

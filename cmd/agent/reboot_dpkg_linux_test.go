@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"muster/cmd/agent/internal/exit"
 	"muster/internal/rollout"
 )
 
@@ -31,7 +32,7 @@ func forEachDpkgLock(t *testing.T, name string, test func(*testing.T, *rebootRig
 	for _, file := range []string{"lock-frontend", "lock"} {
 		t.Run(name+"/"+file, func(t *testing.T) {
 			r := newRebootRig(t)
-			dir := filepath.Join(r.power.root, "var/lib/dpkg")
+			dir := filepath.Join(r.power.Root, "var/lib/dpkg")
 			if err := os.MkdirAll(dir, 0o755); err != nil {
 				t.Fatal(err)
 			}
@@ -54,7 +55,7 @@ func TestRebootTakesNoTurnWhileDpkgWorks(t *testing.T) {
 				t.Fatal(err)
 			}
 			code, _, errs := r.do(t, strings.Fields("reboot --timeout 1ms "+args)...)
-			if code != exitTimeout || r.noted() != "" || !strings.Contains(errs, "apt or dpkg is at work") {
+			if code != exit.Timeout || r.noted() != "" || !strings.Contains(errs, "apt or dpkg is at work") {
 				t.Errorf("exit %d after %q: %s", code, r.noted(), errs)
 			}
 		})
@@ -83,7 +84,7 @@ func TestRebootWaitsForDpkgInItsTurn(t *testing.T) {
 				}
 			}
 			r.serve(t)
-			if code, _, errs := r.do(t, "reboot", "--", "true"); code != exitDone || r.noted() != want {
+			if code, _, errs := r.do(t, "reboot", "--", "true"); code != exit.Done || r.noted() != want {
 				t.Errorf("exit %d after %q, want %q: %s", code, r.noted(), want, errs)
 			}
 		})
@@ -93,7 +94,7 @@ func TestRebootWaitsForDpkgInItsTurn(t *testing.T) {
 func TestRebootKeepsDpkgOut(t *testing.T) {
 	forEachDpkgLock(t, "until systemd refuses", func(t *testing.T, r *rebootRig, apt aptLock) {
 		var during error
-		r.power.shutdown = func(context.Context, bool) error {
+		r.power.Shutdown = func(context.Context, bool) error {
 			during = apt.set(unix.F_WRLCK)
 			return errors.New("inhibited")
 		}
@@ -111,7 +112,7 @@ func TestRebootWaitsForALockThatCannotBeRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		r.serve(t)
-		if code, _, errs := r.do(t, "reboot", "--timeout", "1ms"); code != exitTimeout || !strings.Contains(errs, "not known") {
+		if code, _, errs := r.do(t, "reboot", "--timeout", "1ms"); code != exit.Timeout || !strings.Contains(errs, "not known") {
 			t.Errorf("exit %d: %s", code, errs)
 		}
 	})

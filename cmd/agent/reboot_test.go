@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/internal/rollout"
 )
 
@@ -45,8 +46,8 @@ func (r *rebootRig) noted() string {
 func newRebootRig(t *testing.T) *rebootRig {
 	r := &rebootRig{testApp: newTestApp(t), status: healthy()}
 	r.status.Rollout = &control.Rollout{State: rollout.Idle}
-	r.power.root = t.TempDir()
-	r.power.shutdown = func(_ context.Context, poweroff bool) error {
+	r.power.Root = t.TempDir()
+	r.power.Shutdown = func(_ context.Context, poweroff bool) error {
 		r.note(map[bool]string{false: "REBOOT", true: "POWEROFF"}[poweroff])
 		return nil
 	}
@@ -81,7 +82,7 @@ func (r *rebootRig) serve(t *testing.T) {
 
 // requires makes a reboot required, under a profile with this reboot section.
 func (r *rebootRig) requires(t *testing.T, section string) {
-	r.power.required = func() bool { return true }
+	r.power.Required = func() bool { return true }
 	_, profile, _ := newTestApp(t).do(t, "profile", "new")
 	profile, _, _ = strings.Cut(profile, "\nreboot:")
 	dir := filepath.Join(r.runDir, "etc")
@@ -106,67 +107,67 @@ func TestReboot(t *testing.T) {
 		code        int
 		steps, says string
 	}{
-		"plain":           {"", nil, exitDone, whole, "rebooting"},
-		"poweroff":        {"--poweroff --yes", nil, exitDone, "wait begin leave POWEROFF", "powering off"},
-		"a command":       {"-- echo --poweroff", nil, exitDone, whole, "\n--poweroff\n"},
-		"one that fails":  {"-- false", nil, exitFailed, "wait begin halt", "false failed: exit status 1"},
-		"no such command": {"-- no-such-program", nil, exitUsage, "", `cannot run "no-such-program"`},
-		"no dashes":       {"now", nil, exitUsage, "", `put "--" before`},
-		"bad timeout":     {"--timeout -1s", nil, exitUsage, "", "must be above 0"},
+		"plain":           {"", nil, exit.Done, whole, "rebooting"},
+		"poweroff":        {"--poweroff --yes", nil, exit.Done, "wait begin leave POWEROFF", "powering off"},
+		"a command":       {"-- echo --poweroff", nil, exit.Done, whole, "\n--poweroff\n"},
+		"one that fails":  {"-- false", nil, exit.Failed, "wait begin halt", "false failed: exit status 1"},
+		"no such command": {"-- no-such-program", nil, exit.BadUsage, "", `cannot run "no-such-program"`},
+		"no dashes":       {"now", nil, exit.BadUsage, "", `put "--" before`},
+		"bad timeout":     {"--timeout -1s", nil, exit.BadUsage, "", "must be above 0"},
 		"not root": {"", func(_ *testing.T, r *rebootRig) { r.service.isRoot = func() bool { return false } },
-			exitFailed, "", "only root"},
-		"no systemd": {"", func(_ *testing.T, r *rebootRig) { r.power.booted = func() bool { return false } },
-			exitFailed, "", "does not run systemd"},
-		"no fleet": {"", func(_ *testing.T, r *rebootRig) { r.status = noProfile() }, exitRefused, "",
+			exit.Failed, "", "only root"},
+		"no systemd": {"", func(_ *testing.T, r *rebootRig) { r.power.Booted = func() bool { return false } },
+			exit.Failed, "", "does not run systemd"},
+		"no fleet": {"", func(_ *testing.T, r *rebootRig) { r.status = noProfile() }, exit.Refused, "",
 			"systemctl reboot"},
-		"an older agent": {"", func(_ *testing.T, r *rebootRig) { r.status.Rollout = nil }, exitRefused, "",
+		"an older agent": {"", func(_ *testing.T, r *rebootRig) { r.status.Rollout = nil }, exit.Refused, "",
 			"agent service restart"},
-		"one voter": {"", func(_ *testing.T, r *rebootRig) { r.status.Members = r.status.Members[:1] }, exitDone, whole,
+		"one voter": {"", func(_ *testing.T, r *rebootRig) { r.status.Members = r.status.Members[:1] }, exit.Done, whole,
 			"the cluster stops"},
-		"never its turn": {"--timeout 1s", func(_ *testing.T, r *rebootRig) { r.answer = neverItsTurn }, exitTimeout,
+		"never its turn": {"--timeout 1s", func(_ *testing.T, r *rebootRig) { r.answer = neverItsTurn }, exit.Timeout,
 			"wait withdraw", "waiting: the voter b is down; switch it on"},
 		"one voter that is starting": {"--timeout 1ms", func(_ *testing.T, r *rebootRig) {
 			r.status.Members, r.status.Fleet.Voters, r.answer = nil, 1, neverItsTurn
-		}, exitTimeout, "wait withdraw", "the cluster stops"},
+		}, exit.Timeout, "wait withdraw", "the cluster stops"},
 		"a voter has just died": {"--timeout 1s", func(_ *testing.T, r *rebootRig) {
 			r.status.Members[1].Healthy = new(false)
-		}, exitTimeout, "wait begin leave withdraw", "machine-2 is not healthy"},
+		}, exit.Timeout, "wait begin leave withdraw", "machine-2 is not healthy"},
 		"refused": {"", func(_ *testing.T, r *rebootRig) {
 			r.answer = func(_ rollout.Request, p *rollout.Reply) { *p = rollout.Reply{Refusal: "it was cancelled"} }
-		}, exitRefused, "wait withdraw", "it was cancelled"},
+		}, exit.Refused, "wait withdraw", "it was cancelled"},
 		"the turn is lost": {"-- echo", func(_ *testing.T, r *rebootRig) {
 			r.answer = func(q rollout.Request, p *rollout.Reply) {
 				if q.Stage == rollout.StageBegin {
 					p.Phase = ""
 				}
 			}
-		}, exitFailed, "wait begin withdraw", "lost its turn"},
+		}, exit.Failed, "wait begin withdraw", "lost its turn"},
 		"systemd refuses": {"", func(_ *testing.T, r *rebootRig) {
-			r.power.shutdown = func(context.Context, bool) error { return errors.New("inhibited") }
-		}, exitFailed, "wait begin leave withdraw", "inhibited"},
+			r.power.Shutdown = func(context.Context, bool) error { return errors.New("inhibited") }
+		}, exit.Failed, "wait begin leave withdraw", "inhibited"},
 
-		"not required": {"--if-required", nil, exitDone, "", "no reboot is required"},
+		"not required": {"--if-required", nil, exit.Done, "", "no reboot is required"},
 		"no profile": {"--if-required", func(_ *testing.T, r *rebootRig) {
-			r.power.required = func() bool { return true }
-		}, exitDone, "", "no profile"},
-		"not allowed":   {"--if-required", requires("{when: never}"), exitDone, "", "reboot.when: never"},
-		"allowed":       {"--if-required", requires("{when: required}"), exitDone, whole, "rebooting"},
-		"in the window": {"--if-required", requires(open), exitDone, whole, "rebooting"},
-		"before it": {"--if-required", requires(`{when: required, window: "03:00-05:00"}`), exitDone, "",
+			r.power.Required = func() bool { return true }
+		}, exit.Done, "", "no profile"},
+		"not allowed":   {"--if-required", requires("{when: never}"), exit.Done, "", "reboot.when: never"},
+		"allowed":       {"--if-required", requires("{when: required}"), exit.Done, whole, "rebooting"},
+		"in the window": {"--if-required", requires(open), exit.Done, whole, "rebooting"},
+		"before it": {"--if-required", requires(`{when: required, window: "03:00-05:00"}`), exit.Done, "",
 			"waits for reboot.window, 03:00-05:00; it is 02:30"},
 		"the clock was never set": {"--if-required", func(t *testing.T, r *rebootRig) {
 			r.requires(t, open)
-			r.power.clockSet = func() bool { return false }
-		}, exitDone, "", "warning: a required reboot waits, because this board's clock was never set"},
+			r.power.ClockSet = func() bool { return false }
+		}, exit.Done, "", "warning: a required reboot waits, because this board's clock was never set"},
 		"the window closes meanwhile": {"--if-required", func(t *testing.T, r *rebootRig) {
 			r.requires(t, open)
 			r.now = func() time.Time { return testNow.Add(time.Duration(len(r.noted())) * time.Hour) }
-		}, exitDone, "wait withdraw", "waits for reboot.window"},
+		}, exit.Done, "wait withdraw", "waits for reboot.window"},
 		"the timer on a halted board": {"--if-required", func(t *testing.T, r *rebootRig) {
 			r.requires(t, open)
 			r.status.Rollout.Text = "the rollout is halted"
 			r.status.Rollout.Boards = []rollout.BoardProgress{{Name: "machine-1", Step: "halted"}}
-		}, exitRefused, "", "halted"},
+		}, exit.Refused, "", "halted"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRebootRig(t)
@@ -184,7 +185,7 @@ func TestReboot(t *testing.T) {
 }
 
 func TestRebootWithoutAgent(t *testing.T) {
-	if code, _, errs := newTestApp(t).do(t, "reboot"); code != exitNoAgent || !strings.Contains(errs, "systemctl reboot") {
+	if code, _, errs := newTestApp(t).do(t, "reboot"); code != exit.NoAgent || !strings.Contains(errs, "systemctl reboot") {
 		t.Errorf("exit %d: %s", code, errs)
 	}
 }
@@ -203,7 +204,7 @@ func TestRebootInterrupted(t *testing.T) {
 			}
 		}
 		r.serve(t)
-		if code := r.run(ctx, strings.Fields(c.args)); code != exitFailed || r.noted() != c.steps {
+		if code := r.run(ctx, strings.Fields(c.args)); code != exit.Failed || r.noted() != c.steps {
 			t.Errorf("%s: exit %d after %q, want %q", c.args, code, r.noted(), c.steps)
 		}
 		interrupt()
@@ -213,15 +214,7 @@ func TestRebootInterrupted(t *testing.T) {
 func TestRebootCommandKeepsItsPipelines(t *testing.T) {
 	r := newRebootRig(t)
 	r.serve(t)
-	if code, _, errs := r.do(t, "reboot", "--", "sh", "-c", "yes | head -n 1"); code != exitDone || errs != "" {
+	if code, _, errs := r.do(t, "reboot", "--", "sh", "-c", "yes | head -n 1"); code != exit.Done || errs != "" {
 		t.Errorf("exit %d: %s", code, errs)
-	}
-}
-
-func TestHardwareClockAgrees(t *testing.T) {
-	for text, want := range map[string]bool{"1000000030\n": true, "42\n": false, "": false} {
-		if got := hardwareClockAgrees(text, time.Unix(1e9, 0)); got != want {
-			t.Errorf("%q: %v", text, got)
-		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 )
@@ -50,11 +51,11 @@ recovery is refused unless you add --replace.`,
 			switch {
 			case how.Cancel && (how.Check || how.From != "" || len(how.Gone) > 0 || how.Replace ||
 				how.OtherFleet):
-				return usage("give --cancel alone", "--cancel calls off an order and takes no other")
+				return exit.Usage("give --cancel alone", "--cancel calls off an order and takes no other")
 			case how.Cancel:
 				return a.cancelRecovery(cmd.Context())
 			case how.From == "" && (how.Replace || how.OtherFleet):
-				return usage("name the snapshot with --from", "--replace and --other-fleet need a snapshot")
+				return exit.Usage("name the snapshot with --from", "--replace and --other-fleet need a snapshot")
 			case how.Check:
 				ctx, stop := untilSignal(cmd.Context())
 				defer stop()
@@ -150,8 +151,7 @@ func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery)
 			if _, err := client.Recover(ctx, check); err != nil {
 				return err
 			}
-			return &failure{code: exitFailed, err: errors.New("the order was called off"),
-				hint: `"agent events" says why`}
+			return exit.Fail("the order was called off", `"agent events" says why`)
 		},
 		did: "the new cluster works; the other boards follow by themselves", not: "the new cluster does not work yet",
 		late: heir.Name +

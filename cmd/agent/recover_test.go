@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 )
 
 // TestRecover says before anything happens which board makes the new cluster, from what, and what is lost.
@@ -21,22 +22,22 @@ func TestRecover(t *testing.T) {
 		code int
 		want []string
 	}{
-		{"the only one with data", nil, &fakeAgent{heir: here, after: []control.Status{works}}, exitDone, []string{
+		{"the only one with data", nil, &fakeAgent{heir: here, after: []control.Status{works}}, exit.Done, []string{
 			"machine-1 will make a new cluster from its data.\nmachine-1 says: it has had no leader for 1m0s.\n" +
 				"Writes that only other boards have are lost.", "the new cluster works"}},
 		{"another board has newer data", []string{"--gone", "pi-4"}, &fakeAgent{heir: there,
-			after: []control.Status{works}}, exitDone, []string{"machine-2 will make a new cluster from its data, " +
+			after: []control.Status{works}}, exit.Done, []string{"machine-2 will make a new cluster from its data, " +
 			"whose last entry is 2/1012; machine-1 (2/1011) has data as well.", "If pi-4 comes back, the old data " +
 			"there is archived."}},
 		{"from a snapshot", []string{"--from", "0007-12"}, &fakeAgent{heir: control.Heir{Name: "machine-1",
-			Here: true}, after: []control.Status{works}}, exitDone, []string{"from snapshot 0007-12",
+			Here: true}, after: []control.Status{works}}, exit.Done, []string{"from snapshot 0007-12",
 			"after that snapshot are lost"}},
-		{"only asked", []string{"--check"}, &fakeAgent{heir: there}, exitDone, []string{"the same command without " +
+		{"only asked", []string{"--check"}, &fakeAgent{heir: there}, exit.Done, []string{"the same command without " +
 			"--check does it", "machine-2 will make"}},
-		{"refused", nil, &fakeAgent{refuse: "the cluster has a quorum"}, exitRefused,
+		{"refused", nil, &fakeAgent{refuse: "the cluster has a quorum"}, exit.Refused,
 			[]string{"refused: the cluster has a quorum"}},
 		{"it takes long", []string{"--timeout", "300ms"}, &fakeAgent{heir: there, after: []control.Status{damaged()}},
-			exitTimeout, []string{"machine-2 goes on with it", "--cancel"}},
+			exit.Timeout, []string{"machine-2 goes on with it", "--cancel"}},
 	} {
 		a := newTestApp(t)
 		tt.fake.status = []control.Status{damaged()}

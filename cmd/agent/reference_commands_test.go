@@ -12,6 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"muster/cmd/agent/internal/exit"
 )
 
 func TestReferenceOfTheCommands(t *testing.T) {
@@ -81,7 +83,7 @@ func commandsMarkdown(root *cobra.Command) string {
 		"terminal; `NO_COLOR` or `TERM=dumb` turns colour off.")
 
 	p.line("## Exit codes\n\n| code | meaning |\n|---|---|")
-	for code, meaning := range exitMeanings {
+	for code, meaning := range exit.Meanings {
 		p.line("| %d | %s |", code, meaning)
 	}
 	p.line("")

@@ -16,6 +16,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/doctor"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 )
 
@@ -63,7 +64,7 @@ existing file is never overwritten.`,
 
 func (a *app) reportToStdout(ctx context.Context) error {
 	if output.IsTerminal(a.stdout) {
-		return usage("redirect it to a file, or name a FILE", "the archive is binary, and standard output is a terminal")
+		return exit.Usage("redirect it to a file, or name a FILE", "the archive is binary, and standard output is a terminal")
 	}
 	summary, err := a.writeReport(ctx, contextWriter{ctx, a.stdout})
 	if err == nil {
@@ -75,24 +76,24 @@ func (a *app) reportToStdout(ctx context.Context) error {
 func (a *app) reportToFile(ctx context.Context, path string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
-		return &failure{code: exitFailed, err: fmt.Errorf("%s exists already", path), hint: "name another FILE"}
+		return exit.New(exit.Failed, fmt.Errorf("%s exists already", path), "name another FILE")
 	} else if err != nil {
-		return &failure{code: exitFailed, err: err, hint: "name a FILE in a directory that you may write to"}
+		return exit.New(exit.Failed, err, "name a FILE in a directory that you may write to")
 	}
 	summary, err := a.writeReport(ctx, f)
 	if err = errors.Join(err, f.Close()); err != nil {
 		_ = os.Remove(path) // half an archive is of no use, and would be in the way of the next one
 		return err
 	}
-	return a.sayln(printableLines("wrote "+path+": ") + summary)
+	return a.sayln(output.Printable("wrote "+path+": ") + summary)
 }
 
 // writeReport writes the archive, and returns which boards it covers.
 func (a *app) writeReport(ctx context.Context, to io.Writer) (summary string, err error) {
 	status, err := a.client().StatusToOrder(ctx)
 	if errors.Is(err, control.ErrNoAgent) && !errors.Is(err, fs.ErrPermission) {
-		return "", &failure{code: exitNoAgent, err: err,
-			hint: `run it on another board; "journalctl -u muster" here says why this agent ended`}
+		return "", exit.New(exit.NoAgent, err,
+			`run it on another board; "journalctl -u muster" here says why this agent ended`)
 	} else if err != nil {
 		return "", err
 	}
@@ -136,8 +137,8 @@ func (a *app) writeReport(ctx context.Context, to io.Writer) (summary string, er
 		return "", errors.New("interrupted")
 	}
 	summary = fmt.Sprintf("complete for %d of %s", whole, output.Count(expected, "board"))
-	summary = printableLines(strings.Join(append([]string{summary}, gaps...), "\n  "))
-	archive.text("README.txt", fmt.Sprintf(reportReadme, printableLines(status.Board.Name), summary))
+	summary = output.Printable(strings.Join(append([]string{summary}, gaps...), "\n  "))
+	archive.text("README.txt", fmt.Sprintf(reportReadme, output.Printable(status.Board.Name), summary))
 	return summary, archive.close()
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/output"
 	"muster/internal/bugreport"
 	"muster/internal/settings"
 )
@@ -45,7 +46,7 @@ func (r *reportArchive) board(b control.BoardSeen, d control.Dossier) {
 		r.json(dir+"versions.json", d.Versions)
 	}
 	if d.Settings != nil {
-		r.text(dir+"settings.txt", printableLines(settings.Values(d.Settings).String()))
+		r.text(dir+"settings.txt", output.Printable(settings.Values(d.Settings).String()))
 	}
 	if d.Log != nil {
 		var log bytes.Buffer

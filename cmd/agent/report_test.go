@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 )
 
 func TestReportLeavesFilesAlone(t *testing.T) {
@@ -22,8 +23,8 @@ func TestReportLeavesFilesAlone(t *testing.T) {
 	if err := os.Symlink(fresh, link); err != nil {
 		t.Fatal(err)
 	}
-	for path, want := range map[string]int{kept: exitFailed, link: exitFailed, dir: exitFailed, fresh: exitNoAgent,
-		filepath.Join(dir, "no", "such"): exitFailed, "": exitUsage, "-": exitNoAgent} {
+	for path, want := range map[string]int{kept: exit.Failed, link: exit.Failed, dir: exit.Failed, fresh: exit.NoAgent,
+		filepath.Join(dir, "no", "such"): exit.Failed, "": exit.BadUsage, "-": exit.NoAgent} {
 		if code, out, errs := newTestApp(t).do(t, "report", path); code != want || out != "" {
 			t.Errorf("%q: exit %d, want %d: %s%s", path, code, want, out, errs)
 		}
@@ -70,7 +71,7 @@ func TestReportDoesNotCountBoardsThatLeft(t *testing.T) {
 	serveFake(t, a.runDir, &fakeAgent{status: []control.Status{s}})
 	code, _, errs := a.do(t, "report", "-")
 	if want := "complete for 0 of 1 board\n  gone: is gone\n  off: has left the fleet, and is not counted\n" +
-		"  idle: has left the fleet, and is not counted\n"; code != exitDone || errs != want {
+		"  idle: has left the fleet, and is not counted\n"; code != exit.Done || errs != want {
 		t.Errorf("exit %d: %s", code, errs)
 	}
 }

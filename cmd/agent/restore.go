@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/duration"
 	"muster/internal/quote"
@@ -177,7 +178,7 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, show
 		}
 	})
 	if err != nil {
-		return &failure{code: exitFailed, err: err, hint: undoHint(done) + again(how, done.Saved) + " to go on"}
+		return exit.New(exit.Failed, err, undoHint(done)+again(how, done.Saved)+" to go on")
 	}
 	what = cmp.Or(restoredText(done), "nothing")
 	if done.Left > 0 {

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 )
 
 // checkSource wants a restore to name exactly one source of old keys.
@@ -18,16 +19,16 @@ func checkSource(cmd *cobra.Command, args []string, revision int64, ago time.Dur
 	const hint = `give one of them; "agent snapshot list" shows the snapshots`
 	switch history := byRevision || byTime; {
 	case !history && len(args) == 0:
-		return usage(hint, "a restore needs a SNAPSHOT, a FILE, --revision or --ago")
+		return exit.Usage(hint, "a restore needs a SNAPSHOT, a FILE, --revision or --ago")
 	case byTime && (len(args) > 0 || byRevision):
-		return usage(hint, "a restore takes only one of --ago and a SNAPSHOT, FILE or --revision")
+		return exit.Usage(hint, "a restore takes only one of --ago and a SNAPSHOT, FILE or --revision")
 	case history && cmd.Flags().Changed("after"):
-		return usage("leave --after out", "--after is for snapshots and the archive, not for the cluster's history")
+		return exit.Usage("leave --after out", "--after is for snapshots and the archive, not for the cluster's history")
 	case byRevision && revision < 1:
-		return usage(`"agent status" shows the present revision`, "--revision is %d, and revisions begin at 1",
+		return exit.Usage(`"agent status" shows the present revision`, "--revision is %d, and revisions begin at 1",
 			revision)
 	case byTime && ago <= 0:
-		return usage("give a time as in --ago 10m", "--ago is %v, and must be above zero", ago)
+		return exit.Usage("give a time as in --ago 10m", "--ago is %v, and must be above zero", ago)
 	}
 	return nil
 }
@@ -37,8 +38,8 @@ func checkSource(cmd *cobra.Command, args []string, revision int64, ago time.Dur
 func (a *app) restoreHistory(ctx context.Context, how control.Restoring, ago time.Duration, yes bool) error {
 	m, err := a.client().Moment(ctx, how.Revision, ago)
 	if errors.Is(err, control.ErrRefused) {
-		return &failure{code: exitRefused, err: err,
-			hint: `nothing was changed; "agent snapshot list" shows the other states that can be restored`}
+		return exit.New(exit.Refused, err,
+			`nothing was changed; "agent snapshot list" shows the other states that can be restored`)
 	}
 	if err != nil {
 		return err

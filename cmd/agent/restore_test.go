@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 )
 
 // fakeRestore finds two keys to set back at revision 42, and lets a test answer the order itself.
@@ -45,7 +46,7 @@ restored: 2 keys set to the old value, except 1 that a client changed first
 an undo works on this board only, and also reverts what clients write from now on
 to undo it: agent restore --prefix '$(my app)/' 0002-50
 `
-	if code != exitDone || !strings.HasSuffix(out, "old value.\n"+want) {
+	if code != exit.Done || !strings.HasSuffix(out, "old value.\n"+want) {
 		t.Errorf("exit %d, %s:\n%s\nwant at the end:\n%s", code, errs, out, want)
 	}
 }
@@ -61,7 +62,7 @@ func TestRestore_SaysWhatAFailureLeftBehind(t *testing.T) {
 			order: func(control.Restoring, func(control.Difference) error) (control.Restored, error) {
 				return end(), errors.New("no leader")
 			}}})
-		if code, _, errs := a.do(t, "restore", "--yes", "0001-7"); code != exitFailed || !strings.Contains(errs, want) {
+		if code, _, errs := a.do(t, "restore", "--yes", "0001-7"); code != exit.Failed || !strings.Contains(errs, want) {
 			t.Errorf("exit %d, %s; want %q", code, errs, want)
 		}
 	}

@@ -13,7 +13,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/poll"
+	"muster/cmd/agent/internal/rollouts/orders"
 	"muster/internal/rollout"
 )
 
@@ -30,7 +33,7 @@ The exit code is 1 if the rollout is halted or has failed.`,
 		Args:    a.knownVerb,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if watch && format == "json" {
-				return usage("leave one of them out", "--watch and -o json exclude each other")
+				return exit.Usage("leave one of them out", "--watch and -o json exclude each other")
 			}
 			p, err := a.client().Rollout(cmd.Context())
 			if err != nil {
@@ -42,16 +45,16 @@ The exit code is 1 if the rollout is halted or has failed.`,
 			if p.State == rollout.Running && (watch || output.IsTerminal(a.stdout)) {
 				ctx, stop := untilSignal(cmd.Context())
 				defer stop()
-				ended := func(p control.Rollout) bool { return p.State != rollout.Running }
+				ended := func(_ context.Context, p control.Rollout) bool { return p.State != rollout.Running }
 				if last := a.followRollout(ctx, ended); last.Informed {
 					p = last
 				}
 			}
-			if _, err := io.WriteString(a.stdout, printableLines(rolloutText(p))); err != nil {
+			if _, err := io.WriteString(a.stdout, output.Printable(rolloutText(p))); err != nil {
 				return err
 			}
 			if p.State == rollout.Halted || p.State == rollout.Stopped {
-				return silent(exitFailed)
+				return exit.Silent(exit.Failed)
 			}
 			return nil
 		},
@@ -97,23 +100,19 @@ func rolloutText(p control.Rollout) string {
 
 // followRollout prints the rollout's news until done is true or ctx ends, and returns the last progress. The agent
 // restarts meanwhile, so errors are ignored.
-func (a *app) followRollout(ctx context.Context, done func(control.Rollout) bool) (last control.Rollout) {
+func (a *app) followRollout(ctx context.Context, done orders.Ended) (last control.Rollout) {
 	say, news := a.progressLines(), rolloutNews{said: map[string]bool{}, busy: a.now()}
-	for tick := time.Tick(pollEvery); ; {
+	for range poll.Every(ctx, poll.Often) {
 		if p, err := a.client().Rollout(ctx); err == nil && p.Informed {
-			if last = p; done(p) {
+			if last = p; done(ctx, p) {
 				return last
 			}
 			for _, line := range news.of(p, a.now()) {
 				say(line)
 			}
 		}
-		select {
-		case <-ctx.Done():
-			return last
-		case <-tick:
-		}
 	}
+	return last
 }
 
 // rolloutNews picks the lines worth printing: one per board, each failure, and a wait that lasts. Badges and readings of
@@ -198,7 +197,7 @@ func (a *app) resume(ctx context.Context, cancel bool, nothing string) error {
 	if err != nil {
 		return refusedRollout(err)
 	}
-	return a.sayln(printableLines(cmp.Or(strings.Join(done, "\n"), nothing)))
+	return a.sayln(output.Printable(cmp.Or(strings.Join(done, "\n"), nothing)))
 }
 
 func (a *app) rolloutConfirmVerb() *cobra.Command {
@@ -228,6 +227,29 @@ func refusedRollout(err error) error {
 		return err
 	}
 	why, hint, _ := strings.Cut(err.Error(), "; ")
-	return &failure{code: exitRefused, err: errors.New(why),
-		hint: cmp.Or(hint, `nothing was changed; "agent rollout" shows the state`)}
+	return exit.Refuse(why, cmp.Or(hint, `nothing was changed; "agent rollout" shows the state`))
+}
+
+// awaitRollout follows a rollout that this command has ordered. cancelling says what "agent rollout cancel" would do.
+func (a *app) awaitRollout(ctx context.Context, timeout time.Duration, cancelling string,
+	ended orders.Ended) (control.Rollout, error) {
+	ctx, stop := untilSignal(ctx)
+	defer stop()
+	waiting := ctx
+	if timeout > 0 {
+		var cancel context.CancelFunc
+		waiting, cancel = context.WithTimeout(ctx, timeout)
+		defer cancel()
+	}
+	goesOn := `the rollout goes on; "agent rollout" shows it, and "agent rollout cancel" ` + cancelling
+	switch p := a.followRollout(waiting, ended); {
+	case ctx.Err() != nil:
+		return p, exit.Fail("interrupted", goesOn)
+	case waiting.Err() != nil:
+		return p, exit.New(exit.Timeout, fmt.Errorf("after %v: %s", timeout, p.Text), goesOn)
+	case p.State == rollout.Halted:
+		return p, exit.Fail(p.Text, p.Hint)
+	default:
+		return p, nil
+	}
 }

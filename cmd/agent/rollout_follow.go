@@ -7,7 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"muster/cmd/agent/internal/follower"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/rollouts/follower"
+	"muster/cmd/agent/internal/rollouts/reboot"
+	"muster/cmd/agent/internal/rollouts/upgrade"
 	"muster/systemd"
 )
 
@@ -20,22 +23,21 @@ func (a *app) rolloutFollowVerb() *cobra.Command {
 		Args:   noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !a.service.isRoot() {
-				return &failure{code: exitFailed, err: errors.New("only root follows a signed order"),
-					hint: "muster-upgrade.service runs this command"}
+				return exit.Fail("only root follows a signed order", "muster-upgrade.service runs this command")
 			}
 			ctx, stop := untilSignal(cmd.Context())
 			defer stop()
 			err := follower.Follower{ConfigDir: a.global.configDir, StateDir: a.global.stateDir,
 				RunDir: a.global.runDir, Version: buildVersion(), Boot: systemd.BootID(),
 				Upgrade: func(ctx context.Context, id, newDeb, oldDeb string) error {
-					return withHint(a.upgrade(ctx, upgradeOptions{newDeb: newDeb, oldDeb: oldDeb, id: id, yes: true}))
+					return withHint(a.upgrade(ctx, upgrade.Options{NewDeb: newDeb, OldDeb: oldDeb, ID: id}, true))
 				},
 				Reboot: func(ctx context.Context, id string, before func() error) error {
-					return withHint(a.reboot(ctx, rebootOptions{id: id, beforeReboot: before}))
+					return withHint(a.reboot(ctx, reboot.Options{ID: id, Before: before}))
 				},
 			}.Run(ctx)
 			if err != nil {
-				return &failure{code: exitFailed, err: err}
+				return &exit.Failure{Code: exit.Failed, Err: err}
 			}
 			return nil
 		},
@@ -44,8 +46,8 @@ func (a *app) rolloutFollowVerb() *cobra.Command {
 
 // withHint puts a failure's hint into its text, which the agent shows as a warning.
 func withHint(err error) error {
-	if f, ok := errors.AsType[*failure](err); ok && f.hint != "" {
-		return fmt.Errorf("%w; %s", err, f.hint)
+	if f, ok := errors.AsType[*exit.Failure](err); ok && f.Hint != "" {
+		return fmt.Errorf("%w; %s", err, f.Hint)
 	}
 	return err
 }

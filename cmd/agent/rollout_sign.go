@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/debfile"
 	"muster/internal/regular"
@@ -66,7 +67,7 @@ takes the packages that the boards run now, for a rollback after a failure.`,
 				*owner.files, args = append(*owner.files, args[owner.from:]...), args[:owner.from]
 			}
 			if len(args) > 0 {
-				return usage(helpHint("rollout sign"), "%q follows neither --new nor --from", args[0])
+				return exit.Usage(helpHint("rollout sign"), "%q follows neither --new nor --from", args[0])
 			}
 			if !cmd.Flags().Changed("serial") {
 				o.serial = a.now().Unix()
@@ -87,15 +88,15 @@ takes the packages that the boards run now, for a rollback after a failure.`,
 func (a *app) signOrder(ctx context.Context, o signOptions) error {
 	switch {
 	case o.cluster == "":
-		return usage("give the value of the key cluster in the boards' profile", "--cluster NAME is missing")
+		return exit.Usage("give the value of the key cluster in the boards' profile", "--cluster NAME is missing")
 	case o.reboot && len(o.news)+len(o.olds) > 0:
-		return usage("sign two orders", "--reboot excludes --new and --from")
+		return exit.Usage("sign two orders", "--reboot excludes --new and --from")
 	case !o.reboot && len(o.news) == 0:
-		return usage(helpHint("rollout sign"), "--new or --reboot is missing")
+		return exit.Usage(helpHint("rollout sign"), "--new or --reboot is missing")
 	case !o.reboot && len(o.olds) == 0:
-		return usage("name the packages that the boards run now: they are the way back", "--from is missing")
+		return exit.Usage("name the packages that the boards run now: they are the way back", "--from is missing")
 	case output.IsTerminal(a.stdout):
-		return usage(`end the command with "> FILE"`, "the order is not written to a terminal")
+		return exit.Usage(`end the command with "> FILE"`, "the order is not written to a terminal")
 	}
 	order, files, err := describeOrder(o)
 	if err != nil {
@@ -127,15 +128,15 @@ func describeOrder(o signOptions) (order signed.Order, files map[signed.Package]
 	for i, file := range slices.Concat(o.news, o.olds) {
 		p, err := signed.Describe(file)
 		if hint := debfile.Hint(err); hint != "" {
-			return order, nil, &failure{code: exitRefused, err: err, hint: hint}
+			return order, nil, exit.New(exit.Refused, err, hint)
 		} else if err != nil {
-			return order, nil, usage("name packages of Muster, as `make deb` writes them", "%w", err)
+			return order, nil, exit.Usage("name packages of Muster, as `make deb` writes them", "%w", err)
 		}
 		if i == 0 {
 			order.Version = p.Version
 		}
 		if i < len(o.news) && p.Version != order.Version {
-			return order, nil, usage("an order installs one version", "--new names the versions %s and %s",
+			return order, nil, exit.Usage("an order installs one version", "--new names the versions %s and %s",
 				order.Version, p.Version)
 		}
 		if files[p] == "" {
@@ -144,11 +145,11 @@ func describeOrder(o signOptions) (order signed.Order, files map[signed.Package]
 	}
 	isOld := func(p signed.Package) bool { return p.Version != order.Version }
 	if !o.reboot && !slices.ContainsFunc(order.Packages, isOld) {
-		return order, nil, usage("name the packages that the boards run now", "--new and --from are both version %s",
+		return order, nil, exit.Usage("name the packages that the boards run now", "--new and --from are both version %s",
 			order.Version)
 	}
 	if err := order.Check(); err != nil {
-		return order, nil, usage(helpHint("rollout sign"), "%w", err)
+		return order, nil, exit.Usage(helpHint("rollout sign"), "%w", err)
 	}
 	return order, files, nil
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/integration/boards"
 	"muster/internal/rollout"
 	"muster/internal/signed"
@@ -99,7 +100,7 @@ func TestOwnerKeyWithAPassphrase(t *testing.T) {
 		strings.Contains(out+errs, "horse") {
 		t.Fatalf("exit %d: %s%s", code, out, errs)
 	}
-	if code, _, errs := onLaptop(t, "rollout sign --cluster lab --reboot"); code != exitUsage {
+	if code, _, errs := onLaptop(t, "rollout sign --cluster lab --reboot"); code != exit.BadUsage {
 		t.Errorf("without the passphrase: exit %d: %s", code, errs)
 	}
 	viewer, terminal := openTerminal(t)
@@ -152,17 +153,17 @@ func TestStartOrder(t *testing.T) {
 		before, after *control.Following
 		code          int
 	}{
-		"have followed the order": {good, here, &control.Following{Package: 5}, exitDone},
+		"have followed the order": {good, here, &control.Following{Package: 5}, exit.Done},
 		"failed on b1": {good, here, &control.Following{Failures: map[string]string{id: "failed on b1"}},
-			exitFailed},
+			exit.Failed},
 		"b1: root said no": {good, here, &control.Following{Troubles: map[string]string{id: "root said no"}},
-			exitFailed},
-		"is not a signed order":     {nil, here, nil, exitRefused},
-		"is truncated":              {good[:len(good)-1500], here, nil, exitRefused},
-		"that was signed":           {bytes.Replace(good, []byte("..YZ"), []byte("!.YZ"), 1), here, nil, exitRefused},
-		"not a package of Muster":   {owner.Bundle(foreign), here, nil, exitRefused},
-		"b1: the order has no pack": {good, &control.Following{Arch: "s390x"}, nil, exitRefused},
-		"b1: the agent takes no":    {good, nil, nil, exitRefused},
+			exit.Failed},
+		"is not a signed order":     {nil, here, nil, exit.Refused},
+		"is truncated":              {good[:len(good)-1500], here, nil, exit.Refused},
+		"that was signed":           {bytes.Replace(good, []byte("..YZ"), []byte("!.YZ"), 1), here, nil, exit.Refused},
+		"not a package of Muster":   {owner.Bundle(foreign), here, nil, exit.Refused},
+		"b1: the order has no pack": {good, &control.Following{Arch: "s390x"}, nil, exit.Refused},
+		"b1: the agent takes no":    {good, nil, nil, exit.Refused},
 	} {
 		a := newTestApp(t)
 		f := &fakeStarter{fakeAgent: &fakeAgent{}, key: owner.Public,
@@ -177,7 +178,7 @@ func TestStartOrder(t *testing.T) {
 		mustWrite(t, "x.rollout", c.file)
 		code, out, errs := a.do(t, "rollout", "start", "x.rollout", "--yes")
 		if l.Close(); code != c.code || !strings.Contains(out+errs, want) ||
-			f.started.Load() != (c.code != exitRefused) {
+			f.started.Load() != (c.code != exit.Refused) {
 			t.Errorf("want %q: exit %d: %s%s", want, code, out, errs)
 		}
 	}

@@ -1,18 +1,18 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/rollouts/orders"
 	"muster/internal/regular"
 	"muster/internal/rollout"
 	"muster/internal/signed"
@@ -43,7 +43,7 @@ command, but the rollout continues.`,
 func (a *app) startOrder(ctx context.Context, file string, o applyOptions) error {
 	f, err := regular.Open(file)
 	if err != nil {
-		return usage(`name the file that "agent rollout sign" wrote`, "%w", err)
+		return exit.Usage(`name the file that "agent rollout sign" wrote`, "%w", err)
 	}
 	defer f.Close()
 	if err := a.checkApply(o); err != nil {
@@ -52,7 +52,7 @@ func (a *app) startOrder(ctx context.Context, file string, o applyOptions) error
 	const copyAgain = `no board was changed; copy the file again, or make it anew with "agent rollout sign"`
 	bundle, err := signed.ReadBundle(f)
 	if err != nil {
-		return &failure{code: exitRefused, err: err, hint: copyAgain}
+		return exit.New(exit.Refused, err, copyAgain)
 	}
 	key, err := a.client().CheckOrder(ctx, bundle.Envelope)
 	if err != nil {
@@ -60,23 +60,22 @@ func (a *app) startOrder(ctx context.Context, file string, o applyOptions) error
 	}
 	order, err := bundle.Unverified() // the agent has just verified it
 	if err == nil {
-		err = bundle.Packages(order, checkPackage)
+		err = bundle.Packages(order, orders.CheckPackage)
 	}
 	if err != nil {
-		return &failure{code: exitRefused, err: err, hint: copyAgain}
+		return exit.New(exit.Refused, err, copyAgain)
 	}
 	reports, err := a.client().Reports(ctx)
 	if err != nil {
 		return err
 	}
-	boards, objections := candidates(order, reports)
-	if objections = append(objections, order.Objections(key, boards)...); len(objections) > 0 {
-		return &failure{code: exitRefused, lines: objections, err: errors.New("not all boards can follow this order"),
-			hint: "no board was changed"}
+	boards, err := orders.Admit(order, key, reports)
+	if err != nil {
+		return err
 	}
 	text := startText(order, boards, reports)
 	if o.check {
-		return a.sayln(printableLines(text + "\n" + onlyChecked))
+		return a.sayln(output.Printable(text + "\n" + onlyChecked))
 	}
 	if err := a.confirm(ctx, o.yes, text); err != nil {
 		return err
@@ -91,45 +90,6 @@ func (a *app) startOrder(ctx context.Context, file string, o applyOptions) error
 		return a.sayln(`the order was taken; "agent rollout" shows its progress`)
 	}
 	return a.awaitOrder(ctx, o, order, bundle.ID(), reports)
-}
-
-// checkPackage makes root's checks of a package before any board is bothered with it.
-func checkPackage(p signed.Package, r io.Reader) error {
-	f, err := os.CreateTemp("", "muster-*.deb")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name())
-	if err := errors.Join(p.Copy(f, r), f.Close()); err != nil {
-		return err
-	}
-	return p.CheckFile(f.Name())
-}
-
-func followedSerial(f *control.Following, kind rollout.Kind) int64 {
-	return signed.Record{Package: f.Package, Reboot: f.Reboot}.Serial(kind)
-}
-
-// candidates returns the living boards, and an objection for those of which too little is known.
-func candidates(order signed.Order, reports control.Reports) (boards []signed.Candidate, objections []string) {
-	old := slices.Clone(reports.Older)
-	for i, r := range reports.Boards {
-		if r.Following == nil {
-			old = append(old, r.Name)
-			continue
-		}
-		b := signed.Board{Version: r.Version, Arch: r.Following.Arch, Followed: followedSerial(r.Following, order.Kind)}
-		boards = append(boards, signed.Candidate{Board: b, Name: r.Name, Keys: r.Settings["owner_keys"], Room: r.Room,
-			Starts: i == 0})
-	}
-	if len(old) > 0 {
-		objections = append(objections, strings.Join(old, ", ")+": the agent takes no signed orders; upgrade it "+
-			"with apt first, or see what `agent status` says there")
-	}
-	if len(reports.Silent) > 0 {
-		objections = append(objections, strings.Join(reports.Silent, ", ")+": no answer in time; try again")
-	}
-	return boards, objections
 }
 
 // startText says what the order will do.
@@ -158,94 +118,17 @@ func startText(order signed.Order, boards []signed.Candidate, reports control.Re
 	return strings.Join(append(lines, last), "\n") + batchNote(len(reports.Boards)-len(voters))
 }
 
-const (
-	askBoardsEvery = time.Second
-	// lagPatience is how long a board may lag while nothing rolls. It covers the spread of the order.
-	lagPatience = 45 * time.Second
-)
-
 // awaitOrder follows the rollout until the living boards have followed the order, or no more of them will.
 func (a *app) awaitOrder(ctx context.Context, o applyOptions, order signed.Order, id string,
 	before control.Reports) error {
-	ctx, stop := untilSignal(ctx)
-	defer stop()
-	waiting := ctx
-	if o.timeout > 0 {
-		var cancel context.CancelFunc
-		waiting, cancel = context.WithTimeout(ctx, o.timeout)
-		defer cancel()
-	}
-	var last orderOutcome
-	var asked time.Time
-	rolled := time.Now()
-	p := a.followRollout(waiting, func(p control.Rollout) bool {
-		if p.State == rollout.Running {
-			rolled = time.Now()
-		}
-		if p.State == rollout.Halted {
-			return true
-		}
-		if p.State == rollout.Running || time.Since(asked) < askBoardsEvery {
-			return false
-		}
-		reports, err := a.client().Reports(waiting)
-		if asked = time.Now(); err != nil {
-			return false
-		}
-		last = outcomeOf(order, id, before, reports)
-		return last.failure != "" || len(last.lagging) == 0 || time.Since(rolled) > lagPatience
-	})
-	const goesOn = `the rollout goes on; "agent rollout" shows it, and "agent rollout cancel" stops it`
-	switch {
-	case ctx.Err() != nil:
-		return &failure{code: exitFailed, err: errors.New("interrupted"), hint: goesOn}
-	case waiting.Err() != nil:
-		return &failure{code: exitTimeout, err: fmt.Errorf("after %v: %s", o.timeout, p.Text), hint: goesOn}
-	case p.State == rollout.Halted:
-		return &failure{code: exitFailed, err: errors.New(p.Text), hint: p.Hint}
-	case last.failure != "":
-		return &failure{code: exitFailed, err: errors.New(last.failure),
-			hint: strings.TrimSuffix("no further board follows this order; "+p.Hint, "; ")}
-	case len(last.unable)+len(last.lagging) > 0:
-		return &failure{code: exitFailed, err: errors.New("not all boards have followed the order"),
-			lines: append(last.unable, last.lagging...), hint: "the order stands, and they follow it when they can"}
+	var last orders.Outcome
+	p, err := a.awaitRollout(ctx, o.timeout, "stops it", last.Watch(a.client(), order, id, before))
+	if err := cmp.Or(err, last.Err(p)); err != nil {
+		return err
 	}
 	text := "all boards that are on have followed the order"
-	if len(last.gone) > 0 {
-		text += "; still to follow: " + strings.Join(last.gone, ", ")
+	if len(last.Gone) > 0 {
+		text += "; still to follow: " + strings.Join(last.Gone, ", ")
 	}
-	return a.sayln(printableLines(text))
-}
-
-// orderOutcome is what the boards say of an order while nothing rolls.
-type orderOutcome struct {
-	failure         string
-	unable, lagging []string // a line for each board
-	gone            []string
-}
-
-func outcomeOf(order signed.Order, id string, before, reports control.Reports) orderOutcome {
-	// An agent that has restarted has forgotten the boards that are off.
-	out := orderOutcome{gone: slices.Concat(before.Gone, reports.Gone)}
-	for _, r := range before.Boards {
-		out.gone = append(out.gone, r.Name)
-	}
-	slices.Sort(out.gone)
-	out.gone = slices.Compact(out.gone)
-	for _, name := range slices.Concat(reports.Silent, reports.Older) {
-		out.lagging = append(out.lagging, name+": it does not answer")
-	}
-	for _, r := range reports.Boards {
-		out.gone = slices.DeleteFunc(out.gone, func(name string) bool { return name == r.Name })
-		switch f := r.Following; {
-		case f != nil && f.Failures[id] != "":
-			out.failure = f.Failures[id]
-		case f != nil && followedSerial(f, order.Kind) >= order.Serial:
-		case f != nil && f.Troubles[id] != "":
-			out.unable = append(out.unable, r.Name+": "+f.Troubles[id])
-		default:
-			out.lagging = append(out.lagging, r.Name+": it has not begun; `agent rollout` there says why")
-		}
-	}
-	return out
+	return a.sayln(output.Printable(text))
 }

@@ -8,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"muster/cmd/agent/internal/exit"
 )
 
 // globals are the flags that every verb takes.
@@ -121,7 +123,7 @@ func (a *app) applyEnvironment(flags *pflag.FlagSet) error {
 			err = a.fromEnvironment(f)
 		}
 		if f.Value.Type() == "string" && f.Value.String() == "" && err == nil {
-			err = usage(helpHint(""), "--%s is empty", f.Name)
+			err = exit.Usage(helpHint(""), "--%s is empty", f.Name)
 		}
 	})
 	return err
@@ -139,7 +141,7 @@ func (a *app) fromEnvironment(f *pflag.Flag) error {
 		return nil
 	}
 	if err := f.Value.Set(value); err != nil {
-		return usage("unset it, or see "+helpHint(""), "environment variable %s=%q: %w", name, value, err)
+		return exit.Usage("unset it, or see "+helpHint(""), "environment variable %s=%q: %w", name, value, err)
 	}
 	return nil
 }
@@ -156,7 +158,7 @@ func (a *app) knownVerb(cmd *cobra.Command, args []string) error {
 		}
 		hint = "did you mean " + strings.Join(near, " or ") + "? " + hint
 	}
-	return usage(hint, "unknown verb %q", args[0])
+	return exit.Usage(hint, "unknown verb %q", args[0])
 }
 
 // helpVerb is "agent help VERB". The one that cobra brings calls an unknown verb
@@ -187,7 +189,7 @@ func flagError(cmd *cobra.Command, err error) error {
 		slices.Contains([]string{"profile", "board"}, unknown.GetSpecifiedName()) {
 		return errNotRemote(verb)
 	}
-	return usage(helpHint(verb), "%w", err)
+	return exit.Usage(helpHint(verb), "%w", err)
 }
 
 // noArgs refuses arguments behind a verb that takes none.

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 )
 
@@ -39,7 +40,7 @@ cluster keeps working in the meantime.`,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if finish && stop {
-				return usage("give one of them", "--finish and --stop exclude each other")
+				return exit.Usage("give one of them", "--finish and --stop exclude each other")
 			}
 			if err := a.checkOrder(o); err != nil {
 				return err

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"muster/agent"
+	"muster/cmd/agent/internal/exit"
 	"muster/internal/bugreport"
 )
 
@@ -56,11 +57,11 @@ func (b *boardFlags) parseAddress() (netip.Addr, error) {
 	}
 	ip, err := netip.ParseAddr(b.address)
 	if err != nil || ip.IsUnspecified() || ip.IsMulticast() {
-		return netip.Addr{}, usage("give one IP address of this board, such as 10.0.0.211",
+		return netip.Addr{}, exit.Usage("give one IP address of this board, such as 10.0.0.211",
 			"--address %s: not an address that others could reach", b.address)
 	}
 	if b.iface != "" {
-		return netip.Addr{}, usage("leave one of them out", "--address and --interface exclude each other")
+		return netip.Addr{}, exit.Usage("leave one of them out", "--address and --interface exclude each other")
 	}
 	return ip.Unmap(), nil
 }
@@ -131,8 +132,8 @@ func (a *app) etcdVerb() *cobra.Command {
 		Hidden: true,
 		Args:   cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if code := a.serveEtcd(cmd.Context(), a.stdin, a.stdout, a.stderr, os.Exit); code != exitDone {
-				return silent(code)
+			if code := a.serveEtcd(cmd.Context(), a.stdin, a.stdout, a.stderr, os.Exit); code != exit.Done {
+				return exit.Silent(code)
 			}
 			return nil
 		},

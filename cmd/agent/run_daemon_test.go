@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"muster/agent"
+	"muster/cmd/agent/internal/exit"
 )
 
 // TestRunRestarts has an agent that was asked to restart: systemd brings it
@@ -19,13 +20,13 @@ func TestRunRestarts(t *testing.T) {
 		code    int
 		becomes []string
 	}{
-		"under systemd": {environ: []string{"NOTIFY_SOCKET=/run/systemd/notify"}, code: exitDone},
-		"anywhere else": {code: exitFailed, // a real exec does not return
+		"under systemd": {environ: []string{"NOTIFY_SOCKET=/run/systemd/notify"}, code: exit.Done},
+		"anywhere else": {code: exit.Failed, // a real exec does not return
 			becomes: append([]string{"/usr/bin/agent"}, os.Args...)},
-		"that it cannot": {failed: errors.New("no such file"), code: exitFailed,
+		"that it cannot": {failed: errors.New("no such file"), code: exit.Failed,
 			becomes: append([]string{"/usr/bin/agent"}, os.Args...)},
-		"not when it ends": {environ: []string{"ENDS=1"}, code: exitDone},
-		"once more": {environ: []string{"MUSTER_STARTED_ANEW=1"}, code: exitFailed,
+		"not when it ends": {environ: []string{"ENDS=1"}, code: exit.Done},
+		"once more": {environ: []string{"MUSTER_STARTED_ANEW=1"}, code: exit.Failed,
 			becomes: append([]string{"/usr/bin/agent"}, os.Args...)},
 	} {
 		t.Run(name, func(t *testing.T) {

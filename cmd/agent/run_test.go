@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"muster/agent"
+	"muster/cmd/agent/internal/exit"
 )
 
 // TestRunReadsTheEnvironment: the service has a file for its environment, and nowhere else to say what a board is.
@@ -21,7 +22,7 @@ func TestRunReadsTheEnvironment(t *testing.T) {
 		"the flag counts": {[]string{"MUSTER_IDENTITY=attic"}, []string{"--identity", "cellar"},
 			"cellar invalid IP", 0, ""},
 		"an address": {environ: []string{"MUSTER_ADDRESS=10.0.0.7"}, want: " 10.0.0.7"},
-		"a bad name": {environ: []string{"MUSTER_NAME=a b"}, code: exitUsage,
+		"a bad name": {environ: []string{"MUSTER_NAME=a b"}, code: exit.BadUsage,
 			says: `environment variable MUSTER_NAME="a b": accepted: 1 to 63 of`},
 	} {
 		a := newTestApp(t)

@@ -18,6 +18,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/snapshots"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 )
 
@@ -87,15 +88,14 @@ any board.`,
 
 func checkAfter(revision int64) error {
 	if revision < 0 {
-		return &failure{code: exitUsage, err: fmt.Errorf("--after %d: a revision is not negative", revision)}
+		return &exit.Failure{Code: exit.BadUsage, Err: fmt.Errorf("--after %d: a revision is not negative", revision)}
 	}
 	return nil
 }
 
 func (a *app) dismissLostWrites(ctx context.Context, args []string) error {
 	if len(args) == 0 {
-		return &failure{code: exitUsage, err: errors.New("--dismiss: the archive entry is missing"),
-			hint: "`agent status` names it"}
+		return exit.New(exit.BadUsage, errors.New("--dismiss: the archive entry is missing"), "`agent status` names it")
 	}
 	if err := a.client().DismissLostWrites(ctx, args[0]); err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 )
 
@@ -46,10 +47,10 @@ func TestSalvage_JSONIsOneIndentedArray(t *testing.T) {
 				t.Fatal(err)
 			}
 			code, out, _ := a.do(t, "salvage", "0001-removed", "-o", "json")
-			if failure == nil && (code != exitDone || out != want.String()) {
+			if failure == nil && (code != exit.Done || out != want.String()) {
 				t.Errorf("exit %d:\n%s\nwant:\n%s", code, out, &want)
 			}
-			if failure != nil && (code != exitFailed || json.Valid([]byte(out))) {
+			if failure != nil && (code != exit.Failed || json.Valid([]byte(out))) {
 				t.Errorf("a list that was cut short passes for a whole one, exit %d:\n%s", code, out)
 			}
 		}
@@ -86,7 +87,7 @@ func TestSalvage_Streams(t *testing.T) {
 				want = "interrupted"
 				interrupt()
 			}
-			if code := wait(); code != exitFailed || !strings.Contains(a.err.String(), want) {
+			if code := wait(); code != exit.Failed || !strings.Contains(a.err.String(), want) {
 				t.Errorf("%s, %s: exit %d: %s", format, end, code, a.err)
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 )
 
 // fakeArchive has one entry, and tells the same of all data that it is asked about.
@@ -75,16 +76,16 @@ func TestSalvage_FromADirectoryOrTheArchive(t *testing.T) {
 	} {
 		f.asked = nil
 		code, out, errs := salvage(arg)
-		if code != exitDone || out != "\"lost\"  revision 7, only here\n" || !slices.Equal(f.asked, []string{want}) {
+		if code != exit.Done || out != "\"lost\"  revision 7, only here\n" || !slices.Equal(f.asked, []string{want}) {
 			t.Errorf("%s: exit %d, %q, %s; asked for %q, want %q", arg, code, out, errs, f.asked, want)
 		}
 	}
 	f.fails = errors.New("there is no room")
-	if code, _, errs := salvage("card"); code != exitFailed || !strings.Contains(errs, "there is no room") {
+	if code, _, errs := salvage("card"); code != exit.Failed || !strings.Contains(errs, "there is no room") {
 		t.Errorf("exit %d: %s", code, errs)
 	}
 	missing := filepath.Join(dir, "missing")
-	if code, _, errs := salvage(missing); code != exitFailed || !strings.Contains(errs, missing) ||
+	if code, _, errs := salvage(missing); code != exit.Failed || !strings.Contains(errs, missing) ||
 		!strings.Contains(errs, "accepted are a directory with member/snap/db") {
 		t.Errorf("exit %d: %s", code, errs)
 	}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/systemd"
 )
@@ -73,8 +75,13 @@ func (a *app) needRoot(verb string) error {
 	if a.service.isRoot() {
 		return nil
 	}
-	return &failure{code: exitFailed, err: errors.New("only root may change the service"),
-		hint: fmt.Sprintf("sudo agent service %s", verb)}
+	return exit.Fail("only root may change the service", "sudo agent service "+verb)
+}
+
+// agentIsService reports whether the agent that answers is the service. Any other shows by the state directory's lock.
+func (a *app) agentIsService(ctx context.Context) bool {
+	service, err := a.service.serves(ctx, control.SocketPath(a.global.runDir))
+	return service && err == nil
 }
 
 // serviceFailure gives an error of the host its exit code and hint.
@@ -84,12 +91,12 @@ func serviceFailure(err error) error {
 	case err == nil:
 		return nil
 	case errors.As(err, &refused):
-		return &failure{code: exitRefused, err: err, hint: refused.Hint}
+		return exit.New(exit.Refused, err, refused.Hint)
 	case errors.Is(err, systemd.ErrNoSystemd):
-		return &failure{code: exitFailed, err: err,
-			hint: `"agent join --profile FILE --foreground" runs the agent here without a service`}
+		return exit.New(exit.Failed, err,
+			`"agent join --profile FILE --foreground" runs the agent here without a service`)
 	}
-	return &failure{code: exitFailed, err: err, hint: `"systemctl status muster" and "journalctl -u muster" tell more`}
+	return exit.New(exit.Failed, err, `"systemctl status muster" and "journalctl -u muster" tell more`)
 }
 
 func (a *app) sayln(text string) error {
@@ -186,7 +193,7 @@ func (a *app) servicePrintVerb() *cobra.Command {
 			}
 			text, err := systemd.Text(unit, bin)
 			if err != nil {
-				return usage("give the path that the program will have, such as --bin /usr/bin/agent", "%w", err)
+				return exit.Usage("give the path that the program will have, such as --bin /usr/bin/agent", "%w", err)
 			}
 			_, err = io.WriteString(a.stdout, text)
 			return err

@@ -17,6 +17,7 @@ import (
 	"muster/agent"
 	"muster/agent/placing"
 	"muster/agent/statedir"
+	"muster/cmd/agent/internal/exit"
 	"muster/internal/linux"
 )
 
@@ -119,8 +120,8 @@ func (a *app) etcdutlInChild(ctx context.Context, args []string) error {
 	child.Env = append(slices.Clip(a.environ), inChildVariable+"=1")
 	child.Stdin, child.Stdout, child.Stderr = a.stdin, a.stdout, a.stderr
 	err := child.Run()
-	if exit := new(exec.ExitError); errors.As(err, &exit) && exit.Exited() {
-		return silent(exit.ExitCode())
+	if ended := new(exec.ExitError); errors.As(err, &ended) && ended.Exited() {
+		return exit.Silent(ended.ExitCode())
 	}
 	return err
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 )
 
@@ -31,9 +31,9 @@ last. --now restarts the service at once, without the lock.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch {
 			case o.timeout <= 0:
-				return usage("give a duration such as 90s or 5m", "--timeout %v: must be above 0", o.timeout)
+				return badTimeout(o.timeout)
 			case o.now && o.noWait:
-				return usage("leave one of them out", "--now and --no-wait exclude each other")
+				return exit.Usage("leave one of them out", "--now and --no-wait exclude each other")
 			case o.now:
 				return a.restartNow(cmd.Context())
 			}
@@ -77,26 +77,22 @@ func (a *app) restartWithLock(ctx context.Context, o restartOptions) error {
 	}
 	say := a.progressLines()
 	say("the agent restarts when the cluster can spare it")
-	waiting, cancel := context.WithTimeout(ctx, o.timeout)
-	defer cancel()
 	restarted := func(s control.Status) bool { return s.Board.AgentRun != before.Board.AgentRun }
-	last := a.follow(waiting, words(before), say, restarted)
+	last, done := a.followOrder(ctx, o.timeout, before, say, restarted)
 	switch {
-	case last != nil && restarted(*last):
+	case done:
 		say("it has restarted, version " + output.OrDash(last.Board.Version))
 		return nil
 	case ctx.Err() != nil:
-		return &failure{code: exitFailed, err: errors.New("interrupted"),
-			hint: `the agent will restart when the cluster can spare it; "agent status" shows its progress`}
-	case last == nil:
-		last = &before
+		return exit.Fail("interrupted",
+			`the agent will restart when the cluster can spare it; "agent status" shows its progress`)
 	}
-	f := &failure{code: exitTimeout, err: fmt.Errorf("after %v the agent has not restarted: %s", o.timeout,
-		waitText(*last)),
-		hint: `the agent will restart when the cluster can spare it; "agent explain" shows what it waits for; ` +
-			`--now does not wait`}
+	f := exit.New(exit.Timeout, fmt.Errorf("after %v the agent has not restarted: %s", o.timeout,
+		waitText(last)),
+		`the agent will restart when the cluster can spare it; "agent explain" shows what it waits for; `+
+			`--now does not wait`)
 	if len(last.Board.Warnings) > 0 {
-		f.hint = strings.Join(last.Board.Warnings, "; ") + "; " + f.hint
+		f.Hint = strings.Join(last.Board.Warnings, "; ") + "; " + f.Hint
 	}
 	return f
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 )
 
 // restarted is a board whose agent was started later.
@@ -33,17 +34,17 @@ func TestServiceRestartInTurn(t *testing.T) {
 		err   string
 	}{
 		"waits for the next agent": {"", &fakeAgent{after: []control.Status{healthy(), clockSet(waits),
-			restarted(healthy())}}, []string{"restart"}, exitDone,
+			restarted(healthy())}}, []string{"restart"}, exit.Done,
 			"the agent restarts when the cluster can spare it\n   0.0s  it has restarted, version 1.3.0\n", ""},
 		"leaves the request": {"--no-wait", &fakeAgent{after: []control.Status{waits}}, []string{"restart"},
-			exitDone, "the agent restarts when the cluster can spare it\n", ""},
+			exit.Done, "the agent restarts when the cluster can spare it\n", ""},
 		"does not get the lock": {"--timeout 300ms", &fakeAgent{after: []control.Status{waits}}, []string{"restart"},
-			exitTimeout, "", "agent: service restart: after 300ms the agent has not restarted: etcd runs with the " +
+			exit.Timeout, "", "agent: service restart: after 300ms the agent has not restarted: etcd runs with the " +
 				"data of this board (waits for the turn of machine-2)\n  hint: it runs the old version since 02:00; " +
 				"the agent will restart when the cluster can spare it; "},
-		"refused": {"", &fakeAgent{refuse: "this board is leaving"}, []string{"restart"}, exitRefused,
+		"refused": {"", &fakeAgent{refuse: "this board is leaving"}, []string{"restart"}, exit.Refused,
 			"", "this board is leaving"},
-		"not known": {"--no-wait", &fakeAgent{fails: true}, []string{"restart"}, exitFailed, "",
+		"not known": {"--no-wait", &fakeAgent{fails: true}, []string{"restart"}, exit.Failed, "",
 			"it is not known whether the agent got the order"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -66,7 +67,7 @@ func TestServiceRestartInTurn(t *testing.T) {
 func TestServiceRestartWithoutAnAgent(t *testing.T) {
 	for _, args := range []string{"--no-wait", ""} {
 		code, out, errs := newTestApp(t).do(t, append([]string{"service", "restart"}, strings.Fields(args)...)...)
-		if code != exitNoAgent || out != "" || !strings.Contains(errs, "no agent answers on this board") {
+		if code != exit.NoAgent || out != "" || !strings.Contains(errs, "no agent answers on this board") {
 			t.Errorf("%q: exit %d, stdout %q, stderr %q", args, code, out, errs)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/systemd"
 )
@@ -61,7 +62,7 @@ func (a *app) serviceStatusVerb() *cobra.Command {
 				_, err = io.WriteString(a.stdout, serviceText(s, output.Palette(a.colour(a.stdout))))
 			}
 			if err == nil && !s.Up() {
-				err = silent(exitNoAgent)
+				err = exit.Silent(exit.NoAgent)
 			}
 			return err
 		},

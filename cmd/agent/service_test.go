@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"muster/cmd/agent/internal/exit"
 	"muster/systemd"
 )
 
@@ -40,20 +41,20 @@ func TestServiceVerbs(t *testing.T) {
 		"install": {args: "install", steps: []string{"install /usr/bin/agent"},
 			out: "the service is installed, runs, and starts at each boot"},
 		"install refused": {args: "install", fails: fmt.Errorf("look: %w", refused),
-			steps: []string{"install /usr/bin/agent"}, code: exitRefused,
+			steps: []string{"install /usr/bin/agent"}, code: exit.Refused,
 			err: "agent: service install: look: it was installed by the package\n  hint: use apt\n"},
 		"install, no space": {args: "install", fails: errors.New("no space"),
-			steps: []string{"install /usr/bin/agent"}, code: exitFailed,
+			steps: []string{"install /usr/bin/agent"}, code: exit.Failed,
 			err: "agent: service install: no space\n  hint: \"systemctl status muster\""},
 		"install, no system": {args: "install", fails: fmt.Errorf("look: %w", systemd.ErrNoSystemd),
-			steps: []string{"install /usr/bin/agent"}, code: exitFailed, err: "--foreground"},
+			steps: []string{"install /usr/bin/agent"}, code: exit.Failed, err: "--foreground"},
 		"uninstall": {args: "uninstall", steps: []string{"uninstall"},
 			out: "/etc/muster and /var/lib/muster stay\n"},
-		"uninstall refused": {args: "uninstall", fails: refused, steps: []string{"uninstall"}, code: exitRefused,
+		"uninstall refused": {args: "uninstall", fails: refused, steps: []string{"uninstall"}, code: exit.Refused,
 			err: "use apt"},
 		"start": {args: "start", steps: []string{"start"}, out: "the service runs\n"},
 		"start fails": {args: "start", fails: errors.New("it is failed"), steps: []string{"start"},
-			code: exitFailed, err: "agent: service start: it is failed\n  hint: "},
+			code: exit.Failed, err: "agent: service start: it is failed\n  hint: "},
 		"stop":        {args: "stop", steps: []string{"stop"}, out: "the service is stopped\n"},
 		"restart now": {args: "restart --now", steps: []string{"restart"}, out: "the service was restarted\n"},
 	} {
@@ -79,7 +80,7 @@ func TestServiceNothingChanged(t *testing.T) {
 		a.asRoot(new(steps), nil)
 		a.service.install = func(context.Context, string) (bool, error) { return false, nil }
 		a.service.uninstall = func(context.Context) (bool, error) { return false, nil }
-		if code, out, errs := a.do(t, "service", verb); code != exitDone || !strings.HasSuffix(out, want) ||
+		if code, out, errs := a.do(t, "service", verb); code != exit.Done || !strings.HasSuffix(out, want) ||
 			errs != "" {
 			t.Errorf("%s: exit %d, stdout %q, stderr %q", verb, code, out, errs)
 		}
@@ -94,7 +95,7 @@ func TestServiceNeedsRoot(t *testing.T) {
 		code, out, errs := a.do(t, strings.Fields("service "+verb)...)
 		what, _, _ := strings.Cut(verb, " ")
 		if want := "agent: service " + what + ": only root may change the service\n  hint: sudo agent service " + verb +
-			"\n"; code != exitFailed || out != "" || errs != want {
+			"\n"; code != exit.Failed || out != "" || errs != want {
 			t.Errorf("%s: exit %d, stdout %q\ngot  %q\nwant %q", verb, code, out, errs, want)
 		}
 		if got := did.list(); got != nil {
@@ -112,18 +113,18 @@ func TestServiceStatus(t *testing.T) {
 		code  int
 		want  string
 	}{
-		"runs": {runs, exitDone, "service   active (running), process 77, started again 2 times by systemd\nunit     " +
+		"runs": {runs, exit.Done, "service   active (running), process 77, started again 2 times by systemd\nunit     " +
 			" /usr/lib/systemd/system/muster.service\n" +
 			"at boot   enabled\nsays      join/standby: all seats are taken\n"},
 		"ended": {systemd.State{Load: "loaded", Unit: "/u", Enabled: "disabled", Active: "inactive",
-			Sub: "dead", Result: "success", Text: "last words"}, exitNoAgent,
+			Sub: "dead", Result: "success", Text: "last words"}, exit.NoAgent,
 			"service   inactive (dead)\nunit      /u\nat boot   disabled\n"},
 		"fails": {systemd.State{Load: "loaded", Unit: "/u", Active: "activating", Sub: "auto-restart",
-			Result: "watchdog", Restarts: 1}, exitNoAgent,
+			Result: "watchdog", Restarts: 1}, exit.NoAgent,
 			"service   activating (auto-restart): watchdog, started again 1 time by systemd\nunit      /u\nat " +
 				"boot   -\n"},
 		"not installed": {systemd.State{Load: "not-found", Active: "inactive", Sub: "dead", Result: "success"},
-			exitNoAgent, "service   not installed\n"},
+			exit.NoAgent, "service   not installed\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := newTestApp(t)
@@ -139,7 +140,7 @@ func TestServiceStatus(t *testing.T) {
 			error) {
 			return systemd.State{}, errors.New("access denied")
 		}
-		if code, out, errs := a.do(t, "service", "status"); code != exitFailed || out != "" ||
+		if code, out, errs := a.do(t, "service", "status"); code != exit.Failed || out != "" ||
 			!strings.Contains(errs, "agent: service status: access denied\n") {
 			t.Errorf("exit %d, stdout %q, stderr %q", code, out, errs)
 		}
@@ -161,7 +162,7 @@ func TestServiceStatusAsJSON(t *testing.T) {
 		a := newTestApp(t)
 		a.service.state = func(context.Context) (systemd.State, error) { return state, nil }
 		code, out, _ := a.do(t, "service", "status", "-o", "json")
-		if wanted := map[bool]int{true: exitDone, false: exitNoAgent}[state.Up()]; code != wanted {
+		if wanted := map[bool]int{true: exit.Done, false: exit.NoAgent}[state.Up()]; code != wanted {
 			t.Errorf("exit %d, want %d", code, wanted)
 		}
 		var got, wanted any
@@ -192,7 +193,7 @@ func TestServicePrint(t *testing.T) {
 			t.Fatal(err)
 		}
 		code, out, errs := newTestApp(t).do(t, append([]string{"service", "print"}, strings.Fields(args)...)...)
-		if code != exitDone || out != want || errs != "" {
+		if code != exit.Done || out != want || errs != "" {
 			t.Errorf("%q: exit %d, stderr %q\n%s", args, code, errs, out)
 		}
 	}
@@ -211,7 +212,7 @@ func TestServiceWrongUsage(t *testing.T) {
 		"service status -o xml":           `accepted: table, json`,
 	} {
 		code, out, errs := newTestApp(t).do(t, strings.Fields(args)...)
-		if code != exitUsage || out != "" || !strings.Contains(errs, want) || !strings.Contains(errs, "\n  hint: ") {
+		if code != exit.BadUsage || out != "" || !strings.Contains(errs, want) || !strings.Contains(errs, "\n  hint: ") {
 			t.Errorf("%s: exit %d, stdout %q, stderr %q", args, code, out, errs)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/snapshots"
 	"muster/bootstrap/etcd"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
 )
@@ -154,8 +155,8 @@ the summary goes to standard error. The snapshot is checked first, in $TMPDIR or
 				s.Name = args[0]
 			}
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				return &failure{code: exitTimeout, err: fmt.Errorf("not done after %v", timeout),
-					hint: "a large database takes longer: give it more with --timeout"}
+				return exit.New(exit.Timeout, fmt.Errorf("not done after %v", timeout),
+					"a large database takes longer: give it more with --timeout")
 			}
 			if err != nil {
 				return err
@@ -173,7 +174,7 @@ the summary goes to standard error. The snapshot is checked first, in $TMPDIR or
 // saveTo writes a snapshot to a new file, which gets its name when it is whole.
 func (a *app) saveTo(ctx context.Context, path string) (control.Snapshot, error) {
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
-		return control.Snapshot{}, usage("choose another name, or remove that file; - is standard output",
+		return control.Snapshot{}, exit.Usage("choose another name, or remove that file; - is standard output",
 			"%s is there already", path)
 	}
 	s, err := a.takeFile(ctx, path+".part")
@@ -216,11 +217,9 @@ func (a *app) whyNoSnapshot(ctx context.Context, err error) error {
 		if a.laptop.fleet != nil {
 			hint = `"agent etcdctl snapshot save FILE", with the same --profile, copies what one member has, unverified`
 		}
-		return &failure{code: exitFailed, hint: hint,
-			err: errors.New("the cluster has no quorum, so no snapshot is known to be current")}
+		return exit.Fail("the cluster has no quorum, so no snapshot is known to be current", hint)
 	case a.laptop.fleet != nil:
-		return &failure{code: exitFailed, err: err,
-			hint: "firewalls must let this machine reach the members' client port"}
+		return exit.New(exit.Failed, err, "firewalls must let this machine reach the members' client port")
 	}
 	return err
 }
@@ -265,7 +264,7 @@ file may be compressed with gzip. Nothing is changed.`,
 
 func (a *app) verify(ctx context.Context, name string) error {
 	if name == standardStream {
-		return usage("write the snapshot to a file, and name that", "standard input cannot be verified")
+		return exit.Usage("write the snapshot to a file, and name that", "standard input cannot be verified")
 	}
 	var revision int64
 	if !isFile(name) {
@@ -307,8 +306,7 @@ twice the database plus 340 MB, and memory for a second etcd.`,
 					return err
 				}
 				if len(list.Here) == 0 {
-					return &failure{code: exitFailed, err: errors.New("this board keeps no snapshot"),
-						hint: `"agent snapshot save" takes one now`}
+					return exit.Fail("this board keeps no snapshot", `"agent snapshot save" takes one now`)
 				}
 				args = []string{list.Here[0].Name}
 			}

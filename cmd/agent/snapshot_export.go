@@ -16,6 +16,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/snapshots"
+	"muster/cmd/agent/internal/exit"
 	"muster/internal/duration"
 	"muster/internal/quote"
 )
@@ -47,7 +48,7 @@ $MUSTER_SNAPSHOT_REVISION.`,
 			const form = "write: agent snapshot export -- COMMAND [ARGUMENT]..."
 			switch {
 			case stop && len(args) > 0:
-				return usage("leave out one of them", "--stop takes no COMMAND")
+				return exit.Usage("leave out one of them", "--stop takes no COMMAND")
 			case stop:
 				if err := a.client().NoteExport(cmd.Context(), control.Export{}); err != nil {
 					return err
@@ -55,15 +56,15 @@ $MUSTER_SNAPSHOT_REVISION.`,
 				_, err := fmt.Fprintln(a.stdout, "the fleet expects no more exports")
 				return err
 			case len(args) == 0:
-				return usage(form, "an export needs a COMMAND")
+				return exit.Usage(form, "an export needs a COMMAND")
 			case cmd.ArgsLenAtDash() != 0:
-				return usage(form, "COMMAND must follow --")
+				return exit.Usage(form, "COMMAND must follow --")
 			case warnAfter < 0 || timeout <= 0:
-				return usage("give a time as in 2h",
+				return exit.Usage("give a time as in 2h",
 					"--warn-after must not be negative, and --timeout must be above zero")
 			}
 			if _, err := exec.LookPath(args[0]); err != nil {
-				return usage("COMMAND runs without a shell; for a pipeline, use: bash -o pipefail -c '…'", "%v", err)
+				return exit.Usage("COMMAND runs without a shell; for a pipeline, use: bash -o pipefail -c '…'", "%v", err)
 			}
 			ctx, end := untilSignal(cmd.Context())
 			defer end()
@@ -71,8 +72,8 @@ $MUSTER_SNAPSHOT_REVISION.`,
 			defer cancel()
 			err := a.export(ctx, args, warnAfter)
 			if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				return &failure{code: exitTimeout, err: fmt.Errorf("not done after %v", timeout),
-					hint: "the export does not count; a large database or a slow link needs a longer --timeout"}
+				return exit.New(exit.Timeout, fmt.Errorf("not done after %v", timeout),
+					"the export does not count; a large database or a slow link needs a longer --timeout")
 			}
 			return err
 		},
@@ -96,8 +97,8 @@ func (a *app) export(ctx context.Context, argv []string, warnAfter time.Duration
 		fmt.Sprintf("MUSTER_SNAPSHOT_REVISION=%d", s.Revision))
 	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, commandGrace
 	if err := feed(cmd, f); err != nil {
-		return &failure{code: exitFailed, err: fmt.Errorf("%s: %w", quote.Text(argv[0]), err),
-			hint: "the export does not count; remove what the command may have left, and run it again"}
+		return exit.New(exit.Failed, fmt.Errorf("%s: %w", quote.Text(argv[0]), err),
+			"the export does not count; remove what the command may have left, and run it again")
 	}
 	done := control.Export{Cluster: s.Cluster, Revision: s.Revision, WarnAfter: warnAfter}
 	if err := a.client().NoteExport(ctx, done); err != nil {
@@ -155,13 +156,13 @@ func (a *app) newestVerified(ctx context.Context, path string) (control.Snapshot
 		return k.Verified() && k.Cluster == control.Known(status.Cluster.ID)
 	})
 	if i < 0 {
-		return s, &failure{code: exitFailed, err: fmt.Errorf("%v; and this board keeps no verified snapshot", why),
-			hint: `"agent snapshot list" names the boards that keep one; run the export there`}
+		return s, exit.New(exit.Failed, fmt.Errorf("%v; and this board keeps no verified snapshot", why),
+			`"agent snapshot list" names the boards that keep one; run the export there`)
 	}
 	if age := status.BackupAge; age != nil && age.Copy.Revision != nil && list.Here[i].Revision < *age.Copy.Revision {
 		// It might replace that copy at the destination.
-		return s, &failure{code: exitFailed, err: fmt.Errorf("%v; and this board's newest snapshot is older than the "+
-			"copy off the boards", why), hint: `nothing was exported; "agent doctor" says what the cluster lacks`}
+		return s, exit.New(exit.Failed, fmt.Errorf("%v; and this board's newest snapshot is older than the "+
+			"copy off the boards", why), `nothing was exported; "agent doctor" says what the cluster lacks`)
 	}
 	s = list.Here[i]
 	fmt.Fprintf(a.stderr, "%s; exporting this board's snapshot %s instead\n", quote.Text(why.Error()),

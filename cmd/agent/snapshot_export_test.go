@@ -5,6 +5,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"muster/cmd/agent/internal/exit"
 )
 
 // TestFeed: a snapshot may be smaller than the pipe's buffer, or larger.
@@ -42,7 +44,7 @@ func TestBackupVerbsCheckTheirArgumentsFirst(t *testing.T) {
 		"restore --yes --ago 10":                  "missing unit",
 		"restore --yes --revision 5 --after 3":    "--after",
 	} {
-		if code, _, errs := newTestApp(t).do(t, strings.Fields(args)...); code != exitUsage || !strings.Contains(errs,
+		if code, _, errs := newTestApp(t).do(t, strings.Fields(args)...); code != exit.BadUsage || !strings.Contains(errs,
 			want) {
 			t.Errorf("%s: exit %d, %s; want %q", args, code, errs, want)
 		}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/linux"
 	"muster/internal/regular"
@@ -23,7 +24,7 @@ const standardStream = "-"
 func (a *app) openSnapshot(ctx context.Context, path string) (io.ReadCloser, error) {
 	if path == standardStream {
 		if output.IsTerminal(a.stdin) {
-			return nil, usage("name the file, or redirect standard input", "a snapshot is not read from a terminal")
+			return nil, exit.Usage("name the file, or redirect standard input", "a snapshot is not read from a terminal")
 		}
 		return io.NopCloser(contextReader{ctx, a.stdin}), nil
 	}
@@ -32,7 +33,7 @@ func (a *app) openSnapshot(ctx context.Context, path string) (io.ReadCloser, err
 		f, err = os.Open(path)
 	}
 	if errors.Is(err, regular.ErrOtherKind) {
-		return nil, &failure{code: exitFailed, err: err, hint: "name a snapshot file, or - for standard input"}
+		return nil, exit.New(exit.Failed, err, "name a snapshot file, or - for standard input")
 	}
 	if err != nil {
 		return nil, err
@@ -47,7 +48,7 @@ func (a *app) openSnapshot(ctx context.Context, path string) (io.ReadCloser, err
 // the snapshot has been checked.
 func (a *app) saveToStdout(ctx context.Context) (control.Snapshot, error) {
 	if output.IsTerminal(a.stdout) {
-		return control.Snapshot{}, usage("redirect it to a file or a command, or name a FILE",
+		return control.Snapshot{}, exit.Usage("redirect it to a file or a command, or name a FILE",
 			"a snapshot is binary, and standard output is a terminal")
 	}
 	s, f, err := a.spool(ctx, a.takeFile)
@@ -69,8 +70,8 @@ func (a *app) spool(ctx context.Context, write func(ctx context.Context, path st
 	tmp, _ := a.getenv("TMPDIR")
 	dir, err := os.MkdirTemp(cmp.Or(tmp, "/var/tmp"), "muster-snapshot-")
 	if err != nil {
-		return control.Snapshot{}, nil, &failure{code: exitFailed, err: fmt.Errorf("temporary copy: %w", err),
-			hint: "set TMPDIR to a directory with room for twice the database"}
+		return control.Snapshot{}, nil, exit.New(exit.Failed, fmt.Errorf("temporary copy: %w", err),
+			"set TMPDIR to a directory with room for twice the database")
 	}
 	defer os.RemoveAll(dir)
 	path := filepath.Join(dir, "snapshot.db")

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 )
 
 // fakeImport reads a snapshot file to its end.
@@ -75,7 +76,7 @@ func TestFileArguments_RefuseWhatIsNoFile(t *testing.T) {
 					want = "accepted are a directory with"
 				}
 				code := a.start(t.Context(), t, append(strings.Fields(verb), path)...)()
-				if code != exitFailed || !strings.Contains(a.err.String(), want) {
+				if code != exit.Failed || !strings.Contains(a.err.String(), want) {
 					t.Errorf("exit %d: %s", code, a.err)
 				}
 			})
@@ -103,10 +104,10 @@ func TestRestore_ReadsAShellsPipe(t *testing.T) {
 			if interrupted { // while the writer stalls
 				<-f.begun
 				interrupt()
-				if code := wait(); code != exitFailed {
+				if code := wait(); code != exit.Failed {
 					t.Errorf("%s, interrupted: exit %d", arg, code)
 				}
-			} else if w.Close(); wait() != exitDone || !bytes.Equal(f.got, sent) {
+			} else if w.Close(); wait() != exit.Done || !bytes.Equal(f.got, sent) {
 				t.Fatalf("%s: %d of %d bytes arrived: %s", arg, len(f.got), len(sent), a.err)
 			}
 		}
@@ -116,7 +117,7 @@ func TestRestore_ReadsAShellsPipe(t *testing.T) {
 func TestSnapshotSave_RefusesATerminal(t *testing.T) {
 	a := newTestApp(t)
 	_, a.stdout = openTerminal(t)
-	if code, _, errs := a.do(t, "snapshot", "save", "-"); code != exitUsage || !strings.Contains(errs, "terminal") {
+	if code, _, errs := a.do(t, "snapshot", "save", "-"); code != exit.BadUsage || !strings.Contains(errs, "terminal") {
 		t.Errorf("exit %d: %s", code, errs)
 	}
 }

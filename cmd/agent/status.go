@@ -10,7 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/poll"
 )
 
 // addOutputFlag adds -o, the form of the output.
@@ -29,7 +31,7 @@ func (a *app) statusVerb() *cobra.Command {
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if watch && format == "json" {
-				return usage("leave one of them out", "--watch and -o json exclude each other")
+				return exit.Usage("leave one of them out", "--watch and -o json exclude each other")
 			}
 			s, err := a.client().Status(cmd.Context())
 			switch {
@@ -64,21 +66,17 @@ func (a *app) watchStatus(ctx context.Context, s control.Status) error {
 			display.Paint(text(display.Room(text)), false)
 		}
 	}
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
 	var err error
-	for {
-		if ctx.Err() != nil {
-			return nil
-		}
-		show(s, err)
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
+	fresh := true // the caller has just read s
+	for range poll.Every(ctx, time.Second) {
+		if !fresh {
 			s, err = client.Status(ctx)
 		}
+		if fresh = false; ctx.Err() == nil {
+			show(s, err)
+		}
 	}
+	return nil
 }
 
 // printWhenNew prints a status unless it says the same as the one before.

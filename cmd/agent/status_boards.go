@@ -21,7 +21,7 @@ const (
 // watchText is the fleet on one screen: whether more may fail, what happens next, and the boards, the gravest first.
 func watchText(s control.Status, err error, height int, now time.Time, p output.Palette) string {
 	if err != nil {
-		return now.Format(time.TimeOnly) + "  " + p.Bad(oneLine(err.Error())) + "\n"
+		return now.Format(time.TimeOnly) + "  " + p.Bad(output.OneLine(err.Error())) + "\n"
 	}
 	s = printable(s)
 	var b strings.Builder

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 )
 
 func situations() map[string]control.Status {
@@ -21,7 +22,7 @@ func TestStatusTable(t *testing.T) {
 			a := newTestApp(t)
 			serveFake(t, a.runDir, &fakeAgent{status: []control.Status{s}})
 			code, out, errs := a.do(t, "status")
-			if code != exitDone || errs != "" {
+			if code != exit.Done || errs != "" {
 				t.Errorf("exit %d, stderr %q", code, errs)
 			}
 			golden(t, "status-"+name+".txt", out)
@@ -33,7 +34,7 @@ func TestStatusJSONIsOneDocumentWithNulls(t *testing.T) {
 	a := newTestApp(t)
 	serveFake(t, a.runDir, &fakeAgent{status: []control.Status{noProfile()}})
 	code, out, errs := a.do(t, "status", "-o", "json")
-	if code != exitDone || errs != "" {
+	if code != exit.Done || errs != "" {
 		t.Fatalf("exit %d, stderr %q", code, errs)
 	}
 	var document map[string]any
@@ -66,9 +67,9 @@ func TestMembers(t *testing.T) {
 			a := newTestApp(t)
 			serveFake(t, a.runDir, &fakeAgent{status: []control.Status{s}})
 			code, out, errs := a.do(t, "members")
-			want := exitDone
+			want := exit.Done
 			if s.Members == nil {
-				want = exitFailed
+				want = exit.Failed
 			}
 			if code != want {
 				t.Errorf("exit %d, want %d", code, want)
@@ -83,7 +84,7 @@ func TestMembersJSON(t *testing.T) {
 	serveFake(t, a.runDir, &fakeAgent{status: []control.Status{healthy()}})
 	code, out, errs := a.do(t, "members", "-o", "json")
 	var members []control.Member
-	if err := json.Unmarshal([]byte(out), &members); err != nil || code != exitDone || errs != "" || len(members) != 3 {
+	if err := json.Unmarshal([]byte(out), &members); err != nil || code != exit.Done || errs != "" || len(members) != 3 {
 		t.Errorf("exit %d, %v, %d members, stderr %q", code, err, len(members), errs)
 	}
 
@@ -97,7 +98,7 @@ func TestMembersJSON(t *testing.T) {
 		if s.Outage != nil {
 			want = "agent: members: no quorum: writes have stopped until machine-2 or machine-3 is back\n"
 		}
-		if code != exitFailed || out != "null\n" || !strings.HasPrefix(errs, want) {
+		if code != exit.Failed || out != "null\n" || !strings.HasPrefix(errs, want) {
 			t.Errorf("%s: exit %d, stdout %q, stderr %q", name, code, out, errs)
 		}
 	}
@@ -118,7 +119,7 @@ func TestExplain(t *testing.T) {
 			a := newTestApp(t)
 			serveFake(t, a.runDir, &fakeAgent{explanation: e})
 			code, out, errs := a.do(t, "explain")
-			if code != exitDone || errs != "" {
+			if code != exit.Done || errs != "" {
 				t.Errorf("exit %d, stderr %q", code, errs)
 			}
 			golden(t, "explain-"+name+".txt", out)
@@ -130,7 +131,7 @@ func TestExplain(t *testing.T) {
 func TestExplainDump(t *testing.T) {
 	a := newTestApp(t)
 	serveFake(t, a.runDir, &fakeAgent{})
-	if code, out, errs := a.do(t, "explain", "--dump"); code != exitDone || out != "{\n  \"Row\": \"restart\"\n}\n" {
+	if code, out, errs := a.do(t, "explain", "--dump"); code != exit.Done || out != "{\n  \"Row\": \"restart\"\n}\n" {
 		t.Errorf("exit %d\n%s%s", code, out, errs)
 	}
 }
@@ -146,7 +147,7 @@ func TestStatusWatchPrintsWhatChanged(t *testing.T) {
 	go func() { done <- a.run(ctx, []string{"status", "--watch"}) }()
 	eventually(t, "the last situation", func() bool { return strings.Contains(a.out.String(), "NO QUORUM") })
 	cancel()
-	if code := <-done; code != exitDone {
+	if code := <-done; code != exit.Done {
 		t.Errorf("exit %d", code)
 	}
 	if n := strings.Count(a.out.String(), "fleet "); n != 3 {

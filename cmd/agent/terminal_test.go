@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 )
 
 // openTerminal makes a pseudo terminal: what is typed into one end and seen
@@ -66,7 +67,7 @@ func TestDemoOnATerminal(t *testing.T) {
 		eventually(t, step.want, func() bool { return strings.Contains(seen.String(), step.want) })
 	}
 	fmt.Fprint(viewer, "q\n")
-	if code := <-done; code != exitDone {
+	if code := <-done; code != exit.Done {
 		t.Errorf("exit %d: %s", code, a.err)
 	}
 	if left := marked(mark); len(left) > 0 {
@@ -86,7 +87,7 @@ func TestColourOnATerminalOnly(t *testing.T) {
 			a.environ = append(a.environ, c.environ)
 			a.stdout = terminal
 			serveFake(t, a.runDir, &fakeAgent{status: []control.Status{healthy()}})
-			if code, _, errs := a.do(t, "status"); code != exitDone {
+			if code, _, errs := a.do(t, "status"); code != exit.Done {
 				t.Fatalf("exit %d: %s", code, errs)
 			}
 			eventually(t, "the last line", func() bool { return strings.Contains(seen.String(), "machine-4 ") })

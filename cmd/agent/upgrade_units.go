@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/bootstrap/etcd"
-	"muster/cmd/agent/internal/upgrade"
+	"muster/cmd/agent/internal/rollouts/upgrade"
 )
 
 // upgradeUnit holds the hidden flags with which root's units and the package's postinst call `agent upgrade`.

@@ -11,6 +11,7 @@ import (
 	"muster/agent"
 	"muster/agent/control"
 	"muster/agent/placing"
+	"muster/cmd/agent/internal/exit"
 	"muster/profiles"
 )
 
@@ -75,7 +76,7 @@ func TestWrongUsage(t *testing.T) {
 		t.Run(c.args, func(t *testing.T) {
 			code, out, errs := newTestApp(t).do(t, strings.Fields(c.args)...)
 			lines := strings.Split(strings.TrimSuffix(errs, "\n"), "\n")
-			if code != exitUsage || out != "" || len(lines) != 2 {
+			if code != exit.BadUsage || out != "" || len(lines) != 2 {
 				t.Fatalf("exit %d, stdout %q, stderr:\n%s", code, out, errs)
 			}
 			if lines[0] != c.want {
@@ -92,7 +93,7 @@ func TestEnvironmentVariables(t *testing.T) {
 	a := newTestApp(t)
 	a.environ = append(a.environ, "MUSTER_LOG_LEVEL=loud")
 	code, _, errs := a.do(t, "version")
-	if code != exitUsage || !strings.HasPrefix(errs,
+	if code != exit.BadUsage || !strings.HasPrefix(errs,
 		`agent: version: environment variable MUSTER_LOG_LEVEL="loud": accepted: trace`) {
 		t.Errorf("exit %d: %s", code, errs)
 	}
@@ -118,7 +119,7 @@ func TestEnvironmentVariables(t *testing.T) {
 			if before {
 				args = append(append([]string{}, c.args...), "version")
 			}
-			if code, _, errs := a.do(t, args...); code != exitDone {
+			if code, _, errs := a.do(t, args...); code != exit.Done {
 				t.Fatalf("%q: exit %d: %s", args, code, errs)
 			}
 			if a.global != c.want {
@@ -134,16 +135,16 @@ func TestExitCodes(t *testing.T) {
 		code int
 		hint string
 	}{
-		{errors.New("broken"), exitFailed, ""},
-		{fmt.Errorf("write: %w", fs.ErrPermission), exitFailed, "run it as root"},
-		{profiles.Problems{{File: "f", Line: 1, What: "is wrong"}}, exitUsage, "profile check"},
-		{fmt.Errorf("ask: %w", control.ErrNoAgent), exitNoAgent, "systemctl status muster"},
-		{fmt.Errorf("%w (%w)", control.ErrNoAgent, fs.ErrPermission), exitNoAgent, "_muster"},
-		{fmt.Errorf("run: %w", agent.ErrSecondAgent), exitRefused, "stop the other agent"},
+		{errors.New("broken"), exit.Failed, ""},
+		{fmt.Errorf("write: %w", fs.ErrPermission), exit.Failed, "run it as root"},
+		{profiles.Problems{{File: "f", Line: 1, What: "is wrong"}}, exit.BadUsage, "profile check"},
+		{fmt.Errorf("ask: %w", control.ErrNoAgent), exit.NoAgent, "systemctl status muster"},
+		{fmt.Errorf("%w (%w)", control.ErrNoAgent, fs.ErrPermission), exit.NoAgent, "_muster"},
+		{fmt.Errorf("run: %w", agent.ErrSecondAgent), exit.Refused, "stop the other agent"},
 		{&placing.ForeignFleetError{Has: profiles.Fleet{Cluster: "barn"}, Wants: profiles.Fleet{Cluster: "lab"}},
-			exitRefused, "empty state directory"},
-		{fmt.Errorf("%w: this board is the only voter", control.ErrRefused), exitRefused, "changed nothing"},
-		{&failure{code: exitTimeout, err: errors.New("late"), hint: "wait"}, exitTimeout, "wait"},
+			exit.Refused, "empty state directory"},
+		{fmt.Errorf("%w: this board is the only voter", control.ErrRefused), exit.Refused, "changed nothing"},
+		{exit.New(exit.Timeout, errors.New("late"), "wait"), exit.Timeout, "wait"},
 	} {
 		a := newTestApp(t)
 		a.daemon = func(context.Context, agent.Config) error { return c.err }
@@ -162,7 +163,7 @@ func TestNamesThatBoardsMayHave(t *testing.T) {
 		a := newTestApp(t)
 		got := ""
 		a.daemon = func(_ context.Context, c agent.Config) error { got = c.Name; return nil }
-		if code, _, errs := a.do(t, "run", "--name", name); code != exitDone || got != name {
+		if code, _, errs := a.do(t, "run", "--name", name); code != exit.Done || got != name {
 			t.Errorf("%s: exit %d, name %q: %s", name, code, got, errs)
 		}
 	}
@@ -172,7 +173,7 @@ func TestNamesThatBoardsMayHave(t *testing.T) {
 			"and '.'\n  hint: ", name)
 		for _, verb := range []string{"run", "join --foreground --profile x"} {
 			code, _, errs := newTestApp(t).do(t, append(strings.Fields(verb), "--name", name)...)
-			if code != exitUsage || !strings.Contains(errs, want) {
+			if code != exit.BadUsage || !strings.Contains(errs, want) {
 				t.Errorf("%s: exit %d\ngot  %s\nwant %s", verb, code, errs, want)
 			}
 		}
@@ -185,9 +186,9 @@ func TestErrorsAreOneLine(t *testing.T) {
 		"agent: run: a; b\n": errors.Join(errors.New("a"), errors.New("b")),
 		"agent: run: stop: a; b: c; d\n": fmt.Errorf("stop: %w: %w", errors.Join(errors.New("a"), errors.New("b")),
 			errors.New("c\r\n\n  d\n")),
-		"agent: run: a; b\n  hint: do e; f\n": &failure{code: exitFailed, err: errors.New("a\nb"), hint: "do e\nf"},
-		"one\ntwo\nagent: run: both: a; b\n": &failure{code: exitFailed, lines: []string{"one", "two"},
-			err: errors.New("both: a\nb")},
+		"agent: run: a; b\n  hint: do e; f\n": exit.Fail("a\nb", "do e\nf"),
+		"one\ntwo\nagent: run: both: a; b\n": &exit.Failure{Code: exit.Failed, Lines: []string{"one", "two"},
+			Err: errors.New("both: a\nb")},
 		"agent: run: this hardware has no serial number, MAC address or machine ID to identify it\n  hint: give the " +
 			"board a name of its own with --identity; for the service, write MUSTER_IDENTITY=NAME into " +
 			"/etc/default/muster\n": fmt.Errorf("%w",
@@ -195,7 +196,7 @@ func TestErrorsAreOneLine(t *testing.T) {
 	} {
 		a := newTestApp(t)
 		a.daemon = func(context.Context, agent.Config) error { return err }
-		if code, _, got := a.do(t, "run"); code != exitFailed || got != want {
+		if code, _, got := a.do(t, "run"); code != exit.Failed || got != want {
 			t.Errorf("%q: exit %d\ngot  %q\nwant %q", err, code, got, want)
 		}
 	}
@@ -205,7 +206,7 @@ func TestNoAgent(t *testing.T) {
 	for _, verb := range []string{"status", "status -o json", "status --watch", "members", "explain", "env",
 		"etcdctl get a", "leave --yes", "yield --yes", "claim --yes"} {
 		code, out, errs := newTestApp(t).do(t, strings.Fields(verb)...)
-		if code != exitNoAgent || out != "" || !strings.Contains(errs, "no agent answers on this board") ||
+		if code != exit.NoAgent || out != "" || !strings.Contains(errs, "no agent answers on this board") ||
 			!strings.Contains(errs, "  hint: ") {
 			t.Errorf("%s: exit %d, stdout %q, stderr %q", verb, code, out, errs)
 		}
@@ -218,7 +219,7 @@ func TestHelp(t *testing.T) {
 		"help-leave.txt":   {"leave", "--help"}, "help-yield.txt": {"yield", "--help"},
 		"help-claim.txt": {"claim", "--help"}} {
 		code, out, errs := newTestApp(t).do(t, args...)
-		if code != exitDone || errs != "" {
+		if code != exit.Done || errs != "" {
 			t.Errorf("%q: exit %d, stderr %q", args, code, errs)
 		}
 		golden(t, name, out)

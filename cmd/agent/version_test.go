@@ -3,6 +3,8 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"muster/cmd/agent/internal/exit"
 )
 
 func TestVersionFlagAndLinkedCommit(t *testing.T) {
@@ -10,7 +12,7 @@ func TestVersionFlagAndLinkedCommit(t *testing.T) {
 	t.Cleanup(func() { version, commit = "", "" })
 	_, verb, _ := newTestApp(t).do(t, "version")
 	code, flag, errs := newTestApp(t).do(t, "--version")
-	if code != exitDone || flag != verb || !strings.HasPrefix(flag, "agent  "+version+"\ncommit "+commit+"\n") {
+	if code != exit.Done || flag != verb || !strings.HasPrefix(flag, "agent  "+version+"\ncommit "+commit+"\n") {
 		t.Errorf("exit %d: %s%s\nthe verb prints:\n%s", code, flag, errs, verb)
 	}
 }
@@ -25,7 +27,7 @@ func TestVersionAndCompletion(t *testing.T) {
 	for shell, want := range map[string]string{"bash": "__start_agent", "zsh": "#compdef agent",
 		"fish": "complete -c agent"} {
 		code, out, errs := newTestApp(t).do(t, "completion", shell)
-		if code != exitDone || errs != "" || !strings.Contains(out, want) {
+		if code != exit.Done || errs != "" || !strings.Contains(out, want) {
 			t.Errorf("%s: exit %d, stderr %q", shell, code, errs)
 		}
 	}
@@ -36,7 +38,7 @@ func TestCompletionUnderTheSecondName(t *testing.T) {
 		"fish": "complete -c muster"} {
 		a := newTestApp(t)
 		a.calledAs = "muster"
-		if code, out, errs := a.do(t, "completion", shell); code != exitDone || !strings.Contains(out, want) {
+		if code, out, errs := a.do(t, "completion", shell); code != exit.Done || !strings.Contains(out, want) {
 			t.Errorf("%s: exit %d, stderr %q", shell, code, errs)
 		}
 	}

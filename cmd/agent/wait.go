@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 )
 
@@ -46,7 +47,7 @@ takes. The rest of the boot does not wait.`,
 				return err
 			}
 			if timeout <= 0 {
-				return usage("give a duration such as 90s or 5m", "--timeout %v: must be above 0", &timeout)
+				return badTimeout(time.Duration(timeout))
 			}
 			return a.wait(cmd.Context(), what, time.Duration(timeout), done)
 		},
@@ -94,7 +95,7 @@ func awaited(what string) (func(control.Status) bool, error) {
 	case counts && err == nil && n > 0:
 		return func(s control.Status) bool { return s.Fleet != nil && s.Fleet.BoardsAlive >= n }, nil
 	}
-	return nil, usage("accepted: quorum, writes, place, or peers= with a number from 1, such as peers=3",
+	return nil, exit.Usage("accepted: quorum, writes, place, or peers= with a number from 1, such as peers=3",
 		"--for %s", what)
 }
 
@@ -108,13 +109,13 @@ func (a *app) wait(ctx context.Context, what string, timeout time.Duration, done
 	case last != nil && done(*last):
 		if clause := outageClause(*last); clause != "" && hasQuorum(*last) {
 			fmt.Fprintf(a.stderr, "agent: wait: warning: %s\n  hint: \"agent wait --for writes\" waits for them\n",
-				oneLine(clause))
+				output.OneLine(clause))
 		}
 		return nil
 	case last == nil:
-		return &failure{code: exitTimeout, err: fmt.Errorf("no agent answered for %v", timeout),
-			hint: `"agent service status" tells whether it runs`}
+		return exit.New(exit.Timeout, fmt.Errorf("no agent answered for %v", timeout),
+			`"agent service status" tells whether it runs`)
 	}
 	why := strings.TrimPrefix(waitText(*last), "no "+what+": ") // the headline may begin with the same words
-	return &failure{code: exitTimeout, err: fmt.Errorf("no %s after %v: %s", what, timeout, why), hint: nextHint(*last)}
+	return exit.New(exit.Timeout, fmt.Errorf("no %s after %v: %s", what, timeout, why), nextHint(*last))
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 )
 
 // TestWait: a script goes on at once where all is well, and learns what is missing where it is not.
@@ -15,22 +16,22 @@ func TestWait(t *testing.T) {
 		code  int
 		err   string
 	}{
-		{"quorum", []control.Status{damaged(), healthy()}, exitDone, ""},
-		{"quorum", []control.Status{damaged()}, exitTimeout, "agent: wait: no quorum after 300ms: writes have " +
+		{"quorum", []control.Status{damaged(), healthy()}, exit.Done, ""},
+		{"quorum", []control.Status{damaged()}, exit.Timeout, "agent: wait: no quorum after 300ms: writes have " +
 			"stopped until machine-2 or machine-3 is back; on this board: the data directory"},
-		{"quorum", []control.Status{quotaReached()}, exitDone, "warning: writes have stopped: the database has reached"},
-		{"writes", []control.Status{quotaReached()}, exitTimeout, "no writes after 300ms: writes have stopped: the database"},
-		{"writes 1m", []control.Status{damaged(), quotaReached(), healthy()}, exitDone, ""},
-		{"place", []control.Status{healthy()}, exitDone, ""},
-		{"place", []control.Status{damaged()}, exitTimeout, "no place after 300ms"},
-		{"peers=1", []control.Status{healthy()}, exitDone, ""},
-		{"peers=99", []control.Status{healthy()}, exitTimeout, "no peers=99 after 300ms"},
-		{"peers=0", nil, exitUsage, "accepted: quorum, writes, place, or peers="},
-		{"leader", nil, exitUsage, "--for leader"},
-		{"quorum", nil, exitTimeout, "no agent answered for 300ms"},
-		{"quorum infinity", []control.Status{damaged(), healthy()}, exitDone, ""},
-		{"quorum 0s", nil, exitUsage, "--timeout 0s: must be above 0"},
-		{"quorum ever", nil, exitUsage, `invalid duration "ever"`},
+		{"quorum", []control.Status{quotaReached()}, exit.Done, "warning: writes have stopped: the database has reached"},
+		{"writes", []control.Status{quotaReached()}, exit.Timeout, "no writes after 300ms: writes have stopped: the database"},
+		{"writes 1m", []control.Status{damaged(), quotaReached(), healthy()}, exit.Done, ""},
+		{"place", []control.Status{healthy()}, exit.Done, ""},
+		{"place", []control.Status{damaged()}, exit.Timeout, "no place after 300ms"},
+		{"peers=1", []control.Status{healthy()}, exit.Done, ""},
+		{"peers=99", []control.Status{healthy()}, exit.Timeout, "no peers=99 after 300ms"},
+		{"peers=0", nil, exit.BadUsage, "accepted: quorum, writes, place, or peers="},
+		{"leader", nil, exit.BadUsage, "--for leader"},
+		{"quorum", nil, exit.Timeout, "no agent answered for 300ms"},
+		{"quorum infinity", []control.Status{damaged(), healthy()}, exit.Done, ""},
+		{"quorum 0s", nil, exit.BadUsage, "--timeout 0s: must be above 0"},
+		{"quorum ever", nil, exit.BadUsage, `invalid duration "ever"`},
 	} {
 		a := newTestApp(t)
 		if tt.shows != nil {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 )
 
 func TestYield(t *testing.T) {
@@ -28,15 +29,15 @@ func TestYield(t *testing.T) {
 				"This board, machine-1, is in the state \"data damaged\": the data directory is damaged: a record of the log " +
 					"is torn.\nIts data is archived, never deleted",
 				"this board is a standby of cluster lab", "the data is archived; this board goes on as an empty one"}},
-		"nothing to give up": {before: healthy(), fake: &fakeAgent{refuse: nothing}, code: exitRefused,
+		"nothing to give up": {before: healthy(), fake: &fakeAgent{refuse: nothing}, code: exit.Refused,
 			err: "agent: yield: refused: " + nothing + "\n  hint: this order changed nothing"},
-		"not known": {before: damaged(), fake: &fakeAgent{fails: true}, code: exitFailed,
+		"not known": {before: damaged(), fake: &fakeAgent{fails: true}, code: exit.Failed,
 			err: "hint: it is not known whether the agent got the order"},
-		"timed out": {before: damaged(), fake: &fakeAgent{after: []control.Status{damaged()}}, code: exitTimeout,
+		"timed out": {before: damaged(), fake: &fakeAgent{after: []control.Status{damaged()}}, code: exit.Timeout,
 			err: "agent: yield: after 300ms the data has not been archived: no quorum: writes have stopped until " +
 				"machine-2 or machine-3 is back; on this board: the data directory is damaged: a record of the log " +
 				"is torn (waits for machine-2, machine-3)\n  hint: switch them on; the agent has"},
-		"works again": {before: damaged(), fake: &fakeAgent{after: []control.Status{well}}, code: exitTimeout,
+		"works again": {before: damaged(), fake: &fakeAgent{after: []control.Status{well}}, code: exit.Timeout,
 			err: "after 300ms the data has not been archived: etcd runs with the data of this board\n" +
 				"  hint: the agent has dropped the order"},
 	} {
@@ -46,11 +47,11 @@ func TestYield(t *testing.T) {
 			f.status, f.ordered = []control.Status{c.before}, did.note
 			serveFake(t, a.runDir, f)
 			args := []string{"yield", "--yes"}
-			if c.code == exitTimeout {
+			if c.code == exit.Timeout {
 				args = append(args, "--timeout", "300ms")
 			}
 			code, out, errs := a.do(t, args...)
-			if code != c.code || !strings.Contains(errs, c.err) || code == exitDone && errs != "" {
+			if code != c.code || !strings.Contains(errs, c.err) || code == exit.Done && errs != "" {
 				t.Errorf("exit %d, want %d: %s", code, c.code, errs)
 			}
 			for _, want := range c.out {
@@ -76,7 +77,7 @@ func TestYieldInterrupted(t *testing.T) {
 	go func() { done <- a.run(ctx, []string{"yield", "--yes"}) }()
 	eventually(t, "progress", func() bool { return strings.Contains(a.out.String(), during.Board.Why) })
 	cancel()
-	if code := <-done; code != exitFailed || !strings.Contains(a.err.String(),
+	if code := <-done; code != exit.Failed || !strings.Contains(a.err.String(),
 		"agent: yield: interrupted\n  hint: the order was taken") {
 		t.Errorf("exit %d: %s", code, a.err)
 	}

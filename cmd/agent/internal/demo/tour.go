@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/poll"
 )
 
 // tourTimeout limits one step of the tour. An election takes about a second, and longer on a slow machine.
@@ -127,19 +128,13 @@ func (f *fleet) expect(ctx context.Context, b *board, value string) error {
 func (f *fleet) retry(ctx context.Context, step func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, tourTimeout)
 	defer cancel()
-	for {
-		err := step(ctx)
-		if err == nil {
-			return nil
-		}
-		pause := time.NewTimer(retryPause)
-		select {
-		case <-ctx.Done():
-			pause.Stop()
-			return err
-		case <-pause.C:
+	var err error
+	for range poll.Every(ctx, retryPause) {
+		if err = step(ctx); err == nil {
+			break
 		}
 	}
+	return err
 }
 
 // etcdctl runs the agent's own etcdctl on the board, as an owner would.

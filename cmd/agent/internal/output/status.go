@@ -1,6 +1,8 @@
 package output
 
-import "muster/agent/control"
+import (
+	"muster/agent/control"
+)
 
 // StateLeave is the state of a board that is leaving or has left.
 const StateLeave = "leave"
@@ -43,4 +45,14 @@ func SeatCount(s control.Status) string {
 		text += ", " + Count(standbys, "standby")
 	}
 	return text
+}
+
+// Voters counts the voting members; 0 without a quorum, when no member is known.
+func Voters(s control.Status) (n int) {
+	for _, m := range s.Members {
+		if !m.Learner {
+			n++
+		}
+	}
+	return n
 }

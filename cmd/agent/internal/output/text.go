@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"text/tabwriter"
+
+	"muster/internal/quote"
 )
 
 // Count formats a number with a regular noun: "1 board", "2 boards".
@@ -52,4 +55,24 @@ func WriteNewFile(path string, data []byte) error {
 		_ = os.Remove(path)
 	}
 	return err
+}
+
+// OneLine keeps the promised form: errors.Join puts each error on a line. Other control characters are escaped.
+func OneLine(text string) string {
+	var parts []string
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); line != "" {
+			parts = append(parts, quote.Text(line))
+		}
+	}
+	return strings.Join(parts, "; ")
+}
+
+// Printable escapes control characters in a text of several lines.
+func Printable(text string) string {
+	lines := strings.Split(text, "\n")
+	for i, line := range lines {
+		lines[i] = quote.Text(line)
+	}
+	return strings.Join(lines, "\n")
 }

@@ -15,7 +15,7 @@ import (
 
 // TestReleasedFilesOpen reads root's files and the agent's record on the cards of each release that had upgrades.
 func TestReleasedFilesOpen(t *testing.T) {
-	cards, _ := filepath.Glob("../../../../releases/*/board*.tar.gz")
+	cards, _ := filepath.Glob("../../../../../releases/*/board*.tar.gz")
 	outcomes := map[Step]int{}
 	for _, card := range cards {
 		root := t.TempDir()

@@ -18,6 +18,7 @@ import (
 
 	"muster/agent/placing"
 	"muster/agent/wholefile"
+	"muster/cmd/agent/internal/poll"
 	"muster/internal/format"
 	"muster/internal/signed"
 	"muster/profiles"
@@ -71,12 +72,7 @@ func (f Follower) Run(ctx context.Context) error {
 // watch ends the wait for an order that a newer one has replaced, or whose agent was stopped.
 func (f Follower) watch(ctx context.Context, id string, cancel func()) {
 	defer cancel()
-	for tick := time.Tick(watchEvery); ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick:
-		}
+	for range poll.Every(ctx, watchEvery) {
 		if q, err := f.request(); errors.Is(err, fs.ErrNotExist) || err == nil && q.ID() != id {
 			return
 		}

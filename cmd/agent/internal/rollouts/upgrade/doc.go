@@ -1,6 +1,6 @@
 // Package upgrade installs a package under the rollout lock, and takes it back if the board fails the health gate.
 //
-// `agent upgrade` checks and copies both packages (check.go), waits for the lock, and leaves a [Note] for the guard.
+// A [Command] checks and copies both packages (check.go), waits for the lock, and leaves a [Note] for the guard.
 // The guard is a copy of the old program in a systemd unit of its own. So it outlives the command, the restart of the
 // agent and a power cut, no package can replace it, and a version that cannot start never has to undo itself.
 //

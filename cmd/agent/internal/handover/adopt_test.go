@@ -1,4 +1,4 @@
-package main
+package handover
 
 import (
 	"errors"
@@ -10,17 +10,17 @@ import (
 	"muster/agent/adopting"
 	"muster/agent/placing"
 	"muster/agent/statedir"
+	"muster/cmd/agent/internal/exit"
 )
 
-// stoppedMember prepares the adoption of a directory that cannot be converted: the app has no program for that.
-func stoppedMember(t *testing.T, a *app) adoption {
+// stoppedMember prepares the adoption of a directory that cannot be converted: there is no program for that.
+func stoppedMember(t *testing.T) *Adoption {
 	t.Helper()
-	a.global.configDir, a.global.stateDir = t.TempDir(), t.TempDir()
 	s := adopting.Server{Data: t.TempDir()}
 	if err := os.Mkdir(filepath.Join(s.Data, "member"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	return adoption{server: s, facts: adopting.Facts{Stopped: true}}
+	return &Adoption{ConfigDir: t.TempDir(), StateDir: t.TempDir(), server: s, Facts: adopting.Facts{Stopped: true}}
 }
 
 // TestAdoptionThatFailsEarlyLeavesNothing: with the profile an agent would found another cluster at the next boot,
@@ -28,27 +28,26 @@ func stoppedMember(t *testing.T, a *app) adoption {
 func TestAdoptionThatFailsEarlyLeavesNothing(t *testing.T) {
 	for name, before := range map[string]bool{"there was no profile": false, "there was one": true} {
 		t.Run(name, func(t *testing.T) {
-			a := newTestApp(t)
-			job := stoppedMember(t, a.app)
-			write := func() error { return os.WriteFile(placing.ProfilePath(a.global.configDir), nil, 0o600) }
+			a := stoppedMember(t)
+			write := func() error { return os.WriteFile(placing.ProfilePath(a.ConfigDir), nil, 0o600) }
 			if before {
 				if err := write(); err != nil {
 					t.Fatal(err)
 				}
 			}
-			a.place = func(string, string, string) (bool, error) {
-				if _, blocked := statedir.Adopting(a.global.stateDir); !blocked {
+			a.Place = func(string, string, string) (bool, error) {
+				if _, blocked := statedir.Adopting(a.StateDir); !blocked {
 					t.Error("the profile is placed while an agent could found a cluster with it")
 				}
 				return true, errors.Join(write(), errors.New("input/output error"))
 			}
-			var f *failure
-			if err := a.takeOver(t.Context(), job); !errors.As(err, &f) || !strings.Contains(f.hint, "was not touched") {
+			var f *exit.Failure
+			if err := a.TakeOver(t.Context(), func(string) {}); !errors.As(err, &f) || !strings.Contains(f.Hint, "was not touched") {
 				t.Errorf("%v with %+v", err, f)
 			}
-			_, unfinished := statedir.Adopting(a.global.stateDir)
-			journal, err := adopting.ReadJournal(a.global.configDir)
-			files, _ := os.ReadDir(job.server.Data)
+			_, unfinished := statedir.Adopting(a.StateDir)
+			journal, err := adopting.ReadJournal(a.ConfigDir)
+			files, _ := os.ReadDir(a.server.Data)
 			if a.hasProfile() != before || unfinished || journal != nil || err != nil || len(files) != 1 {
 				t.Errorf("profile %t, unfinished %t, journal %v (%v), files %v", a.hasProfile(), unfinished, journal, err,
 					files)
@@ -60,22 +59,21 @@ func TestAdoptionThatFailsEarlyLeavesNothing(t *testing.T) {
 // TestAdoptionThatFailsLateStaysUnfinished: other boards may have gone on, so neither server may start. The next run
 // finds the member by the journal, and --undo puts everything back.
 func TestAdoptionThatFailsLateStaysUnfinished(t *testing.T) {
-	a := newTestApp(t)
-	job := stoppedMember(t, a.app)
-	profile := placing.ProfilePath(a.global.configDir)
-	a.place = func(string, string, string) (bool, error) { return true, os.WriteFile(profile, nil, 0o600) }
-	var f *failure
-	if err := a.takeOver(t.Context(), job); !errors.As(err, &f) || !strings.Contains(f.hint, job.resume(profile)) {
+	a := stoppedMember(t)
+	profile := placing.ProfilePath(a.ConfigDir)
+	a.Place = func(string, string, string) (bool, error) { return true, os.WriteFile(profile, nil, 0o600) }
+	var f *exit.Failure
+	if err := a.TakeOver(t.Context(), func(string) {}); !errors.As(err, &f) || !strings.Contains(f.Hint, a.resume(profile)) {
 		t.Fatalf("%v with %+v", err, f)
 	}
-	journal, err := a.journalToUndo()
-	if err != nil || !journal.Fenced() || journal.Server != job.server || !a.foundsNothing() {
+	journal, err := a.JournalToUndo()
+	if err != nil || !journal.Fenced() || journal.Server != a.server || !a.FoundsNothing() {
 		t.Fatalf("journal %+v, %v", journal, err)
 	}
-	if err := a.goBack(t.Context(), journal, job.adoptOptions); err != nil {
+	if _, err := a.GoBack(t.Context(), journal); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := a.journalToUndo(); err == nil || journal.Fenced() || a.hasProfile() {
+	if _, err := a.JournalToUndo(); err == nil || journal.Fenced() || a.hasProfile() {
 		t.Errorf("afterwards: %v, fenced %t, profile %t", err, journal.Fenced(), a.hasProfile())
 	}
 }

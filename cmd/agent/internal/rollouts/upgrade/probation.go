@@ -11,7 +11,8 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/wholefile"
-	"muster/cmd/agent/internal/trial"
+	"muster/cmd/agent/internal/poll"
+	"muster/cmd/agent/internal/rollouts/trial"
 	"muster/internal/debfile"
 	"muster/internal/rollout"
 )
@@ -60,7 +61,7 @@ func (w *Watcher) Run(ctx context.Context) error {
 	w.watch.Probation = w.stored
 	defer w.store()
 	said := ""
-	for tick := time.Tick(lookEvery); ; {
+	for range poll.Every(ctx, lookEvery) {
 		over, err := w.pass(ctx)
 		if over {
 			return err
@@ -73,12 +74,8 @@ func (w *Watcher) Run(ctx context.Context) error {
 			w.stored.Left-p.Left >= min(storeEvery, max(p.Left, time.Minute)/4) {
 			w.store()
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-tick:
-		}
 	}
+	return ctx.Err()
 }
 
 // store writes the probation if it has changed. The watch goes on if the disk is full.

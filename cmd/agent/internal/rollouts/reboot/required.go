@@ -1,4 +1,4 @@
-package main
+package reboot
 
 import (
 	"errors"
@@ -15,24 +15,13 @@ import (
 	"muster/systemd"
 )
 
-// notDueError says why "agent reboot --if-required" does nothing. That is no failure.
-type notDueError struct {
-	why  string
-	warn bool // the owner must act
+// NotDueError says why "agent reboot --if-required" does nothing. That is no failure.
+type NotDueError struct {
+	Why  string
+	Warn bool // the owner must act
 }
 
-func (e notDueError) Error() string { return e.why }
-
-// sayNotDue keeps the timer's ordinary runs out of the journal.
-func (a *app) sayNotDue(e notDueError) error {
-	switch {
-	case e.warn:
-		fmt.Fprintln(a.stderr, "agent: warning: "+e.why)
-	case !a.service.underJournal():
-		return a.sayln(e.why)
-	}
-	return nil
-}
+func (e NotDueError) Error() string { return e.Why }
 
 // rebootPolicy is the profile's word on automatic reboots.
 type rebootPolicy struct {
@@ -41,17 +30,17 @@ type rebootPolicy struct {
 	run  string // of the agent, when the profile was read
 }
 
-// check returns a notDueError unless a reboot is required and allowed now. New settings restart the agent, so the
+// check returns a NotDueError unless a reboot is required and allowed now. New settings restart the agent, so the
 // profile is read again when run changes.
-func (p *rebootPolicy) check(a *app, run string) error {
-	if !a.power.required() {
-		return notDueError{why: "no reboot is required: neither " + strings.Join(systemd.RebootMarkers(), " nor ") +
+func (p *rebootPolicy) check(r *Reboot, run string) error {
+	if !r.Host.Required() {
+		return NotDueError{Why: "no reboot is required: neither " + strings.Join(systemd.RebootMarkers(), " nor ") +
 			" exists"}
 	}
 	if !p.read || run != "" && run != p.run {
-		profile, err := a.profileInEffect()
+		profile, err := r.Profile()
 		if errors.Is(err, fs.ErrNotExist) {
-			return notDueError{why: "a reboot is required, but this board has no profile that allows one"}
+			return NotDueError{Why: "a reboot is required, but this board has no profile that allows one"}
 		} else if err != nil {
 			return err
 		}
@@ -59,15 +48,15 @@ func (p *rebootPolicy) check(a *app, run string) error {
 	}
 	switch {
 	case !p.WhenRequired:
-		return notDueError{why: `a reboot is required, but the profile has "reboot.when: never"; "agent reboot" ` +
+		return NotDueError{Why: `a reboot is required, but the profile has "reboot.when: never"; "agent reboot" ` +
 			`reboots anyway`}
 	case p.Window == profiles.Window{}:
-	case !a.power.clockSet():
-		return notDueError{warn: true, why: fmt.Sprintf(`a required reboot waits, because this board's clock was `+
+	case !r.Host.ClockSet():
+		return NotDueError{Warn: true, Why: fmt.Sprintf(`a required reboot waits, because this board's clock was `+
 			`never set and reboot.window is %s; give the board a time server, or run "agent reboot"`, p.Window)}
-	case !p.Window.Contains(a.now()):
-		return notDueError{why: fmt.Sprintf("a required reboot waits for reboot.window, %s; it is %s", p.Window,
-			a.now().Format("15:04 MST"))}
+	case !p.Window.Contains(r.Now()):
+		return NotDueError{Why: fmt.Sprintf("a required reboot waits for reboot.window, %s; it is %s", p.Window,
+			r.Now().Format("15:04 MST"))}
 	}
 	return nil
 }

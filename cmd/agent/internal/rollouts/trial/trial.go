@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"muster/cmd/agent/internal/poll"
 	"muster/internal/rollout"
 )
 
@@ -36,7 +37,7 @@ func New(c rollout.Change) Attempt { return Attempt{ID: rand.Text(), Change: c} 
 func (t Attempt) Until(ctx context.Context, agent Agent, stage rollout.Stage, why string,
 	done func(rollout.Reply, error) bool) (last rollout.Reply, err error) {
 	request := rollout.Request{Change: t.Change, Attempt: t.ID, Stage: stage, Why: why}
-	for tick := time.Tick(repeatEvery); ; {
+	for range poll.Every(ctx, repeatEvery) {
 		asking, cancel := context.WithTimeout(ctx, askTimeout)
 		reply, err := agent.RolloutRequest(asking, request)
 		cancel()
@@ -46,12 +47,8 @@ func (t Attempt) Until(ctx context.Context, agent Agent, stage rollout.Stage, wh
 		if ctx.Err() == nil && done(reply, err) {
 			return last, nil
 		}
-		select {
-		case <-ctx.Done():
-			return last, ctx.Err()
-		case <-tick:
-		}
 	}
+	return last, ctx.Err()
 }
 
 // During repeats a stage while work runs, so that the agent knows that the command is alive.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"muster/cmd/agent/internal/trial"
+	"muster/cmd/agent/internal/rollouts/trial"
 	"muster/internal/rollout"
 )
 

@@ -10,7 +10,7 @@ import (
 	"syscall"
 
 	"muster/agent/snapshots"
-	"muster/cmd/agent/internal/trial"
+	"muster/cmd/agent/internal/rollouts/trial"
 	"muster/internal/debfile"
 	"muster/internal/rollout"
 )

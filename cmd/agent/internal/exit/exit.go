@@ -1,0 +1,158 @@
+// Package exit gives an error its exit code and its hint, and prints it.
+package exit
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+
+	"muster/agent"
+	"muster/agent/control"
+	"muster/agent/placing"
+	"muster/agent/statedir"
+	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/remote"
+	"muster/internal/plain"
+	"muster/profiles"
+)
+
+// Exit codes, as promised to owners and scripts.
+const (
+	Done     = 0
+	Failed   = 1
+	BadUsage = 2
+	NoAgent  = 3
+	Timeout  = 4
+	Refused  = 5
+)
+
+// Meanings explains the exit codes in agent(8) and docs/reference/commands.md.
+var Meanings = [...]string{
+	Done:     "done",
+	Failed:   "failed",
+	BadUsage: "wrong usage or bad profile",
+	NoAgent:  "no agent answers on this board",
+	Timeout:  "timed out waiting",
+	Refused:  "refused because it is not safe",
+}
+
+// Failure is how a verb ends when it does not end well. It is printed as
+//
+//	agent: what: why
+//	  hint: what to do next
+type Failure struct {
+	Code  int
+	What  string   // the verb; "" for the program itself
+	Err   error    // the reason; nil prints only the lines
+	Hint  string   // "" for none
+	Lines []string // printed before, as they are
+}
+
+func (f *Failure) Error() string {
+	if f.Err == nil {
+		return fmt.Sprintf("exit code %d", f.Code)
+	}
+	return f.Err.Error()
+}
+
+func (f *Failure) Unwrap() error { return f.Err }
+
+// Print writes the failure for a person.
+func (f *Failure) Print(w io.Writer) {
+	for _, line := range f.Lines {
+		fmt.Fprintln(w, output.Printable(line))
+	}
+	if f.Err == nil {
+		return
+	}
+	text := "agent: "
+	if f.What != "" {
+		text += f.What + ": "
+	}
+	text += output.OneLine(plain.Error(f.Err.Error())) + "\n"
+	if f.Hint != "" {
+		text += "  hint: " + output.OneLine(f.Hint) + "\n"
+	}
+	_ = output.Print(w, text, len("  hint: "))
+}
+
+// Usage is a failure of the command line itself.
+func Usage(hint, format string, args ...any) *Failure {
+	return &Failure{Code: BadUsage, Err: fmt.Errorf(format, args...), Hint: hint}
+}
+
+// New gives err an exit code and a hint.
+func New(code int, err error, hint string) *Failure {
+	return &Failure{Code: code, Err: err, Hint: hint}
+}
+
+// Fail is a failure with exit code 1.
+func Fail(why, hint string) *Failure { return New(Failed, errors.New(why), hint) }
+
+// Refuse is a failure with exit code 5.
+func Refuse(why, hint string) *Failure { return New(Refused, errors.New(why), hint) }
+
+// Silent ends the process with a code and says nothing: all is said.
+func Silent(code int) *Failure { return &Failure{Code: code} }
+
+// Of gives any error its exit code and, where there is a next step, its hint.
+func Of(err error) *Failure {
+	if f, ok := errors.AsType[*Failure](err); ok {
+		return f
+	}
+	f := &Failure{Code: Failed, Err: err}
+	var problems profiles.Problems
+	var foreign *placing.ForeignFleetError
+	switch {
+	case errors.As(err, &problems):
+		f.Code = BadUsage
+		for _, p := range problems {
+			f.Lines = append(f.Lines, p.Error())
+		}
+		f.Err = fmt.Errorf("the profile is not valid: %s", output.Count(len(problems), "problem"))
+		f.Hint = `correct it and try "agent profile check FILE"`
+	case errors.As(err, &foreign):
+		f.Code = Refused
+		f.Hint = "give the board an empty state directory before it joins another fleet"
+	case errors.Is(err, statedir.ErrNewer):
+		f.Code = Refused
+		f.Hint = "install the newer version again; this one leaves that file alone"
+	case errors.Is(err, agent.ErrSecondAgent):
+		f.Code = Refused
+		f.Hint = `stop the other agent first, or give this one its own --state-dir and --run-dir`
+	case errors.Is(err, control.ErrRefused):
+		f.Code = Refused
+		f.Hint = `this order changed nothing; "agent explain" and "agent members" tell more`
+	case errors.Is(err, agent.ErrNoIdentity):
+		f.Hint = "give the board a name of its own with --identity; for the service, write MUSTER_IDENTITY=NAME into " +
+			"/etc/default/muster"
+	case RemoteHint(err) != "":
+		if f.Hint = RemoteHint(err); errors.Is(err, control.ErrNoAgent) {
+			f.Code = NoAgent
+		}
+	case errors.Is(err, control.ErrNoAgent):
+		f.Code = NoAgent
+		f.Hint = `is it running? "systemctl status muster" tells; "agent join --profile FILE" starts it`
+		if errors.Is(err, fs.ErrPermission) {
+			f.Hint = "run it as root, or as a member of the group _muster; for root, put sudo before the command"
+		}
+	case errors.Is(err, fs.ErrPermission):
+		f.Hint = "run it as root"
+	}
+	return f
+}
+
+// RemoteHint says what to do when no board can be read; "" if err is another one.
+func RemoteHint(err error) string {
+	switch {
+	case errors.Is(err, remote.ErrSecret):
+		return `use this fleet's profile; after "agent rotate" or "agent expel", ` +
+			`"sudo agent profile show --join-only --out FILE" on a board writes one with the new secret`
+	case errors.Is(err, remote.ErrOlder):
+		return `upgrade that board, name another with --board, or use "ssh BOARD agent status"`
+	case errors.As(err, new(*remote.NotFoundError)):
+		return "name a board that is on with --board ADDRESS; firewalls must let TCP reach its gossip port"
+	}
+	return ""
+}

@@ -1,0 +1,285 @@
+// Package handover moves a member between a stock etcd and the agent: adoption, its undoing, and ejection.
+package handover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"muster/agent/adopting"
+	"muster/agent/placing"
+	"muster/agent/statedir"
+	"muster/agent/wholefile"
+	"muster/bootstrap"
+	"muster/bootstrap/etcd"
+	"muster/cmd/agent/internal/exit"
+	"muster/internal/quote"
+	"muster/profiles"
+)
+
+// Adoption is one run of "agent adopt": FindServer, Judge and TakeOver, or the steps of undo.go.
+type Adoption struct {
+	ConfigDir, StateDir string
+	Profile             string // the file
+	Data                string // the member's directory; "": that of the one running server
+	Snapshot            string // where to save one first; "": nowhere
+	NoStart             bool
+	Globals             string // the global flags that were given, as they are repeated in a printed command
+	Reader              etcd.Apart
+	Place               func(configDir, stateDir, file string) (bool, error)
+	Facts               adopting.Facts // set by Judge
+
+	server     adopting.Server
+	unfinished *adopting.Journal // of an earlier run that was interrupted; nil: none
+}
+
+// resume is the command that finishes an adoption with the profile in that file.
+func (a *Adoption) resume(profile string) string {
+	command := "agent adopt --profile " + quote.Shell(profile) + " --yes" + a.Globals
+	if a.NoStart {
+		command += " --no-start"
+	}
+	return command
+}
+
+func (a *Adoption) undoCommand() string { return "agent adopt --undo --yes" + a.Globals }
+
+// FoundsNothing reports whether an agent can run here without founding a cluster beside the old server.
+func (a *Adoption) FoundsNothing() bool {
+	_, unfinished := statedir.Adopting(a.StateDir)
+	return unfinished || !a.hasProfile()
+}
+
+func (a *Adoption) hasProfile() bool {
+	_, err := os.Lstat(placing.ProfilePath(a.ConfigDir))
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// FindServer chooses the server that the owner means. handedOver says that an agent has its data already.
+func (a *Adoption) FindServer() (handedOver bool, err error) {
+	running, err := adopting.Running("/proc")
+	if err != nil {
+		return false, err
+	}
+	last, err := adopting.ReadJournal(a.ConfigDir)
+	if err != nil {
+		return false, err
+	}
+	data := a.Data
+	if data != "" {
+		if data, err = filepath.Abs(data); err != nil {
+			return false, err
+		}
+	}
+	_, unfinished := statedir.Adopting(a.StateDir)
+	if last != nil && unfinished {
+		if data != "" && !last.Server.Uses(data) {
+			return false, exit.New(exit.Refused,
+				fmt.Errorf("the adoption of the member in %s is not finished", last.Server.Data),
+				"leave --data-dir out to finish it, or run `"+a.undoCommand()+"`")
+		}
+		a.unfinished, a.server = last, last.Server
+		a.server.PID = 0
+		for _, s := range running {
+			if s.Uses(last.Server.Data) {
+				a.server = s
+			}
+		}
+		return false, nil
+	}
+	if last != nil && last.Fenced() && (data == "" && len(running) == 0 || last.Server.Uses(data)) {
+		if at, err := statedir.MemberData(a.StateDir); err != nil || at != "" {
+			a.server = last.Server
+			return err == nil, err
+		}
+	}
+	a.server, err = chosenServer(running, data)
+	return false, err
+}
+
+func chosenServer(running []adopting.Server, data string) (adopting.Server, error) {
+	var dirs []string
+	for _, s := range running {
+		if data != "" && s.Uses(data) {
+			return s, nil
+		}
+		dirs = append(dirs, s.Data)
+	}
+	switch {
+	case data != "":
+		return adopting.Server{Data: data}, nil
+	case len(running) == 0:
+		return adopting.Server{}, exit.Fail("no etcd server runs on this board",
+			"start it, or name its data directory with --data-dir; a board without a member joins with "+
+				"\"agent join --profile FILE\"")
+	case len(running) == 1:
+		return running[0], nil
+	}
+	return adopting.Server{}, exit.Usage("choose one with --data-dir", "%d etcd servers run here, with data in %s",
+		len(running), strings.Join(dirs, " and "))
+}
+
+// roomBeside is what the agent needs on its disk beyond the database: two files of the log, and its own files.
+const roomBeside = 24 << 20
+
+// Judge fails with the reason if the agent cannot go on with the member. It calls saved once Snapshot is written.
+func (a *Adoption) Judge(ctx context.Context, p *profiles.Profile, saved func()) (err error) {
+	a.server = a.server.InFleet(a.StateDir, p)
+	a.Facts, err = adopting.Survey(ctx, a.server, a.unfinished, a.Reader)
+	if unfit, is := errors.AsType[*adopting.Unfit](err); is {
+		return exit.Refuse(unfit.Why, unfit.Hint)
+	} else if err != nil {
+		return err
+	}
+	f := a.Facts
+	// Before the refusals: a cluster that cannot be adopted moves by its snapshot.
+	if a.Snapshot != "" && !f.NeedsLogin {
+		if f.Stopped || f.Begun {
+			return exit.Usage("leave it out", "--snapshot needs a cluster that runs")
+		}
+		if err := adopting.SaveSnapshot(ctx, a.server, a.Snapshot); err != nil {
+			return err
+		}
+		saved()
+	}
+	if why, hint := adopting.Refusal(f, p); why != "" {
+		return exit.Refuse(why, hint)
+	}
+	// After an interruption a part of the copy may take up the room.
+	if a.unfinished == nil {
+		free, err := statedir.FreeSpace(a.StateDir)
+		if err != nil {
+			return err
+		}
+		if need := f.Size + roomBeside; free < need {
+			return exit.Refuse(fmt.Sprintf("the copy of the data needs %d MiB in %s, and %d MiB are free", need>>20+1,
+				a.StateDir, free>>20), "make room there; the old server's data stays until you delete it")
+		}
+	}
+	return nil
+}
+
+func (a *Adoption) lockStateDir() (*statedir.Dir, error) {
+	d, err := statedir.Open(a.StateDir)
+	if errors.Is(err, statedir.ErrInUse) {
+		return nil, exit.Fail("an agent runs on this board already",
+			`stop it with "agent service stop", then run the same command again`)
+	}
+	return d, err
+}
+
+// TakeOver ends the server when its cluster can do without it, and brings a copy of the data here. A failure while the
+// old cluster is still whole takes everything back; a later one leaves the adoption unfinished.
+func (a *Adoption) TakeOver(ctx context.Context, say func(string)) error {
+	d, err := a.lockStateDir()
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	journal, err := a.journalFor(ctx, d)
+	if err != nil {
+		return err
+	}
+	resume := a.resume(placing.ProfilePath(a.ConfigDir))
+	// The journal comes before the profile, with which an agent could found a cluster.
+	err = journal.Begin(a.ConfigDir, d, resume)
+	if err == nil {
+		_, err = a.Place(a.ConfigDir, a.StateDir, a.Profile)
+	}
+	if err == nil {
+		say("after an interruption, this finishes the adoption: " + resume)
+		err = a.awaitOthers(ctx, say)
+	}
+	if err != nil && a.unfinished == nil {
+		return a.abandon(d, journal, err)
+	}
+	if err == nil {
+		say("ending the etcd server and taking its data over")
+		// Other boards may rely on this one now: an order to stop comes too late.
+		err = adopting.TakeOver(context.WithoutCancel(ctx), d, journal.Server, journal.Cluster, false, a.Reader)
+	}
+	if err != nil {
+		return exit.New(exit.Failed, err, "no data is lost; once the cause is gone, run `"+resume+
+			"`; if it fails on most boards, `"+a.undoCommand()+"` on each goes back to the old cluster")
+	}
+	say("the old server's data stays in " + quote.Text(journal.Server.Kept()))
+	return nil
+}
+
+// journalFor refuses a state directory that is taken, and describes the adoption.
+func (a *Adoption) journalFor(ctx context.Context, d *statedir.Dir) (*adopting.Journal, error) {
+	if a.unfinished != nil && (a.server.PID == 0 || a.unfinished.Fenced()) {
+		return a.unfinished, nil
+	}
+	taken := func(why string) error {
+		return exit.Refuse(why, `"agent status" shows which cluster that is`)
+	}
+	if at, err := statedir.MemberData(a.StateDir); err != nil {
+		return nil, err
+	} else if at != "" {
+		return nil, taken("the agent on this board has data of a member already")
+	}
+	if known, err := d.Founding(); err == nil && known.Record.Chosen != nil &&
+		bootstrap.FormatID(known.Record.Chosen.ClusterID()) != a.Facts.Cluster {
+		return nil, taken("this board belongs to a fleet that has another cluster")
+	}
+	hadProfile := a.hasProfile()
+	if a.unfinished != nil {
+		hadProfile = a.unfinished.HadProfile
+	}
+	return adopting.NewJournal(ctx, a.server, a.Facts, hadProfile)
+}
+
+// awaitOthers returns when this board may end its server.
+func (a *Adoption) awaitOthers(ctx context.Context, say func(string)) error {
+	switch f := a.Facts; {
+	case f.Stopped || f.Begun:
+		return nil
+	case adopting.Together(f):
+		return adopting.Meet(ctx, a.server, f, func(missing []string) {
+			say("waiting for the same command on the boards of " + quote.Text(strings.Join(missing, ", ")))
+		})
+	default:
+		return adopting.AwaitTurn(ctx, a.server, f, func() { say("waiting until another board is done") })
+	}
+}
+
+// abandon takes back an adoption that has not touched the old server, and returns why with a hint.
+func (a *Adoption) abandon(d *statedir.Dir, journal *adopting.Journal, why error) error {
+	err := a.removePlacedProfile(journal)
+	if err == nil {
+		err = journal.Abandon(a.ConfigDir, d)
+	}
+	if err != nil {
+		return exit.New(exit.Failed, errors.Join(why, err),
+			"the old server was not touched; `"+a.undoCommand()+"` removes what is left of this attempt")
+	}
+	f := exit.Of(why)
+	if f.Code != exit.Failed {
+		return why // the profile does not fit this board
+	}
+	return exit.New(exit.Failed, why, "the old server was not touched; to try again, run `"+a.resume(a.Profile)+"`")
+}
+
+// removePlacedProfile removes the profile if the adoption brought it: an agent would found another cluster with it.
+func (a *Adoption) removePlacedProfile(journal *adopting.Journal) error {
+	if journal.HadProfile || !a.hasProfile() {
+		return nil
+	}
+	return errors.Join(os.Remove(placing.ProfilePath(a.ConfigDir)), wholefile.SyncDir(a.ConfigDir))
+}
+
+// Finish ends the adoption, unless err says that the agent has not found its place.
+func (a *Adoption) Finish(err error) error {
+	if err == nil {
+		return adopting.RemoveJournal(a.ConfigDir)
+	}
+	return exit.New(exit.Of(err).Code, errors.New(err.Error()),
+		"the member was taken over; run `"+a.resume(placing.ProfilePath(a.ConfigDir))+
+			"` here and on the boards of the other members, or `"+a.undoCommand()+
+			"` on each to go back to the old cluster")
+}

@@ -1,0 +1,78 @@
+package handover
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"muster/agent"
+	"muster/agent/adopting"
+	"muster/agent/control"
+	"muster/agent/statedir"
+	"muster/bootstrap"
+	"muster/bootstrap/etcd"
+	"muster/cmd/agent/internal/exit"
+	"muster/profiles"
+)
+
+// CheckEjectable asks a running agent whether there is a member to hand over, before its service is touched. Without an
+// agent the data directory tells, later.
+func CheckEjectable(ctx context.Context, client *control.Client) error {
+	s, err := client.Status(ctx)
+	if errors.Is(err, control.ErrNoAgent) {
+		return nil
+	}
+	refused := func(why, hint string) error {
+		return exit.Refuse(why, "nothing was changed; "+hint)
+	}
+	switch {
+	case err != nil:
+		return err
+	case s.Board.Role == "standby":
+		return refused("this board is a standby, and has no member that could go on",
+			`"agent leave" takes it out of the fleet`)
+	case s.Board.Role != "voter":
+		return refused("no voter runs on this board: "+s.Board.Why,
+			`wait until "agent status" shows it as a voter; to eject the data as it is, stop the agent first`)
+	case s.Fleet != nil && s.Fleet.Secret.Next != "":
+		return refused("the fleet's secret is being changed, and the member's certificates would end with it",
+			`run "agent rotate --finish" first`)
+	}
+	return nil
+}
+
+// Eject takes the member out of the state directory, and writes beside it what a stock etcd needs.
+func Eject(ctx context.Context, stateDir, dir string, p *profiles.Profile, reader etcd.Apart) error {
+	d, err := statedir.Open(stateDir)
+	if errors.Is(err, statedir.ErrInUse) {
+		return exit.Fail("an agent runs on this board, and not as the service",
+			"end it, then run the same command again")
+	}
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	board, err := d.Identity()
+	if err != nil {
+		return err
+	}
+	data, err := reader.Inspect(ctx, d.Path("etcd"), statedir.BesideData()...)
+	if err != nil {
+		return err
+	}
+	own := slices.IndexFunc(data.Members, func(m etcd.Member) bool { return m.ID == data.MemberID })
+	if data.State != bootstrap.DiskMember || own < 0 || d.SignatureMatch(board) != bootstrap.MatchSame {
+		return exit.Refuse("this board has no member that could go on",
+			`its data was not touched; "agent join --profile FILE" starts the agent again`)
+	}
+	e := adopting.Ejected{Dir: dir, Member: data.Members[own], Profile: p, Pace: board.Pace}
+	if kept, err := d.Founding(); err == nil && e.Pace == 0 {
+		e.Pace = bootstrap.StartPace(kept.Record.Chosen, 0)
+	}
+	e.BoardMemory, e.MemoryLimit = agent.MemberMemory()
+	files, err := e.Files()
+	if err != nil {
+		return err
+	}
+	return d.Eject(&board, dir, adopting.DataName, files)
+}

@@ -1,0 +1,71 @@
+package handover
+
+import (
+	"context"
+	"errors"
+
+	"muster/agent/adopting"
+	"muster/agent/placing"
+	"muster/agent/statedir"
+	"muster/cmd/agent/internal/exit"
+)
+
+// JournalToUndo fails unless an adoption is unfinished, or its copy is still in the state directory.
+func (a *Adoption) JournalToUndo() (*adopting.Journal, error) {
+	journal, err := adopting.ReadJournal(a.ConfigDir)
+	if err != nil {
+		return nil, err
+	}
+	copied, err := statedir.MemberData(a.StateDir)
+	if err != nil {
+		return nil, err
+	}
+	if _, unfinished := statedir.Adopting(a.StateDir); journal == nil || !unfinished && copied == "" {
+		return nil, exit.Refuse("this board has no unfinished adoption",
+			"`agent eject` leaves an adopted member to a stock etcd")
+	}
+	return journal, nil
+}
+
+// CanUndo refuses once the adopted cluster has made progress.
+func (a *Adoption) CanUndo(ctx context.Context, journal *adopting.Journal) error {
+	err := journal.CanUndo(ctx, a.StateDir)
+	if !errors.Is(err, adopting.ErrNoWayBack) {
+		return err
+	}
+	resume, unfinished := statedir.Adopting(a.StateDir)
+	if !unfinished {
+		return exit.New(exit.Refused, err, "run `"+a.resume(placing.ProfilePath(a.ConfigDir))+
+			"` on the boards that are not adopted yet")
+	}
+	return exit.New(exit.Refused, err, "run `"+resume+"`; if this member's data is beyond repair, "+
+		"run `agent etcdctl member remove "+journal.Own+"` on another board, then --undo and "+
+		"`agent join --profile FILE` here")
+}
+
+// GoBack gives the old server its data, and reports whether it runs again.
+func (a *Adoption) GoBack(ctx context.Context, journal *adopting.Journal) (runs bool, err error) {
+	d, err := a.lockStateDir()
+	if err != nil {
+		return false, err
+	}
+	defer d.Close()
+	if err := a.CanUndo(ctx, journal); err != nil {
+		return false, err
+	}
+	err = journal.Restore(d, a.undoCommand())
+	if err == nil {
+		err = a.removePlacedProfile(journal)
+	}
+	if err == nil {
+		runs, err = journal.Restart(ctx)
+	}
+	if err == nil {
+		err = journal.Abandon(a.ConfigDir, d)
+	}
+	if err != nil {
+		return false, exit.New(exit.Failed, err,
+			"no data is lost; once the cause is gone, run `"+a.undoCommand()+"`")
+	}
+	return runs, nil
+}

@@ -1,0 +1,25 @@
+// Package poll is the loop of every command that waits.
+package poll
+
+import (
+	"context"
+	"time"
+)
+
+// Often is how often a verb that waits asks the agent.
+const Often = 200 * time.Millisecond
+
+// Every runs the body of a range loop at once, and then at each interval until ctx ends.
+func Every(ctx context.Context, interval time.Duration) func(func() bool) {
+	return func(body func() bool) {
+		for tick := time.Tick(interval); body(); {
+			select {
+			case <-tick:
+			case <-ctx.Done():
+			}
+			if ctx.Err() != nil {
+				return
+			}
+		}
+	}
+}

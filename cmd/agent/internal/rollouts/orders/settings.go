@@ -1,0 +1,134 @@
+package orders
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
+	"muster/internal/quote"
+	"muster/internal/rollout"
+	"muster/internal/settings"
+	"muster/profiles"
+)
+
+// Fleet is what the boards run with.
+type Fleet struct {
+	Editions control.Editions
+	Boards   []settings.Board // this board first
+	Gone     []string
+	Failed   bool // the boards report that the last edition has failed
+	Voters   int
+	database int64 // bytes, on the member with most
+}
+
+// ReadFleet refuses a fleet that cannot take new settings now.
+func ReadFleet(ctx context.Context, agent *control.Client) (f Fleet, err error) {
+	if f.Editions, err = agent.Editions(ctx); err != nil {
+		return f, err
+	}
+	s, err := agent.Status(ctx)
+	if err != nil {
+		return f, err
+	}
+	if s.Members == nil {
+		return f, exit.Refuse("no quorum of the cluster answers",
+			`"agent status" says why; "agent join --profile FILE" still changes this board's settings`)
+	}
+	switch r := s.Rollout; {
+	case r == nil:
+	case r.State == rollout.Halted:
+		return f, exit.Refuse(r.Text, r.Hint)
+	case r.State == rollout.Running:
+		return f, exit.Refuse("another rollout is in progress: "+r.Text,
+			`wait for it with "agent rollout --watch", or stop it with "agent rollout cancel"`)
+	default:
+		f.Failed = r.State == rollout.Stopped && r.Newest != nil && r.Newest.State == "failed"
+	}
+	f.database = s.LargestDatabase()
+	f.Voters = output.Voters(s)
+	reports, err := agent.Reports(ctx)
+	if err != nil {
+		return f, err
+	}
+	f.Gone = slices.Concat(reports.Gone, reports.Silent)
+	old := reports.Older
+	for _, r := range reports.Boards {
+		if r.Settings == nil {
+			old = append(old, r.Name)
+		}
+		f.Boards = append(f.Boards, settings.Board{ID: r.Board, Name: r.Name, Host: r.Host, Values: r.Settings})
+	}
+	if len(old) > 0 {
+		return f, exit.New(exit.Refused, fmt.Errorf("the version on %s has no rollouts", strings.Join(old, ", ")),
+			`upgrade it with apt first, or run "agent join --profile FILE" on each board`)
+	}
+	return f, nil
+}
+
+// AdmitSettings refuses values that cannot or should not be rolled out. lines has the line of each key in the file.
+func AdmitSettings(p *profiles.Profile, file string, lines map[string]int, fleet Fleet) error {
+	objections := p.Objections(lines, fleet.Boards, fleet.database)
+	if len(objections) == 0 {
+		return nil
+	}
+	f := exit.Refuse("these settings cannot be rolled out", "no board was changed")
+	for _, o := range objections {
+		where := quote.Text(file)
+		if line, set := lines[o.Key]; set {
+			where += fmt.Sprint(":", line)
+		}
+		f.Lines = append(f.Lines, fmt.Sprintf("%s: %s: %s; %s", where, o.Key, o.Why, o.Remedy))
+	}
+	return f
+}
+
+// verdictSpreads bounds the wait until all boards know that an edition is done. The next order is refused before that.
+const verdictSpreads = 5 * time.Second
+
+// Ended is shown each progress of a rollout, and reports whether the wait for it is over.
+type Ended func(context.Context, control.Rollout) bool
+
+// WatchEdition ends the wait when the edition has a verdict and no board changes any more.
+func WatchEdition(id string) Ended {
+	var begun bool // the agent's next pass shows the edition
+	rolled := time.Now()
+	return func(_ context.Context, p control.Rollout) bool {
+		if begun = begun || p.Newest != nil && (p.Newest.ID == id || p.Newest.State == "open"); !begun || p.Newest == nil {
+			return false
+		}
+		if p.Newest.ID != id {
+			return true // another board's order has won
+		}
+		if p.Newest.State == "open" || p.RollsSettings() {
+			rolled = time.Now()
+		}
+		lags := (p.Newest.State == "failed" || time.Since(rolled) < verdictSpreads) &&
+			slices.ContainsFunc(p.Boards, func(b rollout.BoardProgress) bool { return b.Step == "uninformed" })
+		return p.State == rollout.Halted || p.Newest.State != "open" && !p.RollsSettings() && !lags
+	}
+}
+
+// Outcome fails unless the edition has passed by its last progress p. It returns the boards that must still catch up.
+func (f Fleet) Outcome(id string, p control.Rollout) ([]string, error) {
+	switch {
+	case p.Newest.ID != id:
+		return nil, exit.Fail("other settings were ordered at the same time, and won", `"agent profile show" prints them`)
+	case p.Newest.State == "failed" && p.State == rollout.Stopped:
+		return nil, exit.Fail(p.Text, "all boards are back at the settings before; "+p.Hint)
+	case p.Newest.State == "failed":
+		return nil, exit.Fail("the change was cancelled", "all boards are back at the settings before")
+	}
+	late := f.Gone // this board may have restarted since, and forgotten them
+	for _, b := range p.Boards {
+		late = slices.DeleteFunc(late, func(name string) bool { return name == b.Name })
+		if b.Step == "off" || b.Step == string(rollout.StepAside) {
+			late = append(late, b.Name)
+		}
+	}
+	return late, nil
+}

@@ -1,0 +1,140 @@
+// Package orders admits a fleet-wide change before it is ordered, and judges its outcome.
+package orders
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
+	"muster/internal/rollout"
+	"muster/internal/signed"
+)
+
+// Admit returns the living boards, or refuses an order that not all of them can follow. key has signed it.
+func Admit(order signed.Order, key string, reports control.Reports) ([]signed.Candidate, error) {
+	boards, objections := candidates(order, reports)
+	if objections = append(objections, order.Objections(key, boards)...); len(objections) > 0 {
+		return nil, &exit.Failure{Code: exit.Refused, Lines: objections,
+			Err: errors.New("not all boards can follow this order"), Hint: "no board was changed"}
+	}
+	return boards, nil
+}
+
+// CheckPackage makes root's checks of a package before any board is bothered with it.
+func CheckPackage(p signed.Package, r io.Reader) error {
+	f, err := os.CreateTemp("", "muster-*.deb")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(f.Name())
+	if err := errors.Join(p.Copy(f, r), f.Close()); err != nil {
+		return err
+	}
+	return p.CheckFile(f.Name())
+}
+
+func followedSerial(f *control.Following, kind rollout.Kind) int64 {
+	return signed.Record{Package: f.Package, Reboot: f.Reboot}.Serial(kind)
+}
+
+// candidates returns the living boards, and an objection for those of which too little is known.
+func candidates(order signed.Order, reports control.Reports) (boards []signed.Candidate, objections []string) {
+	old := slices.Clone(reports.Older)
+	for i, r := range reports.Boards {
+		if r.Following == nil {
+			old = append(old, r.Name)
+			continue
+		}
+		b := signed.Board{Version: r.Version, Arch: r.Following.Arch, Followed: followedSerial(r.Following, order.Kind)}
+		boards = append(boards, signed.Candidate{Board: b, Name: r.Name, Keys: r.Settings["owner_keys"], Room: r.Room,
+			Starts: i == 0})
+	}
+	if len(old) > 0 {
+		objections = append(objections, strings.Join(old, ", ")+": the agent takes no signed orders; upgrade it "+
+			"with apt first, or see what `agent status` says there")
+	}
+	if len(reports.Silent) > 0 {
+		objections = append(objections, strings.Join(reports.Silent, ", ")+": no answer in time; try again")
+	}
+	return boards, objections
+}
+
+// Outcome is what the boards say of an order while nothing rolls.
+type Outcome struct {
+	failure         string
+	unable, lagging []string // a line for each board
+	Gone            []string
+}
+
+func outcomeOf(order signed.Order, id string, before, reports control.Reports) Outcome {
+	// An agent that has restarted has forgotten the boards that are off.
+	out := Outcome{Gone: slices.Concat(before.Gone, reports.Gone)}
+	for _, r := range before.Boards {
+		out.Gone = append(out.Gone, r.Name)
+	}
+	slices.Sort(out.Gone)
+	out.Gone = slices.Compact(out.Gone)
+	for _, name := range slices.Concat(reports.Silent, reports.Older) {
+		out.lagging = append(out.lagging, name+": it does not answer")
+	}
+	for _, r := range reports.Boards {
+		out.Gone = slices.DeleteFunc(out.Gone, func(name string) bool { return name == r.Name })
+		switch f := r.Following; {
+		case f != nil && f.Failures[id] != "":
+			out.failure = f.Failures[id]
+		case f != nil && followedSerial(f, order.Kind) >= order.Serial:
+		case f != nil && f.Troubles[id] != "":
+			out.unable = append(out.unable, r.Name+": "+f.Troubles[id])
+		default:
+			out.lagging = append(out.lagging, r.Name+": it has not begun; `agent rollout` there says why")
+		}
+	}
+	return out
+}
+
+const (
+	askBoardsEvery = time.Second
+	// lagPatience is how long a board may lag while nothing rolls. It covers the spread of the order.
+	lagPatience = 45 * time.Second
+)
+
+// Watch keeps o up to date. The wait ends when the living boards have followed the order, or no more of them will.
+func (o *Outcome) Watch(agent *control.Client, order signed.Order, id string, before control.Reports) Ended {
+	var asked time.Time
+	rolled := time.Now()
+	return func(ctx context.Context, p control.Rollout) bool {
+		if p.State == rollout.Running {
+			rolled = time.Now()
+		}
+		if p.State == rollout.Halted {
+			return true
+		}
+		if p.State == rollout.Running || time.Since(asked) < askBoardsEvery {
+			return false
+		}
+		reports, err := agent.Reports(ctx)
+		if asked = time.Now(); err != nil {
+			return false
+		}
+		*o = outcomeOf(order, id, before, reports)
+		return o.failure != "" || len(o.lagging) == 0 || time.Since(rolled) > lagPatience
+	}
+}
+
+// Err says why not all living boards have followed the order. p is the last progress.
+func (o *Outcome) Err(p control.Rollout) error {
+	switch {
+	case o.failure != "":
+		return exit.Fail(o.failure, strings.TrimSuffix("no further board follows this order; "+p.Hint, "; "))
+	case len(o.unable)+len(o.lagging) > 0:
+		return &exit.Failure{Code: exit.Failed, Err: errors.New("not all boards have followed the order"),
+			Lines: append(o.unable, o.lagging...), Hint: "the order stands, and they follow it when they can"}
+	}
+	return nil
+}

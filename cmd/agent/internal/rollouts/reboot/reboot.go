@@ -1,0 +1,333 @@
+// Package reboot takes this board down in its turn.
+package reboot
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/signal"
+	"slices"
+	"syscall"
+	"time"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/poll"
+	"muster/cmd/agent/internal/rollouts/trial"
+	"muster/internal/quote"
+	"muster/internal/rollout"
+	"muster/profiles"
+	"muster/systemd"
+)
+
+// Host is what a reboot reads of this host and does to it.
+type Host struct {
+	Booted   func() bool // by systemd
+	Required func() bool
+	ClockSet func() bool
+	Root     string // of the file system with dpkg's locks; "" is /
+	Shutdown func(ctx context.Context, poweroff bool) error
+}
+
+// ThisHost returns the real host.
+func ThisHost() Host {
+	return Host{Booted: systemd.Booted, Required: rebootRequired, ClockSet: clockWasSet, Shutdown: systemd.Shutdown}
+}
+
+// Options say which reboot is wanted.
+type Options struct {
+	IfRequired, Poweroff bool
+	Timeout              time.Duration // 0: none
+	Command              []string
+	ID                   string       // Change.ID of a signed order; "": the reboot was asked for on this board
+	Before               func() error // nil, or called once the board is spared, just before it goes down
+}
+
+// Reboot is one run of "agent reboot".
+type Reboot struct {
+	Options
+	Host    Host
+	Agent   *control.Client
+	InUnit  bool                              // systemd has started this process
+	Profile func() (*profiles.Profile, error) // with the settings in force
+	Now     func() time.Time
+	Say     func(string)
+	Attach  func(*exec.Cmd) // gives Command its environment and streams
+
+	attempt  trial.Attempt
+	dpkg     dpkgLocks
+	policy   rebootPolicy // IfRequired
+	deadline time.Time    // zero: none
+	waitsFor string       // the last reason that was shown
+	changed  bool         // the command has started, so the lock must stay whatever happens
+}
+
+// Run returns when the shutdown has begun. Call [Reboot.Admit] first.
+func (r *Reboot) Run(ctx context.Context) error {
+	r.attempt = trial.New(rollout.Change{ID: cmp.Or(r.ID, rollout.LocalReboot), Kind: rollout.Reboot})
+	r.dpkg.root = r.Host.Root
+	if r.Timeout > 0 {
+		r.deadline = time.Now().Add(r.Timeout)
+	}
+	if err := r.awaitDpkg(ctx); err != nil {
+		return err
+	}
+	defer r.dpkg.release()
+	if err := r.lead(ctx); err != nil {
+		return r.giveUp(context.WithoutCancel(ctx), err)
+	}
+	if r.unattended() && r.InUnit {
+		// Nobody at the board expects this reboot, so the unit keeps dpkg out until systemd stops it.
+		select {
+		case <-ctx.Done():
+		case <-time.After(shutdownPatience):
+		}
+	}
+	return nil
+}
+
+// shutdownPatience covers the 30 s for which unattended-upgrades may delay a shutdown.
+const shutdownPatience = time.Minute
+
+// unattended reports whether the timer or a signed order asks for the reboot.
+func (o Options) unattended() bool { return o.IfRequired || o.ID != "" }
+
+// awaitDpkg waits before the board asks for its turn, so that a long run of apt holds up no other board.
+func (r *Reboot) awaitDpkg(ctx context.Context) error {
+	for range poll.Every(ctx, poll.Often) {
+		why := r.dpkg.busy(false)
+		if why == "" {
+			return nil
+		}
+		r.showWait(rollout.Reply{Why: why})
+		if err := cmp.Or(r.due(""), r.timedOut()); err != nil {
+			return err
+		}
+	}
+	return exit.Fail("interrupted", "nothing was changed")
+}
+
+// timedOut returns an error once --timeout has passed with nothing changed.
+func (r *Reboot) timedOut() error {
+	if r.changed || r.deadline.IsZero() || time.Now().Before(r.deadline) {
+		return nil
+	}
+	return exit.New(exit.Timeout,
+		fmt.Errorf("after %v: %s", r.Timeout, cmp.Or(r.waitsFor, "it is not this board's turn yet")),
+		`nothing was changed; "agent rollout" shows the state`)
+}
+
+// due returns a NotDueError if the reboot is conditional and must not happen now. run is Reply.Run.
+func (r *Reboot) due(run string) error {
+	if !r.IfRequired {
+		return nil
+	}
+	return r.policy.check(r, run)
+}
+
+// Admit makes sure that the reboot is due and that an agent answers, and says what the reboot will cost.
+func (r *Reboot) Admit(ctx context.Context) error {
+	if err := r.due(""); err != nil {
+		return err
+	}
+	s, err := r.Agent.Status(ctx)
+	if err != nil {
+		f := exit.Of(err)
+		if f.Code == exit.NoAgent {
+			f.Hint = `"systemctl status muster" says why; "systemctl reboot" reboots without asking the cluster`
+		}
+		return f
+	}
+	switch {
+	case s.Fleet == nil:
+		return exit.Refuse("this board belongs to no fleet", `there is no turn to wait for; use "systemctl reboot"`)
+	case s.Rollout == nil:
+		return exit.Refuse("the agent that runs cannot take part in rollouts",
+			`"agent status" says why; after an upgrade, "agent service restart" starts the new version`)
+	case r.unattended() && slices.Contains(s.Rollout.Boards,
+		rollout.BoardProgress{Name: s.Board.Name, Step: string(rollout.StepHalted)}):
+		// A reboot takes the lock over and frees it. Only a person on this board may decide that.
+		return exit.Refuse(s.Rollout.Text, s.Rollout.Hint)
+	}
+	if cmp.Or(output.Voters(s), s.Fleet.Voters) == 1 && s.Board.Role != "standby" {
+		r.Say("this board is the only voter, so the cluster stops until it is back")
+	}
+	return nil
+}
+
+// lead takes the trial through its stages, up to the shutdown.
+func (r *Reboot) lead(ctx context.Context) error {
+	err := r.await(ctx, rollout.StageWait, func(p rollout.Reply) bool { return p.Phase == rollout.Granted })
+	if err != nil {
+		return err
+	}
+	r.Say("it is this board's turn")
+	err = r.await(ctx, rollout.StageBegin, func(p rollout.Reply) bool { return p.Phase == rollout.Changing })
+	if err != nil {
+		return err
+	}
+	if len(r.Command) > 0 {
+		r.Say("running " + r.commandLine())
+		err := r.attempt.During(ctx, r.Agent, rollout.StageBegin, func() error { return r.runCommand(ctx) })
+		if err != nil {
+			return err
+		}
+	}
+	if err := r.await(ctx, rollout.StageLeave, func(p rollout.Reply) bool { return p.Spared }); err != nil {
+		return err
+	}
+	return r.attempt.During(ctx, r.Agent, rollout.StageLeave, func() error { return r.goDown(ctx) })
+}
+
+// await repeats a stage until reached is true and dpkg is idle, and shows what the board waits for.
+func (r *Reboot) await(ctx context.Context, stage rollout.Stage, reached func(rollout.Reply) bool) (err error) {
+	first := true // the first reply is older than the request
+	_, interrupted := r.attempt.Until(ctx, r.Agent, stage, "", func(p rollout.Reply, silent error) bool {
+		if silent != nil {
+			p.Why = "the agent does not answer"
+		} else if err = lostTurn(stage, p); err != nil {
+			return true
+		}
+		if p.Spared {
+			p.Why, p.Hint = r.rollCall(ctx), ""
+			p.Spared = p.Why == ""
+		}
+		if !r.changed {
+			if err = r.due(p.Run); err != nil {
+				return true
+			}
+		}
+		if silent == nil && reached(p) {
+			// apt may have started since the last look. From the last stage on, it cannot.
+			why := r.dpkg.busy(stage == rollout.StageLeave)
+			if why == "" {
+				return true
+			}
+			r.showWait(rollout.Reply{Why: why})
+		} else if !first && (silent != nil || stage != rollout.StageBegin) {
+			r.showWait(p)
+		}
+		first = false
+		err = r.timedOut()
+		return err != nil
+	})
+	if interrupted != nil {
+		return exit.Fail("interrupted", "nothing was changed")
+	}
+	return err
+}
+
+// rollCall asks every member, and returns why the board must stay up, or "". The agent goes by gossip, which needs
+// seconds to miss a board.
+func (r *Reboot) rollCall(ctx context.Context) string {
+	s, err := r.Agent.Status(ctx)
+	if err != nil || s.Members == nil {
+		return "no quorum of the cluster answers this board"
+	}
+	for _, m := range s.Members {
+		why := bootstrap.OtherMember{Name: cmp.Or(m.Name, m.ID), Healthy: m.Healthy != nil && *m.Healthy}.SpareRefusal()
+		if own := m.Board != nil && *m.Board == s.Board.ID; !own && why != "" {
+			return "the cluster cannot spare this board: " + why
+		}
+	}
+	return ""
+}
+
+// lostTurn returns an error if the reply shows that this attempt cannot go on.
+func lostTurn(stage rollout.Stage, p rollout.Reply) error {
+	switch {
+	case p.Refusal != "":
+		return exit.Refuse(p.Refusal, `"agent rollout" shows the state; `+
+			`"agent rollout resume" allows reboots again after a cancellation, and "systemctl stop muster-reboot" `+
+			`ends an automatic reboot that waits`)
+	case stage != rollout.StageWait && p.Phase != rollout.Granted && p.Phase != rollout.Changing:
+		return exit.Fail("this board has lost its turn",
+			`the reboot was cancelled, or this command was suspended; run it again`)
+	}
+	return nil
+}
+
+func (r *Reboot) showWait(p rollout.Reply) {
+	if p.Why == "" || p.Why == r.waitsFor {
+		return
+	}
+	r.waitsFor = p.Why
+	if p.Hint != "" {
+		p.Why += "; " + p.Hint
+	}
+	r.Say("waiting: " + p.Why)
+}
+
+func (r *Reboot) commandLine() string {
+	line := quote.Shell(r.Command[0])
+	for _, arg := range r.Command[1:] {
+		line += " " + quote.Shell(arg)
+	}
+	return line
+}
+
+// runCommand runs the owner's command to its end. An interruption is passed on, and never becomes a kill.
+func (r *Reboot) runCommand(ctx context.Context) error {
+	// The command would inherit an ignored SIGPIPE, which breaks its pipelines.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	cmd := exec.CommandContext(ctx, r.Command[0], r.Command[1:]...)
+	r.Attach(cmd)
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	if err := cmd.Start(); err != nil {
+		return exit.New(exit.Failed, err, "nothing was changed")
+	}
+	r.changed = true
+	// The error is shown on other users' screens, so it leaves out the arguments, which may hold a password.
+	switch err := cmd.Wait(); {
+	case ctx.Err() != nil:
+		return fmt.Errorf("%s was interrupted", r.Command[0])
+	case err != nil:
+		return fmt.Errorf("%s failed: %w", r.Command[0], err)
+	}
+	return nil
+}
+
+func (r *Reboot) goDown(ctx context.Context) error {
+	if r.Before != nil {
+		if err := r.Before(); err != nil {
+			return err
+		}
+	}
+	if r.Poweroff {
+		r.Say("powering off; no other board takes a turn until this one is back")
+	} else {
+		r.Say("rebooting; the next board goes when this one is back and healthy")
+	}
+	// The shutdown sends this process a SIGTERM.
+	if err := r.Host.Shutdown(context.WithoutCancel(ctx), r.Poweroff); err != nil {
+		return exit.New(exit.Failed, err, "the board stays up; if a program inhibits the shutdown, let it end")
+	}
+	return nil
+}
+
+// lastWords bounds the wait for the agent after a failure. An agent that misses them notices that the command is gone.
+const lastWords = 10 * time.Second
+
+// giveUp frees the lock if nothing was changed, and else halts the rollout.
+func (r *Reboot) giveUp(ctx context.Context, cause error) error {
+	ctx, cancel := context.WithTimeout(ctx, lastWords)
+	defer cancel()
+	stage := rollout.StageWithdraw
+	if r.changed {
+		stage = rollout.StageHalt
+	}
+	_, _ = r.attempt.Until(ctx, r.Agent, stage, cause.Error(), func(p rollout.Reply, err error) bool {
+		return errors.Is(err, control.ErrNoAgent) || err == nil && (p.Phase == "" || p.Phase == rollout.Stuck)
+	})
+	if !r.changed {
+		return cause
+	}
+	return exit.New(exit.Failed, fmt.Errorf("%w; the board did not reboot, and keeps the rollout lock", cause),
+		`fix the cause and run "agent reboot" here again; or "agent rollout resume" lets the next board go, `+
+			`and "agent rollout cancel" stops the boards that wait`)
+}

@@ -1,0 +1,47 @@
+package upgrade
+
+import (
+	"context"
+	"time"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/poll"
+	"muster/internal/debfile"
+)
+
+// agentIsDead reports whether no agent keeps answering for two seconds within ten. One that crashes soon after each
+// start could never get its turn.
+func (c *Command) agentIsDead(ctx context.Context) bool {
+	const steady, patience = 2 * time.Second, 10 * time.Second
+	began, answers := time.Now(), time.Now()
+	for range poll.Every(ctx, poll.Often) {
+		switch _, err := c.Agent.Explain(ctx); {
+		case err == nil && time.Since(answers) >= steady:
+			return false
+		case err == nil:
+		case time.Since(began) >= patience && !control.Restarting(c.RunDir):
+			return ctx.Err() == nil
+		default:
+			answers = time.Now()
+		}
+	}
+	return false
+}
+
+// takeBack installs an earlier version without the rollout lock: the cluster does without this board already.
+func (c *Command) takeBack(ctx context.Context, note Note, old debfile.Package) error {
+	if err := c.Dir.Room(old, old, old.Size); err != nil {
+		return err
+	}
+	if err := c.Owner.ConfirmTakeBack(ctx, old.Version, note.Attempt.Change.To); err != nil {
+		return err
+	}
+	if err := c.Dir.Keep(ctx, c.NewDeb, old); err != nil {
+		return err
+	}
+	note.Why, note.Ended = "its agent did not answer, and the owner took it back", false
+	if err := c.Dir.TakeBack(ctx, note); err != nil {
+		return err
+	}
+	return c.followGuard(ctx, old.Version)
+}
