@@ -3,6 +3,8 @@ package bootstrap
 import (
 	"fmt"
 	"slices"
+
+	"muster/internal/blame"
 )
 
 // portFault is a lasting network fault, attributed to a board.
@@ -31,28 +33,12 @@ func portFaults(s State) []portFault {
 // probedFaults attributes the failures of this board's probes. A board that reaches nobody has the fault itself; own
 // are the etcd ports for which that holds.
 func probedFaults(s State) (all []portFault, own []Port) {
-	for _, path := range []struct {
-		loss   Loss
-		number func(Peer) int
-		raft   bool
-	}{{LossLarge, peerPort, true}, {LossLarge, clientPort, false}, {LossAll, peerPort, true},
-		{LossAll, clientPort, false}, {LossUDP, gossipPort, false}} {
-		var lasting []Port
-		tried, failed := 0, 0
-		for _, p := range s.Peers {
-			if !p.Alive || path.loss != LossUDP && !s.fellow(p) {
-				continue
-			}
-			port := Port{p.ID, path.number(p), path.loss}
-			if tried++; slices.Contains(s.Blocked, port) {
-				failed++
-			}
-			if lasts(s.Shut[port], s.Now, blockedFor) {
-				lasting = append(lasting, port)
-			}
-		}
-		// Gossip probes one board at a time, so its failures add up slowly.
-		if len(lasting) > 0 && failed > 1 && (failed == tried || path.loss == LossUDP && 2*failed > tried) {
+	if len(s.Shut) == 0 {
+		return nil, nil
+	}
+	for _, path := range probedPaths {
+		links, lasting := path.links(s)
+		if faults, _ := blame.Locate(links); len(lasting) > 0 && len(faults) > 0 && faults[0].Outgoing {
 			all = append(all, portFault{s.Self.ID, lasting[0].outgoingTrouble(), path.raft})
 			if path.loss != LossUDP { // both ends notice lost datagrams
 				own = append(own, Port{s.Self.ID, lasting[0].Number, path.loss})
@@ -64,6 +50,43 @@ func probedFaults(s State) (all []portFault, own []Port) {
 		}
 	}
 	return all, own
+}
+
+// probedPath is one kind of this board's probes.
+type probedPath struct {
+	kind   blame.Traffic
+	loss   Loss
+	number func(Peer) int
+	raft   bool
+}
+
+var probedPaths = []probedPath{
+	{blame.LargePackets, LossLarge, peerPort, true},
+	{blame.LargePackets, LossLarge, clientPort, false},
+	{blame.PeerTCP, LossAll, peerPort, true},
+	{blame.ClientTCP, LossAll, clientPort, false},
+	{blame.GossipUDP, LossUDP, gossipPort, false},
+}
+
+// links returns what the probes show now, and the ports that have failed for long enough to be reported.
+func (path probedPath) links(s State) (links []blame.Link[string], lasting []Port) {
+	for _, p := range s.Peers {
+		if !p.Alive || path.loss != LossUDP && !s.fellow(p) {
+			continue
+		}
+		port := Port{p.ID, path.number(p), path.loss}
+		l := blame.Link[string]{From: s.Self.ID, To: p.ID, Kind: path.kind, Port: port.Number}
+		if slices.Contains(s.Blocked, port) {
+			l.Result = blame.Fails
+		} else if path.loss != LossUDP { // gossip probes one board at a time, so its failures add up slowly
+			l.Result = blame.Passes
+		}
+		links = append(links, l)
+		if lasts(s.Shut[port], s.Now, blockedFor) {
+			lasting = append(lasting, port)
+		}
+	}
+	return links, lasting
 }
 
 // outgoingTrouble words the fault of a board that reaches this port nowhere.

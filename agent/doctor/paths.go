@@ -8,39 +8,19 @@ import (
 	"strings"
 
 	"muster/agent/control"
+	"muster/internal/blame"
 )
 
-// traffic is a kind of packets between boards.
-type traffic int
-
-const (
-	gossipTCP traffic = iota
-	gossipUDP
-	clientTCP
-	peerTCP
-	largePackets
+type (
+	link  = blame.Link[*board]
+	fault = blame.Fault[*board]
 )
 
-// link is one kind of traffic from one board to another, and whether it passes.
-type link struct {
-	from, to *board
-	kind     traffic
-	port     int
-	passes   bool
-}
-
-func (l link) protocol() string {
-	if l.kind == gossipUDP {
+func protocol(kind blame.Traffic) string {
+	if kind == blame.GossipUDP {
 		return "UDP"
 	}
 	return "TCP"
-}
-
-// fault is the failing links that one board accounts for, at one of their ends.
-type fault struct {
-	link     // the first of them
-	at       *board
-	outgoing bool
 }
 
 // links returns what is known of the paths between boards whose agents run.
@@ -63,26 +43,35 @@ func (f fleet) echoes(b *board) bool {
 	return f.found(b, func(p control.Path) bool { return p.UDP == control.Passed }) && f.absenceOf(b) == late
 }
 
+// failing returns a link that fails. Of datagrams, an older version knows only that a round trip fails.
+func failing(from, to *board, kind blame.Traffic, port int) link {
+	return link{From: from, To: to, Kind: kind, Port: port, Result: blame.Fails,
+		RoundTrip: kind == blame.GossipUDP && (from.survey == nil || to.survey == nil)}
+}
+
 // probed reads one path of a survey.
 func probed(from, to *board) (all []link) {
 	p := from.path(to)
-	add := func(kind traffic, port int, o control.Outcome) {
+	add := func(kind blame.Traffic, port int, o control.Outcome) {
+		l := failing(from, to, kind, port)
+		if o == control.Passed || o == control.Stalled { // a stalled connection has passed the firewall
+			l.Result = blame.Passes
+		}
 		if o != control.NotProbed {
-			// A stalled connection has passed the firewall.
-			all = append(all, link{from, to, kind, port, o == control.Passed || o == control.Stalled})
+			all = append(all, l)
 		}
 	}
-	add(gossipTCP, to.GossipPort, p.Gossip)
+	add(blame.GossipTCP, to.GossipPort, p.Gossip)
 	if p.UDP == control.Passed {
-		add(gossipUDP, to.GossipPort, p.UDP)
-		add(largePackets, to.GossipPort, p.Large)
+		add(blame.GossipUDP, to.GossipPort, p.UDP)
+		add(blame.LargePackets, to.GossipPort, p.Large)
 	} else if p.UDP != control.NotProbed {
 		// Either the datagram or its echo was lost, and only the other board knows which.
-		add(gossipUDP, to.GossipPort, to.path(from).Back)
+		add(blame.GossipUDP, to.GossipPort, to.path(from).Back)
 	}
 	if to.answered() && !etcdDown(to) && (to.report == nil || to.in("lost-quorum") || !to.report.NeedsHelp()) {
-		add(clientTCP, to.ClientPort, p.Client)
-		add(peerTCP, to.PeerPort, p.Peer)
+		add(blame.ClientTCP, to.ClientPort, p.Client)
+		add(blame.PeerTCP, to.PeerPort, p.Peer)
 	}
 	return all
 }
@@ -93,67 +82,22 @@ func remembered(from, to *board) (all []link) {
 		return nil
 	}
 	for _, b := range from.report.Blocked {
-		l := link{from: from, to: to, kind: peerTCP, port: b.Port}
+		kind := blame.PeerTCP
 		switch {
 		case b.Board != to.Board, from.survey != nil && (to.survey != nil || b.Loss == "tcp"):
 			continue
 		case b.Loss == "udp":
-			l.kind = gossipUDP
+			kind = blame.GossipUDP
 		case etcdDown(to):
 			continue
 		case b.Loss == "large":
-			l.kind = largePackets
+			kind = blame.LargePackets
 		case b.Port == to.ClientPort:
-			l.kind = clientTCP
+			kind = blame.ClientTCP
 		}
-		all = append(all, l)
+		all = append(all, failing(from, to, kind, b.Port))
 	}
 	return all
-}
-
-// locate explains the failing links of one kind by as few boards as possible. A board is at fault if at least two links
-// fail at the same end of it, and none passes there. The links that remain fail between their two boards.
-func locate(links []link) (faults []fault, rest []link) {
-	type end struct {
-		at       *board
-		outgoing bool
-	}
-	open := map[end]bool{}
-	for _, l := range links {
-		if l.passes {
-			open[end{l.to, false}], open[end{l.from, true}] = true, true
-		} else {
-			rest = append(rest, l)
-		}
-	}
-	for {
-		failing, best := map[end]int{}, fault{}
-		for _, l := range rest {
-			failing[end{l.to, false}]++
-			failing[end{l.from, true}]++
-		}
-		most := 1
-		for _, outgoing := range []bool{false, true} { // firewalls mostly filter what comes in, so that wins a tie
-			for _, l := range rest {
-				e := end{l.to, false}
-				if outgoing {
-					e = end{l.from, true}
-				}
-				if !open[e] && failing[e] > most {
-					most, best = failing[e], fault{l, e.at, outgoing}
-				}
-			}
-		}
-		if best.at == nil {
-			return faults, rest
-		}
-		faults = append(faults, best)
-		rest = slices.DeleteFunc(rest, func(l link) bool {
-			// An MTU holds both ways, and an older version knows only that a round trip fails.
-			both := l.kind == largePackets || l.kind == gossipUDP && (l.from.survey == nil || l.to.survey == nil)
-			return l.to == best.at && (both || !best.outgoing) || l.from == best.at && (both || best.outgoing)
-		})
-	}
 }
 
 // blockedPaths gives one entry for each firewall, however many ports it closes, and one for each narrow link. Boards
@@ -167,10 +111,10 @@ func blockedPaths(f fleet, known causes) (all causes) {
 			return c.Check == "address/shared" && slices.Contains(c.hides, b)
 		})
 	}
-	telling := slices.DeleteFunc(f.links(), func(l link) bool { return astray(l.from) || astray(l.to) })
-	for _, links := range groups(telling, func(l link) [2]int { return [2]int{int(l.kind), l.port} }) {
-		faults, rest := locate(links)
-		if links[0].kind != largePackets {
+	telling := slices.DeleteFunc(f.links(), func(l link) bool { return astray(l.From) || astray(l.To) })
+	for _, links := range groups(telling, func(l link) [2]int { return [2]int{int(l.Kind), l.Port} }) {
+		faults, rest := blame.Locate(links)
+		if links[0].Kind != blame.LargePackets {
 			walls = append(walls, faults...)
 		} else if len(faults) > 0 {
 			all = append(all, f.narrow(faults))
@@ -180,9 +124,9 @@ func blockedPaths(f fleet, known causes) (all causes) {
 		}
 	}
 	slices.SortStableFunc(walls, func(a, b fault) int {
-		return cmp.Or(cmp.Compare(a.at.Name, b.at.Name), cmp.Compare(a.kind, b.kind))
+		return cmp.Or(cmp.Compare(a.At.Name, b.At.Name), cmp.Compare(a.Kind, b.Kind))
 	})
-	byBoard := groups(walls, func(w fault) *board { return w.at })
+	byBoard := groups(walls, func(w fault) *board { return w.At })
 	for _, alike := range groups(byBoard, func(rules []fault) string { return blocks(rules, "") }) {
 		all = append(all, f.firewall(alike))
 	}
@@ -202,7 +146,7 @@ func blockedPaths(f fleet, known causes) (all causes) {
 func blocks(rules []fault, who string) string {
 	ports := map[bool][]string{}
 	for _, r := range rules {
-		ports[r.outgoing] = append(ports[r.outgoing], fmt.Sprintf("%s port %d", r.protocol(), r.port))
+		ports[r.Outgoing] = append(ports[r.Outgoing], fmt.Sprintf("%s port %d", protocol(r.Kind), r.Port))
 	}
 	var parts []string
 	if in := ports[false]; len(in) > 0 {
@@ -219,23 +163,23 @@ const firewallHelp = "let it through in the firewall's saved rules; with nftable
 func (f fleet) firewall(alike [][]fault) (c cause) {
 	var boards []*board
 	for _, rules := range alike {
-		boards = append(boards, rules[0].at)
+		boards = append(boards, rules[0].At)
 	}
 	names := namesOf(boards)
 	c.Finding = finding("port", Broken, names, blocks(alike[0], join(names)), firewallHelp)
 	for _, r := range alike[0] {
-		c.Help = append(c.Help, on(names, f.accept(r.link, r.outgoing)))
-		f.hinders(&c, r.kind, boards)
+		c.Help = append(c.Help, on(names, f.accept(r.Link, r.Outgoing)))
+		f.hinders(&c, r.Kind, boards)
 	}
 	return c
 }
 
 // hinders notes the symptoms of blocked traffic at these boards.
-func (f fleet) hinders(c *cause, kind traffic, boards []*board) {
-	if kind == peerTCP || kind == largePackets && anyVoter(boards) {
+func (f fleet) hinders(c *cause, kind blame.Traffic, boards []*board) {
+	if kind == blame.PeerTCP || kind == blame.LargePackets && anyVoter(boards) {
 		c.out, c.splits = boards, true
 	}
-	if kind == gossipTCP || kind == largePackets {
+	if kind == blame.GossipTCP || kind == blame.LargePackets {
 		if c.hides = boards; slices.Contains(boards, f.asker) {
 			c.hides = f.boards
 		}
@@ -254,7 +198,7 @@ func (f fleet) accept(l link, outgoing bool) string {
 		network = fmt.Sprintf("ip6 %s %s ", side, n)
 	}
 	return fmt.Sprintf("nft insert rule inet filter %s %s%s dport %d accept", chain, network,
-		strings.ToLower(l.protocol()), l.port)
+		strings.ToLower(protocol(l.Kind)), l.Port)
 }
 
 // network returns the smallest prefix with the addresses of all living boards. It is a /24 or a /64 at least, because
@@ -278,20 +222,20 @@ func (f fleet) network() (n netip.Prefix, ok bool) {
 func (f fleet) narrow(faults []fault) (c cause) {
 	var boards []*board
 	for _, x := range faults {
-		boards = append(boards, x.at)
+		boards = append(boards, x.At)
 	}
 	names := namesOf(boards)
 	c.Finding = finding("port/large", Broken, names, "large packets get lost between "+join(names)+" and the other "+
 		"boards: "+agree(names, "its switch port has", "their switch ports have")+" a smaller MTU",
-		largeHelp(faults[0].link)...)
-	f.hinders(&c, largePackets, boards)
+		largeHelp(faults[0].Link)...)
+	f.hinders(&c, blame.LargePackets, boards)
 	return c
 }
 
 // largeHelp has a ping that fills an Ethernet packet.
 func largeHelp(l link) []string {
 	const help = "set one MTU on all boards, switches and tunnels"
-	to, err := netip.ParseAddr(l.to.Address)
+	to, err := netip.ParseAddr(l.To.Address)
 	if err != nil {
 		return []string{help}
 	}
@@ -300,7 +244,7 @@ func largeHelp(l link) []string {
 		size = 1472
 	}
 	return []string{help + "; this gets answers once that is so",
-		on([]string{l.from.Name}, fmt.Sprintf("ping -c 3 -M do -s %d %s", size, to))}
+		on([]string{l.From.Name}, fmt.Sprintf("ping -c 3 -M do -s %d %s", size, to))}
 }
 
 // betweenBoards is the entry for links of one kind that no single board accounts for.
@@ -308,22 +252,22 @@ func (f fleet) betweenBoards(links []link) (c cause) {
 	l := links[0]
 	var ends []*board
 	for _, x := range links {
-		ends = append(ends, x.from, x.to)
+		ends = append(ends, x.From, x.To)
 	}
 	ends = f.where(func(b *board) bool { return slices.Contains(ends, b) })
 	c.Finding = finding("port", Broken, namesOf(ends),
-		fmt.Sprintf("%s does not reach %s port %d of %s", l.from.Name, l.protocol(), l.port, l.to.Name),
+		fmt.Sprintf("%s does not reach %s port %d of %s", l.From.Name, protocol(l.Kind), l.Port, l.To.Name),
 		"look for a firewall on either board or between them; with nftables, this works until the next boot",
-		on([]string{l.to.Name}, f.accept(l, false)))
-	if l.kind == largePackets {
+		on([]string{l.To.Name}, f.accept(l, false)))
+	if l.Kind == blame.LargePackets {
 		c.Check, c.Help = "port/large", largeHelp(l)
 		c.Text = fmt.Sprintf("large packets get lost between %s and %s: a link between them has a smaller MTU",
-			l.from.Name, l.to.Name)
+			l.From.Name, l.To.Name)
 	}
 	if len(ends) > 2 {
 		c.Text += ". More paths between " + join(namesOf(ends)) + " fail in the same way"
 	}
-	f.hinders(&c, l.kind, ends)
+	f.hinders(&c, l.Kind, ends)
 	return c
 }
 
@@ -331,7 +275,7 @@ func (f fleet) betweenBoards(links []link) (c cause) {
 func openPaths(f fleet) []Finding {
 	probers := f.where(func(b *board) bool { return b.survey != nil })
 	if len(probers) < 2 || len(f.where(etcdDown)) > 0 ||
-		slices.ContainsFunc(f.links(), func(l link) bool { return !l.passes }) {
+		slices.ContainsFunc(f.links(), func(l link) bool { return l.Result == blame.Fails }) {
 		return nil
 	}
 	return []Finding{finding("port", Fine, nil, boards(len(probers))+" reach each other's ports")}
