@@ -66,8 +66,6 @@ func (s *Server) ImportSnapshot(ctx context.Context, file io.Reader) (control.Sn
 	return backups.Import(ctx, file)
 }
 
-var _ control.Borrower = (*Server)(nil)
-
 // BorrowSnapshot is ImportSnapshot for a file that the caller removes after one use.
 func (s *Server) BorrowSnapshot(ctx context.Context, file io.Reader) (control.Snapshot, error) {
 	backups, err := s.backups()

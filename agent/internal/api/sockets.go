@@ -47,8 +47,24 @@ func Listen(runDir string) (Sockets, error) {
 	return Sockets{all, newConnLimiter(status, StatusConnections, userOf)}, nil
 }
 
+// daemon is control.Agent with all its optional interfaces. Package control finds those by type assertion, so without
+// this list a changed signature would silently remove a route.
+type daemon interface {
+	control.Agent
+	control.Borrower
+	control.Collector
+	control.Dismisser
+	control.Exporter
+	control.Forgetter
+	control.Historian
+	control.Restarter
+	control.Roller
+	control.Starter
+	control.Surveyor
+}
+
 // Serve serves both sockets until ctx ends.
-func (s Sockets) Serve(ctx context.Context, a control.Agent, runDir string, log zerolog.Logger) {
+func (s Sockets) Serve(ctx context.Context, a daemon, runDir string, log zerolog.Logger) {
 	var serving sync.WaitGroup
 	defer serving.Wait()
 	path := control.SocketPath(runDir)
