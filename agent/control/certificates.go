@@ -1,9 +1,7 @@
 package control
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -115,15 +113,7 @@ func CheckApplication(name string) error {
 func handleIssuer(mux *http.ServeMux, i Issuer) {
 	answer(mux, certificatesPath, i.Certificates)
 	answer(mux, usersPath, i.Users)
-	mux.HandleFunc("POST "+certificatesPath, func(w http.ResponseWriter, r *http.Request) {
-		var app Application
-		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxOrder)).Decode(&app); err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
-			return
-		}
-		out, err := i.IssueCertificate(r.Context(), app)
-		reply(w, out, err)
-	})
+	accept(mux, certificatesPath, maxOrder, i.IssueCertificate)
 	mux.HandleFunc("DELETE "+certificatesPath+"/{name}", func(w http.ResponseWriter, r *http.Request) {
 		out, err := i.RevokeCertificates(r.Context(), r.PathValue("name"))
 		reply(w, out, err)
@@ -144,11 +134,7 @@ func (c *Client) Certificates(ctx context.Context) (list []Certificate, err erro
 // IssueCertificate has this board issue a certificate, and make its user in etcd. The error wraps ErrRefused where
 // there are no certificates.
 func (c *Client) IssueCertificate(ctx context.Context, app Application) (Issued, error) {
-	body, err := json.Marshal(app)
-	if err != nil {
-		return Issued{}, fmt.Errorf("ask the agent for a certificate: %w", err)
-	}
-	return call[Issued](ctx, c, http.MethodPost, certificatesPath, bytes.NewReader(body))
+	return submit[Issued](ctx, c, certificatesPath, app)
 }
 
 // RevokeCertificates has all boards refuse the certificates of an application, and removes its user from etcd.

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -120,6 +121,15 @@ func (c *Client) Restart(ctx context.Context) error {
 // Errors as with Status.
 func (c *Client) Join(ctx context.Context) error { return c.post(ctx, bootstrap.OrderJoin, nil, nil) }
 
+// give is post with JSON in both directions.
+func give[Out, In any](ctx context.Context, c *Client, what bootstrap.Order, in In) (out Out, err error) {
+	body, err := json.Marshal(in)
+	if err != nil {
+		return out, fmt.Errorf("order the agent to %s: %w", what, err)
+	}
+	return out, c.post(ctx, what, bytes.NewReader(body), &out)
+}
+
 // post gives an order. What the agent answers goes into into, unless that is nil.
 func (c *Client) post(ctx context.Context, what bootstrap.Order, body io.Reader, into any) error {
 	resp, err := c.do(ctx, http.MethodPost, orderPath(what), body)
@@ -137,11 +147,7 @@ func (c *Client) post(ctx context.Context, what bootstrap.Order, body io.Reader,
 		}
 		return nil
 	case http.StatusConflict:
-		why, err := io.ReadAll(io.LimitReader(resp.Body, 4096))
-		if err != nil {
-			return fmt.Errorf("order the agent to %s: %w", what, err)
-		}
-		return fmt.Errorf("%w: %s", ErrRefused, strings.TrimSpace(string(why)))
+		return failure(resp)
 	}
 	return fmt.Errorf("order the agent to %s: %s", what, resp.Status)
 }
@@ -204,13 +210,18 @@ func call[T any](ctx context.Context, c *Client, method, path string, body io.Re
 		}
 		return said, nil
 	}
-	why, err := io.ReadAll(io.LimitReader(resp.Body, 4096))
+	return none, failure(resp)
+}
+
+// failure returns the agent's words for a request that it has not carried out.
+func failure(resp *http.Response) error {
+	why, err := io.ReadAll(io.LimitReader(resp.Body, maxOrder))
 	if err != nil {
-		return none, fmt.Errorf("read the agent's answer: %w", err)
+		return fmt.Errorf("read the agent's answer: %w", err)
 	}
 	text := strings.TrimSpace(string(why))
 	if resp.StatusCode == http.StatusConflict {
-		return none, fmt.Errorf("%w: %s", ErrRefused, text)
+		return fmt.Errorf("%w: %s", ErrRefused, text)
 	}
-	return none, errors.New(text)
+	return errors.New(text)
 }

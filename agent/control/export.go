@@ -1,9 +1,7 @@
 package control
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -39,13 +37,8 @@ func handleExport(mux *http.ServeMux, e Exporter) {
 			w.Header().Set(failedTrailer, err.Error())
 		}
 	})
-	mux.HandleFunc("POST "+exportPath, func(w http.ResponseWriter, r *http.Request) {
-		var done Export
-		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxOrder)).Decode(&done); err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
-			return
-		}
-		reply(w, struct{}{}, e.NoteExport(r.Context(), done))
+	receive(mux, exportPath, maxOrder, func(ctx context.Context, w http.ResponseWriter, done Export) {
+		reply(w, struct{}{}, e.NoteExport(ctx, done))
 	})
 }
 
@@ -70,9 +63,6 @@ func (c *Client) ReadSnapshot(ctx context.Context, name string, to io.Writer) er
 
 // NoteExport tells the fleet of an export.
 func (c *Client) NoteExport(ctx context.Context, e Export) error {
-	body, err := json.Marshal(e)
-	if err == nil {
-		_, err = call[struct{}](ctx, c, http.MethodPost, exportPath, bytes.NewReader(body))
-	}
+	_, err := submit[struct{}](ctx, c, exportPath, e)
 	return err
 }

@@ -2,12 +2,8 @@ package control
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"io"
 	"net/http"
 	"net/url"
-	"strings"
 )
 
 // LostWrites reports an archive entry with committed writes that the running cluster lacks.
@@ -46,9 +42,5 @@ func (c *Client) DismissLostWrites(ctx context.Context, archive string) error {
 	if resp.StatusCode == http.StatusOK {
 		return nil
 	}
-	why, err := io.ReadAll(io.LimitReader(resp.Body, maxOrder))
-	if err != nil {
-		return fmt.Errorf("read the agent's answer: %w", err)
-	}
-	return errors.New(strings.TrimSpace(string(why)))
+	return failure(resp)
 }

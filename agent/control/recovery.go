@@ -1,11 +1,7 @@
 package control
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
-	"fmt"
-	"net/http"
 
 	"muster/bootstrap"
 )
@@ -40,28 +36,8 @@ type Heir struct {
 	Empty    bool      `json:"empty"`    // no key was ever written to that cluster
 }
 
-func handleRecover(mux *http.ServeMux, a Agent) {
-	mux.HandleFunc("POST "+orderPath(bootstrap.OrderRecover), func(w http.ResponseWriter, r *http.Request) {
-		var how Recovery
-		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxOrder)).Decode(&how); err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
-			return
-		}
-		by, refusal, err := a.Recover(r.Context(), how)
-		if refusal != "" || err != nil {
-			taken(w, refusal, err)
-			return
-		}
-		reply(w, by, nil)
-	})
-}
-
 // Recover orders the board with the newest data to make a new cluster from that, or only asks whether it would. The
 // error wraps ErrRefused, with the reason, while the old cluster works or still can.
 func (c *Client) Recover(ctx context.Context, how Recovery) (by Heir, err error) {
-	body, err := json.Marshal(how)
-	if err != nil {
-		return Heir{}, fmt.Errorf("order the agent to recover: %w", err)
-	}
-	return by, c.post(ctx, bootstrap.OrderRecover, bytes.NewReader(body), &by)
+	return give[Heir](ctx, c, bootstrap.OrderRecover, how)
 }

@@ -97,14 +97,9 @@ type restoreLine struct {
 
 func handleRestore(mux *http.ServeMux, k Keeper) {
 	answer(mux, archivePath, k.Archive)
-	mux.HandleFunc("POST "+restorePath, func(w http.ResponseWriter, r *http.Request) {
-		var how Restoring
-		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxOrder)).Decode(&how); err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
-			return
-		}
+	receive(mux, restorePath, maxOrder, func(ctx context.Context, w http.ResponseWriter, how Restoring) {
 		tellDifferences(w, func(tell func(Difference) error) (Restored, error) {
-			return k.Restore(r.Context(), how, tell)
+			return k.Restore(ctx, how, tell)
 		})
 	})
 	mux.HandleFunc("POST "+salvagePath, func(w http.ResponseWriter, r *http.Request) {

@@ -61,24 +61,12 @@ type resumption struct {
 
 func handleRollouts(mux *http.ServeMux, r Roller) {
 	answer(mux, editionsPath, r.Editions)
-	accept(mux, requestPath, r.RolloutRequest)
-	accept(mux, editionsPath, r.Apply)
-	accept(mux, resumePath, func(ctx context.Context, o resumption) ([]string, error) { return r.Resume(ctx, o.Cancel) })
-	accept(mux, confirmPath, func(ctx context.Context, _ struct{}) (Snapshot, error) { return r.Confirm(ctx) })
-}
-
-// accept handles a POST with a JSON body.
-func accept[In, Out any](mux *http.ServeMux, path string, do func(context.Context, In) (Out, error)) {
-	const most = 128 << 10 // twice the largest profile
-	mux.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) {
-		var in In
-		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, most)).Decode(&in); err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
-			return
-		}
-		out, err := do(r.Context(), in)
-		reply(w, out, err)
-	})
+	accept(mux, requestPath, maxRollout, r.RolloutRequest)
+	accept(mux, editionsPath, maxRollout, r.Apply)
+	accept(mux, resumePath, maxRollout,
+		func(ctx context.Context, o resumption) ([]string, error) { return r.Resume(ctx, o.Cancel) })
+	accept(mux, confirmPath, maxRollout,
+		func(ctx context.Context, _ struct{}) (Snapshot, error) { return r.Confirm(ctx) })
 }
 
 // submit is the client's side of accept.

@@ -1,11 +1,7 @@
 package control
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
-	"fmt"
-	"net/http"
 	"strings"
 	"time"
 
@@ -77,28 +73,8 @@ type Followers struct {
 	Renewed map[string]time.Time `json:"renewed,omitempty"`
 }
 
-func handleExpel(mux *http.ServeMux, a Agent) {
-	mux.HandleFunc("POST "+orderPath(bootstrap.OrderExpel), func(w http.ResponseWriter, r *http.Request) {
-		var e Expulsion
-		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxOrder)).Decode(&e); err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
-			return
-		}
-		who, refusal, err := a.Expel(r.Context(), e)
-		if refusal != "" || err != nil {
-			taken(w, refusal, err)
-			return
-		}
-		reply(w, who, nil)
-	})
-}
-
 // Expel gives the fleet another secret without some boards, or only asks whether it would. The error wraps ErrRefused,
 // with the reason, if not all others can follow.
 func (c *Client) Expel(ctx context.Context, e Expulsion) (who Followers, err error) {
-	body, err := json.Marshal(e)
-	if err != nil {
-		return Followers{}, fmt.Errorf("order the agent to expel: %w", err)
-	}
-	return who, c.post(ctx, bootstrap.OrderExpel, bytes.NewReader(body), &who)
+	return give[Followers](ctx, c, bootstrap.OrderExpel, e)
 }

@@ -104,7 +104,7 @@ func Handler(a Agent) *http.ServeMux {
 		handleDossier(mux, c)
 	}
 	if f, ok := a.(Forgetter); ok {
-		handleForget(mux, f)
+		accept(mux, orderPath(bootstrap.OrderForget), maxOrder, f.Forget)
 	}
 	for _, what := range []bootstrap.Order{bootstrap.OrderLeave, bootstrap.OrderYield, bootstrap.OrderClaim,
 		bootstrap.OrderJoin, bootstrap.OrderRotate, bootstrap.OrderRotateFinish,
@@ -115,13 +115,13 @@ func Handler(a Agent) *http.ServeMux {
 		})
 	}
 	handleRestart(mux, a)
-	handleRecover(mux, a)
-	handleExpel(mux, a)
+	acceptOrder(mux, bootstrap.OrderRecover, a.Recover)
+	acceptOrder(mux, bootstrap.OrderExpel, a.Expel)
 	return mux
 }
 
-// maxOrder is how many bytes may go with an order.
-const maxOrder = 16 << 10
+// How many bytes may go with an order, and with one of a rollout: twice the largest profile.
+const maxOrder, maxRollout = 16 << 10, 128 << 10
 
 // taken answers an order.
 func taken(w http.ResponseWriter, refusal string, err error) {
@@ -151,4 +151,36 @@ func reply(w http.ResponseWriter, said any, err error) {
 		// A reader that went away is its own problem.
 		_ = json.NewEncoder(w).Encode(said)
 	}
+}
+
+// receive handles a POST with a JSON body of up to limit bytes.
+func receive[In any](mux *http.ServeMux, path string, limit int64, do func(context.Context, http.ResponseWriter, In)) {
+	mux.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) {
+		var in In
+		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, limit)).Decode(&in); err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
+		do(r.Context(), w, in)
+	})
+}
+
+// accept is receive with an answer in JSON.
+func accept[In, Out any](mux *http.ServeMux, path string, limit int64, do func(context.Context, In) (Out, error)) {
+	receive(mux, path, limit, func(ctx context.Context, w http.ResponseWriter, in In) {
+		out, err := do(ctx, in)
+		reply(w, out, err)
+	})
+}
+
+// acceptOrder is accept for an order that the loop may refuse.
+func acceptOrder[In, Out any](mux *http.ServeMux, what bootstrap.Order, do func(context.Context, In) (Out, string, error)) {
+	receive(mux, orderPath(what), maxOrder, func(ctx context.Context, w http.ResponseWriter, in In) {
+		out, refusal, err := do(ctx, in)
+		if refusal != "" || err != nil {
+			taken(w, refusal, err)
+			return
+		}
+		reply(w, out, nil)
+	})
 }

@@ -33,7 +33,7 @@ const (
 )
 
 func handleSignedOrders(mux *http.ServeMux, s Starter) {
-	accept(mux, checkOrderPath, s.CheckOrder)
+	accept(mux, checkOrderPath, maxRollout, s.CheckOrder)
 	mux.HandleFunc("POST "+startOrderPath, func(w http.ResponseWriter, r *http.Request) {
 		err := s.StartOrder(r.Context(), r.Body)
 		// A client that is still sending would see a broken pipe instead of the answer.

@@ -101,33 +101,33 @@ func (c *Client) Snapshots(ctx context.Context) (Snapshots, error) {
 
 // TakeSnapshot has this board take a snapshot now, and waits for it as long as ctx allows.
 func (c *Client) TakeSnapshot(ctx context.Context) (Snapshot, error) {
-	return c.ofSnapshot(ctx, http.MethodPost, snapshotsPath, nil)
+	return call[Snapshot](ctx, c, http.MethodPost, snapshotsPath, nil)
 }
 
 // ImportSnapshot gives this board a snapshot file to keep, compressed with gzip or not.
 func (c *Client) ImportSnapshot(ctx context.Context, file io.Reader) (Snapshot, error) {
-	return c.ofSnapshot(ctx, http.MethodPut, snapshotsPath, file)
+	return call[Snapshot](ctx, c, http.MethodPut, snapshotsPath, file)
 }
 
 // LendSnapshot is ImportSnapshot for a file that the caller removes after one use. An older agent imports it.
 func (c *Client) LendSnapshot(ctx context.Context, file io.Reader) (Snapshot, error) {
-	return c.ofSnapshot(ctx, http.MethodPut, snapshotsPath+"?lent", file)
+	return call[Snapshot](ctx, c, http.MethodPut, snapshotsPath+"?lent", file)
 }
 
 // VerifySnapshot has this board read a snapshot again, and waits for it as long as ctx allows.
 func (c *Client) VerifySnapshot(ctx context.Context, name string) (Snapshot, error) {
-	return c.ofSnapshot(ctx, http.MethodPost, snapshotsPath+"/"+url.PathEscape(name)+"/verify", nil)
+	return call[Snapshot](ctx, c, http.MethodPost, snapshotsPath+"/"+url.PathEscape(name)+"/verify", nil)
 }
 
 // RehearseSnapshot has this board restore a snapshot aside and start a server from it, as long as ctx allows.
 func (c *Client) RehearseSnapshot(ctx context.Context, name string) (Snapshot, error) {
-	return c.ofSnapshot(ctx, http.MethodPost, snapshotsPath+"/"+url.PathEscape(name)+"/rehearse", nil)
+	return call[Snapshot](ctx, c, http.MethodPost, snapshotsPath+"/"+url.PathEscape(name)+"/rehearse", nil)
 }
 
 // RemoveSnapshot removes one of this board. The error wraps ErrRefused if it is the last of its cluster here that can
 // be relied on.
 func (c *Client) RemoveSnapshot(ctx context.Context, name string) error {
-	_, err := c.ofSnapshot(ctx, http.MethodDelete, snapshotsPath+"/"+url.PathEscape(name), nil)
+	_, err := call[Snapshot](ctx, c, http.MethodDelete, snapshotsPath+"/"+url.PathEscape(name), nil)
 	return err
 }
 
@@ -136,8 +136,4 @@ func (c *Client) patient() *Client {
 	http := *c.http
 	http.Timeout = 0
 	return &Client{socket: c.socket, http: &http}
-}
-
-func (c *Client) ofSnapshot(ctx context.Context, method, path string, body io.Reader) (Snapshot, error) {
-	return call[Snapshot](ctx, c, method, path, body)
 }
