@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -11,12 +12,31 @@ import (
 	"muster/agent/control"
 )
 
-// TestLargeDossierArrives has long events stand in for the state of a large fleet.
 func TestLargeDossierArrives(t *testing.T) {
+	d, want, err := largeDossier(t, func() string { return strings.Repeat("a long event ", 60) })
+	if err != nil || len(d.Events) < want {
+		t.Errorf("%d bytes of events, want %d or more: %v", len(d.Events), want, err)
+	}
+}
+
+func TestDossierThatStaysTooLargeSaysSo(t *testing.T) {
+	_, _, err := largeDossier(t, func() (noise string) {
+		for range 200 {
+			noise += rand.Text()[:5] + " "
+		}
+		return noise
+	})
+	if err == nil || !strings.Contains(err.Error(), "too large") {
+		t.Errorf("the board that asked got %v", err)
+	}
+}
+
+// largeDossier fetches the dossier of a board whose long events stand in for the state of a large fleet.
+func largeDossier(t *testing.T, text func() string) (d control.Dossier, eventBytes int, err error) {
 	at, dir := loopback(t, 2), t.TempDir()
 	var events []byte
 	for n := range 900 {
-		events = fmt.Appendf(events, `{"number":%d,"text":%q}`+"\n", n+1, strings.Repeat("a long event ", 60))
+		events = fmt.Appendf(events, `{"number":%d,"text":%q}`+"\n", n+1, text())
 	}
 	if err := errors.Join(os.Mkdir(filepath.Join(dir, "state"), 0o700),
 		os.WriteFile(filepath.Join(dir, "state", "events.jsonl"), events, 0o600)); err != nil {
@@ -26,7 +46,6 @@ func TestLargeDossierArrives(t *testing.T) {
 	one := startAgent(t, t.TempDir(), "one", at[0], profile)
 	startAgent(t, dir, "two", at[1], profile)
 	one.status(t, "has met the other", func(s control.Status) bool { return len(s.Boards) == 2 })
-	if d, err := one.client.Dossier(t.Context(), boardID("two")); err != nil || len(d.Events) < len(events) {
-		t.Errorf("%d bytes of events, want %d or more: %v", len(d.Events), len(events), err)
-	}
+	d, err = one.client.Dossier(t.Context(), boardID("two"))
+	return d, len(events), err
 }

@@ -21,6 +21,7 @@ type call struct {
 
 // Serve registers the handler of a kind's questions, and passes the answers to their calls.
 func Serve[M Exchange](r *Router, k Kind[M], handle func(from string, question M)) {
+	handle = onWorkers(r, k, handle) // an answer must not wait for slow questions
 	Handle(r, k, func(from string, m M) {
 		if id, isAnswer := m.Call(); !isAnswer {
 			handle(from, m)

@@ -117,3 +117,27 @@ func TestReplica(t *testing.T) {
 		}
 	})
 }
+
+func TestAnswerPassesSlowQuestions(t *testing.T) {
+	for _, questions := range []int{1, 200} {
+		synctest.Test(t, func(t *testing.T) {
+			r, k := &peer.Router{}, peer.Named[text]("text")
+			k.Workers = 1
+			hear := func(m string) error {
+				return r.Receive(discovery.Message{From: "b", Payload: fmt.Appendf(nil, `{"recall":"text","text":%q}`, m)})
+			}
+			begun := make(chan text, questions)
+			peer.Serve(r, k, func(_ string, q text) { begun <- q; <-t.Context().Done() })
+			r.Connect(peertest.Link(func(string, []byte, bool) error { return hear("1!") }))
+			for range questions {
+				_ = hear("2?")
+				synctest.Wait()
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			if _, err := peer.Call(ctx, r, "b", k, "1?"); err != nil || len(begun) != k.Workers {
+				t.Errorf("behind %d questions, of which %d have begun: %v", questions, len(begun), err)
+			}
+		})
+	}
+}

@@ -77,11 +77,7 @@ func Handle[M any](r *Router, k Kind[M], handle func(from string, m M)) {
 	if r.handlers == nil {
 		r.handlers = map[tag]handler{}
 	}
-	h := decoding(r, k, handle)
-	if k.Workers > 0 {
-		h = r.onWorkers(k.tag(), k.Workers, h)
-	}
-	r.handlers[k.tag()] = h
+	r.handlers[k.tag()] = onWorkers(r, k, decoding(r, k, handle))
 }
 
 func decoding[M any](r *Router, k Kind[M], handle func(from string, m M)) handler {
@@ -95,19 +91,23 @@ func decoding[M any](r *Router, k Kind[M], handle func(from string, m M)) handle
 	}
 }
 
-func (r *Router) onWorkers(t tag, n int, h handler) handler {
-	accepted, working := make(chan struct{}, n+backlog), make(chan struct{}, n)
-	return func(from string, payload []byte) {
+// onWorkers gives h workers of its own, if the kind has any.
+func onWorkers[M, In any](r *Router, k Kind[M], h func(string, In)) func(string, In) {
+	if k.Workers == 0 {
+		return h
+	}
+	accepted, working := make(chan struct{}, k.Workers+backlog), make(chan struct{}, k.Workers)
+	return func(from string, in In) {
 		select {
 		case accepted <- struct{}{}:
 			go func() {
 				working <- struct{}{}
-				h(from, payload)
+				h(from, in)
 				<-working
 				<-accepted
 			}()
 		default:
-			r.Log.Debug().Str("from", from).Stringer("type", t).Msg("a message is dropped, because too many wait")
+			r.Log.Debug().Str("from", from).Stringer("type", k.tag()).Msg("a message is dropped, because too many wait")
 		}
 	}
 }
