@@ -12,6 +12,8 @@ import (
 
 	"github.com/rs/zerolog"
 	"golang.org/x/sys/unix"
+
+	"muster/agent/internal/wake"
 )
 
 const (
@@ -33,7 +35,7 @@ type Proxy struct {
 	user    func(*net.TCPConn) int
 	buffers sync.Pool // of *[]byte, for relays that have something to carry
 
-	connected chan struct{} // wakes watchBoards
+	connected wake.Signal // wakes watchBoards
 
 	mu        sync.Mutex
 	own       string               // host:port of this board's own member, "" if it has none that is healthy
@@ -56,7 +58,7 @@ func New(address netip.AddrPort, slot Slot, log zerolog.Logger) *Proxy {
 	e := &Proxy{Address: address, slot: slot, log: log, limit: connectionLimit(descriptors()), user: userOf,
 		aimed: make(chan struct{}), served: map[string]time.Time{}, latencies: map[string]latency{},
 		silent: map[string]time.Time{}, open: map[*relay]struct{}{}, users: users{},
-		connected: make(chan struct{}, 1)}
+		connected: wake.New()}
 	e.buffers.New = func() any { b := make([]byte, relayBuffer); return &b }
 	return e
 }
@@ -114,10 +116,7 @@ func (e *Proxy) Run(ctx context.Context) {
 		if ctx.Err() == nil {
 			e.listens(false, err)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(endpointRetry):
-		}
+		wake.Sleep(ctx, endpointRetry)
 	}
 }
 
@@ -167,12 +166,10 @@ func (e *Proxy) serve(ctx context.Context, l net.Listener) {
 		if err != nil {
 			// Out of file descriptors, most likely; accepting again at once
 			// would spin.
-			select {
-			case <-ctx.Done():
+			if !wake.Sleep(ctx, 50*time.Millisecond) {
 				return
-			case <-time.After(50 * time.Millisecond):
-				continue
 			}
+			continue
 		}
 		r := &relay{client: client.(*net.TCPConn), buffers: &e.buffers, recordLatency: e.recordLatency,
 			recordSilence: e.recordSilence}
@@ -251,10 +248,7 @@ func (e *Proxy) connect(r *relay, member *net.TCPConn, backend string) bool {
 		return false
 	}
 	r.member, r.backend = member, backend
-	select {
-	case e.connected <- struct{}{}:
-	default:
-	}
+	e.connected.Send()
 	return true
 }
 

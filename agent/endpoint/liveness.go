@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"muster/agent/internal/wake"
 	"muster/internal/linux"
 )
 
@@ -143,10 +144,8 @@ func aloneSilent(ctx context.Context, backend string, others []string, window ti
 				}
 			})
 		}
-		select {
-		case <-ctx.Done():
+		if !wake.Sleep(ctx, window/probeCount) {
 			return false
-		case <-time.After(window / probeCount):
 		}
 	}
 	return ctx.Err() == nil

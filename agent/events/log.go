@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/internal/wake"
 	"muster/agent/wholefile"
 	"muster/internal/format"
 )
@@ -33,7 +34,7 @@ type Log struct {
 	events []control.Event // the last ones, the oldest first
 	number uint64          // of the newest
 
-	added   chan struct{}
+	added   wake.Signal
 	closing chan struct{}
 	done    chan error
 }
@@ -42,7 +43,7 @@ type Log struct {
 // this run of the agent from others. What cannot be read is left out: the rest is worth more than none. The
 // error wraps wholefile.ErrNewer if a line has a newer format.
 func Open(path, run string) (*Log, error) {
-	l := &Log{path: path, run: run, added: make(chan struct{}, 1), closing: make(chan struct{}),
+	l := &Log{path: path, run: run, added: wake.New(), closing: make(chan struct{}),
 		done: make(chan error, 1)}
 	data, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -78,10 +79,7 @@ func (l *Log) Add(e control.Event) {
 	e.Number, e.Run, e.At, e.Up = l.number, l.run, time.Now().Truncate(time.Millisecond), uptime().Seconds()
 	l.events = append(l.events, e)
 	l.trim()
-	select {
-	case l.added <- struct{}{}:
-	default:
-	}
+	l.added.Send()
 }
 
 // After returns the events with a higher number, the oldest first, with their times by the last clock of their runs.

@@ -22,6 +22,7 @@ import (
 	"golang.org/x/net/netutil"
 
 	"muster/agent/control"
+	"muster/agent/internal/wake"
 )
 
 const (
@@ -116,10 +117,7 @@ func listen(ctx context.Context, at netip.AddrPort, report func(error)) net.List
 		if err == nil {
 			return netutil.LimitListener(l, readers)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(listenAgain):
-		}
+		wake.Sleep(ctx, listenAgain)
 	}
 	return nil
 }

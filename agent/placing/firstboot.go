@@ -277,11 +277,7 @@ func overwrite(path string, raw []byte) error {
 
 // rename adds an end to a file's name, by which it is not found any more.
 func rename(path, end string) error {
-	err := os.Rename(path, path+end)
-	if err == nil {
-		err = wholefile.SyncDir(filepath.Dir(path))
-	}
-	if err != nil {
+	if err := wholefile.Rename(path, path+end); err != nil {
 		return fmt.Errorf("the file on the boot partition holds no secret any more, and keeps its name: %w", err)
 	}
 	return nil

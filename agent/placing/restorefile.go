@@ -100,24 +100,12 @@ func sameContent(a, b string) bool {
 	return copied != "" && copied == sum(a)
 }
 
-// copyFor is wholefile.WriteFor for content that may not fit in memory.
+// copyFor copies a regular file, whole or not at all.
 func copyFor(r wholefile.Reader, from, to string) error {
 	in, err := regular.Open(from)
 	if err != nil {
 		return err
 	}
 	defer in.Close()
-	tmp := to + ".tmp"
-	out, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, r.Mode)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(out, in)
-	if err = errors.Join(err, r.Give(out), out.Sync(), out.Close()); err == nil {
-		err = os.Rename(tmp, to)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(tmp))
-	}
-	return wholefile.SyncDir(filepath.Dir(to))
+	return wholefile.WriteFrom(r, to, in)
 }

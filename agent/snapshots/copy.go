@@ -97,27 +97,19 @@ func (s *Store) copyOut(ctx context.Context, known control.Snapshot, dir, board 
 // be told from one that hangs.
 const copyPiece = 1 << 20
 
-func copyFile(ctx context.Context, from, to string, progress func() error) (err error) {
-	in, err := os.Open(from)
-	if err != nil {
-		return err
-	}
-	defer in.Close()
-	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, out.Close()) }()
-	for {
-		if err := errors.Join(ctx.Err(), Room(filepath.Dir(to), 0), progress()); err != nil {
-			return err
+func copyFile(ctx context.Context, from, to string, progress func() error) error {
+	return convert(from, to, func(in, out *os.File) error {
+		for {
+			if err := errors.Join(ctx.Err(), Room(filepath.Dir(to), 0), progress()); err != nil {
+				return err
+			}
+			_, err := io.CopyN(out, in, copyPiece)
+			if errors.Is(err, io.EOF) {
+				return out.Sync()
+			}
+			if err = errors.Join(err, out.Sync()); err != nil {
+				return err
+			}
 		}
-		_, err := io.CopyN(out, in, copyPiece)
-		if errors.Is(err, io.EOF) {
-			return out.Sync()
-		}
-		if err = errors.Join(err, out.Sync()); err != nil {
-			return err
-		}
-	}
+	})
 }

@@ -53,13 +53,9 @@ const ample = 16
 
 // receive writes a snapshot to a new file, decompressing it if necessary.
 func receive(ctx context.Context, from io.Reader, path string) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
 	in, write := bufio.NewReader(from), fillSnapshot
 	if isPacked(in) {
 		write = unpack
 	}
-	return errors.Join(write(ctx, in, f), f.Close())
+	return create(path, func(f *os.File) error { return write(ctx, in, f) })
 }

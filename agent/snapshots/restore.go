@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/internal/wake"
 	"muster/bootstrap/etcd"
 )
 
@@ -347,10 +348,8 @@ func (x *restorer) commitWithRoom(ctx context.Context, writes []etcd.Write) (boo
 		if x.cramped = errors.Is(err, etcd.ErrNoSpace) || x.cramped && err != nil; !x.cramped || time.Now().After(end) {
 			return done, err
 		}
-		select {
-		case <-ctx.Done():
+		if !wake.Sleep(ctx, time.Second) {
 			return false, errors.Join(err, ctx.Err())
-		case <-time.After(time.Second):
 		}
 	}
 }

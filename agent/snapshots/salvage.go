@@ -190,9 +190,5 @@ func unpackFile(ctx context.Context, from io.Reader, to string, size int64) erro
 	if err := Room(filepath.Dir(to), size); err != nil {
 		return err
 	}
-	f, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	return errors.Join(fill(ctx, from, f), f.Close())
+	return create(to, func(f *os.File) error { return fill(ctx, from, f) })
 }

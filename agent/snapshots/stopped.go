@@ -60,24 +60,12 @@ func copyStopped(ctx context.Context, database, path string) error {
 	if err := Room(filepath.Dir(path), 2*info.Size()); err != nil {
 		return err
 	}
-	return copySummed(ctx, database, path)
-}
-
-// copySummed copies a database and writes its SHA-256 behind it, as etcd does in its snapshots.
-func copySummed(ctx context.Context, from, to string) error {
-	in, err := os.Open(from)
-	if err != nil {
+	return convert(database, path, func(in, out *os.File) error {
+		sum := sha256.New()
+		err := fill(ctx, io.TeeReader(in, sum), out)
+		if err == nil {
+			_, err = out.Write(sum.Sum(nil)) // as etcd does in its snapshots
+		}
 		return err
-	}
-	defer in.Close()
-	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	sum := sha256.New()
-	err = fill(ctx, io.TeeReader(in, sum), out)
-	if err == nil {
-		_, err = out.Write(sum.Sum(nil))
-	}
-	return errors.Join(err, out.Close())
+	})
 }

@@ -112,7 +112,7 @@ func (s *Store) keep(packed string, known control.Snapshot) error {
 	if err := wholefile.WriteSealed(wholefile.Private(), path+fact, known); err != nil {
 		return err
 	}
-	return errors.Join(os.Rename(packed, path+data), wholefile.SyncDir(s.dir))
+	return wholefile.Rename(packed, path+data)
 }
 
 // Remove removes a snapshot by order. The last verified one of a cluster stays: the error wraps control.ErrRefused.

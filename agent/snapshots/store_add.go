@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"time"
@@ -77,26 +78,38 @@ const (
 
 // pack compresses a file into a new one, syncs it, and returns its size.
 func pack(from, to string, level int) (size int64, err error) {
+	err = convert(from, to, func(in, out *os.File) error {
+		buffer := bufio.NewWriterSize(out, fileBuffer)
+		z, err := gzip.NewWriterLevel(buffer, level)
+		if err != nil {
+			return err
+		}
+		_, err = copyYielding(z, in)
+		if err = errors.Join(err, z.Close(), buffer.Flush(), out.Sync()); err == nil {
+			size, err = out.Seek(0, io.SeekCurrent)
+		}
+		return err
+	})
+	return size, err
+}
+
+// create lets write fill a new private file.
+func create(path string, write func(*os.File) error) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	return errors.Join(write(f), f.Close())
+}
+
+// convert is create for a file that is made from another.
+func convert(from, to string, write func(in, out *os.File) error) error {
 	in, err := os.Open(from)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer in.Close()
-	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return 0, err
-	}
-	buffer := bufio.NewWriterSize(out, fileBuffer)
-	z, err := gzip.NewWriterLevel(buffer, level)
-	if err == nil {
-		_, err = copyYielding(z, in)
-		err = errors.Join(err, z.Close(), buffer.Flush(), out.Sync())
-	}
-	info, serr := out.Stat()
-	if err = errors.Join(err, serr, out.Close()); err != nil {
-		return 0, err
-	}
-	return info.Size(), nil
+	return create(to, func(out *os.File) error { return write(in, out) })
 }
 
 // Place syncs a file that Take has written and renames it to path.

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"muster/agent/control"
+	"muster/agent/internal/wake"
 	"muster/agent/wholefile"
 	"muster/bootstrap/etcd"
 )
@@ -138,20 +139,21 @@ func askVoters(ctx context.Context, c *etcd.Client, members []etcd.Member) []vot
 
 // choose picks the member that a copy disturbs least: one without alarms, then a follower, then this board's own.
 func choose(voters []voter, own string) (voter, bool) {
-	count := func(is bool) int {
-		if is {
-			return 1
-		}
-		return 0
-	}
 	cost := func(v voter) int {
-		return 4*count(len(v.said.Errors) > 0) + 2*count(v.said.Leader == v.ID) + count(v.ID != own)
+		return 4*oneIf(len(v.said.Errors) > 0) + 2*oneIf(v.said.Leader == v.ID) + oneIf(v.ID != own)
 	}
 	voters = slices.DeleteFunc(slices.Clone(voters), func(v voter) bool { return v.said == nil })
 	if len(voters) == 0 {
 		return voter{}, false
 	}
 	return slices.MinFunc(voters, func(x, y voter) int { return cmp.Compare(cost(x), cost(y)) }), true
+}
+
+func oneIf(is bool) int {
+	if is {
+		return 1
+	}
+	return 0
 }
 
 // spare is how much of a disk stays free for what else happens on it.
@@ -221,17 +223,8 @@ const (
 // keys for that, and writes wait meanwhile: so the leader comes last, and is left out if the others are enough. If one
 // differs all are asked, to know which one stands alone.
 func compare(ctx context.Context, c *etcd.Client, voters []voter, known *control.Snapshot) {
-	voters = slices.Clone(voters)
-	leads := func(v voter) bool { return v.said != nil && v.said.Leader == v.ID }
-	slices.SortStableFunc(voters, func(x, y voter) int {
-		if leads(x) == leads(y) {
-			return 0
-		}
-		if leads(x) {
-			return 1
-		}
-		return -1
-	})
+	leads := func(v voter) int { return oneIf(v.said != nil && v.said.Leader == v.ID) }
+	voters = slices.SortedStableFunc(slices.Values(voters), func(x, y voter) int { return leads(x) - leads(y) })
 	// At a compaction's own revision, as under NOSPACE, a member answers with the hash of the history that it dropped
 	// (etcd v3.7.3 server/storage/mvcc/hash.go, HashByRev). Its present hash does as well while nothing is written.
 	at := known.Revision
@@ -269,10 +262,8 @@ func hashAt(ctx context.Context, c *etcd.Client, url string, revision, size int6
 		if !errors.Is(err, etcd.ErrNotThere) || time.Now().After(end) {
 			return h, err
 		}
-		select {
-		case <-ctx.Done():
+		if !wake.Sleep(ctx, catchUpPoll) {
 			return etcd.Hash{}, ctx.Err()
-		case <-time.After(catchUpPoll):
 		}
 	}
 }

@@ -84,7 +84,7 @@ func (h Handover) Receive(g Given, fill func(dir string) error) error {
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(staging))
 	}
-	return errors.Join(os.Rename(staging, h.dir.Path(givenDir)), wholefile.SyncDir(h.dir.path))
+	return wholefile.Rename(staging, h.dir.Path(givenDir))
 }
 
 // Withdraw throws away the copy that Receive made, even if an agent has taken it. The caller has called Begin, and has
@@ -95,7 +95,7 @@ func (h Handover) Withdraw(stay bool) error {
 	at, err := MemberData(d.path)
 	if err == nil && at != "" {
 		if err = os.RemoveAll(staging); err == nil {
-			err = errors.Join(os.Rename(at, staging), wholefile.SyncDir(d.path))
+			err = wholefile.Rename(at, staging)
 		}
 	}
 	if err == nil {

@@ -1,9 +1,6 @@
 package statedir
 
 import (
-	"errors"
-	"io/fs"
-
 	"muster/bootstrap"
 	"muster/profiles"
 )
@@ -18,11 +15,7 @@ type Departures struct {
 
 // Departures reads the list. A missing file is an empty list.
 func (d *Dir) Departures() (Departures, error) {
-	var list Departures
-	if err := d.read(departuresFileName, &list); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return Departures{}, err
-	}
-	return list, nil
+	return readOptional[Departures](d.path, departuresFileName)
 }
 
 // KeepDepartures writes the list.

@@ -101,6 +101,15 @@ func (d *Dir) Path(name ...string) string {
 
 func (d *Dir) read(name string, into any) error { return wholefile.ReadSealed(d.Path(name), into) }
 
+// readOptional reads a file of the state directory dir. A missing file gives the zero value.
+func readOptional[T any](dir, name string) (none T, err error) {
+	var v T
+	if err := wholefile.ReadSealed(filepath.Join(dir, name), &v); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return none, err
+	}
+	return v, nil
+}
+
 func (d *Dir) write(name string, v any) error {
 	text, err := wholefile.Reseal(d.Path(name), v)
 	if err != nil {

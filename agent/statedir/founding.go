@@ -3,10 +3,7 @@ package statedir
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 
 	"muster/agent/wholefile"
 	"muster/bootstrap"
@@ -24,11 +21,7 @@ const foundingFile = "founding.json"
 // Founding reads what this board promised; the zero value if there is nothing. The error wraps wholefile.ErrDamaged if
 // that cannot be read any more.
 func (d *Dir) Founding() (f Founding, err error) {
-	err = d.read(foundingFile, &f)
-	if errors.Is(err, fs.ErrNotExist) {
-		err = nil
-	}
-	return f, err
+	return readOptional[Founding](d.path, foundingFile)
 }
 
 // KeepFounding writes what this board promises. Before it returns nothing may be said of it.
@@ -40,7 +33,7 @@ func (d *Dir) HasFounding() bool { return wholefile.Exists(d.Path(foundingFile))
 // SetFoundingAside renames a damaged founding.json: somebody may still want to look at it.
 func (d *Dir) SetFoundingAside() error {
 	path := d.Path(foundingFile)
-	if err := errors.Join(os.Rename(path, path+".damaged"), wholefile.SyncDir(d.path)); err != nil {
+	if err := wholefile.Rename(path, path+".damaged"); err != nil {
 		return fmt.Errorf("rename the damaged %s: %w", foundingFile, err)
 	}
 	return nil
@@ -64,11 +57,8 @@ const bearersFileName = "owners.json"
 
 // Bearers reads who started which member; nil if nothing is known. The error tells why it cannot be read.
 func (d *Dir) Bearers() ([]bootstrap.Bearer, error) {
-	var f bearersFile
-	if err := d.read(bearersFileName, &f); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	return f.Bearers, nil
+	f, err := readOptional[bearersFile](d.path, bearersFileName)
+	return f.Bearers, err
 }
 
 // KeepBearers writes who started which member.

@@ -107,7 +107,7 @@ func move(from, to string) error {
 	if err := errors.Join(copyPrivate(part, from), syncAll(part)); err != nil {
 		return errors.Join(err, os.RemoveAll(part))
 	}
-	if err := errors.Join(os.Rename(part, to), wholefile.SyncDir(filepath.Dir(to))); err != nil {
+	if err := wholefile.Rename(part, to); err != nil {
 		return err
 	}
 	// The original must never start again, because its member now runs from the copy.

@@ -1,8 +1,6 @@
 package statedir
 
 import (
-	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -20,10 +18,7 @@ type Join struct {
 
 // JoinOf reads the note in that state directory; zero if there is none. It needs no lock.
 func JoinOf(path string) (j Join, err error) {
-	if err := (&Dir{path: path}).read(joinFile, &j); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return Join{}, err
-	}
-	return j, nil
+	return readOptional[Join](path, joinFile)
 }
 
 // BringJoin writes the note. It needs no lock.

@@ -1,9 +1,6 @@
 package statedir
 
 import (
-	"errors"
-	"io/fs"
-
 	"muster/bootstrap"
 )
 
@@ -11,11 +8,7 @@ const ledgerFileName = "ledger.json"
 
 // Ledger reads the fleet's forks and reports of lost writes. A missing file is an empty ledger.
 func (d *Dir) Ledger() (bootstrap.Ledger, error) {
-	var l bootstrap.Ledger
-	if err := d.read(ledgerFileName, &l); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return bootstrap.Ledger{}, err
-	}
-	return l, nil
+	return readOptional[bootstrap.Ledger](d.path, ledgerFileName)
 }
 
 // KeepLedger writes the ledger.

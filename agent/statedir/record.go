@@ -100,11 +100,7 @@ func (b Record) free() bool {
 
 // FleetOf returns the fleet that the board with that state directory belongs to, nil for none. It needs no lock.
 func FleetOf(path string) (*profiles.Fleet, error) {
-	var b Record
-	err := (&Dir{path: path}).read(boardFile, &b)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
+	b, err := readOptional[Record](path, boardFile)
 	return b.Fleet, err
 }
 

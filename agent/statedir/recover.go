@@ -29,7 +29,7 @@ func (d *Dir) Build(next Record, build func(path string) error) error {
 		err = errors.Join(d.write(filepath.Join(partialDir, "owner.json"), signatureOf(next)), syncAll(path))
 	}
 	if err == nil {
-		err = errors.Join(os.Rename(path, d.Path(nextDir)), wholefile.SyncDir(d.path))
+		err = wholefile.Rename(path, d.Path(nextDir))
 	}
 	if err != nil {
 		return errors.Join(fmt.Errorf("make other data beside the present: %w", err), d.DropBuilt())

@@ -1,8 +1,6 @@
 package statedir
 
 import (
-	"errors"
-	"io/fs"
 	"path/filepath"
 
 	"muster/agent/wholefile"
@@ -13,11 +11,7 @@ const rolloutFile = "rollout.json"
 
 // RolloutOf reads the record of rollouts in that state directory. A missing file is an empty record. It needs no lock.
 func RolloutOf(path string) (rollout.Record, error) {
-	var r rollout.Record
-	if err := (&Dir{path: path}).read(rolloutFile, &r); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return rollout.Record{}, err
-	}
-	return r, nil
+	return readOptional[rollout.Record](path, rolloutFile)
 }
 
 // KeepRollout writes the record of rollouts.

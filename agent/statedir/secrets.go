@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -100,8 +99,8 @@ func (s Secrets) knows(name string) bool {
 // BringSecret notes, for the board with that state directory, that the secret of a profile has replaced the one that it
 // has. Nothing leads from the former one to it. The agent, which is the reader, goes by it from its next start on.
 func BringSecret(path string, has profiles.Fleet, p *profiles.Profile, reader wholefile.Reader) error {
-	var before Secrets
-	if err := (&Dir{path: path}).read(secretsFile, &before); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	before, err := readOptional[Secrets](path, secretsFile)
+	if err != nil {
 		return err
 	}
 	next := Secrets{Epoch: bootstrap.Epoch{Secret: p.SecretName()}, Present: Kept{p.Secret}}
@@ -202,5 +201,5 @@ func (d *Dir) KeepSecrets(s *Secrets, next Secrets) error {
 // others from there.
 func (d *Dir) SetSecretsAside() error {
 	path := d.Path(secretsFile)
-	return errors.Join(os.Rename(path, path+".damaged"), wholefile.SyncDir(d.path))
+	return wholefile.Rename(path, path+".damaged")
 }

@@ -1,8 +1,10 @@
 package wholefile
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -42,6 +44,11 @@ func (r Reader) Has(path string) bool {
 
 // WriteFor is Write of a file that its reader can read from the first moment on.
 func WriteFor(r Reader, path string, data []byte) error {
+	return WriteFrom(r, path, bytes.NewReader(data))
+}
+
+// WriteFrom is WriteFor for content that may not fit in memory.
+func WriteFrom(r Reader, path string, data io.Reader) error {
 	if err := replace(r, path, data); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
@@ -53,7 +60,7 @@ func WriteFor(r Reader, path string, data []byte) error {
 	return nil
 }
 
-func replace(r Reader, path string, data []byte) (err error) {
+func replace(r Reader, path string, data io.Reader) (err error) {
 	tmp := path + ".tmp"
 	// Left over by a power cut, perhaps with another mode.
 	if err := os.Remove(tmp); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -68,12 +75,17 @@ func replace(r Reader, path string, data []byte) (err error) {
 			err = errors.Join(err, os.Remove(tmp))
 		}
 	}()
-	_, werr := f.Write(data)
+	_, werr := io.Copy(f, data)
 	// The umask may have cut the mode, also for whoever may not give the file to a group.
 	if err := errors.Join(werr, f.Chmod(r.Mode), r.Give(f), f.Sync(), f.Close()); err != nil {
 		return err
 	}
 	return os.Rename(tmp, path)
+}
+
+// Rename renames a file or a directory, and waits until the new name is on the disk.
+func Rename(from, to string) error {
+	return errors.Join(os.Rename(from, to), SyncDir(filepath.Dir(to)))
 }
 
 // SyncDir waits until the entries of a directory are on the disk.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/internal/wake"
 	"muster/bootstrap"
 )
 
@@ -89,10 +90,8 @@ func (s *Server) forwardExpulsion(ctx context.Context, state bootstrap.State, e 
 	to, q := state.Peers[i].ID, Consultation{Expel: &e}
 	refusal, err := s.forward(ctx, to, q)
 	for tries := 0; refusal == JustStarted && tries < 10; tries++ {
-		select {
-		case <-ctx.Done():
+		if !wake.Sleep(ctx, time.Second) {
 			return "", ctx.Err()
-		case <-time.After(time.Second):
 		}
 		refusal, err = s.forward(ctx, to, q)
 	}

@@ -79,11 +79,9 @@ func (v *View) disk() *control.Disk {
 	if v.Speed.Writes == 0 {
 		return nil
 	}
-	d := control.Disk{P50: v.Speed.P50, P99: v.Speed.P99}
-	if d.Written = v.WrittenPerDay; v.WrittenPerDay != nil {
-		if v.Profile != nil && v.Profile.Endurance > 0 {
-			d.Worn = new(float64(*v.WrittenPerDay) * 365 / float64(v.Profile.Endurance))
-		}
+	d := control.Disk{P50: v.Speed.P50, P99: v.Speed.P99, Written: v.WrittenPerDay}
+	if d.Written != nil && v.Profile != nil && v.Profile.Endurance > 0 {
+		d.Worn = new(float64(*d.Written) * 365 / float64(v.Profile.Endurance))
 	}
 	return &d
 }

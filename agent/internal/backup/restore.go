@@ -69,9 +69,7 @@ func (s *Service) source(cfg Config, rate int) snapshots.Source {
 
 // compare compares an old database of size bytes with the cluster, and applies the changes that r asks for.
 func (s *Service) compare(ctx context.Context, r snapshots.Restoring, size int64) (control.Restored, error) {
-	s.mu.Lock()
-	cfg := s.config
-	s.mu.Unlock()
+	cfg := s.currentConfig()
 	if len(cfg.Target.Endpoints) == 0 {
 		return control.Restored{}, errors.New("no member of the cluster answers; if its data is gone, `agent recover " +
 			"--from FILE` makes a new cluster from a snapshot")

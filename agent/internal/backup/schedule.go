@@ -82,9 +82,7 @@ func (s *Service) take(ctx context.Context, cfg Config, rate int) (control.Snaps
 
 // Rehearse proves that a snapshot can be restored, by starting a temporary server from it.
 func (s *Service) Rehearse(ctx context.Context, name string) (control.Snapshot, error) {
-	s.mu.Lock()
-	cfg := s.config
-	s.mu.Unlock()
+	cfg := s.currentConfig()
 	if err := checkMemory(s.SizeOf(name)); err != nil {
 		return control.Snapshot{}, err
 	}

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/net/ipv4"
 
 	"muster/agent/control"
+	"muster/agent/internal/wake"
 )
 
 const (
@@ -69,10 +70,7 @@ func (c *Caller) Call(ctx context.Context, on Channel, call control.Distress) {
 	go func() {
 		for ctx.Err() == nil {
 			c.call.Load().send()
-			select {
-			case <-ctx.Done():
-			case <-time.After(callEvery):
-			}
+			wake.Sleep(ctx, callEvery)
 		}
 	}()
 }

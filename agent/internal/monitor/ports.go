@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"muster/agent/internal/wake"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
@@ -66,23 +67,15 @@ func (p *Ports) Blocked() []bootstrap.Port {
 
 // Run probes until ctx ends.
 func (p *Ports) Run(ctx context.Context) {
-	timer := time.NewTimer(probeEvery)
-	defer timer.Stop()
 	var last time.Time
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-timer.C:
-		}
-		pause := probeEvery
+	for pause := probeEvery; wake.Sleep(ctx, pause); {
+		pause = probeEvery
 		if p.due(time.Since(last)) {
 			if !p.probe(ctx) {
 				pause = probeRetry
 			}
 			last = time.Now()
 		}
-		timer.Reset(pause)
 	}
 }
 

@@ -167,10 +167,7 @@ func (s *Store) Put(p signed.Package, r io.Reader) error {
 	if err := f.Sync(); err != nil {
 		return err
 	}
-	if err := os.Rename(f.Name(), s.path(p)); err != nil {
-		return err
-	}
-	if err := errors.Join(wholefile.SyncDir(s.dir), wholefile.SyncDir(filepath.Dir(s.dir))); err != nil {
+	if err := errors.Join(wholefile.Rename(f.Name(), s.path(p)), wholefile.SyncDir(filepath.Dir(s.dir))); err != nil {
 		return err
 	}
 	s.markGood(p)

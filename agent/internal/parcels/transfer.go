@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"muster/agent/internal/peer"
+	"muster/agent/internal/wake"
 	"muster/internal/signed"
 )
 
@@ -88,16 +89,9 @@ func (s *Store) fetch(ctx context.Context, p signed.Package) {
 		default:
 			s.setTrouble("the package cannot be stored (" + err.Error() + "); make room on this board's disk")
 		}
-		sleep(ctx, pause)
+		wake.Sleep(ctx, pause)
 	}
 	s.setTrouble("")
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }
 
 // download reads a package from other boards. It stays with a board while that one answers.
@@ -147,7 +141,7 @@ func (d *download) next() []byte {
 			s.setTrouble("no board that is on sends " + d.of.Name() + "; switch on the board where the order was " +
 				"started, or sign and start it again")
 		}
-		sleep(d.ctx, pause)
+		wake.Sleep(d.ctx, pause)
 	}
 	return nil
 }

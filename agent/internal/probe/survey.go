@@ -15,6 +15,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/internal/monitor"
+	"muster/agent/internal/wake"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/discovery"
@@ -178,10 +179,8 @@ func readsThroughQuorum(ctx context.Context, t monitor.Target) *bool {
 		if _, err := c.Members(ctx); err == nil {
 			return new(true)
 		}
-		select {
-		case <-ctx.Done():
+		if !wake.Sleep(ctx, 100*time.Millisecond) {
 			return new(false)
-		case <-time.After(100 * time.Millisecond):
 		}
 	}
 }

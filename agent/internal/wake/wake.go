@@ -1,5 +1,10 @@
-// Package wake lets one goroutine wake another without waiting for it.
+// Package wake lets one goroutine wake another without waiting for it, and has a sleep that a context ends.
 package wake
+
+import (
+	"context"
+	"time"
+)
 
 // Signal holds at most one pending wake-up. The receiver reads the channel.
 type Signal chan struct{}
@@ -12,5 +17,15 @@ func (s Signal) Send() {
 	select {
 	case s <- struct{}{}:
 	default:
+	}
+}
+
+// Sleep waits for d, and reports whether that has passed before ctx ended.
+func Sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
 	}
 }
