@@ -92,14 +92,17 @@ func (f Facts) unspared() string {
 		if !m.Learner {
 			voters++
 		}
-		switch p := f.boardOf(m); {
+		p := f.boardOf(m)
+		other := bootstrap.OtherMember{Name: name, Learner: m.Learner, Healthy: m.ID == s.Disk.Member || p != nil &&
+			p.Healthy}
+		switch why := other.SpareRefusal(); {
+		case why == "":
 		case m.Learner:
-			reasons = append(reasons, name+" is still a learner")
-		case m.ID == s.Disk.Member:
+			reasons = append(reasons, why)
 		case p == nil:
 			reasons = append(reasons, "the voter "+name+" is down")
-		case !p.Healthy:
-			reasons = append(reasons, "the voter "+name+" is not healthy")
+		default:
+			reasons = append(reasons, "the voter "+why)
 		}
 	}
 	if voters == 2 && bootstrap.Role(*s) == "voter" {
