@@ -39,13 +39,11 @@ func (c *Client) SetFlag(ctx context.Context, f Flag, member string, life time.D
 
 // HasFlag reports whether a flag is set.
 func (c *Client) HasFlag(ctx context.Context, f Flag, member string) (bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
-	defer cancel()
 	id, err := f.of(member)
 	if err != nil {
 		return false, err
 	}
-	lease, err := c.c.TimeToLive(ctx, id)
+	lease, err := c.lease(ctx, id)
 	if err != nil {
 		return false, fmt.Errorf("look for a flag of member %s: %w", member, err)
 	}

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"muster/bootstrap"
 )
@@ -85,12 +84,7 @@ func (c *Client) ClearAlarm(ctx context.Context, member string, kind bootstrap.A
 	default:
 		request.Alarm = pb.AlarmType_NOSPACE
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
-	defer cancel()
-	if _, err := pb.NewMaintenanceClient(c.c.ActiveConnection()).Alarm(ctx, request); err != nil {
-		return fmt.Errorf("clear %s of member %s: %w", request.Alarm, member, clientv3.ContextError(ctx, err))
-	}
-	return nil
+	return c.alarm(ctx, fmt.Sprintf("clear %s of member %s", request.Alarm, member), request)
 }
 
 // lower is the lower of two IDs of which either may be none.

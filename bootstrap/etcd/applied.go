@@ -60,9 +60,6 @@ func (a *applied) see(now bootstrap.Mark, saved uint64) (mark bootstrap.Mark, ne
 // known: raft counts as applied what was handed out before its last Advance, and etcd
 // calls that when the log is synced.
 func savedUpTo() uint64 {
-	status, ok := raftStatus()
-	if !ok {
-		return 0
-	}
+	status, _ := raftStatus()
 	return status.Applied
 }

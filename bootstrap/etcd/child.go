@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -132,16 +133,10 @@ func Launch(argv []string, log zerolog.Logger, inherit ...*os.File) (*Child, err
 	cmd.Env = childEnv(os.Environ())
 	cmd.ExtraFiles = inherit
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	stdin, err := cmd.StdinPipe()
-	if err != nil {
-		return nil, fmt.Errorf("start etcd: %w", err)
-	}
-	stdout, err := cmd.StdoutPipe()
-	if err != nil {
-		return nil, fmt.Errorf("start etcd: %w", err)
-	}
-	stderr, err := cmd.StderrPipe()
-	if err != nil {
+	stdin, errIn := cmd.StdinPipe()
+	stdout, errOut := cmd.StdoutPipe()
+	stderr, errLog := cmd.StderrPipe()
+	if err := cmp.Or(errIn, errOut, errLog); err != nil {
 		return nil, fmt.Errorf("start etcd: %w", err)
 	}
 	oom := watchOOM("/", time.Now())

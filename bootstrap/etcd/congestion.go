@@ -80,12 +80,8 @@ func (w *congestionWatch) queues(s *etcdserver.EtcdServer) (q sendQueues, waits 
 	if len(next) == 0 {
 		return q, false
 	}
-	at, err := listenAddress(w.peerURL)
-	if err != nil {
-		return q, false
-	}
 	// A follower opens the connections over which it receives entries.
-	sockets, err := socketsAt(at)
+	sockets, err := socketsAt(w.peerURL)
 	if err != nil {
 		return q, false
 	}

@@ -44,18 +44,15 @@ func convert(from Stock, dir string) error {
 	}
 	var db dbFacts
 	// The lock on the database proves that its server has ended.
-	err := withDatabase(from.Database(), &bolt.Options{ReadOnly: true, Timeout: readdressLockWait},
-		func(b *bolt.DB) error {
-			return b.View(func(tx *bolt.Tx) error {
-				db.taken, db.version = takenIndex(tx), clusterVersion(tx)
-				copied, err := os.OpenFile(DatabasePath(dir), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-				if err != nil {
-					return err
-				}
-				_, err = tx.WriteTo(copied)
-				return errors.Join(err, copied.Close())
-			})
-		})
+	err := viewDatabase(from.Database(), readdressLockWait, func(tx *bolt.Tx) error {
+		db.taken, db.version = takenIndex(tx), clusterVersion(tx)
+		copied, err := os.OpenFile(DatabasePath(dir), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		if err != nil {
+			return err
+		}
+		_, err = tx.WriteTo(copied)
+		return errors.Join(err, copied.Close())
+	})
 	if err == nil {
 		err = walk(DatabasePath(dir))
 	}
@@ -83,10 +80,8 @@ func convert(from Stock, dir string) error {
 		return err
 	}
 	var done taken
-	err = withDatabase(DatabasePath(dir), writable(), func(b *bolt.DB) error {
-		return b.Update(func(tx *bolt.Tx) error {
-			return errors.Join(members.store(tx), storeTaken(tx, begin), done.confOf(tx))
-		})
+	err = updateDatabase(DatabasePath(dir), func(tx *bolt.Tx) error {
+		return errors.Join(members.store(tx), storeTaken(tx, begin), done.confOf(tx))
 	})
 	if err != nil {
 		return fmt.Errorf("write the member list to %s: %w", DatabasePath(dir), err)

@@ -95,14 +95,8 @@ func settings(c Config, lg *zap.Logger) (*embed.Config, error) {
 
 	// With a log on disk etcd ignores these three, and a restart leaves them
 	// empty; embed validates the state all the same.
-	e.InitialCluster, e.InitialClusterToken = c.InitialCluster, c.Token
-	e.ClusterState = embed.ClusterStateFlagExisting
-	if c.State != "" {
-		e.ClusterState = c.State
-	}
-	if c.InitialCluster == "" {
-		e.InitialCluster = c.Name + "=" + c.PeerURL
-	}
+	e.InitialCluster, e.InitialClusterToken = cmp.Or(c.InitialCluster, c.Name+"="+c.PeerURL), c.Token
+	e.ClusterState = cmp.Or(c.State, embed.ClusterStateFlagExisting)
 
 	e.TickMs = uint(cmp.Or(c.Heartbeat, defaultHeartbeat).Milliseconds())
 	e.ElectionMs = uint(cmp.Or(c.Election, defaultElection).Milliseconds())
@@ -160,10 +154,7 @@ func setCorruptionCheck(e *embed.Config) error {
 // quota is what etcd is told. Its own default value is avoided: for exactly that one it
 // maps 10 GiB of address space; any other maps quota + 10 % (storage/backend.go).
 func quota(bytes int64, bits int) int64 {
-	if bytes == 0 {
-		bytes = DefaultQuota
-	}
-	bytes = min(bytes, MostQuota(bits))
+	bytes = min(cmp.Or(bytes, DefaultQuota), MostQuota(bits))
 	if bytes == storage.DefaultQuotaBytes {
 		bytes -= 4096
 	}
@@ -187,11 +178,9 @@ func setURLs(e *embed.Config, c Config) error {
 	if err != nil {
 		return fmt.Errorf("peer url: %w", err)
 	}
-	listen := peer
-	if c.ListenPeerURL != "" {
-		if listen, err = url.Parse(c.ListenPeerURL); err != nil {
-			return fmt.Errorf("peer url to listen at: %w", err)
-		}
+	listen, err := url.Parse(cmp.Or(c.ListenPeerURL, c.PeerURL))
+	if err != nil {
+		return fmt.Errorf("peer url to listen at: %w", err)
 	}
 	client, err := url.Parse(c.ClientURL)
 	if err != nil {

@@ -8,7 +8,6 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/wal"
-	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 
@@ -31,13 +30,9 @@ func skipEras(dir string, eras uint64, lg *zap.Logger) error {
 }
 
 func raiseTerm(dir string, eras uint64, lg *zap.Logger) (err error) {
-	snapshots, err := wal.ValidSnapshotEntries(lg, dir)
+	from, err := lastSnapshot(lg, dir)
 	if err != nil {
 		return err
-	}
-	from := &walpb.Snapshot{}
-	if n := len(snapshots); n > 0 {
-		from.Index, from.Term = snapshots[n-1].Index, snapshots[n-1].Term
 	}
 	w, err := wal.Open(lg, dir, from)
 	if err != nil {

@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -54,10 +55,5 @@ func hasFlag(args []string, name string) bool {
 
 // hasVariable treats an empty value as unset, as etcdctl does.
 func hasVariable(environ []string, name string) bool {
-	for _, v := range environ {
-		if value, ok := strings.CutPrefix(v, name+"="); ok && value != "" {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(environ, func(v string) bool { return strings.HasPrefix(v, name+"=") && v != name+"=" })
 }

@@ -139,12 +139,7 @@ func awaitQuorum(ctx context.Context, c Config, s *etcdserver.EtcdServer, others
 // candidates returns a member's position in the campaign order, and the peer URLs of the other voters. The order is by
 // peer URL, so the founder that starts first also campaigns first. others is empty if self is not a voter.
 func candidates(list []Member, self string) (place int, others []string) {
-	var voters []Member
-	for _, m := range list {
-		if !m.Learner && len(m.PeerURLs) > 0 {
-			voters = append(voters, m)
-		}
-	}
+	voters := slices.DeleteFunc(slices.Clone(list), func(m Member) bool { return m.Learner || len(m.PeerURLs) == 0 })
 	slices.SortFunc(voters, func(a, b Member) int { return slices.Compare(a.PeerURLs, b.PeerURLs) })
 	place = slices.IndexFunc(voters, func(m Member) bool { return m.ID == self })
 	if place < 0 {

@@ -178,7 +178,7 @@ type foresight struct {
 // initial cluster (etcd v3.7.3 membership.NewClusterFromURLsMap). A member
 // that joins gets its cluster ID from the others.
 func foreseen(c Config, lg *zap.Logger) foresight {
-	log, err := readHead(datadir.ToWALDir(c.Dir))
+	log, err := readNewest(datadir.ToWALDir(c.Dir), true)
 	if err != nil {
 		return foresight{}
 	}

@@ -73,22 +73,24 @@ func readDatabase(path string) (db dbFacts, err error) {
 	return db, nil
 }
 
+// valueIn returns nil if the bucket or the key is missing. The value is valid until tx ends.
+func valueIn(tx *bolt.Tx, bucket, key []byte) []byte {
+	if b := tx.Bucket(bucket); b != nil {
+		return b.Get(key)
+	}
+	return nil
+}
+
 // clusterVersion is the lowest version among the members when they last agreed on it (etcd v3.7.3
 // server/storage/schema/membership.go).
 func clusterVersion(tx *bolt.Tx) string {
-	if b := tx.Bucket(schema.Cluster.Name()); b != nil {
-		return string(b.Get(schema.ClusterClusterVersionKeyName))
-	}
-	return ""
+	return string(valueIn(tx, schema.Cluster.Name(), schema.ClusterClusterVersionKeyName))
 }
 
 // storageVersion is the version of the database's schema. It follows the cluster's, so it is the newer one only in a
 // downgrade that is not finished. etcd refuses a schema that is newer than itself.
 func storageVersion(tx *bolt.Tx) string {
-	if b := tx.Bucket(schema.Meta.Name()); b != nil {
-		return string(b.Get(schema.MetaStorageVersionName))
-	}
-	return ""
+	return string(valueIn(tx, schema.Meta.Name(), schema.MetaStorageVersionName))
 }
 
 func (db *dbFacts) read(tx *bolt.Tx) error {

@@ -27,16 +27,9 @@ var errBadRecord = errors.New("cannot parse invalid wire-format data")
 func (e *logEnd) sawEntry(record []byte) error {
 	// raftpb.Entry: 2 is its term, 3 its index. Its data is most of the log and is not
 	// copied: a generated message would.
-	entry := bootstrap.Mark{}
-	err := varints(record, func(field protowire.Number, v uint64) {
-		switch field {
-		case 2:
-			entry.Term = v
-		case 3:
-			entry.Index = v
-		}
-	})
+	term, index, err := varints(record, 2, 3)
 	if err == nil {
+		entry := bootstrap.Mark{Term: term, Index: index}
 		e.entry, e.lastWrite = entry, min(e.lastWrite, entry.Index-1)
 		if writesKeys(record) {
 			e.lastWrite = entry.Index
@@ -105,15 +98,7 @@ func (e *logEnd) at(index uint64) (m bootstrap.Mark) {
 
 func (e *logEnd) sawState(record []byte) error {
 	// raftpb.HardState: 1 is its term, 3 its commit.
-	var term, commit uint64
-	err := varints(record, func(field protowire.Number, v uint64) {
-		switch field {
-		case 1:
-			term = v
-		case 3:
-			commit = v
-		}
-	})
+	term, commit, err := varints(record, 1, 3)
 	if err == nil {
 		e.term, e.commit = term, commit
 	}
@@ -143,26 +128,22 @@ func (e *logEnd) last() bootstrap.Mark {
 	return end
 }
 
-// varints yields the fields of a message that are numbers.
-func varints(message []byte, yield func(protowire.Number, uint64)) error {
+// varints returns two fields of a message that are numbers; 0 for one that is missing.
+func varints(message []byte, first, second protowire.Number) (a, b uint64, err error) {
 	for len(message) > 0 {
-		field, kind, n := protowire.ConsumeTag(message)
-		if n < 0 {
-			return errBadRecord
+		field, kind, size := protowire.ConsumeField(message)
+		if size < 0 {
+			return 0, 0, errBadRecord
 		}
-		message = message[n:]
-		if kind == protowire.VarintType {
-			var v uint64
-			if v, n = protowire.ConsumeVarint(message); n >= 0 {
-				yield(field, v)
-			}
-		} else {
-			n = protowire.ConsumeFieldValue(field, kind, message)
+		_, _, tag := protowire.ConsumeTag(message)
+		switch {
+		case kind != protowire.VarintType:
+		case field == first:
+			a, _ = protowire.ConsumeVarint(message[tag:])
+		case field == second:
+			b, _ = protowire.ConsumeVarint(message[tag:])
 		}
-		if n < 0 {
-			return errBadRecord
-		}
-		message = message[n:]
+		message = message[size:]
 	}
-	return nil
+	return a, b, nil
 }

@@ -1,13 +1,13 @@
 package etcd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -87,9 +87,7 @@ func readLog(dir string) (logFacts, error) {
 	if err != nil {
 		return logFacts{}, err
 	}
-	if l.why == "" {
-		l.why = why
-	}
+	l.why = cmp.Or(l.why, why)
 	if l.why != "" || l.files < len(names) {
 		// A record that is torn in an earlier file hides the later ones.
 		l.end = bootstrap.Mark{}
@@ -97,17 +95,13 @@ func readLog(dir string) (logFacts, error) {
 	return l, nil
 }
 
-// readHead reads only the IDs, from the beginning of the newest file.
-func readHead(dir string) (logFacts, error) {
+// readNewest reads the newest file of the log; with head only the IDs at its beginning.
+func readNewest(dir string, head bool) (logFacts, error) {
 	names, err := logFiles(dir)
 	if err != nil || len(names) == 0 {
 		return logFacts{}, err
 	}
-	return readFile(filepath.Join(dir, names[len(names)-1]), true)
-}
-
-func readFile(path string, head bool) (logFacts, error) {
-	f, err := os.Open(path)
+	f, err := os.Open(filepath.Join(dir, names[len(names)-1]))
 	if err != nil {
 		return logFacts{}, err
 	}
@@ -122,11 +116,7 @@ func readFile(path string, head bool) (logFacts, error) {
 // to 64 MB.
 func LastEntry(dir string) (bootstrap.Mark, error) {
 	dir = datadir.ToWALDir(dir)
-	names, err := logFiles(dir)
-	if err != nil || len(names) == 0 {
-		return bootstrap.Mark{}, err
-	}
-	l, err := readFile(filepath.Join(dir, names[len(names)-1]), false)
+	l, err := readNewest(dir, false)
 	if err == nil && l.why == "" && l.last.Index == 0 {
 		l, err = readLog(dir) // the file was begun just now
 	}
@@ -214,7 +204,7 @@ func (l *logFacts) metadata(b []byte) (why string) {
 
 // logFiles names the files of the log, oldest first; none if dir is missing.
 func logFiles(dir string) ([]string, error) {
-	entries, err := os.ReadDir(dir)
+	entries, err := os.ReadDir(dir) // sorted by name
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -228,7 +218,6 @@ func logFiles(dir string) ([]string, error) {
 			names = append(names, e.Name())
 		}
 	}
-	slices.Sort(names)
 	return names, nil
 }
 

@@ -102,9 +102,7 @@ func (e extraction) run(snapshot string) error {
 	sound := make(chan error, 1)
 	go func() { sound <- new(Snapshot).checkSum(snapshot) }()
 	buffer := bufio.NewWriterSize(out, keyFileBuffer)
-	err = withDatabase(snapshot, &bolt.Options{ReadOnly: true, Timeout: lockWait}, func(b *bolt.DB) error {
-		return b.View(func(tx *bolt.Tx) error { return e.write(tx, gob.NewEncoder(buffer)) })
-	})
+	err = viewDatabase(snapshot, lockWait, func(tx *bolt.Tx) error { return e.write(tx, gob.NewEncoder(buffer)) })
 	return cmp.Or(<-sound, err, buffer.Flush(), out.Close())
 }
 

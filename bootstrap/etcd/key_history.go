@@ -38,11 +38,15 @@ func (c *Client) History(ctx context.Context) (oldest, present int64, err error)
 	return oldest, present, nil
 }
 
-// LeaseLives reports whether the cluster has a lease.
-func (c *Client) LeaseLives(ctx context.Context, id int64) (bool, error) {
+func (c *Client) lease(ctx context.Context, id clientv3.LeaseID) (*clientv3.LeaseTimeToLiveResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
-	r, err := c.c.TimeToLive(ctx, clientv3.LeaseID(id))
+	return c.c.TimeToLive(ctx, id)
+}
+
+// LeaseLives reports whether the cluster has a lease.
+func (c *Client) LeaseLives(ctx context.Context, id int64) (bool, error) {
+	r, err := c.lease(ctx, clientv3.LeaseID(id))
 	if err != nil {
 		return false, fmt.Errorf("look at lease %x: %w", id, err)
 	}

@@ -132,10 +132,8 @@ func (c *Client) CopyLease(ctx context.Context, from *Client, id int64) error {
 
 // EnsureLease grants a lease with this ID, unless the cluster has it.
 func (c *Client) EnsureLease(ctx context.Context, id int64, ttl time.Duration) error {
-	short, cancel := context.WithTimeout(ctx, c.timeout)
-	defer cancel()
 	lease := clientv3.LeaseID(id)
-	here, err := c.c.TimeToLive(short, lease)
+	here, err := c.lease(ctx, lease)
 	if err == nil && here.TTL <= 0 {
 		err = c.newLease(ctx, lease, ttl)
 	}

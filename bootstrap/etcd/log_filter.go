@@ -3,6 +3,7 @@ package etcd
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -112,9 +113,7 @@ func (r *logFilter) text(s string) {
 func (r *logFilter) final(why string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if why != "" && r.verdict == "" {
-		r.verdict = why
-	}
+	r.verdict = cmp.Or(r.verdict, why)
 }
 
 // enter advances the phase to p. The phase never goes back.
@@ -127,10 +126,7 @@ func (r *logFilter) enter(p phase) {
 func (r *logFilter) lastWords() (words string, crashed bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	words = r.words
-	if r.verdict != "" {
-		words = r.verdict
-	}
+	words = cmp.Or(r.verdict, r.words)
 	if len(words) > maxWords {
 		words = strings.ToValidUTF8(words[:maxWords], "") + "…"
 	}

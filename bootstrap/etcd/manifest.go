@@ -83,13 +83,9 @@ func (s *Snapshot) appendSum(path string, size int64) error {
 // ReadManifest returns the manifest of a snapshot file, or nil if it has none. It reads in this process, so
 // [Apart.ReadSnapshot] must have found the file sound.
 func ReadManifest(path string) (manifest []byte, err error) {
-	err = withDatabase(path, &bolt.Options{ReadOnly: true, Timeout: lockWait}, func(b *bolt.DB) error {
-		return b.View(func(tx *bolt.Tx) error {
-			if bucket := tx.Bucket([]byte(manifestBucket)); bucket != nil {
-				manifest = bytes.Clone(bucket.Get([]byte(manifestKey)))
-			}
-			return nil
-		})
+	err = viewDatabase(path, lockWait, func(tx *bolt.Tx) error {
+		manifest = bytes.Clone(valueIn(tx, []byte(manifestBucket), []byte(manifestKey)))
+		return nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("read the fleet's records in snapshot %s: %w", path, err)

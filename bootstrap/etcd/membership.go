@@ -149,23 +149,22 @@ const fenceMember = 0
 // log on. Deletions and changes of the membership still go. It outlives restarts,
 // until Unfence or "etcdctl alarm disarm". Repeating it is no error.
 func (c *Client) Fence(ctx context.Context) error {
-	return c.alarm(ctx, "fence", pb.AlarmRequest_ACTIVATE)
+	return c.alarm(ctx, "fence cluster",
+		&pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, MemberID: fenceMember, Alarm: pb.AlarmType_NOSPACE})
 }
 
 // Unfence ends Fence. An alarm of a member that is really full stays.
 func (c *Client) Unfence(ctx context.Context) error {
-	return c.alarm(ctx, "unfence", pb.AlarmRequest_DEACTIVATE)
+	return c.alarm(ctx, "unfence cluster",
+		&pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: fenceMember, Alarm: pb.AlarmType_NOSPACE})
 }
 
-func (c *Client) alarm(ctx context.Context, what string, action pb.AlarmRequest_AlarmAction) error {
+func (c *Client) alarm(ctx context.Context, what string, request *pb.AlarmRequest) error {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
 	// clientv3 can only list and disarm.
-	_, err := pb.NewMaintenanceClient(c.c.ActiveConnection()).Alarm(ctx, &pb.AlarmRequest{
-		Action: action, MemberID: fenceMember, Alarm: pb.AlarmType_NOSPACE,
-	})
-	if err != nil {
-		return fmt.Errorf("%s cluster: %w", what, clientv3.ContextError(ctx, err))
+	if _, err := pb.NewMaintenanceClient(c.c.ActiveConnection()).Alarm(ctx, request); err != nil {
+		return fmt.Errorf("%s: %w", what, clientv3.ContextError(ctx, err))
 	}
 	return nil
 }

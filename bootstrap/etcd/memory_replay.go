@@ -22,7 +22,7 @@ func shortenReplay(dir string, most int64, lg *zap.Logger) error {
 		if err != nil || t.index == 0 {
 			return err
 		}
-		return replayAfter(dir, t.index-1, lg, func(entries []*raftpb.Entry, t taken) (*raftpb.Entry, error) {
+		return replayFrom(dir, t.index-1, lg, func(entries []*raftpb.Entry, t taken) (*raftpb.Entry, error) {
 			// The database can be ahead of the log, which then lacks the entry or still has another in its place.
 			if len(entries) == 0 || entries[0].GetIndex() != t.index || entries[0].GetTerm() != t.term {
 				return nil, nil

@@ -55,20 +55,16 @@ type jobResult struct {
 // Inspect runs [Inspect] in a child. If ctx ends first, it returns an error and bootstrap.DiskUnknown.
 func (a Apart) Inspect(ctx context.Context, dir string, beside ...string) (Data, error) {
 	return inspectWith(dir, beside, func(path string) (dbFacts, error) {
-		f, exit, err := a.run(ctx, Config{Errand: &job{Inspect: path}})
-		switch {
-		case err != nil:
-			return dbFacts{}, err
-		case diedOfDamage(exit):
+		f, err := a.runJob(ctx, Config{}, job{Inspect: path})
+		switch death, died := errors.AsType[jobDeath](err); {
+		case died && diedOfDamage(death.Exit):
 			size, err := fileSize(path)
-			return dbFacts{size: size, why: "database cannot be read: " + exit.LastWords}, err
-		case exit.Kind != ExitOrdered:
-			return dbFacts{}, fmt.Errorf("read the database: %s", exit)
-		case f.Err != "":
-			return dbFacts{}, errors.New(f.Err)
+			return dbFacts{size: size, why: "database cannot be read: " + death.LastWords}, err
+		case died:
+			return dbFacts{}, fmt.Errorf("read the database: %w", err)
 		}
 		return dbFacts{size: f.Size, members: f.Members, inUse: f.InUse, taken: f.Taken, version: f.Version,
-			why: f.Why}, nil
+			why: f.Why}, err
 	})
 }
 
@@ -90,35 +86,23 @@ func (a Apart) ReadSnapshot(ctx context.Context, path string) (Snapshot, error) 
 }
 
 func (a Apart) snapshotJob(ctx context.Context, j job) (Snapshot, error) {
-	f, exit, err := a.run(ctx, Config{Errand: &j})
-	switch {
-	case err != nil:
-	case diedOfDamage(exit):
-		err = fmt.Errorf("%w: %s", ErrUnsound, exit.LastWords)
-	case exit.Kind != ExitOrdered:
-		err = errors.New(exit.String())
+	f, err := a.runJob(ctx, Config{}, j)
+	switch death, died := errors.AsType[jobDeath](err); {
+	case died && diedOfDamage(death.Exit):
+		err = fmt.Errorf("%w: %s", ErrUnsound, death.LastWords)
 	case f.Why != "":
 		err = fmt.Errorf("%w: %s", ErrUnsound, f.Why)
-	case f.Err != "":
-		err = errors.New(f.Err)
-	default:
-		return f.Snapshot, nil
 	}
-	return Snapshot{}, err
+	return f.Snapshot, err
 }
 
 // Readdress runs [Readdress] in a child. If ctx ends first, the child is killed and has changed all URLs or none.
 func (a Apart) Readdress(ctx context.Context, dir string, urls map[string]string) (changed int, err error) {
-	f, exit, err := a.run(ctx, Config{Dir: dir, Errand: &job{Readdress: urls}})
-	switch {
-	case err != nil:
-		return 0, fmt.Errorf("readdress %s: %w", dir, err)
-	case exit.Kind != ExitOrdered:
-		return 0, fmt.Errorf("readdress %s: %s", dir, exit)
-	case f.Err != "":
-		return 0, errors.New(f.Err)
+	f, err := a.runJob(ctx, Config{Dir: dir}, job{Readdress: urls})
+	if err != nil && f.Err == "" { // the child's own error names the directory
+		err = fmt.Errorf("readdress %s: %w", dir, err)
 	}
-	return f.Changed, nil
+	return f.Changed, err
 }
 
 // Fold prepares the data of a stopped member, written by etcd 3.4 or later, for the built-in etcd. Log entries that the
@@ -132,26 +116,18 @@ func (a Apart) Fold(ctx context.Context, dir string) error {
 	return nil
 }
 
-// runJob runs a job for a caller that treats all failures alike.
-func (a Apart) runJob(ctx context.Context, c Config, e job) (jobResult, error) {
-	c.Errand = &e
-	f, exit, err := a.run(ctx, c)
-	switch {
-	case err != nil:
-		return jobResult{}, err
-	case exit.Kind != ExitOrdered:
-		return jobResult{}, errors.New(exit.String())
-	case f.Err != "":
-		return jobResult{}, errors.New(f.Err)
-	}
-	return f, nil
-}
+// jobDeath is the error of a job whose child did not end in order.
+type jobDeath struct{ Exit }
 
-func (a Apart) run(ctx context.Context, c Config) (f jobResult, exit Exit, err error) {
+func (d jobDeath) Error() string { return d.String() }
+
+// runJob runs a job in a child. After an error the result has nothing but the child's own Err, if any.
+func (a Apart) runJob(ctx context.Context, c Config, j job) (f jobResult, err error) {
+	c.Errand = &j
 	// The extra argument distinguishes the child from a server in a process list.
 	child, err := Spawn(append(slices.Clip(a.Argv), "database"), c, a.Log)
 	if err != nil {
-		return jobResult{}, Exit{}, err
+		return jobResult{}, err
 	}
 	defer context.AfterFunc(ctx, child.Kill)()
 	told := false
@@ -161,15 +137,18 @@ func (a Apart) run(ctx context.Context, c Config) (f jobResult, exit Exit, err e
 		}
 	}
 	<-child.Done()
-	if ctx.Err() != nil {
-		return jobResult{}, Exit{}, context.Cause(ctx)
-	}
-	exit = child.Exit()
-	if exit.Kind == ExitOrdered && !told {
+	switch exit := child.Exit(); {
+	case ctx.Err() != nil:
+		return jobResult{}, context.Cause(ctx)
+	case exit.Kind != ExitOrdered:
+		return jobResult{}, jobDeath{exit}
+	case !told:
 		// An empty result would be mistaken for a missing database.
-		return jobResult{}, exit, errors.New("the process that reads the database ended without an answer")
+		return jobResult{}, errors.New("the process that reads the database ended without an answer")
+	case f.Err != "":
+		return jobResult{Err: f.Err}, errors.New(f.Err)
 	}
-	return f, exit, nil
+	return f, nil
 }
 
 // serveJob runs the job inside the child and returns the exit code.
@@ -182,46 +161,37 @@ func serveJob(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 		watchMemory(ctx, 8*size, func(why string) { exit(r.end(CodeStartError, why)) })
 	}
 	var f jobResult
+	var err error
 	switch {
 	case c.Errand.Inspect != "":
-		db, err := readDatabase(path)
+		var db dbFacts
+		db, err = readDatabase(path)
 		f = jobResult{Size: db.size, Members: db.members, InUse: db.inUse, Taken: db.taken, Version: db.version,
-			Why: db.why, Err: errorText(err)}
+			Why: db.why}
 	case c.Errand.Extract != nil:
-		f.Err = errorText(c.Errand.Extract.run(path))
+		err = c.Errand.Extract.run(path)
 	case c.Errand.Snapshot != "":
-		s, err := readSnapshot(path, c.Errand.Manifest)
-		if f.Snapshot = s; errors.Is(err, ErrUnsound) {
-			f.Why = strings.TrimPrefix(err.Error(), ErrUnsound.Error()+": ")
-		} else {
-			f.Err = errorText(err)
+		if f.Snapshot, err = readSnapshot(path, c.Errand.Manifest); errors.Is(err, ErrUnsound) {
+			f.Why, err = strings.TrimPrefix(err.Error(), ErrUnsound.Error()+": "), nil
 		}
 	case c.Errand.Restore != "":
-		f.Err = errorText(restore(c))
+		err = restoreFrom(path, c, false)
 	case c.Errand.Remake != "":
-		s, err := remake(c)
-		f.Snapshot, f.Err = s, errorText(err)
+		f.Snapshot, err = remake(c)
 	case c.Errand.HashAt != 0:
-		s, err := hashAt(c)
-		f.Snapshot, f.Err = s, errorText(err)
+		f.Snapshot, err = hashAt(c)
 	case c.Errand.Raise != 0:
-		made, err := raise(c.Dir, c.Errand.Raise, c.Errand.Least)
-		f.Remade, f.Err = made, errorText(err)
+		f.Remade, err = raise(c.Dir, c.Errand.Raise, c.Errand.Least)
 	case c.Errand.Convert != nil:
-		f.Err = errorText(convert(*c.Errand.Convert, c.Dir))
+		err = convert(*c.Errand.Convert, c.Dir)
 	case c.Errand.Fold:
-		f.Err = errorText(fold(c.Dir))
+		err = fold(c.Dir)
 	default:
-		n, err := Readdress(c.Dir, c.Errand.Readdress)
-		f = jobResult{Changed: n, Err: errorText(err)}
+		f.Changed, err = Readdress(c.Dir, c.Errand.Readdress)
+	}
+	if err != nil {
+		f.Err = err.Error()
 	}
 	r.say(message{Event: eventFound, Found: &f})
 	return r.end(CodeOrdered, "")
-}
-
-func errorText(err error) string {
-	if err == nil {
-		return ""
-	}
-	return err.Error()
 }

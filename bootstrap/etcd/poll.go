@@ -66,9 +66,7 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 		if members.look(e.Server, r) {
 			unrest = time.Now()
 		}
-		select {
-		case <-ready:
-		default:
+		if !closed(ready) {
 			unrest = time.Now()
 			continue
 		}

@@ -46,10 +46,7 @@ func leaderView(s *etcdserver.EtcdServer) (leader uint64, peers map[uint64]track
 	if s.Leader() != s.MemberID() {
 		return 0, nil
 	}
-	status, ok := raftStatus()
-	if !ok {
-		return 0, nil
-	}
+	status, _ := raftStatus()
 	return status.ID, status.Progress
 }
 

@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -44,11 +45,9 @@ func Readdress(dir string, urls map[string]string) (changed int, err error) {
 	if err := walk(path); err != nil {
 		return 0, fmt.Errorf("readdress %s: %w", dir, err)
 	}
-	err = withDatabase(path, writable(), func(b *bolt.DB) error {
-		return b.Update(func(tx *bolt.Tx) (err error) {
-			changed, err = rewrite(tx, want)
-			return err
-		})
+	err = updateDatabase(path, func(tx *bolt.Tx) (err error) {
+		changed, err = rewrite(tx, want)
+		return err
 	})
 	if err != nil {
 		return 0, fmt.Errorf("readdress %s: %w", dir, err)
@@ -120,11 +119,9 @@ func rewrite(tx *bolt.Tx, want map[types.ID]json.RawMessage) (changed int, err e
 // its own (db.go, freepages), where a damaged page would be the end of this
 // process: no one can recover there.
 func walk(path string) error {
-	return withDatabase(path, &bolt.Options{ReadOnly: true, Timeout: readdressLockWait}, func(b *bolt.DB) error {
-		return b.View(func(tx *bolt.Tx) error {
-			return tx.ForEach(func(_ []byte, bucket *bolt.Bucket) error {
-				return bucket.ForEach(func(_, _ []byte) error { return nil })
-			})
+	return viewDatabase(path, readdressLockWait, func(tx *bolt.Tx) error {
+		return tx.ForEach(func(_ []byte, bucket *bolt.Bucket) error {
+			return bucket.ForEach(func(_, _ []byte) error { return nil })
 		})
 	})
 }
@@ -133,6 +130,16 @@ func walk(path string) error {
 // other settings bbolt would write its list of free pages at once.
 func writable() *bolt.Options {
 	return &bolt.Options{Timeout: readdressLockWait, NoFreelistSync: true, FreelistType: bolt.FreelistMapType}
+}
+
+// viewDatabase calls f in a read-only transaction, after waiting at most so long for the database's lock.
+func viewDatabase(path string, wait time.Duration, f func(*bolt.Tx) error) error {
+	return withDatabase(path, &bolt.Options{ReadOnly: true, Timeout: wait}, func(b *bolt.DB) error { return b.View(f) })
+}
+
+// updateDatabase calls f in a transaction that is synced.
+func updateDatabase(path string, f func(*bolt.Tx) error) error {
+	return withDatabase(path, writable(), func(b *bolt.DB) error { return b.Update(f) })
 }
 
 // withDatabase opens a database that must be there, calls f and closes it. What
@@ -173,10 +180,6 @@ func withDatabase(path string, o *bolt.Options, f func(*bolt.DB) error) (err err
 	if err != nil {
 		return fmt.Errorf("open database: %w", err)
 	}
-	defer func() {
-		if e := b.Close(); err == nil {
-			err = e
-		}
-	}()
+	defer func() { err = cmp.Or(err, b.Close()) }()
 	return f(b)
 }

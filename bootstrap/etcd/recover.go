@@ -13,7 +13,6 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"go.etcd.io/etcd/server/v3/storage/wal"
-	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 	"google.golang.org/protobuf/encoding/protowire"
@@ -106,17 +105,11 @@ func remake(c Config) (s Snapshot, err error) {
 	if err != nil {
 		return s, err
 	}
-	err = withDatabase(from, &bolt.Options{ReadOnly: true, Timeout: lockWait}, func(b *bolt.DB) error {
-		return b.View(func(tx *bolt.Tx) error { return s.readKeys(tx, 0) })
-	})
+	err = viewDatabase(from, lockWait, func(tx *bolt.Tx) error { return s.readKeys(tx, 0) })
 	if err != nil {
 		return s, err
 	}
-	size, err := fileSize(from)
-	if err != nil {
-		return s, err
-	}
-	if err := restoreFrom(from, size, c, true); err != nil {
+	if err := restoreFrom(from, c, true); err != nil {
 		return s, err
 	}
 	return s, appendTail(datadir.ToWALDir(c.Dir), tail)
@@ -124,7 +117,11 @@ func remake(c Config) (s Snapshot, err error) {
 
 // restoreFrom creates the data directory of a one-member cluster. copied means that the file is a plain database, which
 // lacks a snapshot's checksum.
-func restoreFrom(path string, size int64, c Config, copied bool) error {
+func restoreFrom(path string, c Config, copied bool) error {
+	size, err := fileSize(path)
+	if err != nil {
+		return err
+	}
 	return snapshots.NewV3(zap.NewNop()).Restore(snapshots.RestoreConfig{SnapshotPath: path, Name: c.Name,
 		OutputDataDir: c.Dir, PeerURLs: []string{c.PeerURL}, InitialCluster: c.Name + "=" + c.PeerURL,
 		InitialClusterToken: c.Token, SkipHashCheck: copied,
@@ -136,13 +133,9 @@ func restoreFrom(path string, size int64, c Config, copied bool) error {
 // are meaningless in another cluster.
 func readTail(dir string, taken uint64) ([][]byte, error) {
 	lg := zap.NewNop()
-	marks, err := wal.ValidSnapshotEntries(lg, dir)
+	from, err := lastSnapshot(lg, dir)
 	if err != nil {
 		return nil, fmt.Errorf("look for snapshots in the log: %w", err)
-	}
-	from := &walpb.Snapshot{}
-	if n := len(marks); n > 0 {
-		from.Index, from.Term = marks[n-1].Index, marks[n-1].Term
 	}
 	w, err := wal.OpenForRead(lg, dir, from)
 	if err != nil {
@@ -236,20 +229,18 @@ func appendTail(dir string, tail [][]byte) (err error) {
 // raise bumps the revision into a generation's range and marks all history as compacted. etcdutl v3.7.3 does the same
 // (snapshot/v3_snapshot.go, modifyLatestRevision), but too early: before the rest of the log is applied.
 func raise(dir string, generation uint64, least int64) (made Remade, err error) {
-	err = withDatabase(datadir.ToBackendFileName(dir), writable(), func(b *bolt.DB) error {
-		return b.Update(func(tx *bolt.Tx) error {
-			keys, meta, alarms := tx.Bucket(schema.Key.Name()), tx.Bucket(schema.Meta.Name()),
-				tx.Bucket(schema.Alarm.Name())
-			if keys == nil || meta == nil || alarms == nil {
-				return errors.New("it is not an etcd database")
-			}
-			// The data may be of a later generation than the fleet remembers, after the loss of all cards.
-			newest := newestRevision(keys, meta)
-			made = Remade{Last: newest, First: max(newest%Leap, least) + max(int64(generation-1), newest/Leap+1)*Leap}
-			at := mvcc.RevToBytes(mvcc.Revision{Main: made.First}, mvcc.NewRevBytes())
-			err := errors.Join(keys.Put(at, []byte{}), meta.Put(schema.ScheduledCompactKeyName, at), dropManifest(tx))
-			return errors.Join(err, alarms.ForEach(func(k, _ []byte) error { return alarms.Delete(k) }))
-		})
+	err = updateDatabase(datadir.ToBackendFileName(dir), func(tx *bolt.Tx) error {
+		keys, meta, alarms := tx.Bucket(schema.Key.Name()), tx.Bucket(schema.Meta.Name()),
+			tx.Bucket(schema.Alarm.Name())
+		if keys == nil || meta == nil || alarms == nil {
+			return errors.New("it is not an etcd database")
+		}
+		// The data may be of a later generation than the fleet remembers, after the loss of all cards.
+		newest := newestRevision(keys, meta)
+		made = Remade{Last: newest, First: max(newest%Leap, least) + max(int64(generation-1), newest/Leap+1)*Leap}
+		at := mvcc.RevToBytes(mvcc.Revision{Main: made.First}, mvcc.NewRevBytes())
+		err := errors.Join(keys.Put(at, []byte{}), meta.Put(schema.ScheduledCompactKeyName, at), dropManifest(tx))
+		return errors.Join(err, alarms.ForEach(func(k, _ []byte) error { return alarms.Delete(k) }))
 	})
 	return made, err
 }

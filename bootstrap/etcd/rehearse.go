@@ -104,9 +104,7 @@ func hashAt(c Config) (s Snapshot, err error) {
 		return s, errors.Join(fmt.Errorf("the server did not stop cleanly: its database has entry %d of %d", done.index,
 			log.end.Index), err)
 	}
-	err = withDatabase(path, &bolt.Options{ReadOnly: true, Timeout: lockWait}, func(b *bolt.DB) error {
-		return b.View(func(tx *bolt.Tx) error { return s.readKeys(tx, c.Errand.HashAt) })
-	})
+	err = viewDatabase(path, lockWait, func(tx *bolt.Tx) error { return s.readKeys(tx, c.Errand.HashAt) })
 	return s, err
 }
 
@@ -126,15 +124,6 @@ func (c *Config) listenOnLoopback() error {
 		*url = scheme + l.Addr().String()
 	}
 	return nil
-}
-
-// restore makes the data directory of a cluster of one member from a snapshot.
-func restore(c Config) error {
-	size, err := fileSize(c.Errand.Restore)
-	if err != nil {
-		return err
-	}
-	return restoreFrom(c.Errand.Restore, size, c, false)
 }
 
 // serveOnce starts a server that only a loopback address reaches, waits until it has applied its whole log, calls use

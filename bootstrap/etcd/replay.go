@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
@@ -26,7 +27,7 @@ import (
 // It changes nothing if there is no such update. It fails on a log whose last
 // record is torn, which a start mends.
 func holdAddresses(dir string, lg *zap.Logger) error {
-	return replayFrom(dir, lg, func(entries []*raftpb.Entry, t taken) (*raftpb.Entry, error) {
+	return replayFrom(dir, 0, lg, func(entries []*raftpb.Entry, t taken) (*raftpb.Entry, error) {
 		return lastUpdate(entries, t.index), nil
 	})
 }
@@ -35,7 +36,7 @@ func holdAddresses(dir string, lg *zap.Logger) error {
 // requests that v3.7.3 does not know and dies of (server/etcdserver/apply/apply.go, "unmarshal should never fail"), in
 // a small cluster for years. It fails if the database lacks one of them.
 func fold(dir string) error {
-	return replayFrom(dir, zap.NewNop(), func(entries []*raftpb.Entry, t taken) (last *raftpb.Entry, err error) {
+	return replayFrom(dir, 0, zap.NewNop(), func(entries []*raftpb.Entry, t taken) (last *raftpb.Entry, err error) {
 		for _, e := range entries {
 			var known pb.InternalRaftRequest
 			switch {
@@ -52,15 +53,10 @@ func fold(dir string) error {
 }
 
 // replayFrom gives the log of a stopped member a snapshot at the entry that choose returns, as etcd does itself every
-// few thousand entries: what is before it is in the database, and is not replayed. nil changes nothing.
-func replayFrom(dir string, lg *zap.Logger, choose chooseEntry) error {
-	return replayAfter(dir, 0, lg, choose)
-}
-
-type chooseEntry func(entries []*raftpb.Entry, t taken) (*raftpb.Entry, error)
-
-// replayAfter is replayFrom, but does not hold the entries up to skip in memory.
-func replayAfter(dir string, skip uint64, lg *zap.Logger, choose chooseEntry) (err error) {
+// few thousand entries: what is before it is in the database, and is not replayed. nil changes nothing. The entries up
+// to skip are not held in memory.
+func replayFrom(dir string, skip uint64, lg *zap.Logger,
+	choose func([]*raftpb.Entry, taken) (*raftpb.Entry, error)) (err error) {
 	defer func() {
 		// A damaged record makes protobuf panic.
 		if p := recover(); p != nil {
@@ -71,13 +67,9 @@ func replayAfter(dir string, skip uint64, lg *zap.Logger, choose chooseEntry) (e
 	if err != nil {
 		return err
 	}
-	snapshots, err := wal.ValidSnapshotEntries(lg, datadir.ToWALDir(dir))
+	from, err := lastSnapshot(lg, datadir.ToWALDir(dir))
 	if err != nil {
 		return fmt.Errorf("look for snapshots in the log: %w", err)
-	}
-	from := &walpb.Snapshot{}
-	if n := len(snapshots); n > 0 {
-		from.Index, from.Term = snapshots[n-1].Index, snapshots[n-1].Term
 	}
 	if skip > from.GetIndex() {
 		// A log that is open for writing needs no snapshot there (server/storage/wal/wal.go, ReadAll).
@@ -87,11 +79,7 @@ func replayAfter(dir string, skip uint64, lg *zap.Logger, choose chooseEntry) (e
 	if err != nil {
 		return fmt.Errorf("open the log: %w", err)
 	}
-	defer func() {
-		if e := w.Close(); err == nil {
-			err = e
-		}
-	}()
+	defer func() { err = cmp.Or(err, w.Close()) }()
 	_, state, entries, err := w.ReadAll()
 	if err != nil {
 		return fmt.Errorf("read the log: %w", err)
@@ -112,6 +100,16 @@ func replayAfter(dir string, skip uint64, lg *zap.Logger, choose chooseEntry) (e
 		return fmt.Errorf("write the log: %w", err)
 	}
 	return nil
+}
+
+// lastSnapshot is where a start begins to read the log in dir.
+func lastSnapshot(lg *zap.Logger, dir string) (*walpb.Snapshot, error) {
+	all, err := wal.ValidSnapshotEntries(lg, dir)
+	if err != nil || len(all) == 0 {
+		return &walpb.Snapshot{}, err
+	}
+	last := all[len(all)-1]
+	return &walpb.Snapshot{Index: last.Index, Term: last.Term}, nil
 }
 
 // lastUpdate is the last update of a peer URL up to index; nil: there is none.
@@ -137,34 +135,28 @@ type taken struct {
 
 // takenIndex is the last entry of the log that a database has taken in; 0: none.
 func takenIndex(tx *bolt.Tx) uint64 {
-	meta := tx.Bucket(schema.Meta.Name())
-	if meta == nil {
-		return 0
-	}
-	if v := meta.Get(schema.MetaConsistentIndexKeyName); len(v) == 8 {
+	if v := valueIn(tx, schema.Meta.Name(), schema.MetaConsistentIndexKeyName); len(v) == 8 {
 		return binary.BigEndian.Uint64(v)
 	}
 	return 0
 }
 
 func readTaken(path string) (t taken, err error) {
-	err = withDatabase(path, &bolt.Options{ReadOnly: true, Timeout: readdressLockWait}, func(b *bolt.DB) error {
-		return b.View(func(tx *bolt.Tx) error {
-			t.index = takenIndex(tx)
-			meta := tx.Bucket(schema.Meta.Name())
-			if meta == nil {
-				return nil
-			}
-			if v := meta.Get(schema.MetaTermKeyName); len(v) == 8 {
-				t.term = binary.BigEndian.Uint64(v)
-			}
-			if v := meta.Get(schema.MetaConfStateName); v != nil {
-				t.conf = &raftpb.ConfState{}
-				return json.Unmarshal(v, t.conf)
-			}
-			// etcd before 3.5 does not write it.
-			return t.confOf(tx)
-		})
+	err = viewDatabase(path, readdressLockWait, func(tx *bolt.Tx) error {
+		t.index = takenIndex(tx)
+		meta := tx.Bucket(schema.Meta.Name())
+		if meta == nil {
+			return nil
+		}
+		if v := meta.Get(schema.MetaTermKeyName); len(v) == 8 {
+			t.term = binary.BigEndian.Uint64(v)
+		}
+		if v := meta.Get(schema.MetaConfStateName); v != nil {
+			t.conf = &raftpb.ConfState{}
+			return json.Unmarshal(v, t.conf)
+		}
+		// etcd before 3.5 does not write it.
+		return t.confOf(tx)
 	})
 	if err != nil {
 		return taken{}, fmt.Errorf("read the database's last applied entry: %w", err)

@@ -94,11 +94,7 @@ func (c *clientConns) look() {
 
 // sockets calls do with each connection to the client port.
 func (c *clientConns) sockets(do func(fd int)) error {
-	at, err := listenAddress(c.url)
-	if err != nil {
-		return err
-	}
-	sockets, err := socketsAt(at)
+	sockets, err := socketsAt(c.url)
 	if err != nil {
 		return err
 	}

@@ -20,9 +20,7 @@ const (
 
 // RolloutHolder returns the number of the board that holds the rollout lock; 0 if it is free.
 func (c *Client) RolloutHolder(ctx context.Context) (uint32, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
-	defer cancel()
-	lease, err := c.c.TimeToLive(ctx, rolloutLease)
+	lease, err := c.lease(ctx, rolloutLease)
 	switch {
 	case err != nil:
 		return 0, fmt.Errorf("read the rollout lock: %w", err)
@@ -52,8 +50,6 @@ func (c *Client) ReleaseRolloutLock(ctx context.Context, board uint32) (holder u
 	if holder, err = c.RolloutHolder(ctx); err != nil || holder != board {
 		return holder, err
 	}
-	if _, err := c.revoke(ctx, rolloutLease); err != nil {
-		return 0, err
-	}
-	return 0, nil
+	_, err = c.revoke(ctx, rolloutLease)
+	return 0, err
 }

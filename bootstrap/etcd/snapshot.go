@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -57,9 +58,7 @@ func readSnapshot(path string, manifest []byte) (s Snapshot, err error) {
 		var damage error
 		// The channel must be read to its end.
 		for err := range tx.Check() {
-			if damage == nil {
-				damage = err
-			}
+			damage = cmp.Or(damage, err)
 		}
 		if damage != nil {
 			return damage
@@ -110,9 +109,7 @@ func (s *Snapshot) readKeys(tx *bolt.Tx, at int64) error {
 		return errors.New("it is not an etcd database")
 	}
 	s.Compacted, s.Revision = revisionIn(meta, schema.FinishedCompactKeyName), newestRevision(keys, meta)
-	if at == 0 {
-		at = s.Revision
-	}
+	at = cmp.Or(at, s.Revision)
 	old, err := replaced(keys, s.Compacted, at)
 	if err != nil {
 		return err

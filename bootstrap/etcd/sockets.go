@@ -13,9 +13,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// socketsAt are the files of this process that are TCP sockets with that local address: embed gives no way to its own.
+// socketsAt are the files of this process that are TCP sockets at a URL's address: embed gives no way to its own.
 // A file may be closed, and its number be another one's, at any moment.
-func socketsAt(at *net.TCPAddr) (iter.Seq[int], error) {
+func socketsAt(listenURL string) (iter.Seq[int], error) {
+	u, err := url.Parse(listenURL)
+	if err != nil {
+		return nil, fmt.Errorf("url to listen at: %w", err)
+	}
+	port, err := strconv.Atoi(u.Port())
+	if err != nil {
+		return nil, fmt.Errorf("url to listen at, %s: %w", listenURL, err)
+	}
+	at := (&net.TCPAddr{IP: net.ParseIP(u.Hostname()), Port: port}).String()
 	files, err := os.ReadDir("/proc/self/fd")
 	if err != nil {
 		return nil, fmt.Errorf("look for the sockets of %s: %w", at, err)
@@ -26,7 +35,7 @@ func socketsAt(at *net.TCPAddr) (iter.Seq[int], error) {
 			if err != nil {
 				continue
 			}
-			if name, err := syscall.Getsockname(fd); err == nil && sameAddress(name, at) && !yield(fd) {
+			if addressOf(syscall.Getsockname, fd) == at && !yield(fd) {
 				return
 			}
 		}
@@ -40,38 +49,15 @@ func listens(fd int) bool {
 }
 
 // callerOf is the address at the other end of a connection, as package net writes it; "" if there is none.
-func callerOf(fd int) string {
-	peer, err := syscall.Getpeername(fd)
-	if err != nil {
-		return ""
-	}
-	switch a := peer.(type) {
+func callerOf(fd int) string { return addressOf(syscall.Getpeername, fd) }
+
+func addressOf(end func(fd int) (syscall.Sockaddr, error), fd int) string {
+	name, _ := end(fd) // nil after an error
+	switch a := name.(type) {
 	case *syscall.SockaddrInet4:
 		return netip.AddrPortFrom(netip.AddrFrom4(a.Addr), uint16(a.Port)).String()
 	case *syscall.SockaddrInet6:
 		return netip.AddrPortFrom(netip.AddrFrom16(a.Addr).Unmap(), uint16(a.Port)).String()
 	}
 	return ""
-}
-
-func listenAddress(at string) (*net.TCPAddr, error) {
-	u, err := url.Parse(at)
-	if err != nil {
-		return nil, fmt.Errorf("url to listen at: %w", err)
-	}
-	port, err := strconv.Atoi(u.Port())
-	if err != nil {
-		return nil, fmt.Errorf("url to listen at, %s: %w", at, err)
-	}
-	return &net.TCPAddr{IP: net.ParseIP(u.Hostname()), Port: port}, nil
-}
-
-func sameAddress(name syscall.Sockaddr, want *net.TCPAddr) bool {
-	switch a := name.(type) {
-	case *syscall.SockaddrInet4:
-		return a.Port == want.Port && want.IP.Equal(net.IP(a.Addr[:]))
-	case *syscall.SockaddrInet6:
-		return a.Port == want.Port && want.IP.Equal(net.IP(a.Addr[:]))
-	}
-	return false
 }

@@ -67,12 +67,9 @@ func (c *Client) NeedsLogin(ctx context.Context) (bool, error) {
 
 // NeedsLogin reports whether authentication is enabled in the database of a stopped member.
 func (s Stock) NeedsLogin() (enabled bool, err error) {
-	err = withDatabase(s.Database(), &bolt.Options{ReadOnly: true, Timeout: lockWait}, func(b *bolt.DB) error {
-		return b.View(func(tx *bolt.Tx) error {
-			auth := tx.Bucket(schema.Auth.Name())
-			enabled = auth != nil && string(auth.Get(schema.AuthEnabledKeyName)) == "\x01"
-			return nil
-		})
+	err = viewDatabase(s.Database(), lockWait, func(tx *bolt.Tx) error {
+		enabled = string(valueIn(tx, schema.Auth.Name(), schema.AuthEnabledKeyName)) == "\x01"
+		return nil
 	})
 	return enabled, err
 }

@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"muster/internal/linux"
@@ -20,12 +21,9 @@ const minTCPTimeout = 2 * time.Second
 // The option (tcp(7), TCP_USER_TIMEOUT) is set on the listening socket, and accepted connections inherit it. That
 // suffices because a peer opens the connections over which it receives messages. They must be plain TCP, see childEnv.
 func setTCPTimeout(peerURL string, election time.Duration) error {
-	want, err := listenAddress(peerURL)
-	if err != nil {
-		return err
-	}
+	_, want, _ := strings.Cut(peerURL, "://")
 	limit := max(minTCPTimeout, 2*election)
-	sockets, err := socketsAt(want)
+	sockets, err := socketsAt(peerURL)
 	if err != nil {
 		return err
 	}

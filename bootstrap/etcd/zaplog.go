@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -17,8 +18,6 @@ type bridge struct {
 	log    zerolog.Logger
 	fields []zapcore.Field
 }
-
-var _ zapcore.Core = bridge{}
 
 // newZap is etcd's logger in the child: one JSON line per entry on w, with the
 // given hook after an entry at level fatal or panic. The hook must not return.
@@ -51,10 +50,7 @@ func (b bridge) Write(e zapcore.Entry, fields []zapcore.Field) error {
 		e.Level = zapcore.InfoLevel // the server survives it
 	}
 	m := zapcore.NewMapObjectEncoder()
-	for _, f := range b.fields {
-		f.AddTo(m)
-	}
-	for _, f := range fields {
+	for _, f := range slices.Concat(b.fields, fields) {
 		f.AddTo(m)
 	}
 	// These three are the line's own; a field of the same name would hide them.
@@ -110,8 +106,6 @@ type lastLine struct {
 	exit func(int)
 	code int
 }
-
-var _ zapcore.CheckWriteHook = lastLine{}
 
 func (l lastLine) OnWrite(e *zapcore.CheckedEntry, fields []zapcore.Field) {
 	if e.Message == unlistedWords {
