@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"time"
 
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
@@ -121,12 +120,8 @@ func receiveEvents(ctx context.Context, socket *nl.NetlinkSocket, events chan<- 
 		}
 		// An overrun (ENOBUFS) means that notices were lost: all the more reason to look.
 		poke(events)
-		if err != nil {
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(quietTime):
-			}
+		if err != nil && !sleep(ctx, quietTime) {
+			return
 		}
 	}
 }

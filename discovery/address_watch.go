@@ -67,10 +67,7 @@ func WatchAddress(ctx context.Context, s Selector, held Choice, log zerolog.Logg
 	w := newAddressWatch(s, held, ReadNetwork, log)
 	if s.Fixed.IsValid() {
 		w.News <- AddressNews{Choice: Choice{Address: s.Fixed, For: s.String()}}
-		go func() {
-			defer close(w.News)
-			<-ctx.Done()
-		}()
+		context.AfterFunc(ctx, func() { close(w.News) })
 		return w, nil
 	}
 	unsubscribe, err := subscribe(ctx, w.wake)
@@ -176,8 +173,7 @@ func (w *AddressWatch) look() time.Duration {
 				"check the cable and the DHCP server"}
 		}
 	}
-	var none *NoAddressError
-	if errors.As(err, &none) {
+	if none, ok := errors.AsType[*NoAddressError](err); ok {
 		w.complain(err)
 		if w.none == nil || *w.none != *none {
 			w.tell(AddressNews{Choice: w.current, None: none})

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/netip"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -58,17 +59,7 @@ func ReadBadge(text []byte) (Badge, error) {
 	return b, nil
 }
 
-func isBoardID(s string) bool {
-	if len(s) != 16 {
-		return false
-	}
-	for i := range len(s) {
-		if c := s[i]; (c < '0' || c > '9') && (c < 'a' || c > 'f') {
-			return false
-		}
-	}
-	return true
-}
+func isBoardID(s string) bool { return len(s) == 16 && strings.Trim(s, "0123456789abcdef") == "" }
 
 // cut shortens s to at most n bytes without splitting a rune.
 func cut(s string, n int) string {

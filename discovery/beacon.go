@@ -40,7 +40,6 @@ type sightingKey struct {
 // correctness never rests on it, and what it sees is anybody's word.
 type beacons struct {
 	config  Config
-	bridge  *logBridge
 	port    *queryPort
 	found   func(netip.AddrPort) // a board with our cluster name and fingerprint
 	changed func()
@@ -58,10 +57,10 @@ type beacons struct {
 	seen    map[sightingKey]Sighting
 }
 
-func newBeacons(c Config, bridge *logBridge) (*beacons, error) {
+func newBeacons(c Config) (*beacons, error) {
 	direct, err := newResponder(c, func() ([]net.Addr, error) { return nil, nil })
 	direct.tellsSource = true
-	return &beacons{config: c, bridge: bridge, now: time.Now, secrets: c.Secrets, direct: direct,
+	return &beacons{config: c, now: time.Now, secrets: c.Secrets, direct: direct,
 		again: make(chan struct{}, 1),
 		seen:  make(map[sightingKey]Sighting)}, err
 }
@@ -89,10 +88,8 @@ func (b *beacons) list() []Sighting {
 		out = append(out, s)
 	}
 	slices.SortFunc(out, func(a, b Sighting) int {
-		if a.Board != b.Board {
-			return strings.Compare(a.Board, b.Board)
-		}
-		return cmp.Or(a.Address.Compare(b.Address), strings.Compare(a.Fingerprint, b.Fingerprint))
+		return cmp.Or(strings.Compare(a.Board, b.Board), a.Address.Compare(b.Address),
+			strings.Compare(a.Fingerprint, b.Fingerprint))
 	})
 	return out
 }

@@ -52,22 +52,13 @@ func newResponder(c Config, link func() ([]net.Addr, error)) (*responder, error)
 	return r, r.show(c)
 }
 
-// beaconZone has the records that show a board.
-func beaconZone(c Config) (*mdns.MDNSService, error) {
+// show answers with the beacon of c from now on.
+func (r *responder) show(c Config) error {
 	// The host label comes from the board ID too: every board may be called alike.
 	zone, err := mdns.NewMDNSService(c.Badge.Board, beaconService, "local.", c.Badge.Board+".local.",
 		c.Port, []net.IP{c.Address.AsSlice()}, beaconText(c))
 	if err != nil {
-		return nil, fmt.Errorf("make beacon: %w", err)
-	}
-	return zone, nil
-}
-
-// show answers with another beacon from now on.
-func (r *responder) show(c Config) error {
-	zone, err := beaconZone(c)
-	if err != nil {
-		return err
+		return fmt.Errorf("make beacon: %w", err)
 	}
 	r.zone.Store(zone)
 	return nil

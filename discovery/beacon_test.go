@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
-	"github.com/rs/zerolog"
 )
 
 // answer is what the responder says to a question from its link.
@@ -160,7 +159,7 @@ func TestSightings(t *testing.T) {
 	b, err := newBeacons(Config{
 		Cluster: "lab", Secrets: Secrets{Used: Secret{Fingerprint: "abcd"}},
 		Address: netip.MustParseAddr("10.0.0.1"), Port: 7946, Badge: Badge{Board: boardID(1)},
-	}, newLogBridge(zerolog.Nop(), func(netip.Addr, string) {}))
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

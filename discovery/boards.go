@@ -6,8 +6,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-
-	"github.com/hashicorp/memberlist"
 )
 
 // best picks the present entry of each board. A board that moved shows its past for
@@ -95,16 +93,14 @@ func (v *view) contested() []Peer {
 	return out
 }
 
-// at gives the memberlist node of a board, if that is alive.
-func (v *view) at(board string) (*memberlist.Node, bool) {
+// at gives the gossip address of a board, if that is alive.
+func (v *view) at(board string) (netip.AddrPort, bool) {
 	all := v.read()
 	i, ok := slices.BinarySearchFunc(all, board, func(p Peer, id string) int { return strings.Compare(p.Board, id) })
 	if !ok || !all[i].Alive {
-		return nil, false
+		return netip.AddrPort{}, false
 	}
-	p := all[i]
-	at := netip.AddrPortFrom(p.Address, uint16(p.Port))
-	return &memberlist.Node{Name: nodeName(board, at), Addr: p.Address.AsSlice(), Port: uint16(p.Port)}, true
+	return netip.AddrPortFrom(all[i].Address, uint16(all[i].Port)), true
 }
 
 // census says how many boards live, this one included, and at which addresses the

@@ -16,14 +16,6 @@ import (
 // locks, or reads datagrams, meanwhile.
 type delegate struct{ g *Gossip }
 
-var (
-	_ memberlist.Delegate         = delegate{}
-	_ memberlist.EventDelegate    = delegate{}
-	_ memberlist.ConflictDelegate = delegate{}
-	_ memberlist.PingDelegate     = delegate{}
-	_ memberlist.AliveDelegate    = delegate{}
-)
-
 func (d delegate) NodeMeta(int) []byte {
 	d.g.mu.Lock()
 	defer d.g.mu.Unlock()

@@ -45,8 +45,6 @@ func judgePacket(b []byte, label string) string {
 	switch {
 	case why != "":
 		return why
-	case rest == nil:
-		return whyTruncated
 	case len(rest) > 0 && rest[0] != encryptionVersion:
 		return whyVersion(rest[0])
 	case len(rest) < minCiphertext:

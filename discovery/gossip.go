@@ -86,11 +86,11 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 	g.bridge = newLogBridge(c.Log, g.rejections.add)
 	g.inbox = newInbox(c.Badge.Board, g.bridge)
 	g.known = openKnown(c.KnownFile, c.Write, c.Log)
-	if g.beacons, err = newBeacons(c, g.bridge); err != nil {
+	if g.beacons, err = newBeacons(c); err != nil {
 		return nil, err
 	}
 	g.joiner = newJoiner(g.joinerConfig(self))
-	g.beacons.found = func(at netip.AddrPort) { g.joiner.offer(at) }
+	g.beacons.found = g.joiner.offer
 	g.beacons.changed, g.beacons.backlog = g.signal, g.view.backlog
 	g.beacons.living = func() int {
 		boards, _, _ := g.view.census()
@@ -293,10 +293,7 @@ func (g *Gossip) watchView(ctx context.Context) {
 			poke(g.beacons.again)
 		}
 		g.signal()
-		select {
-		case <-ctx.Done():
-		case <-time.After(viewRest * g.config.slower() * time.Duration(len(peers)/10)):
-		}
+		sleep(ctx, viewRest*g.config.slower()*time.Duration(len(peers)/10))
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"net/netip"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -157,10 +156,8 @@ func (k *known) run(ctx context.Context) {
 		case <-k.changed:
 		}
 		k.write()
-		select {
-		case <-ctx.Done():
+		if !sleep(ctx, knownInterval) {
 			return
-		case <-time.After(knownInterval):
 		}
 	}
 }
@@ -184,10 +181,9 @@ func (k *known) write() {
 
 func (k *known) writeKnown(peers map[string]netip.AddrPort) error {
 	f := knownFile{Version: knownVersion}
-	for board, at := range peers {
-		f.Peers = append(f.Peers, knownPeer{Board: board, Address: at})
+	for _, board := range slices.Sorted(maps.Keys(peers)) {
+		f.Peers = append(f.Peers, knownPeer{Board: board, Address: peers[board]})
 	}
-	slices.SortFunc(f.Peers, func(a, b knownPeer) int { return strings.Compare(a.Board, b.Board) })
 	old, _ := readKnownFile(k.path) // an unreadable file is replaced: gossip tells the addresses again
 	b, err := format.Seal(f, old)
 	if err != nil {

@@ -24,7 +24,6 @@ const (
 // kind in logWindow. A kind is a text without its numbers, names and addresses.
 type logBridge struct {
 	log    zerolog.Logger
-	now    func() time.Time
 	reject func(netip.Addr, string)
 	// lost takes nodes that answer by TCP and not by datagrams, suspect those that answer neither. They may be nil.
 	lost, suspect func(node string)
@@ -40,7 +39,7 @@ type logKind struct {
 }
 
 func newLogBridge(log zerolog.Logger, reject func(netip.Addr, string)) *logBridge {
-	return &logBridge{log: log, now: time.Now, reject: reject, kinds: make(map[string]*logKind)}
+	return &logBridge{log: log, reject: reject, kinds: make(map[string]*logKind)}
 }
 
 func (b *logBridge) logger() *log.Logger { return log.New(b, "", 0) }
@@ -111,17 +110,14 @@ func (b *logBridge) line(level zerolog.Level, text string) {
 func (b *logBridge) allow(kind string) (ok bool, suppressed int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	now := b.now()
+	now := time.Now()
+	if b.kinds[kind] == nil && len(b.kinds) >= maxKinds {
+		kind = "" // the kind of everything that is too much
+	}
 	k := b.kinds[kind]
 	if k == nil {
-		if len(b.kinds) >= maxKinds {
-			kind = "" // the kind of everything that is too much
-			k = b.kinds[kind]
-		}
-		if k == nil {
-			k = &logKind{since: now}
-			b.kinds[kind] = k
-		}
+		k = &logKind{since: now}
+		b.kinds[kind] = k
 	}
 	if now.Sub(k.since) >= logWindow {
 		suppressed = k.suppressed

@@ -5,7 +5,6 @@ import (
 	"net/netip"
 	"sync"
 
-	"github.com/hashicorp/memberlist"
 	"github.com/rs/zerolog"
 )
 
@@ -13,24 +12,24 @@ import (
 // kernel took it. It is ErrNotAlive if the board is neither known to be alive nor
 // has sent a message itself, and takes no longer than about 3 s.
 func (g *Gossip) Send(board string, payload []byte) error {
-	return g.send(board, payload, (*memberlist.Memberlist).SendReliable)
+	return g.send(board, payload, true)
 }
 
 // SendDatagram is Send in one UDP packet, for a short message to a board that streams do not reach. It may be lost.
 func (g *Gossip) SendDatagram(board string, payload []byte) error {
-	return g.send(board, payload, (*memberlist.Memberlist).SendBestEffort)
+	return g.send(board, payload, false)
 }
 
-func (g *Gossip) send(board string, payload []byte,
-	by func(*memberlist.Memberlist, *memberlist.Node, []byte) error) error {
-	node, ok := g.view.at(board)
+func (g *Gossip) send(board string, payload []byte, stream bool) error {
+	at, ok := g.view.at(board)
 	if !ok {
-		node, ok = g.inbox.heard(board)
+		at, ok = g.inbox.heard(board)
 	}
 	if !ok {
 		return fmt.Errorf("send to board %s: %w", board, ErrNotAlive)
 	}
-	if err := by(g.list, node, frame(g.config.Badge.Board, g.config.self(), payload)); err != nil {
+	b := frame(g.config.Badge.Board, g.config.self(), payload)
+	if err := g.liveness.post(at, nodeName(board, at), stream, b); err != nil {
 		return fmt.Errorf("send to board %s: %w", board, err)
 	}
 	return nil
@@ -95,12 +94,9 @@ func (i *inbox) hear(board string, at netip.AddrPort) {
 	}
 }
 
-func (i *inbox) heard(board string) (*memberlist.Node, bool) {
+func (i *inbox) heard(board string) (netip.AddrPort, bool) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	at, ok := i.senders[board]
-	if !ok {
-		return nil, false
-	}
-	return &memberlist.Node{Name: nodeName(board, at), Addr: at.Addr().AsSlice(), Port: at.Port()}, true
+	return at, ok
 }

@@ -124,10 +124,7 @@ func (g *Gossip) checkNAT(ctx context.Context) {
 			_ = g.liveness.post(n.at, n.name, true, frameOf(frameNAT, own.Board, g.config.self(),
 				[]byte(source.String()+" "+own.Name)))
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(natRest):
-		}
+		sleep(ctx, natRest)
 	}
 }
 

@@ -22,12 +22,11 @@ type rejectionKey struct {
 type rejections struct {
 	mu   sync.Mutex
 	book map[rejectionKey]Rejection
-	now  func() time.Time
 	news func(Rejection) // called for the first of its kind, while there is room
 }
 
 func newRejections(news func(Rejection)) *rejections {
-	return &rejections{book: make(map[rejectionKey]Rejection), now: time.Now, news: news}
+	return &rejections{book: make(map[rejectionKey]Rejection), news: news}
 }
 
 func (r *rejections) add(address netip.Addr, why string) {
@@ -42,7 +41,7 @@ func (r *rejections) add(address netip.Addr, why string) {
 		})
 		delete(r.book, oldest)
 	}
-	entry.Address, entry.Why, entry.Last = key.address, why, r.now()
+	entry.Address, entry.Why, entry.Last = key.address, why, time.Now()
 	entry.Count++
 	r.book[key] = entry
 	r.mu.Unlock()

@@ -1,6 +1,7 @@
 package discovery
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"net/netip"
@@ -195,10 +196,7 @@ func (j *joiner) round(ctx context.Context, attempt int) {
 	pending := j.pending()
 	met := slices.Concat(alive, pending)
 	for _, s := range j.seeds {
-		port := uint16(s.Port)
-		if port == 0 {
-			port = j.self.Port()
-		}
+		port := cmp.Or(uint16(s.Port), j.self.Port())
 		if a, err := netip.ParseAddr(s.Host); err == nil {
 			at := netip.AddrPortFrom(a.Unmap(), port)
 			j.noteSeed(s, []netip.AddrPort{at}, nil)

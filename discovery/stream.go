@@ -41,7 +41,7 @@ func (t *transport) guard(c net.Conn, inbound bool) (net.Conn, error) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.closed || inbound && !t.admit(c, s) {
+	if t.closed || inbound && !t.admit(s) {
 		_ = c.Close()
 		return nil, fmt.Errorf("stream with %s: %w", c.RemoteAddr(), errRefused)
 	}
@@ -51,7 +51,7 @@ func (t *transport) guard(c net.Conn, inbound bool) (net.Conn, error) {
 
 // admit makes room for a stream from another board. The one that has been silent for the longest gives way: anybody can
 // connect and say nothing.
-func (t *transport) admit(c net.Conn, s *stream) bool {
+func (t *transport) admit(s *stream) bool {
 	same, silent := 0, net.Conn(nil)
 	for other, o := range t.open {
 		if s.from.IsValid() && o.from == s.from {

@@ -44,10 +44,8 @@ func (l *liveness) tellSuspect(ctx context.Context, node string) {
 	_, where, _ := strings.Cut(node, "@")
 	at, err := netip.ParseAddrPort(where)
 	for tries, told := 0, 0; err == nil && tries < tellTries && told < tellTimes && l.view.lives(node); tries++ {
-		select {
-		case <-ctx.Done():
+		if !sleep(ctx, tellEvery) {
 			return
-		case <-time.After(tellEvery):
 		}
 		if l.budget.mayJoin() && l.join(at) == nil {
 			told++

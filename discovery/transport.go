@@ -114,12 +114,7 @@ func (t *transport) receive() {
 }
 
 // rest waits a moment after an error of a socket, such as too many open files, or until the end.
-func (t *transport) rest() {
-	select {
-	case <-t.ctx.Done():
-	case <-time.After(100 * time.Millisecond):
-	}
-}
+func (t *transport) rest() { sleep(t.ctx, 100*time.Millisecond) }
 
 func (t *transport) accept() {
 	for t.ctx.Err() == nil {
