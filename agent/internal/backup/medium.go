@@ -69,12 +69,7 @@ func (s *Service) tendMedium(ctx context.Context) {
 
 // lastTaken returns the newest snapshot that this board took of a cluster, or the zero value.
 func (s *Service) lastTaken(cluster string) control.Snapshot {
-	for _, snap := range s.List() {
-		if snap.Cluster == cluster && snap.Voters > 0 {
-			return snap
-		}
-	}
-	return control.Snapshot{}
+	return s.latest(func(snap control.Snapshot) bool { return snap.Cluster == cluster && snap.Voters > 0 })
 }
 
 // copyNow copies a requested snapshot to the medium. All boards share the profile, so a missing directory is an error

@@ -108,7 +108,7 @@ func (s *Service) takeIfDue(ctx context.Context) time.Duration {
 	if cfg.Every == 0 || cfg.Slot < 0 || len(cfg.Target.Endpoints) == 0 {
 		return idleInterval
 	}
-	last := s.lastOf(cfg.Target.Cluster)
+	last := s.latest(func(snap control.Snapshot) bool { return snap.Cluster == cfg.Target.Cluster })
 	if left := dueIn(cfg, last, s.started, taken, time.Now()); left > 0 {
 		return min(left, recheckInterval)
 	}

@@ -100,22 +100,13 @@ func (s *Service) List() []control.Snapshot {
 
 // Newest returns the revision of a cluster's newest verified snapshot, or 0 if there is none.
 func (s *Service) Newest(cluster string) int64 {
-	for _, snap := range s.List() {
-		if snap.Cluster == cluster && snap.Verified() {
-			return snap.Revision
-		}
-	}
-	return 0
+	return s.latest(func(snap control.Snapshot) bool { return snap.Cluster == cluster && snap.Verified() }).Revision
 }
 
 // SizeOf returns the size of a snapshot's database in bytes, or 0 if it is unknown.
 func (s *Service) SizeOf(name string) int64 {
-	for _, snap := range s.List() {
-		if snap.Name == name {
-			return snap.Size
-		}
-	}
-	return 0
+	snap, _ := s.Find(name)
+	return snap.Size
 }
 
 // Inventory describes the stored snapshots for the decision, newest first.
@@ -168,10 +159,10 @@ func (s *Service) reload() {
 	}
 }
 
-// lastOf returns the newest snapshot of a cluster, or the zero value.
-func (s *Service) lastOf(cluster string) control.Snapshot {
+// latest returns the newest stored snapshot that fits, or the zero value.
+func (s *Service) latest(fits func(control.Snapshot) bool) control.Snapshot {
 	for _, snap := range s.List() {
-		if snap.Cluster == cluster {
+		if fits(snap) {
 			return snap
 		}
 	}
