@@ -13,7 +13,7 @@ import (
 )
 
 func (a *app) accessVerb() *cobra.Command {
-	cmd := &cobra.Command{
+	return parentVerb(&cobra.Command{
 		Use:   "access",
 		Short: "Turn etcd's access control on or off, and list who may do what",
 		Long: `Without access control every certificate of the fleet may read and write all
@@ -21,13 +21,7 @@ keys. With it, etcd uses the name in a certificate as the user name, and each
 user is limited to its roles. The agents connect as root, so they can still
 repair the cluster.`,
 		GroupID: groupSecrets,
-		Args:    a.knownVerb,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-
-		SuggestionsMinimumDistance: 2,
-	}
-	cmd.AddCommand(a.accessOnVerb(), a.accessOffVerb(), a.accessListVerb())
-	return cmd
+	}, a.accessOnVerb(), a.accessOffVerb(), a.accessListVerb())
 }
 
 func (a *app) accessOnVerb() *cobra.Command {
@@ -70,35 +64,23 @@ func (a *app) accessOffVerb() *cobra.Command {
 }
 
 func (a *app) accessListVerb() *cobra.Command {
-	var format string
-	cmd := &cobra.Command{
+	return listVerb(a, &cobra.Command{
 		Use:   "list",
 		Short: "List etcd's users with their permissions and certificates",
-		Args:  noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			users, err := a.client().Users(cmd.Context())
-			if err != nil {
-				return err
-			}
-			if format == "json" {
-				return output.WriteJSON(a.stdout, users)
-			}
-			state := "off: every certificate may read and write everything"
-			if users.On {
-				state = "on"
-			}
-			fmt.Fprintln(a.stdout, "access control is "+state)
-			t := output.NewTable(a.stdout)
-			fmt.Fprintln(t, "USER\tREADS\tWRITES\tCERTIFICATES")
-			for _, u := range users.Users {
-				reads, writes := grantWords(u)
-				fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", quote.Word(u.Name), reads, writes, quote.Text(outFor(u)))
-			}
-			return t.Flush()
-		},
-	}
-	addOutputFlag(cmd, &format)
-	return cmd
+	}, (*control.Client).Users, func(users control.Users) error {
+		state := "off: every certificate may read and write everything"
+		if users.On {
+			state = "on"
+		}
+		fmt.Fprintln(a.stdout, "access control is "+state)
+		t := output.NewTable(a.stdout)
+		fmt.Fprintln(t, "USER\tREADS\tWRITES\tCERTIFICATES")
+		for _, u := range users.Users {
+			reads, writes := grantWords(u)
+			fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", quote.Word(u.Name), reads, writes, quote.Text(outFor(u)))
+		}
+		return t.Flush()
+	})
 }
 
 // grantWords are the keys that a user may read and write.

@@ -54,10 +54,8 @@ progress since.`,
 			if err := o.validate(cmd); err != nil {
 				return err
 			}
-			if !o.check {
-				if err := a.canConfirm(o.yes); err != nil {
-					return err
-				}
+			if err := a.canConfirm(o.yes || o.check); err != nil {
+				return err
 			}
 			ctx, stop := untilSignal(cmd.Context())
 			defer stop()

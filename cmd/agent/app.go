@@ -76,7 +76,7 @@ func (a *app) run(ctx context.Context, args []string) int {
 	// To cobra nil means the arguments of the process.
 	root.SetArgs(append([]string{}, args...))
 	verb, err := root.ExecuteContextC(ctx)
-	what := strings.TrimPrefix(strings.TrimPrefix(verb.CommandPath(), root.Name()), " ")
+	what := verbName(verb)
 	if left := a.giveBackAfter(what, args); left != nil {
 		fmt.Fprintf(a.stderr, "agent: %v; the service may not start until they belong to %s\n", left, serviceUser)
 	}

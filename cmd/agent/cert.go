@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -19,7 +20,7 @@ import (
 )
 
 func (a *app) certVerb() *cobra.Command {
-	cmd := &cobra.Command{
+	return parentVerb(&cobra.Command{
 		Use:   "cert",
 		Short: "Issue, list and revoke client certificates for applications",
 		Long: `Each application gets its own certificate, and an etcd user with the same name.
@@ -30,13 +31,7 @@ etcd's peer port.`,
   agent cert issue laptop --role app/:r --out laptop --days 90
   agent cert revoke laptop`,
 		GroupID: groupSecrets,
-		Args:    a.knownVerb,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-
-		SuggestionsMinimumDistance: 2,
-	}
-	cmd.AddCommand(a.certIssueVerb(), a.certListVerb(), a.certRevokeVerb())
-	return cmd
+	}, a.certIssueVerb(), a.certListVerb(), a.certRevokeVerb())
 }
 
 // certificateOrder is what an owner says of a certificate.
@@ -109,18 +104,8 @@ func (o *certificateOrder) check() error {
 func parseGrant(role string) (control.Grant, error) {
 	i := strings.LastIndex(role, ":")
 	// The order travels as JSON, which would replace other bytes, and so grant another prefix.
-	if i >= 0 && utf8.ValidString(role) {
-		switch g := (control.Grant{Prefix: strings.TrimSuffix(role[:i], "*")}); role[i+1:] {
-		case "r":
-			g.Read = true
-			return g, nil
-		case "w":
-			g.Write = true
-			return g, nil
-		case "rw":
-			g.Read, g.Write = true, true
-			return g, nil
-		}
+	if may := role[i+1:]; i >= 0 && utf8.ValidString(role) && slices.Contains([]string{"r", "w", "rw"}, may) {
+		return control.Grant{Prefix: strings.TrimSuffix(role[:i], "*"), Read: may != "w", Write: may != "r"}, nil
 	}
 	return control.Grant{}, exit.Usage("such as app/:rw; \":r\" alone is for all keys",
 		"--role %q: accepted: the beginning of the keys in UTF-8, then :r, :w or :rw", role)
@@ -164,35 +149,23 @@ func (a *app) issue(ctx context.Context, o certificateOrder) error {
 }
 
 func (a *app) certListVerb() *cobra.Command {
-	var format string
-	cmd := &cobra.Command{
+	return listVerb(a, &cobra.Command{
 		Use:   "list",
 		Short: "List the certificates issued to applications",
-		Args:  noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			list, err := a.client().Certificates(cmd.Context())
-			if err != nil {
-				return err
-			}
-			if format == "json" {
-				return output.WriteJSON(a.stdout, list)
-			}
-			if len(list) == 0 {
-				fmt.Fprintln(a.stdout, "no certificate was issued to an application; "+
-					`"agent cert issue --help" tells how`)
-				return nil
-			}
-			t := output.NewTable(a.stdout)
-			fmt.Fprintln(t, "NAME\tISSUED\tBY\tSTATE\tSERIAL")
-			for _, c := range printable(list) {
-				fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", c.Name, c.Issued.In(a.now().Location()).Format(time.DateTime),
-					c.Board, certificateWords(c, a.now()), c.Serial)
-			}
-			return t.Flush()
-		},
-	}
-	addOutputFlag(cmd, &format)
-	return cmd
+	}, (*control.Client).Certificates, func(list []control.Certificate) error {
+		if len(list) == 0 {
+			fmt.Fprintln(a.stdout, "no certificate was issued to an application; "+
+				`"agent cert issue --help" tells how`)
+			return nil
+		}
+		t := output.NewTable(a.stdout)
+		fmt.Fprintln(t, "NAME\tISSUED\tBY\tSTATE\tSERIAL")
+		for _, c := range printable(list) {
+			fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", c.Name, c.Issued.In(a.now().Location()).Format(time.DateTime),
+				c.Board, certificateWords(c, a.now()), c.Serial)
+		}
+		return t.Flush()
+	})
 }
 
 // certificateWords says what a certificate is good for now.

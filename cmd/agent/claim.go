@@ -8,11 +8,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/bootstrap"
 )
 
 func (a *app) claimVerb() *cobra.Command {
-	var o orderOptions
-	cmd := &cobra.Command{
+	return a.orderVerb(a.claim, &cobra.Command{
 		Use:   "claim",
 		Short: "Accept data that was created on other hardware as this board's own",
 		Long: `The agent does not start etcd from data that was created on other hardware: the
@@ -29,16 +29,7 @@ off, or gets another card.`,
   agent claim                 asks first
   agent claim --yes           from a script`,
 		GroupID: groupMembers,
-		Args:    noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := a.checkOrder(o); err != nil {
-				return err
-			}
-			return a.claim(cmd.Context(), o)
-		},
-	}
-	o.add(cmd.Flags())
-	return cmd
+	})
 }
 
 func (a *app) claim(ctx context.Context, o orderOptions) error {
@@ -59,8 +50,5 @@ func (a *app) claim(ctx context.Context, o orderOptions) error {
 		did: "the data belongs to this board now", not: "the data has not been claimed"})
 }
 
-// stateClone is the state of a board that does not start data which may belong to another board.
-const stateClone = "clone"
-
 // claimed tells whether the board takes the data on its disk for its own.
-func claimed(s control.Status) bool { return s.Board.State != stateClone }
+func claimed(s control.Status) bool { return s.Board.State != string(bootstrap.Clone) }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -47,7 +46,7 @@ root. Ctrl-C stops the demo and cleans up.`,
 	return cmd
 }
 
-// runDemo runs the demo on the app's streams and gives its errors their exit codes.
+// runDemo runs the demo on the app's streams.
 func (a *app) runDemo(ctx context.Context, o demo.Options) error {
 	executable, err := a.executable()
 	if err != nil {
@@ -58,17 +57,5 @@ func (a *app) runDemo(ctx context.Context, o demo.Options) error {
 	if output.IsTerminal(a.stdin) {
 		host.Keyboard = func(ctx context.Context) io.Reader { return contextReader{ctx, a.stdin} }
 	}
-	err = demo.Run(ctx, host, o)
-	var e *demo.Error
-	if !errors.As(err, &e) {
-		return err
-	}
-	f := &exit.Failure{Code: exit.Failed, Err: e.Err, Hint: e.Hint, Lines: e.Logs}
-	switch {
-	case e.Usage:
-		f.Code = exit.BadUsage
-	case e.Timeout:
-		f.Code = exit.Timeout
-	}
-	return f
+	return demo.Run(ctx, host, o)
 }

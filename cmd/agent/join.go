@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -209,7 +210,7 @@ func (a *app) joinHere(ctx context.Context, config agent.Config, exitWithStdin b
 		})
 	}
 	beside.Go(func() {
-		a.follow(ctx, "", a.progressLines(), nil)
+		a.follow(ctx, words, "", a.progressLines(), nil)
 	})
 	return a.runDaemon(ctx, config)
 }
@@ -251,8 +252,7 @@ func (a *app) joinService(ctx context.Context, o joinOptions, id string, changed
 	// An earlier join may have been cut off before the agent was restarted.
 	behind := err == nil && s.Fleet != nil && s.Fleet.Profile != "" && s.Fleet.Profile != id
 	// The others may be joined again in the same minute. Boards that have another secret by then grant no restart lock.
-	inTurn := !o.instead && (changed || behind) && err == nil && s.Board.Role == "voter" && s.Cluster.Quorum != nil &&
-		*s.Cluster.Quorum
+	inTurn := !o.instead && (changed || behind) && err == nil && s.Board.Role == "voter" && hasQuorum(s)
 	// An agent without a profile looks for one all the time.
 	looking := err == nil && s.Fleet == nil
 	if err := a.service.enableStart(ctx, (changed || behind) && !inTurn && !looking); err != nil {
@@ -313,7 +313,7 @@ func (a *app) awaitPlace(ctx context.Context, timeout time.Duration, id string, 
 	}
 	placed := a.now()
 	describe := func(s control.Status) string { return joinWords(s, a.now().Sub(placed)) }
-	last := a.followWith(waiting, describe, "", say, done)
+	last := a.follow(waiting, describe, "", say, done)
 	switch {
 	case last != nil && done(*last):
 		return nil
@@ -354,10 +354,7 @@ func stillWaiting(timeout time.Duration, last *control.Status) *exit.Failure {
 		return exit.New(exit.Timeout, fmt.Errorf("after %v: %s", timeout, profileUnread),
 			`if "agent status" still shows no profile, check that the service uses the same --config-dir`)
 	}
-	hint := nextHint(*last)
-	if hint == "" {
-		hint = `the service goes on; "agent status --watch" shows its progress`
-	}
+	hint := cmp.Or(nextHint(*last), `the service goes on; "agent status --watch" shows its progress`)
 	return exit.New(exit.Timeout, fmt.Errorf("after %v: %s", timeout, waitText(*last)), hint)
 }
 

@@ -65,7 +65,7 @@ func (a *app) addLaptopFlags(root *cobra.Command) {
 
 // chooseFleet decides whether a verb asks this board's agent or a fleet over the network.
 func (a *app) chooseFleet(cmd *cobra.Command, args []string) error {
-	verb, l := strings.TrimPrefix(strings.TrimPrefix(cmd.CommandPath(), "agent"), " "), &a.laptop
+	verb, l := verbName(cmd), &a.laptop
 	if verb == "etcdctl" {
 		if _, err := l.takeFlags(args); err != nil {
 			return err

@@ -16,8 +16,7 @@ import (
 )
 
 func (a *app) leaveVerb() *cobra.Command {
-	var o orderOptions
-	cmd := &cobra.Command{
+	return a.orderVerb(a.leave, &cobra.Command{
 		Use:   "leave",
 		Short: "Remove this board from the cluster, and disable its service",
 		Long: `Removes this board from the cluster: hands over leadership, removes the etcd
@@ -34,16 +33,7 @@ until you stop it. "agent join" adds the board again, with no data.`,
 		Example: `  agent leave                 asks first
   agent leave --yes           from a script`,
 		GroupID: groupMembers,
-		Args:    noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := a.checkOrder(o); err != nil {
-				return err
-			}
-			return a.leave(cmd.Context(), o)
-		},
-	}
-	o.add(cmd.Flags())
-	return cmd
+	})
 }
 
 // hasLeft tells whether the board has left: nothing of it runs, and it stays out

@@ -16,10 +16,7 @@ import (
 // that --log-format asks for. copies get each line as JSON.
 func (a *app) newLog(copies ...io.Writer) zerolog.Logger {
 	to := func(w io.Writer) io.Writer { return zerolog.MultiLevelWriter(append([]io.Writer{w}, copies...)...) }
-	level, err := zerolog.ParseLevel(a.global.logLevel)
-	if err != nil {
-		level = zerolog.InfoLevel // the flag accepts nothing that zerolog does not know
-	}
+	level, _ := zerolog.ParseLevel(a.global.logLevel) // the flag accepts nothing that zerolog does not know
 	switch {
 	case a.global.logFormat == "json":
 		return zerolog.New(to(a.stderr)).Level(level).Hook(stamp{})
@@ -55,6 +52,8 @@ type journalWriter struct {
 	out     io.Writer
 	console zerolog.ConsoleWriter // a pattern: each line is rendered into a buffer of its own
 }
+
+var _ zerolog.LevelWriter = (*journalWriter)(nil)
 
 func newJournalWriter(out io.Writer) *journalWriter {
 	console := zerolog.ConsoleWriter{NoColor: true, PartsOrder: []string{zerolog.MessageFieldName}}

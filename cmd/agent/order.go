@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"muster/agent/control"
@@ -24,6 +25,20 @@ type orderOptions struct {
 func (o *orderOptions) add(flags *pflag.FlagSet) {
 	flags.BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
 	flags.DurationVar(&o.timeout, "timeout", 2*time.Minute, "how long to wait for completion")
+}
+
+// orderVerb completes a verb that takes nothing but orderOptions.
+func (a *app) orderVerb(run func(context.Context, orderOptions) error, cmd *cobra.Command) *cobra.Command {
+	var o orderOptions
+	o.add(cmd.Flags())
+	cmd.Args = noArgs
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if err := a.checkOrder(o); err != nil {
+			return err
+		}
+		return run(cmd.Context(), o)
+	}
+	return cmd
 }
 
 // checkOrder refuses what could never be confirmed before the agent is asked for
@@ -77,14 +92,7 @@ func (a *app) confirmAndOrder(ctx context.Context, o orderOptions, before contro
 	if err != nil {
 		return err
 	}
-	give := what.give
-	what.give = func(ctx context.Context) error {
-		err := give(ctx)
-		if err == nil {
-			announce()
-		}
-		return err
-	}
+	what.taken = announce
 	return a.order(ctx, o, before, what)
 }
 
@@ -92,6 +100,7 @@ func (a *app) confirmAndOrder(ctx context.Context, o orderOptions, before contro
 type ordered struct {
 	give     func(context.Context) error
 	done     func(control.Status) bool
+	taken    func()       // nil, or called once the agent has accepted it
 	did, not string       // what to say when it was carried out, and when it was not
 	late     string       // what becomes of it when the time is up; "": it lapses if it was not begun
 	spoilt   func() error // says what else came of it; nil: nothing can
@@ -103,6 +112,9 @@ func (a *app) order(ctx context.Context, o orderOptions, before control.Status, 
 	defer stop()
 	if err := what.give(ctx); err != nil {
 		return notTaken(err)
+	}
+	if what.taken != nil {
+		what.taken()
 	}
 	say := a.progressLines()
 	last, done := a.followOrder(ctx, o.timeout, before, say, what.done)

@@ -34,17 +34,11 @@ func (o *keyOptions) add(cmd *cobra.Command) {
 }
 
 func (a *app) ownerVerb() *cobra.Command {
-	cmd := &cobra.Command{
+	return parentVerb(&cobra.Command{
 		Use:     "owner",
 		Short:   "Create the key that signs fleet-wide upgrades and reboots",
 		GroupID: groupChange,
-		Args:    a.knownVerb,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-
-		SuggestionsMinimumDistance: 2,
-	}
-	cmd.AddCommand(a.ownerNewVerb())
-	return cmd
+	}, a.ownerNewVerb())
 }
 
 func (a *app) ownerNewVerb() *cobra.Command {
@@ -119,27 +113,15 @@ func (a *app) newOwnerKey(ctx context.Context, o keyOptions, plain bool) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	if err := createKeyFile(path, secret, 0o600); err != nil {
+	if err := output.WriteNewFile(path, append(secret, '\n'), 0o600); err != nil {
 		return err
 	}
-	if err := createKeyFile(publicPath, publicText, 0o644); err != nil {
+	if err := output.WriteNewFile(publicPath, append(publicText, '\n'), 0o644); err != nil {
 		return errors.Join(err, os.Remove(path))
 	}
 	fmt.Fprintf(a.stderr, "The private key is in %s; keep it off the boards. Put this line into their profile:\n",
 		quote.Text(path))
 	return a.sayln(fmt.Sprintf("owner_keys: [%q]", public))
-}
-
-func createKeyFile(path string, text []byte, mode os.FileMode) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(append(text, '\n'))
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return errors.Join(err, os.Remove(path))
-	}
-	return nil
 }
 
 func (a *app) newPassphrase(ctx context.Context, o keyOptions) (string, error) {

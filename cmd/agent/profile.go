@@ -17,18 +17,12 @@ import (
 )
 
 func (a *app) profileVerb() *cobra.Command {
-	cmd := &cobra.Command{
+	return parentVerb(&cobra.Command{
 		Use:     "profile",
 		Short:   "Create, check, show and change a fleet's profile",
 		GroupID: groupChange,
-		Args:    a.knownVerb,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-
-		SuggestionsMinimumDistance: 2,
-	}
-	cmd.AddCommand(a.profileNewVerb(), a.profileCheckVerb(), a.profileShowVerb(), a.profileApplyVerb(),
+	}, a.profileNewVerb(), a.profileCheckVerb(), a.profileShowVerb(), a.profileApplyVerb(),
 		a.profileBackVerb())
-	return cmd
 }
 
 func (a *app) profileNewVerb() *cobra.Command {
@@ -50,7 +44,7 @@ only by you.`,
 				}
 			}
 			text, err := profiles.New(o)
-			if problems := (profiles.Problems)(nil); errors.As(err, &problems) {
+			if problems, ok := errors.AsType[profiles.Problems](err); ok {
 				return optionProblems(problems)
 			}
 			if err != nil {
@@ -99,12 +93,10 @@ works only in an unusual setup gets a warning.`,
 			if err == nil {
 				err = a.refuseFlaws(args[0])
 			}
-			if problems := (profiles.Problems)(nil); errors.As(err, &problems) {
+			if problems, ok := errors.AsType[profiles.Problems](err); ok {
 				// The lines are all there is to say.
 				f := exit.Silent(exit.BadUsage)
-				for _, problem := range problems {
-					f.Lines = append(f.Lines, problem.Error())
-				}
+				f.Lines = exit.Of(problems).Lines
 				if newer := newerKeyHint(problems); newer != "" {
 					f.Lines = append(f.Lines, "  hint: "+newer)
 				}
@@ -219,7 +211,7 @@ func (a *app) showWithSecret(p *profiles.Profile, out string) error {
 		_, err := a.stdout.Write(text)
 		return err
 	}
-	if err := output.WriteNewFile(out, text); err != nil {
+	if err := output.WriteNewFile(out, text, 0o600); err != nil {
 		if errors.Is(err, fs.ErrExist) {
 			return exit.New(exit.Failed, err, "nothing is overwritten: name another file, or remove that one")
 		}

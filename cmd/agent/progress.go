@@ -42,28 +42,21 @@ func words(s control.Status) string {
 	return text
 }
 
-// follow asks the agent again and again, and calls say with an owner's words
-// whenever they are others than said, the last that were shown, until done says
-// so or ctx ends; with done nil, until ctx ends. It returns the last status that
-// was read; nil if the agent never answered.
-func (a *app) follow(ctx context.Context, said string, say func(string),
-	done func(control.Status) bool) *control.Status {
-	return a.followWith(ctx, words, said, say, done)
-}
-
 // followOrder is follow for an order that was given at the status before. It returns the last status that is known.
 func (a *app) followOrder(ctx context.Context, timeout time.Duration, before control.Status, say func(string),
 	done func(control.Status) bool) (last control.Status, carriedOut bool) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if s := a.follow(ctx, words(before), say, done); s != nil {
+	if s := a.follow(ctx, words, words(before), say, done); s != nil {
 		return *s, done(*s)
 	}
 	return before, false
 }
 
-// followWith is follow with other words for a status; "" says nothing.
-func (a *app) followWith(ctx context.Context, words func(control.Status) string, said string, say func(string),
+// follow asks the agent again and again, and calls say whenever words gives another text than said, the last that was
+// shown; "" says nothing. It ends when done says so or ctx ends; with done nil, when ctx ends. It returns the last
+// status that was read; nil if the agent never answered.
+func (a *app) follow(ctx context.Context, words func(control.Status) string, said string, say func(string),
 	done func(control.Status) bool) *control.Status {
 	client := a.client()
 	var last *control.Status
@@ -88,12 +81,10 @@ func (a *app) followWith(ctx context.Context, words func(control.Status) string,
 				pause = pollPlaced
 			}
 		}
-		next := time.NewTimer(pause)
 		select {
 		case <-ctx.Done():
-			next.Stop()
 			return last
-		case <-next.C:
+		case <-time.After(pause):
 		}
 	}
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"encoding/json"
 	"fmt"
@@ -59,9 +60,7 @@ func (r *reportArchive) board(b control.BoardSeen, d control.Dossier) {
 
 func (r *reportArchive) json(name string, document any) {
 	text, err := json.MarshalIndent(document, "", "  ")
-	if err != nil && r.failed == nil {
-		r.failed = err
-	}
+	r.failed = cmp.Or(r.failed, err)
 	r.add(name, append(bugreport.ScrubJSON(text), '\n'))
 }
 

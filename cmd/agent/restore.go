@@ -62,10 +62,8 @@ in it.`,
 			if err := checkAfter(how.After); err != nil {
 				return err
 			}
-			if !how.Check {
-				if err := a.canConfirm(yes); err != nil {
-					return err
-				}
+			if err := a.canConfirm(yes || how.Check); err != nil {
+				return err
 			}
 			ctx, stop := untilSignal(cmd.Context())
 			defer stop()

@@ -30,7 +30,7 @@ func (a *app) rolloutVerb() *cobra.Command {
 board. On a terminal, or with --watch, it follows a running rollout to its end.
 The exit code is 1 if the rollout is halted or has failed.`,
 		GroupID: groupChange,
-		Args:    a.knownVerb,
+		Args:    knownVerb,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if watch && format == "json" {
 				return exit.Usage("leave one of them out", "--watch and -o json exclude each other")
@@ -71,11 +71,7 @@ The exit code is 1 if the rollout is halted or has failed.`,
 // rolloutText is the progress for a person.
 func rolloutText(p control.Rollout) string {
 	var b strings.Builder
-	field := func(name, text string) {
-		if text != "" {
-			fmt.Fprintf(&b, "%-10s%s\n", name, text)
-		}
-	}
+	field := fieldWriter(&b, output.Palette(false))
 	field("rollout", p.Text)
 	field("hint", p.Hint)
 	field("here", p.Why)

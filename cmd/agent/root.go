@@ -48,7 +48,7 @@ up. A standby runs no etcd, and replaces a voter that fails.`,
 		Example: `  (umask 077; agent profile new --boards 4 --seed 10.0.0.211 > lab.yaml)
   agent join --profile lab.yaml        on every board
   agent status`,
-		Args: a.knownVerb,
+		Args: knownVerb,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if showVersion {
 				return a.printVersions()
@@ -146,12 +146,25 @@ func (a *app) fromEnvironment(f *pflag.Flag) error {
 	return nil
 }
 
+// verbName is a command's path without the program's name.
+func verbName(cmd *cobra.Command) string {
+	return strings.TrimPrefix(strings.TrimPrefix(cmd.CommandPath(), "agent"), " ")
+}
+
+// parentVerb completes a verb that only holds others.
+func parentVerb(cmd *cobra.Command, verbs ...*cobra.Command) *cobra.Command {
+	cmd.Args, cmd.SuggestionsMinimumDistance = knownVerb, 2
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
+	cmd.AddCommand(verbs...)
+	return cmd
+}
+
 // knownVerb refuses words that are no verb, and suggests the nearest ones.
-func (a *app) knownVerb(cmd *cobra.Command, args []string) error {
+func knownVerb(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	hint := helpHint(strings.TrimPrefix(strings.TrimPrefix(cmd.CommandPath(), "agent"), " "))
+	hint := helpHint(verbName(cmd))
 	if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
 		for i := range near {
 			near[i] = fmt.Sprintf("%q", cmd.CommandPath()+" "+near[i])
@@ -174,7 +187,7 @@ func (a *app) helpVerb() *cobra.Command {
 				return err
 			}
 			if len(rest) > 0 {
-				return a.knownVerb(verb, rest)
+				return knownVerb(verb, rest)
 			}
 			verb.InitDefaultHelpFlag()
 			return verb.Help()
@@ -183,7 +196,7 @@ func (a *app) helpVerb() *cobra.Command {
 }
 
 func flagError(cmd *cobra.Command, err error) error {
-	verb := strings.TrimPrefix(strings.TrimPrefix(cmd.CommandPath(), "agent"), " ")
+	verb := verbName(cmd)
 	var unknown *pflag.NotExistError
 	if errors.As(err, &unknown) && !slices.Contains(portableVerbs, verb) &&
 		slices.Contains([]string{"profile", "board"}, unknown.GetSpecifiedName()) {
@@ -208,12 +221,7 @@ type choice struct {
 
 func oneOf(value *string, accepted ...string) *choice { return &choice{value, accepted} }
 
-func (c *choice) String() string {
-	if c.value == nil { // pflag asks a zero value for its text
-		return ""
-	}
-	return *c.value
-}
+func (c *choice) String() string { return *c.value }
 
 func (c *choice) Type() string { return "word" }
 

@@ -45,7 +45,7 @@ cluster keeps working in the meantime.`,
 			if err := a.checkOrder(o); err != nil {
 				return err
 			}
-			return a.rotate(cmd.Context(), o, a.secretOrder(finish, stop))
+			return a.rotate(cmd.Context(), o, finish, stop)
 		},
 	}
 	f := cmd.Flags()
@@ -55,39 +55,36 @@ cluster keeps working in the meantime.`,
 	return cmd
 }
 
-// secretOrder is an order about the fleet's secret, and what the owner is told before.
-type secretOrder struct {
-	text func(control.Status) string
-	ordered
-}
-
-func (a *app) secretOrder(finish, stop bool) secretOrder {
+func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool) error {
 	client := a.client()
-	phase := func(phase string) func(control.Status) bool {
-		return func(s control.Status) bool {
-			return s.Fleet != nil && s.Fleet.Secret.Phase == phase && len(s.Fleet.Secret.WaitsFor) == 0
-		}
+	before, err := client.StatusToOrder(ctx)
+	if err != nil {
+		return err
 	}
-	const late = `the boards go on with it by themselves; "agent status" shows what they wait for`
+	var what ordered
+	text, phase := "All "+fleetText(before), control.SecretSettled
 	switch {
 	case finish:
-		return secretOrder{func(s control.Status) string {
-			return fmt.Sprintf("All %s give up the former secret. Programs whose certificates were made with it are "+
-				"shut out.", fleetText(s))
-		}, ordered{give: client.FinishRotate, done: phase(control.SecretSettled), late: late,
-			did: "the former secret is given up", not: "not all boards have given it up"}}
+		text += " give up the former secret. Programs whose certificates were made with it are shut out."
+		what = ordered{give: client.FinishRotate, did: "the former secret is given up",
+			not: "not all boards have given it up"}
 	case stop:
-		return secretOrder{func(s control.Status) string {
-			return fmt.Sprintf("All %s keep the present secret.", fleetText(s))
-		}, ordered{give: client.StopRotate, done: phase(control.SecretSettled), late: late,
-			did: "the next secret was called off", not: "not all boards have heard of it"}}
+		text += " keep the present secret."
+		what = ordered{give: client.StopRotate, did: "the next secret was called off",
+			not: "not all boards have heard of it"}
+	default:
+		text += " get another secret. etcd restarts once on each, one after the other; the former " +
+			"secret works until \"agent rotate --finish\"."
+		what = ordered{give: client.Rotate,
+			did: "all boards use the new secret; once the applications have new certificates, " +
+				"\"agent rotate --finish\" gives up the former one", not: "not all boards use the new secret"}
+		phase = control.SecretNext
 	}
-	return secretOrder{func(s control.Status) string {
-		return fmt.Sprintf("All %s get another secret. etcd restarts once on each, one after the other; the former "+
-			"secret works until \"agent rotate --finish\".", fleetText(s))
-	}, ordered{give: client.Rotate, done: phase(control.SecretNext), late: late,
-		did: "all boards use the new secret; once the applications have new certificates, \"agent rotate --finish\" " +
-			"gives up the former one", not: "not all boards use the new secret"}}
+	what.late = `the boards go on with it by themselves; "agent status" shows what they wait for`
+	what.done = func(s control.Status) bool {
+		return s.Fleet != nil && s.Fleet.Secret.Phase == phase && len(s.Fleet.Secret.WaitsFor) == 0
+	}
+	return a.confirmAndOrder(ctx, o, before, text, what)
 }
 
 // fleetText is the fleet in an owner's words, after "all".
@@ -96,12 +93,4 @@ func fleetText(s control.Status) string {
 		return "boards"
 	}
 	return fmt.Sprintf("%s of cluster %s", output.Count(s.Fleet.BoardsAlive, "board"), s.Fleet.Cluster)
-}
-
-func (a *app) rotate(ctx context.Context, o orderOptions, order secretOrder) error {
-	before, err := a.client().StatusToOrder(ctx)
-	if err != nil {
-		return err
-	}
-	return a.confirmAndOrder(ctx, o, before, order.text(before), order.ordered)
 }

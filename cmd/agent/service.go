@@ -43,7 +43,7 @@ func newHostService() hostService {
 }
 
 func (a *app) serviceVerb() *cobra.Command {
-	cmd := &cobra.Command{
+	return parentVerb(&cobra.Command{
 		Use:   "service",
 		Short: "Manage this board's systemd service",
 		Long: `Manages the agent's systemd service. With the Debian package, apt installs and
@@ -54,12 +54,7 @@ _muster, and starts the service now and at each boot.`,
   sudo /usr/local/bin/agent service install
   agent service status`,
 		GroupID: groupService,
-		Args:    a.knownVerb,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-
-		SuggestionsMinimumDistance: 2,
-	}
-	cmd.AddCommand(
+	},
 		a.serviceInstallVerb(), a.serviceUninstallVerb(),
 		a.servicePlainVerb("start", "Start the service, and return when its agent is ready", "the service runs",
 			a.service.start),
@@ -67,7 +62,6 @@ _muster, and starts the service now and at each boot.`,
 			"the service is stopped", a.service.stop),
 		a.serviceRestartVerb(), a.serviceStatusVerb(), a.servicePrintVerb(),
 	)
-	return cmd
 }
 
 // needRoot refuses early, with a reason, what would fail halfway.
@@ -86,13 +80,10 @@ func (a *app) agentIsService(ctx context.Context) bool {
 
 // serviceFailure gives an error of the host its exit code and hint.
 func serviceFailure(err error) error {
-	var refused *systemd.RefusedError
-	switch {
-	case err == nil:
-		return nil
-	case errors.As(err, &refused):
+	if refused, ok := errors.AsType[*systemd.RefusedError](err); ok {
 		return exit.New(exit.Refused, err, refused.Hint)
-	case errors.Is(err, systemd.ErrNoSystemd):
+	}
+	if errors.Is(err, systemd.ErrNoSystemd) {
 		return exit.New(exit.Failed, err,
 			`"agent join --profile FILE --foreground" runs the agent here without a service`)
 	}

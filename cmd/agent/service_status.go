@@ -75,9 +75,7 @@ func (a *app) serviceStatusVerb() *cobra.Command {
 func serviceText(s systemd.State, p output.Palette) string {
 	s = printable(s)
 	var b strings.Builder
-	field := func(name, text string) {
-		fmt.Fprintf(&b, "%s%s\n", p.Title(fmt.Sprintf("%-10s", name)), text)
-	}
+	field := fieldWriter(&b, p)
 	state := s.String()
 	if s.PID != 0 {
 		state += fmt.Sprintf(", process %d", s.PID)
@@ -95,7 +93,7 @@ func serviceText(s systemd.State, p output.Palette) string {
 		field("unit", s.Unit)
 		field("at boot", output.OrDash(s.Enabled))
 	}
-	if s.Text != "" && s.PID != 0 {
+	if s.PID != 0 {
 		field("says", s.Text)
 	}
 	return b.String()

@@ -22,7 +22,7 @@ import (
 )
 
 func (a *app) snapshotVerb() *cobra.Command {
-	cmd := &cobra.Command{
+	return parentVerb(&cobra.Command{
 		Use:   "snapshot",
 		Short: "Manage snapshots of the cluster's data",
 		Long: `Some boards, standbys first, keep snapshots of the cluster's data. They take a
@@ -42,36 +42,18 @@ loss of all cards.`,
   agent snapshot save /mnt/usb/lab.db   write one to a file
   agent snapshot save - | gzip > lab.gz write one to standard output`,
 		GroupID: groupBackup,
-		Args:    a.knownVerb,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-
-		SuggestionsMinimumDistance: 2,
-	}
-	cmd.AddCommand(a.snapshotListVerb(), a.snapshotSaveVerb(), a.snapshotVerifyVerb(), a.snapshotRehearseVerb(),
+	}, a.snapshotListVerb(), a.snapshotSaveVerb(), a.snapshotVerifyVerb(), a.snapshotRehearseVerb(),
 		a.snapshotRemoveVerb(), a.snapshotExportVerb(), a.snapshotCourierVerb())
-	return cmd
 }
 
 func (a *app) snapshotListVerb() *cobra.Command {
-	var format string
-	cmd := &cobra.Command{
+	return listVerb(a, &cobra.Command{
 		Use:   "list",
 		Short: "List this board's snapshots, and the newest of each other board",
-		Args:  noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			list, err := a.client().Snapshots(cmd.Context())
-			if err != nil {
-				return err
-			}
-			if format == "json" {
-				return output.WriteJSON(a.stdout, list)
-			}
-			_, err = io.WriteString(a.stdout, snapshotsText(list, a.now()))
-			return err
-		},
-	}
-	addOutputFlag(cmd, &format)
-	return cmd
+	}, (*control.Client).Snapshots, func(list control.Snapshots) error {
+		_, err := io.WriteString(a.stdout, snapshotsText(list, a.now()))
+		return err
+	})
 }
 
 // snapshotsText is the list for people.

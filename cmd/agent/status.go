@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,6 +20,25 @@ import (
 func addOutputFlag(cmd *cobra.Command, format *string) {
 	*format = "table"
 	cmd.Flags().VarP(oneOf(format, "table", "json"), "output", "o", "table or json")
+}
+
+// listVerb completes a verb that prints one answer of the agent, as JSON or by show.
+func listVerb[T any](a *app, cmd *cobra.Command, ask func(*control.Client, context.Context) (T, error),
+	show func(T) error) *cobra.Command {
+	var format string
+	addOutputFlag(cmd, &format)
+	cmd.Args = noArgs
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		answer, err := ask(a.client(), cmd.Context())
+		if err != nil {
+			return err
+		}
+		if format == "json" {
+			return output.WriteJSON(a.stdout, answer)
+		}
+		return show(answer)
+	}
+	return cmd
 }
 
 func (a *app) statusVerb() *cobra.Command {
@@ -102,13 +122,9 @@ func (a *app) printWhenNew() func(control.Status, error) {
 // settled is a status without the figures that move while nothing happens.
 func settled(s control.Status) control.Status {
 	s.Cluster.Revision = nil
-	members := make([]control.Member, len(s.Members))
-	for i, m := range s.Members {
-		m.DBSize = nil
-		members[i] = m
-	}
-	if s.Members != nil {
-		s.Members = members
+	s.Members = slices.Clone(s.Members)
+	for i := range s.Members {
+		s.Members[i].DBSize = nil
 	}
 	return s
 }

@@ -25,11 +25,7 @@ func watchText(s control.Status, err error, height int, now time.Time, p output.
 	}
 	s = printable(s)
 	var b strings.Builder
-	line := func(name, text string) {
-		if text != "" {
-			fmt.Fprintf(&b, "%s%s\n", p.Title(fmt.Sprintf("%-10s", name)), text)
-		}
-	}
+	line := fieldWriter(&b, p)
 	b.WriteString(outageText(s, p))
 	name := "no profile"
 	if s.Fleet != nil {

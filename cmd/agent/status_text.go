@@ -26,15 +26,20 @@ func yesNo(v *bool) string {
 	}
 }
 
+// fieldWriter returns a function that writes a line with a label, unless its text is empty.
+func fieldWriter(w io.Writer, p output.Palette) func(name, text string) {
+	return func(name, text string) {
+		if text != "" {
+			fmt.Fprintf(w, "%s%s\n", p.Title(fmt.Sprintf("%-*s", output.LabelWidth, name)), text)
+		}
+	}
+}
+
 // statusText is the status for a person at night: first this board and why it
 // is as it is, then the fleet, the cluster, and the lists.
 func statusText(s control.Status, now time.Time, p output.Palette) string {
 	var b strings.Builder
-	field := func(name, text string) {
-		if text != "" {
-			fmt.Fprintf(&b, "%s%s\n", p.Title(fmt.Sprintf("%-10s", name)), text)
-		}
-	}
+	field := fieldWriter(&b, p)
 	b.WriteString(outageText(s, p))
 	field("board", fmt.Sprintf("%s, %s, at %s, id %s", output.OrDash(s.Board.Name), roleWords(s.Board),
 		control.Known(s.Board.Address), output.OrDash(s.Board.ID)))

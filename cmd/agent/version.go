@@ -60,8 +60,7 @@ func stampedCommit(settings []debug.BuildSetting) *string {
 	if revision == "" {
 		return nil
 	}
-	revision += mark
-	return &revision
+	return new(revision + mark)
 }
 
 func (a *app) printVersions() error {

@@ -104,7 +104,7 @@ func hasQuorum(s control.Status) bool { return s.Cluster.Quorum != nil && *s.Clu
 func (a *app) wait(ctx context.Context, what string, timeout time.Duration, done func(control.Status) bool) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	last := a.follow(ctx, "", func(string) {}, done)
+	last := a.follow(ctx, words, "", func(string) {}, done)
 	switch {
 	case last != nil && done(*last):
 		if clause := outageClause(*last); clause != "" && hasQuorum(*last) {

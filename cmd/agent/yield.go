@@ -10,8 +10,7 @@ import (
 )
 
 func (a *app) yieldVerb() *cobra.Command {
-	var o orderOptions
-	cmd := &cobra.Command{
+	return a.orderVerb(a.yield, &cobra.Command{
 		Use:   "yield",
 		Short: "Archive this board's data so that a blocked board can continue",
 		Long: `A board is on hold when the agent cannot tell whether its data is still needed:
@@ -29,16 +28,7 @@ cluster that you give up.`,
   agent yield                 asks first
   agent yield --yes           from a script`,
 		GroupID: groupMembers,
-		Args:    noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := a.checkOrder(o); err != nil {
-				return err
-			}
-			return a.yield(cmd.Context(), o)
-		},
-	}
-	o.add(cmd.Flags())
-	return cmd
+	})
 }
 
 func (a *app) yield(ctx context.Context, o orderOptions) error {

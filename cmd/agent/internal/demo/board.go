@@ -208,9 +208,6 @@ func parentOf(stat string) int {
 	if len(fields) < 2 {
 		return 0
 	}
-	pid, err := strconv.Atoi(fields[1])
-	if err != nil {
-		return 0
-	}
+	pid, _ := strconv.Atoi(fields[1])
 	return pid
 }

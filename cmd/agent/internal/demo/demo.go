@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 )
 
@@ -40,22 +41,6 @@ type Host struct {
 	Keyboard func(context.Context) io.Reader
 }
 
-// Error is a failure for which the demo has a hint.
-type Error struct {
-	Err     error
-	Hint    string
-	Usage   bool     // the options are at fault
-	Timeout bool     // the fleet was not ready in time
-	Logs    []string // after a timeout, the end of each board's log
-}
-
-func (e *Error) Error() string { return e.Err.Error() }
-func (e *Error) Unwrap() error { return e.Err }
-
-func usage(hint, format string, args ...any) error {
-	return &Error{Usage: true, Err: fmt.Errorf(format, args...), Hint: hint}
-}
-
 // Run starts the boards and shows them until ctx ends or the viewer quits. It leaves no process behind, and no file
 // outside of Options.Keep. The calling process must have no other children: Run kills them as orphans.
 func Run(ctx context.Context, h Host, o Options) (err error) {
@@ -77,7 +62,7 @@ func Run(ctx context.Context, h Host, o Options) (err error) {
 	}
 	f := newFleet(boards, h.Now)
 	f.kept = w.kept
-	defer f.shutdown(shutdownGrace)
+	defer f.shutdown()
 	if err := f.powerOnAll(); err != nil {
 		return err
 	}
@@ -154,18 +139,18 @@ func (h Host) play(ctx context.Context, f *fleet, w *workspace, o Options) error
 // notReady builds the timeout error, with the end of each board's log.
 func notReady(f *fleet, timeout time.Duration) error {
 	views, _, _, _ := f.snapshot()
-	e := &Error{Timeout: true, Err: fmt.Errorf("not all boards have a place after %v", timeout),
-		Hint: `"agent demo --keep DIR" keeps the logs`}
+	e := exit.New(exit.Timeout, fmt.Errorf("not all boards have a place after %v", timeout),
+		`"agent demo --keep DIR" keeps the logs`)
 	for i, v := range views {
 		_, state, why := v.describe()
-		e.Logs = append(e.Logs, fmt.Sprintf("--- %s: %s, %s: %s", v.Name, v.power(), state, why))
+		e.Lines = append(e.Lines, fmt.Sprintf("--- %s: %s, %s: %s", v.Name, v.power(), state, why))
 		data, err := os.ReadFile(f.boards[i].logPath())
 		if err != nil {
-			e.Logs = append(e.Logs, err.Error())
+			e.Lines = append(e.Lines, err.Error())
 			continue
 		}
 		lines := strings.Split(strings.TrimRight(string(data), "\n"), "\n")
-		e.Logs = append(e.Logs, lines[max(0, len(lines)-logTail):]...)
+		e.Lines = append(e.Lines, lines[max(0, len(lines)-logTail):]...)
 	}
 	return e
 }

@@ -107,12 +107,10 @@ func (f *fleet) poll(ctx context.Context) {
 				if founded > 0 {
 					pause = pollSlow
 				}
-				next := time.NewTimer(pause)
 				select {
 				case <-ctx.Done():
-				case <-next.C:
+				case <-time.After(pause):
 				}
-				next.Stop()
 			}
 		})
 	}
@@ -215,21 +213,19 @@ func (f *fleet) powerOnAll() error {
 }
 
 // shutdown sends SIGTERM to all boards, and kills those that still run after the grace period.
-func (f *fleet) shutdown(grace time.Duration) {
+func (f *fleet) shutdown() {
 	f.power.Lock()
 	defer f.power.Unlock()
 	for _, b := range f.boards {
 		b.terminate()
 	}
-	late := time.NewTimer(grace)
-	defer late.Stop()
-	expired := false
+	grace, cancel := context.WithTimeout(context.Background(), shutdownGrace)
+	defer cancel()
 	for _, b := range f.boards {
-		if b.cmd != nil && !expired {
+		if b.cmd != nil {
 			select {
 			case <-b.done:
-			case <-late.C:
-				expired = true
+			case <-grace.Done():
 			}
 		}
 		b.cutPower()

@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -19,9 +20,7 @@ func allPlaced(views []boardView) bool {
 		if !v.On || s == nil || !output.Placed(*s) || s.Cluster.ID == nil || s.Board.Role == "learner" {
 			return false
 		}
-		if cluster == "" {
-			cluster = *s.Cluster.ID
-		}
+		cluster = cmp.Or(cluster, *s.Cluster.ID)
 		if *s.Cluster.ID != cluster || s.Fleet == nil || len(s.Members) != s.Fleet.Voters {
 			return false
 		}

@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,6 +12,7 @@ import (
 	"strconv"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/profiles"
 )
@@ -69,13 +71,13 @@ func openWorkspace(keep string, boards int) (*workspace, error) {
 
 func (w *workspace) prepare(boards int) error {
 	if path := control.SocketPath(filepath.Join(w.boardDir(99), "run")); len(path) > socketPathLimit {
-		return usage("use a shorter --keep DIR, such as /tmp/fleet (without --keep: a shorter TMPDIR)",
+		return exit.Usage("use a shorter --keep DIR, such as /tmp/fleet (without --keep: a shorter TMPDIR)",
 			"%s: too long for the path of a socket", w.dir)
 	}
 	p, err := profiles.Load(w.profilePath())
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		err = w.create(boards)
+		err = w.create(cmp.Or(boards, 4))
 	case err == nil:
 		w.profile, w.kept = p, true
 		err = w.resume(boards)
@@ -85,9 +87,6 @@ func (w *workspace) prepare(boards int) error {
 
 // create writes the profile of a new fleet at free addresses.
 func (w *workspace) create(boards int) error {
-	if boards == 0 {
-		boards = 4
-	}
 	for subnet := byte(firstSubnet); subnet <= lastSubnet; subnet++ {
 		w.addresses = boardAddresses(netip.AddrFrom4([4]byte{127, 0, subnet, firstHost}), boards)
 		if busy(w.addresses, 7946, 2379, 2380, 7980) != nil {
@@ -97,7 +96,7 @@ func (w *workspace) create(boards int) error {
 		if err != nil {
 			return err
 		}
-		if err := output.WriteNewFile(w.profilePath(), text); err != nil {
+		if err := output.WriteNewFile(w.profilePath(), text, 0o600); err != nil {
 			return fmt.Errorf("write the profile of the demo: %w", err)
 		}
 		w.profile, err = profiles.Load(w.profilePath())
@@ -109,7 +108,7 @@ func (w *workspace) create(boards int) error {
 // resume continues the fleet of an earlier demo at the same addresses.
 func (w *workspace) resume(boards int) error {
 	if boards != 0 && boards != w.profile.Boards {
-		return usage("leave out --boards, or use another --keep DIR", "%s holds a fleet of %s", w.dir,
+		return exit.Usage("leave out --boards, or use another --keep DIR", "%s holds a fleet of %s", w.dir,
 			output.Count(w.profile.Boards, "board"))
 	}
 	if len(w.profile.Discovery.Seeds) == 0 {
@@ -122,7 +121,7 @@ func (w *workspace) resume(boards int) error {
 	w.addresses = boardAddresses(first, w.profile.Boards)
 	if err := busy(w.addresses, w.profile.Discovery.GossipPort, w.profile.Etcd.ClientPort,
 		w.profile.Etcd.PeerPort, int(w.profile.Page.Port())); err != nil {
-		return &Error{Err: err, Hint: "is a demo already running in this folder?"}
+		return exit.New(exit.Failed, err, "is a demo already running in this folder?")
 	}
 	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -54,10 +53,7 @@ func (a *Adoption) FoundsNothing() bool {
 	return unfinished || !a.hasProfile()
 }
 
-func (a *Adoption) hasProfile() bool {
-	_, err := os.Lstat(placing.ProfilePath(a.ConfigDir))
-	return !errors.Is(err, fs.ErrNotExist)
-}
+func (a *Adoption) hasProfile() bool { return wholefile.Exists(placing.ProfilePath(a.ConfigDir)) }
 
 // FindServer chooses the server that the owner means. handedOver says that an agent has its data already.
 func (a *Adoption) FindServer() (handedOver bool, err error) {
@@ -215,17 +211,15 @@ func (a *Adoption) journalFor(ctx context.Context, d *statedir.Dir) (*adopting.J
 	if a.unfinished != nil && (a.server.PID == 0 || a.unfinished.Fenced()) {
 		return a.unfinished, nil
 	}
-	taken := func(why string) error {
-		return exit.Refuse(why, `"agent status" shows which cluster that is`)
-	}
+	const hint = `"agent status" shows which cluster that is`
 	if at, err := statedir.MemberData(a.StateDir); err != nil {
 		return nil, err
 	} else if at != "" {
-		return nil, taken("the agent on this board has data of a member already")
+		return nil, exit.Refuse("the agent on this board has data of a member already", hint)
 	}
 	if known, err := d.Founding(); err == nil && known.Record.Chosen != nil &&
 		bootstrap.FormatID(known.Record.Chosen.ClusterID()) != a.Facts.Cluster {
-		return nil, taken("this board belongs to a fleet that has another cluster")
+		return nil, exit.Refuse("this board belongs to a fleet that has another cluster", hint)
 	}
 	hadProfile := a.hasProfile()
 	if a.unfinished != nil {

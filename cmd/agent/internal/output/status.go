@@ -24,21 +24,14 @@ func SeatCount(s control.Status) string {
 	if s.Members == nil {
 		return ""
 	}
-	voters, learners, standbys := 0, 0, 0
-	for _, m := range s.Members {
-		if m.Learner {
-			learners++
-		} else {
-			voters++
-		}
-	}
+	voters, standbys := Voters(s), 0
 	for _, b := range s.Boards {
 		if b.Alive && b.Role != nil && *b.Role == "standby" {
 			standbys++
 		}
 	}
 	text := Count(voters, "voter")
-	if learners > 0 {
+	if learners := len(s.Members) - voters; learners > 0 {
 		text += ", " + Count(learners, "learner")
 	}
 	if standbys > 0 {

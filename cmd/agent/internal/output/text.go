@@ -3,6 +3,7 @@ package output
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -37,24 +38,17 @@ func WriteJSON(w io.Writer, document any) error {
 	return nil
 }
 
-// WriteNewFile creates a file of mode 0600. It fails if the path exists, even as a link, and removes a partly written
-// file.
-func WriteNewFile(path string, data []byte) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+// WriteNewFile creates a file. It fails if the path exists, even as a link, and removes a partly written file.
+func WriteNewFile(path string, data []byte, mode os.FileMode) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err
 	}
 	_, err = f.Write(data)
-	if err == nil {
-		err = f.Sync()
+	if err := cmp.Or(err, f.Sync(), f.Close()); err != nil {
+		return errors.Join(err, os.Remove(path))
 	}
-	if e := f.Close(); err == nil {
-		err = e
-	}
-	if err != nil {
-		_ = os.Remove(path)
-	}
-	return err
+	return nil
 }
 
 // OneLine keeps the promised form: errors.Join puts each error on a line. Other control characters are escaped.

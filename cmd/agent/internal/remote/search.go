@@ -85,17 +85,14 @@ func (f *Fleet) search(ctx context.Context, preferred source) (c contact, failed
 	defer cancel()
 	var other contact
 	var otherErrs []error
-	fallbacks, done := f.fallbacks(), make(chan struct{})
-	fallBack := sync.OnceFunc(func() {
-		defer close(done)
-		other, otherErrs = f.first(ctx, fallbacks...)
-	})
+	fallbacks := f.fallbacks()
+	fallBack := sync.OnceFunc(func() { other, otherErrs = f.first(ctx, fallbacks...) })
 	defer time.AfterFunc(headStart, fallBack).Stop()
 	if c, failed = f.first(ctx, preferred); c.at.IsValid() {
 		return c, nil, nil
 	}
-	fallBack()
-	if <-done; !other.at.IsValid() {
+	fallBack() // or waits for the timer's call
+	if !other.at.IsValid() {
 		return contact{}, nil, notFound(f.profile.Cluster, append(failed, otherErrs...))
 	}
 	return other, failed, nil

@@ -213,9 +213,9 @@ func (c *Command) verdict(n Note, wanted string) error {
 	const logs = "`journalctl -u muster -u " + Unit + "` shows what happened"
 	switch change := n.Attempt.Change; n.Step {
 	case Passed:
-		if c.say(n.String()); n.ProbationLength() > 0 {
-			c.say(fmt.Sprintf("it is on probation for %v; if it fails, this board goes back by itself",
-				n.ProbationLength()))
+		c.say(n.String())
+		if left := n.probation().Left; left > 0 {
+			c.say(fmt.Sprintf("it is on probation for %v; if it fails, this board goes back by itself", left))
 		}
 		return nil
 	case WentBack:

@@ -93,10 +93,7 @@ func (d Dir) closeNote(n Note) error {
 	} else {
 		d.Discard(c)
 	}
-	if err := os.Rename(d.path("note.json"), d.path("last.json")); err != nil {
-		return err
-	}
-	return wholefile.SyncDir(string(d))
+	return wholefile.Rename(d.path("note.json"), d.path("last.json"))
 }
 
 // prune removes the packages of all other versions. One that stays only takes room, so errors are ignored.
@@ -122,7 +119,8 @@ func (d Dir) Keep(ctx context.Context, file string, want debfile.Package) error 
 		if got, err := debfile.Open(copied); err != nil || got != want {
 			return refuse("run the command again once the file is complete", "%s changed while it was copied", file)
 		}
-		if err := unpacks(ctx, copied); err != nil && ctx.Err() == nil {
+		// Reading all files of a package checks the sums of their compression.
+		if err := run(ctx, nil, "dpkg-deb", "--fsys-tarfile", copied); err != nil && ctx.Err() == nil {
 			return refuse(debfile.Hint(debfile.ErrDamaged), "%s %v: %v", file, debfile.ErrDamaged, err)
 		}
 		return ctx.Err()
@@ -149,8 +147,5 @@ func (d Dir) copyIn(file, path string, mode os.FileMode, check func(copied strin
 	if err := check(part); err != nil {
 		return err
 	}
-	if err := os.Rename(part, path); err != nil {
-		return err
-	}
-	return wholefile.SyncDir(string(d))
+	return wholefile.Rename(part, path)
 }

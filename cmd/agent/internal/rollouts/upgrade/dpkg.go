@@ -146,11 +146,6 @@ func parseDatabase(list string) (db database) {
 	return db
 }
 
-// unpacks reads all files of a package, which checks the sums of their compression.
-func unpacks(ctx context.Context, file string) error {
-	return run(ctx, nil, "dpkg-deb", "--fsys-tarfile", file)
-}
-
 func output(ctx context.Context, name string, args ...string) (string, error) {
 	var out strings.Builder
 	err := run(ctx, &out, name, args...)

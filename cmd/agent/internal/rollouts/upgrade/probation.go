@@ -34,9 +34,6 @@ func (n Note) probation() rollout.Probation {
 	return p
 }
 
-// ProbationLength returns how long the new version is on probation.
-func (n Note) ProbationLength() time.Duration { return n.probation().Left }
-
 // Watcher is the process of a probation. It watches the new version from its installation on, and calls the guard to go
 // back. While the upgrade has not passed, the probation of the version before stays on the disk, and may go on.
 type Watcher struct {

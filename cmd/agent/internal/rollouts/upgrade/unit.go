@@ -86,8 +86,7 @@ func (d Dir) hand(ctx context.Context, n Note) error {
 	if err := d.writeNote(n); err != nil {
 		return err
 	}
-	_, err := output(ctx, "systemctl", append([]string{"restart"}, units...)...)
-	return err
+	return run(ctx, nil, "systemctl", append([]string{"restart"}, units...)...)
 }
 
 // TakeBack has the guard go back, in place of whatever it does.
@@ -115,14 +114,12 @@ func (d Dir) AddProbation(ctx context.Context) error {
 	if err := d.install(ctx, probationHelper, self, n.Attempt.ID); err != nil {
 		return err
 	}
-	_, err = output(ctx, "systemctl", "restart", probationHelper.unit())
-	return err
+	return run(ctx, nil, "systemctl", "restart", probationHelper.unit())
 }
 
 // Resume starts the guard of an upgrade in progress, in case somebody has stopped it.
 func Resume(ctx context.Context) error {
-	_, err := output(ctx, "systemctl", "start", Unit)
-	return err
+	return run(ctx, nil, "systemctl", "start", Unit)
 }
 
 func (d Dir) install(ctx context.Context, h helper, program, value string) error {
@@ -158,8 +155,7 @@ func (d Dir) placeProgram(ctx context.Context, program, to string) error {
 // uninstall removes the link first, so that no boot starts half a helper.
 func (d Dir) uninstall(ctx context.Context, h helper) error {
 	err := errors.Join(remove(h.link()), remove(h.file()), remove(d.path(string(h))))
-	_, reloaded := output(ctx, "systemctl", "daemon-reload")
-	return errors.Join(err, reloaded)
+	return errors.Join(err, run(ctx, nil, "systemctl", "daemon-reload"))
 }
 
 func remove(path string) error {
