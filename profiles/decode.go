@@ -213,11 +213,8 @@ func kindOf(n *yaml.Node) string {
 
 // join makes a dotted path that is safe to show.
 func join(path, name string) string {
-	for _, r := range name {
-		if !isBase64URL(r) && r != '.' {
-			name = shown(name)
-			break
-		}
+	if strings.ContainsFunc(name, func(r rune) bool { return !isBase64URL(r) && r != '.' }) {
+		name = shown(name)
 	}
 	if len(name) > shownRunes || strings.HasPrefix(shown(name), `"(masked`) {
 		name = shown(name)

@@ -1,10 +1,10 @@
 package profiles
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strconv"
-	"strings"
 )
 
 // NewOptions is what the owner says about a new fleet. Zero values are defaults.
@@ -22,17 +22,9 @@ func New(opts NewOptions) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	cluster := opts.Cluster
-	if cluster == "" {
-		cluster = "muster"
-	}
+	cluster := cmp.Or(opts.Cluster, "muster")
 	boards, voters := fleetSize(opts.Boards, opts.Voters)
-	seeds := make([]string, len(opts.Seeds))
-	for i, s := range opts.Seeds {
-		seeds[i] = strconv.Quote(s)
-	}
-	text := fmt.Appendf(nil, newText, strconv.Quote(cluster), secret.Reveal(), boards, voters,
-		strings.Join(seeds, ", "))
+	text := fmt.Appendf(nil, newText, strconv.Quote(cluster), secret.Reveal(), boards, voters, yamlList(opts.Seeds))
 	if text, err = Clean("new profile", text); err != nil {
 		return nil, err
 	}
@@ -84,7 +76,7 @@ owner_keys: []
 discovery:
   # Where another board may answer: addresses or names, with or without a port.
   # One that answers is enough. They are looked up again and again.
-  seeds: [%s]
+  seeds: %s
   # Find boards on the same network segment by multicast DNS.
   mdns: true
   # TCP and UDP, the same on every board.

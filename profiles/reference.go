@@ -1,7 +1,5 @@
 package profiles
 
-import "strings"
-
 // Key describes one key of the profile. docs/reference/profile.md and muster.yaml(5) are generated from these.
 type Key struct {
 	Section  string // "" at the top level
@@ -14,20 +12,11 @@ type Key struct {
 
 // Keys describes all keys, in the order in which a profile is written.
 func Keys() []Key {
-	rendered := string(defaults().YAML(false))
+	values := defaults().Settings()
 	var all []Key
 	add := func(section string, k key) {
-		if k.byDefault == "" {
-			line := "\n" + k.name + ": "
-			text := rendered
-			if section != "" {
-				_, text, _ = strings.Cut(rendered, "\n"+section+":")
-				line = "\n  " + k.name + ": "
-			}
-			_, text, _ = strings.Cut(text, line)
-			if value, _, _ := strings.Cut(text, "\n"); value != "" {
-				k.byDefault = "`" + value + "`"
-			}
+		if value := values[join(section, k.name)]; k.byDefault == "" && value != "" {
+			k.byDefault = "`" + value + "`"
 		}
 		all = append(all, Key{section, k.name, k.kind, k.byDefault, k.accepted, k.help})
 	}

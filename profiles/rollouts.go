@@ -88,11 +88,7 @@ func rolloutSchema() []key {
 				help: "With `required` a board reboots by itself when `/run/reboot-required` exists, one board at a " +
 					"time.",
 				accepted: "never or required", set: func(p *Profile, v scalar) error {
-					if v.text != "never" && v.text != "required" {
-						return fmt.Errorf("%s is unknown", shown(v.typed))
-					}
-					p.Reboot.WhenRequired = v.text == "required"
-					return nil
+					return choose(v, &p.Reboot.WhenRequired, map[string]bool{"never": false, "required": true})
 				}},
 			{name: "window", kind: "times",
 				help:     "When such a reboot may begin, in the board's time zone. It may span midnight.",

@@ -78,7 +78,9 @@ func schema() []key {
 		{name: "founding", kind: "word",
 			help: "With `auto` the board founds the cluster together with the others. With `never` it only joins " +
 				"the fleet's existing cluster; use that for boards that are added later.",
-			accepted: "auto or never", set: setFounding},
+			accepted: "auto or never", set: func(p *Profile, v scalar) error {
+				return choose(v, &p.Founding, map[string]Founding{"auto": FoundingAuto, "never": FoundingNever})
+			}},
 		{name: "accept_data_loss", kind: "boolean",
 			help: "A board whose `/var/lib/muster` is in memory (tmpfs, zram, or an overlay on one of them) takes " +
 				"no part in founding and gets no seat. A power cut would erase its data, and boards that lose " +
@@ -139,20 +141,27 @@ func schema() []key {
 					"`order` you run `agent recover`. With `proven` the boards recover by themselves once all " +
 					"voters have been on for `replace_after`, most of them without their data. Do not use " +
 					"`proven` if you might put an old card back.",
-				accepted: "order or proven", set: setRecover},
+				accepted: "order or proven", set: func(p *Profile, v scalar) error {
+					return choose(v, &p.Heal.Recover,
+						map[string]Recovering{"order": RecoverByOrder, "proven": RecoverProven})
+				}},
 			{name: "witness", kind: "word",
 				help: "When a voter starts, it asks the other voters whether its disk is out of date. With " +
 					"`optional` it starts after a minute without answers, and writes that turn out to be lost " +
 					"are reported. With `required` it waits until a majority of the voters besides itself has " +
 					"answered, or a quorum runs without it. Two of three voters then do not restart after a " +
 					"power cut until the third is back.",
-				accepted: "optional or required", set: setWitness},
+				accepted: "optional or required", set: func(p *Profile, v scalar) error {
+					return choose(v, &p.Heal.WitnessRequired, map[string]bool{"optional": false, "required": true})
+				}},
 			{name: "space", kind: "word",
 				help: "Who makes room when the database nears `etcd.quota`. With `auto` the boards compact the " +
 					"history early, defragment one member at a time, and clear the alarm NOSPACE once there is " +
 					"room. With `order` you compact and defragment with `agent etcdctl`; the boards only warn, and " +
 					"clear the alarm afterwards.",
-				accepted: "auto or order", set: setSpace},
+				accepted: "auto or order", set: func(p *Profile, v scalar) error {
+					return choose(v, &p.Heal.SpaceByOrder, map[string]bool{"auto": false, "order": true})
+				}},
 		}},
 		{name: "backup", keys: []key{
 			{name: "every", kind: "duration",
@@ -318,10 +327,7 @@ func (d *decoder) checkSize() {
 	p := d.profile
 	p.Boards, p.Voters = fleetSize(p.Boards, p.Voters)
 	if p.Voters > p.Boards {
-		at, _ := d.later("voters", "boards")
-		if own, set := d.lines["voters"]; set {
-			at = own
-		}
+		at := d.lines["voters"] // it is set: the default always fits
 		d.reject(at, "voters", fmt.Sprintf("is %d, more than boards, which is %d", p.Voters, p.Boards), acceptedVoters)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"math"
 	"net/netip"
 	"path"
 	"slices"
@@ -115,8 +116,10 @@ func (v scalar) terabytes(to *int64) error {
 func (v scalar) duration(to *time.Duration, low, high time.Duration) error {
 	length, err := time.ParseDuration(v.text)
 	switch {
+	case err != nil && strings.Trim(v.typed, "0123456789.") == "":
+		return fmt.Errorf("%s has no unit of time", shown(v.typed))
 	case err != nil:
-		return errDuration(v.typed)
+		return fmt.Errorf("%s is not a duration", shown(v.typed))
 	case length < low || length > high:
 		return fmt.Errorf("%s is out of range", shown(v.typed))
 	}
@@ -142,28 +145,16 @@ func (v scalar) tick(to *time.Duration, low, high time.Duration) error {
 	return nil
 }
 
-func errDuration(text string) error {
-	if strings.Trim(text, "0123456789.") == "" {
-		return fmt.Errorf("%s has no unit of time", shown(text))
-	}
-	return fmt.Errorf("%s is not a duration", shown(text))
-}
-
 // shortestPeriod is longer than gossip and raft take to notice a death, and than a
 // slow card stalls.
 const shortestPeriod = 10 * time.Second
 
 // period reads a duration of at least shortestPeriod, or 0.
 func (v scalar) period(to *time.Duration) error {
-	length, err := time.ParseDuration(v.text)
-	if err != nil {
-		return errDuration(v.typed)
+	if v.duration(to, 0, 0) == nil {
+		return nil
 	}
-	if length != 0 && length < shortestPeriod {
-		return fmt.Errorf("%s is out of range", shown(v.typed))
-	}
-	*to = length
-	return nil
+	return v.duration(to, shortestPeriod, math.MaxInt64)
 }
 
 func setCluster(p *Profile, v scalar) error {
@@ -239,37 +230,13 @@ func (p *Profile) Preferences() string {
 	return base64.RawURLEncoding.EncodeToString(sum[:3])
 }
 
-func setFounding(p *Profile, v scalar) error {
-	founding := Founding(v.text)
-	if !slices.Contains([]Founding{FoundingAuto, FoundingNever}, founding) {
+// choose reads one of a few words.
+func choose[T any](v scalar, to *T, words map[string]T) error {
+	value, known := words[v.text]
+	if !known {
 		return fmt.Errorf("%s is unknown", shown(v.typed))
 	}
-	p.Founding = founding
-	return nil
-}
-
-func setRecover(p *Profile, v scalar) error {
-	how := Recovering(v.text)
-	if !slices.Contains([]Recovering{RecoverByOrder, RecoverProven}, how) {
-		return fmt.Errorf("%s is unknown", shown(v.typed))
-	}
-	p.Heal.Recover = how
-	return nil
-}
-
-func setWitness(p *Profile, v scalar) error {
-	if v.text != "optional" && v.text != "required" {
-		return fmt.Errorf("%s is unknown", shown(v.typed))
-	}
-	p.Heal.WitnessRequired = v.text == "required"
-	return nil
-}
-
-func setSpace(p *Profile, v scalar) error {
-	if v.text != "auto" && v.text != "order" {
-		return fmt.Errorf("%s is unknown", shown(v.typed))
-	}
-	p.Heal.SpaceByOrder = v.text == "order"
+	*to = value
 	return nil
 }
 

@@ -44,7 +44,7 @@ func (s *Slot) Keep(file syscall.RawConn) error {
 		var own int
 		if own, failed = unix.FcntlInt(fd, unix.F_DUPFD_CLOEXEC, 0); failed == nil {
 			s.file = os.NewFile(uintptr(own), s.name)
-			failed = s.send("FDSTORE=1", own)
+			failed = s.send("FDSTORE=1", unix.UnixRights(own))
 		}
 	})
 	return errors.Join(err, failed)
@@ -57,11 +57,11 @@ func (s *Slot) Empty() error {
 	}
 	file := s.file
 	s.file = nil
-	return errors.Join(file.Close(), s.send("FDSTOREREMOVE=1"))
+	return errors.Join(file.Close(), s.send("FDSTOREREMOVE=1", nil))
 }
 
 // send is like daemon.SdNotify, but can also pass file descriptors.
-func (s *Slot) send(what string, files ...int) error {
+func (s *Slot) send(what string, rights []byte) error {
 	to := os.Getenv("NOTIFY_SOCKET")
 	if to == "" {
 		return nil
@@ -69,17 +69,10 @@ func (s *Slot) send(what string, files ...int) error {
 	socket, err := linux.DatagramSocket()
 	if err == nil {
 		defer unix.Close(socket)
-		err = unix.Sendmsg(socket, []byte(what+"\nFDNAME="+s.name), rights(files), &unix.SockaddrUnix{Name: to}, 0)
+		err = unix.Sendmsg(socket, []byte(what+"\nFDNAME="+s.name), rights, &unix.SockaddrUnix{Name: to}, 0)
 	}
 	if err != nil {
 		return fmt.Errorf("notify systemd: %w", err)
 	}
 	return nil
-}
-
-func rights(files []int) []byte {
-	if len(files) == 0 {
-		return nil
-	}
-	return unix.UnixRights(files...)
 }

@@ -145,7 +145,8 @@ func handle(name, bin, text string) (service.Service, error) {
 	if strings.Contains(text, "{{") {
 		return nil, fmt.Errorf("unit %s would be taken for a template", name)
 	}
-	h, err := service.New(nowhere{}, &service.Config{Name: name, Executable: bin,
+	// Only Run needs a program, and the agent is not run through this handle.
+	h, err := service.New(nil, &service.Config{Name: name, Executable: bin,
 		Option: service.KeyValue{"SystemdScript": text}})
 	if err != nil {
 		return nil, err
@@ -156,10 +157,3 @@ func handle(name, bin, text string) (service.Service, error) {
 	}
 	return h, nil
 }
-
-// nowhere stands for the program of the service where only its unit is asked
-// for something.
-type nowhere struct{}
-
-func (nowhere) Start(service.Service) error { return errors.New("not run through this handle") }
-func (nowhere) Stop(service.Service) error  { return errors.New("not run through this handle") }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"muster/bootstrap"
@@ -187,7 +188,8 @@ func AwaitTurn(ctx context.Context, s Server, f Facts, waits func()) error {
 		return err
 	}
 	defer c.Close()
-	for said := false; ; {
+	waits = sync.OnceFunc(waits)
+	for {
 		_, err := c.TakeTurn(ctx, f.Own, lockHold)
 		if err == nil {
 			return checkOthersAnswer(ctx, c, f)
@@ -195,10 +197,7 @@ func AwaitTurn(ctx context.Context, s Server, f Facts, waits func()) error {
 		if !errors.Is(err, bootstrap.ErrTurnTaken) {
 			return err
 		}
-		if !said {
-			said = true
-			waits()
-		}
+		waits()
 		if err := pause(ctx); err != nil {
 			return err
 		}

@@ -81,17 +81,20 @@ func servers(proc string) ([]Server, error) {
 		if err != nil {
 			continue
 		}
-		s, is, err := read(filepath.Join(proc, d.Name()))
+		dir := filepath.Join(proc, d.Name())
+		args, is := commandOf(dir)
+		if !is {
+			continue
+		}
+		s, err := read(dir, args)
 		if err != nil {
-			if _, still := commandOf(filepath.Join(proc, d.Name())); !still {
+			if _, still := commandOf(dir); !still {
 				continue // it has just ended
 			}
 			return nil, fmt.Errorf("look at process %d: %w", pid, err)
 		}
-		if is {
-			s.PID = pid
-			found = append(found, s)
-		}
+		s.PID = pid
+		found = append(found, s)
 	}
 	return found, nil
 }
@@ -104,23 +107,19 @@ func commandOf(dir string) (args []string, server bool) {
 	return args, filepath.Base(args[0]) == "etcd" && !proxy
 }
 
-// read tells whether a process is an etcd server, and how it was started.
-func read(dir string) (s Server, is bool, err error) {
-	args, is := commandOf(dir)
-	if !is {
-		return Server{}, false, nil
-	}
+// read tells how an etcd server was started. args is its command line.
+func read(dir string, args []string) (s Server, err error) {
 	environ, err := os.ReadFile(filepath.Join(dir, "environ"))
 	if err != nil {
-		return Server{}, false, err
+		return Server{}, err
 	}
 	cwd, err := os.Readlink(filepath.Join(dir, "cwd"))
 	if err != nil {
-		return Server{}, false, err
+		return Server{}, err
 	}
 	set, err := settings(args[1:], strings.Split(string(environ), "\x00"), cwd, filepath.Join(dir, "root"))
 	if err != nil {
-		return Server{}, false, err
+		return Server{}, err
 	}
 	s = Server{Command: strings.Join(args, " "), Settings: set.settings(),
 		Data:      set.path(cwd, "data-dir", cmp.Or(set["name"], "default")+".etcd"),
@@ -128,7 +127,7 @@ func read(dir string) (s Server, is bool, err error) {
 	if set["wal-dir"] != "" {
 		s.Log = set.path(cwd, "wal-dir", "")
 	}
-	return s, true, nil
+	return s, nil
 }
 
 // flags are the settings of an etcd server by the names of its flags.

@@ -2,6 +2,7 @@ package placing
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -122,10 +123,7 @@ func FromBoot(configDir, stateDir, root string) (BootProfile, error) {
 	}
 	// As long as the other file stays, this one must, or the next call would find
 	// that one first.
-	b.Left = t.ignoreOthers()
-	if err := overwrite(t.file, t.raw); b.Left == nil {
-		b.Left = err
-	}
+	b.Left = cmp.Or(t.ignoreOthers(), overwrite(t.file, t.raw))
 	if b.Left == nil {
 		b.Left = rename(t.file, ".imported")
 	}

@@ -1,6 +1,7 @@
 package placing
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -36,12 +37,7 @@ func ReadBootNote(configDir string) (n BootNote, err error) {
 }
 
 // Warning is what an owner should know while another profile is at work.
-func (n BootNote) Warning() string {
-	if n.Refused != "" {
-		return n.Refused
-	}
-	return n.Left
-}
+func (n BootNote) Warning() string { return cmp.Or(n.Refused, n.Left) }
 
 // refuse leaves a note of why the profile was not taken, and returns why.
 func (t *bootTaking) refuse(why error) error {
@@ -74,10 +70,7 @@ func (t *bootTaking) remember(left error) error {
 // write keeps a note. One that is there already is not written again: this
 // happens at each boot.
 func (t *bootTaking) write(n BootNote) error {
-	service, err := serviceReader()
-	if err != nil {
-		return fmt.Errorf("note on the boot partition's profile: %w", err)
-	}
+	service := serviceReader()
 	old, err := ReadBootNote(t.configDir)
 	if err == nil && old == n {
 		return letRead(service, filepath.Join(t.configDir, bootNoteName))
@@ -88,24 +81,17 @@ func (t *bootTaking) write(n BootNote) error {
 	if err := wholefile.WriteSealed(service, filepath.Join(t.configDir, bootNoteName), n); err != nil {
 		return fmt.Errorf("note on the boot partition's profile: %w", err)
 	}
-	t.note = n
 	return nil
 }
 
 // end leaves a note of a stray secret, else none.
 func (t *bootTaking) end() error {
-	if t.stray == "" {
-		return t.forget()
+	if t.stray != "" {
+		return t.write(BootNote{File: t.file, Refused: t.stray})
 	}
-	return t.write(BootNote{File: t.file, Refused: t.stray})
-}
-
-// forget removes the note: nothing is left to be said or done.
-func (t *bootTaking) forget() error {
 	path := filepath.Join(t.configDir, bootNoteName)
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("note on the boot partition's profile: %w", err)
 	}
-	t.note = BootNote{}
 	return nil
 }

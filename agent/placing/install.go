@@ -69,11 +69,7 @@ func Instead(configDir, stateDir, file string) (changed bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	service, err := serviceReader()
-	if err == nil {
-		err = statedir.BringSecret(stateDir, foreign.Has, p, service)
-	}
-	if err != nil {
+	if err := statedir.BringSecret(stateDir, foreign.Has, p, serviceReader()); err != nil {
 		return false, fmt.Errorf("place profile: %w", err)
 	}
 	return FromFile(configDir, stateDir, file)
@@ -117,10 +113,7 @@ func placeText(configDir, stateDir string, p *profiles.Profile, data []byte) (ch
 		p = p.With(now)
 	}
 	target := ProfilePath(configDir)
-	service, err := serviceReader()
-	if err != nil {
-		return false, fmt.Errorf("place profile: %w", err)
-	}
+	service := serviceReader()
 	if old, err := os.ReadFile(target); err == nil && bytes.Equal(old, data) {
 		return false, letRead(service, target)
 	}
@@ -145,16 +138,13 @@ func makeConfigDir(dir string) error {
 
 // serviceReader returns the permissions that let the service's group read a file. Without root, or on a board without
 // that group, only the file's owner may read it.
-func serviceReader() (wholefile.Reader, error) {
+func serviceReader() wholefile.Reader {
 	group, err := user.LookupGroup("_muster")
 	if err != nil || os.Geteuid() != 0 {
-		return wholefile.Reader{GID: -1, Mode: 0o600}, nil
+		return wholefile.Private()
 	}
-	gid, err := strconv.Atoi(group.Gid)
-	if err != nil {
-		return wholefile.Reader{}, fmt.Errorf("group _muster: %w", err)
-	}
-	return wholefile.Reader{GID: gid, Mode: 0o640}, nil
+	gid, _ := strconv.Atoi(group.Gid) // package user finds no group whose ID is not a number
+	return wholefile.Reader{GID: gid, Mode: 0o640}
 }
 
 // letRead grants r read access to an existing file.

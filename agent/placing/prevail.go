@@ -42,10 +42,7 @@ func Prevail(stateDir string, file *profiles.Profile, prefix string, database in
 	if len(keys) == 0 {
 		return nil, warning, nil
 	}
-	service, err := serviceReader()
-	if err == nil {
-		err = statedir.BringJoin(stateDir, statedir.Join{Edition: o.Edition.Number, Keys: keys}, service)
-	}
+	err = statedir.BringJoin(stateDir, statedir.Join{Edition: o.Edition.Number, Keys: keys}, serviceReader())
 	if err != nil {
 		return nil, "", fmt.Errorf("put the file's values in force: %w", err)
 	}

@@ -32,10 +32,7 @@ func RestoreFile(configDir string) string {
 // where it lay; "" if there is none. The original may be the owner's only backup, so it is kept, as *.imported if the
 // partition can be written. A snapshot that is beside the profile already is made readable for the agent.
 func RestoreFromBoot(configDir, root string) (from string, err error) {
-	service, err := serviceReader()
-	if err != nil {
-		return "", err
-	}
+	service := serviceReader()
 	if from, err = bootRestoreFile(root); err != nil {
 		return "", err
 	}
