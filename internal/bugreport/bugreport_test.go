@@ -65,3 +65,10 @@ func TestLogKeepsTheNewestLines(t *testing.T) {
 		t.Errorf("%d bytes, the last line %s", size, last)
 	}
 }
+
+func BenchmarkScrubJSON(b *testing.B) {
+	document := []byte("[" + strings.Repeat(`{"text":"board pi-4 is a voter: it has caught up with the leader"},`, 10000) + "0]")
+	for b.Loop() {
+		ScrubJSON(document)
+	}
+}

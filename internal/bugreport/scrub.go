@@ -6,6 +6,7 @@
 package bugreport
 
 import (
+	"bytes"
 	"encoding/json"
 	"regexp"
 	"strings"
@@ -19,14 +20,18 @@ const quoted = `"(?:[^"\\]|\\.)*"`
 
 var (
 	quotedText = regexp.MustCompile(quoted)
-	// Each mask keeps its first group and its second.
-	masks = []*regexp.Regexp{
-		regexp.MustCompile(`(mst1-)[A-Za-z0-9_-]{8,}()`),
-		regexp.MustCompile(`(?s)()-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*-----|$)()`),
-		regexp.MustCompile(`(://)[^\s"]*(@)`),          // a URL's user and password, which may hold a raw / or @
-		regexp.MustCompile(`(://[^\s"?]*\?)[^\s"]+()`), // a URL's query, as with the page's token
-		regexp.MustCompile(`(?i)((?:password|passwd|secret|token|access_key)=)[^\s"&]+()`),
-		regexp.MustCompile(`\b((?:key|value|range_end|password):) ?` + quoted + `()`), // a request of etcd
+	// Each mask keeps its first group and its second. Regular expressions are slow on a board, so a mask runs only on
+	// texts that contain its literal.
+	masks = []struct {
+		literal string
+		*regexp.Regexp
+	}{
+		{"mst1-", regexp.MustCompile(`(mst1-)[A-Za-z0-9_-]{8,}()`)},
+		{"-----", regexp.MustCompile(`(?s)()-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*-----|$)()`)},
+		{"://", regexp.MustCompile(`(://)[^\s"]*(@)`)},          // a URL's user and password, which may hold a raw / or @
+		{"://", regexp.MustCompile(`(://[^\s"?]*\?)[^\s"]+()`)}, // a URL's query, as with the page's token
+		{"=", regexp.MustCompile(`(?i)((?:password|passwd|secret|token|access_key)=)[^\s"&]+()`)},
+		{`"`, regexp.MustCompile(`\b((?:key|value|range_end|password):) ?` + quoted + `()`)}, // a request of etcd
 	}
 )
 
@@ -38,23 +43,35 @@ func Scrub(text string, secrets ...string) string {
 		}
 	}
 	for _, mask := range masks {
-		text = mask.ReplaceAllString(text, "${1}"+omitted+"${2}")
+		if strings.Contains(text, mask.literal) {
+			text = mask.ReplaceAllString(text, "${1}"+omitted+"${2}")
+		}
 	}
 	return text
 }
 
 // ScrubJSON applies Scrub to every string of a valid JSON document.
 func ScrubJSON(document []byte, secrets ...string) []byte {
-	return quotedText.ReplaceAllFunc(document, func(literal []byte) []byte {
+	var clean []byte
+	for {
+		start := bytes.IndexByte(document, '"')
+		if start < 0 {
+			return append(clean, document...)
+		}
+		clean = append(clean, document[:start]...)
 		var text string
-		if json.Unmarshal(literal, &text) != nil {
-			return jsonString(omitted)
+		literal := json.NewDecoder(bytes.NewReader(document[start:]))
+		if literal.Decode(&text) != nil {
+			return append(clean, jsonString(omitted)...)
 		}
-		if clean := Scrub(text, secrets...); clean != text {
-			return jsonString(clean)
+		end := start + int(literal.InputOffset())
+		if scrubbed := Scrub(text, secrets...); scrubbed != text {
+			clean = append(clean, jsonString(scrubbed)...)
+		} else {
+			clean = append(clean, document[start:end]...)
 		}
-		return literal
-	})
+		document = document[end:]
+	}
 }
 
 func jsonString(text string) json.RawMessage {
