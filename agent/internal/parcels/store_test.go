@@ -3,7 +3,9 @@ package parcels
 import (
 	"bytes"
 	"crypto/rand"
+	"errors"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -53,9 +55,10 @@ func (l *link) start(name string, sources ...string) *Store {
 	return l.stores[name]
 }
 
-// leave puts a file of an earlier run into a store.
+// leave puts a file of an earlier run into a store. A running store would delete a half-written one.
 func (l *link) leave(name string, data []byte) {
-	if err := os.WriteFile(l.stores[name].path(l.p), data, 0o600); err != nil {
+	draft := filepath.Join(l.t.TempDir(), "package")
+	if err := errors.Join(os.WriteFile(draft, data, 0o600), os.Rename(draft, l.stores[name].path(l.p))); err != nil {
 		l.t.Fatal(err)
 	}
 }
