@@ -42,8 +42,8 @@ var aboutSpellings = []string{
 		"older versions read too. The same profile in another spelling restarts nothing.",
 	"`agent profile check` also finds valid settings that cannot work: `backup.to` in a home directory, a seed with " +
 		"the port of etcd or of the page, and `etcd.max_request_size` above the quota. It warns of settings that " +
-		"need an unusual setup, such as a port below 1024. `agent join` and `agent profile apply` warn of both " +
-		"kinds and go on.",
+		"need an unusual setup, such as a port below 1024. `agent join` warns of both kinds and goes on; " +
+		"`agent profile apply` refuses a new setting that cannot work.",
 }
 
 const exampleProfile = `cluster: lab
