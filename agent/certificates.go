@@ -11,8 +11,6 @@ import (
 	"muster/agent/endpoint"
 	"muster/agent/internal/etcdconfig"
 	"muster/agent/internal/monitor"
-	"muster/agent/internal/peer"
-	"muster/agent/internal/supervisor"
 	"muster/bootstrap/etcd"
 	"muster/discovery"
 	"muster/profiles"
@@ -86,29 +84,6 @@ func (f *fleet) renew(b *board) error {
 	f.issuer.Renew(applications.Ground{Board: b.host, Authority: f.certificates.authority, Files: files,
 		Endpoints: applicationEndpoints(f.endpoint, f.monitor.Read().Members)})
 	return nil
-}
-
-// applyRevocations closes the connections of revoked certificates and shares the register with peers.
-func (f *fleet) applyRevocations(child *supervisor.Etcd) {
-	known, refused := f.issuer.Known()
-	child.CutRevoked(refused)
-	if f.peers.gossip != nil && !slices.Equal(known, f.agree.certificates) {
-		f.agree.certificates = known
-		peer.Offer(f.router, certificatesRecord, known)
-	}
-}
-
-const certificatesRecord peer.Record[applications.Register] = "certificates"
-
-// hearCertificates merges another board's register.
-func (a *Agent) hearCertificates(heard applications.Register) {
-	if len(heard) == 0 {
-		return
-	}
-	if err := a.fleet.issuer.Hear(heard); err != nil {
-		a.board.log.Error().Err(err).Msg("a revoked certificate may still be accepted here; it will be retried")
-	}
-	a.fleet.applyRevocations(a.etcd)
 }
 
 // ownAddresses returns the advertised address, the member's listed address, and all other addresses of the board. If

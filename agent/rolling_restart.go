@@ -12,11 +12,6 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// restartLockTTL is how long an unreleased restart lock lasts: the restart of a slow board plus 1.5 times the longest
-// election timeout that a profile allows. By then a board that has not returned counts as missing, which blocks further
-// restarts.
-const restartLockTTL = 75 * time.Second
-
 // restart tracks the agent's pending restart or shutdown.
 type restart struct {
 	wish     bootstrap.RestartWish
@@ -46,7 +41,7 @@ func (r *restart) due(now time.Time) bool {
 
 func takeRestartLock(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList,
 	out *outcome) (err error) {
-	out.lockTTL, err = c.TakeTurn(ctx, out.action.Target, restartLockTTL)
+	out.lockTTL, err = c.TakeTurn(ctx, out.action.Target, etcd.RestartLockTTL)
 	return err
 }
 

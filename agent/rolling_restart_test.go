@@ -11,6 +11,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/internal/monitor"
 	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 )
 
 // TestRestartAsked_AllAtOnce asks all boards to restart in the same second. No two are ever down together, and the
@@ -145,8 +146,8 @@ func awaitRestarts(t *testing.T, fleet []*running, before map[string]time.Time) 
 func mustReleaseRestartLock(t *testing.T, r *running) {
 	t.Helper()
 	c := r.etcd(t)
-	for deadline := time.Now().Add(restartLockTTL / 2); ; time.Sleep(50 * time.Millisecond) {
-		_, err := c.TakeTurn(t.Context(), "1", restartLockTTL)
+	for deadline := time.Now().Add(etcd.RestartLockTTL / 2); ; time.Sleep(50 * time.Millisecond) {
+		_, err := c.TakeTurn(t.Context(), "1", etcd.RestartLockTTL)
 		if err == nil {
 			return
 		}

@@ -107,35 +107,6 @@ func NotVoting(s State) []string {
 	return all
 }
 
-// handOver transfers leadership when a voter is overdue, no standby is visible, and this board may be cut off from
-// gossip: at least half of the responsive voters' boards are not seen. The target is one of those voters.
-func handOver(s State, m *Member) (Action, bool) {
-	there, hidden := 0, (*Member)(nil)
-	missed := 0
-	for i, o := range s.Cluster.Members {
-		p := memberPeer(s, o.ID)
-		switch {
-		case o.Learner || o.ID == s.Disk.Member || !progress(s, o.ID).Active:
-		case p != nil && p.Alive:
-			there++
-		default:
-			missed++
-			hidden = cmp.Or(hidden, &s.Cluster.Members[i])
-		}
-	}
-	if hidden == nil || missed < there ||
-		!s.handingOver() && !s.Handed.IsZero() && s.Now.Sub(s.Handed) < handOverInterval {
-		return Action{}, false
-	}
-	text, _ := missedVoter(s, m)
-	return Action{Do: Transfer, Row: SeatReplace, Target: hidden.ID, Members: s.Cluster.Members, Again: recheckInterval,
-		Why: fmt.Sprintf("%s, and this board sees no standby. Member %[2]s answers though its board is not "+
-			"seen: leadership goes to %[2]s, which may see more", text, nameOf(s, hidden))}, true
-}
-
-// handingOver reports whether this board has just begun to hand leadership over.
-func (s State) handingOver() bool { return !s.Handed.IsZero() && s.Now.Sub(s.Handed) < handOverWindow }
-
 // watchSeats tracks boards that come and go and, on the leader, since when each member is unseen (see memberSeen) or
 // silent. replace_after counts from those times.
 func (s State) watchSeats(prev State) State {

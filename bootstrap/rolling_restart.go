@@ -184,23 +184,6 @@ func releaseLock(s State, a Action) Action {
 	return a
 }
 
-// successor returns a healthy voter to transfer leadership to.
-func successor(s State) (Member, bool) {
-	for _, m := range s.Cluster.Members {
-		if canLead(s, m) {
-			return m, true
-		}
-	}
-	return Member{}, false
-}
-
-// canLead reports whether a member is another board's healthy voter.
-func canLead(s State, m Member) bool {
-	p := memberPeer(s, m.ID)
-	return !m.Learner && m.ID != s.Disk.Member && p != nil && p.Alive && p.Healthy &&
-		(s.Etcd.Progress == nil || progress(s, m.ID).Active)
-}
-
 // restarting names the boards with a pending restart.
 func restarting(s State) []string {
 	var names []string

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/pkg/v3/featuregate"
 	"go.etcd.io/etcd/pkg/v3/traceutil"
 	"go.etcd.io/etcd/server/v3/embed"
 
@@ -20,6 +21,20 @@ const (
 	startTries = 10
 	startPause = time.Second
 )
+
+// setCorruptionCheck switches on the periodic check. It runs at etcd's default CompactHashCheckTime, one minute.
+func setCorruptionCheck(e *embed.Config) error {
+	gate, ok := e.ServerFeatureGate.(featuregate.MutableFeatureGate)
+	if !ok {
+		return fmt.Errorf("feature gates are of type %T", e.ServerFeatureGate)
+	}
+	// Cards rot. The leader compares hashes after each compaction; off by default.
+	// InitialCorruptCheck, its companion for the start, stays off: it asks the
+	// peers between binding the peer port and serving it, so members that start
+	// together wait for each other until the requests time out. compare makes that
+	// check right after the start instead.
+	return gate.Set("CompactHashCheck=true")
+}
 
 // compare checks a restarted member's data against its peers', in place of the feature gate InitialCorruptCheck (etcd
 // v3.7.3 server/etcdserver/corrupt.go). That check ends a member that differs from any peer, so one corrupt member

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/client/pkg/v3/transport"
-	"go.etcd.io/etcd/pkg/v3/featuregate"
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.etcd.io/etcd/server/v3/storage"
 	"go.etcd.io/etcd/server/v3/storage/wal"
@@ -136,19 +135,6 @@ func settings(c Config, lg *zap.Logger) (*embed.Config, error) {
 		return nil, fmt.Errorf("set corruption check: %w", err)
 	}
 	return e, nil
-}
-
-func setCorruptionCheck(e *embed.Config) error {
-	gate, ok := e.ServerFeatureGate.(featuregate.MutableFeatureGate)
-	if !ok {
-		return fmt.Errorf("feature gates are of type %T", e.ServerFeatureGate)
-	}
-	// Cards rot. The leader compares hashes after each compaction; off by default.
-	// InitialCorruptCheck, its companion for the start, stays off: it asks the
-	// peers between binding the peer port and serving it, so members that start
-	// together wait for each other until the requests time out. compare makes that
-	// check right after the start instead.
-	return gate.Set("CompactHashCheck=true")
 }
 
 // quota is what etcd is told. Its own default value is avoided: for exactly that one it

@@ -18,6 +18,11 @@ import (
 // that etcd picks collide with this one as rarely as with each other.
 const lockLease clientv3.LeaseID = 0x6d75737465720001
 
+// RestartLockTTL is how long a board owns a lock that it does not release: the restart of a slow board, and 1.5 times
+// the longest election timeout that a profile allows. By then a board that has not returned counts as missing, which
+// blocks further restarts.
+const RestartLockTTL = 75 * time.Second
+
 // lockMargin is how much longer the lock lives than its owner's mark. It exceeds the time for which the mark's grant
 // can be in flight after the lock's, and the lock's revocation after the mark's. A request times out after 3 s.
 const lockMargin = 15 * time.Second

@@ -1,0 +1,32 @@
+package agent
+
+import (
+	"slices"
+
+	"muster/agent/applications"
+	"muster/agent/internal/peer"
+	"muster/agent/internal/supervisor"
+)
+
+// applyRevocations closes the connections of revoked certificates and shares the register with peers.
+func (f *fleet) applyRevocations(child *supervisor.Etcd) {
+	known, refused := f.issuer.Known()
+	child.CutRevoked(refused)
+	if f.peers.gossip != nil && !slices.Equal(known, f.agree.certificates) {
+		f.agree.certificates = known
+		peer.Offer(f.router, certificatesRecord, known)
+	}
+}
+
+const certificatesRecord peer.Record[applications.Register] = "certificates"
+
+// hearCertificates merges another board's register.
+func (a *Agent) hearCertificates(heard applications.Register) {
+	if len(heard) == 0 {
+		return
+	}
+	if err := a.fleet.issuer.Hear(heard); err != nil {
+		a.board.log.Error().Err(err).Msg("a revoked certificate may still be accepted here; it will be retried")
+	}
+	a.fleet.applyRevocations(a.etcd)
+}

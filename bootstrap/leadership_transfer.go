@@ -1,0 +1,52 @@
+package bootstrap
+
+import (
+	"cmp"
+	"fmt"
+)
+
+// successor returns a healthy voter to transfer leadership to.
+func successor(s State) (Member, bool) {
+	for _, m := range s.Cluster.Members {
+		if canLead(s, m) {
+			return m, true
+		}
+	}
+	return Member{}, false
+}
+
+// canLead reports whether a member is another board's healthy voter.
+func canLead(s State, m Member) bool {
+	p := memberPeer(s, m.ID)
+	return !m.Learner && m.ID != s.Disk.Member && p != nil && p.Alive && p.Healthy &&
+		(s.Etcd.Progress == nil || progress(s, m.ID).Active)
+}
+
+// handOver transfers leadership when a voter is overdue, no standby is visible, and this board may be cut off from
+// gossip: at least half of the responsive voters' boards are not seen. The target is one of those voters.
+func handOver(s State, m *Member) (Action, bool) {
+	there, hidden := 0, (*Member)(nil)
+	missed := 0
+	for i, o := range s.Cluster.Members {
+		p := memberPeer(s, o.ID)
+		switch {
+		case o.Learner || o.ID == s.Disk.Member || !progress(s, o.ID).Active:
+		case p != nil && p.Alive:
+			there++
+		default:
+			missed++
+			hidden = cmp.Or(hidden, &s.Cluster.Members[i])
+		}
+	}
+	if hidden == nil || missed < there ||
+		!s.handingOver() && !s.Handed.IsZero() && s.Now.Sub(s.Handed) < handOverInterval {
+		return Action{}, false
+	}
+	text, _ := missedVoter(s, m)
+	return Action{Do: Transfer, Row: SeatReplace, Target: hidden.ID, Members: s.Cluster.Members, Again: recheckInterval,
+		Why: fmt.Sprintf("%s, and this board sees no standby. Member %[2]s answers though its board is not "+
+			"seen: leadership goes to %[2]s, which may see more", text, nameOf(s, hidden))}, true
+}
+
+// handingOver reports whether this board has just begun to hand leadership over.
+func (s State) handingOver() bool { return !s.Handed.IsZero() && s.Now.Sub(s.Handed) < handOverWindow }
