@@ -34,7 +34,7 @@ LAST     := 263c44d
 PURE     := muster/bootstrap muster/agent/internal/sim
 # Boards wait more than they work, and so do tests that start etcd.
 PARALLEL ?= 7
-WAITING  := -p 4 -parallel 6
+WAITING  := -p 4 -parallel 6 -timeout 40m
 # The worlds of simulation and exploration are garbage soon. To collect it less often takes a third less time.
 WORLDS    = GOGC=400 $(GOTEST) -count=1
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2

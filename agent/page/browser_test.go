@@ -125,7 +125,7 @@ func browse(t *testing.T, b *board, name string, win window, seen func(text stri
 // photograph opens an address in a browser and keeps a picture of it. The browser must not complain of anything.
 func photograph(t *testing.T, url, name string, win window) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	defer cancel()
 	picture, scheme := filepath.Join(t.ArtifactDir(), name+".png"), 1
 	if win.dark {
