@@ -71,7 +71,7 @@ func Run(ctx context.Context, h Host, o Options) (err error) {
 
 // boardEnviron removes the variables that were meant for the demo process alone.
 func boardEnviron(environ []string) []string {
-	var all []string
+	all := []string{} // with nil, a child inherits everything
 	for _, v := range environ {
 		name, _, _ := strings.Cut(v, "=")
 		switch {
