@@ -20,7 +20,8 @@ type Probation struct {
 }
 
 const (
-	defaultProbation = 24 * time.Hour
+	// unsetProbation follows the gate of a version that knows no probation. The profile has the default.
+	unsetProbation = 24 * time.Hour
 	// maxProbation is root's own bound on what the agent asks for.
 	maxProbation = 7 * 24 * time.Hour
 	maxCrashes   = 3
@@ -40,7 +41,7 @@ const (
 
 // ProbationLength returns how long a package is on probation after this gate.
 func (g Gate) ProbationLength() time.Duration {
-	return min(max(cmp.Or(g.Probation, defaultProbation), 0), maxProbation)
+	return min(max(cmp.Or(g.Probation, unsetProbation), 0), maxProbation)
 }
 
 // Request returns what root repeats to the agent. Its attempt is not the upgrade's, so an older agent ignores it.
