@@ -131,11 +131,14 @@ func lostWrites(ctx context.Context, c *clientv3.Client, lease int64) map[string
 		"grant":     func() error { return failure(leases.LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: 60})) },
 		"revoke":    func() error { return failure(leases.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: lease})) },
 		"add role":  func() error { return failure(c.RoleAdd(ctx, "lost")) },
-		"add user":  func() error { return failure(c.UserAdd(ctx, "lost", "password")) },
 		"alarms":    func() error { return failure(pb.NewMaintenanceClient(conn).Alarm(ctx, &pb.AlarmRequest{})) },
 		"member":    func() error { return failure(c.MemberUpdate(ctx, 1, []string{"http://127.0.0.1:1"})) },
 		"lock":      func() error { return failure(locks.Lock(ctx, &v3lockpb.LockRequest{Name: lost, Lease: lease})) },
 		"unlock":    func() error { return failure(locks.Unlock(ctx, &v3lockpb.UnlockRequest{Key: lost})) },
+		// On a busy machine, hashing a password can outlast the election, and then the write is not lost.
+		"add user": func() error {
+			return failure(c.UserAddWithOptions(ctx, "lost", "", &clientv3.UserAddOptions{NoPassword: true}))
+		},
 		"campaign": func() error {
 			return failure(v3electionpb.NewElectionClient(conn).Campaign(ctx,
 				&v3electionpb.CampaignRequest{Name: lost, Lease: lease}))
