@@ -1,6 +1,7 @@
 package discovery
 
 import (
+	"context"
 	"io"
 	"net/netip"
 	"strings"
@@ -100,14 +101,21 @@ func TestVersionsThatDoNotAnswerCount(t *testing.T) {
 
 // After a rollback a board answers no more questions. memberlist alone stands in for the first release here.
 func TestBoardThatWentBackToAnOlderVersionIsSeen(t *testing.T) {
+	over, cancel := context.WithCancel(t.Context())
+	cancel()
+	t.Run("after a good-bye", func(t *testing.T) { goBack(t.Context(), t) })
+	t.Run("without one", func(t *testing.T) { goBack(over, t) })
+}
+
+func goBack(goodBye context.Context, t *testing.T) {
 	a := start(t, config(t, 1))
 	c := config(t, 2, a.config.Address)
 	b := start(t, c)
 	eventually(t, waitLimit, "a sees b", sees(a, 2))
-	if err := b.Close(t.Context()); err != nil {
+	if err := b.Close(goodBye); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, waitLimit, "b has left", func() bool { return !peer(t, a, 2).Alive })
+	eventually(t, waitLimit, "b is gone", func() bool { return !peer(t, a, 2).Alive && a.list.NumMembers() == 1 })
 
 	old := memberlist.DefaultLANConfig()
 	old.Name, old.BindAddr, old.BindPort = nodeName(boardID(2), c.self()), c.Address.String(), testPort
