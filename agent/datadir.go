@@ -65,6 +65,12 @@ func (b *board) inspect() {
 		b.disk.Why = err.Error()
 		return
 	}
+	if d.State == bootstrap.DiskMember && d.Log == (bootstrap.Mark{}) && !d.InUse &&
+		b.record.Intent.Do == bootstrap.IntentFound && !b.record.Born {
+		// The first start ended before etcd wrote the founders into its new log, so this member would know no voter.
+		// Without a term it has answered nobody, and the start can be repeated.
+		d = etcd.Data{State: bootstrap.DiskUnborn}
+	}
 	b.disk.Why, b.disk.Cluster, b.disk.Member, b.disk.Unlogged = d.Why, d.ClusterID, d.MemberID, d.Unlogged
 	b.disk.State, b.disk.Log, b.disk.Etcd = d.State, d.Log, d.Version
 	b.disk.History = d.History

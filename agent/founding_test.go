@@ -5,11 +5,16 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/server/v3/storage/wal"
+	"google.golang.org/protobuf/proto"
 
 	"muster/agent/control"
 	"muster/agent/internal/peer"
@@ -64,6 +69,36 @@ func TestFoundingIsFinishedByTheNextStart(t *testing.T) {
 			}
 		})
 	}
+}
+
+// etcd creates its log before it writes the founders into it. A member that starts from such a log knows no voter.
+func TestFoundingIsRepeatedAfterAnEmptyLog(t *testing.T) {
+	at, dir := loopback(t, 1)[0], t.TempDir()
+	first := openManual(t, dir, "one", at, loopbackProfile(t, 1, 1, at))
+	first.ensureFleet(first.ctx)
+	eventually(t, "etcd starts", func() bool { return first.step().Do == bootstrap.Start })
+	undo := block(t, first.board.dir, "board.json")
+	eventually(t, "etcd has a log", func() bool {
+		first.step()
+		return first.board.disk.Member != ""
+	})
+	plan, data := first.fleet.agree.machine.Chosen(), filepath.Join(first.board.dir.Path("etcd"), "member")
+	member, errID := strconv.ParseUint(first.board.disk.Member, 16, 64)
+	first.end()
+	undo()
+	ids, errIDs := proto.Marshal(&etcdserverpb.Metadata{NodeID: &member, ClusterID: new(plan.ClusterID())})
+	errRemove := os.RemoveAll(data)
+	log, err := wal.Create(nil, filepath.Join(data, "wal"), ids)
+	if err := errors.Join(errID, errIDs, errRemove, err); err != nil {
+		t.Fatal(err)
+	}
+	log.Close()
+
+	second := openManual(t, dir, "one", at, "")
+	eventually(t, "the planned cluster works", func() bool {
+		second.step()
+		return second.etcd.Ready() && second.board.disk.Cluster == clusterOf(plan)
+	})
 }
 
 // step runs one iteration after handling the child's reports.

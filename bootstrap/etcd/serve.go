@@ -256,6 +256,12 @@ func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *clientConn
 		time.Duration(e.Config().ElectionMs)*time.Millisecond); err != nil {
 		lg.Warn("peers that fall silent are noticed late", zap.Error(err))
 	}
+	// The agent never repeats a first start that was reported, so the log must have the founders by then.
+	for !haveLog && c.State == embed.ClusterStateFlagNew && savedUpTo() == 0 {
+		if h.verify(); !waited(ctx, e, time.After(2*time.Millisecond)) {
+			return attend(ctx, e, r, lg, nil, func() {})
+		}
+	}
 	list := listOf(e.Server)
 	if haveLog {
 		// It has begun to replay the log.
