@@ -65,10 +65,11 @@ func (b *board) inspect() {
 		b.disk.Why = err.Error()
 		return
 	}
-	if d.State == bootstrap.DiskMember && d.Log == (bootstrap.Mark{}) && !d.InUse &&
+	if d.State == bootstrap.DiskMember && d.Log == (bootstrap.Mark{}) && d.Version == "" && !d.InUse &&
 		b.record.Intent.Do == bootstrap.IntentFound && !b.record.Born {
 		// The first start ended before etcd wrote the founders into its new log, so this member would know no voter.
-		// Without a term it has answered nobody, and the start can be repeated.
+		// Without a term it has answered nobody, and the start can be repeated. A long log whose end is unknown has
+		// no mark either, but its database has the cluster's version.
 		d = etcd.Data{State: bootstrap.DiskUnborn}
 	}
 	b.disk.Why, b.disk.Cluster, b.disk.Member, b.disk.Unlogged = d.Why, d.ClusterID, d.MemberID, d.Unlogged
