@@ -46,6 +46,7 @@ type app struct {
 
 	global  globals
 	laptop  laptop
+	input   input
 	started bool // flags and arguments were understood; errors from here on are not about usage
 }
 
@@ -72,6 +73,7 @@ func newApp(environ []string, stdin io.Reader, stdout, stderr io.Writer) *app {
 // the exit code. It does not end the process; only etcdctl does, by itself.
 func (a *app) run(ctx context.Context, args []string) int {
 	root := a.newRoot()
+	a.input = input{}
 	defer a.laptop.close()
 	// To cobra nil means the arguments of the process.
 	root.SetArgs(append([]string{}, args...))

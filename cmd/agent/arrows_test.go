@@ -21,7 +21,8 @@ type arrow struct {
 // arrows are the packages of docs/dev/design.md, "Source layout".
 var arrows = map[string]arrow{
 	"cmd/agent": {module: []string{"agent", "agent/adopting", "agent/applications", "agent/control", "agent/doctor",
-		"agent/placing", "agent/snapshots", "agent/statedir", "bootstrap", "bootstrap/etcd", "cmd/agent/internal/demo",
+		"agent/placing", "agent/snapshots", "agent/statedir", "agent/wholefile", "bootstrap", "bootstrap/etcd",
+		"cmd/agent/internal/demo",
 		"cmd/agent/internal/exit", "cmd/agent/internal/handover", "cmd/agent/internal/output",
 		"cmd/agent/internal/poll", "cmd/agent/internal/remote", "cmd/agent/internal/rollouts/follower",
 		"cmd/agent/internal/rollouts/orders", "cmd/agent/internal/rollouts/reboot",

@@ -49,13 +49,15 @@ func (a *app) certIssueVerb() *cobra.Command {
 		Long: `With --for the certificate is for an application on this board that runs as that
 user. The files are in /var/lib/muster-certs/NAME, readable by the user's group,
 and the agent renews them. Needs root. With --out the files are written once,
-for another machine.
+for another machine. --out - writes them to standard output as a tar archive;
+the paths in its env are relative to the directory that you unpack it into.
 
 The files are ca.pem, cert.pem, key.pem, and env, which holds the cluster's
 endpoints: systemd reads env with EnvironmentFile=, a shell with ". env". A
 second run with --role replaces the roles of NAME; without --role they are kept.`,
 		Example: `  agent cert issue web --role app/:rw --role config/:r --for www-data
-  agent cert issue patroni --gateway --role /service/:rw --for postgres`,
+  agent cert issue patroni --gateway --role /service/:rw --for postgres
+  ssh pi-1 sudo agent cert issue laptop --role app/:r --out - | tar -x -C laptop`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.Name = args[0]
@@ -69,7 +71,7 @@ second run with --role replaces the roles of NAME; without --role they are kept.
 	flags.StringArrayVar(&o.roles, "role", nil,
 		"`PREFIX:rw`, :r or :w: access to the keys with this prefix (app/* means app/); may be repeated")
 	flags.StringVar(&o.account, "for", "", "the `USER` that runs the application on this board")
-	flags.StringVar(&o.Dir, "out", "", "`DIR` that the files are written to, for another machine")
+	flags.StringVar(&o.Dir, "out", "", "`DIR` that the files are written to, for another machine; - for a tar archive")
 	flags.IntVar(&o.Days, "days", 0, "with --out: days until the certificate expires (default: never)")
 	flags.BoolVar(&o.Gateway, "gateway", false, "for clients that speak JSON over HTTP, such as Patroni and APISIX")
 	return cmd
@@ -112,9 +114,11 @@ func parseGrant(role string) (control.Grant, error) {
 }
 
 func (a *app) issue(ctx context.Context, o certificateOrder) error {
-	made := false
+	made, stream, notes := false, o.Dir == standardStream, a.stdout
 	var err error
-	if o.Dir != "" {
+	if stream {
+		o.Dir, notes = ".", a.stderr
+	} else if o.Dir != "" {
 		if o.Dir, err = filepath.Abs(o.Dir); err != nil {
 			return err
 		}
@@ -132,17 +136,22 @@ func (a *app) issue(ctx context.Context, o certificateOrder) error {
 		}
 		return err
 	}
-	if o.Dir != "" {
-		if err := applications.PutOut(o.Dir, out.Files); err != nil {
-			return fmt.Errorf("%w; \"agent cert revoke %s\" takes the certificate back", err, o.Name)
-		}
-		fmt.Fprintf(a.stdout, "%s: the certificate is in %s\n", o.Name, quote.Text(out.Dir))
-	} else {
-		fmt.Fprintf(a.stdout, "%s: the certificate is in %s; the group of %s can read it, and this board renews it\n",
-			o.Name, quote.Text(out.Dir), o.account)
+	where := "is in " + quote.Text(out.Dir)
+	switch {
+	case stream:
+		where = "went to standard output; use its env from the directory that holds the files"
+		err = a.certificateToStdout(ctx, out.Files)
+	case o.Dir != "":
+		err = a.certificateToDir(o.Dir, out.Files)
+	default:
+		where += "; the group of " + o.account + " can read it, and this board renews it"
 	}
+	if err != nil {
+		return fmt.Errorf("%w; \"agent cert revoke %s\" takes the certificate back", err, o.Name)
+	}
+	fmt.Fprintf(notes, "%s: the certificate %s\n", o.Name, where)
 	if !out.Controlled {
-		fmt.Fprintln(a.stdout, "Access control is off: this certificate may read and write everything until "+
+		fmt.Fprintln(notes, "Access control is off: this certificate may read and write everything until "+
 			"\"agent access on\".")
 	}
 	return nil

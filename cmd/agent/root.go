@@ -59,6 +59,9 @@ up. A standby runs no etcd, and replaces a voter that fails.`,
 			if err := a.applyEnvironment(cmd.Root().PersistentFlags()); err != nil {
 				return err
 			}
+			if err := a.checkDashes(cmd, args); err != nil {
+				return err
+			}
 			a.started = true
 			return a.chooseFleet(cmd, args)
 		},

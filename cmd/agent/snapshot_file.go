@@ -16,9 +16,6 @@ import (
 	"muster/internal/regular"
 )
 
-// standardStream stands for standard input or output in the place of a file.
-const standardStream = "-"
-
 // openSnapshot opens a regular file, standard input, or a pipe that a shell has made, as for <(…) and /dev/stdin. A FIFO
 // is refused: nobody may ever write to it. Reads end with ctx.
 func (a *app) openSnapshot(ctx context.Context, path string) (io.ReadCloser, error) {
