@@ -45,7 +45,7 @@ ln -s agent "$stage/muster"
 for name in agent muster; do
 	for shell in bash zsh fish; do "$stage/$name" completion $shell >"$stage/$name.$shell"; done
 done
-for unit in muster.service muster-profile.service muster-quorum.service muster-quorum.target \
+for unit in muster.service muster-profile.service muster-hostname.service muster-quorum.service muster-quorum.target \
 	muster-reboot.service muster-reboot.timer muster-upgrade.service muster-upgrade.path; do
 	"$stage/agent" service print --bin /usr/bin/agent --unit "${unit%.service}" >"$stage/$unit"
 done

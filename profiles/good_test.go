@@ -185,6 +185,7 @@ never_vote: []
 founding: auto
 accept_data_loss: false
 owner_keys: []
+hostname: ""
 discovery:
   seeds: ["10.0.0.1:7946", "[::1]:7946"]
   mdns: true

@@ -73,6 +73,9 @@ accept_data_loss: false
 # Public keys whose signed orders may upgrade and reboot the boards; "agent owner new" makes one.
 owner_keys: []
 
+# With "lab-{id}", each board that has a stock host name such as raspberrypi gets its own, as in lab-3fa9c1.
+hostname: ""
+
 discovery:
   # Where another board may answer: addresses or names, with or without a port.
   # One that answers is enough. They are looked up again and again.

@@ -42,6 +42,8 @@ type Profile struct {
 	OwnerKeys []string // public keys in minisign's format
 	// RolloutChecks is rollout.checks. A list in Rollout would make that type incomparable.
 	RolloutChecks []string
+	// Hostname is the template that replaces a stock host name; see [ExpandHostname]. "": none.
+	Hostname string
 }
 
 // Founding says whether this board may take part in founding a cluster.

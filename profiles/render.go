@@ -32,6 +32,7 @@ func (p *Profile) YAML(reveal bool) []byte {
 	line("founding: %s", p.Founding)
 	line("accept_data_loss: %t", p.AcceptDataLoss)
 	line("owner_keys: %s", yamlList(p.OwnerKeys))
+	line("hostname: %q", p.Hostname)
 	line("discovery:")
 	line("  seeds: %s", yamlSeeds(p.Discovery.Seeds))
 	line("  mdns: %t", p.Discovery.MDNS)

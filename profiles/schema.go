@@ -94,6 +94,11 @@ func schema() []key {
 			help: "The public keys whose signed orders may upgrade and reboot this board. `agent owner new` makes " +
 				"one. Without a key the board follows no such order.",
 			list: true, accepted: "a public key of minisign, which begins with RW; 8 at most", set: addOwnerKey},
+		{name: "hostname", kind: "name",
+			help: "A host name for each board that has its image's, such as `raspberrypi`. `{id}` stands for the " +
+				"first six digits of the board ID, so a re-flashed board gets its name back. Root applies it at " +
+				"`agent join` and at each boot. A name that you chose stays.",
+			accepted: `a name with {id} as in "lab-{id}", or "" for none`, set: setHostname},
 		{name: "discovery", keys: []key{
 			{name: "seeds", kind: "list",
 				help: "Addresses or host names of other boards. One that answers is enough. Names are resolved " +

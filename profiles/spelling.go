@@ -56,8 +56,10 @@ func (k *key) spell(text string) (string, error) {
 		return spellListen(word, defaults().Page.Port())
 	case k.name == "local_endpoint":
 		return spellListen(word, defaults().Etcd.LocalEndpoint.Port())
-	case k.name == "to" && spelling.None(text):
+	case (k.name == "to" || k.name == "hostname") && spelling.None(text):
 		return "", nil
+	case k.name == "hostname":
+		return word, nil
 	case k.kind == "network":
 		return spellNetwork(text)
 	case k.name == "seeds", k.name == "names":

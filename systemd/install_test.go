@@ -18,7 +18,8 @@ const (
 	quorumMade  = "enable muster-quorum.target\ndaemon-reload\nenable muster-quorum.service\ndaemon-reload\n"
 	rebootMade  = "enable muster-reboot.service\ndaemon-reload\nenable muster-reboot.timer\ndaemon-reload\n"
 	ordersMade  = "enable muster-upgrade.service\ndaemon-reload\nenable muster-upgrade.path\ndaemon-reload\n"
-	unitsMade   = quorumMade + rebootMade + ordersMade +
+	nameMade    = "enable muster-hostname.service\ndaemon-reload\n"
+	unitsMade   = quorumMade + rebootMade + ordersMade + nameMade +
 		"enable muster-profile.service\ndaemon-reload\nenable muster.service\ndaemon-reload\n"
 )
 
@@ -37,7 +38,8 @@ func texts(t *testing.T) (agent, profile string) {
 // withOtherUnits puts all units but the agent's and the profile's on a host, as an installation did.
 func (h *host) withOtherUnits(t *testing.T) *host {
 	t.Helper()
-	for _, unit := range []string{QuorumUnit, QuorumTarget, RebootUnit, RebootTimer, UpgradeUnit, UpgradePath} {
+	for _, unit := range []string{QuorumUnit, QuorumTarget, RebootUnit, RebootTimer, UpgradeUnit, UpgradePath,
+		HostnameUnit} {
 		text, err := Text(unit, testBin)
 		if err != nil {
 			t.Fatal(err)
@@ -60,7 +62,8 @@ func TestInstall(t *testing.T) {
 	if got := h.read(t, ownProfile); got != profile {
 		t.Errorf("%s is not the text:\n%s", ownProfile, got)
 	}
-	for _, unit := range []string{QuorumUnit, QuorumTarget, RebootUnit, RebootTimer, UpgradeUnit, UpgradePath} {
+	for _, unit := range []string{QuorumUnit, QuorumTarget, RebootUnit, RebootTimer, UpgradeUnit, UpgradePath,
+		HostnameUnit} {
 		if want, err := Text(unit, testBin); err != nil || h.read(t, "root"+ownPath(unit)) != want {
 			t.Errorf("%s is not the text: %v", unit, err)
 		}
@@ -87,7 +90,8 @@ func TestInstall(t *testing.T) {
 		t.Errorf("uninstall: %+v", o)
 	}
 	want := "stop muster.service\ndisable muster.service\ndaemon-reload\nstop muster-profile.service\ndisable " +
-		"muster-profile.service\ndaemon-reload\ndisable muster-upgrade.path\ndaemon-reload\n" +
+		"muster-profile.service\ndaemon-reload\nstop muster-hostname.service\ndisable muster-hostname.service\n" +
+		"daemon-reload\ndisable muster-upgrade.path\ndaemon-reload\n" +
 		"stop muster-upgrade.service\ndisable muster-upgrade.service\ndaemon-reload\n" +
 		"disable muster-reboot.timer\ndaemon-reload\n" +
 		"stop muster-reboot.service\ndisable muster-reboot.service\ndaemon-reload\n" +
@@ -167,8 +171,8 @@ func TestInstallAddsNewUnits(t *testing.T) {
 	if o := h.do(t, "install", testBin); o != (outcome{Changed: true}) {
 		t.Errorf("%+v", o)
 	}
-	if got := h.log(t) + "\n"; got != accountMade+quorumMade+rebootMade+ordersMade {
-		t.Errorf("calls\n%s\nwant\n%s", got, accountMade+quorumMade+rebootMade+ordersMade)
+	if got := h.log(t) + "\n"; got != accountMade+quorumMade+rebootMade+ordersMade+nameMade {
+		t.Errorf("calls\n%s\nwant\n%s", got, accountMade+quorumMade+rebootMade+ordersMade+nameMade)
 	}
 }
 

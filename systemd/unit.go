@@ -11,6 +11,7 @@ import (
 const (
 	Unit         = "muster"               // the agent
 	ProfileUnit  = "muster-profile"       // takes a profile from the boot partition before the agent starts
+	HostnameUnit = "muster-hostname"      // sets the host name before the agent starts
 	QuorumUnit   = "muster-quorum"        // waits until the cluster can be written to
 	QuorumTarget = "muster-quorum.target" // what programs that need the cluster are ordered after
 	RebootUnit   = "muster-reboot"        // reboots the board in its turn, if that is required and allowed
@@ -21,14 +22,15 @@ const (
 
 // Units are all of them in the order in which they are installed; they are removed the other way round. The agent's is
 // last: it pulls others in.
-var Units = []string{QuorumTarget, QuorumUnit, RebootUnit, RebootTimer, UpgradeUnit, UpgradePath, ProfileUnit, Unit}
+var Units = []string{QuorumTarget, QuorumUnit, RebootUnit, RebootTimer, UpgradeUnit, UpgradePath, HostnameUnit,
+	ProfileUnit, Unit}
 
 // binMark stands in a unit's text for the path of the binary, which is the only
 // thing in it that differs between hosts.
 const binMark = "@BIN@"
 
 var (
-	//go:embed muster.service muster-profile.service muster-quorum.service muster-quorum.target
+	//go:embed muster.service muster-hostname.service muster-profile.service muster-quorum.service muster-quorum.target
 	//go:embed muster-reboot.service muster-reboot.timer muster-upgrade.service muster-upgrade.path
 	unitTexts embed.FS
 	//go:embed muster.sysusers

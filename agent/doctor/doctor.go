@@ -93,7 +93,8 @@ func namesakes(r control.Reports) []Finding {
 	for _, host := range slices.Sorted(maps.Keys(by)) {
 		if len(by[host]) > 1 && host != "" {
 			all = append(all, finding("name", Weak, by[host], fmt.Sprintf("%s have one host name, %s",
-				join(by[host]), host), "on one of them:  hostnamectl set-hostname NAME"))
+				join(by[host]), host), "on all but one of them:  agent hostname NAME",
+				"`hostname: lab-{id}` in the profile names all boards that have a stock name"))
 		}
 	}
 	return all

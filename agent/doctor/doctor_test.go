@@ -94,7 +94,8 @@ func TestExamine(t *testing.T) {
 			"unless it was expelled on purpose, copy the fleet's present profile there as FILE | " +
 			"on that board:  agent join --profile FILE --instead"}},
 		{"two boards of one name", func(r *control.Reports) { r.Boards[0].Host, r.Boards[2].Host = "pi", "pi" }, Weak,
-			[]string{"pi-1 and pi-3 have one host name, pi | on one of them:  hostnamectl set-hostname NAME"}},
+			[]string{"pi-1 and pi-3 have one host name, pi | on all but one of them:  agent hostname NAME | " +
+				"`hostname: lab-{id}` in the profile names all boards that have a stock name"}},
 		{"little room", func(r *control.Reports) { r.Boards[0].Room = new(int64(100 << 20)) }, Weak,
 			[]string{"pi-1 has 100 MiB left on its disk | make room there: etcd stops where its disk is full"}},
 	} {

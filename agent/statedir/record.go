@@ -104,6 +104,9 @@ func FleetOf(path string) (*profiles.Fleet, error) {
 	return b.Fleet, err
 }
 
+// RecordOf reads the board.json of a state directory; the zero Record if there is none. It needs no lock.
+func RecordOf(path string) (Record, error) { return readOptional[Record](path, boardFile) }
+
 // NewLife draws the ID of a life: 16 hex digits.
 func NewLife() string {
 	b := make([]byte, 8)

@@ -129,6 +129,7 @@ var completed = map[hinted][]string{
 	{"agent adopt --profile %s --yes%s", "cmd/agent/internal/handover/adopt.go"}: {"agent adopt --profile FILE --yes"},
 	{"agent adopt --undo --yes%s", "cmd/agent/internal/handover/adopt.go"}:       {"agent adopt --undo --yes"},
 	{"sudo agent adopt %s", "cmd/agent/adopt.go"}:                                {"agent adopt --profile FILE"},
+	{"sudo agent hostname %s", "cmd/agent/hostname.go"}:                          {"agent hostname NAME"},
 	{"sudo agent join %s", "cmd/agent/join.go"}:                                  {"agent join --profile FILE"},
 	{"sudo agent service %s", "cmd/agent/service.go"}:                            {"agent service start"},
 	{"systemctl unmask %s", "systemd/unitfile.go"}:                               {"systemctl unmask muster"},

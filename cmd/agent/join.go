@@ -152,6 +152,11 @@ func (a *app) join(ctx context.Context, o joinOptions) error {
 			return err
 		}
 	}
+	if p.Hostname != "" {
+		if err := a.nameHost(ctx, ""); err != nil { // the cluster works under any name
+			fmt.Fprintln(a.stderr, "agent: warning: "+output.OneLine(err.Error()))
+		}
+	}
 	if p, err = statedir.InForce(a.global.stateDir, p); err != nil {
 		return err
 	}

@@ -74,6 +74,8 @@ func newTestApp(t *testing.T) *testApp {
 	}
 	a.etcdctl = func(_, args []string) { t.Errorf("etcdctl was started: %q", args) }
 	a.service = hostService{
+		etc:          t.TempDir(),
+		rename:       func(context.Context, string) error { return nil },
 		isRoot:       func() bool { return true },
 		runnable:     func(string) error { return nil },
 		installed:    func(context.Context) (bool, error) { return false, nil },

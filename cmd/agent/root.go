@@ -99,7 +99,7 @@ up. A standby runs no etcd, and replaces a voter that fails.`,
 		a.leaveVerb(), a.forgetVerb(), a.yieldVerb(), a.claimVerb(), a.ejectVerb(),
 		a.envVerb(), a.waitVerb(), a.etcdctlVerb(), a.deleteVerb(),
 		a.certVerb(), a.accessVerb(), a.rotateVerb(), a.expelVerb(),
-		a.serviceVerb(), a.runVerb(), a.versionVerb(), a.completionVerb(), a.manVerb(), a.etcdVerb(),
+		a.serviceVerb(), a.hostnameVerb(), a.runVerb(), a.versionVerb(), a.completionVerb(), a.manVerb(), a.etcdVerb(),
 	)
 	a.addLaptopFlags(root)
 	acceptSpellings(root)

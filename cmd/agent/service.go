@@ -29,6 +29,8 @@ type hostService struct {
 	serves               func(ctx context.Context, socket string) (bool, error)
 	state                func(context.Context) (systemd.State, error)
 	underJournal         func() bool
+	rename               func(ctx context.Context, name string) error
+	etc                  string // /etc
 }
 
 func newHostService() hostService {
@@ -39,6 +41,7 @@ func newHostService() hostService {
 		start: systemd.Start, stop: systemd.Stop, restart: systemd.Restart,
 		enable: systemd.Enable, disable: systemd.Disable, enableStart: systemd.EnableAndStart,
 		serves: systemd.Serves, state: systemd.Read, underJournal: systemd.UnderJournal,
+		rename: systemd.SetHostname, etc: "/etc",
 	}
 }
 
@@ -192,7 +195,8 @@ func (a *app) servicePrintVerb() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&bin, "bin", "", "`PATH` of the binary (default: this binary)")
 	cmd.Flags().Var(oneOf(&unit, systemd.Units...), "unit", "muster; muster-profile, which takes a profile from the "+
-		"boot partition; muster-quorum and muster-quorum.target, after which programs that need the cluster start; "+
+		"boot partition; muster-hostname, which sets the host name; "+
+		"muster-quorum and muster-quorum.target, after which programs that need the cluster start; "+
 		"muster-reboot and muster-reboot.timer, for automatic reboots; muster-upgrade and muster-upgrade.path, for "+
 		"signed orders")
 	return cmd

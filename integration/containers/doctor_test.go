@@ -48,7 +48,7 @@ func followDoctor(t *testing.T, all []*Board) {
 	await(t, "the standby is back", all, outside.Settled(3, len(all)-3))
 	awaitHint(leader, start, false)
 
-	const rename = "hostnamectl set-hostname NAME"
+	const rename = "agent hostname NAME"
 	must(t, standby, "hostname", leader.Hostname())
 	awaitHint(leader, rename, true)
 	must(t, standby, "sh", "-c", strings.Replace(rename, "NAME", standby.Hostname(), 1))
@@ -113,7 +113,7 @@ var hintRuns = []hintRun{
 		before: "bash -c 'exec 3<>/dev/tcp/127.0.0.1/2379; sleep 60 >/dev/null 2>&1 &'"},
 	{hint: "ip -brief address", says: "eth0"},
 	{hint: "ping -c 3 -M do -s 1472 ADDRESS", with: "127.0.0.1", says: "3 received"},
-	{hint: "hostnamectl set-hostname NAME", with: "board1", before: "hostname other", after: "hostname | grep board1"},
+	{hint: "agent hostname NAME", with: "board1", before: "hostname other", after: "hostname | grep board1"},
 	{hint: "chgrp _muster %s; chmod g+r %s", with: "/srv/file", before: "install -m 0600 /dev/null /srv/file",
 		after: "runuser --user _muster cat /srv/file"},
 	{hint: "chown root %s", with: "/srv/file", before: "chown nobody /srv/file", after: "test -O /srv/file"},

@@ -29,6 +29,8 @@ func ScopeOf(key string) (scope Scope, why string) {
 		return Fixed, "boards with the old and the new value could not talk to each other"
 	case "owner_keys":
 		return Fixed, "only root on a board decides whom that board trusts"
+	case "hostname":
+		return PerBoard, "only root on a board names that board"
 	case "founding", "accept_data_loss", "network.cidr", "network.interface":
 		return PerBoard, "it describes one board"
 	}

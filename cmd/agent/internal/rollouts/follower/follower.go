@@ -11,7 +11,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -21,7 +20,6 @@ import (
 	"muster/cmd/agent/internal/poll"
 	"muster/internal/format"
 	"muster/internal/signed"
-	"muster/profiles"
 )
 
 const (
@@ -80,7 +78,7 @@ func (f Follower) watch(ctx context.Context, id string, cancel func()) {
 }
 
 func (f Follower) follow(ctx context.Context, q signed.Request, record signed.Record) error {
-	p, err := f.profile()
+	p, err := placing.ForRoot(f.ConfigDir, "owner_keys")
 	if err != nil {
 		return err
 	}
@@ -183,35 +181,6 @@ func openBelow(dir string, names ...string) (*os.File, error) {
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
 	return f, nil
-}
-
-// profile reads the installed profile, which nobody but root may be able to change. The agent's remembered profile and
-// the fleet's editions are not root's, and never count.
-func (f Follower) profile() (*profiles.Profile, error) {
-	path := placing.ProfilePath(f.ConfigDir)
-	target, err := filepath.EvalSymlinks(path)
-	if err != nil {
-		return nil, fmt.Errorf("%w; `agent join --profile FILE` puts the profile in place", err)
-	}
-	for _, name := range []string{f.ConfigDir, filepath.Dir(target), target} {
-		info, err := os.Stat(name)
-		if err != nil {
-			return nil, err
-		}
-		if int(info.Sys().(*syscall.Stat_t).Uid) != os.Geteuid() || info.Mode()&0o022 != 0 {
-			return nil, fmt.Errorf("others than root can change %s, so `owner_keys` does not count; run "+
-				"`chown root %[1]s` and `chmod go-w %[1]s`", name)
-		}
-	}
-	text, err := profiles.Read(target)
-	if err != nil {
-		return nil, err
-	}
-	p, _, err := profiles.ParseKnown(path, text)
-	if err != nil {
-		return nil, fmt.Errorf("%s cannot be used; `agent profile check %[1]s` says why", path)
-	}
-	return p, nil
 }
 
 // makeDir makes root's directory. The agent may pass through both levels to the record, and can list neither.

@@ -1,0 +1,145 @@
+package hostname
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"muster/agent/placing"
+	"muster/agent/wholefile"
+	"muster/profiles"
+)
+
+// The package's postrm removes this file.
+const (
+	cloudFile = "cloud/cloud.cfg.d/99-muster-hostname.cfg"
+	cloudText = "# Muster has named this board. \"agent hostname NAME\" renames it.\npreserve_hostname: true\n"
+)
+
+// Host is the machine that gets a name.
+type Host struct {
+	Etc       string // /etc
+	ConfigDir string
+	BoardID   func() (string, error)
+	Running   func() (string, error) // the kernel's name
+	Rename    func(ctx context.Context, name string) error
+}
+
+// Apply sets the chosen name. Without one it replaces a stock name, or one that it gave before, according to the
+// earlier choice or the profile. It returns the name if that has changed.
+func (h Host) Apply(ctx context.Context, chosen string) (renamed string, err error) {
+	var r record
+	err = wholefile.ReadSealed(h.recordPath(), &r)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && chosen == "" {
+		return "", err
+	}
+	r.Chosen = cmp.Or(chosen, r.Chosen)
+	template := r.Chosen
+	if template == "" {
+		if template, err = h.template(); err != nil || template == "" && len(r.Names) == 0 {
+			return "", err
+		}
+	}
+	running, errRunning := h.Running()
+	static, errStatic := h.read("hostname")
+	armbian, errArmbian := h.read("armbian-release")
+	if err := errors.Join(errRunning, errStatic, errArmbian); err != nil {
+		return "", err
+	}
+	present := append(words(static), running)
+	if chosen == "" && (template == "" || r.owners(present, armbian) != "") {
+		if len(r.Names) == 0 {
+			return "", nil
+		}
+		return "", h.resolve(running) // cloud-init lists only its own name
+	}
+	id, err := h.BoardID()
+	if err != nil {
+		return "", err
+	}
+	name, err := profiles.ExpandHostname(template, id)
+	if err != nil {
+		return "", err
+	}
+	if name != running {
+		renamed = name
+	}
+	if chosen == "" && slices.Equal(r.Names, []string{name}) {
+		return renamed, h.set(ctx, name, running)
+	}
+	// After a power cut between these steps, the next boot finds only names that it may replace.
+	if err := h.keep(record{append(present, name), r.Chosen}); err != nil {
+		return "", err
+	}
+	if err := h.set(ctx, name, running); err != nil {
+		return "", err
+	}
+	return renamed, h.keep(record{[]string{name}, r.Chosen})
+}
+
+// template returns the profile's hostname. Faults of a profile without that key are for the agent to report.
+func (h Host) template() (string, error) {
+	if text, _ := profiles.Read(placing.ProfilePath(h.ConfigDir)); profiles.KeyLines(text)["hostname"] == 0 {
+		return "", nil
+	}
+	p, err := placing.ForRoot(h.ConfigDir, "hostname")
+	if err != nil {
+		return "", err
+	}
+	return p.Hostname, nil
+}
+
+func (h Host) set(ctx context.Context, name, running string) error {
+	if wholefile.Exists(filepath.Join(h.Etc, filepath.Dir(cloudFile))) {
+		if err := h.write(cloudFile, cloudText); err != nil {
+			return err
+		}
+	}
+	if err := h.resolve(name); err != nil {
+		return err
+	}
+	if name != running {
+		if err := h.Rename(ctx, name); err != nil {
+			return err
+		}
+	}
+	return h.write("hostname", name+"\n")
+}
+
+func (h Host) resolve(name string) error {
+	hosts, err := h.read("hosts")
+	if err != nil {
+		return err
+	}
+	return h.write("hosts", withName(hosts, name))
+}
+
+func (h Host) recordPath() string { return filepath.Join(h.ConfigDir, "hostname.json") }
+
+func (h Host) keep(r record) error {
+	return wholefile.WriteSealed(wholefile.Private(), h.recordPath(), r)
+}
+
+// read returns "" for a missing file.
+func (h Host) read(name string) (string, error) {
+	text, err := os.ReadFile(filepath.Join(h.Etc, name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	return string(text), err
+}
+
+func (h Host) write(name, text string) error {
+	if old, err := h.read(name); err != nil || old == text {
+		return err
+	}
+	path := filepath.Join(h.Etc, name)
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target
+	}
+	return wholefile.Write(path, []byte(text), 0o644)
+}

@@ -1,0 +1,64 @@
+// Package hostname gives a board its host name, as root: from the profile's template, or one that the owner chooses.
+//
+// cloud-init restores its own name at each boot unless a file in cloud.cfg.d forbids that. The owner's user-data
+// overrides that file, and with manage_etc_hosts it also rewrites /etc/hosts. So muster-hostname.service repeats the
+// work at each boot, and writes only what differs.
+package hostname
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// record is hostname.json. It tells Muster's names from those that the owner has set by other means.
+type record struct {
+	// Names may be replaced: the one that Muster gave and, until a change is complete, those before it.
+	Names []string `json:"names"`
+	// Chosen is the argument of `agent hostname`. It overrides the profile's template.
+	Chosen string `json:"chosen"`
+}
+
+// owners returns the first of the present names that is neither an image's nor Muster's, or "".
+func (r record) owners(present []string, armbianRelease string) string {
+	for _, name := range present {
+		if !isStock(name, armbianRelease) && !slices.Contains(r.Names, name) {
+			return name
+		}
+	}
+	return ""
+}
+
+// isStock reports whether an image comes with this name. Debian's images for the Pi have their date in it, and Armbian
+// uses the name of the board.
+func isStock(name, armbianRelease string) bool {
+	const stock = `(?i)^(|\(none\)|localhost(\.localdomain)?|raspberrypi|ubuntu|debian|dietpi|armbian|rpi\d?-20\d{6})$`
+	for line := range strings.Lines(armbianRelease) {
+		if board, ok := strings.CutPrefix(line, "BOARD="); ok && strings.EqualFold(strings.Trim(board, "\"'\n"), name) {
+			return true
+		}
+	}
+	return regexp.MustCompile(stock).MatchString(name)
+}
+
+// words returns the words of a file without its comments.
+func words(text string) (all []string) {
+	for line := range strings.Lines(text) {
+		line, _, _ = strings.Cut(line, "#")
+		all = append(all, strings.Fields(line)...)
+	}
+	return all
+}
+
+// withName returns a hosts(5) file in which name resolves. Only Muster's own line changes. It comes first, because the
+// first line of an address answers reverse lookups.
+func withName(hosts, name string) string {
+	const mark = " # set by Muster"
+	others := strings.Join(slices.DeleteFunc(slices.Collect(strings.Lines(hosts)), func(line string) bool {
+		return strings.HasSuffix(strings.TrimSpace(line), mark)
+	}), "")
+	if slices.Contains(words(others), name) {
+		return others
+	}
+	return "127.0.1.1 " + name + mark + "\n" + others
+}
