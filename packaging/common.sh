@@ -17,5 +17,7 @@ export DEB_VERSION COMMIT SOURCE_DATE_EPOCH
 unset GOOS GOARCH GOEXPERIMENT
 export CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false' GOAMD64=v1 GOARM64=v8.0 GOARM=6
 build() { # GOARCH FILE
-	GOARCH=$1 go build -ldflags "-s -w -buildid= -X main.version=$DEB_VERSION -X main.commit=$COMMIT" -o "$2" ./cmd/agent
+	# Go derives LC_UUID from the build ID, and macOS needs it to grant access to the local network (golang/go#68678).
+	if [ "${GOOS:-}" = darwin ]; then buildid=; else buildid=-buildid=; fi
+	GOARCH=$1 go build -ldflags "-s -w $buildid -X main.version=$DEB_VERSION -X main.commit=$COMMIT" -o "$2" ./cmd/agent
 }

@@ -69,6 +69,10 @@ func TestRelease(t *testing.T) {
 	if !strings.EqualFold(program.Cpu.String(), "cpu"+runtime.GOARCH) {
 		t.Errorf("the program for macOS is for %v", program.Cpu)
 	}
+	const lcUUID = 0x1b // mach-o/loader.h
+	if !slices.ContainsFunc(program.Loads, func(l macho.Load) bool { return program.ByteOrder.Uint32(l.Raw()) == lcUUID }) {
+		t.Error("the program for macOS has no LC_UUID, so it cannot be allowed to use the local network")
+	}
 	for _, folder := range []string{linux, macos} {
 		if !strings.Contains(read(t, filepath.Join(opened, folder, "copyright")), "go.etcd.io/etcd/") ||
 			!exists(filepath.Join(opened, folder, "LICENSE")) {

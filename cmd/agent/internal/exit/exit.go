@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"runtime"
 
 	"muster/agent"
 	"muster/agent/control"
@@ -152,7 +153,11 @@ func RemoteHint(err error) string {
 	case errors.Is(err, remote.ErrOlder):
 		return `upgrade that board, name another with --board, or use "ssh BOARD agent status"`
 	case errors.As(err, new(*remote.NotFoundError)):
-		return "name a board that is on with --board ADDRESS; firewalls must let TCP reach its gossip port"
+		hint := "name a board that is on with --board ADDRESS; firewalls must let TCP reach its gossip port"
+		if runtime.GOOS == "darwin" {
+			hint += ", and macOS must allow it in System Settings > Privacy & Security > Local Network"
+		}
+		return hint
 	}
 	return ""
 }

@@ -210,7 +210,7 @@ func (c *Command) followGuard(ctx context.Context, wanted string) error {
 }
 
 func (c *Command) verdict(n Note, wanted string) error {
-	const logs = "`journalctl -u muster -u " + Unit + "` shows what happened"
+	const logs = "`journalctl -u muster -u " + Unit + "` shows what happened, unless a reboot has emptied the journal"
 	switch change := n.Attempt.Change; n.Step {
 	case Passed:
 		c.say(n.String())
