@@ -70,7 +70,8 @@ func TestRelease(t *testing.T) {
 		t.Errorf("the program for macOS is for %v", program.Cpu)
 	}
 	const lcUUID = 0x1b // mach-o/loader.h
-	if !slices.ContainsFunc(program.Loads, func(l macho.Load) bool { return program.ByteOrder.Uint32(l.Raw()) == lcUUID }) {
+	isUUID := func(l macho.Load) bool { return program.ByteOrder.Uint32(l.Raw()) == lcUUID }
+	if !slices.ContainsFunc(program.Loads, isUUID) {
 		t.Error("the program for macOS has no LC_UUID, so it cannot be allowed to use the local network")
 	}
 	for _, folder := range []string{linux, macos} {

@@ -60,19 +60,28 @@ func placeClean(configDir, stateDir, file string, data []byte) (changed bool, er
 // off or expelled during a secret rotation and cannot catch up by itself. The board keeps its data, and learns from the
 // other boards whether that data is still usable.
 func Instead(configDir, stateDir, file string) (changed bool, err error) {
-	changed, err = FromFile(configDir, stateDir, file)
+	data, err := profiles.Read(file)
+	if err != nil {
+		return false, err
+	}
+	return FromText(configDir, stateDir, file, data, true)
+}
+
+// FromText is FromFile, or Instead, for a profile that has been read. file is as for profiles.Parse.
+func FromText(configDir, stateDir, file string, data []byte, instead bool) (changed bool, err error) {
+	changed, err = placeClean(configDir, stateDir, file, data)
 	var foreign *ForeignFleetError
-	if !errors.As(err, &foreign) || foreign.Has.Cluster != foreign.Wants.Cluster {
+	if !instead || !errors.As(err, &foreign) || foreign.Has.Cluster != foreign.Wants.Cluster {
 		return changed, err
 	}
-	p, err := profiles.Load(file)
+	p, err := profiles.Parse(file, data)
 	if err != nil {
 		return false, err
 	}
 	if err := statedir.BringSecret(stateDir, foreign.Has, p, serviceReader()); err != nil {
 		return false, fmt.Errorf("place profile: %w", err)
 	}
-	return FromFile(configDir, stateDir, file)
+	return placeClean(configDir, stateDir, file, data)
 }
 
 // Renew writes the fleet's current secret into the installed profile, which removes the previous secret from the card.

@@ -89,6 +89,11 @@ func (a *app) run(ctx context.Context, args []string) int {
 		err = errNoBoard(what)
 	}
 	f := asFailure(what, err, a.started)
+	if errors.Is(err, control.ErrNoAgent) {
+		if hint := a.laptopHint(what); hint != "" {
+			f.Hint += "; " + hint
+		}
+	}
 	f.Print(a.stderr)
 	return f.Code
 }

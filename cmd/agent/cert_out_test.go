@@ -7,13 +7,14 @@ import (
 	"strings"
 	"testing"
 
+	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 )
 
 func issuingApp(t *testing.T) (*testApp, *fakeIssuer) {
 	t.Chdir(t.TempDir())
 	a, f := newTestApp(t), &fakeIssuer{}
-	serveFake(t, a.runDir, &fakeAgent{Issuer: f})
+	serveFake(t, a.runDir, &fakeAgent{Issuer: f, status: []control.Status{noProfile()}})
 	return a, f
 }
 

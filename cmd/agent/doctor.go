@@ -85,6 +85,9 @@ func (a *app) withoutAgent(err error) []doctor.Finding {
 	if errors.Is(err, fs.ErrPermission) {
 		found[0].Text, found[0].Help = "you may not ask the agent of this board", []string{"sudo agent doctor"}
 	}
+	if hint := a.laptopHint("doctor"); hint != "" {
+		found[0].Help = append(found[0].Help, hint)
+	}
 	path := placing.ProfilePath(a.global.configDir)
 	switch e, err := placing.InEffect(path, a.global.stateDir); {
 	case errors.Is(err, fs.ErrNotExist):

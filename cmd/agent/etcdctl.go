@@ -31,6 +31,8 @@ flags of the agent go before the word etcdctl.`,
 		// Every flag behind the verb is etcdctl's. Ours stand before it.
 		DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			// Only etcdctl knows which of these words is the file. If it fails, it ends the process.
+			defer a.forCaller(afterSnapshotSave(args)...)()
 			if a.laptop.fleet != nil {
 				return a.remoteEtcdctl(cmd.Context(), args)
 			}
@@ -70,10 +72,18 @@ func (a *app) remoteEtcdctl(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	if i := slices.Index(args, "snapshot"); i >= 0 && slices.Index(args, "save") == i+1 && len(access.Endpoints) > 1 {
+	if afterSnapshotSave(args) != nil && len(access.Endpoints) > 1 {
 		access.Endpoints = access.Endpoints[:1] // etcdctl refuses several
 	}
 	a.etcdctl(etcd.CtlEnv(strings.Join(access.Endpoints, ","), access.CA, access.Cert, access.Key, args), args)
+	return nil
+}
+
+// afterSnapshotSave returns the arguments that follow etcdctl's "snapshot save"; nil for another verb.
+func afterSnapshotSave(args []string) []string {
+	if i := slices.Index(args, "snapshot"); i >= 0 && slices.Index(args, "save") == i+1 {
+		return args[i+2:]
+	}
 	return nil
 }
 

@@ -21,10 +21,51 @@ type dash struct {
 	refusal    string // why no stream will do; "" if one does
 }
 
+var (
+	dashText      = dash{}
+	dashSnapshot  = dash{noTerminal: "a snapshot is binary"}
+	dashDirectory = dash{refusal: "it names a directory"}
+	dashPackage   = dash{refusal: "a package is read more than once"}
+)
+
 // dashes lists every argument ("VERB") and flag ("VERB --FLAG", or "--FLAG" for all verbs) that names a file or a
 // directory. TestDashes_CoverAllVerbs finds those that are missing.
 var dashes = map[string]dash{
-	"cert issue --out": {writes: true, noTerminal: "the archive holds a private key"},
+	"--config-dir":        dashDirectory,
+	"--passphrase-file":   dashText,
+	"--profile":           dashText,
+	"--run-dir":           dashDirectory,
+	"--state-dir":         dashDirectory,
+	"adopt --data-dir":    dashDirectory,
+	"adopt --profile":     {refusal: "an interrupted adoption goes on with the same file"},
+	"adopt --snapshot":    {refusal: "the snapshot must be on a disk before the adoption begins"},
+	"cert issue --out":    {writes: true, noTerminal: "the archive holds a private key"},
+	"demo --keep":         dashDirectory,
+	"eject --out":         dashDirectory,
+	"etcdctl":             {refusal: `etcd's client writes only files, unlike "agent snapshot save -"`},
+	"etcdutl":             {refusal: "etcdutl works only on files and directories"},
+	"join --boot-root":    dashDirectory,
+	"man":                 dashDirectory,
+	"owner new --key":     {refusal: "a key pair is two files"},
+	"profile apply":       dashText,
+	"profile check":       dashText,
+	"profile show":        dashText,
+	"profile show --out":  {writes: true}, // a terminal gets the profile also without --out
+	"proxy":               dashDirectory,
+	"recover --from":      dashSnapshot,
+	"report":              {writes: true, noTerminal: "the archive is binary"},
+	"restore":             dashSnapshot,
+	"rollout sign":        dashPackage,
+	"rollout sign --from": dashPackage,
+	"rollout sign --key":  {noTerminal: "a private key is secret"},
+	"rollout sign --new":  dashPackage,
+	"rollout start":       {noTerminal: "an order is binary"},
+	"salvage":             dashDirectory,
+	"service print --bin": {refusal: "the unit needs the program's path"},
+	"snapshot save":       {writes: true, noTerminal: "a snapshot is binary"},
+	"snapshot verify":     dashSnapshot,
+	"upgrade":             dashPackage,
+	"upgrade --from":      dashPackage,
 }
 
 // dashOf looks up a flag such as "--out", or the verb's arguments for "".
@@ -38,6 +79,10 @@ func dashOf(verb, flag string) (dash, bool) {
 
 // checkDashes refuses each "-" that cannot work, before the verb touches anything.
 func (a *app) checkDashes(cmd *cobra.Command, args []string) error {
+	verb := verbName(cmd)
+	if verb == "etcdctl" {
+		args = afterSnapshotSave(args) // elsewhere - is a key or a value
+	}
 	var places []string
 	cmd.InheritedFlags() // adds the global flags also to a verb that parses none
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
@@ -52,7 +97,7 @@ func (a *app) checkDashes(cmd *cobra.Command, args []string) error {
 		}
 	}
 	for _, flag := range places {
-		switch d, isPath := dashOf(verbName(cmd), flag); {
+		switch d, isPath := dashOf(verb, flag); {
 		case !isPath:
 		case d.refusal != "":
 			return exit.Usage("give a path; ./- is the one named -", "%q cannot mean standard input or output here: %s",
@@ -72,9 +117,4 @@ func (a *app) checkDashes(cmd *cobra.Command, args []string) error {
 		}
 	}
 	return nil
-}
-
-// input is the state of standard input as a file.
-type input struct {
-	taken bool // an argument names it
 }

@@ -36,8 +36,10 @@ func (a *app) forCaller(paths ...string) (give func()) {
 	}
 	return func() {
 		for _, p := range fresh {
-			// File systems without owners answer with one of these two.
-			if err := p.chown(uid, gid); err != nil && err != unix.EPERM && !errors.Is(err, errors.ErrUnsupported) {
+			switch err := p.chown(uid, gid); {
+			case err == nil, err == unix.ENOENT:
+			case err == unix.EPERM, errors.Is(err, errors.ErrUnsupported): // a file system without owners
+			default:
 				fmt.Fprintf(a.stderr, "agent: warning: %s still belongs to root: %v\n", quote.Text(p.String()), err)
 			}
 		}

@@ -34,12 +34,15 @@ func wantOwner(t *testing.T, id uint32, paths string) {
 
 func TestSudo_GivesNewFilesToTheCaller(t *testing.T) {
 	for args, c := range map[string]struct{ given, kept string }{
-		"cert issue web --out a/b":                     {given: "a a/b a/b/key.pem"},
-		"cert issue web --out old":                     {given: "old/key.pem"},
-		"cert issue web --out link/a":                  {given: "old/a old/a/key.pem"},
-		"cert issue web --out link/a --config-dir old": {kept: "old/a old/a/key.pem"},
-		"cert issue web --out old/a --state-dir link":  {kept: "old/a old/a/key.pem"},
-		"cert issue web --out s-certs/a --state-dir s": {kept: "s-certs s-certs/a/key.pem"},
+		"cert issue web --out a/b":                              {given: "a a/b a/b/key.pem"},
+		"owner new --no-passphrase --key a/b.key":               {given: "a a/b.key a/b.pub"},
+		"report old/r":                                          {given: "old/r"},
+		"profile show --full --out p " + writeProfile(t, "lab"): {given: "p"},
+		"cert issue web --out old":                              {given: "old/key.pem"},
+		"cert issue web --out link/a":                           {given: "old/a old/a/key.pem"},
+		"cert issue web --out link/a --config-dir old":          {kept: "old/a old/a/key.pem"},
+		"cert issue web --out old/a --state-dir link":           {kept: "old/a old/a/key.pem"},
+		"cert issue web --out s-certs/a --state-dir s":          {kept: "s-certs s-certs/a/key.pem"},
 	} {
 		t.Run(args, func(t *testing.T) {
 			a := sudoApp(t)

@@ -61,7 +61,8 @@ each start of the agent.`,
 		Example: `  (umask 077; agent profile new > lab.yaml)          once; the file holds the fleet's secret
   agent join --profile lab.yaml                      on every board, in any order
   agent join --profile lab.yaml --timeout 30m        when the other boards come later
-  agent join --profile lab.yaml --foreground         without the service, as in a container`,
+  agent join --profile lab.yaml --foreground         without the service, as in a container
+  ssh board1 sudo agent join --profile - < lab.yaml  leaves no second copy of the secret`,
 		GroupID: groupStart,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -100,6 +101,8 @@ func (o *joinOptions) check(cmd *cobra.Command) error {
 		return badTimeout(o.timeout)
 	case o.foreground && o.noWait:
 		return exit.Usage("leave one of them out", "--foreground and --no-wait exclude each other")
+	case o.exitWithStdin && o.profile == standardStream:
+		return exit.Usage("name the profile's file", "--exit-with-stdin and --profile - exclude each other")
 	case o.exitWithStdin && !o.foreground:
 		return exit.Usage(helpHint("join"), "--exit-with-stdin needs --foreground")
 	}
@@ -117,8 +120,14 @@ func (a *app) join(ctx context.Context, o joinOptions) error {
 	if err != nil {
 		return err
 	}
+	if o.foreground && o.profile == standardStream {
+		// This may run the command again, which must find its input unread.
+		if _, err := a.shedEnvironment(); err != nil {
+			return err
+		}
+	}
 	// Checked first: also who may not write here learns what is wrong with it.
-	p, err := loadProfile(o.profile)
+	p, err := a.profileArgument(ctx, o.profile)
 	if err != nil {
 		return err
 	}
@@ -130,8 +139,12 @@ func (a *app) join(ctx context.Context, o joinOptions) error {
 		defer stop()
 		return a.joinHere(ctx, config, o.exitWithStdin)
 	}
-	a.warnOfFlaws(flawsOf(o.profile, true))
-	if err := a.needRootToJoin("--profile " + quote.Shell(o.profile)); err != nil {
+	a.warnOfFlaws(a.flawsOfArgument(o.profile, true))
+	flags := "--profile " + quote.Shell(o.profile)
+	if o.profile == standardStream {
+		flags += " < FILE"
+	}
+	if err := a.needRootToJoin(flags); err != nil {
 		return err
 	}
 	there, err := a.serviceThere(ctx)
@@ -188,6 +201,11 @@ func (a *app) prevail(ctx context.Context, file *profiles.Profile) (bool, error)
 
 // placer returns the function that installs a profile, with or without --instead.
 func (a *app) placer(instead bool) func(configDir, stateDir, file string) (bool, error) {
+	if text := a.input.profile; text != nil {
+		return func(configDir, stateDir, _ string) (bool, error) {
+			return placing.FromText(configDir, stateDir, inputName, text, instead)
+		}
+	}
 	if instead {
 		return placing.Instead
 	}

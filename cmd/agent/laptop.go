@@ -12,6 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/agent/placing"
+	"muster/agent/wholefile"
 	"muster/bootstrap/etcd"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
@@ -66,11 +68,6 @@ func (a *app) addLaptopFlags(root *cobra.Command) {
 // chooseFleet decides whether a verb asks this board's agent or a fleet over the network.
 func (a *app) chooseFleet(cmd *cobra.Command, args []string) error {
 	verb, l := verbName(cmd), &a.laptop
-	if verb == "etcdctl" {
-		if _, err := l.takeFlags(args); err != nil {
-			return err
-		}
-	}
 	switch {
 	case !l.profile.given && !l.board.given:
 		if a.system != "linux" && !slices.Contains(portableVerbs, verb) {
@@ -85,7 +82,7 @@ func (a *app) chooseFleet(cmd *cobra.Command, args []string) error {
 		return exit.Usage("name a FILE, or - for standard output",
 			"a board takes no order to keep a snapshot from another machine")
 	}
-	p, err := loadProfile(l.profile.text)
+	p, err := a.profileArgument(cmd.Context(), l.profile.text)
 	if err != nil {
 		return err
 	}
@@ -175,11 +172,24 @@ func (l *laptop) close() {
 	}
 }
 
+// laptopHint offers --profile on a machine that has no profile of its own; "" if that would not help.
+func (a *app) laptopHint(verb string) string {
+	if a.laptop.fleet != nil || !slices.Contains(remoteVerbs, verb) ||
+		wholefile.Exists(placing.ProfilePath(a.global.configDir)) {
+		return ""
+	}
+	const lead = "if this machine is no board, "
+	if verb == "etcdctl" || verb == "snapshot save" { // these need their arguments too
+		return lead + "add --profile FILE to read a fleet from here"
+	}
+	return lead + fmt.Sprintf(`"agent %s --profile FILE" reads a fleet from here`, verb)
+}
+
 // errNoBoard refuses a verb on a system that no board runs.
 func errNoBoard(verb string) error {
 	hint := fmt.Sprintf(`run it there: "ssh BOARD sudo agent %s"`, verb)
 	if slices.Contains(remoteVerbs, verb) {
-		hint = "add --profile FILE to read the fleet from here"
+		hint = `add --profile FILE to read the fleet from here, as in "agent status --profile FILE"`
 	} else if verb == "demo" {
 		hint = "run it on Linux, in a virtual machine for example"
 	}

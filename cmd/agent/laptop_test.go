@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/profiles"
 )
@@ -76,5 +77,27 @@ func TestLaptopVerbsExist(t *testing.T) {
 		if _, rest, err := root.Find(strings.Fields(verb)); (err != nil || len(rest) > 0) && verb != "__complete" {
 			t.Errorf("%q is no verb: %v", verb, err)
 		}
+	}
+}
+
+func TestNoBoardSuggestsAProfile(t *testing.T) {
+	for _, verb := range remoteVerbs {
+		for _, board := range []bool{false, true} {
+			a := newTestApp(t)
+			if board {
+				if _, err := a.place(a.runDir+"/etc", a.runDir+"/state", writeProfile(t, "lab")); err != nil {
+					t.Fatal(err)
+				}
+			}
+			_, out, errs := a.piped(t, "", strings.Replace(verb, "etcdctl", "etcdctl get a", 1))
+			if strings.Contains(out+errs, "if this machine is no board") == board {
+				t.Errorf("%s, on a board %v: %s%s", verb, board, out, errs)
+			}
+		}
+	}
+	a := newTestApp(t)
+	serveFake(t, a.runDir, &fakeAgent{status: []control.Status{noProfile()}})
+	if _, out, _ := a.do(t, "status"); !strings.Contains(out, "agent status --profile FILE") {
+		t.Errorf("with an idle agent: %s", out)
 	}
 }

@@ -52,7 +52,7 @@ func (a *app) checkOrder(o orderOptions) error {
 
 func (a *app) canConfirm(yes bool) error {
 	if !yes && !(output.IsTerminal(a.stdin) && output.IsTerminal(a.stderr)) {
-		return exit.Usage("add --yes to order it without being asked", "cannot ask for confirmation: not a terminal")
+		return exit.Usage("add --yes to order it without being asked", "cannot ask for confirmation: %s", a.whyNoPrompt())
 	}
 	return nil
 }

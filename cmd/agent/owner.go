@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -110,6 +111,7 @@ func (a *app) newOwnerKey(ctx context.Context, o keyOptions, plain bool) error {
 		return err
 	}
 	publicText, _ := public.MarshalText() // cannot fail
+	give := a.forCaller(path, publicPath)
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
@@ -119,6 +121,7 @@ func (a *app) newOwnerKey(ctx context.Context, o keyOptions, plain bool) error {
 	if err := output.WriteNewFile(publicPath, append(publicText, '\n'), 0o644); err != nil {
 		return errors.Join(err, os.Remove(path))
 	}
+	give()
 	fmt.Fprintf(a.stderr, "The private key is in %s; keep it off the boards. Put this line into their profile:\n",
 		quote.Text(path))
 	return a.sayln(fmt.Sprintf("owner_keys: [%q]", public))
@@ -133,7 +136,7 @@ func (a *app) newPassphrase(ctx context.Context, o keyOptions) (string, error) {
 	if passphrase == "" {
 		return "", exit.Usage("give a passphrase, "+other, "the passphrase is empty")
 	}
-	if o.passphraseFile != "" {
+	if !a.asksPassphrase(o) {
 		return passphrase, nil
 	}
 	again, err := a.passphrase(ctx, o, "The same again: ", "")
@@ -143,15 +146,21 @@ func (a *app) newPassphrase(ctx context.Context, o keyOptions) (string, error) {
 	return passphrase, err
 }
 
+// asksPassphrase reports whether the passphrase is typed. Read as a file, a terminal would show it.
+func (a *app) asksPassphrase(o keyOptions) bool {
+	return cmp.Or(o.passphraseFile, standardStream) == standardStream && output.IsTerminal(a.stdin)
+}
+
 // passphrase reads it from its file, or asks on the terminal. more continues the hint for scripts.
 func (a *app) passphrase(ctx context.Context, o keyOptions, prompt, more string) (string, error) {
 	var from io.Reader = contextReader{ctx, a.stdin}
 	switch terminal, _ := a.stdin.(*os.File); {
 	case o.passphraseFile == "" && !output.IsTerminal(a.stdin):
-		return "", exit.Usage("give it with --passphrase-file FILE"+more, "cannot ask for the passphrase: not a terminal")
-	case o.passphraseFile == "":
+		return "", exit.Usage("give it with --passphrase-file FILE"+more, "cannot ask for the passphrase: %s",
+			a.whyNoPrompt())
+	case a.asksPassphrase(o):
 		return a.askUnseen(ctx, int(terminal.Fd()), prompt)
-	case o.passphraseFile != "-":
+	case o.passphraseFile != standardStream:
 		f, err := os.Open(o.passphraseFile) // may be a pipe, as from <(pass show muster)
 		if err != nil {
 			return "", exit.Usage("name a file whose first line is the passphrase", "%w", err)
@@ -191,7 +200,13 @@ func (a *app) ownerKey(ctx context.Context, o keyOptions) (key minisign.PrivateK
 	if err != nil {
 		return key, err
 	}
-	f, err := regular.Open(path)
+	var f io.ReadCloser
+	if path == standardStream {
+		path = inputName
+		f, err = a.openInput(ctx, exit.BadUsage)
+	} else {
+		f, err = regular.Open(path)
+	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return key, exit.Usage(`"agent owner new" makes one, and --key names another file`, "there is no key at %s", path)
 	} else if err != nil {

@@ -88,8 +88,8 @@ func (a *app) profileCheckVerb() *cobra.Command {
 cannot work counts as a mistake, such as a seed with etcd's port. A setting that
 works only in an unusual setup gets a warning.`,
 		Args: oneFile,
-		RunE: func(_ *cobra.Command, args []string) error {
-			p, err := loadProfile(args[0])
+		RunE: func(cmd *cobra.Command, args []string) error {
+			p, err := a.profileArgument(cmd.Context(), args[0])
 			if err == nil {
 				err = a.refuseFlaws(args[0])
 			}
@@ -106,11 +106,23 @@ works only in an unusual setup gets a warning.`,
 				return err
 			}
 			_, err = fmt.Fprintf(a.stdout, "%s: ok: cluster %s, %s, %s, founding %s, fingerprint %s\n",
-				quote.Text(args[0]), p.Cluster,
+				quote.Text(fileName(args[0])), p.Cluster,
 				output.Count(p.Boards, "board"), output.Count(p.Voters, "voter"), p.Founding, p.Fleet().Fingerprint)
 			return err
 		},
 	}
+}
+
+// profileArgument is loadProfile for a path that may be "-".
+func (a *app) profileArgument(ctx context.Context, path string) (*profiles.Profile, error) {
+	if path != standardStream {
+		return loadProfile(path)
+	}
+	text, err := a.inputProfile(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return profiles.Parse(inputName, text)
 }
 
 // loadProfile reads a profile that the user named; that it is not there is the
@@ -142,7 +154,7 @@ masked. A comment marks each value in which this board's file and the last
 added later: such boards never create a cluster of their own. --full prints the
 complete profile, to store with a snapshot. Both hold the fleet's present
 secret, so they are printed only to a terminal; --out writes them to a new file
-that only you can read.`,
+that only you can read, and --out - to standard output wherever that goes.`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
 				return fmt.Errorf("takes at most one FILE, got %d", len(args))
@@ -183,7 +195,7 @@ that only you can read.`,
 
 func (a *app) profileToShow(ctx context.Context, args []string) (*profiles.Profile, error) {
 	if len(args) == 1 {
-		return loadProfile(args[0])
+		return a.profileArgument(ctx, args[0])
 	}
 	p, err := a.profileFile()
 	if errors.Is(err, fs.ErrNotExist) {
@@ -200,23 +212,26 @@ func (a *app) profileToShow(ctx context.Context, args []string) (*profiles.Profi
 }
 
 // showWithSecret hands out the secret: to a terminal, which somebody looks at,
-// or into a new file of the owner's. A pipe or a redirection ends up anywhere.
+// or into a new file of the owner's. A pipe or a redirection ends up anywhere,
+// so it takes --out -.
 func (a *app) showWithSecret(p *profiles.Profile, out string) error {
 	text := p.Portable()
-	if out == "" {
-		if !output.IsTerminal(a.stdout) {
-			return exit.Usage("add --out FILE, which only you can read",
+	if out == "" || out == standardStream {
+		if out == "" && !output.IsTerminal(a.stdout) {
+			return exit.Usage("add --out FILE, which only you can read, or --out - for a pipe",
 				"the profile holds the secret and stdout is not a terminal")
 		}
 		_, err := a.stdout.Write(text)
 		return err
 	}
+	give := a.forCaller(out)
 	if err := output.WriteNewFile(out, text, 0o600); err != nil {
 		if errors.Is(err, fs.ErrExist) {
 			return exit.New(exit.Failed, err, "nothing is overwritten: name another file, or remove that one")
 		}
 		return err
 	}
+	give()
 	_, err := fmt.Fprintf(a.stdout, "%s: written, mode 0600; it holds the secret of cluster %s\n", quote.Text(out),
 		p.Cluster)
 	return err

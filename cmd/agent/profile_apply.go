@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"maps"
 	"slices"
@@ -79,9 +78,9 @@ rollout. It does nothing after a failed change, which was already rolled back.`,
 
 // readApplied reads and checks the profile to apply, from a file or from standard input.
 func (a *app) readApplied(ctx context.Context, file string) (p *profiles.Profile, text []byte, err error) {
-	if file == "-" {
-		// Parse refuses a text that is too long.
-		text, err = io.ReadAll(io.LimitReader(contextReader{ctx, a.stdin}, 1<<20))
+	if file == standardStream {
+		file = inputName
+		text, err = a.inputProfile(ctx)
 	} else if text, err = profiles.Read(file); errors.Is(err, fs.ErrNotExist) {
 		err = exit.Usage(`"agent profile show" prints this board's settings`, "%w", err)
 	}
@@ -116,7 +115,7 @@ func (a *app) applyProfile(ctx context.Context, file string, o applyOptions) err
 	if err != nil {
 		return err
 	}
-	if err := orders.AdmitSettings(p, file, profiles.KeyLines(text), fleet); err != nil {
+	if err := orders.AdmitSettings(p, fileName(file), profiles.KeyLines(text), fleet); err != nil {
 		return err
 	}
 	values := p.Settings().Only(settings.Rolling)

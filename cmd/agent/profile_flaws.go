@@ -14,6 +14,18 @@ func flawsOf(path string, service bool) []profiles.Flaw {
 	if err != nil {
 		return nil
 	}
+	return flawsIn(path, text, service)
+}
+
+// flawsOfArgument is flawsOf for a profile that profileArgument has loaded.
+func (a *app) flawsOfArgument(path string, service bool) []profiles.Flaw {
+	if path == standardStream {
+		return flawsIn(inputName, a.input.profile, service)
+	}
+	return flawsOf(path, service)
+}
+
+func flawsIn(path string, text []byte, service bool) []profiles.Flaw {
 	return slices.DeleteFunc(profiles.Flaws(path, text), func(f profiles.Flaw) bool { return f.Service && !service })
 }
 
@@ -27,7 +39,7 @@ func (a *app) warnOfFlaws(flaws []profiles.Flaw) {
 // refuseFlaws returns the flaws that are certain as profiles.Problems, and warns of the others.
 func (a *app) refuseFlaws(path string) error {
 	var certain profiles.Problems
-	for _, f := range flawsOf(path, true) {
+	for _, f := range a.flawsOfArgument(path, true) {
 		if f.Certain {
 			certain = append(certain, f.Problem)
 		} else {

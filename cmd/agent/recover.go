@@ -209,8 +209,12 @@ func snapshotHeirText(heir control.Heir, how control.Recovery, shown string) str
 	if o := heir.Snapshot.Origin; o != nil && o.Revoked > 0 {
 		back += ", and so does the list of " + output.Count(o.Revoked, "revoked certificate")
 	}
-	lines := []string{fmt.Sprintf("%s will make a new cluster from snapshot %s, of revision %d.", heir.Name,
-		quote.Text(shown), heir.Snapshot.Revision), back + "."}
+	source := "snapshot " + quote.Text(shown)
+	if shown == standardStream {
+		source = "the snapshot on " + inputName
+	}
+	lines := []string{fmt.Sprintf("%s will make a new cluster from %s, of revision %d.", heir.Name,
+		source, heir.Snapshot.Revision), back + "."}
 	for _, lack := range heir.Lacks {
 		lines = append(lines, "Warning: "+quote.Text(lack)+".")
 	}

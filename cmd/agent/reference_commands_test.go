@@ -82,6 +82,14 @@ func commandsMarkdown(root *cobra.Command) string {
 	p.paragraph("A flag overrides its variable. Colour and cursor movement are used only when standard output is a " +
 		"terminal; `NO_COLOR` or `TERM=dumb` turns colour off.")
 
+	p.line("## Files\n")
+	p.paragraph("`-` in the place of a file is standard input or output, and `./-` is a file of that name. Where no " +
+		"stream will do, as for a directory or a package, `-` is refused with exit code 2. A verb that reads a pipe " +
+		"cannot ask, and needs `--yes` or `--passphrase-file`. Archives and snapshots are not written to a terminal.")
+	p.paragraph("Under `sudo`, new certificates, snapshots, reports, profiles and keys belong to the user who called " +
+		"it, and so do the directories created for them. They stay root's in Muster's own directories, and below " +
+		markdown(strings.Join(systemDirs, ", ")) + " unless the directory is that user's.")
+
 	p.line("## Exit codes\n\n| code | meaning |\n|---|---|")
 	for code, meaning := range exit.Meanings {
 		p.line("| %d | %s |", code, meaning)

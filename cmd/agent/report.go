@@ -63,9 +63,6 @@ existing file is never overwritten.`,
 }
 
 func (a *app) reportToStdout(ctx context.Context) error {
-	if output.IsTerminal(a.stdout) {
-		return exit.Usage("redirect it to a file, or name a FILE", "the archive is binary, and standard output is a terminal")
-	}
 	summary, err := a.writeReport(ctx, contextWriter{ctx, a.stdout})
 	if err == nil {
 		fmt.Fprintln(a.stderr, summary)
@@ -74,6 +71,7 @@ func (a *app) reportToStdout(ctx context.Context) error {
 }
 
 func (a *app) reportToFile(ctx context.Context, path string) error {
+	give := a.forCaller(path)
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
 		return exit.New(exit.Failed, fmt.Errorf("%s exists already", path), "name another FILE")
@@ -85,6 +83,7 @@ func (a *app) reportToFile(ctx context.Context, path string) error {
 		_ = os.Remove(path) // half an archive is of no use, and would be in the way of the next one
 		return err
 	}
+	give()
 	return a.sayln(output.Printable("wrote "+path+": ") + summary)
 }
 
@@ -93,7 +92,8 @@ func (a *app) writeReport(ctx context.Context, to io.Writer) (summary string, er
 	status, err := a.client().StatusToOrder(ctx)
 	if errors.Is(err, control.ErrNoAgent) && !errors.Is(err, fs.ErrPermission) {
 		return "", exit.New(exit.NoAgent, err,
-			`run it on another board; "journalctl -u muster" here says why this agent ended`)
+			`run it on another board; "journalctl -u muster" here says why this agent ended, unless a reboot has `+
+				"emptied the journal")
 	} else if err != nil {
 		return "", err
 	}

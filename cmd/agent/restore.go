@@ -199,8 +199,8 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, show
 func notRestoredText(shown string) string {
 	const text = "only keys and their leases are restored: not users, roles, access control, revoked certificates " +
 		"or the revision"
-	if !isFile(shown) {
-		// Data in the archive is no source for a recovery.
+	if !isFile(shown) || shown == standardStream {
+		// Data in the archive is no source for a recovery, and standard input is used up.
 		return text + `; "agent recover --from SNAPSHOT" makes a new cluster with all of them`
 	}
 	return fmt.Sprintf("%s; `agent recover --from %s` makes a new cluster with all of them", text,

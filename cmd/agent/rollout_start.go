@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"os"
 	"slices"
 	"strings"
 
@@ -32,18 +33,19 @@ The command returns when all running boards are done. The exit code is 1 if the
 rollout has failed or is halted, or a board cannot carry out the order, and 5 if
 the order was refused and nothing has changed. A reboot of this board ends the
 command, but the rollout continues.`,
-		Example: `  sudo agent rollout start 1.4.rollout`,
-		Args:    oneFile,
-		RunE:    func(cmd *cobra.Command, args []string) error { return a.startOrder(cmd.Context(), args[0], o) },
+		Example: `  sudo agent rollout start 1.4.rollout
+  ssh board1 sudo agent rollout start - --yes < 1.4.rollout`,
+		Args: oneFile,
+		RunE: func(cmd *cobra.Command, args []string) error { return a.startOrder(cmd.Context(), args[0], o) },
 	}
 	o.add(cmd)
 	return cmd
 }
 
 func (a *app) startOrder(ctx context.Context, file string, o applyOptions) error {
-	f, err := regular.Open(file)
+	f, err := a.openOrder(ctx, file)
 	if err != nil {
-		return exit.Usage(`name the file that "agent rollout sign" wrote`, "%w", err)
+		return err
 	}
 	defer f.Close()
 	if err := a.checkApply(o); err != nil {
@@ -90,6 +92,22 @@ func (a *app) startOrder(ctx context.Context, file string, o applyOptions) error
 		return a.sayln(`the order was taken; "agent rollout" shows its progress`)
 	}
 	return a.awaitOrder(ctx, o, order, bundle.ID(), reports)
+}
+
+// openOrder opens a rollout file so that it can be read twice: to check it, and to send it.
+func (a *app) openOrder(ctx context.Context, file string) (*os.File, error) {
+	if file == standardStream {
+		f, err := a.copyInput(ctx, exit.Refused)
+		if err == nil {
+			_ = os.Remove(f.Name()) // at once, because the order may reboot this board
+		}
+		return f, err
+	}
+	f, err := regular.Open(file)
+	if err != nil {
+		return nil, exit.Usage(`name the file that "agent rollout sign" wrote`, "%w", err)
+	}
+	return f, nil
 }
 
 // startText says what the order will do.

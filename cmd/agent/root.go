@@ -59,6 +59,12 @@ up. A standby runs no etcd, and replaces a voter that fails.`,
 			if err := a.applyEnvironment(cmd.Root().PersistentFlags()); err != nil {
 				return err
 			}
+			if verbName(cmd) == "etcdctl" {
+				var err error
+				if args, err = a.laptop.takeFlags(args); err != nil {
+					return err
+				}
+			}
 			if err := a.checkDashes(cmd, args); err != nil {
 				return err
 			}
@@ -255,6 +261,7 @@ Global flags:
 {{.InheritedFlags.FlagUsages | trimTrailingWhitespaces}}{{end}}{{if not .HasParent}}
 
 Each global flag is also an environment variable (--run-dir is MUSTER_RUN_DIR); the flag wins.
+A FILE named - is standard input or output; ./- is a file of that name.
 Exit codes: 0 done, 1 failed, 2 wrong usage or bad profile, 3 no agent answers, 4 timed out, 5 refused.
 "agent VERB --help" tells more about a verb.{{end}}
 `

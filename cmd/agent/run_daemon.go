@@ -27,14 +27,14 @@ func (a *app) runDaemon(ctx context.Context, config agent.Config) (failed error)
 	}
 	if config.Profile != "" {
 		// Not earlier: shedEnvironment may run the whole command again.
-		a.warnOfFlaws(flawsOf(config.Profile, false))
+		a.warnOfFlaws(a.flawsOfArgument(config.Profile, false))
 	}
 	args, given := os.Args, config.Profile
 	if err := a.becomeService(&config); err != nil {
 		return err
 	}
 	if config.Profile != given {
-		args = append(slices.Clip(args), "--profile", config.Profile) // the service's account may not read the other
+		args = append(slices.Clip(args), "--profile", config.Profile) // the given one cannot be read again
 	}
 	_, config.Restarted = a.getenv(restartedVariable)
 	_, supervised := a.getenv("NOTIFY_SOCKET")

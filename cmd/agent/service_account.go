@@ -40,16 +40,23 @@ func (a *app) serviceAccount() (uid, gid int, ok bool) {
 }
 
 // becomeService gives up root for the service's account, if the state directory is the service's. First it installs the
-// profile, which needs root; config then names the installed one.
+// profile, which needs root; config then names the installed one. So it does for any user if the profile came from
+// standard input, which the daemon cannot read again.
 func (a *app) becomeService(config *agent.Config) error {
 	uid, gid, ok := a.serviceAccount()
-	if !ok {
+	if !ok && config.Profile != standardStream {
 		return nil
+	}
+	giveBack := func(err error) error {
+		if !ok {
+			return err
+		}
+		return errors.Join(err, statedir.GiveBack(config.StateDir))
 	}
 	// The lock keeps the profile and the run directory of a running agent as they are.
 	dir, err := statedir.OpenUnchecked(config.StateDir)
 	if err != nil {
-		return errors.Join(err, statedir.GiveBack(config.StateDir))
+		return giveBack(err)
 	}
 	defer dir.Close()
 	if config.Profile != "" {
@@ -58,7 +65,7 @@ func (a *app) becomeService(config *agent.Config) error {
 		}
 		config.Profile = placing.ProfilePath(config.ConfigDir)
 	}
-	if err = errors.Join(err, statedir.GiveBack(config.StateDir)); err != nil {
+	if err = giveBack(err); err != nil || !ok {
 		return err
 	}
 	if err := giveRunDir(config.RunDir, uid, gid); err != nil {

@@ -159,11 +159,15 @@ func (a *app) saveTo(ctx context.Context, path string) (control.Snapshot, error)
 		return control.Snapshot{}, exit.Usage("choose another name, or remove that file; - is standard output",
 			"%s is there already", path)
 	}
+	give := a.forCaller(path)
 	s, err := a.takeFile(ctx, path+".part")
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	return s, snapshots.Place(path+".part", path)
+	if err = snapshots.Place(path+".part", path); err == nil {
+		give()
+	}
+	return s, err
 }
 
 // takeFile copies the cluster's data to a new file and checks it.
@@ -221,7 +225,8 @@ func (a *app) snapshotVerifyVerb() *cobra.Command {
 		Short: "Verify the named snapshots, or all on this board",
 		Long: `Checks a snapshot's checksum, and reads every page and every key. A snapshot
 that this board keeps is also compared with the record made when it was taken. A
-file may be compressed with gzip. Nothing is changed.`,
+file may be compressed with gzip. Standard input (-) is copied to $TMPDIR or
+/var/tmp first. Nothing is changed.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := untilSignal(cmd.Context())
 			defer stop()
@@ -245,8 +250,15 @@ file may be compressed with gzip. Nothing is changed.`,
 }
 
 func (a *app) verify(ctx context.Context, name string) error {
+	shown := fileName(name)
 	if name == standardStream {
-		return exit.Usage("write the snapshot to a file, and name that", "standard input cannot be verified")
+		f, err := a.copyInput(ctx, exit.Failed)
+		if err != nil {
+			return err
+		}
+		name = f.Name()
+		defer os.Remove(name)
+		defer f.Close()
 	}
 	var revision int64
 	if !isFile(name) {
@@ -261,12 +273,14 @@ func (a *app) verify(ctx context.Context, name string) error {
 			return err
 		}
 		s, err := snapshots.ReadFile(ctx, name, filepath.Dir(name), reader)
-		if err != nil {
+		if err != nil && shown != name { // the copy's name means nothing to the user
+			return errors.New(strings.ReplaceAll(err.Error(), name, shown))
+		} else if err != nil {
 			return err
 		}
 		revision = s.Revision
 	}
-	_, err := fmt.Fprintf(a.stdout, "%s: sound, revision %d\n", quote.Text(name), revision)
+	_, err := fmt.Fprintf(a.stdout, "%s: sound, revision %d\n", quote.Text(shown), revision)
 	return err
 }
 

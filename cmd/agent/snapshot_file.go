@@ -11,7 +11,6 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
-	"muster/cmd/agent/internal/output"
 	"muster/internal/linux"
 	"muster/internal/regular"
 )
@@ -20,10 +19,7 @@ import (
 // is refused: nobody may ever write to it. Reads end with ctx.
 func (a *app) openSnapshot(ctx context.Context, path string) (io.ReadCloser, error) {
 	if path == standardStream {
-		if output.IsTerminal(a.stdin) {
-			return nil, exit.Usage("name the file, or redirect standard input", "a snapshot is not read from a terminal")
-		}
-		return io.NopCloser(contextReader{ctx, a.stdin}), nil
+		return a.openInput(ctx, exit.Failed)
 	}
 	f, err := regular.Open(path)
 	if errors.Is(err, regular.ErrOtherKind) && linux.IsPipe(path) {
@@ -44,10 +40,6 @@ func (a *app) openSnapshot(ctx context.Context, path string) (io.ReadCloser, err
 // saveToStdout writes a snapshot to standard output. It goes through a temporary file, so that no byte is written before
 // the snapshot has been checked.
 func (a *app) saveToStdout(ctx context.Context) (control.Snapshot, error) {
-	if output.IsTerminal(a.stdout) {
-		return control.Snapshot{}, exit.Usage("redirect it to a file or a command, or name a FILE",
-			"a snapshot is binary, and standard output is a terminal")
-	}
 	s, f, err := a.spool(ctx, a.takeFile)
 	if err != nil {
 		return s, err
@@ -59,13 +51,17 @@ func (a *app) saveToStdout(ctx context.Context) (control.Snapshot, error) {
 	return s, nil
 }
 
+// scratchDir is where large temporary files go: not /tmp, which is often in memory.
+func (a *app) scratchDir() string {
+	tmp, _ := a.getenv("TMPDIR")
+	return cmp.Or(tmp, "/var/tmp")
+}
+
 // spool has write make a snapshot in a temporary file, and opens that. The file has no name by then, so that nothing
 // stays behind if the command is killed while it waits for its reader.
 func (a *app) spool(ctx context.Context, write func(ctx context.Context, path string) (control.Snapshot, error)) (
 	control.Snapshot, *os.File, error) {
-	// Not /tmp, which is often in memory.
-	tmp, _ := a.getenv("TMPDIR")
-	dir, err := os.MkdirTemp(cmp.Or(tmp, "/var/tmp"), "muster-snapshot-")
+	dir, err := os.MkdirTemp(a.scratchDir(), "muster-snapshot-")
 	if err != nil {
 		return control.Snapshot{}, nil, exit.New(exit.Failed, fmt.Errorf("temporary copy: %w", err),
 			"set TMPDIR to a directory with room for twice the database")

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/bootstrap"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/poll"
@@ -63,6 +64,11 @@ func (a *app) statusVerb() *cobra.Command {
 				ctx, stop := untilSignal(cmd.Context())
 				defer stop()
 				return a.watchStatus(ctx, s)
+			}
+			if s.Board.State == string(bootstrap.NoProfile) { // the package starts an agent on a laptop too
+				if hint := a.laptopHint("status"); hint != "" {
+					s.Board.Hint += "; " + hint
+				}
 			}
 			text := statusText(printable(s), a.now(), output.Palette(a.colour(a.stdout)))
 			return output.Print(a.stdout, text, output.LabelWidth)
