@@ -26,6 +26,7 @@ type board struct {
 	notify   systemd.Notifier
 	dir      *statedir.Dir
 	hardware hardware.Machine
+	plate    bootstrap.Nameplate
 	host     string
 	memory   int64            // bytes; 0: unknown
 	storage  statedir.Storage // of the state directory
@@ -71,7 +72,7 @@ func (b *board) readHardware() {
 		// One unreadable kind of fingerprint must not prevent the start.
 		b.log.Warn().Err(err).Msg("not all of this board's hardware could be read")
 	}
-	b.hardware = hw
+	b.hardware, b.plate = hw, hardware.Nameplate("/")
 }
 
 // measure determines the board's memory and disk speed, and limits this process to its share of the memory.

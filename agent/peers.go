@@ -69,6 +69,9 @@ func (ps *peers) read(seen []discovery.Peer) []bootstrap.Peer {
 			if says, err := bootstrap.DecodeBadge(p.Text()); err != nil {
 				ps.log.Warn().Err(err).Str("board", p.Board).Msg("this board's own gossip record cannot be read")
 			} else {
+				// A full badge sheds its nameplate.
+				says.Nameplate.Model = cmp.Or(says.Nameplate.Model, b.says.Nameplate.Model)
+				says.Nameplate.Number = cmp.Or(says.Nameplate.Number, b.says.Nameplate.Number)
 				b.says, b.known = says, true
 			}
 		}

@@ -46,6 +46,17 @@ func TestBadgeThatCannotBeRead(t *testing.T) {
 	}
 }
 
+func TestAShedNameplateIsRemembered(t *testing.T) {
+	x := peers{log: zerolog.Nop()}
+	for _, plate := range []string{`,"hm":"Pi","hn":"42"`, `,"hn":"42"`, ""} {
+		b, err := discovery.ReadBadge([]byte(`{"b":"00000000000000a1"` + plate + "}"))
+		got := x.read([]discovery.Peer{{Badge: b}})
+		if err != nil || got[0].Nameplate != (bootstrap.Nameplate{Model: "Pi", Number: "42"}) {
+			t.Errorf("%s: %+v, %v", plate, got, err)
+		}
+	}
+}
+
 func TestASeedWithEtcdsPortIsNamedAsSuch(t *testing.T) {
 	p := new(profiles.Profile)
 	p.Discovery.GossipPort, p.Etcd.ClientPort, p.Etcd.PeerPort = 7946, 2379, 2380

@@ -105,6 +105,8 @@ type Peer struct {
 	Epoch Epoch `json:"Epoch"`
 	// Its etcd must restart to trust the CAs of Epoch.
 	Unsettled bool `json:"Unsettled" badge:"1"`
+	// For display only. It stays out of dumps, which owners publish.
+	Nameplate Nameplate `json:"-"`
 
 	Address string `json:"Address"`
 	// The port at which gossip sees it; 0: unknown.
@@ -116,6 +118,12 @@ type Peer struct {
 	Doubled bool `json:"Doubled"`
 	// It has left the fleet by order. For reports only: no safety rule may rest on it.
 	Left bool `json:"Left,omitempty"`
+}
+
+// Nameplate tells a person which machine a board is. "" is unknown.
+type Nameplate struct {
+	Model  string `badge:"hm"`
+	Number string `badge:"hn"` // a MAC address or a serial number
 }
 
 // FirstRelease reports whether the board is known to run the first release of Muster, which answers no queries from
@@ -149,6 +157,8 @@ type Own struct {
 	Secret   Secrets
 	Restore  RestoreFile
 	Rollout  string
+
+	Nameplate Nameplate
 }
 
 // Badge returns the metadata that this board publishes in gossip, as other boards will see it in Peers.
@@ -156,7 +166,7 @@ func Badge(s State, o Own) Peer {
 	p := Peer{Format: badgeFormat, Answers: true, Seq: o.Seq, Version: o.Version, Etcd: o.Etcd,
 		ID: o.Self.ID, Life: o.Self.Life, Name: o.Self.Name, Address: o.Self.Address, PeerURL: o.Self.PeerURL,
 		ClientURL: o.Self.ClientURL,
-		Role:      Role(s), State: s.Row, Plan: o.Plan, Was: o.Was,
+		Role:      Role(s), State: s.Row, Plan: o.Plan, Was: o.Was, Nameplate: o.Nameplate,
 		Boards: o.Want.Boards, Voters: o.Want.Voters, ReplaceAfter: o.Want.ReplaceAfter, Heartbeat: o.Want.Heartbeat,
 		GossipPort: o.Want.GossipPort, Vote: o.Want.Vote, Preferences: o.Want.Preferences,
 		JoinOnly: !Founds(o.Want, o.Disk), Restarts: !PendingRestart(s).Since.IsZero(), Mislists: Mislisted(s),

@@ -17,15 +17,18 @@ const (
 	maxName    = 63
 	maxState   = 40
 	maxVersion = 32
+	maxPlate   = 32
 )
 
 // EncodeBadge encodes a badge in at most most bytes. It truncates long names, states and versions. If that is not
-// enough, it drops display-only fields, the name first, and then fields that can be sent later. It fails if the badge
-// is still too long.
+// enough, it drops display-only fields, the nameplate first, and then fields that can be sent later. It fails if the
+// badge is still too long.
 func EncodeBadge(p Peer, most int) ([]byte, error) {
 	p.State, p.Version = Row(cut(string(p.State), maxState)), cut(p.Version, maxVersion)
+	p.Nameplate = Nameplate{cut(p.Nameplate.Model, maxPlate), cut(p.Nameplate.Number, maxPlate)}
 	// JSON escapes can make a name six times as long, so try lengths instead of computing one.
-	give := []func(){func() { p.Name = cut(p.Name, maxName) }}
+	give := []func(){func() { p.Name = cut(p.Name, maxName) },
+		func() { p.Nameplate.Model = "" }, func() { p.Nameplate.Number = "" }} // the others remember both
 	if p.Format == 1 {
 		give = append(give, func() { p.Format = 0 }) // 0 also means format 1
 	}

@@ -163,6 +163,30 @@ func TestFullBadgeDropsWhatOnlyPeopleRead(t *testing.T) {
 	}
 }
 
+func TestNameplateDisplacesNothing(t *testing.T) {
+	through := func(p Peer, most int) Peer {
+		b, err := EncodeBadge(p, most)
+		if err == nil {
+			p, err = DecodeBadge(b)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		return p
+	}
+	p := fullBadge()
+	p.Nameplate = Nameplate{"Raspberry Pi 4 Model B", "dc:a6:32:01:02:03"}
+	for most := room - 50; most < room+100; most++ {
+		got := through(p, most)
+		if got.Nameplate = (Nameplate{}); got != through(fullBadge(), most) {
+			t.Fatalf("in %d bytes: %+v", most, got)
+		}
+	}
+	if got := through(p, room+100); got != p {
+		t.Errorf("with room to spare: %+v", got)
+	}
+}
+
 func TestBadgeThatIsTooLong(t *testing.T) {
 	p := fullBadge()
 	p.PeerURL = strings.Repeat("x", 500)

@@ -126,6 +126,8 @@ type Line struct {
 	Version string
 	Data    string // the ID of the cluster whose data the board holds
 	This    bool   // the status comes from this board
+	// Hardware is the model and the hardware ID; "" if neither is known.
+	Hardware string
 
 	rank int
 }
@@ -145,6 +147,7 @@ func (s Status) Lines(now time.Time) []Line {
 func (s Status) line(b BoardSeen, now time.Time) Line {
 	l := Line{Sign: " ", Name: cmp.Or(b.Name, "-"), Address: Known(b.Address), Role: Known(b.Role),
 		State: Known(b.State), Disk: "-", Version: Known(b.Version), Data: Known(b.ClusterID), This: b.ID == s.Board.ID}
+	l.Hardware = strings.Trim(*cmp.Or(b.Model, new(""))+", "+*cmp.Or(b.HardwareID, new("")), ", ")
 	if b.State != nil {
 		l.State = StateWords(*b.State, *cmp.Or(b.Role, new("")))
 	}

@@ -61,6 +61,9 @@ type Report struct {
 	Room      *int64   `json:"room"` // bytes free on its disk
 	// ReadOnly says that its disk is mounted read-only, which its state shows only after the next write.
 	ReadOnly bool `json:"read_only,omitempty"`
+	// NoMemoryCgroup and ClockUnset are true only where that is known.
+	NoMemoryCgroup bool `json:"no_memory_cgroup,omitempty"`
+	ClockUnset     bool `json:"clock_unset,omitempty"`
 	// StrangersAt are the addresses of Strangers, in the same order; nil where its version does not tell.
 	StrangersAt []string `json:"strangers_at,omitempty"`
 	// Probes says that its version answers with a [Survey] too, if asked for one.

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"slices"
 	"time"
 
 	"muster/bootstrap"
@@ -167,6 +168,18 @@ type BoardSeen struct {
 	Trouble  *string    `json:"trouble"`      // why it is not well though State does not show it
 	Since    *time.Time `json:"since"`        // since when it is gone, or has been back
 	Disk     *int       `json:"fsync_p99_ms"` // 99 of 100 small writes were on its disk within that time
+	Model    *string    `json:"model"`
+	// HardwareID is its MAC address, or its serial number if it has no permanent one.
+	HardwareID *string `json:"hardware_id"`
+}
+
+// WithoutHardwareIDs returns the status for a bug report: those numbers identify a person's property.
+func (s Status) WithoutHardwareIDs() Status {
+	s.Boards = slices.Clone(s.Boards)
+	for i := range s.Boards {
+		s.Boards[i].HardwareID = nil
+	}
+	return s
 }
 
 // Explanation is what `agent explain` puts into sentences.

@@ -50,7 +50,7 @@ func Examine(r control.Reports) []Finding {
 	all := diagnose(f)
 	atWork := len(all) == 0
 	all = slices.Concat(all, older(r), differences(r), clocks(r), warned(f, all), rollouts(r), openPaths(f),
-		namesakes(r), certificates(r), disks(r), backups(r))
+		namesakes(r), systems(r), certificates(r), disks(r), backups(r))
 	all = append(all, capacity(r, all)...)
 	// "None needs help" would contradict a broken finding.
 	if atWork && !slices.ContainsFunc(all, func(f Finding) bool { return f.Grade == Broken }) {
@@ -86,15 +86,19 @@ func older(r control.Reports) []Finding {
 // namesakes are boards with one host name: nothing rests on it, but an owner cannot tell which one is meant.
 func namesakes(r control.Reports) []Finding {
 	by := map[string][]string{}
+	first := map[string][]string{}
 	for _, b := range r.Boards {
 		by[b.Host] = append(by[b.Host], b.Name)
+		if _, knows := b.Settings["hostname"]; !knows {
+			first[b.Host] = []string{"first install this version of Muster there"}
+		}
 	}
 	var all []Finding
 	for _, host := range slices.Sorted(maps.Keys(by)) {
 		if len(by[host]) > 1 && host != "" {
 			all = append(all, finding("name", Weak, by[host], fmt.Sprintf("%s have one host name, %s",
-				join(by[host]), host), "on all but one of them:  agent hostname NAME",
-				"`hostname: lab-{id}` in the profile names all boards that have a stock name"))
+				join(by[host]), host), append(first[host], "on all but one of them:  agent hostname NAME",
+				"`hostname: lab-{id}` in the profile names all boards that have a stock name")...))
 		}
 	}
 	return all

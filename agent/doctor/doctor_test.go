@@ -93,9 +93,26 @@ func TestExamine(t *testing.T) {
 		}, Weak, []string{"pi-9 has another secret | " +
 			"unless it was expelled on purpose, copy the fleet's present profile there as FILE | " +
 			"on that board:  agent join --profile FILE --instead"}},
-		{"two boards of one name", func(r *control.Reports) { r.Boards[0].Host, r.Boards[2].Host = "pi", "pi" }, Weak,
+		{"two boards of one name", func(r *control.Reports) {
+			r.Boards[0].Host, r.Boards[2].Host = "pi", "pi"
+			for i := range r.Boards {
+				r.Boards[i].Settings = map[string]string{"hostname": `""`}
+			}
+		}, Weak,
 			[]string{"pi-1 and pi-3 have one host name, pi | on all but one of them:  agent hostname NAME | " +
 				"`hostname: lab-{id}` in the profile names all boards that have a stock name"}},
+		{"the same on an older version", func(r *control.Reports) { r.Boards[0].Host, r.Boards[2].Host = "pi", "pi" },
+			Weak, []string{"pi-1 and pi-3 have one host name, pi | first install this version of Muster there | " +
+				"on all but one of them:  agent hostname NAME | " +
+				"`hostname: lab-{id}` in the profile names all boards that have a stock name"}},
+		{"stock boards without internet", func(r *control.Reports) {
+			r.Boards[0].NoMemoryCgroup, r.Boards[1].NoMemoryCgroup, r.Boards[2].ClockUnset = true, true, true
+		}, Weak, []string{"the memory cgroup is off on pi-1 and pi-2: MemoryMax has no effect, and etcd and the " +
+			"secret can be swapped out | add cgroup_enable=memory to the kernel's command line; on a Raspberry Pi " +
+			"that is the one line of /boot/firmware/cmdline.txt | on pi-1 and pi-2:  agent reboot",
+			"no time server or battery clock has set the time on pi-3 since the boot | the cluster needs neither, " +
+				"but a certificate issued there with --days may expire early | name a server that the boards reach " +
+				"under NTP= in /etc/systemd/timesyncd.conf, or fit a battery clock"}},
 		{"little room", func(r *control.Reports) { r.Boards[0].Room = new(int64(100 << 20)) }, Weak,
 			[]string{"pi-1 has 100 MiB left on its disk | make room there: etcd stops where its disk is full"}},
 	} {

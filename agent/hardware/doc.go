@@ -11,7 +11,7 @@
 // number in /proc/cpuinfo is not used: on a Raspberry Pi it repeats the device tree's, and elsewhere it is often zero.
 //
 // Only digests are stored, because serial numbers and addresses identify a person's property, and owners paste files
-// into bug reports.
+// into bug reports. The [Nameplate] is shown to the fleet, but not stored, and a report omits its number.
 //
 // The board ID derives from the strongest fingerprint. Changing the ranking would give a re-flashed machine another ID
 // than it had before.

@@ -64,7 +64,7 @@ var arrows = map[string]arrow{
 		"agent/applications", "agent/control", "agent/events", "agent/internal/distress",
 		"agent/internal/backup", "agent/internal/lostwrites", "agent/internal/monitor", "agent/page", "agent/placing",
 		"agent/internal/rollouts", "agent/statedir", "bootstrap", "bootstrap/etcd", "internal/rollout",
-		"internal/settings", "profiles", "agent/internal/peer", "agent/internal/probe", "discovery"}},
+		"internal/settings", "profiles", "agent/internal/peer", "agent/internal/probe", "discovery", "systemd"}},
 	"agent/internal/lostwrites": {module: []string{"agent/control", "agent/internal/backup", "agent/internal/wake",
 		"agent/statedir", "bootstrap", "agent/internal/peer"}},
 	"agent/internal/backup": {module: []string{"agent/applications", "agent/control", "agent/internal/monitor",

@@ -150,6 +150,10 @@ func (a *app) issue(ctx context.Context, o certificateOrder) error {
 		return fmt.Errorf("%w; \"agent cert revoke %s\" takes the certificate back", err, o.Name)
 	}
 	fmt.Fprintf(notes, "%s: the certificate %s\n", o.Name, where)
+	if o.Days > 0 && a.service.clockUnset() {
+		fmt.Fprintf(a.stderr, "agent: warning: no time server has set this board's clock, and --days counts from %s; "+
+			"if that is not today, set the clock and issue the certificate again\n", a.now().Format(time.DateOnly))
+	}
 	if !out.Controlled {
 		fmt.Fprintln(notes, "Access control is off: this certificate may read and write everything until "+
 			"\"agent access on\".")

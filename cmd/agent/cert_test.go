@@ -82,6 +82,21 @@ func TestParseGrant(t *testing.T) {
 	}
 }
 
+func TestDaysOnAClockThatWasNeverSet(t *testing.T) {
+	for _, c := range []struct {
+		days         string
+		unset, warns bool
+	}{{"90", true, true}, {"90", false, false}, {"0", true, false}} {
+		a := newTestApp(t)
+		a.service.clockUnset = func() bool { return c.unset }
+		serveFake(t, a.runDir, &fakeAgent{Issuer: &fakeIssuer{}})
+		code, _, errs := a.do(t, "cert", "issue", "web", "--out", t.TempDir(), "--days", c.days)
+		if code != 0 || strings.Contains(errs, "counts from "+testNow.Format(time.DateOnly)) != c.warns {
+			t.Errorf("%+v: exit %d, %s", c, code, errs)
+		}
+	}
+}
+
 // TestCert gives each order, and has the agent refuse it.
 func TestCert(t *testing.T) {
 	me, err := user.Current()

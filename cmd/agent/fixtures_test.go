@@ -47,7 +47,8 @@ func healthy() control.Status {
 		s.Boards = append(s.Boards, control.BoardSeen{ID: id, Name: "machine-" + n, Address: new(url), Alive: true,
 			Role:  new("voter"),
 			State: new("restart"), ClusterID: new("4886a0bd2ae03355"), Version: new("dev"), Standing: "well",
-			Since: new(testNow.Add(-26 * time.Hour)), Disk: new(12 * (i + 1))})
+			Since: new(testNow.Add(-26 * time.Hour)), Disk: new(12 * (i + 1)),
+			Model: new("Raspberry Pi 4 Model B"), HardwareID: new("dc:a6:32:01:02:0" + n)})
 		s.Members = append(s.Members, control.Member{ID: "18e5cb4824a28f0" + n, Name: "machine-" + n,
 			PeerURLs:   []string{"https://" + url + ":2380"},
 			ClientURLs: []string{"https://" + url + ":2379"}, Started: true, Healthy: new(true), Leader: new(i == 2),

@@ -74,6 +74,7 @@ func newTestApp(t *testing.T) *testApp {
 	}
 	a.etcdctl = func(_, args []string) { t.Errorf("etcdctl was started: %q", args) }
 	a.service = hostService{
+		clockUnset:   func() bool { return false },
 		etc:          t.TempDir(),
 		rename:       func(context.Context, string) error { return nil },
 		isRoot:       func() bool { return true },

@@ -97,6 +97,7 @@ func (a *app) writeReport(ctx context.Context, to io.Writer) (summary string, er
 	} else if err != nil {
 		return "", err
 	}
+	status = status.WithoutHardwareIDs()
 	archive := newReportArchive(to, a.now())
 	archive.json("status.json", status)
 	archive.text("status.txt", statusText(status, a.now(), output.Palette(false)))

@@ -29,6 +29,7 @@ type hostService struct {
 	serves               func(ctx context.Context, socket string) (bool, error)
 	state                func(context.Context) (systemd.State, error)
 	underJournal         func() bool
+	clockUnset           func() bool
 	rename               func(ctx context.Context, name string) error
 	etc                  string // /etc
 }
@@ -41,7 +42,7 @@ func newHostService() hostService {
 		start: systemd.Start, stop: systemd.Stop, restart: systemd.Restart,
 		enable: systemd.Enable, disable: systemd.Disable, enableStart: systemd.EnableAndStart,
 		serves: systemd.Serves, state: systemd.Read, underJournal: systemd.UnderJournal,
-		rename: systemd.SetHostname, etc: "/etc",
+		clockUnset: systemd.ClockUnset, rename: systemd.SetHostname, etc: "/etc",
 	}
 }
 

@@ -110,6 +110,26 @@ func writeBoards(w io.Writer, s control.Status, lines int, now time.Time, p outp
 	}
 }
 
+// hardwareText says which machine each board is. Where the screen is needed for a large fleet or an outage, it names
+// only the first boards that the owner must go and find.
+func hardwareText(s control.Status, now time.Time) string {
+	rows := slices.DeleteFunc(s.Lines(now), func(l control.Line) bool { return l.Hardware == "" })
+	if len(s.Boards) > fewestBoards || s.Outage != nil {
+		rows = slices.DeleteFunc(rows[:min(len(rows), 3)], func(l control.Line) bool {
+			return l.Sign != "x" && l.Sign != "!"
+		})
+	}
+	var b strings.Builder
+	t := output.NewTable(&b)
+	label := "\nhardware"
+	for _, l := range rows {
+		fmt.Fprintf(t, "%s\t%s\t%s\n", label, l.Name, l.Hardware)
+		label = ""
+	}
+	t.Flush()
+	return b.String()
+}
+
 // folded gives boards that are alike one line together, those at the end first, until all fit into so many lines.
 func folded(rows []control.Line, lines int) []control.Line {
 	var kinds []control.Line

@@ -59,3 +59,10 @@ func TestAlikeBoardsShareALine(t *testing.T) {
 		}
 	}
 }
+
+func TestALargeFleetShowsTheHardwareOfBoardsInTrouble(t *testing.T) {
+	const want = "\nhardware  machine-2  Raspberry Pi 4 Model B, dc:a6:32:01:02:02\n"
+	if got := hardwareText(large(60), testNow); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

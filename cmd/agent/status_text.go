@@ -85,7 +85,13 @@ func statusText(s control.Status, now time.Time, p output.Palette) string {
 		writeMembers(&b, s)
 		b.WriteByte('\n')
 	}
-	writeBoards(&b, s, max(screenLines-strings.Count(b.String(), "\n"), fewestBoards), now, p)
+	hardware := hardwareText(s, now)
+	room := screenLines - strings.Count(b.String(), "\n")
+	if len(s.Boards) > fewestBoards {
+		room -= strings.Count(hardware, "\n")
+	}
+	writeBoards(&b, s, max(room, fewestBoards), now, p)
+	b.WriteString(hardware)
 	return strings.TrimRight(b.String(), "\n") + "\n"
 }
 

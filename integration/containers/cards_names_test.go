@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -50,11 +51,13 @@ func TestCardsNames(t *testing.T) {
 	})
 	step("join", func(t *testing.T) {
 		two.WriteFile(labProfile, named, 0o600)
-		t.Log(must(t, two, "sudo", "agent", "join", "--profile", labProfile, "--no-wait"))
+		t.Log(must(t, two, "sudo", "agent", "join", "--profile", labProfile))
 		mustBeCalled(t, two, second, one)
 	})
+	step("a clock that was never set", func(t *testing.T) { mustTellOfUnsetClock(t, one, two) })
 	step("a later boot", func(t *testing.T) {
-		cutAndBoot(t, one)
+		mustShowHardwareWhenOff(t, one, two)
+		bootStock(t, one)
 		mustBeCalled(t, one, first, two)
 	})
 	step("the owner's name", func(t *testing.T) {
@@ -66,14 +69,7 @@ func TestCardsNames(t *testing.T) {
 		two.PowerCut()
 		flashPi(t, two, unnamed)
 		must(t, one, "hostname", "raspberrypi")
-		eventually(t, "doctor sees equal names", func(ctx context.Context) error {
-			out, _, _ := two.Exec(ctx, "agent", "doctor")
-			if !strings.Contains(out, "agent hostname NAME") {
-				return fmt.Errorf("it says: %s", out)
-			}
-			t.Log(out)
-			return nil
-		})
+		awaitPrinted(t, two, "agent doctor", "agent hostname NAME")
 		must(t, one, "hostname", first)
 		must(t, two, "agent", "hostname", "shelf")
 		mustBeCalled(t, two, "shelf", one)
@@ -153,4 +149,44 @@ func mustBeCalled(t *testing.T, b *Board, name string, other *Board) {
 		}
 		return err
 	})
+}
+
+// awaitPrinted waits until the output of a script matches, whatever its exit code.
+func awaitPrinted(t *testing.T, b *Board, script, pattern string) {
+	t.Helper()
+	eventually(t, script+" prints "+pattern, func(ctx context.Context) error {
+		out, stderr, _ := b.Exec(ctx, "bash", "-c", script)
+		if !regexp.MustCompile(pattern).MatchString(out + stderr) {
+			return fmt.Errorf("it prints: %s%s", out, stderr)
+		}
+		return nil
+	})
+}
+
+// mustShowHardwareWhenOff cuts the power of a board, and looks for its MAC address on another.
+func mustShowHardwareWhenOff(t *testing.T, b, other *Board) {
+	mac := b.wired.MAC
+	awaitPrinted(t, other, "agent status", mac)
+	if strings.Contains(must(t, other, "bash", "-o", "pipefail", "-c", "agent report - | tar -xzO"), mac) {
+		t.Error("a bug report holds the MAC address")
+	}
+	b.PowerCut()
+	awaitPrinted(t, other, "agent status", `(?s)\nx .*`+mac)
+	t.Log(must(t, other, "agent", "status"))
+	awaitPrinted(t, other, "agent status -o json", `"hardware_id": "`+mac)
+	awaitPrinted(t, other, `python3 -c 'import urllib.request as r; print(r.urlopen("http://127.0.0.1:7980").read())'`, mac)
+}
+
+// mustTellOfUnsetClock makes the files of systemd-timesyncd, which does not run in a container.
+func mustTellOfUnsetClock(t *testing.T, b, other *Board) {
+	if _, err := os.Stat("/sys/class/rtc/rtc0"); err == nil {
+		t.Skip("the boards see this machine's hardware clock")
+	}
+	const count = "agent doctor -o json >/root/found && grep -c clock/unset /root/found"
+	awaitPrinted(t, other, count, "^0")
+	must(t, b, "mkdir", "-m", "755", "/run/systemd/timesync")
+	awaitPrinted(t, other, count, "^1")
+	t.Log(must(t, other, "agent", "doctor"))
+	must(t, b, "touch", "/run/systemd/timesync/synchronized")
+	awaitPrinted(t, other, count, "^0")
 }

@@ -124,7 +124,7 @@ func (s *Server) ownDossier(ctx context.Context) (json.RawMessage, error) {
 	}
 	var failed [4]error
 	var document []byte
-	d.Status, failed[0] = json.Marshal(status)
+	d.Status, failed[0] = json.Marshal(status.WithoutHardwareIDs())
 	d.State, failed[1] = json.Marshal(v.State)
 	d.Events, failed[2] = json.Marshal(s.EventLog.After(0))
 	document, failed[3] = json.Marshal(d)

@@ -16,6 +16,7 @@ import (
 	"muster/agent/control"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/systemd"
 )
 
 const (
@@ -32,7 +33,8 @@ func (s *Server) Report() control.Report {
 	b := v.board()
 	r := control.Report{Board: b.ID, Name: b.Name, Host: v.State.Self.Name, Role: b.Role, State: b.State, Why: b.Why,
 		Hint: b.Hint, Standing: v.own(bootstrap.BoardNames(v.State)).Standing, Version: b.Version, Disk: b.Disk,
-		Clock: time.Now(), Probes: true, HasDossier: true}
+		Clock: time.Now(), Probes: true, HasDossier: true,
+		NoMemoryCgroup: systemd.NoMemoryCgroup(), ClockUnset: systemd.ClockUnset()}
 	r.Room, r.ReadOnly = fileSystem(v.Dir)
 	for _, w := range v.State.Warnings {
 		r.Warnings = append(r.Warnings, control.Warning{ID: w.Name, Text: w.Text})

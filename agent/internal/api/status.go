@@ -149,7 +149,7 @@ func (v *View) own(names map[string]string) control.BoardSeen {
 	s := v.State
 	b := v.boardSeen(bootstrap.Peer{ID: s.Self.ID, Address: s.Self.Address, Alive: true, Since: v.Started,
 		Role: bootstrap.Role(s), State: v.Action.Row, Healthy: bootstrap.Healthy(s), Cluster: s.Disk.Cluster,
-		Measures: bootstrap.Measures{Sync: v.Speed.OnBadge()}, Version: v.Version,
+		Measures: bootstrap.Measures{Sync: v.Speed.OnBadge()}, Version: v.Version, Nameplate: v.Nameplate,
 		Left: s.Disk.Intent.Do == bootstrap.IntentLeft}, names)
 	if v.Action.Do == bootstrap.Hold {
 		b.Standing = string(bootstrap.Wrong)
@@ -160,7 +160,8 @@ func (v *View) own(names map[string]string) control.BoardSeen {
 func (v *View) boardSeen(p bootstrap.Peer, names map[string]string) control.BoardSeen {
 	b := control.BoardSeen{ID: p.ID, Name: cmp.Or(names[p.ID], p.Name), Address: orNull(p.Address), Alive: p.Alive,
 		Left: p.Left, Role: orNull(p.Role), State: orNull(string(p.State)), ClusterID: orNull(p.Cluster),
-		Version: orNull(p.Version), Standing: string(bootstrap.StandingOf(p)), Since: new(v.wallClock(p.Since))}
+		Version: orNull(p.Version), Standing: string(bootstrap.StandingOf(p)), Since: new(v.wallClock(p.Since)),
+		Model: orNull(p.Nameplate.Model), HardwareID: orNull(p.Nameplate.Number)}
 	if p.Since.IsZero() {
 		b.Since = nil // it left before this agent started
 	}

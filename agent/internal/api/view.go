@@ -37,6 +37,7 @@ type View struct {
 	Files            profiles.Files // this board's certificates
 	CertificateError string         // why renewing them failed, or ""
 	Reading          monitor.Reading
+	Nameplate        bootstrap.Nameplate
 	Speed            statedir.DiskSpeed
 	WrittenPerDay    *int64 // bytes written to this board's disk per day; nil if not known yet
 	Archive          statedir.Archive

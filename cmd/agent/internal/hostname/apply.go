@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -35,7 +36,7 @@ func (h Host) Apply(ctx context.Context, chosen string) (renamed string, err err
 	var r record
 	err = wholefile.ReadSealed(h.recordPath(), &r)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && chosen == "" {
-		return "", err
+		return "", fmt.Errorf("%w; remove that file to keep the present name", err)
 	}
 	r.Chosen = cmp.Or(chosen, r.Chosen)
 	template := r.Chosen

@@ -36,7 +36,7 @@ type Host struct {
 
 // ThisHost returns the real host.
 func ThisHost() Host {
-	return Host{Booted: systemd.Booted, Required: rebootRequired, ClockSet: clockWasSet, Shutdown: systemd.Shutdown}
+	return Host{Booted: systemd.Booted, Required: rebootRequired, ClockSet: systemd.ClockSet, Shutdown: systemd.Shutdown}
 }
 
 // Options say which reboot is wanted.

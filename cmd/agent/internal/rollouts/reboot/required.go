@@ -6,11 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
-	"muster/internal/linux"
 	"muster/profiles"
 	"muster/systemd"
 )
@@ -66,24 +63,4 @@ func rebootRequired() bool {
 		_, err := os.Stat(path)
 		return err == nil
 	})
-}
-
-// clockWasSet reports whether the time of day comes from a time server or a hardware clock. A board with neither
-// goes on from the time of its last shutdown.
-func clockWasSet() bool {
-	if linux.ClockSynchronized() {
-		return true
-	}
-	if _, err := os.Stat("/run/systemd/timesync/synchronized"); err == nil { // earlier in this boot
-		return true
-	}
-	text, _ := os.ReadFile("/sys/class/rtc/rtc0/since_epoch")
-	return hardwareClockAgrees(string(text), time.Now())
-}
-
-// hardwareClockAgrees reports whether a hardware clock shows the system's time. One without a battery starts in 1970,
-// and systemd then advances only the system's clock.
-func hardwareClockAgrees(sinceEpoch string, now time.Time) bool {
-	seconds, err := strconv.ParseInt(strings.TrimSpace(sinceEpoch), 10, 64)
-	return err == nil && now.Sub(time.Unix(seconds, 0)).Abs() < 10*time.Minute
 }
