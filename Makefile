@@ -69,7 +69,7 @@ export GOFLAGS     := -trimpath -buildvcs=false
 .PHONY: build install demo help test test-all foreground background idle-stages lint armhf macos unit race explore fuzz \
 	sim sim-rollouts sim-short conformance boards boards-short soak upgrade adoption containers rollouts arm64 arm64-demo deb deb-test lintian \
 	cards release repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover bench-attacks \
-	bench-rollout bench-owner bench-page bench-restore bench-standby bench-endpoint bench-throughput bench-kubernetes \
+	bench-rollout bench-owner bench-page bench-restore bench-standby bench-endpoint bench-throughput bench-kubernetes bench-proxy \
 	scale crowd size sizing clean api record-release agent-before applications picture \
 	fuzz-short gossip upgrade-short
 
@@ -184,13 +184,13 @@ api: ## the exported Go names against those of each release
 	@$(call need,xz,xz-utils)
 	releases/api.sh check
 
-# The first release has no doctor.
+# The first release has no doctor, and issues no certificates.
 upgrade: ## a fleet of each release, upgraded while a client writes, and rolled back; `agent upgrade` both ways; BEFORE=REVISION for another (root)
 	set -e; for revision in $(BEFORE); do \
 		$(MAKE) --no-print-directory agent-before BEFORE=$$revision; \
 		MUSTER_BEFORE=$(CURDIR)/bin/agent-before $(GOTEST) -count=1 -v -timeout 15m -run 'FromTheVersionBefore|OlderReleaseIsFound' ./integration; \
 		[ $$revision = c8966a9 ] || MUSTER_LONG=1 MUSTER_BEFORE=$(CURDIR)/bin/agent-before \
-			$(GOTEST) -count=1 -v -timeout 15m -run TestDoctor_MixedVersions ./integration; \
+			$(GOTEST) -count=1 -v -timeout 15m -run 'TestDoctor_MixedVersions|TestProxy_OlderBoard' ./integration; \
 	done
 	MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -v -timeout 15m -run TestRolloutUpgradeAll ./integration/containers
 
@@ -278,6 +278,9 @@ bench-kubernetes: ## how long a real kube-apiserver stalls when the leader loses
 
 bench-throughput: ## lists, gets and puts on a saturated member with 1 GiB and 20,000 keys, next to plain etcd; MUSTER_AGENT=FILE for another build (root)
 	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Throughput -benchtime 1x ./integration/bench
+
+bench-proxy: ## agent proxy: the stall at a failover, next to plain etcd, and saturated throughput, next to a direct connection (root)
+	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Proxy -benchtime 1x ./integration/bench
 
 bench-rollout: ## a rollout of settings on 6 and 20 boards under a writer, next to a restart of all with the new file (root)
 	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Rollout -benchtime 1x ./integration/bench

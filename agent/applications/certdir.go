@@ -66,7 +66,7 @@ func CheckOut(dir string) error {
 	if _, err := quote.Env(dir); err != nil {
 		return err
 	}
-	for _, name := range []string{caFile, certFile, keyFile, envFile} {
+	for _, name := range []string{caFile, certFile, keyFile, envFile, FleetFile} {
 		if path := filepath.Join(dir, name); wholefile.Exists(path) {
 			return fmt.Errorf("%s is there already", path)
 		}

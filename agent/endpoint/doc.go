@@ -1,6 +1,7 @@
 // Package endpoint is the TCP proxy behind local_endpoint, through which programs on a board reach the cluster wherever
 // its voters are. It runs on every board, so clients are served even if the local etcd is down. It only forwards bytes,
-// so TLS stays end to end. The agent tells it which members are healthy ([Proxy.Aim]).
+// so TLS stays end to end. The agent tells it which members are healthy ([Proxy.Aim]). `agent proxy` runs it on
+// machines that are no boards.
 //
 // # Choosing a member
 //

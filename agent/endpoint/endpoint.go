@@ -29,6 +29,9 @@ const (
 // serves stale reads without bound.
 type Proxy struct {
 	Address netip.AddrPort
+	// Verify, if set before the proxy runs, must approve each new connection to a member before it carries a byte.
+	Verify func(ctx context.Context, member string) bool
+
 	slot    Slot
 	log     zerolog.Logger
 	limit   int // connections at a time
@@ -106,11 +109,8 @@ func (e *Proxy) Listening() bool {
 // Run listens until ctx ends, and again if the address is taken.
 func (e *Proxy) Run(ctx context.Context) {
 	for ctx.Err() == nil {
-		l, err := e.listen(ctx)
+		err := e.Serve(ctx, func() {})
 		if err == nil {
-			e.listens(true, nil)
-			e.serve(ctx, l)
-			e.listens(false, nil)
 			return
 		}
 		if ctx.Err() == nil {
@@ -118,6 +118,19 @@ func (e *Proxy) Run(ctx context.Context) {
 		}
 		wake.Sleep(ctx, endpointRetry)
 	}
+}
+
+// Serve is Run with one attempt to listen. It calls listening once clients can connect.
+func (e *Proxy) Serve(ctx context.Context, listening func()) error {
+	l, err := e.listen(ctx)
+	if err != nil {
+		return err
+	}
+	e.listens(true, nil)
+	listening()
+	e.serve(ctx, l)
+	e.listens(false, nil)
+	return nil
 }
 
 func (e *Proxy) listens(bound bool, fault error) {

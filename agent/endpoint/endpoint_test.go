@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"bufio"
+	"context"
 	"io"
 	"net"
 	"os"
@@ -219,4 +220,30 @@ func TestNeverFallsBackToAMemberOfAnotherCluster(t *testing.T) {
 		t.Errorf("new clients are sent to %q", tried)
 	}
 	mustEndSoon(t, before)
+}
+
+func TestUnverifiedMemberGetsNothing(t *testing.T) {
+	connected, received := make(chan struct{}), make(chan []byte, 1)
+	wrong, _ := accept(t, func(c net.Conn) {
+		close(connected)
+		all, _ := io.ReadAll(c)
+		received <- all
+	})
+	right, _ := member(t, "right")
+	e, _ := startEndpointUntil(t, endpointMost, func(e *Proxy) {
+		e.Verify = func(ctx context.Context, member string) bool {
+			select {
+			case <-connected: // a check before the dial would leave a gap
+			case <-ctx.Done():
+			}
+			return member == right
+		}
+	})
+	e.Aim(Members{Own: wrong, Others: []string{right}}, 0)
+	if got, _ := says(t, e); got != "right\n" {
+		t.Fatalf("went to %q", got)
+	}
+	if got := <-received; len(got) > 0 {
+		t.Errorf("the wrong member received %q", got)
+	}
 }

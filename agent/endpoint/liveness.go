@@ -74,7 +74,7 @@ func (e *Proxy) sweep() map[string]contact {
 			continue
 		}
 		switch s, err := tcpState(r.member); {
-		case err != nil: // closed meanwhile
+		case err != nil: // closed meanwhile, or not Linux
 		case backedOff(s):
 			e.abandon(r)
 		default:

@@ -126,9 +126,15 @@ func (e *Proxy) reach(ctx context.Context) (*net.TCPConn, string) {
 func (e *Proxy) dial(ctx context.Context) (*net.TCPConn, string) {
 	d := net.Dialer{Timeout: endpointDial, KeepAliveConfig: memberProbes, Control: limitSilence(memberSilence)}
 	for _, b := range e.backends() {
-		if c, err := d.DialContext(ctx, "tcp", b); err == nil {
+		c, err := d.DialContext(ctx, "tcp", b)
+		if err != nil {
+			continue
+		}
+		// After the dial: if another server takes the address from now on, it resets this connection.
+		if e.Verify == nil || e.Verify(ctx, b) {
 			return c.(*net.TCPConn), b
 		}
+		c.Close()
 	}
 	return nil, ""
 }

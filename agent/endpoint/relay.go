@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -35,8 +36,11 @@ var probes = net.KeepAliveConfig{Enable: true, Idle: 2 * time.Second, Interval: 
 var memberProbes = net.KeepAliveConfig{Enable: true, Idle: time.Second, Interval: time.Second, Count: 3}
 
 // limitSilence has the kernel give up a connection whose other end takes nothing for so long (tcp(7),
-// TCP_USER_TIMEOUT).
+// TCP_USER_TIMEOUT). Other systems than Linux have only the keepalive probes.
 func limitSilence(limit time.Duration) func(string, string, syscall.RawConn) error {
+	if runtime.GOOS != "linux" {
+		return nil
+	}
 	return func(_, _ string, c syscall.RawConn) error {
 		var failed error
 		err := c.Control(func(fd uintptr) {
@@ -233,6 +237,14 @@ func send(to *net.TCPConn, b []byte) error {
 // would wake its monitor thread, which hands the agent's only processor to another thread (entersyscall and retake in
 // runtime/proc.go).
 func transfer(call, fd uintptr, b []byte) (int, error) {
+	if runtime.GOOS != "linux" { // macOS supports system calls only through its C library
+		do := unix.Read
+		if call == unix.SYS_WRITE {
+			do = unix.Write
+		}
+		n, err := do(int(fd), b)
+		return max(n, 0), err
+	}
 	n, _, errno := unix.RawSyscall(call, fd, uintptr(unsafe.Pointer(&b[0])), uintptr(len(b)))
 	if errno != 0 {
 		return 0, errno

@@ -51,6 +51,7 @@ user. The files are in /var/lib/muster-certs/NAME, readable by the user's group,
 and the agent renews them. Needs root. With --out the files are written once,
 for another machine. --out - writes them to standard output as a tar archive;
 the paths in its env are relative to the directory that you unpack it into.
+"agent proxy" on that machine follows the voters, with the added fleet.json.
 
 The files are ca.pem, cert.pem, key.pem, and env, which holds the cluster's
 endpoints: systemd reads env with EnvironmentFile=, a shell with ". env". A

@@ -26,7 +26,7 @@ var remoteVerbs = []string{"status", "members", "doctor", "events", "etcdctl", "
 // portableVerbs need neither a board nor Linux. "etcd" is the process that checks a snapshot.
 var portableVerbs = []string{"", "help", "version", "completion", cobra.ShellCompRequestCmd, "man", "profile",
 	"profile new", "profile check", "profile show", "owner", "owner new", "rollout sign", "snapshot", "snapshot verify",
-	"etcdctl", "etcdutl", "etcd"}
+	"etcdctl", "etcdutl", "etcd", "proxy"}
 
 // laptop is the state of a verb that reads a fleet over the network.
 type laptop struct {

@@ -103,7 +103,7 @@ up. A standby runs no etcd, and replaces a voter that fails.`,
 		a.profileVerb(), a.upgradeVerb(), a.rebootVerb(), a.rolloutVerb(), a.ownerVerb(),
 		a.snapshotVerb(), a.restoreVerb(), a.recoverVerb(), a.salvageVerb(), a.etcdutlVerb(),
 		a.leaveVerb(), a.forgetVerb(), a.yieldVerb(), a.claimVerb(), a.ejectVerb(),
-		a.envVerb(), a.waitVerb(), a.etcdctlVerb(), a.deleteVerb(),
+		a.envVerb(), a.proxyVerb(), a.waitVerb(), a.etcdctlVerb(), a.deleteVerb(),
 		a.certVerb(), a.accessVerb(), a.rotateVerb(), a.expelVerb(),
 		a.serviceVerb(), a.hostnameVerb(), a.runVerb(), a.versionVerb(), a.completionVerb(), a.manVerb(), a.etcdVerb(),
 	)

@@ -51,7 +51,7 @@ type waiters [routeCount]*fleet.Writer
 func (l *lifeLab) startWaiters(c fleet.Roles, choose part) fleet.Roles {
 	l.T.Helper()
 	var clients [routeCount]*clientv3.Client
-	if _, hasEndpoint := l.way.(*ours); hasEndpoint {
+	if _, plain := l.way.(*byHand); !plain {
 		var struck, spared *boards.Board
 		clients[viaStruck], struck = l.throughEndpoint(c, nil)
 		clients[viaSpared], spared = l.throughEndpoint(c, struck)

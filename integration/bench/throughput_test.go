@@ -65,9 +65,13 @@ func loads() []load {
 // time and are loaded in turns. A ratio is the median of the rounds' ratios, so a busy moment of the machine does not
 // move it. Muster's processor time includes the agent. With MUSTER_AGENT it measures another build.
 func BenchmarkThroughput(b *testing.B) {
+	compareLoads(b, [2]loaded{loadedOurs(b, 1), loadedPlain(b)}, "plain etcd")
+}
+
+// compareLoads prints a table of the first side against the second, which is called baseline.
+func compareLoads(b *testing.B, sides [2]loaded, baseline string) {
 	rounds := setting(b, roundsEnv, loadRounds)
-	sides := [2]loaded{loadedOurs(b), loadedPlain(b)}
-	rows := [][]string{{"load", "clients", "requests/s", "plain etcd", "ratio", "processor µs", "plain etcd", "ratio",
+	rows := [][]string{{"load", "clients", "requests/s", baseline, "ratio", "processor µs", baseline, "ratio",
 		"busy cores"}}
 	for _, l := range loads() {
 		b.Run(l.name, func(b *testing.B) {
@@ -95,10 +99,10 @@ type loaded struct {
 	client *clientv3.Client
 }
 
-func loadedOurs(b *testing.B) loaded {
-	f := fleet.NewAlone(b, 1)
+func loadedOurs(b *testing.B, machines int) loaded {
+	f := fleet.NewAlone(b, machines)
 	f.Board(1).LimitMemory(loadedMemory)
-	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, Quota: "2GiB", AutoPace: true})
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, Quota: "2GiB", AutoPace: true}, f.Board(1))
 	return filled(b, f, f.TLSOf(f.Board(1)))
 }
 
@@ -128,7 +132,7 @@ func filled(b *testing.B, f *fleet.Fleet, identity *tls.Config) loaded {
 	return loaded{f, client}
 }
 
-// turn returns the requests a second, and the board's processor time for each in microseconds.
+// turn returns the requests a second, and the machines' processor time for each in microseconds.
 func (s loaded) turn(b *testing.B, l load) (rate, cost float64) {
 	var sent atomic.Int64
 	var clients sync.WaitGroup
@@ -138,7 +142,8 @@ func (s loaded) turn(b *testing.B, l load) (rate, cost float64) {
 	defer time.AfterFunc(time.Minute, cancel).Stop()
 	options := []grpc.CallOption{grpc.ForceCodecV2(sizeOnly{encoding.GetCodecV2("proto")}),
 		grpc.MaxCallRecvMsgSize(loadedMemory)}
-	before, begun := usageNow(s.Fleet, s.Pick(1)), time.Now()
+	on := s.Running()
+	before, begun := usageNow(s.Fleet, on), time.Now()
 	for range l.clients {
 		clients.Go(func() {
 			for more := true; more; more = time.Since(begun) < loadTurn || sent.Load() < turnRequests {
@@ -157,7 +162,7 @@ func (s loaded) turn(b *testing.B, l load) (rate, cost float64) {
 	took, n := time.Since(begun), float64(sent.Load())
 	// What the requests have left to do belongs to this turn: etcd commits its database every 100 ms.
 	time.Sleep(120 * time.Millisecond)
-	return n / took.Seconds(), float64((usageNow(s.Fleet, s.Pick(1)).cpu - before.cpu).Microseconds()) / n
+	return n / took.Seconds(), float64((usageNow(s.Fleet, on).cpu - before.cpu).Microseconds()) / n
 }
 
 // sizeOnly leaves answers undecoded. Otherwise the client would need more processor time than the server.

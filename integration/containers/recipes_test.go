@@ -48,7 +48,7 @@ func TestEveryRecipeIsTried(t *testing.T) {
 	}
 	var names []string
 	for _, text := range texts {
-		if name := filepath.Base(text); name != "README.md" {
+		if name := filepath.Base(text); name != "README.md" && name != proxyRecipe {
 			names = append(names, name)
 		}
 	}
@@ -82,6 +82,14 @@ func TestRecipes(t *testing.T) {
 		t.Skip("make recipes runs it: it takes minutes, and fetches the programs")
 	}
 	maps.DeleteFunc(recipes, func(name string, _ works) bool { return !regexp.MustCompile(wanted).MatchString(name) })
+	if regexp.MustCompile(wanted).MatchString(proxyRecipe) {
+		for _, s := range []Suite{bookworm, newest} {
+			t.Run(string(s)+"-proxy", func(t *testing.T) { tryProxyRecipe(t, s) })
+		}
+		if len(recipes) == 0 {
+			return
+		}
+	}
 	if len(recipes) == 0 {
 		t.Fatalf("no recipe is called %q", wanted)
 	}

@@ -4,12 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
+	"strconv"
 	"strings"
 
+	"muster/agent/applications"
 	"muster/agent/control"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/format"
 )
 
 // Certificates lists the application certificates issued on any board.
@@ -47,9 +51,18 @@ func (s *Server) IssueCertificate(ctx context.Context, app control.Application) 
 	if err != nil {
 		return control.Issued{}, err
 	}
+	var fleet []byte
+	if app.Dir != "" {
+		if fleet, err = v.fleetFile(ctx, c); err != nil {
+			return control.Issued{}, err
+		}
+	}
 	out, err := v.Issuer.Issue(app, password, v.members())
 	if err != nil {
 		return control.Issued{}, err
+	}
+	if fleet != nil {
+		out.Files[applications.FleetFile] = fleet
 	}
 	out.Controlled = on
 	// Send the register, so that any board can revoke the certificate. A board that misses it gets it with the next
@@ -57,6 +70,28 @@ func (s *Server) IssueCertificate(ctx context.Context, app control.Application) 
 	known, _ := v.Issuer.Known()
 	_, _ = s.askAll(ctx, known)
 	return out, nil
+}
+
+// fleetFile names the cluster for `agent proxy`, with the seeds and all boards: any of them may get a seat.
+func (v *View) fleetFile(ctx context.Context, c *etcd.Client) (_ []byte, err error) {
+	var f applications.Fleet
+	if f.Cluster, f.Generation, err = c.Generation(ctx); err != nil {
+		return nil, fmt.Errorf("read the cluster's generation: %w", err)
+	}
+	add := func(host string) {
+		at := net.JoinHostPort(host, strconv.Itoa(v.Profile.Etcd.ClientPort))
+		if host != "" && !slices.Contains(f.Addresses, at) {
+			f.Addresses = append(f.Addresses, at)
+		}
+	}
+	add(v.State.Self.Address)
+	for _, p := range v.Peers {
+		add(p.Address)
+	}
+	for _, seed := range v.Profile.Discovery.Seeds {
+		add(seed.Host)
+	}
+	return format.Seal(f, nil)
 }
 
 // RevokeCertificates revokes an application's certificates and removes its user. The boards are notified first, because

@@ -1,0 +1,79 @@
+package applications
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"strings"
+
+	"muster/agent/wholefile"
+	"muster/internal/quote"
+	"muster/internal/regular"
+)
+
+// FleetFile lies beside a certificate for another machine, and holds a sealed [Fleet].
+const FleetFile = "fleet.json"
+
+// Fleet tells `agent proxy` which cluster is the fleet's, and where to look for it. It holds no secret.
+type Fleet struct {
+	Cluster    string   `json:"cluster"`    // the ID; "": not known
+	Generation uint64   `json:"generation"` // 0: not known
+	Addresses  []string `json:"addresses"`  // host:port of client ports at which a member may answer
+}
+
+// Exported is the directory of `agent cert issue --out`, wherever it lies now.
+type Exported struct {
+	CA, Cert, Key  File
+	Endpoints      []string // the members' URLs at the time of issue
+	User, Password string   // only with --gateway
+	Fleet          Fleet    // zero if 0.1.0 or an earlier release wrote the directory
+}
+
+// File is a file with its content.
+type File struct {
+	Path    string
+	Content []byte
+}
+
+// ReadExported reads such a directory. It ignores the paths in env, which are those of another machine.
+func ReadExported(dir string) (e Exported, err error) {
+	read := func(name string) (f File) {
+		if f.Path = filepath.Join(dir, name); err == nil {
+			f.Content, err = readSmall(f.Path)
+		}
+		return f
+	}
+	e.CA, e.Cert, e.Key = read(caFile), read(certFile), read(keyFile)
+	for line := range strings.Lines(string(read(envFile).Content)) {
+		switch key, value, _ := strings.Cut(strings.TrimSpace(line), "="); key {
+		case "ETCDCTL_ENDPOINTS":
+			e.Endpoints = strings.Split(quote.ParseEnv(value), ",")
+		case "ETCDCTL_USER":
+			e.User = quote.ParseEnv(value)
+		case "ETCDCTL_PASSWORD":
+			e.Password = quote.ParseEnv(value)
+		}
+	}
+	if err != nil {
+		return e, err
+	}
+	if fleet := read(FleetFile); errors.Is(err, fs.ErrNotExist) {
+		return e, nil
+	} else if err == nil {
+		if err := wholefile.Unseal(fleet.Content, &e.Fleet); err != nil {
+			return e, fmt.Errorf("%s: %w", fleet.Path, err)
+		}
+	}
+	return e, err
+}
+
+func readSmall(path string) ([]byte, error) {
+	f, err := regular.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return io.ReadAll(io.LimitReader(f, 1<<20))
+}

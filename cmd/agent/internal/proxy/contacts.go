@@ -1,0 +1,60 @@
+package proxy
+
+import (
+	"context"
+	"crypto/tls"
+	"sync"
+	"time"
+
+	"muster/bootstrap/etcd"
+)
+
+// askTime limits one question, with its handshake.
+const askTime = 2 * time.Second
+
+// contacts keeps a connection to each member that answers, so that a question costs a board no handshake.
+type contacts struct {
+	tls  *tls.Config
+	open sync.Map // host:port → *etcd.Contact
+}
+
+// ask puts a question to the member at an address.
+func (c *contacts) ask(ctx context.Context, at string, question func(context.Context, *etcd.Contact) error) error {
+	ctx, cancel := context.WithTimeout(ctx, askTime)
+	defer cancel()
+	contact, open := c.open.Load(at)
+	if !open {
+		fresh, err := etcd.Connect(ctx, at, c.tls)
+		if err != nil {
+			return err
+		}
+		if contact, open = c.open.LoadOrStore(at, fresh); open {
+			fresh.Close()
+		}
+	}
+	err := question(ctx, contact.(*etcd.Contact))
+	if err != nil && c.open.CompareAndDelete(at, contact) {
+		contact.(*etcd.Contact).Close()
+	}
+	return err
+}
+
+// poll asks for the voters, which only a member with a quorum tells.
+func (c *contacts) poll(ctx context.Context, at string, pinned cluster) answer {
+	a := answer{at: at, cluster: pinned}
+	a.err = c.ask(ctx, at, func(ctx context.Context, member *etcd.Contact) error {
+		id, urls, err := member.Voters(ctx, true)
+		if a.voters = hostsOf(urls); err == nil && id != pinned.id {
+			a.cluster.id = id
+			a.cluster.generation, err = member.Generation(ctx)
+		}
+		return err
+	})
+	return a
+}
+
+func (c *contacts) close() {
+	for _, contact := range c.open.Range {
+		contact.(*etcd.Contact).Close()
+	}
+}

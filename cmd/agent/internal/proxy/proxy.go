@@ -1,0 +1,82 @@
+// Package proxy runs the local endpoint on a machine that has only an application's certificate. In place of gossip, it
+// asks each voter for the member list every second. While none answers, it tries every address that it knows, the seeds
+// and the beacons. Those are anybody's word: only a member's answer over TLS counts.
+//
+// An old card may serve another cluster under the same CA, so the cluster's ID is pinned. The pin moves only to a later
+// generation that has a quorum. Each connection is checked against the pin after it is opened, and before it carries a
+// byte. All this needs only etcd's client port, and so works with the boards of every release.
+package proxy
+
+import (
+	"context"
+	"net/netip"
+	"reflect"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"muster/agent/endpoint"
+	"muster/systemd"
+)
+
+// Config says what to serve.
+type Config struct {
+	Listen   netip.AddrPort
+	StateDir string   // where the pin and the voters' addresses are remembered
+	Seeds    []string // further hosts to try
+	Log      zerolog.Logger
+}
+
+// Run serves until ctx ends. It fails only if it cannot listen.
+func Run(ctx context.Context, c Config, cert *Certificate) error {
+	local := endpoint.New(c.Listen, systemd.OpenSlot("proxy"), c.Log)
+	var current atomic.Pointer[tracker] // set before the endpoint is given a member
+	local.Verify = func(ctx context.Context, member string) bool { return current.Load().verify(ctx, member) }
+	track := func() {
+		for ctx.Err() == nil {
+			t := newTracker(c, cert, local)
+			current.Store(t)
+			tracking, stop := context.WithCancel(ctx)
+			var running sync.WaitGroup
+			running.Go(func() { t.run(tracking) })
+			cert = awaitReissue(ctx, cert, c.Log)
+			stop()
+			running.Wait()
+		}
+	}
+	var running sync.WaitGroup
+	defer running.Wait()
+	return local.Serve(ctx, func() {
+		c.Log.Info().Msgf("listening at https://%s; add --env sh to this command for an application's settings", c.Listen)
+		if err := new(systemd.Notifier).Ready(); err != nil {
+			c.Log.Warn().Err(err).Msg("systemd does not know that the proxy is ready")
+		}
+		running.Go(track)
+	})
+}
+
+// awaitReissue returns the next certificate in the directory, or nil when ctx ends. The files must be the same twice,
+// because a half-copied directory may look like one without a pin.
+func awaitReissue(ctx context.Context, cert *Certificate, log zerolog.Logger) *Certificate {
+	for last, failures := cert, 0; ; {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(pollEvery):
+		}
+		next, err := Load(cert.dir)
+		if err != nil {
+			if failures++; failures == 2 {
+				log.Warn().Err(err).Msg("the directory is not usable; the proxy keeps the certificate that it has read")
+			}
+			continue
+		}
+		if reflect.DeepEqual(next.Exported, last.Exported) && !reflect.DeepEqual(next.Exported, cert.Exported) {
+			log.Info().Msg("the directory has changed; the proxy uses its new files")
+			return next
+		}
+		last, failures = next, 0
+	}
+}

@@ -1,0 +1,113 @@
+package proxy
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"muster/agent/endpoint"
+	"muster/bootstrap/etcd"
+)
+
+// cluster identifies one cluster of a fleet. The zero value means that it is not known.
+type cluster struct {
+	id         string
+	generation uint64
+}
+
+func (c cluster) String() string { return fmt.Sprintf("%s (generation %d)", c.id, c.generation) }
+
+// firstPin chooses between the directory's cluster and the remembered one. Within a generation the directory wins: its
+// owner has founded the fleet anew, and issued the certificate again.
+func firstPin(issued, remembered cluster) cluster {
+	if remembered.generation > issued.generation {
+		return remembered
+	}
+	return issued
+}
+
+// answer is the result of a poll. A member without a quorum gives an error.
+type answer struct {
+	at      string // host:port
+	cluster cluster
+	voters  []string
+	err     error
+}
+
+// answers are the latest ones by address.
+type answers map[string]answer
+
+// pin returns the cluster to serve: the latest generation after the pinned one, unless two clusters claim it.
+func (all answers) pin(pinned cluster) cluster {
+	latest, disputed := pinned, false
+	for _, a := range all {
+		switch {
+		case a.err != nil:
+		case a.cluster.generation > latest.generation:
+			latest, disputed = a.cluster, false
+		case a.cluster.generation == latest.generation && a.cluster != latest:
+			disputed = true
+		}
+	}
+	if disputed {
+		return pinned
+	}
+	return latest
+}
+
+// members classifies the addresses for the endpoint, and returns the voters that the pinned cluster lists.
+func (all answers) members(pinned cluster) (m endpoint.Members, voters []string) {
+	for _, at := range slices.Sorted(maps.Keys(all)) {
+		switch a := all[at]; {
+		case a.err != nil:
+		case a.cluster == pinned:
+			m.Others, voters = append(m.Others, at), append(voters, a.voters...)
+		default:
+			m.Foreign = append(m.Foreign, at)
+		}
+	}
+	// A member behind NAT answers at another address than it lists.
+	voters = append(voters, m.Others...)
+	slices.Sort(voters)
+	return m, slices.Compact(voters)
+}
+
+// Reissue is the remedy for a certificate that does not work.
+const Reissue = `run "agent cert issue NAME --out DIR" on a board, and copy that directory here`
+
+// trouble says why no member serves, and what helps. memory is the file that holds the pin.
+func (all answers) trouble(pinned cluster, cert *x509.Certificate, now time.Time, memory string) string {
+	var foreign, refusing, untrusted answer
+	for _, at := range slices.Sorted(maps.Keys(all)) {
+		a := all[at]
+		unverified, _ := errors.AsType[*tls.CertificateVerificationError](a.err)
+		switch {
+		case a.err == nil:
+			foreign = a
+		case errors.Is(a.err, etcd.ErrHungUp):
+			refusing = a
+		case unverified != nil && unverified.UnverifiedCertificates[0].Issuer.CommonName == cert.Issuer.CommonName:
+			untrusted = a
+		}
+	}
+	switch {
+	case now.After(cert.NotAfter):
+		return fmt.Sprintf("the certificate ended on %s; %s", cert.NotAfter.Format(time.DateOnly), Reissue)
+	case refusing.at != "":
+		return fmt.Sprintf("%s refuses the certificate, so it was probably revoked; %s", refusing.at, Reissue)
+	case foreign.at != "" && pinned.id == "":
+		return "two clusters of this fleet answer, and the directory names none; switch the wrong one off, or " + Reissue
+	case foreign.at != "":
+		return fmt.Sprintf("cluster %s does not answer, and %s serves another cluster, %s; if that is the right one, "+
+			"remove %s, %s", pinned, foreign.at, foreign.cluster, memory, Reissue)
+	case untrusted.at != "":
+		return fmt.Sprintf("%s has another secret; if it is a board of this fleet, the certificate ended with the "+
+			"former secret: %s", untrusted.at, Reissue)
+	}
+	return `no voter with a quorum answers; run "agent status" on a board, and if the cluster works, name a voter ` +
+		"with --seed"
+}

@@ -1,0 +1,98 @@
+package proxy
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"muster/agent/endpoint"
+	"muster/bootstrap/etcd"
+)
+
+var none, a1, b1, c2, d2, e3 = cluster{}, cluster{"a", 1}, cluster{"b", 1}, cluster{"c", 2}, cluster{"d", 2},
+	cluster{"e", 3}
+
+// answered gives the answers the addresses A, B and so on.
+func answered(list ...answer) answers {
+	all := answers{}
+	for i, a := range list {
+		a.at = string(rune('A' + i))
+		all[a.at] = a
+	}
+	return all
+}
+
+func of(c cluster, voters ...string) answer { return answer{cluster: c, voters: voters} }
+
+func TestFirstPin(t *testing.T) {
+	for _, c := range [][3]cluster{{none, none, none}, {a1, none, a1}, {none, a1, a1}, {a1, c2, c2}, {c2, a1, c2},
+		{b1, a1, b1}} {
+		if got := firstPin(c[0], c[1]); got != c[2] {
+			t.Errorf("issued %v, remembered %v: %v, want %v", c[0], c[1], got, c[2])
+		}
+	}
+}
+
+func TestPin(t *testing.T) {
+	for name, c := range map[string]struct {
+		pinned cluster
+		all    answers
+		want   cluster
+	}{
+		"silence":               {a1, nil, a1},
+		"an old card":           {a1, answered(of(b1)), a1},
+		"a later generation":    {a1, answered(of(a1), of(b1), of(c2)), c2},
+		"one without a quorum":  {a1, answered(answer{cluster: c2, err: context.DeadlineExceeded}), a1},
+		"an earlier generation": {c2, answered(of(a1), of(a1)), c2},
+		"two successors":        {a1, answered(of(c2), of(d2), of(c2)), a1},
+		"and their successor":   {a1, answered(of(c2), of(d2), of(e3)), e3},
+		"no pin":                {none, answered(of(a1), of(a1)), a1},
+		"no pin, two clusters":  {none, answered(of(a1), of(b1)), none},
+	} {
+		for range 20 { // in any order of the map
+			if got := c.all.pin(c.pinned); got != c.want {
+				t.Fatalf("%s: %v, want %v", name, got, c.want)
+			}
+		}
+	}
+}
+
+func TestMembers(t *testing.T) {
+	got, voters := answered(of(a1, "C", "D"), of(b1, "B", "E"), answer{cluster: a1, err: etcd.ErrHungUp}).members(a1)
+	if !reflect.DeepEqual(got, endpoint.Members{Others: []string{"A"}, Foreign: []string{"B"}}) ||
+		strings.Join(voters, "") != "ACD" {
+		t.Errorf("%+v with the voters %v", got, voters)
+	}
+}
+
+func TestTrouble(t *testing.T) {
+	end := time.Date(2030, 1, 2, 0, 0, 0, 0, time.UTC)
+	issuedBy := func(fleet string) *x509.Certificate {
+		return &x509.Certificate{Issuer: pkix.Name{CommonName: fleet}, NotAfter: end}
+	}
+	untrusted := func(fleet string) answer {
+		return answer{err: &tls.CertificateVerificationError{UnverifiedCertificates: []*x509.Certificate{issuedBy(fleet)}}}
+	}
+	hungUp := answer{err: etcd.ErrHungUp}
+	for want, c := range map[string]struct {
+		pinned cluster
+		all    answers
+		after  time.Duration
+	}{
+		"ended on 2030-01-02":       {a1, answered(hungUp), time.Second},
+		"A refuses the certificate": {a1, answered(hungUp, of(b1)), 0},
+		"A serves another cluster":  {a1, answered(of(b1), untrusted("lab")), 0},
+		"two clusters":              {none, answered(of(a1), of(b1)), 0},
+		"A has another secret":      {a1, answered(untrusted("lab")), 0},
+		"no voter with a quorum":    {a1, answered(untrusted("shop"), answer{err: context.DeadlineExceeded}), 0},
+	} {
+		if got := c.all.trouble(c.pinned, issuedBy("lab"), end.Add(c.after), "file"); !strings.Contains(got, want) {
+			t.Errorf("%q lacks %q", got, want)
+		}
+	}
+}
