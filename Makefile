@@ -220,7 +220,7 @@ agent-before: ## bin/agent-before: the agent of the one revision in BEFORE
 adoption: ## clusters made by hand with etcd 3.4 to 3.6, taken over while a client writes, with failures and power cuts (root)
 	integration/stock.sh bin/stock
 	MUSTER_STOCK=$(CURDIR)/bin/stock $(GOTEST) -count=1 -v -timeout 15m -parallel $(PARALLEL) -run Adopt ./integration
-	MUSTER_STOCK=$(CURDIR)/bin/stock $(GOTEST) -count=1 -v -timeout 15m -run 'AdoptAsOwnersStartIt|KeysOfEtcd2' ./integration/containers
+	MUSTER_STOCK=$(CURDIR)/bin/stock $(GOTEST) -count=1 -v -timeout 15m -run '^TestAdopt|KeysOfEtcd2' ./integration/containers
 
 containers: ## boards with systemd, made of containers: the package's whole life, reboots, power cuts, the first boot (root); SUITE=trixie for all of them on that Debian
 	MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -timeout 25m ./integration/containers

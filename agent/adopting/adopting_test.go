@@ -20,8 +20,9 @@ func process(t *testing.T, proc, pid, args, environ, group string) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	for name, text := range map[string]string{"cmdline": strings.ReplaceAll(args, " ", "\x00") + "\x00",
-		"environ": strings.ReplaceAll(environ, " ", "\x00"), "cgroup": group} {
+	line := strings.ReplaceAll(strings.TrimLeft(args+" ", " "), " ", "\x00") // a kernel thread has none
+	for name, text := range map[string]string{"cmdline": line,
+		"environ": strings.ReplaceAll(environ, " ", "\x00"), "cgroup": group, "exe": string(serverProgram)} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -99,6 +100,7 @@ func TestOwnUnit(t *testing.T) {
 	}{
 		"Debian's unit":                   {system + "etcd.service", "/usr/bin/etcd", "", "etcd.service"},
 		"a unit of another name":          {system + "store.service", "/opt/etcd", "", "store.service"},
+		"a program of another name":       {system + "store.service", "/opt/etcd-3.5.21", "", "store.service"},
 		"a unit with a script":            {system + "my-etcd.service", "/home/pi/run.sh", "parent", "my-etcd.service"},
 		"a unit that runs more":           {system + "etcd-and-app.service", "/home/pi/run.sh", "sibling", ""},
 		"cron":                            {system + "cron.service", "/usr/sbin/cron", "parent", ""},
@@ -108,7 +110,7 @@ func TestOwnUnit(t *testing.T) {
 		"a user's service of a same name": {"/user.slice/user@1000.service/app.slice/etcd.service", "/usr/bin/etcd", "", ""},
 	} {
 		proc, group := t.TempDir(), "0::"+c.group+"\n"
-		process(t, proc, "7", "etcd", "", group)
+		process(t, proc, "7", "etcd-3.5.21", "", group)
 		process(t, proc, "9", "sshd", "", "0::"+system+"ssh.service\n")
 		if c.beside != "" {
 			process(t, proc, "5", "sh", "", group)
@@ -206,6 +208,7 @@ func TestNotes(t *testing.T) {
 		"a larger quota":     {func(f *Facts) { f.Server.Settings.Quota = 4 << 30 }, "falls from 4096MiB to 2048MiB"},
 		"another port":       {func(f *Facts) { f.Members[0].ClientURLs[0] = "http://a:4001" }, "port 2379 instead"},
 		"a service needs it": {func(f *Facts) { f.RequiredBy = []string{"k3s.service"} }, "required by k3s.service"},
+		"a replaced program": {func(f *Facts) { f.lostProgram = "/opt/etcd" }, "/opt/etcd was deleted or replaced"},
 		"no unit":            {func(f *Facts) { f.Server.Unit = "" }, "only its process is ended"},
 	} {
 		f := cluster(func(f *Facts) {

@@ -21,7 +21,7 @@
 // The fence is a text file in the place of the directory "member", because etcd founds a new cluster on an empty or
 // missing one. One renameat2 swaps the two, so no boot finds the name missing.
 //
-// A systemd unit is stopped only if it is etcd's own: a system service that has etcd in its name or as its program, and
+// A systemd unit is stopped only if it is etcd's own: a system service that has etcd in its name or starts the server, and
 // whose control group holds only the server and the scripts that wait for it. Otherwise only the process gets a signal.
 // That signal is SIGTERM, because etcd 3.5.0 to 3.5.2 can lose a write when killed. A leader then spends some seconds
 // looking for a successor while the other boards continue without it.

@@ -31,6 +31,8 @@ type Facts struct {
 	// Begun says that the adoption is under way here or on another board. The cluster was not asked, and this board
 	// waits for no other.
 	Begun bool
+
+	lostProgram string // the path of the server's file, if that was deleted or replaced since its start
 }
 
 // Ask asks the cluster through the server on this board.

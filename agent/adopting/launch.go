@@ -25,11 +25,10 @@ type launch struct {
 
 // launchOf reads it from a process's directory in /proc.
 func launchOf(dir string) (l launch, err error) {
-	l.Args, _ = commandOf(dir)
-	if l.Program, err = os.Readlink(filepath.Join(dir, "exe")); err != nil {
+	l.Args = commandOf(dir)
+	if l.Program, _, err = programOf(dir); err != nil {
 		return l, err
 	}
-	l.Program = strings.TrimSuffix(l.Program, " (deleted)") // replaced by an upgrade
 	if l.Dir, err = os.Readlink(filepath.Join(dir, "cwd")); err != nil {
 		return l, err
 	}
@@ -52,6 +51,13 @@ func launchOf(dir string) (l launch, err error) {
 		l.Output, _ = os.Readlink(filepath.Join(dir, "fd", "2"))
 	}
 	return l, nil
+}
+
+// programOf returns the path of a process's file, and whether that was deleted or replaced since its start.
+func programOf(dir string) (path string, lost bool, err error) {
+	path, err = os.Readlink(filepath.Join(dir, "exe"))
+	path, lost = strings.CutSuffix(path, " (deleted)")
+	return path, lost, err
 }
 
 // statusNumbers are the numbers in one line of a process's status (proc_pid_status(5)); none if it cannot be read.

@@ -82,29 +82,48 @@ func servers(proc string) ([]Server, error) {
 			continue
 		}
 		dir := filepath.Join(proc, d.Name())
-		args, is := commandOf(dir)
-		if !is {
-			continue
+		var s Server
+		args := commandOf(dir)
+		is, err := isServer(dir, args)
+		if is {
+			s, err = read(dir, args)
 		}
-		s, err := read(dir, args)
 		if err != nil {
-			if _, still := commandOf(dir); !still {
+			if commandOf(dir) == nil {
 				continue // it has just ended
 			}
 			return nil, fmt.Errorf("look at process %d: %w", pid, err)
 		}
-		s.PID = pid
-		found = append(found, s)
+		if is {
+			s.PID = pid
+			found = append(found, s)
+		}
 	}
 	return found, nil
 }
 
-// commandOf returns the command line of a process, and whether that is an etcd server.
-func commandOf(dir string) (args []string, server bool) {
-	line, _ := os.ReadFile(filepath.Join(dir, "cmdline")) // anybody may read it, until the process ends
-	args = strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
-	proxy := len(args) > 1 && (args[1] == "gateway" || args[1] == "grpc-proxy")
-	return args, filepath.Base(args[0]) == "etcd" && !proxy
+// commandOf returns the command line of a process; none for a kernel thread, or once the process has ended.
+func commandOf(dir string) []string {
+	line, _ := os.ReadFile(filepath.Join(dir, "cmdline")) // anybody may read it
+	if len(line) == 0 {
+		return nil
+	}
+	return strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
+}
+
+// isServer reports whether the process with this command line is an etcd server.
+func isServer(dir string, args []string) (bool, error) {
+	// A server takes only flags. A word is a verb, such as gateway or grpc-proxy.
+	if len(args) == 0 || len(args) > 1 && !strings.HasPrefix(args[1], "-") {
+		return false, nil
+	}
+	// The link opens the file that runs, also if that was deleted or replaced since (proc_pid_exe(5)).
+	is, err := isEtcd(filepath.Join(dir, "exe"))
+	// Even root cannot read every program. If that hides a server, the lock on its database still stops an adoption.
+	if errors.Is(err, os.ErrNotExist) || !strings.Contains(filepath.Base(args[0]), "etcd") {
+		err = nil
+	}
+	return is, err
 }
 
 // read tells how an etcd server was started. args is its command line.
@@ -204,10 +223,15 @@ func ownUnit(proc string, pid int, program func(unit string) (string, error)) (s
 		return unit, nil
 	}
 	path, err := program(unit)
-	if err != nil || filepath.Base(path) != "etcd" {
+	if err != nil {
 		return "", err
 	}
-	return unit, nil
+	// The command line still names a file or a link that was replaced since the start.
+	args, name := commandOf(dir(pid)), filepath.Base(path)
+	if name == "etcd" || len(args) > 0 && name == filepath.Base(args[0]) {
+		return unit, nil
+	}
+	return "", nil
 }
 
 // groupOf is the control group in which systemd keeps a process (cgroups(7)); "" if that is not known.

@@ -10,8 +10,9 @@ import (
 	"muster/profiles"
 )
 
-const hintMigrate = "take a snapshot with etcdctl, found a new cluster with `agent join --profile FILE`, and " +
-	"load the snapshot with `agent restore FILE`"
+const hintMigrate = "stop the clients, save a snapshot with etcdctl, and stop and disable the old servers; then run " +
+	"`agent join --profile FILE` on every board, with `tls: true` in the profile, and `agent recover --from FILE` " +
+	"with the snapshot on one; keys, revisions, leases, users and roles stay"
 
 // Refusal says why the agent cannot go on with a cluster, and what helps; "" if it can.
 func Refusal(f Facts, p *profiles.Profile) (why, hint string) {

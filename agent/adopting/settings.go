@@ -89,6 +89,10 @@ func Notes(f Facts, p *profiles.Profile) (notes []string) {
 		notes = append(notes, fmt.Sprintf("%s will not start any more, and is required by %s; name muster.service there "+
 			"instead before the next boot", s.Unit, strings.Join(f.RequiredBy, ", ")))
 	}
+	if f.lostProgram != "" {
+		notes = append(notes, f.lostProgram+" was deleted or replaced since the server started; --undo needs the "+
+			"same version of etcd there")
+	}
 	if s.PID != 0 && s.Unit == "" {
 		notes = append(notes, "the server has no systemd unit of its own, so only its process is ended; a script or a "+
 			"cron job that starts it will fail from now on, and can be removed")

@@ -36,6 +36,9 @@ func Survey(ctx context.Context, s Server, unfinished *Journal, reader etcd.Apar
 		return f, err
 	}
 	f.Server = s
+	if path, lost, _ := programOf(procDir(s.PID)); lost {
+		f.lostProgram = path
+	}
 	db, err := os.Stat(s.stock().Database())
 	if err != nil {
 		return f, fmt.Errorf("the member's database: %w", err)
@@ -64,7 +67,7 @@ func surveyStopped(ctx context.Context, s Server, reader etcd.Apart) (Facts, err
 		return Facts{}, &Unfit{strings.TrimSpace(s.Data + " does not hold the data of an etcd member " + d.Why),
 			"name its data directory with --data-dir"}
 	case d.InUse:
-		return Facts{}, &Unfit{"a program that is not called etcd, or that runs in a container, uses " + s.Data,
+		return Facts{}, &Unfit{"a program that embeds etcd, or a server in a container, uses " + s.Data,
 			"stop it, keep it from starting again, and run the same command again"}
 	}
 	f := Facts{Own: d.MemberID, Cluster: d.ClusterID, Members: d.Members, Stopped: true}

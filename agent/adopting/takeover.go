@@ -76,7 +76,7 @@ func end(ctx context.Context, s Server, kill bool) error {
 		}
 		for until := time.Now().Add(stopTimeout); time.Now().Before(until); time.Sleep(10 * time.Millisecond) {
 			// Signal 0 would not do: it also succeeds for a zombie.
-			if _, is := commandOf(procDir(pid)); !is {
+			if commandOf(procDir(pid)) == nil {
 				return nil
 			}
 		}

@@ -88,7 +88,8 @@ func (a *app) eject(ctx context.Context, dir string, yes bool) error {
 		return err
 	}
 	_, err = fmt.Fprintf(a.stdout,
-		`%[1]s has all that etcd needs. Install etcd 3.7 or later (github.com/etcd-io/etcd/releases), then:
+		`%[1]s has all that etcd needs. Install etcd 3.7 or later (github.com/etcd-io/etcd/releases) as
+/usr/local/bin/etcd, then:
   systemctl enable --now %[2]s
 To bring this board back to its fleet while that etcd runs:
   agent adopt --profile %[3]s --data-dir %[4]s

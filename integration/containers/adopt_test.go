@@ -16,7 +16,7 @@ import (
 const byHand = `[Service]
 Type=notify
 WorkingDirectory=/root
-ExecStart=/usr/local/bin/etcd --data-dir data.etcd --name machine-%[1]d \
+ExecStart=/opt/etcd-3.7 --data-dir data.etcd --name machine-%[1]d \
  --initial-advertise-peer-urls http://%[2]s:2380 --listen-peer-urls http://%[2]s:2380 \
  --advertise-client-urls http://%[2]s:2379 --listen-client-urls http://%[2]s:2379 \
  --initial-cluster %[3]s --initial-cluster-state new --initial-cluster-token token-01
@@ -39,6 +39,7 @@ func runByHand(t *testing.T, on []*Board) {
 	}
 	for _, b := range on {
 		b.CopyFile("/usr/local/bin/etcd", program, 0o755)
+		must(t, b, "ln", "/usr/local/bin/etcd", "/opt/etcd-3.7")
 		b.WriteFile("/etc/systemd/system/etcd.service", fmt.Appendf(nil, byHand, b.Index, b.Address(),
 			strings.Join(list, ",")), 0o644)
 	}
@@ -48,13 +49,37 @@ func runByHand(t *testing.T, on []*Board) {
 	})
 }
 
+const migrating = "start/migrating.md"
+
+// typeSection types the commands below a heading of the manual. Those for one board run on the first.
+func typeSection(t *testing.T, f *Fleet, page, section string, on ...*Board) {
+	t.Helper()
+	for _, o := range sectionOrders(t, page, section) {
+		t.Logf("%+v", o)
+		where := on
+		if !o.everywhere {
+			where = on[:1]
+		}
+		each(t, where, func(b *Board) error { return obey(t.Context(), b, "/root", o.command) })
+		if !o.everywhere && strings.Contains(o.command, ".yaml") {
+			shareFiles(t, f, "/root")
+		}
+	}
+}
+
+func sectionOrders(t *testing.T, page, section string) []order {
+	t.Helper()
+	markdown, err := os.ReadFile("../../docs/" + page)
+	list := orders(string(markdown), section)
+	if len(list) == 0 {
+		t.Fatalf("%s has no commands below %q: %v", page, section, err)
+	}
+	return list
+}
+
 // TestDocumentedAdoption does what docs/start/migrating.md says, on the boards that it says it of.
 func TestDocumentedAdoption(t *testing.T) {
 	t.Parallel()
-	markdown, err := os.ReadFile("../../docs/start/migrating.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	installed(t, suite) // for the package
 	f := New(t, 4, suite.bare())
 	f.PowerOn()
@@ -68,19 +93,7 @@ func TestDocumentedAdoption(t *testing.T) {
 	must(t, members[1], "etcdctl", "--endpoints", members[1].Address()+":2379", "put", "answer", "42")
 	follow := func(section string, on ...*Board) {
 		t.Helper()
-		list := orders(string(markdown), section)
-		if len(list) == 0 {
-			t.Fatalf("the guide has no commands below %q", section)
-		}
-		for _, o := range list {
-			t.Logf("%+v", o)
-			where := on
-			if !o.everywhere {
-				where = on[:1]
-			}
-			each(t, where, func(b *Board) error { return obey(t.Context(), b, home, o.command) })
-			shareFiles(t, f, home)
-		}
+		typeSection(t, f, migrating, section, on...)
 	}
 	follow("Before you begin", members...)
 	follow("Take the cluster over", members...)
@@ -93,8 +106,6 @@ func TestDocumentedAdoption(t *testing.T) {
 	if got := must(t, f.Board(4), "agent", "etcdctl", "get", "--print-value-only", "answer"); got != "42" {
 		t.Errorf("the key is %q", got)
 	}
-	must(t, members[0], "agent", "etcdctl", "del", "answer")
-	follow("If the cluster cannot be adopted", members...)
 	follow("Back to a plain etcd", members...)
 	eventually(t, "the member works without an agent", func(ctx context.Context) error {
 		s, err := view(ctx, members[1])
@@ -109,7 +120,7 @@ func TestDocumentedAdoption(t *testing.T) {
 		return nil
 	})
 	if got := must(t, f.Board(4), "agent", "etcdctl", "get", "--print-value-only", "answer"); got != "42" {
-		t.Errorf("the key is %q after the restore", got)
+		t.Errorf("the key is %q after the eject", got)
 	}
 	follow("After an eject", members...)
 	await(t, "the board is back", f.Boards(), outside.Whole(3, 1), outside.OneCluster(id))
