@@ -40,6 +40,17 @@ var recipes = map[string]works{
 	"k3s.md":        namesTheDatastore,
 }
 
+// onOwnFleet are the recipes that need other boards than the three of tryRecipes.
+var onOwnFleet = map[string]func(*testing.T, Suite){
+	"ansible.md":    tryAnsible,
+	"clocks.md":     tryClocks,
+	"two-boards.md": tryTwoBoards,
+	proxyRecipe:     tryProxyRecipe,
+}
+
+// triedElsewhere are the recipes with a test of their own.
+var triedElsewhere = []string{"cards.md"}
+
 // TestEveryRecipeIsTried needs no boards.
 func TestEveryRecipeIsTried(t *testing.T) {
 	texts, err := filepath.Glob(recipesDir + "/*.md")
@@ -48,11 +59,12 @@ func TestEveryRecipeIsTried(t *testing.T) {
 	}
 	var names []string
 	for _, text := range texts {
-		if name := filepath.Base(text); name != "README.md" && name != proxyRecipe {
+		if name := filepath.Base(text); name != "README.md" && !slices.Contains(triedElsewhere, name) {
 			names = append(names, name)
 		}
 	}
-	if tried := slices.Sorted(maps.Keys(recipes)); !slices.Equal(names, tried) {
+	tried := slices.AppendSeq(slices.Collect(maps.Keys(recipes)), maps.Keys(onOwnFleet))
+	if slices.Sort(tried); !slices.Equal(names, tried) {
 		t.Errorf("the recipes are %v, tried are %v", names, tried)
 	}
 	for _, name := range names {
@@ -81,20 +93,19 @@ func TestRecipes(t *testing.T) {
 	if wanted == "" {
 		t.Skip("make recipes runs it: it takes minutes, and fetches the programs")
 	}
-	maps.DeleteFunc(recipes, func(name string, _ works) bool { return !regexp.MustCompile(wanted).MatchString(name) })
-	if regexp.MustCompile(wanted).MatchString(proxyRecipe) {
-		for _, s := range []Suite{bookworm, newest} {
-			t.Run(string(s)+"-proxy", func(t *testing.T) { tryProxyRecipe(t, s) })
-		}
-		if len(recipes) == 0 {
-			return
-		}
-	}
-	if len(recipes) == 0 {
+	unwanted := func(name string) bool { return !regexp.MustCompile(wanted).MatchString(name) }
+	maps.DeleteFunc(recipes, func(name string, _ works) bool { return unwanted(name) })
+	apart := slices.DeleteFunc(slices.Sorted(maps.Keys(onOwnFleet)), unwanted)
+	if len(recipes)+len(apart) == 0 {
 		t.Fatalf("no recipe is called %q", wanted)
 	}
 	for _, s := range []Suite{bookworm, newest} {
-		t.Run(string(s), func(t *testing.T) { tryRecipes(t, s) })
+		if len(recipes) > 0 {
+			t.Run(string(s), func(t *testing.T) { tryRecipes(t, s) })
+		}
+		for _, name := range apart {
+			t.Run(string(s)+"-"+name, func(t *testing.T) { onOwnFleet[name](t, s) })
+		}
 	}
 }
 
