@@ -47,6 +47,9 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		a.surveySpace(ctx)
 		a.seekByFile()
 		if a.restart.due(now) {
+			if !a.restart.over {
+				a.board.log.Warn().Msg("the wait for the other voters timed out; the agent stops anyway")
+			}
 			return
 		}
 		sleep, rest := a.pause(action, min(beat, maxIdle), down == nil)
@@ -54,7 +57,7 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 			if a.restart.beginShutdown(time.Now(), a.board.config.Patience) {
 				return
 			}
-			down = nil
+			a.restart.wish.PowersOff, down = powersOff(a.board.config.RunDir), nil
 		}
 	}
 }

@@ -4,10 +4,12 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
 	"muster/agent/internal/monitor"
+	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
@@ -33,6 +35,9 @@ func (r *restart) beginShutdown(now time.Time, patience time.Duration) (over boo
 	r.deadline = now.Add(patience)
 	return patience == 0
 }
+
+// powersOff reports whether the unit's ExecStop= has found that the board is powering off.
+func powersOff(runDir string) bool { return wholefile.Exists(filepath.Join(runDir, "poweroff")) }
 
 // due reports whether the agent must exit now.
 func (r *restart) due(now time.Time) bool {

@@ -59,6 +59,8 @@ type Peer struct {
 	Mislists string `json:"Mislists" badge:"o"`
 	// It has a restart pending.
 	Restarts bool `json:"Restarts" badge:"R"`
+	// It is powering off, or has done so.
+	PowersOff bool `json:"PowersOff,omitempty" badge:"po"`
 	// Its profile's preference for it as a voter.
 	Vote Vote `json:"Vote" badge:"9"`
 	// Want.Preferences.
@@ -199,7 +201,7 @@ func Badge(s State, o Own) Peer {
 		p.Restore = o.Restore.shown()
 	}
 	p.Healthy, p.Alarms, p.AlarmOf, p.ShutOut = Healthy(s), s.Etcd.Alarms, s.Etcd.AlarmOf, s.Etcd.ShutOut
-	p.Space = spaceSigns(s)
+	p.Space, p.PowersOff = spaceSigns(s), s.Restart.PowersOff
 	p.Differs = s.Etcd.Fault == FaultDiverged || s.Etcd.Fault == FaultConflict
 	p.OutOfMemory, p.Starved = ranOutOfMemory(s), s.Starvation.Lasts
 	p.Load, p.FanOut = s.Strain.Signs, s.Strain.FanOut

@@ -16,6 +16,8 @@ type RestartWish struct {
 	Etcd  bool      `json:"Etcd"` // restart only etcd; such a request can wait for ever
 	// Awaited says that the caller waits for this restart, and so asks no other board meanwhile.
 	Awaited bool `json:"Awaited,omitempty"`
+	// PowersOff says that a board that goes Down stays off, unlike in a reboot or a restart of the service.
+	PowersOff bool `json:"PowersOff,omitempty"`
 }
 
 // Turn is this board's view of the restart lock, which lets one voter at a time go down in a rolling restart. The lock
@@ -103,6 +105,9 @@ func withRestart(s State, a Action) Action {
 		// Waiting would save no quorum, and the lock cannot be requested.
 		return Action{Do: RestartAgent, Row: RestartAsked, Why: say}
 	}
+	if s.Restart.Down && quorumPowersOff(s) {
+		return Action{Do: RestartAgent, Row: RestartAsked, Why: say + "; too many voters power off to keep a quorum"}
+	}
 	if why != "" {
 		wait := waitToRestart(s, say+"; it waits, because "+why, recheckInterval)
 		if why == leaderGoesLast(s) {
@@ -128,6 +133,21 @@ func withRestart(s State, a Action) Action {
 		}
 	}
 	return Action{Do: last, Row: RestartAsked, Why: say}
+}
+
+// quorumPowersOff reports whether so many voters power off that no order of their stops keeps a quorum.
+func quorumPowersOff(s State) bool {
+	stay := 0
+	for _, m := range s.Cluster.Members {
+		off := s.Restart.PowersOff
+		if p := memberPeer(s, m.ID); m.ID != s.Disk.Member {
+			off = p != nil && p.PowersOff
+		}
+		if !m.Learner && !off {
+			stay++
+		}
+	}
+	return stay < s.Cluster.voters() && stay <= s.Cluster.voters()/2
 }
 
 // electionGrace is how long a board that is shutting down treats a missing leader as an election in progress. The

@@ -110,6 +110,19 @@ func restartRows() []row {
 		{"restart/asked a board that goes down waits for a member in its turn", withLock, func(s *State) {
 			s.Restart.Down, s.peer("b").Alive, s.peer("b").Since = true, false, t0.Add(-5*time.Second)
 		}, Wait, "because b is not healthy"},
+		{"restart/asked a board that powers off alone takes its turn", follower, func(s *State) {
+			s.Restart.Down, s.Restart.PowersOff, s.peer("b").Restarts = true, true, true
+		}, TakeTurn, ""},
+		{"restart/asked two of three power off", follower, func(s *State) {
+			s.Restart.Down, s.Restart.PowersOff, s.peer("b").PowersOff = true, true, true
+		}, RestartAgent, "too many voters power off"},
+		{"restart/asked the second board powers off after the first", follower, func(s *State) {
+			s.Restart.Down, s.Restart.PowersOff, s.peer("b").PowersOff = true, true, true
+			s.peer("b").Alive, s.peer("b").Since = false, t0.Add(-5*time.Second)
+		}, RestartAgent, "too many voters power off"},
+		{"restart/asked a board that reboots while one powers off takes its turn", follower, func(s *State) {
+			s.Restart.Down, s.peer("b").PowersOff = true, true
+		}, TakeTurn, ""},
 		{"restart/asked a board that goes down waits for no dead one", withLock, func(s *State) {
 			s.Restart.Down, s.peer("b").Alive, s.peer("b").Since = true, false, t0.Add(-time.Hour)
 		}, RestartAgent, ""},

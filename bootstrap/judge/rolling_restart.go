@@ -25,7 +25,13 @@ func (j *Judge) restartAsked() {
 	}
 	quorum := s.Etcd.Quorum == bootstrap.QuorumHeld && j.fresh()
 	j.rule(quorum || s.Restart.Down, "a voter without a quorum stays, unless its board goes down")
-	if !quorum {
+	off := 0
+	for _, m := range j.voters() {
+		if p := j.badge(m.ID); m.ID == s.Disk.Member && s.Restart.PowersOff || p != nil && p.PowersOff {
+			off++
+		}
+	}
+	if !quorum || s.Restart.Down && 2*off >= len(j.voters()) { // the owner ends the quorum
 		return
 	}
 	j.rule(j.restartLock() || len(j.voters()) <= 1, "a voter goes down in its turn")
