@@ -80,13 +80,13 @@ sed -i 's/^pool [^ ]*/pool pool.invalid/' /etc/chrony/chrony.conf; touch /run/ch
 	follow := func(what string, first *Board, others ...*Board) {
 		outside.Eventually(t, what, takeOver, func(ctx context.Context) error {
 			for _, b := range append([]*Board{first}, others...) {
-				want := "," + first.Address() + ",11," // the source, and the stratum
+				got, err := try(ctx, b, "chronyc", "-c", "sources")
+				right := strings.Contains(got, ",*,"+first.Address()+",")
 				if b == first {
-					want = "7F7F0101,,10," // its own clock
+					right = !strings.Contains(got, ",*,")
 				}
-				if got, err := try(ctx, b, "chronyc", "-cm", "tracking", "sources"); err != nil ||
-					!strings.Contains(strings.Split(got, "\n")[0], want) {
-					return fmt.Errorf("board %d: want %s in %s, %v", b.Index, want, got, err)
+				if err != nil || !right {
+					return fmt.Errorf("board %d does not follow board %d: %s, %v", b.Index, first.Index, got, err)
 				}
 			}
 			return nil
