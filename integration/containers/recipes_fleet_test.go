@@ -139,6 +139,12 @@ func tryTwoBoards(t *testing.T, s Suite) {
 			voter.WriteFile(bootProfile, []byte(must(t, standby, "cat", "/root/lab.yaml")+"\n"), 0o600)
 		}
 		voter.PowerOn()
+		if card == "old" {
+			eventually(t, "it reports two clusters", func(ctx context.Context) error {
+				return obey(ctx, voter, "/root", "agent status | grep '^state .*two clusters'")
+			})
+			typeSection(t, f, page, "If the old card returns", voter)
+		}
 		voter, standby = standby, voter
 		awaitPlaces(t, "the "+card+" card stands by", 1, all...)
 		for _, key := range []string{card, "after-" + card} {
