@@ -113,7 +113,11 @@ func (a *app) adopt(ctx context.Context, o adoptOptions) error {
 		fmt.Fprintln(a.stdout, "the member on this board was taken over already")
 		return a.startAdopted(ctx, o)
 	}
-	saved := func() { fmt.Fprintln(a.stdout, "snapshot saved as", quote.Text(o.Snapshot)) }
+	give := a.forCaller(o.Snapshot)
+	saved := func() {
+		give()
+		fmt.Fprintln(a.stdout, "snapshot saved as", quote.Text(o.Snapshot))
+	}
 	if err := o.Judge(ctx, p, saved); err != nil {
 		return err
 	}
