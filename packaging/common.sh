@@ -19,5 +19,7 @@ export CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false' GOAMD64=v1 GOARM64=v8.0
 build() { # GOARCH FILE
 	# Go derives LC_UUID from the build ID, and macOS needs it to grant access to the local network (golang/go#68678).
 	if [ "${GOOS:-}" = darwin ]; then buildid=; else buildid=-buildid=; fi
-	GOARCH=$1 go build -ldflags "-s -w $buildid -X main.version=$DEB_VERSION -X main.commit=$COMMIT" -o "$2" ./cmd/agent
+	# Without inlining, Muster's own code takes 0.3 MB less of a package. The code that serves clients keeps it.
+	GOARCH=$1 go build -gcflags=muster/...=-l -gcflags=muster/bootstrap/etcd/...= -gcflags=muster/agent/endpoint= \
+		-ldflags "-s -w $buildid -X main.version=$DEB_VERSION -X main.commit=$COMMIT" -o "$2" ./cmd/agent
 }
