@@ -225,8 +225,8 @@ adoption: ## clusters made by hand with etcd 3.4 to 3.6, taken over while a clie
 containers: ## boards with systemd, made of containers: the package's whole life, reboots, power cuts, the first boot (root); SUITE=trixie for all of them on that Debian
 	MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -timeout 25m ./integration/containers
 
-cards: ## three stock cards with Debian's cloud-init become a fleet, with power cuts during dpkg; a small release (root)
-	MUSTER_CARDS=1 $(GOTEST) -count=1 -v -timeout 25m -p 1 -run '^Test(Cards|Release)$$' ./integration/containers ./packaging
+cards: ## stock cards with Debian's cloud-init become a fleet, get names and set up applications, with power cuts; a small release (root)
+	MUSTER_CARDS=1 $(GOTEST) -count=1 -v -timeout 45m -p 1 -run '^Test(Cards.*|Release)$$' ./integration/containers ./packaging
 
 rollouts: ## settings, upgrades, reboots and signed orders on boards with systemd and dpkg, under a writer, with power cuts (root)
 	MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -v -timeout 60m -run TestRollout ./integration/containers

@@ -74,4 +74,5 @@ On 32-bit ARM this is experimental: etcd is not tested there by its makers."
 	mv "$stage/$arch/small.deb" "$out/muster_${DEB_VERSION}_$arch.deb"
 	packaging/card.sh "$out/muster_${DEB_VERSION}_$arch.deb" "$out/card-$arch"
 done
+packaging/applications.sh "$out/applications"
 ls -l "$out"/muster_"$DEB_VERSION"_*.deb

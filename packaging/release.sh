@@ -16,21 +16,23 @@ trap 'rm -rf "$work"' EXIT
 trap 'exit 1' HUP INT TERM
 out=$work/release
 
-archive() { # DIRECTORY FOLDER NAME: packs DIRECTORY/FOLDER as NAME.tar.gz
-	tar --create --file "$out/$3.tar" --format=ustar --sort=name --owner=0 --group=0 --numeric-owner \
-		--mtime="@$SOURCE_DATE_EPOCH" --directory "$1" "$2"
-	gzip -9n "$out/$3.tar"
+archive() { # NAME DIRECTORY FOLDER…: packs these folders of DIRECTORY as NAME.tar.gz
+	file=$out/$1.tar
+	shift
+	tar --create --file "$file" --format=ustar --sort=name --owner=0 --group=0 --numeric-owner \
+		--mtime="@$SOURCE_DATE_EPOCH" --directory "$@"
+	gzip -9n "$file"
 }
 
 archive_program() { # FOLDER in $work, with agent and copyright
 	cp LICENSE "$work/$1"
-	archive "$work" "$1" "$1"
+	archive "$1" "$work" "$1"
 }
 
 # shellcheck disable=SC2086
 MUSTER_DIST=$out packaging/build.sh $linux >/dev/null
 for arch in $linux; do
-	archive "$out" "card-$arch" "${name}_card_$arch"
+	archive "${name}_card_$arch" "$out" "card-$arch" applications
 	# The very program that the package holds.
 	folder=${name}_linux_$arch
 	mkdir "$work/$folder"
@@ -50,7 +52,7 @@ for arch in $macos; do
 	archive_program "$folder"
 done
 
-(cd "$out" && sha256sum card-*/* muster_* >SHA256SUMS)
+(cd "$out" && sha256sum applications/*/* card-*/* muster_* >SHA256SUMS)
 rm -rf "$dist/release"
 mv "$out" "$dist/release"
 ls -l "$dist/release"

@@ -13,6 +13,7 @@ type NewOptions struct {
 	Boards, Voters int       // default: as in a profile that leaves them out
 	Seeds          []string  // as in the profile
 	Rand           io.Reader // default: crypto/rand
+	Hostname       string    // as in the profile
 }
 
 // New writes a profile with a fresh secret and a word on every key. Defaults are comments, as in
@@ -24,7 +25,8 @@ func New(opts NewOptions) ([]byte, error) {
 	}
 	cluster := cmp.Or(opts.Cluster, "muster")
 	boards, voters := fleetSize(opts.Boards, opts.Voters)
-	text := fmt.Appendf(nil, newText, strconv.Quote(cluster), secret.Reveal(), boards, voters, yamlList(opts.Seeds))
+	text := fmt.Appendf(nil, newText, strconv.Quote(cluster), secret.Reveal(), boards, voters,
+		opts.Hostname, yamlList(opts.Seeds))
 	if text, err = Clean("new profile", text); err != nil {
 		return nil, err
 	}
@@ -74,7 +76,7 @@ accept_data_loss: false
 owner_keys: []
 
 # With "lab-{id}", each board that has a stock host name such as raspberrypi gets its own, as in lab-3fa9c1.
-hostname: ""
+hostname: %q
 
 discovery:
   # Where another board may answer: addresses or names, with or without a port.

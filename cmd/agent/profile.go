@@ -58,6 +58,7 @@ only by you.`,
 	f.StringVar(&o.Cluster, "cluster", "lab", "name of the cluster")
 	f.IntVar(&o.Boards, "boards", 0, "how many boards you have (default: voters)")
 	f.IntVar(&o.Voters, "voters", 0, "how many of them vote: 1, 3, 5 or 7 (default: 3, or 1 for one or two boards)")
+	f.StringVar(&o.Hostname, "hostname", "", "`TEMPLATE` such as lab-{id}, for boards with a stock host name")
 	f.StringArrayVar(&o.Seeds, "seed", nil, "`HOST` or HOST:PORT where another board may answer; may be repeated")
 	return cmd
 }

@@ -12,7 +12,7 @@ import (
 
 func TestProfileNew(t *testing.T) {
 	code, out, errs := newTestApp(t).do(t, "profile", "new", "--cluster", "barn", "--boards", "5", "--voters", "5",
-		"--seed", "10.0.0.211", "--seed", "barn.example:7000")
+		"--seed", "10.0.0.211", "--seed", "barn.example:7000", "--hostname", "barn-{id}")
 	if code != exit.Done || errs != "" {
 		t.Fatalf("exit %d: %s", code, errs)
 	}
@@ -21,7 +21,7 @@ func TestProfileNew(t *testing.T) {
 		t.Fatal(err)
 	}
 	if p.Cluster != "barn" || p.Boards != 5 || p.Voters != 5 || len(p.Discovery.Seeds) != 2 ||
-		p.Discovery.Seeds[1].Port != 7000 {
+		p.Discovery.Seeds[1].Port != 7000 || p.Hostname != "barn-{id}" {
 		t.Errorf("profile: %+v", p)
 	}
 	_, out, _ = newTestApp(t).do(t, "profile", "new")

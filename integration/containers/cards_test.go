@@ -66,7 +66,7 @@ func TestCards(t *testing.T) {
 	boards.Require(t, Needed())
 	next := furtherDeb(t, secondVersion)
 	profile := laptopProfile(t, next)
-	f := New(t, 3, Image{over: debian{suite: newest, with: "cloud-init", more: []string{"cloud-init"}}})
+	f := New(t, 3, Image{over: stockSystem})
 	for _, b := range f.Boards() {
 		makeStock(t, b)
 	}

@@ -49,7 +49,7 @@ var onOwnFleet = map[string]func(*testing.T, Suite){
 }
 
 // triedElsewhere are the recipes with a test of their own.
-var triedElsewhere = []string{"cards.md"}
+var triedElsewhere = []string{cardsRecipe}
 
 // TestEveryRecipeIsTried needs no boards.
 func TestEveryRecipeIsTried(t *testing.T) {
@@ -198,7 +198,7 @@ func showPrograms(t *testing.T, all []*Board) {
 	for _, b := range all {
 		text, errs, _ := b.Exec(ctx, "journalctl", "--no-pager", "--lines=40", "--unit=patroni", "--unit=coredns",
 			"--unit=kube-apiserver", "--unit=prometheus", "--unit=*-worker",
-			"--unit=muster-export", "--unit="+heartbeatUnit)
+			"--unit=muster-export", "--unit=muster-setup", "--unit="+heartbeatUnit)
 		t.Logf("board %d, its programs:\n%s%s", b.Index, text, errs)
 	}
 }

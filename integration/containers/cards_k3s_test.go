@@ -1,0 +1,92 @@
+package containers
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"gopkg.in/yaml.v3"
+)
+
+// k3sStandIn takes the place of curl, and delivers an installer whose k3s does nothing.
+const k3sStandIn = `#!/bin/sh
+[ -e /online ] || { echo 'Could not resolve host' >&2; exit 6; }
+cat >/run/k3s-install.sh <<'END'
+printf '#!/bin/sh\necho k3s version %s; echo go version go1\n' "${INSTALL_K3S_VERSION:-$(cat /online)}" >/usr/local/bin/k3s
+chmod +x /usr/local/bin/k3s
+printf '[Service]\nExecStart=sleep infinity\n' >/etc/systemd/system/k3s.service
+echo 'server: https://127.0.0.1:6443' >/etc/rancher/k3s/k3s.yaml
+END
+`
+
+// TestCardsK3s tests the configuration that k3s gets. The owner first forgets the host names, and follows the report.
+func TestCardsK3s(t *testing.T) {
+	o := newCardOwner(t, 3)
+	typed := o.commands("PostgreSQL")
+	o.types(strings.NewReplacer("/postgresql/", "/k3s/", "--hostname 'lab-{id}'", "").
+		Replace(strings.Join(typed[:len(typed)-1], "\n")))
+	flash := func(b *Board) {
+		o.flash(b)
+		b.WriteFile("/usr/local/bin/curl", []byte(k3sStandIn), 0o755)
+	}
+	for _, b := range o.boards {
+		flash(b)
+	}
+	first, edited := o.boards[0], o.boards[1]
+	// An editor on Windows has added a key.
+	edited.WriteFile(bootFolder+"user-data", bytes.ReplaceAll(
+		append(onCard(t, edited, bootFolder+"user-data"), "runcmd: [touch /root/mine]\n"...), []byte("\n"), []byte("\r\n")),
+		0o644)
+	o.switchOn(o.boards...)
+	const key = `hostname: "lab-{id}"`
+	o.awaitProgress(3, "several boards are called raspberrypi: add "+key)
+	must(t, edited, "test", "-e", "/root/mine")
+
+	o.types("echo '"+key+"' >>muster.yaml", "cp muster.yaml "+cardReader)
+	for _, b := range o.boards {
+		b.PowerCut()
+		b.CopyFile(bootProfile, o.laptop.upper("/root/muster.yaml"), 0o644)
+	}
+	o.switchOn(o.boards...)
+	o.awaitProgress(3, "Could not resolve host")
+	for _, b := range o.boards {
+		b.WriteFile("/online", []byte("v1.34.1+k3s1"), 0o644)
+	}
+	o.awaitProgress(3, ": ready")
+
+	const nodePassword = "/etc/rancher/node/password"
+	token, password := mustConfigureK3s(t, first), must(t, first, "cat", nodePassword)
+	first.PowerCut()
+	flash(first)
+	first.WriteFile("/online", []byte("v1.40.0+k3s1"), 0o644)
+	o.switchOn(first)
+	awaitOnCard(t, first, setupDone)
+	for _, b := range o.boards {
+		if got := mustConfigureK3s(t, b); got != token || len(got) != 32 {
+			t.Errorf("board %d has the token %q, want %q", b.Index, got, token)
+		}
+		if got := must(t, b, "cat", nodePassword); (got == password) != (b == first) {
+			t.Errorf("board %d has the node password %q; board 1 had %q", b.Index, got, password)
+		}
+		if got := must(t, b, "k3s", "--version"); !strings.Contains(got, " v1.34.1+k3s1\n") {
+			t.Errorf("board %d has %s", b.Index, got)
+		}
+		mustHide(t, b, token, password)
+	}
+	if got := o.types(o.commands("k3s")[0], "cat kubeconfig"); got != "server: https://"+first.Address()+":6443" {
+		t.Errorf("the kubeconfig is %q", got)
+	}
+}
+
+// mustConfigureK3s writes to the datastore that k3s's configuration names, and returns the token.
+func mustConfigureK3s(t *testing.T, b *Board) string {
+	t.Helper()
+	var config map[string]string
+	b.must(yaml.Unmarshal(onCard(t, b, "/etc/rancher/k3s/config.yaml.d/muster.yaml"), &config))
+	must(t, b, "agent", "etcdctl", "--endpoints", config["datastore-endpoint"], "--cacert", config["datastore-cafile"],
+		"--cert", config["datastore-certfile"], "--key", config["datastore-keyfile"], "put", "/registry/health", "ok")
+	if mode := must(t, b, "stat", "-c", "%a", config["token-file"]); mode != "600" {
+		t.Errorf("board %d: the token has the mode %s", b.Index, mode)
+	}
+	return must(t, b, "cat", config["token-file"])
+}

@@ -1,0 +1,155 @@
+package containers
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"muster/integration/boards"
+	"muster/integration/outside"
+)
+
+const (
+	cardsRecipe = "cards.md"
+	// cardReader is where the laptop mounts a card's boot partition.
+	cardReader = "/media/owner/bootfs/"
+	// setupLimit is for several boards that install an application at once.
+	setupLimit = 10 * time.Minute
+)
+
+var (
+	stockSystem  = debian{suite: newest, with: "cloud-init", more: []string{"cloud-init"}}
+	laptopSystem = debian{suite: newest, with: "laptop", more: []string{"postgresql-client", "avahi-daemon", "libnss-mdns"}}
+)
+
+var buildDownloads = sync.OnceValue(func() error {
+	return sh(`DEB_VERSION=$1 LINUX=$2 MACOS= MUSTER_DIST=$3 ../../packaging/release.sh`, firstVersion, runtime.GOARCH,
+		workshop)
+})
+
+// cardOwner follows the recipe for blank cards on a laptop, and never logs in to a board.
+type cardOwner struct {
+	t      *testing.T
+	fleet  *Fleet
+	laptop *Board
+	boards []*Board
+	recipe string
+}
+
+// newCardOwner has n boards that are off, and a release's archives on the laptop.
+func newCardOwner(t *testing.T, n int) cardOwner {
+	if os.Getenv("MUSTER_CARDS") != "1" {
+		t.Skip("set MUSTER_CARDS=1, or run make cards")
+	}
+	boards.Require(t, Needed())
+	recipe, err := os.ReadFile(filepath.Join(recipesDir, cardsRecipe))
+	if err == nil {
+		err = buildDownloads()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := New(t, n+1, Image{over: stockSystem})
+	o := cardOwner{t, f, f.Board(n + 1), f.Boards()[:n], strings.NewReplacer("arm64", runtime.GOARCH,
+		"amd64", runtime.GOARCH, "--boards 4", fmt.Sprint("--boards ", n)).Replace(string(recipe))}
+	t.Cleanup(func() { showPrograms(t, o.boards) })
+	o.laptop.Flash(Image{over: laptopSystem})
+	for _, kind := range []string{"card", "linux"} {
+		name := fmt.Sprintf("muster_%s_%s_%s.tar.gz", firstVersion, kind, runtime.GOARCH)
+		o.laptop.CopyFile("/root/"+name, filepath.Join(workshop, "release", name), 0o644)
+	}
+	o.laptop.PowerOn()
+	must(t, o.laptop, "mkdir", "-p", cardReader)
+	return o
+}
+
+func (o cardOwner) commands(section string) (list []string) {
+	for _, order := range orders(o.recipe, section) {
+		list = append(list, order.command)
+	}
+	return list
+}
+
+func (o cardOwner) try(ctx context.Context, command string) (string, error) {
+	return try(ctx, o.laptop, "env", "--chdir=/root", "USER=owner", "bash", "-ec", command)
+}
+
+func (o cardOwner) types(commands ...string) string {
+	o.t.Helper()
+	out, err := o.try(o.t.Context(), strings.Join(commands, "\n"))
+	if err != nil {
+		o.t.Fatal(err)
+	}
+	return out
+}
+
+// flash gives a board a stock card called raspberrypi, with the files in the laptop's card reader.
+func (o cardOwner) flash(b *Board) {
+	b.Wipe()
+	for name, text := range map[string]string{
+		"/etc/hostname":                         "raspberrypi\n",
+		"/etc/hosts":                            "127.0.0.1 localhost\n127.0.1.1 raspberrypi\n",
+		"/etc/apt/sources.list":                 "deb [trusted=yes] http://" + packageSourceAddress + " ./\n",
+		"/etc/cloud/cloud.cfg.d/99_nocloud.cfg": noCloud + "apt: {preserve_sources_list: true}\nlocale: false\n",
+		bootFolder + "meta-data":                "instance-id: stock\nlocal-hostname: raspberrypi\ndsmode: local\n",
+	} {
+		b.WriteFile(name, []byte(text), 0o644)
+	}
+	for name := range strings.FieldsSeq(o.types("ls " + cardReader)) {
+		b.CopyFile(bootFolder+name, o.laptop.upper(cardReader+name), 0o644)
+	}
+}
+
+// switchOn boots the boards together, because a boot may wait for the quorum.
+func (o cardOwner) switchOn(on ...*Board) {
+	o.t.Helper()
+	each(o.t, on, func(b *Board) error {
+		if _, err := b.plugIn(); err != nil {
+			return err
+		}
+		return b.awaitBoot(0, cloudBootLimit)
+	})
+}
+
+// awaitProgress waits until n boards have a report with these words.
+func (o cardOwner) awaitProgress(n int, words string) {
+	o.t.Helper()
+	var report string
+	outside.Eventually(o.t, fmt.Sprintf("%d boards report %q", n, words), setupLimit, func(ctx context.Context) (err error) {
+		report, err = o.try(ctx, o.commands("Progress")[0])
+		found := slices.DeleteFunc(strings.Split(report, "/cards/progress/"),
+			func(board string) bool { return !strings.Contains(board, words) })
+		if err == nil && len(found) != n {
+			err = fmt.Errorf("the reports are:\n%s", report)
+		}
+		return err
+	})
+	o.t.Log(report)
+}
+
+// awaitOnCard waits until a file exists on a board.
+func awaitOnCard(t *testing.T, b *Board, name string) {
+	t.Helper()
+	outside.Eventually(t, fmt.Sprintf("board %d has %s", b.Index, name), cloudBootLimit, func(context.Context) error {
+		_, err := os.Stat(b.upper(name))
+		return err
+	})
+}
+
+// mustHide wants the words in no log, and not on the boot partition.
+func mustHide(t *testing.T, b *Board, words ...string) {
+	t.Helper()
+	seen := must(t, b, "sh", "-c", "journalctl --all; cat /var/log/cloud-init*.log "+bootFolder+"*")
+	for _, word := range words {
+		if strings.Contains(seen, word) {
+			t.Errorf("board %d shows %q in a log or on its boot partition", b.Index, word)
+		}
+	}
+}

@@ -1,0 +1,14 @@
+#!/bin/sh
+# applications.sh FOLDER: writes FOLDER/NAME/user-data for each application: its steps inside the common file.
+set -eu
+
+from=$(dirname "$0")/applications
+for steps in "$from"/*.sh; do
+	name=$(basename "$steps" .sh)
+	mkdir -p "$1/$name"
+	{
+		sed '/@STEPS@/,$d' "$from/user-data"
+		sed 's/^./    &/' "$steps"
+		sed '1,/@STEPS@/d' "$from/user-data"
+	} | sed "s/@APPLICATION@/$name/g" >"$1/$name/user-data"
+done
