@@ -73,7 +73,7 @@ func (a *app) withCertificate(r *reach, name string) error {
 	}
 	file, err := regular.Open(filepath.Join(a.global.stateDir+"-certs", name, "env"))
 	if errors.Is(err, fs.ErrNotExist) {
-		return exit.New(exit.Failed, fmt.Errorf("no certificate %s was issued on this board", name),
+		return exit.New(exit.Failed, fmt.Errorf("no certificate %s was issued on this board with --for", name),
 			fmt.Sprintf("\"agent cert issue %s --for USER\" issues it", quote.Shell(name)))
 	}
 	var text []byte

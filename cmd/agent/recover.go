@@ -200,7 +200,8 @@ func goneText(how control.Recovery) string {
 	if len(how.Gone) == 0 {
 		return ""
 	}
-	return fmt.Sprintf(". If %s comes back, the old data there is archived", strings.Join(how.Gone, " or "))
+	return fmt.Sprintf(". If %s comes back, the old data there is archived. But a sole voter, or most old voters "+
+		"together, would serve the old cluster again: keep those off", strings.Join(how.Gone, " or "))
 }
 
 // snapshotHeirText is heirText for a snapshot: what comes back, what does not, and what gives way.

@@ -28,7 +28,7 @@ func TestRecover(t *testing.T) {
 		{"another board has newer data", []string{"--gone", "pi-4"}, &fakeAgent{heir: there,
 			after: []control.Status{works}}, exit.Done, []string{"machine-2 will make a new cluster from its data, " +
 			"whose last entry is 2/1012; machine-1 (2/1011) has data as well.", "If pi-4 comes back, the old data " +
-			"there is archived."}},
+			"there is archived. But a sole voter"}},
 		{"from a snapshot", []string{"--from", "0007-12"}, &fakeAgent{heir: control.Heir{Name: "machine-1",
 			Here: true}, after: []control.Status{works}}, exit.Done, []string{"from snapshot 0007-12",
 			"after that snapshot are lost"}},

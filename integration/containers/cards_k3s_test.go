@@ -1,7 +1,6 @@
 package containers
 
 import (
-	"bytes"
 	"strings"
 	"testing"
 
@@ -33,14 +32,14 @@ func TestCardsK3s(t *testing.T) {
 		flash(b)
 	}
 	first, edited := o.boards[0], o.boards[1]
-	// An editor on Windows has added a key.
-	edited.WriteFile(bootFolder+"user-data", bytes.ReplaceAll(
-		append(onCard(t, edited, bootFolder+"user-data"), "runcmd: [touch /root/mine]\n"...), []byte("\n"), []byte("\r\n")),
-		0o644)
+	// An editor on Windows has added the recipe's login.
+	login := strings.Split(o.recipe, "```")[1][len("yaml"):]
+	edited.WriteFile(bootFolder+"user-data",
+		[]byte(strings.ReplaceAll(string(onCard(t, edited, bootFolder+"user-data"))+login, "\n", "\r\n")), 0o644)
 	o.switchOn(o.boards...)
 	const key = `hostname: "lab-{id}"`
 	o.awaitProgress(3, "several boards are called raspberrypi: add "+key)
-	must(t, edited, "test", "-e", "/root/mine")
+	must(t, edited, "grep", "ssh-ed25519", "/home/pi/.ssh/authorized_keys")
 
 	o.types("echo '"+key+"' >>muster.yaml", "cp muster.yaml "+cardReader)
 	for _, b := range o.boards {
@@ -53,6 +52,10 @@ func TestCardsK3s(t *testing.T) {
 		b.WriteFile("/online", []byte("v1.34.1+k3s1"), 0o644)
 	}
 	o.awaitProgress(3, ": ready")
+
+	if got := must(t, first, "agent", "access", "list"); !strings.HasPrefix(got, "access control is on") {
+		t.Errorf("every certificate may read the token: %s", got)
+	}
 
 	const nodePassword = "/etc/rancher/node/password"
 	token, password := mustConfigureK3s(t, first), must(t, first, "cat", nodePassword)

@@ -5,8 +5,6 @@ install_packages patroni postgresql python3-etcd python3-idna avahi-daemon libns
 # No boot may start Patroni on a database that a power cut left unfinished.
 systemctl --quiet disable patroni
 
-# Patroni logs in with a password, which needs access control. The output holds root's password.
-agent access on >/dev/null
 agent cert issue "patroni-$name" --gateway --role /service/:rw --for postgres
 etcd=$(agent env --format patroni --cert "patroni-$name")
 superuser=$(secret postgresql/superuser)

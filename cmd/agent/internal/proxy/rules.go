@@ -76,8 +76,9 @@ func (all answers) members(pinned cluster) (m endpoint.Members, voters []string)
 	return m, slices.Compact(voters)
 }
 
-// Reissue is the remedy for a certificate that does not work.
-const Reissue = `run "agent cert issue NAME --out DIR" on a board, and copy that directory here`
+// Reissue is the remedy for a certificate that does not work. A revocation removes the roles too.
+const Reissue = `run "agent cert issue NAME --out DIR" on a board, with the application's --role and --gateway, and ` +
+	"copy that directory here"
 
 // trouble says why no member serves, and what helps. memory is the file that holds the pin.
 func (all answers) trouble(pinned cluster, cert *x509.Certificate, now time.Time, memory string) string {
