@@ -65,6 +65,8 @@ type Peer struct {
 	Vote Vote `json:"Vote" badge:"9"`
 	// Want.Preferences.
 	Preferences string `json:"Preferences" badge:"!"`
+	// Want.Zone; unknown unless Preferences equals this board's.
+	Zone int `json:"Zone,omitempty" badge:"zn"`
 	// Its file system has errors.
 	Failing  bool     `json:"Failing" badge:"#"`
 	Measures Measures `json:"Measures"`
@@ -170,7 +172,7 @@ func Badge(s State, o Own) Peer {
 		ClientURL: o.Self.ClientURL,
 		Role:      Role(s), State: s.Row, Plan: o.Plan, Was: o.Was, Nameplate: o.Nameplate,
 		Boards: o.Want.Boards, Voters: o.Want.Voters, ReplaceAfter: o.Want.ReplaceAfter, Heartbeat: o.Want.Heartbeat,
-		GossipPort: o.Want.GossipPort, Vote: o.Want.Vote, Preferences: o.Want.Preferences,
+		GossipPort: o.Want.GossipPort, Vote: o.Want.Vote, Preferences: o.Want.Preferences, Zone: o.Want.Zone,
 		JoinOnly: !Founds(o.Want, o.Disk), Restarts: !PendingRestart(s).Since.IsZero(), Mislists: Mislisted(s),
 		Measures: Measures{Sync: o.Measures.Sync}, Failing: o.Disk.Errors > 0,
 		Epoch: o.Secret.Epoch, Unsettled: !o.Secret.settled(), Rollout: o.Rollout, MemoryMiB: o.Self.Memory >> 20}

@@ -190,6 +190,9 @@ func next(s State) []Step {
 		if byWord {
 			reason = "as the profile prefers it"
 		}
+		if spreads(s, to, m) {
+			reason = forSpread
+		}
 		steps = append(steps, Step{
 			What: fmt.Sprintf("%s gets the seat of %s, %s", called(s, to), nameOf(s, m), reason)})
 	}

@@ -93,11 +93,14 @@ type Want struct {
 	Voters       int           `json:"Voters"`       // 1, 3, 5 or 7
 	JoinOnly     bool          `json:"JoinOnly"`     // founding: never
 	Vote         Vote          `json:"Vote"`         // the profile's preference for this board as a voter
-	Preferences  string        `json:"Preferences"`  // digest of voters_prefer and never_vote; "": both are empty
+	Preferences  string        `json:"Preferences"`  // digest of voters_prefer, never_vote and zones; "": all empty
 	AcceptsLoss  bool          `json:"AcceptsLoss"`  // accept_data_loss: the state directory may be in memory
 	ReplaceAfter time.Duration `json:"ReplaceAfter"` // how long a voter may be unseen before it is replaced; 0: never
 	Heartbeat    time.Duration `json:"Heartbeat"`    // etcd.heartbeat; 0: auto
 	GossipPort   int           `json:"GossipPort"`
+	// Zones has the names of the zones, separated by spaces. Zone is this board's place among them, from 1; 0: none.
+	Zones string `json:"Zones,omitempty"`
+	Zone  int    `json:"Zone,omitempty"`
 	// RecoverProven is `heal.recover: proven`: the boards recover by themselves once the quorum is lost for good.
 	RecoverProven bool `json:"RecoverProven,omitempty"`
 	// Quota is etcd.quota in bytes, as far as this system can map it. QuotaChosen says that it is not the default.

@@ -54,9 +54,22 @@ func (m Measures) grade() int {
 	return 2
 }
 
-// suited compares two boards as voters. It is negative if a is the better one.
-func suited(a, b Peer) int {
-	return cmp.Or(cmp.Compare(a.Vote.rank(), b.Vote.rank()), cmp.Compare(a.diskGrade(), b.diskGrade()))
+// unfit grades what speaks against a seat for a board, whatever its zone. 0 is nothing.
+func (p Peer) unfit() int {
+	if p.Vote == VoteNever {
+		return 1
+	}
+	return 0
+}
+
+// compare orders two boards for one seat by all but their disks. It is negative if a is the better one.
+func (r ranking) compare(a, b Peer) int {
+	return cmp.Or(cmp.Compare(a.unfit(), b.unfit()), r.spread(a, b), cmp.Compare(a.Vote.rank(), b.Vote.rank()))
+}
+
+// suited is compare, with ties decided by disk and then by ID.
+func (r ranking) suited(a, b Peer) int {
+	return cmp.Or(r.compare(a, b), cmp.Compare(a.diskGrade(), b.diskGrade()), cmp.Compare(a.ID, b.ID))
 }
 
 // diskGrade returns the class of a board's disk. A disk with errors comes last, however fast it is.
@@ -70,7 +83,8 @@ func (p Peer) diskGrade() int {
 // Suited returns the IDs of all boards, including this one, the best founders first.
 func Suited(s State) []string {
 	all := append(slices.Clone(s.Peers), ownPeer(s))
-	slices.SortStableFunc(all, func(a, b Peer) int { return cmp.Or(suited(a, b), cmp.Compare(a.ID, b.ID)) })
+	slices.SortStableFunc(all, ranking{}.suited)
+	interleave(s, all)
 	ids := make([]string, len(all))
 	for i, p := range all {
 		ids[i] = p.ID
@@ -81,7 +95,7 @@ func Suited(s State) []string {
 // ownPeer returns this board as a Peer, with the fields that placement compares.
 func ownPeer(s State) Peer {
 	return Peer{ID: s.Self.ID, Name: s.Self.Name, Member: s.Disk.Member, Vote: s.Want.Vote, Measures: s.Pacing.Own,
-		Failing: s.Disk.Errors > 0, Alive: true}
+		Failing: s.Disk.Errors > 0, Preferences: s.Want.Preferences, Zone: s.Want.Zone, Alive: true}
 }
 
 // boardOfVoter returns the living board of a member, which may be this board; false if the board is not seen.
@@ -114,6 +128,9 @@ func better(s State) (Action, bool) {
 	if byWord {
 		why = fmt.Sprintf("by the profile %s should vote rather than %s, and gets a seat", to.Name, nameOf(s, m))
 	}
+	if spreads(s, to, m) {
+		why = fmt.Sprintf("%s gets the seat of %s, %s", to.Name, nameOf(s, m), forSpread)
+	}
 	if m.ID != s.Disk.Member {
 		return Action{Do: Add, Row: SeatBetter, Why: why, Board: to.ID, Life: to.Life, PeerURL: to.PeerURL,
 			Members: s.Cluster.Members, Again: recheckInterval}, true
@@ -128,18 +145,23 @@ func better(s State) (Action, bool) {
 }
 
 // outdone returns the worst voter that a standby should replace, and the best such standby. byWord is true if the
-// profile is the reason, and false if the disks are.
+// profile is the reason, and false if the disks are. The profile goes first, because disks must wait for a day.
 func outdone(s State) (voter *Member, to Peer, byWord bool) {
 	var worst Peer
-	able, differ := standbys(s), len(preferOthers(s)) > 0
+	able, r, differ := standbys(s), rankingOf(s), len(preferOthers(s)) > 0
 	for i, m := range s.Cluster.Members {
 		v, seen := boardOfVoter(s, m.ID)
-		if !seen || m.Learner || voter != nil && s.worse(v, worst) <= 0 {
+		if !seen || m.Learner {
 			continue
 		}
+		if s.Want.Zones != "" {
+			sortStandbys(s, r.vacated(v.ID), able)
+		}
 		for _, p := range able {
-			if word, ok := outdoes(s, p, v); ok && !(word && differ) {
-				voter, worst, to, byWord = &s.Cluster.Members[i], v, p, word
+			if word, ok := r.outdoes(s, p, v); ok && !(word && differ) {
+				if voter == nil || word && !byWord || word == byWord && s.worse(v, worst) > 0 {
+					voter, worst, to, byWord = &s.Cluster.Members[i], v, p, word
+				}
 				break
 			}
 		}
@@ -149,9 +171,12 @@ func outdone(s State) (voter *Member, to Peer, byWord bool) {
 
 // outdoes reports whether p should take the seat of voter, because of the profile (byWord) or their disks. Latencies
 // are compared only like with like: measured before etcd ran, or under the same log.
-func outdoes(s State, p, voter Peer) (byWord, ok bool) {
-	if a, b := p.Vote.rank(), voter.Vote.rank(); a != b {
-		return true, a < b
+func (r ranking) outdoes(s State, p, voter Peer) (byWord, ok bool) {
+	if r.partial {
+		return false, false // any move might spoil the spread
+	}
+	if order := r.compare(p, voter); order != 0 {
+		return true, order < 0
 	}
 	here, there := p.Measures, voter.Measures
 	far := func(slow, fast int) bool { return fast > 0 && slow >= SlowDisk && slow >= fasterFactor*fast }
@@ -209,8 +234,9 @@ func (s State) outdoneButOff() bool {
 		return false
 	}
 	voter, seen := boardOfVoter(s, s.Outdone.Member)
+	r := rankingOf(s)
 	return !seen || !s.outdoneLong() && !slices.ContainsFunc(standbys(s), func(p Peer) bool {
-		_, ok := outdoes(s, p, voter)
+		_, ok := r.outdoes(s, p, voter)
 		return ok
 	})
 }
@@ -222,8 +248,9 @@ func (s State) outdoneAsLastSeen() bool {
 		return false
 	}
 	voter, seen := boardOfVoter(s, s.Outdone.Member)
+	r := rankingOf(s)
 	return !seen || slices.ContainsFunc(s.Peers, func(p Peer) bool {
-		byWord, ok := outdoes(s, p, voter)
+		byWord, ok := r.outdoes(s, p, voter)
 		return ok && !byWord && p.Member == ""
 	})
 }
@@ -251,7 +278,7 @@ func (s State) worse(a, b Peer) int {
 	if s.outdoneLong() {
 		long = same
 	}
-	return cmp.Or(cmp.Compare(a.Vote.rank(), b.Vote.rank()), long, cmp.Compare(a.diskGrade(), b.diskGrade()), same,
+	return cmp.Or(rankingOf(s).amongVoters().compare(a, b), long, cmp.Compare(a.diskGrade(), b.diskGrade()), same,
 		cmp.Compare(a.Measures.slowness(), b.Measures.slowness()))
 }
 
@@ -259,7 +286,8 @@ func (s State) worse(a, b Peer) int {
 // only through the timer of watchSuited, which a hand-over resets. A full badge omits the disk figures, so two leaders
 // could otherwise each rate themselves worse for ever.
 func (s State) leaderGoesFirst(worst Peer) bool {
-	return s.Want.Vote.rank() > worst.Vote.rank() || s.Outdone.Member == s.Disk.Member && s.outdoneLong()
+	return rankingOf(s).amongVoters().compare(ownPeer(s), worst) > 0 ||
+		s.Outdone.Member == s.Disk.Member && s.outdoneLong()
 }
 
 // votesAnyway warns if this board votes although the profile forbids that, and no standby is about to take its seat.
@@ -284,13 +312,13 @@ func seated(s State) bool {
 // takesOver reports whether a learner was added to take the seat of a worse voter.
 func takesOver(s State, l *Member) bool {
 	p := memberPeer(s, l.ID)
-	differ := len(preferOthers(s)) > 0
+	r, differ := rankingOf(s), len(preferOthers(s)) > 0
 	return p != nil && seated(s) && slices.ContainsFunc(s.Cluster.Members, func(m Member) bool {
 		v, seen := boardOfVoter(s, m.ID)
 		if !seen || m.Learner {
 			return false
 		}
-		word, ok := outdoes(s, *p, v)
+		word, ok := r.outdoes(s, *p, v)
 		return ok && !(word && differ)
 	})
 }

@@ -268,10 +268,14 @@ func standbys(s State) []Peer {
 			able = append(able, p)
 		}
 	}
-	slices.SortStableFunc(able, func(a, b Peer) int {
-		return cmp.Or(s.Tried[a.ID].At.Compare(s.Tried[b.ID].At), suited(a, b), cmp.Compare(a.ID, b.ID))
-	})
+	sortStandbys(s, rankingOf(s).vacated(""), able)
 	return able
+}
+
+func sortStandbys(s State, r ranking, able []Peer) {
+	slices.SortStableFunc(able, func(a, b Peer) int {
+		return cmp.Or(s.Tried[a.ID].At.Compare(s.Tried[b.ID].At), r.suited(a, b))
+	})
 }
 
 // ownPlan reports whether digest belongs to this board's plan. The first release drops the plan's ballot. A board that
