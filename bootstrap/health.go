@@ -186,9 +186,9 @@ func next(s State) []Step {
 			steps = append(steps, Step{What: to + " gets a free seat"})
 		}
 	} else if m, to, byWord := outdone(s); m != nil && s.Cluster.voters() >= minVoters && len(steps) == 0 {
-		reason := "if its disk is far faster for a day"
+		reason := "if its disk stays far faster for a day"
 		if byWord {
-			reason = "as the profile prefers it"
+			reason = "because the profile prefers it"
 		}
 		if spreads(s, to, m) {
 			reason = forSpread
@@ -227,7 +227,7 @@ func seatsToMove(s State) []Step {
 			continue
 		}
 		name := nameOf(s, &s.Cluster.Members[i])
-		steps = append(steps, Step{fmt.Sprintf("%s gets the seat of %s, unless that comes back", to, name), at})
+		steps = append(steps, Step{fmt.Sprintf("%s gets the seat of %s, unless %[2]s returns", to, name), at})
 	}
 	return steps
 }

@@ -100,7 +100,7 @@ func TestNext(t *testing.T) {
 		absent("b")(s)
 		s.Unseen = map[string]time.Time{memberID("b"): t0.Add(-4 * time.Minute)}
 	}
-	const seat = "d gets the seat of b, unless that comes back"
+	const seat = "d gets the seat of b, unless b returns"
 	for _, tt := range []struct {
 		name string
 		edit edit
@@ -121,9 +121,9 @@ func TestNext(t *testing.T) {
 		{"the profile says never", func(s *State) { gone(s); s.Want.ReplaceAfter = 0 }, nil},
 		{"a free seat", profiled(5), []Step{{What: "d gets a free seat"}}},
 		{"a board that should not vote", func(s *State) { s.peer("b").Vote = VoteNever },
-			[]Step{{What: "d gets the seat of b, as the profile prefers it"}}},
+			[]Step{{What: "d gets the seat of b, because the profile prefers it"}}},
 		{"a slow disk", func(s *State) { s.peer("b").Measures.Sync, s.peer("d").Measures.Sync = 300, 5 },
-			[]Step{{What: "d gets the seat of b, if its disk is far faster for a day"}}},
+			[]Step{{What: "d gets the seat of b, if its disk stays far faster for a day"}}},
 		{"restarts", func(s *State) { s.peer("b").Restarts, s.peer("c").Restarts = true, true },
 			[]Step{{What: "b and c restart, one after the other"}}},
 		{"nobody knows without a quorum", func(s *State) { gone(s); s.Cluster = Cluster{} }, nil},

@@ -97,8 +97,8 @@ func reconcileLearner(s State, l *Member) Action {
 		return wait
 	}
 	if voters >= high && targetStable(s) && !moves {
-		if a, ok := remove(s, SeatSurplus, l, fmt.Sprintf("learner %s is not needed: all %d seats are taken",
-			nameOf(s, l), high)); ok {
+		if a, ok := remove(s, SeatSurplus, l, fmt.Sprintf("learner %s is not needed: all seats are taken",
+			nameOf(s, l))); ok {
 			return a
 		}
 	}
@@ -204,7 +204,7 @@ func surplus(s State, seats int) (Action, bool) {
 		// The voter may only be restarting. It would lose its seat and then win it back from a worse board.
 		return Action{}, false
 	}
-	taken := fmt.Sprintf("%d of %d seats are taken", s.Cluster.voters(), seats)
+	taken := seatsTaken(s.Cluster.voters(), seats)
 	if len(silent(s, "")) == 0 && s.leaderGoesFirst(worst) {
 		// Otherwise a better voter would be removed instead of the leader, and then be added again.
 		next, ok := successor(s)
@@ -239,8 +239,8 @@ func add(s State, seats int) (Action, bool) {
 		return Action{}, false
 	}
 	p := able[0]
-	return Action{Do: Add, Row: SeatAdd, Why: fmt.Sprintf("%d of %d seats are taken; %s gets one, as a learner "+
-		"first, when all voters have been connected for 5 s", voters, seats, p.Name),
+	return Action{Do: Add, Row: SeatAdd, Why: fmt.Sprintf("%s; %s gets one, as a learner "+
+		"first, when all voters have been connected for 5 s", seatsTaken(voters, seats), p.Name),
 		Board: p.ID, Life: p.Life, PeerURL: p.PeerURL, Members: s.Cluster.Members, Again: recheckInterval}, true
 }
 
@@ -338,13 +338,12 @@ func freeSeats(s State) string {
 	}
 	switch {
 	case voters < low:
-		return fmt.Sprintf("; %d of %d seats are taken, and more standbys are needed", voters, low)
+		return "; " + seatsTaken(voters, low) + ", and more standbys are needed"
 	case voters > high && high < minVoters && voters <= minVoters:
 		return fmt.Sprintf("; the profile asks for `voters: %d`: to get there, run `agent leave` on the boards that "+
 			"should give up their seats", high)
 	case voters > seats && !targetStable(s):
-		return fmt.Sprintf("; %d of %d seats are taken, and one is given up once all profiles have agreed on that "+
-			"for a minute", voters, seats)
+		return "; " + seatsTaken(voters, seats) + ", and one is given up once all profiles have agreed on that for a minute"
 	}
 	return ""
 }

@@ -189,8 +189,8 @@ func seatRows() []row {
 		{"restart who sees the voters that answer is not blind", voter,
 			func(s *State) { blind(s); s.peer("c").Alive = true }, Wait, "no standby could take its seat"},
 
-		{"seat/surplus", five, profiled(3), Remove, "5 of 3 seats are taken; voter e"},
-		{"seat/surplus down to three, not to one", five, profiled(1), Remove, "5 of 3 seats are taken"},
+		{"seat/surplus", five, profiled(3), Remove, "5 seats are taken instead of 3; voter e"},
+		{"seat/surplus down to three, not to one", five, profiled(1), Remove, "5 seats are taken instead of 3"},
 		{"seat/surplus rather a voter that has not answered for a minute", five,
 			func(s *State) { profiled(3)(s); mute(churnWindow)(s) }, Remove, "voter b gives up its own"},
 		{"restart a voter does not lose its seat for a restart", five,
@@ -213,10 +213,10 @@ func seatRows() []row {
 		}, Wait, "one is given up once all profiles have agreed on that for a minute"},
 		{"restart the profile of a voter that answers is not seen", five,
 			func(s *State) { profiled(3)(s); s.peer("e").Alive = false }, Wait,
-			"5 of 3 seats are taken, and one is given up once"},
+			"5 seats are taken instead of 3, and one is given up once"},
 		{"restart a voter that answers shows no profile", five,
 			func(s *State) { profiled(3)(s); s.peer("e").Voters = 0 }, Wait,
-			"5 of 3 seats are taken, and one is given up once"},
+			"5 seats are taken instead of 3, and one is given up once"},
 		{"restart one board asks for more than there are", voter, func(s *State) {
 			s.Peers = append(s.Peers, standbyPeer("e", 5), standbyPeer("f", 6))
 			s.Want.Voters = 5

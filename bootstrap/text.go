@@ -56,3 +56,13 @@ func count(n int, noun string) string {
 	}
 	return fmt.Sprintf("%d %ss", n, noun)
 }
+
+func seatsTaken(voters, seats int) string {
+	switch {
+	case voters > seats:
+		return fmt.Sprintf("%d seats are taken instead of %d", voters, seats)
+	case voters == 1:
+		return "1 of " + count(seats, "seat") + " is taken"
+	}
+	return fmt.Sprintf("%d of %d seats are taken", voters, seats)
+}

@@ -180,7 +180,7 @@ func (i *Issuer) enter(e Entry) error {
 	}
 	next := i.record
 	if next.Issued = next.Issued.lasting(time.Now()); len(next.Issued) >= mostCertificates {
-		return fmt.Errorf("%d certificates were issued, and no more can be kept account of", mostCertificates)
+		return fmt.Errorf("%d certificates were issued, which is the most that the fleet can track", mostCertificates)
 	}
 	e.Board, e.Issued, e.Authority = i.ground.Board, time.Now().Unix(), trusted(i.ground.Authority)[0]
 	next.Issued = next.Issued.Merge(Register{e})

@@ -39,9 +39,9 @@ func (b BackupAge) SnapshotWords() string {
 func (b BackupAge) CopyWords() string {
 	switch {
 	case b.OneCard:
-		return "no copy; this fleet has one board, so its backups lie on the card that they protect"
+		return "no copy; this fleet has one board, so its backups are on the card that they protect"
 	case b.Copy.Revision == nil:
-		return "no copy; all snapshots lie on the boards' own cards"
+		return "no copy; all snapshots are on the boards' own cards"
 	case b.Exported:
 		return b.Copy.words("exported on " + Known(b.Copy.Board))
 	}
@@ -59,7 +59,7 @@ func (f Freshness) words(made string) string {
 	case *f.Lag == 0:
 		return text + "; nothing has changed since"
 	}
-	return text + "; changes have waited " + minutes(*f.Lag)
+	return text + "; the oldest change not in it is " + minutes(*f.Lag) + " old"
 }
 
 // minutes formats seconds in whole minutes, so that a live view does not change every second.

@@ -266,7 +266,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 				"broken gone [pi-3] pi-3 is gone, with a seat in the cluster"}, ""},
 		{"the asker is unplugged", func(w *world) { w.stop(control.Dropped, 2, 3, 4, 5, 6); w.noQuorum() },
 			[]string{"broken cut-off [pi-1] pi-1 reaches no other board. Writes have stopped on this board, and the " +
-				"others may be at work"}, ""},
+				"others may still be working"}, ""},
 		{"the asker was expelled", func(w *world) {
 			w.stop(control.Passed, 2, 3, 4, 5, 6)
 			w.needs(1, "late")

@@ -40,9 +40,9 @@ func certificates(r control.Reports) []Finding {
 	case !known || len(all) > 0:
 		return all
 	case first.IsZero():
-		return []Finding{{Check: "certificates", Grade: Fine, Text: "no certificate ends"}}
+		return []Finding{{Check: "certificates", Grade: Fine, Text: "no certificate has an expiry date"}}
 	}
-	return []Finding{{Check: "certificates", Grade: Fine, Text: fmt.Sprintf("the first certificate to end is that of "+
+	return []Finding{{Check: "certificates", Grade: Fine, Text: fmt.Sprintf("the next certificate to expire is that of "+
 		"%s, on %s", of, first.Format(time.DateOnly))}}
 }
 
@@ -60,9 +60,9 @@ func ofBoard(b control.Report, now time.Time) []Finding {
 	switch {
 	case c.Trouble != "":
 		f.Text = b.Name + " cannot renew its certificates: " + c.Trouble
-		f.Help = []string{"does its disk take writes, and has it room? The agent there retries automatically"}
+		f.Help = []string{"check that its disk is writable and has free space; the agent there retries automatically"}
 	case c.Until != nil && !c.Until.After(now):
-		f.Text = fmt.Sprintf("the certificate of %s ended on %s: other boards refuse it", b.Name,
+		f.Text = fmt.Sprintf("the certificate of %s expired on %s: other boards refuse it", b.Name,
 			c.Until.Format(time.DateOnly))
 		f.Help = []string{"on " + b.Name + ":  agent service restart --now"}
 	case outsideCertificate(b):
@@ -87,9 +87,9 @@ func ofApplication(c control.Certificate, now time.Time) []Finding {
 	if c.Until == nil || c.Until.Sub(now) > endsSoon {
 		return nil
 	}
-	verb := "ends"
+	verb := "expires"
 	if !c.Until.After(now) {
-		verb = "ended"
+		verb = "expired"
 	}
 	days := max(1, math.Round(c.Until.Sub(c.Issued).Hours()/24))
 	order := fmt.Sprintf("agent cert issue %s --out %s-new --days %.0f", c.Name, c.Name, days)

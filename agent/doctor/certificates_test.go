@@ -28,13 +28,13 @@ func TestCertificates(t *testing.T) {
 			}
 		}, "", ""},
 		"one of them does not matter": {func(r *control.Reports) { r.Boards[1].Certificate = nil }, Fine,
-			"no certificate ends"},
+			"no certificate has an expiry date"},
 		"the earliest end": {func(r *control.Reports) {
 			r.Boards[2].Certificate.Until = day(300)
 			r.Certificates = []control.Certificate{issued("laptop", 89), issued("phone", 15)}
-		}, Fine, "the first certificate to end is that of phone, on 2027-03-16"},
+		}, Fine, "the next certificate to expire is that of phone, on 2027-03-16"},
 		"a board's own one has ended": {func(r *control.Reports) { r.Boards[1].Certificate.Until = day(-1) }, Broken,
-			"the certificate of pi-2 ended on 2027-02-28: other boards refuse it | " +
+			"the certificate of pi-2 expired on 2027-02-28: other boards refuse it | " +
 				"on pi-2:  agent service restart --now"},
 		"a board's own one is not valid yet": {func(r *control.Reports) {
 			r.Boards[1].Certificate.From, r.Boards[1].Clock = *day(-9), *day(-10)
@@ -50,25 +50,25 @@ func TestCertificates(t *testing.T) {
 		"a board cannot renew its own one": {func(r *control.Reports) {
 			r.Boards[2].Certificate.Trouble = "write certificates: read-only file system"
 		}, Broken, "pi-3 cannot renew its certificates: write certificates: read-only file system | " +
-			"does its disk take writes, and has it room? The agent there retries automatically"},
+			"check that its disk is writable and has free space; the agent there retries automatically"},
 		"an application's ends soon": {func(r *control.Reports) {
 			r.Certificates = []control.Certificate{issued("laptop", 14)}
-		}, Weak, "the certificate of the application laptop ends on 2027-03-15, and no board renews it | " +
+		}, Weak, "the certificate of the application laptop expires on 2027-03-15, and no board renews it | " +
 			"agent cert issue laptop --out laptop-new --days 90" + copyIt},
 		"an application's has ended": {func(r *control.Reports) {
 			r.Certificates = []control.Certificate{issued("laptop", 0)}
 			r.Certificates[0].Gateway = true
-		}, Weak, "the certificate of the application laptop ended on 2027-03-01, and no board renews it | " +
+		}, Weak, "the certificate of the application laptop expired on 2027-03-01, and no board renews it | " +
 			"agent cert issue laptop --out laptop-new --days 90 --gateway" + copyIt},
 		"it was replaced": {func(r *control.Reports) {
 			r.Certificates = []control.Certificate{issued("laptop", 3), issued("laptop", 88)}
-		}, Fine, "the first certificate to end is that of laptop, on 2027-05-28"},
+		}, Fine, "the next certificate to expire is that of laptop, on 2027-05-28"},
 		"it was replaced by one without an end": {func(r *control.Reports) {
 			r.Certificates = []control.Certificate{issued("laptop", 3), {Name: "laptop", Issued: now}}
-		}, Fine, "no certificate ends"},
+		}, Fine, "no certificate has an expiry date"},
 		"that of another application does not replace it": {func(r *control.Reports) {
 			r.Certificates = []control.Certificate{issued("laptop", 3), issued("phone", 88)}
-		}, Weak, "the certificate of the application laptop ends on 2027-03-04, and no board renews it | " +
+		}, Weak, "the certificate of the application laptop expires on 2027-03-04, and no board renews it | " +
 			"agent cert issue laptop --out laptop-new --days 90" + copyIt},
 	} {
 		r := three()

@@ -96,7 +96,7 @@ func namesakes(r control.Reports) []Finding {
 	var all []Finding
 	for _, host := range slices.Sorted(maps.Keys(by)) {
 		if len(by[host]) > 1 && host != "" {
-			all = append(all, finding("name", Weak, by[host], fmt.Sprintf("%s have one host name, %s",
+			all = append(all, finding("name", Weak, by[host], fmt.Sprintf("%s share the host name %s",
 				join(by[host]), host), append(first[host], "on all but one of them:  agent hostname NAME",
 				"`hostname: lab-{id}` in the profile names all boards that have a stock name")...))
 		}
@@ -139,7 +139,7 @@ func clocks(r control.Reports) []Finding {
 		}
 	}
 	if !apart {
-		all = append(all, Finding{Check: "clock", Grade: Fine, Text: fmt.Sprintf("clocks within %.1f s",
+		all = append(all, Finding{Check: "clock", Grade: Fine, Text: fmt.Sprintf("the clocks agree within %.1f s",
 			ahead[len(ahead)-1]-ahead[0])})
 	}
 	return all
@@ -158,12 +158,12 @@ func disks(r control.Reports) []Finding {
 		}
 		if b.Room != nil && *b.Room < littleRoom && *b.Room >= noRoom && b.State != "disk/full" {
 			all = append(all, finding("room", Weak, []string{b.Name}, fmt.Sprintf("%s has %d MiB left on its disk",
-				b.Name, *b.Room>>20), "make room there: etcd stops where its disk is full"))
+				b.Name, *b.Room>>20), "make room there: etcd stops when its disk is full"))
 		}
 	}
 	if slowest != nil &&
 		!slices.ContainsFunc(slowest.Warnings, func(w control.Warning) bool { return w.ID == "disk/slow" }) {
-		f := Finding{Check: "disk", Grade: Fine, Text: fmt.Sprintf("the slowest disk, of %s, syncs 99 of 100 writes "+
+		f := Finding{Check: "disk", Grade: Fine, Text: fmt.Sprintf("%s has the slowest disk: it syncs 99 of 100 writes "+
 			"within %.0f ms",
 			slowest.Name, slowest.Disk.P99)}
 		if slowest.Disk.Slow() && slowest.Role == "voter" {
@@ -174,7 +174,7 @@ func disks(r control.Reports) []Finding {
 		all = append(all, f)
 	}
 	if fullest != nil && *fullest.Room >= littleRoom {
-		all = append(all, Finding{Check: "room", Grade: Fine, Text: fmt.Sprintf("at least %.1f GiB free, on %s",
+		all = append(all, Finding{Check: "room", Grade: Fine, Text: fmt.Sprintf("the least free disk space is %.1f GiB, on %s",
 			float64(*fullest.Room)/(1<<30), fullest.Name)})
 	}
 	return all

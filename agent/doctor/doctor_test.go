@@ -99,10 +99,10 @@ func TestExamine(t *testing.T) {
 				r.Boards[i].Settings = map[string]string{"hostname": `""`}
 			}
 		}, Weak,
-			[]string{"pi-1 and pi-3 have one host name, pi | on all but one of them:  agent hostname NAME | " +
+			[]string{"pi-1 and pi-3 share the host name pi | on all but one of them:  agent hostname NAME | " +
 				"`hostname: lab-{id}` in the profile names all boards that have a stock name"}},
 		{"the same on an older version", func(r *control.Reports) { r.Boards[0].Host, r.Boards[2].Host = "pi", "pi" },
-			Weak, []string{"pi-1 and pi-3 have one host name, pi | first install this version of Muster there | " +
+			Weak, []string{"pi-1 and pi-3 share the host name pi | first install this version of Muster there | " +
 				"on all but one of them:  agent hostname NAME | " +
 				"`hostname: lab-{id}` in the profile names all boards that have a stock name"}},
 		{"stock boards without internet", func(r *control.Reports) {
@@ -114,7 +114,7 @@ func TestExamine(t *testing.T) {
 				"but a certificate issued there with --days may expire early | name a server that the boards reach " +
 				"under NTP= in /etc/systemd/timesyncd.conf, or fit a battery clock"}},
 		{"little room", func(r *control.Reports) { r.Boards[0].Room = new(int64(100 << 20)) }, Weak,
-			[]string{"pi-1 has 100 MiB left on its disk | make room there: etcd stops where its disk is full"}},
+			[]string{"pi-1 has 100 MiB left on its disk | make room there: etcd stops when its disk is full"}},
 	} {
 		r := three()
 		tt.plant(&r)

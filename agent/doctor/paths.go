@@ -243,7 +243,7 @@ func largeHelp(l link) []string {
 	if to.Is4() {
 		size = 1472
 	}
-	return []string{help + "; this gets answers once that is so",
+	return []string{help + "; then this ping gets answers",
 		on([]string{l.From.Name}, fmt.Sprintf("ping -c 3 -M do -s %d %s", size, to))}
 }
 

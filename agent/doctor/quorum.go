@@ -48,7 +48,7 @@ func withQuorum(f fleet, all causes) causes {
 		first := all[i]
 		first.Grade = Broken
 		if first.Check == "cut-off" {
-			first.Text += ". Writes have stopped on this board, and the others may be at work"
+			first.Text += ". Writes have stopped on this board, and the others may still be working"
 		} else {
 			first.Text += writesStopped
 		}

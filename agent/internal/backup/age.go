@@ -201,12 +201,12 @@ func overdue(m Marks, cfg Config, kept int64) (all []bootstrap.Warning) {
 	limit := func(f control.Freshness) string { return control.Span(time.Duration(*f.Limit) * time.Second) }
 	if a.Snapshot.Overdue() {
 		all = append(all, bootstrap.Warning{Name: "backup/snapshot", What: "a snapshot is overdue",
-			Text: "changes have waited over " + limit(a.Snapshot) + " for a verified snapshot; " +
+			Text: "changes made over " + limit(a.Snapshot) + " ago are in no verified snapshot; " +
 				"`agent snapshot save` takes one, or says why it cannot"})
 	}
 	if a.Copy.Overdue() {
 		all = append(all, bootstrap.Warning{Name: "backup/copy", What: "a copy off the boards is overdue",
-			Text: "changes have waited over " + limit(a.Copy) + " for a copy off the boards; check the medium at " +
+			Text: "changes made over " + limit(a.Copy) + " ago are in no copy off the boards; check the medium at " +
 				"backup.to, or the timer that runs `agent snapshot export`"})
 	}
 	// Also while the data is unchanged: the place that exports go to may expire them.

@@ -78,13 +78,13 @@ func TestOnlyWaitingChangesAreOverdue(t *testing.T) {
 	b.mustShow(t, 7, "revision 7, taken 30d0h ago; nothing has changed since")
 	b.sees(8)
 	b.pass(12 * time.Hour)
-	b.mustShow(t, 7, "revision 7, taken 30d12h ago; changes have waited 12h0m")
+	b.mustShow(t, 7, "revision 7, taken 30d12h ago; the oldest change not in it is 12h0m old")
 	b.pass(time.Hour)
-	b.mustShow(t, 7, "revision 7, taken 30d13h ago; changes have waited 13h0m", "backup/snapshot")
+	b.mustShow(t, 7, "revision 7, taken 30d13h ago; the oldest change not in it is 13h0m old", "backup/snapshot")
 	b.takes(8)
 	b.mustShow(t, 8, "revision 8, taken under a minute ago; nothing has changed since")
 	// The board with the newest snapshot is gone, then the other too.
-	b.mustShow(t, 7, "revision 7, taken 30d13h ago; changes have waited 13h0m", "backup/snapshot")
+	b.mustShow(t, 7, "revision 7, taken 30d13h ago; the oldest change not in it is 13h0m old", "backup/snapshot")
 	b.mustShow(t, 0, "no verified snapshot yet", "backup/snapshot")
 	b.cfg.Every = 0
 	b.mustShow(t, 0, "no verified snapshot yet")

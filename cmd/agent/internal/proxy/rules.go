@@ -97,7 +97,7 @@ func (all answers) trouble(pinned cluster, cert *x509.Certificate, now time.Time
 	}
 	switch {
 	case now.After(cert.NotAfter):
-		return fmt.Sprintf("the certificate ended on %s; %s", cert.NotAfter.Format(time.DateOnly), Reissue)
+		return fmt.Sprintf("the certificate expired on %s; %s", cert.NotAfter.Format(time.DateOnly), Reissue)
 	case refusing.at != "":
 		return fmt.Sprintf("%s refuses the certificate, so it was probably revoked; %s", refusing.at, Reissue)
 	case foreign.at != "" && pinned.id == "":

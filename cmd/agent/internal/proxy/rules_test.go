@@ -84,7 +84,7 @@ func TestTrouble(t *testing.T) {
 		all    answers
 		after  time.Duration
 	}{
-		"ended on 2030-01-02":       {a1, answered(hungUp), time.Second},
+		"expired on 2030-01-02":     {a1, answered(hungUp), time.Second},
 		"A refuses the certificate": {a1, answered(hungUp, of(b1)), 0},
 		"A serves another cluster":  {a1, answered(of(b1), untrusted("lab")), 0},
 		"two clusters":              {none, answered(of(a1), of(b1)), 0},
