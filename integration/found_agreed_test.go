@@ -104,7 +104,7 @@ func TestFoundAgreed_SameHostnameAndMachineID(t *testing.T) {
 		}
 	}
 	mustDiffer(t, seen)
-	awaitDoctor(f, "that nobody can tell them apart", f.Boards(), "have one host name, raspberrypi")
+	awaitDoctor(f, "that nobody can tell them apart", f.Boards(), "share the host name raspberrypi")
 }
 
 // mustDiffer wants each board to have an ID of its own.
