@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"muster/bootstrap"
 )
@@ -73,6 +74,7 @@ func await(t *testing.T, ch *Child, kind EventKind, is func(Event) bool) Event {
 func TestAForkedMemberRefusesTheLeader(t *testing.T) {
 	t.Parallel()
 	cs := members(t, 3, TLSFiles{})
+	slices.Reverse(cs) // the holder is last in the order of campaigns
 	children, _ := spawnAll(t, cs)
 	put := func(through Config, key string) {
 		t.Helper()
@@ -117,6 +119,8 @@ func TestAForkedMemberRefusesTheLeader(t *testing.T) {
 		t.Fatalf("the branch is %+v, and the lost log has %v", b, before.Commit)
 	}
 
+	// The holder must hear the leader before it campaigns: a refused pre-vote would raise its term, which is allowed.
+	cs[0].Heartbeat, cs[0].Election = 10*time.Second, 50*time.Second
 	holder := start(0, Eras{Trusted: []uint64{0}})
 	<-holder.Done()
 	if exit := holder.Exit(); exit.Fault() != bootstrap.FaultUnverified {
