@@ -174,9 +174,14 @@ func (b *board) want(p *profiles.Profile) bootstrap.Want {
 	case profiles.Names(p.VotersPrefer, b.host, b.record.ID):
 		vote = bootstrap.VoteRather
 	}
+	var zones []string
+	for _, z := range p.Zones {
+		zones = append(zones, z.Name)
+	}
 	return bootstrap.Want{Vote: vote, Preferences: p.Preferences(), Cluster: p.Cluster, Boards: p.Boards,
 		Voters: p.Voters, JoinOnly: p.Founding == profiles.FoundingNever, AcceptsLoss: p.AcceptDataLoss,
 		ReplaceAfter: p.Heal.ReplaceAfter, WitnessRequired: p.Heal.WitnessRequired,
+		Zones: strings.Join(zones, " "), Zone: p.ZoneOf(b.host, b.record.ID),
 		Heartbeat: p.Etcd.Heartbeat, GossipPort: p.Discovery.GossipPort,
 		Quota: min(p.Etcd.Quota, etcd.MostQuota(strconv.IntSize)), QuotaChosen: p.Etcd.Quota != profiles.DefaultQuota,
 		SpaceByOrder: p.Heal.SpaceByOrder, RecoverProven: p.Heal.Recover == profiles.RecoverProven}

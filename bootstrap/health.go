@@ -92,6 +92,8 @@ type Margin struct {
 	Wiped   []string // those of Down whose boards are on without their data
 	Unsure  []string // names of the voters whose state is unknown; Spare counts them as down
 	Stopped string   // why writes fail for a reason other than too few voters; else ""
+	// CriticalZones are those whose loss would stop writes, as [ZoneName] names them; nil: no zones, or unknown.
+	CriticalZones []string
 }
 
 // The values of Margin.Stopped.
@@ -144,7 +146,7 @@ func (m Margin) String() string {
 	case m.Spare == 0:
 		return "none: writes stop when one more voter fails"
 	}
-	return count(m.Spare, "more voter") + " may fail"
+	return count(m.Spare, "more voter") + " may fail" + m.zoneClause()
 }
 
 // needs says how many of which voters must return.

@@ -286,8 +286,8 @@ func (s State) worse(a, b Peer) int {
 // only through the timer of watchSuited, which a hand-over resets. A full badge omits the disk figures, so two leaders
 // could otherwise each rate themselves worse for ever.
 func (s State) leaderGoesFirst(worst Peer) bool {
-	return rankingOf(s).amongVoters().compare(ownPeer(s), worst) > 0 ||
-		s.Outdone.Member == s.Disk.Member && s.outdoneLong()
+	order := rankingOf(s).amongVoters().compare(ownPeer(s), worst)
+	return order > 0 || order == 0 && s.Outdone.Member == s.Disk.Member && s.outdoneLong()
 }
 
 // votesAnyway warns if this board votes although the profile forbids that, and no standby is about to take its seat.

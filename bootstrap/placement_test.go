@@ -342,3 +342,10 @@ func TestFoundingNamesBoardsThatNeverVoteOnceAllAreOn(t *testing.T) {
 		}
 	}
 }
+
+// FoldSeats is Fold with only the timers that seats depend on, for tests of many states.
+func FoldSeats(prev State, facts Observation) State {
+	s := prev
+	s.Observation, s.Asks = facts, Asks{facts.Want.Voters, facts.Now.Add(-time.Hour)}
+	return s.watchSeats(prev).watchSuited(prev)
+}

@@ -129,13 +129,13 @@ func differences(s State) []string {
 		}
 	}
 	if other := preferOthers(s); len(other) > 0 {
-		told = append(told, fmt.Sprintf("the profiles differ: `voters_prefer` or `never_vote` names other boards on "+
-			"%s than here; until they agree, no seat moves for that; %s", someOf(other), applyHint))
+		told = append(told, fmt.Sprintf("the profiles differ: `zones`, `voters_prefer` or `never_vote` names other "+
+			"boards on %s than here; until they agree, no seat moves for that; %s", someOf(other), applyHint))
 	}
 	return told
 }
 
-// preferOthers names the living boards whose voters_prefer or never_vote differs from this board's.
+// preferOthers names the living boards whose zones, voters_prefer or never_vote differs from this board's.
 func preferOthers(s State) []string {
 	var names []string
 	for _, p := range s.Peers {

@@ -38,7 +38,7 @@ func TestDifferences(t *testing.T) {
 			s.peer("b").Boards = 9
 		}, []string{"b has `boards: 9`, this board has `boards: 4`"}},
 		{"preferences", func(s *State) { s.peer("b").Preferences = "others" },
-			[]string{"the profiles differ: `voters_prefer` or `never_vote` names other boards on b than here; until " +
+			[]string{"the profiles differ: `zones`, `voters_prefer` or `never_vote` names other boards on b than here; until " +
 				"they agree, no seat moves for that; give all"}},
 		{"replace_after", func(s *State) { s.peer("b").ReplaceAfter = time.Hour },
 			[]string{"b has `heal.replace_after: 1h0m0s`, this board has `heal.replace_after: 10m0s`"}},

@@ -10,9 +10,23 @@ func KeeperPlace(s State, n int) int {
 	if !keeps(own) {
 		return -1
 	}
-	place := 0
+	// Each zone has a turn before any has a second one. Boards with different profiles could not agree on the zones.
+	zoned := s.Want.Zones != "" && len(preferOthers(s)) == 0
+	boards, ahead := map[int]int{}, map[int]int{}
 	for _, p := range s.Peers {
-		if p.Alive && keeps(p) && (cmp.Or(cmp.Compare(p.Role, own.Role), cmp.Compare(p.ID, own.ID)) < 0) {
+		if !zoned {
+			p.Zone = s.Want.Zone
+		}
+		if p.Alive && keeps(p) {
+			boards[p.Zone]++
+			if cmp.Or(cmp.Compare(p.Role, own.Role), cmp.Compare(p.ID, own.ID)) < 0 {
+				ahead[p.Zone]++
+			}
+		}
+	}
+	place, turn := 0, ahead[s.Want.Zone]
+	for zone, all := range boards {
+		if place += min(all, turn); ahead[zone] > turn {
 			place++
 		}
 	}

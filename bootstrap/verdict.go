@@ -78,6 +78,7 @@ func Assess(s State, call RollCall) Assessment {
 	}
 	members, current := rollOf(s, call)
 	var m Margin
+	var working []string
 	for _, r := range members {
 		works, known, trouble := memberWorks(s, r, c)
 		works, known = works && !unreachable[r.Board], known || unreachable[r.Board]
@@ -90,6 +91,7 @@ func Assess(s State, call RollCall) Assessment {
 		switch name := nameOf(s, &r.Member); {
 		case works:
 			m.Spare++
+			working = append(working, r.ID)
 		case lostMember(s, r.ID):
 			m.Down, m.Wiped = append(m.Down, name), append(m.Wiped, name)
 		case known, current && c.leaderless && seesMember(s):
@@ -113,6 +115,7 @@ func Assess(s State, call RollCall) Assessment {
 	case refusal(s) != "":
 		m.Stopped = stoppedAlarm
 	}
+	m.CriticalZones = criticalZones(s, working, m.Spare)
 	a.Margin, a.Outage = m, outageOf(s, m, c)
 	return a
 }

@@ -32,7 +32,7 @@ func TestBadInput(t *testing.T) {
 		seedWants     = `accepted: an address or a name, with or without a port, as in 10.0.0.211, lab.example:7946 ` +
 			`or "[fd00::1]:7946"`
 		healWants = "accepted: a duration of at least 10s as in 10m, or 0 for never"
-		topKeys   = "accepted: cluster, secret, secret_file, boards, voters, voters_prefer, never_vote, founding, " +
+		topKeys   = "accepted: cluster, secret, secret_file, boards, voters, voters_prefer, never_vote, zones, founding, " +
 			"accept_data_loss, owner_keys, hostname, discovery, network, etcd, heal, backup, storage, page, rollout, reboot"
 		fileWants = "accepted: a readable file with a secret as \"agent profile new\" writes it: mst1- and 48 " +
 			"characters"
@@ -256,7 +256,7 @@ func TestBadInput(t *testing.T) {
 			`p.yaml:4: etcd.history: "31d" is out of range; accepted: 1m to 720h`},
 		{"a key as the manual names it", head + "etcd.history: 1h\n",
 			`p.yaml:3: etcd.history: unknown key; write "history:", indented, below "etcd:"; accepted: cluster, secret, ` +
-				`secret_file, boards, voters, voters_prefer, never_vote, founding, accept_data_loss, owner_keys, hostname, discovery, ` +
+				`secret_file, boards, voters, voters_prefer, never_vote, zones, founding, accept_data_loss, owner_keys, hostname, discovery, ` +
 				`network, etcd, heal, backup, storage, page, rollout, reboot`},
 		{"space is off", head + "heal:\n  space: off\n",
 			`p.yaml:4: heal.space: "off" is unknown; accepted: auto or order`},

@@ -106,6 +106,8 @@ func (d *decoder) value(line int, path string, v *yaml.Node, k *key) {
 	case v.Kind == yaml.AliasNode:
 		d.bad[path] = true // structure has reported it
 	case k.name == "secret" && !d.secret.IsZero():
+	case path == "zones":
+		d.zones(line, v)
 	case k.keys != nil:
 		switch {
 		case isNull(v) && v.Value == "": // all keys of the section are commented out

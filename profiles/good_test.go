@@ -182,6 +182,7 @@ boards: 4
 voters: 3
 voters_prefer: []
 never_vote: []
+zones: {}
 founding: auto
 accept_data_loss: false
 owner_keys: []

@@ -64,6 +64,10 @@ voters_prefer: []
 # These take no part in founding. If they are half of the fleet or more, leave them out when you count boards.
 never_vote: []
 
+# Boards that share a power strip or a switch, as in {left: ["a-*"], right: ["b-*"], desk: [pi-9]}.
+# Voters and snapshots are spread over these zones.
+zones: {}
+
 # auto: found the cluster together with the others.
 # never: only ever join the existing cluster of this fleet; for boards added later.
 founding: auto

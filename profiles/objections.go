@@ -76,11 +76,18 @@ func newFlaws(p *Profile, boards []settings.Board) (all []settings.Objection) {
 
 // Cautions returns what is probably a mistake in the values that p changes. voters is how many the cluster has.
 func (p *Profile) Cautions(boards []settings.Board, voters int) (all []string) {
+	lists := map[string][]string{"never_vote": p.NeverVote, "voters_prefer": p.VotersPrefer}
+	for _, z := range p.Zones {
+		lists["zones"] = append(lists["zones"], z.Boards...)
+	}
 	for _, d := range p.Settings().Differences(boards) {
-		for _, name := range map[string][]string{"never_vote": p.NeverVote, "voters_prefer": p.VotersPrefer}[d.Key] {
+		for _, name := range lists[d.Key] {
 			if !slices.ContainsFunc(boards, func(b settings.Board) bool { return Names([]string{name}, b.Host, b.ID) }) {
 				all = append(all, fmt.Sprintf("%s: %q matches no board that is on; check its spelling", d.Key, name))
 			}
+		}
+		if d.Key == "zones" {
+			all = append(all, p.zoneCautions(boards)...)
 		}
 		if d.Key == "voters" && p.Voters < min(voters, 3) {
 			all = append(all, "voters: Muster removes no voter below three; for fewer, run `agent leave` on those boards")

@@ -44,6 +44,7 @@ type Profile struct {
 	RolloutChecks []string
 	// Hostname is the template that replaces a stock host name; see [ExpandHostname]. "": none.
 	Hostname string
+	Zones    []Zone // sorted by name
 }
 
 // Founding says whether this board may take part in founding a cluster.

@@ -29,6 +29,7 @@ func (p *Profile) YAML(reveal bool) []byte {
 	line("voters: %d", p.Voters)
 	line("voters_prefer: %s", yamlList(p.VotersPrefer))
 	line("never_vote: %s", yamlList(p.NeverVote))
+	line("zones: %s", yamlZones(p.Zones))
 	line("founding: %s", p.Founding)
 	line("accept_data_loss: %t", p.AcceptDataLoss)
 	line("owner_keys: %s", yamlList(p.OwnerKeys))

@@ -75,6 +75,10 @@ func schema() []key {
 			list: true, accepted: acceptedBoard, set: func(p *Profile, v scalar) error {
 				return v.board(&p.NeverVote)
 			}},
+		{name: "zones", kind: "map", accepted: acceptedZones,
+			help: "Groups of boards that may fail together, listed as in `voters_prefer`. Spreading the voters over " +
+				"them ranks below `never_vote`, and above `voters_prefer` and disks. If several zones match a board, " +
+				"an entry without `*` wins, then the first zone by name. Unlisted boards count as one more zone."},
 		{name: "founding", kind: "word",
 			help: "With `auto` the board founds the cluster together with the others. With `never` it only joins " +
 				"the fleet's existing cluster; use that for boards that are added later.",

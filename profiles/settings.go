@@ -41,7 +41,7 @@ func printedLines(yaml []byte) (all []printedLine) {
 		} else {
 			section = key
 		}
-		if value = strings.TrimSpace(value); value == "" || value == "{}" || strings.HasPrefix(key, "secret") {
+		if value = strings.TrimSpace(value); value == "" || key == "network" || strings.HasPrefix(key, "secret") {
 			key = ""
 		}
 		all = append(all, printedLine{text, key, value})

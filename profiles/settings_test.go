@@ -112,6 +112,11 @@ func TestCautions(t *testing.T) {
 		{"a name", "", "never_vote: [PI1, 'pi*', id2]", ""},
 		{"a misspelt name", "", "never_vote: [pi1, py2]", `never_vote: "py2" matches no board that is on`},
 		{"a misspelt pattern", "", "voters_prefer: ['py*']", `voters_prefer: "py*" matches no board that is on`},
+		{"zones", "", "zones: {a: [pi1], b: [id2]}", ""},
+		{"zones end", "zones: {a: [pi1]}", "", ""},
+		{"a misspelt board of a zone", "", "zones: {a: ['pi*'], b: [py2]}", `zones: "py2" matches no board`},
+		{"a board in no zone", "", "zones: {a: [pi1]}", "no zone has pi2;"},
+		{"a board in two zones", "", "zones: {a: ['pi*'], b: [pi2]}", "several zones match pi2; zone b counts"},
 		{"three voters", "voters: 5", "voters: 3", ""},
 		{"one voter", "voters: 3", "voters: 1", "`agent leave`"},
 	} {
@@ -124,7 +129,8 @@ func TestCautions(t *testing.T) {
 			return p
 		}
 		now := parse(tt.now).Settings()
-		boards := []settings.Board{{ID: "id1", Host: "pi1", Values: now}, {ID: "id2", Host: "pi2", Values: now}}
+		boards := []settings.Board{{ID: "id1", Host: "pi1", Values: now},
+			{ID: "id2", Name: "pi2", Host: "pi2", Values: now}}
 		got := strings.Join(parse(tt.next).Cautions(boards, 3), "\n")
 		if (got == "") != (tt.want == "") || !strings.Contains(got, tt.want) {
 			t.Errorf("%s: %q, want %q", tt.name, got, tt.want)

@@ -218,14 +218,17 @@ func Names(list []string, host, id string) bool {
 	})
 }
 
-// Preferences is a digest of the boards that the profile wants as voters, or never: four letters, digits, "-" or "_",
+// Preferences is a digest of voters_prefer, never_vote and zones: four letters, digits, "-" or "_",
 // and "" if it names none. It tells two profiles apart that do not name the same ones.
 func (p *Profile) Preferences() string {
-	if len(p.VotersPrefer) == 0 && len(p.NeverVote) == 0 {
+	if len(p.VotersPrefer) == 0 && len(p.NeverVote) == 0 && len(p.Zones) == 0 {
 		return ""
 	}
 	lists := strings.ToLower(fmt.Sprintf("%q %q", slices.Sorted(slices.Values(p.VotersPrefer)),
 		slices.Sorted(slices.Values(p.NeverVote))))
+	if len(p.Zones) > 0 { // without zones, the digest must equal that of older versions
+		lists += yamlZones(p.Zones)
+	}
 	sum := sha256.Sum256([]byte(lists))
 	return base64.RawURLEncoding.EncodeToString(sum[:3])
 }

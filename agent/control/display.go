@@ -128,6 +128,7 @@ type Line struct {
 	This    bool   // the status comes from this board
 	// Hardware is the model and the hardware ID; "" if neither is known.
 	Hardware string
+	Zone     string
 
 	rank int
 }
@@ -151,6 +152,7 @@ func (s Status) line(b BoardSeen, now time.Time) Line {
 	if b.State != nil {
 		l.State = StateWords(*b.State, *cmp.Or(b.Role, new("")))
 	}
+	l.Zone = cmp.Or(Known(b.Zone), "-")
 	if b.Trouble != nil {
 		l.State = *b.Trouble
 	}

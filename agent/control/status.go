@@ -34,6 +34,8 @@ type Margin struct {
 	MayFail *int     `json:"may_fail"` // nil: not known. 0 also where writes have stopped
 	Down    []string `json:"down"`     // voters that do not work, by name
 	Stopped bool     `json:"stopped"`  // the cluster is known to take no writes
+	// CriticalZones are those whose loss would stop writes, named as in [BoardSeen]. nil: no zones, or not known.
+	CriticalZones []string `json:"critical_zones"`
 }
 
 // Step is something that the fleet does by itself.
@@ -171,6 +173,8 @@ type BoardSeen struct {
 	Model    *string    `json:"model"`
 	// HardwareID is its MAC address, or its serial number if it has no permanent one.
 	HardwareID *string `json:"hardware_id"`
+	// Zone is "" for a board that no zone lists. nil: the profile has no zones, or not known.
+	Zone *string `json:"zone"`
 }
 
 // WithoutHardwareIDs returns the status for a bug report: those numbers identify a person's property.

@@ -140,10 +140,15 @@ func (f fleet) troubles() []trouble {
 	own, lost := f.Board, string(bootstrap.LostQuorum)
 	explained := f.Outage != nil && f.Outage.Cause == control.OutageVoters
 	stuck := own.Holding || len(own.WaitsFor) > 0
-	if stuck && !(explained && own.State == lost) {
+	bystander := own.State == lost || own.State == string(bootstrap.PlanKnowsMeNot) && !own.Holding
+	if stuck && !(explained && bystander) {
 		all = append(all, trouble{"wrong", own.Name + ": " + own.Why, own.Hint})
 	}
-	all = append(all, missing(f.Tiles, restarting(f.Rollout))...)
+	if gone := missing(f.Tiles, restarting(f.Rollout)); f.Outage != nil {
+		all = append(gone, all...)
+	} else {
+		all = append(all, gone...)
+	}
 	for _, t := range f.Tiles {
 		told := t.This && (stuck || len(own.Warnings) > 0) || f.Outage != nil && t.State == control.StateWords(lost, "")
 		if t.Class == "wrong" && !told {

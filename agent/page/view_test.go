@@ -41,19 +41,30 @@ func TestPageSaysEachThingOnce(t *testing.T) {
 	own := four()
 	own.Boards[0].Standing, own.Boards[0].State = "wrong", new("disk/hangs")
 	unknown.Cluster.Quorum, unknown.Boards[1].Role, unknown.Boards[1].Version = nil, nil, nil
+	waiting, zoned, zonedOutage := withoutQuorum(), four(), withoutQuorum()
+	waiting.Board = control.Board{ID: "d", Name: "pi-4", Role: "standby", State: "found/plan-knows-me-not",
+		Why: "no quorum answers", WaitsFor: waiting.Outage.Boards}
+	for i, zone := range []*string{new(""), new("left"), nil, new("left")} {
+		zoned.Boards[i].Zone, zonedOutage.Boards[i].Zone = zone, zone
+	}
 	for name, tt := range map[string]struct {
 		status         control.Status
 		inOrder, never []string
 	}{
 		"healthy": {four(), []string{"<title>lab<", `"well"><span>working`, "1 more voter may fail"},
-			[]string{"outage", "To repair", "restart"}},
+			[]string{"outage", "To repair", "restart", "<h3>"}},
 		"no quorum": {withoutQuorum(), []string{"<title>Writes stopped: lab<", `class="outage"`,
 			"until pi-2 or pi-3 is back", "If not, run <code>agent recover</code>.", "To repair (1)",
 			"2 boards are gone: pi-2, pi-3", "<span>no quorum"}, []string{"must return", "no leader", "lost-quorum"}},
 		"seen by a standby": {standby, []string{`class="outage"`, "To repair (2)", "the disk is slow"},
 			[]string{"answers nobody", "needs attention:"}},
 		"the board knows more than the headline": {noLeader,
-			[]string{"find no leader", "etcd has had no leader"}, nil},
+			[]string{"find no leader", "2 boards are gone", "etcd has had no leader"}, nil},
+		"seen by a standby that waits": {waiting, []string{"To repair (1)", "2 boards are gone"}, []string{"pi-4: "}},
+		"zones": {zoned, []string{"<h3>In no zone", "board-pi-1", "<h3>Zone left", "board-pi-2", "board-pi-4",
+			"<h3>Zone not known", "board-pi-3"}, nil},
+		"zones without a quorum": {zonedOutage,
+			[]string{"Zone left: gone", "board-pi-2", "board-pi-3", "Zone left<", "board-pi-4"}, nil},
 		"a board's trouble": {full, []string{"pi-2 needs attention: disk full"},
 			[]string{"disk/full"}},
 		"this board's trouble": {own,

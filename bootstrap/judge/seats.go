@@ -60,13 +60,16 @@ var mostWantedFirst = []bootstrap.Vote{bootstrap.VoteRather, bootstrap.VoteAny, 
 func (j *Judge) leastWanted() bool {
 	return !slices.ContainsFunc(j.voters(), func(m bootstrap.Member) bool {
 		p := j.badge(m.ID)
+		if p != nil && unfit(*p) == unfit(*j.board(j.s.Disk.Member)) && j.spreadsBetterWithout(j.s.Disk.Member, m.ID) {
+			return false
+		}
 		return m.ID != j.s.Disk.Member &&
 			(p == nil || slices.Index(mostWantedFirst, p.Vote) >= slices.Index(mostWantedFirst, j.s.Want.Vote))
 	})
 }
 
 // suitsMore reports whether a board is wanted more than a voter by all profiles, or has a disk that is four times as
-// fast at least, or one without errors.
+// fast at least, or one without errors. The spread over zones outweighs all of that but `never_vote`.
 func (j *Judge) suitsMore(p bootstrap.Peer) bool {
 	wanted := func(p bootstrap.Peer) int { return slices.Index(mostWantedFirst, p.Vote) }
 	alike := !slices.ContainsFunc(j.s.Peers, func(o bootstrap.Peer) bool {
@@ -82,6 +85,10 @@ func (j *Judge) suitsMore(p bootstrap.Peer) bool {
 		fast, slow := max(p.Measures.Sync, p.Measures.Used), max(v.Measures.Sync, v.Measures.Used)
 		sounder := v.Failing && !p.Failing && (fast < 100 || slow == 0 || fast < 4*slow)
 		faster := p.Failing == v.Failing && slow >= 4*fast
+		before, _ := j.pairs("")
+		if after, known := j.pairs(m.ID, p); !known || after != before && unfit(p) == unfit(v) {
+			return known && alike && after < before
+		}
 		return wanted(p) < wanted(v) && alike || wanted(p) == wanted(v) && fast > 0 && (sounder || faster)
 	})
 }
@@ -116,6 +123,7 @@ func (j *Judge) removeOther() {
 	case bootstrap.SeatSurplus:
 		if x := s.Secret.Only; x == nil || slices.Contains(x, j.bearer(a.Target).Board) {
 			j.surplus(m)
+			j.keepsSpread(m)
 		}
 	default:
 		j.rule(false, "a member is removed only for a reason that the table knows")

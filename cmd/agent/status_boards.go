@@ -60,7 +60,7 @@ func marginWords(m control.Margin, p output.Palette) string {
 		return m.Text
 	case m.Stopped:
 		return p.Bad(m.Text)
-	case *m.MayFail == 0:
+	case *m.MayFail == 0, len(m.CriticalZones) > 0:
 		return p.Warn(m.Text)
 	}
 	return p.Good(m.Text)
@@ -85,15 +85,19 @@ func writeBoards(w io.Writer, s control.Status, lines int, now time.Time, p outp
 	var table strings.Builder
 	t := output.NewTable(&table)
 	several := len(clusters) > 1
+	zoned := slices.ContainsFunc(rows, func(l control.Line) bool { return l.Zone != "?" })
 	row := func(r control.Line) {
 		fmt.Fprintf(t, "%s %s\t%s\t%s\t%s\t%s\t%s", r.Sign, r.Name, r.Address, r.Role, r.State, r.Disk, r.Version)
+		if zoned {
+			fmt.Fprintf(t, "\t%s", r.Zone)
+		}
 		if several {
 			fmt.Fprintf(t, "\t%s", r.Data)
 		}
 		fmt.Fprintln(t)
 	}
 	row(control.Line{Sign: " ", Name: "BOARD", Address: "ADDRESS", Role: "ROLE", State: "STATE", Disk: "DISK",
-		Version: "VERSION", Data: "DATA OF"})
+		Version: "VERSION", Zone: "ZONE", Data: "DATA OF"})
 	for _, r := range folded(rows, lines-1) {
 		row(r)
 	}

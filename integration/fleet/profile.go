@@ -14,6 +14,7 @@ type Profile struct {
 	Boards, Voters             int
 	Seeds                      []string
 	NeverVote                  []string // never_vote
+	Zones                      string   // zones, in YAML
 	JoinOnly                   bool     // founding: never
 	CIDR                       string   // network.cidr
 	Interface                  string   // network.interface
@@ -40,6 +41,9 @@ func (p Profile) YAML() []byte {
 	fmt.Fprintf(&b, "cluster: %s\nsecret: %q\nboards: %d\nvoters: %d\n", p.Cluster, p.Secret, p.Boards, p.Voters)
 	if len(p.NeverVote) > 0 {
 		fmt.Fprintf(&b, "never_vote: [%s]\n", strings.Join(p.NeverVote, ", "))
+	}
+	if p.Zones != "" {
+		fmt.Fprintf(&b, "zones: %s\n", p.Zones)
 	}
 	if p.JoinOnly {
 		b.WriteString("founding: never\n")

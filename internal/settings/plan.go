@@ -65,7 +65,7 @@ type Objection struct{ Key, Why, Remedy string }
 // Unproven returns why the health gate says nothing about a key, or "".
 func Unproven(key string) string {
 	switch key {
-	case "voters", "voters_prefer", "never_vote":
+	case "voters", "voters_prefer", "never_vote", "zones":
 		return "it acts only when all boards have it"
 	case "discovery.seeds", "discovery.mdns":
 		return "it matters only when the boards do not know each other's addresses"

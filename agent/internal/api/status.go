@@ -90,7 +90,7 @@ func (v *View) disk() *control.Disk {
 func marginOf(m bootstrap.Margin, quorum bool) control.Margin {
 	out := control.Margin{Text: m.String(), Down: orEmpty(m.Down), Stopped: m.Halted()}
 	if n, known := m.MayFail(); known && (quorum || out.Stopped) {
-		out.MayFail = &n
+		out.MayFail, out.CriticalZones = &n, m.CriticalZones
 	} else if known {
 		out.Text = "not known: no quorum has answered"
 	}
@@ -162,6 +162,9 @@ func (v *View) boardSeen(p bootstrap.Peer, names map[string]string) control.Boar
 		Left: p.Left, Role: orNull(p.Role), State: orNull(string(p.State)), ClusterID: orNull(p.Cluster),
 		Version: orNull(p.Version), Standing: string(bootstrap.StandingOf(p)), Since: new(v.wallClock(p.Since)),
 		Model: orNull(p.Nameplate.Model), HardwareID: orNull(p.Nameplate.Number)}
+	if zone, known := bootstrap.ZoneName(v.State, p); known {
+		b.Zone = &zone
+	}
 	if p.Since.IsZero() {
 		b.Since = nil // it left before this agent started
 	}

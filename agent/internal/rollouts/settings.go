@@ -141,7 +141,7 @@ const reportDifferenceAfter = 10 * time.Second
 // onBadge lists the keys whose differences package bootstrap reports, with their consequences.
 func onBadge() []string {
 	return []string{"voters", "boards", "heal.replace_after", "etcd.heartbeat", "discovery.gossip_port",
-		"etcd.peer_port", "etcd.client_port", "etcd.tls", "voters_prefer", "never_vote"}
+		"etcd.peer_port", "etcd.client_port", "etcd.tls", "voters_prefer", "never_vote", "zones"}
 }
 
 // settingsWarnings names each key in which other boards differ from this one. A rollout of settings makes them differ

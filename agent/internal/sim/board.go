@@ -37,6 +37,7 @@ type board struct {
 	doubledAt  time.Duration
 	asks       int            // `voters` in its own profile; 0: as in all others
 	vote       bootstrap.Vote // what all profiles say of a seat for it
+	layout     int            // the zones in its profile; see Zones
 	prefers    string         // which boards its own profile prefers, if that differs from all others
 	asked      wish           // what it was before
 	forgets    bool           // its state lies in memory: when it is off its disk is empty

@@ -118,7 +118,12 @@ func (w *World) unsuited(l list) string {
 	for _, m := range l.members {
 		v := w.hostOf(w.main, m.id)
 		for _, b := range w.boards {
-			if v != nil && w.spares(b) && slices.Index(order, b.vote) < slices.Index(order, v.vote) {
+			if v == nil || !w.spares(b) {
+				continue
+			}
+			gain := w.spreadGain(l, v, b)
+			if v.vote == bootstrap.VoteNever || gain > 0 ||
+				gain == 0 && slices.Index(order, b.vote) < slices.Index(order, v.vote) {
 				return fmt.Sprintf("%s should have the seat of %s: %s", b.name(), v.name(), w.rows())
 			}
 		}

@@ -64,6 +64,8 @@ const (
 	Profile      Kind = "profile"     // the board's own profile asks for N voters for For
 	Prefer       Kind = "prefer"      // all profiles say N of a seat for the board: a bootstrap.Vote
 	PreferHere   Kind = "prefer-here" // the board's own profile says N of a seat for it, and no other one does
+	Zones        Kind = "zones"       // within For all profiles get the layout N: two bits for each board; 0: no zones
+	CutZone      Kind = "cut-zone"    // all boards in the zone of Board are off for For
 	Wedge        Kind = "wedge"       // the board's etcd answers nobody for For, and its agent goes on
 	Congest      Kind = "congest"     // the leader's link is too slow for the log for For
 	OutOfMemory  Kind = "oom"         // the kernel kills the board's etcd for lack of memory
@@ -115,6 +117,10 @@ func (w *World) inject(f Fault) {
 		b.killIn, b.backIn = f.N, max(f.For, time.Millisecond)
 	case PowerCut:
 		w.off(b, f.For, func() {})
+	case Zones:
+		w.declareZones(f)
+	case CutZone:
+		w.cutZone(f)
 	case Dead:
 		b.dead = true
 		b.switchOff()

@@ -170,6 +170,6 @@ func (a *agent) healthy() bool { return bootstrap.Healthy(a.state) }
 
 // want is what the profile of this board asks for.
 func (a *agent) want() bootstrap.Want {
-	return bootstrap.Want{Cluster: "lab", Boards: a.w.profileBoards(), Voters: a.b.voters(), JoinOnly: a.b.never,
-		ReplaceAfter: replaceAfter, Vote: a.b.vote, Preferences: a.b.prefers}
+	return a.b.withZones(bootstrap.Want{Cluster: "lab", Boards: a.w.profileBoards(), Voters: a.b.voters(),
+		JoinOnly: a.b.never, ReplaceAfter: replaceAfter, Vote: a.b.vote, Preferences: a.b.prefers})
 }

@@ -95,6 +95,7 @@ type World struct {
 	voters    int
 	asked     wish // what all profiles asked for before
 	profile   int  // `boards` in all profiles; 0: as many as there are
+	layout    int  // the zones that were declared last
 	life      int
 	hosts     int
 	drawn     int // network addresses that boot loaders have drawn

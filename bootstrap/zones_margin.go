@@ -1,0 +1,57 @@
+package bootstrap
+
+import (
+	"slices"
+	"strings"
+)
+
+// ZoneName returns the zone of a board as it was last seen, or "" for a board in none. It is unknown without `zones`,
+// and for a board with another profile.
+func ZoneName(s State, p Peer) (name string, known bool) {
+	if p.ID == s.Self.ID {
+		p = ownPeer(s)
+	}
+	names := strings.Split(" "+s.Want.Zones, " ")
+	if s.Want.Zones == "" || p.Preferences != s.Want.Preferences || p.Zone < 0 || p.Zone >= len(names) {
+		return "", false
+	}
+	return names[p.Zone], true
+}
+
+// criticalZones returns the zones that have more than spare of the working voters, or nil if the zone of one is unknown.
+func criticalZones(s State, working []string, spare int) []string {
+	if spare < 0 || len(working) == 0 {
+		return nil
+	}
+	critical, voters := []string{}, map[string]int{}
+	for _, member := range working {
+		zone, known := ZoneName(s, lastBadge(s, member))
+		if !known {
+			return nil
+		}
+		if voters[zone]++; voters[zone] == spare+1 {
+			critical = append(critical, zone)
+		}
+	}
+	slices.Sort(critical)
+	return critical
+}
+
+// zoneClause continues "1 more voter may fail".
+func (m Margin) zoneClause() string {
+	switch {
+	case m.CriticalZones == nil:
+		return ""
+	case len(m.CriticalZones) == 0:
+		return ", or any one zone"
+	}
+	var names []string
+	for _, zone := range m.CriticalZones {
+		if zone == "" {
+			names = append(names, "the boards that are in no zone")
+		} else {
+			names = append(names, "zone "+zone)
+		}
+	}
+	return ", but losing " + strings.Join(names, " or ") + " would stop writes"
+}
