@@ -66,6 +66,9 @@ func (f *fleet) observe(o *bootstrap.Observation, b *board, child *supervisor.Et
 		o.Self.Lacks, o.Self.Remedy = f.address.lacks.Why, f.address.lacks.Help
 	}
 	o.RestoreFile = f.restoreFileFacts(b)
+	if o.Disk.State == bootstrap.DiskEmpty {
+		o.Kept = f.backups.Inventory()
+	}
 	o.Plan, o.Founding = f.agree.machine.Chosen(), f.agree.status()
 	if o.Failed == "" {
 		o.Failed = f.agree.failure

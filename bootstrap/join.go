@@ -68,6 +68,8 @@ func planned(s State) Action {
 		if gone := wipedVoters(s); quorumGone(planMembers(s.Plan), len(gone)) {
 			a.Hint = quorumGoneHint(gone)
 		}
+	} else if remedy := snapshotRemedy(s); remedy != "" {
+		a.Hint = "switch on the boards that hold the data; " + remedy
 	}
 	return a
 }

@@ -47,6 +47,8 @@ type Observation struct {
 	Succession
 	// RestoreFile is the snapshot beside the profile.
 	RestoreFile RestoreFile `json:"RestoreFile,omitzero"`
+	// The snapshots of a board without data, newest first. Only hints use them.
+	Kept []KeptSnapshot `json:"Kept,omitempty"`
 
 	Space  LocalSpace `json:"Space,omitzero"`
 	Chores Chores     `json:"Chores,omitzero"`

@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -54,10 +55,16 @@ func outageOf(s State, m Margin, c consensus) Outage {
 	case m.Halted() && m.Spare < 0 && len(off) < -m.Spare:
 		return Outage{Cause: CauseData,
 			Text: writesStopped + " for good, because the data is gone on " + someOf(m.Wiped),
-			Hint: "put the former disks back, or run `agent recover` on a board that still has its data"}
+			Hint: "put the former disks back, or " +
+				cmp.Or(snapshotRemedy(s), "run `agent recover` on a board that still has its data")}
 	case m.Halted() && m.Spare < 0:
+		their, theyAre := "their", "they are"
+		if len(off) == 1 {
+			their, theyAre = "its", "it is"
+		}
 		o := Outage{Cause: CauseVoters, Need: -m.Spare, Boards: off, Text: NoQuorum(-m.Spare, off),
-			Hint: "check their power, network and agent; if they are gone for good, run `agent recover`"}
+			Hint: "check " + their + " power, network and agent; " +
+				cmp.Or(snapshotRemedy(s), "if "+theyAre+" gone for good, run `agent recover`")}
 		if len(s.Peers) > 1 && len(living(s.Peers)) == 0 {
 			o.Hint = "this board sees no other one, so check its own network first; then " + o.Hint
 		}

@@ -20,8 +20,7 @@ func RecoverRefusal(s State) string {
 	off, here := awaited(s)
 	switch {
 	case s.Disk.State != DiskMember || s.Disk.Cluster == "":
-		return "this board has no data of the cluster; run the command on a board that has" + orNothing(" (%s)",
-			dataHolders(s))
+		return noDataRefusal(s)
 	case superseded(s):
 		return "the data here belongs to an earlier generation of the cluster; switch on the boards that hold the " +
 			"present one"

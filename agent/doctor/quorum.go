@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"muster/agent/control"
 	"muster/bootstrap"
@@ -52,7 +53,9 @@ func withQuorum(f fleet, all causes) causes {
 		} else {
 			first.Text += writesStopped
 		}
-		if first.Check == "gone" {
+		if f.asker != nil && strings.Contains(f.asker.report.Hint, "--from") { // only a snapshot is left
+			first.Help = append(slices.Clone(first.Help), f.asker.report.Hint)
+		} else if first.Check == "gone" {
 			first.Help = append(slices.Clone(first.Help), recoverHelp)
 		}
 		return slices.Concat(causes{first}, all[:i], all[i+1:])
