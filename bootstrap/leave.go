@@ -1,6 +1,9 @@
 package bootstrap
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // leaveNotice is how long a board announces that it leaves before its member is removed. Gossip takes some tenths of a
 // second to reach all boards, and their local endpoints as long to move the clients.
@@ -9,14 +12,31 @@ const leaveNotice = time.Second
 // listPatience is how long an order waits for a fresh member list.
 const listPatience = 3 * time.Second
 
+// changePatience replaces it for an order to leave while seats change. It covers a read that times out at a removed
+// member, and a new voter's poll and gossip. The command gives up after 10 s.
+const changePatience = 7 * time.Second
+
 // AwaitsMemberList reports whether an order, given at that time, must be put off until the member list is read again.
 // The list may be some seconds old, and still have a board that has just left. A new voter's badge lags likewise.
 func AwaitsMemberList(s State, o Order, given time.Time) bool {
-	if s.Now.Sub(given) >= listPatience || ownCluster(s) == "" {
+	waited, stale := s.Now.Sub(given), !s.Cluster.AsOf.After(given)
+	switch {
+	case ownCluster(s) == "":
 		return false
+	case o != OrderLeave || LeaveRefusal(s) == "":
+		return o == OrderForget && stale && waited < listPatience
+	case s.Etcd.Quorum == QuorumHeld && (stale || memberJoins(s)):
+		return waited < changePatience
 	}
-	stale := !s.Cluster.AsOf.After(given)
-	return o == OrderForget && stale || o == OrderLeave && LeaveRefusal(s) != "" && (stale || len(unwell(s)) > 0)
+	return waited < listPatience && (stale || len(unwell(s)) > 0)
+}
+
+// memberJoins reports whether a member is a learner, or its badge has not yet shown it as a healthy voter.
+func memberJoins(s State) bool {
+	return slices.ContainsFunc(s.Cluster.Members, func(m Member) bool {
+		p := memberPeer(s, m.ID)
+		return m.ID != s.Disk.Member && (m.Learner || p == nil || p.Alive && !p.Healthy)
+	})
 }
 
 // leave removes a healthy member that the cluster can do without: it transfers leadership, then gives up the seat. Row

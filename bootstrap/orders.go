@@ -63,11 +63,11 @@ func (o *Ordered) Present(now time.Time) Order {
 
 // KeptSnapshot is a snapshot in this board's store.
 type KeptSnapshot struct {
-	Name     string
-	Cluster  string // "": unknown
-	Revision int64
-	Verified bool // its hash matched that of the voters
-	Readable bool // its record could be read
+	Name     string `json:"Name"`
+	Cluster  string `json:"Cluster"` // "": unknown
+	Revision int64  `json:"Revision"`
+	Verified bool   `json:"Verified"` // its hash matched that of the voters
+	Readable bool   `json:"Readable"` // its record could be read
 }
 
 // OrderWaits reports whether an order must be put off, because this board has not finished looking for its peers.
@@ -162,7 +162,8 @@ func LeaveRefusal(s State) string {
 	case s.Cluster.voters() == 1:
 		return "this board is the only voter: if it left, the data would be gone"
 	case len(unwell(s)) > 0:
-		return fmt.Sprintf("%s: without this board the cluster would have no quorum", strings.Join(unwell(s), ", "))
+		return strings.Join(unwell(s), ", ") + ": without this board the cluster would have no quorum; try again when " +
+			"`agent members` shows the other voters as healthy"
 	}
 	return ""
 }

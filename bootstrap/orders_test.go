@@ -129,3 +129,33 @@ func TestYieldRefusal(t *testing.T) {
 		}
 	}
 }
+
+// TestLeaveWaitsForTheChangeBefore: what an earlier leave has set off is no reason to refuse the next one.
+func TestLeaveWaitsForTheChangeBefore(t *testing.T) {
+	promoted := func(s *State) { s.peer("b").Healthy, s.peer("b").Role = false, "learner" }
+	dead := func(s *State) { s.peer("b").Alive = false }
+	for _, tt := range []struct {
+		name  string
+		edit  edit
+		after time.Duration
+		waits bool
+	}{
+		{"the new voter's badge lags", promoted, 4 * time.Second, true},
+		{"a read from the member that left has timed out",
+			both(dead, func(s *State) { s.Cluster.AsOf = t0.Add(-5 * time.Second) }), 4 * time.Second, true},
+		{"the only other member is about to vote", both(promoted, func(s *State) {
+			s.Cluster.Members = list("a", "b").Members
+			s.member("b").Learner = true
+		}), time.Second, true},
+		{"the command is about to give up", promoted, 8 * time.Second, false},
+		{"a voter is dead", dead, 4 * time.Second, false},
+		{"nothing is in the way", same, 0, false},
+	} {
+		s := voter()
+		s.Cluster.AsOf = t0
+		tt.edit(&s)
+		if got := AwaitsMemberList(s, OrderLeave, t0.Add(-tt.after)); got != tt.waits {
+			t.Errorf("%s: waits %v, refusal %q", tt.name, got, LeaveRefusal(s))
+		}
+	}
+}

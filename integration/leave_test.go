@@ -83,6 +83,18 @@ func TestLeave_TheMemberBehindAnEndpoint(t *testing.T) {
 	f.Await("the standby has its seat", fleet.Without(f.Boards(), used), outside.Settled(3, 0))
 }
 
+// TestLeave_OneAfterTheOther: each order meets the change of seats that the one before has caused.
+func TestLeave_OneAfterTheOther(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 5)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3})
+	for _, b := range []*boards.Board{c.Leader, c.Followers[0], c.Standbys[0], c.Standbys[1]} {
+		t.Log(f.Must(b, "agent", "leave", "--yes"))
+		f.Must(b, "agent", "leave", "--yes") // it has left already
+	}
+	f.Await("one voter is left", c.Followers[1:], outside.Settled(1, 0))
+}
+
 func TestLeave_RefusedForTheQuorum(t *testing.T) {
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
