@@ -18,6 +18,8 @@ type Event struct {
 	Text   string    `json:"text"`
 	Hint   string    `json:"hint,omitempty"`
 	Role   string    `json:"role,omitempty"` // with a state: the board's role then; older versions leave it out
+	// LeaderID is the ID of the board in an event of the kind leader; older versions leave it out.
+	LeaderID string `json:"leader_id,omitempty"`
 }
 
 // Bad reports whether the event tells of something that went wrong.

@@ -164,14 +164,20 @@ func (p period) spans(runs []run, subject string) []span {
 
 // leaders returns the times at which the leader changed, and the last leader.
 func (p period) leaders(runs []run) (changes []time.Time, leader string) {
+	id := ""
 	for _, r := range runs {
 		for _, e := range r.events {
-			if e.Kind == "leader" && leader != e.Name {
-				if leader != "" && e.At.After(p.from) {
-					changes = append(changes, e.At.Add(-e.Lasted()))
-				}
-				leader = e.Name
+			if e.Kind != "leader" {
+				continue
 			}
+			changed := leader != "" && leader != e.Name
+			if id != "" && e.LeaderID != "" {
+				changed = id != e.LeaderID // a board may be renamed
+			}
+			if changed && e.At.After(p.from) {
+				changes = append(changes, e.At.Add(-e.Lasted()))
+			}
+			leader, id = e.Name, e.LeaderID
 		}
 	}
 	return changes, leader

@@ -189,3 +189,19 @@ func TestTheTimelineScales(t *testing.T) {
 		}
 	}
 }
+
+func TestARenameIsNoChangeOfLeader(t *testing.T) {
+	// Each event is NAME/ID; those of an older version have no ID.
+	for told, want := range map[string]int{"pi/a attic/a": 0, "pi/ pi/a attic/a": 0, "pi/a pi/b": 1, "pi/ attic/": 1,
+		"pi/a shed/b attic/b": 1} {
+		var r run
+		for word := range strings.FieldsSeq(told) {
+			name, id, _ := strings.Cut(word, "/")
+			r.events = append(r.events, control.Event{At: time.Now(), Kind: "leader", Name: name, LeaderID: id})
+		}
+		changes, leader := period{}.leaders([]run{r})
+		if len(changes) != want || leader != r.events[len(r.events)-1].Name {
+			t.Errorf("%s: %d changes, last to %s; want %d", told, len(changes), leader, want)
+		}
+	}
+}

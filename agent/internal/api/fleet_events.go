@@ -28,7 +28,7 @@ func (v *View) FleetEvents() []control.Event {
 	names := bootstrap.BoardNames(v.State)
 	for _, m := range v.Reading.Members {
 		if board := v.boardOf(m); m.ID == v.Reading.Local.Leader && board != nil {
-			seen = append(seen, control.Event{Kind: "leader", Name: names[*board],
+			seen = append(seen, control.Event{Kind: "leader", Name: names[*board], LeaderID: *board,
 				Text: names[*board] + " leads the cluster"})
 		}
 	}

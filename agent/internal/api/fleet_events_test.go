@@ -37,4 +37,7 @@ func TestABoardSeesItsFleet(t *testing.T) {
 	if got := events(); got != "writes unknown, leader pi-1, "+boards {
 		t.Errorf("this board leads: %s", got)
 	}
+	if got := v.FleetEvents()[1].LeaderID; got != "a" {
+		t.Errorf("the leader has the ID %q", got)
+	}
 }
