@@ -19,6 +19,10 @@ import (
 // ErrNone says that there is no snapshot of that name.
 var ErrNone = errors.New("there is no such snapshot")
 
+func noSuch(name string) error {
+	return fmt.Errorf("%w on this board: %q; `agent snapshot list` shows the names", ErrNone, name)
+}
+
 const (
 	fact = ".json"  // ends the name of what is known of a snapshot
 	data = ".db.gz" // ends the name of the snapshot itself
@@ -144,12 +148,12 @@ func (s *Store) Remove(ctx context.Context, name string) error {
 
 func (s *Store) remove(name string) error {
 	if name == "" || strings.ContainsAny(name, "/\x00") {
-		return fmt.Errorf("%w: %q", ErrNone, name)
+		return noSuch(name)
 	}
 	path := filepath.Join(s.dir, name)
 	// The data first: without its facts nobody could tell what it is.
 	if err := os.Remove(path + data); errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w: %q", ErrNone, name)
+		return noSuch(name)
 	} else if err != nil {
 		return fmt.Errorf("remove snapshot: %w", err)
 	}

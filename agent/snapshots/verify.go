@@ -59,7 +59,7 @@ func (s *Store) find(name string) (control.Snapshot, error) {
 			return known, nil
 		}
 	}
-	return control.Snapshot{}, fmt.Errorf("%w: %q", ErrNone, name)
+	return control.Snapshot{}, noSuch(name)
 }
 
 // Unpacked calls f with the path of a kept snapshot as etcd's own file, which is gone afterwards.

@@ -62,6 +62,7 @@ var dashes = map[string]dash{
 	"rollout start":       {noTerminal: "an order is binary"},
 	"salvage":             dashDirectory,
 	"service print --bin": {refusal: "the unit needs the program's path"},
+	"snapshot rehearse":   dashSnapshot,
 	"snapshot save":       {writes: true, noTerminal: "a snapshot is binary"},
 	"snapshot verify":     dashSnapshot,
 	"upgrade":             dashPackage,

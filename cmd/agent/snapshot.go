@@ -286,12 +286,13 @@ func (a *app) verify(ctx context.Context, name string) error {
 
 func (a *app) snapshotRehearseVerb() *cobra.Command {
 	return &cobra.Command{
-		Use:   "rehearse [SNAPSHOT]",
+		Use:   "rehearse [SNAPSHOT|FILE]",
 		Short: "Test a snapshot by starting a temporary etcd from it",
 		Long: `Restores a snapshot of this board (the newest, if you name none) to a temporary
 directory, starts etcd from it on a loopback address, compares all keys, and
 deletes the copy. The cluster is not touched. The test needs free disk space for
-twice the database plus 340 MB, and memory for a second etcd.`,
+twice the database plus 340 MB, and memory for a second etcd. A FILE is copied
+to the board's snapshots for the time of the test.`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := untilSignal(cmd.Context())
@@ -306,14 +307,15 @@ twice the database plus 340 MB, and memory for a second etcd.`,
 				}
 				args = []string{list.Here[0].Name}
 			}
-			s, err := a.client().RehearseSnapshot(ctx, args[0])
-			if err != nil {
+			return a.given(ctx, args[0], func(name string) error {
+				s, err := a.client().RehearseSnapshot(ctx, name)
+				if err != nil {
+					return err
+				}
+				_, err = fmt.Fprintf(a.stdout, "%s: a server restored from it was ready after %.1f s, and has the "+
+					"same keys\n", quote.Text(fileName(args[0])), *s.Rehearsed)
 				return err
-			}
-			_, err = fmt.Fprintf(a.stdout, "%s: a server restored from it was ready after %.1f s, and has the "+
-				"same keys\n",
-				s.Name, *s.Rehearsed)
-			return err
+			})
 		},
 	}
 }

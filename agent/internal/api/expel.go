@@ -45,8 +45,8 @@ func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 		case found == 0 && met:
 			out = append(out, board)
 		case found == 0:
-			return who, fmt.Sprintf("no board %s is known here%s; a standby that has been off since this agent "+
-				"started is known only by its ID", board, v.suggestBoard(board)), nil
+			return who, fmt.Sprintf("no board %s is known here%s; `agent status` lists the names, but a standby "+
+				"that has been off since this agent started is known only by its ID", board, v.suggestBoard(board)), nil
 		}
 	}
 	follow, behind := bootstrap.Followers(v.State, out)

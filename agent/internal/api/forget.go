@@ -65,8 +65,15 @@ func (v *View) toForget(word string) (d bootstrap.Departure, name, refusal strin
 			return bootstrap.DepartureOf(found[0], bootstrap.Forgotten), shown(found[0]), ""
 		}
 	}
-	return d, "", fmt.Sprintf("this board lists no board %q%s; run the command on a board whose `agent status` shows it",
-		word, v.suggestBoard(word))
+	var off []string
+	for _, p := range v.Peers {
+		if !p.Alive || p.Left {
+			off = append(off, shown(p))
+		}
+	}
+	slices.Sort(off)
+	return d, "", fmt.Sprintf("this board knows no board %q%s; it lists %s as gone or left. Check the name, or ask a "+
+		"board whose `agent status` shows it", word, v.suggestBoard(word), cmp.Or(strings.Join(off, ", "), "none"))
 }
 
 // suggestBoard is spelling.Suggest for the names of the boards that status lists.

@@ -24,6 +24,9 @@ func TestAMistypedBoardGetsASuggestion(t *testing.T) {
 			t.Errorf("%s: %q", verb, refusal)
 		}
 	}
+	if _, _, refusal := v.toForget("pi-9"); !strings.Contains(refusal, "it lists attic, pi-4 as gone or left") {
+		t.Errorf("a name that is close to several: %q", refusal)
+	}
 	if _, _, refusal := v.toForget("atic"); !strings.Contains(refusal, `(did you mean "attic"?)`) {
 		t.Errorf("a board that left before this agent started: %q", refusal)
 	}

@@ -30,7 +30,8 @@ func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bo
 	cfg := s.currentConfig()
 	known, found := s.Find(o.From)
 	if !found {
-		return "this board keeps no snapshot " + o.From
+		return "this board keeps no snapshot " + o.From + ", and no board of that name answers; " +
+			"`agent snapshot list` and `agent status` show the names"
 	}
 	if refusal := originRefusal(known.Origin, cfg.Origin.Fleet, "FILE", r.OtherFleet); refusal != "" {
 		return refusal

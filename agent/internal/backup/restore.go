@@ -11,6 +11,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/snapshots"
 	"muster/bootstrap/etcd"
+	"muster/internal/spelling"
 )
 
 // serverMemory is the memory of an empty etcd, in bytes. A database of 500 MB of small keys adds a fifth of its size.
@@ -25,12 +26,19 @@ func (s *Service) Restore(ctx context.Context, how control.Restoring,
 	if err != nil {
 		return control.Restored{}, err
 	}
+	var names []string
 	for _, e := range archived {
+		names = append(names, e.Name)
 		if e.Name == how.From {
 			r.Data, size = s.dir.Path("archive", e.Name), e.Size
 		}
 	}
-	return s.compare(ctx, r, size)
+	done, err := s.compare(ctx, r, size)
+	if errors.Is(err, snapshots.ErrNone) {
+		err = fmt.Errorf("this board has no archive entry or snapshot %q%s; `agent salvage` and `agent snapshot list` "+
+			"show the names, and each board has its own", how.From, spelling.Suggest(how.From, names))
+	}
+	return done, err
 }
 
 // Salvage compares a database from outside this board with the cluster, and calls report for each difference. It
