@@ -229,7 +229,7 @@ func seatsToMove(s State) []Step {
 			continue
 		}
 		name := nameOf(s, &s.Cluster.Members[i])
-		steps = append(steps, Step{fmt.Sprintf("%s gets the seat of %s, unless %[2]s returns", to, name), at})
+		steps = append(steps, Step{fmt.Sprintf("%s replaces %s, unless %[2]s returns", to, name), at})
 	}
 	return steps
 }

@@ -100,7 +100,7 @@ func TestNext(t *testing.T) {
 		absent("b")(s)
 		s.Unseen = map[string]time.Time{memberID("b"): t0.Add(-4 * time.Minute)}
 	}
-	const seat = "d gets the seat of b, unless b returns"
+	const seat = "d replaces b, unless b returns"
 	for _, tt := range []struct {
 		name string
 		edit edit

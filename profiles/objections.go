@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"muster/internal/plain"
 	"muster/internal/settings"
 )
 
@@ -52,7 +53,7 @@ func (p *Profile) Objections(set map[string]int, boards []settings.Board, databa
 	}
 	if (changed("never_vote") || changed("voters")) && able < p.Voters && able < len(boards) {
 		all = append(all, settings.Objection{Key: "never_vote",
-			Why:    fmt.Sprintf("leaves %d of the boards that are on for %d seats", able, p.Voters),
+			Why:    fmt.Sprintf("leaves %d of the boards that are on for %s", able, plain.Count(p.Voters, "seat")),
 			Remedy: "name fewer boards, or lower `voters`"})
 	}
 	return slices.Concat(all, newFlaws(p, boards), settings.TimingObjections(wanted, boards))

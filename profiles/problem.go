@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"muster/internal/plain"
 )
 
 // Problem is one mistake in a profile. It never holds a secret.
@@ -55,7 +57,7 @@ func (ps Problems) ordered() Problems {
 	if more := len(ps) - problemLimit; more > 0 {
 		next := ps[problemLimit]
 		ps = append(ps[:problemLimit:problemLimit], Problem{File: next.File, Line: next.Line,
-			What: fmt.Sprintf("%d more problems from here on", more)})
+			What: plain.Count(more, "more problem") + " from here on"})
 	}
 	return ps
 }

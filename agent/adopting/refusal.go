@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"muster/bootstrap/etcd"
+	"muster/internal/plain"
 	"muster/profiles"
 )
 
@@ -46,7 +47,7 @@ func Refusal(f Facts, p *profiles.Profile) (why, hint string) {
 		return "the members speak http, and the profile asks for https", "write `tls: false` under `etcd:` in the " +
 			"profile; once all boards are adopted, change it to true"
 	case voters > p.Voters:
-		return fmt.Sprintf("the cluster has %d voters, and the profile asks for %d", voters, p.Voters),
+		return fmt.Sprintf("the cluster has %s, and the profile asks for %d", plain.Count(voters, "voter"), p.Voters),
 			fmt.Sprintf("write `voters: %d` in the profile, and no less than that for `boards`; seats can be "+
 				"given up later",
 				voters+1-voters%2)

@@ -51,7 +51,7 @@ func TestPageShowsTheRollout(t *testing.T) {
 		"idle":           {idle, nil, []string{"ollout"}},
 		"running": {rolling(), []string{"Rollout in progress", "2 more to go", `"busy"><b>pi-2</b> <span>checking`,
 			`"later"><b>pi-3</b> <span>waiting`, `"well"><b>pi-4</b> <span>done`}, []string{"To repair"}},
-		"the holder restarts": {away, []string{`"busy"><b>pi-2</b> <span>off, holds`}, []string{"To repair"}},
+		"the holder restarts": {away, []string{`"busy"><b>pi-2</b> <span>off, holds`}, []string{"To repair", "is gone"}},
 		"halted": {halted(), []string{"Rollout halted", "pi-2 is gone", "has not come back", "look at pi-2",
 			`"gone"><b>pi-2</b> <span>off, holds the lock`}, nil},
 		"failed": {failed(), []string{"Rollout failed", "failed on pi-4", "correct the file", "failed on pi-1"},

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"muster/internal/plain"
 )
 
 const (
@@ -114,22 +116,15 @@ func (p period) format(at time.Time, layout string) string {
 // lasting spells a duration out: in seconds below a minute, else to the minute.
 func lasting(d time.Duration) string {
 	if d.Round(time.Second) < time.Minute {
-		return count(max(int(d.Round(time.Second).Seconds()), 1), "second")
+		return plain.Count(max(int(d.Round(time.Second).Seconds()), 1), "second")
 	}
 	all := int(d.Round(time.Minute).Minutes())
 	switch hours, minutes := all/60, all%60; {
 	case hours == 0:
-		return count(minutes, "minute")
+		return plain.Count(minutes, "minute")
 	case minutes == 0:
-		return count(hours, "hour")
+		return plain.Count(hours, "hour")
 	default:
-		return count(hours, "hour") + " " + count(minutes, "minute")
+		return plain.Count(hours, "hour") + " " + plain.Count(minutes, "minute")
 	}
-}
-
-func count(n int, unit string) string {
-	if n == 1 {
-		return "1 " + unit
-	}
-	return fmt.Sprintf("%d %ss", n, unit)
 }

@@ -120,7 +120,7 @@ func voterGone() control.Status {
 	s.Fleet.BoardsAlive = 3
 	s.Margin = control.Margin{Text: "none: writes stop when one more voter fails", MayFail: new(0),
 		Down: []string{"machine-2"}}
-	s.Next = []control.Step{{What: "machine-4 gets the seat of machine-2, unless machine-2 returns",
+	s.Next = []control.Step{{What: "machine-4 replaces machine-2, unless machine-2 returns",
 		At: new(testNow.Add(400 * time.Second))}}
 	return s
 }

@@ -4,8 +4,25 @@ import (
 	"strings"
 
 	"muster/agent/control"
+	"muster/bootstrap"
 	"muster/cmd/agent/internal/output"
 )
+
+// summaryText opens the status.
+func summaryText(s control.Status, p output.Palette) string {
+	if text := outageText(s, p); text != "" {
+		return text
+	}
+	summary := s.Summary()
+	text := sentence(summary.Text)
+	switch summary.Standing {
+	case bootstrap.Well:
+		text = p.Good(text)
+	case bootstrap.Wrong:
+		text = p.Warn(text)
+	}
+	return text + "\n"
+}
 
 // outageText opens the status while writes fail: the headline, and its remedy unless the board has one of its own.
 func outageText(s control.Status, p output.Palette) string {

@@ -62,18 +62,18 @@ func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool) err
 		return err
 	}
 	var what ordered
-	text, phase := "All "+fleetText(before), control.SecretSettled
+	text, phase := fleetText(before), control.SecretSettled
 	switch {
 	case finish:
-		text += " give up the former secret. Programs whose certificates were made with it are shut out."
+		text += " will give up the former secret. Programs whose certificates were made with it are shut out."
 		what = ordered{give: client.FinishRotate, did: "the former secret is given up",
 			not: "not all boards have given it up"}
 	case stop:
-		text += " keep the present secret."
+		text += " will keep the present secret."
 		what = ordered{give: client.StopRotate, did: "the next secret was called off",
 			not: "not all boards have heard of it"}
 	default:
-		text += " get another secret. etcd restarts once on each, one after the other; the former " +
+		text += " will get another secret. etcd restarts once on each board, one at a time; the former " +
 			"secret works until \"agent rotate --finish\"."
 		what = ordered{give: client.Rotate,
 			did: "all boards use the new secret; once the applications have new certificates, " +
@@ -87,10 +87,10 @@ func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool) err
 	return a.confirmAndOrder(ctx, o, before, text, what)
 }
 
-// fleetText is the fleet in an owner's words, after "all".
+// fleetText is the fleet as the subject of a sentence.
 func fleetText(s control.Status) string {
 	if s.Fleet == nil {
-		return "boards"
+		return "The fleet"
 	}
-	return fmt.Sprintf("%s of cluster %s", output.Count(s.Fleet.BoardsAlive, "board"), s.Fleet.Cluster)
+	return fmt.Sprintf("Cluster %s (%s on)", s.Fleet.Cluster, output.Count(s.Fleet.BoardsAlive, "board"))
 }

@@ -26,7 +26,7 @@ func watchText(s control.Status, err error, height int, now time.Time, p output.
 	s = printable(s)
 	var b strings.Builder
 	line := fieldWriter(&b, p)
-	b.WriteString(outageText(s, p))
+	b.WriteString(summaryText(s, p))
 	name := "no profile"
 	if s.Fleet != nil {
 		name = s.Fleet.Cluster

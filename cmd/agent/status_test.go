@@ -157,3 +157,36 @@ func TestStatusWatchPrintsWhatChanged(t *testing.T) {
 		t.Error("escape sequences, but stdout is not a terminal")
 	}
 }
+
+func TestStatusOpensWithAVerdict(t *testing.T) {
+	for want, change := range map[string]func(*control.Status){
+		"All is well, as far as this board sees": func(*control.Status) {},
+		"This board is in no fleet yet":          func(s *control.Status) { *s = noProfile() },
+		"There is no cluster yet":                func(s *control.Status) { *s = founding() },
+		"This board has left the fleet":          func(s *control.Status) { s.Boards[0].Left = true },
+		"No quorum answers this board":           func(s *control.Status) { s.Cluster.Quorum = new(false) },
+		"It is not known whether writes work":    func(s *control.Status) { s.Cluster.Quorum = nil },
+		"Writes work, but machine-2 is gone":     func(s *control.Status) { *s = voterGone() },
+		"Writes work, but 2 boards need attention": func(s *control.Status) {
+			s.Boards[2].Standing, s.Boards[3].Standing = "wrong", "wrong"
+		},
+		"Writes work, but this board has 1 warning":         func(s *control.Status) { s.Board.Warnings = []string{"slow"} },
+		"Writes work, but some earlier ones were lost":      func(s *control.Status) { s.LostWrites = []control.LostWrites{{}} },
+		"Writes work, but a rollout has halted":             func(s *control.Status) { s.Rollout = &control.Rollout{State: "halted"} },
+		"Writes work, and a rollout is running":             func(s *control.Status) { s.Rollout = &control.Rollout{State: "running"} },
+		"Writes work, but attic is down":                    func(s *control.Status) { s.Margin.Down = []string{"attic"} },
+		"Writes work, but the safety margin is not known":   func(s *control.Status) { s.Margin.MayFail = nil },
+		"Writes work, but the cluster has 2 of 3 voters":    func(s *control.Status) { s.Members[0].Learner = true },
+		"Writes work, and machine-4 is busy":                func(s *control.Status) { s.Boards[3].Standing = "busy" },
+		"Writes work, but machine-4 is in an unknown state": func(s *control.Status) { s.Boards[3].Standing = "newer" },
+		"Writes work, and this board waits for the leader":  func(s *control.Status) { s.Board.WaitsFor = []string{"leader"} },
+	} {
+		s := healthy()
+		change(&s)
+		for _, text := range []string{statusText(s, time.Now(), false), watchText(s, nil, screenLines, time.Now(), false)} {
+			if got, _, _ := strings.Cut(text, "\n"); got != want+"." {
+				t.Errorf("opens with %q, want %q", got, want)
+			}
+		}
+	}
+}

@@ -40,7 +40,7 @@ func fieldWriter(w io.Writer, p output.Palette) func(name, text string) {
 func statusText(s control.Status, now time.Time, p output.Palette) string {
 	var b strings.Builder
 	field := fieldWriter(&b, p)
-	b.WriteString(outageText(s, p))
+	b.WriteString(summaryText(s, p))
 	field("board", fmt.Sprintf("%s, %s, at %s, id %s", output.OrDash(s.Board.Name), roleWords(s.Board),
 		control.Known(s.Board.Address), output.OrDash(s.Board.ID)))
 	state := output.OrDash(s.Board.StateWords())

@@ -7,6 +7,7 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/internal/plain"
 )
 
 // maxStrangers limits how many boards of other fleets are listed.
@@ -25,7 +26,7 @@ func (v *View) explain() control.Explanation {
 	for i, stranger := range s.Strangers {
 		if i == maxStrangers {
 			// Beacons are unauthenticated, so anyone can make this list long.
-			e.Saw = append(e.Saw, fmt.Sprintf("%d more boards of other fleets are seen.", len(s.Strangers)-i))
+			e.Saw = append(e.Saw, "This board sees "+plain.Count(len(s.Strangers)-i, "more board")+" of other fleets.")
 			break
 		}
 		e.Saw = append(e.Saw, describeStranger(stranger, s.Want.Cluster))
@@ -52,8 +53,8 @@ func describeProfile(s bootstrap.State) string {
 	case s.Want.Cluster == "":
 		return "There is no profile."
 	}
-	return fmt.Sprintf("The profile asks for cluster %q: up to %d boards at founding, %d voters.", s.Want.Cluster,
-		s.Want.Boards, s.Want.Voters)
+	return fmt.Sprintf("The profile asks for cluster %q: up to %s at founding, %s.", s.Want.Cluster,
+		plain.Count(s.Want.Boards, "board"), plain.Count(s.Want.Voters, "voter"))
 }
 
 func describeAddress(s bootstrap.State) string {
@@ -158,6 +159,6 @@ func describeQuorum(s bootstrap.State) string {
 	if s.Cluster.AsOf.IsZero() {
 		return "No member list was read from a quorum yet."
 	}
-	return fmt.Sprintf("The quorum listed %d members %s ago.", len(s.Cluster.Members),
+	return fmt.Sprintf("The quorum listed %s %s ago.", plain.Count(len(s.Cluster.Members), "member"),
 		s.Now.Sub(s.Cluster.AsOf).Round(time.Second))
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"muster/bootstrap"
 )
@@ -27,5 +28,15 @@ func TestLogIsExplained(t *testing.T) {
 	s.Disk.Log = bootstrap.Mark{}
 	if got := describeDisk(s); strings.Contains(got, "entry") {
 		t.Errorf("says %q of a log that is not known", got)
+	}
+}
+
+func TestOneOfAKindIsSingular(t *testing.T) {
+	var s bootstrap.State
+	s.Want = bootstrap.Want{Cluster: "lab", Boards: 1, Voters: 1}
+	s.Cluster = bootstrap.Cluster{AsOf: time.Now(), Members: make([]bootstrap.Member, 1)}
+	if got := describeProfile(s) + describeQuorum(s); !strings.Contains(got, "1 board at founding, 1 voter.") ||
+		!strings.Contains(got, "1 member ") {
+		t.Error(got)
 	}
 }

@@ -10,16 +10,12 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"muster/internal/plain"
 	"muster/internal/quote"
 )
 
 // Count formats a number with a regular noun: "1 board", "2 boards".
-func Count(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
+func Count(n int, noun string) string { return plain.Count(n, noun) }
 
 // OrDash returns s, or "-" if s is empty.
 func OrDash(s string) string { return cmp.Or(s, "-") }
