@@ -77,6 +77,7 @@ func (f *fleet) observe(o *bootstrap.Observation, b *board, child *supervisor.Et
 	o.Unreached, o.Admitted = f.complaints.standing(o.Now), f.admissions.standing(o.Now)
 	if f.peers.gossip != nil {
 		f.peers.observe(o, f.profile, f.rotator.Gossip())
+		o.Link = f.peers.link(b.state)
 	}
 	o.Peers = f.departures.Read().Mark(b.state, o.Peers)
 	o.Pacing = f.timingFacts(b, child, o.Peers)

@@ -131,6 +131,17 @@ func (ps *peers) observe(o *bootstrap.Observation, p *profiles.Profile, own disc
 	}
 }
 
+// link returns what gossip has measured of this board's link.
+func (ps *peers) link(s bootstrap.State) bootstrap.Link {
+	switch sound, lossy := ps.gossip.Link(bootstrap.WantsLink(s)); {
+	case sound:
+		return bootstrap.LinkSound
+	case lossy:
+		return bootstrap.LinkLossy
+	}
+	return bootstrap.LinkUnknown
+}
+
 // showsPlan reports whether a live peer's badge shows the plan with this digest.
 func (ps *peers) showsPlan(digest string) bool {
 	return slices.ContainsFunc(ps.list(), func(p bootstrap.Peer) bool { return p.Alive && p.Plan == digest })

@@ -103,6 +103,8 @@ type Peer struct {
 	FanOut int64     `json:"FanOut,omitempty" badge:"mf"`
 	// How far its member has come, while that lags.
 	CatchUp CatchUp `json:"CatchUp,omitzero" badge:"dc"`
+	// What it has measured of its own link.
+	Link Link `json:"Link,omitempty" badge:"lk"`
 	// Digests of its settings and of the fleet's rollouts, and its step in one; "": its version has no rollouts.
 	Rollout string `json:"Rollout,omitempty" badge:"ro"`
 	// Its rotation state, without Finish; zero: its version cannot rotate the secret.
@@ -207,6 +209,7 @@ func Badge(s State, o Own) Peer {
 	p.Differs = s.Etcd.Fault == FaultDiverged || s.Etcd.Fault == FaultConflict
 	p.OutOfMemory, p.Starved = ranOutOfMemory(s), s.Starvation.Lasts
 	p.Load, p.FanOut = s.Strain.Signs, s.Strain.FanOut
+	p.Link = s.Link
 	if s.Cluster.ID == o.Disk.Cluster {
 		p.Keys = s.Cluster.Keys // another cluster's keys say nothing about this one
 	}

@@ -38,6 +38,7 @@ func EncodeBadge(p Peer, most int) ([]byte, error) {
 	give = append(give, func() { p.Name = "" }, func() { p.Version = "" }, func() { p.State = "" },
 		func() { p.PowersOff = false }, func() { p.OutOfMemory = false }, func() { p.Load, p.Starved = 0, false },
 		func() { p.Snapshot, p.Measures.Used = 0, 0 }, func() { p.AlarmOf = "" }, func() { p.Missed = Missed{} },
+		func() { p.Link = LinkUnknown },
 		func() { p.MemoryMiB = 0 }, // the others remember it
 		func() { p.CatchUp = CatchUp{} }, func() { p.Was = "" }, func() { p.Mislists = "" },
 		func() { p.Preferences, p.Zone = "", 0 }, func() { p.Measures.Sync = 0 }, func() { p.Failing = false },

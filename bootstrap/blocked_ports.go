@@ -68,6 +68,9 @@ func (s State) watchPorts(prev State) State {
 		switch {
 		case p == nil || !p.Alive, port.Loss != LossUDP && !p.runs():
 			continue
+		case port.Loss != LossAll && (s.Link == LinkLossy || p.lossy()):
+			// Over such a link, datagrams and handshakes fail by chance.
+			continue
 		case port.Loss == LossLarge && p.State == DiskHangs:
 			// etcd reads its certificate at each handshake.
 			continue

@@ -161,7 +161,8 @@ type row struct {
 
 // TestDecide has a case for each row of the design table, under its name.
 func TestDecide(t *testing.T) {
-	rows := slices.Concat(congestionRows(), spaceRows(), foundingRows(), lifeRows(), diskRows(), clustersRows(), seatRows(), suitedRows(),
+	rows := slices.Concat(congestionRows(), lossyRows(),
+		spaceRows(), foundingRows(), lifeRows(), diskRows(), clustersRows(), seatRows(), suitedRows(),
 		restartRows(), olderRows(), forkRows(), identityRows(), rotateRows(), restoreRows(), newerRows(),
 		etcdVersionRows(), corruptRows(), diskWriteRows())
 	seen := map[Row]bool{}

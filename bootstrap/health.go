@@ -56,7 +56,7 @@ func StandingOf(p Peer) Standing {
 		if p.Role == "voter" && p.Healthy {
 			return Well
 		}
-	case SpaceTight, SpaceLoose, LeaderCongested:
+	case SpaceTight, SpaceLoose, LeaderCongested, LeaderLossy:
 		if p.Healthy {
 			return Well
 		}

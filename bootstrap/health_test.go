@@ -183,7 +183,7 @@ func TestEveryRowHasItsStanding(t *testing.T) {
 			DiskReadOnly, DiskHangs, LostQuorum, TwoClusters, NewerVersion, EtcdVersion, Corrupt},
 		Busy: {FoundAgreed, FoundAgreeing, FoundWaiting, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace,
 			SeatSurplus, SeatBetter, Restart, RestartAsked, Moved, MovedAll, Removed, Reflashed, Recover, Resume,
-			Rotate, Late, SpaceTight, SpaceLoose, SpaceFull, LeaderCongested},
+			Rotate, Late, SpaceTight, SpaceLoose, SpaceFull, LeaderCongested, LeaderLossy},
 		Well: {JoinStandby, PlanKnowsMeNot, FoundNever, Leave},
 	}
 	judged := map[Row]bool{}

@@ -5,14 +5,18 @@ import (
 	"fmt"
 )
 
-// successor returns a healthy voter to transfer leadership to.
-func successor(s State) (Member, bool) {
+// successor returns a healthy voter to transfer leadership to, if possible one that has not lost packets lately.
+func successor(s State) (next Member, found bool) {
 	for _, m := range s.Cluster.Members {
-		if canLead(s, m) {
+		switch {
+		case !canLead(s, m):
+		case s.Lossy[memberPeer(s, m.ID).ID].IsZero():
 			return m, true
+		case !found:
+			next, found = m, true
 		}
 	}
-	return Member{}, false
+	return next, found
 }
 
 // canLead reports whether a member is another board's healthy voter.

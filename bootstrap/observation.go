@@ -69,6 +69,8 @@ type Observation struct {
 	Unreached []Port `json:"Unreached,omitempty"`
 	// Ports that another board reaches on no member. Board is the one that said so.
 	Admitted []Port `json:"Admitted,omitempty"`
+	// What this board has measured of its own link.
+	Link Link `json:"Link,omitempty"`
 	// Warnings that the agent found on this machine.
 	Local []Warning `json:"Local"`
 }

@@ -134,6 +134,9 @@ func running(s State) Action {
 		if a, open := leadersStep(s); open {
 			return a
 		}
+		if a, ok := leaveLossyLink(s); ok {
+			return a
+		}
 	default:
 		if a, ok := deposeExpelled(s); ok {
 			return a

@@ -40,6 +40,7 @@ const (
 	DiskHangs       Row = "disk/hangs"
 	SpaceTight      Row = "space/tight"
 	LeaderCongested Row = "leader/congested"
+	LeaderLossy     Row = "leader/lossy"
 	SpaceLoose      Row = "space/loose"
 	SpaceFull       Row = "space/full"
 	LostQuorum      Row = "lost-quorum"
@@ -61,5 +62,5 @@ func Rows() []Row {
 		PlanKnowsMeNot, JoinStandby, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus,
 		SeatBetter, Restart, RestartAsked, Moved, MovedAll, Removed, Reflashed, StaleData, Clone, Twin, Damaged,
 		Corrupt, DiskOlder, Forked, DiskFull, DiskReadOnly, DiskHangs, LostQuorum, TwoClusters, Leave, Recover, Resume,
-		Rotate, Late, NewerVersion, EtcdVersion, SpaceTight, SpaceLoose, SpaceFull, LeaderCongested}
+		Rotate, Late, NewerVersion, EtcdVersion, SpaceTight, SpaceLoose, SpaceFull, LeaderCongested, LeaderLossy}
 }

@@ -71,6 +71,7 @@ func rowWords() map[Row]string {
 		SpaceLoose:      "defragmenting",
 		SpaceFull:       "database full",
 		LeaderCongested: "too slow to lead",
+		LeaderLossy:     "losing packets",
 		LostQuorum:      "no quorum",
 		TwoClusters:     "two clusters",
 		Leave:           "leaving",

@@ -91,6 +91,10 @@ type State struct {
 
 	// By port of a living board: since when it has been unreachable.
 	Shut map[Port]time.Time `json:"Shut"`
+	// By board ID: when it last showed a lossy link, within lossRemembered.
+	Lossy map[string]time.Time `json:"Lossy,omitempty"`
+	// On a leader with a lossy link: since when another voter has shown a sound one.
+	BetterLink time.Time `json:"BetterLink,omitzero"`
 
 	Asks Asks `json:"Asks"`
 	// Since when the profiles of living boards have differed.
@@ -115,7 +119,7 @@ type State struct {
 	Silent map[string]time.Time `json:"Silent"`
 	// When this board last transferred leadership to a board that may see more of the fleet; zero: never.
 	Handed time.Time `json:"Handed"`
-	// When this board last asked a follower to lead because of its slow link.
+	// When this board last asked a follower to lead because of its slow or lossy link.
 	SteppedDown time.Time `json:"SteppedDown,omitzero"`
 	Learning    Learning  `json:"Learning"`
 	// Tracked by every voter.
@@ -217,7 +221,7 @@ func Fold(prev State, facts Observation) State {
 	next = next.watchCatchUp(prev)
 	next = next.watchTwins(prev).watchProfiles(prev).watchHeard(prev).watchSeats(prev).watchSuited(prev)
 	next = next.watchTiming(prev).watchStray(prev).watchPorts(prev).watchAddresses(prev)
-	next = next.watchSecrets(prev)
+	next = next.watchSecrets(prev).watchLinks(prev)
 	next = next.watchSpace(prev).watchClaim()
 	next = next.watchStrain().watchStarvation(prev)
 	next.Warnings = warnings(next)
@@ -239,6 +243,9 @@ func (s State) Note(a Action) State {
 	case StepDown:
 		s.SteppedDown = s.Now
 	case Transfer:
+		if a.Row == LeaderLossy && s.Now.Sub(s.SteppedDown) >= stepDownRest {
+			s.SteppedDown = s.Now
+		}
 		if a.Row == SeatReplace && !s.handingOver() {
 			s.Handed = s.Now
 		}

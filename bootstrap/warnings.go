@@ -30,6 +30,7 @@ func warnings(s State) []Warning {
 		nearCapacity,
 		manyClients,
 		blockedPorts,
+		lossyLinks,
 		addressWarnings,
 		stateDirectory,
 		peerDisks,

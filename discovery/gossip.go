@@ -43,6 +43,7 @@ type Gossip struct {
 	known      *known
 	nat        *natCheck
 	echoes     echoes
+	link       linkWatch
 
 	liveness   *liveness
 	inbox      *inbox
@@ -78,6 +79,7 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 		rtts:    newRTTs(),
 		nat:     newNATCheck(),
 		echoes:  echoes{waiting: map[string]chan struct{}{}, heard: map[string]time.Time{}},
+		link:    linkWatch{due: make(chan struct{}, 1)},
 		viewed:  make(chan struct{}, 1),
 		changed: make(chan struct{}, 1),
 		spread:  make(chan struct{}, 1),
@@ -105,7 +107,7 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 	g.joiner.reached = t.reached.Load
 	g.background = newBackground(ctx)
 	g.liveness = g.newLiveness()
-	g.bridge.lost, g.bridge.suspect = g.rtts.lost, g.liveness.suspect
+	g.bridge.lost, g.bridge.suspect, g.bridge.missed = g.rtts.lost, g.liveness.suspect, g.link.miss
 	if g.list, err = memberlist.Create(g.memberlistConfig(self, t)); err != nil {
 		g.background.end()
 		return nil, errors.Join(fmt.Errorf("gossip on address %s port %d: %w", c.Address, c.Port, err), t.Shutdown())
@@ -117,6 +119,7 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 	g.background.start(g.watchView)
 	g.background.start(g.spreadBadges)
 	g.background.start(g.checkNAT)
+	g.background.start(g.watchLink)
 	if c.MDNS {
 		g.background.start(g.beacons.run)
 	}

@@ -27,6 +27,8 @@ type logBridge struct {
 	reject func(netip.Addr, string)
 	// lost takes nodes that answer by TCP and not by datagrams, suspect those that answer neither. They may be nil.
 	lost, suspect func(node string)
+	// missed is told of a node that did not answer a probe by UDP in time.
+	missed func(node string)
 
 	mu    sync.Mutex
 	kinds map[string]*logKind
@@ -47,6 +49,7 @@ func (b *logBridge) logger() *log.Logger { return log.New(b, "", 0) }
 var (
 	// memberlist v0.7.0 (state.go, probeNode) says so in its log alone.
 	streamPattern  = regexp.MustCompile(`Was able to connect to (\S+) over TCP but UDP probes failed`)
+	missedPattern  = regexp.MustCompile(`Failed UDP ping: (\S+) `)
 	fromPattern    = regexp.MustCompile(`from=(\S+)`)
 	suspectPattern = regexp.MustCompile(`Suspect (\S+) has failed, no acks received`)
 	// Anything with a digit in it (address, port, count, board ID) and anything quoted.
@@ -87,6 +90,9 @@ func (b *logBridge) Write(p []byte) (int, error) {
 	}
 	if m := suspectPattern.FindStringSubmatch(text); m != nil && b.suspect != nil {
 		b.suspect(m[1])
+	}
+	if m := missedPattern.FindStringSubmatch(text); m != nil && b.missed != nil {
+		b.missed(m[1])
 	}
 	if routinePattern.MatchString(text) {
 		level = zerolog.DebugLevel

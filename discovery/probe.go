@@ -42,6 +42,19 @@ type echoes struct {
 	heard   map[string]time.Time     // by board ID
 }
 
+// expect registers a new echo.
+func (e *echoes) expect() (id string, answered chan struct{}, forget func()) {
+	id, answered = strconv.FormatUint(rand.Uint64(), 36), make(chan struct{}, 1)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.waiting[id] = answered
+	return id, answered, func() {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		delete(e.waiting, id)
+	}
+}
+
 // Probe tests the path to a board's gossip port, until all of it has worked or ctx ends. The stream takes up to 2.5 s.
 func (g *Gossip) Probe(ctx context.Context, board string, at netip.AddrPort) (r Reach) {
 	began, name := time.Now(), nodeName(board, at)
@@ -77,15 +90,8 @@ func (g *Gossip) echoFrame(e echo, size int) []byte {
 
 // echoed repeats a datagram of at least size bytes until it is echoed or ctx ends.
 func (g *Gossip) echoed(ctx context.Context, name string, at netip.AddrPort, size int) bool {
-	id, answered := strconv.FormatUint(rand.Uint64(), 36), make(chan struct{}, 1)
-	g.echoes.mu.Lock()
-	g.echoes.waiting[id] = answered
-	g.echoes.mu.Unlock()
-	defer func() {
-		g.echoes.mu.Lock()
-		defer g.echoes.mu.Unlock()
-		delete(g.echoes.waiting, id)
-	}()
+	id, answered, forget := g.echoes.expect()
+	defer forget()
 	for {
 		_ = g.liveness.post(at, name, false, g.echoFrame(echo{Ask: id}, size)) // a local firewall fails the write
 		select {

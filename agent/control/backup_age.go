@@ -12,6 +12,8 @@ type BackupAge struct {
 	Copy     Freshness `json:"copy"`     // of the newest copy off the boards
 	Exported bool      `json:"exported"` // that copy is an export, and not one in backup.to
 	OneCard  bool      `json:"one_card"` // the fleet has one board, and no copy off it
+	// OutOfReach names the board that is gone with the newest verified snapshot, if no living board has one.
+	OutOfReach string `json:"out_of_reach,omitempty"`
 }
 
 // Freshness describes the newest backup of a kind. Times are in seconds.
@@ -29,6 +31,9 @@ func (f Freshness) Overdue() bool { return f.Lag != nil && f.Limit != nil && *f.
 
 // SnapshotWords describes the newest verified snapshot.
 func (b BackupAge) SnapshotWords() string {
+	if b.OutOfReach != "" {
+		return "the newest verified snapshot is on " + b.OutOfReach + ", which does not answer"
+	}
 	if b.Snapshot.Revision == nil {
 		return "no verified snapshot yet"
 	}

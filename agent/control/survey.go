@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"strconv"
 )
 
 // Survey is what a board found when it probed its fleet on request. It fits one small datagram, so that it arrives
@@ -38,16 +39,27 @@ type Path struct {
 	Back   Outcome // the other board's datagrams to this one
 	Client Outcome
 	Peer   Outcome
+	// Host is Passed if the machine answers at a port that is not Muster's. It is probed only if no loss was counted.
+	Host Outcome
+	// Lost is the percentage of round trips that fail, below 100, if they were Counted.
+	Lost    int
+	Counted bool
 }
 
 func (p *Path) outcomes() []*Outcome {
 	return []*Outcome{&p.Gossip, &p.UDP, &p.Large, &p.Back, &p.Client, &p.Peer}
 }
 
-// MarshalText writes a digit for each outcome.
+// MarshalText writes a digit for each outcome. Host and two digits for Lost follow only if there is either.
 func (p Path) MarshalText() (text []byte, _ error) {
 	for _, o := range p.outcomes() {
 		text = append(text, '0'+byte(*o))
+	}
+	if p.Host != NotProbed || p.Counted {
+		text = append(text, '0'+byte(p.Host))
+	}
+	if p.Counted {
+		text = fmt.Appendf(text, "%02d", p.Lost)
 	}
 	return text, nil
 }
@@ -60,6 +72,14 @@ func (p *Path) UnmarshalText(text []byte) error {
 	}
 	for i, o := range outcomes {
 		*o = Outcome(text[i] - '0')
+	}
+	more := text[len(outcomes):]
+	if len(more) > 0 {
+		p.Host = Outcome(more[0] - '0')
+	}
+	if len(more) > 2 {
+		lost, err := strconv.Atoi(string(more[1:3]))
+		p.Lost, p.Counted = lost, err == nil
 	}
 	return nil
 }

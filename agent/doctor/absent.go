@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"muster/agent/control"
+	"muster/internal/blame"
 	"muster/internal/quote"
 )
 
@@ -16,6 +17,7 @@ const (
 	heard        absence = iota
 	late                 // its agent seems to run
 	off                  // nothing answers at its address
+	walled               // the machine answers, but not at the gossip port
 	stopped              // the machine answers, and no agent listens
 	deaf                 // something listens, and gossip has given it up
 	otherSecret          // a board at its address has another secret
@@ -37,6 +39,8 @@ func (f fleet) absenceOf(b *board) absence {
 		return deaf
 	case gossip(control.Rejected):
 		return stopped
+	case gossip(control.Dropped) && f.found(b, func(p control.Path) bool { return p.Host == control.Passed }):
+		return walled
 	case gossip(control.Dropped) || !b.Alive:
 		return off
 	}
@@ -88,7 +92,11 @@ func isolated(f fleet, known causes) causes {
 	case foreign > 1 && !b.Voter && len(others) == 0, len(others) > 1 && count(otherSecret, deaf) > len(others)/2:
 		c.Finding = finding("secret", Broken, name,
 			b.Name+" has another secret than the other boards, so they ignore it", secretHelp(name)...)
-	case len(others) > 1 && count(off) == len(others) && b.survey != nil:
+	case count(late) > 1 && b.warns("port/gossip") && b.survey != nil:
+		// The others answer gossip on its own connections, and nothing arrives that they send by themselves.
+		c.Finding = finding("port", Broken, name, "a firewall blocks incoming traffic to Muster's ports on "+b.Name,
+			append([]string{firewallHelp}, f.acceptAll([]*board{b})...)...)
+	case len(others) > 1 && count(off, walled) == len(others) && b.survey != nil:
 		c.Finding = finding("cut-off", Broken, name, b.Name+" reaches no other board",
 			"check its cable, its switch and its firewall, or switch the others on: "+join(namesOf(others)))
 		c.Help = append(c.Help, pings(b, others)...)
@@ -124,6 +132,11 @@ func absent(f fleet, known causes) (all causes) {
 		case off:
 			c.Check = "gone"
 			c.Text, c.Help = gone(f, group)
+		case walled:
+			c.Check = "port"
+			c.Text = join(located(group)) + is(names) + "on, but a firewall drops the traffic to Muster's ports"
+			c.Help = append(append([]string{firewallHelp}, f.acceptAll(group)...),
+				"if the board is off after all, another machine has its address")
 		case stopped:
 			c.Check, c.Text = "agent", "the agent is not running on "+join(names)
 			c.Help = []string{on(names, "agent service start")}
@@ -148,6 +161,18 @@ func absent(f fleet, known causes) (all causes) {
 	return all
 }
 
+// acceptAll returns the commands that open all of Muster's ports on these boards.
+func (f fleet) acceptAll(group []*board) (help []string) {
+	b := group[0]
+	for _, l := range []link{{Kind: blame.GossipTCP, Port: b.GossipPort}, {Kind: blame.GossipUDP, Port: b.GossipPort},
+		{Kind: blame.ClientTCP, Port: b.ClientPort}, {Kind: blame.PeerTCP, Port: b.PeerPort}} {
+		if l.Port != 0 {
+			help = append(help, on(namesOf(group), f.accept(l, false)))
+		}
+	}
+	return help
+}
+
 // gone words the entry for boards at whose addresses nothing answers.
 func gone(f fleet, group []*board) (text string, help []string) {
 	names := namesOf(group)
@@ -161,6 +186,9 @@ func gone(f fleet, group []*board) (text string, help []string) {
 	}
 	help = append([]string{agree(names, "check its power and its cable",
 		"check what they share: a switch, its uplink, a power supply")}, pings(f.asker, group)...)
+	if len(help) > 1 {
+		help = append(help, "if the ping is answered, check the firewall there")
+	}
 	if len(voters) == 0 {
 		forget := "agent forget"
 		for _, name := range names {

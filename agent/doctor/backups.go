@@ -14,6 +14,8 @@ func backups(r control.Reports) []Finding {
 	case s.Overdue():
 	case s.Revision != nil:
 		all = append(all, finding("backup/snapshot", Fine, nil, "the newest verified snapshot: "+b.SnapshotWords()))
+	case b.OutOfReach != "" && s.Lag != nil:
+		all = append(all, finding("backup/snapshot", Weak, nil, b.SnapshotWords(), "`agent snapshot save` takes another"))
 	case s.Lag == nil: // without a quorum it is not known whether anything was written
 	case *s.Lag == 0:
 		all = append(all, finding("backup/snapshot", Fine, nil, "no snapshot is needed yet: nothing has been written"))

@@ -32,6 +32,7 @@ func causesOf(f fleet) causes {
 	all := slices.Concat(starved(f), needy(f), unwritable(f), distressed(f))
 	all = append(all, isolated(f, all)...)
 	all = append(all, stoppedEtcds(f, all)...)
+	all = append(all, lossyLinks(f, all)...)
 	all = append(all, blockedPaths(f, all)...)
 	all = append(all, absent(f, all)...)
 	return append(all, mute(f, all)...)

@@ -56,6 +56,10 @@ func Examine(r control.Reports) []Finding {
 	if atWork && !slices.ContainsFunc(all, func(f Finding) bool { return f.Grade == Broken }) {
 		all = slices.Insert(all, 0, finding("boards", Fine, nil, working(r)))
 	}
+	return gravestFirst(all)
+}
+
+func gravestFirst(all []Finding) []Finding {
 	slices.SortStableFunc(all, func(a, b Finding) int { return rank(a.Grade) - rank(b.Grade) })
 	return all
 }
@@ -64,12 +68,14 @@ func Examine(r control.Reports) []Finding {
 func working(r control.Reports) string {
 	n, left := len(r.Boards), ""
 	for _, b := range r.Boards {
-		if b.State == "leave" && b.Role == "none" {
+		if hasLeft(&b) {
 			n, left = n-1, left+"; "+b.Name+" has left the fleet"
 		}
 	}
 	return boards(n) + " at work: none needs help" + left
 }
+
+func hasLeft(r *control.Report) bool { return r != nil && r.State == "leave" && r.Role == "none" }
 
 func rank(g Grade) int { return slices.Index([]Grade{Broken, Weak, Unknown, Fine}, g) }
 

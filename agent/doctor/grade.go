@@ -11,6 +11,7 @@ func weakWarning(id string) bool {
 		"disk/fixed",
 		"disk/slow",
 		"environment",
+		"link/loss",
 		"local-endpoint",
 		"memory",
 		"memory/clients",

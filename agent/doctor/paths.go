@@ -111,7 +111,9 @@ func blockedPaths(f fleet, known causes) (all causes) {
 			return c.Check == "address/shared" && slices.Contains(c.hides, b)
 		})
 	}
-	telling := slices.DeleteFunc(f.links(), func(l link) bool { return astray(l.From) || astray(l.To) })
+	telling := slices.DeleteFunc(f.links(), func(l link) bool {
+		return astray(l.From) || astray(l.To) || byChance(l, known)
+	})
 	for _, links := range groups(telling, func(l link) [2]int { return [2]int{int(l.Kind), l.Port} }) {
 		faults, rest := blame.Locate(links)
 		if links[0].Kind != blame.LargePackets {
@@ -188,13 +190,21 @@ func (f fleet) hinders(c *cause, kind blame.Traffic, boards []*board) {
 
 // accept returns the nftables command that opens a port, to the fleet's network alone if that is known.
 func (f fleet) accept(l link, outgoing bool) string {
+	n, ok := f.network()
+	if !ok {
+		n = netip.Prefix{}
+	}
+	return acceptFrom(n, l, outgoing)
+}
+
+func acceptFrom(n netip.Prefix, l link, outgoing bool) string {
 	chain, side, network := "input", "saddr", ""
 	if outgoing {
 		chain, side = "output", "daddr"
 	}
-	if n, ok := f.network(); ok && n.Addr().Is4() {
+	if n.Addr().Is4() {
 		network = fmt.Sprintf("ip %s %s ", side, n)
-	} else if ok {
+	} else if n.IsValid() {
 		network = fmt.Sprintf("ip6 %s %s ", side, n)
 	}
 	return fmt.Sprintf("nft insert rule inet filter %s %s%s dport %d accept", chain, network,
@@ -273,9 +283,9 @@ func (f fleet) betweenBoards(links []link) (c cause) {
 
 // openPaths is the all-clear, which needs fresh probes that all passed.
 func openPaths(f fleet) []Finding {
-	probers := f.where(func(b *board) bool { return b.survey != nil })
+	probers := f.where(func(b *board) bool { return b.survey != nil && !hasLeft(b.report) })
 	if len(probers) < 2 || len(f.where(etcdDown)) > 0 ||
-		slices.ContainsFunc(f.links(), func(l link) bool { return l.Result == blame.Fails }) {
+		slices.ContainsFunc(f.links(), func(l link) bool { return l.Result == blame.Fails || losing(l.From, l.To) }) {
 		return nil
 	}
 	return []Finding{finding("port", Fine, nil, boards(len(probers))+" reach each other's ports")}

@@ -65,7 +65,7 @@ func repeats(f fleet, w said, found []Finding) bool {
 		return slices.ContainsFunc(f.boards, func(b *board) bool {
 			return b.report != nil && strings.HasPrefix(w.Text, "the disk of "+b.Name+" ")
 		})
-	case "memory":
+	case "memory", "link/loss":
 		return has(w.ID, "")
 	case "disk/errors":
 		return has("disk/read-only", w.by.Name)

@@ -47,6 +47,10 @@ func (j *Judge) throughTheQuorum() {
 			j.rule(a.Target == s.Disk.Member && m != nil && !m.Learner, "a voter takes leadership only for itself")
 			return
 		}
+		if a.Row == bootstrap.LeaderLossy {
+			j.leaveLossyLink()
+			return
+		}
 		if a.Row == bootstrap.SeatReplace {
 			j.handOver(m)
 			return

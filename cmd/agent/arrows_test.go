@@ -97,7 +97,7 @@ var arrows = map[string]arrow{
 		"bootstrap", "bootstrap/etcd", "profiles", "systemd"}},
 	"agent/applications":        {module: []string{"agent/control", "agent/wholefile", "profiles"}},
 	"agent/control":             {module: []string{"profiles", "bootstrap", "internal/rollout", "internal/signed"}},
-	"agent/doctor":              {module: []string{"internal/blame", "agent/control", "bootstrap", "internal/rollout", "internal/settings"}, std: true},
+	"agent/doctor":              {module: []string{"internal/packetloss", "internal/blame", "agent/control", "bootstrap", "internal/rollout", "internal/settings"}, std: true},
 	"agent/endpoint":            {module: []string{"agent/internal/wake"}},
 	"agent/events":              {module: []string{"agent/internal/wake", "agent/control", "agent/wholefile", "internal/format"}},
 	"agent/hardware":            {module: []string{"bootstrap"}},
@@ -126,7 +126,8 @@ var arrows = map[string]arrow{
 	"agent/internal/peer/peertest":      {module: []string{"agent/internal/peer", "discovery"}},
 	"bootstrap/etcd/internal/admission": {module: []string{"bootstrap"}},
 
-	"discovery":                 {module: []string{"internal/format"}},
+	"discovery":                 {module: []string{"internal/format", "internal/packetloss"}},
+	"internal/packetloss":       {pure: true},
 	"internal/format":           {pure: true},
 	"internal/plain":            {pure: true},
 	"internal/quote":            {pure: true},

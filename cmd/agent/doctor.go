@@ -51,6 +51,8 @@ Exit code 0 if nothing is broken, else 1.`,
 				d.Findings = a.withoutAgent(err)
 			} else if err != nil {
 				return err
+			} else if a.laptop.fleet != nil {
+				d.Findings = doctor.ExamineFrom(r, a.closedToLaptop(cmd.Context()))
 			}
 			if format == "json" {
 				err = output.WriteJSON(a.stdout, d)

@@ -211,5 +211,13 @@ func (v *View) backupAge(revision *int64) *control.BackupAge {
 	if revision != nil {
 		present = *revision
 	}
-	return v.Backups.Age(kept, present)
+	age := v.Backups.Age(kept, present)
+	if age != nil && kept == 0 {
+		for _, p := range v.State.Peers {
+			if !p.Alive && !p.Left && p.Snapshot > kept {
+				kept, age.OutOfReach = p.Snapshot, bootstrap.BoardNames(v.State)[p.ID]
+			}
+		}
+	}
+	return age
 }

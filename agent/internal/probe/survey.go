@@ -5,6 +5,7 @@ package probe
 import (
 	"context"
 	"errors"
+	"net"
 	"net/http"
 	"net/netip"
 	"slices"
@@ -79,7 +80,7 @@ func (r *Runner) finish(s control.Survey) {
 	r.running, r.waiting, r.last = false, nil, s
 }
 
-// take runs all probes at once. It ends within ownTimeout, and at once if all pass.
+// take runs all probes at once. It ends within ownTimeout, and in a moment if all pass.
 func take(b Board) control.Survey {
 	own, cancel := context.WithTimeout(context.Background(), ownTimeout)
 	defer cancel()
@@ -101,13 +102,24 @@ func take(b Board) control.Survey {
 		o := knock(ctx, url, b.Node)
 		note(board, func(p *control.Path) { p.Peer = o })
 	}
-	for _, peer := range neighbours(s) {
+	for i, peer := range neighbours(s) {
 		address, err := netip.ParseAddr(peer.Address)
 		if err != nil || b.Gossip == nil {
 			continue
 		}
+		at := netip.AddrPortFrom(address, uint16(peer.GossipPort))
+		if countsLoss(s, i) || !peer.Alive {
+			probes.Go(func() {
+				lost, counted := b.Gossip.Loss(own, peer.ID, at)
+				host := control.NotProbed
+				if !counted {
+					host = knockHost(ctx, address)
+				}
+				note(peer.ID, func(p *control.Path) { p.Lost, p.Counted, p.Host = lost, counted, host })
+			})
+		}
 		probes.Go(func() {
-			r := b.Gossip.Probe(ctx, peer.ID, netip.AddrPortFrom(address, uint16(peer.GossipPort)))
+			r := b.Gossip.Probe(ctx, peer.ID, at)
 			note(peer.ID, func(p *control.Path) {
 				p.Gossip, p.UDP, p.Large, p.Back = outcome(r.Stream), passed(r.Small), passed(r.Large), passed(r.Heard)
 			})
@@ -147,6 +159,17 @@ func knock(ctx context.Context, url string, files etcd.TLSFiles) control.Outcome
 		return control.Stalled
 	}
 	return control.Passed
+}
+
+// knockHost tells a machine that drops Muster's ports from one that is off: it refuses a connection to an unused port.
+// A ping would need a capability.
+func knockHost(ctx context.Context, address netip.Addr) control.Outcome {
+	const discardPort = 9
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", netip.AddrPortFrom(address, discardPort).String())
+	if err == nil {
+		_ = conn.Close()
+	}
+	return passed(err == nil || errors.Is(err, syscall.ECONNREFUSED))
 }
 
 func outcome(err error) control.Outcome {

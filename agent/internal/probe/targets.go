@@ -26,6 +26,18 @@ func neighbours(s bootstrap.State) []bootstrap.Peer {
 	return append(around(s.Self.ID, living), gone...)
 }
 
+// countsLoss reports whether lost packets are counted on the path to the i-th neighbour. That takes dozens of
+// datagrams, so in a larger fleet each board counts two paths, and is the end of four.
+func countsLoss(s bootstrap.State, i int) bool {
+	living := 0
+	for _, p := range s.Peers {
+		if p.Alive && !p.Left && !p.FirstRelease() {
+			living++
+		}
+	}
+	return living <= 2*span || i < 2
+}
+
 // around returns the span boards before and after an ID, in a ring that is sorted by ID.
 func around(id string, ring []bootstrap.Peer) (near []bootstrap.Peer) {
 	if len(ring) <= 2*span {

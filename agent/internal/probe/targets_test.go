@@ -44,7 +44,7 @@ func TestProbingIsBounded(t *testing.T) {
 				survey := control.Survey{Board: s.Self.ID, Paths: map[string]control.Path{s.Self.ID: {}},
 					Quorum: new(false), NoAddress: true}
 				for _, p := range neighbours(s) {
-					probes[[2]string{s.Self.ID, p.ID}], survey.Paths[p.ID] = p.Alive, control.Path{}
+					probes[[2]string{s.Self.ID, p.ID}], survey.Paths[p.ID] = p.Alive, control.Path{Counted: true}
 				}
 				for _, p := range members(s) {
 					handshakes[p.ID]++

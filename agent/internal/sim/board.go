@@ -44,6 +44,7 @@ type board struct {
 	full       fault          // what the file system refuses writes with
 	hangs      bool           // its disk answers nothing
 	congested  bool           // its link is too slow for the log
+	lossy      bool           // its link loses packets
 	copyTakes  time.Duration  // how long a member that joins here takes to get the database
 	disk       *disk
 	agent      *agent

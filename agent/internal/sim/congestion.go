@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"muster/bootstrap"
 )
 
 // congest makes the leader's link too slow for the log for a while. Leadership must move if all voters work.
@@ -33,4 +35,40 @@ func (a *agent) stepDown() {
 			}
 		}
 	})
+}
+
+// loseLinks makes the links of the leader and of N other boards lossy for a while. Without other faults, leadership
+// must move if a voter has a sound link, and else stay.
+func (w *World) loseLinks(f Fault) {
+	l := w.leader()
+	if l == nil {
+		w.result.Skipped++
+		return
+	}
+	set := func(lossy bool) {
+		for i := range f.N + 1 {
+			b := w.boards[(l.machine+i)%len(w.boards)]
+			b.lossy = lossy
+			b.moved()
+		}
+	}
+	set(true)
+	w.after(f.For, func() {
+		better := slices.ContainsFunc(w.boards, func(b *board) bool { return !b.lossy && w.startable(b) })
+		if now := w.leader(); len(w.scenario.Faults) == 1 && f.For >= 30*time.Second &&
+			(now == nil || better && w.boards[now.machine].lossy || !better && now != l) {
+			w.broke(fmt.Sprintf("the wrong board leads after %v with lossy links", f.For))
+		}
+		set(false)
+	})
+}
+
+func (a *agent) link() bootstrap.Link {
+	switch {
+	case a.b.lossy:
+		return bootstrap.LinkLossy
+	case bootstrap.WantsLink(a.state):
+		return bootstrap.LinkSound
+	}
+	return bootstrap.LinkUnknown
 }

@@ -68,6 +68,7 @@ const (
 	CutZone      Kind = "cut-zone"    // all boards in the zone of Board are off for For
 	Wedge        Kind = "wedge"       // the board's etcd answers nobody for For, and its agent goes on
 	Congest      Kind = "congest"     // the leader's link is too slow for the log for For
+	LossyLink    Kind = "lossy-link"  // the links of the leader and of N more boards lose packets for For
 	OutOfMemory  Kind = "oom"         // the kernel kills the board's etcd for lack of memory
 	InMemory     Kind = "in-memory"   // a new board keeps its state in memory, and gets a disk after For
 	Replay       Kind = "replay"      // ten seconds of gossip from N ms before are played again for For
@@ -247,6 +248,8 @@ func (w *World) injectBoard(b *board, f Fault) {
 		b.moved()
 	case Congest:
 		w.congest(f)
+	case LossyLink:
+		w.loseLinks(f)
 	case OutOfMemory:
 		w.exhaustMemory(b)
 	case Wedge:

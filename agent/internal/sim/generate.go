@@ -164,6 +164,8 @@ func fault1(r *rand.Rand, kind Kind, at time.Duration, all int, s Scenario) Faul
 		f.Other = (f.Board + 1 + r.IntN(max(all-1, 1))) % all
 	case Loss:
 		f.N = 10 + r.IntN(80)
+	case LossyLink:
+		f.N, f.For = f.Board, 3*long
 	case Diverge:
 		f.N = int(long/time.Second) % 2
 	case Alarm:

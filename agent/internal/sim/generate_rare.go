@@ -108,7 +108,7 @@ func odd(r *rand.Rand, s Scenario) []Fault {
 	}
 	for range r.IntN(4) {
 		kind := []Kind{Kill, KillAtStep, PowerCut, Part, PartOneWay, Mains, Voters, Restart, Wedge, Profile, Leave,
-			Wipe, OutOfMemory, Congest}[r.IntN(14)]
+			Wipe, OutOfMemory, Congest, LossyLink}[r.IntN(15)]
 		next := fault1(r, kind, at+time.Duration(r.IntN(100000))*time.Millisecond, all, s)
 		faults = append(faults, next)
 	}

@@ -100,6 +100,7 @@ func (a *agent) observe() bootstrap.Observation {
 		o.Disk.Hardware = bootstrap.MatchUnknown
 	}
 	o.Disk.Past = d.Past
+	o.Link = a.link()
 	o.Plan, o.Founding = a.plan, a.founding()
 	o.TellApart()
 	for _, v := range a.peers {

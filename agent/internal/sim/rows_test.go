@@ -57,6 +57,7 @@ var rowScenarios = map[bootstrap.Row]Scenario{
 	bootstrap.DiskReadOnly:    faulty(3, 3, Fault{At: 20 * time.Second, Kind: ReadOnly, Board: 1, For: 30 * time.Second}),
 	bootstrap.DiskHangs:       faulty(4, 3, Fault{At: 20 * time.Second, Kind: Hang, Board: 1, For: 3 * time.Minute}),
 	bootstrap.LeaderCongested: faulty(3, 3, Fault{At: 20 * time.Second, Kind: Congest, For: 10 * time.Second}),
+	bootstrap.LeaderLossy:     faulty(3, 3, Fault{At: 20 * time.Second, Kind: LossyLink, N: 1, For: 40 * time.Second}),
 	bootstrap.SpaceTight:      faulty(3, 3, Fault{At: 20 * time.Second, Kind: Burst, N: 2, Other: 1, For: time.Minute}),
 	bootstrap.SpaceLoose: faulty(2, 1, Fault{At: 20 * time.Second, Kind: Hoard, N: 2, Other: 1, For: 42 * time.Second},
 		Fault{At: 70 * time.Second, Kind: Burst, N: 2, Other: 1, For: time.Minute}),
@@ -110,6 +111,13 @@ func TestRows(t *testing.T) {
 				t.Errorf("the row never happened in 8 runs")
 			}
 		})
+	}
+}
+
+func TestLeadershipStaysIfAllLinksAreLossy(t *testing.T) {
+	s := faulty(3, 3, Fault{At: 20 * time.Second, Kind: LossyLink, N: 2, For: 3 * time.Minute})
+	if r := replayed(t, s); r.Rows[bootstrap.LeaderLossy] > 0 {
+		t.Error("leadership was moved")
 	}
 }
 

@@ -40,11 +40,11 @@ func (f Facts) sickness() string {
 }
 
 // mustLead reports whether this board is the first voter to be checked with a package. It leads during its gate, so
-// that a fault of leaders shows while the old version has a majority. A link that is too slow to lead excuses it.
+// that a fault of leaders shows while the old version has a majority. A slow or lossy link excuses it.
 func (f Facts) mustLead() bool {
 	s, t := f.State, f.Record.Trial
 	return t.Phase == rollout.Checking && t.Change.Kind == rollout.Package && bootstrap.Role(*s) == "voter" &&
-		s.SteppedDown.IsZero() &&
+		s.SteppedDown.IsZero() && s.Link != bootstrap.LinkLossy &&
 		!slices.ContainsFunc(s.Cluster.Members, func(m bootstrap.Member) bool {
 			p := f.boardOf(m)
 			return p != nil && !m.Learner && peer{Peer: p}.runs(t.Change.To)
