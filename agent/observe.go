@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -40,6 +41,9 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	o.Disk.Memory, o.Disk.Fixed = a.board.storage.Memory, a.board.storage.Fixed
 	o.Disk.Errors = a.board.storage.Errors(now)
 	a.observeWrites(now, &o.Disk)
+	if o.Disk.Unwritable == bootstrap.FaultFull || o.Etcd.Fault == bootstrap.FaultFull {
+		o.Disk.Shortage = a.board.dir.Shortage(cmp.Or(o.Disk.WriteError, o.Etcd.LastWords))
+	}
 	o.Disk.Watched, o.Recalled = a.board.watched == a.board.record.Life, a.witness.Recalled
 	o.Seat, o.Order, o.Succession = a.changer.seat, a.orders.Present(now), a.orders.Succession
 	if o.Disk.Signature == bootstrap.MatchSame {
@@ -94,5 +98,6 @@ func (f *fleet) observe(o *bootstrap.Observation, b *board, child *supervisor.Et
 		o.Etcd.Leader, o.Etcd.LedBy = read.Local.Leader == read.Local.MemberID, read.Local.Leader
 		o.Etcd.Learner, o.Etcd.InUse = read.Local.Learner, read.Local.DBInUse
 		o.Etcd.Alarms, o.Etcd.AlarmOf = read.Local.Alarms, read.Local.AlarmOf
+		o.Etcd.Downgrading = read.Local.Downgrading
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/discovery"
@@ -30,6 +31,11 @@ func (a *Agent) localWarnings() []bootstrap.Warning {
 	}
 	all = append(all, a.rollout.Warnings...)
 	add("disk/slow", "this board's disk is slow", a.board.speed.Warning())
+	if lacks, full := statedir.Full(a.board.config.RunDir); full {
+		fault, _ := lacks.Words()
+		add("disk/run", "this board's run directory is full", "the file system of "+a.board.config.RunDir+" "+fault+
+			", so restarts and upgrades may fail; delete what another program has piled up there")
+	}
 	add("archive", "the archive takes too much of the disk", a.pruner.crowded)
 	if a.fleet != nil && a.fleet.peers.gossip != nil {
 		add("nat", "a board is behind NAT", natWarning(a.fleet.peers.gossip.BehindNAT(), a.fleet.peers.id))

@@ -81,6 +81,10 @@ type Peer struct {
 	Space SpaceSigns `json:"Space,omitempty" badge:"qs"`
 	// etcd's access control denies its agent all changes.
 	ShutOut bool `json:"ShutOut" badge:"x"`
+	// Its member says that etcd's downgrade is enabled.
+	Downgrading bool `json:"Downgrading,omitempty" badge:"dg"`
+	// What its full disk lacks.
+	Shortage Shortage `json:"Shortage,omitempty" badge:"df"`
 	// Its etcd exited because its data differs from the other members'.
 	Differs bool   `json:"Differs" badge:"j"`
 	Missed  Missed `json:"Missed" badge:"g"`
@@ -206,6 +210,7 @@ func Badge(s State, o Own) Peer {
 	}
 	p.Healthy, p.Alarms, p.AlarmOf, p.ShutOut = Healthy(s), s.Etcd.Alarms, s.Etcd.AlarmOf, s.Etcd.ShutOut
 	p.Space, p.PowersOff = spaceSigns(s), s.Restart.PowersOff
+	p.Downgrading, p.Shortage = s.Etcd.Downgrading, s.Disk.Shortage
 	p.Differs = s.Etcd.Fault == FaultDiverged || s.Etcd.Fault == FaultConflict
 	p.OutOfMemory, p.Starved = ranOutOfMemory(s), s.Starvation.Lasts
 	p.Load, p.FanOut = s.Strain.Signs, s.Strain.FanOut

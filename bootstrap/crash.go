@@ -13,9 +13,11 @@ func etcdStatus(s State, row Row, say string) Action {
 		a.Why = say + "; etcd is starting"
 		a.WaitsFor = []string{"etcd"}
 	case ProcBackoff:
+		a.Why = fmt.Sprintf("etcd ended by itself %s: %s", times(s.Etcd.Crashes), orUnknown(s.Etcd.LastWords))
 		switch s.Etcd.Fault {
 		case FaultFull:
-			a.Row, a.Hint = DiskFull, "make room on the disk; nothing is lost, and etcd restarts automatically"
+			fault, remedy := s.Disk.Shortage.Words()
+			a.Row, a.Why, a.Hint = DiskFull, "the disk "+fault+": "+a.Why, remedy
 		case FaultReadOnly:
 			a.Row, a.Hint = DiskReadOnly, "the kernel makes a failing card read-only: look at its log, and mount the "+
 				"file system for writing or change the card; etcd restarts automatically"
@@ -32,7 +34,6 @@ func etcdStatus(s State, row Row, say string) Action {
 		default:
 			a.Hint = "etcd restarts automatically; `journalctl -u muster` shows its last lines"
 		}
-		a.Why = fmt.Sprintf("etcd ended by itself %s: %s", times(s.Etcd.Crashes), orUnknown(s.Etcd.LastWords))
 		a.WaitsFor = []string{"etcd"}
 		a.Again = max(s.Etcd.RetryAt.Sub(s.Now), time.Millisecond)
 	case ProcUnknown:

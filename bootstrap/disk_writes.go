@@ -7,7 +7,6 @@ import (
 
 // Remedies for a disk that takes no writes.
 const (
-	fullHint     = "make room on the disk; nothing is lost, and this board continues automatically"
 	readOnlyHint = "the kernel makes a failing card read-only: look at its log (`dmesg`), and mount the file system " +
 		"for writing or change the card; this board continues automatically"
 	hangHint = "look at the kernel's log (`dmesg`); this board continues automatically when the disk answers; if it " +
@@ -30,7 +29,8 @@ func onBadDisk(s State, a Action) Action {
 		a.Row, a.Why, a.Hint = DiskHangs, "the disk hangs: reads or writes of the state directory do not return",
 			hangHint
 	case s.Disk.Unwritable == FaultFull:
-		a.Row, a.Why, a.Hint = DiskFull, "the disk is full: "+s.Disk.WriteError, fullHint
+		fault, remedy := s.Disk.Shortage.Words()
+		a.Row, a.Why, a.Hint = DiskFull, "the disk "+fault+": "+s.Disk.WriteError, remedy
 	case s.Disk.Unwritable == FaultReadOnly:
 		a.Row, a.Why, a.Hint = DiskReadOnly, "the disk is read-only: "+s.Disk.WriteError, readOnlyHint
 	default:
@@ -46,7 +46,7 @@ func badDisk(s State, p Peer) string {
 	case !p.Alive:
 		return ""
 	case p.State == DiskFull:
-		fault = "is full"
+		fault, _ = p.Shortage.Words()
 	case p.State == DiskReadOnly:
 		fault = "is read-only or failing"
 	case p.State == DiskHangs:

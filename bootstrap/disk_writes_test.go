@@ -15,6 +15,11 @@ func diskWriteRows() []row {
 	return []row{
 		{"disk/full with data", stopped, refuses(FaultFull), Wait, "the disk is full: write board.json"},
 		{"disk/full without a profile", empty, func(s *State) { refuses(FaultFull)(s); s.Want = Want{} }, Wait, "full"},
+		{"disk/full of files", stopped, func(s *State) { refuses(FaultFull)(s); s.Disk.Shortage = NoInodes }, Wait,
+			"the disk has no inodes left"},
+		{"disk/full for etcd by a quota", stopped, func(s *State) {
+			s.Etcd, s.Disk.Shortage = Etcd{Proc: ProcBackoff, Fault: FaultFull}, OverQuota
+		}, Wait, "the disk has reached a quota"},
 		{"disk/read-only with a seat", seatedBoard, refuses(FaultReadOnly), Wait, "the disk is read-only"},
 		{"disk/read-only by errors", empty, refuses(FaultIO), Wait, "answers writes with errors"},
 		{"restart a member goes on while its disk is full", voter, refuses(FaultFull), Wait, "etcd runs as a voter"},

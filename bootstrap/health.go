@@ -245,7 +245,7 @@ func seatCandidates(s State) string {
 		names = append(names, called(s, p))
 	}
 	switch {
-	case len(names) == 0:
+	case len(names) == 0 || downgrading(s):
 		return ""
 	case len(names) == 1 || s.isLeader():
 		return names[0]

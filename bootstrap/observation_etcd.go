@@ -92,6 +92,8 @@ type Etcd struct {
 	Ended     time.Time `json:"Ended"` // when etcd last exited; zero: never
 	RetryAt   time.Time `json:"RetryAt"`
 
+	// The owner has enabled etcd's downgrade.
+	Downgrading bool `json:"Downgrading,omitempty"`
 	// When the kernel last killed etcd for lack of memory; zero: not since the agent started.
 	OutOfMemory time.Time `json:"OutOfMemory"`
 	// How far the member has come, while it lags.

@@ -90,6 +90,9 @@ func running(s State) Action {
 	case s.catchesUp(s.Disk.Member) && (s.Disk.Intent.Do != IntentLeave || s.Etcd.Quorum != QuorumHeld):
 		return catchUp(s, row)
 	case lasts(s.Leaderless, s.Now, lostAfter):
+		if a, ok := secondVoterByHand(s); ok {
+			return a
+		}
 		return lostQuorum(s)
 	case s.Etcd.Quorum == QuorumUnknown && defragmenting(s):
 		return busyDefragmenting(s)

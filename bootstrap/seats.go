@@ -252,6 +252,9 @@ const (
 
 // standbys returns the boards that could take a seat, the best candidate first.
 func standbys(s State) []Peer {
+	if s.Etcd.Downgrading {
+		return nil
+	}
 	var able []Peer
 	goes, epochs := overdueVoter(s), s.memberEpochs()
 	cluster := clusterEtcd(s, goes)
@@ -298,7 +301,7 @@ func resting(s State, board string) bool {
 
 // openSeats describes, on the leader, the membership changes that are pending and what they wait for.
 func openSeats(s State) string {
-	if !s.Etcd.Leader || !s.Cluster.known(s.Now) {
+	if !s.Etcd.Leader || !s.Cluster.known(s.Now) || downgrading(s) { // its warning says why seats wait
 		return ""
 	}
 	text := laggingVoters(s)

@@ -25,6 +25,7 @@ func warnings(s State) []Warning {
 		spaceAlarm,
 		corruptAlarm,
 		shutOut,
+		leftByHand,
 		singleVoterRollback,
 		outOfMemory,
 		nearCapacity,

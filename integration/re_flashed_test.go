@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"fmt"
 	"testing"
 
 	"muster/integration/boards"
@@ -74,4 +75,31 @@ func TestReflashed_StandbyEraImage(t *testing.T) {
 	replaces(f, b, before, w)
 	mustNeverRun(f, b, before.IDOf(b), since)
 	f.MustHaveBeen("re-flashed", f.Boards()...)
+}
+
+// TestReFlashed_WithoutASerialNumber brings a voter back under a new board ID, at its old address.
+func TestReFlashed_WithoutASerialNumber(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	b := c.Followers[0]
+	b.PowerCut()
+	b.Wipe()
+	b.ChangeMAC()
+	b.WriteFile("/etc/machine-id", []byte("0123456789abcdef0123456789abcdef\n"), 0o444)
+	f.Start(b)
+	insist(f, c.Leader, prescribed(f, c.Leader, "re-flashed", "agent etcdctl"))
+	f.Await("the new name votes, and the old one does not", f.Boards(), outside.Whole(3, 0),
+		outside.Each(func(s outside.Status) error {
+			for _, listed := range s.Boards {
+				if listed.Alive != (listed.Role == "voter") {
+					return fmt.Errorf("it lists %+v", listed)
+				}
+			}
+			return nil
+		}))
+	t.Log(f.Must(c.Leader, "agent", "status"))
+	insist(f, c.Leader, prescribed(f, c.Leader, "re-flashed", "agent forget"))
+	f.Await("the old name is gone", f.Boards(), listsAsOff(nil), outside.SaysNothingOf("address of its own"))
+	awaitDoctor(f, "that all is well", f.Boards(), " 0 broken")
 }

@@ -59,6 +59,8 @@ type Report struct {
 	Strangers []string `json:"strangers"`
 	Disk      *Disk    `json:"disk"`
 	Room      *int64   `json:"room"` // bytes free on its disk
+	// Shortage is what its disk lacks although it has Room.
+	Shortage bootstrap.Shortage `json:"shortage,omitempty"`
 	// ReadOnly says that its disk is mounted read-only, which its state shows only after the next write.
 	ReadOnly bool `json:"read_only,omitempty"`
 	// NoMemoryCgroup and ClockUnset are true only where that is known.

@@ -94,6 +94,7 @@ type Listed struct {
 	GossipPort int    `json:"gossip_port"`
 	ClientPort int    `json:"client_port"`
 	PeerPort   int    `json:"peer_port"`
+	Member     string `json:"member,omitempty"` // its member's ID, by its last badge
 }
 
 // Distress is the call of a board that has no usable address.

@@ -34,6 +34,7 @@ func causesOf(f fleet) causes {
 	all = append(all, stoppedEtcds(f, all)...)
 	all = append(all, lossyLinks(f, all)...)
 	all = append(all, blockedPaths(f, all)...)
+	all = append(all, superseded(f, all)...)
 	all = append(all, absent(f, all)...)
 	return append(all, mute(f, all)...)
 }
@@ -98,9 +99,10 @@ func unwritable(f fleet) (all causes) {
 			all = append(all, cause{out: []*board{b}, Finding: finding("disk/read-only", Broken, name,
 				b.Name+" needs help: its disk is read-only",
 				"a failing card does that: read the kernel's log, then mount it for writing or change the card")})
-		case r.Room != nil && *r.Room < noRoom:
+		case r.Room != nil && *r.Room < noRoom, r.Shortage != "":
+			fault, remedy := r.Shortage.Words()
 			all = append(all, cause{out: []*board{b}, Finding: finding("disk/full", Broken, name,
-				b.Name+" needs help: its disk is full", "make room there; the board continues by itself")})
+				b.Name+" needs help: its disk "+fault, remedy)})
 		}
 	}
 	return all

@@ -292,6 +292,13 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.Listed[4].Address = "10.0.0.2"
 			w.warn("address/shared", "two boards have one address", 1, 5)
 		}, []string{"broken address/shared [pi-5 pi-2] pi-2 does not answer, and pi-5 has the same address, 10.0.0.2"}, ""},
+		{"a standby at the address of a board that is gone", func(w *world) {
+			w.stop(control.Passed, 4)
+			w.Listed[3].Alive, w.Listed[4].Address = false, "10.0.0.4"
+		}, []string{"weak gone [pi-4] pi-4 is gone, and pi-5 now has its address, 10.0.0.4"},
+			"if it is one board that was re-flashed, `agent forget pi-4` drops the old name"},
+		{"no inodes", func(w *world) { w.report(4).Shortage = "inodes" },
+			[]string{"broken disk/full [pi-4] pi-4 needs help: its disk has no inodes left"}, ""},
 		{"a board calls without an address", func(w *world) { w.stop(control.Dropped, 2); w.mute(2); w.calls(2, "no lease") },
 			[]string{"broken address/gone [pi-2] pi-2 is on, but has lost its address: no lease"}, "check DHCP"},
 		{"all others call", func(w *world) {

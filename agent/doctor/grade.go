@@ -9,6 +9,7 @@ func weakWarning(id string) bool {
 		"backup/medium",
 		"disk/errors",
 		"disk/fixed",
+		"disk/run",
 		"disk/slow",
 		"environment",
 		"link/loss",

@@ -48,7 +48,7 @@ func warned(f fleet, found []Finding) (all []Finding) {
 
 func ofTheCluster(id string) bool {
 	return slices.Contains([]string{"alarm/space", "alarm/corrupt", "space", "access", "secret"}, id) ||
-		strings.HasPrefix(id, "memory/")
+		id == "downgrade" || id == "member/unstarted" || strings.HasPrefix(id, "memory/")
 }
 
 // repeats reports whether another check has the cause of a warning.

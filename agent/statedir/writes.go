@@ -134,8 +134,7 @@ func (d *Dir) Probe() {
 			return err
 		}
 		// Spare a full card the attempt.
-		var disk syscall.Statfs_t
-		if syscall.Statfs(d.path, &disk) == nil && disk.Blocks > 0 && disk.Bavail*uint64(disk.Bsize) < probeBytes {
+		if _, full := Full(d.path); full {
 			return &fs.PathError{Op: "write", Path: d.path, Err: syscall.ENOSPC}
 		}
 		if err := wholefile.Write(d.Path(probeFile), make([]byte, probeBytes), 0o600); err != nil {
@@ -238,7 +237,7 @@ func refused(err error) bool { return errors.Is(err, errHangs) || faultOf(err) !
 
 func faultOf(err error) bootstrap.Fault {
 	switch {
-	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
+	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT), errors.Is(err, syscall.EFBIG):
 		return bootstrap.FaultFull
 	case errors.Is(err, syscall.EROFS):
 		return bootstrap.FaultReadOnly

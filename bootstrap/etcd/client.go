@@ -84,6 +84,7 @@ type Status struct {
 	Errors              []string         // alarms and "no leader", in etcd's words
 	Alarms              bootstrap.Alarms // those of members; the fence does not count
 	AlarmOf             string           // the member, hex, for which the graver one was raised
+	Downgrading         bool             // a downgrade is enabled
 }
 
 // Dial makes a client. It does not wait for a connection; its errors are bad
@@ -175,6 +176,7 @@ func (c *Client) Status(ctx context.Context, endpoint string) (Status, error) {
 		ClusterID: bootstrap.FormatID(r.Header.GetClusterId()), MemberID: bootstrap.FormatID(r.Header.GetMemberId()),
 		Term: r.RaftTerm, Revision: r.Header.GetRevision(), DBSize: r.DbSize, DBInUse: r.DbSizeInUse,
 		Quota: r.DbSizeQuota, Learner: r.IsLearner, Version: r.Version, Errors: r.Errors,
+		Downgrading: r.DowngradeInfo.GetEnabled(),
 	}
 	s.Alarms, s.AlarmOf = alarmsIn(r.Errors)
 	if r.Leader != 0 {

@@ -56,6 +56,7 @@ var systemWords = []struct {
 }{
 	{"no space left on device", bootstrap.FaultFull},   // ENOSPC
 	{"disk quota exceeded", bootstrap.FaultFull},       // EDQUOT
+	{"file too large", bootstrap.FaultFull},            // EFBIG
 	{"read-only file system", bootstrap.FaultReadOnly}, // EROFS
 	{"input/output error", bootstrap.FaultIO},          // EIO
 	{"address already in use", bootstrap.FaultPort},    // EADDRINUSE

@@ -11,6 +11,7 @@ func (j *Judge) add() {
 	s, a := &j.s, &j.a
 	voters := len(j.voters())
 	j.rule(s.Etcd.Progress != nil && j.whole(""), "nobody is added while a voter does not answer")
+	j.rule(!s.Etcd.Downgrading, "nobody is added while a downgrade is enabled")
 	j.rule(!j.learning(), "one change at a time: nobody is added beside a learner")
 	least, _ := j.asked()
 	moves := a.Row == bootstrap.SeatBetter
@@ -250,6 +251,9 @@ func (j *Judge) came(but string) int {
 
 // able are the living boards that could take a seat once the member goes is listed no more.
 func (j *Judge) able(goes string) []bootstrap.Peer {
+	if j.s.Etcd.Downgrading {
+		return nil
+	}
 	var out []bootstrap.Peer
 	for _, p := range j.s.Peers {
 		taken := slices.ContainsFunc(j.s.Cluster.Members,

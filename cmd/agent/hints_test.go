@@ -49,9 +49,11 @@ var runElsewhere = map[string]struct{ file, words string }{
 
 	"agent upgrade /var/lib/muster-upgrade/muster_%s.deb": {"integration/containers/rollout_probation_test.go", `hint+" --yes"`},
 	"nft insert rule inet filter %s %s%s dport %s accept": {"integration/doctor_faults_test.go", "nft|ping"},
-	"ping -c 3 %s":             {"integration/doctor_faults_test.go", "nft|ping"},
-	"ping -q -c 50 -i 0.2 %s":  {"integration/leader_lossy_test.go", "c.follow(e, 0, nil)"},
-	"ping -c 3 -M do -s %s %s": {"integration/doctor_faults_test.go", "nft|ping"},
+	"du --inodes -xS -t 5000 MOUNT":                       {"integration/disk_shortage_test.go", `"du")`},
+	"agent recover --gone %s":                             {"integration/etcdctl_states_test.go", `"agent recover")`},
+	"ping -c 3 %s":                                        {"integration/doctor_faults_test.go", "nft|ping"},
+	"ping -q -c 50 -i 0.2 %s":                             {"integration/leader_lossy_test.go", "c.follow(e, 0, nil)"},
+	"ping -c 3 -M do -s %s %s":                            {"integration/doctor_faults_test.go", "nft|ping"},
 }
 
 // TestHintsRun runs each command of a hint against a real board, and answers every question with no. For a command
@@ -191,6 +193,7 @@ func (b *hintBoard) fill(command string) string {
 		{`--revision (%[sd]|N)`, "--revision 2"},
 		{`--for` + hole, "--for " + b.user},
 		{`--user (ADMIN|root)`, "--user admin:word"},
+		{`forget %s`, "forget BOARD"},
 		{`--dismiss` + hole, "--dismiss ARCHIVE"},
 		{`ARCHIVE`, "0001"},
 		{`BOARD`, "two"},

@@ -14,6 +14,7 @@ import (
 
 	"muster/agent/applications"
 	"muster/agent/control"
+	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/systemd"
@@ -36,6 +37,7 @@ func (s *Server) Report() control.Report {
 		Clock: time.Now(), Probes: true, HasDossier: true,
 		NoMemoryCgroup: systemd.NoMemoryCgroup(), ClockUnset: systemd.ClockUnset()}
 	r.Room, r.ReadOnly = fileSystem(v.Dir)
+	r.Shortage, _ = statedir.Full(v.Dir)
 	for _, w := range v.State.Warnings {
 		r.Warnings = append(r.Warnings, control.Warning{ID: w.Name, Text: w.Text})
 	}

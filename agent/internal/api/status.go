@@ -165,6 +165,10 @@ func (v *View) boardSeen(p bootstrap.Peer, names map[string]string) control.Boar
 	if zone, known := bootstrap.ZoneName(v.State, p); known {
 		b.Zone = &zone
 	}
+	if c := v.State.Cluster; !p.Alive && p.Member != "" && c.AsOf.After(p.Since) &&
+		!slices.ContainsFunc(c.Members, func(m bootstrap.Member) bool { return m.ID == p.Member }) {
+		b.Role = new("none") // it has lost the seat that its last badge shows
+	}
 	if p.Since.IsZero() {
 		b.Since = nil // it left before this agent started
 	}

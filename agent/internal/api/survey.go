@@ -117,7 +117,8 @@ func (v *View) listed(gone []string) (all []control.Listed, voters int) {
 		voter := len(seats) == 0 && p.Member != "" && p.Role != "learner" ||
 			slices.ContainsFunc(seats, func(m bootstrap.Member) bool { return m.ID == p.Member && !m.Learner })
 		all = append(all, control.Listed{Board: p.ID, Name: names[p.ID], Address: p.Address, Alive: p.Alive,
-			Voter: voter, GossipPort: p.GossipPort, ClientPort: portOf(p.ClientURL), PeerPort: portOf(p.PeerURL)})
+			Voter: voter, GossipPort: p.GossipPort, ClientPort: portOf(p.ClientURL), PeerPort: portOf(p.PeerURL),
+			Member: p.Member})
 	}
 	slices.SortFunc(all, func(a, b control.Listed) int { return cmp.Compare(a.Name, b.Name) })
 	for _, m := range seats {

@@ -279,7 +279,7 @@ func (c *Cluster) publish(r Reading) {
 	c.mu.Unlock()
 	if old.ListAt.IsZero() != r.ListAt.IsZero() || old.LocalAt.IsZero() != r.LocalAt.IsZero() ||
 		old.Keys != r.Keys || old.Fenced != r.Fenced || old.Local.Leader != r.Local.Leader ||
-		old.Local.Learner != r.Local.Learner ||
+		old.Local.Learner != r.Local.Learner || old.Local.Downgrading != r.Local.Downgrading ||
 		old.Local.Alarms != r.Local.Alarms || old.Local.AlarmOf != r.Local.AlarmOf ||
 		!SameMembers(old.Members, r.Members) {
 		c.Changed.Send()

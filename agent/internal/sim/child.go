@@ -263,7 +263,7 @@ func (a *agent) etcd() bootstrap.Etcd {
 	case !a.wasReady:
 		e.Quorum = bootstrap.QuorumLost
 	case a.statusAt > 0:
-		e.Alarms, e.LedBy = a.w.alarm, a.ledBy
+		e.Alarms, e.LedBy, e.Downgrading = a.w.alarm, a.ledBy, a.w.downgrade
 		e.Alarms |= a.w.store.alarms()
 		e.Leader, e.Learner, e.Quorum = a.leads, a.learner, bootstrap.QuorumLost
 		if a.leader {

@@ -74,6 +74,7 @@ const (
 	Replay       Kind = "replay"      // ten seconds of gossip from N ms before are played again for For
 	Recover      Kind = "recover"     // all other voters lose their cards, and Board goes on; with N one finds its own
 	RemoveByHand Kind = "remove"      // somebody removes the board's member with etcdctl
+	Downgrade    Kind = "downgrade"   // somebody enables etcd's downgrade, and cancels it after For
 	Expel        Kind = "expel"       // the board is stolen, and its owner expels it; with N it goes on running
 	RollBack     Kind = "roll-back"   // the agent restarts, and for For it is too old for the files on its disk
 	Rotate       Kind = "rotate"      // the owner has the secret changed, and gives up the former one after For
@@ -127,6 +128,9 @@ func (w *World) inject(f Fault) {
 		b.switchOff()
 	case Alarm:
 		w.raise(bootstrap.Alarms(f.N), f.For)
+	case Downgrade:
+		w.downgrade = true
+		w.after(f.For, func() { w.downgrade = false })
 	case Burst, Hoard:
 		w.burst(f)
 	case Mains:

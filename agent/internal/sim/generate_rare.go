@@ -112,6 +112,9 @@ func odd(r *rand.Rand, s Scenario) []Fault {
 		next := fault1(r, kind, at+time.Duration(r.IntN(100000))*time.Millisecond, all, s)
 		faults = append(faults, next)
 	}
+	if at.Milliseconds()%4 == 0 {
+		faults = append(faults, Fault{At: at, Kind: Downgrade, For: 2 * at})
+	}
 	return faults
 }
 

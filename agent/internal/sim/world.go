@@ -114,6 +114,7 @@ type World struct {
 	taping    bool // what boards say is recorded
 	tape      []packet
 	alarm     bootstrap.Alarms // that stand in the cluster
+	downgrade bool             // is enabled
 	alarmAt   time.Duration    // since when
 	store     store
 	judge     *judge.Judge // nil: a planted fault in the decisions is left to the other rules

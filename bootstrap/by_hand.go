@@ -1,0 +1,57 @@
+package bootstrap
+
+import (
+	"slices"
+	"time"
+)
+
+// This file names the states that etcdctl can leave behind and that the fleet does not undo at once, because the owner
+// may be moving to a stock etcd.
+
+// downgrading reports whether a member says that a downgrade is enabled. etcd then refuses a new member of this version.
+func downgrading(s State) bool {
+	return s.Etcd.Downgrading ||
+		slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Downgrading && p.Healthy && s.fellow(p) })
+}
+
+// addedByHand reports whether a voter has never started and belongs to no board. Muster adds only learners.
+func addedByHand(s State, m Member) bool {
+	return !m.Learner && !m.Started && m.Name == "" && boardOf(s, m.ID) == "" && seatedIn(s, m.ID) == ""
+}
+
+func neverStarted(m Member) string {
+	return "voter " + m.ID + " at " + Printable(m.PeerURL) + " was added by hand and has never started"
+}
+
+// leftByHand warns of a downgrade and of voters that never started.
+func leftByHand(s State) (all []Warning) {
+	if downgrading(s) {
+		all = append(all, Warning{"downgrade", "no board can join the cluster",
+			"etcd's downgrade is enabled, so no board can join the cluster or replace a voter; unless you are " +
+				"moving to an older stock etcd, run `agent etcdctl downgrade cancel`, which changes no key"})
+	}
+	for _, m := range s.Cluster.Members {
+		if s.Cluster.known(s.Now) && addedByHand(s, m) {
+			all = append(all, Warning{"member/unstarted", "a voter has never started", neverStarted(m) +
+				", so it counts as a failed voter; run `agent etcdctl member remove " + m.ID +
+				"`: boards take free seats by themselves"})
+		}
+	}
+	return all
+}
+
+// secondVoterByHand explains the lost quorum of a single voter that was given a second one. etcd refuses every other
+// addition that would cost the quorum.
+func secondVoterByHand(s State) (Action, bool) {
+	for _, m := range s.Disk.Members {
+		// The stored list does not follow a member's start, so the last list from a quorum has a say.
+		read := listed(s.Cluster.Members, m.ID)
+		if voterCount(s.Disk.Members) == 2 && addedByHand(s, m) && (read == nil || !read.Started) {
+			return Action{Do: Wait, Row: LostQuorum, WaitsFor: []string{"the owner"}, Again: time.Second,
+				Why: neverStarted(m) + ", and there is no quorum without it",
+				Hint: "if no etcd is to run there, `agent recover --gone " + m.ID +
+					"` makes a new cluster from the data of this board"}, true
+		}
+	}
+	return Action{}, false
+}
