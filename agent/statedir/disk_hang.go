@@ -27,7 +27,7 @@ func (w *wait) hangs(now time.Time, completed string) bool {
 	if w.since.IsZero() {
 		w.since, w.moved, w.completed = now, now, completed
 	}
-	if completed != w.completed {
+	if completed != w.completed || completed == "" { // unknown counters prove no standstill
 		w.moved, w.completed = now, completed
 	}
 	return now.Sub(w.moved) >= hangAfter || now.Sub(w.since) >= hangAnyway
@@ -42,12 +42,15 @@ func deviceStat(path string) string {
 	return fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(uint64(at.Dev)), unix.Minor(uint64(at.Dev)))
 }
 
-// completed returns how many reads and writes a device has completed (Linux, Documentation/block/stat.rst), or "" if
-// that is not known.
-func completed(stat string) string {
+// completed returns how many reads, writes, discards and flushes a device has completed, or "" if that is not known. A
+// write can wait long behind a card's first trim. Older kernels lack the last two (Linux, Documentation/block/stat.rst).
+func completed(stat string) (counts string) {
 	text, _ := os.ReadFile(stat)
-	if fields := strings.Fields(string(text)); len(fields) > 4 {
-		return fields[0] + " " + fields[4]
+	fields := strings.Fields(string(text))
+	for _, i := range []int{0, 4, 11, 15} {
+		if len(fields) > max(i, 4) {
+			counts += fields[i] + " "
+		}
 	}
-	return ""
+	return counts
 }

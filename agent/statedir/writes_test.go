@@ -3,6 +3,8 @@ package statedir
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
@@ -18,7 +20,10 @@ func openWatched(t *testing.T) *Dir {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { d.Close() })
-	d.writes.stat = "" // other programs keep this machine's disk busy
+	d.writes.stat = filepath.Join(t.TempDir(), "stat") // other programs keep this machine's disk busy
+	if err := os.WriteFile(d.writes.stat, []byte("7 0 0 0 7"), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	return d
 }
 
