@@ -63,6 +63,7 @@ type Agent struct {
 	orders      orders
 	restart     restart
 	reboots     rebootWatch
+	power       powerWatch
 	rollouts    *rollouts.Service
 	rollout     rollouts.View // of the last pass
 	recovery    recovery

@@ -64,6 +64,7 @@ func Run(ctx context.Context, c Config) error {
 	if unusable != nil {
 		return a.runSafeMode(down, unusable)
 	}
+	serving.Go(func() { a.power.run(ctx, "/", dir, c.Log) })
 	a.joinHere()
 	a.loop(ctx, down)
 	if !a.restart.wish.Down {

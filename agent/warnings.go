@@ -30,6 +30,7 @@ func (a *Agent) localWarnings() []bootstrap.Warning {
 		add(w.Name, w.What, w.Text)
 	}
 	all = append(all, a.rollout.Warnings...)
+	add("power", "this board's power supply is weak", a.power.warning())
 	add("disk/slow", "this board's disk is slow", a.board.speed.Warning())
 	if lacks, full := statedir.Full(a.board.config.RunDir); full {
 		fault, _ := lacks.Words()

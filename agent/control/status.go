@@ -77,6 +77,7 @@ type Board struct {
 	AgentRun     string     `json:"agent_run"`
 	RestartAsked *time.Time `json:"restart_asked"`
 	Disk         *Disk      `json:"disk"`
+	Power        *Power     `json:"power"` // nil without an under-voltage sensor
 }
 
 // Disk says how long a small write took until it was on the disk, measured

@@ -23,6 +23,7 @@ func weakWarning(id string) bool {
 		"memory/revisions",
 		"never-vote",
 		"page",
+		"power",
 		"profile/conflict",
 		"profile/edited",
 		"profile/open",

@@ -1,6 +1,7 @@
 // Package hardware recognizes the machine on which a board's identity was created. An identity reaches other machines
 // when an SD card is moved or cloned. The package compares this machine's fingerprints with the stored ones; package
 // bootstrap decides whether the result means a clone, a twin or the same board.
+// It also reads the sensor of the machine's power [Supply].
 //
 // # Fingerprints
 //

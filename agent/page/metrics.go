@@ -95,6 +95,12 @@ func (f figures) Collect(to chan<- prometheus.Metric) {
 				*d.Worn)
 		}
 	}
+	if p := s.Board.Power; p != nil && p.Low != nil {
+		gauge("undervoltage", "1 while the kernel reports under-voltage.", truth(*p.Low))
+	}
+	if p := s.Board.Power; p != nil && p.Celsius != nil {
+		gauge("temperature_celsius", "Temperature of the processor.", *p.Celsius)
+	}
 	if q := s.Cluster.Quorum; q != nil {
 		gauge("quorum", "1 while the cluster answers reads and writes.", truth(*q))
 	}

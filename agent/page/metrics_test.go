@@ -58,6 +58,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 func TestMetricsPassTheLinter(t *testing.T) {
 	s := rolling()
 	s.Board.WarningIDs = []string{"disk/slow"}
+	s.Board.Power = &control.Power{Low: new(true), Celsius: new(61.5)}
 	s.Board.Disk = &control.Disk{P50: 2, P99: 12, Written: new(int64(5_000_000)), Worn: new(0.25)}
 	fresh := control.Freshness{Revision: new(int64(7)), Age: new(int64(1)), Lag: new(int64(1)), Limit: new(int64(1))}
 	s.Backup, s.BackupAge = &control.Backup{Revision: 7}, &control.BackupAge{Snapshot: fresh, Copy: fresh}

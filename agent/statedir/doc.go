@@ -22,6 +22,7 @@
 //     in progress. All but the last are learned again likewise.
 //   - join.json: the keys in which `agent join` lets the profile file win, until rollout.json says so.
 //   - disk.json: the disk's measured speed.
+//   - power.json: how much longer an under-voltage is reported.
 //   - etcd/: etcd's data. Its owner.json names the board and life that own it, and is written before etcd starts.
 //   - adopting.json: marks an unfinished adoption and holds the command that finishes it, until the agent accepts the
 //     data.

@@ -57,7 +57,7 @@ var arrows = map[string]arrow{
 
 	"cmd/agent/internal/output": {module: []string{"agent/control"}},
 	"agent": {module: []string{"agent/applications", "agent/control", "agent/endpoint", "agent/events",
-		"agent/hardware", "agent/internal/api", "agent/internal/backup", "agent/internal/etcdconfig",
+		"agent/hardware", "agent/internal/wake", "agent/internal/api", "agent/internal/backup", "agent/internal/etcdconfig",
 		"agent/internal/lostwrites", "agent/internal/monitor", "agent/internal/rotation", "agent/internal/supervisor",
 		"agent/internal/probe", "agent/internal/distress", "agent/page", "agent/placing", "agent/snapshots",
 		"agent/statedir", "agent/wholefile", "bootstrap", "bootstrap/etcd", "bootstrap/founding", "discovery",

@@ -69,6 +69,7 @@ func statusText(s control.Status, now time.Time, p output.Palette) string {
 		field("rollout", r.Text)
 	}
 	field("disk", diskWords(s.Board.Disk))
+	field("power", s.Board.Power.Words())
 	field("fleet", fleetWords(s.Fleet, s.Cluster.Founded))
 	if s.Fleet != nil {
 		field("secret", s.Fleet.Secret.Words())

@@ -41,12 +41,19 @@ groups:
           summary: "{{ $labels.cluster }} has {{ $value }} voters, fewer than its profile asks for"
           description: "There is no standby that could take the free seat: add a board."
       - alert: MusterWarning
-        expr: muster_warning{warning!~"backup/(snapshot|copy)|rollout/(halted|confirm|failed)|memory/.+"} == 1
+        expr: muster_warning{warning!~"backup/(snapshot|copy)|rollout/(halted|confirm|failed)|memory/.+|power"} == 1
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.board }} warns: {{ $labels.warning }}"
           description: '"agent status" on {{ $labels.board }} says what it is about, and what helps.'
+      # By the warning: most dips fall between two scrapes.
+      - alert: MusterUnderVoltage
+        expr: muster_warning{warning="power"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.board }} has had under-voltage within the last day"
+          description: "Give it a stronger power supply or a shorter power cable."
       - alert: MusterNearCapacity
         expr: max by (cluster, warning) (muster_warning{warning=~"memory/.+"}) == 1
         for: 5m

@@ -178,3 +178,11 @@ tests:
       - expr: count by (cluster, alertname) (ALERTS)
         eval_time: 25h
         exp_samples: [{labels: '{cluster="mixed", alertname="MusterVersionsDiffer"}', value: 1}]
+  - name: a weak supply raises one alert
+    interval: 1m
+    input_series:
+      - {series: 'muster_warning{cluster="lab", board="a", warning="power"}', values: "1x30"}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS)
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="MusterUnderVoltage"}', value: 1}]

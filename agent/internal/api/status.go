@@ -72,7 +72,7 @@ func (v *View) board() control.Board {
 		State: string(a.Row), Why: a.Why, Hint: a.Hint, WaitsFor: orEmpty(a.WaitsFor), Since: v.wallClock(s.Since),
 		Holding: a.Do == bootstrap.Hold, Warnings: WarningTexts(s.Warnings), WarningIDs: warningIDs(s.Warnings),
 		Page: orNull(v.Page.URL), Version: v.Version,
-		AgentSince: v.wallClock(v.Started), AgentRun: v.Run, RestartAsked: asked, Disk: v.disk()}
+		AgentSince: v.wallClock(v.Started), AgentRun: v.Run, RestartAsked: asked, Disk: v.disk(), Power: v.Power}
 }
 
 func (v *View) disk() *control.Disk {

@@ -39,7 +39,8 @@ type View struct {
 	Reading          monitor.Reading
 	Nameplate        bootstrap.Nameplate
 	Speed            statedir.DiskSpeed
-	WrittenPerDay    *int64 // bytes written to this board's disk per day; nil if not known yet
+	WrittenPerDay    *int64         // bytes written to this board's disk per day; nil if not known yet
+	Power            *control.Power // nil without a sensor
 	Archive          statedir.Archive
 	Backups          *backup.Service         // nil without a fleet
 	Auditor          *lostwrites.Auditor     // nil without a fleet
