@@ -32,6 +32,7 @@ type board struct {
 	storage  statedir.Storage // of the state directory
 	health   statedir.Health  // of the state directory, as of the last observation
 	wear     wear
+	abrupt   bool               // the agent before this one did not stop cleanly
 	speed    statedir.DiskSpeed // of the disk that holds StateDir; zero: unknown
 
 	record      statedir.Record

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -157,7 +158,11 @@ func (a *Agent) openEventLog() {
 		a.board.log.Warn().Err(err).Msg("no events are kept")
 		return
 	}
-	a.reports.events, a.server.EventLog, a.reports.fleetEvents = log, log, resumeFleetEvents(log.After(0))
+	past := log.After(0)
+	a.reports.events, a.server.EventLog, a.reports.fleetEvents = log, log, resumeFleetEvents(past)
+	a.board.abrupt = len(past) > 0 && !slices.ContainsFunc(past, func(e control.Event) bool {
+		return e.Run == past[len(past)-1].Run && e.Kind == "agent" && e.Name == "ended"
+	})
 	if a.rollouts != nil {
 		a.rollouts.Record = log.Add
 	}

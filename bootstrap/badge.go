@@ -61,6 +61,10 @@ type Peer struct {
 	Restarts bool `json:"Restarts" badge:"R"`
 	// It is powering off, or has done so.
 	PowersOff bool `json:"PowersOff,omitempty" badge:"po"`
+	// Its agent has just started, and the one before did not stop cleanly.
+	Abrupt bool `json:"Abrupt,omitempty" badge:"fa"`
+	// The ends of the IDs of the boards that it has seen drop out repeatedly, separated by spaces.
+	Suspects string `json:"Suspects,omitempty" badge:"fs"`
 	// Its profile's preference for it as a voter.
 	Vote Vote `json:"Vote" badge:"9"`
 	// Want.Preferences.
@@ -167,6 +171,7 @@ type Own struct {
 	Secret   Secrets
 	Restore  RestoreFile
 	Rollout  string
+	Abrupt   bool // the agent before this one did not stop cleanly
 
 	Nameplate Nameplate
 }
@@ -204,6 +209,9 @@ func Badge(s State, o Own) Peer {
 	if !p.Data {
 		// Only round trips between members affect the raft timing, and every badge change wakes all boards.
 		p.Measures.Trip = 0
+	}
+	if p.Data || o.Want.Boards <= Crowd { // in a crowd, news from all boards at once costs too much
+		p.Abrupt, p.Suspects = o.Abrupt && !lasts(s.Here, s.Now, churnWindow), suspects(s)
 	}
 	if o.Plan == "" {
 		p.Restore = o.Restore.shown()

@@ -32,11 +32,13 @@ func EncodeBadge(p Peer, most int) ([]byte, error) {
 	if p.Format == 1 {
 		give = append(give, func() { p.Format = 0 }) // 0 also means format 1
 	}
+	give = append(give, func() { p.Suspects = "" }) // other boards are witnesses too
 	for n := maxName / 2; n > 0; n /= 2 {
 		give = append(give, func() { p.Name = cut(p.Name, n) })
 	}
 	give = append(give, func() { p.Name = "" }, func() { p.Version = "" }, func() { p.State = "" },
-		func() { p.PowersOff = false }, func() { p.OutOfMemory = false }, func() { p.Load, p.Starved = 0, false },
+		func() { p.PowersOff, p.Abrupt = false, false }, func() { p.OutOfMemory = false },
+		func() { p.Load, p.Starved = 0, false },
 		func() { p.Snapshot, p.Measures.Used = 0, 0 }, func() { p.AlarmOf = "" }, func() { p.Missed = Missed{} },
 		func() { p.Link = LinkUnknown },
 		func() { p.MemoryMiB = 0 }, // the others remember it

@@ -164,7 +164,7 @@ func TestDecide(t *testing.T) {
 	rows := slices.Concat(congestionRows(), lossyRows(),
 		spaceRows(), foundingRows(), lifeRows(), diskRows(), clustersRows(), seatRows(), suitedRows(),
 		restartRows(), olderRows(), forkRows(), identityRows(), rotateRows(), restoreRows(), newerRows(),
-		etcdVersionRows(), corruptRows(), diskWriteRows())
+		etcdVersionRows(), corruptRows(), flappingRows(), diskWriteRows())
 	seen := map[Row]bool{}
 	for _, r := range rows {
 		want := Row(strings.Fields(r.name)[0])

@@ -51,7 +51,7 @@ func StandingOf(p Peer) Standing {
 		DiskReadOnly, DiskHangs, LostQuorum, TwoClusters, NewerVersion, EtcdVersion, Corrupt:
 		return Wrong
 	case FoundAgreed, Restart, Resume, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus,
-		SeatBetter, Reflashed:
+		SeatBetter, SeatFlapping, Reflashed:
 		// The leader shows the row of the change that it makes for another board.
 		if p.Role == "voter" && p.Healthy {
 			return Well

@@ -182,6 +182,7 @@ func TestEveryRowHasItsStanding(t *testing.T) {
 		Wrong: {NoProfile, NoAddress, NoDisk, FoundTooMany, StaleData, Clone, Twin, Damaged, DiskOlder, Forked, DiskFull,
 			DiskReadOnly, DiskHangs, LostQuorum, TwoClusters, NewerVersion, EtcdVersion, Corrupt},
 		Busy: {FoundAgreed, FoundAgreeing, FoundWaiting, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace,
+			SeatFlapping,
 			SeatSurplus, SeatBetter, Restart, RestartAsked, Moved, MovedAll, Removed, Reflashed, Recover, Resume,
 			Rotate, Late, SpaceTight, SpaceLoose, SpaceFull, LeaderCongested, LeaderLossy},
 		Well: {JoinStandby, PlanKnowsMeNot, FoundNever, Leave},

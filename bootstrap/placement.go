@@ -172,6 +172,9 @@ func outdone(s State) (voter *Member, to Peer, byWord bool) {
 // outdoes reports whether p should take the seat of voter, because of the profile (byWord) or their disks. Latencies
 // are compared only like with like: measured before etcd ran, or under the same log.
 func (r ranking) outdoes(s State, p, voter Peer) (byWord, ok bool) {
+	if s.flaps(p.ID) {
+		return false, false
+	}
 	if r.partial {
 		return false, false // any move might spoil the spread
 	}

@@ -22,6 +22,7 @@ const (
 	SeatPromote     Row = "seat/promote"
 	SeatStalled     Row = "seat/stalled"
 	SeatReplace     Row = "seat/replace"
+	SeatFlapping    Row = "seat/flapping"
 	Restart         Row = "restart"
 	RestartAsked    Row = "restart/asked"
 	Moved           Row = "moved"
@@ -59,8 +60,9 @@ const (
 // Rows lists all rows in the order of the table.
 func Rows() []Row {
 	return []Row{NoProfile, NoAddress, NoDisk, FoundAgreed, FoundAgreeing, FoundWaiting, FoundTooMany, FoundNever,
-		PlanKnowsMeNot, JoinStandby, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus,
-		SeatBetter, Restart, RestartAsked, Moved, MovedAll, Removed, Reflashed, StaleData, Clone, Twin, Damaged,
-		Corrupt, DiskOlder, Forked, DiskFull, DiskReadOnly, DiskHangs, LostQuorum, TwoClusters, Leave, Recover, Resume,
-		Rotate, Late, NewerVersion, EtcdVersion, SpaceTight, SpaceLoose, SpaceFull, LeaderCongested, LeaderLossy}
+		PlanKnowsMeNot, JoinStandby, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatFlapping,
+		SeatSurplus, SeatBetter, Restart, RestartAsked, Moved, MovedAll, Removed, Reflashed, StaleData, Clone, Twin,
+		Damaged, Corrupt, DiskOlder, Forked, DiskFull, DiskReadOnly, DiskHangs, LostQuorum, TwoClusters, Leave,
+		Recover, Resume, Rotate, Late, NewerVersion, EtcdVersion, SpaceTight, SpaceLoose, SpaceFull, LeaderCongested,
+		LeaderLossy}
 }

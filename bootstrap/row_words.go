@@ -49,6 +49,7 @@ func rowWords() map[Row]string {
 		SeatPromote:     "promoting a learner",
 		SeatStalled:     "dropping a learner",
 		SeatReplace:     "replacing a voter",
+		SeatFlapping:    "unseating a voter",
 		SeatSurplus:     "removing a member",
 		SeatBetter:      "moving a seat",
 		Restart:         "starting etcd",

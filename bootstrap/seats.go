@@ -45,6 +45,9 @@ func reconcileSeats(s State) (Action, bool) {
 	if l := learner(s); l != nil {
 		return reconcileLearner(s, l), true
 	}
+	if a, ok := unseatFlapping(s); ok {
+		return a, true
+	}
 	switch m := overdueVoter(s); {
 	case m == nil:
 	case len(standbys(s)) == 0:
@@ -277,7 +280,7 @@ func standbys(s State) []Peer {
 
 func sortStandbys(s State, r ranking, able []Peer) {
 	slices.SortStableFunc(able, func(a, b Peer) int {
-		return cmp.Or(s.Tried[a.ID].At.Compare(s.Tried[b.ID].At), r.suited(a, b))
+		return cmp.Or(trueLast(s.flaps(a.ID), s.flaps(b.ID)), s.Tried[a.ID].At.Compare(s.Tried[b.ID].At), r.suited(a, b))
 	})
 }
 

@@ -129,6 +129,11 @@ type State struct {
 	// Boards that came or went within churnWindow.
 	Moves []Move `json:"Moves"`
 
+	// By board ID: the dropouts that this board has seen.
+	Dropouts map[string]Dropouts `json:"Dropouts,omitempty"`
+	// The IDs of the boards that flap, which may include this one.
+	Flapping []string `json:"Flapping,omitempty"`
+
 	// The most severe first.
 	Warnings []Warning `json:"Warnings"`
 }
@@ -219,7 +224,8 @@ func Fold(prev State, facts Observation) State {
 		next.StartedAs = ""
 	}
 	next = next.watchCatchUp(prev)
-	next = next.watchTwins(prev).watchProfiles(prev).watchHeard(prev).watchSeats(prev).watchSuited(prev)
+	next = next.watchTwins(prev).watchProfiles(prev).watchHeard(prev).watchSeats(prev)
+	next = next.watchDropouts(prev).watchSuited(prev)
 	next = next.watchTiming(prev).watchStray(prev).watchPorts(prev).watchAddresses(prev)
 	next = next.watchSecrets(prev).watchLinks(prev)
 	next = next.watchSpace(prev).watchClaim()

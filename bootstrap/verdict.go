@@ -76,6 +76,9 @@ func Assess(s State, call RollCall) Assessment {
 		a.note(f.board, Verdict{Wrong, f.trouble})
 		unreachable[f.board] = unreachable[f.board] || f.member
 	}
+	for _, board := range s.Flapping {
+		a.note(board, Verdict{Wrong, "keeps dropping out"})
+	}
 	members, current := rollOf(s, call)
 	var m Margin
 	var working []string

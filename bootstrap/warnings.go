@@ -35,6 +35,7 @@ func warnings(s State) []Warning {
 		addressWarnings,
 		stateDirectory,
 		peerDisks,
+		flappingWarning,
 		newerBoards,
 		profilesDiffer,
 		votesAnyway,

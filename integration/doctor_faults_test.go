@@ -76,6 +76,7 @@ func (c *clinic) examine(ctx context.Context, on *boards.Board) (found []entry, 
 	}
 	return slices.DeleteFunc(d.Findings, func(e entry) bool {
 		return e.Grade == "ok" || e.Check == "disk/slow" || e.Check == "disk" || e.Check == "version" ||
+			e.Check == "flapping" || // these boards get one fault after the other
 			strings.HasPrefix(e.Text, "no verified snapshot yet") || // the first one is due after ten minutes
 			e.Check == "room" && !strings.Contains(e.Text, " 0 MiB")
 	}), nil

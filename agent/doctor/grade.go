@@ -12,6 +12,7 @@ func weakWarning(id string) bool {
 		"disk/run",
 		"disk/slow",
 		"environment",
+		"flapping",
 		"link/loss",
 		"local-endpoint",
 		"memory",

@@ -47,7 +47,7 @@ func warned(f fleet, found []Finding) (all []Finding) {
 }
 
 func ofTheCluster(id string) bool {
-	return slices.Contains([]string{"alarm/space", "alarm/corrupt", "space", "access", "secret"}, id) ||
+	return slices.Contains([]string{"alarm/space", "alarm/corrupt", "space", "access", "secret", "flapping"}, id) ||
 		id == "downgrade" || id == "member/unstarted" || strings.HasPrefix(id, "memory/")
 }
 

@@ -15,6 +15,7 @@ func (j *Judge) add() {
 	j.rule(!j.learning(), "one change at a time: nobody is added beside a learner")
 	least, _ := j.asked()
 	moves := a.Row == bootstrap.SeatBetter
+	j.rule(!moves || !j.flaps(a.Board), "no seat moves to a flapping board")
 	j.rule(voters < least && !moves || moves && j.moves(a.Board), "nobody is added beyond the seats of any profile, "+
 		"but to take the seat of a voter that has long suited it less")
 	i := slices.IndexFunc(j.able(""),
@@ -109,6 +110,8 @@ func (j *Judge) removeOther() {
 		j.replace(m)
 		j.rule(j.replaceable(), "a voter is removed only where a replacement may be added")
 		j.rule(j.came(a.Target) < max(2, (len(s.Peers)+1)/4), "nobody is replaced while boards come and go")
+	case bootstrap.SeatFlapping:
+		j.unseatFlapping(m)
 	case bootstrap.Reflashed:
 		j.rule(!j.active(a.Target) && j.otherLife(a.Target),
 			"only a member whose board lives on with another disk is removed for that")

@@ -41,12 +41,18 @@ groups:
           summary: "{{ $labels.cluster }} has {{ $value }} voters, fewer than its profile asks for"
           description: "There is no standby that could take the free seat: add a board."
       - alert: MusterWarning
-        expr: muster_warning{warning!~"backup/(snapshot|copy)|rollout/(halted|confirm|failed)|memory/.+|power"} == 1
+        expr: muster_warning{warning!~"backup/(snapshot|copy)|rollout/(halted|confirm|failed)|memory/.+|power|flapping"} == 1
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.board }} warns: {{ $labels.warning }}"
           description: '"agent status" on {{ $labels.board }} says what it is about, and what helps.'
+      - alert: MusterBoardFlaps
+        expr: max by (cluster) (muster_warning{warning="flapping"}) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }}: a board keeps dropping out"
+          description: '"agent status" names it. Check its power supply and network cable.'
       # By the warning: most dips fall between two scrapes.
       - alert: MusterUnderVoltage
         expr: muster_warning{warning="power"} == 1

@@ -186,3 +186,12 @@ tests:
       - expr: count by (alertname) (ALERTS)
         eval_time: 20m
         exp_samples: [{labels: '{alertname="MusterUnderVoltage"}', value: 1}]
+  - name: all boards warn of one that flaps, and raise one alert
+    interval: 1m
+    input_series:
+      - {series: 'muster_warning{cluster="lab", board="a", warning="flapping"}', values: "1x30"}
+      - {series: 'muster_warning{cluster="lab", board="b", warning="flapping"}', values: "1x30"}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS)
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="MusterBoardFlaps"}', value: 1}]

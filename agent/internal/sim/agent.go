@@ -10,6 +10,8 @@ import (
 
 // agent is what a kill takes away.
 type agent struct {
+	stopsCleanly bool
+
 	b          *board
 	w          *World
 	machine    *founding.Machine

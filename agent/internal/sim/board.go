@@ -19,6 +19,9 @@ type board struct {
 	never      bool   // founding: never
 	power      bool
 	boots      int
+	runs       uint64        // of its agent
+	crashes    int           // runs that did not end cleanly
+	abrupt     bool          // the last run was one of them
 	dead       bool          // it never comes back
 	stolen     bool          // and its owner expels it
 	slow       time.Duration // factor
@@ -105,7 +108,7 @@ func (b *board) boot() {
 	if !a.startRollout() {
 		return
 	}
-	b.agent = a
+	b.agent, b.runs = a, b.runs+1
 	a.makeMachine()
 	a.look()
 	b.w.say("%s: agent starts (life %s)", b.name(), d.Life)
@@ -123,6 +126,9 @@ func (b *board) kill(back time.Duration) {
 	}
 	b.w.say("%s: killed", b.name())
 	b.agent, b.killIn = nil, 0
+	if b.abrupt = !a.stopsCleanly; b.abrupt {
+		b.crashes++
+	}
 	if d := b.disk.Intent.Do; b.left && d != bootstrap.IntentLeave && d != bootstrap.IntentLeft &&
 		!b.disk.aside.Leaves {
 		b.left = false // the order was lost before it was on disk

@@ -118,7 +118,7 @@ func (w *World) unsuited(l list) string {
 	for _, m := range l.members {
 		v := w.hostOf(w.main, m.id)
 		for _, b := range w.boards {
-			if v == nil || !w.spares(b) {
+			if v == nil || !w.spares(b) || w.heldToFlap(w.leader(), b) {
 				continue
 			}
 			gain := w.spreadGain(l, v, b)

@@ -63,6 +63,9 @@ func Generate(seed uint64) Scenario {
 		s.Faults = append(s.Faults, Fault{At: time.Duration(20000+r.IntN(100000)) * time.Millisecond, Kind: RollBack,
 			Board: r.IntN(s.Boards), N: r.IntN(2), For: time.Duration(1+r.IntN(40)) * time.Second})
 	}
+	if r := rand.New(rand.NewPCG(seed, 307)); r.IntN(12) == 0 && !s.TwoClusters {
+		s.Faults = append(s.Faults, flapping(r, s)...)
+	}
 	if r := rand.New(rand.NewPCG(seed, 107)); r.IntN(8) == 0 && !s.TwoClusters {
 		s.Faults = append(s.Faults, bursts(r, s)...)
 	}

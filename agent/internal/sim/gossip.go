@@ -32,7 +32,7 @@ func (a *agent) badge() bootstrap.Peer {
 		Self: bootstrap.Self{ID: a.gossipID(), Life: b.disk.Life, Name: b.name(), Address: b.host,
 			PeerURL: b.peerURL()},
 		Want: a.want(), Disk: disk, Fits: a.fits(), Measures: b.measures(), Kept: b.disk.Pace, Log: log, Plan: a.digest,
-		Secret: a.secrets(), Rollout: a.roller.mark(), Version: a.roller.version(),
+		Secret: a.secrets(), Rollout: a.roller.mark(), Version: a.roller.version(), Seq: b.runs, Abrupt: b.abrupt,
 	})
 }
 
@@ -50,6 +50,7 @@ func (a *agent) gossipID() string {
 func (a *agent) show() {
 	c := a.badge()
 	news := c
+	news.Abrupt = false // its end is no news
 	if c.Pace == bootstrap.DefaultPace {
 		// Who goes by nothing else learns nothing from it; the next exchange brings it.
 		news.Pace = 0

@@ -30,7 +30,10 @@ func (a *agent) checkLockReleased() {
 // restartAgent ends the agent in order; it is restarted.
 func (a *agent) restartAgent() {
 	a.checkLock()
-	a.steps(func() { a.halt(false) }, func() { a.b.kill(time.Second + a.w.some(2*time.Second)) })
+	a.steps(func() { a.halt(false) }, func() {
+		a.stopsCleanly = true
+		a.b.kill(time.Second + a.w.some(2*time.Second))
+	})
 }
 
 // checkLock holds a voter that goes down by itself against rule 4: it has its turn.

@@ -73,6 +73,7 @@ func (w *World) root(b *board) {
 		j.rebooting = true
 		r.later(w.some(3*time.Second), func() {
 			r.halt(false)
+			r.stopsCleanly = true
 			w.off(b, 5*time.Second+w.some(20*time.Second),
 				func() {})
 		})

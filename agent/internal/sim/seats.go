@@ -86,7 +86,7 @@ func (w *World) checkRemoval(l *server, before list, m member) {
 	if on && w.whole() && !w.doubled(b) {
 		grace *= 2
 	}
-	if away < grace && !w.surplus(l, before) {
+	if away < grace && !w.surplus(l, before) && !w.heldToFlap(l, b) {
 		const text = "rule 4: voter %s was removed, whose data is whole and which was away for %v, while %d were " +
 			"wanted of %d"
 		w.broke(fmt.Sprintf(text, m.id, away, w.voters, before.voters()))
