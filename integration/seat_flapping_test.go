@@ -3,6 +3,7 @@ package integration
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"muster/integration/boards"
 	"muster/integration/fleet"
@@ -24,7 +25,7 @@ func flap(t *testing.T, off func(*boards.Board), on func(*fleet.Fleet, *boards.B
 	fleet.Long(t)
 	boards.Require(t, map[string]string{"busybox": "busybox"})
 	f := fleet.New(t, 4)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, ReplaceAfter: time.Hour})
 	weak, standby, w := c.Leader, c.Standbys[0], f.Write(c.Followers...)
 	others, warning := fleet.Without(f.Boards(), weak), weak.Hostname+dropsOut
 	for range 3 {
@@ -56,7 +57,7 @@ func flap(t *testing.T, off func(*boards.Board), on func(*fleet.Fleet, *boards.B
 func TestSeatFlapping_NotByReboots(t *testing.T) {
 	fleet.Long(t)
 	f := fleet.New(t, 4)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, ReplaceAfter: time.Hour})
 	before, both := f.Members(c.Leader), []*boards.Board{c.Followers[0], c.Standbys[0]}
 	for range 4 {
 		for _, b := range both {
