@@ -30,6 +30,8 @@ type clinic struct {
 	fleet.Roles
 	profile fleet.Profile
 	carded  *boards.Board // has a small disk of its own
+	// dropouts says that the faults have begun which take a board off the network, again and again.
+	dropouts bool
 }
 
 // clockFile holds the offset of the clock that a board reports. All boards share the host's clock.
@@ -76,7 +78,7 @@ func (c *clinic) examine(ctx context.Context, on *boards.Board) (found []entry, 
 	}
 	return slices.DeleteFunc(d.Findings, func(e entry) bool {
 		return e.Grade == "ok" || e.Check == "disk/slow" || e.Check == "disk" || e.Check == "version" ||
-			e.Check == "flapping" || // these boards get one fault after the other
+			e.Check == "flapping" && c.dropouts ||
 			strings.HasPrefix(e.Text, "no verified snapshot yet") || // the first one is due after ten minutes
 			e.Check == "room" && !strings.Contains(e.Text, " 0 MiB")
 	}), nil
@@ -242,6 +244,7 @@ func TestDoctor_NamesEachFault(t *testing.T) {
 			c.names(c.carded, "disk/full", "disk is full", c.carded)
 		}},
 		{"dead switch", func() {
+			c.dropouts = true
 			behind := []*boards.Board{c.Leader, c.Followers[0], c.Standbys[0]}
 			for _, b := range behind {
 				b.Unplug()

@@ -18,7 +18,7 @@ func backups(r control.Reports) []Finding {
 		all = append(all, finding("backup/snapshot", Weak, nil, b.SnapshotWords(), "`agent snapshot save` takes another"))
 	case s.Lag == nil: // without a quorum it is not known whether anything was written
 	case *s.Lag == 0:
-		all = append(all, finding("backup/snapshot", Fine, nil, "no snapshot is needed yet: nothing has been written"))
+		all = append(all, finding("backup/snapshot", Fine, nil, "no snapshot is needed yet: no write has been seen"))
 	default:
 		help := "the fleet takes one by itself; `agent snapshot save` takes one now"
 		if s.Limit == nil {

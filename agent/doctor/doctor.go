@@ -52,7 +52,7 @@ func Examine(r control.Reports) []Finding {
 	all = slices.Concat(all, older(r), differences(r), clocks(r), warned(f, all), rollouts(r), openPaths(f),
 		namesakes(r), systems(r), certificates(r), disks(r), backups(r))
 	all = append(all, capacity(r, all)...)
-	// "None needs help" would contradict a broken finding.
+	// "None is broken" would contradict a broken finding.
 	if atWork && !slices.ContainsFunc(all, func(f Finding) bool { return f.Grade == Broken }) {
 		all = slices.Insert(all, 0, finding("boards", Fine, nil, working(r)))
 	}
@@ -72,7 +72,7 @@ func working(r control.Reports) string {
 			n, left = n-1, left+"; "+b.Name+" has left the fleet"
 		}
 	}
-	return boards(n) + " at work: none needs help" + left
+	return boards(n) + " at work: none is broken" + left
 }
 
 func hasLeft(r *control.Report) bool { return r != nil && r.State == "leave" && r.Role == "none" }

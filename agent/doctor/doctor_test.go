@@ -134,7 +134,7 @@ func TestExamine(t *testing.T) {
 	}
 }
 
-// A line that says "none needs help" must not stand under a broken finding.
+// A line that says "none is broken" must not stand under a broken finding.
 func TestExamine_NoAllClearBesideBroken(t *testing.T) {
 	allClear := func(r control.Reports) bool {
 		return slices.ContainsFunc(Examine(r), func(f Finding) bool { return f.Check == "boards" && f.Grade == Fine })
@@ -152,7 +152,17 @@ func TestExamine_NoAllClearBesideBroken(t *testing.T) {
 func TestABoardThatLeftIsNotAtWork(t *testing.T) {
 	r := three()
 	r.Boards[0].State, r.Boards[0].Role = "leave", "none"
-	if got := Examine(r)[0].Text; got != "2 boards at work: none needs help; pi-1 has left the fleet" {
+	if got := Examine(r)[0].Text; got != "2 boards at work: none is broken; pi-1 has left the fleet" {
 		t.Error(got)
+	}
+}
+
+func TestWitnessesOfAFlappingBoardAreNotBlamed(t *testing.T) {
+	w := healthy(3)
+	for _, witness := range []int{1, 2} {
+		w.report(witness).Warnings = []control.Warning{{ID: "flapping", Text: "pi-3 keeps dropping out; check it"}}
+	}
+	if got := Examine(w.Reports)[0].Text; got != "pi-3 keeps dropping out" {
+		t.Errorf("the finding is %q", got)
 	}
 }

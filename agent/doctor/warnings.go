@@ -40,15 +40,17 @@ func warned(f fleet, found []Finding) (all []Finding) {
 		} else if !ofTheCluster(entry.Check) {
 			entry.Boards = names
 		}
-		entry.Text = who + ": " + entry.Text
+		if entry.Check != "flapping" { // it names its board, and the others are only witnesses
+			entry.Text = who + ": " + entry.Text
+		}
 		all = append(all, entry)
 	}
 	return all
 }
 
 func ofTheCluster(id string) bool {
-	return slices.Contains([]string{"alarm/space", "alarm/corrupt", "space", "access", "secret", "flapping"}, id) ||
-		id == "downgrade" || id == "member/unstarted" || strings.HasPrefix(id, "memory/")
+	return strings.HasPrefix(id, "memory/") || slices.Contains([]string{"alarm/space", "alarm/corrupt", "space", "access",
+		"secret", "flapping", "downgrade", "member/unstarted"}, id)
 }
 
 // repeats reports whether another check has the cause of a warning.
