@@ -49,7 +49,7 @@ var runElsewhere = map[string]struct{ file, words string }{
 
 	"agent upgrade /var/lib/muster-upgrade/muster_%s.deb": {"integration/containers/rollout_probation_test.go", `hint+" --yes"`},
 	"nft insert rule inet filter %s %s%s dport %s accept": {"integration/doctor_faults_test.go", "nft|ping"},
-	"du --inodes -xS -t 5000 MOUNT":                       {"integration/disk_shortage_test.go", `"du")`},
+	"du --inodes -xS -t 5000 MOUNT":                       {"integration/disk_full_test.go", `"du")`},
 	"agent recover --gone %s":                             {"integration/etcdctl_states_test.go", `"agent recover")`},
 	"ping -c 3 %s":                                        {"integration/doctor_faults_test.go", "nft|ping"},
 	"ping -q -c 50 -i 0.2 %s":                             {"integration/leader_lossy_test.go", "c.follow(e, 0, nil)"},
