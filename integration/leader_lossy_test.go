@@ -88,6 +88,34 @@ func TestLeaderLossy(t *testing.T) {
 	}
 }
 
+// TestLeaderLossy_BusyIsNoLoss stalls an agent again and again, for shorter and longer than a probe waits.
+func TestLeaderLossy_BusyIsNoLoss(t *testing.T) {
+	fleet.Long(t)
+	c := &clinic{Fleet: fleet.New(t, 3)}
+	_, c.Roles = c.Found(threeVoters)
+	c.StopAgent(c.Leader)
+	agent, done := c.Start(c.Leader), make(chan struct{})
+	c.Await("it is back", c.Boards(), outside.Settled(3, 0), outside.SeesAlive(3))
+	go func() {
+		defer close(done)
+		for i := range 56 {
+			agent.Stall(20 * time.Millisecond << (i % 7))
+			time.Sleep(30 * time.Millisecond)
+		}
+	}()
+	for i := 0; ; i++ {
+		found, err := c.examine(t.Context(), c.Board(1+i%3))
+		if err != nil || slices.ContainsFunc(found, func(e entry) bool { return e.Check == "link/loss" }) {
+			t.Errorf("%+v, %v", found, err)
+		}
+		select {
+		case <-done:
+			return
+		default:
+		}
+	}
+}
+
 // TestLeaderLossy_OtherLinks: no leader would do better if the loss is at a standby, at a follower, or everywhere.
 func TestLeaderLossy_OtherLinks(t *testing.T) {
 	fleet.Long(t)

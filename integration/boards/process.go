@@ -125,6 +125,16 @@ func (p *Process) PID() int {
 	}
 }
 
+// Stall keeps the program from running for a while, as a busy processor does.
+func (p *Process) Stall(d time.Duration) {
+	if pid := p.PID(); pid != 0 {
+		_ = syscall.Kill(pid, syscall.SIGSTOP) // it may have ended
+		time.Sleep(d)
+		_ = syscall.Kill(pid, syscall.SIGCONT)
+		_ = p.cmd.Process.Signal(syscall.SIGCONT) // nsenter stops with its child
+	}
+}
+
 // Signal sends the program, not its children, a signal.
 func (p *Process) Signal(s syscall.Signal) error {
 	pid := p.PID()
