@@ -295,7 +295,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 		{"a standby at the address of a board that is gone", func(w *world) {
 			w.stop(control.Passed, 4)
 			w.Listed[3].Alive, w.Listed[4].Address = false, "10.0.0.4"
-		}, []string{"weak gone [pi-4] pi-4 is gone, and pi-5 now has its address, 10.0.0.4"},
+		}, []string{"broken address/shared [pi-5 pi-4] pi-4 is gone, and pi-5 now has its address, 10.0.0.4"},
 			"if it is one board that was re-flashed, `agent forget pi-4` drops the old name"},
 		{"no inodes", func(w *world) { w.report(4).Shortage = "inodes" },
 			[]string{"broken disk/full [pi-4] pi-4 needs help: its disk has no inodes left"}, ""},

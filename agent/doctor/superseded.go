@@ -7,8 +7,8 @@ import (
 )
 
 // superseded are boards that are gone, and whose address another board now has to itself. A board without a serial
-// number does that to its former self when it is re-flashed. So does a DHCP lease that has passed on, and only the
-// owner can tell which it is.
+// number does that to its former self when it is re-flashed. So does a board that takes the address of a living one,
+// and only the owner can tell which it is.
 func superseded(f fleet, known causes) (all causes) {
 	if slices.ContainsFunc(f.boards, func(b *board) bool { return b.warns("address/shared") }) {
 		return nil
@@ -18,9 +18,9 @@ func superseded(f fleet, known causes) (all causes) {
 		if b.Alive || heir.report == nil {
 			continue
 		}
-		c := cause{out: []*board{b}, hides: []*board{b}, Finding: finding("gone", Weak, []string{b.Name},
-			b.Name+" is gone, and "+heir.Name+" now has its address, "+b.Address,
-			"if they are two boards, switch "+b.Name+" on, at another address")}
+		c := cause{out: []*board{b}, hides: []*board{b}, Finding: finding("address/shared", Broken,
+			[]string{heir.Name, b.Name}, b.Name+" is gone, and "+heir.Name+" now has its address, "+b.Address,
+			"if they are two boards, give one of them another address, and make sure that "+b.Name+" is on")}
 		const same = "if it is one board that was re-flashed, "
 		switch {
 		case !b.Voter:
@@ -28,9 +28,6 @@ func superseded(f fleet, known causes) (all causes) {
 		case b.Member != "" && heir.in("join/standby") && slices.ContainsFunc(f.boards, (*board).hasQuorum):
 			c.Help = append(c.Help, same+"`agent etcdctl member remove "+quote.Shell(b.Member)+
 				"` frees its old seat now, without the wait for heal.replace_after")
-		}
-		if b.Voter {
-			c.Grade = Broken
 		}
 		all = append(all, c)
 	}
