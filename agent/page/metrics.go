@@ -170,11 +170,11 @@ func (f figures) backups(gauge sample) {
 		}
 	}
 	known("snapshot_age_seconds", "Age of the newest verified snapshot in the fleet.", b.Snapshot.Age)
-	known("snapshot_lag_seconds", "For how long changes have waited for a verified snapshot.", b.Snapshot.Lag)
+	known("snapshot_lag_seconds", "Age of the oldest change that is in no verified snapshot.", b.Snapshot.Lag)
 	known("snapshot_lag_limit_seconds", "The lag from which a snapshot is overdue.", b.Snapshot.Limit)
 	known("copy_revision", "Revision of the newest copy off the boards.", b.Copy.Revision)
 	known("copy_age_seconds", "Age of the newest copy off the boards.", b.Copy.Age)
-	known("copy_lag_seconds", "For how long changes have waited for a copy off the boards.", b.Copy.Lag)
+	known("copy_lag_seconds", "Age of the oldest change that is in no copy off the boards.", b.Copy.Lag)
 	known("copy_lag_limit_seconds", "The lag from which a copy off the boards is overdue.", b.Copy.Limit)
 }
 

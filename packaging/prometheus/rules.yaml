@@ -73,14 +73,14 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }}: changes have waited {{ $value | humanizeDuration }} for a verified snapshot"
+          summary: "{{ $labels.cluster }}: the changes of the last {{ $value | humanizeDuration }} are in no verified snapshot"
           description: '"agent snapshot save" takes one, or says why it cannot.'
       - alert: MusterCopyOverdue
         expr: max by (cluster) (muster_copy_lag_seconds > muster_copy_lag_limit_seconds)
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }}: changes have waited {{ $value | humanizeDuration }} for a copy off the boards"
+          summary: "{{ $labels.cluster }}: the changes of the last {{ $value | humanizeDuration }} are in no copy off the boards"
           description: 'Check the medium at backup.to, or the timer that runs "agent snapshot export".'
       - alert: MusterRolloutHalted
         expr: >

@@ -93,14 +93,14 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, cluster: lab}
             exp_annotations:
-              summary: "lab: changes have waited 13h 0m 0s for a verified snapshot"
+              summary: "lab: the changes of the last 13h 0m 0s are in no verified snapshot"
               description: '"agent snapshot save" takes one, or says why it cannot.'
       - eval_time: 30m
         alertname: MusterCopyOverdue
         exp_alerts:
           - exp_labels: {severity: warning, cluster: lab}
             exp_annotations:
-              summary: "lab: changes have waited 2d 0h 30m 0s for a copy off the boards"
+              summary: "lab: the changes of the last 2d 0h 30m 0s are in no copy off the boards"
               description: 'Check the medium at backup.to, or the timer that runs "agent snapshot export".'
   - name: a long rollout in which the lock moves on raises nothing
     interval: 1m
