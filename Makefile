@@ -71,7 +71,7 @@ export GOFLAGS     := -trimpath -buildvcs=false
 	cards release repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover bench-attacks \
 	bench-rollout bench-owner bench-page bench-restore bench-standby bench-endpoint bench-throughput bench-kubernetes bench-proxy \
 	scale crowd size sizing clean api record-release agent-before applications picture \
-	fuzz-short gossip upgrade-short
+	fuzz-short gossip upgrade-short layouts
 
 build: ## the agent for this machine: bin/agent
 	$(BUILD) -o bin/agent ./cmd/agent
@@ -143,6 +143,9 @@ gossip: ## 40 boards gossip with losses, and none is taken for dead; needs an id
 explore: ## the founding agreement in all interleavings of small worlds, every combination of facts; EXPLORE=-full for the largest
 	$(WORLDS) -v -timeout 30m -parallel 2 -run 'TestAgreement|TestCheckerCanFail' ./bootstrap/founding $(EXPLORE)
 	$(WORLDS) -v -timeout 30m -run TestEveryCombination ./bootstrap
+
+layouts: ## the seats in every layout of up to nine boards in up to four zones, with never_vote and absent boards
+	MUSTER_LONG=1 $(WORLDS) -v -timeout 60m -run TestEveryLayoutComesToRest ./bootstrap
 
 fuzz: fuzz-short ## what is read from outside or from a disk: profiles, gossip, beacons, founding messages, requests, state files, logs
 	$(FUZZ) FuzzLog ./bootstrap/etcd

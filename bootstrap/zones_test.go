@@ -202,20 +202,23 @@ func layouts(kinds string, visit func(layout string)) {
 	extend("", 0, 4, 9)
 }
 
-// TestEveryLayoutComesToRest starts from every set of three, five or seven voters that has a quorum. Standbys that
-// cannot vote would multiply the layouts, so they are only added to the smallest zone, where they tempt most. Without
-// MUSTER_LONG, at most two of five or seven voters begin absent or under never_vote.
+// TestEveryLayoutComesToRest starts from every set of three, five or seven voters that has a quorum. That takes minutes
+// (`make layouts`). Without MUSTER_LONG, standbys that cannot vote are only added to the smallest zone, where they tempt
+// most, and at most two of five or seven voters begin absent or under never_vote.
 func TestEveryLayoutComesToRest(t *testing.T) {
 	t.Parallel()
-	long, n, failed := os.Getenv("MUSTER_LONG") != "", 0, 0
-	layouts("SNAs", func(layout string) {
+	long, kinds, n, failed := os.Getenv("MUSTER_LONG") != "", "SNAs", 0, 0
+	if long {
+		kinds += "na"
+	}
+	layouts(kinds, func(layout string) {
 		absent := strings.Count(layout, "A")
 		seats := absent + strings.Count(layout, "S") + strings.Count(layout, "N")
 		if seats != 3 && seats != 5 && seats != 7 || absent > seats/2 ||
 			!long && seats > 3 && seats-strings.Count(layout, "S") > 2 {
 			return
 		}
-		if room := 9 - len(layout) + strings.Count(layout, " "); room > 0 {
+		if room := 9 - len(layout) + strings.Count(layout, " "); room > 0 && !long {
 			layout = "nan"[n%2:][:min(room, 2)] + layout[1:]
 		}
 		f := stripsOf(layout)
