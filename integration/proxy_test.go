@@ -121,7 +121,7 @@ func (h *proxyHost) hold() (still func(when string)) {
 	}
 }
 
-// mustServeNobody has clients connect and read all the time while do runs, and for a second longer.
+// mustServeNobody has clients connect and read all the time while do runs. Then etcdctl must fail too.
 func (h *proxyHost) mustServeNobody(do func()) {
 	ctx, cancel := context.WithCancel(h.f.T.Context())
 	var clients sync.WaitGroup
@@ -140,7 +140,10 @@ func (h *proxyHost) mustServeNobody(do func()) {
 		})
 	}
 	do()
-	time.Sleep(time.Second)
+	const read = `eval "$(agent proxy web --env sh)"; etcdctl get key --consistency s --command-timeout 2s`
+	if out, stderr, _ := h.Exec(ctx, "sh", "-c", laptopEnv+read); !strings.Contains(stderr, "deadline exceeded") {
+		h.f.T.Errorf("etcdctl was not turned away: %s%s", out, stderr)
+	}
 }
 
 // Without mDNS, only the member list can lead to boards that came after the certificate.
