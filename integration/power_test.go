@@ -9,19 +9,22 @@ import (
 	"muster/integration/outside"
 )
 
-// TestPower_ADipOutlastsTheReboot gives a board the files of a Raspberry Pi's sensors, in its own mount namespace.
+// sensors gives a board the files of a Raspberry Pi's sensors, in its own mount namespace.
+const sensors = `mkdir -p /tmp/class && cd /tmp/class && mkdir -p hwmon/hwmon1 thermal/thermal_zone0 &&
+	cp -a /sys/class/net . && echo rpi_volt >hwmon/hwmon1/name && echo 0 >hwmon/hwmon1/in0_lcrit_alarm &&
+	echo 61500 >thermal/thermal_zone0/temp && mount --bind /tmp/class /sys/class`
+
+const dip = "echo 1 >/sys/class/hwmon/hwmon1/in0_lcrit_alarm"
+
 func TestPower_ADipOutlastsTheReboot(t *testing.T) {
 	boards.Require(t, map[string]string{"busybox": "busybox"})
-	const sensors = `mkdir -p /tmp/class && cd /tmp/class && mkdir -p hwmon/hwmon1 thermal/thermal_zone0 &&
-		cp -a /sys/class/net . && echo rpi_volt >hwmon/hwmon1/name && echo 0 >hwmon/hwmon1/in0_lcrit_alarm &&
-		echo 61500 >thermal/thermal_zone0/temp && mount --bind /tmp/class /sys/class`
 	f := fleet.New(t, 1)
 	b := f.Board(1)
 	f.Must(b, "sh", "-c", sensors)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
 	f.Eventually("a sound supply", pageShows(b, "metrics", new(string), "\nmuster_undervoltage 0",
 		"\nmuster_temperature_celsius 61.5"))
-	f.Must(b, "sh", "-c", "echo 1 >/sys/class/hwmon/hwmon1/in0_lcrit_alarm")
+	f.Must(b, "sh", "-c", dip)
 	f.Await("it warns", f.Boards(), outside.Says("under-voltage"))
 	f.Eventually("a weak supply", pageShows(b, "metrics", new(string), "\nmuster_undervoltage 1"))
 	b.PowerCut()

@@ -19,7 +19,7 @@ import (
 // storedRollouts is what one board knows and keeps of past rollouts.
 type storedRollouts struct {
 	Edition, Applied int64
-	Setting          string // the line of `agent profile show` that the edition has changed
+	Setting          string // the lines of `agent profile show` that the edition has changed
 	Journal          struct {
 		Orders   []struct{ ID, Text, Signature string }
 		Failures []struct{ ID, Board, Why string }
@@ -43,9 +43,9 @@ func readRollouts(f *fleet.Fleet) (all []storedRollouts) {
 			return nil
 		})
 		s := storedRollouts{Edition: p.Edition, Applied: p.Applied,
-			Setting: f.Must(b, "sh", "-c", "agent profile show | grep -o 'max_txn_ops: [0-9]*'"),
-			Files: slices.Collect(strings.Lines(f.Must(b, "sh", "-c",
-				"cd /var/lib && find muster/packages muster-upgrade -type f -exec cksum {} + | sort -k 3")))}
+			Setting: f.Must(b, "sh", "-c", "agent profile show | grep -o -e 'max_txn_ops: [0-9]*' -e '^zones: {\"[^}]*}'"),
+			Files: slices.Collect(strings.Lines(f.Must(b, "sh", "-c", "cd /var/lib && "+
+				"find muster/packages muster-upgrade -type f ! -name 'probation*' -exec cksum {} + | sort -k 3")))}
 		var file struct{ Journal json.RawMessage }
 		if err := json.Unmarshal([]byte(f.Must(b, "cat", fleet.StateDir+"rollout.json")), &file); err != nil {
 			f.T.Fatal(err)
@@ -74,13 +74,18 @@ func (a releasedAgent) write(t *testing.T, path string, n int) {
 }
 
 // rootTools gives a board a dpkg database, packages without files in the three versions of its arguments, and a
-// systemctl that only starts the guard. The first package is installed, and the third cannot be.
+// systemctl that only starts the guard and the probation. The first package is installed, and the third cannot be.
 const rootTools = `
 mkdir -p /tmp/bin /tmp/deb/DEBIAN /var/lib/dpkg/updates /var/lib/dpkg/info /etc/systemd/system/multi-user.target.wants
 touch /var/lib/dpkg/status
 cat > /tmp/bin/systemctl <<'END'
 #!/bin/sh
-[ "$*" != "restart muster-upgrade-guard.service" ] || /var/lib/muster-upgrade/guard upgrade --guard >&- 2>&- &
+[ "$1" = restart ] && shift || exit 0
+for unit; do
+	[ ! -e "/tmp/$unit.pid" ] || kill "$(cat "/tmp/$unit.pid")" 2>&-
+	$(sed -n 's/^ExecStart=//p' "/etc/systemd/system/$unit") >/dev/null 2>&1 &
+	echo $! >"/tmp/$unit.pid"
+done
 END
 package() {
 	printf '%s\n' 'Package: muster' "Version: $2" "Architecture: $(dpkg --print-architecture)" 'Installed-Size: 1' \
@@ -99,7 +104,9 @@ dpkg --install /tmp/1.deb`
 func recordRollouts(f *fleet.Fleet, a releasedAgent, install func(n int)) {
 	r, first := &rollouts{Fleet: f}, f.Board(1)
 	shown := f.Must(first, "agent", "profile", "show")
-	first.WriteFile("/tmp/new.yaml", []byte(strings.Replace(shown, "max_txn_ops: 128", "max_txn_ops: 500", 1)), 0o600)
+	edit := strings.NewReplacer("max_txn_ops: 128", "max_txn_ops: 500",
+		"zones: {}", "zones: {left: [board1], right: [board2]}")
+	first.WriteFile("/tmp/new.yaml", []byte(edit.Replace(shown)), 0o600)
 	r.run(first, 0, []string{"edition 1"}, "profile", "apply", "/tmp/new.yaml", "--yes")
 	for _, b := range f.Boards() {
 		f.Must(b, "sh", "-ec", rootTools, "sh", a.version(1), a.version(2), a.version(3))

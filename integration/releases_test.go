@@ -35,6 +35,7 @@ type storedFleet struct {
 	Boards                         []storedBoard
 	Extras                         *storedExtras    // nil for the first release, which had none of them
 	Rollouts                       []storedRollouts `json:",omitempty"` // by board; from 263c44d on
+	Host                           *storedHost      `json:",omitempty"` // from 0.2.0 on
 }
 
 type storedKey struct {
@@ -115,12 +116,16 @@ func TestReleasedDataOpens(t *testing.T) {
 				f.Must(b, "sh", "-c", `grep -q ^accept_data_loss "$0" || echo "accept_data_loss: true" >> "$0"`,
 					"/etc/muster/profile.yaml")
 			}
+			f.Must(f.Board(1), "sh", "-c", sensors)
 			for _, b := range f.Boards() {
 				b.Start("run")
 			}
 			got := readStored(f, want.Extras != nil)
 			if want.Rollouts != nil {
 				got.Rollouts = readRollouts(f)
+			}
+			if want.Host != nil {
+				got.Host = readHost(f)
 			}
 			if x := got.Extras; x != nil {
 				// Today's agent adds events, and may add snapshots.
@@ -146,7 +151,8 @@ func TestReleasedDataOpens(t *testing.T) {
 // mustHaveReadAll fails if an agent of the board gave up on a file or a message. It would go on without most of them.
 func mustHaveReadAll(f *fleet.Fleet, b *boards.Board) {
 	f.T.Helper()
-	if found := regexp.MustCompile(`.*(damaged|cannot be read|relearned|peers ignored).*`).FindString(b.Log()); found != "" {
+	gaveUp := regexp.MustCompile(`.*(damaged|cannot be read|cannot read its state|relearned|peers ignored).*`)
+	if found := gaveUp.FindString(b.Log()); found != "" {
 		f.T.Errorf("board %d: %s", b.Index, found)
 	}
 }
@@ -172,6 +178,7 @@ func TestRecordRelease(t *testing.T) {
 		profile = fmt.Appendf(regexp.MustCompile(`(?m)^rollout:$`).ReplaceAll(profile, nil),
 			"rollout: {healthy_for: 1s}\nowner_keys:\n- %s\n", f.Must(first, "sh", "-c", "tail -n 1 /tmp/owner*.pub"))
 	}
+	f.Must(first, "sh", "-c", sensors+" && "+dip)
 	f.Join(profile, f.Boards()...)
 	f.Await("founded", f.Boards(), outside.Settled(3, 0))
 	for _, key := range []string{"app/a", "app/b", "app/a", "gone", "other/ü"} {
@@ -206,6 +213,10 @@ func TestRecordRelease(t *testing.T) {
 	if rolls {
 		stored.Rollouts = readRollouts(f)
 	}
+	if strings.Contains(verbs, "hostname") {
+		f.Must(first, "agent", "hostname", first.Hostname)
+		stored.Host = readHost(f)
+	}
 	if extras {
 		f.Eventually("the events are on the disk", func(context.Context) error {
 			text, err := first.ReadFile(fleet.StateDir + "events.jsonl")
@@ -225,9 +236,9 @@ func TestRecordRelease(t *testing.T) {
 	}
 	for _, b := range f.Boards() {
 		b.PowerOn()
-		// etcd fills its logs with 64 MB of zeros in advance.
-		write(b.Hostname+".tar.gz", f.Must(b, "sh", "-c",
-			"cd / && tar -cz --sparse --hole-detection=raw --exclude=var/lib/dpkg etc/machine-id etc/muster var/lib/*"))
+		// etcd fills its logs with 64 MB of zeros in advance. The probation's program is a copy of the agent.
+		write(b.Hostname+".tar.gz", f.Must(b, "sh", "-c", "cd / && tar -cz --sparse --hole-detection=raw "+
+			"--exclude=var/lib/dpkg --exclude=var/lib/muster-upgrade/probation etc/machine-id etc/muster var/lib/*"))
 	}
 	write("fleet.json", stored.String())
 }

@@ -28,6 +28,9 @@ func TestReleasedFilesOpen(t *testing.T) {
 		}
 		readWhole[rollout.Record](t, filepath.Join(state, "rollout.json"))
 		readWhole[signed.Record](t, signed.RecordPath(state))
+		if probation := d.path("probation.json"); wholefile.Exists(probation) { // from 0.2.0 on
+			readWhole[rollout.Probation](t, probation)
+		}
 		last := readWhole[Note](t, d.path("last.json"))
 		outcomes[last.Step]++
 		from := last.Attempt.Change.From
