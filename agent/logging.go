@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -172,7 +171,7 @@ func resumeFleetEvents(events []control.Event) fleetEvents {
 // reported only after an earlier problem.
 func (fe fleetEvents) news(now time.Time, seen []control.Event) []control.Event {
 	var news []control.Event
-	for _, e := range slices.Concat(seen, fe.unlisted(seen)) {
+	for _, e := range seen {
 		about, what := e.Subject(), e.Kind+" "+e.Name
 		told, ever := fe.reported[about]
 		if told == what || !ever && e.Kind == string(bootstrap.Well) {
@@ -189,18 +188,4 @@ func (fe fleetEvents) news(now time.Time, seen []control.Event) []control.Event 
 		}
 	}
 	return news
-}
-
-// unlisted returns events that end the problems of names that the fleet no longer lists, as after a rename or `agent
-// forget`. A problem from before this run stays open, because that board may not have been heard of yet.
-func (fe fleetEvents) unlisted(seen []control.Event) (ends []control.Event) {
-	for _, about := range slices.Sorted(maps.Keys(fe.reported)) {
-		kind, name, _ := strings.Cut(fe.reported[about], " ")
-		if (kind == string(bootstrap.Gone) || kind == string(bootstrap.Wrong)) &&
-			!slices.ContainsFunc(seen, func(e control.Event) bool { return e.Name == name && e.Subject() == about }) {
-			ends = append(ends, control.Event{Kind: string(bootstrap.Well), Name: name,
-				Text: "the fleet no longer lists a board named " + name})
-		}
-	}
-	return ends
 }

@@ -97,11 +97,6 @@ func TestOnlyWhatLastsIsToldOfTheFleet(t *testing.T) {
 			want: []string{"60 gone pi-2"}},
 		{name: "back since the start", before: []string{"gone"}, board: seen{0: "gone", 5: "well"},
 			want: []string{"65 well pi-2"}},
-		{name: "gone, then renamed or forgotten", board: seen{0: "gone", 70: "unlisted"},
-			want: []string{"60 gone pi-2", "130 well pi-2"}},
-		{name: "unlisted for a moment", board: seen{0: "gone", 70: "unlisted", 80: "gone"}, want: []string{"60 gone pi-2"}},
-		{name: "renamed while well", board: seen{0: "well", 10: "unlisted"}},
-		{name: "not heard of since the start", before: []string{"gone"}, board: seen{0: "unlisted"}},
 		{name: "well before the start and after", before: []string{"gone", "well"}, board: seen{0: "gone", 5: "well"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -114,7 +109,7 @@ func TestOnlyWhatLastsIsToldOfTheFleet(t *testing.T) {
 			for second := range 200 {
 				board, writes = cmp.Or(tt.board[second], board), cmp.Or(tt.writes[second], writes)
 				var now []control.Event
-				if board != "" && board != "unlisted" {
+				if board != "" {
 					now = append(now, control.Event{Kind: board, Name: "pi-2"})
 				}
 				if writes != "" {
