@@ -140,7 +140,8 @@ func (h *proxyHost) mustServeNobody(do func()) {
 		})
 	}
 	do()
-	const read = `eval "$(agent proxy web --env sh)"; etcdctl get key --consistency s --command-timeout 2s`
+	const read = `vars=$(agent proxy web --env sh) && eval "$vars" &&
+		etcdctl get key --consistency s --command-timeout 2s`
 	if out, stderr, _ := h.Exec(ctx, "sh", "-c", laptopEnv+read); !strings.Contains(stderr, "deadline exceeded") {
 		h.f.T.Errorf("etcdctl was not turned away: %s%s", out, stderr)
 	}
