@@ -104,17 +104,21 @@ func TestLaptop(t *testing.T) {
 	l.WriteFile("/tmp/lab.yaml", []byte(f.Must(c.Leader, "cat", "/tmp/next.yaml")), 0o600)
 	l.says("agent etcdctl "+at+" get greeting", 0, "hello")
 
-	l.StartCommand("sh", "-c", laptopEnv+"exec agent events -f --profile lab.yaml --board "+c.Followers[0].Address()+
-		" >events 2>&1")
-	l.says("cat events", 0, "started")
+	l.StartCommand("sh", "-c", laptopEnv+"agent events -f --profile lab.yaml --board "+c.Followers[0].Address()+
+		" >outage 2>&1 & echo $! >pid; wait")
+	l.says("cat outage", 0, "started")
+	l.says("kill -STOP $(cat pid) && echo asleep", 0, "asleep") // the outage precedes the change of boards
 	boards.Vanish(c.Followers...)
 	l.says("agent status -o json "+at, 0, `"quorum": false`)
 	l.says("agent doctor "+at, 1, "BROKEN", "answered")
 	l.says("agent etcdctl "+at+" get greeting --consistency=s", 0, "hello")
 	l.says("agent etcdctl "+at+" snapshot save last.db", 0, "saved")
 	l.says("agent snapshot save - "+at+" >s.db", 1, "has no quorum", "agent etcdctl snapshot save FILE")
-	// Another board has taken over, and shows only its new events.
-	l.says(`sed '1,/asking/d' events >news; cat news; test -s news && ! grep 'agent .* started' news`, 0, " ")
+	for _, b := range []*boards.Board{c.Leader, standby} {
+		laptop{b, f}.says("agent events -o json", 0, `"name": "no"`)
+	}
+	// Another board takes over, and shows what has happened since the last answer, but not its whole past.
+	l.says(`kill -CONT $(cat pid); sed '1,/asking/d' outage | tee news; ! grep 'agent .* started' news`, 0, "quorum")
 }
 
 func TestLaptop_WithoutTLS(t *testing.T) {

@@ -115,8 +115,10 @@ func (a *app) followEvents(cmd *cobra.Command, last uint64, show func(control.Ev
 	// Each board numbers its own events, and over the network another one may take over.
 	board := a.laptop.source()
 	shown := map[string]uint64{board: last}
+	heard := time.Now()
 	for range poll.Every(ctx, time.Second) {
 		last, followed := shown[board]
+		asked := time.Now()
 		events, err := a.client().Events(ctx, last)
 		switch {
 		case err != nil && !errors.Is(err, control.ErrNoAgent) && ctx.Err() == nil:
@@ -124,15 +126,26 @@ func (a *app) followEvents(cmd *cobra.Command, last uint64, show func(control.Ev
 		case err != nil:
 		case a.laptop.source() != board:
 			board = a.laptop.source()
-		case !followed: // its past is no news
-			shown[board], _ = showAll(events, 0, func(control.Event) error { return nil })
+		case !followed: // its events since the other's last answer may tell of the outage; earlier ones are no news
+			shown[board] = lastBefore(events, a.laptop.fleet.Clock().Add(-time.Since(heard)))
 		default:
+			heard = asked
 			if shown[board], err = showAll(events, last, show); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// lastBefore returns the number of the last event before t, or 0. Those of earlier runs may have any time.
+func lastBefore(events []control.Event, t time.Time) uint64 {
+	for _, e := range slices.Backward(events) {
+		if e.At.Before(t) {
+			return e.Number
+		}
+	}
+	return 0
 }
 
 func showAll(events []control.Event, last uint64, show func(control.Event) error) (uint64, error) {

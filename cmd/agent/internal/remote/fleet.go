@@ -42,6 +42,7 @@ type Fleet struct {
 	home    string // the ID of the board to ask whenever it can be reached; "": not known yet
 	current contact
 	located time.Time
+	clock   time.Time // the board's, at its last answer
 }
 
 // Open returns a fleet without connecting to it.
@@ -74,6 +75,7 @@ func (f *Fleet) RoundTrip(req *http.Request) (*http.Response, error) {
 		}
 		resp, err := f.request(req.Context(), f.current.at, f.current.board().ID, req)
 		if err == nil {
+			f.clock, _ = http.ParseTime(resp.Header.Get("Date"))
 			return resp, nil
 		}
 		if again {
@@ -95,6 +97,13 @@ func (f *Fleet) Board() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.current.board().ID
+}
+
+// Clock returns the time of the last answer by that board's clock, rounded down to a second; zero: unknown.
+func (f *Fleet) Clock() time.Time {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.clock
 }
 
 // locate chooses the board to ask.
