@@ -56,6 +56,7 @@ func (a *app) startOrder(ctx context.Context, file string, o applyOptions) error
 	if err != nil {
 		return exit.New(exit.Refused, err, copyAgain)
 	}
+	orders.AwaitPrevious(ctx, a.client().Rollout)
 	key, err := a.client().CheckOrder(ctx, bundle.Envelope)
 	if err != nil {
 		return refusedRollout(err)

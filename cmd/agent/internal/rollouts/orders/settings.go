@@ -28,6 +28,7 @@ type Fleet struct {
 
 // ReadFleet refuses a fleet that cannot take new settings now.
 func ReadFleet(ctx context.Context, agent *control.Client) (f Fleet, err error) {
+	AwaitPrevious(ctx, agent.Rollout)
 	if f.Editions, err = agent.Editions(ctx); err != nil {
 		return f, err
 	}
