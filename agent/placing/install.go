@@ -30,9 +30,6 @@ func (e *ForeignFleetError) Error() string {
 // ProfilePath returns the path of a board's installed profile.
 func ProfilePath(configDir string) string { return filepath.Join(configDir, "profile.yaml") }
 
-// ProfileID returns a digest that differs between profiles with different settings. It does not reveal the secret.
-func ProfileID(p *profiles.Profile) string { return digest(p.Canonical().YAML(true))[:16] }
-
 // FromFile validates the profile in file and installs it in configDir. changed is false if the installed profile
 // had the same settings, in whatever spelling. The error is profiles.Problems for an invalid profile, and
 // *ForeignFleetError if the board belongs to another fleet; in both cases nothing was changed.
