@@ -154,7 +154,8 @@ func absent(f fleet, known causes) (all causes) {
 			c.Check = "address/shared"
 			c.Text = fmt.Sprintf("%s does not answer, and %s has the same address, %s", names[0], taker.Name,
 				taker.Address)
-			c.Help = []string{"give each board an address of its own; if " + names[0] + " is off, switch it on"}
+			c.Help = []string{"give each board an address of its own; if " + names[0] + " is off, switch it on",
+				"if it is one board that was just re-flashed, ask again in a minute"}
 		}
 		all = append(all, c)
 	}

@@ -291,7 +291,8 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.stop(control.Passed, 2)
 			w.Listed[4].Address = "10.0.0.2"
 			w.warn("address/shared", "two boards have one address", 1, 5)
-		}, []string{"broken address/shared [pi-5 pi-2] pi-2 does not answer, and pi-5 has the same address, 10.0.0.2"}, ""},
+		}, []string{"broken address/shared [pi-5 pi-2] pi-2 does not answer, and pi-5 has the same address, 10.0.0.2"},
+			"if it is one board that was just re-flashed, ask again in a minute"},
 		{"a standby at the address of a board that is gone", func(w *world) {
 			w.stop(control.Passed, 4)
 			w.Listed[3].Alive, w.Listed[4].Address = false, "10.0.0.4"
