@@ -108,7 +108,7 @@ func profileMarkdown() string {
 		p.line("### `%s`\n", fullName(k))
 		p.paragraph(k.Help)
 		// The quotes stay: YAML needs them.
-		accepted := regexp.MustCompile(`"[^"]*"|\S*\*`).ReplaceAllString(acceptedValues(k), "`$0`")
+		accepted := regexp.MustCompile(`\{\w+: [^}]*\}|"[^"]*"|\S*\*`).ReplaceAllString(acceptedValues(k), "`$0`")
 		p.paragraph("Accepted: " + accepted + ". " + defaultSentence(k))
 	}
 	return p.text()
