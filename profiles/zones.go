@@ -3,9 +3,10 @@ package profiles
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"gopkg.in/yaml.v3"
 
@@ -35,12 +36,12 @@ func (d *decoder) zones(line int, v *yaml.Node) {
 		d.reject(line, "zones", "is "+kindOf(v)+", not a section", acceptedZones)
 		return
 	}
-	valid, p := regexp.MustCompile(`^[\pL\pN][\pL\pN_-]{0,31}$`), d.profile
+	p := d.profile
 	for i := 0; i+1 < len(v.Content); i += 2 {
 		name := v.Content[i]
 		z, path := Zone{Name: strings.ToLower(name.Value)}, join("zones", name.Value)
 		switch {
-		case !valid.MatchString(z.Name):
+		case !isZoneName(z.Name):
 			d.reject(name.Line, "zones", shown(name.Value)+" is not the name of a zone", acceptedZones)
 		case slices.ContainsFunc(p.Zones, func(o Zone) bool { return o.Name == z.Name }):
 			d.reject(name.Line, path, "is set twice", "each zone once")
@@ -60,6 +61,16 @@ func (d *decoder) zones(line int, v *yaml.Node) {
 		p.Zones = append(p.Zones, z)
 	}
 	slices.SortFunc(p.Zones, func(a, b Zone) int { return strings.Compare(a.Name, b.Name) })
+}
+
+// isZoneName uses no regular expression, because compiling Unicode classes takes longer than reading a whole profile.
+func isZoneName(name string) bool {
+	for i, r := range name {
+		if !unicode.IsLetter(r) && !unicode.IsNumber(r) && (i == 0 || r != '-' && r != '_') {
+			return false
+		}
+	}
+	return name != "" && utf8.RuneCountInString(name) <= 32
 }
 
 // yamlZones takes one line, so that an edition replaces all zones at once.
