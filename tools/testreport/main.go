@@ -57,7 +57,9 @@ func run(file string, command []string, stdout, stderr io.Writer) error {
 }
 
 func goTest(command []string, results, stdout, stderr io.Writer) error {
-	cmd := exec.Command(command[0], slices.Insert(slices.Clone(command[1:]), 1, "-json")...)
+	// -json is verbose by itself, and with -v it would not report the start of a benchmark.
+	args := slices.DeleteFunc(slices.Clone(command[1:]), func(arg string) bool { return arg == "-v" })
+	cmd := exec.Command(command[0], slices.Insert(args, 1, "-json")...)
 	cmd.Stderr = stderr
 	events, err := cmd.StdoutPipe()
 	if err != nil {

@@ -27,6 +27,7 @@ func TestRun(t *testing.T) {
 			body: `t.Run("a", func(t *testing.T) {}); t.Run("b", func(t *testing.T) { t.Skip() })`},
 		{name: "no test matches", flag: "-run=Other", fails: true},
 		{name: "a benchmark", flag: "-run=Other -benchtime=1x -bench Runs", want: []string{"ns/op"}},
+		{name: "a verbose benchmark", flag: "-v -run=Other -benchtime=1x -bench Runs", want: []string{"ns/op"}},
 		{name: "a benchmark is skipped", flag: "-run=Other -bench Skips", fails: true, want: []string{"no root"}},
 		{name: "a failure prints its own output", fails: true,
 			body: `t.Run("good", func(t *testing.T) { t.Log("chatter") })
