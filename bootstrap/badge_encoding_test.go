@@ -187,6 +187,17 @@ func TestNameplateDisplacesNothing(t *testing.T) {
 	}
 }
 
+func TestDiagnosesCostNoBoardItsBadge(t *testing.T) {
+	p := fullBadge()
+	p.Downgrading, p.Shortage = true, "inodes"
+	for most := range room {
+		_, without := EncodeBadge(fullBadge(), most)
+		if _, err := EncodeBadge(p, most); err != nil && without == nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 func TestBadgeThatIsTooLong(t *testing.T) {
 	p := fullBadge()
 	p.PeerURL = strings.Repeat("x", 500)
