@@ -280,7 +280,7 @@ bench-kubernetes: ## how long a real kube-apiserver stalls when the leader loses
 	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Kubernetes -benchtime 1x ./integration/bench
 
 bench-throughput: ## lists, gets and puts on a saturated member with 1 GiB and 20,000 keys, next to plain etcd; MUSTER_AGENT=FILE for another build (root)
-	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Throughput -benchtime 1x ./integration/bench
+	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench '^BenchmarkThroughput' -benchtime 1x ./integration/bench
 
 bench-proxy: ## agent proxy: the stall at a failover, next to plain etcd, and saturated throughput, next to a direct connection (root)
 	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Proxy -benchtime 1x ./integration/bench
