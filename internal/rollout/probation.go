@@ -79,7 +79,8 @@ type Sight struct {
 type Watch struct {
 	Probation
 	at           time.Time
-	last         Sight // the last one with an answer
+	last         Sight  // the last one with an answer
+	run          string // of the agent that answered last; unlike last, it outlives an excused silence
 	silent, sick time.Duration
 }
 
@@ -100,7 +101,7 @@ func (w Watch) See(now time.Time, s Sight) (next Watch, why string) {
 	case r.Run == "":
 		return w.silence(step, s)
 	case r.Version != w.Change.To: // the old agent waits for its restart
-		w.last, w.silent = s, 0
+		w.last, w.run, w.silent = s, r.Run, 0
 		return w, ""
 	case r.Vitals.Converted:
 		w.Left = 0
@@ -110,7 +111,7 @@ func (w Watch) See(now time.Time, s Sight) (next Watch, why string) {
 	if !w.Knows(r) {
 		w.last = s
 	}
-	w.last.Reply, w.Board, w.silent = r, r.Vitals.Board, 0
+	w.last.Reply, w.run, w.Board, w.silent = r, r.Run, r.Vitals.Board, 0
 	if w.sick += step; r.Vitals.Healthy || r.Vitals.Recall == "" {
 		w.sick = 0
 	}
@@ -143,12 +144,15 @@ func (w Watch) silence(step time.Duration, s Sight) (Watch, string) {
 func (w Watch) crashesUntil(s Sight) int {
 	before, now := w.last.Reply, s.Reply
 	switch {
-	case before.Version != w.Change.To || before.Vitals.Excused || now.Vitals.Excused || s.Excused:
+	case before.Vitals.Excused || now.Vitals.Excused || s.Excused:
 		return 0
 	case w.Knows(now):
 		return max(now.Vitals.Crashes-before.Vitals.Crashes, 0)
-	case s.Restarts > w.last.Restarts && s.Announced.Equal(w.last.Announced):
-		return 1 // `systemctl restart` resets the count, and the agent announces a restart of its own
+	case w.run == "" || w.run == now.Run:
+		return 0 // the crashes under this agent may have been counted or excused
+	case before.Version == w.Change.To && s.Restarts > w.last.Restarts && s.Announced.Equal(w.last.Announced):
+		// The agent crashed too: `systemctl restart` resets the count, and the agent announces a restart of its own.
+		return now.Vitals.Crashes + 1
 	}
-	return 0
+	return now.Vitals.Crashes
 }

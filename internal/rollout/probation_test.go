@@ -74,6 +74,32 @@ func TestWatch(t *testing.T) {
 	}
 }
 
+// etcd can crash between the start of an agent and its first answer.
+func TestCrashesBeforeTheFirstAnswer(t *testing.T) {
+	well, stopped := answer("a", 0, Vitals{}), Sight{Excused: true}
+	old, next := Sight{Reply: Reply{Version: "1", Run: "a"}}, answer("b", 0, Vitals{Crashes: 1})
+	for name, c := range map[string]struct {
+		sights []Sight
+		want   int
+	}{
+		"after a restart":                {[]Sight{well, next, next}, 1},
+		"after a crash of the agent":     {[]Sight{well, answer("b", 1, Vitals{Crashes: 1})}, 2},
+		"after the upgrade":              {[]Sight{old, next}, 1},
+		"after a stop":                   {[]Sight{well, stopped, next}, 1},
+		"the same agent after a silence": {[]Sight{well, next, stopped, next}, 1},
+		"with new settings":              {[]Sight{well, answer("b", 0, Vitals{Crashes: 1, Excused: true}), next}, 0},
+		"perhaps counted before":         {[]Sight{next}, 0},
+	} {
+		w := Watch{Probation: Probation{Change: upgrade, Left: time.Hour}}
+		for _, s := range c.sights {
+			w, _ = w.See(t0, s)
+		}
+		if w.Crashes != c.want {
+			t.Errorf("%s: %d crashes, want %d", name, w.Crashes, c.want)
+		}
+	}
+}
+
 func TestAStallOfRootIsNoSilence(t *testing.T) {
 	w, _ := Watch{Probation: Probation{Change: upgrade, Left: time.Hour}}.See(t0, Sight{})
 	if _, why := w.See(t0.Add(10*time.Minute), Sight{}); why != "" {
