@@ -2,19 +2,21 @@ package containers
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"muster/bootstrap/etcd"
 	"muster/integration/outside"
 )
 
 // TestSwitchAllOff follows the manual while a client writes. The baseline is agents that are not told of the power-off.
 func TestSwitchAllOff(t *testing.T) {
 	if os.Getenv("MUSTER_LONG") == "" {
-		t.Skip("it takes a minute; set MUSTER_LONG=1")
+		t.Skip("it takes minutes; set MUSTER_LONG=1")
 	}
 	t.Parallel()
 	f := New(t, 4, installed(t, suite))
@@ -29,6 +31,7 @@ func TestSwitchAllOff(t *testing.T) {
 	}
 	timeout := regexp.MustCompile(`.*(other voters timed out|timed out\. (Killing|Terminating)|stop etcd: killed|Failed with result).*`)
 	for _, how := range []string{"at once", "in turn", "baseline"} {
+		awaitNoRestartLock(t, all[0])
 		w := f.write(all...)
 		for _, b := range all {
 			must(t, b, "agent", "etcdctl", "put", how, b.Hostname())
@@ -67,4 +70,17 @@ func TestSwitchAllOff(t *testing.T) {
 		}
 		cancel()
 	}
+}
+
+// awaitNoRestartLock waits until the lock of the last power-off is gone. If the quorum ended between the grants of its
+// two leases, the lock has no holder to release it, and must expire.
+func awaitNoRestartLock(t *testing.T, b *Board) {
+	t.Helper()
+	outside.Eventually(t, "the restart lock is free", etcd.RestartLockTTL+limit, func(ctx context.Context) error {
+		out, err := try(ctx, b, "agent", "etcdctl", "lease", "timetolive", "6d75737465720001")
+		if err == nil && !strings.Contains(out, "already expired") {
+			return fmt.Errorf("etcdctl says %q", out)
+		}
+		return err
+	})
 }
