@@ -6,7 +6,12 @@ set -eu
 echo "muster ($1) stable; urgency=medium"
 echo
 awk '
-function flush(    n, words, i, line) {
+function flush(    n, words, i, line, link) {
+	# The package lacks the pages that links lead to.
+	while (match(item, /\[[^]]*\]\([^)]*\)/)) {
+		link = substr(item, RSTART, RLENGTH)
+		item = substr(item, 1, RSTART - 1) substr(link, 2, index(link, "]") - 2) substr(item, RSTART + RLENGTH)
+	}
 	n = split(item, words, " ")
 	line = bullet words[1]
 	for (i = 2; i <= n; i++) {

@@ -6,11 +6,12 @@ import (
 	"testing"
 )
 
-func TestChangelogKeepsWrappedItems(t *testing.T) {
+func TestChangelogKeepsTheTextOfItems(t *testing.T) {
 	need(t, "awk")
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "changelog.sh"), read(t, "changelog.sh"), 0o644)
-	write(t, filepath.Join(dir, "CHANGELOG.md"), "# Changelog\n\n## 2\n\nProse.\n\n- An item\n  on two lines.\n\n"+
+	write(t, filepath.Join(dir, "CHANGELOG.md"), "# Changelog\n\n## 2\n\nProse.\n\n"+
+		"- An [item\n  on](a.md#b) two [lines](c.md).\n\n"+
 		"### Upgrading\n\n- "+strings.Repeat("word ", 15)+"\n\n## 1\n\n- Older.\n", 0o644)
 	got := run(t, []string{"SOURCE_DATE_EPOCH=" + testEpoch, "LC_ALL=C"},
 		"sh", "-c", `cd "$0" && sh changelog.sh 2 M`, dir)
