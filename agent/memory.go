@@ -33,7 +33,8 @@ func lower(a, b uint64) int64 {
 //
 // The agent needs a few MB, or tens of MB under a flood of hostile datagrams, and gets an eighth, between 32 and 128
 // MiB. The child gets a quarter, and at least the 128 MiB that a full history of small keys needs, up to half of the
-// total. Too low a limit is worse than none, because the garbage collector would run constantly.
+// total. Too low a limit is worse than none, because the garbage collector would run constantly. For that
+// reason the child raises its limit to make room for responses; stock etcd keeps this one after `agent eject`.
 func memoryShares(total int64) (agent, child int64) {
 	if total <= 0 {
 		return 0, 0

@@ -39,9 +39,9 @@ func (m *Machine) checkMemory() {
 	if len(rows) != 2 || sum > total/2 {
 		m.t.Errorf("agent and etcd take %d KiB of %d: %q", sum, total, rows)
 	}
-	// memoryShares in agent/memory.go: a quarter of the board's memory, but no less than 128 MiB.
-	if limit := m.metric("go_gc_gomemlimit_bytes"); limit != max(128<<20, float64(total<<10/4)) {
-		m.t.Errorf("etcd's runtime was given a limit of %v bytes", limit)
+	// See tuneProcess in bootstrap/etcd.
+	if limit, want := m.metric("go_gc_gomemlimit_bytes"), float64(int64(total)<<10*7/10); limit != want {
+		m.t.Errorf("etcd's runtime was given a limit of %.0f bytes, want %.0f", limit, want)
 	}
 	m.t.Logf("memory: %d KiB in all; resident %q", total, rows)
 }
