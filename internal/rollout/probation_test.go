@@ -85,6 +85,7 @@ func TestCrashesBeforeTheFirstAnswer(t *testing.T) {
 		"after a restart":                {[]Sight{well, next, next}, 1},
 		"after a crash of the agent":     {[]Sight{well, answer("b", 1, Vitals{Crashes: 1})}, 2},
 		"after the upgrade":              {[]Sight{old, next}, 1},
+		"after a crash of the old agent": {[]Sight{old, answer("b", 1, Vitals{Crashes: 1})}, 1},
 		"after a stop":                   {[]Sight{well, stopped, next}, 1},
 		"the same agent after a silence": {[]Sight{well, next, stopped, next}, 1},
 		"with new settings":              {[]Sight{well, answer("b", 0, Vitals{Crashes: 1, Excused: true}), next}, 0},
