@@ -115,10 +115,13 @@ const (
 	voterBugVersion  = "3.voter"  // dies once it has a seat
 	lateBugVersion   = "3.late"   // dies 60 s after its start
 	cueBugVersion    = "3.cue"    // dies once /run/cue exists
-	releasedVersion  = "0.1.0"    // the last release, built from the history
+
+	// These are built from the history.
+	releasedVersion = "0.2.0" // the last release
+	gateOnlyVersion = "0.1.0" // has a health gate, and no probation
 )
 
-const lastRelease = "263c44d"
+const lastRelease = "46ae6d4"
 
 // withBug is a script for repack: a unit stands in for a bug. Once the shell condition holds, the agent dies, and this
 // version never starts again on that board.
@@ -170,6 +173,7 @@ var furtherScripts = map[string]string{
 	lateBugVersion:   withBug(`sleep 60`),
 	cueBugVersion:    withBug(`test -e /run/cue`),
 	releasedVersion:  fromHistory(lastRelease),
+	gateOnlyVersion:  fromHistory("263c44d"),
 }
 
 // furtherBuilds holds a sync.OnceValue for each further version that a test has asked for.

@@ -104,10 +104,10 @@ func TestRolloutDiesLate(t *testing.T) {
 	t.Logf("%d boards have installed the package", offerBug(t, 1, "20s", lateBugVersion, allGoBack))
 }
 
-// The guard of the last release knows no probation, and its agent takes no report of a late failure.
-func TestRolloutFromTheLastRelease(t *testing.T) {
+// The guard of 0.1.0 knows no probation, and its agent takes no report of a late failure.
+func TestRolloutFromBeforeProbation(t *testing.T) {
 	o := newOwner(t)
-	f := gatedFleet(t, 1, "rollout: {healthy_for: 1s}\n"+o.keys, releasedVersion)
+	f := gatedFleet(t, 1, "rollout: {healthy_for: 1s}\n"+o.keys, gateOnlyVersion)
 	all := f.Boards()
 	order := func(version, from string) {
 		o.sign(all[0], "--new", furtherDeb(t, version), "--from", furtherDeb(t, from))
@@ -118,23 +118,23 @@ func TestRolloutFromTheLastRelease(t *testing.T) {
 	}
 	furtherDeb(t, cueBugVersion)
 	w := f.write(all...)
-	order(secondVersion, releasedVersion)
-	order(releasedVersion, secondVersion)
+	order(secondVersion, gateOnlyVersion)
+	order(gateOnlyVersion, secondVersion)
 	awaitNoProbation(t, all...)
 	w.stopWithoutGap()
 
 	t.Log("the standby dies, and the voters follow it back")
-	order(cueBugVersion, releasedVersion)
+	order(cueBugVersion, gateOnlyVersion)
 	w, standby := f.write(all...), boardsInRole(t, all, "standby")[0]
 	must(t, standby, "touch", "/run/cue")
-	awaitTakenBack(t, all, cueBugVersion, releasedVersion)
+	awaitTakenBack(t, all, cueBugVersion, gateOnlyVersion)
 	w.stopWithoutGap()
 
 	t.Log("all boards die at once, after a power cut")
 	must(t, standby, "rm", "/run/cue", "/var/lib/bug-"+cueBugVersion)
 	must(t, all[0], "agent", "rollout", "resume")
 	awaitRolloutText(t, all, nothingRolls)
-	order(cueBugVersion, releasedVersion)
+	order(cueBugVersion, gateOnlyVersion)
 	for _, b := range all {
 		b.PowerCut()
 	}
@@ -144,7 +144,7 @@ func TestRolloutFromTheLastRelease(t *testing.T) {
 	for _, b := range all {
 		must(t, b, "touch", "/run/cue")
 	}
-	awaitTakenBack(t, all, cueBugVersion, releasedVersion)
+	awaitTakenBack(t, all, cueBugVersion, gateOnlyVersion)
 	w.stopWithin(allGoBack)
 }
 
