@@ -220,12 +220,18 @@ func TestRolloutSignedNeedsTheOwnersKey(t *testing.T) {
 	f := signedFleet(t, o, 4)
 	all := f.Boards()
 	stolen, voters := boardsInRole(t, all, "standby")[0], boardsInRole(t, all, "voter")
+	// All boards share one disk, so these copies would stall the writer.
+	other.signUpgrade(stolen, secondVersion)
+	other.run("tar -xf x.rollout")
+	voters[0].CopyFile(orderFile, filepath.Join(other.dir, "x.rollout"), 0o600)
+	for _, b := range []*Board{stolen, voters[0]} {
+		must(t, b, "sh", "-ec", "cd /root; tar -xf x.rollout; sync -f .")
+	}
 	w := f.write(voters...)
 	profile := strings.Replace(must(t, stolen, "cat", placeProfile)+"\n", o.keys, other.keys, 1)
 	stolen.WriteFile("/root/lab.yaml", []byte(profile), 0o600)
 	must(t, stolen, "agent", "join", "--profile", "/root/lab.yaml")
 	awaitPlaces(t, "with its own key", 3, all...)
-	other.signUpgrade(stolen, secondVersion)
 	eventually(t, "the command refuses", func(ctx context.Context) error {
 		_, errs, code := stolen.Exec(ctx, "agent", "rollout", "start", orderFile, "--yes")
 		if code != 5 || !strings.Contains(errs, "the key that signed the order is not in `owner_keys`") {
@@ -234,17 +240,16 @@ func TestRolloutSignedNeedsTheOwnersKey(t *testing.T) {
 		return nil
 	})
 
-	other.run("tar -xf x.rollout")
 	envelope, _ := json.Marshal(map[string]string{"text": other.read("order.json"),
 		"signature": other.read("order.json.minisig")})
 	// place leaves the packages and a file where the agent would.
 	place := func(b *Board, text, path string) {
-		b.CopyFile(orderFile, filepath.Join(other.dir, "x.rollout"), 0o600)
 		b.WriteFile("/root/text", []byte(text), 0o600)
-		must(t, b, "sh", "-ec", `cd /root; tar -xf x.rollout; own="-o _muster -g _muster"
+		must(t, b, "sh", "-ec", `cd /root; own="-o _muster -g _muster"
 			install $own -d /var/lib/muster/packages
 			for deb in muster_*.deb; do
-				install $own $deb /var/lib/muster/packages/$(sha256sum <$deb | cut -c-64).deb
+				chown _muster: $deb
+				mv $deb /var/lib/muster/packages/$(sha256sum <$deb | cut -c-64).deb
 			done
 			install $own text "$1"`, "sh", path)
 	}
