@@ -53,9 +53,10 @@ type Gossip struct {
 	changed chan struct{}
 	spread  chan struct{} // wakes the spreader
 
-	mu     sync.Mutex
-	badge  Badge
-	shared []byte
+	mu       sync.Mutex
+	badge    Badge
+	badgeSet time.Time
+	shared   []byte
 
 	closing sync.Once
 	closed  error
@@ -178,7 +179,7 @@ func (g *Gossip) SetBadge(b Badge) {
 	case b.Board != g.config.Badge.Board:
 		g.log.Error().Str("badge_of", b.Board).Msg("another board's badge is not spread; the one before stays")
 	default:
-		g.badge = b
+		g.badge, g.badgeSet = b, time.Now()
 		poke(g.spread)
 	}
 }
@@ -207,16 +208,19 @@ func (g *Gossip) Sightings() []Sighting { return g.beacons.list() }
 // Rejected gives the senders that were refused since the start, the latest 64.
 func (g *Gossip) Rejected() []Rejection { return g.rejections.list() }
 
-// Close says good-bye (at most a second, and not at all if ctx has ended or the address is gone), stops
-// everything and waits for it.
+// Close spreads the last badge and says good-bye (at most a second for both, and not at all if ctx has ended or the
+// address is gone), stops everything and waits for it.
 func (g *Gossip) Close(ctx context.Context) error {
 	g.closing.Do(func() {
-		g.background.end()
-		wait := min(2*oneRound*g.config.slower(), leaveTimeout)
+		limit := leaveTimeout
 		if deadline, ok := ctx.Deadline(); ok {
-			wait = min(wait, time.Until(deadline))
+			limit = min(limit, time.Until(deadline))
 		}
+		wait := min(2*oneRound*g.config.slower(), limit)
 		if ctx.Err() == nil && wait > 0 && canSendFrom(g.config.Address) {
+			// In memberlist's queue the good-bye replaces the badge, which may say that this board powers off.
+			sleep(ctx, min(wait-g.badgeAge(), limit-wait))
+			g.background.end()
 			if err := g.list.Leave(wait); err != nil {
 				g.log.Debug().Err(err).Msg("left gossip before the last repetition of the good-bye")
 			}
@@ -224,6 +228,12 @@ func (g *Gossip) Close(ctx context.Context) error {
 		g.halt()
 	})
 	return g.closed
+}
+
+func (g *Gossip) badgeAge() time.Duration {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return time.Since(g.badgeSet)
 }
 
 // halt stops without a word, as a power cut does.

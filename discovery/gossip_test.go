@@ -138,6 +138,22 @@ func TestCloseSaysGoodBye(t *testing.T) {
 	eventually(t, waitLimit, "b sees a again", sees(again, 1))
 }
 
+func TestLastBadgeArrivesBeforeTheGoodBye(t *testing.T) {
+	a := start(t, config(t, 1))
+	b := start(t, config(t, 2, a.config.Address))
+	eventually(t, waitLimit, "a sees b", sees(a, 2))
+	eventually(t, waitLimit, "b sees a", sees(b, 1))
+	last := worn(b.config.Badge, `"po":true`)
+	b.SetBadge(last)
+	if err := b.Close(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, waitLimit, "a sees b gone", func() bool { return !peer(t, a, 2).Alive })
+	if got := peer(t, a, 2).Badge; got != last {
+		t.Errorf("a keeps the badge %s, want %s", got.Text(), last.Text())
+	}
+}
+
 func TestMessages(t *testing.T) {
 	a := start(t, config(t, 1))
 	b := start(t, config(t, 2, a.config.Address))
