@@ -65,7 +65,7 @@ func planned(s State) Action {
 	}
 	if len(a.WaitsFor) == 0 {
 		a.Hint = "the founders are on, but their cluster has not answered yet"
-		if gone := wipedVoters(s); quorumGone(planMembers(s.Plan), len(gone)) {
+		if gone := wipedVoters(s); quorumGone(planMembers(s.Plan), len(gone)) && !seesLaterMember(s) {
 			a.Hint = quorumGoneHint(gone)
 		}
 	} else if remedy := snapshotRemedy(s); remedy != "" {

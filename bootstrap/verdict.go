@@ -108,6 +108,11 @@ func Assess(s State, call RollCall) Assessment {
 	if m.Voters == 0 || !c.led && (beingFounded(s) || s.Warns("access") || outOfFleet(s)) {
 		return a
 	}
+	if !current && len(m.Wiped) > 0 && seesLaterMember(s) {
+		// The founders without data may have been replaced, so the margin is unknown.
+		a.Outage = outageOf(s, Margin{}, c)
+		return a
+	}
 	m.Spare -= m.Voters/2 + 1
 	if c.led && m.Spare+len(m.Unsure) < 0 {
 		m.Spare = 0 // a leader has a quorum, whomever this board fails to reach
@@ -148,6 +153,17 @@ func (s State) fellow(p Peer) bool { return p.runs() && p.Cluster == ownCluster(
 // seesMember reports whether a member runs on this board or on a peer.
 func seesMember(s State) bool {
 	return s.Etcd.Proc == ProcRunning || slices.ContainsFunc(s.Peers, s.fellow)
+}
+
+// seesLaterMember reports whether a peer holds a member of this cluster that joined after the founding.
+func seesLaterMember(s State) bool {
+	if s.Plan == nil {
+		return false
+	}
+	founders := planMembers(s.Plan)
+	return slices.ContainsFunc(s.Peers, func(p Peer) bool {
+		return p.Member != "" && p.Cluster == ownCluster(s) && listed(founders, p.Member) == nil
+	})
 }
 
 // rollOf returns the best member list at hand. It is not current if it comes from the founding plan, since seats may
