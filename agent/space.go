@@ -153,7 +153,7 @@ func survey(ctx context.Context, t monitor.Target, read monitor.Reading, voters 
 			d, alarmed := s.Database()
 			d.Quota = cmp.Or(d.Quota, read.Local.Quota)
 			if v.Databases[i] = d; member == read.Local.MemberID {
-				v.Alarmed = alarmed
+				v.Alarmed, v.Term = alarmed, s.Term
 			}
 		})
 	}

@@ -105,6 +105,8 @@ type Upkeep struct {
 	Filled bool `json:"Filled"`
 	// On the leader: since when it has tried to hand over before its own defragmentation.
 	HandOver time.Time `json:"HandOver,omitzero"`
+	// When the local member last lost its leadership. Another agent may have made room since.
+	Deposed time.Time `json:"Deposed,omitzero"`
 }
 
 // Waypoint is a revision, with the time and the value of Upkeep.Grown at which it was current.
@@ -124,6 +126,12 @@ func (s State) watchSpace(prev State) State {
 	delay, rest := restartPeriods(s)
 	u.Loose = since(u.Loose, s.Now, worthRestart(s, rest))
 	u.Due = since(u.Due, s.Now, lasts(u.Loose, s.Now, delay) && !tooFewVotersLeft(s))
+	if prev.Etcd.Leader && !s.Etcd.Leader {
+		u.Deposed = s.Now
+	}
+	if s.Chores.Survey.AsOf.Before(u.Deposed) {
+		s.Chores.Survey = Survey{}
+	}
 	u.Unsurveyed = unsurveyed(s)
 	u.Filled = s.Etcd.Leader && s.Etcd.Alarms&AlarmSpace != 0 && (u.Filled || liveDataFills(s))
 	if !s.Etcd.Leader || !s.Space.reaches(tightPercent) {

@@ -17,9 +17,10 @@ const (
 
 // Survey is what the voters said about their databases when the leader's agent last asked.
 type Survey struct {
-	AsOf      time.Time  `json:"AsOf"`      // zero: none since the last chore
-	Databases []Database `json:"Databases"` // of the voters that answered
-	Alarmed   []string   `json:"Alarmed"`   // the members for which NOSPACE stands; never the fence
+	AsOf      time.Time  `json:"AsOf"`           // zero: none since the last chore
+	Databases []Database `json:"Databases"`      // of the voters that answered
+	Alarmed   []string   `json:"Alarmed"`        // the members for which NOSPACE stands; never the fence
+	Term      uint64     `json:"Term,omitempty"` // the local member's raft term; 0: it did not answer
 }
 
 // of returns a member's database, or the zero value if the member did not answer.
@@ -95,6 +96,8 @@ type Chores struct {
 	// When history was compacted under the present NOSPACE alarm; zero: not yet. Each member is defragmented once after
 	// that.
 	Round time.Time `json:"Round"`
+	// The latest raft term that a survey has shown.
+	Term uint64 `json:"Term,omitempty"`
 	// By member ID: its last defragmentation.
 	Defragmented map[string]Attempt `json:"Defragmented"`
 	// The last compaction or clearing of alarms.
@@ -162,10 +165,10 @@ func (c Chores) After(a Action, began, now time.Time, err error) Chores {
 // Surveyed returns the state after a survey.
 func (c Chores) Surveyed(v Survey) Chores {
 	interrupted := !c.Survey.AsOf.IsZero() && v.AsOf.Sub(c.Survey.AsOf) > maxListAge
-	if len(v.Alarmed) == 0 && len(v.Databases) > 0 || interrupted {
+	if len(v.Alarmed) == 0 && len(v.Databases) > 0 || interrupted || v.Term > c.Term {
 		// Somebody else has ended the alarm, or may have.
 		c.Round = time.Time{}
 	}
-	c.Survey = v
+	c.Survey, c.Term = v, max(c.Term, v.Term)
 	return c
 }

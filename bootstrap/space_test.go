@@ -328,9 +328,11 @@ func TestClaimReplacesTheLockUnderNoSpace(t *testing.T) {
 }
 
 func TestChoresBeginANewRoundForEachAlarm(t *testing.T) {
-	compacted := Chores{}.After(Action{Do: Compact, Row: SpaceFull, Revision: 7}, t0, t0, nil)
+	compacted := Chores{}.Surveyed(Survey{Term: 4}).After(Action{Do: Compact, Row: SpaceFull, Revision: 7}, t0, t0, nil)
 	alarmed := Survey{AsOf: t0, Databases: []Database{database("a", 100, 99)}, Alarmed: []string{"b"}}
-	later, over := alarmed, alarmed
+	alarmed.Term = 4
+	later, over, reelected, unknown := alarmed, alarmed, alarmed, alarmed
+	reelected.Term, unknown.Term = 6, 0
 	later.AsOf, over.Alarmed = t0.Add(time.Minute), nil
 	for name, c := range map[string]struct {
 		chores Chores
@@ -341,10 +343,25 @@ func TestChoresBeginANewRoundForEachAlarm(t *testing.T) {
 		"it was cleared":        {compacted.After(Action{Do: ClearSpace}, t0, t0, nil), false},
 		"the owner cleared it":  {compacted.Surveyed(over), false},
 		"another board has led": {compacted.Surveyed(alarmed).Surveyed(later), false},
+		"another led briefly":   {compacted.Surveyed(reelected), false},
+		"the term is unknown":   {compacted.Surveyed(unknown).Surveyed(alarmed), true},
 	} {
 		if c.chores.Round.IsZero() == c.goesOn {
 			t.Errorf("%s: %+v", name, c.chores)
 		}
+	}
+}
+
+func TestLeaderThatReturnsSurveysAgain(t *testing.T) {
+	leads := func(so bool) func(*State) { return func(s *State) { s.Etcd.Leader = so } }
+	s := noSpace().later(0, inRound("b", "c"), sized(99, 100, 20, 20))
+	if a := Decide(s); a.Do != Transfer {
+		t.Fatalf("at first: %+v", a)
+	}
+	chores := s.Chores
+	s = s.later(time.Second, leads(false)).later(time.Second, leads(true), func(s *State) { s.Chores = chores })
+	if a, due := Decide(s), SurveyDue(s, false); a.Do != Wait || len(due) != 3 {
+		t.Errorf("with the sizes from before the hand-over: %s, and a survey of %q", a.Do, due)
 	}
 }
 

@@ -149,6 +149,9 @@ func (a *agent) survey() {
 	for _, member := range voters {
 		if s := a.reach(member); s != nil {
 			v.Databases = append(v.Databases, st.database(s))
+			if member == a.state.Disk.Member {
+				v.Term = uint64(s.dir.term)
+			}
 		}
 	}
 	a.chores, a.surveyedAt = a.chores.Surveyed(v), a.state.Space.Database
