@@ -63,7 +63,7 @@ func (f Facts) hasPassed(p peer, c rollout.Change) bool {
 // candidates returns the IDs of the standbys that may take a change together now; none before all voters have passed.
 func (f Facts) candidates(c rollout.Change) (ids []string) {
 	if _, failed := f.Record.Journal.Failure(c); failed || bootstrap.Role(*f.State) != "standby" || f.full() ||
-		f.obstacle(c).Why != "" || c.Kind == rollout.Settings && c.ID != f.Record.Journal.Desired().Change().ID {
+		f.unrest(c).Why != "" || c.Kind == rollout.Settings && c.ID != f.Record.Journal.Desired().Change().ID {
 		return nil
 	}
 	for _, m := range f.State.Cluster.Members {

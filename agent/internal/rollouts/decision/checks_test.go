@@ -58,3 +58,23 @@ func TestChecks(t *testing.T) {
 		t.Errorf("an idle board asks %v", due)
 	}
 }
+
+// A board that has passed asks no URL, and must do its remaining work without an answer.
+func TestChecksHoldUpNoBoardThatHasPassed(t *testing.T) {
+	for name, answers := range map[string]map[string]Answer{
+		"never asked by this agent": nil,
+		"last asked in the gate":    {readiness: {At: t0.Add(-maxAnswerAge), Good: t0.Add(-maxAnswerAge)}},
+	} {
+		checks := func(c *scene) { c.CheckURLs, c.Answers = []string{readiness}, answers }
+		if d := Decide(given("v3", wants(edition), applied, checks)); d.Store == nil ||
+			d.Store.Journal.Newest().State != rollout.Done {
+			t.Errorf("%s: the leader leaves the edition open", name)
+		}
+		for _, change := range []rollout.Change{edition, upgrade, signedReboot} {
+			host := all(crowd(20, change), hosts(change, ""))
+			if got, want := posted(given("s1", host, checks)), posted(given("s1", host)); got != want || want == "" {
+				t.Errorf("%s: the host of %s sends %q, and without checks %q", name, change, got, want)
+			}
+		}
+	}
+}

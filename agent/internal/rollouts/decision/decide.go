@@ -162,7 +162,7 @@ func (f Facts) wait(c rollout.Change) Decision {
 func (f Facts) allPassed() bool {
 	s, e := f.State, f.Record.Journal.Newest()
 	if e.ID == "" || e.State != rollout.Open || !s.Etcd.Leader || !f.Lock.free(s.Now) || f.busy() != nil ||
-		!f.lasts(s.Settled, notice) || f.obstacle(e.Change()).Why != "" {
+		!f.lasts(s.Settled, notice) || f.unrest(e.Change()).Why != "" {
 		return false
 	}
 	own := f.Record.Journal.Tag()

@@ -50,10 +50,12 @@ type Timers struct {
 	Orphaned time.Time // the holder has not shown a trial
 	Hosting  time.Time // this board has hosted a batch
 	Stalled  time.Time // none of its guests has been at work
+	Still    time.Time // a rollout has been unfinished, and no board at work
 
 	led     time.Duration // for how long in all this agent's member has led and been healthy
 	leading time.Time     // of the last pass, if it did then
 	wish    string
+	journal string
 	holder  rollout.Token
 	kind    rollout.Kind // of the change that the holder has last shown
 }
@@ -74,6 +76,9 @@ func (f Facts) Fold() Facts {
 	}
 	if t.holder != f.Lock.Holder {
 		t.holder, t.kind, t.Held, t.Orphaned = f.Lock.Holder, "", time.Time{}, time.Time{}
+	}
+	if tag := f.Record.Journal.Tag(); t.journal != tag {
+		t.journal, t.Still = tag, time.Time{}
 	}
 	for _, p := range f.peers() {
 		if p.Step.Holds() && rollout.TokenOf(p.ID) == t.holder {
@@ -96,6 +101,7 @@ func (f Facts) Fold() Facts {
 	since(&t.Held, f.Lock.Holder != 0)
 	since(&t.Orphaned, f.Lock.Holder != 0 && !f.holderShowsTrial())
 	since(&t.Idle, change.ID != "" && f.Lock.free(now) && f.busy() == nil)
+	since(&t.Still, f.standsStill())
 	since(&t.Next, change.ID != "" && f.obstacle(change).Why == "" && f.queue().Why == "")
 	return f
 }

@@ -61,7 +61,11 @@ func (f Facts) Progress(d Decision) rollout.Progress {
 	if kind != "" {
 		p.Kind = &kind
 	}
-	if why, hint := f.halt(boards, d); why != "" {
+	why, hint := f.halt(boards, d)
+	if why == "" && f.lasts(f.Timers.Still, stillTooLong) {
+		why, hint = f.standstill(p.Text, boards)
+	}
+	if why != "" {
 		p.State, p.Text, p.Hint = rollout.Halted, "the rollout is halted: "+why, hint
 		return p
 	}

@@ -28,6 +28,14 @@ func TestProgress(t *testing.T) {
 			""},
 		{"a voter is down", all(wants(reboot), off("v2")), rollout.Running, "because the voter v2 is down", ""},
 		{"all have passed", all(wants(edition), applied), rollout.Running, "all boards that are on have passed", ""},
+		{"the voter stays down", all(wants(reboot), off("v2"), after(stillTooLong)), rollout.Halted,
+			"because the voter v2 is down", "rollout/halted"},
+		{"another board waits for ever", all(shows(rollout.StepWaiting, rollout.Package, "s1"), after(stillTooLong)),
+			rollout.Halted, "nothing has moved", "rollout/halted"},
+		{"the leader never closes the edition", all(wants(edition), applied, after(stillTooLong)), rollout.Halted,
+			"all boards that are on have passed", "rollout/halted"},
+		{"a board that steps aside holds nothing up", all(shows(rollout.StepAside, rollout.Package, "s1"),
+			after(stillTooLong)), rollout.Idle, "", ""},
 		{"the holder restarts", lostHolder, rollout.Running, "s1 is changing", ""},
 		{"the holder is lost", all(lostHolder, after(gate.Timeout)), rollout.Halted, "s1 took the lock",
 			"rollout/halted"},
@@ -147,6 +155,24 @@ func TestCancelled(t *testing.T) {
 				!forbidden {
 				t.Errorf("%s: a resume starts %s again", tt.name, c)
 			}
+		}
+	}
+}
+
+// A standstill counts from the last turn of a board, and never from before the rollout.
+func TestStandstillBeginsAnew(t *testing.T) {
+	waits := shows(rollout.StepWaiting, rollout.Package, "s1")
+	for name, before := range map[string]edit{
+		"the fleet was idle":          all(),
+		"a board had the lock":        all(waits, heldBy("s2")),
+		"a board had claimed a turn":  all(waits, claims("s2")),
+		"this board had stood aside":  all(wants(upgrade), catchingUp),
+		"the owner has resumed since": all(waits, journal(rollout.Journal{Round: 1})),
+	} {
+		f := given("v1", waits, after(2*stillTooLong))
+		f.Timers = given("v1", before, after(2*stillTooLong)).Timers
+		if f = f.Fold(); f.Progress(Decide(f)).State != rollout.Running {
+			t.Errorf("%s: %s", name, f.Progress(Decide(f)).Text)
 		}
 	}
 }

@@ -23,6 +23,16 @@ func waiting(why string) Decision { return Decision{Step: rollout.StepWaiting, W
 // obstacle returns what keeps a change from beginning on this board, apart from the queue and the lock. Why is "" if
 // nothing does.
 func (f Facts) obstacle(c rollout.Change) Decision {
+	d := f.unrest(c)
+	if d.Why == "" && !f.checksKnown() {
+		return waiting("the URLs of rollout.checks are being asked")
+	}
+	return d
+}
+
+// unrest is obstacle for a board that has passed, and closes the edition or hosts a batch. Such a board asks no URL any
+// more (ChecksDue), so it must not wait for an answer.
+func (f Facts) unrest(c rollout.Change) Decision {
 	s := f.State
 	switch sick := f.sickness(); {
 	case !bootstrap.QuorumAnswers(*s) && s.Want.Boards > bootstrap.Crowd && s.Now.Sub(s.Cluster.AsOf) < queuePatience:
@@ -39,8 +49,6 @@ func (f Facts) obstacle(c rollout.Change) Decision {
 		return waiting("this board has not heard from all boards yet")
 	case f.rotates():
 		return waiting(whyRotates)
-	case !f.checksKnown():
-		return waiting("the URLs of rollout.checks are being asked")
 	}
 	if c.Kind == rollout.Package && c.To != f.Version {
 		if p := f.lostOnProbation(rollout.VersionTag(c.To)); p != nil {

@@ -1,0 +1,43 @@
+package decision
+
+import (
+	"slices"
+	"time"
+
+	"muster/internal/rollout"
+)
+
+// stillTooLong is when a rollout that no board works on counts as halted, whatever it waits for. By default, a dead
+// voter is replaced well before.
+const stillTooLong = 30 * time.Minute
+
+// standsStill reports whether a rollout is unfinished while no board is in its turn.
+func (f Facts) standsStill() bool {
+	if t := f.Record.Trial; f.Lock.Holder != 0 || f.busy() != nil || t.Phase != "" && t.Phase != rollout.Asking {
+		return false
+	}
+	e := f.Record.Journal.Newest()
+	change, _ := f.wish()
+	return e.ID != "" && e.State == rollout.Open ||
+		change.ID != "" && f.obstacle(change).Step != rollout.StepAside ||
+		f.Pending.Change.ID != "" && !f.Pending.Unable ||
+		slices.ContainsFunc(f.peers(), func(p peer) bool { return p.Alive && p.Step.Queued() })
+}
+
+// standstill describes that halt. running is the rollout's text so far.
+func (f Facts) standstill(running string, boards []board) (why, hint string) {
+	why = "nothing has moved for over half an hour (" + running + ")"
+	var queued []string
+	for _, b := range boards {
+		if b.step.Queued() {
+			queued = append(queued, b.id)
+		}
+	}
+	if len(queued) == 0 {
+		// To cancel would take back a change that works.
+		return why, "the leader's agent ends the rollout once all voters are healthy; `agent status` names those that " +
+			"are not; if all are, upgrade the leader's board with apt"
+	}
+	return why, "`agent rollout` on " + f.names(queued) + " says why no board begins; the rollout goes on by itself " +
+		"once that is mended; `agent rollout cancel` stops the change"
+}
