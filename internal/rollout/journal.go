@@ -66,6 +66,8 @@ type Failure struct {
 	Change
 	Board string `json:"board"` // the name of the board that went back; "": the owner cancelled the change
 	Why   string `json:"why"`
+	// Finding is the cause; read it with Reason. Tag leaves it out, because older boards drop it.
+	Finding Finding `json:"finding,omitzero"`
 }
 
 // String describes the failure in a sentence without its full stop.
@@ -89,8 +91,9 @@ const (
 	// edition begins a round, so Round also bounds the editions' numbers.
 	maxStep = 1 << 16
 	// A journal must fit into one message, whatever other boards send.
-	maxName = 256
-	maxWhy  = 1000
+	maxName  = 256
+	maxWhy   = 1000
+	maxCause = 32
 )
 
 // MaxEditionText is the longest Edition.Text that a journal takes.
@@ -161,12 +164,16 @@ func mergeFailures(all []Failure) []Failure {
 	for i, f := range all {
 		all[i].Kind = Kind(Cut(string(f.Kind), maxName))
 		all[i].Board, all[i].Why = Cut(f.Board, maxName), Cut(f.Why, maxWhy)
+		if x := f.Finding; max(len(x.Cause), len(x.Of)) > maxCause {
+			all[i].Finding = Reason{CauseUnknown, f.Why}.Finding()
+		}
 	}
 	all = slices.DeleteFunc(all, func(f Failure) bool { return max(len(f.ID), len(f.From), len(f.To)) > maxName })
 	slices.SortFunc(all, func(a, b Failure) int {
 		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(b.Board, a.Board), cmp.Compare(a.Why, b.Why),
 			cmp.Compare(b.From, a.From), cmp.Compare(b.To, a.To), cmp.Compare(b.Etcd, a.Etcd),
-			cmp.Compare(a.Kind, b.Kind))
+			cmp.Compare(a.Kind, b.Kind), cmp.Compare(b.Finding.Cause, a.Finding.Cause),
+			cmp.Compare(b.Finding.Of, a.Finding.Of))
 	})
 	all = slices.CompactFunc(all, func(a, b Failure) bool { return a.ID == b.ID })
 	return all[:min(len(all), 2*keptFailures)]

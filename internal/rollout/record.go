@@ -49,17 +49,18 @@ const (
 type Trial struct {
 	Phase   Phase   `json:"phase"`
 	Change  Change  `json:"change"`
-	Attempt string  `json:"attempt"` // Request.Attempt
-	Overlay Overlay `json:"overlay"` // Settings
-	Gate    Gate    `json:"gate"`    // as it was before the change, which must not weaken its own check
-	Boot    string  `json:"boot"`    // the kernel's boot ID before the change
-	Excused string  `json:"excused"` // names of the warnings from before the change, with spaces between
-	Company bool    `json:"company"` // gossip showed other boards before the change
-	Claimed bool    `json:"claimed"` // see Mark
-	Starts  int     `json:"starts"`  // of the agent, with the change
-	Undone  bool    `json:"undone"`  // Back: the agent runs without the change again
-	Result  Result  `json:"result"`  // Releasing
-	Why     string  `json:"why"`     // of a failure
+	Attempt string  `json:"attempt"`          // Request.Attempt
+	Overlay Overlay `json:"overlay"`          // Settings
+	Gate    Gate    `json:"gate"`             // as it was before the change, which must not weaken its own check
+	Boot    string  `json:"boot"`             // the kernel's boot ID before the change
+	Excused string  `json:"excused"`          // names of the warnings from before the change, with spaces between
+	Company bool    `json:"company"`          // gossip showed other boards before the change
+	Claimed bool    `json:"claimed"`          // see Mark
+	Starts  int     `json:"starts"`           // of the agent, with the change
+	Undone  bool    `json:"undone"`           // Back: the agent runs without the change again
+	Result  Result  `json:"result"`           // Releasing
+	Why     string  `json:"why"`              // of a failure
+	Finding Finding `json:"finding,omitzero"` // likewise; see Reason and Failed
 	Checks  Checks  `json:"checks,omitzero"`
 
 	Host   string `json:"host,omitempty"`   // a guest's: the ID of the board that holds the lock for it
@@ -98,27 +99,29 @@ func (r Record) Started(version, boot string) Record {
 	case changed && (t.Phase == Changing || t.Phase == Checking || t.Phase == Stuck && t.Change.Kind == Reboot):
 		t.Phase, t.Starts, t.Why = Checking, t.Starts+1, ""
 		if t.Starts >= maxStarts && t.Change.Kind != Reboot {
-			who := "the agent started"
+			cause, who := CauseCrash, "the agent started"
 			if boot != t.Boot && t.Change.Kind == Package {
-				who = WhyRebooted
+				cause, who = CausePower, WhyRebooted
 			}
-			t.Phase, t.Why = Back, fmt.Sprintf("%s %d times before it was found healthy", who, t.Starts)
+			*t = t.Failed(Back, Reason{cause, fmt.Sprintf("%s %d times before it was found healthy", who, t.Starts)})
 		}
 	case !changed && t.Change.Kind == Package && (t.Phase == Checking || t.Phase == Passed):
-		t.Phase, t.Why = Back, "version "+version+" was installed during the check"
+		*t = t.Failed(Back, Reason{CauseInstall, "version " + version + " was installed during the check"})
 	}
 	t.Undone = t.Phase == Back && (t.Change.Kind == Settings || !changed)
 	return r
 }
 
 // WithFailure records that a change failed on this board. Other boards go back only from an edition that is open.
+// The cause is the trial's, if why is its text.
 func (r Record) WithFailure(c Change, board, why string) Record {
+	reason := r.Trial.Finding.reason(why)
 	if e := r.Journal.Newest(); c.Kind == Settings && (e.ID != c.ID || e.State == Done) {
 		r.Declined = Declined{Change: c, Round: r.Journal.Round, Why: why}
 	} else if c.Kind == Package {
-		r.Journal = r.Journal.WithBadPackage(c, board, why)
+		r.Journal = r.Journal.WithBadPackage(c, board, reason)
 	} else {
-		r.Journal = r.Journal.WithFailure(Failure{Change: c, Board: board, Why: why})
+		r.Journal = r.Journal.WithFailure(FailureOf(c, board, reason))
 	}
 	return r
 }

@@ -10,7 +10,8 @@ type Request struct {
 	Change  Change `json:"change"`
 	Attempt string `json:"attempt"` // random; the same in all requests of one command
 	Stage   Stage  `json:"stage"`
-	Why     string `json:"why,omitempty"` // StageFail, StageHalt
+	Why     string `json:"why,omitempty"`   // StageFail, StageHalt
+	Cause   Cause  `json:"cause,omitempty"` // likewise; read it with Reason
 	// StageWatch: see Probation.
 	Left    time.Duration `json:"left,omitempty"`
 	OldEtcd int           `json:"old_etcd,omitempty"`

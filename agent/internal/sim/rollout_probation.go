@@ -95,7 +95,7 @@ func (w *World) watchProbation(b *board) {
 		d.job = &job{Request: in.watch.Request(), boot: b.boots, noted: true, dpkg: dpkgTakes}
 	}
 	if d.job.Stage, d.job.Why = rollout.StageFail, why; b.agent == nil {
-		d.rollout.Journal = d.rollout.Journal.WithBadPackage(w.rolling.change, b.name(), why)
+		d.rollout.Journal = d.rollout.Journal.WithBadPackage(w.rolling.change, b.name(), rollout.ReasonOf("", why))
 	}
 }
 

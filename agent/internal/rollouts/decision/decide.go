@@ -209,7 +209,7 @@ func (f Facts) begin(t rollout.Trial, claimed bool) Decision {
 		t.Phase, t.Overlay = rollout.Changing, f.desiredOverlay()
 	}
 	if rollout.IsRecall(t.Attempt) {
-		t.Phase, t.Why = rollout.Back, f.recallOf(t.Change.To)
+		t = t.Failed(rollout.Back, f.recallReason(t.Change.To))
 	}
 	r.Trial = t
 	return Decision{Store: &r, Step: rollout.StepChanging}
@@ -237,9 +237,9 @@ func changing(f Facts) Decision {
 		stage == rollout.StageWithdraw:
 		return f.end(rollout.ResultWithdrawn)
 	case stage == rollout.StageFail:
-		return f.fail(f.Request.Why)
+		return f.fail(f.Request.Reason())
 	case stage == rollout.StageHalt:
-		return f.giveUp(f.Request.Why)
+		return f.giveUp(f.Request.Reason())
 	case t.Change.Kind == rollout.Reboot && f.abandoned():
 		return f.enter(rollout.Stuck, "the command ended, and the board did not reboot")
 	case f.State.Row == bootstrap.RestartAsked:
@@ -266,21 +266,23 @@ func (f Facts) restartWaits() string {
 
 // giveUp keeps the lock after a failure that cannot be undone. A package is forbidden too, because a reboot of this
 // board may take the lock over and free it.
-func (f Facts) giveUp(why string) Decision {
-	d := f.enter(rollout.Stuck, why)
+func (f Facts) giveUp(reason rollout.Reason) Decision {
+	d := f.enter(rollout.Stuck, reason.Why)
+	d.Store.Trial.Finding = reason.Finding()
 	if c := f.Record.Trial.Change; c.Kind == rollout.Package {
-		*d.Store = d.Store.WithFailure(c, f.name(f.State.Self.ID), why)
+		*d.Store = d.Store.WithFailure(c, f.name(f.State.Self.ID), reason.Why)
 	}
 	return d
 }
 
 // fail begins to go back.
-func (f Facts) fail(why string) Decision {
+func (f Facts) fail(reason rollout.Reason) Decision {
 	if f.Record.Trial.Change.Kind == rollout.Reboot {
-		return f.giveUp(why)
+		return f.giveUp(reason)
 	}
-	d := f.enter(rollout.Back, why)
+	d := f.enter(rollout.Back, reason.Why)
 	t := &d.Store.Trial
+	t.Finding = reason.Finding()
 	t.Undone = t.Change.Kind == rollout.Package && f.Version != t.Change.To
 	return d
 }
@@ -289,15 +291,15 @@ func checking(f Facts) Decision {
 	t, stage := f.Record.Trial, f.stage()
 	switch {
 	case stage == rollout.StageFail:
-		return f.fail(f.Request.Why)
+		return f.fail(f.Request.Reason())
 	case stage == rollout.StageHalt:
-		return f.giveUp(f.Request.Why)
+		return f.giveUp(f.Request.Reason())
 	case t.Phase == rollout.Passed && stage == rollout.StageCommit:
 		return f.pass()
 	case t.Phase == rollout.Passed:
 		return Decision{Step: rollout.StepChecking, Why: "it is healthy with " + t.Change.String()}
 	case t.Change.Kind == rollout.Package && f.recallOf(t.Change.To) != "":
-		return f.fail(f.recallOf(t.Change.To))
+		return f.fail(f.recallReason(t.Change.To))
 	case f.lasts(f.Timers.Healthy, t.Gate.HealthyFor) && (!f.mustLead() || f.Timers.led >= t.Gate.HealthyFor):
 		if t.Change.Kind == rollout.Package {
 			return f.enter(rollout.Passed, "")
@@ -316,7 +318,9 @@ func checking(f Facts) Decision {
 	case f.overdue():
 		return f.halted("it has not been healthy since its reboot: " + f.sickness())
 	case f.lasts(f.Started, t.Gate.Timeout):
-		return f.fail(fmt.Sprintf("not healthy within %v: %s", t.Gate.Timeout, f.sickness()))
+		sick := f.diagnosis()
+		sick.Why = fmt.Sprintf("not healthy within %v: %s", t.Gate.Timeout, sick.Why)
+		return f.fail(sick)
 	}
 	return Decision{Step: rollout.StepChecking, Why: "it is not healthy yet: " + f.sickness()}
 }
@@ -329,7 +333,7 @@ func back(f Facts) Decision {
 	d := Decision{Step: rollout.StepBack, Why: t.Why}
 	switch {
 	case f.stage() == rollout.StageHalt:
-		return f.giveUp(f.Request.Why)
+		return f.giveUp(f.Request.Reason())
 	case t.Undone && f.Agreed():
 		return f.end(rollout.ResultFailed)
 	case !t.Undone && t.Change.Kind == rollout.Settings && !f.serves():

@@ -12,29 +12,45 @@ import (
 func gateWarnings() []string { return []string{"local-endpoint", "page"} }
 
 // sickness returns why this board does not pass the health gate now, or "".
-func (f Facts) sickness() string {
+func (f Facts) sickness() string { return f.diagnosis().Why }
+
+// diagnosis is sickness with its cause.
+func (f Facts) diagnosis() rollout.Reason {
+	if why := f.outOfCluster(); why != "" {
+		return rollout.Reason{Cause: rollout.CauseCluster, Why: why}
+	}
+	t := f.Record.Trial
+	if t.Phase != rollout.Checking {
+		return rollout.Reason{}
+	}
+	for _, w := range f.State.Warnings {
+		if slices.Contains(gateWarnings(), w.Name) && !slices.Contains(strings.Fields(t.Excused), w.Name) {
+			why, _, _ := strings.Cut(w.Text, "; ")
+			return rollout.Reason{Cause: rollout.CauseEndpoint, Why: why}
+		}
+	}
+	if why := f.failedCheck(); why != "" {
+		return rollout.Reason{Cause: rollout.CauseCheck, Why: why}
+	}
+	return rollout.Reason{}
+}
+
+// outOfCluster returns why this board does not play its part in the cluster, or "". Older boards grade failures by
+// these words, so they never change.
+func (f Facts) outOfCluster() string {
 	s := f.State
 	role := bootstrap.Role(*s)
 	switch {
 	case role != "voter" && role != "standby":
-		return rollout.SickState + s.Row.Words(role) + `"`
+		return `its state is "` + s.Row.Words(role) + `"`
 	case !bootstrap.QuorumAnswers(*s):
-		return rollout.SickNoQuorum
+		return "no quorum of the cluster answers it"
 	case role == "voter" && !bootstrap.Healthy(*s):
-		return rollout.SickNoLeader
+		return "its member has no leader"
 	case role == "voter" && s.Etcd.CatchUp != (bootstrap.CatchUp{}):
-		return rollout.SickBehind
+		return "its member has not caught up"
 	case f.alone():
-		return rollout.SickAlone
-	}
-	if t := f.Record.Trial; t.Phase == rollout.Checking {
-		for _, w := range s.Warnings {
-			if slices.Contains(gateWarnings(), w.Name) && !slices.Contains(strings.Fields(t.Excused), w.Name) {
-				cause, _, _ := strings.Cut(w.Text, "; ")
-				return cause
-			}
-		}
-		return f.failedCheck()
+		return "no other board answers it"
 	}
 	return ""
 }

@@ -3,7 +3,6 @@ package decision
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"muster/bootstrap"
@@ -27,13 +26,15 @@ func (f Facts) recallOf(version string) string {
 	for _, x := range f.Record.Journal.Failures {
 		switch e := x.Against(version); {
 		case e == rollout.NoEvidence, e == rollout.Doubtful && !f.noMemberRuns(version):
-		case strings.HasPrefix(x.Why, whyRecalled):
-			return x.Why
 		default:
 			return whyRecalled + x.Board + ": " + x.Why
 		}
 	}
 	return ""
+}
+
+func (f Facts) recallReason(version string) rollout.Reason {
+	return rollout.Reason{Cause: rollout.CauseRecalled, Why: f.recallOf(version)}
 }
 
 // noMemberRuns reports whether all members are on other boards, which are known to run other versions.
@@ -65,7 +66,7 @@ func (f Facts) Reported(r rollout.Request) rollout.Journal {
 	if r.Stage != rollout.StageFail || r.Change.Kind != rollout.Package {
 		return f.Record.Journal
 	}
-	return f.Record.Journal.WithBadPackage(r.Change, f.name(f.State.Self.ID), r.Why)
+	return f.Record.Journal.WithBadPackage(r.Change, f.name(f.State.Self.ID), r.Reason())
 }
 
 // onProbation reports whether root watches the running version.

@@ -20,7 +20,8 @@ func watched(left time.Duration) edit {
 }
 
 func failedBecause(why string) edit {
-	return func(c *scene) { c.Record.Journal = c.Record.Journal.WithBadPackage(upgrade, "s2", why) }
+	reason := rollout.ReasonOf("", why)
+	return func(c *scene) { c.Record.Journal = c.Record.Journal.WithBadPackage(upgrade, "s2", reason) }
 }
 
 func showsPackage(step rollout.Step, id string) edit {
@@ -30,7 +31,7 @@ func showsPackage(step rollout.Step, id string) edit {
 }
 
 func TestRecall(t *testing.T) {
-	died := failedBecause("it died")
+	died := failedBecause("it crashed 3 times")
 	cutOff := failedBecause(Decide(given("s2", holds(rollout.Checking, upgrade), noQuorum,
 		after(time.Hour))).Store.Trial.Why)
 	thirdStart := func(boot string) string {
@@ -47,7 +48,7 @@ func TestRecall(t *testing.T) {
 		{"a failure", given("v1", due), "store asking", ""},
 		{"one at a time", given("v1", due, heldBy("s1")), "waiting", "s1 holds"},
 		{"not while a voter is down", given("v1", due, off("v2")), "waiting", "cannot spare"},
-		{"its turn", given("v1", due, asking, holding), "store back", "it had failed on s2: it died"},
+		{"its turn", given("v1", due, asking, holding), "store back", "it had failed on s2: it crashed 3 times"},
 		{"no probation", given("v1", runs("2"), died), "", ""},
 		{"the probation ends", given("v1", watched(time.Second), died), "", ""},
 		{"cancelled", given("v1", watched(time.Hour), failed(upgrade, "")), "", ""},
@@ -68,7 +69,7 @@ func TestRecall(t *testing.T) {
 
 func TestABoardThatKeepsAFailedVersionSaysSo(t *testing.T) {
 	for want, probation := range map[int]edit{1: runs("2"), 0: watched(time.Hour)} {
-		if got := given("s1", probation, failedBecause("it died"), after(time.Minute)).keptWarning(); len(got) != want {
+		if got := given("s1", probation, failedBecause("it crashed 3 times"), after(time.Minute)).keptWarning(); len(got) != want {
 			t.Errorf("%v, want %d warnings", got, want)
 		}
 	}
@@ -143,7 +144,7 @@ func TestOnlySettingsInForceExcuseACrash(t *testing.T) {
 
 func TestFreeingTheLockKeepsARecall(t *testing.T) {
 	for kept, lock := range map[bool]edit{true: heldBy("s1"), false: all()} {
-		f := given("v1", failedBecause("it died"), upgraded("v2"), showsPackage(rollout.StepWaiting, "v2"), off("s1"),
+		f := given("v1", failedBecause("it crashed 3 times"), upgraded("v2"), showsPackage(rollout.StepWaiting, "v2"), off("s1"),
 			lock)
 		if _, failed := f.Resumed().Failure(upgrade); failed != kept {
 			t.Errorf("with the holder %q, the failure is kept: %v", f.holder(), failed)

@@ -8,6 +8,7 @@ import (
 	"syscall"
 
 	"muster/agent/statedir"
+	"muster/internal/rollout"
 )
 
 // report writes the failure into the journal of an agent that does not answer. The old agent then spreads it from its
@@ -24,7 +25,8 @@ func (r *Runner) report(ctx context.Context, n Note) error {
 		if err != nil {
 			return err
 		}
-		record.Journal = record.Journal.WithBadPackage(n.Attempt.Change, cmp.Or(n.Board, host, "a board"), n.Why)
+		record.Journal = record.Journal.WithBadPackage(n.Attempt.Change, cmp.Or(n.Board, host, "a board"),
+			rollout.ReasonOf("", n.Why))
 		return statedir.KeepRolloutIn(r.StateDir, record)
 	})
 }

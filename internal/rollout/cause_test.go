@@ -1,0 +1,53 @@
+package rollout
+
+import "testing"
+
+func TestWordsOfOlderBoards(t *testing.T) {
+	const late = "not healthy within 5m0s: "
+	for why, want := range map[string]Evidence{
+		"the installation was interrupted":                                 NoEvidence,
+		"dpkg failed: no space":                                            NoEvidence,
+		"version 1.0 was installed during the check":                       NoEvidence,
+		"after its restart the agent runs version 1.0":                     NoEvidence,
+		"it had failed on s2: it crashed 3 times":                          NoEvidence,
+		"the board started 3 times before it was found healthy":            Doubtful,
+		"the disk takes no writes":                                         Doubtful,
+		"the agent has ended the health check":                             Doubtful,
+		"words that no release has used":                                   Doubtful,
+		"":                                                                 Doubtful,
+		late + "no quorum of the cluster answers it":                       Doubtful,
+		late + `its state is "starting"`:                                   Doubtful,
+		late + "it must stay healthy for 2m0s":                             Doubtful,
+		late + "the check http://localhost/ answers 500":                   Conclusive,
+		"its agent did not answer for 20s, and systemd could not start it": Conclusive,
+		"its agent did not answer, and the owner took it back":             Conclusive,
+		"it crashed 3 times":                                               Conclusive,
+		"the agent started 3 times before it was found healthy":            Conclusive,
+		"it cannot restore a snapshot: bad page":                           Conclusive,
+	} {
+		if got := (Failure{Change: upgrade, Board: "s1", Why: why}).Against(upgrade.To); got != want {
+			t.Errorf("%q has grade %d, want %d", why, got, want)
+		}
+	}
+}
+
+func TestAStoredCauseHoldsOnlyForItsText(t *testing.T) {
+	f := FailureOf(upgrade, "s1", Reason{CauseCrash, "it crashed 3 times"})
+	if got := f.Reason().Cause; got != CauseCrash {
+		t.Errorf("the cause is %q", got)
+	}
+	if f.Why = WhyInterrupted; f.Reason().Cause != CauseInstall {
+		t.Errorf("after an older agent has changed the text, the cause is %q", f.Reason().Cause)
+	}
+	if got := FailureOf(upgrade, "s1", Reason{"novel", "it crashed 3 times"}).Against(upgrade.To); got != Doubtful {
+		t.Errorf("the cause of a newer version has grade %d", got)
+	}
+}
+
+func TestACauseOutlivesTheCopyOfAnOlderBoard(t *testing.T) {
+	with := Journal{}.WithBadPackage(upgrade, "s1", Reason{CauseCrash, "it crashed 3 times"})
+	without := Journal{}.WithFailure(Failure{Change: upgrade, Board: "s1", Why: "it crashed 3 times"})
+	if !with.Merge(without).Equal(with) || !without.Merge(with).Equal(with) || with.Tag() != without.Tag() {
+		t.Errorf("%+v and %+v do not agree on the first", with, without)
+	}
+}
