@@ -19,6 +19,7 @@ type board struct {
 	never      bool   // founding: never
 	power      bool
 	boots      int
+	poweredAt  time.Duration
 	runs       uint64        // of its agent
 	crashes    int           // runs that did not end cleanly
 	abrupt     bool          // the last run was one of them
@@ -76,6 +77,7 @@ func (b *board) switchOn() {
 	}
 	b.power = true
 	b.boots++
+	b.poweredAt = b.w.now
 	if b.w.scenario.Weak && (b.drawn == 0 || !b.w.scenario.Stable) {
 		b.w.drawn++
 		b.drawn = b.w.drawn

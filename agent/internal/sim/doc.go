@@ -51,6 +51,9 @@
 //   - After a change that killed its board, the cluster heals, and all boards report the halt. Those that have met the
 //     holder name it. Cancelling settings then frees the lock, and costs no other board (unrolled).
 //
+// Two seeds in three have rollout.checks. TestOrdinaryRollouts has the default times and several standbys, and a board
+// may die for a cause of its own. Each such rollout must end, or all boards must report it as halted.
+//
 // TestLargeRollouts plays the same faults on fleets with 20 standbys and more, some of a version without batches. A
 // change may then harm only some standbys, and must cost at most one batch. A guest begins only while its host holds the
 // lock and has stored its ID, after the voters, and in a batch within the limits (checkGuest).
@@ -97,7 +100,8 @@
 //     power cut may come between any two;
 //   - gossip.go, rollback.go, rotate.go, watch.go, raft_timing.go: when peers and the quorum are asked, and which
 //     messages are lost;
-//   - rollout_agent.go, rollout_root.go: requests for the rollout lock, the exchange of journals, and root's commands;
+//   - rollout_agent.go, rollout_root.go, rollout_application.go: requests for the rollout lock, the exchange of
+//     journals, root's commands, and requests to the URLs of rollout.checks;
 //   - child.go: how etcd starts and exits. It translates the fake's faults (fake.go), as the agent translates etcd's
 //     last log lines.
 //

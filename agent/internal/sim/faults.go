@@ -81,12 +81,13 @@ const (
 )
 
 // The faults of rollouts. A scenario has one order at most: its N says what harm the change does (rollout.go), and its
-// For is the health gate's timeout.
+// For is the health gate's timeout. With defaultTimeout, rollout.healthy_for has its default too.
 const (
 	RollSettings Kind = "roll-settings" // the owner orders new settings
 	RollPackage  Kind = "roll-package"  // root upgrades on all boards at once
 	RollReboot   Kind = "roll-reboot"   // root installs a kernel and reboots on all boards at once
 	Trigger      Kind = "trigger"       // the package fails in the role N and the way Other, once it has run for For
+	Checks       Kind = "checks"        // rollout.checks has a URL; it answers For after a boot, on every N-th board
 	CutAtWrite   Kind = "cut-write"     // a power cut at the N-th moment before or after a write of a record
 	CutHolder    Kind = "cut-holder"    // the holder of the rollout lock is off for For
 	CutLeader    Kind = "cut-leader"    // the leader's board is off for For
@@ -186,7 +187,7 @@ func (w *World) inject(f Fault) {
 		w.steal(b, f.N > 0)
 	case Rotate:
 		w.orderSecret(b, f.For)
-	case RollSettings, RollPackage, RollReboot, Trigger, CutAtWrite, CutHolder, CutLeader, Depose:
+	case RollSettings, RollPackage, RollReboot, Trigger, Checks, CutAtWrite, CutHolder, CutLeader, Depose:
 		w.injectRollout(f)
 	default:
 		w.injectBoard(b, f)

@@ -32,7 +32,35 @@ func generateLargeRollout(seed uint64) Scenario {
 		}
 		s.Faults = append(s.Faults, f)
 	}
+	return withChecks(s, r)
+}
+
+// withChecks gives two scenarios in three an application, on all boards or on every second or third.
+func withChecks(s Scenario, r *rand.Rand) Scenario {
+	if r.IntN(3) > 0 {
+		s.Faults = append(s.Faults, Fault{Kind: Checks, N: 1 + r.IntN(3), For: time.Duration(r.IntN(15)) * time.Second})
+	}
 	return s
+}
+
+// generateOrdinaryRollout deals a harmless change with the default times to a fleet with two to four standbys. One
+// scenario in four has no standby instead, and one in two loses a board for good.
+func generateOrdinaryRollout(seed uint64) Scenario {
+	r := rand.New(rand.NewPCG(seed, 353))
+	s := Scenario{Seed: seed, Voters: []int{3, 3, 5}[r.IntN(3)], Quiet: time.Hour}
+	s.Boards = s.Voters + []int{0, 2, 2, 4}[r.IntN(4)]
+	s.Boards, s.Spare = min(s.Boards, 7), max(s.Boards-7, 0)
+	order := Fault{At: 40 * time.Second, Kind: []Kind{RollSettings, RollSettings, RollPackage, RollReboot}[r.IntN(4)],
+		For: defaultTimeout}
+	s.Faults = []Fault{order}
+	for i := range s.Spare {
+		s.Faults = append(s.Faults, Fault{At: 20 * time.Second, Kind: Plug, Board: s.Boards + i})
+	}
+	if r.IntN(2) == 0 {
+		s.Faults = append(s.Faults, Fault{At: time.Duration(30+r.IntN(2)*r.IntN(200)) * time.Second, Kind: Dead,
+			Board: r.IntN(s.Boards)})
+	}
+	return withChecks(s, r)
 }
 
 // largeRollout is three voters and so many standbys that get an order, without a fault.
@@ -107,7 +135,7 @@ func generateRollout(seed uint64) Scenario {
 		}
 		s.Faults = append(s.Faults, f)
 	}
-	return s
+	return withChecks(s, r)
 }
 
 // simProbation stands for a day. A trigger's delay leaves ten minutes of it for the rollout and the way back.

@@ -23,6 +23,9 @@ const (
 
 const frailFrom = 9
 
+// defaultTimeout is the default of rollout.timeout.
+const defaultTimeout = 5 * time.Minute
+
 // rolling is the rollout of a scenario.
 type rolling struct {
 	change   rollout.Change // of settings only the kind
@@ -36,6 +39,7 @@ type rolling struct {
 	haltedAt time.Duration // since when all boards report the halt; 0: they do not
 	freed    bool          // the owner has cancelled after that
 
+	checks     Fault // of kind Checks; zero: the profile lists no URL
 	trigger    Fault
 	see        func(rollout.Watch, time.Time, rollout.Sight) (rollout.Watch, string)
 	leaderless time.Duration
@@ -82,8 +86,14 @@ func newRolling(s Scenario, p plant) *rolling {
 	r := &rolling{change: changes[order.Kind], harm: order.N, decide: decision.Decide,
 		gate: rollout.Gate{HealthyFor: 10 * time.Second, Timeout: order.For},
 		calm: !slices.ContainsFunc(s.Faults, func(f Fault) bool {
-			return f != order && f.Kind != Depose && f.Kind != Plug && f.Kind != Trigger
+			return f != order && f.Kind != Depose && f.Kind != Plug && f.Kind != Trigger && f.Kind != Checks
 		})}
+	if order.For == defaultTimeout {
+		r.gate.HealthyFor = 0
+	}
+	if i := slices.IndexFunc(s.Faults, func(f Fault) bool { return f.Kind == Checks }); i >= 0 {
+		r.checks = s.Faults[i]
+	}
 	r.standbys, r.older = s.Boards+s.Spare-s.Voters, order.Other
 	if r.standbys >= largeFleet && order.Kind == RollReboot {
 		r.change.ID = rollout.OrderPrefix + "1" // other reboots take no batches
@@ -193,6 +203,9 @@ func (a *agent) startRollout() bool {
 	a.roller = &roller{agent: a, changed: changed, sent: map[string]time.Duration{},
 		facts: decision.Facts{Record: record, Started: w.time(), Version: b.version(), Boot: itoa(b.boots),
 			Gate: r.gate, Settings: "same"}}
+	if r.checks.Kind != "" {
+		a.roller.facts.CheckURLs = []string{checkURL}
+	}
 	if changed && r.change.Kind == rollout.Settings {
 		a.roller.facts.Settings = "new"
 	}

@@ -22,6 +22,7 @@ type roller struct {
 	watched   time.Duration // when root last sent facts.Watch
 	leadAsked time.Duration
 
+	asking   bool // the URLs of rollout.checks
 	calling  bool
 	failedAt time.Duration            // of the last request for the lock that failed; 0: none has
 	sent     map[string]time.Duration // by the tag of another board's journal
@@ -56,6 +57,7 @@ func (r *roller) pass() bool {
 		r.wish = bootstrap.RestartWish{Since: r.w.time(), Why: why}
 		r.wake(0)
 	}
+	r.askChecks()
 	r.exchange()
 	r.notes = f.Post(r.notes, r.sendNote)
 	switch do := r.decision.Do; do {

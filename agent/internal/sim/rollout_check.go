@@ -106,6 +106,9 @@ func (w *World) unrolled() string {
 	if r == nil {
 		return ""
 	}
+	if len(r.victims) == 0 && w.any(isDead) {
+		return w.neitherEndedNorHalted()
+	}
 	want, dead := rollout.Idle, len(r.victims) > 0 && r.victims[0].dead
 	switch {
 	case dead && !r.freed:
@@ -134,6 +137,22 @@ func (w *World) unrolled() string {
 	}
 	if w.now-r.haltedAt < watchHalt || r.change.Kind == rollout.Settings {
 		return "rollout: the owner has not cancelled"
+	}
+	return ""
+}
+
+// neitherEndedNorHalted is unrolled for a harmless change in a fleet that has lost a board for another reason. That
+// board may keep the lock, or leave its seat empty.
+func (w *World) neitherEndedNorHalted() string {
+	for _, b := range w.boards {
+		if !b.power {
+			continue
+		}
+		if r := b.running(); r == nil || r.progress().State != rollout.Halted {
+			if why := b.unrolled(rollout.Idle); why != "" {
+				return "rollout: neither ended nor halted: " + b.name() + " " + why
+			}
+		}
 	}
 	return ""
 }
