@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -125,10 +124,7 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 	f.openDepartures(a.board.dir)
 	f.issuer.Open(a.board.dir.Path(), a.board.log)
 	agree.shown = f.peers.showsPlan
-	selector := discovery.Selector{Fixed: a.board.config.Address, CIDR: p.Network.CIDR, Interface: p.Network.Interface}
-	if a.board.config.Interface != "" {
-		selector.CIDR, selector.Interface = netip.Prefix{}, a.board.config.Interface
-	}
+	selector := a.board.config.selector(p)
 	if f.address.watched, err = discovery.WatchAddress(ctx, selector, a.board.record.Address, a.board.log); err != nil {
 		cancel()
 		return nil, err
@@ -142,9 +138,7 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 	f.workers.begin("reading the snapshot beside the profile", func() {
 		f.restoreFile.Run(ctx, f.backups, p.Cluster, p.Etcd.Quota)
 	})
-	if at := p.Etcd.LocalEndpoint; at.IsValid() && at != netip.AddrPortFrom(a.board.config.Address,
-		uint16(p.Etcd.ClientPort)) {
-		// In a lab the board's own client address may equal the local endpoint; its member then serves that port.
+	if at := p.Etcd.LocalEndpoint; at.IsValid() && !a.board.config.memberIsLocalEndpoint(p) {
 		f.endpoint = endpoint.New(at, a.slot, a.board.log)
 		a.etcd.Drain = f.endpoint.Leave
 		f.workers.begin("the local endpoint", func() { f.endpoint.Run(ctx) })

@@ -80,6 +80,9 @@ func TestAdopt_OneAfterTheOther(t *testing.T) {
 	cluster := ""
 	for _, b := range members {
 		said := f.Must(b, "agent", append(adopt, "--check")...)
+		if !strings.Contains(said, "the agent will listen at "+plainURL(b, 2379)) || strings.Contains(said, " lose ") {
+			t.Errorf("the check must name the addresses, which stay:\n%s", said)
+		}
 		if cluster == "" {
 			t.Log(said)
 			cluster = strings.TrimSuffix(strings.Fields(said)[1], ",")

@@ -45,6 +45,11 @@ func ejectAndReturn(t *testing.T, stopped bool) {
 	f.StopAgent(b)
 	said := f.Must(b, "agent", "eject", "--yes", "--out", dir)
 	t.Log(said, f.Must(b, "cat", dir+"/etcd.env"))
+	for _, note := range []string{"https://127.0.0.1:2379 will lead to this member alone", "metrics at 127.0.0.1:7980"} {
+		if !strings.Contains(said, note) {
+			t.Errorf("eject does not say %q", note)
+		}
+	}
 	b.StartCommand("sh", "-c", `echo $$ >/run/etcd.pid && set -a && . "$0/etcd.env" && exec etcd`, dir)
 	f.Eventually("the stock etcd serves", func(ctx context.Context) error { return write(ctx, valid, "app/a") })
 	if err := refused(revoked)(t.Context()); err != nil {

@@ -1,6 +1,7 @@
 package adopting
 
 import (
+	"cmp"
 	"crypto/rand"
 	"os"
 	"path/filepath"
@@ -49,11 +50,18 @@ func TestRunning(t *testing.T) {
 	}{
 		"by flags": {"/usr/local/bin/etcd --data-dir=data.etcd --name machine-1 --listen-client-urls " +
 			"http://10.0.0.1:2379,http://127.0.0.1:2379",
-			"ETCD_DATA_DIR=/other", none, Server{Data: "/home/pi/data.etcd", ClientURL: "http://10.0.0.1:2379"}},
+			"ETCD_DATA_DIR=/other", none, Server{Data: "/home/pi/data.etcd", ClientURL: "http://10.0.0.1:2379",
+				Listens: Listens{Clients: "http://10.0.0.1:2379,http://127.0.0.1:2379"}}},
+		"with a socket first, and more ports": {"etcd --listen-client-urls unix:///run/etcd,http://[::]:2379 " +
+			"--listen-peer-urls=http://[::1]:2380 --listen-client-http-urls http://localhost:80",
+			"ETCD_LISTEN_METRICS_URLS=http://0.0.0.0:2381", none,
+			Server{Data: "/home/pi/default.etcd", ClientURL: "http://[::1]:2379", Listens: Listens{
+				Clients: "unix:///run/etcd,http://[::]:2379", Peers: "http://[::1]:2380", HTTP: "http://localhost:80",
+				Metrics: "http://0.0.0.0:2381"}}},
 		"by variables": {"etcd", "PATH=/bin ETCD_DATA_DIR=/var/lib/etcd ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379",
 			"0::/system.slice/etcd.service\n", Server{Data: "/var/lib/etcd", ClientURL: "http://127.0.0.1:2379",
-				Unit: "etcd.service"}},
-		"by a file": {"etcd --config-file " + file, "ETCD_NAME=other", none,
+				Unit: "etcd.service", Listens: Listens{Clients: "http://0.0.0.0:2379"}}},
+		"by a file": {"etcd --config-file " + file, "ETCD_NAME=other ETCD_LISTEN_PEER_URLS=http://0.0.0.0:2380", none,
 			Server{Data: "/home/pi/by-file", ClientURL: "http://10.0.0.1:2379",
 				Settings: Settings{Quota: 8 << 30, History: 2 * time.Hour}}},
 		"with limits": {"etcd --max-request-bytes=10485760 --auto-compaction-retention 30m", "ETCD_MAX_TXN_OPS=1000", none,
@@ -83,6 +91,8 @@ func TestRunning(t *testing.T) {
 				return
 			}
 			c.want.PID, c.want.Command = 7, c.args
+			c.want.Listens.Clients = cmp.Or(c.want.Listens.Clients, c.want.ClientURL)
+			c.want.Listens.Peers = cmp.Or(c.want.Listens.Peers, "http://localhost:2380")
 			if len(found) != 1 || found[0] != c.want {
 				t.Errorf("found %+v, want %+v", found, c.want)
 			}
@@ -156,6 +166,10 @@ func TestRefusal(t *testing.T) {
 		"newer than the agent": {version("3.99.0"), profiles.Profile{Voters: 3}, "newer than"},
 		"silent": {func(f *Facts) { delete(f.Said, "c") }, profiles.Profile{Voters: 3},
 			"machine-c does not answer"},
+		"private on another board": {func(f *Facts) {
+			delete(f.Said, "c")
+			f.Members[2].ClientURLs = []string{"http://localhost:2379"}
+		}, profiles.Profile{Voters: 3}, "machine-c serves clients only on its own board"},
 		"a learner": {func(f *Facts) { f.Members[2].Learner = true }, profiles.Profile{Voters: 3}, "is a learner"},
 		"an alarm": {func(f *Facts) { f.Said["a"] = etcd.Status{Version: "3.6.1", Errors: []string{"NOSPACE"}} },
 			profiles.Profile{Voters: 3}, "reports NOSPACE"},
@@ -206,7 +220,6 @@ func TestNotes(t *testing.T) {
 		"a longer history":   {func(f *Facts) { f.Server.Settings.History = 24 * time.Hour }, "compacts history"},
 		"as long a history":  {func(f *Facts) { f.Server.Settings.History = 2 * time.Hour }, ""},
 		"a larger quota":     {func(f *Facts) { f.Server.Settings.Quota = 4 << 30 }, "falls from 4096MiB to 2048MiB"},
-		"another port":       {func(f *Facts) { f.Members[0].ClientURLs[0] = "http://a:4001" }, "port 2379 instead"},
 		"a service needs it": {func(f *Facts) { f.RequiredBy = []string{"k3s.service"} }, "required by k3s.service"},
 		"a replaced program": {func(f *Facts) { f.lostProgram = "/opt/etcd" }, "/opt/etcd was deleted or replaced"},
 		"no unit":            {func(f *Facts) { f.Server.Unit = "" }, "only its process is ended"},

@@ -5,7 +5,8 @@
 //
 // # Steps on one board
 //
-//  1. Survey the cluster and refuse it if it is unfit (survey.go, refusal.go, settings.go). Nothing is written.
+//  1. Survey the cluster and refuse it if it is unfit (survey.go, refusal.go, settings.go, addresses.go). Nothing is
+//     written.
 //  2. Begin (journal.go): write adoption.json beside the profile, adopting.json in the state directory, then the
 //     profile.
 //  3. Wait for the restart lock, or for all boards (barrier.go).
@@ -25,6 +26,12 @@
 // whose control group holds only the server and the scripts that wait for it. Otherwise only the process gets a signal.
 // That signal is SIGTERM, because etcd 3.5.0 to 3.5.2 can lose a write when killed. A leader then spends some seconds
 // looking for a successor while the other boards continue without it.
+//
+// # Who can reach the data
+//
+// Without TLS the member may only take an address at which the old server already serves clients by http. Any port
+// counts, because Muster cannot see a firewall; a changed port and a newly opened peer port are only announced. A
+// single member that is private may go straight to https, because it has no peer that would lose it.
 //
 // # Why boards need not agree on the outcome
 //

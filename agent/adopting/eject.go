@@ -80,6 +80,18 @@ func (e Ejected) Files() (map[string]string, error) {
 	return map[string]string{envName: env, UnitName(e.Profile): unit}, nil
 }
 
+// EjectNotes name the addresses that a stock etcd serves differently from the agent. The member's own stay as they are.
+func EjectNotes(p *profiles.Profile) (notes []string) {
+	for _, url := range localURL(p) {
+		notes = append(notes, url+" will lead to this member alone, and to no other while it is down")
+	}
+	if p.Page.IsValid() {
+		notes = append(notes, fmt.Sprintf("nothing will serve the page and the agent's metrics at %s; etcd serves its "+
+			"own /metrics to its clients", p.Page))
+	}
+	return notes
+}
+
 // Files is [Ejected.Files], with the fleet's heartbeat in milliseconds. It is nil where that fails.
 //
 // Deprecated: use [Ejected.Files], which reports the error.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/netip"
 	"strings"
 	"time"
 
@@ -33,6 +34,11 @@ type Facts struct {
 	Begun bool
 
 	lostProgram string // the path of the server's file, if that was deleted or replaced since its start
+
+	// On adds the rest.
+	board Board
+	names map[string][]netip.Addr // the hosts that a stopped member advertised
+	shut  bool                    // the server does not answer at the board's address, although its flags say so
 }
 
 // Ask asks the cluster through the server on this board.

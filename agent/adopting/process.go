@@ -24,6 +24,7 @@ type Server struct {
 	ClientURL string
 	Command   string // by which it was started
 	Settings  Settings
+	Listens   Listens
 
 	tls etcd.TLSFiles // with which it is asked, if it was ejected from the fleet that adopts it; else zero
 }
@@ -140,9 +141,9 @@ func read(dir string, args []string) (s Server, err error) {
 	if err != nil {
 		return Server{}, err
 	}
-	s = Server{Command: strings.Join(args, " "), Settings: set.settings(),
+	s = Server{Command: strings.Join(args, " "), Settings: set.settings(), Listens: set.listens(),
 		Data:      set.path(cwd, "data-dir", cmp.Or(set["name"], "default")+".etcd"),
-		ClientURL: clientURL(cmp.Or(set["listen-client-urls"], "http://localhost:2379"))}
+		ClientURL: clientURL(set.listens().Clients)}
 	if set["wal-dir"] != "" {
 		s.Log = set.path(cwd, "wal-dir", "")
 	}
@@ -187,10 +188,14 @@ func settings(args, environ []string, cwd, root string) (flags, error) {
 	return etcd.ServerFile(filepath.Join(root, set.path(cwd, "config-file", "")))
 }
 
-// clientURL is the first of those at which a server listens, as this board reaches it.
-func clientURL(list string) string {
-	first, _, _ := strings.Cut(list, ",")
-	return strings.NewReplacer("//0.0.0.0:", "//127.0.0.1:", "//[::]:", "//[::1]:").Replace(strings.TrimSpace(first))
+// clientURL is the first of those at which a server listens, as this board reaches it. A unix socket comes last.
+func clientURL(list string) (first string) {
+	for _, url := range urlList(list) {
+		if first == "" || strings.HasPrefix(first, "unix") {
+			first = url
+		}
+	}
+	return strings.NewReplacer("//0.0.0.0:", "//127.0.0.1:", "//[::]:", "//[::1]:").Replace(first)
 }
 
 // ownUnit is the system service that runs the server with this PID and nothing else; "" if there is none. A server that

@@ -15,19 +15,24 @@ const hintMigrate = "stop the clients, save a snapshot with etcdctl, and stop an
 	"`agent join --profile FILE` on every board, with `tls: true` in the profile, and `agent recover --from FILE` " +
 	"with the snapshot on one; keys, revisions, leases, users and roles stay"
 
-// Refusal says why the agent cannot go on with a cluster, and what helps; "" if it can.
+// Refusal says why the agent cannot go on with a cluster, and what helps; "" if it can. It compares addresses only
+// after [Facts.On].
 func Refusal(f Facts, p *profiles.Profile) (why, hint string) {
 	// Over http the agent has no certificate to log in with, and could never change a member.
 	if f.NeedsLogin && !(f.Stopped && p.Etcd.TLS) {
 		return "the cluster has authentication enabled, which shuts the agent out as long as the members speak http",
 			fmt.Sprintf("run `etcdctl --endpoints %s --user root auth disable`; users, roles and passwords stay, and "+
-				"`agent access on` enables it again once the adopted cluster speaks https",
+				"`agent access on` enables it again once the adopted cluster speaks https; until then everybody who "+
+				"reaches a member can read and write all keys",
 				cmp.Or(f.Server.ClientURL, "URL"))
 	}
 	if !f.Stopped && !f.Begun {
 		if why, hint := memberRefusal(f); why != "" {
 			return why, hint
 		}
+	}
+	if why, hint := exposureRefusal(f, p); why != "" {
+		return why, hint
 	}
 	if why, hint := limitRefusal(f, p); why != "" || f.Stopped {
 		return why, hint
@@ -43,7 +48,12 @@ func Refusal(f Facts, p *profiles.Profile) (why, hint string) {
 		return "the cluster has keys of etcd 2, which this version of etcd cannot read any more",
 			"copy them to the present API first (`etcdctl migrate --data-dir DIR` of etcd 3.4 or older, on each " +
 				"stopped member), then switch off --enable-v2"
-	case p.Etcd.TLS && !f.Server.ejected():
+	case p.Etcd.TLS && !f.Server.ejected() && !(f.private() && f.takesTLS()):
+		if f.private() {
+			without := *p
+			without.Etcd.TLS = false
+			return exposureRefusal(f, &without) // the usual hint would only lead here
+		}
 		return "the members speak http, and the profile asks for https", "write `tls: false` under `etcd:` in the " +
 			"profile; once all boards are adopted, change it to true"
 	case voters > p.Voters:
@@ -66,6 +76,9 @@ func memberRefusal(f Facts) (why, hint string) {
 			func(url string) bool { return strings.HasPrefix(url, "https:") }):
 			return fmt.Sprintf("member %s speaks https with certificates of its own, which this fleet's boards "+
 				"do not have", name), hintMigrate
+		case !answers && m.ID != f.Own && onlyLocal(m.ClientURLs) && !onlyLocal(m.PeerURLs):
+			return fmt.Sprintf("member %s serves clients only on its own board, at %s; with etcd.tls: false its keys "+
+				"would be open to the network", name, strings.Join(m.ClientURLs, ", ")), hintMigrate
 		case !answers:
 			return fmt.Sprintf("member %s does not answer", name), "start it, or remove it from the cluster with " +
 				"`etcdctl member remove " + m.ID + "`; if `agent adopt` was interrupted on its board, run it " +

@@ -2,8 +2,6 @@ package adopting
 
 import (
 	"fmt"
-	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -68,6 +66,7 @@ func limitRefusal(f Facts, p *profiles.Profile) (why, hint string) {
 }
 
 // Notes are the changes that the owner should know of before the adoption, and that do not prevent it.
+// [Addresses] has those of addresses.
 func Notes(f Facts, p *profiles.Profile) (notes []string) {
 	s := f.Server
 	if h := s.Settings.History; s.PID != 0 && (h == 0 || h > p.Etcd.History) {
@@ -77,13 +76,6 @@ func Notes(f Facts, p *profiles.Profile) (notes []string) {
 	if s.Settings.Quota > p.Etcd.Quota {
 		notes = append(notes, fmt.Sprintf("the quota falls from %s to %s; etcd.quota in the profile sets it",
 			mebibytes(s.Settings.Quota), mebibytes(p.Etcd.Quota)))
-	}
-	if urls := f.own().ClientURLs; len(urls) > 0 && !slices.ContainsFunc(urls, func(text string) bool {
-		u, err := url.Parse(text)
-		return err == nil && u.Port() == strconv.Itoa(p.Etcd.ClientPort)
-	}) {
-		notes = append(notes, fmt.Sprintf("clients must use port %d instead of %s; etcd.client_port in the profile sets it",
-			p.Etcd.ClientPort, urls[0]))
 	}
 	if len(f.RequiredBy) > 0 {
 		notes = append(notes, fmt.Sprintf("%s will not start any more, and is required by %s; name muster.service there "+

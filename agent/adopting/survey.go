@@ -73,7 +73,13 @@ func surveyStopped(ctx context.Context, s Server, reader etcd.Apart) (Facts, err
 	f := Facts{Own: d.MemberID, Cluster: d.ClusterID, Members: d.Members, Stopped: true}
 	if etcd.WritesV2(d.Version) {
 		if list, _, err := s.stock().Members(); err == nil {
+			advertised := f.own().ClientURLs
 			f.Members = list.Members
+			for i, m := range f.Members {
+				if m.ID == f.Own && len(m.ClientURLs) == 0 { // only a snapshot file gives them to this list
+					f.Members[i].ClientURLs = advertised
+				}
+			}
 		}
 	}
 	f.NeedsLogin, err = s.stock().NeedsLogin()
@@ -84,6 +90,10 @@ func surveyRunning(ctx context.Context, s Server, unfinished *Journal) (Facts, e
 	if strings.HasPrefix(s.ClientURL, "https:") && !s.ejected() {
 		return Facts{}, &Unfit{"the etcd server on this board speaks https with a certificate of its own, which this " +
 			"fleet's boards do not have", hintMigrate}
+	}
+	if strings.HasPrefix(s.ClientURL, "unix") {
+		return Facts{}, &Unfit{"the etcd server on this board listens only at the socket " + s.ClientURL + ", and the " +
+			"agent listens only at network addresses", hintMigrate}
 	}
 	if !sameFile(s.Data, filepath.Join(procDir(s.PID), "root", s.Data)) {
 		return Facts{}, &Unfit{fmt.Sprintf("the etcd server (process %d) runs in a container, or its data directory %s "+

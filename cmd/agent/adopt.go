@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -41,6 +42,10 @@ The command stops the etcd server on this board, keeps it from starting again,
 copies its data to /var/lib/muster and starts the agent. The members must speak
 http, so the profile needs "tls: false" at first.
 
+--check names the member's addresses before and after. If more machines could
+then read the keys without TLS, the command refuses (exit code 5). A single
+member that is private in this way can be adopted with "tls: true".
+
 After a failure or a power cut, the same command finishes the adoption. --undo
 goes back to the old server instead, unless the adopted cluster has made
 progress since.`,
@@ -60,6 +65,7 @@ progress since.`,
 			ctx, stop := untilSignal(cmd.Context())
 			defer stop()
 			o.ConfigDir, o.StateDir, o.Profile, o.Place = a.global.configDir, a.global.stateDir, o.join.profile, a.place
+			o.Variables = filepath.Join(a.service.etc, "default", "muster")
 			if o.undo {
 				return a.undoAdoption(ctx, o)
 			}
@@ -162,6 +168,9 @@ func adoptionText(f adopting.Facts, p *profiles.Profile) string {
 			version = "etcd " + said.Version
 		}
 		line("  member %s at %s, %s%s", output.OrDash(m.Name), strings.Join(m.PeerURLs, ", "), version, here)
+	}
+	for _, text := range adopting.Addresses(f, p) {
+		line("%s", text)
 	}
 	if f.Begun {
 		line("the adoption of this cluster has begun, and is finished on this board now")

@@ -71,6 +71,9 @@ func (a *app) eject(ctx context.Context, dir string, yes bool) error {
 	if err := handover.CheckEjectable(ctx, a.client()); err != nil {
 		return err
 	}
+	for _, note := range adopting.EjectNotes(p) {
+		fmt.Fprintln(a.stdout, "note:", note)
+	}
 	if err := a.confirm(ctx, yes, "The agent on this board ends for good, and its member goes on with a stock "+
 		"etcd from "+dir+"."); err != nil {
 		return err

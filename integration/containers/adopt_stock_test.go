@@ -63,6 +63,29 @@ test ! -e ran; for i in 1 3 4; do systemctl is-active other$i; done`)
 	fails(t, b, 1, []string{"no etcd server runs"}, "agent", "adopt", "--profile", "/root/lab.yaml", "--check")
 }
 
+// TestAdoptDebianAsInstalled follows the manual with the package's own settings, and asks from another machine.
+func TestAdoptDebianAsInstalled(t *testing.T) {
+	f := debianEtcd(t, 2)
+	b, neighbour := f.Board(1), f.Board(2)
+	atHome(t, b, `systemctl enable --now etcd; etcdctl put answer 42
+agent profile new --cluster lab --boards 1 | sed 's/  tls: true/  tls: false/' >open.yaml`)
+	fails(t, b, 5, []string{"http://localhost:2379", "http://" + b.Address() + ":2379", "etcd.tls", "cidr: 127.0.0.0/8"},
+		"agent", "adopt", "--profile", "/root/open.yaml", "--yes")
+	typeSection(t, f, migrating, "A server on localhost", b)
+	staysPrivate := func() {
+		t.Helper()
+		await(t, "the member is adopted", []*Board{b}, outside.Whole(1, 0))
+		atHome(t, b, `test "$(etcdctl get --print-value-only answer)" = 42`)
+		if open := atHome(t, b, "ss -Hltn"); strings.Contains(open, b.Address()+":23") {
+			t.Errorf("etcd listens on the LAN:\n%s", open)
+		}
+		fails(t, neighbour, 1, nil, "etcdctl", "--endpoints", b.Address()+":2379", "--command-timeout", "2s", "get", "answer")
+	}
+	staysPrivate()
+	each(t, []*Board{b}, (*Board).reboot)
+	staysPrivate()
+}
+
 // ownCA writes a CA and its certificates into $1. $2 are the servers' addresses.
 const ownCA = `set -e; cd "$1"
 new="openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"

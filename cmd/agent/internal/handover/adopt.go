@@ -26,6 +26,7 @@ type Adoption struct {
 	Profile             string // the file
 	Data                string // the member's directory; "": that of the one running server
 	Snapshot            string // where to save one first; "": nowhere
+	Variables           string // the service's file of variables
 	NoStart             bool
 	Globals             string // the global flags that were given, as they are repeated in a printed command
 	Reader              etcd.Apart
@@ -142,7 +143,12 @@ func (a *Adoption) Judge(ctx context.Context, p *profiles.Profile, saved func())
 		}
 		saved()
 	}
-	if why, hint := adopting.Refusal(f, p); why != "" {
+	board, err := a.board(p)
+	if err != nil {
+		return err
+	}
+	a.Facts = f.On(ctx, board)
+	if why, hint := adopting.Refusal(a.Facts, p); why != "" {
 		return exit.Refuse(why, hint)
 	}
 	// After an interruption a part of the copy may take up the room.
