@@ -106,6 +106,8 @@ type Peer struct {
 	Starved bool `json:"Starved,omitempty" badge:"mk"`
 	// The memory for its agent and etcd; 0: unknown, as with older agents.
 	MemoryMiB int64 `json:"MemoryMiB,omitempty" badge:"mb"`
+	// The memory of the largest standby that cannot hold its member's data, and so gets no seat; 0: none.
+	TooSmallMiB int64 `json:"TooSmallMiB,omitempty" badge:"ms"`
 	// Its member's Strain.
 	Load   LoadSigns `json:"Load,omitempty" badge:"ml"`
 	FanOut int64     `json:"FanOut,omitempty" badge:"mf"`
@@ -221,7 +223,7 @@ func Badge(s State, o Own) Peer {
 	p.Downgrading, p.Shortage = s.Etcd.Downgrading, s.Disk.Shortage
 	p.Differs = s.Etcd.Fault == FaultDiverged || s.Etcd.Fault == FaultConflict
 	p.OutOfMemory, p.Starved = ranOutOfMemory(s), s.Starvation.Lasts
-	p.Load, p.FanOut = s.Strain.Signs, s.Strain.FanOut
+	p.Load, p.FanOut, p.TooSmallMiB = s.Strain.Signs, s.Strain.FanOut, largestTooSmall(s)
 	p.Link = s.Link
 	if s.Cluster.ID == o.Disk.Cluster {
 		p.Keys = s.Cluster.Keys // another cluster's keys say nothing about this one

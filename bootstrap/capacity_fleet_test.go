@@ -72,7 +72,7 @@ func TestCapacityWarnings(t *testing.T) {
 		{load: Load{Keys: 159_999}, data: 49},
 		{load: Load{Keys: 160_000}, want: "keys", says: "200000 keys that b holds with its 512 MiB"},
 		{data: 79, quota: 100},
-		{data: 80, quota: 100, want: "data", says: "agent delete --compact PREFIX"},
+		{data: 80, quota: 100, want: "data", says: "give b more memory"},
 		{data: 50, want: "quota", says: "set etcd.quota to 100MiB"},
 		{quota: 101, want: "quota", says: "is 101 MiB, more than the 100 MiB"},
 		{load: Load{Revisions: shared.Revisions * 8 / 10}, want: "revisions", says: "compact REVISION"},

@@ -195,6 +195,9 @@ func next(s State) []Step {
 		if spreads(s, to, m) {
 			reason = forSpread
 		}
+		if outgrown(s, m) {
+			reason = forMemory
+		}
 		steps = append(steps, Step{
 			What: fmt.Sprintf("%s gets the seat of %s, %s", called(s, to), nameOf(s, m), reason)})
 	}
@@ -238,7 +241,7 @@ func seatsToMove(s State) []Step {
 // because only the leader remembers which boards failed to take a seat.
 func seatCandidates(s State) string {
 	var names []string
-	if Role(s) == "standby" {
+	if Role(s) == "standby" && !tooSmall(s, ownPeer(s)) {
 		names = append(names, s.Self.Name)
 	}
 	for _, p := range standbys(s) {

@@ -62,8 +62,18 @@ func (p Peer) unfit() int {
 	return 0
 }
 
+func (r ranking) fit(p Peer) fit { return r.need.fit(memoryOf(p, r.hosts)) }
+
+// small reports whether a board cannot hold the data. That outranks all else, because every member applies every write.
+func (r ranking) small(p Peer) bool { return r.fit(p) == fitNone }
+
 // compare orders two boards for one seat by all but their disks. It is negative if a is the better one.
 func (r ranking) compare(a, b Peer) int {
+	return cmp.Or(trueLast(r.small(a), r.small(b)), r.byProfile(a, b))
+}
+
+// byProfile is compare without the memory.
+func (r ranking) byProfile(a, b Peer) int {
 	return cmp.Or(cmp.Compare(a.unfit(), b.unfit()), r.spread(a, b), cmp.Compare(a.Vote.rank(), b.Vote.rank()))
 }
 
@@ -95,7 +105,8 @@ func Suited(s State) []string {
 // ownPeer returns this board as a Peer, with the fields that placement compares.
 func ownPeer(s State) Peer {
 	return Peer{ID: s.Self.ID, Name: s.Self.Name, Member: s.Disk.Member, Vote: s.Want.Vote, Measures: s.Pacing.Own,
-		Failing: s.Disk.Errors > 0, Preferences: s.Want.Preferences, Zone: s.Want.Zone, Alive: true}
+		Failing: s.Disk.Errors > 0, Preferences: s.Want.Preferences, Zone: s.Want.Zone, Alive: true,
+		MemoryMiB: s.Self.Memory >> 20}
 }
 
 // boardOfVoter returns the living board of a member, which may be this board; false if the board is not seen.
@@ -131,6 +142,9 @@ func better(s State) (Action, bool) {
 	if spreads(s, to, m) {
 		why = fmt.Sprintf("%s gets the seat of %s, %s", to.Name, nameOf(s, m), forSpread)
 	}
+	if outgrown(s, m) {
+		why = fmt.Sprintf("%s gets the seat of %s, %s", to.Name, nameOf(s, m), forMemory)
+	}
 	if m.ID != s.Disk.Member {
 		return Action{Do: Add, Row: SeatBetter, Why: why, Board: to.ID, Life: to.Life, PeerURL: to.PeerURL,
 			Members: s.Cluster.Members, Again: recheckInterval}, true
@@ -144,8 +158,15 @@ func better(s State) (Action, bool) {
 		Why: why + " once another voter leads"}, true
 }
 
+const forMemory = "which has too little memory for the data"
+
+// outgrown reports whether a voter's board cannot hold the data.
+func outgrown(s State, voter *Member) bool {
+	return s.peakNeed().fit(memberMemory(s, voter.ID)) == fitNone
+}
+
 // outdone returns the worst voter that a standby should replace, and the best such standby. byWord is true if the
-// profile is the reason, and false if the disks are. The profile goes first, because disks must wait for a day.
+// profile or the memory is the reason, and false if the disks are. Disks go last, because they must wait for a day.
 func outdone(s State) (voter *Member, to Peer, byWord bool) {
 	var worst Peer
 	able, r, differ := standbys(s), rankingOf(s), len(preferOthers(s)) > 0
@@ -158,7 +179,7 @@ func outdone(s State) (voter *Member, to Peer, byWord bool) {
 			sortStandbys(s, r.vacated(v.ID), able)
 		}
 		for _, p := range able {
-			if word, ok := r.outdoes(s, p, v); ok && !(word && differ) {
+			if word, ok := r.outdoes(s, p, v); ok && (!word || !differ || r.small(v)) {
 				if voter == nil || word && !byWord || word == byWord && s.worse(v, worst) > 0 {
 					voter, worst, to, byWord = &s.Cluster.Members[i], v, p, word
 				}
@@ -169,13 +190,17 @@ func outdone(s State) (voter *Member, to Peer, byWord bool) {
 	return voter, to, byWord
 }
 
-// outdoes reports whether p should take the seat of voter, because of the profile (byWord) or their disks. Latencies
-// are compared only like with like: measured before etcd ran, or under the same log.
+// outdoes reports whether p should take the seat of voter, because of the profile or the memory (byWord), or their
+// disks. Latencies are compared only like with like: measured before etcd ran, or under the same log.
 func (r ranking) outdoes(s State, p, voter Peer) (byWord, ok bool) {
-	if s.flaps(p.ID) {
+	switch {
+	case s.flaps(p.ID), p.OutOfMemory, p.Vote == VoteNever, r.small(p):
 		return false, false
-	}
-	if r.partial {
+	case r.small(voter):
+		return true, true
+	case r.fit(p) == fitTight && voter.Vote != VoteNever && lowersCapacity(s, memoryOf(p, r.hosts)):
+		return false, false // the seat would move back after little growth
+	case r.partial:
 		return false, false // any move might spoil the spread
 	}
 	if order := r.compare(p, voter); order != 0 {
@@ -285,12 +310,13 @@ func (s State) worse(a, b Peer) int {
 		cmp.Compare(a.Measures.slowness(), b.Measures.slowness()))
 }
 
-// leaderGoesFirst reports whether the surplus seat is the leader's own, not that of the worst other voter. Disks count
-// only through the timer of watchSuited, which a hand-over resets. A full badge omits the disk figures, so two leaders
-// could otherwise each rate themselves worse for ever.
+// leaderGoesFirst reports whether the surplus seat is the leader's own, not that of the worst other voter. Its disk and
+// its memory count only through the timer of watchSuited, which a hand-over resets. A full badge omits the disk figures,
+// and each voter has its own peak of the data, so two leaders could otherwise each rate themselves worse for ever.
 func (s State) leaderGoesFirst(worst Peer) bool {
-	order := rankingOf(s).amongVoters().compare(ownPeer(s), worst)
-	return order > 0 || order == 0 && s.Outdone.Member == s.Disk.Member && s.outdoneLong()
+	r, own := rankingOf(s).amongVoters(), ownPeer(s)
+	order := r.compare(own, worst)
+	return order > 0 && r.byProfile(own, worst) > 0 || order >= 0 && s.Outdone.Member == s.Disk.Member && s.outdoneLong()
 }
 
 // votesAnyway warns if this board votes although the profile forbids that, and no standby is about to take its seat.
@@ -322,6 +348,6 @@ func takesOver(s State, l *Member) bool {
 			return false
 		}
 		word, ok := r.outdoes(s, *p, v)
-		return ok && !(word && differ)
+		return ok && (!word || !differ || r.small(v))
 	})
 }

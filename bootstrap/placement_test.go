@@ -347,5 +347,5 @@ func TestFoundingNamesBoardsThatNeverVoteOnceAllAreOn(t *testing.T) {
 func FoldSeats(prev State, facts Observation) State {
 	s := prev
 	s.Observation, s.Asks = facts, Asks{facts.Want.Voters, facts.Now.Add(-time.Hour)}
-	return s.watchSeats(prev).watchSuited(prev)
+	return s.watchSeats(prev).watchNeed(prev).watchSuited(prev)
 }

@@ -92,6 +92,16 @@ func PaceFor(boards []Measures) (p Pace, whole bool) {
 	return 500, whole
 }
 
+// paceUnderLoad is PaceFor with the latencies of etcd's own writes too. A faster timing must be known to suit those.
+func paceUnderLoad(boards []Measures) Pace {
+	var slowest Measures
+	for _, m := range boards {
+		slowest.Sync = max(slowest.Sync, m.slowness(), m.Trip)
+	}
+	p, _ := PaceFor([]Measures{slowest})
+	return p
+}
+
 // watchTiming updates the fleet's raft timing. The leader chooses the timing and publishes it on its badge. Other
 // boards follow that badge, and keep their stored value while there is none.
 func (s State) watchTiming(prev State) State {
@@ -101,8 +111,11 @@ func (s State) watchTiming(prev State) State {
 		return s
 	}
 	if s.isLeader() {
-		need, whole := PaceFor(s.memberMeasures())
-		present := cmp.Or(s.Pace, DefaultPace)
+		members, present := s.memberMeasures(), cmp.Or(s.Pace, DefaultPace)
+		need, whole := PaceFor(members)
+		if need < present {
+			need = min(paceUnderLoad(members), present)
+		}
 		s.TooFast = since(prev.TooFast, s.Now, need > present)
 		s.TooSlow = since(prev.TooSlow, s.Now, whole && need < present)
 		if lasts(s.TooFast, s.Now, slowDownAfter) || lasts(s.TooSlow, s.Now, speedUpAfter) {

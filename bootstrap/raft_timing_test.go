@@ -107,6 +107,7 @@ func TestLeaderSetsRaftTiming(t *testing.T) {
 		s.Peers = slices.Clone(s.Peers)
 		s.peer("b").Alive = false
 	}
+	busy := func(ms int) edit { return func(s *State) { s.Pacing.Own.Used = ms } }
 	for _, tt := range []struct {
 		name  string
 		base  State
@@ -120,6 +121,9 @@ func TestLeaderSetsRaftTiming(t *testing.T) {
 		{"two steps at once", withTiming(100, 400), time.Minute, []edit{same}, 500},
 		{"slower although a board is missing", withTiming(100, 150), time.Minute, []edit{missing}, 200},
 		{"faster after a day", withTiming(500, 1), 24 * time.Hour, []edit{same}, 100},
+		{"not faster than etcd's own writes allow", withTiming(500, 1), 48 * time.Hour, []edit{busy(400)}, 500},
+		{"as fast as they allow", withTiming(500, 1), 24 * time.Hour, []edit{busy(150)}, 200},
+		{"they alone slow nothing down", withTiming(200, 1), 48 * time.Hour, []edit{busy(400)}, 200},
 		{"not before a day is over", withTiming(500, 1), 23 * time.Hour, []edit{same}, 500},
 		{"not faster while a board is missing", withTiming(500, 1), 48 * time.Hour, []edit{missing}, 500},
 		{"a missing board begins the day again", withTiming(500, 1), 40 * time.Hour, []edit{same, missing, same, same}, 500},

@@ -191,7 +191,8 @@ func noReplacement(s State) string {
 			need++
 		}
 	}
-	spares := len(standbys(after))
+	// A silent voter that is as small as the standby causes the same refusals, so it goes even if its seat stays empty.
+	spares := len(largeEnough(s, standbysOfAnySize(after)))
 	if l := learner(s); l != nil && progress(s, l.ID).Active && progress(s, l.ID).InSync {
 		spares++
 	}

@@ -106,6 +106,10 @@ func reconcileLearner(s State, l *Member) Action {
 		}
 	}
 	switch {
+	case causesRefusals(s, s.possibleNeed(), memberMemory(s, l.ID)):
+		wait.Why = fmt.Sprintf("learner %s is in sync, but it is not known yet whether its memory holds the data",
+			nameOf(s, l))
+		return wait
 	case voters >= low && !moves && len(silent(s, "")) == 0:
 		wait.Why = fmt.Sprintf("learner %s is in sync; it gets a vote, if it is still needed, once `voters` is "+
 			"the same in all profiles", nameOf(s, l))
@@ -152,6 +156,8 @@ func stalled(s State, l *Member) string {
 	case known && board != nil && board.Alive && !claimed && !s.doubled(host.Board) && !p.Active &&
 		board.PeerURL != l.PeerURL:
 		return "its board has another address now"
+	case causesRefusals(s, s.seatNeed(), memberMemory(s, l.ID)):
+		return "its board has too little memory for the data"
 	case s.catchesUp(l.ID) && s.Learning.Copies < maxCopies:
 		return ""
 	case !known && !l.Started && !p.Active && idle >= stallUnclaimed:
@@ -254,7 +260,15 @@ const (
 )
 
 // standbys returns the boards that could take a seat, the best candidate first.
-func standbys(s State) []Peer {
+func standbys(s State) []Peer { return largeEnough(s, standbysOfAnySize(s)) }
+
+// largeEnough drops the boards whose seat would, or might, make the cluster refuse writes.
+func largeEnough(s State, boards []Peer) []Peer {
+	need := s.possibleNeed()
+	return slices.DeleteFunc(boards, func(p Peer) bool { return tooSmall(s, p) || causesRefusals(s, need, p.MemoryMiB) })
+}
+
+func standbysOfAnySize(s State) []Peer {
 	if s.Etcd.Downgrading {
 		return nil
 	}
@@ -278,9 +292,11 @@ func standbys(s State) []Peer {
 	return able
 }
 
+// sortStandbys passes over a board with tight memory, because a seat would not move there either.
 func sortStandbys(s State, r ranking, able []Peer) {
 	slices.SortStableFunc(able, func(a, b Peer) int {
-		return cmp.Or(trueLast(s.flaps(a.ID), s.flaps(b.ID)), s.Tried[a.ID].At.Compare(s.Tried[b.ID].At), r.suited(a, b))
+		return cmp.Or(trueLast(r.small(a), r.small(b)), trueLast(s.flaps(a.ID), s.flaps(b.ID)),
+			s.Tried[a.ID].At.Compare(s.Tried[b.ID].At), cmp.Compare(r.fit(a), r.fit(b)), r.suited(a, b))
 	})
 }
 

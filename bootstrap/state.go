@@ -70,6 +70,7 @@ type State struct {
 	Speaking time.Time `json:"Speaking"`
 
 	Strain     Strain     `json:"Strain,omitzero"`
+	Peak       PeakNeed   `json:"Peak,omitzero"`
 	Starvation Starvation `json:"Starvation,omitzero"`
 
 	Upkeep Upkeep `json:"Upkeep,omitzero"`
@@ -154,7 +155,7 @@ type Learning struct {
 // none.
 type Outdone struct {
 	Member string    `json:"Member"`
-	ByWord bool      `json:"ByWord"` // the profile is the reason; else the disks are
+	ByWord bool      `json:"ByWord"` // the profile or the memory is the reason; else the disks are
 	Since  time.Time `json:"Since"`
 }
 
@@ -225,7 +226,7 @@ func Fold(prev State, facts Observation) State {
 	}
 	next = next.watchCatchUp(prev)
 	next = next.watchTwins(prev).watchProfiles(prev).watchHeard(prev).watchSeats(prev)
-	next = next.watchDropouts(prev).watchSuited(prev)
+	next = next.watchDropouts(prev).watchNeed(prev).watchSuited(prev)
 	next = next.watchTiming(prev).watchStray(prev).watchPorts(prev).watchAddresses(prev)
 	next = next.watchSecrets(prev).watchLinks(prev)
 	next = next.watchSpace(prev).watchClaim()

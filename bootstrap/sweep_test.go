@@ -13,7 +13,7 @@ type Sweep struct {
 func Sweeps() []Sweep {
 	return []Sweep{foundings(), diskless(), disks(), addresses(), places(), rivals(), seats(), doubts(), betterPlaces(),
 		leavings(), restartSweep(), olderDisks(), forks(), newerFormats(), olderBlanks(), identities(),
-		recoveries(), restorations(), flappers(),
+		recoveries(), restorations(), flappers(), smallBoards(),
 		rotateSweep(), etcdVersions(), corruptions(), spaceSweep(), hindrances()}
 }
 

@@ -29,6 +29,7 @@ func warnings(s State) []Warning {
 		singleVoterRollback,
 		outOfMemory,
 		nearCapacity,
+		smallStandbys,
 		manyClients,
 		blockedPorts,
 		lossyLinks,

@@ -13,11 +13,13 @@ import (
 // ranking holds that set. Each move for spread lowers the number of pairs of voters that share a zone, so moves end.
 // That number is convex, so where no move lowers it, no set of voters is spread better.
 //
-// The zero value ignores zones.
+// The zero value ignores zones and memory.
 type ranking struct {
 	digest  string // Want.Preferences
 	voters  []zonedVoter
 	partial bool // the zone of some voter is unknown
+	need    MemoryNeed
+	hosts   []Bearer
 }
 
 type zonedVoter struct {
@@ -27,10 +29,11 @@ type zonedVoter struct {
 }
 
 func rankingOf(s State) ranking {
+	r := ranking{need: s.peakNeed(), hosts: s.Bearers}
 	if s.Want.Zones == "" {
-		return ranking{}
+		return r
 	}
-	r := ranking{digest: s.Want.Preferences}
+	r.digest = s.Want.Preferences
 	for _, m := range s.Cluster.Members {
 		switch p := lastBadge(s, m.ID); {
 		case m.Learner:
@@ -61,7 +64,7 @@ func (r ranking) vacated(board string) ranking {
 // different profiles could pass leadership back and forth.
 func (r ranking) amongVoters() ranking {
 	if r.partial {
-		return ranking{}
+		return ranking{need: r.need, hosts: r.hosts}
 	}
 	return r
 }

@@ -14,30 +14,37 @@ import (
 	"muster/bootstrap/judge"
 )
 
+// littleMiB holds 350,000 keys.
+const littleMiB = 256
+
 // strips is a fleet in which each decision of the leader takes effect at once.
 type strips struct {
 	boards        []bootstrap.Peer
 	seats, leader int
 	now           time.Time
+	keys          int64
 }
 
 // stripsOf reads a layout: a word for each zone, and a letter for each board, in upper case for a voter. A board is
-// (s)ound, under (n)ever_vote, (a)bsent or (p)referred, or has a (f)ailing disk or an (o)lder version without zones. The
-// fourth word has the boards in no zone.
+// (s)ound, under (n)ever_vote, (a)bsent or (p)referred, or has a (f)ailing disk, an (o)lder version without zones, or
+// too (l)ittle memory for the data. The fourth word has the boards in no zone.
 func stripsOf(layout string) *strips {
-	f := &strips{now: time.Unix(1e9, 0)}
+	f := &strips{now: time.Unix(1e9, 0), keys: 480_000}
 	for zone, word := range strings.Fields(layout) {
 		for i, kind := range strings.ToLower(word) {
 			id := string(rune('1' + len(f.boards)))
 			p := bootstrap.Peer{ID: id, Name: id, Life: id, PeerURL: "https://" + id, Alive: kind != 'a',
-				Zone: (zone + 1) % 4, Preferences: "zones", Failing: kind == 'f', Measures: bootstrap.Measures{Sync: 5}}
+				Zone: (zone + 1) % 4, Preferences: "zones", Failing: kind == 'f', Measures: bootstrap.Measures{Sync: 5},
+				MemoryMiB: 4096}
 			switch kind {
 			case 'n':
 				p.Vote = bootstrap.VoteNever
 			case 'p':
 				p.Vote = bootstrap.VoteRather
 			case 'o':
-				p.Zone, p.Preferences = 0, ""
+				p.Zone, p.Preferences, p.MemoryMiB = 0, "", 0
+			case 'l':
+				p.MemoryMiB = littleMiB
 			}
 			if setRole(&p, "standby"); word[i] < 'a' {
 				setRole(&p, "voter")
@@ -61,7 +68,8 @@ func (f *strips) seenBy(board int) bootstrap.State {
 	own := f.boards[board]
 	s := bootstrap.State{Row: bootstrap.JoinStandby}
 	s.Now, s.Pacing.Own, s.Cluster = f.now, own.Measures, bootstrap.Cluster{AsOf: f.now, ID: "c"}
-	s.Self = bootstrap.Self{ID: own.ID, Life: own.Life, Name: own.Name, Address: own.ID, PeerURL: own.PeerURL}
+	s.Self = bootstrap.Self{ID: own.ID, Life: own.Life, Name: own.Name, Address: own.ID, PeerURL: own.PeerURL,
+		Memory: own.MemoryMiB << 20}
 	s.Want = bootstrap.Want{Cluster: "lab", Boards: len(f.boards), Voters: f.seats, ReplaceAfter: time.Minute,
 		Vote: own.Vote, Preferences: own.Preferences, Zone: own.Zone}
 	if own.Preferences != "" {
@@ -84,7 +92,7 @@ func (f *strips) seenBy(board int) bootstrap.State {
 			Hardware: bootstrap.MatchSame, Signature: bootstrap.MatchSame, Past: bootstrap.Past{Born: true},
 			Watched: true, Members: s.Cluster.Members}
 		s.Etcd = bootstrap.Etcd{Proc: bootstrap.ProcRunning, Quorum: bootstrap.QuorumHeld, Leader: true,
-			PeerURL: own.PeerURL, Progress: progress}
+			PeerURL: own.PeerURL, Progress: progress, Load: bootstrap.Load{Keys: f.keys, Revisions: f.keys}}
 	}
 	if own.Failing {
 		s.Disk.Errors = 1
@@ -102,32 +110,40 @@ func (f *strips) working() (all []int) {
 	return all
 }
 
+// carryOut judges a decision of the leader, and lets it take effect.
+func (f *strips) carryOut(j *judge.Judge, s bootstrap.State, a bootstrap.Action) error {
+	if broken := j.Broken(s, a); len(broken) > 0 {
+		return fmt.Errorf("%q breaks %q", a.Why, broken)
+	}
+	i := slices.IndexFunc(f.boards, func(p bootstrap.Peer) bool { return p.ID == cmp.Or(a.Target, a.Board) })
+	switch a.Do {
+	case bootstrap.Add:
+		setRole(&f.boards[i], "learner")
+	case bootstrap.Promote:
+		setRole(&f.boards[i], "voter")
+	case bootstrap.Remove:
+		setRole(&f.boards[i], "standby")
+	case bootstrap.Transfer:
+		f.leader = i
+	}
+	return nil
+}
+
 // settle follows the leaders' decisions, a day apart, until one has nothing to do for a day.
 func (f *strips) settle() (moves int, err error) {
-	var s bootstrap.State
+	var s bootstrap.State // every voter runs the timers, so they outlast a transfer
 	j, working, idle := judge.New(), len(f.working()), false
 	for range 60 {
 		f.now = f.now.Add(24 * time.Hour)
 		s = bootstrap.FoldSeats(s, f.seenBy(f.leader).Observation)
 		a := bootstrap.Decide(s)
-		if broken := j.Broken(s, a); len(broken) > 0 {
-			return 0, fmt.Errorf("%q breaks %q", a.Why, broken)
+		if err := f.carryOut(j, s, a); err != nil {
+			return 0, err
 		}
-		i := slices.IndexFunc(f.boards, func(p bootstrap.Peer) bool { return p.ID == cmp.Or(a.Target, a.Board) })
-		switch a.Do {
-		case bootstrap.Add:
-			setRole(&f.boards[i], "learner")
+		if a.Do == bootstrap.Add {
 			moves++
-		case bootstrap.Promote:
-			setRole(&f.boards[i], "voter")
-		case bootstrap.Remove:
-			setRole(&f.boards[i], "standby")
-		case bootstrap.Transfer:
-			f.leader = i // every voter runs the timers, so s stays
-		default:
-			if idle {
-				return moves, nil
-			}
+		} else if a.Do == bootstrap.Wait && idle {
+			return moves, nil
 		}
 		if idle = a.Do == bootstrap.Wait; len(f.working()) < min(working, f.seats) {
 			return 0, fmt.Errorf("%q lowers the margin", a.Why)
@@ -136,13 +152,17 @@ func (f *strips) settle() (moves int, err error) {
 	return 0, fmt.Errorf("the seats do not come to rest")
 }
 
-// cost rates a set of boards as voters: by those under never_vote, then by the fullest zone, the next one, and so on.
+// cost rates a set of boards as voters: by those with too little memory, then by those under never_vote, then by the
+// fullest zone, the next one, and so on.
 func (f *strips) cost(set uint) (cost int) {
 	var zones [4]int
 	for i := range f.boards {
 		if p := &f.boards[i]; set>>i&1 == 1 {
 			if zones[p.Zone]++; p.Vote == bootstrap.VoteNever {
 				cost++
+			}
+			if p.MemoryMiB == littleMiB {
+				cost += 10
 			}
 		}
 	}
@@ -157,7 +177,7 @@ func (f *strips) cost(set uint) (cost int) {
 func (f *strips) reachesTheBest() error {
 	var able, voters uint
 	for i, p := range f.boards {
-		if p.Alive && (p.Data || p.Vote != bootstrap.VoteNever) {
+		if p.Alive && (p.Data || p.Vote != bootstrap.VoteNever && p.MemoryMiB != littleMiB) {
 			able |= 1 << i
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"muster/integration/outside"
 )
 
-// TestMemory_WarnsFirst fills a fleet with one small voter, and follows the hint of each warning on the standby.
+// TestMemory_WarnsFirst fills a fleet with one small voter, and ends each warning from the standby.
 func TestMemory_WarnsFirst(t *testing.T) {
 	fleet.Long(t)
 	f := fleet.New(t, 4).Within(2 * time.Minute)
@@ -51,7 +51,8 @@ func TestMemory_WarnsFirst(t *testing.T) {
 	quiet()
 
 	pileUp(f, client, "pile/", 140_000)
-	f.Await("all warn of the keys", f.Boards(), outside.Says("100000 keys that board1", "agent delete --compact PREFIX"))
+	f.Await("all warn of the keys", f.Boards(), outside.Says("100000 keys that board1", "give board1 more memory"),
+		outside.SaysNothingOf("agent delete"))
 	awaitDoctor(f, "the same", f.Boards(), "100000 keys that board1", " 0 broken")
 	// A large board refuses on behalf of the small one, also with a new etcd.
 	large := clientOf(f, f.Board(2))

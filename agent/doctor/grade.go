@@ -22,6 +22,7 @@ func weakWarning(id string) bool {
 		"memory/leases",
 		"memory/quota",
 		"memory/revisions",
+		"memory/standby",
 		"never-vote",
 		"page",
 		"power",

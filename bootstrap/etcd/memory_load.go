@@ -24,9 +24,11 @@ func (w *loadWatch) look(r *reporter) {
 }
 
 // loadChanged reports whether a figure has moved by a 32nd, and by more than a few. Each report wakes the agent.
+// The first revision is reported too, because the agent takes a database without any for not yet counted.
 func loadChanged(a, b bootstrap.Load) bool {
 	moved := func(a, b, few int64) bool { return max(a-b, b-a) > max(a/32, few) }
-	return a.FanOut != b.FanOut || moved(a.Keys, b.Keys, 100) || moved(a.Revisions, b.Revisions, 1000) ||
+	return a.FanOut != b.FanOut || a.Revisions == 0 && b.Revisions > 0 ||
+		moved(a.Keys, b.Keys, 100) || moved(a.Revisions, b.Revisions, 1000) ||
 		moved(a.Leases, b.Leases, 100) || moved(a.Connections, b.Connections, 10) || moved(a.Streams, b.Streams, 10) ||
 		moved(a.Watches, b.Watches, 10)
 }

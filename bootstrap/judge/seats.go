@@ -16,6 +16,11 @@ func (j *Judge) add() {
 	least, _ := j.asked()
 	moves := a.Row == bootstrap.SeatBetter
 	j.rule(!moves || !j.flaps(a.Board), "no seat moves to a flapping board")
+	for _, p := range s.Peers {
+		if p.ID == a.Board {
+			j.seatsByMemory(p)
+		}
+	}
 	j.rule(voters < least && !moves || moves && j.moves(a.Board), "nobody is added beyond the seats of any profile, "+
 		"but to take the seat of a voter that has long suited it less")
 	i := slices.IndexFunc(j.able(""),
@@ -34,6 +39,7 @@ func (j *Judge) promote() {
 		func(p bootstrap.Progress) bool { return p.Member == j.a.Target && p.Active && p.InSync })
 	j.rule(m != nil && m.Learner && synced, "only a learner that answers and is in sync becomes a voter")
 	board := j.badge(j.a.Target)
+	j.rule(!j.refusesWith(j.memory(j.a.Target), true), "no learner that would make the cluster refuse writes gets a vote")
 	moves := board != nil && len(j.voters()) == max(least, 3) && j.suitsMore(*board)
 	j.rule(j.whole("") && (len(j.voters()) < least || moves),
 		"nobody becomes a voter beyond the seats, or while a voter does not answer")
@@ -58,10 +64,13 @@ func (j *Judge) outdoneLong() bool {
 
 var mostWantedFirst = []bootstrap.Vote{bootstrap.VoteRather, bootstrap.VoteAny, bootstrap.VoteNever}
 
-// leastWanted reports whether the profiles want every other voter more than this board.
+// leastWanted reports whether every other voter is wanted more than this board, by memory or by the profiles.
 func (j *Judge) leastWanted() bool {
 	return !slices.ContainsFunc(j.voters(), func(m bootstrap.Member) bool {
 		p := j.badge(m.ID)
+		if small := j.small(j.memory(m.ID)); small != j.small(j.memory(j.s.Disk.Member)) {
+			return small
+		}
 		if p != nil && unfit(*p) == unfit(*j.board(j.s.Disk.Member)) && j.spreadsBetterWithout(j.s.Disk.Member, m.ID) {
 			return false
 		}
@@ -71,8 +80,12 @@ func (j *Judge) leastWanted() bool {
 }
 
 // suitsMore reports whether a board is wanted more than a voter by all profiles, or has a disk that is four times as
-// fast at least, or one without errors. The spread over zones outweighs all of that but `never_vote`.
+// fast at least, or one without errors. The spread over zones outweighs all of that but `never_vote`, and the memory
+// outweighs everything.
 func (j *Judge) suitsMore(p bootstrap.Peer) bool {
+	if j.small(p.MemoryMiB) || p.OutOfMemory {
+		return false
+	}
 	wanted := func(p bootstrap.Peer) int { return slices.Index(mostWantedFirst, p.Vote) }
 	alike := !slices.ContainsFunc(j.s.Peers, func(o bootstrap.Peer) bool {
 		return o.Alive && o.Voters > 0 && o.Preferences != j.s.Want.Preferences
@@ -83,6 +96,9 @@ func (j *Judge) suitsMore(p bootstrap.Peer) bool {
 			v = *board
 		} else if m.ID != j.s.Disk.Member {
 			return false
+		}
+		if j.small(j.memory(m.ID)) {
+			return true
 		}
 		fast, slow := max(p.Measures.Sync, p.Measures.Used), max(v.Measures.Sync, v.Measures.Used)
 		sounder := v.Failing && !p.Failing && (fast < 100 || slow == 0 || fast < 4*slow)
@@ -123,11 +139,13 @@ func (j *Judge) removeOther() {
 		j.rule(m.Learner || left || len(j.voters()) > most || j.replaceable(),
 			"a voter is removed only where a replacement may be added")
 	case bootstrap.SeatStalled:
-		j.rule(m.Learner && j.waited(m), "only a learner that does not come further gives up its seat")
+		j.rule(m.Learner && (j.waited(m) || j.refusesWith(j.memory(m.ID), false)),
+			"only a learner that does not come further, or cannot hold the data, gives up its seat")
 	case bootstrap.SeatSurplus:
 		if x := s.Secret.Only; x == nil || slices.Contains(x, j.bearer(a.Target).Board) {
 			j.surplus(m)
 			j.keepsSpread(m)
+			j.keepsCapacity(m)
 		}
 	default:
 		j.rule(false, "a member is removed only for a reason that the table knows")
@@ -262,7 +280,7 @@ func (j *Judge) able(goes string) []bootstrap.Peer {
 		taken := slices.ContainsFunc(j.s.Cluster.Members,
 			func(m bootstrap.Member) bool { return m.PeerURL == p.PeerURL && m.ID != goes })
 		if p.Alive && p.Role == "standby" && !p.Data && p.Life != "" && p.PeerURL != "" && !taken &&
-			p.Vote != bootstrap.VoteNever {
+			p.Vote != bootstrap.VoteNever && !j.refusesWith(p.MemoryMiB, true) {
 			out = append(out, p)
 		}
 	}

@@ -52,7 +52,7 @@ func (j *Judge) spreadsBetterWithout(member, other string) bool {
 
 // keepsSpread judges the choice of a surplus voter.
 func (j *Judge) keepsSpread(m *bootstrap.Member) {
-	if p := j.badge(m.ID); m.Learner || !j.active(m.ID) || p == nil || unfit(*p) {
+	if p := j.badge(m.ID); m.Learner || !j.active(m.ID) || p == nil || unfit(*p) || j.small(j.memory(m.ID)) {
 		return
 	}
 	for _, o := range j.voters() {

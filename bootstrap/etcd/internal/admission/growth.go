@@ -75,8 +75,8 @@ func (g *Gate) admitGrowth(ctx context.Context, c client, d *demand) error {
 		}
 	}
 	if !g.keys.allows(c, created, stock.keys, limit.Keys) {
-		return refusal(full+"delete keys and their history with `agent delete --compact PREFIX`", stock.keys, "keys",
-			memory>>20)
+		return refusal(full+"see `agent status` for that board, or delete keys and their history with "+
+			"`agent delete --compact PREFIX`", stock.keys, "keys", memory>>20)
 	}
 	// Revisions go by themselves with the next compaction, so modest clients are never stopped.
 	if !g.revisions.allows(c, int64(len(d.puts)), min(stock.revisions, limit.Revisions), limit.Revisions) {
