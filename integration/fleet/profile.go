@@ -33,6 +33,7 @@ type Profile struct {
 	Page                       string        // page.listen; "": the default
 	NoDataLoss                 bool          // accept_data_loss: false. Others accept it: a lab's disks may lie in memory
 	HealthyFor, RolloutTimeout time.Duration // rollout.healthy_for and rollout.timeout; 0: the defaults
+	RolloutCheck               string        // the one URL of rollout.checks; "": none
 }
 
 // YAML is the profile as it lies on a board.
@@ -78,8 +79,14 @@ func (p Profile) YAML() []byte {
 	if p.BackupEvery > 0 {
 		fmt.Fprintf(&b, "  every: %v\n", p.BackupEvery)
 	}
+	if p.HealthyFor > 0 || p.RolloutCheck != "" {
+		b.WriteString("rollout:\n")
+	}
+	if p.RolloutCheck != "" {
+		fmt.Fprintf(&b, "  checks: [%q]\n", p.RolloutCheck)
+	}
 	if p.HealthyFor > 0 {
-		fmt.Fprintf(&b, "rollout:\n  healthy_for: %v\n  timeout: %v\n", p.HealthyFor, cmp.Or(p.RolloutTimeout, 5*time.Minute))
+		fmt.Fprintf(&b, "  healthy_for: %v\n  timeout: %v\n", p.HealthyFor, cmp.Or(p.RolloutTimeout, 5*time.Minute))
 	}
 	if p.Page != "" {
 		fmt.Fprintf(&b, "page:\n  listen: %s\n", p.Page)

@@ -1,0 +1,37 @@
+package integration
+
+import (
+	"net/http"
+	"slices"
+	"sync/atomic"
+	"testing"
+
+	"muster/integration/fleet"
+)
+
+// TestRollout_WithChecks has the default gate and two standbys. So a standby goes last, and the leader that must close
+// the edition has not asked the URL for a whole gate.
+func TestRollout_WithChecks(t *testing.T) {
+	fleet.Long(t)
+	const application = "127.0.0.1:8008"
+	r := newRollouts(t, 5, func(p *fleet.Profile) {
+		p.HealthyFor, p.RolloutCheck = 0, "http://"+application+"/readiness"
+	})
+	asked := make([]atomic.Bool, len(r.Boards()))
+	for i, b := range r.Boards() {
+		go http.Serve(r.occupy(b, application), http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+			asked[i].Store(true)
+		}))
+	}
+	r.apply(r.Leader, r.with("max_txn_ops: 500"), 0, []string{"edition 1"})
+	if order := r.began("settings edition 1"); len(order) != 5 || !slices.Contains(r.Standbys, order[4]) {
+		t.Errorf("the order was %v; want a standby last", order)
+	}
+	for i, b := range r.Boards() {
+		if !asked[i].Load() {
+			t.Errorf("%s has not asked its application", b.Hostname)
+		}
+	}
+	r.awaitState("idle", "no rollout is in progress", r.Boards()...)
+	r.apply(r.Followers[0], r.with("max_txn_ops: 600"), 0, []string{"only a check"}, "--check")
+}
