@@ -82,6 +82,7 @@ var hintRuns = []hintRun{
 	{hint: "apt install muster", says: "already the newest version"},
 	{hint: "dpkg --audit", before: "dpkg --unpack first.deb", says: "not yet configured"},
 	{hint: "dpkg --configure --pending", after: `test -z "$(dpkg --audit)"`},
+	{hint: "apt-mark hold muster", after: "apt-mark showhold | grep muster && apt-mark unhold muster"},
 	{hint: "apt clean", before: "touch /var/cache/apt/archives/a.deb", after: "! ls /var/cache/apt/archives/a.deb"},
 	{hint: "install -m 0755 agent /usr/local/bin/agent", before: "cp /usr/bin/agent .",
 		after: "/usr/local/bin/agent version && rm /usr/local/bin/agent"},

@@ -134,7 +134,7 @@ func TestRolloutSignedUpgrade(t *testing.T) {
 	founded := awaitPlaces(t, "before", 3, all...)
 	off, on := switchOneOff(t, all)
 	o.signUpgrade(on[0], secondVersion)
-	w := f.write(boardsInRole(t, on, "voter")...)
+	mustBeHeld, w := hold(t, on...), f.write(boardsInRole(t, on, "voter")...)
 	begin := time.Now()
 	startOrder(t, on[0], len(all), 0, "still to follow: "+off.Hostname())
 	t.Logf("%d boards were upgraded in %v", len(on), time.Since(begin).Round(time.Second))
@@ -143,6 +143,7 @@ func TestRolloutSignedUpgrade(t *testing.T) {
 			t.Errorf("board %d had installed the package %d times when the command ended", b.Index, n)
 		}
 	}
+	mustBeHeld()
 	// The late board must get the packages from a board that has fetched them.
 	must(t, on[0], "rm", "-r", "/var/lib/muster/packages")
 	off.PowerOn()

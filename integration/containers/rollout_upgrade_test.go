@@ -133,6 +133,21 @@ func awaitUpgraded(t *testing.T, version string, on ...*Board) {
 	await(t, "the agents run "+version, on, runs(version))
 }
 
+// hold keeps apt from changing Muster's package on the boards, and returns a check that it still does.
+func hold(t *testing.T, on ...*Board) (mustBeHeld func()) {
+	for _, b := range on {
+		must(t, b, "apt-mark", "hold", "muster")
+	}
+	return func() {
+		t.Helper()
+		for _, b := range on {
+			if held := must(t, b, "apt-mark", "showhold"); held != "muster" {
+				t.Errorf("board %d no longer holds the package", b.Index)
+			}
+		}
+	}
+}
+
 // putLoop runs "agent etcdctl put" on a board until stop, which wants all of them to have worked.
 func putLoop(t *testing.T, b *Board) (stop func()) {
 	must(t, b, "touch", "/run/put")
@@ -173,6 +188,24 @@ func TestRolloutUpgradeAll(t *testing.T) {
 	startUpgrade(t, standby, firstVersion, "").mustEnd(0, "installed already")
 	must(t, standby, "dpkg", "--purge", "muster")
 	must(t, standby, "test", "!", "-e", upgradeDir)
+}
+
+// TestRolloutUpgradeKeepsTheHold: dpkg ends a hold with every installation.
+func TestRolloutUpgradeKeepsTheHold(t *testing.T) {
+	t.Parallel()
+	f := upgradeFleet(t, 0, firstVersion, secondVersion, thirdVersion, failsVersion)
+	b := f.Board(1)
+	mustBeHeld := hold(t, b)
+	startUpgrade(t, b, secondVersion, firstVersion).mustEnd(0, "has passed")
+	mustBeHeld()
+	startUpgrade(t, b, failsVersion, "").mustEnd(1, "went back to "+secondVersion)
+	mustBeHeld()
+	awaitUpgraded(t, secondVersion, b)
+	must(t, b, "apt-mark", "unhold", "muster")
+	startUpgrade(t, b, thirdVersion, "").mustEnd(0, "has passed")
+	if held := must(t, b, "apt-mark", "showhold"); held != "" {
+		t.Errorf("a hold that the owner has ended is back: %s", held)
+	}
 }
 
 // TestRolloutUpgradeGoesBack offers broken packages to several boards at once.
@@ -245,7 +278,7 @@ func cutUpgrades(t *testing.T, cuts ...upgradeCut) *Board {
 	b, third := followers[0], followers[1]
 	b.WriteFile("/usr/local/sbin/systemd-sysusers", []byte(holdPostinst), 0o755)
 	startUpgrade(t, b, firstVersion, "").mustEnd(0, "installed already") // which keeps the package
-	w := f.write(all...)
+	mustBeHeld, w := hold(t, b), f.write(all...)
 	for _, c := range cuts {
 		t.Log("a power cut", c.name)
 		must(t, b, "sh", "-c", c.hold)
@@ -262,6 +295,7 @@ func cutUpgrades(t *testing.T, cuts ...upgradeCut) *Board {
 		}
 		<-command.done
 		awaitUpgraded(t, c.want, b)
+		mustBeHeld()
 		awaitPlaces(t, "after the power cut", 3, all...)
 		if c.why != "" {
 			awaitRolloutText(t, all, c.why)

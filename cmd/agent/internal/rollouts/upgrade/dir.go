@@ -20,6 +20,7 @@ import (
 //	muster_VERSION.deb  the package of the running version, of the one before, and of the one that is tried
 //	note.json           the Note of the upgrade in progress
 //	last.json           the Note of the upgrade before
+//	hold                empty; there while dpkg may have ended the owner's `apt-mark hold`
 //	guard               the old program, during an upgrade
 //	probation           the same, until the end of the probation
 //	probation.json      the rollout.Probation of the last version that has passed

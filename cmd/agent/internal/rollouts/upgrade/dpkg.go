@@ -80,16 +80,11 @@ func (d *dpkg) lockAt(ctx context.Context, version string) error {
 	return err
 }
 
-// install installs a package, also over one that is half installed, and releases the lock.
-func (d *dpkg) install(ctx context.Context, file string, log io.Writer) error {
-	if err := d.lock(); err != nil {
-		return err
-	}
-	defer d.unlock()
+// install installs a package, also over one that is half installed. The caller holds the lock.
+func install(ctx context.Context, file string, log io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, installTimeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "dpkg", "--force-confdef", "--force-confold", "--install", file)
-	cmd.Env = append(os.Environ(), "DPKG_FRONTEND_LOCKED=1", "DEBIAN_FRONTEND=noninteractive", "LC_ALL=C")
+	cmd := lockedDpkg(ctx, "--force-confdef", "--force-confold", "--install", file)
 	var said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = log, io.MultiWriter(log, &said)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -103,6 +98,13 @@ func (d *dpkg) install(ctx context.Context, file string, log io.Writer) error {
 	default:
 		return fmt.Errorf("dpkg failed: %s", dpkgCause(said.String(), err))
 	}
+}
+
+// lockedDpkg returns a command for a caller that holds the lock.
+func lockedDpkg(ctx context.Context, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, "dpkg", args...)
+	cmd.Env = append(os.Environ(), "DPKG_FRONTEND_LOCKED=1", "DEBIAN_FRONTEND=noninteractive", "LC_ALL=C")
+	return cmd
 }
 
 // dpkgCause returns the indented line in which dpkg gives its reason. The reason travels to all boards, so it is short.

@@ -27,6 +27,7 @@ type Runner struct {
 
 	dpkg   dpkg
 	stored Note
+	owed   bool // the owner's hold must be set again
 }
 
 // Run leads the upgrade of the note to its end, and removes the guard. Without a note it only removes the guard.
@@ -42,6 +43,7 @@ func (r *Runner) Run(ctx context.Context) error {
 	} else if err != nil {
 		return err
 	}
+	r.recoverHold(ctx)
 	g := r.store(start(r.stored, time.Now()))
 	for !g.Ended {
 		do, stage := wait, g.stage()
@@ -59,6 +61,7 @@ func (r *Runner) Run(ctx context.Context) error {
 			g = r.store(g.after(do, time.Now(), err))
 		}
 	}
+	r.settleHold(ctx)
 	if err := r.Dir.closeNote(g.Note); err != nil {
 		return err
 	}
@@ -89,9 +92,9 @@ func (r *Runner) act(ctx context.Context, g guard, do action) (err error) {
 	case lockDpkg:
 		err = r.dpkg.lockAt(ctx, change.From)
 	case installNew:
-		err = r.dpkg.install(ctx, r.Dir.Package(change.To), r.Log)
+		err = r.installKeepingHold(ctx, change.To)
 	case installOld:
-		err = r.dpkg.install(ctx, r.Dir.Package(change.From), r.Log)
+		err = r.installKeepingHold(ctx, change.From)
 	case askRestart:
 		asking, cancel := context.WithTimeout(ctx, restartGrace)
 		defer cancel()
