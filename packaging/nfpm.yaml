@@ -32,6 +32,7 @@ contents:
   - {src: "${STAGE}/${ARCH}/agent", dst: /usr/bin/agent, expand: true, file_info: {mode: 0755}}
   - {src: "${STAGE}/muster.service", dst: /usr/lib/systemd/system/muster.service, expand: true, file_info: {mode: 0644}}
   - {src: "${STAGE}/muster-profile.service", dst: /usr/lib/systemd/system/muster-profile.service, expand: true, file_info: {mode: 0644}}
+  - {src: "${STAGE}/muster-mount.service", dst: /usr/lib/systemd/system/muster-mount.service, expand: true, file_info: {mode: 0644}}
   - {src: "${STAGE}/muster-hostname.service", dst: /usr/lib/systemd/system/muster-hostname.service, expand: true, file_info: {mode: 0644}}
   - {src: "${STAGE}/muster-quorum.service", dst: /usr/lib/systemd/system/muster-quorum.service, expand: true, file_info: {mode: 0644}}
   - {src: "${STAGE}/muster-quorum.target", dst: /usr/lib/systemd/system/muster-quorum.target, expand: true, file_info: {mode: 0644}}

@@ -19,6 +19,9 @@
 // days away. The service restarts without limit, because a board that gives up needs a visit. It restarts after 100 ms,
 // because clients wait in the local endpoint's socket; [Begin] slows down a crash loop.
 //
+// The agent requires the mount of its state directory, because on the bare mount point it would begin as an empty
+// board. systemd never repeats a start that has failed for such a dependency, so muster-mount.service does.
+//
 // Only the decision loop feeds the watchdog, so a hung loop is restarted. Work that takes minutes calls [Notifier.Slow]
 // first. Otherwise the watchdog would kill an agent that reads a large database from a slow card, at every start.
 package systemd

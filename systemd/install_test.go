@@ -18,8 +18,9 @@ const (
 	quorumMade  = "enable muster-quorum.target\ndaemon-reload\nenable muster-quorum.service\ndaemon-reload\n"
 	rebootMade  = "enable muster-reboot.service\ndaemon-reload\nenable muster-reboot.timer\ndaemon-reload\n"
 	ordersMade  = "enable muster-upgrade.service\ndaemon-reload\nenable muster-upgrade.path\ndaemon-reload\n"
+	mountMade   = "enable muster-mount.service\ndaemon-reload\n"
 	nameMade    = "enable muster-hostname.service\ndaemon-reload\n"
-	unitsMade   = quorumMade + rebootMade + ordersMade + nameMade +
+	unitsMade   = quorumMade + rebootMade + ordersMade + mountMade + nameMade +
 		"enable muster-profile.service\ndaemon-reload\nenable muster.service\ndaemon-reload\n"
 )
 
@@ -39,7 +40,7 @@ func texts(t *testing.T) (agent, profile string) {
 func (h *host) withOtherUnits(t *testing.T) *host {
 	t.Helper()
 	for _, unit := range []string{QuorumUnit, QuorumTarget, RebootUnit, RebootTimer, UpgradeUnit, UpgradePath,
-		HostnameUnit} {
+		MountUnit, HostnameUnit} {
 		text, err := Text(unit, testBin)
 		if err != nil {
 			t.Fatal(err)
@@ -63,7 +64,7 @@ func TestInstall(t *testing.T) {
 		t.Errorf("%s is not the text:\n%s", ownProfile, got)
 	}
 	for _, unit := range []string{QuorumUnit, QuorumTarget, RebootUnit, RebootTimer, UpgradeUnit, UpgradePath,
-		HostnameUnit} {
+		MountUnit, HostnameUnit} {
 		if want, err := Text(unit, testBin); err != nil || h.read(t, "root"+ownPath(unit)) != want {
 			t.Errorf("%s is not the text: %v", unit, err)
 		}
@@ -91,6 +92,7 @@ func TestInstall(t *testing.T) {
 	}
 	want := "stop muster.service\ndisable muster.service\ndaemon-reload\nstop muster-profile.service\ndisable " +
 		"muster-profile.service\ndaemon-reload\nstop muster-hostname.service\ndisable muster-hostname.service\n" +
+		"daemon-reload\nstop muster-mount.service\ndisable muster-mount.service\n" +
 		"daemon-reload\ndisable muster-upgrade.path\ndaemon-reload\n" +
 		"stop muster-upgrade.service\ndisable muster-upgrade.service\ndaemon-reload\n" +
 		"disable muster-reboot.timer\ndaemon-reload\n" +
@@ -171,8 +173,8 @@ func TestInstallAddsNewUnits(t *testing.T) {
 	if o := h.do(t, "install", testBin); o != (outcome{Changed: true}) {
 		t.Errorf("%+v", o)
 	}
-	if got := h.log(t) + "\n"; got != accountMade+quorumMade+rebootMade+ordersMade+nameMade {
-		t.Errorf("calls\n%s\nwant\n%s", got, accountMade+quorumMade+rebootMade+ordersMade+nameMade)
+	if got := h.log(t) + "\n"; got != accountMade+quorumMade+rebootMade+ordersMade+mountMade+nameMade {
+		t.Errorf("calls\n%s\nwant\n%s", got, accountMade+quorumMade+rebootMade+ordersMade+mountMade+nameMade)
 	}
 }
 

@@ -22,6 +22,9 @@ type State struct {
 	Text     string // what the agent says about itself
 	PID      int    // the agent's process
 	Restarts int    // how often systemd has started it again by itself
+
+	MissingMount string // a mount point without which the agent does not start
+	AwaitsMount  bool   // the agent starts by itself once MissingMount is there
 }
 
 // Read asks systemd for the state of the service. A service that is not installed
@@ -43,12 +46,15 @@ func (s State) String() string {
 	if s.Result != "" && s.Result != "success" {
 		text += ": " + s.Result
 	}
+	if s.MissingMount != "" {
+		text += "; " + s.MissingMount + " is not mounted"
+	}
 	return text
 }
 
 func read(ctx context.Context, name string) (State, error) {
 	p, err := properties(ctx, name, "LoadState", "FragmentPath", "UnitFileState", "ActiveState", "SubState", "Result",
-		"StatusText", "MainPID", "NRestarts")
+		"StatusText", "MainPID", "NRestarts", "Requires", "Job")
 	if err != nil {
 		return State{}, err
 	}
@@ -63,7 +69,13 @@ func read(ctx context.Context, name string) (State, error) {
 			return State{}, fmt.Errorf("%s of service %s: %w", key, name, err)
 		}
 	}
-	return s, nil
+	if s.Up() {
+		return s, nil
+	}
+	if s.MissingMount, err = missingMount(ctx, p["Requires"]); s.MissingMount != "" {
+		s.AwaitsMount, err = startIsPending(ctx, s, p["Job"])
+	}
+	return s, err
 }
 
 // properties are those of a unit that systemd has a value for.

@@ -70,3 +70,29 @@ func TestReadTellsUnknownFromAbsent(t *testing.T) {
 		}
 	})
 }
+
+func TestReadNamesAMissingMount(t *testing.T) {
+	for name, c := range map[string]struct {
+		service, mount, waiter string
+		missing                string
+		awaits                 bool
+	}{
+		"systemd waits for the device": {"UnitFileState=enabled Job=7", "inactive", "inactive", "/var/lib/muster", true},
+		"it has given up":              {"UnitFileState=enabled", "failed", "active", "/var/lib/muster", true},
+		"the owner has stopped it":     {"UnitFileState=enabled", "inactive", "inactive", "/var/lib/muster", false},
+		"the owner has disabled it":    {"UnitFileState=disabled", "inactive", "active", "/var/lib/muster", false},
+		"the mount is there":           {"UnitFileState=enabled", "active", "inactive", "", false},
+	} {
+		fake(t, `for unit; do :; done; case $unit in
+muster.service) printf '%s\n' LoadState=loaded ActiveState=inactive `+c.service+` \
+	'Requires=-.mount system.slice var.mount var-lib-muster.mount';;
+var.mount) printf '%s\n' ActiveState=active Where=/var;;
+var-lib-muster.mount) printf '%s\n' ActiveState=`+c.mount+` Where=/var/lib/muster;;
+muster-mount.service) echo `+c.waiter+`;;
+*) exit 1;;
+esac`)
+		if got, err := Read(t.Context()); err != nil || got.MissingMount != c.missing || got.AwaitsMount != c.awaits {
+			t.Errorf("%s: %+v, %v", name, got, err)
+		}
+	}
+}

@@ -12,6 +12,7 @@ const (
 	Unit         = "muster"               // the agent
 	ProfileUnit  = "muster-profile"       // takes a profile from the boot partition before the agent starts
 	HostnameUnit = "muster-hostname"      // sets the host name before the agent starts
+	MountUnit    = "muster-mount"         // starts the agent once a mount is there that came late
 	QuorumUnit   = "muster-quorum"        // waits until the cluster can be written to
 	QuorumTarget = "muster-quorum.target" // what programs that need the cluster are ordered after
 	RebootUnit   = "muster-reboot"        // reboots the board in its turn, if that is required and allowed
@@ -22,8 +23,8 @@ const (
 
 // Units are all of them in the order in which they are installed; they are removed the other way round. The agent's is
 // last: it pulls others in.
-var Units = []string{QuorumTarget, QuorumUnit, RebootUnit, RebootTimer, UpgradeUnit, UpgradePath, HostnameUnit,
-	ProfileUnit, Unit}
+var Units = []string{QuorumTarget, QuorumUnit, RebootUnit, RebootTimer, UpgradeUnit, UpgradePath, MountUnit,
+	HostnameUnit, ProfileUnit, Unit}
 
 // binMark stands in a unit's text for the path of the binary, which is the only
 // thing in it that differs between hosts.
@@ -31,7 +32,7 @@ const binMark = "@BIN@"
 
 var (
 	//go:embed muster.service muster-hostname.service muster-profile.service muster-quorum.service muster-quorum.target
-	//go:embed muster-reboot.service muster-reboot.timer muster-upgrade.service muster-upgrade.path
+	//go:embed muster-reboot.service muster-reboot.timer muster-upgrade.service muster-upgrade.path muster-mount.service
 	unitTexts embed.FS
 	//go:embed muster.sysusers
 	sysusersText string

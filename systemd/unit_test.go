@@ -25,7 +25,7 @@ func TestTextDiffersInThePathOnly(t *testing.T) {
 			t.Errorf("%s: more than the path differs", name)
 		}
 		for _, want := range []string{"\nExecStart=/usr/bin/agent ", "\nExecPaths=/usr/bin/agent\n"} {
-			if isService(name) && !strings.Contains(got, want) {
+			if isService(name) && name != MountUnit && !strings.Contains(got, want) { // that one runs only systemctl
 				t.Errorf("%s lacks %q", name, want)
 			}
 		}

@@ -48,7 +48,7 @@ Exit code 0 if nothing is broken, else 1.`,
 				d.Findings = []doctor.Finding{{Check: "agent", Grade: doctor.Broken, Text: err.Error(),
 					Help: []string{hint}}}
 			} else if errors.Is(err, control.ErrNoAgent) {
-				d.Findings = a.withoutAgent(err)
+				d.Findings = a.withoutAgent(cmd.Context(), err)
 			} else if err != nil {
 				return err
 			} else if a.laptop.fleet != nil {
@@ -81,11 +81,14 @@ func (a *app) reportsAfterRestart(ctx context.Context) (r control.Reports, err e
 }
 
 // withoutAgent is what can be said where no agent answers.
-func (a *app) withoutAgent(err error) []doctor.Finding {
+func (a *app) withoutAgent(ctx context.Context, err error) []doctor.Finding {
 	found := []doctor.Finding{{Check: "agent", Grade: doctor.Broken, Text: "no agent answers on this board",
 		Help: []string{"`agent service status` says why; if the board was never joined, run `agent join --profile FILE`"}}}
 	if errors.Is(err, fs.ErrPermission) {
 		found[0].Text, found[0].Help = "you may not ask the agent of this board", []string{"sudo agent doctor"}
+	} else if s, _ := a.service.state(ctx); s.MissingMount != "" {
+		found[0].Text = "the agent does not run, and " + s.MissingMount + " is not mounted"
+		found[0].Help = []string{mountHint(s)}
 	}
 	if hint := a.laptopHint("doctor"); hint != "" {
 		found[0].Help = append(found[0].Help, hint)

@@ -19,6 +19,7 @@ import (
 	"muster/agent/control"
 	"muster/bootstrap"
 	"muster/cmd/agent/internal/rollouts/reboot"
+	"muster/systemd"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files and the generated references")
@@ -81,6 +82,7 @@ func newTestApp(t *testing.T) *testApp {
 		runnable:     func(string) error { return nil },
 		installed:    func(context.Context) (bool, error) { return false, nil },
 		serves:       func(context.Context, string) (bool, error) { return false, nil },
+		state:        func(context.Context) (systemd.State, error) { return systemd.State{}, systemd.ErrNoSystemd },
 		underJournal: func() bool { return false },
 		enableStart:  func(context.Context, bool) error { t.Error("the service was started"); return nil },
 		enable:       func(context.Context) error { t.Error("the service was enabled"); return nil },

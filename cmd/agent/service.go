@@ -196,7 +196,7 @@ func (a *app) servicePrintVerb() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&bin, "bin", "", "`PATH` of the binary (default: this binary)")
 	cmd.Flags().Var(oneOf(&unit, systemd.Units...), "unit", "muster; muster-profile, which takes a profile from the "+
-		"boot partition; muster-hostname, which sets the host name; "+
+		"boot partition; muster-hostname, which sets the host name; muster-mount, which waits for a late disk; "+
 		"muster-quorum and muster-quorum.target, after which programs that need the cluster start; "+
 		"muster-reboot and muster-reboot.timer, for automatic reboots; muster-upgrade and muster-upgrade.path, for "+
 		"signed orders")

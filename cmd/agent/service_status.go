@@ -24,11 +24,14 @@ type serviceDocument struct {
 	Restarts  int     `json:"restarts"`
 	PID       *int    `json:"pid"`
 	Says      *string `json:"says"` // what the agent says about itself
+	// MissingMount is a mount point without which the agent does not start.
+	MissingMount *string `json:"missing_mount,omitempty"`
 }
 
 func serviceDocumentOf(s systemd.State) serviceDocument {
 	d := serviceDocument{Installed: s.Load == "loaded", Active: s.Active, Sub: s.Sub, Restarts: s.Restarts,
-		Unit: unlessZero(s.Unit), Enabled: unlessZero(s.Enabled), PID: unlessZero(s.PID)}
+		Unit: unlessZero(s.Unit), Enabled: unlessZero(s.Enabled), PID: unlessZero(s.PID),
+		MissingMount: unlessZero(s.MissingMount)}
 	if d.Installed {
 		d.Result = unlessZero(s.Result)
 	}
@@ -96,5 +99,17 @@ func serviceText(s systemd.State, p output.Palette) string {
 	if s.PID != 0 {
 		field("says", s.Text)
 	}
+	if s.MissingMount != "" {
+		field("hint", mountHint(s))
+	}
 	return b.String()
+}
+
+// mountHint says what brings back an agent that lacks a mount.
+func mountHint(s systemd.State) string {
+	const check = "check that disk, its cable and its line in /etc/fstab; "
+	if s.AwaitsMount {
+		return check + "the agent starts by itself once the disk is there"
+	}
+	return check + "then run `agent service start`"
 }

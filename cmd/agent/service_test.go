@@ -147,6 +147,28 @@ func TestServiceStatus(t *testing.T) {
 	})
 }
 
+func TestMissingMountIsNamed(t *testing.T) {
+	for hint, awaits := range map[string]bool{"starts by itself": true, "agent service start": false} {
+		for verb, words := range map[string][]string{
+			"service status":         {"/var/lib/muster is not mounted", hint},
+			"service status -o json": {`"missing_mount": "/var/lib/muster"`},
+			"doctor -o json":         {"/var/lib/muster is not mounted", hint},
+		} {
+			a := newTestApp(t)
+			a.service.state = func(context.Context) (systemd.State, error) {
+				return systemd.State{Load: "loaded", Active: "inactive", Sub: "dead", MissingMount: "/var/lib/muster",
+					AwaitsMount: awaits}, nil
+			}
+			code, out, _ := a.do(t, strings.Fields(verb)...)
+			for _, word := range words {
+				if code == exit.Done || !strings.Contains(out, word) {
+					t.Errorf("%s: exit %d, want a failure and %q:\n%s", verb, code, word, out)
+				}
+			}
+		}
+	}
+}
+
 func TestServiceStatusAsJSON(t *testing.T) {
 	for want, state := range map[string]systemd.State{
 		`{"installed":true,"unit":"/u","enabled":"enabled","active":"active","sub":"running","result":"success",` +

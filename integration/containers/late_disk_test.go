@@ -1,0 +1,87 @@
+package containers
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"muster/integration/outside"
+)
+
+// lateDisk moves the state directory to a "nofail" mount. A container has no device units, so a service stands for the
+// device: it fails as the wait for a device does, unless /srv/plugged exists.
+const lateDisk = `set -e
+systemctl stop muster
+mv /var/lib/muster /srv/disk
+mkdir /var/lib/muster
+printf '[Unit]\nDefaultDependencies=no\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=test -e /srv/plugged\n' \
+	>/etc/systemd/system/device.service
+echo '/srv/disk /var/lib/muster none bind,nofail,x-systemd.requires=device.service 0 0' >>/etc/fstab
+`
+
+func TestLateDisk(t *testing.T) {
+	t.Parallel()
+	f := New(t, 1, installed(t, suite))
+	f.PowerOn()
+	b := f.Board(1)
+	must(t, b, "sh", "-c", "umask 077; agent profile new --cluster lab --boards 1 >"+labProfile)
+	must(t, b, "agent", "join", "--profile", labProfile)
+	must(t, b, "agent", "etcdctl", "put", "before", "kept")
+	must(t, b, "sh", "-c", lateDisk)
+	says := func(hint string) {
+		t.Helper()
+		fails(t, b, 3, []string{"/var/lib/muster is not mounted", hint}, "sh", "-c", "agent service status >&2")
+		fails(t, b, 1, []string{"/var/lib/muster is not mounted", hint}, "sh", "-c", "agent doctor -o json >&2")
+	}
+	bootWithoutDisk := func() {
+		t.Helper()
+		must(t, b, "rm", "-f", "/srv/plugged")
+		b.Reboot()
+		awaitShell(t, b, "systemctl is-failed device")
+		eventually(t, "the start is given up, and will be repeated", func(ctx context.Context) error {
+			_, err := try(ctx, b, "systemctl", "is-active", "muster-mount")
+			return err
+		})
+		says("starts by itself")
+		must(t, b, "sh", "-c", `test -z "$(ls -A /var/lib/muster)"`)
+	}
+	hasItsData := func() {
+		t.Helper()
+		await(t, "the agent runs", f.Boards(), outside.Whole(1, 0))
+		if got := must(t, b, "agent", "etcdctl", "get", "before", "--print-value-only"); got != "kept" {
+			t.Fatalf("the key has the value %q", got)
+		}
+	}
+	staysOff := func() {
+		t.Helper()
+		eventually(t, "nothing is left that could start the agent", func(ctx context.Context) error {
+			if state, _, _ := b.Exec(ctx, "systemctl", "is-active", "muster-mount"); state != "inactive\n" {
+				return fmt.Errorf("muster-mount is %s", state)
+			}
+			return nil
+		})
+		fails(t, b, 3, nil, "agent", "service", "status")
+		must(t, b, "sh", "-c", "! systemctl list-jobs | grep muster")
+	}
+
+	bootWithoutDisk()
+	must(t, b, "touch", "/srv/plugged")
+	hasItsData()
+
+	for _, order := range []string{"agent service stop", "systemctl disable muster"} {
+		t.Log("the owner runs", order)
+		bootWithoutDisk()
+		must(t, b, "sh", "-c", order)
+		says("agent service start")
+		must(t, b, "sh", "-c", "touch /srv/plugged && mount /var/lib/muster")
+		staysOff()
+		must(t, b, "agent", "service", "start")
+		hasItsData()
+	}
+
+	t.Log("a stop that fails starts muster-mount too")
+	must(t, b, "sh", "-c", `systemctl enable muster && mkdir /run/systemd/system/muster.service.d &&
+		printf '[Service]\nExecStopPost=false\n' >/run/systemd/system/muster.service.d/fails.conf &&
+		systemctl daemon-reload && systemctl stop muster && systemctl is-failed muster`)
+	staysOff()
+}
