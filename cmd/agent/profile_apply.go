@@ -258,7 +258,7 @@ func (a *app) rollOut(ctx context.Context, o applyOptions, fleet orders.Fleet, o
 	if err != nil {
 		return err
 	}
-	late, err := fleet.Outcome(id, p)
+	late, err := fleet.Outcome(ctx, a.client(), id, p)
 	if err != nil {
 		return err
 	}

@@ -48,6 +48,7 @@ type Cluster struct {
 	seen   Revision
 	abort  context.CancelFunc // cancels the poll in progress
 
+	database    bootstrap.Database
 	lock        RolloutLock
 	watchesLock bool
 
@@ -132,7 +133,7 @@ func (c *Cluster) Run(ctx context.Context) {
 		r, skipped := c.poll(round, t, force)
 		c.publish(r)
 		if force = r.ListAt.IsZero() && !skipped; !force {
-			c.readRolloutLock(round)
+			c.readRolloutLock(round, t)
 			c.readRevision(round, t, r)
 		}
 		abort()

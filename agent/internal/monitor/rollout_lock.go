@@ -46,12 +46,15 @@ func (c *Cluster) RecordRolloutLock(l RolloutLock) {
 }
 
 // readRolloutLock follows a poll that found a quorum.
-func (c *Cluster) readRolloutLock(ctx context.Context) {
+func (c *Cluster) readRolloutLock(ctx context.Context, t Target) {
 	c.mu.Lock()
 	due := c.watchesLock || time.Since(c.lock.At) >= pollLock
 	c.mu.Unlock()
 	if !due {
 		return
+	}
+	if t.Local == "" {
+		c.readDatabase(ctx) // first, so that no change begins without it
 	}
 	ctx, cancel := context.WithTimeout(ctx, revisionTimeout)
 	defer cancel()

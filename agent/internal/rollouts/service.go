@@ -149,6 +149,7 @@ func (s *Service) observe() {
 			Probation: cmp.Or(p.Rollout.Probation, -1)}
 		f.CheckURLs = p.RolloutChecks
 		read := s.fleet.Monitor.RolloutLock()
+		f.Database = s.fleet.Monitor.Database()
 		f.Lock = decision.Lock{Holder: rollout.Token(read.Holder), AsOf: read.At, Doubt: s.lock.doubt}
 	}
 }

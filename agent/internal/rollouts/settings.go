@@ -87,7 +87,11 @@ func (s *Service) Unready(o bootstrap.Observation) bootstrap.Unready {
 	defer s.mu.Unlock()
 	s.settings.update(s.fleet, s.facts.Record)
 	f := s.facts
-	f.State, f.Fit, f.Settings = &bootstrap.State{Observation: o}, s.settings.fit, s.settings.tag
+	state := &bootstrap.State{Observation: o}
+	if f.State != nil {
+		state.Warnings = f.State.Warnings
+	}
+	f.State, f.Fit, f.Settings = state, s.settings.fit, s.settings.tag
 	return f.Unready()
 }
 
@@ -115,7 +119,7 @@ func (o *ownSettings) update(f Fleet, r rollout.Record) {
 	}
 	o.profile, o.shared = f.Profile, f.Profile.Settings().Only(settings.Rolling, settings.Fixed)
 	o.tag, o.inForce = rollout.Tag(o.shared.String()), r.InForce()
-	o.fit = decision.Fit{Edition: desired.Change().ID, Finished: finished.Change().ID,
+	o.fit = decision.Fit{Edition: desired.Change().ID, Finished: finished.Change().ID, Running: f.Profile.Etcd.Quota,
 		Base: f.File.Settings().Only(settings.Rolling).String()}
 	runs := func(p *profiles.Profile) bool { return len(p.Settings().Differing(o.shared)) == 0 }
 	const invalid = "the settings are not valid together with this board's profile file: "
@@ -132,6 +136,9 @@ func (o *ownSettings) update(f Fleet, r rollout.Record) {
 	}
 	if o.fit.Unchanged = runs(next); next.Etcd.Quota < f.Profile.Etcd.Quota {
 		o.fit.Quota = next.Etcd.Quota
+	}
+	if before, err := overlaid(f.File, r.Applied); err == nil {
+		o.fit.Raises = next.Etcd.Quota > before.Etcd.Quota
 	}
 }
 

@@ -27,6 +27,7 @@ type Facts struct {
 
 	Settings string // Tag of the fleet-wide settings in force
 	Heard    Notes
+	Database bootstrap.Database // of a member, while this board has none; zero: unknown
 
 	CheckURLs   []string          // rollout.checks
 	Answers     map[string]Answer // by URL

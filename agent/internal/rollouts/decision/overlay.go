@@ -13,15 +13,26 @@ type Fit struct {
 	Unchanged bool   // the board runs with those values already
 	Problem   string // why the result is no valid profile; else ""
 	Quota     int64  // its quota, if that is lower than the present one; else 0
+	Raises    bool   // its quota is higher than that of Record.Applied
 
 	Finished        string // Change.ID of Journal.Finished
 	FinishedProblem string // as Problem
 	Stale           bool   // the agent runs with other values than those of Record.InForce
+	Running         int64  // the quota that the agent runs with
 }
 
 // desiredOverlay returns the desired edition as it would lie over this board's file.
 func (f Facts) desiredOverlay() rollout.Overlay {
 	return f.Record.OverlayOf(f.Record.Journal.Desired(), f.Fit.Base)
+}
+
+// outgrown reports whether the database is known to fill a quota, with which a member would stop all writes.
+func (f Facts) outgrown(quota int64) bool {
+	size := f.State.Space.Size
+	if f.unseated() {
+		size = f.Database.Size
+	}
+	return quota > 0 && quota <= size
 }
 
 // settleEdition takes or declines the desired edition where that needs no trial.
@@ -35,8 +46,9 @@ func (f Facts) settleEdition() (d Decision, settled bool) {
 		return Decision{}, false
 	case f.Fit.Problem != "":
 		r.Declined = rollout.Declined{Change: desired.Change(), Round: r.Journal.Round, Why: f.Fit.Problem}
-	case f.Fit.Quota > 0 && f.Fit.Quota <= f.State.Space.Size && r.Journal.Newest().State != rollout.Failed:
-		// The board that took the order did not know this board's file. And the gate passes without a write.
+	case f.outgrown(f.Fit.Quota):
+		// The board that took the order did not know this board's file, and nobody has checked a way back. The gate
+		// would pass without a write.
 		r.Declined = rollout.Declined{Change: desired.Change(), Round: r.Journal.Round, Why: fmt.Sprintf(
 			"`etcd.quota` would be %d MiB here, which is not above the size of the database", f.Fit.Quota>>20)}
 	case f.Fit.Unchanged:

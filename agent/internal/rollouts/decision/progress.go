@@ -289,9 +289,14 @@ func (f Facts) Warnings(p rollout.Progress) []bootstrap.Warning {
 			Text: failure.String() + "; no other board takes it; " + retryHint(failure.Change)})
 	}
 	if r := f.Record; r.Declines() && r.Applied.Edition.ID != r.Journal.Desired().ID {
+		text := fmt.Sprintf("%s failed on this board alone: %s; fix that, and `agent rollout resume` tries again",
+			r.Declined.Change, r.Declined.Why)
+		if r.Applied.Edition.Number > r.Journal.Desired().Number {
+			text = fmt.Sprintf("this board keeps %s, and does not go back to %s: %s; `agent profile apply FILE` gives "+
+				"all boards values that work", r.Applied.Edition.Change(), r.Declined.Change, r.Declined.Why)
+		}
 		all = append(all, bootstrap.Warning{Name: "rollout/declined", What: "this board lacks the fleet's settings",
-			Text: fmt.Sprintf("%s failed on this board alone: %s; fix that, and `agent rollout resume` tries again",
-				r.Declined.Change, r.Declined.Why)})
+			Text: text})
 	}
 	return append(all, f.keptWarning()...)
 }

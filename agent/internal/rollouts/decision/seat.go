@@ -1,6 +1,7 @@
 package decision
 
 import (
+	"fmt"
 	"slices"
 
 	"muster/bootstrap"
@@ -24,7 +25,7 @@ func (f Facts) members() []peer {
 // owed returns the edition that this board lacks for a seat, and why it cannot run it, or "".
 func (f Facts) owed() (e rollout.Edition, problem string, lacks bool) {
 	r, j := f.Record, f.Record.Journal
-	if r.Applied.Edition.ID == j.Desired().ID {
+	if r.Applied.Edition.ID == j.Desired().ID || f.outgrown(f.Fit.Quota) {
 		return rollout.Edition{}, "", false
 	}
 	// Data may outgrow the old quota as soon as the members have passed, long before the last standby has.
@@ -68,6 +69,9 @@ func (f Facts) Unready() bootstrap.Unready {
 		return bootstrap.Unready{Why: "it has yet to take " + e.Change().String(), Declines: f.missed()}
 	case f.Fit.Stale:
 		return bootstrap.Unready{Why: "it has to restart with the fleet's settings", Declines: true}
+	case f.outgrown(f.Fit.Running) && f.Fit.Running < f.Database.Quota && !f.full():
+		return bootstrap.Unready{Declines: true, Why: fmt.Sprintf("its `etcd.quota` of %d MiB is not above the size of "+
+			"the database; `agent profile apply FILE` gives all boards one quota", f.Fit.Running>>20)}
 	}
 	return bootstrap.Unready{}
 }
@@ -81,7 +85,7 @@ func (f Facts) prepareForSeat() (d Decision, settled bool) {
 	switch e, problem, lacks := f.owed(); {
 	case lacks && problem == "" && f.State.Row == bootstrap.JoinSeated:
 		r = r.WithApplied(r.OverlayOf(e, f.Fit.Base))
-	case f.missed() && f.Fit.FinishedProblem == "" && f.vacancy():
+	case lacks && f.missed() && f.Fit.FinishedProblem == "" && f.vacancy():
 		r = r.WithApplied(r.OverlayOf(j.Finished(), f.Fit.Base))
 	case f.Fit.Stale && (r.Trial.Phase != rollout.Back || r.Trial.Change.Kind != rollout.Settings): // that phase restarts by itself
 		return Decision{Do: RestartNow, Why: "it restarts with the fleet's settings, to take a seat"}, true

@@ -114,15 +114,35 @@ func WatchEdition(id string) Ended {
 	}
 }
 
+// wayBack says whether the boards run the settings that they had before the order.
+func (f Fleet) wayBack(ctx context.Context, agent *control.Client) string {
+	reports, err := agent.Reports(ctx)
+	if err != nil {
+		return `"agent status" shows whether all boards are back at the settings before`
+	}
+	var kept []string
+	for _, r := range reports.Boards {
+		if slices.ContainsFunc(f.Boards, func(b settings.Board) bool {
+			return b.ID == r.Board && len(b.Values.Differing(r.Settings)) > 0
+		}) {
+			kept = append(kept, r.Name)
+		}
+	}
+	if len(kept) > 0 {
+		return settings.Some(kept) + ` did not go back, and "agent status" there says why`
+	}
+	return "all boards that are on are back at the settings before"
+}
+
 // Outcome fails unless the edition has passed by its last progress p. It returns the boards that must still catch up.
-func (f Fleet) Outcome(id string, p control.Rollout) ([]string, error) {
+func (f Fleet) Outcome(ctx context.Context, agent *control.Client, id string, p control.Rollout) ([]string, error) {
 	switch {
 	case p.Newest.ID != id:
 		return nil, exit.Fail("other settings were ordered at the same time, and won", `"agent profile show" prints them`)
 	case p.Newest.State == "failed" && p.State == rollout.Stopped:
-		return nil, exit.Fail(p.Text, "all boards are back at the settings before; "+p.Hint)
+		return nil, exit.Fail(p.Text, f.wayBack(ctx, agent)+"; "+p.Hint)
 	case p.Newest.State == "failed":
-		return nil, exit.Fail("the change was cancelled", "all boards are back at the settings before")
+		return nil, exit.Fail("the change was cancelled", f.wayBack(ctx, agent))
 	}
 	late := f.Gone // this board may have restarted since, and forgotten them
 	for _, b := range p.Boards {
