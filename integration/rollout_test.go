@@ -242,7 +242,8 @@ func (r *rollouts) canary() *boards.Board {
 	return r.Standbys[slices.IndexFunc(r.Standbys, func(b *boards.Board) bool { return b.Hostname == first.Board.Name })]
 }
 
-// TestRollout_CutOff: a board that loses its network with the new settings goes back without a quorum.
+// TestRollout_CutOff: a board that loses its network with the new settings goes back without a quorum,
+// and tries again when the network is back. A second miss fails the edition.
 func TestRollout_CutOff(t *testing.T) {
 	fleet.Long(t)
 	r := newRollouts(t, 5, func(p *fleet.Profile) { p.HealthyFor, p.RolloutTimeout = 25*time.Second, 20*time.Second })
@@ -250,6 +251,10 @@ func TestRollout_CutOff(t *testing.T) {
 	r.apply(r.Leader, r.with("max_txn_ops: 500"), 0, nil, "--no-wait")
 	r.awaitCheck(canary)
 	r.apply(r.Leader, r.with("max_txn_ops: 600"), 5, []string{"another rollout is in progress"}, "--check")
+	r.Split(canary.Index)
+	r.awaitValue("max_txn_ops", "128", canary)
+	r.Heal()
+	r.awaitValue("max_txn_ops", "500", canary)
 	r.Split(canary.Index)
 	r.awaitValue("max_txn_ops", "128", canary)
 	r.Heal()

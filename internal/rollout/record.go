@@ -62,6 +62,7 @@ type Trial struct {
 	Why     string  `json:"why"`              // of a failure
 	Finding Finding `json:"finding,omitzero"` // likewise; see Reason and Failed
 	Checks  Checks  `json:"checks,omitzero"`
+	Second  bool    `json:"second,omitempty"` // Settings: the edition has missed the gate on this board once before
 
 	Host   string `json:"host,omitempty"`   // a guest's: the ID of the board that holds the lock for it
 	Hosts  bool   `json:"hosts,omitempty"`  // the board is to host a batch once it has passed
@@ -100,7 +101,7 @@ func (r Record) Started(version, boot string) Record {
 		t.Phase, t.Starts, t.Why = Checking, t.Starts+1, ""
 		if t.Starts >= maxStarts && t.Change.Kind != Reboot {
 			cause, who := CauseCrash, "the agent started"
-			if boot != t.Boot && t.Change.Kind == Package {
+			if boot != t.Boot {
 				cause, who = CausePower, WhyRebooted
 			}
 			*t = t.Failed(Back, Reason{cause, fmt.Sprintf("%s %d times before it was found healthy", who, t.Starts)})

@@ -327,7 +327,10 @@ func checking(f Facts) Decision {
 
 func back(f Facts) Decision {
 	t := f.Record.Trial
-	if r := f.Record.WithFailure(t.Change, f.name(f.State.Self.ID), t.Why); !r.Equal(f.Record) {
+	if f.weighs() && t.Undone {
+		return weigh(f)
+	}
+	if r := f.Record.WithFailure(t.Change, f.name(f.State.Self.ID), t.Why); !f.weighs() && !r.Equal(f.Record) {
 		return Decision{Store: &r, Step: rollout.StepBack}
 	}
 	d := Decision{Step: rollout.StepBack, Why: t.Why}

@@ -78,7 +78,8 @@ func TestSettingsTrial(t *testing.T) {
 		{"not healthy yet", given("v1", holds(rollout.Checking, edition), noQuorum), "checking", "no quorum"},
 		{"never healthy", given("v1", holds(rollout.Checking, edition), noQuorum, after(gate.Timeout)), "store back",
 			"within 5m0s"},
-		{"the failure is stored first", given("v1", holds(rollout.Back, edition), noQuorum), "store back", ""},
+		{"it saves itself before it blames the edition", given("v1", holds(rollout.Back, edition), noQuorum),
+			"restart-now", ""},
 		{"a member that serves restarts in its turn", given("v1", wentBack), "going-back", ""},
 		{"one that does not restarts at once", given("v1", wentBack, noQuorum, lockUnread), "restart-now", ""},
 		{"back, and the members know", given("v1", wentBack, undone), "store releasing failed", ""},
@@ -94,7 +95,7 @@ func TestSettingsTrial(t *testing.T) {
 	if passed.InForce().Edition != ordered.Newest() {
 		t.Errorf("in force after the gate: %+v", passed.InForce())
 	}
-	if j := Decide(given("v1", holds(rollout.Back, edition))).Store.Journal; j.Newest().State != rollout.Failed ||
+	if j := Decide(given("v1", missedGate(rollout.CauseCrash))).Store.Journal; j.Newest().State != rollout.Failed ||
 		j.Desired().ID != "" {
 		t.Errorf("journal after a failure: %+v", j)
 	}

@@ -7,9 +7,10 @@
 //  1. A change begins only under the rollout lock, which one board holds at a time and which never expires. A change
 //     that kills its board therefore halts the rollout.
 //  2. The board must then pass the health gate: it is healthy for a while without a break.
-//  3. A board that fails the gate goes back by itself. That needs neither the lock nor a quorum.
-//  4. A board that went back keeps the lock until all members know of the failure, and a board asks for the lock only
-//     while it knows what all members know. So no second board takes a failed change.
+//  3. A board that fails the gate goes back by itself. That needs neither the lock nor a quorum. It takes others
+//     back only if the evidence points at the change (failed_gate.go), and they refuse a way back that cannot work.
+//  4. A board that went back keeps the lock until it has a verdict and all members know of a failure, and a board
+//     asks for the lock only while it knows what all members know. So no second board takes a failed change.
 //  5. The first voter with a package leads during its gate.
 //  6. A package stays on probation. Root takes it back if it dies or keeps crashing (rollout.Watch), the others wait
 //     for a board that is lost meanwhile, and they go back too once it has failed (recall.go).

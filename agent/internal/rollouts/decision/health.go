@@ -20,7 +20,7 @@ func (f Facts) diagnosis() rollout.Reason {
 		return rollout.Reason{Cause: rollout.CauseCluster, Why: why}
 	}
 	t := f.Record.Trial
-	if t.Phase != rollout.Checking {
+	if !f.gated() {
 		return rollout.Reason{}
 	}
 	for _, w := range f.State.Warnings {
@@ -29,10 +29,21 @@ func (f Facts) diagnosis() rollout.Reason {
 			return rollout.Reason{Cause: rollout.CauseEndpoint, Why: why}
 		}
 	}
-	if why := f.failedCheck(); why != "" {
+	switch why := f.failedCheck(); {
+	case why == "":
+	case !f.full():
 		return rollout.Reason{Cause: rollout.CauseCheck, Why: why}
+	case t.Change.Kind != rollout.Settings || !f.Fit.Raises: // a higher quota helps only once all members have it
+		return rollout.Reason{Cause: rollout.CauseCluster, Why: why + ", while the database is full"}
 	}
 	return rollout.Reason{}
+}
+
+// gated reports whether the board is compared with its state before the change: in the gate, and after it has missed
+// the gate with an edition.
+func (f Facts) gated() bool {
+	t := f.Record.Trial
+	return t.Phase == rollout.Checking || t.Undone && f.weighs()
 }
 
 // outOfCluster returns why this board does not play its part in the cluster, or "". Older boards grade failures by
@@ -71,7 +82,7 @@ func (f Facts) mustLead() bool {
 // before the change that is being checked.
 func (f Facts) alone() bool {
 	s, t := f.State, f.Record.Trial
-	return !f.hasCompany() && (t.Phase == rollout.Checking && t.Company ||
+	return !f.hasCompany() && (f.gated() && t.Company ||
 		slices.ContainsFunc(s.Cluster.Members, func(m bootstrap.Member) bool { return m.ID != s.Disk.Member }))
 }
 

@@ -23,6 +23,9 @@ func TestRulesHoldInEveryCombination(t *testing.T) {
 			}
 		}
 		trials := []edit{wants(c), all(in(rollout.Back, c), undone)}
+		if c.Kind == rollout.Settings {
+			trials = append(trials, all(in(rollout.Back, c), undone, func(c *scene) { c.Record.Trial.Second = true }))
+		}
 		for _, phase := range []rollout.Phase{rollout.Asking, rollout.Granted, rollout.Changing, rollout.Checking,
 			rollout.Passed, rollout.Back, rollout.Stuck, rollout.Releasing} {
 			if c.Kind != rollout.Settings || phase != rollout.Granted && phase != rollout.Passed &&
@@ -141,8 +144,16 @@ var rules = []struct {
 	{"after a failure the lock stays until the change is undone and the members know",
 		func(f Facts, d Decision) (bool, bool) {
 			same, other := informed(f)
-			return f.Record.Trial.Phase == rollout.Back && enters(f, d, rollout.Releasing, ""),
-				f.Record.Trial.Undone && len(f.Record.Journal.Failures) > 0 && same >= 2 && other == 0
+			t, failed := f.Record.Trial, len(f.Record.Journal.Failures) > 0
+			freed := t.Change.Kind == rollout.Settings && !failed && !ownsLock(f) && !f.Lock.AsOf.IsZero()
+			return t.Phase == rollout.Back && enters(f, d, rollout.Releasing, ""),
+				t.Undone && (failed && same >= 2 && other == 0 || freed)
+		}},
+	{"a board takes others back from an edition only while it is healthy without it",
+		func(f Facts, d Decision) (bool, bool) {
+			return d.Store != nil && d.Store.Journal.Newest().State == rollout.Failed &&
+					f.Record.Journal.Newest().State != rollout.Failed,
+				f.Record.Trial.Undone && !f.State.Cluster.AsOf.IsZero()
 		}},
 	{"a stuck board does not give the lock up", func(f Facts, d Decision) (bool, bool) {
 		return f.Record.Trial.Phase == rollout.Stuck && (ownsLock(f) || f.Lock.AsOf.IsZero()),

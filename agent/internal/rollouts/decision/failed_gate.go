@@ -1,0 +1,47 @@
+package decision
+
+import (
+	"fmt"
+	"time"
+
+	"muster/internal/rollout"
+)
+
+// An open edition that fails takes all boards back. So a board that has missed its gate first saves itself, keeps the
+// lock, and finds out whether the edition was at fault.
+
+// curedWithin is how soon after going back a board must be healthy for that to count as the cure.
+const curedWithin = time.Minute
+
+// weighs reports whether this board goes back from an edition that has no verdict yet.
+func (f Facts) weighs() bool {
+	t, e := f.Record.Trial, f.Record.Journal.Newest()
+	return t.Phase == rollout.Back && t.Change.Kind == rollout.Settings && e.ID == t.Change.ID && e.State == rollout.Open
+}
+
+// weigh fails the edition if going back has cured a fault on this board, or if the edition has missed the gate twice.
+// Otherwise the board tries again, once it is healthy without the edition. The old settings are in force.
+func weigh(f Facts) Decision {
+	r, s := f.Record, f.State
+	t, sick := r.Trial, f.sickness()
+	suspect := t.Reason().Cause.Evidence() >= rollout.Suspect
+	works := f.lasts(f.Timers.Healthy, notice)
+	hasTurn := f.Lock.heldBy(f.patron(), s.Now) || t.Claimed && f.full() && !f.lasts(f.Started, t.Gate.Timeout)
+	switch {
+	case works && (suspect || t.Second || f.outgrown(f.Fit.Quota)):
+		r = r.WithFailure(t.Change, f.name(s.Self.ID), t.Why)
+		return Decision{Store: &r, Step: rollout.StepBack}
+	case sick != "" && suspect && f.lasts(f.Started, min(curedWithin, t.Gate.Timeout)):
+		r.Trial = t.Failed(rollout.Back, rollout.Reason{Cause: rollout.CauseUnknown, Why: t.Why})
+		return Decision{Store: &r, Step: rollout.StepBack}
+	case !hasTurn && !suspect && f.Lock.notHeldBy(f.patron(), s.Now):
+		return f.end(rollout.ResultWithdrawn) // the owner has resumed; the board queues again
+	case sick != "" && f.lasts(f.Started, t.Gate.Timeout):
+		return Decision{Step: rollout.StepHalted, Hint: resumeHint, Why: fmt.Sprintf(
+			"it went back from %s and is not healthy without it either: %s; it tries again once it is healthy",
+			t.Change, sick)}
+	case !works || !hasTurn || f.obstacle(t.Change).Why != "":
+		return Decision{Step: rollout.StepBack, Why: t.Why + "; it is checked without " + t.Change.String()}
+	}
+	return f.begin(rollout.Trial{Change: t.Change, Host: t.Host, Second: true}, t.Claimed)
+}

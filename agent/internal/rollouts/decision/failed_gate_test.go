@@ -1,0 +1,89 @@
+package decision
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"muster/internal/rollout"
+)
+
+// missedGate is a board that has restarted without the edition.
+func missedGate(cause rollout.Cause) edit {
+	return all(holds(rollout.Back, edition), undone, func(c *scene) {
+		c.Record.Trial = c.Record.Trial.Failed(rollout.Back, rollout.Reason{Cause: cause, Why: "it was sick"})
+	})
+}
+
+// checkFails gives the trial a required URL that does not answer.
+func checkFails(c *scene) {
+	t := &c.Record.Trial
+	t.Checks = rollout.Checks{Of: t.Change.ID + t.Attempt, URLs: "http://app"}
+	c.Answers = map[string]Answer{"http://app": {At: t0.Add(time.Hour), Fault: "answers 503"}}
+}
+
+func raisesQuota(c *scene) { c.Fit.Raises = true }
+
+func TestOnlyEvidenceFailsAnEdition(t *testing.T) {
+	second := func(c *scene) { c.Record.Trial.Second = true }
+	claimed := func(c *scene) { c.Record.Trial.Claimed, c.Lock.Holder = true, 0 }
+	cable, port, check := missedGate(rollout.CauseCluster), missedGate(rollout.CauseEndpoint), missedGate(rollout.CauseCheck)
+	for _, tt := range []struct {
+		name string
+		edit edit
+		want string
+	}{
+		{"it is not back yet", all(port, func(c *scene) { c.Record.Trial.Undone = false }), "restart-now"},
+		{"going back has freed the port", port, "fails"},
+		{"going back has cured the application", check, "fails"},
+		{"going back has ended the crashes", missedGate(rollout.CauseCrash), "fails"},
+		{"healthy only for a moment", all(port, after(time.Second)), "going-back"},
+		{"the port is still taken", all(port, warns("local-endpoint")), "going-back"},
+		{"the application stays down", all(check, checkFails, after(curedWithin)), "doubts"},
+		{"the cable is still out", all(cable, noQuorum, lockUnread), "going-back"},
+		{"for long", all(missedGate(rollout.CauseUnknown), checkFails, after(gate.Timeout)), "halted"},
+		{"the cable is back", cable, "tries again"},
+		{"the power is back", missedGate(rollout.CausePower), "tries again"},
+		{"a cause of a newer version", missedGate("new"), "tries again"},
+		{"a voter is down", all(cable, off("v2")), "going-back"},
+		{"the lock is unread", all(cable, lockUnread), "going-back"},
+		{"the owner has resumed", all(cable, heldBy("v2")), "store releasing withdrawn"},
+		{"the second try has failed", all(cable, second), "fails"},
+		{"and the cable is still out", all(cable, second, noQuorum), "going-back"},
+		{"the data has outgrown the edition", all(cable, storing(20<<20), func(c *scene) { c.Fit.Quota = 16 << 20 }), "fails"},
+		{"only the edition ends NOSPACE", all(cable, claimed, full, checkFails, raisesQuota), "tries again"},
+		{"a claim ends with NOSPACE", all(cable, claimed), "store releasing withdrawn"},
+	} {
+		f := given("s1", tt.edit)
+		d := Decide(f)
+		got := summary(d)
+		switch r := d.Store; {
+		case r == nil:
+		case r.Journal.Newest().State == rollout.Failed:
+			got = "fails"
+		case r.Trial.Phase == rollout.Changing && r.Trial.Second:
+			got = "tries again"
+		case r.Trial.Phase == rollout.Back && r.Trial.Reason().Cause == rollout.CauseUnknown:
+			got = "doubts"
+		}
+		if got != tt.want {
+			t.Errorf("%s: %q (%s), want %q", tt.name, got, d.Why, tt.want)
+		}
+	}
+}
+
+func TestChecksOnAFullDatabase(t *testing.T) {
+	inGate := func(c rollout.Change) edit { return all(holds(rollout.Checking, c), checkFails, after(gate.Timeout)) }
+	if d := Decide(given("v1", inGate(edition), full, raisesQuota)); summary(d) != "store releasing passed" {
+		t.Errorf("an edition that raises the quota: %q (%s)", summary(d), d.Why)
+	}
+	if d := Decide(given("v1", inGate(edition), raisesQuota)); summary(d) != "store back" {
+		t.Errorf("the same with room in the database: %q (%s)", summary(d), d.Why)
+	}
+	for _, c := range []rollout.Change{edition, upgrade} {
+		reason := Decide(given("v1", inGate(c), full)).Store.Trial.Reason()
+		if reason.Cause.Evidence() != rollout.Doubtful || !strings.Contains(reason.Why, "database is full") {
+			t.Errorf("%s fails with %+v", c, reason)
+		}
+	}
+}
