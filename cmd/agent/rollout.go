@@ -178,9 +178,9 @@ func (a *app) rolloutCancelVerb() *cobra.Command {
 		Short: "Cancel the running rollout",
 		Long: `Cancels a change of settings, an upgrade or a reboot, and releases the lock of a
 board that is gone. Boards that have the new settings roll back, one at a time.
-Boards that have a new version keep it. A waiting "agent upgrade" or "agent
-reboot" exits with 5, and the same change is refused on all boards until "agent
-rollout resume".`,
+Boards that have a new version keep it, also those that have yet to go back from
+a failed one. A waiting "agent upgrade" or "agent reboot" exits with 5, and the
+same change is refused on all boards until "agent rollout resume".`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.resume(cmd.Context(), true, "there is nothing to cancel")

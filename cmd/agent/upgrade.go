@@ -92,7 +92,8 @@ func (u upgradePrompts) InstalledAlready(version string) error {
 
 func (u upgradePrompts) ConfirmTakeBack(ctx context.Context, old, failed string) error {
 	return u.ask(ctx, fmt.Sprintf("No agent answers, so this board goes back to version %s at once. "+
-		"Version %s then counts as failed, and boards that have it on probation go back too.", old, failed))
+		"Version %s then counts as failed. If the older version starts here, boards that have %[2]s on probation go "+
+		"back too.", old, failed))
 }
 
 func (u upgradePrompts) ConfirmUpgrade(ctx context.Context, s control.Status, old, next debfile.Package) error {

@@ -37,6 +37,8 @@ type Reason struct {
 type Finding struct {
 	Cause Cause  `json:"cause"`
 	Of    string `json:"of"` // the Tag of the text
+	// Attempt tells the failures of a package on two boards apart. Root may know a board by another name than its agent.
+	Attempt string `json:"attempt,omitempty"`
 }
 
 // Finding returns the cause as it is stored beside r.Why.
@@ -49,7 +51,7 @@ func (r Reason) Finding() Finding {
 
 // reason returns the reason for the text beside the finding.
 func (f Finding) reason(why string) Reason {
-	if f != (Reason{f.Cause, why}).Finding() {
+	if f.Of != (Reason{f.Cause, why}).Finding().Of {
 		return ReasonOf("", why)
 	}
 	return ReasonOf(f.Cause, why)

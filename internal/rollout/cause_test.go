@@ -45,7 +45,7 @@ func TestAStoredCauseHoldsOnlyForItsText(t *testing.T) {
 }
 
 func TestACauseOutlivesTheCopyOfAnOlderBoard(t *testing.T) {
-	with := Journal{}.WithBadPackage(upgrade, "s1", Reason{CauseCrash, "it crashed 3 times"})
+	with := Journal{}.WithBadPackage(upgrade, "s1", "a", Reason{CauseCrash, "it crashed 3 times"})
 	without := Journal{}.WithFailure(Failure{Change: upgrade, Board: "s1", Why: "it crashed 3 times"})
 	if !with.Merge(without).Equal(with) || !without.Merge(with).Equal(with) || with.Tag() != without.Tag() {
 		t.Errorf("%+v and %+v do not agree on the first", with, without)

@@ -27,6 +27,8 @@ type Change struct {
 // String names the change in a sentence.
 func (c Change) String() string {
 	switch {
+	case c == WayBack(c.From):
+		return "the way back from version " + c.From
 	case c.Kind == Package && c.To == "":
 		return "the upgrade"
 	case c.Kind == Package:

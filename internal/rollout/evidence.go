@@ -1,8 +1,10 @@
 package rollout
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // Reasons that the guard gives.
@@ -43,16 +45,58 @@ func (f Failure) Against(version string) Evidence {
 	return f.Reason().Cause.Evidence()
 }
 
-// WithBadPackage records that a board goes back from a package, unless as much is known against that version already.
-func (j Journal) WithBadPackage(c Change, board string, r Reason) Journal {
-	news := r.Cause.Evidence()
-	if slices.ContainsFunc(j.Failures, func(f Failure) bool {
-		return f.Kind == Package && f.To == c.To && f.Board != "" && f.Against(c.To) >= news
+// Against returns what all failures say against a version. Two boards that are each suspect are conclusive.
+func (j Journal) Against(version string) (sum Evidence) {
+	suspect := ""
+	for _, f := range j.Failures {
+		e := f.Against(version)
+		if e == Suspect {
+			if suspect = cmp.Or(suspect, f.Finding.Attempt); suspect != f.Finding.Attempt {
+				e = Conclusive
+			}
+		}
+		sum = max(sum, e)
+	}
+	return sum
+}
+
+// WithBadPackage records that a board goes back from a package, if that adds to the evidence against the version.
+// attempt is that of the upgrade or of its probation.
+func (j Journal) WithBadPackage(c Change, board, attempt string, r Reason) Journal {
+	f := FailureOf(c, board, r)
+	f.Finding.Attempt = Tag(strings.TrimSuffix(attempt, probationSuffix))
+	with := Journal{Failures: append(slices.Clone(j.Failures), f)}
+	if with.Against(c.To) == j.Against(c.To) && slices.ContainsFunc(j.Failures, func(f Failure) bool {
+		return f.Kind == Package && f.To == c.To && f.Board != ""
 	}) {
 		return j
 	}
+	// A merge keeps one failure of each ID, and could prefer the weaker.
 	if known, _ := j.failureByID(c.ID); known.Board != "" {
-		c.ID = fmt.Sprint(c.ID, "+", news) // a merge keeps one failure of each ID, and could prefer the weaker
+		f.ID = fmt.Sprint(c.ID, "+", r.Cause.Evidence(), f.Finding.Attempt)
 	}
-	return j.WithFailure(FailureOf(c, board, r))
+	return j.WithFailure(f)
+}
+
+// Outweighed reports whether the same board has reported more against the package of a failure.
+func (j Journal) Outweighed(f Failure) bool {
+	return slices.ContainsFunc(j.Failures, func(o Failure) bool {
+		same := o.Board == f.Board || f.Finding.Attempt != "" && o.Finding.Attempt == f.Finding.Attempt
+		return f.Kind == Package && same && o.Against(f.To) > f.Against(f.To)
+	})
+}
+
+// wayBackPrefix and a tag make the ID under which the owner cancels the way back from a version.
+const wayBackPrefix = "back-from-"
+
+// WayBack returns the change whose cancellation lets boards keep a version that has failed. It has no To, so that older
+// boards pass it on without reading anything into it.
+func WayBack(version string) Change {
+	return Change{ID: wayBackPrefix + Tag(version), Kind: Package, From: version}
+}
+
+// Keeps reports whether the owner has cancelled the way back from a version.
+func (j Journal) Keeps(version string) bool {
+	_, cancelled := j.failureByID(WayBack(version).ID)
+	return cancelled
 }

@@ -164,7 +164,7 @@ func mergeFailures(all []Failure) []Failure {
 	for i, f := range all {
 		all[i].Kind = Kind(Cut(string(f.Kind), maxName))
 		all[i].Board, all[i].Why = Cut(f.Board, maxName), Cut(f.Why, maxWhy)
-		if x := f.Finding; max(len(x.Cause), len(x.Of)) > maxCause {
+		if x := f.Finding; max(len(x.Cause), len(x.Of), len(x.Attempt)) > maxCause {
 			all[i].Finding = Reason{CauseUnknown, f.Why}.Finding()
 		}
 	}
@@ -173,7 +173,7 @@ func mergeFailures(all []Failure) []Failure {
 		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(b.Board, a.Board), cmp.Compare(a.Why, b.Why),
 			cmp.Compare(b.From, a.From), cmp.Compare(b.To, a.To), cmp.Compare(b.Etcd, a.Etcd),
 			cmp.Compare(a.Kind, b.Kind), cmp.Compare(b.Finding.Cause, a.Finding.Cause),
-			cmp.Compare(b.Finding.Of, a.Finding.Of))
+			cmp.Compare(b.Finding.Of, a.Finding.Of), cmp.Compare(b.Finding.Attempt, a.Finding.Attempt))
 	})
 	all = slices.CompactFunc(all, func(a, b Failure) bool { return a.ID == b.ID })
 	return all[:min(len(all), 2*keptFailures)]

@@ -86,7 +86,7 @@ func TestMergeIsBoundedInSize(t *testing.T) {
 			heard.Orders = append(heard.Orders, Order{ID: id, Kind: Kind(id)})
 			heard.Failures = append(heard.Failures, Failure{Change{ID: text(0), Kind: Kind(text(1)), From: text(2),
 				To: text(3)},
-				text(4), text(5), Finding{Cause(text(6)), text(6)}})
+				text(4), text(5), Finding{Cause(text(6)), text(6), text(6)}})
 		}
 		j = j.Merge(heard)
 	}

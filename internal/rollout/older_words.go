@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// ReasonOf returns a reason that was stored or received. Versions up to 0.2.0 give no cause, and drop the one that they
-// pass on, so only then the text decides.
+// ReasonOf returns a reason that was stored or received. Versions up to 0.2.0+7 give no cause, and drop the one that
+// they pass on, so only then the text decides.
 func ReasonOf(c Cause, why string) Reason {
 	if c == "" && why != "" {
 		c = causeInWords(why)
@@ -14,8 +14,8 @@ func ReasonOf(c Cause, why string) Reason {
 	return Reason{Cause: c, Why: why}
 }
 
-// causeInWords reads the texts of versions up to 0.2.0. Those never report whether the old version works, so a fault of
-// the board counts against the change, as it does for them. Otherwise a bad package would stay on the other boards.
+// causeInWords reads the texts of those versions. They never report whether the old version works, so a fault of the
+// board counts against the change, as it does for them. Otherwise a bad package would stay on the other boards.
 func causeInWords(why string) Cause {
 	begins := func(words ...string) bool {
 		return slices.ContainsFunc(words, func(w string) bool { return strings.HasPrefix(why, w) })

@@ -17,6 +17,8 @@ type Probation struct {
 	Left    time.Duration `json:"left"`
 	Crashes int           `json:"crashes"` // of the agent and of etcd
 	Board   string        `json:"board"`   // the name that the agent last gave
+	// Unprovable says that the old agent takes no report, so a failure has to count without a Proof.
+	Unprovable bool `json:"unprovable,omitempty"`
 }
 
 const (
@@ -87,8 +89,16 @@ type Watch struct {
 // Knows reports whether a reply is from the agent that answered last.
 func (w Watch) Knows(r Reply) bool { return r.Run != "" && r.Run == w.last.Reply.Run }
 
-// See takes one look into account. why is "" unless root must go back now.
-func (w Watch) See(now time.Time, s Sight) (next Watch, why string) {
+// See takes one look into account. The reason is zero unless root must go back now.
+func (w Watch) See(now time.Time, s Sight) (Watch, Reason) {
+	w, reason := w.see(now, s)
+	if w.Unprovable && reason.Cause.Evidence() == Suspect {
+		reason.Cause = CauseChange
+	}
+	return w, reason
+}
+
+func (w Watch) see(now time.Time, s Sight) (Watch, Reason) {
 	var passed time.Duration
 	if !w.at.IsZero() {
 		passed = now.Sub(w.at)
@@ -97,15 +107,15 @@ func (w Watch) See(now time.Time, s Sight) (next Watch, why string) {
 	step, r := min(passed, longestStep), s.Reply
 	switch {
 	case w.Left == 0:
-		return w, ""
+		return w, Reason{}
 	case r.Run == "":
 		return w.silence(step, s)
 	case r.Version != w.Change.To: // the old agent waits for its restart
 		w.last, w.run, w.silent = s, r.Run, 0
-		return w, ""
+		return w, Reason{}
 	case r.Vitals.Converted:
 		w.Left = 0
-		return w, ""
+		return w, Reason{}
 	}
 	w.Crashes += w.crashesUntil(s)
 	if !w.Knows(r) {
@@ -117,27 +127,28 @@ func (w Watch) See(now time.Time, s Sight) (next Watch, why string) {
 	}
 	switch {
 	case w.Crashes >= maxCrashes:
-		return w, fmt.Sprintf("it crashed %d times", w.Crashes)
+		return w, Reason{CauseCrash, fmt.Sprintf("it crashed %d times", w.Crashes)}
 	case r.Phase == Back || w.sick >= sickAfter:
-		return w, cmp.Or(r.Vitals.Recall, r.Why)
+		return w, Reason{CauseRecalled, cmp.Or(r.Vitals.Recall, r.Why)}
 	}
-	return w, ""
+	return w, Reason{}
 }
 
-func (w Watch) silence(step time.Duration, s Sight) (Watch, string) {
+func (w Watch) silence(step time.Duration, s Sight) (Watch, Reason) {
 	if s.Excused {
 		w.silent, w.last = 0, Sight{Restarts: s.Restarts}
-		return w, ""
+		return w, Reason{}
 	}
 	w.silent += step
 	switch dead := s.GaveUp || s.Restarts-w.last.Restarts >= maxCrashes; {
 	case w.last.Reply.Vitals.Excused && w.silent < excusedFor:
 	case dead && w.silent >= deadAfter:
-		return w, fmt.Sprintf("its agent did not answer for %v, and systemd could not start it", deadAfter)
+		return w, Reason{CauseSilent,
+			fmt.Sprintf("its agent did not answer for %v, and systemd could not start it", deadAfter)}
 	case w.silent >= hungAfter:
-		return w, fmt.Sprintf("its agent did not answer for %v", hungAfter)
+		return w, Reason{CauseSilent, fmt.Sprintf("its agent did not answer for %v", hungAfter)}
 	}
-	return w, ""
+	return w, Reason{}
 }
 
 // crashesUntil counts the crashes between the last answer and this one.

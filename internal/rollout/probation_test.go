@@ -61,14 +61,14 @@ func TestWatch(t *testing.T) {
 		"recalled after the probation": {[]span{{1000, well}, {9, turn}}, ""},
 		"converted data":               {[]span{{1, answer("a", 0, Vitals{Converted: true})}, {500, dead}}, ""},
 	} {
-		w, now, why := Watch{Probation: Probation{Change: upgrade, Left: 1000 * time.Second}}, t0, ""
+		w, now, why := Watch{Probation: Probation{Change: upgrade, Left: 1000 * time.Second}}, t0, Reason{}
 		for _, s := range c.spans {
-			for i := 0; i < s.seconds && why == ""; i++ {
+			for i := 0; i < s.seconds && why == (Reason{}); i++ {
 				now = now.Add(time.Second)
 				w, why = w.See(now, s.Sight)
 			}
 		}
-		if (why == "") != (c.why == "") || !strings.Contains(why, c.why) {
+		if (why.Cause == "") != (c.why == "") || !strings.Contains(why.Why, c.why) {
 			t.Errorf("%s: goes back because %q, want %q", name, why, c.why)
 		}
 	}
@@ -103,7 +103,7 @@ func TestCrashesBeforeTheFirstAnswer(t *testing.T) {
 
 func TestAStallOfRootIsNoSilence(t *testing.T) {
 	w, _ := Watch{Probation: Probation{Change: upgrade, Left: time.Hour}}.See(t0, Sight{})
-	if _, why := w.See(t0.Add(10*time.Minute), Sight{}); why != "" {
+	if _, why := w.See(t0.Add(10*time.Minute), Sight{}); why != (Reason{}) {
 		t.Error(why)
 	}
 }

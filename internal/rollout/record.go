@@ -120,7 +120,7 @@ func (r Record) WithFailure(c Change, board, why string) Record {
 	if e := r.Journal.Newest(); c.Kind == Settings && (e.ID != c.ID || e.State == Done) {
 		r.Declined = Declined{Change: c, Round: r.Journal.Round, Why: why}
 	} else if c.Kind == Package {
-		r.Journal = r.Journal.WithBadPackage(c, board, reason)
+		r.Journal = r.Journal.WithBadPackage(c, board, r.Trial.Attempt, reason)
 	} else {
 		r.Journal = r.Journal.WithFailure(FailureOf(c, board, reason))
 	}

@@ -50,4 +50,7 @@ type Reply struct {
 	// Stopped says, from StageBegin on, that the change has failed or was cancelled; else "".
 	Stopped string `json:"stopped,omitempty"`
 	Vitals  Vitals `json:"vitals,omitzero"` // StageWatch
+	// Cause belongs to Why while the gate is not passed, and after a failure.
+	Cause Cause `json:"cause,omitempty"`
+	Cured bool  `json:"cured,omitempty"` // StageFail: this agent is free of the fault that Request.Cause names
 }

@@ -41,8 +41,9 @@ type rolling struct {
 
 	checks     Fault // of kind Checks; zero: the profile lists no URL
 	trigger    Fault
-	see        func(rollout.Watch, time.Time, rollout.Sight) (rollout.Watch, string)
+	see        func(rollout.Watch, time.Time, rollout.Sight) (rollout.Watch, rollout.Reason)
 	leaderless time.Duration
+	mendedAt   time.Duration // the end of boardFails; 0: it has not begun
 
 	standbys int    // of the scenario
 	older    int    // every so many-th board has a version without batches; 0: none has
@@ -194,7 +195,7 @@ func (a *agent) startRollout() bool {
 		b.dead = true
 		b.switchOff()
 		return false
-	case harm == crashes && r.change.Kind == rollout.Package, changed && d.installed.diedAt > 0:
+	case harm == crashes && r.change.Kind == rollout.Package, changed && d.installed.diedAt > 0, w.isFaulty(b):
 		return false
 	case harm == crashes:
 		a.later(w.some(2*time.Second), func() { b.kill(2 * time.Second) })
@@ -250,7 +251,7 @@ func (w *World) owner(turn int) {
 	blamed := p.State == rollout.Stopped || p.State == rollout.Idle && p.Applied != p.Edition
 	switch {
 	case r.harm == harmless && (blamed || newCard),
-		r.harm == failsLate && blamed && unproven(j):
+		r.harm == failsLate && blamed && r.unproven(j):
 		at.resume(false)
 	case r.change.Kind != rollout.Settings:
 	case !ordered && at.facts.OrderRefusal(at.decision) == "":
@@ -261,8 +262,12 @@ func (w *World) owner(turn int) {
 	}
 }
 
-// unproven reports whether a package has failed only in ways that a fault of the board explains too.
-func unproven(j rollout.Journal) bool {
+// unproven reports whether a package has failed only in ways that a fault of the board explains too. A power
+// cut can spoil the proof that the old version works.
+func (r *rolling) unproven(j rollout.Journal) bool {
+	if !r.calm {
+		return j.Against(r.change.To) != rollout.Conclusive
+	}
 	return !slices.ContainsFunc(j.Failures, func(f rollout.Failure) bool {
 		return strings.Contains(f.Why, "crashed") || strings.Contains(f.Why, "not answer") ||
 			strings.Contains(f.Why, "the agent started")

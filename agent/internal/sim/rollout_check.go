@@ -166,7 +166,7 @@ func (b *board) unrolled(want rollout.State) string {
 	// Boards that passed a change before it harmed others do not go back during a halt, nor from a reboot.
 	roll := b.w.rolling
 	mayKeep := roll.partial() && (roll.change.Kind == rollout.Reboot || want == rollout.Halted ||
-		roll.change.Kind == rollout.Package && unproven(r.facts.Record.Journal))
+		roll.change.Kind == rollout.Package && roll.unproven(r.facts.Record.Journal))
 	switch p := r.progress(); {
 	case p.State != want:
 		return fmt.Sprintf("reports %q (%s; %s), want %q", p.State, p.Text, p.Why, want)

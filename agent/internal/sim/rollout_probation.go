@@ -21,7 +21,15 @@ const (
 	agentDies = iota // and never starts again with that version
 	agentCrashes
 	etcdCrashes
+	boardFails // the package is harmless, and no version starts on the Trigger's board for a while
 )
+
+const boardFailsFor = 45 * time.Second
+
+// isFaulty reports whether no agent can start on a board.
+func (w *World) isFaulty(b *board) bool {
+	return w.now < w.rolling.mendedAt && b.n == w.rolling.trigger.Board
+}
 
 // installed is what a card holds of the new package.
 type installed struct {
@@ -37,7 +45,8 @@ type installed struct {
 // strike is a second in the life of a package that fails late.
 func (w *World) strike(b *board) {
 	in, t, r := &b.disk.installed, w.rolling.trigger, b.running()
-	if w.rolling.harm != failsLate || r == nil || !r.changed {
+	boardsTurn := t.Other == boardFails && b.n == t.Board && w.rolling.mendedAt == 0
+	if w.rolling.harm != failsLate && !boardsTurn || r == nil || !r.changed {
 		return
 	}
 	role := bootstrap.Role(r.state)
@@ -48,8 +57,11 @@ func (w *World) strike(b *board) {
 	if in.age < t.For || in.inRole < 4*time.Second {
 		return
 	}
-	w.say("%s: the package fails", b.name())
+	w.say("%s: the trigger strikes", b.name())
 	switch in.inRole = 0; {
+	case boardsTurn:
+		w.rolling.mendedAt = w.now + boardFailsFor
+		b.kill(time.Second)
 	case t.Other == agentDies:
 		in.diedAt = w.now
 		b.kill(time.Second)
@@ -73,7 +85,7 @@ func (w *World) watchProbation(b *board) {
 	if in.boot != b.boots {
 		in.boot, in.restarts, in.watch = b.boots, 0, rollout.Watch{Probation: in.watch.Probation}
 	}
-	fails := in.diedAt > 0 || w.rolling.harmTo(b) == crashes
+	fails := in.diedAt > 0 || w.rolling.harmTo(b) == crashes || w.isFaulty(b)
 	var sight rollout.Sight
 	if r := b.running(); r != nil {
 		sight.Reply = r.answer(in.watch.Request())
@@ -83,19 +95,24 @@ func (w *World) watchProbation(b *board) {
 		sight.Excused = in.restarts == 0 // the fault Kill stands for a service that was stopped
 	}
 	sight.Restarts = in.restarts
-	var why string
-	if in.watch, why = w.rolling.see(in.watch, w.time(), sight); why == "" {
+	if recall := sight.Reply.Vitals.Recall; recall != "" && w.rolling.trigger.Other == boardFails {
+		w.broke(fmt.Sprintf("rollout: the fault of one board takes %s back: %s", b.name(), recall))
+	}
+	var reason rollout.Reason
+	if in.watch, reason = w.rolling.see(in.watch, w.time(), sight); reason.Why == "" {
 		return
 	}
+	why := reason.Why
 	w.say("%s: root takes the package back: %s", b.name(), why)
-	if w.rolling.harm == harmless && sight.Reply.Vitals.Recall == "" && sight.Reply.Phase != rollout.Back {
+	if w.rolling.harm == harmless && sight.Reply.Vitals.Recall == "" && sight.Reply.Phase != rollout.Back &&
+		!w.isFaulty(b) {
 		w.broke(fmt.Sprintf("rollout: a harmless package fails its probation on %s: %s", b.name(), why))
 	}
 	if d.job == nil {
 		d.job = &job{Request: in.watch.Request(), boot: b.boots, noted: true, dpkg: dpkgTakes}
 	}
-	if d.job.Stage, d.job.Why = rollout.StageFail, why; b.agent == nil {
-		d.rollout.Journal = d.rollout.Journal.WithBadPackage(w.rolling.change, b.name(), rollout.ReasonOf("", why))
+	if d.job.fail(b, reason); b.agent == nil {
+		d.rollout.Journal = d.rollout.Journal.WithBadPackage(w.rolling.change, b.name(), d.job.Attempt, reason)
 	}
 }
 

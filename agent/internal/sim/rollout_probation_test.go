@@ -13,12 +13,21 @@ import (
 func TestLateFailingRollouts(t *testing.T) { playRollouts(t, 48, generateLateFailure) }
 func TestHarmlessRollouts(t *testing.T)    { playRollouts(t, 20, generateUnrelatedFaults) }
 
+func TestOneBoardFailsOnProbation(t *testing.T) { playRollouts(t, 12, generateFaultyBoard) }
+
+// generateFaultyBoard stops one board's agent, whatever its version, in its gate or its probation.
+func generateFaultyBoard(seed uint64) Scenario {
+	s := lateFailure(seed, 3, 2, inAnyRole, boardFails, time.Duration(seed%3*120+seed%7)*time.Second)
+	s.Faults[0].N, s.Faults[1].Board = harmless, int(seed%5)
+	return s
+}
+
 func TestProbationChecksCanFail(t *testing.T) {
 	dies := func(standbys, role int, delay time.Duration) func(uint64) Scenario {
 		return func(seed uint64) Scenario { return lateFailure(seed, 3, standbys, role, agentDies, delay) }
 	}
 	seeing := func(change func(*rollout.Sight)) plant {
-		return plant{see: func(w rollout.Watch, now time.Time, s rollout.Sight) (rollout.Watch, string) {
+		return plant{see: func(w rollout.Watch, now time.Time, s rollout.Sight) (rollout.Watch, rollout.Reason) {
 			change(&s)
 			return w.See(now, s)
 		}}
@@ -42,6 +51,11 @@ func TestProbationChecksCanFail(t *testing.T) {
 				*s = rollout.Sight{}
 			}
 		}), "a harmless package fails its probation"},
+		"root needs no proof": {generateFaultyBoard, plant{
+			see: func(w rollout.Watch, now time.Time, s rollout.Sight) (rollout.Watch, rollout.Reason) {
+				w.Unprovable = true
+				return w.See(now, s)
+			}}, "the fault of one board takes"},
 		"the first voter does not lead": {dies(0, asLeader, 0),
 			deciding(func(f *decision.Facts) { f.State.SteppedDown = f.State.Now }), "stops the cluster for over 10s"},
 		"no board is recalled": {dies(1, asVoter, 0),

@@ -16,6 +16,24 @@ type job struct {
 	dpkg      int           // seconds that it has run
 	heard     time.Duration // when the agent answered last
 	rebooting bool
+
+	proves   bool // the guard has yet to see whether the old version works
+	failedIn int  // the boot
+	restarts int  // by systemd, of an old agent that cannot start
+	proof    rollout.Proof
+}
+
+// fail has the guard go back.
+func (j *job) fail(b *board, r rollout.Reason) {
+	j.Stage, j.Cause, j.Why = rollout.StageFail, r.Cause, r.Why
+	j.proves, j.failedIn = r.Cause.Evidence() == rollout.Suspect, b.boots
+}
+
+// witness is the guard's look at the old version.
+func (j *job) witness(b *board, reply rollout.Reply) {
+	proof, reason, over := j.proof.See(b.w.time(), j.Change, j.Reason(),
+		rollout.ProofSight{Reply: reply, Restarts: j.restarts, Same: b.boots == j.failedIn})
+	j.proof, j.Cause, j.Why, j.proves = proof, reason.Cause, reason.Why, !over
 }
 
 // dpkgTakes is in seconds. The new program is in place after the first.
@@ -32,7 +50,7 @@ func (w *World) root(b *board) {
 		if j.boot, j.heard = b.boots, w.now; !j.noted {
 			d.job = nil
 		} else if j.dpkg < dpkgTakes {
-			j.Stage, j.Why = rollout.StageFail, rollout.WhyInterrupted
+			j.fail(b, rollout.Reason{Cause: rollout.CauseInstall, Why: rollout.WhyInterrupted})
 		}
 	}
 	w.strike(b)
@@ -52,14 +70,20 @@ func (w *World) root(b *board) {
 	}
 	r := b.running()
 	if r == nil {
+		if j.proves && w.isFaulty(b) {
+			j.restarts++
+			j.witness(b, rollout.Reply{})
+		}
 		if j.noted && j.Stage == rollout.StageBegin && w.now-j.heard > w.rolling.gate.Timeout {
-			j.Stage, j.Why = rollout.StageFail, "the agent does not answer"
+			j.fail(b, rollout.Reason{Cause: rollout.CauseSilent, Why: "the agent does not answer"})
 		}
 		return
 	}
 	j.heard = w.now
 	switch reply := r.answer(j.Request); {
 	case !b.power:
+	case j.proves && reply.Version == b.version():
+		j.witness(b, reply)
 	case j.Stage == rollout.StageFail && reply.Phase == "" && reply.Version == b.version(),
 		j.Stage != rollout.StageFail && reply.Result != "" || reply.Refusal != "":
 		d.job = nil
@@ -88,7 +112,7 @@ func (r *roller) guard(j *job, reply rollout.Reply) {
 	b := r.b
 	switch {
 	case j.Stage == rollout.StageBegin && reply.Phase == rollout.Back:
-		j.Stage, j.Why = rollout.StageFail, reply.Why
+		j.fail(b, rollout.Reason{Cause: reply.Cause, Why: reply.Why})
 	case j.Stage == rollout.StageBegin && reply.Phase == rollout.Passed:
 		j.Stage = rollout.StageCommit
 	case j.Stage == rollout.StageBegin && reply.Phase != rollout.Granted && j.dpkg < dpkgTakes:

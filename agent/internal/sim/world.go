@@ -75,7 +75,7 @@ type plant struct {
 
 	lockExpires bool // the rollout lock has a time to live
 	roll        func(decision.Facts) decision.Decision
-	see         func(rollout.Watch, time.Time, rollout.Sight) (rollout.Watch, string)
+	see         func(rollout.Watch, time.Time, rollout.Sight) (rollout.Watch, rollout.Reason)
 }
 
 // World is one run.

@@ -337,7 +337,7 @@ func back(f Facts) Decision {
 	switch {
 	case f.stage() == rollout.StageHalt:
 		return f.giveUp(f.Request.Reason())
-	case t.Undone && f.Agreed():
+	case t.Undone && f.Agreed() && !f.owesProof():
 		return f.end(rollout.ResultFailed)
 	case !t.Undone && t.Change.Kind == rollout.Settings && !f.serves():
 		d.Do = RestartNow

@@ -13,7 +13,9 @@
 //     asks for the lock only while it knows what all members know. So no second board takes a failed change.
 //  5. The first voter with a package leads during its gate.
 //  6. A package stays on probation. Root takes it back if it dies or keeps crashing (rollout.Watch), the others wait
-//     for a board that is lost meanwhile, and they go back too once it has failed (recall.go).
+//     for a board that is lost meanwhile, and they go back too once the evidence is conclusive: the old version works
+//     on that board under the same conditions (rollout.Proof), or a second board fails (recall.go). The owner can
+//     cancel that way back.
 //
 // In a large fleet, a standby that has passed after all voters keeps the lock for a batch of other standbys (batch.go).
 // The rules hold for each of them under that lock. A change that harms only some standbys can then cost one batch.

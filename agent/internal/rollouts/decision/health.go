@@ -40,10 +40,10 @@ func (f Facts) diagnosis() rollout.Reason {
 }
 
 // gated reports whether the board is compared with its state before the change: in the gate, and after it has missed
-// the gate with an edition.
+// the gate and gone back.
 func (f Facts) gated() bool {
 	t := f.Record.Trial
-	return t.Phase == rollout.Checking || t.Undone && f.weighs()
+	return t.Phase == rollout.Checking || t.Undone && f.weighs() || f.owesProof()
 }
 
 // outOfCluster returns why this board does not play its part in the cluster, or "". Older boards grade failures by

@@ -41,6 +41,11 @@ func (f Facts) ResumeRefusal(d Decision, cancel bool) string {
 	case !bootstrap.QuorumAnswers(*f.State):
 		return "no quorum of the cluster answers; `agent status` says why"
 	case cancel:
+	case board != "" && len(f.waysBack()) > 0:
+		return board + " is still at work and gives the lock back by itself; `agent rollout cancel` lets the boards " +
+			"that have not begun keep version " + f.waysBack()[0]
+	case board != "" && !f.cancellable(d):
+		return board + " is still at work and gives the lock back by itself; run the command again afterwards"
 	case board != "":
 		return board + " is still at work and gives the lock back by itself; `agent rollout cancel` stops the change"
 	case f.Progress(d).State == rollout.Halted:
@@ -82,6 +87,9 @@ func (f Facts) Cancelled(d Decision) (j rollout.Journal, stopped []rollout.Chang
 	if _, failed := j.Failure(local); !failed && f.reboots(d) {
 		stopped = append(stopped, local)
 	}
+	for _, version := range f.waysBack() {
+		stopped = append(stopped, rollout.WayBack(version))
+	}
 	for _, c := range stopped {
 		j = j.WithFailure(rollout.Failure{Change: c})
 	}
@@ -97,6 +105,11 @@ func (f Facts) Cancelled(d Decision) (j rollout.Journal, stopped []rollout.Chang
 		}
 	}
 	return j, stopped
+}
+
+func (f Facts) cancellable(d Decision) bool {
+	_, stopped := f.Cancelled(d)
+	return len(stopped) > 0
 }
 
 // reboots reports whether a board waits for a reboot, or has taken the lock for one.

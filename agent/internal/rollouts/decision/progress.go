@@ -260,7 +260,7 @@ func (f Facts) holderName() string {
 func (f Facts) failures() []rollout.Failure {
 	return slices.DeleteFunc(slices.Clone(f.Record.Journal.Failures), func(x rollout.Failure) bool {
 		superseded := x.Kind == rollout.Package && f.Version != x.From && f.Version != x.To
-		return x.Board == "" || superseded
+		return x.Board == "" || superseded || f.Record.Journal.Outweighed(x)
 	})
 }
 

@@ -20,17 +20,29 @@ const (
 	backWithin = 3 * time.Minute
 )
 
-// recallOf returns why this board must not keep a version, or "". A doubtful failure counts only if no voter can run
-// the version. The text names the first board, because an older agent reports the recall as its own failure.
+// recallOf returns why this board must not keep a version, or "". Short of conclusive evidence, only standbys give up a
+// version that no voter could run: they are there to take a seat.
 func (f Facts) recallOf(version string) string {
-	for _, x := range f.Record.Journal.Failures {
+	j := f.Record.Journal
+	if j.Keeps(version) {
+		return ""
+	}
+	conclusive := j.Against(version) == rollout.Conclusive
+	for _, x := range j.Failures {
 		switch e := x.Against(version); {
-		case e == rollout.NoEvidence, e == rollout.Doubtful && !f.noMemberRuns(version):
-		default:
+		case j.Outweighed(x):
+		case conclusive && e >= rollout.Suspect, e == rollout.Doubtful && f.votes(x.Board) && f.noMemberRuns(version):
 			return whyRecalled + x.Board + ": " + x.Why
 		}
 	}
 	return ""
+}
+
+// votes reports whether another board of that name was last seen as a voter.
+func (f Facts) votes(name string) bool {
+	return slices.ContainsFunc(f.State.Peers, func(p bootstrap.Peer) bool {
+		return p.Role == "voter" && f.name(p.ID) == name
+	})
 }
 
 func (f Facts) recallReason(version string) rollout.Reason {
@@ -51,10 +63,11 @@ func (f Facts) noMemberRuns(version string) bool {
 func (f Facts) Resumed() rollout.Journal {
 	j := f.Record.Journal.Resumed()
 	for _, x := range f.Record.Journal.Failures {
-		if f.Lock.Holder != 0 && x.Against(x.To) != rollout.NoEvidence && (f.recalled() && f.Version == x.To ||
-			slices.ContainsFunc(f.peers(), func(p peer) bool {
-				return p.Alive && p.runs(x.To) && p.Kind == rollout.Package && p.Step.Queued()
-			})) {
+		if f.Lock.Holder != 0 && x.Against(x.To) != rollout.NoEvidence && !f.Record.Journal.Keeps(x.To) &&
+			(f.recalled() && f.Version == x.To ||
+				slices.ContainsFunc(f.peers(), func(p peer) bool {
+					return p.Alive && p.runs(x.To) && p.Kind == rollout.Package && p.Step.Queued()
+				})) {
 			j = j.WithFailure(x)
 		}
 	}
@@ -66,7 +79,12 @@ func (f Facts) Reported(r rollout.Request) rollout.Journal {
 	if r.Stage != rollout.StageFail || r.Change.Kind != rollout.Package {
 		return f.Record.Journal
 	}
-	return f.Record.Journal.WithBadPackage(r.Change, f.name(f.State.Self.ID), r.Reason())
+	reason := r.Reason()
+	// An older guard repeats the trial's text without its cause, and proves nothing: only a suspicion goes by the words.
+	if t := f.Record.Trial; r.Cause == "" && r.Why == t.Why && t.Reason().Cause.Evidence() != rollout.Suspect {
+		reason = t.Reason()
+	}
+	return f.Record.Journal.WithBadPackage(r.Change, f.name(f.State.Self.ID), r.Attempt, reason)
 }
 
 // onProbation reports whether root watches the running version.

@@ -13,6 +13,10 @@ func upgraded(ids ...string) edit {
 	return onPeers(func(p *bootstrap.Peer) { p.Version = "2" }, ids...)
 }
 
+func votersRun(version string) edit {
+	return onPeers(func(p *bootstrap.Peer) { p.Version = version }, "v1", "v2", "v3")
+}
+
 func watched(left time.Duration) edit {
 	return func(c *scene) {
 		c.Version, c.Watch = "2", rollout.Probation{Change: upgrade, Attempt: "first", OldEtcd: 7, Left: left}.Request()
@@ -21,7 +25,7 @@ func watched(left time.Duration) edit {
 
 func failedBecause(why string) edit {
 	reason := rollout.ReasonOf("", why)
-	return func(c *scene) { c.Record.Journal = c.Record.Journal.WithBadPackage(upgrade, "s2", reason) }
+	return func(c *scene) { c.Record.Journal = c.Record.Journal.WithBadPackage(upgrade, "s2", "a", reason) }
 }
 
 func showsPackage(step rollout.Step, id string) edit {
@@ -38,7 +42,6 @@ func TestRecall(t *testing.T) {
 		return given("s2", in(rollout.Changing, upgrade)).Record.Started("2", boot).Started("2", boot).Started("2",
 			boot).Trial.Why
 	}
-	votersRun := func(v string) edit { return onPeers(func(p *bootstrap.Peer) { p.Version = v }, "v1", "v2", "v3") }
 	due := all(watched(time.Hour), died)
 	asking := func(c *scene) {
 		c.Record.Trial = rollout.Trial{Phase: rollout.Asking, Change: upgrade, Attempt: c.Watch.Attempt}
@@ -57,7 +60,6 @@ func TestRecall(t *testing.T) {
 		{"a death after that", given("v1", failedBecause("dpkg failed: no space"), due), "store asking", ""},
 		{"a lost cable, after a voter has passed", given("v1", watched(time.Hour), cutOff), "", ""},
 		{"the same, for a standby", given("s1", watched(time.Hour), cutOff, votersRun("2")), "", ""},
-		{"no voter could run it", given("s1", watched(time.Hour), cutOff, votersRun("1")), "store asking", ""},
 		{"power cuts in a gate", given("v1", watched(time.Hour), failedBecause(thirdStart("next"))), "", ""},
 		{"crashes in a gate", given("v1", watched(time.Hour), failedBecause(thirdStart("first"))), "store asking", ""},
 		{"a death after a lost cable", given("v1", cutOff, due), "store asking", ""},

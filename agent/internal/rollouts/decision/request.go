@@ -36,9 +36,14 @@ func (f Facts) Reply(r rollout.Request, d Decision) rollout.Reply {
 	if r.Stage == rollout.StageWatch {
 		out.Vitals = f.vitals(r)
 	}
+	out.Cured = r.Stage == rollout.StageFail && f.cured(r.Cause)
 	switch t, last := f.Record.Trial, f.Record.Last; r.Attempt {
 	case t.Attempt:
-		out.Phase, out.Gate = t.Phase, t.Gate
+		if out.Phase, out.Gate = t.Phase, t.Gate; t.Phase == rollout.Checking {
+			out.Cause = f.diagnosis().Cause
+		} else {
+			out.Cause = t.Reason().Cause
+		}
 	case last.Attempt:
 		if last.Result != rollout.ResultWithdrawn || r.Stage != rollout.StageWait {
 			out.Result, out.Why, out.Hint = last.Result, last.Why, ""

@@ -35,8 +35,14 @@ func New(c rollout.Change) Attempt { return Attempt{ID: rand.Text(), Change: c} 
 // Until repeats a stage until done is true, and returns the last reply. done also sees errors, because the agent may be
 // restarting. The error is that of ctx.
 func (t Attempt) Until(ctx context.Context, agent Agent, stage rollout.Stage, why string,
+	done func(rollout.Reply, error) bool) (rollout.Reply, error) {
+	return t.UntilFor(ctx, agent, stage, rollout.Reason{Why: why}, done)
+}
+
+// UntilFor is Until with the cause of a failure.
+func (t Attempt) UntilFor(ctx context.Context, agent Agent, stage rollout.Stage, reason rollout.Reason,
 	done func(rollout.Reply, error) bool) (last rollout.Reply, err error) {
-	request := rollout.Request{Change: t.Change, Attempt: t.ID, Stage: stage, Why: why}
+	request := rollout.Request{Change: t.Change, Attempt: t.ID, Stage: stage, Why: reason.Why, Cause: reason.Cause}
 	for range poll.Every(ctx, repeatEvery) {
 		asking, cancel := context.WithTimeout(ctx, askTimeout)
 		reply, err := agent.RolloutRequest(asking, request)

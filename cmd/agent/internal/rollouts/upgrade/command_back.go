@@ -7,6 +7,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/poll"
 	"muster/internal/debfile"
+	"muster/internal/rollout"
 )
 
 // agentIsDead reports whether no agent keeps answering for two seconds within ten. One that crashes soon after each
@@ -40,6 +41,7 @@ func (c *Command) takeBack(ctx context.Context, note Note, old debfile.Package) 
 		return err
 	}
 	note.Why, note.Ended = "its agent did not answer, and the owner took it back", false
+	note.Cause, note.Conditions = rollout.CauseSilent, conditions()
 	if err := c.Dir.TakeBack(ctx, note); err != nil {
 		return err
 	}

@@ -17,13 +17,23 @@ type Note struct {
 	OldEtcd  int           `json:"old_etcd"` // the minor version of etcd in the old package
 	Rehearse bool          `json:"rehearse"` // the old version has restored a snapshot here, so the new one must too
 	Step     Step          `json:"step"`
-	Starts   int           `json:"starts"`  // of the guard, with the new package installed
-	Why      string        `json:"why"`     // the upgrade has failed
-	Trouble  string        `json:"trouble"` // what holds up the present step
-	Ended    bool          `json:"ended"`   // only tidying is left; Step is the outcome
+	Starts   int           `json:"starts"`          // of the guard, with the new package installed
+	Why      string        `json:"why"`             // the upgrade has failed
+	Cause    rollout.Cause `json:"cause,omitempty"` // of Why
+	Trouble  string        `json:"trouble"`         // what holds up the present step
+	Ended    bool          `json:"ended"`           // only tidying is left; Step is the outcome
 	// Unreported says that the agent may have no trial in which to note the failure. Board is its name, if known.
 	Unreported bool   `json:"unreported,omitempty"`
 	Board      string `json:"board,omitempty"`
+	// Conditions are those under which the new version has run; "" once the proof is over, or if there can be none.
+	Conditions string `json:"conditions,omitempty"`
+}
+
+func (n Note) reason() rollout.Reason { return rollout.Reason{Cause: n.Cause, Why: n.Why} }
+
+// proves reports whether the guard still has to see if the old version works.
+func (n Note) proves() bool {
+	return n.Step == WentBack && n.Conditions != "" && n.Cause.Evidence() == rollout.Suspect
 }
 
 // Step is how far an upgrade has come.
@@ -85,6 +95,7 @@ type guard struct {
 	asked     bool      // or asked for one
 	answered  bool      // the new agent has answered
 	inspected bool
+	proof     rollout.Proof
 }
 
 // start returns the guard for a note that was found on disk.
@@ -92,11 +103,12 @@ func start(n Note, now time.Time) guard {
 	g := guard{Note: n, since: now}
 	switch n.Step {
 	case Installing:
-		// The package may have been the cause, so this counts as its failure.
-		return g.enter(GoingBack, now, rollout.WhyInterrupted)
+		// The package may have been the cause, so this stops the rollout. The agent cannot know the reason.
+		g.Unreported = true
+		return g.goBack(now, rollout.CauseInstall, rollout.WhyInterrupted)
 	case Checking:
 		if g.Starts++; g.Starts >= lastStart {
-			return g.enter(GoingBack, now,
+			return g.goBack(now, rollout.CausePower,
 				fmt.Sprintf(rollout.WhyRebooted+" %d times before it was found healthy", g.Starts))
 		}
 	}
@@ -107,6 +119,20 @@ func (g guard) enter(s Step, now time.Time, why string) guard {
 	n := g.Note
 	n.Step, n.Why, n.Trouble = s, why, ""
 	return guard{Note: n, since: now}
+}
+
+func (g guard) goBack(now time.Time, cause rollout.Cause, why string) guard {
+	g.Cause = cmp.Or(cause, rollout.CauseUnknown)
+	return g.enter(GoingBack, now, why)
+}
+
+// witness adds a look at the old version to the proof.
+func (g guard) witness(now time.Time, s rollout.ProofSight) guard {
+	proof, reason, over := g.proof.See(now, g.Attempt.Change, g.reason(), s)
+	if g.proof = proof; over {
+		g.Cause, g.Why, g.Conditions = reason.Cause, reason.Why, ""
+	}
+	return g
 }
 
 // stage returns what the guard asks of the agent.
@@ -177,7 +203,8 @@ func (g guard) awaitOld(now time.Time, r rollout.Reply) (guard, action) {
 	g.oldRun, g.seen = cmp.Or(g.oldRun, r.Run), cmp.Or(g.seen, g.since)
 	switch {
 	case r.Run != "" && r.Version != g.Attempt.Change.To:
-		g.Ended, g.Trouble = r.Phase == "" || r.Phase == rollout.Back || r.Phase == rollout.Releasing, ""
+		told := r.Phase == "" || r.Phase == rollout.Back || r.Phase == rollout.Releasing
+		g.Ended, g.Trouble = told && !g.proves(), ""
 	case r.Run != "" && r.Run != g.oldRun:
 		g.Ended, g.Trouble = true, "version "+r.Version+" was installed again"
 	case r.Serves:
@@ -206,9 +233,9 @@ func (g guard) check(now time.Time, r rollout.Reply) (guard, action) {
 	case r.Phase == rollout.Passed:
 		return g.enter(Passed, now, ""), wait
 	case r.Phase == rollout.Back || r.Result != "":
-		return g.enter(GoingBack, now, cmp.Or(r.Why, "the agent has ended the health check")), wait
+		return g.goBack(now, r.Cause, cmp.Or(r.Why, "the agent has ended the health check")), wait
 	case r.Phase == rollout.Changing && g.oldRun != "" && r.Run != g.oldRun:
-		return g.enter(GoingBack, now, "after its restart the agent runs version "+r.Version), wait
+		return g.goBack(now, rollout.CauseInstall, "after its restart the agent runs version "+r.Version), wait
 	case r.Phase == rollout.Changing:
 		// The old agent waits for the restart lock, and the new version is not to blame for that time.
 		if g.since = now; g.oldRun == "" {
@@ -219,9 +246,9 @@ func (g guard) check(now time.Time, r rollout.Reply) (guard, action) {
 		}
 	case now.Sub(g.since) < limit:
 	case r.Run == "":
-		return g.enter(GoingBack, now, fmt.Sprintf("its agent did not answer within %v", limit)), wait
+		return g.goBack(now, rollout.CauseSilent, fmt.Sprintf("its agent did not answer within %v", limit)), wait
 	default:
-		return g.enter(GoingBack, now, fmt.Sprintf("not healthy within %v: %s", limit, r.Why)), wait
+		return g.goBack(now, r.Cause, fmt.Sprintf("not healthy within %v: %s", limit, r.Why)), wait
 	}
 	return g, wait
 }
@@ -240,13 +267,14 @@ func (g guard) after(did action, now time.Time, err error) guard {
 		return g.enter(Installing, now, "")
 	case installNew:
 		if err != nil {
-			return g.enter(GoingBack, now, err.Error())
+			return g.goBack(now, rollout.CauseInstall, err.Error())
 		}
 		g.Starts = 1
 		return g.enter(Checking, now, "")
 	case rehearse:
 		if err != nil {
-			return g.enter(GoingBack, now, "it cannot restore a snapshot: "+err.Error())
+			// The old version has restored it just before.
+			return g.goBack(now, rollout.CauseChange, "it cannot restore a snapshot: "+err.Error())
 		}
 		return g.enter(Passed, now, "")
 	case inspect:

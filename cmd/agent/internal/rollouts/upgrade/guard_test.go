@@ -82,7 +82,11 @@ func TestGuard(t *testing.T) {
 			{32, oldAgent(rollout.Back), installOld, nil, WentBack},
 			{33, oldAgent(rollout.Back), wait, nil, WentBack}}, true, "it failed"},
 		"a power cut during dpkg": {noteAt(Installing), []turn{
-			{0, newAgent(rollout.Passed), installOld, nil, WentBack}}, false, "interrupted"},
+			{0, newAgent(rollout.Passed), wait, nil, GoingBack},
+			{1, newAgent(rollout.Back), installOld, nil, WentBack}}, false, "interrupted"},
+		"the same, before the agent has started": {noteAt(Installing), []turn{
+			{0, silence, report, nil, GoingBack},
+			{1, silence, installOld, nil, WentBack}}, false, "interrupted"},
 		"the second start": {changed(noteAt(Checking), func(n *Note) { n.Starts = 1 }), []turn{
 			{0, silence, wait, nil, Checking}}, false, ""},
 		"the third start": {changed(noteAt(Checking), func(n *Note) { n.Starts = 2 }), []turn{

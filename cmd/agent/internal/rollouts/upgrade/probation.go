@@ -27,7 +27,7 @@ const (
 // version that the owner has left.
 func (n Note) probation() rollout.Probation {
 	c := n.Attempt.Change
-	p := rollout.Probation{Change: c, Attempt: n.Attempt.ID, OldEtcd: n.OldEtcd}
+	p := rollout.Probation{Change: c, Attempt: n.Attempt.ID, OldEtcd: n.OldEtcd, Unprovable: n.Gate.Probation == 0}
 	if order, _ := debfile.Compare(c.To, c.From); order > 0 {
 		p.Left = n.Gate.ProbationLength()
 	}
@@ -46,6 +46,8 @@ type Watcher struct {
 	gate   rollout.Watch // of the version that is being checked
 	watch  rollout.Watch // of the version that has passed
 	stored rollout.Probation
+	// conditions are those of the agent's last answer, or of the watcher's start.
+	conditions string
 }
 
 // Run returns when nothing is on probation any more, and removes the unit.
@@ -128,8 +130,12 @@ func (w *Watcher) judge(ctx context.Context, watch *rollout.Watch, open Note) er
 	if ctx.Err() != nil {
 		return nil // a shutdown is no verdict
 	}
-	var why string
-	*watch, why = watch.See(time.Now(), sight)
+	if sight.Reply.Run != "" || w.conditions == "" {
+		w.conditions = conditions()
+	}
+	var reason rollout.Reason
+	*watch, reason = watch.See(time.Now(), sight)
+	why := reason.Why
 	if r := sight.Reply; why == "" && (r.Run == "" || r.Version == watch.Change.To || open.Step == Checking) {
 		return nil
 	}
@@ -145,7 +151,7 @@ func (w *Watcher) judge(ctx context.Context, watch *rollout.Watch, open Note) er
 		if open.Attempt.ID == watch.Attempt {
 			n = open // the agent's trial is not over
 		}
-		n.Why, n.Board, n.Ended = why, watch.Board, false
+		n.Why, n.Cause, n.Conditions, n.Board, n.Ended = why, reason.Cause, w.conditions, watch.Board, false
 		if err := w.Dir.TakeBack(ctx, n); err != nil {
 			return fmt.Errorf("%s must be taken back: %w", watch.Change, err)
 		}

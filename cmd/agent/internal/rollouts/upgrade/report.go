@@ -8,7 +8,6 @@ import (
 	"syscall"
 
 	"muster/agent/statedir"
-	"muster/internal/rollout"
 )
 
 // report writes the failure into the journal of an agent that does not answer. The old agent then spreads it from its
@@ -26,7 +25,7 @@ func (r *Runner) report(ctx context.Context, n Note) error {
 			return err
 		}
 		record.Journal = record.Journal.WithBadPackage(n.Attempt.Change, cmp.Or(n.Board, host, "a board"),
-			rollout.ReasonOf("", n.Why))
+			n.Attempt.ID, n.reason())
 		return statedir.KeepRolloutIn(r.StateDir, record)
 	})
 }

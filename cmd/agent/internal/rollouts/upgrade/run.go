@@ -44,11 +44,18 @@ func (r *Runner) Run(ctx context.Context) error {
 		return err
 	}
 	r.recoverHold(ctx)
-	g := r.store(start(r.stored, time.Now()))
+	g := start(r.stored, time.Now())
+	if g.Step == Ready || g.Step == Checking {
+		g.Conditions = conditions()
+	}
+	g = r.store(g)
 	for !g.Ended {
 		do, stage := wait, g.stage()
-		if _, err := g.Attempt.Until(ctx, r.Agent, stage, g.Why, func(reply rollout.Reply, _ error) bool {
-			g, do = g.next(time.Now(), reply)
+		if _, err := g.Attempt.UntilFor(ctx, r.Agent, stage, g.reason(), func(reply rollout.Reply, _ error) bool {
+			// The proof comes second, so that the agent hears its result before the guard ends.
+			if g, do = g.next(time.Now(), reply); g.proves() {
+				g = g.witness(time.Now(), lookAfterWayBack(ctx, g.Note, reply))
+			}
 			return do != wait || g.Note != r.stored
 		}); err != nil {
 			return err
