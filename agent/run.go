@@ -166,6 +166,9 @@ func (a *Agent) openEventLog() {
 	if a.rollouts != nil {
 		a.rollouts.Record = log.Add
 	}
+	if a.etcd != nil {
+		a.etcd.Panicked = func(exit etcd.Exit) { recordPanic(log, exit) }
+	}
 	log.Add(control.Event{Kind: "agent", Name: "started", Text: "agent " + a.board.config.Version + " started"})
 }
 

@@ -9,6 +9,7 @@ import (
 	"io"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 
 	"muster/integration/fleet"
@@ -35,6 +36,36 @@ func unpackReport(t *testing.T, archive string) map[string]string {
 			t.Fatal(err)
 		}
 		files[strings.TrimPrefix(h.Name, "muster-report/")] = string(content)
+	}
+}
+
+// TestReport_StackOfACrash: etcd crashes, the agent restarts and so forgets its log, and the report has the stack.
+func TestReport_StackOfACrash(t *testing.T) {
+	f := fleet.New(t, 1)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
+	b := c.Leader
+	frame := regexp.MustCompile(`"stack": ?"\S+ \w+\.\w+:\d+`)
+	hasStack := func(file string) func(context.Context) error {
+		return func(context.Context) error {
+			for name, content := range unpackReport(t, f.Must(b, "agent", "report", "-")) {
+				if strings.HasSuffix(name, file) && frame.MatchString(content) {
+					return nil
+				}
+			}
+			return errors.New("no stack in " + file)
+		}
+	}
+	fleet.Signal(t, fleet.Etcds(b)[0], syscall.SIGABRT)
+	f.Eventually("the log has the stack", hasStack("log.jsonl"))
+	f.StopAgent(b)
+	f.Start(b)
+	f.Await("the board is back", f.Boards(), outside.Whole(1, 0))
+	f.Eventually("the events have the stack", hasStack("events.json"))
+	if events := f.Must(b, "agent", "events", "-o", "json"); !strings.Contains(events, `"stack"`) {
+		t.Errorf("the owner sees no stack:\n%s", events)
+	}
+	if events := f.Must(b, "agent", "events"); !regexp.MustCompile(`crash +etcd has crashed`).MatchString(events) {
+		t.Errorf("the owner sees no crash:\n%s", events)
 	}
 }
 

@@ -53,6 +53,9 @@ func (e Event) Title() string {
 	case "state":
 		return StateWords(e.Name, e.Role)
 	case "failure":
+		if e.Name == "panic" {
+			return "crash"
+		}
 		return "step failed"
 	case "rollout":
 		return "rollout/" + e.Name // "checking" alone would read like a state

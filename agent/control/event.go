@@ -20,6 +20,8 @@ type Event struct {
 	Role   string    `json:"role,omitempty"` // with a state: the board's role then; older versions leave it out
 	// LeaderID is the ID of the board in an event of the kind leader; older versions leave it out.
 	LeaderID string `json:"leader_id,omitempty"`
+	// Stack comes with a failure of the name panic: a line for each frame of etcd's goroutine that panicked.
+	Stack string `json:"stack,omitempty"`
 }
 
 // Bad reports whether the event tells of something that went wrong.

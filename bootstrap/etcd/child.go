@@ -177,10 +177,11 @@ func (c *Child) own(stdout, stderr io.Reader) {
 	readers.Wait()
 	_ = c.cmd.Wait() // the process state tells it all
 	words, crashed := c.logFilter.lastWords()
+	stack := c.logFilter.logStack()
 
 	c.mu.Lock()
 	c.exit = exitOf(c.cmd.ProcessState, c.ordered, crashed, words)
-	c.exit.Starting = c.exit.Kind == ExitPanic && !c.started
+	c.exit.Starting, c.exit.Stack = c.exit.Kind == ExitPanic && !c.started, stack
 	if c.exit.Signal == syscall.SIGKILL.String() && !c.ordered && !c.killed && c.oom.struck() {
 		c.exit.OutOfMemory, c.exit.LastWords = true, outOfMemoryWords
 	}
@@ -223,6 +224,7 @@ func (c *Child) hear(line []byte) {
 		c.push(Event{Kind: m.Event, found: m.Found})
 	case EventStopped:
 		c.logFilter.final(m.Why)
+		c.logFilter.panicked(m.Stack)
 	}
 }
 

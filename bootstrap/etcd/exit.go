@@ -79,6 +79,8 @@ type Exit struct {
 	OutOfMemory bool
 	// Starting says that the panic came before the server had started, while it read nothing but its own data.
 	Starting bool
+	// Stack has a line for each frame of the goroutine that panicked, without arguments; empty if none did.
+	Stack string
 }
 
 // String is one line for logs and status.

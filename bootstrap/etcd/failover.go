@@ -48,8 +48,10 @@ func failoverMemberOf(s *etcdserver.EtcdServer) failoverMember {
 			return err
 		},
 		hasKey: func(ctx context.Context, key string) bool {
-			r, err := s.KV().Range(ctx, []byte(key), nil, mvcc.RangeOptions{})
-			return err != nil || len(r.KVs) > 0 // unknown is not absent
+			var r *mvcc.RangeResult
+			var err error
+			read := attached(s, func() { r, err = s.KV().Range(ctx, []byte(key), nil, mvcc.RangeOptions{}) })
+			return !read || err != nil || len(r.KVs) > 0 // unknown is not absent
 		},
 		heartbeat: time.Duration(s.Cfg.TickMs) * time.Millisecond,
 		election:  s.Cfg.ElectionTimeout(),

@@ -27,6 +27,8 @@ func TestMain(m *testing.M) {
 			os.Exit(Serve(context.Background(), os.Stdin, os.Stdout, os.Stderr, os.Exit))
 		case "as-reworded-child":
 			os.Exit(serveWith(context.Background(), startReworded(os.Args[2]), os.Stdin, os.Stdout, os.Stderr, os.Exit))
+		case "as-panicking-child":
+			os.Exit(serveWith(context.Background(), startToPanic(os.Args[2]), os.Stdin, os.Stdout, os.Stderr, os.Exit))
 		case "as-agent":
 			os.Exit(asAgent(os.Args[2:]))
 		case "as-etcdctl":

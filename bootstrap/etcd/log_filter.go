@@ -40,6 +40,7 @@ type logFilter struct {
 	words   string // the last line at level warn or above
 	verdict string // the reason for the exit, from the child or the Go runtime
 	crashed bool   // verdict comes from the Go runtime
+	stack   stack  // of a crash
 	told    repeats
 }
 
@@ -88,9 +89,11 @@ func (r *logFilter) line(b []byte) {
 	r.log.WithLevel(level).Fields(fields).Msg(text)
 }
 
-// text forwards plain text. Of a crash report it logs the first line as an error and the stacks at debug level.
+// text forwards plain text. Of a crash report it logs the first line as an error and the stacks at debug level;
+// the one that matters follows when the child has ended.
 func (r *logFilter) text(s string) {
 	r.mu.Lock()
+	r.stack.read(s)
 	crash := strings.HasPrefix(s, "panic:") || strings.HasPrefix(s, "fatal error:") ||
 		strings.HasPrefix(s, "unexpected fault address") || strings.HasPrefix(s, "SIG")
 	if crash && r.verdict == "" {
@@ -114,6 +117,26 @@ func (r *logFilter) final(why string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.verdict = cmp.Or(r.verdict, why)
+}
+
+// panicked records the stack that the child gave for its exit, in the words of the Go runtime.
+func (r *logFilter) panicked(report string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for line := range strings.Lines(report) {
+		r.stack.read(line)
+	}
+}
+
+// logStack logs and returns the stack of the child's panic, if it had one.
+func (r *logFilter) logStack() string {
+	r.mu.Lock()
+	frames := r.stack.String()
+	r.mu.Unlock()
+	if frames != "" {
+		r.log.Error().Str("stack", frames).Msg("the stack of etcd's crash")
+	}
+	return frames
 }
 
 // enter advances the phase to p. The phase never goes back.

@@ -42,6 +42,7 @@ type message struct {
 	CatchUp   bootstrap.CatchUp    `json:"catch_up,omitzero"`
 	Waits     bool                 `json:"waits,omitempty"`
 	Why       string               `json:"why,omitempty"`
+	Stack     string               `json:"stack,omitempty"`
 	Congested bool                 `json:"congested,omitempty"`
 	Found     *jobResult           `json:"found,omitempty"`
 
@@ -141,8 +142,9 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 	}
 	// The failover comes last: a call that waits for admission has not turned to the leader yet.
 	calls := newFailover()
-	users := newLogins(calls)
-	cfg.GRPCAdditionalServerOptions = slices.Concat(clients.options(), users.options(), gate.Options(), calls.options())
+	users, database := newLogins(calls), newClosing()
+	cfg.GRPCAdditionalServerOptions = slices.Concat(database.options(), clients.options(), users.options(),
+		gate.Options(), calls.options())
 	tuneProcess(c)
 	load := &loadWatch{gate: gate, shedder: &shedder{memory: c.BoardMemory, clients: clients, gate: gate, lg: lg}}
 	if c.BoardMemory > 0 {
@@ -217,6 +219,7 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 		e = b.e
 		started()
 	}
+	database.hold(e.Server)
 	gate.Start(e.Server, load.shedder.closeStalled)
 	go users.run(ctx, e.Server)
 	go calls.run(ctx, failoverMemberOf(e.Server))

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"time"
 
@@ -119,7 +120,12 @@ func (l lastLine) OnWrite(e *zapcore.CheckedEntry, fields []zapcore.Field) {
 	if err, ok := m.Fields["error"]; ok {
 		why = fmt.Sprintf("%s: %v", why, err)
 	}
-	l.r.end(l.code, why)
+	last := message{Event: EventStopped, Why: why}
+	// Where etcd has recovered a panic, it logs from the deferred call, so the frames of the panic are still there.
+	if _, recovered := m.Fields["panic"]; recovered || l.code == CodePanic {
+		last.Stack = string(debug.Stack())
+	}
+	l.r.say(last)
 	l.exit(l.code)
 	runtime.Goexit()
 }

@@ -40,6 +40,7 @@ func TestLogKeepsNoUserData(t *testing.T) {
 		`{"from":"etcd","steps":["MARKED"],"detail":{"k":"MARKED"},"local-member-id":"8f3a"}`:                  "8f3a",
 		`{"from":"etcd","error":"bad range \"MARKED\" of value:\"https://MARKED\""}`:                           "bad range",
 		`{"from":"etcd","error":"Get \"https://10.0.0.1:2380/version\": refused"}`:                             "10.0.0.1",
+		`{"from":"etcd","stack":"` + strings.Repeat(`mvcc.put kv.go:7\n`, 200) + `","panic":"MARKED"}`:         "kv.go:7",
 		`{"hint":"run \"agent join\"","why":"` + strings.Repeat("MARKED", maxField) + `"}`:                     "agent join",
 	} {
 		var l Log

@@ -12,6 +12,7 @@ import (
 const (
 	maxLog   = 128 << 10 // bytes of all lines
 	maxField = 2 << 10
+	maxStack = 8 << 10 // functions, files and lines
 )
 
 // Log keeps the newest lines of the agent's JSON log. The zero value is ready; any goroutine may use it.
@@ -33,7 +34,7 @@ func (l *Log) Write(p []byte) (int, error) {
 		if etcd {
 			value = withoutUserData(name, value)
 		}
-		if len(value) > maxField {
+		if len(value) > maxField && (name != "stack" || len(value) > maxStack) {
 			value = jsonString(omitted) // a part of it could hold a part of a secret, which no mask finds
 		}
 		fields[name] = value
@@ -85,7 +86,8 @@ func withoutUserData(name string, value json.RawMessage) json.RawMessage {
 }
 
 func describesServer(field string) bool {
-	return slices.Contains([]string{"level", "logger", "exit", "took", "path", "remote-addr", "address", "alarm"}, field) ||
+	return slices.Contains([]string{"level", "logger", "exit", "took", "path", "remote-addr", "address", "alarm",
+		"stack"}, field) ||
 		slices.ContainsFunc([]string{"-id", "_id", "-url", "-urls", "-duration", "-interval", "-timeout", "-version",
 			"-size", "-dir"}, func(suffix string) bool { return strings.HasSuffix(field, suffix) })
 }

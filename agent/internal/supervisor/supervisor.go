@@ -48,8 +48,11 @@ type Etcd struct {
 	outOfMemory time.Time // when the kernel last killed a child for lack of memory
 	retryAt     time.Time
 
-	Lock    *os.File // inherited by the child; see statedir.Dir.Lock
-	Drain   func()   // moves this board's clients to other members before a graceful stop
+	Lock  *os.File // inherited by the child; see statedir.Dir.Lock
+	Drain func()   // moves this board's clients to other members before a graceful stop
+	// Panicked gets each exit that has a stack, also during Stop and Shutdown. It is called in the background.
+	Panicked func(etcd.Exit)
+
 	cancel  context.CancelFunc
 	workers sync.WaitGroup
 }
@@ -77,7 +80,7 @@ type Report struct {
 // New returns a supervisor without a child. argv is the command that starts one.
 func New(argv []string, log zerolog.Logger) *Etcd {
 	return &Etcd{argv: argv, log: log, Reports: make(chan Report, 8), proc: bootstrap.ProcStopped,
-		cancel: func() {}, Drain: func() {}}
+		cancel: func() {}, Drain: func() {}, Panicked: func(etcd.Exit) {}}
 }
 
 // Prelaunch keeps an unconfigured child waiting while soon is true and etcd is stopped. Otherwise it kills that child.
@@ -123,6 +126,9 @@ func (e *Etcd) Start(ctx context.Context, c etcd.Config, before func(context.Con
 		}
 		<-child.Done()
 		exit := child.Exit()
+		if exit.Stack != "" {
+			e.Panicked(exit)
+		}
 		e.Reports <- Report{Exit: &exit}
 	})
 }

@@ -1,0 +1,20 @@
+package agent
+
+import (
+	"slices"
+
+	"muster/agent/control"
+	"muster/agent/events"
+	"muster/bootstrap/etcd"
+)
+
+// recordPanic keeps the stack of etcd's crash among the events. The log of a bug report ends with the agent, as it does
+// right after a crash in a shutdown. A stack that is kept already is left out, so that a crash loop fills nothing.
+func recordPanic(log *events.Log, exit etcd.Exit) {
+	if slices.ContainsFunc(log.After(0), func(e control.Event) bool { return e.Stack == exit.Stack }) {
+		return
+	}
+	// Not the last words: a panic may quote a client's key.
+	log.Add(control.Event{Kind: "failure", Name: "panic", Text: "etcd has crashed", Stack: exit.Stack,
+		Hint: "`agent report` collects its stack for a bug report"})
+}
