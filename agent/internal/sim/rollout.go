@@ -45,6 +45,8 @@ type rolling struct {
 	leaderless time.Duration
 	mendedAt   time.Duration // the end of boardFails; 0: it has not begun
 
+	disturbances int // faults that could be blamed on the change
+
 	standbys int    // of the scenario
 	older    int    // every so many-th board has a version without batches; 0: none has
 	struck   string // the batch of the first victim; "": it changed alone
@@ -85,10 +87,13 @@ func newRolling(s Scenario, p plant) *rolling {
 	}
 	order := s.Faults[i]
 	r := &rolling{change: changes[order.Kind], harm: order.N, decide: decision.Decide,
-		gate: rollout.Gate{HealthyFor: 10 * time.Second, Timeout: order.For},
-		calm: !slices.ContainsFunc(s.Faults, func(f Fault) bool {
-			return f != order && f.Kind != Depose && f.Kind != Plug && f.Kind != Trigger && f.Kind != Checks
-		})}
+		gate: rollout.Gate{HealthyFor: 10 * time.Second, Timeout: order.For}}
+	for _, f := range s.Faults {
+		if f != order && f.Kind != Depose && f.Kind != Plug && f.Kind != Trigger && f.Kind != Checks {
+			r.disturbances++
+		}
+	}
+	r.calm = r.disturbances == 0
 	if order.For == defaultTimeout {
 		r.gate.HealthyFor = 0
 	}

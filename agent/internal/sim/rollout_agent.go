@@ -95,6 +95,7 @@ func (r *roller) store(next rollout.Record) bool {
 	}
 	next.Trial.Hosts = next.Trial.Hosts && r.w.rolling.knowsBatches(r.b)
 	r.w.checkTrial(r, next.Trial)
+	r.w.checkBlame(r, next.Journal)
 	r.b.disk.rollout, r.facts.Record = next, next
 	r.w.say("%s: rollout %s %s %s; journal %s", r.b.name(), next.Trial.Phase, next.Trial.Result, next.Trial.Why,
 		next.Journal.Tag())

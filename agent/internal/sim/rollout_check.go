@@ -66,6 +66,19 @@ func (w *World) checkTrial(r *roller, next rollout.Trial) {
 	}
 }
 
+// checkBlame holds a journal that is about to be stored against rule 8: one fault of a board is no evidence against
+// harmless settings.
+func (w *World) checkBlame(r *roller, next rollout.Journal) {
+	if roll := w.rolling; roll.harm != harmless || roll.change.Kind != rollout.Settings || roll.disturbances > 1 {
+		return
+	}
+	for _, f := range next.Failures {
+		if f.Board != "" {
+			w.broke(fmt.Sprintf("rollout: %s takes harmless settings back: %s", r.b.name(), f))
+		}
+	}
+}
+
 // largeFleet is the number of standbys from which a rollout may take batches.
 const largeFleet = 20
 
