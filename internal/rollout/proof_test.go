@@ -24,11 +24,12 @@ func TestProof(t *testing.T) {
 		"the old agent fails at first": {CauseSilent, []ProofSight{look("", 0, false), look("1", 2, false)}, CauseSilent},
 		"and after a forced restart": {CauseSilent,
 			[]ProofSight{look("", 90, false), look("", 0, false), look("1", 9, false)}, CauseSilent},
-		"the new agent ends in order":   {CauseCrash, []ProofSight{look("2", 7, true), look("1", 8, true)}, CauseChange},
-		"the new agent proves nothing":  {CauseCrash, []ProofSight{look("2", 0, true), look("2", 0, true)}, open},
-		"an answer is not health":       {CauseCrash, []ProofSight{look("1", 0, false), look("1", 0, false)}, open},
-		"the check passes a bit later":  {CauseCheck, []ProofSight{look("1", 0, false), look("1", 0, true)}, CauseChange},
-		"the check fails with both too": {CauseCheck, []ProofSight{look("1", 0, false), {Same: true}, {Same: true}}, CauseCheck},
+		"the new agent ends in order":  {CauseCrash, []ProofSight{look("2", 7, true), look("1", 8, true)}, CauseChange},
+		"the new agent proves nothing": {CauseCrash, []ProofSight{look("2", 0, true), look("2", 0, true)}, open},
+		"an answer is not health":      {CauseCrash, []ProofSight{look("1", 0, false), look("1", 0, false)}, open},
+		"the check passes a bit later": {CauseCheck, []ProofSight{look("1", 0, false), look("1", 0, true)}, CauseChange},
+		"the check fails with both": {CauseCheck,
+			[]ProofSight{look("1", 0, false), {Same: true}, {Same: true}}, CauseCheck},
 	} {
 		var p Proof
 		got := open
@@ -55,8 +56,9 @@ func TestEvidenceOfSeveralReports(t *testing.T) {
 		reports []report
 		want    Evidence
 	}{
-		"one board":              {[]report{{"s1", "a", CauseSilent}}, Suspect},
-		"under two names":        {[]report{{"pi", "a" + probationSuffix, CauseSilent}, {"s1", "a", CauseCrash}}, Suspect},
+		"one board": {[]report{{"s1", "a", CauseSilent}}, Suspect},
+		"under two names": {[]report{{"pi", "a" + probationSuffix, CauseSilent},
+			{"s1", "a", CauseCrash}}, Suspect},
 		"two boards":             {[]report{{"s1", "a", CauseSilent}, {"s2", "b", CauseCrash}}, Conclusive},
 		"with one name":          {[]report{{"pi", "a", CauseSilent}, {"pi", "b", CauseSilent}}, Conclusive},
 		"a proof":                {[]report{{"s1", "a", CauseSilent}, {"s1", "a", CauseChange}}, Conclusive},

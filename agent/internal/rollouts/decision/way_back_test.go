@@ -43,7 +43,8 @@ func TestTheWordsOfAnOlderGuard(t *testing.T) {
 		rollout.CauseCluster: rollout.Doubtful} {
 		f := given("v1", holds(rollout.Back, upgrade))
 		f.Record.Trial = f.Record.Trial.Failed(rollout.Back, rollout.Reason{Cause: cause, Why: why})
-		j := f.Reported(rollout.Request{Change: upgrade, Attempt: f.Record.Trial.Attempt, Stage: rollout.StageFail, Why: why})
+		j := f.Reported(rollout.Request{Change: upgrade, Attempt: f.Record.Trial.Attempt, Stage: rollout.StageFail,
+			Why: why})
 		if got := j.Against(upgrade.To); got != want {
 			t.Errorf("%s: grade %d, want %d", cause, got, want)
 		}
@@ -103,7 +104,7 @@ func TestTheOwnerStopsAWayBack(t *testing.T) {
 		next := given("v3", watched(time.Hour), journal(j))
 		if _, forbidden := j.Failure(upgrade); !forbidden || Decide(next).Store != nil ||
 			next.vitals(next.Watch).Recall != "" {
-			t.Errorf("%s: afterwards the version is forbidden: %v, and a board decides %+v", name, forbidden, Decide(next))
+			t.Errorf("%s: the version is forbidden: %v; a board decides %+v", name, forbidden, Decide(next))
 		}
 	}
 	f := given("v1", begun)
