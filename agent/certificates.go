@@ -25,6 +25,7 @@ type certificates struct {
 	authority  *profiles.Authority
 	files      profiles.Files // zero with tls: false, or while there is no address
 	comparedAt time.Time      // last comparison with the board's addresses
+	addresses  []netip.Addr   // of the board, as the kernel last listed them
 	trouble    string         // why renewal failed; "" if up to date
 }
 
@@ -71,8 +72,8 @@ func (f *fleet) renew(b *board) error {
 	if err := b.dir.MakeDir("pki"); err != nil {
 		return fmt.Errorf("write certificates: %w", err)
 	}
-	node := profiles.Request{CommonName: b.record.ID, IPs: ownAddresses(b, f.address.ip),
-		DNS: append(hostNames(b.host), b.host)}
+	ips := f.certificates.ownAddresses(b, f.address.ip, discovery.ReadNetwork)
+	node := profiles.Request{CommonName: b.record.ID, IPs: ips, DNS: append(hostNames(b.host), b.host)}
 	files, err := f.certificates.authority.Certify(b.dir.Path("pki"), node.With(f.profile.EtcdNames),
 		// With access control on, etcd uses the common name as the user, and only root may change the membership or
 		// transfer leadership.
@@ -87,8 +88,8 @@ func (f *fleet) renew(b *board) error {
 }
 
 // ownAddresses returns the advertised address, the member's listed address, and all other addresses of the board. If
-// the kernel's list is unreadable, the certificate lacks those until the next check.
-func ownAddresses(b *board, at netip.Addr) []netip.Addr {
+// the kernel's list is unreadable, the last one counts.
+func (c *certificates) ownAddresses(b *board, at netip.Addr, read func() (discovery.Network, error)) []netip.Addr {
 	ips := []netip.Addr{at}
 	if u, err := url.Parse(b.disk.PeerURL); err == nil {
 		if listed, err := netip.ParseAddr(u.Hostname()); err == nil {
@@ -97,9 +98,10 @@ func ownAddresses(b *board, at netip.Addr) []netip.Addr {
 	}
 	// A board with a fixed loopback address needs no others.
 	if !b.config.Address.IsValid() || !at.IsLoopback() {
-		if view, err := discovery.ReadNetwork(); err == nil {
-			ips = append(ips, view.Addresses()...)
+		if view, err := read(); err == nil {
+			c.addresses = view.Addresses()
 		}
+		ips = append(ips, c.addresses...)
 	}
 	slices.SortFunc(ips, netip.Addr.Compare)
 	return slices.Compact(ips)

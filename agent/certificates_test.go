@@ -3,6 +3,7 @@ package agent
 import (
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,6 +14,7 @@ import (
 	"muster/agent/internal/monitor"
 	"muster/agent/internal/peer"
 	"muster/agent/statedir"
+	"muster/discovery"
 	"muster/profiles"
 )
 
@@ -82,5 +84,17 @@ func TestReportTellsOfTheCertificates(t *testing.T) {
 	}
 	if err := f.certify(s); err != nil || tell().Boards[0].Certificate.Trouble != "" {
 		t.Errorf("they can be written again: %v, %+v", err, tell().Boards[0].Certificate)
+	}
+}
+
+// The kernel interrupts a list of addresses that changes meanwhile.
+func TestCertificateKeepsAddressesThatCannotBeRead(t *testing.T) {
+	var c certificates
+	own, other := netip.MustParseAddr("10.0.0.5"), netip.MustParsePrefix("10.1.0.5/24")
+	view := discovery.Network{Links: []discovery.Link{{Up: true}}, Addrs: []discovery.Addr{{Prefix: other}}}
+	c.ownAddresses(&board{}, own, func() (discovery.Network, error) { return view, nil })
+	got := c.ownAddresses(&board{}, own, func() (discovery.Network, error) { return discovery.Network{}, os.ErrInvalid })
+	if want := []netip.Addr{own, other.Addr()}; !slices.Equal(got, want) {
+		t.Errorf("%v, want %v", got, want)
 	}
 }
