@@ -129,7 +129,7 @@ func parked(s State) bool {
 // may be off for good and its DHCP lease reassigned. If the board returns, it registers its new address.
 func vacated(s State, member string) bool {
 	there := func(p *Peer) bool { return p != nil && (p.Alive || s.Now.Sub(p.Since) < lostAfter) }
-	return lasts(s.Here, s.Now, lostAfter) && !there(memberPeer(s, member)) &&
+	return lasts(s.Here, s.Now, lostAfter) && !sharesAddress(s) && !there(memberPeer(s, member)) &&
 		!there(peerByID(s.Peers, boardOf(s, member)))
 }
 

@@ -58,6 +58,12 @@ func (s State) watchAddresses(prev State) State {
 	return s
 }
 
+// sharesAddress reports whether another board may be at this board's address. The two cannot hear each other.
+func sharesAddress(s State) bool {
+	c, ok := s.Clashes[s.Self.Address]
+	return ok && (s.Now.Sub(c.Last) < lostAfter || c.Last.Sub(c.First) >= conflictAfter)
+}
+
 // addressWarnings warns of a lost own address and of addresses that two boards share.
 func addressWarnings(s State) []Warning {
 	var all []Warning

@@ -98,3 +98,25 @@ func inWords(warnings []Warning) string {
 	}
 	return strings.Join(all, "\n")
 }
+
+// Two boards at one address cannot hear each other, so the silence of the other one proves nothing.
+func TestASharedAddressIsNotVacated(t *testing.T) {
+	for name, c := range map[string]struct {
+		first, last time.Duration // how long ago gossip showed the other board at this address
+		want        string
+	}{
+		"until it was declared dead": {lostAfter + 5*time.Second, lostAfter, memberID("b")},
+		"a moment ago":               {time.Second, time.Second, memberID("a")},
+		"again and again":            {2 * time.Minute, time.Minute, memberID("a")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := voter()
+			takesPlaceOf(&s, "b")
+			s.peer("b").Alive, s.peer("b").Since = false, t0.Add(-time.Hour)
+			s.Clashes = map[string]Clash{s.Self.Address: {First: t0.Add(-c.first), Last: t0.Add(-c.last)}}
+			if a := Decide(s); a.Do != Update || a.Target != c.want {
+				t.Errorf("%v of %s, want an update of %s: %s", a.Do, a.Target, c.want, a.Why)
+			}
+		})
+	}
+}

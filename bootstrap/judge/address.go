@@ -64,6 +64,9 @@ func (j *Judge) giveWay(m *bootstrap.Member) {
 	away := !slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool { return p.Alive && p.Member == m.ID })
 	j.rule(m.PeerURL == s.Self.PeerURL && a.PeerURL != s.Self.PeerURL && away && s.Now.Sub(s.Here) >= 10*time.Second,
 		"a board changes another member's address only where it is there itself, and the other one's board is away")
+	clash, shown := s.Clashes[s.Self.Address]
+	j.rule(!shown || s.Now.Sub(clash.Last) >= 10*time.Second && clash.Last.Sub(clash.First) < 30*time.Second,
+		"a board that gossip still shows at this board's address keeps its entry")
 }
 
 // strays counts the members that living boards show elsewhere than the database
