@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"muster/agent/internal/supervisor"
+	"muster/bootstrap"
 	"muster/discovery"
+	"muster/profiles"
 )
 
 // firstAddressWait is how long a board waits for its first address before reporting that it has none. Reading the
@@ -20,6 +22,24 @@ type address struct {
 	watched *discovery.AddressWatch   // nil after the watch has ended
 	ip      netip.Addr                // zero: no address yet
 	lacks   *discovery.NoAddressError // why there is no address now; nil if there is one
+	astray  *discovery.NoAddressError // the address that was lost, while the present one reaches nobody
+}
+
+// watch begins to follow the address that the flags and the profile select.
+func (a *address) watch(ctx context.Context, b *board, p *profiles.Profile) (err error) {
+	others := discovery.Fleet{Cluster: p.Cluster, Port: uint16(p.Discovery.GossipPort), Boards: p.Boards,
+		Joined: b.record.Fleet != nil, KnownFile: b.dir.Path(knownPeersFile)}
+	a.watched, err = others.WatchAddress(ctx, b.config.selector(p), b.record.Address, b.log)
+	return err
+}
+
+// warnings names a lost address, while the one in its place reaches nobody.
+func (a address) warnings() []bootstrap.Warning {
+	if a.astray == nil {
+		return nil
+	}
+	return []bootstrap.Warning{{Name: "address/gone", What: "this board's address is gone",
+		Text: "this board is cut off: " + a.astray.Why + "; " + a.astray.Help}}
 }
 
 // url returns the URL of a port on this board, or "" without an address.
@@ -63,7 +83,7 @@ func (f *fleet) firstAddress(ctx context.Context, b *board, child *supervisor.Et
 
 // handleAddress persists the address chosen after a kernel event, and moves the board if the address changed.
 func (f *fleet) handleAddress(ctx context.Context, b *board, child *supervisor.Etcd, n discovery.AddressNews) {
-	f.address.lacks = n.None
+	f.address.lacks, f.address.astray = n.None, n.Astray
 	if n.None != nil {
 		return
 	}

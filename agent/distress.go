@@ -18,9 +18,13 @@ func (f *fleet) distressChannel(b *board) distress.Channel {
 	return distress.Channel{Port: f.profile.Discovery.GossipPort, Keys: [][]byte{secrets.Used.Key, secrets.Also.Key}}
 }
 
-// callInDistress broadcasts while this board lacks its address, or shares it with another board.
+// callInDistress broadcasts while this board lacks its address, reaches nobody from the next one, or shares its
+// address with another board.
 func (f *fleet) callInDistress(ctx context.Context, b *board) {
 	self := b.state.Self
+	if astray := f.address.astray; astray != nil {
+		self.Lacks, self.Remedy = astray.Why, astray.Help
+	}
 	if _, shared := b.state.Clashes[self.Address]; !shared && self.Lacks == "" {
 		f.distress.Stop()
 		return

@@ -124,12 +124,10 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 	f.openDepartures(a.board.dir)
 	f.issuer.Open(a.board.dir.Path(), a.board.log)
 	agree.shown = f.peers.showsPlan
-	selector := a.board.config.selector(p)
-	if f.address.watched, err = discovery.WatchAddress(ctx, selector, a.board.record.Address, a.board.log); err != nil {
+	if err := f.address.watch(ctx, &a.board, p); err != nil {
 		cancel()
 		return nil, err
 	}
-	f.address.watched.KnockAt(uint16(p.Discovery.GossipPort))
 	f.workers.begin("reading the member list", func() { f.monitor.Run(ctx) })
 	f.workers.begin("reaching the members' ports", func() { f.ports.Run(ctx) })
 	f.workers.begin("comparing the members' hashes", func() { f.monitor.Hashes.Run(ctx) })

@@ -12,6 +12,9 @@ import (
 	"muster/discovery"
 )
 
+// knownPeersFile has the addresses at which boards were seen.
+const knownPeersFile = "peers.json"
+
 // startGossip joins gossip, but only once the board could also run a member: a founder without a certificate would
 // block the fleet. A board whose disk takes no writes founds nothing, and gossips so that the others name the cause.
 func (f *fleet) startGossip(ctx context.Context, b *board, child *supervisor.Etcd) {
@@ -26,8 +29,12 @@ func (f *fleet) startGossip(ctx context.Context, b *board, child *supervisor.Etc
 		f.peers.failed(err)
 		return
 	}
-	seeds := make([]discovery.Seed, len(p.Discovery.Seeds))
-	for i, seed := range p.Discovery.Seeds {
+	ways := p.Discovery
+	if f.peers.byFile {
+		ways = widened(ways, f.file.Discovery)
+	}
+	seeds := make([]discovery.Seed, len(ways.Seeds))
+	for i, seed := range ways.Seeds {
 		seeds[i] = discovery.Seed{Host: seed.Host, Port: seed.Port}
 	}
 	badge, err := f.badge(b, child)
@@ -38,8 +45,8 @@ func (f *fleet) startGossip(ctx context.Context, b *board, child *supervisor.Etc
 	g, err := discovery.Start(ctx, discovery.Config{
 		Cluster: p.Cluster, Secrets: f.rotator.Gossip(), Badge: badge, Address: f.address.ip,
 		Port:  p.Discovery.GossipPort,
-		Seeds: seeds, KnownFile: b.dir.Path("peers.json"), Write: b.dir.WriteFile, Expected: p.Boards,
-		MDNS: p.Discovery.MDNS, Visit: f.visit, Log: b.log,
+		Seeds: seeds, KnownFile: b.dir.Path(knownPeersFile), Write: b.dir.WriteFile, Expected: p.Boards,
+		MDNS: ways.MDNS, Visit: f.visit, Log: b.log,
 	})
 	if err != nil {
 		f.peers.failed(err)

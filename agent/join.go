@@ -1,12 +1,15 @@
 package agent
 
 import (
+	"context"
+	"net/netip"
 	"slices"
 	"time"
 
 	"muster/agent/placing"
 	"muster/agent/statedir"
 	"muster/bootstrap"
+	"muster/discovery"
 	"muster/profiles"
 )
 
@@ -27,16 +30,52 @@ func (a *Agent) joinHere() {
 	}
 }
 
-// seekByFile restarts with the file's seeds and mDNS, if a board that was joined finds nobody without them.
-func (a *Agent) seekByFile() {
-	switch s := &a.board.state; {
-	case !a.profile.seeking || a.fleet == nil:
+// seekByFile adds the file's seeds and mDNS to the fleet's, if a board that was joined finds nobody without them. The
+// others may only be off, so the fleet's settings stay until the file's have found a board.
+func (a *Agent) seekByFile(ctx context.Context) {
+	f, s := a.fleet, &a.board.state
+	switch {
+	case !a.profile.seeking || f == nil:
+	case f.peers.byFile:
+		if f.file.Discovery.MDNS && !f.profile.Discovery.MDNS && metByBeacon(*s, f.peers.knew) {
+			a.profile.seeking = false
+			if a.prevail(f.file, "discovery.mdns") {
+				a.restart.ask(s.Now, "the boards have met only by mDNS, which its file switches on")
+			}
+		}
 	case bootstrap.QuorumAnswers(*s) || slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool { return p.Alive }):
 		a.profile.seeking = false
 	case s.Now.Sub(a.server.Started) >= aloneAfterJoin:
-		a.profile.seeking = false
-		a.restart.over = a.prevail(a.fleet.file, "discovery.") || a.restart.over
+		now, wider := f.profile.Discovery, widened(f.profile.Discovery, f.file.Discovery)
+		if wider.MDNS == now.MDNS && len(wider.Seeds) == len(now.Seeds) {
+			a.profile.seeking = false
+			return
+		}
+		a.board.log.Info().Msg("no board has answered; the seeds and mDNS of the profile's file are tried too")
+		f.peers.byFile, f.peers.knew = true, discovery.KnownAddresses(a.board.dir.Path(knownPeersFile))
+		if err := f.closeGossip(ctx); err != nil { // the next pass starts it again
+			a.board.log.Warn().Err(err).Msg("gossip did not stop cleanly")
+		}
 	}
+}
+
+// widened returns the fleet's ways to find boards, with those of the file.
+func widened(fleet, file profiles.Discovery) profiles.Discovery {
+	fleet.MDNS, fleet.Seeds = fleet.MDNS || file.MDNS, slices.Clone(fleet.Seeds)
+	for _, seed := range file.Seeds {
+		if !slices.Contains(fleet.Seeds, seed) {
+			fleet.Seeds = append(fleet.Seeds, seed)
+		}
+	}
+	return fleet
+}
+
+// metByBeacon reports whether a living board has shown a beacon, from an address that was not known.
+func metByBeacon(s bootstrap.State, knew []netip.Addr) bool {
+	return slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {
+		return p.Alive && slices.ContainsFunc(s.Beacons, func(b bootstrap.Beacon) bool { return b.Board == p.ID }) &&
+			!slices.ContainsFunc(knew, func(a netip.Addr) bool { return a.String() == p.Address })
+	})
 }
 
 // prevail reports whether placing.Prevail changes a value.

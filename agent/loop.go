@@ -45,7 +45,7 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		a.reports.logFleetEvents(a.server.Current())
 		a.act(ctx, action)
 		a.surveySpace(ctx)
-		a.seekByFile()
+		a.seekByFile(ctx)
 		if a.restart.due(now) {
 			if !a.restart.over {
 				a.board.log.Warn().Msg("the wait for the other voters timed out; the agent stops anyway")

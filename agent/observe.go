@@ -69,6 +69,7 @@ func (f *fleet) observe(o *bootstrap.Observation, b *board, child *supervisor.Et
 	if f.address.lacks != nil {
 		o.Self.Lacks, o.Self.Remedy = f.address.lacks.Why, f.address.lacks.Help
 	}
+	o.Local = append(f.address.warnings(), o.Local...)
 	o.RestoreFile = f.restoreFileFacts(b)
 	if o.Disk.State == bootstrap.DiskEmpty {
 		o.Kept = f.backups.Inventory()

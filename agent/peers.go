@@ -3,6 +3,7 @@ package agent
 import (
 	"cmp"
 	"net"
+	"net/netip"
 	"slices"
 	"strconv"
 	"time"
@@ -20,6 +21,8 @@ type peers struct {
 	gossip     *discovery.Gossip // nil until there is an address to gossip from
 	id         string            // the board ID used in gossip
 	trouble    string            // why gossip is not running
+	byFile     bool              // the file's seeds and mDNS are used beside the fleet's
+	knew       []netip.Addr      // where boards were known to be when byFile was set
 	retryAt    time.Time
 	badges     map[string]*badge // by board ID
 	newer      newerMessage      // the last ignored message

@@ -86,21 +86,36 @@ type Choice struct {
 	Address netip.Addr `json:"address"`
 	Grade   Grade      `json:"grade"`
 	For     string     `json:"for,omitempty"` // the Selector that it was chosen for, printed
+	// Link names the interface that has Address. It may be missing or stale, and never decides by itself that a board
+	// leaves an address.
+	Link string `json:"link,omitempty"`
+	Lost Loss   `json:"lost,omitzero"`
+}
+
+// Loss is an address that a board did not leave, but lost.
+type Loss struct {
+	Address netip.Addr `json:"address"`
+	Link    string     `json:"link,omitempty"`
+	// Instead is the Choice.Address that this refers to. Older versions keep the Loss while they change that address.
+	Instead netip.Addr `json:"instead"`
+	// Alone is set until another board has answered since the loss.
+	Alone bool `json:"alone,omitempty"`
 }
 
 // candidate is an address that fits a Selector.
 type candidate struct {
 	Addr
 	ip     netip.Addr
+	link   string
 	grade  Grade
 	metric int  // of the default route through its link; math.MaxInt: there is none
 	source bool // a default route names it
 	order  int  // the oldest first
 }
 
-// Pick chooses the address to advertise. Fixed is taken as it is. Else held, which the board
-// has or last had, stays while it is there, unless another one is better: by the Grade, or
-// by the default route through its link (IPv4 before IPv6, then the lowest metric).
+// Pick chooses an address by the kernel's view alone; an AddressWatch also asks the fleet before it moves.
+// Fixed is taken as it is. Else held, which the board has or last had, stays while it is there, unless another one is
+// better: by the Grade, or by the default route through its link (IPv4 before IPv6, then the lowest metric).
 //
 // When held is gone, only an address of at least its Grade takes its place: a
 // DHCP client that takes its own address away for a moment must not move the board to one that
@@ -111,28 +126,39 @@ func (s Selector) Pick(v Network, held Choice, others []netip.Addr) (Choice, err
 	if s.Fixed.IsValid() {
 		return Choice{Address: s.Fixed, For: s.String()}, nil
 	}
+	ranked, none := s.rank(v, held, others)
+	if none != nil {
+		return Choice{}, none
+	}
+	return Choice{Address: ranked[0].ip, Grade: ranked[0].grade, For: s.String()}, nil
+}
+
+// rank returns the addresses that Pick chooses from, the best first, or why there is none. The address that held has
+// replaced counts as held too, and wins a tie.
+func (s Selector) rank(v Network, held Choice, others []netip.Addr) ([]candidate, *NoAddressError) {
 	worst := Inner
 	if held.Address.IsValid() && held.For == s.String() {
 		worst = held.Grade
 	}
+	own := []netip.Addr{held.Address, held.Lost.Address}
 	var fit, barred []candidate
-	for _, c := range s.candidates(v, held.Address) {
-		if c.ip != held.Address && (c.grade > worst || slices.Contains(others, c.ip)) {
+	for _, c := range s.candidates(v, own) {
+		if c.ip != held.Address && (c.grade > worst && c.ip != held.Lost.Address || slices.Contains(others, c.ip)) {
 			barred = append(barred, c)
 			continue
 		}
 		fit = append(fit, c)
 	}
 	if len(fit) == 0 {
-		return Choice{}, s.whyNoAddress(v, held, barred, others)
+		return nil, s.whyNoAddress(v, held, barred, others)
 	}
-	best := slices.MinFunc(fit, func(a, b candidate) int {
+	slices.SortFunc(fit, func(a, b candidate) int {
 		return cmp.Or(
 			compareBool(a.ip.Is6(), b.ip.Is6()),
 			cmp.Compare(a.grade, b.grade),
 			cmp.Compare(a.metric, b.metric),
 			compareBool(b.source, a.source),
-			compareBool(b.ip == held.Address, a.ip == held.Address),
+			cmp.Compare(slices.Index(own, b.ip), slices.Index(own, a.ip)),
 			compareBool(a.ip.IsLoopback(), b.ip.IsLoopback()),
 			compareBool(a.Deprecated, b.Deprecated),
 			compareBool(a.Temporary, b.Temporary),
@@ -140,21 +166,23 @@ func (s Selector) Pick(v Network, held Choice, others []netip.Addr) (Choice, err
 			cmp.Compare(a.order, b.order),
 		)
 	})
-	if best.ip == held.Address {
-		// It may be deprecated for a while: what floats is no better then.
-		return Choice{Address: best.ip, Grade: min(best.grade, worst), For: s.String()}, nil
+	for i, c := range fit {
+		if c.ip == held.Address {
+			// It may be deprecated for a while: what floats is no better then.
+			fit[i].grade = min(c.grade, worst)
+		}
 	}
-	return Choice{Address: best.ip, Grade: best.grade, For: s.String()}, nil
+	return fit, nil
 }
 
 // candidates are the addresses that the Selector admits. Without CIDR and Interface those are
-// the addresses on links with a default route; held is admitted without one, because a
+// the addresses on links with a default route; those held are admitted without one, because a
 // router that is off takes no address away.
-func (s Selector) candidates(v Network, held netip.Addr) []candidate {
+func (s Selector) candidates(v Network, held []netip.Addr) []candidate {
 	var out []candidate
 	for i, a := range v.usable() {
 		l, _ := v.link(a.Link)
-		c := candidate{Addr: a, ip: a.Prefix.Addr(), order: i}
+		c := candidate{Addr: a, ip: a.Prefix.Addr(), link: l.Name, order: i}
 		if c.ip.Is6() {
 			c.order = -i // the kernel lists the newest IPv6 address first
 		}
@@ -167,7 +195,7 @@ func (s Selector) candidates(v Network, held netip.Addr) []candidate {
 			// An IPv6 one means nothing without the name of the link.
 		case l.Loopback && !named && !c.source && !(c.ip.IsLoopback() && s.CIDR.Addr().IsLoopback()):
 			// Anycast and direct server return put one address on lo of all boards.
-		case s == Selector{} && c.metric == math.MaxInt && !c.source && c.ip != held:
+		case s == Selector{} && c.metric == math.MaxInt && !c.source && !slices.Contains(held, c.ip):
 		default:
 			c.grade = v.grade(a, l, named || c.source)
 			if c.source && !a.Deprecated {

@@ -101,6 +101,28 @@ func (v Network) whyBarred(held Choice, c candidate, others []netip.Addr) *NoAdd
 			"`network.interface: %s` in every profile", c.ip, l.Name)}
 }
 
+// whyLost names a lost address and the likely cause, for a board that reaches nobody from the next one.
+func (v Network) whyLost(lost Loss, next candidate) *NoAddressError {
+	cause, help := "its interface may be down, or its lease may have ended", "check the cable and the DHCP server"
+	switch i := slices.IndexFunc(v.Links, func(l Link) bool { return l.Name == lost.Link }); {
+	case lost.Link == "":
+	case i < 0:
+		cause, help = "the interface "+lost.Link+" is missing", "check the adapter, or the program that makes "+lost.Link
+	case !v.Links[i].Up:
+		cause, help = lost.Link+" is down or has no cable", "check the cable of "+lost.Link
+	case slices.ContainsFunc(v.on(v.Links[i].Index), func(a netip.Addr) bool {
+		return a.Is4() == lost.Address.Is4() && !a.IsLinkLocalUnicast()
+	}):
+		cause, help = lost.Link+" has another address, perhaps of another network",
+			"check that the other boards are on, and that "+lost.Link+" is on their network and has their DHCP server"
+	default:
+		cause, help = lost.Link+" is up, so its lease has probably ended",
+			"check the DHCP server or the router, or give the board a static address"
+	}
+	return &NoAddressError{fmt.Sprintf("its address %s is gone (%s), and no other board answers it at %s on %s",
+		lost.Address, cause, next.ip, next.link), help}
+}
+
 // whyNoLink explains why no link has an address that other boards could use. If only is set, other links are ignored.
 func (v Network) whyNoLink(only string) *NoAddressError {
 	var down, up, odd []string

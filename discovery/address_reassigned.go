@@ -17,12 +17,16 @@ const knockEvery = 300 * time.Millisecond
 func (w *AddressWatch) KnockAt(port uint16) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.knock = func(at netip.Addr) bool { return answers(netip.AddrPortFrom(at, port)) }
+	w.knock = func(at netip.Addr) bool { return answers(netip.Addr{}, netip.AddrPortFrom(at, port)) }
 }
 
-// answers reports whether a machine accepts or refuses a connection.
-func answers(at netip.AddrPort) bool {
-	conn, err := net.DialTimeout("tcp", at.String(), knockEvery)
+// answers reports whether a machine accepts or refuses a connection. from may be zero.
+func answers(from netip.Addr, at netip.AddrPort) bool {
+	d := net.Dialer{Timeout: knockEvery}
+	if from.IsValid() {
+		d.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(from, 0))
+	}
+	conn, err := d.Dial("tcp", at.String())
 	if err == nil {
 		_ = conn.Close()
 	}

@@ -102,7 +102,7 @@ func TestAnswers(t *testing.T) {
 		defer l.Close()
 		// This namespace has no route to the last one.
 		for at, want := range map[string]bool{"127.0.0.1:7946": true, "127.0.0.1:7947": true, "10.5.0.1:7946": false} {
-			if got := answers(netip.MustParseAddrPort(at)); got != want {
+			if got := answers(netip.Addr{}, netip.MustParseAddrPort(at)); got != want {
 				t.Errorf("%s: %v, want %v", at, got, want)
 			}
 		}

@@ -2,7 +2,6 @@ package discovery
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -19,9 +18,12 @@ const (
 	// maxUnrest ends the wait for silence on a machine that is never silent.
 	maxUnrest = 2 * time.Second
 	rereadGap = 30 * time.Second
-	// patience is how long a board waits for an address that is gone before one takes its place that was
-	// beside it on its link, or an IPv6 one the place of an IPv4 one. A DHCP client that takes an address away
-	// and puts it back needs some seconds, and a router's advertisement comes before a lease.
+	// firstRetry is the pause before the fleet is asked again about an address; it doubles up to rereadGap. A switch
+	// may pass nothing for half a minute after a cable is plugged in.
+	firstRetry = time.Second
+	// patience is how long a board waits for an address that is gone before a doubtful one takes its place. A DHCP
+	// client that takes an address away and puts it back needs some seconds, and a router's advertisement or a VPN
+	// may come before a lease.
 	patience = 15 * time.Second
 )
 
@@ -30,6 +32,8 @@ const (
 type AddressNews struct {
 	Choice Choice
 	None   *NoAddressError // nil: Choice is there
+	// Astray names the address that the board has lost, while Choice reaches no other board; else it is nil.
+	Astray *NoAddressError
 }
 
 // AddressWatch follows the kernel's own notices of links, addresses and routes; a slow re-read
@@ -41,14 +45,20 @@ type AddressWatch struct {
 	selector Selector
 	read     func() (Network, error)
 	log      zerolog.Logger
+	fleet    Fleet
+	known    func() []netip.Addr // where boards were seen; may be nil
+	ask      askFunc             // nil: the fleet is never asked
 	current  Choice
-	home     Choice       // which current replaced when it was gone: the board goes back to it
 	beside   []netip.Addr // what else was on its link while current was there
-	none     *NoAddressError
+	subnet   netip.Prefix // of current, when it was last there
+	last     AddressNews
+	passed   netip.Addr // the better address that is not taken
 	trouble  string
 	told     bool
-	goneAt   time.Time // since when current is gone; zero: it is there
-	lostAt   time.Time // since when another one waits to take its place; zero: none does
+	goneAt   time.Time     // since when current is gone; zero: it is there
+	lostAt   time.Time     // since when another one waits to take its place; zero: none does
+	missedAt time.Time     // when current.Lost was first missed; zero: before the agent started
+	retry    time.Duration // the last pause between two questions to the fleet
 	wake     chan struct{}
 
 	mu     sync.Mutex
@@ -57,14 +67,28 @@ type AddressWatch struct {
 }
 
 func newAddressWatch(s Selector, held Choice, read func() (Network, error), log zerolog.Logger) *AddressWatch {
+	if held.Lost.Instead != held.Address || held.For != s.String() {
+		held.Lost = Loss{}
+	}
 	return &AddressWatch{News: make(chan AddressNews, 1), selector: s, read: read, log: log, current: held,
 		wake: make(chan struct{}, 1)}
 }
 
 // WatchAddress tells the address to advertise as soon as there is one, and every later change,
-// until ctx ends. held is what this board advertised when its agent last ran.
+// until ctx ends. held is what this board advertised when its agent last ran. It knows of no fleet, and so takes every
+// better address.
 func WatchAddress(ctx context.Context, s Selector, held Choice, log zerolog.Logger) (*AddressWatch, error) {
+	return Fleet{}.WatchAddress(ctx, s, held, log)
+}
+
+// WatchAddress is the watch for a board of this fleet: the board leaves an address only for one that the fleet reaches.
+func (f Fleet) WatchAddress(ctx context.Context, s Selector, held Choice, log zerolog.Logger) (*AddressWatch, error) {
 	w := newAddressWatch(s, held, ReadNetwork, log)
+	if f.Cluster != "" {
+		w.fleet, w.known = f, func() []netip.Addr { return KnownAddresses(f.KnownFile) }
+		w.ask = func(from netip.Addr, at []netip.Addr) []netip.Addr { return f.ask(ctx, from, at) }
+		w.KnockAt(f.Port)
+	}
 	if s.Fixed.IsValid() {
 		w.News <- AddressNews{Choice: Choice{Address: s.Fixed, For: s.String()}}
 		context.AfterFunc(ctx, func() { close(w.News) })
@@ -85,12 +109,12 @@ func WatchAddress(ctx context.Context, s Selector, held Choice, log zerolog.Logg
 // Others sets the addresses at which other living boards of the fleet are.
 func (w *AddressWatch) Others(at []netip.Addr) {
 	w.mu.Lock()
-	// A board that comes frees no address, and so changes no choice.
-	freed := !slices.Equal(w.others, at) &&
-		slices.ContainsFunc(w.others, func(a netip.Addr) bool { return !slices.Contains(at, a) })
+	// A board that comes frees no address, and so changes no choice, unless it is the first one to ask.
+	matters := !slices.Equal(w.others, at) && (len(w.others) == 0 && w.ask != nil ||
+		slices.ContainsFunc(w.others, func(a netip.Addr) bool { return !slices.Contains(at, a) }))
 	w.others = at
 	w.mu.Unlock()
-	if freed {
+	if matters {
 		poke(w.wake)
 	}
 }
@@ -103,6 +127,7 @@ func (w *AddressWatch) run(ctx context.Context) {
 			return
 		case <-w.wake:
 			settle(ctx, w.wake)
+			w.retry = 0
 		case <-time.After(again):
 		}
 	}
@@ -134,10 +159,7 @@ func (w *AddressWatch) look() time.Duration {
 	w.mu.Lock()
 	others, knock := w.others, w.knock
 	w.mu.Unlock()
-	held := w.current
-	if _, back := v.linkOf(w.home.Address); back {
-		held = w.home
-	}
+	living := others
 	again := rereadGap
 	link, there := v.linkOf(w.current.Address)
 	switch {
@@ -150,7 +172,7 @@ func (w *AddressWatch) look() time.Duration {
 		// A board without its address hears nothing of the others: two that swap theirs would wait for each other.
 		switch {
 		case left <= 0:
-			others = nil
+			others, living = nil, nil
 		case knock == nil || !v.mayHaveSwapped(w.current.Address, others):
 			again = left
 		case knock(w.current.Address):
@@ -160,41 +182,96 @@ func (w *AddressWatch) look() time.Duration {
 			again = min(left, knockEvery)
 		}
 	}
-	choice, err := w.selector.Pick(v, held, others)
-	if err == nil && !there && choice.Address != held.Address &&
-		(w.current.Address.Is4() && choice.Address.Is6() || slices.Contains(w.beside, choice.Address)) {
-		if w.lostAt.IsZero() {
-			w.lostAt = time.Now()
-		}
-		if left := patience - time.Since(w.lostAt); left > 0 {
-			again = left
-			err = &NoAddressError{fmt.Sprintf("its address %s is gone; if it does not come back at once, %s takes "+
-				"its place", w.current.Address, choice.Address),
-				"check the cable and the DHCP server"}
-		}
-	}
-	if none, ok := errors.AsType[*NoAddressError](err); ok {
-		w.complain(err)
-		if w.none == nil || *w.none != *none {
-			w.tell(AddressNews{Choice: w.current, None: none})
-		}
+	ranked, none := w.selector.rank(v, w.current, others)
+	if none != nil {
+		w.lack(none)
 		return again
 	}
-	w.trouble, w.lostAt = "", time.Time{}
-	if !w.told || w.none != nil || choice != w.current {
-		if choice.Address != w.current.Address {
-			w.home = Choice{}
-			if !there {
-				w.home = w.current
-			}
-			// The next look may find the new address gone already.
-			link, _ = v.linkOf(choice.Address)
-			w.beside, w.goneAt = v.on(link), time.Time{}
+	if !there && w.lostAt.IsZero() {
+		w.lostAt = time.Now()
+	}
+	left := patience - time.Since(w.lostAt)
+	o := w.options(v, ranked, living)
+	o.waited = left <= 0
+	next := o.choose()
+	if next.unsettled {
+		w.retry = min(max(2*w.retry, firstRetry), rereadGap)
+		again = min(again, w.retry)
+	}
+	if next.waits {
+		w.lack(&NoAddressError{fmt.Sprintf("its address %s is gone; if it does not come back at once, %s takes its "+
+			"place", w.current.Address, next.ip), "check the cable and the DHCP server"})
+		return min(again, left)
+	}
+	return min(again, w.take(v, next, o))
+}
+
+// options gathers what the choice of an address rests on.
+func (w *AddressWatch) options(v Network, ranked []candidate, living []netip.Addr) options {
+	o := options{ranked: ranked, held: w.current, subnet: w.subnet, beside: w.beside, fleet: w.fleet, ask: w.ask,
+		redirected: w.current.For != w.selector.String()}
+	if w.ask == nil {
+		return o
+	}
+	// At an address of its own the board would answer itself.
+	without := func(at []netip.Addr) []netip.Addr {
+		at = slices.DeleteFunc(slices.Clone(at), func(a netip.Addr) bool {
+			return slices.ContainsFunc(v.Addrs, func(own Addr) bool { return own.Prefix.Addr() == a })
+		})
+		slices.SortFunc(at, netip.Addr.Compare)
+		return slices.Compact(at)
+	}
+	o.living, o.known = without(living), without(slices.Concat(living, w.known()))
+	if _, there := v.linkOf(w.current.Address); there && !w.told {
+		// Silence takes time, and the board must not start without the address that it has.
+		o.ask = func(netip.Addr, []netip.Addr) []netip.Addr { return nil }
+	}
+	return o
+}
+
+// take tells a verdict if it is news. It returns the latest time for the next look.
+func (w *AddressWatch) take(v Network, next verdict, o options) time.Duration {
+	news := AddressNews{Choice: Choice{Address: next.ip, Grade: next.grade, For: w.selector.String(), Link: next.link,
+		Lost: next.lost}}
+	moves := next.ip != w.current.Address
+	if moves && next.lost.Alone && !w.current.Lost.Alone {
+		w.missedAt, w.retry = w.lostAt, 0
+	}
+	if moves {
+		// The next look may find the new address gone already.
+		w.beside, w.goneAt = v.on(next.Link), time.Time{}
+		w.log.Debug().Stringer("address", next.ip).Msg("address found")
+	}
+	if best := o.ranked[0]; next.ip == best.ip {
+		w.passed = netip.Addr{}
+	} else if w.passed != best.ip && w.told {
+		w.passed = best.ip
+		w.log.Info().Stringer("address", next.ip).Stringer("preferred", best.ip).Str("interface", best.link).
+			Msg("the preferred address is not taken: the fleet is not known to reach it")
+	}
+	w.trouble, w.lostAt, w.subnet = "", time.Time{}, next.Prefix
+	again := rereadGap
+	// Gossip may pass where questions do not: through NAT, or by TCP alone.
+	met := slices.ContainsFunc(o.living, func(a netip.Addr) bool { return a.Is4() == next.ip.Is4() })
+	if _, back := v.linkOf(next.lost.Address); next.lost.Alone && !back && !met && w.fleet.Boards > 1 {
+		// Boards that have all moved need some seconds to meet.
+		if left := patience - time.Since(w.missedAt); left > 0 {
+			again = left
+		} else {
+			news.Astray = v.whyLost(next.lost, next.candidate)
 		}
-		w.log.Debug().Stringer("address", choice.Address).Msg("address found")
-		w.tell(AddressNews{Choice: choice})
+	}
+	w.tell(news)
+	if moves && next.lost.Alone {
+		return firstRetry
 	}
 	return again
+}
+
+// lack tells why there is no address.
+func (w *AddressWatch) lack(none *NoAddressError) {
+	w.complain(none)
+	w.tell(AddressNews{Choice: w.current, None: none})
 }
 
 // complain logs a trouble when it begins.
@@ -210,8 +287,13 @@ func (w *AddressWatch) complain(err error) {
 	e.Msg("waiting for an address")
 }
 
+// tell passes on what differs from the last news.
 func (w *AddressWatch) tell(n AddressNews) {
-	w.current, w.none, w.told = n.Choice, n.None, true
+	same := func(a, b *NoAddressError) bool { return a == b || a != nil && b != nil && *a == *b }
+	if w.told && n.Choice == w.last.Choice && same(n.None, w.last.None) && same(n.Astray, w.last.Astray) {
+		return
+	}
+	w.current, w.last, w.told = n.Choice, n, true
 	select {
 	case <-w.News: // nobody fetched the one before; it is not true any more
 	default:

@@ -59,7 +59,7 @@ type beacons struct {
 
 func newBeacons(c Config) (*beacons, error) {
 	direct, err := newResponder(c, func() ([]net.Addr, error) { return nil, nil })
-	direct.tellsSource = true
+	direct.tellsSource, direct.ipv4 = true, func() netip.Addr { return ipv4Beside(c.Address) }
 	return &beacons{config: c, now: time.Now, secrets: c.Secrets, direct: direct,
 		again: make(chan struct{}, 1),
 		seen:  make(map[sightingKey]Sighting)}, err

@@ -22,6 +22,8 @@ type responder struct {
 	workers sync.WaitGroup
 	// tellsSource adds where the question came from: see nat.go.
 	tellsSource bool
+	// ipv4 returns the IPv4 address beside this board's IPv6 one, or zero; it is set with tellsSource.
+	ipv4 func() netip.Addr
 }
 
 // respond answers questions on an interface until the responder is closed.
@@ -109,7 +111,10 @@ func (r *responder) answer(question []byte, from netip.Addr) []byte {
 		return nil
 	}
 	if r.tellsSource {
-		m.Extra = []dns.RR{sourceRecord(from)}
+		m.Extra = []dns.RR{addressRecord(sourceName, from)}
+		if beside := r.ipv4(); beside.IsValid() {
+			m.Extra = append(m.Extra, addressRecord(ipv4Name, beside))
+		}
 	}
 	answer, err := m.Pack()
 	if err != nil || len(answer) > len(question) && !r.onLink(from) {

@@ -58,7 +58,7 @@ func (b *beacons) ask(ctx context.Context, at netip.AddrPort) (source netip.Addr
 				b.keep(a.Sighting)
 			}
 		}
-		source = sourceIn(m)
+		source = addressIn(m, sourceName)
 		return false
 	})
 	if err != nil {

@@ -141,18 +141,18 @@ func (l *liveness) hearNAT(from string, at netip.AddrPort, payload []byte) error
 	return nil
 }
 
-// sourceRecord says where a query came from.
-func sourceRecord(from netip.Addr) dns.RR {
-	return &dns.TXT{Hdr: dns.RR_Header{Name: sourceName, Rrtype: dns.TypeTXT, Class: dns.ClassINET},
-		Txt: []string{from.Unmap().WithZone("").String()}}
+// addressRecord adds an address to the answer of a beacon query.
+func addressRecord(name string, a netip.Addr) dns.RR {
+	return &dns.TXT{Hdr: dns.RR_Header{Name: name, Rrtype: dns.TypeTXT, Class: dns.ClassINET},
+		Txt: []string{a.Unmap().WithZone("").String()}}
 }
 
-// sourceIn reads sourceRecord. Older versions send none.
-func sourceIn(m *dns.Msg) netip.Addr {
+// addressIn reads an addressRecord. Older versions send none.
+func addressIn(m *dns.Msg, name string) netip.Addr {
 	for _, rr := range m.Extra {
-		if text, ok := rr.(*dns.TXT); ok && text.Hdr.Name == sourceName && len(text.Txt) == 1 {
-			source, _ := netip.ParseAddr(text.Txt[0])
-			return source.WithZone("")
+		if text, ok := rr.(*dns.TXT); ok && text.Hdr.Name == name && len(text.Txt) == 1 {
+			a, _ := netip.ParseAddr(text.Txt[0])
+			return a.WithZone("")
 		}
 	}
 	return netip.Addr{}

@@ -71,12 +71,19 @@ func isolated(f fleet, known causes) causes {
 		return len(f.where(func(o *board) bool { return slices.Contains(kinds, f.absenceOf(o)) && !known.hide(o) }))
 	}
 	c, name := cause{out: f.boards, hides: f.boards}, []string{b.Name}
+	astray := slices.IndexFunc(b.report.Warnings, func(w control.Warning) bool {
+		return w.ID == "address/gone" && strings.HasPrefix(w.Text, "this board is cut off: ")
+	})
 	switch foreign := len(b.report.Strangers); {
 	case b.in("late", "idle/no-address") && known.takeOut(b):
 		// The board has named the cause itself, and that entry accounts for the others' silence.
 		i := slices.IndexFunc(known, func(k cause) bool { return slices.Contains(k.out, b) })
 		known[i].out, known[i].hides = f.boards, f.boards
 		return nil
+	case astray >= 0:
+		// The address that the board has now only replaces the lost one.
+		c.Finding = findingOf(b.report.Warnings[astray])
+		c.Boards, c.Text = name, strings.Replace(c.Text, "this board", b.Name, 1)
 	case b.survey != nil && b.survey.NoAddress, b.survey == nil && b.warns("address/gone"):
 		c.Finding = finding("address/gone", Broken, name,
 			fmt.Sprintf("%s has lost its address %s, and reaches no other board", b.Name, b.Address),
