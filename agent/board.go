@@ -102,7 +102,7 @@ func (b *board) updateRecord(p *profiles.Profile) error {
 	}
 	known := p != nil && (b.state.Plan != nil || next.Born)
 	if next.Born == b.record.Born && next.Doubted == b.record.Doubted && next.Intent == b.record.Intent &&
-		next.Origin == b.record.Origin && (b.record.Fleet != nil || !known) {
+		next.Origin == b.record.Origin && next.Contested == b.record.Contested && (b.record.Fleet != nil || !known) {
 		return nil
 	}
 	return b.bind(next, p)

@@ -54,6 +54,9 @@ func planned(s State) Action {
 	if a, ok := switchPlan(s); ok {
 		return a
 	}
+	if a, ok := besideSuccessor(s); ok {
+		return a
+	}
 	if a, ok := allDataLost(s); ok {
 		return a
 	}

@@ -95,6 +95,9 @@ func TestLostForGood(t *testing.T) {
 		{"there is a quorum", func(s *State) { s.Etcd.Quorum = QuorumHeld }, false},
 		{"two boards show one ID", func(s *State) { s.peer("b").Twin = true }, false},
 		{"a later generation was made already", outlived, false},
+		{"the seats moved on while this card was off", func(s *State) {
+			s.Recalled = []Recall{{Board: "b", Bearers: []Bearer{{Member: s.Disk.Member, Removed: true}}}}
+		}, false},
 		{"this board's data is gone too", func(s *State) { s.Disk.State = DiskEmpty }, false},
 	} {
 		s := leaderlessVoter()

@@ -187,6 +187,9 @@ type Past struct {
 	Readdressed bool `json:"readdressed,omitempty"`
 	// Doubted says that members reported diverging data in this life: see Differs.
 	Doubted bool `json:"doubted,omitempty"`
+	// Contested has the IDs of the clusters that this board saw work beside its own, separated by spaces. It outlasts
+	// the life, because a standby begins a new one at each start.
+	Contested string `json:"contested,omitempty"`
 	// Intent is the operation in progress.
 	Intent Intent `json:"intent,omitzero"`
 	Origin
@@ -250,6 +253,8 @@ type Intent struct {
 	// IntentRecover with From: replace that cluster even if it works, because the owner said so or it is empty and
 	// fenced.
 	Displaces bool `json:"Displaces,omitempty"`
+	// IntentRecover: the boards that the owner named with --gone, separated by spaces.
+	Gone string `json:"Gone,omitempty"`
 }
 
 // The values of Intent.Do.

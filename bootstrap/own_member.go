@@ -33,7 +33,7 @@ func member(s State) Action {
 		return odd(s)
 	case s.Etcd.Fault == FaultConflict && s.Etcd.Proc == ProcBackoff:
 		return conflicting(s)
-	case s.Order == OrderYield && s.Etcd.Proc != ProcRunning && rival(s) != nil:
+	case s.Order == OrderYield && (s.Etcd.Proc != ProcRunning || s.Etcd.Quorum != QuorumHeld) && rival(s) != nil:
 		return yield(s, "as ordered, this board gives up its cluster for the other one")
 	case s.Order == OrderYield && s.Etcd.Proc != ProcRunning:
 		return archiveData(s, startedAs(s, Restart), "as ordered, this board gives up its data")
@@ -91,6 +91,9 @@ func running(s State) Action {
 		return catchUp(s, row)
 	case lasts(s.Leaderless, s.Now, lostAfter):
 		if a, ok := secondVoterByHand(s); ok {
+			return a
+		}
+		if a, ok := besideSuccessor(s); ok {
 			return a
 		}
 		return lostQuorum(s)

@@ -26,7 +26,7 @@ type Record struct {
 // Otherwise a person put it there, and the board may still found or join once it is moved away.
 func (r Record) Noted(s State, d Disk) Record {
 	if s.Self.Life == r.Life && r.Intent.Do != IntentSetAside {
-		r.Origin = r.noted(s)
+		r.Origin, r.Contested = r.noted(s), contests(s, r.Contested)
 	}
 	logged := d.State == DiskMember || d.State == DiskDamaged && !d.Unlogged
 	first := r.Intent.Do == IntentFound || r.Intent.Do == IntentJoin
@@ -95,7 +95,7 @@ func (r Record) GaveUp(p, present *founding.Plan) bool {
 // Next begins a new life after the present life's data was archived. If leaves is set, the board takes no seat in it.
 func (r Record) Next(life string, leaves bool) Record {
 	next := Record{Life: life, Seq: r.Seq + 1, Yielded: r.Yielded}
-	next.Changes = r.Changes
+	next.Changes, next.Contested = r.Changes, r.Contested
 	if leaves {
 		next.Intent.Do = IntentLeft
 	}

@@ -24,6 +24,9 @@ func RecoverRefusal(s State) string {
 	case superseded(s):
 		return "the data here belongs to an earlier generation of the cluster; switch on the boards that hold the " +
 			"present one"
+	case outdated(s):
+		return "a later generation of the cluster is on " + called(s, *otherCluster(s, clusterID(s.Plan))) +
+			"; if that is only a trial of a backup, switch its boards off and run the command again"
 	case s.Etcd.Proc != ProcRunning:
 		return "etcd does not run from the data here; `agent explain` says why"
 	case lacksData(s.Etcd.Learner, s.Disk.Log):
@@ -52,17 +55,24 @@ func RecoverRefusal(s State) string {
 
 // LostForGood reports whether this board's cluster can never have a quorum again: all voters' boards are on, most of
 // them without their data, and the cluster has been leaderless for replace_after. It is false if the fleet has another
-// cluster, because the local data may then be of a former one.
+// cluster, because the local data may then be of a former one, or if the member list here is known to be out of date.
 func LostForGood(s State) bool {
 	e, after := electorateOf(s), replaceAfter(s)
-	return Survives(s) && s.Founding.Rival == nil && s.Etcd.Proc == ProcRunning &&
+	return Survives(s) && s.Founding.Rival == nil && s.Etcd.Proc == ProcRunning && !recalledAsRemoved(s) &&
 		e.forGood() && e.on+len(e.blank) == e.voters && after > 0 && lasts(s.Leaderless, s.Now, after)
+}
+
+// recalledAsRemoved reports whether a witness knows that the cluster has gone on without this board's member.
+func recalledAsRemoved(s State) bool {
+	return slices.ContainsFunc(s.Recalled, func(r Recall) bool {
+		return slices.ContainsFunc(r.Bearers, func(o Bearer) bool { return o.Member == s.Disk.Member && o.Removed })
+	})
 }
 
 // Survives reports whether a new cluster may be made from the local data: it belongs to the fleet's present cluster, as
 // far as this board knows, and that cluster has no known quorum.
 func Survives(s State) bool {
-	return s.Disk.State == DiskMember && s.Plan != nil && s.Disk.Cluster == clusterID(s.Plan) && !superseded(s) &&
+	return s.Disk.State == DiskMember && s.Plan != nil && s.Disk.Cluster == clusterID(s.Plan) && !outdated(s) &&
 		s.Etcd.Quorum != QuorumHeld && !s.Cluster.known(s.Now)
 }
 
@@ -191,7 +201,7 @@ func recovering(s State) Action {
 // order at the same time, the lower ID continues.
 func otherRecoverer(s State) string {
 	for _, p := range s.Peers {
-		made := superseded(s) && p.Healthy && p.Cluster == clusterID(s.Founding.Rival)
+		made := hasSuccessor(s) && p.Healthy && p.Cluster == clusterID(s.Founding.Rival)
 		if p.Alive && (made || p.State == Recover && p.ID < s.Self.ID) {
 			return called(s, p)
 		}
@@ -206,31 +216,16 @@ func recoverWhy(snapshot string) string {
 	return "as ordered, this board makes a new cluster from its data"
 }
 
-// NextPlan returns the plan of the cluster that a recovery creates. Former names the present cluster, so that the other
-// boards leave it for the new one.
+// NextPlan returns the plan of the cluster that a recovery creates. Former names the present cluster and WrittenOff its
+// voters, so that the other boards leave it for the new one.
 func NextPlan(s State, f founding.Founder, token string) founding.Plan {
-	next := founding.Plan{Cluster: s.Want.Cluster, Generation: 2, Token: token, Founders: []founding.Founder{f}}
+	next := founding.Plan{Cluster: s.Want.Cluster, Generation: 2, Token: token, Founders: []founding.Founder{f},
+		WrittenOff: writesOff(s)}
 	if s.Plan != nil {
 		next.Generation, next.Heartbeat, next.Former = s.Plan.Generation+1, s.Plan.Heartbeat, s.Plan.Former
 	}
 	next.Former = append(slices.Clip(next.Former), ownCluster(s))
 	return next
-}
-
-// superseded reports whether this board has heard of a later generation of its cluster.
-func superseded(s State) bool {
-	next := s.Founding.Rival
-	return next != nil && s.Plan != nil && slices.Contains(next.Former, clusterID(s.Plan))
-}
-
-// succeeded reports whether a later generation of this board's cluster works and this one does not. A working cluster
-// gives way only by order. A cluster does not work if too few of its boards are on, or if none of them has started
-// etcd. Without the second case, two boards that return together would wait for each other and revive it.
-func succeeded(s State) bool {
-	e := electorateOf(s)
-	idle := s.Etcd.Proc == ProcStopped && len(e.idle) == e.on-1
-	return superseded(s) && (e.voters == 0 || e.on <= e.voters/2 || idle) && slices.ContainsFunc(s.Peers,
-		func(p Peer) bool { return p.Alive && p.Healthy && p.Cluster == clusterID(s.Founding.Rival) })
 }
 
 // RecoversByProfile reports whether this board orders a recovery in the owner's name (`heal.recover: proven`). Every

@@ -86,8 +86,11 @@ func ClusterWorks(s State) bool { return clusterSeen(s) }
 
 // pledgeRecovery persists the order, so that it survives a power cut.
 func pledgeRecovery(s State, from string, displaces bool) Action {
-	return Action{Do: Pledge, Row: Recover, Why: recoverWhy(from), Again: recheckInterval,
-		Intent: Intent{Do: IntentRecover, Cluster: ownCluster(s), From: from, Displaces: displaces}}
+	in := Intent{Do: IntentRecover, Cluster: ownCluster(s), From: from, Displaces: displaces, Gone: s.Disk.Intent.Gone}
+	if s.Order == OrderRecover {
+		in.Gone = strings.Join(s.Gone, " ")
+	}
+	return Action{Do: Pledge, Row: Recover, Why: recoverWhy(from), Again: recheckInterval, Intent: in}
 }
 
 // callOff cancels the order.
@@ -105,7 +108,7 @@ func restoring(s State) Action {
 	switch p := otherCluster(s, ownCluster(s)); {
 	case s.Self.PeerURL == "":
 		return noAddress(s)
-	case p != nil && (p.Healthy || superseded(s)):
+	case p != nil && (p.Healthy || hasSuccessor(s)):
 		return callOff(fmt.Sprintf("%s holds cluster %s", called(s, *p), p.Cluster))
 	case in.FromFile() && s.RestoreFile.Path != in.From:
 		return callOff(in.From + " was removed")
@@ -158,7 +161,8 @@ func AsksForKeys(s State) (keys, fence bool) {
 	return fence || mayFill(s), fence
 }
 
-// noCluster is the placeholder in Plan.Former for an unknown predecessor. No cluster has this ID.
+// noCluster is the placeholder in Plan.Former for an unknown predecessor, and keeps Plan.WrittenOff from being empty.
+// No cluster and no member has this ID.
 const noCluster = "0"
 
 // RestoredPlan is NextPlan for a restore. The fleet may have lost its history, so the snapshot supplies it: generation

@@ -2,7 +2,7 @@ package bootstrap
 
 import "time"
 
-// recoveries is a voter without a leader whose owner may go on with its data alone.
+// recoveries is a voter without a leader whose owner may go on with its data alone, or has gone on elsewhere.
 func recoveries() Sweep {
 	base := leaderlessVoter()
 	shown := func(id string, n byte) []Peer {
@@ -34,6 +34,8 @@ func recoveries() Sweep {
 		vary(same, func(s *State) { s.Disk.State = DiskDamaged }, func(s *State) { s.Disk.Members = list("a").Members },
 			func(s *State) { s.Founding.Rival = &next }),
 	}
-	return Sweep{"a voter whose owner may go on without the others", func(f func(State)) { product(base, dims, f) },
-		[]Verb{Wait, Pledge, Stop, SetAside}, []Row{Recover, LostQuorum, Restart}}
+	return Sweep{"a voter whose owner may go on without the others", func(f func(State)) {
+		product(base, dims, f)
+		eachSuccessor(f)
+	}, []Verb{Wait, Hold, Pledge, Stop, SetAside, TakePlan}, []Row{Recover, LostQuorum, Restart, TwoClusters}}
 }

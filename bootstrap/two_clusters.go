@@ -100,9 +100,8 @@ func givesWay(s State, p *Peer) bool {
 	return p.Keys == KeysSome || p.Keys == KeysNone && s.Disk.Cluster > p.Cluster
 }
 
-// Deserted reports whether another plan's cluster works and has replaced this board's cluster. Either it was made from
-// this cluster's data, or so many voters of this cluster lost their data that no quorum can form, and no living board
-// has any.
+// Deserted reports whether another plan's cluster works and has replaced this board's cluster. Either it has succeeded
+// this cluster, or so many voters of this cluster lost their data that no quorum can form, and no living board has any.
 func Deserted(s State) bool {
 	if s.Plan == nil || s.Founding.Rival == nil {
 		return false
@@ -115,8 +114,8 @@ func Deserted(s State) bool {
 	if held || s.Cluster.known(s.Now) && s.Cluster.ID == mine || s.Disk.State == DiskMember && s.Disk.Cluster != mine {
 		return false
 	}
-	if succeeded(s) {
-		return true
+	if hasSuccessor(s) {
+		return succeeded(s)
 	}
 	works := false
 	for _, p := range s.Peers {
@@ -125,17 +124,7 @@ func Deserted(s State) bool {
 		}
 		works = works || p.Alive && p.Healthy && p.Cluster == theirs
 	}
-	voters, gone := 0, 0
-	for _, m := range clusterMembers(s) {
-		if m.Learner {
-			continue
-		}
-		voters++
-		if host, known := hostOf(s, m.ID); known && lostDisk(s, host) {
-			gone++
-		}
-	}
-	return works && voters > 0 && voters-gone <= voters/2
+	return works && censusOf(s).forGood()
 }
 
 // leaveDeserted archives the data of a deserted cluster once a quorum of the other cluster has answered and has keys.

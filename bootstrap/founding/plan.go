@@ -55,6 +55,9 @@ type Plan struct {
 	Restorer string `json:"restorer,omitempty"`
 	// Displaces says that the last of Former gives way to this cluster even if it works.
 	Displaces bool `json:"displaces,omitempty"`
+	// WrittenOff is whom the recoveries behind this plan knew to be lost or superseded: members by ID, and boards as the
+	// owner named them. It is empty only if an older version made the plan, or passed it on.
+	WrittenOff []string `json:"written_off,omitempty"`
 }
 
 // Adoption is the plan of a cluster that was set up by hand.
@@ -267,6 +270,6 @@ func (f Founder) validate() error {
 }
 
 func (p Plan) clone() *Plan {
-	p.Founders, p.Former = slices.Clone(p.Founders), slices.Clone(p.Former)
+	p.Founders, p.Former, p.WrittenOff = slices.Clone(p.Founders), slices.Clone(p.Former), slices.Clone(p.WrittenOff)
 	return &p
 }

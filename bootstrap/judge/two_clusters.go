@@ -97,12 +97,15 @@ func (j *Judge) givesWay() {
 // takePlan holds the change of a plan to the rules.
 func (j *Judge) takePlan() {
 	s, a := &j.s, &j.a
-	j.rule(s.Plan != nil && a.Plan != nil && a.Plan == s.Founding.Rival, "a plan is taken only for another")
+	if s.Plan == nil || a.Plan == nil || a.Plan != s.Founding.Rival {
+		j.rule(false, "a plan is taken only for another")
+		return
+	}
 	j.rule(s.Disk.State == bootstrap.DiskEmpty && !s.Disk.Born && s.Disk.Intent.Do == "",
 		"only a board without data takes another plan")
 	j.rule(!j.fresh(), "no plan is given up while its quorum answers")
 	// An owner who recovers a cluster has decided which data counts: what is left of the old one is no reason to wait.
-	recovered := a.Plan != nil && slices.Contains(a.Plan.Former, j.cluster(s.Plan))
+	recovered := j.outdone()
 	theirs, data := false, 0
 	for _, p := range s.Peers {
 		if p.Alive && p.Cluster != "" && p.Cluster == j.cluster(s.Plan) {
@@ -111,22 +114,13 @@ func (j *Judge) takePlan() {
 		theirs = theirs || p.Alive && p.Healthy && p.Cluster == j.cluster(a.Plan)
 	}
 	j.rule(data == 0 || recovered && data <= len(s.Plan.Founders)/2, "no plan is given up while its data is seen")
-	gone := 0
-	for _, f := range s.Plan.Founders {
-		own := f.Board == s.Self.ID && f.Life != s.Self.Life
-		if own || slices.ContainsFunc(s.Peers,
-			func(p bootstrap.Peer) bool { return p.Alive && p.ID == f.Board && p.Life != "" && p.Life != f.Life }) {
-			gone++
-		}
-	}
-	j.rule(recovered || len(s.Plan.Founders)-gone <= len(s.Plan.Founders)/2,
-		"no plan is given up while its founders may come back")
+	j.rule(recovered || j.lostForGood(), "no plan is given up while its voters may come back")
 	j.rule(theirs && s.Now.Sub(s.Settled) >= 5*time.Second,
 		"another plan is taken only if its cluster is at work, in a view that stands still")
 }
 
-// deserted reports whether the data here is of the plan's cluster, most of whose founders
-// live on with other disks, and that a quorum of the other plan's cluster, to which
+// deserted reports whether the data here is of the plan's cluster, most of whose voters
+// live on with other disks or which a successor has outdone, and that a quorum of the other plan's cluster, to which
 // users have written, has just answered; this board's own has not.
 func (j *Judge) deserted() bool {
 	s := &j.s
@@ -135,24 +129,17 @@ func (j *Judge) deserted() bool {
 		s.Disk.Cluster != j.cluster(s.Plan) || held || j.fresh() {
 		return false
 	}
-	theirs, keys, gone := j.cluster(s.Founding.Rival), false, 0
-	succeeded := slices.Contains(s.Founding.Rival.Former, s.Disk.Cluster) && (j.few() || j.idle())
+	theirs, keys := j.cluster(s.Founding.Rival), false
+	succeeded := j.outdone() && (j.few() || j.idle())
 	for _, p := range s.Peers {
 		if p.Alive && p.Cluster == s.Disk.Cluster && !succeeded {
 			return false
 		}
 		keys = keys || p.Alive && p.Healthy && p.Cluster == theirs && p.Keys == bootstrap.KeysSome
-		f, founder := s.Plan.Founder(p.ID)
-		if founder && p.Alive && p.Life != "" && p.Life != f.Life {
-			gone++
-		}
-	}
-	if f, founder := s.Plan.Founder(s.Self.ID); founder && f.Life != s.Self.Life {
-		gone++
 	}
 	said := !s.Other.AsOf.IsZero() && s.Now.Sub(s.Other.AsOf) <= 15*time.Second && s.Other.ID == theirs &&
 		len(s.Other.Members) > 0
-	return said && keys && (succeeded || len(s.Plan.Founders)-gone <= len(s.Plan.Founders)/2)
+	return said && keys && (succeeded || j.lostForGood())
 }
 
 // atWork is a living board that works in another cluster than this board's data.

@@ -18,6 +18,7 @@ func (w *World) inspect() {
 	}
 	for _, b := range w.boards {
 		w.checkCard(b)
+		w.checkStays(b)
 	}
 	w.checkSecrets()
 	for _, d := range w.dirs {

@@ -18,6 +18,7 @@ type past struct {
 	mayFork    bool // an old card may start without witnesses
 	lateCommit bool // members that lose power meanwhile have not synced their commit index
 	forked     bool
+	trial      bool  // a backup that was tried; no client writes to it
 	stranded   []int // acknowledged writes that the fork has left behind
 	acked      []int
 	at         int             // index of the last acknowledged write; 0 none

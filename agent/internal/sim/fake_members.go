@@ -43,7 +43,7 @@ func (f *fabric) put(s *server, n int) error {
 	switch {
 	case err != nil:
 		return err
-	case l.list.fenced:
+	case l.list.fenced, f.pastOf(l.dir.cluster).trial:
 		return errFenced
 	}
 	if f.early {

@@ -109,7 +109,7 @@ func (w *World) bearable(f Fault) bool {
 		o := w.boards[f.Other]
 		return w.scenario.Stable && w.movable(f) && w.allRun() && w.intact(o) > w.truth(w.main).voters()/2 &&
 			w.caughtUp(o)
-	case Plug:
+	case Plug, Trial:
 		return w.main != ""
 	case Recover:
 		return w.planSpread() && w.startable(b) && b.disk.dir.cluster == w.main && w.allRun() &&

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster/bootstrap"
+	"muster/bootstrap/founding"
 )
 
 // awayFor is how long a voter stays off that its owner declares gone, and that then comes back.
@@ -79,11 +80,7 @@ func (a *agent) remake() {
 	old, b, me := a.b.disk.dir, a.b, a.founder()
 	me.Life = a.w.newLife()
 	p := bootstrap.NextPlan(a.state, me, a.w.newLife())
-	id, _ := p.MemberID(b.disk.id)
-	d := &dir{board: b.disk.id, life: me.Life, machine: b.n, logged: true, cluster: bootstrap.FormatID(p.ClusterID()),
-		member: bootstrap.FormatID(id), term: 1}
-	d.log = []entry{{term: 1, kind: entryAdd, member: member{id: d.member, name: p.Founders[0].Name,
-		url: p.Founders[0].PeerURL, started: true}}}
+	d := firstMember(b, p)
 	for _, e := range old.log {
 		if e.kind == entryPut {
 			d.log = append(d.log, entry{term: 1, kind: entryPut, put: e.put})
@@ -91,6 +88,17 @@ func (a *agent) remake() {
 	}
 	d.commit = len(d.log)
 	b.disk.next, a.remade = d, &p
+}
+
+// firstMember returns the empty data of the only founder of a recovery's plan.
+func firstMember(b *board, p founding.Plan) *dir {
+	me := p.Founders[0]
+	id, _ := p.MemberID(me.Board)
+	d := &dir{board: me.Board, life: me.Life, machine: b.n, logged: true, cluster: bootstrap.FormatID(p.ClusterID()),
+		member: bootstrap.FormatID(id), term: 1}
+	d.log = []entry{{term: 1, kind: entryAdd, member: member{id: d.member, name: me.Name,
+		url: me.PeerURL, started: true}}}
+	return d
 }
 
 // succeeds moves the books from one cluster to the next: every write that was acknowledged must be in it.

@@ -1,0 +1,189 @@
+package bootstrap
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// A successor is a cluster whose plan names this board's cluster under Former. That shows where its data came from, and
+// not that this board's cluster is lost: the owner may only have tried a snapshot on a spare board. This file weighs
+// the evidence.
+
+// hasSuccessor reports whether this board has heard of a cluster that was made from the data of its own.
+func hasSuccessor(s State) bool {
+	next := s.Founding.Rival
+	return next != nil && s.Plan != nil && slices.Contains(next.Former, clusterID(s.Plan))
+}
+
+// successorWorks reports whether a member of the successor has a leader.
+func successorWorks(s State) bool {
+	if !hasSuccessor(s) {
+		return false
+	}
+	theirs := clusterID(s.Founding.Rival)
+	return slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Alive && p.Healthy && p.Cluster == theirs })
+}
+
+// superseded reports whether a recovery has written this board's cluster off, and this board has not seen the cluster
+// work in spite of that.
+func superseded(s State) bool { return hasSuccessor(s) && !contested(s) && writtenOff(s) }
+
+// outdated reports whether no recovery may start from the local data, because a successor may have later writes.
+func outdated(s State) bool {
+	return superseded(s) || hasSuccessor(s) && otherCluster(s, clusterID(s.Plan)) != nil
+}
+
+// succeeded reports whether a successor works and this board's cluster must give way to it. A working cluster gives way
+// only by order. A cluster that was written off does not work if too few of its boards are on, or if none of them has
+// started etcd. Without the second case, two boards that return together would wait for each other and revive it.
+func succeeded(s State) bool {
+	if !successorWorks(s) || clusterSeen(s) {
+		return false
+	}
+	all := censusOf(s)
+	if !superseded(s) {
+		return all.forGood() || !contested(s) && outnumbered(s, all)
+	}
+	e := electorateOf(s)
+	idle := s.Etcd.Proc == ProcStopped && len(e.idle) == e.on-1
+	return all.on <= all.voters/2 || idle
+}
+
+// writtenOff reports whether the successor's recovery accounted for so many of the voters that the others are no
+// quorum. The plan of an older version does not say, and counts as if it did.
+func writtenOff(s State) bool {
+	named := s.Founding.Rival.WrittenOff
+	if len(named) == 0 {
+		return true
+	}
+	voters, others := knownVoters(s), 0
+	for _, m := range voters {
+		host, _ := hostOf(s, m.ID)
+		names := []string{m.ID, m.Name, host.Board, hostName(s, host)}
+		if !slices.ContainsFunc(named, func(name string) bool { return slices.Contains(names, name) }) {
+			others++
+		}
+	}
+	return len(voters) > 0 && others <= len(voters)/2
+}
+
+// writesOff returns Plan.WrittenOff for a recovery by this board: RecoverRefusal has accounted for each member that the
+// board knows, and the owner for each board named with --gone.
+func writesOff(s State) []string {
+	named := append(strings.Fields(s.Disk.Intent.Gone), noCluster)
+	members := storedMembers(s)
+	if s.Plan != nil {
+		named, members = append(named, s.Plan.WrittenOff...), slices.Concat(members, planMembers(s.Plan))
+	}
+	for _, m := range members {
+		named = append(named, m.ID)
+	}
+	if s.Plan != nil && s.Disk.Intent.From != "" {
+		for _, o := range s.Bearers {
+			named = append(named, o.Member)
+		}
+	}
+	slices.Sort(named)
+	return slices.Compact(named)
+}
+
+// knownVoters returns the voters of this board's cluster as it last knew them. A board without data has no member list.
+// It goes by the members that it has seen run, and adds the other founders if those are too few.
+func knownVoters(s State) []Member {
+	voters := slices.DeleteFunc(slices.Clone(clusterMembers(s)), func(m Member) bool { return m.Learner })
+	if s.Disk.State == DiskMember {
+		return voters
+	}
+	mine, theirs := clusterID(s.Plan), planMembers(s.Founding.Rival)
+	var seen []Member
+	for _, o := range s.Bearers {
+		voters = slices.DeleteFunc(voters, func(m Member) bool { return m.ID == o.Member })
+		foreign := listed(theirs, o.Member) != nil ||
+			slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Member == o.Member && p.Cluster != mine })
+		if !o.Removed && !foreign {
+			seen = append(seen, Member{ID: o.Member})
+		}
+	}
+	if len(seen) >= len(s.Plan.Founders) {
+		return seen
+	}
+	return append(seen, voters...)
+}
+
+// censusOf is electorateOf for any board that knows two plans, also one without data. It does not fill idle.
+func censusOf(s State) (e electorate) {
+	for _, m := range knownVoters(s) {
+		e.voters++
+		host, known := hostOf(s, m.ID)
+		switch p := peerByID(s.Peers, host.Board); {
+		case known && lostDisk(s, host):
+			e.blank = append(e.blank, hostName(s, host))
+		case m.ID == s.Disk.Member, p != nil && p.Alive:
+			e.on++
+		}
+	}
+	return e
+}
+
+// outnumbered reports whether this board is a leftover beside a fleet that was restored on other boards. A quorum's
+// worth of boards, and more than a spare one, has followed the successor for as long as boards take to return from a
+// power cut, and no quorum of the voters here has come. The voters that are off must remain a quorum, so that boards
+// which start slowly cannot give their cluster up one by one.
+func outnumbered(s State, e electorate) bool {
+	followers, plan := 0, s.Founding.Rival.Digest()
+	for _, p := range s.Peers {
+		if p.Alive && p.Plan == plan && lasts(p.Since, s.Now, witnessWait) {
+			followers++
+		}
+	}
+	off := e.voters - e.on - len(e.blank)
+	return lasts(s.Here, s.Now, witnessWait) && followers > max(e.voters/2, 1) && off > e.voters/2
+}
+
+// contested reports whether this board has seen its cluster work beside the successor. Only the owner chooses then.
+func contested(s State) bool {
+	return slices.Contains(strings.Fields(s.Disk.Contested), clusterID(s.Founding.Rival))
+}
+
+// contests returns known, a value of Past.Contested, with the clusters that work beside this board's now.
+func contests(s State, known string) string {
+	mine, c := ownCluster(s), s.Cluster
+	held := s.Disk.Cluster == mine && s.Etcd.Proc == ProcRunning && s.Etcd.Quorum == QuorumHeld
+	read := c.ID == mine && c.known(s.Now) && s.Now.Sub(c.AsOf) <= maxQuorumReadAge
+	if mine == "" || !held && !read {
+		return known
+	}
+	for _, p := range s.Peers {
+		if p.Alive && p.Healthy && p.Cluster != "" && p.Cluster != mine &&
+			!slices.Contains(strings.Fields(known), p.Cluster) {
+			known = strings.TrimSpace(known + " " + p.Cluster)
+		}
+	}
+	return known
+}
+
+// besideSuccessor handles a board whose cluster has no quorum, while a successor works that may be only a trial.
+func besideSuccessor(s State) (Action, bool) {
+	if !successorWorks(s) || superseded(s) || Deserted(s) {
+		return Action{}, false
+	}
+	e := censusOf(s)
+	if e.on > e.voters/2 && s.Order != OrderYield {
+		return Action{}, false // the usual rows say what keeps these voters apart
+	}
+	theirs := clusterID(s.Founding.Rival)
+	a := awaitYield(s, TwoClusters,
+		fmt.Sprintf("this board's cluster %s has no quorum, and cluster %s, which was made from an earlier state of "+
+			"it, may be only a trial of a backup", clusterID(s.Plan), theirs),
+		fmt.Sprintf("switch on the voters of this board's cluster; if they are gone for good and cluster %s is the "+
+			"right one, run `agent yield` here", theirs))
+	switch a.Do {
+	case SetAside:
+		a.Plan = s.Founding.Rival
+	case Hold:
+		a.Again = time.Second
+	}
+	return a, true
+}

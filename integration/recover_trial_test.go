@@ -1,0 +1,166 @@
+package integration
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+)
+
+// bootGap is the time between two boards after a power cut: longer than a board looks at a second cluster.
+const bootGap = 8 * time.Second
+
+// trial is a fleet, and a spare board behind a cut that has restored the fleet's snapshot under the fleet's profile.
+type trial struct {
+	*lostFleet
+	fleet.Roles
+	real    []*boards.Board
+	cluster string
+	spare   *boards.Board
+}
+
+// tryBackup founds a fleet of n boards, of which the next is the spare. further boards stay off.
+func tryBackup(t *testing.T, n, further int, flags func(fleet.Roles) []string) trial {
+	r := trial{lostFleet: &lostFleet{Fleet: fleet.New(t, n+1+further)}}
+	r.real, r.spare = r.Boards()[:n], r.Board(n+1)
+	r.profile, r.Roles = r.Found(fleet.Profile{Cluster: "lab", Boards: n, Voters: 3}, r.real...)
+	r.cluster = r.Members(r.Leader).Cluster()
+	r.Eventually("a key is written", r.Accepts(r.Leader, "key", "value"))
+	r.save(r.Leader)
+	r.Split(r.spare.Index)
+	r.Join(r.profile.YAML(), r.spare)
+	r.Await("the spare waits for other boards", r.Pick(r.spare.Index), outside.InState("found/waiting"))
+	r.mustRecoverFromFile(r.spare, flags(r.Roles)...)
+	return r
+}
+
+func nobodyGone(fleet.Roles) []string { return nil }
+
+func namedGone(on []*boards.Board) (flags []string) {
+	for _, b := range on {
+		flags = append(flags, "--gone", b.Hostname)
+	}
+	return flags
+}
+
+// bootBeside starts boards one by one. Each stays in its cluster after it has heard of the other one.
+func bootBeside(f *fleet.Fleet, cluster string, on ...*boards.Board) {
+	f.T.Helper()
+	for i, b := range on {
+		read := len(b.Log())
+		f.Return(b)
+		f.Eventually(b.Hostname+" hears of the other cluster", func(context.Context) error {
+			if !strings.Contains(b.Log()[read:], "two generations") {
+				return errors.New("it has not")
+			}
+			return nil
+		})
+		f.Throughout("no board leaves its cluster", bootGap, on[:i+1], outside.InCluster(cluster))
+	}
+}
+
+// mustHoldAgain waits until the voters work beside the spare, and checks that no real board has lost anything.
+func (r trial) mustHoldAgain() {
+	r.T.Helper()
+	r.Within(fleet.Vouching+fleet.Patience).Await("the voters wait for the owner", r.Voters,
+		outside.HoldsIn("two-clusters"), outside.HasQuorum, outside.InCluster(r.cluster))
+	for _, b := range r.real {
+		r.MustHold(b, "after the snapshot", "value")
+	}
+	r.MustKeep(0, r.Voters...)
+}
+
+// TestTwoClusters_ATrialIsMetAtBoot: the spare joins the network while the fleet is off. A standby is back first, and
+// the voters follow one by one. The owner then gives the trial up.
+func TestTwoClusters_ATrialIsMetAtBoot(t *testing.T) {
+	fleet.Long(t)
+	r := tryBackup(t, 5, 0, nobodyGone)
+	boards.Vanish(r.real...)
+	r.Heal()
+	bootBeside(r.Fleet, r.cluster, r.Standbys[0], r.Voters[0], r.Voters[1])
+	r.Return(r.Voters[2], r.Standbys[1])
+	r.mustHoldAgain()
+	r.Must(r.spare, "agent", "yield", "--yes")
+	r.Await("the spare stands by", r.Boards(), outside.Settled(3, 3), outside.OneCluster(r.cluster))
+}
+
+// TestTwoClusters_TheHoldOutlivesAPowerCut: the recovery has named the voters as gone, so only the hold protects them.
+// The owner then chooses the restored cluster, and the last voter and the standby follow by themselves.
+func TestTwoClusters_TheHoldOutlivesAPowerCut(t *testing.T) {
+	fleet.Long(t)
+	r := tryBackup(t, 4, 0, func(c fleet.Roles) []string { return namedGone(c.Voters) })
+	r.Heal()
+	r.mustHoldAgain()
+	r.Throughout("the hold lasts", bootGap, r.Voters, outside.HoldsIn("two-clusters"))
+	boards.Vanish(r.real...)
+	bootBeside(r.Fleet, r.cluster, r.Standbys[0], r.Voters[0], r.Voters[1])
+	r.Return(r.Voters[2])
+	r.mustHoldAgain()
+	for _, b := range r.Voters[:2] {
+		r.Must(b, "agent", "yield", "--yes")
+	}
+	r.Within(2*fleet.Patience).Await("all follow", r.Boards(), outside.Settled(3, 2),
+		outside.OneCluster(r.Members(r.spare).Cluster()))
+}
+
+// TestTwoClusters_AloneBesideATrial: a voter and a standby cannot tell whether the other voters are gone. Each waits
+// for the owner, who follows the hint.
+func TestTwoClusters_AloneBesideATrial(t *testing.T) {
+	fleet.Long(t)
+	r := tryBackup(t, 4, 0, nobodyGone)
+	boards.Vanish(r.real...)
+	r.Heal()
+	restored := r.Members(r.spare).Cluster()
+	for _, b := range []*boards.Board{r.Standbys[0], r.Leader} {
+		r.Return(b)
+		r.Within(fleet.Vouching+fleet.Patience).Await("it waits for the owner", r.Pick(b.Index),
+			outside.HoldsIn("two-clusters"), outside.InCluster(r.cluster), outside.Says("agent yield"))
+		r.Must(b, "agent", "yield", "--yes")
+		r.Await("it has joined", r.Pick(b.Index), outside.InState("join/standby"), outside.InCluster(restored))
+		boards.Vanish(b)
+	}
+	r.MustHaveSetAside(r.Leader, 0, "two-clusters")
+}
+
+// TestRecover_TryABackup types the manual's steps on a spare board in the fleet's own network.
+func TestRecover_TryABackup(t *testing.T) {
+	fleet.Long(t)
+	l := &lostFleet{Fleet: fleet.New(t, 2)}
+	b, spare := l.Board(1), l.Board(2)
+	l.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1}, b)
+	l.Etcdctl(b, "put", "app/key", "value")
+	l.Must(b, "agent", "access", "on")
+	l.save(b)
+	cluster := l.Members(b).Cluster()
+
+	l.Join([]byte(l.Must(spare, "agent", "profile", "new", "--cluster", "trial", "--boards", "1")), spare)
+	l.Await("a fleet of its own", l.Pick(2), outside.Settled(1, 0))
+	l.mustRecoverFromFile(spare, "--other-fleet")
+	if keys := l.Etcdctl(spare, "get", "--prefix", "--keys-only", ""); strings.TrimSpace(keys) != "app/key" {
+		t.Errorf("the trial has the keys %q", keys)
+	}
+	b.PowerCut()
+	l.Start(b)
+	l.Await("the fleet is back", l.Pick(1), outside.Settled(1, 0), outside.OneCluster(cluster))
+	l.Throughout("the two stay apart", bootGap, l.Boards(), outside.SeesAlive(1), outside.HasQuorum)
+	l.MustHold(b, "after the snapshot", "value")
+}
+
+// TestRecover_AllCardsLost_AnOldBoardTurnsUp: the fleet was restored on other boards, which never knew the old ones.
+func TestRecover_AllCardsLost_AnOldBoardTurnsUp(t *testing.T) {
+	fleet.Long(t)
+	r := tryBackup(t, 3, 1, nobodyGone)
+	boards.Vanish(r.real...)
+	r.Heal()
+	r.profile.Seeds = []string{r.spare.Address()}
+	r.Join(r.profile.YAML(), r.Board(5))
+	r.Return(r.Leader)
+	r.Within(fleet.Vouching+2*fleet.Patience).Await("the old board gives way", r.Pick(r.Leader.Index, 4, 5),
+		outside.Settled(3, 0), outside.OneCluster(r.Members(r.spare).Cluster()))
+	r.MustHaveSetAside(r.Leader, 0, "stale-data")
+}
