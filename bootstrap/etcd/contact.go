@@ -89,8 +89,14 @@ func (c *Contact) Voters(ctx context.Context, linearizable bool) (cluster string
 
 // Generation returns the generation of the member's cluster.
 func (c *Contact) Generation(ctx context.Context) (uint64, error) {
+	generation, _, err := c.Revision(ctx)
+	return generation, err
+}
+
+// Revision returns the generation of the member's cluster, and the member's revision.
+func (c *Contact) Revision(ctx context.Context) (generation uint64, revision int64, err error) {
 	r, err := pb.NewMaintenanceClient(c.rpc).Status(ctx, &pb.StatusRequest{})
-	return generationOf(r.GetHeader()), err
+	return generationOf(r.GetHeader()), r.GetHeader().GetRevision(), err
 }
 
 // Generation returns the cluster's ID and generation.

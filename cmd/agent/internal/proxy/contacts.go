@@ -40,13 +40,13 @@ func (c *contacts) ask(ctx context.Context, at string, question func(context.Con
 }
 
 // poll asks for the voters, which only a member with a quorum tells.
-func (c *contacts) poll(ctx context.Context, at string, pinned cluster) answer {
-	a := answer{at: at, cluster: pinned}
+func (c *contacts) poll(ctx context.Context, at string, pinned pin) answer {
+	a := answer{at: at, cluster: pinned.cluster, revision: pinned.revision}
 	a.err = c.ask(ctx, at, func(ctx context.Context, member *etcd.Contact) error {
 		id, urls, err := member.Voters(ctx, true)
-		if a.voters = hostsOf(urls); err == nil && id != pinned.id {
+		if a.voters = hostsOf(urls); err == nil && (id != pinned.id || pinned.revision == 0) {
 			a.cluster.id = id
-			a.cluster.generation, err = member.Generation(ctx)
+			a.cluster.generation, a.revision, err = member.Revision(ctx)
 		}
 		return err
 	})

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 
 	"github.com/rs/zerolog"
@@ -20,17 +21,31 @@ const mostRemembered = 32
 
 // memory is the file with the pin and the voters' addresses. It is named after the CA, so it outlasts a certificate.
 type memory struct {
-	applications.Fleet
+	remembered
 	path    string
 	log     zerolog.Logger
 	newer   bool // a later version wrote the file, so it is left alone
 	unsaved bool
 }
 
+// remembered is the content of the file.
+type remembered struct {
+	applications.Fleet
+	Served served   `json:"served,omitzero"`
+	Left   []string `json:"left,omitempty"` // pin.left
+}
+
+// served describes a cluster as the proxy served it. It names the cluster, because an older version may move the pin.
+type served struct {
+	Cluster  string   `json:"cluster"`
+	Revision int64    `json:"revision"`
+	Voters   []string `json:"voters"`
+}
+
 func recall(dir string, cert *Certificate, log zerolog.Logger) *memory {
 	m := &memory{path: filepath.Join(dir, fmt.Sprintf("proxy-%.8x.json", cert.leaf.AuthorityKeyId)), log: log}
-	if err := wholefile.ReadSealed(m.path, &m.Fleet); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		m.Fleet, m.newer = applications.Fleet{}, errors.Is(err, format.ErrNewer)
+	if err := wholefile.ReadSealed(m.path, &m.remembered); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		m.remembered, m.newer = remembered{}, errors.Is(err, format.ErrNewer)
 		log.Warn().Err(err).Msg("the proxy cannot read its state, and knows only what the certificate's directory says")
 	}
 	return m
@@ -39,21 +54,23 @@ func recall(dir string, cert *Certificate, log zerolog.Logger) *memory {
 func clusterOf(f applications.Fleet) cluster { return cluster{f.Cluster, f.Generation} }
 
 // keep writes the file if anything is new. Former voters stay behind the present ones, because seats may return.
-func (m *memory) keep(pinned cluster, voters []string) {
-	all := slices.Clone(voters)
+func (m *memory) keep(p pin) {
+	all := slices.Clone(p.voters)
 	for _, at := range m.Addresses {
 		if len(all) < mostRemembered && !slices.Contains(all, at) {
 			all = append(all, at)
 		}
 	}
-	same := clusterOf(m.Fleet) == pinned && slices.Equal(all, m.Addresses)
-	m.Fleet = applications.Fleet{Cluster: pinned.id, Generation: pinned.generation, Addresses: all}
+	next := remembered{applications.Fleet{Cluster: p.id, Generation: p.generation, Addresses: all},
+		served{p.id, p.revision, p.voters}, p.left}
+	same := reflect.DeepEqual(next, m.remembered)
+	m.remembered = next
 	if m.newer || same && !m.unsaved {
 		return
 	}
 	err := os.MkdirAll(filepath.Dir(m.path), 0o700)
 	if err == nil {
-		err = wholefile.WriteSealed(wholefile.Private(), m.path, m.Fleet)
+		err = wholefile.WriteSealed(wholefile.Private(), m.path, m.remembered)
 	}
 	if err != nil && !m.unsaved {
 		m.log.Warn().Err(err).Msg("a restart will forget the voters and their generation; give --state-dir a " +

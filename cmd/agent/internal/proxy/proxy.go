@@ -3,8 +3,8 @@
 // and the beacons. Those are anybody's word: only a member's answer over TLS counts.
 //
 // An old card may serve another cluster under the same CA, so the cluster's ID is pinned. The pin moves only to a later
-// generation that has a quorum. Each connection is checked against the pin after it is opened, and before it carries a
-// byte. All this needs only etcd's client port, and so works with the boards of every release.
+// cluster that has taken the pinned one's place (pin.go). Each connection is checked against the pin after it is opened,
+// and before it carries a byte. All this needs only etcd's client port, and so works with the boards of every release.
 package proxy
 
 import (

@@ -21,43 +21,17 @@ type cluster struct {
 
 func (c cluster) String() string { return fmt.Sprintf("%s (generation %d)", c.id, c.generation) }
 
-// firstPin chooses between the directory's cluster and the remembered one. Within a generation the directory wins: its
-// owner has founded the fleet anew, and issued the certificate again.
-func firstPin(issued, remembered cluster) cluster {
-	if remembered.generation > issued.generation {
-		return remembered
-	}
-	return issued
-}
-
 // answer is the result of a poll. A member without a quorum gives an error.
 type answer struct {
-	at      string // host:port
-	cluster cluster
-	voters  []string
-	err     error
+	at       string // host:port
+	cluster  cluster
+	revision int64
+	voters   []string
+	err      error
 }
 
 // answers are the latest ones by address.
 type answers map[string]answer
-
-// pin returns the cluster to serve: the latest generation after the pinned one, unless two clusters claim it.
-func (all answers) pin(pinned cluster) cluster {
-	latest, disputed := pinned, false
-	for _, a := range all {
-		switch {
-		case a.err != nil:
-		case a.cluster.generation > latest.generation:
-			latest, disputed = a.cluster, false
-		case a.cluster.generation == latest.generation && a.cluster != latest:
-			disputed = true
-		}
-	}
-	if disputed {
-		return pinned
-	}
-	return latest
-}
 
 // members classifies the addresses for the endpoint, and returns the voters that the pinned cluster lists.
 func (all answers) members(pinned cluster) (m endpoint.Members, voters []string) {

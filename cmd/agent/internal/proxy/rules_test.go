@@ -29,39 +29,6 @@ func answered(list ...answer) answers {
 
 func of(c cluster, voters ...string) answer { return answer{cluster: c, voters: voters} }
 
-func TestFirstPin(t *testing.T) {
-	for _, c := range [][3]cluster{{none, none, none}, {a1, none, a1}, {none, a1, a1}, {a1, c2, c2}, {c2, a1, c2},
-		{b1, a1, b1}} {
-		if got := firstPin(c[0], c[1]); got != c[2] {
-			t.Errorf("issued %v, remembered %v: %v, want %v", c[0], c[1], got, c[2])
-		}
-	}
-}
-
-func TestPin(t *testing.T) {
-	for name, c := range map[string]struct {
-		pinned cluster
-		all    answers
-		want   cluster
-	}{
-		"silence":               {a1, nil, a1},
-		"an old card":           {a1, answered(of(b1)), a1},
-		"a later generation":    {a1, answered(of(a1), of(b1), of(c2)), c2},
-		"one without a quorum":  {a1, answered(answer{cluster: c2, err: context.DeadlineExceeded}), a1},
-		"an earlier generation": {c2, answered(of(a1), of(a1)), c2},
-		"two successors":        {a1, answered(of(c2), of(d2), of(c2)), a1},
-		"and their successor":   {a1, answered(of(c2), of(d2), of(e3)), e3},
-		"no pin":                {none, answered(of(a1), of(a1)), a1},
-		"no pin, two clusters":  {none, answered(of(a1), of(b1)), none},
-	} {
-		for range 20 { // in any order of the map
-			if got := c.all.pin(c.pinned); got != c.want {
-				t.Fatalf("%s: %v, want %v", name, got, c.want)
-			}
-		}
-	}
-}
-
 func TestMembers(t *testing.T) {
 	got, voters := answered(of(a1, "C", "D"), of(b1, "B", "E"), answer{cluster: a1, err: etcd.ErrHungUp}).members(a1)
 	if !reflect.DeepEqual(got, endpoint.Members{Others: []string{"A"}, Foreign: []string{"B"}}) ||

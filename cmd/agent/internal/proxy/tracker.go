@@ -22,7 +22,7 @@ const (
 	// patience is how long a member may fail its polls before its clients move: three of etcd's default election
 	// timeouts. An outage is reported after the same time.
 	patience = 3 * time.Second
-	// headStart is how long the first clients wait for silent addresses, where a later generation might answer.
+	// headStart is how long the first clients wait for silent addresses.
 	headStart = 300 * time.Millisecond
 	// Searches slow down to slowestSearch as an outage lasts.
 	slowestSearch = 15 * time.Second
@@ -34,7 +34,7 @@ type tracker struct {
 	cert     *Certificate
 	local    *endpoint.Proxy
 	contacts contacts
-	pinned   atomic.Pointer[cluster]
+	pinned   atomic.Pointer[pin]
 
 	// These belong to run.
 	memory   *memory
@@ -48,7 +48,7 @@ type tracker struct {
 func newTracker(c Config, cert *Certificate, local *endpoint.Proxy) *tracker {
 	t := &tracker{Config: c, cert: cert, local: local, contacts: contacts{tls: cert.tls},
 		memory: recall(c.StateDir, cert, c.Log), answers: answers{}, served: time.Now()}
-	t.pinned.Store(new(firstPin(clusterOf(cert.Fleet), clusterOf(t.memory.Fleet))))
+	t.pinned.Store(new(firstPin(clusterOf(cert.Fleet), hostsOf(cert.Endpoints), t.memory.remembered)))
 	return t
 }
 
@@ -127,20 +127,21 @@ func send[T any](ctx context.Context, to chan<- T, value T) {
 
 // due returns the addresses to poll: the voters', and those of other clusters, whose answers must not go stale.
 func (t *tracker) due() []string {
-	members, _ := t.answers.members(*t.pinned.Load())
+	members, _ := t.answers.members(t.pinned.Load().cluster)
 	return slices.Concat(t.voters, members.Foreign)
 }
 
 // aim acts on the latest answers. A new pin is on the disk before a client follows it.
 func (t *tracker) aim() {
-	pinned := t.answers.pin(*t.pinned.Load())
+	next := t.pinned.Load().next(t.answers, time.Since(t.served), slices.Concat(t.memory.Addresses, t.cert.addresses()))
+	pinned := next.cluster
 	members, voters := t.answers.members(pinned)
 	if t.serving = len(members.Others) > 0; t.serving {
 		t.voters, t.served = voters, time.Now()
-		t.memory.keep(pinned, voters)
+		t.memory.keep(next)
 		maps.DeleteFunc(t.answers, func(_ string, a answer) bool { return a.err != nil }) // they explain only an outage
 	}
-	t.pinned.Store(&pinned)
+	t.pinned.Store(&next)
 	t.local.Aim(members, patience)
 	if t.serving {
 		t.report(zerolog.InfoLevel, fmt.Sprintf("serving cluster %s; its voters are %s", pinned,
