@@ -47,10 +47,11 @@ func (w *World) endTrial(b *board) {
 	w.after(5*time.Second, func() { w.endTrial(b) })
 }
 
-// checkStays holds a board against rule 8: it never leaves the fleet's cluster for a trial, nor sends clients there.
+// checkStays holds a board against rule 8: beside a trial it neither takes its data for stale nor sends clients there.
 func (w *World) checkStays(b *board) {
 	for _, p := range w.fabric.pasts {
-		if p.trial && b.n < w.scenario.Boards && b.agent != nil && b.agent.clusterOf() == p.cluster {
+		if a := b.agent; p.trial && b.n < w.scenario.Boards && a != nil &&
+			(a.clusterOf() == p.cluster || a.state.Row == bootstrap.StaleData) {
 			w.broke("rule 8: " + b.name() + " goes to the trial of a backup")
 		}
 	}
