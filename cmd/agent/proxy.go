@@ -26,7 +26,7 @@ func (a *app) proxyVerb() *cobra.Command {
 		Short: "Serve the cluster at 127.0.0.1:2379 on a machine that is no board",
 		Long: `DIR is a directory of "agent cert issue NAME --out DIR". The proxy follows the
 voters when seats and addresses move, and connects clients only to that cluster
-or a later generation of it. TLS passes through, so each client needs a
+or a later one that has replaced it. TLS passes through, so each client needs a
 certificate. The proxy notices new files in DIR, and keeps its state in
 --state-dir if that is given, or else in the user's cache directory.`,
 		Example: `  agent proxy web &
