@@ -198,9 +198,17 @@ func TestRolloutUpgradeKeepsTheHold(t *testing.T) {
 	mustBeHeld := hold(t, b)
 	startUpgrade(t, b, secondVersion, firstVersion).mustEnd(0, "has passed")
 	mustBeHeld()
-	startUpgrade(t, b, failsVersion, "").mustEnd(1, "went back to "+secondVersion)
-	mustBeHeld()
 	awaitUpgraded(t, secondVersion, b)
+	for range 3 { // the version on probation crashes
+		awaitPlaces(t, "etcd runs", 3, f.Boards()...)
+		must(t, b, "sh", "-c", `kill -SEGV $(cat /proc/$(systemctl show --value -p MainPID muster)/task/*/children)`)
+	}
+	await(t, "the board has gone back", []*Board{b}, runs(firstVersion))
+	awaitUpgraded(t, firstVersion, b)
+	mustBeHeld()
+	startUpgrade(t, b, failsVersion, "").mustEnd(1, "went back to "+firstVersion)
+	mustBeHeld()
+	awaitUpgraded(t, firstVersion, b)
 	must(t, b, "apt-mark", "unhold", "muster")
 	startUpgrade(t, b, thirdVersion, "").mustEnd(0, "has passed")
 	if held := must(t, b, "apt-mark", "showhold"); held != "" {
