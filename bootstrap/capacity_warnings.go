@@ -42,7 +42,8 @@ func nearCapacity(s State) (all []Warning) {
 	near(NearData, "memory/data", "the data with its history has", c.Database()>>20, "MiB", shrink)
 	near(NearRevisions, "memory/revisions", "the history has", limit.Revisions, "revisions", dropHistory+"; or "+enlarge)
 	near(NearLeases, "memory/leases", "the cluster has", limit.Leases, "leases",
-		"have applications share leases among keys, revoke them or shorten them, before new ones are refused; or "+enlarge)
+		"have applications share leases among keys, revoke them or shorten them, before new ones are refused; or "+
+			enlarge)
 	if s.Want.Quota > c.Database() && (s.Want.QuotaChosen || shown&HalfData != 0) {
 		all = append(all, Warning{"memory/quota", "the quota exceeds what the smallest voter holds", fmt.Sprintf(
 			"etcd.quota is %d MiB, more than the %d MiB %s; while the database is smaller, set etcd.quota to %[2]dMiB "+

@@ -67,8 +67,9 @@ func TestSeatsGoByMemory(t *testing.T) {
 		do    Verb
 		say   string
 	}{
-		"a small board comes last":    {voter, []edit{free, prefer, largeStandby}, Add, "e gets one"},
-		"also after a flapping one":   {voter, []edit{free, withMiB(256, "b"), largeStandby, flapping("e")}, Add, "e gets one"},
+		"a small board comes last": {voter, []edit{free, prefer, largeStandby}, Add, "e gets one"},
+		"also after a flapping one": {voter, []edit{free, withMiB(256, "b"), largeStandby, flapping("e")}, Add,
+			"e gets one"},
 		"so does a tight one":         {voter, []edit{free, prefer, largeStandby, keyed(manyKeys)}, Add, "e gets one"},
 		"little data fits anywhere":   {voter, []edit{free, largeStandby, keyed(fewKeys)}, Add, "d gets one"},
 		"unknown is not small":        {voter, []edit{free, largeStandby, withMiB(0, "d")}, Add, "d gets one"},
@@ -85,8 +86,8 @@ func TestSeatsGoByMemory(t *testing.T) {
 		"a dead voter keeps its seat": {voter, []edit{gone}, Wait, noStandby},
 		"not beside a large standby":  {voter, []edit{gone, largeStandby}, Remove, "loses its seat"},
 		"nor if it is as small":       {voter, []edit{gone, withMiB(256, "b")}, Remove, "loses its seat"},
-		"a flapping voter keeps it": {voter, []edit{gone, flapping("b"), func(s *State) { s.Unseen[memberID("b")] = t0 }},
-			Wait, stays},
+		"a flapping voter keeps it": {voter, []edit{gone, flapping("b"),
+			func(s *State) { s.Unseen[memberID("b")] = t0 }}, Wait, stays},
 
 		"a small learner goes":   {learning, []edit{synced}, Remove, "too little memory"},
 		"before it has the data": {learning, []edit{profiled(5)}, Remove, "too little memory"},
@@ -100,11 +101,12 @@ func TestSeatsGoByMemory(t *testing.T) {
 		"though its badge is full": {voter, []edit{swapped, withMiB(0, "b"), func(s *State) {
 			s.Bearers = []Bearer{{Member: memberID("b"), Board: "b", Life: "b1", MemoryMiB: 256}}
 		}, noted}, Add, forMemory},
-		"a small leader hands over":  {voter, []edit{withMiB(256, "a"), withMiB(4096, "d"), noted}, Transfer, forMemory},
-		"a tight voter stays":        {voter, []edit{swapped, keyed(manyKeys), noted}, Wait, stays},
-		"no move to a small board":   {voter, []edit{withMiB(128, "b"), prefer, noted}, Wait, stays},
-		"nor to a tight one":         {voter, []edit{prefer, keyed(manyKeys), noted}, Wait, stays},
-		"unless voters are as small": {voter, []edit{prefer, keyed(manyKeys), withMiB(260, "c"), noted}, Add, "d should vote"},
+		"a small leader hands over": {voter, []edit{withMiB(256, "a"), withMiB(4096, "d"), noted}, Transfer, forMemory},
+		"a tight voter stays":       {voter, []edit{swapped, keyed(manyKeys), noted}, Wait, stays},
+		"no move to a small board":  {voter, []edit{withMiB(128, "b"), prefer, noted}, Wait, stays},
+		"nor to a tight one":        {voter, []edit{prefer, keyed(manyKeys), noted}, Wait, stays},
+		"unless voters are as small": {voter, []edit{prefer, keyed(manyKeys), withMiB(260, "c"), noted}, Add,
+			"d should vote"},
 		"or one must not vote": {voter, []edit{keyed(manyKeys), func(s *State) { s.peer("b").Vote = VoteNever }, noted},
 			Add, "d should vote"},
 		"no move back after a peak": {voter, []edit{prefer, keyed(fewKeys), peaked, noted}, Wait, stays},
@@ -126,7 +128,8 @@ func TestHintsNameTheSmallBoard(t *testing.T) {
 		edits         []edit
 		warning, says string
 	}{
-		"a larger standby": {[]edit{withMiB(256, "b"), largeStandby}, "memory/keys", "memory; name b under `never_vote`"},
+		"a larger standby": {[]edit{withMiB(256, "b"), largeStandby}, "memory/keys",
+			"memory; name b under `never_vote`"},
 		"too few of them": {[]edit{withMiB(256, "b", "c"), largeStandby}, "memory/keys",
 			"give b, c more memory; or add 1 board with more memory"},
 		"all are small":     {[]edit{withMiB(256, "a", "b", "c")}, "memory/keys", deletion},

@@ -104,7 +104,8 @@ func TestSeatBetter_SmallVoterByTheHint(t *testing.T) {
 	pileUp(f, clientOf(f, f.Board(1)), "pile/", 43_000)
 	const hint = "name board3 under `never_vote`"
 	f.Await("all warn", f.Boards(), outside.Says("keys that board3 holds"))
-	f.Within(fleet.Patience).Await("of a seat change", f.Boards(), outside.Says(hint), outside.SaysNothingOf("agent delete"))
+	f.Within(fleet.Patience).Await("of a seat change", f.Boards(), outside.Says(hint),
+		outside.SaysNothingOf("agent delete"))
 	awaitDoctor(f, "the same", f.Boards(), hint, " 0 broken")
 	p.NeverVote = []string{small.Hostname}
 	large.WriteFile("/tmp/new.yaml", p.YAML(), 0o600)

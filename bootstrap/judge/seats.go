@@ -39,7 +39,8 @@ func (j *Judge) promote() {
 		func(p bootstrap.Progress) bool { return p.Member == j.a.Target && p.Active && p.InSync })
 	j.rule(m != nil && m.Learner && synced, "only a learner that answers and is in sync becomes a voter")
 	board := j.badge(j.a.Target)
-	j.rule(!j.refusesWith(j.memory(j.a.Target), true), "no learner that would make the cluster refuse writes gets a vote")
+	j.rule(!j.refusesWith(j.memory(j.a.Target), true),
+		"no learner that would make the cluster refuse writes gets a vote")
 	moves := board != nil && len(j.voters()) == max(least, 3) && j.suitsMore(*board)
 	j.rule(j.whole("") && (len(j.voters()) < least || moves),
 		"nobody becomes a voter beyond the seats, or while a voter does not answer")

@@ -30,6 +30,7 @@ type board struct {
 	sync       int           // what a write on its disk takes, in milliseconds; 0: not known
 	used       int           // what one took under its member's log; 0: not known
 	errors     int           // in the file system on its disk
+	mib        int64         // its memory; 0: not known
 	unreadable bool
 	unsure     bool   // what hardware this is cannot be told
 	bare       bool   // it has no profile

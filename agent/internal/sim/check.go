@@ -149,6 +149,10 @@ func (w *World) checkChange(l *server, before list, e entry) {
 		w.broke(fmt.Sprintf("rule 4: member %s became a voter and was no learner", e.member.id))
 	case e.kind == entryRemove && listed && !was.learner:
 		w.checkRemoval(l, before, was)
+	case e.kind == entryAdd:
+		w.checkMemory(before, e.member)
+	case e.kind == entryPromote:
+		w.checkMemory(before, was)
 	}
 }
 

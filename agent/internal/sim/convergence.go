@@ -106,10 +106,11 @@ func (w *World) irreplaceable(l list, m member) bool {
 
 // spares reports whether a board could take a seat.
 func (w *World) spares(b *board) bool {
-	return b.agent != nil && b.agent.server == nil && !b.left && !w.excused(b) && b.vote != bootstrap.VoteNever
+	return b.agent != nil && b.agent.server == nil && !b.left && !w.excused(b) && b.vote != bootstrap.VoteNever &&
+		!w.refusesWith(w.truth(w.main), b)
 }
 
-// unsuited names a voter whose seat another board should have by the word of all profiles, or "".
+// unsuited names a voter whose seat another board should have by its memory or the word of all profiles, or "".
 func (w *World) unsuited(l list) string {
 	if w.any(func(b *board) bool { return b.prefers != "" }) {
 		return ""
@@ -118,11 +119,12 @@ func (w *World) unsuited(l list) string {
 	for _, m := range l.members {
 		v := w.hostOf(w.main, m.id)
 		for _, b := range w.boards {
-			if v == nil || !w.spares(b) || w.heldToFlap(w.leader(), b) {
+			if v == nil || !w.spares(b) || w.heldToFlap(w.leader(), b) || b.agent.outOfMemory > 0 ||
+				b.mib == smallMiB && w.pile.peak >= tightKeys {
 				continue
 			}
 			gain := w.spreadGain(l, v, b)
-			if v.vote == bootstrap.VoteNever || gain > 0 ||
+			if w.tooSmall(v) || v.vote == bootstrap.VoteNever || gain > 0 ||
 				gain == 0 && slices.Index(order, b.vote) < slices.Index(order, v.vote) {
 				return fmt.Sprintf("%s should have the seat of %s: %s", b.name(), v.name(), w.rows())
 			}

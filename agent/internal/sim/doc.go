@@ -30,6 +30,9 @@
 // only after it was needed for a minute. It uses the timing stored on its disk, so that its next start is the same
 // (checkTiming). Once the fleet is quiet, all members use one timing that suits their disks (offTiming).
 //
+// Memory: no board becomes a member if the cluster would then refuse keys that it took before (checkMemory). Once the
+// fleet is quiet, no board that is too small for the data votes beside a large standby (unsuited).
+//
 // Secret rotation: no two members' cards are ever two phases apart, whether their boards are on or off (checkSecrets).
 // Once the fleet is quiet, all boards have one secret, and every etcd trusts only that one (unchanged).
 //

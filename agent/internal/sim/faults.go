@@ -70,6 +70,8 @@ const (
 	Congest      Kind = "congest"     // the leader's link is too slow for the log for For
 	LossyLink    Kind = "lossy-link"  // the links of the leader and of N more boards lose packets for For
 	OutOfMemory  Kind = "oom"         // the kernel kills the board's etcd for lack of memory
+	SmallBoards  Kind = "small"       // the boards whose bits are set in N have little memory, and the others much
+	Pile         Kind = "pile"        // the data has N thousand keys from now on
 	InMemory     Kind = "in-memory"   // a new board keeps its state in memory, and gets a disk after For
 	Replay       Kind = "replay"      // ten seconds of gossip from N ms before are played again for For
 	Recover      Kind = "recover"     // all other voters lose their cards, and Board goes on; with N one finds its own
@@ -123,6 +125,10 @@ func (w *World) inject(f Fault) {
 		w.off(b, f.For, func() {})
 	case Zones:
 		w.declareZones(f)
+	case SmallBoards:
+		w.sizeBoards(f)
+	case Pile:
+		w.pileUp(f)
 	case CutZone:
 		w.cutZone(f)
 	case Dead:

@@ -72,6 +72,9 @@ func Generate(seed uint64) Scenario {
 	if r := rand.New(rand.NewPCG(seed, 311)); r.IntN(8) == 0 && !s.TwoClusters {
 		s.Faults = append(s.Faults, zoned(r, s)...)
 	}
+	if r := rand.New(rand.NewPCG(seed, 331)); r.IntN(8) == 0 && !s.TwoClusters {
+		s.Faults = append(s.Faults, outgrowing(r, s)...)
+	}
 	if r := rand.New(rand.NewPCG(seed, 29)); r.IntN(16) == 0 && !s.TwoClusters {
 		// Alone: the fleet is founded late, and founding bears no lost disk before the
 		// boards that were off meanwhile have heard of the plan.

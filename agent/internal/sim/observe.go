@@ -77,7 +77,7 @@ func (a *agent) observe() bootstrap.Observation {
 		Pacing: a.pacing(), Secret: a.secrets(),
 		Want: a.want(),
 		Self: bootstrap.Self{ID: d.id, Life: d.Life, Name: b.name(), Address: b.host, PeerURL: b.peerURL(),
-			Patience: a.patience},
+			Patience: a.patience, Memory: b.mib << 20},
 		Disk: b.withWrites(a.facts), Etcd: a.etcd(), Cluster: a.cluster, Comparison: a.comparison,
 	}
 	o.Disk.Errors = b.errors
@@ -111,6 +111,7 @@ func (a *agent) observe() bootstrap.Observation {
 	slices.SortFunc(o.Peers, func(x, y bootstrap.Peer) int { return cmp.Compare(x.ID, y.ID) })
 	o.Shadow, o.ShadowSays = a.shadow()
 	a.observeSpace(&o)
+	a.observeLoad(&o)
 	a.learn(&o)
 	return o
 }

@@ -117,6 +117,7 @@ type World struct {
 	downgrade bool             // is enabled
 	alarmAt   time.Duration    // since when
 	store     store
+	pile      pile
 	judge     *judge.Judge // nil: a planted fault in the decisions is left to the other rules
 	drawnKeys int          // secrets that owners had drawn
 	changing  bool         // an owner has the secret changed
