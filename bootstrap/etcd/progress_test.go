@@ -176,6 +176,8 @@ func TestProgress(t *testing.T) {
 			ready[2].MemberID: "active in sync",
 		})
 	})
+	put(t, c, "key0", "value")
+	await(t, children[leader], EventLoad, func(e Event) bool { return e.Load.Revisions > 0 }) // reported once
 	silent(t, children[leader], func(until time.Time) {
 		for i := 0; time.Now().Before(until); i++ {
 			put(t, c, fmt.Sprint("key", i%10), "value")
