@@ -77,14 +77,20 @@ func (o options) outdoes(next, present candidate, better bool) bool {
 		// Nobody can be asked, and the board's clients know it on its present network.
 		return better && familiar
 	}
-	there := o.reached(next)
+	var there []netip.Addr
+	if familiar {
+		// Behind a firewall or NAT, a living board answers at neither address.
+		there = o.ask(next.ip, o.known)
+	} else {
+		there = o.reached(next)
+	}
 	if len(there) == 0 {
 		return false
 	}
 	// Asked second, so that a network that has just healed does not count against the present address.
-	here := slices.Concat(o.living, o.ask(present.ip, o.known))
+	here := o.ask(present.ip, o.known)
 	// A board that is off may not reach an unfamiliar network.
-	return len(here) == 0 || better && covers(there, here) && (familiar || o.whole(there))
+	return len(here)+len(o.living) == 0 || better && covers(there, here) && (familiar || o.whole(there))
 }
 
 // replace decides for a board whose address is gone.

@@ -202,3 +202,20 @@ func TestAddress_OwnersChoiceBesideAVPN(t *testing.T) {
 	}
 	f.Await("all are well", f.Boards(), outside.Settled(3, 1), fleet.AtTheirAddresses(f.Boards()))
 }
+
+// TestAddress_CableBesideAFirewall: a standby's firewall drops UDP, so it gossips by TCP and answers no question.
+func TestAddress_CableBesideAFirewall(t *testing.T) {
+	m := newMover(t)
+	b := m.Followers[0]
+	only := []*boards.Board{b}
+	b.AddInterface("wlan0", network("10.77.9.9/16"), 600)
+	b.Unplug()
+	b.IP("route del 10.77.0.0/16 dev eth0", "route add 10.77.0.0/16 dev eth0 metric 700")
+	m.Await("it is on Wi-Fi", only, outside.AddressIs("10.77.9.9"), outside.SeesAlive(4))
+	m.Standbys[0].BlockPorts("udp", 7946)
+	b.Plug()
+	m.Await("it is back at its cable", only, outside.AddressIs(b.Address()))
+	m.Standbys[0].UnblockPorts()
+	m.settle()
+	m.end()
+}
