@@ -84,8 +84,12 @@ func TestSeatsGoByMemory(t *testing.T) {
 		"so does the history":         {voter, []edit{free, loaded(Load{Revisions: 1_000_000})}, Wait, stays},
 
 		"a dead voter keeps its seat": {voter, []edit{gone}, Wait, noStandby},
-		"not beside a large standby":  {voter, []edit{gone, largeStandby}, Remove, "loses its seat"},
-		"nor if it is as small":       {voter, []edit{gone, withMiB(256, "b")}, Remove, "loses its seat"},
+		"not beside a large standby":  {voter, []edit{gone, largeStandby}, Remove, "loses its seat to a standby"},
+		"nor if it is as small":       {voter, []edit{gone, withMiB(256, "b")}, Remove, "the seat stays empty"},
+		"nor among equal boards":      {voter, []edit{gone, withMiB(256, "a", "b", "c")}, Remove, "to a standby"},
+		"it does while no write is refused": {voter, []edit{gone, withMiB(256, "b"), keyed(manyKeys), peaked}, Wait,
+			noStandby},
+		"and while its keys are not counted": {voter, []edit{gone, withMiB(256, "b"), uncounted}, Wait, noStandby},
 		"a flapping voter keeps it": {voter, []edit{gone, flapping("b"),
 			func(s *State) { s.Unseen[memberID("b")] = t0 }}, Wait, stays},
 

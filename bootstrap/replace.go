@@ -161,8 +161,17 @@ func replace(s State, m *Member) (Action, bool) {
 		return Action{}, false
 	}
 	text, _ := missedVoter(s, m)
+	after := s
+	after.Cluster.Members = slices.DeleteFunc(slices.Clone(s.Cluster.Members), func(o Member) bool { return o.ID == m.ID })
+	if refuses(s, *m) && len(standbys(after)) == 0 && learner(s) == nil {
+		return remove(s, SeatReplace, m, text+"; it is removed because the cluster refuses writes with its little "+
+			"memory, and the seat stays empty")
+	}
 	return remove(s, SeatReplace, m, text+"; it loses its seat to a standby")
 }
+
+// refuses reports whether the cluster refuses writes now because of a member's memory.
+func refuses(s State, m Member) bool { return s.presentNeed().fit(memberMemory(s, m.ID)) == fitNone }
 
 // noReplacement returns why no board could take the seat of an unresponsive voter, or "". Such a voter keeps its seat:
 // it may return, and without it the cluster would stay smaller for good.
@@ -191,8 +200,11 @@ func noReplacement(s State) string {
 			need++
 		}
 	}
-	// A silent voter that is as small as the standby causes the same refusals, so it goes even if its seat stays empty.
-	spares := len(largeEnough(s, standbysOfAnySize(after)))
+	spares := len(standbys(after))
+	if slices.ContainsFunc(s.Cluster.Members, func(m Member) bool { return refuses(s, m) }) {
+		// A silent voter that is as small as the standby causes the refusals, so it goes even if its seat stays empty.
+		spares = len(largeEnough(s, standbysOfAnySize(after)))
+	}
 	if l := learner(s); l != nil && progress(s, l.ID).Active && progress(s, l.ID).InSync {
 		spares++
 	}
