@@ -57,6 +57,9 @@ func planned(s State) Action {
 	if a, ok := besideSuccessor(s); ok {
 		return a
 	}
+	if a, ok := besidePredecessor(s); ok {
+		return a
+	}
 	if a, ok := allDataLost(s); ok {
 		return a
 	}

@@ -18,8 +18,11 @@ func hasSuccessor(s State) bool {
 }
 
 // successorWorks reports whether a member of the successor has a leader.
-func successorWorks(s State) bool {
-	if !hasSuccessor(s) {
+func successorWorks(s State) bool { return hasSuccessor(s) && rivalWorks(s) }
+
+// rivalWorks reports whether a member of the other plan's cluster has a leader.
+func rivalWorks(s State) bool {
+	if s.Founding.Rival == nil {
 		return false
 	}
 	theirs := clusterID(s.Founding.Rival)
@@ -173,17 +176,30 @@ func besideSuccessor(s State) (Action, bool) {
 	if e.on > e.voters/2 && s.Order != OrderYield {
 		return Action{}, false // the usual rows say what keeps these voters apart
 	}
-	theirs := clusterID(s.Founding.Rival)
-	a := awaitYield(s, TwoClusters,
-		fmt.Sprintf("this board's cluster %s has no quorum, and cluster %s, which was made from an earlier state of "+
-			"it, may be only a trial of a backup", clusterID(s.Plan), theirs),
-		fmt.Sprintf("switch on the voters of this board's cluster; if they are gone for good and cluster %s is the "+
-			"right one, run `agent yield` here", theirs))
+	return awaitChoice(s, fmt.Sprintf("this board's cluster %s has no quorum, and cluster %s, which was made from an "+
+		"earlier state of it, may be only a trial of a backup", clusterID(s.Plan), clusterID(s.Founding.Rival))), true
+}
+
+// besidePredecessor handles a board without data that has followed a successor, which is off while the earlier cluster
+// works.
+func besidePredecessor(s State) (Action, bool) {
+	if !rivalWorks(s) || !slices.Contains(s.Plan.Former, clusterID(s.Founding.Rival)) || Deserted(s) ||
+		otherCluster(s, clusterID(s.Founding.Rival)) != nil {
+		return Action{}, false
+	}
+	return awaitChoice(s, fmt.Sprintf("this board's cluster %s is off, and may have been only a trial of a backup of "+
+		"cluster %s, which works", clusterID(s.Plan), clusterID(s.Founding.Rival))), true
+}
+
+// awaitChoice holds until this board's cluster returns, or the owner sends the board to the other one.
+func awaitChoice(s State, say string) Action {
+	a := awaitYield(s, TwoClusters, say, fmt.Sprintf("switch on the voters of this board's cluster; if they are gone "+
+		"for good and cluster %s is the right one, run `agent yield` here", clusterID(s.Founding.Rival)))
 	switch a.Do {
 	case SetAside:
 		a.Plan = s.Founding.Rival
 	case Hold:
 		a.Again = time.Second
 	}
-	return a, true
+	return a
 }

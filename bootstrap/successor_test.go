@@ -156,6 +156,23 @@ func TestSuccessor_TheOwnerDecides(t *testing.T) {
 	}
 }
 
+// TestSuccessor_TheWayBack: a standby that has followed a trial can return once the trial is switched off.
+func TestSuccessor_TheWayBack(t *testing.T) {
+	s := standbyBack()
+	s.Plan, s.Founding.Rival = trialPlan(), plan()
+	if back("b")(&s); Decide(s).Row != PlanKnowsMeNot {
+		t.Errorf("while neither cluster works: %+v", Decide(s))
+	}
+	s.peer("b").Healthy = true
+	a := Decide(s)
+	if s.Row = a.Row; a.Do != Hold || a.Row != TwoClusters || !strings.Contains(a.Hint, "agent yield") {
+		t.Errorf("%+v", a)
+	}
+	if s.Order = OrderYield; YieldRefusal(s) != "" || Decide(s).Plan != s.Founding.Rival {
+		t.Errorf("after the order: %q, %+v", YieldRefusal(s), Decide(s))
+	}
+}
+
 // TestContestedIsKept: a board notes a cluster that works beside its own, once, and for its later lives too.
 func TestContestedIsKept(t *testing.T) {
 	trial, standby := trialPlan(), standbyBack()

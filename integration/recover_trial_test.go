@@ -89,6 +89,17 @@ func TestTwoClusters_ATrialIsMetAtBoot(t *testing.T) {
 	r.Await("the spare stands by", r.Boards(), outside.Settled(3, 3), outside.OneCluster(r.cluster))
 }
 
+// TestTwoClusters_VotersBootOneByOneAfterTheHold has no standby, so only the voters' own choice counts.
+func TestTwoClusters_VotersBootOneByOneAfterTheHold(t *testing.T) {
+	fleet.Long(t)
+	r := tryBackup(t, 3, 0, nobodyGone)
+	r.Heal()
+	r.mustHoldAgain()
+	boards.Vanish(r.real...)
+	bootBeside(r.Fleet, r.cluster, r.real...)
+	r.mustHoldAgain()
+}
+
 // TestTwoClusters_TheHoldOutlivesAPowerCut: the recovery has named the voters as gone, so only the hold protects them.
 // The owner then chooses the restored cluster, and the last voter and the standby follow by themselves.
 func TestTwoClusters_TheHoldOutlivesAPowerCut(t *testing.T) {
@@ -163,4 +174,24 @@ func TestRecover_AllCardsLost_AnOldBoardTurnsUp(t *testing.T) {
 	r.Within(fleet.Vouching+2*fleet.Patience).Await("the old board gives way", r.Pick(r.Leader.Index, 4, 5),
 		outside.Settled(3, 0), outside.OneCluster(r.Members(r.spare).Cluster()))
 	r.MustHaveSetAside(r.Leader, 0, "stale-data")
+}
+
+// TestTwoClusters_ABlankBoardHasFollowedATrial: the owner ends the trial by switching it off. The board that has taken
+// its plan has no data, and follows the hint.
+func TestTwoClusters_ABlankBoardHasFollowedATrial(t *testing.T) {
+	fleet.Long(t)
+	r := tryBackup(t, 3, 1, nobodyGone)
+	blank := r.Board(5)
+	r.Heal()
+	r.Split(r.spare.Index, blank.Index)
+	r.profile.Seeds = []string{r.spare.Address()}
+	r.Join(r.profile.YAML(), blank)
+	r.Await("it follows the trial", r.Pick(5), outside.InState("join/standby"),
+		outside.InCluster(r.Members(r.spare).Cluster()))
+	r.Heal()
+	r.mustHoldAgain()
+	boards.Vanish(r.spare)
+	r.Await("it names the way back", r.Pick(5), outside.HoldsIn("two-clusters"), outside.Says("agent yield"))
+	r.Must(blank, "agent", "yield", "--yes")
+	r.Await("it stands by for the fleet", r.Pick(1, 2, 3, 5), outside.Settled(3, 1), outside.InCluster(r.cluster))
 }
