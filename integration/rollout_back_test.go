@@ -45,6 +45,60 @@ func TestRollout_LastStandbyLosesItsCable(t *testing.T) {
 	r.mustHaveRoom(r.Boards()...)
 }
 
+// TestRollout_SeatBeforeTheSecondTry: the second try waits for all voters, and the standby is needed as one of them.
+func TestRollout_SeatBeforeTheSecondTry(t *testing.T) {
+	fleet.Long(t)
+	r := newRollouts(t, 5, func(p *fleet.Profile) { gateToCatch(p); p.ReplaceAfter = fleet.ReplaceAfter })
+	first, dead := r.canary(), r.Followers[0]
+	last := fleet.Without(r.Standbys, first)[0]
+	r.apply(r.Leader, r.with("max_txn_ops: 500"), 0, nil, "--no-wait")
+	r.lastInItsGate(last)
+	last.Unplug()
+	first.PowerCut()
+	dead.PowerCut()
+	r.awaitValue("max_txn_ops", "128", last)
+	last.Plug()
+	rest := fleet.Without(r.Boards(), first, dead)
+	r.Within(fleet.UntilReplaced).Await("the standby has the seat", rest, outside.Whole(3, 0))
+	r.awaitState("idle", "no rollout is in progress", rest...)
+	r.awaitValue("max_txn_ops", "500", rest...)
+}
+
+// TestRollout_LastVoterKeepsAnOutgrownQuota: the data grows in the gate of the last voter, where the edition then fails.
+func TestRollout_LastVoterKeepsAnOutgrownQuota(t *testing.T) {
+	fleet.Long(t)
+	r := newRollouts(t, 3, littleRoom)
+	last := r.Leader
+	r.occupy(last, "127.0.0.1:4001")
+	r.apply(last, r.roomy("local_endpoint: 127.0.0.1:4001"), 0, nil, "--no-wait")
+	r.lastInItsGate(last)
+	r.Leader = r.Followers[0]
+	r.outgrow()
+	r.awaitState("failed", "failed on "+last.Hostname, r.Boards()...)
+	r.awaitValue("local_endpoint", `"127.0.0.1:2379"`, last)
+	r.mustHaveRoom(r.Boards()...)
+	r.apply(last, r.roomy(), 0, nil)
+	r.Await("the hint has worked", r.Boards(), outside.SaysNothingOf("failed", "differ", "keeps"))
+}
+
+// TestRollout_LastVoterLosesItsCable: it goes back without knowing how large the data has become.
+func TestRollout_LastVoterLosesItsCable(t *testing.T) {
+	fleet.Long(t)
+	r := newRollouts(t, 3, gateToCatch)
+	last := r.Leader
+	r.apply(last, r.roomy("max_txn_ops: 500"), 0, nil, "--no-wait")
+	r.lastInItsGate(last)
+	r.Eventually("its member is back", r.Accepts(last, "back", "yes"))
+	last.Unplug()
+	r.Leader = r.Followers[0]
+	r.outgrow()
+	r.awaitValue("max_txn_ops", "128", last)
+	last.Plug()
+	r.awaitState("idle", "no rollout is in progress", r.Boards()...)
+	r.awaitValue("max_txn_ops", "500", r.Boards()...)
+	r.mustHaveRoom(r.Boards()...)
+}
+
 // TestRollout_WayBackKeepsAnOutgrownQuota: the edition really fails on the last standby, after the data has grown.
 func TestRollout_WayBackKeepsAnOutgrownQuota(t *testing.T) {
 	fleet.Long(t)

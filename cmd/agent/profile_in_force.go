@@ -47,7 +47,7 @@ func (a *app) overlay(file *profiles.Profile) (p *profiles.Profile, origins map[
 	origins = map[string]string{}
 	for _, key := range own.Differing(edition) {
 		if _, rules := ruling[key]; rules && o.Edition.Number == 0 {
-			origins[key] = "as before the edition that was taken back; the file has " + own[key]
+			origins[key] = "kept when an edition was taken back; the file has " + own[key]
 		} else if rules {
 			origins[key] = fmt.Sprintf("from edition %d; the file has %s", o.Edition.Number, own[key])
 		} else {

@@ -129,6 +129,13 @@ func (o *ownSettings) update(f Fleet, r rollout.Record) {
 	if _, err := overlaid(f.File, r.OverlayOf(finished, o.fit.Base)); err != nil {
 		o.fit.FinishedProblem = invalid + err.Error()
 	}
+	before, err := overlaid(f.File, r.Applied)
+	if err != nil {
+		before = f.File // see Service.Profile
+	}
+	if before.Etcd.Quota < f.Profile.Etcd.Quota && err == nil {
+		o.fit.Former, o.fit.Widened = before.Etcd.Quota, withQuotaOf(f, r.Applied)
+	}
 	next, err := overlaid(f.File, r.OverlayOf(desired, o.fit.Base))
 	if err != nil {
 		o.fit.Problem = invalid + err.Error()
@@ -137,9 +144,16 @@ func (o *ownSettings) update(f Fleet, r rollout.Record) {
 	if o.fit.Unchanged = runs(next); next.Etcd.Quota < f.Profile.Etcd.Quota {
 		o.fit.Quota = next.Etcd.Quota
 	}
-	if before, err := overlaid(f.File, r.Applied); err == nil {
-		o.fit.Raises = next.Etcd.Quota > before.Etcd.Quota
-	}
+	o.fit.Raises = next.Etcd.Quota > before.Etcd.Quota
+}
+
+// withQuotaOf returns an overlay with the quota in force. A later edit of the file still wins.
+func withQuotaOf(f Fleet, o rollout.Overlay) rollout.Overlay {
+	const key = "etcd.quota"
+	text, base := settings.Parse(o.Edition.Text), settings.Parse(o.Base)
+	text[key], base[key] = f.Profile.Settings()[key], f.File.Settings()[key]
+	o.Edition.Text, o.Base = text.String(), base.String()
+	return o
 }
 
 // reportDifferenceAfter is how long settings must differ before a warning: `agent join` reaches the boards one by one.

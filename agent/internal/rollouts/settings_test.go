@@ -71,3 +71,21 @@ func TestAgentRefusesWhatCannotWork(t *testing.T) {
 		}
 	}
 }
+
+func TestGoingBackWithThePresentQuota(t *testing.T) {
+	dir, file := trying(t)
+	s := start(dir)
+	s.Profile(file)
+	r, fit := s.facts.Record, s.settings.fit
+	r.Trial.Phase, r.Applied = rollout.Back, fit.Widened
+	if err := dir.KeepRollout(r); err != nil || fit.Former != file.Etcd.Quota {
+		t.Fatalf("the former quota is %d: %v", fit.Former, err)
+	}
+	edited, err := file.Overlaid(settings.Values{"etcd.quota": "3GiB"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if kept, own := start(dir).Profile(file), start(dir).Profile(edited); kept.Etcd.Quota != 4<<30 || !own.Equal(edited) {
+		t.Errorf("the quota is %d, and %d after an edit of the file", kept.Etcd.Quota, own.Etcd.Quota)
+	}
+}

@@ -88,7 +88,9 @@ func (f Facts) enter(p rollout.Phase, why string) Decision {
 // end begins to give the lock back.
 func (f Facts) end(result rollout.Result) Decision {
 	d := f.enter(rollout.Releasing, f.Record.Trial.Why)
-	if d.Store.Trial.Result = result; f.Record.Trial.Phase == rollout.Asking {
+	t := f.Record.Trial
+	freed := !t.Claimed && f.Lock.notHeldBy(f.patron(), f.State.Now)
+	if d.Store.Trial.Result = result; t.Phase == rollout.Asking || freed {
 		d.Step = rollout.StepAside // if the disk refuses the record, the others need not wait
 	}
 	return d
@@ -284,6 +286,9 @@ func (f Facts) fail(reason rollout.Reason) Decision {
 	t := &d.Store.Trial
 	t.Finding = reason.Finding()
 	t.Undone = t.Change.Kind == rollout.Package && f.Version != t.Change.To
+	if t.Change.Kind == rollout.Settings && f.mayNeedItsQuota() {
+		d.Store.Applied = f.Fit.Widened
+	}
 	return d
 }
 
@@ -319,6 +324,9 @@ func checking(f Facts) Decision {
 		return f.halted("it has not been healthy since its reboot: " + f.sickness())
 	case f.lasts(f.Started, t.Gate.Timeout):
 		sick := f.diagnosis()
+		if t.Change.Kind == rollout.Settings && sick.Cause == rollout.CauseCluster && f.EtcdCrashes > 0 {
+			sick.Cause = rollout.CauseCrash // no cable explains that; root counts the crashes of a package
+		}
 		sick.Why = fmt.Sprintf("not healthy within %v: %s", t.Gate.Timeout, sick.Why)
 		return f.fail(sick)
 	}
@@ -327,6 +335,10 @@ func checking(f Facts) Decision {
 
 func back(f Facts) Decision {
 	t := f.Record.Trial
+	if r := f.Record; f.needsItsQuota() {
+		r.Applied = f.Fit.Widened
+		return Decision{Store: &r, Step: rollout.StepBack}
+	}
 	if f.weighs() && t.Undone {
 		return weigh(f)
 	}

@@ -28,6 +28,8 @@ func weigh(f Facts) Decision {
 	works := f.lasts(f.Timers.Healthy, notice)
 	hasTurn := f.Lock.heldBy(f.patron(), s.Now) || t.Claimed && f.full() && !f.lasts(f.Started, t.Gate.Timeout)
 	switch {
+	case r.Applied.Edition.ID == t.Change.ID:
+		return f.end(rollout.ResultWithdrawn) // it has taken the edition for a seat, so there is nothing to compare
 	case works && (suspect || t.Second || f.outgrown(f.Fit.Quota)):
 		r = r.WithFailure(t.Change, f.name(s.Self.ID), t.Why)
 		return Decision{Store: &r, Step: rollout.StepBack}
@@ -40,8 +42,11 @@ func weigh(f Facts) Decision {
 		return Decision{Step: rollout.StepHalted, Hint: resumeHint, Why: fmt.Sprintf(
 			"it went back from %s and is not healthy without it either: %s; it tries again once it is healthy",
 			t.Change, sick)}
-	case !works || !hasTurn || f.obstacle(t.Change).Why != "":
+	case !works || !hasTurn:
 		return Decision{Step: rollout.StepBack, Why: t.Why + "; it is checked without " + t.Change.String()}
+	}
+	if why := f.obstacle(t.Change).Why; why != "" {
+		return Decision{Step: rollout.StepBack, Why: "it waits to try " + t.Change.String() + " again: " + why}
 	}
 	return f.begin(rollout.Trial{Change: t.Change, Host: t.Host, Second: true}, t.Claimed)
 }

@@ -48,6 +48,7 @@ func TestOnlyEvidenceFailsAnEdition(t *testing.T) {
 		{"a voter is down", all(cable, off("v2")), "going-back"},
 		{"the lock is unread", all(cable, lockUnread), "going-back"},
 		{"the owner has resumed", all(cable, heldBy("v2")), "store releasing withdrawn"},
+		{"it has taken the edition for a seat", all(cable, second, applied), "store releasing withdrawn"},
 		{"the second try has failed", all(cable, second), "fails"},
 		{"and the cable is still out", all(cable, second, noQuorum), "going-back"},
 		{"the data has outgrown the edition", all(cable, storing(20<<20), func(c *scene) { c.Fit.Quota = 16 << 20 }), "fails"},
@@ -84,6 +85,37 @@ func TestChecksOnAFullDatabase(t *testing.T) {
 		reason := Decide(given("v1", inGate(c), full)).Store.Trial.Reason()
 		if reason.Cause.Evidence() != rollout.Doubtful || !strings.Contains(reason.Why, "database is full") {
 			t.Errorf("%s fails with %+v", c, reason)
+		}
+	}
+}
+
+func TestBoardSaysWhatItsSecondTryWaitsFor(t *testing.T) {
+	if d := Decide(given("s1", missedGate(rollout.CauseCluster), off("v2"))); !strings.Contains(d.Why, "v2 is down") {
+		t.Errorf("it says %q", d.Why)
+	}
+}
+
+// A second try would stop the cluster of a single voter twice.
+func TestCrashesOfEtcdCountAgainstAnEdition(t *testing.T) {
+	for crashes, want := range []rollout.Cause{rollout.CauseCluster, rollout.CauseCrash} {
+		f := given("v1", members(1), holds(rollout.Checking, edition), noQuorum, after(gate.Timeout))
+		f.EtcdCrashes = crashes
+		if got := Decide(f).Store.Trial.Reason().Cause; got != want {
+			t.Errorf("after %d crashes the cause is %q, want %q", crashes, got, want)
+		}
+	}
+}
+
+// The step beside a record is shown for as long as the disk refuses that record.
+func TestBoardWithAFailedDiskLetsOthersGoOnceItsLockIsFreed(t *testing.T) {
+	for name, c := range map[string]edit{
+		"it has gone back": missedGate(rollout.CauseDisk),
+		"it has passed":    all(holds(rollout.Checking, edition), after(gate.HealthyFor)),
+	} {
+		for holder, holds := range map[string]bool{"s1": true, "v2": false} {
+			if d := Decide(given("s1", c, heldBy(holder))); d.Store == nil || d.Step.Holds() != holds {
+				t.Errorf("%s, and %s holds the lock: %q in step %q", name, holder, summary(d), d.Step)
+			}
 		}
 	}
 }

@@ -2,7 +2,9 @@ package decision
 
 import (
 	"fmt"
+	"slices"
 
+	"muster/bootstrap"
 	"muster/internal/rollout"
 )
 
@@ -14,6 +16,9 @@ type Fit struct {
 	Problem   string // why the result is no valid profile; else ""
 	Quota     int64  // its quota, if that is lower than the present one; else 0
 	Raises    bool   // its quota is higher than that of Record.Applied
+
+	Former  int64           // the quota of Record.Applied, if that is lower than the present one; else 0
+	Widened rollout.Overlay // Record.Applied with the present quota in place of Former
 
 	Finished        string // Change.ID of Journal.Finished
 	FinishedProblem string // as Problem
@@ -33,6 +38,22 @@ func (f Facts) outgrown(quota int64) bool {
 		size = f.Database.Size
 	}
 	return quota > 0 && quota <= size
+}
+
+// needsItsQuota reports whether a voter that is about to go back would stop all writes with its former quota. It keeps
+// the present one only while its member serves, which shows that the quota is not the fault.
+func (f Facts) needsItsQuota() bool {
+	t := f.Record.Trial
+	return t.Change.Kind == rollout.Settings && !t.Undone && f.serves() && !f.full() && f.outgrown(f.Fit.Former)
+}
+
+// mayNeedItsQuota is needsItsQuota for a voter that is cut off, and so cannot know the size. The data can have outgrown
+// the former quota unless another voter still has that.
+func (f Facts) mayNeedItsQuota() bool {
+	s := f.State
+	works := s.Etcd.Proc == bootstrap.ProcRunning && s.Space.Quota > f.Fit.Former && f.EtcdCrashes == 0
+	return f.Fit.Former > 0 && works && !f.serves() && !f.full() && len(s.Cluster.Members) > 1 &&
+		!slices.ContainsFunc(f.peers(), func(p peer) bool { return p.Role == "voter" && p.Settings != f.Settings })
 }
 
 // settleEdition takes or declines the desired edition where that needs no trial.

@@ -36,6 +36,50 @@ func TestBoardDeclinesAQuotaBelowTheData(t *testing.T) {
 	}
 }
 
+func TestVoterThatFailsKeepsAQuotaThatTheDataNeeds(t *testing.T) {
+	widened := rollout.Overlay{Edition: rollout.Edition{Text: "etcd.quota: 64MiB"}}
+	goesBack := all(holds(rollout.Back, edition), func(c *scene) { c.Fit.Former, c.Fit.Widened = 16<<20, widened })
+	for _, tt := range []struct {
+		name  string
+		edit  edit
+		keeps bool
+	}{
+		{"the data has outgrown the former one", storing(24 << 20), true},
+		{"the data fits", storing(15 << 20), false},
+		{"the quota may be what has broken its member", all(storing(24<<20), noQuorum), false},
+		{"writes are refused already", all(storing(24<<20), full), false},
+	} {
+		d := Decide(given("v1", goesBack, tt.edit))
+		if got := d.Store != nil && d.Store.Applied == widened; got != tt.keeps {
+			t.Errorf("%s: it keeps the quota: %v", tt.name, got)
+		}
+	}
+}
+
+func TestVoterThatIsCutOffKeepsAQuotaThatTheDataMayNeed(t *testing.T) {
+	widened := rollout.Overlay{Edition: rollout.Edition{Text: "etcd.quota: 64MiB"}}
+	cutOff := all(holds(rollout.Checking, edition), noQuorum, off("v2", "v3"), storing(1<<20), after(gate.Timeout),
+		func(c *scene) { c.Fit.Former, c.Fit.Widened, c.Settings = 16<<20, widened, "same" })
+	for _, tt := range []struct {
+		name  string
+		edit  edit
+		keeps bool
+	}{
+		{"all other voters have it", all(), true},
+		{"they have the former one", func(c *scene) { c.Settings = "new" }, false},
+		{"its etcd does not run", func(c *scene) { c.State.Etcd.Proc = bootstrap.ProcStopped }, false},
+		{"its etcd has not opened the database", func(c *scene) { c.State.Space.Quota = 0 }, false},
+		{"its etcd has crashed", func(c *scene) { c.EtcdCrashes = 1 }, false},
+		{"it is the only voter", members(1), false},
+		{"the quota was not raised", func(c *scene) { c.Fit.Former = 0 }, false},
+	} {
+		r := Decide(given("v1", cutOff, tt.edit)).Store
+		if got := r.Applied == widened; got != tt.keeps || r.Trial.Phase != rollout.Back {
+			t.Errorf("%s: it keeps the quota: %v, in phase %s", tt.name, got, r.Trial.Phase)
+		}
+	}
+}
+
 func TestBoardSaysWhyItDoesNotGoBack(t *testing.T) {
 	f := given("v1", hadPassed, storing(24<<20), func(c *scene) { c.Fit.Quota = 16 << 20 })
 	f.Record = *Decide(f).Store

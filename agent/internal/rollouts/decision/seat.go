@@ -82,12 +82,13 @@ func (f Facts) prepareForSeat() (d Decision, settled bool) {
 	if !f.unseated() || f.Fit.Finished != j.Finished().Change().ID || f.Fit.Edition != j.Desired().Change().ID {
 		return Decision{}, false
 	}
+	restarts := r.Trial.Phase == rollout.Back && r.Trial.Change.Kind == rollout.Settings && !r.Trial.Undone
 	switch e, problem, lacks := f.owed(); {
 	case lacks && problem == "" && f.State.Row == bootstrap.JoinSeated:
 		r = r.WithApplied(r.OverlayOf(e, f.Fit.Base))
 	case lacks && f.missed() && f.Fit.FinishedProblem == "" && f.vacancy():
 		r = r.WithApplied(r.OverlayOf(j.Finished(), f.Fit.Base))
-	case f.Fit.Stale && (r.Trial.Phase != rollout.Back || r.Trial.Change.Kind != rollout.Settings): // that phase restarts by itself
+	case f.Fit.Stale && !restarts:
 		return Decision{Do: RestartNow, Why: "it restarts with the fleet's settings, to take a seat"}, true
 	default:
 		return Decision{}, false

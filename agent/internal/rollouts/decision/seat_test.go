@@ -40,6 +40,8 @@ func TestSettingsBeforeASeat(t *testing.T) {
 		{"it failed here, and the leader calls", all(declined, offered), "waits", "takes 1"},
 		{"it does not fit the file", all(unfit, off("v1"), offered), "declines", ""},
 		{"it is stored and not in force", all(applied, stale), "declines", "restart-now"},
+		{"also while it waits for a second try", all(missedGate(rollout.CauseCluster), applied, stale, off("v1")),
+			"declines", "restart-now"},
 		{"a board with data", all(off("v1"), stale, func(c *scene) { c.State.Disk.State = bootstrap.DiskMember }), "ready", ""},
 	} {
 		f := given("s1", journal(done), func(c *scene) {
