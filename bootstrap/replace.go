@@ -162,7 +162,8 @@ func replace(s State, m *Member) (Action, bool) {
 	}
 	text, _ := missedVoter(s, m)
 	after := s
-	after.Cluster.Members = slices.DeleteFunc(slices.Clone(s.Cluster.Members), func(o Member) bool { return o.ID == m.ID })
+	after.Cluster.Members = slices.DeleteFunc(slices.Clone(s.Cluster.Members),
+		func(o Member) bool { return o.ID == m.ID })
 	if refuses(s, *m) && len(standbys(after)) == 0 && learner(s) == nil {
 		return remove(s, SeatReplace, m, text+"; it is removed because the cluster refuses writes with its little "+
 			"memory, and the seat stays empty")
