@@ -24,7 +24,7 @@ func (f Facts) weighs() bool {
 func weigh(f Facts) Decision {
 	r, s := f.Record, f.State
 	t, sick := r.Trial, f.sickness()
-	suspect := t.Reason().Cause.Evidence() >= rollout.Suspect
+	suspect := t.Reason().Cause.Evidence() >= rollout.Suspect && f.Boot == t.Boot
 	works := f.lasts(f.Timers.Healthy, notice)
 	hasTurn := f.Lock.heldBy(f.patron(), s.Now) || t.Claimed && f.full() && !f.lasts(f.Started, t.Gate.Timeout)
 	switch {

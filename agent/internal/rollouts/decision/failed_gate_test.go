@@ -37,6 +37,7 @@ func TestOnlyEvidenceFailsAnEdition(t *testing.T) {
 		{"going back has freed the port", port, "fails"},
 		{"going back has cured the application", check, "fails"},
 		{"going back has ended the crashes", missedGate(rollout.CauseCrash), "fails"},
+		{"a reboot may have been the cure", all(check, func(c *scene) { c.Boot = "second" }), "tries again"},
 		{"healthy only for a moment", all(port, after(time.Second)), "going-back"},
 		{"the port is still taken", all(port, warns("local-endpoint")), "going-back"},
 		{"the application stays down", all(check, checkFails, after(curedWithin)), "doubts"},

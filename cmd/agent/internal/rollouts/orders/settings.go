@@ -129,7 +129,7 @@ func (f Fleet) wayBack(ctx context.Context, agent *control.Client) string {
 		}
 	}
 	if len(kept) > 0 {
-		return settings.Some(kept) + ` did not go back, and "agent status" there says why`
+		return settings.Some(kept) + ` did not go back; "agent status" and "agent profile show" there say why`
 	}
 	return "all boards that are on are back at the settings before"
 }
