@@ -25,9 +25,11 @@ func digestOf(boot []byte, patterns ...string) string {
 	for _, pattern := range patterns {
 		paths, _ := filepath.Glob(pattern)
 		for _, path := range paths {
-			var s syscall.Stat_t
-			err := syscall.Stat(path, &s)
-			fmt.Fprintln(sum, path, s.Ino, s.Size, s.Mtim, s.Mode, s.Uid, s.Gid, err)
+			info, err := os.Stat(path)
+			if fmt.Fprintln(sum, path, err); err == nil {
+				s := info.Sys().(*syscall.Stat_t)
+				fmt.Fprintln(sum, s.Ino, s.Size, info.ModTime().UnixNano(), s.Mode, s.Uid, s.Gid)
+			}
 		}
 	}
 	return fmt.Sprintf("%.8x", sum.Sum(nil))
