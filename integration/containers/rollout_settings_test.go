@@ -65,8 +65,8 @@ func TestRolloutSettings(t *testing.T) {
 	mustBeSame(t, founded, awaitPlaces(t, "after", 3, all...))
 }
 
-// TestRolloutSettingsGoBack has a setting that cuts a board's clients off, and then one with which the board loses its
-// network and its power.
+// TestRolloutSettingsGoBack has a setting that cuts a board's clients off, and then a harmless one with which the
+// board loses its network and its power. It tries that one again.
 func TestRolloutSettingsGoBack(t *testing.T) {
 	f := rebootFleet(t, 4, 3, "")
 	all := f.Boards()
@@ -74,14 +74,6 @@ func TestRolloutSettingsGoBack(t *testing.T) {
 	const shortTimeout, longGate = "s/timeout: 60s/timeout: 20s/\n", "s/healthy_for: 1s/healthy_for: 25s/\n"
 	applyEdited(t, voters[0], len(all), shortTimeout+longGate, 0, "edition 1")
 	w := f.write(voters...)
-	wentBack := func(edition int, before string) {
-		t.Helper()
-		awaitRolloutText(t, all, fmt.Sprintf("settings edition %d failed on %s", edition, standby.Hostname()))
-		awaitSetting(t, all, before)
-		if tried := havingTried(t, all, edition); !slices.Equal(tried, []*Board{standby}) {
-			t.Errorf("%d boards tried edition %d, want the standby alone", len(tried), edition)
-		}
-	}
 
 	// Another program has the port.
 	standby.WriteFile("/run/systemd/system/taken.socket", []byte("[Socket]\nListenStream=127.0.0.1:4001\n"), 0o644)
@@ -89,7 +81,15 @@ func TestRolloutSettingsGoBack(t *testing.T) {
 	must(t, standby, "sh", "-c", "systemctl daemon-reload && systemctl start taken.socket")
 	applyEdited(t, voters[0], len(all), shortTimeout+longGate+"$a etcd: {local_endpoint: 127.0.0.1:4001}", 1,
 		"the local endpoint cannot listen")
-	wentBack(2, `local_endpoint: "127.0.0.1:2379"`)
+	awaitRolloutText(t, all, "settings edition 2 failed on "+standby.Hostname())
+	awaitSetting(t, all, `local_endpoint: "127.0.0.1:2379"`)
+	mustBeTriedAlone := func(edition int) {
+		t.Helper()
+		if tried := havingTried(t, all, edition); !slices.Equal(tried, []*Board{standby}) {
+			t.Errorf("%d boards tried edition %d, want the standby alone", len(tried), edition)
+		}
+	}
+	mustBeTriedAlone(2)
 	must(t, standby, "agent", "etcdctl", "put", "back", "yes")
 
 	applyEdited(t, voters[0], len(all), shortTimeout+longGate+moreOperations, 0, "the order was taken", "--no-wait")
@@ -102,7 +102,15 @@ func TestRolloutSettingsGoBack(t *testing.T) {
 			"agent rollout | grep 'goes back'")
 		return err
 	})
+	mustBeTriedAlone(3)
 	standby.wired.Plug()
-	wentBack(3, "max_txn_ops: 128")
+	awaitSetting(t, []*Board{standby}, "max_txn_ops: 500")
+	awaitRolloutText(t, voters, "is being checked")
+	ctx, cancel := context.WithTimeout(t.Context(), 5*limit) // four gates
+	defer cancel()
+	if out, errs, code := voters[0].Exec(ctx, "agent", "rollout", "--watch"); code != 0 {
+		t.Fatalf("agent rollout --watch: exit %d: %s%s", code, out, errs)
+	}
+	awaitSetting(t, all, "max_txn_ops: 500")
 	w.stopWithoutGap()
 }
