@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"muster/bootstrap/founding"
+	"muster/internal/problem"
 )
 
 // Verb names the effect of an action.
@@ -58,6 +59,8 @@ type Action struct {
 	Hint     string   // the remedy; "" if none is needed
 	WaitsFor []string // the boards or things waited for
 
+	Diagnosis string // the code of the cause that Hint is the remedy of; "": none
+
 	Boards  []string          // Propose: the boards to ask
 	Plan    *founding.Plan    // Start: the plan to found from. SetAside, TakePlan: replaces the known plan
 	Clear   bool              // Start: archive an unfinished data directory first
@@ -99,6 +102,12 @@ func (a Action) onDisk() bool {
 
 func hold(row Row, say, hint string) Action {
 	return Action{Do: Hold, Row: row, Why: say, Hint: hint}
+}
+
+// advise gives the action the remedy of a cause as its hint.
+func (a Action) advise(r problem.Remedy) Action {
+	a.Hint, a.Diagnosis = r.String(), r.Cause()
+	return a
 }
 
 func startedAs(s State, otherwise Row) Row {

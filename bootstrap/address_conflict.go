@@ -68,7 +68,7 @@ func sharesAddress(s State) bool {
 func addressWarnings(s State) []Warning {
 	var all []Warning
 	if s.Self.Address != "" && s.Self.Lacks != "" {
-		all = append(all, Warning{"address/gone", "this board's address is gone", fmt.Sprintf(
+		all = append(all, Warning{Name: "address/gone", What: "this board's address is gone", Text: fmt.Sprintf(
 			"the other boards know this one at %s, and it has no such address now: %s; %s", s.Self.Address,
 			s.Self.Lacks, s.Self.Remedy)})
 	}
@@ -80,10 +80,10 @@ func addressWarnings(s State) []Warning {
 	from := claimed(s)
 	for _, at := range slices.Sorted(maps.Keys(from)) {
 		if boards := claimants(s, at, from[at]); at == s.Self.Address && len(boards) > 0 {
-			all = append(all, Warning{"address/shared", what,
-				fmt.Sprintf("this board's address %s is also that of %s; %s", at, someOf(boards), remedy)})
+			all = append(all, Warning{Name: "address/shared", What: what,
+				Text: fmt.Sprintf("this board's address %s is also that of %s; %s", at, someOf(boards), remedy)})
 		} else if len(boards) > 1 {
-			all = append(all, Warning{"address/shared", what, fmt.Sprintf("%s have one address, %s; %s", someOf(boards),
+			all = append(all, Warning{Name: "address/shared", What: what, Text: fmt.Sprintf("%s have one address, %s; %s", someOf(boards),
 				at, remedy)})
 		}
 	}

@@ -109,25 +109,25 @@ func gossipPort(p Peer) int { return p.GossipPort }
 func blockedPorts(s State) []Warning {
 	var all []Warning
 	if port, boards := s.shut(LossLarge, peerPort); len(boards) > 0 {
-		all = append(all, Warning{"port/large", "large packets get lost between members", fmt.Sprintf(
+		all = append(all, Warning{Name: "port/large", What: "large packets get lost between members", Text: fmt.Sprintf(
 			"TCP port %d of %s accepts connections, but large packets between there and this board seem to get lost: "+
 				"a tunnel, a switch or a board may have a smaller MTU than the others, and etcd cannot work then; "+
 				"`ping -c 3 -M do -s 1472 ADDRESS` shows where it is; set the same MTU everywhere", port,
 			someOf(boards))})
 	}
 	if port, boards := s.shut(LossAll, peerPort); len(boards) > 0 {
-		all = append(all, Warning{"port/peer", "members do not reach each other", fmt.Sprintf(
+		all = append(all, Warning{Name: "port/peer", What: "members do not reach each other", Text: fmt.Sprintf(
 			"this board does not reach TCP port %d of %s, where etcd runs: members that do not reach each other have "+
 				"no quorum once the leader fails; let the port through every firewall between the boards", port,
 			someOf(boards))})
 	}
 	if port, boards := s.shut(LossAll, clientPort); len(boards) > 0 {
-		all = append(all, Warning{"port/client", "clients do not reach all members", fmt.Sprintf(
+		all = append(all, Warning{Name: "port/client", What: "clients do not reach all members", Text: fmt.Sprintf(
 			"this board does not reach TCP port %d of %s, where etcd runs: its clients cannot use those members; "+
 				"let the port through every firewall between the boards", port, someOf(boards))})
 	}
 	if port, boards := s.shut(LossUDP, gossipPort); len(boards) > 0 {
-		all = append(all, Warning{"port/gossip", "gossip between the boards is hindered", fmt.Sprintf(
+		all = append(all, Warning{Name: "port/gossip", What: "gossip between the boards is hindered", Text: fmt.Sprintf(
 			"UDP packets to port %d get lost between this board and %s, but TCP works: news of the fleet arrives "+
 				"late, also the news that a board is dead; let UDP through every firewall between the boards", port,
 			someOf(boards))})

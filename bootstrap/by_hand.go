@@ -26,13 +26,13 @@ func neverStarted(m Member) string {
 // leftByHand warns of a downgrade and of voters that never started.
 func leftByHand(s State) (all []Warning) {
 	if downgrading(s) {
-		all = append(all, Warning{"downgrade", "no board can join the cluster",
-			"etcd's downgrade is enabled, so no board can join the cluster or replace a voter; unless you are " +
+		all = append(all, Warning{Name: "downgrade", What: "no board can join the cluster",
+			Text: "etcd's downgrade is enabled, so no board can join the cluster or replace a voter; unless you are " +
 				"moving to an older stock etcd, run `agent etcdctl downgrade cancel`, which changes no key"})
 	}
 	for _, m := range s.Cluster.Members {
 		if s.Cluster.known(s.Now) && addedByHand(s, m) {
-			all = append(all, Warning{"member/unstarted", "a voter has never started", neverStarted(m) +
+			all = append(all, Warning{Name: "member/unstarted", What: "a voter has never started", Text: neverStarted(m) +
 				", so it counts as a failed voter; run `agent etcdctl member remove " + m.ID +
 				"`: boards take free seats by themselves"})
 		}

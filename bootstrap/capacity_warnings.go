@@ -32,7 +32,7 @@ func nearCapacity(s State) (all []Warning) {
 	}
 	near := func(sign LoadSigns, name, subject string, most int64, unit, remedy string) {
 		if shown&sign != 0 {
-			all = append(all, Warning{name, "the smallest voter is short of memory", fmt.Sprintf(
+			all = append(all, Warning{Name: name, What: "the smallest voter is short of memory", Text: fmt.Sprintf(
 				"%s passed %d %% of the %d %s %s; %s", subject, nearPercent, most, unit, holds, remedy)})
 		}
 	}
@@ -45,7 +45,7 @@ func nearCapacity(s State) (all []Warning) {
 		"have applications share leases among keys, revoke them or shorten them, before new ones are refused; or "+
 			enlarge)
 	if s.Want.Quota > c.Database() && (s.Want.QuotaChosen || shown&HalfData != 0) {
-		all = append(all, Warning{"memory/quota", "the quota exceeds what the smallest voter holds", fmt.Sprintf(
+		all = append(all, Warning{Name: "memory/quota", What: "the quota exceeds what the smallest voter holds", Text: fmt.Sprintf(
 			"etcd.quota is %d MiB, more than the %d MiB %s; while the database is smaller, set etcd.quota to %[2]dMiB "+
 				"and run `agent profile apply FILE`; or %[4]s", s.Want.Quota>>20, c.Database()>>20, holds, enlarge)})
 	}
@@ -115,7 +115,7 @@ func smallStandbys(s State) []Warning {
 		names = append(names, fmt.Sprintf("%s (%d MiB)", named[p.ID], p.MemoryMiB))
 	}
 	slices.Sort(names)
-	return []Warning{{"memory/standby", "no standby has enough memory for the data", fmt.Sprintf(
+	return []Warning{{Name: "memory/standby", What: "no standby has enough memory for the data", Text: fmt.Sprintf(
 		"no standby can take a seat, because the cluster would refuse writes with as little memory as on %s; add a "+
 			"board with as much memory as the voters have, or give a standby more", someOf(names))}}
 }
@@ -134,7 +134,7 @@ func manyClients(s State) []Warning {
 	if len(found) == 0 {
 		return nil
 	}
-	return []Warning{{"memory/clients", "a member nears its limit of clients", fmt.Sprintf(
+	return []Warning{{Name: "memory/clients", What: "a member nears its limit of clients", Text: fmt.Sprintf(
 		"%s have passed %d %% of what the memory there allows, and at 100 %% more are refused; end clients that leak "+
 			"them, share one client in each program, or move programs to other voters",
 		strings.Join(found, ", and "), nearPercent)}}

@@ -24,7 +24,7 @@ func corruptAlarm(s State) []Warning {
 	if active&AlarmCorrupt == 0 {
 		return nil
 	}
-	return []Warning{{"alarm/corrupt", "the cluster refuses all writes", "etcd raises the alarm CORRUPT" +
+	return []Warning{{Name: "alarm/corrupt", What: "the cluster refuses all writes", Text: "etcd raises the alarm CORRUPT" +
 		raisedFor(s, member) + ": members hold different data, and etcd refuses all writes; a member that differs " +
 		"from a majority is replaced automatically; if the alarm lasts, " + chooseHint}}
 }

@@ -33,20 +33,20 @@ func fixed(s State) Action {
 func stateDirectory(s State) []Warning {
 	var all []Warning
 	if s.Disk.Memory != "" && s.Want.AcceptsLoss {
-		all = append(all, Warning{"disk/memory", "a power cut takes all data of this board", fmt.Sprintf(
+		all = append(all, Warning{Name: "disk/memory", What: "a power cut takes all data of this board", Text: fmt.Sprintf(
 			"the state directory lies in memory (%s), as `accept_data_loss` in the profile allows: "+
 				"a power cut takes all data of this board, and boards that lose their data at the same time found a "+
 				"new, empty cluster",
 			s.Disk.Memory)})
 	}
 	if s.Disk.Fixed != "" && s.Row != NoDisk {
-		all = append(all, Warning{"disk/fixed", "this board's data cannot be archived",
-			s.Disk.Fixed + ": data cannot be archived from there when it has to be; " + fixedHint})
+		all = append(all, Warning{Name: "disk/fixed", What: "this board's data cannot be archived",
+			Text: s.Disk.Fixed + ": data cannot be archived from there when it has to be; " + fixedHint})
 	}
 	if s.Disk.Errors > 0 {
 		// Omit the error count. It may grow constantly, and each new text is logged and written to this same disk.
-		all = append(all, Warning{"disk/errors", "this board's disk has errors",
-			"the kernel found errors in the file system of this board's data: check it at boot (fsck), which ends " +
+		all = append(all, Warning{Name: "disk/errors", What: "this board's disk has errors",
+			Text: "the kernel found errors in the file system of this board's data: check it at boot (fsck), which ends " +
 				"this warning, and replace the card if they come back"})
 	}
 	return all

@@ -62,7 +62,7 @@ func peerDisks(s State) []Warning {
 	var all []Warning
 	for _, p := range s.Peers {
 		if fault := badDisk(s, p); fault != "" {
-			all = append(all, Warning{"disk/peer", fault, fault + "; `agent status` there says what helps"})
+			all = append(all, Warning{Name: "disk/peer", What: fault, Text: fault + "; `agent status` there says what helps"})
 		}
 	}
 	return all

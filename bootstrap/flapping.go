@@ -173,6 +173,6 @@ func flappingWarning(s State) []Warning {
 	if len(names) > 1 {
 		what, whose = someOf(names)+" keep dropping out", "their"
 	}
-	return []Warning{{"flapping", what, fmt.Sprintf("%s; check %s power supply and network cable, and read `agent events` "+
+	return []Warning{{Name: "flapping", What: what, Text: fmt.Sprintf("%s; check %s power supply and network cable, and read `agent events` "+
 		"there. This warning ends %d minutes after the last dropout", what, whose, flapMemory/time.Minute)}}
 }

@@ -81,6 +81,6 @@ func lossyLinks(s State) []Warning {
 	if len(names) == 0 {
 		return nil
 	}
-	return []Warning{{"link/loss", "the network loses packets", "packets get lost on the way to or from " +
+	return []Warning{{Name: "link/loss", What: "the network loses packets", Text: "packets get lost on the way to or from " +
 		someOf(names) + "; check the cable, the switch port or the radio signal"}}
 }

@@ -121,8 +121,8 @@ func quorumLost(s State) []Warning {
 	if len(without) == 0 || s.Etcd.Proc == ProcRunning || s.Cluster.known(s.Now) {
 		return nil
 	}
-	return []Warning{{"quorum", "the cluster has no quorum",
-		fmt.Sprintf("the cluster has no quorum and answers nobody: etcd runs on %s and finds no leader; "+
+	return []Warning{{Name: "quorum", What: "the cluster has no quorum",
+		Text: fmt.Sprintf("the cluster has no quorum and answers nobody: etcd runs on %s and finds no leader; "+
 			"`agent status` there says why, and what helps", someOf(without))}}
 }
 

@@ -157,13 +157,13 @@ func lostWrites(s State) []Warning {
 		where := fmt.Sprintf("%s, in its archive entry %s; on %s, `%s` lists them and `%s` %s; to leave the rest as "+
 			"it is, run `%s`", keys, w.Archive, w.Name, list, restore, effect, dismiss)
 		if w.Unsure {
-			all = append(all, Warning{"unsure-writes", "writes that were in flight were dropped", w.Name + " holds " +
+			all = append(all, Warning{Name: "unsure-writes", What: "writes that were in flight were dropped", Text: w.Name + " holds " +
 				"writes that were in flight when the cluster stopped, and that it has gone on without: " + where +
 				"; no client had an answer for them, unless a voter came back with an old card"})
 			continue
 		}
-		all = append(all, Warning{"lost-writes", "acknowledged writes are missing from the cluster",
-			w.Name + " holds committed writes that the running cluster lacks: " + where})
+		all = append(all, Warning{Name: "lost-writes", What: "acknowledged writes are missing from the cluster",
+			Text: w.Name + " holds committed writes that the running cluster lacks: " + where})
 	}
 	return all
 }

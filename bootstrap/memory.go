@@ -34,6 +34,6 @@ func outOfMemory(s State) []Warning {
 	}
 	slices.Sort(names)
 	what := "memory ran out on " + strings.Join(names, ", ")
-	return []Warning{{"memory", what, what + " within the last day, and the kernel killed etcd, which restarts " +
+	return []Warning{{Name: "memory", What: what, Text: what + " within the last day, and the kernel killed etcd, which restarts " +
 		"automatically: " + memoryRemedy}}
 }

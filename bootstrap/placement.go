@@ -327,7 +327,7 @@ func votesAnyway(s State) []Warning {
 	if s.Want.Vote != VoteNever || s.Etcd.Proc != ProcRunning || moves || !lasts(s.Here, s.Now, churnWindow) {
 		return nil
 	}
-	return []Warning{{"never-vote", "this board is a voter despite its profile", "the profile names this board under " +
+	return []Warning{{Name: "never-vote", What: "this board is a voter despite its profile", Text: "the profile names this board under " +
 		"`never_vote`, but its seat moves only with at least three voters, a standby that may vote and the same " +
 		"profile everywhere; provide those, or take this board off the list"}}
 }

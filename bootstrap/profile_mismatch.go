@@ -78,7 +78,7 @@ func profilesDiffer(s State) []Warning {
 	}
 	var all []Warning
 	for _, text := range differences(s) {
-		all = append(all, Warning{"profiles", "the profiles of the boards differ", text})
+		all = append(all, Warning{Name: "profiles", What: "the profiles of the boards differ", Text: text})
 	}
 	return all
 }

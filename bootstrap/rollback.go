@@ -111,7 +111,7 @@ func singleVoterRollback(s State) []Warning {
 	if !s.Disk.Log.known() || !o.Log.Beyond(s.Disk.Log) || !singleVoter(s) {
 		return nil
 	}
-	return []Warning{{"disk/older", "acknowledged writes are lost", behindMember(s, o, by) +
+	return []Warning{{Name: "disk/older", What: "acknowledged writes are lost", Text: behindMember(s, o, by) +
 		"; no other board holds its data, so what was written since is lost unless the newer disk is put back"}}
 }
 

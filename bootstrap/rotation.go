@@ -222,10 +222,10 @@ func secretWaits(s State) []Warning {
 	const what = "the secret is not changed yet"
 	switch {
 	case lasts(s.Lagging, s.Now, churnWindow):
-		return []Warning{{"secret", what, fmt.Sprintf("the change of the secret waits for %s; until then the former "+
+		return []Warning{{Name: "secret", What: what, Text: fmt.Sprintf("the change of the secret waits for %s; until then the former "+
 			"secret works as well", someOf(Laggards(s)))}}
 	case lasts(s.Speaking, s.Now, remindAfter) && !dropsOldSecret(s):
-		return []Warning{{"secret", what, "all boards use the new secret, and still accept the old one; once no " +
+		return []Warning{{Name: "secret", What: what, Text: "all boards use the new secret, and still accept the old one; once no " +
 			"application needs the old certificates, `agent rotate --finish` gives it up"}}
 	}
 	return nil

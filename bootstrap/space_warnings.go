@@ -39,7 +39,7 @@ func spaceAlarm(s State) []Warning {
 	case len(cramped) > 0:
 		remedy = "a defragmentation needs room: " + freeDisk(cramped)
 	}
-	return []Warning{{"alarm/space", "the cluster refuses all writes", "etcd raises the alarm NOSPACE" +
+	return []Warning{{Name: "alarm/space", What: "the cluster refuses all writes", Text: "etcd raises the alarm NOSPACE" +
 		raisedFor(s, member) + ": the cluster refuses all writes, because a member's database has reached its " +
 		"quota (etcd.quota); " + remedy}}
 }
@@ -57,7 +57,7 @@ func spaceLow(s State) []Warning {
 	case len(cramped) > 0:
 		remedy = "a defragmentation needs room: " + freeDisk(cramped)
 	}
-	return []Warning{{"space", "the database nears its quota", fmt.Sprintf("the database has passed %d %% of its "+
+	return []Warning{{Name: "space", What: "the database nears its quota", Text: fmt.Sprintf("the database has passed %d %% of its "+
 		"quota (etcd.quota), and the cluster will refuse all writes at 100 %%; %s", lowPercent, remedy)}}
 }
 

@@ -3,6 +3,8 @@ package bootstrap
 import (
 	"slices"
 	"strings"
+
+	"muster/internal/problem"
 )
 
 // Warning is a problem of this board, its fleet or its cluster that the owner should know of, whatever the board does
@@ -13,6 +15,26 @@ type Warning struct {
 	// Text gives the problem, its cause and the remedy. It is logged whenever it changes, so it must not contain
 	// elapsed times.
 	Text string `json:"Text"`
+
+	// These fields are as in [problem.Problem]. Text is Fault and Remedy together.
+	Grade  problem.Grade `json:"Grade,omitempty"`
+	Scope  problem.Scope `json:"Scope,omitempty"`
+	Board  string        `json:"Board,omitempty"`
+	Cause  string        `json:"Cause,omitempty"`
+	Fault  string        `json:"Fault,omitempty"`
+	Remedy string        `json:"Remedy,omitempty"`
+}
+
+// Warn turns problems into warnings, and skips those that are zero.
+func Warn(problems ...problem.Problem) []Warning {
+	var all []Warning
+	for _, p := range problems {
+		if p.ID != "" {
+			all = append(all, Warning{Name: p.ID, What: p.Brief, Text: p.Text(), Grade: p.Grade, Scope: p.Scope,
+				Board: p.Board, Cause: p.Remedy.Cause(), Fault: p.Fault, Remedy: p.Remedy.String()})
+		}
+	}
+	return all
 }
 
 // warnings collects all warnings, the most severe first. Fold calls it last, so that a check can use the timers to
@@ -78,13 +100,10 @@ func shutOut(s State) []Warning {
 	if !out {
 		return nil
 	}
-	const effect = "etcd's access control is on and shuts the agents out: " +
-		"no board can be added, replaced, moved or leave, and leadership is not handed over"
-	remedy := "they are the user root, which needs the role root: " +
-		"`agent etcdctl --user ADMIN user grant-role root root`, where ADMIN has that role"
+	p := problem.Access.Found("etcd's access control is on and shuts the agents out: " +
+		"no board can be added, replaced, moved or leave, and leadership is not handed over")
 	if strings.HasPrefix(s.Self.PeerURL, "http://") {
-		remedy = "without TLS (etcd.tls: false) they cannot prove who they are, and do not know whether there is " +
-			"a quorum; switch it off: `agent etcdctl --user root auth disable`"
+		p = p.Because(problem.AccessWithoutTLS.Remedy())
 	}
-	return []Warning{{"access", "the fleet cannot repair itself", effect + "; " + remedy}}
+	return Warn(p)
 }

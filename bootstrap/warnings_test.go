@@ -26,7 +26,7 @@ func after(s State, d time.Duration) State {
 
 // TestWhyIsNeverAllWellBesideAWarning holds what an owner reads first against what is wrong.
 func TestWhyIsNeverAllWellBesideAWarning(t *testing.T) {
-	slow := Warning{"disk/slow", "this board's disk is slow", "the disk of this board is slow: it takes 150 ms"}
+	slow := Warning{Name: "disk/slow", What: "this board's disk is slow", Text: "the disk of this board is slow: it takes 150 ms"}
 	for _, tt := range []struct {
 		name  string
 		state func() State

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // reportsPath gives how all boards are, each in its own words.
@@ -100,7 +101,26 @@ type Validity struct {
 // Warning is something that an owner should know.
 type Warning struct {
 	ID   string `json:"id"`
-	Text string `json:"text"`
+	Text string `json:"text"` // Fault and Remedy in one sentence
+
+	// The other fields are empty if the board runs 0.2.0 or older.
+
+	Grade  problem.Grade `json:"grade,omitempty"`  // "broken" or "weak"
+	Scope  problem.Scope `json:"scope,omitempty"`  // "board", or "cluster" if each board may report the same problem
+	Board  string        `json:"board,omitempty"`  // the ID of the board at fault, if that is one other board
+	Cause  string        `json:"cause,omitempty"`  // tells warnings of one ID apart
+	Fault  string        `json:"fault,omitempty"`  // what is wrong
+	Remedy string        `json:"remedy,omitempty"` // what helps
+}
+
+// WarningsOf converts a board's warnings for the socket.
+func WarningsOf(warnings []bootstrap.Warning) []Warning {
+	var all []Warning
+	for _, w := range warnings {
+		all = append(all, Warning{ID: w.Name, Text: w.Text, Grade: w.Grade, Scope: w.Scope, Board: w.Board,
+			Cause: w.Cause, Fault: w.Fault, Remedy: w.Remedy})
+	}
+	return all
 }
 
 // Blocked is a port of another board that cannot be reached.

@@ -130,6 +130,7 @@ var arrows = map[string]arrow{
 	"internal/packetloss":       {pure: true},
 	"internal/format":           {pure: true},
 	"internal/plain":            {pure: true},
+	"internal/problem":          {pure: true},
 	"internal/quote":            {pure: true},
 	"internal/regular":          {std: true},
 	"internal/linux":            {},
@@ -225,7 +226,8 @@ func checkImport(t *testing.T, path, dir, imported string, rule arrow) {
 	first, _, _ := strings.Cut(imported, "/")
 	if own, ok := strings.CutPrefix(imported, "muster/"); ok {
 		forAll := own == "internal/quote" || own == "internal/duration" || own == "internal/spelling" ||
-			own == "internal/plain" || (own == "internal/regular" || own == "internal/linux") && !rule.pure
+			own == "internal/plain" || own == "internal/problem" ||
+			(own == "internal/regular" || own == "internal/linux") && !rule.pure
 		if folderRank(own) < folderRank(dir) || !forAll && !slices.Contains(rule.module, own) {
 			t.Errorf("%s: %s must not import %s", path, dir, own)
 		}

@@ -24,7 +24,7 @@ const programs = `agent|sudo|apt|apt-get|chmod|chown|df|dmesg|dpkg|etcdctl|hostn
 var (
 	product      = regexp.MustCompile(`^(agent|bootstrap|cmd|discovery|internal|profiles|systemd)/`)
 	notProduct   = regexp.MustCompile(`_test\.go$|^(bootstrap/judge|agent/internal/sim)/`)
-	formatVerb   = regexp.MustCompile(`%(\[\d\])?[.\d]*[sdfqv]`)
+	formatVerb   = regexp.MustCompile(`%(\[\d\])?[.\d]*[sdfqv]|\{[A-Z_]+\}`) // or a remedy's placeholder
 	quotedSpan   = regexp.MustCompile("`([^`]+)`|\"([^\"\n]+)\"")
 	quotedForm   = regexp.MustCompile(`^(` + programs + `)$|^[a-z][a-z0-9-]* `)
 	unquotedForm = regexp.MustCompile(`(?:^|:  |: )((?:` + programs + `) .*)$`)

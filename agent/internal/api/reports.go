@@ -38,9 +38,7 @@ func (s *Server) Report() control.Report {
 		NoMemoryCgroup: systemd.NoMemoryCgroup(), ClockUnset: systemd.ClockUnset()}
 	r.Room, r.ReadOnly = fileSystem(v.Dir)
 	r.Shortage, _ = statedir.Full(v.Dir)
-	for _, w := range v.State.Warnings {
-		r.Warnings = append(r.Warnings, control.Warning{ID: w.Name, Text: w.Text})
-	}
+	r.Warnings = control.WarningsOf(v.State.Warnings)
 	for _, x := range v.State.Strangers[:min(len(v.State.Strangers), maxStrangers)] {
 		if x.Cluster == v.State.Want.Cluster {
 			r.Strangers = append(r.Strangers, strings.TrimSuffix(describeStranger(x, x.Cluster), "."))

@@ -1,0 +1,12 @@
+package problem
+
+// Problems of secrets, certificates and access control.
+var (
+	Access = warning(Kind{ID: "access", Grade: Broken, Scope: OfCluster,
+		Brief:   "the fleet cannot repair itself",
+		Meaning: "etcd's access control shuts the agents out, so the fleet cannot repair itself",
+		Remedy: "they are the user root, which needs the role root: " +
+			"`agent etcdctl --user ADMIN user grant-role root root`, where ADMIN has that role"})
+	AccessWithoutTLS = cause("access/no-tls", "without TLS (etcd.tls: false) they cannot prove who they are, and do "+
+		"not know whether there is a quorum; switch it off: `agent etcdctl --user root auth disable`")
+)

@@ -1,0 +1,89 @@
+package problem
+
+import "slices"
+
+// Grade is how grave a problem is.
+type Grade string
+
+// The grades, the gravest first.
+const (
+	Broken  Grade = "broken"  // a person is needed
+	Weak    Grade = "weak"    // it works, and could work better
+	Unknown Grade = "unknown" // nobody could tell
+	Fine    Grade = "ok"
+)
+
+// Scope says whose problem it is.
+type Scope string
+
+// The scopes.
+const (
+	OfBoard   Scope = "board"
+	OfCluster Scope = "cluster" // each board may report the same problem in its own words
+)
+
+// Class says where a kind is reported. An ID is unique within its class.
+type Class string
+
+// The classes.
+const (
+	Warning Class = "warning" // by a board, whatever the board does next
+	State   Class = "state"   // by a board, as the row of the decision table that it is in
+	Check   Class = "check"   // by doctor, from the reports of several boards
+	Refusal Class = "refusal" // in reply to an order
+)
+
+// Kind is a problem under the ID that programs know. The ID is a promise.
+type Kind struct {
+	Class   Class
+	ID      string
+	Grade   Grade
+	Scope   Scope  // OfBoard unless it is set
+	Brief   string // a short clause that can follow "but": "the cluster refuses all writes"
+	Meaning string // for the manual's table, in Markdown
+	Remedy  string // the template of the usual remedy
+}
+
+// Cause is one reason for a problem. Several kinds may have the same cause.
+type Cause struct {
+	Code   string
+	Grade  Grade  // replaces the kind's grade, if it is set
+	Advice string // the template of the remedy; "" if waiting is enough
+}
+
+// The entries enter these lists while the package is initialized. Nothing changes them afterwards.
+var (
+	kinds  []*Kind
+	causes []*Cause
+)
+
+func define(class Class, k Kind) *Kind {
+	if k.Class = class; k.Scope == "" {
+		k.Scope = OfBoard
+	}
+	kinds = append(kinds, &k)
+	return &k
+}
+
+func warning(k Kind) *Kind { return define(Warning, k) }
+
+func cause(code, advice string) *Cause {
+	c := &Cause{Code: code, Advice: advice}
+	causes = append(causes, c)
+	return c
+}
+
+// Kinds returns the catalogue's kinds of one class.
+func Kinds(class Class) []*Kind {
+	return slices.DeleteFunc(slices.Clone(kinds), func(k *Kind) bool { return k.Class != class })
+}
+
+// Lookup returns the kind with that ID, or nil if this version has none.
+func Lookup(class Class, id string) *Kind {
+	for _, k := range kinds {
+		if k.Class == class && k.ID == id {
+			return k
+		}
+	}
+	return nil
+}

@@ -1,0 +1,47 @@
+package problem
+
+import "cmp"
+
+// Problem is one occurrence of a kind. The zero value is no problem.
+type Problem struct {
+	ID     string
+	Grade  Grade
+	Scope  Scope
+	Brief  string
+	Board  string // the ID of the board at fault; "" if that is the reporting board, several boards, or unknown
+	Fault  string // what is wrong, with the facts, and without the remedy
+	Remedy Remedy
+}
+
+// Found returns an occurrence with the usual remedy, whose placeholders take the values. An empty fault is no problem.
+func (k *Kind) Found(fault string, values ...string) Problem {
+	if fault == "" {
+		return Problem{}
+	}
+	return Problem{ID: k.ID, Grade: k.Grade, Scope: k.Scope, Brief: k.Brief, Fault: fault,
+		Remedy: Remedy{steps: fill(k.Remedy, values)}}
+}
+
+// Because replaces the usual remedy with that of a cause.
+func (p Problem) Because(r Remedy) Problem {
+	if p.ID != "" {
+		p.Remedy, p.Grade = r, cmp.Or(r.grade, p.Grade)
+	}
+	return p
+}
+
+// On names the board at fault by its ID.
+func (p Problem) On(board string) Problem {
+	if p.ID != "" {
+		p.Board = board
+	}
+	return p
+}
+
+// Text returns the fault and the remedy as one sentence. Released versions split it at the first semicolon.
+func (p Problem) Text() string {
+	if p.Remedy.steps == "" {
+		return p.Fault
+	}
+	return p.Fault + "; " + p.Remedy.String()
+}

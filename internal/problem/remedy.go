@@ -1,0 +1,59 @@
+package problem
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Remedy is what helps against a problem. Only the catalogue makes one. The zero value is no remedy.
+type Remedy struct {
+	cause string
+	grade Grade
+	steps string // parted by stepEnd; a string keeps Remedy comparable
+}
+
+// stepEnd cannot occur in a path or a name, as a line break can.
+const stepEnd = "\x00"
+
+// Remedy returns the cause's remedy, whose placeholders take the values.
+func (c *Cause) Remedy(values ...string) Remedy {
+	return Remedy{cause: c.Code, grade: c.Grade, steps: fill(c.Advice, values)}
+}
+
+// Cause returns the code of the cause; "" for a kind's usual remedy.
+func (r Remedy) Cause() string { return r.cause }
+
+// Then appends the steps of a further remedy. The first cause stays.
+func (r Remedy) Then(next Remedy) Remedy {
+	return Remedy{cause: cmp.Or(r.cause, next.cause), grade: cmp.Or(r.grade, next.grade),
+		steps: strings.Join(append(r.Steps(), next.Steps()...), stepEnd)}
+}
+
+// Steps returns one line for each step.
+func (r Remedy) Steps() []string {
+	if r.steps == "" {
+		return nil
+	}
+	return strings.Split(r.steps, stepEnd)
+}
+
+// String returns the steps as one sentence.
+func (r Remedy) String() string { return strings.Join(r.Steps(), "; ") }
+
+var placeholder = regexp.MustCompile(`\{[A-Z_]+\}`)
+
+// fill replaces the placeholders in one pass, so that a value stays text. One without a value shows its name.
+func fill(template string, values []string) string {
+	var names []string
+	return placeholder.ReplaceAllStringFunc(strings.ReplaceAll(template, "\n", stepEnd), func(name string) string {
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+		if i := slices.Index(names, name); i < len(values) {
+			return values[i]
+		}
+		return strings.Trim(name, "{}")
+	})
+}
