@@ -23,6 +23,7 @@ type Warning struct {
 	Cause  string        `json:"Cause,omitempty"`
 	Fault  string        `json:"Fault,omitempty"`
 	Remedy string        `json:"Remedy,omitempty"`
+	Keys   string        `json:"Keys,omitempty"`
 }
 
 // Warn turns problems into warnings, and skips those that are zero.
@@ -31,7 +32,7 @@ func Warn(problems ...problem.Problem) []Warning {
 	for _, p := range problems {
 		if p.ID != "" {
 			all = append(all, Warning{Name: p.ID, What: p.Brief, Text: p.Text(), Grade: p.Grade, Scope: p.Scope,
-				Board: p.Board, Cause: p.Remedy.Cause(), Fault: p.Fault, Remedy: p.Remedy.String()})
+				Board: p.Board, Cause: p.Remedy.Cause(), Fault: p.Fault, Remedy: p.Remedy.String(), Keys: p.Keys})
 		}
 	}
 	return all

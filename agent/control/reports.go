@@ -56,6 +56,8 @@ type Report struct {
 	Blocked  []Blocked `json:"blocked"` // what it does not reach of other boards
 	// NotVoting are voters whose board is on and which its etcd does not hear, a sentence each, if that leads.
 	NotVoting []string `json:"not_voting"`
+	// NotVotingBoards are the IDs of their boards, in the same order; "" where that is not known.
+	NotVotingBoards []string `json:"not_voting_boards,omitempty"`
 	// Strangers are boards that use the name of the cluster with another secret, a sentence each.
 	Strangers []string `json:"strangers"`
 	Disk      *Disk    `json:"disk"`
@@ -103,7 +105,7 @@ type Warning struct {
 	ID   string `json:"id"`
 	Text string `json:"text"` // Fault and Remedy in one sentence
 
-	// The other fields are empty if the board runs 0.2.0 or older.
+	// The other fields are empty if the board runs 0.2.0 or older; see [Reports.Completed].
 
 	Grade  problem.Grade `json:"grade,omitempty"`  // "broken" or "weak"
 	Scope  problem.Scope `json:"scope,omitempty"`  // "board", or "cluster" if each board may report the same problem
@@ -111,6 +113,7 @@ type Warning struct {
 	Cause  string        `json:"cause,omitempty"`  // tells warnings of one ID apart
 	Fault  string        `json:"fault,omitempty"`  // what is wrong
 	Remedy string        `json:"remedy,omitempty"` // what helps
+	Keys   string        `json:"keys,omitempty"`   // the profile's keys that it is about, parted by spaces
 }
 
 // WarningsOf converts a board's warnings for the socket.
@@ -118,7 +121,7 @@ func WarningsOf(warnings []bootstrap.Warning) []Warning {
 	var all []Warning
 	for _, w := range warnings {
 		all = append(all, Warning{ID: w.Name, Text: w.Text, Grade: w.Grade, Scope: w.Scope, Board: w.Board,
-			Cause: w.Cause, Fault: w.Fault, Remedy: w.Remedy})
+			Cause: w.Cause, Fault: w.Fault, Remedy: w.Remedy, Keys: w.Keys})
 	}
 	return all
 }

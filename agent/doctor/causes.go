@@ -1,9 +1,6 @@
 package doctor
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // cause is a finding with the symptoms that it accounts for.
 type cause struct {
@@ -111,8 +108,8 @@ func unwritable(f fleet) (all causes) {
 // mute are voters that the leader does not hear, for no reason that is known.
 func mute(f fleet, known causes) (all causes) {
 	for _, leader := range f.where(func(b *board) bool { return b.report != nil && !known.takeOut(b) }) {
-		for _, text := range leader.report.NotVoting {
-			voter := f.where(func(b *board) bool { return strings.HasPrefix(text, "voter "+b.Name+" ") })
+		for i, text := range leader.report.NotVoting {
+			voter := f.where(func(b *board) bool { return b.Board == leader.report.NotVotingBoards[i] })
 			c := cause{out: voter, Finding: finding("seat/replace", Broken, namesOf(voter), text)}
 			if len(voter) == 1 {
 				if known.takeOut(voter[0]) {

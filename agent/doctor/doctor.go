@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 )
 
 // Grade is how grave a finding is.
@@ -28,6 +29,14 @@ type Finding struct {
 	Help  []string `json:"help,omitempty"` // what to do, a line each; a command reads "on BOARD:  COMMAND"
 	// Boards have the cause, by name. It is empty if the finding is about the whole fleet.
 	Boards []string `json:"boards,omitempty"`
+	Cause  string   `json:"cause,omitempty"` // tells findings of one check apart
+}
+
+// FindingAt turns a problem from the catalogue into a finding at the named boards. Each step of the remedy is a line of
+// help.
+func FindingAt(boards []string, p problem.Problem) Finding {
+	return Finding{Check: p.ID, Grade: Grade(p.Grade), Text: p.Fault, Help: p.Remedy.Steps(), Boards: boards,
+		Cause: p.Remedy.Cause()}
 }
 
 func finding(check string, grade Grade, boards []string, text string, help ...string) Finding {

@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"slices"
-	"strings"
 
 	"muster/agent/control"
 	"muster/internal/rollout"
@@ -48,17 +47,21 @@ func holder(r control.Reports) string {
 	return *r.Rollout.Holder
 }
 
-// withoutRestart returns the reports without the missed votes of the board that restarts for a rollout. If that board
-// stays away, the rollout halts, and they count again.
+// withoutRestart returns the completed reports without the missed votes of the board that restarts for a rollout. If
+// that board stays away, the rollout halts, and they count again.
 func withoutRestart(r control.Reports) control.Reports {
-	if !running(r) {
+	if r = r.Completed(); !running(r) {
 		return r
 	}
-	r.Boards = slices.Clone(r.Boards)
+	restarting := fleetOf(r).where(func(b *board) bool { return b.Name == holder(r) })
 	for i, b := range r.Boards {
-		r.Boards[i].NotVoting = slices.DeleteFunc(slices.Clone(b.NotVoting), func(text string) bool {
-			return strings.HasPrefix(text, "voter "+holder(r)+" ")
-		})
+		kept := &r.Boards[i]
+		kept.NotVoting, kept.NotVotingBoards = nil, nil
+		for j, id := range b.NotVotingBoards {
+			if !slices.ContainsFunc(restarting, func(b *board) bool { return b.Board == id }) {
+				kept.NotVoting, kept.NotVotingBoards = append(kept.NotVoting, b.NotVoting[j]), append(kept.NotVotingBoards, id)
+			}
+		}
 	}
 	return r
 }

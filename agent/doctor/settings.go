@@ -3,7 +3,6 @@ package doctor
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -29,7 +28,7 @@ func differences(r control.Reports) []Finding {
 	}
 	for _, b := range r.Boards {
 		for _, w := range b.Warnings {
-			keys, own := keysOf(w), findingOf(w)
+			keys, own := differingKeys(w), findingOf(w)
 			listed := false
 			for _, key := range keys {
 				f, found := byKey[key]
@@ -102,16 +101,10 @@ func difference(key string, byValue map[string][]string) Finding {
 	return finding("settings", Weak, odd, fmt.Sprintf("%s`%s` is %s", differ, key, strings.Join(parts, ", ")), help)
 }
 
-var quotedKey = regexp.MustCompile("`([a-z_.]+)[:`]")
-
-// keysOf returns the keys that a warning of differing settings names; none for other warnings.
-func keysOf(w control.Warning) (keys []string) {
+// differingKeys returns the keys that a warning of differing settings is about; none for other warnings.
+func differingKeys(w control.Warning) []string {
 	if w.ID != "settings" && w.ID != "profiles" {
 		return nil
 	}
-	text, _, _ := strings.Cut(w.Text, "; ")
-	for _, m := range quotedKey.FindAllStringSubmatch(text, -1) {
-		keys = append(keys, m[1])
-	}
-	return keys
+	return strings.Fields(w.Keys)
 }

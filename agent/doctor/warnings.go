@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 )
 
 // said is a warning of one board.
@@ -25,10 +26,10 @@ func warned(f fleet, found []Finding) (all []Finding) {
 		}
 	}
 	for _, group := range groups(warnings, func(s said) control.Warning {
-		if ofTheCluster(s.ID) {
-			s.Text = "" // each board words it from its own view
+		if s.Scope == problem.OfCluster {
+			return control.Warning{ID: s.ID} // each board words it from its own view
 		}
-		return s.Warning
+		return control.Warning{ID: s.ID, Text: s.Text}
 	}) {
 		var names []string
 		for _, same := range groups(group, func(s said) *board { return s.by }) {
@@ -37,7 +38,7 @@ func warned(f fleet, found []Finding) (all []Finding) {
 		entry, who := findingOf(group[0].Warning), join(names)
 		if len(names) == len(reporting) && len(names) > 1 {
 			who = "all boards"
-		} else if !ofTheCluster(entry.Check) {
+		} else if group[0].Scope != problem.OfCluster {
 			entry.Boards = names
 		}
 		if entry.Check != "flapping" { // it names its board, and the others are only witnesses
@@ -46,11 +47,6 @@ func warned(f fleet, found []Finding) (all []Finding) {
 		all = append(all, entry)
 	}
 	return all
-}
-
-func ofTheCluster(id string) bool {
-	return strings.HasPrefix(id, "memory/") || slices.Contains([]string{"alarm/space", "alarm/corrupt", "space", "access",
-		"secret", "flapping", "downgrade", "member/unstarted"}, id)
 }
 
 // repeats reports whether another check has the cause of a warning.
@@ -65,7 +61,7 @@ func repeats(f fleet, w said, found []Finding) bool {
 		return true
 	case "disk/peer":
 		return slices.ContainsFunc(f.boards, func(b *board) bool {
-			return b.report != nil && strings.HasPrefix(w.Text, "the disk of "+b.Name+" ")
+			return b.report != nil && b.Board == w.Board
 		})
 	case "memory", "link/loss":
 		return has(w.ID, "")
@@ -76,15 +72,15 @@ func repeats(f fleet, w said, found []Finding) bool {
 	case "address/gone", "address/shared":
 		return has(w.ID, "") || has("cut-off", w.by.Name)
 	}
-	return strings.HasPrefix(w.ID, "port/") || aboutRollout(w.Warning) || len(keysOf(w.Warning)) > 0
+	return strings.HasPrefix(w.ID, "port/") || aboutRollout(w.Warning) || len(differingKeys(w.Warning)) > 0
 }
 
-// findingOf grades a warning. Its remedy follows the first semicolon.
+// findingOf takes all from the warning's fields, so that a kind of a later version is graded too. A grade that this
+// version does not know counts as broken.
 func findingOf(w control.Warning) Finding {
-	text, help, _ := strings.Cut(w.Text, "; ")
-	f := finding(w.ID, Broken, nil, text, lines(help)...)
-	if weakWarning(w.ID) {
-		f.Grade = Weak
+	if rank(Grade(w.Grade)) < 0 {
+		w.Grade = problem.Broken
 	}
-	return f
+	return FindingAt(nil, problem.Problem{ID: w.ID, Grade: w.Grade, Fault: w.Fault,
+		Remedy: problem.Relayed(w.Cause, w.Remedy)})
 }

@@ -67,9 +67,18 @@ func define(class Class, k Kind) *Kind {
 
 func warning(k Kind) *Kind { return define(Warning, k) }
 
+// check defines a finding of doctor. One that has the ID of a warning or a state needs no Meaning.
+func check(k Kind) *Kind { return define(Check, k) }
+
 func cause(code, advice string) *Cause {
 	c := &Cause{Code: code, Advice: advice}
 	causes = append(causes, c)
+	return c
+}
+
+// graded makes the cause replace the grade of the kind.
+func (c *Cause) graded(g Grade) *Cause {
+	c.Grade = g
 	return c
 }
 

@@ -1,6 +1,9 @@
 package problem
 
-import "cmp"
+import (
+	"cmp"
+	"strings"
+)
 
 // Problem is one occurrence of a kind. The zero value is no problem.
 type Problem struct {
@@ -10,6 +13,7 @@ type Problem struct {
 	Brief  string
 	Board  string // the ID of the board at fault; "" if that is the reporting board, several boards, or unknown
 	Fault  string // what is wrong, with the facts, and without the remedy
+	Keys   string // the profile's keys that it is about, parted by spaces
 	Remedy Remedy
 }
 
@@ -20,6 +24,11 @@ func (k *Kind) Found(fault string, values ...string) Problem {
 	}
 	return Problem{ID: k.ID, Grade: k.Grade, Scope: k.Scope, Brief: k.Brief, Fault: fault,
 		Remedy: Remedy{steps: fill(k.Remedy, values)}}
+}
+
+// Fine returns the result of a check that has found nothing wrong.
+func (k *Kind) Fine(text string) Problem {
+	return Problem{ID: k.ID, Grade: Fine, Scope: k.Scope, Fault: text}
 }
 
 // Because replaces the usual remedy with that of a cause.
@@ -34,6 +43,14 @@ func (p Problem) Because(r Remedy) Problem {
 func (p Problem) On(board string) Problem {
 	if p.ID != "" {
 		p.Board = board
+	}
+	return p
+}
+
+// About names the profile's keys that the problem is about.
+func (p Problem) About(keys ...string) Problem {
+	if p.ID != "" {
+		p.Keys = strings.Join(keys, " ")
 	}
 	return p
 }

@@ -22,6 +22,9 @@ func (c *Cause) Remedy(values ...string) Remedy {
 	return Remedy{cause: c.Code, grade: c.Grade, steps: fill(c.Advice, values)}
 }
 
+// Relayed returns a remedy that another board or process has taken from its own catalogue, and sent as text.
+func Relayed(cause, text string) Remedy { return Remedy{cause: cause, steps: text} }
+
 // Cause returns the code of the cause; "" for a kind's usual remedy.
 func (r Remedy) Cause() string { return r.cause }
 

@@ -61,6 +61,7 @@ func (s *Server) Report() control.Report {
 		r.Refused = new(certificates.Refused())
 	}
 	r.LastEntry, r.NotVoting, r.Certificate = v.lastEntry(), bootstrap.NotVoting(v.State), v.certificate()
+	r.NotVotingBoards = bootstrap.NotVotingBoards(v.State)
 	// Omit events about the fleet: the other boards report on themselves.
 	events := slices.DeleteFunc(s.EventLog.After(0), func(e control.Event) bool { return e.Subject() != "" })
 	r.Events = events[max(len(events)-eventsReported, 0):]

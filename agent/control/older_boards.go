@@ -1,0 +1,94 @@
+package control
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"muster/internal/problem"
+)
+
+// Boards that run 0.2.0 or older send sentences without fields, and drop the fields of the reports that they pass on.
+// Only this file reads those sentences. Their wording is fixed, because those versions are released.
+
+// Completed returns the reports with the fields that older boards leave out. It changes no field that is set.
+func (r Reports) Completed() Reports {
+	known := r.known()
+	r.Boards = slices.Clone(r.Boards)
+	for i := range r.Boards {
+		b := &r.Boards[i]
+		b.Warnings = slices.Clone(b.Warnings)
+		for j, w := range b.Warnings {
+			b.Warnings[j] = w.completed(known)
+		}
+		if len(b.NotVotingBoards) != len(b.NotVoting) {
+			b.NotVotingBoards = nil
+			for _, text := range b.NotVoting {
+				b.NotVotingBoards = append(b.NotVotingBoards, known.after("voter ", text))
+			}
+		}
+	}
+	return r
+}
+
+// completed returns the warning with the fields that its sentence implies. A kind that this version does not know
+// counts as broken.
+func (w Warning) completed(known boardIDs) Warning {
+	if w.Grade != "" {
+		return w
+	}
+	w.Grade, w.Scope = problem.Broken, problem.OfBoard
+	if kind := problem.Lookup(problem.Warning, w.ID); kind != nil {
+		w.Grade, w.Scope = kind.Grade, kind.Scope
+	} else {
+		w.Grade, w.Scope = notYetListed(w.ID)
+	}
+	w.Fault, w.Remedy, _ = strings.Cut(w.Text, "; ")
+	switch w.ID {
+	case "disk/peer":
+		w.Board = known.after("the disk of ", w.Text)
+	case "settings", "profiles":
+		w.Keys = quotedKeys(w.Fault)
+	}
+	return w
+}
+
+var quotedKey = regexp.MustCompile("`([a-z_.]+)[:`]")
+
+func quotedKeys(fault string) string {
+	var keys []string
+	for _, m := range quotedKey.FindAllStringSubmatch(fault, -1) {
+		keys = append(keys, m[1])
+	}
+	return strings.Join(slices.Compact(keys), " ")
+}
+
+// boardIDs holds the IDs of boards by their names.
+type boardIDs map[string]string
+
+// known returns the boards that the reports mention. Where an older agent gives no ID, the name stands in for it.
+func (r Reports) known() boardIDs {
+	ids := boardIDs{}
+	for _, name := range slices.Concat(r.Gone, r.Silent) {
+		ids[name] = name
+	}
+	for _, b := range r.Boards {
+		ids[b.Name] = b.Board
+	}
+	for _, b := range r.Listed {
+		ids[b.Name] = b.Board
+	}
+	return ids
+}
+
+// after returns the ID of the board that a sentence names after its first words, or "". The longest name wins, because
+// "pi (a1b2)" begins with "pi".
+func (ids boardIDs) after(words, text string) string {
+	best := ""
+	for name := range ids {
+		if len(name) > len(best) && strings.HasPrefix(text, words+name+" ") {
+			best = name
+		}
+	}
+	return ids[best]
+}
