@@ -54,7 +54,6 @@ func (a *Agent) localWarnings() []bootstrap.Warning {
 			strconv.IntSize))
 	}
 	if a.fleet != nil {
-		add("snapshot", "the last snapshot failed, or a voter has other data", a.fleet.backups.Warning())
 		all = append(all, a.fleet.backups.FleetWarnings()...)
 		all = append(all, a.fleet.restoreFile.Warnings(a.board.state, a.board.cluster())...)
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"muster/internal/problem"
 )
 
 // Ledger is every board's record of the fleet's past: where a cluster's history branched, and which archive entries
@@ -150,20 +152,18 @@ func lostWrites(s State) []Warning {
 			keys = count(w.Keys, "key")
 		}
 		list, restore, dismiss := w.SalvageCommands()
-		effect := "writes the missing keys back"
+		cause := problem.KeysMissing
 		if w.Present && w.Since > 0 {
-			effect = "puts them in place of the cluster's values, which may be newer (--prefix selects keys)"
+			cause = problem.KeysOverwritten
 		}
-		where := fmt.Sprintf("%s, in its archive entry %s; on %s, `%s` lists them and `%s` %s; to leave the rest as "+
-			"it is, run `%s`", keys, w.Archive, w.Name, list, restore, effect, dismiss)
+		where, remedy := keys+", in its archive entry "+w.Archive, cause.Remedy(w.Name, list, restore, dismiss)
+		p := problem.LostWrites.Found(w.Name + " holds committed writes that the running cluster lacks: " + where)
 		if w.Unsure {
-			all = append(all, Warning{Name: "unsure-writes", What: "writes that were in flight were dropped", Text: w.Name + " holds " +
-				"writes that were in flight when the cluster stopped, and that it has gone on without: " + where +
-				"; no client had an answer for them, unless a voter came back with an old card"})
-			continue
+			p = problem.UnsureWrites.Found(w.Name + " holds writes that were in flight when the cluster stopped, and " +
+				"that it has gone on without: " + where)
+			remedy = remedy.Then(problem.KeysUnanswered.Remedy())
 		}
-		all = append(all, Warning{Name: "lost-writes", What: "acknowledged writes are missing from the cluster",
-			Text: w.Name + " holds committed writes that the running cluster lacks: " + where})
+		all = append(all, Warn(p.Because(remedy).On(w.Board))...)
 	}
 	return all
 }

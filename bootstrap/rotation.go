@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // Secret rotation has no coordinator. Each board advances one phase once it sees that all others have reached its own.
@@ -41,9 +43,7 @@ func withRotation(s State, a Action) Action {
 	}
 	if s.Secret.Left && !s.Cluster.known(s.Now) && (a.Do == Wait || a.Do == Hold || a.Do == Propose) {
 		return hold(Late, "this board's secret no longer works in its fleet: it was expelled, or it was off while "+
-			"another board was expelled",
-			"if it belongs to the fleet, run `agent join --profile FILE --instead` here with the present profile, "+
-				"which `agent profile show --join-only --out FILE` writes on the other boards")
+			"another board was expelled", "").advise(problem.SecretLost.Remedy())
 	}
 	if a.Do != Wait && a.Do != Hold || !e.Open() || e.Phase == PhaseSpeaks && !dropsOldSecret(s) ||
 		len(Laggards(s)) > 0 {
@@ -219,14 +219,12 @@ func StopRefusal(s State) string {
 
 // secretWaits warns of a rotation that is stuck, or that awaits `agent rotate --finish`.
 func secretWaits(s State) []Warning {
-	const what = "the secret is not changed yet"
 	switch {
 	case lasts(s.Lagging, s.Now, churnWindow):
-		return []Warning{{Name: "secret", What: what, Text: fmt.Sprintf("the change of the secret waits for %s; until then the former "+
-			"secret works as well", someOf(Laggards(s)))}}
+		return Warn(problem.Secret.Found("the change of the secret waits for " + someOf(Laggards(s))))
 	case lasts(s.Speaking, s.Now, remindAfter) && !dropsOldSecret(s):
-		return []Warning{{Name: "secret", What: what, Text: "all boards use the new secret, and still accept the old one; once no " +
-			"application needs the old certificates, `agent rotate --finish` gives it up"}}
+		return Warn(problem.Secret.Found("all boards use the new secret, and still accept the old one").
+			Because(problem.SecretAwaitsFinish.Remedy()))
 	}
 	return nil
 }

@@ -146,7 +146,7 @@ var completed = map[hinted][]string{
 	{"agent rollout sign", "agent/internal/rollouts/signed.go"}:                  nil,
 	{"agent rollout sign", "cmd/agent/rollout_start.go"}:                         nil,
 	{"agent rollout sign", "internal/signed/order.go"}:                           nil,
-	{"agent snapshot export", "agent/internal/backup/age.go"}:                    nil,
+	{"agent snapshot export", "internal/problem/backups.go"}:                     nil,
 	{"agent upgrade", "cmd/agent/internal/rollouts/upgrade/dir.go"}:              nil,
 	{"agent upgrade", "cmd/agent/internal/rollouts/upgrade/unit.go"}:             nil,
 }

@@ -8,6 +8,7 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 const (
@@ -175,46 +176,38 @@ func (k Mark) freshness(limit time.Duration, present int64) (f control.Freshness
 	return f
 }
 
-// FleetWarnings warns of backups that are overdue, and of trouble with the medium.
+// FleetWarnings warns of a snapshot that failed, of backups that are overdue, and of trouble with the medium.
 func (s *Service) FleetWarnings() []bootstrap.Warning {
-	cfg := s.currentConfig()
-	if cfg.Target.Cluster == "" {
-		return nil
-	}
 	s.mu.Lock()
+	cfg, all := s.config, bootstrap.Warn(s.warning)
 	settled := cfg.Fleet.Alone || time.Since(s.joined) > settling
 	s.mu.Unlock()
+	if cfg.Target.Cluster == "" {
+		return all
+	}
 	m := s.record.read(cfg.Target.Cluster, s.clock.now())
-	var all []bootstrap.Warning
 	if settled {
-		all = overdue(m, cfg, s.kept(cfg))
+		all = append(all, overdue(m, cfg, s.kept(cfg))...)
 	}
-	if text := mediumWarning(s.medium.last(), m.Medium, cfg, s.copied(), settled); text != "" {
-		all = append(all, bootstrap.Warning{Name: "backup/medium", What: "snapshots do not reach backup.to",
-			Text: text})
-	}
-	return all
+	return append(all, bootstrap.Warn(mediumWarning(s.medium.last(), m.Medium, cfg, s.copied(), settled))...)
 }
 
-func overdue(m Marks, cfg Config, kept int64) (all []bootstrap.Warning) {
+func overdue(m Marks, cfg Config, kept int64) []bootstrap.Warning {
+	var all []problem.Problem
 	a := age(m, cfg, kept, 0)
 	limit := func(f control.Freshness) string { return control.Span(time.Duration(*f.Limit) * time.Second) }
 	if a.Snapshot.Overdue() {
-		all = append(all, bootstrap.Warning{Name: "backup/snapshot", What: "a snapshot is overdue",
-			Text: "changes made over " + limit(a.Snapshot) + " ago are in no verified snapshot; " +
-				"`agent snapshot save` takes one, or says why it cannot"})
+		all = append(all, problem.SnapshotOverdue.Found("changes made over "+limit(a.Snapshot)+
+			" ago are in no verified snapshot"))
 	}
 	if a.Copy.Overdue() {
-		all = append(all, bootstrap.Warning{Name: "backup/copy", What: "a copy off the boards is overdue",
-			Text: "changes made over " + limit(a.Copy) + " ago are in no copy off the boards; check the medium at " +
-				"backup.to, or the timer that runs `agent snapshot export`"})
+		all = append(all, problem.CopyOverdue.Found("changes made over "+limit(a.Copy)+
+			" ago are in no copy off the boards"))
 	}
 	// Also while the data is unchanged: the place that exports go to may expire them.
 	if e := m.Export; e.WarnAfter > 0 && e.Age > e.WarnAfter {
-		all = append(all, bootstrap.Warning{Name: "backup/export", What: "exports have stopped",
-			Text: fmt.Sprintf("no snapshot was exported for over %s; check the timer on %s, which made the last "+
-				"export, or run `agent snapshot export --stop` if no more are wanted", control.Span(e.WarnAfter),
-				e.Name)})
+		all = append(all, problem.ExportsStopped.Found("no snapshot was exported for over "+control.Span(e.WarnAfter),
+			e.Name))
 	}
-	return all
+	return bootstrap.Warn(all...)
 }

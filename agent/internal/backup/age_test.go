@@ -190,7 +190,7 @@ func TestMediumWarning(t *testing.T) {
 			want: "failed: no room"},
 	} {
 		got := mediumWarning(c.v, c.fleet, Config{To: "/mnt", Board: "a", Fleet: Fleet{Mixed: c.mixed}}, c.copied,
-			!c.starting)
+			!c.starting).Text()
 		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}

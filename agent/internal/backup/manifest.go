@@ -9,6 +9,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/snapshots"
 	"muster/bootstrap"
+	"muster/internal/problem"
 	"muster/internal/quote"
 )
 
@@ -36,7 +37,10 @@ func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bo
 	if refusal := originRefusal(known.Origin, cfg.Origin.Fleet, "FILE", r.OtherFleet); refusal != "" {
 		return refusal
 	}
-	by.Snapshot, by.Lacks, o.Replace = &known, originLacks(known.Origin, cfg.Origin), r.Replace
+	by.Snapshot, o.Replace = &known, r.Replace
+	if lacks := originLacks(known.Origin, cfg.Origin); lacks.ID != "" {
+		by.Lacks = []string{lacks.Text()}
+	}
 	if len(cfg.Target.Endpoints) == 0 {
 		return ""
 	}
@@ -99,28 +103,27 @@ func originRefusal(o *control.Origin, fleet, file string, otherFleet bool) strin
 	return ""
 }
 
-// originLacks describes, in one sentence each, the things that a cluster created from a snapshot does not get back. now
-// describes this fleet.
-func originLacks(o *control.Origin, now control.Origin) []string {
-	const rotate = "`agent rotate` and `agent rotate --finish` end all of them"
+// originLacks describes what a cluster created from a snapshot does not get back. now describes this fleet.
+func originLacks(o *control.Origin, now control.Origin) problem.Problem {
 	in := func(names []string) bool {
 		return slices.ContainsFunc(now.Secrets, func(name string) bool { return slices.Contains(names, name) })
 	}
+	found := problem.RestoreLacks.Found
 	switch {
 	case o == nil:
-		return []string{"the snapshot has no list of certificates, because stock etcd or an earlier version of the " +
+		return found("the snapshot has no list of certificates, because stock etcd or an earlier version of the " +
 			"agent wrote it: unless a board still has that list, revoked certificates work again and earlier ones " +
-			"cannot be listed or revoked; " + rotate}
+			"cannot be listed or revoked").Because(problem.LacksRegister.Remedy())
 	case o.Fleet != now.Fleet:
-		return []string{fmt.Sprintf("the snapshot is of fleet %q, whose certificates do not work here; its users "+
-			"and their passwords do", o.Fleet)}
+		return found(fmt.Sprintf("the snapshot is of fleet %q, whose certificates do not work here; its users "+
+			"and their passwords do", o.Fleet))
 	case in(o.Secrets):
-		return nil
+		return problem.Problem{}
 	case in(o.Replaced):
-		return []string{"the profile has a secret that the fleet had replaced before the snapshot: certificates " +
-			"issued since then do not work, and those of the old secret, expelled boards included, work again; " +
-			"`agent rotate` and `agent rotate --finish` end the old certificates, `agent expel BOARD` a board"}
+		return found("the profile has a secret that the fleet had replaced before the snapshot: certificates " +
+			"issued since then do not work, and those of the old secret, expelled boards included, work again").
+			Because(problem.LacksRotation.Remedy())
 	}
-	return []string{"the snapshot was taken under another secret than the profile has, before a rotation or in " +
-		"another fleet of this name: certificates of that secret do not work, so issue them again"}
+	return found("the snapshot was taken under another secret than the profile has, before a rotation or in " +
+		"another fleet of this name: certificates of that secret do not work").Because(problem.LacksSecret.Remedy())
 }

@@ -29,7 +29,7 @@ func TestWhatASnapshotLacks(t *testing.T) {
 		"of a newer version":   {&control.Origin{Format: snapshots.ManifestFormat + 1}, "newer version", "fleet"},
 	} {
 		refusal := originRefusal(c.origin, "lab", "my file", false)
-		lacks := strings.Join(originLacks(c.origin, *of("lab", "b", "")), "\n")
+		lacks := originLacks(c.origin, *of("lab", "b", "")).Text()
 		for _, is := range [][2]string{{refusal, c.refusal}, {lacks, c.lacks}} {
 			if got, want := is[0], is[1]; !strings.Contains(got, want) || want == "" && got != "" {
 				t.Errorf("%s: %q, want %q", name, got, want)

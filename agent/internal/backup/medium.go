@@ -11,6 +11,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/snapshots"
+	"muster/internal/problem"
 )
 
 const (
@@ -141,24 +142,22 @@ func mountsAbove(dir string) string {
 	return above.String()
 }
 
-// mediumWarning describes why snapshots do not reach the medium, or returns "". fleet is the fleet's mark of the
-// medium, and copied says that this board has made copies. A board without a medium is well as long as another has one.
-func mediumWarning(v visit, fleet Mark, cfg Config, copied, settled bool) string {
-	const remedy = "mount a stick or a share there that the agent's user can write to, or remove backup.to " +
-		"from the profile"
+// mediumWarning describes why snapshots do not reach the medium. fleet is the fleet's mark of the medium, and copied
+// says that this board has made copies. A board without a medium is well as long as another has one.
+func mediumWarning(v visit, fleet Mark, cfg Config, copied, settled bool) problem.Problem {
 	switch {
 	case cfg.To == "" || v.err == nil:
 	case v.hangs():
-		return fmt.Sprintf("the backup medium at %s does not answer, so snapshots stay on this board; check the "+
-			"stick or the server, and mount it again", cfg.To)
+		return problem.Medium.Found("the backup medium at " + cfg.To + " does not answer, so snapshots stay on this board").
+			Because(problem.MediumHangs.Remedy())
 	case v.Mounted:
-		return fmt.Sprintf("copying a snapshot to %s failed: %v; make room there, or let the agent's user write there",
-			cfg.To, strings.ReplaceAll(v.err.Error(), "\n", ", "))
+		return problem.Medium.Found("copying a snapshot to " + cfg.To + " failed: " +
+			strings.ReplaceAll(v.err.Error(), "\n", ", ")).Because(problem.MediumRefuses.Remedy())
 	case copied || fleet.Board == cfg.Board:
-		return fmt.Sprintf("nothing is mounted at %s any more (backup.to); %s", cfg.To, remedy)
+		return problem.Medium.Found("nothing is mounted at " + cfg.To + " any more (backup.to)")
 	case settled && fleet.Board == "" && !cfg.Fleet.Mixed:
-		return fmt.Sprintf("nothing is mounted at %s (backup.to) on any board, so no snapshot leaves the cards; %s",
-			cfg.To, remedy)
+		return problem.Medium.Found("nothing is mounted at " + cfg.To + " (backup.to) on any board, so no snapshot " +
+			"leaves the cards")
 	}
-	return ""
+	return problem.Problem{}
 }

@@ -18,6 +18,7 @@ import (
 	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/problem"
 	"muster/internal/quote"
 )
 
@@ -38,9 +39,9 @@ type RestoreFile struct {
 	known control.Snapshot // zero until the file has proved usable
 
 	// Owned by the loop:
-	lacks   []string // from originLacks, after this agent created a cluster from the file
-	checked string   // the cluster for which loaded is cached
-	loaded  bool     // the result of loadedBefore
+	lacks   problem.Problem // from originLacks, after this agent created a cluster from the file
+	checked string          // the cluster for which loaded is cached
+	loaded  bool            // the result of loadedBefore
 }
 
 // NewRestoreFile returns a watcher for configDir, the directory of the profile.
@@ -111,32 +112,28 @@ func (r *RestoreFile) Restored(of *control.Origin, now control.Origin) {
 
 // Warnings warns of a file that was not restored, and of anything that a restored file lacked. Removing the file clears
 // the warnings.
-func (r *RestoreFile) Warnings(s bootstrap.State, cluster string) (all []bootstrap.Warning) {
-	if len(r.lacks) > 0 && placing.RestoreFile(r.configDir) == "" {
-		r.lacks = nil
+func (r *RestoreFile) Warnings(s bootstrap.State, cluster string) []bootstrap.Warning {
+	if r.lacks.ID != "" && placing.RestoreFile(r.configDir) == "" {
+		r.lacks = problem.Problem{}
 	}
-	for _, text := range r.lacks {
-		all = append(all, bootstrap.Warning{Name: "restore/lacks", What: "the snapshot did not bring everything back",
-			Text: text + "; removing the snapshot beside the profile ends this warning"})
-	}
-	const what = "the snapshot beside the profile was not restored"
+	return bootstrap.Warn(r.lacks.Because(r.lacks.Remedy.Then(problem.RestoreFileStays.Remedy())), unused(s, cluster))
+}
+
+// unused says why the file was not restored.
+func unused(s bootstrap.State, cluster string) problem.Problem {
+	found := problem.RestoreFileUnused.Found
 	switch f := s.RestoreFile; {
 	case f.Revision > 0 && s.Want.JoinOnly && s.Plan == nil:
-		all = append(all, bootstrap.Warning{Name: "restore/file", What: what,
-			Text: fmt.Sprintf("%s is not restored, because the profile says `founding: never`; if the fleet's cluster "+
-				"is lost, run `agent recover --from %s`, else remove the file", f.Path, quote.Shell(f.Path))})
+		return found(f.Path + " is not restored, because the profile says `founding: never`").
+			Because(problem.RestoreFileNeverFounds.Remedy(quote.Shell(f.Path)))
 	case !bootstrap.ClusterWorks(s):
 	case f.Problem != "":
-		all = append(all, bootstrap.Warning{Name: "restore/file", What: what,
-			Text: fmt.Sprintf("%s was not restored, because it cannot be used: %s; replace or remove it", f.Path,
-				f.Problem)})
+		return found(f.Path + " was not restored, because it cannot be used: " + f.Problem)
 	case f.TooLate && f.Revision > 0 && f.Cluster != cluster:
-		all = append(all, bootstrap.Warning{Name: "restore/file", What: what,
-			Text: fmt.Sprintf("%s was not restored, because the cluster was founded without it and has taken writes; "+
-				"`agent recover --from %s --replace` restores it and moves the present data to the archives; if the "+
-				"present data is what you want, remove the file", f.Path, quote.Shell(f.Path))})
+		return found(f.Path + " was not restored, because the cluster was founded without it and has taken writes").
+			Because(problem.RestoreFileTooLate.Remedy(quote.Shell(f.Path)))
 	}
-	return all
+	return problem.Problem{}
 }
 
 func sameVersion(a, b fs.FileInfo) bool {

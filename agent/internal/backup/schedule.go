@@ -11,6 +11,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/snapshots"
 	"muster/internal/plain"
+	"muster/internal/problem"
 )
 
 const (
@@ -103,7 +104,7 @@ func (s *Service) takeIfDue(ctx context.Context) time.Duration {
 		cfg.Slot = 0
 	}
 	if cfg.Slot < 0 {
-		s.setWarning("") // other boards take the snapshots now
+		s.setWarning(problem.Problem{}) // other boards take the snapshots now
 	}
 	if cfg.Every == 0 || cfg.Slot < 0 || len(cfg.Target.Endpoints) == 0 {
 		return idleInterval
@@ -143,16 +144,17 @@ func dueIn(cfg Config, last control.Snapshot, started, taken, now time.Time) tim
 // noteResult sets or clears the warning after a scheduled snapshot. A requested snapshot needs no warning, because its
 // caller gets the result.
 func (s *Service) noteResult(snap control.Snapshot, err error) {
-	warning := ""
+	var warning problem.Problem
 	switch {
 	case errors.Is(err, context.Canceled):
 		return
 	case err != nil:
-		warning = "taking a snapshot, or removing old ones, failed: " + plain.Error(err.Error())
+		warning = problem.SnapshotFailed.Found("taking a snapshot, or removing old ones, failed: " +
+			plain.Error(err.Error()))
 	case len(snap.Differ) > 0:
-		warning = fmt.Sprintf("snapshot %s was taken from %s; other data at its revision %d is on %s: compare the "+
-			"members with `agent etcdctl endpoint hashkv --cluster`",
-			snap.Name, snap.From, snap.Revision, strings.Join(snap.Differ, " and "))
+		warning = problem.SnapshotFailed.Found(fmt.Sprintf("snapshot %s was taken from %s, and other data at its "+
+			"revision %d is on %s", snap.Name, snap.From, snap.Revision, strings.Join(snap.Differ, " and "))).
+			Because(problem.VotersDiffer.Remedy())
 	}
 	s.setWarning(warning)
 }

@@ -24,6 +24,7 @@ import (
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/problem"
 )
 
 // takeTimeout bounds one snapshot or restore, including all of its requests.
@@ -68,7 +69,7 @@ type Service struct {
 	takenOf         string             // the cluster of that snapshot
 	upgradeAttempts int                // see BeforeUpgrade; set to maxUpgradeAttempts on success
 	stored          []control.Snapshot // newest first
-	warning         string             // the problem with the last scheduled snapshot, or ""
+	warning         problem.Problem    // of the last scheduled snapshot
 }
 
 // New opens the snapshot store of a state directory. reader reads stopped databases.
@@ -117,13 +118,6 @@ func (s *Service) Inventory() []bootstrap.KeptSnapshot {
 			Verified: snap.Verified(), Readable: snap.SHA256 != ""})
 	}
 	return all
-}
-
-// Warning returns the problem with the last scheduled snapshot, or "".
-func (s *Service) Warning() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.warning
 }
 
 // Verify reads a snapshot again and compares it with its record.
@@ -188,13 +182,13 @@ func (s *Service) revision(ctx context.Context, t monitor.Target) int64 {
 	return r
 }
 
-// setWarning sets the warning, or clears it with "". It logs a warning only when the text changes.
-func (s *Service) setWarning(warning string) {
+// setWarning replaces the warning, and logs one that has changed.
+func (s *Service) setWarning(warning problem.Problem) {
 	s.mu.Lock()
-	changed := warning != "" && warning != s.warning
+	changed := warning.ID != "" && warning != s.warning
 	s.warning = warning
 	s.mu.Unlock()
 	if changed {
-		s.log.Warn().Msg(warning)
+		s.log.Warn().Msg(warning.Text())
 	}
 }

@@ -1,0 +1,68 @@
+package problem
+
+// Problems of snapshots and their copies.
+var (
+	SnapshotFailed = warning(Kind{ID: "snapshot", Grade: Weak,
+		Brief:   "the last snapshot failed, or a voter has other data",
+		Meaning: "the last scheduled snapshot failed, or a voter has other data than the snapshot",
+		Remedy:  "`agent snapshot save` tries again"})
+	VotersDiffer = cause("snapshot/differs", "compare the members with `agent etcdctl endpoint hashkv --cluster`")
+
+	SnapshotOverdue = warning(Kind{ID: "backup/snapshot", Grade: Broken,
+		Brief:   "a snapshot is overdue",
+		Meaning: "a verified snapshot is overdue: see [Age and lag](../operate/backup.md#age-and-lag)",
+		Remedy:  "`agent snapshot save` takes one, or says why it cannot"})
+	CopyOverdue = warning(Kind{ID: "backup/copy", Grade: Broken,
+		Brief:   "a copy off the boards is overdue",
+		Meaning: "a copy off the boards is overdue: see [Age and lag](../operate/backup.md#age-and-lag)",
+		Remedy:  "check the medium at backup.to, or the timer that runs `agent snapshot export`"})
+	ExportsStopped = warning(Kind{ID: "backup/export", Grade: Broken,
+		Brief:   "exports have stopped",
+		Meaning: "the fleet has exported snapshots, and has stopped",
+		Remedy: "check the timer on {BOARD}, which made the last export, or run `agent snapshot export --stop` if no " +
+			"more are wanted"})
+
+	Medium = warning(Kind{ID: "backup/medium", Grade: Weak,
+		Brief:   "snapshots do not reach backup.to",
+		Meaning: "no board has a medium at `backup.to`; or this board's is gone, hangs or takes no copy",
+		Remedy:  "mount a stick or a share there that the agent's user can write to, or remove backup.to from the profile"})
+	MediumHangs   = cause("medium/hangs", "check the stick or the server, and mount it again")
+	MediumRefuses = cause("medium/refuses", "make room there, or let the agent's user write there")
+)
+
+// Problems of old data that is to come back.
+var (
+	RestoreFileUnused = warning(Kind{ID: "restore/file", Grade: Broken,
+		Brief:   "the snapshot beside the profile was not restored",
+		Meaning: "the snapshot beside the profile was not restored",
+		Remedy:  "replace or remove it"})
+	RestoreFileNeverFounds = cause("restore-file/never-founds",
+		"if the fleet's cluster is lost, run `agent recover --from {FILE}`, else remove the file")
+	RestoreFileTooLate = cause("restore-file/too-late", "`agent recover --from {FILE} --replace` restores it and moves "+
+		"the present data to the archives\nif the present data is what you want, remove the file")
+
+	RestoreLacks = warning(Kind{ID: "restore/lacks", Grade: Weak,
+		Brief:   "the snapshot did not bring everything back",
+		Meaning: "the snapshot beside the profile was restored, but did not bring everything back"})
+	LacksRegister = cause("lacks/register", "`agent rotate` and `agent rotate --finish` end all of them")
+	LacksRotation = cause("lacks/rotation", "`agent rotate` and `agent rotate --finish` end the old certificates, "+
+		"`agent expel BOARD` a board")
+	LacksSecret      = cause("lacks/secret", "issue them again")
+	RestoreFileStays = cause("restore-file/stays", "removing the snapshot beside the profile ends this warning")
+
+	LostWrites = warning(Kind{ID: "lost-writes", Grade: Broken,
+		Brief: "acknowledged writes are missing from the cluster",
+		Meaning: "a board's archive holds committed writes that the running cluster lacks: see " +
+			"[Lost writes](../operate/backup.md#lost-writes)"})
+	UnsureWrites = warning(Kind{ID: "unsure-writes", Grade: Weak,
+		Brief: "writes that were in flight were dropped",
+		Meaning: "writes that were in flight at a power cut were dropped, and a board's archive holds them: see " +
+			"[Lost writes](../operate/backup.md#lost-writes)"})
+	// These three take the commands of bootstrap.LostWrites.SalvageCommands, which the status shows too.
+	KeysMissing = cause("writes/missing", "on {BOARD}, `{LIST}` lists them and `{RESTORE}` writes the missing keys "+
+		"back\nto leave the rest as it is, run `{DISMISS}`")
+	KeysOverwritten = cause("writes/overwritten", "on {BOARD}, `{LIST}` lists them and `{RESTORE}` puts them in place of "+
+		"the cluster's values, which may be newer (--prefix selects keys)\nto leave the rest as it is, run `{DISMISS}`")
+	KeysUnanswered = cause("writes/unanswered",
+		"no client had an answer for them, unless a voter came back with an old card")
+)
