@@ -15,6 +15,7 @@ import (
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 func trait(kind, value string, weight hardware.Weight) hardware.Fingerprint {
@@ -140,7 +141,7 @@ func TestClaimWaitsUntilOthersWereLookedFor(t *testing.T) {
 	a.board.state.Self, a.board.state.Now, a.board.state.Here = bootstrap.Self{ID: "a",
 		PeerURL: "https://10.0.0.1:2380"},
 		now, now
-	o := api.Order{Kind: bootstrap.OrderClaim, Answer: make(chan string, 1)}
+	o := api.Order{Kind: bootstrap.OrderClaim, Answer: make(chan problem.Problem, 1)}
 	a.handleOrder(o)
 	for _, o := range a.orders.waiting() {
 		a.handleOrder(o)
@@ -153,12 +154,12 @@ func TestClaimWaitsUntilOthersWereLookedFor(t *testing.T) {
 	for _, o := range a.orders.waiting() {
 		a.handleOrder(o)
 	}
-	if why := <-o.Answer; why == "" || a.orders.Order != "" {
+	if why := (<-o.Answer).Text(); why == "" || a.orders.Order != "" {
 		t.Errorf("its ID lives, and the order was taken")
 	}
 	a.board.state.Peers = nil
 	a.handleOrder(o)
-	if why := <-o.Answer; why != "" || a.orders.Order != bootstrap.OrderClaim || len(a.orders.early) != 0 {
+	if why := (<-o.Answer).Text(); why != "" || a.orders.Order != bootstrap.OrderClaim || len(a.orders.early) != 0 {
 		t.Errorf("refused: %s", why)
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"muster/agent/internal/api"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // The member list is read every few seconds, so it may still have a board that has just left.
@@ -25,10 +26,10 @@ func TestLeaveIsNotRefusedByAStaleMemberList(t *testing.T) {
 			s.Peers = []bootstrap.Peer{{ID: "b", Cluster: "c1", Member: "2", Alive: true, Healthy: true}}
 			s.Cluster = bootstrap.Cluster{AsOf: s.Now.Add(-2 * time.Second), ID: "c1",
 				Members: []bootstrap.Member{{ID: "1"}, {ID: "2"}, {ID: "3", Name: "c"}}}
-			answer := make(chan string, 1)
+			answer := make(chan problem.Problem, 1)
 			a.handleOrder(api.Order{Kind: bootstrap.OrderLeave, Answer: answer})
 			if len(answer) > 0 {
-				t.Fatalf("answered by the old list: %q", <-answer)
+				t.Fatalf("answered by the old list: %q", (<-answer).Text())
 			}
 			if len(a.fleet.monitor.Refresh) == 0 {
 				t.Error("the list is not read again")
@@ -41,7 +42,7 @@ func TestLeaveIsNotRefusedByAStaleMemberList(t *testing.T) {
 			if len(answer) == 0 {
 				t.Fatal("no answer by the new list")
 			}
-			if got := <-answer; (got == "") != (c.refusal == "") || !strings.Contains(got, c.refusal) {
+			if got := (<-answer).Text(); (got == "") != (c.refusal == "") || !strings.Contains(got, c.refusal) {
 				t.Errorf("got %q, want %q", got, c.refusal)
 			}
 		})

@@ -7,6 +7,7 @@ import (
 
 	"muster/agent/internal/api"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // orders holds the owner's orders that the loop has not started yet.
@@ -24,7 +25,8 @@ func (o *orders) waiting() []api.Order {
 
 // handleOrder accepts, refuses or defers an owner's order, based on the current state.
 func (a *Agent) handleOrder(o api.Order) {
-	why := ""
+	var why problem.Problem
+	refuse := problem.OrderRefused.Found
 	if o.Given.IsZero() {
 		o.Given = time.Now()
 	}
@@ -40,25 +42,25 @@ func (a *Agent) handleOrder(o api.Order) {
 		a.restart.ask(time.Now(), reasonToRestart(a.board.config.Version))
 		a.restart.wish.Awaited = o.Awaited
 	case o.Kind == bootstrap.OrderJoin:
-		why = a.board.rejoin()
+		why = refuse(a.board.rejoin())
 	case a.fleet == nil:
-		why = "this board has no profile and belongs to no fleet"
+		why = refuse("this board has no profile and belongs to no fleet")
 	case o.Kind == bootstrap.OrderForget:
-		o.Answer <- a.fleet.forget(&a.board, o, &a.reports)
+		o.Answer <- refuse(a.fleet.forget(&a.board, o, &a.reports))
 		return
 	case o.Kind == bootstrap.OrderEject:
 		a.fleet.departures.ejecting = time.Now()
 		a.fleet.updateDepartures(&a.board)
-		o.Answer <- ""
+		o.Answer <- problem.Problem{}
 		return
 	case o.Kind == bootstrap.OrderExpel && bootstrap.BacklogRefusal(a.board.state) != "":
-		why = bootstrap.BacklogRefusal(a.board.state)
+		why = refuse(bootstrap.BacklogRefusal(a.board.state))
 	case o.Kind == bootstrap.OrderExpel && o.Check:
-		why = a.fleet.rotator.ExpelRefusal(a.board.forRotation(), o.Expelled)
+		why = refuse(a.fleet.rotator.ExpelRefusal(a.board.forRotation(), o.Expelled))
 	case o.Kind == bootstrap.OrderRotate, o.Kind == bootstrap.OrderRotateFinish, o.Kind == bootstrap.OrderRotateStop,
 		o.Kind == bootstrap.OrderExpel:
-		why = a.fleet.rotator.Order(a.board.forRotation(), o.Kind, o.Expelled)
-		if why == "" && o.Kind == bootstrap.OrderExpel {
+		why = refuse(a.fleet.rotator.Order(a.board.forRotation(), o.Kind, o.Expelled))
+		if why.ID == "" && o.Kind == bootstrap.OrderExpel {
 			a.fleet.noteExpulsion(a.board.state, o.Expelled)
 			for _, d := range a.fleet.departures.expelling {
 				a.reports.ordered(o.Kind, d.Name+" is being expelled by order: all other boards get a new secret")
@@ -67,25 +69,25 @@ func (a *Agent) handleOrder(o api.Order) {
 		o.Answer <- why
 		return
 	case o.Cancel:
-		o.Answer <- a.cancelRecovery()
+		o.Answer <- refuse(a.cancelRecovery())
 		return
 	case o.Kind == bootstrap.OrderRecover && a.board.record.Intent.Do == bootstrap.IntentRecover &&
 		o.From != a.board.record.Intent.From:
-		why = "this board is already making a new cluster from " + cmp.Or(a.board.record.Intent.From, "its data") +
-			"; wait for that, or call it off with `agent recover --cancel`"
+		why = refuse("this board is already making a new cluster from " + cmp.Or(a.board.record.Intent.From, "its data") +
+			"; wait for that, or call it off with `agent recover --cancel`")
 	case o.Kind == bootstrap.OrderRecover && a.board.record.Intent.Do == bootstrap.IntentRecover:
 		// Another owner, or another board, gave the same order.
-		o.Answer <- ""
+		o.Answer <- problem.Problem{}
 		return
 	default:
 		s := a.board.state
 		s.Succession = o.Succession
-		why = bootstrap.OrderRefusal(s, o.Kind, a.fleet.backups.Inventory())
-		if why == "" && o.Kind == bootstrap.OrderRecover {
-			why = a.fleet.quotaRefusal(s, a.board.dir)
+		why = refuse(bootstrap.OrderRefusal(s, o.Kind, a.fleet.backups.Inventory()))
+		if why.ID == "" && o.Kind == bootstrap.OrderRecover {
+			why = refuse(a.fleet.quotaRefusal(s, a.board.dir))
 		}
 	}
-	if why == "" && !o.Check && o.Kind != bootstrap.OrderRestart && o.Kind != bootstrap.OrderJoin {
+	if why.ID == "" && !o.Check && o.Kind != bootstrap.OrderRestart && o.Kind != bootstrap.OrderJoin {
 		a.orders.Ordered = bootstrap.Ordered{Order: o.Kind, At: time.Now(), Succession: o.Succession}
 		a.board.log.Warn().Str("order", string(o.Kind)).Msg("an order was taken")
 	}

@@ -17,6 +17,7 @@ import (
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // refused checks that an order was refused, and why.
@@ -111,8 +112,9 @@ func TestOrderIsJudgedByTheLoop(t *testing.T) {
 	a.board.state.Disk.State = bootstrap.DiskEmpty
 	taken := make(chan struct{})
 	go func() { a.handleOrder(<-a.server.Orders); close(taken) }()
-	if why, err := a.server.Order(t.Context(), bootstrap.OrderYield); err != nil || why == "" || a.orders.Order != "" {
-		t.Errorf("%q, %v, order %q", why, err, a.orders.Order)
+	if _, err := a.server.Order(t.Context(), bootstrap.OrderYield); !errors.Is(err, control.ErrRefused) ||
+		a.orders.Order != "" {
+		t.Errorf("%v, order %q", err, a.orders.Order)
 	}
 	<-taken
 	// A board with data and no running member has something to give up.
@@ -158,9 +160,9 @@ func TestBacklogRefusesClaimAndExpel(t *testing.T) {
 	p.pass()
 	p.board.state.Here, p.board.state.Backlog = p.board.state.Now.Add(-10*time.Second), true
 	for _, what := range []bootstrap.Order{bootstrap.OrderClaim, bootstrap.OrderExpel} {
-		answer := make(chan string, 1)
+		answer := make(chan problem.Problem, 1)
 		p.handleOrder(api.Order{Kind: what, Answer: answer})
-		if why := <-answer; why == "" || why != bootstrap.BacklogRefusal(p.board.state) {
+		if why := (<-answer).Text(); why == "" || why != bootstrap.BacklogRefusal(p.board.state) {
 			t.Errorf("%s: %q", what, why)
 		}
 	}

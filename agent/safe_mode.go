@@ -6,6 +6,7 @@ import (
 
 	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // answerGrace lets the answer to an order reach its client before the agent closes the socket.
@@ -36,10 +37,10 @@ func (a *Agent) runSafeMode(down <-chan struct{}, cause error) error {
 			return ErrRestart
 		case o := <-a.server.Orders:
 			if o.Kind != bootstrap.OrderRestart {
-				o.Answer <- act.Why
+				o.Answer <- problem.OrderRefused.Found(act.Why)
 				break
 			}
-			o.Answer <- ""
+			o.Answer <- problem.Problem{}
 			restart, look = time.After(answerGrace), nil
 		case <-look:
 			if self.Newer != "" {

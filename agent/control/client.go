@@ -2,6 +2,7 @@ package control
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // ErrNoAgent says that nothing answers on the control socket: the agent does
@@ -36,7 +38,7 @@ type Client struct {
 }
 
 // ErrRefused says that the agent refused an order because of what it would cost.
-var ErrRefused = errors.New("refused")
+var ErrRefused = problem.ErrRefused
 
 // mayRead marks the context of a request that the status socket answers too.
 type mayRead struct{}
@@ -221,7 +223,9 @@ func failure(resp *http.Response) error {
 	}
 	text := strings.TrimSpace(string(why))
 	if resp.StatusCode == http.StatusConflict {
-		return fmt.Errorf("%w: %s", ErrRefused, text)
+		var fields *problem.Fields
+		_ = json.Unmarshal([]byte(resp.Header.Get(refusalHeader)), &fields) // an older agent sends none
+		return cmp.Or(fields.Refusal(text).Err(), ErrRefused)
 	}
 	return errors.New(text)
 }

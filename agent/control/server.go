@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // SocketPath returns the path of the control socket of the agent with that run directory. Whoever may open it may read
@@ -45,7 +46,8 @@ type Agent interface {
 	Events(ctx context.Context, after uint64) ([]Event, error)
 	// Reports asks all boards of the fleet how they are.
 	Reports(context.Context) (Reports, error)
-	// Order gives an order. It returns "" once the order is taken, else why it is refused.
+	// Order gives an order. It returns "" once the order is taken, else why it is refused. A refusal with fields is an
+	// error that wraps ErrRefused instead.
 	Order(ctx context.Context, what bootstrap.Order) (refusal string, err error)
 	// Recover is Order for bootstrap.OrderRecover.
 	Recover(context.Context, Recovery) (by Heir, refusal string, err error)
@@ -123,11 +125,15 @@ func Handler(a Agent) *http.ServeMux {
 // How many bytes may go with an order, and with one of a rollout: twice the largest profile.
 const maxOrder, maxRollout = 16 << 10, 128 << 10
 
+// refusalHeader carries the fields of a refusal as JSON, with DEL escaped, which no header may hold. The body is the
+// whole sentence, which older commands print.
+const refusalHeader = "Muster-Refusal"
+
 // taken answers an order.
 func taken(w http.ResponseWriter, refusal string, err error) {
 	switch {
 	case err != nil:
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		reply(w, nil, err)
 	case refusal != "":
 		http.Error(w, refusal, http.StatusConflict)
 	}
@@ -143,6 +149,10 @@ func answer[T any](mux *http.ServeMux, path string, ask func(context.Context) (T
 func reply(w http.ResponseWriter, said any, err error) {
 	switch {
 	case errors.Is(err, ErrRefused):
+		if fields := problem.Refused(err).Fields(); fields != nil {
+			text, _ := json.Marshal(fields) // strings cannot fail
+			w.Header().Set(refusalHeader, strings.ReplaceAll(string(text), "\x7f", `\u007f`))
+		}
 		http.Error(w, strings.TrimPrefix(err.Error(), ErrRefused.Error()+": "), http.StatusConflict)
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)

@@ -13,6 +13,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/internal/peer"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // Consultation is an owner's question to another board, a forwarded order, or the answer to one.
@@ -23,6 +24,7 @@ type Consultation struct {
 	Recover *ForwardedRecovery  `json:"recover,omitempty"` // consultAsk: an order instead of a question
 	Expel   *ForwardedExpulsion `json:"expel,omitempty"`   // likewise
 	Refusal *string             `json:"refusal,omitempty"` // consultAnswer: why the order was refused, or ""
+	Refused *problem.Fields     `json:"refused,omitempty"` // the fields of Refusal; older versions send none
 	Probe   bool                `json:"probe,omitempty"`   // consultAsk: send a survey after the report
 	Survey  *control.Survey     `json:"survey,omitempty"`
 	// The receiver applies the certificates before it answers.
@@ -53,11 +55,13 @@ func (s *Server) Answer(to string, q Consultation) {
 		a.Consult, a.Number = consultAnswer, q.Number
 		peer.Post(s.router, to, kind, a)
 	}
+	refuse := func(p problem.Problem) { reply(Consultation{Refusal: new(p.Text()), Refused: p.Fields()}) }
 	order := func(o Order) {
 		ctx, cancel := context.WithTimeout(context.Background(), questionTimeout)
 		defer cancel()
-		if refusal, err := s.submit(ctx, o); err == nil { // otherwise the other board has given up too
-			reply(Consultation{Refusal: &refusal})
+		// After any other error the other board has given up too.
+		if err := s.give(ctx, o); err == nil || errors.Is(err, problem.ErrRefused) {
+			refuse(problem.Refused(err))
 		}
 	}
 	if q.Probe || q.Consult == consultProbe {
@@ -70,7 +74,7 @@ func (s *Server) Answer(to string, q Consultation) {
 	case q.Expel == nil:
 		reply(Consultation{Report: new(s.Report())})
 	case !slices.Contains(q.Expel.Boards, to):
-		reply(Consultation{Refusal: new("only a board that is itself expelled passes the order on")})
+		refuse(problem.OrderRefused.Found("only a board that is itself expelled passes the order on"))
 	case bootstrap.StillLooks(s.view.Load().State):
 		// The loop would put the order off for longer than the other board waits.
 		reply(Consultation{Refusal: new(JustStarted)})
@@ -79,16 +83,21 @@ func (s *Server) Answer(to string, q Consultation) {
 	}
 }
 
-// forward sends an order to another board, and returns that board's refusal, or "".
+// forward is passOn for a caller that has no use for the fields of a refusal.
 func (s *Server) forward(ctx context.Context, to string, q Consultation) (refusal string, err error) {
+	return inWords(s.passOn(ctx, to, q))
+}
+
+// passOn sends an order to another board. That board's refusal is an error: see [problem.Refused].
+func (s *Server) passOn(ctx context.Context, to string, q Consultation) error {
 	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
 	defer cancel()
 	q.Consult, q.Number = consultAsk, rand.Uint64()
 	a, err := peer.Call(ctx, s.router, to, Consultations, q)
 	if a.Refusal == nil {
-		return "", errors.Join(errUnanswered, err)
+		return errors.Join(errUnanswered, err)
 	}
-	return *a.Refusal, nil
+	return a.Refused.Refusal(*a.Refusal).On(to).Err()
 }
 
 // consultAll runs ask for all living boards at once. It returns their reports, and the IDs of those for which ask has

@@ -8,6 +8,7 @@ import (
 	"muster/agent/internal/peer"
 	"muster/agent/internal/peer/peertest"
 	"muster/discovery"
+	"muster/internal/problem"
 )
 
 // amid gives a server living boards. others gets each question to one of them, and may answer in any board's name.
@@ -32,8 +33,9 @@ func TestForwardedOrderDoesNotHoldTheLoop(t *testing.T) {
 		router, sent := peertest.Capture()
 		s := NewServer(router)
 		s.Answer("b", Consultation{Consult: consultAsk, Number: 7, Recover: &ForwardedRecovery{}})
-		(<-s.Orders).Answer <- "no"
-		if got := <-sent; got != `{"format":1,"consult":"answer","number":7,"refusal":"no"}` {
+		(<-s.Orders).Answer <- problem.OrderRefused.Found("no")
+		if got := <-sent; got != `{"format":1,"consult":"answer","number":7,"refusal":"no",`+
+			`"refused":{"id":"order","grade":"weak"}}` {
 			t.Error(got)
 		}
 	})

@@ -29,11 +29,7 @@ func (s *Server) Forget(ctx context.Context, order control.Forgetting) (done con
 			o.Forgotten, done.Boards = append(o.Forgotten, d), append(done.Boards, name)
 		}
 	}
-	refusal, err := s.submit(ctx, o)
-	if refusal != "" {
-		err = fmt.Errorf("%w: %s", control.ErrRefused, refusal)
-	}
-	return done, err
+	return done, s.give(ctx, o)
 }
 
 // toForget finds the board that the owner means by a name or ID.

@@ -4,14 +4,15 @@ import (
 	"time"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // Order is a command from the owner to the loop.
 type Order struct {
 	Kind   bootstrap.Order
-	Check  bool        // dry run: only ask whether the order would be accepted
-	Cancel bool        // OrderRecover: cancel the pending order
-	Answer chan string // receives the refusal, or "" if the order is accepted
+	Check  bool                 // dry run: only ask whether the order would be accepted
+	Cancel bool                 // OrderRecover: cancel the pending order
+	Answer chan problem.Problem // receives the refusal, or no problem if the order is accepted
 	bootstrap.Succession
 	Expelled  []string             // OrderExpel: the IDs of the boards
 	Forgotten bootstrap.Departures // OrderForget: the boards

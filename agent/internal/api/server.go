@@ -19,6 +19,7 @@ import (
 	"muster/agent/internal/probe"
 	"muster/agent/internal/rollouts"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // firstViewTimeout is how long a request waits for the first decision after a start.
@@ -104,14 +105,14 @@ func (s *Server) Events(_ context.Context, after uint64) ([]control.Event, error
 	return s.EventLog.After(after), nil
 }
 
-// Order submits an order to the loop, and returns its refusal, or "".
+// Order submits an order to the loop, which may refuse it with an error.
 func (s *Server) Order(ctx context.Context, kind bootstrap.Order) (refusal string, err error) {
-	return s.submit(ctx, Order{Kind: kind})
+	return "", s.give(ctx, Order{Kind: kind})
 }
 
 // RestartAwaited implements [control.Restarter].
 func (s *Server) RestartAwaited(ctx context.Context) (refusal string, err error) {
-	return s.submit(ctx, Order{Kind: bootstrap.OrderRestart, Awaited: true})
+	return "", s.give(ctx, Order{Kind: bootstrap.OrderRestart, Awaited: true})
 }
 
 // awaitView returns the current view, and waits up to firstViewTimeout for the first.
@@ -124,17 +125,30 @@ func (s *Server) awaitView() (*View, error) {
 	}
 }
 
+// submit is give for a caller that has no use for the fields of a refusal.
 func (s *Server) submit(ctx context.Context, o Order) (refusal string, err error) {
-	o.Answer = make(chan string, 1)
+	return inWords(s.give(ctx, o))
+}
+
+func inWords(err error) (string, error) {
+	if p := problem.Refused(err); p.ID != "" {
+		return p.Text(), nil
+	}
+	return "", err
+}
+
+// give hands an order to the loop. A refusal is an error: see [problem.Refused].
+func (s *Server) give(ctx context.Context, o Order) error {
+	o.Answer = make(chan problem.Problem, 1)
 	select {
 	case s.Orders <- o:
 	case <-ctx.Done():
-		return "", ctx.Err()
+		return ctx.Err()
 	}
 	select {
-	case refusal = <-o.Answer:
-		return refusal, nil
+	case refusal := <-o.Answer:
+		return refusal.Err()
 	case <-ctx.Done():
-		return "", ctx.Err()
+		return ctx.Err()
 	}
 }

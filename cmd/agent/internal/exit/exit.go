@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"runtime"
+	"strings"
 
 	"muster/agent"
 	"muster/agent/control"
@@ -15,6 +16,7 @@ import (
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/remote"
 	"muster/internal/plain"
+	"muster/internal/problem"
 	"muster/profiles"
 )
 
@@ -94,6 +96,19 @@ func Fail(why, hint string) *Failure { return New(Failed, errors.New(why), hint)
 // Refuse is a failure with exit code 5.
 func Refuse(why, hint string) *Failure { return New(Refused, errors.New(why), hint) }
 
+// Decline is the command's own refusal, with exit code 5.
+func Decline(p problem.Problem) *Failure { return Refuse(p.Fault, p.Remedy.String()) }
+
+// OfRefusal makes the remedy of the agent's refusal the hint. otherwise is the hint of a refusal without a remedy, and
+// of an older agent's, whose sentence is printed whole.
+func OfRefusal(err error, otherwise string) *Failure {
+	remedy := problem.Refused(err).Remedy.String()
+	if fault, found := strings.CutSuffix(err.Error(), "; "+remedy); found && remedy != "" {
+		return Refuse(fault, remedy)
+	}
+	return New(Refused, err, otherwise)
+}
+
 // Silent ends the process with a code and says nothing: all is said.
 func Silent(code int) *Failure { return &Failure{Code: code} }
 
@@ -123,8 +138,7 @@ func Of(err error) *Failure {
 		f.Code = Refused
 		f.Hint = `stop the other agent first, or give this one its own --state-dir and --run-dir`
 	case errors.Is(err, control.ErrRefused):
-		f.Code = Refused
-		f.Hint = `this order changed nothing; "agent explain" and "agent members" tell more`
+		return OfRefusal(err, `this order changed nothing; "agent explain" and "agent members" tell more`)
 	case errors.Is(err, agent.ErrNoIdentity):
 		f.Hint = "give the board a name of its own with --identity; for the service, write MUSTER_IDENTITY=NAME into " +
 			"/etc/default/muster"

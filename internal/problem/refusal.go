@@ -1,0 +1,64 @@
+package problem
+
+import (
+	"errors"
+	"strings"
+)
+
+// refusal enters the kind for the refusals of one order. Each reason that has a remedy is a cause:
+//
+//	problem.LeaveRefused.Found(fault).Because(problem.VotersUnwell.Remedy())
+func refusal(order string) *Kind { return define(Refusal, Kind{ID: order, Grade: Weak}) }
+
+// OrderRefused is the kind of a refusal that any order may meet, and of one that came as a sentence alone.
+var OrderRefused = refusal("order")
+
+// ErrRefused is in the chain of every refusal.
+var ErrRefused = errors.New("refused")
+
+type refusedError struct{ Problem }
+
+func (e refusedError) Error() string { return ErrRefused.Error() + ": " + e.Text() }
+func (refusedError) Unwrap() error   { return ErrRefused }
+
+// Err returns a refusal as an error that wraps [ErrRefused]; nil for no problem. The control socket and the command
+// line get the fields back with [Refused].
+func (p Problem) Err() error {
+	if p.ID == "" {
+		return nil
+	}
+	return refusedError{p}
+}
+
+// Refused returns the refusal in err's chain, or no problem.
+func Refused(err error) Problem {
+	e, _ := errors.AsType[refusedError](err)
+	return e.Problem
+}
+
+// Fields is a problem as it travels beside its sentence, which older versions read.
+type Fields struct {
+	ID     string   `json:"id"`
+	Grade  Grade    `json:"grade"`
+	Board  string   `json:"board,omitempty"`
+	Cause  string   `json:"cause,omitempty"`
+	Remedy []string `json:"remedy,omitempty"`
+}
+
+// Fields returns the part of the problem that its sentence does not tell; nil for no problem.
+func (p Problem) Fields() *Fields {
+	if p.ID == "" {
+		return nil
+	}
+	return &Fields{ID: p.ID, Grade: p.Grade, Board: p.Board, Cause: p.Remedy.cause, Remedy: p.Remedy.Steps()}
+}
+
+// Refusal puts a refusal together again from its sentence and its fields, which are nil if an older version sent it.
+func (f *Fields) Refusal(text string) Problem {
+	if f == nil || f.ID == "" || text == "" {
+		return OrderRefused.Found(text)
+	}
+	r := Remedy{cause: f.Cause, steps: strings.Join(f.Remedy, stepEnd)}
+	fault, _ := strings.CutSuffix(text, "; "+r.String())
+	return Problem{ID: f.ID, Grade: f.Grade, Scope: OfBoard, Board: f.Board, Fault: fault, Remedy: r}
+}
