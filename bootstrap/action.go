@@ -100,8 +100,16 @@ func (a Action) onDisk() bool {
 	return true
 }
 
-func hold(row Row, say, hint string) Action {
-	return Action{Do: Hold, Row: row, Why: say, Hint: hint}
+// hint is a remedy of the catalogue, or a sentence that has yet to move there.
+type hint interface{ string | problem.Remedy }
+
+func hold[H hint](row Row, say string, hint H) Action {
+	a := Action{Do: Hold, Row: row, Why: say}
+	if r, ok := any(hint).(problem.Remedy); ok {
+		return a.advise(r)
+	}
+	a.Hint = any(hint).(string)
+	return a
 }
 
 // advise gives the action the remedy of a cause as its hint.

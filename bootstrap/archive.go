@@ -3,11 +3,16 @@ package bootstrap
 import (
 	"cmp"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // yieldHint is the remedy for a board that holds because of its data.
 const yieldHint = "to give this data up (it is archived, not deleted) and make this an empty board, run `agent " +
 	"yield` here"
+
+// orYield offers `agent yield` after a milder remedy.
+func orYield(milder problem.Remedy) problem.Remedy { return milder.Then(problem.GiveUpData.Remedy()) }
 
 // archiveData moves the data directory into the archive, after stopping etcd.
 func archiveData(s State, row Row, say string) Action {
@@ -28,7 +33,7 @@ func archiveData(s State, row Row, say string) Action {
 
 // archiveIf archives the data once a live quorum or the owner has confirmed that it is obsolete. Otherwise the board
 // waits quorumReadWait for the quorum, and then holds.
-func archiveIf(s State, row Row, confirmed bool, say, hint string) Action {
+func archiveIf[H hint](s State, row Row, confirmed bool, say string, hint H) Action {
 	if confirmed {
 		return archiveData(s, row, say)
 	}
@@ -40,7 +45,7 @@ func archiveIf(s State, row Row, confirmed bool, say, hint string) Action {
 }
 
 // awaitYield holds until the owner runs `agent yield`, and then archives the data.
-func awaitYield(s State, row Row, say, hint string) Action {
+func awaitYield[H hint](s State, row Row, say string, hint H) Action {
 	if s.Order == OrderYield {
 		return archiveData(s, row, say)
 	}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // unverifiedFor is how long a member waits to learn the history of a leader that it has refused to follow.
@@ -56,8 +58,7 @@ func forkWhy(s State, by []logHolder) string {
 func fork(s State, row Row) (Action, bool) {
 	if by, serving := outvoted(s); len(by) > 0 {
 		return archiveIf(s, Forked, serving && withoutMe(s), forkWhy(s, by),
-			"the data is kept, and etcd stays off; switch on the other voters: the side that has a quorum goes on, "+
-				"and the other one reports its lost writes; "+yieldHint), true
+			orYield(problem.LogForked.Remedy())), true
 	}
 	if a, ok := deferToHolder(s, row); ok {
 		return a, true
@@ -108,8 +109,7 @@ func deferToHolder(s State, row Row) (Action, bool) {
 	}
 	return Action{Do: Wait, Row: row, WaitsFor: []string{holder.Name}, Again: recheckInterval,
 		Why: fmt.Sprintf("%s has committed entries, up to %s, that most voters lack; etcd starts here once that "+
-			"board leads a quorum", holder.Name, top),
-		Hint: "if etcd does not start on " + holder.Name + ", `agent status` there says why"}, true
+			"board leads a quorum", holder.Name, top)}.advise(problem.LogLongerElsewhere.Remedy(holder.Name)), true
 }
 
 // forkedRunning stops a leaderless member whose history the others do not share. It would keep winning or disrupting

@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // found handles an empty board that knows no plan. Only this function proposes a founding.
@@ -20,8 +23,7 @@ func found(s State) Action {
 			Why: fmt.Sprintf("%s holds data of cluster %s; this board waits to learn that cluster's founding plan",
 				p.Name,
 				p.Cluster),
-			Hint:     "switch that board on; if it is gone for good, restart the agents on all boards",
-			WaitsFor: []string{p.Name}}
+			WaitsFor: []string{p.Name}}.advise(problem.PlanHolderOff.Remedy())
 	}
 	switch {
 	case s.Self.Trouble != "":
@@ -30,27 +32,23 @@ func found(s State) Action {
 		// Two boards with one ID would count as one acceptor and promise as two.
 		return Action{Do: Wait, Row: FoundWaiting, Why: "another running board at " + s.Shadow +
 			" has the same board ID, so this board founds no cluster",
-			Hint: "if this board has just changed its address, this clears up by itself; otherwise give one of " +
-				"the two boards an identity of its own",
-			WaitsFor: []string{s.Shadow}}
+			WaitsFor: []string{s.Shadow}}.advise(problem.TwinAtFounding.Remedy())
 	case s.Secret.later():
 		return withSeeds(s, Action{Do: Wait, Row: Late,
-			Why:  "this fleet has changed its secret, so it already has a cluster; this board waits for that cluster",
-			Hint: "switch on the boards that hold the data", WaitsFor: []string{"cluster"}})
+			Why:      "this fleet has changed its secret, so it already has a cluster; this board waits for that cluster",
+			WaitsFor: []string{"cluster"}}.advise(problem.FleetOff.Remedy()))
 	case s.Want.JoinOnly:
 		return withSeeds(s, Action{Do: Wait, Row: FoundNever,
-			Why:  "the profile says `founding: never`, and no cluster is seen",
-			Hint: "connect this board to its fleet", WaitsFor: []string{"cluster"}})
+			Why:      "the profile says `founding: never`, and no cluster is seen",
+			WaitsFor: []string{"cluster"}}.advise(problem.FleetUnseen.Remedy()))
 	case s.Want.Vote == VoteNever:
 		return withSeeds(s, Action{Do: Wait, Row: FoundNever,
-			Why:  "the profile names this board under `never_vote`, and no cluster is seen",
-			Hint: "switch on enough other boards of the fleet", WaitsFor: []string{"cluster"}})
+			Why:      "the profile names this board under `never_vote`, and no cluster is seen",
+			WaitsFor: []string{"cluster"}}.advise(problem.FoundersOff.Remedy()))
 	case Founders(s.Observation) > limit:
 		return hold(FoundTooMany, fmt.Sprintf("%d boards were seen, but the profile says `boards: %d`",
 			Founders(s.Observation), s.Want.Boards),
-			fmt.Sprintf("if there is no cluster yet, set `boards: %d` in the profile and run \"agent join --profile "+
-				"FILE\" with it on every board; if some boards were added later, give those `founding: never`",
-				Founders(s.Observation)))
+			problem.BoardsTooLow.Remedy(strconv.Itoa(Founders(s.Observation))))
 	case len(able)+1 < q:
 		return withSeeds(s, tooFew(s, able, q))
 	case len(able)+1 < s.Want.Boards && s.Now.Sub(s.Settled) < settleTime:
@@ -96,7 +94,7 @@ func agree(s State, able []Peer) Action {
 			s.Founding.Promises, s.Founding.Accepts, s.Want.terms().Quorum())
 	}
 	if s.Founding.Rejected != "" {
-		a.Hint = "last refusal: " + s.Founding.Rejected
+		a.Why += "; last refusal: " + s.Founding.Rejected
 	}
 	if wait := slot.Sub(s.Now); wait > 0 {
 		a.Again = wait
@@ -142,22 +140,20 @@ func tooFew(s State, able []Peer, q int) Action {
 	if never := neverVoting(s); len(never) > 0 && len(able)+1+len(never) >= s.Want.Boards {
 		a.Why = fmt.Sprintf("%s here that may vote, %d are needed; the profile names %s under `never_vote`",
 			count(len(able)+1, "board"), q, someOf(never))
-		a.Hint = "switch on more boards that may vote, or name fewer under `never_vote`"
+		remedy := problem.TooFewMayVote.Remedy()
 		if len(able)+1 >= s.Want.Voters {
-			a.Hint += fmt.Sprintf("; only if the fleet has no further boards, `boards: %d` in all profiles works too",
-				len(able)+1)
+			remedy = remedy.Then(problem.BoardsTooHigh.Remedy(strconv.Itoa(len(able) + 1)))
 		}
+		a = a.advise(remedy)
 	}
 	if odd := otherTerms(s); len(odd) > 0 {
-		a.Hint = fmt.Sprintf("%s: `boards` or `voters` differs from this board's profile; use one and the same profile",
-			strings.Join(odd, ", "))
+		a = a.advise(problem.TermsDiffer.Remedy(strings.Join(odd, ", ")))
 	}
 	if same, other := strangers(s); len(same) > 0 {
 		a.Why += ". A board nearby has the same cluster name and another secret: " + someOf(same)
-		a.Hint = "compare `secret` in the profiles: this board and those others do not have the same one"
+		a = a.advise(problem.SecretDiffers.Remedy())
 	} else if len(other) > 0 && a.Hint == "" {
-		a.Hint = fmt.Sprintf("boards of other clusters are nearby: %s; if they are meant to be of %q, their profile "+
-			"differs from this one", someOf(other), s.Want.Cluster)
+		a = a.advise(problem.ClusterNameDiffers.Remedy(someOf(other), strconv.Quote(s.Want.Cluster)))
 	}
 	return a
 }
@@ -219,8 +215,7 @@ func start(s State, row Row, say string) Action {
 	case s.Founding.Rival != nil:
 		a := awaitYield(s, TwoClusters, fmt.Sprintf("two founding plans were chosen in this fleet: %s here, %s "+
 			"elsewhere", s.Plan.Digest(), s.Founding.Rival.Digest()),
-			"`boards` was too small in a profile; decide which cluster stays, and run `agent yield` on each board of "+
-				"the other")
+			problem.TwoPlans.Remedy())
 		if a.Do == SetAside {
 			a.Plan = s.Founding.Rival
 		}
@@ -229,15 +224,14 @@ func start(s State, row Row, say string) Action {
 		return awaitYield(s, TwoClusters,
 			fmt.Sprintf("this board was to found cluster %s, but %s already holds data of cluster %s",
 				clusterID(s.Plan),
-				other.Name, other.Cluster), "if that card is an old one, switch its board off or empty it; else run "+
-				"`agent yield` here, so that this board does not found a second cluster")
+				other.Name, other.Cluster), problem.OldCardAtFounding.Remedy())
 	case s.Cluster.known(s.Now) && !s.Cluster.lists(FormatID(id)):
 		return archiveData(s, Removed, fmt.Sprintf("this board was chosen as a founder, but cluster %s does not list "+
 			"it as a member", s.Cluster.ID))
 	case startedInList(s, FormatID(id)):
 		return archiveIf(s, Damaged, withoutMe(s),
 			"the cluster says that etcd has run on this board, but its data is not here",
-			"etcd does not start without its data; "+yieldHint)
+			orYield(problem.DataGone.Remedy()))
 	case s.Etcd.Proc == ProcStopped && s.Shadow != "":
 		return besideShadow(s, row)
 	case s.Etcd.Proc == ProcStopped:

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // peerScanTime is how long a board looks for peers before it assumes that it has seen all living boards. Gossip finds
@@ -65,8 +67,7 @@ func recognising(s State) Action {
 	}
 	a := Action{Do: Wait, Row: Clone, WaitsFor: []string{"boards"}, Again: recheckInterval,
 		Why: "there is no serial number or MAC address that would tell this board from a copy; it checks that no " +
-			"other running board has the same ID",
-		Hint: "this clears up on its own"}
+			"other running board has the same ID"}.advise(problem.OriginalSought.Remedy())
 	if s.Shadow != "" {
 		a.Why, a.WaitsFor = "another running board at "+s.Shadow+" has the same ID, and there is no serial number or "+
 			"MAC address to tell whose it is", []string{s.Shadow}
@@ -78,13 +79,12 @@ func recognising(s State) Action {
 func unrecognised(s State) Action {
 	a := Action{Do: Wait, Row: Clone, WaitsFor: []string{"hardware"},
 		Why: "cannot tell yet whether this disk belongs to this board: there is no serial number or MAC address " +
-			"to compare",
-		Hint: "a network interface that appears late is noticed automatically; if the agent had an --identity " +
-			"before, start it with the same one"}
+			"to compare"}
+	remedy := problem.NoFingerprint.Remedy()
 	if ClaimRefusal(s) == "" {
-		a.Hint += "; if this disk belongs to this board, run `agent claim` here"
+		remedy = remedy.Then(problem.ClaimDisk.Remedy())
 	}
-	return a
+	return a.advise(remedy)
 }
 
 // claim binds the identity and the data on disk to this hardware.
@@ -109,12 +109,12 @@ func BacklogRefusal(s State) string {
 	return "many boards have not answered this one yet, so it does not know which are on; try again in a minute"
 }
 
-// eitherOrder is the remedy when only the owner knows whose data this is: claim it or yield it.
-func eitherOrder(s State) string {
-	if ClaimRefusal(s) != "" {
-		return yieldHint
+// eitherOrder offers both orders after a milder remedy, where only the owner knows whose data this is.
+func eitherOrder(s State, milder problem.Remedy) problem.Remedy {
+	if ClaimRefusal(s) == "" {
+		milder = milder.Then(problem.ClaimData.Remedy())
 	}
-	return "if this data belongs to this board, run `agent claim` here, which keeps it; " + yieldHint
+	return orYield(milder)
 }
 
 // copied handles a board whose identity was created on other hardware.
@@ -129,8 +129,7 @@ func copied(s State) Action {
 	// etcd runs here only on a copy that took itself for the original. It is stopped first.
 	runs := s.Disk.Copy && (s.Etcd.Proc == ProcStarting || s.Etcd.Proc == ProcRunning) && s.Cluster.known(s.Now)
 	a := archiveIf(s, Clone, withoutMe(s) || runs, say,
-		"etcd does not start from this data, and its cluster does not answer; put the card back, or switch on the "+
-			"boards of its cluster; "+eitherOrder(s))
+		eitherOrder(s, problem.CardCopied.Remedy()))
 	a.Copied = a.Do == SetAside
 	return a
 }
@@ -139,8 +138,7 @@ func copied(s State) Action {
 func foreign(s State) Action {
 	return archiveIf(s, Clone, withoutMe(s), "the data directory comes from another board, or from an earlier "+
 		"installation on this one",
-		"etcd does not start from it here; put it back on its own board, or switch on the boards of its "+
-			"cluster; "+yieldHint)
+		orYield(problem.DataForeign.Remedy()))
 }
 
 // unmarked handles data without an ownership mark. If this board never started a member, a person put the data there.
@@ -148,13 +146,11 @@ func foreign(s State) Action {
 func unmarked(s State) Action {
 	const say = "the data directory does not say whose it is: its owner.json is missing or cannot be read"
 	if s.Disk.Born || s.Plan != nil && clusterID(s.Plan) == s.Disk.Cluster {
-		return awaitYield(s, Clone, say, "etcd does not start from data of unknown origin; put the file "+
-			"back; "+eitherOrder(s))
+		return awaitYield(s, Clone, say, eitherOrder(s, problem.OwnerMissing.Remedy()))
 	}
 	return awaitYield(s, Clone, "the data directory holds a member that Muster did not create, probably of a cluster "+
 		"that was set up by hand: it has no owner.json",
-		"nothing here is touched; move the directory back to where its own etcd finds it, start that, and let "+
-			"`agent adopt` take the member over")
+		problem.DataHandMade.Remedy())
 }
 
 // twinAfter is how long this board's ID may be seen alive elsewhere before the board counts as a twin. State.Shadow is
@@ -174,11 +170,10 @@ func besideTwin(s State) Action {
 	if besideCopy(s) || besideOriginal(s) {
 		which := map[bool]string{true: "that one", false: "this one"}[besideCopy(s)]
 		return hold(Twin, "another running board at "+s.Shadow+" has the same board ID; "+which+" is the copy, and "+
-			"may hold the newest data", copyGivesWay+": switch them on; if there are no other voters, keep the copy "+
-			"and switch the original off")
+			"may hold the newest data", problem.CopyNeeded.Remedy())
 	}
 	return hold(Twin, "another running board at "+s.Shadow+" has the same board ID",
-		anotherIdentity+"; or, where one is a copy, stop its agent, remove its state directory, and start it")
+		problem.TwinUndecided.Remedy())
 }
 
 // watchTwins tracks the board IDs that two boards show, or showed within twinWindow.
@@ -212,8 +207,7 @@ func IsTwin(s State) bool { return s.doubled(s.Self.ID) }
 func besideShadow(s State, row Row) Action {
 	return Action{Do: Wait, Row: row, Why: "a running board at " + s.Shadow +
 		" has the same board ID, so etcd is not started here",
-		Hint:     "if this board has just changed its address, this clears up by itself",
-		WaitsFor: []string{s.Shadow}, Again: time.Second}
+		WaitsFor: []string{s.Shadow}, Again: time.Second}.advise(problem.TwinOrMove.Remedy())
 }
 
 // twinWindow is how long an ID that two boards showed is no basis for irreversible steps. One of the two may only be
@@ -346,13 +340,11 @@ func dispensable(s State) bool {
 // overtaken handles the original of a card whose copy has run the member. Rule 5 forbids starting that member here.
 func overtaken(s State) Action {
 	if s.Shadow != "" {
-		return Action{Do: Wait, Row: Twin, WaitsFor: []string{s.Shadow}, Again: recheckInterval, Hint: copyGivesWay,
+		return Action{Do: Wait, Row: Twin, WaitsFor: []string{s.Shadow}, Again: recheckInterval,
 			Why: "a copy of this board's card at " + s.Shadow + " runs this board's member, so etcd is not started " +
-				"here"}
+				"here"}.advise(problem.CopyRuns.Remedy())
 	}
 	return archiveIf(s, Twin, withoutMe(s) && s.Cluster.AsOf.After(s.Parted),
 		"a copy of this board's card has run this board's member, so the data here may lack acknowledged writes",
-		"switch on the other voters: a quorum of them replaces it; or switch the copy on again; "+eitherOrder(s))
+		eitherOrder(s, problem.CopyOvertook.Remedy()))
 }
-
-const copyGivesWay = "the copy gives way by itself once the other voters are a quorum without it"

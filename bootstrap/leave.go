@@ -3,6 +3,8 @@ package bootstrap
 import (
 	"slices"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // leaveNotice is how long a board announces that it leaves before its member is removed. Gossip takes some tenths of a
@@ -66,5 +68,5 @@ func leave(s State) Action {
 // --foreground every start counts as such a run.
 func left(State) Action {
 	return Action{Do: Wait, Row: Leave, Why: "this board has left the cluster as it was asked to, and takes no seat",
-		Hint: "to have it back, run `agent join --profile FILE`", WaitsFor: []string{"agent join"}}
+		WaitsFor: []string{"agent join"}}.advise(problem.HasLeft.Remedy())
 }

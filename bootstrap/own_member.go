@@ -3,6 +3,8 @@ package bootstrap
 import (
 	"fmt"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // member handles a board whose data directory holds a member of this board's present life.
@@ -10,7 +12,7 @@ func member(s State) Action {
 	switch {
 	case s.Disk.Member == "" || s.Disk.Cluster == "":
 		return hold(Damaged, "the data directory does not say which member it is",
-			"look at what it holds; nothing is touched")
+			problem.DataNameless.Remedy())
 	case s.Plan != nil && clusterID(s.Plan) != s.Disk.Cluster:
 		return stale(s, clusterID(s.Plan))
 	case s.Cluster.known(s.Now) && s.Cluster.ID != s.Disk.Cluster:
@@ -22,7 +24,7 @@ func member(s State) Action {
 		return awaitYield(s, TwoClusters,
 			fmt.Sprintf("the data here belongs to cluster %s, %s holds cluster %s, and it is not known which of them "+
 				"is the fleet's", s.Disk.Cluster, p.Name, p.Cluster),
-			"switch on a board that has been in the fleet's cluster, or decide which cluster stays; "+yieldHint)
+			orYield(problem.FleetsClusterUnknown.Remedy()))
 	case s.Cluster.known(s.Now) && !s.Cluster.lists(s.Disk.Member):
 		return archiveData(s, Removed,
 			fmt.Sprintf("the quorum of cluster %s does not list this board's member %s any more", s.Cluster.ID,
@@ -129,9 +131,7 @@ func running(s State) Action {
 		return Action{Do: Wait, Row: TwoClusters,
 			Why: "writes are blocked: this cluster was about to yield to another cluster of this fleet, which can " +
 				"no longer be seen",
-			Hint: "power on the boards of the other cluster, or run `agent yield` on each board here; if that " +
-				"cluster is gone for good, `agent etcdctl alarm disarm` unblocks writes here",
-			WaitsFor: []string{"the other cluster"}, Again: time.Second}
+			WaitsFor: []string{"the other cluster"}, Again: time.Second}.advise(problem.FencedAlone.Remedy())
 	case alarmed(s.Etcd):
 		return underAlarm(s)
 	case s.Etcd.Learner:
@@ -151,7 +151,7 @@ func running(s State) Action {
 	switch {
 	case s.Disk.Intent.Do == IntentLeave:
 		return Action{Do: Wait, Row: Leave, Why: "this board was asked to leave and cannot yet: " + LeaveRefusal(s),
-			Hint: "switch on the other voters", WaitsFor: []string{"cluster"}, Again: recheckInterval}
+			WaitsFor: []string{"cluster"}, Again: recheckInterval}.advise(problem.OtherVotersOff.Remedy())
 	case unlisted(s):
 		return Action{Do: Wait, Row: Moved, Why: fmt.Sprintf("this board moved to %s, where another member is "+
 			"listed; it waits until that one is listed elsewhere or removed", s.Self.PeerURL), Again: time.Second}
@@ -180,7 +180,7 @@ func restart(s State) Action {
 	if p := otherHost(s); p != nil {
 		return awaitYield(s, Twin, fmt.Sprintf("%s at %s runs the same member as this board: its data directory was "+
 			"copied", p.Name, p.Address),
-			"a member never runs on two boards; switch the other one off if this is the right one, else "+yieldHint)
+			problem.MemberTwice.Remedy())
 	}
 	if a, ok := fork(s, row); ok {
 		return a

@@ -1,6 +1,10 @@
 package bootstrap
 
-import "fmt"
+import (
+	"fmt"
+
+	"muster/internal/problem"
+)
 
 // resume finishes the operation that the previous agent began.
 func resume(s State) Action {
@@ -15,7 +19,7 @@ func resume(s State) Action {
 		return archiveData(s, Resume, "archiving the data was interrupted, and is finished now")
 	}
 	return hold(Resume, fmt.Sprintf("the step %q was interrupted, and this version does not know it", s.Disk.Intent.Do),
-		"a newer version of the agent can finish it")
+		problem.StepUnknown.Remedy())
 }
 
 // resumeFound repeats a founder's first start. That is safe, because a member without a log has answered nobody.
@@ -27,12 +31,11 @@ func resumeFound(s State) Action {
 	case s.Plan == nil || s.Plan.Digest() != s.Disk.Intent.Plan:
 		return awaitYield(s, Resume, "etcd's first start was interrupted, and the founding plan is no longer on this "+
 			"board",
-			"do not delete anything; bring founding.json back to the state directory, and start the agent again; "+
-				yieldHint)
+			orYield(problem.PlanMissing.Remedy()))
 	case !namesMe(s):
 		return archiveIf(s, Resume, withoutMe(s),
 			"etcd's first start was interrupted, and the founding plan does not name this installation of the board",
-			yieldHint)
+			orYield(problem.DataUnjudged.Remedy()))
 	}
 	a := start(s, Resume, "etcd's first start was interrupted, and is repeated")
 	a.Clear = a.Do == Start && s.Disk.State != DiskEmpty
@@ -54,7 +57,7 @@ func resumeJoin(s State) Action {
 	if !s.Cluster.known(s.Now) {
 		return Action{Do: Wait, Row: Resume, Why: "this board was interrupted while it took a seat; it does not know " +
 			"yet whether the seat is still there",
-			Hint: "switch on the other voters", WaitsFor: []string{"cluster"}}
+			WaitsFor: []string{"cluster"}}.advise(problem.OtherVotersOff.Remedy())
 	}
 	m := listed(s.Cluster.Members, s.Disk.Intent.Member)
 	if m == nil || m.Started || m.PeerURL != s.Self.PeerURL {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // RestartWish is a request to stop this board's agent gracefully and restart it. The zero value means none.
@@ -167,11 +169,10 @@ func mentionRestart(s State, a Action) Action {
 
 // waitToRestart waits, and holds after restartPatience.
 func waitToRestart(s State, say string, again time.Duration) Action {
-	a := Action{Do: Wait, Row: RestartAsked, Why: say, WaitsFor: []string{"cluster"}, Again: again,
-		Hint: "it continues automatically; `agent service restart --now` does not wait"}
+	a := Action{Do: Wait, Row: RestartAsked, Why: say, WaitsFor: []string{"cluster"}, Again: again}.advise(problem.AgentsTurn.Remedy())
 	switch {
 	case s.Restart.Etcd:
-		a.Hint = "it continues automatically; until then the cluster works as it is"
+		a = a.advise(problem.EtcdsTurn.Remedy())
 	case s.Now.Sub(s.Restart.Since) >= restartPatience:
 		a.Do = Hold
 	}

@@ -3,6 +3,8 @@ package bootstrap
 import (
 	"fmt"
 	"strings"
+
+	"muster/internal/problem"
 )
 
 // FailedSeed is a seed of the profile that led to no board at the last attempt.
@@ -40,7 +42,7 @@ func withSeeds(s State, a Action) Action {
 	}
 	a.Why += ". " + strings.ToUpper(words[:1]) + words[1:]
 	if a.Hint == "" {
-		a.Hint = "if the other boards are on, check `discovery.seeds` in the profile and the firewalls between them"
+		a = a.advise(problem.SeedsFail.Remedy())
 	}
 	return a
 }

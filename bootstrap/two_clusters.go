@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster/bootstrap/founding"
+	"muster/internal/problem"
 )
 
 const (
@@ -61,9 +62,7 @@ func besideRival(s State) Action {
 				"founded",
 				WaitsFor: []string{"plan"}, Again: recheckInterval}
 		}
-		return hold(TwoClusters, say,
-			fmt.Sprintf("run `agent status` on %s; if it names the same two clusters, decide which one stays, "+
-				"and run `agent yield` on each board of the other", p.Name))
+		return hold(TwoClusters, say, problem.BothClustersWork.Remedy(p.Name))
 	case s.Now.Sub(s.Rivaled) < rivalAfter:
 		return Action{Do: Wait, Row: TwoClusters, Why: say + "; this one has no keys and is about to give way",
 			Again: time.Second}
@@ -137,9 +136,13 @@ func leaveDeserted(s State) Action {
 	for _, p := range s.Peers {
 		keys = keys || p.Alive && p.Healthy && p.Cluster == theirs && p.Keys == KeysSome
 	}
+	milder := problem.FleetsClusterSilent
+	if !keys {
+		milder = problem.FleetsClusterEmpty
+	}
 	a := archiveIf(s, StaleData, keys && s.Other.known(s.Now) && s.Other.ID == theirs,
 		fmt.Sprintf("the data here belongs to cluster %s, most of whose members are gone for good; this fleet holds "+
-			"cluster %s now", s.Disk.Cluster, theirs), yieldHint)
+			"cluster %s now", s.Disk.Cluster, theirs), orYield(milder.Remedy()))
 	if a.Do == SetAside {
 		a.Plan = s.Founding.Rival
 	}
@@ -161,10 +164,11 @@ func finishYield(s State) Action {
 	say := fmt.Sprintf("cluster %s has no keys and gives way to the fleet's other cluster", s.Disk.Intent.Cluster)
 	if s.Cluster.known(s.Now) && s.Cluster.Keys == KeysSome {
 		// The fence was removed by hand.
-		return awaitYield(s, TwoClusters, say+", and was written to since", "decide which cluster stays; "+yieldHint)
+		return awaitYield(s, TwoClusters, say+", and was written to since",
+			orYield(problem.BothClustersHaveKeys.Remedy()))
 	}
 	if s.Disk.State == DiskMember && s.Disk.Cluster != s.Disk.Intent.Cluster {
-		return awaitYield(s, TwoClusters, say+", and other data is here", yieldHint)
+		return awaitYield(s, TwoClusters, say+", and other data is here", orYield(problem.DataStrange.Remedy()))
 	}
 	if s.Founding.Rival == nil && s.Plan != nil && clusterID(s.Plan) == s.Disk.Intent.Cluster {
 		return Action{Do: Wait, Row: TwoClusters, Why: say + "; this board waits to learn how that cluster was founded",
@@ -199,8 +203,7 @@ func stale(s State, fleets string) Action {
 	confirmed := s.Cluster.known(s.Now) && s.Cluster.ID != s.Disk.Cluster
 	return archiveIf(s, StaleData, confirmed, fmt.Sprintf("the data here belongs to cluster %s, this fleet's is %s",
 		s.Disk.Cluster, fleets),
-		"the data is kept, and etcd stays off until this fleet's cluster answers; switch on its voters; "+
-			yieldHint)
+		orYield(problem.FleetsClusterSilent.Remedy()))
 }
 
 // otherCluster returns a living peer with data of a cluster other than id, or nil.

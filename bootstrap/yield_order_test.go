@@ -1,0 +1,35 @@
+package bootstrap
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// In each case the other boards are only out of reach, or hold less than this one.
+func TestYieldIsNotTheFirstAdvice(t *testing.T) {
+	for name, c := range map[string]struct {
+		board  func() State
+		change func(*State)
+		milder string
+	}{
+		"the fleet's cluster does not answer": {desertedBoard, func(*State) {}, "switch on its voters"},
+		"the fleet's cluster is empty": {desertedBoard, func(s *State) { s.peer("b").Keys = KeysNone },
+			"its clients may need these"},
+		"an interrupted founding of another life": {empty, func(s *State) {
+			s.Plan, s.Self.Life, s.Here = plan(), "a2", t0.Add(-time.Hour)
+			s.Disk.Intent = Intent{Do: IntentFound, Plan: s.Plan.Digest()}
+		}, "switch on the other voters"},
+		"other data beside a pledge": {unwritten, func(s *State) {
+			s.Disk.Intent = Intent{Do: IntentYield, Cluster: "77"}
+		}, "look at what it holds"},
+	} {
+		s := c.board()
+		c.change(&s)
+		a := Decide(s)
+		before, _, offered := strings.Cut(a.Hint, "agent yield")
+		if a.Do != Hold || !offered || !strings.Contains(before, c.milder) || a.Diagnosis == "" {
+			t.Errorf("%s: %s, %s: %s; hint: %s", name, a.Do, a.Row, a.Why, a.Hint)
+		}
+	}
+}

@@ -1,0 +1,110 @@
+package problem
+
+// GiveUpData is the last step of a remedy for a board that holds because of its data. It never stands alone or first.
+var GiveUpData = cause("data/yield", yieldAdvice)
+
+const yieldAdvice = "to give this data up (it is archived, not deleted) and make this an empty board, run `agent " +
+	"yield` here"
+
+// startEmpty is for a board whose agent takes no orders.
+const startEmpty = "while the other voters hold the quorum, stop the agent, move the whole state directory away and " +
+	"start it again: the board comes back as an empty one"
+
+// Why a board cannot use its data.
+var (
+	IdentityUnreadable = cause("data/identity", "nothing is started, and its data is kept\nput a copy of that file back "+
+		"if there is one\nelse, "+startEmpty)
+	DataUnreadable = cause("data/unreadable",
+		"nothing is touched while it cannot be read\ncheck the disk and its permissions")
+	DataNameless = cause("data/nameless", "look at what it holds\nnothing is touched")
+	DataStrange  = cause("data/strange", "look at what it holds")
+	DataUnjudged = cause("data/unjudged",
+		"the data stays untouched, because too few other voters answer\nswitch on the other voters")
+	DataGone = cause("data/gone",
+		"etcd does not start without its data\ncheck that the file system is mounted, or switch on the other voters")
+	// The keys cannot be read from a member: after a start, etcd v3.7.3 serves no client until it has seen a leader
+	// (server/embed/serve.go).
+	OnlyVoterDamaged = cause("data/only-voter", "the data stays untouched, because this board is the only voter\nput a "+
+		"copy of the state directory back if there is one\nif `agent snapshot list` shows a snapshot, run `agent yield` "+
+		"and then `agent recover --from SNAPSHOT`\nelse stop the agents of all boards, move their state directories "+
+		"away and start the agents: they found a new cluster\nto get back all but the newest keys, run `agent etcdutl "+
+		"snapshot restore --skip-hash-check FILE`, where FILE is etcd/member/snap/db in the directory of this board")
+	PlanMissing = cause("data/plan-missing",
+		"do not delete anything\nbring founding.json back to the state directory, and start the agent again")
+)
+
+// Why a board's data may be out of date, or on the wrong side of a fork.
+var (
+	LogsConflict = cause("log/conflict",
+		"compare what both sides hold before you give one up\nthe last log entries, as term/entry: {POSITIONS}")
+	LogForked = cause("log/forked", "the data is kept, and etcd stays off\nswitch on the other voters: the side that has "+
+		"a quorum goes on, and the other one reports its lost writes")
+	LogLongerElsewhere = cause("log/longer-elsewhere", "if etcd does not start on {BOARD}, `agent status` there says why")
+	LogOlder           = cause("log/older", "etcd does not start from this disk, because acknowledged writes would be "+
+		"lost\nswitch on the other voters: a quorum of them replaces it")
+	LogSuperseded = cause("log/superseded",
+		"switch on the boards of the new cluster\notherwise this board starts etcd with its old data in {TIME}")
+	WitnessAwaited  = cause("witness/awaited", "switch on {BOARDS}\nwithout an answer etcd starts here in {TIME}")
+	WitnessRequired = cause("witness/required", "switch on {BOARDS}\n`heal.witness: required` keeps etcd from starting "+
+		"without an answer\nif that board is gone for good, set `heal.witness: optional` in the profile here and run "+
+		"`agent service restart`")
+	MemberDiffers = cause("corrupt/member",
+		"if this lasts, run `agent leave` on {BOARDS}, which archives the data there, and then `agent join --profile FILE`")
+)
+
+// Why a board's data may be another board's.
+var (
+	OriginalSought = cause("identity/looking", "this clears up on its own")
+	NoFingerprint  = cause("identity/no-fingerprint", "a network interface that appears late is noticed automatically\n"+
+		"if the agent had an --identity before, start it with the same one")
+	ClaimDisk  = cause("identity/claim-disk", "if this disk belongs to this board, run `agent claim` here")
+	ClaimData  = cause("identity/claim-data", "if this data belongs to this board, run `agent claim` here, which keeps it")
+	CardCopied = cause("identity/card", "etcd does not start from this data, and its cluster does not answer\nput the "+
+		"card back, or switch on the boards of its cluster")
+	DataForeign = cause("identity/data",
+		"etcd does not start from it here\nput it back on its own board, or switch on the boards of its cluster")
+	OwnerMissing = cause("identity/owner", "etcd does not start from data of unknown origin\nput the file back")
+	DataHandMade = cause("identity/hand-made", "nothing here is touched\nmove the directory back to where its own etcd "+
+		"finds it, start that, and let `agent adopt` take the member over")
+
+	TwinOrMove     = cause("twin/or-move", "if this board has just changed its address, this clears up by itself")
+	TwinAtFounding = cause("twin/founding", "if this board has just changed its address, this clears up by itself\n"+
+		"otherwise give one of the two boards an identity of its own")
+	TwinUndecided = cause("twin/undecided",
+		anotherIdentity+"\nor, where one is a copy, stop its agent, remove its state directory, and start it")
+	TwinRemembered = cause("twin/remembered", anotherIdentity+"\nthis board goes on {TIME} after the other was last seen")
+	CopyRuns       = cause("twin/copy-runs", copyGivesWay)
+	CopyNeeded     = cause("twin/copy-needed",
+		copyGivesWay+": switch them on\nif there are no other voters, keep the copy and switch the original off")
+	CopyOvertook = cause("twin/copy-overtook",
+		"switch on the other voters: a quorum of them replaces it\nor switch the copy on again")
+	MemberTwice = cause("twin/member",
+		"a member never runs on two boards\nswitch the other one off if this is the right one, else "+yieldAdvice)
+)
+
+const (
+	anotherIdentity = "give one of the two another identity: write MUSTER_IDENTITY=NAME, with any name, into its " +
+		"/etc/default/muster, and restart its agent"
+	copyGivesWay = "the copy gives way by itself once the other voters are a quorum without it"
+)
+
+// Why a board's data may be another cluster's.
+var (
+	FleetsClusterSilent = cause("clusters/fleets-silent",
+		"the data is kept, and etcd stays off until this fleet's cluster answers\nswitch on its voters")
+	FleetsClusterEmpty = cause("clusters/fleets-empty", "the data is kept, because that cluster shows no keys and its "+
+		"clients may need these\nit is archived automatically once that cluster has keys")
+	FleetsClusterUnknown = cause("clusters/unknown",
+		"switch on a board that has been in the fleet's cluster, or decide which cluster stays")
+	TwoPlans = cause("clusters/two-plans", "`boards` was too small in a profile\ndecide which cluster stays, and run "+
+		"`agent yield` on each board of the other")
+	OldCardAtFounding = cause("clusters/old-card", "if that card is an old one, switch its board off or empty it\nelse "+
+		"run `agent yield` here, so that this board does not found a second cluster")
+	BothClustersWork = cause("clusters/both-work", "run `agent status` on {BOARD}\nif it names the same two clusters, "+
+		"decide which one stays, and run `agent yield` on each board of the other")
+	BothClustersHaveKeys = cause("clusters/both-have-keys", "decide which cluster stays")
+	FencedAlone          = cause("clusters/fenced", "power on the boards of the other cluster, or run `agent yield` on each "+
+		"board here\nif that cluster is gone for good, `agent etcdctl alarm disarm` unblocks writes here")
+	OwnClusterOff = cause("clusters/own-off", "switch on the voters of this board's cluster\nif they are gone for good "+
+		"and cluster {CLUSTER} is the right one, run `agent yield` here")
+)
