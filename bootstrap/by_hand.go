@@ -3,6 +3,8 @@ package bootstrap
 import (
 	"slices"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // This file names the states that etcdctl can leave behind and that the fleet does not undo at once, because the owner
@@ -26,15 +28,13 @@ func neverStarted(m Member) string {
 // leftByHand warns of a downgrade and of voters that never started.
 func leftByHand(s State) (all []Warning) {
 	if downgrading(s) {
-		all = append(all, Warning{Name: "downgrade", What: "no board can join the cluster",
-			Text: "etcd's downgrade is enabled, so no board can join the cluster or replace a voter; unless you are " +
-				"moving to an older stock etcd, run `agent etcdctl downgrade cancel`, which changes no key"})
+		all = Warn(problem.Downgrade.Found("etcd's downgrade is enabled, so no board can join the cluster or replace " +
+			"a voter"))
 	}
 	for _, m := range s.Cluster.Members {
 		if s.Cluster.known(s.Now) && addedByHand(s, m) {
-			all = append(all, Warning{Name: "member/unstarted", What: "a voter has never started", Text: neverStarted(m) +
-				", so it counts as a failed voter; run `agent etcdctl member remove " + m.ID +
-				"`: boards take free seats by themselves"})
+			all = append(all, Warn(problem.MemberUnstarted.Found(neverStarted(m)+", so it counts as a failed voter",
+				m.ID))...)
 		}
 	}
 	return all

@@ -120,7 +120,7 @@ func TestQuotaIsRaisedOnlyAsFarAsItFits(t *testing.T) {
 	for mib, want := range map[int64]string{64: "to at most 100MiB", 100: "more memory (b holds 100 MiB"} {
 		s := unequal()
 		s.Want.Quota = mib << 20
-		if !strings.Contains(spaceRemedies(s), want) || !strings.Contains(spaceByHand(s), want) {
+		if !strings.Contains(spaceRemedies(s).String(), want) || !strings.Contains(spaceByHand(s).String(), want) {
 			t.Errorf("%d MiB: %s", mib, spaceRemedies(s))
 		}
 	}

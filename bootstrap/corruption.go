@@ -5,18 +5,12 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // corruptPatience is how long the CORRUPT alarm may stand before a board that cannot resolve it holds.
 const corruptPatience = 20 * time.Second
-
-// chooseHint is the remedy where no majority agrees. Each board that leaves lowers the number of voters, until the
-// rest is a majority.
-const chooseHint = "switch on all voters; if no majority agrees then, choose the data to keep (`agent etcdctl " +
-	"endpoint hashkv --cluster` shows the sides), remove each voter that is gone for good with `agent etcdctl " +
-	"member remove ID`, and run `agent leave` on the boards with other data, one at a time and always from " +
-	"the largest such side; their data is archived, the alarm is cleared once a majority of the rest agrees, and " +
-	"`agent join --profile FILE` brings them back"
 
 // corruptAlarm warns on every board of the fleet while etcd's CORRUPT alarm is active.
 func corruptAlarm(s State) []Warning {
@@ -24,9 +18,8 @@ func corruptAlarm(s State) []Warning {
 	if active&AlarmCorrupt == 0 {
 		return nil
 	}
-	return []Warning{{Name: "alarm/corrupt", What: "the cluster refuses all writes", Text: "etcd raises the alarm CORRUPT" +
-		raisedFor(s, member) + ": members hold different data, and etcd refuses all writes; a member that differs " +
-		"from a majority is replaced automatically; if the alarm lasts, " + chooseHint}}
+	return Warn(problem.CorruptAlarm.Found("etcd raises the alarm CORRUPT" + raisedFor(s, member) +
+		": members hold different data, and etcd refuses all writes"))
 }
 
 func alarmed(e Etcd) bool { return e.Proc == ProcRunning && e.Alarms&AlarmCorrupt != 0 }
@@ -79,7 +72,8 @@ func underAlarm(s State) Action {
 	}
 	t := c.verdict()
 	if t.Agree == nil {
-		return unresolved(s, say+", and no majority of the voters agrees on a hash ("+sideBySide(s)+")", chooseHint,
+		return unresolved(s, say+", and no majority of the voters agrees on a hash ("+sideBySide(s)+")",
+			problem.ChooseData.Remedy().String(),
 			"a majority")
 	}
 	if slices.Contains(t.Agree, s.Disk.Member) && c.contradictedOnce(s.Disk.Member, s.Etcd.LedBy) &&

@@ -3,6 +3,8 @@ package bootstrap
 import (
 	"fmt"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // etcdStatus reports the state of the local etcd process, with a remedy if it has crashed.
@@ -27,7 +29,7 @@ func etcdStatus(s State, row Row, say string) Action {
 		case FaultIO:
 			a.Hint = "the card answers with errors: change it soon; etcd restarts automatically"
 		case FaultMemory:
-			a.Hint = memoryRemedy + "; etcd restarts automatically"
+			a.Hint = problem.FreeMemory.Remedy().String() + "; etcd restarts automatically"
 			if len(starvedQuorum(s)) > 0 {
 				a.Hint = starvedRemedy
 			}

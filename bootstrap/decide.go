@@ -1,5 +1,7 @@
 package bootstrap
 
+import "muster/internal/problem"
+
 // Decide returns the one action that a board takes next. It is pure. The first matching case wins, and the cases are
 // ordered so that safety comes before progress.
 func Decide(s State) Action {
@@ -9,7 +11,7 @@ func Decide(s State) Action {
 		a.Hint = "it is retried automatically"
 		switch {
 		case a.Do == SetAside && s.Disk.Fixed != "":
-			a.Hint = s.Disk.Fixed + "; " + fixedHint
+			a.Hint = s.Disk.Fixed + "; " + problem.MakeDirectoryPlain.Remedy().String()
 		case a.onDisk():
 			a.Hint += "; look at the disk: is it full, or mounted read-only?"
 		}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // noDisk holds a board whose state directory is in memory. Existing data is not started either: the next power cut
@@ -19,37 +21,29 @@ func noDisk(s State) Action {
 		"in the profile")
 }
 
-// fixedHint is the remedy for any Disk.Fixed, with or without data.
-const fixedHint = "stop the agent, make it a plain directory of the state directory, with what it holds, and start " +
-	"the agent; to have all of the state on another disk, mount that at the state directory itself"
-
 // fixed holds a board without a member whose data directory cannot be renamed, and so could never be archived.
 func fixed(s State) Action {
 	return hold(NoDisk, s.Disk.Fixed+": data could never be archived from there, so this board takes no part in "+
-		"founding and holds no seat", fixedHint)
+		"founding and holds no seat", problem.MakeDirectoryPlain.Remedy().String())
 }
 
 // stateDirectory warns of problems with the state directory that do not stop the board.
 func stateDirectory(s State) []Warning {
-	var all []Warning
+	var all []problem.Problem
 	if s.Disk.Memory != "" && s.Want.AcceptsLoss {
-		all = append(all, Warning{Name: "disk/memory", What: "a power cut takes all data of this board", Text: fmt.Sprintf(
-			"the state directory lies in memory (%s), as `accept_data_loss` in the profile allows: "+
-				"a power cut takes all data of this board, and boards that lose their data at the same time found a "+
-				"new, empty cluster",
-			s.Disk.Memory)})
+		all = append(all, problem.DiskMemory.Found(fmt.Sprintf("the state directory lies in memory (%s), as "+
+			"`accept_data_loss` in the profile allows: a power cut takes all data of this board, and boards that lose "+
+			"their data at the same time found a new, empty cluster", s.Disk.Memory)))
 	}
 	if s.Disk.Fixed != "" && s.Row != NoDisk {
-		all = append(all, Warning{Name: "disk/fixed", What: "this board's data cannot be archived",
-			Text: s.Disk.Fixed + ": data cannot be archived from there when it has to be; " + fixedHint})
+		all = append(all, problem.DiskFixed.Found(s.Disk.Fixed+": data cannot be archived from there when it has to be").
+			Because(problem.MakeDirectoryPlain.Remedy()))
 	}
 	if s.Disk.Errors > 0 {
 		// Omit the error count. It may grow constantly, and each new text is logged and written to this same disk.
-		all = append(all, Warning{Name: "disk/errors", What: "this board's disk has errors",
-			Text: "the kernel found errors in the file system of this board's data: check it at boot (fsck), which ends " +
-				"this warning, and replace the card if they come back"})
+		all = append(all, problem.DiskErrors.Found("the kernel found errors in the file system of this board's data"))
 	}
-	return all
+	return Warn(all...)
 }
 
 // inMemory reports whether a power cut would empty the state directory and the profile does not accept that. Founding

@@ -3,6 +3,8 @@ package bootstrap
 import (
 	"fmt"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // Remedies for a disk that takes no writes.
@@ -61,9 +63,8 @@ func badDisk(s State, p Peer) string {
 func peerDisks(s State) []Warning {
 	var all []Warning
 	for _, p := range s.Peers {
-		if fault := badDisk(s, p); fault != "" {
-			all = append(all, Warning{Name: "disk/peer", What: fault, Text: fault + "; `agent status` there says what helps"})
-		}
+		fault := badDisk(s, p)
+		all = append(all, Warn(problem.DiskOfPeer.Found(fault).Briefly(fault).On(p.ID))...)
 	}
 	return all
 }

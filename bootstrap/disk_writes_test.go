@@ -55,7 +55,8 @@ func TestAnotherBoardsDiskIsNamedAndNotItsPorts(t *testing.T) {
 	if s := stalled(Restart); !s.Warns("port/large") {
 		t.Fatalf("a sound board: %v", s.Warnings)
 	}
-	want := []Warning{{Name: "disk/peer", What: "the disk of b hangs", Text: "the disk of b hangs; `agent status` there says what helps"}}
+	want := []Warning{{Name: "disk/peer", What: "the disk of b hangs", Text: "the disk of b hangs; `agent status` there says what helps",
+		Grade: "broken", Scope: "board", Board: "b", Fault: "the disk of b hangs", Remedy: "`agent status` there says what helps"}}
 	if s := stalled(DiskHangs); !slices.Equal(s.Warnings, want) {
 		t.Errorf("got %v", s.Warnings)
 	}

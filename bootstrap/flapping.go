@@ -1,10 +1,11 @@
 package bootstrap
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // A board flaps if it drops out again and again, each time for less than replace_after. Every board counts the dropouts
@@ -173,6 +174,9 @@ func flappingWarning(s State) []Warning {
 	if len(names) > 1 {
 		what, whose = someOf(names)+" keep dropping out", "their"
 	}
-	return []Warning{{Name: "flapping", What: what, Text: fmt.Sprintf("%s; check %s power supply and network cable, and read `agent events` "+
-		"there. This warning ends %d minutes after the last dropout", what, whose, flapMemory/time.Minute)}}
+	p := problem.Flapping.Found(what, whose, number(int(flapMemory/time.Minute))).Briefly(what)
+	if len(s.Flapping) == 1 {
+		p = p.On(s.Flapping[0])
+	}
+	return Warn(p)
 }

@@ -4,14 +4,13 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // outOfMemoryFor is how long boards warn after the kernel has killed an etcd. etcd is back within seconds, and the
 // owner may look only the next day.
 const outOfMemoryFor = 24 * time.Hour
-
-const memoryRemedy = "end other programs on the board, raise the service's MemoryMax if it has one, or keep less " +
-	"data (`agent delete --compact PREFIX`); a board with too little memory belongs under `never_vote` in the profile"
 
 // ranOutOfMemory reports whether the kernel has lately killed this board's etcd for lack of memory.
 func ranOutOfMemory(s State) bool {
@@ -34,6 +33,6 @@ func outOfMemory(s State) []Warning {
 	}
 	slices.Sort(names)
 	what := "memory ran out on " + strings.Join(names, ", ")
-	return []Warning{{Name: "memory", What: what, Text: what + " within the last day, and the kernel killed etcd, which restarts " +
-		"automatically: " + memoryRemedy}}
+	return Warn(problem.MemoryRanOut.Found(what + " within the last day, and the kernel killed etcd, which restarts " +
+		"automatically").Briefly(what).Because(problem.FreeMemory.Remedy()))
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // Vote is the profile's preference for a board as a voter.
@@ -327,9 +329,8 @@ func votesAnyway(s State) []Warning {
 	if s.Want.Vote != VoteNever || s.Etcd.Proc != ProcRunning || moves || !lasts(s.Here, s.Now, churnWindow) {
 		return nil
 	}
-	return []Warning{{Name: "never-vote", What: "this board is a voter despite its profile", Text: "the profile names this board under " +
-		"`never_vote`, but its seat moves only with at least three voters, a standby that may vote and the same " +
-		"profile everywhere; provide those, or take this board off the list"}}
+	return Warn(problem.VotesAnyway.Found("the profile names this board under `never_vote`, but its seat moves only " +
+		"with at least three voters, a standby that may vote and the same profile everywhere"))
 }
 
 // seated reports whether all profiles agree on `voters` and the cluster has that many. A value below three counts as

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // Each board reads its own copy of the profile. The copies differ while a change is rolled out, or when an old card
@@ -76,61 +78,47 @@ func profilesDiffer(s State) []Warning {
 	if !lasts(s.Apart, s.Now, reportMismatchAfter) {
 		return nil
 	}
-	var all []Warning
-	for _, text := range differences(s) {
-		all = append(all, Warning{Name: "profiles", What: "the profiles of the boards differ", Text: text})
-	}
-	return all
+	return Warn(differences(s)...)
 }
 
 // fleetwide is a setting that must be the same in all profiles.
 type fleetwide struct {
-	key  string
-	own  string
-	of   func(Peer) string // "": unknown
-	goes string            // the consequence while the values differ
-	hint string
+	key    string
+	own    string
+	of     func(Peer) string // "": unknown
+	remedy problem.Remedy
 }
 
-// The remedies for differing profiles. A rollout cannot change the ports or TLS.
-const (
-	applyHint = "give all boards one and the same profile, with `agent profile apply FILE` on any of them"
-	joinHint  = "give all boards one and the same profile, with `agent join --profile FILE` on each"
-)
-
-func differences(s State) []string {
+func differences(s State) []problem.Problem {
 	if s.Want.Cluster == "" || s.Want.Voters < 1 {
 		return nil
 	}
 	low, high := voterBounds(s)
 	after := cmp.Or(s.Want.ReplaceAfter.Truncate(time.Second), -1)
-	const own = "a board that starts alone looks for the others at its own port"
-	var told []string
+	var told []problem.Problem
 	for _, v := range []fleetwide{
 		{"voters", number(s.Want.Voters), func(p Peer) string { return number(p.Voters) },
-			fmt.Sprintf("until they agree, voters are added only up to %d and removed only down to %d", low,
-				max(high, minVoters)), applyHint},
-		{"boards", number(s.Want.Boards), func(p Peer) string { return number(p.Boards) },
-			"such boards do not found a cluster together", applyHint},
+			problem.OtherVoters.Remedy(number(low), number(max(high, minVoters)))},
+		{"boards", number(s.Want.Boards), func(p Peer) string { return number(p.Boards) }, problem.OtherBoards.Remedy()},
 		{"heal.replace_after", formatDuration(after), func(p Peer) string { return formatDuration(p.ReplaceAfter) },
-			"until they agree a dead voter keeps its seat for the longest of them", applyHint},
-		{"etcd.heartbeat", formatHeartbeat(s.Want.Heartbeat), heartbeatOf, "all members need the same raft timing",
-			applyHint},
-		{"discovery.gossip_port", number(s.Want.GossipPort), func(p Peer) string { return number(p.GossipPort) }, own,
-			joinHint},
-		{"etcd.peer_port", portOf(s.Self.PeerURL), func(p Peer) string { return portOf(p.PeerURL) }, own, joinHint},
+			problem.OtherReplaceAfter.Remedy()},
+		{"etcd.heartbeat", formatHeartbeat(s.Want.Heartbeat), heartbeatOf, problem.OtherHeartbeat.Remedy()},
+		{"discovery.gossip_port", number(s.Want.GossipPort), func(p Peer) string { return number(p.GossipPort) },
+			problem.OtherPort.Remedy()},
+		{"etcd.peer_port", portOf(s.Self.PeerURL), func(p Peer) string { return portOf(p.PeerURL) },
+			problem.OtherPort.Remedy()},
 		{"etcd.client_port", portOf(s.Self.ClientURL), func(p Peer) string { return portOf(p.ClientURL) },
-			"clients look for all members at one port", joinHint},
-		{"etcd.tls", tlsOf(s.Self.PeerURL), func(p Peer) string { return tlsOf(p.PeerURL) },
-			"members with and without it do not reach each other", joinHint},
+			problem.OtherClientPort.Remedy()},
+		{"etcd.tls", tlsOf(s.Self.PeerURL), func(p Peer) string { return tlsOf(p.PeerURL) }, problem.OtherTLS.Remedy()},
 	} {
-		if text := v.differs(s); text != "" {
-			told = append(told, text)
+		if fault := v.differs(s); fault != "" {
+			told = append(told, problem.ProfilesDiffer.Found(fault).About(v.key).Because(v.remedy))
 		}
 	}
 	if other := preferOthers(s); len(other) > 0 {
-		told = append(told, fmt.Sprintf("the profiles differ: `zones`, `voters_prefer` or `never_vote` names other "+
-			"boards on %s than here; until they agree, no seat moves for that; %s", someOf(other), applyHint))
+		told = append(told, problem.ProfilesDiffer.Found("the profiles differ: `zones`, `voters_prefer` or `never_vote` "+
+			"names other boards on "+someOf(other)+" than here").About("zones", "voters_prefer", "never_vote").
+			Because(problem.OtherPreferences.Remedy()))
 	}
 	return told
 }
@@ -175,8 +163,7 @@ func (v fleetwide) differs(s State) string {
 		}
 		others = append(others, fmt.Sprintf("%s %s `%s: %s`", someOf(boards[x]), verb, v.key, x))
 	}
-	return fmt.Sprintf("the profiles differ: %s, this board has `%s: %s`; %s; %s",
-		strings.Join(others, ", "), v.key, v.own, v.goes, v.hint)
+	return fmt.Sprintf("the profiles differ: %s, this board has `%s: %s`", strings.Join(others, ", "), v.key, v.own)
 }
 
 func formatHeartbeat(d time.Duration) string {

@@ -27,8 +27,10 @@ func TestDifferences(t *testing.T) {
 		{"none", same, nil},
 		{"voters", func(s *State) { s.peer("b").Voters, s.peer("d").Voters = 1, 1 },
 			[]string{"the profiles differ: b and d have `voters: 1`, this board has `voters: 3`; until they agree, " +
-				"voters are added only up to 1 and removed only down to 3; " + applyHint}},
-		{"no rollout changes a port", func(s *State) { s.peer("b").GossipPort = 7947 }, []string{joinHint}},
+				"voters are added only up to 1 and removed only down to 3; " +
+				"give all boards one and the same profile, with `agent profile apply FILE` on any of them"}},
+		{"no rollout changes a port", func(s *State) { s.peer("b").GossipPort = 7947 }, []string{
+			"give all boards one and the same profile, with `agent join --profile FILE` on each"}},
 		{"two values", func(s *State) { s.peer("b").Voters, s.peer("d").Voters = 1, 5 },
 			[]string{"b has `voters: 1`, d has `voters: 5`, this board has `voters: 3`"}},
 		{"a board without a profile has no say",

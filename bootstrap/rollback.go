@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // A rolled-back disk has lost entries that its member acknowledged, and perhaps a vote: an image was written back, the
@@ -111,8 +113,7 @@ func singleVoterRollback(s State) []Warning {
 	if !s.Disk.Log.known() || !o.Log.Beyond(s.Disk.Log) || !singleVoter(s) {
 		return nil
 	}
-	return []Warning{{Name: "disk/older", What: "acknowledged writes are lost", Text: behindMember(s, o, by) +
-		"; no other board holds its data, so what was written since is lost unless the newer disk is put back"}}
+	return Warn(problem.DiskRolledBack.Found(behindMember(s, o, by)))
 }
 
 // allHeard reports whether every living board that was asked has answered or timed out. One of them may remember more

@@ -156,7 +156,7 @@ func endAlarm(s State) Action {
 		return Action{Do: ClearSpace, Row: SpaceFull, Alarmed: v.Alarmed, Again: recheckInterval,
 			Why: "every member that answers has room; the alarm NOSPACE is cleared"}
 	case s.Want.SpaceByOrder:
-		return hold(SpaceFull, full+"the profile says `heal.space: order`", spaceByHand(s))
+		return hold(SpaceFull, full+"the profile says `heal.space: order`", spaceByHand(s).String())
 	case revision > c.Compacted:
 		if slices.ContainsFunc(over, func(d Database) bool { return !c.Defragmented[d.Member].rested(s.Now) }) {
 			return wait("keys were deleted, and their room is reclaimed within a minute")
@@ -165,12 +165,13 @@ func endAlarm(s State) Action {
 	}
 	if d, found := unshrunk(s); found {
 		return hold(SpaceFull, fmt.Sprintf("live data fills the quota: %s has %s of %s without any history",
-			memberName(s, d.Member), mebibytes(d.Size), mebibytes(d.Quota)), spaceRemedies(s))
+			memberName(s, d.Member), mebibytes(d.Size), mebibytes(d.Quota)), spaceRemedies(s).String())
 	}
 	for _, d := range over {
 		name := memberName(s, d.Member)
 		if isCramped(s, d.Member) {
-			return hold(SpaceFull, full+name+" has too little free disk to defragment", freeDisk([]string{name}))
+			return hold(SpaceFull, full+name+" has too little free disk to defragment",
+				freeDisk([]string{name}).String())
 		}
 		if failure := c.Defragmented[d.Member].Failure; failure != "" {
 			a := wait("the defragmentation of " + name + " failed: " + failure)

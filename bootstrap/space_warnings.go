@@ -1,23 +1,22 @@
 package bootstrap
 
-import "fmt"
+import (
+	"fmt"
 
-// spaceRemedies are for live data that fills the quota. No remedy names `etcdctl alarm disarm`, which also lifts the
-// fence and clears CORRUPT.
-func spaceRemedies(s State) string {
-	return "delete keys (`agent delete PREFIX`; only a snapshot from before can undo that), or " + raiseQuota(s) +
-		" in the profile and run `agent profile apply FILE`; the boards do the rest"
+	"muster/internal/problem"
+)
+
+// spaceRemedies are for live data that fills the quota.
+func spaceRemedies(s State) problem.Remedy { return problem.DeleteForSpace.Remedy().Or(largerQuota(s)) }
+
+func largerQuota(s State) problem.Remedy { return raiseQuota(s).Then(problem.BoardsMakeRoom.Remedy()) }
+
+func spaceByHand(s State) problem.Remedy {
+	return problem.CompactByHand.Remedy().Or(raiseQuota(s)).Then(problem.BoardsEndAlarm.Remedy())
 }
 
-func spaceByHand(s State) string {
-	return "run `agent etcdctl compact REVISION` with the revision in `agent status`, and `agent etcdctl defrag " +
-		"--cluster`; or " + raiseQuota(s) + " and run `agent profile apply FILE`; the boards clear the alarm NOSPACE " +
-		"once there is room"
-}
-
-func freeDisk(boards []string) string {
-	return fmt.Sprintf("free as much disk space on %s as the database has, plus %d MiB; the boards do the rest",
-		someOf(boards), diskSpare>>20)
+func freeDisk(boards []string) problem.Remedy {
+	return problem.DefragNeedsRoom.Remedy(someOf(boards), inMiB(diskSpare))
 }
 
 // spaceAlarm warns of etcd's alarm NOSPACE, and of a database that nears its quota.
@@ -29,19 +28,17 @@ func spaceAlarm(s State) []Warning {
 	if active&AlarmCorrupt != 0 {
 		member = "" // it belongs to the CORRUPT alarm
 	}
-	remedy := "the leader's board makes room and clears the alarm; `agent etcdctl endpoint status --cluster` shows " +
-		"the sizes"
+	p := problem.SpaceAlarm.Found("etcd raises the alarm NOSPACE" + raisedFor(s, member) + ": the cluster refuses all " +
+		"writes, because a member's database has reached its quota (etcd.quota)")
 	switch cramped := signedBy(s, SignCramped); {
 	case len(signedBy(s, SignFilled)) > 0:
-		remedy = "live data fills the quota: " + spaceRemedies(s)
+		p = p.Because(problem.LiveDataFills.Remedy().Or(largerQuota(s)))
 	case s.Want.SpaceByOrder:
-		remedy = spaceByHand(s)
+		p = p.Because(spaceByHand(s))
 	case len(cramped) > 0:
-		remedy = "a defragmentation needs room: " + freeDisk(cramped)
+		p = p.Because(freeDisk(cramped))
 	}
-	return []Warning{{Name: "alarm/space", What: "the cluster refuses all writes", Text: "etcd raises the alarm NOSPACE" +
-		raisedFor(s, member) + ": the cluster refuses all writes, because a member's database has reached its " +
-		"quota (etcd.quota); " + remedy}}
+	return Warn(p)
 }
 
 // spaceLow warns while any member's file is above lowPercent of its quota.
@@ -49,16 +46,15 @@ func spaceLow(s State) []Warning {
 	if len(signedBy(s, SignLow)) == 0 {
 		return nil
 	}
-	remedy := "the boards drop history and defragment by themselves; if this stays, " + spaceRemedies(s)
+	p := problem.SpaceLow.Found(fmt.Sprintf("the database has passed %d %% of its quota (etcd.quota), and the cluster "+
+		"will refuse all writes at 100 %%", lowPercent))
 	switch cramped := signedBy(s, SignCramped); {
 	case s.Want.SpaceByOrder:
-		remedy = "delete keys if you can (`agent delete PREFIX`), then run `agent etcdctl compact REVISION` and " +
-			"`agent etcdctl defrag --cluster`; or " + raiseQuota(s)
+		return Warn(p.Because(problem.DeleteAndCompactByHand.Remedy().Or(raiseQuota(s))))
 	case len(cramped) > 0:
-		remedy = "a defragmentation needs room: " + freeDisk(cramped)
+		return Warn(p.Because(freeDisk(cramped)))
 	}
-	return []Warning{{Name: "space", What: "the database nears its quota", Text: fmt.Sprintf("the database has passed %d %% of its "+
-		"quota (etcd.quota), and the cluster will refuse all writes at 100 %%; %s", lowPercent, remedy)}}
+	return Warn(p.Or(largerQuota(s)))
 }
 
 // signedBy names the boards that show a sign, this one included.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"muster/internal/problem"
 )
 
 // badgeFormat is the badge format that this version writes and fully understands. A badge without a format has format
@@ -18,8 +20,6 @@ func newerFile(s State) Action {
 			"again: the board comes back as an empty one")
 }
 
-const upgradeHint = "install the same version on this board"
-
 // besideNewer replaces an irreversible action with a hold while a living board shows a badge of a newer format, which
 // this version may misread. The member keeps running, and the board may restart for its upgrade.
 func besideNewer(s State, a Action) Action {
@@ -27,7 +27,8 @@ func besideNewer(s State, a Action) Action {
 	case Propose, Add, Promote, Remove, SetAside, Readdress, TakePlan:
 		// Archiving that has begun was decided earlier, and must finish.
 		if why := newerBadges(s); why != "" && s.Disk.Intent.Do != IntentSetAside {
-			return hold(NewerVersion, fmt.Sprintf("%s, so this board does not go on with %s", why, a.Row), upgradeHint)
+			return hold(NewerVersion, fmt.Sprintf("%s, so this board does not go on with %s", why, a.Row),
+				problem.InstallSameVersion.Remedy().String())
 		}
 	}
 	return a
@@ -39,8 +40,8 @@ func newerBoards(s State) []Warning {
 	if why == "" {
 		return nil
 	}
-	return []Warning{{Name: "newer-version", What: "other boards use a format that this version does not know",
-		Text: why + ", so this board changes no seats and gives up no data; " + upgradeHint}}
+	return Warn(problem.NewerBadge.Found(why + ", so this board changes no seats and gives up no data").
+		Because(problem.InstallSameVersion.Remedy()))
 }
 
 // newerBadges names the living boards whose badges have a newer format; "" if there are none.

@@ -39,6 +39,20 @@ func (p Problem) Because(r Remedy) Problem {
 	return p
 }
 
+// Then appends a further remedy to the usual one.
+func (p Problem) Then(r Remedy) Problem { return p.Because(p.Remedy.Then(r)) }
+
+// Or appends an alternative to the usual remedy.
+func (p Problem) Or(r Remedy) Problem { return p.Because(p.Remedy.Or(r)) }
+
+// Briefly replaces the kind's short clause with one that names the boards.
+func (p Problem) Briefly(clause string) Problem {
+	if p.ID != "" {
+		p.Brief = clause
+	}
+	return p
+}
+
 // On names the board at fault by its ID.
 func (p Problem) On(board string) Problem {
 	if p.ID != "" {

@@ -34,6 +34,14 @@ func (r Remedy) Then(next Remedy) Remedy {
 		steps: strings.Join(append(r.Steps(), next.Steps()...), stepEnd)}
 }
 
+// Or appends an alternative. The first cause stays.
+func (r Remedy) Or(other Remedy) Remedy {
+	if r.steps != "" && other.steps != "" {
+		other.steps = "or " + other.steps
+	}
+	return r.Then(other)
+}
+
 // Steps returns one line for each step.
 func (r Remedy) Steps() []string {
 	if r.steps == "" {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // State sums up the fleet's rollouts.
@@ -22,8 +24,9 @@ type Progress struct {
 	State  State   `json:"state"`
 	Text   string  `json:"text"`
 	Hint   string  `json:"hint,omitempty"`
-	Kind   *Kind   `json:"kind"`   // nil while idle
-	Holder *string `json:"holder"` // the name of the board with the lock; nil: it is free, or not known
+	Cause  string  `json:"cause,omitempty"` // the code of the hint
+	Kind   *Kind   `json:"kind"`            // nil while idle
+	Holder *string `json:"holder"`          // the name of the board with the lock; nil: it is free, or not known
 	// HeldFor counts from when this board first saw that holder.
 	HeldFor *int64 `json:"held_seconds"`
 	// Edition is the number of the settings that all boards are to run, and Applied the one that this board has passed.
@@ -40,6 +43,9 @@ type Progress struct {
 	// Probation is missing unless this board's version is on probation.
 	Probation *ProbationState `json:"probation,omitempty"`
 }
+
+// Advise sets the hint and its cause.
+func (p *Progress) Advise(r problem.Remedy) { p.Hint, p.Cause = r.String(), r.Cause() }
 
 // EditionState says what has become of an edition.
 type EditionState struct {

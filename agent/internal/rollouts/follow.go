@@ -16,6 +16,7 @@ import (
 	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/internal/format"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 	"muster/internal/signed"
 	"muster/profiles"
@@ -185,8 +186,8 @@ func (f *follower) leave(s *Service, q signed.Request) {
 func (f *follower) warnings() (all []bootstrap.Warning) {
 	for _, v := range f.orders {
 		if why := f.troubles[v.ID()]; why != "" {
-			all = append(all, bootstrap.Warning{Name: "rollout/unable", What: "this board cannot follow a signed order",
-				Text: fmt.Sprintf("%s was ordered, but this board cannot follow: %s", v.Entry().Change(), why)})
+			all = append(all, bootstrap.Warn(problem.RolloutUnable.Found(fmt.Sprintf("%s was ordered, but this board "+
+				"cannot follow: %s", v.Entry().Change(), why)))...)
 		}
 	}
 	return all

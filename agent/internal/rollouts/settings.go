@@ -10,6 +10,7 @@ import (
 	"muster/agent/internal/rollouts/decision"
 	"muster/agent/statedir"
 	"muster/bootstrap"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 	"muster/internal/settings"
 	"muster/profiles"
@@ -25,8 +26,7 @@ func (s *Service) Profile(file *profiles.Profile) *profiles.Profile {
 	p, err := overlaid(file, s.inForce)
 	if s.conflict = ""; err != nil {
 		p, s.conflict = file, fmt.Sprintf("the profile file and %s do not fit together (%v), so this board uses "+
-			"the file alone; correct the file, or run `agent profile apply FILE` with all values",
-			s.inForce.Edition.Change(), err)
+			"the file alone", s.inForce.Edition.Change(), err)
 	}
 	s.settings.update(Fleet{File: file, Profile: p}, s.facts.Record)
 	return p
@@ -168,10 +168,7 @@ func onBadge() []string {
 // settingsWarnings names each key in which other boards differ from this one. A rollout of settings makes them differ
 // on purpose.
 func (s *Service) settingsWarnings(p rollout.Progress) (all []bootstrap.Warning) {
-	if s.conflict != "" {
-		all = append(all, bootstrap.Warning{Name: "profile/conflict", What: "this board lacks the fleet's settings",
-			Text: s.conflict})
-	}
+	all = bootstrap.Warn(problem.ProfileConflict.Found(s.conflict))
 	state := s.facts.State
 	others := map[string]map[string][]string{} // names of boards, by key and value
 	for _, peer := range state.Peers {
@@ -203,14 +200,13 @@ func (s *Service) settingsWarnings(p rollout.Progress) (all []bootstrap.Warning)
 	}
 	names := bootstrap.BoardNames(*state)
 	for _, key := range slices.Sorted(maps.Keys(others)) {
-		all = append(all, bootstrap.Warning{Name: "settings", What: "the settings of the boards differ",
-			Text: difference(key, s.settings.shared[key], others[key], names)})
+		all = append(all, bootstrap.Warn(difference(key, s.settings.shared[key], others[key], names))...)
 	}
 	return all
 }
 
 // difference describes one key. others has the IDs of boards by their value.
-func difference(key, own string, others map[string][]string, names map[string]string) string {
+func difference(key, own string, others map[string][]string, names map[string]string) problem.Problem {
 	const mostNamed = 3
 	var parts []string
 	for _, value := range slices.Sorted(maps.Keys(others)) {
@@ -225,9 +221,6 @@ func difference(key, own string, others map[string][]string, names map[string]st
 		}
 		parts = append(parts, fmt.Sprintf("`%s` on %s", bootstrap.Printable(value), who))
 	}
-	remedy := "`agent profile apply FILE` gives all boards the values of one file"
-	if scope, _ := settings.ScopeOf(key); scope != settings.Rolling {
-		remedy = "run `agent join --profile FILE` with one and the same file on each board"
-	}
-	return fmt.Sprintf("the settings differ: `%s` is %s, and `%s` here; %s", key, strings.Join(parts, ", "), own, remedy)
+	return settings.Differ(key, fmt.Sprintf("the settings differ: `%s` is %s, and `%s` here", key,
+		strings.Join(parts, ", "), own))
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -116,7 +117,7 @@ func hosting(f Facts) Decision {
 		return Decision{Store: &r, Step: rollout.StepChecking}
 	case f.lasts(f.Timers.Stalled, f.lostAfter()):
 		return Decision{Step: rollout.StepHalted, Why: "its batch has not finished on " + f.names(left),
-			Hint: resumeHint}
+			Hint: problem.LockStuck.Remedy().String()}
 	}
 	return Decision{Step: rollout.StepChecking, Why: "it has passed, and holds the rollout lock for " + f.names(left)}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -373,7 +374,7 @@ func (f Facts) halted(why string) Decision {
 		}
 		return f.begin(rollout.Trial{Change: change, Attempt: attempt, Host: r.Trial.Host}, false)
 	}
-	return Decision{Step: rollout.StepHalted, Why: why, Hint: resumeHint}
+	return Decision{Step: rollout.StepHalted, Why: why, Hint: problem.LockStuck.Remedy().String()}
 }
 
 func releasing(f Facts) Decision {

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -18,9 +18,6 @@ const (
 	orphanedAfter = time.Minute
 
 	failedThere = ", and its change has failed; `agent rollout` there says why"
-
-	resumeHint = "`agent rollout resume` frees the lock and lets the next board go; `agent rollout cancel` frees it " +
-		"and stops the change"
 )
 
 // Progress describes the rollout. d is the present decision.
@@ -38,7 +35,8 @@ func (f Facts) Progress(d Decision) rollout.Progress {
 	}
 	for _, failure := range f.failures() {
 		p.Failures = append(p.Failures, failure.String())
-		p.State, p.Text, p.Hint, p.Kind = rollout.Stopped, failure.String(), retryHint(failure.Change), &failure.Kind
+		p.State, p.Text, p.Kind = rollout.Stopped, failure.String(), &failure.Kind
+		p.Advise(retryHint(failure.Change))
 	}
 	if f.Lock.Holder != 0 {
 		p.Holder, p.HeldFor = new(f.holderName()), new(int64(f.State.Now.Sub(f.Timers.Held).Seconds()))
@@ -57,7 +55,8 @@ func (f Facts) Progress(d Decision) rollout.Progress {
 	if kind == "" && f.Lock.Holder == 0 {
 		return p
 	}
-	p.State, p.Text, p.Hint = rollout.Running, f.runningText(kind, boards, d), ""
+	p.State, p.Text = rollout.Running, f.runningText(kind, boards, d)
+	p.Advise(problem.Remedy{})
 	if kind != "" {
 		p.Kind = &kind
 	}
@@ -66,7 +65,8 @@ func (f Facts) Progress(d Decision) rollout.Progress {
 		why, hint = f.standstill(p.Text, boards)
 	}
 	if why != "" {
-		p.State, p.Text, p.Hint = rollout.Halted, "the rollout is halted: "+why, hint
+		p.State, p.Text = rollout.Halted, "the rollout is halted: "+why
+		p.Advise(hint)
 		return p
 	}
 	holder := f.holder()
@@ -174,52 +174,49 @@ func (f Facts) stillToGo(b board, kind rollout.Kind) bool {
 }
 
 // halt returns why nothing more rolls without the owner, or "".
-func (f Facts) halt(boards []board, d Decision) (why, hint string) {
+func (f Facts) halt(boards []board, d Decision) (why string, hint problem.Remedy) {
+	resume := problem.LockStuck.Remedy()
 	name, holder := f.holderName(), f.holder()
 	for _, b := range boards {
 		if guest := holder != "" && b.id != holder && len(boards) >= rollout.BatchesFrom; guest &&
 			b.step == rollout.StepHalted {
 			if b.id == f.State.Self.ID {
-				return b.Name + " shares the lock of " + name + ": " + d.Why, resumeHint
+				return b.Name + " shares the lock of " + name + ": " + d.Why, resume
 			}
-			return b.Name + " shares the lock of " + name + failedThere, resumeHint
+			return b.Name + " shares the lock of " + name + failedThere, resume
 		}
 	}
 	for _, b := range boards {
 		switch {
 		case b.step == rollout.StepConfirm:
 			return b.Name + " is the last member with the old minor version of etcd; once it is upgraded, or " +
-					"replaced by an upgraded board, no board can go back",
-				"`agent rollout confirm` saves a snapshot and lets it go on"
+				"replaced by an upgraded board, no board can go back", problem.ConfirmUpgrade.Remedy()
 		case b.step == rollout.StepHalted && b.id == f.State.Self.ID:
-			return b.Name + " holds the lock: " + d.Why, resumeHint
+			return b.Name + " holds the lock: " + d.Why, resume
 		case b.step == rollout.StepHalted && len(f.lostGuests()) > 0:
-			return b.Name + " holds the lock: its batch has not finished on " + f.names(f.lostGuests()), resumeHint
+			return b.Name + " holds the lock: its batch has not finished on " + f.names(f.lostGuests()), resume
 		case b.step == rollout.StepHalted:
-			return b.Name + " holds the lock" + failedThere, resumeHint
+			return b.Name + " holds the lock" + failedThere, resume
 		}
 	}
 	if p := f.absentClaimant(); p != nil && f.lasts(p.Since, f.Gate.Timeout) {
-		return f.name(p.ID) + " began its change and has not come back", "look at " + f.name(p.ID) + "; the rollout " +
-			"goes on by itself if it returns healthy; otherwise " + resumeHint
+		return f.name(p.ID) + " began its change and has not come back", problem.HolderGone.Remedy(f.name(p.ID))
 	}
 	if p := f.holdsUpUpgrade(d); p != nil && f.lasts(p.Since, backWithin) {
-		return f.lostText(p), "look at " + f.name(p.ID) + "; the rollout goes on by itself if it returns healthy; " +
-			"otherwise `agent rollout resume` lets the next board go, and `agent rollout cancel` stops the change"
+		return f.lostText(p), problem.UpgradeLostBoard.Remedy(f.name(p.ID))
 	}
 	alive := slices.ContainsFunc(boards, func(b board) bool { return b.id == holder && b.Step != "off" })
 	switch {
 	case f.Lock.Holder == 0:
 	case !alive && f.lasts(f.Timers.Orphaned, f.lostAfter()):
-		return name + " took the lock and has not come back", "look at " + name + "; the rollout goes on by itself " +
-			"if it returns healthy; otherwise " + resumeHint
+		return name + " took the lock and has not come back", problem.HolderGone.Remedy(name)
 	case alive && f.lasts(f.Timers.Orphaned, orphanedAfter):
 		return name + " holds the lock and knows of no change; its card was replaced, or the cluster was restored " +
-			"from a snapshot", resumeHint
+			"from a snapshot", resume
 	case f.lasts(f.Timers.Held, heldTooLong+f.Gate.HealthyFor):
-		return name + " has held the lock for over half an hour", "`agent rollout` on " + name + " says why"
+		return name + " has held the lock for over half an hour", problem.LockHeldLong.Remedy(name)
 	}
-	return "", ""
+	return "", problem.Remedy{}
 }
 
 // lostGuests returns the boards that were last seen changing under another board's lock, in the present rollout.
@@ -264,39 +261,33 @@ func (f Facts) failures() []rollout.Failure {
 	})
 }
 
-func retryHint(c rollout.Change) string {
+func retryHint(c rollout.Change) problem.Remedy {
 	if c.Kind == rollout.Settings {
-		return "correct the file and run `agent profile apply FILE` again, or clear this report with " +
-			"`agent rollout resume`"
+		return problem.SettingsFailed.Remedy()
 	}
-	return "install a corrected version, or run `agent rollout resume`, which clears this report and allows this " +
-		"version again"
+	return problem.PackageFailed.Remedy()
 }
 
 // Warnings returns what the owner should know of rollouts.
 func (f Facts) Warnings(p rollout.Progress) []bootstrap.Warning {
-	var all []bootstrap.Warning
-	switch {
-	case p.State == rollout.Halted && strings.Contains(p.Hint, "confirm"):
-		all = append(all, bootstrap.Warning{Name: "rollout/confirm", What: "an upgrade waits for confirmation",
-			Text: p.Text + "; " + p.Hint})
+	var all []problem.Problem
+	switch hint := problem.Relayed(p.Cause, p.Hint); {
+	case p.Cause == problem.ConfirmUpgrade.Code:
+		all = append(all, problem.RolloutConfirm.Found(p.Text).Because(hint))
 	case p.State == rollout.Halted:
-		all = append(all, bootstrap.Warning{Name: "rollout/halted", What: "a rollout is halted",
-			Text: p.Text + "; " + p.Hint})
+		all = append(all, problem.RolloutHalted.Found(p.Text).Because(hint))
 	}
 	for _, failure := range f.failures() {
-		all = append(all, bootstrap.Warning{Name: "rollout/failed", What: "a change was taken back",
-			Text: failure.String() + "; no other board takes it; " + retryHint(failure.Change)})
+		all = append(all, problem.RolloutFailed.Found(failure.String()).Then(retryHint(failure.Change)))
 	}
-	if r := f.Record; r.Declines() && r.Applied.Edition.ID != r.Journal.Desired().ID {
-		text := fmt.Sprintf("%s failed on this board alone: %s; fix that, and `agent rollout resume` tries again",
-			r.Declined.Change, r.Declined.Why)
-		if r.Applied.Edition.Number > r.Journal.Desired().Number {
-			text = fmt.Sprintf("this board keeps %s, and does not go back to %s: %s; `agent profile apply FILE` gives "+
-				"all boards values that work", r.Applied.Edition.Change(), r.Declined.Change, r.Declined.Why)
-		}
-		all = append(all, bootstrap.Warning{Name: "rollout/declined", What: "this board lacks the fleet's settings",
-			Text: text})
+	switch r := f.Record; {
+	case !r.Declines() || r.Applied.Edition.ID == r.Journal.Desired().ID:
+	case r.Applied.Edition.Number > r.Journal.Desired().Number:
+		all = append(all, problem.RolloutDeclined.Found(fmt.Sprintf("this board keeps %s, and does not go back to %s: %s",
+			r.Applied.Edition.Change(), r.Declined.Change, r.Declined.Why)).Because(problem.NoWayBack.Remedy()))
+	default:
+		all = append(all, problem.RolloutDeclined.Found(fmt.Sprintf("%s failed on this board alone: %s",
+			r.Declined.Change, r.Declined.Why)))
 	}
-	return append(all, f.keptWarning()...)
+	return bootstrap.Warn(append(all, f.keptVersion())...)
 }

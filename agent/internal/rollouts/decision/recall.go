@@ -1,11 +1,11 @@
 package decision
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -194,17 +194,16 @@ func (f Facts) probationState() *rollout.ProbationState {
 	return &rollout.ProbationState{Version: f.Version, Before: f.Watch.Change.From, Left: int64(f.Watch.Left.Seconds())}
 }
 
-// keptWarning reports a board that stays on a version that has failed elsewhere.
-func (f Facts) keptWarning() []bootstrap.Warning {
+// keptVersion reports a board that stays on a version that has failed elsewhere.
+func (f Facts) keptVersion() problem.Problem {
 	if f.recallOf(f.Version) == "" || f.onProbation() || f.Record.Trial.Phase != "" ||
 		!f.lasts(f.Started, rollout.RequestTTL) || f.Request.Stage != "" {
-		return nil
+		return problem.Problem{}
 	}
 	before := "VERSION"
 	if c := f.Record.Last.Change; c.Kind == rollout.Package && c.To == f.Version {
 		before = c.From
 	}
-	return []bootstrap.Warning{{Name: "rollout/kept", What: "this board runs a version that has failed",
-		Text: fmt.Sprintf("version %s has failed, and this board keeps it, because it is not on probation here; "+
-			"`agent upgrade /var/lib/muster-upgrade/muster_%s.deb` goes back", f.Version, before)}}
+	return problem.RolloutKept.Found("version "+f.Version+" has failed, and this board keeps it, because it is not on "+
+		"probation here", before)
 }

@@ -71,7 +71,7 @@ func TestRecall(t *testing.T) {
 
 func TestABoardThatKeepsAFailedVersionSaysSo(t *testing.T) {
 	for want, probation := range map[int]edit{1: runs("2"), 0: watched(time.Hour)} {
-		if got := given("s1", probation, failedBecause("it crashed 3 times"), after(time.Minute)).keptWarning(); len(got) != want {
+		if got := bootstrap.Warn(given("s1", probation, failedBecause("it crashed 3 times"), after(time.Minute)).keptVersion()); len(got) != want {
 			t.Errorf("%v, want %d warnings", got, want)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -25,7 +26,7 @@ func (f Facts) standsStill() bool {
 }
 
 // standstill describes that halt. running is the rollout's text so far.
-func (f Facts) standstill(running string, boards []board) (why, hint string) {
+func (f Facts) standstill(running string, boards []board) (why string, hint problem.Remedy) {
 	why = "nothing has moved for over half an hour (" + running + ")"
 	var queued []string
 	for _, b := range boards {
@@ -34,10 +35,7 @@ func (f Facts) standstill(running string, boards []board) (why, hint string) {
 		}
 	}
 	if len(queued) == 0 {
-		// To cancel would take back a change that works.
-		return why, "the leader's agent ends the rollout once all voters are healthy; `agent status` names those that " +
-			"are not; if all are, upgrade the leader's board with apt"
+		return why, problem.RolloutNotEnded.Remedy()
 	}
-	return why, "`agent rollout` on " + f.names(queued) + " says why no board begins; the rollout goes on by itself " +
-		"once that is mended; `agent rollout cancel` stops the change"
+	return why, problem.NoBoardBegins.Remedy(f.names(queued))
 }

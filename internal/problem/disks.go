@@ -1,0 +1,38 @@
+package problem
+
+// Problems of a board's disk and directories.
+var (
+	DiskMemory = warning(Kind{ID: "disk/memory", Grade: Broken,
+		Brief:   "a power cut takes all data of this board",
+		Meaning: "this board's data is in memory"})
+	DiskFixed = warning(Kind{ID: "disk/fixed", Grade: Weak,
+		Brief:   "this board's data cannot be archived",
+		Meaning: "this board's data cannot be archived, because its directory is a mount or a link"})
+	MakeDirectoryPlain = cause("disk/fixed", "stop the agent, make it a plain directory of the state directory, with "+
+		"what it holds, and start the agent; to have all of the state on another disk, mount that at the state "+
+		"directory itself")
+	DiskErrors = warning(Kind{ID: "disk/errors", Grade: Weak,
+		Brief:   "this board's disk has errors",
+		Meaning: "the kernel found errors in the file system of this board's data",
+		Remedy:  "check it at boot (fsck), which ends this warning, and replace the card if they come back"})
+	DiskSlow = warning(Kind{ID: "disk/slow", Grade: Weak,
+		Brief:   "this board's disk is slow",
+		Meaning: "this board's disk slows the whole fleet down",
+		Remedy:  "writes to the cluster wait for such disks, and a better card helps"})
+	DiskOfPeer = warning(Kind{ID: "disk/peer", Grade: Broken,
+		Brief:   "the disk of another board takes no writes",
+		Meaning: "the disk of another board is full, read-only or hangs",
+		Remedy:  "`agent status` there says what helps"})
+	DiskRolledBack = warning(Kind{ID: "disk/older", Grade: Broken,
+		Brief:   "acknowledged writes are lost",
+		Meaning: "acknowledged writes may be lost: a disk is older than what others remember",
+		Remedy:  "no other board holds its data, so what was written since is lost unless the newer disk is put back"})
+	RunDirectoryFull = warning(Kind{ID: "disk/run", Grade: Weak,
+		Brief:   "this board's run directory is full",
+		Meaning: "`/run` is full",
+		Remedy:  "delete what another program has piled up there"})
+	ArchiveLarge = warning(Kind{ID: "archive", Grade: Weak,
+		Brief:   "the archive takes too much of the disk",
+		Meaning: "the archive fills the disk",
+		Remedy:  "look at {DIRECTORY} ({ENTRIES}), and remove what you do not need"})
+)
