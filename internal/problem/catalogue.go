@@ -55,13 +55,19 @@ type Cause struct {
 var (
 	kinds  []*Kind
 	causes []*Cause
+	index  = map[kindKey]*Kind{} // the decision looks up the state of every board in every pass
 )
+
+type kindKey struct {
+	class Class
+	id    string
+}
 
 func define(class Class, k Kind) *Kind {
 	if k.Class = class; k.Scope == "" {
 		k.Scope = OfBoard
 	}
-	kinds = append(kinds, &k)
+	kinds, index[kindKey{class, k.ID}] = append(kinds, &k), &k
 	return &k
 }
 
@@ -88,11 +94,4 @@ func Kinds(class Class) []*Kind {
 }
 
 // Lookup returns the kind with that ID, or nil if this version has none.
-func Lookup(class Class, id string) *Kind {
-	for _, k := range kinds {
-		if k.Class == class && k.ID == id {
-			return k
-		}
-	}
-	return nil
-}
+func Lookup(class Class, id string) *Kind { return index[kindKey{class, id}] }

@@ -6,7 +6,7 @@ var (
 		"run `agent join --profile FILE`, or put muster.yaml on the boot partition and boot")
 	ProfileUnusable = cause("profile/unusable", "correct the profile\nthe agent reads an installed one again within "+
 		"seconds, and one on the boot partition at the next boot")
-	CannotListen = cause("address/cannot-listen",
+	GossipPortTaken = cause("address/cannot-listen",
 		"it is retried automatically\nif a port is taken, free it or name another one in every profile")
 	NoAddressYet = cause("address/none-yet",
 		"check its cable and DHCP, or name one with network.cidr or network.interface in the profile")
