@@ -3,7 +3,6 @@ package agent
 import (
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/rs/zerolog"
 
@@ -138,54 +137,4 @@ func statusLine(act bootstrap.Action, role string, warnings []string) string {
 		line += "; " + act.Hint
 	}
 	return strings.Join(append([]string{line}, warnings...), "; ")
-}
-
-// fleetEvents debounces events about the fleet. Both maps are keyed by event subject.
-type fleetEvents struct {
-	reported map[string]string
-	pending  map[string]pendingEvent
-}
-
-// pendingEvent is a change that has not lasted long enough to be reported.
-type pendingEvent struct {
-	what  string
-	since time.Time
-}
-
-// resumeFleetEvents restores the state from the events of earlier runs. Problems that were open then are reported
-// again, because they went unobserved in between.
-func resumeFleetEvents(events []control.Event) fleetEvents {
-	s := fleetEvents{map[string]string{}, map[string]pendingEvent{}}
-	for _, e := range events {
-		switch about := e.Subject(); {
-		case e.Kind == string(bootstrap.Well):
-			delete(s.reported, about)
-		case about != "":
-			s.reported[about] = ""
-		}
-	}
-	return s
-}
-
-// news returns the events in seen that differ from the last report and have lasted long enough. A healthy board is
-// reported only after an earlier problem.
-func (fe fleetEvents) news(now time.Time, seen []control.Event) []control.Event {
-	var news []control.Event
-	for _, e := range seen {
-		about, what := e.Subject(), e.Kind+" "+e.Name
-		told, ever := fe.reported[about]
-		if told == what || !ever && e.Kind == string(bootstrap.Well) {
-			delete(fe.pending, about)
-			continue
-		}
-		if fe.pending[about].what != what {
-			fe.pending[about] = pendingEvent{what, now}
-		}
-		if now.Sub(fe.pending[about].since) >= e.Lasted() {
-			fe.reported[about] = what
-			delete(fe.pending, about)
-			news = append(news, e)
-		}
-	}
-	return news
 }

@@ -93,6 +93,8 @@ func TestOnlyWhatLastsIsToldOfTheFleet(t *testing.T) {
 		{name: "writes stop for a moment", writes: seen{0: "yes", 20: "no", 22: "yes"}, want: []string{"5 writes yes"}},
 		{name: "writes stop", writes: seen{0: "yes", 20: "no", 50: "unknown"},
 			want: []string{"5 writes yes", "25 writes no", "55 writes unknown"}},
+		{name: "writes stop, and that is unknown at times", writes: seen{0: "yes", 20: "unknown", 24: "no", 28: "unknown",
+			32: "yes"}, want: []string{"5 writes yes", "25 writes no", "37 writes yes"}},
 		{name: "gone before the start and after", before: []string{"gone"}, board: seen{0: "gone"},
 			want: []string{"60 gone pi-2"}},
 		{name: "back since the start", before: []string{"gone"}, board: seen{0: "gone", 5: "well"},
@@ -123,5 +125,22 @@ func TestOnlyWhatLastsIsToldOfTheFleet(t *testing.T) {
 				t.Errorf("got  %q\nwant %q", got, tt.want)
 			}
 		})
+	}
+}
+
+func TestABoardThatWasRenamedWhileGoneIsReportedBack(t *testing.T) {
+	for name, c := range map[string]struct{ gone, back control.Event }{
+		"renamed":          {control.Event{Name: "pi-2", BoardID: "b"}, control.Event{Name: "attic", BoardID: "b"}},
+		"after an upgrade": {control.Event{Name: "pi-2"}, control.Event{Name: "pi-2", BoardID: "b"}},
+	} {
+		c.gone.Kind, c.back.Kind = "gone", "well"
+		s, now, back := resumeFleetEvents([]control.Event{c.gone}), time.Now(), []control.Event{c.back}
+		s.news(now, back)
+		if got := s.news(now.Add(time.Minute), back); !slices.Equal(got, back) {
+			t.Errorf("%s: got %+v, want %+v", name, got, back)
+		}
+		if open := resumeFleetEvents([]control.Event{c.gone, c.back}).reported; len(open) > 0 {
+			t.Errorf("%s: after the next start, %v is still open", name, open)
+		}
 	}
 }

@@ -127,7 +127,7 @@ func QuorumAnswers(s State) bool {
 // TakesWrites reports whether the cluster accepts writes now. A yes is known only if a quorum has answered recently.
 func TakesWrites(s State) (yes, known bool) {
 	stopped := Assess(s, RollCall{}).Margin.Halted()
-	return !stopped, stopped || s.Cluster.known(s.Now)
+	return !stopped, stopped || s.Cluster.known(s.Now) && s.Cluster.AsOf.After(s.Leaderless)
 }
 
 // String returns the short text that every output uses for the margin.

@@ -8,9 +8,11 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"muster/integration/boards"
 	"muster/integration/fleet"
+	"muster/integration/outside"
 )
 
 // TestPage_PrometheusFollowsTheFleet: it is given one board's address and the token, finds all others, and the alerts
@@ -66,4 +68,34 @@ rule_files: [rules.yaml]
 		}
 		return nil
 	})
+}
+
+// TestPage_TheSwitchIsOffBriefly ends the outage before gossip has found every board gone.
+func TestPage_TheSwitchIsOffBriefly(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 5)
+	boards.Require(t, map[string]string{"curl": "curl"})
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3})
+	timelineMatches := func(pattern string) func(context.Context) error {
+		return func(ctx context.Context) error {
+			for _, b := range f.Boards() {
+				page, _, _ := b.Exec(ctx, "curl", "-s", "--noproxy", "*", "http://127.0.0.1:7980/")
+				if !regexp.MustCompile(pattern).MatchString(page) {
+					events, _, _ := b.Run(ctx, "events")
+					return fmt.Errorf("the page of %s lacks %q; its events:\n%s", b.Hostname, pattern, events)
+				}
+			}
+			return nil
+		}
+	}
+	f.Eventually("a quiet start", timelineMatches(`No interruption seen`))
+	for _, b := range f.Boards() {
+		b.Unplug()
+	}
+	time.Sleep(16 * time.Second) // the length of the fault
+	for _, b := range f.Boards() {
+		b.Plug()
+	}
+	f.Await("whole", f.Boards(), outside.Settled(3, 2))
+	f.Eventually("every page shows it", timelineMatches(`(Stopped|No quorum answered this board) for \d+ seconds`))
 }

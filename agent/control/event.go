@@ -18,6 +18,8 @@ type Event struct {
 	Text   string    `json:"text"`
 	Hint   string    `json:"hint,omitempty"`
 	Role   string    `json:"role,omitempty"` // with a state: the board's role then; older versions leave it out
+	// BoardID is the ID of the board in an event of the kind gone, wrong or well; older versions leave it out.
+	BoardID string `json:"board_id,omitempty"`
 	// LeaderID is the ID of the board in an event of the kind leader; older versions leave it out.
 	LeaderID string `json:"leader_id,omitempty"`
 	// Stack comes with a failure of the name panic: a line for each frame of etcd's goroutine that panicked.

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +18,8 @@ const (
 	columns = 288
 	// unknown is the state during a period that this board did not observe.
 	unknown = "unknown"
+	// unanswered is the state of writes while this board, which knew it before, reaches no quorum.
+	unanswered = "unanswered"
 	// maxStrips limits the strips for boards.
 	maxStrips = 12
 	// together is the time within which boards behind one failed switch are all detected as gone.
@@ -26,7 +29,7 @@ const (
 // span is a period with one unchanged state.
 type span struct {
 	From, To time.Time
-	What     string // yes or no; well, wrong or gone; unknown
+	What     string // yes, no or unanswered; well, wrong or gone; unknown
 }
 
 // timeline is the page's section on the past.
@@ -55,7 +58,7 @@ type bar struct {
 
 // lastDay builds the timeline from a board's events. It returns nil if they cover no time.
 func lastDay(events []control.Event, now time.Time) *timeline {
-	runs := runsOf(events, now)
+	runs := runsOf(byLatestName(events), now)
 	p := covered(runs, now)
 	if !p.from.Before(now) {
 		return nil
@@ -69,6 +72,18 @@ func lastDay(events []control.Event, now time.Time) *timeline {
 	s.Text += p.leaderWords(changes, leader)
 	return &timeline{Title: p.title(), Start: p.tick(p.from), Middle: p.tick(p.from.Add(now.Sub(p.from) / 2)),
 		Strips: append([]strip{s}, p.boards(runs)...)}
+}
+
+// byLatestName gives all events about a board the name in the last of them, so that a renamed board has one strip.
+func byLatestName(events []control.Event) []control.Event {
+	events, names := slices.Clone(events), map[string]string{}
+	for i, e := range slices.Backward(events) {
+		if e.BoardID != "" {
+			names[e.BoardID] = cmp.Or(names[e.BoardID], e.Name)
+			events[i].Name = names[e.BoardID]
+		}
+	}
+	return events
 }
 
 // covered begins with the first run that reaches into the last day.
@@ -150,8 +165,12 @@ func (p period) spans(runs []run, subject string) []span {
 				what = unknown
 			}
 			add(since, what)
-			what = e.Kind
-			if subject == "writes" {
+			switch {
+			case subject != "writes":
+				what = e.Kind
+			case e.Name == unknown && what != unknown:
+				what = unanswered
+			default:
 				what = e.Name
 			}
 			last = what

@@ -11,6 +11,7 @@ import (
 )
 
 // toldAs are events as text, one a line: the hour and minute at which it became so, the run, the kind and the name.
+// A board's ID follows its name after a slash.
 func toldAs(t *testing.T, text string) []control.Event {
 	t.Helper()
 	var events []control.Event
@@ -23,7 +24,8 @@ func toldAs(t *testing.T, text string) []control.Event {
 		if err != nil {
 			t.Fatal(err)
 		}
-		e := control.Event{Number: uint64(len(events) + 1), Run: run, Kind: kind, Name: name}
+		e := control.Event{Number: uint64(len(events) + 1), Run: run, Kind: kind}
+		e.Name, e.BoardID, _ = strings.Cut(name, "/")
 		e.At = time.Date(2026, 5, clock.Day(), clock.Hour(), clock.Minute(), 0, 0, time.UTC).Add(e.Lasted())
 		events = append(events, e)
 	}
@@ -56,6 +58,20 @@ func TestTheLastDay(t *testing.T) {
 			[]string{"The last 24 hours, from 14:00 yesterday",
 				"Writes: Stopped for 2 minutes at 10:00. pi-2 became the leader at 10:02.",
 				"pi-1: Gone for 1 hour 30 minutes at 10:00."}},
+		{"the switch was off, and this board could not tell whether others still wrote", `
+			3/09:00 a agent started
+			3/09:00 a writes yes
+			5/10:00 a writes unknown
+			5/10:01 a writes yes`,
+			[]string{"The last 24 hours, from 14:00 yesterday",
+				"Writes: No quorum answered this board for 1 minute at 10:00."}},
+		{"a board is renamed while it is gone", `
+			3/09:00 a agent started
+			5/10:00 a gone pi-1/b
+			5/11:00 a well attic/b`,
+			[]string{"The last 24 hours, from 14:00 yesterday",
+				"Writes: No record.",
+				"attic: Gone for 1 hour at 10:00."}},
 		{"a switch takes many, and they share a strip", `
 			3/09:00 a agent started
 			5/12:00 a gone pi-3

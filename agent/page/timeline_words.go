@@ -60,6 +60,8 @@ func (p period) incident(s span) string {
 	switch {
 	case s.What == "no":
 		what = "Stopped"
+	case s.What == unanswered:
+		what = "No quorum answered this board"
 	case s.What == "gone":
 		what = "Gone"
 	case lasts:

@@ -38,7 +38,7 @@ func (v *View) FleetEvents() []control.Event {
 	}
 	for _, id := range slices.Sorted(maps.Keys(standings)) {
 		standings[id] = health.Verdict(id, standings[id]).Standing
-		e := control.Event{Kind: string(standings[id]), Name: names[id]}
+		e := control.Event{Kind: string(standings[id]), Name: names[id], BoardID: id}
 		switch standings[id] {
 		case bootstrap.Gone:
 			e.Text = e.Name + " has been gone for a minute"
