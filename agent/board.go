@@ -42,6 +42,7 @@ type board struct {
 	pendingSkip string        // a life whose member must skip to a new era at its next start
 	disk        bootstrap.Disk
 	inspected   time.Time // when the data directory was last read
+	renamedAt   time.Time // when this agent last saw the board under its listed name, or first saw it renamed
 	state       bootstrap.State
 }
 

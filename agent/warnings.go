@@ -54,6 +54,8 @@ func (a *Agent) localWarnings() []bootstrap.Warning {
 			strconv.IntSize))
 	}
 	if a.fleet != nil {
+		all = append(all, bootstrap.Warn(renamed(a.fleet.profile, a.board.record.Listed, a.board.host, a.board.record.ID),
+			unmatched(a.fleet.profile, a.board.state))...)
 		all = append(all, a.fleet.backups.FleetWarnings()...)
 		all = append(all, a.fleet.restoreFile.Warnings(a.board.state, a.board.cluster())...)
 	}

@@ -24,8 +24,17 @@ type Record struct {
 	Address discovery.Choice `json:"address,omitzero"`
 	// Fleet is the fleet that this board has a plan or data of.
 	Fleet *profiles.Fleet `json:"fleet,omitempty"`
+	// Listed is the name by which the profile's lists of boards last matched this board.
+	Listed Listed `json:"listed,omitzero"`
 	// Aside is what is being set aside, while the intent says so.
 	Aside *Aside `json:"set_aside,omitempty"`
+}
+
+// Listed is a board's host name, with the board ID and the digest of the profile's lists that it was stored for.
+type Listed struct {
+	Board       string `json:"board"`
+	Name        string `json:"name"`
+	Preferences string `json:"preferences"`
 }
 
 // Aside is what board.json says from before a data directory moves until
