@@ -40,6 +40,7 @@ func (f *fleet) updateTargets(b *board, child *supervisor.Etcd) {
 	if t.Sparing {
 		t.Endpoints = votersURLs(b.state, t.Cluster)
 	}
+	t.Follows = monitor.FollowInterval(len(b.state.Peers) + 1 - len(b.state.Cluster.Members))
 	f.monitor.SetTarget(t)
 	f.monitor.Hashes.SetTarget(f.hashTarget(b.state, len(others)))
 	f.ports.SetTargets(bootstrap.PortsToTry(b.state), f.certificates.node(),

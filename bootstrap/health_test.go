@@ -74,6 +74,10 @@ func TestTakesWritesIsKnownWhileAQuorumAnswers(t *testing.T) {
 	}{
 		{"all is well", same, true, true},
 		{"no leader is found", leaderless, false, true},
+		{"the leader is lost, and the badges are not outdated yet", func(s *State) {
+			s.Etcd.Quorum, s.Cluster.AsOf = QuorumLost, t0.Add(-3*time.Second)
+			s.Peers[0].Healthy = true
+		}, true, false},
 		{"the quota is reached", func(s *State) { s.Etcd.Alarms = AlarmSpace }, false, true},
 		{"no quorum has answered lately", func(s *State) { s.Cluster.AsOf = t0.Add(-time.Minute) }, true, false},
 	} {

@@ -70,7 +70,7 @@ func TestLedgersMergeInAnyOrder(t *testing.T) {
 	counted, dismissed := first.Compared(300), first
 	dismissed.Settled = true
 	ledger := func(w LostWrites, revision int64) Ledger {
-		return Ledger{[]Branch{{Cluster: "c", Era: 5, Revision: revision}}, []LostWrites{w}}
+		return Ledger{Branches: []Branch{{Cluster: "c", Era: 5, Revision: revision}}, Lost: []LostWrites{w}}
 	}
 	for _, tt := range []struct{ a, b, want Ledger }{
 		{ledger(first, 8), ledger(counted, 3), ledger(counted, 8)},

@@ -27,8 +27,10 @@ type Recall struct {
 	Saw     []string `json:"Saw"`    // the members that the witness's present agent has seen run
 	Others  int      `json:"Others"` // how many members of other boards the witness knows
 	// History is the witness's own log position; nil: its version reports none.
-	History *History  `json:"History,omitempty"`
-	At      time.Time `json:"At,omitzero"` // when the answer arrived
+	History *History `json:"History,omitempty"`
+	// Seen is the last revision that the witness has read from a quorum.
+	Seen Sighting  `json:"Seen,omitzero"`
+	At   time.Time `json:"At,omitzero"` // when the answer arrived
 }
 
 // Witness holds what a board remembers of its cluster's members, and what other boards remember of its own member. It

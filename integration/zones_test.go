@@ -79,3 +79,22 @@ func TestPage_DeadVotersComeFirst(t *testing.T) {
 	f.Return(c.Followers...)
 	f.Await("whole", f.Boards(), outside.Settled(3, 1))
 }
+
+// TestZones_ABoardIsRenamed renames a standby while its agent is stopped, and does what the warnings say.
+func TestZones_ABoardIsRenamed(t *testing.T) {
+	fleet.Long(t)
+	r := newRollouts(t, 5, func(p *fleet.Profile) {
+		p.NeverVote, p.Zones = []string{"board5"}, "{attic: [board5], desk: ['*']}"
+	})
+	b := r.Board(5)
+	r.StopAgent(b)
+	r.Must(b, "hostname", "shed")
+	r.Start(b)
+	views := r.Await("the board warns", r.Pick(5), outside.Says("from board5 to shed", "`never_vote` and zone attic"))
+	r.Within(3*time.Minute+fleet.Patience).Await("the others warn of the entries", r.Pick(1, 2, 3, 4),
+		outside.Says("board5 in `never_vote`", "board5 in zone attic"))
+	p, id := r.profile, views[0].Board.ID
+	p.NeverVote, p.Zones = []string{id}, "{attic: ['"+id+"'], desk: ['*']}"
+	r.apply(r.Leader, p, 0, nil)
+	r.Await("no warning is left", r.Boards(), warns("profile/renamed", false), warns("profile/unmatched", false))
+}

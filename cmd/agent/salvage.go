@@ -20,6 +20,7 @@ import (
 	"muster/agent/snapshots"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 )
 
 func (a *app) salvageVerb() *cobra.Command {
@@ -99,6 +100,9 @@ func (a *app) dismissLostWrites(ctx context.Context, args []string) error {
 	}
 	if err := a.client().DismissLostWrites(ctx, args[0]); err != nil {
 		return err
+	}
+	if args[0] == problem.ForgottenWrites.ID {
+		return a.sayln("the report is dismissed on all boards")
 	}
 	fmt.Fprintf(a.stdout, "the report is dismissed on all boards; archive entry %s is kept\n", args[0])
 	return nil

@@ -24,6 +24,7 @@ type Status struct {
 		Warnings []string `json:"warnings"`
 		Version  string   `json:"version"`
 
+		WarningIDs   []string   `json:"warning_ids"`
 		Since        time.Time  `json:"since"`
 		AgentSince   time.Time  `json:"agent_since"`
 		RestartAsked *time.Time `json:"restart_asked"`

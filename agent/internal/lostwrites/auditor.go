@@ -18,6 +18,7 @@ import (
 	"muster/agent/internal/backup"
 	"muster/agent/statedir"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // auditEvery is how often the archive is audited again while it holds lost writes: a comparison may have failed, or the
@@ -93,8 +94,13 @@ func (a *Auditor) Restored(ctx context.Context, board, archive string) {
 	}
 }
 
-// Dismiss settles the reports on an archive entry of any board. It returns false if there is none.
+// Dismiss settles the reports on an archive entry of any board, or those of forgotten writes. It returns false if there
+// is none.
 func (a *Auditor) Dismiss(archive string) (found bool) {
+	if ledger := a.ledger.Read(); archive == problem.ForgottenWrites.ID {
+		a.ledger.Add(ledger.RewindsSettled())
+		return len(ledger.Rewinds) > 0
+	}
 	for _, w := range a.ledger.Read().Lost {
 		if w.Archive == archive {
 			found = true

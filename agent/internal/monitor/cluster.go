@@ -48,6 +48,9 @@ type Cluster struct {
 	seen   Revision
 	abort  context.CancelFunc // cancels the poll in progress
 
+	reached map[string]int64 // by cluster ID: the revision that the next read must reach
+	rewind  bootstrap.Rewind
+
 	database    bootstrap.Database
 	lock        RolloutLock
 	watchesLock bool
@@ -72,7 +75,8 @@ func (r Reading) NoSpace() bool {
 // NewCluster returns a monitor without a target. board is this board's ID.
 func NewCluster(board string) *Cluster {
 	changed := wake.New()
-	return &Cluster{board: board, Refresh: wake.New(), Changed: changed, Hashes: newHashes(changed)}
+	return &Cluster{board: board, Refresh: wake.New(), Changed: changed, Hashes: newHashes(changed),
+		reached: map[string]int64{}}
 }
 
 // SetTarget sets the members to poll and the facts to read.
@@ -110,7 +114,8 @@ func (c *Cluster) Run(ctx context.Context) {
 	defer c.disconnect()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	force := true // read the list even if the local status is unchanged
+	force := true    // read the list even if the local status is unchanged
+	var polled int64 // the revision at the last poll
 	for {
 		select {
 		case <-ctx.Done():
@@ -132,9 +137,15 @@ func (c *Cluster) Run(ctx context.Context) {
 		}
 		r, skipped := c.poll(round, t, force)
 		c.publish(r)
+		next := time.Now().Add(pollStandby)
 		if force = r.ListAt.IsZero() && !skipped; !force {
-			c.readRolloutLock(round, t)
+			// The revision comes first: after a start, clients soon write past the revisions that were lost.
 			c.readRevision(round, t, r)
+			c.readRolloutLock(round, t)
+			if revision := c.Revision().Number; t.Local == "" && revision != polled {
+				polled = revision
+				c.followRevision(round, t, next)
+			}
 		}
 		abort()
 		switch {
@@ -144,7 +155,7 @@ func (c *Cluster) Run(ctx context.Context) {
 		case t.Local != "":
 			timer.Reset(pollMember)
 		default:
-			timer.Reset(pollStandby)
+			timer.Reset(time.Until(next))
 		}
 	}
 }

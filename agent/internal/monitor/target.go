@@ -23,6 +23,14 @@ type Target struct {
 	// Sparing is for one of very many boards without a member. It gives the members much more time to answer, because
 	// the retries of all boards together would keep them too busy to do so.
 	Sparing bool
+	// Follows is how often a board without a member reads a revision that keeps changing; 0: only at each poll.
+	Follows time.Duration
+}
+
+// FollowInterval returns Target.Follows for a fleet with so many standbys. All of them together make about four reads a
+// second, until that is no more than their polls.
+func FollowInterval(standbys int) time.Duration {
+	return time.Duration(max(standbys, 2)) * time.Second / 4
 }
 
 // maxConnections is how many members a board stays connected to. In a large fleet, each further connection costs the

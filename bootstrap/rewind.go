@@ -1,0 +1,94 @@
+package bootstrap
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"muster/internal/problem"
+)
+
+// Cheap cards can forget writes that they have confirmed. If a majority of the voters' cards do so in one power cut,
+// acknowledged writes are gone, and no log shows it: witnesses remember only positions that are some seconds old. A
+// cluster's revision never falls otherwise, so a board that has seen a later one is the evidence.
+
+// Sighting is a revision that a board has read from a quorum. The zero value means none.
+type Sighting struct {
+	Revision int64  `json:"revision"`
+	Cluster  string `json:"cluster"`
+}
+
+// Rewind records that a cluster's revision fell. The zero value means none.
+type Rewind struct {
+	Sighting
+	To      int64 `json:"to"`                // the lowest revision that was read afterwards
+	Settled bool  `json:"settled,omitempty"` // dismissed, or reported as a fork; it is final
+}
+
+// rewindsKept bounds the rewinds in a ledger.
+const rewindsKept = 16
+
+// Then compares a sighting with one that was requested after it was made.
+func (s Sighting) Then(later Sighting) Rewind {
+	if later.Cluster != s.Cluster || later.Revision >= s.Revision {
+		return Rewind{}
+	}
+	return Rewind{Sighting: s, To: later.Revision}
+}
+
+// mergeRewinds unites lists of rewinds, the highest revision first.
+func mergeRewinds(lists ...[]Rewind) (merged []Rewind) {
+	all := slices.Concat(lists...)
+	slices.SortFunc(all, func(a, b Rewind) int {
+		return cmp.Or(cmp.Compare(b.Revision, a.Revision), cmp.Compare(a.Cluster, b.Cluster))
+	})
+	for _, r := range all {
+		if last := len(merged) - 1; last >= 0 && merged[last].Sighting == r.Sighting {
+			merged[last].To, merged[last].Settled = min(merged[last].To, r.To), merged[last].Settled || r.Settled
+		} else {
+			merged = append(merged, r)
+		}
+	}
+	return merged[:min(len(merged), rewindsKept)]
+}
+
+// RewindsSettled returns the news that settles the open rewinds. It is empty if there are none.
+func (l Ledger) RewindsSettled() (news Ledger) {
+	for _, r := range l.Rewinds {
+		if !r.Settled {
+			r.Settled = true
+			news.Rewinds = append(news.Rewinds, r)
+		}
+	}
+	return news
+}
+
+// Rewound returns the news of a rewind that this board has found, if any. The report of a fork accounts for rewinds,
+// and names the archive that still has the writes.
+func (l Ledger) Rewound(found Rewind) (news Ledger) {
+	if found != (Rewind{}) {
+		news.Rewinds = []Rewind{found}
+	}
+	if slices.ContainsFunc(l.Open(), func(w LostWrites) bool { return w.Forked && !w.Unsure }) {
+		return l.Merge(news).RewindsSettled()
+	}
+	return news
+}
+
+// forgottenWrites warns of the open rewinds of this board's cluster as one, since each witness has seen another revision.
+func forgottenWrites(s State) []Warning {
+	var all Rewind
+	for _, r := range s.Ledger.Rewinds {
+		if r.Settled || r.Cluster != ownCluster(s) {
+			continue
+		}
+		all = cmp.Or(all, r)
+		all.To = min(all.To, r.To)
+	}
+	if all == (Rewind{}) {
+		return nil
+	}
+	return Warn(problem.ForgottenWrites.Found(fmt.Sprintf("acknowledged writes are lost: a board saw revision %d, and "+
+		"the cluster later had only %d. The voters' disks forgot writes that they had confirmed, or old images were "+
+		"put back", all.Revision, all.To)))
+}

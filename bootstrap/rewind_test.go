@@ -1,0 +1,61 @@
+package bootstrap
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestOnlyAFallingRevisionOfOneClusterIsARewind(t *testing.T) {
+	seen := Sighting{Revision: 100, Cluster: "c"}
+	for later, want := range map[Sighting]Rewind{
+		{99, "c"}:  {Sighting: seen, To: 99},
+		{100, "c"}: {},
+		{101, "c"}: {},
+		{1, "d"}:   {},
+	} {
+		if got := seen.Then(later); got != want {
+			t.Errorf("then %v: got %+v, want %+v", later, got, want)
+		}
+	}
+	if got := (Sighting{}).Then(seen); got != (Rewind{}) {
+		t.Errorf("the first sighting is a rewind: %+v", got)
+	}
+}
+
+func TestTheWarningOfForgottenWrites(t *testing.T) {
+	rewind := func(cluster string, from, to int64) Ledger {
+		return Ledger{}.Rewound(Sighting{from, cluster}.Then(Sighting{to, cluster}))
+	}
+	fork := Ledger{Lost: []LostWrites{{Board: "b", Archive: "0001-forked", Suspicion: Suspicion{Forked: true}}}}
+	inFlight := Ledger{Lost: []LostWrites{{Board: "b", Archive: "0001", Suspicion: Suspicion{Forked: true, Unsure: true}}}}
+	first := rewind("c", 100, 60)
+	for name, c := range map[string]struct {
+		news []Ledger
+		want string
+	}{
+		"none":                     {nil, ""},
+		"one":                      {[]Ledger{first}, "revision 100, and the cluster later had only 60."},
+		"several witnesses":        {[]Ledger{first, rewind("c", 100, 70), rewind("c", 90, 50)}, "100, and the cluster later had only 50."},
+		"dismissed, found again":   {[]Ledger{first, first.RewindsSettled(), rewind("c", 100, 70)}, ""},
+		"dismissed, and a new one": {[]Ledger{first.RewindsSettled(), rewind("c", 80, 75)}, "80, and the cluster later had only 75."},
+		"of a former cluster":      {[]Ledger{rewind("old", 100, 60)}, ""},
+		"a fork, found later":      {[]Ledger{first, first.Merge(fork).Rewound(Rewind{})}, ""},
+		"a fork, found earlier":    {[]Ledger{fork.Rewound(first.Rewinds[0]), first}, ""},
+		"writes in flight":         {[]Ledger{inFlight.Rewound(first.Rewinds[0])}, "only 60."},
+	} {
+		var s State
+		s.Disk = Disk{State: DiskMember, Cluster: "c"}
+		var backward Ledger
+		for i, l := range slices.Backward(c.news) {
+			s.Ledger, backward = s.Ledger.Merge(c.news[len(c.news)-1-i]), backward.Merge(l)
+		}
+		if !s.Ledger.Equal(backward) {
+			t.Errorf("%s: the order of merges matters: %+v, %+v", name, s.Ledger, backward)
+		}
+		got := forgottenWrites(s)
+		if c.want == "" && len(got) > 0 || c.want != "" && (len(got) != 1 || !strings.Contains(got[0].Text, c.want)) {
+			t.Errorf("%s: got %+v, want %q", name, got, c.want)
+		}
+	}
+}
