@@ -136,6 +136,9 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 		// Not fatal: live peers supply the same facts.
 		a.board.log.Warn().Err(err).Msg("owners.json cannot be read; it will be relearned from the other boards")
 	}
+	if a.witness.roster, err = dir.Roster(); err != nil {
+		a.board.log.Warn().Err(err).Msg("members.json cannot be read; the next answer of a quorum replaces it")
+	}
 	a.ledger.Open(&a.router, lostwrites.Record, dir.Ledger, dir.KeepLedger)
 	a.rollouts = rollouts.Open(rollouts.Config{Dir: dir, RunDir: c.RunDir, Log: a.board.log, Version: c.Version,
 		Router: &a.router, Run: a.server.Run, Boot: systemd.BootID(), Started: a.server.Started})

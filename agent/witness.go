@@ -24,11 +24,18 @@ const recallRetry = time.Second
 // witness asks peers what they remember of this board's member, and records the same about theirs.
 type witness struct {
 	bootstrap.Witness
-	asked map[string]time.Time // when each board was last asked
+	asked  map[string]time.Time // when each board was last asked
+	roster bootstrap.Roster
 }
 
-// learn persists the member hosts and log positions shown by quorum reads and peers' badges.
+// learn persists the member hosts and log positions shown by quorum reads and peers' badges, and the member list.
 func (w *witness) learn(o *bootstrap.Observation, b *board) {
+	if w.roster.Learn(o, b.cluster()) {
+		// No retry: the list on disk may be outdated anyway, and the next agent writes it again.
+		if err := b.dir.KeepRoster(w.roster); err != nil && o.Failed == "" {
+			b.log.Warn().Err(err).Msg("the member list could not be saved; after a restart, reports may lack it")
+		}
+	}
 	if !w.Learn(o, b.cluster()) {
 		return
 	}

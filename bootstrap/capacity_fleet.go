@@ -56,7 +56,7 @@ func latestMembers(s State) []Member {
 	if !current && len(s.Cluster.Members) > 0 && s.Cluster.ID == ownCluster(s) {
 		return s.Cluster.Members
 	}
-	return clusterMembers(s)
+	return membersOnDisk(s)
 }
 
 // learnMemory notes the memory of the members' boards, so that one which stays off after a power cut still counts.

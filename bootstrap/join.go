@@ -3,6 +3,8 @@ package bootstrap
 import (
 	"fmt"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // Unready says that a board without data does not run the fleet's settings, and so may not take a seat yet.
@@ -34,7 +36,7 @@ func planned(s State) Action {
 		return noSpare(s)
 	case seat(s) != nil && s.Unready.Why != "":
 		return Action{Do: Wait, Row: JoinSeated, Why: "this board was given a seat, but " + s.Unready.Why,
-			Hint: "it continues automatically; if not, `agent rollout` says why", Again: recheckInterval}
+			Again: recheckInterval}.advise(problem.SeatAwaitsSettings.Remedy())
 	case seat(s) != nil:
 		return join(s, seat(s), JoinSeated)
 	case clusterSeen(s) && formerMemberListed(s) && s.doubled(s.Self.ID):
@@ -46,8 +48,7 @@ func planned(s State) Action {
 	case clusterSeen(s) && formerMemberListed(s):
 		return Action{Do: Wait, Row: Reflashed,
 			Why:      "this board came back with an empty disk; the cluster has to remove its old member first",
-			WaitsFor: []string{"leader"}, Hint: "the leader's board does it, once all other voters answer and a " +
-				"replacement may be added; `agent status` there says what is missing"}
+			WaitsFor: []string{"leader"}}.advise(problem.SeatAwaitsRemoval.Remedy())
 	case clusterSeen(s):
 		return standby(s)
 	}
@@ -64,24 +65,22 @@ func planned(s State) Action {
 		return a
 	}
 	a := Action{Do: Wait, Row: PlanKnowsMeNot, Why: "this board holds no data, and waits for the cluster to answer",
-		Hint:     "switch on the boards that hold the data; no board starts a second cluster by itself",
 		WaitsFor: absentHosts(s)}
 	if wasFounder(s) {
 		a.Why = "this board was a founder, but its disk is empty now; it waits for the cluster"
 	}
-	if len(a.WaitsFor) == 0 {
-		a.Hint = "the founders are on, but their cluster has not answered yet"
-		if gone := wipedVoters(s); quorumGone(planMembers(s.Plan), len(gone)) && !seesLaterMember(s) {
-			a.Hint = quorumGoneHint(gone)
-		}
-	} else if remedy := snapshotRemedy(s); remedy != "" {
-		a.Hint = "switch on the boards that hold the data; " + remedy
+	if len(a.WaitsFor) > 0 {
+		return a.advise(outOfReachOf(s).after(problem.HoldersOff.Remedy()))
 	}
-	return a
+	if m := Assess(s, RollCall{}).Margin; m.Halted() && m.lostForGood() {
+		a.Why += ", but the data of most voters is gone, so the quorum does not come back by itself"
+		return a.advise(dataGoneRemedy(s, m.Wiped))
+	}
+	return a.advise(problem.HoldersSilent.Remedy())
 }
 
 func standby(s State) Action {
-	a := Action{Do: Wait, Row: JoinStandby, Why: "the cluster runs without this board; it stands by"}
+	a := Action{Do: Wait, Row: JoinStandby, Why: "a member has reported a leader, but no quorum has answered this board lately; it stands by"}
 	if s.Cluster.known(s.Now) {
 		a.Why = fmt.Sprintf("the cluster has %s; this board stands by", count(s.Cluster.voters(), "voter"))
 	}

@@ -1,10 +1,14 @@
 package bootstrap
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // electorate summarises the state of the voters' boards.
@@ -51,55 +55,52 @@ func lostQuorum(s State) Action {
 	_, narrow := s.shut(LossLarge, peerPort)
 	faults, onBadDisks := votersOnBadDisks(s)
 	starved := starvedQuorum(s)
+	var remedy problem.Remedy
 	switch {
 	case len(starved) > 0:
 		a.Why += ": memory runs out on " + someOf(starved) + ", and the kernel kills etcd"
-		a.Hint, a.WaitsFor = starvedRemedy, starved
+		remedy, a.WaitsFor = problem.VotersStarved.Remedy(), starved
 	case e.voters < 2 && singleVoter(s):
 		a.Why = "this board is the only voter, but it cannot become leader: its log was cut short and lacks the " +
 			"entry that made it a voter"
-		a.Hint = "`agent recover` here makes a new cluster from the data of this board"
+		remedy = problem.LogCutShort.Remedy()
 		a.WaitsFor = []string{"the owner"}
-	case e.forGood():
+	case e.forGood() && !overtakenList(s, storedMembers(s)):
 		a.Why = fmt.Sprintf("the cluster lost its quorum for good: it had %d voters, and these came back without "+
 			"their data: %s; logs that still exist, as term/entry: %s", e.voters, someOf(e.blank), logPositions(s))
-		a.Hint = "if their former disks still work, put them back; archived data is in the `archive` of their " +
-			"state directories; else `agent recover` makes a new cluster from the newest data that is left"
+		remedy = dataGoneRemedy(s, e.blank)
 		a.WaitsFor = []string{"the owner"}
 	case e.on <= e.voters/2:
-		a.Hint = "switch the other voters on; the cluster continues automatically when more than half of them are " +
-			"back; if they never come back, `agent recover` makes a new cluster from the newest data that is left"
+		remedy = outOfReachOf(s).after(problem.VotersOff.Remedy())
 	case len(faults) > 0:
 		a.Why += ", though " + enough + ": " + strings.Join(faults, ", and ")
-		a.Hint = "`agent status` there says what helps"
+		remedy = problem.VotersOnBadDisks.Remedy()
 		a.WaitsFor = onBadDisks
 	case len(shut) > 0:
 		a.Why += ", though " + enough + ": this board does not reach the peer port of " + someOf(shut)
-		a.Hint = "let etcd's peer port through every firewall between the boards"
+		remedy = problem.VotersShut.Remedy()
 		a.WaitsFor = shut
 	case len(narrow) > 0:
 		a.Why += ", though " + enough + ": large packets seem to get lost between this board and " + someOf(narrow)
-		a.Hint = "set the same MTU on all boards and switches; the warning says how to find where it is smaller"
+		remedy = problem.VotersNarrow.Remedy()
 		a.WaitsFor = narrow
 	case len(e.idle) > 0:
 		a.Why += ", though " + enough + ": etcd does not run on " + someOf(e.idle)
-		a.Hint = "`agent status` there says why"
+		remedy = problem.VotersIdle.Remedy()
 		a.WaitsFor = e.idle
 	default:
-		a.Hint = enough + ", which is enough; is the peer port blocked between them?"
+		remedy = problem.VotersApart.Remedy(strconv.Itoa(e.on), strconv.Itoa(e.voters))
 	}
-	return a
+	return a.advise(remedy)
 }
 
+// deadMembers names the members' boards that gossip has given up.
 func deadMembers(s State) []string {
 	var names []string
+	members := ReportedMembers(s)
 	for _, p := range s.Peers {
-		member := p.Data
-		if s.Plan != nil {
-			_, founder := s.Plan.Founder(p.ID)
-			member = member || founder
-		}
-		if member && !p.Alive {
+		hosts := func(m Member) bool { return boardOf(s, m.ID) == p.ID }
+		if !p.Alive && (members == nil && p.Data || slices.ContainsFunc(members, hosts)) {
 			names = append(names, p.Name)
 		}
 	}
@@ -121,14 +122,16 @@ func quorumLost(s State) []Warning {
 	if len(without) == 0 || s.Etcd.Proc == ProcRunning || s.Cluster.known(s.Now) {
 		return nil
 	}
-	return []Warning{{Name: "quorum", What: "the cluster has no quorum",
-		Text: fmt.Sprintf("the cluster has no quorum and answers nobody: etcd runs on %s and finds no leader; "+
-			"`agent status` there says why, and what helps", someOf(without))}}
+	return Warn(problem.NoQuorum.Found("the cluster has no quorum and answers nobody: etcd runs on " + someOf(without) +
+		" and finds no leader"))
 }
 
 // memberHosts returns the known hosts of the cluster's members: the founders, and the boards that got a seat later.
 func memberHosts(s State) []Bearer {
 	hosts := slices.Clone(s.Bearers)
+	if s.Plan == nil {
+		return hosts
+	}
 	for _, m := range planMembers(s.Plan) {
 		if o, known := hostOf(s, m.ID); known &&
 			!slices.ContainsFunc(hosts, func(x Bearer) bool { return x.Member == m.ID }) {
@@ -138,13 +141,21 @@ func memberHosts(s State) []Bearer {
 	return hosts
 }
 
-// absentHosts names the boards that are off and may hold data of the fleet's cluster.
-func absentHosts(s State) []string {
-	var names []string
-	for _, o := range memberHosts(s) {
+// missingHosts returns the members' hosts that are out of reach, and may hold data of the fleet's cluster.
+func missingHosts(s State) []Bearer {
+	members := ReportedMembers(s)
+	return slices.DeleteFunc(memberHosts(s), func(o Bearer) bool {
 		p := peerByID(s.Peers, o.Board)
 		here := o.Board == s.Self.ID || p != nil && p.Alive && p.Life == o.Life
-		if name := s.called(o.Board); !here && !lostDisk(s, o) && !slices.Contains(names, name) {
+		return here || lostDisk(s, o) || o.Removed || replacedFounder(s, members, o.Member)
+	})
+}
+
+// absentHosts names the boards of missingHosts.
+func absentHosts(s State) []string {
+	var names []string
+	for _, o := range missingHosts(s) {
+		if name := s.called(o.Board); !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
@@ -168,11 +179,7 @@ func allDataLost(s State) (Action, bool) {
 	}
 	return Action{Do: Hold, Row: PlanKnowsMeNot, WaitsFor: []string{"the owner"},
 		Why: fmt.Sprintf("this fleet has a cluster, but no known board has its data any more: it was archived or "+
-			"lost on %s", strings.Join(names, ", ")),
-		Hint: "to make a new cluster from a snapshot, find one with `agent snapshot list` and run `agent recover " +
-			"--from SNAPSHOT` on the board that keeps it; archived data is in `archive` in the state " +
-			"directories. To start over with an empty cluster, stop the agents of all boards, then move all " +
-			"their state directories away, then start them"}, true
+			"lost on %s", strings.Join(names, ", "))}.advise(problem.AllDataGone.Remedy()), true
 }
 
 // hostName returns the present name of the board that started a member.
@@ -188,27 +195,7 @@ func hostName(s State, o Bearer) string {
 	return boardName(s, o.Board)
 }
 
-// wipedVoters names the voters whose boards are alive without their data.
-func wipedVoters(s State) []string {
-	var names []string
-	for _, m := range clusterMembers(s) {
-		if o, known := hostOf(s, m.ID); known && !m.Learner && lostDisk(s, o) {
-			names = append(names, hostName(s, o))
-		}
-	}
-	return names
-}
-
-// quorumGone reports whether members cannot form a quorum after losing that many voters.
-func quorumGone(members []Member, without int) bool {
-	voters := voterCount(members)
-	return without > 0 && voters-without <= voters/2
-}
-
-// quorumGoneHint explains that the quorum will not return by itself, and how to recover.
-func quorumGoneHint(gone []string) string {
-	return "the data of most voters is gone, so the quorum does not come back by itself; it was archived or lost on " +
-		strings.Join(gone, ", ") +
-		", and archived data is in the `archive` of the state directory there; " +
-		"`agent recover` on a board that still has its data makes a new cluster from that"
+// dataGoneRemedy is for a cluster that has no quorum without the voters whose boards are on without their data.
+func dataGoneRemedy(s State, wiped []string) problem.Remedy {
+	return problem.DisksGone.Remedy(someOf(wiped)).Then(cmp.Or(snapshotRemedy(s), problem.RecoverFromRest.Remedy()))
 }

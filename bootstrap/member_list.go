@@ -96,14 +96,6 @@ func withoutMe(s State) bool {
 	return s.Cluster.known(s.Now) && !running && s.Cluster.AsOf.After(s.Etcd.Ended)
 }
 
-// clusterMembers returns the cluster's members as stored on this board, or from the plan if the board has no data.
-func clusterMembers(s State) []Member {
-	if s.Disk.State != DiskMember && s.Plan != nil {
-		return planMembers(s.Plan)
-	}
-	return storedMembers(s)
-}
-
 func startedInList(s State, id string) bool {
 	for _, m := range s.Cluster.Members {
 		if m.ID == id && m.Started && s.Cluster.known(s.Now) {

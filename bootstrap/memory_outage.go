@@ -3,6 +3,8 @@ package bootstrap
 import (
 	"slices"
 	"time"
+
+	"muster/internal/problem"
 )
 
 const (
@@ -13,11 +15,7 @@ const (
 	starvedFor = 10 * time.Minute
 )
 
-// starvedRemedy has no way to shrink the data, because that needs a quorum. The unit forbids swap.
-const starvedRemedy = "etcd must apply its whole log, so give those boards more memory for one start: end other " +
-	"programs, raise the service's MemoryMax, or add swap and lift its MemorySwapMax; etcd restarts automatically; " +
-	"then shrink the data with `agent delete --compact PREFIX`. Without more memory, go back to a snapshot as " +
-	"docs/operate/troubleshooting.md describes"
+var starvedRemedy = problem.VotersStarved.Remedy().String()
 
 // Starvation tracks a member from a kill for lack of memory until it serves again.
 type Starvation struct {

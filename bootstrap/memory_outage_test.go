@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"muster/internal/problem"
 )
 
 func TestOutageForLackOfMemory(t *testing.T) {
@@ -29,7 +31,7 @@ func TestOutageForLackOfMemory(t *testing.T) {
 			e(&s)
 		}
 		o, a, named := Assess(s, RollCall{Asked: true}).Outage, Decide(s), tt.want != ""
-		if (o.Cause == CauseMemory) != named || (a.Hint == starvedRemedy) != named ||
+		if (o.Cause == CauseMemory) != named || (a.Hint == problem.VotersStarved.Remedy().String()) != named ||
 			named && strings.Join(o.Boards, " ") != tt.want {
 			t.Errorf("%s: %+v, and the hint %q", tt.name, o, a.Hint)
 		}

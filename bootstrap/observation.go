@@ -20,6 +20,8 @@ type Observation struct {
 	Peers []Peer `json:"Peers"`
 	// The host of each member, as far as this board has learned.
 	Bearers []Bearer `json:"Owners"`
+	// The last member list that was stored. Only reports use it.
+	Roster Roster `json:"Roster,omitzero"`
 	// The last seat that this board offered as leader.
 	Seat Seat `json:"Seat"`
 	// An address at which another living board shows this board's ID; "": none.

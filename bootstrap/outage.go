@@ -1,9 +1,11 @@
 package bootstrap
 
 import (
-	"cmp"
 	"fmt"
+	"slices"
 	"strings"
+
+	"muster/internal/problem"
 )
 
 // Cause is the reason for an Outage.
@@ -26,6 +28,21 @@ type Outage struct {
 	Need   int      // how many of Boards must work again
 	Boards []string // names
 	Hint   string
+	// Clue and LastResort are the steps at the end of Hint while boards are out of reach: what this board knows of why it
+	// does not find them, and the recovery once they have stayed away. Either may be "".
+	Clue, LastResort string
+}
+
+func (o Outage) advise(r problem.Remedy) Outage {
+	o.Hint = r.String()
+	return o
+}
+
+// missing advises on boards that are out of reach, beginning with the remedy first.
+func (o Outage) missing(s State, first problem.Remedy) Outage {
+	reach := outOfReachOf(s)
+	o.Clue, o.LastResort = reach.clue.String(), reach.lastResort.String()
+	return o.advise(reach.after(first))
 }
 
 const writesStopped = "No quorum: writes have stopped"
@@ -44,37 +61,54 @@ func outageOf(s State, m Margin, c consensus) Outage {
 	off, starved := m.mayReturn(), starvedQuorum(s)
 	switch {
 	case len(starved) > 0 && (!c.answers || m.Halted() && m.Stopped != stoppedAlarm):
-		return Outage{Cause: CauseMemory, Boards: starved, Hint: starvedRemedy,
-			Text: writesStopped + ", because memory runs out on " + someOf(starved)}
+		return Outage{Cause: CauseMemory, Boards: starved,
+			Text: writesStopped + ", because memory runs out on " + someOf(starved)}.advise(problem.VotersStarved.Remedy())
 	case m.Stopped == stoppedAlarm && c.answers:
-		return Outage{Cause: CauseAlarm, Text: "Writes have stopped: " + refusal(s),
-			Hint: "`agent doctor` says what helps"}
+		return Outage{Cause: CauseAlarm, Text: "Writes have stopped: " + refusal(s)}.advise(problem.WritesRefused.Remedy())
 	case m.Stopped == stoppedLeaderless:
-		return Outage{Cause: CauseLeader, Text: writesStopped + ", because the voters that are on find no leader",
-			Hint: "if this lasts, `agent doctor` names the cause"}
-	case m.Halted() && m.Spare < 0 && len(off) < -m.Spare:
-		return Outage{Cause: CauseData,
-			Text: writesStopped + " for good, because the data is gone on " + someOf(m.Wiped),
-			Hint: "put the former disks back, or " +
-				cmp.Or(snapshotRemedy(s), "run `agent recover` on a board that still has its data")}
+		return Outage{Cause: CauseLeader, Text: writesStopped + ", because the voters that are on find no leader"}.
+			advise(problem.LeaderMissing.Remedy())
+	case m.Halted() && m.lostForGood():
+		return Outage{Cause: CauseData, Text: writesStopped + " for good, because the data is gone on " + someOf(m.Wiped)}.
+			advise(dataGoneRemedy(s, m.Wiped))
 	case m.Halted() && m.Spare < 0:
-		their, theyAre := "their", "they are"
+		first := problem.VotersMissed.Remedy("their")
 		if len(off) == 1 {
-			their, theyAre = "its", "it is"
+			first = problem.VotersMissed.Remedy("its")
 		}
-		o := Outage{Cause: CauseVoters, Need: -m.Spare, Boards: off, Text: NoQuorum(-m.Spare, off),
-			Hint: "check " + their + " power, network and agent; " +
-				cmp.Or(snapshotRemedy(s), "if "+theyAre+" gone for good, run `agent recover`")}
 		if len(s.Peers) > 1 && len(living(s.Peers)) == 0 {
-			o.Hint = "this board sees no other one, so check its own network first; then " + o.Hint
+			first = problem.SeesNobody.Remedy().Then(first)
 		}
-		return o
+		o := Outage{Cause: CauseVoters, Need: -m.Spare, Boards: off, Text: NoQuorum(-m.Spare, off)}
+		if len(missingHosts(s)) == 0 {
+			return o.advise(first) // their boards are on, with their data
+		}
+		return o.missing(s, first)
 	case !c.answers && (!s.Cluster.AsOf.IsZero() || lasts(s.Here, s.Now, maxListAge)):
 		// A board that has just started has not had the time to ask.
-		return Outage{Cause: CauseUnanswered, Text: "No quorum answers this board",
-			Hint: "check that the voters are on; if they are, `agent doctor` names the cause"}
+		o, first := Outage{Cause: CauseUnanswered, Text: "No quorum answers this board"}, problem.QuorumSilent.Remedy()
+		if voters := voterNames(s); len(voters) > 0 && s.Disk.State != DiskMember {
+			first = first.Then(problem.LastVotersKnown.Remedy(strings.Join(voters, ", ")))
+		}
+		if c.led || len(missingHosts(s)) == 0 {
+			return o.advise(first)
+		}
+		return o.missing(s, first)
 	}
 	return Outage{}
+}
+
+// lostForGood reports whether the voters that still have their data are too few for a quorum.
+func (m Margin) lostForGood() bool { return m.Spare < 0 && len(m.mayReturn()) < -m.Spare }
+
+func voterNames(s State) (names []string) {
+	for _, m := range ReportedMembers(s) {
+		if !m.Learner {
+			names = append(names, nameOf(s, &m))
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // refusal returns why a cluster with a quorum refuses writes, or "".

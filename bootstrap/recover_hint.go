@@ -1,43 +1,43 @@
 package bootstrap
 
 import (
-	"fmt"
 	"slices"
 
+	"muster/internal/problem"
 	"muster/internal/quote"
 )
 
-// snapshotRemedy says how to go on from a snapshot when no living board has data. It returns "" where such an order
-// would be refused.
-func snapshotRemedy(s State) string {
+// snapshotRemedy says how to go on from a snapshot when no living board has data. It returns no remedy where such an
+// order would be refused.
+func snapshotRemedy(s State) problem.Remedy {
 	s.Gone = nil
 	s.Gone = mayHoldData(s)
 	if s.Plan == nil || s.Disk.State != DiskEmpty || clusterSeen(s) || restoreRefusal(s) != "" {
-		return ""
+		return problem.Remedy{}
 	}
-	arguments, where, newest := "FILE", "with a snapshot that you saved", int64(0)
+	snapshot, where, newest := "FILE", "with a snapshot that you saved", int64(0)
 	if i := slices.IndexFunc(s.Kept, func(k KeptSnapshot) bool { return k.Verified && k.Cluster == ownCluster(s) }); i >= 0 {
-		arguments, where, newest = s.Kept[i].Name, "on "+BoardNames(s)[s.Self.ID], s.Kept[i].Revision
+		snapshot, where, newest = s.Kept[i].Name, "on "+BoardNames(s)[s.Self.ID], s.Kept[i].Revision
 	}
 	for _, p := range s.Peers {
 		if p.Alive && p.Snapshot > newest {
-			arguments, where, newest = "SNAPSHOT", "on "+called(s, p)+", where `agent snapshot list` names it", p.Snapshot
+			snapshot, where, newest = "SNAPSHOT", "on "+called(s, p)+", where `agent snapshot list` names it", p.Snapshot
 		}
 	}
-	condition := "if the data is lost for good, "
+	if len(s.Gone) == 0 {
+		return problem.RecoverFromSnapshot.Remedy(snapshot, where)
+	}
+	arguments := snapshot
 	for _, name := range s.Gone {
 		arguments += " --gone " + quote.Shell(name)
 	}
-	if len(s.Gone) > 0 {
-		condition += "keep " + someOf(s.Gone) + " switched off and "
-	}
-	return condition + fmt.Sprintf("run `agent recover --from %s` %s; writes after that snapshot are lost", arguments, where)
+	return problem.RecoverFromSnapshotWithout.Remedy(someOf(s.Gone), arguments, where)
 }
 
 // noDataRefusal tells a board without data where a recovery can start.
 func noDataRefusal(s State) string {
 	const lacks = "this board has no data of the cluster"
-	switch remedy := snapshotRemedy(s); {
+	switch remedy := snapshotRemedy(s).String(); {
 	case remedy != "":
 		return lacks + ", nor has any other that is on; " + remedy
 	case dataHolders(s) == nil:

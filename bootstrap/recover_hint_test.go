@@ -24,6 +24,7 @@ func TestSnapshotRemedy(t *testing.T) {
 		s.peer("b").Alive, s.peer("c").Alive = false, false
 		s.Kept = []KeptSnapshot{{Name: "0003-12", Cluster: planID(), Revision: 12},
 			{Name: "0002-9", Cluster: planID(), Revision: 9, Verified: true}}
+		s.Here = t0.Add(-lastResortAfter)
 		tt.edit(&s)
 		for _, got := range []string{RecoverRefusal(s), Decide(s).Hint} {
 			if !strings.Contains(got, tt.want) || tt.want == "" && strings.Contains(got, "--gone") {

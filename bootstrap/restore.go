@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/bootstrap/founding"
+	"muster/internal/problem"
 )
 
 // A restore makes a new cluster from a snapshot, by order. In restore_file.go a snapshot file beside the profile gives
@@ -146,8 +147,7 @@ func fenceIfEmpty(s State, say string) (Action, bool) {
 		return member(s), true
 	case own, clusterSeen(s), dataHolders(s) != nil:
 		wait.Why = say + "; it waits until a quorum confirms that the present cluster is empty"
-		wait.Hint = "switch on the other voters; `agent recover --cancel` calls the order off"
-		return wait, true
+		return wait.advise(problem.RestoreAwaitsQuorum.Remedy()), true
 	case !lasts(s.Here, s.Now, lostAfter):
 		wait.Why = say + "; it looks for the old cluster first"
 		return wait, true
@@ -219,8 +219,7 @@ func leaveDisplaced(s State) Action {
 func besideDisplaced(s State, p *Peer) Action {
 	return Action{Do: Wait, Row: startedAs(s, Restart), WaitsFor: []string{p.Name}, Again: time.Second,
 		Why: fmt.Sprintf("etcd runs in the restored cluster; %s has not left the replaced cluster %s yet",
-			called(s, *p), p.Cluster),
-		Hint: "it follows by itself; an agent of an older version needs `agent yield` there"}
+			called(s, *p), p.Cluster)}.advise(problem.RestoreAwaitsFollower.Remedy())
 }
 
 // recoveringPeer returns a board in row recover, preferably a living one; else nil.
@@ -243,8 +242,7 @@ func fencedForRestore(s State) (Action, bool) {
 	a := Action{Do: Wait, Row: startedAs(s, Restart), WaitsFor: []string{p.Name}, Again: time.Second,
 		Why: "writes are blocked: " + called(s, *p) + " replaces this empty cluster with one made from a snapshot"}
 	if !p.Alive {
-		a.Hint = "switch that board on; if it is gone for good, run `agent recover --from FILE` here, or unblock " +
-			"writes with `agent etcdctl alarm disarm`"
+		a = a.advise(problem.RestorerOffBehindFence.Remedy())
 	}
 	return a, true
 }

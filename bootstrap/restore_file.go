@@ -3,6 +3,8 @@ package bootstrap
 import (
 	"fmt"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // A snapshot file beside the profile is the owner's order to start the fleet with that data. Blank boards agree on a
@@ -66,12 +68,10 @@ func Restorer(s State) string { return bestFile(s).Life }
 // to an empty cluster. It returns false if the board may propose.
 func beforeFounding(s State) (Action, bool) {
 	wait := Action{Do: Wait, Row: FoundWaiting, Again: recheckInterval}
-	const off = "switch that board on; if it is gone for good, run `agent recover --from FILE` here, or restart the " +
-		"agents of this fleet to go on without it"
 	if p := recoveringPeer(s); p != nil {
 		wait.Why, wait.WaitsFor = called(s, *p)+" makes the cluster from a snapshot", []string{p.Name}
 		if !p.Alive {
-			wait.Hint = off
+			wait = wait.advise(problem.RestorerOff.Remedy())
 		}
 		return wait, true
 	}
@@ -84,11 +84,12 @@ func beforeFounding(s State) (Action, bool) {
 		case p.ID == s.Self.ID:
 			return ownFileNotReady(s, FoundWaiting), true
 		case !p.Alive:
-			wait.Why, wait.Hint = called(s, p)+" has a snapshot to start the cluster from, and is off", off
+			wait.Why = called(s, p) + " has a snapshot to start the cluster from, and is off"
+			wait = wait.advise(problem.RestorerOff.Remedy())
 		case unusable:
 			wait.Do, wait.Again = Hold, 0
 			wait.Why = called(s, p) + " has a snapshot to start the cluster from, which cannot be used"
-			wait.Hint = "`agent status` there says why; no empty cluster is founded in its place"
+			wait = wait.advise(problem.RestoreFileOfAnother.Remedy())
 		default:
 			wait.Why = called(s, p) + " checks the snapshot that the cluster is to start from"
 		}
@@ -104,8 +105,8 @@ func ownFileNotReady(s State, row Row) Action {
 			WaitsFor: []string{f.Path}, Again: recheckInterval}
 	}
 	return Action{Do: Hold, Row: row, WaitsFor: []string{"the owner"},
-		Why:  fmt.Sprintf("the cluster is to start from %s, which cannot be used: %s", f.Path, f.Problem),
-		Hint: "correct or replace that file, or remove it to go on without it; the agent notices by itself"}
+		Why: fmt.Sprintf("the cluster is to start from %s, which cannot be used: %s", f.Path, f.Problem)}.
+		advise(problem.RestoreFileBroken.Remedy())
 }
 
 // awaitsRestore reports whether the known plan names a restorer, so that no board may start etcd from it. If an older
@@ -132,17 +133,17 @@ func awaitRestore(s State) Action {
 	if p := otherCluster(s, clusterID(s.Plan)); p != nil {
 		a.Why = fmt.Sprintf("%s holds cluster %s; this board joins it once it works", called(s, *p), p.Cluster)
 		if !p.Healthy {
-			a.Hint = "`agent status` there says what it waits for"
+			a = a.advise(problem.RestoredClusterWaits.Remedy())
 		}
 		return a
 	}
-	const byHand = "`agent recover --from FILE` on any board restores a snapshot by order; to start with an empty " +
-		"cluster, stop the agents of all boards, remove the file and their state directories, and start them again"
-	a.Why, a.Hint = "the boards agreed to start from a snapshot, and the board that has it is not here",
-		"switch that board on; else "+byHand
+	byHand := problem.RestoreByHand.Remedy()
+	a.Why = "the boards agreed to start from a snapshot, and the board that has it is not here"
+	a = a.advise(problem.RestorerAbsent.Remedy().Then(byHand))
 	for _, p := range s.Peers {
 		if p.Alive && (p.Life == s.Plan.Restorer || p.State == Recover) {
-			a.Why, a.Hint = called(s, p)+" makes the cluster from a snapshot; no client is served until then", ""
+			a = a.advise(problem.Remedy{})
+			a.Why = called(s, p) + " makes the cluster from a snapshot; no client is served until then"
 			a.WaitsFor = []string{p.Name}
 			if p.State == Recover {
 				return a
@@ -153,8 +154,9 @@ func awaitRestore(s State) Action {
 	case s.Plan.Restorer != s.Self.Life:
 		return a
 	case f.Path == "":
-		return hold(FoundWaiting, "the boards agreed to start from the snapshot on this board, and the file is gone",
-			"put it back beside the profile; else "+byHand)
+		return Action{Do: Hold, Row: FoundWaiting,
+			Why: "the boards agreed to start from the snapshot on this board, and the file is gone"}.
+			advise(problem.RestoreFileMissing.Remedy().Then(byHand))
 	case f.Revision == 0:
 		return ownFileNotReady(s, FoundWaiting)
 	}

@@ -92,13 +92,13 @@ func writesOff(s State) []string {
 	return slices.Compact(named)
 }
 
-// knownVoters returns the voters of this board's cluster as it last knew them. A board without data has no member list.
-// It goes by the members that it has seen run, and adds the other founders if those are too few.
+// knownVoters returns the voters of this board's cluster as it last knew them. Decisions rest on it, so a board without
+// data ignores its Roster. It goes by the members that it has seen run, and adds the other founders if those are too few.
 func knownVoters(s State) []Member {
-	voters := slices.DeleteFunc(slices.Clone(clusterMembers(s)), func(m Member) bool { return m.Learner })
 	if s.Disk.State == DiskMember {
-		return voters
+		return slices.DeleteFunc(slices.Clone(storedMembers(s)), func(m Member) bool { return m.Learner })
 	}
+	voters := planMembers(s.Plan)
 	mine, theirs := clusterID(s.Plan), planMembers(s.Founding.Rival)
 	var seen []Member
 	for _, o := range s.Bearers {

@@ -105,15 +105,19 @@ func Assess(s State, call RollCall) Assessment {
 		}
 	}
 	// While the first election is due, or without the right to ask etcd, a missing leader means nothing.
-	if m.Voters == 0 || !c.led && (beingFounded(s) || s.Warns("access") || outOfFleet(s)) {
-		return a
-	}
-	if !current && len(m.Wiped) > 0 && seesLaterMember(s) {
-		// The founders without data may have been replaced, so the margin is unknown.
-		a.Outage = outageOf(s, Margin{}, c)
+	if m.Voters == 0 && s.Plan == nil || !c.led && (beingFounded(s) || s.Warns("access") || outOfFleet(s)) {
 		return a
 	}
 	m.Spare -= m.Voters/2 + 1
+	if m.Voters == 0 || !current && len(m.Wiped) > 0 {
+		// The boards without data may have handed their seats on, so the margin is unknown.
+		var unknown Margin
+		if c.leaderless && seesMember(s) {
+			unknown.Stopped = stoppedLeaderless
+		}
+		a.Outage = outageOf(s, unknown, c)
+		return a
+	}
 	if c.led && m.Spare+len(m.Unsure) < 0 {
 		m.Spare = 0 // a leader has a quorum, whomever this board fails to reach
 	}
@@ -155,27 +159,12 @@ func seesMember(s State) bool {
 	return s.Etcd.Proc == ProcRunning || slices.ContainsFunc(s.Peers, s.fellow)
 }
 
-// seesLaterMember reports whether a peer holds a member of this cluster that joined after the founding.
-func seesLaterMember(s State) bool {
-	if s.Plan == nil {
-		return false
-	}
-	founders := planMembers(s.Plan)
-	return slices.ContainsFunc(s.Peers, func(p Peer) bool {
-		return p.Member != "" && p.Cluster == ownCluster(s) && listed(founders, p.Member) == nil
-	})
-}
-
-// rollOf returns the best member list at hand. It is not current if it comes from the founding plan, since seats may
-// have moved.
+// rollOf returns the members that have just answered, else those of reportedMembers.
 func rollOf(s State, call RollCall) (members []Reply, current bool) {
 	if call.Members != nil {
 		return call.Members, true
 	}
-	list, current := clusterMembers(s), s.Disk.State == DiskMember
-	if s.Cluster.known(s.Now) || len(s.Cluster.Members) > 0 && s.Cluster.ID == ownCluster(s) {
-		list, current = s.Cluster.Members, true
-	}
+	list, current := reportedMembers(s)
 	for _, m := range list {
 		members = append(members, Reply{Member: m, Board: boardOf(s, m.ID)})
 	}

@@ -288,33 +288,6 @@ func TestOutage(t *testing.T) {
 	}
 }
 
-// After a power cut a standby knows only the founders, whose seats may have moved long ago.
-func TestReplacedFoundersAreNoLossOfData(t *testing.T) {
-	for name, c := range map[string]struct {
-		cluster string // of a member on d that is no founder
-		lost    bool
-	}{
-		"a later member is on":        {planID(), false},
-		"a member of another cluster": {"1234", true},
-	} {
-		s := seenFrom("e")
-		s.Disk.Hardware, s.Cluster, s.peer("a").Healthy = MatchSame, Cluster{}, false
-		for _, board := range []string{"b", "c"} {
-			*s.peer(board) = with(peer(board, 9), func(p *Peer) { p.Life = "new" })
-		}
-		d := s.peer("d")
-		d.Data, d.Cluster, d.Member = true, c.cluster, "99"
-		s = held(s)
-		a := Assess(s, RollCall{})
-		if a.Outage.Cause == "" || (a.Outage.Cause == CauseData) != c.lost || (len(a.Margin.Wiped) > 0) != c.lost {
-			t.Errorf("%s: %+v, %+v", name, a.Outage, a.Margin)
-		}
-		if act := Decide(s); strings.Contains(act.Hint, "does not come back") != c.lost {
-			t.Errorf("%s: %s with the hint %q", name, act.Row, act.Hint)
-		}
-	}
-}
-
 // A voter that is cut off from raft must not announce that the cluster has stopped.
 func TestACutOffVoterIsNoOutage(t *testing.T) {
 	s := seenFrom("a")

@@ -21,6 +21,10 @@ type Outage struct {
 	Need   int      `json:"need"`
 	Boards []string `json:"boards"`
 	Hint   string   `json:"hint"`
+	// Clue and LastResort repeat the end of Hint while boards are out of reach: what this board knows of why it does not
+	// find them, and the recovery once they have stayed away. Only [Reports] has them.
+	Clue       string `json:"clue,omitempty"`
+	LastResort string `json:"last_resort,omitempty"`
 }
 
 // Headline returns the sentence that every output puts first while the cluster takes no writes; else "".

@@ -66,6 +66,7 @@ func fleetOf(r control.Reports) fleet {
 	for i, report := range r.Boards {
 		b := find(func(b *board) bool { return b.Board == report.Board },
 			control.Listed{Board: report.Board, Name: report.Name, Alive: true, Voter: report.Role == "voter"})
+		b.Voter = b.Voter || r.Voters == 0 && report.Role == "voter" // the asker has no member list
 		if b.report = &r.Boards[i]; i == 0 {
 			f.asker = b
 		}

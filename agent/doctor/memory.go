@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 )
 
 // capacity says what the smallest voter holds, unless a warning about memory would contradict an "ok".
@@ -23,6 +24,6 @@ func starved(f fleet) causes {
 	}
 	names := f.outage.Boards
 	return causes{{out: f.where(func(b *board) bool { return slices.Contains(names, b.Name) }),
-		Finding: finding("memory", Broken, names, "memory runs out on "+join(names)+", and the kernel kills etcd",
-			f.outage.Hint)}}
+		Finding: FindingAt(names, problem.QuorumStarved.Found("memory runs out on "+join(names)+
+			", and the kernel kills etcd").Because(problem.Relayed(problem.VotersStarved.Code, f.outage.Hint)))}}
 }

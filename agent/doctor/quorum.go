@@ -4,16 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
-const (
-	writesStopped = ". Writes have stopped: the cluster has no quorum"
-	recoverHelp   = "if they never come back, `agent recover --check` shows how to go on without them"
-)
+const writesStopped = ". Writes have stopped: the cluster has no quorum"
 
 // Headline returns the sentence with which status opens while the cluster takes no writes; else "". Probes are fresher
 // than gossip, so they decide whether there is a quorum, and name the voters that the status does not miss yet.
@@ -44,7 +41,8 @@ func withQuorum(f fleet, all causes) causes {
 		// The others have a leader, so these members are cut off from it.
 		return append(all, ownWords(slices.DeleteFunc(leaderless, all.takeOut))...)
 	}
-	if f.tooFew(all) || all.split() {
+	known := cmp.Or(f.outage, &control.Outage{})
+	if known.Cause != control.OutageData && (f.tooFew(all) || all.split()) {
 		i := slices.IndexFunc(all, func(c cause) bool { return c.splits || anyVoter(c.out) })
 		first := all[i]
 		first.Grade = Broken
@@ -53,20 +51,38 @@ func withQuorum(f fleet, all causes) causes {
 		} else {
 			first.Text += writesStopped
 		}
-		if f.asker != nil && strings.Contains(f.asker.report.Hint, "--from") { // only a snapshot is left
-			first.Help = append(slices.Clone(first.Help), f.asker.report.Hint)
-		} else if first.Check == "gone" {
-			first.Help = append(slices.Clone(first.Help), recoverHelp)
+		first.Help = slices.Concat(first.Help, lines(known.Clue))
+		if first.Check == "gone" || first.Check == "cut-off" { // any other cause has a repair
+			first.Help = append(first.Help, lines(known.LastResort)...)
 		}
 		return slices.Concat(causes{first}, all[:i], all[i+1:])
 	}
-	own := finding("lost-quorum", Broken, namesOf(leaderless), "writes have stopped: the cluster has no quorum",
-		"an election takes seconds; if this lasts, `agent status` on a voter says why")
-	if len(leaderless) > 0 {
-		r := leaderless[0].report
-		own.Text, own.Help = fmt.Sprintf("%s. %s says: %s", own.Text, leaderless[0].Name, r.Why), lines(r.Hint)
+	return append(causes{{Finding: lostQuorumFinding(f, leaderless)}}, all...)
+}
+
+// lostQuorumFinding quotes the board that knows most of a lost quorum for which doctor has found no cause.
+func lostQuorumFinding(f fleet, leaderless []*board) Finding {
+	const stopped = "writes have stopped: the cluster has no quorum"
+	p := problem.QuorumLost.Found(stopped)
+	switch {
+	case len(leaderless) > 0:
+		b := leaderless[max(slices.Index(leaderless, f.asker), 0)]
+		remedy := problem.Relayed("", b.report.Hint)
+		if b != f.asker && f.outage != nil {
+			remedy = problem.Relayed("", f.outage.Clue).Then(remedy)
+		}
+		p = problem.QuorumLost.Found(fmt.Sprintf("%s. %s says: %s", stopped, b.Name, b.report.Why)).Because(remedy)
+	case f.askerLacksQuorum():
+		p = problem.QuorumLost.Found(f.asker.Name + " says: " + f.outage.Text).Because(problem.Relayed("", f.outage.Hint))
 	}
-	return append(causes{{Finding: own}}, all...)
+	return FindingAt(namesOf(leaderless), p)
+}
+
+// askerLacksQuorum reports whether status on the asking board misses voters or their answer. It also knows of voters
+// that gossip has not shown since the agent started.
+func (f fleet) askerLacksQuorum() bool {
+	return f.asker != nil && f.outage != nil &&
+		slices.Contains([]string{control.OutageVoters, control.OutageData, control.OutageUnanswered}, f.outage.Cause)
 }
 
 // tooFew reports whether the causes leave no majority of the voters.
@@ -98,7 +114,7 @@ func (f fleet) lostQuorum(all causes) bool {
 		}
 		said = said || b.in("lost-quorum") || b.warns("quorum")
 	}
-	if failed || said {
+	if failed || said || f.askerLacksQuorum() {
 		return untested <= f.voters/2
 	}
 	// No voter has answered. An older agent does not say who else has a seat.

@@ -15,6 +15,7 @@
 //     A lost key is replaced.
 //   - owners.json: which board started each member, and how far its log was. If lost, it is learned again from the
 //     other boards.
+//   - members.json: the last member list, for reports only. It is written when a quorum gives another one.
 //   - ledger.json: the forks in the cluster's history and the reports of lost writes. It is learned again likewise.
 //   - departures.json: the boards that have left the fleet or are forgotten. It is learned again likewise.
 //   - backups.json: how old the fleet's newest snapshots and copies are. It is learned again likewise.

@@ -32,6 +32,8 @@ func stateFiles() map[string]struct{ holds, into any } {
 			Chosen:   &plan}}, &Founding{}},
 		"owners.json": {bearersFile{[]bootstrap.Bearer{{Member: "77", Board: "b", Life: "b1",
 			Log: bootstrap.Mark{Term: 3, Index: 900}}}}, &bearersFile{}},
+		"members.json": {bootstrap.Roster{Cluster: "feed", Members: []bootstrap.RosterMember{{ID: "77", Name: "pi",
+			Learner: true}}}, &bootstrap.Roster{}},
 		"etcd/owner.json": {signature{Board: "aaaaaaaaaaaaaaaa", Life: "a1"}, &signature{}},
 		"epoch.json": {Secrets{Epoch: bootstrap.Epoch{Secret: "0123abcd", Phase: bootstrap.PhaseHears,
 			Next: "00000001feedbeef"}, Replaced: []Replaced{{Secret: "feed0123", Order: "000000010123abcd",

@@ -83,14 +83,6 @@ func (s *Server) askAll(ctx context.Context, certificates applications.Register)
 	return s.view.Load().reports(reports, silent, s.Report()), nil
 }
 
-// seats returns the members of the cluster, or else the last list from a quorum.
-func (v *View) seats() []bootstrap.Member {
-	if len(v.State.Cluster.Members) > 0 {
-		return v.State.Cluster.Members
-	}
-	return v.State.Disk.Members
-}
-
 // reports sorts the answers, and names the boards that are silent or gone.
 func (v *View) reports(answers []control.Report, silent []string, own control.Report) control.Reports {
 	names := bootstrap.BoardNames(v.State)
@@ -104,7 +96,7 @@ func (v *View) reports(answers []control.Report, silent []string, own control.Re
 	for _, board := range silent {
 		out.Silent = append(out.Silent, names[board])
 	}
-	seats := v.seats()
+	seats := bootstrap.ReportedMembers(v.State)
 	for _, p := range v.State.Peers {
 		if p.Alive || p.Left {
 			continue

@@ -3,6 +3,7 @@ package api
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"muster/agent/control"
 	"muster/agent/internal/peer"
@@ -18,6 +19,8 @@ func TestReportsNameEveryBoard(t *testing.T) {
 		v.State.Peers = append(v.State.Peers, bootstrap.Peer{ID: id, Name: "pi-" + string("23456"[i]), Alive: id < "e",
 			Role: "voter", Member: "member of " + id})
 	}
+	v.State.Now = time.Now()
+	v.State.Cluster = bootstrap.Cluster{ID: "1", AsOf: v.State.Now}
 	v.State.Cluster.Members = []bootstrap.Member{{ID: "member of b"}, {ID: "member of e"}} // another board has f's seat
 	s.Publish(v)
 	amid(s, []string{"b", "c", "d"}, func(to string, _ bool, answer func(string, Consultation)) {

@@ -63,7 +63,10 @@ func (s *Server) Survey(ctx context.Context) (control.Reports, error) {
 	cancel()
 	v := s.view.Load()
 	out := v.reports(reports, silent, s.Report())
-	out.Distress, out.Outage = <-calls, outageOf(bootstrap.Assess(v.State, bootstrap.RollCall{}).Outage)
+	outage := bootstrap.Assess(v.State, bootstrap.RollCall{}).Outage
+	if out.Distress, out.Outage = <-calls, outageOf(outage); out.Outage != nil {
+		out.Outage.Clue, out.Outage.LastResort = outage.Clue, outage.LastResort
+	}
 	out.Listed, out.Voters = v.listed(out.Gone)
 	for _, board := range slices.Sorted(maps.Keys(surveys)) {
 		out.Surveys = append(out.Surveys, surveys[board])
@@ -106,16 +109,14 @@ func (s *Server) probe(question uint64, done func(control.Survey)) {
 
 // listed returns this board, the living ones and those named as gone, and the number of voters; 0: not known.
 func (v *View) listed(gone []string) (all []control.Listed, voters int) {
-	s, seats, names := v.State, v.seats(), bootstrap.BoardNames(v.State)
+	s, seats, names := v.State, bootstrap.ReportedMembers(v.State), bootstrap.BoardNames(v.State)
 	self := bootstrap.Peer{ID: s.Self.ID, Address: s.Self.Address, Alive: true, Member: s.Disk.Member,
 		GossipPort: s.Want.GossipPort, ClientURL: s.Self.ClientURL, PeerURL: s.Self.PeerURL}
 	for _, p := range append([]bootstrap.Peer{self}, s.Peers...) {
 		if p.Left || !p.Alive && !slices.Contains(gone, names[p.ID]) {
 			continue
 		}
-		// A standby keeps no member list, so without a quorum it has only the badges.
-		voter := len(seats) == 0 && p.Member != "" && p.Role != "learner" ||
-			slices.ContainsFunc(seats, func(m bootstrap.Member) bool { return m.ID == p.Member && !m.Learner })
+		voter := slices.ContainsFunc(seats, func(m bootstrap.Member) bool { return m.ID == p.Member && !m.Learner })
 		all = append(all, control.Listed{Board: p.ID, Name: names[p.ID], Address: p.Address, Alive: p.Alive,
 			Voter: voter, GossipPort: p.GossipPort, ClientPort: portOf(p.ClientURL), PeerPort: portOf(p.PeerURL),
 			Member: p.Member})

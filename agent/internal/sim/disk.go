@@ -17,6 +17,7 @@ type disk struct {
 	aside    aside
 	founding founding.Record
 	bearers  []bootstrap.Bearer
+	roster   bootstrap.Roster
 	ledger   bootstrap.Ledger
 	dir      *dir
 	next     *dir     // of another cluster, made from dir and not in its place yet

@@ -25,8 +25,9 @@ type witness struct {
 	markTold bootstrap.Mark // at the look before
 }
 
-// learn keeps what the badges of others tell of the members.
+// learn keeps what the badges of others tell of the members, and the member list.
 func (a *agent) learn(o *bootstrap.Observation) {
+	a.b.disk.roster.Learn(o, a.clusterOf())
 	if a.Learn(o, a.clusterOf()) {
 		a.b.disk.bearers = a.Bearers
 		a.Wrote(true)

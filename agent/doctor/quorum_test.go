@@ -1,0 +1,47 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"muster/agent/control"
+)
+
+func TestDoctorSaysWhatStatusKnowsOfALostQuorum(t *testing.T) {
+	stop := func(as control.Outcome) func(*world) {
+		return func(w *world) { w.stop(as, 2, 3); w.noQuorum() }
+	}
+	lonelyStandby := func(w *world) {
+		w.Boards, w.Listed, w.Surveys = w.Boards[3:4], w.Listed[3:4], []control.Survey{{Board: id(4)}}
+	}
+	missing := control.Outage{Cause: control.OutageVoters, Hint: "hint; clue; recover", Clue: "clue", LastResort: "recover"}
+	for name, c := range map[string]struct {
+		plant   func(*world)
+		outage  control.Outage
+		check   string
+		endsIn  []string
+		recover bool
+	}{
+		"two have just gone":       {stop(control.Dropped), control.Outage{Cause: control.OutageVoters}, "gone", nil, false},
+		"two have stayed away":     {stop(control.Dropped), missing, "gone", []string{"clue", "recover"}, true},
+		"their agents are stopped": {stop(control.Rejected), missing, "agent", []string{"clue"}, false},
+		"a standby finds nobody": {lonelyStandby, control.Outage{Cause: control.OutageUnanswered, Hint: "hint; clue"},
+			"lost-quorum", []string{"hint; clue"}, false},
+		"data is gone, and boards are off": {stop(control.Dropped),
+			control.Outage{Cause: control.OutageData, Hint: "disks; recover"}, "lost-quorum", []string{"disks; recover"}, true},
+	} {
+		w := healthy(5)
+		c.plant(w)
+		w.Outage = &c.outage
+		got := Examine(w.Reports)[0]
+		end := got.Help[max(len(got.Help)-len(c.endsIn), 0):]
+		if got.Check != c.check || got.Grade != Broken || !slices.Equal(end, c.endsIn) ||
+			strings.Contains(strings.Join(got.Help, " "), "recover") != c.recover {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}
+
+// TestDoctorSaysWhatStatusKnowsOfALostQuorum checks the last resort.
+const recoverHelp = "check what they share: a switch, its uplink, a power supply"

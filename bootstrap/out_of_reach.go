@@ -1,0 +1,73 @@
+package bootstrap
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"time"
+
+	"muster/internal/problem"
+)
+
+// lastResortAfter is how long boards must have been out of reach before a hint names a recovery: longer than a reboot.
+// A shorter heal.replace_after takes its place.
+const lastResortAfter = 5 * time.Minute
+
+// outOfReach is the advice for a board that misses other boards with data. It cannot tell whether they are off.
+type outOfReach struct {
+	clue       problem.Remedy // what this board knows of why it does not find them
+	lastResort problem.Remedy // a recovery; none while waiting or a repair may still help
+}
+
+func outOfReachOf(s State) (o outOfReach) {
+	if same, _ := strangers(s); len(same) > 0 {
+		o.clue = problem.VotersForeign.Remedy(someOf(same))
+	} else if on := hiddenHosts(s); len(on) > 0 {
+		is := "are"
+		if len(on) == 1 {
+			is = "is"
+		}
+		return outOfReach{clue: problem.VotersHidden.Remedy(someOf(on), is, strconv.Itoa(s.Want.GossipPort))}
+	}
+	if words := SeedWords(s.FailedSeeds); words != "" {
+		o.clue = o.clue.Then(problem.VotersUnfound.Remedy(words))
+	}
+	patience := min(cmp.Or(replaceAfter(s), lastResortAfter), lastResortAfter)
+	if s.Self.Lacks != "" || s.Backlog || !lasts(missedSince(s), s.Now, patience) {
+		return o
+	}
+	if o.lastResort = snapshotRemedy(s); o.lastResort.Cause() == "" {
+		o.lastResort = problem.RecoverWithout.Remedy()
+	}
+	return o
+}
+
+// after returns all steps, the mildest first.
+func (o outOfReach) after(first problem.Remedy) problem.Remedy {
+	return first.Then(o.clue).Then(o.lastResort)
+}
+
+// missedSince returns since when this board has looked for a quorum, and seen no board with data come or go.
+func missedSince(s State) time.Time {
+	since := later(later(s.Here, s.Cluster.AsOf), s.Leaderless)
+	for _, p := range s.Peers {
+		if p.Data {
+			since = later(since, p.Since)
+		}
+	}
+	return since
+}
+
+// hiddenHosts names the members' boards that have answered a multicast query while gossip did not show them.
+func hiddenHosts(s State) (names []string) {
+	for _, o := range missingHosts(s) {
+		p := peerByID(s.Peers, o.Board)
+		i := slices.IndexFunc(s.Beacons, func(b Beacon) bool {
+			return b.Board == o.Board && (p == nil || !p.Alive && b.Seen.After(p.Since))
+		})
+		if i >= 0 && !slices.Contains(names, s.Beacons[i].Name) {
+			names = append(names, s.Beacons[i].Name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,84 @@
+package problem
+
+// NoQuorum is the warning of a board without a running member.
+var NoQuorum = warning(Kind{ID: "quorum", Grade: Broken, Scope: OfCluster,
+	Brief:   "the cluster has no quorum",
+	Meaning: "the cluster has no quorum; only a board without a running member warns of it",
+	Remedy:  "`agent status` there says why, and what helps"})
+
+// Findings of doctor.
+var (
+	QuorumLost = check(Kind{ID: "lost-quorum", Grade: Broken, Scope: OfCluster,
+		Remedy: "an election takes seconds; if this lasts, `agent status` on a voter says why"})
+	QuorumStarved = check(Kind{ID: "memory", Grade: Broken})
+)
+
+// Boards with data are out of reach. No board can tell one that is off from one that it fails to find, so these
+// remedies lose nothing.
+var (
+	VotersOff = cause("quorum/voters-off", "switch the other voters on, or check the network between the boards; the "+
+		"cluster continues automatically when more than half of them are back")
+	VotersMissed = cause("quorum/voters-missed", "check {THEIR} power, network and agent")
+	HoldersOff   = cause("quorum/holders-off", "switch on the boards that hold the data, or check the network between "+
+		"the boards; no board starts a second cluster by itself")
+	SeesNobody      = cause("quorum/sees-nobody", "this board sees no other one, so check its own network first")
+	QuorumSilent    = cause("quorum/unanswered", "check that the voters are on, and the network between the boards")
+	LastVotersKnown = cause("quorum/last-voters", "at the last answer of a quorum, the voters were {BOARDS}")
+
+	VotersHidden = cause("quorum/gossip", "multicast shows that {BOARDS} {IS} on, but gossip does not get through: let "+
+		"TCP and UDP port {PORT} through every firewall between the boards")
+	VotersForeign = cause("quorum/secret", "boards nearby have this cluster's name and another secret ({BOARDS}): if "+
+		"they hold the data, give all boards the same profile")
+	VotersUnfound = cause("quorum/seeds", "{SEEDS}; if the other boards are on, correct `discovery.seeds` in the profile")
+)
+
+// The last resorts for boards that stay out of reach. They lose writes, so they never come first.
+var (
+	RecoverWithout = cause("quorum/recover", "only if the missing boards are gone for good, `agent recover --check` "+
+		"shows how to go on without them")
+	RecoverFromSnapshot = cause("quorum/snapshot", "only if the data is lost for good, run "+
+		"`agent recover --from {SNAPSHOT}` {PLACE}; writes after that snapshot are lost")
+	RecoverFromSnapshotWithout = cause("quorum/snapshot-gone", "only if the data is lost for good, keep {BOARDS} "+
+		"switched off and run `agent recover --from {ARGUMENTS}` {PLACE}; writes after that snapshot are lost")
+)
+
+// Enough voters are on, and have no leader.
+var (
+	// The data cannot be shrunk first, because that needs a quorum. The unit forbids swap.
+	VotersStarved = cause("quorum/memory", "etcd must apply its whole log, so give those boards more memory for one "+
+		"start: end other programs, raise the service's MemoryMax, or add swap and lift its MemorySwapMax; etcd "+
+		"restarts automatically; then shrink the data with `agent delete --compact PREFIX`. Without more memory, go "+
+		"back to a snapshot as docs/operate/troubleshooting.md describes")
+	VotersOnBadDisks = cause("quorum/disks", "`agent status` there says what helps")
+	VotersIdle       = cause("quorum/idle", "`agent status` there says why")
+	VotersShut       = cause("quorum/port", "let etcd's peer port through every firewall between the boards")
+	VotersNarrow     = cause("quorum/mtu", "set the same MTU on all boards and switches; the warning says how to find "+
+		"where it is smaller")
+	VotersApart = cause("quorum/apart", "{ON} of {ALL} voters are on, which is enough; is the "+
+		"peer port blocked between them?")
+	LeaderMissing = cause("quorum/leader", "if this lasts, `agent doctor` names the cause")
+	HoldersSilent = cause("quorum/holders-silent", "the boards that hold the data are on, but their cluster has not "+
+		"answered yet; if this lasts, `agent doctor` names the cause")
+	WritesRefused = cause("quorum/alarm", "`agent doctor` says what helps")
+)
+
+// The data of too many voters is gone.
+var (
+	DisksGone = cause("quorum/disks-gone", "if the former disks of {BOARDS} still work, put them back; archived data "+
+		"is in the `archive` of their state directories")
+	RecoverFromRest = cause("quorum/rest", "else `agent recover` makes a new cluster from the newest data that is left")
+	LogCutShort     = cause("quorum/log-cut", "`agent recover` here makes a new cluster from the data of this board")
+	AllDataGone     = cause("quorum/all-data-gone", "if other boards of the fleet are off, switch them on first: one "+
+		"may have got a seat since\n"+
+		"to make a new cluster from a snapshot, find one with `agent snapshot list` and run `agent recover "+
+		"--from SNAPSHOT` on the board that keeps it; archived data is in `archive` in the state "+
+		"directories. To start over with an empty cluster, stop the agents of all boards, then move all "+
+		"their state directories away, then start them")
+)
+
+// A board without data waits for its seat.
+var (
+	SeatAwaitsSettings = cause("join/settings", "it continues automatically; if not, `agent rollout` says why")
+	SeatAwaitsRemoval  = cause("join/former-member", "the leader's board does it, once all other voters answer and a "+
+		"replacement may be added; `agent status` there says what is missing")
+)
