@@ -8,6 +8,8 @@ import (
 const (
 	// nearPercent is the part of a capacity or a limit from which boards warn.
 	nearPercent = 80
+	// clearPercent is the part of a capacity below which the warnings of keys and data end at once.
+	clearPercent = 70
 	// strainHold is how long a badge keeps a load that has fallen. Each change of a badge wakes all boards.
 	strainHold = 30 * time.Second
 )
@@ -35,7 +37,11 @@ type Strain struct {
 }
 
 func (s State) watchStrain() State {
-	now, old := Strain{Signs: loadSigns(s), FanOut: s.Etcd.Load.FanOut}, s.Strain
+	now, old := Strain{Signs: loadSigns(s, nearPercent), FanOut: s.Etcd.Load.FanOut}, s.Strain
+	if deletable := old.Signs & (NearKeys | NearData); deletable != 0 && s.Etcd.Load != (Load{}) {
+		// Their remedy is to delete keys, so it must not stand before an owner who has deleted enough.
+		old.Signs &^= deletable &^ loadSigns(s, clearPercent)
+	}
 	held := Strain{Signs: now.Signs | old.Signs, FanOut: max(now.FanOut, old.FanOut)}
 	held.Eased = since(old.Eased, s.Now, held != now)
 	if s.Strain = held; lasts(held.Eased, s.Now, strainHold) {
@@ -44,7 +50,8 @@ func (s State) watchStrain() State {
 	return s
 }
 
-func loadSigns(s State) (signs LoadSigns) {
+// loadSigns returns the signs of a load from near percent of each limit on.
+func loadSigns(s State, near int64) (signs LoadSigns) {
 	load := s.Etcd.Load
 	if load == (Load{}) && s.Etcd.InUse == 0 {
 		return 0
@@ -56,14 +63,14 @@ func loadSigns(s State) (signs LoadSigns) {
 	}
 	c := CapacityOf(s)
 	limit := c.Limit(s.Self.Memory)
-	show(NearKeys, load.Keys, nearPercent, c.Keys())
-	show(NearData, s.Etcd.InUse, nearPercent, c.Database())
+	show(NearKeys, load.Keys, near, c.Keys())
+	show(NearData, s.Etcd.InUse, near, c.Database())
 	show(HalfData, s.Etcd.InUse, 50, c.Database())
-	show(NearRevisions, load.Revisions, nearPercent, limit.Revisions)
-	show(NearLeases, load.Leases, nearPercent, limit.Leases)
-	show(NearConnections, load.Connections, nearPercent, limit.Connections)
-	show(NearStreams, load.Streams, nearPercent, limit.Streams)
-	show(NearWatches, load.Watches, nearPercent, limit.Watches)
+	show(NearRevisions, load.Revisions, near, limit.Revisions)
+	show(NearLeases, load.Leases, near, limit.Leases)
+	show(NearConnections, load.Connections, near, limit.Connections)
+	show(NearStreams, load.Streams, near, limit.Streams)
+	show(NearWatches, load.Watches, near, limit.Watches)
 	return signs
 }
 

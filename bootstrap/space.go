@@ -133,7 +133,11 @@ func (s State) watchSpace(prev State) State {
 		s.Chores.Survey = Survey{}
 	}
 	u.Unsurveyed = unsurveyed(s)
-	u.Filled = s.Etcd.Leader && s.Etcd.Alarms&AlarmSpace != 0 && (u.Filled || liveDataFills(s))
+	// All members hold the same data, so one small file shows that enough keys were deleted.
+	shrunk := slices.ContainsFunc(s.Chores.Survey.Databases, func(d Database) bool {
+		return d.Size > 0 && !d.reaches(roomPercent)
+	})
+	u.Filled = s.Etcd.Leader && s.Etcd.Alarms&AlarmSpace != 0 && (u.Filled && !shrunk || liveDataFills(s))
 	if !s.Etcd.Leader || !s.Space.reaches(tightPercent) {
 		u.HandOver = time.Time{}
 	}
