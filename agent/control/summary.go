@@ -77,6 +77,10 @@ func (s Status) Summary() Summary {
 		return but(fmt.Sprintf("the cluster has %d of %d voters", voters, s.Fleet.Voters))
 	case r.State == rollout.Running:
 		return and("a rollout is running")
+	case s.Fleet.Secret.Phase == SecretNext && len(s.Fleet.Secret.WaitsFor) == 0:
+		return and("the old secret is still accepted")
+	case s.Fleet.Secret.Words() != "":
+		return and("the secret is being changed")
 	case boards[bootstrap.Busy] != nil:
 		return and(subject(boards[bootstrap.Busy], "is", "are") + " busy")
 	case len(s.Board.WaitsFor) > 0:

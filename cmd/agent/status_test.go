@@ -174,6 +174,8 @@ func TestStatusOpensWithAVerdict(t *testing.T) {
 		"Writes work, but some earlier ones were lost":      func(s *control.Status) { s.LostWrites = []control.LostWrites{{}} },
 		"Writes work, but a rollout has halted":             func(s *control.Status) { s.Rollout = &control.Rollout{State: "halted"} },
 		"Writes work, and a rollout is running":             func(s *control.Status) { s.Rollout = &control.Rollout{State: "running"} },
+		"Writes work, and the secret is being changed":      func(s *control.Status) { s.Fleet.Secret.Phase = control.SecretBoth },
+		"Writes work, and the old secret is still accepted": func(s *control.Status) { s.Fleet.Secret.Phase = control.SecretNext },
 		"Writes work, but attic is down":                    func(s *control.Status) { s.Margin.Down = []string{"attic"} },
 		"Writes work, but the safety margin is not known":   func(s *control.Status) { s.Margin.MayFail = nil },
 		"Writes work, but the cluster has 2 of 3 voters":    func(s *control.Status) { s.Members[0].Learner = true },
