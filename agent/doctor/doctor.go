@@ -60,7 +60,7 @@ func Examine(r control.Reports) []Finding {
 	atWork := len(all) == 0
 	all = slices.Concat(all, older(r), differences(r), clocks(r), warned(f, all), rollouts(r), openPaths(f),
 		namesakes(r), systems(r), certificates(r), disks(r), backups(r))
-	all = append(all, capacity(r, all)...)
+	all = slices.Concat(all, capacity(r, all), fewVoters(f, all))
 	// "None is broken" would contradict a broken finding.
 	if atWork && !slices.ContainsFunc(all, func(f Finding) bool { return f.Grade == Broken }) {
 		all = slices.Insert(all, 0, finding("boards", Fine, nil, working(r)))

@@ -1,0 +1,42 @@
+package doctor
+
+import (
+	"slices"
+	"testing"
+
+	"muster/agent/control"
+)
+
+func TestDoctorCountsTheVotersAtWork(t *testing.T) {
+	for name, c := range map[string]struct {
+		wanted string
+		plant  func(*world)
+		says   string
+	}{
+		"all work":           {"3", func(*world) {}, ""},
+		"an older version":   {"", func(*world) {}, ""},
+		"two seats are free": {"5", func(*world) {}, "the profile asks for `voters: 5`, and doctor finds 3 at work"},
+		"a voter has no leader": {"3", func(w *world) { w.Surveys[1].Quorum = new(false) },
+			"the profile asks for `voters: 3`, and doctor finds 2 at work"},
+		"the asker has never met a voter": {"3", func(w *world) {
+			w.Boards, w.Listed, w.Surveys = w.Boards[:2], w.Listed[:2], w.Surveys[:2]
+			delete(w.Surveys[0].Paths, id(3))
+			delete(w.Surveys[1].Paths, id(3))
+		}, "the profile asks for `voters: 3`, and doctor finds 2 at work"},
+		"a voter is late":       {"3", func(w *world) { w.Boards, w.Surveys = w.Boards[:2], w.Surveys[:2] }, ""},
+		"a voter is known gone": {"3", func(w *world) { w.stop(control.Dropped, 3) }, ""},
+	} {
+		w := healthy(4)
+		c.plant(w)
+		for i := range w.Boards {
+			w.Boards[i].Settings = map[string]string{"voters": c.wanted}
+		}
+		all, says := Examine(w.Reports), ""
+		if i := slices.IndexFunc(all, func(f Finding) bool { return f.Check == "voters" && f.Grade == Weak }); i >= 0 {
+			says = all[i].Text
+		}
+		if says != c.says {
+			t.Errorf("%s: %q, want %q: %+v", name, says, c.says, all)
+		}
+	}
+}
