@@ -59,6 +59,10 @@ func (w *witness) askRecall(s bootstrap.State, f *fleet) {
 func (a *Agent) answerRecall(to string, _ struct{}) {
 	answer := bootstrap.Remember(a.witness.Bearers, a.witness.Seen, to)
 	answer.History = bootstrap.OwnHistory(a.board.disk)
+	if a.fleet != nil {
+		seen := a.fleet.monitor.Revision()
+		answer.Seen = bootstrap.Sighting{Revision: seen.Number, Cluster: seen.Cluster}
+	}
 	peer.Post(&a.router, to, recallAnswers, recallAnswer{answer, a.ledger.Read()})
 }
 
@@ -66,4 +70,7 @@ func (a *Agent) hearRecall(from string, m recallAnswer) {
 	a.ledger.Merge(m.Ledger)
 	m.Answer.Board, m.Answer.At = from, time.Now()
 	a.witness.Hear(m.Answer)
+	if a.fleet != nil {
+		a.fleet.monitor.Expect(m.Answer.Seen)
+	}
 }
