@@ -10,6 +10,7 @@ import (
 	"muster/agent/internal/supervisor"
 	"muster/bootstrap"
 	"muster/discovery"
+	"muster/internal/problem"
 	"muster/profiles"
 )
 
@@ -38,8 +39,8 @@ func (a address) warnings() []bootstrap.Warning {
 	if a.astray == nil {
 		return nil
 	}
-	return []bootstrap.Warning{{Name: "address/gone", What: "this board's address is gone",
-		Text: "this board is cut off: " + a.astray.Why + "; " + a.astray.Help}}
+	return bootstrap.Warn(problem.AddressGone.Found("this board is cut off: " + a.astray.Why).
+		Because(problem.Relayed(problem.AddressAstray.Code, a.astray.Help)))
 }
 
 // url returns the URL of a port on this board, or "" without an address.

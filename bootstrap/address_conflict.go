@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // beaconSpread is the longest time between two boards' answers to one beacon query. An address cannot pass from one
@@ -66,28 +68,25 @@ func sharesAddress(s State) bool {
 
 // addressWarnings warns of a lost own address and of addresses that two boards share.
 func addressWarnings(s State) []Warning {
-	var all []Warning
+	var all []problem.Problem
 	if s.Self.Address != "" && s.Self.Lacks != "" {
-		all = append(all, Warning{Name: "address/gone", What: "this board's address is gone", Text: fmt.Sprintf(
-			"the other boards know this one at %s, and it has no such address now: %s; %s", s.Self.Address,
-			s.Self.Lacks, s.Self.Remedy)})
+		all = append(all, problem.AddressGone.Found(fmt.Sprintf("the other boards know this one at %s, and it has no "+
+			"such address now: %s", s.Self.Address, s.Self.Lacks)).Because(s.Self.addressRemedy()))
 	}
-	const (
-		what   = "two boards have one address"
-		remedy = "their connections break at random; give each board an address of its own: " +
-			"look for a static one inside the DHCP server's range, or one that was set twice"
-	)
 	from := claimed(s)
 	for _, at := range slices.Sorted(maps.Keys(from)) {
 		if boards := claimants(s, at, from[at]); at == s.Self.Address && len(boards) > 0 {
-			all = append(all, Warning{Name: "address/shared", What: what,
-				Text: fmt.Sprintf("this board's address %s is also that of %s; %s", at, someOf(boards), remedy)})
+			all = append(all, problem.AddressShared.Found("this board's address "+at+" is also that of "+someOf(boards)))
 		} else if len(boards) > 1 {
-			all = append(all, Warning{Name: "address/shared", What: what, Text: fmt.Sprintf("%s have one address, %s; %s", someOf(boards),
-				at, remedy)})
+			all = append(all, problem.AddressShared.Found(someOf(boards)+" have one address, "+at))
 		}
 	}
-	return all
+	return Warn(all...)
+}
+
+// addressRemedy returns the remedy for Lacks, which package discovery has chosen.
+func (s Self) addressRemedy() problem.Remedy {
+	return problem.Relayed(problem.AddressLacking.Code, s.Remedy)
 }
 
 // claimed returns the addresses that may be shared, each with the beacons received from it.

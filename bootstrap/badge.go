@@ -115,6 +115,9 @@ type Peer struct {
 	CatchUp CatchUp `json:"CatchUp,omitzero" badge:"dc"`
 	// What it has measured of its own link.
 	Link Link `json:"Link,omitempty" badge:"lk"`
+	// The ends of the member IDs of the voters that its member does not reach, separated by spaces. Older agents show
+	// none.
+	Unreached string `json:"Unreached,omitempty" badge:"ur"`
 	// Digests of its settings and of the fleet's rollouts, and its step in one; "": its version has no rollouts.
 	Rollout string `json:"Rollout,omitempty" badge:"ro"`
 	// Its rotation state, without Finish; zero: its version cannot rotate the secret.
@@ -224,7 +227,7 @@ func Badge(s State, o Own) Peer {
 	p.Differs = s.Etcd.Fault == FaultDiverged || s.Etcd.Fault == FaultConflict
 	p.OutOfMemory, p.Starved = ranOutOfMemory(s), s.Starvation.Lasts
 	p.Load, p.FanOut, p.TooSmallMiB = s.Strain.Signs, s.Strain.FanOut, largestTooSmall(s)
-	p.Link = s.Link
+	p.Link, p.Unreached = s.Link, unreachedVoters(s)
 	if s.Cluster.ID == o.Disk.Cluster {
 		p.Keys = s.Cluster.Keys // another cluster's keys say nothing about this one
 	}

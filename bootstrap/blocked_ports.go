@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // Loss is the kind of traffic that fails to reach a port.
@@ -36,7 +38,8 @@ func (p Port) Compare(o Port) int {
 }
 
 // PortsToTry returns the ports to probe, with their URLs: those of the running members of this board's cluster.
-// Standbys probe peer ports too, so that their verdicts agree with the voters'.
+// Standbys probe peer ports too, so that their verdicts agree with the voters'. A member also probes the voters that
+// gossip does not show it.
 func PortsToTry(s State) map[Port]string {
 	ports := map[Port]string{}
 	for _, p := range s.Peers {
@@ -45,6 +48,11 @@ func PortsToTry(s State) map[Port]string {
 		}
 		ports[Port{Board: p.ID, Number: numberOf(p.ClientURL)}] = p.ClientURL
 		ports[Port{Board: p.ID, Number: numberOf(p.PeerURL)}] = p.PeerURL
+	}
+	for _, r := range otherVoters(s) {
+		if port, unseen := unseenPort(s, r); unseen && port.Number != 0 {
+			ports[port] = r.PeerURL
+		}
 	}
 	delete(ports, Port{})
 	return ports
@@ -62,7 +70,9 @@ func numberOf(memberURL string) int {
 
 // watchPorts tracks since when each port of a living board has been unreachable.
 func (s State) watchPorts(prev State) State {
-	s.Shut = nil
+	if s.Shut = nil; s.Self.Lacks != "" {
+		return s // without a link every probe fails, and shows nothing of the port
+	}
 	for _, port := range s.Blocked {
 		p := peerByID(s.Peers, port.Board)
 		switch {
@@ -107,33 +117,28 @@ func gossipPort(p Peer) int { return p.GossipPort }
 
 // blockedPorts warns of ports that a firewall or a wrong MTU seems to block.
 func blockedPorts(s State) []Warning {
-	var all []Warning
-	if port, boards := s.shut(LossLarge, peerPort); len(boards) > 0 {
-		all = append(all, Warning{Name: "port/large", What: "large packets get lost between members", Text: fmt.Sprintf(
-			"TCP port %d of %s accepts connections, but large packets between there and this board seem to get lost: "+
-				"a tunnel, a switch or a board may have a smaller MTU than the others, and etcd cannot work then; "+
-				"`ping -c 3 -M do -s 1472 ADDRESS` shows where it is; set the same MTU everywhere", port,
-			someOf(boards))})
+	found := func(kind *problem.Kind, loss Loss, number func(Peer) int, fault string) problem.Problem {
+		port, boards := s.shut(loss, number)
+		if len(boards) == 0 {
+			return problem.Problem{}
+		}
+		return kind.Found(fmt.Sprintf(fault, port, someOf(boards)))
 	}
-	if port, boards := s.shut(LossAll, peerPort); len(boards) > 0 {
-		all = append(all, Warning{Name: "port/peer", What: "members do not reach each other", Text: fmt.Sprintf(
-			"this board does not reach TCP port %d of %s, where etcd runs: members that do not reach each other have "+
-				"no quorum once the leader fails; let the port through every firewall between the boards", port,
-			someOf(boards))})
+	const unreached = "this board does not reach TCP port %d of %s, where etcd runs: "
+	large := found(problem.PortLarge, LossLarge, peerPort, "TCP port %d of %s accepts connections, but large packets "+
+		"between there and this board seem to get lost: a tunnel, a switch or a board may have a smaller MTU than the "+
+		"others, and etcd cannot work then")
+	peer := found(problem.PortPeer, LossAll, peerPort, unreached+noQuorumLater)
+	if large.ID == "" && peer.ID == "" {
+		peer = votersApart(s)
 	}
-	if port, boards := s.shut(LossAll, clientPort); len(boards) > 0 {
-		all = append(all, Warning{Name: "port/client", What: "clients do not reach all members", Text: fmt.Sprintf(
-			"this board does not reach TCP port %d of %s, where etcd runs: its clients cannot use those members; "+
-				"let the port through every firewall between the boards", port, someOf(boards))})
-	}
-	if port, boards := s.shut(LossUDP, gossipPort); len(boards) > 0 {
-		all = append(all, Warning{Name: "port/gossip", What: "gossip between the boards is hindered", Text: fmt.Sprintf(
-			"UDP packets to port %d get lost between this board and %s, but TCP works: news of the fleet arrives "+
-				"late, also the news that a board is dead; let UDP through every firewall between the boards", port,
-			someOf(boards))})
-	}
-	return all
+	return Warn(large, peer,
+		found(problem.PortClient, LossAll, clientPort, unreached+"its clients cannot use those members"),
+		found(problem.PortGossip, LossUDP, gossipPort, "UDP packets to port %d get lost between this board and %s, "+
+			"but TCP works: news of the fleet arrives late, also the news that a board is dead"))
 }
+
+const noQuorumLater = "members that do not reach each other have no quorum once the leader fails"
 
 // MarshalText encodes a port as board:number:loss, so that Port can be a JSON map key.
 func (p Port) MarshalText() ([]byte, error) {

@@ -30,7 +30,14 @@ func TestPortsToTry(t *testing.T) {
 			append(slices.Clone(clients), peers...)},
 		{"without a leader too", func(s *State) { s.peer("b").Healthy, s.peer("c").Healthy = false, false },
 			append(slices.Clone(clients), peers...)},
-		{"not where etcd does not run", func(s *State) { s.peer("b").Role, s.peer("c").Alive = "none", false }, nil},
+		{"not where etcd does not run", func(s *State) { s.peer("b").Role, s.peer("c").Role = "none", "none" }, nil},
+		{"a voter that gossip does not show may only be out of reach", func(s *State) {
+			s.peer("b").Alive = false
+			s.forget("c")
+		}, peers},
+		{"which is no business of a standby", func(s *State) {
+			s.Etcd, s.peer("b").Alive, s.peer("c").Alive = Etcd{Proc: ProcStopped}, false, false
+		}, nil},
 		{"not of another cluster", func(s *State) { s.peer("b").Cluster, s.peer("c").Cluster = "77", "77" }, nil},
 	} {
 		s := networked()
@@ -68,12 +75,14 @@ func TestBlockedPorts(t *testing.T) {
 		{"an etcd that does not run", []Port{peerPort, clientPort}, func(s *State) { s.peer("b").Role = "none" }, nil,
 			""},
 		{"a board that is off", []Port{peerPort, udp}, func(s *State) { s.peer("b").Alive = false }, nil, ""},
+		{"this board has no link", []Port{peerPort, clientPort, udp}, func(s *State) { s.Self.Lacks = "no cable" },
+			[]string{"address/gone"}, "no cable"},
 		{"a board that nobody knows", []Port{{Board: "x", Number: 2380}}, same, nil, ""},
 	} {
 		s := networked()
 		s.Blocked = tt.blocked
 		tt.edit(&s)
-		if s = Fold(State{}, s.Observation); len(s.Warnings) > 0 {
+		if s = Fold(State{}, s.Observation); len(blockedPorts(s)) > 0 {
 			t.Errorf("%s: told at once: %v", tt.name, s.Warnings)
 		}
 		s = after(s, blockedFor)
@@ -81,7 +90,7 @@ func TestBlockedPorts(t *testing.T) {
 			tt.say) {
 			t.Errorf("%s: %v, want %q, the first with %q", tt.name, s.Warnings, tt.want, tt.say)
 		}
-		if s.Blocked = nil; len(after(s, time.Second).Warnings) > 0 {
+		if s.Blocked = nil; len(blockedPorts(after(s, time.Second))) > 0 {
 			t.Errorf("%s: still told when all ports answer", tt.name)
 		}
 	}

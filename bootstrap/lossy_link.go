@@ -3,6 +3,8 @@ package bootstrap
 import (
 	"slices"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // Link is what a board has measured of its own network link.
@@ -81,6 +83,5 @@ func lossyLinks(s State) []Warning {
 	if len(names) == 0 {
 		return nil
 	}
-	return []Warning{{Name: "link/loss", What: "the network loses packets", Text: "packets get lost on the way to or from " +
-		someOf(names) + "; check the cable, the switch port or the radio signal"}}
+	return Warn(problem.LinkLoss.Found("packets get lost on the way to or from " + someOf(names)))
 }

@@ -18,18 +18,24 @@ func ZoneName(s State, p Peer) (name string, known bool) {
 	return names[p.Zone], true
 }
 
-// criticalZones returns the zones that have more than spare of the working voters, or nil if the zone of one is unknown.
+// criticalZones returns the zones whose loss costs more than spare of the working voters, or nil if the zone of one is
+// unknown.
 func criticalZones(s State, working []string, spare int) []string {
 	if spare < 0 || len(working) == 0 {
 		return nil
 	}
-	critical, voters := []string{}, map[string]int{}
+	zones := map[string]string{}
 	for _, member := range working {
 		zone, known := ZoneName(s, lastBadge(s, member))
 		if !known {
 			return nil
 		}
-		if voters[zone]++; voters[zone] == spare+1 {
+		zones[member] = zone
+	}
+	critical, needed := []string{}, largestGroup(s, working)-spare
+	for _, zone := range zones {
+		rest := slices.DeleteFunc(slices.Clone(working), func(member string) bool { return zones[member] == zone })
+		if largestGroup(s, rest) < needed && !slices.Contains(critical, zone) {
 			critical = append(critical, zone)
 		}
 	}

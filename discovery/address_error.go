@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"muster/internal/problem"
 )
 
 // NoAddressError explains to an owner why there is no address to advertise.
@@ -14,6 +16,10 @@ type NoAddressError struct {
 }
 
 func (e *NoAddressError) Error() string { return "no address to advertise: " + e.Why }
+
+func noAddress(why string, remedy problem.Remedy) *NoAddressError {
+	return &NoAddressError{why, remedy.String()}
+}
 
 // place is an address with its link.
 type place struct {
@@ -39,17 +45,15 @@ func (s Selector) whyNoAddress(v Network, held Choice, barred []candidate, other
 		l := slices.IndexFunc(v.Links, func(l Link) bool { return l.Name == s.Interface })
 		switch {
 		case l < 0 && len(there) > 0:
-			return &NoAddressError{fmt.Sprintf("network.interface: there is no interface %s; %s", s.Interface,
+			return noAddress(fmt.Sprintf("network.interface: there is no interface %s; %s", s.Interface,
 				list(there)),
-				fmt.Sprintf("set `network.interface: %s` in every profile, or %s, which does not depend on the name",
-					there[0].link, there[0].fitting())}
+				problem.RenamedInterface.Remedy(there[0].link, there[0].fitting()))
 		case l < 0:
-			return &NoAddressError{fmt.Sprintf("network.interface: there is no interface %s; there are %s", s.Interface,
-				v.names()),
-				"set network.interface to one of them in every profile"}
+			return noAddress(fmt.Sprintf("network.interface: there is no interface %s; there are %s", s.Interface,
+				v.names()), problem.UnknownInterface.Remedy())
 		case !v.Links[l].Up:
-			return &NoAddressError{fmt.Sprintf("network.interface: %s is down or has no cable", s.Interface),
-				"check the cable of " + s.Interface}
+			return noAddress(fmt.Sprintf("network.interface: %s is down or has no cable", s.Interface),
+				problem.NoCableOn.Remedy(s.Interface))
 		}
 		there = slices.DeleteFunc(there, func(p place) bool { return p.link != s.Interface })
 	}
@@ -59,21 +63,18 @@ func (s Selector) whyNoAddress(v Network, held Choice, barred []candidate, other
 	case len(there) == 0:
 		return v.whyNoLink(s.Interface)
 	case s.CIDR.IsValid():
-		return &NoAddressError{fmt.Sprintf("no usable address inside network.cidr %s%s; %s", s.CIDR,
+		return noAddress(fmt.Sprintf("no usable address inside network.cidr %s%s; %s", s.CIDR,
 			onInterface(s.Interface), list(there)),
-			fmt.Sprintf("%s would fit; set it in every profile, or give the board an address inside %s",
-				there[0].fitting(), s.CIDR)}
+			problem.OutsideCIDR.Remedy(there[0].fitting(), s.CIDR.String()))
 	case len(v.Defaults) == 0:
-		return &NoAddressError{fmt.Sprintf("no default route and network.cidr, network.interface are not set, so it "+
+		return noAddress(fmt.Sprintf("no default route and network.cidr, network.interface are not set, so it "+
 			"is not known which address is for the fleet; %s", list(there)),
-			fmt.Sprintf("%s would fit; set it in every profile, or let the DHCP server name a router",
-				there[0].fitting())}
+			problem.NoDefaultRoute.Remedy(there[0].fitting()))
 	}
 	route, _ := v.link(v.Defaults[0].Link)
-	return &NoAddressError{fmt.Sprintf("there is a default route, but its interface is down or has no usable address "+
+	return noAddress(fmt.Sprintf("there is a default route, but its interface is down or has no usable address "+
 		"yet: %s; %s", route.Name, list(there)),
-		fmt.Sprintf("check the cable of %s; or, if the fleet is on the other network, set %s in every profile",
-			route.Name, there[0].fitting())}
+		problem.DeadDefaultRoute.Remedy(route.Name, there[0].fitting()))
 }
 
 func onInterface(name string) string {
@@ -88,45 +89,41 @@ func (v Network) whyBarred(held Choice, c candidate, others []netip.Addr) *NoAdd
 	l, _ := v.link(c.Link)
 	there := place{l.Name, c.Prefix}
 	if slices.Contains(others, c.ip) {
-		return &NoAddressError{fmt.Sprintf("%s, but another living board of the fleet is there", there),
-			"give each board an address of its own"}
+		return noAddress(fmt.Sprintf("%s, but another living board of the fleet is there", there),
+			problem.AddressOfBoard.Remedy())
 	}
 	why := "may float to another board"
 	if c.grade == Inner {
 		why = "belongs to a network of containers"
 	}
-	return &NoAddressError{fmt.Sprintf("its address %s is gone; %s, which %s and is not taken instead", held.Address,
-		there, why),
-		fmt.Sprintf("check the cable and the DHCP server; if %s is this board's own address now, set "+
-			"`network.interface: %s` in every profile", c.ip, l.Name)}
+	return noAddress(fmt.Sprintf("its address %s is gone; %s, which %s and is not taken instead", held.Address,
+		there, why), problem.BarredAddress.Remedy(c.ip.String(), l.Name))
 }
 
 // whyLost names a lost address and the likely cause, for a board that reaches nobody from the next one.
 func (v Network) whyLost(lost Loss, next candidate) *NoAddressError {
-	cause, help := "its interface may be down, or its lease may have ended", "check the cable and the DHCP server"
+	cause, help := "its interface may be down, or its lease may have ended", problem.AddressLost.Remedy()
 	switch i := slices.IndexFunc(v.Links, func(l Link) bool { return l.Name == lost.Link }); {
 	case lost.Link == "":
 	case i < 0:
-		cause, help = "the interface "+lost.Link+" is missing", "check the adapter, or the program that makes "+lost.Link
+		cause, help = "the interface "+lost.Link+" is missing", problem.MissingAdapter.Remedy(lost.Link)
 	case !v.Links[i].Up:
-		cause, help = lost.Link+" is down or has no cable", "check the cable of "+lost.Link
+		cause, help = lost.Link+" is down or has no cable", problem.NoCableOn.Remedy(lost.Link)
 	case slices.ContainsFunc(v.on(v.Links[i].Index), func(a netip.Addr) bool {
 		return a.Is4() == lost.Address.Is4() && !a.IsLinkLocalUnicast()
 	}):
-		cause, help = lost.Link+" has another address, perhaps of another network",
-			"check that the other boards are on, and that "+lost.Link+" is on their network and has their DHCP server"
+		cause, help = lost.Link+" has another address, perhaps of another network", problem.OtherNetwork.Remedy(lost.Link)
 	default:
-		cause, help = lost.Link+" is up, so its lease has probably ended",
-			"check the DHCP server or the router, or give the board a static address"
+		cause, help = lost.Link+" is up, so its lease has probably ended", problem.LeaseEnded.Remedy()
 	}
-	return &NoAddressError{fmt.Sprintf("its address %s is gone (%s), and no other board answers it at %s on %s",
-		lost.Address, cause, next.ip, next.link), help}
+	return noAddress(fmt.Sprintf("its address %s is gone (%s), and no other board answers it at %s on %s",
+		lost.Address, cause, next.ip, next.link), help)
 }
 
 // whyNoLink explains why no link has an address that other boards could use. If only is set, other links are ignored.
 func (v Network) whyNoLink(only string) *NoAddressError {
 	var down, up, odd []string
-	help := "check the cable and the DHCP server, or give the board a static address"
+	help := problem.NoLease.Remedy()
 	for _, l := range v.Links {
 		switch {
 		case l.Loopback || l.Kind == "dummy" || l.Master != 0 || v.inner(l) || only != "" && l.Name != only:
@@ -143,14 +140,13 @@ func (v Network) whyNoLink(only string) *NoAddressError {
 		case !slices.Contains(up, l.Name):
 		case a.Duplicate:
 			odd = append(odd, fmt.Sprintf("%s has %s, but another machine on the network has it too", l.Name, ip))
-			help = "give each machine an address of its own"
+			help = problem.AddressOfMachine.Remedy()
 		case a.Tentative:
 			odd = append(odd, fmt.Sprintf("%s is still being checked on %s", ip, l.Name))
 		case ip.Is4() && ip.IsLinkLocalUnicast():
 			odd = append(odd, fmt.Sprintf("%s has only %s, which a machine gives itself while no DHCP server answers",
 				l.Name, ip))
-			help = "check the DHCP server, or give the board a static address; for a fleet that lives with such " +
-				"addresses set `network.cidr: 169.254.0.0/16` in every profile"
+			help = problem.OnlyLinkLocal.Remedy()
 		}
 	}
 	if len(odd) == 0 {
@@ -163,15 +159,13 @@ func (v Network) whyNoLink(only string) *NoAddressError {
 	}
 	switch {
 	case len(odd) > 0:
-		return &NoAddressError{strings.Join(odd, "; "), help}
+		return noAddress(strings.Join(odd, "; "), help)
 	case len(up) > 0:
-		return &NoAddressError{"there is no address on " + strings.Join(up, " and ") + " yet", help}
+		return noAddress("there is no address on "+strings.Join(up, " and ")+" yet", help)
 	case len(down) > 0:
-		return &NoAddressError{"no link on " + strings.Join(down, " and ") + ": switched off, or no cable",
-			"check the cable"}
+		return noAddress("no link on "+strings.Join(down, " and ")+": switched off, or no cable", problem.NoCable.Remedy())
 	}
-	return &NoAddressError{"there is no network interface but loopback",
-		"check that the kernel has a driver for the network interface"}
+	return noAddress("there is no network interface but loopback", problem.NoDriver.Remedy())
 }
 
 // places returns the addresses at which other boards could reach this one, the likeliest first.

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"muster/internal/problem"
 )
 
 const (
@@ -199,8 +201,8 @@ func (w *AddressWatch) look() time.Duration {
 		again = min(again, w.retry)
 	}
 	if next.waits {
-		w.lack(&NoAddressError{fmt.Sprintf("its address %s is gone; if it does not come back at once, %s takes its "+
-			"place", w.current.Address, next.ip), "check the cable and the DHCP server"})
+		w.lack(noAddress(fmt.Sprintf("its address %s is gone; if it does not come back at once, %s takes its "+
+			"place", w.current.Address, next.ip), problem.AddressLost.Remedy()))
 		return min(again, left)
 	}
 	return min(again, w.take(v, next, o))

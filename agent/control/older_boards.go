@@ -1,6 +1,7 @@
 package control
 
 import (
+	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,6 +21,12 @@ func (r Reports) Completed() Reports {
 		b.Warnings = slices.Clone(b.Warnings)
 		for j, w := range b.Warnings {
 			b.Warnings[j] = w.completed(known)
+		}
+		if len(b.StrangersAt) != len(b.Strangers) {
+			b.StrangersAt = nil
+			for _, text := range b.Strangers {
+				b.StrangersAt = append(b.StrangersAt, addressIn(text))
+			}
 		}
 		if len(b.NotVotingBoards) != len(b.NotVoting) {
 			b.NotVotingBoards = nil
@@ -45,12 +52,26 @@ func (w Warning) completed(known boardIDs) Warning {
 	}
 	w.Fault, w.Remedy, _ = strings.Cut(w.Text, "; ")
 	switch w.ID {
+	case "address/gone":
+		if w.Cause = problem.AddressLacking.Code; strings.HasPrefix(w.Text, "this board is cut off: ") {
+			w.Cause = problem.AddressAstray.Code
+		}
 	case "disk/peer":
 		w.Board = known.after("the disk of ", w.Text)
 	case "settings", "profiles":
 		w.Keys = quotedKeys(w.Fault)
 	}
 	return w
+}
+
+// addressIn returns the first IP address in a sentence, or "".
+func addressIn(text string) string {
+	for _, word := range strings.Fields(text) {
+		if a, err := netip.ParseAddr(strings.Trim(word, "(),")); err == nil {
+			return a.String()
+		}
+	}
+	return ""
 }
 
 var quotedKey = regexp.MustCompile("`([a-z_.]+)[:`]")

@@ -1,12 +1,14 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"muster/agent/control"
 	"muster/internal/blame"
+	"muster/internal/problem"
 	"muster/internal/quote"
 )
 
@@ -70,141 +72,140 @@ func isolated(f fleet, known causes) causes {
 	count := func(kinds ...absence) int {
 		return len(f.where(func(o *board) bool { return slices.Contains(kinds, f.absenceOf(o)) && !known.hide(o) }))
 	}
-	c, name := cause{out: f.boards, hides: f.boards}, []string{b.Name}
-	astray := slices.IndexFunc(b.report.Warnings, func(w control.Warning) bool {
-		return w.ID == "address/gone" && strings.HasPrefix(w.Text, "this board is cut off: ")
-	})
+	astray, isAstray := b.warning(problem.AddressAstray)
+	var p problem.Problem
 	switch foreign := len(b.report.Strangers); {
 	case b.in("late", "idle/no-address") && known.takeOut(b):
 		// The board has named the cause itself, and that entry accounts for the others' silence.
 		i := slices.IndexFunc(known, func(k cause) bool { return slices.Contains(k.out, b) })
 		known[i].out, known[i].hides = f.boards, f.boards
 		return nil
-	case astray >= 0:
+	case isAstray:
 		// The address that the board has now only replaces the lost one.
-		c.Finding = findingOf(b.report.Warnings[astray])
-		c.Boards, c.Text = name, strings.Replace(c.Text, "this board", b.Name, 1)
+		p = problem.AddressGoneCheck.Found(strings.Replace(astray.Fault, "this board", b.Name, 1)).
+			Because(problem.Relayed(astray.Cause, astray.Remedy))
 	case b.survey != nil && b.survey.NoAddress, b.survey == nil && b.warns("address/gone"):
-		c.Finding = finding("address/gone", Broken, name,
-			fmt.Sprintf("%s has lost its address %s, and reaches no other board", b.Name, b.Address),
-			"check its cable and the DHCP server; the fleet follows a new address by itself",
-			on(name, "ip -brief address"))
-		for _, w := range b.report.Warnings {
-			if _, reason, found := strings.Cut(w.Text, "no such address now: "); found && w.ID == "address/gone" {
-				c.Help[0] = reason
-			}
+		p = problem.AddressGoneCheck.Found(b.Name + " has lost its address " + b.Address + ", and reaches no other board")
+		if w, lacks := b.warning(problem.AddressLacking); lacks {
+			p = p.Because(problem.Relayed(w.Cause, w.Text))
 		}
+		p = p.Because(p.Remedy.Then(problem.ShowAddresses.Remedy(b.Name)))
 	case b.warns("nat"):
 		return nil
 	case foreign > 1 && !b.Voter && len(others) == 0, len(others) > 1 && count(otherSecret, deaf) > len(others)/2:
-		c.Finding = finding("secret", Broken, name,
-			b.Name+" has another secret than the other boards, so they ignore it", secretHelp(name)...)
+		p = problem.SecretCheck.Found(b.Name+" has another secret than the other boards, so they ignore it", b.Name)
 	case count(late) > 1 && b.warns("port/gossip") && b.survey != nil:
 		// The others answer gossip on its own connections, and nothing arrives that they send by themselves.
-		c.Finding = finding("port", Broken, name, "a firewall blocks incoming traffic to Muster's ports on "+b.Name,
-			append([]string{firewallHelp}, f.acceptAll([]*board{b})...)...)
+		p = problem.PortCheck.Found("a firewall blocks incoming traffic to Muster's ports on " + b.Name).
+			Because(f.acceptAll([]*board{b}))
 	case len(others) > 1 && count(off, walled) == len(others) && b.survey != nil:
-		c.Finding = finding("cut-off", Broken, name, b.Name+" reaches no other board",
-			"check its cable, its switch and its firewall, or switch the others on: "+join(namesOf(others)))
-		c.Help = append(c.Help, pings(b, others)...)
+		p = problem.CutOffCheck.Found(b.Name+" reaches no other board", join(namesOf(others)))
+		p = p.Because(p.Remedy.Then(ping(b, others[0])))
+		if w, lacks := b.warning(problem.AddressLacking); lacks { // a link that is down keeps its address
+			p = p.Because(problem.Relayed(w.Cause, w.Text))
+		}
 	default:
 		return nil
 	}
-	return causes{c}
+	return causes{{out: f.boards, hides: f.boards, Finding: FindingAt([]string{b.Name}, p)}}
 }
 
-func secretHelp(names []string) []string {
-	return []string{"unless it was expelled on purpose, copy the fleet's present profile there as FILE",
-		on(names, "agent join --profile FILE --instead")}
-}
-
-// pings returns the command that shows whether the first of these boards is back.
-func pings(from *board, to []*board) []string {
-	if from == nil || to[0].Address == "" {
-		return nil
+// warning returns the board's warning that has this cause.
+func (b *board) warning(c *problem.Cause) (control.Warning, bool) {
+	for _, w := range cmp.Or(b.report, &control.Report{}).Warnings {
+		if w.Cause == c.Code {
+			return w, true
+		}
 	}
-	return []string{on([]string{from.Name}, "ping -c 3 "+to[0].Address)}
+	return control.Warning{}, false
 }
 
-// absent are the boards that have not answered, one entry for each reason. A fleet works without its standbys.
+// ping returns the command that shows whether a board is back, if its address is known.
+func ping(from, to *board) problem.Remedy {
+	if from == nil || to.Address == "" {
+		return problem.Remedy{}
+	}
+	return problem.Ping.Remedy(from.Name, to.Address)
+}
+
+// absent are the boards that have not answered, one entry for each reason.
 func absent(f fleet, known causes) (all causes) {
 	missing := f.where(func(b *board) bool { return f.absenceOf(b) > late && !known.hide(b) })
 	for _, group := range groups(missing, f.absenceOf) {
 		names := namesOf(group)
-		c := cause{out: group, Finding: Finding{Grade: Weak, Boards: names}}
-		if anyVoter(group) {
-			c.Grade = Broken
-		}
+		var p problem.Problem
 		switch f.absenceOf(group[0]) {
 		case off:
-			c.Check = "gone"
-			c.Text, c.Help = gone(f, group)
+			p = gone(f, group)
 		case walled:
-			c.Check = "port"
-			c.Text = join(located(group)) + is(names) + "on, but a firewall drops the traffic to Muster's ports"
-			c.Help = append(append([]string{firewallHelp}, f.acceptAll(group)...),
-				"if the board is off after all, another machine has its address")
+			p = problem.PortCheck.Found(join(located(group)) + is(names) + "on, but a firewall drops the traffic to " +
+				"Muster's ports").Because(f.acceptAll(group).Then(problem.FirewallOrOff.Remedy()))
 		case stopped:
-			c.Check, c.Text = "agent", "the agent is not running on "+join(names)
-			c.Help = []string{on(names, "agent service start")}
+			p = problem.AgentCheck.Found("the agent is not running on " + join(names)).
+				Because(problem.AgentStopped.Remedy(join(names)))
 		case deaf:
-			c.Check, c.Text = "agent", "the agent on "+join(names)+" accepts connections, but does not answer"
-			c.Help = []string{on(names, "agent doctor")}
+			p = problem.AgentCheck.Found("the agent on " + join(names) + " accepts connections, but does not answer").
+				Because(problem.AgentDeaf.Remedy(join(names)))
 		case otherSecret:
-			c.Check, c.Help = "secret", secretHelp(names)
-			c.Text = join(located(group)) + agree(names, " has", " have") + " another secret than the fleet"
+			p = problem.SecretCheck.Found(join(located(group))+agree(names, " has", " have")+
+				" another secret than the fleet", join(names))
 		case addressTaken:
 			taker := f.sharing(group[0])[0]
-			if !slices.Contains(group, taker) {
-				c.Boards = append([]string{taker.Name}, names...)
+			p = problem.AddressSharedCheck.Found(fmt.Sprintf("%s does not answer, and %s has the same address, %s",
+				names[0], taker.Name, taker.Address))
+			if !f.conflict() {
+				p = p.Because(problem.PerhapsPassedOn.Remedy(names[0]))
 			}
-			c.Check = "address/shared"
-			c.Text = fmt.Sprintf("%s does not answer, and %s has the same address, %s", names[0], taker.Name,
-				taker.Address)
-			c.Help = []string{"give each board an address of its own; if " + names[0] + " is off, switch it on",
-				"if it is one board that was just re-flashed, ask again in a minute"}
+			if !slices.Contains(group, taker) {
+				names = append([]string{taker.Name}, names...)
+			}
 		}
-		all = append(all, c)
+		if !anyVoter(group) {
+			p = p.Because(p.Remedy.Then(problem.OnlyStandbys.Remedy()))
+		}
+		all = append(all, cause{out: group, Finding: FindingAt(names, p)})
 	}
 	return all
 }
 
 // acceptAll returns the commands that open all of Muster's ports on these boards.
-func (f fleet) acceptAll(group []*board) (help []string) {
-	b := group[0]
+func (f fleet) acceptAll(group []*board) problem.Remedy {
+	b, remedy := group[0], problem.Firewall.Remedy()
 	for _, l := range []link{{Kind: blame.GossipTCP, Port: b.GossipPort}, {Kind: blame.GossipUDP, Port: b.GossipPort},
 		{Kind: blame.ClientTCP, Port: b.ClientPort}, {Kind: blame.PeerTCP, Port: b.PeerPort}} {
 		if l.Port != 0 {
-			help = append(help, on(namesOf(group), f.accept(l, false)))
+			remedy = remedy.Then(accept(namesOf(group), f.network(), l, false))
 		}
 	}
-	return help
+	return remedy
 }
 
 // gone words the entry for boards at whose addresses nothing answers.
-func gone(f fleet, group []*board) (text string, help []string) {
+func gone(f fleet, group []*board) problem.Problem {
 	names := namesOf(group)
 	voters := namesOf(slices.DeleteFunc(slices.Clone(group), func(b *board) bool { return !b.Voter }))
-	text = join(names) + is(names) + "gone"
+	text := join(names) + is(names) + "gone"
 	switch {
 	case len(voters) == len(names):
 		text += ", with a seat in the cluster"
 	case len(voters) > 0:
 		text += ", and " + join(voters) + agree(voters, " has a seat", " have seats") + " in the cluster"
 	}
-	help = append([]string{agree(names, "check its power and its cable",
-		"check what they share: a switch, its uplink, a power supply")}, pings(f.asker, group)...)
-	if len(help) > 1 {
-		help = append(help, "if the ping is answered, check the firewall there")
+	remedy := problem.OneGone.Remedy()
+	if len(names) > 1 {
+		remedy = problem.SeveralGone.Remedy()
+	}
+	if p := ping(f.asker, group[0]); p != (problem.Remedy{}) {
+		remedy = remedy.Then(p).Then(problem.PingAnswered.Remedy())
 	}
 	if len(voters) == 0 {
-		forget := "agent forget"
+		var quoted []string
 		for _, name := range names {
-			forget += " " + quote.Shell(name)
+			quoted = append(quoted, quote.Shell(name))
 		}
-		help = append(help, "if "+agree(names, "it is", "they are")+" gone for good: `"+forget+"`")
+		remedy = remedy.Then(problem.GoneForGood.Remedy(agree(names, "it is", "they are"), strings.Join(quoted, " ")))
 	}
-	return text, help
+	return problem.GoneCheck.Found(text).Because(remedy)
 }
 
 func located(boards []*board) (names []string) {
@@ -222,8 +223,8 @@ func silent(f fleet, known causes) []Finding {
 	if len(names) == 0 || f.asker == nil {
 		return nil
 	}
-	return []Finding{finding("silent", Unknown, names, join(names)+" did not answer "+f.asker.Name+" in time",
-		"a busy board or a hanging disk does that", on(names, "agent status"))}
+	return []Finding{FindingAt(names, problem.SilentCheck.Found(join(names)+" did not answer "+f.asker.Name+" in time",
+		join(names)))}
 }
 
 // strangers are boards with the cluster's name and another secret that the fleet does not list.
@@ -238,22 +239,14 @@ func strangers(f fleet, known causes) (all []Finding) {
 	}
 	for _, b := range f.where(func(b *board) bool { return b.report != nil }) {
 		for i, text := range b.report.Strangers {
-			key := text
-			if i < len(b.report.StrangersAt) {
-				key = b.report.StrangersAt[i]
+			if key := cmp.Or(b.report.StrangersAt[i], text); !seen[key] {
+				p := problem.SecretCheck.Found(text, "that board")
+				all, seen[key] = append(all, FindingAt(nil, p.Because(p.Remedy.Then(problem.NotOfTheFleet.Remedy())))), true
 			}
-			// An older version gives only the text.
-			if !seen[key] && !slices.ContainsFunc(strings.FieldsFunc(text, isBracketOrSpace),
-				func(word string) bool { return seen[word] }) {
-				all = append(all, finding("secret", Weak, nil, text, secretHelp([]string{"that board"})...))
-			}
-			seen[key] = true
 		}
 	}
 	return all
 }
-
-func isBracketOrSpace(r rune) bool { return strings.ContainsRune("(), ", r) }
 
 // etcdDown reports whether a board's own probe found that its member does not answer.
 func etcdDown(b *board) bool {
@@ -269,13 +262,11 @@ func stoppedEtcds(f fleet, known causes) (all causes) {
 	})
 	for _, group := range groups(down, func(b *board) control.Outcome { return b.path(b).Peer }) {
 		names := namesOf(group)
-		c := cause{out: group, Finding: finding("etcd", Broken, names, "etcd is not running on "+join(names),
-			"the agent there starts it again, or says what it waits for", on(names, "agent explain"))}
+		p := problem.EtcdCheck.Found("etcd is not running on "+join(names), join(names))
 		if group[0].path(group[0]).Peer == control.Stalled {
-			c.Text = "etcd hangs on " + join(names)
-			c.Help[0] = "the agent there restarts it after two minutes without an answer"
+			p = problem.EtcdCheck.Found("etcd hangs on " + join(names)).Because(problem.EtcdHangs.Remedy(join(names)))
 		}
-		all = append(all, c)
+		all = append(all, cause{out: group, Finding: FindingAt(names, p)})
 	}
 	return all
 }

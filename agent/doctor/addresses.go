@@ -3,10 +3,9 @@ package doctor
 import (
 	"fmt"
 	"slices"
-)
 
-const ownAddressHelp = "give each board an address of its own: look for a static one inside the DHCP server's range, " +
-	"or one that was set twice"
+	"muster/internal/problem"
+)
 
 // rivals returns the boards that run and gossip at an address which the distress call of b shows as its own.
 func (f fleet) rivals(b *board) []*board {
@@ -25,8 +24,14 @@ func distressed(f fleet) (all causes) {
 		case len(rivals) > 0:
 			both := append([]*board{b}, rivals...)
 			c := cause{hides: both, out: slices.DeleteFunc(slices.Clone(both), (*board).answered)}
-			c.Finding = finding("address/shared", Broken, namesOf(both), fmt.Sprintf("%s has the address of %s, %s",
-				b.Name, rivals[0].Name, rivals[0].Address), ownAddressHelp)
+			p := problem.AddressSharedCheck.Found(fmt.Sprintf("%s has the address of %s, %s", b.Name, rivals[0].Name,
+				rivals[0].Address))
+			// A new board calls as long as gossip shows its predecessor.
+			if b.call.Why == "" && !f.conflict() &&
+				!slices.ContainsFunc(rivals, func(o *board) bool { return o.answered() || o.call != nil }) {
+				p = p.Because(problem.PerhapsPassedOn.Remedy(rivals[0].Name))
+			}
+			c.Finding = FindingAt(namesOf(both), p)
 			all = append(all, c)
 		case b.call.Why != "":
 			lacking = append(lacking, b)
@@ -34,9 +39,10 @@ func distressed(f fleet) (all causes) {
 	}
 	for _, group := range groups(lacking, func(b *board) string { return b.call.Why }) {
 		names, call := namesOf(group), group[0].call
-		all = append(all, cause{out: group, hides: group, Finding: finding("address/gone", Broken, names,
-			join(names)+agree(names, " is on, but has lost its address: ", " are on, but have lost their addresses: ")+
-				call.Why, lines(call.Help)...)})
+		p := problem.AddressGoneCheck.Found(join(names) +
+			agree(names, " is on, but has lost its address: ", " are on, but have lost their addresses: ") + call.Why).
+			Because(problem.Relayed(problem.AddressLacking.Code, call.Help))
+		all = append(all, cause{out: group, hides: group, Finding: FindingAt(names, p)})
 	}
 	return all
 }

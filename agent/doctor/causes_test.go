@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 )
 
 // world is a fleet in which pi-1 to pi-3 vote. It holds what each board would find if all were well.
@@ -267,6 +268,16 @@ func TestOneEntryForEachCause(t *testing.T) {
 		{"the asker is unplugged", func(w *world) { w.stop(control.Dropped, 2, 3, 4, 5, 6); w.noQuorum() },
 			[]string{"broken cut-off [pi-1] pi-1 reaches no other board. Writes have stopped on this board, and the " +
 				"others may still be working"}, ""},
+		{"and knows that its link is down", func(w *world) {
+			w.stop(control.Dropped, 2, 3, 4, 5, 6)
+			w.noQuorum()
+			w.warn("address/gone", "no link on eth0; check the cable", 1)
+		}, []string{"broken cut-off [pi-1] pi-1 reaches no other board. Writes have stopped on this board, and the " +
+			"others may still be working"}, "no link on eth0; check the cable"},
+		{"an older asker whose new address reaches nobody", func(w *world) {
+			w.stop(control.Dropped, 2, 3, 4, 5, 6)
+			w.warn("address/gone", "this board is cut off: its address is gone; check DHCP", 1)
+		}, []string{"broken address/gone [pi-1] pi-1 is cut off: its address is gone"}, "check DHCP"},
 		{"the asker was expelled", func(w *world) {
 			w.stop(control.Passed, 2, 3, 4, 5, 6)
 			w.needs(1, "late")
@@ -292,12 +303,27 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.Listed[4].Address = "10.0.0.2"
 			w.warn("address/shared", "two boards have one address", 1, 5)
 		}, []string{"broken address/shared [pi-5 pi-2] pi-2 does not answer, and pi-5 has the same address, 10.0.0.2"},
-			"if it is one board that was just re-flashed, ask again in a minute"},
+			problem.AddressSharedCheck.Remedy},
+		{"a new board at the address of one that gossip still shows", func(w *world) {
+			w.stop(control.Passed, 2)
+			w.Listed[4].Address = "10.0.0.2"
+		}, []string{"unknown address/shared [pi-5 pi-2] pi-2 does not answer, and pi-5 has the same address, 10.0.0.2"},
+			"ask again in a minute: if pi-2 is off or was re-flashed, its address has only passed on"},
+		{"and that calls because of it", func(w *world) {
+			w.stop(control.Dropped, 2, 5)
+			w.calls(5, "", "10.0.0.2")
+		}, []string{"unknown address/shared [pi-5 pi-2] pi-5 has the address of pi-2, 10.0.0.2"},
+			"ask again in a minute: if pi-2 is off or was re-flashed, its address has only passed on"},
+		{"a standby at the address of a voter that is gone", func(w *world) {
+			w.stop(control.Passed, 2)
+			w.Listed[1].Alive, w.Listed[4].Address = false, "10.0.0.2"
+		}, []string{"broken gone [pi-2] pi-2 is gone, and pi-5 now has its address, 10.0.0.2"},
+			"if pi-2 is on or is to return, it needs another address"},
 		{"a standby at the address of a board that is gone", func(w *world) {
 			w.stop(control.Passed, 4)
 			w.Listed[3].Alive, w.Listed[4].Address = false, "10.0.0.4"
-		}, []string{"broken address/shared [pi-5 pi-4] pi-4 is gone, and pi-5 now has its address, 10.0.0.4"},
-			"if it is one board that was re-flashed, `agent forget pi-4` drops the old name"},
+		}, []string{"weak gone [pi-4] pi-4 is gone, and pi-5 now has its address, 10.0.0.4"},
+			"if it was re-flashed or is gone for good, `agent forget pi-4` drops the old name"},
 		{"no inodes", func(w *world) { w.report(4).Shortage = "inodes" },
 			[]string{"broken disk/full [pi-4] pi-4 needs help: its disk has no inodes left"}, ""},
 		{"a board calls without an address", func(w *world) { w.stop(control.Dropped, 2); w.mute(2); w.calls(2, "no lease") },
@@ -315,7 +341,8 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.stop(control.Dropped, 4)
 			w.stop(control.Rejected, 5)
 			w.calls(4, "another board is there", "10.0.0.5")
-		}, []string{"broken address/shared [pi-4 pi-5] pi-4 has the address of pi-5, 10.0.0.5"}, ownAddressHelp},
+		}, []string{"broken address/shared [pi-4 pi-5] pi-4 has the address of pi-5, 10.0.0.5"},
+			problem.AddressSharedCheck.Remedy},
 		{"and no firewall", func(w *world) {
 			w.stop(control.Dropped, 4)
 			w.change(1, 5, stream)

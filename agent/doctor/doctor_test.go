@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 )
 
 // three is a fleet in which all is well, seen by the first board.
@@ -39,7 +40,7 @@ func TestExamine(t *testing.T) {
 			blocked(r, 1, control.Blocked{Board: "2", Port: 2380, Loss: "tcp"})
 			blocked(r, 3, control.Blocked{Board: "2", Port: 2380, Loss: "tcp"})
 			warns(r, "port/peer", "this board does not reach TCP port 2380 of pi-2", 1, 3)
-		}, Broken, []string{"a firewall blocks incoming traffic to TCP port 2380 of pi-2 | " + firewallHelp +
+		}, Broken, []string{"a firewall blocks incoming traffic to TCP port 2380 of pi-2 | " + problem.Firewall.Advice +
 			" | on pi-2:  nft insert rule inet filter input tcp dport 2380 accept"}},
 		{"one that others reach may be closed on either side", func(r *control.Reports) {
 			blocked(r, 3, control.Blocked{Board: "1", Port: 7946, Loss: "udp"})

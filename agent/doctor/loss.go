@@ -6,6 +6,7 @@ import (
 
 	"muster/internal/blame"
 	"muster/internal/packetloss"
+	"muster/internal/problem"
 )
 
 // lost returns the percentage of lost round trips between two boards, by the end that counted more.
@@ -31,15 +32,14 @@ func lossyLinks(f fleet, known causes) (all causes) {
 			return counted && percent < packetloss.Low
 		})
 	}
-	add := func(group, without []*board, where, help string) {
+	add := func(group, without []*board, where string, remedy problem.Remedy) {
 		from := partners(group[0], without)[0]
 		percent, _ := lost(from, group[0])
-		c := cause{hides: group, Finding: finding("link/loss", Weak, namesOf(group),
-			fmt.Sprintf("%s: about %d %% of round trips fail", where, percent), help)}
 		if to := group[0].Address; to != "" {
-			c.Help = append(c.Help, on([]string{from.Name}, "ping -q -c 50 -i 0.2 "+to))
+			remedy = remedy.Then(problem.CountLoss.Remedy(from.Name, to))
 		}
-		all = append(all, c)
+		p := problem.LinkLossCheck.Found(fmt.Sprintf("%s: about %d %% of round trips fail", where, percent))
+		all = append(all, cause{hides: group, Finding: FindingAt(namesOf(group), p.Because(remedy))})
 	}
 	ends := f.where(func(b *board) bool { return !known.hide(b) && len(partners(b, nil)) > 0 })
 	blamed := slices.DeleteFunc(slices.Clone(ends), func(b *board) bool {
@@ -48,21 +48,21 @@ func lossyLinks(f fleet, known causes) (all causes) {
 	})
 	if names := namesOf(blamed); len(names) > 0 {
 		add(blamed, blamed, agree(names, "the link of ", "the links of ")+join(names)+agree(names, " loses", " lose")+
-			" packets", "check the cable, the switch port or the radio signal there")
+			" packets", problem.OwnLink.Remedy())
 	}
 	rest := slices.DeleteFunc(ends, func(b *board) bool {
 		return slices.Contains(blamed, b) || len(partners(b, blamed)) == 0
 	})
 	if len(rest) > 0 {
-		add(rest, blamed, "packets get lost between "+join(namesOf(rest)),
-			"check their cables, and what they share: a switch, its uplink, an access point")
+		add(rest, blamed, "packets get lost between "+join(namesOf(rest)), problem.SharedLink.Remedy())
 	}
 	return all
 }
 
 // byChance reports whether lost packets may have failed a probe. A port that the board warns of has failed many.
 func byChance(l link, known causes) bool {
-	if l.Result != blame.Fails || l.Kind == blame.PeerTCP && l.From.warns("port/peer") ||
+	_, ofOthers := l.From.warning(problem.BetweenOtherVoters)
+	if l.Result != blame.Fails || l.Kind == blame.PeerTCP && l.From.warns("port/peer") && !ofOthers ||
 		l.Kind == blame.ClientTCP && l.From.warns("port/client") {
 		return false
 	}

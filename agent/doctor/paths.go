@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 
 	"muster/agent/control"
 	"muster/internal/blame"
+	"muster/internal/problem"
 )
 
 type (
@@ -32,7 +34,7 @@ func (f fleet) links() (all []link) {
 		}
 		for _, to := range targets {
 			if to != from {
-				all = append(append(all, probed(from, to)...), remembered(from, to)...)
+				all = append(append(all, f.probed(from, to)...), remembered(from, to)...)
 			}
 		}
 	}
@@ -49,15 +51,26 @@ func failing(from, to *board, kind blame.Traffic, port int) link {
 		RoundTrip: kind == blame.GossipUDP && (from.survey == nil || to.survey == nil)}
 }
 
+// resultOf says what a probe shows of a path. A connection that stalls has passed the firewall.
+func resultOf(o control.Outcome) blame.Result {
+	switch o {
+	case control.NotProbed:
+		return blame.Unknown
+	case control.Passed, control.Stalled:
+		return blame.Passes
+	}
+	return blame.Fails
+}
+
 // probed reads one path of a survey.
-func probed(from, to *board) (all []link) {
+func (f fleet) probed(from, to *board) (all []link) {
 	p := from.path(to)
+	if p.Peer == control.NotProbed && to.Member != "" {
+		p.Peer = from.path(&board{Listed: control.Listed{Board: to.Member}}).Peer // of a board that it has never met
+	}
 	add := func(kind blame.Traffic, port int, o control.Outcome) {
 		l := failing(from, to, kind, port)
-		if o == control.Passed || o == control.Stalled { // a stalled connection has passed the firewall
-			l.Result = blame.Passes
-		}
-		if o != control.NotProbed {
+		if l.Result = resultOf(o); l.Result != blame.Unknown {
 			all = append(all, l)
 		}
 	}
@@ -69,7 +82,8 @@ func probed(from, to *board) (all []link) {
 		// Either the datagram or its echo was lost, and only the other board knows which.
 		add(blame.GossipUDP, to.GossipPort, to.path(from).Back)
 	}
-	if to.answered() && !etcdDown(to) && (to.report == nil || to.in("lost-quorum") || !to.report.NeedsHelp()) {
+	runs := to.answered() || f.found(to, func(p control.Path) bool { return p.Peer == control.Passed })
+	if runs && !etcdDown(to) && (to.report == nil || to.in("lost-quorum") || !to.report.NeedsHelp()) {
 		add(blame.ClientTCP, to.ClientPort, p.Client)
 		add(blame.PeerTCP, to.PeerPort, p.Peer)
 	}
@@ -105,6 +119,7 @@ func remembered(from, to *board) (all []link) {
 func blockedPaths(f fleet, known causes) (all causes) {
 	var walls []fault
 	var between causes
+	var severed []link
 	// Packets for a board whose address another has taken reach either of them.
 	astray := func(b *board) bool {
 		return slices.ContainsFunc(known, func(c cause) bool {
@@ -114,6 +129,12 @@ func blockedPaths(f fleet, known causes) (all causes) {
 	telling := slices.DeleteFunc(f.links(), func(l link) bool {
 		return astray(l.From) || astray(l.To) || byChance(l, known)
 	})
+	joined := map[[2]*board]bool{}
+	for _, l := range telling {
+		if l.Result == blame.Passes || l.From.survey == nil { // an older version tells only of failures
+			joined[[2]*board{l.From, l.To}], joined[[2]*board{l.To, l.From}] = true, true
+		}
+	}
 	for _, links := range groups(telling, func(l link) [2]int { return [2]int{int(l.Kind), l.Port} }) {
 		faults, rest := blame.Locate(links)
 		if links[0].Kind != blame.LargePackets {
@@ -121,9 +142,16 @@ func blockedPaths(f fleet, known causes) (all causes) {
 		} else if len(faults) > 0 {
 			all = append(all, f.narrow(faults))
 		}
-		if len(rest) > 0 {
-			between = append(between, f.betweenBoards(rest))
+		for _, some := range groups(rest, func(l link) bool { return joined[[2]*board{l.From, l.To}] }) {
+			if joined[[2]*board{some[0].From, some[0].To}] {
+				between = append(between, f.betweenBoards(some))
+			} else {
+				severed = append(severed, some...)
+			}
 		}
+	}
+	if len(severed) > 0 {
+		all = append(all, f.apart(severed))
 	}
 	slices.SortStableFunc(walls, func(a, b fault) int {
 		return cmp.Or(cmp.Compare(a.At.Name, b.At.Name), cmp.Compare(a.Kind, b.Kind))
@@ -160,19 +188,17 @@ func blocks(rules []fault, who string) string {
 	return "a firewall blocks " + strings.Join(parts, ", and ")
 }
 
-const firewallHelp = "let it through in the firewall's saved rules; with nftables, this works until the next boot"
-
 func (f fleet) firewall(alike [][]fault) (c cause) {
 	var boards []*board
 	for _, rules := range alike {
 		boards = append(boards, rules[0].At)
 	}
-	names := namesOf(boards)
-	c.Finding = finding("port", Broken, names, blocks(alike[0], join(names)), firewallHelp)
+	names, remedy := namesOf(boards), problem.Firewall.Remedy()
 	for _, r := range alike[0] {
-		c.Help = append(c.Help, on(names, f.accept(r.Link, r.Outgoing)))
+		remedy = remedy.Then(accept(names, f.network(), r.Link, r.Outgoing))
 		f.hinders(&c, r.Kind, boards)
 	}
+	c.Finding = FindingAt(names, problem.PortCheck.Found(blocks(alike[0], join(names))).Because(remedy))
 	return c
 }
 
@@ -188,16 +214,8 @@ func (f fleet) hinders(c *cause, kind blame.Traffic, boards []*board) {
 	}
 }
 
-// accept returns the nftables command that opens a port, to the fleet's network alone if that is known.
-func (f fleet) accept(l link, outgoing bool) string {
-	n, ok := f.network()
-	if !ok {
-		n = netip.Prefix{}
-	}
-	return acceptFrom(n, l, outgoing)
-}
-
-func acceptFrom(n netip.Prefix, l link, outgoing bool) string {
+// accept returns the nftables command that opens a port on the boards, to one network alone if n is valid.
+func accept(boards []string, n netip.Prefix, l link, outgoing bool) problem.Remedy {
 	chain, side, network := "input", "saddr", ""
 	if outgoing {
 		chain, side = "output", "daddr"
@@ -207,17 +225,17 @@ func acceptFrom(n netip.Prefix, l link, outgoing bool) string {
 	} else if n.IsValid() {
 		network = fmt.Sprintf("ip6 %s %s ", side, n)
 	}
-	return fmt.Sprintf("nft insert rule inet filter %s %s%s dport %d accept", chain, network,
-		strings.ToLower(protocol(l.Kind)), l.Port)
+	return problem.AcceptPort.Remedy(join(boards), chain, network, strings.ToLower(protocol(l.Kind)),
+		strconv.Itoa(l.Port))
 }
 
 // network returns the smallest prefix with the addresses of all living boards. It is a /24 or a /64 at least, because
-// DHCP moves boards.
-func (f fleet) network() (n netip.Prefix, ok bool) {
+// DHCP moves boards. It is zero if there is none.
+func (f fleet) network() (n netip.Prefix) {
 	for _, b := range f.where(func(b *board) bool { return b.Alive }) {
 		a, err := netip.ParseAddr(b.Address)
 		if a = a.WithZone(""); err != nil || n.IsValid() && n.Addr().Is4() != a.Is4() {
-			return n, false
+			return netip.Prefix{}
 		}
 		if !n.IsValid() {
 			n, _ = a.Prefix(min(64, a.BitLen()-8))
@@ -226,7 +244,7 @@ func (f fleet) network() (n netip.Prefix, ok bool) {
 			n, _ = n.Addr().Prefix(n.Bits() - 1)
 		}
 	}
-	return n, n.IsValid()
+	return n
 }
 
 func (f fleet) narrow(faults []fault) (c cause) {
@@ -235,58 +253,105 @@ func (f fleet) narrow(faults []fault) (c cause) {
 		boards = append(boards, x.At)
 	}
 	names := namesOf(boards)
-	c.Finding = finding("port/large", Broken, names, "large packets get lost between "+join(names)+" and the other "+
-		"boards: "+agree(names, "its switch port has", "their switch ports have")+" a smaller MTU",
-		largeHelp(faults[0].Link)...)
+	c.Finding = FindingAt(names, largeLost(faults[0].Link, join(names)+" and the other boards: "+
+		agree(names, "its switch port has", "their switch ports have")))
 	f.hinders(&c, blame.LargePackets, boards)
 	return c
 }
 
-// largeHelp has a ping that fills an Ethernet packet.
-func largeHelp(l link) []string {
-	const help = "set one MTU on all boards, switches and tunnels"
+// largeLost words a smaller MTU on a link. Its remedy has a ping that fills an Ethernet packet.
+func largeLost(l link, where string) problem.Problem {
+	p := problem.PortLargeCheck.Found("large packets get lost between " + where + " a smaller MTU")
 	to, err := netip.ParseAddr(l.To.Address)
 	if err != nil {
-		return []string{help}
+		return p
 	}
-	size := 1452
+	size := "1452"
 	if to.Is4() {
-		size = 1472
+		size = "1472"
 	}
-	return []string{help + "; then this ping gets answers",
-		on([]string{l.From.Name}, fmt.Sprintf("ping -c 3 -M do -s %d %s", size, to))}
+	return p.Because(problem.SmallerMTU.Remedy(l.From.Name, size, to.String()))
+}
+
+// ends returns the boards of these links, in the fleet's order.
+func (f fleet) ends(links []link) []*board {
+	ends := map[*board]bool{}
+	for _, l := range links {
+		ends[l.From], ends[l.To] = true, true
+	}
+	return f.where(func(b *board) bool { return ends[b] })
+}
+
+// likewise ends a sentence about the first of several paths between these boards.
+func likewise(ends []*board, verb string) string {
+	if len(ends) <= 2 {
+		return ""
+	}
+	return ". More paths between " + join(namesOf(ends)) + " " + verb
+}
+
+// apart is the entry for pairs of boards between which no probe passes.
+func (f fleet) apart(links []link) cause {
+	ends := f.ends(links)
+	p := problem.PortCheck.Found(join(namesOf(f.ends(links[:1]))) + " do not reach each other" +
+		likewise(ends, "fail in the same way")).Because(problem.BoardsApart.Remedy())
+	c := cause{Finding: FindingAt(namesOf(ends), p), hides: ends}
+	for _, l := range links {
+		if l.From.Voter && l.To.Voter {
+			c.out, c.splits = append(c.out, l.From, l.To), true
+		}
+	}
+	return c
 }
 
 // betweenBoards is the entry for links of one kind that no single board accounts for.
 func (f fleet) betweenBoards(links []link) (c cause) {
-	l := links[0]
-	var ends []*board
-	for _, x := range links {
-		ends = append(ends, x.From, x.To)
-	}
-	ends = f.where(func(b *board) bool { return slices.Contains(ends, b) })
-	c.Finding = finding("port", Broken, namesOf(ends),
-		fmt.Sprintf("%s does not reach %s port %d of %s", l.From.Name, protocol(l.Kind), l.Port, l.To.Name),
-		"look for a firewall on either board or between them; with nftables, this works until the next boot",
-		on([]string{l.To.Name}, f.accept(l, false)))
+	l, ends := links[0], f.ends(links)
+	p := problem.PortCheck.Found(fmt.Sprintf("%s does not reach %s port %d of %s", l.From.Name, protocol(l.Kind), l.Port,
+		l.To.Name)).Because(problem.FirewallBetween.Remedy().Then(accept([]string{l.To.Name}, f.network(), l, false)))
 	if l.Kind == blame.LargePackets {
-		c.Check, c.Help = "port/large", largeHelp(l)
-		c.Text = fmt.Sprintf("large packets get lost between %s and %s: a link between them has a smaller MTU",
-			l.From.Name, l.To.Name)
+		p = largeLost(l, l.From.Name+" and "+l.To.Name+": a link between them has")
 	}
-	if len(ends) > 2 {
-		c.Text += ". More paths between " + join(namesOf(ends)) + " fail in the same way"
-	}
+	c.Finding = FindingAt(namesOf(ends), p)
+	c.Text += likewise(ends, "fail in the same way")
 	f.hinders(&c, l.Kind, ends)
 	return c
 }
 
-// openPaths is the all-clear, which needs fresh probes that all passed.
+// fullSurvey is the largest fleet in which every board probes all others; see package probe.
+const fullSurvey = 9
+
+// openPaths is the all-clear. It needs fresh probes that all passed, and claims no path that was not probed.
 func openPaths(f fleet) []Finding {
 	probers := f.where(func(b *board) bool { return b.survey != nil && !hasLeft(b.report) })
 	if len(probers) < 2 || len(f.where(etcdDown)) > 0 ||
 		slices.ContainsFunc(f.links(), func(l link) bool { return l.Result == blame.Fails || losing(l.From, l.To) }) {
 		return nil
 	}
-	return []Finding{finding("port", Fine, nil, boards(len(probers))+" reach each other's ports")}
+	small := len(f.where(func(b *board) bool { return b.Alive })) <= fullSurvey
+	votes := func(b *board) bool { return b.Voter && b.survey.Quorum != nil }
+	var unknown []link
+	for _, from := range probers {
+		for _, to := range probers {
+			switch p := from.path(to); {
+			case from == to:
+			case slices.ContainsFunc([]control.Outcome{p.Gossip, p.UDP, p.Client, p.Peer}, func(o control.Outcome) bool {
+				return resultOf(o) == blame.Fails
+			}):
+				return nil // the other board has an entry for a trouble of its own
+			case small && p.Gossip == control.NotProbed, votes(from) && votes(to) && p.Peer == control.NotProbed:
+				unknown = append(unknown, link{From: from, To: to})
+			}
+		}
+	}
+	switch ends := f.ends(unknown); {
+	case len(unknown) > 0:
+		p := problem.PortCheck.Found(unknown[0].From.Name + " has not probed the ports of " + unknown[0].To.Name +
+			likewise(ends, "are not known either"))
+		return []Finding{FindingAt(namesOf(ends), p.Because(problem.NotProbed.Remedy()))}
+	case small:
+		return []Finding{FindingAt(nil, problem.PortCheck.Fine(boards(len(probers))+" reach each other's ports"))}
+	}
+	return []Finding{FindingAt(nil, problem.PortCheck.Fine(boards(len(probers))+" reach the ports that they probed: "+
+		"those of voters and of a few other boards each"))}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 )
 
 // ExamineFrom is Examine on a machine that is no board. closed holds the members' client ports that it does not reach,
@@ -26,13 +27,14 @@ func ExamineFrom(r control.Reports, closed map[netip.AddrPort]netip.Addr) []Find
 	for _, group := range groups(shut, func(b *board) netip.AddrPort {
 		return netip.AddrPortFrom(closed[at(b)], at(b).Port())
 	}) {
-		names, port, help := namesOf(group), group[0].ClientPort, []string{"this machine needs a route to there"}
+		names, port := namesOf(group), group[0].ClientPort
+		p := problem.PortRemoteCheck.Found(fmt.Sprintf("this machine does not reach TCP port %d of %s, so clients here "+
+			"cannot use etcd there", port, join(names)))
 		if own := closed[at(group[0])].WithZone(""); own.IsValid() {
-			help = []string{"unless that is intended, " + firewallHelp,
-				on(names, acceptFrom(netip.PrefixFrom(own, own.BitLen()), link{Port: port}, false))}
+			p = p.Because(problem.RemoteFirewall.Remedy().
+				Then(accept(names, netip.PrefixFrom(own, own.BitLen()), link{Port: port}, false)))
 		}
-		all = append(all, finding("port/remote", Weak, names, fmt.Sprintf("this machine does not reach TCP port %d of "+
-			"%s, so clients here cannot use etcd there", port, join(names)), help...))
+		all = append(all, FindingAt(names, p))
 	}
 	return gravestFirst(all)
 }

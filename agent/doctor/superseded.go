@@ -3,14 +3,14 @@ package doctor
 import (
 	"slices"
 
+	"muster/internal/problem"
 	"muster/internal/quote"
 )
 
-// superseded are boards that are gone, and whose address another board now has to itself. A board without a serial
-// number does that to its former self when it is re-flashed. So does a board that takes the address of a living one,
-// and only the owner can tell which it is.
+// superseded are boards that are gone, and whose address another board now has to itself. That is no conflict: a new
+// board gets a dead one's lease, and a board without a serial number succeeds itself when it is re-flashed.
 func superseded(f fleet, known causes) (all causes) {
-	if slices.ContainsFunc(f.boards, func(b *board) bool { return b.warns("address/shared") }) {
+	if f.conflict() {
 		return nil
 	}
 	for _, b := range f.where(func(b *board) bool { return f.absenceOf(b) == addressTaken && !known.hide(b) }) {
@@ -18,18 +18,21 @@ func superseded(f fleet, known causes) (all causes) {
 		if b.Alive || heir.report == nil {
 			continue
 		}
-		c := cause{out: []*board{b}, hides: []*board{b}, Finding: finding("address/shared", Broken,
-			[]string{heir.Name, b.Name}, b.Name+" is gone, and "+heir.Name+" now has its address, "+b.Address,
-			"if they are two boards, give one of them another address, and make sure that "+b.Name+" is on")}
-		const same = "if it is one board that was re-flashed, "
+		remedy := problem.AddressPassedOn.Remedy(b.Name)
 		switch {
 		case !b.Voter:
-			c.Help = append(c.Help, same+"`agent forget "+quote.Shell(b.Name)+"` drops the old name")
+			remedy = remedy.Then(problem.ForgetFormer.Remedy(quote.Shell(b.Name)))
 		case b.Member != "" && heir.in("join/standby") && slices.ContainsFunc(f.boards, (*board).hasQuorum):
-			c.Help = append(c.Help, same+"`agent etcdctl member remove "+quote.Shell(b.Member)+
-				"` frees its old seat now, without the wait for heal.replace_after")
+			remedy = remedy.Then(problem.RemoveFormer.Remedy(quote.Shell(b.Member)))
 		}
-		all = append(all, c)
+		p := problem.GoneCheck.Found(b.Name + " is gone, and " + heir.Name + " now has its address, " + b.Address)
+		all = append(all, cause{out: []*board{b}, hides: []*board{b}, Finding: FindingAt([]string{b.Name},
+			p.Because(remedy))})
 	}
 	return all
+}
+
+// conflict reports whether some board has seen two boards use one address at the same time.
+func (f fleet) conflict() bool {
+	return slices.ContainsFunc(f.boards, func(b *board) bool { return b.warns("address/shared") })
 }

@@ -122,7 +122,6 @@ func salvageCommands() (all []string) {
 
 // completed gives the whole commands where the source holds only a part, and none where a text merely names a verb.
 var completed = map[hinted][]string{
-	{"agent forget", "agent/doctor/absent.go"}:                                   {"agent forget BOARD"},
 	{"agent restore ", "bootstrap/lost_writes.go"}:                               salvageCommands(),
 	{"agent restore --missing ", "bootstrap/lost_writes.go"}:                     salvageCommands(),
 	{"agent salvage %s%s", "bootstrap/lost_writes.go"}:                           salvageCommands(),
@@ -134,7 +133,7 @@ var completed = map[hinted][]string{
 	{"sudo agent service %s", "cmd/agent/service.go"}:                            {"agent service start"},
 	{"systemctl unmask %s", "systemd/unitfile.go"}:                               {"systemctl unmask muster"},
 	{"agent adopt", "agent/adopting/refusal.go"}:                                 nil,
-	{"agent adopt", "bootstrap/identity.go"}:                                     nil,
+	{"agent adopt", "internal/problem/own_data.go"}:                              nil,
 	{"agent cert issue", "agent/applications/issuer.go"}:                         nil,
 	{"agent cert revoke", "cmd/agent/cert.go"}:                                   nil,
 	{"agent etcdctl", "profiles/schema.go"}:                                      nil,

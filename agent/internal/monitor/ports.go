@@ -68,15 +68,23 @@ func (p *Ports) Blocked() []bootstrap.Port {
 // Run probes until ctx ends.
 func (p *Ports) Run(ctx context.Context) {
 	var last time.Time
-	for pause := probeEvery; wake.Sleep(ctx, pause); {
-		pause = probeEvery
+	for wake.Sleep(ctx, p.pause()) {
 		if p.due(time.Since(last)) {
-			if !p.probe(ctx) {
-				pause = probeRetry
-			}
+			p.probe(ctx)
 			last = time.Now()
 		}
 	}
+}
+
+// pause returns the time until the next look whether a round is due. A member looks often, because the margin counts a
+// new voter before the path to it is known. The standbys of a larger fleet spread their probes.
+func (p *Ports) pause() time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.failed > 0 || p.every <= probeEvery && !p.sparing {
+		return probeRetry
+	}
+	return probeEvery
 }
 
 // due reports whether another round is needed, given the time since the last one.
@@ -92,8 +100,8 @@ func (p *Ports) due(after time.Duration) bool {
 	return after >= p.every || len(p.blocked) > 0 || !maps.Equal(p.ports, p.probed)
 }
 
-// probe connects to every port once, and reports whether all answered.
-func (p *Ports) probe(ctx context.Context) bool {
+// probe connects to every port once.
+func (p *Ports) probe(ctx context.Context) {
 	p.mu.Lock()
 	ports, files := maps.Clone(p.ports), p.files
 	p.mu.Unlock()
@@ -123,5 +131,4 @@ func (p *Ports) probe(ctx context.Context) bool {
 	if p.failed++; len(blocked) == 0 {
 		p.failed = 0
 	}
-	return len(blocked) == 0
 }

@@ -98,10 +98,6 @@ func take(b Board) control.Survey {
 		set(&p)
 		out.Paths[board] = p
 	}
-	knockPeer := func(ctx context.Context, board, url string) {
-		o := knock(ctx, url, b.Node)
-		note(board, func(p *control.Path) { p.Peer = o })
-	}
 	for i, peer := range neighbours(s) {
 		address, err := netip.ParseAddr(peer.Address)
 		if err != nil || b.Gossip == nil {
@@ -125,17 +121,25 @@ func take(b Board) control.Survey {
 			})
 		})
 	}
-	for _, peer := range members(s) {
-		probes.Go(func() {
-			o := knock(ctx, peer.ClientURL, b.Node)
-			note(peer.ID, func(p *control.Path) { p.Client = o })
-		})
-		if s.Etcd.Proc == bootstrap.ProcRunning {
-			probes.Go(func() { knockPeer(ctx, peer.ID, peer.PeerURL) })
+	for _, m := range members(s) {
+		if m.ClientURL != "" {
+			probes.Go(func() {
+				o := outcome(etcd.Knock(ctx, m.ClientURL, b.Node))
+				note(m.ID, func(p *control.Path) { p.Client = o })
+			})
+		}
+		if m.PeerURL != "" {
+			probes.Go(func() {
+				o := outcome(etcd.Knock(ctx, m.PeerURL, b.Node))
+				note(m.ID, func(p *control.Path) { p.Peer = o })
+			})
 		}
 	}
 	if s.Disk.Member != "" && s.Self.PeerURL != "" {
-		probes.Go(func() { knockPeer(own, s.Self.ID, s.Self.PeerURL) })
+		probes.Go(func() {
+			o := knockOwn(own, s.Self.PeerURL, b.Node)
+			note(s.Self.ID, func(p *control.Path) { p.Peer = o })
+		})
 	}
 	if bootstrap.Role(s) == "voter" && !s.Etcd.ShutOut && b.Target.Local != "" {
 		probes.Go(func() { out.Quorum = readsThroughQuorum(own, b.Target) })
@@ -144,8 +148,8 @@ func take(b Board) control.Survey {
 	return out
 }
 
-// knock probes a member's URL. Without TLS there is no handshake, so a request shows whether etcd answers.
-func knock(ctx context.Context, url string, files etcd.TLSFiles) control.Outcome {
+// knockOwn finds out whether the board's own member hangs. Without TLS there is no handshake, so that takes a request.
+func knockOwn(ctx context.Context, url string, files etcd.TLSFiles) control.Outcome {
 	if o := outcome(etcd.Knock(ctx, url, files)); o != control.Passed || !strings.HasPrefix(url, "http://") {
 		return o
 	}

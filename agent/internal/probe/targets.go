@@ -2,6 +2,7 @@ package probe
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"muster/bootstrap"
@@ -60,16 +61,29 @@ func place(id string, boards []bootstrap.Peer) (n int) {
 	return n
 }
 
-// members returns the boards whose etcd ports this board probes.
-func members(s bootstrap.State) []bootstrap.Peer {
-	running := map[string]bool{}
-	for port := range bootstrap.PortsToTry(s) {
-		running[port.Board] = true
+// members returns the boards whose etcd ports this board probes, each with only the URLs to probe. They are the
+// targets of the background probes, of which a standby in a larger fleet takes a few client ports.
+func members(s bootstrap.State) (all []bootstrap.Peer) {
+	byBoard := map[string]bootstrap.Peer{}
+	for port, url := range bootstrap.PortsToTry(s) {
+		m := byBoard[port.Board]
+		if m.ID = port.Board; slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool { return p.ClientURL == url }) {
+			m.ClientURL = url
+		} else {
+			m.PeerURL = url
+		}
+		byBoard[m.ID] = m
 	}
-	all := slices.DeleteFunc(slices.Clone(s.Peers), func(p bootstrap.Peer) bool { return !running[p.ID] })
-	if s.Etcd.Proc == bootstrap.ProcRunning || len(s.Peers) <= 2*span || len(all) <= membersPerStandby {
+	for _, id := range slices.Sorted(maps.Keys(byBoard)) {
+		all = append(all, byBoard[id])
+	}
+	if s.Etcd.Proc == bootstrap.ProcRunning || len(s.Peers) <= 2*span || len(all) == 0 {
 		return all
 	}
 	first := place(s.Self.ID, s.Peers) % len(all)
-	return slices.Concat(all[first:], all[:first])[:membersPerStandby]
+	all = slices.Concat(all[first:], all[:first])[:min(len(all), membersPerStandby)]
+	for i := range all {
+		all[i].PeerURL = ""
+	}
+	return all
 }
