@@ -39,7 +39,7 @@ func (a *Agent) localWarnings() []bootstrap.Warning {
 	}
 	add("archive", "the archive takes too much of the disk", a.pruner.crowded)
 	if a.fleet != nil && a.fleet.peers.gossip != nil {
-		add("nat", "a board is behind NAT", natWarning(a.fleet.peers.gossip.BehindNAT(), a.fleet.peers.id))
+		all = append(all, bootstrap.Warn(natWarning(a.fleet.peers.gossip.BehindNAT(), a.fleet.peers.id))...)
 		add("gossip/full", "something keeps other boards from reaching this one",
 			gossipFlood(a.fleet.peers.gossip.Rejected(), time.Now()))
 		add("gossip/crowded", "gossip shows more boards than this fleet can have",

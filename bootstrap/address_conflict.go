@@ -89,6 +89,11 @@ func (s Self) addressRemedy() problem.Remedy {
 	return problem.Relayed(problem.AddressLacking.Code, s.Remedy)
 }
 
+// offNetwork is the remedy for whatever a board misses while it Lacks a link or an address.
+func (s Self) offNetwork() problem.Remedy {
+	return problem.OffNetwork.Remedy(s.Lacks).Then(s.addressRemedy())
+}
+
 // claimed returns the addresses that may be shared, each with the beacons received from it.
 func claimed(s State) map[string][]Beacon {
 	from := make(map[string][]Beacon, len(s.Beacons))

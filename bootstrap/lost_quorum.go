@@ -70,6 +70,9 @@ func lostQuorum(s State) Action {
 			"their data: %s; logs that still exist, as term/entry: %s", e.voters, someOf(e.blank), logPositions(s))
 		remedy = dataGoneRemedy(s, e.blank)
 		a.WaitsFor = []string{"the owner"}
+	case s.Self.Lacks != "":
+		// Gossip shows the others as on for some seconds, and as off from then on. Neither need be true.
+		remedy, a.WaitsFor = s.Self.offNetwork(), []string{"address"}
 	case e.on <= e.voters/2:
 		remedy = outOfReachOf(s).after(problem.VotersOff.Remedy())
 	case len(faults) > 0:

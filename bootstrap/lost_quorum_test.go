@@ -49,7 +49,7 @@ func TestLostQuorumNamesItsCause(t *testing.T) {
 		{"one is off, and etcd does not run on the other",
 			[]edit{func(s *State) { s.peer("b").Role, s.peer("c").Alive = "none", false }},
 			"etcd does not run on b", "`agent status` there", []string{"b"}},
-		{"nothing is known to be wrong", nil, "no leader", "is the peer port blocked between them?", nil},
+		{"nothing is known to be wrong", nil, "no leader", "tells a blocked peer port from a dead link", nil},
 		{"two live on with other disks", []edit{replaced("b"), replaced("c")},
 			"lost its quorum for good: it had 3 voters, and these came back without their data: b and c",
 			"the newest data that is left",

@@ -15,11 +15,15 @@ const lastResortAfter = 5 * time.Minute
 
 // outOfReach is the advice for a board that misses other boards with data. It cannot tell whether they are off.
 type outOfReach struct {
+	own        problem.Remedy // this board is off the network, which replaces all other advice
 	clue       problem.Remedy // what this board knows of why it does not find them
 	lastResort problem.Remedy // a recovery; none while waiting or a repair may still help
 }
 
 func outOfReachOf(s State) (o outOfReach) {
+	if s.Self.Lacks != "" {
+		return outOfReach{own: s.Self.offNetwork()}
+	}
 	if same, _ := strangers(s); len(same) > 0 {
 		o.clue = problem.VotersForeign.Remedy(someOf(same))
 	} else if on := hiddenHosts(s); len(on) > 0 {
@@ -33,7 +37,7 @@ func outOfReachOf(s State) (o outOfReach) {
 		o.clue = o.clue.Then(problem.VotersUnfound.Remedy(words))
 	}
 	patience := min(cmp.Or(replaceAfter(s), lastResortAfter), lastResortAfter)
-	if s.Self.Lacks != "" || s.Backlog || !lasts(missedSince(s), s.Now, patience) {
+	if s.Backlog || !lasts(missedSince(s), s.Now, patience) {
 		return o
 	}
 	if o.lastResort = snapshotRemedy(s); o.lastResort.Cause() == "" {
@@ -44,7 +48,7 @@ func outOfReachOf(s State) (o outOfReach) {
 
 // after returns all steps, the mildest first.
 func (o outOfReach) after(first problem.Remedy) problem.Remedy {
-	return first.Then(o.clue).Then(o.lastResort)
+	return cmp.Or(o.own, first.Then(o.clue).Then(o.lastResort))
 }
 
 // missedSince returns since when this board has looked for a quorum, and seen no board with data come or go.

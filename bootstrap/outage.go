@@ -58,6 +58,14 @@ func NoQuorum(need int, boards []string) string {
 
 // outageOf explains why writes fail, or returns the zero value.
 func outageOf(s State, m Margin, c consensus) Outage {
+	o := outageSeen(s, m, c)
+	if s.Self.Lacks != "" && slices.Contains([]Cause{CauseVoters, CauseLeader, CauseUnanswered}, o.Cause) {
+		return o.advise(s.Self.offNetwork())
+	}
+	return o
+}
+
+func outageSeen(s State, m Margin, c consensus) Outage {
 	off, starved := m.mayReturn(), starvedQuorum(s)
 	switch {
 	case len(starved) > 0 && (!c.answers || m.Halted() && m.Stopped != stoppedAlarm):

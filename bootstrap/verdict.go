@@ -127,6 +127,7 @@ func Assess(s State, call RollCall) Assessment {
 	case refusal(s) != "":
 		m.Stopped = stoppedAlarm
 	}
+	m.Spare = spareOverPaths(s, working, m.Spare)
 	m.CriticalZones = criticalZones(s, working, m.Spare)
 	a.Margin, a.Outage = m, outageOf(s, m, c)
 	return a

@@ -10,6 +10,8 @@ var (
 	// These two tell the warnings apart. The steps come from the reason why the address is gone.
 	AddressLacking = cause("address/lacking", "")
 	AddressAstray  = cause("address/astray", "")
+	OffNetwork     = cause("address/off-network",
+		"this board is off the network, and the others may still be working: {WHY}")
 
 	AddressShared = warning(Kind{ID: "address/shared", Grade: Broken, Brief: "two boards have one address",
 		Meaning: "two boards have the same address", Remedy: "their connections break at random\n" + ownAddresses})

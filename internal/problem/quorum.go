@@ -54,8 +54,8 @@ var (
 	VotersShut       = cause("quorum/port", "let etcd's peer port through every firewall between the boards")
 	VotersNarrow     = cause("quorum/mtu", "set the same MTU on all boards and switches; the warning says how to find "+
 		"where it is smaller")
-	VotersApart = cause("quorum/apart", "{ON} of {ALL} voters are on, which is enough; is the "+
-		"peer port blocked between them?")
+	VotersApart = cause("quorum/apart", "{ON} of {ALL} voters are on, which is enough; if this lasts, "+
+		"`agent doctor` tells a blocked peer port from a dead link of this board")
 	LeaderMissing = cause("quorum/leader", "if this lasts, `agent doctor` names the cause")
 	HoldersSilent = cause("quorum/holders-silent", "the boards that hold the data are on, but their cluster has not "+
 		"answered yet; if this lasts, `agent doctor` names the cause")
