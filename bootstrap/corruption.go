@@ -55,8 +55,7 @@ func odd(s State) Action {
 			"needed",
 			WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	}
-	return awaitYield(s, Corrupt, say,
-		"the data stays untouched, because too few other voters answer; switch on the other voters; "+yieldHint)
+	return awaitYield(s, Corrupt, say, orYield(problem.DataUnjudged.Remedy()))
 }
 
 // underAlarm handles a running member, not known to be odd, while the CORRUPT alarm is active. No seat changes
@@ -73,7 +72,7 @@ func underAlarm(s State) Action {
 	t := c.verdict()
 	if t.Agree == nil {
 		return unresolved(s, say+", and no majority of the voters agrees on a hash ("+sideBySide(s)+")",
-			problem.ChooseData.Remedy().String(),
+			problem.ChooseData.Remedy(),
 			"a majority")
 	}
 	if slices.Contains(t.Agree, s.Disk.Member) && c.contradictedOnce(s.Disk.Member, s.Etcd.LedBy) &&
@@ -85,8 +84,7 @@ func underAlarm(s State) Action {
 	if names := stillServing(s, t); len(names) > 0 {
 		return unresolved(s, fmt.Sprintf("%s; a majority agrees (%s), and the alarm waits for %s to stop or to "+
 			"agree", say, sideBySide(s), someOf(names)),
-			"if this lasts, run `agent leave` on "+someOf(names)+", which archives the data there, and then `agent "+
-				"join --profile FILE`", names...)
+			problem.MemberDiffers.Remedy(someOf(names)), names...)
 	}
 	if !s.Etcd.Leader {
 		return Action{Do: Wait, Row: Corrupt, Why: say + "; a majority agrees, and the leader's board clears the alarm",
@@ -134,8 +132,8 @@ func memberRuns(s State, member string) bool {
 }
 
 // unresolved waits for corruptPatience, because a voter may only be restarting, and then holds.
-func unresolved(s State, say, hint string, waitsFor ...string) Action {
-	a := Action{Do: Wait, Row: Corrupt, Why: say, Hint: hint, WaitsFor: waitsFor, Again: recheckInterval}
+func unresolved(s State, say string, hint problem.Remedy, waitsFor ...string) Action {
+	a := Action{Do: Wait, Row: Corrupt, Why: say, WaitsFor: waitsFor, Again: recheckInterval}.advise(hint)
 	if lasts(s.Alarmed, s.Now, corruptPatience) {
 		a.Do, a.Again = Hold, time.Second
 	}

@@ -21,20 +21,19 @@ func etcdStatus(s State, row Row, say string) Action {
 			fault, remedy := s.Disk.Shortage.Words()
 			a.Row, a.Why, a.Hint = DiskFull, "the disk "+fault+": "+a.Why, remedy
 		case FaultReadOnly:
-			a.Row, a.Hint = DiskReadOnly, "the kernel makes a failing card read-only: look at its log, and mount the "+
-				"file system for writing or change the card; etcd restarts automatically"
+			a.Row = DiskReadOnly
+			a = a.advise(problem.CardReadOnly.Remedy().Then(problem.EtcdRestarts.Remedy()))
 		case FaultPort:
-			a.Hint = "another process listens on etcd's port: end it, or name another port in every profile; etcd " +
-				"restarts automatically"
+			a = a.advise(problem.EtcdPortTaken.Remedy().Then(problem.EtcdRestarts.Remedy()))
 		case FaultIO:
-			a.Hint = "the card answers with errors: change it soon; etcd restarts automatically"
+			a = a.advise(problem.CardFails.Remedy().Then(problem.EtcdRestarts.Remedy()))
 		case FaultMemory:
-			a.Hint = problem.FreeMemory.Remedy().String() + "; etcd restarts automatically"
+			a = a.advise(problem.FreeMemory.Remedy().Then(problem.EtcdRestarts.Remedy()))
 			if len(starvedQuorum(s)) > 0 {
 				a.Hint = starvedRemedy
 			}
 		default:
-			a.Hint = "etcd restarts automatically; `journalctl -u muster` shows its last lines"
+			a = a.advise(problem.EtcdCrashes.Remedy())
 		}
 		a.WaitsFor = []string{"etcd"}
 		a.Again = max(s.Etcd.RetryAt.Sub(s.Now), time.Millisecond)

@@ -8,12 +8,14 @@ func Decide(s State) Action {
 	a := withRotation(s, withRestart(s, besideNewer(s, onBadDisk(s, decide(s)))))
 	if s.Failed != "" && (a.Do != Wait && a.Do != Hold || a.Row == FoundAgreeing) {
 		a.Why += "; the last attempt failed: " + s.Failed
-		a.Hint = "it is retried automatically"
 		switch {
 		case a.Do == SetAside && s.Disk.Fixed != "":
-			a.Hint = s.Disk.Fixed + "; " + problem.MakeDirectoryPlain.Remedy().String()
+			a.Why += "; " + s.Disk.Fixed
+			a = a.advise(problem.MakeDirectoryPlain.Remedy())
 		case a.onDisk():
-			a.Hint += "; look at the disk: is it full, or mounted read-only?"
+			a = a.advise(problem.StepNeedsDisk.Remedy())
+		default:
+			a = a.advise(problem.StepRetried.Remedy())
 		}
 	}
 	if s.Refused != "" && !a.onDisk() {
@@ -32,14 +34,12 @@ func decide(s State) Action {
 		return newerFile(s)
 	case s.Self.Damage != "":
 		return hold(Damaged, "this board cannot read its own identity: "+s.Self.Damage,
-			"nothing is started, and its data is kept; put a copy of that file back if there is one; else, while the "+
-				"other voters hold the quorum, stop the agent, move the whole state directory away and start it "+
-				"again: the board comes back as an empty one")
+			problem.IdentityUnreadable.Remedy())
 	case s.Want.Cluster == "":
 		return noProfile(s)
 	case s.Disk.State == DiskUnknown:
 		return hold(Damaged, "the data directory cannot be read: "+orUnknown(s.Disk.Why),
-			"nothing is touched while it cannot be read; check the disk and its permissions")
+			problem.DataUnreadable.Remedy())
 	case s.Disk.Intent.Do == IntentSetAside:
 		return resume(s)
 	case s.Order == OrderClaim && !StillLooks(s) && ClaimRefusal(s) == "":
@@ -95,7 +95,7 @@ func decide(s State) Action {
 	case s.Disk.State == DiskUnborn:
 		return awaitYield(s, Damaged, "the data directory holds files but no write-ahead log, and this board has "+
 			"never started etcd",
-			"look at what it holds; "+yieldHint)
+			orYield(problem.DataStrange.Remedy()))
 	case s.Self.PeerURL == "":
 		return noAddress(s)
 	case awaitsRestore(s):
@@ -109,23 +109,19 @@ func decide(s State) Action {
 func noProfile(s State) Action {
 	if s.Want.Problem != "" {
 		return Action{Do: Hold, Row: NoProfile, Why: s.Want.Problem,
-			Hint: "correct the profile; the agent reads an installed one again within seconds, and one on the boot " +
-				"partition at the next boot", WaitsFor: []string{"profile"}}
+			WaitsFor: []string{"profile"}}.advise(problem.ProfileUnusable.Remedy())
 	}
 	return Action{Do: Wait, Row: NoProfile, Why: "no profile: this board does not know which fleet it belongs to",
-		Hint:     "run `agent join --profile FILE`, or put muster.yaml on the boot partition and boot",
-		WaitsFor: []string{"profile"}}
+		WaitsFor: []string{"profile"}}.advise(problem.ProfileMissing.Remedy())
 }
 
 func noAddress(s State) Action {
 	if s.Self.Trouble != "" {
 		return Action{Do: Wait, Row: NoAddress, Why: "this board cannot take part: " + s.Self.Trouble,
-			Hint:     "it is retried automatically; if a port is taken, free it or name another one in every profile",
-			WaitsFor: []string{"address"}}
+			WaitsFor: []string{"address"}}.advise(problem.GossipPortTaken.Remedy())
 	}
 	a := Action{Do: Wait, Row: NoAddress, Why: "this board has no address yet",
-		Hint:     "check its cable and DHCP, or name one with network.cidr or network.interface in the profile",
-		WaitsFor: []string{"address"}}
+		WaitsFor: []string{"address"}}.advise(problem.NoAddressYet.Remedy())
 	if s.Self.Lacks != "" {
 		a.Why, a.Hint = a.Why+": "+s.Self.Lacks, s.Self.Remedy
 	}

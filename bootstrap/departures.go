@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // Gossip knows only that a board is silent, and only until the agent restarts. Departures add why it is, on all boards
@@ -198,32 +200,30 @@ func (ds Departures) Listed(s State, peers []Peer) []Peer {
 	return listed
 }
 
-// ForgetRefusal returns why a board must stay listed, or "". The member list must have been read after the order, which
-// was given at that time.
-func ForgetRefusal(s State, board Departure, given time.Time) string {
+// ForgetProblem returns why a board must stay listed, if it must. The member list must have been read after the order,
+// which was given at that time.
+func ForgetProblem(s State, board Departure, given time.Time) problem.Problem {
 	name := cmp.Or(BoardNames(s)[board.Board], board.Name, board.Board)
-	const leaveThere = "; to take it out, run `agent leave` there"
 	switch p := peerByID(s.Peers, board.Board); {
 	case board.Board == s.Self.ID:
-		return name + " is this board" + leaveThere
+		return problem.LeaveThere.Refuses(name + " is this board").On(board.Board)
 	case p != nil && p.Alive && showsLeft(*p):
-		return name + " has left, but its agent still runs; end that agent, or switch the board off"
+		return problem.AgentLingers.Refuses(name + " has left, but its agent still runs").On(board.Board)
 	case p != nil && p.Alive:
-		return name + " is on" + leaveThere
+		return problem.LeaveThere.Refuses(name + " is on").On(board.Board)
 	case s.Backlog || StillLooks(s):
-		return "this board has not heard all others yet, so " + name + " may be on; try again in a minute"
+		return problem.InAMinute.Refuses("this board has not heard all others yet, so " + name + " may be on")
 	case !QuorumAnswers(s) || !s.Cluster.AsOf.After(given):
-		return "no quorum answers, so whether " + name + " holds a seat is not known; `agent status` says why"
+		return problem.StatusSaysWhy.Refuses("no quorum answers, so whether " + name + " holds a seat is not known")
 	}
 	for i, m := range s.Cluster.Members {
 		switch cmp.Or(boardOf(s, m.ID), seatedIn(s, m.ID)) {
 		case board.Board:
-			return name + " holds a seat; wait until a standby has taken it (`agent status` says when); if its " +
-				"member is down for good, `agent etcdctl member remove " + m.ID + "` frees the seat"
+			return problem.SeatHeld.Refuses(name+" holds a seat", m.ID).On(board.Board)
 		case "":
-			return "the board of member " + nameOf(s, &s.Cluster.Members[i]) + " is not known here, so " + name +
-				" may hold that seat; give the order on another board"
+			return problem.SeatUnknown.Refuses("the board of member " + nameOf(s, &s.Cluster.Members[i]) +
+				" is not known here, so " + name + " may hold that seat")
 		}
 	}
-	return ""
+	return problem.Problem{}
 }

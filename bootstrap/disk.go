@@ -16,15 +16,13 @@ func noDisk(s State) Action {
 	if s.Disk.State == DiskMember {
 		say += "; etcd does not start from its data"
 	}
-	return hold(NoDisk, say, "put the state directory on a disk: keep it out of the overlay or the tmpfs, or mount a "+
-		"file system there, and restart the agent; for a lab that may lose everything, set `accept_data_loss: true` "+
-		"in the profile")
+	return hold(NoDisk, say, problem.StateInMemory.Remedy())
 }
 
 // fixed holds a board without a member whose data directory cannot be renamed, and so could never be archived.
 func fixed(s State) Action {
 	return hold(NoDisk, s.Disk.Fixed+": data could never be archived from there, so this board takes no part in "+
-		"founding and holds no seat", problem.MakeDirectoryPlain.Remedy().String())
+		"founding and holds no seat", problem.MakeDirectoryPlain.Remedy())
 }
 
 // stateDirectory warns of problems with the state directory that do not stop the board.
@@ -52,11 +50,9 @@ func inMemory(w Want, d Disk) bool { return d.Memory != "" && !w.AcceptsLoss }
 
 // damaged handles data that etcd cannot use. The data is archived only if the other voters hold the quorum.
 func damaged(s State, why string) Action {
-	hint := "the data stays untouched, because too few other voters answer; switch on the other voters; " + yieldHint
+	hint := orYield(problem.DataUnjudged.Remedy())
 	if voterCount(storedMembers(s)) == 1 && singleVoter(s) {
-		hint = "the data stays untouched, because this board is the only voter; put a copy of the state directory " +
-			"back if there is one; if `agent snapshot list` shows a snapshot, run `agent yield` and then `agent " +
-			"recover --from SNAPSHOT`; else " + startOverHint
+		hint = problem.OnlyVoterDamaged.Remedy()
 	}
 	return archiveIf(s, Damaged, withoutMe(s), "the data directory is damaged: "+orUnknown(why), hint)
 }
@@ -65,15 +61,8 @@ func damaged(s State, why string) Action {
 func lost(s State) Action {
 	return archiveIf(s, Damaged, withoutMe(s),
 		"etcd has run on this board before, but its data directory is gone",
-		"etcd does not start without its data; check that the file system is mounted, or switch on the other "+
-			"voters; "+yieldHint)
+		orYield(problem.DataGone.Remedy()))
 }
-
-// startOverHint is the remedy when there is neither usable data nor a snapshot. The keys cannot be read from a member:
-// after a start, etcd v3.7.3 serves no client until it has seen a leader (server/embed/serve.go).
-const startOverHint = "stop the agents of all boards, move their state directories away and start the agents: they " +
-	"found a new cluster; to get back all but the newest keys, run `agent etcdutl snapshot restore " +
-	"--skip-hash-check FILE`, where FILE is etcd/member/snap/db in the directory of this board"
 
 // logPositions lists the log position of each living member as term/entry. When members differ, only the owner can pick
 // a side, and the positions show how much each choice would lose.
@@ -91,8 +80,7 @@ func logPositions(s State) string {
 func conflicting(s State) Action {
 	a := awaitYield(s, Damaged, "the log here holds entries that were acknowledged as committed and that the other "+
 		"members do not have: one side has lost writes, and this side may be the right one: "+s.Etcd.LastWords,
-		fmt.Sprintf("compare what both sides hold before you give one up; the last log entries, as term/entry: %s; %s",
-			logPositions(s), yieldHint))
+		orYield(problem.LogsConflict.Remedy(logPositions(s))))
 	a.Again = max(s.Etcd.RetryAt.Sub(s.Now), time.Millisecond)
 	return a
 }

@@ -163,7 +163,7 @@ func TestDataThatCannotBeSetAsideSaysWhy(t *testing.T) {
 	s := stopped()
 	s.Disk.Intent, s.Disk.Fixed, s.Failed = Intent{Do: IntentSetAside}, "/var/lib/muster/etcd is a mount point",
 		"device or resource busy"
-	if a := Decide(s); a.Do != SetAside || !strings.HasPrefix(a.Hint, s.Disk.Fixed) ||
+	if a := Decide(s); a.Do != SetAside || !strings.HasSuffix(a.Why, s.Disk.Fixed) || a.Diagnosis != "disk/fixed" ||
 		strings.Contains(a.Hint, "full") {
 		t.Errorf("%s: %s; %s", a.Do, a.Why, a.Hint)
 	}

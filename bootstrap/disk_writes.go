@@ -7,14 +7,6 @@ import (
 	"muster/internal/problem"
 )
 
-// Remedies for a disk that takes no writes.
-const (
-	readOnlyHint = "the kernel makes a failing card read-only: look at its log (`dmesg`), and mount the file system " +
-		"for writing or change the card; this board continues automatically"
-	hangHint = "look at the kernel's log (`dmesg`); this board continues automatically when the disk answers; if it " +
-		"does not, cut the board's power and change the card"
-)
-
 // writable reports whether no fault is known that keeps the state directory from being written.
 func (d Disk) writable() bool { return !d.Hangs && d.Unwritable == FaultNone }
 
@@ -28,17 +20,18 @@ func onBadDisk(s State, a Action) Action {
 	a = Action{Do: Wait, WaitsFor: []string{"disk"}, Again: time.Second}
 	switch {
 	case s.Disk.Hangs:
-		a.Row, a.Why, a.Hint = DiskHangs, "the disk hangs: reads or writes of the state directory do not return",
-			hangHint
+		a.Row, a.Why = DiskHangs, "the disk hangs: reads or writes of the state directory do not return"
+		return a.advise(problem.CardHangs.Remedy())
 	case s.Disk.Unwritable == FaultFull:
 		fault, remedy := s.Disk.Shortage.Words()
 		a.Row, a.Why, a.Hint = DiskFull, "the disk "+fault+": "+s.Disk.WriteError, remedy
+		return a
 	case s.Disk.Unwritable == FaultReadOnly:
-		a.Row, a.Why, a.Hint = DiskReadOnly, "the disk is read-only: "+s.Disk.WriteError, readOnlyHint
+		a.Row, a.Why = DiskReadOnly, "the disk is read-only: "+s.Disk.WriteError
 	default:
-		a.Row, a.Why, a.Hint = DiskReadOnly, "the disk answers writes with errors: "+s.Disk.WriteError, readOnlyHint
+		a.Row, a.Why = DiskReadOnly, "the disk answers writes with errors: "+s.Disk.WriteError
 	}
-	return a
+	return a.advise(problem.CardReadOnly.Remedy().Then(problem.BoardContinues.Remedy()))
 }
 
 // badDisk says what is wrong with the disk of a living board, or "".

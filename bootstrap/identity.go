@@ -101,12 +101,12 @@ func StillLooks(s State) bool {
 // can invent boards that never answer, and a stolen board must not avoid expulsion that way.
 const maxBacklogWait = time.Minute
 
-// BacklogRefusal returns why this board cannot yet judge an order that depends on seeing all living boards, or "".
-func BacklogRefusal(s State) string {
+// BacklogProblem returns why this board cannot yet judge an order that depends on seeing all living boards.
+func BacklogProblem(s State) problem.Problem {
 	if !s.Backlog || lasts(s.Here, s.Now, maxBacklogWait) {
-		return ""
+		return problem.Problem{}
 	}
-	return "many boards have not answered this one yet, so it does not know which are on; try again in a minute"
+	return problem.InAMinute.Refuses("many boards have not answered this one yet, so it does not know which are on")
 }
 
 // eitherOrder offers both orders after a milder remedy, where only the owner knows whose data this is.
@@ -160,10 +160,6 @@ const twinAfter = 20 * time.Second
 
 // twinConfirmed reports whether another living board has shown this board's ID for twinAfter.
 func (s State) twinConfirmed() bool { return lasts(s.Shadowed, s.Now, twinAfter) }
-
-// anotherIdentity is the remedy for two boards with one ID.
-const anotherIdentity = "give one of the two another identity: write MUSTER_IDENTITY=NAME, with any name, into its " +
-	"/etc/default/muster, and restart its agent"
 
 // besideTwin holds until one of the two boards has an identity of its own.
 func besideTwin(s State) Action {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // Order is a one-time command from the owner. The zero value means none.
@@ -75,111 +77,114 @@ func OrderWaits(s State, o Order) bool {
 	return (o == OrderClaim || o == OrderRotate || o == OrderExpel) && StillLooks(s)
 }
 
-// OrderRefusal returns why this board must refuse an order now, or "". s.Succession describes an order to recover; kept
-// are this board's snapshots, newest first.
-func OrderRefusal(s State, o Order, kept []KeptSnapshot) string {
+// OrderProblem returns why this board must refuse an order now, if it must. s.Succession describes an order to recover;
+// kept are this board's snapshots, newest first.
+func OrderProblem(s State, o Order, kept []KeptSnapshot) problem.Problem {
 	switch o {
 	case OrderLeave:
-		return LeaveRefusal(s)
+		return leaveProblem(s)
 	case OrderYield:
-		return YieldRefusal(s)
+		return yieldProblem(s)
 	case OrderClaim:
-		return cmp.Or(BacklogRefusal(s), ClaimRefusal(s))
+		return cmp.Or(BacklogProblem(s), claimProblem(s))
 	case OrderRecover:
-		return cmp.Or(snapshotRefusal(s, kept), RecoverRefusal(s))
+		return cmp.Or(snapshotRefusal(s, kept), problem.OrderRefused.Found(RecoverRefusal(s)))
 	}
-	return ""
+	return problem.Problem{}
 }
 
-// snapshotRefusal returns why the snapshot s.From must not become the new cluster, or "": it is missing, of another
+// snapshotRefusal returns why the snapshot s.From must not become the new cluster: it is missing, of another
 // fleet, or not the newest. Snapshots of a working cluster do not count against the snapshot that is to replace that
 // cluster.
-func snapshotRefusal(s State, kept []KeptSnapshot) string {
+func snapshotRefusal(s State, kept []KeptSnapshot) problem.Problem {
 	if s.From == "" || s.Plan == nil || ClusterWorks(s) {
-		return ""
+		return problem.Problem{}
 	}
 	present := clusterID(s.Plan)
 	for _, k := range kept {
 		switch {
 		case k.Name != s.From && k.Verified && k.Cluster == present:
-			return "this board keeps a newer one, " + k.Name
+			return problem.OrderRefused.Found("this board keeps a newer one, " + k.Name)
 		case k.Name != s.From:
 			continue
 		case !k.Readable:
-			return "the record of snapshot " + k.Name + " cannot be read, so its cluster is not known"
+			return problem.OrderRefused.Found("the record of snapshot " + k.Name + " cannot be read, so its cluster is not known")
 		case k.Cluster != "" && k.Cluster != present && !slices.Contains(s.Plan.Former, k.Cluster):
-			return k.Name + " is a snapshot of cluster " + k.Cluster + ", which this fleet does not have"
+			return problem.OrderRefused.Found(k.Name + " is a snapshot of cluster " + k.Cluster + ", which this fleet does not have")
 		}
 		for _, p := range s.Peers {
 			if p.Alive && p.Snapshot > k.Revision {
-				return fmt.Sprintf("%s keeps a newer one, of revision %d: run `agent recover --from SNAPSHOT` there",
-					BoardNames(s)[p.ID], p.Snapshot)
+				return problem.SnapshotElsewhere.Refuses(fmt.Sprintf("%s keeps a newer one, of revision %d",
+					BoardNames(s)[p.ID], p.Snapshot)).On(p.ID)
 			}
 		}
-		return ""
+		return problem.Problem{}
 	}
-	return "this board keeps no snapshot " + s.From
+	return problem.OrderRefused.Found("this board keeps no snapshot " + s.From)
 }
 
 // ClaimRefusal returns why this board cannot claim the data on its disk, or "". Data that another living board uses
 // belongs to that board.
-func ClaimRefusal(s State) string {
+func ClaimRefusal(s State) string { return claimProblem(s).Text() }
+
+func claimProblem(s State) problem.Problem {
 	switch d := s.Disk; {
 	case d.State == DiskUnknown:
-		return "the data directory cannot be read, so it is not known whose data it holds"
+		return problem.OrderRefused.Found("the data directory cannot be read, so it is not known whose data it holds")
 	case d.Intent.Do == IntentSetAside:
-		return "this data is being archived"
+		return problem.OrderRefused.Found("this data is being archived")
 	case d.State != DiskMember && d.State != DiskDamaged && d.Hardware != MatchUnknown:
-		return "there is no data on this board to claim"
+		return problem.OrderRefused.Found("there is no data on this board to claim")
 	case d.Signature == MatchOther:
-		return "the data directory comes from another board, or from an earlier installation on this one; put the " +
-			"whole state directory of that board here, not the data directory alone"
+		return problem.DataWithoutState.Refuses("the data directory comes from another board, or from an earlier " +
+			"installation on this one")
 	case d.Hardware == MatchSame && d.Signature == MatchSame && !d.Overtaken:
-		return "the data on this board already belongs to it"
+		return problem.OrderRefused.Found("the data on this board already belongs to it")
 	case s.Self.PeerURL == "":
-		return "this board has no address, and cannot see whether another one uses this data"
+		return problem.OrderRefused.Found("this board has no address, and cannot see whether another one uses this data")
 	}
-	return livesElsewhere(s)
+	return problem.OrderRefused.Found(livesElsewhere(s))
 }
 
 // LeaveRefusal returns why this board may not leave now, or "". Leaving must cost neither the quorum nor the only copy
 // of the data.
-func LeaveRefusal(s State) string {
+func LeaveRefusal(s State) string { return leaveProblem(s).Text() }
+
+func leaveProblem(s State) problem.Problem {
 	switch {
 	case s.Disk.State == DiskEmpty && s.Plan == nil && s.Founding.Promised != "":
-		return "it takes part in a founding, and does not know yet whether it is a founder"
+		return problem.OrderRefused.Found("it takes part in a founding, and does not know yet whether it is a founder")
 	case s.Disk.State == DiskEmpty && s.Plan != nil && namesMe(s) && !s.Cluster.known(s.Now):
-		return "it was chosen as a founder, and no quorum has formed without it"
+		return problem.OrderRefused.Found("it was chosen as a founder, and no quorum has formed without it")
 	case s.Disk.State == DiskEmpty:
-		return ""
+		return problem.Problem{}
 	}
 	m := listed(s.Cluster.Members, s.Disk.Member)
 	switch {
 	case !s.Cluster.known(s.Now):
-		return "no quorum answers, so it is not known whether the cluster can do without this board"
+		return problem.OrderRefused.Found("no quorum answers, so it is not known whether the cluster can do without this board")
 	case m == nil || m.Learner:
-		return ""
+		return problem.Problem{}
 	case s.Cluster.voters() == 1:
-		return "this board is the only voter: if it left, the data would be gone"
+		return problem.OrderRefused.Found("this board is the only voter: if it left, the data would be gone")
 	case len(unwell(s)) > 0:
-		return strings.Join(unwell(s), ", ") + ": without this board the cluster would have no quorum; try again when " +
-			"`agent members` shows the other voters as healthy"
+		return problem.VotersUnwell.Refuses(strings.Join(unwell(s), ", ") +
+			": without this board the cluster would have no quorum")
 	}
-	return ""
+	return problem.Problem{}
 }
 
-// YieldRefusal returns why `agent yield` does not apply to this board, or "". A healthy member must use `agent leave`
-// instead.
-func YieldRefusal(s State) string {
+// yieldProblem returns why `agent yield` does not apply to this board. A healthy member must use `agent leave` instead.
+func yieldProblem(s State) problem.Problem {
 	switch {
 	case s.Disk.State == DiskUnknown || s.Row == Twin && otherHost(s) == nil && (!s.Disk.Overtaken || s.Shadow != ""):
-		return "`agent yield` does not help here; `agent explain` says what this board waits for"
+		return problem.YieldUseless.Refuses("`agent yield` does not help here")
 	case s.Disk.State == DiskEmpty && s.Disk.Intent.Do == "" && !s.Disk.Born && s.Row != TwoClusters:
-		return "there is no data on this board to give up"
+		return problem.OrderRefused.Found("there is no data on this board to give up")
 	case s.Etcd.Proc == ProcRunning && rival(s) == nil && !s.Cluster.Fenced && s.Etcd.Quorum == QuorumHeld:
-		return "this board works in a cluster that has its quorum; to take it out run `agent leave`"
+		return problem.LeaveInstead.Refuses("this board works in a cluster that has its quorum")
 	case s.Etcd.Proc == ProcRunning && rival(s) == nil && !s.Cluster.Fenced && !lacksData(s.Etcd.Learner, s.Disk.Log):
-		return "etcd waits for its quorum here, and giving up this data would not bring that back"
+		return problem.OrderRefused.Found("etcd waits for its quorum here, and giving up this data would not bring that back")
 	}
-	return ""
+	return problem.Problem{}
 }

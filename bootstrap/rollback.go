@@ -62,9 +62,7 @@ func checkRollback(s State, row Row) (Action, bool) {
 		if s.doubled(s.Self.ID) {
 			return awaitTwinGone(s, behindMember(s, o, by)), true
 		}
-		return archiveIf(s, DiskOlder, withoutMe(s), behindMember(s, o, by),
-			"etcd does not start from this disk, because acknowledged writes would be lost; switch on the other "+
-				"voters: a quorum of them replaces it; "+yieldHint), true
+		return archiveIf(s, DiskOlder, withoutMe(s), behindMember(s, o, by), orYield(problem.LogOlder.Remedy())), true
 	}
 	if s.Want.WitnessRequired && !witnessed(s, members) {
 		return awaitWitness(s, row, members), true
@@ -76,10 +74,7 @@ func checkRollback(s State, row Row) (Action, bool) {
 		// Two boards with old data could form a quorum and revive the old cluster.
 		return Action{Do: Wait, Row: StaleData, WaitsFor: []string{"cluster"}, Again: recheckInterval,
 			Why: "the data here belongs to an earlier generation of the cluster; this board waits for the present " +
-				"one to answer",
-			Hint: fmt.Sprintf("switch on the boards of the new cluster; otherwise this board starts etcd with its "+
-				"old data in %s",
-				patienceLeft(s).Round(time.Second))}, true
+				"one to answer"}.advise(problem.LogSuperseded.Remedy(patienceLeft(s).Round(time.Second).String())), true
 	}
 	if vouched(s, members) && allHeard(s) {
 		return Action{}, false
@@ -143,9 +138,7 @@ func askOthers(s State, row Row, members []Member) Action {
 	} else {
 		a.WaitsFor = []string{"boards"}
 	}
-	a.Hint = fmt.Sprintf("switch on %s; without an answer etcd starts here in %s", missing,
-		patienceLeft(s).Round(time.Second))
-	return a
+	return a.advise(problem.WitnessAwaited.Remedy(missing, patienceLeft(s).Round(time.Second).String()))
 }
 
 // witnessed reports whether enough boards have answered for a start under `heal.witness: required`. Only voters count,
@@ -162,9 +155,7 @@ func witnessed(s State, members []Member) bool {
 // awaitWitness is askOthers without a time limit.
 func awaitWitness(s State, row Row, members []Member) Action {
 	a := askOthers(s, row, members)
-	a.Hint = fmt.Sprintf("switch on %s; `heal.witness: required` keeps etcd from starting without an answer; if that "+
-		"board is gone for good, set `heal.witness: optional` in the profile here and run `agent service restart`",
-		someOf(a.WaitsFor))
+	a = a.advise(problem.WitnessRequired.Remedy(someOf(a.WaitsFor)))
 	if patienceLeft(s) <= 0 {
 		a.Do = Hold
 	}
@@ -272,8 +263,8 @@ func blankRollback(s State) (Action, bool) {
 // awaitTwinGone waits until no twin has been seen for twinWindow, because the witnesses may remember the twin.
 func awaitTwinGone(s State, say string) Action {
 	return Action{Do: Wait, Row: DiskOlder, WaitsFor: []string{"the other board"},
-		Why:  say + "; but another board lately showed the same board ID, and may be the one that is meant",
-		Hint: fmt.Sprintf("%s; this board goes on %s after the other was last seen", anotherIdentity, twinWindow)}
+		Why: say + "; but another board lately showed the same board ID, and may be the one that is meant",
+	}.advise(problem.TwinRemembered.Remedy(twinWindow.String()))
 }
 
 // askFounders delays a founder's first start until the other founders confirm that it has not run before. An agent that

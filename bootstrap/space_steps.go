@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // signDelay is how long a voter that stops answering may take to show on its badge that it defragments.
@@ -156,7 +158,7 @@ func endAlarm(s State) Action {
 		return Action{Do: ClearSpace, Row: SpaceFull, Alarmed: v.Alarmed, Again: recheckInterval,
 			Why: "every member that answers has room; the alarm NOSPACE is cleared"}
 	case s.Want.SpaceByOrder:
-		return hold(SpaceFull, full+"the profile says `heal.space: order`", spaceByHand(s).String())
+		return hold(SpaceFull, full+"the profile says `heal.space: order`", spaceByHand(s))
 	case revision > c.Compacted:
 		if slices.ContainsFunc(over, func(d Database) bool { return !c.Defragmented[d.Member].rested(s.Now) }) {
 			return wait("keys were deleted, and their room is reclaimed within a minute")
@@ -165,18 +167,16 @@ func endAlarm(s State) Action {
 	}
 	if d, found := unshrunk(s); found {
 		return hold(SpaceFull, fmt.Sprintf("live data fills the quota: %s has %s of %s without any history",
-			memberName(s, d.Member), mebibytes(d.Size), mebibytes(d.Quota)), spaceRemedies(s).String())
+			memberName(s, d.Member), mebibytes(d.Size), mebibytes(d.Quota)), spaceRemedies(s))
 	}
 	for _, d := range over {
 		name := memberName(s, d.Member)
 		if isCramped(s, d.Member) {
 			return hold(SpaceFull, full+name+" has too little free disk to defragment",
-				freeDisk([]string{name}).String())
+				freeDisk([]string{name}))
 		}
 		if failure := c.Defragmented[d.Member].Failure; failure != "" {
-			a := wait("the defragmentation of " + name + " failed: " + failure)
-			a.Hint = "it is retried automatically; look at the disk and the log of " + name
-			return a
+			return wait("the defragmentation of " + name + " failed: " + failure).advise(problem.DefragRetried.Remedy(name))
 		}
 	}
 	return wait("the member list has just changed")

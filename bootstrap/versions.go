@@ -15,9 +15,7 @@ const badgeFormat = 1
 // newerFile holds a board whose state directory has a file that only a newer version may use.
 func newerFile(s State) Action {
 	return hold(NewerVersion, s.Self.Newer,
-		"nothing is started or changed; install the newer version again and run `agent service restart`; or, while "+
-			"the other voters hold the quorum, stop the agent, move the whole state directory away and start it "+
-			"again: the board comes back as an empty one")
+		problem.StateTooNew.Remedy())
 }
 
 // besideNewer replaces an irreversible action with a hold while a living board shows a badge of a newer format, which
@@ -28,7 +26,7 @@ func besideNewer(s State, a Action) Action {
 		// Archiving that has begun was decided earlier, and must finish.
 		if why := newerBadges(s); why != "" && s.Disk.Intent.Do != IntentSetAside {
 			return hold(NewerVersion, fmt.Sprintf("%s, so this board does not go on with %s", why, a.Row),
-				problem.InstallSameVersion.Remedy().String())
+				problem.InstallSameVersion.Remedy())
 		}
 	}
 	return a
@@ -78,13 +76,13 @@ func etcdMismatch(s State) Action {
 		return archiveData(s, Removed, "the quorum does not list this board's member any more")
 	}
 	why, install := dataMismatch(s)
-	return awaitYield(s, EtcdVersion, why, "etcd is not started, and the data is kept; "+install+
-		"; or, if the other voters hold the quorum: "+yieldHint)
+	return awaitYield(s, EtcdVersion, why, problem.EtcdKeptOff.Remedy().Then(install).Then(
+		problem.YieldBesideQuorum.Remedy()))
 }
 
 // dataMismatch returns why this board's etcd must not use the stored data, and what to install; "" if no mismatch is
 // known.
-func dataMismatch(s State) (why, install string) {
+func dataMismatch(s State) (why string, install problem.Remedy) {
 	const has = "the data here was written by etcd %d.%d, and this version of Muster has etcd 3.%d: %s"
 	own := s.Self.Etcd
 	major, minor := release(s.Disk.Etcd)
@@ -94,16 +92,16 @@ func dataMismatch(s State) (why, install string) {
 	case own == 0 || s.Disk.State == DiskEmpty:
 	case major > 3 || major == 3 && minor > own:
 		return fmt.Sprintf(has, major, minor, own, "a downgrade is not possible"),
-			fmt.Sprintf("install the newer version of Muster again, with etcd %d.%d", major, minor)
+			problem.InstallNewerEtcd.Remedy(fmt.Sprintf("%d.%d", major, minor))
 	case s.Etcd.Fault == FaultDowngrade:
 		return fmt.Sprintf("the cluster has moved on to a newer etcd than the 3.%d of this version of Muster: a "+
-			"downgrade is not possible", own), "install the version of Muster that the other voters have"
+			"downgrade is not possible", own), problem.InstallOthersVersion.Remedy()
 	// A cluster has version 3.0 until all its founders have answered.
 	case major == 3 && minor > 0 && minor < own-1 && !imported:
 		return fmt.Sprintf(has, major, minor, own, "an upgrade cannot skip a minor version"),
-			fmt.Sprintf("install a version of Muster with etcd 3.%d on all boards first", minor+1)
+			problem.InstallNextMinor.Remedy(strconv.Itoa(minor + 1))
 	}
-	return "", ""
+	return "", problem.Remedy{}
 }
 
 // release parses the major and minor number of a version such as "3.7.0"; zeros if it is invalid.
@@ -162,13 +160,12 @@ func unfitSpare(s State) bool {
 // noSpare holds an empty board whose etcd cannot join. Its role is then none, so that even a leader of an older version
 // offers it no seat.
 func noSpare(s State) Action {
-	const install = "install the version of Muster that the voters have"
 	own, cluster := s.Self.Etcd, clusterEtcd(s, nil).lowest
 	if own < cluster {
 		return hold(EtcdVersion, fmt.Sprintf("this board cannot be a standby: its etcd 3.%d is too old to join a "+
-			"cluster of etcd 3.%d", own, cluster), install)
+			"cluster of etcd 3.%d", own, cluster), problem.InstallVotersVersion.Remedy())
 	}
 	return hold(EtcdVersion, fmt.Sprintf("this board cannot be a standby: its etcd 3.%d is more than one minor "+
 		"version ahead of the cluster's etcd 3.%d",
-		own, cluster), install+", or upgrade them one minor version at a time")
+		own, cluster), problem.UpgradeVotersInSteps.Remedy())
 }

@@ -10,6 +10,8 @@ import (
 	"os/user"
 	"path/filepath"
 	"strings"
+
+	"muster/internal/problem"
 )
 
 // account is whom the agent runs as, see muster.sysusers.
@@ -215,7 +217,7 @@ func drop(path string) error {
 // Runnable is a *RefusedError for a binary that the account cannot run inside the
 // sandbox of the service (ProtectHome=, PrivateTmp=), or that any user could replace.
 func Runnable(bin string) error {
-	const hint = "move the program, \"install -m 0755 agent /usr/local/bin/agent\", and call that one"
+	hint := problem.ProgramMisplaced.Remedy().String()
 	for _, hidden := range []string{"/home/", "/root/", "/run/user/", "/tmp/", "/var/tmp/"} {
 		if strings.HasPrefix(bin, hidden) {
 			return &RefusedError{fmt.Sprintf("%s: the service does not see what is in %s", bin,

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"muster/internal/problem"
 )
 
 // ownDir is where kardianos/service v1.3.0 writes units, and nowhere else.
@@ -91,15 +93,15 @@ func (f unitFile) refuse() error {
 	switch {
 	case f.load == "masked":
 		return &RefusedError{fmt.Sprintf("the service %s is masked", f.name),
-			fmt.Sprintf("\"systemctl unmask %s\" ends that", f.name)}
+			problem.UnitMasked.Remedy(f.name).String()}
 	case f.vendor != "":
 		return &RefusedError{f.vendor + " was installed by the package",
-			`use apt: "apt install muster" or "apt remove muster"`}
+			problem.UnitOfPackage.Remedy().String()}
 	case f.fragment != "" && f.fragment != own:
 		return &RefusedError{f.fragment + " is in use, which this program did not write",
-			"remove it the way it was installed"}
+			problem.UnitOfOthers.Remedy().String()}
 	case f.there && (!f.plain || !ours(f.text)):
-		return &RefusedError{own + " is there, which this program did not write", "move it away if it is not needed"}
+		return &RefusedError{own + " is there, which this program did not write", problem.UnitInTheWay.Remedy().String()}
 	}
 	return nil
 }

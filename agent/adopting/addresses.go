@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"muster/internal/problem"
 	"muster/profiles"
 )
 
@@ -151,10 +152,10 @@ func (f Facts) takesTLS() bool {
 		func(l listener) bool { return l.scheme == "https" })
 }
 
-// exposureRefusal is Refusal for a profile that would open the keys to more machines.
-func exposureRefusal(f Facts, p *profiles.Profile) (why, hint string) {
+// exposureRefusal is refusal for a profile that would open the keys to more machines.
+func exposureRefusal(f Facts, p *profiles.Profile) (why string, hint problem.Remedy) {
 	if p.Etcd.TLS || !f.private() {
-		return "", ""
+		return "", problem.Remedy{}
 	}
 	opened := f.after(p).clients[0].url
 	why = fmt.Sprintf("the server %s %s", f.verb(), f.before().clients)
@@ -162,18 +163,11 @@ func exposureRefusal(f Facts, p *profiles.Profile) (why, hint string) {
 		why += ", but does not answer at " + f.board.Address.String()
 	}
 	why += fmt.Sprintf("; with etcd.tls: false, everybody who reaches %s could read and write all keys", opened)
-	var ways []string
 	if f.takesTLS() {
-		ways = append(ways, "write `tls: true` under `etcd:` in the profile, and give the clients certificates")
+		hint = problem.AdoptWithTLS.Remedy()
 	}
-	if way := f.keepAddress(p); way != "" {
-		ways = append(ways, way)
-	}
-	if len(ways) == 0 {
-		ways = append(ways, hintMigrate)
-	}
-	return why, strings.Join(ways, "; or ") + "; to open the keys on purpose, first let the old server listen at " +
-		opened
+	hint = cmp.Or(hint.Or(f.keepAddress(p)), problem.AdoptByMigration.Remedy())
+	return why, hint.Then(problem.AdoptOpenly.Remedy(opened))
 }
 
 func (f Facts) verb() string {
@@ -183,8 +177,8 @@ func (f Facts) verb() string {
 	return "listens at"
 }
 
-// keepAddress says how the agent takes an address at which the keys are open already; "" if there is none.
-func (f Facts) keepAddress(p *profiles.Profile) string {
+// keepAddress says how the agent takes an address at which the keys are open already, if there is one.
+func (f Facts) keepAddress(p *profiles.Profile) problem.Remedy {
 	var keep netip.Prefix
 	for _, l := range f.before().clients {
 		for _, own := range f.board.All {
@@ -198,12 +192,11 @@ func (f Facts) keepAddress(p *profiles.Profile) string {
 	}
 	switch {
 	case !keep.IsValid():
-		return ""
+		return problem.Remedy{}
 	case f.board.Pinned || keep.Contains(f.board.Address):
-		return fmt.Sprintf("write `MUSTER_ADDRESS=%s` into /etc/default/muster to stay at that address", keep.Addr())
+		return problem.AdoptPinAddress.Remedy(keep.Addr().String())
 	}
-	return fmt.Sprintf("write `cidr: %s` as the only key under `network:` in the profile to stay at %s", keep.Masked(),
-		keep.Addr())
+	return problem.AdoptPinNetwork.Remedy(keep.Masked().String(), keep.Addr().String())
 }
 
 // Addresses names the member's addresses before and after the adoption, in lines for the owner.

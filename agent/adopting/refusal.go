@@ -4,27 +4,34 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"muster/bootstrap/etcd"
 	"muster/internal/plain"
+	"muster/internal/problem"
 	"muster/profiles"
 )
 
-const hintMigrate = "stop the clients, save a snapshot with etcdctl, and stop and disable the old servers; then run " +
-	"`agent join --profile FILE` on every board, with `tls: true` in the profile, and `agent recover --from FILE` " +
-	"with the snapshot on one; keys, revisions, leases, users and roles stay"
-
-// Refusal says why the agent cannot go on with a cluster, and what helps; "" if it can. It compares addresses only
-// after [Facts.On].
+// Refusal is [Problem] in words; "" if there is none.
+//
+// Deprecated: Use [Problem].
 func Refusal(f Facts, p *profiles.Profile) (why, hint string) {
+	why, remedy := refusal(f, p)
+	return why, remedy.String()
+}
+
+// Problem says why the agent cannot go on with a cluster, if it cannot. It compares addresses only after [Facts.On].
+func Problem(f Facts, p *profiles.Profile) problem.Problem {
+	why, remedy := refusal(f, p)
+	return problem.OrderRefused.Found(why).Because(remedy)
+}
+
+func refusal(f Facts, p *profiles.Profile) (why string, hint problem.Remedy) {
 	// Over http the agent has no certificate to log in with, and could never change a member.
 	if f.NeedsLogin && !(f.Stopped && p.Etcd.TLS) {
 		return "the cluster has authentication enabled, which shuts the agent out as long as the members speak http",
-			fmt.Sprintf("run `etcdctl --endpoints %s --user root auth disable`; users, roles and passwords stay, and "+
-				"`agent access on` enables it again once the adopted cluster speaks https; until then everybody who "+
-				"reaches a member can read and write all keys",
-				cmp.Or(f.Server.ClientURL, "URL"))
+			problem.AdoptNeedsNoLogin.Remedy(cmp.Or(f.Server.ClientURL, "URL"))
 	}
 	if !f.Stopped && !f.Begun {
 		if why, hint := memberRefusal(f); why != "" {
@@ -46,27 +53,23 @@ func Refusal(f Facts, p *profiles.Profile) (why, hint string) {
 	switch {
 	case f.Old:
 		return "the cluster has keys of etcd 2, which this version of etcd cannot read any more",
-			"copy them to the present API first (`etcdctl migrate --data-dir DIR` of etcd 3.4 or older, on each " +
-				"stopped member), then switch off --enable-v2"
+			problem.AdoptOldKeys.Remedy()
 	case p.Etcd.TLS && !f.Server.ejected() && !(f.private() && f.takesTLS()):
 		if f.private() {
 			without := *p
 			without.Etcd.TLS = false
 			return exposureRefusal(f, &without) // the usual hint would only lead here
 		}
-		return "the members speak http, and the profile asks for https", "write `tls: false` under `etcd:` in the " +
-			"profile; once all boards are adopted, change it to true"
+		return "the members speak http, and the profile asks for https", problem.AdoptWithoutTLS.Remedy()
 	case voters > p.Voters:
 		return fmt.Sprintf("the cluster has %s, and the profile asks for %d", plain.Count(voters, "voter"), p.Voters),
-			fmt.Sprintf("write `voters: %d` in the profile, and no less than that for `boards`; seats can be "+
-				"given up later",
-				voters+1-voters%2)
+			problem.AdoptMoreVoters.Remedy(strconv.Itoa(voters + 1 - voters%2))
 	}
-	return "", ""
+	return "", problem.Remedy{}
 }
 
-// memberRefusal is Refusal for what concerns single members.
-func memberRefusal(f Facts) (why, hint string) {
+// memberRefusal is refusal for what concerns single members.
+func memberRefusal(f Facts) (why string, hint problem.Remedy) {
 	sums := map[etcd.Hash][]string{}
 	for _, m := range f.Members {
 		name, said := cmp.Or(m.Name, m.ID), f.Said[m.ID]
@@ -75,24 +78,22 @@ func memberRefusal(f Facts) (why, hint string) {
 		case !f.Server.ejected() && slices.ContainsFunc(append(slices.Clone(m.PeerURLs), m.ClientURLs...),
 			func(url string) bool { return strings.HasPrefix(url, "https:") }):
 			return fmt.Sprintf("member %s speaks https with certificates of its own, which this fleet's boards "+
-				"do not have", name), hintMigrate
+				"do not have", name), problem.AdoptByMigration.Remedy()
 		case !answers && m.ID != f.Own && onlyLocal(m.ClientURLs) && !onlyLocal(m.PeerURLs):
 			return fmt.Sprintf("member %s serves clients only on its own board, at %s; with etcd.tls: false its keys "+
-				"would be open to the network", name, strings.Join(m.ClientURLs, ", ")), hintMigrate
+				"would be open to the network", name, strings.Join(m.ClientURLs, ", ")), problem.AdoptByMigration.Remedy()
 		case !answers:
-			return fmt.Sprintf("member %s does not answer", name), "start it, or remove it from the cluster with " +
-				"`etcdctl member remove " + m.ID + "`; if `agent adopt` was interrupted on its board, run it " +
-				"there first"
+			return fmt.Sprintf("member %s does not answer", name), problem.AdoptMemberSilent.Remedy(m.ID)
 		case m.Learner:
-			return fmt.Sprintf("member %s is a learner", name), "promote it or remove it first"
+			return fmt.Sprintf("member %s is a learner", name), problem.AdoptLearner.Remedy()
 		case len(said.Errors) > 0:
 			return fmt.Sprintf("member %s reports %s", name, strings.Join(said.Errors, ", ")),
-				"mend that first; `etcdctl alarm list` tells more"
+				problem.AdoptAlarm.Remedy()
 		case etcd.Minor(said.Version) < 4:
-			return fmt.Sprintf("member %s runs etcd %s", name, said.Version), "upgrade it to 3.4 or later first"
+			return fmt.Sprintf("member %s runs etcd %s", name, said.Version), problem.AdoptOldEtcd.Remedy()
 		case etcd.Minor(said.Version) > etcd.Minor(etcd.Version()):
 			return fmt.Sprintf("member %s runs etcd %s, which is newer than the %s in this agent", name, said.Version,
-				etcd.Version()), "install a newer version of this agent"
+				etcd.Version()), problem.AdoptNewEtcd.Remedy()
 		}
 		if h, known := f.Hashes[m.ID]; known {
 			sums[h] = append(sums[h], name)
@@ -105,9 +106,9 @@ func memberRefusal(f Facts) (why, hint string) {
 		}
 		slices.Sort(sides)
 		return "the members hold different data: " + strings.Join(sides, " against "),
-			"`etcdctl endpoint hashkv --cluster` shows it; remove the member that is wrong and add it again"
+			problem.AdoptDataDiffers.Remedy()
 	}
-	return "", ""
+	return "", problem.Remedy{}
 }
 
 // Together reports whether all members must be adopted at the same time. etcd supports members of 3.7 only beside

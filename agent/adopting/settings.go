@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/bootstrap/etcd"
+	"muster/internal/problem"
 	"muster/profiles"
 )
 
@@ -35,11 +36,9 @@ func (f flags) settings() Settings {
 // mebibytes is n rounded up, as a profile takes it.
 func mebibytes(n int64) string { return fmt.Sprintf("%dMiB", (n+1<<20-1)>>20) }
 
-// limitRefusal is Refusal for limits of the profile that the cluster or its clients would hit.
-func limitRefusal(f Facts, p *profiles.Profile) (why, hint string) {
-	write := func(key, value string) string {
-		return fmt.Sprintf("write `%s: %s` under `etcd:` in the profile, on every board", key, value)
-	}
+// limitRefusal is refusal for limits of the profile that the cluster or its clients would hit.
+func limitRefusal(f Facts, p *profiles.Profile) (why string, hint problem.Remedy) {
+	write := problem.AdoptRaiseLimit.Remedy
 	size, set := f.Size, f.Server.Settings
 	for _, said := range f.Said {
 		size = max(size, said.DBSize)
@@ -49,9 +48,9 @@ func limitRefusal(f Facts, p *profiles.Profile) (why, hint string) {
 	// etcd refuses all writes once the file reaches the quota, so a tenth must be left.
 	switch quota := min(p.Etcd.Quota, most); {
 	case size > quota/10*9:
-		hint = "make it smaller with `etcdctl compact REVISION` and `etcdctl defrag --cluster`"
+		hint = problem.AdoptShrink.Remedy()
 		if size <= most/10*9 {
-			hint = write("quota", mebibytes(min(2*size, most))) + "; or " + hint
+			hint = write("quota", mebibytes(min(2*size, most))).Or(hint)
 		}
 		return fmt.Sprintf("the database has %s and the quota would be %s, so the cluster would refuse writes",
 			mebibytes(size), mebibytes(quota)), hint
@@ -62,7 +61,7 @@ func limitRefusal(f Facts, p *profiles.Profile) (why, hint string) {
 		return fmt.Sprintf("the server takes transactions of %d operations (max-txn-ops), and the profile allows %d",
 			set.MaxTxnOps, p.Etcd.MaxTxnOps), write("max_txn_ops", fmt.Sprint(set.MaxTxnOps))
 	}
-	return "", ""
+	return "", problem.Remedy{}
 }
 
 // Notes are the changes that the owner should know of before the adoption, and that do not prevent it.

@@ -12,6 +12,7 @@ import (
 
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/problem"
 	"muster/systemd"
 )
 
@@ -19,6 +20,8 @@ import (
 type Unfit struct{ Why, Hint string }
 
 func (u *Unfit) Error() string { return u.Why }
+
+func unfit(why string, remedy problem.Remedy) error { return &Unfit{why, remedy.String()} }
 
 // Survey finds out all that [Refusal] and [Notes] need, and changes nothing. unfinished is the journal of an adoption
 // of this server that was interrupted, or nil.
@@ -56,19 +59,19 @@ func Survey(ctx context.Context, s Server, unfinished *Journal, reader etcd.Apar
 
 func surveyStopped(ctx context.Context, s Server, reader etcd.Apart) (Facts, error) {
 	if s.fenced() {
-		return Facts{}, &Unfit{"the member in " + s.Data + " was adopted before, and " + s.Kept() + " is out of date",
-			`"agent status" shows its cluster`}
+		return Facts{}, unfit("the member in "+s.Data+" was adopted before, and "+s.Kept()+" is out of date",
+			problem.SeeCluster.Remedy())
 	}
 	d, err := reader.Inspect(ctx, s.Data)
 	switch {
 	case err != nil:
 		return Facts{}, err
 	case d.State != bootstrap.DiskMember:
-		return Facts{}, &Unfit{strings.TrimSpace(s.Data + " does not hold the data of an etcd member " + d.Why),
-			"name its data directory with --data-dir"}
+		return Facts{}, unfit(strings.TrimSpace(s.Data+" does not hold the data of an etcd member "+d.Why),
+			problem.AdoptWhichData.Remedy())
 	case d.InUse:
-		return Facts{}, &Unfit{"a program that embeds etcd, or a server in a container, uses " + s.Data,
-			"stop it, keep it from starting again, and run the same command again"}
+		return Facts{}, unfit("a program that embeds etcd, or a server in a container, uses "+s.Data,
+			problem.AdoptDataInUse.Remedy())
 	}
 	f := Facts{Own: d.MemberID, Cluster: d.ClusterID, Members: d.Members, Stopped: true}
 	if etcd.WritesV2(d.Version) {
@@ -88,16 +91,16 @@ func surveyStopped(ctx context.Context, s Server, reader etcd.Apart) (Facts, err
 
 func surveyRunning(ctx context.Context, s Server, unfinished *Journal) (Facts, error) {
 	if strings.HasPrefix(s.ClientURL, "https:") && !s.ejected() {
-		return Facts{}, &Unfit{"the etcd server on this board speaks https with a certificate of its own, which this " +
-			"fleet's boards do not have", hintMigrate}
+		return Facts{}, unfit("the etcd server on this board speaks https with a certificate of its own, which this "+
+			"fleet's boards do not have", problem.AdoptByMigration.Remedy())
 	}
 	if strings.HasPrefix(s.ClientURL, "unix") {
-		return Facts{}, &Unfit{"the etcd server on this board listens only at the socket " + s.ClientURL + ", and the " +
-			"agent listens only at network addresses", hintMigrate}
+		return Facts{}, unfit("the etcd server on this board listens only at the socket "+s.ClientURL+", and the "+
+			"agent listens only at network addresses", problem.AdoptByMigration.Remedy())
 	}
 	if !sameFile(s.Data, filepath.Join(procDir(s.PID), "root", s.Data)) {
-		return Facts{}, &Unfit{fmt.Sprintf("the etcd server (process %d) runs in a container, or its data directory %s "+
-			"is gone", s.PID, s.Data), "stop it, keep it from starting again, and name its data with --data-dir"}
+		return Facts{}, unfit(fmt.Sprintf("the etcd server (process %d) runs in a container, or its data directory %s "+
+			"is gone", s.PID, s.Data), problem.AdoptContainer.Remedy())
 	}
 	f, err := Ask(ctx, s)
 	if err == nil && (f.NeedsLogin || !Together(f)) {
@@ -119,12 +122,12 @@ func surveyRunning(ctx context.Context, s Server, unfinished *Journal) (Facts, e
 	case err != nil || !etcd.WritesV2(f.Said[f.Own].Version):
 		return f, err
 	case unreadable != nil:
-		return f, &Unfit{unreadable.Error(), "remove this member and add it again with etcdctl, then adopt the cluster"}
+		return f, unfit(unreadable.Error(), problem.AdoptListUnreadable.Remedy())
 	case !slices.EqualFunc(f.Members, list.Members, func(a, b etcd.Member) bool {
 		return a.ID == b.ID && a.Learner == b.Learner
 	}):
-		return f, &Unfit{"the member list in " + s.Data + " differs from the one that the server reports",
-			"if members were changed just now, run the command again; otherwise " + hintMigrate}
+		return f, unfit("the member list in "+s.Data+" differs from the one that the server reports",
+			problem.AdoptListChanged.Remedy().Or(problem.AdoptByMigration.Remedy()))
 	}
 	return f, nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/wholefile"
+	"muster/internal/problem"
 )
 
 // ErrNone says that there is no snapshot of that name.
@@ -137,9 +138,8 @@ func (s *Store) Remove(ctx context.Context, name string) error {
 	}
 	for _, k := range list {
 		if k.Name == name && k.Verified() && proven[k.Cluster] == 1 {
-			return fmt.Errorf("%w: %s is this board's last verified snapshot of cluster %s; take a newer one first, "+
-				"or, if that cluster no longer exists, delete the two files of the snapshot by hand",
-				control.ErrRefused, name, k.Cluster)
+			return problem.LastSnapshot.Refuses(name + " is this board's last verified snapshot of cluster " +
+				k.Cluster).Err()
 		}
 	}
 	s.dropPreview()

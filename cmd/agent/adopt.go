@@ -14,6 +14,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/handover"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/profiles"
 )
@@ -195,9 +196,8 @@ func (a *app) stopIdle(ctx context.Context) (stopped bool, err error) {
 		return false, err
 	}
 	if s.Cluster.Founded {
-		return false, exit.New(exit.Refused,
-			fmt.Errorf("this board belongs to fleet %s, which has a cluster already", s.Fleet.Cluster),
-			`"agent status" shows it`)
+		return false, exit.Refuse("this board belongs to fleet "+s.Fleet.Cluster+", which has a cluster already",
+			problem.SeeCluster.Remedy())
 	}
 	return true, a.service.stop(ctx)
 }

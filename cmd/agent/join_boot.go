@@ -9,6 +9,7 @@ import (
 
 	"muster/agent/placing"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
 )
 
 // checkFromBoot refuses flags that mean nothing to --from-boot.
@@ -49,7 +50,7 @@ func (a *app) profileFromBoot(o joinOptions) error {
 	switch {
 	case errors.As(err, &foreign):
 		return exit.New(exit.Refused, err,
-			"remove the file if this board stays where it is; else give the board an empty state directory")
+			problem.OtherFleetAtBoot.Remedy().String())
 	case err != nil:
 		return err
 	}

@@ -20,6 +20,7 @@ import (
 
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/internal/regular"
 )
@@ -93,7 +94,7 @@ func (a *app) newOwnerKey(ctx context.Context, o keyOptions, plain bool) error {
 	for _, name := range []string{path, publicPath} {
 		if _, err := os.Lstat(name); err == nil {
 			return exit.New(exit.Refused, fmt.Errorf("%s exists, and is not overwritten", name),
-				"for a further key, name another file with --key")
+				problem.KeyExists.Remedy().String())
 		}
 	}
 	public, private, err := minisign.GenerateKey(rand.Reader)

@@ -16,6 +16,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/rollouts/orders"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 	"muster/internal/settings"
 	"muster/profiles"
@@ -155,7 +156,7 @@ func (a *app) profileBack(ctx context.Context, o applyOptions) error {
 	}
 	if fleet.Editions.Desired.Number == 0 {
 		return exit.Refuse("there is nothing to go back from",
-			`the boards run with their profile files; "agent profile apply FILE" changes that`)
+			problem.NoEarlierSettings.Remedy())
 	}
 	values := settings.Values(fleet.Editions.Previous.Values)
 	file, err := a.profileFile()

@@ -217,13 +217,12 @@ saves a verified snapshot on this board.`,
 	return cmd
 }
 
-// refusedRollout turns the remedy behind a refusal's first semicolon into the hint.
+// refusedRollout gives a refusal without a remedy the hint that fits rollouts.
 func refusedRollout(err error) error {
 	if !errors.Is(err, control.ErrRefused) {
 		return err
 	}
-	why, hint, _ := strings.Cut(err.Error(), "; ")
-	return exit.Refuse(why, cmp.Or(hint, `nothing was changed; "agent rollout" shows the state`))
+	return exit.OfRefusal(err, `nothing was changed; "agent rollout" shows the state`)
 }
 
 // awaitRollout follows a rollout that this command has ordered. cancelling says what "agent rollout cancel" would do.

@@ -127,8 +127,8 @@ func describeOrder(o signOptions) (order signed.Order, files map[signed.Package]
 	}
 	for i, file := range slices.Concat(o.news, o.olds) {
 		p, err := signed.Describe(file)
-		if hint := debfile.Hint(err); hint != "" {
-			return order, nil, exit.New(exit.Refused, err, hint)
+		if hint := debfile.Hint(err); hint.Cause() != "" {
+			return order, nil, exit.New(exit.Refused, err, hint.String())
 		} else if err != nil {
 			return order, nil, exit.Usage("name packages of Muster, as `make deb` writes them", "%w", err)
 		}

@@ -14,6 +14,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/rollouts/orders"
+	"muster/internal/problem"
 	"muster/internal/regular"
 	"muster/internal/rollout"
 	"muster/internal/signed"
@@ -51,7 +52,7 @@ func (a *app) startOrder(ctx context.Context, file string, o applyOptions) error
 	if err := a.checkApply(o); err != nil {
 		return err
 	}
-	const copyAgain = `no board was changed; copy the file again, or make it anew with "agent rollout sign"`
+	copyAgain := problem.OrderDamaged.Remedy().String()
 	bundle, err := signed.ReadBundle(f)
 	if err != nil {
 		return exit.New(exit.Refused, err, copyAgain)

@@ -18,6 +18,7 @@ import (
 
 	"pault.ag/go/debian/version"
 
+	"muster/internal/problem"
 	"muster/internal/regular"
 )
 
@@ -65,16 +66,16 @@ func Open(file string) (Package, error) {
 }
 
 // Hint returns the remedy for an error of this package, or "".
-func Hint(err error) string {
+func Hint(err error) problem.Remedy {
 	switch {
 	case errors.Is(err, ErrTruncated), errors.Is(err, ErrDamaged):
-		return "copy or download the file again"
+		return problem.PackageDamaged.Remedy()
 	case errors.Is(err, ErrNoPackage), errors.Is(err, ErrForeign):
-		return "name a file muster_VERSION_ARCH.deb, as `make deb` writes it"
+		return problem.PackageForeign.Remedy()
 	case errors.Is(err, ErrNoRollouts):
-		return "change to or from that version with `apt install ./FILE.deb`, one board at a time"
+		return problem.PackageTooOld.Remedy()
 	}
-	return ""
+	return problem.Remedy{}
 }
 
 // Check fails unless the package is Muster's and can be rolled out.

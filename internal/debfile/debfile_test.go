@@ -71,7 +71,7 @@ func TestOpen(t *testing.T) {
 		"a bit of a header":  {flipped(8 + 58), ErrDamaged},
 		"the end of the xz":  {flipped(len(good) - 1), ErrDamaged},
 	} {
-		if _, err := open(t, c.content); !errors.Is(err, c.want) || Hint(err) == "" {
+		if _, err := open(t, c.content); !errors.Is(err, c.want) || Hint(err).String() == "" {
 			t.Errorf("%s: %v, want %v and a hint", name, err, c.want)
 		}
 	}

@@ -14,7 +14,10 @@ const startEmpty = "while the other voters hold the quorum, stop the agent, move
 var (
 	IdentityUnreadable = cause("data/identity", "nothing is started, and its data is kept\nput a copy of that file back "+
 		"if there is one\nelse, "+startEmpty)
-	DataUnreadable = cause("data/unreadable",
+	StateTooNew = cause("data/newer", "nothing is started or changed\ninstall the newer version again and run `agent "+
+		"service restart`\nor, "+startEmpty)
+	YieldBesideQuorum = cause("data/yield-beside-quorum", "or, if the other voters hold the quorum: "+yieldAdvice)
+	DataUnreadable    = cause("data/unreadable",
 		"nothing is touched while it cannot be read\ncheck the disk and its permissions")
 	DataNameless = cause("data/nameless", "look at what it holds\nnothing is touched")
 	DataStrange  = cause("data/strange", "look at what it holds")
@@ -107,4 +110,33 @@ var (
 		"board here\nif that cluster is gone for good, `agent etcdctl alarm disarm` unblocks writes here")
 	OwnClusterOff = cause("clusters/own-off", "switch on the voters of this board's cluster\nif they are gone for good "+
 		"and cluster {CLUSTER} is the right one, run `agent yield` here")
+)
+
+// Why etcd does not run from a board's disk.
+var (
+	EtcdRestarts = cause("etcd/restarts", "etcd restarts automatically")
+	CardReadOnly = cause("disk/read-only",
+		"the kernel makes a failing card read-only: look at its log (`dmesg`), and mount the file system for "+
+			"writing or change the card")
+	EtcdPortTaken = cause("etcd/port",
+		"another process listens on etcd's port: end it, or name another port in every profile")
+	CardFails   = cause("disk/io", "the card answers with errors: change it soon")
+	EtcdCrashes = cause("etcd/crashes",
+		"etcd restarts automatically\n`journalctl -u muster` shows its last lines")
+	BoardContinues = cause("disk/continues", "this board continues automatically")
+	CardHangs      = cause("disk/hangs",
+		"look at the kernel's log (`dmesg`)\nthis board continues automatically when the disk answers\nif it does "+
+			"not, cut the board's power and change the card")
+	StateInMemory = cause("disk/in-memory",
+		"put the state directory on a disk: keep it out of the overlay or the tmpfs, or mount a file system there, "+
+			"and restart the agent\nfor a lab that may lose everything, set `accept_data_loss: true` in the profile")
+	DefragRetried = cause("space/defragment-failed",
+		"it is retried automatically\nlook at the disk and the log of {BOARD}")
+	InstallVotersVersion = cause("etcd/voters-version", "install the version of Muster that the voters have")
+	EtcdKeptOff          = cause("etcd/version", "etcd is not started, and the data is kept")
+	InstallNewerEtcd     = cause("etcd/newer-data", "install the newer version of Muster again, with etcd {VERSION}")
+	InstallOthersVersion = cause("etcd/newer-cluster", "install the version of Muster that the other voters have")
+	InstallNextMinor     = cause("etcd/skipped", "install a version of Muster with etcd 3.{MINOR} on all boards first")
+	UpgradeVotersInSteps = cause("etcd/voters-behind",
+		"install the version of Muster that the voters have, or upgrade them one minor version at a time")
 )

@@ -5,13 +5,16 @@ import (
 	"strings"
 )
 
-// refusal enters the kind for the refusals of one order. Each reason that has a remedy is a cause:
-//
-//	problem.LeaveRefused.Found(fault).Because(problem.VotersUnwell.Remedy())
+// refusal enters a kind for the refusals of one order.
 func refusal(order string) *Kind { return define(Refusal, Kind{ID: order, Grade: Weak}) }
 
-// OrderRefused is the kind of a refusal that any order may meet, and of one that came as a sentence alone.
+// OrderRefused is the kind of the usual refusal. Its cause, if it has one, tells the reason.
 var OrderRefused = refusal("order")
+
+// Refuses returns the refusal of an order for this cause, whose placeholders take the values.
+func (c *Cause) Refuses(fault string, values ...string) Problem {
+	return OrderRefused.Found(fault).Because(c.Remedy(values...))
+}
 
 // ErrRefused is in the chain of every refusal.
 var ErrRefused = errors.New("refused")

@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 
 	"muster/internal/debfile"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -125,7 +127,7 @@ func (o Order) objection(key string, c Candidate) string {
 	case !strings.Contains(c.Keys, key):
 		return "the key that signed the order is not in `owner_keys`; " + AddKeyHint
 	case o.Serial <= c.Followed:
-		return SerialRefusal(o.Serial, c.Followed)
+		return SerialRefusal(o.Serial, c.Followed).Text()
 	case d.Unable != "":
 		return d.Unable
 	case named && !d.Upgrade && c.Version != o.Version:
@@ -139,7 +141,7 @@ func (o Order) objection(key string, c Candidate) string {
 }
 
 // SerialRefusal describes a serial number that does not rise.
-func SerialRefusal(serial, last int64) string {
-	return fmt.Sprintf("the order's serial number %d is not above %d, that of the last order; sign a new order, "+
-		"with a --serial above %[2]d if the clock is behind", serial, last)
+func SerialRefusal(serial, last int64) problem.Problem {
+	return problem.SerialTooLow.Refuses(fmt.Sprintf("the order's serial number %d is not above %d, that of the last order",
+		serial, last), strconv.FormatInt(last, 10))
 }

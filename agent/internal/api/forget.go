@@ -10,6 +10,7 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/internal/problem"
 	"muster/internal/spelling"
 )
 
@@ -22,8 +23,8 @@ func (s *Server) Forget(ctx context.Context, order control.Forgetting) (done con
 	o := Order{Kind: bootstrap.OrderForget}
 	for _, word := range order.Boards {
 		d, name, refusal := v.toForget(word)
-		if refusal != "" {
-			return done, fmt.Errorf("%w: %s", control.ErrRefused, refusal)
+		if err := refusal.Err(); err != nil {
+			return done, err
 		}
 		if !slices.Contains(o.Forgotten, d) {
 			o.Forgotten, done.Boards = append(o.Forgotten, d), append(done.Boards, name)
@@ -33,7 +34,7 @@ func (s *Server) Forget(ctx context.Context, order control.Forgetting) (done con
 }
 
 // toForget finds the board that the owner means by a name or ID.
-func (v *View) toForget(word string) (d bootstrap.Departure, name, refusal string) {
+func (v *View) toForget(word string) (d bootstrap.Departure, name string, refusal problem.Problem) {
 	s, names := v.State, bootstrap.BoardNames(v.State)
 	boards := append([]bootstrap.Peer{{ID: s.Self.ID, Name: s.Self.Name}}, v.Peers...)
 	for id, name := range bootstrap.SeatedBoards(s) {
@@ -55,10 +56,10 @@ func (v *View) toForget(word string) (d bootstrap.Departure, name, refusal strin
 			return !strings.EqualFold(p.ID, word) && !strings.EqualFold(shown(p), word)
 		})
 		if len(found) > 1 {
-			return d, "", "several boards are called " + word + "; name one by its ID, from `agent status -o json`"
+			return d, "", problem.NameAmbiguous.Refuses("several boards are called " + word)
 		}
 		if len(found) == 1 {
-			return bootstrap.DepartureOf(found[0], bootstrap.Forgotten), shown(found[0]), ""
+			return bootstrap.DepartureOf(found[0], bootstrap.Forgotten), shown(found[0]), problem.Problem{}
 		}
 	}
 	var off []string
@@ -68,8 +69,8 @@ func (v *View) toForget(word string) (d bootstrap.Departure, name, refusal strin
 		}
 	}
 	slices.Sort(off)
-	return d, "", fmt.Sprintf("this board knows no board %q%s; it lists %s as gone or left. Check the name, or ask a "+
-		"board whose `agent status` shows it", word, v.suggestBoard(word), cmp.Or(strings.Join(off, ", "), "none"))
+	return d, "", problem.NameUnknown.Refuses(fmt.Sprintf("this board knows no board %q%s; it lists %s as gone or left",
+		word, v.suggestBoard(word), cmp.Or(strings.Join(off, ", "), "none")))
 }
 
 // suggestBoard is spelling.Suggest for the names of the boards that status lists.

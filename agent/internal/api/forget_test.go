@@ -17,17 +17,17 @@ func TestAMistypedBoardGetsASuggestion(t *testing.T) {
 	s.Publish(v)
 	_, _, forget := v.toForget("pi4")
 	_, expel, _ := s.Expel(t.Context(), control.Expulsion{Boards: []string{"pi4"}})
-	for verb, refusal := range map[string]string{"forget": forget, "expel": expel,
+	for verb, refusal := range map[string]string{"forget": forget.Text(), "expel": expel,
 		"recover --from": v.mistypedBoards(control.Recovery{From: "pi4"}),
 		"recover --gone": v.mistypedBoards(control.Recovery{Gone: []string{"pi-1", "pi4"}})} {
 		if strings.Count(refusal, "did you mean") != 1 || !strings.Contains(refusal, `(did you mean "pi-4"?)`) {
 			t.Errorf("%s: %q", verb, refusal)
 		}
 	}
-	if _, _, refusal := v.toForget("pi-9"); !strings.Contains(refusal, "it lists attic, pi-4 as gone or left") {
+	if _, _, refusal := v.toForget("pi-9"); !strings.Contains(refusal.Fault, "it lists attic, pi-4 as gone or left") {
 		t.Errorf("a name that is close to several: %q", refusal)
 	}
-	if _, _, refusal := v.toForget("atic"); !strings.Contains(refusal, `(did you mean "attic"?)`) {
+	if _, _, refusal := v.toForget("atic"); !strings.Contains(refusal.Fault, `(did you mean "attic"?)`) {
 		t.Errorf("a board that left before this agent started: %q", refusal)
 	}
 }

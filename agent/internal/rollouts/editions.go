@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 	"muster/internal/settings"
 	"muster/profiles"
@@ -17,19 +18,19 @@ func (s *Service) Apply(a control.EditionOrder, boards []settings.Board, databas
 		return rollout.Edition{}, err
 	}
 	j := s.facts.Record.Journal
-	if why := s.facts.OrderRefusal(s.decision); why != "" {
-		return rollout.Edition{}, refused(why)
+	if err := s.facts.OrderProblem(s.decision).Err(); err != nil {
+		return rollout.Edition{}, err
 	}
 	if j.Newest().ID != a.After {
-		return rollout.Edition{}, refused("the fleet's settings were changed meanwhile; run the command again")
+		return rollout.Edition{}, problem.RunAgain.Refuses("the fleet's settings were changed meanwhile").Err()
 	}
 	values, err := s.checked(a, boards, database)
 	if err != nil {
 		return rollout.Edition{}, err
 	}
 	if n := len(values.String()); n > rollout.MaxEditionText {
-		return rollout.Edition{}, refused(fmt.Sprintf("the settings take %d bytes, and at most %d can roll; shorten "+
-			"the lists of seeds and boards", n, rollout.MaxEditionText))
+		return rollout.Edition{}, problem.SettingsTooLong.Refuses(fmt.Sprintf(
+			"the settings take %d bytes, and at most %d can roll", n, rollout.MaxEditionText)).Err()
 	}
 	j = j.WithEdition(values.String())
 	return j.Newest(), s.order(j, j.Newest().Change().String()+" was ordered")

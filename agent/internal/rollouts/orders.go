@@ -11,10 +11,11 @@ import (
 	"muster/agent/control"
 	"muster/agent/internal/monitor"
 	"muster/bootstrap/etcd"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
-func refused(why string) error { return fmt.Errorf("%w: %s", control.ErrRefused, why) }
+func refused(why string) error { return problem.OrderRefused.Found(why).Err() }
 
 // ready fails until the board has a profile and has made a pass. The caller holds s.mu.
 func (s *Service) ready() error {
@@ -52,7 +53,7 @@ func (s *Service) Request(r rollout.Request) (rollout.Reply, error) {
 	f.Request = s.liveRequest(time.Now())
 	reply := f.Reply(r, s.decision)
 	if err := s.ready(); err != nil && r.Stage == rollout.StageWait {
-		reply.Refusal = strings.TrimPrefix(err.Error(), control.ErrRefused.Error()+": ")
+		reply.Refusal = problem.Refused(err).Text()
 	}
 	reply.Version, reply.Run = s.config.Version, s.config.Run
 	if r.Stage == rollout.StageWatch {
@@ -117,7 +118,7 @@ func (s *Service) readLock(ctx context.Context) (*monitor.Cluster, rollout.Token
 	}
 	read := func(c *etcd.Client, ctx context.Context, _ uint32) (uint32, error) { return c.RolloutHolder(ctx) }
 	if err := changeLock(ctx, m, 0, read); err != nil {
-		return nil, 0, refused("no quorum of the cluster answers; `agent status` says why")
+		return nil, 0, problem.StatusSaysWhy.Refuses("no quorum of the cluster answers").Err()
 	}
 	return m, rollout.Token(m.RolloutLock().Holder), nil
 }
@@ -131,8 +132,8 @@ func (s *Service) resumeJournal(cancel bool, token rollout.Token) (done []string
 	f.Lock.Holder = token
 	f = f.Fold()
 	p := f.Progress(s.decision)
-	if why := f.ResumeRefusal(s.decision, cancel); why != "" {
-		return nil, "", refused(why)
+	if err := f.ResumeProblem(s.decision, cancel).Err(); err != nil {
+		return nil, "", err
 	}
 	if p.Holder != nil && f.AtWork(s.decision) == "" {
 		holder = *p.Holder

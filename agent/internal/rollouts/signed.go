@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 
+	"muster/internal/problem"
 	"muster/internal/rollout"
 	"muster/internal/signed"
 )
@@ -57,18 +58,13 @@ func (s *Service) checkOrder(e signed.Envelope) (signed.Verified, error) {
 	failure, failed := j.Failure(v.Entry().Change())
 	switch last := j.Order(v.Kind); {
 	case last.ID == v.ID():
-		return v, refused("this order was started before, and the serial number must rise; `agent rollout` shows " +
-			"how far it is, and `agent rollout sign` makes a new one")
+		return v, problem.OrderRepeated.Refuses("this order was started before, and the serial number must rise").Err()
 	case v.Serial <= last.Serial:
-		return v, refused(signed.SerialRefusal(v.Serial, last.Serial))
+		return v, signed.SerialRefusal(v.Serial, last.Serial).Err()
 	case failed:
-		return v, refused(failure.String() + "; sign a corrected version, or allow this one again with `agent " +
-			"rollout resume`")
+		return v, problem.OrderFailedBefore.Refuses(failure.String()).Err()
 	}
-	if why := s.facts.OrderRefusal(s.decision); why != "" {
-		return v, refused(why)
-	}
-	return v, nil
+	return v, s.facts.OrderProblem(s.decision).Err()
 }
 
 // StartOrder stores the packages of a signed order, and then the order, which the other boards learn with the journal.

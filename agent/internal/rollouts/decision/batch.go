@@ -117,7 +117,7 @@ func hosting(f Facts) Decision {
 		return Decision{Store: &r, Step: rollout.StepChecking}
 	case f.lasts(f.Timers.Stalled, f.lostAfter()):
 		return Decision{Step: rollout.StepHalted, Why: "its batch has not finished on " + f.names(left),
-			Hint: problem.LockStuck.Remedy().String()}
+			Hint: problem.LockStuck.Remedy()}
 	}
 	return Decision{Step: rollout.StepChecking, Why: "it has passed, and holds the rollout lock for " + f.names(left)}
 }

@@ -29,7 +29,7 @@ type Decision struct {
 	Step  rollout.Step
 	Kind  rollout.Kind
 	Why   string // a clause about this board
-	Hint  string
+	Hint  problem.Remedy
 }
 
 // claimNotice is how long a board shows its claim before it changes its settings without the lock. Raising the quota
@@ -374,7 +374,7 @@ func (f Facts) halted(why string) Decision {
 		}
 		return f.begin(rollout.Trial{Change: change, Attempt: attempt, Host: r.Trial.Host}, false)
 	}
-	return Decision{Step: rollout.StepHalted, Why: why, Hint: problem.LockStuck.Remedy().String()}
+	return Decision{Step: rollout.StepHalted, Why: why, Hint: problem.LockStuck.Remedy()}
 }
 
 func releasing(f Facts) Decision {

@@ -40,7 +40,7 @@ func weigh(f Facts) Decision {
 	case !hasTurn && !suspect && f.Lock.notHeldBy(f.patron(), s.Now):
 		return f.end(rollout.ResultWithdrawn) // the owner has resumed; the board queues again
 	case sick != "" && f.lasts(f.Started, t.Gate.Timeout):
-		return Decision{Step: rollout.StepHalted, Hint: problem.LockStuck.Remedy().String(), Why: fmt.Sprintf(
+		return Decision{Step: rollout.StepHalted, Hint: problem.LockStuck.Remedy(), Why: fmt.Sprintf(
 			"it went back from %s and is not healthy without it either: %s; it tries again once it is healthy",
 			t.Change, sick)}
 	case !works || !hasTurn:

@@ -1,6 +1,7 @@
 package decision
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -25,8 +26,7 @@ func (f Facts) diagnosis() rollout.Reason {
 	}
 	for _, w := range f.State.Warnings {
 		if slices.Contains(gateWarnings(), w.Name) && !slices.Contains(strings.Fields(t.Excused), w.Name) {
-			why, _, _ := strings.Cut(w.Text, "; ")
-			return rollout.Reason{Cause: rollout.CauseEndpoint, Why: why}
+			return rollout.Reason{Cause: rollout.CauseEndpoint, Why: cmp.Or(w.Fault, w.Text)}
 		}
 	}
 	switch why := f.failedCheck(); {

@@ -5,11 +5,12 @@ import (
 	"strings"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
-// OrderRefusal returns why the fleet takes no new edition or signed order now, or "".
-func (f Facts) OrderRefusal(d Decision) string {
+// OrderProblem returns why the fleet takes no new edition or signed order now, if it takes none.
+func (f Facts) OrderProblem(d Decision) problem.Problem {
 	var old []string
 	for _, p := range f.State.Peers {
 		if p.Alive && !p.Left && p.Rollout == "" {
@@ -18,43 +19,42 @@ func (f Facts) OrderRefusal(d Decision) string {
 	}
 	switch p := f.Progress(d); {
 	case !bootstrap.QuorumAnswers(*f.State):
-		return "no quorum of the cluster answers; `agent join --profile FILE` still changes this board's settings"
+		return problem.RolloutNoQuorum.Refuses("no quorum of the cluster answers")
 	case len(old) > 0:
-		return "the version on " + strings.Join(old, ", ") + " has no rollouts; upgrade it with apt first"
+		return problem.RolloutUnsupported.Refuses("the version on " + strings.Join(old, ", ") + " has no rollouts")
 	case p.State == rollout.Halted:
-		return p.Text + "; " + p.Hint
+		return problem.OrderRefused.Found(p.Text).Because(problem.Relayed(p.Cause, p.Hint))
 	case p.State == rollout.Running:
-		return "another rollout is in progress; wait for it with `agent rollout --watch`, or stop it with `agent " +
-			"rollout cancel`"
+		return problem.RolloutUnderWay.Refuses("another rollout is in progress")
 	case len(f.disagreeing()) > 0:
-		return "this board is still exchanging the list of rollouts with " + strings.Join(f.disagreeing(), ", ") +
-			"; try again"
+		return problem.RunAgain.Refuses("this board is still exchanging the list of rollouts with " +
+			strings.Join(f.disagreeing(), ", "))
 	}
-	return ""
+	return problem.Problem{}
 }
 
-// ResumeRefusal returns why the owner may not resume or cancel now, or "".
-func (f Facts) ResumeRefusal(d Decision, cancel bool) string {
-	haltsAfter := "; the rollout counts as halted after " + f.lostAfter().String() + " without it; `agent rollout " +
-		"cancel` stops the change now"
+// ResumeProblem returns why the owner may not resume or cancel now, if that is so.
+func (f Facts) ResumeProblem(d Decision, cancel bool) problem.Problem {
+	const atWork = " is still at work and gives the lock back by itself"
+	haltsAfter := f.lostAfter().String()
 	switch board := f.AtWork(d); {
 	case !bootstrap.QuorumAnswers(*f.State):
-		return "no quorum of the cluster answers; `agent status` says why"
+		return problem.StatusSaysWhy.Refuses("no quorum of the cluster answers")
 	case cancel:
 	case board != "" && len(f.waysBack()) > 0:
-		return board + " is still at work and gives the lock back by itself; `agent rollout cancel` lets the boards " +
-			"that have not begun keep version " + f.waysBack()[0]
+		return problem.HolderGoesBack.Refuses(board+atWork, f.waysBack()[0])
 	case board != "" && !f.cancellable(d):
-		return board + " is still at work and gives the lock back by itself; run the command again afterwards"
+		return problem.HolderFinishes.Refuses(board + atWork)
 	case board != "":
-		return board + " is still at work and gives the lock back by itself; `agent rollout cancel` stops the change"
+		return problem.HolderAtWork.Refuses(board + atWork)
 	case f.Progress(d).State == rollout.Halted:
 	case f.absentClaimant() != nil:
-		return f.name(f.absentClaimant().ID) + " has begun its change and may only be restarting" + haltsAfter
+		return problem.HolderMayRestart.Refuses(f.name(f.absentClaimant().ID)+
+			" has begun its change and may only be restarting", haltsAfter)
 	case f.Lock.Holder != 0:
-		return f.holderName() + " holds the lock and may only be restarting" + haltsAfter
+		return problem.HolderMayRestart.Refuses(f.holderName()+" holds the lock and may only be restarting", haltsAfter)
 	}
-	return ""
+	return problem.Problem{}
 }
 
 // AtWork returns the name of a board that holds the lock and is making progress with it, or "". Freeing that lock
@@ -130,4 +130,12 @@ func (f Facts) AwaitsConfirmation(d Decision) int {
 		}
 	}
 	return 0
+}
+
+// OrderRefusal is OrderProblem in words.
+func (f Facts) OrderRefusal(d Decision) string { return f.OrderProblem(d).Text() }
+
+// ResumeRefusal is ResumeProblem in words.
+func (f Facts) ResumeRefusal(d Decision, cancel bool) string {
+	return f.ResumeProblem(d, cancel).Text()
 }

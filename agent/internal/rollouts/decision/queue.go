@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -40,11 +41,11 @@ func (f Facts) unrest(c rollout.Change) Decision {
 		return waiting("no quorum of the cluster answers this board")
 	case !bootstrap.QuorumAnswers(*s):
 		return Decision{Step: rollout.StepAside, Why: "no quorum of the cluster answers this board",
-			Hint: "`agent status` says why"}
+			Hint: problem.StatusSaysWhy.Remedy()}
 	case sick != "" && c.Kind != rollout.Reboot && (s.Row != bootstrap.EtcdVersion || c.Etcd <= s.Self.Etcd):
 		// The change would be blamed for it. A board whose etcd is too old for the cluster needs the newer one.
 		return Decision{Step: rollout.StepAside, Why: "this board is not healthy: " + sick,
-			Hint: "`agent status` says why"}
+			Hint: problem.StatusSaysWhy.Remedy()}
 	case s.Backlog:
 		return waiting("this board has not heard from all boards yet")
 	case f.rotates():
@@ -57,7 +58,7 @@ func (f Facts) unrest(c rollout.Change) Decision {
 	}
 	if why := f.unspared(); why != "" {
 		return Decision{Step: rollout.StepWaiting, Why: "the cluster cannot spare this board: " + why,
-			Hint: "it continues when all voters are healthy again"}
+			Hint: problem.AwaitsHealthyVoters.Remedy()}
 	}
 	if names := f.disagreeing(); len(names) > 0 {
 		return waiting("the list of rollouts is being exchanged with " + strings.Join(names, ", "))
@@ -66,11 +67,11 @@ func (f Facts) unrest(c rollout.Change) Decision {
 		return Decision{Step: rollout.StepConfirm,
 			Why: fmt.Sprintf("this is the last member without etcd 3.%d; once it has that version, or is replaced "+
 				"by a board that has, etcd converts the data and no board can go back", c.Etcd),
-			Hint: "`agent rollout confirm` saves a snapshot and lets it go on"}
+			Hint: problem.ConfirmUpgrade.Remedy()}
 	}
 	if f.full() && c.Kind != rollout.Settings {
 		return Decision{Step: rollout.StepWaiting, Why: "etcd grants no lock while its database is full",
-			Hint: "`agent status` names the remedies"}
+			Hint: problem.AwaitsRoom.Remedy()}
 	}
 	return Decision{}
 }

@@ -27,7 +27,7 @@ func (f Facts) Refusal(r rollout.Request) string {
 
 // Reply answers a request from the last decision.
 func (f Facts) Reply(r rollout.Request, d Decision) rollout.Reply {
-	out := rollout.Reply{Why: d.Why, Hint: d.Hint, Refusal: f.Refusal(r), Serves: f.serves()}
+	out := rollout.Reply{Why: d.Why, Hint: d.Hint.String(), Refusal: f.Refusal(r), Serves: f.serves()}
 	if failure, ok := f.Record.Journal.Failure(r.Change); ok && r.Stage == rollout.StageWait {
 		out.Refusal = failure.String()
 	} else if ok {

@@ -108,7 +108,8 @@ var full = warns("alarm/space")
 
 func warns(name string) edit {
 	return func(c *scene) {
-		c.State.Warnings = append(c.State.Warnings, bootstrap.Warning{Name: name, Text: name + " is broken; mend it"})
+		c.State.Warnings = append(c.State.Warnings, bootstrap.Warning{Name: name, Fault: name + " is broken",
+			Text: name + " is broken; mend it"})
 	}
 }
 

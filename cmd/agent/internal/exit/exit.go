@@ -94,17 +94,19 @@ func New(code int, err error, hint string) *Failure {
 func Fail(why, hint string) *Failure { return New(Failed, errors.New(why), hint) }
 
 // Refuse is a failure with exit code 5.
-func Refuse(why, hint string) *Failure { return New(Refused, errors.New(why), hint) }
+func Refuse[R string | problem.Remedy](why string, remedy R) *Failure {
+	return New(Refused, errors.New(why), fmt.Sprint(remedy))
+}
 
-// Decline is the command's own refusal, with exit code 5.
-func Decline(p problem.Problem) *Failure { return Refuse(p.Fault, p.Remedy.String()) }
+// Decline is Refuse for a whole problem.
+func Decline(p problem.Problem) *Failure { return New(Refused, errors.New(p.Fault), p.Remedy.String()) }
 
 // OfRefusal makes the remedy of the agent's refusal the hint. otherwise is the hint of a refusal without a remedy, and
 // of an older agent's, whose sentence is printed whole.
 func OfRefusal(err error, otherwise string) *Failure {
 	remedy := problem.Refused(err).Remedy.String()
 	if fault, found := strings.CutSuffix(err.Error(), "; "+remedy); found && remedy != "" {
-		return Refuse(fault, remedy)
+		return New(Refused, errors.New(fault), remedy)
 	}
 	return New(Refused, err, otherwise)
 }
@@ -130,13 +132,13 @@ func Of(err error) *Failure {
 		f.Hint = `correct it and try "agent profile check FILE"`
 	case errors.As(err, &foreign):
 		f.Code = Refused
-		f.Hint = "give the board an empty state directory before it joins another fleet"
+		f.Hint = problem.OtherFleet.Remedy().String()
 	case errors.Is(err, statedir.ErrNewer):
 		f.Code = Refused
-		f.Hint = "install the newer version again; this one leaves that file alone"
+		f.Hint = problem.FileTooNew.Remedy().String()
 	case errors.Is(err, agent.ErrSecondAgent):
 		f.Code = Refused
-		f.Hint = `stop the other agent first, or give this one its own --state-dir and --run-dir`
+		f.Hint = problem.SecondAgent.Remedy().String()
 	case errors.Is(err, control.ErrRefused):
 		return OfRefusal(err, `this order changed nothing; "agent explain" and "agent members" tell more`)
 	case errors.Is(err, agent.ErrNoIdentity):

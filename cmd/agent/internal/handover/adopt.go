@@ -16,6 +16,7 @@ import (
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/profiles"
 )
@@ -75,9 +76,8 @@ func (a *Adoption) FindServer() (handedOver bool, err error) {
 	_, unfinished := statedir.Adopting(a.StateDir)
 	if last != nil && unfinished {
 		if data != "" && !last.Server.Uses(data) {
-			return false, exit.New(exit.Refused,
-				fmt.Errorf("the adoption of the member in %s is not finished", last.Server.Data),
-				"leave --data-dir out to finish it, or run `"+a.undoCommand()+"`")
+			return false, exit.Refuse("the adoption of the member in "+last.Server.Data+" is not finished",
+				problem.AdoptUnfinished.Remedy(a.undoCommand()))
 		}
 		a.unfinished, a.server = last, last.Server
 		a.server.PID = 0
@@ -128,7 +128,7 @@ func (a *Adoption) Judge(ctx context.Context, p *profiles.Profile, saved func())
 	a.server = a.server.InFleet(a.StateDir, p)
 	a.Facts, err = adopting.Survey(ctx, a.server, a.unfinished, a.Reader)
 	if unfit, is := errors.AsType[*adopting.Unfit](err); is {
-		return exit.Refuse(unfit.Why, unfit.Hint)
+		return exit.New(exit.Refused, unfit, unfit.Hint)
 	} else if err != nil {
 		return err
 	}
@@ -148,8 +148,8 @@ func (a *Adoption) Judge(ctx context.Context, p *profiles.Profile, saved func())
 		return err
 	}
 	a.Facts = f.On(ctx, board)
-	if why, hint := adopting.Refusal(a.Facts, p); why != "" {
-		return exit.Refuse(why, hint)
+	if refusal := adopting.Problem(a.Facts, p); refusal.ID != "" {
+		return exit.Decline(refusal)
 	}
 	// After an interruption a part of the copy may take up the room.
 	if a.unfinished == nil {
@@ -159,7 +159,7 @@ func (a *Adoption) Judge(ctx context.Context, p *profiles.Profile, saved func())
 		}
 		if need := f.Size + roomBeside; free < need {
 			return exit.Refuse(fmt.Sprintf("the copy of the data needs %d MiB in %s, and %d MiB are free", need>>20+1,
-				a.StateDir, free>>20), "make room there; the old server's data stays until you delete it")
+				a.StateDir, free>>20), problem.AdoptNoRoom.Remedy())
 		}
 	}
 	return nil
@@ -217,7 +217,7 @@ func (a *Adoption) journalFor(ctx context.Context, d *statedir.Dir) (*adopting.J
 	if a.unfinished != nil && (a.server.PID == 0 || a.unfinished.Fenced()) {
 		return a.unfinished, nil
 	}
-	const hint = `"agent status" shows which cluster that is`
+	hint := problem.SeeCluster.Remedy()
 	if at, err := statedir.MemberData(a.StateDir); err != nil {
 		return nil, err
 	} else if at != "" {

@@ -11,6 +11,7 @@ import (
 	"muster/agent"
 	"muster/agent/adopting"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/profiles"
 )
@@ -26,13 +27,13 @@ func (a *Adoption) board(p *profiles.Profile) (b adopting.Board, err error) {
 		bare, _, _ := strings.Cut(address, "/") // the agent takes these spellings too
 		if c.Address, err = netip.ParseAddr(strings.Trim(bare, "[] ")); err != nil {
 			return b, exit.Refuse(fmt.Sprintf("MUSTER_ADDRESS in %s is no IP address: %q", a.Variables, address),
-				"correct that line, or remove it")
+				problem.AdoptBadAddress.Remedy())
 		}
 	}
 	b.Pinned = c.Address.IsValid() || c.Interface != ""
 	if b.Address, b.All, err = agent.FirstAddress(c, p); err != nil {
 		return b, exit.Refuse("the agent would have no address for the member: "+err.Error(),
-			"check the board's cable and DHCP, or name its network with network.cidr in the profile")
+			problem.AdoptNoAddress.Remedy())
 	}
 	return b, nil
 }

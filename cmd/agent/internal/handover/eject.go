@@ -12,6 +12,7 @@ import (
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
 	"muster/profiles"
 )
 
@@ -22,21 +23,21 @@ func CheckEjectable(ctx context.Context, client *control.Client) error {
 	if errors.Is(err, control.ErrNoAgent) {
 		return nil
 	}
-	refused := func(why, hint string) error {
-		return exit.Refuse(why, "nothing was changed; "+hint)
+	refused := func(why string, remedy problem.Remedy) error {
+		return exit.Refuse(why, problem.NothingChanged.Remedy().Then(remedy))
 	}
 	switch {
 	case err != nil:
 		return err
 	case s.Board.Role == "standby":
 		return refused("this board is a standby, and has no member that could go on",
-			`"agent leave" takes it out of the fleet`)
+			problem.EjectStandby.Remedy())
 	case s.Board.Role != "voter":
 		return refused("no voter runs on this board: "+s.Board.Why,
-			`wait until "agent status" shows it as a voter; to eject the data as it is, stop the agent first`)
+			problem.EjectNoVoter.Remedy())
 	case s.Fleet != nil && s.Fleet.Secret.Next != "":
 		return refused("the fleet's secret is being changed, and the member's certificates would end with it",
-			`run "agent rotate --finish" first`)
+			problem.EjectRotating.Remedy())
 	}
 	return nil
 }
@@ -63,7 +64,7 @@ func Eject(ctx context.Context, stateDir, dir string, p *profiles.Profile, reade
 	own := slices.IndexFunc(data.Members, func(m etcd.Member) bool { return m.ID == data.MemberID })
 	if data.State != bootstrap.DiskMember || own < 0 || d.SignatureMatch(board) != bootstrap.MatchSame {
 		return exit.Refuse("this board has no member that could go on",
-			`its data was not touched; "agent join --profile FILE" starts the agent again`)
+			problem.EjectNoMember.Remedy())
 	}
 	e := adopting.Ejected{Dir: dir, Member: data.Members[own], Profile: p, Pace: board.Pace}
 	if kept, err := d.Founding(); err == nil && e.Pace == 0 {

@@ -8,6 +8,7 @@ import (
 	"muster/agent/placing"
 	"muster/agent/statedir"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
 )
 
 // JournalToUndo fails unless an adoption is unfinished, or its copy is still in the state directory.
@@ -22,7 +23,7 @@ func (a *Adoption) JournalToUndo() (*adopting.Journal, error) {
 	}
 	if _, unfinished := statedir.Adopting(a.StateDir); journal == nil || !unfinished && copied == "" {
 		return nil, exit.Refuse("this board has no unfinished adoption",
-			"`agent eject` leaves an adopted member to a stock etcd")
+			problem.EjectInstead.Remedy())
 	}
 	return journal, nil
 }
@@ -35,12 +36,9 @@ func (a *Adoption) CanUndo(ctx context.Context, journal *adopting.Journal) error
 	}
 	resume, unfinished := statedir.Adopting(a.StateDir)
 	if !unfinished {
-		return exit.New(exit.Refused, err, "run `"+a.resume(placing.ProfilePath(a.ConfigDir))+
-			"` on the boards that are not adopted yet")
+		return exit.New(exit.Refused, err, problem.UndoTooLate.Remedy(a.resume(placing.ProfilePath(a.ConfigDir))).String())
 	}
-	return exit.New(exit.Refused, err, "run `"+resume+"`; if this member's data is beyond repair, "+
-		"run `agent etcdctl member remove "+journal.Own+"` on another board, then --undo and "+
-		"`agent join --profile FILE` here")
+	return exit.New(exit.Refused, err, problem.UndoImpossible.Remedy(resume, journal.Own).String())
 }
 
 // GoBack gives the old server its data, and reports whether it runs again.

@@ -93,7 +93,7 @@ func (f Follower) follow(ctx context.Context, q signed.Request, record signed.Re
 	case v.Serial == last:
 		return nil
 	case v.Serial < last:
-		return errors.New(signed.SerialRefusal(v.Serial, last))
+		return errors.New(signed.SerialRefusal(v.Serial, last).Text())
 	case duty.Unable != "":
 		return errors.New(duty.Unable)
 	case duty.Reboot && f.Boot == "":

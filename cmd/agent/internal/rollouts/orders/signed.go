@@ -12,6 +12,7 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 	"muster/internal/signed"
 )
@@ -21,7 +22,7 @@ func Admit(order signed.Order, key string, reports control.Reports) ([]signed.Ca
 	boards, objections := candidates(order, reports)
 	if objections = append(objections, order.Objections(key, boards)...); len(objections) > 0 {
 		return nil, &exit.Failure{Code: exit.Refused, Lines: objections,
-			Err: errors.New("not all boards can follow this order"), Hint: "no board was changed"}
+			Err: errors.New("not all boards can follow this order"), Hint: problem.NoBoardChanged.Remedy().String()}
 	}
 	return boards, nil
 }

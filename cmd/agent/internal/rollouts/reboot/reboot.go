@@ -19,6 +19,7 @@ import (
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/poll"
 	"muster/cmd/agent/internal/rollouts/trial"
+	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/internal/rollout"
 	"muster/profiles"
@@ -145,14 +146,14 @@ func (r *Reboot) Admit(ctx context.Context) error {
 	}
 	switch {
 	case s.Fleet == nil:
-		return exit.Refuse("this board belongs to no fleet", `there is no turn to wait for; use "systemctl reboot"`)
+		return exit.Refuse("this board belongs to no fleet", problem.RebootAlone.Remedy())
 	case s.Rollout == nil:
 		return exit.Refuse("the agent that runs cannot take part in rollouts",
-			`"agent status" says why; after an upgrade, "agent service restart" starts the new version`)
+			problem.RebootOldAgent.Remedy())
 	case r.unattended() && slices.Contains(s.Rollout.Boards,
 		rollout.BoardProgress{Name: s.Board.Name, Step: string(rollout.StepHalted)}):
 		// A reboot takes the lock over and frees it. Only a person on this board may decide that.
-		return exit.Refuse(s.Rollout.Text, s.Rollout.Hint)
+		return exit.New(exit.Refused, errors.New(s.Rollout.Text), s.Rollout.Hint)
 	}
 	if cmp.Or(output.Voters(s), s.Fleet.Voters) == 1 && s.Board.Role != "standby" {
 		r.Say("this board is the only voter, so the cluster stops until it is back")
@@ -242,9 +243,7 @@ func (r *Reboot) rollCall(ctx context.Context) string {
 func lostTurn(stage rollout.Stage, p rollout.Reply) error {
 	switch {
 	case p.Refusal != "":
-		return exit.Refuse(p.Refusal, `"agent rollout" shows the state; `+
-			`"agent rollout resume" allows reboots again after a cancellation, and "systemctl stop muster-reboot" `+
-			`ends an automatic reboot that waits`)
+		return exit.Refuse(p.Refusal, problem.RebootNotTaken.Remedy())
 	case stage != rollout.StageWait && p.Phase != rollout.Granted && p.Phase != rollout.Changing:
 		return exit.Fail("this board has lost its turn",
 			`the reboot was cancelled, or this command was suspended; run it again`)

@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"strconv"
 	"syscall"
 
 	"muster/agent/snapshots"
 	"muster/cmd/agent/internal/rollouts/trial"
 	"muster/internal/debfile"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -20,12 +22,12 @@ type Refusal struct{ Why, Hint string }
 
 func (r *Refusal) Error() string { return r.Why }
 
-func refuse(hint, format string, args ...any) error {
-	return &Refusal{Why: fmt.Sprintf(format, args...), Hint: hint}
+func refuse(remedy problem.Remedy, format string, args ...any) error {
+	return &Refusal{Why: fmt.Sprintf(format, args...), Hint: remedy.String()}
 }
 
 func interrupted(pkg string) error {
-	return refuse("run `dpkg --configure --pending`; `dpkg --audit` says what else is needed",
+	return refuse(problem.UpgradeInterrupted.Remedy(),
 		"dpkg has not finished installing %s", pkg)
 }
 
@@ -60,10 +62,10 @@ func ReadBoard(ctx context.Context) (Board, error) {
 func (b Board) Takes(p debfile.Package) error {
 	switch {
 	case b.Version == "":
-		return refuse("replace the binary, then run `agent service install` and `agent service restart`",
+		return refuse(problem.UpgradeNoPackage.Remedy(),
 			"Muster was not installed from a package on this board")
 	case p.Architecture != b.architecture:
-		return refuse(fmt.Sprintf("take muster_%s_%s.deb", p.Version, b.architecture),
+		return refuse(problem.UpgradeArchitecture.Remedy(p.Version, b.architecture),
 			"the package of version %s is for %s, and this board has %s", p.Version, p.Architecture, b.architecture)
 	case b.unfinished != "":
 		return interrupted(b.unfinished)
@@ -81,34 +83,32 @@ func (b Board) Check(old, new debfile.Package, running string) error {
 		return refuse(b.fromHint(), "the package to go back to has version %s, and this board has %s", old.Version,
 			b.Version)
 	case running != b.Version:
-		return refuse("let it restart first, with `agent service restart`",
+		return refuse(problem.UpgradeRestartFirst.Remedy(),
 			"version %s is installed, and the agent still runs %s", b.Version, running)
 	case to > from+1:
-		return refuse(fmt.Sprintf("upgrade all boards to a version with etcd 3.%d first", from+1),
+		return refuse(problem.UpgradeSkips.Remedy(strconv.Itoa(from+1)),
 			"version %s has etcd 3.%d and this board has 3.%d: etcd cannot skip a minor version", new.Version, to, from)
 	case to < from:
-		return refuse("as long as a member still has the older etcd, `apt install --allow-downgrades ./FILE.deb` "+
-			"goes back",
+		return refuse(problem.UpgradeGoesBack.Remedy(),
 			"version %s has etcd 3.%d and this board has 3.%d: etcd cannot read the data of a newer minor version",
 			new.Version, to, from)
 	case b.masked:
-		return refuse("run `systemctl unmask muster`", "muster.service is masked, so the agent would not start again")
+		return refuse(problem.UpgradeMasked.Remedy(), "muster.service is masked, so the agent would not start again")
 	case b.unattended != "":
-		return refuse(`remove that pattern from /etc/apt/apt.conf.d, or add the line Unattended-Upgrade::`+
-			`Package-Blacklist { "muster$"; }; there`,
+		return refuse(problem.UpgradeUnattended.Remedy(),
 			"unattended-upgrades may install Muster's packages (%s), and would bring a failed version back", b.unattended)
 	}
 	return nil
 }
 
-func (b Board) fromHint() string {
-	return fmt.Sprintf("add --from muster_%s_%s.deb; the board keeps its package from then on", b.Version, b.architecture)
+func (b Board) fromHint() problem.Remedy {
+	return problem.UpgradeNoWayBack.Remedy(b.Version, b.architecture)
 }
 
 // Open reads a package that the owner named.
 func Open(file string) (debfile.Package, error) {
 	p, err := debfile.Open(file)
-	if hint := debfile.Hint(err); hint != "" {
+	if hint := debfile.Hint(err); hint.Cause() != "" {
 		return p, refuse(hint, "%v", err)
 	}
 	return p, err
@@ -139,7 +139,7 @@ func (d Dir) Room(old, new debfile.Package, copies int64) error {
 		inDir, inUsr = inDir+inUsr, 0
 	}
 	if err := cmp.Or(snapshots.Room(string(d), inDir), snapshots.Room(usr, inUsr)); err != nil {
-		return refuse("free some space, for example with `apt clean` or `journalctl --vacuum-size=50M`", "%v", err)
+		return refuse(problem.UpgradeNoRoom.Remedy(), "%v", err)
 	}
 	return nil
 }

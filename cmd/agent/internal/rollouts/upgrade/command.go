@@ -13,6 +13,7 @@ import (
 	"muster/cmd/agent/internal/poll"
 	"muster/cmd/agent/internal/rollouts/trial"
 	"muster/internal/debfile"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -70,8 +71,8 @@ func (c *Command) Run(ctx context.Context) error {
 		note.Step == Passed) && c.agentIsDead(ctx):
 		return c.takeBack(ctx, note, next)
 	case note.Attempt.Change.To != next.Version:
-		return &Refusal{Why: "the upgrade to " + note.Attempt.Change.String() + " is in progress on this board",
-			Hint: "wait for its end; `journalctl -u " + Unit + "` shows how far it is"}
+		return refuse(problem.UpgradeUnderWay.Remedy(Unit), "the upgrade to %s is in progress on this board",
+			note.Attempt.Change)
 	default:
 		if err := Resume(ctx); err != nil && !note.Ended {
 			return err
@@ -159,8 +160,7 @@ func (c *Command) begin(ctx context.Context, attempt trial.Attempt, old, next de
 		return err
 	}
 	if reply.Refusal != "" {
-		return &Refusal{Why: reply.Refusal, Hint: "nothing was installed, and `agent rollout` shows the state; " +
-			"a failed version can be tried again after `agent rollout resume`"}
+		return refuse(problem.UpgradeNotTaken.Remedy(), "%s", reply.Refusal)
 	}
 	return attempt.During(ctx, c.Agent, rollout.StageWait, func() error {
 		// The wait may have taken days.
@@ -230,7 +230,7 @@ func (c *Command) verdict(n Note, wanted string) error {
 			fmt.Errorf("%s failed, and this board went back to %s: %s", change, change.From, n.Why),
 			logs+"; no board takes that version until `agent rollout resume`")
 	case Withdrawn:
-		return &Refusal{Why: n.String(), Hint: "run the command again"}
+		return refuse(problem.RunAgain.Remedy(), "%s", n.String())
 	}
 	return exit.Fail(n.String(), logs+"; repair the cause, or install "+
 		"a corrected version with apt; then run `agent rollout resume`")

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"muster/agent/wholefile"
+	"muster/internal/problem"
 )
 
 // helper is a copy of the program with a unit of its own. It belongs to no package, and removes itself.
@@ -146,7 +147,7 @@ func (d Dir) placeProgram(ctx context.Context, program, to string) error {
 	}
 	return d.copyIn(program, to, 0o700, func(copied string) error {
 		if _, err := output(ctx, copied, "version"); err != nil {
-			return refuse("mount it without noexec, or upgrade with apt", "no program can run in %s: %v", d, err)
+			return refuse(problem.UpgradeNoExec.Remedy(), "no program can run in %s: %v", d, err)
 		}
 		return nil
 	})
