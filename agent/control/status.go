@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // Status is what `agent status -o json` prints: this board, its fleet and the
@@ -67,6 +68,8 @@ type Board struct {
 	Warnings []string  `json:"warnings,omitempty"` // what the owner should know besides, in sentences
 	// WarningIDs name the same warnings in the same order for programs.
 	WarningIDs []string `json:"warning_ids,omitempty"`
+	// WarningDetails are the same warnings with their fields. Older agents leave them out; see GradedWarnings.
+	WarningDetails []Warning `json:"-"`
 	// Page is the address of the board's page, without the token that one needs on other computers. nil: it is off.
 	Page    *string `json:"page"`
 	Version string  `json:"version"`
@@ -78,6 +81,22 @@ type Board struct {
 	RestartAsked *time.Time `json:"restart_asked"`
 	Disk         *Disk      `json:"disk"`
 	Power        *Power     `json:"power"` // nil without an under-voltage sensor
+}
+
+// GradedWarnings returns the board's warnings with their fields, whichever version its agent has.
+func (b Board) GradedWarnings() []Warning {
+	if len(b.WarningDetails) == len(b.Warnings) {
+		return b.WarningDetails
+	}
+	var all []Warning
+	for i, text := range b.Warnings {
+		w := Warning{Text: text, Grade: problem.Unknown, Fault: text}
+		if i < len(b.WarningIDs) {
+			w = Warning{ID: b.WarningIDs[i], Text: text}.completed(nil)
+		}
+		all = append(all, w)
+	}
+	return all
 }
 
 // Disk says how long a small write took until it was on the disk, measured

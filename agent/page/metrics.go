@@ -11,6 +11,7 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -77,8 +78,9 @@ func (f figures) Collect(to chan<- prometheus.Metric) {
 		return // its view of the fleet is no longer kept up, and would raise alerts
 	}
 	gauge("holding", "1 while the board waits for a person, or for another board.", truth(s.Board.Holding))
-	for _, id := range s.Board.WarningIDs {
+	for id, grade := range gravest(s.Board.GradedWarnings()) {
 		gauge("warning", "1 for each warning of this board.", 1, "warning", id)
+		gauge("warning_grade", "The same warnings with their grades; always 1.", 1, "warning", id, "grade", string(grade))
 	}
 	if d := s.Board.Disk; d != nil {
 		gauge("disk_sync_p50_seconds", "Median time of a small synced write when the disk was measured.", d.P50/1000)
@@ -223,4 +225,15 @@ func truth(b bool) float64 {
 		return 1
 	}
 	return 0
+}
+
+// gravest returns one grade for each kind of warning. A series that occurs twice would fail the whole scrape.
+func gravest(warnings []control.Warning) map[string]problem.Grade {
+	grades := map[string]problem.Grade{}
+	for _, w := range warnings {
+		if grades[w.ID] != problem.Broken {
+			grades[w.ID] = w.Grade
+		}
+	}
+	return grades
 }

@@ -6,10 +6,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 )
 
 // TestMetricsAreDocumented holds the table in docs/operate/monitoring.md to the metrics and their labels. It reads the
@@ -57,7 +60,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 // TestMetricsPassTheLinter of `promtool check metrics`, with the figures that a young fleet does not have yet.
 func TestMetricsPassTheLinter(t *testing.T) {
 	s := rolling()
-	s.Board.WarningIDs = []string{"disk/slow"}
+	s.Board.WarningIDs, s.Board.Warnings = []string{"disk/slow"}, []string{"the disk is slow"}
 	s.Board.Power = &control.Power{Low: new(true), Celsius: new(61.5)}
 	s.Board.Disk = &control.Disk{P50: 2, P99: 12, Written: new(int64(5_000_000)), Worn: new(0.25)}
 	fresh := control.Freshness{Revision: new(int64(7)), Age: new(int64(1)), Lag: new(int64(1)), Limit: new(int64(1))}
@@ -71,5 +74,38 @@ func TestMetricsPassTheLinter(t *testing.T) {
 		if !strings.Contains(scrape, "\n"+want+"\n") {
 			t.Errorf("no %s in\n%s", want, scrape)
 		}
+	}
+}
+
+// A board can have several warnings of one kind, and Prometheus refuses a scrape that has a series twice.
+func TestWarningsOfOneKindAreOneSeries(t *testing.T) {
+	var s control.Status
+	for _, w := range []control.Warning{{ID: "later", Grade: problem.Weak}, {ID: "later", Grade: problem.Broken},
+		{ID: "later", Grade: problem.Weak}, {ID: "power", Grade: problem.Weak}} {
+		b := &s.Board
+		b.Warnings, b.WarningIDs = append(b.Warnings, w.ID), append(b.WarningIDs, w.ID)
+		b.WarningDetails = append(b.WarningDetails, w)
+	}
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(figures{s, time.Now()})
+	families, err := registry.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, family := range families {
+		for _, m := range family.GetMetric() {
+			if series := family.GetName(); strings.HasPrefix(series, "muster_warning") {
+				for _, label := range m.GetLabel() {
+					series += " " + label.GetValue()
+				}
+				got = append(got, series)
+			}
+		}
+	}
+	want := []string{"muster_warning later", "muster_warning power", "muster_warning_grade broken later",
+		"muster_warning_grade weak power"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

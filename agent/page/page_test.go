@@ -168,7 +168,7 @@ func TestWhoMayRead(t *testing.T) {
 func TestMetricsLeaveOutWhatIsNotKnown(t *testing.T) {
 	status := four()
 	status.Members[1].Healthy = new(false)
-	status.Board.WarningIDs = []string{"disk/slow"}
+	status.Board.WarningIDs, status.Board.Warnings = []string{"disk/slow"}, []string{"the disk is slow"}
 	status.Board.Disk = &control.Disk{P50: 2, P99: 12, Written: new(int64(5_000_000)), Worn: new(0.25)}
 	b := &board{status: status}
 	text := read(open(b), "/metrics").Body.String()

@@ -1,4 +1,6 @@
 # Alerts for a fleet. docs/operate/monitoring.md says how Prometheus finds it, and what each alert means.
+# "go test ./cmd/agent -update" writes the grades, the list of warnings in MusterWarning, and the description of an alert
+# for one warning with a fixed remedy. It takes them from internal/problem, by the comments "Warnings:".
 groups:
   - name: muster
     rules:
@@ -41,64 +43,67 @@ groups:
           summary: "{{ $labels.cluster }} has {{ $value }} voters, fewer than its profile asks for"
           description: "There is no standby that could take the free seat: add a board."
       - alert: MusterWarning
-        expr: muster_warning{warning!~"backup/(snapshot|copy)|rollout/(halted|confirm|failed)|memory/.+|power|flapping"} == 1
+        # Boards that run 0.2.0 or older give no grade.
+        expr: >
+          (muster_warning_grade or ignoring (grade) muster_warning) == 1
+          unless ignoring (grade) muster_warning{warning=~"flapping|power|memory/.+|backup/snapshot|backup/copy|rollout/halted|rollout/confirm|rollout/failed"}
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.board }} warns: {{ $labels.warning }}"
           description: '"agent status" on {{ $labels.board }} says what it is about, and what helps.'
-      - alert: MusterBoardFlaps
+      - alert: MusterBoardFlaps # Warnings: flapping
         expr: max by (cluster) (muster_warning{warning="flapping"}) == 1
-        labels: {severity: warning}
+        labels: {severity: warning, grade: weak}
         annotations:
           summary: "{{ $labels.cluster }}: a board keeps dropping out"
           description: '"agent status" names it. Check its power supply and network cable.'
       # By the warning: most dips fall between two scrapes.
-      - alert: MusterUnderVoltage
+      - alert: MusterUnderVoltage # Warnings: power
         expr: muster_warning{warning="power"} == 1
-        labels: {severity: warning}
+        labels: {severity: warning, grade: weak}
         annotations:
           summary: "{{ $labels.board }} has had under-voltage within the last day"
-          description: "Give it a stronger power supply or a shorter power cable."
-      - alert: MusterNearCapacity
+          description: 'Use a stronger power supply or a shorter power cable. This warning ends a day after the last dip.'
+      - alert: MusterNearCapacity # Warnings: memory/.+
         expr: max by (cluster, warning) (muster_warning{warning=~"memory/.+"}) == 1
         for: 5m
-        labels: {severity: warning}
+        labels: {severity: warning, grade: weak}
         annotations:
           summary: "{{ $labels.cluster }} may outgrow the memory of a voter: {{ $labels.warning }}"
           description: '"agent doctor" names the board, and says what helps.'
       # By lag, not by age: an idle cluster takes no snapshots, and its old one lacks nothing.
-      - alert: MusterSnapshotOverdue
+      - alert: MusterSnapshotOverdue # Warnings: backup/snapshot
         expr: max by (cluster) (muster_snapshot_lag_seconds > muster_snapshot_lag_limit_seconds)
         for: 15m
-        labels: {severity: warning}
+        labels: {severity: warning, grade: broken}
         annotations:
           summary: "{{ $labels.cluster }}: the changes of the last {{ $value | humanizeDuration }} are in no verified snapshot"
           description: '"agent snapshot save" takes one, or says why it cannot.'
-      - alert: MusterCopyOverdue
+      - alert: MusterCopyOverdue # Warnings: backup/copy
         expr: max by (cluster) (muster_copy_lag_seconds > muster_copy_lag_limit_seconds)
         for: 15m
-        labels: {severity: warning}
+        labels: {severity: warning, grade: broken}
         annotations:
           summary: "{{ $labels.cluster }}: the changes of the last {{ $value | humanizeDuration }} are in no copy off the boards"
           description: 'Check the medium at backup.to, or the timer that runs "agent snapshot export".'
-      - alert: MusterRolloutHalted
+      - alert: MusterRolloutHalted # Warnings: rollout/halted|rollout/confirm
         expr: >
           max by (cluster) (muster_rollout_state{state="halted"}) == 1
           or max by (cluster) (muster_rollout_lock_held_seconds) > 1800
         for: 2m
-        labels: {severity: warning}
+        labels: {severity: warning, grade: broken}
         annotations:
           summary: "{{ $labels.cluster }}: a rollout is halted, or one board has held its lock for half an hour"
           description: '"agent rollout" on any board names that board, and says what helps.'
       # By failures, not by state: the state is "running" while boards go back, or take another change.
-      - alert: MusterRolloutFailed
+      - alert: MusterRolloutFailed # Warnings: rollout/failed
         expr: max by (cluster) (muster_rollout_failures) > 0
         for: 2m
-        labels: {severity: warning}
+        labels: {severity: warning, grade: weak}
         annotations:
           summary: "{{ $labels.cluster }}: a change failed on a board, and no other board takes it"
-          description: '"agent doctor" says why. Order a corrected change, or clear this with "agent rollout resume".'
+          description: 'No other board takes it.'
       - alert: MusterVersionsDiffer
         expr: >
           count by (cluster) (count by (cluster, version) (

@@ -50,7 +50,7 @@ tests:
       - eval_time: 6m
         alertname: MusterNearCapacity
         exp_alerts:
-          - exp_labels: {severity: warning, cluster: lab, warning: memory/keys}
+          - exp_labels: {severity: warning, grade: weak, cluster: lab, warning: memory/keys}
             exp_annotations:
               summary: "lab may outgrow the memory of a voter: memory/keys"
               description: '"agent doctor" names the board, and says what helps.'
@@ -91,14 +91,14 @@ tests:
       - eval_time: 30m
         alertname: MusterSnapshotOverdue
         exp_alerts:
-          - exp_labels: {severity: warning, cluster: lab}
+          - exp_labels: {severity: warning, grade: broken, cluster: lab}
             exp_annotations:
               summary: "lab: the changes of the last 13h 0m 0s are in no verified snapshot"
               description: '"agent snapshot save" takes one, or says why it cannot.'
       - eval_time: 30m
         alertname: MusterCopyOverdue
         exp_alerts:
-          - exp_labels: {severity: warning, cluster: lab}
+          - exp_labels: {severity: warning, grade: broken, cluster: lab}
             exp_annotations:
               summary: "lab: the changes of the last 2d 0h 30m 0s are in no copy off the boards"
               description: 'Check the medium at backup.to, or the timer that runs "agent snapshot export".'
@@ -130,7 +130,7 @@ tests:
         alertname: MusterRolloutHalted
         exp_alerts:
           - &halted
-            exp_labels: {severity: warning, cluster: halt}
+            exp_labels: {severity: warning, grade: broken, cluster: halt}
             exp_annotations:
               summary: "halt: a rollout is halted, or one board has held its lock for half an hour"
               description: '"agent rollout" on any board names that board, and says what helps.'
@@ -138,17 +138,17 @@ tests:
         alertname: MusterRolloutHalted
         exp_alerts:
           - *halted
-          - exp_labels: {severity: warning, cluster: slow}
+          - exp_labels: {severity: warning, grade: broken, cluster: slow}
             exp_annotations:
               summary: "slow: a rollout is halted, or one board has held its lock for half an hour"
               description: '"agent rollout" on any board names that board, and says what helps.'
       - eval_time: 3m
         alertname: MusterRolloutFailed
         exp_alerts:
-          - exp_labels: {severity: warning, cluster: bad}
+          - exp_labels: {severity: warning, grade: weak, cluster: bad}
             exp_annotations:
               summary: "bad: a change failed on a board, and no other board takes it"
-              description: '"agent doctor" says why. Order a corrected change, or clear this with "agent rollout resume".'
+              description: No other board takes it.
       - {eval_time: 32m, alertname: MusterRolloutFailed, exp_alerts: []}
   - name: no quorum, as two boards say it
     interval: 1m
@@ -195,3 +195,18 @@ tests:
       - expr: count by (alertname) (ALERTS)
         eval_time: 20m
         exp_samples: [{labels: '{alertname="MusterBoardFlaps"}', value: 1}]
+  - name: a warning raises one alert with its grade, and that of an older board one without
+    interval: 1m
+    input_series:
+      - {series: 'muster_warning{cluster="lab", board="a", warning="later"}', values: "1x30"}
+      - {series: 'muster_warning_grade{cluster="lab", board="a", warning="later", grade="weak"}', values: "1x30"}
+      - {series: 'muster_warning{cluster="lab", board="old", warning="access"}', values: "1x30"}
+      - {series: 'muster_warning{cluster="lab", board="a", warning="power"}', values: "1x30"}
+      - {series: 'muster_warning_grade{cluster="lab", board="a", warning="power", grade="weak"}', values: "1x30"}
+    promql_expr_test:
+      - expr: count by (alertname, board, grade) (ALERTS)
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="MusterWarning", board="a", grade="weak"}', value: 1}
+          - {labels: '{alertname="MusterWarning", board="old"}', value: 1}
+          - {labels: '{alertname="MusterUnderVoltage", board="a", grade="weak"}', value: 1}
