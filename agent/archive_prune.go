@@ -7,6 +7,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 const (
@@ -22,15 +23,15 @@ const (
 // pruner prunes the archive in the background, because that can take long on a slow card.
 type pruner struct {
 	task
-	checkedAt  time.Time // start of the last pruning
-	archivedAt time.Time // when data was last archived
-	crowded    string    // warning from the last pruning, or ""
+	checkedAt  time.Time       // start of the last pruning
+	archivedAt time.Time       // when data was last archived
+	crowded    problem.Problem // from the last pruning
 }
 
 // due reports whether it is time to prune. h is the quorum's log position.
 func (p *pruner) due(now time.Time, h bootstrap.Holding) bool {
 	every := pruneEvery
-	if p.crowded != "" || !h.Known() {
+	if p.crowded.ID != "" || !h.Known() {
 		every = pruneSoon
 	}
 	return now.Sub(p.checkedAt) >= every && now.Sub(p.archivedAt) >= pruneAfter
@@ -46,7 +47,7 @@ func (p *pruner) prune(ctx context.Context, b *board, keep int, act bootstrap.Ac
 	p.checkedAt = b.state.Now
 	dir, log := b.dir, b.log
 	p.begin(ctx, func(context.Context) outcome {
-		warning, err := dir.Archive().Clear(keep, h, log)
+		warning, err := dir.Archive().Prune(keep, h, log)
 		return outcome{action: act, err: err, warning: warning}
 	})
 }

@@ -3,14 +3,16 @@ package agent
 import (
 	"fmt"
 	"strings"
+
+	"muster/internal/problem"
 )
 
 // ignoredShown is how many variables a warning names.
 const ignoredShown = 12
 
-// ignoredWarning tells an owner who configures etcd by its variables what to set instead, or returns "". names are
+// ignoredWarning tells an owner who configures etcd by its variables what to set instead. names are
 // those of all variables that were kept from the daemon. Values never get here: they may be passwords.
-func ignoredWarning(names []string) string {
+func ignoredWarning(names []string) problem.Problem {
 	var all []string
 	for _, name := range names {
 		if !strings.HasPrefix(name, "ETCD_") {
@@ -22,13 +24,12 @@ func ignoredWarning(names []string) string {
 		all = append(all, name)
 	}
 	if len(all) == 0 {
-		return ""
+		return problem.Problem{}
 	}
 	if more := len(all) - ignoredShown; more > 0 {
 		all = append(all[:ignoredShown], fmt.Sprintf("and %d more", more))
 	}
-	return "variables of a stock etcd have no effect on Muster: " + strings.Join(all, ", ") +
-		"; remove them from the agent's environment (/etc/default/muster), and run `agent service restart`"
+	return problem.Environment.Found("variables of a stock etcd have no effect on Muster: " + strings.Join(all, ", "))
 }
 
 // settingFor names what takes the place of one of etcd's variables; "": nothing does.

@@ -107,8 +107,8 @@ func (r *reporter) failed(act bootstrap.Action, err error) {
 func (r *reporter) warn(now []bootstrap.Warning) {
 	for _, w := range now {
 		if !slices.Contains(r.warned, w) {
-			r.log.Warn().Str("warning", w.Name).Msg(w.Text)
-			r.events.Add(control.Event{Kind: "warning", Name: w.Name, Text: w.Text})
+			r.log.Warn().Str("warning", w.Name).Str("grade", string(w.Grade)).Msg(w.Text)
+			r.events.Add(control.Event{Kind: "warning", Name: w.Name, Text: w.Text, Grade: w.Grade, Cause: w.Cause})
 		}
 	}
 	for i, w := range r.warned {

@@ -11,6 +11,7 @@ import (
 	"muster/agent/internal/monitor"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/problem"
 )
 
 // retryDelay is the pause after a failed change. The failure itself wakes the loop, which would otherwise spin.
@@ -52,7 +53,7 @@ type outcome struct {
 	from    time.Time        // just before the change
 	err     error
 
-	warning string           // pruning: a warning for the owner
+	warning problem.Problem  // pruning: a warning for the owner
 	survey  bootstrap.Survey // of the members' sizes
 }
 

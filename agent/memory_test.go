@@ -48,7 +48,7 @@ func TestQuotaThatABoardCannotKeep(t *testing.T) {
 		warns bool
 	}{{8 << 30, 64, false}, {profiles.DefaultQuota, 32, false}, {16 << 20, 32, false}, {1 << 30, 32, true},
 		{8 << 30, 32, true}} {
-		if got := quotaWarning(c.quota, c.bits); (len(got) > 0) != c.warns {
+		if got := quotaWarning(c.quota, c.bits).Text(); (len(got) > 0) != c.warns {
 			t.Errorf("%d MiB on %d bits: %q", c.quota>>20, c.bits, got)
 		}
 	}

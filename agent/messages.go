@@ -13,6 +13,7 @@ import (
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
 	"muster/discovery"
+	"muster/internal/problem"
 )
 
 // route registers the loop's handlers. Messages arrive only while there is a fleet. The API server and the store of
@@ -70,11 +71,11 @@ type newerMessage struct {
 	at   time.Time
 }
 
-// warning describes the message for newerWarningTTL, and is "" afterwards.
-func (m newerMessage) warning(now time.Time) string {
+// warning describes the message for newerWarningTTL, and is zero afterwards.
+func (m newerMessage) warning(now time.Time) problem.Problem {
 	if m.why == nil || now.Sub(m.at) > newerWarningTTL {
-		return ""
+		return problem.Problem{}
 	}
-	return fmt.Sprintf("messages of board %s are ignored because they were %v; install the same version on this board",
-		m.from, m.why)
+	return problem.NewerMessage.Found(fmt.Sprintf("messages of board %s are ignored because they were %v", m.from,
+		m.why))
 }

@@ -11,6 +11,7 @@ import (
 	"muster/agent/hardware"
 	"muster/agent/internal/wake"
 	"muster/agent/statedir"
+	"muster/internal/problem"
 )
 
 const (
@@ -57,11 +58,10 @@ func (w *powerWatch) run(ctx context.Context, root string, dir *statedir.Dir, lo
 	}
 }
 
-// warning returns the text of the warning "power", or "".
-func (w *powerWatch) warning() string {
+// warning returns the problem of a recent dip, if there was one.
+func (w *powerWatch) warning() problem.Problem {
 	if p := w.latest.Load(); p == nil || !p.Dipped {
-		return ""
+		return problem.Problem{}
 	}
-	return "the kernel has reported under-voltage, which can reboot a board and damage its card; use a stronger power " +
-		"supply or a shorter power cable. This warning ends a day after the last dip"
+	return problem.UnderVoltage.Found("the kernel has reported under-voltage, which can reboot a board and damage its card")
 }

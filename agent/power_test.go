@@ -34,8 +34,8 @@ func TestUnderVoltageIsRememberedForADay(t *testing.T) {
 			defer cancel()
 			var w powerWatch
 			w.run(ctx, root, dir, zerolog.Nop())
-			if got := w.latest.Load().Words(); got != want || (w.warning() != "") != warns {
-				t.Fatalf("%q and the warning %q, want %q", got, w.warning(), want)
+			if got := w.latest.Load().Words(); got != want || (w.warning().Text() != "") != warns {
+				t.Fatalf("%q and the warning %q, want %q", got, w.warning().Text(), want)
 			}
 			if want == "" && ctx.Err() != nil {
 				t.Error("it keeps running without a sensor")

@@ -15,6 +15,7 @@ import (
 	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/profiles"
 )
@@ -39,7 +40,7 @@ type profileFile struct {
 	retryAt time.Time
 	seeking bool // `agent join --foreground` started this agent, which has met no board yet
 
-	warning   bootstrap.Warning // about the installed profile while running; zero: none
+	warning   problem.Problem // about the installed profile while running; zero: none
 	checkAt   time.Time
 	fellBack  bool              // the board was started with the remembered profile
 	kept      *profiles.Profile // the profile that was last remembered
@@ -87,7 +88,7 @@ func (pf *profileFile) watch(now time.Time, b *board, active *profiles.Profile) 
 	}
 	if !b.record.InFleet() {
 		if due {
-			pf.kept, pf.warning = nil, bootstrap.Warning{}
+			pf.kept, pf.warning = nil, problem.Problem{}
 			pf.logSaveError(b, b.dir.ForgetProfile())
 		}
 		return
@@ -112,7 +113,7 @@ func (pf *profileFile) needsParsing(now time.Time, b *board) bool {
 	remembered, err2 := os.ReadFile(b.dir.LastProfilePath())
 	digest := sha256.Sum256(append(installed, remembered...))
 	if err == nil && err2 == nil && digest == pf.parsed && now.Sub(pf.parsedAt) < profileReparse &&
-		pf.warning.Name == "" && pf.saveError == "" && !pf.namesFile {
+		pf.warning.ID == "" && pf.saveError == "" && !pf.namesFile {
 		return false
 	}
 	pf.parsed, pf.parsedAt = digest, now
@@ -130,30 +131,22 @@ func (pf *profileFile) logSaveError(b *board, err error) {
 }
 
 // check returns a warning about the installed profile of a board that runs with the active one.
-func (pf *profileFile) check(active *profiles.Profile) bootstrap.Warning {
-	w := bootstrap.Warning{Name: "profile/unusable", What: "this board does not use its installed profile"}
+func (pf *profileFile) check(active *profiles.Profile) problem.Problem {
 	e, err := placing.InEffect(pf.path, pf.state)
 	pf.namesFile = err == nil && e.Profile.SecretFile != ""
 	switch {
 	case err != nil:
-		w.Text = "the profile cannot be used, and this board will not start again without one; " +
-			"`agent profile check " + quote.Shell(pf.path) + "` tells why"
+		return problem.ProfileNotUsed.Found("the profile cannot be used, and this board will not start again without one").
+			Because(problem.ProfileNoneLeft.Remedy(quote.Shell(pf.path)))
 	case e.Remembered:
-		w.Text = e.Warning
 	case pf.fellBack && !e.Profile.With(active.Secret).Equal(active):
-		w.Text = pf.path + " can be used again, and differs from the profile that this board runs with; " +
-			"`agent service restart` applies it"
+		return problem.ProfileNotUsed.Found(pf.path + " can be used again, and differs from the profile that this board " +
+			"runs with").Because(problem.ProfileMended.Remedy())
 	case len(edited(e.Profile, active)) > 0:
-		w = bootstrap.Warning{Name: "profile/edited", What: "the profile file was edited and is not in force",
-			Text: pf.path + " was edited, and this board still runs without the new " +
-				strings.Join(edited(e.Profile, active), ", ") + "; `agent service restart` applies it on this board; " +
-				"`agent profile apply " + quote.Shell(pf.path) + "` applies it on all boards"}
-	case e.Warning != "":
-		w = bootstrap.Warning{Name: "profile/unknown-key", What: "the profile has an unknown key", Text: e.Warning}
-	default:
-		return bootstrap.Warning{}
+		return problem.ProfileEdited.Found(pf.path+" was edited, and this board still runs without the new "+
+			strings.Join(edited(e.Profile, active), ", "), quote.Shell(pf.path))
 	}
-	return w
+	return e.Problem
 }
 
 // edited names the keys in which the installed file differs from the one that the agent started with.

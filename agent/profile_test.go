@@ -89,8 +89,8 @@ func TestUnchangedProfileIsNotParsedAgain(t *testing.T) {
 	}
 	settle := func() {
 		t.Helper()
-		if parses(profileRetry); parses(profileRetry) || f.warning.Name != "" {
-			t.Fatalf("unchanged files were parsed; warning %q", f.warning.Name)
+		if parses(profileRetry); parses(profileRetry) || f.warning.ID != "" {
+			t.Fatalf("unchanged files were parsed; warning %q", f.warning.ID)
 		}
 	}
 	parses(0)
@@ -109,7 +109,7 @@ func TestUnchangedProfileIsNotParsedAgain(t *testing.T) {
 	if err := os.WriteFile(f.path, []byte("boards: many\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if parses(profileRetry); f.warning.Name != "profile/unusable" {
-		t.Errorf("warning %q about a bad file", f.warning.Name)
+	if parses(profileRetry); f.warning.ID != "profile/unusable" {
+		t.Errorf("warning %q about a bad file", f.warning.ID)
 	}
 }

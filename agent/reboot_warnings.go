@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"muster/internal/linux"
+	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/systemd"
 )
@@ -19,9 +19,9 @@ const (
 	rebootPatience  = 7 * 24 * time.Hour
 )
 
-// rebootWatch holds the warnings about this host's reboots; "" is none.
+// rebootWatch holds the warnings about this host's reboots.
 type rebootWatch struct {
-	automatic, overdue string
+	automatic, overdue problem.Problem
 	looked             time.Time
 }
 
@@ -32,15 +32,12 @@ func (w *rebootWatch) look(root string, now time.Time) {
 	}
 	*w = rebootWatch{looked: now}
 	if file := automaticRebootFile(root); file != "" {
-		w.automatic = fmt.Sprintf("%s lets unattended-upgrades reboot this board without waiting for its turn, and "+
-			"boards that reboot together stop the cluster; set Automatic-Reboot to \"false\" there, and `reboot.when: "+
-			"required` in the profile", quote.Text(file))
+		w.automatic = problem.RebootAutomatic.Found(quote.Text(file) + " lets unattended-upgrades reboot this board " +
+			"without waiting for its turn, and boards that reboot together stop the cluster")
 	}
 	for _, marker := range systemd.RebootMarkers() {
 		if since, ok := firstWritten(filepath.Join(root, marker)); ok && now.Sub(since) >= rebootPatience {
-			w.overdue = fmt.Sprintf("%s has asked for a reboot since %s; `agent reboot` does it when the cluster can "+
-				"spare this board, and `agent reboot --if-required` says why the timer has not", marker,
-				since.Format(time.DateOnly))
+			w.overdue = problem.RebootRequired.Found(marker + " has asked for a reboot since " + since.Format(time.DateOnly))
 			return
 		}
 	}

@@ -63,8 +63,8 @@ func TestAutomaticRebootWarning(t *testing.T) {
 	} {
 		var w rebootWatch
 		w.look(hostWithFiles(t, c.files), time.Now())
-		if (w.automatic == "") != (c.names == "") || !strings.Contains(w.automatic, c.names) {
-			t.Errorf("%s: %q, want a warning about %q", name, w.automatic, c.names)
+		if (w.automatic.Text() == "") != (c.names == "") || !strings.Contains(w.automatic.Text(), c.names) {
+			t.Errorf("%s: %q, want a warning about %q", name, w.automatic.Text(), c.names)
 		}
 	}
 }
@@ -72,21 +72,21 @@ func TestAutomaticRebootWarning(t *testing.T) {
 func TestArmbianRebootWarning(t *testing.T) {
 	var w rebootWatch
 	w.look(hostWithFiles(t, map[string]string{"run/.reboot_required": ""}), time.Now().Add(2*rebootPatience))
-	if !strings.HasPrefix(w.overdue, "/run/.reboot_required has asked") {
-		t.Errorf("%q", w.overdue)
+	if !strings.HasPrefix(w.overdue.Text(), "/run/.reboot_required has asked") {
+		t.Errorf("%q", w.overdue.Text())
 	}
 }
 
 func TestRequiredRebootWarning(t *testing.T) {
 	root, now := hostWithFiles(t, map[string]string{"run/reboot-required": ""}), time.Now()
 	var w rebootWatch
-	if w.look(root, now.Add(rebootPatience-time.Hour)); w.overdue != "" {
-		t.Errorf("before a week: %q", w.overdue)
+	if w.look(root, now.Add(rebootPatience-time.Hour)); w.overdue.Text() != "" {
+		t.Errorf("before a week: %q", w.overdue.Text())
 	}
-	if w.look(root, now.Add(rebootPatience+time.Hour)); !strings.Contains(w.overdue, "`agent reboot`") {
-		t.Errorf("after a week: %q", w.overdue)
+	if w.look(root, now.Add(rebootPatience+time.Hour)); !strings.Contains(w.overdue.Text(), "`agent reboot`") {
+		t.Errorf("after a week: %q", w.overdue.Text())
 	}
-	if w.look(t.TempDir(), now.Add(2*rebootPatience)); w.overdue != "" {
-		t.Errorf("without the marker: %q", w.overdue)
+	if w.look(t.TempDir(), now.Add(2*rebootPatience)); w.overdue.Text() != "" {
+		t.Errorf("without the marker: %q", w.overdue.Text())
 	}
 }

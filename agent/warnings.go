@@ -3,6 +3,7 @@ package agent
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -11,85 +12,84 @@ import (
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/discovery"
+	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/profiles"
 )
 
 // localWarnings returns the warnings about this machine. Package bootstrap adds those about the fleet.
 func (a *Agent) localWarnings() []bootstrap.Warning {
-	var all []bootstrap.Warning
-	add := func(name, what, text string) {
-		if text != "" {
-			all = append(all, bootstrap.Warning{Name: name, What: what, Text: text})
-		}
-	}
-	if a.profile.boot != a.profile.problem {
-		add("profile/boot", "a profile on the boot partition was not taken", a.profile.boot)
-	}
-	if w := a.profile.warning; w.Name != "profile/edited" || a.restartWish().Since.IsZero() {
-		add(w.Name, w.What, w.Text)
-	}
-	all = append(all, a.rollout.Warnings...)
-	add("power", "this board's power supply is weak", a.power.warning())
-	add("disk/slow", "this board's disk is slow", a.board.speed.Warning())
-	if lacks, full := statedir.Full(a.board.config.RunDir); full {
-		fault, _ := lacks.Words()
-		add("disk/run", "this board's run directory is full", "the file system of "+a.board.config.RunDir+" "+fault+
-			", so restarts and upgrades may fail; delete what another program has piled up there")
-	}
-	add("archive", "the archive takes too much of the disk", a.pruner.crowded)
-	if a.fleet != nil && a.fleet.peers.gossip != nil {
-		all = append(all, bootstrap.Warn(natWarning(a.fleet.peers.gossip.BehindNAT(), a.fleet.peers.id))...)
-		add("gossip/full", "something keeps other boards from reaching this one",
-			gossipFlood(a.fleet.peers.gossip.Rejected(), time.Now()))
-		add("gossip/crowded", "gossip shows more boards than this fleet can have",
-			tooManyBoards(a.fleet.peers.gossip.Crowded()))
-		add("newer-version/message", "other boards use a format that this version does not know",
-			a.fleet.peers.newer.warning(time.Now()))
-	}
-	add("environment", "etcd's variables are ignored", ignoredWarning(a.board.config.Ignored))
-	add("profile/open", "every user of this board can read the fleet's secret", openProfile(a.profile.path))
+	b := a.board
+	all := slices.Concat(bootstrap.Warn(a.profileProblems()...), a.rollout.Warnings, bootstrap.Warn(
+		a.power.warning(),
+		b.speed.Problem(),
+		fullRunDirectory(b.config.RunDir),
+		a.pruner.crowded,
+		ignoredWarning(b.config.Ignored),
+		openProfile(a.profile.path),
+	))
 	if a.fleet != nil {
-		add("quota", "this board's database cannot grow to the quota", quotaWarning(a.fleet.profile.Etcd.Quota,
-			strconv.IntSize))
+		all = slices.Concat(all, bootstrap.Warn(a.fleetProblems()...), a.fleet.backups.FleetWarnings(),
+			a.fleet.restoreFile.Warnings(b.state, b.cluster()))
 	}
-	if a.fleet != nil {
-		all = append(all, bootstrap.Warn(renamed(a.fleet.profile, a.board.record.Listed, a.board.host, a.board.record.ID),
-			unmatched(a.fleet.profile, a.board.state))...)
-		all = append(all, a.fleet.backups.FleetWarnings()...)
-		all = append(all, a.fleet.restoreFile.Warnings(a.board.state, a.board.cluster())...)
-	}
-	if a.fleet != nil && a.fleet.endpoint != nil {
-		add("local-endpoint", "clients on this board cannot use the local endpoint", a.fleet.endpoint.Warning())
-	}
-	if a.fleet != nil && a.fleet.page != nil {
-		add("page", "this board's page cannot be shown", a.fleet.page.Warning())
-	}
-	if a.fleet != nil && a.board.notify.Managed() { // a demo or a container does not answer for its host
-		a.reboots.look("/", time.Now())
-		add("reboot/automatic", "this board may reboot without waiting for its turn", a.reboots.automatic)
-		add("reboot/required", "a required reboot has waited for a week", a.reboots.overdue)
-	}
-	if w := replacedBinary(a.board.config.Version); w != "" && a.restart.wish.Since.IsZero() {
-		// The installer did not request a restart, or not in time.
-		add("version", "the agent that runs is not the one installed",
-			w+"; `agent service restart` lets it take over when the cluster can do without this board")
+	if a.restart.wish.Since.IsZero() { // the installer did not request a restart, or not in time
+		all = append(all, bootstrap.Warn(problem.OtherVersionInstalled.Found(replacedBinary(b.config.Version)))...)
 	}
 	return all
 }
 
-// tooManyBoards warns that gossip ignores boards beyond the limit most. It returns "" if most is 0.
-func tooManyBoards(most int) string {
-	if most == 0 {
-		return ""
+// profileProblems leaves out what the board's state says already, and an edit that a pending restart will apply.
+func (a *Agent) profileProblems() (all []problem.Problem) {
+	if a.profile.boot != a.profile.problem {
+		all = append(all, problem.ProfileOnBoot.Found(a.profile.boot))
 	}
-	return fmt.Sprintf("gossip shows more than %d boards, and this board ignores the rest: if you have that many, set "+
-		"`boards` in the profile; if not, somebody who has the fleet's secret invents them, and the fleet needs a "+
-		"new secret", most)
+	if p := a.profile.warning; p.ID != problem.ProfileEdited.ID || a.restartWish().Since.IsZero() {
+		all = append(all, p)
+	}
+	return all
 }
 
-// gossipFlood warns of addresses that flood the gossip port, or returns "".
-func gossipFlood(refused []discovery.Rejection, now time.Time) string {
+// fleetProblems are those of the parts that run only once the board has a profile.
+func (a *Agent) fleetProblems() (all []problem.Problem) {
+	f, b, now := a.fleet, a.board, time.Now()
+	if gossip := f.peers.gossip; gossip != nil {
+		all = append(all, natWarning(gossip.BehindNAT(), f.peers.id), gossipFlood(gossip.Rejected(), now),
+			tooManyBoards(gossip.Crowded()), f.peers.newer.warning(now))
+	}
+	all = append(all, quotaWarning(f.profile.Etcd.Quota, strconv.IntSize),
+		renamed(f.profile, b.record.Listed, b.host, b.record.ID), unmatched(f.profile, b.state))
+	if f.endpoint != nil {
+		all = append(all, f.endpoint.Problem())
+	}
+	if f.page != nil {
+		all = append(all, f.page.Problem())
+	}
+	if b.notify.Managed() { // a demo or a container does not answer for its host
+		a.reboots.look("/", now)
+		all = append(all, a.reboots.automatic, a.reboots.overdue)
+	}
+	return all
+}
+
+func fullRunDirectory(dir string) problem.Problem {
+	lacks, full := statedir.Full(dir)
+	if !full {
+		return problem.Problem{}
+	}
+	fault, _ := lacks.Words()
+	return problem.RunDirectoryFull.Found("the file system of " + dir + " " + fault + ", so restarts and upgrades may fail")
+}
+
+// tooManyBoards warns that gossip ignores boards beyond the limit most, unless most is 0.
+func tooManyBoards(most int) problem.Problem {
+	if most == 0 {
+		return problem.Problem{}
+	}
+	return problem.GossipCrowded.Found(fmt.Sprintf("gossip shows more than %d boards, and this board ignores the rest", most))
+}
+
+// gossipFlood warns of addresses that flood the gossip port.
+func gossipFlood(refused []discovery.Rejection, now time.Time) problem.Problem {
 	var from []string
 	for _, r := range refused {
 		if r.Why == discovery.TooMany && now.Sub(r.Last) < time.Minute {
@@ -97,30 +97,28 @@ func gossipFlood(refused []discovery.Rejection, now time.Time) string {
 		}
 	}
 	if len(from) == 0 {
-		return ""
+		return problem.Problem{}
 	}
-	return fmt.Sprintf("%s opens more connections to the gossip port than boards need: find out which program that "+
-		"is, or let a firewall block it",
-		strings.Join(from, ", "))
+	return problem.GossipFull.Found(strings.Join(from, ", ") + " opens more connections to the gossip port than boards need")
 }
 
-// openProfile warns if the profile is world-readable, or returns "".
-func openProfile(path string) string {
+// openProfile warns if the profile is world-readable.
+func openProfile(path string) problem.Problem {
 	info, err := os.Stat(path)
 	if err != nil || info.Mode().Perm()&0o004 == 0 {
-		return ""
+		return problem.Problem{}
 	}
-	return fmt.Sprintf("%s has mode %04o, and every user of this board can read the fleet's secret in it: "+
-		"`chmod o= %s`", path, info.Mode().Perm(), quote.Shell(path))
+	return problem.ProfileOpen.Found(fmt.Sprintf("%s has mode %04o, and every user of this board can read the fleet's "+
+		"secret in it", path, info.Mode().Perm()), quote.Shell(path))
 }
 
 // quotaWarning warns if the configured quota exceeds what a process of the given word size can map. The default quota
 // gets no warning, because it adapts to the board.
-func quotaWarning(quota int64, bits int) string {
+func quotaWarning(quota int64, bits int) problem.Problem {
 	most := etcd.MostQuota(bits)
 	if quota <= most || quota == profiles.DefaultQuota {
-		return ""
+		return problem.Problem{}
 	}
-	return fmt.Sprintf("this is a 32-bit system, whose database can grow to %d MiB, not to the %d MiB of etcd.quota; "+
-		"the cluster refuses writes when its first member is full, so this holds for all of it", most>>20, quota>>20)
+	return problem.Quota32Bit.Found(fmt.Sprintf("this is a 32-bit system, whose database can grow to %d MiB, not to the "+
+		"%d MiB of etcd.quota", most>>20, quota>>20))
 }

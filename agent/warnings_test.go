@@ -13,6 +13,7 @@ import (
 
 	"muster/agent/internal/api"
 	"muster/discovery"
+	"muster/internal/problem"
 )
 
 func TestCrowdNamesWhoKeepsThePortBusy(t *testing.T) {
@@ -22,18 +23,18 @@ func TestCrowdNamesWhoKeepsThePortBusy(t *testing.T) {
 	}
 	got := gossipFlood([]discovery.Rejection{refused("10.0.0.7", discovery.TooMany, time.Second),
 		refused("10.0.0.8", discovery.TooMany, time.Hour),
-		refused("10.0.0.9", discovery.AnotherSecret, 0)}, now)
+		refused("10.0.0.9", discovery.AnotherSecret, 0)}, now).Text()
 	if !strings.HasPrefix(got, "10.0.0.7 opens") {
 		t.Errorf("%q", got)
 	}
-	if got := gossipFlood(nil, now); got != "" {
+	if got := gossipFlood(nil, now).Text(); got != "" {
 		t.Errorf("nobody is refused, and %q", got)
 	}
 }
 
 func TestOpenProfileIsWarnedOf(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "profile.yaml")
-	if got := openProfile(path); got != "" {
+	if got := openProfile(path).Text(); got != "" {
 		t.Errorf("no profile: %q", got)
 	}
 	put(t, path, "cluster: lab")
@@ -41,7 +42,7 @@ func TestOpenProfileIsWarnedOf(t *testing.T) {
 		if err := os.Chmod(path, mode); err != nil {
 			t.Fatal(err)
 		}
-		if got := openProfile(path); (got != "") != warns {
+		if got := openProfile(path).Text(); (got != "") != warns {
 			t.Errorf("mode %o: %q", mode, got)
 		}
 	}
@@ -52,7 +53,8 @@ func TestOwnerIsToldOfTheArchiveOnce(t *testing.T) {
 	a := &Agent{reports: reporter{log: zerolog.New(said)}}
 	for range 2 {
 		a.pruner.busy = true
-		a.pruner.done(outcome{warning: "the archive holds much"}, zerolog.Nop())
+		a.pruner.done(outcome{warning: problem.Problem{ID: "archive", Brief: problem.ArchiveLarge.Brief,
+			Fault: "the archive holds much"}}, zerolog.Nop())
 		a.reports.warn(a.localWarnings())
 	}
 	if got := api.WarningTexts(a.localWarnings()); a.pruner.busy || !slices.Contains(got, "the archive holds much") ||

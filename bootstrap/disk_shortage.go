@@ -1,5 +1,7 @@
 package bootstrap
 
+import "muster/internal/problem"
+
 // Shortage is what a full disk lacks. The zero value, like any of a newer version, stands for free blocks.
 type Shortage string
 
@@ -10,19 +12,26 @@ const (
 	OverSizeLimit Shortage = "size"
 )
 
-// Words returns a predicate for "the disk", and the remedy.
+// Words returns a predicate for "the disk", and the remedy as a sentence.
 func (s Shortage) Words() (fault, remedy string) {
-	const then = "; leave etcd's own files alone; the board continues automatically"
+	fault, r := s.explained()
+	return fault, r.String()
+}
+
+// Remedy returns what ends the shortage.
+func (s Shortage) Remedy() problem.Remedy {
+	_, r := s.explained()
+	return r
+}
+
+func (s Shortage) explained() (fault string, remedy problem.Remedy) {
 	switch s {
 	case NoInodes:
-		return "has no inodes left", "it holds too many files, whatever their size: delete some; as root, " +
-			"`du --inodes -xS -t 5000 MOUNT` lists the directories with the most (MOUNT is usually /)" + then
+		return "has no inodes left", problem.NoInodes.Remedy()
 	case OverQuota:
-		return "has reached a quota", "raise the disk quota of the agent's user or of its state directory" + then
+		return "has reached a quota", problem.OverDiskQuota.Remedy()
 	case OverSizeLimit:
-		return "refuses large files", "lift the agent's file size limit (LimitFSIZE in systemd, ulimit -f in a " +
-			"shell), then stop and start the agent"
+		return "refuses large files", problem.OverFileSize.Remedy()
 	}
-	return "is full", "make room on the disk: blocks reserved for root do not count, and a deleted file takes room " +
-		"until the program that has it open ends" + then
+	return "is full", problem.NoBlocks.Remedy()
 }

@@ -34,5 +34,5 @@ func outOfMemory(s State) []Warning {
 	slices.Sort(names)
 	what := "memory ran out on " + strings.Join(names, ", ")
 	return Warn(problem.MemoryRanOut.Found(what + " within the last day, and the kernel killed etcd, which restarts " +
-		"automatically").Briefly(what).Because(problem.FreeMemory.Remedy()))
+		"automatically").Briefly(what))
 }

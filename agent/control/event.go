@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -20,6 +21,9 @@ type Event struct {
 	Role   string    `json:"role,omitempty"` // with a state: the board's role then; older versions leave it out
 	// BoardID is the ID of the board in an event of the kind gone, wrong or well; older versions leave it out.
 	BoardID string `json:"board_id,omitempty"`
+	// Grade and Cause are those of a [Warning], in an event of that kind; older versions leave them out.
+	Grade problem.Grade `json:"grade,omitempty"`
+	Cause string        `json:"cause,omitempty"`
 	// LeaderID is the ID of the board in an event of the kind leader; older versions leave it out.
 	LeaderID string `json:"leader_id,omitempty"`
 	// Stack comes with a failure of the name panic: a line for each frame of etcd's goroutine that panicked.

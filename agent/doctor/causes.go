@@ -1,6 +1,11 @@
 package doctor
 
-import "slices"
+import (
+	"slices"
+
+	"muster/agent/control"
+	"muster/internal/problem"
+)
 
 // cause is a finding with the symptoms that it accounts for.
 type cause struct {
@@ -56,9 +61,11 @@ func unfounded(f fleet) []Finding {
 		return nil
 	}
 	r := waiting[0].report
-	return []Finding{finding(r.State, Broken, namesOf(waiting), "there is no cluster yet. "+r.Name+" says: "+r.Why,
-		lines(r.Hint)...)}
+	return []Finding{FindingAt(namesOf(waiting), problem.NeedsHelp(r.State, "there is no cluster yet. "+r.Name+" says: "+
+		r.Why, hintOf(r)))}
 }
+
+func hintOf(r *control.Report) problem.Remedy { return problem.Relayed("", r.Hint) }
 
 // needy are boards that get no further by themselves. Those that say the same have one cause.
 func needy(f fleet) causes {
@@ -78,8 +85,8 @@ func ownWords(boards []*board) (all causes) {
 		return b.report.State + b.report.Why + b.report.Hint
 	}) {
 		r, names := group[0].report, namesOf(group)
-		all = append(all, cause{out: group, Finding: finding(r.State, Broken, names,
-			join(names)+agree(names, " needs help: ", " need help: ")+r.Why, lines(r.Hint)...)})
+		all = append(all, cause{out: group, Finding: FindingAt(names, problem.NeedsHelp(r.State,
+			join(names)+agree(names, " needs help: ", " need help: ")+r.Why, hintOf(r)))})
 	}
 	return all
 }
@@ -93,13 +100,12 @@ func unwritable(f fleet) (all causes) {
 		switch r, name := b.report, []string{b.Name}; {
 		case b.in("disk/full", "disk/read-only", "disk/hangs"):
 		case r.ReadOnly:
-			all = append(all, cause{out: []*board{b}, Finding: finding("disk/read-only", Broken, name,
-				b.Name+" needs help: its disk is read-only",
-				"a failing card does that: read the kernel's log, then mount it for writing or change the card")})
+			all = append(all, cause{out: []*board{b}, Finding: FindingAt(name,
+				problem.FoundReadOnly.Found(b.Name+" needs help: its disk is read-only"))})
 		case r.Room != nil && *r.Room < noRoom, r.Shortage != "":
-			fault, remedy := r.Shortage.Words()
-			all = append(all, cause{out: []*board{b}, Finding: finding("disk/full", Broken, name,
-				b.Name+" needs help: its disk "+fault, remedy)})
+			fault, _ := r.Shortage.Words()
+			all = append(all, cause{out: []*board{b}, Finding: FindingAt(name,
+				problem.FoundFull.Found(b.Name+" needs help: its disk "+fault).Because(r.Shortage.Remedy()))})
 		}
 	}
 	return all
@@ -110,14 +116,14 @@ func mute(f fleet, known causes) (all causes) {
 	for _, leader := range f.where(func(b *board) bool { return b.report != nil && !known.takeOut(b) }) {
 		for i, text := range leader.report.NotVoting {
 			voter := f.where(func(b *board) bool { return b.Board == leader.report.NotVotingBoards[i] })
-			c := cause{out: voter, Finding: finding("seat/replace", Broken, namesOf(voter), text)}
+			p := problem.MuteVoter.Found(text)
 			if len(voter) == 1 {
 				if known.takeOut(voter[0]) {
 					continue
 				}
-				c.Help = []string{on(c.Boards, "agent explain")}
+				p = p.Because(problem.ExplainThere.Remedy(voter[0].Name))
 			}
-			all = append(all, c)
+			all = append(all, cause{out: voter, Finding: FindingAt(namesOf(voter), p)})
 		}
 	}
 	return all

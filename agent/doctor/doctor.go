@@ -63,7 +63,7 @@ func Examine(r control.Reports) []Finding {
 	all = slices.Concat(all, capacity(r, all), fewVoters(f, all))
 	// "None is broken" would contradict a broken finding.
 	if atWork && !slices.ContainsFunc(all, func(f Finding) bool { return f.Grade == Broken }) {
-		all = slices.Insert(all, 0, finding("boards", Fine, nil, working(r)))
+		all = slices.Insert(all, 0, FindingAt(nil, problem.Boards.Fine(working(r))))
 	}
 	return gravestFirst(all)
 }
@@ -93,27 +93,25 @@ func older(r control.Reports) []Finding {
 	if len(r.Older) == 0 {
 		return nil
 	}
-	return []Finding{finding("older-version", Weak, r.Older, join(r.Older)+is(r.Older)+"on an older version of "+
-		"Muster, which cannot be examined from here and accepts revoked certificates",
-		"install this version there; `agent status` lists the version of each board")}
+	return []Finding{FindingAt(r.Older, problem.OlderVersion.Found(join(r.Older)+is(r.Older)+"on an older version of "+
+		"Muster, which cannot be examined from here and accepts revoked certificates"))}
 }
 
 // namesakes are boards with one host name: nothing rests on it, but an owner cannot tell which one is meant.
 func namesakes(r control.Reports) []Finding {
 	by := map[string][]string{}
-	first := map[string][]string{}
+	first := map[string]problem.Remedy{}
 	for _, b := range r.Boards {
 		by[b.Host] = append(by[b.Host], b.Name)
 		if _, knows := b.Settings["hostname"]; !knows {
-			first[b.Host] = []string{"first install this version of Muster there"}
+			first[b.Host] = problem.UpgradeToRename.Remedy()
 		}
 	}
 	var all []Finding
 	for _, host := range slices.Sorted(maps.Keys(by)) {
 		if len(by[host]) > 1 && host != "" {
-			all = append(all, finding("name", Weak, by[host], fmt.Sprintf("%s share the host name %s",
-				join(by[host]), host), append(first[host], "on all but one of them:  agent hostname NAME",
-				"`hostname: lab-{id}` in the profile names all boards that have a stock name")...))
+			all = append(all, FindingAt(by[host], problem.Namesakes.Found(join(by[host])+" share the host name "+host).
+				Because(first[host].Then(problem.Rename.Remedy()))))
 		}
 	}
 	return all
@@ -149,13 +147,13 @@ func clocks(r control.Reports) []Finding {
 			if off < 0 {
 				way = "behind"
 			}
-			all = append(all, finding("clock", Weak, []string{b.Name}, fmt.Sprintf("the clock of %s is %.0f s %s the "+
-				"others", b.Name, math.Abs(off), way), on([]string{b.Name}, setClock)))
+			all = append(all, FindingAt([]string{b.Name}, problem.Clock.Found(fmt.Sprintf("the clock of %s is %.0f s %s "+
+				"the others", b.Name, math.Abs(off), way), b.Name)))
 		}
 	}
 	if !apart {
-		all = append(all, Finding{Check: "clock", Grade: Fine, Text: fmt.Sprintf("the clocks agree within %.1f s",
-			ahead[len(ahead)-1]-ahead[0])})
+		all = append(all, FindingAt(nil, problem.Clock.Fine(fmt.Sprintf("the clocks agree within %.1f s",
+			ahead[len(ahead)-1]-ahead[0]))))
 	}
 	return all
 }
@@ -172,25 +170,23 @@ func disks(r control.Reports) []Finding {
 			fullest = &r.Boards[i]
 		}
 		if b.Room != nil && *b.Room < littleRoom && *b.Room >= noRoom && b.State != "disk/full" {
-			all = append(all, finding("room", Weak, []string{b.Name}, fmt.Sprintf("%s has %d MiB left on its disk",
-				b.Name, *b.Room>>20), "make room there: etcd stops when its disk is full"))
+			all = append(all, FindingAt([]string{b.Name}, problem.LittleRoom.Found(fmt.Sprintf("%s has %d MiB left on its "+
+				"disk", b.Name, *b.Room>>20))))
 		}
 	}
 	if slowest != nil &&
 		!slices.ContainsFunc(slowest.Warnings, func(w control.Warning) bool { return w.ID == "disk/slow" }) {
-		f := Finding{Check: "disk", Grade: Fine, Text: fmt.Sprintf("%s has the slowest disk: it syncs 99 of 100 writes "+
-			"within %.0f ms",
-			slowest.Name, slowest.Disk.P99)}
+		text := fmt.Sprintf("%s has the slowest disk: it syncs 99 of 100 writes within %.0f ms", slowest.Name,
+			slowest.Disk.P99)
+		f := FindingAt(nil, problem.SlowestDisk.Fine(text))
 		if slowest.Disk.Slow() && slowest.Role == "voter" {
-			f.Grade, f.Boards = Weak, []string{slowest.Name}
-			f.Help = []string{"the whole fleet uses slower heartbeats because of it; `never_vote: [" + slowest.Name +
-				"]` in the profile gives its seat to a standby, if there is one"}
+			f = FindingAt([]string{slowest.Name}, problem.SlowestDisk.Found(text, slowest.Name))
 		}
 		all = append(all, f)
 	}
 	if fullest != nil && *fullest.Room >= littleRoom {
-		all = append(all, Finding{Check: "room", Grade: Fine, Text: fmt.Sprintf("the least free disk space is %.1f GiB, on %s",
-			float64(*fullest.Room)/(1<<30), fullest.Name)})
+		all = append(all, FindingAt(nil, problem.LittleRoom.Fine(fmt.Sprintf("the least free disk space is %.1f GiB, on %s",
+			float64(*fullest.Room)/(1<<30), fullest.Name))))
 	}
 	return all
 }

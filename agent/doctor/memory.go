@@ -14,7 +14,7 @@ func capacity(r control.Reports, found []Finding) []Finding {
 		slices.ContainsFunc(found, func(f Finding) bool { return strings.HasPrefix(f.Check, "memory") }) {
 		return nil
 	}
-	return []Finding{finding("capacity", Fine, nil, r.Capacity.Words())}
+	return []Finding{FindingAt(nil, problem.SmallestVoter.Fine(r.Capacity.Words()))}
 }
 
 // starved are the voters whose lack of memory costs the quorum. Their etcd comes and goes, so probes would blame ports.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -14,25 +15,28 @@ func aboutRollout(w control.Warning) bool {
 
 // rollouts reports a running rollout, a halt and each failed change once for the fleet.
 func rollouts(r control.Reports) []Finding {
-	var all []Finding
+	var warnings []control.Warning
 	for _, b := range r.Boards {
 		for _, w := range b.Warnings {
 			if !aboutRollout(w) {
 				continue
 			}
-			f := findingOf(w)
-			i := slices.IndexFunc(all, func(o Finding) bool {
-				return o.Check == f.Check && (f.Check != "rollout/failed" || o.Text == f.Text)
+			i := slices.IndexFunc(warnings, func(o control.Warning) bool {
+				return o.ID == w.ID && (w.ID != "rollout/failed" || o.Text == w.Text)
 			})
 			if i < 0 {
-				all = append(all, f)
+				warnings = append(warnings, w)
 			} else if b.Name == holder(r) {
-				all[i] = f // only the holder knows why its change halted
+				warnings[i] = w // only the holder knows why its change halted
 			}
 		}
 	}
+	var all []Finding
+	for _, w := range warnings {
+		all = append(all, findingOf(w))
+	}
 	if running(r) && !slices.ContainsFunc(all, func(f Finding) bool { return f.Check == "rollout/halted" }) {
-		all = append(all, Finding{Check: "rollout", Grade: Fine, Text: r.Rollout.Text})
+		all = append(all, FindingAt(nil, problem.RolloutRuns.Fine(r.Rollout.Text)))
 	}
 	return all
 }

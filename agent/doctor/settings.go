@@ -11,7 +11,11 @@ import (
 	"muster/internal/settings"
 )
 
-const differ = "the settings differ: "
+// mismatch is a finding about one key.
+type mismatch struct {
+	Finding
+	clause string // the key and its values, which can follow the text of another mismatch
+}
 
 // differences has one finding for the boards that share an odd profile, with every key in which they differ. The
 // boards' own warnings are worded from their own side.
@@ -20,7 +24,29 @@ func differences(r control.Reports) []Finding {
 		(p.State == rollout.Running || p.State == rollout.Halted) {
 		return nil // they differ on purpose
 	}
-	byKey := map[string]Finding{}
+	byKey := mismatches(r)
+	var all []Finding
+	for _, key := range slices.Sorted(maps.Keys(byKey)) {
+		m := byKey[key]
+		i := slices.IndexFunc(all, func(o Finding) bool { return len(m.Boards) > 0 && slices.Equal(o.Boards, m.Boards) })
+		if i < 0 {
+			all = append(all, m.Finding)
+			continue
+		}
+		all[i].Text += "; " + m.clause
+		if rank(m.Grade) < rank(all[i].Grade) {
+			all[i].Check, all[i].Grade, all[i].Cause = m.Check, m.Grade, m.Cause
+		}
+		if len(m.Help) > 0 && !slices.Contains(all[i].Help, m.Help[0]) {
+			all[i].Help = append(all[i].Help, m.Help[0])
+		}
+	}
+	return all
+}
+
+// mismatches joins the values that the boards report with their warnings, by key.
+func mismatches(r control.Reports) map[string]mismatch {
+	byKey := map[string]mismatch{}
 	for key, byValue := range valuesOf(r) {
 		if len(byValue) > 1 {
 			byKey[key] = difference(key, byValue)
@@ -31,37 +57,21 @@ func differences(r control.Reports) []Finding {
 			keys, own := differingKeys(w), findingOf(w)
 			listed := false
 			for _, key := range keys {
-				f, found := byKey[key]
-				if listed = listed || found; found && f.Check != w.ID && w.ID == "profiles" {
+				m, found := byKey[key]
+				if listed = listed || found; found && m.Check != w.ID && w.ID == "profiles" {
 					// This warning is graver, and says what the difference does to the cluster.
-					own.Text, own.Boards = f.Text, f.Boards
-					byKey[key] = own
+					own.Text, own.Boards = m.Text, m.Boards
+					byKey[key] = mismatch{own, m.clause}
 				}
 			}
 			if len(keys) > 0 && !listed && settings.Compared(keys[0]) {
 				// The other board is silent, or its version does not report its values.
 				own.Text = b.Name + ": " + own.Text
-				byKey[keys[0]] = own
+				byKey[keys[0]] = mismatch{Finding: own}
 			}
 		}
 	}
-	var all []Finding
-	for _, key := range slices.Sorted(maps.Keys(byKey)) {
-		f := byKey[key]
-		i := slices.IndexFunc(all, func(o Finding) bool { return len(f.Boards) > 0 && slices.Equal(o.Boards, f.Boards) })
-		if i < 0 {
-			all = append(all, f)
-			continue
-		}
-		all[i].Text += "; " + strings.TrimPrefix(f.Text, differ)
-		if rank(f.Grade) < rank(all[i].Grade) {
-			all[i].Check, all[i].Grade = f.Check, f.Grade
-		}
-		if len(f.Help) > 0 && !slices.Contains(all[i].Help, f.Help[0]) {
-			all[i].Help = append(all[i].Help, f.Help[0])
-		}
-	}
-	return all
+	return byKey
 }
 
 // valuesOf returns the names of the boards by key and value, for the keys that all boards should have alike.
@@ -82,23 +92,20 @@ func valuesOf(r control.Reports) map[string]map[string][]string {
 }
 
 // difference describes one key. The rarest value comes first, because it is probably the mistake.
-func difference(key string, byValue map[string][]string) Finding {
+func difference(key string, byValue map[string][]string) mismatch {
 	values := slices.Sorted(maps.Keys(byValue))
 	slices.SortStableFunc(values, func(a, b string) int { return len(byValue[a]) - len(byValue[b]) })
 	var parts []string
 	for _, value := range values {
 		parts = append(parts, fmt.Sprintf("`%s` on %s", value, join(slices.Sorted(slices.Values(byValue[value])))))
 	}
-	help := "`agent profile apply FILE` gives all boards the values of one file"
-	if scope, _ := settings.ScopeOf(key); scope != settings.Rolling {
-		help = "run `agent join --profile FILE` with one and the same file on each board"
-	}
 	var odd []string
 	for _, value := range values[:len(values)-1] {
 		odd = append(odd, byValue[value]...)
 	}
 	slices.Sort(odd)
-	return finding("settings", Weak, odd, fmt.Sprintf("%s`%s` is %s", differ, key, strings.Join(parts, ", ")), help)
+	clause := fmt.Sprintf("`%s` is %s", key, strings.Join(parts, ", "))
+	return mismatch{FindingAt(odd, settings.Differ(key, "the settings differ: "+clause)), clause}
 }
 
 // differingKeys returns the keys that a warning of differing settings is about; none for other warnings.

@@ -1,6 +1,9 @@
 package doctor
 
-import "muster/agent/control"
+import (
+	"muster/agent/control"
+	"muster/internal/problem"
+)
 
 // systems are the weaknesses of the boards' own setup. A stock Raspberry Pi without internet has both, and works.
 func systems(r control.Reports) (all []Finding) {
@@ -14,16 +17,12 @@ func systems(r control.Reports) (all []Finding) {
 		}
 	}
 	if unbounded != nil {
-		all = append(all, finding("cgroup", Weak, unbounded, "the memory cgroup is off on "+join(unbounded)+
-			": MemoryMax has no effect, and etcd and the secret can be swapped out",
-			"add cgroup_enable=memory to the kernel's command line; on a Raspberry Pi that is the one line of "+
-				"/boot/firmware/cmdline.txt", on(unbounded, "agent reboot")))
+		all = append(all, FindingAt(unbounded, problem.NoMemoryCgroup.Found("the memory cgroup is off on "+join(unbounded)+
+			": MemoryMax has no effect, and etcd and the secret can be swapped out", join(unbounded))))
 	}
 	if unset != nil {
-		all = append(all, finding("clock/unset", Weak, unset, "no time server or battery clock has set the time on "+
-			join(unset)+" since the boot",
-			"the cluster needs neither, but a certificate issued there with --days may expire early",
-			"name a server that the boards reach under NTP= in /etc/systemd/timesyncd.conf, or fit a battery clock"))
+		all = append(all, FindingAt(unset, problem.ClockUnset.Found("no time server or battery clock has set the time on "+
+			join(unset)+" since the boot")))
 	}
 	return all
 }

@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"slices"
-	"strings"
 
 	"muster/agent/control"
 	"muster/internal/problem"
@@ -25,28 +24,37 @@ func warned(f fleet, found []Finding) (all []Finding) {
 			}
 		}
 	}
-	for _, group := range groups(warnings, func(s said) control.Warning {
+	for _, group := range groups(warnings, func(s said) [2]string {
 		if s.Scope == problem.OfCluster {
-			return control.Warning{ID: s.ID} // each board words it from its own view
+			return [2]string{s.ID} // each board words it from its own view
 		}
-		return control.Warning{ID: s.ID, Text: s.Text}
+		return [2]string{s.ID, s.Text}
 	}) {
-		var names []string
-		for _, same := range groups(group, func(s said) *board { return s.by }) {
-			names = append(names, same[0].by.Name)
-		}
-		entry, who := findingOf(group[0].Warning), join(names)
-		if len(names) == len(reporting) && len(names) > 1 {
-			who = "all boards"
-		} else if group[0].Scope != problem.OfCluster {
-			entry.Boards = names
-		}
-		if entry.Check != "flapping" { // it names its board, and the others are only witnesses
-			entry.Text = who + ": " + entry.Text
-		}
-		all = append(all, entry)
+		all = append(all, commonFinding(f, group, len(reporting)))
 	}
 	return all
+}
+
+// commonFinding is the finding for a warning that one or more of the reporting boards have, in its gravest wording.
+func commonFinding(f fleet, group []said, reporting int) Finding {
+	var names []string
+	for _, same := range groups(group, func(s said) *board { return s.by }) {
+		names = append(names, same[0].by.Name)
+	}
+	w := slices.MinFunc(group, func(a, b said) int { return rank(Grade(a.Grade)) - rank(Grade(b.Grade)) })
+	entry, who := findingOf(w.Warning), join(names)
+	if len(names) == reporting && len(names) > 1 {
+		who = "all boards"
+	} else if w.Scope != problem.OfCluster {
+		entry.Boards = names
+	}
+	if atFault := f.where(func(b *board) bool { return w.Board != "" && b.Board == w.Board }); len(atFault) > 0 {
+		entry.Boards = namesOf(atFault)
+	}
+	if w.ID != problem.Flapping.ID { // it names its board, and the others are only witnesses
+		entry.Text = who + ": " + entry.Text
+	}
+	return entry
 }
 
 // repeats reports whether another check has the cause of a warning.
@@ -57,7 +65,7 @@ func repeats(f fleet, w said, found []Finding) bool {
 		})
 	}
 	switch w.ID {
-	case "quorum":
+	case "quorum", "port/peer", "port/client", "port/gossip", "port/large":
 		return true
 	case "disk/peer":
 		return slices.ContainsFunc(f.boards, func(b *board) bool {
@@ -72,7 +80,7 @@ func repeats(f fleet, w said, found []Finding) bool {
 	case "address/gone", "address/shared":
 		return has(w.ID, "") || has("cut-off", w.by.Name)
 	}
-	return strings.HasPrefix(w.ID, "port/") || aboutRollout(w.Warning) || len(differingKeys(w.Warning)) > 0
+	return aboutRollout(w.Warning) || len(differingKeys(w.Warning)) > 0
 }
 
 // findingOf takes all from the warning's fields, so that a kind of a later version is graded too. A grade that this

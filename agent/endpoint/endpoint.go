@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"muster/agent/internal/wake"
+	"muster/internal/problem"
 )
 
 const (
@@ -140,18 +141,21 @@ func (e *Proxy) listens(bound bool, fault error) {
 }
 
 // Warning tells why clients on this board do not reach the cluster here, or "".
-func (e *Proxy) Warning() string {
+func (e *Proxy) Warning() string { return e.Problem().Text() }
+
+// Problem is the warning with its fields.
+func (e *Proxy) Problem() problem.Problem {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	switch {
 	case e.fault != nil:
-		return fmt.Sprintf("the local endpoint cannot listen: %v; end the program that listens there, or set "+
-			"etcd.local_endpoint to a free address, or to off; the agent retries automatically", e.fault)
+		return problem.LocalEndpoint.Found(fmt.Sprintf("the local endpoint cannot listen: %v", e.fault)).
+			Because(problem.AddressInUse.Remedy("etcd.local_endpoint"))
 	case e.full:
-		return fmt.Sprintf("the local endpoint %s refuses clients: %d are connected, the most it takes; "+
-			"`ss -tnp dst %s` shows whose they are", e.Address, e.limit, e.Address)
+		return problem.LocalEndpoint.Found(fmt.Sprintf("the local endpoint %s refuses clients: %d are connected, the "+
+			"most it takes", e.Address, e.limit)).Because(problem.EndpointFull.Remedy(fmt.Sprint(e.Address)))
 	}
-	return ""
+	return problem.Problem{}
 }
 
 func (e *Proxy) serve(ctx context.Context, l net.Listener) {

@@ -23,6 +23,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/internal/wake"
+	"muster/internal/problem"
 )
 
 const (
@@ -129,14 +130,17 @@ func (s *Server) listens(fault error) {
 }
 
 // Warning tells why the page cannot be read, or "".
-func (s *Server) Warning() string {
+func (s *Server) Warning() string { return s.Problem().Text() }
+
+// Problem is the warning with its fields.
+func (s *Server) Problem() problem.Problem {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.fault == nil {
-		return ""
+		return problem.Problem{}
 	}
-	return fmt.Sprintf("this board's page cannot be shown: %v; end the program that listens there, or set "+
-		"page.listen to a free address, or to off; the agent retries automatically", s.fault)
+	return problem.Page.Found("this board's page cannot be shown: " + s.fault.Error()).
+		Because(problem.AddressInUse.Remedy("page.listen"))
 }
 
 // URL is where a browser finds the page of a board at that address, without the token.

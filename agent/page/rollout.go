@@ -1,9 +1,8 @@
 package page
 
 import (
-	"strings"
-
 	"muster/agent/control"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -64,5 +63,13 @@ func restarting(r *control.Rollout) string {
 	return *r.Holder
 }
 
-// shows reports whether the section already says what a warning says.
-func (p *progress) shows(warning string) bool { return p != nil && strings.HasPrefix(warning, p.Text) }
+// inRolloutSection reports whether the section on the rollout already shows a warning. It shows only the last failure.
+func inRolloutSection(r *control.Rollout, w control.Warning) bool {
+	switch w.ID {
+	case problem.RolloutHalted.ID, problem.RolloutConfirm.ID:
+		return r != nil && r.State == rollout.Halted
+	case problem.RolloutFailed.ID:
+		return r != nil && r.State == rollout.Stopped && w.Fault == r.Text
+	}
+	return false
+}

@@ -25,7 +25,7 @@ func halted() control.Status {
 	r := s.Rollout
 	r.State, r.Boards[1].Step, s.Boards[1].Standing = rollout.Halted, "off", "gone"
 	r.Text, r.Hint = "the rollout is halted: pi-2 took the lock and has not come back", "look at pi-2"
-	s.Board.Warnings = []string{r.Text + "; " + r.Hint}
+	s.Board.WarningIDs, s.Board.Warnings = []string{"rollout/halted"}, []string{r.Text + "; " + r.Hint}
 	return s
 }
 
@@ -35,6 +35,7 @@ func failed() control.Status {
 	r.State, r.Holder, r.HeldFor = rollout.Stopped, nil, nil
 	r.Text, r.Hint = "settings edition 3 failed on pi-4: no quorum", "correct the file"
 	r.Failures = []string{"version 2 failed on pi-1: it crashed", r.Text}
+	s.Board.WarningIDs = []string{"rollout/failed", "rollout/failed"}
 	s.Board.Warnings = []string{r.Failures[0] + "; install another", r.Text + "; " + r.Hint}
 	return s
 }

@@ -9,6 +9,7 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 const (
@@ -81,7 +82,7 @@ func eventOf(e control.Event, now time.Time) event {
 	case e.Kind == "writes" && e.Name == "no", e.Kind == string(bootstrap.Gone):
 		shown.Class = "gone"
 	case e.Bad(), e.Kind == string(bootstrap.Wrong):
-		shown.Class = "wrong"
+		shown.Class = gradeClass(e.Grade)
 	}
 	return shown
 }
@@ -156,12 +157,20 @@ func (f fleet) troubles() []trouble {
 				"`agent doctor` says why, and what helps."})
 		}
 	}
-	for i, w := range own.Warnings {
-		if !f.Rolling.shows(w) && !(explained && slices.Index(own.WarningIDs, "quorum") == i) {
-			all = append(all, trouble{Class: "wrong", What: w})
+	for _, w := range own.GradedWarnings() {
+		if !inRolloutSection(f.Rollout, w) && !(explained && w.ID == "quorum") {
+			all = append(all, trouble{gradeClass(w.Grade), w.Fault, w.Remedy})
 		}
 	}
 	return all
+}
+
+// gradeClass gives a broken thing the colour of a board that is gone.
+func gradeClass(g problem.Grade) string {
+	if g == problem.Broken {
+		return "gone"
+	}
+	return "wrong"
 }
 
 // missing are the boards that are gone, as one trouble: a dead switch takes many. The excused board is expected back.

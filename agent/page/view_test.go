@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 )
 
 // withoutQuorum is the fleet of four after two voters have lost their power.
@@ -110,6 +111,21 @@ func TestABoardThatLeftRaisesNoAlert(t *testing.T) {
 	if !strings.Contains(own, "\nmuster_left 1") || strings.Contains(own, "muster_holding") ||
 		strings.Contains(own, "muster_quorum") {
 		t.Errorf("the board itself reports\n%s", own)
+	}
+}
+
+func TestThePageGradesAWarningByItsFields(t *testing.T) {
+	s := four()
+	s.Board.Warnings = []string{"the fan has stopped; change it", "the case is warm; open it"}
+	s.Board.WarningDetails = []control.Warning{
+		{ID: "fan", Grade: problem.Broken, Fault: "the fan has stopped", Remedy: "change it"},
+		{ID: "heat", Grade: problem.Weak, Fault: "the case is warm", Remedy: "open it"}}
+	page := read(open(&board{status: s}), "/").Body.String()
+	for _, want := range []string{`<li class="gone">the fan has stopped <small>change it<`,
+		`<li class="wrong">the case is warm <small>open it<`} {
+		if !strings.Contains(page, want) {
+			t.Errorf("no %s in\n%s", want, page)
+		}
 	}
 }
 

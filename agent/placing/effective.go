@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"muster/agent/statedir"
+	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/profiles"
 )
@@ -19,6 +20,8 @@ type Effective struct {
 	Remembered bool
 	// Warning says what is wrong with the installed profile and, after a semicolon, what helps; "" nothing is.
 	Warning string
+	// Problem is the warning with its fields.
+	Problem problem.Problem
 }
 
 // InEffect reads the profile at path. A board outside a fleet reads it strictly, and the error is that of
@@ -45,13 +48,15 @@ func InEffect(path, stateDir string) (Effective, error) {
 			if err == nil {
 				err = unknown
 			}
-			return Effective{Profile: last, Remembered: true, Warning: unusable(path, err)}, nil
+			why := unusable(path, err)
+			return Effective{Profile: last, Remembered: true, Warning: why.Text(), Problem: why}, nil
 		}
 	}
 	if err != nil {
 		return Effective{}, err
 	}
-	return Effective{Profile: p, Warning: ignored(path, unknown)}, nil
+	flaw := ignored(path, unknown)
+	return Effective{Profile: p, Warning: flaw.Text(), Problem: flaw}, nil
 }
 
 // foreign returns a *ForeignFleetError if the board is known to belong to another fleet than p.
@@ -64,30 +69,28 @@ func foreign(stateDir string, p *profiles.Profile) error {
 	return &ForeignFleetError{Has: *has, Wants: p.Fleet()}
 }
 
-func unusable(path string, err error) string {
+func unusable(path string, err error) problem.Problem {
 	const goesOn = ", so this board uses the last profile that worked"
 	var problems profiles.Problems
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return path + " is missing" + goesOn + "; `agent join --profile FILE` puts it back, `agent leave` takes " +
-			"this board out of its fleet"
+		return problem.ProfileNotUsed.Found(path + " is missing" + goesOn).Because(problem.ProfileDeleted.Remedy())
 	case errors.As(err, &problems):
 		first := problems[0]
 		first.Accepted = ""
-		return fmt.Sprintf("the profile cannot be used (%s)%s; `agent profile check %s` lists every mistake, "+
-			"`agent join --profile FILE` puts a good profile in place", strings.ReplaceAll(first.Error(), "; ", ", "),
-			goesOn, quote.Shell(path))
+		// Older doctors take the first semicolon for the beginning of the remedy.
+		return problem.ProfileNotUsed.Found("the profile cannot be used (" + strings.ReplaceAll(first.Error(), "; ", ", ") +
+			")" + goesOn).Because(problem.ProfileMistakes.Remedy(quote.Shell(path)))
 	}
-	return fmt.Sprintf("%s cannot be used (%v)%s; `agent join --profile FILE` puts this fleet's profile in place",
-		path, err, goesOn)
+	return problem.ProfileNotUsed.Found(fmt.Sprintf("%s cannot be used (%v)%s", path, err, goesOn))
 }
 
 // keysNamed keeps the warning short.
 const keysNamed = 5
 
-func ignored(path string, unknown profiles.Problems) string {
+func ignored(path string, unknown profiles.Problems) problem.Problem {
 	if len(unknown) == 0 {
-		return ""
+		return problem.Problem{}
 	}
 	var keys []string
 	for _, k := range unknown[:min(len(unknown), keysNamed)] {
@@ -96,6 +99,5 @@ func ignored(path string, unknown profiles.Problems) string {
 	if len(unknown) > keysNamed {
 		keys = append(keys, "and more")
 	}
-	return fmt.Sprintf("this board ignores an unknown key in %s: %s; if the key belongs to a newer version of "+
-		"Muster, upgrade this board, otherwise correct or remove it", path, strings.Join(keys, ", "))
+	return problem.ProfileUnknownKey.Found("this board ignores an unknown key in " + path + ": " + strings.Join(keys, ", "))
 }

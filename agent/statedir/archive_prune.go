@@ -15,6 +15,7 @@ import (
 
 	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // deletingPrefix marks a former archive entry whose deletion has begun.
@@ -35,21 +36,27 @@ func allocated(dir string) (sum int64, err error) {
 	return sum, err
 }
 
-// Clear prunes the archive down to keep entries and an eighth of the file system; [bootstrap.Expendable] chooses the
+// Prune cuts the archive down to keep entries and an eighth of the file system; [bootstrap.Expendable] chooses the
 // entries. It returns a warning if entries that it may not remove take too much space. Call it only right after a
 // successful linearizable read from the quorum that h describes, and while no intent to archive data is open.
-func (a Archive) Clear(keep int, h bootstrap.Holding, log zerolog.Logger) (warning string, err error) {
+func (a Archive) Prune(keep int, h bootstrap.Holding, log zerolog.Logger) (problem.Problem, error) {
 	var disk unix.Statfs_t
 	if err := unix.Statfs(a.dir.path, &disk); err != nil {
-		return "", fmt.Errorf("prune archive: size of the disk: %w", err)
+		return problem.Problem{}, fmt.Errorf("prune archive: size of the disk: %w", err)
 	}
 	return a.clear(keep, int64(disk.Blocks)*int64(disk.Bsize)/8, h, log)
 }
 
-func (a Archive) clear(keep int, share int64, h bootstrap.Holding, log zerolog.Logger) (warning string, err error) {
+// Clear is [Archive.Prune] with the problem as a sentence, or "".
+func (a Archive) Clear(keep int, h bootstrap.Holding, log zerolog.Logger) (warning string, err error) {
+	p, err := a.Prune(keep, h, log)
+	return p.Text(), err
+}
+
+func (a Archive) clear(keep int, share int64, h bootstrap.Holding, log zerolog.Logger) (problem.Problem, error) {
 	entries, err := a.Entries()
 	if err != nil {
-		return "", err
+		return problem.Problem{}, err
 	}
 	copies := make([]bootstrap.Copy, len(entries))
 	for i, e := range entries {
@@ -96,11 +103,10 @@ func (a Archive) removeMarked(log zerolog.Logger) error {
 // crowdedNames is how many entries a warning names: it has to fit a line.
 const crowdedNames = 3
 
-// crowded returns the warning about oversized entries that only the owner may remove, or "" if there are none. stay is
-// sorted newest first.
-func crowded(archive string, stay []Archived) string {
+// crowded returns the warning about oversized entries that only the owner may remove. stay is sorted newest first.
+func crowded(archive string, stay []Archived) problem.Problem {
 	if len(stay) == 0 {
-		return ""
+		return problem.Problem{}
 	}
 	sum, names, more := int64(0), []string(nil), ""
 	for _, e := range stay {
@@ -110,7 +116,6 @@ func crowded(archive string, stay []Archived) string {
 	if n := len(names) - crowdedNames; n > 0 {
 		names, more = names[:crowdedNames], fmt.Sprintf(" and %d more", n)
 	}
-	return fmt.Sprintf("the archive holds %d MB that no quorum is known to have, more than an eighth of the disk: "+
-		"look at %s (%s%s), and remove what you do not need",
-		(sum+500_000)/1_000_000, archive, strings.Join(names, ", "), more)
+	return problem.ArchiveLarge.Found(fmt.Sprintf("the archive holds %d MB that no quorum is known to have, more than "+
+		"an eighth of the disk", (sum+500_000)/1_000_000), archive, strings.Join(names, ", ")+more)
 }

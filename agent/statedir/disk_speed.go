@@ -10,6 +10,7 @@ import (
 
 	"muster/bootstrap"
 	"muster/internal/linux"
+	"muster/internal/problem"
 )
 
 const (
@@ -122,12 +123,14 @@ func speedOf(took []time.Duration) DiskSpeed {
 }
 
 // Warning is what an owner should know of the disk, or "".
-func (d DiskSpeed) Warning() string {
+func (d DiskSpeed) Warning() string { return d.Problem().Text() }
+
+// Problem is the warning with its fields.
+func (d DiskSpeed) Problem() problem.Problem {
 	if d.P99 < bootstrap.SlowDisk {
-		return ""
+		return problem.Problem{}
 	}
-	return fmt.Sprintf("the disk of this board is slow: a synced write took up to %.0f ms; writes to the cluster "+
-		"wait for such disks, and a better card helps", d.P99)
+	return problem.DiskSlow.Found(fmt.Sprintf("the disk of this board is slow: a synced write took up to %.0f ms", d.P99))
 }
 
 // OnBadge is the time for the badge, in whole milliseconds; 0: not known.

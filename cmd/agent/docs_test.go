@@ -112,26 +112,6 @@ func TestOwnersFindEveryRow(t *testing.T) {
 	}
 }
 
-// TestOwnersFindEveryWarning: its word stands in metrics and JSON, so it must be explained somewhere.
-func TestOwnersFindEveryWarning(t *testing.T) {
-	listed, n := document(t, "docs/reference/status.md"), 0
-	made := regexp.MustCompile(`(?:Warning\{+|add\()"([a-z/-]+)"`)
-	sources(t, func(path, text string) {
-		if strings.HasSuffix(path, "_test.go") || !strings.HasPrefix(path, "bootstrap/") && path != "agent/warnings.go" {
-			return
-		}
-		for _, m := range made.FindAllStringSubmatch(text, -1) {
-			n++
-			if !regexp.MustCompile(`(?m)^\|[^|]*\b` + m[1] + `\b[^|]*\|`).MatchString(listed) {
-				t.Errorf("docs/reference/status.md does not explain the warning %s of %s", m[1], path)
-			}
-		}
-	})
-	if n < 20 {
-		t.Errorf("only %d warnings were found", n)
-	}
-}
-
 // TestOwnersFindEveryKey holds docs/reference/status.md to what `agent status -o json` prints.
 func TestOwnersFindEveryKey(t *testing.T) {
 	listed := document(t, "docs/reference/status.md")

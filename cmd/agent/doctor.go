@@ -16,6 +16,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/poll"
+	"muster/internal/problem"
 	"muster/internal/quote"
 )
 
@@ -45,8 +46,7 @@ Exit code 0 if nothing is broken, else 1.`,
 			d := diagnosis{Cluster: r.Cluster, From: r.From, Boards: doctor.Answered(r),
 				Headline: doctor.Headline(r), Findings: doctor.Examine(r)}
 			if hint := exit.RemoteHint(err); hint != "" {
-				d.Findings = []doctor.Finding{{Check: "agent", Grade: doctor.Broken, Text: err.Error(),
-					Help: []string{hint}}}
+				d.Findings = findings(problem.AgentCheck.Found(err.Error()).Because(problem.Relayed("", hint)))
 			} else if errors.Is(err, control.ErrNoAgent) {
 				d.Findings = a.withoutAgent(cmd.Context(), err)
 			} else if err != nil {
@@ -82,33 +82,37 @@ func (a *app) reportsAfterRestart(ctx context.Context) (r control.Reports, err e
 
 // withoutAgent is what can be said where no agent answers.
 func (a *app) withoutAgent(ctx context.Context, err error) []doctor.Finding {
-	found := []doctor.Finding{{Check: "agent", Grade: doctor.Broken, Text: "no agent answers on this board",
-		Help: []string{"`agent service status` says why; if the board was never joined, run `agent join --profile FILE`"}}}
+	p := problem.AgentCheck.Found("no agent answers on this board").Because(problem.NoAgentHere.Remedy())
 	if errors.Is(err, fs.ErrPermission) {
-		found[0].Text, found[0].Help = "you may not ask the agent of this board", []string{"sudo agent doctor"}
+		p = problem.AgentCheck.Found("you may not ask the agent of this board").Because(problem.AgentNeedsRoot.Remedy())
 	} else if s, _ := a.service.state(ctx); s.MissingMount != "" {
-		found[0].Text = "the agent does not run, and " + s.MissingMount + " is not mounted"
-		found[0].Help = []string{mountHint(s)}
+		p = problem.AgentCheck.Found("the agent does not run, and " + s.MissingMount + " is not mounted").
+			Because(mountRemedy(s))
 	}
-	if hint := a.laptopHint("doctor"); hint != "" {
-		found[0].Help = append(found[0].Help, hint)
-	}
+	return findings(p.Then(a.laptopRemedy("doctor")), a.localProfile())
+}
+
+// localProfile checks the profile that an agent would start with.
+func (a *app) localProfile() problem.Problem {
 	path := placing.ProfilePath(a.global.configDir)
 	switch e, err := placing.InEffect(path, a.global.stateDir); {
 	case errors.Is(err, fs.ErrNotExist):
-		found = append(found, doctor.Finding{Check: "profile", Grade: doctor.Broken, Text: "there is no profile at " +
-			path, Help: []string{"agent join --profile FILE"}})
+		return problem.LocalProfile.Found("there is no profile at " + path).Because(problem.NoProfileHere.Remedy())
 	case errors.Is(err, fs.ErrPermission):
-		found = append(found, doctor.Finding{Check: "profile", Grade: doctor.Unknown, Text: "you may not read " + path})
+		return problem.LocalProfile.Found("you may not read " + path).Because(problem.ProfileUnreadable.Remedy())
 	case err != nil:
-		found = append(found, doctor.Finding{Check: "profile", Grade: doctor.Broken, Text: err.Error(),
-			Help: []string{"agent profile check " + quote.Shell(path)}})
+		return problem.LocalProfile.Found(err.Error(), quote.Shell(path))
 	case e.Warning != "":
-		found = append(found, doctor.Finding{Check: "profile", Grade: doctor.Weak, Text: e.Warning})
-	default:
-		found = append(found, doctor.Finding{Check: "profile", Grade: doctor.Fine, Text: path + " can be used"})
+		return problem.LocalProfile.Found(e.Warning).Because(problem.ProfileFlawed.Remedy())
 	}
-	return found
+	return problem.LocalProfile.Fine(path + " can be used")
+}
+
+func findings(problems ...problem.Problem) (all []doctor.Finding) {
+	for _, p := range problems {
+		all = append(all, doctor.FindingAt(nil, p))
+	}
+	return all
 }
 
 // doctorWidth is how wide its lines are, on any terminal.

@@ -18,6 +18,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/remote"
+	"muster/internal/problem"
 )
 
 // remoteVerbs read a fleet from a machine that is no board, when they are given --profile.
@@ -173,16 +174,17 @@ func (l *laptop) close() {
 }
 
 // laptopHint offers --profile on a machine that has no profile of its own; "" if that would not help.
-func (a *app) laptopHint(verb string) string {
+func (a *app) laptopHint(verb string) string { return a.laptopRemedy(verb).String() }
+
+func (a *app) laptopRemedy(verb string) problem.Remedy {
 	if a.laptop.fleet != nil || !slices.Contains(remoteVerbs, verb) ||
 		wholefile.Exists(placing.ProfilePath(a.global.configDir)) {
-		return ""
+		return problem.Remedy{}
 	}
-	const lead = "if this machine is no board, "
 	if verb == "etcdctl" || verb == "snapshot save" { // these need their arguments too
-		return lead + "add --profile FILE to read a fleet from here"
+		return problem.AddProfileFlag.Remedy()
 	}
-	return lead + fmt.Sprintf(`"agent %s --profile FILE" reads a fleet from here`, verb)
+	return problem.MayBeLaptop.Remedy(verb)
 }
 
 // errNoBoard refuses a verb on a system that no board runs.

@@ -9,6 +9,7 @@ import (
 
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 	"muster/systemd"
 )
 
@@ -100,16 +101,15 @@ func serviceText(s systemd.State, p output.Palette) string {
 		field("says", s.Text)
 	}
 	if s.MissingMount != "" {
-		field("hint", mountHint(s))
+		field("hint", mountRemedy(s).String())
 	}
 	return b.String()
 }
 
-// mountHint says what brings back an agent that lacks a mount.
-func mountHint(s systemd.State) string {
-	const check = "check that disk, its cable and its line in /etc/fstab; "
+// mountRemedy says what brings back an agent that lacks a mount.
+func mountRemedy(s systemd.State) problem.Remedy {
 	if s.AwaitsMount {
-		return check + "the agent starts by itself once the disk is there"
+		return problem.MountAwaited.Remedy()
 	}
-	return check + "then run `agent service start`"
+	return problem.MountMissing.Remedy()
 }

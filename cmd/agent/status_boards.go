@@ -40,9 +40,7 @@ func watchText(s control.Status, err error, height int, now time.Time, p output.
 	for _, step := range s.Next {
 		line("next", step.Words(now))
 	}
-	for _, warning := range s.Board.Warnings {
-		line("warning", p.Warn(warning))
-	}
+	writeWarnings(line, s.Board, p)
 	if !s.Cluster.Founded || s.Board.Holding || len(s.Board.WaitsFor) > 0 {
 		line("here", s.Board.StateWords()+": "+s.Board.Why)
 		line("hint", s.Board.Hint)

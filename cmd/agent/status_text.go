@@ -11,6 +11,7 @@ import (
 	"muster/agent/control"
 	"muster/bootstrap"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -35,6 +36,17 @@ func fieldWriter(w io.Writer, p output.Palette) func(name, text string) {
 	}
 }
 
+// writeWarnings gives each warning a field, under the label that doctor has for a broken one.
+func writeWarnings(field func(name, text string), b control.Board, p output.Palette) {
+	for _, w := range b.GradedWarnings() {
+		label := "warning"
+		if w.Grade == problem.Broken {
+			label = "BROKEN"
+		}
+		field(label, p.Warn(w.Text))
+	}
+}
+
 // statusText is the status for a person at night: first this board and why it
 // is as it is, then the fleet, the cluster, and the lists.
 func statusText(s control.Status, now time.Time, p output.Palette) string {
@@ -52,13 +64,7 @@ func statusText(s control.Status, now time.Time, p output.Palette) string {
 	field("waits for", control.WaitWords(s.Board.WaitsFor))
 	field("hint", s.Board.Hint)
 	field("trouble", ownTrouble(s, p))
-	for _, warning := range s.Board.Warnings {
-		label := "warning"
-		if slices.ContainsFunc(s.LostWrites, func(w control.LostWrites) bool { return strings.Contains(warning, w.Dismiss) }) {
-			label = "BROKEN"
-		}
-		field(label, p.Warn(warning))
-	}
+	writeWarnings(field, s.Board, p)
 	if s.Cluster.Founded {
 		field("margin", marginWords(s.Margin, p))
 	}

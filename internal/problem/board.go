@@ -49,8 +49,10 @@ var (
 		Meaning: "another version is installed than the one running",
 		Remedy:  "`agent service restart` lets it take over when the cluster can do without this board"})
 	NewerBadge = warning(Kind{ID: "newer-version", Grade: Broken, Brief: unknownFormat,
-		Meaning: "the badge of another board has a format that this version does not know"})
+		Meaning: "the badge of another board has a format that this version does not know",
+		Remedy:  InstallSameVersion.Advice})
 	NewerMessage = warning(Kind{ID: "newer-version/message", Grade: Broken, Brief: unknownFormat,
-		Meaning: "the messages of another board have a format that this version does not know"})
+		Meaning: "the messages of another board have a format that this version does not know",
+		Remedy:  InstallSameVersion.Advice})
 	InstallSameVersion = cause("version/older", "install the same version on this board")
 )

@@ -13,7 +13,8 @@ var (
 	MemoryRanOut = warning(Kind{ID: "memory", Grade: Weak,
 		Brief: "memory ran out",
 		Meaning: "within the last day the kernel killed etcd on a board for lack of memory: see " +
-			"[Sizing](../start/sizing.md#when-memory-runs-out)"})
+			"[Sizing](../start/sizing.md#when-memory-runs-out)",
+		Remedy: FreeMemory.Advice})
 	FreeMemory = cause("memory/free", "end other programs on the board, raise the service's MemoryMax if it has one, or "+
 		"keep less data (`agent delete --compact PREFIX`); a board with too little memory belongs under `never_vote` "+
 		"in the profile")

@@ -7,7 +7,8 @@ var (
 		Meaning: "this board's data is in memory"})
 	DiskFixed = warning(Kind{ID: "disk/fixed", Grade: Weak,
 		Brief:   "this board's data cannot be archived",
-		Meaning: "this board's data cannot be archived, because its directory is a mount or a link"})
+		Meaning: "this board's data cannot be archived, because its directory is a mount or a link",
+		Remedy:  MakeDirectoryPlain.Advice})
 	MakeDirectoryPlain = cause("disk/fixed", "stop the agent, make it a plain directory of the state directory, with "+
 		"what it holds, and start the agent; to have all of the state on another disk, mount that at the state "+
 		"directory itself")
@@ -35,4 +36,18 @@ var (
 		Brief:   "the archive takes too much of the disk",
 		Meaning: "the archive fills the disk",
 		Remedy:  "look at {DIRECTORY} ({ENTRIES}), and remove what you do not need"})
+)
+
+const spareEtcdsFiles = "; leave etcd's own files alone; the board continues automatically"
+
+// What a full disk lacks.
+var (
+	NoBlocks = cause("disk/no-blocks", "make room on the disk: blocks reserved for root do not count, and a deleted "+
+		"file takes room until the program that has it open ends"+spareEtcdsFiles)
+	NoInodes = cause("disk/no-inodes", "it holds too many files, whatever their size: delete some; as root, "+
+		"`du --inodes -xS -t 5000 MOUNT` lists the directories with the most (MOUNT is usually /)"+spareEtcdsFiles)
+	OverDiskQuota = cause("disk/quota", "raise the disk quota of the agent's user or of its state directory"+
+		spareEtcdsFiles)
+	OverFileSize = cause("disk/file-size", "lift the agent's file size limit (LimitFSIZE in systemd, ulimit -f in a "+
+		"shell), then stop and start the agent")
 )
