@@ -7,10 +7,6 @@ import (
 	"muster/internal/problem"
 )
 
-// yieldHint is the remedy for a board that holds because of its data.
-const yieldHint = "to give this data up (it is archived, not deleted) and make this an empty board, run `agent " +
-	"yield` here"
-
 // orYield offers `agent yield` after a milder remedy.
 func orYield(milder problem.Remedy) problem.Remedy { return milder.Then(problem.GiveUpData.Remedy()) }
 

@@ -49,8 +49,7 @@ func secondVoterByHand(s State) (Action, bool) {
 		if voterCount(s.Disk.Members) == 2 && addedByHand(s, m) && (read == nil || !read.Started) {
 			return Action{Do: Wait, Row: LostQuorum, WaitsFor: []string{"the owner"}, Again: time.Second,
 				Why: neverStarted(m) + ", and there is no quorum without it",
-				Hint: "if no etcd is to run there, `agent recover --gone " + m.ID +
-					"` makes a new cluster from the data of this board"}, true
+			}.advise(problem.SecondVoterByHand.Remedy(m.ID)), true
 		}
 	}
 	return Action{}, false

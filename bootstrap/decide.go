@@ -123,7 +123,8 @@ func noAddress(s State) Action {
 	a := Action{Do: Wait, Row: NoAddress, Why: "this board has no address yet",
 		WaitsFor: []string{"address"}}.advise(problem.NoAddressYet.Remedy())
 	if s.Self.Lacks != "" {
-		a.Why, a.Hint = a.Why+": "+s.Self.Lacks, s.Self.Remedy
+		a.Why += ": " + s.Self.Lacks
+		a = a.advise(problem.Relayed(problem.NoAddressYet.Code, s.Self.Remedy))
 	}
 	return a
 }

@@ -38,7 +38,7 @@ const (
 	Left  Standing = "left" // off, after it left the fleet by order
 )
 
-// StandingOf derives a board's standing from its badge. Rows that are not listed here count as busy.
+// StandingOf derives a board's standing from its badge. A row that is neither broken nor listed here counts as busy.
 func StandingOf(p Peer) Standing {
 	if !p.Alive && p.Left {
 		return Left
@@ -46,10 +46,10 @@ func StandingOf(p Peer) Standing {
 	if !p.Alive {
 		return Gone
 	}
-	switch p.State {
-	case NoProfile, NoAddress, NoDisk, FoundTooMany, StaleData, Clone, Twin, Damaged, DiskOlder, Forked, DiskFull,
-		DiskReadOnly, DiskHangs, LostQuorum, TwoClusters, NewerVersion, EtcdVersion, Corrupt:
+	if p.State.broken() {
 		return Wrong
+	}
+	switch p.State {
 	case FoundAgreed, Restart, Resume, JoinSeated, SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus,
 		SeatBetter, SeatFlapping, Reflashed:
 		// The leader shows the row of the change that it makes for another board.
@@ -94,13 +94,17 @@ type Margin struct {
 	Stopped string   // why writes fail for a reason other than too few voters; else ""
 	// CriticalZones are those whose loss would stop writes, as [ZoneName] names them; nil: no zones, or unknown.
 	CriticalZones []string
+
+	stop Cause // the cause behind Stopped
 }
 
-// The values of Margin.Stopped.
-const (
-	stoppedAlarm      = "the cluster refuses all writes"
-	stoppedLeaderless = "the voters that are on have no leader"
-)
+// stoppedBy records that writes fail for CauseAlarm or CauseLeader.
+func (m *Margin) stoppedBy(c Cause) {
+	m.stop, m.Stopped = c, "the voters that are on have no leader"
+	if c == CauseAlarm {
+		m.Stopped = "the cluster refuses all writes"
+	}
+}
 
 // MayFail returns how many more voters may fail before writes stop.
 func (m Margin) MayFail() (n int, known bool) {

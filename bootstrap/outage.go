@@ -68,12 +68,12 @@ func outageOf(s State, m Margin, c consensus) Outage {
 func outageSeen(s State, m Margin, c consensus) Outage {
 	off, starved := m.mayReturn(), starvedQuorum(s)
 	switch {
-	case len(starved) > 0 && (!c.answers || m.Halted() && m.Stopped != stoppedAlarm):
+	case len(starved) > 0 && (!c.answers || m.Halted() && m.stop != CauseAlarm):
 		return Outage{Cause: CauseMemory, Boards: starved,
 			Text: writesStopped + ", because memory runs out on " + someOf(starved)}.advise(problem.VotersStarved.Remedy())
-	case m.Stopped == stoppedAlarm && c.answers:
+	case m.stop == CauseAlarm && c.answers:
 		return Outage{Cause: CauseAlarm, Text: "Writes have stopped: " + refusal(s)}.advise(problem.WritesRefused.Remedy())
-	case m.Stopped == stoppedLeaderless:
+	case m.stop == CauseLeader:
 		return Outage{Cause: CauseLeader, Text: writesStopped + ", because the voters that are on find no leader"}.
 			advise(problem.LeaderMissing.Remedy())
 	case m.Halted() && m.lostForGood():

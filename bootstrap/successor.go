@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // A successor is a cluster whose plan names this board's cluster under Former. That shows where its data came from, and
@@ -193,8 +195,7 @@ func besidePredecessor(s State) (Action, bool) {
 
 // awaitChoice holds until this board's cluster returns, or the owner sends the board to the other one.
 func awaitChoice(s State, say string) Action {
-	a := awaitYield(s, TwoClusters, say, fmt.Sprintf("switch on the voters of this board's cluster; if they are gone "+
-		"for good and cluster %s is the right one, run `agent yield` here", clusterID(s.Founding.Rival)))
+	a := awaitYield(s, TwoClusters, say, problem.OwnClusterOff.Remedy(clusterID(s.Founding.Rival)))
 	switch a.Do {
 	case SetAside:
 		a.Plan = s.Founding.Rival

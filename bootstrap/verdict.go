@@ -113,7 +113,7 @@ func Assess(s State, call RollCall) Assessment {
 		// The boards without data may have handed their seats on, so the margin is unknown.
 		var unknown Margin
 		if c.leaderless && seesMember(s) {
-			unknown.Stopped = stoppedLeaderless
+			unknown.stoppedBy(CauseLeader)
 		}
 		a.Outage = outageOf(s, unknown, c)
 		return a
@@ -123,9 +123,9 @@ func Assess(s State, call RollCall) Assessment {
 	}
 	switch {
 	case c.leaderless && (m.Spare >= 0 || len(m.Unsure) > 0 && seesMember(s)):
-		m.Stopped = stoppedLeaderless
+		m.stoppedBy(CauseLeader)
 	case refusal(s) != "":
-		m.Stopped = stoppedAlarm
+		m.stoppedBy(CauseAlarm)
 	}
 	m.Spare = spareOverPaths(s, working, m.Spare)
 	m.CriticalZones = criticalZones(s, working, m.Spare)

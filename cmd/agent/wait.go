@@ -116,6 +116,9 @@ func (a *app) wait(ctx context.Context, what string, timeout time.Duration, done
 		return exit.New(exit.Timeout, fmt.Errorf("no agent answered for %v", timeout),
 			`"agent service status" tells whether it runs`)
 	}
-	why := strings.TrimPrefix(waitText(*last), "no "+what+": ") // the headline may begin with the same words
-	return exit.New(exit.Timeout, fmt.Errorf("no %s after %v: %s", what, timeout, why), nextHint(*last))
+	missed := fmt.Sprintf("no %s after %v", what, timeout)
+	if what == "quorum" && outageClause(*last) != "" && !hasQuorum(*last) {
+		missed = fmt.Sprint("after ", timeout) // the headline says that there is none
+	}
+	return exit.New(exit.Timeout, fmt.Errorf("%s: %s", missed, waitText(*last)), nextHint(*last))
 }

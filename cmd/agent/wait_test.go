@@ -17,7 +17,7 @@ func TestWait(t *testing.T) {
 		err   string
 	}{
 		{"quorum", []control.Status{damaged(), healthy()}, exit.Done, ""},
-		{"quorum", []control.Status{damaged()}, exit.Timeout, "agent: wait: no quorum after 300ms: writes have " +
+		{"quorum", []control.Status{damaged()}, exit.Timeout, "agent: wait: after 300ms: no quorum: writes have " +
 			"stopped until machine-2 or machine-3 is back; on this board: the data directory"},
 		{"quorum", []control.Status{quotaReached()}, exit.Done, "warning: writes have stopped: the database has reached"},
 		{"writes", []control.Status{quotaReached()}, exit.Timeout, "no writes after 300ms: writes have stopped: the database"},

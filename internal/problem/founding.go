@@ -35,10 +35,12 @@ var (
 
 // Why a step has not been taken.
 var (
-	OtherVotersOff = cause("voters/others-off", "switch on the other voters")
-	StepRetried    = cause("step/retried", "it is retried automatically")
-	StepNeedsDisk  = cause("step/disk", "it is retried automatically\nlook at the disk: is it full, or mounted read-only?")
-	StepUnknown    = cause("step/unknown", "a newer version of the agent can finish it")
-	AgentsTurn     = cause("restart/agent", "it continues automatically\n`agent service restart --now` does not wait")
-	EtcdsTurn      = cause("restart/etcd", "it continues automatically\nuntil then the cluster works as it is")
+	OtherVotersOff    = cause("voters/others-off", "switch on the other voters")
+	SecondVoterByHand = cause("voters/second-by-hand", "start that member's etcd, if it is meant to join\nif no etcd is "+
+		"to run there, `agent recover --gone {MEMBER}` makes a new cluster from the data of this board")
+	StepRetried   = cause("step/retried", "it is retried automatically")
+	StepNeedsDisk = cause("step/disk", "it is retried automatically\nlook at the disk: is it full, or mounted read-only?")
+	StepUnknown   = cause("step/unknown", "a newer version of the agent can finish it")
+	AgentsTurn    = cause("restart/agent", "it continues automatically\n`agent service restart --now` does not wait")
+	EtcdsTurn     = cause("restart/etcd", "it continues automatically\nuntil then the cluster works as it is")
 )

@@ -31,6 +31,7 @@ var (
 	UpgradeNotTaken   = cause("upgrade/not-taken",
 		"nothing was installed, and `agent rollout` shows the state\na failed version can be tried again after "+
 			"`agent rollout resume`")
+	OrderEnded   = cause("signed/ended", "no further board follows this order")
 	OrderDamaged = cause("signed/damaged",
 		"no board was changed\ncopy the file again, or make it anew with \"agent rollout sign\"")
 	NoEarlierSettings = cause("settings/no-earlier",

@@ -132,7 +132,7 @@ func (o *Outcome) Watch(agent *control.Client, order signed.Order, id string, be
 func (o *Outcome) Err(p control.Rollout) error {
 	switch {
 	case o.failure != "":
-		return exit.Fail(o.failure, strings.TrimSuffix("no further board follows this order; "+p.Hint, "; "))
+		return exit.Fail(o.failure, problem.OrderEnded.Remedy().Then(problem.Relayed(p.Cause, p.Hint)).String())
 	case len(o.unable)+len(o.lagging) > 0:
 		return &exit.Failure{Code: exit.Failed, Err: errors.New("not all boards have followed the order"),
 			Lines: append(o.unable, o.lagging...), Hint: "the order stands, and they follow it when they can"}
