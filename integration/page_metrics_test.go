@@ -6,9 +6,11 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+	"time"
 
 	"muster/integration/boards"
 	"muster/integration/fleet"
+	"muster/integration/outside"
 )
 
 // ownPage is where a board with the default profile shows its page.
@@ -42,4 +44,18 @@ func TestPage_MetricsPassPromtool(t *testing.T) {
 	if out, err := check.CombinedOutput(); err != nil {
 		t.Errorf("promtool check metrics: %v\n%s", err, out)
 	}
+}
+
+// Each key that differs is a warning of its own, and they share an ID.
+func TestPage_TwoWarningsOfOneKind(t *testing.T) {
+	fleet.Long(t)
+	boards.Require(t, map[string]string{"busybox": "busybox"})
+	f := fleet.New(t, 2)
+	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 2, Voters: 1})
+	p.Quota, p.BackupEvery = "64MiB", time.Hour
+	f.Rejoin(p, c.Standbys[0])
+	f.Await("both name both keys", f.Boards(), outside.Says("`etcd.quota`", "`backup.every`"))
+	f.Eventually("the scrape works", pageShows(c.Leader, "metrics", new(string), "\nmuster_quorum 1",
+		`muster_warning{warning="settings"} 1`, `muster_warning_grade{grade="weak",warning="settings"} 1`))
+	awaitDoctor(f, "that they differ", f.Boards(), "etcd.quota", "backup.every", "agent profile apply FILE", " 0 broken")
 }

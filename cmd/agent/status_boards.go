@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/bootstrap"
 	"muster/cmd/agent/internal/output"
 )
 
@@ -137,8 +138,10 @@ func folded(rows []control.Line, lines int) []control.Line {
 	var kinds []control.Line
 	of := map[control.Line][]control.Line{}
 	for _, r := range rows {
-		state, _, _ := strings.Cut(r.State, " for ")
-		kind := control.Line{Sign: r.Sign, Role: r.Role, State: state, Version: r.Version, Data: r.Data}
+		kind := control.Line{Sign: r.Sign, Role: r.Role, State: r.State, Version: r.Version, Data: r.Data}
+		if r.Sign == "x" {
+			kind.State = string(bootstrap.Gone) // for however long
+		}
 		if of[kind] == nil {
 			kinds = append(kinds, kind)
 		}
