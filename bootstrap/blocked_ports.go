@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"muster/internal/blame"
 	"muster/internal/problem"
 )
 
@@ -115,30 +117,48 @@ func peerPort(p Peer) int   { return numberOf(p.PeerURL) }
 func clientPort(p Peer) int { return numberOf(p.ClientURL) }
 func gossipPort(p Peer) int { return p.GossipPort }
 
-// blockedPorts warns of ports that a firewall or a wrong MTU seems to block.
-func blockedPorts(s State) []Warning {
-	found := func(kind *problem.Kind, loss Loss, number func(Peer) int, fault string) problem.Problem {
-		port, boards := s.shut(loss, number)
-		if len(boards) == 0 {
-			return problem.Problem{}
-		}
-		return kind.Found(fmt.Sprintf(fault, port, someOf(boards)))
-	}
-	const unreached = "this board does not reach TCP port %d of %s, where etcd runs: "
-	large := found(problem.PortLarge, LossLarge, peerPort, "TCP port %d of %s accepts connections, but large packets "+
-		"between there and this board seem to get lost: a tunnel, a switch or a board may have a smaller MTU than the "+
-		"others, and etcd cannot work then")
-	peer := found(problem.PortPeer, LossAll, peerPort, unreached+noQuorumLater)
-	if large.ID == "" && peer.ID == "" {
-		peer = votersApart(s)
-	}
-	return Warn(large, peer,
-		found(problem.PortClient, LossAll, clientPort, unreached+"its clients cannot use those members"),
-		found(problem.PortGossip, LossUDP, gossipPort, "UDP packets to port %d get lost between this board and %s, "+
-			"but TCP works: news of the fleet arrives late, also the news that a board is dead"))
+const (
+	notReached    = "this board does not reach TCP port %d of %s, where etcd runs: "
+	noQuorumLater = "members that do not reach each other have no quorum once the leader fails"
+)
+
+// probedPath is one kind of this board's probes, with the warning that its failure gives, if any.
+type probedPath struct {
+	kind    blame.Traffic
+	loss    Loss
+	number  func(Peer) int
+	raft    bool
+	warning *problem.Kind
+	fault   string // takes the port and the boards
 }
 
-const noQuorumLater = "members that do not reach each other have no quorum once the leader fails"
+var probedPaths = []probedPath{
+	{blame.LargePackets, LossLarge, peerPort, true, problem.PortLarge, "TCP port %d of %s accepts connections, but " +
+		"large packets between there and this board seem to get lost: a tunnel, a switch or a board may have a smaller " +
+		"MTU than the others, and etcd cannot work then"},
+	{blame.LargePackets, LossLarge, clientPort, false, nil, ""},
+	{blame.PeerTCP, LossAll, peerPort, true, problem.PortPeer, notReached + noQuorumLater},
+	{blame.ClientTCP, LossAll, clientPort, false, problem.PortClient, notReached + "its clients cannot use those members"},
+	{blame.GossipUDP, LossUDP, gossipPort, false, problem.PortGossip, "UDP packets to port %d get lost between this " +
+		"board and %s, but TCP works: news of the fleet arrives late, also the news that a board is dead"},
+}
+
+// blockedPorts warns of ports that a firewall or a wrong MTU seems to block. A board that reaches all peer ports warns
+// of the voters that do not.
+func blockedPorts(s State) []Warning {
+	var all []problem.Problem
+	reachesPeers := true
+	for _, path := range probedPaths {
+		if port, boards := s.shut(path.loss, path.number); len(boards) > 0 && path.warning != nil {
+			all = append(all, path.warning.Found(fmt.Sprintf(path.fault, port, someOf(boards))))
+			reachesPeers = reachesPeers && !path.raft
+		}
+	}
+	if reachesPeers {
+		all = slices.Insert(all, 0, votersApart(s))
+	}
+	return Warn(all...)
+}
 
 // MarshalText encodes a port as board:number:loss, so that Port can be a JSON map key.
 func (p Port) MarshalText() ([]byte, error) {

@@ -52,22 +52,6 @@ func probedFaults(s State) (all []portFault, own []Port) {
 	return all, own
 }
 
-// probedPath is one kind of this board's probes.
-type probedPath struct {
-	kind   blame.Traffic
-	loss   Loss
-	number func(Peer) int
-	raft   bool
-}
-
-var probedPaths = []probedPath{
-	{blame.LargePackets, LossLarge, peerPort, true},
-	{blame.LargePackets, LossLarge, clientPort, false},
-	{blame.PeerTCP, LossAll, peerPort, true},
-	{blame.ClientTCP, LossAll, clientPort, false},
-	{blame.GossipUDP, LossUDP, gossipPort, false},
-}
-
 // links returns what the probes show now, and the ports that have failed for long enough to be reported.
 func (path probedPath) links(s State) (links []blame.Link[string], lasting []Port) {
 	for _, p := range s.Peers {
@@ -77,9 +61,9 @@ func (path probedPath) links(s State) (links []blame.Link[string], lasting []Por
 		port := Port{p.ID, path.number(p), path.loss}
 		l := blame.Link[string]{From: s.Self.ID, To: p.ID, Kind: path.kind, Port: port.Number}
 		if slices.Contains(s.Blocked, port) {
-			l.Result = blame.Fails
+			l.Result = blame.Blocked
 		} else if path.loss != LossUDP { // gossip probes one board at a time, so its failures add up slowly
-			l.Result = blame.Passes
+			l.Result = blame.Open
 		}
 		links = append(links, l)
 		if lasts(s.Shut[port], s.Now, blockedFor) {

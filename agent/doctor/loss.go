@@ -62,7 +62,7 @@ func lossyLinks(f fleet, known causes) (all causes) {
 // byChance reports whether lost packets may have failed a probe. A port that the board warns of has failed many.
 func byChance(l link, known causes) bool {
 	_, ofOthers := l.From.warning(problem.BetweenOtherVoters)
-	if l.Result != blame.Fails || l.Kind == blame.PeerTCP && l.From.warns("port/peer") && !ofOthers ||
+	if l.Result != blame.Blocked || l.Kind == blame.PeerTCP && l.From.warns("port/peer") && !ofOthers ||
 		l.Kind == blame.ClientTCP && l.From.warns("port/client") {
 		return false
 	}

@@ -47,7 +47,7 @@ func (f fleet) echoes(b *board) bool {
 
 // failing returns a link that fails. Of datagrams, an older version knows only that a round trip fails.
 func failing(from, to *board, kind blame.Traffic, port int) link {
-	return link{From: from, To: to, Kind: kind, Port: port, Result: blame.Fails,
+	return link{From: from, To: to, Kind: kind, Port: port, Result: blame.Blocked,
 		RoundTrip: kind == blame.GossipUDP && (from.survey == nil || to.survey == nil)}
 }
 
@@ -57,9 +57,9 @@ func resultOf(o control.Outcome) blame.Result {
 	case control.NotProbed:
 		return blame.Unknown
 	case control.Passed, control.Stalled:
-		return blame.Passes
+		return blame.Open
 	}
-	return blame.Fails
+	return blame.Blocked
 }
 
 // probed reads one path of a survey.
@@ -131,7 +131,7 @@ func blockedPaths(f fleet, known causes) (all causes) {
 	})
 	joined := map[[2]*board]bool{}
 	for _, l := range telling {
-		if l.Result == blame.Passes || l.From.survey == nil { // an older version tells only of failures
+		if l.Result == blame.Open || l.From.survey == nil { // an older version tells only of failures
 			joined[[2]*board{l.From, l.To}], joined[[2]*board{l.To, l.From}] = true, true
 		}
 	}
@@ -325,7 +325,7 @@ const fullSurvey = 9
 func openPaths(f fleet) []Finding {
 	probers := f.where(func(b *board) bool { return b.survey != nil && !hasLeft(b.report) })
 	if len(probers) < 2 || len(f.where(etcdDown)) > 0 ||
-		slices.ContainsFunc(f.links(), func(l link) bool { return l.Result == blame.Fails || losing(l.From, l.To) }) {
+		slices.ContainsFunc(f.links(), func(l link) bool { return l.Result == blame.Blocked || losing(l.From, l.To) }) {
 		return nil
 	}
 	small := len(f.where(func(b *board) bool { return b.Alive })) <= fullSurvey
@@ -336,7 +336,7 @@ func openPaths(f fleet) []Finding {
 			switch p := from.path(to); {
 			case from == to:
 			case slices.ContainsFunc([]control.Outcome{p.Gossip, p.UDP, p.Client, p.Peer}, func(o control.Outcome) bool {
-				return resultOf(o) == blame.Fails
+				return resultOf(o) == blame.Blocked
 			}):
 				return nil // the other board has an entry for a trouble of its own
 			case small && p.Gossip == control.NotProbed, votes(from) && votes(to) && p.Peer == control.NotProbed:

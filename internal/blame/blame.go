@@ -1,4 +1,5 @@
-// Package blame answers who blocks a port. A board asks with its own probes, and the doctor with those of all boards.
+// Package blame is the model of the paths between boards: each is open, blocked or unknown. It answers who blocks a
+// port. A board asks with its own probes, and the doctor with those of all boards.
 package blame
 
 import "slices"
@@ -20,9 +21,9 @@ type Result int
 
 // The results.
 const (
-	Unknown Result = iota // no failure so far, but perhaps no probe either
-	Passes
-	Fails
+	Unknown Result = iota // no probe has shown either
+	Open
+	Blocked
 )
 
 // Link is one kind of traffic from one board to another.
@@ -52,10 +53,10 @@ func (l Link[Board]) ends() [2]End[Board] { return [2]End[Board]{{l.To, false}, 
 // there, at least two fail, and more fail than are unknown. The rest fail somewhere between their two boards. Firewalls
 // mostly filter what comes in, so the receiver is their first suspect, and is blamed in a tie.
 func Locate[Board comparable](links []Link[Board]) (faults []Fault[Board], rest []Link[Board]) {
-	passing, unknown := count(links, Passes), count(links, Unknown)
-	rest = slices.DeleteFunc(slices.Clone(links), func(l Link[Board]) bool { return l.Result != Fails })
+	passing, unknown := count(links, Open), count(links, Unknown)
+	rest = slices.DeleteFunc(slices.Clone(links), func(l Link[Board]) bool { return l.Result != Blocked })
 	for {
-		failing, most, best := count(rest, Fails), 1, Fault[Board]{}
+		failing, most, best := count(rest, Blocked), 1, Fault[Board]{}
 		for side := range 2 {
 			for _, l := range rest {
 				if e := l.ends()[side]; passing[e] == 0 && failing[e] > max(most, unknown[e]) {

@@ -7,7 +7,7 @@ import (
 
 // From a to b, "a>b" passes, "a?b" is unknown, "a|b" fails, and "a~b" fails on a round trip.
 func TestLocate(t *testing.T) {
-	results := map[byte]Result{'>': Passes, '?': Unknown, '|': Fails, '~': Fails}
+	results := map[byte]Result{'>': Open, '?': Unknown, '|': Blocked, '~': Blocked}
 	for _, tt := range []struct {
 		name        string
 		kind        Traffic
