@@ -6,6 +6,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/events"
 	"muster/bootstrap/etcd"
+	"muster/internal/problem"
 )
 
 // recordPanic keeps the stack of etcd's crash among the events. The log of a bug report ends with the agent, as it does
@@ -16,5 +17,5 @@ func recordPanic(log *events.Log, exit etcd.Exit) {
 	}
 	// Not the last words: a panic may quote a client's key.
 	log.Add(control.Event{Kind: "failure", Name: "panic", Text: "etcd has crashed", Stack: exit.Stack,
-		Hint: "`agent report` collects its stack for a bug report"})
+		Hint: problem.Bug.Remedy().String()})
 }

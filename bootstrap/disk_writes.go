@@ -23,9 +23,9 @@ func onBadDisk(s State, a Action) Action {
 		a.Row, a.Why = DiskHangs, "the disk hangs: reads or writes of the state directory do not return"
 		return a.advise(problem.CardHangs.Remedy())
 	case s.Disk.Unwritable == FaultFull:
-		fault, remedy := s.Disk.Shortage.Words()
-		a.Row, a.Why, a.Hint = DiskFull, "the disk "+fault+": "+s.Disk.WriteError, remedy
-		return a
+		fault, _ := s.Disk.Shortage.Words()
+		a.Row, a.Why = DiskFull, "the disk "+fault+": "+s.Disk.WriteError
+		return a.advise(s.Disk.Shortage.Remedy())
 	case s.Disk.Unwritable == FaultReadOnly:
 		a.Row, a.Why = DiskReadOnly, "the disk is read-only: "+s.Disk.WriteError
 	default:

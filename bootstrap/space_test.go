@@ -381,7 +381,7 @@ func TestSpaceWarnings(t *testing.T) {
 		{signed("b", SignLow|SignCramped), 0, "space", "disk space on b"},
 		{inTurn(signed("b", SignLow), byOrder), 0, "space", "defrag --cluster"},
 		{alarmed, 0, "alarm/space", "makes room"},
-		{inTurn(alarmed, signed("b", SignLow|SignFilled)), 0, "alarm/space", "live data fills the quota: delete keys"},
+		{inTurn(alarmed, signed("b", SignLow|SignFilled)), 0, "alarm/space", "live data fills the quota; raise etcd.quota"},
 		{inTurn(alarmed, byOrder), 0, "alarm/space", "defrag --cluster"},
 	} {
 		got := spaceAlarm(voter().later(0, c.edit).later(c.long))

@@ -6,10 +6,10 @@ import (
 	"muster/internal/problem"
 )
 
-// spaceRemedies are for live data that fills the quota.
-func spaceRemedies(s State) problem.Remedy { return problem.DeleteForSpace.Remedy().Or(largerQuota(s)) }
-
-func largerQuota(s State) problem.Remedy { return raiseQuota(s).Then(problem.BoardsMakeRoom.Remedy()) }
+// spaceRemedies are for live data that fills the quota. Deleting cannot be undone, so it comes last.
+func spaceRemedies(s State) problem.Remedy {
+	return raiseQuota(s).Or(problem.DeleteForSpace.Remedy()).Then(problem.BoardsMakeRoom.Remedy())
+}
 
 func spaceByHand(s State) problem.Remedy {
 	return problem.CompactByHand.Remedy().Or(raiseQuota(s)).Then(problem.BoardsEndAlarm.Remedy())
@@ -32,7 +32,7 @@ func spaceAlarm(s State) []Warning {
 		"writes, because a member's database has reached its quota (etcd.quota)")
 	switch cramped := signedBy(s, SignCramped); {
 	case len(signedBy(s, SignFilled)) > 0:
-		p = p.Because(problem.LiveDataFills.Remedy().Or(largerQuota(s)))
+		p = p.Because(problem.LiveDataFills.Remedy().Then(spaceRemedies(s)))
 	case s.Want.SpaceByOrder:
 		p = p.Because(spaceByHand(s))
 	case len(cramped) > 0:
@@ -50,11 +50,11 @@ func spaceLow(s State) []Warning {
 		"will refuse all writes at 100 %%", lowPercent))
 	switch cramped := signedBy(s, SignCramped); {
 	case s.Want.SpaceByOrder:
-		return Warn(p.Because(problem.DeleteAndCompactByHand.Remedy().Or(raiseQuota(s))))
+		return Warn(p.Because(problem.CompactByHand.Remedy().Or(raiseQuota(s)).Or(problem.DeleteForSpace.Remedy())))
 	case len(cramped) > 0:
 		return Warn(p.Because(freeDisk(cramped)))
 	}
-	return Warn(p.Or(largerQuota(s)))
+	return Warn(p.Then(spaceRemedies(s)))
 }
 
 // signedBy names the boards that show a sign, this one included.

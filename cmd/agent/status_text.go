@@ -151,13 +151,13 @@ func ownTrouble(s control.Status, p output.Palette) string {
 	return ""
 }
 
-// seedWords describes the failed seeds, unless the board's reason does.
+// seedWords describes the failed seeds, unless the board still looks for its fleet: its reason names them then.
 func seedWords(s control.Status) string {
-	words := s.Fleet.SeedWords()
-	if strings.Contains(strings.ToLower(s.Board.Why), strings.ToLower(words)) {
+	looking := []bootstrap.Row{bootstrap.FoundWaiting, bootstrap.FoundNever, bootstrap.Late}
+	if !s.Cluster.Founded && slices.Contains(looking, bootstrap.Row(s.Board.State)) {
 		return ""
 	}
-	return words
+	return s.Fleet.SeedWords()
 }
 
 // diskWords says how fast the board's disk was when it was measured; "" if it was

@@ -52,11 +52,7 @@ var (
 )
 
 // No remedy names `etcdctl alarm disarm`, which also lifts the fence and clears CORRUPT.
-const (
-	deleteForSpace = "delete keys (`agent delete PREFIX`; only a snapshot from before can undo that)"
-
-	applyQuota = " in the profile and run `agent profile apply FILE`"
-)
+const applyQuota = " in the profile and run `agent profile apply FILE`"
 
 // Problems of the database's quota.
 var (
@@ -69,22 +65,20 @@ var (
 		Brief: "the database nears its quota",
 		Meaning: "a member's database has passed 80 % of its quota: see " +
 			"[Maintenance](../operate/maintenance.md#database-space)",
-		Remedy: "the boards drop history and defragment by themselves; if this stays, " + deleteForSpace})
+		Remedy: "the boards drop history and defragment by themselves, and need help only if this stays"})
 	Quota32Bit = warning(Kind{ID: "quota", Grade: Weak,
 		Brief:   "this board's database cannot grow to the quota",
 		Meaning: "the database cannot grow as far as the profile says",
 		Remedy:  "the cluster refuses writes when its first member is full, so this holds for all of it"})
 
-	LiveDataFills   = cause("space/live-data", "live data fills the quota: "+deleteForSpace)
-	DeleteForSpace  = cause("space/delete", deleteForSpace)
+	LiveDataFills   = cause("space/live-data", "live data fills the quota")
+	DeleteForSpace  = cause("space/delete", "delete keys (`agent delete PREFIX`; only a snapshot from before can undo that)")
 	BoardsMakeRoom  = cause("space/boards-go-on", "the boards do the rest")
 	BoardsEndAlarm  = cause("space/boards-clear", "the boards clear the alarm NOSPACE once there is room")
 	DefragNeedsRoom = cause("space/cramped", "a defragmentation needs room: free as much disk space on {BOARDS} as "+
 		"the database has, plus {MIB} MiB; the boards do the rest")
 	CompactByHand = cause("space/by-order", "run `agent etcdctl compact REVISION` with the revision in "+
 		"`agent status`, and `agent etcdctl defrag --cluster`")
-	DeleteAndCompactByHand = cause("space/low-by-order", "delete keys if you can (`agent delete PREFIX`), then run "+
-		"`agent etcdctl compact REVISION` and `agent etcdctl defrag --cluster`")
 
 	RaiseQuota       = cause("quota/raise", "raise etcd.quota"+applyQuota)
 	RaiseQuotaTo     = cause("quota/raise-to", "raise etcd.quota to at most {MIB}MiB"+applyQuota)

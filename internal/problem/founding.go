@@ -40,6 +40,7 @@ var (
 		"to run there, `agent recover --gone {MEMBER}` makes a new cluster from the data of this board")
 	StepRetried   = cause("step/retried", "it is retried automatically")
 	StepNeedsDisk = cause("step/disk", "it is retried automatically\nlook at the disk: is it full, or mounted read-only?")
+	Bug           = cause("step/panic", "`agent report` collects its stack for a bug report")
 	StepUnknown   = cause("step/unknown", "a newer version of the agent can finish it")
 	AgentsTurn    = cause("restart/agent", "it continues automatically\n`agent service restart --now` does not wait")
 	EtcdsTurn     = cause("restart/etcd", "it continues automatically\nuntil then the cluster works as it is")
