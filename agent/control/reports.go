@@ -50,7 +50,8 @@ type Report struct {
 	State    string    `json:"state"`
 	Why      string    `json:"why"`
 	Hint     string    `json:"hint"`
-	Standing string    `json:"standing"` // as in [BoardSeen]
+	Cause    string    `json:"cause,omitempty"` // as in [Board]
+	Standing string    `json:"standing"`        // as in [BoardSeen]
 	Version  string    `json:"version"`
 	Warnings []Warning `json:"warnings"`
 	Blocked  []Blocked `json:"blocked"` // what it does not reach of other boards

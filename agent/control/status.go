@@ -61,7 +61,8 @@ type Board struct {
 	Role     string    `json:"role"` // voter, learner, standby or none
 	State    string    `json:"state"`
 	Why      string    `json:"why"`
-	Hint     string    `json:"hint,omitempty"` // what would help
+	Hint     string    `json:"hint,omitempty"`  // what would help
+	Cause    string    `json:"cause,omitempty"` // the code of the cause that Hint is the remedy of
 	WaitsFor []string  `json:"waits_for"`
 	Since    time.Time `json:"since"`
 	Holding  bool      `json:"holding"`            // true: nothing more happens by itself

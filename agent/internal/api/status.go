@@ -69,7 +69,8 @@ func (v *View) board() control.Board {
 	}
 	return control.Board{ID: s.Self.ID, Name: bootstrap.BoardNames(s)[s.Self.ID], Address: orNull(s.Self.Address),
 		Life: s.Self.Life, Role: bootstrap.Role(s),
-		State: string(a.Row), Why: a.Why, Hint: a.Hint, WaitsFor: orEmpty(a.WaitsFor), Since: v.wallClock(s.Since),
+		State: string(a.Row), Why: a.Why, Hint: a.Hint, Cause: a.Diagnosis,
+		WaitsFor: orEmpty(a.WaitsFor), Since: v.wallClock(s.Since),
 		Holding: a.Do == bootstrap.Hold, Warnings: WarningTexts(s.Warnings), WarningIDs: warningIDs(s.Warnings),
 		WarningDetails: control.WarningsOf(s.Warnings), Page: orNull(v.Page.URL), Version: v.Version,
 		AgentSince: v.wallClock(v.Started), AgentRun: v.Run, RestartAsked: asked, Disk: v.disk(), Power: v.Power}
