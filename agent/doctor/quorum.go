@@ -45,7 +45,7 @@ func withQuorum(f fleet, all causes) causes {
 	if known.Cause != control.OutageData && (f.tooFew(all) || all.split()) {
 		i := slices.IndexFunc(all, func(c cause) bool { return c.splits || anyVoter(c.out) })
 		first := all[i]
-		first.Grade = Broken
+		first.Grade = Grade(problem.QuorumLost.Grade)
 		if first.Check == "cut-off" {
 			first.Text += ". Writes have stopped on this board, and the others may still be working"
 		} else {
