@@ -65,7 +65,7 @@ func unfounded(f fleet) []Finding {
 		r.Why, hintOf(r)))}
 }
 
-func hintOf(r *control.Report) problem.Remedy { return problem.Relayed("", r.Hint) }
+func hintOf(r *control.Report) problem.Remedy { return problem.Relayed(r.Cause, r.Hint) }
 
 // needy are boards that get no further by themselves. Those that say the same have one cause.
 func needy(f fleet) causes {
