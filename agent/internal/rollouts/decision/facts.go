@@ -193,6 +193,18 @@ func (f Facts) absentClaimant() *peer {
 	return nil
 }
 
+// mayHaveBegun returns a board that may be restarting for its change although the lock was free when it was last read,
+// or nil. A board can take the lock and leave gossip between two readings.
+func (f Facts) mayHaveBegun() *peer {
+	for _, p := range f.peers() {
+		if !p.Alive && (p.Step.Holds() || p.Step == rollout.StepWaiting) && !f.Lock.AsOf.After(p.Since) &&
+			!f.lasts(p.Since, maxLockAge) {
+			return &p
+		}
+	}
+	return f.absentClaimant()
+}
+
 func (f Facts) holderShowsTrial() bool {
 	holder := f.holder()
 	return holder == f.State.Self.ID && f.Record.Trial.Phase != "" ||
@@ -202,7 +214,7 @@ func (f Facts) holderShowsTrial() bool {
 // WatchesLock reports whether this board should read the lock often. Otherwise once a minute is enough.
 func (f Facts) WatchesLock() bool {
 	wish, _ := f.wish()
-	return wish.ID != "" || f.Record.Trial.Phase != "" || f.Lock.Holder != 0 ||
+	return wish.ID != "" || f.Record.Trial.Phase != "" || f.Lock.Holder != 0 || f.mayHaveBegun() != nil ||
 		f.Record.Journal.Desired().ID != "" && f.Record.Journal.Desired().State == rollout.Open ||
 		slices.ContainsFunc(f.peers(), func(p peer) bool { return p.Alive && p.Step.Holds() })
 }

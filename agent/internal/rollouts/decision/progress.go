@@ -52,6 +52,9 @@ func (f Facts) Progress(d Decision) rollout.Progress {
 	if p.Newest != nil && j.Newest().State == rollout.Open {
 		kind = cmp.Or(kind, rollout.Settings)
 	}
+	if gone := f.mayHaveBegun(); gone != nil {
+		kind = cmp.Or(kind, gone.Kind)
+	}
 	if kind == "" && f.Lock.Holder == 0 {
 		return p
 	}
@@ -143,8 +146,8 @@ func (f Facts) runningText(kind rollout.Kind, boards []board, d Decision) string
 	case now != "":
 	case f.Lock.Holder != 0:
 		now = f.holderName() + " is changing"
-	case f.absentClaimant() != nil:
-		now = f.name(f.absentClaimant().ID) + " is changing"
+	case f.mayHaveBegun() != nil:
+		now = f.name(f.mayHaveBegun().ID) + " is changing"
 	case bootstrap.QuorumAnswers(*f.State) && f.unspared() != "":
 		now = "it waits, because " + f.unspared()
 	case f.holdsUpUpgrade(d) != nil:

@@ -14,6 +14,8 @@ var lostHolder = all(wants(edition), heldBy("s1"), shows(rollout.StepChanging, r
 
 func TestProgress(t *testing.T) {
 	working := all(wants(edition), heldBy("s1"), shows(rollout.StepChecking, rollout.Settings, "s1"))
+	goesBack := all(wants(edition), failed(edition, "s2"), shows(rollout.StepWaiting, rollout.Settings, "s1"), off("s1"))
+	lockReadBefore := func(c *scene) { c.Lock.AsOf = t0.Add(-c.waited - time.Second) }
 	restarted := func(c *scene) { c.Record = *Decide(given("v1", lostHolder, after(gate.Timeout))).Store }
 	for _, tt := range []struct {
 		name          string
@@ -65,6 +67,13 @@ func TestProgress(t *testing.T) {
 			"rollout/confirm"},
 		{"failed", all(wants(edition), failed(edition, "s1")), rollout.Stopped, "edition 1 failed on s1",
 			"rollout/failed"},
+		{"a board goes back between two readings of the lock", all(goesBack, lockReadBefore), rollout.Running,
+			"s1 is changing", "rollout/failed"},
+		{"the next reading shows that it is only off", goesBack, rollout.Stopped, "failed on s2", "rollout/failed"},
+		{"no further reading comes", all(goesBack, lockUnread, after(maxLockAge)), rollout.Stopped, "failed on s2",
+			"rollout/failed"},
+		{"a claimant goes back", all(wants(edition), failed(edition, "s2"), claims("s1"), off("s1")), rollout.Running,
+			"s1 is changing", "rollout/failed"},
 		{"cancelled", all(wants(edition), failed(edition, "")), rollout.Idle, "", ""},
 		{"a later version runs", all(failed(upgrade, "s1"), runs("3")), rollout.Idle, "", ""},
 		{"failed on this board alone", func(c *scene) {

@@ -105,19 +105,21 @@ func WatchEdition(id string) Ended {
 		if p.Newest.ID != id {
 			return true // another board's order has won
 		}
-		if p.Newest.State == "open" || p.RollsSettings() {
+		// A holder of the lock that is restarting may not have shown the kind of its change.
+		rolls := p.Newest.State == "open" || p.RollsSettings() || p.State == rollout.Running && p.Kind == nil
+		if rolls {
 			rolled = time.Now()
 		}
 		lags := (p.Newest.State == "failed" || time.Since(rolled) < verdictSpreads) &&
 			slices.ContainsFunc(p.Boards, func(b rollout.BoardProgress) bool { return b.Step == "uninformed" })
-		return p.State == rollout.Halted || p.Newest.State != "open" && !p.RollsSettings() && !lags
+		return p.State == rollout.Halted || !rolls && !lags
 	}
 }
 
 // wayBack says whether the boards run the settings that they had before the order.
 func (f Fleet) wayBack(ctx context.Context, agent *control.Client) string {
 	reports, err := agent.Reports(ctx)
-	if err != nil {
+	if err != nil || len(reports.Silent) > 0 {
 		return `"agent status" shows whether all boards are back at the settings before`
 	}
 	var kept []string
