@@ -12,6 +12,7 @@ import (
 	"muster/agent/endpoint"
 	"muster/agent/internal/backup"
 	"muster/agent/internal/distress"
+	"muster/agent/internal/longorders"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/monitor"
 	"muster/agent/internal/peer"
@@ -46,6 +47,7 @@ type fleet struct {
 	restoreFile  *backup.RestoreFile
 	auditor      *lostwrites.Auditor
 	ledger       *lostwrites.Ledger
+	longOrders   *longorders.Book
 	departures   departures
 	issuer       applications.Issuer
 
@@ -121,6 +123,7 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 	f.backups = backup.New(a.board.dir, a.board.offline(), a.board.log)
 	f.restoreFile = backup.NewRestoreFile(a.board.dir, a.board.config.ConfigDir)
 	f.auditor = lostwrites.NewAuditor(f.backups, f.ledger, a.board.dir, a.board.log)
+	f.longOrders = longorders.New(f.ledger, a.board.dir.Path("orders"))
 	f.openDepartures(a.board.dir)
 	f.issuer.Open(a.board.dir.Path(), a.board.log)
 	agree.shown = f.peers.showsPlan

@@ -40,6 +40,9 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		a.reports.decided(action, role, a.board.state.Warnings)
 		a.reports.roleChanged(role)
 		a.roll(ctx)
+		if a.fleet != nil {
+			a.fleet.longOrders.Check(a.board.state.Self.ID, a.board.state.Self.Name, a.board.cluster())
+		}
 		a.watch.passed()
 		a.publish(action)
 		a.reports.logFleetEvents(a.server.Current())
@@ -134,7 +137,7 @@ func (a *Agent) publish(act bootstrap.Action) {
 	}
 	if f := a.fleet; f != nil {
 		v.Profile, v.Backups, v.Issuer, v.PeerKeys = f.profile, f.backups, &f.issuer, f.rotator.PeerKeys()
-		v.File, v.Auditor, v.Departures = f.file, f.auditor, f.departures.Read()
+		v.File, v.Auditor, v.Orders, v.Departures = f.file, f.auditor, f.longOrders, f.departures.Read()
 		v.Peers = v.Departures.Listed(a.board.state, f.peers.list())
 		v.Authority, v.Distress = f.certificates.authority, f.distressChannel(&a.board)
 		v.Reading = f.monitor.Read()

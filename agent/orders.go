@@ -56,10 +56,10 @@ func (a *Agent) handleOrder(o api.Order) {
 	case o.Kind == bootstrap.OrderExpel && bootstrap.BacklogRefusal(a.board.state) != "":
 		why = refuse(bootstrap.BacklogRefusal(a.board.state))
 	case o.Kind == bootstrap.OrderExpel && o.Check:
-		why = refuse(a.fleet.rotator.ExpelRefusal(a.board.forRotation(), o.Expelled))
+		why = a.fleet.rotator.ExpelRefusal(a.board.forRotation(), o.Expelled)
 	case o.Kind == bootstrap.OrderRotate, o.Kind == bootstrap.OrderRotateFinish, o.Kind == bootstrap.OrderRotateStop,
 		o.Kind == bootstrap.OrderExpel:
-		why = refuse(a.fleet.rotator.Order(a.board.forRotation(), o.Kind, o.Expelled))
+		why = a.fleet.rotator.Order(a.board.forRotation(), o.Kind, o.Expelled)
 		if why.ID == "" && o.Kind == bootstrap.OrderExpel {
 			a.fleet.noteExpulsion(a.board.state, o.Expelled)
 			for _, d := range a.fleet.departures.expelling {
@@ -84,7 +84,7 @@ func (a *Agent) handleOrder(o api.Order) {
 		s.Succession = o.Succession
 		why = refuse(bootstrap.OrderRefusal(s, o.Kind, a.fleet.backups.Inventory()))
 		if why.ID == "" && o.Kind == bootstrap.OrderRecover {
-			why = refuse(a.fleet.quotaRefusal(s, a.board.dir))
+			why = a.fleet.quotaRefusal(s, a.board.dir)
 		}
 	}
 	if why.ID == "" && !o.Check && o.Kind != bootstrap.OrderRestart && o.Kind != bootstrap.OrderJoin {

@@ -17,6 +17,7 @@ import (
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/bootstrap/founding"
+	"muster/internal/problem"
 )
 
 // Bounds of the exponential backoff between attempts, each of which copies the whole database.
@@ -173,22 +174,23 @@ func revisionsUntil(now time.Time) int64 {
 	return min(max(now.Sub(time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)).Milliseconds(), 0), etcd.Leap*9/10)
 }
 
-// quotaRefusal returns why the cluster of an ordered recovery would refuse writes, or "".
-func (f *fleet) quotaRefusal(s bootstrap.State, dir *statedir.Dir) string {
-	size := s.Space.InUse
+// quotaRefusal returns why the cluster of an ordered recovery would refuse writes.
+func (f *fleet) quotaRefusal(s bootstrap.State, dir *statedir.Dir) problem.Problem {
+	size, refusal := s.Space.InUse, snapshots.Limits.MemberRefusal
 	switch {
 	case s.From != "":
-		size = f.backups.SizeOf(s.From)
+		size, refusal = f.backups.SizeOf(s.From), snapshots.Limits.SnapshotRefusal
 	case bootstrap.RecoversByProfile(s):
-		return "" // nobody is there to follow a hint, and a full cluster still serves reads
+		return problem.Problem{} // nobody is there to follow a hint, and a full cluster still serves reads
 	case size == 0: // a server tells its size only once it has had a quorum
 		var err error
 		if size, err = etcd.UsedSize(dir.Path("etcd")); err != nil {
-			return err.Error() + "; recover from another board or a snapshot with --from"
+			return problem.RestoreRefused.Found(err.Error()).Because(problem.OtherSource.Remedy())
 		}
 	}
-	return cmp.Or(snapshots.QuotaRefusal(size, f.profile.Etcd.Quota, s.Self.Name),
-		snapshots.QuotaRefusal(size, s.LeastQuota, s.LeastQuotaOn))
+	voters := bootstrap.NextCapacity(s)
+	return cmp.Or(refusal(snapshots.Limits{Quota: f.profile.Etcd.Quota, QuotaOn: s.Self.Name, Voters: voters}, size),
+		refusal(snapshots.Limits{Quota: s.LeastQuota, QuotaOn: s.LeastQuotaOn, Voters: voters}, size))
 }
 
 // cancelRecovery cancels an ordered recovery, and returns why it cannot, or "".

@@ -1,6 +1,10 @@
 package bootstrap
 
-import "slices"
+import (
+	"slices"
+
+	"muster/internal/problem"
+)
 
 // isExpelled reports whether a member's board is excluded from the next secret.
 func isExpelled(s State, member string) bool {
@@ -55,13 +59,17 @@ func Followers(s State, expelled []string) (follow, behind []string) {
 }
 
 // ExpelRefusal returns why this board cannot expel the given boards now, or "".
-func ExpelRefusal(s State, expelled []string) string {
+func ExpelRefusal(s State, expelled []string) string { return expelRefused(s, expelled).Text() }
+
+func expelRefused(s State, expelled []string) problem.Problem {
+	refuse := problem.ExpelRefused.Found
 	if slices.Contains(expelled, s.Self.ID) {
-		return "a board cannot expel itself; run `agent expel BOARD` on another board"
+		return refuse("a board cannot expel itself").Because(problem.ExpelElsewhere.Remedy())
 	}
 	for _, p := range s.Peers {
 		if p.Alive && s.shownTwice(p) {
-			return "two boards show the ID of " + called(s, p) + ", and one of them may be the thief's; switch it off"
+			return refuse("two boards show the ID of " + called(s, p) + ", and one of them may be the thief's").
+				Because(problem.ExpelTwin.Remedy())
 		}
 	}
 	voters := s.Cluster.voters()
@@ -69,13 +77,14 @@ func ExpelRefusal(s State, expelled []string) string {
 		func(m Member) bool { return slices.Contains(expelled, boardOf(s, m.ID)) })
 	switch {
 	case voters == 1 && s.Cluster.voters() == 0:
-		return "that board is the only voter, and the cluster's data would go with it; set `voters: 3` in all " +
-			"profiles, wait until other boards vote, and run the command again"
+		return refuse("that board is the only voter, and the cluster's data would go with it").
+			Because(problem.ExpelOnlyVoter.Remedy())
 	case voters > 1 && s.Cluster.voters() == 0:
-		return "no voter would be left, and the cluster's data would go with them; expel fewer boards at a time"
+		return refuse("no voter would be left, and the cluster's data would go with them").
+			Because(problem.ExpelFewer.Remedy())
 	}
 	s.Peers = slices.DeleteFunc(slices.Clone(s.Peers), func(p Peer) bool { return slices.Contains(expelled, p.ID) })
-	return RotateRefusal(s)
+	return rotateRefused(s, problem.ExpelRefused)
 }
 
 // SeatedBoards returns the member name of each board that holds a seat, by board ID. It includes boards that this agent

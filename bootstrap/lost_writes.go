@@ -14,6 +14,7 @@ type Ledger struct {
 	Branches []Branch     `json:"branches,omitempty"`
 	Lost     []LostWrites `json:"lost_writes,omitempty"`
 	Rewinds  []Rewind     `json:"rewinds,omitempty"`
+	Orders   []LongOrder  `json:"orders,omitempty"`
 }
 
 // LostWrites is the result of comparing one archive entry with the running cluster.
@@ -47,12 +48,14 @@ func (l Ledger) Merge(o Ledger) Ledger {
 			b.Keys-a.Keys)
 	})
 	lost = slices.CompactFunc(lost, func(a, b LostWrites) bool { return a.Board == b.Board && a.Archive == b.Archive })
-	return Ledger{mergeBranches(l.Branches, o.Branches), lost, mergeRewinds(l.Rewinds, o.Rewinds)}
+	return Ledger{mergeBranches(l.Branches, o.Branches), lost, mergeRewinds(l.Rewinds, o.Rewinds),
+		mergeOrders(l.Orders, o.Orders)}
 }
 
 // Equal reports whether two merged ledgers have the same contents.
 func (l Ledger) Equal(o Ledger) bool {
-	return slices.Equal(l.Branches, o.Branches) && slices.Equal(l.Lost, o.Lost) && slices.Equal(l.Rewinds, o.Rewinds)
+	return slices.Equal(l.Branches, o.Branches) && slices.Equal(l.Lost, o.Lost) && slices.Equal(l.Rewinds, o.Rewinds) &&
+		slices.Equal(l.Orders, o.Orders)
 }
 
 // Open lists the reports that the owner has yet to deal with.

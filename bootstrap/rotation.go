@@ -182,10 +182,30 @@ func SecretSource(s State) (board, next string) {
 	return sources[int(s.Now.Unix()%int64(len(sources)))], next
 }
 
-// RotateRefusal returns why the secret cannot be rotated now, or "".
-func RotateRefusal(s State) string {
-	if s.Secret.Epoch.Open() || peerIsAhead(s) {
-		return "the secret is being changed already; `agent rotate --finish` gives up the former one"
+// SecretRefusal returns why an order to rotate, finish, stop or expel cannot be taken now. expelled are board IDs.
+func SecretRefusal(s State, order Order, expelled []string) problem.Problem {
+	refuse, e := problem.RotateRefused.Found, s.Secret.Epoch
+	switch {
+	case order == OrderExpel:
+		return expelRefused(s, expelled)
+	case order == OrderRotate:
+		return rotateRefused(s, problem.RotateRefused)
+	case order == OrderRotateStop && (e.Phase != PhaseAlone || e.Open() && peerIsAhead(s)):
+		// Phases only rise: if a board went back, a stale view could overestimate its phase.
+		return refuse("the boards already accept both secrets, which does no harm").
+			Because(problem.FinishRotation.Remedy())
+	case !e.Open():
+		return refuse("the secret is not being changed")
+	}
+	return problem.Problem{}
+}
+
+func rotateRefused(s State, refusal *problem.Kind) problem.Problem {
+	switch changing := refusal.Found("the secret is being changed already"); {
+	case s.Secret.Epoch.Open():
+		return changing.Because(problem.FinishRotation.Remedy())
+	case peerIsAhead(s): // this board would refuse to finish a rotation that it has not entered
+		return changing.Because(problem.AwaitRotation.Remedy())
 	}
 	all := Laggards(s)
 	for _, p := range s.Peers {
@@ -194,28 +214,19 @@ func RotateRefusal(s State) string {
 		}
 	}
 	if len(all) > 0 {
-		return "not all boards can follow: " + someOf(all)
+		return refusal.Found("not all boards can follow: " + someOf(all))
 	}
-	return ""
+	return problem.Problem{}
 }
+
+// RotateRefusal returns why the secret cannot be rotated now, or "".
+func RotateRefusal(s State) string { return SecretRefusal(s, OrderRotate, nil).Text() }
 
 // FinishRefusal returns why there is no old secret to drop, or "".
-func FinishRefusal(s State) string {
-	if !s.Secret.Epoch.Open() {
-		return "the secret is not being changed"
-	}
-	return ""
-}
+func FinishRefusal(s State) string { return SecretRefusal(s, OrderRotateFinish, nil).Text() }
 
-// StopRefusal returns why a rotation can no longer be cancelled, or "". Phases only rise: if a board went back, a stale
-// view could overestimate its phase.
-func StopRefusal(s State) string {
-	if s.Secret.Epoch.Phase != PhaseAlone || s.Secret.Epoch.Open() && peerIsAhead(s) {
-		return "the boards already accept both secrets, which does no harm; `agent rotate --finish` gives up the " +
-			"former one"
-	}
-	return FinishRefusal(s)
-}
+// StopRefusal returns why a rotation can no longer be cancelled, or "".
+func StopRefusal(s State) string { return SecretRefusal(s, OrderRotateStop, nil).Text() }
 
 // secretWaits warns of a rotation that is stuck, or that awaits `agent rotate --finish`.
 func secretWaits(s State) []Warning {

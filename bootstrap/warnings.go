@@ -45,6 +45,7 @@ func warnings(s State) []Warning {
 	for _, find := range []func(State) []Warning{
 		quorumLost,
 		lostWrites,
+		unfinishedOrders,
 		forgottenWrites,
 		spaceAlarm,
 		corruptAlarm,

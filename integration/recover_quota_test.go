@@ -73,6 +73,21 @@ func TestRecover_QuotaTooSmall(t *testing.T) {
 		r.run(r.Leader, 0, nil, "restore", ownersFile, "--yes")
 		mustWork(r)
 	})
+	t.Run("on a small board", func(t *testing.T) {
+		r := oversized(t, 1, 1)
+		r.StartOver()
+		r.Leader.LimitMemory(256 << 20)
+		r.Join(r.profile.YAML(), r.Leader)
+		r.Await("founded", r.Boards(), outside.Settled(1, 0))
+		r.run(r.Leader, 5, []string{"`quota: 50MiB`"}, "restore", ownersFile, "--yes")
+		r.run(r.Leader, 5, []string{"`quota: 50MiB`"}, "recover", "--from", ownersFile, "--yes")
+		r.profile.Quota = "50MiB"
+		r.Rejoin(r.profile, r.Leader)
+		r.Await("raised", r.Boards(), outside.Settled(1, 0))
+		r.run(r.Leader, 0, nil, "recover", "--from", ownersFile, "--yes")
+		mustWork(r)
+		r.Await("the board holds the quota", r.Boards(), outside.Settled(1, 0), outside.SaysNothingOf("etcd.quota"))
+	})
 	t.Run("from a board", func(t *testing.T) {
 		r := oversized(t, 3, 3)
 		for _, b := range r.Followers {

@@ -160,3 +160,15 @@ func (i *Issuer) List() []control.Certificate {
 	})
 	return list
 }
+
+// OfOtherAuthorities returns the serial numbers of the certificates that are not known to come from the authority with
+// which this board issues now.
+func (i *Issuer) OfOtherAuthorities() map[string]bool {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	others, accepted := map[string]bool{}, trusted(i.ground.Authority)
+	for _, e := range i.record.Issued {
+		others[e.Serial] = len(accepted) > 0 && e.Authority != accepted[0]
+	}
+	return others
+}

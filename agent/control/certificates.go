@@ -23,6 +23,19 @@ type Certificate struct {
 	Gateway bool       `json:"gateway"` // for a client that speaks JSON over HTTP
 	// Ended: the fleet has given up the secret that it was made with, by `agent expel` or `agent rotate --finish`.
 	Ended bool `json:"ended"`
+	// Former: the boards use a new secret, and `agent rotate --finish` gives up the one that it was made with.
+	Former bool `json:"former,omitempty"`
+}
+
+// Works reports whether the members accept the certificate at that time.
+func (c Certificate) Works(now time.Time) bool {
+	return !c.Revoked && !c.Ended && (c.Until == nil || !c.Until.Before(now))
+}
+
+// Succeeds reports whether the certificate can take the place of one of the former secret. One that a board keeps is of
+// no use on another machine.
+func (c Certificate) Succeeds(former Certificate, now time.Time) bool {
+	return c.Name == former.Name && c.Kept == former.Kept && c.Gateway == former.Gateway && !c.Former && c.Works(now)
 }
 
 // Application is what a certificate is asked for.

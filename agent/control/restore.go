@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // Restoring is what goes with the order to bring keys of the cluster back to what old data has.
@@ -33,6 +34,8 @@ type Restoring struct {
 	// Reuse lets the agent keep the comparison of a check for the same order with Since set to the check's Revision.
 	// That order may then tell only the keys with Left set. An older agent compares again.
 	Reuse bool `json:"reuse,omitempty"`
+	// Resume is the ID of an unfinished restore, which is finished. Of the other fields only Check counts then.
+	Resume string `json:"resume,omitempty"`
 }
 
 // Outside is what goes before data of etcd that no board keeps, such as that on an old card.
@@ -71,7 +74,17 @@ type Restored struct {
 	Expired int `json:"expired,omitempty"`
 	// Refusal says why the keys cannot be restored, and what helps; "" if they can.
 	Refusal string `json:"refusal,omitempty"`
+	// Refused has the fields of Refusal; an older agent sends none.
+	Refused *problem.Fields `json:"refused,omitempty"`
+	// Unfinished is the ID with which a failed restore can be resumed; "" if it cannot.
+	Unfinished string `json:"unfinished,omitempty"`
+	// From and Prefix are those of the order that was resumed.
+	From   string `json:"from,omitempty"`
+	Prefix string `json:"prefix,omitempty"`
 }
+
+// Err returns the refusal as an error that wraps ErrRefused, or nil.
+func (r Restored) Err() error { return r.Refused.Refusal(r.Refusal).Err() }
 
 // Aside is an entry of the archive: data that a board gave up.
 type Aside struct {
@@ -92,7 +105,32 @@ const (
 type restoreLine struct {
 	Difference *Difference `json:"difference,omitempty"`
 	Done       *Restored   `json:"done,omitempty"`
-	Failed     string      `json:"failed,omitempty"`
+	lineFailure
+}
+
+// lineFailure is the error in the last line of an answer, whose status was sent long before.
+type lineFailure struct {
+	Failed  string          `json:"failed,omitempty"`
+	Refusal *problem.Fields `json:"refusal,omitempty"`
+}
+
+func lineFailureOf(err error) lineFailure {
+	if p := problem.Refused(err); p.ID != "" {
+		return lineFailure{p.Text(), p.Fields()}
+	} else if err != nil {
+		return lineFailure{Failed: err.Error()}
+	}
+	return lineFailure{}
+}
+
+func (f lineFailure) err() error {
+	switch {
+	case f.Failed == "":
+		return nil
+	case f.Refusal != nil:
+		return f.Refusal.Refusal(f.Failed).Err()
+	}
+	return errors.New(f.Failed)
 }
 
 func handleRestore(mux *http.ServeMux, k Keeper) {
@@ -119,13 +157,9 @@ func handleRestore(mux *http.ServeMux, k Keeper) {
 // tellDifferences answers with a line for each difference, and one for what came of it all.
 func tellDifferences(w http.ResponseWriter, find func(tell func(Difference) error) (Restored, error)) {
 	lines := json.NewEncoder(w)
-	last := restoreLine{}
 	done, err := find(func(d Difference) error { return lines.Encode(restoreLine{Difference: &d}) })
-	if last.Done = &done; err != nil {
-		last.Failed = err.Error()
-	}
 	// A reader that went away is its own problem.
-	_ = lines.Encode(last)
+	_ = lines.Encode(restoreLine{Done: &done, lineFailure: lineFailureOf(err)})
 }
 
 // Archive lists what this board gave up and still has.
@@ -170,15 +204,13 @@ func (c *Client) differences(ctx context.Context, path string, body io.Reader, t
 		err := lines.Decode(&line)
 		switch {
 		case errors.Is(err, io.EOF):
-			return Restored{}, errors.New("the agent ended before it had finished; run the same command again")
+			return Restored{}, errors.New("the agent ended before it had finished")
 		case err != nil:
 			return Restored{}, fmt.Errorf("read the agent's answer: %w", err)
 		case line.Difference != nil:
 			tell(*line.Difference)
-		case line.Failed != "":
-			return *line.Done, errors.New(line.Failed)
 		default:
-			return *line.Done, nil
+			return *line.Done, line.err()
 		}
 	}
 }

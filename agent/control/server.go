@@ -90,6 +90,9 @@ func Handler(a Agent) *http.ServeMux {
 	if e, ok := a.(Exporter); ok {
 		handleExport(mux, e)
 	}
+	if d, ok := a.(Deleter); ok {
+		handleDelete(mux, d)
+	}
 	if h, ok := a.(Historian); ok {
 		handleHistory(mux, h)
 	}

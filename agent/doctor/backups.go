@@ -1,6 +1,9 @@
 package doctor
 
-import "muster/agent/control"
+import (
+	"muster/agent/control"
+	"muster/internal/problem"
+)
 
 // backups say how old the newest snapshot and the newest copy off the boards are. The boards themselves warn of one
 // that is overdue.
@@ -10,30 +13,32 @@ func backups(r control.Reports) []Finding {
 		return nil
 	}
 	var all []Finding
+	fine := func(check *problem.Kind, text string) {
+		all = append(all, Finding{Check: check.ID, Grade: Fine, Text: text})
+	}
+	found := func(p problem.Problem) { all = append(all, FindingAt(nil, p)) }
 	switch s := b.Snapshot; {
 	case s.Overdue():
 	case s.Revision != nil:
-		all = append(all, finding("backup/snapshot", Fine, nil, "the newest verified snapshot: "+b.SnapshotWords()))
+		fine(problem.NewestSnapshot, "the newest verified snapshot: "+b.SnapshotWords())
 	case b.OutOfReach != "" && s.Lag != nil:
-		all = append(all, finding("backup/snapshot", Weak, nil, b.SnapshotWords(), "`agent snapshot save` takes another"))
+		found(problem.NewestSnapshot.Found(b.SnapshotWords()).Because(problem.SnapshotOutOfReach.Remedy()))
 	case s.Lag == nil: // without a quorum it is not known whether anything was written
 	case *s.Lag == 0:
-		all = append(all, finding("backup/snapshot", Fine, nil, "no snapshot is needed yet: no write has been seen"))
+		fine(problem.NewestSnapshot, "no snapshot is needed yet: no write has been seen")
 	default:
-		help := "the fleet takes one by itself; `agent snapshot save` takes one now"
+		p := problem.NewestSnapshot.Found(b.SnapshotWords() + ", though the cluster has data")
 		if s.Limit == nil {
-			help = "`backup.every` is 0, so the fleet takes none by itself; `agent snapshot save` takes one now"
+			p = p.Because(problem.SnapshotsOff.Remedy())
 		}
-		all = append(all, finding("backup/snapshot", Weak, nil, b.SnapshotWords()+", though the cluster has data", help))
+		found(p)
 	}
-	if !b.Copy.Overdue() {
-		f := Finding{Check: "backup/copy", Grade: Fine, Text: "off the boards: " + b.CopyWords()}
-		if b.OneCard {
-			f.Grade = Weak
-			f.Help = []string{"mount a stick and name it under `backup.to` in the profile, or run " +
-				"`agent snapshot export -- COMMAND` from a timer"}
-		}
-		all = append(all, f)
+	switch text := "off the boards: " + b.CopyWords(); {
+	case b.Copy.Overdue():
+	case b.OneCard:
+		found(problem.NewestCopy.Found(text))
+	default:
+		fine(problem.NewestCopy, text)
 	}
 	return all
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 )
 
 // endsSoon is how long before its end an application's certificate is told of: nobody renews it but its owner.
@@ -31,19 +32,21 @@ func certificates(r control.Reports) []Finding {
 		}
 	}
 	for _, c := range r.Certificates {
-		if !replaced(c, r.Certificates) {
+		if c.Former {
+			all = append(all, ofFormerSecret(c, r.Certificates, now)...)
+		} else if !replaced(c, r.Certificates) {
 			ends(c.Until, c.Name)
 			all = append(all, ofApplication(c, now)...)
 		}
 	}
 	switch {
 	case !known || len(all) > 0:
-		return all
+		return slices.CompactFunc(all, func(a, b Finding) bool { return a.Text == b.Text })
 	case first.IsZero():
-		return []Finding{{Check: "certificates", Grade: Fine, Text: "no certificate has an expiry date"}}
+		return []Finding{{Check: problem.Certificates.ID, Grade: Fine, Text: "no certificate has an expiry date"}}
 	}
-	return []Finding{{Check: "certificates", Grade: Fine, Text: fmt.Sprintf("the next certificate to expire is that of "+
-		"%s, on %s", of, first.Format(time.DateOnly))}}
+	return []Finding{{Check: problem.Certificates.ID, Grade: Fine,
+		Text: fmt.Sprintf("the next certificate to expire is that of %s, on %s", of, first.Format(time.DateOnly))}}
 }
 
 // present is the time by the clock in the middle: the board that asks may be the one that is wrong.
@@ -56,23 +59,20 @@ func present(r control.Reports) time.Time {
 
 // ofBoard is what is wrong with a board's own certificates. Its agent renews them.
 func ofBoard(b control.Report, now time.Time) []Finding {
-	c, f := b.Certificate, Finding{Check: "certificates", Grade: Broken, Boards: []string{b.Name}}
-	switch {
-	case c.Trouble != "":
-		f.Text = b.Name + " cannot renew its certificates: " + c.Trouble
-		f.Help = []string{"check that its disk is writable and has free space; the agent there retries automatically"}
-	case c.Until != nil && !c.Until.After(now):
-		f.Text = fmt.Sprintf("the certificate of %s expired on %s: other boards refuse it", b.Name,
-			c.Until.Format(time.DateOnly))
-		f.Help = []string{"on " + b.Name + ":  agent service restart --now"}
-	case outsideCertificate(b):
-		f.Text = fmt.Sprintf("the clock of %s is wrong: it shows %s, when its certificate is not valid", b.Name,
-			b.Clock.Format(time.DateOnly))
-		f.Help = []string{on(f.Boards, setClock)}
-	default:
-		return nil
+	found := func(fault string, remedy problem.Remedy) []Finding {
+		return []Finding{FindingAt([]string{b.Name}, problem.Certificates.Found(fault).Because(remedy))}
 	}
-	return []Finding{f}
+	switch c := b.Certificate; {
+	case c.Trouble != "":
+		return found(b.Name+" cannot renew its certificates: "+c.Trouble, problem.RenewalFails.Remedy())
+	case c.Until != nil && !c.Until.After(now):
+		return found(fmt.Sprintf("the certificate of %s expired on %s: other boards refuse it", b.Name,
+			c.Until.Format(time.DateOnly)), problem.BoardCertificateExpired.Remedy(b.Name))
+	case outsideCertificate(b):
+		return found(fmt.Sprintf("the clock of %s is wrong: it shows %s, when its certificate is not valid", b.Name,
+			b.Clock.Format(time.DateOnly)), problem.CertificateClock.Remedy(b.Name))
+	}
+	return nil
 }
 
 // outsideCertificate reports whether a board's clock shows a time at which its own certificate is not valid.
@@ -81,8 +81,7 @@ func outsideCertificate(b control.Report) bool {
 	return c != nil && (c.From.After(b.Clock) || c.Until != nil && !c.Until.After(b.Clock))
 }
 
-// ofApplication tells of a certificate that ends soon, or has ended, with the order for the next one. That needs no
-// roles: without them the application keeps those that it has.
+// ofApplication tells of a certificate that ends soon, or has ended.
 func ofApplication(c control.Certificate, now time.Time) []Finding {
 	if c.Until == nil || c.Until.Sub(now) > endsSoon {
 		return nil
@@ -91,20 +90,38 @@ func ofApplication(c control.Certificate, now time.Time) []Finding {
 	if !c.Until.After(now) {
 		verb = "expired"
 	}
-	days := max(1, math.Round(c.Until.Sub(c.Issued).Hours()/24))
-	order := fmt.Sprintf("agent cert issue %s --out %s-new --days %.0f", c.Name, c.Name, days)
-	if c.Gateway {
-		order += " --gateway"
+	fault := fmt.Sprintf("the certificate of the application %s %s on %s, and no board renews it", c.Name, verb,
+		c.Until.Format(time.DateOnly))
+	return []Finding{FindingAt(nil, problem.Certificates.Found(fault).Because(issueAgain(c)))}
+}
+
+// ofFormerSecret tells of a certificate that the end of a rotation would shut out, until it is issued again.
+func ofFormerSecret(c control.Certificate, all []control.Certificate, now time.Time) []Finding {
+	if !c.Works(now) || slices.ContainsFunc(all, func(o control.Certificate) bool { return o.Succeeds(c, now) }) {
+		return nil
 	}
-	return []Finding{finding("certificates", Weak, nil, fmt.Sprintf("the certificate of the application %s %s on %s, "+
-		"and no board renews it", c.Name, verb, c.Until.Format(time.DateOnly)),
-		order, "then copy the new files to where "+c.Name+" runs")}
+	fault := "the certificate of the application " + c.Name + " was made with the former secret, so " +
+		"`agent rotate --finish` will shut it out"
+	return []Finding{FindingAt(nil, problem.Certificates.Found(fault).
+		Because(issueAgain(c).Then(problem.RevokeUnused.Remedy(c.Name))))}
+}
+
+// issueAgain orders a certificate like c.
+func issueAgain(c control.Certificate) problem.Remedy {
+	flags := ""
+	if c.Until != nil {
+		flags = fmt.Sprintf(" --days %.0f", max(1, math.Round(c.Until.Sub(c.Issued).Hours()/24)))
+	}
+	if c.Gateway {
+		flags += " --gateway"
+	}
+	return problem.IssueAgain.Remedy(c.Name, c.Name+"-new", flags)
 }
 
 // replaced reports whether the application got another certificate later, which lasts longer.
 func replaced(c control.Certificate, all []control.Certificate) bool {
 	return slices.ContainsFunc(all, func(o control.Certificate) bool {
-		return o.Name == c.Name && o.Issued.After(c.Issued) && c.Until != nil &&
+		return o.Name == c.Name && !o.Former && o.Issued.After(c.Issued) && c.Until != nil &&
 			(o.Until == nil || o.Until.After(*c.Until))
 	})
 }

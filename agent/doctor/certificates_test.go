@@ -60,6 +60,15 @@ func TestCertificates(t *testing.T) {
 			r.Certificates[0].Gateway = true
 		}, Weak, "the certificate of the application laptop expired on 2027-03-01, and no board renews it | " +
 			"agent cert issue laptop --out laptop-new --days 90 --gateway" + copyIt},
+		"an application's is of the former secret": {func(r *control.Reports) {
+			r.Certificates = []control.Certificate{{Name: "laptop", Former: true}, {Name: "laptop", Former: true},
+				{Name: "laptop", Gateway: true}}
+		}, Weak, "the certificate of the application laptop was made with the former secret, so `agent rotate --finish` " +
+			"will shut it out | agent cert issue laptop --out laptop-new" + copyIt +
+			" | if laptop is no longer in use:  agent cert revoke laptop"},
+		"it was issued again with the new secret": {func(r *control.Reports) {
+			r.Certificates = []control.Certificate{{Name: "laptop", Former: true}, issued("laptop", 88)}
+		}, Fine, "the next certificate to expire is that of laptop, on 2027-05-28"},
 		"it was replaced": {func(r *control.Reports) {
 			r.Certificates = []control.Certificate{issued("laptop", 3), issued("laptop", 88)}
 		}, Fine, "the next certificate to expire is that of laptop, on 2027-05-28"},

@@ -12,17 +12,20 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/internal/wake"
+	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
 
 // Restoring is what Restore works with.
 type Restoring struct {
-	Order  control.Restoring
-	Data   string                         // a data directory in the archive; "": Order.From is a snapshot, or
-	Packed io.Reader                      // such a directory, as [Outside.Pack] packs it; nil: not from outside
-	Size   int64                          // of the database in Packed, as its sender says
-	Server etcd.Config                    // certificates and memory of a server on this board
-	Tell   func(control.Difference) error // is called with every key that differs
+	Order      control.Restoring
+	Data       string                         // a data directory in the archive; "": Order.From is a snapshot, or
+	Packed     io.Reader                      // such a directory, as [Outside.Pack] packs it; nil: not from outside
+	Size       int64                          // of the database in Packed, as its sender says
+	Server     etcd.Config                    // certificates and memory of a server on this board
+	Tell       func(control.Difference) error // is called with every key that differs
+	Voters     bootstrap.Capacity             // what the cluster holds, for the advice to raise its quota
+	Unfinished Unfinished                     // where the plan is stored before the first write
 }
 
 // Restore brings keys of the cluster back to what old data has. It takes a snapshot of the present state first, if
@@ -43,11 +46,7 @@ func (s *Store) Restore(ctx context.Context, to Source, r Restoring) (done contr
 		x = &restorer{dir: s.dir, done: &control.Restored{Revision: r.Order.Since}, living: map[int64]bool{}}
 	}
 	x.Restoring, x.endpoints = r, to.Endpoints
-	x.saveUndo = func() error {
-		saved, err := s.add(ctx, to)
-		x.done.Saved = saved.Name
-		return err
-	}
+	x.saveUndo = s.undoTaker(ctx, to, x)
 	err = errors.Join(s.restore(ctx, to, x), s.clean())
 	if err == nil && x.reusable() {
 		s.keepPreview(x, to.Cluster)
@@ -55,6 +54,17 @@ func (s *Store) Restore(ctx context.Context, to Source, r Restoring) (done contr
 		x.close()
 	}
 	return *x.done, err
+}
+
+// undoTaker returns the function that takes the undo snapshot of x.
+func (s *Store) undoTaker(ctx context.Context, to Source, x *restorer) func() error {
+	return func() error {
+		saved, err := s.add(ctx, to)
+		if x.done.Saved = saved.Name; err == nil && x.Unfinished.Saved != nil {
+			x.Unfinished.Saved(saved, x.Order.Prefix)
+		}
+		return err
+	}
 }
 
 // restore gives x the cluster and the old data, and runs it.
@@ -154,6 +164,9 @@ type restorer struct {
 	cramped     bool           // the last write failed for lack of room
 	commits     int64          // transactions that were applied; each has raised the cluster's revision by one
 	living      map[int64]bool // of the leases that keys in the cluster's history had
+	note        *planNote      // nil: the plan is not stored
+	resumed     bool           // the plan is that of an earlier attempt
+	unsure      int            // that attempt may have made the writes up to this one without recording it
 }
 
 // run compares all keys, then takes the undo snapshot, then writes. This order is what makes a restore safe: a key is
@@ -192,16 +205,16 @@ func (x *restorer) close() {
 	}
 }
 
-// write takes the undo snapshot and follows the plan.
+// write stores the plan and follows it.
 func (x *restorer) write(ctx context.Context) error {
-	if x.done.Refusal != "" {
-		return fmt.Errorf("%w: %s", control.ErrRefused, x.done.Refusal)
+	if err := x.done.Err(); err != nil {
+		return err
 	}
 	if x.plan.writes > 0 {
-		if err := x.saveUndo(); err != nil {
+		if err := x.keep(ctx); err != nil {
 			return err
 		}
-		if err := x.apply(ctx); err != nil {
+		if err := x.follow(ctx); err != nil {
 			return err
 		}
 	}
@@ -258,14 +271,7 @@ func (x *restorer) compare(ctx context.Context, planned func(etcd.Write) error) 
 				return err
 			}
 		}
-		switch {
-		case d.old == nil:
-			x.done.Removed++
-		case d.now == nil:
-			x.done.Returned++
-		default:
-			x.done.Changed++
-		}
+		x.count(d.write(), 1)
 		if d.now != nil && d.now.Changed > x.done.Revision {
 			x.done.Left++ // a compaction has moved the comparison to a later revision
 		} else if err := planned(d.write()); err != nil {
@@ -275,6 +281,18 @@ func (x *restorer) compare(ctx context.Context, planned func(etcd.Write) error) 
 		}
 	}
 	return x.checkQuota(ctx)
+}
+
+// count adds n writes like w to the result.
+func (x *restorer) count(w etcd.Write, n int) {
+	switch {
+	case w.Delete:
+		x.done.Removed += n
+	case w.Seen == 0:
+		x.done.Returned += n
+	default:
+		x.done.Changed += n
+	}
 }
 
 // write turns the cluster's key into the old one.
@@ -289,32 +307,55 @@ func (d difference) write() etcd.Write {
 	return w
 }
 
-func (x *restorer) apply(ctx context.Context) error {
-	leases := map[int64]bool{} // that the cluster has by now
+// follow takes the undo snapshot, unless an earlier attempt has, and makes the writes of the plan.
+func (x *restorer) follow(ctx context.Context) error {
+	if x.done.Saved == "" {
+		if err := x.saveUndo(); err != nil {
+			return err
+		}
+		if x.note != nil {
+			x.note.Saved = x.done.Saved
+			_ = x.writeNote() // a resumption would take another snapshot
+		}
+	}
+	leases := map[int64]bool{} // whether the cluster has them by now
 	for batch, err := range x.plan.batches() {
 		if err != nil {
 			return err
 		}
+		var writes []etcd.Write
 		for _, w := range batch {
-			if w.Lease != 0 && !leases[w.Lease] {
-				if err := x.copyLease(ctx, w.Lease); err != nil {
+			if _, asked := leases[w.Lease]; w.Lease != 0 && !asked {
+				if leases[w.Lease], err = x.copyLease(ctx, w.Lease); err != nil {
 					return err
 				}
-				leases[w.Lease] = true
+			}
+			if w.Lease == 0 || leases[w.Lease] {
+				writes = append(writes, w)
+			} else {
+				x.count(w, -1)
+				x.done.Expired++
 			}
 		}
-		if err := x.commit(ctx, batch); err != nil {
-			return err
+		if len(writes) > 0 {
+			if err := x.commit(ctx, writes); err != nil {
+				return err
+			}
 		}
+		x.plan.advance(len(batch))
 	}
 	return nil
 }
 
-func (x *restorer) copyLease(ctx context.Context, id int64) error {
-	if x.snapshot != nil {
-		return x.now.EnsureLease(ctx, id, x.snapshot.LeaseTime(id))
+// copyLease reports whether the cluster has the lease afterwards.
+func (x *restorer) copyLease(ctx context.Context, id int64) (lives bool, err error) {
+	switch {
+	case x.resumed:
+		return x.resumedLease(ctx, id)
+	case x.snapshot != nil:
+		return true, x.now.EnsureLease(ctx, id, x.snapshot.LeaseTime(id))
 	}
-	return x.now.CopyLease(ctx, x.old, id)
+	return true, x.now.CopyLease(ctx, x.old, id)
 }
 
 // commit makes those of the writes whose keys no client has changed.
@@ -327,6 +368,11 @@ func (x *restorer) commit(ctx context.Context, writes []etcd.Write) error {
 		x.commits++
 		return nil
 	case len(writes) == 1:
+		if x.plan.made < x.unsure {
+			if made, err := x.now.Holds(ctx, writes[0]); made || err != nil {
+				return err
+			}
+		}
 		x.done.Left++
 		return nil
 	}

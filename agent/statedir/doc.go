@@ -31,8 +31,8 @@
 //   - archive/NAME/: an archived data directory, with the cause in reason.json. Names are numbered
 //     (0007-removed-1a2b3c4d) because dates would not sort on a board that starts in 1970.
 //
-// pki/ belongs to package profiles, peers.json to discovery, snapshots/ to snapshots, packages/ to parcels, and
-// events.jsonl to events.
+// pki/ belongs to package profiles, peers.json to discovery, snapshots/ to snapshots, packages/ to parcels, orders/
+// to longorders, and events.jsonl to events.
 //
 // # Power cuts and damage
 //

@@ -41,6 +41,7 @@ type Deletion struct {
 	kv         pb.KVClient
 	first, end []byte
 	patience   time.Duration
+	spared     int64 // keys that were written after this revision stay; 0: none
 }
 
 // Deletion prepares the deletion of a prefix; "" means all keys. patience is how long a step is retried.
@@ -48,6 +49,9 @@ func (c *Client) Deletion(prefix string, patience time.Duration) *Deletion {
 	return &Deletion{client: c, kv: pb.NewKVClient(c.c.ActiveConnection()), patience: patience,
 		first: []byte(cmp.Or(prefix, "\x00")), end: []byte(clientv3.GetPrefixRangeEnd(prefix))}
 }
+
+// Spare makes Run leave the keys alone that it finds written after a revision.
+func (d *Deletion) Spare(after int64) { d.spared = after }
 
 // Count returns the number of keys below the prefix, and the cluster's revision.
 func (d *Deletion) Count(ctx context.Context) (keys, revision int64, err error) {
@@ -142,10 +146,11 @@ func (d *Deletion) retry(ctx context.Context, what string, attempt func() error)
 	}
 }
 
-// keySpan is a run of keys that begins where the one before ends.
+// keySpan is a run of keys that begins where the one before ends, unless spared keys lie between them.
 type keySpan struct {
-	end  []byte // exclusive
-	keys int64
+	first []byte // nil unless it follows spared keys
+	end   []byte // exclusive
+	keys  int64
 }
 
 // deletionPass is the progress of Deletion.Run.
@@ -170,6 +175,12 @@ func (p *deletionPass) step(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, p.client.timeout)
 	defer cancel()
 	n := min(p.piece, len(p.spans))
+	if gap := slices.IndexFunc(p.spans[1:n], func(s keySpan) bool { return s.first != nil }); gap >= 0 {
+		n = gap + 1
+	}
+	if first := p.spans[0].first; first != nil {
+		p.from = first
+	}
 	r, err := p.kv.DeleteRange(ctx, &pb.DeleteRangeRequest{Key: p.from, RangeEnd: p.spans[n-1].end})
 	switch {
 	case deletionTooLarge(err) && n > 1:
@@ -210,20 +221,32 @@ func (p *deletionPass) list(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for kept := 0; kept < listBytes; silence.Reset(p.client.timeout) {
+	var span keySpan
+	for kept, spared := 0, false; kept < listBytes; silence.Reset(p.client.timeout) {
 		r, err := stream.Recv()
 		if p.listedAll = err == io.EOF; p.listedAll {
 			break
 		} else if err != nil {
 			return err
 		}
-		chunk, keys, size := r.GetRangeResponse().GetKvs(), int64(0), 0
+		chunk, size := r.GetRangeResponse().GetKvs(), 0
 		for i, kv := range chunk {
-			if keys, size = keys+1, size+len(kv.Key); keys == spanKeys || size >= spanBytes || i == len(chunk)-1 {
-				p.spans = append(p.spans, keySpan{slices.Concat(kv.Key, []byte{0}), keys})
-				kept, keys, size = kept+len(kv.Key), 0, 0
+			if p.spares(kv.ModRevision) {
+				spared = true
+				continue
+			}
+			if spared {
+				span.first, spared = slices.Clone(kv.Key), false
+			}
+			span.keys, size = span.keys+1, size+len(kv.Key)
+			if span.keys == spanKeys || size >= spanBytes || i == len(chunk)-1 || p.spares(chunk[i+1].ModRevision) {
+				span.end = slices.Concat(kv.Key, []byte{0})
+				p.spans = append(p.spans, span)
+				kept, span, size = kept+len(span.first)+len(span.end), keySpan{}, 0
 			}
 		}
 	}
 	return nil
 }
+
+func (d *Deletion) spares(written int64) bool { return d.spared > 0 && written > d.spared }

@@ -118,6 +118,32 @@ func TestDeletion(t *testing.T) {
 			}
 		})
 	}
+	t.Run("later writes are spared", func(t *testing.T) {
+		putMany(t, c, "a/", 3000, "v")
+		d := c.Deletion("a/", time.Minute)
+		_, revision, err := d.Count(t.Context())
+		later := []string{"a/", "a/1", "a/2/new", "a/2/newer", "a/z"}
+		for i := range later {
+			if i == 1 { // one of the old keys
+				r, _ := c.c.Get(t.Context(), "a/", clientv3.WithPrefix(), clientv3.WithLimit(200))
+				later[i] = string(r.Kvs[199].Key)
+			}
+			_, failed := c.c.Put(t.Context(), later[i], "later")
+			err = errors.Join(err, failed)
+		}
+		d.Spare(revision)
+		d.kv = &hinderedKV{KVClient: d.kv, breaksAt: 700}
+		err = errors.Join(err, d.Run(t.Context(), func(int64) {}))
+		r, failed := c.c.Delete(t.Context(), "a/", clientv3.WithPrefix(), clientv3.WithPrevKV())
+		if err := errors.Join(err, failed); err != nil || len(r.PrevKvs) != len(later) {
+			t.Fatalf("%v, %v", r, err)
+		}
+		for _, kv := range r.PrevKvs {
+			if string(kv.Value) != "later" {
+				t.Errorf("%s is left", kv.Key)
+			}
+		}
+	})
 	t.Run("lasting errors", func(t *testing.T) {
 		for always, want := range map[error]error{rpctypes.ErrGRPCNoLeader: ErrNoProgress,
 			status.Error(codes.ResourceExhausted, "muster: never"): ErrNoProgress,

@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -118,16 +119,37 @@ func (c *Client) Commit(ctx context.Context, writes []Write) (done bool, err err
 	return r.Succeeded, nil
 }
 
+// Holds reports whether a key is as the write would leave it.
+func (c *Client) Holds(ctx context.Context, w Write) (bool, error) {
+	r, err := c.page(ctx, &pb.RangeRequest{Key: w.Key, Limit: 1})
+	switch {
+	case err != nil:
+		return false, fmt.Errorf("read a key: %w", err)
+	case len(r.Kvs) == 0:
+		return w.Delete, nil
+	}
+	return !w.Delete && bytes.Equal(r.Kvs[0].Value, w.Value) && r.Kvs[0].Lease == w.Lease, nil
+}
+
 // CopyLease gives the cluster a lease of another one, with the ID and the whole time that it has there. One that has
 // this ID already stays as it is.
 func (c *Client) CopyLease(ctx context.Context, from *Client, id int64) error {
-	short, cancel := context.WithTimeout(ctx, c.timeout)
-	defer cancel()
-	there, err := from.c.TimeToLive(short, clientv3.LeaseID(id))
+	ttl, err := from.LeaseTime(ctx, id)
 	if err != nil {
-		return fmt.Errorf("look at lease %x: %w", id, err)
+		return err
 	}
-	return c.EnsureLease(ctx, id, time.Duration(there.GrantedTTL)*time.Second)
+	return c.EnsureLease(ctx, id, ttl)
+}
+
+// LeaseTime returns the whole time of a lease; 0 if it has ended.
+func (c *Client) LeaseTime(ctx context.Context, id int64) (time.Duration, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	lease, err := c.c.TimeToLive(ctx, clientv3.LeaseID(id))
+	if err != nil {
+		return 0, fmt.Errorf("look at lease %x: %w", id, err)
+	}
+	return time.Duration(lease.GrantedTTL) * time.Second, nil
 }
 
 // EnsureLease grants a lease with this ID, unless the cluster has it.

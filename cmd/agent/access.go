@@ -1,14 +1,18 @@
 package main
 
 import (
+	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 	"muster/internal/quote"
 )
 
@@ -30,9 +34,10 @@ func (a *app) accessOnVerb() *cobra.Command {
 		Short: "Turn access control on, unless that would lock a board out",
 		Long: `Creates the etcd user root if there is none, and prints its password only this
 once; the password is for etcdctl on machines without a board's certificate.
-Then turns access control on. It is safe to repeat, and to run on all boards at
-once; one of them prints the password. Refused (exit code 5) while a board that
-is on does not answer or has too old a version.`,
+Then turns access control on, and names the applications that have no role and
+are shut out. It is safe to repeat, and to run on all boards at once; one of
+them prints the password. Refused (exit code 5) while a board that is on does
+not answer or has too old a version.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			out, err := a.client().SwitchAccess(cmd.Context(), true)
@@ -43,9 +48,41 @@ is on does not answer or has too old a version.`,
 			if out.Password != "" {
 				fmt.Fprintf(a.stdout, "password of the user root, shown this once: %s\n", out.Password)
 			}
+			a.warnOfPowerless(cmd.Context())
 			return nil
 		},
 	}
+}
+
+// warnOfPowerless names the applications that access control has shut out.
+func (a *app) warnOfPowerless(ctx context.Context) {
+	users, err := a.client().Users(ctx)
+	var issued []control.Certificate
+	if err == nil {
+		issued, err = a.client().Certificates(ctx)
+	}
+	warning := ""
+	if err != nil {
+		warning = fmt.Sprintf(`whether it shuts an application out is not known: %v; "agent access list" shows it`, err)
+	} else if names := powerless(users, issued, a.now()); len(names) > 0 {
+		warning = "these applications have a certificate and no role, so they can no longer read or write any key: " +
+			strings.Join(names, ", ") + "; " + problem.GrantRoles.Remedy().String()
+	}
+	if warning != "" {
+		fmt.Fprintln(a.stderr, "agent: warning: "+output.Printable(warning))
+	}
+}
+
+// powerless names the applications whose certificates work and whose users may do nothing. issued is sorted by name.
+func powerless(users control.Users, issued []control.Certificate, now time.Time) (names []string) {
+	for _, c := range issued {
+		if c.Works(now) && !slices.ContainsFunc(users.Users, func(u control.User) bool {
+			return u.Name == c.Name && (u.Admin || len(u.Grants) > 0)
+		}) {
+			names = append(names, c.Name)
+		}
+	}
+	return slices.Compact(names)
 }
 
 func (a *app) accessOffVerb() *cobra.Command {

@@ -191,6 +191,8 @@ func certificateWords(c control.Certificate, now time.Time) string {
 		return "ended with the former secret"
 	case c.Until != nil && c.Until.Before(now):
 		return "ended " + c.Until.Format(time.DateOnly)
+	case c.Former:
+		return "ends with the former secret"
 	case c.Until != nil:
 		return "valid until " + c.Until.Format(time.DateOnly)
 	case c.Kept:

@@ -8,42 +8,31 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"muster/bootstrap/etcd"
+	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 	"muster/internal/quote"
 )
 
-const (
-	// deleteRequestTimeout is above the 20 s for which a member lets a request wait for memory.
-	deleteRequestTimeout = 30 * time.Second
-	deleteProgressEvery  = 5 * time.Second
-)
+const deleteProgressEvery = 5 * time.Second
 
 type deleteOptions struct {
 	orderOptions
-	prefix, format      string
-	all, check, compact bool
-}
-
-// deleteResult is what `agent delete -o json` prints.
-type deleteResult struct {
-	Found     int64 `json:"found"`
-	Revision  int64 `json:"revision"` // at which they were found
-	Deleted   int64 `json:"deleted"`
-	Left      int64 `json:"left"`
-	Compacted bool  `json:"compacted"`
+	prefix, resume, format string
+	all, check, compact    bool
 }
 
 func (a *app) deleteVerb() *cobra.Command {
 	var o deleteOptions
 	cmd := &cobra.Command{
-		Use:   "delete PREFIX|--all",
+		Use:   "delete PREFIX|--all|--resume ORDER",
 		Short: "Delete all keys with a prefix, in pieces that small boards can apply",
 		Long: `Counts the keys that begin with PREFIX, asks, and deletes about a thousand at a
 time. One request for all of them would need memory for each key on every voter.
 It works on any board, also while the database is full, and goes on after a
-failover. After an interruption, run it again.
+failover. If it is interrupted, every board warns of it, and --resume finishes
+it without touching keys that clients have written since.
 
 The deletion is not atomic: clients see the keys go in their order, and keys
 that are written meanwhile may stay.
@@ -60,7 +49,11 @@ their keys again, and only a snapshot can undo the deletion.`,
 			if len(args) > 0 {
 				o.prefix = args[0]
 			}
-			if o.all == (o.prefix != "") {
+			if cmd.Flags().Changed("resume") {
+				if err := checkResume(cmd, args, o.resume, "all", "compact"); err != nil {
+					return err
+				}
+			} else if o.all == (o.prefix != "") {
 				return exit.Usage(helpHint("delete"), "needs either a PREFIX that is not empty, or --all for every key")
 			}
 			if err := a.checkOrder(orderOptions{o.yes || o.check, o.timeout}); err != nil {
@@ -68,7 +61,7 @@ their keys again, and only a snapshot can undo the deletion.`,
 			}
 			ctx, stop := untilSignal(cmd.Context())
 			defer stop()
-			r, err := a.deleteKeys(ctx, o)
+			r, err := a.deleteKeys(ctx, &o)
 			switch {
 			case err != nil:
 				return err
@@ -83,71 +76,64 @@ their keys again, and only a snapshot can undo the deletion.`,
 	f.BoolVar(&o.all, "all", false, "delete every key of the cluster")
 	f.BoolVar(&o.check, "check", false, "only count the keys")
 	f.BoolVar(&o.compact, "compact", false, "then drop the history of all keys, which frees the memory")
+	addResumeFlag(cmd, &o.resume)
 	o.add(f)
 	f.Lookup("timeout").Usage = "how long to wait without progress"
 	addOutputFlag(cmd, &o.format)
 	return cmd
 }
 
-func (a *app) deleteKeys(ctx context.Context, o deleteOptions) (r deleteResult, err error) {
-	access, err := a.access(ctx)
-	if err == nil {
-		err = usable(access)
-	}
+// deleteKeys returns what `-o json` prints. For a resumption it completes o with the first order.
+func (a *app) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted, error) {
+	order := control.Deleting{Prefix: []byte(o.prefix), All: o.all, Compact: o.compact, Resume: o.resume, Check: true,
+		Patience: o.timeout}
+	would, err := a.client().Delete(ctx, order, func(control.Deleted) {})
 	if err != nil {
-		return r, err
+		return would.Deleted, deleteFailure(err, `nothing was changed; "agent status" shows whether the cluster works`)
 	}
-	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: access.Endpoints, CA: access.CA, Cert: access.Cert,
-		Key: access.Key, RequestTimeout: min(o.timeout, deleteRequestTimeout)})
-	if err != nil {
-		return r, err
-	}
-	defer c.Close()
-	d := c.Deletion(o.prefix, o.timeout)
-	if r.Found, r.Revision, err = d.Count(ctx); err != nil {
-		return r, deleteFailure(err, `nothing was changed; "agent status" shows whether the cluster works`)
-	}
-	if r.Left = r.Found; o.check || r.Found == 0 && !o.compact {
-		return r, nil
+	o.prefix, o.all, o.compact = string(would.Order.Prefix), would.Order.All, would.Order.Compact
+	if o.check || would.Found == 0 && !o.compact {
+		return would.Deleted, nil
 	}
 	quiet := o.format == "json"
 	if !quiet || !o.yes {
-		if err := a.confirm(ctx, o.yes, o.question(r.Found)); err != nil {
-			return r, err
+		if err := a.confirm(ctx, o.yes, o.question(would.Found)); err != nil {
+			return would.Deleted, err
 		}
 	}
 	say, said := a.progressLines(), a.now()
-	err = d.Run(ctx, func(keys int64) {
-		if r.Deleted += keys; !quiet && a.now().Sub(said) >= deleteProgressEvery {
+	order.Check = false
+	done, err := a.client().Delete(ctx, order, func(r control.Deleted) {
+		switch {
+		case quiet:
+		case r.Compacted:
+			say("compacting the history, which can take minutes")
+		case a.now().Sub(said) >= deleteProgressEvery:
 			say(fmt.Sprintf("%d of %d keys are deleted", r.Deleted, r.Found))
 			said = a.now()
 		}
 	})
-	var revision int64
 	if err == nil {
-		r.Left, revision, err = d.Count(ctx)
+		return done.Deleted, nil
 	}
-	if err == nil && o.compact {
-		if !quiet {
-			say("compacting the history, which can take minutes")
-		}
-		r.Compacted, err = true, d.Compact(ctx, revision)
+	next := problem.NothingToResume.Remedy()
+	if done.Unfinished != "" {
+		next = problem.ResumeDeletion.Remedy("this board", done.Unfinished)
 	}
-	if err != nil {
-		return r, deleteFailure(err, fmt.Sprintf("at least %d of %d keys are deleted; run the command again to go on",
-			r.Deleted, r.Found))
-	}
-	return r, nil
+	return done.Deleted, deleteFailure(err, fmt.Sprintf("at least %d of %d keys are deleted; %s", done.Deleted.Deleted,
+		would.Found, next))
 }
 
-func deleteFailure(err error, hint string) *exit.Failure {
-	f := exit.New(exit.Failed, err, hint)
-	if errors.Is(err, etcd.ErrNoProgress) {
-		f.Code = exit.Timeout
-	} else if errors.Is(err, context.Canceled) {
-		f.Err = errors.New("interrupted")
+func deleteFailure(err error, hint string) error {
+	switch {
+	case errors.Is(err, control.ErrStalled):
+		return exit.New(exit.Timeout, err, hint)
+	case errors.Is(err, context.Canceled):
+		return exit.Fail("interrupted", hint)
+	case exit.Of(err).Code != exit.Failed:
+		return err // a refusal, or no agent
 	}
-	return f
+	return exit.New(exit.Failed, err, hint)
 }
 
 // keys names n of the chosen keys.
@@ -159,13 +145,17 @@ func (o deleteOptions) keys(n int64) string {
 }
 
 func (o deleteOptions) question(found int64) string {
-	if o.compact {
-		return "This deletes " + o.keys(found) + ", and drops the history of all keys. Only a snapshot can undo it."
+	text := "This deletes " + o.keys(found)
+	if o.resume != "" {
+		text += ", except those that clients have written since the first order"
 	}
-	return "This deletes " + o.keys(found) + "."
+	if o.compact {
+		return text + ", and drops the history of all keys. Only a snapshot can undo it."
+	}
+	return text + "."
 }
 
-func (o deleteOptions) outcome(r deleteResult) string {
+func (o deleteOptions) outcome(r control.Deleted) string {
 	switch {
 	case r.Found == 0 && !r.Compacted && !o.all:
 		return "found " + o.keys(0) + "; a prefix has no wildcards"

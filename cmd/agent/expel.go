@@ -162,7 +162,7 @@ func endingCertificates(expelled []string, issued []control.Certificate, now tim
 	var text strings.Builder
 	fmt.Fprintf(&text, "These certificates end:\n  those of the board itself: %s\n", strings.Join(expelled, ", "))
 	for _, c := range issued {
-		if c.Revoked || c.Ended || c.Until != nil && c.Until.Before(now) {
+		if !c.Works(now) {
 			continue
 		}
 		next := "issue it again"

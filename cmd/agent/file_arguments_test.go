@@ -18,8 +18,8 @@ import (
 )
 
 // noPaths are the placeholders, and the flags without one, that never name a file.
-var noPaths = strings.Fields(`ADDRESS ARGUMENT ATTEMPT BOARD COMMAND CONDITION HOST IP KEY N NAME PORT PREFIX SNAPSHOT
-	TEMPLATE TIME USER VERB --cluster --identity --interface --name`)
+var noPaths = strings.Fields(`ADDRESS ARGUMENT ATTEMPT BOARD COMMAND CONDITION HOST IP KEY N NAME ORDER PORT PREFIX
+	SNAPSHOT TEMPLATE TIME USER VERB --cluster --identity --interface --name`)
 
 // pathPlaces calls visit for each argument ("") and flag that is not known to be something else than a path.
 func pathPlaces(cmd *cobra.Command, visit func(verb, flag string)) {

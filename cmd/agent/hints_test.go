@@ -194,6 +194,8 @@ func (b *hintBoard) fill(command string) string {
 		{`--for` + hole, "--for " + b.user},
 		{`--user (ADMIN|root)`, "--user admin:word"},
 		{`forget %s`, "forget BOARD"},
+		{`--resume` + hole, "--resume restore-x"},
+		{`--role PREFIX`, "--role kept"},
 		{`--dismiss` + hole, "--dismiss ARCHIVE"},
 		{`ARCHIVE`, "0001"},
 		{`BOARD`, "two"},

@@ -16,6 +16,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/duration"
+	"muster/internal/problem"
 	"muster/internal/quote"
 )
 
@@ -24,7 +25,7 @@ func (a *app) restoreVerb() *cobra.Command {
 	var how control.Restoring
 	var ago time.Duration
 	cmd := &cobra.Command{
-		Use:   "restore SNAPSHOT|FILE|--revision N|--ago TIME",
+		Use:   "restore SNAPSHOT|FILE|--revision N|--ago TIME|--resume ORDER",
 		Short: "Restore keys in the running cluster from a snapshot or an earlier revision",
 		Long: `Compares the cluster's keys with those in a snapshot, or in an entry of the
 archive, shows the differences, and writes the snapshot's keys back. The cluster
@@ -34,7 +35,9 @@ undone.
 
 --missing restores only keys that were deleted since. Keys that a client writes
 or deletes after the comparison stay as the client left them, and are listed.
-Large restores take several transactions.
+Large restores take several transactions. If one is interrupted, every board
+warns of it, and --resume finishes it without the snapshot and without touching
+keys that clients have written since.
 
 Only keys and their leases are restored: not users, roles, access control,
 revoked certificates or the revision. "agent recover --from" makes a new cluster
@@ -56,6 +59,9 @@ in it.`,
 		GroupID: groupBackup,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("resume") {
+				return a.resumeRestore(cmd, args, how, yes)
+			}
 			if err := checkSource(cmd, args, how.Revision, ago); err != nil {
 				return err
 			}
@@ -82,6 +88,7 @@ in it.`,
 	f.Int64Var(&how.After, "after", 0, "only keys that were written or deleted in the old data after `REVISION`")
 	f.Int64Var(&how.Revision, "revision", 0, "restore the keys as they were at revision `N` of the cluster")
 	f.Var((*duration.Flag)(&ago), "ago", "restore the keys as they were that `TIME` ago, as in 10m")
+	addResumeFlag(cmd, &how.Resume)
 	f.BoolVar(&how.Check, "check", false, "only show what would change")
 	f.BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd
@@ -140,12 +147,10 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, show
 	if n > shownKeys {
 		fmt.Fprintf(a.stdout, "  … and %d more\n", n-shownKeys)
 	}
-	if would.Refusal != "" {
-		return fmt.Errorf("%w: %s", control.ErrRefused, would.Refusal)
+	if err := would.Err(); err != nil {
+		return err
 	}
-	if would.Expired > 0 {
-		fmt.Fprintf(a.stdout, "left out: %s whose lease has ended since\n", output.Count(would.Expired, "key"))
-	}
+	a.sayExpired(would)
 	if how.After == 0 && how.Revision == 0 { // a recovery is no remedy for the few writes after a fork, or a mistake
 		fmt.Fprintln(a.stdout, notRestoredText(shown))
 	}
@@ -176,23 +181,52 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, show
 		}
 	})
 	if err != nil {
-		return exit.New(exit.Failed, err, undoHint(done)+again(how, done.Saved)+" to go on")
+		return restoreFailure(err, how, done)
 	}
-	what = cmp.Or(restoredText(done), "nothing")
-	if done.Left > 0 {
-		what += fmt.Sprintf(", except %d that a client changed first", done.Left)
-	}
-	fmt.Fprintf(a.stdout, "restored: %s\n", what)
+	a.sayRestored(done)
 	// With --missing, a second run would not overwrite them either.
 	if left = max(left, done.Left); left > 0 && !how.Missing {
 		fmt.Fprintf(a.stdout, "%s changed meanwhile and left as it is; %s if you want the old value\n",
 			output.Count(left, "key"), again(how, done.Saved))
 	}
-	if done.Saved != "" {
-		fmt.Fprintln(a.stdout, "an undo works on this board only, and also reverts what clients write from now on")
-		fmt.Fprintf(a.stdout, "to undo it: %s\n", undoCommand(how, done.Saved))
-	}
+	a.sayUndo(how, done.Saved, "write from now on")
 	return nil
+}
+
+func (a *app) sayRestored(done control.Restored) {
+	what := cmp.Or(restoredText(done), "nothing")
+	if done.Left > 0 {
+		what += fmt.Sprintf(", except %d that a client changed first", done.Left)
+	}
+	fmt.Fprintf(a.stdout, "restored: %s\n", what)
+}
+
+func (a *app) sayExpired(r control.Restored) {
+	if r.Expired > 0 {
+		fmt.Fprintf(a.stdout, "left out: %s whose lease has ended since\n", output.Count(r.Expired, "key"))
+	}
+}
+
+// sayUndo names the command that undoes a restore. clientsDo says which writes of clients that would revert too.
+func (a *app) sayUndo(how control.Restoring, saved, clientsDo string) {
+	if saved != "" {
+		fmt.Fprintln(a.stdout, "an undo works on this board only, and also reverts what clients "+clientsDo)
+		fmt.Fprintf(a.stdout, "to undo it: %s\n", undoCommand(how, saved))
+	}
+}
+
+// restoreFailure says what a failed restore has left behind, and how to go on.
+func restoreFailure(err error, how control.Restoring, done control.Restored) error {
+	switch {
+	case errors.Is(err, control.ErrRefused):
+		return err
+	case done.Unfinished != "":
+		return exit.New(exit.Failed, err,
+			undoHint(done)+problem.ResumeRestore.Remedy("this board", done.Unfinished).String())
+	case done.Saved == "" && done.Revision != 0:
+		return exit.New(exit.Failed, err, undoHint(done)+again(how, "")+" to go on")
+	}
+	return exit.New(exit.Failed, err, undoHint(done)+problem.NothingToResume.Remedy().String())
 }
 
 // notRestoredText says what a restore leaves out. shown is its source as the owner named it.

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -37,10 +36,6 @@ func checkSource(cmd *cobra.Command, args []string, revision int64, ago time.Dur
 // confirms and gets the same state.
 func (a *app) restoreHistory(ctx context.Context, how control.Restoring, ago time.Duration, yes bool) error {
 	m, err := a.client().Moment(ctx, how.Revision, ago)
-	if errors.Is(err, control.ErrRefused) {
-		return exit.New(exit.Refused, err,
-			`nothing was changed; "agent snapshot list" shows the other states that can be restored`)
-	}
 	if err != nil {
 		return err
 	}

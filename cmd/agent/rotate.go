@@ -3,6 +3,9 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -24,10 +27,11 @@ working with the certificates that they have.
 
 Once every application has new certificates, --finish retires the old secret.
 Each etcd restarts once more, and refuses certificates that were made with the
-old secret. A board that was off meanwhile gets the new secret by itself when it
-is back, because it has the old one. An attacker who has the old secret and
-reaches the network can do the same, so a rotation does not lock an attacker
-out.
+old secret; the command lists them before it asks, and "agent doctor" names
+those that are yet to be issued again. A board that was off meanwhile gets the
+new secret by itself when it is back, because it has the old one. An attacker
+who has the old secret and reaches the network can do the same, so a rotation
+does not lock an attacker out.
 
 Refused (exit code 5) while the board of an etcd member is off, or runs a
 version that cannot rotate. --stop cancels the rotation as long as no board
@@ -66,6 +70,13 @@ func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool) err
 	switch {
 	case finish:
 		text += " will give up the former secret. Programs whose certificates were made with it are shut out."
+		if before.Fleet != nil && before.Fleet.Secret.Next != "" { // else the order is refused
+			issued, err := client.Certificates(ctx)
+			if err != nil {
+				return err
+			}
+			text += formerCertificates(before.Fleet.Secret, issued, a.now())
+		}
 		what = ordered{give: client.FinishRotate, did: "the former secret is given up",
 			not: "not all boards have given it up"}
 	case stop:
@@ -85,6 +96,31 @@ func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool) err
 		return s.Fleet != nil && s.Fleet.Secret.Phase == phase && len(s.Fleet.Secret.WaitsFor) == 0
 	}
 	return a.confirmAndOrder(ctx, o, before, text, what)
+}
+
+// formerCertificates lists the certificates that work now and end with the former secret, each on a new line.
+func formerCertificates(s control.Secret, issued []control.Certificate, now time.Time) string {
+	early := s.Phase != control.SecretNext // the boards still issue with the former secret
+	var lines []string
+	for _, c := range issued {
+		next := "issue it again first"
+		switch {
+		case !c.Works(now), !c.Former && !early:
+			continue
+		case c.Kept:
+			next = c.Board + " renews the files; its program must load them again"
+		case early:
+			next = "issue it again once all boards use the new secret"
+		case slices.ContainsFunc(issued, func(o control.Certificate) bool { return o.Succeeds(c, now) }):
+			next = "a newer one was issued; its program must use that"
+		}
+		lines = append(lines, fmt.Sprintf("  %s, serial %s: %s\n", c.Name, c.Serial, next))
+	}
+	const copies = `copy of a board's certificate from before the rotation, such as the one that "agent env" names`
+	if len(lines) == 0 {
+		return "\nNo listed certificate ends, but every " + copies + ", does."
+	}
+	return "\nThese certificates end:\n" + strings.Join(lines, "") + "So does every " + copies + "."
 }
 
 // fleetText is the fleet as the subject of a sentence.

@@ -18,6 +18,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/snapshots"
+	"muster/bootstrap"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/problem"
@@ -48,7 +49,7 @@ writes missing keys back.
 If an entry holds committed writes that the cluster lacks, every board warns of
 them and names the revision after which they were lost; --after leaves out all
 older keys. The warning ends when the keys are restored, or with --dismiss on
-any board.`,
+any board. --dismiss also ends the warning of an unfinished order.`,
 		Example: `  agent salvage
   agent salvage 0003-recover-1a2b3c4d
   agent salvage 0003-recover-1a2b3c4d -o json     with the values, in base64
@@ -83,7 +84,8 @@ any board.`,
 	addOutputFlag(cmd, &format)
 	cmd.Flags().StringVar(&prefix, "prefix", "", "only keys that begin with `KEY`")
 	cmd.Flags().Int64Var(&after, "after", 0, "only keys that were written or deleted in the old data after `REVISION`")
-	cmd.Flags().BoolVar(&dismiss, "dismiss", false, "dismiss the warning of lost writes in ARCHIVE; the data is kept")
+	cmd.Flags().BoolVar(&dismiss, "dismiss", false,
+		"dismiss the warning of lost writes in ARCHIVE, or of an unfinished order; no data is changed")
 	return cmd
 }
 
@@ -101,7 +103,7 @@ func (a *app) dismissLostWrites(ctx context.Context, args []string) error {
 	if err := a.client().DismissLostWrites(ctx, args[0]); err != nil {
 		return err
 	}
-	if args[0] == problem.ForgottenWrites.ID {
+	if args[0] == problem.ForgottenWrites.ID || bootstrap.IsOrderID(args[0]) {
 		return a.sayln("the report is dismissed on all boards")
 	}
 	fmt.Fprintf(a.stdout, "the report is dismissed on all boards; archive entry %s is kept\n", args[0])

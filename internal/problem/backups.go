@@ -66,3 +66,38 @@ var (
 	KeysUnanswered = cause("writes/unanswered",
 		"no client had an answer for them, unless a voter came back with an old card")
 )
+
+// What doctor finds of backups before they are overdue.
+var (
+	NewestSnapshot = check(Kind{ID: "backup/snapshot", Grade: Weak, Meaning: "data without a verified snapshot",
+		Remedy: "the fleet takes one by itself; `agent snapshot save` takes one now"})
+	SnapshotOutOfReach = cause("snapshot/out-of-reach", "`agent snapshot save` takes another")
+	SnapshotsOff       = cause("snapshot/off",
+		"`backup.every` is 0, so the fleet takes none by itself; `agent snapshot save` takes one now")
+	NewestCopy = check(Kind{ID: "backup/copy", Grade: Weak, Meaning: "a fleet of one board has no copy off its card",
+		Remedy: "mount a stick and name it under `backup.to` in the profile, or run `agent snapshot export -- COMMAND` " +
+			"from a timer"})
+)
+
+// Refusals to bring old data back.
+var (
+	RestoreRefused = refusal("restore")
+
+	QuotaForData = cause("data/quota", "write `quota: {QUOTA}` under `etcd:` in the profile, and run "+
+		"`agent join --profile FILE` with it on every board")
+	RestorePart   = cause("data/part", "bring back a part with `agent restore SNAPSHOT --prefix KEY`")
+	MemoryForData = cause("data/memory",
+		"or give the voters {MEMORY} of memory each, and only then raise etcd.quota")
+	ShrinkAfterRecovery = cause("data/shrink", "after the recovery, delete keys with `agent delete --compact PREFIX` "+
+		"or give the voters more memory")
+	OtherSource = cause("data/unreadable", "recover from another board or a snapshot with --from")
+
+	SnapshotUnknown = cause("snapshot/unknown", "`agent snapshot list` and `agent status` show the names")
+	SnapshotNewer   = cause("snapshot/newer", "upgrade the agent")
+	SnapshotForeign = cause("snapshot/other-fleet",
+		"to start from it anyway, run `agent recover --from {FILE} --other-fleet`")
+	SnapshotUnreadable = cause("snapshot/permission", "run `chgrp _muster {FILE}; chmod g+r {FILE}`")
+	HistoryLacks       = cause("history/lacks",
+		"nothing was changed; `agent snapshot list` shows the other states that can be restored")
+	HistoryUnseen = cause("history/unseen", "use another board, or --revision")
+)

@@ -11,3 +11,42 @@ var (
 	SecretLost = cause("secret/lost", "if it belongs to the fleet, run `agent join --profile FILE --instead` here with "+
 		"the present profile, which `agent profile show --join-only --out FILE` writes on the other boards")
 )
+
+// Refusals of orders that change the secret.
+var (
+	RotateRefused = refusal("rotate")
+	ExpelRefused  = refusal("expel")
+
+	FinishRotation = cause("secret/finish", "`agent rotate --finish` gives up the former one")
+	AwaitRotation  = cause("secret/changing", "`agent status` shows how far that is")
+	ExpelElsewhere = cause("expel/self", "run `agent expel BOARD` on another board")
+	ExpelTwin      = cause("expel/twin", "switch it off")
+	ExpelOnlyVoter = cause("expel/only-voter", "set `voters: 3` in all profiles, wait until other boards vote, and run "+
+		"the command again")
+	ExpelFewer      = cause("expel/all-voters", "expel fewer boards at a time")
+	ExpelKeyUnknown = cause("expel/key-unknown", "run the command again in a minute")
+	ExpelByID       = cause("expel/namesakes", "name the one to expel by its ID")
+	ExpelUnknown    = cause("expel/unknown", "`agent status` lists the names, but a standby that has been off since "+
+		"this agent started is known only by its ID")
+	ExpelOnOlder = cause("expel/older", "run the command on one of them, such as {BOARD}")
+	ExpelAlone   = cause("expel/alone", "switch one on, and run the command there")
+)
+
+// Problems of the certificates of boards and applications.
+var (
+	Certificates = check(Kind{ID: "certificates", Grade: Broken,
+		Meaning: "a certificate has ended, ends soon, cannot be renewed, or ends with the former secret"})
+	RenewalFails = cause("certificate/renewal", "check that its disk is writable and has free space; the agent there "+
+		"retries automatically")
+	BoardCertificateExpired = cause("certificate/expired", "on {BOARD}:  agent service restart --now")
+	CertificateClock        = cause("certificate/clock", "on {BOARD}:  timedatectl set-ntp true")
+	// FLAGS are those of the certificate at hand. Without --role the application keeps its roles.
+	IssueAgain = cause("certificate/ends",
+		"agent cert issue {NAME} --out {DIR}{FLAGS}\nthen copy the new files to where {NAME} runs").graded(Weak)
+	RevokeUnused = cause("certificate/unused", "if {NAME} is no longer in use:  agent cert revoke {NAME}")
+
+	AccessRefused    = refusal("access")
+	UpgradeForAccess = cause("access/older", "upgrade them first: {BOARDS}")
+	GrantRoles       = cause("access/no-roles", "`agent cert issue NAME --role PREFIX:rw --out DIR` sets a user's "+
+		"roles, also for its present certificates\n`agent access off` lets all in again")
+)

@@ -11,9 +11,12 @@ import (
 
 	"muster/agent/applications"
 	"muster/agent/control"
+	"muster/agent/internal/longorders"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/internal/format"
+	"muster/internal/problem"
+	"muster/internal/quote"
 )
 
 // Certificates lists the application certificates issued on any board.
@@ -22,7 +25,20 @@ func (s *Server) Certificates(context.Context) ([]control.Certificate, error) {
 	if err != nil || v.Issuer == nil {
 		return []control.Certificate{}, err
 	}
-	return v.Issuer.List(), nil
+	return v.issued(), nil
+}
+
+// issued lists the applications' certificates. Those of the former secret are marked once this board issues with the
+// next one: until then, issuing them again would not help.
+func (v *View) issued() []control.Certificate {
+	list := v.Issuer.List()
+	if v.State.Secret.Epoch.Phase == bootstrap.PhaseSpeaks {
+		others := v.Issuer.OfOtherAuthorities()
+		for i, c := range list {
+			list[i].Former = !c.Ended && others[c.Serial]
+		}
+	}
+	return list
 }
 
 // IssueCertificate issues a certificate to an application. It creates the etcd user first: a certificate without a user
@@ -36,6 +52,7 @@ func (s *Server) IssueCertificate(ctx context.Context, app control.Application) 
 		return control.Issued{}, err
 	}
 	defer c.Close()
+	ctx = context.WithoutCancel(ctx) // a role must not keep half of its grants; each step has a time limit
 	password := ""
 	if app.Gateway {
 		password = v.Issuer.Password(app.Name)
@@ -65,6 +82,7 @@ func (s *Server) IssueCertificate(ctx context.Context, app control.Application) 
 		out.Files[applications.FleetFile] = fleet
 	}
 	out.Controlled = on
+	v.Orders.Fulfilled(longorders.Subject("cert", app.Name)) // a repeated revocation would end this certificate
 	// Send the register, so that any board can revoke the certificate. A board that misses it gets it with the next
 	// state exchange.
 	known, _ := v.Issuer.Known()
@@ -101,6 +119,26 @@ func (s *Server) RevokeCertificates(ctx context.Context, name string) (control.R
 	if err != nil {
 		return control.Revoked{}, err
 	}
+	return seeThrough(ctx, v.Orders.Begin("cert revoke "+quote.Shell(name), longorders.Subject("cert", name)),
+		func(ctx context.Context) (control.Revoked, error) { return s.revoke(ctx, v, name) })
+}
+
+// seeThrough carries out an order of a few steps to its end, with or without its caller. Each step needs a time limit of
+// its own. The order counts as unfinished if it fails with nobody to tell.
+func seeThrough[T any](caller context.Context, run *longorders.Run, do func(context.Context) (T, error)) (T, error) {
+	out, err := do(context.WithoutCancel(caller))
+	switch {
+	case err == nil:
+		run.Finish()
+	case caller.Err() == nil:
+		run.Drop()
+	default:
+		run.Stop()
+	}
+	return out, err
+}
+
+func (s *Server) revoke(ctx context.Context, v *View, name string) (control.Revoked, error) {
 	had, err := v.Issuer.Revoke(name)
 	if err != nil {
 		return control.Revoked{}, fmt.Errorf("revoke certificates of %s: %w", name, err)
@@ -143,7 +181,7 @@ func (s *Server) Users(ctx context.Context) (control.Users, error) {
 	if err != nil {
 		return control.Users{}, err
 	}
-	issued := v.Issuer.List()
+	issued := v.issued()
 	out := control.Users{On: on, Users: []control.User{}}
 	for _, u := range users {
 		user := control.User{Name: u.Name, Admin: u.Admin, Grants: []control.Grant{},
@@ -169,9 +207,15 @@ func (s *Server) SwitchAccess(ctx context.Context, on bool) (control.Switched, e
 		return control.Switched{}, err
 	}
 	defer c.Close()
+	command, do := "access on", func(ctx context.Context) (control.Switched, error) { return s.enableAccess(ctx, v, c) }
 	if !on {
-		return control.Switched{}, c.DisableAccess(ctx)
+		command = "access off"
+		do = func(ctx context.Context) (control.Switched, error) { return control.Switched{}, c.DisableAccess(ctx) }
 	}
+	return seeThrough(ctx, v.Orders.Begin(command, longorders.Subject("access")), do)
+}
+
+func (s *Server) enableAccess(ctx context.Context, v *View, c *etcd.Client) (control.Switched, error) {
 	reports, err := s.Reports(ctx)
 	if err != nil {
 		return control.Switched{}, err
@@ -181,13 +225,13 @@ func (s *Server) SwitchAccess(ctx context.Context, on bool) (control.Switched, e
 		return control.Switched{}, err
 	}
 	if _, off := v.unreachedMembers(members); len(reports.Older)+len(off) > 0 {
-		return control.Switched{}, fmt.Errorf("%w: these boards have an older version of Muster that access control "+
-			"would shut out; upgrade them first: %s", control.ErrRefused,
-			strings.Join(append(reports.Older, off...), ", "))
+		return control.Switched{}, problem.AccessRefused.Found("these boards have an older version of Muster that " +
+			"access control would shut out").Because(problem.UpgradeForAccess.Remedy(
+			strings.Join(append(reports.Older, off...), ", "))).Err()
 	}
 	if old := unconfirmed(reports, 0); len(old) > 0 {
-		return control.Switched{}, fmt.Errorf("%w: these boards did not answer, or have an older version that access "+
-			"control would shut out: %s", control.ErrRefused, strings.Join(old, ", "))
+		return control.Switched{}, problem.AccessRefused.Found("these boards did not answer, or have an older version " +
+			"that access control would shut out: " + strings.Join(old, ", ")).Err()
 	}
 	password, err := c.EnableAccess(ctx)
 	return control.Switched{Password: password}, err
@@ -202,7 +246,7 @@ func (s *Server) issuerView() (*View, error) {
 	case v.Issuer == nil:
 		return nil, errors.New("this board has no profile and belongs to no fleet")
 	case !v.Profile.Etcd.TLS:
-		return nil, fmt.Errorf("%w: the profile says etcd.tls: false, so nobody has a certificate", control.ErrRefused)
+		return nil, problem.AccessRefused.Found("the profile says etcd.tls: false, so nobody has a certificate").Err()
 	}
 	return v, nil
 }

@@ -11,6 +11,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/internal/wake"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // ForwardedExpulsion is an expel order that one of the expelled boards forwards to a board that stays.
@@ -41,12 +42,12 @@ func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 		_, met := v.PeerKeys[board]
 		switch {
 		case found > 1:
-			return who, fmt.Sprintf("several boards are called %s; name the one to expel by its ID", board), nil
+			return who, "", refuseExpulsion("several boards are called "+board, problem.ExpelByID.Remedy())
 		case found == 0 && met:
 			out = append(out, board)
 		case found == 0:
-			return who, fmt.Sprintf("no board %s is known here%s; `agent status` lists the names, but a standby "+
-				"that has been off since this agent started is known only by its ID", board, v.suggestBoard(board)), nil
+			return who, "", refuseExpulsion("no board "+board+" is known here"+v.suggestBoard(board),
+				problem.ExpelUnknown.Remedy())
 		}
 	}
 	follow, behind := bootstrap.Followers(v.State, out)
@@ -59,9 +60,9 @@ func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 		return list
 	}
 	if slices.Contains(out, v.State.Self.ID) {
-		refusal, err = s.forwardExpulsion(ctx, v.State, ForwardedExpulsion{Check: e.Check, Boards: out})
+		err = s.forwardExpulsion(ctx, v.State, ForwardedExpulsion{Check: e.Check, Boards: out})
 	} else {
-		refusal, err = s.submit(ctx, Order{Kind: bootstrap.OrderExpel, Check: e.Check, Expelled: out})
+		err = s.give(ctx, Order{Kind: bootstrap.OrderExpel, Check: e.Check, Expelled: out})
 	}
 	who = control.Followers{Follow: named(follow), Behind: named(behind), Renewed: map[string]time.Time{}}
 	for _, id := range follow {
@@ -69,34 +70,38 @@ func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 			who.Renewed[names[id]] = at
 		}
 	}
-	return who, refusal, err
+	return who, "", err
+}
+
+func refuseExpulsion(why string, remedy problem.Remedy) error {
+	return problem.ExpelRefused.Found(why).Because(remedy).Err()
 }
 
 // forwardExpulsion has another board generate the next secret, which this board must never see.
-func (s *Server) forwardExpulsion(ctx context.Context, state bootstrap.State, e ForwardedExpulsion) (string, error) {
+func (s *Server) forwardExpulsion(ctx context.Context, state bootstrap.State, e ForwardedExpulsion) error {
 	stays := func(p bootstrap.Peer) bool {
 		return p.Alive && !slices.Contains(e.Boards, p.ID) && (p.Role == "voter" || p.Role == "standby")
 	}
 	// Versions whose badge lacks the etcd version do not accept a forwarded expulsion.
 	i := slices.IndexFunc(state.Peers, func(p bootstrap.Peer) bool { return stays(p) && p.Etcd != 0 })
 	if older := slices.IndexFunc(state.Peers, stays); i < 0 && older >= 0 {
-		return "the boards that stay run an older version of Muster; run the command on one of them, such as " +
-			bootstrap.BoardNames(state)[state.Peers[older].ID], nil
+		return refuseExpulsion("the boards that stay run an older version of Muster",
+			problem.ExpelOnOlder.Remedy(bootstrap.BoardNames(state)[state.Peers[older].ID]))
 	}
 	if i < 0 {
-		return "no board that stays in the fleet is on; switch one on, and run the command there", nil
+		return refuseExpulsion("no board that stays in the fleet is on", problem.ExpelAlone.Remedy())
 	}
 	name := bootstrap.BoardNames(state)[state.Peers[i].ID]
 	to, q := state.Peers[i].ID, Consultation{Expel: &e}
-	refusal, err := s.forward(ctx, to, q)
-	for tries := 0; refusal == JustStarted && tries < 10; tries++ {
+	err := s.passOn(ctx, to, q)
+	for tries := 0; problem.Refused(err).Text() == JustStarted && tries < 10; tries++ {
 		if !wake.Sleep(ctx, time.Second) {
-			return "", ctx.Err()
+			return ctx.Err()
 		}
-		refusal, err = s.forward(ctx, to, q)
+		err = s.passOn(ctx, to, q)
 	}
 	if errors.Is(err, errUnanswered) {
 		err = fmt.Errorf("%s was asked to create the new secret and did not answer; run the command there", name)
 	}
-	return refusal, err
+	return err
 }

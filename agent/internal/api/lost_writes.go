@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"muster/agent/control"
+	"muster/bootstrap"
 )
 
 // DismissLostWrites closes the report on an archive entry of any board. The entry itself stays.
@@ -12,6 +13,9 @@ func (s *Server) DismissLostWrites(_ context.Context, archive string) error {
 	v, err := s.inFleet()
 	if err != nil {
 		return err
+	}
+	if bootstrap.IsOrderID(archive) {
+		return v.Orders.Dismiss(archive)
 	}
 	if !v.Auditor.Dismiss(archive) {
 		return fmt.Errorf("no lost writes are reported for an archive entry %q; `agent status` names the entry",

@@ -116,7 +116,7 @@ func (v *View) externalCertificates() []control.Certificate {
 	if v.Issuer == nil {
 		return out
 	}
-	for _, c := range v.Issuer.List() {
+	for _, c := range v.issued() {
 		if c.Serial = ""; !c.Kept && !c.Revoked && !c.Ended {
 			out = append(out, c)
 		}

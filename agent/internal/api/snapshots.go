@@ -75,20 +75,6 @@ func (s *Server) BorrowSnapshot(ctx context.Context, file io.Reader) (control.Sn
 	return backups.Borrow(ctx, file)
 }
 
-// Restore writes keys from a snapshot or an archive entry back into the cluster, and recounts that entry's lost writes.
-func (s *Server) Restore(ctx context.Context, how control.Restoring,
-	report func(control.Difference) error) (control.Restored, error) {
-	backups, err := s.backups()
-	if err != nil {
-		return control.Restored{}, err
-	}
-	done, err := backups.Restore(ctx, how, report)
-	if v := s.view.Load(); err == nil && !how.Check && v.Auditor != nil {
-		v.Auditor.Restored(ctx, v.State.Self.ID, how.From)
-	}
-	return done, err
-}
-
 // Salvage compares a database from outside this board with the cluster.
 func (s *Server) Salvage(ctx context.Context, what control.Outside, packed io.Reader,
 	report func(control.Difference) error) (control.Restored, error) {

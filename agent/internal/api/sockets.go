@@ -53,6 +53,7 @@ type daemon interface {
 	control.Agent
 	control.Borrower
 	control.Collector
+	control.Deleter
 	control.Dismisser
 	control.Exporter
 	control.Forgetter

@@ -7,6 +7,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/internal/backup"
 	"muster/agent/internal/distress"
+	"muster/agent/internal/longorders"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/monitor"
 	"muster/agent/statedir"
@@ -44,6 +45,7 @@ type View struct {
 	Archive          statedir.Archive
 	Backups          *backup.Service         // nil without a fleet
 	Auditor          *lostwrites.Auditor     // nil without a fleet
+	Orders           *longorders.Book        // nil without a fleet
 	Issuer           *applications.Issuer    // nil without a fleet
 	PeerKeys         map[string]statedir.Met // the signing keys of other boards
 	Gossip           *discovery.Gossip       // nil while it does not run

@@ -9,6 +9,7 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap/etcd"
+	"muster/internal/problem"
 )
 
 // Moment checks that a revision of the cluster can still be read. With revision 0 it finds the last one that this board
@@ -41,7 +42,8 @@ type history struct {
 }
 
 func refuse(format string, args ...any) (control.Moment, error) {
-	return control.Moment{}, fmt.Errorf("%w: %s", control.ErrRefused, fmt.Sprintf(format, args...))
+	return control.Moment{}, problem.RestoreRefused.Found(fmt.Sprintf(format, args...)).
+		Because(problem.HistoryLacks.Remedy()).Err()
 }
 
 func (h history) atRevision(revision int64) (control.Moment, error) {
@@ -75,8 +77,10 @@ func (h history) atTime(ago time.Duration) (control.Moment, error) {
 		return refuse("the state of %s ago, revision %d, is compacted: %s", control.Span(ago), s.Revision, h.reach())
 	case gap > max(time.Minute, ago/10) && next != s.Revision:
 		// A much earlier state would undo more than the owner expects.
-		return refuse("this board did not see the cluster %s ago: it saw revision %d %s ago, and next revision %d; "+
-			"use another board, or --revision", control.Span(ago), s.Revision, control.Span(h.now-s.Last), next)
+		return control.Moment{}, problem.RestoreRefused.Found(fmt.Sprintf("this board did not see the cluster %s "+
+			"ago: it saw revision %d %s ago, and next revision %d", control.Span(ago), s.Revision,
+			control.Span(h.now-s.Last), next)).
+			Because(problem.HistoryUnseen.Remedy().Then(problem.HistoryLacks.Remedy())).Err()
 	}
 	return control.Moment{Revision: s.Revision, Ago: new(h.now - min(s.Last, at))}, nil
 }

@@ -31,11 +31,11 @@ func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bo
 	cfg := s.currentConfig()
 	known, found := s.Find(o.From)
 	if !found {
-		return "this board keeps no snapshot " + o.From + ", and no board of that name answers; " +
-			"`agent snapshot list` and `agent status` show the names"
+		return problem.RestoreRefused.Found("this board keeps no snapshot " + o.From + ", and no board of that name " +
+			"answers").Because(problem.SnapshotUnknown.Remedy()).Text()
 	}
-	if refusal := originRefusal(known.Origin, cfg.Origin.Fleet, "FILE", r.OtherFleet); refusal != "" {
-		return refusal
+	if refusal := originRefusal(known.Origin, cfg.Origin.Fleet, "FILE", r.OtherFleet); refusal.ID != "" {
+		return refusal.Text()
 	}
 	by.Snapshot, o.Replace = &known, r.Replace
 	if lacks := originLacks(known.Origin, cfg.Origin); lacks.ID != "" {
@@ -88,19 +88,19 @@ func (s *Service) currentConfig() Config {
 	return s.config
 }
 
-// originRefusal returns why the fleet must not create a cluster from a snapshot, or "". file is the snapshot's path or
-// "FILE", for the suggested command.
-func originRefusal(o *control.Origin, fleet, file string, otherFleet bool) string {
-	switch {
+// originRefusal returns why the fleet must not create a cluster from a snapshot. file is the snapshot's path or "FILE",
+// for the suggested command.
+func originRefusal(o *control.Origin, fleet, file string, otherFleet bool) problem.Problem {
+	switch refuse := problem.RestoreRefused.Found; {
 	case o == nil:
 	case o.Format > snapshots.ManifestFormat:
-		return "the snapshot was written by a newer version of the agent, and this one cannot read its list of " +
-			"revoked certificates; upgrade the agent"
+		return refuse("the snapshot was written by a newer version of the agent, and this one cannot read its list of " +
+			"revoked certificates").Because(problem.SnapshotNewer.Remedy())
 	case o.Fleet != fleet && !otherFleet:
-		return fmt.Sprintf("the snapshot is of fleet %q, and this is fleet %q; to start from it anyway, run `agent "+
-			"recover --from %s --other-fleet`", o.Fleet, fleet, quote.Shell(file))
+		return refuse(fmt.Sprintf("the snapshot is of fleet %q, and this is fleet %q", o.Fleet, fleet)).
+			Because(problem.SnapshotForeign.Remedy(quote.Shell(file)))
 	}
-	return ""
+	return problem.Problem{}
 }
 
 // originLacks describes what a cluster created from a snapshot does not get back. now describes this fleet.

@@ -28,7 +28,7 @@ func TestWhatASnapshotLacks(t *testing.T) {
 		"of another fleet":     {of("prod", "x", ""), "--from 'my file' --other-fleet", `fleet "prod"`},
 		"of a newer version":   {&control.Origin{Format: snapshots.ManifestFormat + 1}, "newer version", "fleet"},
 	} {
-		refusal := originRefusal(c.origin, "lab", "my file", false)
+		refusal := originRefusal(c.origin, "lab", "my file", false).Text()
 		lacks := originLacks(c.origin, *of("lab", "b", "")).Text()
 		for _, is := range [][2]string{{refusal, c.refusal}, {lacks, c.lacks}} {
 			if got, want := is[0], is[1]; !strings.Contains(got, want) || want == "" && got != "" {

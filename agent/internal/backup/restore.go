@@ -21,7 +21,13 @@ const serverMemory = 64 << 20
 // difference. With how.Check it only compares.
 func (s *Service) Restore(ctx context.Context, how control.Restoring,
 	report func(control.Difference) error) (control.Restored, error) {
-	r, size := snapshots.Restoring{Order: how, Tell: report}, s.SizeOf(how.From)
+	return s.RestoreResumably(ctx, how, report, snapshots.Unfinished{})
+}
+
+// RestoreResumably is Restore that stores its plan, so that Resume can finish it.
+func (s *Service) RestoreResumably(ctx context.Context, how control.Restoring, report func(control.Difference) error,
+	rest snapshots.Unfinished) (control.Restored, error) {
+	r, size := snapshots.Restoring{Order: how, Tell: report, Unfinished: rest}, s.SizeOf(how.From)
 	archived, err := s.dir.Archive().Entries()
 	if err != nil {
 		return control.Restored{}, err
@@ -39,6 +45,28 @@ func (s *Service) Restore(ctx context.Context, how control.Restoring,
 			"show the names, and each board has its own", how.From, spelling.Suggest(how.From, names))
 	}
 	return done, err
+}
+
+// Resume finishes a restore that has stopped. With check it only counts what is left.
+func (s *Service) Resume(ctx context.Context, rest snapshots.Unfinished, check bool) (control.Restored, error) {
+	cfg := s.currentConfig()
+	if len(cfg.Target.Endpoints) == 0 {
+		return control.Restored{}, errors.New("no member of the cluster answers")
+	}
+	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
+	defer cancel()
+	defer s.reload()
+	done, err := s.store.Resume(ctx, s.source(cfg, 0), rest, check)
+	if !check {
+		s.logRestore("an unfinished restore", done, err)
+	}
+	return done, err
+}
+
+func (s *Service) logRestore(source string, done control.Restored, err error) {
+	s.log.Warn().Err(err).Str("from", source).Str("saved", done.Saved).Int("returned", done.Returned).
+		Int("changed", done.Changed).Int("removed", done.Removed).Int("left", done.Left).
+		Msg("keys of the cluster were restored")
 }
 
 // Salvage compares a database from outside this board with the cluster, and calls report for each difference. It
@@ -88,7 +116,7 @@ func (s *Service) compare(ctx context.Context, r snapshots.Restoring, size int64
 	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
 	defer cancel()
 	defer s.reload()
-	r.Server = cfg.Server
+	r.Server, r.Voters = cfg.Server, cfg.Fleet.Voters
 	done, err := s.store.Restore(ctx, s.source(cfg, 0), r)
 	if r.Order.FromHistory() && errors.Is(err, etcd.ErrCompacted) {
 		// A compaction has overtaken the comparison.
@@ -97,9 +125,7 @@ func (s *Service) compare(ctx context.Context, r snapshots.Restoring, size int64
 		}
 	}
 	if !r.Order.Check {
-		s.log.Warn().Err(err).Str("from", r.Order.Source()).Str("saved", done.Saved).Int("returned", done.Returned).
-			Int("changed", done.Changed).Int("removed", done.Removed).Int("left", done.Left).
-			Msg("keys of the cluster were restored")
+		s.logRestore(r.Order.Source(), done, err)
 	}
 	return done, err
 }

@@ -1,10 +1,8 @@
 package backup
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"sync"
@@ -36,7 +34,8 @@ type RestoreFile struct {
 	mu    sync.Mutex
 	info  fs.FileInfo // of the file that facts describes; nil if os.Stat failed
 	facts bootstrap.RestoreFile
-	known control.Snapshot // zero until the file has proved usable
+	known control.Snapshot // zero until the file has proved sound
+	quota int64
 
 	// Owned by the loop:
 	lacks   problem.Problem // from originLacks, after this agent created a cluster from the file
@@ -67,7 +66,12 @@ func (r *RestoreFile) Facts(s bootstrap.State, cluster string, restoring bool) b
 	if path != "" && s.Plan != nil && s.Cluster.Keys == bootstrap.KeysSome {
 		r.facts.TooLate = true
 	}
-	return r.facts
+	// The advice depends on the boards that are on, so it is not kept.
+	facts, limits := r.facts, snapshots.Limits{Quota: r.quota, QuotaOn: "this board", Voters: bootstrap.NextCapacity(s)}
+	if refusal := limits.SnapshotRefusal(r.known.Size); refusal.ID != "" && !restoring {
+		facts.Problem, facts.Revision, facts.Cluster = refusal.Text(), 0, ""
+	}
+	return facts
 }
 
 // Run reads the file whenever Facts has found a change, until ctx ends. fleet and quota are the profile's.
@@ -98,7 +102,7 @@ func (r *RestoreFile) Run(ctx context.Context, backups *Service, fleet string, q
 	}
 }
 
-// Snapshot describes the file's content. It returns the zero value unless the file is usable.
+// Snapshot describes the file's content. It returns the zero value unless the file is sound.
 func (r *RestoreFile) Snapshot() control.Snapshot {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -162,16 +166,15 @@ func (r *RestoreFile) setResult(known control.Snapshot, err error, fleet string,
 	f := &r.facts
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		f.Problem = fmt.Sprintf("the agent may not read it; run `chgrp _muster %[1]s; chmod g+r %[1]s`",
-			quote.Shell(f.Path))
+		f.Problem = problem.RestoreRefused.Found("the agent may not read it").
+			Because(problem.SnapshotUnreadable.Remedy(quote.Shell(f.Path))).Text()
 	case err != nil:
 		f.Problem = err.Error()
 	default:
-		f.Problem = cmp.Or(originRefusal(known.Origin, fleet, f.Path, false),
-			snapshots.QuotaRefusal(known.Size, quota, "this board"))
+		f.Problem = originRefusal(known.Origin, fleet, f.Path, false).Text()
 	}
 	if f.Problem != "" {
 		return
 	}
-	r.known, f.Revision, f.Cluster = known, known.Revision, SnapshotCluster(known.Origin)
+	r.known, r.quota, f.Revision, f.Cluster = known, quota, known.Revision, SnapshotCluster(known.Origin)
 }

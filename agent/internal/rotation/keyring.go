@@ -1,7 +1,6 @@
 package rotation
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -9,6 +8,7 @@ import (
 
 	"muster/agent/statedir"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // keyring distinguishes the fleet's boards from an impostor who knows the fleet's secret. After an expulsion, a board
@@ -51,8 +51,8 @@ func (k *keyring) write(dir *statedir.Dir, b Board) error {
 
 // followers returns the keys of the boards that get the next secret after an expulsion, or why the expulsion is
 // refused.
-func (k *keyring) followers(b Board, expelled []string) (only map[string][]byte, refusal string) {
-	if refusal = bootstrap.ExpelRefusal(*b.State, expelled); refusal != "" {
+func (k *keyring) followers(b Board, expelled []string) (only map[string][]byte, refusal problem.Problem) {
+	if refusal = bootstrap.SecretRefusal(*b.State, bootstrap.OrderExpel, expelled); refusal.ID != "" {
 		return nil, refusal
 	}
 	follow, _ := bootstrap.Followers(*b.State, expelled)
@@ -60,17 +60,18 @@ func (k *keyring) followers(b Board, expelled []string) (only map[string][]byte,
 }
 
 // keysOf returns the keys of the given boards and of this one, by ID. It refuses if one of them is unknown.
-func (k *keyring) keysOf(b Board, boards []string) (keys map[string][]byte, refusal string) {
+func (k *keyring) keysOf(b Board, boards []string) (keys map[string][]byte, refusal problem.Problem) {
 	keys = map[string][]byte{b.ID: k.Public()}
 	for _, p := range b.State.Peers {
 		if !slices.Contains(boards, p.ID) {
 			continue
 		}
 		if keys[p.ID] = k.Met[p.ID].Key; keys[p.ID] == nil {
-			return nil, fmt.Sprintf("%s has not shown its key yet; run the command again in a minute", p.Name)
+			return nil, problem.ExpelRefused.Found(p.Name + " has not shown its key yet").
+				Because(problem.ExpelKeyUnknown.Remedy())
 		}
 	}
-	return keys, ""
+	return keys, refusal
 }
 
 // verify reports whether text was signed with a board's key, and updates the list of impersonated boards.

@@ -94,10 +94,10 @@ func TestExpelNeedsAllKeys(t *testing.T) {
 	b, k := Board{ID: "a", State: &bootstrap.State{}}, keyring{Keys: keysOf(t, "a")}
 	b.State.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-2"}, {ID: "c", Name: "pi-3"}}
 	k.Keys = k.Meet("b", "b1", []byte("key"), time.Time{}, nil)
-	if only, why := k.keysOf(b, []string{"a", "b"}); why != "" || len(only) != 2 {
+	if only, why := k.keysOf(b, []string{"a", "b"}); why.ID != "" || len(only) != 2 {
 		t.Errorf("%v, refused: %q", only, why)
 	}
-	if _, why := k.keysOf(b, []string{"a", "b", "c"}); why == "" {
+	if _, why := k.keysOf(b, []string{"a", "b", "c"}); why.ID == "" {
 		t.Error("the order is taken, and pi-3 has shown no key")
 	}
 }

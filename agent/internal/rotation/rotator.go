@@ -17,6 +17,7 @@ import (
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/discovery"
+	"muster/internal/problem"
 	"muster/profiles"
 )
 
@@ -118,15 +119,15 @@ func (r *Rotator) CatchUp(beacons []discovery.Sighting, stopEtcd func()) error {
 	return r.enter(e, found, r.secrets.Only)
 }
 
-// ExpelRefusal returns why the given boards cannot be expelled now, or "".
-func (r *Rotator) ExpelRefusal(b Board, expelled []string) string {
+// ExpelRefusal returns why the given boards cannot be expelled now.
+func (r *Rotator) ExpelRefusal(b Board, expelled []string) problem.Problem {
 	_, refusal := r.keys.followers(b, expelled)
 	return refusal
 }
 
 // Order starts, finishes or cancels a rotation, or starts one that expels boards. It returns why the order was refused
-// or failed, or "".
-func (r *Rotator) Order(b Board, kind bootstrap.Order, expelled []string) (refusal string) {
+// or failed.
+func (r *Rotator) Order(b Board, kind bootstrap.Order, expelled []string) (refusal problem.Problem) {
 	s := &r.secrets
 	next, generated, only := s.Epoch, profiles.Secret{}, s.Only
 	var err error
@@ -135,26 +136,26 @@ func (r *Rotator) Order(b Board, kind bootstrap.Order, expelled []string) (refus
 		if only = nil; kind == bootstrap.OrderExpel {
 			only, refusal = r.keys.followers(b, expelled)
 		} else {
-			refusal = bootstrap.RotateRefusal(*b.State)
+			refusal = bootstrap.SecretRefusal(*b.State, kind, nil)
 		}
-		if refusal == "" {
+		if refusal.ID == "" {
 			generated, err = profiles.NewSecret(nil)
 		}
-		if refusal == "" && err == nil {
+		if refusal.ID == "" && err == nil {
 			next = next.Order(s.installed.With(generated).SecretName())
 		}
 	case bootstrap.OrderRotateFinish:
-		refusal = bootstrap.FinishRefusal(*b.State)
+		refusal = bootstrap.SecretRefusal(*b.State, kind, nil)
 		next.Finish = true
 	case bootstrap.OrderRotateStop:
-		refusal = bootstrap.StopRefusal(*b.State)
+		refusal = bootstrap.SecretRefusal(*b.State, kind, nil)
 		next = next.Order("")
 	}
-	if err == nil && refusal == "" {
+	if err == nil && refusal.ID == "" {
 		err = r.enter(next, generated, only)
 	}
 	if err != nil {
-		return err.Error()
+		return problem.OrderRefused.Found(err.Error())
 	}
 	return refusal
 }

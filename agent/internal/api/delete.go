@@ -1,0 +1,121 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"muster/agent/control"
+	"muster/agent/internal/longorders"
+	"muster/agent/wholefile"
+	"muster/bootstrap"
+	"muster/bootstrap/etcd"
+)
+
+// deleteRequestTimeout is above the 20 s for which a member lets a request wait for memory.
+const deleteRequestTimeout = 30 * time.Second
+
+// deletionNote is what a resumption needs of a deletion.
+type deletionNote struct {
+	Prefix   []byte `json:"prefix"` // empty: all keys
+	Compact  bool   `json:"compact"`
+	Revision int64  `json:"revision"` // keys that were written after it are spared
+}
+
+// Delete deletes the keys with a prefix, as a long order.
+func (s *Server) Delete(ctx context.Context, order control.Deleting,
+	progress func(control.Deleted)) (done control.Deletion, err error) {
+	v, err := s.inFleet()
+	if err != nil {
+		return done, err
+	}
+	note, err := v.deletionNote(order)
+	if err != nil {
+		return done, err
+	}
+	done.Order = control.Deleting{Prefix: note.Prefix, All: len(note.Prefix) == 0, Compact: note.Compact}
+	// The local endpoint follows the members for as long as the deletion takes.
+	to := v.access()
+	if len(to.Endpoints) == 0 {
+		return done, errors.New("this board knows no member of the cluster yet")
+	}
+	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: to.Endpoints, CA: to.CA, Cert: to.Cert, Key: to.Key,
+		RequestTimeout: min(order.Patience, deleteRequestTimeout)})
+	if err != nil {
+		return done, err
+	}
+	defer c.Close()
+	defer func() {
+		if errors.Is(err, etcd.ErrNoProgress) {
+			err = control.MarkStalled(err)
+		}
+	}()
+	d, subject := c.Deletion(string(note.Prefix), order.Patience), longorders.Subject("delete", string(note.Prefix))
+	if done.Found, done.Revision, err = d.Count(ctx); err != nil {
+		return done, err
+	}
+	if done.Left = done.Found; order.Check {
+		if done.Found == 0 && !note.Compact {
+			v.Orders.Fulfilled(subject)
+		}
+		return done, nil
+	}
+	var run *longorders.Run
+	if order.Resume == "" {
+		run, note.Revision = v.Orders.Begin(bootstrap.CommandDelete, subject), done.Revision
+		// A full disk must not keep the owner from deleting keys. The warning then offers no resumption.
+		_ = wholefile.WriteSealed(wholefile.Private(), run.Note(), note)
+	} else if run, err = v.Orders.Resume(bootstrap.CommandDelete, order.Resume, false); err != nil {
+		return done, err
+	} else {
+		d.Spare(note.Revision)
+	}
+	if err = deleteKeys(ctx, d, note.Compact, &done.Deleted, progress); err == nil {
+		run.Finish()
+	} else if run.Stop() {
+		done.Unfinished = run.ID()
+	}
+	return done, err
+}
+
+// deletionNote returns what an order asks for, or the order that it resumes.
+func (v *View) deletionNote(order control.Deleting) (note deletionNote, err error) {
+	switch {
+	case order.Patience <= 0:
+		return note, errors.New("the time to wait for progress must be above 0")
+	case order.Resume == "" && order.All == (len(order.Prefix) > 0):
+		return note, errors.New("a deletion needs either a prefix that is not empty, or all keys")
+	case order.Resume == "":
+		return deletionNote{Prefix: order.Prefix, Compact: order.Compact}, nil
+	}
+	run, err := v.Orders.Resume(bootstrap.CommandDelete, order.Resume, true)
+	if err != nil {
+		return note, err
+	}
+	if err := wholefile.ReadSealed(run.Note(), &note); err != nil {
+		// Without the note, the warning no longer offers to resume.
+		return note, errors.Join(fmt.Errorf("the rest of the deletion cannot be read: %w", err), os.Remove(run.Note()))
+	}
+	return note, nil
+}
+
+func deleteKeys(ctx context.Context, d *etcd.Deletion, compact bool, done *control.Deleted,
+	progress func(control.Deleted)) error {
+	progress(*done)
+	err := d.Run(ctx, func(keys int64) {
+		done.Deleted += keys
+		progress(*done)
+	})
+	if err != nil {
+		return err
+	}
+	var revision int64
+	if done.Left, revision, err = d.Count(ctx); err != nil || !compact {
+		return err
+	}
+	done.Compacted = true
+	progress(*done)
+	return d.Compact(ctx, revision)
+}

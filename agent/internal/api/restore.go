@@ -1,0 +1,76 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"muster/agent/control"
+	"muster/agent/internal/longorders"
+	"muster/agent/snapshots"
+	"muster/bootstrap"
+)
+
+// Restore writes keys from a snapshot or an archive entry back into the cluster, as a long order, and recounts that
+// entry's lost writes.
+func (s *Server) Restore(ctx context.Context, how control.Restoring,
+	report func(control.Difference) error) (done control.Restored, err error) {
+	v, err := s.inFleet()
+	switch {
+	case err != nil:
+		return done, err
+	case how.Resume != "":
+		return v.resumeRestore(ctx, how)
+	case how.Check:
+		if done, err = v.Backups.Restore(ctx, how, report); err == nil && done.Returned+done.Changed+done.Removed == 0 {
+			v.Orders.Fulfilled(v.restoreSubject(how))
+		}
+		return done, err
+	}
+	run := v.Orders.Begin(bootstrap.CommandRestore, v.restoreSubject(how))
+	done, err = v.Backups.RestoreResumably(ctx, how, report, v.unfinished(run))
+	switch {
+	case err == nil:
+		run.Finish()
+		v.Auditor.Restored(ctx, v.State.Self.ID, how.From)
+	case done.Saved == "" && ctx.Err() == nil:
+		run.Drop() // nothing was changed, and the caller is there to hear why
+	case run.Stop():
+		done.Unfinished = run.ID()
+	}
+	return done, err
+}
+
+func (v *View) resumeRestore(ctx context.Context, how control.Restoring) (control.Restored, error) {
+	run, err := v.Orders.Resume(bootstrap.CommandRestore, how.Resume, how.Check)
+	if err != nil {
+		return control.Restored{}, err
+	}
+	done, err := v.Backups.Resume(ctx, v.unfinished(run), how.Check)
+	switch {
+	case how.Check:
+	case err == nil:
+		run.Finish()
+		v.Auditor.Restored(ctx, v.State.Self.ID, done.From)
+	case run.Stop():
+		done.Unfinished = run.ID()
+	}
+	return done, err
+}
+
+// unfinished lets a restore store its rest with the order, and name the restore that undoes it.
+func (v *View) unfinished(run *longorders.Run) snapshots.Unfinished {
+	return snapshots.Unfinished{Note: run.Note(), Plan: run.Plan(), Saved: func(undo control.Snapshot, prefix string) {
+		run.UndoneBy(subjectOf(undo.SHA256, control.Restoring{Prefix: prefix}))
+	}}
+}
+
+// restoreSubject knows a snapshot by its content, because a file gets another name each time it is given.
+func (v *View) restoreSubject(how control.Restoring) string {
+	known, _ := v.Backups.Find(how.From)
+	return subjectOf(cmp.Or(known.SHA256, how.From), how)
+}
+
+func subjectOf(source string, how control.Restoring) string {
+	return longorders.Subject("restore", source, how.Prefix, fmt.Sprint(how.Missing, how.After, how.Revision))
+}

@@ -1,0 +1,62 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
+)
+
+func addResumeFlag(cmd *cobra.Command, order *string) {
+	cmd.Flags().StringVar(order, "resume", "", "finish the interrupted `ORDER` that \"agent status\" names")
+}
+
+// checkResume refuses arguments and flags that choose keys: the first order has chosen them.
+func checkResume(cmd *cobra.Command, args []string, order string, choosing ...string) error {
+	switch {
+	case order == "":
+		return exit.Usage(`"agent status" names the order`, "--resume is empty")
+	case len(args) > 0 || slices.ContainsFunc(choosing, cmd.Flags().Changed):
+		return exit.Usage("leave out the arguments and flags that choose keys",
+			"--resume finishes an order as it was given")
+	}
+	return nil
+}
+
+// resumeRestore finishes a restore that has stopped halfway.
+func (a *app) resumeRestore(cmd *cobra.Command, args []string, how control.Restoring, yes bool) error {
+	if err := cmp.Or(checkResume(cmd, args, how.Resume, "prefix", "missing", "after", "revision", "ago"),
+		a.canConfirm(yes || how.Check)); err != nil {
+		return err
+	}
+	ctx, stop := untilSignal(cmd.Context())
+	defer stop()
+	ignore := func(control.Difference) {}
+	would, err := a.client().Restore(ctx, control.Restoring{Resume: how.Resume, Check: true}, ignore)
+	if err != nil {
+		return err
+	}
+	const since = "have written since the restore began"
+	first, rest := control.Restoring{Prefix: would.Prefix}, cmp.Or(restoredText(would), "nothing")
+	if how.Check {
+		fmt.Fprintf(a.stdout, "the rest of the restore would change at most this: %s\n", rest)
+		a.sayUndo(first, would.Saved, since)
+		return nil
+	}
+	if err := a.confirm(ctx, yes, "The rest of the restore changes this in the running cluster, except keys that "+
+		"clients "+since+": "+rest+"."); err != nil {
+		return err
+	}
+	done, err := a.client().Restore(ctx, how, ignore)
+	if err != nil {
+		return restoreFailure(err, how, done)
+	}
+	a.sayExpired(done)
+	a.sayRestored(done)
+	a.sayUndo(first, done.Saved, since)
+	return nil
+}

@@ -1,0 +1,24 @@
+package problem
+
+// An order of several steps that has stopped halfway.
+var (
+	OrderUnfinished = warning(Kind{ID: "order/unfinished", Grade: Broken,
+		Brief: "an order is unfinished",
+		Meaning: "a restore, a deletion or a change of access stopped halfway: see " +
+			"[Interrupted commands](../operate/interrupted.md)",
+		Remedy: "to leave it as it is, run `agent salvage --dismiss {ORDER}`"})
+	ResumeRestore = cause("order/resume-restore",
+		"on {BOARD}, `agent restore --resume {ORDER}` finishes it and spares what clients have written since")
+	ResumeDeletion = cause("order/resume-deletion",
+		"on {BOARD}, `agent delete --resume {ORDER}` finishes it and spares what clients have written since")
+	OrderAwaitsBoard = cause("order/board-gone", "switch {BOARD} on, and `agent status` says how to finish it")
+	// A plain repetition of these two would undo the later writes of clients.
+	CompareRestore = cause("order/compare-restore", "its command with --check shows which keys still differ, including "+
+		"those that clients have written since, and with --missing brings back absent keys and overwrites none")
+	CountDeletion = cause("order/count-deletion", "its command with --check counts the keys that are left, including "+
+		"those that clients have written since; if none of them is needed, run it again")
+	RepeatOrder = cause("order/repeat", "run `agent {COMMAND}` again, on any board")
+
+	ResumeRefused   = refusal("resume")
+	NothingToResume = cause("order/none", "`agent status` names each unfinished order, its board, and how to finish it")
+)
