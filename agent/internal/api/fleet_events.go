@@ -18,6 +18,8 @@ func (v *View) FleetEvents() []control.Event {
 		writes := control.Event{Kind: "writes", Name: "unknown",
 			Text: "this board does not know whether the cluster takes writes"}
 		switch yes, known := bootstrap.TakesWrites(v.State); {
+		case yes && v.Reading.FailedAt.After(v.Reading.ListAt):
+			// A standby would otherwise vouch for a short outage by its last answer before it.
 		case known && yes:
 			writes.Name, writes.Text = "yes", "the cluster takes writes"
 		case known:

@@ -37,6 +37,14 @@ func TestABoardSeesItsFleet(t *testing.T) {
 	if got := events(); got != "writes unknown, leader pi-1, "+boards {
 		t.Errorf("this board leads: %s", got)
 	}
+	v.State.Cluster = bootstrap.Cluster{AsOf: v.State.Now, ID: "c1", Members: []bootstrap.Member{{ID: "m1"}}}
+	v.State.Etcd = bootstrap.Etcd{Proc: bootstrap.ProcRunning, Quorum: bootstrap.QuorumHeld}
+	v.Reading.ListAt = v.State.Now
+	for failed, want := range map[time.Duration]string{-time.Second: "yes", time.Second: "unknown"} {
+		if v.Reading.FailedAt = v.State.Now.Add(failed); v.FleetEvents()[0].Name != want {
+			t.Errorf("a read failed %s after the last answer: %s", failed, events())
+		}
+	}
 	if got := v.FleetEvents()[1].LeaderID; got != "a" {
 		t.Errorf("the leader has the ID %q", got)
 	}

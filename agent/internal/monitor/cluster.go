@@ -36,6 +36,7 @@ type Reading struct {
 	Fenced    bool      // the write fence was up before Keys was read
 	LocalAt   time.Time // when the local member's status was requested
 	Local     etcd.Status
+	FailedAt  time.Time // when the member list was last requested in vain
 }
 
 // Cluster polls the member list and the local member's status, with a timeout on each request. After a failed read it
@@ -131,7 +132,7 @@ func (c *Cluster) Run(ctx context.Context) {
 		c.mu.Unlock()
 		if len(t.Endpoints) == 0 && t.Local == "" {
 			abort()
-			c.publish(Reading{})
+			c.publish(Reading{FailedAt: time.Now()})
 			timer.Reset(pollStandby)
 			continue
 		}
@@ -219,7 +220,7 @@ func (c *Cluster) disconnect() {
 // is recent and the local status is unchanged.
 func (c *Cluster) poll(ctx context.Context, t Target, force bool) (r Reading, skipped bool) {
 	if !c.connect(t) {
-		return Reading{}, false
+		return Reading{FailedAt: time.Now()}, false
 	}
 	before := c.Read()
 	// Take the time before the request, so that an answer never seems newer than it is.
@@ -237,6 +238,7 @@ func (c *Cluster) poll(ctx context.Context, t Target, force bool) (r Reading, sk
 	}
 	list, err := c.client.Members(ctx)
 	if err != nil || list.ClusterID != t.Cluster {
+		r.FailedAt = asked
 		if _, patience := t.retries(); time.Since(c.since) > patience {
 			c.disconnect() // fail over to other members
 			c.attempt++
@@ -286,6 +288,9 @@ func (c *Cluster) publish(r Reading) {
 		// The list was not read, or Record has stored a newer one.
 		r.ListAt, r.ClusterID, r.Members, r.Keys, r.Fenced = old.ListAt, old.ClusterID, old.Members, old.Keys,
 			old.Fenced
+	}
+	if r.FailedAt.IsZero() {
+		r.FailedAt = old.FailedAt
 	}
 	c.last = r
 	c.mu.Unlock()
