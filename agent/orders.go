@@ -73,8 +73,8 @@ func (a *Agent) handleOrder(o api.Order) {
 		return
 	case o.Kind == bootstrap.OrderRecover && a.board.record.Intent.Do == bootstrap.IntentRecover &&
 		o.From != a.board.record.Intent.From:
-		why = refuse("this board is already making a new cluster from " + cmp.Or(a.board.record.Intent.From, "its data") +
-			"; wait for that, or call it off with `agent recover --cancel`")
+		why = problem.RecoveryUnderWay.Refuses("this board is already making a new cluster from " +
+			cmp.Or(a.board.record.Intent.From, "its data"))
 	case o.Kind == bootstrap.OrderRecover && a.board.record.Intent.Do == bootstrap.IntentRecover:
 		// Another owner, or another board, gave the same order.
 		o.Answer <- problem.Problem{}

@@ -13,19 +13,16 @@ func backups(r control.Reports) []Finding {
 		return nil
 	}
 	var all []Finding
-	fine := func(check *problem.Kind, text string) {
-		all = append(all, Finding{Check: check.ID, Grade: Fine, Text: text})
-	}
 	found := func(p problem.Problem) { all = append(all, FindingAt(nil, p)) }
 	switch s := b.Snapshot; {
 	case s.Overdue():
 	case s.Revision != nil:
-		fine(problem.NewestSnapshot, "the newest verified snapshot: "+b.SnapshotWords())
+		found(problem.NewestSnapshot.Fine("the newest verified snapshot: " + b.SnapshotWords()))
 	case b.OutOfReach != "" && s.Lag != nil:
 		found(problem.NewestSnapshot.Found(b.SnapshotWords()).Because(problem.SnapshotOutOfReach.Remedy()))
 	case s.Lag == nil: // without a quorum it is not known whether anything was written
 	case *s.Lag == 0:
-		fine(problem.NewestSnapshot, "no snapshot is needed yet: no write has been seen")
+		found(problem.NewestSnapshot.Fine("no snapshot is needed yet: no write has been seen"))
 	default:
 		p := problem.NewestSnapshot.Found(b.SnapshotWords() + ", though the cluster has data")
 		if s.Limit == nil {
@@ -38,7 +35,7 @@ func backups(r control.Reports) []Finding {
 	case b.OneCard:
 		found(problem.NewestCopy.Found(text))
 	default:
-		fine(problem.NewestCopy, text)
+		found(problem.NewestCopy.Fine(text))
 	}
 	return all
 }

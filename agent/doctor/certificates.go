@@ -43,10 +43,10 @@ func certificates(r control.Reports) []Finding {
 	case !known || len(all) > 0:
 		return slices.CompactFunc(all, func(a, b Finding) bool { return a.Text == b.Text })
 	case first.IsZero():
-		return []Finding{{Check: problem.Certificates.ID, Grade: Fine, Text: "no certificate has an expiry date"}}
+		return []Finding{FindingAt(nil, problem.Certificates.Fine("no certificate has an expiry date"))}
 	}
-	return []Finding{{Check: problem.Certificates.ID, Grade: Fine,
-		Text: fmt.Sprintf("the next certificate to expire is that of %s, on %s", of, first.Format(time.DateOnly))}}
+	return []Finding{FindingAt(nil, problem.Certificates.Fine(
+		fmt.Sprintf("the next certificate to expire is that of %s, on %s", of, first.Format(time.DateOnly))))}
 }
 
 // present is the time by the clock in the middle: the board that asks may be the one that is wrong.

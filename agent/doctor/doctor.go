@@ -39,17 +39,9 @@ func FindingAt(boards []string, p problem.Problem) Finding {
 		Cause: p.Remedy.Cause()}
 }
 
-func finding(check string, grade Grade, boards []string, text string, help ...string) Finding {
-	return Finding{Check: check, Grade: grade, Text: text, Help: help, Boards: boards}
-}
-
-// on returns the line of help for a command that is to be run on boards.
-func on(boards []string, command string) string { return "on " + join(boards) + ":  " + command }
-
 const (
 	clocksApart = 10.0    // seconds from which log and events of two boards can hardly be read side by side
 	littleRoom  = 1 << 30 // bytes
-	setClock    = "timedatectl set-ntp true"
 )
 
 // Examine judges what the boards of a fleet have answered. The gravest findings come first.

@@ -76,9 +76,9 @@ func stringsIn(node ast.Node) (all []string) {
 		switch n := n.(type) {
 		case *ast.Field, *ast.ImportSpec:
 			return false
-		case *ast.KeyValueExpr: // a verb's help is no hint
+		case *ast.KeyValueExpr: // help and the manual are no hints
 			key, ok := n.Key.(*ast.Ident)
-			return !ok || !slices.Contains([]string{"Use", "Short", "Long", "Example", "WaitsFor"}, key.Name)
+			return !ok || !slices.Contains([]string{"Use", "Short", "Long", "Example", "WaitsFor", "Meaning"}, key.Name)
 		case *ast.BasicLit:
 			if n.Kind == token.STRING {
 				e = n

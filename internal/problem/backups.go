@@ -90,7 +90,7 @@ var (
 		"or give the voters {MEMORY} of memory each, and only then raise etcd.quota")
 	ShrinkAfterRecovery = cause("data/shrink", "after the recovery, delete keys with `agent delete --compact PREFIX` "+
 		"or give the voters more memory")
-	OtherSource = cause("data/unreadable", "recover from another board or a snapshot with --from")
+	OtherSource = cause("recover/other-source", "recover from another board or a snapshot with --from")
 
 	SnapshotUnknown = cause("snapshot/unknown", "`agent snapshot list` and `agent status` show the names")
 	SnapshotNewer   = cause("snapshot/newer", "upgrade the agent")

@@ -18,11 +18,11 @@ var (
 
 	Downgrade = warning(Kind{ID: "downgrade", Grade: Broken, Scope: OfCluster,
 		Brief:   "no board can join the cluster",
-		Meaning: "after etcdctl downgrade enable, no board can join until you cancel it",
+		Meaning: "after `etcdctl downgrade enable`, no board can join until you cancel it",
 		Remedy:  "unless you are moving to an older stock etcd, run `agent etcdctl downgrade cancel`, which changes no key"})
 	MemberUnstarted = warning(Kind{ID: "member/unstarted", Grade: Broken, Scope: OfCluster,
 		Brief:   "a voter has never started",
-		Meaning: "a voter from etcdctl member add has never started",
+		Meaning: "a voter from `etcdctl member add` has never started",
 		Remedy:  "run `agent etcdctl member remove {ID}`: boards take free seats by themselves"})
 	Flapping = warning(Kind{ID: "flapping", Grade: Weak, Scope: OfCluster,
 		Brief:   "a board keeps dropping out",

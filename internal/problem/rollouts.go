@@ -31,7 +31,8 @@ var (
 	RolloutFailed = warning(Kind{ID: "rollout/failed", Grade: Weak, Scope: OfCluster,
 		Brief:   "a change was taken back",
 		Meaning: "a change was taken back",
-		Remedy:  "no other board takes it"})
+		Remedy:  "`agent doctor` says why. Order a corrected change, or clear this with `agent rollout resume`"})
+	NotTaken       = cause("rollout/not-taken", "no other board takes it")
 	SettingsFailed = cause("rollout/settings-failed", "correct the file and run `agent profile apply FILE` again, or "+
 		"clear this report with `agent rollout resume`")
 	PackageFailed = cause("rollout/package-failed", "install a corrected version, or run `agent rollout resume`, which "+

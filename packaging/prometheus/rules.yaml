@@ -103,7 +103,7 @@ groups:
         labels: {severity: warning, grade: weak}
         annotations:
           summary: "{{ $labels.cluster }}: a change failed on a board, and no other board takes it"
-          description: 'No other board takes it.'
+          description: '"agent doctor" says why. Order a corrected change, or clear this with "agent rollout resume".'
       - alert: MusterVersionsDiffer
         expr: >
           count by (cluster) (count by (cluster, version) (

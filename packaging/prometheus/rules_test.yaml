@@ -148,7 +148,7 @@ tests:
           - exp_labels: {severity: warning, grade: weak, cluster: bad}
             exp_annotations:
               summary: "bad: a change failed on a board, and no other board takes it"
-              description: No other board takes it.
+              description: '"agent doctor" says why. Order a corrected change, or clear this with "agent rollout resume".'
       - {eval_time: 32m, alertname: MusterRolloutFailed, exp_alerts: []}
   - name: no quorum, as two boards say it
     interval: 1m

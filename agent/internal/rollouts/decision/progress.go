@@ -281,7 +281,8 @@ func (f Facts) Warnings(p rollout.Progress) []bootstrap.Warning {
 		all = append(all, problem.RolloutHalted.Found(p.Text).Because(hint))
 	}
 	for _, failure := range f.failures() {
-		all = append(all, problem.RolloutFailed.Found(failure.String()).Then(retryHint(failure.Change)))
+		all = append(all, problem.RolloutFailed.Found(failure.String()).
+			Because(problem.NotTaken.Remedy().Then(retryHint(failure.Change))))
 	}
 	switch r := f.Record; {
 	case !r.Declines() || r.Applied.Edition.ID == r.Journal.Desired().ID:
