@@ -162,7 +162,7 @@ func TestBacklogRefusesClaimAndExpel(t *testing.T) {
 	for _, what := range []bootstrap.Order{bootstrap.OrderClaim, bootstrap.OrderExpel} {
 		answer := make(chan problem.Problem, 1)
 		p.handleOrder(api.Order{Kind: what, Answer: answer})
-		if why := (<-answer).Text(); why == "" || why != bootstrap.BacklogRefusal(p.board.state) {
+		if why := (<-answer).Text(); why == "" || why != bootstrap.BacklogProblem(p.board.state).Text() {
 			t.Errorf("%s: %q", what, why)
 		}
 	}

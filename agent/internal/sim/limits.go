@@ -77,7 +77,7 @@ func (w *World) bearable(f Fault) bool {
 	switch f.Kind {
 	case Wipe, Clone, CopyData, Damage, TailLost, DataLost, OldData, Twin, Yield, Diverge:
 		if f.Kind == Yield && (b.agent == nil || b.agent.do != bootstrap.Hold ||
-			bootstrap.YieldRefusal(b.agent.state) != "") {
+			bootstrap.OrderProblem(b.agent.state, bootstrap.OrderYield, nil).ID != "") {
 			return false
 		}
 		if !b.power || (f.Kind == Clone || f.Kind == Twin) && !w.copyable(f) || (f.Kind == CopyData ||

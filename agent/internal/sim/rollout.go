@@ -259,7 +259,7 @@ func (w *World) owner(turn int) {
 		r.harm == failsLate && blamed && r.unproven(j):
 		at.resume(false)
 	case r.change.Kind != rollout.Settings:
-	case !ordered && at.facts.OrderRefusal(at.decision) == "":
+	case !ordered && at.facts.OrderProblem(at.decision).ID == "":
 		at.storeJournal(j.WithEdition("new"))
 	case r.haltedAt > 0 && w.now-r.haltedAt > watchHalt && p.State == rollout.Halted:
 		r.freed = true
@@ -282,7 +282,7 @@ func (r *rolling) unproven(j rollout.Journal) bool {
 // resume is `agent rollout resume` or `cancel`.
 func (r *roller) resume(cancel bool) {
 	f := r.facts
-	if f.ResumeRefusal(r.decision, cancel) != "" {
+	if f.ResumeProblem(r.decision, cancel).ID != "" {
 		return
 	}
 	r.w.say("%s: the owner resumes; cancel: %v", r.b.name(), cancel)

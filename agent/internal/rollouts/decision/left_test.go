@@ -20,7 +20,7 @@ func TestBoardThatLeftIsNotAwaited(t *testing.T) {
 			func(b rollout.BoardProgress) bool { return b.Name == "s2" }) {
 			t.Errorf("%s: %+v", name, p.Boards)
 		}
-		if why := f.OrderRefusal(d); why != "" {
+		if why := f.OrderProblem(d).Text(); why != "" {
 			t.Errorf("%s: %s", name, why)
 		}
 	}

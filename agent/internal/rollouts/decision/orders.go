@@ -131,11 +131,3 @@ func (f Facts) AwaitsConfirmation(d Decision) int {
 	}
 	return 0
 }
-
-// OrderRefusal is OrderProblem in words.
-func (f Facts) OrderRefusal(d Decision) string { return f.OrderProblem(d).Text() }
-
-// ResumeRefusal is ResumeProblem in words.
-func (f Facts) ResumeRefusal(d Decision, cancel bool) string {
-	return f.ResumeProblem(d, cancel).Text()
-}

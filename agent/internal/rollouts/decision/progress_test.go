@@ -126,8 +126,8 @@ func TestOwnersOrders(t *testing.T) {
 	} {
 		f := given("v1", tt.edit)
 		d := Decide(f)
-		for _, refusal := range [][2]string{{f.OrderRefusal(d), tt.order}, {f.ResumeRefusal(d, false), tt.resume},
-			{f.ResumeRefusal(d, true), tt.cancel}} {
+		for _, refusal := range [][2]string{{f.OrderProblem(d).Text(), tt.order},
+			{f.ResumeProblem(d, false).Text(), tt.resume}, {f.ResumeProblem(d, true).Text(), tt.cancel}} {
 			if got, want := refusal[0], refusal[1]; (got == "") != (want == "") || !strings.Contains(got, want) {
 				t.Errorf("%s: refusal %q, want %q", tt.name, got, want)
 			}

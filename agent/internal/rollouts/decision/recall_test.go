@@ -90,7 +90,7 @@ func TestABoardLostOnProbationHaltsTheUpgrade(t *testing.T) {
 	for gone, want := range map[time.Duration]rollout.State{time.Minute: rollout.Running, backWithin: rollout.Halted} {
 		f := given("v2", showsPackage(rollout.StepWaiting, "v1"), lost, after(gone))
 		if p := f.Progress(Decide(f)); p.State != want || !strings.Contains(p.Text, "s1 has passed") ||
-			f.ResumeRefusal(Decide(f), false) != "" {
+			f.ResumeProblem(Decide(f), false).Text() != "" {
 			t.Errorf("after %v: %s, %s", gone, p.State, p.Text)
 		}
 	}

@@ -94,7 +94,7 @@ func TestTheOwnerStopsAWayBack(t *testing.T) {
 		"on a board that is off": all(upgraded("s1"), showsPackage(rollout.StepNone, "s1"), off("s1")),
 	} {
 		f := given("v1", begun, c)
-		if why := f.ResumeRefusal(Decide(f), false); !strings.Contains(why, "cancel` lets the boards") {
+		if why := f.ResumeProblem(Decide(f), false).Text(); !strings.Contains(why, "cancel` lets the boards") {
 			t.Errorf("%s: resume says %q", name, why)
 		}
 		j, stopped := f.Cancelled(Decide(f))
@@ -108,7 +108,7 @@ func TestTheOwnerStopsAWayBack(t *testing.T) {
 		}
 	}
 	f := given("v1", begun)
-	if why := f.ResumeRefusal(Decide(f), false); why == "" || strings.Contains(why, "cancel") {
+	if why := f.ResumeProblem(Decide(f), false).Text(); why == "" || strings.Contains(why, "cancel") {
 		t.Errorf("while the last board goes back, resume says %q", why)
 	}
 }

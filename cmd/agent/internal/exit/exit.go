@@ -94,19 +94,19 @@ func New(code int, err error, hint string) *Failure {
 func Fail(why, hint string) *Failure { return New(Failed, errors.New(why), hint) }
 
 // Refuse is a failure with exit code 5.
-func Refuse[R string | problem.Remedy](why string, remedy R) *Failure {
-	return New(Refused, errors.New(why), fmt.Sprint(remedy))
+func Refuse(why string, remedy problem.Remedy) *Failure {
+	return New(Refused, errors.New(why), remedy.String())
 }
 
 // Decline is Refuse for a whole problem.
-func Decline(p problem.Problem) *Failure { return New(Refused, errors.New(p.Fault), p.Remedy.String()) }
+func Decline(p problem.Problem) *Failure { return Refuse(p.Fault, p.Remedy) }
 
 // OfRefusal makes the remedy of the agent's refusal the hint. otherwise is the hint of a refusal without a remedy, and
 // of an older agent's, whose sentence is printed whole.
 func OfRefusal(err error, otherwise string) *Failure {
-	remedy := problem.Refused(err).Remedy.String()
-	if fault, found := strings.CutSuffix(err.Error(), "; "+remedy); found && remedy != "" {
-		return New(Refused, errors.New(fault), remedy)
+	remedy := problem.Refused(err).Remedy
+	if fault, found := strings.CutSuffix(err.Error(), "; "+remedy.String()); found {
+		return Refuse(fault, remedy)
 	}
 	return New(Refused, err, otherwise)
 }

@@ -10,6 +10,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/internal/rollout"
 	"muster/internal/settings"
@@ -38,15 +39,15 @@ func ReadFleet(ctx context.Context, agent *control.Client) (f Fleet, err error) 
 	}
 	if s.Members == nil {
 		return f, exit.Refuse("no quorum of the cluster answers",
-			`"agent status" says why; "agent join --profile FILE" still changes this board's settings`)
+			problem.RolloutNoQuorum.Remedy())
 	}
 	switch r := s.Rollout; {
 	case r == nil:
 	case r.State == rollout.Halted:
-		return f, exit.Refuse(r.Text, r.Hint)
+		return f, exit.Refuse(r.Text, problem.Relayed(r.Cause, r.Hint))
 	case r.State == rollout.Running:
 		return f, exit.Refuse("another rollout is in progress: "+r.Text,
-			`wait for it with "agent rollout --watch", or stop it with "agent rollout cancel"`)
+			problem.RolloutUnderWay.Remedy())
 	default:
 		f.Failed = r.State == rollout.Stopped && r.Newest != nil && r.Newest.State == "failed"
 	}
@@ -65,8 +66,8 @@ func ReadFleet(ctx context.Context, agent *control.Client) (f Fleet, err error) 
 		f.Boards = append(f.Boards, settings.Board{ID: r.Board, Name: r.Name, Host: r.Host, Values: r.Settings})
 	}
 	if len(old) > 0 {
-		return f, exit.New(exit.Refused, fmt.Errorf("the version on %s has no rollouts", strings.Join(old, ", ")),
-			`upgrade it with apt first, or run "agent join --profile FILE" on each board`)
+		return f, exit.Refuse("the version on "+strings.Join(old, ", ")+" has no rollouts",
+			problem.RolloutUnsupported.Remedy().Or(problem.JoinEachBoard.Remedy()))
 	}
 	return f, nil
 }
@@ -77,7 +78,7 @@ func AdmitSettings(p *profiles.Profile, file string, lines map[string]int, fleet
 	if len(objections) == 0 {
 		return nil
 	}
-	f := exit.Refuse("these settings cannot be rolled out", "no board was changed")
+	f := exit.Refuse("these settings cannot be rolled out", problem.NoBoardChanged.Remedy())
 	for _, o := range objections {
 		where := quote.Text(file)
 		if line, set := lines[o.Key]; set {
