@@ -82,7 +82,7 @@ func (a *Agent) handleOrder(o api.Order) {
 	default:
 		s := a.board.state
 		s.Succession = o.Succession
-		why = refuse(bootstrap.OrderRefusal(s, o.Kind, a.fleet.backups.Inventory()))
+		why = bootstrap.OrderProblem(s, o.Kind, a.fleet.backups.Inventory())
 		if why.ID == "" && o.Kind == bootstrap.OrderRecover {
 			why = a.fleet.quotaRefusal(s, a.board.dir)
 		}

@@ -186,6 +186,3 @@ func Unproven(copies []Copy, share int64, h Holding) []int {
 	}
 	return stay
 }
-
-const anotherIdentity = "give one of the two another identity: write MUSTER_IDENTITY=NAME, with any name, into its " +
-	"/etc/default/muster, and restart its agent"

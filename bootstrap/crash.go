@@ -30,7 +30,7 @@ func etcdStatus(s State, row Row, say string) Action {
 		case FaultMemory:
 			a = a.advise(problem.FreeMemory.Remedy().Then(problem.EtcdRestarts.Remedy()))
 			if len(starvedQuorum(s)) > 0 {
-				a.Hint = starvedRemedy
+				a = a.advise(problem.VotersStarved.Remedy())
 			}
 		default:
 			a = a.advise(problem.EtcdCrashes.Remedy())

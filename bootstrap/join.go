@@ -42,9 +42,8 @@ func planned(s State) Action {
 	case clusterSeen(s) && formerMemberListed(s) && s.doubled(s.Self.ID):
 		return Action{Do: Wait, Row: Reflashed, WaitsFor: []string{"the other board"},
 			Why: "the cluster still lists a member from another installation of this board; that member stays for " +
-				"now, because another board recently showed the same ID",
-			Hint: fmt.Sprintf("%s; an earlier member of this board is removed %s after the other was last seen",
-				anotherIdentity, twinWindow)}
+				"now, because another board recently showed the same ID"}.
+			advise(problem.SeatAwaitsTwin.Remedy(twinWindow.String()))
 	case clusterSeen(s) && formerMemberListed(s):
 		return Action{Do: Wait, Row: Reflashed,
 			Why:      "this board came back with an empty disk; the cluster has to remove its old member first",

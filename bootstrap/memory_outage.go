@@ -3,8 +3,6 @@ package bootstrap
 import (
 	"slices"
 	"time"
-
-	"muster/internal/problem"
 )
 
 const (
@@ -14,8 +12,6 @@ const (
 	// starvedFor is how long a kill explains a missing quorum. A board near its limit crawls for minutes before the next.
 	starvedFor = 10 * time.Minute
 )
-
-var starvedRemedy = problem.VotersStarved.Remedy().String()
 
 // Starvation tracks a member from a kill for lack of memory until it serves again.
 type Starvation struct {

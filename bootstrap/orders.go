@@ -88,7 +88,7 @@ func OrderProblem(s State, o Order, kept []KeptSnapshot) problem.Problem {
 	case OrderClaim:
 		return cmp.Or(BacklogProblem(s), claimProblem(s))
 	case OrderRecover:
-		return cmp.Or(snapshotRefusal(s, kept), problem.OrderRefused.Found(RecoverRefusal(s)))
+		return cmp.Or(snapshotRefusal(s, kept), recoverProblem(s))
 	}
 	return problem.Problem{}
 }

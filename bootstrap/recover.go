@@ -3,16 +3,18 @@ package bootstrap
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"muster/bootstrap/founding"
+	"muster/internal/problem"
 )
 
 // RecoverRefusal returns why this board must not make a new cluster from its data now, or "". Only the owner knows that
 // a board which is off, or a replaced disk, will never return. The board checks everything else itself, and refuses
 // while the old cluster works or still could.
-func RecoverRefusal(s State) string {
+func RecoverRefusal(s State) string { return recoverProblem(s).Text() }
+
+func recoverProblem(s State) problem.Problem {
 	if s.From != "" {
 		return restoreRefusal(s)
 	}
@@ -22,31 +24,32 @@ func RecoverRefusal(s State) string {
 	case s.Disk.State != DiskMember || s.Disk.Cluster == "":
 		return noDataRefusal(s)
 	case superseded(s):
-		return "the data here belongs to an earlier generation of the cluster; switch on the boards that hold the " +
-			"present one"
+		return problem.GenerationEarlier.Refuses("the data here belongs to an earlier generation of the cluster")
 	case outdated(s):
-		return "a later generation of the cluster is on " + called(s, *otherCluster(s, clusterID(s.Plan))) +
-			"; if that is only a trial of a backup, switch its boards off and run the command again"
+		return problem.GenerationLater.Refuses("a later generation of the cluster is on " +
+			called(s, *otherCluster(s, clusterID(s.Plan))))
 	case s.Etcd.Proc != ProcRunning:
-		return "etcd does not run from the data here; `agent explain` says why"
+		return problem.SourceIdle.Refuses("etcd does not run from the data here")
 	case lacksData(s.Etcd.Learner, s.Disk.Log):
-		return "this board is a learner and has not received the cluster's data yet"
+		return problem.OrderRefused.Found("this board is a learner and has not received the cluster's data yet")
 	case s.Self.PeerURL == "":
-		return noAddressWhy
-	case s.Etcd.Quorum == QuorumHeld, healthySeen(s):
-		return "the cluster has a quorum"
+		return problem.OrderRefused.Found(noAddressWhy)
+	case s.Etcd.Quorum == QuorumHeld:
+		return problem.QuorumWorks.Refuses("the cluster has a quorum")
 	case s.Cluster.known(s.Now):
-		return fmt.Sprintf("a quorum of the cluster answered %s ago; wait a moment, then run the command again",
-			s.Now.Sub(s.Cluster.AsOf).Round(time.Second))
+		return problem.QuorumLately.Refuses(fmt.Sprintf("a quorum of the cluster answered %s ago",
+			s.Now.Sub(s.Cluster.AsOf).Round(time.Second)))
+	case healthySeen(s):
+		// Gossip shows the last badge of a board without power until it gives the board up.
+		return problem.QuorumLately.Refuses("no quorum answers this board, but another member had a leader when it " +
+			"was last heard")
 	case !lasts(s.Leaderless, s.Now, lostAfter):
-		return "the cluster may still find a leader; wait a moment"
+		return problem.QuorumLately.Refuses("the cluster may still find a leader")
 	case e.voters > 1 && e.on > e.voters/2:
-		return fmt.Sprintf("%d of %d voters are on with their data, and that is enough for a quorum; `agent status` "+
-			"says what keeps them apart",
-			e.on, e.voters)
+		return problem.VotersSuffice.Refuses(fmt.Sprintf("%d of %d voters are on with their data, and that is enough "+
+			"for a quorum", e.on, e.voters))
 	case len(here) > 0:
-		return "named with --gone, but on now or a moment ago: " + someOf(here) +
-			"; switch it off or stop its agent, wait a minute, then run the command again"
+		return problem.GoneIsOn.Refuses("named with --gone, but on now or a moment ago: " + someOf(here))
 	case len(off) > 0:
 		return mayHaveNewer(off)
 	}
@@ -87,34 +90,33 @@ func RecoverySource(survivors map[string]Mark) (board string) {
 	return board
 }
 
-// newerDataRefusal returns why another living board may have newer data than this one, or "".
-func newerDataRefusal(s State) string {
+// newerDataRefusal refuses if another living board may have newer data than this one.
+func newerDataRefusal(s State) problem.Problem {
 	if s.Chosen {
-		return ""
+		return problem.Problem{}
 	}
 	own, known := s.Survivors[s.Self.ID]
 	for _, p := range holders(s) {
 		last, told := s.Survivors[p.ID]
 		switch {
 		case p.FirstRelease():
-			return called(s, p) + " has data too, and runs an older version of Muster that cannot tell how new that " +
-				"data is; upgrade it, run `agent service restart --now` there, and run the command again"
+			return problem.SourceTooOld.Refuses(called(s, p) + " has data too, and runs an older version of Muster " +
+				"that cannot tell how new that data is").On(p.ID)
 		case !known || !told:
-			return called(s, p) + " has data too, and it is not known how new that data is; run `agent recover` " +
-				"again, or stop the agent there, wait a minute, and name it with --gone"
+			return problem.SourceUnranked.Refuses(called(s, p) + " has data too, and it is not known how new that " +
+				"data is").On(p.ID)
 		case last.Newer(own):
-			return fmt.Sprintf("%s has newer data: its log ends with entry %s, the one here with %s", called(s, p),
-				last, own)
+			return problem.OrderRefused.Found(fmt.Sprintf("%s has newer data: its log ends with entry %s, the one "+
+				"here with %s", called(s, p), last, own)).On(p.ID)
 		}
 	}
-	return ""
+	return problem.Problem{}
 }
 
 const noAddressWhy = "this board has no address, and cannot see what the others have"
 
-func mayHaveNewer(boards []string) string {
-	return someOf(boards) + " may have newer data: switch on every board that still works, and name the others " +
-		"with --gone"
+func mayHaveNewer(boards []string) problem.Problem {
+	return problem.HoldersMayReturn.Refuses(someOf(boards) + " may have newer data")
 }
 
 func (s State) declaredGone(names ...string) bool {
@@ -157,13 +159,6 @@ func dataHolders(s State) (names []string) {
 		names = append(names, called(s, p))
 	}
 	return names
-}
-
-func orNothing(format string, names []string) string {
-	if len(names) == 0 {
-		return ""
-	}
-	return fmt.Sprintf(format, strings.Join(names, ", "))
 }
 
 // recovering carries out the order to make a new cluster. The old data is untouched until the new data is complete. The

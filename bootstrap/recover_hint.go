@@ -1,7 +1,9 @@
 package bootstrap
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"muster/internal/problem"
 	"muster/internal/quote"
@@ -12,7 +14,7 @@ import (
 func snapshotRemedy(s State) problem.Remedy {
 	s.Gone = nil
 	s.Gone = mayHoldData(s)
-	if s.Plan == nil || s.Disk.State != DiskEmpty || clusterSeen(s) || restoreRefusal(s) != "" {
+	if s.Plan == nil || s.Disk.State != DiskEmpty || clusterSeen(s) || restoreRefusal(s).ID != "" {
 		return problem.Remedy{}
 	}
 	snapshot, where, newest := "FILE", "with a snapshot that you saved", int64(0)
@@ -35,13 +37,11 @@ func snapshotRemedy(s State) problem.Remedy {
 }
 
 // noDataRefusal tells a board without data where a recovery can start.
-func noDataRefusal(s State) string {
+func noDataRefusal(s State) problem.Problem {
 	const lacks = "this board has no data of the cluster"
-	switch remedy := snapshotRemedy(s).String(); {
-	case remedy != "":
-		return lacks + ", nor has any other that is on; " + remedy
-	case dataHolders(s) == nil:
-		return lacks + ", nor has any other that is on; switch on one that has, or use `agent recover --from SNAPSHOT`"
+	if on := dataHolders(s); on != nil {
+		return problem.SourceElsewhere.Refuses(lacks, strings.Join(on, ", "))
 	}
-	return lacks + "; run the command on a board that has" + orNothing(" (%s)", dataHolders(s))
+	return problem.OrderRefused.Found(lacks + ", nor has any other that is on").
+		Because(problem.SourceOff.Remedy().Then(cmp.Or(snapshotRemedy(s), problem.SourceSnapshot.Remedy())))
 }

@@ -38,7 +38,7 @@ func TestRecoverRefusal(t *testing.T) {
 		}}, "answered 4s ago; wait a moment"},
 		"another member has a leader": {[]edit{replaced("b"), replaced("c"), func(s *State) {
 			s.peer("b").Healthy, s.peer("b").Cluster = true, planID()
-		}}, "has a quorum"},
+		}}, "no quorum answers this board, but another member had a leader"},
 		"an election may be under way": {[]edit{replaced("b"), replaced("c"), func(s *State) {
 			s.Leaderless = t0.Add(-time.Second)
 		}}, "may still find a leader"},
@@ -155,7 +155,7 @@ func TestRecoverFromASnapshotRefusal(t *testing.T) {
 		}}, ""},
 		"one has its data": {[]edit{func(s *State) { s.peer("b").Data, s.peer("b").Cluster = true, planID() }},
 			"still on b"},
-		"a quorum answers":        {[]edit{func(s *State) { s.Cluster = list("a", "b", "c") }}, "has a quorum"},
+		"a quorum answers":        {[]edit{func(s *State) { s.Cluster = list("a", "b", "c") }}, "has worked lately"},
 		"this board has its data": {[]edit{func(s *State) { s.Disk.State = DiskMember }}, "this board has data"},
 		"no plan is known":        {[]edit{func(s *State) { s.Plan = nil }}, ""},
 	} {

@@ -15,44 +15,42 @@ import (
 
 // restoreRefusal is RecoverRefusal for a snapshot. Any board's data is newer than a snapshot, so either no board may
 // have data, or the cluster must be working and replaceable.
-func restoreRefusal(s State) string {
+func restoreRefusal(s State) problem.Problem {
 	switch {
 	case s.Self.PeerURL == "":
-		return noAddressWhy
+		return problem.OrderRefused.Found(noAddressWhy)
 	case clusterSeen(s):
 		return replaceRefusal(s)
 	case s.Disk.State == DiskEmpty && s.Disk.Born:
-		return "this board had data, which is gone; if its file system is mounted, run `agent yield` first"
+		return problem.OwnDataMissing.Refuses("this board had data, which is gone")
 	case s.Disk.State != DiskEmpty && !lacksData(s.Etcd.Learner, s.Disk.Log):
-		return "this board has data, which is newer than any snapshot; run `agent recover` without --from; only if " +
-			"the data is damaged, run `agent yield` first"
+		return problem.OwnDataNewer.Refuses("this board has data, which is newer than any snapshot")
 	case dataHolders(s) != nil:
-		return "data of the cluster, newer than any snapshot, is still on " + someOf(dataHolders(s)) +
-			"; run `agent recover` there"
+		return problem.OtherDataNewer.Refuses("data of the cluster, newer than any snapshot, is still on " +
+			someOf(dataHolders(s)))
 	}
 	if off := mayHoldData(s); len(off) > 0 {
 		return mayHaveNewer(off)
 	}
-	return ""
+	return problem.Problem{}
 }
 
-// replaceRefusal returns why a snapshot must not replace the working cluster, or "".
-func replaceRefusal(s State) string {
+// replaceRefusal refuses if a snapshot must not replace a cluster that has worked lately. Only s.Written comes from a
+// read that was made for this order.
+func replaceRefusal(s State) problem.Problem {
 	other := otherCluster(s, ownCluster(s))
 	switch {
 	case s.Plan == nil || s.Disk.Intent.Do != "" || s.Disk.State != DiskEmpty && s.Disk.State != DiskMember:
-		return "the cluster has a quorum, and this board has no place in it now; try again in a moment, or on " +
-			"another board"
+		return problem.NoPlaceYet.Refuses("the cluster has worked lately, and this board has no place in it now")
 	case other != nil:
-		return fmt.Sprintf("%s holds data of another cluster, %s, which may be newer than the snapshot; look at "+
-			"`agent status` there, or switch that board off", called(s, *other), other.Cluster)
+		return problem.OtherClusterNewer.Refuses(fmt.Sprintf("%s holds data of another cluster, %s, which may be "+
+			"newer than the snapshot", called(s, *other), other.Cluster)).On(other.ID)
 	case s.Replace, s.Written == KeysNone:
-		return ""
+		return problem.Problem{}
 	case s.Written == KeysUnknown:
-		return "the cluster has a quorum, and did not say whether it has taken writes; try again in a moment"
+		return problem.WritesUnknown.Refuses("the cluster has worked lately, but did not answer whether it has taken writes")
 	}
-	return "the cluster has a quorum and has taken writes; add --replace to move its data to the boards' archives " +
-		"and start from the snapshot, or use `agent restore SNAPSHOT` to write only the snapshot's keys into it"
+	return problem.ClusterWritten.Refuses("the cluster has a quorum and has taken writes")
 }
 
 // mayHoldData names the boards that are off, may have data of the fleet's cluster, and were not declared gone.

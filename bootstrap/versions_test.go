@@ -158,7 +158,7 @@ func TestFirstReleaseIsNamedAndNotReliedOn(t *testing.T) {
 		t.Errorf("place %d beside a standby that keeps no snapshots", place)
 	}
 	s.peer("b").Version = "0.1"
-	if why := newerDataRefusal(s); !strings.Contains(why, "b has data too, and runs an older version") {
+	if why := newerDataRefusal(s); !strings.Contains(why.Text(), "b has data too, and runs an older version") {
 		t.Errorf("recover says %q", why)
 	}
 }

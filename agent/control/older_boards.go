@@ -15,6 +15,7 @@ import (
 // Completed returns the reports with the fields that older boards leave out. It changes no field that is set.
 func (r Reports) Completed() Reports {
 	known := r.known()
+	r.Outage = r.Outage.completed()
 	r.Boards = slices.Clone(r.Boards)
 	for i := range r.Boards {
 		b := &r.Boards[i]
@@ -36,6 +37,18 @@ func (r Reports) Completed() Reports {
 		}
 	}
 	return r
+}
+
+// completed returns a copy of the outage with the recovery that its hint names.
+func (o *Outage) completed() *Outage {
+	if o == nil || o.Cause != OutageVoters || o.LastResort != "" {
+		return o
+	}
+	whole := *o
+	if _, rest, _ := strings.Cut(o.Hint, "network and agent; "); strings.Contains(rest, "`agent recover") {
+		whole.LastResort = rest
+	}
+	return &whole
 }
 
 // completed returns the warning with the fields that its sentence implies. A kind that this version does not know

@@ -255,8 +255,9 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.noQuorum()
 			w.needs(1, "lost-quorum")
 			w.warn("quorum", "the cluster has no quorum", 4, 5)
+			w.Outage = &control.Outage{Cause: control.OutageVoters, LastResort: "recover"}
 		}, []string{"broken gone [pi-2 pi-3 pi-6] pi-2, pi-3 and pi-6 are gone, and pi-2 and pi-3 have seats in the " +
-			"cluster" + stopped}, recoverHelp},
+			"cluster" + stopped}, "recover"},
 		{"all voters are off", func(w *world) {
 			w.stop(control.Dropped, 1, 2, 3)
 			w.needs(5, "clone")

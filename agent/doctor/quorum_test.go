@@ -43,5 +43,13 @@ func TestDoctorSaysWhatStatusKnowsOfALostQuorum(t *testing.T) {
 	}
 }
 
-// TestDoctorSaysWhatStatusKnowsOfALostQuorum checks the last resort.
-const recoverHelp = "check what they share: a switch, its uplink, a power supply"
+func TestDoctorKeepsTheRecoveryOfAnOlderAgent(t *testing.T) {
+	const recovery = "if they are gone for good, run `agent recover`"
+	w := healthy(5)
+	w.stop(control.Dropped, 2, 3)
+	w.noQuorum()
+	w.Outage = &control.Outage{Cause: control.OutageVoters, Hint: "check their power, network and agent; " + recovery}
+	if got := Examine(w.Reports)[0]; !slices.Contains(got.Help, recovery) {
+		t.Errorf("%+v", got)
+	}
+}

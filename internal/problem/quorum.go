@@ -79,6 +79,8 @@ var (
 // A board without data waits for its seat.
 var (
 	SeatAwaitsSettings = cause("join/settings", "it continues automatically; if not, `agent rollout` says why")
-	SeatAwaitsRemoval  = cause("join/former-member", "the leader's board does it, once all other voters answer and a "+
+	SeatAwaitsTwin     = cause("join/twin", anotherIdentity+"\nan earlier member of this board is removed {TIME} after "+
+		"the other was last seen")
+	SeatAwaitsRemoval = cause("join/former-member", "the leader's board does it, once all other voters answer and a "+
 		"replacement may be added; `agent status` there says what is missing")
 )

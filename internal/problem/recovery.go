@@ -21,3 +21,45 @@ var (
 		"restores a snapshot by order; to start with an empty cluster, stop the agents of all boards, remove the file "+
 		"and their state directories, and start them again")
 )
+
+// Refusals of a recovery, because the cluster works or still could.
+var (
+	// QuorumWorks rests on the last poll of the board's member, so the control socket confirms it by a read.
+	QuorumWorks   = cause("recover/quorum", "")
+	QuorumLately  = cause("recover/quorum-lately", "wait a moment, then run the command again")
+	VotersSuffice = cause("recover/voters-suffice", "`agent status` says what keeps them apart")
+	GoneIsOn      = cause("recover/gone-is-on", "switch it off or stop its agent, wait a minute, then "+
+		"run the command again")
+	HoldersMayReturn = cause("recover/holders-off", "switch on every board that still works, and "+
+		"name the others with --gone")
+	GenerationEarlier = cause("recover/earlier-generation", "switch on the boards that hold the present one")
+	GenerationLater   = cause("recover/later-generation", "if that is only a trial of a backup, switch its boards off and "+
+		"run the command again")
+)
+
+// Refusals of a recovery from this board's data.
+var (
+	SourceIdle   = cause("recover/etcd-off", "`agent explain` says why")
+	SourceTooOld = cause("recover/older-version", "upgrade it, run `agent service restart --now` there, "+
+		"and run the command again")
+	SourceUnranked = cause("recover/unranked", "run `agent recover` again, or stop the agent there, wait a minute, and "+
+		"name it with --gone")
+	SourceElsewhere = cause("recover/elsewhere", "run the command on a board that has ({BOARDS})")
+	SourceOff       = cause("recover/source-off", "switch on one that has, or check the network between the boards")
+	SourceSnapshot  = cause("recover/source-snapshot", "only if the data is lost for good, use "+
+		"`agent recover --from SNAPSHOT`")
+)
+
+// Refusals of a recovery from a snapshot.
+var (
+	OwnDataMissing = cause("recover/own-data-missing", "put its disk back, or mount the file system; only if the data is "+
+		"lost for good, run `agent yield` first")
+	OwnDataNewer = cause("recover/own-data", "run `agent recover` without --from; only if the data is damaged, run "+
+		"`agent yield` first")
+	OtherDataNewer    = cause("recover/other-data", "run `agent recover` there")
+	NoPlaceYet        = cause("recover/no-place", "try again in a moment, or on another board")
+	OtherClusterNewer = cause("recover/other-cluster", "look at `agent status` there, or switch that board off")
+	WritesUnknown     = cause("recover/writes-unknown", "try again in a moment")
+	ClusterWritten    = cause("recover/written", "add --replace to move its data to the boards' archives and start from "+
+		"the snapshot, or use `agent restore SNAPSHOT` to write only the snapshot's keys into it")
+)

@@ -8,6 +8,7 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/internal/problem"
 	"muster/internal/spelling"
 )
 
@@ -15,25 +16,28 @@ var errUnanswered = errors.New("the board that the order was passed to did not a
 
 // Recover orders the creation of a new cluster. The owner may call it on any board: that board asks all others for
 // their log positions, and forwards the order to the one with the newest data.
+// A refusal is an error: see [problem.Refused].
 func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.Heir, refusal string, err error) {
-	o := Order{Kind: bootstrap.OrderRecover, Check: r.Check, Cancel: r.Cancel,
-		Succession: bootstrap.Succession{Gone: r.Gone, From: r.From}}
 	if r.Cancel {
-		refusal, err = s.submit(ctx, o)
-		return control.Heir{Here: true}, refusal, err
+		return control.Heir{Here: true}, "", s.give(ctx, Order{Kind: bootstrap.OrderRecover, Cancel: true})
 	}
-	defer func() {
-		if refusal != "" {
-			refusal += s.view.Load().mistypedBoards(r)
-		}
-	}()
+	by, err = s.orderRecovery(ctx, r)
+	if p := problem.Refused(err); p.ID != "" {
+		p.Fault += s.view.Load().mistypedBoards(r)
+		err = p.Err()
+	}
+	return by, "", err
+}
+
+func (s *Server) orderRecovery(ctx context.Context, r control.Recovery) (by control.Heir, err error) {
+	o := Order{Kind: bootstrap.OrderRecover, Check: r.Check, Succession: bootstrap.Succession{Gone: r.Gone, From: r.From}}
 	reports, err := s.Reports(ctx)
 	if err != nil {
-		return control.Heir{}, "", err
+		return by, err
 	}
 	if slices.Contains(reports.Older, r.From) {
-		return control.Heir{}, r.From + " runs an older version of Muster, which cannot make a new cluster; upgrade " +
-			"it, run `agent service restart --now` there, and run the command again", nil
+		return by, problem.SourceTooOld.Refuses(r.From + " runs an older version of Muster, which cannot make a new " +
+			"cluster").Err()
 	}
 	o.LeastQuota, o.LeastQuotaOn = leastQuota(reports.Boards)
 	source, others := chooseSource(&o.Succession, reports.Boards)
@@ -44,24 +48,35 @@ func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.He
 	if o.From != "" {
 		backups, err := s.backups()
 		if err != nil {
-			return by, err.Error(), nil
+			return by, problem.OrderRefused.Found(err.Error()).Err()
 		}
 		if refusal := backups.PrepareRecovery(ctx, r, &o.Succession, &by); refusal != "" {
-			return by, refusal, nil
+			return by, problem.OrderRefused.Found(refusal).Err()
 		}
 	}
 	if by.Here {
-		refusal, err = s.submit(ctx, o)
-		return by, refusal, err
+		return by, s.confirmQuorum(ctx, s.give(ctx, o))
 	}
-	refusal, err = s.forward(ctx, source.Board, Consultation{Recover: &ForwardedRecovery{r.Check, o.Succession}})
-	switch {
+	err = s.confirmQuorum(ctx, s.passOn(ctx, source.Board, Consultation{Recover: &ForwardedRecovery{r.Check, o.Succession}}))
+	switch p := problem.Refused(err); {
 	case errors.Is(err, errUnanswered):
 		err = fmt.Errorf("%s has the newest data and did not answer; run `agent recover` again", source.Name)
-	case refusal != "":
-		refusal = source.Name + " refuses: " + refusal
+	case p.ID != "":
+		p.Fault = source.Name + " refuses: " + p.Fault
+		err = p.Err()
 	}
-	return by, refusal, err
+	return by, err
+}
+
+// confirmQuorum rewords a refusal that asserts a quorum, unless one answers the read that status makes. A member keeps
+// its leader for seconds after the other voters have lost power.
+func (s *Server) confirmQuorum(ctx context.Context, err error) error {
+	cause := problem.Refused(err).Remedy.Cause()
+	if cause != problem.QuorumWorks.Code && cause != problem.LeaveInstead.Code ||
+		s.view.Load().queryCluster(ctx, &s.clients).quorum {
+		return err
+	}
+	return problem.QuorumLately.Refuses("no quorum answers now, but etcd had a leader a moment ago").Err()
 }
 
 // leastQuota returns the smallest quota that a board tells, or 0. Any board may get a seat, and one full member stops

@@ -107,7 +107,7 @@ func (s *Server) Events(_ context.Context, after uint64) ([]control.Event, error
 
 // Order submits an order to the loop, which may refuse it with an error.
 func (s *Server) Order(ctx context.Context, kind bootstrap.Order) (refusal string, err error) {
-	return "", s.give(ctx, Order{Kind: kind})
+	return "", s.confirmQuorum(ctx, s.give(ctx, Order{Kind: kind}))
 }
 
 // RestartAwaited implements [control.Restarter].
