@@ -48,6 +48,7 @@ var (
 	RolloutUnderWay = cause("rollout/under-way",
 		"wait for it with `agent rollout --watch`, or stop it with `agent rollout cancel`")
 	RolloutUnsupported = cause("rollout/unsupported", "upgrade it with apt first")
+	JoinEachBoard      = cause("settings/by-hand", "run \"agent join --profile FILE\" on each board")
 	HolderGoesBack     = cause("resume/going-back",
 		"`agent rollout cancel` lets the boards that have not begun keep version {VERSION}")
 	HolderFinishes   = cause("resume/finishing", "run the command again afterwards")
