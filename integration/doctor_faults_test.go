@@ -287,8 +287,16 @@ func TestDoctor_NamesEachFault(t *testing.T) {
 				}
 				return nil
 			}))
-			c.names(c.Leader, "address/shared", taken.Address(), b, taken)
-			c.names(c.Followers[0], "address/shared", taken.Address(), b, taken)
+			// Until packets of both have arrived, the displaced board looks like one that has died.
+			passedOn := taken.Hostname + " is gone, and " + b.Hostname + " now has its address, " + taken.Address()
+			for _, asker := range []*boards.Board{c.Leader, c.Followers[0]} {
+				found, err := c.examine(c.T.Context(), asker)
+				if err != nil || len(found) != 1 || !(found[0].Check == "address/shared" &&
+					strings.Contains(found[0].Text, taken.Address()) && len(found[0].Boards) == 2 ||
+					found[0].Text == passedOn && strings.Contains(found[0].Help[0], "needs another address")) {
+					c.T.Errorf("%s: %+v, %v", asker.Hostname, found, err)
+				}
+			}
 		}},
 		{"profile", func() {
 			b, odd := c.Standbys[0], c.profile
