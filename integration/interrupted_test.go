@@ -8,6 +8,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -222,4 +223,34 @@ func TestRotate_NamesTheCertificatesThatEnd(t *testing.T) {
 		MatchString(out) {
 		t.Error("the list is wrong")
 	}
+}
+
+// TestOrders_GoOnWithoutTheirCaller kills each command as soon as it says that its order was taken.
+func TestOrders_GoOnWithoutTheirCaller(t *testing.T) {
+	fleet.Long(t)
+	r := newRollouts(t, 3, func(p *fleet.Profile) { p.Voters = 1 })
+	on := r.Standbys[0]
+	abandon := func(taken string, args ...string) {
+		t.Helper()
+		before := strings.Count(on.Log(), taken)
+		p := on.Start(append(args, "--yes")...)
+		r.Poll(time.Millisecond, func() bool { return strings.Count(on.Log(), taken) > before })
+		_ = p.Signal(syscall.SIGKILL) // on a busy machine it may have ended
+		<-p.Done()
+	}
+	abandon("will get another secret", "rotate")
+	r.Await("rotated", r.Boards(), outside.Settled(1, 2), outside.SecretIs("next"))
+	abandon("will give up the former secret", "rotate", "--finish")
+	r.Await("finished", r.Boards(), outside.Settled(1, 2), outside.SecretIs("settled"))
+
+	on.WriteFile("/tmp/new.yaml", r.with("max_txn_ops: 500").YAML(), 0o600)
+	abandon("rollout=ordered", "profile", "apply", "/tmp/new.yaml")
+	r.awaitValue("max_txn_ops", "500", r.Boards()...)
+	r.awaitState("idle", "", r.Boards()...)
+
+	abandon("is being expelled by order", "expel", r.Standbys[1].Hostname)
+	r.Await("expelled", r.Standbys[1:], outside.Says("no longer works in its fleet"))
+	r.Await("the others go on", r.Pick(on.Index, r.Leader.Index), outside.SecretIs("settled"), outside.HasQuorum)
+	abandon("and stays out", "leave")
+	r.Await("left", r.Pick(on.Index), outside.InState("leave"), outside.WaitsFor("agent join"))
 }
