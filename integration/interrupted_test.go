@@ -3,6 +3,7 @@ package integration
 import (
 	"context"
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -253,4 +254,19 @@ func TestOrders_GoOnWithoutTheirCaller(t *testing.T) {
 	r.Await("the others go on", r.Pick(on.Index, r.Leader.Index), outside.SecretIs("settled"), outside.HasQuorum)
 	abandon("and stays out", "leave")
 	r.Await("left", r.Pick(on.Index), outside.InState("leave"), outside.WaitsFor("agent join"))
+}
+
+// TestDelete_FromTheVersionBefore runs the new command while the older agent still runs.
+func TestDelete_FromTheVersionBefore(t *testing.T) {
+	before := os.Getenv(fleet.Before)
+	if before == "" {
+		t.Skip("needs " + fleet.Before)
+	}
+	f, install := fleet.NewFrom(t, before, 1)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
+	f.Eventually("a key is written", f.Accepts(c.Leader, "key", "value"))
+	install()
+	if out := f.Must(c.Leader, "agent", "delete", "--yes", "--compact", "k"); !strings.Contains(out, "deleted 1 key") {
+		t.Error(out)
+	}
 }

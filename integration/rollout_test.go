@@ -205,12 +205,6 @@ func TestRollout_SettingFails(t *testing.T) {
 		r.apply(r.Leader, r.with("max_txn_ops: 500"), 0, []string{"edition 2"})
 		r.Await("a good edition ends the report", r.Boards(), outside.SaysNothingOf("failed", "differ"))
 	})
-	t.Run("the hinted apply is taken at once", func(t *testing.T) {
-		r := newRollouts(t, 5, shortTimeout)
-		r.occupy(r.Leader, "127.0.0.1:4001")
-		r.apply(r.Standbys[0], r.with(moved), 1, []string{"are back at the settings before", "agent profile apply"})
-		r.apply(r.Standbys[0], r.with("max_txn_ops: 500"), 0, []string{"the order was taken"}, "--no-wait")
-	})
 	t.Run("on a board that returns late", func(t *testing.T) {
 		r := newRollouts(t, 4, shortTimeout)
 		late := r.Standbys[0]

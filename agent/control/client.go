@@ -37,6 +37,9 @@ type Client struct {
 	http   *http.Client
 }
 
+// ErrOlderAgent says that the running agent lacks a route.
+var ErrOlderAgent = errors.New("the agent that runs here is an older version of Muster")
+
 // ErrRefused says that the agent refused an order because of what it would cost.
 var ErrRefused = problem.ErrRefused
 
@@ -176,8 +179,8 @@ func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*
 	if resp.StatusCode == http.StatusNotFound {
 		// No handler answers so: the route itself is unknown.
 		resp.Body.Close()
-		return nil, fmt.Errorf("the agent that runs here is an older version of Muster and does not know %s (%s); "+
-			"`agent service restart` starts the installed one", path, resp.Status)
+		return nil, fmt.Errorf("%w and does not know %s (%s); `agent service restart` starts the installed one",
+			ErrOlderAgent, path, resp.Status)
 	}
 	return resp, nil
 }

@@ -37,6 +37,7 @@ type Deletion struct {
 	Deleted
 	Order      Deleting `json:"order,omitzero"`       // in the last line: as it was first given
 	Unfinished string   `json:"unfinished,omitempty"` // the ID with which a failed deletion can be resumed
+	Untracked  bool     `json:"-"`                    // the caller has deleted the keys itself, so no board knows of a failure
 }
 
 // Deleter is an Agent that deletes keys. It calls progress after each piece.

@@ -31,6 +31,9 @@ const (
 	deleteRetryPause = 250 * time.Millisecond
 )
 
+// DeleteRequestTimeout suits the client of a Deletion: a member lets a request wait for memory for 20 s.
+const DeleteRequestTimeout = 30 * time.Second
+
 // ErrNoProgress says that a Deletion made no progress for as long as it was to wait.
 var ErrNoProgress = errors.New("no progress")
 
@@ -75,6 +78,22 @@ func (d *Deletion) Run(ctx context.Context, deleted func(keys int64)) error {
 		}
 	}
 	return nil
+}
+
+// Complete is Run, Count and, if asked, Compact. It calls progress with the sum of the deleted keys, and returns how many
+// are left.
+func (d *Deletion) Complete(ctx context.Context, compact bool,
+	progress func(deleted int64, compacting bool)) (left int64, err error) {
+	var deleted int64
+	if err := d.Run(ctx, func(keys int64) { deleted += keys; progress(deleted, false) }); err != nil {
+		return 0, err
+	}
+	left, revision, err := d.Count(ctx)
+	if err != nil || !compact {
+		return left, err
+	}
+	progress(deleted, true)
+	return left, d.Compact(ctx, revision)
 }
 
 // Compact drops the history of all keys before a revision, which takes deleted keys out of the members' memory.

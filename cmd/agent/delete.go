@@ -87,7 +87,7 @@ their keys again, and only a snapshot can undo the deletion.`,
 func (a *app) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted, error) {
 	order := control.Deleting{Prefix: []byte(o.prefix), All: o.all, Compact: o.compact, Resume: o.resume, Check: true,
 		Patience: o.timeout}
-	would, err := a.client().Delete(ctx, order, func(control.Deleted) {})
+	would, err := a.orderDeletion(ctx, order, func(control.Deleted) {})
 	if err != nil {
 		return would.Deleted, deleteFailure(err, `nothing was changed; "agent status" shows whether the cluster works`)
 	}
@@ -103,7 +103,7 @@ func (a *app) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted
 	}
 	say, said := a.progressLines(), a.now()
 	order.Check = false
-	done, err := a.client().Delete(ctx, order, func(r control.Deleted) {
+	done, err := a.orderDeletion(ctx, order, func(r control.Deleted) {
 		switch {
 		case quiet:
 		case r.Compacted:
@@ -119,6 +119,8 @@ func (a *app) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted
 	next := problem.NothingToResume.Remedy()
 	if done.Unfinished != "" {
 		next = problem.ResumeDeletion.Remedy("this board", done.Unfinished)
+	} else if done.Untracked {
+		next = problem.CountDeletion.Remedy()
 	}
 	return done.Deleted, deleteFailure(err, fmt.Sprintf("at least %d of %d keys are deleted; %s", done.Deleted.Deleted,
 		would.Found, next))

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"time"
 
 	"muster/agent/control"
 	"muster/agent/internal/longorders"
@@ -13,9 +12,6 @@ import (
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
-
-// deleteRequestTimeout is above the 20 s for which a member lets a request wait for memory.
-const deleteRequestTimeout = 30 * time.Second
 
 // deletionNote is what a resumption needs of a deletion.
 type deletionNote struct {
@@ -42,7 +38,7 @@ func (s *Server) Delete(ctx context.Context, order control.Deleting,
 		return done, errors.New("this board knows no member of the cluster yet")
 	}
 	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: to.Endpoints, CA: to.CA, Cert: to.Cert, Key: to.Key,
-		RequestTimeout: min(order.Patience, deleteRequestTimeout)})
+		RequestTimeout: min(order.Patience, etcd.DeleteRequestTimeout)})
 	if err != nil {
 		return done, err
 	}
@@ -72,7 +68,11 @@ func (s *Server) Delete(ctx context.Context, order control.Deleting,
 	} else {
 		d.Spare(note.Revision)
 	}
-	if err = deleteKeys(ctx, d, note.Compact, &done.Deleted, progress); err == nil {
+	done.Left, err = d.Complete(ctx, note.Compact, func(keys int64, compacting bool) {
+		done.Deleted.Deleted, done.Compacted = keys, compacting
+		progress(done.Deleted)
+	})
+	if err == nil {
 		run.Finish()
 	} else if run.Stop() {
 		done.Unfinished = run.ID()
@@ -99,23 +99,4 @@ func (v *View) deletionNote(order control.Deleting) (note deletionNote, err erro
 		return note, errors.Join(fmt.Errorf("the rest of the deletion cannot be read: %w", err), os.Remove(run.Note()))
 	}
 	return note, nil
-}
-
-func deleteKeys(ctx context.Context, d *etcd.Deletion, compact bool, done *control.Deleted,
-	progress func(control.Deleted)) error {
-	progress(*done)
-	err := d.Run(ctx, func(keys int64) {
-		done.Deleted += keys
-		progress(*done)
-	})
-	if err != nil {
-		return err
-	}
-	var revision int64
-	if done.Left, revision, err = d.Count(ctx); err != nil || !compact {
-		return err
-	}
-	done.Compacted = true
-	progress(*done)
-	return d.Compact(ctx, revision)
 }
