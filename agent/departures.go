@@ -9,6 +9,7 @@ import (
 	"muster/agent/internal/peer"
 	"muster/agent/statedir"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // ejectTime is how long a board counts as ejected while its agent still runs. After that the eject has failed.
@@ -102,12 +103,12 @@ func (f *fleet) noteExpulsion(s bootstrap.State, boards []string) {
 	}
 }
 
-// forget carries out an order to forget boards, all or none. It returns why it is refused, or "".
-func (f *fleet) forget(b *board, o api.Order, r *reporter) (refusal string) {
+// forget carries out an order to forget boards, all or none. It returns why it is refused, if it is.
+func (f *fleet) forget(b *board, o api.Order, r *reporter) (refusal problem.Problem) {
 	before := f.departures.Read()
 	next := before
 	for _, d := range o.Forgotten {
-		if why := bootstrap.ForgetRefusal(b.state, d, o.Given); why != "" {
+		if why := bootstrap.ForgetProblem(b.state, d, o.Given); why.ID != "" {
 			return why
 		}
 		if was := next.Of(d.Board); was.How != bootstrap.Forgotten {
@@ -122,7 +123,7 @@ func (f *fleet) forget(b *board, o api.Order, r *reporter) (refusal string) {
 		}
 	}
 	if err := f.departures.Save(); err != nil {
-		return "the other boards were told, but this one cannot store it: " + err.Error()
+		return problem.OrderRefused.Found("the other boards were told, but this one cannot store it: " + err.Error())
 	}
-	return ""
+	return problem.Problem{}
 }

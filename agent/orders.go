@@ -46,15 +46,15 @@ func (a *Agent) handleOrder(o api.Order) {
 	case a.fleet == nil:
 		why = refuse("this board has no profile and belongs to no fleet")
 	case o.Kind == bootstrap.OrderForget:
-		o.Answer <- refuse(a.fleet.forget(&a.board, o, &a.reports))
+		o.Answer <- a.fleet.forget(&a.board, o, &a.reports)
 		return
 	case o.Kind == bootstrap.OrderEject:
 		a.fleet.departures.ejecting = time.Now()
 		a.fleet.updateDepartures(&a.board)
 		o.Answer <- problem.Problem{}
 		return
-	case o.Kind == bootstrap.OrderExpel && bootstrap.BacklogRefusal(a.board.state) != "":
-		why = refuse(bootstrap.BacklogRefusal(a.board.state))
+	case o.Kind == bootstrap.OrderExpel && bootstrap.BacklogProblem(a.board.state).ID != "":
+		why = bootstrap.BacklogProblem(a.board.state)
 	case o.Kind == bootstrap.OrderExpel && o.Check:
 		why = a.fleet.rotator.ExpelRefusal(a.board.forRotation(), o.Expelled)
 	case o.Kind == bootstrap.OrderRotate, o.Kind == bootstrap.OrderRotateFinish, o.Kind == bootstrap.OrderRotateStop,

@@ -100,16 +100,8 @@ func (a Action) onDisk() bool {
 	return true
 }
 
-// hint is a remedy of the catalogue, or a sentence that has yet to move there.
-type hint interface{ string | problem.Remedy }
-
-func hold[H hint](row Row, say string, hint H) Action {
-	a := Action{Do: Hold, Row: row, Why: say}
-	if r, ok := any(hint).(problem.Remedy); ok {
-		return a.advise(r)
-	}
-	a.Hint = any(hint).(string)
-	return a
+func hold(row Row, say string, hint problem.Remedy) Action {
+	return Action{Do: Hold, Row: row, Why: say}.advise(hint)
 }
 
 // advise gives the action the remedy of a cause as its hint.

@@ -29,7 +29,7 @@ func archiveData(s State, row Row, say string) Action {
 
 // archiveIf archives the data once a live quorum or the owner has confirmed that it is obsolete. Otherwise the board
 // waits quorumReadWait for the quorum, and then holds.
-func archiveIf[H hint](s State, row Row, confirmed bool, say string, hint H) Action {
+func archiveIf(s State, row Row, confirmed bool, say string, hint problem.Remedy) Action {
 	if confirmed {
 		return archiveData(s, row, say)
 	}
@@ -41,7 +41,7 @@ func archiveIf[H hint](s State, row Row, confirmed bool, say string, hint H) Act
 }
 
 // awaitYield holds until the owner runs `agent yield`, and then archives the data.
-func awaitYield[H hint](s State, row Row, say string, hint H) Action {
+func awaitYield(s State, row Row, say string, hint problem.Remedy) Action {
 	if s.Order == OrderYield {
 		return archiveData(s, row, say)
 	}

@@ -18,8 +18,9 @@ func etcdStatus(s State, row Row, say string) Action {
 		a.Why = fmt.Sprintf("etcd ended by itself %s: %s", times(s.Etcd.Crashes), orUnknown(s.Etcd.LastWords))
 		switch s.Etcd.Fault {
 		case FaultFull:
-			fault, remedy := s.Disk.Shortage.Words()
-			a.Row, a.Why, a.Hint = DiskFull, "the disk "+fault+": "+a.Why, remedy
+			fault, _ := s.Disk.Shortage.Words()
+			a.Row, a.Why = DiskFull, "the disk "+fault+": "+a.Why
+			a = a.advise(s.Disk.Shortage.Remedy())
 		case FaultReadOnly:
 			a.Row = DiskReadOnly
 			a = a.advise(problem.CardReadOnly.Remedy().Then(problem.EtcdRestarts.Remedy()))

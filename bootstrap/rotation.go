@@ -43,7 +43,7 @@ func withRotation(s State, a Action) Action {
 	}
 	if s.Secret.Left && !s.Cluster.known(s.Now) && (a.Do == Wait || a.Do == Hold || a.Do == Propose) {
 		return hold(Late, "this board's secret no longer works in its fleet: it was expelled, or it was off while "+
-			"another board was expelled", "").advise(problem.SecretLost.Remedy())
+			"another board was expelled", problem.SecretLost.Remedy())
 	}
 	if a.Do != Wait && a.Do != Hold || !e.Open() || e.Phase == PhaseSpeaks && !dropsOldSecret(s) ||
 		len(Laggards(s)) > 0 {

@@ -174,6 +174,8 @@ func TestEveryPlaceholderGetsAValue(t *testing.T) {
 
 // carriers copy a problem's fields from one type to another, or grade what another version has sent.
 var carriers = []string{
+	"bootstrap/action.go advise",
+	"bootstrap/outage.go advise",
 	"bootstrap/warnings.go Warn",
 	"agent/control/reports.go WarningsOf",
 	"agent/control/status.go GradedWarnings",
@@ -189,6 +191,11 @@ func handMade(s source) (faults []string) {
 	field := func(e ast.Expr) string { return name(e)[strings.LastIndex(name(e), ".")+1:] }
 	isGrade := func(e ast.Expr) bool {
 		return firstString(e) != "" || slices.Contains([]string{"Broken", "Weak", "Unknown", "Fine"}, field(e))
+	}
+	// The decision sets a hint only through advise, which also records the cause. The commands word the hints of usage
+	// and I/O errors themselves.
+	isHint := func(to, from ast.Expr) bool {
+		return field(to) == "Hint" && (s.Name.Name == "bootstrap" || !strings.HasPrefix(s.path, "cmd/") && firstString(from) != "")
 	}
 	for _, declaration := range s.Decls {
 		if f, ok := declaration.(*ast.FuncDecl); ok && slices.Contains(carriers, s.path+" "+f.Name.Name) {
@@ -208,8 +215,11 @@ func handMade(s source) (faults []string) {
 			case *ast.AssignStmt:
 				for i, to := range n.Lhs {
 					from := n.Rhs[min(i, len(n.Rhs)-1)]
-					made = made || field(to) == "Grade" && isGrade(from) || field(to) == "Help" && firstString(from) != ""
+					made = made || field(to) == "Grade" && isGrade(from) || field(to) == "Help" && firstString(from) != "" ||
+						isHint(to, from)
 				}
+			case *ast.KeyValueExpr:
+				made = isHint(n.Key, n.Value)
 			case *ast.CallExpr:
 				made = name(n.Fun) == "problem.Relayed" && firstString(n) != ""
 			}
@@ -246,6 +256,9 @@ func TestMisuseIsFound(t *testing.T) {
 		`_ = []bootstrap.Warning{{Name: "fan"}}`:                1,
 		`f.Grade = Weak`:                                        1,
 		`all[i].Check, all[i].Grade = f.Check, "weak"`:          1,
+		`a.Hint += "; clean the fan"`:                           1,
+		`_ = Decision{Hint: "clean the fan"}`:                   1,
+		`_ = Reply{Hint: d.Hint}`:                               0,
 		`all[i].Grade = f.Grade`:                                0,
 		`f.Help = append(f.Help, "clean the fan")`:              1,
 		`p.Because(problem.Relayed("", r.Hint))`:                0,
