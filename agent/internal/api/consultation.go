@@ -83,11 +83,6 @@ func (s *Server) Answer(to string, q Consultation) {
 	}
 }
 
-// forward is passOn for a caller that has no use for the fields of a refusal.
-func (s *Server) forward(ctx context.Context, to string, q Consultation) (refusal string, err error) {
-	return inWords(s.passOn(ctx, to, q))
-}
-
 // passOn sends an order to another board. That board's refusal is an error: see [problem.Refused].
 func (s *Server) passOn(ctx context.Context, to string, q Consultation) error {
 	ctx, cancel := context.WithTimeout(ctx, questionTimeout)

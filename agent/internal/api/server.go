@@ -125,18 +125,6 @@ func (s *Server) awaitView() (*View, error) {
 	}
 }
 
-// submit is give for a caller that has no use for the fields of a refusal.
-func (s *Server) submit(ctx context.Context, o Order) (refusal string, err error) {
-	return inWords(s.give(ctx, o))
-}
-
-func inWords(err error) (string, error) {
-	if p := problem.Refused(err); p.ID != "" {
-		return p.Text(), nil
-	}
-	return "", err
-}
-
 // give hands an order to the loop. A refusal is an error: see [problem.Refused].
 func (s *Server) give(ctx context.Context, o Order) error {
 	o.Answer = make(chan problem.Problem, 1)
