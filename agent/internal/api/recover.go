@@ -50,8 +50,8 @@ func (s *Server) orderRecovery(ctx context.Context, r control.Recovery) (by cont
 		if err != nil {
 			return by, problem.OrderRefused.Found(err.Error()).Err()
 		}
-		if refusal := backups.PrepareRecovery(ctx, r, &o.Succession, &by); refusal != "" {
-			return by, problem.OrderRefused.Found(refusal).Err()
+		if refusal := backups.PrepareRecovery(ctx, r, &o.Succession, &by); refusal.ID != "" {
+			return by, refusal.Err()
 		}
 	}
 	if by.Here {

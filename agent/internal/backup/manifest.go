@@ -25,24 +25,24 @@ func SnapshotCluster(o *control.Origin) string {
 func (s *Service) Manifest() []byte { return s.currentConfig().manifest() }
 
 // PrepareRecovery checks the snapshot that a recovery order names. It completes the order o, and describes in by the
-// data that the recovery would replace or lack. It returns why the snapshot cannot be used, or "".
+// data that the recovery would replace or lack. It returns why the snapshot cannot be used.
 func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bootstrap.Succession,
-	by *control.Heir) (refusal string) {
+	by *control.Heir) (refusal problem.Problem) {
 	cfg := s.currentConfig()
 	known, found := s.Find(o.From)
 	if !found {
 		return problem.RestoreRefused.Found("this board keeps no snapshot " + o.From + ", and no board of that name " +
-			"answers").Because(problem.SnapshotUnknown.Remedy()).Text()
+			"answers").Because(problem.SnapshotUnknown.Remedy())
 	}
 	if refusal := originRefusal(known.Origin, cfg.Origin.Fleet, "FILE", r.OtherFleet); refusal.ID != "" {
-		return refusal.Text()
+		return refusal
 	}
 	by.Snapshot, o.Replace = &known, r.Replace
 	if lacks := originLacks(known.Origin, cfg.Origin); lacks.ID != "" {
 		by.Lacks = []string{lacks.Text()}
 	}
 	if len(cfg.Target.Endpoints) == 0 {
-		return ""
+		return refusal
 	}
 	by.Replaces = cfg.Target.Cluster
 	switch revision := s.revision(ctx, cfg.Target); {
@@ -51,7 +51,7 @@ func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bo
 	case revision > 1:
 		o.Written = bootstrap.KeysSome
 	}
-	return ""
+	return refusal
 }
 
 // Find looks up a stored snapshot by name.
