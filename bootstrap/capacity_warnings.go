@@ -42,7 +42,7 @@ func nearCapacity(s State) []Warning {
 		problem.MemoryData.Found(near(NearData, "the data with its history has", c.Database()>>20, "MiB")).Because(shrink),
 		problem.MemoryRevisions.Found(near(NearRevisions, "the history has", limit.Revisions, "revisions")).Or(enlarge),
 		problem.MemoryLeases.Found(near(NearLeases, "the cluster has", limit.Leases, "leases")).Or(enlarge),
-		problem.MemoryQuota.Found(overQuota, inMiB(c.Database())).Or(enlarge))
+		problem.MemoryQuota.Found(overQuota, inMiB(c.Database())+"MiB").Or(enlarge))
 }
 
 func inMiB(bytes int64) string { return strconv.FormatInt(bytes>>20, 10) }

@@ -170,11 +170,11 @@ func flappingWarning(s State) []Warning {
 	for _, id := range s.Flapping {
 		names = append(names, known[id])
 	}
-	what, whose := someOf(names)+" keeps dropping out", "its"
+	what := someOf(names) + " keeps dropping out"
 	if len(names) > 1 {
-		what, whose = someOf(names)+" keep dropping out", "their"
+		what = someOf(names) + " keep dropping out"
 	}
-	p := problem.Flapping.Found(what, whose, number(int(flapMemory/time.Minute))).Briefly(what)
+	p := problem.Flapping.Found(what, number(int(flapMemory/time.Minute))).Briefly(what)
 	if len(s.Flapping) == 1 {
 		p = p.On(s.Flapping[0])
 	}

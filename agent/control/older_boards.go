@@ -60,8 +60,6 @@ func (w Warning) completed(known boardIDs) Warning {
 	w.Grade, w.Scope = problem.Broken, problem.OfBoard
 	if kind := problem.Lookup(problem.Warning, w.ID); kind != nil {
 		w.Grade, w.Scope = kind.Grade, kind.Scope
-	} else {
-		w.Grade, w.Scope = notYetListed(w.ID)
 	}
 	w.Fault, w.Remedy, _ = strings.Cut(w.Text, "; ")
 	switch w.ID {

@@ -70,7 +70,7 @@ type Board struct {
 	// WarningIDs name the same warnings in the same order for programs.
 	WarningIDs []string `json:"warning_ids,omitempty"`
 	// WarningDetails are the same warnings with their fields. Older agents leave them out; see GradedWarnings.
-	WarningDetails []Warning `json:"-"`
+	WarningDetails []Warning `json:"warning_details,omitempty"`
 	// Page is the address of the board's page, without the token that one needs on other computers. nil: it is off.
 	Page    *string `json:"page"`
 	Version string  `json:"version"`

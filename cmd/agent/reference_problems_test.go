@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"regexp"
@@ -11,8 +12,46 @@ import (
 	"muster/internal/problem"
 )
 
+// withTable returns a page in which the table under that header has these rows.
+func withTable(t *testing.T, page string, header []string, rows [][]string) string {
+	t.Helper()
+	line := func(cells []string) string { return "| " + strings.Join(cells, " | ") + " |\n" }
+	before, rest, found := strings.Cut(page, "\n"+line(header))
+	if !found {
+		t.Fatalf("the page has no table %s", line(header))
+	}
+	_, after, _ := strings.Cut(rest, "\n\n")
+	table := line(header) + strings.Repeat("|---", len(header)) + "|\n"
+	for _, row := range rows {
+		table += line(row)
+	}
+	return before + "\n" + table + "\n" + after
+}
+
+// explained returns the kinds that the manual lists, by ID.
+func explained(class problem.Class) []*problem.Kind {
+	kinds := slices.DeleteFunc(problem.Kinds(class), func(k *problem.Kind) bool { return k.Meaning == "" })
+	slices.SortFunc(kinds, func(a, b *problem.Kind) int { return cmp.Compare(a.ID, b.ID) })
+	return kinds
+}
+
 // usualRemedy shows the names of the placeholders.
 func usualRemedy(k *problem.Kind) string { return k.Found("any fault").Remedy.String() }
+
+// TestOwnersFindEveryProblem holds the manual's tables of warnings and checks to the catalogue.
+func TestOwnersFindEveryProblem(t *testing.T) {
+	const name = "docs/reference/status.md"
+	var warnings, checks [][]string
+	for _, k := range explained(problem.Warning) {
+		warnings = append(warnings, []string{k.ID, string(k.Grade), k.Meaning, cmp.Or(usualRemedy(k), "–")})
+	}
+	for _, k := range explained(problem.Check) {
+		checks = append(checks, []string{k.ID, string(k.Grade), k.Meaning})
+	}
+	page := withTable(t, document(t, name), []string{"warning", "grade", "meaning", "usual remedy"}, warnings)
+	page = withTable(t, page, []string{"check", "usual grade", "what it finds"}, checks)
+	generated(t, filepath.Join(root, name), page)
+}
 
 // TestAlertsFollowTheCatalogue holds the alerts that stand for warnings to the catalogue. Each such alert names its
 // warnings in a comment, as a regular expression.

@@ -14,7 +14,8 @@ import (
 func TestOwnersFindTheWordsOfEveryState(t *testing.T) {
 	shown := map[string][]string{}
 	line := regexp.MustCompile(`(?m)^\| ([a-z/, -]+) \| ([^|]+) \|[^|]+\|[^|]+\|$`)
-	for _, m := range line.FindAllStringSubmatch(document(t, "docs/reference/status.md"), -1) {
+	states, _, _ := strings.Cut(document(t, "docs/reference/status.md"), "\n## Warnings\n") // some share a state's ID
+	for _, m := range line.FindAllStringSubmatch(states, -1) {
 		for name := range strings.SplitSeq(m[1], ", ") {
 			shown[name] = strings.Split(m[2], "; ")
 		}

@@ -32,7 +32,7 @@ var (
 	MemoryQuota = warning(Kind{ID: "memory/quota", Grade: Weak, Scope: OfCluster,
 		Brief:   "the quota exceeds what the smallest voter holds",
 		Meaning: "the quota is large for the smallest member's memory" + seeCapacity,
-		Remedy:  "while the database is smaller, set etcd.quota to {MIB}MiB and run `agent profile apply FILE`"})
+		Remedy:  "while the database is smaller, set etcd.quota to {SIZE} and run `agent profile apply FILE`"})
 	MemoryClients = warning(Kind{ID: "memory/clients", Grade: Weak, Scope: OfCluster,
 		Brief:   "a member nears its limit of clients",
 		Meaning: "the connections, streams or watches are many for a member's memory" + seeCapacity,

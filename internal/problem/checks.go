@@ -10,16 +10,18 @@ func NeedsHelp(state, fault string, hint Remedy) Problem {
 
 // Doctor's findings of the whole fleet.
 var (
-	Boards       = check(Kind{ID: "boards", Grade: Broken, Meaning: "how many boards are at work, if none needs you"})
+	Boards = check(Kind{ID: "boards", Grade: Broken,
+		Meaning: "whether any board needs you; such a board has a finding under the ID of its state"})
 	OlderVersion = check(Kind{ID: "older-version", Grade: Weak, Meaning: "boards that are too old to answer",
 		Remedy: "install this version there; `agent status` lists the version of each board"})
 	Namesakes       = check(Kind{ID: "name", Grade: Weak, Meaning: "boards with one host name"})
 	UpgradeToRename = cause("name/older-version", "first install this version of Muster there")
 	Rename          = cause("name/shared", "on all but one of them:  agent hostname NAME\n"+
 		"`hostname: lab-{id}` in the profile names all boards that have a stock name")
-	MuteVoter     = check(Kind{ID: "seat/replace", Grade: Broken})
-	ExplainThere  = cause("seat/mute-voter", "on {BOARD}:  agent explain")
-	RolloutRuns   = check(Kind{ID: "rollout", Grade: Fine, Meaning: "a rollout that runs"})
+	MuteVoter    = check(Kind{ID: "seat/replace", Grade: Broken})
+	ExplainThere = cause("seat/mute-voter", "on {BOARD}:  agent explain")
+	RolloutRuns  = check(Kind{ID: "rollout", Grade: Fine,
+		Meaning: "a rollout that runs; one that has halted or failed has the ID of its warning"})
 	SmallestVoter = check(Kind{ID: "capacity", Grade: Fine, Meaning: "what the smallest voter holds"})
 )
 
@@ -35,10 +37,11 @@ var (
 		Meaning: "boards without the [memory cgroup](../start/sizing.md#the-memory-cgroup)",
 		Remedy: "add cgroup_enable=memory to the kernel's command line; on a Raspberry Pi that is the one line of " +
 			"/boot/firmware/cmdline.txt\non {BOARDS}:  agent reboot"})
-	SlowestDisk = check(Kind{ID: "disk", Grade: Weak, Meaning: "the slowest disk, if it is a voter's and slows the fleet",
+	SlowestDisk = check(Kind{ID: "disk", Grade: Weak,
+		Meaning: "the slowest disk; weak if it is a voter's and slows the fleet",
 		Remedy: "the whole fleet uses slower heartbeats because of it; `never_vote: [{BOARD}]` in the profile gives " +
 			"its seat to a standby, if there is one"})
-	LittleRoom = check(Kind{ID: "room", Grade: Weak, Meaning: "disks with less than 1 GiB free",
+	LittleRoom = check(Kind{ID: "room", Grade: Weak, Meaning: "the fullest disk, and those with less than 1 GiB free",
 		Remedy: "make room there: etcd stops when its disk is full"})
 	FoundFull     = check(Kind{ID: "disk/full", Grade: Broken})
 	FoundReadOnly = check(Kind{ID: "disk/read-only", Grade: Broken,

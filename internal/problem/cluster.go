@@ -27,10 +27,10 @@ var (
 	Flapping = warning(Kind{ID: "flapping", Grade: Weak, Scope: OfCluster,
 		Brief:   "a board keeps dropping out",
 		Meaning: "a board [keeps dropping out](../operate/troubleshooting.md#a-board-keeps-dropping-out)",
-		Remedy: "check {ITS} power supply and network cable, and read `agent events` there. This warning ends {MINUTES} " +
+		Remedy: "check the power supply and network cable, and read `agent events` there. This warning ends {N} " +
 			"minutes after the last dropout"})
 	VotesAnyway = warning(Kind{ID: "never-vote", Grade: Weak,
 		Brief:   "this board is a voter despite its profile",
 		Meaning: "the profile names this board under `never_vote`, but no standby can take its seat",
-		Remedy:  "provide those, or take this board off the list"})
+		Remedy:  "provide three voters, a standby and one profile, or take this board off the list"})
 )

@@ -6,7 +6,7 @@ var (
 		Brief: "this board's new name is not listed as its former one was",
 		Meaning: "this board was renamed, and has left `never_vote`, `voters_prefer` or its zone; ends when the " +
 			"profile lists it again, or after a day",
-		Remedy: "if that is not intended, list it by its ID, {ID}, which no rename changes, and run " +
+		Remedy: "if that is not intended, list it by its ID, {BOARD_ID}, which no rename changes, and run " +
 			"`agent profile apply FILE`"})
 	Unmatched = warning(Kind{ID: "profile/unmatched", Grade: Weak, Scope: OfCluster,
 		Brief:   "the profile lists boards that are not seen",

@@ -35,7 +35,8 @@ var (
 // Problems of the certificates of boards and applications.
 var (
 	Certificates = check(Kind{ID: "certificates", Grade: Broken,
-		Meaning: "a certificate has ended, ends soon, cannot be renewed, or ends with the former secret"})
+		Meaning: "certificates that are invalid, cannot be renewed or end with the former secret, and those issued " +
+			"with `--out` that expire within 14 days"})
 	RenewalFails = cause("certificate/renewal", "check that its disk is writable and has free space; the agent there "+
 		"retries automatically")
 	BoardCertificateExpired = cause("certificate/expired", "on {BOARD}:  agent service restart --now")
