@@ -36,14 +36,39 @@ func outOfReachOf(s State) (o outOfReach) {
 	if words := SeedWords(s.FailedSeeds); words != "" {
 		o.clue = o.clue.Then(problem.VotersUnfound.Remedy(words))
 	}
+	if names := strayDisks(s); len(names) > 0 {
+		return outOfReach{clue: o.clue.Then(problem.DiskElsewhere.Remedy(someOf(names)))}
+	}
 	patience := min(cmp.Or(replaceAfter(s), lastResortAfter), lastResortAfter)
-	if s.Backlog || !lasts(missedSince(s), s.Now, patience) {
+	if s.Backlog || !lasts(missedSince(s), s.Now, patience) || quorumIsOn(s) || successorWorks(s) {
 		return o
 	}
 	if o.lastResort = snapshotRemedy(s); o.lastResort.Cause() == "" {
 		o.lastResort = problem.RecoverWithout.Remedy()
 	}
 	return o
+}
+
+// strayDisks names the living boards that hold because their disk is another board's, which may be a missing one's.
+func strayDisks(s State) (names []string) {
+	for _, p := range s.Peers {
+		if p.Alive && p.State == Clone {
+			names = append(names, called(s, p))
+		}
+	}
+	return names
+}
+
+// quorumIsOn reports whether enough voters for a quorum are on with their data, though their etcds may not run yet.
+func quorumIsOn(s State) bool {
+	members, on := ReportedMembers(s), 0
+	for _, m := range members {
+		if !m.Learner && (m.ID == s.Disk.Member && s.Disk.State == DiskMember ||
+			slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Alive && p.Member == m.ID })) {
+			on++
+		}
+	}
+	return on > voterCount(members)/2
 }
 
 // after returns all steps, the mildest first.
@@ -54,6 +79,13 @@ func (o outOfReach) after(first problem.Remedy) problem.Remedy {
 // missedSince returns since when this board has looked for a quorum, and seen no board with data come or go.
 func missedSince(s State) time.Time {
 	since := later(later(s.Here, s.Cluster.AsOf), s.Leaderless)
+	// Of two boards with one ID, gossip may have hidden the one with the data.
+	if since = later(since, s.Parted); s.Shadow != "" {
+		return s.Now
+	}
+	for _, seen := range s.Twins {
+		since = later(since, seen)
+	}
 	for _, p := range s.Peers {
 		if p.Data {
 			since = later(since, p.Since)

@@ -25,6 +25,10 @@ func TestRecoveryIsTheLastResort(t *testing.T) {
 		"this board lacks a link":    {time.Hour, func(s *State) { s.Self.Lacks = "no carrier" }, "", false},
 		"one answers multicast":      {time.Hour, beacon(time.Second), "b is on, but gossip does not get through", false},
 		"it did before it went":      {time.Hour, beacon(2 * time.Hour), "", true},
+		"a card was moved": {time.Hour, func(s *State) {
+			s.Peers = append(s.Peers, Peer{ID: "f", Name: "f", Alive: true, State: Clone})
+		}, "the disk of a missing board may be in f", false},
+		"a twin hides a board": {time.Hour, func(s *State) { s.Twins = map[string]time.Time{"b": t0} }, "", false},
 		"a seed fails": {time.Minute, func(s *State) { s.FailedSeeds = []FailedSeed{{"pi.lan", "cannot be looked up"}} },
 			"seed pi.lan cannot be looked up", false},
 		"another secret": {time.Minute, func(s *State) {
@@ -55,6 +59,35 @@ func TestRecoveryIsTheLastResort(t *testing.T) {
 			if !strings.Contains(o.Clue, c.clue) || (o.LastResort != "") != c.recover {
 				t.Errorf("%s, on a %s: %+v", name, from, o)
 			}
+		}
+	}
+}
+
+// After a power cut, voters wait a while for a witness that is off before they start etcd.
+func TestNoRecoveryWhileAQuorumIsOn(t *testing.T) {
+	for off, recover := range map[string]bool{"c": false, "b c": true} {
+		s, since := seenFrom("e"), t0.Add(-time.Hour)
+		s.Here, s.Cluster = since, list("a", "b", "c")
+		s.Cluster.AsOf = since
+		for i := range s.Peers {
+			p := &s.Peers[i]
+			p.Role, p.Healthy, p.Alive, p.Since = "none", false, !strings.Contains(off, p.ID), since
+		}
+		if o := Assess(s, RollCall{}).Outage; o.Cause != CauseVoters || (o.LastResort != "") != recover {
+			t.Errorf("without %s: %+v", off, o)
+		}
+	}
+}
+
+func TestNoSecondRecoveryBesideARecoveredCluster(t *testing.T) {
+	for _, works := range []bool{false, true} {
+		s, since := seenFrom("e"), t0.Add(-time.Hour)
+		next := *s.Plan
+		next.Token, next.Former = "next", []string{clusterID(s.Plan)}
+		s.Here, s.Cluster, s.Founding.Rival = since, Cluster{}, &next
+		s.Peers = []Peer{{ID: "a", Alive: true, Since: since, Cluster: clusterID(&next), Healthy: works}}
+		if resort := outOfReachOf(s).lastResort.String(); (resort == "") != works {
+			t.Errorf("the recovered cluster works: %v; last resort %q", works, resort)
 		}
 	}
 }

@@ -29,6 +29,8 @@ var (
 		"TCP and UDP port {PORT} through every firewall between the boards")
 	VotersForeign = cause("quorum/secret", "boards nearby have this cluster's name and another secret ({BOARDS}): if "+
 		"they hold the data, give all boards the same profile")
+	DiskElsewhere = cause("quorum/disk-elsewhere", "the disk of a missing board may be in {BOARDS}: `agent status` there "+
+		"says what helps")
 	VotersUnfound = cause("quorum/seeds", "{SEEDS}; if the other boards are on, correct `discovery.seeds` in the profile")
 )
 
