@@ -22,7 +22,9 @@ func freeDisk(boards []string) problem.Remedy {
 // spaceAlarm warns of etcd's alarm NOSPACE, and of a database that nears its quota.
 func spaceAlarm(s State) []Warning {
 	active, member := activeAlarms(s)
-	if active&AlarmSpace == 0 {
+	// A member answers nobody while it defragments, which shows no end of the alarm. s.Warnings are still the last ones.
+	unknown := s.Etcd.Proc == ProcRunning && s.Etcd.Quorum == QuorumUnknown && !healthySeen(s)
+	if active&AlarmSpace == 0 && !(unknown && s.Warns("alarm/space")) {
 		return spaceLow(s)
 	}
 	if active&AlarmCorrupt != 0 {

@@ -146,7 +146,9 @@ func consensusOf(s State, call RollCall) consensus {
 		c.answers = QuorumAnswers(s) && s.Cluster.AsOf.After(s.Leaderless) && !s.Warns("quorum")
 	}
 	runs := s.Etcd.Proc == ProcRunning
-	c.led = c.answers || runs && s.Etcd.Quorum == QuorumHeld ||
+	// A board with this board's ID is not among the peers.
+	original := s.Shadow != "" && s.ShadowSays.Healthy && s.ShadowSays.Cluster == ownCluster(s)
+	c.led = c.answers || runs && s.Etcd.Quorum == QuorumHeld || original ||
 		slices.ContainsFunc(s.Peers, func(p Peer) bool { return s.fellow(p) && p.Healthy })
 	c.leaderless = !c.led && !(runs && s.Etcd.Quorum == QuorumUnknown)
 	return c

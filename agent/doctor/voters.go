@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"muster/bootstrap"
 	"muster/internal/problem"
 )
 
@@ -30,7 +31,8 @@ func (b *board) mayVote() bool {
 	case b.survey != nil && b.survey.Quorum != nil:
 		return *b.survey.Quorum
 	case b.report != nil:
-		return b.report.Role == "voter"
+		// A board makes no read while its etcd is not ready.
+		return b.report.Role == "voter" && (b.survey == nil || b.report.Standing != string(bootstrap.Busy))
 	}
 	return b.Voter && b.Alive
 }

@@ -23,6 +23,8 @@ func TestDoctorCountsTheVotersAtWork(t *testing.T) {
 			delete(w.Surveys[0].Paths, id(3))
 			delete(w.Surveys[1].Paths, id(3))
 		}, "the profile asks for `voters: 3`, and doctor finds 2 at work"},
+		"an etcd is not ready": {"3", func(w *world) { w.Surveys[1].Quorum, w.Boards[1].Standing = nil, "busy" },
+			"the profile asks for `voters: 3`, and doctor finds 2 at work"},
 		"a voter is late":       {"3", func(w *world) { w.Boards, w.Surveys = w.Boards[:2], w.Surveys[:2] }, ""},
 		"a voter is known gone": {"3", func(w *world) { w.stop(control.Dropped, 3) }, ""},
 	} {

@@ -1,0 +1,39 @@
+package bootstrap
+
+import (
+	"testing"
+	"time"
+)
+
+func TestAlarmOutlastsASilentMember(t *testing.T) {
+	for name, c := range map[string]struct {
+		quorum        Quorum
+		others, warns bool
+	}{
+		"nobody can tell":         {QuorumUnknown, false, true},
+		"another member has none": {QuorumUnknown, true, false},
+		"its own member has none": {QuorumHeld, false, false},
+	} {
+		s := noSpace().later(0).later(time.Second, func(s *State) {
+			s.Etcd.Alarms, s.Etcd.Quorum = 0, c.quorum
+			if !c.others {
+				s.Peers = nil
+			}
+		})
+		if s.Warns("alarm/space") != c.warns {
+			t.Errorf("%s: warnings %+v", name, s.Warnings)
+		}
+	}
+}
+
+func TestCopyDoesNotCallItsOriginalDown(t *testing.T) {
+	for _, healthy := range []bool{true, false} {
+		s := voter()
+		s.Etcd, s.Peers, s.Cluster = Etcd{Proc: ProcStopped}, nil, Cluster{}
+		s.Disk.Members = list("a").Members
+		s.Shadow, s.ShadowSays = "10.0.0.9", Peer{Cluster: ownCluster(s), Healthy: healthy}
+		if m := Assess(s, RollCall{}).Margin; m.Halted() == healthy {
+			t.Errorf("the original is healthy: %v; margin %q", healthy, m)
+		}
+	}
+}
