@@ -31,13 +31,30 @@ func (s *Server) Reports(ctx context.Context) (control.Reports, error) { return 
 // Report describes this board. It must not be called before the first Publish.
 func (s *Server) Report() control.Report {
 	v := s.view.Load()
+	r := v.Report()
+	r.Clock, r.NoMemoryCgroup, r.ClockUnset = time.Now(), systemd.NoMemoryCgroup(), systemd.ClockUnset()
+	r.Room, r.ReadOnly = fileSystem(v.Dir)
+	r.Shortage, _ = statedir.Full(v.Dir)
+	r.LastEntry, r.Certificate = v.lastEntry(), v.certificate()
+	if s.Rollouts != nil {
+		r.Following = s.Rollouts.Following()
+	}
+	if v.Issuer != nil {
+		certificates, _ := v.Issuer.Known()
+		r.Refused = new(certificates.Refused())
+	}
+	// Omit events about the fleet: the other boards report on themselves.
+	events := slices.DeleteFunc(s.EventLog.After(0), func(e control.Event) bool { return e.Subject() != "" })
+	r.Events = events[max(len(events)-eventsReported, 0):]
+	return r
+}
+
+// Report returns the part of this board's report that needs no I/O.
+func (v *View) Report() control.Report {
 	b := v.board()
 	r := control.Report{Board: b.ID, Name: b.Name, Host: v.State.Self.Name, Role: b.Role, State: b.State, Why: b.Why,
 		Hint: b.Hint, Standing: v.own(bootstrap.BoardNames(v.State)).Standing, Version: b.Version, Disk: b.Disk,
-		Clock: time.Now(), Probes: true, HasDossier: true,
-		NoMemoryCgroup: systemd.NoMemoryCgroup(), ClockUnset: systemd.ClockUnset()}
-	r.Room, r.ReadOnly = fileSystem(v.Dir)
-	r.Shortage, _ = statedir.Full(v.Dir)
+		Probes: true, HasDossier: true}
 	r.Warnings = control.WarningsOf(v.State.Warnings)
 	for _, x := range v.State.Strangers[:min(len(v.State.Strangers), maxStrangers)] {
 		if x.Cluster == v.State.Want.Cluster {
@@ -53,18 +70,7 @@ func (s *Server) Report() control.Report {
 	if v.Profile != nil {
 		r.Settings = v.Profile.Settings()
 	}
-	if s.Rollouts != nil {
-		r.Following = s.Rollouts.Following()
-	}
-	if v.Issuer != nil {
-		certificates, _ := v.Issuer.Known()
-		r.Refused = new(certificates.Refused())
-	}
-	r.LastEntry, r.NotVoting, r.Certificate = v.lastEntry(), bootstrap.NotVoting(v.State), v.certificate()
-	r.NotVotingBoards = bootstrap.NotVotingBoards(v.State)
-	// Omit events about the fleet: the other boards report on themselves.
-	events := slices.DeleteFunc(s.EventLog.After(0), func(e control.Event) bool { return e.Subject() != "" })
-	r.Events = events[max(len(events)-eventsReported, 0):]
+	r.NotVoting, r.NotVotingBoards = bootstrap.NotVoting(v.State), bootstrap.NotVotingBoards(v.State)
 	return r
 }
 

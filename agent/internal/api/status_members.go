@@ -173,3 +173,12 @@ func (v *View) member(m etcd.Member, status *etcd.Status, leader string, healthy
 	}
 	return out
 }
+
+// StatusOf returns the status for a member list that a quorum gave, or nil, and for the members' answers in the order
+// of that list. It does no I/O, so that the simulation can check it.
+func (v *View) StatusOf(list *etcd.MemberList, each []*etcd.Status) control.Status {
+	if list == nil {
+		return v.status(clusterAnswer{})
+	}
+	return v.status(clusterAnswer{quorum: true, list: *list, each: each})
+}

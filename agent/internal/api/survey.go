@@ -61,17 +61,24 @@ func (s *Server) Survey(ctx context.Context) (control.Reports, error) {
 	case <-late:
 	}
 	cancel()
-	v := s.view.Load()
-	out := v.reports(reports, silent, s.Report())
+	out := s.view.Load().Surveyed(reports, silent, s.Report(), surveys)
+	out.Distress = <-calls
+	return out, nil
+}
+
+// Surveyed joins the boards' answers, with their surveys by board ID, and what this board knows of the fleet.
+func (v *View) Surveyed(reports []control.Report, silent []string, own control.Report,
+	surveys map[string]control.Survey) control.Reports {
+	out := v.reports(reports, silent, own)
 	outage := bootstrap.Assess(v.State, bootstrap.RollCall{}).Outage
-	if out.Distress, out.Outage = <-calls, outageOf(outage); out.Outage != nil {
+	if out.Outage = outageOf(outage); out.Outage != nil {
 		out.Outage.Clue, out.Outage.LastResort = outage.Clue, outage.LastResort
 	}
 	out.Listed, out.Voters = v.listed(out.Gone)
 	for _, board := range slices.Sorted(maps.Keys(surveys)) {
 		out.Surveys = append(out.Surveys, surveys[board])
 	}
-	return out, nil
+	return out
 }
 
 // askSurvey returns what a board answers in time. While streams bring nothing, it asks for the survey by datagram.
