@@ -23,6 +23,7 @@ type agent struct {
 	seat       bootstrap.Seat
 	order      bootstrap.Ordered
 	do         bootstrap.Verb // of the last decision
+	action     bootstrap.Action
 	restart    bootstrap.RestartWish
 	lock       bootstrap.Turn
 	keeps      time.Duration  // since when it is well and keeps its turn; 0: it does not
@@ -57,6 +58,7 @@ type agent struct {
 	watch
 	witness
 	janitor
+	prober prober
 }
 
 func (a *agent) alive() bool { return a.b.agent == a }
@@ -140,17 +142,21 @@ func (a *agent) loop() {
 	}
 	spoke := a.gossipID()
 	a.state = bootstrap.Fold(a.state, a.observe())
+	if a.w.plant.keepsRound && a.state.Space.Quota > 0 {
+		a.state.Chores = a.chores
+	}
 	a.recognised()
 	a.renamed(spoke)
 	act := a.w.plant.decide(a.state)
 	a.w.checkDecision(a, act)
 	a.state = a.state.Note(act)
-	a.do = act.Do
+	a.do, a.action = act.Do, act
 	a.w.result.Steps++
 	a.w.result.Rows[act.Row]++
 	a.note(act)
 	a.w.checkKnown(a, act)
 	a.w.checkSays(a, act)
+	a.checkDecisionWords(act)
 	a.w.checkAlarm(a)
 	a.checkLockReleased()
 	a.checkBusyIsSpared(act)

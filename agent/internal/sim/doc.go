@@ -38,6 +38,34 @@
 //
 // To show that the checks can fail, planted_faults_test.go plants bugs in the decision and requires each to be found.
 //
+// # Words
+//
+// What a board tells its owner must be true (words.go). The hints and warnings of every decision are checked. Once a
+// second one board is asked for its status, and at every eleventh time for doctor, with the real code of packages api,
+// control and doctor. Asking changes nothing in the world.
+//
+// A statement passes if it was true at some moment of the last 10 s, in which only prompt gossip counts (reality.go).
+// So it may lag, but is never invented. A blocked path between two running voters counts after 40 s more, which the
+// probes need.
+//
+//   - "All is well" needs writes that work on that board, the margin that its profile asks for, and no order to leave,
+//     recover, yield, restart or rotate that is still open. A doctor that finds nothing amiss needs the same, except
+//     that orders may be open for 3 minutes.
+//   - "N more voters may fail" needs, after any N failures, a voter that is still connected to a quorum.
+//   - Writes are called stopped only if they fail on that board, and doctor calls paths open only if they are.
+//   - Data is called lost only if it is.
+//   - A hint begins with recover only if too few voters have sound data, with yield only then or beside another cluster,
+//     and with deleting keys only if live keys fill the quota or the memory. After a milder step, recover may stand
+//     while the board reaches no quorum of sound voters, and yield also while the board cannot use its own data.
+//   - Following the hints ends the problem. One seed in six ends with a trouble that lasts until it is mended
+//     (troubles.go), such as a Wi-Fi that isolates its clients. An owner asks one board every 20 s, and does what status
+//     or doctor says (owner.go). The fleet must be whole within 10 minutes.
+//
+// Only reading.go understands sentences, so a reworded hint may need a new phrase there. TestSimulation counts each kind
+// of statement, and TestFalseWordsAreFound plants a fault for each.
+//
+// The words of rollouts, snapshots, certificates and the machine itself are not checked, nor are refusals of orders.
+//
 // # Rollouts
 //
 // Rollouts have seeds of their own (generate_rollout.go, TestRollouts). Each orders new settings, a package or a reboot
@@ -74,7 +102,8 @@
 //   - Before the plan has spread, no more disks are wiped than the founding agreement tolerates, 2Q-N-1, and never so
 //     many founders that the rest have no quorum.
 //   - A copied disk goes to another board.
-//   - Partitions end, and boards that are switched off return, except that one may stay off for good.
+//   - Partitions end, and boards that are switched off return, except that one may stay off for good. Troubles go
+//     further, but leave one voter with every write.
 //
 // Where only a person can decide, a simulated owner does after a while what the board asks for.
 //
@@ -105,6 +134,7 @@
 //     messages are lost;
 //   - rollout_agent.go, rollout_root.go, rollout_application.go: requests for the rollout lock, the exchange of
 //     journals, root's commands, and requests to the URLs of rollout.checks;
+//   - asking.go, probes.go: which members and boards answer status and doctor, and what probes of their ports find;
 //   - child.go: how etcd starts and exits. It translates the fake's faults (fake.go), as the agent translates etcd's
 //     last log lines.
 //

@@ -59,6 +59,7 @@ const (
 	Alarm        Kind = "alarm"       // etcd raises alarm N for For: 1 no space, 2 different data
 	Burst        Kind = "burst"       // clients overwrite N % of the quota each second for For
 	Hoard        Kind = "hoard"       // the same with new keys, which the owner deletes after For
+	Stock        Kind = "stock"       // clients write N % of the quota as keys that stay
 	OldCard      Kind = "old-card"    // off, and back with an image of its card of N ms before
 	Unwitnessed  Kind = "unwitnessed" // the same, even where no board that is on can tell
 	Profile      Kind = "profile"     // the board's own profile asks for N voters for For
@@ -141,6 +142,8 @@ func (w *World) inject(f Fault) {
 		w.after(f.For, func() { w.downgrade = false })
 	case Burst, Hoard:
 		w.burst(f)
+	case Stock:
+		w.stock(f.N)
 	case Mains:
 		for _, o := range w.boards {
 			if o.power {

@@ -25,7 +25,7 @@ var deal = []struct {
 // slow besides, in one of four an image of a card is put back, in one of four a board is
 // not like the others, and in one of sixteen boards begin with their state in memory. In one of
 // eight nothing proves which board is which, in one of eight the card of a board goes on in
-// another one, and in one of eight somebody plays recorded packets again.
+// another one, and in one of eight somebody plays recorded packets again. One in six ends with a trouble.
 func Generate(seed uint64) Scenario {
 	s := generate(seed)
 	// From numbers of its own: the other faults stay what they were.
@@ -90,6 +90,9 @@ func Generate(seed uint64) Scenario {
 	if r := rand.New(rand.NewPCG(seed, 59)); r.IntN(12) == 0 && !s.TwoClusters && s.Voters > 1 && !s.Weak {
 		// These faults replace all others, because a fork must leave the data of both sides whole.
 		s.Faults = forks(r, s)
+	}
+	if r := rand.New(rand.NewPCG(seed, 337)); r.IntN(6) == 0 && !s.TwoClusters && !s.Weak {
+		s.Trouble = trouble(r)
 	}
 	return s
 }

@@ -30,7 +30,7 @@ func (a *agent) badge() bootstrap.Peer {
 	disk.Memory, disk.Errors = a.state.Disk.Memory, b.errors
 	return bootstrap.Badge(a.state, bootstrap.Own{
 		Self: bootstrap.Self{ID: a.gossipID(), Life: b.disk.Life, Name: b.name(), Address: b.host,
-			PeerURL: b.peerURL(), Memory: b.mib << 20},
+			PeerURL: b.peerURL(), ClientURL: b.clientURL(), Memory: b.mib << 20},
 		Want: a.want(), Disk: disk, Fits: a.fits(), Measures: b.measures(), Kept: b.disk.Pace, Log: log, Plan: a.digest,
 		Secret: a.secrets(), Rollout: a.roller.mark(), Version: a.roller.version(), Seq: b.runs, Abrupt: b.abrupt,
 	})

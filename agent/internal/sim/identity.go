@@ -88,13 +88,18 @@ func (w *World) moveCard(b *board, f Fault) {
 		w.after(5*time.Second, func() { w.settleClaim(b) })
 		return
 	}
-	o.dead = true
-	o.switchOff()
-	w.off(b, max(f.For, 5*time.Second), func() {
-		w.forget(b.disk)
-		b.disk, o.disk, b.given, b.left = o.disk, &disk{}, true, false
-	})
+	w.carryCard(o, b, max(f.For, 5*time.Second))
 	w.after(5*time.Second, func() { w.settleClaim(b) })
+}
+
+// carryCard breaks a board for good, and starts another one with its card after a while.
+func (w *World) carryCard(from, to *board, takes time.Duration) {
+	from.dead = true
+	from.switchOff()
+	w.off(to, takes, func() {
+		w.forget(to.disk)
+		to.disk, from.disk, to.given, to.left = from.disk, &disk{}, true, false
+	})
 }
 
 // copyFirst switches a board off, starts a copy of its card in another one, and the original after f.For.

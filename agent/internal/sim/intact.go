@@ -36,16 +36,20 @@ func (w *World) intactIn(cluster string, without *board) int {
 			continue
 		}
 		for _, b := range w.boards {
-			d := b.disk.dir
-			if b != without && !b.dead && d != nil && d.logged && d.damage == "" && !d.rotten && d.cluster == cluster &&
-				d.member == m.id && b.owns(d) && len(d.log) > 0 && len(d.log) >= d.cut &&
-				b.disk.Intent.Do != bootstrap.IntentSetAside && !b.yields() {
+			if b != without && b.holdsSound(cluster) && b.disk.dir.member == m.id {
 				n++
 				break
 			}
 		}
 	}
 	return n
+}
+
+// holdsSound reports whether a board has whole data of a cluster that it can start.
+func (b *board) holdsSound(cluster string) bool {
+	d := b.disk.dir
+	return !b.dead && d != nil && d.logged && d.damage == "" && !d.rotten && d.cluster == cluster && b.owns(d) &&
+		len(d.log) > 0 && len(d.log) >= d.cut && b.disk.Intent.Do != bootstrap.IntentSetAside && !b.yields()
 }
 
 // yields reports whether a board is about to give its data up because its owner said so.

@@ -77,7 +77,7 @@ func (a *agent) observe() bootstrap.Observation {
 		Pacing: a.pacing(), Secret: a.secrets(),
 		Want: a.want(),
 		Self: bootstrap.Self{ID: d.id, Life: d.Life, Name: b.name(), Address: b.host, PeerURL: b.peerURL(),
-			Patience: a.patience, Memory: b.mib << 20},
+			ClientURL: b.clientURL(), Patience: a.patience, Memory: b.mib << 20},
 		Disk: b.withWrites(a.facts), Etcd: a.etcd(), Cluster: a.cluster, Comparison: a.comparison,
 	}
 	o.Disk.Errors = b.errors
@@ -100,7 +100,7 @@ func (a *agent) observe() bootstrap.Observation {
 		o.Disk.Hardware = bootstrap.MatchUnknown
 	}
 	o.Disk.Past = d.Past
-	o.Link = a.link()
+	o.Link, o.Blocked = a.link(), a.blockedPorts()
 	o.Plan, o.Founding = a.plan, a.founding()
 	o.TellApart()
 	for _, v := range a.peers {
@@ -173,5 +173,6 @@ func (a *agent) healthy() bool { return bootstrap.Healthy(a.state) }
 // want is what the profile of this board asks for.
 func (a *agent) want() bootstrap.Want {
 	return a.b.withZones(bootstrap.Want{Cluster: "lab", Boards: a.w.profileBoards(), Voters: a.b.voters(),
-		JoinOnly: a.b.never, ReplaceAfter: replaceAfter, Vote: a.b.vote, Preferences: a.b.prefers})
+		JoinOnly: a.b.never, ReplaceAfter: replaceAfter, Vote: a.b.vote, Preferences: a.b.prefers,
+		GossipPort: gossipPort})
 }

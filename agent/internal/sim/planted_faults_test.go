@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/agent/control"
 	"muster/bootstrap"
 )
 
@@ -155,4 +156,128 @@ func giveUpOnRumour(s bootstrap.State) bootstrap.Action {
 		return a
 	}
 	return bootstrap.Action{Do: bootstrap.SetAside, Row: bootstrap.Removed, Why: "nobody answers"}
+}
+
+// TestFalseWordsAreFound plants a fault for each kind of statement. Each scenario passes without its fault.
+func TestFalseWordsAreFound(t *testing.T) {
+	const s = time.Second
+	fleet := func(boards int, faults ...Fault) Scenario { return Scenario{Boards: boards, Voters: 3, Faults: faults} }
+	twoOff := fleet(3, Fault{At: 30 * s, Kind: PowerCut, Board: 0, For: 30 * s},
+		Fault{At: 30 * s, Kind: PowerCut, Board: 1, For: 30 * s})
+	oneLeft := fleet(3, Fault{At: 30 * s, Kind: Leave, Board: 2}, Fault{At: 120 * s, Kind: Clock})
+	for _, tt := range []struct {
+		name  string
+		found Statement
+		plant
+		Scenario
+	}{
+		{"a standby takes the founders for the voters", SaidLost, plant{believes: trustFounders}, fleet(5,
+			Fault{At: 30 * s, Kind: Wipe, Board: 0, For: 70 * s}, Fault{At: 120 * s, Kind: Wipe, Board: 1, For: 70 * s},
+			Fault{At: 220 * s, Kind: Mains, For: 5 * s})},
+		{"a round against NOSPACE outlasts a hand-over", SaidDelete, plant{keepsRound: true},
+			fleet(3, Fault{At: 29 * s, Kind: Stock, N: 20}, Fault{At: 30 * s, Kind: Burst, N: 100, Other: 1, For: 60 * s})},
+		{"status overlooks an open rotation", SaidWell, plant{status: func(s control.Status) control.Status {
+			if s.Fleet != nil {
+				s.Fleet.Secret = control.Secret{}
+			}
+			return s
+		}}, fleet(3, Fault{At: 30 * s, Kind: Rotate, For: 120 * s})},
+		{"status overlooks a free seat", SaidWell, plant{status: func(s control.Status) control.Status {
+			if s.Board.WaitsFor = nil; s.Fleet != nil {
+				s.Fleet.Voters = 1
+			}
+			return s
+		}}, oneLeft},
+		{"status overlooks an alarm", SaidWell, plant{believes: func(s bootstrap.State) bootstrap.State {
+			s.Warnings = nil
+			return s
+		}, status: func(s control.Status) control.Status {
+			for i := range s.Boards {
+				s.Boards[i].Standing = string(bootstrap.Well)
+			}
+			s.Board.WaitsFor = nil
+			return s
+		}}, fleet(3, Fault{At: 30 * s, Kind: Alarm, N: 1, For: 40 * s})},
+		{"the margin counts every path as open", SaidMargin, plant{status: func(s control.Status) control.Status {
+			s.Margin.MayFail = new(len(s.Members) / 2)
+			return s
+		}}, fleet(3, Fault{At: 30 * s, Kind: PartOneWay, Board: 1, Other: 2, For: 90 * s})},
+		{"status calls writes stopped for one voter", SaidStopped, plant{status: func(s control.Status) control.Status {
+			s.Margin.Stopped = len(s.Margin.Down) > 0
+			return s
+		}}, fleet(3, Fault{At: 30 * s, Kind: PowerCut, Board: 2, For: 40 * s})},
+		{"recover comes first", SaidRecover, hinting(bootstrap.LostQuorum, "run `agent recover`, or switch them on"), twoOff},
+		{"yield comes first", SaidYield, hinting(bootstrap.LostQuorum, "run `agent yield` here"), twoOff},
+		{"recover is offered beside a quorum", SaidRecover,
+			hinting(bootstrap.DiskFull, "free disk space; else run `agent recover`"),
+			fleet(3, Fault{At: 30 * s, Kind: Full, For: 30 * s})},
+		{"the hint for a moved card omits the claim", SaidRemedy, hinting(bootstrap.Clone, "check the network"),
+			troubled(Trouble{Kind: MoveCard}, 1)},
+		{"doctor overlooks a free seat", SaidDoctorWell, plant{reports: func(r control.Reports) control.Reports {
+			for i := range r.Boards {
+				r.Boards[i].Settings = nil
+			}
+			return r
+		}}, oneLeft},
+		{"doctor counts every path as open", SaidDoctorPaths, plant{reports: func(r control.Reports) control.Reports {
+			for _, survey := range r.Surveys {
+				for board := range survey.Paths {
+					survey.Paths[board] = control.Path{Gossip: control.Passed, UDP: control.Passed,
+						Large: control.Passed, Back: control.Passed, Client: control.Passed, Peer: control.Passed}
+				}
+			}
+			return r
+		}}, fleet(3, Fault{At: 30 * s, Kind: PartOneWay, Board: 1, Other: 2, For: 40 * s})},
+		{"doctor takes every read for failed", SaidDoctorStopped, plant{reports: func(r control.Reports) control.Reports {
+			for i := range r.Surveys {
+				r.Surveys[i].Quorum = new(false)
+			}
+			return r
+		}}, fleet(3, Fault{At: 60 * s, Kind: Clock})},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			for tt.Seed = 1; tt.Seed <= 20; tt.Seed++ {
+				r := play(tt.Scenario, tt.plant, false)
+				if !strings.HasPrefix(r.Broken, "words: "+string(tt.found)) {
+					continue
+				}
+				t.Logf("seed %d: %s", tt.Seed, r.Broken)
+				if r := Run(tt.Scenario); r.Broken != "" {
+					t.Errorf("without the fault: %s", r.Broken)
+				}
+				return
+			}
+			t.Errorf("no seed found %q to be false", tt.found)
+		})
+	}
+}
+
+// trustFounders makes a board that has no member and has read no list go by the plan, whatever the badges show.
+func trustFounders(s bootstrap.State) bootstrap.State {
+	if s.Plan == nil || s.Disk.State == bootstrap.DiskMember || !s.Cluster.AsOf.IsZero() {
+		return s
+	}
+	s.Cluster, s.Peers = bootstrap.Cluster{ID: bootstrap.FormatID(s.Plan.ClusterID())}, slices.Clone(s.Peers)
+	for _, f := range s.Plan.Founders {
+		id, _ := s.Plan.MemberID(f.Board)
+		s.Cluster.Members = append(s.Cluster.Members, bootstrap.Member{ID: bootstrap.FormatID(id), Name: f.Name})
+	}
+	for i, p := range s.Peers {
+		if !slices.ContainsFunc(s.Cluster.Members, func(m bootstrap.Member) bool { return m.ID == p.Member }) {
+			s.Peers[i].Member = ""
+		}
+	}
+	return s
+}
+
+// hinting replaces the hint of a row.
+func hinting(row bootstrap.Row, hint string) plant {
+	return plant{worded: true, decide: func(s bootstrap.State) bootstrap.Action {
+		a := bootstrap.Decide(s)
+		if a.Row == row {
+			a.Hint = hint
+		}
+		return a
+	}}
 }

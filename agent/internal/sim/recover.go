@@ -43,20 +43,25 @@ func memberOn(b *board) string {
 	return b.disk.dir.member
 }
 
-// orderRecover plays an owner who tries every few seconds until the order is accepted, by the board with the newest
-// data.
+// orderRecover plays an owner who tries every few seconds until the order is accepted.
 func (w *World) orderRecover(lost string) {
-	if w.main != lost {
-		return
+	if w.main == lost {
+		w.recoverWithout(func(b *board) bool { return !b.power && b.disk.id != "" })
+		w.after(5*time.Second, func() { w.orderRecover(lost) })
 	}
+}
+
+// recoverWithout is `agent recover`, which names some boards with --gone. It reports whether the board with the newest
+// data has accepted the order.
+func (w *World) recoverWithout(gone func(*board) bool) bool {
 	o := bootstrap.Succession{Survivors: map[string]bootstrap.Mark{}}
 	var heir *agent
 	for _, b := range w.boards {
 		d := b.disk.dir
 		switch {
-		case !b.power && b.disk.id != "":
+		case gone(b):
 			o.Gone = append(o.Gone, b.disk.id)
-		case b.agent != nil && d != nil && d.cluster == lost && len(d.log) > 0:
+		case b.agent != nil && d != nil && d.cluster == w.main && len(d.log) > 0:
 			o.Survivors[b.disk.id] = bootstrap.Mark{Term: uint64(d.log[len(d.log)-1].term), Index: uint64(len(d.log))}
 			if bootstrap.RecoverySource(o.Survivors) == b.disk.id {
 				heir = b.agent
@@ -69,9 +74,10 @@ func (w *World) orderRecover(lost string) {
 			a.orders(bootstrap.OrderRecover)
 			a.order.Succession = s.Succession
 			a.wake(0)
+			return true
 		}
 	}
-	w.after(5*time.Second, func() { w.orderRecover(lost) })
+	return false
 }
 
 // remake makes the data of the next cluster beside that of a board, with all writes of its log. The board decides again
@@ -117,5 +123,6 @@ func (w *World) succeeds(old, next *dir) {
 	}
 	is.index = len(next.log)
 	was.acked, was.at = nil, 0
+	w.chronicleNow()
 	w.main, w.begun = next.cluster, []string{next.cluster}
 }

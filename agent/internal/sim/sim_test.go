@@ -34,6 +34,9 @@ func goSyntax(s Scenario) string {
 	if s.TwoClusters {
 		fmt.Fprintf(&b, ", Profile: %d, TwoClusters: true, Unwritten: %v", s.Profile, s.Unwritten)
 	}
+	if t := s.Trouble; t.Kind != "" {
+		fmt.Fprintf(&b, ", Trouble: Trouble{%q, %d, %d, %v}", t.Kind, t.Voter, t.Seat, t.Doctor)
+	}
 	b.WriteString(", Faults: []Fault{\n")
 	for _, f := range s.Faults {
 		fmt.Fprintf(&b, "\t{At: %d * time.Millisecond, Kind: %q, Board: %d, Other: %d, N: %d, For: %d * "+
@@ -50,6 +53,7 @@ type tally struct {
 	seeds, boards, steps, writes int
 	skipped, cleared             int
 	rows                         map[bootstrap.Row]int
+	said                         map[Statement]int
 	failed                       []uint64
 	why                          map[uint64]string
 }
@@ -66,6 +70,9 @@ func (c *tally) add(s Scenario, r Result) {
 	for row, n := range r.Rows {
 		c.rows[row] += n
 	}
+	for kind, n := range r.Said {
+		c.said[kind] += n
+	}
 	if r.Broken != "" {
 		c.failed = append(c.failed, s.Seed)
 		c.why[s.Seed] = r.Broken
@@ -75,7 +82,7 @@ func (c *tally) add(s Scenario, r Result) {
 // runSeeds plays the scenarios of many seeds on all processors, up to the first
 // whose result is the end.
 func runSeeds(first, count uint64, deal func(seed uint64) Scenario, p plant, end func(Result) bool) *tally {
-	c := &tally{rows: map[bootstrap.Row]int{}, why: map[uint64]string{}}
+	c := &tally{rows: map[bootstrap.Row]int{}, said: map[Statement]int{}, why: map[uint64]string{}}
 	var next atomic.Uint64
 	next.Store(first)
 	var workers sync.WaitGroup
@@ -118,6 +125,12 @@ func TestSimulation(t *testing.T) {
 			t.Errorf("no seed reached row %s", row)
 		}
 	}
+	for _, kind := range Statements() {
+		t.Logf("  %-28s %d", kind, c.said[kind])
+		if c.said[kind] == 0 && *seeds >= 2000 {
+			t.Errorf("no seed checked the statement %q", kind)
+		}
+	}
 	if c.cleared == 0 && *seeds >= 2000 {
 		t.Error("nothing was ever removed from an archive")
 	}
@@ -128,7 +141,7 @@ func TestSimulation(t *testing.T) {
 func (c *tally) report(t *testing.T, deal func(seed uint64) Scenario) {
 	t.Helper()
 	for i, seed := range c.failed {
-		if i == 0 || *all && i < 40 {
+		if i == 0 || *all {
 			t.Errorf("seed %d: %s", seed, c.why[seed])
 		}
 	}
@@ -147,5 +160,11 @@ func (c *tally) report(t *testing.T, deal func(seed uint64) Scenario) {
 
 // sameKind reports whether two runs broke the same rule, as far as the text tells.
 func sameKind(a, b string) bool {
-	return a != "" && strings.HasPrefix(a, "not whole") == strings.HasPrefix(b, "not whole")
+	kinds := []string{"not whole"}
+	for _, said := range Statements() {
+		kinds = append(kinds, "words: "+string(said))
+	}
+	return a != "" && !slices.ContainsFunc(kinds, func(kind string) bool {
+		return strings.HasPrefix(a, kind) != strings.HasPrefix(b, kind)
+	})
 }

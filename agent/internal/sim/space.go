@@ -13,11 +13,12 @@ import (
 
 const quota = 64 << 20
 
-// store is how much room the cluster's data takes, from the first fault Burst on. The sizes lie beside the fake's log:
+// store is how much room the cluster's data takes, from the first fault that writes to it on. The sizes lie beside the fake's log:
 // a compaction and an alarm reach all members at once.
 type store struct {
 	live     int64
 	history  []int64 // the bytes of each revision since the last compaction
+	deleted  int64   // live bytes that were deleted since a file was last rewritten without them
 	stale    int64   // the bytes in use as of the last commit
 	revision int64
 	files    map[string]int64 // by member
@@ -28,6 +29,13 @@ type store struct {
 	outages int // how often NOSPACE stopped the writes
 	pauses  int // defragmentations of a running voter
 	stalls  int // those of them on the leader
+}
+
+func (st *store) open() {
+	if st.files == nil {
+		*st = store{revision: 1, files: map[string]int64{}, alarmed: map[string]bool{}, busy: map[*server]bool{},
+			slow: map[int]bool{}}
+	}
 }
 
 func (st *store) inUse() int64 {
@@ -50,18 +58,18 @@ func bursts(r *rand.Rand, s Scenario) []Fault {
 		kind := []Kind{Kill, PowerCut, Mains, Part, Restart, Wipe, Voters}[r.IntN(7)]
 		faults = append(faults, fault1(r, kind, at+time.Duration(r.IntN(40000))*time.Millisecond, s.Boards+s.Spare, s))
 	}
+	if r.IntN(2) == 0 {
+		// A leader hands over before its own defragmentation only if there is something to copy.
+		faults = append(faults, Fault{At: at - time.Second, Kind: Stock, N: 10 + r.IntN(40)})
+	}
 	return faults
 }
 
 // burst writes N % of the quota each second. The keys of a Hoard stay until it ends. With Other 0 a defragmentation
 // on Board takes longer than an etcd may otherwise be silent.
 func (w *World) burst(f Fault) {
-	st := &w.store
-	if st.files == nil {
-		*st = store{revision: 1, files: map[string]int64{}, alarmed: map[string]bool{}, busy: map[*server]bool{},
-			slow: map[int]bool{}}
-	}
-	st.slow[f.Board] = f.Other == 0
+	w.store.open()
+	w.store.slow[f.Board] = f.Other == 0
 	const pieces = 4
 	for at := time.Duration(0); at < f.For; at += time.Second / pieces {
 		w.after(at, func() { w.grow(quota/100*int64(f.N)/pieces, f.Kind == Hoard) })
@@ -69,10 +77,20 @@ func (w *World) burst(f Fault) {
 	if f.Kind != Hoard {
 		return
 	}
-	w.after(f.For, func() {
-		st.history, st.live = append(st.history, st.live), 0
-		st.revision++
-	})
+	w.after(f.For, w.dropKeys)
+}
+
+// stock writes live keys that take so many percent of the quota.
+func (w *World) stock(percent int) {
+	w.store.open()
+	w.grow(quota/100*int64(percent), true)
+}
+
+// dropKeys deletes all live keys.
+func (w *World) dropKeys() {
+	st := &w.store
+	st.history, st.deleted, st.live = append(st.history, st.live), st.live, 0
+	st.revision++
 }
 
 func (w *World) grow(bytes int64, live bool) {
@@ -149,7 +167,7 @@ func (a *agent) survey() {
 	for _, member := range voters {
 		if s := a.reach(member); s != nil {
 			v.Databases = append(v.Databases, st.database(s))
-			if member == a.state.Disk.Member {
+			if member == a.state.Disk.Member && !a.w.plant.keepsRound {
 				v.Term = uint64(s.dir.term)
 			}
 		}
@@ -209,6 +227,7 @@ func (w *World) defragment(s *server) time.Duration {
 	w.after(takes, func() {
 		if delete(st.busy, s); !s.stopped {
 			st.files[s.id] = st.inUse()
+			st.deleted = min(st.deleted, st.inUse())
 		}
 	})
 	return takes + time.Millisecond

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"muster/agent/control"
 	"muster/agent/internal/rollouts/decision"
 	"muster/bootstrap"
 	"muster/bootstrap/judge"
@@ -39,6 +40,8 @@ type Scenario struct {
 	// Expect, if not empty, is the row in which a board may end instead of in a
 	// place, because a person is needed.
 	Expect []bootstrap.Row
+	// Trouble follows once the fleet is whole again, and lasts until its owner has followed the hints.
+	Trouble Trouble
 }
 
 // Result is what came of a run.
@@ -50,6 +53,7 @@ type Result struct {
 	Stranded int // acknowledged writes that a fork left behind
 	Cleared  int // entries that went from archives
 	Rows     map[bootstrap.Row]int
+	Said     map[Statement]int // how often each was checked
 	Ended    time.Duration
 	Skipped  int // faults that would have gone beyond the limits
 	Log      []string
@@ -73,9 +77,24 @@ type plant struct {
 	decide       func(bootstrap.State) bootstrap.Action
 	judged       bool // the judge sees what decide says; else it is silent, so that the world's own rules are heard
 
+	// Faults in the words.
+	worded     bool                                  // the words are checked although decide is planted
+	keepsRound bool                                  // a round against NOSPACE and its survey outlast a hand-over
+	believes   func(bootstrap.State) bootstrap.State // what status and doctor rest on
+	status     func(control.Status) control.Status   // what status says
+	reports    func(control.Reports) control.Reports // what doctor is told
+
 	lockExpires bool // the rollout lock has a time to live
 	roll        func(decision.Facts) decision.Decision
 	see         func(rollout.Watch, time.Time, rollout.Sight) (rollout.Watch, rollout.Reason)
+}
+
+// planted passes a value through a planted fault, if there is one.
+func planted[T any](fault func(T) T, value T) T {
+	if fault == nil {
+		return value
+	}
+	return fault(value)
 }
 
 // World is one run.
@@ -122,6 +141,11 @@ type World struct {
 	drawnKeys int          // secrets that owners had drawn
 	changing  bool         // an owner has the secret changed
 	rolling   *rolling     // nil: the scenario has no rollout
+	flaws     []flaw       // of the trouble, that the owner has not mended yet
+	deaf      bool         // the words are not checked
+	chronicle chronicle
+	asks      int // how often a board was asked for its words
+	readings  map[string]reading
 	result    Result
 }
 
@@ -138,9 +162,11 @@ func play(s Scenario, p plant, verbose bool) Result {
 func newWorld(s Scenario, p plant) *World {
 	w := &World{scenario: s, plant: p, random: rand.New(rand.NewPCG(s.Seed, 7)), cut: map[[2]int]int{},
 		needed: map[bootstrap.Pace]bool{}, yielded: map[*dir]bool{}, voters: s.Voters, profile: s.Profile,
-		late: 300 * time.Millisecond, result: Result{Rows: map[bootstrap.Row]int{}}}
+		late: 300 * time.Millisecond, readings: map[string]reading{},
+		result: Result{Rows: map[bootstrap.Row]int{}, Said: map[Statement]int{}}}
 	w.taping, w.skips = taped(s), rand.New(rand.NewPCG(s.Seed, 53))
 	w.rolling = newRolling(s, p)
+	w.deaf = w.rolling != nil || p.decide != nil && !p.worded
 	if w.plant.decide == nil {
 		w.plant.decide, w.plant.judged = bootstrap.Decide, true
 	}
@@ -150,7 +176,10 @@ func newWorld(s Scenario, p plant) *World {
 	w.fabric = newFabric(func() time.Duration { return w.now }, w.linked, w.broke)
 	w.fabric.eager, w.fabric.early, w.fabric.blind = p.earlyPromote, p.early, p.blindLock
 	w.fabric.ended = w.serverEnded
-	w.fabric.gone = func(s *server) { w.boards[s.machine].ended = w.now }
+	w.fabric.gone = func(s *server) {
+		w.boards[s.machine].ended = w.now
+		w.chronicleNow() // the next etcd may be up within a second
+	}
 	w.fabric.changed = w.checkChange
 	w.fabric.founded = w.founded
 	w.fabric.listed = w.serverListed
@@ -207,6 +236,7 @@ func (w *World) run() {
 		}
 		if why == "" {
 			w.atEnd()
+			w.playTrouble()
 			break
 		}
 		if w.now > last+quiet {
@@ -261,6 +291,7 @@ func (w *World) elections() {
 	w.after(time.Second, w.elections)
 	w.fabric.settle()
 	w.shareLedgers()
+	w.checkWords()
 }
 
 // linked says whether packets travel from one host to another.

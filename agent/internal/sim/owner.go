@@ -1,0 +1,115 @@
+package sim
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"muster/agent/doctor"
+	"muster/bootstrap"
+)
+
+// ownerPause is how long the owner takes to notice a trouble, and waits after each visit.
+const ownerPause = 20 * time.Second
+
+// owner does what the hints say, and nothing else. Of the world it knows only what a person at the boards finds out:
+// whether a deed changes anything, whether a board is broken, and which cluster its users write to.
+type owner struct {
+	Trouble
+	w     *World
+	asked map[question]bool // during this visit
+	heard []string          // likewise
+	acted bool
+}
+
+type question struct {
+	board  *board
+	doctor bool
+}
+
+// visit asks one board, and follows its hints until one deed has changed something.
+func (o *owner) visit() {
+	o.w.after(ownerPause, o.visit)
+	o.asked, o.heard = map[question]bool{}, nil
+	open := slices.DeleteFunc(slices.Clone(o.w.boards), func(b *board) bool { return !b.answers() })
+	if len(open) > 0 && o.ask(question{open[o.Seat%len(open)], o.Doctor}) {
+		o.acted = true
+	}
+}
+
+// ask runs status or doctor on a board, and reports whether a hint led to a change.
+func (o *owner) ask(q question) bool {
+	if o.asked[q] || !q.board.answers() {
+		return false
+	}
+	o.asked[q] = true
+	a := q.board.agent
+	if q.doctor {
+		return slices.ContainsFunc(doctor.Examine(a.reports()), func(f doctor.Finding) bool {
+			return o.follow(a.b, f.Text+" "+strings.Join(f.Boards, " "), strings.Join(f.Help, "\n"))
+		})
+	}
+	s := a.status()
+	if s.Outage != nil && o.follow(a.b, s.Outage.Text, s.Outage.Hint) ||
+		o.follow(a.b, s.Board.Why+" "+strings.Join(s.Board.WaitsFor, " "), s.Board.Hint) ||
+		slices.ContainsFunc(s.Board.Warnings, func(text string) bool { return o.follow(a.b, text, text) }) {
+		return true
+	}
+	// A status that is not well and has no hint leaves the remedy to doctor.
+	return len(o.heard) == 0 && s.Summary().Standing == bootstrap.Wrong && o.ask(question{a.b, true})
+}
+
+// follow takes the steps of a hint in their order, up to the first that changes something.
+func (o *owner) follow(speaker *board, fault, hint string) bool {
+	if hint == "" {
+		return false
+	}
+	o.heard = append(o.heard, hint)
+	w, meant := o.w, o.w.meantBy(speaker, fault+" "+hint)
+	return slices.ContainsFunc(w.read(hint).steps, func(s step) bool {
+		done := (!s.ifGone || w.present(w.main).lost) && o.do(s.deed, speaker, meant)
+		if done {
+			w.say("the owner does %q, as %s says: %s", s.deed, speaker.name(), hint)
+		}
+		return done
+	})
+}
+
+func (o *owner) do(d deed, speaker *board, meant []*board) (changed bool) {
+	w := o.w
+	switch d {
+	case askDoctor:
+		return o.ask(question{speaker, true})
+	case askThere:
+		return slices.ContainsFunc(meant, func(b *board) bool { return o.ask(question{b, false}) })
+	case recoverNow:
+		return w.recoverWithout(isDead)
+	case claimData:
+		return o.order(bootstrap.OrderClaim, meant, func(*board) bool { return true })
+	case yieldData:
+		return o.order(bootstrap.OrderYield, meant, func(b *board) bool {
+			return b.disk.dir != nil && b.disk.dir.cluster != w.main
+		})
+	}
+	w.flaws = slices.DeleteFunc(w.flaws, func(f flaw) bool {
+		found := f.deed == d && slices.ContainsFunc(f.boards, func(b *board) bool { return slices.Contains(meant, b) })
+		if found {
+			f.mend()
+		}
+		changed = changed || found
+		return found
+	})
+	return changed
+}
+
+// order gives an order to the boards that it suits, and reports whether one has accepted it.
+func (o *owner) order(what bootstrap.Order, meant []*board, suits func(*board) bool) (accepted bool) {
+	for _, b := range meant {
+		if b.answers() && suits(b) && bootstrap.OrderRefusal(b.agent.state, what, nil) == "" {
+			b.agent.orders(what)
+			b.agent.wake(0)
+			accepted = true
+		}
+	}
+	return accepted
+}
