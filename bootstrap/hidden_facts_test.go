@@ -37,3 +37,12 @@ func TestCopyDoesNotCallItsOriginalDown(t *testing.T) {
 		}
 	}
 }
+
+func TestCopyUnderItsNewIDKnowsNothingOfItsOriginal(t *testing.T) {
+	s := voter()
+	s.Etcd, s.Peers, s.Cluster, s.Copied = Etcd{Proc: ProcStopped}, nil, Cluster{}, true
+	s.Disk.Members = list("a").Members
+	if m := Assess(s, RollCall{}).Margin; m.Halted() {
+		t.Errorf("margin %q", m)
+	}
+}

@@ -192,7 +192,7 @@ func memberWorks(s State, r Reply, c consensus) (works, known bool, trouble Verd
 	if r.Answer != NotAsked {
 		return true, true, trouble
 	}
-	if r.ID == s.Disk.Member {
+	if r.ID == s.Disk.Member && !s.Copied {
 		cutOff := c.led && s.Etcd.Quorum == QuorumLost
 		return s.Etcd.Proc == ProcRunning && !s.Disk.Hangs && !cutOff, true, trouble
 	}
