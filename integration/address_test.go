@@ -169,3 +169,31 @@ func TestAddress_WiFiInTheSameSubnet(t *testing.T) {
 	m.settle()
 	m.end()
 }
+
+// TestAddress_OfADeadBoard starts new boards at the addresses of a standby and of a voter that have just died.
+func TestAddress_OfADeadBoard(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 6)
+	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3}, f.Pick(1, 2, 3, 4)...)
+	for i, dead := range []*boards.Board{c.Standbys[0], c.Followers[0]} {
+		heir, at, votes := f.Board(5+i), dead.Address(), i == 1
+		dead.Unplug()
+		dead.PowerCut()
+		heir.SetAddress(network(at + "/16"))
+		f.Join(p.YAML(), heir)
+		gone := dead.Hostname + " is gone, and " + heir.Hostname + " now has its address"
+		f.Eventually("the doctor says that "+gone, func(ctx context.Context) error {
+			out, _, code := c.Leader.Run(ctx, "doctor")
+			if out = unwrapped(out); strings.Contains(out, "address of its own") || code == 1 && !votes {
+				t.Errorf("the doctor finds a conflict: %s", out)
+			}
+			if !strings.Contains(out, gone) {
+				return fmt.Errorf("it says: %s", out)
+			}
+			return nil
+		})
+		if votes {
+			awaitDoctor(f, "so on the new board too", f.Pick(heir.Index), gone, " 1 broken")
+		}
+	}
+}

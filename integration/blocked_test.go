@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"fmt"
 	"net"
 	"strings"
 	"testing"
@@ -109,4 +110,62 @@ func TestBlocked_LargePackets(t *testing.T) {
 	f.Show("while large packets are lost", f.Boards()...)
 	f.Heal()
 	f.Within(untilTold).Await("none says so any more", f.Boards(), outside.Settled(3, 1), outside.SaysNothingOf("MTU"))
+}
+
+// mayFail is outside.MayFail, whomever a board takes for down.
+func mayFail(n int) outside.Condition {
+	return outside.Each(func(s outside.Status) error {
+		if got := s.Margin.MayFail; got == nil || *got != n {
+			return fmt.Errorf("want a margin of %d, it says %q: %v", n, s.Margin.Text, s)
+		}
+		return nil
+	})
+}
+
+// TestBlocked_IsolatingWiFi has both followers on a Wi-Fi that passes nothing between its clients. The leader and the
+// standby are wired, and reach every board.
+func TestBlocked_IsolatingWiFi(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 4)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	one, other := c.Followers[0], c.Followers[1]
+	wired, both := fleet.Without(f.Boards(), one, other), one.Hostname+" and "+other.Hostname
+	told := func(when string) {
+		t.Helper()
+		awaitWords(f, "which path fails, "+when, wired, "etcd's connections fail between "+both)
+		f.Await("no voter may fail, "+when, f.Boards(), mayFail(0))
+		awaitDoctor(f, "the cause, "+when, f.Boards(), both+" do not reach each other", "client isolation", " 1 broken")
+	}
+	f.DropLarge(one.Index, other.Index, 0)
+	told("after they have met")
+	for _, b := range c.Followers {
+		b.PowerCut()
+		f.Start(b)
+		f.Await("it votes again", f.Pick(b.Index), outside.WhySays("runs as a voter and the cluster has a quorum"))
+	}
+	f.Await("they do not know each other", c.Followers, outside.SeesAlive(3))
+	told("when they have never met")
+	f.Show("on an isolating Wi-Fi", f.Boards()...)
+	f.Heal()
+	f.Within(untilTold).Await("all is well", f.Boards(), outside.MayFail(1), outside.SaysNothingOf("connections fail"))
+	awaitDoctor(f, "that all paths are open", f.Boards(), "4 boards reach each other's ports")
+}
+
+// TestBlocked_OwnCable pulls a voter's cable for so long that the other voters' badges call it unreached. Neither that
+// board nor, when it is back, any other may blame a port.
+func TestBlocked_OwnCable(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 4)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	b := c.Followers[0]
+	unplugged, others := f.Pick(b.Index), fleet.Without(f.Boards(), b)
+	b.Unplug()
+	f.Await("it misses its leader", unplugged, outside.InState("lost-quorum"))
+	f.Throughout("it names its own link", 40*time.Second, unplugged, outside.Says("off the network", "no link on eth0"),
+		outside.SaysNothingOf("peer port", "firewall", "agent recover"))
+	awaitDoctor(f, "the same", unplugged, "no link on eth0")
+	b.Plug()
+	f.Await("it is back", f.Boards(), outside.Settled(3, 1), outside.SeesAlive(4), outside.MayFail(1))
+	f.Throughout("no path counts as blocked", 20*time.Second, others, outside.MayFail(1),
+		outside.SaysNothingOf("connections fail"))
 }

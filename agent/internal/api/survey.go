@@ -128,6 +128,7 @@ func (v *View) listed(gone []string) (all []control.Listed, voters int) {
 			Voter: voter, GossipPort: p.GossipPort, ClientPort: portOf(p.ClientURL), PeerPort: portOf(p.PeerURL),
 			Member: p.Member})
 	}
+	all = append(all, v.unmet(all)...)
 	slices.SortFunc(all, func(a, b control.Listed) int { return cmp.Compare(a.Name, b.Name) })
 	for _, m := range seats {
 		if !m.Learner {

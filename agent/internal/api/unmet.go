@@ -1,0 +1,35 @@
+package api
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"slices"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+	"muster/bootstrap/etcd"
+)
+
+// unmet returns the voters of a working cluster whose boards are not among those listed. Gossip has not shown them
+// since this agent started, so they are off or out of this board's reach. Without a quorum, the outage names them.
+func (v *View) unmet(listed []control.Listed) (all []control.Listed) {
+	s := v.State
+	if !bootstrap.QuorumAnswers(s) {
+		return nil
+	}
+	for _, m := range s.Cluster.Members {
+		board := *cmp.Or(v.boardOf(etcd.Member{Member: m}), &m.ID)
+		at, err := url.Parse(m.PeerURL)
+		if m.Learner || err != nil || slices.ContainsFunc(listed, func(l control.Listed) bool { return l.Board == board }) {
+			continue
+		}
+		name := cmp.Or(m.Name, m.ID)
+		if slices.ContainsFunc(listed, func(l control.Listed) bool { return l.Name == name }) {
+			name = fmt.Sprintf("%s-%.6s", name, board)
+		}
+		all = append(all, control.Listed{Board: board, Name: name, Address: at.Hostname(), Voter: true, Member: m.ID,
+			GossipPort: s.Want.GossipPort, ClientPort: portOf(s.Self.ClientURL), PeerPort: portOf(m.PeerURL)})
+	}
+	return all
+}
