@@ -124,3 +124,12 @@ func (ids boardIDs) after(words, text string) string {
 	}
 	return ids[best]
 }
+
+// RefusalOf returns the refusal of a forwarded order from the sentence and the fields that another board has sent.
+func RefusalOf(text string, fields *problem.Fields) problem.Problem {
+	const justStarted = "the board that would create the new secret has only just started"
+	if fields == nil && text == justStarted+"; run the command again" {
+		return problem.JustStarted.Refuses(justStarted)
+	}
+	return fields.Refusal(text)
+}

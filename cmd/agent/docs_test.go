@@ -93,25 +93,6 @@ func TestUpgradingEtcd(t *testing.T) {
 	})
 }
 
-// TestOwnersFindEveryRow: whoever reads a row in the status can look up what to do.
-func TestOwnersFindEveryRow(t *testing.T) {
-	rows := regexp.MustCompile(`(?m)^\t\w+ +Row = "([^"]+)"$`).FindAllStringSubmatch(document(t, "bootstrap/row.go"),
-		-1)
-	if len(rows) < 30 {
-		t.Fatalf("only %d rows were found", len(rows))
-	}
-	var table []string
-	firstCell := regexp.MustCompile(`(?m)^\| ([a-z/, -]+) \|`)
-	for _, m := range firstCell.FindAllStringSubmatch(document(t, "docs/reference/status.md"), -1) {
-		table = append(table, strings.Split(m[1], ", ")...)
-	}
-	for _, m := range rows {
-		if !slices.Contains(table, m[1]) {
-			t.Errorf("docs/reference/status.md does not say what to do in row %s", m[1])
-		}
-	}
-}
-
 // TestOwnersFindEveryKey holds docs/reference/status.md to what `agent status -o json` prints.
 func TestOwnersFindEveryKey(t *testing.T) {
 	listed := document(t, "docs/reference/status.md")

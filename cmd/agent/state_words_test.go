@@ -1,37 +1,11 @@
 package main
 
 import (
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
 	"muster/agent/control"
-	"muster/bootstrap"
 )
-
-// TestOwnersFindTheWordsOfEveryState: the words in a table lead to the state's line in the docs.
-func TestOwnersFindTheWordsOfEveryState(t *testing.T) {
-	shown := map[string][]string{}
-	line := regexp.MustCompile(`(?m)^\| ([a-z/, -]+) \| ([^|]+) \|[^|]+\|[^|]+\|$`)
-	states, _, _ := strings.Cut(document(t, "docs/reference/status.md"), "\n## Warnings\n") // some share a state's ID
-	for _, m := range line.FindAllStringSubmatch(states, -1) {
-		for name := range strings.SplitSeq(m[1], ", ") {
-			shown[name] = strings.Split(m[2], "; ")
-		}
-	}
-	for _, row := range bootstrap.Rows() {
-		for _, role := range []string{"voter", "standby", "none"} {
-			words := control.StateWords(string(row), role)
-			if !slices.Contains(shown[string(row)], words) {
-				t.Errorf("docs/reference/status.md does not show %s as %q", row, words)
-			}
-			if len(words) > titleWidth {
-				t.Errorf("%q does not fit the column of agent events", words)
-			}
-		}
-	}
-}
 
 func TestEventsInPlainWords(t *testing.T) {
 	for want, e := range map[string]control.Event{

@@ -16,6 +16,7 @@ var (
 	SeatHeld      = cause("forget/seated",
 		"wait until a standby has taken it (`agent status` says when)\nif its member is down for good, `agent "+
 			"etcdctl member remove {MEMBER}` frees the seat")
+	JustStarted      = cause("order/just-started", "run the command again")
 	SeatUnknown      = cause("forget/seat-unknown", "give the order on another board")
 	RecoveryUnderWay = cause("recover/under-way", "wait for that, or call it off with `agent recover --cancel`")
 	NameAmbiguous    = cause("order/same-name", "name one by its ID, from `agent status -o json`")

@@ -139,7 +139,7 @@ var _ = states([]Kind{
 	{ID: "late", Grade: Fine, Brief: "missed a new secret",
 		Meaning: "the secret changed while this board was off; it is catching up",
 		Remedy: "usually nothing. If it waits for the cluster, switch on the boards that have the data. If it " +
-			"holds, it was expelled or missed an `agent expel`: follow the hint"},
+			"holds, it was expelled or missed an expulsion: follow the hint"},
 	{ID: "etcd-version", Grade: Broken, Brief: "wrong etcd version",
 		Meaning: "the etcd of this version of Muster cannot use the data here, or cannot join the cluster; the " +
 			"board is no spare",

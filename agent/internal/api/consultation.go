@@ -77,7 +77,7 @@ func (s *Server) Answer(to string, q Consultation) {
 		refuse(problem.OrderRefused.Found("only a board that is itself expelled passes the order on"))
 	case bootstrap.StillLooks(s.view.Load().State):
 		// The loop would put the order off for longer than the other board waits.
-		reply(Consultation{Refusal: new(JustStarted)})
+		refuse(justStarted())
 	default:
 		go order(Order{Kind: bootstrap.OrderExpel, Check: q.Expel.Check, Expelled: q.Expel.Boards})
 	}
@@ -92,7 +92,7 @@ func (s *Server) passOn(ctx context.Context, to string, q Consultation) error {
 	if a.Refusal == nil {
 		return errors.Join(errUnanswered, err)
 	}
-	return a.Refused.Refusal(*a.Refusal).On(to).Err()
+	return control.RefusalOf(*a.Refusal, a.Refused).On(to).Err()
 }
 
 // consultAll runs ask for all living boards at once. It returns their reports, and the IDs of those for which ask has

@@ -20,9 +20,11 @@ type ForwardedExpulsion struct {
 	Boards []string `json:"boards"` // by ID
 }
 
-// JustStarted is the refusal of a board that has not yet discovered its peers. The forwarding board recognizes the text
-// and retries, so it is part of the wire format.
-const JustStarted = "the board that would create the new secret has only just started; run the command again"
+// justStarted is the refusal of a board that has not yet discovered its peers. The forwarding board retries. Older ones
+// recognize the sentence, so it must stay.
+func justStarted() problem.Problem {
+	return problem.JustStarted.Refuses("the board that would create the new secret has only just started")
+}
 
 // Expel starts a rotation of the secret that excludes some boards, and returns which boards get the new secret.
 func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Followers, refusal string, err error) {
@@ -94,7 +96,7 @@ func (s *Server) forwardExpulsion(ctx context.Context, state bootstrap.State, e 
 	name := bootstrap.BoardNames(state)[state.Peers[i].ID]
 	to, q := state.Peers[i].ID, Consultation{Expel: &e}
 	err := s.passOn(ctx, to, q)
-	for tries := 0; problem.Refused(err).Text() == JustStarted && tries < 10; tries++ {
+	for tries := 0; problem.Refused(err).Remedy.Cause() == problem.JustStarted.Code && tries < 10; tries++ {
 		if !wake.Sleep(ctx, time.Second) {
 			return ctx.Err()
 		}

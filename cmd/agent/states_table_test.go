@@ -1,0 +1,43 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"muster/bootstrap"
+	"muster/internal/problem"
+)
+
+// TestManualListsTheStates writes the manual's table of states from the catalogue, which has an entry for each row.
+func TestManualListsTheStates(t *testing.T) {
+	const page, head = "docs/reference/status.md", "| state | shown as | meaning | what to do |\n|---|---|---|---|\n"
+	table, rows := head, bootstrap.Rows()
+	for _, kind := range problem.Kinds(problem.State) {
+		row := bootstrap.Row(kind.ID)
+		if !slices.Contains(rows, row) || kind.Brief == "" || kind.Meaning == "" {
+			t.Errorf("the entry is of no row, or is incomplete: %+v", kind)
+		}
+		rows = slices.DeleteFunc(rows, func(r bootstrap.Row) bool { return r == row })
+		shown := []string{kind.Brief}
+		for _, role := range []string{"learner", "voter", "standby", "none", ""} {
+			if words := row.Words(role); !slices.Contains(shown, words) {
+				shown = append(shown, words)
+			}
+		}
+		if slices.ContainsFunc(shown, func(words string) bool { return len(words) > titleWidth }) {
+			t.Errorf("one of %q does not fit the column of agent events", shown)
+		}
+		table += fmt.Sprintf("| %s | %s | %s | %s |\n", row, strings.Join(shown, "; "), kind.Meaning,
+			cmp.Or(kind.Remedy, "nothing"))
+	}
+	if len(rows) > 0 {
+		t.Errorf("internal/problem/states.go lacks %v", rows)
+	}
+	before, rest, _ := strings.Cut(document(t, page), head)
+	_, after, _ := strings.Cut(rest, "\n\n")
+	generated(t, filepath.Join(root, page), before+table+"\n"+after)
+}
