@@ -138,7 +138,6 @@ var completed = map[hinted][]string{
 	{"agent cert revoke", "cmd/agent/cert.go"}:                                   nil,
 	{"agent etcdctl", "profiles/schema.go"}:                                      nil,
 	{"agent expel", "cmd/agent/internal/exit/exit.go"}:                           nil,
-	{"agent expel", "internal/problem/states.go"}:                                nil,
 	{"agent join", "cmd/agent/leave.go"}:                                         nil,
 	{"agent join", "profiles/schema.go"}:                                         nil,
 	{"agent profile apply", "cmd/agent/internal/demo/tour_rollouts.go"}:          nil,

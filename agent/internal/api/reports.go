@@ -54,7 +54,7 @@ func (v *View) Report() control.Report {
 	b := v.board()
 	r := control.Report{Board: b.ID, Name: b.Name, Host: v.State.Self.Name, Role: b.Role, State: b.State, Why: b.Why,
 		Hint: b.Hint, Standing: v.own(bootstrap.BoardNames(v.State)).Standing, Version: b.Version, Disk: b.Disk,
-		Probes: true, HasDossier: true}
+		Cause: b.Cause, Probes: true, HasDossier: true}
 	r.Warnings = control.WarningsOf(v.State.Warnings)
 	for _, x := range v.State.Strangers[:min(len(v.State.Strangers), maxStrangers)] {
 		if x.Cluster == v.State.Want.Cluster {

@@ -11,7 +11,7 @@ import (
 func TestStatusNamesTheCauseOfItsHint(t *testing.T) {
 	s, v := NewServer(&peer.Router{}), &View{Action: bootstrap.Decide(bootstrap.State{})}
 	s.Publish(v)
-	if got, want := v.board().Cause, problem.ProfileMissing.Code; got != want {
-		t.Errorf("the status has %q, want %q", got, want)
+	if want := problem.ProfileMissing.Code; v.board().Cause != want || v.Report().Cause != want {
+		t.Errorf("the status has %q and the report %q, want %q", v.board().Cause, v.Report().Cause, want)
 	}
 }
