@@ -104,6 +104,9 @@ func (s State) watchPorts(prev State) State {
 
 // shut names the boards whose port, selected by number, has been unreachable for blockedFor.
 func (s State) shut(loss Loss, number func(Peer) int) (port int, boards []string) {
+	if len(s.Shut) == 0 {
+		return 0, nil
+	}
 	for _, p := range s.Peers {
 		n := number(p)
 		if lasts(s.Shut[Port{p.ID, n, loss}], s.Now, blockedFor) {

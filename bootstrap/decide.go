@@ -25,7 +25,7 @@ func Decide(s State) Action {
 }
 
 func decide(s State) Action {
-	if s.Plan != nil && s.Cluster.ID != clusterID(s.Plan) {
+	if s.Plan != nil && s.Cluster.ID != ownCluster(s) {
 		// Ignore the member list of any cluster but the plan's.
 		s.Cluster = Cluster{}
 	}

@@ -64,7 +64,7 @@ func clusterSeen(s State) bool {
 		return true
 	}
 	for _, p := range s.Peers {
-		if p.Alive && p.Healthy && (s.Plan == nil || p.Cluster == clusterID(s.Plan)) {
+		if p.Alive && p.Healthy && (s.Plan == nil || p.Cluster == ownCluster(s)) {
 			return true
 		}
 	}
@@ -118,7 +118,7 @@ func voterCount(members []Member) int { return Cluster{Members: members}.voters(
 
 // isLeader reports whether this board's member leads the fleet's cluster.
 func (s State) isLeader() bool {
-	own := s.Plan == nil || s.Cluster.ID == clusterID(s.Plan)
+	own := s.Plan == nil || s.Cluster.ID == ownCluster(s)
 	return own && s.Etcd.Leader && s.Etcd.Quorum == QuorumHeld && s.Cluster.known(s.Now) &&
 		s.Cluster.lists(s.Disk.Member)
 }

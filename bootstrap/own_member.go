@@ -13,7 +13,7 @@ func member(s State) Action {
 	case s.Disk.Member == "" || s.Disk.Cluster == "":
 		return hold(Damaged, "the data directory does not say which member it is",
 			problem.DataNameless.Remedy())
-	case s.Plan != nil && clusterID(s.Plan) != s.Disk.Cluster:
+	case s.Plan != nil && ownCluster(s) != s.Disk.Cluster:
 		return stale(s, clusterID(s.Plan))
 	case s.Cluster.known(s.Now) && s.Cluster.ID != s.Disk.Cluster:
 		return stale(s, s.Cluster.ID)

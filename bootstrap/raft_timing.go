@@ -167,7 +167,7 @@ func (s State) memberMeasures() []Measures {
 func (s State) leaderTiming() Pace {
 	cluster := s.Disk.Cluster
 	if s.Plan != nil {
-		cluster = clusterID(s.Plan)
+		cluster = ownCluster(s)
 	}
 	var shown Pace
 	for _, p := range s.Peers {

@@ -121,6 +121,9 @@ func spareOverPaths(s State, working []string, spare int) int {
 
 // votersApart is the problem of running voters that do not reach each other, for a board whose own probes pass.
 func votersApart(s State) problem.Problem {
+	if len(s.Unreaching) == 0 && !slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Unreached != "" }) {
+		return problem.Problem{}
+	}
 	var running []string
 	names := map[string]string{}
 	if Role(s) == "voter" {

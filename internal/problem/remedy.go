@@ -57,8 +57,11 @@ var placeholder = regexp.MustCompile(`\{[A-Z_]+\}`)
 
 // fill replaces the placeholders in one pass, so that a value stays text. One without a value shows its name.
 func fill(template string, values []string) string {
+	if template = strings.ReplaceAll(template, "\n", stepEnd); !strings.Contains(template, "{") {
+		return template
+	}
 	var names []string
-	return placeholder.ReplaceAllStringFunc(strings.ReplaceAll(template, "\n", stepEnd), func(name string) string {
+	return placeholder.ReplaceAllStringFunc(template, func(name string) string {
 		if !slices.Contains(names, name) {
 			names = append(names, name)
 		}
