@@ -40,8 +40,8 @@
 //
 // # Words
 //
-// What a board tells its owner must be true (words.go). The hints and warnings of every decision are checked. Once a
-// second one board is asked for its status, and at every eleventh time for doctor, with the real code of packages api,
+// What a board tells its owner must be true (words.go). The hints and warnings of every decision are checked. Every
+// 2 s one board is asked for its status, and at every eleventh time for doctor, with the real code of packages api,
 // control and doctor. Asking changes nothing in the world.
 //
 // A statement passes if it was true at some moment of the last 10 s, in which only prompt gossip counts (reality.go).

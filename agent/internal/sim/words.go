@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"muster/agent/control"
 	"muster/agent/doctor"
@@ -34,12 +35,17 @@ func Statements() []Statement {
 		SaidDoctorPaths, SaidDoctorStopped, SaidRemedy}
 }
 
-// doctorEvery is how many statuses are asked for one doctor, which costs as much as one on each board.
-const doctorEvery = 11
+const (
+	askEvery = 2 * time.Second
+	// doctorEvery is how many statuses are asked for one doctor. It is prime, so that all boards get their turn.
+	doctorEvery = 11
+)
 
-// checkWords records the world, and asks the next board. It is called once a second.
+// checkWords records the world, and asks the next board if that is due. It is called once a second.
 func (w *World) checkWords() {
-	w.chronicleNow()
+	if w.chronicleNow(); w.now%askEvery >= time.Second {
+		return
+	}
 	w.asks++
 	b := w.boards[w.asks%len(w.boards)]
 	if !b.answers() || w.deaf {
