@@ -11,6 +11,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/internal/monitor"
 	"muster/agent/internal/supervisor"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
@@ -29,7 +30,7 @@ func answerOf(t *testing.T, from string, o ...bootstrap.Bearer) discovery.Messag
 // TestAnswersAreKept keeps the last answer of each board, under the name of the board
 // that sent it.
 func TestAnswersAreKept(t *testing.T) {
-	a := &Agent{fleet: &fleet{agree: openTestAgreement(t, newDir(t))}}
+	a := &Agent{fleet: &fleet{agree: openTestAgreement(t, newDir(t)), monitor: monitor.NewCluster("")}}
 	a.route()
 	first := bootstrap.Bearer{Member: "m", Board: "a", Life: "a1", Log: bootstrap.Mark{Term: 2, Index: 7}}
 	later := first

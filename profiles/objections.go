@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"muster/internal/plain"
+	"muster/internal/problem"
 	"muster/internal/settings"
 )
 
@@ -26,16 +27,16 @@ func (p *Profile) Objections(set map[string]int, boards []settings.Board, databa
 		switch scope, why := settings.ScopeOf(key); {
 		case scope != settings.Rolling && changes && !somewhere:
 			// A value that some board has is no attempt to change the fleet: boards added later have another `founding`.
-			remedy := "set it to " + boards[0].Values[key] + " as on this board"
-			if key != "cluster" {
-				remedy += "; to change it, run `agent join --profile FILE` on each board"
+			remedy := problem.KeepFixedValue.Remedy(boards[0].Values[key])
+			if key == "cluster" {
+				remedy = problem.KeepClusterName.Remedy(boards[0].Values[key])
 			}
 			all = append(all, settings.Objection{Key: key, Why: "cannot be changed for the whole fleet: " + why,
-				Remedy: remedy})
+				Remedy: remedy.String()})
 		case inFile && len(lacking) > 0 && wanted[key] != defaultSettings()[key]:
 			all = append(all, settings.Objection{Key: key,
 				Why:    "the version on " + settings.Some(lacking) + " does not know this key",
-				Remedy: "upgrade all boards first, or leave the key out"})
+				Remedy: problem.KeyTooNew.Remedy().String()})
 		}
 	}
 	changed := func(key string) bool { return len(settings.Values{key: wanted[key]}.Differences(boards)) > 0 }
@@ -43,7 +44,7 @@ func (p *Profile) Objections(set map[string]int, boards []settings.Board, databa
 		all = append(all, settings.Objection{Key: "etcd.quota",
 			Why: fmt.Sprintf("is not above the %d MiB of the database, so the cluster would refuse writes",
 				(database+1<<20-1)>>20),
-			Remedy: "choose a larger quota, or delete keys first with `agent delete --compact PREFIX`"})
+			Remedy: problem.QuotaBelowData.Remedy().String()})
 	}
 	able := 0
 	for _, b := range boards {
@@ -54,7 +55,7 @@ func (p *Profile) Objections(set map[string]int, boards []settings.Board, databa
 	if (changed("never_vote") || changed("voters")) && able < p.Voters && able < len(boards) {
 		all = append(all, settings.Objection{Key: "never_vote",
 			Why:    fmt.Sprintf("leaves %d of the boards that are on for %s", able, plain.Count(p.Voters, "seat")),
-			Remedy: "name fewer boards, or lower `voters`"})
+			Remedy: problem.SeatsLeftEmpty.Remedy().String()})
 	}
 	return slices.Concat(all, newFlaws(p, boards), settings.TimingObjections(wanted, boards))
 }
@@ -69,7 +70,8 @@ func newFlaws(p *Profile, boards []settings.Board) (all []settings.Objection) {
 	}
 	for _, f := range Flaws("", p.YAML(false)) {
 		if f.Certain && !f.Service && !slices.ContainsFunc(present, func(o Flaw) bool { return o.What == f.What }) {
-			all = append(all, settings.Objection{Key: f.Key, Why: f.What, Remedy: "choose " + f.Accepted})
+			all = append(all, settings.Objection{Key: f.Key, Why: f.What,
+				Remedy: problem.ValueFlawed.Remedy(f.Accepted).String()})
 		}
 	}
 	return all

@@ -69,3 +69,16 @@ var (
 	AwaitsHealthyVoters = cause("rollout/voters-unwell", "it continues when all voters are healthy again")
 	AwaitsRoom          = cause("rollout/database-full", "`agent status` names the remedies")
 )
+
+// Objections to the value of one key.
+var (
+	KeepClusterName = cause("objection/cluster", "set it to {VALUE} as on this board")
+	KeepFixedValue  = cause("objection/fixed", "set it to {VALUE} as on this board; to change it, run "+
+		"`agent join --profile FILE` on each board")
+	KeyTooNew      = cause("objection/older-version", "upgrade all boards first, or leave the key out")
+	QuotaBelowData = cause("objection/quota", "choose a larger quota, or delete keys first with "+
+		"`agent delete --compact PREFIX`")
+	SeatsLeftEmpty = cause("objection/never-vote", "name fewer boards, or lower `voters`")
+	ValueFlawed    = cause("objection/flaw", "choose {VALUE}")
+	TimingStep     = cause("objection/timing", "apply `heartbeat: {HEARTBEAT}` with `election: {ELECTION}` first")
+)

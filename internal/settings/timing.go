@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // timing is a board's raft timing.
@@ -45,7 +47,7 @@ func TimingObjections(wanted Values, boards []Board) []Objection {
 			return []Objection{{"etcd.heartbeat", fmt.Sprintf("the step is too large to be taken and taken back: a member "+
 				"with an election timeout of %v loses a leader with a heartbeat of %v",
 				min(now.election, goal.election), max(now.heartbeat, goal.heartbeat)),
-				fmt.Sprintf("apply `heartbeat: %v` with `election: %v` first", step.heartbeat, step.election)}}
+				problem.TimingStep.Remedy(step.heartbeat.String(), step.election.String()).String()}}
 		}
 	}
 	return nil
