@@ -46,3 +46,17 @@ func TestCopyUnderItsNewIDKnowsNothingOfItsOriginal(t *testing.T) {
 		t.Errorf("margin %q", m)
 	}
 }
+
+func TestDataIsNotLostBeforeTheBoardHasLooked(t *testing.T) {
+	for looked, lost := range map[time.Duration]bool{time.Second: false, peerScanTime: true} {
+		s := seenFrom("e")
+		s.Here = s.Now.Add(-looked)
+		for i := range s.Peers {
+			p := &s.Peers[i]
+			p.Alive, p.Life, p.Data, p.Member, p.Cluster = true, "new", false, "", ""
+		}
+		if _, says := allDataLost(s); says != lost {
+			t.Errorf("after %v: all data is lost: %v", looked, says)
+		}
+	}
+}

@@ -37,7 +37,8 @@ func identityRows() []row {
 			"another running board at 10.0.0.7"},
 		{"twin of its member under another board ID", stopped, func(s *State) { s.peer("d").Member = memberID("a") },
 			Hold, "d at 10.0.0.4 runs the same member as this board"},
-		{"found/plan-knows-me-not all that held the data gave it up", emptied, nil, Hold,
+		{"found/plan-knows-me-not all that held the data gave it up", emptied,
+			func(s *State) { s.Here = t0.Add(-peerScanTime) }, Hold,
 			"no known board has its data any more: it was archived or lost on a, b, c"},
 		{"found/plan-knows-me-not one that may hold the data is off", emptied,
 			func(s *State) { s.peer("c").Alive = false }, Wait, "it waits for the cluster"},
@@ -45,7 +46,7 @@ func identityRows() []row {
 			func(s *State) { s.Bearers = []Bearer{{Member: "99", Board: "e", Life: "e1"}} }, Wait,
 			"it waits for the cluster"},
 		{"found/plan-knows-me-not all have other IDs now", emptied, func(s *State) {
-			s.Self.ID, s.Self.Was = "x", []string{"a"}
+			s.Self.ID, s.Self.Was, s.Here = "x", []string{"a"}, t0.Add(-peerScanTime)
 			s.Peers = []Peer{with(peer("y", 2), func(p *Peer) { p.Was = "b" }), with(peer("z", 3),
 				func(p *Peer) { p.Was = "c" })}
 		}, Hold, "it was archived or lost on a, y, z"},

@@ -177,7 +177,7 @@ func allDataLost(s State) (Action, bool) {
 			names = append(names, name)
 		}
 	}
-	if len(names) == 0 || slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Data }) {
+	if len(names) == 0 || StillLooks(s) || slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Data }) {
 		return Action{}, false
 	}
 	return Action{Do: Hold, Row: PlanKnowsMeNot, WaitsFor: []string{"the owner"},

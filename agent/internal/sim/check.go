@@ -116,6 +116,7 @@ func (w *World) acknowledged(cluster string) {
 
 // founded notes that members began a cluster from a plan.
 func (w *World) founded(cluster string) {
+	w.chronicleNow() // its first leader may come within a second
 	if !slices.Contains(w.begun, cluster) {
 		w.begun = append(w.begun, cluster)
 	}

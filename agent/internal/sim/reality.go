@@ -100,7 +100,7 @@ func (w *World) realityOf(p *past, apart map[[2]*server]time.Duration) reality {
 		r.rivaled = r.rivaled || d != nil && d.logged && d.cluster != p.cluster
 		if b.holdsSound(p.cluster) && p.list.votes(d.member) {
 			sound = append(sound, b)
-			if !b.unknown() && !b.downgraded && !w.inTwoBoards(b, d) {
+			if !b.unknown() && !b.downgraded && !w.inTwoBoards(b, d) && !p.forked {
 				r.fit |= 1 << b.n
 			}
 		}

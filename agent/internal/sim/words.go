@@ -117,7 +117,10 @@ func (a *agent) checkDoctor(reports control.Reports) {
 		a.hold(SaidDoctorStopped, headline, func(r reality) bool { return !r.writes.has(a.b) || unanswered })
 		a.checkText(headline)
 	} else if findings[0].Grade == doctor.Fine {
-		a.hold(SaidDoctorWell, findings[0].Text, a.isSound)
+		// Doctor judges the fleet, which goes on in another cluster if this board's has given way.
+		a.hold(SaidDoctorWell, findings[0].Text, func(r reality) bool {
+			return a.isSound(r) || r.extinct && slices.ContainsFunc(a.w.chronicle.moments, a.isSound)
+		})
 	}
 	for _, f := range findings {
 		if f.Check == "port" && f.Grade == doctor.Fine {
