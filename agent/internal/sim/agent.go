@@ -149,6 +149,9 @@ func (a *agent) loop() {
 	a.renamed(spoke)
 	act := a.w.plant.decide(a.state)
 	a.w.checkDecision(a, act)
+	if act.Row != a.action.Row || act.Do == bootstrap.Start {
+		a.w.chronicleNow() // an outage may be over within a second
+	}
 	a.state = a.state.Note(act)
 	a.do, a.action = act.Do, act
 	a.w.result.Steps++

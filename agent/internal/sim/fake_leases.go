@@ -98,7 +98,9 @@ func (f *fabric) releaseLock(s *server, member string, board int) (had bool, err
 	if !p.owns(member, f.now()) && !f.blind {
 		return false, nil
 	}
-	if by := p.leases[restartLock].board; by != board && p.left(restartLock, f.now()) > 0 {
+	// The turn is the member's, which may have come back on another board with a copy of its card.
+	moved := p.owns(member, f.now()) && s.id == member && s.machine == board
+	if by := p.leases[restartLock].board; by != board && !moved && p.left(restartLock, f.now()) > 0 {
 		f.broken(fmt.Sprintf("rule 4: board-%d gives back the turn of board-%d", board+1, by+1))
 	}
 	for _, id := range []string{member, restartLock} {

@@ -112,7 +112,8 @@ func (w *World) realityOf(p *past, apart map[[2]*server]time.Duration) reality {
 			continue
 		}
 		running = append(running, s)
-		if l := s.leader; l != nil && l.leader == l && s.ready && !w.store.busy[s] && !l.list.fenced && !w.fabric.alarmed() {
+		if l := s.leader; l != nil && l.leader == l && l.hearsQuorum() && s.ready && !w.store.busy[s] && !l.list.fenced &&
+			!w.fabric.alarmed() {
 			serving = append(serving, s)
 		}
 	}
@@ -139,6 +140,17 @@ func (w *World) realityOf(p *past, apart map[[2]*server]time.Duration) reality {
 		}
 	}
 	return r
+}
+
+// hearsQuorum is false for a leader that has yet to notice that it is cut off.
+func (s *server) hearsQuorum() bool {
+	n := 1
+	for member := range s.active {
+		if s.list.votes(member) {
+			n++
+		}
+	}
+	return n > s.list.voters()/2
 }
 
 // pathsBetween returns for each server the set of those that it is connected to, itself included. A block counts only
