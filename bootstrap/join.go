@@ -21,7 +21,7 @@ func planned(s State) Action {
 		a, ok := switchPlan(s)
 		if !ok {
 			a = Action{Do: Wait, Row: TwoClusters,
-				Why:   "this board was chosen as a founder, but most other founders are gone for good",
+				Why:   "this board was chosen as a founder, but the fleet has gone on in another cluster",
 				Again: time.Second}
 		}
 		return a

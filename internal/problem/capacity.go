@@ -71,7 +71,8 @@ var (
 		Meaning: "the database cannot grow as far as the profile says",
 		Remedy:  "the cluster refuses writes when its first member is full, so this holds for all of it"})
 
-	LiveDataFills   = cause("space/live-data", "live data fills the quota")
+	LiveDataFills = cause("space/live-data", "unless keys were deleted since the last defragmentation, live data "+
+		"fills the quota")
 	DeleteForSpace  = cause("space/delete", "delete keys (`agent delete PREFIX`; only a snapshot from before can undo that)")
 	BoardsMakeRoom  = cause("space/boards-go-on", "the boards do the rest")
 	BoardsEndAlarm  = cause("space/boards-clear", "the boards clear the alarm NOSPACE once there is room")
