@@ -85,7 +85,9 @@ func (b *Book) stoppedStage(o bootstrap.LongOrder) bootstrap.OrderStage {
 func (b *Book) note(id string) string { return filepath.Join(b.dir, id+".json") }
 
 func (b *Book) advance(o bootstrap.LongOrder, to bootstrap.OrderStage) {
-	o.Stage = to
+	if o.Stage = to; to == bootstrap.OrderOver {
+		o.Command = "" // it may name a user of etcd, and the ledger is part of bug reports
+	}
 	b.ledger.Add(bootstrap.Ledger{Orders: []bootstrap.LongOrder{o}})
 }
 

@@ -63,6 +63,9 @@ func TestBook(t *testing.T) {
 		if got := b.stored.Orders[0]; got.Stage != c.want || !bootstrap.IsOrderID(got.ID) {
 			t.Errorf("%s: %+v, want stage %d", name, got, c.want)
 		}
+		if got := b.stored.Orders[0].Command; (got == "") != (c.want == bootstrap.OrderOver) {
+			t.Errorf("%s: the ledger has the command %q", name, got)
+		}
 		if c.want != bootstrap.OrderRuns {
 			book = b.start("")
 		}
