@@ -24,7 +24,7 @@ type planNote struct {
 	Sum     uint32                  `json:"plan_crc"`
 	From    string                  `json:"from"`
 	Prefix  string                  `json:"prefix"`
-	History bool                    `json:"history"`         // the keys come from the cluster's own history
+	History bool                    `json:"history"`         // the keys come from an earlier revision
 	Leases  map[int64]time.Duration `json:"leases"`          // the time of each lease in the old data
 	Saved   string                  `json:"saved,omitempty"` // the undo snapshot, once it is taken
 }
@@ -36,13 +36,14 @@ func (x *restorer) keep(ctx context.Context) error {
 		return nil
 	}
 	note := planNote{Writes: x.plan.writes, From: x.Order.From, Prefix: x.Order.Prefix,
-		History: x.Order.FromHistory(), Leases: map[int64]time.Duration{}}
+		History: x.Order.Revision > 0, Leases: map[int64]time.Duration{}}
 	for id := range x.plan.leases {
 		var err error
 		switch {
+		case note.History:
 		case x.snapshot != nil:
 			note.Leases[id] = x.snapshot.LeaseTime(id)
-		case !note.History:
+		default:
 			note.Leases[id], err = x.old.LeaseTime(ctx, id)
 		}
 		if err != nil {
@@ -105,8 +106,8 @@ func (s *Store) Resume(ctx context.Context, to Source, rest Unfinished, check bo
 	return done, err
 }
 
-// resumedLease reports whether the cluster has a lease of the plan by now. A lease of its own history that has ended
-// stays so.
+// resumedLease reports whether the cluster has a lease of the plan by now. A lease of an earlier revision that has
+// ended stays so.
 func (x *restorer) resumedLease(ctx context.Context, id int64) (lives bool, err error) {
 	if x.note.History {
 		return x.now.LeaseLives(ctx, id)

@@ -85,7 +85,7 @@ func TestResume_DamagedPlan(t *testing.T) {
 	b.mustHold("refused", before)
 }
 
-// TestResume_Leases: a snapshot's lease comes back with its time, and one of the history that has ended stays so.
+// TestResume_Leases: a snapshot's lease comes back with its time, and one of a history that has ended stays so.
 func TestResume_Leases(t *testing.T) {
 	b := &busyCluster{t: t, store: NewStore(filepath.Join(t.TempDir(), "snapshots"))}
 	b.to, b.c = cluster(t)
@@ -100,14 +100,17 @@ func TestResume_Leases(t *testing.T) {
 	}
 	b.do(clientv3.OpDelete("k", clientv3.WithPrefix()))
 	history := b.stoppedRestore(control.Restoring{Revision: revision})
+	snapshotsHistory := b.stoppedRestore(control.Restoring{From: taken.Name, Revision: revision})
 	snapshot := b.stoppedRestore(control.Restoring{From: taken.Name})
 	if _, err := b.c.Revoke(t.Context(), lease.ID); err != nil {
 		t.Fatal(err)
 	}
-	if done, err := b.store.Resume(t.Context(), b.to, history, false); err != nil || done.Expired != 1 || done.Returned != 1 {
-		t.Errorf("from the history: %+v, %v", done, err)
+	for _, rest := range []Unfinished{history, snapshotsHistory} {
+		if done, err := b.store.Resume(t.Context(), b.to, rest, false); err != nil || done.Expired != 1 || done.Returned != 1 {
+			t.Errorf("from a history: %+v, %v", done, err)
+		}
+		b.mustHold("from a history", map[string]string{"k0002": "old"})
 	}
-	b.mustHold("from the history", map[string]string{"k0002": "old"})
 	if _, err := b.store.Resume(t.Context(), b.to, snapshot, false); err != nil {
 		t.Fatal(err)
 	}
