@@ -1,19 +1,24 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"muster/agent/adopting"
+	"muster/agent/control"
 	"muster/agent/placing"
+	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/handover"
 	"muster/internal/quote"
+	"muster/profiles"
 )
 
 func (a *app) ejectVerb() *cobra.Command {
@@ -62,7 +67,7 @@ func (a *app) eject(ctx context.Context, dir string, yes bool) error {
 		return exit.Usage("choose another directory", "--out: %w", err)
 	}
 	if _, err := os.Lstat(filepath.Join(dir, adopting.DataName)); err == nil {
-		return exit.Usage("choose another one with --out", "%s has data already", dir)
+		return a.occupied(ctx, dir)
 	}
 	p, err := a.profileInEffect()
 	if err != nil {
@@ -80,17 +85,23 @@ func (a *app) eject(ctx context.Context, dir string, yes bool) error {
 	}
 	// Without an agent, or with an older one, nobody hears of it: the other boards then list this one as gone.
 	_ = a.client().AnnounceEject(ctx)
-	if err := a.retire(ctx, dir); err != nil {
-		return err
-	}
 	reader, err := a.databaseReader()
 	if err != nil {
 		return err
 	}
-	if err := handover.Eject(ctx, a.global.stateDir, dir, p, reader); err != nil {
+	if err := a.retire(ctx, dir); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(a.stdout,
+	if err := handover.Eject(ctx, a.global.stateDir, dir, p, reader); err != nil {
+		return halfEjected(err)
+	}
+	_, err = fmt.Fprint(a.stdout, a.afterEject(dir, p))
+	return errors.Join(err, a.disableStopped(ctx))
+}
+
+// afterEject says how the member in dir goes on.
+func (a *app) afterEject(dir string, p *profiles.Profile) string {
+	return fmt.Sprintf(
 		`%[1]s has all that etcd needs. Install etcd 3.7 or later (github.com/etcd-io/etcd/releases) as
 /usr/local/bin/etcd, then:
   systemctl enable --now %[2]s
@@ -98,7 +109,6 @@ To bring this board back to its fleet while that etcd runs:
   agent adopt --profile %[3]s --data-dir %[4]s
 `, dir, quote.Shell(filepath.Join(dir, adopting.UnitName(p))),
 		quote.Shell(placing.ProfilePath(a.global.configDir)), quote.Shell(filepath.Join(dir, adopting.DataName)))
-	return errors.Join(err, a.disableStopped(ctx))
 }
 
 // disableStopped keeps a service that was only stopped from starting at the next boot, and taking etcd's local port.
@@ -126,7 +136,34 @@ func (a *app) retire(ctx context.Context, dir string) error {
 		return err
 	}
 	if _, err := a.service.disable(ctx); err != nil {
-		return fmt.Errorf("disable the service: %w", err)
+		return halfEjected(fmt.Errorf("disable the service: %w", err))
 	}
-	return a.service.stop(ctx)
+	if err := a.service.stop(ctx); err != nil {
+		return halfEjected(err)
+	}
+	return nil
+}
+
+// halfEjected gives a hint to a failure that may have left the member without a program that runs it.
+func halfEjected(err error) error {
+	f := exit.Of(err)
+	f.Hint = cmp.Or(f.Hint, `this board's member may be down; run the same command again, or keep the agent with `+
+		`"agent join --profile FILE"`)
+	return f
+}
+
+// occupied refuses a dir that has data. An eject whose output was lost has left the member there, so that output is
+// repeated. If the board has an agent or a member again, the data is out of date and must not be started.
+func (a *app) occupied(ctx context.Context, dir string) error {
+	f := exit.Usage("choose another one with --out", "%s has data already", dir)
+	p, err := a.profileInEffect()
+	if err != nil || !wholefile.Exists(filepath.Join(dir, adopting.UnitName(p))) ||
+		wholefile.Exists(filepath.Join(a.global.stateDir, "etcd")) {
+		return f
+	}
+	if _, err := a.client().Status(ctx); errors.Is(err, control.ErrNoAgent) {
+		f.Lines = strings.Split(strings.TrimSpace(a.afterEject(dir, p)), "\n")
+		f.Hint = "an earlier eject has left the member there; go on as the lines above say"
+	}
+	return f
 }

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,6 +12,21 @@ import (
 	"muster/agent/placing"
 	"muster/cmd/agent/internal/exit"
 )
+
+// besideService returns the command on a board whose service has a profile and this status.
+func besideService(t *testing.T, status control.Status) (*testApp, *steps) {
+	a, did := newTestApp(t), new(steps)
+	a.asService(did, true)
+	serveFake(t, a.runDir, &fakeAgent{status: []control.Status{status}})
+	config := filepath.Join(a.runDir, "etc")
+	if err := os.Mkdir(config, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Rename(writeProfile(t, "lab"), placing.ProfilePath(config)); err != nil {
+		t.Fatal(err)
+	}
+	return a, did
+}
 
 // TestEjectRefusesBeforeItTouchesAnything runs eject beside the service, in states that have nothing to hand over.
 func TestEjectRefusesBeforeItTouchesAnything(t *testing.T) {
@@ -26,17 +43,9 @@ func TestEjectRefusesBeforeItTouchesAnything(t *testing.T) {
 		"pattern":    {func(*control.Status) {}, "etcd*", exit.BadUsage, "cannot hold"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a, did, status := newTestApp(t), new(steps), healthy()
+			status := healthy()
 			c.edit(&status)
-			a.asService(did, true)
-			serveFake(t, a.runDir, &fakeAgent{status: []control.Status{status}})
-			config := filepath.Join(a.runDir, "etc")
-			if err := os.Mkdir(config, 0o700); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.Rename(writeProfile(t, "lab"), placing.ProfilePath(config)); err != nil {
-				t.Fatal(err)
-			}
+			a, did := besideService(t, status)
 			out := filepath.Join(t.TempDir(), c.out)
 			code, _, errs := a.do(t, "eject", "--yes", "--out", out)
 			if code != c.code || !strings.Contains(errs, c.says) {
@@ -47,4 +56,42 @@ func TestEjectRefusesBeforeItTouchesAnything(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestEjectInterrupted wants to be told how to start the member, which is down in both cases.
+func TestEjectInterrupted(t *testing.T) {
+	t.Run("while the service stops", func(t *testing.T) {
+		a, _ := besideService(t, healthy())
+		a.service.stop = func(context.Context) error { return errors.New("signal: interrupt") }
+		code, _, errs := a.do(t, "eject", "--yes", "--out", t.TempDir())
+		if code != exit.Failed || !strings.Contains(errs, "run the same command again") {
+			t.Errorf("exit %d: %s", code, errs)
+		}
+	})
+	t.Run("repeated after its output was lost", func(t *testing.T) {
+		a, _ := besideService(t, healthy())
+		out := t.TempDir()
+		unit := filepath.Join(out, "etcd-lab.service")
+		if err := errors.Join(os.Mkdir(filepath.Join(out, "data"), 0o700), os.WriteFile(unit, nil, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		advises := func(when string, want bool) {
+			t.Helper()
+			again := newTestApp(t)
+			again.environ = a.environ
+			code, _, errs := again.do(t, "eject", "--yes", "--out", out)
+			if code != exit.BadUsage || strings.Contains(errs, "systemctl enable --now "+unit) != want {
+				t.Errorf("%s: exit %d: %s", when, code, errs)
+			}
+		}
+		advises("beside an agent", false)
+		if err := os.Remove(control.SocketPath(a.runDir)); err != nil {
+			t.Fatal(err)
+		}
+		advises("without an agent", true)
+		if err := os.MkdirAll(filepath.Join(a.runDir, "state", "etcd"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		advises("beside a newer member", false)
+	})
 }
