@@ -194,6 +194,11 @@ func TestDelete_Interrupted(t *testing.T) {
 		h.do(clientv3.OpDelete("k-new"))
 		h.fill()
 	}
+	id := h.interrupt(h.losses()["SIGKILL"], "delete", "--yes", "k")
+	_, undo, _ := strings.Cut(h.run(h.caller, 0, nil, "delete", "--yes", "--resume", id), "until then: agent ")
+	if h.run(h.Leader, 0, nil, append(strings.Fields(undo), "--yes")...); h.count() != h.keys {
+		t.Errorf("the undo has brought back %d keys", h.count())
+	}
 }
 
 // TestRotate_NamesTheCertificatesThatEnd follows doctor's advice between the two steps of a rotation.

@@ -26,7 +26,7 @@ type Deleting struct {
 // Deleted says how far a deletion is.
 type Deleted struct {
 	Found     int64 `json:"found"`
-	Revision  int64 `json:"revision"` // at which they were found
+	Revision  int64 `json:"revision"` // at which they were found; for a resumption, by the first order
 	Deleted   int64 `json:"deleted"`
 	Left      int64 `json:"left"`
 	Compacted bool  `json:"compacted"` // while the order runs: the compaction has begun

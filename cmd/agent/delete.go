@@ -85,9 +85,17 @@ their keys again, and only a snapshot can undo the deletion.`,
 
 // deleteKeys returns what `-o json` prints. For a resumption it completes o with the first order.
 func (a *app) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted, error) {
+	// This waits for an agent that restarts, and refuses a user who may not read the board's key.
+	access, err := a.access(ctx)
+	if err == nil {
+		err = usable(access)
+	}
+	if err != nil {
+		return control.Deleted{}, err
+	}
 	order := control.Deleting{Prefix: []byte(o.prefix), All: o.all, Compact: o.compact, Resume: o.resume, Check: true,
 		Patience: o.timeout}
-	would, err := a.orderDeletion(ctx, order, func(control.Deleted) {})
+	would, err := a.orderDeletion(ctx, access, order, func(control.Deleted) {})
 	if err != nil {
 		return would.Deleted, deleteFailure(err, `nothing was changed; "agent status" shows whether the cluster works`)
 	}
@@ -103,7 +111,7 @@ func (a *app) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted
 	}
 	say, said := a.progressLines(), a.now()
 	order.Check = false
-	done, err := a.orderDeletion(ctx, order, func(r control.Deleted) {
+	done, err := a.orderDeletion(ctx, access, order, func(r control.Deleted) {
 		switch {
 		case quiet:
 		case r.Compacted:
@@ -159,8 +167,10 @@ func (o deleteOptions) question(found int64) string {
 
 func (o deleteOptions) outcome(r control.Deleted) string {
 	switch {
-	case r.Found == 0 && !r.Compacted && !o.all:
+	case r.Found == 0 && !r.Compacted && !o.all && o.resume == "":
 		return "found " + o.keys(0) + "; a prefix has no wildcards"
+	case r.Found > 0 && o.check && o.resume != "":
+		return "found " + o.keys(r.Found) + ", including those that clients have written since the first order"
 	case r.Found == 0 && !r.Compacted, o.check:
 		return "found " + o.keys(r.Found)
 	}
@@ -171,7 +181,10 @@ func (o deleteOptions) outcome(r control.Deleted) string {
 	if r.Compacted {
 		return text + "\nthe history is compacted"
 	}
-	return text + "\nthey take memory until the history is compacted; the same command with --compact does that now\n" +
-		"to undo it until then: " + fmt.Sprintf("agent restore --missing --prefix %s --revision %d",
+	text += "\nthey take memory until the history is compacted"
+	if o.resume == "" { // else that command would delete the spared keys
+		text += "; the same command with --compact does that now"
+	}
+	return text + "\nto undo it until then: " + fmt.Sprintf("agent restore --missing --prefix %s --revision %d",
 		quote.Shell(o.prefix), r.Revision)
 }

@@ -10,16 +10,9 @@ import (
 
 // orderDeletion has the agent delete keys. An older agent, which still runs after an upgrade, takes no such order. The
 // command then does the work itself, and nobody reports an interruption.
-func (a *app) orderDeletion(ctx context.Context, order control.Deleting,
+func (a *app) orderDeletion(ctx context.Context, access control.Access, order control.Deleting,
 	progress func(control.Deleted)) (done control.Deletion, err error) {
 	if done, err = a.client().Delete(ctx, order, progress); !errors.Is(err, control.ErrOlderAgent) || order.Resume != "" {
-		return done, err
-	}
-	access, err := a.access(ctx)
-	if err == nil {
-		err = usable(access)
-	}
-	if err != nil {
 		return done, err
 	}
 	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: access.Endpoints, CA: access.CA, Cert: access.Cert,

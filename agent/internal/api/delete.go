@@ -67,6 +67,7 @@ func (s *Server) Delete(ctx context.Context, order control.Deleting,
 		return done, err
 	} else {
 		d.Spare(note.Revision)
+		done.Revision = note.Revision // an undo must also bring back the keys of the earlier attempts
 	}
 	done.Left, err = d.Complete(ctx, note.Compact, func(keys int64, compacting bool) {
 		done.Deleted.Deleted, done.Compacted = keys, compacting
