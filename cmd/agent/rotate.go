@@ -117,8 +117,8 @@ func formerCertificates(s control.Secret, issued []control.Certificate, now time
 		lines = append(lines, fmt.Sprintf("  %s, serial %s: %s\n", c.Name, c.Serial, next))
 	}
 	const copies = `copy of a board's certificate from before the rotation, such as the one that "agent env" names`
-	if len(lines) == 0 {
-		return "\nNo listed certificate ends, but every " + copies + ", does."
+	if len(lines) == 0 { // an older agent marks none
+		return "\nThat includes every " + copies + "."
 	}
 	return "\nThese certificates end:\n" + strings.Join(lines, "") + "So does every " + copies + "."
 }
