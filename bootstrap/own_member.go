@@ -2,6 +2,7 @@ package bootstrap
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"muster/internal/problem"
@@ -156,7 +157,15 @@ func running(s State) Action {
 		return Action{Do: Wait, Row: Moved, Why: fmt.Sprintf("this board moved to %s, where another member is "+
 			"listed; it waits until that one is listed elsewhere or removed", s.Self.PeerURL), Again: time.Second}
 	}
-	return Action{Do: Wait, Row: row, Why: "etcd runs as a voter and the cluster has a quorum" + openSeats(s)}
+	return Action{Do: Wait, Row: row, Why: "etcd runs as a voter" + withQuorum + openSeats(s)}
+}
+
+const withQuorum = " and the cluster has a quorum"
+
+// WhyUnanswered returns the reason of an action for a report whose own read no quorum has answered. etcd keeps its
+// leader for an election timeout or two after the quorum has gone.
+func WhyUnanswered(a Action) string {
+	return strings.Replace(a.Why, withQuorum, " and had a leader a moment ago", 1)
 }
 
 const (

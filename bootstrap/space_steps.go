@@ -288,7 +288,7 @@ func learnersStep(s State, row Row) Action {
 		d.Member = s.Disk.Member
 		return defragment(s, SpaceLoose, d.Database)
 	}
-	return Action{Do: Wait, Row: row, Why: "etcd runs as a learner and the cluster has a quorum"}
+	return Action{Do: Wait, Row: row, Why: "etcd runs as a learner" + withQuorum}
 }
 
 // busyDefragmenting explains a member that does not answer because it rewrites its file.

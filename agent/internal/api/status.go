@@ -259,6 +259,7 @@ func (v *View) status(answer clusterAnswer) control.Status {
 	}
 	out.Cluster.Quorum = &answer.quorum
 	if !answer.quorum {
+		out.Board.Why = bootstrap.WhyUnanswered(v.Action)
 		out.Next = []control.Step{} // every step needs a quorum, and the forecast rests on an earlier read
 		out.BackupAge = v.backupAge(nil)
 		return out

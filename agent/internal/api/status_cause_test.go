@@ -5,6 +5,7 @@ import (
 
 	"muster/agent/internal/peer"
 	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 	"muster/internal/problem"
 )
 
@@ -13,5 +14,15 @@ func TestStatusNamesTheCauseOfItsHint(t *testing.T) {
 	s.Publish(v)
 	if want := problem.ProfileMissing.Code; v.board().Cause != want || v.Report().Cause != want {
 		t.Errorf("the status has %q and the report %q, want %q", v.board().Cause, v.Report().Cause, want)
+	}
+}
+
+func TestWhyAssertsNoQuorumThatDoesNotAnswer(t *testing.T) {
+	v := &View{Action: bootstrap.Action{Why: "etcd runs as a voter and the cluster has a quorum"}}
+	if why := v.StatusOf(nil, nil).Board.Why; why != "etcd runs as a voter and had a leader a moment ago" {
+		t.Errorf("without an answer: %q", why)
+	}
+	if why := v.StatusOf(&etcd.MemberList{}, nil).Board.Why; why != v.Action.Why {
+		t.Errorf("with an answer: %q", why)
 	}
 }
