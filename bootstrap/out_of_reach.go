@@ -26,14 +26,11 @@ func outOfReachOf(s State) (o outOfReach) {
 	}
 	if same, _ := strangers(s); len(same) > 0 {
 		o.clue = problem.VotersForeign.Remedy(someOf(same))
-	} else if on := hiddenHosts(s); len(on) > 0 {
-		is := "are"
-		if len(on) == 1 {
-			is = "is"
-		}
-		return outOfReach{clue: problem.VotersHidden.Remedy(someOf(on), is, strconv.Itoa(s.Want.GossipPort))}
 	}
-	if words := SeedWords(s.FailedSeeds); words != "" {
+	if hidden := hiddenClue(s); hidden.Cause() != "" {
+		return outOfReach{clue: hidden.Then(o.clue)}
+	}
+	if words := SeedWords(s.FailedSeeds); words != "" && mayNeedSeeds(s) {
 		o.clue = o.clue.Then(problem.VotersUnfound.Remedy(words))
 	}
 	if names := strayDisks(s); len(names) > 0 {
@@ -94,16 +91,33 @@ func missedSince(s State) time.Time {
 	return since
 }
 
-// hiddenHosts names the members' boards that have answered a multicast query while gossip did not show them.
-func hiddenHosts(s State) (names []string) {
+// mayNeedSeeds is false for a board that has met all missing boards and still sees others. A seed then fails because its
+// board is one of the missing.
+func mayNeedSeeds(s State) bool {
+	return len(living(s.Peers)) == 0 ||
+		slices.ContainsFunc(missingHosts(s), func(o Bearer) bool { return peerByID(s.Peers, o.Board) == nil })
+}
+
+// hiddenClue names the members' boards that have answered a multicast query while gossip did not show them. It is no
+// remedy if there is none. A board that answers for another fleet does not count.
+func hiddenClue(s State) problem.Remedy {
+	var names []string
 	for _, o := range missingHosts(s) {
 		p := peerByID(s.Peers, o.Board)
 		i := slices.IndexFunc(s.Beacons, func(b Beacon) bool {
-			return b.Board == o.Board && (p == nil || !p.Alive && b.Seen.After(p.Since))
+			return b.Board == o.Board && (p == nil || !p.Alive && b.Seen.After(p.Since)) &&
+				!slices.ContainsFunc(s.Strangers, func(x Stranger) bool { return x.Address == b.Address })
 		})
 		if i >= 0 && !slices.Contains(names, s.Beacons[i].Name) {
 			names = append(names, s.Beacons[i].Name)
 		}
 	}
-	return names
+	is := "are"
+	switch len(names) {
+	case 0:
+		return problem.Remedy{}
+	case 1:
+		is = "is"
+	}
+	return problem.VotersHidden.Remedy(someOf(names), is, strconv.Itoa(s.Want.GossipPort))
 }

@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -8,8 +9,11 @@ import (
 
 // TestRecoveryIsTheLastResort: boards that are out of reach may be on and sound.
 func TestRecoveryIsTheLastResort(t *testing.T) {
+	const ofB = "10.0.0.2"
+	failedSeed := func(s *State) { s.FailedSeeds = []FailedSeed{{"pi.lan", "cannot be looked up"}} }
+	stranger := func(s *State, at, cluster string) { s.Strangers = []Stranger{{Address: at, Cluster: cluster}} }
 	beacon := func(ago time.Duration) edit {
-		return func(s *State) { s.Beacons = []Beacon{{Board: "b", Name: "b", Seen: t0.Add(-ago)}} }
+		return func(s *State) { s.Beacons = []Beacon{{Board: "b", Name: "b", Address: ofB, Seen: t0.Add(-ago)}} }
 	}
 	for name, c := range map[string]struct {
 		away    time.Duration
@@ -29,11 +33,26 @@ func TestRecoveryIsTheLastResort(t *testing.T) {
 			s.Peers = append(s.Peers, Peer{ID: "f", Name: "f", Alive: true, State: Clone})
 		}, "the disk of a missing board may be in f", false},
 		"a twin hides a board": {time.Hour, func(s *State) { s.Twins = map[string]time.Time{"b": t0} }, "", false},
-		"a seed fails": {time.Minute, func(s *State) { s.FailedSeeds = []FailedSeed{{"pi.lan", "cannot be looked up"}} },
+		"a seed fails": {time.Minute, func(s *State) { failedSeed(s); s.forget("b") },
 			"seed pi.lan cannot be looked up", false},
-		"another secret": {time.Minute, func(s *State) {
-			s.Strangers = []Stranger{{Address: "10.0.0.2", Cluster: s.Want.Cluster}}
-		}, "another secret (10.0.0.2)", false},
+		"a seed fails, and nobody is seen": {time.Minute, func(s *State) {
+			failedSeed(s)
+			s.Peers = slices.DeleteFunc(s.Peers, func(p Peer) bool { return p.Alive })
+		}, "seed pi.lan cannot be looked up", false},
+		"the seed has died": {time.Minute, func(s *State) {
+			failedSeed(s)
+			s.Peers = append(s.Peers, Peer{ID: "f", Name: "f", Alive: true})
+		}, "", false},
+		"one serves another fleet now": {time.Hour, func(s *State) { beacon(time.Second)(s); stranger(s, ofB, "other") },
+			"", true},
+		"one has another secret now": {time.Hour, func(s *State) { beacon(time.Second)(s); stranger(s, ofB, s.Want.Cluster) },
+			"another secret", true},
+		"one answers beside a stranger": {time.Hour, func(s *State) {
+			beacon(time.Second)(s)
+			stranger(s, "10.0.0.99", s.Want.Cluster)
+		}, "b is on, but gossip does not get through", false},
+		"another secret": {time.Minute, func(s *State) { stranger(s, ofB, s.Want.Cluster) },
+			"another secret (10.0.0.2)", false},
 	} {
 		for from, s := range map[string]State{"voter": leaderlessVoter(), "standby": seenFrom("e")} {
 			since := t0.Add(-c.away)
@@ -56,7 +75,7 @@ func TestRecoveryIsTheLastResort(t *testing.T) {
 					t.Errorf("%s, on a %s: %q", name, from, hint)
 				}
 			}
-			if !strings.Contains(o.Clue, c.clue) || (o.LastResort != "") != c.recover {
+			if !strings.Contains(o.Clue, c.clue) || c.clue == "" && o.Clue != "" || (o.LastResort != "") != c.recover {
 				t.Errorf("%s, on a %s: %+v", name, from, o)
 			}
 		}

@@ -51,7 +51,7 @@ func recoverProblem(s State) problem.Problem {
 	case len(here) > 0:
 		return problem.GoneIsOn.Refuses("named with --gone, but on now or a moment ago: " + someOf(here))
 	case len(off) > 0:
-		return mayHaveNewer(off)
+		return mayHaveNewer(s, off)
 	}
 	return newerDataRefusal(s)
 }
@@ -115,8 +115,14 @@ func newerDataRefusal(s State) problem.Problem {
 
 const noAddressWhy = "this board has no address, and cannot see what the others have"
 
-func mayHaveNewer(boards []string) problem.Problem {
-	return problem.HoldersMayReturn.Refuses(someOf(boards) + " may have newer data")
+// mayHaveNewer begins its remedy with any sign that these boards are on, because --gone would then make a second cluster.
+func mayHaveNewer(s State, boards []string) problem.Problem {
+	sign := hiddenClue(s)
+	if s.Self.Lacks != "" {
+		sign = s.Self.offNetwork()
+	}
+	return problem.OrderRefused.Found(someOf(boards) + " may have newer data").
+		Because(sign.Then(problem.HoldersMayReturn.Remedy()))
 }
 
 func (s State) declaredGone(names ...string) bool {

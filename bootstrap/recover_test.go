@@ -28,6 +28,11 @@ func TestRecoverRefusal(t *testing.T) {
 		"one was here a moment ago": {[]edit{replaced("b"), off("c"), gone("c"), func(s *State) {
 			s.peer("c").Since = t0
 		}}, "a moment ago"},
+		"this board's cable is dead": {[]edit{off("b"), off("c"), func(s *State) { s.Self.Lacks = "no link" }},
+			"newer data; this board is off the network, and the others may still be working"},
+		"one answers multicast": {[]edit{off("b"), off("c"), func(s *State) {
+			s.Beacons = []Beacon{{Board: "b", Name: "b", Seen: t0}}
+		}}, "newer data; multicast shows that b is on"},
 		"all are on": {nil, "3 of 3 voters are on"},
 		"a quorum answers": {[]edit{replaced("b"), replaced("c"), func(s *State) {
 			s.Etcd.Quorum = QuorumHeld

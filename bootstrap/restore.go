@@ -30,7 +30,7 @@ func restoreRefusal(s State) problem.Problem {
 			someOf(dataHolders(s)))
 	}
 	if off := mayHoldData(s); len(off) > 0 {
-		return mayHaveNewer(off)
+		return mayHaveNewer(s, off)
 	}
 	return problem.Problem{}
 }
