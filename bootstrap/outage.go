@@ -45,7 +45,10 @@ func (o Outage) missing(s State, first problem.Remedy) Outage {
 	return o.advise(reach.after(first))
 }
 
-const writesStopped = "No quorum: writes have stopped"
+const (
+	writesStopped = "No quorum: writes have stopped"
+	unanswered    = "No quorum answers this board"
+)
 
 // NoQuorum returns the headline of a cluster whose writes resume when need of these boards are back; need is 0 if that
 // is not known.
@@ -60,7 +63,7 @@ func NoQuorum(need int, boards []string) string {
 func outageOf(s State, m Margin, c consensus) Outage {
 	o := outageSeen(s, m, c)
 	if s.Self.Lacks != "" && slices.Contains([]Cause{CauseVoters, CauseLeader, CauseUnanswered}, o.Cause) {
-		return o.advise(s.Self.offNetwork())
+		return Outage{Cause: CauseUnanswered, Text: unanswered}.advise(s.Self.offNetwork())
 	}
 	return o
 }
@@ -94,7 +97,7 @@ func outageSeen(s State, m Margin, c consensus) Outage {
 		return o.missing(s, first)
 	case !c.answers && (!s.Cluster.AsOf.IsZero() || lasts(s.Here, s.Now, maxListAge)):
 		// A board that has just started has not had the time to ask.
-		o, first := Outage{Cause: CauseUnanswered, Text: "No quorum answers this board"}, problem.QuorumSilent.Remedy()
+		o, first := Outage{Cause: CauseUnanswered, Text: unanswered}, problem.QuorumSilent.Remedy()
 		if voters := voterNames(s); len(voters) > 0 && s.Disk.State != DiskMember {
 			first = first.Then(problem.LastVotersKnown.Remedy(strings.Join(voters, ", ")))
 		}

@@ -130,6 +130,9 @@ func Assess(s State, call RollCall) Assessment {
 	m.Spare = spareOverPaths(s, working, m.Spare)
 	m.CriticalZones = criticalZones(s, working, m.Spare)
 	a.Margin, a.Outage = m, outageOf(s, m, c)
+	if s.Self.Lacks != "" && a.Outage.Cause == CauseUnanswered {
+		a.Margin = Margin{} // off the network, every other voter seems down
+	}
 	return a
 }
 

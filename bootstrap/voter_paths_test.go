@@ -180,7 +180,11 @@ func TestABoardWithoutALinkBlamesNoOther(t *testing.T) {
 			s.Self.Lacks, s.Self.Remedy = "no link on eth0", "check the cable"
 			s.Disk.Hardware, s.Cluster.AsOf = MatchSame, t0.Add(-time.Hour)
 			e(&s)
-			hints := []string{Assess(s, RollCall{}).Outage.Hint}
+			a := Assess(s, RollCall{})
+			if _, known := TakesWrites(s); known || a.Outage.Cause != CauseUnanswered {
+				t.Errorf("%s, on a %s: %q, margin %q", name, from, a.Outage.Text, a.Margin)
+			}
+			hints := []string{a.Outage.Hint}
 			if from == "voter" {
 				hints = append(hints, Decide(s).Hint)
 			}

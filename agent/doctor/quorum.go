@@ -24,7 +24,8 @@ func Headline(r control.Reports) string {
 		return ""
 	case known.Cause == control.OutageData, known.Cause == control.OutageVoters, known.Cause == control.OutageMemory:
 		return known.Text
-	case !f.tooFew(all):
+	case !f.tooFew(all), all.split(), known.Text != "" && all.cutOff():
+		// Voters that are apart from each other, or from this board, need not be away.
 		return cmp.Or(known.Text, bootstrap.NoQuorum(0, nil))
 	}
 	// A board that is cut off blames all, but its own member runs.
@@ -85,6 +86,11 @@ func (f fleet) askerLacksQuorum() bool {
 		slices.Contains([]string{control.OutageVoters, control.OutageData, control.OutageUnanswered}, f.outage.Cause)
 }
 
+// cutOff reports whether the asking board reaches no other.
+func (all causes) cutOff() bool {
+	return slices.ContainsFunc(all, func(c cause) bool { return c.Check == "cut-off" })
+}
+
 // tooFew reports whether the causes leave no majority of the voters.
 func (f fleet) tooFew(all causes) bool {
 	out := len(f.where(func(b *board) bool { return b.Voter && all.takeOut(b) }))
@@ -96,8 +102,7 @@ func (f fleet) lostQuorum(all causes) bool {
 	if len(starved(f)) > 0 {
 		return true // a member that is about to be killed again makes no read
 	}
-	if len(f.where((*board).answered)) == 1 && all.hide(f.asker) &&
-		!slices.ContainsFunc(all, func(c cause) bool { return c.Check == "cut-off" }) {
+	if len(f.where((*board).answered)) == 1 && all.hide(f.asker) && !all.cutOff() {
 		return false // a board without the secret or an address knows nothing of the quorum
 	}
 	var failed, said bool
