@@ -122,7 +122,7 @@ func gossipPort(p Peer) int { return p.GossipPort }
 
 const (
 	notReached    = "this board does not reach TCP port %d of %s, where etcd runs: "
-	noQuorumLater = "members that do not reach each other have no quorum once the leader fails"
+	noQuorumLater = "members that do not reach each other may have no quorum once the leader fails"
 )
 
 // probedPath is one kind of this board's probes, with the warning that its failure gives, if any.

@@ -19,7 +19,9 @@ func portFaults(s State) []portFault {
 	all, _ := probedFaults(s)
 	for _, port := range s.Unreached {
 		if p := peerByID(s.Peers, port.Board); p != nil && p.Alive && s.Etcd.Proc == ProcRunning {
-			all = append(all, portFault{s.Self.ID, port.trouble(), true})
+			// A path that fails both ways costs one member, and this board has already counted the other end.
+			counted := slices.ContainsFunc(all, func(f portFault) bool { return f.board == p.ID && f.member })
+			all = append(all, portFault{s.Self.ID, port.trouble(), !counted})
 		}
 	}
 	for _, port := range s.Admitted {

@@ -86,6 +86,17 @@ func mayFail(s State) int {
 	return n
 }
 
+// Where only etcd's port is closed, each end also hears the other's complaint.
+func TestOneBlockedPathCostsOneVoter(t *testing.T) {
+	s := wired{voters: 5, blocked: []string{"de", "ed"}}.view("d")
+	if s.Unreached = []Port{{Board: "e", Number: 2380}}; mayFail(s) != 1 {
+		t.Errorf("with the complaint of the other end: %d may fail, want 1", mayFail(s))
+	}
+	if s.Unreached = append(s.Unreached, Port{Board: "a", Number: 2380}); Assess(s, RollCall{}).Healthy(s.Disk.Member) {
+		t.Error("healthy despite the complaint of a third voter")
+	}
+}
+
 func TestMarginCountsThePathsBetweenVoters(t *testing.T) {
 	for name, c := range map[string]struct {
 		wired
