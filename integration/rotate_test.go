@@ -109,3 +109,33 @@ func orderSecret(f *fleet.Fleet, b *boards.Board, args ...string) {
 		f.T.Fatalf("board %d: agent %s: exit %d: %s%s", b.Index, strings.Join(args, " "), code, stdout, stderr)
 	}
 }
+
+// TestRotate_NamesTheCertificatesThatEnd follows doctor's advice between the two steps of a rotation.
+func TestRotate_NamesTheCertificatesThatEnd(t *testing.T) {
+	fleet.Long(t)
+	r := newRollouts(t, 2, func(p *fleet.Profile) { p.Voters = 1 })
+	other := r.Standbys[0]
+	for _, name := range []string{"laptop", "phone", "unused"} {
+		r.run(r.Leader, 0, nil, "cert", "issue", name, "--out", "/tmp/"+name)
+	}
+	orderSecret(r.Fleet, other, "rotate", "--yes")
+	r.Await("all use the next secret", r.Boards(), outside.Settled(1, 1), outside.SecretIs("next"))
+	doctor := func() string {
+		out, _, _ := other.Run(t.Context(), "doctor")
+		return strings.Join(strings.Fields(out), " ")
+	}
+	if out := doctor(); !strings.Contains(out, "agent cert issue laptop --out laptop-new") ||
+		!strings.Contains(out, "agent cert revoke unused") {
+		t.Fatal(out)
+	}
+	r.run(other, 0, nil, "cert", "issue", "laptop", "--out", "/tmp/laptop-new")
+	r.run(other, 0, nil, "cert", "revoke", "unused")
+	if out := doctor(); strings.Count(out, "former secret") != 1 || !strings.Contains(out, "application phone") {
+		t.Fatal(out)
+	}
+	out := r.run(other, 0, []string{"These certificates end"}, "rotate", "--finish", "--yes")
+	if !regexp.MustCompile(`end:\s+laptop, serial \w+: a newer one.*\s+phone, serial \w+: issue it again first\s+So does`).
+		MatchString(out) {
+		t.Error("the list is wrong")
+	}
+}
