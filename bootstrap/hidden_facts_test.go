@@ -60,3 +60,33 @@ func TestDataIsNotLostBeforeTheBoardHasLooked(t *testing.T) {
 		}
 	}
 }
+
+func TestFenceOfAFormerClusterStopsNoWrites(t *testing.T) {
+	for _, own := range []bool{true, false} {
+		s := voter()
+		if s.Cluster.Fenced = true; !own {
+			s.Cluster.ID = "01d"
+		}
+		if why := refusal(s); (why != "") != own {
+			t.Errorf("the fenced cluster is its own: %v; refusal %q", own, why)
+		}
+	}
+}
+
+func TestATwinsBadgeDoesNotShowItsVoterDown(t *testing.T) {
+	for _, c := range []struct {
+		state        Row
+		twin, halted bool
+	}{{Restart, false, true}, {Restart, true, false}, {Moved, false, false}} {
+		s := seenFrom("e")
+		s.Cluster = list("a")
+		s.Cluster.AsOf = t0.Add(-time.Minute)
+		for i := range s.Peers {
+			p := &s.Peers[i]
+			p.Role, p.Healthy, p.State, p.Twin = "none", false, c.state, c.twin
+		}
+		if m := Assess(s, RollCall{Asked: true}).Margin; m.Halted() != c.halted {
+			t.Errorf("%+v: margin %q", c, m)
+		}
+	}
+}

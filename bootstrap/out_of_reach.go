@@ -59,6 +59,14 @@ func strayDisks(s State) (names []string) {
 // quorumIsOn reports whether enough voters for a quorum are on with their data, though their etcds may not run yet.
 func quorumIsOn(s State) bool {
 	members, on := ReportedMembers(s), 0
+	if members == nil { // the badges must do, and the profile's number of voters
+		for _, p := range s.Peers {
+			if p.Alive && p.Member != "" && p.Cluster == ownCluster(s) {
+				on++
+			}
+		}
+		return on > s.Want.Voters/2
+	}
 	for _, m := range members {
 		if !m.Learner && (m.ID == s.Disk.Member && s.Disk.State == DiskMember ||
 			slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Alive && p.Member == m.ID })) {

@@ -98,6 +98,19 @@ func TestNoRecoveryWhileAQuorumIsOn(t *testing.T) {
 	}
 }
 
+func TestNoRecoveryWhileAQuorumIsOnAndTheListIsUnknown(t *testing.T) {
+	for off, on := range map[string]bool{"c": true, "b c": false} {
+		s := seenFrom("e")
+		s.Cluster, s.Roster = Cluster{}, Roster{}
+		for i := range s.Peers {
+			s.Peers[i].Alive = !strings.Contains(off, s.Peers[i].ID)
+		}
+		if ReportedMembers(s) != nil || quorumIsOn(s) != on {
+			t.Errorf("without %s: members %v, a quorum is on: %v", off, ReportedMembers(s), quorumIsOn(s))
+		}
+	}
+}
+
 func TestNoSecondRecoveryBesideARecoveredCluster(t *testing.T) {
 	for _, works := range []bool{false, true} {
 		s, since := seenFrom("e"), t0.Add(-time.Hour)

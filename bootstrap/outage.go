@@ -129,7 +129,7 @@ func refusal(s State) string {
 		return "members hold different data (alarm CORRUPT)"
 	case s.Warns("alarm/space"):
 		return "the database has reached its quota (alarm NOSPACE)"
-	case s.Cluster.Fenced && s.Cluster.known(s.Now):
+	case s.Cluster.Fenced && QuorumAnswers(s):
 		return "this cluster is about to give way to another one"
 	}
 	return ""

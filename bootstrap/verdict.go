@@ -204,7 +204,9 @@ func memberWorks(s State, r Reply, c consensus) (works, known bool, trouble Verd
 	}
 	for _, p := range s.Peers {
 		if p.Member == r.ID && p.Cluster == ownCluster(s) {
-			return p.runs() && p.State != DiskHangs && (p.Healthy || !c.led), true, trouble
+			works = p.runs() && p.State != DiskHangs && (p.Healthy || !c.led)
+			// Of two boards with one ID, gossip may show the copy, which runs nothing and at first seems to have moved.
+			return works, works || p.State != Moved && !s.shownTwice(p), trouble
 		}
 	}
 	_, missed := s.Heard[r.ID]
