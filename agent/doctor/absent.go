@@ -41,6 +41,8 @@ func (f fleet) absenceOf(b *board) absence {
 		return deaf
 	case gossip(control.Rejected):
 		return stopped
+	case !b.Alive && !gossip(control.Dropped) && f.found(b, func(p control.Path) bool { return p.Peer == control.Rejected }):
+		return stopped // of a voter that it has never met, a board knows only the peer port
 	case gossip(control.Dropped) && f.found(b, func(p control.Path) bool { return p.Host == control.Passed }):
 		return walled
 	case gossip(control.Dropped) || !b.Alive:

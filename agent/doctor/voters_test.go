@@ -42,3 +42,16 @@ func TestDoctorCountsTheVotersAtWork(t *testing.T) {
 		}
 	}
 }
+
+// Only the peer port of such a voter is probed. A machine that refuses the connection has power.
+func TestAVoterThatNobodyHasMet(t *testing.T) {
+	for outcome, want := range map[control.Outcome]string{control.Dropped: "gone", control.Rejected: "agent"} {
+		w := healthy(4)
+		w.stop(outcome, 3)
+		w.Listed[2].Alive = false
+		w.change(0, 3, func(p *control.Path) { *p = control.Path{Peer: outcome} })
+		if got := Examine(w.Reports)[0]; got.Check != want {
+			t.Errorf("%+v, want the check %s", got, want)
+		}
+	}
+}

@@ -190,6 +190,11 @@ func (v *View) boardOf(m etcd.Member) *string {
 			return &p.ID
 		}
 	}
+	for _, host := range s.Bearers {
+		if host.Member == m.ID {
+			return &host.Board
+		}
+	}
 	if s.Plan != nil {
 		for _, f := range s.Plan.Founders {
 			if id, _ := s.Plan.MemberID(f.Board); bootstrap.FormatID(id) == m.ID {

@@ -12,6 +12,19 @@ var replays = []struct {
 	name string
 	Scenario
 }{
+	{"a standby sees the badge of the only voter's copy",
+		Scenario{Seed: 4707, Boards: 3, Voters: 1, Faults: []Fault{
+			{At: 51056 * time.Millisecond, Kind: Twin, Board: 1, For: 20 * time.Second},
+		}}},
+	{"keys are deleted while a slow member defragments",
+		Scenario{Seed: 1853, Boards: 3, Voters: 3, Faults: []Fault{
+			{At: 32590 * time.Millisecond, Kind: Hoard, Board: 1, N: 100, For: 43 * time.Second},
+		}}},
+	{"doctor is asked on a board that has not met the voter whose agent is stopped",
+		Scenario{Seed: 5779, Boards: 5, Voters: 5, Trouble: Trouble{Kind: StopAgents, Voter: 4, Seat: 1}, Faults: []Fault{
+			{At: 112668 * time.Millisecond, Kind: Recover, Board: 1, For: 9 * time.Second},
+			{At: 117668 * time.Millisecond, Kind: KillAtStep, Board: 1, N: 6, For: 2 * time.Second},
+		}}},
 	{"the profile excludes a voter and then asks for one voter alone",
 		Scenario{Seed: 2232, Boards: 4, Voters: 3, Faults: []Fault{
 			{At: 89115 * time.Millisecond, Kind: Prefer, N: 1},
