@@ -147,7 +147,7 @@ func (a *Agent) reconcile(ctx context.Context) error {
 	a.etcd.Prelaunch(bootstrap.FoundsSoon(a.board.state))
 	f.updateTargets(&a.board, a.etcd)
 	f.auditor.Check(a.board.state)
-	f.ledger.Add(f.ledger.Read().Rewound(f.monitor.Rewind()))
+	f.ledger.Add(bootstrap.Rewound(a.board.state, f.monitor.Rewind()))
 	err = errors.Join(err, a.board.noteListed(f.profile, a.board.state.Now))
 	f.applyRevocations(a.etcd)
 	a.etcd.SetWeakest(bootstrap.CapacityOf(a.board.state).WeakestMember)

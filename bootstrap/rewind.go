@@ -22,7 +22,7 @@ type Sighting struct {
 type Rewind struct {
 	Sighting
 	To      int64 `json:"to"`                // the lowest revision that was read afterwards
-	Settled bool  `json:"settled,omitempty"` // dismissed, or reported as a fork; it is final
+	Settled bool  `json:"settled,omitempty"` // dismissed, or explained by another report; it is final
 }
 
 // rewindsKept bounds the rewinds in a ledger.
@@ -63,14 +63,15 @@ func (l Ledger) RewindsSettled() (news Ledger) {
 	return news
 }
 
-// Rewound returns the news of a rewind that this board has found, if any. The report of a fork accounts for rewinds,
-// and names the archive that still has the writes.
-func (l Ledger) Rewound(found Rewind) (news Ledger) {
+// Rewound returns the news of a rewind that this board has found, if any. Two other reports account for rewinds: a fork,
+// whose archive still has the writes, and a corrupt member, which answers with a revision of its own.
+func Rewound(s State, found Rewind) (news Ledger) {
 	if found != (Rewind{}) {
 		news.Rewinds = []Rewind{found}
 	}
-	if slices.ContainsFunc(l.Open(), func(w LostWrites) bool { return w.Forked && !w.Unsure }) {
-		return l.Merge(news).RewindsSettled()
+	forked := slices.ContainsFunc(s.Ledger.Open(), func(w LostWrites) bool { return w.Forked && !w.Unsure })
+	if forked || s.Row == Corrupt || s.Warns(problem.CorruptAlarm.ID) {
+		return s.Ledger.Merge(news).RewindsSettled()
 	}
 	return news
 }

@@ -24,8 +24,11 @@ func TestOnlyAFallingRevisionOfOneClusterIsARewind(t *testing.T) {
 }
 
 func TestTheWarningOfForgottenWrites(t *testing.T) {
+	found := func(l Ledger, r Rewind, warnings ...Warning) Ledger {
+		return Rewound(State{Observation: Observation{Ledger: l}, Warnings: warnings}, r)
+	}
 	rewind := func(cluster string, from, to int64) Ledger {
-		return Ledger{}.Rewound(Sighting{from, cluster}.Then(Sighting{to, cluster}))
+		return found(Ledger{}, Sighting{from, cluster}.Then(Sighting{to, cluster}))
 	}
 	fork := Ledger{Lost: []LostWrites{{Board: "b", Archive: "0001-forked", Suspicion: Suspicion{Forked: true}}}}
 	inFlight := Ledger{Lost: []LostWrites{{Board: "b", Archive: "0001", Suspicion: Suspicion{Forked: true, Unsure: true}}}}
@@ -40,9 +43,10 @@ func TestTheWarningOfForgottenWrites(t *testing.T) {
 		"dismissed, found again":   {[]Ledger{first, first.RewindsSettled(), rewind("c", 100, 70)}, ""},
 		"dismissed, and a new one": {[]Ledger{first.RewindsSettled(), rewind("c", 80, 75)}, "80, and the cluster later had only 75."},
 		"of a former cluster":      {[]Ledger{rewind("old", 100, 60)}, ""},
-		"a fork, found later":      {[]Ledger{first, first.Merge(fork).Rewound(Rewind{})}, ""},
-		"a fork, found earlier":    {[]Ledger{fork.Rewound(first.Rewinds[0]), first}, ""},
-		"writes in flight":         {[]Ledger{inFlight.Rewound(first.Rewinds[0])}, "only 60."},
+		"a fork, found later":      {[]Ledger{first, found(first.Merge(fork), Rewind{})}, ""},
+		"a fork, found earlier":    {[]Ledger{found(fork, first.Rewinds[0]), first}, ""},
+		"a corrupt member":         {[]Ledger{first, found(first, Rewind{}, Warning{Name: "alarm/corrupt"})}, ""},
+		"writes in flight":         {[]Ledger{found(inFlight, first.Rewinds[0])}, "only 60."},
 	} {
 		var s State
 		s.Disk = Disk{State: DiskMember, Cluster: "c"}
