@@ -120,10 +120,7 @@ func peerPort(p Peer) int   { return numberOf(p.PeerURL) }
 func clientPort(p Peer) int { return numberOf(p.ClientURL) }
 func gossipPort(p Peer) int { return p.GossipPort }
 
-const (
-	notReached    = "this board does not reach TCP port %d of %s, where etcd runs: "
-	noQuorumLater = "members that do not reach each other may have no quorum once the leader fails"
-)
+const noQuorumLater = "members that do not reach each other may have no quorum once the leader fails"
 
 // probedPath is one kind of this board's probes, with the warning that its failure gives, if any.
 type probedPath struct {
@@ -132,18 +129,18 @@ type probedPath struct {
 	number  func(Peer) int
 	raft    bool
 	warning *problem.Kind
-	fault   string // takes the port and the boards
+	effect  string // continues the sentence about the path
 }
 
 var probedPaths = []probedPath{
-	{blame.LargePackets, LossLarge, peerPort, true, problem.PortLarge, "TCP port %d of %s accepts connections, but " +
-		"large packets between there and this board seem to get lost: a tunnel, a switch or a board may have a smaller " +
-		"MTU than the others, and etcd cannot work then"},
+	{blame.LargePackets, LossLarge, peerPort, true, problem.PortLarge,
+		": a tunnel, a switch or a board may have a smaller MTU than the others, and etcd cannot work then"},
 	{blame.LargePackets, LossLarge, clientPort, false, nil, ""},
-	{blame.PeerTCP, LossAll, peerPort, true, problem.PortPeer, notReached + noQuorumLater},
-	{blame.ClientTCP, LossAll, clientPort, false, problem.PortClient, notReached + "its clients cannot use those members"},
-	{blame.GossipUDP, LossUDP, gossipPort, false, problem.PortGossip, "UDP packets to port %d get lost between this " +
-		"board and %s, but TCP works: news of the fleet arrives late, also the news that a board is dead"},
+	{blame.PeerTCP, LossAll, peerPort, true, problem.PortPeer, ", where etcd runs: " + noQuorumLater},
+	{blame.ClientTCP, LossAll, clientPort, false, problem.PortClient,
+		", where etcd runs: its clients cannot use those members"},
+	{blame.GossipUDP, LossUDP, gossipPort, false, problem.PortGossip,
+		", but TCP works: news of the fleet arrives late, also the news that a board is dead"},
 }
 
 // blockedPorts warns of ports that a firewall or a wrong MTU seems to block. A board that reaches all peer ports warns
@@ -153,7 +150,8 @@ func blockedPorts(s State) []Warning {
 	reachesPeers := true
 	for _, path := range probedPaths {
 		if port, boards := s.shut(path.loss, path.number); len(boards) > 0 && path.warning != nil {
-			all = append(all, path.warning.Found(fmt.Sprintf(path.fault, port, someOf(boards))))
+			l := blame.Link[string]{Kind: path.kind, Port: port, RoundTrip: path.loss == LossUDP}
+			all = append(all, path.warning.Found(l.Failure("this board", someOf(boards))+path.effect))
 			reachesPeers = reachesPeers && !path.raft
 		}
 	}

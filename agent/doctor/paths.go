@@ -18,13 +18,6 @@ type (
 	fault = blame.Fault[*board]
 )
 
-func protocol(kind blame.Traffic) string {
-	if kind == blame.GossipUDP {
-		return "UDP"
-	}
-	return "TCP"
-}
-
 // links returns what is known of the paths between boards whose agents run.
 func (f fleet) links() (all []link) {
 	targets := f.where(func(b *board) bool { return !b.excused && (b.answered() || f.echoes(b)) })
@@ -176,7 +169,7 @@ func blockedPaths(f fleet, known causes) (all causes) {
 func blocks(rules []fault, who string) string {
 	ports := map[bool][]string{}
 	for _, r := range rules {
-		ports[r.Outgoing] = append(ports[r.Outgoing], fmt.Sprintf("%s port %d", protocol(r.Kind), r.Port))
+		ports[r.Outgoing] = append(ports[r.Outgoing], fmt.Sprintf("%s port %d", r.Kind.Protocol(), r.Port))
 	}
 	var parts []string
 	if in := ports[false]; len(in) > 0 {
@@ -225,7 +218,7 @@ func accept(boards []string, n netip.Prefix, l link, outgoing bool) problem.Reme
 	} else if n.IsValid() {
 		network = fmt.Sprintf("ip6 %s %s ", side, n)
 	}
-	return problem.AcceptPort.Remedy(join(boards), chain, network, strings.ToLower(protocol(l.Kind)),
+	return problem.AcceptPort.Remedy(join(boards), chain, network, strings.ToLower(l.Kind.Protocol()),
 		strconv.Itoa(l.Port))
 }
 
@@ -307,8 +300,8 @@ func (f fleet) apart(links []link) cause {
 // betweenBoards is the entry for links of one kind that no single board accounts for.
 func (f fleet) betweenBoards(links []link) (c cause) {
 	l, ends := links[0], f.ends(links)
-	p := problem.PortCheck.Found(fmt.Sprintf("%s does not reach %s port %d of %s", l.From.Name, protocol(l.Kind), l.Port,
-		l.To.Name)).Because(problem.FirewallBetween.Remedy().Then(accept([]string{l.To.Name}, f.network(), l, false)))
+	p := problem.PortCheck.Found(l.Failure(l.From.Name, l.To.Name)).
+		Because(problem.FirewallBetween.Remedy().Then(accept([]string{l.To.Name}, f.network(), l, false)))
 	if l.Kind == blame.LargePackets {
 		p = largeLost(l, l.From.Name+" and "+l.To.Name+": a link between them has")
 	}

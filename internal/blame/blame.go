@@ -2,7 +2,10 @@
 // port. A board asks with its own probes, and the doctor with those of all boards.
 package blame
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
 // Traffic is a kind of packets between boards.
 type Traffic int
@@ -15,6 +18,14 @@ const (
 	PeerTCP
 	LargePackets
 )
+
+// Protocol returns "TCP" or "UDP".
+func (t Traffic) Protocol() string {
+	if t == GossipUDP {
+		return "UDP"
+	}
+	return "TCP"
+}
 
 // Result is what the probes of a link have shown.
 type Result int
@@ -33,6 +44,18 @@ type Link[Board comparable] struct {
 	Port      int
 	Result    Result
 	RoundTrip bool // the probe cannot tell which direction fails
+}
+
+// Failure words a blocked link between boards with these names, for status and doctor alike.
+func (l Link[Board]) Failure(from, to string) string {
+	switch {
+	case l.Kind == LargePackets:
+		return fmt.Sprintf("TCP port %d of %s accepts connections, but large packets between there and %s seem to get lost",
+			l.Port, to, from)
+	case l.RoundTrip:
+		return fmt.Sprintf("UDP packets to port %d get lost between %s and %s", l.Port, from, to)
+	}
+	return fmt.Sprintf("%s does not reach %s port %d of %s", from, l.Kind.Protocol(), l.Port, to)
 }
 
 // End is one side of a board's firewall.
