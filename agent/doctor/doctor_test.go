@@ -44,7 +44,7 @@ func TestExamine(t *testing.T) {
 			" | on pi-2:  nft insert rule inet filter input tcp dport 2380 accept"}},
 		{"one that others reach may be closed on either side", func(r *control.Reports) {
 			blocked(r, 3, control.Blocked{Board: "1", Port: 7946, Loss: "udp"})
-		}, Broken, []string{"pi-3 does not reach UDP port 7946 of pi-1 | look for a firewall on either board or " +
+		}, Broken, []string{"UDP packets to port 7946 get lost between pi-3 and pi-1 | look for a firewall on either board or " +
 			"between them; with nftables, this works until the next boot | on pi-1:  nft insert rule inet filter " +
 			"input udp dport 7946 accept"}},
 		{"packets that are too large", func(r *control.Reports) {
