@@ -37,6 +37,10 @@ type Strain struct {
 }
 
 func (s State) watchStrain() State {
+	if s.Disk.State == DiskEmpty {
+		s.Strain = Strain{} // the signs were measured against a member that the cluster no longer has
+		return s
+	}
 	now, old := Strain{Signs: loadSigns(s, nearPercent), FanOut: s.Etcd.Load.FanOut}, s.Strain
 	if deletable := old.Signs & (NearKeys | NearData); deletable != 0 && s.Etcd.Load != (Load{}) {
 		// Their remedy is to delete keys, so it must not stand before an owner who has deleted enough.

@@ -90,3 +90,13 @@ func TestATwinsBadgeDoesNotShowItsVoterDown(t *testing.T) {
 		}
 	}
 }
+
+func TestABoardThatLostItsSeatShowsNoStrain(t *testing.T) {
+	for disk, want := range map[DiskState]LoadSigns{DiskMember: NearKeys, DiskEmpty: 0} {
+		s := State{Strain: Strain{Signs: NearKeys}}
+		s.Now, s.Disk.State = t0, disk
+		if got := s.watchStrain().Strain.Signs; got != want {
+			t.Errorf("disk %v: signs %b, want %b", disk, got, want)
+		}
+	}
+}

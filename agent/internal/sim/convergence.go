@@ -101,6 +101,9 @@ func (w *World) lacksSpares(l list) bool {
 // irreplaceable reports whether a dead member keeps its seat because the profiles ask for fewer voters than there are.
 func (w *World) irreplaceable(l list, m member) bool {
 	b := w.hostOf(w.main, m.id)
+	if machine, ran := w.fabric.hosts[w.main+"/"+m.id]; b == nil && ran {
+		b = w.boards[machine] // its card was taken out
+	}
 	return w.voters < l.voters() && b != nil && b.dead
 }
 
