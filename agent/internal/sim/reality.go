@@ -112,7 +112,7 @@ func (w *World) realityOf(p *past, apart map[[2]*server]time.Duration) reality {
 			continue
 		}
 		running = append(running, s)
-		if l := s.leader; l != nil && l.leader == l && l.hearsQuorum() && s.ready && !w.store.busy[s] && !l.list.fenced &&
+		if l := s.leader; l != nil && l.leader == l && l.commits() && s.ready && !w.store.busy[s] && !l.list.fenced &&
 			!w.fabric.alarmed() {
 			serving = append(serving, s)
 		}
@@ -142,15 +142,15 @@ func (w *World) realityOf(p *past, apart map[[2]*server]time.Duration) reality {
 	return r
 }
 
-// hearsQuorum is false for a leader that has yet to notice that it is cut off.
-func (s *server) hearsQuorum() bool {
+// commits is false for a leader that has yet to notice that it is cut off, or whose quorum lags.
+func (s *server) commits() bool {
 	n := 1
 	for member := range s.active {
 		if s.list.votes(member) {
 			n++
 		}
 	}
-	return n > s.list.voters()/2
+	return n > s.list.voters()/2 && s.applied >= len(s.dir.log)
 }
 
 // pathsBetween returns for each server the set of those that it is connected to, itself included. A block counts only
