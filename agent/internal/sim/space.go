@@ -233,9 +233,14 @@ func (w *World) defragment(s *server) time.Duration {
 	return takes + time.Millisecond
 }
 
-// promptGossip reports whether the boards of two running servers hear of each other within a second.
+// promptGossip reports whether the boards of two running servers hear of each other within a second. Gossip may show a
+// twin's badge instead.
 func (w *World) promptGossip(a, b *server) bool {
-	return !a.stopped && !b.stopped && w.lossy == 0 && w.late < time.Second &&
+	hidden := func(s *server) bool {
+		own := w.boards[s.machine]
+		return w.any(func(o *board) bool { return o != own && o.agent != nil && o.agent.gossipID() == own.disk.id })
+	}
+	return !a.stopped && !b.stopped && w.lossy == 0 && w.late < time.Second && !hidden(a) && !hidden(b) &&
 		w.visible(w.boards[a.machine], w.boards[b.machine])
 }
 

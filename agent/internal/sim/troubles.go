@@ -93,6 +93,9 @@ func (w *World) soundVoters(first int) (voters []*board) {
 		if b.dead || b.left || b.double != nil || b.vote != bootstrap.VoteAny || w.tooSmall(b) {
 			return nil
 		}
+		if b.agent != nil && len(b.agent.state.Twins) > 0 {
+			return nil // for ten minutes the boards take no irreversible step on the word of a former twin
+		}
 		if b.killIn = 0; b.holdsSound(w.main) && p.list.votes(b.disk.dir.member) && p.holds(b.disk.dir) {
 			voters = append(voters, b)
 		}
