@@ -100,3 +100,19 @@ func TestABoardThatLostItsSeatShowsNoStrain(t *testing.T) {
 		}
 	}
 }
+
+func TestAVoterThatHasLeftIsNoLostData(t *testing.T) {
+	for state, lost := range map[Row]bool{Leave: false, PlanKnowsMeNot: true} {
+		s := seenFrom("e")
+		s.Cluster = list("a", "b")
+		for i := range s.Peers {
+			p := &s.Peers[i]
+			if p.Healthy = false; p.ID == "b" {
+				*p = Peer{ID: p.ID, Name: p.Name, Life: "new", Alive: true, Role: "none", State: state}
+			}
+		}
+		if o := Assess(s, RollCall{Asked: true}).Outage; (o.Cause == CauseData) != lost {
+			t.Errorf("%s: %+v", state, o)
+		}
+	}
+}

@@ -97,6 +97,9 @@ func Assess(s State, call RollCall) Assessment {
 			working = append(working, r.ID)
 		case lostMember(s, r.ID):
 			m.Down, m.Wiped = append(m.Down, name), append(m.Wiped, name)
+			if p := peerByID(s.Peers, r.Board); p != nil && showsLeft(*p) && call.Members == nil {
+				current = false // a board gives its data up only once the cluster has removed its member
+			}
 		case known, current && c.leaderless && seesMember(s):
 			// Where members find no leader, a voter that has never shown up is one of those that they lack.
 			m.Down = append(m.Down, name)
