@@ -72,6 +72,7 @@ type reading struct {
 	quorumLost bool   // it states that the quorum's data is lost
 	deserted   string // the ID of another cluster of which it states that
 	filled     bool   // it states that live data fills the quota
+	wasFilled  bool   // it states the same, unless keys were deleted since
 	allLost    bool   // it states that all data is
 }
 
@@ -96,6 +97,7 @@ func (w *World) read(text string) reading {
 			r.deserted = other[1]
 			continue
 		}
+		r.wasFilled = r.wasFilled || strings.Contains(part, liveData)
 		r.filled = r.filled || strings.Contains(stated, liveData)
 		r.quorumLost, r.allLost = r.quorumLost || quorumEnd.MatchString(stated), r.allLost || dataEnd.MatchString(stated)
 	}

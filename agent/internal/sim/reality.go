@@ -37,6 +37,7 @@ type reality struct {
 	extinct bool     // no voter has
 	rivaled bool     // a board has data of another cluster
 	filled  bool     // live keys fill the quota, or the memory of a board
+	emptied bool     // keys were deleted since NOSPACE was last raised
 	stuck   bool     // orders have been open for longer than orderTime
 	order   string   // an order that is stuck or half done; "": none
 }
@@ -93,7 +94,8 @@ func (w *World) present(cluster string) (now reality) {
 }
 
 func (w *World) realityOf(p *past, apart map[[2]*server]time.Duration) reality {
-	r := reality{cluster: p.cluster, at: w.chronicle.clock, voters: p.list.voters(), filled: w.keysFill()}
+	r := reality{cluster: p.cluster, at: w.chronicle.clock, voters: p.list.voters(), filled: w.keysFill(),
+		emptied: w.store.emptied}
 	var sound []*board
 	for _, b := range w.boards {
 		d := b.disk.dir

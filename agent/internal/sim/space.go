@@ -20,6 +20,7 @@ type store struct {
 	history  []int64 // the bytes of each revision since the last compaction
 	deleted  int64   // live bytes that were deleted since a file was last rewritten without them
 	stale    int64   // the bytes in use as of the last commit
+	emptied  bool    // keys were deleted since the alarm was last raised
 	revision int64
 	files    map[string]int64 // by member
 	alarmed  map[string]bool
@@ -89,7 +90,7 @@ func (w *World) stock(percent int) {
 // dropKeys deletes all live keys.
 func (w *World) dropKeys() {
 	st := &w.store
-	st.history, st.deleted, st.live = append(st.history, st.live), st.live, 0
+	st.history, st.deleted, st.live, st.emptied = append(st.history, st.live), st.live, 0, true
 	st.revision++
 }
 
@@ -110,7 +111,7 @@ func (w *World) grow(bytes int64, live bool) {
 		}
 	}
 	if len(st.alarmed) > 0 {
-		st.outages++
+		st.outages, st.emptied = st.outages+1, false
 	}
 }
 

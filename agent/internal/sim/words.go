@@ -185,6 +185,9 @@ func (a *agent) checkText(text string) {
 	if read.filled {
 		a.hold(SaidDelete, text, func(r reality) bool { return r.filled })
 	}
+	if read.wasFilled {
+		a.hold(SaidDelete, text, func(r reality) bool { return r.filled || r.emptied })
+	}
 	milder := false
 	for _, s := range read.steps {
 		milder = milder || !s.deed.destroys()
