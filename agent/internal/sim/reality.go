@@ -48,6 +48,7 @@ type chronicle struct {
 	last    time.Duration // when the world was last recorded
 	moments []reality
 	ordered time.Duration                // when no order was open last
+	reached map[string]int               // the last entry that each member has committed, on whichever card
 	apart   map[[2]*server]time.Duration // since when two running voters have not been connected
 }
 
@@ -67,6 +68,12 @@ func (w *World) chronicleNow() {
 	order := w.openOrder()
 	if order == "" {
 		c.ordered = c.clock
+	}
+	for _, s := range w.fabric.servers {
+		if c.reached == nil {
+			c.reached = map[string]int{}
+		}
+		c.reached[s.id] = max(c.reached[s.id], s.dir.commit)
 	}
 	was := c.apart
 	c.apart = nil
@@ -102,7 +109,7 @@ func (w *World) realityOf(p *past, apart map[[2]*server]time.Duration) reality {
 		r.rivaled = r.rivaled || d != nil && d.logged && d.cluster != p.cluster
 		if b.holdsSound(p.cluster) && p.list.votes(d.member) {
 			sound = append(sound, b)
-			if !b.unknown() && !b.downgraded && !w.inTwoBoards(b, d) && !p.forked {
+			if !b.unknown() && !b.downgraded && !w.inTwoBoards(b, d) && !p.forked && len(d.log) >= w.chronicle.reached[d.member] {
 				r.fit |= 1 << b.n
 			}
 		}
