@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -56,7 +57,7 @@ func PortsToTry(s State) map[Port]string {
 			ports[port] = r.PeerURL
 		}
 	}
-	delete(ports, Port{})
+	maps.DeleteFunc(ports, func(port Port, _ string) bool { return port.Number == 0 }) // a board without an address
 	return ports
 }
 

@@ -116,3 +116,17 @@ func TestAVoterThatHasLeftIsNoLostData(t *testing.T) {
 		}
 	}
 }
+
+func TestAMemberWithoutAnAddressIsNotProbed(t *testing.T) {
+	s := seenFrom("e")
+	s.Peers[0].PeerURL, s.Peers[0].ClientURL = "", ""
+	ports := PortsToTry(s)
+	for port := range ports {
+		if port.Board == s.Peers[0].ID {
+			t.Errorf("it probes %+v", port)
+		}
+	}
+	if len(ports) == 0 {
+		t.Error("it probes no other member either")
+	}
+}
