@@ -65,7 +65,7 @@ func (w *World) chronicleNow() {
 	for len(c.moments) > 0 && c.clock-c.moments[0].at > timeToKnow {
 		c.moments = c.moments[1:]
 	}
-	order := w.openOrder()
+	order := openOrder(w.boards)
 	if order == "" {
 		c.ordered = c.clock
 	}
@@ -210,9 +210,9 @@ func (w *World) keysFill() bool {
 		w.pile.keys >= tightKeys && w.any(func(b *board) bool { return b.mib == smallMiB })
 }
 
-// openOrder names an order that a board has accepted and the fleet has not finished, or returns "".
-func (w *World) openOrder() string {
-	for _, b := range w.boards {
+// openOrder names an order that one of these boards has accepted and not finished, or returns "".
+func openOrder(boards []*board) string {
+	for _, b := range boards {
 		a := b.agent
 		switch do := b.disk.Intent.Do; {
 		case a == nil || b.dead:

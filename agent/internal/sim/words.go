@@ -88,7 +88,9 @@ func (a *agent) isSound(r reality) bool {
 
 func (a *agent) checkStatus(s control.Status) {
 	if summary := s.Summary(); summary.Standing == bootstrap.Well {
-		a.hold(SaidWell, summary.Text, func(r reality) bool { return a.isSound(r) && r.order == "" })
+		// The verdict speaks only of the boards that this one can see.
+		seen := slices.DeleteFunc(slices.Clone(a.w.boards), func(b *board) bool { return b != a.b && !a.w.visible(a.b, b) })
+		a.hold(SaidWell, summary.Text, func(r reality) bool { return a.isSound(r) && (r.order == "" || openOrder(seen) == "") })
 	}
 	if n := s.Margin.MayFail; n != nil && *n > 0 {
 		a.hold(SaidMargin, s.Margin.Text, func(r reality) bool { return r.margin >= *n })
