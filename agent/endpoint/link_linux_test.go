@@ -87,6 +87,20 @@ func newLink(t *testing.T) *link {
 	return l
 }
 
+// flow is one direction of a connection, by its ports. The handshakes of all connections are the zero flow.
+//
+// Losses are counted by flow. With one count, the endpoint's probes can shift it so that every retransmission of a
+// segment is lost. Such a connection carries nothing, and the endpoint is right to close it.
+type flow [4]byte
+
+func flowOf(packet []byte) flow {
+	const tcp, flags, syn = 20, 13, 0x02
+	if packet[tcp+flags]&syn != 0 {
+		return flow{}
+	}
+	return flow(packet[tcp:])
+}
+
 func (l *link) reflect(tun io.ReadWriter) {
 	type packet struct {
 		data []byte
@@ -100,13 +114,18 @@ func (l *link) reflect(tun io.ReadWriter) {
 			tun.Write(p.data)
 		}
 	}()
-	for count := int64(1); ; count++ {
+	counts := map[flow]int64{}
+	for {
 		p := make([]byte, 1500)
 		n, err := tun.Read(p)
 		if err != nil {
 			return
 		}
-		if every := l.loseEvery.Load(); p[0]>>4 != 4 || every > 0 && count%every == 0 ||
+		if p[0]>>4 != 4 {
+			continue
+		}
+		counts[flowOf(p)]++
+		if every := l.loseEvery.Load(); every > 0 && counts[flowOf(p)]%every == 0 ||
 			time.Now().UnixNano() < l.downUntil.Load() {
 			continue
 		}
