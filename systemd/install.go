@@ -217,11 +217,11 @@ func drop(path string) error {
 // Runnable is a *RefusedError for a binary that the account cannot run inside the
 // sandbox of the service (ProtectHome=, PrivateTmp=), or that any user could replace.
 func Runnable(bin string) error {
-	hint := problem.ProgramMisplaced.Remedy().String()
+	remedy := problem.ProgramMisplaced.Remedy()
 	for _, hidden := range []string{"/home/", "/root/", "/run/user/", "/tmp/", "/var/tmp/"} {
 		if strings.HasPrefix(bin, hidden) {
-			return &RefusedError{fmt.Sprintf("%s: the service does not see what is in %s", bin,
-				strings.TrimSuffix(hidden, "/")), hint}
+			return refusal(fmt.Sprintf("%s: the service does not see what is in %s", bin,
+				strings.TrimSuffix(hidden, "/")), remedy)
 		}
 	}
 	for path := bin; ; path = filepath.Dir(path) {
@@ -230,12 +230,12 @@ func Runnable(bin string) error {
 			return fmt.Errorf("program of the service: %w", err)
 		}
 		if info.Mode().Perm()&0o001 == 0 {
-			return &RefusedError{fmt.Sprintf("%s: its mode %v does not let %s run the program", path,
-				info.Mode().Perm(), account), hint}
+			return refusal(fmt.Sprintf("%s: its mode %v does not let %s run the program", path,
+				info.Mode().Perm(), account), remedy)
 		}
 		if info.Mode()&0o002 != 0 && info.Mode()&os.ModeSticky == 0 {
-			return &RefusedError{fmt.Sprintf("%s: its mode %v lets every user replace the program, which holds the "+
-				"fleet's secret", path, info.Mode().Perm()), hint}
+			return refusal(fmt.Sprintf("%s: its mode %v lets every user replace the program, which holds the "+
+				"fleet's secret", path, info.Mode().Perm()), remedy)
 		}
 		if path == filepath.Dir(path) {
 			return nil

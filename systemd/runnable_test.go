@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"muster/integration/boards"
+	"muster/internal/problem"
 )
 
 // folderInView makes a folder that a service would see, unlike those of t.TempDir.
@@ -23,6 +24,20 @@ func folderInView(t *testing.T) string {
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) }) // its leftovers do no harm
 	return dir
+}
+
+func TestRefusalsHaveCauses(t *testing.T) {
+	for want, err := range map[*problem.Cause]error{
+		problem.ProgramMisplaced: Runnable("/home/pi/agent"),
+		problem.UnitMasked:       unitFile{name: "muster", load: "masked"}.refuse(),
+		problem.UnitOfPackage:    unitFile{name: "muster", vendor: "/usr/lib/systemd/system/muster.service"}.refuse(),
+		problem.UnitOfOthers:     unitFile{name: "muster", fragment: "/run/systemd/system/muster.service"}.refuse(),
+		problem.UnitInTheWay:     unitFile{name: "muster", there: true}.refuse(),
+	} {
+		if r, ok := errors.AsType[*RefusedError](err); !ok || r.Cause != want.Code || r.Hint != want.Remedy("muster").String() {
+			t.Errorf("got %#v, want the cause %s", err, want.Code)
+		}
+	}
 }
 
 // TestRunnableRefusesWhatAnyUserCanReplace: the service reads the fleet's secret.

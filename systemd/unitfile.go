@@ -19,9 +19,16 @@ func ownPath(name string) string { return filepath.Join(ownDir, fileName(name)) 
 
 // RefusedError says why an installation is left as it is, and what to do about
 // it. Nothing was touched.
-type RefusedError struct{ Why, Hint string }
+type RefusedError struct {
+	Why, Hint string
+	Cause     string // a code that stays when the words change
+}
 
 func (e *RefusedError) Error() string { return e.Why }
+
+func refusal(why string, remedy problem.Remedy) error {
+	return &RefusedError{Why: why, Hint: remedy.String(), Cause: remedy.Cause()}
+}
 
 // unitFile is what is on this host under the name of a unit.
 type unitFile struct {
@@ -92,16 +99,13 @@ func (f unitFile) refuse() error {
 	own := ownPath(f.name)
 	switch {
 	case f.load == "masked":
-		return &RefusedError{fmt.Sprintf("the service %s is masked", f.name),
-			problem.UnitMasked.Remedy(f.name).String()}
+		return refusal(fmt.Sprintf("the service %s is masked", f.name), problem.UnitMasked.Remedy(f.name))
 	case f.vendor != "":
-		return &RefusedError{f.vendor + " was installed by the package",
-			problem.UnitOfPackage.Remedy().String()}
+		return refusal(f.vendor+" was installed by the package", problem.UnitOfPackage.Remedy())
 	case f.fragment != "" && f.fragment != own:
-		return &RefusedError{f.fragment + " is in use, which this program did not write",
-			problem.UnitOfOthers.Remedy().String()}
+		return refusal(f.fragment+" is in use, which this program did not write", problem.UnitOfOthers.Remedy())
 	case f.there && (!f.plain || !ours(f.text)):
-		return &RefusedError{own + " is there, which this program did not write", problem.UnitInTheWay.Remedy().String()}
+		return refusal(own+" is there, which this program did not write", problem.UnitInTheWay.Remedy())
 	}
 	return nil
 }

@@ -17,11 +17,16 @@ import (
 )
 
 // Unfit is an error that says why a server cannot be adopted, and what helps.
-type Unfit struct{ Why, Hint string }
+type Unfit struct {
+	Why, Hint string
+	Cause     string // a code that stays when the words change
+}
 
 func (u *Unfit) Error() string { return u.Why }
 
-func unfit(why string, remedy problem.Remedy) error { return &Unfit{why, remedy.String()} }
+func unfit(why string, remedy problem.Remedy) error {
+	return &Unfit{Why: why, Hint: remedy.String(), Cause: remedy.Cause()}
+}
 
 // Survey finds out all that [Refusal] and [Notes] need, and changes nothing. unfinished is the journal of an adoption
 // of this server that was interrupted, or nil.

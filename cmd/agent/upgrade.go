@@ -68,7 +68,7 @@ func (a *app) upgrade(ctx context.Context, o upgrade.Options, yes bool) error {
 		Owner: upgradePrompts{a, yes}, Say: a.progressLines()}
 	err := c.Run(ctx)
 	if refusal, ok := errors.AsType[*upgrade.Refusal](err); ok {
-		return exit.New(exit.Refused, err, refusal.Hint)
+		return exit.New(exit.Refused, err, refusal.Remedy.String())
 	}
 	return err
 }

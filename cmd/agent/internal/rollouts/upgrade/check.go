@@ -18,12 +18,15 @@ import (
 )
 
 // Refusal says why an upgrade does not begin. Nothing has been installed.
-type Refusal struct{ Why, Hint string }
+type Refusal struct {
+	Why    string
+	Remedy problem.Remedy
+}
 
 func (r *Refusal) Error() string { return r.Why }
 
 func refuse(remedy problem.Remedy, format string, args ...any) error {
-	return &Refusal{Why: fmt.Sprintf(format, args...), Hint: remedy.String()}
+	return &Refusal{Why: fmt.Sprintf(format, args...), Remedy: remedy}
 }
 
 func interrupted(pkg string) error {

@@ -34,8 +34,8 @@ func TestCheck(t *testing.T) {
 		change(&f)
 		err := f.Check(f.old, f.new, f.running)
 		if r, refused := errors.AsType[*Refusal](err); refused != (want != "") ||
-			refused && (!strings.Contains(r.Why, want) || r.Hint == "") {
-			t.Errorf("got %v, want %q and a hint", err, want)
+			refused && (!strings.Contains(r.Why, want) || r.Remedy.String() == "" || r.Remedy.Cause() == "") {
+			t.Errorf("got %v, want %q with a remedy and a cause", err, want)
 		}
 	}
 }
