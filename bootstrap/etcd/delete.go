@@ -8,7 +8,6 @@ import (
 	"io"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -223,9 +222,11 @@ func (p *deletionPass) step(ctx context.Context) error {
 	return nil
 }
 
+// deletionTooLarge reports whether a smaller deletion may succeed. etcd has two errors with the code of a member's
+// refusal, and neither depends on the size.
 func deletionTooLarge(err error) bool {
-	s := status.Convert(err)
-	return s.Code() == codes.ResourceExhausted && strings.HasPrefix(s.Message(), "muster:")
+	return status.Code(err) == codes.ResourceExhausted && !errors.Is(err, rpctypes.ErrGRPCRequestTooManyRequests) &&
+		!errors.Is(err, rpctypes.ErrGRPCNoSpace)
 }
 
 // list divides the remaining keys into spans. It reads one stream without a limit: for each read with a limit, etcd

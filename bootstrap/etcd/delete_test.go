@@ -73,6 +73,22 @@ func (s *compactedListing) Recv() (*pb.RangeStreamResponse, error) {
 	return r, err
 }
 
+func TestDeletionTooLarge(t *testing.T) {
+	received := func(err error) error { return status.Error(status.Code(err), status.Convert(err).Message()) }
+	for err, want := range map[error]bool{
+		nil: false,
+		status.Error(codes.ResourceExhausted, "muster: too many keys"): true,
+		status.Error(codes.ResourceExhausted, "in other words"):        true,
+		status.Error(codes.Unavailable, "muster: too many streams"):    false,
+		received(rpctypes.ErrGRPCRequestTooManyRequests):               false,
+		received(rpctypes.ErrGRPCNoSpace):                              false,
+	} {
+		if got := deletionTooLarge(err); got != want {
+			t.Errorf("%v: got %v, want %v", err, got, want)
+		}
+	}
+}
+
 func TestDeletion(t *testing.T) {
 	cs := members(t, 1, TLSFiles{})
 	spawnAll(t, cs)

@@ -159,12 +159,12 @@ func diagnosisText(d diagnosis, p output.Palette) string {
 	return b.String()
 }
 
-// helpLines lays out a line of help. A command is never broken: if it does not fit behind its board, it gets a line of
+// helpLines lays out a line of help. A command is never broken: if it does not fit behind its label, it gets a line of
 // its own, with as much of the indent as there is room for.
 func helpLines(help string) []string {
 	const indent = "          "
-	where, command, found := strings.Cut(help, ":  ")
-	if !found || !strings.HasPrefix(where, "on ") {
+	where, command, found := problem.Command(help)
+	if !found {
 		return output.Wrap(indent+help, doctorWidth, indent)
 	}
 	if len(indent+help) <= doctorWidth {

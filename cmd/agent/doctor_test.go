@@ -71,7 +71,7 @@ func TestDoctorKeepsCommandsWhole(t *testing.T) {
 	const long = "nft insert rule inet filter output ip6 daddr fd77:1234:5678:9abc::/64 tcp dport 2380 accept"
 	text := diagnosisText(diagnosis{Cluster: strings.Repeat("lab", 18), From: "raspberrypi-kitchen", Boards: 6,
 		Findings: []doctor.Finding{{Grade: doctor.Unknown, Text: strings.Repeat("word ", 30) + "end", Help: []string{
-			"on pi-2:  " + fits, "on pi-2:  " + long, "on pi-2:  agent explain",
+			"on pi-2:  " + fits, "on pi-2:  " + long, "on pi-2:  agent explain", "if it is blocked:  " + fits,
 			strings.Repeat("word ", 12) + "`agent recover --check` shows it"}}}}, false)
 	for line := range strings.Lines(text) {
 		if line = strings.TrimSuffix(line, "\n"); len(line) > 80 && line != long {
@@ -79,7 +79,7 @@ func TestDoctorKeepsCommandsWhole(t *testing.T) {
 		}
 	}
 	for _, want := range []string{" " + fits + "\n", "\n" + long + "\n", "on pi-2:  agent explain\n",
-		"`agent recover --check`", "1 unknown"} {
+		"if it is blocked:\n   " + fits + "\n", "`agent recover --check`", "1 unknown"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in\n%s", want, text)
 		}

@@ -53,6 +53,12 @@ func (r Remedy) Steps() []string {
 // String returns the steps as one sentence.
 func (r Remedy) String() string { return strings.Join(r.Steps(), "; ") }
 
+// commandMark parts a step's label from a command that takes the rest of the step.
+const commandMark = ":  "
+
+// Command splits a step of the form "on BOARD:  COMMAND", whatever the words of its label.
+func Command(step string) (label, command string, found bool) { return strings.Cut(step, commandMark) }
+
 var placeholder = regexp.MustCompile(`\{[A-Z_]+\}`)
 
 // fill replaces the placeholders in one pass, so that a value stays text. One without a value shows its name.
