@@ -1,5 +1,7 @@
 package rollout
 
+import "muster/internal/older"
+
 // Cause is the kind of fault for which a change has failed. Boards store and exchange these values, so they never
 // change. A value of a newer version is as doubtful as CauseUnknown.
 type Cause string
@@ -31,6 +33,15 @@ const (
 type Reason struct {
 	Cause Cause
 	Why   string
+}
+
+// ReasonOf returns a reason that was stored or received. Versions up to 0.2.0+7 give no cause, and drop the one that
+// they pass on, so only then the text decides.
+func ReasonOf(c Cause, why string) Reason {
+	if c == "" && why != "" {
+		c = Cause(older.RolloutCause(why))
+	}
+	return Reason{Cause: c, Why: why}
 }
 
 // Finding is a stored Cause. An older agent keeps it while it changes the text beside it, so it names its text.

@@ -31,6 +31,24 @@ func TestWordsOfOlderBoards(t *testing.T) {
 	}
 }
 
+// Package older cannot import the causes, and returns their values.
+func TestOlderBoardsHaveKnownCauses(t *testing.T) {
+	for why, want := range map[string]Cause{
+		"it had failed on s2: it crashed 3 times": CauseRecalled,
+		"dpkg failed: no space":                   CauseInstall,
+		"the board started 3 times":               CausePower,
+		"the disk takes no writes":                CauseDisk,
+		"its member has no leader":                CauseCluster,
+		"it must stay healthy for 2m0s":           CauseUnknown,
+		"it crashed 3 times":                      CauseChange,
+		"words that no release has used":          CauseUnknown,
+	} {
+		if got := ReasonOf("", why).Cause; got != want {
+			t.Errorf("%q has cause %q, want %q", why, got, want)
+		}
+	}
+}
+
 func TestAStoredCauseHoldsOnlyForItsText(t *testing.T) {
 	f := FailureOf(upgrade, "s1", Reason{CauseCrash, "it crashed 3 times"})
 	if got := f.Reason().Cause; got != CauseCrash {

@@ -13,6 +13,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/internal/peer"
 	"muster/bootstrap"
+	"muster/internal/older"
 	"muster/internal/problem"
 )
 
@@ -92,7 +93,7 @@ func (s *Server) passOn(ctx context.Context, to string, q Consultation) error {
 	if a.Refusal == nil {
 		return errors.Join(errUnanswered, err)
 	}
-	return control.RefusalOf(*a.Refusal, a.Refused).On(to).Err()
+	return older.Refusal(*a.Refusal, a.Refused).On(to).Err()
 }
 
 // consultAll runs ask for all living boards at once. It returns their reports, and the IDs of those for which ask has
