@@ -7,6 +7,7 @@ import (
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
+	"muster/internal/problem"
 	"muster/profiles"
 )
 
@@ -20,7 +21,8 @@ func (b *board) takeAdopted(p *profiles.Profile, agree *agreement) error {
 	}
 	if !there {
 		if resume, unfinished := statedir.Adopting(b.dir.Path()); unfinished {
-			return fmt.Errorf("the adoption of this board's etcd member is not finished; run `%s`", resume)
+			return fmt.Errorf("the adoption of this board's etcd member is not finished; %s",
+				problem.AdoptResume.Remedy(resume))
 		}
 		return nil
 	}
@@ -29,8 +31,8 @@ func (b *board) takeAdopted(p *profiles.Profile, agree *agreement) error {
 		return fmt.Errorf("adopted data: %w", err)
 	}
 	if has := agree.machine.Chosen(); has != nil && has.ClusterID() != id {
-		return fmt.Errorf("the adopted data belongs to cluster %s, and this fleet has founded cluster %x; "+
-			"`agent adopt --undo` goes back to the server in %s", given.Cluster, has.ClusterID(), given.From)
+		return fmt.Errorf("the adopted data belongs to cluster %s, and this fleet has founded cluster %x; %s",
+			given.Cluster, has.ClusterID(), problem.AdoptOtherCluster.Remedy(given.From))
 	}
 	if !b.dir.Handover().Signed(b.record) {
 		next := b.record

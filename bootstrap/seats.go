@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // Seat is a learner that the leader added for one life of one board. The leader's badge shows the member and the life,
@@ -362,8 +364,7 @@ func freeSeats(s State) string {
 	case voters < low:
 		return "; " + seatsTaken(voters, low) + ", and more standbys are needed"
 	case voters > high && high < minVoters && voters <= minVoters:
-		return fmt.Sprintf("; the profile asks for `voters: %d`: to get there, run `agent leave` on the boards that "+
-			"should give up their seats", high)
+		return fmt.Sprintf("; the profile asks for `voters: %d`: %s", high, problem.VotersTooMany.Remedy())
 	case voters > seats && !targetStable(s):
 		return "; " + seatsTaken(voters, seats) + ", and one is given up once all profiles have agreed on that for a minute"
 	}

@@ -209,8 +209,8 @@ func Addresses(f Facts, p *profiles.Profile) []string {
 		fmt.Sprintf("clients: the server %s %s; the agent will listen at %s", f.verb(), before.clients, after.clients),
 		fmt.Sprintf("peers: the server %s %s; the agent will listen at %s", f.verb(), before.peers, after.peers)}
 	if p.Etcd.TLS && !f.Server.ejected() {
-		lines = append(lines, "note: clients must use https and a certificate of this fleet, also on this board; "+
-			"`agent env` names one")
+		lines = append(lines, problem.AdoptCertificate.Text(
+			"note: clients must use https and a certificate of this fleet, also on this board"))
 	}
 	lose := func(who string, had, kept listeners, remedy string) {
 		if lost := had.without(kept); len(lost) > 0 {

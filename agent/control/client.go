@@ -179,8 +179,8 @@ func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*
 	if resp.StatusCode == http.StatusNotFound {
 		// No handler answers so: the route itself is unknown.
 		resp.Body.Close()
-		return nil, fmt.Errorf("%w and does not know %s (%s); `agent service restart` starts the installed one",
-			ErrOlderAgent, path, resp.Status)
+		return nil, fmt.Errorf("%w and does not know %s (%s); %s", ErrOlderAgent, path, resp.Status,
+			problem.AgentOutdated.Remedy())
 	}
 	return resp, nil
 }

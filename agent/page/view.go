@@ -154,7 +154,7 @@ func (f fleet) troubles() []trouble {
 		told := t.This && (stuck || len(own.Warnings) > 0) || f.Outage != nil && t.State == control.StateWords(lost, "")
 		if t.Class == "wrong" && !told {
 			all = append(all, trouble{"wrong", t.Name + " needs attention: " + t.State,
-				"`agent doctor` says why, and what helps."})
+				problem.AskDoctor.Remedy().String()})
 		}
 	}
 	for _, w := range own.GradedWarnings() {

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"muster/internal/problem"
 	"muster/profiles"
 )
 
@@ -15,7 +16,7 @@ func ForRoot(configDir, key string) (*profiles.Profile, error) {
 	path := ProfilePath(configDir)
 	target, err := filepath.EvalSymlinks(path)
 	if err != nil {
-		return nil, fmt.Errorf("%w; `agent join --profile FILE` puts the profile in place", err)
+		return nil, fmt.Errorf("%w; %s", err, problem.RootLacksProfile.Remedy())
 	}
 	for _, name := range []string{configDir, filepath.Dir(target), target} {
 		info, err := os.Stat(name)
@@ -23,8 +24,8 @@ func ForRoot(configDir, key string) (*profiles.Profile, error) {
 			return nil, err
 		}
 		if int(info.Sys().(*syscall.Stat_t).Uid) != os.Geteuid() || info.Mode()&0o022 != 0 {
-			return nil, fmt.Errorf("others than root can change %s, so `%s` does not count; run "+
-				"`chown root %[1]s` and `chmod go-w %[1]s`", name, key)
+			return nil, fmt.Errorf("others than root can change %s, so `%s` does not count; %s", name, key,
+				problem.ProfileNotRoots.Remedy(name))
 		}
 	}
 	text, err := profiles.Read(target)
@@ -33,7 +34,7 @@ func ForRoot(configDir, key string) (*profiles.Profile, error) {
 	}
 	p, _, err := profiles.ParseKnown(path, text)
 	if err != nil {
-		return nil, fmt.Errorf("%s cannot be used; `agent profile check %[1]s` says why", path)
+		return nil, fmt.Errorf("%s cannot be used; %s", path, problem.RootProfileFlawed.Remedy(path))
 	}
 	return p, nil
 }

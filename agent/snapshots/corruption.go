@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/bootstrap/etcd"
+	"muster/internal/problem"
 )
 
 // sameHistory fails if two voters hold different data up to a revision. A restore reads the history from any of them,
@@ -32,12 +33,13 @@ func sameHistory(ctx context.Context, c *etcd.Client, revision int64) error {
 		case errors.Is(err, etcd.ErrCompacted), errors.Is(err, etcd.ErrNotThere):
 			// Reading the keys reports a revision that is compacted or still to come.
 		case err != nil:
-			return fmt.Errorf("the data of %s could not be compared, and nothing was changed; try again: %w", v.Name, err)
+			return fmt.Errorf("the data of %s could not be compared, and nothing was changed; %s: %w", v.Name,
+				problem.TryAgain.Remedy(), err)
 		case !seen:
 			first[h.Compacted] = answer{v.Name, h.Sum}
 		case other.sum != h.Sum:
-			return fmt.Errorf("%s and %s hold different data at that revision, and nothing was changed; restart the "+
-				"agent on one of them, which has the odd member replaced, and try again", other.name, v.Name)
+			return fmt.Errorf("%s and %s hold different data at that revision, and nothing was changed; %s", other.name,
+				v.Name, problem.HistoryDiffers.Remedy())
 		}
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // lockLease is the restart lock: a lease with a fixed ID, which etcd grants to only one caller (etcd v3.7.3
@@ -168,8 +169,8 @@ func lockError(err error, what string) error {
 	case errors.Is(err, rpctypes.ErrNoSpace):
 		return fmt.Errorf("%w while its quota is used up", bootstrap.ErrNoTurns)
 	case errors.Is(err, rpctypes.ErrCorrupt):
-		return fmt.Errorf("%w, because the data of its members differs: `agent etcdctl alarm list` names the member",
-			bootstrap.ErrNoTurns)
+		return fmt.Errorf("%w, because the data of its members differs: %s", bootstrap.ErrNoTurns,
+			problem.AlarmNamesMember.Remedy())
 	case err != nil:
 		return fmt.Errorf("%s: %w", what, err)
 	}

@@ -11,6 +11,8 @@ import (
 	"go.etcd.io/etcd/api/v3/authpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"muster/internal/problem"
 )
 
 // Grant lets a user read or write a range of keys.
@@ -248,10 +250,9 @@ func (c *Client) EnableAccess(ctx context.Context) (password string, err error) 
 		switch made = made || ours; {
 		case overtaken(err) || interrupted(err):
 		case err != nil && made:
-			return "", fmt.Errorf("switch access control on: %w; try again, and then give the user root a password "+
-				"with `agent etcdctl user passwd root` if you need one", err)
+			return "", fmt.Errorf("switch access control on: %w; %s", err, problem.RootPasswordLost.Remedy())
 		case err != nil:
-			return "", fmt.Errorf("switch access control on: %w; try again", err)
+			return "", fmt.Errorf("switch access control on: %w; %s", err, problem.TryAgain.Remedy())
 		case made:
 			return password, nil
 		default:
@@ -290,7 +291,7 @@ func (c *Client) checkAdmin(ctx context.Context) error {
 	if err != nil && !errors.Is(err, rpctypes.ErrUserNotFound) || slices.Contains(roles, adminRole) {
 		return err
 	}
-	return fmt.Errorf("the user %q would be shut out; use a certificate of the user %s", name, RootUser)
+	return fmt.Errorf("the user %q would be shut out; %s", name, problem.AccessShutsOut.Remedy(RootUser))
 }
 
 // DisableAccess switches etcd's access control off. Users and roles stay.

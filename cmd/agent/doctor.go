@@ -45,8 +45,8 @@ Exit code 0 if nothing is broken, else 1.`,
 			r, err := a.reportsAfterRestart(cmd.Context())
 			d := diagnosis{Cluster: r.Cluster, From: r.From, Boards: doctor.Answered(r),
 				Headline: doctor.Headline(r), Findings: doctor.Examine(r)}
-			if hint := exit.RemoteHint(err); hint != "" {
-				d.Findings = findings(problem.AgentCheck.Found(err.Error()).Because(problem.Relayed("", hint)))
+			if remedy := exit.RemoteRemedy(err); remedy.Cause() != "" {
+				d.Findings = findings(problem.AgentCheck.Found(err.Error()).Because(remedy))
 			} else if errors.Is(err, control.ErrNoAgent) {
 				d.Findings = a.withoutAgent(cmd.Context(), err)
 			} else if err != nil {

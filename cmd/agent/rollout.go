@@ -17,6 +17,7 @@ import (
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/poll"
 	"muster/cmd/agent/internal/rollouts/orders"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -222,7 +223,7 @@ func refusedRollout(err error) error {
 	if !errors.Is(err, control.ErrRefused) {
 		return err
 	}
-	return exit.OfRefusal(err, `nothing was changed; "agent rollout" shows the state`)
+	return exit.OfRefusal(err, problem.RolloutUnchanged.Remedy())
 }
 
 // awaitRollout follows a rollout that this command has ordered. cancelling says what "agent rollout cancel" would do.

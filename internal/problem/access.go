@@ -7,6 +7,9 @@ var (
 		Meaning: "etcd's access control shuts the agents out, so the fleet cannot repair itself",
 		Remedy: "they are the user root, which needs the role root: " +
 			"`agent etcdctl --user ADMIN user grant-role root root`, where ADMIN has that role"})
+	RootPasswordLost = cause("access/root-password",
+		"try again, and then give the user root a password with `agent etcdctl user passwd root` if you need one")
+	AccessShutsOut   = cause("access/shuts-out", "use a certificate of the user {USER}")
 	AccessWithoutTLS = cause("access/no-tls", "without TLS (etcd.tls: false) they cannot prove who they are, and do "+
 		"not know whether there is a quorum; switch it off: `agent etcdctl --user root auth disable`")
 )

@@ -99,5 +99,12 @@ var (
 	SnapshotUnreadable = cause("snapshot/permission", "run `chgrp _muster {FILE}; chmod g+r {FILE}`")
 	HistoryLacks       = cause("history/lacks",
 		"nothing was changed; `agent snapshot list` shows the other states that can be restored")
+	SourceUnknown = cause("restore/unknown",
+		"`agent salvage` and `agent snapshot list` show the names, and each board has its own")
+	ArchiveUnreported   = cause("writes/unknown", "`agent status` names the entry")
+	RestoreNeedsCluster = cause("restore/no-member",
+		"if its data is gone, `agent recover --from FILE` makes a new cluster from a snapshot")
+	HistoryDiffers = cause("history/differs",
+		"restart the agent on one of them, which has the odd member replaced, and try again")
 	HistoryUnseen = cause("history/unseen", "use another board, or --revision")
 )

@@ -49,8 +49,11 @@ var (
 	AdoptBadAddress = cause("adopt/bad-address", "correct that line, or remove it")
 	AdoptNoAddress  = cause("adopt/no-address",
 		"check the board's cable and DHCP, or name its network with network.cidr in the profile")
-	UndoTooLate    = cause("adopt/finish-others", "run `{ADOPT}` on the boards that are not adopted yet")
-	UndoImpossible = cause("adopt/finish",
+	AdoptResume       = cause("adopt/resume", "run `{ADOPT}`")
+	AdoptOtherCluster = cause("adopt/other-cluster", "`agent adopt --undo` goes back to the server in {DIR}")
+	AdoptCertificate  = cause("adopt/certificate", "`agent env` names one")
+	UndoTooLate       = cause("adopt/finish-others", "run `{ADOPT}` on the boards that are not adopted yet")
+	UndoImpossible    = cause("adopt/finish",
 		"run `{ADOPT}`\nif this member's data is beyond repair, run `agent etcdctl member remove {MEMBER}` on "+
 			"another board, then --undo and `agent join --profile FILE` here")
 	EjectInstead   = cause("adopt/finished", "`agent eject` leaves an adopted member to a stock etcd")

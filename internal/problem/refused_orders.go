@@ -21,7 +21,17 @@ var (
 	RecoveryUnderWay = cause("recover/under-way", "wait for that, or call it off with `agent recover --cancel`")
 	NameAmbiguous    = cause("order/same-name", "name one by its ID, from `agent status -o json`")
 	NameUnknown      = cause("forget/unknown", "check the name, or ask a board whose `agent status` shows it")
-	LastSnapshot     = cause("snapshot/last",
+	TryAgain         = cause("order/retry", "try again")
+	RecoverAgain     = cause("recover/source-silent", "run `agent recover` again")
+	ExpelThere       = cause("expel/no-answer", "run the command there")
+	VotersTooMany    = cause("seat/too-many",
+		"to get there, run `agent leave` on the boards that should give up their seats")
+	AlarmNamesMember = cause("see/alarms", "`agent etcdctl alarm list` names the member")
+	AskDoctor        = cause("page/doctor", "`agent doctor` says why, and what helps.")
+	// This one stands in for the remedy of a refusal that has none, or that an older agent has sent.
+	OrderChangedNothing = cause("order/refused",
+		`this order changed nothing; "agent explain" and "agent members" tell more`)
+	LastSnapshot = cause("snapshot/last",
 		"take a newer one first, or, if that cluster no longer exists, delete the two files of the snapshot by hand")
 )
 

@@ -42,8 +42,9 @@ var (
 	RebootNotTaken = cause("reboot/not-taken",
 		"\"agent rollout\" shows the state\n\"agent rollout resume\" allows reboots again after a cancellation, and "+
 			"\"systemctl stop muster-reboot\" ends an automatic reboot that waits")
-	NoBoardChanged  = cause("rollout/no-board-changed", "no board was changed")
-	RolloutNoQuorum = cause("rollout/no-quorum",
+	RolloutUnchanged = cause("rollout/refused", `nothing was changed; "agent rollout" shows the state`)
+	NoBoardChanged   = cause("rollout/no-board-changed", "no board was changed")
+	RolloutNoQuorum  = cause("rollout/no-quorum",
 		"`agent status` says why\n`agent join --profile FILE` still changes this board's settings")
 	RolloutUnderWay = cause("rollout/under-way",
 		"wait for it with `agent rollout --watch`, or stop it with `agent rollout cancel`")
@@ -67,6 +68,8 @@ var (
 // Why a board waits for its turn.
 var (
 	AwaitsHealthyVoters = cause("rollout/voters-unwell", "it continues when all voters are healthy again")
+	AwaitsQuota         = cause("rollout/quota", "`agent profile apply FILE` gives all boards one quota")
+	RolloutSaysWhy      = cause("see/rollout", "`agent rollout` there says why")
 	AwaitsRoom          = cause("rollout/database-full", "`agent status` names the remedies")
 )
 

@@ -22,6 +22,11 @@ func (c *Cause) Remedy(values ...string) Remedy {
 	return Remedy{cause: c.Code, grade: c.Grade, steps: fill(c.Advice, values)}
 }
 
+// Text returns a fault and the cause's remedy as one sentence, for an error or a line that carries no fields.
+func (c *Cause) Text(fault string, values ...string) string {
+	return Problem{Fault: fault, Remedy: c.Remedy(values...)}.Text()
+}
+
 // Relayed returns a remedy that another board or process has taken from its own catalogue, and sent as text.
 func Relayed(cause, text string) Remedy { return Remedy{cause: cause, steps: text} }
 

@@ -148,7 +148,7 @@ func miscounted(s source, templates map[string]string) (faults []string) {
 		}
 		replaced[method.X] = method.Sel.Name == "Because"
 		template, isEntry := templates[name(method.X)]
-		before, takesValues := map[string]int{"Found": 1, "Refuses": 1, "Remedy": 0}[method.Sel.Name]
+		before, takesValues := map[string]int{"Found": 1, "Refuses": 1, "Text": 1, "Remedy": 0}[method.Sel.Name]
 		if !isEntry || !takesValues {
 			continue
 		}
@@ -250,6 +250,7 @@ func TestMisuseIsFound(t *testing.T) {
 		`problem.Two.Remedy(a, b, c)`:                           1,
 		`problem.Two.Remedy(a, rest...)`:                        1,
 		`problem.Two.Refuses("fault", a)`:                       1,
+		`problem.Two.Text("fault", a)`:                          1,
 		`_ = []Finding{FindingAt(nil, p)}`:                      0,
 		`_ = problem.Problem{}`:                                 0,
 		`_ = Finding{Check: "fan"}`:                             1,

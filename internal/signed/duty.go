@@ -49,11 +49,10 @@ func (o Order) DutyOf(b Board) Duty {
 		// Without a serial number a board cannot tell the owner's way back from a replay of an old order.
 		return Duty{}
 	case !hasNew:
-		return Duty{Unable: fmt.Sprintf("the order has no package for the architecture %s; sign it again with "+
-			"that package behind --new", b.Arch)}
+		return Duty{Unable: problem.OrderLacksNew.Text("the order has no package for the architecture " + b.Arch)}
 	case !hasOld:
-		return Duty{Unable: fmt.Sprintf("the order has no package of the running version %s for %s to go back to; "+
-			"sign it again with that package behind --from", b.Version, b.Arch)}
+		return Duty{Unable: problem.OrderLacksOld.Text(fmt.Sprintf(
+			"the order has no package of the running version %s for %s to go back to", b.Version, b.Arch))}
 	}
 	return Duty{Upgrade: true, New: next, Old: old}
 }
@@ -125,17 +124,16 @@ func (o Order) objection(key string, c Candidate) string {
 	_, named := o.Find(c.Version, c.Arch)
 	switch need := o.room(c, d); {
 	case !strings.Contains(c.Keys, key):
-		return "the key that signed the order is not in `owner_keys`; " + AddKeyHint
+		return problem.OwnerKeyMissing.Text("the key that signed the order is not in `owner_keys`")
 	case o.Serial <= c.Followed:
 		return SerialRefusal(o.Serial, c.Followed).Text()
 	case d.Unable != "":
 		return d.Unable
 	case named && !d.Upgrade && c.Version != o.Version:
-		return "a board that has followed no signed upgrade takes no older version; run `agent upgrade FILE.deb` " +
-			"with the older package there"
+		return problem.DowngradeByHand.Text("a board that has followed no signed upgrade takes no older version")
 	case c.Room != nil && *c.Room < need:
-		return fmt.Sprintf("too little disk space: the order needs %d MiB, and %d MiB are free; make room on that disk",
-			need>>20+1, *c.Room>>20)
+		return problem.OrderNeedsRoom.Text(fmt.Sprintf(
+			"too little disk space: the order needs %d MiB, and %d MiB are free", need>>20+1, *c.Room>>20))
 	}
 	return ""
 }

@@ -21,6 +21,7 @@ import (
 
 	"aead.dev/minisign"
 
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -163,9 +164,9 @@ func (e Envelope) Unverified() (Order, error) {
 	err := json.Unmarshal([]byte(e.Text), &o)
 	switch {
 	case o.Format > orderFormat:
-		return Order{}, errors.New("the order has a newer format; sign it with the version that the boards run")
+		return Order{}, errors.New(problem.OrderTooNew.Text("the order has a newer format"))
 	case err != nil || o.Format != orderFormat:
-		return Order{}, errors.New("the text is not an order; `agent rollout sign` makes one")
+		return Order{}, errors.New(problem.NotAnOrder.Text("the text is not an order"))
 	}
 	return o, o.Check()
 }
@@ -187,37 +188,34 @@ func (v Verified) Entry() rollout.Order {
 // the remedy.
 func Verify(e Envelope, keys []string, cluster string) (Verified, error) {
 	if len(keys) == 0 {
-		return Verified{}, errors.New("this board has no `owner_keys` and follows no signed order; " + AddKeyHint)
+		return Verified{}, errors.New(
+			problem.OwnerKeyMissing.Text("this board has no `owner_keys` and follows no signed order"))
 	}
 	var signature minisign.Signature
 	if len(e.Text) > maxText || len(e.Signature) > maxSignature || signature.UnmarshalText([]byte(e.Signature)) != nil {
-		return Verified{}, errors.New("the order's signature is malformed; sign the order again")
+		return Verified{}, errors.New(problem.SignatureBad.Text("the order's signature is malformed"))
 	}
-	problem := fmt.Errorf("the order's signature is by the key with the ID %016X, which is not in this board's "+
-		"`owner_keys`; sign it with a key that is, or %s", signature.KeyID, AddKeyHint)
+	refusal := fmt.Errorf("the order's signature is by the key with the ID %016X, which is not in this board's "+
+		"`owner_keys`; %s", signature.KeyID, problem.SignedByStranger.Remedy())
 	for _, text := range keys {
 		var key minisign.PublicKey
 		if key.UnmarshalText([]byte(text)) != nil || key.ID() != signature.KeyID {
 			continue
 		}
 		if !minisign.Verify(key, []byte(e.Text), []byte(e.Signature)) {
-			problem = errors.New("the signature does not fit the order, which was damaged or changed after it was " +
-				"signed; sign the order again")
+			refusal = errors.New(problem.SignatureBad.Text("the signature does not fit the order, which was damaged or " +
+				"changed after it was signed"))
 			continue
 		}
 		o, err := e.Unverified()
 		if err == nil && o.Cluster != cluster {
-			err = fmt.Errorf("the order is for cluster %s, and this board belongs to %s; sign it with --cluster %[2]s",
-				o.Cluster, cluster)
+			err = fmt.Errorf("the order is for cluster %s, and this board belongs to %s; %s", o.Cluster, cluster,
+				problem.OrderForOthers.Remedy(cluster))
 		}
 		if err != nil {
 			return Verified{}, err
 		}
 		return Verified{o, e, text}, nil
 	}
-	return Verified{}, problem
+	return Verified{}, refusal
 }
-
-// AddKeyHint says how a board comes to trust a key.
-const AddKeyHint = "add the owner's public key to `owner_keys` in the profile, and run `agent join --profile FILE` " +
-	"with it on each board"

@@ -103,7 +103,8 @@ func (s *Server) forwardExpulsion(ctx context.Context, state bootstrap.State, e 
 		err = s.passOn(ctx, to, q)
 	}
 	if errors.Is(err, errUnanswered) {
-		err = fmt.Errorf("%s was asked to create the new secret and did not answer; run the command there", name)
+		err = fmt.Errorf("%s was asked to create the new secret and did not answer; %s", name,
+			problem.ExpelThere.Remedy())
 	}
 	return err
 }

@@ -6,6 +6,7 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // DismissLostWrites closes the report on an archive entry of any board. The entry itself stays.
@@ -18,8 +19,8 @@ func (s *Server) DismissLostWrites(_ context.Context, archive string) error {
 		return v.Orders.Dismiss(archive)
 	}
 	if !v.Auditor.Dismiss(archive) {
-		return fmt.Errorf("no lost writes are reported for an archive entry %q; `agent status` names the entry",
-			archive)
+		return fmt.Errorf("no lost writes are reported for an archive entry %q; %s", archive,
+			problem.ArchiveUnreported.Remedy())
 	}
 	return nil
 }

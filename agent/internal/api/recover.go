@@ -60,7 +60,7 @@ func (s *Server) orderRecovery(ctx context.Context, r control.Recovery) (by cont
 	err = s.confirmQuorum(ctx, s.passOn(ctx, source.Board, Consultation{Recover: &ForwardedRecovery{r.Check, o.Succession}}))
 	switch p := problem.Refused(err); {
 	case errors.Is(err, errUnanswered):
-		err = fmt.Errorf("%s has the newest data and did not answer; run `agent recover` again", source.Name)
+		err = fmt.Errorf("%s has the newest data and did not answer; %s", source.Name, problem.RecoverAgain.Remedy())
 	case p.ID != "":
 		p.Fault = source.Name + " refuses: " + p.Fault
 		err = p.Err()

@@ -5,12 +5,13 @@ import (
 	"errors"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 	"muster/internal/settings"
 )
 
 // errNoRollouts is the answer of an agent in safe mode.
-var errNoRollouts = errors.New("this agent cannot use its state directory; `agent status` says why")
+var errNoRollouts = errors.New(problem.StatusSaysWhy.Text("this agent cannot use its state directory"))
 
 // Rollout describes the fleet's rollout.
 func (s *Server) Rollout(context.Context) (control.Rollout, error) {

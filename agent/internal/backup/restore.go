@@ -11,6 +11,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/snapshots"
 	"muster/bootstrap/etcd"
+	"muster/internal/problem"
 	"muster/internal/spelling"
 )
 
@@ -41,8 +42,8 @@ func (s *Service) RestoreResumably(ctx context.Context, how control.Restoring, r
 	}
 	done, err := s.compare(ctx, r, size)
 	if errors.Is(err, snapshots.ErrNone) {
-		err = fmt.Errorf("this board has no archive entry or snapshot %q%s; `agent salvage` and `agent snapshot list` "+
-			"show the names, and each board has its own", how.From, spelling.Suggest(how.From, names))
+		err = fmt.Errorf("this board has no archive entry or snapshot %q%s; %s", how.From,
+			spelling.Suggest(how.From, names), problem.SourceUnknown.Remedy())
 	}
 	return done, err
 }
@@ -107,8 +108,7 @@ func (s *Service) source(cfg Config, rate int) snapshots.Source {
 func (s *Service) compare(ctx context.Context, r snapshots.Restoring, size int64) (control.Restored, error) {
 	cfg := s.currentConfig()
 	if len(cfg.Target.Endpoints) == 0 {
-		return control.Restored{}, errors.New("no member of the cluster answers; if its data is gone, `agent recover " +
-			"--from FILE` makes a new cluster from a snapshot")
+		return control.Restored{}, errors.New(problem.RestoreNeedsCluster.Text("no member of the cluster answers"))
 	}
 	if err := checkMemory(size); err != nil && !r.Order.FromHistory() { // the cluster's history needs no second etcd
 		return control.Restored{}, err

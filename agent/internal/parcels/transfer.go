@@ -12,6 +12,7 @@ import (
 
 	"muster/agent/internal/peer"
 	"muster/agent/internal/wake"
+	"muster/internal/problem"
 	"muster/internal/signed"
 )
 
@@ -87,7 +88,7 @@ func (s *Store) fetch(ctx context.Context, p signed.Package) {
 		case errors.Is(err, signed.ErrMismatch):
 			s.setTrouble("what other boards sent as " + p.Name() + " does not have the signed hash; it is fetched again")
 		default:
-			s.setTrouble("the package cannot be stored (" + err.Error() + "); make room on this board's disk")
+			s.setTrouble(problem.PackageNotStored.Text("the package cannot be stored (" + err.Error() + ")"))
 		}
 		wake.Sleep(ctx, pause)
 	}
@@ -138,8 +139,7 @@ func (d *download) next() []byte {
 			}
 		}
 		if overdue = time.Since(since) >= s.pace.patience; overdue {
-			s.setTrouble("no board that is on sends " + d.of.Name() + "; switch on the board where the order was " +
-				"started, or sign and start it again")
+			s.setTrouble(problem.PackageNotSent.Text("no board that is on sends " + d.of.Name()))
 		}
 		wake.Sleep(d.ctx, pause)
 	}

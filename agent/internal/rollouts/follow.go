@@ -124,13 +124,12 @@ func (f *follower) step(s *Service, v signed.Verified, duty signed.Duty, q signe
 	p := decision.Pending{Change: v.Entry().Change(), Why: "it waits for muster-upgrade.service to begin the signed " +
 		"order"}
 	unable := func(why string) decision.Pending { return decision.Pending{Change: p.Change, Why: why, Unable: true} }
-	const again = "`agent rollout resume` then tries again"
 	switch {
 	case duty.Unable != "":
 		return unable(duty.Unable), false
 	case f.record.Refuses(q):
-		return unable("muster-upgrade.service did not carry it " +
-			"out: " + bootstrap.Printable(f.record.Refused.Why) + "; " + again), false
+		return unable(problem.RootRefused.Text("muster-upgrade.service did not carry it out: " +
+			bootstrap.Printable(f.record.Refused.Why))), false
 	case duty.Upgrade && !(s.Parcels.Has(duty.New) && s.Parcels.Has(duty.Old)):
 		if why := s.Parcels.Trouble(); why != "" {
 			return unable(why), false
@@ -138,8 +137,7 @@ func (f *follower) step(s *Service, v signed.Verified, duty signed.Duty, q signe
 		p.Why = "it fetches the packages from the other boards"
 		return p, false
 	case f.left.Envelope == q.Envelope && s.facts.State.Now.Sub(f.since) >= rootPatience:
-		return unable("muster-upgrade.service has not begun it; `systemctl status muster-upgrade.path " +
-			"muster-upgrade` says why, and the agent keeps asking"), true
+		return unable(problem.RootSilent.Text("muster-upgrade.service has not begun it")), true
 	}
 	return p, true
 }

@@ -172,7 +172,7 @@ func (s *Service) awaitAgreement(ctx context.Context) error {
 		select {
 		case <-tick:
 		case <-ctx.Done():
-			return errors.New("the voters have not all heard of the order, so the lock stays; run the command again")
+			return errors.New(problem.RunAgain.Text("the voters have not all heard of the order, so the lock stays"))
 		}
 	}
 }

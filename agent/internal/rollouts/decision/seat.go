@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -23,7 +24,7 @@ func (f Facts) members() []peer {
 }
 
 // owed returns the edition that this board lacks for a seat, and why it cannot run it, or "".
-func (f Facts) owed() (e rollout.Edition, problem string, lacks bool) {
+func (f Facts) owed() (e rollout.Edition, flaw string, lacks bool) {
 	r, j := f.Record, f.Record.Journal
 	if r.Applied.Edition.ID == j.Desired().ID || f.outgrown(f.Fit.Quota) {
 		return rollout.Edition{}, "", false
@@ -57,13 +58,13 @@ func (f Facts) Unready() bootstrap.Unready {
 		return bootstrap.Unready{}
 	}
 	own := f.Record.Journal.Tag()
-	switch e, problem, lacks := f.owed(); {
+	switch e, flaw, lacks := f.owed(); {
 	case slices.ContainsFunc(f.members(), func(p peer) bool {
 		return p.Journal != "" && p.Journal != own && p.Settings != f.Settings
 	}):
 		return bootstrap.Unready{Why: "it has yet to learn the fleet's settings", Declines: true}
-	case lacks && problem != "":
-		return bootstrap.Unready{Why: problem, Declines: true}
+	case lacks && flaw != "":
+		return bootstrap.Unready{Why: flaw, Declines: true}
 	case lacks:
 		// An edition that is open, or has failed here, is forced on this board only when the leader has chosen it.
 		return bootstrap.Unready{Why: "it has yet to take " + e.Change().String(), Declines: f.missed()}
@@ -71,7 +72,7 @@ func (f Facts) Unready() bootstrap.Unready {
 		return bootstrap.Unready{Why: "it has to restart with the fleet's settings", Declines: true}
 	case f.outgrown(f.Fit.Running) && f.Fit.Running < f.Database.Quota && !f.full():
 		return bootstrap.Unready{Declines: true, Why: fmt.Sprintf("its `etcd.quota` of %d MiB is not above the size of "+
-			"the database; `agent profile apply FILE` gives all boards one quota", f.Fit.Running>>20)}
+			"the database; %s", f.Fit.Running>>20, problem.AwaitsQuota.Remedy())}
 	}
 	return bootstrap.Unready{}
 }
@@ -83,8 +84,8 @@ func (f Facts) prepareForSeat() (d Decision, settled bool) {
 		return Decision{}, false
 	}
 	restarts := r.Trial.Phase == rollout.Back && r.Trial.Change.Kind == rollout.Settings && !r.Trial.Undone
-	switch e, problem, lacks := f.owed(); {
-	case lacks && problem == "" && f.State.Row == bootstrap.JoinSeated:
+	switch e, flaw, lacks := f.owed(); {
+	case lacks && flaw == "" && f.State.Row == bootstrap.JoinSeated:
 		r = r.WithApplied(r.OverlayOf(e, f.Fit.Base))
 	case lacks && f.missed() && f.Fit.FinishedProblem == "" && f.vacancy():
 		r = r.WithApplied(r.OverlayOf(j.Finished(), f.Fit.Base))

@@ -103,12 +103,12 @@ func Decline(p problem.Problem) *Failure { return Refuse(p.Fault, p.Remedy) }
 
 // OfRefusal makes the remedy of the agent's refusal the hint. otherwise is the hint of a refusal without a remedy, and
 // of an older agent's, whose sentence is printed whole.
-func OfRefusal(err error, otherwise string) *Failure {
+func OfRefusal(err error, otherwise problem.Remedy) *Failure {
 	remedy := problem.Refused(err).Remedy
 	if fault, found := strings.CutSuffix(err.Error(), "; "+remedy.String()); found {
 		return Refuse(fault, remedy)
 	}
-	return New(Refused, err, otherwise)
+	return New(Refused, err, otherwise.String())
 }
 
 // Silent ends the process with a code and says nothing: all is said.
@@ -140,40 +140,36 @@ func Of(err error) *Failure {
 		f.Code = Refused
 		f.Hint = problem.SecondAgent.Remedy().String()
 	case errors.Is(err, control.ErrRefused):
-		return OfRefusal(err, `this order changed nothing; "agent explain" and "agent members" tell more`)
+		return OfRefusal(err, problem.OrderChangedNothing.Remedy())
 	case errors.Is(err, agent.ErrNoIdentity):
-		f.Hint = "give the board a name of its own with --identity; for the service, write MUSTER_IDENTITY=NAME into " +
-			"/etc/default/muster"
-	case RemoteHint(err) != "":
-		if f.Hint = RemoteHint(err); errors.Is(err, control.ErrNoAgent) {
+		f.Hint = problem.IdentityMissing.Remedy().String()
+	case RemoteRemedy(err).Cause() != "":
+		if f.Hint = RemoteRemedy(err).String(); errors.Is(err, control.ErrNoAgent) {
 			f.Code = NoAgent
 		}
 	case errors.Is(err, control.ErrNoAgent):
 		f.Code = NoAgent
-		f.Hint = `is it running? "systemctl status muster" tells; "agent join --profile FILE" starts it`
+		f.Hint = problem.AgentSilent.Remedy().String()
 		if errors.Is(err, fs.ErrPermission) {
-			f.Hint = "run it as root, or as a member of the group _muster; for root, put sudo before the command"
+			f.Hint = problem.SocketForbidden.Remedy().String()
 		}
 	case errors.Is(err, fs.ErrPermission):
-		f.Hint = "run it as root"
+		f.Hint = problem.NeedsRoot.Remedy().String()
 	}
 	return f
 }
 
-// RemoteHint says what to do when no board can be read; "" if err is another one.
-func RemoteHint(err error) string {
-	switch {
+// RemoteRemedy says what to do when no board can be read. It returns no remedy for any other error.
+func RemoteRemedy(err error) problem.Remedy {
+	switch notFound := errors.As(err, new(*remote.NotFoundError)); {
 	case errors.Is(err, remote.ErrSecret):
-		return `use this fleet's profile; after "agent rotate" or "agent expel", ` +
-			`"sudo agent profile show --join-only --out FILE" on a board writes one with the new secret`
+		return problem.RemoteSecret.Remedy()
 	case errors.Is(err, remote.ErrOlder):
-		return `upgrade that board, name another with --board, or use "ssh BOARD agent status"`
-	case errors.As(err, new(*remote.NotFoundError)):
-		hint := "name a board that is on with --board ADDRESS; firewalls must let TCP reach its gossip port"
-		if runtime.GOOS == "darwin" {
-			hint += ", and macOS must allow it in System Settings > Privacy & Security > Local Network"
-		}
-		return hint
+		return problem.RemoteOlder.Remedy()
+	case notFound && runtime.GOOS == "darwin":
+		return problem.RemoteNotFoundOnMac.Remedy()
+	case notFound:
+		return problem.RemoteNotFound.Remedy()
 	}
-	return ""
+	return problem.Remedy{}
 }

@@ -57,11 +57,11 @@ func candidates(order signed.Order, reports control.Reports) (boards []signed.Ca
 			Starts: i == 0})
 	}
 	if len(old) > 0 {
-		objections = append(objections, strings.Join(old, ", ")+": the agent takes no signed orders; upgrade it "+
-			"with apt first, or see what `agent status` says there")
+		objections = append(objections,
+			problem.TakesNoOrders.Text(strings.Join(old, ", ")+": the agent takes no signed orders"))
 	}
 	if len(reports.Silent) > 0 {
-		objections = append(objections, strings.Join(reports.Silent, ", ")+": no answer in time; try again")
+		objections = append(objections, problem.TryAgain.Text(strings.Join(reports.Silent, ", ")+": no answer in time"))
 	}
 	return boards, objections
 }
@@ -93,7 +93,7 @@ func outcomeOf(order signed.Order, id string, before, reports control.Reports) O
 		case f != nil && f.Troubles[id] != "":
 			out.unable = append(out.unable, r.Name+": "+f.Troubles[id])
 		default:
-			out.lagging = append(out.lagging, r.Name+": it has not begun; `agent rollout` there says why")
+			out.lagging = append(out.lagging, problem.RolloutSaysWhy.Text(r.Name+": it has not begun"))
 		}
 	}
 	return out
@@ -135,7 +135,7 @@ func (o *Outcome) Err(p control.Rollout) error {
 		return exit.Fail(o.failure, problem.OrderEnded.Remedy().Then(problem.Relayed(p.Cause, p.Hint)).String())
 	case len(o.unable)+len(o.lagging) > 0:
 		return &exit.Failure{Code: exit.Failed, Err: errors.New("not all boards have followed the order"),
-			Lines: append(o.unable, o.lagging...), Hint: "the order stands, and they follow it when they can"}
+			Lines: append(o.unable, o.lagging...), Hint: problem.OrderStands.Remedy().String()}
 	}
 	return nil
 }
