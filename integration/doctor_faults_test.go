@@ -45,10 +45,10 @@ func agentWithClock(t *testing.T) string {
 		t.Fatal(err)
 	}
 	text, err := os.ReadFile(source)
-	if err != nil || !strings.Contains(string(text), "Clock: time.Now()") {
+	if err != nil || strings.Count(string(text), "time.Now()") != 1 {
 		t.Fatalf("%s does not read the clock as expected: %v", source, err)
 	}
-	changed := strings.NewReplacer("Clock: time.Now()", "Clock: time.Now().Add(clockOffset())",
+	changed := strings.NewReplacer("time.Now()", "time.Now().Add(clockOffset())",
 		"import (", "import (\nclockfile \"os\"").Replace(string(text)) + fmt.Sprintf(`
 func clockOffset() time.Duration {
 	text, _ := clockfile.ReadFile(%q)
