@@ -73,6 +73,10 @@ func working(r control.Reports) string {
 			n, left = n-1, left+"; "+b.Name+" has left the fleet"
 		}
 	}
+	// The other findings excuse this board, although a voter that is away costs the margin.
+	if running(r) && holder(r) != "" {
+		left += "; " + holder(r) + " takes its turn in a rollout"
+	}
 	return boards(n) + " at work: none is broken" + left
 }
 

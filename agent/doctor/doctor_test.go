@@ -8,6 +8,7 @@ import (
 
 	"muster/agent/control"
 	"muster/internal/problem"
+	"muster/internal/rollout"
 )
 
 // three is a fleet in which all is well, seen by the first board.
@@ -147,6 +148,14 @@ func TestExamine_NoAllClearBesideBroken(t *testing.T) {
 	r.Boards[1].Warnings = []control.Warning{{ID: "lost-writes", Text: "pi-2 holds committed writes"}}
 	if allClear(r) {
 		t.Error("a fleet with lost writes gets an all-clear")
+	}
+}
+
+func TestAllClearNamesTheBoardThatARolloutExcuses(t *testing.T) {
+	r := three()
+	r.Rollout = &control.Rollout{State: rollout.Running, Holder: new("pi-2")}
+	if got := Examine(r)[0].Text; !strings.HasSuffix(got, "none is broken; pi-2 takes its turn in a rollout") {
+		t.Error(got)
 	}
 }
 

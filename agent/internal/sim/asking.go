@@ -20,6 +20,9 @@ func (a *agent) view() *api.View {
 	if s.Want.Cluster != "" {
 		v.Profile = &profiles.Profile{Cluster: s.Want.Cluster, Boards: s.Want.Boards, Voters: s.Want.Voters}
 	}
+	if r := a.b.running(); r != nil {
+		v.Rollout = new(r.progress())
+	}
 	return v
 }
 

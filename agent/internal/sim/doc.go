@@ -49,8 +49,8 @@
 // probes need.
 //
 //   - "All is well" needs writes that work on that board, the margin that its profile asks for, and no order to leave,
-//     recover, yield, restart or rotate that is still open. A doctor that finds nothing amiss needs the same, except
-//     that orders may be open for 3 minutes.
+//     recover, yield, restart or rotate that is still open, nor a rollout's trial. A doctor that finds nothing amiss
+//     needs the same, except that orders may be open for 3 minutes, and that it may name one board as away for a rollout.
 //   - "N more voters may fail" needs, after any N failures, a voter that is still connected to a quorum.
 //   - Writes are called stopped only if they fail on that board, and doctor calls paths open only if they are.
 //   - Data is called lost only if it is.
@@ -64,7 +64,8 @@
 // Only reading.go understands sentences, so a reworded hint may need a new phrase there. TestSimulation counts each kind
 // of statement, and TestFalseWordsAreFound plants a fault for each.
 //
-// The words of rollouts, snapshots, certificates and the machine itself are not checked, nor are refusals of orders.
+// These checks also run beside rollouts. The hints for a rollout, the words about snapshots, certificates and the machine
+// itself, and refusals of orders are not checked.
 //
 // # Rollouts
 //

@@ -112,6 +112,9 @@ func (a *agent) observe() bootstrap.Observation {
 	o.Shadow, o.ShadowSays = a.shadow()
 	a.observeSpace(&o)
 	a.observeLoad(&o)
+	if r := b.running(); r != nil {
+		o.Local = r.facts.Warnings(r.progress())
+	}
 	a.learn(&o)
 	return o
 }

@@ -182,6 +182,13 @@ func TestFalseWordsAreFound(t *testing.T) {
 			}
 			return s
 		}}, fleet(3, Fault{At: 30 * s, Kind: Rotate, For: 120 * s})},
+		{"status overlooks a rollout", SaidWell, plant{status: func(s control.Status) control.Status {
+			for i := range s.Boards {
+				s.Boards[i].Standing = string(bootstrap.Well)
+			}
+			s.Rollout, s.Board.WaitsFor = nil, nil
+			return s
+		}}, fleet(3, Fault{At: 30 * s, Kind: RollSettings, For: defaultTimeout})},
 		{"status overlooks a free seat", SaidWell, plant{status: func(s control.Status) control.Status {
 			if s.Board.WaitsFor = nil; s.Fleet != nil {
 				s.Fleet.Voters = 1

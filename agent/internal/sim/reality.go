@@ -222,6 +222,8 @@ func openOrder(boards []*board) string {
 			return b.name() + " is to restart"
 		case b.disk.secrets.Open():
 			return b.name() + " changes the secret"
+		case b.disk.rollout.Trial.Phase != "":
+			return b.name() + " tries a rollout's change"
 		}
 	}
 	return ""

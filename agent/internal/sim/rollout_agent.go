@@ -288,7 +288,7 @@ func (r *roller) progress() rollout.Progress { return r.facts.Progress(r.decisio
 
 // running returns the roller of a board's agent once that has made a pass; else nil.
 func (b *board) running() *roller {
-	if b.agent == nil || b.agent.roller.facts.State == nil {
+	if b.agent == nil || b.agent.roller == nil || b.agent.roller.facts.State == nil {
 		return nil
 	}
 	return b.agent.roller

@@ -119,8 +119,13 @@ func (a *agent) checkDoctor(reports control.Reports) {
 		a.hold(SaidDoctorStopped, headline, func(r reality) bool { return !r.writes.has(a.b) || unanswered })
 		a.checkText(headline)
 	} else if findings[0].Grade == doctor.Fine {
-		// Doctor judges the fleet, which goes on in another cluster if this board's has given way.
+		p := reports.Rollout
+		namesTurn := p != nil && p.Holder != nil && strings.Contains(findings[0].Text, *p.Holder)
 		a.hold(SaidDoctorWell, findings[0].Text, func(r reality) bool {
+			if namesTurn {
+				r.margin++
+			}
+			// Doctor judges the fleet, which goes on in another cluster if this board's has given way.
 			return a.isSound(r) || r.extinct && slices.ContainsFunc(a.w.chronicle.moments, a.isSound)
 		})
 	}

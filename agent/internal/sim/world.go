@@ -166,7 +166,7 @@ func newWorld(s Scenario, p plant) *World {
 		result: Result{Rows: map[bootstrap.Row]int{}, Said: map[Statement]int{}}}
 	w.taping, w.skips = taped(s), rand.New(rand.NewPCG(s.Seed, 53))
 	w.rolling = newRolling(s, p)
-	w.deaf = w.rolling != nil || p.decide != nil && !p.worded
+	w.deaf = p.decide != nil && !p.worded
 	if w.plant.decide == nil {
 		w.plant.decide, w.plant.judged = bootstrap.Decide, true
 	}
