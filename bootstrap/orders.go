@@ -150,6 +150,8 @@ func claimProblem(s State) problem.Problem {
 // of the data.
 func LeaveRefusal(s State) string { return leaveProblem(s).Text() }
 
+const noQuorumWithout = ": without this board the cluster would have no quorum"
+
 func leaveProblem(s State) problem.Problem {
 	switch {
 	case s.Disk.State == DiskEmpty && s.Plan == nil && s.Founding.Promised != "":
@@ -168,8 +170,10 @@ func leaveProblem(s State) problem.Problem {
 	case s.Cluster.voters() == 1:
 		return problem.OrderRefused.Found("this board is the only voter: if it left, the data would be gone")
 	case len(unwell(s)) > 0:
-		return problem.VotersUnwell.Refuses(strings.Join(unwell(s), ", ") +
-			": without this board the cluster would have no quorum")
+		return problem.VotersUnwell.Refuses(strings.Join(unwell(s), ", ") + noQuorumWithout)
+	}
+	if why := apartWithout(s, s.Disk.Member, s.Cluster.voters()-1); why != "" {
+		return problem.BetweenOtherVoters.Refuses(why + noQuorumWithout)
 	}
 	return problem.Problem{}
 }

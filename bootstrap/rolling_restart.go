@@ -112,9 +112,12 @@ func withRestart(s State, a Action) Action {
 	}
 	if why != "" {
 		wait := waitToRestart(s, say+"; it waits, because "+why, recheckInterval)
-		if why == leaderGoesLast(s) {
+		switch why {
+		case leaderGoesLast(s):
 			// The other members restart first, and need the lock.
 			return releaseLock(s, wait)
+		case PathRefusal(s, s.Disk.Member):
+			return wait.advise(problem.BetweenOtherVoters.Remedy())
 		}
 		return wait
 	}
@@ -253,7 +256,7 @@ const restartNotice = 3 * time.Second
 const awaitedNotice = 400 * time.Millisecond
 
 // RestartRefusal returns why a running voter may not restart now, or "". Every other member must be healthy, because
-// two members down at once can lose the quorum.
+// two members down at once can lose the quorum, and a quorum of them must reach each other.
 func RestartRefusal(s State) string {
 	switch {
 	case s.Etcd.Quorum != QuorumHeld || !s.Cluster.known(s.Now):
@@ -261,7 +264,7 @@ func RestartRefusal(s State) string {
 	case !s.Cluster.lists(s.Disk.Member):
 		return "the quorum does not list this board's member"
 	}
-	return cmp.Or(strings.Join(restartBlockers(s), ", "), leaderGoesLast(s))
+	return cmp.Or(strings.Join(restartBlockers(s), ", "), PathRefusal(s, s.Disk.Member), leaderGoesLast(s))
 }
 
 // leaderGoesLast returns why the leader, which restarts last, still waits; or "".

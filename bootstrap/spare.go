@@ -1,5 +1,7 @@
 package bootstrap
 
+import "slices"
+
 // OtherMember is what a board knows of another member, from gossip or by asking it. Unknown counts as not healthy.
 type OtherMember struct {
 	Name                          string
@@ -54,4 +56,23 @@ func unwell(s State) []string {
 		return nil
 	}
 	return reasons
+}
+
+// PathRefusal returns why the paths between the other voters keep a voter from restarting, or "".
+func PathRefusal(s State, member string) string { return apartWithout(s, member, s.Cluster.voters()) }
+
+// apartWithout returns why the other voters that run, though enough, are no quorum of so many seats; or "". Unlike the
+// margin it believes a report that may be stale, which costs a wait of one probe.
+func apartWithout(s State, goes string, seats int) string {
+	if own := listed(s.Cluster.Members, goes); own == nil || own.Learner {
+		return ""
+	}
+	others := slices.DeleteFunc(runningVoters(s), func(member string) bool {
+		return member == goes || listed(s.Cluster.Members, member) == nil
+	})
+	pairs := unprovenPairs(s, others, nil)
+	if len(others) <= seats/2 || len(others)-fewestToOmit(pairs) > seats/2 {
+		return ""
+	}
+	return "etcd's connections have failed " + betweenPairs(s, pairs)
 }

@@ -94,6 +94,8 @@ type State struct {
 	Shut map[Port]time.Time `json:"Shut"`
 	// By member ID: since when this board's member has not reached that voter, whether gossip shows its board or not.
 	Unreaching map[string]time.Time `json:"Unreaching,omitempty"`
+	// By two member IDs with a space between them: until when their path counts as blocked without a new report.
+	Severed map[string]time.Time `json:"Severed,omitempty"`
 	// By board ID: when it last showed a lossy link, within lossRemembered.
 	Lossy map[string]time.Time `json:"Lossy,omitempty"`
 	// On a leader with a lossy link: since when another voter has shown a sound one.
@@ -229,8 +231,8 @@ func Fold(prev State, facts Observation) State {
 	next = next.watchCatchUp(prev)
 	next = next.watchTwins(prev).watchProfiles(prev).watchHeard(prev).watchSeats(prev)
 	next = next.watchDropouts(prev).watchNeed(prev).watchSuited(prev)
-	next = next.watchTiming(prev).watchStray(prev).watchPorts(prev).watchVoterPaths(prev).watchAddresses(prev)
-	next = next.watchSecrets(prev).watchLinks(prev)
+	next = next.watchTiming(prev).watchStray(prev).watchPorts(prev).watchVoterPaths(prev).watchSevered(prev)
+	next = next.watchAddresses(prev).watchSecrets(prev).watchLinks(prev)
 	next = next.watchSpace(prev).watchClaim()
 	next = next.watchStrain().watchStarvation(prev)
 	next.Warnings = warnings(next)

@@ -67,26 +67,112 @@ func unreachedVoters(s State) string {
 	return strings.Join(tails, " ")
 }
 
-// blockedPairs returns the pairs of these members of which one says that it does not reach the other. A path of which
-// neither says so is open or unknown. A board that has just returned is in no pair, because its probes, and those of
-// its port, may date from its absence.
-func blockedPairs(s State, members []string) (pairs [][2]string) {
+// reportedPairs returns the pairs of these members of which one says that it does not reach the other. A report may
+// date from the absence of either board; one is left out if stale holds for its board's return.
+func reportedPairs(s State, members []string, stale func(returned time.Time) bool) (pairs [][2]string) {
 	says := map[string][]string{s.Disk.Member: strings.Fields(unreachedVoters(s))}
-	returned := map[string]bool{}
+	ignored := map[string]bool{s.Disk.Member: stale != nil && s.Now.Sub(s.Here) < blockedFor}
 	for _, p := range s.Peers {
 		if s.fellow(p) {
-			says[p.Member], returned[p.Member] = strings.Fields(p.Unreached), s.Now.Sub(p.Since) < blockedFor
+			says[p.Member] = strings.Fields(p.Unreached)
+			ignored[p.Member] = stale != nil && s.Now.Sub(p.Since) < blockedFor && stale(p.Since)
 		}
 	}
+	return pairsOf(members, func(a, b string) bool {
+		return !ignored[a] && !ignored[b] && slices.Contains(says[a], tailOfMember(b))
+	})
+}
+
+// pairsOf returns the pairs of members for which holds is true in either order.
+func pairsOf(members []string, holds func(a, b string) bool) (pairs [][2]string) {
 	for i, a := range members {
 		for _, b := range members[i+1:] {
-			if !returned[a] && !returned[b] &&
-				(slices.Contains(says[a], tailOfMember(b)) || slices.Contains(says[b], tailOfMember(a))) {
+			if holds(a, b) || holds(b, a) {
 				pairs = append(pairs, [2]string{a, b})
 			}
 		}
 	}
 	return pairs
+}
+
+// blockedPairs returns the pairs of these members whose path is known to be blocked.
+func blockedPairs(s State, members []string) [][2]string {
+	return reportedPairs(s, members, func(time.Time) bool { return true })
+}
+
+// unprovenPairs adds the pairs whose path was blocked, and is not known to be open again.
+func unprovenPairs(s State, members []string, stale func(returned time.Time) bool) [][2]string {
+	reported := reportedPairs(s, members, stale)
+	return pairsOf(members, func(a, b string) bool {
+		return slices.Contains(reported, [2]string{a, b}) || !s.Severed[a+" "+b].IsZero()
+	})
+}
+
+const (
+	// reportedAgainWithin is how long a member that has started may take to report a blocked path: a probe, blockedFor,
+	// and gossip.
+	reportedAgainWithin = 2 * blockedFor
+	// stopShownWithin is how much later a member's stop may be seen than the end of the reports about it.
+	stopShownWithin = 2 * time.Second
+)
+
+// watchSevered remembers blocked pairs while their ends restart, because an end that restarts forgets its probes.
+func (s State) watchSevered(prev State) State {
+	if s.Severed = nil; len(prev.Severed) == 0 && !anyUnreached(s) {
+		return s
+	}
+	running, severed := runningVoters(s), map[string]time.Time{}
+	for pair, until := range prev.Severed {
+		a, b, _ := strings.Cut(pair, " ")
+		switch {
+		case listed(s.Cluster.Members, a) == nil || listed(s.Cluster.Members, b) == nil:
+		case !slices.Contains(running, a) || !slices.Contains(running, b):
+			severed[pair] = s.Now.Add(reportedAgainWithin)
+		case s.Now.Before(until):
+			severed[pair] = until
+		}
+	}
+	for _, pair := range blockedPairs(s, running) {
+		severed[min(pair[0], pair[1])+" "+max(pair[0], pair[1])] = s.Now.Add(stopShownWithin)
+	}
+	if len(severed) > 0 {
+		s.Severed = severed
+	}
+	return s
+}
+
+func anyUnreached(s State) bool {
+	return len(s.Unreaching) > 0 || slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Unreached != "" })
+}
+
+// runningVoters returns the member IDs of the voters that run on this board or on a living one.
+func runningVoters(s State) (running []string) {
+	if Role(s) == "voter" {
+		running = append(running, s.Disk.Member)
+	}
+	for _, p := range s.Peers {
+		if s.fellow(p) && p.Role == "voter" {
+			running = append(running, p.Member)
+		}
+	}
+	return running
+}
+
+// betweenPairs words pairs of running members.
+func betweenPairs(s State, pairs [][2]string) string {
+	names := map[string]string{s.Disk.Member: "this board"}
+	for _, p := range s.Peers {
+		if s.fellow(p) {
+			names[p.Member] = called(s, p)
+		}
+	}
+	var between []string
+	for _, pair := range pairs {
+		a, b := names[pair[0]], names[pair[1]]
+		between = append(between, "between "+min(a, b)+" and "+max(a, b))
+	}
+	slices.Sort(between)
+	return someOf(between)
 }
 
 // fewestToOmit returns how many members must be left out, so that the rest all reach each other.
@@ -107,7 +193,9 @@ func fewestToOmit(pairs [][2]string) int {
 // vote from one with a longer log. A second group adds nothing, since all largest groups share a voter while they are
 // majorities.
 func largestGroup(s State, voters []string) int {
-	return len(voters) - fewestToOmit(blockedPairs(s, voters))
+	// Of a board that this agent met at its own start, no absence is known that would explain a report.
+	seenReturning := func(at time.Time) bool { return at.Sub(s.Here) >= blockedFor }
+	return len(voters) - fewestToOmit(unprovenPairs(s, voters, seenReturning))
 }
 
 // spareOverPaths lowers a margin that counts the working voters as if all reached each other. It stays at 0 at least:
@@ -121,28 +209,13 @@ func spareOverPaths(s State, working []string, spare int) int {
 
 // votersApart is the problem of running voters that do not reach each other, for a board whose own probes pass.
 func votersApart(s State) problem.Problem {
-	if len(s.Unreaching) == 0 && !slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Unreached != "" }) {
+	if !anyUnreached(s) {
 		return problem.Problem{}
 	}
-	var running []string
-	names := map[string]string{}
-	if Role(s) == "voter" {
-		running, names[s.Disk.Member] = append(running, s.Disk.Member), "this board"
-	}
-	for _, p := range s.Peers {
-		if s.fellow(p) && p.Role == "voter" {
-			running, names[p.Member] = append(running, p.Member), called(s, p)
-		}
-	}
-	var between []string
-	for _, pair := range blockedPairs(s, running) {
-		a, b := names[pair[0]], names[pair[1]]
-		between = append(between, "between "+min(a, b)+" and "+max(a, b))
-	}
-	if len(between) == 0 {
+	pairs := blockedPairs(s, runningVoters(s))
+	if len(pairs) == 0 {
 		return problem.Problem{}
 	}
-	slices.Sort(between)
-	return problem.PortPeer.Found("etcd's connections fail " + someOf(between) + ": " + noQuorumLater).
+	return problem.PortPeer.Found("etcd's connections fail " + betweenPairs(s, pairs) + ": " + noQuorumLater).
 		Because(problem.BetweenOtherVoters.Remedy())
 }

@@ -150,7 +150,7 @@ func TestNoBoardOverstatesTheMargin(t *testing.T) {
 func TestARestartBlocksNoPath(t *testing.T) {
 	// b has probed c while c was off, and its badge still says so.
 	s := wired{voters: 3, blocked: []string{"bc"}, hidden: true}.view("a")
-	s.peer("c").Since = s.Now
+	s.peer("c").Since, s.Severed = s.Now, nil
 	if s = after(s, blockedFor-time.Second); mayFail(s) != 1 || len(s.Warnings) > 0 {
 		t.Errorf("when c has just returned: margin %d, %v", mayFail(s), s.Warnings)
 	}

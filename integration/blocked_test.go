@@ -146,7 +146,13 @@ func TestBlocked_IsolatingWiFi(t *testing.T) {
 	f.Await("they do not know each other", c.Followers, outside.SeesAlive(3))
 	told("when they have never met")
 	f.Show("on an isolating Wi-Fi", f.Boards()...)
+	leader := f.Pick(c.Leader.Index)
+	f.Must(c.Leader, "agent", "service", "restart", "--no-wait")
+	waits := outside.WhySays("it waits, because etcd's connections have failed between " + both)
+	f.Await("the wired voter does not restart", leader, waits)
+	f.Throughout("it keeps waiting", 5*time.Second, leader, waits)
 	f.Heal()
+	f.Within(untilTold).Await("it has restarted", leader, outside.SaysNothingOf("restart requested"))
 	f.Within(untilTold).Await("all is well", f.Boards(), outside.MayFail(1), outside.SaysNothingOf("connections fail"))
 	awaitDoctor(f, "that all paths are open", f.Boards(), "4 boards reach each other's ports")
 }

@@ -150,6 +150,8 @@ func (f Facts) runningText(kind rollout.Kind, boards []board, d Decision) string
 		now = f.name(f.mayHaveBegun().ID) + " is changing"
 	case bootstrap.QuorumAnswers(*f.State) && f.unspared() != "":
 		now = "it waits, because " + f.unspared()
+	case f.awaitsPaths(d) != "":
+		now = f.awaitsPaths(d)
 	case f.holdsUpUpgrade(d) != nil:
 		now = "it waits, because " + f.lostText(f.holdsUpUpgrade(d))
 	case f.rotates():
@@ -162,6 +164,19 @@ func (f Facts) runningText(kind rollout.Kind, boards []board, d Decision) string
 		now = "the next board is about to begin"
 	}
 	return fmt.Sprintf("%s: %s; %d more to go", what, now, left)
+}
+
+// awaitsPaths says which voter in the queue the others cannot do without, because they do not reach each other; or "".
+func (f Facts) awaitsPaths(d Decision) string {
+	s := f.State
+	for _, m := range s.Cluster.Members {
+		p := f.boardOf(m)
+		queued := m.ID == s.Disk.Member && d.Step.Queued() || p != nil && rollout.ParseMark(p.Rollout).Step.Queued()
+		if why := bootstrap.PathRefusal(*s, m.ID); queued && why != "" {
+			return m.Name + " waits, because " + why
+		}
+	}
+	return ""
 }
 
 // stillToGo reports whether a board that does not hold the lock has a change of that kind ahead of it. One that has not

@@ -60,6 +60,10 @@ func (f Facts) unrest(c rollout.Change) Decision {
 		return Decision{Step: rollout.StepWaiting, Why: "the cluster cannot spare this board: " + why,
 			Hint: problem.AwaitsHealthyVoters.Remedy()}
 	}
+	if why := bootstrap.PathRefusal(*s, s.Disk.Member); why != "" {
+		return Decision{Step: rollout.StepWaiting, Why: "the cluster cannot spare this board: " + why,
+			Hint: problem.BetweenOtherVoters.Remedy()}
+	}
 	if names := f.disagreeing(); len(names) > 0 {
 		return waiting("the list of rollouts is being exchanged with " + strings.Join(names, ", "))
 	}

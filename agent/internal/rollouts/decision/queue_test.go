@@ -47,6 +47,25 @@ func TestQueue(t *testing.T) {
 	})
 }
 
+// apart blocks the path from v2 to v3.
+func apart(c *scene) {
+	c.State.Disk.Cluster = "c"
+	onPeers(func(p *bootstrap.Peer) { p.Unreached = "mv3" }, "v2")(c)
+}
+
+func TestEveryBoardSaysWhichVoterAwaitsAPath(t *testing.T) {
+	const want = "v1 waits, because etcd's connections have failed between v2 and v3"
+	for self, waits := range map[string]edit{"v1": wants(upgrade), "s1": shows(rollout.StepWaiting, rollout.Package, "v1")} {
+		f := given(self, apart, waits)
+		if got := f.awaitsPaths(Decide(f)); got != want {
+			t.Errorf("%s says %q", self, got)
+		}
+	}
+	if f := given("s1", apart); f.awaitsPaths(Decide(f)) != "" {
+		t.Error("a voter without a change waits")
+	}
+}
+
 func TestObstacles(t *testing.T) {
 	at := func(edits ...edit) Facts { return given("v1", wants(upgrade), all(edits...)) }
 	decideAll(t, []row{
@@ -59,6 +78,9 @@ func TestObstacles(t *testing.T) {
 		{"a standby waits for that too", given("s1", wants(upgrade), off("v2")), "waiting", "v2 is down"},
 		{"a voter is ill", at(onPeers(func(p *bootstrap.Peer) { p.Healthy = false }, "v2")), "waiting",
 			"v2 is not healthy"},
+		{"the other voters do not reach each other", at(apart), "waiting", "between v2 and v3"},
+		{"a reboot waits for that too", at(apart, wants(reboot)), "waiting", "between v2 and v3"},
+		{"a standby does not", given("s1", wants(upgrade), apart), "store asking", ""},
 		{"a learner", at(func(c *scene) { c.State.Cluster.Members[2].Learner = true }), "waiting",
 			"v3 is still a learner"},
 		{"two voters", at(members(2)), "waiting", "two voters"},
