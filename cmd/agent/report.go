@@ -108,6 +108,7 @@ func (a *app) writeReport(ctx context.Context, to io.Writer) (summary string, er
 	if err != nil {
 		gaps = append(gaps, "doctor: "+err.Error())
 	} else {
+		hideApplications(reports.Certificates)
 		d := diagnosis{Cluster: reports.Cluster, From: reports.From, Boards: doctor.Answered(reports),
 			Findings: doctor.Examine(reports)}
 		archive.json("doctor.json", d)
@@ -141,6 +142,17 @@ func (a *app) writeReport(ctx context.Context, to io.Writer) (summary string, er
 	summary = output.Printable(strings.Join(append([]string{summary}, gaps...), "\n  "))
 	archive.text("README.txt", fmt.Sprintf(reportReadme, output.Printable(status.Board.Name), summary))
 	return summary, archive.close()
+}
+
+// hideApplications replaces the names of applications, which are users of etcd, by numbers.
+func hideApplications(certificates []control.Certificate) {
+	aliases := map[string]string{}
+	for i, c := range certificates {
+		if aliases[c.Name] == "" {
+			aliases[c.Name] = fmt.Sprintf("application-%d", len(aliases)+1)
+		}
+		certificates[i].Name = aliases[c.Name]
+	}
 }
 
 // boardPart is what a board has contributed, and why that is not all.

@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bytes"
 	"compress/gzip"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
 )
 
 func TestReportLeavesFilesAlone(t *testing.T) {
@@ -73,5 +75,31 @@ func TestReportDoesNotCountBoardsThatLeft(t *testing.T) {
 	if want := "complete for 0 of 1 board\n  gone: is gone\n  off: has left the fleet, and is not counted\n" +
 		"  idle: has left the fleet, and is not counted\n"; code != exit.Done || errs != want {
 		t.Errorf("exit %d: %s", code, errs)
+	}
+}
+
+func TestReportNamesNoApplication(t *testing.T) {
+	a, s := newTestApp(t), healthy()
+	for pad := range 80 { // the text files break their lines at every place
+		s.Board.Warnings = append(s.Board.Warnings,
+			strings.Repeat("x", pad)+" "+problem.RepeatOrder.Remedy("cert revoke MARKED-app").String())
+	}
+	serveFake(t, a.runDir, &fakeAgent{status: []control.Status{s}, reports: control.Reports{
+		Boards: []control.Report{{Name: "pi", Clock: testNow}},
+		Certificates: []control.Certificate{{Name: "MARKED-ends", Until: new(testNow.Add(time.Hour))},
+			{Name: "MARKED-former", Former: true}}}})
+	_, packed, errs := a.do(t, "report", "-")
+	zip, err := gzip.NewReader(strings.NewReader(packed))
+	if err != nil {
+		t.Fatal(err, errs)
+	}
+	all, err := io.ReadAll(zip)
+	for _, kept := range []string{"cert revoke", "no board renews it", "former secret"} {
+		if err != nil || !bytes.Contains(all, []byte(kept)) {
+			t.Errorf("%q is missing: %v", kept, err)
+		}
+	}
+	if n := bytes.Count(all, []byte("MARKED")); n > 0 {
+		t.Errorf("the report names an application %d times", n)
 	}
 }

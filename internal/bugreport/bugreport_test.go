@@ -16,6 +16,8 @@ func TestScrub(t *testing.T) {
 		"mount -o password=MARKED failed":                       "mount -o password=(omitted) failed",
 		`put:<key:"MAR\"KED" value_size:5>`:                     "put:<key:(omitted) value_size:5>",
 		"a -----BEGIN EC PRIVATE KEY-----\nMARKED":              "a (omitted)",
+		"`agent cert revoke 'MAR`K '\\''ED'` again":             "`agent cert revoke (omitted)` again",
+		"cert\n  revoke\n  MARKED and":                          "cert\n  revoke\n  (omitted) and",
 		"pi-1=https://10.0.0.1:2380,pi-2=https://10.0.0.2:2380": "",
 		"node 8f3a@10.0.0.1:7946 has another secret":            "",
 	} {

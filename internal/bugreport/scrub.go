@@ -32,10 +32,13 @@ var (
 		{"://", regexp.MustCompile(`(://[^\s"?]*\?)[^\s"]+()`)}, // a URL's query, as with the page's token
 		{"=", regexp.MustCompile(`(?i)((?:password|passwd|secret|token|access_key)=)[^\s"&]+()`)},
 		{`"`, regexp.MustCompile(`\b((?:key|value|range_end|password):) ?` + quoted + `()`)}, // a request of etcd
+		// An unfinished order names an application, as one word for a shell. Texts for people are wrapped.
+		{"revoke", regexp.MustCompile(`(\bcert\s+revoke\s+)(?:'[^']*'|\\'|[^\s'\x60])+()`)},
 	}
 )
 
-// Scrub removes from a text the given secrets, and all that looks like a secret, a credential or a request to etcd.
+// Scrub removes from a text the given secrets, and all that looks like a secret, a credential, a request to etcd
+// or an application's name.
 func Scrub(text string, secrets ...string) string {
 	for _, secret := range secrets {
 		if secret != "" {
