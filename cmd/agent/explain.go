@@ -25,7 +25,7 @@ func (a *app) explainVerb() *cobra.Command {
 			if dump {
 				return a.dumpState(cmd.Context())
 			}
-			e, err := a.client().Explain(cmd.Context())
+			e, err := a.explanation(cmd.Context())
 			if err != nil {
 				return err
 			}
@@ -35,6 +35,21 @@ func (a *app) explainVerb() *cobra.Command {
 	cmd.Flags().BoolVar(&dump, "dump", false,
 		"print the agent's decision inputs as JSON, without secrets, for a bug report")
 	return cmd
+}
+
+// explanation takes the verdict from the status, which asks the cluster. The agent's own knowledge lags behind by
+// seconds when a quorum is lost or returns.
+func (a *app) explanation(ctx context.Context) (control.Explanation, error) {
+	s, err := a.client().Status(ctx)
+	if err != nil {
+		return control.Explanation{}, err
+	}
+	e, err := a.client().Explain(ctx)
+	if b := s.Board; s.Cluster.Quorum != nil {
+		e.Role, e.State, e.Why, e.Hint, e.WaitsFor, e.Since = b.Role, b.State, b.Why, b.Hint, b.WaitsFor, b.Since
+		e.Margin, e.Outage, e.Next = s.Margin, s.Outage, s.Next
+	}
+	return e, err
 }
 
 func (a *app) dumpState(ctx context.Context) error {

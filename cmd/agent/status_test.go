@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"strings"
@@ -117,13 +118,33 @@ func TestExplain(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := newTestApp(t)
-			serveFake(t, a.runDir, &fakeAgent{explanation: e})
+			serveFake(t, a.runDir, &fakeAgent{explanation: e, status: []control.Status{{}}})
 			code, out, errs := a.do(t, "explain")
 			if code != exit.Done || errs != "" {
 				t.Errorf("exit %d, stderr %q", code, errs)
 			}
 			golden(t, "explain-"+name+".txt", out)
 		})
+	}
+}
+
+// TestExplainAgreesWithStatus: the agent's own knowledge lags behind a read of the cluster, in both directions.
+func TestExplainAgreesWithStatus(t *testing.T) {
+	for _, c := range [][2]control.Status{{healthy(), quorumLost()}, {quorumLost(), healthy()}} {
+		a, before, now := newTestApp(t), c[0], c[1]
+		before.Board.Why, now.Board.Why = "as it was", "as it is"
+		serveFake(t, a.runDir, &fakeAgent{status: []control.Status{now}, explanation: control.Explanation{
+			Why: before.Board.Why, Margin: before.Margin, Outage: before.Outage, Saw: []string{"a fact"}}})
+		_, out, _ := a.do(t, "explain")
+		out = strings.Join(strings.Fields(out), " ")
+		for _, want := range []string{now.Headline(), "as it is", "a fact"} {
+			if !strings.Contains(out, want) {
+				t.Errorf("%q is missing: %s", want, out)
+			}
+		}
+		if strings.Contains(out, cmp.Or(before.Headline(), before.Margin.Text)) {
+			t.Errorf("it says what is out of date: %s", out)
+		}
 	}
 }
 
