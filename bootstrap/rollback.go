@@ -17,6 +17,8 @@ const (
 	// witnessWait is how long a board waits for witnesses. After a mains cut identical boards return within seconds of
 	// each other. A member whose partner is gone for good waits this long at every start, so it is kept short.
 	witnessWait = time.Minute
+	// bootSpread is how far apart boards start that are switched on together. Until then none is missed.
+	bootSpread = 10 * time.Second
 	// maxAsked bounds how many boards are asked at a time. Boards with data are asked first.
 	maxAsked = 8
 )
@@ -138,8 +140,14 @@ func askOthers(s State, row Row, members []Member) Action {
 	} else {
 		a.WaitsFor = []string{"boards"}
 	}
+	if othersMayStart(s) {
+		return a
+	}
 	return a.advise(problem.WitnessAwaited.Remedy(missing, patienceLeft(s).Round(time.Second).String()))
 }
+
+// othersMayStart reports whether it is too early to ask the owner for the silent boards.
+func othersMayStart(s State) bool { return witnessWait-patienceLeft(s) < bootSpread }
 
 // witnessed reports whether enough boards have answered for a start under `heal.witness: required`. Only voters count,
 // because a standby that was off has stale knowledge. A majority of voters without this one has every committed
@@ -155,7 +163,9 @@ func witnessed(s State, members []Member) bool {
 // awaitWitness is askOthers without a time limit.
 func awaitWitness(s State, row Row, members []Member) Action {
 	a := askOthers(s, row, members)
-	a = a.advise(problem.WitnessRequired.Remedy(someOf(a.WaitsFor)))
+	if !othersMayStart(s) {
+		a = a.advise(problem.WitnessRequired.Remedy(someOf(a.WaitsFor)))
+	}
 	if patienceLeft(s) <= 0 {
 		a.Do = Hold
 	}

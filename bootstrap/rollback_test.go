@@ -263,6 +263,10 @@ func TestHintNamesWhomToSwitchOn(t *testing.T) {
 	alone := single()
 	alone.Peers, alone.Inquiring = nil, t0
 	for want, s := range map[string]State{"switch on b and c;": doubting(), "switch on the other boards;": alone} {
+		if a := Decide(s); a.Hint != "" {
+			t.Errorf("%s: hint %q, while the others may be starting too", a.Row, a.Hint)
+		}
+		s.Inquiring = s.Now.Add(-10 * time.Second)
 		if a := Decide(s); !strings.Contains(a.Hint, want) {
 			t.Errorf("%s: hint %q, want %q", a.Row, a.Hint, want)
 		}
