@@ -41,6 +41,7 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		a.reports.roleChanged(role)
 		a.roll(ctx)
 		if a.fleet != nil {
+			a.fleet.longOrders.EndVoid(a.board.state)
 			a.fleet.longOrders.Check(a.board.state.Self.ID, a.board.state.Self.Name, a.board.cluster())
 		}
 		a.watch.passed()

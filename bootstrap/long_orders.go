@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"muster/bootstrap/founding"
 	"muster/internal/problem"
 )
 
@@ -83,6 +84,12 @@ func (l Ledger) Begun(o LongOrder) LongOrder {
 	return o
 }
 
+// Void reports whether the owner has replaced the order's cluster by a snapshot. Any other recovery may carry over what
+// the order has half done. A revocation concerns the fleet's certificates, which outlast the cluster.
+func (o LongOrder) Void(plan *founding.Plan) bool {
+	return plan != nil && plan.Displaces && slices.Contains(plan.Former, o.Cluster) && !strings.HasPrefix(o.Command, "cert ")
+}
+
 // unfinishedOrders warns on every board of the orders that have stopped, and of those whose board is gone.
 func unfinishedOrders(s State) []Warning {
 	var all []problem.Problem
@@ -93,7 +100,7 @@ func unfinishedOrders(s State) []Warning {
 		resume, repeat := o.remedies()
 		var remedy problem.Remedy
 		switch {
-		case o.Stage == OrderRuns && !gone:
+		case o.Stage == OrderRuns && !gone, o.Void(s.Plan):
 			continue
 		case o.Stage == OrderStopped || resume == nil:
 			remedy = repeat

@@ -8,6 +8,12 @@ import (
 )
 
 func TestUnfinishedOrders(t *testing.T) {
+	recovered := func(replaces bool) edit {
+		return func(s *State) {
+			s.Plan, s.Ledger.Orders[0].Cluster = plan(), "old"
+			s.Plan.Former, s.Plan.Displaces = []string{"old"}, replaces
+		}
+	}
 	for _, tt := range []struct {
 		name, board, command string
 		stage                OrderStage
@@ -25,6 +31,12 @@ func TestUnfinishedOrders(t *testing.T) {
 		{"the plan is lost", "a", CommandRestore, OrderStopped, same, "order/compare-restore"},
 		{"the note is lost", "a", CommandDelete, OrderStopped, same, "order/count-deletion"},
 		{"any board can repeat it", "b", "access on", OrderRuns, off("b", time.Hour), "order/repeat"},
+		{"its cluster was replaced", "b", CommandRestore, OrderStopped, recovered(true), ""},
+		{"its cluster was recovered with its data", "b", CommandRestore, OrderStopped, recovered(false),
+			"order/compare-restore"},
+		{"a revocation outlasts the cluster", "b", "cert revoke app", OrderStopped, recovered(true), "order/repeat"},
+		{"it was given after the replacement", "b", "access on", OrderStopped,
+			func(s *State) { recovered(true)(s); s.Ledger.Orders[0].Cluster = clusterID(s.Plan) }, "order/repeat"},
 		{"it is over", "b", CommandRestore, OrderOver, off("b", time.Hour), ""},
 	} {
 		s := changing(PhaseAlone)()

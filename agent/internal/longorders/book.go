@@ -140,6 +140,11 @@ func (b *Book) Fulfilled(subject string) {
 	b.settle(func(o bootstrap.LongOrder) bool { return o.Subject == subject || o.Undo == subject })
 }
 
+// EndVoid ends the orders that the present plan makes void, so that they stay over under later plans.
+func (b *Book) EndVoid(s bootstrap.State) {
+	b.settle(func(o bootstrap.LongOrder) bool { return o.Void(s.Plan) })
+}
+
 // Dismiss ends the report of an order of any board.
 func (b *Book) Dismiss(id string) error {
 	if b.settle(func(o bootstrap.LongOrder) bool { return o.ID == id }) {

@@ -10,6 +10,7 @@ import (
 	"muster/agent/internal/peer"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/bootstrap/founding"
 	"muster/internal/problem"
 )
 
@@ -41,6 +42,12 @@ func TestBook(t *testing.T) {
 		"before it has a note": {func(b *board, _ *Book, r *Run) { os.Remove(r.Note()); b.start("c") },
 			bootstrap.OrderStopped},
 		"the cluster is made anew": {func(b *board, _ *Book, r *Run) { r.Stop(); b.start("next") }, bootstrap.OrderStopped},
+		"the cluster is replaced": {func(_ *board, k *Book, r *Run) {
+			r.Stop()
+			var s bootstrap.State
+			s.Plan = &founding.Plan{Former: []string{"c"}, Displaces: true}
+			k.EndVoid(s)
+		}, bootstrap.OrderOver},
 		"it is repeated": {func(_ *board, k *Book, r *Run) { r.Stop(); k.Begin("restore", subject).Finish() },
 			bootstrap.OrderOver},
 		"it is undone": {func(_ *board, k *Book, r *Run) { r.Stop(); k.Begin("restore", undo).Finish() },
