@@ -2,6 +2,8 @@ package control
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -35,6 +37,9 @@ type Snapshot struct {
 	Rehearsed *float64  `json:"rehearsed"` // seconds until a server that was restored from it was ready; nil: not tried
 	Copied    string    `json:"copied"`    // the file on another medium that it was copied to; "" none
 	Origin    *Origin   `json:"origin"`    // nil: the file does not say, and lists no revoked certificates
+	// Lent says that a command has given the file for one use. The agent removes it after that command, or at its own
+	// next start.
+	Lent bool `json:"lent,omitempty"`
 }
 
 // Verified reports whether a majority of the voters said that they have the same, and none that it has something else.
@@ -65,6 +70,12 @@ type Borrower interface {
 	BorrowSnapshot(ctx context.Context, file io.Reader) (Snapshot, error)
 }
 
+// Holder is a Borrower that removes the file by itself, so that a caller that is killed leaves nothing behind.
+type Holder interface {
+	// HoldSnapshot is BorrowSnapshot until ctx ends.
+	HoldSnapshot(ctx context.Context, file io.Reader) (Snapshot, error)
+}
+
 const snapshotsPath = "/v1/snapshots"
 
 // handleSnapshots serves the requests that only users who may give orders may send.
@@ -74,6 +85,10 @@ func handleSnapshots(mux *http.ServeMux, k Keeper) {
 		reply(w, s, err)
 	})
 	mux.HandleFunc("PUT "+snapshotsPath, func(w http.ResponseWriter, r *http.Request) {
+		if h, ok := k.(Holder); ok && r.URL.Query().Has("held") {
+			holdSnapshot(w, r, h)
+			return
+		}
 		add := k.ImportSnapshot
 		if b, ok := k.(Borrower); ok && r.URL.Query().Has("lent") {
 			add = b.BorrowSnapshot
@@ -91,6 +106,17 @@ func handleSnapshots(mux *http.ServeMux, k Keeper) {
 	mux.HandleFunc("DELETE "+snapshotsPath+"/{name}", func(w http.ResponseWriter, r *http.Request) {
 		reply(w, struct{}{}, k.RemoveSnapshot(r.Context(), r.PathValue("name")))
 	})
+}
+
+// holdSnapshot answers at once, and then keeps the request open until the caller hangs up.
+func holdSnapshot(w http.ResponseWriter, r *http.Request, h Holder) {
+	s, err := h.HoldSnapshot(r.Context(), r.Body)
+	if err == nil {
+		_, err = io.Copy(io.Discard, r.Body) // the server notices a hang-up only after the end of the body
+	}
+	if reply(w, s, err); err == nil && http.NewResponseController(w).Flush() == nil {
+		<-r.Context().Done()
+	}
 }
 
 // Snapshots reads what this board keeps. Errors as with Status.
@@ -112,6 +138,23 @@ func (c *Client) ImportSnapshot(ctx context.Context, file io.Reader) (Snapshot, 
 // LendSnapshot is ImportSnapshot for a file that the caller removes after one use. An older agent imports it.
 func (c *Client) LendSnapshot(ctx context.Context, file io.Reader) (Snapshot, error) {
 	return call[Snapshot](ctx, c, http.MethodPut, snapshotsPath+"?lent", file)
+}
+
+// HoldSnapshot is LendSnapshot until ctx or this process ends. An older agent keeps the file, so the caller should still
+// remove it.
+func (c *Client) HoldSnapshot(ctx context.Context, file io.Reader) (s Snapshot, err error) {
+	resp, err := c.patient().do(ctx, http.MethodPut, snapshotsPath+"?lent&held", file)
+	if err != nil {
+		return s, err
+	}
+	context.AfterFunc(ctx, func() { resp.Body.Close() })
+	if resp.StatusCode != http.StatusOK {
+		return s, failure(resp)
+	}
+	if err := json.NewDecoder(resp.Body).Decode(&s); err != nil {
+		return Snapshot{}, fmt.Errorf("read the agent's answer: %w", err)
+	}
+	return s, nil
 }
 
 // VerifySnapshot has this board read a snapshot again, and waits for it as long as ctx allows.

@@ -27,6 +27,27 @@ func (s *Store) Borrow(ctx context.Context, from io.Reader, reader etcd.Apart) (
 	return s.importFile(ctx, from, reader, true)
 }
 
+// GiveBack removes what Borrow has returned, if it is still there. A later snapshot may have taken its name.
+func (s *Store) GiveBack(ctx context.Context, lent control.Snapshot) error {
+	if err := s.lock(ctx); err != nil {
+		return err
+	}
+	defer s.unlock()
+	return s.removeLent(func(k control.Snapshot) bool { return k.Name == lent.Name && k.Taken.Equal(lent.Taken) })
+}
+
+// removeLent removes the borrowed snapshots that fit. The caller holds the lock.
+func (s *Store) removeLent(fits func(control.Snapshot) bool) error {
+	list, err := s.List()
+	for _, k := range list {
+		if k.Lent && fits(k) {
+			s.dropPreview()
+			err = errors.Join(err, s.remove(k.Name))
+		}
+	}
+	return err
+}
+
 func (s *Store) importFile(ctx context.Context, from io.Reader, reader etcd.Apart,
 	borrowed bool) (control.Snapshot, error) {
 	if err := s.begin(ctx); err != nil {
@@ -41,6 +62,7 @@ func (s *Store) importFile(ctx context.Context, from io.Reader, reader etcd.Apar
 	if err != nil {
 		return control.Snapshot{}, errors.Join(fmt.Errorf("import snapshot: %w", err), s.clean())
 	}
+	read.Lent = borrowed
 	if borrowed && Room(s.dir, ample*read.Size+logs) == nil {
 		return s.keepPlain(path, read, gzip.NoCompression)
 	}

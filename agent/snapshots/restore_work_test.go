@@ -99,5 +99,13 @@ func TestBorrow(t *testing.T) {
 		if _, err := store.Verify(t.Context(), s.Name, from.Reader); err != nil {
 			t.Error(err)
 		}
+		stays := func(after string, err error, want bool) {
+			t.Helper()
+			if list, _ := store.List(); err != nil || (len(list) > 0 && list[0].Name == s.Name) != want {
+				t.Errorf("borrowed %v, after %s: %+v, %v", borrowed, after, list, err)
+			}
+		}
+		stays("the end of an earlier loan of that name", store.GiveBack(t.Context(), control.Snapshot{Name: s.Name}), true)
+		stays("a restart", store.Tidy(t.Context()), !borrowed)
 	}
 }

@@ -163,13 +163,14 @@ func (s *Store) remove(name string) error {
 	return nil
 }
 
-// Tidy removes what an agent that was killed has left, which can be as large as the cluster's data.
+// Tidy removes what an agent that was killed has left, which can be as large as the cluster's data, and the files that
+// it had borrowed.
 func (s *Store) Tidy(ctx context.Context) error {
 	if err := s.lock(ctx); err != nil {
 		return err
 	}
 	defer s.unlock()
-	return s.clean()
+	return errors.Join(s.clean(), s.removeLent(func(control.Snapshot) bool { return true }))
 }
 
 // clean removes what an attempt that was cut off has left, and a preview.

@@ -95,12 +95,18 @@ in it.`,
 }
 
 // given calls use with the name of a snapshot of this board. One that is named as a file is lent to the board
-// meanwhile.
+// meanwhile. If this process is killed, the agent removes its copy.
 func (a *app) given(ctx context.Context, name string, use func(name string) error) error {
 	if !isFile(name) {
 		return use(name)
 	}
-	s, err := a.importFile(ctx, name, a.client().LendSnapshot)
+	holding, release := context.WithCancel(context.WithoutCancel(ctx))
+	defer release()
+	detach := context.AfterFunc(ctx, release) // a signal ends the upload; afterwards the loan lasts until the removal
+	s, err := a.importFile(ctx, name, func(_ context.Context, file io.Reader) (control.Snapshot, error) {
+		return a.client().HoldSnapshot(holding, file)
+	})
+	detach()
 	if err != nil {
 		return err
 	}

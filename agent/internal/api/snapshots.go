@@ -75,6 +75,19 @@ func (s *Server) BorrowSnapshot(ctx context.Context, file io.Reader) (control.Sn
 	return backups.Borrow(ctx, file)
 }
 
+// HoldSnapshot is BorrowSnapshot until ctx ends.
+func (s *Server) HoldSnapshot(ctx context.Context, file io.Reader) (control.Snapshot, error) {
+	backups, err := s.backups()
+	if err != nil {
+		return control.Snapshot{}, err
+	}
+	lent, err := backups.Borrow(ctx, file)
+	if err == nil {
+		context.AfterFunc(ctx, func() { backups.GiveBack(context.WithoutCancel(ctx), lent) })
+	}
+	return lent, err
+}
+
 // Salvage compares a database from outside this board with the cluster.
 func (s *Server) Salvage(ctx context.Context, what control.Outside, packed io.Reader,
 	report func(control.Difference) error) (control.Restored, error) {

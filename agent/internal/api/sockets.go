@@ -58,6 +58,7 @@ type daemon interface {
 	control.Exporter
 	control.Forgetter
 	control.Historian
+	control.Holder
 	control.Restarter
 	control.Roller
 	control.Starter

@@ -35,6 +35,7 @@ func (s *Service) Run(ctx context.Context) {
 		s.log.Warn().Err(err).Msg("the files of an interrupted snapshot could not be removed; the next snapshot " +
 			"tries again")
 	}
+	s.reload()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {

@@ -143,6 +143,15 @@ func (s *Service) Borrow(ctx context.Context, file io.Reader) (control.Snapshot,
 	return s.store.Borrow(ctx, file, s.reader)
 }
 
+// GiveBack removes a borrowed file, unless its lender has done so.
+func (s *Service) GiveBack(ctx context.Context, lent control.Snapshot) {
+	defer s.reload()
+	if err := s.store.GiveBack(ctx, lent); err != nil {
+		s.log.Warn().Err(err).Str("snapshot", lent.Name).
+			Msg("the copy of a file that a command has used could not be removed; the agent's next start tries again")
+	}
+}
+
 // reload refreshes the cached list from the store. On an error the old list stays.
 func (s *Service) reload() {
 	list, err := s.store.List()
