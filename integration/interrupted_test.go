@@ -2,6 +2,7 @@ package integration
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -134,6 +135,12 @@ func TestRestore_Interrupted(t *testing.T) {
 			t.Errorf("%s: there are %d keys", name, n)
 		}
 		h.awaitNoWarning()
+		h.Eventually("the board has given the file up", func(context.Context) error {
+			if list := h.Must(h.caller, "agent", "snapshot", "list", "-o", "json"); strings.Contains(list, "a file") {
+				return errors.New(list)
+			}
+			return nil
+		})
 	}
 	if left := h.Must(h.caller, "ls", "/var/lib/muster/orders"); left != "" {
 		t.Errorf("files are left: %s", left)
@@ -176,6 +183,17 @@ func TestRestore_InterruptedAndNotResumed(t *testing.T) {
 			t.Errorf("%s into a closed pipe: there are %d keys", step.order, n)
 		}
 	}
+}
+
+// TestRestore_InterruptedAndReplaced: the warning ends with the cluster whose keys it is about.
+func TestRestore_InterruptedAndReplaced(t *testing.T) {
+	h := newHalfway(t, 2, 1, 3000, 500)
+	h.Must(h.caller, "agent", "snapshot", "save", ownersFile)
+	h.run(h.Leader, 0, nil, "delete", "--yes", "k")
+	h.interrupt(h.losses()["SIGKILL"], "restore", "--yes", ownersFile)
+	h.run(h.caller, 0, nil, "recover", "--yes", "--replace", "--from", ownersFile)
+	h.Await("the fleet has the new cluster", h.Boards(), outside.Settled(1, 1))
+	h.awaitNoWarning()
 }
 
 // TestDelete_Interrupted resumes after each loss, and spares what clients have written since.
@@ -243,5 +261,9 @@ func TestDelete_FromTheVersionBefore(t *testing.T) {
 	install()
 	if out := f.Must(c.Leader, "agent", "delete", "--yes", "--compact", "k"); !strings.Contains(out, "deleted 1 key") {
 		t.Error(out)
+	}
+	_, said, code := c.Leader.Run(t.Context(), "restore", "--yes", "--resume", "restore-k3f7qa")
+	if code == 0 || !strings.Contains(said, "older version") {
+		t.Errorf("exit %d: %s", code, said)
 	}
 }

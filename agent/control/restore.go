@@ -98,7 +98,9 @@ type Aside struct {
 const (
 	restorePath = "/v1/restore"
 	archivePath = "/v1/archive"
-	salvagePath = "/v1/salvage"
+	// restoreRestPath is restorePath for Restoring.Resume, which an older agent would ignore.
+	restoreRestPath = "/v1/restore/resume"
+	salvagePath     = "/v1/salvage"
 )
 
 // restoreLine is one line of the answer to a restore: differences, then what came of it or what it failed of.
@@ -135,11 +137,13 @@ func (f lineFailure) err() error {
 
 func handleRestore(mux *http.ServeMux, k Keeper) {
 	answer(mux, archivePath, k.Archive)
-	receive(mux, restorePath, maxOrder, func(ctx context.Context, w http.ResponseWriter, how Restoring) {
-		tellDifferences(w, func(tell func(Difference) error) (Restored, error) {
-			return k.Restore(ctx, how, tell)
+	for _, path := range []string{restorePath, restoreRestPath} {
+		receive(mux, path, maxOrder, func(ctx context.Context, w http.ResponseWriter, how Restoring) {
+			tellDifferences(w, func(tell func(Difference) error) (Restored, error) {
+				return k.Restore(ctx, how, tell)
+			})
 		})
-	})
+	}
 	mux.HandleFunc("POST "+salvagePath, func(w http.ResponseWriter, r *http.Request) {
 		var what Outside
 		order := json.NewDecoder(io.LimitReader(r.Body, maxOrder))
@@ -174,7 +178,11 @@ func (c *Client) Restore(ctx context.Context, how Restoring, tell func(Differenc
 	if err != nil {
 		return Restored{}, fmt.Errorf("order the agent to restore: %w", err)
 	}
-	return c.differences(ctx, restorePath, bytes.NewReader(body), tell)
+	path := restorePath
+	if how.Resume != "" {
+		path = restoreRestPath
+	}
+	return c.differences(ctx, path, bytes.NewReader(body), tell)
 }
 
 // Salvage sends this board the data of a stopped etcd, packed by snapshots.Outside, and calls tell with each key that
