@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/agent/placing"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -27,6 +28,7 @@ func (a *Agent) localWarnings() []bootstrap.Warning {
 		a.pruner.crowded,
 		ignoredWarning(b.config.Ignored),
 		openProfile(a.profile.path),
+		placing.UnfinishedEject(b.config.ConfigDir),
 	))
 	if a.fleet != nil {
 		all = slices.Concat(all, bootstrap.Warn(a.fleetProblems()...), a.fleet.backups.FleetWarnings(),
@@ -58,6 +60,7 @@ func (a *Agent) fleetProblems() (all []problem.Problem) {
 	}
 	all = append(all, quotaWarning(f.profile.Etcd.Quota, strconv.IntSize),
 		renamed(f.profile, b.record.Listed, b.host, b.record.ID), unmatched(f.profile, b.state))
+	all = append(all, f.departures.Read().EjectedDown(b.state)...)
 	if f.endpoint != nil {
 		all = append(all, f.endpoint.Problem())
 	}

@@ -175,6 +175,27 @@ func missedMember(s State, board string) bool {
 	})
 }
 
+// EjectedDown returns a problem for each ejected board that still has a seat, and whose member the leader misses.
+// It goes by the leader's present badge, because State.Heard outlasts the member's return by half a minute.
+func (ds Departures) EjectedDown(s State) (all []problem.Problem) {
+	if !s.Cluster.known(s.Now) {
+		return nil
+	}
+	reports := missedByLeaders(s)
+	missed := func(m Member) bool {
+		return !s.Unseen[m.ID].IsZero() || slices.ContainsFunc(reports, func(r Missed) bool { return r.Member == m.ID })
+	}
+	for _, d := range ds {
+		p := peerByID(s.Peers, d.Board)
+		agentRuns := d.Board == s.Self.ID || p != nil && p.Alive
+		down := func(m Member) bool { return missed(m) && boardOf(s, m.ID) == d.Board }
+		if d.How == Ejected && !agentRuns && slices.ContainsFunc(s.Cluster.Members, down) {
+			all = append(all, problem.EjectedDown.Found("the member of "+d.Name+" is down after an eject", d.Name).On(d.Board))
+		}
+	}
+	return all
+}
+
 // Listed returns the boards to show: peers without the forgotten ones, and the boards that left before this agent
 // started. Those carry their unique name, because BoardNames(s) does not know them.
 func (ds Departures) Listed(s State, peers []Peer) []Peer {

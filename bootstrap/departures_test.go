@@ -119,6 +119,8 @@ func TestListedBoards(t *testing.T) {
 		"ejected":              {Ejected, off, seated, "pi-x left"},
 		"ejected and down": {Ejected, off,
 			func(s *State) { seated(s); s.Unseen = map[string]time.Time{"3": s.Now} }, "pi-x gone"},
+		"ejected and just back": {Ejected, off,
+			func(s *State) { seated(s); s.Heard = map[string]Absence{"3": {Unseen: s.Now}} }, "pi-x gone"},
 		"ejected, no quorum": {Ejected, nil, func(s *State) { seated(s); s.Cluster.AsOf = time.Time{} }, "pi-x gone"},
 	} {
 		s := departureScene(c.seen...)
@@ -131,6 +133,9 @@ func TestListedBoards(t *testing.T) {
 		}
 		if got != c.want || !slices.Equal(s.Peers, before) {
 			t.Errorf("%s: %q, want %q; peers %+v", name, got, c.want, s.Peers)
+		}
+		if down := (Departures{{Board: "x", How: c.how}}).EjectedDown(s); (down != nil) != (name == "ejected and down") {
+			t.Errorf("%s: %+v", name, down)
 		}
 	}
 }

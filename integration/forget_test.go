@@ -135,8 +135,23 @@ func TestEject_ListedAsLeftWhileItsMemberWorks(t *testing.T) {
 	b := c.Followers[0]
 	name, on := boardNameOf(f, b), fleet.Without(f.Boards(), b)
 	b.Run(t.Context(), "eject", "--yes") // tells the fleet, and asks to end an agent that is no service
-	eject(f, b)
-	f.Await("it has left", on, outside.Each(healthyMembers(3)), listsAsOff(map[string]string{name: "left"}))
+	// An eject that cannot say how to start etcd is unfinished.
+	f.StopAgent(b)
+	f.Must(b, "sh", "-c", "! agent eject --yes >/dev/full")
+	f.Await("the others say why", on, outside.Says("is down after an eject"))
+	const repeat = "agent eject --out /var/lib/etcd"
+	if _, said, _ := b.Run(t.Context(), "status"); !strings.Contains(said, repeat) {
+		t.Errorf("status: %s", said)
+	}
+	if said := f.Must(b, "sh", "-c", repeat+" --yes"); !strings.Contains(said, "systemctl enable --now") {
+		t.Errorf("repeated: %s", said)
+	}
+	if _, said, _ := b.Run(t.Context(), "status"); strings.Contains(said, repeat) {
+		t.Errorf("status after the end: %s", said)
+	}
+	b.StartCommand("sh", "-c", "set -a && . /var/lib/etcd/etcd.env && exec etcd")
+	f.Await("it has left", on, outside.Each(healthyMembers(3)), listsAsOff(map[string]string{name: "left"}),
+		outside.SaysNothingOf("after an eject"))
 	b.PowerCut()
 	f.Await("its member is missed", []*boards.Board{c.Leader}, listsAsOff(map[string]string{name: "gone"}))
 }

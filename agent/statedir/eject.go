@@ -26,6 +26,11 @@ func (d *Dir) Eject(b *Record, dir, name string, files map[string]string) error 
 	if err != nil {
 		return fmt.Errorf("prepare %s: %w", dir, err)
 	}
+	return d.EndEject(b)
+}
+
+// EndEject is the last step of Eject: it records that the board has left. It can be repeated.
+func (d *Dir) EndEject(b *Record) error {
 	next := *b
 	next.Record = next.Next(NewLife(), true)
 	return errors.Join(d.Keep(b, next), d.chown(boardFile, lockFile))

@@ -93,6 +93,9 @@ func (a *app) run(ctx context.Context, args []string) int {
 		if hint := a.laptopHint(what); hint != "" {
 			f.Hint += "; " + hint
 		}
+		if p := a.unfinishedHandover(); p.ID != "" && f.Code == exit.NoAgent {
+			f.Hint = p.Text()
+		}
 	}
 	f.Print(a.stderr)
 	return f.Code

@@ -88,6 +88,8 @@ func (a *app) withoutAgent(ctx context.Context, err error) []doctor.Finding {
 	} else if s, _ := a.service.state(ctx); s.MissingMount != "" {
 		p = problem.AgentCheck.Found("the agent does not run, and " + s.MissingMount + " is not mounted").
 			Because(mountRemedy(s))
+	} else if unfinished := a.unfinishedHandover(); unfinished.ID != "" {
+		return findings(unfinished, a.localProfile())
 	}
 	return findings(p.Then(a.laptopRemedy("doctor")), a.localProfile())
 }

@@ -17,6 +17,7 @@ import (
 	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/handover"
+	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/profiles"
 )
@@ -89,14 +90,30 @@ func (a *app) eject(ctx context.Context, dir string, yes bool) error {
 	if err != nil {
 		return err
 	}
-	if err := a.retire(ctx, dir); err != nil {
+	earlier := placing.Ejecting(a.global.configDir)
+	if err := placing.NoteEject(a.global.configDir, dir); err != nil {
+		fmt.Fprintf(a.stderr, "agent: warning: this board could not report an interrupted eject: %v\n", err)
+	}
+	retired, err := a.retire(ctx, dir)
+	if err == nil {
+		if err = handover.Eject(ctx, a.global.stateDir, dir, p, reader); err == nil {
+			return a.endEject(ctx, dir, p)
+		}
+		err = halfEjected(err)
+	}
+	if _, missing := os.Lstat(filepath.Join(dir, adopting.DataName)); !retired && missing != nil {
+		_ = placing.NoteEject(a.global.configDir, earlier) // this attempt has changed nothing, and err says why
+	}
+	return err
+}
+
+// endEject takes the last steps. The eject is unfinished until the owner has been told how to start etcd.
+func (a *app) endEject(ctx context.Context, dir string, p *profiles.Profile) error {
+	_, err := fmt.Fprint(a.stdout, a.afterEject(dir, p))
+	if err = errors.Join(err, a.disableStopped(ctx)); err != nil {
 		return err
 	}
-	if err := handover.Eject(ctx, a.global.stateDir, dir, p, reader); err != nil {
-		return halfEjected(err)
-	}
-	_, err = fmt.Fprint(a.stdout, a.afterEject(dir, p))
-	return errors.Join(err, a.disableStopped(ctx))
+	return placing.NoteEject(a.global.configDir, "")
 }
 
 // afterEject says how the member in dir goes on.
@@ -128,20 +145,21 @@ func (a *app) disableStopped(ctx context.Context) error {
 }
 
 // retire stops the service under the restart lock, as a shutdown does, after checking that dir can be created.
-func (a *app) retire(ctx context.Context, dir string) error {
+// touched says that the service may have changed.
+func (a *app) retire(ctx context.Context, dir string) (touched bool, err error) {
 	if !a.agentIsService(ctx) {
-		return nil
+		return false, nil
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
+		return false, err
 	}
 	if _, err := a.service.disable(ctx); err != nil {
-		return halfEjected(fmt.Errorf("disable the service: %w", err))
+		return true, halfEjected(fmt.Errorf("disable the service: %w", err))
 	}
 	if err := a.service.stop(ctx); err != nil {
-		return halfEjected(err)
+		return true, halfEjected(err)
 	}
-	return nil
+	return true, nil
 }
 
 // halfEjected gives a hint to a failure that may have left the member without a program that runs it.
@@ -152,8 +170,8 @@ func halfEjected(err error) error {
 	return f
 }
 
-// occupied refuses a dir that has data. An eject whose output was lost has left the member there, so that output is
-// repeated. If the board has an agent or a member again, the data is out of date and must not be started.
+// occupied refuses a dir that has data. If an eject has left the member there, occupied finishes that eject or repeats
+// its output. If the board has an agent or a member again, the data is out of date and must not be started.
 func (a *app) occupied(ctx context.Context, dir string) error {
 	f := exit.Usage("choose another one with --out", "%s has data already", dir)
 	p, err := a.profileInEffect()
@@ -162,8 +180,22 @@ func (a *app) occupied(ctx context.Context, dir string) error {
 		return f
 	}
 	if _, err := a.client().Status(ctx); errors.Is(err, control.ErrNoAgent) {
+		if placing.Ejecting(a.global.configDir) == dir {
+			if err := handover.EndEject(a.global.stateDir); err != nil {
+				return halfEjected(err)
+			}
+			return a.endEject(ctx, dir, p)
+		}
 		f.Lines = strings.Split(strings.TrimSpace(a.afterEject(dir, p)), "\n")
 		f.Hint = "an earlier eject has left the member there; go on as the lines above say"
 	}
 	return f
+}
+
+// unfinishedHandover says why this board's agent does not run, if an eject or an adoption has stopped halfway.
+func (a *app) unfinishedHandover() problem.Problem {
+	if a.laptop.fleet != nil {
+		return problem.Problem{}
+	}
+	return handover.Unfinished(a.global.configDir, a.global.stateDir)
 }

@@ -10,6 +10,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/placing"
+	"muster/agent/statedir"
 	"muster/cmd/agent/internal/exit"
 )
 
@@ -93,5 +94,61 @@ func TestEjectInterrupted(t *testing.T) {
 			t.Fatal(err)
 		}
 		advises("beside a newer member", false)
+	})
+}
+
+// TestUnfinishedHandoverIsReported asks a board whose agent has ended in the middle of an eject or an adoption.
+func TestUnfinishedHandoverIsReported(t *testing.T) {
+	reports := func(t *testing.T, a *testApp, command string, want bool) {
+		t.Helper()
+		_ = os.Remove(control.SocketPath(a.runDir))
+		for _, verb := range []string{"status", "doctor"} {
+			asking := newTestApp(t)
+			asking.environ = a.environ
+			code, out, errs := asking.do(t, verb)
+			if said := strings.Join(strings.Fields(out+errs), " "); code == exit.Done ||
+				strings.Contains(said, command) != want {
+				t.Errorf("%s: exit %d, and %q is wanted: %v: %s", verb, code, command, want, said)
+			}
+		}
+	}
+	interrupted := func(t *testing.T) (a *testApp, out string) {
+		a, _ = besideService(t, healthy())
+		a.service.stop = func(context.Context) error { return errors.New("signal: killed") }
+		out = t.TempDir()
+		a.do(t, "eject", "--yes", "--out", out)
+		return a, out
+	}
+	t.Run("until the board is joined", func(t *testing.T) {
+		a, out := interrupted(t)
+		reports(t, a, "agent eject --out "+out, true)
+		a.service.installed = func(context.Context) (bool, error) { return true, nil }
+		a.service.enableStart = func(context.Context, bool) error { return nil }
+		a.place = func(_, _, _ string) (bool, error) { return false, nil }
+		if code, _, errs := a.do(t, "join", "--no-wait", "--profile", writeProfile(t, "lab")); code != exit.Done {
+			t.Fatal(errs)
+		}
+		reports(t, a, "agent eject", false)
+	})
+	t.Run("not after a failure that has changed nothing", func(t *testing.T) {
+		a, _ := besideService(t, healthy())
+		a.service.serves = func(context.Context, string) (bool, error) { return false, nil }
+		if code, _, _ := a.do(t, "eject", "--yes", "--out", t.TempDir()); code == exit.Done {
+			t.Fatal("a board without data was ejected")
+		}
+		reports(t, a, "agent eject", false)
+	})
+	t.Run("an adoption", func(t *testing.T) {
+		a := newTestApp(t)
+		d, err := statedir.Open(filepath.Join(a.runDir, "state"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer d.Close()
+		const resume = "agent adopt --profile lab.yaml --yes"
+		if err := d.Handover().Begin(resume); err != nil {
+			t.Fatal(err)
+		}
+		reports(t, a, resume, true)
 	})
 }

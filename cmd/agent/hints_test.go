@@ -51,6 +51,7 @@ var runElsewhere = map[string]struct{ file, words string }{
 	"nft insert rule inet filter %s %s%s dport %s accept": {"integration/doctor_faults_test.go", "nft|ping"},
 	"du --inodes -xS -t 5000 MOUNT":                       {"integration/disk_full_test.go", `"du")`},
 	"agent recover --gone %s":                             {"integration/etcdctl_states_test.go", `"agent recover")`},
+	"agent eject --out %s":                                {"integration/forget_test.go", `repeat+" --yes"`},
 	"ping -c 3 %s":                                        {"integration/doctor_faults_test.go", "nft|ping"},
 	"ping -q -c 50 -i 0.2 %s":                             {"integration/leader_lossy_test.go", "c.follow(e, 0, nil)"},
 	"ping -c 3 -M do -s %s %s":                            {"integration/doctor_faults_test.go", "nft|ping"},

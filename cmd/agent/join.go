@@ -135,6 +135,7 @@ func (a *app) join(ctx context.Context, o joinOptions) error {
 		// Only the daemon can tell whether another agent runs on the state
 		// directory, whose profile must stay.
 		config.Profile, config.Instead = o.profile, o.instead
+		_ = placing.NoteEject(a.global.configDir, "") // if the note stays, the agent warns of it
 		ctx, stop := untilSignal(ctx)
 		defer stop()
 		return a.joinHere(ctx, config, o.exitWithStdin)
@@ -283,6 +284,9 @@ func (a *app) joinService(ctx context.Context, o joinOptions, id string, changed
 			return exit.Fail("interrupted while the service was started", "run the same command again")
 		}
 		return fmt.Errorf("start the service: %w", err)
+	}
+	if err := placing.NoteEject(a.global.configDir, ""); err != nil {
+		return fmt.Errorf("call off the unfinished eject: %w", err)
 	}
 	if inTurn {
 		if err := a.client().Restart(ctx); err != nil {

@@ -19,6 +19,16 @@ var (
 		"those that clients have written since; if none of them is needed, run it again")
 	RepeatOrder = cause("order/repeat", "run `agent {COMMAND}` again, on any board")
 
+	EjectUnfinished = warning(Kind{ID: "eject/unfinished", Grade: Broken,
+		Brief:   "an eject is unfinished",
+		Meaning: "`agent eject` has begun on this board, and may have disabled the service",
+		Remedy: "on that board, `agent eject --out {DIR}` finishes it\n" +
+			"to keep the agent instead, run `agent join --profile FILE` there"})
+	EjectedDown = warning(Kind{ID: "eject/down", Grade: Broken,
+		Brief:   "an ejected member is down",
+		Meaning: "the agent of a voter has ended for `agent eject`, and no stock etcd runs its member",
+		Remedy:  "on {BOARD}, `agent status` says whether the eject is unfinished; if it is not, start the stock etcd there"})
+
 	ResumeRefused   = refusal("resume")
 	NothingToResume = cause("order/none", "`agent status` names each unfinished order, its board, and how to finish it")
 )

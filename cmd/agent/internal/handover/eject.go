@@ -8,6 +8,7 @@ import (
 	"muster/agent"
 	"muster/agent/adopting"
 	"muster/agent/control"
+	"muster/agent/placing"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -76,4 +77,30 @@ func Eject(ctx context.Context, stateDir, dir string, p *profiles.Profile, reade
 		return err
 	}
 	return d.Eject(&board, dir, adopting.DataName, files)
+}
+
+// EndEject finishes an Eject that was cut off after it had moved the data.
+func EndEject(stateDir string) error {
+	d, err := statedir.Open(stateDir)
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	board, err := d.Identity()
+	if err != nil {
+		return err
+	}
+	return d.EndEject(&board)
+}
+
+// Unfinished returns the problem of an eject or an adoption that has stopped halfway on a board where no agent can
+// report it.
+func Unfinished(configDir, stateDir string) problem.Problem {
+	resume, adopts := statedir.Adopting(stateDir)
+	// With data the adoption lacks only the agent's start. A directory that cannot be read tells nothing.
+	if data, err := statedir.MemberData(stateDir); adopts && err == nil && data == "" {
+		return problem.AgentCheck.Found("the adoption of this board's etcd member is not finished").
+			Because(problem.AdoptResume.Remedy(resume))
+	}
+	return placing.UnfinishedEject(configDir)
 }
