@@ -21,7 +21,7 @@ import (
 var ErrNone = errors.New("there is no such snapshot")
 
 func noSuch(name string) error {
-	return fmt.Errorf("%w on this board: %q; `agent snapshot list` shows the names", ErrNone, name)
+	return fmt.Errorf("%w on this board: %q; %s", ErrNone, name, problem.SnapshotNotKept.Remedy())
 }
 
 const (

@@ -99,7 +99,8 @@ var (
 	SnapshotUnreadable = cause("snapshot/permission", "run `chgrp _muster {FILE}; chmod g+r {FILE}`")
 	HistoryLacks       = cause("history/lacks",
 		"nothing was changed; `agent snapshot list` shows the other states that can be restored")
-	SourceUnknown = cause("restore/unknown",
+	SnapshotNotKept = cause("snapshot/not-kept", "`agent snapshot list` shows the names")
+	SourceUnknown   = cause("restore/unknown",
 		"`agent salvage` and `agent snapshot list` show the names, and each board has its own")
 	ArchiveUnreported   = cause("writes/unknown", "`agent status` names the entry")
 	RestoreNeedsCluster = cause("restore/no-member",

@@ -17,7 +17,7 @@ const (
 	// orphanedAfter is how long a living holder may show no trial: badges lag behind the lock.
 	orphanedAfter = time.Minute
 
-	failedThere = ", and its change has failed; `agent rollout` there says why"
+	failedThere = ", and its change has failed"
 )
 
 // Progress describes the rollout. d is the present decision.
@@ -201,7 +201,7 @@ func (f Facts) halt(boards []board, d Decision) (why string, hint problem.Remedy
 			if b.id == f.State.Self.ID {
 				return b.Name + " shares the lock of " + name + ": " + d.Why, resume
 			}
-			return b.Name + " shares the lock of " + name + failedThere, resume
+			return problem.RolloutSaysWhy.Text(b.Name + " shares the lock of " + name + failedThere), resume
 		}
 	}
 	for _, b := range boards {
@@ -214,7 +214,7 @@ func (f Facts) halt(boards []board, d Decision) (why string, hint problem.Remedy
 		case b.step == rollout.StepHalted && len(f.lostGuests()) > 0:
 			return b.Name + " holds the lock: its batch has not finished on " + f.names(f.lostGuests()), resume
 		case b.step == rollout.StepHalted:
-			return b.Name + " holds the lock" + failedThere, resume
+			return problem.RolloutSaysWhy.Text(b.Name + " holds the lock" + failedThere), resume
 		}
 	}
 	if p := f.absentClaimant(); p != nil && f.lasts(p.Since, f.Gate.Timeout) {
