@@ -16,6 +16,7 @@ import (
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/monitor"
 	"muster/agent/internal/peer"
+	"muster/agent/internal/probe"
 	"muster/agent/internal/rotation"
 	"muster/agent/page"
 	"muster/agent/placing"
@@ -39,7 +40,7 @@ type fleet struct {
 	missing      bool            // a member with connected endpoint clients may be down
 	page         *page.Server    // nil: page.listen is off
 	visit        discovery.Visit // serves machines that are no boards
-	ports        monitor.Ports
+	ports        probe.Ports
 	complaints   complaints // of other boards' ports
 	admissions   complaints // of this board's own paths
 	distress     distress.Caller

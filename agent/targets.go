@@ -8,6 +8,7 @@ import (
 	"muster/agent/endpoint"
 	"muster/agent/internal/backup"
 	"muster/agent/internal/monitor"
+	"muster/agent/internal/probe"
 	"muster/agent/internal/supervisor"
 	"muster/bootstrap"
 )
@@ -44,7 +45,7 @@ func (f *fleet) updateTargets(b *board, child *supervisor.Etcd) {
 	f.monitor.SetTarget(t)
 	f.monitor.Hashes.SetTarget(f.hashTarget(b.state, len(others)))
 	f.ports.SetTargets(bootstrap.PortsToTry(b.state), f.certificates.node(),
-		monitor.ProbeInterval(len(b.state.Peers), t.Local != ""))
+		probe.Interval(len(b.state.Peers), t.Local != ""))
 	f.ports.SetSparing(t.Sparing)
 	f.monitor.SeatOffered(offeredSeat(b))
 	f.backups.Configure(backup.Config{Slot: bootstrap.KeeperPlace(b.state, f.profile.Backup.Keepers),

@@ -103,6 +103,12 @@ func (s State) watchPorts(prev State) State {
 	return s
 }
 
+// ShutPorts returns the ports that have been unreachable for long enough to be warned of.
+func ShutPorts(s State) []Port {
+	return slices.DeleteFunc(slices.SortedFunc(maps.Keys(s.Shut), Port.Compare),
+		func(port Port) bool { return !lasts(s.Shut[port], s.Now, blockedFor) })
+}
+
 // shut names the boards whose port, selected by number, has been unreachable for blockedFor.
 func (s State) shut(loss Loss, number func(Peer) int) (port int, boards []string) {
 	if len(s.Shut) == 0 {

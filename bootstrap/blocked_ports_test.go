@@ -109,3 +109,15 @@ func TestClientPortWithoutLeaderIsNoLoss(t *testing.T) {
 		}
 	}
 }
+
+// Doctor takes these for blocked where a busy board's survey is missing.
+func TestOnlyLastingFailuresAreReported(t *testing.T) {
+	s, port := seenFrom("a"), Port{Board: "b", Number: 7946, Loss: LossUDP}
+	s.Blocked = []Port{port}
+	if s = after(after(s, 0), blockedFor-time.Second); len(ShutPorts(s)) > 0 {
+		t.Errorf("before status warns: %v", ShutPorts(s))
+	}
+	if got := ShutPorts(after(s, time.Second)); len(got) != 1 || got[0] != port {
+		t.Errorf("when status warns: %v", got)
+	}
+}

@@ -16,6 +16,8 @@ import (
 const (
 	// probeRepeat is the pause between the datagrams of one probe: one lost packet is no fault.
 	probeRepeat = 250 * time.Millisecond
+	// probeTries is how many datagrams must stay unanswered for probeRepeat each, before that counts.
+	probeTries = 6
 	// ethernetMTU is the size of the large probe's IP packet. The kernel fragments it on a link that is known to carry
 	// less, so it is lost only where a smaller MTU is not reported.
 	ethernetMTU = 1500
@@ -33,6 +35,7 @@ type Reach struct {
 	Small  bool  // a small datagram was echoed
 	Large  bool  // a full-sized datagram was echoed
 	Heard  bool  // a datagram of the other board's own probe arrived meanwhile
+	Busy   bool  // this process ran too little to repeat an unanswered datagram often, so silence shows nothing
 }
 
 // echoes are the probes that wait for an answer, and those that other boards have sent.
@@ -60,9 +63,14 @@ func (g *Gossip) Probe(ctx context.Context, board string, at netip.AddrPort) (r 
 	began, name := time.Now(), nodeName(board, at)
 	var probes sync.WaitGroup
 	probes.Go(func() { r.Stream = g.liveness.post(at, name, true, g.echoFrame(echo{}, 0)) })
-	probes.Go(func() { r.Small = g.echoed(ctx, name, at, 0) })
-	probes.Go(func() { r.Large = g.echoed(ctx, name, at, fullFrame(at.Addr(), g.config.Cluster)) })
+	var small, large int
+	probes.Go(func() { r.Small, small = g.echoed(ctx, name, at, 0) })
+	probes.Go(func() { r.Large, large = g.echoed(ctx, name, at, fullFrame(at.Addr(), g.config.Cluster)) })
 	probes.Wait()
+	r.Busy = !r.Small && small < probeTries || !r.Large && large < probeTries
+	if r.Small {
+		g.rtts.echoed(name)
+	}
 	g.echoes.mu.Lock()
 	defer g.echoes.mu.Unlock()
 	r.Heard = g.echoes.heard[board].After(began)
@@ -88,17 +96,17 @@ func (g *Gossip) echoFrame(e echo, size int) []byte {
 	return b
 }
 
-// echoed repeats a datagram of at least size bytes until it is echoed or ctx ends.
-func (g *Gossip) echoed(ctx context.Context, name string, at netip.AddrPort, size int) bool {
+// echoed repeats a datagram of at least size bytes until it is echoed or ctx ends. It counts the tries that failed.
+func (g *Gossip) echoed(ctx context.Context, name string, at netip.AddrPort, size int) (ok bool, missed int) {
 	id, answered, forget := g.echoes.expect()
 	defer forget()
-	for {
+	for ; ; missed++ {
 		_ = g.liveness.post(at, name, false, g.echoFrame(echo{Ask: id}, size)) // a local firewall fails the write
 		select {
 		case <-answered:
-			return true
+			return true, missed
 		case <-ctx.Done():
-			return false
+			return len(answered) > 0, missed
 		case <-time.After(probeRepeat):
 		}
 	}

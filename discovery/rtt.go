@@ -36,6 +36,13 @@ func (t *rtts) lost(node string) {
 	}
 }
 
+// echoed records that a node answered a datagram, without a time.
+func (t *rtts) echoed(node string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.mute, node)
+}
+
 // isLost reports whether UDP to or from a node is blocked.
 func (t *rtts) isLost(node string) bool {
 	t.mu.Lock()

@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -71,9 +72,12 @@ func (f fleet) probed(from, to *board) (all []link) {
 	if p.UDP == control.Passed {
 		add(blame.GossipUDP, to.GossipPort, p.UDP)
 		add(blame.LargePackets, to.GossipPort, p.Large)
+	} else if back := to.path(from); back.UDP == control.Passed || p.Counted || back.Counted {
+		// Other round trips have passed. Boards probe at different moments, and a busy one echoes late.
+		add(blame.GossipUDP, to.GossipPort, control.Passed)
 	} else if p.UDP != control.NotProbed {
 		// Either the datagram or its echo was lost, and only the other board knows which.
-		add(blame.GossipUDP, to.GossipPort, to.path(from).Back)
+		add(blame.GossipUDP, to.GossipPort, back.Back)
 	}
 	runs := to.answered() || f.found(to, func(p control.Path) bool { return p.Peer == control.Passed })
 	if runs && !etcdDown(to) && (to.report == nil || to.in("lost-quorum") || !to.report.NeedsHelp()) {
@@ -311,13 +315,22 @@ func (f fleet) betweenBoards(links []link) (c cause) {
 	return c
 }
 
+// stalls reports whether a board warns of handshakes that stall, and its survey has seen the same. Large datagrams may
+// pass all the same.
+func stalls(b *board) bool {
+	return b.warns(problem.PortLarge.ID) && b.survey != nil &&
+		slices.ContainsFunc(slices.Collect(maps.Values(b.survey.Paths)), func(p control.Path) bool {
+			return p.Peer == control.Stalled
+		})
+}
+
 // fullSurvey is the largest fleet in which every board probes all others; see package probe.
 const fullSurvey = 9
 
 // openPaths is the all-clear. It needs fresh probes that all passed, and claims no path that was not probed.
 func openPaths(f fleet) []Finding {
 	probers := f.where(func(b *board) bool { return b.survey != nil && !hasLeft(b.report) })
-	if len(probers) < 2 || len(f.where(etcdDown)) > 0 ||
+	if len(probers) < 2 || len(f.where(etcdDown)) > 0 || len(f.where(stalls)) > 0 ||
 		slices.ContainsFunc(f.links(), func(l link) bool { return l.Result == blame.Blocked || losing(l.From, l.To) }) {
 		return nil
 	}
@@ -332,6 +345,8 @@ func openPaths(f fleet) []Finding {
 				return resultOf(o) == blame.Blocked
 			}):
 				return nil // the other board has an entry for a trouble of its own
+			case p.Gossip != control.NotProbed && p.UDP == control.NotProbed:
+				return nil // the board was too busy to tell
 			case small && p.Gossip == control.NotProbed, votes(from) && votes(to) && p.Peer == control.NotProbed:
 				unknown = append(unknown, link{From: from, To: to})
 			}

@@ -3,6 +3,7 @@ package doctor
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"muster/agent/control"
@@ -67,6 +68,65 @@ func TestOnlyProbedPathsAreCalledOpen(t *testing.T) {
 		}
 		if !slices.Equal(got, tt.want) {
 			t.Errorf("%s:\ngot  %q\nwant %q", tt.name, got, tt.want)
+		}
+	}
+}
+
+func portFindings(w *world) (got []string) {
+	for _, f := range Examine(w.Reports) {
+		if strings.HasPrefix(f.Check, "port") {
+			got = append(got, fmt.Sprintf("%s %s %v", f.Grade, f.Check, f.Boards))
+		}
+	}
+	return got
+}
+
+func TestABusyBoardIsNoFirewall(t *testing.T) {
+	unanswered := func(p *control.Path) { fail(control.Dropped, &p.UDP, &p.Large) }
+	unheard := func(p *control.Path) { p.Back = control.Dropped }
+	for name, c := range map[string]struct {
+		plant func(*world)
+		want  []string
+	}{
+		"it echoes nothing, and its own probes pass later": {
+			func(w *world) { w.change(0, 4, unanswered); w.change(4, 0, unheard) }, nil},
+		"one pair probes at different times": {
+			func(w *world) { w.change(2, 4, unanswered); w.change(4, 2, unheard) }, nil},
+		"it was too busy for its own probes": {func(w *world) {
+			w.change(0, 4, unanswered)
+			w.change(4, 0, func(p *control.Path) { fail(control.NotProbed, &p.UDP, &p.Large, &p.Back) })
+		}, nil},
+		"all were": {func(w *world) {
+			w.change(0, 0, func(p *control.Path) { fail(control.NotProbed, &p.UDP, &p.Large, &p.Back) })
+		}, nil},
+		"the echoes that count losses pass": {func(w *world) {
+			w.dropUDP(2, 4)
+			w.change(4, 2, func(p *control.Path) { p.Counted = true })
+		}, nil},
+		"a firewall": {func(w *world) { w.dropUDP(0, 4) }, []string{"broken port [pi-4]"}},
+	} {
+		w := healthy(6)
+		if c.plant(w); !slices.Equal(portFindings(w), c.want) {
+			t.Errorf("%s: got %q, want %q", name, portFindings(w), c.want)
+		}
+	}
+}
+
+func TestDoctorAgreesWithStatusOnHandshakesThatStall(t *testing.T) {
+	w := healthy(6)
+	w.warn("port/large", "handshakes stall", 2)
+	for _, step := range []struct {
+		name  string
+		plant func()
+		want  string
+	}{
+		{"they pass again, which ends the warning", func() {}, "ok port []"},
+		{"they still stall", func() { w.change(2, 3, func(p *control.Path) { p.Peer = control.Stalled }) },
+			"broken port/large [pi-2]"},
+		{"datagrams show the cause", func() { w.change(0, 3, large) }, "broken port/large [pi-3]"},
+	} {
+		if step.plant(); !slices.Equal(portFindings(w), []string{step.want}) {
+			t.Errorf("%s: got %q, want %q", step.name, portFindings(w), step.want)
 		}
 	}
 }

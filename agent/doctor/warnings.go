@@ -65,8 +65,11 @@ func repeats(f fleet, w said, found []Finding) bool {
 		})
 	}
 	switch w.ID {
-	case "quorum", "port/peer", "port/client", "port/gossip", "port/large":
+	case "quorum", "port/peer", "port/client", "port/gossip":
 		return true
+	case "port/large":
+		return !stalls(w.by) || has("link/loss", "") ||
+			slices.ContainsFunc(found, func(x Finding) bool { return x.Grade == Broken })
 	case "disk/peer":
 		return slices.ContainsFunc(f.boards, func(b *board) bool {
 			return b.report != nil && b.Board == w.Board

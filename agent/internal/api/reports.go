@@ -62,7 +62,7 @@ func (v *View) Report() control.Report {
 			r.StrangersAt = append(r.StrangersAt, x.Address)
 		}
 	}
-	for port := range v.State.Shut {
+	for _, port := range bootstrap.ShutPorts(v.State) {
 		loss := map[bootstrap.Loss]string{bootstrap.LossAll: "tcp", bootstrap.LossUDP: "udp",
 			bootstrap.LossLarge: "large"}
 		r.Blocked = append(r.Blocked, control.Blocked{Board: port.Board, Port: port.Number, Loss: loss[port.Loss]})

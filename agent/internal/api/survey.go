@@ -111,7 +111,8 @@ func (s *Server) askSurvey(ctx context.Context, board string, q Consultation) (r
 // probe takes this board's survey in the background.
 func (s *Server) probe(question uint64, done func(control.Survey)) {
 	v := s.view.Load()
-	s.surveys.Ask(question, probe.Board{State: v.State, Node: v.Node, Target: v.Target, Gossip: v.Gossip}, done)
+	b := probe.Board{State: v.State, Node: v.Node, Target: v.Target, Gossip: v.Gossip, Ports: v.Ports}
+	s.surveys.Ask(question, b, done)
 }
 
 // listed returns this board, the living ones and those named as gone, and the number of voters; 0: not known.

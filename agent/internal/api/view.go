@@ -10,6 +10,7 @@ import (
 	"muster/agent/internal/longorders"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/monitor"
+	"muster/agent/internal/probe"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -49,6 +50,7 @@ type View struct {
 	Issuer           *applications.Issuer    // nil without a fleet
 	PeerKeys         map[string]statedir.Met // the signing keys of other boards
 	Gossip           *discovery.Gossip       // nil while it does not run
+	Ports            *probe.Ports            // nil without a fleet
 	// Distress is where boards without an address call; the zero value without a fleet.
 	Distress distress.Channel
 }

@@ -1,5 +1,5 @@
-// Package probe tests a board's paths to the rest of its fleet when an owner asks. It only measures: package doctor
-// compares the surveys of all boards, and finds the board at fault.
+// Package probe tests a board's paths to the rest of its fleet: etcd's ports in the background, and all paths in a
+// survey when an owner asks. It only measures: package doctor compares the surveys, and finds the board at fault.
 package probe
 
 import (
@@ -37,6 +37,7 @@ const (
 type Board struct {
 	State  bootstrap.State
 	Gossip *discovery.Gossip // nil without an address
+	Ports  *Ports            // nil without a fleet
 	Node   etcd.TLSFiles
 	Target monitor.Target
 }
@@ -117,23 +118,20 @@ func take(b Board) control.Survey {
 		probes.Go(func() {
 			r := b.Gossip.Probe(ctx, peer.ID, at)
 			note(peer.ID, func(p *control.Path) {
-				p.Gossip, p.UDP, p.Large, p.Back = outcome(r.Stream), passed(r.Small), passed(r.Large), passed(r.Heard)
+				p.Gossip, p.UDP, p.Large, p.Back = outcome(r.Stream), echoed(r, r.Small), echoed(r, r.Large), echoed(r, r.Heard)
 			})
 		})
 	}
-	for _, m := range members(s) {
-		if m.ClientURL != "" {
-			probes.Go(func() {
-				o := outcome(etcd.Knock(ctx, m.ClientURL, b.Node))
-				note(m.ID, func(p *control.Path) { p.Client = o })
-			})
-		}
-		if m.PeerURL != "" {
-			probes.Go(func() {
-				o := outcome(etcd.Knock(ctx, m.PeerURL, b.Node))
-				note(m.ID, func(p *control.Path) { p.Peer = o })
-			})
-		}
+	if ports := memberPorts(s); b.Ports != nil {
+		probes.Go(func() {
+			for port, o := range b.Ports.probe(ctx, ports) {
+				if servesClients(s, ports[port]) {
+					note(port.Board, func(p *control.Path) { p.Client = o })
+				} else {
+					note(port.Board, func(p *control.Path) { p.Peer = o })
+				}
+			}
+		})
 	}
 	if s.Disk.Member != "" && s.Self.PeerURL != "" {
 		probes.Go(func() {
@@ -184,6 +182,14 @@ func outcome(err error) control.Outcome {
 		return control.Rejected
 	}
 	return passed(err == nil)
+}
+
+// echoed is the outcome of datagrams. Silence shows nothing to a board that was too busy to listen.
+func echoed(r discovery.Reach, arrived bool) control.Outcome {
+	if r.Busy && !arrived {
+		return control.NotProbed
+	}
+	return passed(arrived)
 }
 
 func passed(ok bool) control.Outcome {

@@ -61,29 +61,22 @@ func place(id string, boards []bootstrap.Peer) (n int) {
 	return n
 }
 
-// members returns the boards whose etcd ports this board probes, each with only the URLs to probe. They are the
-// targets of the background probes, of which a standby in a larger fleet takes a few client ports.
-func members(s bootstrap.State) (all []bootstrap.Peer) {
-	byBoard := map[string]bootstrap.Peer{}
-	for port, url := range bootstrap.PortsToTry(s) {
-		m := byBoard[port.Board]
-		if m.ID = port.Board; slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool { return p.ClientURL == url }) {
-			m.ClientURL = url
-		} else {
-			m.PeerURL = url
-		}
-		byBoard[m.ID] = m
+// memberPorts returns the etcd ports that a survey probes: those of the background probes, of which a standby in a
+// larger fleet takes a few client ports.
+func memberPorts(s bootstrap.State) map[bootstrap.Port]string {
+	ports := bootstrap.PortsToTry(s)
+	if s.Etcd.Proc == bootstrap.ProcRunning || len(s.Peers) <= 2*span {
+		return ports
 	}
-	for _, id := range slices.Sorted(maps.Keys(byBoard)) {
-		all = append(all, byBoard[id])
+	maps.DeleteFunc(ports, func(_ bootstrap.Port, url string) bool { return !servesClients(s, url) })
+	all, few := slices.SortedFunc(maps.Keys(ports), bootstrap.Port.Compare), map[bootstrap.Port]string{}
+	for i := range min(len(all), membersPerStandby) {
+		port := all[(place(s.Self.ID, s.Peers)+i)%len(all)]
+		few[port] = ports[port]
 	}
-	if s.Etcd.Proc == bootstrap.ProcRunning || len(s.Peers) <= 2*span || len(all) == 0 {
-		return all
-	}
-	first := place(s.Self.ID, s.Peers) % len(all)
-	all = slices.Concat(all[first:], all[:first])[:min(len(all), membersPerStandby)]
-	for i := range all {
-		all[i].PeerURL = ""
-	}
-	return all
+	return few
+}
+
+func servesClients(s bootstrap.State, url string) bool {
+	return slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool { return p.ClientURL == url })
 }

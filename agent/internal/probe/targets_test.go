@@ -8,6 +8,7 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/discovery"
 )
 
 // seenBy is a fleet of n boards as board self sees it. The first seven vote.
@@ -46,9 +47,12 @@ func TestProbingIsBounded(t *testing.T) {
 				for _, p := range neighbours(s) {
 					probes[[2]string{s.Self.ID, p.ID}], survey.Paths[p.ID] = p.Alive, control.Path{Counted: true}
 				}
-				for _, p := range members(s) {
-					handshakes[p.ID]++
-					survey.Paths[p.ID] = control.Path{}
+				members := map[string]bool{}
+				for port := range memberPorts(s) {
+					members[port.Board], survey.Paths[port.Board] = true, control.Path{}
+				}
+				for member := range members {
+					handshakes[member]++
 				}
 				// With its envelope, a survey has to pass an MTU of 1200.
 				if text, _ := json.Marshal(survey); len(text) > 850 {
@@ -84,5 +88,17 @@ func TestARepeatedQuestionStartsNoSurvey(t *testing.T) {
 	}
 	if !slices.Equal(got, []string{"0", "0", "2"}) {
 		t.Errorf("surveys %q", got)
+	}
+}
+
+func TestABusyBoardLearnsNothingFromSilence(t *testing.T) {
+	for _, c := range []struct {
+		busy, arrived bool
+		want          control.Outcome
+	}{{false, true, control.Passed}, {true, true, control.Passed}, {false, false, control.Dropped},
+		{true, false, control.NotProbed}} {
+		if got := echoed(discovery.Reach{Busy: c.busy}, c.arrived); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
 	}
 }

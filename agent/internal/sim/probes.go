@@ -9,7 +9,7 @@ import (
 	"muster/bootstrap"
 )
 
-// The periods of monitor.Ports.
+// The periods of probe.Ports.
 const (
 	probeEvery   = 20 * time.Second
 	probeRetry   = 5 * time.Second

@@ -1,14 +1,14 @@
-package monitor
+package probe
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
 
+	"muster/agent/control"
 	"muster/agent/internal/wake"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -32,12 +32,12 @@ type Ports struct {
 	probed  map[bootstrap.Port]string // the ports of the last round
 	blocked []bootstrap.Port
 	failed  int  // rounds in a row that found a blocked port
-	sparing bool // as in Target
+	sparing bool // as in monitor.Target
 }
 
-// ProbeInterval returns the time between probes while all ports answer. others is the number of other boards. All
+// Interval returns the time between probes while all ports answer. others is the number of other boards. All
 // standbys probe the same few members, so their interval grows with the fleet to bound the members' load.
-func ProbeInterval(others int, member bool) time.Duration {
+func Interval(others int, member bool) time.Duration {
 	if member {
 		return probeEvery
 	}
@@ -51,14 +51,14 @@ func (p *Ports) SetTargets(ports map[bootstrap.Port]string, files etcd.TLSFiles,
 	p.ports, p.files, p.every = ports, files, every
 }
 
-// SetSparing keeps a board to its interval although the members change, and to fewer retries; see Target.Sparing.
+// SetSparing keeps a board to its interval although the members change, and to fewer retries; see monitor.Target.
 func (p *Ports) SetSparing(sparing bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.sparing = sparing
 }
 
-// Blocked returns the ports that did not answer in the last round.
+// Blocked returns the ports that failed their last probe.
 func (p *Ports) Blocked() []bootstrap.Port {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -70,7 +70,7 @@ func (p *Ports) Run(ctx context.Context) {
 	var last time.Time
 	for wake.Sleep(ctx, p.pause()) {
 		if p.due(time.Since(last)) {
-			p.probe(ctx)
+			p.round(ctx)
 			last = time.Now()
 		}
 	}
@@ -100,35 +100,50 @@ func (p *Ports) due(after time.Duration) bool {
 	return after >= p.every || len(p.blocked) > 0 || !maps.Equal(p.ports, p.probed)
 }
 
-// probe connects to every port once.
-func (p *Ports) probe(ctx context.Context) {
+// round probes all targets.
+func (p *Ports) round(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
 	p.mu.Lock()
-	ports, files := maps.Clone(p.ports), p.files
+	ports := p.ports
+	p.probed = ports
 	p.mu.Unlock()
-	var blocked []bootstrap.Port
-	var mu sync.Mutex
+	p.probe(ctx, ports)
+}
+
+// probe connects to these ports at once, for a round or a survey. Status rests on the outcomes of both.
+func (p *Ports) probe(ctx context.Context, ports map[bootstrap.Port]string) map[bootstrap.Port]control.Outcome {
+	outcomes := map[bootstrap.Port]control.Outcome{}
 	var probes sync.WaitGroup
+	p.mu.Lock()
+	files := p.files
+	p.mu.Unlock()
 	for port, url := range ports {
 		probes.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-			defer cancel()
-			err := etcd.Knock(ctx, url, files)
-			if errors.Is(err, etcd.ErrStalled) {
-				port.Loss = bootstrap.LossLarge
-			}
-			if err != nil {
-				mu.Lock()
-				defer mu.Unlock()
-				blocked = append(blocked, port)
-			}
+			o := outcome(etcd.Knock(ctx, url, files))
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			outcomes[port] = o
 		})
 	}
 	probes.Wait()
-	slices.SortFunc(blocked, bootstrap.Port.Compare)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.probed, p.blocked = ports, blocked
-	if p.failed++; len(blocked) == 0 {
+	p.blocked = slices.DeleteFunc(slices.Clone(p.blocked), func(port bootstrap.Port) bool {
+		port.Loss = bootstrap.LossAll
+		return ports[port] != "" || p.ports[port] == ""
+	})
+	for port, o := range outcomes {
+		if o == control.Stalled {
+			port.Loss = bootstrap.LossLarge
+		}
+		if o != control.Passed {
+			p.blocked = append(p.blocked, port)
+		}
+	}
+	slices.SortFunc(p.blocked, bootstrap.Port.Compare)
+	if p.failed++; len(p.blocked) == 0 {
 		p.failed = 0
 	}
+	return outcomes
 }
