@@ -7,6 +7,9 @@ type Load struct {
 	Keys      int64 `json:"Keys"`
 	Revisions int64 `json:"Revisions"`
 	Leases    int64 `json:"Leases"`
+	// The parts of Keys and Revisions that are history.
+	DeletedKeys  int64 `json:"DeletedKeys,omitempty"`
+	OldRevisions int64 `json:"OldRevisions,omitempty"`
 
 	// These belong to the member's own clients. Streams include the calls that wait for a lock.
 	Connections int64 `json:"Connections"`
