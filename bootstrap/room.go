@@ -25,22 +25,22 @@ func (l Load) Live() Load {
 // roomSteps is the resolution of the measure: less than this part of a bound is not worth a compaction.
 const roomSteps = 32
 
-// room is the part of each bound that the data takes. Keys and revisions are scaled, so that the quota stands for
+// takenRoom is the part of each bound that the data takes. Keys and revisions are scaled, so that the quota stands for
 // their bounds too. A bound that is unknown takes 0.
-type room struct{ bytes, keys, revisions int64 }
+type takenRoom struct{ bytes, keys, revisions int64 }
 
-func roomOf(d Database, load, limit Load) room {
+func roomOf(d Database, load, limit Load) takenRoom {
 	scaled := func(count, bound int64) int64 {
 		if bound == 0 {
 			return 0
 		}
 		return d.Quota * count / bound
 	}
-	return room{d.InUse, scaled(load.Keys, limit.Keys), scaled(load.Revisions, limit.Revisions)}
+	return takenRoom{d.InUse, scaled(load.Keys, limit.Keys), scaled(load.Revisions, limit.Revisions)}
 }
 
 // growthSince returns the largest increase since an earlier measure.
-func (r room) growthSince(before room) int64 {
+func (r takenRoom) growthSince(before takenRoom) int64 {
 	return max(0, r.bytes-before.bytes, r.keys-before.keys, r.revisions-before.revisions)
 }
 
