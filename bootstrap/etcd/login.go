@@ -14,9 +14,13 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3rpc"
 	servererrors "go.etcd.io/etcd/server/v3/etcdserver/errors"
+	"go.etcd.io/etcd/server/v3/storage/backend"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	"muster/bootstrap/etcd/internal/admission"
 )
 
 // touchEvery is well below the five minutes after which etcd forgets an unused token.
@@ -195,8 +199,17 @@ func (l *logins) open(t ticket) (request *pb.AuthenticateRequest, err error) {
 func (l *logins) user(name string) (*authpb.User, error) {
 	<-l.started
 	var user *authpb.User
-	if !attached(l.server, func() { user = schema.NewAuthBackend(l.server.Logger(), l.server.Backend()).GetUser(name) }) {
+	var err error
+	read := func(tx backend.UnsafeReader) error {
+		_, records := tx.UnsafeRange(schema.AuthUsers, []byte(name), nil, 0)
+		if len(records) == 0 {
+			return nil
+		}
+		user = &authpb.User{}
+		return proto.Unmarshal(records[0], user)
+	}
+	if !attached(l.server, func() { err = admission.View(l.server, read) }) {
 		return nil, rpctypes.ErrGRPCStopped
 	}
-	return user, nil
+	return user, err
 }

@@ -61,12 +61,7 @@ func (s *store) whileOpen(read func() error) error {
 }
 
 func (s *store) view(read func(backend.UnsafeReader) error) error {
-	return s.whileOpen(func() error {
-		tx := s.server.Backend().ConcurrentReadTx()
-		tx.RLock()
-		defer tx.RUnlock()
-		return read(tx)
-	})
+	return s.whileOpen(func() error { return View(s.server, read) })
 }
 
 // catchUp waits until the member has all writes that were acknowledged so far, as etcd does before a read.
