@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"context"
+	"crypto/subtle"
 	"strings"
 	"sync/atomic"
 
@@ -37,6 +38,11 @@ func (l *logins) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo
 // authenticate answers a login with a ticket in place of etcd's token.
 func (l *logins) authenticate(ctx context.Context, r *pb.AuthenticateRequest,
 	next grpc.UnaryHandler) (*pb.AuthenticateResponse, error) {
+	if t := ticketOf(ctx); t != "" && l.repeats(ctx, t, r) {
+		s := l.server
+		return &pb.AuthenticateResponse{Token: string(t), Header: &pb.ResponseHeader{ClusterId: uint64(s.Cluster().ID()),
+			MemberId: uint64(s.MemberID()), Revision: s.KV().Rev(), RaftTerm: s.Term()}}, nil
+	}
 	password := r.Password // the handler erases it
 	response, err := next(ctx, r)
 	if err != nil {
@@ -45,6 +51,22 @@ func (l *logins) authenticate(ctx context.Context, r *pb.AuthenticateRequest,
 	login := response.(*pb.AuthenticateResponse)
 	t, err := l.issue(r.Name, password, login.Token)
 	return &pb.AuthenticateResponse{Header: login.Header, Token: string(t)}, err
+}
+
+// repeats reports whether a login would give its caller the ticket that the caller has sent along. etcd's client logs in
+// again for each stream that it opens, also for a refused one, and etcd would hash the password and write to the raft
+// log each time. A caller without the ticket always takes that slow way, and so cannot guess passwords any faster.
+func (l *logins) repeats(ctx context.Context, t ticket, r *pb.AuthenticateRequest) bool {
+	// The password may have been changed at another member.
+	if <-l.started; l.server.LinearizableReadNotify(ctx) != nil {
+		return false
+	}
+	sealed, _ := l.open(t)
+	if sealed == nil || sealed.Name != r.Name || subtle.ConstantTimeCompare([]byte(sealed.Password), []byte(r.Password)) == 0 {
+		return false
+	}
+	token, err := l.token(ctx, t)
+	return err == nil && token != string(t)
 }
 
 func (l *logins) stream(server any, s grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler) error {

@@ -91,7 +91,9 @@ func (g *Gate) Options() []grpc.ServerOption {
 	if g.memory == 0 {
 		return nil
 	}
-	return []grpc.ServerOption{grpc.ChainUnaryInterceptor(g.unary), grpc.ChainStreamInterceptor(g.stream)}
+	held := newRefusals(g)
+	return []grpc.ServerOption{grpc.ChainUnaryInterceptor(held.unary, g.unary),
+		grpc.ChainStreamInterceptor(held.stream, g.stream)}
 }
 
 func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {

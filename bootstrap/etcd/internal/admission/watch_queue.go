@@ -42,6 +42,7 @@ type watchQueue struct {
 	asked      []*watch // etcd answers requests for new watches in their order
 	watches    map[int64]*watch
 	deliveries []*delivery
+	refused    []*delivery // held for a moment, while the events of other watches pass
 	replays    int
 	newest     int64 // of all watches
 }
@@ -74,18 +75,23 @@ func (q *watchQueue) add(r *pb.WatchResponse) {
 func (q *watchQueue) addCreated(r *pb.WatchResponse) {
 	w := q.asked[0]
 	q.asked = q.asked[1:]
-	q.deliveries = append(q.deliveries, &delivery{response: r})
-	switch {
-	case w.refusal != "":
+	if w.refusal != "" {
 		r.CancelReason = w.refusal
-	case r.Canceled:
-		q.all.remove(q.client, w.keys)
-	default:
-		if q.watches[r.WatchId] = w; w.history > 0 {
-			q.advance(w, r.Header.Revision)
-			q.replayFrom(w, r, w.history)
-		}
+		q.refused = append(q.refused, &delivery{response: r})
+		return
 	}
+	q.releaseRefused() // clients match answers to requests by their order
+	q.deliveries = append(q.deliveries, &delivery{response: r})
+	if r.Canceled {
+		q.all.remove(q.client, w.keys)
+	} else if q.watches[r.WatchId] = w; w.history > 0 {
+		q.advance(w, r.Header.Revision)
+		q.replayFrom(w, r, w.history)
+	}
+}
+
+func (q *watchQueue) releaseRefused() {
+	q.deliveries, q.refused = append(q.deliveries, q.refused...), nil
 }
 
 func (q *watchQueue) addEvents(w *watch, r *pb.WatchResponse) {

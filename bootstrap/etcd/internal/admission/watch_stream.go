@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3rpc"
@@ -30,6 +31,7 @@ type watchStream struct {
 	mu      sync.Mutex
 	queue   watchQueue
 	sending bool
+	holding bool // a goroutine will release the queue's refusals
 }
 
 func (g *Gate) serveWatches(stream grpc.ServerStream, c client, handle func(grpc.ServerStream) error) error {
@@ -91,11 +93,33 @@ func (s *watchStream) RecvMsg(m any) error {
 func (s *watchStream) SendMsg(m any) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.queue.add(m.(*pb.WatchResponse)); !s.sending {
+	if s.queue.add(m.(*pb.WatchResponse)); len(s.queue.refused) > 0 && !s.holding {
+		s.holding = true
+		s.sender.Go(s.holdRefusals)
+	}
+	s.startSending()
+	return nil
+}
+
+func (s *watchStream) startSending() {
+	if !s.sending {
 		s.sending = true
 		s.sender.Go(s.send)
 	}
-	return nil
+}
+
+// holdRefusals answers the refused watches after a pause. They count as unanswered meanwhile, which bounds them.
+func (s *watchStream) holdRefusals() {
+	select {
+	case <-time.After(refusalPause):
+	case <-s.ctx.Done():
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.holding = false
+	s.queue.releaseRefused()
+	s.startSending()
 }
 
 // send works the queue off.
