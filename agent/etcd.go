@@ -21,6 +21,7 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 		return err
 	}
 	c := etcdconfig.WithProfile(f.certificates.server(a.board.memory), f.profile.Etcd)
+	c.CompactsEarly = !f.profile.Heal.SpaceByOrder
 	f.etcdTrusts = ""
 	if f.profile.Etcd.TLS {
 		f.etcdTrusts = f.rotator.Epoch().Trusts()

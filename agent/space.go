@@ -19,6 +19,8 @@ const (
 	// choreTimeout bounds a compaction or a defragmentation, which take minutes on a slow card. A member that dies
 	// meanwhile ends the call within seconds.
 	choreTimeout = time.Hour
+	// recountTimeout bounds the wait for another member's compaction, so that a stuck member stops no further ones.
+	recountTimeout = 10 * time.Second
 	// surveyTimeout bounds a survey. A member that is busy does not answer at all.
 	surveyTimeout = time.Second
 )
@@ -91,14 +93,21 @@ func doChore(ctx context.Context, t monitor.Target, read monitor.Reading, act bo
 	return false, nil
 }
 
-// recount brings the members' bytes in use up to date. A failure only leaves a figure too high until the next writes.
+// recount waits for the members' compactions, and brings their bytes in use up to date. A failure only leaves a figure
+// too high until the next writes.
 func recount(ctx context.Context, t monitor.Target, read monitor.Reading, members []string) {
+	ctx, cancel := context.WithTimeout(ctx, recountTimeout)
+	defer cancel()
+	var asking sync.WaitGroup
 	for _, member := range members {
-		if c, _, err := reachMember(ctx, t, memberURL(t, read, member), member); err == nil {
-			_ = c.Recount(ctx)
-			c.Close()
-		}
+		asking.Go(func() {
+			if c, _, err := reachMember(ctx, t, memberURL(t, read, member), member); err == nil {
+				_ = c.Recount(ctx)
+				c.Close()
+			}
+		})
 	}
+	asking.Wait()
 }
 
 // reachMember connects to one client URL and checks who answers, because addresses move between boards. An empty member

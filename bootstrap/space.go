@@ -5,12 +5,10 @@ import (
 	"time"
 )
 
-// Thresholds, in percent of a member's quota. etcd compares the quota with the size of the file, which only a
-// defragmentation shrinks.
+// Thresholds, in percent of a member's quota. Only a defragmentation shrinks the file.
 const (
-	tightPercent = 70 // of bytes in use: history is compacted early
-	lowPercent   = 80 // of the file: boards warn, and a loose file is defragmented
-	roomPercent  = 90 // of the file: below it on all members, NOSPACE is cleared
+	lowPercent  = 80 // of the file: a loose one is defragmented. Boards warn by nearsQuota
+	roomPercent = 90 // of the file: below it on all members, NOSPACE is cleared
 )
 
 const (
@@ -24,22 +22,14 @@ const (
 	// diskSpare stays free beside the copy, because etcd exits if it cannot extend its log.
 	diskSpare = 32 << 20
 
-	// lowAfter keeps the warning quiet about a file that is defragmented at once.
-	lowAfter = 3 * time.Second
-	// recentHistory is the history that a quiet watch needs to resume after a reconnection. It learns the revision from
-	// progress notifications, and one can take two intervals of 5 s.
-	recentHistory = 15 * time.Second
-	// burstWindow is the time within which writes must use up the remaining room to count as a burst.
-	burstWindow = 3 * time.Second
+	// lowAfter keeps the warning quiet about history that is compacted, and a file that is defragmented at once.
+	lowAfter = 10 * time.Second
 	// looseAfter is how long a file with much data must be loose before its member restarts for it.
 	looseAfter = time.Minute
 	// handOverLimit is how long a leader tries to hand over before it defragments all the same.
 	handOverLimit = 3 * time.Second
 	// defragmentLimit is how long a defragmentation excuses a member's silence: 2 GiB at under 1 MB/s.
 	defragmentLimit = time.Hour
-	// agedHistory is the age at which history is compacted, whatever its size, while the boards warn. Keys that the
-	// owner deletes on that warning take room until then.
-	agedHistory = 5 * time.Minute
 )
 
 // Database is one member's database. The zero value means unknown.
@@ -66,6 +56,18 @@ type LocalSpace struct {
 	Database
 	DiskFree      int64 `json:"DiskFree"` // bytes; 0: unknown
 	Defragmenting bool  `json:"Defragmenting"`
+	// Headroom is how far the file may exceed the quota before etcd raises NOSPACE.
+	Headroom int64 `json:"Headroom,omitempty"`
+}
+
+// roomy reports whether the file is far from the size at which etcd raises NOSPACE, although it may near the quota.
+func (l LocalSpace) roomy() bool {
+	return l.Headroom > 0 && l.Size*100 < (l.Quota+l.Headroom)*lowPercent
+}
+
+// nearsQuota reports whether the owner should be warned. The free pages of a roomy file stop no write.
+func (l LocalSpace) nearsQuota() bool {
+	return l.reaches(lowPercent) && (!l.roomy() || l.cramped() || l.InUse*100 >= l.Quota*lowPercent)
 }
 
 // cramped reports whether the disk has no room for the copy that a defragmentation makes.
@@ -78,21 +80,23 @@ type SpaceSigns int
 
 // The signs, as bits.
 const (
-	SignLow           SpaceSigns = 1 << iota // its file has passed lowPercent
+	SignLow           SpaceSigns = 1 << iota // its database nears the quota
 	SignFilled                               // it leads, and found that live data fills the quota
 	SignCramped                              // its disk has no room for a defragmentation
 	SignDefragmenting                        // its member is busy with a defragmentation
 	SignClaim                                // it restarts next, while NOSPACE leaves no restart lock
+	signRoomy                                // its file is sizable, but has headroom left
 )
 
 // Upkeep is what Fold remembers about space.
 type Upkeep struct {
-	// Grown is the sum of all increases of the bytes in use. It measures history, whose size etcd does not report.
+	// Grown is the sum of all increases of the room that the data takes. It measures history, whose size etcd does not
+	// report.
 	Grown int64 `json:"Grown"`
 	// Revisions that history may be compacted to, the oldest first.
 	Waypoints []Waypoint `json:"Waypoints"`
 
-	Low           time.Time `json:"Low"`           // since when the file has been above lowPercent
+	Low           time.Time `json:"Low"`           // since when the database has been near its quota
 	Loose         time.Time `json:"Loose"`         // since when the file has been worth a restart
 	Due           time.Time `json:"Due"`           // since when etcd has been waiting for that restart
 	Owed          bool      `json:"Owed"`          // etcd was stopped for it, so the next start defragments
@@ -109,19 +113,12 @@ type Upkeep struct {
 	Deposed time.Time `json:"Deposed,omitzero"`
 }
 
-// Waypoint is a revision, with the time and the value of Upkeep.Grown at which it was current.
-type Waypoint struct {
-	Revision int64     `json:"Revision"`
-	Grown    int64     `json:"Grown"`
-	At       time.Time `json:"At"`
-}
-
 // watchSpace updates Upkeep. It runs after watchSeats, because a defragmentation stops the timers that would kill a
 // member or take its seat.
 func (s State) watchSpace(prev State) State {
 	u := &s.Upkeep
 	u.Grown, u.Waypoints = waypoints(s, prev)
-	u.Low = since(u.Low, s.Now, s.Space.reaches(lowPercent))
+	u.Low = since(u.Low, s.Now, s.Space.nearsQuota())
 	u.Defragmenting = since(u.Defragmenting, s.Now, s.Space.Defragmenting)
 	delay, rest := restartPeriods(s)
 	u.Loose = since(u.Loose, s.Now, worthRestart(s, rest))
@@ -138,7 +135,7 @@ func (s State) watchSpace(prev State) State {
 		return d.Size > 0 && !d.reaches(roomPercent)
 	})
 	u.Filled = s.Etcd.Leader && s.Etcd.Alarms&AlarmSpace != 0 && (u.Filled && !shrunk || liveDataFills(s))
-	if !s.Etcd.Leader || !s.Space.reaches(tightPercent) {
+	if !s.Etcd.Leader || !s.Space.reaches(TightPercent) {
 		u.HandOver = time.Time{}
 	}
 
@@ -166,23 +163,6 @@ func (u Upkeep) note(a Action, now time.Time) Upkeep {
 		u.HandOver = since(u.HandOver, now, true)
 	}
 	return u
-}
-
-// waypoints adds a waypoint whenever the database has grown by a 32nd of the quota, or agedHistory has passed.
-func waypoints(s, prev State) (grown int64, points []Waypoint) {
-	const most = 32 // a whole quota of history
-	d := s.Space.Database
-	if d.Quota == 0 {
-		return 0, nil
-	}
-	grown, points = s.Upkeep.Grown+max(0, d.InUse-prev.Space.InUse), s.Upkeep.Waypoints
-	if n := len(points); n > 0 {
-		last := points[n-1]
-		if d.Revision <= last.Revision || grown-last.Grown < d.Quota/32 && !lasts(last.At, s.Now, agedHistory) {
-			return grown, points
-		}
-	}
-	return grown, append(slices.Clone(points[max(0, len(points)-most+1):]), Waypoint{d.Revision, grown, s.Now})
 }
 
 // restartPeriods returns how long a file must be loose before its member restarts, and the least time between two such
@@ -245,6 +225,7 @@ func spaceSigns(s State) (signs SpaceSigns) {
 	show(SignCramped, s.Space.cramped())
 	show(SignDefragmenting, defragmenting(s))
 	show(SignClaim, !s.Claimed.IsZero())
+	show(signRoomy, s.Space.Sizable() && s.Space.roomy())
 	return signs
 }
 

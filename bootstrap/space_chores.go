@@ -41,7 +41,7 @@ func surveyed(s State) bool {
 // alarms have changed since the last survey. A cluster with room is never surveyed.
 func SurveyDue(s State, changed bool) (voters []string) {
 	alarmed := s.Etcd.Alarms&AlarmSpace != 0
-	if !tendsSpace(s) || !alarmed && (s.Want.SpaceByOrder || !s.Space.reaches(tightPercent)) {
+	if !tendsSpace(s) || !alarmed && (s.Want.SpaceByOrder || !s.Space.reaches(TightPercent)) {
 		return nil
 	}
 	every := 30 * time.Second
@@ -54,8 +54,12 @@ func SurveyDue(s State, changed bool) (voters []string) {
 	if !changed && s.Now.Sub(s.Chores.Survey.AsOf) < every {
 		return nil
 	}
+	return reachableVoters(s)
+}
+
+// reachableVoters leaves out the voters that are known to be down, which would delay each step by a timeout.
+func reachableVoters(s State) (voters []string) {
 	for _, m := range s.Cluster.Members {
-		// A member that is known to be down would delay each step by a timeout.
 		p := memberPeer(s, m.ID)
 		if m.ID == s.Disk.Member || !m.Learner && mayRun(s, m.ID) && (p == nil || !p.Alive || p.Healthy) {
 			voters = append(voters, m.ID)
@@ -93,6 +97,8 @@ type Chores struct {
 	Survey Survey `json:"Survey"`
 
 	Compacted int64 `json:"Compacted"` // the highest revision that history was compacted to
+	// How long the last early compaction took on the slowest voter.
+	CompactionTook time.Duration `json:"CompactionTook,omitempty"`
 	// When history was compacted under the present NOSPACE alarm; zero: not yet. Each member is defragmented once after
 	// that.
 	Round time.Time `json:"Round"`
@@ -157,7 +163,7 @@ func (c Chores) After(a Action, began, now time.Time, err error) Chores {
 	case a.Row == SpaceFull:
 		c.Compacted, c.Round = a.Revision, now
 	default:
-		c.Compacted = a.Revision
+		c.Compacted, c.CompactionTook = a.Revision, now.Sub(began)
 	}
 	return c
 }

@@ -45,9 +45,7 @@ func makeRoom(s State) (Action, bool) {
 		return Action{}, false
 	}
 	if revision := compactable(s); revision > 0 && !c.backsOff(s.Now) {
-		return Action{Do: Compact, Row: SpaceTight, Revision: revision, Recount: toRecount(s), Again: recheckInterval,
-			Why: fmt.Sprintf("the database uses %s of a quota of %s; history before revision %d is compacted early",
-				mebibytes(s.Space.InUse), mebibytes(s.Space.Quota), revision)}, true
+		return compactEarly(s, revision), true
 	}
 	if !surveyed(s) {
 		return Action{}, false
@@ -63,14 +61,29 @@ func makeRoom(s State) (Action, bool) {
 	return defragmentVoter(s, SpaceLoose, d), true
 }
 
-// cannotAwaitRestart reports whether a loose file is defragmented while its member runs. That pauses the member's
-// clients but keeps its vote, so it is for clusters that a restart would stop. A voter that is gone may return, and is
-// waited for until the file is nearly full.
-func cannotAwaitRestart(s State, d Database) bool {
-	return d.InUse <= smallCopy && (s.Cluster.voters() < minVoters || tooFewVotersLeft(s) && d.reaches(roomPercent))
+// compactEarly waits for all voters that run, so that no compaction queues behind another on a slow card.
+func compactEarly(s State, revision int64) Action {
+	cause := fmt.Sprintf("the database uses %s of a quota of %s", mebibytes(s.Space.InUse), mebibytes(s.Space.Quota))
+	if load := s.Etcd.Load; takenByCounts(s) > s.Space.InUse {
+		cause = fmt.Sprintf("%d deleted keys and %d old revisions take the members' memory", load.DeletedKeys,
+			load.OldRevisions)
+	}
+	return Action{Do: Compact, Row: SpaceTight, Revision: revision, Recount: reachableVoters(s), Again: recheckInterval,
+		Why: fmt.Sprintf("%s; history before revision %d is compacted early", cause, revision)}
 }
 
-// toRecount returns the members whose bytes in use decide the step after a compaction: this one, and the voters whose
+// cannotAwaitRestart reports whether a loose file is defragmented while its member runs. That pauses the member's
+// clients but keeps its vote, so it is for clusters that a restart would stop. A voter that is gone may return, and is
+// waited for until the file is nearly full. While a file has headroom, it is not worth a pause that can end a lease.
+func cannotAwaitRestart(s State, d Database) bool {
+	most := int64(smallCopy)
+	if shows(s, d.Member, signRoomy) {
+		most = tinyCopy
+	}
+	return d.InUse <= most && (s.Cluster.voters() < minVoters || tooFewVotersLeft(s) && d.reaches(roomPercent))
+}
+
+// toRecount returns the members whose bytes in use decide the next step under NOSPACE: this one, and the voters whose
 // disks seem too small for a copy.
 func toRecount(s State) (members []string) {
 	for _, m := range s.Cluster.Members {
@@ -86,35 +99,6 @@ func (c Chores) backsOff(now time.Time) bool { return c.Last.Failures > 0 && !c.
 
 func awaitChore(row Row, why string) Action {
 	return Action{Do: Wait, Row: row, Why: why, WaitsFor: []string{"etcd"}, Again: time.Second}
-}
-
-// compactable returns the revision to compact to under pressure, or 0. The history that is kept is as large as the room
-// left below roomPercent: a fifth of the quota at first, and nothing in the end. A fixed time would keep all of a
-// burst, and needlessly little of slow writes.
-//
-// Recent history is spared, except in a burst: that would end in NOSPACE, which costs all history and the writes too.
-func compactable(s State) (revision int64) {
-	d := s.Space
-	tight, keep := d.InUse*100 >= d.Quota*tightPercent, d.Quota*roomPercent/100-d.InUse
-	burst := grownWithin(s, burstWindow) >= keep
-	for _, w := range s.Upkeep.Waypoints {
-		surplus := tight && s.Upkeep.Grown-w.Grown >= keep && (burst || lasts(w.At, s.Now, recentHistory))
-		aged := d.reaches(lowPercent) && lasts(w.At, s.Now, agedHistory)
-		if w.Revision > s.Chores.Compacted && (surplus || aged) {
-			revision = w.Revision
-		}
-	}
-	return revision
-}
-
-// grownWithin returns an upper bound of the bytes that the database has gained in the last period.
-func grownWithin(s State, period time.Duration) int64 {
-	for _, w := range slices.Backward(s.Upkeep.Waypoints) {
-		if lasts(w.At, s.Now, period) {
-			return s.Upkeep.Grown - w.Grown
-		}
-	}
-	return s.Upkeep.Grown
 }
 
 // endAlarm returns the next step from NOSPACE back to writes: compact all history, defragment each large file once,
@@ -138,7 +122,7 @@ func endAlarm(s State) Action {
 	}
 	over := overQuota(v)
 	needsRound := len(over) > 0 || slices.ContainsFunc(v.Databases, func(d Database) bool {
-		return d.reaches(tightPercent) && slices.Contains(v.Alarmed, d.Member)
+		return d.reaches(TightPercent) && slices.Contains(v.Alarmed, d.Member)
 	})
 	revision := v.of(s.Disk.Member).Revision
 	compact := Action{Do: Compact, Row: SpaceFull, Revision: revision, Recount: toRecount(s), Again: recheckInterval,
@@ -208,7 +192,7 @@ func nextInRound(s State) (Database, bool) {
 	c := s.Chores
 	return nextToDefragment(s, func(d Database) bool {
 		last := c.Defragmented[d.Member]
-		return !c.Round.IsZero() && d.reaches(tightPercent) &&
+		return !c.Round.IsZero() && d.reaches(TightPercent) &&
 			(!last.Ended.After(c.Round) || last.Failures > 0 && last.rested(s.Now))
 	})
 }
@@ -226,11 +210,14 @@ func nextToDefragment(s State, needs func(Database) bool) (next Database, found 
 	return next, found
 }
 
-func isCramped(s State, member string) bool {
+func isCramped(s State, member string) bool { return shows(s, member, SignCramped) }
+
+// shows reports whether a member's board shows a sign.
+func shows(s State, member string, sign SpaceSigns) bool {
 	if member == s.Disk.Member {
-		return s.Space.cramped()
+		return spaceSigns(s)&sign != 0
 	}
-	return slices.ContainsFunc(showing(s, SignCramped), func(p Peer) bool { return p.Member == member })
+	return slices.ContainsFunc(showing(s, sign), func(p Peer) bool { return p.Member == member })
 }
 
 // defragmentRefusal returns why a voter may not be defragmented now, or "". Another one may be busy by order of the
@@ -265,7 +252,7 @@ func defragmentVoter(s State, row Row, d Database) Action {
 	for _, m := range s.Cluster.Members {
 		// The followers went first, so their files show how much there is to copy. One that is still tight would be
 		// defragmented again by its own agent, which would hand leadership back.
-		if file := s.Chores.Survey.of(m.ID); canLead(s, m) && file.Size > tinyCopy && !file.reaches(tightPercent) {
+		if file := s.Chores.Survey.of(m.ID); canLead(s, m) && file.Size > tinyCopy && !file.reaches(TightPercent) {
 			return Action{Do: Transfer, Row: row, Target: m.ID, Members: s.Cluster.Members, Again: recheckInterval,
 				Why: "this board's database file is defragmented next; leadership goes to " + nameOf(s, &m)}
 		}

@@ -33,12 +33,14 @@ func inTurn(edits ...func(*State)) func(*State) {
 	}
 }
 
-// pressed leads, with 75 % in use. Of that, 30 % came after revision 10, 16 % after 20, and 5 % after 30.
+// pressed leads, with 75 % in use. Of that, 30 % came after revision 10, 16 % after 20, and 5 % after 30. The
+// writes are slow.
 func pressed() State {
 	s := voter()
 	s.Space.Database = database("a", 76, 75)
 	s.Upkeep.Grown = 30 << 20
-	s.Upkeep.Waypoints = []Waypoint{{10, 0, t0}, {20, 14 << 20, t0}, {30, 25 << 20, t0}}
+	s.Upkeep.Waypoints = []Waypoint{{10, 0, t0.Add(-time.Minute)}, {20, 14 << 20, t0.Add(-40 * time.Second)},
+		{30, 25 << 20, t0.Add(-20 * time.Second)}}
 	return s
 }
 
@@ -64,6 +66,18 @@ func signed(board string, sign SpaceSigns) func(*State) {
 	return func(s *State) { s.peer(board).Space |= sign }
 }
 
+// counting leaves the database small, and gives the index these percentages of what 512 MiB hold.
+func counting(keys, deleted, revisions, old int64) func(*State) {
+	return func(s *State) {
+		limit := LoadLimit(512 << 20)
+		s.Self.Memory, s.Space.Database = 512<<20, database("a", 10, 10)
+		s.Etcd.Load = Load{Keys: limit.Keys * keys / 100, DeletedKeys: limit.Keys * deleted / 100,
+			Revisions: limit.Revisions * revisions / 100, OldRevisions: limit.Revisions * old / 100}
+	}
+}
+
+func withHeadroom(s *State) { s.Space.Headroom = 64 << 20 }
+
 func byOrder(s *State) { s.Want.SpaceByOrder = true }
 
 func spaceRows() []row {
@@ -79,6 +93,10 @@ func spaceRows() []row {
 			}
 		}
 	}
+	using := func(mib int64) func(*State) { return func(s *State) { s.Space.InUse = mib << 20 } }
+	oldHistory := func(s *State) {
+		s.Space.Size, s.Chores.Compacted, s.Upkeep.Waypoints[2].At = 81<<20, 20, t0.Add(-agedHistory)
+	}
 	lacks := func(board string, long time.Duration) func(*State) {
 		return func(s *State) { s.Upkeep.Unsurveyed = map[string]time.Time{memberID(board): t0.Add(-long)} }
 	}
@@ -93,19 +111,29 @@ func spaceRows() []row {
 	}
 	return []row{
 		{"space/tight", pressed, nil, Compact, "before revision 20"},
-		{"space/tight keeps less as the pressure grows", pressed, func(s *State) { s.Space.InUse = 86 << 20 }, Compact,
-			"before revision 30"},
+		{"space/tight keeps less as the pressure grows", pressed, using(86), Compact, "before revision 30"},
 		{"space/tight slow writes", pressed, aged(30, 15, 5), Compact, "before revision 20"},
 		{"space/tight spares recent history", pressed, aged(30, 14, 5), Compact, "before revision 10"},
 		{"restart all history is recent", pressed, aged(14, 9, 4), Wait, "runs as a voter"},
 		{"space/tight a burst after a quiet time", pressed, aged(90, 2, 1), Compact, "before revision 20"},
-		{"space/tight no room for recent history", pressed,
-			inTurn(aged(14, 9, 4), func(s *State) { s.Space.InUse = 86 << 20 }), Compact, "before revision 30"},
-		{"restart with room", pressed, func(s *State) { s.Space.InUse = 69 << 20 }, Wait, "runs as a voter"},
+		{"space/tight no room for recent history", pressed, inTurn(aged(14, 9, 4), using(86)), Compact,
+			"before revision 30"},
+		{"restart with room", pressed, using(64), Wait, "runs as a voter"},
+		{"space/tight fast writes begin sooner", pressed, inTurn(using(55), aged(9, 2, 0)), Compact, "before revision 10"},
+		{"restart a quick compaction can wait", pressed, inTurn(using(55), aged(20, 16, 6)), Wait, "runs as a voter"},
+		{"space/tight a slow compaction begins sooner", pressed, inTurn(using(55), aged(20, 16, 6),
+			func(s *State) { s.Chores.CompactionTook = 10 * time.Second }), Compact, "before revision 10"},
+		{"restart half of the quota is never compacted early", pressed, inTurn(using(49), aged(0, 0, 0)), Wait,
+			"runs as a voter"},
+		{"space/tight old revisions", pressed, counting(1, 0, 75, 70), Compact, "1400000 old revisions"},
+		{"space/tight deleted keys", pressed, counting(75, 30, 30, 20), Compact, "before revision 20"},
+		{"space/tight a deletion at the bound", pressed, counting(100, 4, 40, 3), Compact, "before revision 50"},
+		{"restart live keys are no history", pressed, counting(100, 2, 40, 2), Wait, "runs as a voter"},
+		{"restart history of keys has room", pressed, counting(60, 50, 40, 30), Wait, "runs as a voter"},
 		{"restart compacted already", pressed, func(s *State) { s.Chores.Compacted = 20 }, Wait, "runs as a voter"},
-		{"space/tight drops old history while the boards warn", pressed, func(s *State) {
-			s.Space.Size, s.Chores.Compacted, s.Upkeep.Waypoints[2].At = 81<<20, 20, t0.Add(-agedHistory)
-		}, Compact, "before revision 30"},
+		{"space/tight drops old history while the boards warn", pressed, oldHistory, Compact, "before revision 30"},
+		{"restart free pages within the headroom cost no history", pressed, inTurn(oldHistory, withHeadroom), Wait,
+			"runs as a voter"},
 		{"restart a follower leaves compactions to the leader", pressed, func(s *State) { s.Etcd.Leader = false }, Wait,
 			"runs as a voter"},
 		{"restart space by order", pressed, byOrder, Wait, "runs as a voter"},
@@ -115,6 +143,11 @@ func spaceRows() []row {
 		{"space/loose", voter, loose, Defragment, "file of b"},
 		{"restart voters that can restart are not paused", voter, sized(20, 95, 95, 95), Wait, "as a voter"},
 		{"space/loose a single voter", voter, inTurn(sized(20, 85), only(1)), Defragment, "file of a"},
+		{"restart a file with headroom is worth no long pause", voter, inTurn(sized(20, 120), only(1), withHeadroom), Wait,
+			"as a voter"},
+		{"space/loose a short pause", voter, inTurn(sized(4, 85), only(1), withHeadroom), Defragment, "file of a"},
+		{"space/loose the headroom runs out", voter, inTurn(sized(20, 132), only(1), withHeadroom), Defragment, "file of a"},
+		{"space/loose beside a voter with headroom", voter, inTurn(loose, signed("b", signRoomy)), Defragment, "file of a"},
 		{"space/loose two voters", voter, inTurn(sized(20, 85, 85), only(2)), Defragment, "file of b"},
 		{"restart a voter that is gone is waited for", voter, inTurn(loose, sized(20, 89, 89, 0)), Wait, ""},
 		{"space/loose the leader hands over", voter, inTurn(loose, sized(20, 95, 20, 0)), Transfer, "goes to b"},
@@ -376,6 +409,9 @@ func TestSpaceWarnings(t *testing.T) {
 		{func(s *State) { s.Space.Database = database("a", 79, 79) }, time.Hour, "", ""},
 		{low, time.Second, "", ""},
 		{low, lowAfter, "space", "raise etcd.quota in the profile and run `agent profile apply FILE`"},
+		{inTurn(low, withHeadroom), lowAfter, "space", "raise etcd.quota"},
+		{inTurn(sized(79, 120), withHeadroom), time.Hour, "", ""},
+		{inTurn(sized(20, 132), withHeadroom), lowAfter, "space", "raise etcd.quota"},
 		{signed("b", SignLow), 0, "space", "delete keys"},
 		{inTurn(signed("b", SignLow), func(s *State) { s.peer("b").Alive = false }), 0, "", ""},
 		{signed("b", SignLow|SignCramped), 0, "space", "disk space on b"},
@@ -415,5 +451,14 @@ func TestLooseFileRestartsItsMemberBesideAnAbsentVoterOfFive(t *testing.T) {
 		if a := Decide(s.later(0).later(recentHistory).later(restartNotice)); a.Do != c.want {
 			t.Errorf("%s: %+v, want %s", name, a, c.want)
 		}
+	}
+}
+
+func TestKeysAndRevisionsGrowLikeBytes(t *testing.T) {
+	s := voter().later(0, counting(10, 0, 10, 0))
+	before := s.Upkeep.Grown
+	s = s.later(time.Second, counting(20, 0, 35, 20), func(s *State) { s.Space.Revision++ })
+	if grown, points := s.Upkeep.Grown-before, len(s.Upkeep.Waypoints); grown != 25<<20 || points != 2 {
+		t.Errorf("a quarter of the revisions counts as %s, with %d waypoints", mebibytes(grown), points)
 	}
 }

@@ -51,7 +51,7 @@ type soak struct {
 
 // dealtFault is a fault from its beginning until the fleet was whole again.
 type dealtFault struct {
-	kind string
+	kind, victim string
 	workload.Span
 }
 
@@ -158,7 +158,7 @@ func (s *soak) deal(fault soakFault, victim *boards.Board, lasts time.Duration) 
 		s.needed = append(s.needed, fmt.Sprintf("%v after %s: %v", soakPatience, fault.kind, err))
 	}
 	span := workload.Span{From: from, To: time.Now()}
-	s.dealt = append(s.dealt, dealtFault{fault.kind, span})
+	s.dealt = append(s.dealt, dealtFault{fault.kind, victim.Hostname + ", " + role, span})
 	s.T.Logf("          whole %v after its end; %d s without a write", time.Since(ended).Round(time.Second),
 		len(s.small.Availability(span, s.cuts...).Dark))
 }
@@ -195,7 +195,29 @@ func (s *soak) whole(ackedBefore int) error {
 	return s.canaryIsIntact()
 }
 
-// report prints the three figures, and fails the test where one misses its aim.
+// faultAt describes the last fault that had begun within the second from a time on.
+func (s *soak) faultAt(at time.Time) string {
+	for _, d := range slices.Backward(s.dealt) {
+		if d.From.Before(at.Add(time.Second)) {
+			state := "under way"
+			if at.After(d.To) {
+				state = "healed"
+			}
+			return fmt.Sprintf("%v after %s (%s), %s", at.Sub(d.From).Round(time.Second), d.kind, d.victim, state)
+		}
+	}
+	return "before the first fault"
+}
+
+// noSpaceAlarms counts the alarms that the boards have cleared. The fleet is not whole while one stands.
+func (s *soak) noSpaceAlarms() (n int) {
+	for _, b := range s.Boards() {
+		n += strings.Count(b.Log(), "the alarm NOSPACE is cleared")
+	}
+	return n
+}
+
+// report prints the figures and each gap, and fails the test where one misses its aim.
 func (s *soak) report(over workload.Span) {
 	s.stop()
 	out, _, _ := s.roles.Leader.Run(s.T.Context(), "doctor")
@@ -225,6 +247,12 @@ func (s *soak) report(over workload.Span) {
 		}
 		fmt.Fprintf(&text, "%-12s %6d %24d\n", fault.kind, times, dark)
 	}
+	for _, gap := range a.Gaps() {
+		fmt.Fprintf(&text, "no write for %v from %s: %s\n", gap.To.Sub(gap.From), gap.From.Format(time.TimeOnly),
+			s.faultAt(gap.From))
+	}
+	alarms := s.noSpaceAlarms()
+	fmt.Fprintf(&text, "NOSPACE alarms               %d\n", alarms)
 	fmt.Fprintf(&text, "processes killed for memory  %d\ncommands needed              %d\n", kills, len(s.needed))
 	fmt.Fprintf(&text, "acknowledged writes lost     %d of %d small and %d large\n", lost, result.Acked,
 		s.large.Acked+s.burst.Acked)
@@ -235,8 +263,8 @@ func (s *soak) report(over workload.Span) {
 	for _, why := range s.needed {
 		s.T.Errorf("an owner would have to step in: %s", why)
 	}
-	if lost > 0 || kills > 0 || s.large.Acked == 0 {
-		s.T.Errorf("%d writes lost, %d kills for memory, %d large writes", lost, kills, s.large.Acked)
+	if lost > 0 || kills > 0 || alarms > 0 || s.large.Acked == 0 {
+		s.T.Errorf("%d writes lost, %d kills for memory, %d alarms, %d large writes", lost, kills, alarms, s.large.Acked)
 	}
 	if *soakFor > 0 && a.Share() < soakAim {
 		s.T.Errorf("a write succeeded in %.2f %% of the seconds, want %.0f %%", 100*a.Share(), 100*soakAim)

@@ -26,15 +26,16 @@ func smallQuota(boards, voters int) fleet.Profile {
 	return fleet.Profile{Cluster: "lab", Boards: boards, Voters: voters, Quota: "16MiB"}
 }
 
-// TestSpaceFull_Bursts overwrites one key until etcd refuses it, with all voters, with one that is off, and after that
-// one has returned with its old file. Nobody types a command.
+// TestSpaceFull_Bursts adds keys until etcd refuses them and deletes them: with all voters, with one that is off, and
+// after that one has returned with its old file. Nobody compacts or defragments.
 func TestSpaceFull_Bursts(t *testing.T) {
 	f := fleet.New(t, 3)
 	_, c := f.Found(smallQuota(3, 3))
 	w, client, off := f.Write(c.Voters...), localClient(f, c.Leader), c.Followers[0]
 	f.Etcdctl(c.Leader, "put", "kept", "1")
 	burst := func() {
-		fill(f, client)
+		fill(f, client, distinctKey)
+		f.Etcdctl(c.Leader, "del", "--prefix", ballast)
 		t.Logf("writes resume after %v", awaitWrites(f, client))
 	}
 	burst()
@@ -157,7 +158,7 @@ func TestSpaceFull_ByOrder(t *testing.T) {
 	p.SpaceByOrder = true
 	_, c := f.Found(p)
 	client := localClient(f, c.Leader)
-	fill(f, client)
+	fill(f, client, func(int) string { return ballast })
 	raiseNoSpace(f, client, 0xdead)
 	f.Await("the leader holds", f.Pick(c.Leader.Index), outside.HoldsIn("space/full"))
 	f.Await("all name the steps", f.Boards(), outside.Says("etcdctl compact REVISION", "etcdctl defrag --cluster"))
@@ -233,7 +234,7 @@ func TestSpaceLoose_WarnsAndShrinks(t *testing.T) {
 			client, value := localClient(f, c.Leader), strings.Repeat("x", 100_000)
 			for n := 0; ; n++ {
 				s, err := client.Status(t.Context(), client.Endpoints()[0])
-				if err == nil && s.DbSize > data.bytes*82/100 {
+				if err == nil && s.DbSizeInUse > data.bytes*84/100 {
 					break
 				}
 				if _, err := client.Put(t.Context(), distinctKey(n), value); err != nil {
@@ -294,13 +295,13 @@ func hoard(f *fleet.Fleet, client *clientv3.Client) (roles fleet.Roles) {
 	return roles
 }
 
-// fill overwrites one large value until etcd takes no more.
-func fill(f *fleet.Fleet, client *clientv3.Client) {
+// fill writes large values until etcd takes no more.
+func fill(f *fleet.Fleet, client *clientv3.Client, key func(int) string) {
 	f.T.Helper()
 	value := strings.Repeat("x", largeValue)
 	f.Eventually("the quota is used up", func(ctx context.Context) error {
-		for range 200 {
-			if _, err := client.Put(ctx, ballast, value); errors.Is(err, rpctypes.ErrNoSpace) {
+		for n := range 200 {
+			if _, err := client.Put(ctx, key(n), value); errors.Is(err, rpctypes.ErrNoSpace) {
 				return nil
 			} else if err != nil {
 				return err

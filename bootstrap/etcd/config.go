@@ -72,6 +72,9 @@ type Config struct {
 	// QuotaBytes is the largest size of the database; 0 means [DefaultQuota]. A process
 	// of 32 bits goes by [MostQuota] where that is less.
 	QuotaBytes int64 `json:"quota_bytes,omitempty"`
+	// CompactsEarly says that the leader's agent compacts under pressure. Greedy writers then wait for that, and the
+	// file may exceed the quota; the live data may not. It needs BoardMemory.
+	CompactsEarly bool `json:"compacts_early,omitempty"`
 	// History is how long old revisions are kept, in nanoseconds; 0 means an hour.
 	History time.Duration `json:"history,omitempty"`
 	// Defragment rewrites the database before the server starts. If that fails, so does the start.

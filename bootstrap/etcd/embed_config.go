@@ -17,6 +17,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.uber.org/zap"
 
+	"muster/bootstrap/etcd/internal/admission"
 	"muster/internal/linux"
 )
 
@@ -121,7 +122,7 @@ func settings(c Config, lg *zap.Logger) (*embed.Config, error) {
 		e.BootstrapDefragThresholdMegabytes = 1
 	}
 	e.EnableGRPCGateway = c.Gateway
-	e.QuotaBackendBytes = quota(c.QuotaBytes, strconv.IntSize)
+	e.QuotaBackendBytes = cmp.Or(c.space(strconv.IntSize).Limit, quota(c.QuotaBytes, strconv.IntSize))
 	e.MaxRequestBytes = cmp.Or(uint(c.MaxRequestBytes), e.MaxRequestBytes)
 	e.MaxTxnOps = cmp.Or(uint(c.MaxTxnOps), e.MaxTxnOps)
 
@@ -145,6 +146,19 @@ func quota(bytes int64, bits int) int64 {
 		bytes -= 4096
 	}
 	return bytes
+}
+
+// leastHeadroom holds the largest writes under way, and the log that a member of 512 MiB catches up with.
+const leastHeadroom = 64 << 20
+
+// space returns the quota that admission enforces, and the larger limit that etcd is told. etcd compares its limit with
+// the file, which also holds history and free pages.
+func (c Config) space(bits int) admission.Space {
+	if !c.CompactsEarly || c.BoardMemory == 0 {
+		return admission.Space{}
+	}
+	q := quota(c.QuotaBytes, bits)
+	return admission.Space{Quota: q, Limit: quota(max(q, min(q+max(q/2, leastHeadroom), storage.MaxQuotaBytes)), bits)}
 }
 
 // MostQuota is the largest quota, in bytes, that a process with words of so many bits can

@@ -12,15 +12,15 @@ type loadWatch struct {
 	told    bootstrap.Load
 }
 
-func (w *loadWatch) look(r *reporter) {
+// look reports the load if it has changed, and returns whether it has.
+func (w *loadWatch) look(r *reporter) bool {
 	now, known := w.gate.Load()
-	if !known {
-		return
+	if now.Connections = w.shedder.connections(); !known || !loadChanged(w.told, now) {
+		return false
 	}
-	if now.Connections = w.shedder.connections(); loadChanged(w.told, now) {
-		w.told = now
-		r.say(message{Event: EventLoad, Load: now})
-	}
+	w.told = now
+	r.say(message{Event: EventLoad, Load: now})
+	return true
 }
 
 // loadChanged reports whether a figure has moved by a 32nd, and by more than a few. Each report wakes the agent.
@@ -29,6 +29,7 @@ func loadChanged(a, b bootstrap.Load) bool {
 	moved := func(a, b, few int64) bool { return max(a-b, b-a) > max(a/32, few) }
 	return a.FanOut != b.FanOut || a.Revisions == 0 && b.Revisions > 0 ||
 		moved(a.Keys, b.Keys, 100) || moved(a.Revisions, b.Revisions, 1000) ||
+		moved(a.DeletedKeys, b.DeletedKeys, max(100, a.Keys/32)) ||
 		moved(a.Leases, b.Leases, 100) || moved(a.Connections, b.Connections, 10) || moved(a.Streams, b.Streams, 10) ||
 		moved(a.Watches, b.Watches, 10)
 }

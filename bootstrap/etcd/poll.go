@@ -3,6 +3,7 @@ package etcd
 import (
 	"cmp"
 	"context"
+	"strconv"
 	"time"
 
 	"go.etcd.io/etcd/server/v3/embed"
@@ -29,7 +30,7 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 	members, peers := lists{told}, newVitals(time.Duration(e.Config().ElectionMs)*time.Millisecond)
 	log, access, disk := applied{}, newAccess(c), newWriteStats(c.WritesEvery)
 	lagging := catchUpWatch{dir: c.Dir}
-	space := newSpaceWatch(c.Dir, r)
+	space := newSpaceWatch(c.Dir, quota(c.QuotaBytes, strconv.IntSize), r)
 	link := congestionWatch{peerURL: cmp.Or(c.ListenPeerURL, c.PeerURL), log: h.log}
 	every := pollEvery
 	timer := time.NewTimer(every)
@@ -72,11 +73,10 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 		}
 		peers.look(e.Server, r)
 		link.look(e.Server, r)
-		space.look(e.Server, r)
+		space.look(e.Server, r, load.look(r))
 		access.look(e.Server, r)
 		disk.look(r)
 		clients.look()
-		load.look(r)
 		changed = e.Server.LeaderChangedNotify() // before the look at who leads
 		leader := e.Server.Leader()
 		if leader != 0 && leader != e.Server.MemberID() && time.Since(unrest) > peaceAfter {

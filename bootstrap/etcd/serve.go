@@ -9,6 +9,7 @@ import (
 	"io"
 	"os/signal"
 	"slices"
+	"strconv"
 	"sync"
 	"syscall"
 	"time"
@@ -112,7 +113,7 @@ func serveWith(ctx context.Context, start starter, in io.Reader, out, logs io.Wr
 		level = zerolog.InfoLevel
 	}
 	lg := newZap(logs, level, lastLine{r, exit, CodeFatal}, lastLine{r, exit, CodePanic})
-	clients, gate := newClientConns(c), admission.New(c.BoardMemory)
+	clients, gate := newClientConns(c), admission.New(c.BoardMemory, c.space(strconv.IntSize))
 	go func() {
 		// This goroutine ends with the pipe or with the process.
 		lines(io.MultiReader(dec.Buffered(), in), func(line []byte) {

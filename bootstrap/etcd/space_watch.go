@@ -35,6 +35,7 @@ const (
 // timer that each poll puts off then searches for the copy.
 type spaceWatch struct {
 	dir     string
+	quota   int64
 	overdue *time.Timer
 	busy    atomic.Bool // a defragmentation was reported
 
@@ -43,8 +44,8 @@ type spaceWatch struct {
 	at     time.Time
 }
 
-func newSpaceWatch(dir string, r *reporter) *spaceWatch {
-	w := &spaceWatch{dir: dir}
+func newSpaceWatch(dir string, quota int64, r *reporter) *spaceWatch {
+	w := &spaceWatch{dir: dir, quota: quota}
 	w.overdue = time.AfterFunc(math.MaxInt64, func() {
 		if !copyExists(dir) {
 			w.overdue.Reset(pollOverdue)
@@ -56,17 +57,18 @@ func newSpaceWatch(dir string, r *reporter) *spaceWatch {
 	return w
 }
 
-func (w *spaceWatch) look(s *etcdserver.EtcdServer, r *reporter) {
+// look reports news. counted says that a new count of keys or revisions was reported, which needs its revision.
+func (w *spaceWatch) look(s *etcdserver.EtcdServer, r *reporter, counted bool) {
 	w.overdue.Reset(pollOverdue)
-	attached(s, func() { w.measure(s, r) })
+	attached(s, func() { w.measure(s, r, counted) })
 }
 
-func (w *spaceWatch) measure(s *etcdserver.EtcdServer, r *reporter) {
+func (w *spaceWatch) measure(s *etcdserver.EtcdServer, r *reporter, counted bool) {
 	file, alarms := s.Backend(), len(s.Alarms())
 	now := bootstrap.LocalSpace{Database: bootstrap.Database{Member: s.MemberID().String(), Size: file.Size(),
-		InUse: file.SizeInUse(), Quota: s.Cfg.QuotaBackendBytes}}
+		InUse: file.SizeInUse(), Quota: w.quota}, Headroom: s.Cfg.QuotaBackendBytes - w.quota}
 	step := max(now.Quota/spaceSteps, 1)
-	news := w.busy.Swap(false) || w.at.IsZero() || alarms != w.alarms || now.Size/step != w.told.Size/step ||
+	news := w.busy.Swap(false) || counted || w.at.IsZero() || alarms != w.alarms || now.Size/step != w.told.Size/step ||
 		max(now.InUse-w.told.InUse, w.told.InUse-now.InUse) >= step
 	if !news && (!now.Sizable() || time.Since(w.at) < spaceEvery) {
 		return

@@ -24,7 +24,9 @@ func (j *Judge) makeRoom() {
 	recent := !survey.AsOf.IsZero() && s.Now.Sub(survey.AsOf) <= 5*time.Second
 	switch a.Do {
 	case bootstrap.Compact:
-		pressed := s.Space.Quota > 0 && (s.Space.InUse*10 >= s.Space.Quota*7 || s.Space.Size*10 >= s.Space.Quota*8)
+		load, limit := s.Etcd.Load, bootstrap.LoadLimit(bootstrap.CapacityOf(*s).Memory)
+		pressed := s.Space.Quota > 0 && (s.Space.InUse*2 >= s.Space.Quota || s.Space.Size*10 >= s.Space.Quota*8 ||
+			load.DeletedKeys > 0 && load.Keys*2 >= limit.Keys || load.OldRevisions > 0 && load.Revisions*2 >= limit.Revisions)
 		j.rule(a.Revision > 0 && (pressed || recent && len(survey.Alarmed) > 0), "history is cut only under pressure")
 	case bootstrap.Defragment:
 		j.rule(recent && j.member(a.Target) != nil, "a member is defragmented only after it was asked for its size")

@@ -17,7 +17,13 @@ func (b *Board) ThrottleDisk(writesPerSecond int) {
 	b.throttle(b.init(), "blkio.throttle.write_iops_device", writesPerSecond)
 }
 
-// LimitDiskOf is ThrottleDisk in bytes a second, for a machine inside the board: it runs in the board's Cgroups, has
+// LimitDisk is ThrottleDisk in bytes a second.
+func (b *Board) LimitDisk(bytesPerSecond int) {
+	b.lab.t.Helper()
+	b.LimitDiskOf(b.init(), bytesPerSecond)
+}
+
+// LimitDiskOf is LimitDisk for a machine inside the board: it runs in the board's Cgroups, has
 // the process pid, and has mounted a disk itself. 0 ends the limit.
 func (b *Board) LimitDiskOf(pid, bytesPerSecond int) {
 	b.lab.t.Helper()

@@ -17,6 +17,17 @@ type Availability struct {
 // Share is the part of the seconds in which a put was acknowledged, from 0 to 1.
 func (a Availability) Share() float64 { return 1 - float64(len(a.Dark))/float64(max(a.Seconds, 1)) }
 
+// Gaps joins the dark seconds that follow each other.
+func (a Availability) Gaps() (gaps []Span) {
+	for _, from := range a.Dark {
+		if n := len(gaps); n == 0 || !gaps[n-1].To.Equal(from) {
+			gaps = append(gaps, Span{From: from})
+		}
+		gaps[len(gaps)-1].To = from.Add(time.Second)
+	}
+	return gaps
+}
+
 // Availability leaves out the seconds that overlap a span in except.
 func (w *Writer) Availability(over Span, except ...Span) Availability {
 	w.mu.Lock()

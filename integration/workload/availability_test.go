@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"slices"
 	"testing"
 	"time"
 )
@@ -28,5 +29,13 @@ func TestAvailability(t *testing.T) {
 			t.Errorf("%s: %d of %d seconds are dark, want %d of %d", tt.name, len(got.Dark), got.Seconds, tt.dark,
 				tt.seconds)
 		}
+	}
+}
+
+func TestGaps(t *testing.T) {
+	at := func(s int64) time.Time { return time.Unix(s, 0) }
+	got := Availability{Dark: []time.Time{at(1), at(2), at(5)}}.Gaps()
+	if want := []Span{{at(1), at(3)}, {at(5), at(6)}}; !slices.Equal(got, want) {
+		t.Errorf("%v, want %v", got, want)
 	}
 }

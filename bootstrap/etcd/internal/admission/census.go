@@ -6,6 +6,8 @@ import (
 	"sort"
 
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
+
+	"muster/bootstrap"
 )
 
 // histogram counts sizes by their power of two.
@@ -70,12 +72,8 @@ func (s *sizes) step(memory int64, namesOnly bool) int64 {
 	}))
 }
 
-const (
-	// indexEntry is about the memory of a key in etcd's index, with a name of up to shortName bytes.
-	indexEntry, shortName = 192, 32
-	// trackedLeases is how many leases a census follows before it forgets those with few keys.
-	trackedLeases = 1 << 14
-)
+// trackedLeases is how many leases a census follows before it forgets those with few keys.
+const trackedLeases = 1 << 14
 
 // census is a count of the history up to a position.
 type census struct {
@@ -84,8 +82,12 @@ type census struct {
 	compacted, finished int64
 
 	next      mvcc.Revision
-	index     int64 // bytes
 	revisions int64
+	live      int64 // keys that are not deleted
+	// The bytes of all keys in the index, and of the deleted ones.
+	index, deleted int64
+	// The bytes of all records, and of those that no compaction has reached.
+	bytes, recent int64
 	// leased counts the puts with each lease. Keys that were rewritten or deleted since make that too many.
 	leased map[int64]int64
 }
@@ -103,7 +105,13 @@ func (c *census) add(r record) {
 	}
 	// An unfinished compaction has left more records than keys. Too many are safe for sizes, but not for refusing writes.
 	if r.version == 1 || r.at.Main <= c.finished {
-		c.index += indexEntry + int64(max(0, len(r.key)-shortName))
+		c.live, c.index = c.live+1, c.index+bootstrap.IndexMemory(len(r.key))
+	}
+	if r.deleted {
+		c.live, c.deleted = c.live-1, c.deleted+bootstrap.IndexMemory(len(r.key))
+	}
+	if c.bytes += int64(len(r.encoded)); r.at.Main > c.finished {
+		c.recent += int64(len(r.encoded))
 	}
 	if r.lease == 0 {
 		return
@@ -114,3 +122,12 @@ func (c *census) add(r record) {
 		}
 	}
 }
+
+// load returns the keys and revisions. A compaction under way can have left a key's deletion without its creation.
+func (c *census) load() bootstrap.Load {
+	return bootstrap.Load{Keys: c.index / bootstrap.KeyMemory, DeletedKeys: min(c.deleted, c.index) / bootstrap.KeyMemory,
+		Revisions: c.revisions, OldRevisions: c.revisions - max(c.live, 0)}
+}
+
+// hasHistory reports whether a compaction could free more than a sixteenth of the bytes, apart from deleted keys.
+func (c *census) hasHistory() bool { return c.recent > c.bytes/16 }

@@ -13,6 +13,8 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/backend"
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 	"go.etcd.io/etcd/server/v3/storage/schema"
+
+	"muster/bootstrap"
 )
 
 // leaseRecheck is the least time between two counts of the keys of leases that seem full.
@@ -21,6 +23,7 @@ const leaseRecheck = 5 * time.Second
 // censusTaker keeps the census up to date. It reads each new record once, and all records after a compaction.
 type censusTaker struct {
 	store   *store
+	quota   int64        // 0: etcd alone watches it
 	weakest func() int64 // the memory of the weakest member
 	wake    chan struct{}
 	tried   chan struct{} // closed when the first count has ended or failed
@@ -39,18 +42,20 @@ type appliedSizes struct {
 	position
 }
 
-// stock is what the data takes of every member's memory. It lags by a second or two.
+// stock is the room that the data takes. It lags by a second or two.
 type stock struct {
-	keys, revisions, leases int64
-	fullLeases              map[int64]bool
+	bootstrap.Load // without the member's own clients
+	fullLeases     map[int64]bool
+	finished       int64 // the revision of the last compaction that has ended
+	filled         bool  // live data fills the quota
 
 	at            position
 	settled       bool // nothing changes until the next entry is applied
 	leasesChecked time.Time
 }
 
-func startCensus(s *store, weakest func() int64) *censusTaker {
-	t := &censusTaker{store: s, weakest: weakest, wake: make(chan struct{}, 1), tried: make(chan struct{})}
+func startCensus(s *store, quota int64, weakest func() int64) *censusTaker {
+	t := &censusTaker{store: s, quota: quota, weakest: weakest, wake: make(chan struct{}, 1), tried: make(chan struct{})}
 	go func() {
 		_ = t.update()
 		close(t.tried)
@@ -118,11 +123,11 @@ func (t *censusTaker) update() error {
 	if before := t.stock.Load(); before != nil {
 		now = *before
 	}
-	now.at, now.leases = t.store.position(), 0
-	var finished int64
+	now.at = t.store.position()
+	var finished, leases int64
 	err := t.store.view(func(tx backend.UnsafeReader) error {
 		finished, _ = mvcc.UnsafeReadFinishedCompact(tx)
-		return tx.UnsafeForEach(schema.Lease, func(_, _ []byte) error { now.leases++; return nil })
+		return tx.UnsafeForEach(schema.Lease, func(_, _ []byte) error { leases++; return nil })
 	})
 	// The old census remains an upper bound while a compaction runs.
 	compacted := max(t.store.compacted(), 0)
@@ -138,13 +143,16 @@ func (t *censusTaker) update() error {
 	var suspects []int64
 	t.mu.Lock()
 	limit := keysPerLease(t.weakest(), &t.census.names)
-	now.keys, now.revisions = t.census.index/indexEntry, t.census.revisions
+	now.Load = t.census.load()
+	now.Leases, now.finished = leases, finished
+	compact := now.settled && !t.census.hasHistory()
 	for id, puts := range t.census.leased {
 		if puts >= limit {
 			suspects = append(suspects, id)
 		}
 	}
 	t.mu.Unlock()
+	now.filled = compact && t.fillsQuota()
 	switch {
 	case len(suspects) == 0:
 		now.fullLeases = nil
@@ -155,6 +163,22 @@ func (t *censusTaker) update() error {
 	}
 	t.stock.Store(&now)
 	return nil
+}
+
+// fillsQuota reports whether the bytes in use reach the quota. bbolt counts freed pages only two commits later, and not
+// at all while another transaction than etcd's own reads, such as a snapshot's.
+func (t *censusTaker) fillsQuota() (fills bool) {
+	s := t.store.server
+	if t.quota == 0 || s.Backend().SizeInUse() < t.quota || len(s.Alarms()) > 0 {
+		return false
+	}
+	_ = t.store.whileOpen(func() error {
+		s.KV().Commit()
+		s.KV().Commit()
+		fills = s.Backend().SizeInUse() >= t.quota && s.Backend().OpenReadTxN() <= 1
+		return nil
+	})
+	return fills
 }
 
 func (t *censusTaker) recount(c *census, file backend.Backend) (err error) {

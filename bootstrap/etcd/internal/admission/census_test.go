@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
+
+	"muster/bootstrap"
 )
 
 func TestHistogramBoundsAnyChoice(t *testing.T) {
@@ -31,13 +33,16 @@ func TestCensusCountsEachKeyOnce(t *testing.T) {
 	for _, r := range []record{
 		{at: at(5), key: []byte("old"), version: 7},
 		{at: at(11), key: []byte("old"), version: 8},
-		{at: at(12), key: make([]byte, shortName+indexEntry), version: 1},
+		{at: at(12), key: make([]byte, bootstrap.ShortName+bootstrap.KeyMemory), version: 1},
 		{at: at(13), key: []byte("old"), deleted: true},
 	} {
 		c.add(r)
 	}
-	if c.keys != 2 || c.revisions != 4 || c.index != 3*indexEntry {
+	if c.keys != 2 || c.revisions != 4 || c.index != 3*bootstrap.KeyMemory {
 		t.Errorf("%d keys, %d revisions, an index of %d bytes", c.keys, c.revisions, c.index)
+	}
+	if live := c.load().Live(); live != (bootstrap.Load{Keys: 2, Revisions: 1}) {
+		t.Errorf("one key with a long name is alive, not %+v", live)
 	}
 }
 
@@ -58,7 +63,7 @@ func TestUnfinishedCompactionAddsNoKeysToTheIndex(t *testing.T) {
 	for n := range int64(100) {
 		c.add(record{at: mvcc.Revision{Main: n + 1}, version: n + 1})
 	}
-	if c.index != indexEntry {
-		t.Errorf("one key counts as %d", c.index/indexEntry)
+	if c.index != bootstrap.KeyMemory {
+		t.Errorf("one key counts as %d", c.index/bootstrap.KeyMemory)
 	}
 }

@@ -17,6 +17,8 @@ type demand struct {
 	deletes []*pb.RangeRequest
 	puts    []*pb.PutRequest
 	bytes   int64 // of the raft entry, if that can be large
+	// stored is about the bytes that the call adds to the database, besides so many values that it copies.
+	stored, copied int64
 
 	writes bool // every member applies the call
 	latest bool // the call sees all earlier writes
@@ -73,10 +75,12 @@ func demandOf(request any) (d demand) {
 	case *v3electionpb.CampaignRequest:
 		// A candidate holds its value as a request, as text, and in its transaction.
 		d.lock, d.queues, d.bytes = lockRange(r.Name), true, 4*int64(len(r.Value))
+		d.stored = recordOverhead + int64(len(r.Value))
 	case *v3electionpb.LeaderRequest:
 		d.lock = lockRange(r.Name)
 	case *v3electionpb.ProclaimRequest:
 		d.write(len(r.Value))
+		d.stored = recordOverhead + int64(len(r.Value))
 	}
 	return d
 }
@@ -107,8 +111,13 @@ func (d *demand) addRead(r *pb.RangeRequest) {
 	}
 }
 
+// recordOverhead is about what a record takes in the database beyond its name and value.
+const recordOverhead = 64
+
 func (d *demand) addPut(r *pb.PutRequest) {
+	d.stored += recordOverhead + int64(len(r.Key)+len(r.Value))
 	if d.puts = append(d.puts, r); r.IgnoreValue {
+		d.copied++
 		// The value is read, encoded as a new record, and copied to its pages.
 		d.reads = append(d.reads, slices.Repeat([]*pb.RangeRequest{{Key: r.Key}}, 3)...)
 	} else if r.PrevKv {

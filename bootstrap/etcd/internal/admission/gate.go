@@ -32,14 +32,15 @@ type Gate struct {
 	watches        *watchSet
 	room           *room
 	writes         *writeQueue
+	pipe           pipe
 
-	keys, revisions, leases growth
+	keys, revisions, leases, uncounted growth
 
 	gateway atomic.Pointer[string] // the address of the JSON gateway's own connection
 }
 
 // New returns the gate for a board with that many bytes of memory. If that is unknown, 0, all is admitted.
-func New(memory int64) *Gate {
+func New(memory int64, space Space) *Gate {
 	limit := bootstrap.LoadLimit(memory)
 	g := &Gate{memory: memory, started: make(chan struct{}), room: newRoom(memory), writes: newWriteQueue(memory),
 		calls:   &quota{limit: limit.Streams, modest: 8, assured: 2},
@@ -47,6 +48,7 @@ func New(memory int64) *Gate {
 		backlog: &quota{limit: memory / 32, modest: 256 << 10},
 		watches: &watchSet{quota: quota{limit: limit.Watches, modest: 32}},
 	}
+	g.pipe.Space = space
 	g.SetWeakest(bootstrap.WeakestMember{})
 	return g
 }
@@ -56,7 +58,7 @@ func New(memory int64) *Gate {
 func (g *Gate) Start(s *etcdserver.EtcdServer, disconnect func(addresses map[string]bool)) {
 	g.room.disconnect = disconnect
 	g.store = openStore(s)
-	g.census = startCensus(g.store, g.weakestMemory)
+	g.census = startCensus(g.store, g.pipe.Quota, g.weakestMemory)
 	close(g.started)
 }
 
@@ -76,8 +78,9 @@ func (g *Gate) Load() (load bootstrap.Load, known bool) {
 	if stock == nil {
 		return load, false
 	}
-	return bootstrap.Load{Keys: stock.keys, Revisions: stock.revisions, Leases: stock.leases,
-		Streams: g.streams.inUse(), Watches: g.watches.quota.inUse(), FanOut: g.watches.fanOut()}, true
+	load = stock.Load
+	load.Streams, load.Watches, load.FanOut = g.streams.inUse(), g.watches.quota.inUse(), g.watches.fanOut()
+	return load, true
 }
 
 // IsGateway reports whether the connection from an address carries the calls of the JSON gateway.
@@ -109,6 +112,17 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 	default:
 		return nil, rpctypes.ErrGRPCRequestTooManyRequests
 	}
+	// These may wait for long, so they precede the sizing.
+	if err := g.admitGrowth(ctx, c, &d); err != nil {
+		return nil, err
+	}
+	if err := g.admitBytes(ctx, c, &d); err != nil {
+		return nil, err
+	}
+	if !d.queues {
+		g.pipe.flying.Add(d.stored)
+		defer g.pipe.flying.Add(-d.stored)
+	}
 	if d.latest && d.hasRange() {
 		// A member that lags would size the range by old data.
 		if err := g.store.catchUp(ctx); err != nil {
@@ -130,7 +144,7 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 		}()
 	}
 	if d.bytes < mediumWrite {
-		return next(ctx, request)
+		return g.withQuota(next(ctx, request))
 	}
 	done, err := g.writes.await(ctx, c, &d)
 	if err != nil {
@@ -146,9 +160,6 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 
 // admit checks what a call costs every member, and then waits for the memory that it takes on this one.
 func (g *Gate) admit(ctx context.Context, c client, d *demand) (*grant, error) {
-	if err := g.admitGrowth(ctx, c, d); err != nil {
-		return nil, err
-	}
 	if err := g.admitApply(ctx, d); err != nil {
 		return nil, err
 	}

@@ -17,7 +17,7 @@ const modestRate = 32
 
 // keysPerLease is half of what one deletion may take, because the end of a lease cannot be refused.
 func keysPerLease(memory int64, names *histogram) int64 {
-	usual := max(applyLimit(memory)/2/changeMemory(1, shortName, 0), 1)
+	usual := max(applyLimit(memory)/2/changeMemory(1, bootstrap.ShortName, 0), 1)
 	return min(usual, applyLimit(memory)/2/changeMemory(1, names.most(usual)/usual, 0))
 }
 
@@ -30,60 +30,74 @@ type growth struct {
 
 // allows reports whether a client may add n to a stock.
 func (g *growth) allows(c client, n, stock, limit int64) bool {
-	if n == 0 || stock < limit {
-		return true
-	}
+	return n == 0 || stock < limit || stock < limit+limit/3 && g.trickles(c, n)
+}
+
+// trickles reports whether a client may add n at the modest rate.
+func (g *growth) trickles(c client, n int64) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if time.Since(g.since) >= time.Second {
 		g.since, g.added = time.Now(), map[client]int64{}
 	}
-	if stock >= limit+limit/3 || g.added[c] >= modestRate {
+	if g.added[c] >= modestRate {
 		return false
 	}
 	g.added[c] += n
 	return true
 }
 
-// admitGrowth refuses writes that add to what every member keeps in memory: the index and the leases. Writes do not
-// wait for the first census after a start: they add far less meanwhile than the limits leave free.
+// admitGrowth bounds what writes add to every member's memory: the index and the leases. A write waits if a compaction
+// will make room for it, and is refused otherwise.
 func (g *Gate) admitGrowth(ctx context.Context, c client, d *demand) error {
-	stock := g.census.stock.Load()
-	if stock == nil || len(d.puts) == 0 && d.grant == nil {
+	if len(d.puts) == 0 && d.grant == nil {
 		return nil
 	}
+	return g.hold(ctx, c, d, func() (wait bool, err error) {
+		stock := g.census.stock.Load()
+		if stock == nil {
+			// Until the first census has ended, the data may be at any limit.
+			return !g.uncounted.trickles(c, max(int64(len(d.puts)), 1)), nil
+		}
+		history, err := g.growthRefusal(ctx, c, d, stock)
+		return history && g.pipe.Quota > 0, err
+	})
+}
+
+// growthRefusal returns why a write may not add to a stock now, and whether history is the cause.
+func (g *Gate) growthRefusal(ctx context.Context, c client, d *demand, stock *stock) (history bool, err error) {
 	memory := g.weakestMemory()
 	limit := bootstrap.LoadLimit(memory)
 	const full = "the cluster has %d %s, the most that a member's board of %d MiB holds; "
 	if d.grant != nil {
-		leases := stock.leases
+		leases := stock.Leases
 		if d.grant.ID != 0 {
 			leases = min(leases, limit.Leases) // the agents' locks have fixed IDs, and must not be stopped
 		}
 		if !g.leases.allows(c, 1, leases, limit.Leases) {
-			return refusal(full+"let keys share a lease, and revoke unused leases", stock.leases, "leases", memory>>20)
+			return false, refusal(full+"let keys share a lease, and revoke unused leases", stock.Leases, "leases", memory>>20)
 		}
 	}
 	var created int64
 	for _, put := range d.puts {
 		if stock.fullLeases[put.Lease] && !g.hasLease(ctx, put) {
-			return refusal("the lease has more keys than a member's board of %d MiB can delete at once; use a new lease",
-				memory>>20)
+			return false, refusal("the lease has more keys than a member's board of %d MiB can delete at once; use a new "+
+				"lease", memory>>20)
 		}
-		if stock.keys >= limit.Keys && g.store.count(ctx, &pb.RangeRequest{Key: put.Key}) == 0 {
+		if stock.Keys >= limit.Keys && g.store.count(ctx, &pb.RangeRequest{Key: put.Key}) == 0 {
 			created++
 		}
 	}
-	if !g.keys.allows(c, created, stock.keys, limit.Keys) {
-		return refusal(full+"see `agent status` for that board, or delete keys and their history with "+
-			"`agent delete --compact PREFIX`", stock.keys, "keys", memory>>20)
+	if !g.keys.allows(c, created, stock.Keys, limit.Keys) {
+		return stock.Live().Keys < limit.Keys, refusal(full+"see `agent status` for that board, or delete keys and their "+
+			"history with `agent delete --compact PREFIX`", stock.Keys, "keys", memory>>20)
 	}
 	// Revisions go by themselves with the next compaction, so modest clients are never stopped.
-	if !g.revisions.allows(c, int64(len(d.puts)), min(stock.revisions, limit.Revisions), limit.Revisions) {
-		return refusal(full+"write more slowly, compact the history, or shorten etcd.history", stock.revisions,
+	if !g.revisions.allows(c, int64(len(d.puts)), min(stock.Revisions, limit.Revisions), limit.Revisions) {
+		return true, refusal(full+"write more slowly, compact the history, or shorten etcd.history", stock.Revisions,
 			"revisions", memory>>20)
 	}
-	return nil
+	return false, nil
 }
 
 // hasLease reports whether the key of a put has that put's lease already.

@@ -40,7 +40,7 @@ func (g *Gate) reserve(ctx context.Context, c client, d *demand) (*grant, error)
 	}
 	switch d.pass {
 	case listLeases:
-		return g.await(ctx, c, c.costs(stock.leases*100), "try again later")
+		return g.await(ctx, c, c.costs(stock.Leases*100), "try again later")
 	case hashKeys:
 		// etcd lists the newest revision of each key.
 		return g.await(ctx, c, s.keys*50, "try again later")

@@ -55,7 +55,7 @@ func TestUnreadAnswersStopNewWatches(t *testing.T) {
 		defer close(c.read)
 		defer cancel()
 		answered := 0
-		go New(512<<20).serveWatches(c, client{}, func(s grpc.ServerStream) error {
+		go New(512<<20, Space{}).serveWatches(c, client{}, func(s grpc.ServerStream) error {
 			for ; answered < 10*unansweredWatches && s.RecvMsg(&pb.WatchRequest{}) == nil; answered++ {
 				_ = s.SendMsg(&pb.WatchResponse{Created: true, Canceled: true})
 			}

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"muster/bootstrap"
 )
 
 const (
@@ -34,7 +36,7 @@ func (g *Gate) admitApply(ctx context.Context, d *demand) error {
 	memory := g.weakestMemory()
 	left := applyLimit(memory)
 	if keys := g.changedKeys(ctx, d); keys > assuredChanges {
-		names := keys * shortName
+		names := keys * bootstrap.ShortName
 		if s := g.census.latest.Load(); s != nil {
 			names = s.names.most(keys)
 		}
@@ -76,28 +78,35 @@ func newWriteQueue(memory int64) *writeQueue {
 		large: make(chan struct{}, turns)}
 }
 
-// await waits for a write's turn. If too many wait, it returns the error that etcd gives when it is overloaded.
-func (q *writeQueue) await(ctx context.Context, c client, d *demand) (done func(), err error) {
-	turns := q.medium
-	if d.bytes >= largeWrite {
-		turns = q.large
-	}
+// enter counts the bytes of a write that waits. If they are too many, it returns the error that etcd gives when it is
+// overloaded.
+func (q *writeQueue) enter(c client, d *demand) (leave func(), err error) {
 	// A write of any size passes if it is alone.
 	bytes := min(c.costs(d.bytes), q.bytes.limit)
 	if !q.bytes.take(c, bytes) {
 		return nil, rpctypes.ErrGRPCRequestTooManyRequests
 	}
-	if d.queues { // it may wait for hours, so it takes no turn
-		return func() { q.bytes.give(c, bytes) }, nil
+	return func() { q.bytes.give(c, bytes) }, nil
+}
+
+// await waits for a write's turn.
+func (q *writeQueue) await(ctx context.Context, c client, d *demand) (done func(), err error) {
+	turns := q.medium
+	if d.bytes >= largeWrite {
+		turns = q.large
+	}
+	leave, err := q.enter(c, d)
+	if err != nil || d.queues { // a candidate may wait for hours, so it takes no turn
+		return leave, err
 	}
 	select {
 	case turns <- struct{}{}:
 		return func() {
 			<-turns
-			q.bytes.give(c, bytes)
+			leave()
 		}, nil
 	case <-ctx.Done():
-		q.bytes.give(c, bytes)
+		leave()
 		return nil, endOf(ctx)
 	}
 }

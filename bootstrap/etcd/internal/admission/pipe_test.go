@@ -1,0 +1,110 @@
+package admission
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+const mib = 1 << 20
+
+var t0 = time.Unix(1e9, 0)
+
+// tightPipe has a quota of 32 MiB. At its level 32 MiB are free below the top, so a share is 2 MiB at most.
+func tightPipe() (*pipe, level) {
+	return &pipe{Space: Space{Quota: 32 * mib, Limit: 80 * mib}}, level{inUse: 24 * mib}
+}
+
+// drain writes until the client has to wait, and returns the bytes that passed.
+func drain(p *pipe, a account, bytes int64, l *level, now time.Time) (passed int64) {
+	for ; p.judge(a, bytes, *l, now) == passes; passed += bytes {
+		l.inUse += bytes
+	}
+	return passed
+}
+
+func TestRoundsOfThePipe(t *testing.T) {
+	greedy := account{client: client{address: "greedy"}}
+	for name, c := range map[string]struct {
+		level
+		after time.Duration
+		want  verdict
+	}{
+		"nothing has changed":               {level{inUse: 26 * mib}, time.Second, waits},
+		"a compaction runs":                 {level{inUse: 26 * mib, compacted: 5}, time.Hour, waits},
+		"a compaction has ended":            {level{inUse: 26 * mib, compacted: 5, finished: 5}, 0, passes},
+		"the next one has begun":            {level{inUse: 26 * mib, compacted: 9, finished: 5}, 0, passes},
+		"no compaction comes":               {level{inUse: 26 * mib}, idleRound, passes},
+		"it has left more than the quota":   {level{inUse: 32 * mib, compacted: 5, finished: 5}, time.Hour, waits},
+		"live data fills the quota":         {level{inUse: 32 * mib, compacted: 5, finished: 5, filled: true}, 0, noSpace},
+		"live data has filled it until now": {level{inUse: 26 * mib, compacted: 5, finished: 5, filled: true}, 0, passes},
+	} {
+		p, l := tightPipe()
+		if passed := drain(p, greedy, mib/2, &l, t0); passed != 3*mib/2 {
+			t.Fatalf("the first round takes %d bytes", passed)
+		}
+		if got := p.judge(greedy, mib/2, c.level, t0.Add(c.after)); got != c.want {
+			t.Errorf("%s: verdict %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestAnyCrowdLeavesRoomForAModestClient(t *testing.T) {
+	for _, crowd := range []int{1, 10, 1000} {
+		for _, bytes := range []int64{1000, 50_000, 1_500_000} {
+			p, l := tightPipe()
+			l.compacted = 5 // it runs, and does not end
+			for n := range crowd {
+				drain(p, account{client{address: fmt.Sprint(n)}, bytes < mediumWrite}, bytes, &l, t0)
+			}
+			if top := (p.Quota + p.Limit) / 2; l.inUse > top {
+				t.Errorf("%d clients write up to %d bytes, beyond %d", crowd, l.inUse, top)
+			}
+			if got := p.judge(account{client{address: "modest"}, true}, 200, l, t0); got != passes {
+				t.Errorf("after %d clients with writes of %d bytes: verdict %d", crowd, bytes, got)
+			}
+		}
+	}
+}
+
+func TestSmallWritesDoNotPayForLargeOnes(t *testing.T) {
+	p, l := tightPipe()
+	drain(p, account{}, mediumWrite, &l, t0)
+	if got := p.judge(account{small: true}, mediumWrite-1, l, t0); got != passes {
+		t.Errorf("verdict %d", got)
+	}
+}
+
+func TestOneWriteMayExceedAShare(t *testing.T) {
+	p, l := tightPipe()
+	if passed := drain(p, account{}, 5*mib, &l, t0); passed != 5*mib {
+		t.Errorf("%d bytes pass", passed)
+	}
+}
+
+func TestWritesUnderWayTakeRoom(t *testing.T) {
+	p, _ := tightPipe()
+	if p.tight(22 * mib) {
+		t.Error("tight below 70 %")
+	}
+	if p.flying.Add(mib); !p.tight(22 * mib) {
+		t.Error("not tight with the writes under way")
+	}
+}
+
+func TestNoSpaceCallsForHelp(t *testing.T) {
+	for name, c := range map[string]struct {
+		later level
+		want  verdict
+	}{
+		"no compaction":       {level{inUse: 33 * mib}, noSpace},
+		"a slow compaction":   {level{inUse: 33 * mib, compacted: 5}, passes},
+		"a recent compaction": {level{inUse: 33 * mib, compacted: 5, finished: 5}, passes},
+	} {
+		p, _ := tightPipe()
+		p.judge(account{}, 1, level{inUse: 33 * mib}, t0)
+		if got := p.judge(account{}, 1, c.later, t0.Add(unhelped)); got != c.want {
+			t.Errorf("%s: verdict %d, want %d", name, got, c.want)
+		}
+	}
+}

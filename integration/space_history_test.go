@@ -1,0 +1,166 @@
+package integration
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+)
+
+// TestSpaceTight_GreedyWriters rewrites large values at every member's port, beside so many small keys that a
+// compaction takes seconds. No write of a modest client fails, and its lock of 5 s stays.
+func TestSpaceTight_GreedyWriters(t *testing.T) {
+	const quota = 32 << 20
+	for _, c := range []struct {
+		name           string
+		boards, voters int
+		card           int // bytes a second; 0: any
+		quotas         int // how much is written
+	}{
+		{"one voter", 1, 1, 0, 3},
+		{"three voters and two standbys", 5, 3, 0, 5},
+		{"one voter on a slow card", 1, 1, 3_000_000, 2},
+		{"three voters on slow cards", 3, 3, 3_000_000, 2},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			if c.name != "one voter" {
+				fleet.Long(t)
+			}
+			f := fleet.New(t, c.boards)
+			for _, b := range f.Boards() {
+				b.PowerCut()
+				b.GiveDisk(diskSize)
+				b.LimitMemory(smallBoard)
+				b.PowerOn()
+			}
+			_, roles := f.Found(fleet.Profile{Cluster: "lab", Boards: c.boards, Voters: c.voters, Quota: "32MiB"})
+			putSmallKeys(f, localClient(f, roles.Leader), 100_000)
+			var stops []func()
+			for _, b := range roles.Voters {
+				if c.card > 0 {
+					b.LimitDisk(c.card)
+				}
+				stops = append(stops, startModestClient(f, b))
+			}
+			rewriteGreedily(f, c.quotas*quota, roles.Voters...)
+			for _, stop := range stops {
+				stop()
+			}
+			mustNeverHaveBeenFull(f)
+			f.SameData(roles.Leader)
+		})
+	}
+}
+
+// TestSpaceTight_VoterReturns: a voter catches up with more than a quota of history at once, faster than it compacts.
+func TestSpaceTight_VoterReturns(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(smallQuota(3, 3))
+	putSmallKeys(f, localClient(f, c.Leader), 30_000)
+	c.Followers[0].PowerCut()
+	rewriteGreedily(f, 40<<20, c.Leader)
+	stop := startModestClient(f, c.Leader)
+	f.Start(c.Followers[0])
+	f.Await("all are back", f.Boards(), outside.Settled(3, 0))
+	stop()
+	mustNeverHaveBeenFull(f)
+	f.SameData(c.Leader)
+}
+
+func mustNeverHaveBeenFull(f *fleet.Fleet) {
+	f.T.Helper()
+	for _, b := range f.Boards() {
+		if strings.Contains(b.Log(), "NOSPACE") {
+			f.T.Errorf("%s has seen the alarm NOSPACE", b.Hostname)
+		}
+	}
+}
+
+func putSmallKeys(f *fleet.Fleet, client *clientv3.Client, n int) {
+	f.T.Helper()
+	var puts []clientv3.Op
+	for i := range n {
+		puts = append(puts, clientv3.OpPut(fmt.Sprintf("k/%06d", i), "v"))
+	}
+	for some := range slices.Chunk(puts, 128) {
+		if _, err := client.Txn(f.T.Context()).Then(some...).Commit(); err != nil {
+			f.T.Fatal(err)
+		}
+	}
+}
+
+// rewriteGreedily overwrites a large value through each board at full speed, until so many bytes are acknowledged.
+func rewriteGreedily(f *fleet.Fleet, bytes int, through ...*boards.Board) {
+	f.T.Helper()
+	ctx, cancel := context.WithTimeout(f.T.Context(), 10*fleet.Patience)
+	defer cancel()
+	var acked atomic.Int64
+	var writers sync.WaitGroup
+	value, began := strings.Repeat("x", largeValue), time.Now()
+	for _, b := range through {
+		client := localClient(f, b)
+		writers.Go(func() {
+			for acked.Load() < int64(bytes) {
+				switch _, err := client.Put(ctx, ballast+b.Hostname, value); {
+				case err == nil:
+					acked.Add(largeValue)
+				case errors.Is(err, rpctypes.ErrNoSpace), ctx.Err() != nil:
+					f.T.Errorf("after %d bytes: %v", acked.Load(), err)
+					return
+				}
+			}
+		})
+	}
+	writers.Wait()
+	f.T.Logf("%d MiB took %v", bytes>>20, time.Since(began).Round(time.Second))
+}
+
+// startModestClient holds a lock of 5 s, and puts a small key eight times a second.
+func startModestClient(f *fleet.Fleet, b *boards.Board) (stop func()) {
+	t, client := f.T, localClient(f, b)
+	t.Helper()
+	session, err := concurrency.NewSession(client, concurrency.WithTTL(5))
+	if err != nil {
+		t.Fatal(err)
+	}
+	lock := concurrency.NewMutex(session, "lock/"+b.Hostname)
+	if err := lock.Lock(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	var stopped atomic.Bool
+	var writing sync.WaitGroup
+	writing.Go(func() {
+		puts, slowest := 0, time.Duration(0)
+		for tick := time.Tick(125 * time.Millisecond); !stopped.Load(); puts++ {
+			<-tick
+			began := time.Now()
+			put, err := client.Txn(t.Context()).If(lock.IsOwner()).Then(clientv3.OpPut("modest/"+b.Hostname, "")).Commit()
+			if err == nil && !put.Succeeded {
+				t.Errorf("the client on %s has lost its lock", b.Hostname)
+				return
+			}
+			// A voter that restarts to defragment ends the calls under way.
+			if errors.Is(err, rpctypes.ErrNoSpace) || errors.Is(err, rpctypes.ErrTooManyRequests) {
+				t.Errorf("the client on %s is refused: %v", b.Hostname, err)
+				return
+			}
+			slowest = max(slowest, time.Since(began))
+		}
+		t.Logf("%s: %d puts, the slowest %v", b.Hostname, puts, slowest.Round(time.Millisecond))
+	})
+	return func() { stopped.Store(true); writing.Wait() }
+}
