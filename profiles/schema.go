@@ -166,8 +166,8 @@ func schema() []key {
 				}},
 			{name: "space", kind: "word",
 				help: "Who makes room when the database nears `etcd.quota`. With `auto` the boards compact the " +
-					"history early, defragment one member at a time, and clear the alarm NOSPACE once there is " +
-					"room. With `order` you compact and defragment with `agent etcdctl`; the boards only warn, and " +
+					"history early, slow down writers that outrun the compaction, defragment one member at a time, " +
+					"and clear the alarm NOSPACE once there is room. With `order` you compact and defragment with `agent etcdctl`; the boards only warn, and " +
 					"clear the alarm afterwards.",
 				accepted: "auto or order", set: func(p *Profile, v scalar) error {
 					return choose(v, &p.Heal.SpaceByOrder, map[string]bool{"auto": false, "order": true})
@@ -225,7 +225,8 @@ func etcdSchema() []key {
 			accepted: "true or false",
 			set:      func(p *Profile, v scalar) error { return v.boolean(&p.Etcd.TLS) }},
 		{name: "quota", kind: "size",
-			help: "The maximum size of the database. A 32-bit system caps it at 448MiB. The cluster refuses " +
+			help: "The maximum size of the data. With `heal.space: auto` the file may exceed it by half, or by " +
+				"64MiB if that is more. A 32-bit system caps both at 448MiB. The cluster refuses " +
 				"writes as soon as one member is full, so one 32-bit member limits all. `agent status` says how " +
 				"much data the memory of the smallest voter holds.",
 			accepted: "16MiB to 8GiB, in B, KiB, MiB or GiB", set: func(p *Profile, v scalar) error {

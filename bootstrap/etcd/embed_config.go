@@ -50,6 +50,9 @@ func tuneProcess(c Config) {
 		// Admitted responses may fill half of the board. A limit below the live heap keeps the collector running.
 		LimitMemory(max(c.MemoryLimit, c.BoardMemory*7/10))
 	}
+	if quota := c.space(strconv.IntSize).Quota; quota > 0 {
+		publishQuota(quota)
+	}
 	if c.RefuseOlderPeers {
 		refuseOlderPeers()
 	}

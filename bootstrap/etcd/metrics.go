@@ -6,6 +6,9 @@ import (
 	"io"
 	"net/http"
 	"strings"
+
+	"github.com/prometheus/client_golang/prometheus"
+	dto "github.com/prometheus/client_model/go"
 )
 
 // Metrics copies what the member at a client URL tells Prometheus, in the text format. The error says whether the
@@ -21,4 +24,19 @@ func Metrics(ctx context.Context, clientURL string, files TLSFiles, to io.Writer
 	}
 	_, err = io.Copy(to, resp.Body)
 	return err
+}
+
+// publishQuota makes etcd's metrics name the quota without the headroom, which the live data may not use. Alerts
+// compare the database with that metric (etcd v3.7.3 server/storage/metrics.go).
+func publishQuota(bytes int64) {
+	all := prometheus.DefaultGatherer
+	prometheus.DefaultGatherer = prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
+		families, err := all.Gather()
+		for _, f := range families {
+			if f.GetName() == "etcd_server_quota_backend_bytes" {
+				f.Metric[0].Gauge.Value = new(float64(bytes))
+			}
+		}
+		return families, err
+	})
 }

@@ -115,7 +115,7 @@ groups:
           summary: "{{ $labels.cluster }} runs {{ $value }} versions of the agent"
           description: "Install the newest package on all boards."
       - alert: MusterDatabaseFills
-        expr: max by (cluster) (etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes) > 0.8
+        expr: max by (cluster) (etcd_mvcc_db_total_size_in_use_in_bytes / etcd_server_quota_backend_bytes) > 0.8
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -13,7 +13,7 @@ tests:
       - {series: 'muster_holding{cluster="lab", board="a"}', values: "0x2000"}
       - {series: 'muster_board_info{cluster="lab", board="a", version="1"}', values: "1x2000"}
       - {series: 'muster_board_info{cluster="lab", board="b", version="1"}', values: "1x2000"}
-      - {series: 'etcd_mvcc_db_total_size_in_bytes{cluster="lab", board="a"}', values: "700x2000"}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{cluster="lab", board="a"}', values: "700x2000"}
       - {series: 'etcd_server_quota_backend_bytes{cluster="lab", board="a"}', values: "1000x2000"}
     promql_expr_test:
       - {expr: 'count(ALERTS) or vector(0)', eval_time: 30h, exp_samples: [{labels: '{}', value: 0}]}

@@ -166,7 +166,8 @@ func (t *censusTaker) update() error {
 }
 
 // fillsQuota reports whether the bytes in use reach the quota. bbolt counts freed pages only two commits later, and not
-// at all while another transaction than etcd's own reads, such as a snapshot's.
+// at all while another transaction than etcd's own reads, such as a snapshot's (etcd v3.7.3
+// server/storage/backend/backend.go, begin).
 func (t *censusTaker) fillsQuota() (fills bool) {
 	s := t.store.server
 	if t.quota == 0 || s.Backend().SizeInUse() < t.quota || len(s.Alarms()) > 0 {

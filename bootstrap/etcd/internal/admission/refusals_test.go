@@ -15,7 +15,7 @@ import (
 )
 
 func TestRefusalsAreHeld(t *testing.T) {
-	g := New(512 << 20)
+	g := New(512<<20, Space{})
 	for name, tt := range map[string]struct {
 		err                  error
 		took, deadline, want time.Duration
@@ -52,7 +52,7 @@ func TestHeldRefusalsTakeBoundedMemory(t *testing.T) {
 		want int64
 	}{"gRPC": {nil, memory / 32 / heldCall}, "JSON": {metadata.Pairs("x-forwarded-for", "host"), 2}} {
 		synctest.Test(t, func(t *testing.T) {
-			r := newRefusals(New(memory))
+			r := newRefusals(New(memory, Space{}))
 			var answered atomic.Int64
 			var puts []*pb.PutRequest
 			for range calls {
@@ -82,7 +82,7 @@ func TestHeldRefusalsTakeBoundedMemory(t *testing.T) {
 
 // Clients match the answers to their new watches by order.
 func TestHeldWatchLetsEventsPassButNoAnswer(t *testing.T) {
-	g := New(512 << 20)
+	g := New(512<<20, Space{})
 	q := watchQueue{backlog: g.backlog, all: g.watches, watches: map[int64]*watch{},
 		asked: []*watch{{}, {refusal: "no"}, {}}}
 	first, refused, second := &pb.WatchResponse{Created: true}, &pb.WatchResponse{Created: true, Canceled: true, WatchId: -1},
