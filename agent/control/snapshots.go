@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -40,7 +41,12 @@ type Snapshot struct {
 	// Lent says that a command has given the file for one use. The agent removes it after that command, or at its own
 	// next start.
 	Lent bool `json:"lent,omitempty"`
+	// InUse is Size without the free pages; 0 if an older agent has read the file.
+	InUse int64 `json:"in_use,omitempty"`
 }
+
+// DataSize returns the bytes that the snapshot takes of a quota: those in use, if they are known.
+func (s Snapshot) DataSize() int64 { return cmp.Or(s.InUse, s.Size) }
 
 // Verified reports whether a majority of the voters said that they have the same, and none that it has something else.
 func (s Snapshot) Verified() bool { return len(s.Differ) == 0 && 2*len(s.Same) > s.Voters }

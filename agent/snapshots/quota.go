@@ -1,11 +1,9 @@
 package snapshots
 
 import (
-	"context"
 	"fmt"
 	"math/bits"
 	"strconv"
-	"time"
 
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -82,48 +80,3 @@ func (l Limits) refusal(data oldData, size, most int64) problem.Problem {
 
 // mib rounds bytes up to MiB.
 func mib(bytes int64) int64 { return (bytes + 1<<20 - 1) >> 20 }
-
-// keySize is the least that a key takes in the database.
-func keySize(k *etcd.Key) int64 {
-	if k == nil {
-		return 0
-	}
-	return int64(len(k.Name) + len(k.Value))
-}
-
-// checkQuota sets Restored.Refusal if the keys alone would fill a member's quota. History does not count, because the
-// boards drop it for room.
-func (x *restorer) checkQuota(ctx context.Context) error {
-	if x.growth <= 0 {
-		return nil
-	}
-	least := x.leastQuota(ctx)
-	limits := Limits{Quota: least.Quota, QuotaOn: "member " + least.MemberID, Voters: x.Voters}
-	if limits.refusal(oldKeys, least.DBInUse+x.growth, mostQuota()).ID == "" {
-		return nil
-	}
-	size := x.growth
-	for k, err := range x.now.LiveKeys(ctx, "", 0) {
-		if err != nil {
-			return err
-		}
-		size += keySize(&k)
-	}
-	refusal := limits.refusal(oldKeys, size, mostQuota())
-	x.done.Refusal, x.done.Refused = refusal.Text(), refusal.Fields()
-	return nil
-}
-
-// leastQuota returns the status of the member with the smallest quota; zero if none tells.
-func (x *restorer) leastQuota(ctx context.Context) (least etcd.Status) {
-	const patience = 3 * time.Second // for a member that is off
-	for _, endpoint := range x.endpoints {
-		asking, cancel := context.WithTimeout(ctx, patience)
-		s, err := x.now.Status(asking, endpoint)
-		cancel()
-		if err == nil && s.Quota > 0 && (least.Quota == 0 || s.Quota < least.Quota) {
-			least = s
-		}
-	}
-	return least
-}

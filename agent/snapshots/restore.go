@@ -8,10 +8,8 @@ import (
 	"iter"
 	"os"
 	"path/filepath"
-	"time"
 
 	"muster/agent/control"
-	"muster/agent/internal/wake"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
@@ -24,7 +22,7 @@ type Restoring struct {
 	Size       int64                          // of the database in Packed, as its sender says
 	Server     etcd.Config                    // certificates and memory of a server on this board
 	Tell       func(control.Difference) error // is called with every key that differs
-	Voters     bootstrap.Capacity             // what the cluster holds, for the advice to raise its quota
+	Voters     bootstrap.Capacity             // what the cluster holds
 	Unfinished Unfinished                     // where the plan is stored before the first write
 }
 
@@ -84,7 +82,7 @@ func (s *Store) restore(ctx context.Context, to Source, x *restorer) (err error)
 	}
 	switch {
 	case x.plan != nil: // of a preview; the cluster may have grown since
-		if err := x.checkQuota(ctx); err != nil {
+		if err := x.checkRoom(ctx); err != nil {
 			return err
 		}
 		return x.write(ctx)
@@ -158,15 +156,15 @@ type restorer struct {
 	oldRevision int64         // leases run out in the old data too, so it is read as of one revision
 	dir         string        // for the plan
 	endpoints   []string      // of now
-	growth      int64         // bytes by which the plan makes the keys larger
+	growth      growth
+	deleteFirst bool // the keys fit only if the deletions come before the other writes
 	saveUndo    func() error
 	done        *control.Restored
-	cramped     bool           // the last write failed for lack of room
 	commits     int64          // transactions that were applied; each has raised the cluster's revision by one
 	living      map[int64]bool // of the leases that keys in the cluster's history had
 	note        *planNote      // nil: the plan is not stored
 	resumed     bool           // the plan is that of an earlier attempt
-	unsure      int            // that attempt may have made the writes up to this one without recording it
+	unsure      int            // the writes up to this one may have been made without an answer or a record
 }
 
 // run compares all keys, then takes the undo snapshot, then writes. This order is what makes a restore safe: a key is
@@ -209,6 +207,14 @@ func (x *restorer) close() {
 func (x *restorer) write(ctx context.Context) error {
 	if err := x.done.Err(); err != nil {
 		return err
+	}
+	if x.deleteFirst {
+		sorted, err := x.plan.deletionsFirst(x.dir)
+		if err != nil {
+			return err
+		}
+		_ = x.plan.close() // nobody reads it again
+		x.plan = sorted
 	}
 	if x.plan.writes > 0 {
 		if err := x.keep(ctx); err != nil {
@@ -277,10 +283,10 @@ func (x *restorer) compare(ctx context.Context, planned func(etcd.Write) error) 
 		} else if err := planned(d.write()); err != nil {
 			return err
 		} else {
-			x.growth += keySize(d.old) - keySize(d.now)
+			x.growth.add(d)
 		}
 	}
-	return x.checkQuota(ctx)
+	return x.checkRoom(ctx)
 }
 
 // count adds n writes like w to the result.
@@ -326,15 +332,17 @@ func (x *restorer) follow(ctx context.Context) error {
 		var writes []etcd.Write
 		for _, w := range batch {
 			if _, asked := leases[w.Lease]; w.Lease != 0 && !asked {
-				if leases[w.Lease], err = x.copyLease(ctx, w.Lease); err != nil {
+				if err := x.withRoom(ctx, func() (err error) {
+					leases[w.Lease], err = x.copyLease(ctx, w.Lease)
+					return err
+				}); err != nil {
 					return err
 				}
 			}
 			if w.Lease == 0 || leases[w.Lease] {
 				writes = append(writes, w)
 			} else {
-				x.count(w, -1)
-				x.done.Expired++
+				x.expire(w)
 			}
 		}
 		if len(writes) > 0 {
@@ -347,11 +355,19 @@ func (x *restorer) follow(ctx context.Context) error {
 	return nil
 }
 
+// expire counts a planned write as left out, because its lease has ended.
+func (x *restorer) expire(w etcd.Write) {
+	x.count(w, -1)
+	x.done.Expired++
+}
+
 // copyLease reports whether the cluster has the lease afterwards.
 func (x *restorer) copyLease(ctx context.Context, id int64) (lives bool, err error) {
 	switch {
 	case x.resumed:
 		return x.resumedLease(ctx, id)
+	case x.Order.FromHistory():
+		return x.now.LeaseLives(ctx, id)
 	case x.snapshot != nil:
 		return true, x.now.EnsureLease(ctx, id, x.snapshot.LeaseTime(id))
 	}
@@ -360,12 +376,19 @@ func (x *restorer) copyLease(ctx context.Context, id int64) (lives bool, err err
 
 // commit makes those of the writes whose keys no client has changed.
 func (x *restorer) commit(ctx context.Context, writes []etcd.Write) error {
-	done, err := x.commitWithRoom(ctx, writes)
-	switch {
-	case err != nil:
+	var done bool
+	err := x.withRoom(ctx, func() (err error) {
+		done, err = x.now.Commit(ctx, writes)
+		return err
+	})
+	switch ended := errors.Is(err, etcd.ErrLeaseEnded); { // a short lease can run out while the restore waits
+	case err != nil && !ended:
 		return err
 	case done:
 		x.commits++
+		return nil
+	case len(writes) == 1 && ended:
+		x.expire(writes[0])
 		return nil
 	case len(writes) == 1:
 		if x.plan.made < x.unsure {
@@ -380,24 +403,6 @@ func (x *restorer) commit(ctx context.Context, writes []etcd.Write) error {
 		return err
 	}
 	return x.commit(ctx, writes[len(writes)/2:])
-}
-
-// roomWait is how long a restore waits for the boards to end the alarm NOSPACE.
-const roomWait = 5 * time.Minute
-
-// commitWithRoom retries while the quota is used up. Deleted keys and their restored copies can fill it together. The
-// boards then drop all history, and the plan on disk is all that is left of the old values.
-func (x *restorer) commitWithRoom(ctx context.Context, writes []etcd.Write) (bool, error) {
-	for end := time.Now().Add(roomWait); ; {
-		done, err := x.now.Commit(ctx, writes)
-		// A member answers nothing while it is defragmented, so any error after the first refusal is retried.
-		if x.cramped = errors.Is(err, etcd.ErrNoSpace) || x.cramped && err != nil; !x.cramped || time.Now().After(end) {
-			return done, err
-		}
-		if !wake.Sleep(ctx, time.Second) {
-			return false, errors.Join(err, ctx.Err())
-		}
-	}
 }
 
 // tellLeft tells the keys that still differ. The refused writes are only some of them: a client may also have changed a

@@ -123,6 +123,27 @@ func (p *plan) add(w etcd.Write) error {
 	return p.encoder.Encode(w)
 }
 
+// deletionsFirst returns a new plan in dir with the same writes, which begins with the deletions.
+func (p *plan) deletionsFirst(dir string) (*plan, error) {
+	sorted, err := newPlan(dir)
+	if err != nil {
+		return nil, err
+	}
+	for _, deletes := range []bool{true, false} {
+		for batch, err := range p.batches() {
+			for _, w := range batch {
+				if err == nil && w.Delete == deletes {
+					err = sorted.add(w)
+				}
+			}
+			if err != nil {
+				return nil, errors.Join(err, sorted.close())
+			}
+		}
+	}
+	return sorted, nil
+}
+
 // The limits of one etcd transaction: see [etcd.Client.Commit].
 const (
 	mostWrites = 128

@@ -64,7 +64,7 @@ func (s *Store) keepPlain(path string, known control.Snapshot, level int) (contr
 func holds(known control.Snapshot, read etcd.Snapshot) control.Snapshot {
 	known.Taken, known.Revision, known.Compacted, known.Changes =
 		time.Now(), read.Revision, read.Compacted, read.Changes
-	known.Size, known.SHA256, known.Hash = read.Size, read.SHA256, read.Hash
+	known.Size, known.InUse, known.SHA256, known.Hash = read.Size, read.InUse, read.SHA256, read.Hash
 	known.Same, known.Differ = []string{}, []string{}
 	return known
 }

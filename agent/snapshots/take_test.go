@@ -43,19 +43,23 @@ func child(t *testing.T) []string {
 }
 
 // cluster is one member that runs until the test ends.
-func cluster(t *testing.T) (Source, *clientv3.Client) {
+func cluster(t *testing.T, change ...func(*etcd.Config)) (Source, *clientv3.Client) {
 	t.Helper()
-	from, client, _, _ := member(t)
+	from, client, _, _ := member(t, change...)
 	return from, client
 }
 
 // member is cluster with its data directory and a way to kill it.
-func member(t *testing.T) (from Source, client *clientv3.Client, dir string, kill func()) {
+func member(t *testing.T, change ...func(*etcd.Config)) (from Source, client *clientv3.Client, dir string,
+	kill func()) {
 	t.Helper()
 	at := func() string { return "http://" + testport.Next().String() }
 	c := etcd.Config{Name: "one", Dir: filepath.Join(t.TempDir(), "etcd"), PeerURL: at(), ClientURL: at(), Token: "t",
 		State: "new"}
 	c.InitialCluster = c.Name + "=" + c.PeerURL
+	for _, f := range change {
+		f(&c)
+	}
 	ch, err := etcd.Spawn(child(t), c, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)

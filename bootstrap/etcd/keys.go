@@ -95,6 +95,9 @@ type Write struct {
 // longer than a usual request.
 const slowestWrite = 128 << 10
 
+// surelyTaken is the least etcd.max_request_size.
+const surelyTaken = 1 << 20
+
 // Commit makes all changes in one transaction. done is false, and nothing is changed, if one of the keys is not as it
 // was seen. By default etcd takes 128 changes at once, and 1.5 MB (v3.7.3 server/embed/config.go).
 func (c *Client) Commit(ctx context.Context, writes []Write) (done bool, err error) {
@@ -102,7 +105,7 @@ func (c *Client) Commit(ctx context.Context, writes []Write) (done bool, err err
 	for _, w := range writes {
 		size += len(w.Key) + len(w.Value)
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.timeout+time.Duration(size/slowestWrite)*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, c.timeout+heldWrite+time.Duration(size/slowestWrite)*time.Second)
 	defer cancel()
 	asSeen, changes := make([]clientv3.Cmp, len(writes)), make([]clientv3.Op, len(writes))
 	for i, w := range writes {
@@ -113,8 +116,11 @@ func (c *Client) Commit(ctx context.Context, writes []Write) (done bool, err err
 		}
 	}
 	r, err := c.c.Txn(ctx).If(asSeen...).Then(changes...).Commit()
-	if err != nil {
-		return false, fmt.Errorf("write keys: %w", refusal(err))
+	switch {
+	case size > surelyTaken && status.Code(err) == codes.ResourceExhausted: // gRPC's answer to a message that is too large
+		return false, fmt.Errorf("write %d bytes, which may exceed etcd.max_request_size: %w", size, err)
+	case err != nil:
+		return false, fmt.Errorf("write keys: %w", roomError(refusal(err)))
 	}
 	return r.Succeeded, nil
 }
@@ -160,7 +166,7 @@ func (c *Client) EnsureLease(ctx context.Context, id int64, ttl time.Duration) e
 		err = c.newLease(ctx, lease, ttl)
 	}
 	if err != nil {
-		return fmt.Errorf("renew lease %x: %w", id, err)
+		return fmt.Errorf("renew lease %x: %w", id, roomError(err))
 	}
 	return nil
 }

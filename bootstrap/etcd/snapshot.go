@@ -25,12 +25,13 @@ var ErrUnsound = errors.New("not a sound snapshot")
 // Snapshot is what a snapshot file of etcd says about itself. Such a file is a member's database with its SHA-256
 // behind it.
 type Snapshot struct {
-	Size      int64  `json:"size"`      // bytes of the file
-	SHA256    string `json:"sha256"`    // of the database, hex
-	Revision  int64  `json:"revision"`  // of the newest change
-	Compacted int64  `json:"compacted"` // the revision up to which history was removed; 0: never
-	Changes   int64  `json:"changes"`   // that are still in the history
-	Hash      uint32 `json:"hash"`      // what members say at Revision, if Compacted is theirs too: [Hash]
+	Size      int64  `json:"size"`             // bytes of the file
+	InUse     int64  `json:"in_use,omitempty"` // of those, the bytes that are not free pages; 0: unknown
+	SHA256    string `json:"sha256"`           // of the database, hex
+	Revision  int64  `json:"revision"`         // of the newest change
+	Compacted int64  `json:"compacted"`        // the revision up to which history was removed; 0: never
+	Changes   int64  `json:"changes"`          // that are still in the history
+	Hash      uint32 `json:"hash"`             // what members say at Revision, if Compacted is theirs too: [Hash]
 }
 
 // readSnapshot reads a snapshot file: its checksum, all pages, the history of all keys. It changes the file only to add
@@ -68,6 +69,7 @@ func readSnapshot(path string, manifest []byte) (s Snapshot, err error) {
 	if err != nil {
 		return Snapshot{}, fmt.Errorf("%w: %w", ErrUnsound, err)
 	}
+	s.InUse, _ = sizeInUse(path) // the file is sound, so its whole size can stand in
 	return s, nil
 }
 

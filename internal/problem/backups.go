@@ -88,6 +88,9 @@ var (
 	RestorePart   = cause("data/part", "bring back a part with `agent restore SNAPSHOT --prefix KEY`")
 	MemoryForData = cause("data/memory",
 		"or give the voters {MEMORY} of memory each, and only then raise etcd.quota")
+	MemoryForKeys = cause("data/memory-for-keys", "or give the voters {MEMORY} of memory each")
+	SaveHistory   = cause("data/save-history", "first keep the history with `agent snapshot save FILE`, from which "+
+		"`agent restore FILE --revision {REVISION}` restores at any time")
 	ShrinkAfterRecovery = cause("data/shrink", "after the recovery, delete keys with `agent delete --compact PREFIX` "+
 		"or give the voters more memory")
 	OtherSource = cause("recover/other-source", "recover from another board or a snapshot with --from")

@@ -1,0 +1,177 @@
+package snapshots
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"muster/agent/internal/wake"
+	"muster/bootstrap"
+	"muster/bootstrap/etcd"
+	"muster/internal/problem"
+)
+
+// usage is what live keys take of a member, in bytes of its database and of its index.
+type usage struct{ database, index int64 }
+
+func usageOf(k *etcd.Key) usage {
+	if k == nil {
+		return usage{}
+	}
+	return usage{k.StoredSize(), bootstrap.IndexMemory(len(k.Name))}
+}
+
+func (u usage) plus(o usage) usage  { return usage{u.database + o.database, u.index + o.index} }
+func (u usage) minus(o usage) usage { return usage{u.database - o.database, u.index - o.index} }
+
+// growth is what the writes of a plan add to the live data.
+type growth struct {
+	deleted usage          // what the deletions free
+	put     usage          // what the other writes add
+	peak    usage          // the most that put has been
+	leases  map[int64]bool // of the keys that are written
+}
+
+func (g *growth) add(d difference) {
+	if d.old == nil {
+		g.deleted = g.deleted.plus(usageOf(d.now))
+		return
+	}
+	g.put = g.put.plus(usageOf(d.old)).minus(usageOf(d.now))
+	g.peak = usage{max(g.peak.database, g.put.database), max(g.peak.index, g.put.index)}
+	if d.old.Lease != 0 {
+		if g.leases == nil {
+			g.leases = map[int64]bool{}
+		}
+		g.leases[d.old.Lease] = true
+	}
+}
+
+// growthRefusal returns why live data must not grow by so much. A bound that it comes no nearer to does not count.
+func (l Limits) growthRefusal(live, more usage) problem.Problem {
+	after := live.plus(more)
+	if p := l.refusal(oldKeys, after.database, mostQuota()); p.ID != "" && more.database > 0 {
+		return p
+	}
+	if more.index <= 0 {
+		return problem.Problem{}
+	}
+	return l.countRefusal(after.index/bootstrap.KeyMemory, "keys (one with a long name counts as several)",
+		func(limit bootstrap.Load) int64 { return limit.Keys })
+}
+
+// countRefusal returns why the voters cannot hold so many things. bound picks the limit for them.
+func (l Limits) countRefusal(count int64, things string, bound func(bootstrap.Load) int64) problem.Problem {
+	most := bound(bootstrap.LoadLimit(l.Voters.Memory))
+	if most == 0 || count < most {
+		return problem.Problem{}
+	}
+	const gib = 1 << 30
+	memory := fmt.Sprintf("%dMiB", mib(count*gib/bound(bootstrap.LoadLimit(gib))*10/9)+1) // with a tenth to spare
+	return problem.RestoreRefused.Found(fmt.Sprintf("the cluster would have %d %s, and %s holds %d with its %dMiB of "+
+		"memory", count, things, l.Voters.Board, most, l.Voters.Memory>>20)).
+		Because(problem.RestorePart.Remedy().Then(problem.MemoryForKeys.Remedy(memory)))
+}
+
+// checkRoom sets Restored.Refusal if the live data would pass a bound of the weakest member. History does not count,
+// because the boards drop it for room.
+func (x *restorer) checkRoom(ctx context.Context) error {
+	refusal, err := x.keyRefusal(ctx)
+	if err == nil && refusal.ID == "" {
+		refusal, err = x.leaseRefusal(ctx)
+	}
+	if err != nil || refusal.ID == "" {
+		return err
+	}
+	if x.Order.FromHistory() { // the other steps take time, in which the history may go
+		refusal = refusal.Because(problem.SaveHistory.Remedy(strconv.FormatInt(x.Order.Revision, 10)).Then(refusal.Remedy))
+	}
+	x.done.Refusal, x.done.Refused = refusal.Text(), refusal.Fields()
+	return nil
+}
+
+// keyRefusal also notes whether the keys fit only if the deletions come first.
+func (x *restorer) keyRefusal(ctx context.Context) (none problem.Problem, err error) {
+	g := x.growth
+	if g.peak == (usage{}) {
+		return none, nil
+	}
+	least := x.leastQuota(ctx)
+	limits := Limits{Quota: least.Quota, QuotaOn: "member " + least.MemberID, Voters: x.Voters}
+	// The bytes in use bound both measures, which spares most restores from reading all keys.
+	atMost := usage{least.DBInUse, least.DBInUse / etcd.LeastStoredSize * bootstrap.KeyMemory}
+	if least.DBInUse > 0 && limits.growthRefusal(atMost, g.peak).ID == "" {
+		return none, nil
+	}
+	var live usage
+	for k, err := range x.now.LiveKeys(ctx, "", 0) {
+		if err != nil {
+			return none, err
+		}
+		live = live.plus(usageOf(&k))
+	}
+	x.deleteFirst = g.deleted != usage{} && limits.growthRefusal(live, g.peak).ID != ""
+	return limits.growthRefusal(live, g.peak.minus(g.deleted)), nil
+}
+
+func (x *restorer) leaseRefusal(ctx context.Context) (none problem.Problem, err error) {
+	if len(x.growth.leases) == 0 || x.Voters.Memory == 0 {
+		return none, nil
+	}
+	present, err := x.now.Leases(ctx)
+	if err != nil {
+		return none, err
+	}
+	added := len(x.growth.leases)
+	for _, id := range present {
+		if x.growth.leases[id] {
+			added--
+		}
+	}
+	if added == 0 {
+		return none, nil
+	}
+	return Limits{Voters: x.Voters}.countRefusal(int64(len(present)+added), "leases",
+		func(limit bootstrap.Load) int64 { return limit.Leases }), nil
+}
+
+// leastQuota returns the status of the member with the smallest quota; zero if none tells.
+func (x *restorer) leastQuota(ctx context.Context) (least etcd.Status) {
+	const patience = 3 * time.Second // for a member that is off
+	for _, endpoint := range x.endpoints {
+		asking, cancel := context.WithTimeout(ctx, patience)
+		s, err := x.now.Status(asking, endpoint)
+		cancel()
+		if err == nil && s.Quota > 0 && (least.Quota == 0 || s.Quota < least.Quota) {
+			least = s
+		}
+	}
+	return least
+}
+
+// roomWait is how long one write of a restore waits for the boards to make room.
+const roomWait = 5 * time.Minute
+
+// withRoom repeats a write while the cluster has no room for it. Deleted keys and their restored copies can fill a bound
+// together. The boards then drop all history, and the plan on disk is all that is left of the old values.
+func (x *restorer) withRoom(ctx context.Context, write func() error) error {
+	err := write()
+	if !errors.Is(err, etcd.ErrNoRoom) {
+		return err
+	}
+	// A member answers nothing while it is defragmented, so any error after the first refusal is retried.
+	for end := time.Now().Add(roomWait); err != nil && !errors.Is(err, etcd.ErrLeaseEnded); err = write() {
+		if !errors.Is(err, etcd.ErrNoRoom) {
+			x.unsure = max(x.unsure, x.plan.made+1)
+		}
+		if time.Now().After(end) {
+			return fmt.Errorf("after %v: %w", roomWait, err)
+		}
+		if !wake.Sleep(ctx, time.Second) {
+			return errors.Join(err, ctx.Err())
+		}
+	}
+	return err
+}

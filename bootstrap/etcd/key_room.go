@@ -1,0 +1,71 @@
+package etcd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+)
+
+// LeastStoredSize is the fewest bytes that a key takes in the database beside its name and value: bbolt's element of
+// 16, the revision of 17, and the fields of the record.
+const LeastStoredSize = 40
+
+// StoredSize returns about the bytes that the key takes in the database among keys of its size.
+func (k Key) StoredSize() int64 {
+	const (
+		overhead   = LeastStoredSize + 15 // with the long revisions after a recovery
+		leaseField = 10
+		pageHeader = 16
+	)
+	record, page := int64(overhead+len(k.Name)+len(k.Value)), int64(os.Getpagesize())
+	if k.Lease != 0 {
+		record += leaseField
+	}
+	// A leaf is filled to 90 %, has at least two records, and takes whole pages (etcd v3.7.3
+	// server/storage/backend/batch_tx.go, unsafePut; bbolt node.go, splitIndex).
+	records := max((page*9/10-pageHeader)/record, 2)
+	return (pageHeader + records*record + page - 1) / page * page / records
+}
+
+// ErrNoRoom reports a write that was not made, and that the cluster may take after a compaction.
+var ErrNoRoom = errors.New("the cluster has no room for more data at present")
+
+// ErrLeaseEnded reports a write with a lease that the cluster does not have.
+var ErrLeaseEnded = rpctypes.ErrLeaseNotFound
+
+// heldWrite is longer than a member holds a write back for a compaction. A client that gave up sooner could not know
+// whether its write was made.
+const heldWrite = 25 * time.Second
+
+// roomError marks the refusals for lack of room. It drops a member's own words, which are meant for applications and
+// may advise to compact the history.
+func roomError(err error) error {
+	switch {
+	case errors.Is(err, ErrNoSpace), errors.Is(err, rpctypes.ErrTooManyRequests):
+		return fmt.Errorf("%w: %w", ErrNoRoom, err)
+	case status.Code(err) == codes.ResourceExhausted:
+		return fmt.Errorf("%w: a member is at its limit of keys, revisions, leases or keys of one lease", ErrNoRoom)
+	}
+	return err
+}
+
+// Leases returns the IDs of the cluster's leases.
+func (c *Client) Leases(ctx context.Context) ([]int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout+heldWrite) // the list may wait for memory
+	defer cancel()
+	r, err := c.c.Leases(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("list the leases: %w", err)
+	}
+	ids := make([]int64, len(r.Leases))
+	for i, lease := range r.Leases {
+		ids[i] = int64(lease.ID)
+	}
+	return ids, nil
+}
