@@ -84,7 +84,7 @@ func (a *Agent) handleOrder(o api.Order) {
 		s.Succession = o.Succession
 		why = bootstrap.OrderProblem(s, o.Kind, a.fleet.backups.Inventory())
 		if why.ID == "" && o.Kind == bootstrap.OrderRecover {
-			why = a.fleet.quotaRefusal(s, a.board.dir)
+			why = a.fleet.quotaRefusal(s, &a.board)
 		}
 	}
 	if why.ID == "" && !o.Check && o.Kind != bootstrap.OrderRestart && o.Kind != bootstrap.OrderJoin {

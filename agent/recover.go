@@ -98,21 +98,27 @@ func (f *fleet) build(b *board, next statedir.Record, plan founding.Plan) (built
 		return built, err
 	}
 	size, err := etcd.DatabaseSize(b.dir.Path("etcd"))
-	unpacked := f.backups.Unpacked
+	unpacked, source := f.backups.Unpacked, control.Snapshot{}
 	switch {
 	case b.record.Intent.FromFile():
-		size, err, unpacked = f.restoreFile.Snapshot().Size, nil, f.backups.UnpackedFile
+		source, unpacked = f.restoreFile.Snapshot(), f.backups.UnpackedFile
+		size, err = source.Size, nil
 	case from != "":
-		size, err = f.backups.SizeOf(from), nil
+		source, _ = f.backups.Find(from)
+		size, err = source.Size, nil
+	}
+	// Room for a copy, a new WAL, and an unpacked snapshot or a defragmented copy. A loose snapshot needs both.
+	needs := 2*size + newWALSize
+	if etcd.Loose(source.Size, source.InUse) {
+		needs += source.InUse
 	}
 	if err == nil {
-		// Room for a copy, a new WAL and an unpacked snapshot.
-		err = snapshots.Room(b.dir.Path(), 2*size+newWALSize)
+		err = snapshots.Room(b.dir.Path(), needs)
 	}
 	if err != nil {
 		return built, err
 	}
-	// The database is copied, served, and read twice.
+	// The database is copied, perhaps defragmented, served, and read twice.
 	limit := 3*time.Minute + 6*time.Duration(size/slowestRead)*time.Second
 	ctx, cancel := context.WithTimeoutCause(context.Background(), limit, errReadTimeout)
 	defer cancel()
@@ -175,22 +181,32 @@ func revisionsUntil(now time.Time) int64 {
 }
 
 // quotaRefusal returns why the cluster of an ordered recovery would refuse writes.
-func (f *fleet) quotaRefusal(s bootstrap.State, dir *statedir.Dir) problem.Problem {
-	size, refusal := s.Space.InUse, snapshots.Limits.MemberRefusal
+func (f *fleet) quotaRefusal(s bootstrap.State, b *board) problem.Problem {
+	voters := bootstrap.NextCapacity(s)
+	judge := func(refusal func(snapshots.Limits, int64) problem.Problem, size int64) problem.Problem {
+		return cmp.Or(refusal(snapshots.Limits{Quota: f.profile.Etcd.Quota, QuotaOn: s.Self.Name, Voters: voters}, size),
+			refusal(snapshots.Limits{Quota: s.LeastQuota, QuotaOn: s.LeastQuotaOn, Voters: voters}, size))
+	}
 	switch {
 	case s.From != "":
-		size, refusal = f.backups.SizeOf(s.From), snapshots.Limits.SnapshotRefusal
+		return judge(snapshots.Limits.SnapshotRefusal, f.backups.DataSizeOf(s.From))
 	case bootstrap.RecoversByProfile(s):
 		return problem.Problem{} // nobody is there to follow a hint, and a full cluster still serves reads
-	case size == 0: // a server tells its size only once it has had a quorum
-		var err error
-		if size, err = etcd.UsedSize(dir.Path("etcd")); err != nil {
-			return problem.RestoreRefused.Found(err.Error()).Because(problem.OtherSource.Remedy())
+	case s.Space.InUse > 0: // a server tells its size only once it has had a quorum
+		return judge(snapshots.Limits.MemberRefusal, s.Space.InUse)
+	}
+	size, err := etcd.UsedSize(b.dir.Path("etcd"))
+	if err != nil {
+		return problem.RestoreRefused.Found(err.Error()).Because(problem.OtherSource.Remedy())
+	}
+	if judge(snapshots.Limits.MemberRefusal, size).ID != "" { // only then is it worth reading the file
+		restoreWatchdog := b.notify.Slow(time.Minute + time.Duration(size/slowestRead)*time.Second)
+		defer func() { _ = restoreWatchdog() }() // best effort: systemd may be absent
+		if inUse, err := etcd.SizeInUse(b.dir.Path("etcd")); err == nil {
+			size = inUse
 		}
 	}
-	voters := bootstrap.NextCapacity(s)
-	return cmp.Or(refusal(snapshots.Limits{Quota: f.profile.Etcd.Quota, QuotaOn: s.Self.Name, Voters: voters}, size),
-		refusal(snapshots.Limits{Quota: s.LeastQuota, QuotaOn: s.LeastQuotaOn, Voters: voters}, size))
+	return judge(snapshots.Limits.MemberRefusal, size)
 }
 
 // cancelRecovery cancels an ordered recovery, and returns why it cannot, or "".

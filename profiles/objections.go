@@ -40,7 +40,8 @@ func (p *Profile) Objections(set map[string]int, boards []settings.Board, databa
 		}
 	}
 	changed := func(key string) bool { return len(settings.Values{key: wanted[key]}.Differences(boards)) > 0 }
-	if changed("etcd.quota") && p.Etcd.Quota <= database {
+	// Under `heal.space: order` the file has no headroom above the quota.
+	if (changed("etcd.quota") || changed("heal.space") && p.Heal.SpaceByOrder) && p.Etcd.Quota <= database {
 		all = append(all, settings.Objection{Key: "etcd.quota",
 			Why: fmt.Sprintf("is not above the %d MiB of the database, so the cluster would refuse writes",
 				(database+1<<20-1)>>20),

@@ -184,6 +184,9 @@ func TestRefusal(t *testing.T) {
 		"another member's database near the quota": {func(f *Facts) {
 			f.Said["b"] = etcd.Status{Version: "3.6.11", DBSize: 15 << 20}
 		}, profiles.Profile{Voters: 3}, "has 15MiB and the quota would be 16MiB"},
+		"a loose database": {func(f *Facts) {
+			f.Said["a"] = etcd.Status{Version: "3.6.11", DBSize: 20 << 20, DBInUse: 1 << 20}
+		}, profiles.Profile{Voters: 3}, ""},
 		"a stopped member's database": {func(f *Facts) { f.Stopped, f.Size = true, 17<<20 }, profiles.Profile{Voters: 3},
 			"has 17MiB"},
 		"large requests": {func(f *Facts) { f.Server.Settings.MaxRequestBytes = 3 << 20 }, profiles.Profile{Voters: 3},

@@ -1,11 +1,13 @@
 package adopting
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
 	"time"
 
+	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/internal/problem"
 	"muster/profiles"
@@ -39,13 +41,15 @@ func mebibytes(n int64) string { return fmt.Sprintf("%dMiB", (n+1<<20-1)>>20) }
 // limitRefusal is refusal for limits of the profile that the cluster or its clients would hit.
 func limitRefusal(f Facts, p *profiles.Profile) (why string, hint problem.Remedy) {
 	write := problem.AdoptRaiseLimit.Remedy
-	size, set := f.Size, f.Server.Settings
+	largest, set := bootstrap.Database{Size: f.Size}, f.Server.Settings
 	for _, said := range f.Said {
-		size = max(size, said.DBSize)
+		largest.Size = max(largest.Size, said.DBSize)
+		largest.InUse = max(largest.InUse, cmp.Or(said.DBInUse, said.DBSize))
 	}
+	size := largest.QuotaNeeded(!p.Heal.SpaceByOrder)
 	const largestQuota = 8 << 30
 	most := min(etcd.MostQuota(strconv.IntSize), largestQuota)
-	// etcd refuses all writes once the file reaches the quota, so a tenth must be left.
+	// etcd refuses all writes once the data reaches the quota, so a tenth must be left.
 	switch quota := min(p.Etcd.Quota, most); {
 	case size > quota/10*9:
 		hint = problem.AdoptShrink.Remedy()

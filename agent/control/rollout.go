@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"net/http"
 
+	"muster/bootstrap"
 	"muster/internal/rollout"
 )
 
@@ -109,11 +110,19 @@ func (c *Client) Confirm(ctx context.Context) (Snapshot, error) {
 }
 
 // LargestDatabase returns the bytes of the largest database that a member has reported; 0 if none has.
-func (s Status) LargestDatabase() (size int64) {
+func (s Status) LargestDatabase() (size int64) { return s.QuotaNeeded(false) }
+
+// QuotaNeeded returns the largest [bootstrap.Database.QuotaNeeded] of the members; 0 if none has reported its database.
+func (s Status) QuotaNeeded(headroom bool) (size int64) {
 	for _, m := range s.Members {
+		var d bootstrap.Database
 		if m.DBSize != nil {
-			size = max(size, *m.DBSize)
+			d.Size = *m.DBSize
 		}
+		if m.DBInUse != nil {
+			d.InUse = *m.DBInUse
+		}
+		size = max(size, d.QuotaNeeded(headroom))
 	}
 	return size
 }

@@ -172,6 +172,7 @@ type Member struct {
 	Leader     *bool    `json:"leader"`
 	DBSize     *int64   `json:"db_size"` // bytes
 	Board      *string  `json:"board"`
+	DBInUse    *int64   `json:"db_in_use"` // DBSize without the free pages
 }
 
 // BoardSeen is one board of the fleet as gossip shows it.

@@ -23,18 +23,19 @@ type Apart struct {
 
 // job is the offline work that a child does instead of running a server.
 type job struct {
-	Inspect   string            `json:"inspect,omitempty"`   // a database, by path
-	Snapshot  string            `json:"snapshot,omitempty"`  // a snapshot file, by path
-	Restore   string            `json:"restore,omitempty"`   // a snapshot file, into the configuration's Dir
-	Remake    string            `json:"remake,omitempty"`    // data to put into the configuration's Dir: [Apart.Remake]
-	HashAt    int64             `json:"hash_at,omitempty"`   // of the keys in the configuration's Dir, at this revision
-	Raise     uint64            `json:"raise,omitempty"`     // the generation for the revisions in the Dir
-	Least     int64             `json:"least,omitempty"`     // with Raise: see [Remaking]
-	Manifest  []byte            `json:"manifest,omitempty"`  // with Snapshot: written into that file
-	Extract   *extraction       `json:"extract,omitempty"`   // with Snapshot: [Apart.ExtractKeys]
-	Fold      bool              `json:"fold,omitempty"`      // the log in the configuration's Dir: [Apart.Fold]
-	Convert   *Stock            `json:"convert,omitempty"`   // into the configuration's Dir: [Apart.Convert]
-	Readdress map[string]string `json:"readdress,omitempty"` // of the configuration's Dir, see [Readdress]
+	Inspect    string            `json:"inspect,omitempty"`    // a database, by path
+	Snapshot   string            `json:"snapshot,omitempty"`   // a snapshot file, by path
+	Restore    string            `json:"restore,omitempty"`    // a snapshot file, into the configuration's Dir
+	Remake     string            `json:"remake,omitempty"`     // data to put into the configuration's Dir: [Apart.Remake]
+	HashAt     int64             `json:"hash_at,omitempty"`    // of the keys in the configuration's Dir, at this revision
+	Raise      uint64            `json:"raise,omitempty"`      // the generation for the revisions in the Dir
+	Least      int64             `json:"least,omitempty"`      // with Raise: see [Remaking]
+	Manifest   []byte            `json:"manifest,omitempty"`   // with Snapshot: written into that file
+	Extract    *extraction       `json:"extract,omitempty"`    // with Snapshot: [Apart.ExtractKeys]
+	Fold       bool              `json:"fold,omitempty"`       // the log in the configuration's Dir: [Apart.Fold]
+	Convert    *Stock            `json:"convert,omitempty"`    // into the configuration's Dir: [Apart.Convert]
+	Defragment bool              `json:"defragment,omitempty"` // the database in the configuration's Dir
+	Readdress  map[string]string `json:"readdress,omitempty"`  // of the configuration's Dir, see [Readdress]
 }
 
 // jobResult is the child's answer to a job.
@@ -184,6 +185,8 @@ func serveJob(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 		f.Remade, err = raise(c.Dir, c.Errand.Raise, c.Errand.Least)
 	case c.Errand.Convert != nil:
 		err = convert(*c.Errand.Convert, c.Dir)
+	case c.Errand.Defragment:
+		err = defragmentFile(path)
 	case c.Errand.Fold:
 		err = fold(c.Dir)
 	default:

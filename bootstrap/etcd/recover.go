@@ -42,8 +42,8 @@ const Leap = 1_000_000_000_000
 // acknowledged. They are kept too, because no client has had an answer for them.
 //
 // Leases, users and roles are kept. Revisions begin at the next multiple of [Leap], and history before that counts as
-// compacted. Alarms are dropped. A snapshot has no log, and is taken as it is. Remake returns the new revision. After
-// an error Dir is incomplete and must be removed.
+// compacted. Alarms are dropped, and a loose file is defragmented. A snapshot has no log, and is taken as
+// it is. Remake returns the new revision. After an error Dir is incomplete and must be removed.
 func (a Apart) Remake(ctx context.Context, r Remaking) (revision int64, err error) {
 	made, err := a.RemakeRevisions(ctx, r)
 	return made.First, err
@@ -76,7 +76,8 @@ func (a Apart) RemakeRevisions(ctx context.Context, r Remaking) (made Remade, er
 	if err != nil {
 		return made, err
 	}
-	c.Token = ""
+	// Free pages would count against the quota of the new member, and of each that copies its file.
+	c.Token, c.Defragment = "", Loose(want.Size, want.InUse)
 	if err := a.serveOnce(ctx, c, func(string) error { return nil }); err != nil {
 		return made, err
 	}
@@ -105,10 +106,14 @@ func remake(c Config) (s Snapshot, err error) {
 	if err != nil {
 		return s, err
 	}
-	err = viewDatabase(from, lockWait, func(tx *bolt.Tx) error { return s.readKeys(tx, 0) })
+	err = viewDatabase(from, lockWait, func(tx *bolt.Tx) error {
+		s.Size = tx.Size()
+		return s.readKeys(tx, 0)
+	})
 	if err != nil {
 		return s, err
 	}
+	s.InUse, _ = sizeInUse(from) // if that is unknown, the free pages stay
 	if err := restoreFrom(from, c, true); err != nil {
 		return s, err
 	}

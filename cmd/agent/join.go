@@ -189,7 +189,7 @@ func (a *app) prevail(ctx context.Context, file *profiles.Profile) (bool, error)
 		return false, nil
 	}
 	s, _ := a.client().Status(ctx) // without an answer the database's size is unknown
-	keys, warning, err := placing.Prevail(a.global.stateDir, file, "", s.LargestDatabase())
+	keys, warning, err := placing.Prevail(a.global.stateDir, file, "", s.QuotaNeeded(!file.Heal.SpaceByOrder))
 	if warning != "" {
 		fmt.Fprintln(a.stderr, "agent: warning: "+output.OneLine(warning))
 	}

@@ -130,7 +130,7 @@ func settled(s control.Status) control.Status {
 	s.Cluster.Revision = nil
 	s.Members = slices.Clone(s.Members)
 	for i := range s.Members {
-		s.Members[i].DBSize = nil
+		s.Members[i].DBSize, s.Members[i].DBInUse = nil, nil
 	}
 	return s
 }

@@ -58,7 +58,7 @@ func (s *Server) Apply(ctx context.Context, a control.EditionOrder) (string, err
 	for _, r := range reports.Boards {
 		boards = append(boards, settings.Board{ID: r.Board, Name: r.Name, Host: r.Host, Values: r.Settings})
 	}
-	e, err := s.Rollouts.Apply(a, boards, status.LargestDatabase())
+	e, err := s.Rollouts.Apply(a, boards, status.QuotaNeeded(a.Values["heal.space"] != "order"))
 	return e.ID, err
 }
 

@@ -165,7 +165,7 @@ func (v *View) member(m etcd.Member, status *etcd.Status, leader string, healthy
 		Learner: m.Learner,
 		Started: m.Started, Healthy: &healthy, Board: v.boardOf(m)}
 	if status != nil {
-		out.DBSize = &status.DBSize
+		out.DBSize, out.DBInUse = &status.DBSize, &status.DBInUse
 	}
 	if leader != "" {
 		leads := m.ID == leader

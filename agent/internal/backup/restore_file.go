@@ -68,7 +68,7 @@ func (r *RestoreFile) Facts(s bootstrap.State, cluster string, restoring bool) b
 	}
 	// The advice depends on the boards that are on, so it is not kept.
 	facts, limits := r.facts, snapshots.Limits{Quota: r.quota, QuotaOn: "this board", Voters: bootstrap.NextCapacity(s)}
-	if refusal := limits.SnapshotRefusal(r.known.Size); refusal.ID != "" && !restoring {
+	if refusal := limits.SnapshotRefusal(r.known.DataSize()); refusal.ID != "" && !restoring {
 		facts.Problem, facts.Revision, facts.Cluster = refusal.Text(), 0, ""
 	}
 	return facts

@@ -85,7 +85,7 @@ func (s *Service) take(ctx context.Context, cfg Config, rate int) (control.Snaps
 // Rehearse proves that a snapshot can be restored, by starting a temporary server from it.
 func (s *Service) Rehearse(ctx context.Context, name string) (control.Snapshot, error) {
 	cfg := s.currentConfig()
-	if err := checkMemory(s.SizeOf(name)); err != nil {
+	if err := checkMemory(s.DataSizeOf(name)); err != nil {
 		return control.Snapshot{}, err
 	}
 	defer s.reload()

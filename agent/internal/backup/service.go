@@ -104,10 +104,10 @@ func (s *Service) Newest(cluster string) int64 {
 	return s.latest(func(snap control.Snapshot) bool { return snap.Cluster == cluster && snap.Verified() }).Revision
 }
 
-// SizeOf returns the size of a snapshot's database in bytes, or 0 if it is unknown.
-func (s *Service) SizeOf(name string) int64 {
+// DataSizeOf returns [control.Snapshot.DataSize] of a stored snapshot, or 0 if it is unknown.
+func (s *Service) DataSizeOf(name string) int64 {
 	snap, _ := s.Find(name)
-	return snap.Size
+	return snap.DataSize()
 }
 
 // Inventory describes the stored snapshots for the decision, newest first.

@@ -33,11 +33,11 @@ func (f Facts) desiredOverlay() rollout.Overlay {
 
 // outgrown reports whether the database is known to fill a quota, with which a member would stop all writes.
 func (f Facts) outgrown(quota int64) bool {
-	size := f.State.Space.Size
+	d := f.State.Space.Database
 	if f.unseated() {
-		size = f.Database.Size
+		d = f.Database
 	}
-	return quota > 0 && quota <= size
+	return quota > 0 && quota <= d.QuotaNeeded(!f.State.Want.SpaceByOrder)
 }
 
 // needsItsQuota reports whether a voter that is about to go back would stop all writes with its former quota. It keeps

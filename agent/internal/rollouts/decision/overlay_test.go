@@ -36,6 +36,17 @@ func TestBoardDeclinesAQuotaBelowTheData(t *testing.T) {
 	}
 }
 
+func TestBoardTakesAQuotaBelowALooseFile(t *testing.T) {
+	for _, byOrder := range []bool{false, true} {
+		d := Decide(given("v1", wants(edition), storing(40<<20), func(c *scene) {
+			c.Fit.Quota, c.State.Space.InUse, c.State.Want.SpaceByOrder = 16<<20, 5<<20, byOrder
+		}))
+		if declines := d.Store != nil && d.Store.Declines(); declines != byOrder {
+			t.Errorf("space by order %v: declines %v", byOrder, declines)
+		}
+	}
+}
+
 func TestVoterThatFailsKeepsAQuotaThatTheDataNeeds(t *testing.T) {
 	widened := rollout.Overlay{Edition: rollout.Edition{Text: "etcd.quota: 64MiB"}}
 	goesBack := all(holds(rollout.Back, edition), func(c *scene) { c.Fit.Former, c.Fit.Widened = 16<<20, widened })

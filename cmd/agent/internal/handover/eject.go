@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 
 	"muster/agent"
 	"muster/agent/adopting"
@@ -76,7 +77,24 @@ func Eject(ctx context.Context, stateDir, dir string, p *profiles.Profile, reade
 	if err != nil {
 		return err
 	}
+	if err := fitFile(ctx, d.Path("etcd"), p.Etcd.Quota, reader); err != nil {
+		return err
+	}
 	return d.Eject(&board, dir, adopting.DataName, files)
+}
+
+// fitFile defragments a loose database that nears the quota. A stock etcd compares the quota with the whole file, and no
+// agent would end its alarm.
+func fitFile(ctx context.Context, data string, quota int64, reader etcd.Apart) error {
+	size, err := etcd.UsedSize(data)
+	if err != nil || size*100 < min(quota, etcd.MostQuota(strconv.IntSize))*bootstrap.TightPercent {
+		return err
+	}
+	inUse, err := etcd.SizeInUse(data)
+	if err != nil || !etcd.Loose(size, inUse) {
+		return err
+	}
+	return reader.Defragment(ctx, data)
 }
 
 // EndEject finishes an Eject that was cut off after it had moved the data.

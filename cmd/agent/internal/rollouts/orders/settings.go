@@ -24,7 +24,7 @@ type Fleet struct {
 	Gone     []string
 	Failed   bool // the boards report that the last edition has failed
 	Voters   int
-	database int64 // bytes, on the member with most
+	status   control.Status
 }
 
 // ReadFleet refuses a fleet that cannot take new settings now.
@@ -51,7 +51,7 @@ func ReadFleet(ctx context.Context, agent *control.Client) (f Fleet, err error) 
 	default:
 		f.Failed = r.State == rollout.Stopped && r.Newest != nil && r.Newest.State == "failed"
 	}
-	f.database = s.LargestDatabase()
+	f.status = s
 	f.Voters = output.Voters(s)
 	reports, err := agent.Reports(ctx)
 	if err != nil {
@@ -74,7 +74,7 @@ func ReadFleet(ctx context.Context, agent *control.Client) (f Fleet, err error) 
 
 // AdmitSettings refuses values that cannot or should not be rolled out. lines has the line of each key in the file.
 func AdmitSettings(p *profiles.Profile, file string, lines map[string]int, fleet Fleet) error {
-	objections := p.Objections(lines, fleet.Boards, fleet.database)
+	objections := p.Objections(lines, fleet.Boards, fleet.status.QuotaNeeded(!p.Heal.SpaceByOrder))
 	if len(objections) == 0 {
 		return nil
 	}

@@ -1,0 +1,70 @@
+package etcd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	bolt "go.etcd.io/bbolt"
+)
+
+// Defragment rewrites the database of a stopped member without its free pages. If it fails, the database is as before.
+func (a Apart) Defragment(ctx context.Context, dir string) error {
+	if _, err := a.runJob(ctx, Config{Dir: dir}, job{Defragment: true}); err != nil {
+		return fmt.Errorf("defragment the database in %s: %w", dir, err)
+	}
+	return nil
+}
+
+func defragmentFile(path string) error {
+	// etcd removes a leftover of this name when it starts: see copyExists.
+	copied := filepath.Join(filepath.Dir(path), "db.tmp.offline")
+	if err := os.Remove(copied); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	defer os.Remove(copied)
+	return withDatabase(path, &bolt.Options{ReadOnly: true, Timeout: readdressLockWait}, func(from *bolt.DB) error {
+		options := writable()
+		options.NoSync = true
+		options.OpenFile = func(name string, flag int, mode os.FileMode) (*os.File, error) {
+			return createLike(path, name, flag, mode)
+		}
+		to, err := bolt.Open(copied, 0o600, options)
+		if err != nil {
+			return err
+		}
+		const transactionBytes = 8 << 20 // held in memory
+		if err := errors.Join(bolt.Compact(to, from, transactionBytes), to.Sync(), to.Close()); err != nil {
+			return err
+		}
+		if err := os.Rename(copied, path); err != nil {
+			return err
+		}
+		// A power cut must not bring the old file back after a server has written to the new one.
+		dir, err := os.Open(filepath.Dir(path))
+		if err != nil {
+			return err
+		}
+		return errors.Join(dir.Sync(), dir.Close())
+	})
+}
+
+// createLike creates a file with the owner of another one, because root may work on the service's data.
+func createLike(other, name string, flag int, mode os.FileMode) (*os.File, error) {
+	var owner syscall.Stat_t
+	if err := syscall.Stat(other, &owner); err != nil {
+		return nil, err
+	}
+	f, err := os.OpenFile(name, flag|os.O_EXCL, mode)
+	if err != nil || os.Geteuid() != 0 {
+		return f, err
+	}
+	if err := f.Chown(int(owner.Uid), int(owner.Gid)); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
