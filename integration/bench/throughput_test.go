@@ -55,6 +55,7 @@ func loads() []load {
 		{"all keys", 4, read, list(0, false), loadedKeys * restoredValue},
 		{"all names", 4, read, list(0, true), loadedKeys * len(key(0))},
 		{"a page of 500 keys", 8, read, list(500, false), 500 * restoredValue},
+		{"a page, one client", 1, read, list(500, false), 500 * restoredValue},
 		{"get", 32, read, func(n int) proto.Message { return &pb.RangeRequest{Key: key(n)} }, restoredValue},
 		// Last, because it adds history.
 		{"put", 32, write, func(n int) proto.Message { return &pb.PutRequest{Key: key(n), Value: value} }, 1},
