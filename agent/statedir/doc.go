@@ -18,7 +18,8 @@
 //   - members.json: the last member list, for reports only. It is written when a quorum gives another one.
 //   - ledger.json: the forks in the cluster's history and the reports of lost writes. It is learned again likewise.
 //   - departures.json: the boards that have left the fleet or are forgotten. It is learned again likewise.
-//   - backups.json: how old the fleet's newest snapshots and copies are. It is learned again likewise.
+//   - backups.json: how old the fleet's newest snapshots and copies are. It is learned again likewise. It also
+//     tells how long this board has waited to take a snapshot.
 //   - rollout.json: the fleet's editions of settings and its failed changes, the edition in force, and this board's change
 //     in progress. All but the last are learned again likewise.
 //   - join.json: the keys in which `agent join` lets the profile file win, until rollout.json says so.

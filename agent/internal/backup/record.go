@@ -23,6 +23,7 @@ const (
 type dated struct {
 	At    instant `json:"at"`
 	Marks Marks   `json:"marks"`
+	Wait  wait    `json:"wait,omitzero"` // this board's own, and only in the file
 }
 
 // at returns the marks as of a later instant.
@@ -35,6 +36,7 @@ type record struct {
 	mu      sync.Mutex
 	known   dated
 	stored  dated
+	wait    wait
 	news    bool // this board has made a backup since the last offer
 	offered instant
 	told    []Mark // the essence of the last offer
@@ -49,7 +51,7 @@ func (r *record) open(path string, log zerolog.Logger) {
 			log.Warn().Err(err).Msg("backups.json cannot be read; it will be relearned from the other boards")
 		}
 	}
-	r.known = r.stored
+	r.known, r.wait = r.stored, r.stored.Wait
 }
 
 // read returns the marks of a cluster.
@@ -70,7 +72,7 @@ func (r *record) update(cluster string, now instant, news bool, change func(*Mar
 		slices.Equal(m.Snapshots, before.Snapshots) {
 		return // the older instant stays, so that a clock that is set late still counts the time without power
 	}
-	r.known, r.news = dated{now, m}, r.news || news
+	r.known, r.news = dated{At: now, Marks: m}, r.news || news
 }
 
 // made returns the mark of a backup that this board has just made.
@@ -107,13 +109,14 @@ func (r *record) offer(now instant) (m Marks, renewed, news bool) {
 	return m, true, news
 }
 
-// save writes the file if its essence has changed, or if the clock that dates it has turned out to be wrong. Only one
-// goroutine may call it.
+// save writes the file if its essence or the wait has changed, or if the clock that dates it
+// has turned out to be wrong. Only one goroutine may call it.
 func (r *record) save(now instant) error {
 	r.mu.Lock()
-	next := dated{now, r.known.at(now)}
+	next := dated{now, r.known.at(now), r.wait}
 	r.mu.Unlock()
-	if slices.Equal(next.Marks.essence(), r.stored.Marks.essence()) && !now.stepped(r.stored.At) {
+	if slices.Equal(next.Marks.essence(), r.stored.Marks.essence()) && next.Wait == r.stored.Wait &&
+		!now.stepped(r.stored.At) {
 		return nil
 	}
 	if err := wholefile.WriteSealed(wholefile.Private(), r.path, next); err != nil {

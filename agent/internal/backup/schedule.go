@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// firstSnapshotDelay is the time from the agent's start to its first snapshot, unless a recent one is stored.
+	// firstSnapshotDelay is how long the first keeper waits after a start, unless a recent snapshot is stored.
 	firstSnapshotDelay = 10 * time.Minute
 	// recheckInterval is the longest that a keeper waits before it checks again whether a snapshot is due.
 	recheckInterval = 10 * time.Minute
@@ -73,6 +73,7 @@ func (s *Service) take(ctx context.Context, cfg Config, rate int) (control.Snaps
 	}
 	s.reload()
 	if snap.Name != "" {
+		s.record.endWait()
 		s.mu.Lock()
 		s.taken, s.takenOf = time.Now(), snap.Cluster
 		s.mu.Unlock()
@@ -111,10 +112,17 @@ func (s *Service) takeIfDue(ctx context.Context) time.Duration {
 		return idleInterval
 	}
 	last := s.latest(func(snap control.Snapshot) bool { return snap.Cluster == cfg.Target.Cluster })
-	if left := dueIn(cfg, last, s.started, taken, time.Now()); left > 0 {
+	left, recent := dueIn(cfg, last, taken, time.Now())
+	if recent {
+		s.record.endWait()
+	} else {
+		left = s.record.waitLeft(cfg.firstDelay(), time.Since(s.started), s.clock.now())
+	}
+	if left > 0 {
 		return min(left, recheckInterval)
 	}
 	if last.Verified() && s.revision(ctx, cfg.Target) == last.Revision {
+		s.record.endWait()
 		return min(cfg.Every, recheckInterval)
 	}
 	snap, err := s.take(ctx, cfg, copyRate)
@@ -128,18 +136,20 @@ func (s *Service) takeIfDue(ctx context.Context) time.Duration {
 	return min(cfg.Every, recheckInterval)
 }
 
-// dueIn returns the time until the next snapshot. The board's clock may be wrong, so after a restart the age of the
-// last snapshot counts only if it is between 0 and cfg.Every.
-func dueIn(cfg Config, last control.Snapshot, started, taken, now time.Time) time.Duration {
+// dueIn returns the time until the next snapshot, if there is a recent one to go by. The board's clock may be wrong, so
+// after a restart the age of the last snapshot counts only if it is between 0 and cfg.Every.
+func dueIn(cfg Config, last control.Snapshot, taken, now time.Time) (left time.Duration, recent bool) {
 	if !taken.IsZero() {
-		return cfg.Every - now.Sub(taken)
+		return cfg.Every - now.Sub(taken), true
 	}
-	if age := now.Round(0).Sub(last.Taken); age >= 0 && age < cfg.Every {
-		return cfg.Every - age
-	}
-	// Stagger the keepers, so that the fleet's newest snapshot is younger than one interval.
-	return min(firstSnapshotDelay, cfg.Every) + cfg.Every*time.Duration(cfg.Slot)/time.Duration(cfg.Keepers) -
-		now.Sub(started)
+	age := now.Round(0).Sub(last.Taken)
+	return cfg.Every - age, age >= 0 && age < cfg.Every
+}
+
+// firstDelay returns how long a keeper without a recent snapshot waits. It staggers the keepers, so that the fleet's
+// newest snapshot is younger than one interval.
+func (c Config) firstDelay() time.Duration {
+	return min(firstSnapshotDelay, c.Every) + c.Every*time.Duration(c.Slot)/time.Duration(c.Keepers)
 }
 
 // noteResult sets or clears the warning after a scheduled snapshot. A requested snapshot needs no warning, because its

@@ -37,7 +37,11 @@ func TestSnapshotIsDue(t *testing.T) {
 		if c.took != 0 {
 			took = now.Add(-c.took)
 		}
-		got := dueIn(Config{Slot: c.slot, Every: c.every, Keepers: 2}, last, now.Add(-c.started), took, now)
+		cfg := Config{Slot: c.slot, Every: c.every, Keepers: 2}
+		got, recent := dueIn(cfg, last, took, now)
+		if !recent {
+			got = new(record).waitLeft(cfg.firstDelay(), c.started, instant{Boot: "first"})
+		}
 		if got != c.want {
 			t.Errorf("%s: in %v, want %v", name, got, c.want)
 		}
