@@ -1,7 +1,7 @@
 package bootstrap
 
 // LeastHeadroom is the least by which a database file may exceed the quota under `heal.space: auto`. It may also exceed
-// the quota by half.
+// the quota by half. It holds the largest writes under way, and the log that a member of 512 MiB catches up with.
 const LeastHeadroom = 64 << 20
 
 // QuotaNeeded returns the bytes that a quota must exceed for the database to take writes. With headroom, free pages count

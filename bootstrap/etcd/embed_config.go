@@ -17,6 +17,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.uber.org/zap"
 
+	"muster/bootstrap"
 	"muster/bootstrap/etcd/internal/admission"
 	"muster/internal/linux"
 )
@@ -151,9 +152,6 @@ func quota(bytes int64, bits int) int64 {
 	return bytes
 }
 
-// leastHeadroom holds the largest writes under way, and the log that a member of 512 MiB catches up with.
-const leastHeadroom = 64 << 20
-
 // space returns the quota that admission enforces, and the larger limit that etcd is told. etcd compares its limit with
 // the file, which also holds history and free pages.
 func (c Config) space(bits int) admission.Space {
@@ -161,7 +159,8 @@ func (c Config) space(bits int) admission.Space {
 		return admission.Space{}
 	}
 	q := quota(c.QuotaBytes, bits)
-	return admission.Space{Quota: q, Limit: quota(max(q, min(q+max(q/2, leastHeadroom), storage.MaxQuotaBytes)), bits)}
+	limit := min(q+max(q/2, bootstrap.LeastHeadroom), storage.MaxQuotaBytes)
+	return admission.Space{Quota: q, Limit: quota(max(q, limit), bits)}
 }
 
 // MostQuota is the largest quota, in bytes, that a process with words of so many bits can
