@@ -33,6 +33,7 @@ type logins struct {
 	calls   *failover
 	started chan struct{} // closed once server is set
 	server  *etcdserver.EtcdServer
+	guesses guesses
 
 	mu       sync.Mutex
 	sessions map[ticket]*session

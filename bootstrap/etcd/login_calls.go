@@ -2,9 +2,9 @@ package etcd
 
 import (
 	"context"
-	"crypto/subtle"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -55,14 +55,14 @@ func (l *logins) authenticate(ctx context.Context, r *pb.AuthenticateRequest,
 
 // repeats reports whether a login would give its caller the ticket that the caller has sent along. etcd's client logs in
 // again for each stream that it opens, also for a refused one, and etcd would hash the password and write to the raft
-// log each time. A caller without the ticket always takes that slow way, and so cannot guess passwords any faster.
+// log each time.
 func (l *logins) repeats(ctx context.Context, t ticket, r *pb.AuthenticateRequest) bool {
 	// The password may have been changed at another member.
 	if <-l.started; l.server.LinearizableReadNotify(ctx) != nil {
 		return false
 	}
 	sealed, _ := l.open(t)
-	if sealed == nil || sealed.Name != r.Name || subtle.ConstantTimeCompare([]byte(sealed.Password), []byte(r.Password)) == 0 {
+	if sealed == nil || sealed.Name != r.Name || !l.guesses.match(sealed.Password, r.Password, time.Now()) {
 		return false
 	}
 	token, err := l.token(ctx, t)
