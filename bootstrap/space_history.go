@@ -34,7 +34,7 @@ func waypoints(s, prev State) (grown int64, points []Waypoint) {
 		return 0, nil
 	}
 	var limit Load
-	if s.Etcd.Load != prev.Etcd.Load {
+	if s.Etcd.Load != prev.Etcd.Load && prev.Etcd.Load.Revisions > 0 { // the first count after a start is no growth
 		limit = LoadLimit(CapacityOf(s).Memory)
 	}
 	growth := roomOf(d, s.Etcd.Load, limit).growthSince(roomOf(prev.Space.Database, prev.Etcd.Load, limit))

@@ -462,3 +462,11 @@ func TestKeysAndRevisionsGrowLikeBytes(t *testing.T) {
 		t.Errorf("a quarter of the revisions counts as %s, with %d waypoints", mebibytes(grown), points)
 	}
 }
+
+func TestFirstCountAfterAStartIsNoBurst(t *testing.T) {
+	s := voter().later(0, counting(0, 0, 0, 0), sized(55, 56))
+	s = s.later(time.Second, counting(40, 0, 15, 1), sized(55, 56), func(s *State) { s.Space.Revision++ })
+	if revision := compactable(s); revision > 0 {
+		t.Errorf("with 55 %% in use and one write, history is compacted to revision %d", revision)
+	}
+}
