@@ -23,6 +23,9 @@ const (
 	recountTimeout = 10 * time.Second
 	// surveyTimeout bounds a survey. A member that is busy does not answer at all.
 	surveyTimeout = time.Second
+	// earlyEventEvery is the least time between two events about early compactions. A fast writer causes several a
+	// second, which would replace all other events within minutes.
+	earlyEventEvery = 10 * time.Minute
 )
 
 // janitor makes room in the database, one chore or survey at a time and beside the changes of membership.
@@ -31,6 +34,8 @@ type janitor struct {
 	chores  bootstrap.Chores
 	changed bool   // the local database or the alarms have changed since the last survey began
 	failure string // the last error that was logged
+
+	earlyEvent time.Time // of the last event about an early compaction
 }
 
 func newJanitor() janitor {
@@ -184,7 +189,20 @@ func (a *Agent) handleJanitorResult(out outcome) {
 	}
 }
 
-// finishChore records a chore. Each one is an event, because it makes watchers read again or pauses a member.
+// isEvent reports whether a chore that has just ended becomes an event, and notes that. Each is worth one, because it
+// makes watchers read again or pauses a member.
+func (j *janitor) isEvent(row bootstrap.Row, now time.Time) bool {
+	if row != bootstrap.SpaceTight {
+		return true
+	}
+	if now.Sub(j.earlyEvent) < earlyEventEvery {
+		return false
+	}
+	j.earlyEvent = now
+	return true
+}
+
+// finishChore records a chore.
 func (a *Agent) finishChore(out outcome) {
 	j, act, now := &a.janitor, out.action, time.Now()
 	j.chores = j.chores.After(act, out.from, now, out.err)
@@ -193,7 +211,9 @@ func (a *Agent) finishChore(out outcome) {
 		j.failure = ""
 		a.board.log.Info().Str("state", string(act.Row)).Str("do", string(act.Do)).Dur("took_ms", now.Sub(out.from)).
 			Msg(act.Why)
-		a.reports.events.Add(control.Event{Kind: "space", Name: string(act.Do), Text: act.Why})
+		if j.isEvent(act.Row, now) {
+			a.reports.events.Add(control.Event{Kind: "space", Name: string(act.Do), Text: act.Why})
+		}
 	case out.err != nil && out.err.Error() != j.failure:
 		j.failure = out.err.Error()
 		a.reports.failed(act, out.err)

@@ -209,7 +209,7 @@ func TestSpaceTight_PreventsTheAlarm(t *testing.T) {
 		}
 	}
 	w.Stop()
-	t.Logf("%d compactions, %d defragmentations", len(spaceEvents(f, c.Leader, "compact")),
+	t.Logf("%d compactions, %d defragmentations", strings.Count(c.Leader.Log(), "is compacted early"),
 		len(spaceEvents(f, c.Leader, "defragment")))
 	f.MustHaveBeen("space/tight", c.Leader)
 	f.SameData(c.Leader)

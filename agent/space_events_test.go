@@ -1,0 +1,23 @@
+package agent
+
+import (
+	"testing"
+	"time"
+
+	"muster/bootstrap"
+)
+
+func TestEarlyCompactionsDoNotCrowdOutOtherEvents(t *testing.T) {
+	for row, want := range map[bootstrap.Row]int{bootstrap.SpaceTight: 6, bootstrap.SpaceFull: 3600} {
+		var j janitor
+		events, began := 0, time.Now()
+		for second := range 3600 {
+			if j.isEvent(row, began.Add(time.Duration(second)*time.Second)) {
+				events++
+			}
+		}
+		if events != want {
+			t.Errorf("%s: %d events in an hour, want %d", row, events, want)
+		}
+	}
+}
