@@ -65,8 +65,8 @@ func makeRoom(s State) (Action, bool) {
 func compactEarly(s State, revision int64) Action {
 	cause := fmt.Sprintf("the database uses %s of a quota of %s", mebibytes(s.Space.InUse), mebibytes(s.Space.Quota))
 	if load := s.Etcd.Load; takenByCounts(s) > s.Space.InUse {
-		cause = fmt.Sprintf("%d deleted keys and %d old revisions take the members' memory", load.DeletedKeys,
-			load.OldRevisions)
+		// DeletedKeys is no number to show, because it counts a long name as several keys.
+		cause = fmt.Sprintf("%d old revisions and the deleted keys take the members' memory", load.OldRevisions)
 	}
 	return Action{Do: Compact, Row: SpaceTight, Revision: revision, Recount: reachableVoters(s), Again: recheckInterval,
 		Why: fmt.Sprintf("%s; history before revision %d is compacted early", cause, revision)}

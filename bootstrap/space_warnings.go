@@ -48,8 +48,12 @@ func spaceLow(s State) []Warning {
 	if len(signedBy(s, SignLow)) == 0 {
 		return nil
 	}
+	when := "if live data fills it"
+	if s.Want.SpaceByOrder {
+		when = "at 100 %"
+	}
 	p := problem.SpaceLow.Found(fmt.Sprintf("the database has passed %d %% of its quota (etcd.quota), and the cluster "+
-		"will refuse all writes at 100 %%", lowPercent))
+		"will refuse all writes %s", lowPercent, when))
 	switch cramped := signedBy(s, SignCramped); {
 	case s.Want.SpaceByOrder:
 		return Warn(p.Because(problem.CompactByHand.Remedy().Or(raiseQuota(s)).Or(problem.DeleteForSpace.Remedy())))
