@@ -81,6 +81,45 @@ func TestSpaceTight_VoterReturns(t *testing.T) {
 	f.SameData(c.Leader)
 }
 
+// TestSpaceTight_SlowSnapshot: a snapshot that is not read on keeps freed pages in use, and the database above its
+// quota, for longer than a member waits for a compaction.
+func TestSpaceTight_SlowSnapshot(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 1)
+	_, c := f.Found(smallQuota(1, 1))
+	client, value := localClient(f, c.Leader), strings.Repeat("x", largeValue)
+	put := func(client *clientv3.Client, from, to int) {
+		for n := from; n < to; n++ {
+			if _, err := client.Put(t.Context(), distinctKey(n), value); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	put(client, 0, 21)
+	snapshot, err := localClient(f, c.Leader).Snapshot(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer snapshot.Close()
+	f.Etcdctl(c.Leader, "del", "--prefix", ballast)
+	for n := 21; n < 25; n++ {
+		put(localClient(f, c.Leader), n, n+1) // each client has a share of its own
+	}
+	// Small records end the copying of pages with large ones. The first writes bring the last compactions, and the long
+	// pause passes without one.
+	putSmallKeys(f, client, 256)
+	for _, pause := range []time.Duration{1, 1, 1, 6, 6, 62, 0} {
+		time.Sleep(pause * time.Second)
+		if _, err := client.Put(t.Context(), "modest", ""); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if s, err := client.Status(t.Context(), client.Endpoints()[0]); err != nil || s.DbSizeInUse < s.DbSizeQuota {
+		t.Errorf("the snapshot has not kept the quota in use: %v, %v", s, err)
+	}
+	mustNeverHaveBeenFull(f)
+}
+
 func mustNeverHaveBeenFull(f *fleet.Fleet) {
 	f.T.Helper()
 	for _, b := range f.Boards() {

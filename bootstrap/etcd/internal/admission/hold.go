@@ -62,6 +62,11 @@ func (g *Gate) admitBytes(ctx context.Context, c client, d *demand) error {
 		switch g.pipe.judge(account{c, bytes < mediumWrite}, bytes, l, time.Now()) {
 		case waits:
 			return true, nil
+		case overdue:
+			if !g.census.fillsQuota() {
+				return true, nil
+			}
+			return false, g.raiseNoSpace(ctx)
 		case noSpace:
 			return false, g.raiseNoSpace(ctx)
 		}

@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,6 +19,8 @@ const (
 	// pipeShare is the part of the free room that one client may add in a round. However many clients take their share,
 	// some room stays free, and a client that has written little finds it.
 	pipeShare = 16
+	// modestShare is the part of its share that a client may add in each idleRound for as long as no round begins.
+	modestShare = 8
 	// idleRound is how long a round lasts in which no compaction begins.
 	idleRound = 2 * time.Second
 	// unhelped is how long a database may stay above its quota without any compaction. NOSPACE then calls for help.
@@ -40,6 +43,7 @@ const (
 	passes verdict = iota
 	waits
 	noSpace
+	overdue // NOSPACE, unless a snapshot keeps the pages in use
 )
 
 // account is a client's writes of one class. The small ones, such as a lock's, do not pay for the large ones.
@@ -58,6 +62,7 @@ type pipe struct {
 	began    time.Time // of the round
 	finished int64     // the last compaction that had ended by then
 	spent    map[account]int64
+	forgave  time.Time // when the modest accounts were last cleared
 	// Since when the database has been above its quota, with this compaction as the last.
 	over          time.Time
 	overCompacted int64
@@ -78,8 +83,12 @@ func (p *pipe) judge(a account, bytes int64, l level, now time.Time) verdict {
 	} else if p.over.IsZero() || p.overCompacted != l.compacted || l.compacted > l.finished {
 		p.over, p.overCompacted = now, l.compacted
 	}
-	if above && (l.filled || now.Sub(p.over) >= unhelped) {
+	if above && l.filled {
 		return noSpace
+	}
+	if above && now.Sub(p.over) >= unhelped {
+		p.over = now
+		return overdue
 	}
 	// Above the quota no round begins, so that the headroom is left to the clients that have written little.
 	ended := l.finished > p.finished || l.compacted <= l.finished && now.Sub(p.began) >= idleRound
@@ -88,8 +97,13 @@ func (p *pipe) judge(a account, bytes int64, l level, now time.Time) verdict {
 	}
 	// The other half of the headroom is for free pages that fit no record, and for members that lag.
 	used, top := l.inUse+p.flying.Load(), (p.Quota+p.Limit)/2
+	share := (top - used) / pipeShare
+	if above && now.Sub(p.forgave) >= idleRound {
+		p.forgave = now
+		maps.DeleteFunc(p.spent, func(_ account, spent int64) bool { return spent <= share/modestShare })
+	}
 	first := p.spent[a] == 0 && used < p.Quota // a single write may exceed any share
-	if !first && p.spent[a]+bytes > (top-used)/pipeShare {
+	if !first && p.spent[a]+bytes > share {
 		return waits
 	}
 	p.spent[a] += bytes

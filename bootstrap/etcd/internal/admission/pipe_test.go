@@ -97,7 +97,7 @@ func TestNoSpaceCallsForHelp(t *testing.T) {
 		later level
 		want  verdict
 	}{
-		"no compaction":       {level{inUse: 33 * mib}, noSpace},
+		"no compaction":       {level{inUse: 33 * mib}, overdue},
 		"a slow compaction":   {level{inUse: 33 * mib, compacted: 5}, passes},
 		"a recent compaction": {level{inUse: 33 * mib, compacted: 5, finished: 5}, passes},
 	} {
@@ -106,5 +106,26 @@ func TestNoSpaceCallsForHelp(t *testing.T) {
 		if got := p.judge(account{}, 1, c.later, t0.Add(unhelped)); got != c.want {
 			t.Errorf("%s: verdict %d, want %d", name, got, c.want)
 		}
+		if got := p.judge(account{}, 1, c.later, t0.Add(unhelped)); got != passes {
+			t.Errorf("%s: verdict %d if no alarm has followed", name, got)
+		}
+	}
+}
+
+// A snapshot that is read slowly keeps freed pages in use, so the database may stay above its quota for minutes.
+func TestModestClientOutlastsASlowSnapshot(t *testing.T) {
+	p, _ := tightPipe()
+	l, greedy := level{inUse: 33 * mib}, account{client: client{address: "greedy"}}
+	var passed int64
+	for second := range 600 {
+		now := t0.Add(time.Duration(second) * time.Second)
+		l.compacted, l.finished = int64(second), int64(second)
+		if got := p.judge(account{}, 20_000, l, now); got != passes {
+			t.Fatalf("after %d s: verdict %d", second, got)
+		}
+		passed += drain(p, greedy, 20_000, &l, now)
+	}
+	if passed > 3*mib/2 {
+		t.Errorf("a greedy client takes %d bytes of the headroom", passed)
 	}
 }
