@@ -77,7 +77,7 @@ func TestConfigJSON(t *testing.T) {
 		State: "new", StartAfter: "s", HoldAddresses: true, WantMember: "1", WantCluster: "2", CA: "ca", Cert: "ce",
 		Key: "k", Revoked: "r", PeerName: "pn", Gateway: true, QuotaBytes: 1,
 		Heartbeat: 250 * time.Millisecond, Election: 2500 * time.Millisecond, MemoryLimit: 2, BoardMemory: 3,
-		History: time.Minute, Defragment: true,
+		History: time.Minute, Defragment: true, CompactsEarly: true,
 		WritesEvery: 4, LogLevel: "warn", Errand: &job{Inspect: "db"},
 		Eras: &Eras{Trusted: []uint64{0, 5}, Own: 5, Skip: 7}, MaxRequestBytes: 5, MaxTxnOps: 6, RefuseOlderPeers: true,
 	}
