@@ -15,7 +15,10 @@ type loadWatch struct {
 // look reports the load if it has changed, and returns whether it has.
 func (w *loadWatch) look(r *reporter) bool {
 	now, known := w.gate.Load()
-	if now.Connections = w.shedder.connections(); !known || !loadChanged(w.told, now) {
+	if !known {
+		return false
+	}
+	if now.Connections = w.shedder.connections(); !loadChanged(w.told, now) {
 		return false
 	}
 	w.told = now
