@@ -2,7 +2,9 @@ package integration
 
 import (
 	"context"
+	"errors"
 	"strings"
+	"sync"
 	"testing"
 
 	"muster/integration/fleet"
@@ -30,4 +32,30 @@ func TestLeaderCongested(t *testing.T) {
 	f.AwaitMembers("the same members", c.Followers[0], fleet.SameIDs(before))
 	w.Stop()
 	f.SameData(c.Followers[0])
+}
+
+// TestLeaderCongested_ByABacklog writes values of which each alone would pass the link within etcd's request timeout.
+func TestLeaderCongested_ByABacklog(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(threeVoters)
+	client := localClient(f, c.Leader)
+	c.Leader.LimitLink(1_000_000)
+	ctx, cancel := context.WithCancel(t.Context())
+	var writers sync.WaitGroup
+	defer writers.Wait()
+	defer cancel()
+	for range 8 {
+		writers.Go(func() {
+			for ctx.Err() == nil {
+				_, _ = client.Put(ctx, "large", strings.Repeat("x", 200_000)) // most of them time out
+			}
+		})
+	}
+	f.Eventually("the leader steps down", func(context.Context) error {
+		if !strings.Contains(c.Leader.Log(), "state=leader/congested") {
+			return errors.New("its log does not say so")
+		}
+		return nil
+	})
 }

@@ -3,6 +3,7 @@ package etcd
 import (
 	"cmp"
 	"context"
+	"math"
 	"os"
 	"os/signal"
 	"slices"
@@ -22,20 +23,20 @@ const congestionWindow = 750 * time.Millisecond
 
 // sendQueues is one look at a leader that awaits a commit.
 type sendQueues struct {
-	at     time.Time
-	commit uint64
-	entry  int            // the size of the next entry to commit
-	spare  int            // how many followers a quorum can do without
-	acked  map[int]uint64 // by socket: bytes that the peer has acknowledged, where more wait to be sent
+	at      time.Time
+	commit  uint64
+	backlog int            // the bytes of the entries that are not committed
+	spare   int            // how many followers a quorum can do without
+	acked   map[int]uint64 // by socket: bytes that the peer has acknowledged, where more wait to be sent
 }
 
-// congested reports whether the network keeps the next entry from a quorum for longer than a client's request may take.
+// congested reports whether the network keeps the newest entry from a quorum for longer than a client's request may take.
 // Heartbeats travel on other connections and still arrive, so raft elects no other leader.
 func congested(before, now sendQueues, requestTimeout time.Duration) bool {
 	slow := 0
 	for socket, acked := range now.acked {
 		if earlier, waited := before.acked[socket]; waited && acked >= earlier &&
-			float64(acked-earlier)/now.at.Sub(before.at).Seconds()*requestTimeout.Seconds() < float64(now.entry) {
+			float64(acked-earlier)/now.at.Sub(before.at).Seconds()*requestTimeout.Seconds() < float64(now.backlog) {
 			slow++
 		}
 	}
@@ -76,8 +77,9 @@ func (w *congestionWatch) queues(s *etcdserver.EtcdServer) (q sendQueues, waits 
 	if w.commit = s.CommittedIndex(); s.Leader() != s.MemberID() || w.commit != before {
 		return q, false
 	}
-	next := w.log.between(w.commit, w.commit+1)
-	if len(next) == 0 {
+	// All of them count: a small entry waits for the large ones before it, and for those in its message.
+	open := w.log.between(w.commit, math.MaxUint64)
+	if len(open) == 0 {
 		return q, false
 	}
 	// A follower opens the connections over which it receives entries.
@@ -86,8 +88,10 @@ func (w *congestionWatch) queues(s *etcdserver.EtcdServer) (q sendQueues, waits 
 		return q, false
 	}
 	voters := slices.DeleteFunc(listOf(s), func(m Member) bool { return m.Learner })
-	q = sendQueues{at: time.Now(), commit: w.commit, entry: len(next[0].GetData()), spare: (len(voters) - 1) / 2,
-		acked: map[int]uint64{}}
+	q = sendQueues{at: time.Now(), commit: w.commit, spare: (len(voters) - 1) / 2, acked: map[int]uint64{}}
+	for _, e := range open {
+		q.backlog += len(e.GetData())
+	}
 	for fd := range sockets {
 		if unsent, acked, err := linux.SendQueue(fd); err == nil && unsent > 0 {
 			q.acked[fd] = acked

@@ -12,10 +12,10 @@ func TestCongested(t *testing.T) {
 	type acked = map[int]uint64
 	start := time.Unix(0, 0)
 	for _, tt := range []struct {
-		name         string
-		entry, spare int
-		second       acked // bytes acknowledged within a second
-		want         bool
+		name           string
+		backlog, spare int
+		second         acked // bytes acknowledged within a second
+		want           bool
 	}{
 		{"1 Mbit/s for two followers", 700_000, 1, acked{1: 60_000, 2: 60_000}, true},
 		{"10 Mbit/s is slow, but the request will succeed", 1_400_000, 1, acked{1: 600_000, 2: 600_000}, false},
@@ -25,7 +25,7 @@ func TestCongested(t *testing.T) {
 		{"a connection is new", 700_000, 1, acked{1: 60_000, 9: 1}, false},
 	} {
 		before := sendQueues{at: start, acked: acked{1: 0, 2: 0}}
-		now := sendQueues{at: start.Add(time.Second), entry: tt.entry, spare: tt.spare, acked: tt.second}
+		now := sendQueues{at: start.Add(time.Second), backlog: tt.backlog, spare: tt.spare, acked: tt.second}
 		if got := congested(before, now, 7*time.Second); got != tt.want {
 			t.Errorf("%s: %v", tt.name, got)
 		}

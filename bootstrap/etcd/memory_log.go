@@ -97,7 +97,7 @@ type raftLog struct {
 	transfers *atomic.Int64 // of the database, under way or ended within 30 s
 }
 
-// between returns the stored entries after one index, up to another that must be committed.
+// between returns the stored entries after one index, up to another. Those that are not committed may be replaced later.
 func (l raftLog) between(after, upTo uint64) []*raftpb.Entry {
 	first, _ := l.storage.FirstIndex() // MemoryStorage never fails here
 	last, _ := l.storage.LastIndex()
