@@ -48,20 +48,21 @@ func waypoints(s, prev State) (grown int64, points []Waypoint) {
 	return grown, append(slices.Clone(points[max(0, len(points)-roomSteps+1):]), Waypoint{d.Revision, grown, s.Now})
 }
 
-// compactable returns the revision to compact to under pressure, or 0. Pressure is the room that the data will take
-// when the compaction ends, if the writes go on and it lasts as long as the last one.
+// compactable returns the revision to compact to under pressure, or 0. The compaction begins so that it ends at
+// TightPercent, if the writes go on and it lasts as long as the last one.
 //
-// The history that is kept is as large as the room left below roomPercent: a fifth of the bound at first, and nothing
-// in the end. A fixed time would keep all of a burst, and needlessly little of slow writes. Recent history is spared,
+// The history that is kept is as large as the room left below roomPercent: a fifth of the bound at TightPercent, and
+// nothing in the end. A fixed time would keep all of a burst, and needlessly little of slow writes. Recent history is spared,
 // except in a burst, whose writers would have to wait for it to age.
 func compactable(s State) (revision int64) {
 	d, counts, took := s.Space, takenByCounts(s), s.Chores.CompactionTook
 	taken, roomy := max(d.InUse, counts), d.Quota*roomPercent/100
-	if counts >= roomy && d.Revision > s.Chores.Compacted {
-		return d.Revision // a deletion is no growth, so no waypoint may follow it
+	if (counts >= roomy || d.InUse >= d.Quota && d.Quota > 0) && d.Revision > s.Chores.Compacted {
+		// No waypoint may follow: the writers wait, and neither a deletion nor a write into freed pages is growth.
+		return d.Revision
 	}
 	expected := taken + grownWithin(s, compactionDelay+took)
-	tight, keep := taken*100 >= d.Quota*earliestPercent && expected*100 >= d.Quota*TightPercent, roomy-expected
+	tight, keep := taken*100 >= d.Quota*earliestPercent && expected*100 >= d.Quota*TightPercent, roomy-taken
 	burst := grownWithin(s, burstWindow+took) >= keep
 	for _, w := range s.Upkeep.Waypoints {
 		surplus := tight && s.Upkeep.Grown-w.Grown >= keep && (burst || lasts(w.At, s.Now, recentHistory))
