@@ -414,7 +414,7 @@ func TestSpaceWarnings(t *testing.T) {
 		{low, time.Second, "", ""},
 		{low, lowAfter, "space", "raise etcd.quota in the profile and run `agent profile apply FILE`"},
 		{inTurn(low, withHeadroom), lowAfter, "space", "raise etcd.quota"},
-		{inTurn(sized(120, 120), withHeadroom), lowAfter, "space", "all writes if live data fills it"},
+		{inTurn(sized(120, 120), withHeadroom), lowAfter, "space", "all writes if the keys alone fill it"},
 		{inTurn(low, byOrder), lowAfter, "space", "all writes at 100 %"},
 		{inTurn(sized(79, 120), withHeadroom), time.Hour, "", ""},
 		{inTurn(sized(20, 132), withHeadroom), lowAfter, "space", "raise etcd.quota"},

@@ -48,7 +48,7 @@ func spaceLow(s State) []Warning {
 	if len(signedBy(s, SignLow)) == 0 {
 		return nil
 	}
-	when := "if live data fills it"
+	when := "if the keys alone fill it"
 	if s.Want.SpaceByOrder {
 		when = "at 100 %"
 	}
