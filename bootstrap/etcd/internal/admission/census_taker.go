@@ -50,6 +50,7 @@ type stock struct {
 	filled         bool  // live data fills the quota
 
 	at            position
+	taken         time.Time
 	settled       bool // nothing changes until the next entry is applied
 	leasesChecked time.Time
 }
@@ -73,13 +74,25 @@ func startCensus(s *store, quota int64, weakest func() int64) *censusTaker {
 
 // refresh has the census and the stock updated in the background.
 func (t *censusTaker) refresh() {
-	if s := t.stock.Load(); s != nil && s.settled && s.at == t.store.position() {
+	if s := t.stock.Load(); s != nil && s.settled && s.at == t.store.position() && !t.mayHaveFilled(s) {
 		return
 	}
 	select {
 	case t.wake <- struct{}{}:
 	default:
 	}
+}
+
+// mayHaveFilled reports whether a stock needs another look, although no entry was applied since. The bytes in use follow
+// an entry only with its commit, and a reader can end at any time.
+func (t *censusTaker) mayHaveFilled(s *stock) bool {
+	return !s.filled && time.Since(s.taken) >= time.Second && t.aboveQuota()
+}
+
+// aboveQuota reports whether the bytes in use reach the quota, and no alarm stands.
+func (t *censusTaker) aboveQuota() bool {
+	s := t.store.server
+	return t.quota > 0 && s.Backend().SizeInUse() >= t.quota && len(s.Alarms()) == 0
 }
 
 // sizes returns the present sizes, or nil if the census is far behind.
@@ -123,7 +136,7 @@ func (t *censusTaker) update() error {
 	if before := t.stock.Load(); before != nil {
 		now = *before
 	}
-	now.at = t.store.position()
+	now.at, now.taken = t.store.position(), time.Now()
 	var finished, leases int64
 	err := t.store.view(func(tx backend.UnsafeReader) error {
 		finished, _ = mvcc.UnsafeReadFinishedCompact(tx)
@@ -170,7 +183,7 @@ func (t *censusTaker) update() error {
 // server/storage/backend/backend.go, begin).
 func (t *censusTaker) fillsQuota() (fills bool) {
 	s := t.store.server
-	if t.quota == 0 || s.Backend().SizeInUse() < t.quota || len(s.Alarms()) > 0 {
+	if !t.aboveQuota() {
 		return false
 	}
 	_ = t.store.whileOpen(func() error {
