@@ -42,8 +42,8 @@ func TestRestore_OutgrowsItsHistory(t *testing.T) {
 	mustNotRunOutOfMemory(r.Fleet, "at the end")
 }
 
-// TestRecover_LooseFile has a file of 20 MB with one key, and a quota of 16 MiB.
-func TestRecover_LooseFile(t *testing.T) {
+// TestLooseFile_Recovery has a file of 20 MB with one key, and a quota of 16 MiB.
+func TestLooseFile_Recovery(t *testing.T) {
 	mustBeLarge := func(r *rollouts, file string) {
 		if size, _ := strconv.Atoi(strings.TrimSpace(r.Must(r.Leader, "stat", "-c%s", file))); size < 16<<20 {
 			r.T.Fatalf("%s has only %d bytes", file, size)
