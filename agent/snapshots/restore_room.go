@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"time"
 
@@ -28,10 +30,12 @@ func (u usage) minus(o usage) usage { return usage{u.database - o.database, u.in
 
 // growth is what the writes of a plan add to the live data.
 type growth struct {
-	deleted usage          // what the deletions free
-	put     usage          // what the other writes add
-	peak    usage          // the most that put has been
-	leases  map[int64]bool // of the keys that are written
+	deleted usage // what the deletions free
+	put     usage // what the other writes add
+	peak    usage // the most that put has been
+	// leases has the lease of each key that is written, with the number of keys that it gains.
+	leases      map[int64]int64
+	longestName int // of the keys with a lease
 }
 
 func (g *growth) add(d difference) {
@@ -43,9 +47,12 @@ func (g *growth) add(d difference) {
 	g.peak = usage{max(g.peak.database, g.put.database), max(g.peak.index, g.put.index)}
 	if d.old.Lease != 0 {
 		if g.leases == nil {
-			g.leases = map[int64]bool{}
+			g.leases = map[int64]int64{}
 		}
-		g.leases[d.old.Lease] = true
+		g.longestName = max(g.longestName, len(d.old.Name))
+		if g.leases[d.old.Lease]++; d.now != nil && d.now.Lease == d.old.Lease {
+			g.leases[d.old.Lease]--
+		}
 	}
 }
 
@@ -59,17 +66,17 @@ func (l Limits) growthRefusal(live, more usage) problem.Problem {
 		return problem.Problem{}
 	}
 	return l.countRefusal(after.index/bootstrap.KeyMemory, "keys (one with a long name counts as several)",
-		func(limit bootstrap.Load) int64 { return limit.Keys })
+		func(memory int64) int64 { return bootstrap.LoadLimit(memory).Keys })
 }
 
-// countRefusal returns why the voters cannot hold so many things. bound picks the limit for them.
-func (l Limits) countRefusal(count int64, things string, bound func(bootstrap.Load) int64) problem.Problem {
-	most := bound(bootstrap.LoadLimit(l.Voters.Memory))
+// countRefusal returns why the voters cannot hold so many things. bound returns their limit.
+func (l Limits) countRefusal(count int64, things string, bound func(memory int64) int64) problem.Problem {
+	most := bound(l.Voters.Memory)
 	if most == 0 || count < most {
 		return problem.Problem{}
 	}
 	const gib = 1 << 30
-	memory := fmt.Sprintf("%dMiB", mib(count*gib/bound(bootstrap.LoadLimit(gib))*10/9)+1) // with a tenth to spare
+	memory := fmt.Sprintf("%dMiB", mib(count*gib/bound(gib)*10/9)+1) // with a tenth to spare
 	return problem.RestoreRefused.Found(fmt.Sprintf("the cluster would have %d %s, and %s holds %d with its %dMiB of "+
 		"memory", count, things, l.Voters.Board, most, l.Voters.Memory>>20)).
 		Because(problem.RestorePart.Remedy().Then(problem.MemoryForKeys.Remedy(memory)))
@@ -81,6 +88,9 @@ func (x *restorer) checkRoom(ctx context.Context) error {
 	refusal, err := x.keyRefusal(ctx)
 	if err == nil && refusal.ID == "" {
 		refusal, err = x.leaseRefusal(ctx)
+	}
+	if err == nil && refusal.ID == "" {
+		refusal, err = x.leasedKeysRefusal(ctx)
 	}
 	if err != nil || refusal.ID == "" {
 		return err
@@ -126,7 +136,7 @@ func (x *restorer) leaseRefusal(ctx context.Context) (none problem.Problem, err 
 	}
 	added := len(x.growth.leases)
 	for _, id := range present {
-		if x.growth.leases[id] {
+		if _, known := x.growth.leases[id]; known {
 			added--
 		}
 	}
@@ -134,7 +144,26 @@ func (x *restorer) leaseRefusal(ctx context.Context) (none problem.Problem, err 
 		return none, nil
 	}
 	return Limits{Voters: x.Voters}.countRefusal(int64(len(present)+added), "leases",
-		func(limit bootstrap.Load) int64 { return limit.Leases }), nil
+		func(memory int64) int64 { return bootstrap.LoadLimit(memory).Leases }), nil
+}
+
+// leasedKeysRefusal returns why one lease cannot have all its keys.
+func (x *restorer) leasedKeysRefusal(ctx context.Context) (none problem.Problem, err error) {
+	g := x.growth
+	if len(g.leases) == 0 || x.Voters.Memory == 0 {
+		return none, nil
+	}
+	keys := maps.Clone(g.leases)
+	for k, err := range x.now.LiveKeys(ctx, "", 0) {
+		if err != nil {
+			return none, err
+		}
+		if g.leases[k.Lease] > 0 {
+			keys[k.Lease]++
+		}
+	}
+	return Limits{Voters: x.Voters}.countRefusal(slices.Max(slices.Collect(maps.Values(keys))), "keys on one lease",
+		func(memory int64) int64 { return etcd.KeysPerLease(memory, int64(g.longestName)) }), nil
 }
 
 // leastQuota returns the status of the member with the smallest quota; zero if none tells.

@@ -103,6 +103,30 @@ func TestRestore_RefusesTooManyLeases(t *testing.T) {
 	b.mustRefuse(r, "100 leases", "pi holds 97")
 }
 
+// A lease on voters of 1 MiB holds 199 keys. Those that it has already count too.
+func TestRestore_RefusesTooManyKeysOnOneLease(t *testing.T) {
+	b := smallCluster(t)
+	lease, err := b.c.Grant(t.Context(), 3600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	put := func(prefix string) int64 {
+		var puts []clientv3.Op
+		for i := range 120 {
+			puts = append(puts, clientv3.OpPut(fmt.Sprint(prefix, i), "", clientv3.WithLease(lease.ID)))
+		}
+		return b.do(puts...)
+	}
+	r := Restoring{Order: control.Restoring{Revision: put("a/"), Missing: true}, Voters: smallVoters(1)}
+	b.drop("a/")
+	put("b/")
+	b.mustRefuse(r, "240 keys on one lease", "pi holds 199")
+	b.drop("b/")
+	if done, err := b.store.Restore(t.Context(), b.to, r); err != nil || done.Returned != 120 {
+		t.Errorf("with room on the lease: %+v, %v", done, err)
+	}
+}
+
 // Each of these values takes a page of its own, which is twice their size.
 func TestRestore_CountsOverhead(t *testing.T) {
 	large := &busyCluster{t: t, store: NewStore(t.TempDir())}

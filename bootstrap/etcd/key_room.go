@@ -10,11 +10,17 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"muster/bootstrap/etcd/internal/admission"
 )
 
 // LeastStoredSize is the fewest bytes that a key takes in the database beside its name and value: bbolt's element of
 // 16, the revision of 17, and the fields of the record.
 const LeastStoredSize = 40
+
+// KeysPerLease returns the number of keys from which a lease gets no more, for names of that length and a member with so
+// many bytes of memory.
+func KeysPerLease(memory, nameBytes int64) int64 { return admission.KeysPerLease(memory, nameBytes) }
 
 // StoredSize returns about the bytes that the key takes in the database among keys of its size.
 func (k Key) StoredSize() int64 {

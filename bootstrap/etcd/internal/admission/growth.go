@@ -15,10 +15,15 @@ import (
 // last transaction may exceed it.
 const modestRate = 32
 
-// keysPerLease is half of what one deletion may take, because the end of a lease cannot be refused.
+// KeysPerLease is half of what one deletion may take, because the end of a lease cannot be refused.
+func KeysPerLease(memory, nameBytes int64) int64 {
+	return max(applyLimit(memory)/2/changeMemory(1, max(nameBytes, bootstrap.ShortName), 0), 1)
+}
+
+// keysPerLease assumes that the lease has the longest names.
 func keysPerLease(memory int64, names *histogram) int64 {
-	usual := max(applyLimit(memory)/2/changeMemory(1, bootstrap.ShortName, 0), 1)
-	return min(usual, applyLimit(memory)/2/changeMemory(1, names.most(usual)/usual, 0))
+	usual := KeysPerLease(memory, 0)
+	return KeysPerLease(memory, names.most(usual)/usual)
 }
 
 // growth slows the clients down once the data has reached a limit, and stops them at a third more.
