@@ -104,6 +104,21 @@ func TestObjections(t *testing.T) {
 	}
 }
 
+// A file above the quota takes writes only while the boards make room by themselves.
+func TestObjectionToLosingTheHeadroom(t *testing.T) {
+	const quota = "etcd: {quota: 32MiB}\n"
+	boards := []settings.Board{{Values: profile(t, quota).Settings()}}
+	for _, c := range []struct {
+		space    string
+		database int64
+		want     int
+	}{{"order", 40 << 20, 1}, {"order", 20 << 20, 0}, {"auto", 40 << 20, 0}} {
+		if got := profile(t, quota+"heal: {space: "+c.space+"}\n").Objections(nil, boards, c.database); len(got) != c.want {
+			t.Errorf("%+v: %v", c, got)
+		}
+	}
+}
+
 func TestCautions(t *testing.T) {
 	for _, tt := range []struct {
 		name, now, next, want string
