@@ -65,6 +65,43 @@ func TestSpaceTight_GreedyWriters(t *testing.T) {
 	}
 }
 
+// TestSpaceTight_AmongLargeValues: each old revision lies beside a large live value, which its compaction copies. That
+// takes a slow card longer than a lock lasts.
+func TestSpaceTight_AmongLargeValues(t *testing.T) {
+	fleet.Long(t)
+	const quota = 64 << 20
+	f := fleet.New(t, 3)
+	for _, b := range f.Boards() {
+		b.PowerCut()
+		b.GiveDisk(diskSize)
+		b.LimitMemory(smallBoard)
+		b.PowerOn()
+	}
+	_, roles := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, Quota: "64MiB"})
+	client, value := localClient(f, roles.Leader), strings.Repeat("x", 168_000)
+	var loaded int64
+	for n := range quota * 4 / 10 / len(value) {
+		put, err := client.Txn(t.Context()).Then(clientv3.OpPut(distinctKey(n), value), clientv3.OpPut("n", "")).Commit()
+		if err != nil {
+			t.Fatal(err)
+		}
+		loaded = put.Header.Revision
+	}
+	var stops []func()
+	for _, b := range roles.Voters {
+		b.LimitDisk(3_000_000)
+		stops = append(stops, startModestClient(f, b))
+	}
+	rewriteGreedily(f, quota*3/4, roles.Leader)
+	for _, stop := range stops {
+		stop()
+	}
+	mustNeverHaveBeenFull(f)
+	if _, err := client.Get(t.Context(), "n", clientv3.WithRev(loaded)); !errors.Is(err, rpctypes.ErrCompacted) {
+		t.Errorf("the history among the large values is not compacted: %v", err)
+	}
+}
+
 // TestSpaceTight_VoterReturns: a voter catches up with more than a quota of history at once, faster than it compacts.
 func TestSpaceTight_VoterReturns(t *testing.T) {
 	fleet.Long(t)

@@ -17,7 +17,7 @@ import (
 var (
 	routineSteps    = flag.String("steps", "", "a regular expression for the steps of TestApplications")
 	routineReleased = flag.Bool("released", false, "TestApplications runs the last release until the step upgrade")
-	routineLarge    = flag.Bool("large", false, "TestApplications compacts among large values, which misses the aims")
+	routineLarge    = flag.Bool("large", false, "TestApplications compacts among large values")
 )
 
 const (

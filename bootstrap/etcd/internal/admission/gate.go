@@ -112,6 +112,12 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 	default:
 		return nil, rpctypes.ErrGRPCRequestTooManyRequests
 	}
+	if r, ok := request.(*pb.CompactionRequest); ok {
+		compact := func(step *pb.CompactionRequest) error { _, err := next(ctx, step); return err }
+		if err := g.approachCompaction(ctx, r, compact); err != nil {
+			return nil, err
+		}
+	}
 	// These may wait for long, so they precede the sizing.
 	if err := g.admitGrowth(ctx, c, &d); err != nil {
 		return nil, err

@@ -1,0 +1,36 @@
+package admission
+
+import (
+	"slices"
+	"testing"
+
+	"go.etcd.io/etcd/server/v3/storage/mvcc"
+)
+
+func TestCompactionPlan(t *testing.T) {
+	type put struct {
+		revision int64
+		key      string
+		kB       int
+	}
+	for name, c := range map[string]struct {
+		history []put
+		want    []int64
+	}{
+		"small records":          {[]put{{2, "a", 10}, {3, "b", 10}, {4, "c", 3}, {5, "d", 3}}, nil},
+		"two keys are rewritten": {[]put{{2, "a", 10}, {3, "b", 10}, {4, "a", 10}, {5, "b", 10}, {6, "a", 10}}, nil},
+		"large values stay":      {[]put{{2, "a", 10}, {3, "b", 10}, {4, "c", 10}, {5, "d", 10}, {6, "e", 10}}, []int64{3, 5}},
+		"one is deleted":         {[]put{{2, "a", 10}, {3, "b", 10}, {4, "a", 0}, {5, "c", 10}}, nil},
+		"one grows":              {[]put{{2, "a", 10}, {3, "b", 10}, {4, "a", 11}, {5, "c", 9}}, []int64{3}},
+		"a transaction":          {[]put{{2, "a", 10}, {2, "b", 10}, {2, "c", 10}, {3, "x", 1}, {4, "d", 10}}, []int64{3}},
+		"one exceeds a step":     {[]put{{2, "x", 1}, {3, "a", 30}, {4, "a", 30}, {5, "b", 30}}, []int64{4}},
+	} {
+		plan := compactionPlan{most: 20_000, kept: map[string]int64{}}
+		for _, p := range c.history {
+			plan.add(record{at: mvcc.Revision{Main: p.revision}, key: []byte(p.key), encoded: make([]byte, p.kB*1000)})
+		}
+		if !slices.Equal(plan.steps, c.want) {
+			t.Errorf("%s: steps %v, want %v", name, plan.steps, c.want)
+		}
+	}
+}
