@@ -97,26 +97,18 @@ func (d *Deletion) Complete(ctx context.Context, compact bool,
 
 // Compact drops the history of all keys before a revision, which takes deleted keys out of the members' memory.
 func (d *Deletion) Compact(ctx context.Context, revision int64) error {
-	err := d.retry(ctx, "compact the history", func() error {
-		ctx, cancel := context.WithTimeout(ctx, d.client.timeout)
-		defer cancel()
-		_, err := d.kv.Compact(ctx, &pb.CompactionRequest{Revision: revision})
-		return err
-	})
-	if err != nil && !errors.Is(err, rpctypes.ErrCompacted) {
-		return err
-	}
-	// The work takes minutes and shows no progress, so patience counts only from a failure. Keep-alives find a dead
-	// member. The request is that of awaitCompactions.
-	await := func() error {
-		_, err := d.kv.Compact(ctx, &pb.CompactionRequest{Revision: -1, Physical: true})
+	// Only a physical compaction is made in steps. One that is refused as too old waits for the earlier ones.
+	compact := func() error {
+		_, err := d.kv.Compact(ctx, &pb.CompactionRequest{Revision: revision, Physical: true})
 		if errors.Is(rpctypes.Error(err), rpctypes.ErrCompacted) {
 			return nil
 		}
 		return err
 	}
-	if await() != nil {
-		if err := d.retry(ctx, "await the compaction", await); err != nil {
+	// The work takes minutes and shows no progress, so patience counts only from a failure. Keep-alives find a dead
+	// member.
+	if compact() != nil {
+		if err := d.retry(ctx, "compact the history", compact); err != nil {
 			return err
 		}
 	}
