@@ -102,6 +102,44 @@ func TestSpaceTight_AmongLargeValues(t *testing.T) {
 	}
 }
 
+// TestSpaceTight_DeleteAmongOldLargeValues: the history is small, but replaces keys beside large values that an earlier
+// compaction has kept.
+func TestSpaceTight_DeleteAmongOldLargeValues(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 1)
+	b := f.Board(1)
+	b.PowerCut()
+	b.GiveDisk(diskSize)
+	b.PowerOn()
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, Quota: "64MiB"})
+	client, value := localClient(f, b), strings.Repeat("x", 168_000)
+	commit := func(puts ...clientv3.Op) (revision int64) {
+		put, err := client.Txn(t.Context()).Then(puts...).Commit()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return put.Header.Revision
+	}
+	const values = 160
+	var loaded int64
+	for n := range values {
+		loaded = commit(clientv3.OpPut(distinctKey(n), value), clientv3.OpPut(fmt.Sprint("n/", n), ""))
+	}
+	if _, err := client.Compact(t.Context(), loaded); err != nil {
+		t.Fatal(err)
+	}
+	for n := range values {
+		commit(clientv3.OpPut(fmt.Sprint("n/", n), ""))
+	}
+	b.LimitDisk(3_000_000)
+	stop := startModestClient(f, b)
+	f.Must(b, "agent", "delete", "--compact", "--yes", "n/")
+	stop()
+	if got, err := client.Get(t.Context(), "lock/", clientv3.WithPrefix()); err != nil || got.Count != 1 {
+		t.Errorf("the lock is gone: %v, %v", got, err)
+	}
+}
+
 // TestSpaceTight_VoterReturns: a voter catches up with more than a quota of history at once, faster than it compacts.
 func TestSpaceTight_VoterReturns(t *testing.T) {
 	fleet.Long(t)

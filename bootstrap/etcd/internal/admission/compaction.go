@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"hash/maphash"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -24,31 +25,81 @@ const (
 	largeRecord = leastStep / 1000
 )
 
-// compactionPlan divides a history, so that the large records which a step keeps have at most so many bytes.
+// compactionPlan divides a history, so that each step copies at most so many bytes of large records: those that it
+// keeps of its own revisions, and the older ones beside a record that it drops.
 type compactionPlan struct {
-	most  int64
-	steps []int64 // the revisions to compact to
+	compacted, most int64
+	steps           []int64 // the revisions to compact to
 
-	last  int64            // the revision of the last record
-	kept  map[string]int64 // by key: the size of its newest record in this step, if that is large
-	bytes int64            // their sum
+	large    []largeCopy      // in the order of the database; the first stands for none
+	places   map[uint64]place // by the hash of a key: its newest record, if that or a neighbour is large
+	seed     maphash.Seed
+	previous struct { // the last record
+		key uint64
+		own int32
+	}
+
+	revision, bytes int64 // the last revision, and what this step copies
+	// The same before the last revision. The records of a transaction share one, and cannot be divided.
+	wholeRevision, wholeBytes int64
 }
 
+// largeCopy is a large record, with the last step that copies it, counted from 1. A dropped one has no size.
+type largeCopy struct{ size, step int32 }
+
+// place is a record and its neighbours, as indexes of compactionPlan.large.
+type place struct{ before, own, after int32 }
+
+func newCompactionPlan(compacted, most int64) *compactionPlan {
+	return &compactionPlan{compacted: compacted, most: most, large: make([]largeCopy, 1), places: map[uint64]place{},
+		seed: maphash.MakeSeed()}
+}
+
+// add takes all records of the database in their order, also those that earlier compactions have kept.
 func (p *compactionPlan) add(r record) {
-	size := int64(len(r.encoded))
-	if size < largeRecord {
-		size = 0
+	key, here := maphash.Bytes(p.seed, r.key), place{before: p.previous.own}
+	if len(r.encoded) >= largeRecord {
+		here.own = int32(len(p.large))
+		p.large = append(p.large, largeCopy{size: int32(len(r.encoded))})
+		neighbour := p.places[p.previous.key]
+		neighbour.after = here.own
+		p.places[p.previous.key] = neighbour
 	}
-	grows := size - p.kept[string(r.key)]
-	// The records of a transaction share a revision, and cannot be divided.
-	if grows > 0 && p.bytes > 0 && p.bytes+grows > p.most && r.at.Main > p.last {
-		clear(p.kept)
-		p.steps, p.bytes, grows = append(p.steps, p.last), 0, size
+	if r.at.Main > p.compacted {
+		p.replace(p.places[key], here.own, r.at.Main)
 	}
-	if p.last, p.bytes = r.at.Main, p.bytes+grows; size > 0 {
-		p.kept[string(r.key)] = size
+	if p.previous.key, p.previous.own = key, here.own; here == (place{}) {
+		delete(p.places, key)
 	} else {
-		delete(p.kept, string(r.key))
+		p.places[key] = here
+	}
+}
+
+// replace drops a key's old record for that of a revision. If the step grows too large, it ends before the revision.
+func (p *compactionPlan) replace(old place, own int32, revision int64) {
+	if revision > p.revision {
+		p.wholeRevision, p.wholeBytes, p.revision = p.revision, p.bytes, revision
+	}
+	before := p.bytes
+	if dropped := p.large[old.own]; dropped.step == p.step() {
+		p.bytes -= int64(dropped.size)
+	}
+	p.large[old.own].size = 0
+	if p.charge(old.before, old.after, own); p.bytes > max(before, p.most) && p.wholeBytes > 0 {
+		p.steps, p.bytes, p.wholeBytes = append(p.steps, p.wholeRevision), max(before-p.wholeBytes, 0), 0
+		p.charge(old.before, old.after, own)
+	}
+}
+
+func (p *compactionPlan) step() int32 { return int32(len(p.steps)) + 1 }
+
+// charge adds the large records that this step does not copy yet.
+func (p *compactionPlan) charge(records ...int32) {
+	for _, i := range records {
+		if c := &p.large[i]; c.step != p.step() {
+			c.step = p.step()
+			p.bytes += int64(c.size)
+		}
 	}
 }
 
@@ -61,8 +112,8 @@ func (g *Gate) approachCompaction(ctx context.Context, r *pb.CompactionRequest,
 		!r.Physical || r.Revision <= g.store.compacted() || r.Revision > g.store.revision() {
 		return nil
 	}
-	plan := compactionPlan{most: max(leastStep, g.pipe.Quota/stepsPerQuota), kept: map[string]int64{}}
-	for from, more := (mvcc.Revision{Main: max(g.store.compacted(), 0) + 1}), true; more; {
+	plan := newCompactionPlan(g.store.compacted(), max(leastStep, g.pipe.Quota/stepsPerQuota))
+	for from, more := (mvcc.Revision{}), true; more; {
 		if from, more, err = g.store.records(from, r.Revision, func(r record) bool { plan.add(r); return true }); err != nil {
 			return nil // the server stops, or etcd will meet the same damaged record
 		}

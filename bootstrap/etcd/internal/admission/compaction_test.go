@@ -17,15 +17,24 @@ func TestCompactionPlan(t *testing.T) {
 		history []put
 		want    []int64
 	}{
-		"small records":          {[]put{{2, "a", 10}, {3, "b", 10}, {4, "c", 3}, {5, "d", 3}}, nil},
-		"two keys are rewritten": {[]put{{2, "a", 10}, {3, "b", 10}, {4, "a", 10}, {5, "b", 10}, {6, "a", 10}}, nil},
-		"large values stay":      {[]put{{2, "a", 10}, {3, "b", 10}, {4, "c", 10}, {5, "d", 10}, {6, "e", 10}}, []int64{3, 5}},
-		"one is deleted":         {[]put{{2, "a", 10}, {3, "b", 10}, {4, "a", 0}, {5, "c", 10}}, nil},
-		"one grows":              {[]put{{2, "a", 10}, {3, "b", 10}, {4, "a", 11}, {5, "c", 9}}, []int64{3}},
-		"a transaction":          {[]put{{2, "a", 10}, {2, "b", 10}, {2, "c", 10}, {3, "x", 1}, {4, "d", 10}}, []int64{3}},
-		"one exceeds a step":     {[]put{{2, "x", 1}, {3, "a", 30}, {4, "a", 30}, {5, "b", 30}}, []int64{4}},
+		"small records":                          {[]put{{2, "a", 10}, {3, "b", 10}, {4, "c", 3}, {5, "d", 3}}, nil},
+		"two keys are rewritten":                 {[]put{{2, "a", 10}, {3, "b", 10}, {4, "a", 10}, {5, "b", 10}, {6, "a", 10}}, nil},
+		"large values stay":                      {[]put{{2, "a", 10}, {3, "b", 10}, {4, "c", 10}, {5, "d", 10}, {6, "e", 10}}, []int64{3, 5}},
+		"one is deleted":                         {[]put{{2, "a", 10}, {3, "b", 10}, {4, "a", 0}, {5, "c", 10}}, nil},
+		"one grows":                              {[]put{{2, "a", 10}, {3, "b", 10}, {4, "a", 11}, {5, "c", 9}}, []int64{3, 4}},
+		"a transaction":                          {[]put{{2, "a", 10}, {2, "b", 10}, {2, "c", 10}, {3, "x", 1}, {4, "d", 10}}, []int64{3}},
+		"one exceeds a step":                     {[]put{{2, "x", 1}, {3, "a", 30}, {4, "a", 30}, {5, "b", 30}}, []int64{4}},
+		"transactions begin with a small record": {[]put{{2, "x", 1}, {2, "a", 15}, {3, "x", 1}, {3, "b", 15}}, []int64{2}},
+		// Revision 1 stands for all that are compacted.
+		"old values stay": {[]put{{1, "a", 15}, {1, "b", 15}, {1, "c", 15}, {2, "x", 1}, {3, "y", 1}}, nil},
+		"their small neighbours go": {[]put{{1, "x", 1}, {1, "a", 15}, {1, "b", 15}, {1, "y", 1},
+			{2, "x", 1}, {3, "y", 1}}, []int64{2}},
+		"two neighbours of one go": {[]put{{1, "x", 1}, {1, "a", 15}, {1, "y", 1}, {2, "x", 1}, {3, "y", 1}}, nil},
+		"every other one goes": {[]put{{1, "a", 10}, {1, "b", 10}, {1, "c", 10}, {1, "d", 10}, {1, "e", 10},
+			{2, "b", 0}, {3, "d", 0}}, []int64{2}},
+		"all go": {[]put{{1, "a", 15}, {1, "b", 15}, {1, "c", 15}, {2, "a", 0}, {3, "b", 0}, {4, "c", 0}}, nil},
 	} {
-		plan := compactionPlan{most: 20_000, kept: map[string]int64{}}
+		plan := newCompactionPlan(1, 20_000)
 		for _, p := range c.history {
 			plan.add(record{at: mvcc.Revision{Main: p.revision}, key: []byte(p.key), encoded: make([]byte, p.kB*1000)})
 		}
