@@ -7,19 +7,26 @@ import "time"
 const stepDownRest = time.Minute
 
 // stepDown gives up leadership when this board's link is too slow for the log, and the other voters can do without it.
+// The slow link may be why a follower is not heard, so one also counts if its board is on. One that is heard campaigns.
 func stepDown(s State) (Action, bool) {
 	if !s.Etcd.Congested || !s.SteppedDown.IsZero() && !lasts(s.SteppedDown, s.Now, stepDownRest) {
 		return Action{}, false
 	}
-	voters, others := 0, 0
+	voters, heard, unheard := 0, 0, 0
 	for _, p := range s.Etcd.Progress {
 		if p.Learner {
 			continue
 		}
-		if voters++; p.Active && p.Member != s.Disk.Member {
-			others++
+		voters++
+		switch board := memberPeer(s, p.Member); {
+		case p.Member == s.Disk.Member:
+		case p.Active:
+			heard++
+		case board != nil && board.Alive && !board.Restarts && !board.PowersOff:
+			unheard++
 		}
 	}
 	return Action{Do: StepDown, Row: LeaderCongested, Again: recheckInterval,
-		Why: "this board's network is too slow for what clients write, so another voter is asked to lead"}, others > voters/2
+			Why: "this board's network is too slow for what clients write, so another voter is asked to lead"},
+		heard > 0 && heard+unheard > voters/2
 }

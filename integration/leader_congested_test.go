@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
 )
@@ -34,6 +35,29 @@ func TestLeaderCongested(t *testing.T) {
 	f.SameData(c.Followers[0])
 }
 
+// TestLeaderCongested_UnheardFollower: a saturated link can break a follower's connections before the leader's queue
+// grows. That follower still votes for the other one.
+func TestLeaderCongested_UnheardFollower(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(threeVoters)
+	w := f.Write(c.Followers[1])
+	f.Drop(c.Followers[0].Index, c.Leader.Index, 2380)
+	f.Eventually("the follower is missed", func(context.Context) error { return logged(c.Leader, "peer became inactive") })
+	c.Leader.LimitLink(500_000)
+	ctx, cancel := context.WithTimeout(t.Context(), fleet.CallLimit)
+	defer cancel()
+	if _, err := localClient(f, c.Leader).Put(ctx, "large", strings.Repeat("x", 2*largeValue)); err == nil {
+		t.Fatal("the link is not slow enough: the large value was written")
+	}
+	f.Eventually("writes go on while the link is slow", w.Reaches(w.Acknowledged()+fleet.Flow))
+	f.MustRemember(c.Leader, "state/leader/congested")
+	c.Leader.LimitLink(0)
+	f.Heal()
+	f.Await("all are well", f.Boards(), outside.Settled(3, 0))
+	w.Stop()
+}
+
 // TestLeaderCongested_ByABacklog writes values of which each alone would pass the link within etcd's request timeout.
 func TestLeaderCongested_ByABacklog(t *testing.T) {
 	fleet.Long(t)
@@ -52,10 +76,12 @@ func TestLeaderCongested_ByABacklog(t *testing.T) {
 			}
 		})
 	}
-	f.Eventually("the leader steps down", func(context.Context) error {
-		if !strings.Contains(c.Leader.Log(), "state=leader/congested") {
-			return errors.New("its log does not say so")
-		}
-		return nil
-	})
+	f.Eventually("the leader steps down", func(context.Context) error { return logged(c.Leader, "state=leader/congested") })
+}
+
+func logged(b *boards.Board, words string) error {
+	if !strings.Contains(b.Log(), words) {
+		return errors.New("its log does not say so")
+	}
+	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"math"
 	"os"
 	"os/signal"
-	"slices"
 	"syscall"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
+	"muster/bootstrap"
 	"muster/internal/linux"
 )
 
@@ -26,7 +26,7 @@ type sendQueues struct {
 	at      time.Time
 	commit  uint64
 	backlog int            // the bytes of the entries that are not committed
-	spare   int            // how many followers a quorum can do without
+	spare   int            // how many of the followers that are heard a quorum can do without
 	acked   map[int]uint64 // by socket: bytes that the peer has acknowledged, where more wait to be sent
 }
 
@@ -43,6 +43,19 @@ func congested(before, now sendQueues, requestTimeout time.Duration) bool {
 	return slow > now.spare
 }
 
+// spareFollowers returns how many more followers a quorum can do without. One that is not heard has no stream to measure.
+func spareFollowers(members []bootstrap.Progress) int {
+	voters, heard := 0, 0
+	for _, m := range members {
+		if !m.Learner {
+			if voters++; m.Active {
+				heard++
+			}
+		}
+	}
+	return max(heard-(voters/2+1), 0)
+}
+
 // congestionWatch reports whether a leader's link is too slow for the log.
 type congestionWatch struct {
 	peerURL string
@@ -52,9 +65,9 @@ type congestionWatch struct {
 	told    bool
 }
 
-func (w *congestionWatch) look(s *etcdserver.EtcdServer, r *reporter) {
+func (w *congestionWatch) look(s *etcdserver.EtcdServer, members []bootstrap.Progress, r *reporter) {
 	is := false
-	switch now, waits := w.queues(s); {
+	switch now, waits := w.queues(s, members); {
 	case !waits:
 		w.first = sendQueues{}
 	case w.first.at.IsZero() || w.first.commit != now.commit:
@@ -72,7 +85,7 @@ func (w *congestionWatch) look(s *etcdserver.EtcdServer, r *reporter) {
 
 // queues looks at the sockets only if the server leads, has an entry to commit, and has committed none since the last
 // poll.
-func (w *congestionWatch) queues(s *etcdserver.EtcdServer) (q sendQueues, waits bool) {
+func (w *congestionWatch) queues(s *etcdserver.EtcdServer, members []bootstrap.Progress) (q sendQueues, waits bool) {
 	before := w.commit
 	if w.commit = s.CommittedIndex(); s.Leader() != s.MemberID() || w.commit != before {
 		return q, false
@@ -87,8 +100,7 @@ func (w *congestionWatch) queues(s *etcdserver.EtcdServer) (q sendQueues, waits 
 	if err != nil {
 		return q, false
 	}
-	voters := slices.DeleteFunc(listOf(s), func(m Member) bool { return m.Learner })
-	q = sendQueues{at: time.Now(), commit: w.commit, spare: (len(voters) - 1) / 2, acked: map[int]uint64{}}
+	q = sendQueues{at: time.Now(), commit: w.commit, spare: spareFollowers(members), acked: map[int]uint64{}}
 	for _, e := range open {
 		q.backlog += len(e.GetData())
 	}

@@ -6,6 +6,8 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/tracker"
+
+	"muster/bootstrap"
 )
 
 func TestCongested(t *testing.T) {
@@ -28,6 +30,23 @@ func TestCongested(t *testing.T) {
 		now := sendQueues{at: start.Add(time.Second), backlog: tt.backlog, spare: tt.spare, acked: tt.second}
 		if got := congested(before, now, 7*time.Second); got != tt.want {
 			t.Errorf("%s: %v", tt.name, got)
+		}
+	}
+}
+
+func TestSpareFollowers(t *testing.T) {
+	heard, unheard, learner := bootstrap.Progress{Active: true}, bootstrap.Progress{}, bootstrap.Progress{Active: true, Learner: true}
+	for _, tt := range []struct {
+		members []bootstrap.Progress
+		want    int
+	}{
+		{[]bootstrap.Progress{heard, heard, heard}, 1},
+		{[]bootstrap.Progress{heard, heard, unheard, learner}, 0},
+		{[]bootstrap.Progress{heard, unheard, unheard}, 0},
+		{[]bootstrap.Progress{heard, heard, heard, heard, unheard}, 1},
+	} {
+		if got := spareFollowers(tt.members); got != tt.want {
+			t.Errorf("%+v: %d, want %d", tt.members, got, tt.want)
 		}
 	}
 }

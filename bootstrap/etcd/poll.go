@@ -72,7 +72,7 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 			continue
 		}
 		peers.look(e.Server, r)
-		link.look(e.Server, r)
+		link.look(e.Server, peers.told, r)
 		space.look(e.Server, r, load.look(r))
 		access.look(e.Server, r)
 		disk.look(r)

@@ -14,7 +14,7 @@ func (j *Judge) stepDown() {
 		if !p.Learner {
 			voters++
 		}
-		if !p.Learner && p.Member != s.Disk.Member && j.active(p.Member) {
+		if !p.Learner && p.Member != s.Disk.Member && (j.active(p.Member) || j.badge(p.Member) != nil) {
 			others++
 		}
 	}
