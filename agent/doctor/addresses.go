@@ -10,7 +10,7 @@ import (
 // rivals returns the boards that run and gossip at an address which the distress call of b shows as its own.
 func (f fleet) rivals(b *board) []*board {
 	return f.where(func(o *board) bool {
-		return o != b && (o.Alive || o.call != nil) && slices.Contains(b.call.Addresses, o.Address)
+		return o != b && (o.Alive || o.answered() || o.call != nil) && slices.Contains(b.call.Addresses, o.Address)
 	})
 }
 

@@ -352,6 +352,12 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.change(1, 5, stream)
 			w.calls(4, "another board is there", "10.0.0.5")
 		}, []string{"broken address/shared [pi-4 pi-5] pi-4 has the address of pi-5, 10.0.0.5"}, ""},
+		{"although gossip has given the displaced board up", func(w *world) {
+			w.stop(control.Dropped, 4)
+			w.change(1, 5, stream)
+			w.Listed[4].Alive = false
+			w.calls(4, "another board is there", "10.0.0.5")
+		}, []string{"broken address/shared [pi-4 pi-5] pi-4 has the address of pi-5, 10.0.0.5"}, ""},
 		{"both call", func(w *world) {
 			w.stop(control.Dropped, 4, 5)
 			w.Listed[3].Address = "10.0.0.5"
