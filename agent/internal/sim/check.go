@@ -151,9 +151,9 @@ func (w *World) checkChange(l *server, before list, e entry) {
 	case e.kind == entryRemove && listed && !was.learner:
 		w.checkRemoval(l, before, was)
 	case e.kind == entryAdd:
-		w.checkMemory(before, e.member)
+		w.checkMemory(l.dir.cluster, before, e.member)
 	case e.kind == entryPromote:
-		w.checkMemory(before, was)
+		w.checkMemory(l.dir.cluster, before, was)
 	}
 }
 

@@ -110,7 +110,7 @@ func (w *World) irreplaceable(l list, m member) bool {
 // spares reports whether a board could take a seat.
 func (w *World) spares(b *board) bool {
 	return b.agent != nil && b.agent.server == nil && !b.left && !w.excused(b) && b.vote != bootstrap.VoteNever &&
-		!w.refusesWith(w.truth(w.main), b)
+		!w.refusesWith(w.main, w.truth(w.main), b)
 }
 
 // unsuited names a voter whose seat another board should have by its memory or the word of all profiles, or "".

@@ -58,15 +58,15 @@ func (w *World) tooSmall(b *board) bool {
 }
 
 // refusesWith reports whether a seat for a board would make the cluster refuse keys that its voters take.
-func (w *World) refusesWith(l list, b *board) bool {
+func (w *World) refusesWith(cluster string, l list, b *board) bool {
 	return w.tooSmall(b) &&
-		!slices.ContainsFunc(l.members, func(m member) bool { return !m.learner && w.tooSmall(w.hostOf(w.main, m.id)) })
+		!slices.ContainsFunc(l.members, func(m member) bool { return !m.learner && w.tooSmall(w.hostOf(cluster, m.id)) })
 }
 
 // checkMemory holds a new learner or voter against rule 8. The leader may have decided before the data grew.
-func (w *World) checkMemory(before list, m member) {
+func (w *World) checkMemory(cluster string, before list, m member) {
 	i := slices.IndexFunc(w.boards, func(b *board) bool { return b.agent != nil && b.peerURL() == m.url })
-	if i >= 0 && w.refusesWith(before, w.boards[i]) && w.now-w.pile.changed > 10*time.Second {
+	if i >= 0 && w.refusesWith(cluster, before, w.boards[i]) && w.now-w.pile.changed > 10*time.Second {
 		w.broke(fmt.Sprintf("rule 8: with %s as a member the cluster refuses new keys", w.boards[i].name()))
 	}
 }
