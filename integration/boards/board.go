@@ -26,10 +26,12 @@ import (
 // The overlay on /etc is no luxury: a DHCP client on a board with the host's /etc empties the host's resolv.conf.
 // The root is read-only for the same reason. /tmp comes last because the board's own files may lie below it.
 const boot = `set -e
-mount -t overlay overlay -o lowerdir=/etc,upperdir="$1/etc",workdir="$1/work" /etc
-mount --bind "$1/lib" /var/lib
+mount --bind "$1" "$1" # an image is open for writing, which the root may not be below
+card=$1
+[ ! -e "$1/volume.img" ] || { card=$1/volume; mount -o loop,noinit_itable "$1/volume.img" "$card"; }
+mount -t overlay overlay -o lowerdir=/etc,upperdir="$card/etc",workdir="$card/work" /etc
+mount --bind "$card/lib" /var/lib
 [ -z "$3" ] || mount --bind "$3" /usr/local/bin
-[ -z "$4" ] || mount --bind "$1" "$1" # the image is open for writing, which the root may not be below
 [ -z "$4" ] || mount -o loop,errors=remount-ro "$4" ` + stateDir + `
 mount -o remount,bind,ro /
 mount -t tmpfs -o mode=755 tmpfs /run
@@ -66,6 +68,7 @@ type Board struct {
 	lab      *Lab
 	dir      string // etc, work and lib: the board's disk; log: the output of its programs
 	programs string
+	carded   bool // GiveCard was called
 
 	mu       sync.Mutex
 	address  netip.Prefix
@@ -88,7 +91,8 @@ type power struct {
 func newBoard(l *Lab, i int, s settings) *Board {
 	b := &Board{
 		Index: i, Hostname: fmt.Sprintf("board%d", i), MAC: fmt.Sprintf("02:77:00:00:00:%02x", i),
-		lab: l, dir: filepath.Join(l.dir, fmt.Sprint(i)), programs: s.programs, address: boardAddress(i),
+		lab: l, dir: filepath.Join(l.dir, fmt.Sprint(i)), programs: s.programs, carded: s.cards,
+		address: boardAddress(i),
 	}
 	if s.hostname != "" {
 		b.Hostname = s.hostname
@@ -150,6 +154,11 @@ func (b *Board) powerOn() error {
 	if b.power != nil {
 		return nil
 	}
+	if b.carded {
+		if err := b.volume().Pack(); err != nil {
+			return fmt.Errorf("board %d: %w", b.Index, err)
+		}
+	}
 	cmd := Confined(context.Background(), "ip", "netns", "exec", b.lab.namespace(b.Index),
 		"unshare", "--mount", "--uts", "--ipc", "--pid", "--fork", "--kill-child", "--mount-proc",
 		"sh", "-c", boot, "boot", b.dir, b.Hostname, b.programs, b.disk)
@@ -180,7 +189,8 @@ func (b *Board) powerOn() error {
 		b.Index, b.dir, strings.TrimSpace(stderr.String()))
 }
 
-// PowerCut ends everything on the board at once, with SIGKILL. What was written stays, /run and /tmp do not.
+// PowerCut ends everything on the board at once, with SIGKILL. /run and /tmp are lost, and on a board with a card all
+// that was not synced.
 func (b *Board) PowerCut() {
 	b.lab.t.Helper()
 	if err := b.powerCut(); err != nil {
@@ -189,6 +199,13 @@ func (b *Board) PowerCut() {
 }
 
 func (b *Board) powerCut() error {
+	if !b.carded || !b.IsOn() {
+		return b.kill()
+	}
+	return errors.Join(b.loseUnsynced(), b.kill(), AwaitDetached(b.volume().Image()), AwaitDetached(b.disk))
+}
+
+func (b *Board) kill() error {
 	b.mu.Lock()
 	p, running := b.power, b.running
 	b.power, b.running = nil, nil
@@ -216,7 +233,7 @@ func (b *Board) scrap() error {
 	b.mu.Lock()
 	b.scrapped = true
 	b.mu.Unlock()
-	return b.powerCut()
+	return b.kill()
 }
 
 // IsOn says whether the board has power.
@@ -236,6 +253,7 @@ func (b *Board) init() int {
 func (b *Board) Wipe() {
 	b.lab.t.Helper()
 	b.mustBeOff("wiped")
+	b.unpack()
 	lib := filepath.Join(b.dir, "lib")
 	err := errors.Join(os.RemoveAll(lib), os.Mkdir(lib, 0o755), os.RemoveAll(filepath.Join(b.dir, "etc", "muster")),
 		b.hideHostProfile(), b.format())
@@ -249,6 +267,9 @@ func (b *Board) Wipe() {
 func (b *Board) HostPath(name string) (string, error) {
 	if init := b.init(); init != 0 {
 		return filepath.Join(fmt.Sprintf("/proc/%d/root", init), name), nil
+	}
+	if err := b.volume().Unpack(); err != nil {
+		return "", err
 	}
 	if rest, ok := strings.CutPrefix(name, "/etc/"); ok {
 		return filepath.Join(b.dir, "etc", rest), nil
@@ -274,6 +295,9 @@ func (b *Board) WriteFile(name string, data []byte, mode os.FileMode) {
 	}
 	if err == nil {
 		err = os.Chmod(path, mode) // exactly mode, whatever the umask
+	}
+	if err == nil && b.carded {
+		err = SyncFile(os.Open(path))
 	}
 	if err != nil {
 		b.lab.t.Fatal(err)

@@ -20,8 +20,9 @@ type Card struct{ dir, hostname string }
 // a mounted file system is not whole in its image.
 func (b *Board) CopyCard() Card {
 	b.lab.t.Helper()
-	if b.disk != "" {
-		b.mustBeOff("copied, with a disk of its own,")
+	if b.disk != "" || b.carded {
+		b.mustBeOff("copied, with a file system of its own,")
+		b.unpack()
 	}
 	thaw, err := b.freeze()
 	defer thaw()
@@ -52,6 +53,7 @@ func (c Card) ReadFile(name string) ([]byte, error) {
 func (b *Board) InsertCard(c Card) {
 	b.lab.t.Helper()
 	b.mustBeOff("given another card")
+	b.unpack()
 	var errs []error
 	for _, part := range cardParts {
 		errs = append(errs, os.RemoveAll(filepath.Join(b.dir, part)))
@@ -81,16 +83,16 @@ func copyParts(from, to string) error {
 	return nil
 }
 
-// freeze stops everything on the board in the middle of what it does, and returns when nothing moves any more. What it
+// Freeze stops the processes below a board's init in the middle of what they do, and returns when nothing moves any more. What it
 // returns lets it go on, also after an error.
-func (b *Board) freeze() (thaw func(), err error) {
+func Freeze(init int, processes func() []int) (thaw func(), err error) {
 	frozen := map[int]bool{}
 	thaw = func() {
 		for pid := range frozen {
 			// The nsenter above a program stops itself when that one is stopped.
 			parent, err := parentOf(pid)
 			_ = syscall.Kill(pid, syscall.SIGCONT)
-			if err == nil && !frozen[parent] && parent != b.init() {
+			if err == nil && !frozen[parent] && parent != init {
 				_ = syscall.Kill(parent, syscall.SIGCONT)
 			}
 		}
@@ -101,7 +103,7 @@ func (b *Board) freeze() (thaw func(), err error) {
 	// Again from the start until a look finds nothing new: a process may just have made another one.
 	for still := false; !still; {
 		still = true
-		for pid := range b.Processes() {
+		for _, pid := range processes() {
 			signal := syscall.SIGSTOP
 			switch {
 			case unborn(pid):
@@ -116,7 +118,7 @@ func (b *Board) freeze() (thaw func(), err error) {
 		}
 		select {
 		case <-limit:
-			return thaw, fmt.Errorf("board %d does not stand still within %v", b.Index, setupLimit)
+			return thaw, fmt.Errorf("the board does not stand still within %v", setupLimit)
 		case <-tick.C:
 		}
 	}

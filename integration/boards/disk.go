@@ -22,6 +22,7 @@ const stateDir = "/var/lib/muster"
 func (b *Board) GiveDisk(mib int) {
 	b.lab.t.Helper()
 	b.mustBeOff("given a disk")
+	b.unpack()
 	if _, err := exec.LookPath("mkfs.ext4"); err != nil {
 		Refuse(b.lab.t, "a disk needs the program mkfs.ext4; run: apt-get install e2fsprogs")
 	}

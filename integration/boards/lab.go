@@ -74,6 +74,7 @@ type Lab struct {
 }
 
 type settings struct {
+	cards     bool
 	programs  string
 	hostname  string
 	machineID string
@@ -97,6 +98,9 @@ func WithMachineID(id string) Option { return func(s *settings) { s.machineID = 
 // WithSerials gives each board a serial number in the device tree, as a Raspberry Pi has. Without one nothing on a
 // board proves which it is: its network address was set by hand.
 func WithSerials() Option { return func(s *settings) { s.serials = true } }
+
+// Cards is GiveCard for all boards.
+func Cards() Option { return func(s *settings) { s.cards = true } }
 
 // Unpowered leaves the boards off for good: the lab is the network only, and what is at its cables' ends comes from
 // somebody else, with Namespace, Cgroups and Dir. It must be ended by what is handed to OnDemolition.

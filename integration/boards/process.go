@@ -163,20 +163,24 @@ func (b *Board) Processes() map[int]string {
 	if init == 0 {
 		return found
 	}
-	namespace, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/pid", init))
-	if err != nil {
-		return found
-	}
-	for _, pid := range processes() {
-		if ns, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/pid", pid)); err != nil || ns != namespace || pid == init {
-			continue
-		}
+	for _, pid := range InNamespaceOf(init) {
 		line, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "cmdline"))
 		text := strings.TrimSpace(strings.ReplaceAll(string(line), "\x00", " "))
-		if err != nil || text == "cat" {
+		if err != nil || text == "cat" || pid == init {
 			continue
 		}
 		found[pid] = text
+	}
+	return found
+}
+
+// InNamespaceOf lists the processes in the PID namespace of a process; none if that one is gone.
+func InNamespaceOf(process int) (found []int) {
+	namespace, gone := os.Readlink(fmt.Sprintf("/proc/%d/ns/pid", process))
+	for _, pid := range processes() {
+		if ns, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/pid", pid)); gone == nil && err == nil && ns == namespace {
+			found = append(found, pid)
+		}
 	}
 	return found
 }

@@ -23,6 +23,9 @@ type Board struct {
 	dir   string        // upper and work: its disk; root, network: mount points; console
 	wired *boards.Board // its place on the switch
 
+	carded bool // GiveCard was called
+	hasEtc bool // the image's /etc was copied to the card
+
 	mu       sync.Mutex
 	power    *power // nil: off
 	scrapped bool
@@ -54,7 +57,8 @@ func (b *Board) Wipe() { b.t.Helper(); b.Flash(b.image) }
 // empty takes all off the disk that was written since it was flashed, and makes it this board's.
 func (b *Board) empty() error {
 	var errs []error
-	for _, name := range []string{"upper", "work", "disk"} {
+	b.hasEtc = false
+	for _, name := range []string{"upper", "work", "disk", filepath.Base(b.volume().Image())} {
 		errs = append(errs, os.RemoveAll(filepath.Join(b.dir, name)))
 	}
 	for _, name := range []string{"upper", "upper/etc", "work", "root"} {
@@ -80,6 +84,7 @@ func (b *Board) TakeImage(dir string) Image {
 	if b.image.layer != "" {
 		b.t.Fatalf("board %d: its disk is not all there is over Debian: %s is below", b.Index, b.image.layer)
 	}
+	b.must(b.volume().Unpack())
 	b.must(errors.Join(os.Rename(filepath.Join(b.dir, "upper"), dir), b.empty()))
 	for _, name := range []string{"machine-id", "hostname", "hosts", "resolv.conf"} {
 		b.must(os.Remove(filepath.Join(dir, "etc", name)))
@@ -114,7 +119,7 @@ func (b *Board) AwaitReboot(after Boot, limit time.Duration) error {
 // AwaitPowerOff waits until a board that shuts itself down is off. PowerOn then starts it again.
 func (b *Board) AwaitPowerOff() { b.t.Helper(); b.must(b.awaitOff()) }
 
-// PowerCut ends everything on the board at once. What was written stays.
+// PowerCut ends everything on the board at once. A board with a card loses all that was not synced.
 func (b *Board) PowerCut() { b.t.Helper(); b.must(b.powerCut()) }
 
 func (b *Board) must(err error) {

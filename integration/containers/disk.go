@@ -13,11 +13,13 @@ import (
 func (b *Board) GiveDisk(mib int) {
 	b.t.Helper()
 	boards.Require(b.t, map[string]string{"mkfs.ext4": "e2fsprogs"})
-	out, err := exec.Command("mkfs.ext4", "-q", "-F", filepath.Join(b.dir, "disk"), fmt.Sprint(mib, "M")).CombinedOutput()
+	out, err := exec.Command("mkfs.ext4", "-q", "-F", b.diskImage(), fmt.Sprint(mib, "M")).CombinedOutput()
 	if err != nil {
 		b.t.Fatalf("board %d: mkfs.ext4: %v: %s", b.Index, err, out)
 	}
 }
+
+func (b *Board) diskImage() string { return filepath.Join(b.dir, "disk") }
 
 // LimitDisk lets the board write so many bytes a second to the disk from GiveDisk; 0 ends the limit.
 func (b *Board) LimitDisk(bytesPerSecond int) {

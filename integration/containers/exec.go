@@ -64,6 +64,9 @@ func (b *Board) openRoot() (*os.Root, error) {
 	if init := b.init(); init != 0 {
 		return os.OpenRoot(fmt.Sprintf("/proc/%d/root", init))
 	}
+	if err := b.volume().Unpack(); err != nil {
+		return nil, err
+	}
 	return os.OpenRoot(b.upper(""))
 }
 
@@ -86,6 +89,9 @@ func (b *Board) WriteFile(name string, data []byte, mode os.FileMode) {
 	name = strings.TrimPrefix(name, "/")
 	b.must(errors.Join(root.MkdirAll(filepath.Dir(name), 0o755), root.WriteFile(name, data, mode),
 		root.Chmod(name, mode)))
+	if b.carded {
+		b.must(boards.SyncFile(root.Open(name)))
+	}
 }
 
 // CopyFile copies a file of the host to the board.

@@ -30,7 +30,9 @@ const boot = `set -e
 dir=$1 base=$2 network=$3 name=$4
 shift 4
 for group; do echo 0 >"$group/cgroup.procs"; done
-mount -t overlay overlay -o lowerdir="$base",upperdir="$dir/upper",workdir="$dir/work" "$dir/root"
+card=$dir
+[ ! -e "$dir/volume.img" ] || { card=$dir/volume; mount -o loop,noinit_itable "$dir/volume.img" "$card"; }
+mount -t overlay overlay -o lowerdir="$base",upperdir="$card/upper",workdir="$card/work" "$dir/root"
 [ ! -e "$dir/disk" ] || mount -o loop,X-mount.mkdir "$dir/disk" "$dir/root/var/lib/muster"
 mount --bind "$network" "$dir/network"
 mount -t tmpfs -o mode=755 tmpfs /run
@@ -42,6 +44,8 @@ exec 3<&0
 		systemd-nspawn --quiet --directory="$dir/root" --boot --machine="$name" --register=no --keep-unit \
 			--network-namespace-path="$dir/network" --link-journal=no --resolv-conf=off --timezone=off \
 			--console=passive --kill-signal=SIGRTMIN+3 3<&- </dev/null >>"$dir/` + consoleLog + `" 2>&1 || status=$?
+		# A machine flushes its disks when it shuts down, and a container does not.
+		[ "$card" = "$dir" ] || sync -f "$card" "$dir/root/var/lib/muster" 2>/dev/null || :
 		[ "$status" = 133 ] || break
 	done
 	echo "off $status"
@@ -81,6 +85,9 @@ func (b *Board) plugIn() (*power, error) {
 	}
 	if b.power != nil {
 		return nil, nil
+	}
+	if err := b.pack(); err != nil {
+		return nil, err
 	}
 	name := "muster-" + b.Hostname()
 	// From within the board's network, because the /sys that a container sees is that of the network it was started
@@ -196,13 +203,20 @@ func (b *Board) powerCut() error {
 	}
 	// The kernel ends all that is in a PID namespace, and in those below it, with its init: the one child of unshare,
 	// which returns when that is done.
+	var lost error
 	if below := boards.Descendants(p.unshare.Process.Pid); len(below) > 0 {
+		if init := initBelow(p.unshare.Process.Pid); b.carded && init != 0 {
+			lost = b.loseUnsynced(below[0], init)
+		}
 		_ = syscall.Kill(below[0], syscall.SIGKILL)
 	}
 	_ = p.unshare.Wait() // "signal: killed", as ordered
 	_ = p.cord.Close()
 	<-p.off
-	return nil
+	if !b.carded {
+		return nil
+	}
+	return errors.Join(lost, boards.AwaitDetached(b.volume().Image()), boards.AwaitDetached(b.diskImage()))
 }
 
 // scrap cuts the power for good.
