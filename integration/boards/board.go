@@ -202,7 +202,7 @@ func (b *Board) powerCut() error {
 	if !b.carded || !b.IsOn() {
 		return b.kill()
 	}
-	return errors.Join(b.loseUnsynced(), b.kill(), AwaitDetached(b.volume().Image()), AwaitDetached(b.disk))
+	return b.cutTruly()
 }
 
 func (b *Board) kill() error {

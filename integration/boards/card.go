@@ -24,7 +24,7 @@ func (b *Board) CopyCard() Card {
 		b.mustBeOff("copied, with a file system of its own,")
 		b.unpack()
 	}
-	thaw, err := b.freeze()
+	thaw, err := Freeze(b.init(), b.pids)
 	defer thaw()
 	var dir string
 	if err == nil {

@@ -198,7 +198,7 @@ func TestCopyCardWhileProgramsStart(t *testing.T) {
 	one := New(t, 1).Board(1)
 	p := one.StartCommand("sh", "-c", "while :; do /bin/true; done")
 	for range 200 {
-		thaw, err := one.freeze()
+		thaw, err := Freeze(one.init(), one.pids)
 		if thaw(); err != nil {
 			t.Fatal(err)
 		}

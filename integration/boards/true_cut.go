@@ -6,6 +6,8 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"syscall"
+	"time"
 )
 
 // GiveCard makes the board's power cuts true from its next PowerOn: /etc, /var/lib and a disk from GiveDisk then lose
@@ -27,18 +29,42 @@ func (b *Board) unpack() {
 	}
 }
 
-// loseUnsynced begins a true power cut. The programs are stopped first, so that none sees its disk fail.
-func (b *Board) loseUnsynced() error {
-	err := b.resumeDisk() // a process that waits for a frozen disk cannot stop
-	_, stopped := b.freeze()
-	root := fmt.Sprintf("/proc/%d/root", b.init())
-	err = errors.Join(err, stopped, LoseUnsynced(filepath.Join(root, "var/lib"), b.volume().Image()))
+// cutTruly is the power cut of a board with a card.
+func (b *Board) cutTruly() error {
+	root, images := fmt.Sprintf("/proc/%d/root", b.init()), map[string]string{}
+	images[filepath.Join(root, "var/lib")] = b.volume().Image()
 	if b.disk != "" {
-		err = errors.Join(err, LoseUnsynced(filepath.Join(root, stateDir), b.disk))
+		images[filepath.Join(root, stateDir)] = b.disk
 	}
-	return err
+	// A process that waits for a frozen disk cannot stop.
+	return errors.Join(b.resumeDisk(), CutTruly(b.init(), b.pids, images, b.kill))
 }
 
-func (b *Board) freeze() (thaw func(), err error) {
-	return Freeze(b.init(), func() []int { return slices.Collect(maps.Keys(b.Processes())) })
+// CutTruly stops the processes below a board's init, so that none sees its disk fail. Then it shuts the file systems
+// down, which are given by a directory and their image, and calls kill, which waits for the board's end.
+func CutTruly(init int, processes func() []int, images map[string]string, kill func() error) error {
+	thaw, err := Freeze(init, processes)
+	for dir, image := range images {
+		err = errors.Join(err, LoseUnsynced(dir, image))
+	}
+	for _, pid := range processes() {
+		_ = syscall.Kill(pid, syscall.SIGKILL) // before the thaw, which would let it run
+	}
+	killed := make(chan error)
+	go func() { killed <- kill() }()
+	// The nsenter above a stopped program stops too, perhaps late, and the board ends only when it has reaped that program.
+	for tick := time.Tick(10 * time.Millisecond); ; {
+		select {
+		case <-tick:
+			thaw()
+		case failed := <-killed:
+			err = errors.Join(err, failed)
+			for _, image := range images {
+				err = errors.Join(err, AwaitDetached(image))
+			}
+			return err
+		}
+	}
 }
+
+func (b *Board) pids() []int { return slices.Collect(maps.Keys(b.Processes())) }

@@ -21,6 +21,7 @@ func TestCardLosesWhatWasNotSynced(t *testing.T) {
 			if _, stderr, code := b.Exec(t.Context(), "sh", "-c", script, dir); code != 0 {
 				t.Fatal(stderr)
 			}
+			b.StartCommand("sleep", "infinity") // its nsenter must not hold the cut up
 			b.PowerCut()
 			b.PowerOn()
 			if text, err := b.ReadFile(dir + "/synced"); string(text) != "kept\n" {

@@ -193,7 +193,7 @@ func (b *Board) reboot() error {
 	return b.awaitBoot(before, bootLimit)
 }
 
-func (b *Board) powerCut() error {
+func (b *Board) kill() error {
 	b.mu.Lock()
 	p := b.power
 	b.power = nil
@@ -203,20 +203,13 @@ func (b *Board) powerCut() error {
 	}
 	// The kernel ends all that is in a PID namespace, and in those below it, with its init: the one child of unshare,
 	// which returns when that is done.
-	var lost error
 	if below := boards.Descendants(p.unshare.Process.Pid); len(below) > 0 {
-		if init := initBelow(p.unshare.Process.Pid); b.carded && init != 0 {
-			lost = b.loseUnsynced(below[0], init)
-		}
 		_ = syscall.Kill(below[0], syscall.SIGKILL)
 	}
 	_ = p.unshare.Wait() // "signal: killed", as ordered
 	_ = p.cord.Close()
 	<-p.off
-	if !b.carded {
-		return nil
-	}
-	return errors.Join(lost, boards.AwaitDetached(b.volume().Image()), boards.AwaitDetached(b.diskImage()))
+	return nil
 }
 
 // scrap cuts the power for good.
@@ -224,7 +217,7 @@ func (b *Board) scrap() error {
 	b.mu.Lock()
 	b.scrapped = true
 	b.mu.Unlock()
-	return b.powerCut()
+	return b.kill()
 }
 
 func (b *Board) init() int {

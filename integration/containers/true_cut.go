@@ -44,14 +44,22 @@ func (b *Board) pack() error {
 	return b.volume().Pack()
 }
 
-// loseUnsynced begins a true power cut. outer is the process that has mounted the card. The board's programs are
-// stopped first, so that none sees its disk fail.
-func (b *Board) loseUnsynced(outer, init int) error {
-	_, stopped := boards.Freeze(outer, func() []int { return boards.InNamespaceOf(init) })
-	root := fmt.Sprintf("/proc/%d/root", outer)
-	err := errors.Join(stopped, boards.LoseUnsynced(filepath.Join(root, b.volume().MountPoint()), b.volume().Image()))
-	if _, missing := os.Stat(b.diskImage()); missing == nil {
-		err = errors.Join(err, boards.LoseUnsynced(filepath.Join(root, b.dir, "root/var/lib/muster"), b.diskImage()))
+// powerCut loses what a board with a card has not synced. A container that has ended by itself has flushed all.
+func (b *Board) powerCut() error {
+	b.mu.Lock()
+	p := b.power
+	b.mu.Unlock()
+	if p == nil || !b.carded {
+		return b.kill()
 	}
-	return err
+	below, init := boards.Descendants(p.unshare.Process.Pid), initBelow(p.unshare.Process.Pid)
+	if init == 0 || len(below) == 0 {
+		return errors.Join(b.kill(), boards.AwaitDetached(b.volume().Image()), boards.AwaitDetached(b.diskImage()))
+	}
+	root := fmt.Sprintf("/proc/%d/root", below[0])
+	images := map[string]string{filepath.Join(root, b.volume().MountPoint()): b.volume().Image()}
+	if _, missing := os.Stat(b.diskImage()); missing == nil {
+		images[filepath.Join(root, b.dir, "root/var/lib/muster")] = b.diskImage()
+	}
+	return boards.CutTruly(below[0], func() []int { return boards.InNamespaceOf(init) }, images, b.kill)
 }
