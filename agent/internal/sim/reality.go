@@ -31,7 +31,7 @@ type reality struct {
 	voters  int
 	margin  int      // any so many voters can fail; below 0: there is no quorum
 	writes  boardSet // the boards whose clients can write
-	inReach boardSet // the boards that reach a quorum of voters that are on with sound data
+	inReach boardSet // the boards that reach a quorum of voters that are on, and can read their sound data
 	fit     boardSet // the boards that can start their data, and can tell that it is theirs
 	lost    bool     // too few voters have sound data for a quorum
 	extinct bool     // no voter has
@@ -140,7 +140,7 @@ func (w *World) realityOf(p *past, apart map[[2]*server]time.Duration) reality {
 		}
 		n := 0
 		for _, o := range sound {
-			if o.agent != nil && reaches(o) {
+			if o.agent != nil && !o.unreadable && reaches(o) {
 				n++
 			}
 		}

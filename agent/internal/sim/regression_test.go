@@ -208,6 +208,19 @@ var replays = []struct {
 			{At: 40448 * time.Millisecond, Kind: Recover, N: 1, For: 40 * time.Second},
 			{At: 111975 * time.Millisecond, Kind: Mains, For: 35 * time.Second},
 		}}},
+	{"one voter is off, and another cannot read its disk",
+		Scenario{Seed: 1148, Boards: 3, Voters: 3, Faults: []Fault{
+			{At: 37571 * time.Millisecond, Kind: Kill, Board: 1, For: 19 * time.Second},
+			{At: 49220 * time.Millisecond, Kind: Mains, For: time.Second},
+			{At: 63060 * time.Millisecond, Kind: PowerCut, For: 72 * time.Second},
+			{At: 95406 * time.Millisecond, Kind: Unreadable, Board: 1, For: 32 * time.Second},
+		}}},
+	{"a member stops while it defragments for the leader",
+		Scenario{Seed: 6230, Boards: 4, Voters: 3, Faults: []Fault{
+			{At: 50621 * time.Millisecond, Kind: Burst, Board: 2, N: 100, For: 53 * time.Second},
+			{At: 90315 * time.Millisecond, Kind: Mains, Board: 3, For: 24 * time.Second},
+			{At: 224856 * time.Millisecond, Kind: Move, Board: 2},
+		}}},
 }
 
 func TestReplays(t *testing.T) {

@@ -182,7 +182,8 @@ func (a *agent) survey() {
 func (a *agent) doChore(act bootstrap.Action) {
 	st, began, turn, took := &a.w.store, a.w.time(), a.turn, 50*time.Millisecond
 	var err error
-	switch s := a.reach(act.Target); {
+	s := a.reach(act.Target)
+	switch {
 	case act.Do == bootstrap.Defragment && s == nil, a.server == nil || a.server.leader == nil:
 		err = errors.New("the member does not answer")
 	case act.Do == bootstrap.Defragment:
@@ -199,6 +200,9 @@ func (a *agent) doChore(act bootstrap.Action) {
 	}
 	a.chores = a.chores.Begin(act)
 	a.later(took, func() {
+		if err == nil && act.Do == bootstrap.Defragment && s.stopped {
+			err = errors.New("the connection ended") // and the file is as large as before
+		}
 		if a.turn == turn {
 			a.chores = a.chores.After(act, began, a.w.time(), err)
 			a.watchNow()
