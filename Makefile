@@ -12,6 +12,12 @@ UNITS    := $(SLOWEST) \
 	./integration/workload ./integration/atonce ./integration/outside ./integration/bench ./integration/attacker
 # Tests of cmd/agent that take minutes with the race detector: scrypt in 1 GiB, and 150 starts of the command.
 UNRACED  := ^(TestOwnerKeyWithAPassphrase|TestHintsRun)$$
+# Tests of which unit runs a part, and explore the whole.
+EXPLORED := TestAgreement|TestCheckerCanFail
+RULES    := TestRulesHoldInEveryCombination
+# Tests in ./integration that need an earlier release; the first release has no doctor, and issues no certificates.
+UPGRADES := FromTheVersionBefore|OlderReleaseIsFound
+MIXED    := TestDoctor_MixedVersions|TestProxy_OlderBoard
 BOARDS   := ./integration ./integration/fleet ./integration/boards
 # Counted, because a fuzz run that ends by time now and then fails for just that.
 FUZZTIME ?= $(if $(filter fuzz,$(MAKECMDGOALS)),20000x,2000x)
@@ -19,6 +25,7 @@ FUZZ      = $(GOTEST) -run '^$$' -fuzztime $(FUZZTIME) -fuzzminimizetime 20x -fu
 ROUNDS   ?= 50
 SEEDS    ?= 10000
 SOAK     ?= 1h
+LIFE     ?= 1h
 SEED     ?= 1
 # The Debian release of the boards with systemd: bullseye, bookworm or trixie.
 SUITE    ?= bookworm
@@ -38,14 +45,18 @@ WAITING  := -p 4 -parallel 6 -timeout 40m
 # The worlds of simulation and exploration are garbage soon. To collect it less often takes a third less time.
 WORLDS    = GOGC=400 $(GOTEST) -count=1
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
-# The stages of test and test-all record their durations and their tests' results here.
-RECORDS  := bin/test
+# Within a release check, the fingerprint of the working tree. WITHOUT names stages to leave out.
+TREE     :=
+WITHOUT  :=
+# The stages record their durations and their tests' results here.
+RECORDS  := $(if $(TREE),bin/release-check/$(TREE),bin/test)
+# The long suites leave little processor time to the background.
+PATIENCE := $(if $(TREE),24h,30m)
 REPORT   := $(GO) run ./tools/testreport
 RESULTS  := -
 # Both fail if no test ran. A unit test may skip for lack of root or a program; in any other suite it fails.
 UNITTEST := $(REPORT) run $(RESULTS) $(GO) test
 GOTEST   := MUSTER_REQUIRE_BOARDS=1 $(UNITTEST)
-SUMMARY  := echo; $(REPORT) skipped $(RECORDS)/results; echo; cat $(RECORDS)/durations
 ALL      := $(filter test-all,$(MAKECMDGOALS))
 # At idle priority a process gets only the processor time that others leave unused.
 IDLE     := $(if $(shell command -v chrt),chrt --idle 0,nice -n 19)
@@ -53,25 +64,44 @@ IDLE     := $(if $(shell command -v chrt),chrt --idle 0,nice -n 19)
 # $(call need,PROGRAM,PACKAGES) fails without the program.
 need = command -v $(1) >/dev/null || { echo "make $@ needs $(1); run: apt-get install $(2)" >&2; exit 1; }
 
-# $(call stages,TARGETS[,NOTE]) makes the targets in order, records each, and stops at the first that fails.
-stages = for stage in $(1); do \
-		from=$$(date +%s); \
-		$(MAKE) --no-print-directory $$stage RESULTS=$(RECORDS)/results; status=$$?; \
-		printf '%6d s  %s\n' $$(($$(date +%s) - from)) "$$stage$(2)" >>$(RECORDS)/durations; \
-		[ $$status = 0 ] || { cat $(RECORDS)/durations; echo "FAIL: make $$stage"; exit 1; }; \
-	done
+# $(call stages,TARGETS[,NOTE]) makes the targets in order, records each, and stops at the first that fails. In a
+# release check it goes on, and leaves out those that have passed.
+stages = $(REPORT) stages -make '$(MAKE)' -note '$(2)' -tree '$(TREE)' $(RECORDS) $(filter-out $(WITHOUT),$(1))
+
+# $(call elsewhere,PATTERN) leaves out tests that another stage of a release check runs, in the same or a longer form.
+elsewhere = $(if $(TREE),-skip '$(1)')
 
 # All is compiled with the flags of the packages, so that each module is compiled once for each architecture. Only the
 # race detector needs C.
 export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -buildvcs=false
 
-.PHONY: build install demo help test test-all foreground background idle-stages lint armhf macos unit race explore fuzz \
-	sim sim-rollouts sim-short conformance boards boards-short soak upgrade adoption containers rollouts arm64 arm64-demo deb deb-test lintian \
-	cards release repo recipes chaos bench-found bench-life bench-outage bench-idle bench-busy bench-recover bench-attacks \
-	bench-rollout bench-owner bench-page bench-restore bench-standby bench-endpoint bench-throughput bench-kubernetes bench-proxy \
-	scale crowd size sizing clean api record-release agent-before applications picture \
-	fuzz-short gossip upgrade-short layouts
+# What has passed with other values of these does not count for a release check.
+SETTINGS := SEEDS ROUNDS SOAK LIFE SEED SUITE RECIPE STEPS RELEASED LARGE MIX BEFORE MUSTER_AGENT MUSTER_ACCESS \
+	MUSTER_BOARDS MUSTER_SECONDS
+release-check: export MUSTER_SETTINGS := $(foreach name,$(SETTINGS),$(name)=$($(name))) \
+	$(if $(filter file,$(origin FUZZTIME)),,$(FUZZTIME))
+
+# The stages: FIRST, then WAITERS with WORKERS beside them at idle priority, then LAST_ONES. Containers have cgroups of
+# their own, in which idle priority gives them no precedence, so they come last, with all that measures gaps. Fuzzing
+# takes an input that waits 10 s for a deadlock, so it cannot run at idle priority.
+ifeq ($(TREE),)
+WAITERS   := api conformance deb-test upgrade-short boards-short fuzz-short
+WORKERS   := cross explore sim-short
+LAST_ONES := gossip containers arm64-demo
+else
+FIRST     := race
+WAITERS   := api conformance deb-test boards chaos fuzz
+WORKERS   := lint cross explore layouts sim sim-rollouts sim-short
+LAST_ONES := gossip containers upgrade adoption rollouts cards recipes applications sizing arm64-demo arm64 soak life
+export MUSTER_LONG := 1
+export MUSTER_REQUIRE_BOARDS := 1
+endif
+
+.PHONY: build install demo picture help test test-all release-check release-stages foreground background lint cross unit \
+	race gossip explore layouts fuzz fuzz-short sim sim-rollouts sim-short conformance boards boards-short soak life api \
+	upgrade upgrade-short record-release agent-before adoption containers cards rollouts arm64 arm64-demo deb release \
+	deb-test lintian repo recipes applications chaos bench scale crowd size sizing clean
 
 build: ## the agent for this machine: bin/agent
 	$(BUILD) -o bin/agent ./cmd/agent
@@ -96,42 +126,46 @@ help: ## this list
 test: ## the unit tests: needs only Go, and no root
 	@rm -rf $(RECORDS); mkdir -p $(RECORDS)
 	+@$(if $(ALL),export MUSTER_REQUIRE_BOARDS=1;) $(call stages,$(if $(ALL),race,unit))
-	@$(if $(ALL),,$(SUMMARY))
+	@$(if $(ALL),,echo; $(REPORT) summary $(RECORDS))
 
-# Containers have cgroups of their own, in which idle priority gives them no precedence, so they wait for background.
 test-all: test ## test with the race detector, then the short form of each suite; lists the skipped tests (root)
 	@$(MAKE) --no-print-directory -j2 foreground background
-	+@$(call stages,gossip containers arm64-demo)
-	@$(SUMMARY)
+	+@$(call stages,$(LAST_ONES))
+	@echo; $(REPORT) summary $(RECORDS)
 
-# Fuzzing takes an input that waits 10 s for a deadlock, so it cannot run at idle priority.
+release-check: ## every suite once, in its long form; goes on where it stopped; WITHOUT='soak life' leaves those for later (root)
+	@tree=$$($(REPORT) tree) && $(MAKE) --no-print-directory release-stages TREE=$$tree
+
+release-stages:
+	@mkdir -p $(RECORDS)
+	+@$(call stages,$(FIRST))
+	@$(MAKE) --no-print-directory -j2 foreground background
+	+@$(call stages,$(LAST_ONES))
+	@echo; $(REPORT) summary $(RECORDS) $(FIRST) $(WAITERS) $(WORKERS) $(LAST_ONES)
+
 foreground:
-	+@$(call stages,api conformance deb-test upgrade-short boards-short fuzz-short)
+	+@$(call stages,$(WAITERS))
 
 # These stages only compute and use no real clock. They take the processor time that the boards leave while they wait.
+# Their output waits for their end, except in a release check, where each stage has a log.
 background:
-	@$(IDLE) $(MAKE) --no-print-directory idle-stages >$(RECORDS)/background.log 2>&1; \
-		status=$$?; cat $(RECORDS)/background.log; exit $$status
-
-idle-stages:
-	+@$(call stages,armhf macos explore sim-short, (in the background))
+	+@$(IDLE) $(call stages,$(WORKERS),in the background) \
+		$(if $(TREE),,>$(RECORDS)/background.log 2>&1; status=$$?; cat $(RECORDS)/background.log; exit $$status)
 
 lint: ## gofmt, go vet, staticcheck
 	@out=$$("$$($(GO) env GOROOT)/bin/gofmt" -l .) && test -z "$$out" || { echo "gofmt would change: $$out"; exit 1; }
 	$(GO) vet ./...
 	$(GO) run $(STATICCHECK) ./...
 
-armhf: ## type-checks the command for 32-bit ARM, whose package only `make deb-test MUSTER_LONG=1` builds
+cross: ## type-checks the command and all its dependencies for 32-bit ARM and for macOS
 	$(GO) run ./tools/typecheck linux/arm ./cmd/agent
-
-macos: ## type-checks the command and all its dependencies for macOS
 	$(GO) run ./tools/typecheck darwin/arm64 ./cmd/agent
 
 unit: build ## the tests of all packages but boards, packaging and the simulation, with -short
 	MUSTER_CHILD=$(CURDIR)/bin/agent $(if $(RACE),CGO_ENABLED=1) $(UNITTEST) $(RACE) -short $(WAITING) \
-		$(if $(RACE),-skip '$(UNRACED)') $(filter-out $(PURE),$(UNITS))
+		$(if $(RACE),-skip '$(UNRACED)$(if $(TREE),|^TestManyBoards$$|$(EXPLORED)|$(RULES))') $(filter-out $(PURE),$(UNITS))
 	$(if $(RACE),MUSTER_CHILD=$(CURDIR)/bin/agent $(UNITTEST) -short -run '$(UNRACED)' muster/cmd/agent)
-	$(UNITTEST) -short -skip TestEveryCombination muster/bootstrap
+	$(UNITTEST) -short -skip $(if $(TREE),'TestEveryCombination|TestEveryLayoutComesToRest',TestEveryCombination) muster/bootstrap
 
 race: ## unit with the race detector, which needs a C compiler
 	@$(call need,cc,gcc libc6-dev)
@@ -141,11 +175,12 @@ gossip: ## 40 boards gossip with losses, and none is taken for dead; needs an id
 	$(GOTEST) -count=1 -run '^TestManyBoards$$' ./discovery
 
 explore: ## the founding agreement in all interleavings of small worlds, every combination of facts; EXPLORE=-full for the largest
-	$(WORLDS) -v -timeout 30m -parallel 2 -run 'TestAgreement|TestCheckerCanFail' ./bootstrap/founding $(EXPLORE)
-	$(WORLDS) -v -timeout 30m -run TestEveryCombination ./bootstrap
+	$(WORLDS) -v -timeout $(PATIENCE) -parallel 2 -run '$(EXPLORED)' ./bootstrap/founding $(if $(TREE),-full,$(EXPLORE))
+	$(WORLDS) -v -timeout $(PATIENCE) -run TestEveryCombination ./bootstrap
+	$(if $(TREE),$(WORLDS) -v -timeout $(PATIENCE) -run '$(RULES)' ./agent/internal/rollouts/decision)
 
 layouts: ## the seats in every layout of up to nine boards in up to four zones, with never_vote and absent boards
-	MUSTER_LONG=1 $(WORLDS) -v -timeout 60m -run TestEveryLayoutComesToRest ./bootstrap
+	MUSTER_LONG=1 $(WORLDS) -v -timeout 24h -run TestEveryLayoutComesToRest ./bootstrap
 
 fuzz: fuzz-short ## what is read from outside or from a disk: profiles, gossip, beacons, founding messages, requests, state files, logs
 	$(FUZZ) FuzzLog ./bootstrap/etcd
@@ -165,17 +200,18 @@ sim: ## a fleet in memory around the real decisions, with faults by seed; SEEDS=
 	$(WORLDS) -v -timeout 24h -run '^TestSimulation$$' ./agent/internal/sim -seeds $(SEEDS)
 
 sim-rollouts: ## the simulation with rollouts that are harmless, fail at once or late, or kill their board; SEEDS=1000 takes minutes
-	$(WORLDS) -v -timeout 24h -run '^Test.*Rollouts$$' ./agent/internal/sim -seeds $(SEEDS)
+	$(WORLDS) -v -timeout 24h -run '^Test.*Rollouts$$' ./agent/internal/sim -seeds $(if $(TREE),1000,$(SEEDS))
 
 sim-short: ## 400 seeds, some rollouts, the fixed scenarios and the planted faults
-	$(MAKE) sim SEEDS=400
-	$(WORLDS) -timeout 30m -parallel 4 -skip '^(TestSimulation|TestEtcdConforms)$$' ./agent/internal/sim
+	$(if $(TREE),,$(MAKE) sim SEEDS=400)
+	$(WORLDS) -timeout $(PATIENCE) -parallel 4 -skip '^(TestSimulation|TestEtcdConforms$(if $(TREE),|Test.*Rollouts))$$' ./agent/internal/sim
 
 conformance: ## real etcd servers, held to the same suite as the simulation's fake etcd
 	$(GOTEST) -count=1 -parallel 4 -run '^TestEtcdConforms$$' ./agent/internal/sim
 
 boards: ## all scenarios on namespace boards (root)
-	MUSTER_LONG=1 $(GOTEST) -count=1 -timeout 90m -parallel $(PARALLEL) $(BOARDS)
+	MUSTER_LONG=1 $(GOTEST) -count=1 -timeout 120m -parallel $(PARALLEL) \
+		$(call elsewhere,Adopt|$(UPGRADES)|$(MIXED)|FoundingDisturbed|^TestSizing|^TestSoak$$) $(BOARDS)
 
 boards-short: ## boards without the scenarios that take minutes (root)
 	$(GOTEST) -count=1 -timeout 40m -parallel $(PARALLEL) $(BOARDS)
@@ -183,19 +219,21 @@ boards-short: ## boards without the scenarios that take minutes (root)
 soak: ## five small boards under writers and faults for an hour, with no command typed; SOAK=10m SEED=2 for another run (root)
 	$(GOTEST) -count=1 -v -timeout 0 -run '^TestSoak$$' ./integration -soak $(SOAK) -soak-seed $(SEED)
 
+life: ## the package under systemd on unequal boards, while an owner and the world act by seed; LIFE=10m SEED=2 for another run (root)
+	MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -v -timeout 0 -run '^TestLife$$' ./integration/containers -life $(LIFE) -life-seed $(SEED)
+
 api: ## the exported Go names against those of each release
 	@$(call need,xz,xz-utils)
 	releases/api.sh check
 
-# The first release has no doctor, and issues no certificates.
 upgrade: ## a fleet of each release, upgraded while a client writes, and rolled back; `agent upgrade` both ways; BEFORE=REVISION for another (root)
 	set -e; for revision in $(BEFORE); do \
 		$(MAKE) --no-print-directory agent-before BEFORE=$$revision; \
-		MUSTER_BEFORE=$(CURDIR)/bin/agent-before $(GOTEST) -count=1 -v -timeout 15m -run 'FromTheVersionBefore|OlderReleaseIsFound' ./integration; \
+		MUSTER_BEFORE=$(CURDIR)/bin/agent-before $(GOTEST) -count=1 -v -timeout 15m -run '$(UPGRADES)' ./integration; \
 		[ $$revision = c8966a9 ] || MUSTER_LONG=1 MUSTER_BEFORE=$(CURDIR)/bin/agent-before \
-			$(GOTEST) -count=1 -v -timeout 15m -run 'TestDoctor_MixedVersions|TestProxy_OlderBoard' ./integration; \
+			$(GOTEST) -count=1 -v -timeout 15m -run '$(MIXED)' ./integration; \
 	done
-	MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -v -timeout 15m -run TestRolloutUpgradeAll ./integration/containers
+	$(if $(TREE),,MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -v -timeout 15m -run TestRolloutUpgradeAll ./integration/containers)
 
 upgrade-short: ## a fleet of the last release, upgraded while a client writes, and rolled back (root)
 	@$(call need,git,git)
@@ -222,11 +260,12 @@ agent-before: ## bin/agent-before: the agent of the one revision in BEFORE
 
 adoption: ## clusters made by hand with etcd 3.4 to 3.6, taken over while a client writes, with failures and power cuts (root)
 	integration/stock.sh bin/stock
-	MUSTER_STOCK=$(CURDIR)/bin/stock $(GOTEST) -count=1 -v -timeout 15m -parallel $(PARALLEL) -run Adopt ./integration
+	MUSTER_STOCK=$(CURDIR)/bin/stock $(GOTEST) -count=1 -v -timeout 40m -parallel $(PARALLEL) -run Adopt ./integration
 	MUSTER_STOCK=$(CURDIR)/bin/stock $(GOTEST) -count=1 -v -timeout 15m -run '^TestAdopt|KeysOfEtcd2' ./integration/containers
 
 containers: ## boards with systemd, made of containers: the package's whole life, reboots, power cuts, the first boot (root); SUITE=trixie for all of them on that Debian
-	MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -timeout 25m ./integration/containers
+	MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -timeout 25m \
+		$(call elsewhere,^Test(Adopt|Rollout|Cards|Recipes$$|Applications$$|Life$$)|KeysOfEtcd2) ./integration/containers
 
 cards: ## stock cards with Debian's cloud-init become a fleet, get names and set up applications, with power cuts; a small release (root)
 	MUSTER_CARDS=1 $(GOTEST) -count=1 -v -timeout 45m -p 1 -run '^Test(Cards.*|Release)$$' ./integration/containers ./packaging
@@ -247,7 +286,7 @@ release: ## all that an owner downloads, with checksums: dist/release; LINUX=arm
 	packaging/release.sh
 
 deb-test: ## contents, lintian, maintainer scripts, the package's life with dpkg, an upgrade with apt, two builds compared (root); MUSTER_LONG=1 adds armhf, and an empty build cache
-	$(GOTEST) -count=1 -timeout 30m ./packaging
+	$(GOTEST) -count=1 -timeout 30m $(call elsewhere,^TestRelease$$) ./packaging
 
 lintian: deb ## the packages of `make deb`: all tags of whatever severity
 	@$(call need,lintian,lintian)
@@ -267,53 +306,9 @@ chaos: ## many foundings disturbed at random moments (root), and recoveries from
 	MUSTER_ROUNDS=$(ROUNDS) $(GOTEST) -count=1 -v -timeout 12h -run FoundingDisturbed ./integration
 	MUSTER_ROUNDS=$(ROUNDS) $(GOTEST) -count=1 -v -timeout 12h -run TestRemakeLosesNothing ./bootstrap/etcd
 
-bench-found: ## founding, next to three plain etcd servers with a static list (root)
-	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Found -benchtime 1x ./integration/bench
-
-bench-life: ## moves, deaths and growth, next to the same done by hand with etcdctl (root)
-	$(GOTEST) -count=1 -timeout 60m -run '^$$' -bench Life -benchtime 1x ./integration/bench
-
-bench-outage: ## how long writes stop, by kind of fault, with five voters, next to plain etcd (root)
-	$(GOTEST) -count=1 -timeout 60m -run '^$$' -bench Outage -benchtime 1x ./integration/bench
-
-bench-kubernetes: ## how long a real kube-apiserver stalls when the leader loses power, next to plain etcd (root)
-	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Kubernetes -benchtime 1x ./integration/bench
-
-bench-throughput: ## lists, gets and puts on a saturated member with 1 GiB and 20,000 keys, next to plain etcd; MUSTER_AGENT=FILE for another build (root)
-	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench '^BenchmarkThroughput' -benchtime 1x ./integration/bench
-
-bench-proxy: ## agent proxy: the stall at a failover, next to plain etcd, and saturated throughput, next to a direct connection (root)
-	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Proxy -benchtime 1x ./integration/bench
-
-bench-rollout: ## a rollout of settings on 6 and 20 boards under a writer, next to a restart of all with the new file (root)
-	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Rollout -benchtime 1x ./integration/bench
-
-bench-idle: ## an idle fleet, next to three plain etcd: lines logged, bytes written, processor time; MUSTER_MINUTES=60 for longer (root)
-	$(GOTEST) -count=1 -timeout 3h -run '^$$' -bench Idle -benchtime 1x ./integration/bench
-
-bench-busy: ## what is written to disks under a hundred puts a second, next to three plain etcd; MUSTER_MINUTES=60 for longer (root)
-	$(GOTEST) -count=1 -timeout 3h -run '^$$' -bench Busy -benchtime 1x ./integration/bench
-
-bench-recover: ## what a snapshot costs a client that writes, and how long a recovery takes, beside etcdutl (root)
-	$(GOTEST) -count=1 -timeout 60m -run '^$$' -bench Recover -benchtime 1x ./integration/bench
-
-bench-restore: ## agent restore of 100,000 keys, beside etcdutl and a plain client; MUSTER_KEYS=20000 for fewer (root)
-	$(GOTEST) -count=1 -v -timeout 30m -run '^$$' -bench 'Restore$$' -benchtime 1x ./integration/bench
-
-bench-standby: ## what an idle standby holds, and how much of it another program can take (root)
-	$(GOTEST) -count=1 -v -timeout 30m -run '^$$' -bench StandbyMemory -benchtime 1x ./integration/bench
-
-bench-attacks: ## a fleet in peace and under attack by a stranger: memory, time to found, what is still served (root)
-	$(GOTEST) -count=1 -timeout 3h -run '^$$' -bench Attacks -benchtime 1x ./integration/bench
-
-bench-owner: ## how long status, doctor and events take, in small and large fleets, with half of the boards dark (root)
-	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Owner -benchtime 1x ./integration/bench
-
-bench-page: ## what it costs an idle board that Prometheus and a browser watch it, next to a fleet without pages (root)
-	$(GOTEST) -count=1 -timeout 3h -run '^$$' -bench Page -benchtime 1x ./integration/bench
-
-bench-endpoint: ## what the local endpoint costs its clients, beside the same requests to the member itself (root)
-	$(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Endpoint -benchtime 1x ./integration/bench
+bench: ## one benchmark of integration/bench, such as BENCH=Found; docs/dev/testing.md lists them (root)
+	@test -n "$(BENCH)" || { echo "name one: make bench BENCH=NAME"; sed -n 's/^func Benchmark\(\w*\).*/  \1/p' integration/bench/*.go; exit 2; }
+	$(GOTEST) -count=1 -v -timeout 3h -run '^$$' -bench '^Benchmark$(BENCH)' -benchtime 1x ./integration/bench
 
 scale: ## fleets of 5, 20 and 50 boards on this machine: how long they take to be whole, and what an idle board costs; 50 on one processor; a decision with up to 5,000 boards; 200 and 500 boards that gossip for ten minutes with losses (root)
 	$(GOTEST) -count=1 -timeout 60m -run '^$$' -bench Scale -benchtime 1x ./integration/bench

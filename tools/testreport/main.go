@@ -1,8 +1,10 @@
-// Testreport lists the tests that were skipped in several runs of go test, which by itself names them only among all
-// the output of -v. The Makefile runs its tests through it.
+// Testreport records the Makefile's stages, and lists the tests that were skipped in several runs of go test, which by
+// itself names them only among all the output of -v. The Makefile runs its tests through it.
 //
-//	testreport run FILE go test ARGUMENT...   runs go test and appends each test's result to FILE
-//	testreport skipped FILE                   lists the skipped tests in FILE, grouped by reason
+//	testreport run FILE go test ARGUMENT...     runs go test and appends each test's result to FILE
+//	testreport stages [FLAG...] DIR TARGET...   makes the targets in order, and records each in DIR
+//	testreport summary DIR [TARGET...]          lists the skipped tests and the stages; fails unless all stages passed
+//	testreport tree                             prints a fingerprint of the working tree, for stages -tree
 //
 // The run verb prints one line per package and the output of failed tests, or all output with -v or -bench. With "-" as
 // FILE it lists the skipped tests at once. It fails when go test fails, and also when no test ran.
@@ -10,6 +12,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -20,6 +23,8 @@ import (
 	"syscall"
 )
 
+var errUsage = errors.New("usage: testreport run|stages|summary|tree; see: go doc ./tools/testreport")
+
 func main() {
 	var err error
 	switch args := os.Args[1:]; {
@@ -27,10 +32,18 @@ func main() {
 		// Ctrl-C reaches the tests too. They need this end of the pipe while they remove their boards.
 		signal.Notify(make(chan os.Signal, 1), syscall.SIGINT)
 		err = run(args[1], args[2:], os.Stdout, os.Stderr)
-	case len(args) == 2 && args[0] == "skipped":
-		err = skipped(args[1], os.Stdout)
+	case len(args) >= 2 && args[0] == "stages":
+		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+		err = runStages(ctx, args[1:], os.Stdout)
+		stop()
+	case len(args) >= 2 && args[0] == "summary":
+		err = summarize(args[1], args[2:], os.Stdout)
+	case len(args) == 1 && args[0] == "tree":
+		var tree string
+		tree, err = fingerprint()
+		fmt.Println(tree)
 	default:
-		err = errors.New("usage: testreport run FILE go test ARGUMENT... | testreport skipped FILE")
+		err = errUsage
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "testreport:", err)

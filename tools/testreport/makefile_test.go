@@ -35,11 +35,7 @@ func TestEverySuiteIsStrict(t *testing.T) {
 		// make -n would run the recipes of install, test and test-all. The unit tests may skip.
 		return slices.Contains([]string{"install", "test", "test-all", "unit", "race"}, target)
 	})
-	// It would run the loop of upgrade too, so the shell does nothing.
-	commands, err := runMake(t, append(suites, "-n", "SHELL=true", "MAKE=true", "GO=go")...)
-	if err != nil {
-		t.Fatalf("%v: %s", err, commands)
-	}
+	commands := commandsOf(t, suites...)
 	strict := regexp.MustCompile(boards.RequireEnv + `=1 go run \S+/testreport run - go test `)
 	if n := len(strict.FindAllString(commands, -1)); n < 40 {
 		t.Errorf("only %d commands run tests", n)
