@@ -64,6 +64,7 @@ func testFiles(t *testing.T, deb string) {
 		"/usr/share/doc/muster/examples/profile.yaml", "/usr/share/doc/muster/examples/52muster",
 		"/usr/share/doc/muster/copyright",
 		needrestartFile, "/usr/share/doc/muster/changelog.gz", "/usr/share/lintian/overrides/muster",
+		"/usr/share/muster/needrestart.conf",
 		"/usr/share/muster/prometheus/rules.yaml", "/usr/share/muster/prometheus/dashboard.json",
 	}
 	files := members(t, deb, "fsys-tarfile")

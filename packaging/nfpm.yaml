@@ -60,6 +60,8 @@ contents:
   # The only conffile. dpkg asks, and unattended-upgrades then holds a package back, where a file was
   # edited and a new version changes it too: so this text does not change without need.
   - {src: packaging/needrestart.conf, dst: /etc/needrestart/conf.d/muster.conf, type: config, file_info: {mode: 0644}}
+  # From this copy postinst repairs the conffile after a power cut.
+  - {src: packaging/needrestart.conf, dst: /usr/share/muster/needrestart.conf, file_info: {mode: 0644}}
   - {src: packaging/52muster, dst: /usr/share/doc/muster/examples/52muster, file_info: {mode: 0644}}
   - {src: "${STAGE}/${ARCH}/copyright", dst: /usr/share/doc/muster/copyright, expand: true, file_info: {mode: 0644}}
   - {src: "${STAGE}/changelog.gz", dst: /usr/share/doc/muster/changelog.gz, expand: true, file_info: {mode: 0644}}

@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"muster/internal/durable"
 )
 
 // Files are the paths of a board's certificates and their keys, of the authority's
@@ -48,7 +50,7 @@ func (a *Authority) Certify(dir string, node, client Request, write Write) (File
 	files := FilesIn(dir)
 	// Not each time: a change of mode is a write, also to the mode that it had.
 	if info, err := os.Stat(dir); err != nil || info.Mode() != os.ModeDir|0o700 {
-		if err := errors.Join(os.MkdirAll(dir, 0o700), os.Chmod(dir, 0o700)); err != nil {
+		if err := errors.Join(durable.MkdirAll(dir, 0o700), os.Chmod(dir, 0o700)); err != nil {
 			return Files{}, fmt.Errorf("write certificates: %w", err)
 		}
 	}

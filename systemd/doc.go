@@ -4,9 +4,11 @@
 //
 // # Installation
 //
-// The Debian package and `agent service install` use the same unit files. kardianos/service installs, starts and stops
-// the service. It handles only services and reports only an exit status, so this package asks systemd for the outcome,
-// retries failed steps, and writes targets itself. A unit installed by someone else is refused, never changed. The only
+// The Debian package and `agent service install` use the same unit files. kardianos/service starts, stops and removes
+// the service. It handles only services and reports only an exit status, so this package asks systemd for the outcome
+// and retries failed steps. It writes the units itself, so that a power cut leaves no empty one.
+//
+// A unit installed by someone else is refused, never changed. The only
 // foreign service that Muster touches is etcd's own: `agent adopt` stops and disables it ([Retire]), and `--undo`
 // starts it again ([Reinstate]).
 //

@@ -11,14 +11,18 @@ import (
 	"path/filepath"
 	"strings"
 
+	"muster/internal/durable"
 	"muster/internal/problem"
 )
 
 // account is whom the agent runs as, see muster.sysusers.
 const account = "_muster"
 
-// former ends the name of an older unit that is kept; systemd does not read it.
-const former = ".old"
+// Ends of names that systemd does not read.
+const (
+	former = ".old" // an older unit that is kept
+	beside = ".new" // what a power cut has left of an older version's write
+)
 
 // Install makes the service of this host from the binary bin: the account, the
 // units, started now and at each boot. It returns when the agent is ready. What is
@@ -46,8 +50,12 @@ func Install(ctx context.Context, bin string) (changed bool, err error) {
 	if err := makeAccount(ctx); err != nil {
 		return false, err
 	}
+	// No unit may reach the disk before its program and its account.
+	if err := durable.FileSystems(bin, "/etc", ownDir); err != nil {
+		return false, err
+	}
 	for _, unit := range Units {
-		wrote, err := put(ctx, unit, bin, texts[unit])
+		wrote, err := put(ctx, unit, texts[unit])
 		if err != nil {
 			return changed, fmt.Errorf("install service %s: %w", unit, err)
 		}
@@ -89,12 +97,12 @@ func Uninstall(ctx context.Context) (changed bool, err error) {
 			return changed, fmt.Errorf("uninstall service %s: %w", name, err)
 		}
 	}
-	return changed, nil
+	return changed, durable.FileSystems(ownDir)
 }
 
 // take removes one unit of ours, of which nothing runs afterwards.
 func take(ctx context.Context, name string) error {
-	h, err := handle(name, "", "")
+	h, err := handle(name)
 	if err != nil {
 		return err
 	}
@@ -108,14 +116,14 @@ func take(ctx context.Context, name string) error {
 	if !isService(name) || h.Uninstall() != nil {
 		// It tells no more than an exit status, so its steps are made again.
 		_, disable := systemctl(ctx, "disable", fileName(name))
-		remove := drop(ownPath(name))
+		remove := durable.Remove(ownPath(name))
 		_, reload := systemctl(ctx, "daemon-reload")
 		if err := errors.Join(disable, remove, reload); err != nil {
 			return err
 		}
 	}
-	for _, end := range []string{former, beside, former + beside} {
-		if err := drop(ownPath(name) + end); err != nil {
+	for _, end := range []string{former, beside, former + beside, durable.Temporary, former + durable.Temporary} {
+		if err := durable.Remove(ownPath(name) + end); err != nil {
 			return err
 		}
 	}
@@ -129,59 +137,31 @@ func take(ctx context.Context, name string) error {
 
 // put makes the unit file have the text, and systemd know it. When it returns, a
 // power cut takes nothing of that back.
-func put(ctx context.Context, name, bin, text string) (wrote bool, err error) {
-	h, err := handle(name, bin, text)
-	if err != nil {
-		return false, err
-	}
+// kardianos/service would write in place, and systemd takes an empty unit for a masked one.
+func put(ctx context.Context, name, text string) (wrote bool, err error) {
 	path := ownPath(name)
 	old, err := os.ReadFile(path)
 	switch {
-	case errors.Is(err, fs.ErrNotExist) && !isService(name):
+	case errors.Is(err, fs.ErrNotExist):
 		if err = replace(path, text); err == nil {
 			err = enable(ctx, name)
 		}
-	case errors.Is(err, fs.ErrNotExist):
-		err = create(ctx, h.Install, name, text)
+		if err != nil {
+			err = errors.Join(err, durable.Remove(path))
+		}
 	case err == nil && string(old) == text:
-		// The call that wrote it may have been cut off before it was on the disk.
-		return false, errors.Join(flush(path), flush(ownDir))
+		return false, nil
 	case err == nil:
 		err = rewriteUnit(ctx, name, string(old), text)
 	}
 	return err == nil, err
 }
 
-// create lets kardianos/service install a unit, and holds it to the outcome.
-func create(ctx context.Context, install func() error, name, text string) error {
-	path := ownPath(name)
-	failed := install()
-	now, err := os.ReadFile(path)
-	if err == nil && string(now) != text {
-		err = fmt.Errorf("%s is not what was to be written", path)
-	}
-	switch {
-	case err != nil:
-		err = errors.Join(failed, err)
-	case failed != nil:
-		// The file is right. It tells no more than an exit status, so its other
-		// steps are made again.
-		err = enable(ctx, name)
-	}
-	if err == nil {
-		// It leaves the text to the page cache, and a boot with an empty unit would
-		// be one without the agent.
-		err = errors.Join(flush(path), flush(ownDir))
-	}
-	if err != nil {
-		return errors.Join(err, drop(path))
-	}
-	return nil
+func replace(path, text string) error {
+	return durable.Replace(path, 0o644, durable.Bytes([]byte(text)))
 }
 
-// rewriteUnit gives a unit of ours a new text and keeps the old one beside. Not through
-// kardianos/service: it takes any file there for an installation, also an empty one
-// that it left itself, and there would be a moment without a unit.
+// rewriteUnit gives a unit of ours a new text and keeps the old one beside.
 func rewriteUnit(ctx context.Context, name, old, text string) error {
 	path := ownPath(name)
 	if err := replace(path+former, old); err != nil {
@@ -192,7 +172,7 @@ func rewriteUnit(ctx context.Context, name, old, text string) error {
 		err = enable(ctx, name)
 	}
 	if err != nil {
-		return errors.Join(err, os.Rename(path+former, path))
+		return errors.Join(err, durable.Rename(path+former, path))
 	}
 	return nil
 }
@@ -205,14 +185,6 @@ func enable(ctx context.Context, name string) error {
 }
 
 func isService(unit string) bool { return filepath.Ext(fileName(unit)) == ".service" }
-
-// drop removes a file that may be there.
-func drop(path string) error {
-	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
-}
 
 // Runnable is a *RefusedError for a binary that the account cannot run inside the
 // sandbox of the service (ProtectHome=, PrivateTmp=), or that any user could replace.

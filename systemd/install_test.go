@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"muster/internal/durable"
 )
 
 // testBin is a program that is on each machine, where a service sees it.
@@ -50,7 +52,7 @@ func (h *host) withOtherUnits(t *testing.T) *host {
 	return h
 }
 
-// The file that kardianos/service writes is the one that the package has.
+// The file that Install writes is the one that the package has.
 func TestInstall(t *testing.T) {
 	agent, profile := texts(t)
 	h := newHost(t)
@@ -152,6 +154,7 @@ func TestInstallDoesWhatIsMissing(t *testing.T) {
 			// As a power cut leaves them.
 			h.write(t, ownUnit+beside, agent[:500])
 			h.write(t, ownUnit+former+beside, "")
+			h.write(t, ownUnit+durable.Temporary, "")
 			if o := h.do(t, "uninstall"); !o.Changed || o.Err != "" {
 				t.Errorf("uninstall: %+v", o)
 			}
@@ -232,7 +235,6 @@ func TestWhatIsNotOursStays(t *testing.T) {
 	}
 }
 
-// kardianos/service says "exit status 1" and leaves what it has written.
 func TestInstallThatFails(t *testing.T) {
 	agent, profile := texts(t)
 	older := strings.Replace(agent, "RestartSec=100ms", "RestartSec=9s", 1)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"strconv"
-	"strings"
 
 	"github.com/kardianos/service"
 
@@ -117,7 +116,7 @@ func Stop(ctx context.Context) error { return act(ctx, "stop", service.Service.S
 func Restart(ctx context.Context) error { return act(ctx, "restart", service.Service.Restart) }
 
 func act(ctx context.Context, verb string, do func(service.Service) error) error {
-	h, err := handle(Unit, "", "")
+	h, err := handle(Unit)
 	if err == nil {
 		if err = do(h); err != nil {
 			err = because(ctx, Unit, err)
@@ -139,15 +138,10 @@ func because(ctx context.Context, name string, err error) error {
 	return fmt.Errorf("%w (it is %s)", err, s)
 }
 
-// handle is a unit of this host in the hands of kardianos/service. bin and text
-// are for its installation: a text without "{{" is rendered as it is.
-func handle(name, bin, text string) (service.Service, error) {
-	if strings.Contains(text, "{{") {
-		return nil, fmt.Errorf("unit %s would be taken for a template", name)
-	}
+// handle is a unit of this host in the hands of kardianos/service.
+func handle(name string) (service.Service, error) {
 	// Only Run needs a program, and the agent is not run through this handle.
-	h, err := service.New(nil, &service.Config{Name: name, Executable: bin,
-		Option: service.KeyValue{"SystemdScript": text}})
+	h, err := service.New(nil, &service.Config{Name: name})
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
+
+	"muster/internal/durable"
 )
 
 // State is what systemd says about the service, in its own words; "" and 0 where
@@ -107,6 +109,8 @@ func systemctl(ctx context.Context, args ...string) (string, error) {
 			strings.Contains(text, "connect to bus") {
 			err = fmt.Errorf("%w: %w", ErrNoSystemd, err)
 		}
+	} else if args[0] == "enable" || args[0] == "disable" {
+		err = durable.FileSystems(ownDir) // systemd does not sync its links
 	}
 	return out, err
 }

@@ -12,7 +12,7 @@ import (
 	"muster/internal/problem"
 )
 
-// ownDir is where kardianos/service v1.3.0 writes units, and nowhere else.
+// ownDir is where Install writes units, and where kardianos/service v1.3.0 removes them.
 const ownDir = "/etc/systemd/system"
 
 func ownPath(name string) string { return filepath.Join(ownDir, fileName(name)) }

@@ -12,6 +12,7 @@ import (
 
 	"muster/agent/wholefile"
 	"muster/bootstrap/etcd"
+	"muster/internal/durable"
 	"muster/internal/linux"
 )
 
@@ -92,7 +93,7 @@ func (s Server) removeFence() (err error) {
 		err = swap(s.Kept(), filepath.Join(s.Data, memberName))
 	}
 	if err == nil && !isDir(s.Kept()) {
-		err = os.Remove(s.Kept())
+		err = durable.Remove(s.Kept())
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("put the old server's data back: %w", err)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
 	"muster/bootstrap/etcd"
+	"muster/internal/durable"
 	"muster/systemd"
 )
 
@@ -47,12 +47,7 @@ func ReadJournal(configDir string) (*Journal, error) {
 }
 
 // RemoveJournal forgets the board's last adoption.
-func RemoveJournal(configDir string) error {
-	if err := os.Remove(journalPath(configDir)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
-}
+func RemoveJournal(configDir string) error { return durable.Remove(journalPath(configDir)) }
 
 // NewJournal describes the adoption of a server.
 func NewJournal(ctx context.Context, s Server, f Facts, hadProfile bool) (*Journal, error) {
@@ -79,10 +74,8 @@ func NewJournal(ctx context.Context, s Server, f Facts, hadProfile bool) (*Journ
 // nothing. resume is the command that finishes the adoption.
 func (j *Journal) Begin(configDir string, d *statedir.Dir, resume string) error {
 	// The service must be able to read its profile there, whatever the caller's umask.
-	if !wholefile.Exists(configDir) {
-		if err := errors.Join(os.MkdirAll(configDir, 0o755), os.Chmod(configDir, 0o755)); err != nil {
-			return err
-		}
+	if err := durable.MkdirAll(configDir, 0o755); err != nil {
+		return err
 	}
 	if err := wholefile.WriteSealed(wholefile.Private(), journalPath(configDir), j); err != nil {
 		return err

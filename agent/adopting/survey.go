@@ -12,6 +12,7 @@ import (
 
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/durable"
 	"muster/internal/problem"
 	"muster/systemd"
 )
@@ -186,11 +187,11 @@ func SaveSnapshot(ctx context.Context, s Server, path string) error {
 		return err
 	}
 	_, err = c.SaveSnapshot(ctx, part)
-	if err = errors.Join(err, part.Sync(), part.Close()); err == nil {
-		err = os.Rename(part.Name(), path)
+	if err = errors.Join(err, part.Close()); err == nil {
+		err = durable.Place(part.Name(), path)
 	}
 	if err != nil {
-		return errors.Join(err, os.Remove(part.Name()))
+		return errors.Join(err, durable.Remove(part.Name()))
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/wholefile"
+	"muster/internal/durable"
 	"muster/internal/quote"
 )
 
@@ -36,11 +37,8 @@ func MakeRoom(stateDir, name, account string) (made bool, err error) {
 	if err != nil {
 		return false, fmt.Errorf("state directory of the agent: %w", err)
 	}
-	if !wholefile.Exists(Dir(stateDir)) {
-		// Under root's umask neither the agent nor the application might get in.
-		if err := errors.Join(os.MkdirAll(Dir(stateDir), 0o755), os.Chmod(Dir(stateDir), 0o755)); err != nil {
-			return false, fmt.Errorf("directory for certificates: %w", err)
-		}
+	if err := durable.MkdirAll(Dir(stateDir), 0o755); err != nil {
+		return false, fmt.Errorf("directory for certificates: %w", err)
 	}
 	dir := filepath.Join(Dir(stateDir), name)
 	err = os.Mkdir(dir, 0o700)
@@ -49,7 +47,8 @@ func MakeRoom(stateDir, name, account string) (made bool, err error) {
 	}
 	if err == nil {
 		err = errors.Join(os.Lchown(dir, int(agent.Sys().(*syscall.Stat_t).Uid), group),
-			os.Chmod(dir, os.ModeSetgid|0o750)) // chown clears the setgid bit
+			os.Chmod(dir, os.ModeSetgid|0o750), // chown clears the setgid bit
+			durable.Settle(dir))
 	}
 	if err != nil {
 		return made, fmt.Errorf("directory for the certificate: %w", err)
@@ -76,7 +75,7 @@ func CheckOut(dir string) error {
 
 // PutOut writes the files of a certificate for another machine into dir, readable only by the caller.
 func PutOut(dir string, files map[string][]byte) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := durable.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
 	var names []string

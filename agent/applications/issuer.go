@@ -14,6 +14,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/wholefile"
+	"muster/internal/durable"
 	"muster/profiles"
 )
 
@@ -161,9 +162,7 @@ func (i *Issuer) renew(k kept) error {
 func (i *Issuer) drop(name string) error {
 	var err error
 	for _, file := range []string{keyFile, certFile, caFile, envFile} {
-		if e := os.Remove(filepath.Join(i.dir, name, file)); !errors.Is(e, fs.ErrNotExist) {
-			err = errors.Join(err, e)
-		}
+		err = errors.Join(err, durable.Remove(filepath.Join(i.dir, name, file)))
 	}
 	next := i.record
 	next.Kept = slices.DeleteFunc(slices.Clone(next.Kept), func(k kept) bool { return k.Name == name })

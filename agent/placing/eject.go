@@ -1,12 +1,11 @@
 package placing
 
 import (
-	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 
 	"muster/agent/wholefile"
+	"muster/internal/durable"
 	"muster/internal/problem"
 	"muster/internal/quote"
 )
@@ -23,10 +22,7 @@ func NoteEject(configDir, dir string) error {
 	if !wholefile.Exists(ejectNote(configDir)) {
 		return nil // on a read-only file system even the removal of a missing file fails
 	}
-	if err := os.Remove(ejectNote(configDir)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return wholefile.SyncDir(configDir)
+	return durable.Remove(ejectNote(configDir))
 }
 
 // Ejecting returns the directory of an unfinished eject, or "" if none is known.

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"muster/agent/wholefile"
+	"muster/internal/durable"
 	"muster/profiles"
 )
 
@@ -90,7 +90,7 @@ func (t *bootTaking) end() error {
 		return t.write(BootNote{File: t.file, Refused: t.stray})
 	}
 	path := filepath.Join(t.configDir, bootNoteName)
-	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := durable.Remove(path); err != nil {
 		return fmt.Errorf("note on the boot partition's profile: %w", err)
 	}
 	return nil

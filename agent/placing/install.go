@@ -12,6 +12,7 @@ import (
 
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
+	"muster/internal/durable"
 	"muster/profiles"
 )
 
@@ -135,12 +136,7 @@ func placeText(configDir, stateDir string, p *profiles.Profile, data []byte) (ch
 }
 
 // makeConfigDir creates the directory if needed, readable by the service regardless of the caller's umask.
-func makeConfigDir(dir string) error {
-	if wholefile.Exists(dir) {
-		return nil
-	}
-	return errors.Join(os.MkdirAll(dir, 0o755), os.Chmod(dir, 0o755))
-}
+func makeConfigDir(dir string) error { return durable.MkdirAll(dir, 0o755) }
 
 // serviceReader returns the permissions that let the service's group read a file. Without root, or on a board without
 // that group, only the file's owner may read it.
@@ -162,7 +158,7 @@ func letRead(r wholefile.Reader, path string) error {
 	if err != nil {
 		return fmt.Errorf("let the service read: %w", err)
 	}
-	if err := errors.Join(r.Give(f), f.Close()); err != nil {
+	if err := errors.Join(r.Give(f), f.Sync(), f.Close()); err != nil {
 		return fmt.Errorf("let the service read: %w", err)
 	}
 	return nil

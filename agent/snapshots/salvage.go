@@ -14,6 +14,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"muster/internal/durable"
 )
 
 // Outside is an etcd data directory that no agent manages, such as one on a card in a reader. It is only read. The
@@ -184,7 +186,7 @@ func unpackData(ctx context.Context, from io.Reader, dir string) error {
 }
 
 func unpackFile(ctx context.Context, from io.Reader, to string, size int64) error {
-	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
+	if err := durable.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
 	}
 	if err := Room(filepath.Dir(to), size); err != nil {

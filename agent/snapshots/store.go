@@ -14,6 +14,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/wholefile"
+	"muster/internal/durable"
 	"muster/internal/problem"
 )
 
@@ -66,7 +67,7 @@ func (s *Store) begin(ctx context.Context) error {
 }
 
 func (s *Store) prepare() error {
-	if err := errors.Join(os.MkdirAll(s.dir, 0o700), s.clean()); err != nil {
+	if err := errors.Join(durable.MkdirAll(s.dir, 0o700), s.clean()); err != nil {
 		return fmt.Errorf("snapshots: %w", err)
 	}
 	return nil
@@ -157,7 +158,7 @@ func (s *Store) remove(name string) error {
 	} else if err != nil {
 		return fmt.Errorf("remove snapshot: %w", err)
 	}
-	if err := os.Remove(path + fact); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := durable.Remove(path + fact); err != nil {
 		return fmt.Errorf("remove snapshot: %w", err)
 	}
 	return nil

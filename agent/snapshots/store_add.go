@@ -13,8 +13,8 @@ import (
 	"github.com/klauspost/compress/gzip"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
 	"muster/bootstrap/etcd"
+	"muster/internal/durable"
 )
 
 // Take takes a snapshot into the store and prunes older ones.
@@ -114,15 +114,8 @@ func convert(from, to string, write func(in, out *os.File) error) error {
 
 // Place syncs a file that Take has written and renames it to path.
 func Place(part, path string) error {
-	f, err := os.Open(part)
-	if err == nil {
-		err = errors.Join(f.Sync(), f.Close())
-	}
-	if err == nil {
-		err = os.Rename(part, path)
-	}
-	if err != nil {
+	if err := durable.Place(part, path); err != nil {
 		return errors.Join(fmt.Errorf("keep snapshot: %w", err), removed(part))
 	}
-	return wholefile.SyncDir(filepath.Dir(path))
+	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"muster/agent/hardware"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/durable"
 )
 
 // Reason is reason.json inside a data directory that was set aside: the row of
@@ -95,7 +96,7 @@ func (a Archive) SetAside(e Entry) (err error) {
 	default:
 		// Synced, or a power cut could take away the archive with the data in it. A
 		// reason that is there is of the time before an owner took the data back.
-		err = errors.Join(os.MkdirAll(a.dir.Path("archive"), 0o700), wholefile.SyncDir(a.dir.path),
+		err = errors.Join(durable.MkdirAll(a.dir.Path("archive"), 0o700),
 			a.dir.write(filepath.Join("etcd", "reason.json"), e.Reason))
 		if err == nil {
 			err = os.Rename(from, to)
@@ -128,13 +129,10 @@ func (a Archive) Preserve(r Reason) (name string, err error) {
 	part := a.dir.Path(preservingDir)
 	defer os.RemoveAll(part)
 	for _, step := range []func() error{
-		func() error { return errors.Join(os.RemoveAll(part), os.MkdirAll(a.dir.Path("archive"), 0o700)) },
+		func() error { return errors.Join(os.RemoveAll(part), durable.MkdirAll(a.dir.Path("archive"), 0o700)) },
 		func() error { return copyPrivate(part, a.dir.Path("etcd")) },
 		func() error { return a.dir.write(filepath.Join(preservingDir, "reason.json"), r) },
-		func() error { return os.Rename(part, a.dir.Path("archive", name)) },
-		func() error {
-			return errors.Join(wholefile.SyncDir(a.dir.Path("archive")), wholefile.SyncDir(a.dir.path))
-		},
+		func() error { return durable.Rename(part, a.dir.Path("archive", name)) },
 	} {
 		if err := step(); err != nil {
 			return "", fmt.Errorf("copy the data directory into the archive: %w", err)

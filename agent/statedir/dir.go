@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"muster/agent/wholefile"
+	"muster/internal/durable"
 )
 
 // ErrInUse reports that another agent works on the same state directory. Two of them could run one data directory
@@ -69,7 +70,7 @@ func openLock(dir string) (*os.File, error) {
 	if !errors.Is(err, os.ErrNotExist) {
 		return lock, err
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := durable.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
 	return os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)

@@ -7,12 +7,13 @@ import (
 	"path/filepath"
 
 	"muster/agent/wholefile"
+	"muster/internal/durable"
 )
 
 // Eject takes the data out of the state directory, to dir under a name, with the certificates and the files given. The
 // board has left afterwards. Killed before its end it can be called again.
 func (d *Dir) Eject(b *Record, dir, name string, files map[string]string) error {
-	err := os.MkdirAll(dir, 0o700)
+	err := durable.MkdirAll(dir, 0o700)
 	pki := filepath.Join(dir, "pki")
 	if err == nil && wholefile.Exists(d.Path("pki")) {
 		err = errors.Join(os.RemoveAll(pki), copyPrivate(pki, d.Path("pki")))

@@ -11,6 +11,7 @@ import (
 
 	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/durable"
 )
 
 // Given describes the data of an adopted member. `agent adopt` puts the data into givenDir, and the next agent accepts
@@ -90,28 +91,27 @@ func (d *Dir) chown(names ...string) error {
 			return errors.Join(err, os.Lchown(path, int(owner.Uid), int(owner.Gid)))
 		}))
 	}
-	return err
+	return errors.Join(err, durable.FileSystems(d.path))
 }
 
 // move renames a directory, or copies it across file systems. A complete copy exists in one of the two places at any
 // moment.
 func move(from, to string) error {
-	err := os.Rename(from, to)
-	if !errors.Is(err, unix.EXDEV) {
-		return errors.Join(err, wholefile.SyncDir(filepath.Dir(to)))
+	if err := durable.Rename(from, to); !errors.Is(err, unix.EXDEV) {
+		return err
 	}
 	part := to + ".part"
 	if err := os.RemoveAll(part); err != nil {
 		return err
 	}
-	if err := errors.Join(copyPrivate(part, from), syncAll(part)); err != nil {
+	if err := copyPrivate(part, from); err != nil {
 		return errors.Join(err, os.RemoveAll(part))
 	}
 	if err := wholefile.Rename(part, to); err != nil {
 		return err
 	}
 	// The original must never start again, because its member now runs from the copy.
-	return os.Rename(from, from+".adopted")
+	return durable.Rename(from, from+".adopted")
 }
 
 // copyPrivate copies a directory with owner-only permissions and syncs all files.
@@ -123,14 +123,11 @@ func copyPrivate(to, from string) error {
 		if err != nil {
 			return err
 		}
+		mode := os.FileMode(0o600)
 		if e.IsDir() {
-			return errors.Join(os.Chmod(path, 0o700), wholefile.SyncDir(path))
+			mode = 0o700
 		}
-		f, err := os.Open(path)
-		if err != nil {
-			return err
-		}
-		return errors.Join(f.Chmod(0o600), f.Sync(), f.Close())
+		return errors.Join(os.Chmod(path, mode), durable.Sync(path))
 	})
 }
 

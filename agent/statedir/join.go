@@ -1,10 +1,10 @@
 package statedir
 
 import (
-	"os"
 	"path/filepath"
 
 	"muster/agent/wholefile"
+	"muster/internal/durable"
 )
 
 const joinFile = "join.json"
@@ -28,5 +28,5 @@ func BringJoin(path string, j Join, reader wholefile.Reader) error {
 
 // ForgetJoin removes the note.
 func (d *Dir) ForgetJoin() error {
-	return d.guarded(func() error { return os.Remove(d.Path(joinFile)) })
+	return d.guarded(func() error { return durable.Remove(d.Path(joinFile)) })
 }

@@ -59,5 +59,5 @@ func giveFile(root *os.Root, name string, uid, gid int) error {
 	if stat := info.Sys().(*syscall.Stat_t); stat.Uid != 0 || !info.IsDir() && stat.Nlink > 1 {
 		return nil
 	}
-	return f.Chown(uid, gid)
+	return errors.Join(f.Chown(uid, gid), f.Sync())
 }

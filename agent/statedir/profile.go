@@ -1,13 +1,11 @@
 package statedir
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 
 	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/durable"
 	"muster/profiles"
 )
 
@@ -57,7 +55,7 @@ func (d *Dir) ForgetProfile() error {
 	if !wholefile.Exists(path) {
 		return nil // removing no file also waits for a disk that hangs, and fails on a read-only one
 	}
-	if err := d.guarded(func() error { return os.Remove(path) }); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := d.guarded(func() error { return durable.Remove(path) }); err != nil {
 		return fmt.Errorf("remove the remembered profile: %w", err)
 	}
 	return nil

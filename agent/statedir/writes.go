@@ -11,6 +11,7 @@ import (
 
 	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/durable"
 )
 
 // errHangs means that a write has not returned. It may still reach the disk, like any write whose sync has failed.
@@ -130,7 +131,7 @@ func (d *Dir) Probe() {
 	}
 	defer w.probing.Unlock()
 	err := w.run(func() error {
-		if err := os.MkdirAll(d.path, 0o700); err != nil {
+		if err := durable.MkdirAll(d.path, 0o700); err != nil {
 			return err
 		}
 		// Spare a full card the attempt.
@@ -172,7 +173,7 @@ func (d *Dir) MakeDir(name string) error {
 	if wholefile.Exists(d.Path(name)) {
 		return nil
 	}
-	return d.guarded(func() error { return os.MkdirAll(d.Path(name), 0o700) })
+	return d.guarded(func() error { return durable.MkdirAll(d.Path(name), 0o700) })
 }
 
 // guarded runs a write. The write may outlive the call, so it must share no memory with the caller.

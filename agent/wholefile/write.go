@@ -7,8 +7,9 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"syscall"
+
+	"muster/internal/durable"
 )
 
 // Write replaces a file so that after a power cut either the old or the new content is there, and never less: temporary
@@ -49,53 +50,21 @@ func WriteFor(r Reader, path string, data []byte) error {
 
 // WriteFrom is WriteFor for content that may not fit in memory.
 func WriteFrom(r Reader, path string, data io.Reader) error {
-	if err := replace(r, path, data); err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
-	}
-	// The new file is in place; a failed sync is an error all the same, because
-	// a power cut could bring the old one back.
-	if err := SyncDir(filepath.Dir(path)); err != nil {
+	err := durable.Replace(path, r.Mode, func(f *os.File) error {
+		_, err := io.Copy(f, data)
+		return errors.Join(err, r.Give(f))
+	})
+	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	return nil
 }
 
-func replace(r Reader, path string, data io.Reader) (err error) {
-	tmp := path + ".tmp"
-	// Left over by a power cut, perhaps with another mode.
-	if err := os.Remove(tmp); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	f, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, r.Mode)
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, os.Remove(tmp))
-		}
-	}()
-	_, werr := io.Copy(f, data)
-	// The umask may have cut the mode, also for whoever may not give the file to a group.
-	if err := errors.Join(werr, f.Chmod(r.Mode), r.Give(f), f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(tmp, path)
-}
-
 // Rename renames a file or a directory, and waits until the new name is on the disk.
-func Rename(from, to string) error {
-	return errors.Join(os.Rename(from, to), SyncDir(filepath.Dir(to)))
-}
+func Rename(from, to string) error { return durable.Rename(from, to) }
 
 // SyncDir waits until the entries of a directory are on the disk.
-func SyncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
-}
+func SyncDir(dir string) error { return durable.Sync(dir) }
 
 // Exists reports whether there is something at path; true unless it is known to be absent.
 func Exists(path string) bool {

@@ -19,6 +19,7 @@ import (
 	"go.uber.org/zap"
 
 	"muster/bootstrap"
+	"muster/internal/durable"
 )
 
 // Convert copies the data of a stopped stock member, from etcd 3.4 on, into the new data directory dir, in a form that
@@ -39,7 +40,7 @@ func WritesV2(version string) bool { return Minor(version) > 0 && Minor(version)
 func refuseOlderPeers() { version.MinClusterVersion = "3.7.0-adopted" }
 
 func convert(from Stock, dir string) error {
-	if err := os.MkdirAll(datadir.ToSnapDir(dir), 0o700); err != nil {
+	if err := durable.MkdirAll(datadir.ToSnapDir(dir), 0o700); err != nil {
 		return err
 	}
 	var db dbFacts

@@ -10,6 +10,8 @@ import (
 	"syscall"
 
 	bolt "go.etcd.io/bbolt"
+
+	"muster/internal/durable"
 )
 
 // Defragment rewrites the database of a stopped member without its free pages. If it fails, the database is as before.
@@ -38,18 +40,11 @@ func defragmentFile(path string) error {
 			return err
 		}
 		const transactionBytes = 8 << 20 // held in memory
-		if err := errors.Join(bolt.Compact(to, from, transactionBytes), to.Sync(), to.Close()); err != nil {
-			return err
-		}
-		if err := os.Rename(copied, path); err != nil {
+		if err := errors.Join(bolt.Compact(to, from, transactionBytes), to.Close()); err != nil {
 			return err
 		}
 		// A power cut must not bring the old file back after a server has written to the new one.
-		dir, err := os.Open(filepath.Dir(path))
-		if err != nil {
-			return err
-		}
-		return errors.Join(dir.Sync(), dir.Close())
+		return durable.Place(copied, path)
 	})
 }
 

@@ -20,6 +20,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/rollouts/reboot"
+	"muster/internal/durable"
 	"muster/profiles"
 )
 
@@ -81,6 +82,12 @@ func (a *app) run(ctx context.Context, args []string) int {
 	what := verbName(verb)
 	if left := a.giveBackAfter(what, args); left != nil {
 		fmt.Fprintf(a.stderr, "agent: %v; the service may not start until they belong to %s\n", left, serviceUser)
+	}
+	if out, ok := a.stdout.(*os.File); ok {
+		if lost := durable.SettleOpen(out); lost != nil && err == nil {
+			err = exit.New(exit.Failed, fmt.Errorf("standard output did not reach the disk: %w", lost),
+				"check the disk of that file, and run the command again")
+		}
 	}
 	if err == nil {
 		return exit.Done

@@ -139,6 +139,7 @@ var arrows = map[string]arrow{
 	"internal/problem":          {pure: true},
 	"internal/quote":            {pure: true},
 	"internal/regular":          {std: true},
+	"internal/durable":          {std: true},
 	"internal/linux":            {},
 	"tools/typecheck":           {std: true},
 	"cmd/agent/internal/remote": {module: []string{"agent/control", "agent/wholefile", "discovery", "profiles"}},
@@ -233,7 +234,7 @@ func checkImport(t *testing.T, path, dir, imported string, rule arrow) {
 	if own, ok := strings.CutPrefix(imported, "muster/"); ok {
 		forAll := own == "internal/quote" || own == "internal/duration" || own == "internal/spelling" ||
 			own == "internal/plain" || own == "internal/problem" ||
-			(own == "internal/regular" || own == "internal/linux") && !rule.pure
+			(own == "internal/regular" || own == "internal/linux" || own == "internal/durable") && !rule.pure
 		if folderRank(own) < folderRank(dir) || !forAll && !slices.Contains(rule.module, own) {
 			t.Errorf("%s: %s must not import %s", path, dir, own)
 		}

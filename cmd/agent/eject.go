@@ -17,6 +17,7 @@ import (
 	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/handover"
+	"muster/internal/durable"
 	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/profiles"
@@ -150,7 +151,7 @@ func (a *app) retire(ctx context.Context, dir string) (touched bool, err error) 
 	if !a.agentIsService(ctx) {
 		return false, nil
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := durable.MkdirAll(dir, 0o700); err != nil {
 		return false, err
 	}
 	if _, err := a.service.disable(ctx); err != nil {

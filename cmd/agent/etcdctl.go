@@ -16,6 +16,7 @@ import (
 	"muster/bootstrap/etcd"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/poll"
+	"muster/internal/durable"
 )
 
 func (a *app) etcdctlVerb() *cobra.Command {
@@ -30,9 +31,14 @@ flags of the agent go before the word etcdctl.`,
 		GroupID: groupClients,
 		// Every flag behind the verb is etcdctl's. Ours stand before it.
 		DisableFlagParsing: true,
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			// Only etcdctl knows which of these words is the file. If it fails, it ends the process.
 			defer a.forCaller(afterSnapshotSave(args)...)()
+			defer func() {
+				if err == nil { // etcdctl syncs the snapshot, but not its name
+					err = durable.FileSystems(afterSnapshotSave(args)...)
+				}
+			}()
 			if a.laptop.fleet != nil {
 				return a.remoteEtcdctl(cmd.Context(), args)
 			}

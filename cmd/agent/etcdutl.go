@@ -2,6 +2,8 @@ package main
 
 import (
 	"github.com/spf13/cobra"
+
+	"muster/internal/durable"
 )
 
 func (a *app) etcdutlVerb() *cobra.Command {
@@ -19,7 +21,15 @@ func (a *app) etcdutlVerb() *cobra.Command {
 			}
 			// The stock etcdutl accepts shortened verbs too.
 			cobra.EnablePrefixMatching = true
-			return a.etcdutl(args)
+			if err := a.etcdutl(args); err != nil {
+				return err
+			}
+			// etcdutl does not sync the directories that it makes. Any argument may name one, and the default is here.
+			paths := []string{"."}
+			for _, arg := range args {
+				paths = append(paths, bareValue(arg))
+			}
+			return durable.FileSystems(paths...)
 		},
 	}
 }

@@ -110,7 +110,9 @@ func (p newPath) chown(uid, gid int) error {
 		case i == 0 && (s.Dev != p.stat.Dev || s.Ino != p.stat.Ino), s.Mode&unix.S_IFMT != unix.S_IFDIR && s.Nlink > 1:
 			err = errors.New("it was replaced meanwhile")
 		case i > 0 && s.Uid == 0:
-			err = unix.Fchown(fd, uid, gid)
+			if err = unix.Fchown(fd, uid, gid); err == nil {
+				_ = unix.Fsync(fd) // some file systems cannot sync a directory
+			}
 		}
 		if err != nil {
 			return err

@@ -17,6 +17,7 @@ import (
 	"muster/bootstrap"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/durable"
 	"muster/internal/quote"
 	"muster/profiles"
 )
@@ -152,6 +153,7 @@ func (a *app) join(ctx context.Context, o joinOptions) error {
 	if err != nil {
 		return err
 	}
+	a.settleProgram()
 	place := a.placer(o.instead)
 	changed, err := place(a.global.configDir, a.global.stateDir, o.profile)
 	if err != nil {
@@ -256,6 +258,14 @@ func (a *app) serviceThere(ctx context.Context) (bool, error) {
 		return false, serviceFailure(fmt.Errorf("look for the service: %w", err))
 	}
 	return there, nil
+}
+
+// settleProgram brings this program to the disk, because a copy by hand or by "make install" is not yet there. A
+// program that cannot be read or synced still runs.
+func (a *app) settleProgram() {
+	if bin, err := a.executable(); err == nil {
+		_ = durable.Settle(bin)
+	}
 }
 
 // installService makes this program the service, where no package has.

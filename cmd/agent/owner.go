@@ -20,6 +20,7 @@ import (
 
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/durable"
 	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/internal/regular"
@@ -113,13 +114,13 @@ func (a *app) newOwnerKey(ctx context.Context, o keyOptions, plain bool) error {
 	}
 	publicText, _ := public.MarshalText() // cannot fail
 	give := a.forCaller(path, publicPath)
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+	if err := durable.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	if err := output.WriteNewFile(path, append(secret, '\n'), 0o600); err != nil {
+	if err := durable.Create(path, 0o600, durable.Bytes(append(secret, '\n'))); err != nil {
 		return err
 	}
-	if err := output.WriteNewFile(publicPath, append(publicText, '\n'), 0o644); err != nil {
+	if err := durable.Create(publicPath, 0o644, durable.Bytes(append(publicText, '\n'))); err != nil {
 		return errors.Join(err, os.Remove(path))
 	}
 	give()

@@ -12,6 +12,7 @@ import (
 	"muster/agent/statedir"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/durable"
 	"muster/internal/quote"
 	"muster/profiles"
 )
@@ -226,7 +227,7 @@ func (a *app) showWithSecret(p *profiles.Profile, out string) error {
 		return err
 	}
 	give := a.forCaller(out)
-	if err := output.WriteNewFile(out, text, 0o600); err != nil {
+	if err := durable.Create(out, 0o600, durable.Bytes(text)); err != nil {
 		if errors.Is(err, fs.ErrExist) {
 			return exit.New(exit.Failed, err, "nothing is overwritten: name another file, or remove that one")
 		}

@@ -18,6 +18,7 @@ import (
 	"muster/agent/doctor"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/durable"
 )
 
 // boardsAtOnce bounds the dossiers that the agent and this command hold in memory.
@@ -72,16 +73,20 @@ func (a *app) reportToStdout(ctx context.Context) error {
 
 func (a *app) reportToFile(ctx context.Context, path string) error {
 	give := a.forCaller(path)
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if errors.Is(err, fs.ErrExist) {
-		return exit.New(exit.Failed, fmt.Errorf("%s exists already", path), "name another FILE")
-	} else if err != nil {
-		return exit.New(exit.Failed, err, "name a FILE in a directory that you may write to")
-	}
-	summary, err := a.writeReport(ctx, f)
-	if err = errors.Join(err, f.Close()); err != nil {
-		_ = os.Remove(path) // half an archive is of no use, and would be in the way of the next one
+	summary, opened := "", false
+	err := durable.Create(path, 0o600, func(f *os.File) (err error) {
+		opened = true
+		summary, err = a.writeReport(ctx, f)
 		return err
+	})
+	switch {
+	case err == nil:
+	case opened:
+		return err
+	case errors.Is(err, fs.ErrExist):
+		return exit.New(exit.Failed, fmt.Errorf("%s exists already", path), "name another FILE")
+	default:
+		return exit.New(exit.Failed, err, "name a FILE in a directory that you may write to")
 	}
 	give()
 	return a.sayln(output.Printable("wrote "+path+": ") + summary)

@@ -107,12 +107,17 @@ func (a *app) giveBackAfter(verb string, args []string) error {
 func namesPathIn(dir string, args []string) bool {
 	dir, err := filepath.Abs(dir)
 	return err == nil && slices.ContainsFunc(args, func(arg string) bool {
-		if _, value, ok := strings.Cut(arg, "="); ok && strings.HasPrefix(arg, "-") {
-			arg = value
-		}
-		path, err := filepath.Abs(arg)
+		path, err := filepath.Abs(bareValue(arg))
 		return err == nil && strings.HasPrefix(path, dir+"/")
 	})
+}
+
+// bareValue returns the value in --flag=value, and any other argument as it is.
+func bareValue(arg string) string {
+	if _, value, ok := strings.Cut(arg, "="); ok && strings.HasPrefix(arg, "-") {
+		return value
+	}
+	return arg
 }
 
 // inChildVariable marks the process in which etcdutl runs for etcdutlInChild.

@@ -29,6 +29,7 @@ so voters restart one at a time, only while all of them answer, and the leader
 last. --now restarts the service at once, without the lock.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			a.settleProgram()
 			switch {
 			case o.timeout <= 0:
 				return badTimeout(o.timeout)

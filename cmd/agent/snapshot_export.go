@@ -41,7 +41,7 @@ further export follows within --warn-after.
 
 COMMAND finds the cluster's ID and the revision in $MUSTER_SNAPSHOT_CLUSTER and
 $MUSTER_SNAPSHOT_REVISION.`,
-		Example: `  agent snapshot export -- ssh nas 'cat > lab.db'
+		Example: `  agent snapshot export -- ssh nas 'cat > lab-$(date +%FT%T).db && sync'
   agent snapshot export --warn-after 0 -- dd of=/mnt/usb/lab.db conv=fsync    once, with no warning later
   agent snapshot export --stop                                                expect no more exports`,
 		RunE: func(cmd *cobra.Command, args []string) error {

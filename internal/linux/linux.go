@@ -51,6 +51,9 @@ func Exchange(one, other string) error {
 // SyncData writes a file's data to the disk, as etcd does with its log.
 func SyncData(f *os.File) error { return unix.Fdatasync(int(f.Fd())) }
 
+// SyncFileSystem waits until all of the file system that holds f is on the disk.
+func SyncFileSystem(f *os.File) error { return unix.Syncfs(int(f.Fd())) }
+
 // Born returns when a file was created, if its file system knows.
 func Born(path string) (at time.Time, known bool) {
 	var s unix.Statx_t

@@ -20,6 +20,7 @@ import (
 	"muster/agent/internal/peer"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/durable"
 	"muster/internal/problem"
 )
 
@@ -69,7 +70,7 @@ func (b *Book) Check(board, name, cluster string) {
 	for _, f := range files {
 		id, _, _ := strings.Cut(f.Name(), ".")
 		if !b.running[id] && !slices.ContainsFunc(open, func(o bootstrap.LongOrder) bool { return o.ID == id }) {
-			_ = os.Remove(filepath.Join(b.dir, f.Name()))
+			_ = durable.Remove(filepath.Join(b.dir, f.Name()))
 		}
 	}
 }
@@ -99,7 +100,7 @@ func (b *Book) Begin(command, subject string) *Run {
 	o := b.self
 	verb, _, _ := strings.Cut(command, " ")
 	o.ID, o.Command, o.Subject = verb+"-"+strings.ToLower(rand.Text()[:6]), command, subject
-	_ = os.MkdirAll(b.dir, 0o700) // without it the order cannot be resumed, and its warning says so
+	_ = durable.MkdirAll(b.dir, 0o700) // without it the order cannot be resumed, and its warning says so
 	return b.start(o)
 }
 

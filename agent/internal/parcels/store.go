@@ -6,7 +6,6 @@ package parcels
 
 import (
 	"context"
-	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -14,7 +13,7 @@ import (
 	"sync"
 
 	"muster/agent/internal/peer"
-	"muster/agent/wholefile"
+	"muster/internal/durable"
 	"muster/internal/signed"
 )
 
@@ -152,7 +151,7 @@ func (s *Store) check(p signed.Package) bool {
 
 // Put stores a package. The error wraps signed.ErrMismatch if r holds anything else.
 func (s *Store) Put(p signed.Package, r io.Reader) error {
-	if err := os.MkdirAll(s.dir, 0o700); err != nil {
+	if err := durable.MkdirAll(s.dir, 0o700); err != nil {
 		return err
 	}
 	f, err := os.CreateTemp(s.dir, "*.part")
@@ -164,10 +163,7 @@ func (s *Store) Put(p signed.Package, r io.Reader) error {
 	if err := p.Copy(f, r); err != nil {
 		return err
 	}
-	if err := f.Sync(); err != nil {
-		return err
-	}
-	if err := errors.Join(wholefile.Rename(f.Name(), s.path(p)), wholefile.SyncDir(filepath.Dir(s.dir))); err != nil {
+	if err := durable.Place(f.Name(), s.path(p)); err != nil {
 		return err
 	}
 	s.markGood(p)

@@ -14,6 +14,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/durable"
 	"muster/profiles"
 )
 
@@ -96,7 +97,7 @@ func (w *workspace) create(boards int) error {
 		if err != nil {
 			return err
 		}
-		if err := output.WriteNewFile(w.profilePath(), text, 0o600); err != nil {
+		if err := durable.Create(w.profilePath(), 0o600, durable.Bytes(text)); err != nil {
 			return fmt.Errorf("write the profile of the demo: %w", err)
 		}
 		w.profile, err = profiles.Load(w.profilePath())

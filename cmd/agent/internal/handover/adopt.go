@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -16,6 +15,7 @@ import (
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/durable"
 	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/profiles"
@@ -270,7 +270,7 @@ func (a *Adoption) removePlacedProfile(journal *adopting.Journal) error {
 	if journal.HadProfile || !a.hasProfile() {
 		return nil
 	}
-	return errors.Join(os.Remove(placing.ProfilePath(a.ConfigDir)), wholefile.SyncDir(a.ConfigDir))
+	return durable.Remove(placing.ProfilePath(a.ConfigDir))
 }
 
 // Finish ends the adoption, unless err says that the agent has not found its place.

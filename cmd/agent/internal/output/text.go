@@ -3,10 +3,8 @@ package output
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"text/tabwriter"
 
@@ -30,19 +28,6 @@ func WriteJSON(w io.Writer, document any) error {
 	enc.SetEscapeHTML(false)
 	if err := enc.Encode(document); err != nil {
 		return fmt.Errorf("write the JSON document: %w", err)
-	}
-	return nil
-}
-
-// WriteNewFile creates a file. It fails if the path exists, even as a link, and removes a partly written file.
-func WriteNewFile(path string, data []byte, mode os.FileMode) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	if err := cmp.Or(err, f.Sync(), f.Close()); err != nil {
-		return errors.Join(err, os.Remove(path))
 	}
 	return nil
 }

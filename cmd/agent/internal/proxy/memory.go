@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -13,6 +12,7 @@ import (
 
 	"muster/agent/applications"
 	"muster/agent/wholefile"
+	"muster/internal/durable"
 	"muster/internal/format"
 )
 
@@ -68,7 +68,7 @@ func (m *memory) keep(p pin) {
 	if m.newer || same && !m.unsaved {
 		return
 	}
-	err := os.MkdirAll(filepath.Dir(m.path), 0o700)
+	err := durable.MkdirAll(filepath.Dir(m.path), 0o700)
 	if err == nil {
 		err = wholefile.WriteSealed(wholefile.Private(), m.path, m.remembered)
 	}

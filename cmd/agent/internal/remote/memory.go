@@ -2,13 +2,13 @@ package remote
 
 import (
 	"cmp"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"muster/agent/control"
 	"muster/agent/wholefile"
+	"muster/internal/durable"
 )
 
 // maxRemembered is more than the largest fleet.
@@ -37,7 +37,7 @@ func recall(path string) (m memory) {
 
 // keep writes a file. A machine without a cache directory just remembers nothing.
 func (m memory) keep(path string) {
-	if path != "" && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
+	if path != "" && durable.MkdirAll(filepath.Dir(path), 0o700) == nil {
 		_ = wholefile.WriteSealed(wholefile.Private(), path, m)
 	}
 }

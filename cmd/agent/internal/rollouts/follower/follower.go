@@ -18,6 +18,7 @@ import (
 	"muster/agent/placing"
 	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/poll"
+	"muster/internal/durable"
 	"muster/internal/format"
 	"muster/internal/signed"
 )
@@ -186,12 +187,11 @@ func openBelow(dir string, names ...string) (*os.File, error) {
 // makeDir makes root's directory. The agent may pass through both levels to the record, and can list neither.
 func (f Follower) makeDir() error {
 	dir := signed.RootDir(f.StateDir)
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := durable.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
 	parent := filepath.Dir(dir)
-	return errors.Join(os.Chmod(parent, 0o711), os.Chmod(dir, 0o711), wholefile.SyncDir(parent),
-		wholefile.SyncDir(filepath.Dir(parent)))
+	return errors.Join(os.Chmod(parent, 0o711), os.Chmod(dir, 0o711), durable.Sync(dir), durable.Settle(parent))
 }
 
 func (f Follower) keep(r signed.Record) error {

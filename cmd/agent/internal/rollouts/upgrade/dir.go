@@ -11,6 +11,7 @@ import (
 
 	"muster/agent/wholefile"
 	"muster/internal/debfile"
+	"muster/internal/durable"
 	"muster/internal/problem"
 	"muster/internal/regular"
 	"muster/internal/rollout"
@@ -39,7 +40,7 @@ func (d Dir) Package(version string) string { return d.path(debfile.Name + "_" +
 
 // Lock creates the directory, and keeps a second command out until unlock.
 func (d Dir) Lock() (unlock func(), err error) {
-	if err := os.MkdirAll(string(d), 0o700); err != nil {
+	if err := durable.MkdirAll(string(d), 0o700); err != nil {
 		return nil, err
 	}
 	unlock, err = d.flock("command.lock", syscall.LOCK_EX|syscall.LOCK_NB)
@@ -137,17 +138,17 @@ func (d Dir) copyIn(file, path string, mode os.FileMode, check func(copied strin
 	}
 	defer in.Close()
 	part := d.path("copy.tmp")
+	_ = os.Remove(part) // left by a power cut
 	defer os.Remove(part)
-	out, err := os.OpenFile(part, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
+	err = durable.Create(part, mode, func(out *os.File) error {
+		_, err := io.Copy(out, in)
+		return errors.Join(err, out.Chmod(mode))
+	})
 	if err != nil {
-		return err
-	}
-	_, err = io.Copy(out, in)
-	if err := errors.Join(err, out.Chmod(mode), out.Sync(), out.Close()); err != nil {
 		return fmt.Errorf("copy %s to %s: %w", file, d, err)
 	}
 	if err := check(part); err != nil {
 		return err
 	}
-	return wholefile.Rename(part, path)
+	return durable.Rename(part, path)
 }

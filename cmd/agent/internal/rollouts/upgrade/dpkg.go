@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"muster/internal/debfile"
+	"muster/internal/durable"
 )
 
 const (
@@ -92,7 +93,8 @@ func install(ctx context.Context, file string, log io.Writer) error {
 	cmd.WaitDelay = 5 * time.Second
 	switch err := cmd.Run(); {
 	case err == nil, errors.Is(err, exec.ErrWaitDelay):
-		return nil
+		// dpkg syncs neither configuration files nor what the scripts of an older package write.
+		return durable.FileSystems("/etc", "/usr", "/var/lib")
 	case ctx.Err() != nil:
 		return fmt.Errorf("dpkg did not finish within %v", installTimeout)
 	default:

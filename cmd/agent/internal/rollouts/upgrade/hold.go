@@ -10,6 +10,7 @@ import (
 	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/poll"
 	"muster/internal/debfile"
+	"muster/internal/durable"
 )
 
 // `dpkg --install` ends an `apt-mark hold`. So the guard looks for one before each installation, and sets it again before
@@ -55,7 +56,7 @@ func (r *Runner) settleHold(ctx context.Context) {
 		}
 		if err != nil {
 			fmt.Fprintf(r.Log, "the package is no longer held: %v; run `apt-mark hold muster`\n", err)
-			r.logHold(remove(r.Dir.holdMarker()))
+			r.logHold(durable.Remove(r.Dir.holdMarker()))
 		}
 		return
 	}
@@ -75,7 +76,7 @@ func (r *Runner) restoreHold(ctx context.Context) error {
 		return fmt.Errorf("dpkg failed: %s", dpkgCause(string(said), err))
 	}
 	r.owed = false
-	return errors.Join(remove(r.Dir.holdMarker()), wholefile.SyncDir(string(r.Dir)))
+	return durable.Remove(r.Dir.holdMarker())
 }
 
 func (r *Runner) logHold(err error) {

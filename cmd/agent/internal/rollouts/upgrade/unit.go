@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 
 	"muster/agent/wholefile"
+	"muster/internal/durable"
 	"muster/internal/problem"
 )
 
@@ -68,7 +68,7 @@ func (d Dir) Hand(ctx context.Context, n Note) error {
 	// The new guard waits for the lock, so a start that fails can still be taken back.
 	defer unlock()
 	if err = d.hand(ctx, n); err != nil {
-		return errors.Join(err, remove(d.path("note.json")), d.uninstall(context.WithoutCancel(ctx), guardHelper))
+		return errors.Join(err, durable.Remove(d.path("note.json")), d.uninstall(context.WithoutCancel(ctx), guardHelper))
 	}
 	return nil
 }
@@ -133,7 +133,7 @@ func (d Dir) install(ctx context.Context, h helper, program, value string) error
 	if _, err := output(ctx, "systemctl", "enable", h.unit()); err != nil {
 		return err
 	}
-	return wholefile.SyncDir(filepath.Dir(h.link()))
+	return durable.Settle(filepath.Dir(h.link()))
 }
 
 // placeProgram links the program of another helper, which takes no room and no time, and copies any other.
@@ -141,7 +141,7 @@ func (d Dir) placeProgram(ctx context.Context, program, to string) error {
 	if file, err := filepath.EvalSymlinks(program); err == nil && filepath.Dir(file) == string(d) {
 		part := d.path("link.tmp")
 		defer os.Remove(part) // a rename leaves it if both names are one file
-		if remove(part) == nil && os.Link(file, part) == nil && os.Rename(part, to) == nil {
+		if durable.Remove(part) == nil && os.Link(file, part) == nil && os.Rename(part, to) == nil {
 			return wholefile.SyncDir(string(d))
 		}
 	}
@@ -155,13 +155,6 @@ func (d Dir) placeProgram(ctx context.Context, program, to string) error {
 
 // uninstall removes the link first, so that no boot starts half a helper.
 func (d Dir) uninstall(ctx context.Context, h helper) error {
-	err := errors.Join(remove(h.link()), remove(h.file()), remove(d.path(string(h))))
+	err := errors.Join(durable.Remove(h.link()), durable.Remove(h.file()), durable.Remove(d.path(string(h))))
 	return errors.Join(err, run(ctx, nil, "systemctl", "daemon-reload"))
-}
-
-func remove(path string) error {
-	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
 }
