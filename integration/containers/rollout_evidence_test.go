@@ -67,7 +67,7 @@ func TestRolloutCutInDpkgTakesNoOtherBoardBack(t *testing.T) {
 	t.Parallel()
 	for _, old := range []string{firstVersion, releasedVersion} {
 		t.Run("from "+old, func(t *testing.T) {
-			f := upgradeFleet(t, 1, old, secondVersion)
+			f := cardFleet(t, 1, shortGate, old, secondVersion)
 			all := f.Boards()
 			voter, standby := boardsInRole(t, all, "voter")[0], boardsInRole(t, all, "standby")[0]
 			startUpgrade(t, voter, secondVersion, old).mustEnd(0, "has passed")

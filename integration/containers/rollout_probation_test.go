@@ -107,7 +107,7 @@ func TestRolloutDiesLate(t *testing.T) {
 // The guard of 0.1.0 knows no probation, and its agent takes no report of a late failure.
 func TestRolloutFromBeforeProbation(t *testing.T) {
 	o := newOwner(t)
-	f := gatedFleet(t, 1, "rollout: {healthy_for: 1s}\n"+o.keys, gateOnlyVersion)
+	f := cardFleet(t, 1, "rollout: {healthy_for: 1s}\n"+o.keys, gateOnlyVersion)
 	all := f.Boards()
 	order := func(version, from string) {
 		o.sign(all[0], "--new", furtherDeb(t, version), "--from", furtherDeb(t, from))

@@ -146,6 +146,7 @@ func TestRolloutSignedUpgrade(t *testing.T) {
 	mustBeHeld()
 	// The late board must get the packages from a board that has fetched them.
 	must(t, on[0], "rm", "-r", "/var/lib/muster/packages")
+	off.GiveCard()
 	off.PowerOn()
 	// Its power fails while root copies them.
 	must(t, off, "sh", "-c", "until [ -e /var/lib/muster-upgrade/orders/new.deb ]; do sleep 0.1; done")

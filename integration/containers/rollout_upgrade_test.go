@@ -17,6 +17,7 @@ const (
 	guardUnit  = "muster-upgrade-guard.service"
 	// upgradeLimit is for a board that waits for all others to upgrade.
 	upgradeLimit = 170 * time.Second
+	shortGate    = "rollout: {healthy_for: 1s, timeout: 20s}"
 )
 
 // upgradeFleet founds a fleet of three voters and some standbys on a version. The packages of that version and of the
@@ -24,7 +25,19 @@ const (
 func upgradeFleet(t *testing.T, standbys int, version string, others ...string) *Fleet {
 	t.Helper()
 	needRollouts(t)
-	return gatedFleet(t, standbys, "rollout: {healthy_for: 1s, timeout: 20s}", version, others...)
+	return gatedFleet(t, standbys, shortGate, version, others...)
+}
+
+// cardFleet is gatedFleet with true power cuts.
+func cardFleet(t *testing.T, standbys int, lines, version string, others ...string) *Fleet {
+	t.Helper()
+	needRollouts(t)
+	f := New(t, 3+standbys, installed(t, suite))
+	for _, b := range f.Boards() {
+		b.GiveCard()
+	}
+	foundOn(t, f, lines, version, others...)
+	return f
 }
 
 func needRollouts(t *testing.T) {
@@ -280,7 +293,7 @@ func cutUpgrades(t *testing.T, cuts ...upgradeCut) *Board {
 	for _, c := range cuts {
 		versions = append(versions, c.version)
 	}
-	f := upgradeFleet(t, 0, firstVersion, versions...)
+	f := cardFleet(t, 0, shortGate, firstVersion, versions...)
 	all, leader := f.Boards(), leaderOf(t, f.Boards())
 	followers := slices.DeleteFunc(f.Boards(), func(b *Board) bool { return b == leader })
 	b, third := followers[0], followers[1]
