@@ -82,7 +82,7 @@ func TestSoak(t *testing.T) {
 }
 
 func newSoak(t *testing.T) *soak {
-	s := &soak{Fleet: fleet.New(t, 5)}
+	s := &soak{Fleet: fleet.New(t, 5, boards.Cards())}
 	for _, b := range s.Boards() {
 		b.PowerCut()
 		b.GiveDisk(soakDisk())

@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -45,10 +46,16 @@ func New(t *testing.T, n int, options ...boards.Option) *Fleet {
 	return NewAlone(t, n, options...)
 }
 
+// losesPower matches the scenarios about a loss of power. Their cuts are true.
+var losesPower = regexp.MustCompile(`PowerCut|Loses?(Its)?Power|_Power$`)
+
 // NewAlone is New for what must not run beside anything else: it measures, or holds puts to a time limit that a loaded
 // machine misses by itself.
 func NewAlone(t testing.TB, n int, options ...boards.Option) *Fleet {
 	t.Helper()
+	if losesPower.MatchString(t.Name()) {
+		options = append(options, boards.Cards())
+	}
 	// First the lab, which skips the test where there can be none: then nothing need be built.
 	lab := boards.New(t, n, append([]boards.Option{boards.WithPrograms(programs)}, options...)...)
 	if err := buildPrograms(); err != nil {
