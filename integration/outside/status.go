@@ -83,6 +83,7 @@ type Status struct {
 	Rollout struct {
 		State   string `json:"state"`
 		Text    string `json:"text"`
+		Hint    string `json:"hint"`
 		Applied int64  `json:"applied"`
 	} `json:"rollout"`
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -70,6 +71,18 @@ func (w *Writer) Check(ctx context.Context) (Result, error) {
 		}
 	}
 	return result, lost(w.acked, found)
+}
+
+// CheckSoFar wants the writes that were acknowledged before the call, while the writer goes on.
+func (w *Writer) CheckSoFar(ctx context.Context) error {
+	w.mu.Lock()
+	acked := maps.Clone(w.acked)
+	w.mu.Unlock()
+	found, err := w.readBack(ctx)
+	if err != nil {
+		return fmt.Errorf("reading back: %w", err)
+	}
+	return lost(acked, found)
 }
 
 // readBack reads all keys of the writer, page by page; a page that fails is asked for again until ctx ends.

@@ -1,0 +1,211 @@
+package containers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// lifeOrder is something that an owner does. prepare runs on a whole fleet, before the world acts.
+type lifeOrder struct {
+	name    string
+	lasts   time.Duration // about; the faults begin within it
+	prepare func(l *life, on *Board) lifeCommand
+}
+
+// lifeCommand is what the owner types, and what must hold once the fleet is whole again.
+type lifeCommand struct {
+	on      *Board
+	script  string
+	holds   func(context.Context) error
+	renew   func() // prepares a second try
+	impairs bool   // a voter may be missing while it runs
+}
+
+func (c lifeCommand) again() lifeCommand {
+	if c.renew != nil {
+		c.renew()
+	}
+	return c
+}
+
+var lifeOrders = []lifeOrder{
+	{"setting", 150 * time.Second, (*life).changeSetting},
+	{"harmful setting", 60 * time.Second, (*life).harmfulSetting},
+	{"cancelled setting", 60 * time.Second, (*life).cancelledSetting},
+	{"upgrade", 5 * time.Minute, (*life).upgrade},
+	{"reboot", 3 * time.Minute, (*life).reboot},
+	{"rotation", 20 * time.Second, (*life).rotate},
+	{"end of a rotation", 20 * time.Second, (*life).finishRotation},
+	{"certificate", time.Second, (*life).certify},
+	{"revocation", time.Second, (*life).revoke},
+	{"access", time.Second, (*life).switchAccess},
+	{"restore", 3 * time.Second, (*life).restore},
+	{"deletion", time.Second, (*life).deleteKeys},
+	{"new card", 10 * time.Second, (*life).newCard},
+	{"leave and return", 10 * time.Second, (*life).leaveAndReturn},
+}
+
+func applyScript(key, value string) string {
+	return fmt.Sprintf("agent profile show | sed 's/%s: .*/%[1]s: %s/' | agent profile apply - --yes", key, value)
+}
+
+func (l *life) changeSetting(on *Board) lifeCommand {
+	value := fmt.Sprint(200 + l.episodes)
+	return lifeCommand{on: on, script: applyScript("max_txn_ops", value),
+		holds: l.onAll("agent profile show | grep 'max_txn_ops: " + value + "'")}
+}
+
+// harmfulSetting is a slip: the application has that port.
+func (l *life) harmfulSetting(on *Board) lifeCommand {
+	return lifeCommand{on: on, script: "! { " + applyScript("local_endpoint", lifeApplication) + "; }",
+		holds: l.onAll("agent profile show | grep 'local_endpoint: .127.0.0.1:2379'")}
+}
+
+// cancelledSetting may come too late, so the boards need only agree.
+func (l *life) cancelledSetting(on *Board) lifeCommand {
+	script := applyScript("max_txn_ops", fmt.Sprint(200+l.episodes)) + " --no-wait; sleep 45; agent rollout cancel"
+	return lifeCommand{on: on, script: script, holds: func(ctx context.Context) error {
+		line, err := try(ctx, on, "sh", "-c", "agent profile show | grep -o 'max_txn_ops: [0-9]*'")
+		if err != nil {
+			return err
+		}
+		return l.onAll("agent profile show | grep -w '" + line + "'")(ctx)
+	}}
+}
+
+const startScript = "agent rollout start " + orderFile + " --yes"
+
+func (l *life) upgrade(on *Board) lifeCommand {
+	from, next := l.version, map[string]string{firstVersion: secondVersion, secondVersion: thirdVersion}[l.version]
+	if next == "" {
+		return l.reboot(on)
+	}
+	l.version = next
+	sign := func() { l.owner.sign(on, "--new", furtherDeb(l.t, next), "--from", furtherDeb(l.t, from)) }
+	sign()
+	installed := l.onAll(`dpkg-query -Wf '${db:Status-Status} ${Version}' muster | grep -x 'installed ` + next + `'`)
+	return lifeCommand{on: on, script: startScript, renew: sign, holds: func(ctx context.Context) error {
+		seen, err := views(ctx, l.in)
+		if err != nil {
+			return err
+		}
+		return errors.Join(installed(ctx), runs(next)(seen))
+	}}
+}
+
+func (l *life) reboot(on *Board) lifeCommand {
+	sign := func() { l.owner.sign(on, "--reboot") }
+	sign()
+	for _, b := range l.in {
+		must(l.t, b, "touch", "/run/before")
+	}
+	return lifeCommand{on: on, script: startScript + " --no-wait", renew: sign, holds: l.onAll("test ! -e /run/before")}
+}
+
+func (l *life) secretIs(phase string) func(context.Context) error {
+	return l.onAll(`agent status -o json | grep '"phase": "` + phase + `"'`)
+}
+
+func (l *life) rotate(on *Board) lifeCommand {
+	if l.secretIs("next")(l.t.Context()) == nil {
+		return l.finishRotation(on)
+	}
+	return lifeCommand{on: on, script: "agent rotate --yes", holds: l.secretIs("next")}
+}
+
+func (l *life) finishRotation(on *Board) lifeCommand {
+	if l.secretIs("next")(l.t.Context()) != nil {
+		return l.rotate(on)
+	}
+	return lifeCommand{on: on, script: "agent rotate --finish --yes", holds: l.secretIs("settled")}
+}
+
+func (l *life) certify(on *Board) lifeCommand {
+	name := fmt.Sprint("app", l.episodes)
+	return lifeCommand{on: on, script: "agent cert issue " + name + " --role app/:rw --for nobody",
+		holds: func(ctx context.Context) error {
+			_, err := try(ctx, on, "runuser", "--user", "nobody", "--", "sh", "-ac",
+				". /var/lib/muster-certs/"+name+"/env && etcdctl put app/key value")
+			return err
+		}}
+}
+
+func (l *life) revoke(on *Board) lifeCommand {
+	name := fmt.Sprint("gone", l.episodes)
+	put := "set -a; . /root/" + name + "/env; etcdctl put app/key value"
+	must(l.t, on, "sh", "-ec", "agent cert issue "+name+" --role app/:rw --out /root/"+name+"; "+put)
+	return lifeCommand{on: on, script: "agent cert revoke " + name, holds: func(ctx context.Context) error {
+		_, err := try(ctx, on, "sh", "-ec", "test -s /root/"+name+"/key.pem; ! ("+put+")")
+		return err
+	}}
+}
+
+func (l *life) switchAccess(on *Board) lifeCommand {
+	const status = "agent etcdctl auth status"
+	verb, want := "on", "true"
+	if strings.Contains(must(l.t, on, "sh", "-c", status), want) {
+		verb, want = "off", "false"
+	}
+	return lifeCommand{on: on, script: "agent access " + verb + " >/dev/null", holds: l.onAll(status + " | grep " + want)}
+}
+
+func (l *life) putKeys(on *Board) {
+	must(l.t, on, "bash", "-ec", fmt.Sprintf(`for first in $(seq 0 100 %d); do
+		{ echo; seq -f "put data/%%g $(printf %%09000d 0)" $first $((first + 99)); echo; echo; } | agent etcdctl txn; done`,
+		lifeKeys-1))
+}
+
+func (l *life) hasKeys(n int) func(context.Context) error {
+	return l.onAll(fmt.Sprintf(`agent etcdctl get --prefix data/ --count-only -w fields | grep -x '"Count" : %d'`, n))
+}
+
+func (l *life) restore(on *Board) lifeCommand {
+	l.putKeys(on)
+	file := fmt.Sprintf("/root/%d.db", l.episodes)
+	must(l.t, on, "sh", "-ec", "agent snapshot save "+file+"; agent delete data/ --yes")
+	return lifeCommand{on: on, script: "agent restore --prefix data/ --yes " + file, holds: l.hasKeys(lifeKeys)}
+}
+
+func (l *life) deleteKeys(on *Board) lifeCommand {
+	l.putKeys(on)
+	return lifeCommand{on: on, script: "agent delete data/ --compact --yes", holds: l.hasKeys(0)}
+}
+
+const joinScript = "agent join --profile /root/join.yaml"
+
+// handProfile takes the fleet's present profile to a board.
+func (l *life) handProfile(to *Board) {
+	profile := must(l.t, l.other(to), "sh", "-ec", "rm -f /run/p; agent profile show --join-only --out /run/p >&2; cat /run/p")
+	to.WriteFile("/root/join.yaml", []byte(profile+"\n"), 0o600)
+}
+
+func hasJoined(b *Board) func(context.Context) error {
+	return func(ctx context.Context) error {
+		s, err := view(ctx, b)
+		if err == nil && !s.Quorum() {
+			err = fmt.Errorf("it says %v", s)
+		}
+		return err
+	}
+}
+
+// newCard adds the sixth board, and later flashes one anew.
+func (l *life) newCard(on *Board) lifeCommand {
+	if last := l.Board(6); !slices.Contains(l.in, last) {
+		on, l.in = last, l.Boards()
+	}
+	on.wired.Unplug()
+	l.flash(on)
+	on.wired.Plug()
+	l.handProfile(on)
+	return lifeCommand{on: on, script: joinScript, holds: hasJoined(on), impairs: true}
+}
+
+func (l *life) leaveAndReturn(on *Board) lifeCommand {
+	l.handProfile(on)
+	return lifeCommand{on: on, script: "agent leave --yes; " + joinScript, holds: hasJoined(on), impairs: true}
+}

@@ -1,0 +1,122 @@
+package containers
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+var (
+	lifeFor  = flag.Duration("life", 0, "how long TestLife begins new episodes")
+	lifeSeed = flag.Uint64("life-seed", 1, "chooses TestLife's boards, profile, orders and faults")
+	lifeOnly = flag.String("life-orders", "", "a regular expression for the orders of TestLife's owner")
+)
+
+// episode is one order of the owner, and what the world does meanwhile. The seed alone decides it, so a run can be
+// replayed; only the race between the two differs.
+type episode struct {
+	order  lifeOrder
+	at     int           // picks the board at which the owner types
+	drop   time.Duration // after which the terminal drops; 0: never
+	faults []plannedFault
+}
+
+func drawEpisode(r *rand.Rand, order lifeOrder) episode {
+	e := episode{order: order, at: r.IntN(60)}
+	if r.IntN(4) == 0 {
+		e.drop = time.Duration(1+r.IntN(3000)) * order.lasts / 3000
+	}
+	at := time.Duration(r.Int64N(int64(order.lasts)))
+	for range 1 + r.IntN(2) {
+		f := plannedFault{lifeFault: lifeFaults[r.IntN(len(lifeFaults))], victim: r.IntN(60), at: at,
+			lasts: time.Duration(5+r.IntN(85)) * time.Second}
+		if r.IntN(6) == 0 {
+			f.lasts += lifeReplaceAfter
+		}
+		e.faults, at = append(e.faults, f), at+time.Duration(r.Int64N(int64(f.lasts)))
+	}
+	return e
+}
+
+// TestLife lets an owner and the world act at once on packaged boards with the default times. `make life` runs it.
+func TestLife(t *testing.T) {
+	if *lifeFor == 0 {
+		t.Skip("make life runs it")
+	}
+	orders := slices.DeleteFunc(slices.Clone(lifeOrders), func(o lifeOrder) bool {
+		return !regexp.MustCompile(*lifeOnly).MatchString(o.name)
+	})
+	if len(orders) == 0 {
+		t.Fatalf("no order is called %q", *lifeOnly)
+	}
+	r := rand.New(rand.NewPCG(*lifeSeed, 0))
+	l := newLife(t, r)
+	defer l.report()
+	for i := 0; time.Since(l.born) < *lifeFor && !t.Failed(); i++ {
+		if i%len(orders) == 0 {
+			r.Shuffle(len(orders), func(a, b int) { orders[a], orders[b] = orders[b], orders[a] })
+		}
+		l.live(drawEpisode(r, orders[i%len(orders)]))
+	}
+}
+
+// live plays an episode, waits for the fleet to be whole, and checks what is left.
+func (l *life) live(e episode) {
+	l.episodes++
+	l.reported = false
+	c := e.order.prepare(l, l.in[e.at%len(l.in)])
+	l.note("episode %d: %s on %s", l.episodes, e.order.name, c.on.Hostname())
+	ended := make(chan int, 1)
+	l.typing.Go(func() { ended <- l.typeIn(c, e.drop) })
+	l.inflict(e.faults, c.impairs)
+	code := <-ended
+	l.settle()
+	if err := c.holds(l.t.Context()); err != nil {
+		if code == 0 && !l.reported {
+			l.t.Fatalf("the command succeeded, no board reported a failure, and yet: %v", err)
+		}
+		l.note("the owner repeats the order: %v", err)
+		if c = c.again(); l.typeIn(c, 0) != 0 {
+			l.t.Fatal("the repeated order fails on a whole fleet")
+		}
+		l.settle()
+		if err := c.holds(l.t.Context()); err != nil {
+			l.t.Fatalf("after the repeated order: %v", err)
+		}
+	}
+	l.checkWrites()
+}
+
+// typeIn runs a command until it ends or the terminal drops, and returns its exit code.
+func (l *life) typeIn(c lifeCommand, drop time.Duration) int {
+	if drop == 0 {
+		drop = lifePatience
+	}
+	ctx, cancel := context.WithTimeout(l.t.Context(), drop)
+	defer cancel()
+	c.on.findInit()
+	out, errs, code := c.on.Exec(ctx, "bash", "-eo", "pipefail", "-c", c.script)
+	l.note("%s# %s\n    exit %d: %s", c.on.Hostname(), c.script, code,
+		strings.ReplaceAll(lastLines(strings.TrimSpace(out)+"\n"+errs, 4), "\n", "\n    "))
+	return code
+}
+
+// note logs a step.
+func (l *life) note(format string, args ...any) {
+	l.t.Helper()
+	l.t.Logf("%s  %s", time.Now().Format(time.TimeOnly), fmt.Sprintf(format, args...))
+}
+
+func (l *life) report() {
+	l.note("seed %d: %d episodes and %d true power cuts in %v; %d writes acknowledged", *lifeSeed, l.episodes, l.cuts,
+		time.Since(l.born).Round(time.Second), l.writer.Acknowledged())
+	if l.t.Failed() {
+		l.t.Logf("replay with -life %v -life-seed %d -life-orders %q", *lifeFor, *lifeSeed, *lifeOnly)
+	}
+}
