@@ -70,6 +70,8 @@ type Board struct {
 	programs string
 	carded   bool // GiveCard was called
 
+	switching sync.Mutex // held while power comes or goes; a true cut takes a moment
+
 	mu       sync.Mutex
 	address  netip.Prefix
 	disk     string        // image of the state directory's own file system, "": it has none
@@ -146,6 +148,8 @@ func (b *Board) PowerOn() {
 }
 
 func (b *Board) powerOn() error {
+	b.switching.Lock()
+	defer b.switching.Unlock()
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.scrapped {
@@ -199,6 +203,8 @@ func (b *Board) PowerCut() {
 }
 
 func (b *Board) powerCut() error {
+	b.switching.Lock()
+	defer b.switching.Unlock()
 	if !b.carded || !b.IsOn() {
 		return b.kill()
 	}
