@@ -67,7 +67,16 @@ func TestCallsEndWhenTheLeaderFallsSilent(t *testing.T) {
 		r, err := survivors[0].c.Get(ctx, "held/", clientv3.WithPrefix())
 		return err == nil && r.Count == 2
 	})
-	// The waiting call makes one more read before it watches.
+	// The waiting call makes one more read before it watches, and a change of the leader would end that read.
+	eventually(t, "it watches the holder's key", func() bool {
+		response, err := http.Get(survivors[0].c.Endpoints()[0] + "/metrics")
+		if err != nil {
+			return false
+		}
+		defer response.Body.Close()
+		metrics, _ := io.ReadAll(response.Body)
+		return strings.Contains(string(metrics), "\netcd_debugging_mvcc_watcher_total 1\n")
+	})
 	if _, err := survivors[0].c.Put(ctx, "before", "the failure"); err != nil {
 		t.Fatal(err)
 	}
