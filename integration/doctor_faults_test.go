@@ -196,10 +196,10 @@ func (c *clinic) restartWith(b *boards.Board, p fleet.Profile, flags ...string) 
 	c.Await("its agent runs", c.Pick(b.Index))
 }
 
-// TestDoctor_NamesEachFault asks straight after a fault was planted. The answer has one entry, which names the board
+// doctorNamesEachFault asks straight after a fault was planted. The answer has one entry, which names the board
 // and the cause, and whose commands work.
-func TestDoctor_NamesEachFault(t *testing.T) {
-	fleet.Long(t)
+func doctorNamesEachFault(t *testing.T) {
+	t.Parallel()
 	boards.Require(t, map[string]string{"ping": "iputils-ping"})
 	f, _ := fleet.NewFrom(t, agentWithClock(t), 6)
 	c := &clinic{Fleet: f, carded: f.Board(6)}

@@ -64,12 +64,19 @@ func TestDoctor_FromEveryBoard(t *testing.T) {
 	f.Await("nothing was changed by asking", on, outside.HasQuorum)
 }
 
-// TestDoctor_NothingToSay: a large fleet that is well warns of nothing, on no board. An owner who is warned without a
-// cause does not look the next time.
-func TestDoctor_NothingToSay(t *testing.T) {
+// TestDoctor_OnAQuietMachine has two scenarios that a loaded machine fails by itself. Both mostly wait, so they run
+// beside each other and beside nothing else.
+func TestDoctor_OnAQuietMachine(t *testing.T) {
 	fleet.Long(t)
+	t.Run("NothingToSay", doctorHasNothingToSay)
+	t.Run("NamesEachFault", doctorNamesEachFault)
+}
+
+// doctorHasNothingToSay: a large fleet that is well warns of nothing, on no board. An owner who is warned without a
+// cause does not look the next time.
+func doctorHasNothingToSay(t *testing.T) {
 	const many = 24
-	f := fleet.NewAlone(t, many)
+	f := fleet.New(t, many)
 	// Asked seldom: to answer for so many boards is more work than all that they do by themselves.
 	f.Within(6 * time.Minute).Found(fleet.Profile{Cluster: "lab", Boards: many, Voters: 3})
 	tick := time.NewTicker(20 * time.Second)
