@@ -59,7 +59,7 @@ UNITTEST := $(REPORT) run $(RESULTS) $(GO) test
 GOTEST   := MUSTER_REQUIRE_BOARDS=1 $(UNITTEST)
 ALL      := $(filter test-all,$(MAKECMDGOALS))
 # At idle priority a process gets only the processor time that others leave unused.
-IDLE     := $(if $(shell command -v chrt),chrt --idle 0,nice -n 19)
+IDLE      = $(REPORT) idle $(if $(shell command -v chrt),chrt --idle 0,nice -n 19)
 
 # $(call need,PROGRAM,PACKAGES) fails without the program.
 need = command -v $(1) >/dev/null || { echo "make $@ needs $(1); run: apt-get install $(2)" >&2; exit 1; }
@@ -85,9 +85,9 @@ SETTINGS := SEEDS ROUNDS SOAK LIFE SEED SUITE RECIPE STEPS RELEASED LARGE MIX BE
 release-check: export MUSTER_SETTINGS := $(foreach name,$(SETTINGS),$(name)=$($(name))) \
 	$(if $(filter file,$(origin FUZZTIME)),,$(FUZZTIME))
 
-# The stages: FIRST; then WAITERS with WORKERS beside them at idle priority; then LEFT beside RIGHT, which mostly wait;
-# then LAST_ONES, which measure gaps or memory, each alone. Idle priority gives containers no precedence, because they have
-# cgroups of their own. Fuzzing takes an input that waits 10 s for a deadlock, so it cannot run at idle priority.
+# The stages: FIRST; then WAITERS; then LEFT beside RIGHT, which mostly wait; then LAST_ONES, which measure gaps or memory,
+# one at a time. WORKERS run beside them at idle priority. Fuzzing takes an input that waits 10 s for a deadlock, so it
+# cannot run at idle priority.
 ifeq ($(TREE),)
 WAITERS   := api conformance deb-test upgrade-short boards-short fuzz-short
 WORKERS   := cross explore sim-short
@@ -103,7 +103,7 @@ export MUSTER_LONG := 1
 export MUSTER_REQUIRE_BOARDS := 1
 endif
 
-.PHONY: build install demo picture help test test-all release-check release-stages foreground background left right lint cross unit \
+.PHONY: build install demo picture help test test-all release-check release-stages foreground background left right last lint cross unit \
 	race gossip explore layouts fuzz fuzz-short sim sim-rollouts sim-short conformance boards boards-short soak life api \
 	upgrade upgrade-short record-release agent-before adoption containers cards rollouts arm64 arm64-demo deb release \
 	deb-test lintian repo recipes applications chaos bench scale crowd size sizing clean
@@ -143,20 +143,20 @@ release-check: ## every suite once, in its long form; goes on where it stopped; 
 
 release-stages:
 	@mkdir -p $(RECORDS)
-	+@$(call stages,$(FIRST))
-	@$(MAKE) --no-print-directory -j2 foreground background
-	@$(MAKE) --no-print-directory -j2 left right
-	+@$(call stages,$(LAST_ONES))
+	@$(MAKE) --no-print-directory -j3 background last
 	@echo; $(REPORT) summary $(RECORDS) $(FIRST) $(WAITERS) $(WORKERS) $(LEFT) $(RIGHT) $(LAST_ONES)
 
-left:
+last: left right
+	+@$(call stages,$(LAST_ONES))
+
+left: foreground
 	+@$(call stages,$(LEFT),beside $(RIGHT))
 
-right:
+right: foreground
 	+@$(call stages,$(RIGHT))
 
 foreground:
-	+@$(call stages,$(WAITERS))
+	+@$(call stages,$(if $(TREE),$(FIRST)) $(WAITERS))
 
 # These stages only compute and use no real clock. They take the processor time that the boards leave while they wait.
 # Their output waits for their end, except in a release check, where each stage has a log.

@@ -4,6 +4,7 @@
 //	testreport run FILE go test ARGUMENT...     runs go test and appends each test's result to FILE
 //	testreport stages [FLAG...] DIR TARGET...   makes the targets in order, and records each in DIR
 //	testreport summary DIR [TARGET...]          lists the skipped tests and the stages; fails unless all stages passed
+//	testreport idle COMMAND...                  runs a command in a session of the lowest priority
 //	testreport tree                             prints a fingerprint of the working tree, for stages -tree
 //
 // The run verb prints one line per package and the output of failed tests, or all output with -v or -bench. With "-" as
@@ -23,7 +24,7 @@ import (
 	"syscall"
 )
 
-var errUsage = errors.New("usage: testreport run|stages|summary|tree; see: go doc ./tools/testreport")
+var errUsage = errors.New("usage: testreport run|stages|summary|idle|tree; see: go doc ./tools/testreport")
 
 func main() {
 	var err error
@@ -38,6 +39,8 @@ func main() {
 		stop()
 	case len(args) >= 2 && args[0] == "summary":
 		err = summarize(args[1], args[2:], os.Stdout)
+	case len(args) >= 2 && args[0] == "idle":
+		err = runIdle(args[1:])
 	case len(args) == 1 && args[0] == "tree":
 		var tree string
 		tree, err = fingerprint()

@@ -87,6 +87,28 @@ func (p project) want(args string, passes bool, ran string, lines ...string) {
 	}
 }
 
+// interrupt runs make, and signals it as a terminal does once a stage has made bin/begun. All processes must end.
+func (p project) interrupt(target string, signal syscall.Signal) {
+	p.Helper()
+	cmd := p.make(target)
+	// Reading the output to its end waits for all processes.
+	cmd.SysProcAttr, cmd.Stdout = &syscall.SysProcAttr{Setpgid: true}, &strings.Builder{}
+	if err := cmd.Start(); err != nil {
+		p.Fatal(err)
+	}
+	for began := time.Now(); time.Since(began) < 5*time.Minute; time.Sleep(20 * time.Millisecond) {
+		if _, err := os.Stat(filepath.Join(p.dir, "bin/begun")); err == nil {
+			break
+		}
+	}
+	if err := syscall.Kill(-cmd.Process.Pid, signal); err != nil {
+		p.Fatal(err)
+	}
+	if cmd.Wait() == nil {
+		p.Fatalf("make %s succeeded:\n%s", target, cmd.Stdout)
+	}
+}
+
 func TestStages(t *testing.T) {
 	boards.RequirePrograms(t, map[string]string{"make": "make", "git": "git"})
 	report := filepath.Join(t.TempDir(), "testreport")
@@ -145,34 +167,38 @@ func TestStages(t *testing.T) {
 		p.want("-i "+check, true, all)
 		p.want(check, true, all)
 	})
-	t.Run("workers run beside waiters, and left beside right", func(t *testing.T) {
+	t.Run("workers run beside all others, and left beside right", func(t *testing.T) {
 		p := newProject(t, report)
-		p.sh("mkfifo bin/meet")
-		p.write("bin/waiter", "timeout 300 cat bin/meet")
-		p.write("bin/worker", "timeout 300 tee bin/meet </dev/null")
-		p.sh("cp bin/waiter bin/lefty; cp bin/worker bin/righty")
+		p.sh("mkfifo bin/meet bin/begin bin/end")
+		p.write("bin/one", "timeout 300 cat bin/begin")
+		p.write("bin/four", "timeout 300 cat bin/end")
+		p.write("bin/worker", "timeout 300 tee bin/begin </dev/null && timeout 300 tee bin/end </dev/null")
+		p.write("bin/lefty", "timeout 300 cat bin/meet")
+		p.write("bin/righty", "timeout 300 tee bin/meet </dev/null")
 		p.want(check, true, all)
+	})
+	t.Run("workers have a session of the lowest priority", func(t *testing.T) {
+		if _, err := os.Stat("/proc/self/autogroup"); err != nil {
+			t.Skip("this kernel does not group by session")
+		}
+		p := newProject(t, report)
+		p.write("bin/worker", `timeout 300 sh -c 'until grep -q "nice 19" /proc/self/autogroup; do sleep 0.1; done'`)
+		p.want(check, true, all)
+	})
+	t.Run("an interruption reaches the workers", func(t *testing.T) {
+		p := newProject(t, report)
+		p.write("bin/worker", "touch bin/begun; exec sleep 600")
+		p.interrupt(check, syscall.SIGINT)
+		p.sh("! grep worker bin/release-check/*/stages")
 	})
 	for _, signal := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGKILL} {
 		t.Run("it goes on after it was "+signal.String(), func(t *testing.T) {
 			p := newProject(t, report)
 			p.write("bin/three", "touch bin/begun; exec sleep 600")
-			cmd := p.make(check)
-			// Reading the output to its end waits for all processes.
-			cmd.SysProcAttr, cmd.Stdout = &syscall.SysProcAttr{Setpgid: true}, &strings.Builder{}
-			if err := cmd.Start(); err != nil {
-				t.Fatal(err)
-			}
-			for began := time.Now(); time.Since(began) < 5*time.Minute; time.Sleep(20 * time.Millisecond) {
-				if _, err := os.Stat(filepath.Join(p.dir, "bin/begun")); err == nil {
-					break
-				}
-			}
-			if err := syscall.Kill(-cmd.Process.Pid, signal); err != nil {
-				t.Fatal(err)
-			}
-			if err, ran := cmd.Wait(), p.ran(); err == nil || ran != "one waiter worker lefty righty three" {
-				t.Fatalf("%v after %q:\n%s", err, ran, cmd.Stdout)
+			p.write("bin/righty", "until grep -qs worker bin/release-check/*/stages; do sleep 0.1; done")
+			p.interrupt(check, signal)
+			if ran := p.ran(); ran != "one waiter worker lefty righty three" {
+				t.Fatalf("interrupted after %q", ran)
 			}
 			p.sh("rm bin/three && ! grep three bin/release-check/*/stages")
 			p.want(check, true, "three four")
