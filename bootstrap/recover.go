@@ -49,7 +49,7 @@ func recoverProblem(s State) problem.Problem {
 		return problem.VotersSuffice.Refuses(fmt.Sprintf("%d of %d voters are on with their data, and that is enough "+
 			"for a quorum", e.on, e.voters))
 	case len(here) > 0:
-		return problem.GoneIsOn.Refuses("named with --gone, but on now or a moment ago: " + someOf(here))
+		return goneIsOn(here)
 	case len(off) > 0:
 		return mayHaveNewer(s, off)
 	}
@@ -123,6 +123,10 @@ func mayHaveNewer(s State, boards []string) problem.Problem {
 	}
 	return problem.OrderRefused.Found(someOf(boards) + " may have newer data").
 		Because(sign.Then(problem.HoldersMayReturn.Remedy()))
+}
+
+func goneIsOn(boards []string) problem.Problem {
+	return problem.GoneIsOn.Refuses("named with --gone, but on now or a moment ago: " + someOf(boards))
 }
 
 func (s State) declaredGone(names ...string) bool {

@@ -39,8 +39,19 @@ func snapshotRemedy(s State) problem.Remedy {
 // noDataRefusal tells a board without data where a recovery can start.
 func noDataRefusal(s State) problem.Problem {
 	const lacks = "this board has no data of the cluster"
-	if on := dataHolders(s); on != nil {
+	var on, gone []string
+	for _, p := range holders(s) {
+		if name := called(s, p); s.declaredGone(name, p.ID) {
+			gone = append(gone, name) // gossip takes some seconds to give a board up
+		} else {
+			on = append(on, name)
+		}
+	}
+	switch {
+	case on != nil:
 		return problem.SourceElsewhere.Refuses(lacks, strings.Join(on, ", "))
+	case gone != nil:
+		return goneIsOn(gone)
 	}
 	return problem.OrderRefused.Found(lacks + ", nor has any other that is on").
 		Because(problem.SourceOff.Remedy().Then(cmp.Or(snapshotRemedy(s), problem.SourceSnapshot.Remedy())))

@@ -52,6 +52,11 @@ func TestRecoverRefusal(t *testing.T) {
 		}}, "etcd does not run"},
 		"no data here": {[]edit{func(s *State) { s.Disk = Disk{State: DiskEmpty} }},
 			"no data of the cluster; run the command on a board that has (b, c)"},
+		"no data here, and a holder is named as gone": {[]edit{gone("b"), func(s *State) { s.Disk = Disk{State: DiskEmpty} }},
+			"run the command on a board that has (c)"},
+		"no data here, and all holders are named as gone": {[]edit{gone("b", "c"), func(s *State) {
+			s.Disk = Disk{State: DiskEmpty}
+		}}, "on now or a moment ago: b and c"},
 		"a learner has the data too": {[]edit{replaced("b"), replaced("c"), func(s *State) {
 			s.peer("c").Data, s.peer("c").Cluster = true, planID()
 		}}, "it is not known how new that data is"},
