@@ -75,6 +75,7 @@ func fleetOf(r control.Reports) fleet {
 		find(func(b *board) bool { return b.Name == name }, control.Listed{Board: name, Name: name,
 			Alive: slices.Contains(r.Silent, name), Voter: slices.Contains(r.GoneVoters, name)})
 	}
+	f.voters = max(f.voters, len(f.where(func(b *board) bool { return b.Voter })))
 	for _, b := range f.boards {
 		if i := slices.IndexFunc(r.Surveys, func(s control.Survey) bool { return s.Board == b.Board }); i >= 0 {
 			b.survey = &r.Surveys[i]
@@ -82,9 +83,9 @@ func fleetOf(r control.Reports) fleet {
 		if i := slices.IndexFunc(r.Distress, func(d control.Distress) bool { return d.Board == b.Board }); i >= 0 {
 			b.call = &r.Distress[i]
 		}
-		b.excused = slices.Contains(r.Older, b.Name) || running(r) && b.Name == holder(r)
+		spared := !b.Voter || f.voters > 1 // writes stop with the only voter
+		b.excused = slices.Contains(r.Older, b.Name) || spared && running(r) && b.Name == holder(r)
 	}
-	f.voters = max(f.voters, len(f.where(func(b *board) bool { return b.Voter })))
 	return f
 }
 

@@ -9,6 +9,18 @@ import (
 	"muster/internal/rollout"
 )
 
+func TestTheOnlyVoterIsMissedInItsTurn(t *testing.T) {
+	r := three()
+	r.Voters, r.Gone, r.GoneVoters = 1, []string{"pi-4"}, []string{"pi-4"}
+	for i := range r.Boards {
+		r.Boards[i].Role = "standby"
+	}
+	r.Rollout = &control.Rollout{State: rollout.Running, Holder: new("pi-4"), Text: "pi-4 is changing"}
+	if first := Examine(r)[0]; first.Grade != Broken || !slices.Contains(first.Boards, "pi-4") {
+		t.Errorf("doctor begins with %+v", first)
+	}
+}
+
 func TestExamine_RolloutsAndSettings(t *testing.T) {
 	warn := func(r *control.Reports, id string, texts ...string) {
 		for i, text := range texts {
