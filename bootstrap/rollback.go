@@ -113,12 +113,11 @@ func singleVoterRollback(s State) []Warning {
 	return Warn(problem.DiskRolledBack.Found(behindMember(s, o, by)))
 }
 
-// allHeard reports whether every living board that was asked has answered or timed out. One of them may remember more
+// allHeard reports whether every living board has answered or timed out. One of them may remember more
 // than the witnesses that already suffice.
 func allHeard(s State) bool {
-	return !slices.ContainsFunc(Unasked(s), func(board string) bool {
-		p := peerByID(s.Peers, board)
-		return recallOf(s, board) == nil && s.Now.Sub(later(p.Since, s.Inquiring)) < discoveryWait
+	return !slices.ContainsFunc(s.Peers, func(p Peer) bool {
+		return p.Alive && s.Now.Sub(later(p.Since, s.Inquiring)) < discoveryWait && recallOf(s, p.ID) == nil
 	})
 }
 

@@ -170,6 +170,13 @@ func TestWhoIsAskedWhatItRemembers(t *testing.T) {
 	if got := Unasked(many); len(got) > maxAsked {
 		t.Errorf("asks %d boards of a large fleet", len(got))
 	}
+	many.Inquiring = many.Now.Add(-discoveryWait)
+	for i := range many.Peers {
+		many.Peers[i].Since = many.Inquiring
+	}
+	if many.Peers[49].Since = many.Now; allHeard(many) {
+		t.Error("a board that has just appeared gets no time, because others before it do not answer")
+	}
 	for len(Unasked(many)) > 0 {
 		many.Recalled = append(many.Recalled, Recall{Board: Unasked(many)[0]})
 	}
