@@ -15,7 +15,7 @@ const (
 	// timeToKnowPath is how long a path between two running members may be blocked before it counts: a round of probes
 	// (20 s), their timeout (5 s), and the time for which a port must fail (15 s). timeToKnow comes on top.
 	timeToKnowPath = 40 * time.Second
-	// orderTime is how long a fleet may work on orders before they count as stuck.
+	// orderTime is how long a fleet may work on orders, without reaching another board, before they count as stuck.
 	orderTime = 3 * time.Minute
 )
 
@@ -38,7 +38,7 @@ type reality struct {
 	rivaled bool     // a board has data of another cluster
 	filled  bool     // live keys fill the quota, or the memory of a board
 	emptied bool     // keys were deleted since NOSPACE was last raised
-	stuck   bool     // orders have been open for longer than orderTime
+	stuck   bool     // orders have made no progress for longer than orderTime
 	order   string   // an order that is stuck or half done; "": none
 }
 
@@ -47,7 +47,8 @@ type chronicle struct {
 	clock   time.Duration // runs while gossip is prompt
 	last    time.Duration // when the world was last recorded
 	moments []reality
-	ordered time.Duration                // when no order was open last
+	ordered time.Duration                // when no order was open last, or the orders last made progress
+	steps   []string                     // what openOrder has said since no order was open; a repetition is no progress
 	reached map[string]int               // the last entry that each member has committed, on whichever card
 	apart   map[[2]*server]time.Duration // since when two running voters have not been connected
 }
@@ -67,7 +68,9 @@ func (w *World) chronicleNow() {
 	}
 	order := openOrder(w.boards)
 	if order == "" {
-		c.ordered = c.clock
+		c.ordered, c.steps = c.clock, nil
+	} else if !slices.Contains(c.steps, order) {
+		c.ordered, c.steps = c.clock, append(c.steps, order)
 	}
 	for _, s := range w.fabric.servers {
 		if c.reached == nil {
