@@ -48,8 +48,10 @@ func (r *recovery) prepare(b *board, f *fleet) (ready bool, err error) {
 		}
 		// A board that returns later compares its data with the new cluster from these revisions on.
 		end := bootstrap.Branch{Cluster: r.source.cluster, Revision: r.source.Last}
-		if b.record.Intent.From == "" && r.source.Applied < r.source.Last {
-			end.From, end.Committed = b.state.Disk.History.Last, max(r.source.Applied, 1)
+		if b.record.Intent.From == "" {
+			if end.From = b.state.Disk.History.Last; r.source.Applied < r.source.Last {
+				end.Committed = max(r.source.Applied, 1)
+			}
 		}
 		f.ledger.Add(bootstrap.Ledger{Branches: bootstrap.RecoveryBranches(r.plan, end)})
 		if b.record.Intent.FromFile() {

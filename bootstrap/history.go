@@ -76,6 +76,8 @@ type Branch struct {
 	Revision int64 `json:"revision,omitempty"`
 	// Committed is set if a recovery has kept writes that were not known to be committed. It is the revision before them.
 	Committed int64 `json:"committed,omitempty"`
+	// Source is the snapshot that the cluster was made from, if the plan does not name the snapshot's cluster.
+	Source Sighting `json:"source,omitzero"`
 }
 
 // History is the position of one member's log in the tree of eras. The zero value is a board without a member.
@@ -190,7 +192,9 @@ func mergeBranches(sets ...[]Branch) []Branch {
 	all := slices.Concat(sets...)
 	slices.SortFunc(all, func(a, b Branch) int {
 		return cmp.Or(cmp.Compare(a.Cluster, b.Cluster), cmp.Compare(b.Era, a.Era), cmp.Compare(b.Revision, a.Revision),
-			cmp.Compare(a.From.Index, b.From.Index), cmp.Compare(b.Committed, a.Committed)) // older agents drop it
+			cmp.Compare(a.From.Index, b.From.Index),
+			// Older agents drop these two.
+			cmp.Compare(b.Committed, a.Committed), cmp.Compare(b.Source.Revision, a.Source.Revision))
 	})
 	all = slices.CompactFunc(all, func(a, b Branch) bool { return a.Cluster == b.Cluster && a.Era == b.Era })
 	var kept []Branch

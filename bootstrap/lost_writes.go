@@ -99,21 +99,33 @@ func Suspect(s State, c Copy) (Suspicion, bool) {
 		unsure := !forked && l.drops(h.Log, c.Unsure)
 		return Suspicion{Since: l.forkRevision(h.Log, c.Commit), Forked: true, Unsure: unsure}, forked || unsure
 	}
-	if s.Plan == nil || !slices.Contains(s.Plan.Former, c.Cluster) {
+	if s.Plan == nil || c.Cluster == "" {
 		return Suspicion{}, false
 	}
-	line := append(slices.Clone(s.Plan.Former), clusterID(s.Plan))
-	heir := line[slices.Index(line, c.Cluster)+1]
-	for _, b := range s.Ledger.Branches {
-		if b.Cluster == heir && b.Era == 0 && b.Revision > 0 {
-			if b.Committed > 0 && c.Commit.Max(c.Unsure).Term > b.From.Term {
-				return Suspicion{Since: b.Committed}, true // a later leader may have used those revisions for other writes
-			}
-			return Suspicion{Since: b.Revision}, true
+	return suspectOfFormer(s.Plan, s.Ledger.Branches, c)
+}
+
+// suspectOfFormer is [Suspect] for an entry of another cluster than the plan's.
+func suspectOfFormer(p *founding.Plan, branches []Branch, c Copy) (Suspicion, bool) {
+	line, place := append(slices.Clone(p.Former), clusterID(p)), slices.Index(p.Former, c.Cluster)
+	for _, b := range branches {
+		switch {
+		case place < 0 && b.Source.Cluster == c.Cluster && slices.Contains(line, b.Cluster):
+			return Suspicion{Since: b.Source.Revision}, true
+		case place < 0 || b.Cluster != line[place+1] || b.Era != 0 || b.Revision == 0:
+			continue
 		}
+		l := lineageOf(c.Cluster, branches)
+		if forked, _ := l.forked(b.From, c.Commit); forked {
+			return Suspicion{Since: l.forkRevision(b.From, c.Commit), Forked: true}, true
+		}
+		if b.Committed > 0 && c.Commit.Max(c.Unsure).Term > b.From.Term {
+			return Suspicion{Since: b.Committed}, true // a later leader may have used those revisions for other writes
+		}
+		return Suspicion{Since: b.Revision}, true
 	}
 	// An older version ran the recovery and recorded no revision. Compare only data that missed the recovery.
-	return Suspicion{}, c.Cause == StaleData || c.Cause == TwoClusters
+	return Suspicion{}, place >= 0 && (c.Cause == StaleData || c.Cause == TwoClusters)
 }
 
 // RecoveryBranches returns the branches that [Suspect] needs after a recovery. The plan's cluster is made from data of
@@ -123,6 +135,9 @@ func RecoveryBranches(p *founding.Plan, end Branch) []Branch {
 	other := Branch{Cluster: clusterID(p), Revision: 1}
 	switch i := slices.Index(p.Former, end.Cluster); i {
 	case -1:
+		if end.Cluster != "" {
+			other.Source = Sighting{end.Revision, end.Cluster}
+		}
 		return []Branch{other}
 	case len(p.Former) - 1:
 		end.Cluster = clusterID(p)
@@ -182,7 +197,11 @@ func lostWrites(s State) []Warning {
 			cause = problem.KeysOverwritten
 		}
 		where, remedy := keys+", in its archive entry "+w.Archive, cause.Remedy(w.Name, list, restore, dismiss)
-		p := problem.LostWrites.Found(w.Name + " holds committed writes that the running cluster lacks: " + where)
+		holds := " holds"
+		if !w.Counted && !w.Forked {
+			holds = " may hold" // most entries of an earlier generation have nothing that the cluster lacks
+		}
+		p := problem.LostWrites.Found(w.Name + holds + " committed writes that the running cluster lacks: " + where)
 		if w.Unsure {
 			p = problem.UnsureWrites.Found(w.Name + " holds writes that were in flight when the cluster stopped, and " +
 				"that it has gone on without: " + where)

@@ -85,6 +85,54 @@ func TestALaterLeaderReusesRevisions(t *testing.T) {
 	}
 }
 
+// The board was off from before a fork until after a recovery, so no report has the fork's revision.
+func TestAForkBeforeARecovery(t *testing.T) {
+	s := voter()
+	s.Plan.Former, s.Disk.Log = []string{"77"}, in(0, 110)
+	s.Ledger.Branches = append(RecoveryBranches(s.Plan, Branch{Cluster: "77", From: in(5, 60), Revision: 42}),
+		Branch{Cluster: "77", Era: 5, From: in(0, 10), Revision: 8})
+	for commit, want := range map[Mark]Suspicion{
+		in(0, 10): {Since: 42},
+		in(0, 30): {Since: 8, Forked: true},
+		in(5, 90): {Since: 42},
+	} {
+		if got, suspect := Suspect(s, Copy{Cluster: "77", Log: commit, Commit: commit}); !suspect || got != want {
+			t.Errorf("%v: %+v, %v; want %+v", commit, got, suspect, want)
+		}
+	}
+}
+
+// A restore from the boot partition does not name the snapshot's cluster in its plan.
+func TestAnOldCardAfterAnUnattendedRestore(t *testing.T) {
+	s := voter()
+	s.Plan.Former, s.Disk.Log = []string{"88"}, in(0, 110)
+	s.Ledger.Branches = RecoveryBranches(s.Plan, Branch{Cluster: "77", Revision: 42})
+	older := s.Ledger.Branches[0]
+	older.Source = Sighting{}
+	s.Ledger = Ledger{Branches: []Branch{older}}.Merge(s.Ledger)
+	for cluster, since := range map[string]int64{"77": 42, "88": 1, "99": 0, "": 0} {
+		got, suspect := Suspect(s, Copy{Cause: StaleData, Cluster: cluster, Log: in(0, 300)})
+		if suspect != (since > 0) || got.Since != since {
+			t.Errorf("cluster %q: %+v, %v; want since %d", cluster, got, suspect, since)
+		}
+	}
+}
+
+func TestAnEntryThatWasNeverComparedOnlyMayHoldLostWrites(t *testing.T) {
+	for w, want := range map[LostWrites]string{
+		{}:                                   "pi-a may hold committed",
+		{Counted: true, Keys: 1}:             "pi-a holds committed",
+		{Suspicion: Suspicion{Forked: true}}: "pi-a holds committed",
+	} {
+		s := voter()
+		w.Name = "pi-a"
+		s.Ledger.Lost = []LostWrites{w}
+		if got := lostWrites(s); len(got) != 1 || !strings.HasPrefix(got[0].Text, want) {
+			t.Errorf("%+v: %v; want %q", w, got, want)
+		}
+	}
+}
+
 func TestWhichKeysAreLost(t *testing.T) {
 	for _, tt := range []struct {
 		name     string

@@ -521,6 +521,27 @@ func oldCardTurnsUp(t *testing.T, founded bool) {
 	l.Await("the report ends", l.Boards(), outside.SaysNothingOf("committed writes"))
 }
 
+// TestRecover_AllCardsLost_AnOldCardAfterAnUnattendedRestore: the plan of that restore does not name the old cluster.
+func TestRecover_AllCardsLost_AnOldCardAfterAnUnattendedRestore(t *testing.T) {
+	fleet.Long(t)
+	l, mislaid := fleetInUse(t, 3, 3)
+	l.save(mislaid)
+	l.PowerCut()
+	card := mislaid.CopyCard()
+	l.StartOver()
+	mislaid.WriteFile("/run/card/boot/firmware/restore.db", l.snapshot, 0o600)
+	mislaid.WriteFile("/run/card/boot/firmware/muster.yaml", l.profile.YAML(), 0o600)
+	l.Must(mislaid, "agent", "join", "--from-boot", "--boot-root", "/run/card")
+	mislaid.Start("run")
+	l.Join(l.profile.YAML(), fleet.Without(l.Boards(), mislaid)...)
+	l.mustBeBack()
+	mislaid.PowerCut()
+	mislaid.InsertCard(card)
+	l.Join(l.profile.YAML(), mislaid)
+	l.Await("every board reports the write after the snapshot", l.Boards(),
+		outside.Says(mislaid.Hostname+" holds committed writes that the running cluster lacks: 1 key,"))
+}
+
 // TestSnapshots_StockEtcdRestoresThem: upstream's etcdutl and etcd take a snapshot that lists a revoked certificate,
 // saved to a file or kept by a board, and find the owner's keys in it and no others.
 func TestSnapshots_StockEtcdRestoresThem(t *testing.T) {
