@@ -33,13 +33,9 @@ func ReadFleet(ctx context.Context, agent *control.Client) (f Fleet, err error) 
 	if f.Editions, err = agent.Editions(ctx); err != nil {
 		return f, err
 	}
-	s, err := agent.Status(ctx)
+	s, err := statusWithMembers(ctx, agent.Status)
 	if err != nil {
 		return f, err
-	}
-	if s.Members == nil {
-		return f, exit.Refuse("no quorum of the cluster answers",
-			problem.RolloutNoQuorum.Remedy())
 	}
 	switch r := s.Rollout; {
 	case r == nil:
@@ -70,6 +66,17 @@ func ReadFleet(ctx context.Context, agent *control.Client) (f Fleet, err error) 
 			problem.RolloutUnsupported.Remedy().Or(problem.JoinEachBoard.Remedy()))
 	}
 	return f, nil
+}
+
+// statusWithMembers refuses without a quorum. It asks twice, because a status gives the cluster only 2 s, which a busy
+// board can miss.
+func statusWithMembers(ctx context.Context, ask func(context.Context) (control.Status, error)) (control.Status, error) {
+	for range 2 {
+		if s, err := ask(ctx); err != nil || s.Members != nil {
+			return s, err
+		}
+	}
+	return control.Status{}, exit.Refuse("no quorum of the cluster answers", problem.RolloutNoQuorum.Remedy())
 }
 
 // AdmitSettings refuses values that cannot or should not be rolled out. lines has the line of each key in the file.
