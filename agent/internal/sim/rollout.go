@@ -37,6 +37,7 @@ type rolling struct {
 	victims  []*board // that have run with a harmful change
 	isolated *board
 	haltedAt time.Duration // since when all boards report the halt; 0: they do not
+	soundAt  time.Duration // when no board's journal had a failure last
 	freed    bool          // the owner has cancelled after that
 
 	checks     Fault // of kind Checks; zero: the profile lists no URL
@@ -238,6 +239,10 @@ func (w *World) isolate(b *board, on bool) {
 // watchHalt is how long the owner leaves a halted rollout alone: longer than any board waits for another.
 const watchHalt = 150 * time.Second
 
+// noticeFailure is how long the owner leaves a package alone that has failed late. An owner who resumes before root's
+// proof has come would try that package for ever.
+const noticeFailure = 15 * time.Second
+
 // owner looks at one board after another. The owner orders the settings, tries a harmless change again that was blamed
 // for a fault, and cancels settings that have killed a board.
 func (w *World) owner(turn int) {
@@ -254,9 +259,12 @@ func (w *World) owner(turn int) {
 	holder := w.holder()
 	newCard := p.State == rollout.Halted && holder != nil && holder.disk.rollout.Trial.Phase == ""
 	blamed := p.State == rollout.Stopped || p.State == rollout.Idle && p.Applied != p.Edition
+	if !w.any(func(b *board) bool { return len(b.disk.rollout.Journal.Failures) > 0 }) {
+		r.soundAt = w.now
+	}
 	switch {
 	case r.harm == harmless && (blamed || newCard),
-		r.harm == failsLate && blamed && r.unproven(j):
+		r.harm == failsLate && blamed && r.unproven(j) && w.now-r.soundAt > noticeFailure:
 		at.resume(false)
 	case r.change.Kind != rollout.Settings:
 	case !ordered && at.facts.OrderProblem(at.decision).ID == "":
