@@ -85,6 +85,8 @@ func (s Status) Summary() Summary {
 		return and(subject(boards[bootstrap.Busy], "is", "are") + " busy")
 	case len(s.Board.WaitsFor) > 0:
 		return and("this board waits for " + WaitWords(s.Board.WaitsFor))
+	case s.Rollout != nil && !r.Informed:
+		return and("this board has only just started") // it cannot tell yet whether a rollout is running
 	}
 	// Only doctor collects the warnings of the other boards.
 	return Summary{"All is well, as far as this board sees", bootstrap.Well}

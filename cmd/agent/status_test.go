@@ -195,6 +195,7 @@ func TestStatusOpensWithAVerdict(t *testing.T) {
 		"Writes work, but some earlier ones were lost":      func(s *control.Status) { s.LostWrites = []control.LostWrites{{}} },
 		"Writes work, but a rollout has halted":             func(s *control.Status) { s.Rollout = &control.Rollout{State: "halted"} },
 		"Writes work, and a rollout is running":             func(s *control.Status) { s.Rollout = &control.Rollout{State: "running"} },
+		"Writes work, and this board has only just started": func(s *control.Status) { s.Rollout = &control.Rollout{State: "idle"} },
 		"Writes work, and the secret is being changed":      func(s *control.Status) { s.Fleet.Secret.Phase = control.SecretBoth },
 		"Writes work, and the old secret is still accepted": func(s *control.Status) { s.Fleet.Secret.Phase = control.SecretNext },
 		"Writes work, but attic is down":                    func(s *control.Status) { s.Margin.Down = []string{"attic"} },

@@ -39,7 +39,7 @@ func (c *Cluster) RecordRolloutLock(l RolloutLock) {
 	if !l.At.After(c.lock.At) {
 		return
 	}
-	if l.Holder != c.lock.Holder || c.watchesLock && l.At.Sub(c.lock.At) > 2*pollStandby {
+	if l.Holder != c.lock.Holder || c.lock.At.IsZero() || c.watchesLock && l.At.Sub(c.lock.At) > 2*pollStandby {
 		c.Changed.Send()
 	}
 	c.lock = l
