@@ -82,9 +82,17 @@ func (w *World) chronicleNow() {
 	c.apart = nil
 	for _, p := range w.fabric.pasts {
 		r := w.realityOf(p, was)
-		r.order, r.stuck = order, c.clock-c.ordered > orderTime
+		r.order, r.stuck = order, c.clock-c.ordered > w.orderTime()
 		c.moments = append(c.moments, r)
 	}
+}
+
+// orderTime allows a board the whole timeout for its turn in a rollout, after which the others report a halt.
+func (w *World) orderTime() time.Duration {
+	if r := w.rolling; r != nil && r.gate.Timeout > orderTime {
+		return r.gate.Timeout + orderTime
+	}
+	return orderTime
 }
 
 // lately reports whether something was so of a cluster at any moment of the last timeToKnow.

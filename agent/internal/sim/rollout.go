@@ -254,7 +254,8 @@ func (w *World) owner(turn int) {
 	p, j := at.progress(), at.facts.Record.Journal
 	ordered := w.any(func(b *board) bool {
 		j := b.disk.rollout.Journal
-		return j.Desired().ID != "" || r.harm != harmless && j.Newest().ID != ""
+		lostWithBoard := b.dead && r.harm == harmless
+		return !lostWithBoard && (j.Desired().ID != "" || r.harm != harmless && j.Newest().ID != "")
 	})
 	holder := w.holder()
 	newCard := p.State == rollout.Halted && holder != nil && holder.disk.rollout.Trial.Phase == ""

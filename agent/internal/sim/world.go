@@ -275,6 +275,9 @@ func (w *World) profileBoards() int {
 func (w *World) client() {
 	w.after(500*time.Millisecond+w.some(time.Second), w.client)
 	b := w.boards[w.random.IntN(len(w.boards))]
+	if w.rolling != nil && w.main == "" && w.now > 20*time.Second {
+		b = w.boards[b.n%w.scenario.Boards] // a rollout's spare boards are plugged in soon, and only after a write
+	}
 	if b.agent == nil || b.agent.server == nil || w.scenario.Unwritten || w.fabric.alarmed() {
 		return
 	}
