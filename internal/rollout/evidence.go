@@ -78,6 +78,20 @@ func (j Journal) WithBadPackage(c Change, board, attempt string, r Reason) Journ
 	return j.WithFailure(f)
 }
 
+// displacedByRecalls returns, under IDs of their own, the failures that a merge would drop in favour of a recall. The
+// agent of 0.1.0 reports its recall under the ID of the cause, without which the remaining boards would not go back.
+func displacedByRecalls(all []Failure) (copies []Failure) {
+	for _, f := range all {
+		if f.Against(f.To) != NoEvidence && slices.ContainsFunc(all, func(o Failure) bool {
+			return o.ID == f.ID && o.Board > f.Board && o.Reason().Cause == CauseRecalled
+		}) {
+			f.ID += "+cause"
+			copies = append(copies, f)
+		}
+	}
+	return copies
+}
+
 // Outweighed reports whether the same board has reported more against the package of a failure.
 func (j Journal) Outweighed(f Failure) bool {
 	return slices.ContainsFunc(j.Failures, func(o Failure) bool {

@@ -168,6 +168,7 @@ func mergeFailures(all []Failure) []Failure {
 			all[i].Finding = Reason{CauseUnknown, f.Why}.Finding()
 		}
 	}
+	all = append(all, displacedByRecalls(all)...)
 	all = slices.DeleteFunc(all, func(f Failure) bool { return max(len(f.ID), len(f.From), len(f.To)) > maxName })
 	slices.SortFunc(all, func(a, b Failure) int {
 		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(b.Board, a.Board), cmp.Compare(a.Why, b.Why),
