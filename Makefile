@@ -282,7 +282,7 @@ cards: ## stock cards with Debian's cloud-init become a fleet, get names and set
 	MUSTER_CARDS=1 $(GOTEST) -count=1 -v -timeout 45m -p 1 -run '^Test(Cards.*|Release)$$' ./integration/containers ./packaging
 
 rollouts: ## settings, upgrades, reboots and signed orders on boards with systemd and dpkg, under a writer, with power cuts (root)
-	MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -v -timeout 60m -run TestRollout ./integration/containers
+	MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -v -timeout 60m -parallel 5 -run TestRollout ./integration/containers
 
 arm64: ## a stock card on an emulated Raspberry Pi, with Debian's kernel and power cuts (root); MUSTER_LONG=1 adds a fleet of three
 	$(GOTEST) -count=1 -v -timeout 120m -run 'TestBoard|TestFleet' ./integration/emulated -machines
