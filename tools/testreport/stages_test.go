@@ -23,6 +23,9 @@ type project struct {
 
 var fakeStages = []string{"one", "waiter", "worker", "lefty", "righty", "three", "four"}
 
+// awaitWorker is a stage's script that waits for the background, which a busy machine delays without bound.
+const awaitWorker = "until grep -qs worker bin/release-check/*/stages; do sleep 0.1; done"
+
 func newProject(t *testing.T, report string) project {
 	t.Parallel()
 	p := project{t, t.TempDir(), report}
@@ -156,7 +159,7 @@ func TestStages(t *testing.T) {
 	})
 	t.Run("a change during a stage ends the check", func(t *testing.T) {
 		p := newProject(t, report)
-		p.write("bin/three", "touch new")
+		p.write("bin/three", awaitWorker+"; touch new")
 		p.want(check, false, "one waiter worker lefty righty three", "the working tree has changed")
 		p.sh("rm bin/three new")
 		p.want(check, true, "three four")
@@ -195,7 +198,7 @@ func TestStages(t *testing.T) {
 		t.Run("it goes on after it was "+signal.String(), func(t *testing.T) {
 			p := newProject(t, report)
 			p.write("bin/three", "touch bin/begun; exec sleep 600")
-			p.write("bin/righty", "until grep -qs worker bin/release-check/*/stages; do sleep 0.1; done")
+			p.write("bin/righty", awaitWorker)
 			p.interrupt(check, signal)
 			if ran := p.ran(); ran != "one waiter worker lefty righty three" {
 				t.Fatalf("interrupted after %q", ran)
