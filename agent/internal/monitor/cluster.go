@@ -84,7 +84,7 @@ func NewCluster(board string) *Cluster {
 func (c *Cluster) SetTarget(t Target) {
 	c.mu.Lock()
 	// A change among members that are not connected needs no new poll.
-	same := c.target.Equal(t) || c.dialed.within(t)
+	same := c.target.Equal(t) || c.dialed.within(c.target) && c.dialed.within(t)
 	c.target = t
 	if !same && c.abort != nil {
 		// The poll may be using a connection from an address that is gone.

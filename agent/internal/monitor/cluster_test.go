@@ -124,3 +124,24 @@ func TestSameMembers(t *testing.T) {
 		t.Error("a list is the same as none")
 	}
 }
+
+// A sole voter has no endpoint while its etcd restarts, and the monitor then sleeps with its old connection.
+func TestReturningMemberIsPolledAtOnce(t *testing.T) {
+	own := Target{Cluster: "c", Local: "https://a", Endpoints: []string{"https://a"}}
+	more := own
+	more.Endpoints = []string{"https://a", "https://b"}
+	for name, tc := range map[string]struct {
+		before, now Target
+		polls       bool
+	}{
+		"the only member returns":      {Target{Cluster: "c"}, own, true},
+		"an unconnected member comes":  {own, more, false},
+		"an unconnected member leaves": {more, own, false},
+	} {
+		c := NewCluster("board")
+		c.dialed, c.target = own, tc.before
+		if c.SetTarget(tc.now); len(c.Refresh) > 0 != tc.polls {
+			t.Errorf("%s: polls %t, want %t", name, !tc.polls, tc.polls)
+		}
+	}
+}
