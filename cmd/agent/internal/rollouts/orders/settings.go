@@ -10,6 +10,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/poll"
 	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/internal/rollout"
@@ -68,10 +69,12 @@ func ReadFleet(ctx context.Context, agent *control.Client) (f Fleet, err error) 
 	return f, nil
 }
 
-// statusWithMembers refuses without a quorum. It asks twice, because a status gives the cluster only 2 s, which a busy
-// board can miss.
+// statusWithMembers refuses without a quorum. It asks for 3 s, because a status gives the cluster only 2 s, which a busy
+// board can miss, and fails at once while the only voter restarts.
 func statusWithMembers(ctx context.Context, ask func(context.Context) (control.Status, error)) (control.Status, error) {
-	for range 2 {
+	asking, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	for range poll.Every(asking, poll.Often) {
 		if s, err := ask(ctx); err != nil || s.Members != nil {
 			return s, err
 		}

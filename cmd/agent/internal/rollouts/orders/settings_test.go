@@ -3,20 +3,35 @@ package orders
 import (
 	"context"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"muster/agent/control"
 )
 
-func TestOneLateReadIsNoLostQuorum(t *testing.T) {
-	for late, refused := range map[int]bool{0: false, 1: false, 2: true} {
-		_, err := statusWithMembers(t.Context(), func(context.Context) (s control.Status, err error) {
-			if late--; late < 0 {
-				s.Members = []control.Member{{}}
+func TestAMomentWithoutAnswerIsNoLostQuorum(t *testing.T) {
+	for name, c := range map[string]struct {
+		outage, read time.Duration // how long the cluster does not answer, and how long a failed read takes
+		refused      bool
+	}{
+		"it answers":              {},
+		"one read is late":        {time.Millisecond, 2 * time.Second, false},
+		"the only voter restarts": {2 * time.Second, 0, false},
+		"the quorum is lost":      {time.Hour, 2 * time.Second, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			_, err := statusWithMembers(t.Context(), func(context.Context) (s control.Status, err error) {
+				if time.Since(began) >= c.outage {
+					s.Members = []control.Member{{}}
+				} else {
+					time.Sleep(c.read)
+				}
+				return s, nil
+			})
+			if (err != nil) != c.refused || time.Since(began) > 5*time.Second {
+				t.Errorf("%s: %v after %v", name, err, time.Since(began))
 			}
-			return s, nil
 		})
-		if (err != nil) != refused {
-			t.Errorf("refused: %v, want %v", err, refused)
-		}
 	}
 }
