@@ -58,7 +58,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	o.Want = a.board.want(a.fleet.profile)
 	a.fleet.observe(&o, &a.board, a.etcd)
 	a.witness.learn(&o, &a.board)
-	o.Unready = a.rollouts.Unready(o)
+	o.Unready, o.Checks = a.rollouts.Unready(o), a.rollouts.Checks(a.fleet.profile.RolloutChecks)
 	return o
 }
 

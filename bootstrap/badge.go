@@ -120,6 +120,8 @@ type Peer struct {
 	Unreached string `json:"Unreached,omitempty" badge:"ur"`
 	// Digests of its settings and of the fleet's rollouts, and its step in one; "": its version has no rollouts.
 	Rollout string `json:"Rollout,omitempty" badge:"ro"`
+	// The Tag and State of each of its Checks, in a row. A URL that is missing is unknown.
+	Checks string `json:"Checks,omitempty" badge:"ck"`
 	// Its rotation state, without Finish; zero: its version cannot rotate the secret.
 	Epoch Epoch `json:"Epoch"`
 	// Its etcd must restart to trust the CAs of Epoch.
@@ -227,7 +229,7 @@ func Badge(s State, o Own) Peer {
 	p.Differs = s.Etcd.Fault == FaultDiverged || s.Etcd.Fault == FaultConflict
 	p.OutOfMemory, p.Starved = ranOutOfMemory(s), s.Starvation.Lasts
 	p.Load, p.FanOut, p.TooSmallMiB = s.Strain.Signs, s.Strain.FanOut, largestTooSmall(s)
-	p.Link, p.Unreached = s.Link, unreachedVoters(s)
+	p.Link, p.Unreached, p.Checks = s.Link, unreachedVoters(s), checksMark(s.Checks)
 	if s.Cluster.ID == o.Disk.Cluster {
 		p.Keys = s.Cluster.Keys // another cluster's keys say nothing about this one
 	}

@@ -29,6 +29,8 @@ func EncodeBadge(p Peer, most int) ([]byte, error) {
 	// JSON escapes can make a name six times as long, so try lengths instead of computing one.
 	give := []func(){func() { p.Name = cut(p.Name, maxName) },
 		func() { p.Nameplate.Model = "" }, func() { p.Nameplate.Number = "" }} // the others remember both
+	// The checks give way before anything that a decision reads.
+	give = append(give, func() { p.Checks = failingChecks(p) }, func() { p.Checks = "" })
 	if p.Format == 1 {
 		give = append(give, func() { p.Format = 0 }) // 0 also means format 1
 	}

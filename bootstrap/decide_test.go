@@ -178,6 +178,7 @@ func TestDecide(t *testing.T) {
 			if a.Row != want || a.Do != r.do || !strings.Contains(a.Why, r.say) {
 				t.Errorf("got %s %s %q, want %s %s …%q…", a.Do, a.Row, a.Why, r.do, want, r.say)
 			}
+			mustIgnoreApplications(t, s)
 		})
 	}
 	for _, r := range Rows() {

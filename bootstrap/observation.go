@@ -73,6 +73,8 @@ type Observation struct {
 	Admitted []Port `json:"Admitted,omitempty"`
 	// What this board has measured of its own link.
 	Link Link `json:"Link,omitempty"`
+	// The URLs of rollout.checks, as they answer on this board.
+	Checks []Check `json:"Checks,omitempty"`
 	// Warnings that the agent found on this machine.
 	Local []Warning `json:"Local"`
 }

@@ -52,6 +52,7 @@ func warnings(s State) []Warning {
 		shutOut,
 		leftByHand,
 		singleVoterRollback,
+		applications,
 		outOfMemory,
 		nearCapacity,
 		smallStandbys,

@@ -78,8 +78,9 @@ func rolloutSchema() []key {
 					return v.duration(&p.Rollout.Probation, 0, 7*24*time.Hour)
 				}},
 			{name: "checks", kind: "list",
-				help: "URLs of applications on the board itself. One that answered a GET with 2xx before a change " +
-					"must do so again for the health gate to pass.",
+				help: "URLs of applications on the board itself. One that has answered a GET with 2xx and then " +
+					"fails is a warning, as is one that answers on no board. One that answered before a change must " +
+					"do so again for the health gate to pass.",
 				list: true, accepted: "an http or https URL on localhost, 127.0.0.1 or [::1]; 16 at most",
 				set: addCheck},
 		}},

@@ -7,6 +7,7 @@ import (
 
 	"muster/bootstrap"
 	"muster/internal/plain"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -57,6 +58,8 @@ func (s Status) Summary() Summary {
 	switch {
 	case len(s.LostWrites) > 0:
 		return but("some earlier ones were lost")
+	case slices.Contains(s.Board.WarningIDs, problem.ApplicationDown.ID):
+		return but(problem.ApplicationDown.Brief)
 	case r.State == rollout.Halted:
 		return but("a rollout has halted")
 	case missed(boards[bootstrap.Gone]):
@@ -67,6 +70,8 @@ func (s Status) Summary() Summary {
 		return but(subject(s.Margin.Down, "is", "are") + " down")
 	case r.State == rollout.Stopped:
 		return but("the last rollout failed")
+	case slices.Contains(s.Board.WarningIDs, problem.ApplicationFailing.ID):
+		return but(problem.ApplicationFailing.Brief)
 	case len(s.Board.Warnings) > 0:
 		return but("this board has " + plain.Count(len(s.Board.Warnings), "warning"))
 	case s.Margin.MayFail == nil:

@@ -97,7 +97,8 @@ func difference(key string, byValue map[string][]string) mismatch {
 	slices.SortStableFunc(values, func(a, b string) int { return len(byValue[a]) - len(byValue[b]) })
 	var parts []string
 	for _, value := range values {
-		parts = append(parts, fmt.Sprintf("`%s` on %s", value, join(slices.Sorted(slices.Values(byValue[value])))))
+		parts = append(parts, fmt.Sprintf("`%s` on %s", settings.Shown(key, value),
+			join(slices.Sorted(slices.Values(byValue[value])))))
 	}
 	var odd []string
 	for _, value := range values[:len(values)-1] {

@@ -51,7 +51,8 @@ func commonFinding(f fleet, group []said, reporting int) Finding {
 	if atFault := f.where(func(b *board) bool { return w.Board != "" && b.Board == w.Board }); len(atFault) > 0 {
 		entry.Boards = namesOf(atFault)
 	}
-	if w.ID != problem.Flapping.ID { // it names its board, and the others are only witnesses
+	// These name their boards, and the others are only witnesses.
+	if !slices.Contains([]string{problem.Flapping.ID, problem.ApplicationDown.ID, problem.ApplicationFailing.ID}, w.ID) {
 		entry.Text = who + ": " + entry.Text
 	}
 	return entry

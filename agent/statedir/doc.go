@@ -23,6 +23,7 @@
 //     tells how long this board has waited to take a snapshot.
 //   - rollout.json: the fleet's editions of settings and its failed changes, the edition in force, and this board's change
 //     in progress. All but the last are learned again likewise.
+//   - checks.json: the URLs of rollout.checks that have answered on this board, and whether they fail now.
 //   - join.json: the keys in which `agent join` lets the profile file win, until rollout.json says so.
 //   - disk.json: the disk's measured speed.
 //   - power.json: how much longer an under-voltage is reported.

@@ -191,6 +191,13 @@ func TestStatusOpensWithAVerdict(t *testing.T) {
 		"Writes work, but 2 boards need attention": func(s *control.Status) {
 			s.Boards[2].Standing, s.Boards[3].Standing = "wrong", "wrong"
 		},
+		"Writes work, but an application answers on no board": func(s *control.Status) {
+			*s = voterGone()
+			s.Board.Warnings, s.Board.WarningIDs = []string{"dead"}, []string{"application/down"}
+		},
+		"Writes work, but an application has stopped answering on a board": func(s *control.Status) {
+			s.Board.Warnings, s.Board.WarningIDs = []string{"dead"}, []string{"application/failing"}
+		},
 		"Writes work, but this board has 1 warning":         func(s *control.Status) { s.Board.Warnings = []string{"slow"} },
 		"Writes work, but some earlier ones were lost":      func(s *control.Status) { s.LostWrites = []control.LostWrites{{}} },
 		"Writes work, but a rollout has halted":             func(s *control.Status) { s.Rollout = &control.Rollout{State: "halted"} },

@@ -46,7 +46,7 @@ groups:
         # Boards that run 0.2.0 or older give no grade.
         expr: >
           (muster_warning_grade or ignoring (grade) muster_warning) == 1
-          unless ignoring (grade) muster_warning{warning=~"flapping|power|memory/.+|backup/snapshot|backup/copy|rollout/halted|rollout/confirm|rollout/failed"}
+          unless ignoring (grade) muster_warning{warning=~"flapping|power|application/down|application/failing|memory/.+|backup/snapshot|backup/copy|rollout/halted|rollout/confirm|rollout/failed"}
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -65,6 +65,21 @@ groups:
         annotations:
           summary: "{{ $labels.board }} has had under-voltage within the last day"
           description: 'Use a stronger power supply or a shorter power cable. This warning ends a day after the last dip.'
+      # Every board has these warnings, so each is raised once for the fleet.
+      - alert: MusterApplicationDown # Warnings: application/down
+        expr: max by (cluster) (muster_warning{warning="application/down"}) == 1
+        for: 1m
+        labels: {severity: critical, grade: broken}
+        annotations:
+          summary: "{{ $labels.cluster }}: a URL of rollout.checks answers on no board"
+          description: 'Read the application''s log on a board, and start it again. Muster restarts no application.'
+      - alert: MusterApplicationFailing # Warnings: application/failing
+        expr: max by (cluster) (muster_warning{warning="application/failing"}) == 1
+        for: 2m
+        labels: {severity: warning, grade: weak}
+        annotations:
+          summary: "{{ $labels.cluster }}: a URL of rollout.checks has stopped answering on a board"
+          description: 'Read the application''s log there, and start it again. If it is to stay off there, take the URL out of "rollout.checks" with "agent profile apply FILE", and then add it again.'
       - alert: MusterNearCapacity # Warnings: memory/.+
         expr: max by (cluster, warning) (muster_warning{warning=~"memory/.+"}) == 1
         for: 5m

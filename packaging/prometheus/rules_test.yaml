@@ -210,3 +210,16 @@ tests:
           - {labels: '{alertname="MusterWarning", board="a", grade="weak"}', value: 1}
           - {labels: '{alertname="MusterWarning", board="old"}', value: 1}
           - {labels: '{alertname="MusterUnderVoltage", board="a", grade="weak"}', value: 1}
+  - name: a dead application raises one alert for the fleet, and a short failure none
+    interval: 1m
+    input_series:
+      - {series: 'muster_warning{cluster="lab", board="a", warning="application/down"}', values: "1x30"}
+      - {series: 'muster_warning{cluster="lab", board="b", warning="application/down"}', values: "1x30"}
+      - {series: 'muster_warning{cluster="some", board="a", warning="application/failing"}', values: "1x30"}
+      - {series: 'muster_warning{cluster="short", board="a", warning="application/failing"}', values: "_x19 1 1"}
+    promql_expr_test:
+      - expr: count by (alertname, cluster, grade) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="MusterApplicationDown", cluster="lab", grade="broken"}', value: 1}
+          - {labels: '{alertname="MusterApplicationFailing", cluster="some", grade="weak"}', value: 1}

@@ -8,28 +8,62 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
 
 	"muster/agent/internal/rollouts/decision"
+	"muster/bootstrap"
+	"muster/internal/rollout"
 )
 
 const (
-	checkEvery   = time.Second
+	checkEvery   = time.Second      // for the gate
+	watchEvery   = 10 * time.Second // at all times
 	checkTimeout = 3 * time.Second
 )
 
 // checker asks the URLs of rollout.checks in the background, all at once.
 type checker struct {
-	busy  bool
-	began time.Time
+	busy    bool
+	began   time.Time // the last round
+	watched time.Time // the last round of all URLs
+
+	applications decision.Applications
+	stored       []rollout.Answered
+	storing      bool
+	storeFailed  time.Time
 }
 
-// ask begins a round if one is due. The caller holds s.mu.
+func (c *checker) readRecord(config Config) {
+	var err error
+	if c.stored, err = config.Dir.Answered(); err != nil {
+		config.Log.Warn().Err(err).Msg("it is forgotten which URLs of rollout.checks have answered on this board")
+	}
+	c.applications = decision.ApplicationsOf(c.stored)
+}
+
+// Checks returns how the URLs answer on this board.
+func (s *Service) Checks(urls []string) []bootstrap.Check {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.checker.applications.Checks(urls)
+}
+
+// ask begins a round if one is due. The gate gets only the answers that it has asked for. The caller holds s.mu.
 func (c *checker) ask(ctx context.Context, s *Service) {
-	urls := s.facts.ChecksDue()
-	if len(urls) == 0 || c.busy || time.Since(c.began) < checkEvery {
+	c.applications.Fold(s.facts)
+	c.store(s)
+	if c.busy || time.Since(c.began) < checkEvery {
+		return
+	}
+	gate := s.facts.ChecksDue()
+	urls := slices.Clone(gate)
+	if time.Since(c.watched) >= watchEvery {
+		c.watched, urls = time.Now(), slices.Compact(slices.Sorted(slices.Values(append(urls, s.facts.CheckURLs...))))
+	}
+	if len(urls) == 0 {
 		return
 	}
 	c.busy, c.began = true, time.Now()
@@ -42,15 +76,48 @@ func (c *checker) ask(ctx context.Context, s *Service) {
 		all.Wait()
 		s.mu.Lock()
 		defer s.mu.Unlock()
+		if c.busy = false; ctx.Err() != nil {
+			return // the agent ends, and has cut the requests short
+		}
 		answers := map[string]decision.Answer{}
 		for i, url := range urls {
-			a := s.facts.Answers[url]
-			if a.At, a.Fault = time.Now(), faults[i]; a.Fault == "" {
-				a.Good = a.At
+			if c.applications.Note(url, faults[i] == "", time.Now()) {
+				s.config.Log.Warn().Msg("the check " + rollout.ShownURL(url) + " " + faults[i])
+				s.Changed.Send()
 			}
-			answers[url] = a
+			if slices.Contains(gate, url) {
+				a := s.facts.Answers[url]
+				if a.At, a.Fault = time.Now(), faults[i]; a.Fault == "" {
+					a.Good = a.At
+				}
+				answers[url] = a
+			}
 		}
-		c.busy, s.facts.Answers = false, answers
+		if len(gate) > 0 {
+			s.facts.Answers = answers
+		}
+	})
+}
+
+// store writes checks.json if its content has changed. No rollout waits for the disk. The caller holds s.mu.
+func (c *checker) store(s *Service) {
+	next := c.applications.Stored()
+	if c.storing || slices.Equal(next, c.stored) || time.Since(c.storeFailed) < time.Minute {
+		return
+	}
+	c.storing = true
+	s.background.Go(func() {
+		err := s.config.Dir.KeepAnswered(next)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if c.storing = false; err == nil {
+			c.stored, c.storeFailed = next, time.Time{}
+			return
+		}
+		if c.storeFailed.IsZero() {
+			s.config.Log.Warn().Err(err).Msg("checks.json could not be written; the agent tries again each minute")
+		}
+		c.storeFailed = time.Now()
 	})
 }
 

@@ -4,7 +4,13 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"sync/atomic"
 	"testing"
+	"time"
+
+	"muster/agent/statedir"
+	"muster/bootstrap"
 )
 
 func TestCheck(t *testing.T) {
@@ -35,5 +41,43 @@ func TestCheck(t *testing.T) {
 	}
 	if onlyLoopback("tcp", "192.0.2.1:80", nil) == nil {
 		t.Error("a check may leave the board")
+	}
+}
+
+// An idle board asks slowly, writes once, remembers across a restart, and tells the gate nothing.
+func TestIdleBoardWatches(t *testing.T) {
+	var requests atomic.Int32
+	app := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { requests.Add(1) }))
+	defer app.Close()
+	dir, err := statedir.Open(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer dir.Close()
+	s, urls := start(dir), []string{app.URL}
+	s.facts.State, s.facts.CheckURLs = &bootstrap.State{}, urls
+	passAfter := func(d time.Duration) {
+		s.mu.Lock()
+		s.checker.began, s.checker.watched = s.checker.began.Add(-d), s.checker.watched.Add(-d)
+		s.checker.ask(t.Context(), s)
+		s.mu.Unlock()
+		s.background.Wait()
+	}
+	passAfter(0)
+	passAfter(checkEvery)
+	first, err := os.Stat(dir.Path("checks.json"))
+	if err != nil || requests.Load() != 1 {
+		t.Fatalf("%d requests, %v", requests.Load(), err)
+	}
+	passAfter(watchEvery)
+	passAfter(0)
+	if last, err := os.Stat(dir.Path("checks.json")); err != nil || !os.SameFile(first, last) || requests.Load() != 2 {
+		t.Errorf("the same answer was written again, or there were %d requests: %v", requests.Load(), err)
+	}
+	if len(s.facts.Answers) > 0 {
+		t.Errorf("the gate has %v", s.facts.Answers)
+	}
+	if got := start(dir).Checks(urls)[0].State; got != bootstrap.CheckPending {
+		t.Errorf("after a restart the state is %q", got)
 	}
 }

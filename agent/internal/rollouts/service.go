@@ -82,6 +82,7 @@ func Open(c Config) *Service {
 	s := &Service{config: c, Changed: wake.New(), Record: func(control.Event) {}, exchange: newExchange()}
 	s.Parcels = parcels.Open(c.Dir.Path(signed.PackagesDir), c.Router, s.Changed.Send)
 	s.follower.readRecord(s)
+	s.checker.readRecord(c)
 	stored, err := statedir.RolloutOf(c.Dir.Path())
 	if err != nil {
 		c.Log.Warn().Err(err).Msg("rollout.json cannot be read; the fleet's settings will be relearned from the " +

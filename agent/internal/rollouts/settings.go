@@ -219,8 +219,8 @@ func difference(key, own string, others map[string][]string, names map[string]st
 		if len(boards) > mostNamed {
 			who += fmt.Sprintf(" and %d more", len(boards)-mostNamed)
 		}
-		parts = append(parts, fmt.Sprintf("`%s` on %s", bootstrap.Printable(value), who))
+		parts = append(parts, fmt.Sprintf("`%s` on %s", bootstrap.Printable(settings.Shown(key, value)), who))
 	}
 	return settings.Differ(key, fmt.Sprintf("the settings differ: `%s` is %s, and `%s` here", key,
-		strings.Join(parts, ", "), own))
+		strings.Join(parts, ", "), settings.Shown(key, own)))
 }

@@ -135,7 +135,7 @@
 //   - gossip.go, rollback.go, rotate.go, watch.go, raft_timing.go: when peers and the quorum are asked, and which
 //     messages are lost;
 //   - rollout_agent.go, rollout_root.go, rollout_application.go: requests for the rollout lock, the exchange of
-//     journals, root's commands, and requests to the URLs of rollout.checks;
+//     journals, root's commands, and the gate's requests to the URLs of rollout.checks;
 //   - asking.go, probes.go: which members and boards answer status and doctor, and what probes of their ports find;
 //   - child.go: how etcd starts and exits. It translates the fake's faults (fake.go), as the agent translates etcd's
 //     last log lines.

@@ -23,7 +23,7 @@ const (
 	answeredLately = time.Minute
 )
 
-// ChecksDue returns the URLs that the agent must ask now. A board with no change ahead asks none.
+// ChecksDue returns the URLs that the gate needs asked now. A board with no change ahead needs none.
 func (f Facts) ChecksDue() (urls []string) {
 	if change, _ := f.wish(); change.ID != "" {
 		urls = f.CheckURLs
@@ -61,7 +61,7 @@ func (f Facts) checksBefore(t rollout.Trial) rollout.Checks {
 func (f Facts) failedCheck() string {
 	for _, url := range f.Record.Trial.Required() {
 		if fault := f.Answers[url].Fault; fault != "" || !f.asked(url) {
-			return "the check " + url + " " + cmp.Or(fault, "has not answered yet")
+			return "the check " + rollout.ShownURL(url) + " " + cmp.Or(fault, "has not answered yet")
 		}
 	}
 	return ""

@@ -28,6 +28,7 @@ func decideAll(t *testing.T, rows []row) {
 		if got := summary(d); got != r.want || !strings.Contains(why, r.why) {
 			t.Errorf("%s: got %q (%s), want %q (%s)", r.name, got, why, r.want, r.why)
 		}
+		mustIgnoreApplications(t, r.name, r.facts)
 	}
 }
 

@@ -31,8 +31,8 @@ func (f Facts) obstacle(c rollout.Change) Decision {
 	return d
 }
 
-// unrest is obstacle for a board that has passed, and closes the edition or hosts a batch. Such a board asks no URL any
-// more (ChecksDue), so it must not wait for an answer.
+// unrest is obstacle for a board that has passed, and closes the edition or hosts a batch. Such a board gets no Answers any
+// more (ChecksDue), so it must not wait for one.
 func (f Facts) unrest(c rollout.Change) Decision {
 	s := f.State
 	switch sick := f.sickness(); {

@@ -1,0 +1,169 @@
+package bootstrap
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"muster/internal/problem"
+)
+
+// Check is what a board knows of one URL of rollout.checks. Only warnings rest on it.
+type Check struct {
+	Tag   string     `json:"Tag"` // CheckTagLength characters that stand for the URL on badges
+	URL   string     `json:"URL"` // without its query
+	State CheckState `json:"State"`
+}
+
+// CheckTagLength is the length of Check.Tag.
+const CheckTagLength = 4
+
+// CheckState is one letter on a badge and on disk. Any other value than those below means unknown.
+type CheckState string
+
+// The states. A URL is "alone" until it has answered on two boards at once: it may follow a role, such as a primary's.
+const (
+	CheckPending    CheckState = "p" // it has answered here, and may be starting, or has only just begun to fail
+	CheckNever      CheckState = "n" // it fails, and has never answered on this board
+	CheckUp         CheckState = "u"
+	CheckUpAlone    CheckState = "a"
+	CheckFails      CheckState = "f" // it has answered on this board
+	CheckFailsAlone CheckState = "l"
+)
+
+// Up reports whether the URL answers.
+func (c CheckState) Up() bool { return c == CheckUp || c == CheckUpAlone }
+
+// Fails reports whether the URL has answered, and has stopped.
+func (c CheckState) Fails() bool { return c == CheckFails || c == CheckFailsAlone }
+
+// checksMark returns Peer.Checks.
+func checksMark(checks []Check) string {
+	var mark strings.Builder
+	for _, c := range checks {
+		if c.State != "" {
+			mark.WriteString(c.Tag + string(c.State))
+		}
+	}
+	return mark.String()
+}
+
+// checks calls visit for each entry of the badge.
+func (p Peer) checks(visit func(tag string, state CheckState)) {
+	for rest := p.Checks; len(rest) > CheckTagLength; rest = rest[CheckTagLength+1:] {
+		visit(rest[:CheckTagLength], CheckState(rest[CheckTagLength:CheckTagLength+1]))
+	}
+}
+
+// CheckOf returns the state of a URL on a board; "" if that board is gone or does not tell.
+func CheckOf(p Peer, tag string) (state CheckState) {
+	p.checks(func(t string, s CheckState) {
+		if t == tag && p.Alive && !p.Left {
+			state = s
+		}
+	})
+	return state
+}
+
+// failingChecks is Peer.Checks for a badge without room for all entries.
+func failingChecks(p Peer) (mark string) {
+	p.checks(func(tag string, state CheckState) {
+		if state.Fails() {
+			mark += tag + string(state)
+		}
+	})
+	return mark
+}
+
+// checkTally is the state of one URL in the fleet.
+type checkTally struct {
+	failing []string // board IDs
+	in      map[CheckState]int
+	unknown int
+}
+
+func tallyCheck(s State, c Check) checkTally {
+	t := checkTally{in: map[CheckState]int{}}
+	count := func(board string, state CheckState) {
+		if t.in[state]++; state.Fails() {
+			t.failing = append(t.failing, board)
+		} else if !state.Up() && state != CheckNever {
+			t.unknown++
+		}
+	}
+	count(s.Self.ID, c.State)
+	for _, p := range s.Peers {
+		if !p.Left {
+			count(p.ID, CheckOf(p, c.Tag))
+		}
+	}
+	return t
+}
+
+func (t checkTally) up() int { return t.in[CheckUp] + t.in[CheckUpAlone] }
+
+// moved reports whether the URL has only ever answered on one board at a time, and another board has it now, or may.
+func (t checkTally) moved() bool {
+	return t.in[CheckUp]+t.in[CheckFails] == 0 && (t.up() == 1 || t.up() == 0 && t.in[CheckPending] > 0)
+}
+
+// firstGossip is the time in which an agent that has started meets the standbys.
+const firstGossip = 10 * time.Second
+
+// knowsAllBoards reports whether Peers can be taken for the fleet. A new agent knows no board that it has not met.
+func knowsAllBoards(s State) bool {
+	members, _ := reportedMembers(s)
+	return len(members) > 0 && !s.Backlog && (len(s.Peers) > 0 || lasts(s.Here, s.Now, firstGossip)) &&
+		!slices.ContainsFunc(members, func(m Member) bool {
+			return m.ID != s.Disk.Member && !slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Member == m.ID })
+		})
+}
+
+// applications warns of URLs that have stopped answering on any board, or answer on none. Each kind is one warning,
+// because doctor shows one wording of a warning about the cluster.
+func applications(s State) []Warning {
+	if outOfFleet(s) {
+		return nil
+	}
+	var down, failing, atFault []string
+	everAnswered := false
+	for _, c := range s.Checks {
+		switch t, check := tallyCheck(s, c), "the check "+c.URL; {
+		case t.up()+t.unknown == 0 && knowsAllBoards(s):
+			if len(t.failing) == 0 {
+				down = append(down, check+" has never answered on any board")
+			} else {
+				down, everAnswered = append(down, check+" no longer answers on any board"), true
+			}
+		case len(t.failing) > 0 && !t.moved():
+			fault := check + " no longer answers on " + someBoards(s, t.failing)
+			if t.up() == 0 {
+				fault += ", and is not known to answer elsewhere"
+			}
+			failing, atFault = append(failing, fault), append(atFault, t.failing...)
+		}
+	}
+	everywhere := problem.ApplicationDown.Found(strings.Join(down, ", and "))
+	if !everAnswered {
+		everywhere = everywhere.Because(problem.NeverAnswered.Remedy())
+	}
+	somewhere := problem.ApplicationFailing.Found(strings.Join(failing, ", and "))
+	if atFault = slices.Compact(atFault); len(atFault) == 1 {
+		somewhere = somewhere.On(atFault[0])
+	}
+	return Warn(everywhere, somewhere)
+}
+
+// someBoards names the first boards, and counts the rest.
+func someBoards(s State, ids []string) string {
+	const most = 5
+	all, names := BoardNames(s), make([]string, len(ids))
+	for i, id := range ids {
+		names[i] = all[id]
+	}
+	if slices.Sort(names); len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,133 @@
+package bootstrap
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"muster/internal/problem"
+)
+
+// checked is board a, where a URL has these states on the boards a to d. A space is a board that does not tell.
+func checked(states string) State {
+	s := voter()
+	s.Checks = []Check{{"tag1", "http://app", CheckState(strings.TrimSpace(states[:1]))}}
+	for i := range s.Peers {
+		s.Peers[i].Checks = checksMark([]Check{{Tag: "else", State: CheckFails},
+			{Tag: "tag1", State: CheckState(strings.TrimSpace(states[i+1 : i+2]))}})
+	}
+	return s
+}
+
+func TestApplications(t *testing.T) {
+	const (
+		down    = "broken: the check http://app no longer answers on any board"
+		never   = "broken: the check http://app has never answered on any board"
+		failsOn = "weak: the check http://app no longer answers on "
+		unsure  = ", and is not known to answer elsewhere"
+	)
+	for _, c := range []struct {
+		name, states string
+		edit         func(*State)
+		want         string
+	}{
+		{"all answer", "uuuu", nil, ""},
+		{"it runs on some boards", "nuun", nil, ""},
+		{"here", "fuuu", nil, failsOn + "a"},
+		{"seen from a board that never ran it", "nfuf", nil, failsOn + "b, d"},
+		{"everywhere", "ffff", nil, down},
+		{"wherever it ran", "nffn", nil, down},
+		{"nowhere ever", "nnnn", nil, never},
+		{"starting after a power cut", "pppp", nil, ""},
+		{"the last board may still work", "fffp", nil, failsOn + "a, b, c" + unsure},
+		{"an older board may run it", "nnn ", nil, ""},
+		{"an older board beside dead ones", "fff ", nil, failsOn + "a, b, c" + unsure},
+		{"a state of a later version", "nnnZ", nil, ""},
+		{"a board that is off", "ffff", func(s *State) { s.peer("d").Alive = false }, failsOn + "a, b, c" + unsure},
+		{"the failing board is off", "uuuf", func(s *State) { s.peer("d").Alive = false }, ""},
+		{"a board has left", "fffu", func(s *State) { s.peer("d").Left = true }, down},
+		{"this board has left", "ffff", func(s *State) { s.Secret.Left = true }, ""},
+		{"a voter has not been met", "nnnn", func(s *State) { s.Peers = s.Peers[1:] }, ""},
+		{"many have not answered", "nnnn", func(s *State) { s.Backlog = true }, ""},
+		{"a lone voter has just started", "nnnn", func(s *State) { s.Peers, s.Cluster, s.Here = nil, list("a"), t0 }, ""},
+		{"a fleet of one", "lnnn", func(s *State) {
+			s.Peers, s.Cluster, s.Here = nil, list("a"), t0.Add(-time.Minute)
+		}, down},
+		{"a primary", "nann", nil, ""},
+		{"the primary has moved twice", "llan", nil, ""},
+		{"the new primary restarts", "lpnn", nil, ""},
+		{"no primary is left", "llnn", nil, down},
+		{"the primary is dead, and another agent starts", "ln n", nil, failsOn + "a" + unsure},
+		{"the first board died before two others came", "laan", nil, failsOn + "a"},
+		{"the last of several still answers", "llun", nil, failsOn + "a, b"},
+	} {
+		s := checked(c.states)
+		if c.edit != nil {
+			c.edit(&s)
+		}
+		var got []string
+		for _, w := range applications(s) {
+			got = append(got, string(w.Grade)+": "+w.Fault)
+		}
+		if text := strings.Join(got, "|"); text != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, text, c.want)
+		}
+	}
+	if w := applications(checked("ufuu"))[0]; w.Board != "b" {
+		t.Errorf("the board at fault is %q", w.Board)
+	}
+	if w := applications(checked("nnnn"))[0]; w.Cause != problem.NeverAnswered.Code {
+		t.Errorf("the remedy is %q", w.Remedy)
+	}
+	s := checked("ffff")
+	s.Checks = append(s.Checks, Check{"else", "http://other", CheckFails})
+	if w := applications(s); len(w) != 1 || strings.Count(w[0].Fault, "no longer") != 2 {
+		t.Errorf("two dead applications: %+v", w)
+	}
+}
+
+// mustIgnoreApplications wants the same action whether applications answer or not.
+func mustIgnoreApplications(t *testing.T, s State) {
+	t.Helper()
+	want := Decide(s)
+	s.Peers = slices.Clone(s.Peers)
+	s.Checks = []Check{{"tag1", "http://app", CheckFails}}
+	for i := range s.Peers {
+		s.Peers[i].Checks = "tag1" + string([]CheckState{CheckFails, CheckUp}[i%2])
+	}
+	s.Warnings = slices.Concat(s.Warnings, Warn(problem.ApplicationDown.Found("x"), problem.ApplicationFailing.Found("x")))
+	got := Decide(s)
+	if got.Why = want.Why; !reflect.DeepEqual(got, want) {
+		t.Errorf("with a dead application: %+v, without: %+v", got, want)
+	}
+}
+
+func TestChecksDisplaceNothingOnTheBadge(t *testing.T) {
+	var checks []Check
+	for i := range 16 {
+		checks = append(checks, Check{Tag: fmt.Sprintf("%04d", i), State: CheckUp})
+	}
+	checks[7].State = CheckFails
+	p := fullBadge()
+	p.Suspects, p.Format = "0001", 1
+	seen := map[string]bool{}
+	for most := 430; most < 700; most++ {
+		through := func(mark string) Peer {
+			p.Checks = mark
+			text, _ := EncodeBadge(p, most)
+			got, _ := DecodeBadge(text)
+			return got
+		}
+		without, with := through(""), through(checksMark(checks))
+		seen[with.Checks] = true
+		if with.Checks = ""; with != without {
+			t.Fatalf("in %d bytes: %+v, and without checks %+v", most, with, without)
+		}
+	}
+	if want := map[string]bool{"": true, "0007f": true, checksMark(checks): true}; !reflect.DeepEqual(seen, want) {
+		t.Errorf("the badges had %v", seen)
+	}
+}
