@@ -1,29 +1,55 @@
 package containers
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"gopkg.in/yaml.v3"
 )
 
-// k3sStandIn takes the place of curl, and delivers an installer whose k3s does nothing.
+// k3sStandIn takes the place of curl, and delivers an installer. Like k3s, its program unpacks files that are missing,
+// fails on empty ones, and reads the datastore's CA once. It fails too while /fatal exists.
 const k3sStandIn = `#!/bin/sh
 [ -e /online ] || { echo 'Could not resolve host' >&2; exit 6; }
 cat >/run/k3s-install.sh <<'END'
-printf '#!/bin/sh\necho k3s version %s; echo go version go1\n' "${INSTALL_K3S_VERSION:-$(cat /online)}" >/usr/local/bin/k3s
-chmod +x /usr/local/bin/k3s
-printf '[Service]\nExecStart=sleep infinity\n' >/etc/systemd/system/k3s.service
+printf '#!/bin/sh\nversion=%s\n' "${INSTALL_K3S_VERSION:-$(cat /online)}" >/usr/local/bin/k3s
+cat >>/usr/local/bin/k3s <<'K3S'
+[ "$1" = server ] || { echo "k3s version $version"; echo go version go1; exit; }
+fatal() { echo "level=fatal msg=$1"; exit 1; }
+[ ! -e /fatal ] || fatal 'no vxlan'
+for file in ` + k3sUnsynced + `; do
+  [ -e "$file" ] || { mkdir -p "${file%/*}"; echo content >"$file"; }
+  [ -s "$file" ] || fatal "$file is empty"
+done
+cp /var/lib/muster/pki/ca.pem /run/k3s-ca.pem
 echo 'server: https://127.0.0.1:6443' >/etc/rancher/k3s/k3s.yaml
+systemd-notify --ready
+exec sleep infinity
+K3S
+chmod +x /usr/local/bin/k3s
+printf '%s\n' [Service] Type=notify NotifyAccess=all Restart=always RestartSec=5 'ExecStart=/usr/local/bin/k3s server' \
+  [Install] WantedBy=multi-user.target >/etc/systemd/system/k3s.service
+systemctl enable k3s
+[ "${INSTALL_K3S_SKIP_START:-}" = true ] || systemctl restart k3s
 END
 `
+
+// k3sUnsynced are files that a power cut at k3s's first start can leave empty.
+const k3sUnsynced = "/var/lib/rancher/k3s/data/1/bin/k3s /var/lib/rancher/k3s/server/tls/server-ca.key " +
+	"/var/lib/rancher/k3s/server/cred/passwd"
+
+// prepareK3s follows the recipe until the files for the cards are copied.
+func (o cardOwner) prepareK3s(edits ...string) {
+	typed := slices.DeleteFunc(o.commands("PostgreSQL"), func(c string) bool { return strings.Contains(c, "checks:") })
+	typed = typed[:len(typed)-1]
+	o.types(strings.NewReplacer(append(edits, "/postgresql/", "/k3s/")...).Replace(strings.Join(typed, "\n")))
+}
 
 // TestCardsK3s tests the configuration that k3s gets. The owner first forgets the host names, and follows the report.
 func TestCardsK3s(t *testing.T) {
 	o := newCardOwner(t, 3)
-	typed := o.commands("PostgreSQL")
-	o.types(strings.NewReplacer("/postgresql/", "/k3s/", "--hostname 'lab-{id}'", "").
-		Replace(strings.Join(typed[:len(typed)-1], "\n")))
+	o.prepareK3s("--hostname 'lab-{id}'", "")
 	flash := func(b *Board) {
 		o.flash(b)
 		b.WriteFile("/usr/local/bin/curl", []byte(k3sStandIn), 0o755)

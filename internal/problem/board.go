@@ -5,9 +5,10 @@ const unknownFormat = "other boards use a format that this version does not know
 // Problems of one board's machine, system and version.
 var (
 	UnderVoltage = warning(Kind{ID: "power", Grade: Weak,
-		Brief:   "this board's power supply is weak",
-		Meaning: "this Raspberry Pi had under-voltage within its last day of running; no seat moves for it",
-		Remedy:  "use a stronger power supply or a shorter power cable. This warning ends a day after the last dip"})
+		Brief: "this board's power supply is weak",
+		Meaning: "this Raspberry Pi had under-voltage within its last day of running; no seat moves for it. A dip " +
+			"during the boot, before the agent starts, is only in the kernel's log",
+		Remedy: "use a stronger power supply or a shorter power cable. This warning ends a day after the last dip"})
 	Environment = warning(Kind{ID: "environment", Grade: Weak,
 		Brief: "etcd's variables are ignored",
 		Meaning: "the agent's environment has `ETCD_*` variables, which " +

@@ -1,27 +1,59 @@
-mkdir -p /etc/rancher/k3s/config.yaml.d /etc/rancher/node /etc/systemd/system/k3s.service.d
-(
-  umask 077
-  secret k3s/token >/etc/rancher/k3s/token
-  # k3s refuses a known node with a new password, so a re-flashed card needs its old one.
-  secret "k3s/nodes/$name" >/etc/rancher/node/password
-)
-agent env --format k3s >/etc/rancher/k3s/config.yaml.d/muster.yaml
-echo 'token-file: /etc/rancher/k3s/token' >>/etc/rancher/k3s/config.yaml.d/muster.yaml
-cat >/etc/systemd/system/k3s.service.d/muster.conf <<END
+step 'checking the memory cgroup'
+if ! grep -qsw memory /sys/fs/cgroup/cgroup.controllers && ! grep -qs '^memory.*\s1$' /proc/cgroups; then
+  echo 'k3s needs the memory cgroup: append cgroup_enable=memory to the one line of cmdline.txt on the boot partition'
+  exit 1
+fi
+
+step 'configuring k3s'
+# A k3s that once starts without its token or datastore makes CAs of its own, and never joins the others.
+save /etc/rancher/k3s/token 600 root secret k3s/token
+# k3s refuses a known node with a new password, so a re-flashed card needs its old one.
+save /etc/rancher/node/password 600 root secret "k3s/nodes/$name"
+# k3s would take the default route's address, which may be on another network than the fleet.
+address=$(status 'print(status["board"]["address"])')
+device=$(ip -oneline address show to "$address" | awk '{ print $2; exit }')
+configuration=$(agent env --format k3s)
+save /etc/rancher/k3s/config.yaml.d/muster.yaml 644 root <<END
+$configuration
+token-file: /etc/rancher/k3s/token
+node-ip: "$address"
+flannel-iface: "${device:?no interface has $address}"
+END
+# k3s reads the datastore's CA only once, and a new secret changes it. The pause covers changes in quick succession.
+save /etc/systemd/system/k3s-muster-ca.path 644 root <<END
+[Path]
+PathChanged=/var/lib/muster/pki/ca.pem
+END
+save /etc/systemd/system/k3s-muster-ca.service 644 root <<END
+[Service]
+ExecStart=sh -c 'sleep 5; systemctl try-restart --no-block k3s'
+END
+save /etc/systemd/system/k3s.service.d/muster.conf 644 root <<END
 [Unit]
-Wants=muster-quorum.target
-After=muster-quorum.target
+Wants=muster-quorum.target k3s-muster-ca.path
+After=muster-quorum.target k3s-muster-ca.path
 END
 
 command -v curl >/dev/null || install_packages curl ca-certificates
+step 'installing k3s'
 curl --silent --show-error --fail --location --max-time 60 --output /run/k3s-install.sh https://get.k3s.io
+# k3s syncs none of these files, and fails for good on those that a power cut has left empty. It unpacks missing
+# programs again, and takes missing certificates and passwords from the datastore.
+[ ! -s /etc/systemd/system/k3s.service ] || systemctl stop k3s
+rm -rf /var/lib/rancher/k3s/data /var/lib/rancher/k3s/server/tls /var/lib/rancher/k3s/server/cred
 # A card that is flashed later gets the version of the others.
 version=$(get k3s/version)
-INSTALL_K3S_VERSION=$version sh /run/k3s-install.sh server
-systemctl start k3s
+INSTALL_K3S_VERSION=$version INSTALL_K3S_SKIP_START=true timeout --verbose 1h sh /run/k3s-install.sh server
+
+step 'starting k3s'
+if ! timeout --verbose 15m systemctl start k3s; then
+  journalctl --sync
+  journalctl --boot --identifier=k3s --output=cat --lines=3
+  exit 1
+fi
 version=$(k3s --version | awk '$1 == "k3s" { print $3 }')
 put k3s/version "$version"
 
-address=$(hostname --all-ip-addresses | cut -d ' ' -f 1)
-kubeconfig=$(sed "s,//127.0.0.1:,//$address:," /etc/rancher/k3s/k3s.yaml)
+case $address in *:*) address=[$address] ;; esac
+kubeconfig=$(sed "s,server: https://.*:,server: https://$address:," /etc/rancher/k3s/k3s.yaml)
 put k3s/kubeconfig "$kubeconfig"
