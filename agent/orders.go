@@ -45,6 +45,12 @@ func (a *Agent) handleOrder(o api.Order) {
 		why = refuse(a.board.rejoin())
 	case a.fleet == nil:
 		why = refuse("this board has no profile and belongs to no fleet")
+	case o.Holder != "" && bootstrap.HolderRefusal(a.fleet.rotator.Facts(nil), o.Holder).ID != "":
+		// The order may have waited since it was admitted.
+		why = bootstrap.HolderRefusal(a.fleet.rotator.Facts(nil), o.Holder)
+	case a.fleet.rotator.Began(o.Kind, o.Secret):
+		o.Answer <- problem.Problem{}
+		return
 	case o.Kind == bootstrap.OrderForget:
 		o.Answer <- a.fleet.forget(&a.board, o, &a.reports)
 		return
@@ -59,7 +65,7 @@ func (a *Agent) handleOrder(o api.Order) {
 		why = a.fleet.rotator.ExpelRefusal(a.board.forRotation(), o.Expelled)
 	case o.Kind == bootstrap.OrderRotate, o.Kind == bootstrap.OrderRotateFinish, o.Kind == bootstrap.OrderRotateStop,
 		o.Kind == bootstrap.OrderExpel:
-		why = a.fleet.rotator.Order(a.board.forRotation(), o.Kind, o.Expelled)
+		why = a.fleet.rotator.Order(a.board.forRotation(), o.Kind, o.Expelled, o.Secret)
 		if why.ID == "" && o.Kind == bootstrap.OrderExpel {
 			a.fleet.noteExpulsion(a.board.state, o.Expelled)
 			for _, d := range a.fleet.departures.expelling {

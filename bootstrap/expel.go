@@ -98,3 +98,16 @@ func SeatedBoards(s State) map[string]string {
 	}
 	return names
 }
+
+// HolderRefusal returns why a machine that is no board, and has proved the named secret, may give no order now. During
+// an expulsion the present secret may be the thief's, who could otherwise stop it, or get a certificate that outlives it.
+func HolderRefusal(s Secrets, secret string) problem.Problem {
+	switch {
+	case secret != "" && secret == s.Epoch.Coming():
+	case secret == "" || secret != s.Epoch.Secret:
+		return problem.RemoteSecret.Refuses("the fleet has given up the profile's secret")
+	case s.Only != nil:
+		return problem.ExpulsionOpen.Refuses("a board is being expelled, so the former secret gives no more orders")
+	}
+	return problem.Problem{}
+}

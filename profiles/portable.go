@@ -9,6 +9,18 @@ import (
 // with an older image refuses keys that it does not know, so a key is only set where the owner chose a value.
 func (p *Profile) Portable() []byte { return defaultsAsComments(p.YAML(true), p) }
 
+// WithoutSecret is the effective profile without the line of the secret, for [Profile.ParseBeside].
+func (p *Profile) WithoutSecret() string {
+	lines := slices.Collect(strings.Lines(string(p.With(p.Secret).YAML(false))))
+	return strings.Join(slices.DeleteFunc(lines, func(l string) bool { return strings.HasPrefix(l, "secret:") }), "")
+}
+
+// ParseBeside reads another machine's WithoutSecret, with this profile's secret. It skips the keys of newer versions.
+func (p *Profile) ParseBeside(text string) (*Profile, error) {
+	other, _, err := ParseKnown("the board's profile", []byte("secret: "+p.Secret.Reveal()+"\n"+text))
+	return other, err
+}
+
 // alwaysWritten names keys and sections that stay even at their default. Every release knows them. Scripts edit the
 // line of etcd.tls, as the guide to adoption does.
 func alwaysWritten(path string) bool {

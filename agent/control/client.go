@@ -176,6 +176,11 @@ func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*
 		}
 		return nil, fmt.Errorf("ask the agent for %s: %w", path, err)
 	}
+	if c.socket == "" && (resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusMethodNotAllowed) {
+		resp.Body.Close()
+		return nil, problem.RemoteNoOrders.Refuses("the board's version of Muster does not offer " + path +
+			" to other machines").Err()
+	}
 	if resp.StatusCode == http.StatusNotFound {
 		// No handler answers so: the route itself is unknown.
 		resp.Body.Close()
@@ -191,6 +196,9 @@ func (c *Client) get(ctx context.Context, path string, into any) error {
 		return err
 	}
 	defer resp.Body.Close()
+	if resp.StatusCode == http.StatusConflict {
+		return failure(resp)
+	}
 	if resp.StatusCode != http.StatusOK {
 		return fmt.Errorf("ask the agent for %s: %s", path, resp.Status)
 	}

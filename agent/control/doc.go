@@ -9,7 +9,8 @@
 // distinction by file mode; with one, a bug in a permission check would let everybody give orders.
 //
 // Neither socket is reachable from the network. `agent doctor` and `agent events --fleet` ask the local agent, which
-// asks the other boards over encrypted gossip.
+// asks the other boards over encrypted gossip. A [RemoteServer] offers the routes that concern the fleet to machines
+// with its secret; a new route is closed to them until remoteRoutes lists it.
 //
 // # Compatibility
 //

@@ -3,6 +3,8 @@ package control
 import (
 	"context"
 	"net/http"
+	"strings"
+	"time"
 )
 
 // DirectoryPath is the route of the [Directory].
@@ -13,6 +15,8 @@ type Directory struct {
 	Boards    []Whereabouts `json:"boards"`    // the one that answers first
 	Endpoints []string      `json:"endpoints"` // client URLs of members
 	Manifest  []byte        `json:"manifest"`  // as in [Access]
+	// Orders says that the board takes orders from other machines. 0.2.0 and earlier versions do not.
+	Orders bool `json:"orders,omitempty"`
 }
 
 // Whereabouts is where a board was last seen.
@@ -30,8 +34,13 @@ func RemoteHandler(a Agent, directory func(context.Context) (Directory, error)) 
 	return mux
 }
 
-// NewRemoteClient returns a client that reads another machine's agent. The transport sets the time limits, and its
-// errors are passed on as they are.
+// NewRemoteClient returns a client of another machine's agent. The transport's errors are passed on as they are. The
+// time limit leaves it room to search for a board twice.
 func NewRemoteClient(transport http.RoundTripper) *Client {
-	return &Client{http: &http.Client{Transport: transport}}
+	return &Client{http: &http.Client{Transport: transport, Timeout: 90 * time.Second}}
+}
+
+// Repeatable reports whether a request only reads, and has an answer that fits into memory.
+func Repeatable(r *http.Request) bool {
+	return r.Method == http.MethodGet && !strings.HasPrefix(r.URL.Path, snapshotsPath+"/")
 }

@@ -9,6 +9,8 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"net/netip"
+	"strings"
 	"sync"
 	"time"
 
@@ -20,9 +22,10 @@ import (
 const (
 	// readerName is the common name of the certificates that a board admits.
 	readerName = "muster reader"
-	// handshakeTime bounds a handshake, and requestTime all that follows it.
+	// handshakeTime bounds a handshake, and then the head of the request.
 	handshakeTime = 5 * time.Second
-	requestTime   = 20 * time.Second
+	// idleTime bounds each read of a request's body, and each write of its answer.
+	idleTime = time.Minute
 	// handshakesPerSecond bounds the processor time that strangers can cost a board.
 	handshakesPerSecond = 20
 )
@@ -34,20 +37,38 @@ const (
 // nothing to revoke. A connection carries one request, so a replaced secret loses access at once.
 type RemoteServer struct {
 	http     *http.Server
-	identity func() (board string, authority *profiles.Authority)
+	identity func(secret string) Identity
 	pace     *rate.Limiter
 
-	mu        sync.Mutex
-	board     string // config is for this board and authority
-	authority *profiles.Authority
-	config    *tls.Config
+	mu      sync.Mutex
+	configs map[Identity]*tls.Config
+}
+
+// Identity is the board's side of a handshake.
+type Identity struct {
+	Board     string              // its ID
+	Secret    string              // the name of the secret that the handshake proves
+	Authority *profiles.Authority // nil: the board has no fleet
 }
 
 // NewRemoteServer returns a server of handler. identity gives the board's ID and the authority in force, nil if none is.
 func NewRemoteServer(handler http.Handler, identity func() (string, *profiles.Authority)) *RemoteServer {
+	return NewRemoteServerBySecret(handler, func(string) (id Identity) {
+		id.Board, id.Authority = identity()
+		return id
+	})
+}
+
+// NewRemoteServerBySecret is NewRemoteServer for a board that may have two secrets. identity gets the name that the
+// caller has put into its NextProtos, or "".
+func NewRemoteServerBySecret(handler http.Handler, identity func(secret string) Identity) *RemoteServer {
 	s := &RemoteServer{identity: identity, pace: rate.NewLimiter(handshakesPerSecond, handshakesPerSecond),
-		http: &http.Server{Handler: handler, ReadTimeout: handshakeTime, WriteTimeout: requestTime,
-			MaxHeaderBytes: 4096, ErrorLog: log.New(io.Discard, "", 0)}}
+		configs: map[Identity]*tls.Config{},
+		http: &http.Server{Handler: handler, ReadTimeout: handshakeTime, MaxHeaderBytes: 4096,
+			ErrorLog: log.New(io.Discard, "", 0),
+			ConnContext: func(ctx context.Context, c net.Conn) context.Context {
+				return context.WithValue(ctx, visitKey{}, c)
+			}}}
 	s.http.SetKeepAlivesEnabled(false)
 	return s
 }
@@ -58,32 +79,35 @@ func (s *RemoteServer) Visit(c net.Conn, trust func()) {
 		ctx, cancel := context.WithTimeout(context.Background(), handshakeTime)
 		defer cancel()
 		_ = c.SetDeadline(time.Now().Add(handshakeTime)) // on a closed connection the handshake fails too
-		secure := tls.Server(c, &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		var own Identity
+		secure := tls.Server(c, &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 			if err := s.pace.Wait(ctx); err != nil {
 				return nil, err
 			}
-			return s.tls()
+			own = s.identity(strings.Join(hello.SupportedProtos, ""))
+			return s.tls(own)
 		}})
 		if secure.Handshake() != nil {
 			_ = c.Close() // not logged: anybody could fill the log
 			return
 		}
 		trust()
-		_ = s.http.Serve(&single{conn: secure, at: c.LocalAddr()}) // returns at once, and the request goes on
+		from, _ := netip.ParseAddrPort(c.RemoteAddr().String())
+		v := &visit{Conn: secure, Caller: Caller{Address: from.Addr().Unmap(), Secret: own.Secret}}
+		_ = s.http.Serve(&single{conn: v, at: c.LocalAddr()}) // returns at once, and the request goes on
 	}()
 }
 
-func (s *RemoteServer) tls() (*tls.Config, error) {
-	board, authority := s.identity()
-	if authority == nil {
+func (s *RemoteServer) tls(own Identity) (*tls.Config, error) {
+	if own.Authority == nil {
 		return nil, errors.New("this board has no fleet")
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if board == s.board && authority == s.authority {
-		return s.config, nil
+	if config := s.configs[own]; config != nil {
+		return config, nil
 	}
-	config, err := mutualTLS(authority, profiles.Request{CommonName: board})
+	config, err := mutualTLS(own.Authority, profiles.Request{CommonName: own.Board})
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +119,10 @@ func (s *RemoteServer) tls() (*tls.Config, error) {
 		}
 		return nil
 	}
-	s.board, s.authority, s.config = board, authority, config
+	if len(s.configs) >= 2 { // a board has at most two secrets at a time
+		clear(s.configs)
+	}
+	s.configs[own] = config
 	return config, nil
 }
 

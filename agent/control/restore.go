@@ -207,6 +207,9 @@ func (c *Client) differences(ctx context.Context, path string, body io.Reader, t
 		return Restored{}, err
 	}
 	defer resp.Body.Close()
+	if resp.StatusCode == http.StatusConflict {
+		return Restored{}, failure(resp)
+	}
 	if resp.StatusCode != http.StatusOK {
 		return Restored{}, fmt.Errorf("ask the agent to compare keys: %s", resp.Status)
 	}

@@ -108,6 +108,12 @@ func Handler(a Agent) *http.ServeMux {
 	if c, ok := a.(Collector); ok {
 		handleDossier(mux, c)
 	}
+	if r, ok := a.(Rekeyer); ok {
+		handleNextSecret(mux, r)
+	}
+	if p, ok := a.(Profiler); ok {
+		answer(mux, profilePath, p.Profile)
+	}
 	if f, ok := a.(Forgetter); ok {
 		accept(mux, orderPath(bootstrap.OrderForget), maxOrder, f.Forget)
 	}

@@ -65,7 +65,7 @@ var arrows = map[string]arrow{
 		"agent/internal/rollouts", "internal/format", "internal/settings", "profiles", "systemd", "agent/internal/peer"}},
 	"agent/internal/api": {module: []string{"agent/internal/wake", "internal/bugreport", "internal/format", "internal/signed",
 		"agent/applications", "agent/control", "agent/events", "agent/internal/distress",
-		"agent/internal/longorders", "agent/snapshots", "agent/wholefile", "internal/older",
+		"agent/internal/longorders", "agent/internal/rotation", "agent/snapshots", "agent/wholefile", "internal/older",
 		"agent/internal/backup", "agent/internal/lostwrites", "agent/internal/monitor", "agent/page", "agent/placing",
 		"agent/internal/rollouts", "agent/statedir", "bootstrap", "bootstrap/etcd", "internal/rollout",
 		"internal/settings", "profiles", "agent/internal/peer", "agent/internal/probe", "discovery", "systemd"}},

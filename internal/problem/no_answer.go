@@ -14,8 +14,8 @@ var (
 
 // Why no board can be read from another machine.
 var (
-	RemoteSecret = cause("remote/secret", `use this fleet's profile; after "agent rotate" or "agent expel", `+
-		`"sudo agent profile show --join-only --out FILE" on a board writes one with the new secret`)
+	RemoteSecret = cause("remote/secret", `use this fleet's profile; after a change of the secret, that is the file `+
+		`of --out, or the one that "sudo agent profile show --full --out FILE" writes on a board`)
 	RemoteOlder = cause("remote/older-version",
 		`upgrade that board, name another with --board, or use "ssh BOARD agent status"`)
 	RemoteNotFound      = cause("remote/not-found", nameBoard)

@@ -47,6 +47,11 @@ func (s *Server) IssueCertificate(ctx context.Context, app control.Application) 
 	if err := control.CheckApplication(app.Name); err != nil {
 		return control.Issued{}, err
 	}
+	if app.Dir == "" {
+		if err := onlyLocally(ctx, problem.RemoteKept, "a board keeps a certificate only by its own order"); err != nil {
+			return control.Issued{}, err
+		}
+	}
 	v, c, err := s.adminClient()
 	if err != nil {
 		return control.Issued{}, err

@@ -12,6 +12,7 @@ import (
 	"muster/agent/internal/wake"
 	"muster/bootstrap"
 	"muster/internal/problem"
+	"muster/profiles"
 )
 
 // ForwardedExpulsion is an expel order that one of the expelled boards forwards to a board that stays.
@@ -28,9 +29,39 @@ func justStarted() problem.Problem {
 
 // Expel starts a rotation of the secret that excludes some boards, and returns which boards get the new secret.
 func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Followers, refusal string, err error) {
+	who, err = s.expel(ctx, e, profiles.Secret{})
+	return who, "", err
+}
+
+// ChangeSecret implements [control.Rekeyer].
+func (s *Server) ChangeSecret(ctx context.Context, next profiles.Secret, expelled []string) error {
+	if len(expelled) == 0 {
+		return s.confirmQuorum(ctx, s.give(ctx, Order{Kind: bootstrap.OrderRotate, Secret: next}))
+	}
+	_, err := s.expel(ctx, control.Expulsion{Boards: expelled}, next)
+	return err
+}
+
+// NextSecret implements [control.Rekeyer].
+func (s *Server) NextSecret(context.Context) (profiles.Secret, error) {
+	v, err := s.inFleet()
+	switch {
+	case err != nil:
+		return profiles.Secret{}, err
+	case v.Next.Secret.IsZero():
+		return profiles.Secret{}, problem.RotateRefused.Found("the secret is not being changed").Err()
+	case v.Next.Facts.Only != nil:
+		return profiles.Secret{}, problem.RotateRefused.Found("a board is being expelled, and only the boards that " +
+			"stay get the new secret").Because(problem.AwaitRotation.Remedy()).Err()
+	}
+	return v.Next.Secret, nil
+}
+
+// expel is Expel to the secret next; zero: a board draws it.
+func (s *Server) expel(ctx context.Context, e control.Expulsion, next profiles.Secret) (who control.Followers, err error) {
 	v, err := s.awaitView()
 	if err != nil {
-		return who, "", err
+		return who, err
 	}
 	names, out := bootstrap.SeatedBoards(v.State), []string(nil)
 	maps.Copy(names, bootstrap.BoardNames(v.State))
@@ -44,11 +75,11 @@ func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 		_, met := v.PeerKeys[board]
 		switch {
 		case found > 1:
-			return who, "", refuseExpulsion("several boards are called "+board, problem.ExpelByID.Remedy())
+			return who, refuseExpulsion("several boards are called "+board, problem.ExpelByID.Remedy())
 		case found == 0 && met:
 			out = append(out, board)
 		case found == 0:
-			return who, "", refuseExpulsion("no board "+board+" is known here"+v.suggestBoard(board),
+			return who, refuseExpulsion("no board "+board+" is known here"+v.suggestBoard(board),
 				problem.ExpelUnknown.Remedy())
 		}
 	}
@@ -61,10 +92,10 @@ func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 		slices.Sort(list)
 		return list
 	}
-	if slices.Contains(out, v.State.Self.ID) {
+	if slices.Contains(out, v.State.Self.ID) && next.IsZero() {
 		err = s.forwardExpulsion(ctx, v.State, ForwardedExpulsion{Check: e.Check, Boards: out})
 	} else {
-		err = s.give(ctx, Order{Kind: bootstrap.OrderExpel, Check: e.Check, Expelled: out})
+		err = s.give(ctx, Order{Kind: bootstrap.OrderExpel, Check: e.Check, Expelled: out, Secret: next})
 	}
 	who = control.Followers{Follow: named(follow), Behind: named(behind), Renewed: map[string]time.Time{}}
 	for _, id := range follow {
@@ -72,7 +103,7 @@ func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 			who.Renewed[names[id]] = at
 		}
 	}
-	return who, "", err
+	return who, err
 }
 
 func refuseExpulsion(why string, remedy problem.Remedy) error {

@@ -6,18 +6,45 @@ import (
 	"slices"
 
 	"muster/agent/control"
-	"muster/profiles"
+	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // Visitors returns what serves machines that are no boards, on the connections that gossip hands over.
 func (s *Server) Visitors() func(net.Conn, func()) {
-	return control.NewRemoteServer(control.RemoteHandler(s, s.directory), func() (string, *profiles.Authority) {
-		v, err := s.awaitView()
-		if err != nil {
-			return "", nil
-		}
-		return v.State.Self.ID, v.Authority
-	}).Visit
+	return control.NewRemoteServerBySecret(control.RemoteOrdersHandler(s, s.directory, s), s.identity).Visit
+}
+
+// identity admits the next secret as soon as this board has it, so that whoever has ordered an expulsion can be told
+// from the other holders of the present secret.
+func (s *Server) identity(secret string) control.Identity {
+	v, err := s.awaitView()
+	switch {
+	case err != nil:
+		return control.Identity{}
+	case v.Next.Authority != nil && secret == v.Next.Facts.Epoch.Coming():
+		return control.Identity{Board: v.State.Self.ID, Secret: secret, Authority: v.Next.Authority}
+	}
+	return control.Identity{Board: v.State.Self.ID, Secret: v.Next.Facts.Epoch.Secret, Authority: v.Authority}
+}
+
+// Admit implements [control.Doorkeeper].
+func (s *Server) Admit(c control.Caller) error {
+	return bootstrap.HolderRefusal(s.Current().Next.Facts, c.Secret).Err()
+}
+
+// Note implements [control.Doorkeeper].
+func (s *Server) Note(c control.Caller, verb string) {
+	s.EventLog.Add(control.Event{Kind: "order", Name: "remote", Text: c.Address.String() + " has sent the order: " + verb})
+}
+
+// onlyLocally refuses a request from another machine, of which the fleet's secret alone gives no right to data or files
+// of this board.
+func onlyLocally(ctx context.Context, cause *problem.Cause, fault string) error {
+	if _, remote := control.CallerOf(ctx); remote {
+		return cause.Refuses(fault).Err()
+	}
+	return nil
 }
 
 func (s *Server) directory(ctx context.Context) (control.Directory, error) {
@@ -32,7 +59,7 @@ func (s *Server) directory(ctx context.Context) (control.Directory, error) {
 
 func (v *View) directory() control.Directory {
 	self := v.State.Self
-	d := control.Directory{Endpoints: slices.Clone(v.Target.Endpoints),
+	d := control.Directory{Orders: true, Endpoints: slices.Clone(v.Target.Endpoints),
 		Boards: []control.Whereabouts{{ID: self.ID, Name: self.Name, Address: self.Address, Alive: true}}}
 	for _, p := range v.State.Peers {
 		d.Boards = append(d.Boards, control.Whereabouts{ID: p.ID, Name: p.Name, Address: p.Address, Alive: p.Alive})

@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"muster/agent/control"
 	"muster/agent/internal/longorders"
 	"muster/agent/snapshots"
+	"muster/agent/statedir"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // Restore writes keys from a snapshot or an archive entry back into the cluster, as a long order, and recounts that
@@ -16,6 +19,9 @@ import (
 func (s *Server) Restore(ctx context.Context, how control.Restoring,
 	report func(control.Difference) error) (done control.Restored, err error) {
 	v, err := s.inFleet()
+	if err == nil && how.Resume == "" && how.From != "" {
+		err = v.mayRead(ctx, how.From)
+	}
 	switch {
 	case err != nil:
 		return done, err
@@ -42,6 +48,15 @@ func (s *Server) Restore(ctx context.Context, how control.Restoring,
 		done.Unfinished = run.ID()
 	}
 	return done, err
+}
+
+// mayRead keeps the archive from other machines: it may hold data that was never this fleet's.
+func (v *View) mayRead(ctx context.Context, source string) error {
+	entries, err := v.Archive.Entries()
+	if slices.ContainsFunc(entries, func(e statedir.Archived) bool { return e.Name == source }) {
+		return onlyLocally(ctx, problem.RemoteOwnData, source+" is in a board's archive, which no other machine may read")
+	}
+	return err
 }
 
 func (v *View) resumeRestore(ctx context.Context, how control.Restoring) (control.Restored, error) {

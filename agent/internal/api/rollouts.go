@@ -41,6 +41,18 @@ func (s *Server) Editions(ctx context.Context) (control.Editions, error) {
 	return s.Rollouts.Editions(), nil
 }
 
+// Profile implements [control.Profiler].
+func (s *Server) Profile(ctx context.Context) (control.BoardProfile, error) {
+	v, err := s.inFleet()
+	if err == nil {
+		_, err = s.Rollout(ctx)
+	}
+	if err != nil {
+		return control.BoardProfile{}, err
+	}
+	return control.BoardProfile{File: v.File.WithoutSecret(), Overlay: s.Rollouts.InForce()}, nil
+}
+
 // Apply opens an edition, and returns its ID.
 func (s *Server) Apply(ctx context.Context, a control.EditionOrder) (string, error) {
 	if _, err := s.Rollout(ctx); err != nil {

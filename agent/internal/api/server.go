@@ -127,6 +127,9 @@ func (s *Server) awaitView() (*View, error) {
 
 // give hands an order to the loop. A refusal is an error: see [problem.Refused].
 func (s *Server) give(ctx context.Context, o Order) error {
+	if caller, remote := control.CallerOf(ctx); remote {
+		o.Holder = caller.Secret
+	}
 	o.Answer = make(chan problem.Problem, 1)
 	select {
 	case s.Orders <- o:

@@ -10,6 +10,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/internal/backup"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // Snapshots lists this board's snapshots, and the newest revision on each other board's badge.
@@ -53,6 +54,12 @@ func (s *Server) RemoveSnapshot(ctx context.Context, name string) error {
 	backups, err := s.backups()
 	if err != nil {
 		return err
+	}
+	// The fleet's settings can make a board prune its other snapshots, but never these.
+	if kept, _ := backups.Find(name); kept.Voters > 0 && kept.Cluster != s.Current().Target.Cluster {
+		if err := onlyLocally(ctx, problem.RemoteOwnData, name+" is a snapshot of an earlier cluster"); err != nil {
+			return err
+		}
 	}
 	return backups.Remove(ctx, name)
 }

@@ -59,6 +59,8 @@ type daemon interface {
 	control.Forgetter
 	control.Historian
 	control.Holder
+	control.Profiler
+	control.Rekeyer
 	control.Restarter
 	control.Roller
 	control.Starter

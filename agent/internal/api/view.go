@@ -11,6 +11,7 @@ import (
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/monitor"
 	"muster/agent/internal/probe"
+	"muster/agent/internal/rotation"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -35,6 +36,7 @@ type View struct {
 	Dir              string // the state directory
 	Page             PageAccess
 	Authority        *profiles.Authority // in force, also with tls: false; nil without a fleet
+	Next             rotation.Next
 	Node             etcd.TLSFiles
 	Files            profiles.Files // this board's certificates
 	CertificateError string         // why renewing them failed, or ""

@@ -84,3 +84,10 @@ func (s *Service) Editions() control.Editions {
 	}
 	return all
 }
+
+// InForce returns the edition that this board runs with.
+func (s *Service) InForce() rollout.Overlay {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.facts.Record.InForce()
+}

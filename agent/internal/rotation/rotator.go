@@ -45,6 +45,7 @@ type Rotator struct {
 	log    zerolog.Logger
 
 	secrets  secrets
+	coming   *profiles.Authority // of the next secret alone; nil until Next needs it
 	keys     keyring
 	receiver *profiles.Receiver // decrypts the next secret; nil until it is needed
 	askedAt  time.Time          // when a board was last asked for the next secret
@@ -62,6 +63,25 @@ func (r *Rotator) Profile() *profiles.Profile { return r.secrets.InForce(r.secre
 
 // Authority returns the authority that signs this board's certificates.
 func (r *Rotator) Authority() (*profiles.Authority, error) { return r.secrets.authority() }
+
+// Next is a board's knowledge of the secret that is to come.
+type Next struct {
+	Facts     bootstrap.Secrets   // without those from beacons
+	Secret    profiles.Secret     // zero: there is none
+	Authority *profiles.Authority // trusts no other secret
+}
+
+// Next returns the next secret.
+func (r *Rotator) Next() Next {
+	next := r.secrets.Next(r.secrets.installed)
+	if next == nil {
+		return Next{Facts: r.Facts(nil)}
+	}
+	if r.coming == nil {
+		r.coming, _ = next.Authority() // without it, only the present secret is admitted
+	}
+	return Next{r.Facts(nil), next.Secret, r.coming}
+}
 
 // Gossip returns the keys that gossip uses and accepts.
 func (r *Rotator) Gossip() discovery.Secrets { return r.secrets.gossip() }
@@ -125,11 +145,17 @@ func (r *Rotator) ExpelRefusal(b Board, expelled []string) problem.Problem {
 	return refusal
 }
 
-// Order starts, finishes or cancels a rotation, or starts one that expels boards. It returns why the order was refused
-// or failed.
-func (r *Rotator) Order(b Board, kind bootstrap.Order, expelled []string) (refusal problem.Problem) {
+// Began reports whether the open rotation or expulsion is the one that an order with this secret would start.
+func (r *Rotator) Began(kind bootstrap.Order, secret profiles.Secret) bool {
+	return !secret.IsZero() && secret == r.Next().Secret && (kind == bootstrap.OrderExpel) == (r.secrets.Only != nil)
+}
+
+// Order starts, finishes or cancels a rotation, or starts one that expels boards. generated is the next secret; zero:
+// this board draws it. Order returns why the order was refused or failed.
+func (r *Rotator) Order(b Board, kind bootstrap.Order, expelled []string,
+	generated profiles.Secret) (refusal problem.Problem) {
 	s := &r.secrets
-	next, generated, only := s.Epoch, profiles.Secret{}, s.Only
+	next, only := s.Epoch, s.Only
 	var err error
 	switch kind {
 	case bootstrap.OrderRotate, bootstrap.OrderExpel:
@@ -138,8 +164,12 @@ func (r *Rotator) Order(b Board, kind bootstrap.Order, expelled []string) (refus
 		} else {
 			refusal = bootstrap.SecretRefusal(*b.State, kind, nil)
 		}
-		if refusal.ID == "" {
+		switch {
+		case refusal.ID != "":
+		case generated.IsZero():
 			generated, err = profiles.NewSecret(nil)
+		case slices.Contains(append(r.Replaced(), s.Epoch.Secret), s.installed.With(generated).SecretName()):
+			refusal = problem.SecretUsed.Refuses("the fleet has had that secret before")
 		}
 		if refusal.ID == "" && err == nil {
 			next = next.Order(s.installed.With(generated).SecretName())
@@ -183,7 +213,7 @@ func (r *Rotator) enter(e bootstrap.Epoch, found profiles.Secret, only map[strin
 	if err := r.host.Recertify(authority, func() error { return r.dir.KeepSecrets(&s.Secrets, next) }); err != nil {
 		return err
 	}
-	if e.Phase == bootstrap.PhaseAlone {
+	if r.coming = nil; e.Phase == bootstrap.PhaseAlone {
 		r.log.Info().Str("secret", e.Secret).Str("next", e.Coming()).Msg("the secrets of this fleet")
 	}
 	return r.host.Use(r.Profile(), s.gossip())

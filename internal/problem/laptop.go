@@ -1,0 +1,18 @@
+package problem
+
+// Why an order from a machine that is no board is refused, or its outcome is unknown.
+var (
+	RemoteNoOrders = cause("remote/no-orders", "upgrade that board, or name another with --board")
+	RemoteStandIn  = cause("remote/stand-in", "switch that board on, name another with --board, or leave --board out")
+	RemoteLost     = cause("remote/lost", "the board may have taken the order; `agent status` shows it, and running the "+
+		"command again does no harm")
+	// A plain repetition would undo the later writes of clients.
+	RemoteGoesOn = cause("remote/goes-on", "a board that has taken the order goes on with it; if that board has "+
+		"restarted, `agent status` says how to finish it")
+	RemoteKept    = cause("remote/kept-certificate", "`agent cert issue NAME --out DIR` writes the files to this machine")
+	RemoteOwnData = cause("remote/own-data", "run the command on that board")
+
+	ExpulsionOpen  = cause("remote/expulsion", "wait for its end, or use the profile that the command's --out has written")
+	FinishLocksOut = cause("remote/former-secret", "give --profile the file that --out has written, or add --out FILE")
+	SecretUsed     = cause("secret/used", "name a new file with --out")
+)
